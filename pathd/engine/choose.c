@@ -231,7 +231,7 @@ static void on_candidates(struct worker *worker, struct engine_map *map)
 	if (map->choice.count == 0)
 		map_on_no_path(worker, map);
 	else
-		map_on_usable_path(worker, map);
+		map_on_usable_path(worker, map, has_responsive_path(worker, map));
 }
 
 /*

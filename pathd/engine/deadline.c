@@ -3,16 +3,35 @@
  * Applies the no-path policy to each I/O. The map's timer restarts whenever a path returns, so
  * paths that return and then fail again would keep an I/O open indefinitely.
  *
- * An I/O uses up no-path-timeout while it waits without a usable path, and during all attempts
- * after its first path failure. A wait for a free slot or a write drain does not count while the
- * map has a usable path.
+ * An I/O uses up no-path-timeout while it waits without a usable path that responds, and during all
+ * attempts after it has failed as many paths as the map has. A wait for a free slot or a write drain
+ * with a responding path counts only after yet another failure. An I/O that is held behind an
+ * overlapping one shares the time and the path failures of that I/O. Otherwise each would get the
+ * whole timeout in turn.
  */
 #include "io.h"
 #include "map.h"
 
+/* Failed paths count too, although the table no longer lists them. */
+static unsigned int count_paths(const struct engine_map *map)
+{
+	const struct engine_path *path;
+	unsigned int count = 0;
+
+	list_for_each(path, &map->paths, node)
+		count++;
+	return count;
+}
+
+static uint64_t waiting_clock_ms(const struct worker *worker, const struct io *io)
+{
+	return io->deadline.all_time_counts ? worker->clock.now_ms
+					    : map_no_path_total_ms(worker, io->map);
+}
+
 static uint64_t spent_while_waiting_ms(const struct worker *worker, const struct io *io)
 {
-	return io->deadline.spent_ms + map_no_path_total_ms(worker, io->map) - io->deadline.mark_ms;
+	return io->deadline.spent_ms + waiting_clock_ms(worker, io) - io->deadline.mark_ms;
 }
 
 static bool is_timed(const struct engine_map *map)
@@ -33,7 +52,8 @@ static void arm_for(struct worker *worker, const struct io *io)
 				 MIN_OF(spent_while_waiting_ms(worker, io), timeout_ms);
 
 	/* For all other I/O, the map's own timeout expires first. */
-	if (io->deadline.spent_ms > 0 || io->deadline.mark_ms < io->map->no_path.earlier_ms)
+	if (io->deadline.spent_ms > 0 || io->deadline.all_time_counts ||
+	    io->deadline.mark_ms < io->map->no_path.earlier_ms)
 		timer_arm_sooner(&worker->timers, &io->map->no_path.timer,
 				 (worker->clock.now_ms + MAX_OF(left_ms, UINT64_C(1))) * NS_PER_MS);
 }
@@ -52,9 +72,10 @@ void deadline_arm(struct worker *worker, struct engine_map *map)
 
 void deadline_on_wait(struct worker *worker, struct io *io)
 {
-	if (io->attempts.path_failures > 0)
+	if (io->attempts.path_failures > 0 && io->attempts.path_failures >= count_paths(io->map))
 		io->deadline.spent_ms += worker->clock.now_ms - io->deadline.mark_ms;
-	io->deadline.mark_ms = map_no_path_total_ms(worker, io->map);
+	io->deadline.all_time_counts = io->attempts.path_failures > count_paths(io->map);
+	io->deadline.mark_ms = waiting_clock_ms(worker, io);
 	if (is_timed(io->map))
 		arm_for(worker, io);
 }
@@ -76,23 +97,27 @@ static bool has_no_time_left(const struct io *io)
 
 void deadline_on_path_failure(struct worker *worker, struct io *io)
 {
-	if (io->attempts.path_failures == 1)
-		io->deadline.late_failures = 0;
-	else
+	if (io->attempts.path_failures > count_paths(io->map))
 		io->deadline.spent_ms += worker->clock.now_ms - io->deadline.mark_ms;
 	io->deadline.mark_ms = worker->clock.now_ms;
 	io->deadline.late_failures += has_no_time_left(io);
 }
 
-/* Failed paths count too, although the table no longer lists them. */
-static unsigned int count_paths(const struct engine_map *map)
+/* The inherited failures alone never forbid a retry, so @io is still sent at least once. */
+void deadline_inherit(struct worker *worker, struct io *io, const struct io *earlier)
 {
-	const struct engine_path *path;
-	unsigned int count = 0;
+	const uint64_t age_ms = worker->clock.now_ms - io->started_ms;
+	const uint64_t inherited_ms = MIN_OF(earlier->deadline.spent_ms, age_ms);
+	const uint64_t spent_ms = spent_while_waiting_ms(worker, io);
+	const uint16_t failures = (uint16_t)MIN_OF((unsigned int)earlier->attempts.path_failures,
+						   count_paths(io->map));
 
-	list_for_each(path, &map->paths, node)
-		count++;
-	return count;
+	io->attempts.path_failures = MAX_OF(io->attempts.path_failures, failures);
+	if (inherited_ms <= spent_ms)
+		return;
+	io->deadline.spent_ms += inherited_ms - spent_ms;
+	if (is_timed(io->map))
+		arm_for(worker, io);
 }
 
 static bool has_tested_path(const struct engine_map *map)

@@ -20,7 +20,7 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io)
 	io->task.interrupted = false;
 	io->same_path = false;
 	io->other_path = false;
-	io->deadline.spent_ms = 0;
+	io->deadline = (struct io_deadline){ 0 };
 	counter_add(map->counters.inflight, 1);
 	counter_add(map->counters.ios, 1);
 	io->state = IO_FRESH;

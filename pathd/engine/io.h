@@ -53,8 +53,9 @@ struct io_drain {
 /** The part of no-path-timeout that an I/O has used. Only deadline.c uses this. */
 struct io_deadline {
 	uint32_t late_failures; /* path failures since the timeout was used up */
+	bool all_time_counts;   /* the current wait counts even while a path responds */
 	uint64_t spent_ms;      /* until ->mark_ms */
-	uint64_t mark_ms;       /* waiting or held: map_no_path_total_ms(); otherwise the clock */
+	uint64_t mark_ms;       /* waiting or held: see waiting_clock_ms(); otherwise the clock */
 };
 
 /** The operation to perform. The owner sets it before io_start(). */
@@ -172,6 +173,8 @@ void deadline_on_wait(struct worker *worker, struct io *io);
 void deadline_on_resume(struct worker *worker, struct io *io);
 /** Account for an attempt that has failed its path. */
 void deadline_on_path_failure(struct worker *worker, struct io *io);
+/** Call when @earlier, which has failed a path, finishes while @io is held behind it. */
+void deadline_inherit(struct worker *worker, struct io *io, const struct io *earlier);
 /** Return whether @io, which has failed a path, must fail although the map may have a usable one. */
 bool deadline_forbids_retry(const struct io *io);
 /** Return whether a waiting or held I/O has used up no-path-timeout. */

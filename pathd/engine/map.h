@@ -124,8 +124,9 @@ struct map_service {
 struct engine_no_path {
 	bool all_paths_down;
 	bool expired;
-	uint64_t since_ns;   /* when the last path was lost; valid if ->all_paths_down */
-	uint64_t earlier_ms; /* total length of the periods without a path that have ended */
+	uint64_t since_ns;        /* when the last path was lost; valid if ->all_paths_down */
+	uint64_t silent_since_ms; /* since when all usable paths are unresponsive; otherwise 0 */
+	uint64_t earlier_ms;      /* total length of the past periods of both kinds */
 	struct timer timer;
 };
 
@@ -174,12 +175,14 @@ struct engine_map {
 	struct map_service service;
 };
 
-/** Return the total time for which @map has had no usable path. */
+/** Return the total time for which @map has had no usable path that responds. */
 static inline uint64_t map_no_path_total_ms(const struct worker *worker,
 					    const struct engine_map *map)
 {
 	const struct engine_no_path *no_path = &map->no_path;
 
+	if (no_path->silent_since_ms != 0)
+		return no_path->earlier_ms + worker->clock.now_ms - no_path->silent_since_ms;
 	return no_path->earlier_ms +
 	       (no_path->all_paths_down ? worker->clock.now_ms - no_path->since_ns / NS_PER_MS : 0);
 }
@@ -249,7 +252,8 @@ void path_drop(struct io *io);
 /** Schedule the map's waiting I/O to start as soon as a slot is free. */
 void map_wake(struct worker *worker, struct engine_map *map);
 void map_on_no_path(struct worker *worker, struct engine_map *map);
-void map_on_usable_path(struct worker *worker, struct engine_map *map);
+/** @responsive: false if no usable path responds */
+void map_on_usable_path(struct worker *worker, struct engine_map *map, bool responsive);
 /** Queue @io because the map has no usable path or free slot, is quiesced, or has waiting I/O. */
 void map_wait(struct worker *worker, struct io *io);
 void maps_run_waiting(struct worker *worker);

@@ -152,8 +152,20 @@ void order_barrier(struct worker *worker, struct engine_map *map, uint32_t sessi
 	update_quiet(worker, map);
 }
 
+static void pass_on_deadline(struct worker *worker, const struct io *earlier)
+{
+	struct io *io;
+
+	list_for_each(io, &earlier->map->ordered, order_node)
+		if (io->state == IO_HELD && io->sequence > earlier->sequence &&
+		    overlaps(earlier, io))
+			deadline_inherit(worker, io, earlier);
+}
+
 void order_remove(struct worker *worker, struct io *io)
 {
+	if (io->attempts.path_failures > 0 && io->map->held > 0)
+		pass_on_deadline(worker, io);
 	list_remove(&io->order_node);
 	io->ordered = false;
 	io->drain.pending = false;

@@ -70,6 +70,8 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 	struct engine_no_path *no_path = &map->no_path;
 
 	if (!no_path->all_paths_down) {
+		no_path->earlier_ms = map_no_path_total_ms(worker, map);
+		no_path->silent_since_ms = 0;
 		no_path->all_paths_down = true;
 		clients_schedule_resume(worker);
 		engine_notify_no_path(worker, map->map_id, true);
@@ -94,13 +96,14 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 	}
 }
 
-void map_on_usable_path(struct worker *worker, struct engine_map *map)
+void map_on_usable_path(struct worker *worker, struct engine_map *map, bool responsive)
 {
 	struct engine_no_path *no_path = &map->no_path;
 
 	timer_disarm(&worker->timers, &no_path->timer);
+	no_path->earlier_ms = map_no_path_total_ms(worker, map);
+	no_path->silent_since_ms = responsive ? 0 : worker->clock.now_ms;
 	if (no_path->all_paths_down) {
-		no_path->earlier_ms = map_no_path_total_ms(worker, map);
 		no_path->all_paths_down = false;
 		no_path->expired = false;
 		clients_schedule_resume(worker);

@@ -78,6 +78,15 @@ static void delay_until(struct worker *worker, struct io *io, enum io_state stat
 	timer_arm_sooner(&worker->timers, &worker->delay_timer, at_ms * NS_PER_MS);
 }
 
+/* Other I/O may always be the first to fail the path, so this counts as a path failure too. */
+static void on_path_failed_meanwhile(struct worker *worker, struct io *io)
+{
+	dsm_attempts_restart(&io->attempts);
+	if (io->attempts.path_failures < UINT16_MAX)
+		io->attempts.path_failures++;
+	deadline_on_path_failure(worker, io);
+}
+
 void io_on_delay_timer(void *context, struct timer *timer)
 {
 	struct worker *worker = context;
@@ -91,7 +100,7 @@ void io_on_delay_timer(void *context, struct timer *timer)
 		}
 		list_remove(&io->node);
 		if (io->path->failed)
-			dsm_attempts_restart(&io->attempts);
+			on_path_failed_meanwhile(worker, io);
 		if (io->state == IO_CONFLICT_WAIT) /* the keys could not be read in time */
 			io_finish(worker, io, EBADE);
 		else

@@ -100,7 +100,7 @@ static void outage(uint64_t ms)
 {
 	map_on_no_path(&worker, &map);
 	pass(ms);
-	map_on_usable_path(&worker, &map);
+	map_on_usable_path(&worker, &map, true);
 }
 
 static void expect_failure_after(const struct request *request, uint64_t ms)
@@ -160,6 +160,64 @@ static void write_drain_with_usable_path_does_not_count(void **state)
 	expect_failure_after(&write, TIMEOUT_MS);
 }
 
+static void write_drain_with_unresponsive_path_counts(void **state)
+{
+	struct request write;
+
+	submit(&write, IO_WRITE);
+	fail_attempt(&write, 10);
+	map_on_usable_path(&worker, &map, false);
+	pass(3000);
+	map_on_usable_path(&worker, &map, true);
+	pass(TIMEOUT_MS);
+	map_on_usable_path(&worker, &map, false);
+	pass(4000);
+	expect_failure_after(&write, TIMEOUT_MS - 7000);
+}
+
+static void write_drain_counts_after_failures_on_all_paths(void **state)
+{
+	struct request write;
+
+	submit(&write, IO_WRITE);
+	fail_attempt(&write, 10);
+	order_drained(&worker, &map, 1, 1, NULL);
+	fail_attempt(&write, 1000);
+	pass(6000);
+	expect_failure_after(&write, TIMEOUT_MS - 7000);
+}
+
+static void first_attempt_on_each_path_leaves_whole_timeout(void **state)
+{
+	struct engine_path second = { 0 };
+	struct request read;
+
+	list_append(&map.paths, &second.node);
+	submit(&read, IO_READ);
+	fail_attempt(&read, 10);
+	fail_attempt(&read, TIMEOUT_MS / 2);
+	expect_failure_after(&read, TIMEOUT_MS);
+}
+
+static void held_io_shares_the_deadline_of_the_overlapping_write(void **state)
+{
+	struct request write, read;
+
+	submit(&write, IO_WRITE);
+	fail_attempt(&write, 10);
+	submit(&read, IO_READ);
+	io_run_fresh(&worker);
+	assert_int_equal(read.io.state, IO_HELD);
+	order_drained(&worker, &map, 1, 1, NULL);
+	fail_attempt(&write, TIMEOUT_MS);
+	order_drained(&worker, &map, 1, 1, NULL);
+	io_run_fresh(&worker);
+	assert_int_equal(write.error, EIO);
+	assert_int_equal(read.error, 0);
+	fail_attempt(&read, 10);
+	assert_int_equal(read.error, EIO);
+}
+
 static void io_fails_at_timeout_if_a_path_is_always_usable(void **state)
 {
 	struct request read;
@@ -199,6 +257,27 @@ static void recovered_path_is_tried_after_the_timeout(void **state)
 	assert_int_equal(read.error, EIO);
 }
 
+static void io_fails_at_timeout_if_other_io_always_fails_its_path(void **state)
+{
+	struct request read;
+	struct io *io = &read.io;
+
+	submit(&read, IO_READ);
+	for (unsigned int i = 0; i <= TIMEOUT_MS / 1000; i++) {
+		assert_int_equal(read.error, 0);
+		list_remove(&io->node);
+		path_hold(io, &path);
+		io->state = IO_DELAYED;
+		list_append(&worker.delayed, &io->node);
+		pass(1000);
+		io_on_delay_timer(&worker, &worker.delay_timer);
+		io_run_fresh(&worker);
+		if (io->state == IO_WAITING)
+			deadline_on_resume(&worker, io);
+	}
+	assert_int_equal(read.error, EIO);
+}
+
 static void io_never_fails_with_no_path_queue(void **state)
 {
 	struct request read;
@@ -221,8 +300,13 @@ int main(void)
 		TEST(returning_path_does_not_restart_timeout),
 		TEST(held_write_fails_although_logins_succeed),
 		TEST(write_drain_with_usable_path_does_not_count),
+		TEST(write_drain_with_unresponsive_path_counts),
+		TEST(write_drain_counts_after_failures_on_all_paths),
+		TEST(first_attempt_on_each_path_leaves_whole_timeout),
+		TEST(held_io_shares_the_deadline_of_the_overlapping_write),
 		TEST(io_fails_at_timeout_if_a_path_is_always_usable),
 		TEST(recovered_path_is_tried_after_the_timeout),
+		TEST(io_fails_at_timeout_if_other_io_always_fails_its_path),
 		TEST(io_never_fails_with_no_path_queue),
 	};
 

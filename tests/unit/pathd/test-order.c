@@ -22,6 +22,7 @@ static int set_up(void **state)
 	list_init(&worker.retries);
 	list_init(&worker.waiting_maps);
 	map = (struct engine_map){ 0 };
+	list_init(&map.paths);
 	list_init(&map.ordered);
 	list_init(&map.undrained);
 	list_init(&map.waiting);
@@ -62,7 +63,6 @@ static void write_error_is_reported_only_after_drain(void **state)
 	};
 
 	list_init(&unacked.node);
-	list_init(&map.paths);
 	list_append(&map.paths, &path.node);
 	path_hold(&unacked, &path);
 	for (unsigned int losses = 0; losses < 2; losses++) {

@@ -330,7 +330,7 @@ static void clients_without_path_leave_memory_for_others(void **state)
 	/* Waiting clients resume when a path recovers, even though no memory was freed. */
 	for (size_t i = 0; i < ARRAY_SIZE(no_path_clients); i++)
 		served -= no_path_clients[i].client.requests;
-	map_on_usable_path(&worker, &lost);
+	map_on_usable_path(&worker, &lost, true);
 	clients_flush(&worker);
 	for (size_t i = 0; i < ARRAY_SIZE(no_path_clients); i++)
 		served += no_path_clients[i].client.requests;
