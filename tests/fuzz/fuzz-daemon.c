@@ -7,21 +7,17 @@
  * default one, that is excused only after a write-drain-timeout event, and the event is allowed only
  * while a path is usable or after a logout.
  */
-#include <assert.h>
-#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
-#include "util/log.h"
 #include "manager/manager.h"
 #include "core/views.h"
 #include "config/config.h"
-#include "util/pool.h"
-#include "store/store.h"
 
 #include "simulation/crash.h"
+#include "simulation/daemon.h"
 #include "simulation/network.h"
 #include "simulation/simulation.h"
 #include "simulation/virtual.h"
@@ -31,33 +27,14 @@
 #define SIMULATION_MS 300000 /* less than the long reinstate-timeout */
 #define OUTAGE_MS 7000       /* more than the default one */
 
-struct daemon {
-	struct pool *pool;
-	struct store *store;
-	struct manager *manager;
-	struct manager_subscription *subscription;
-};
-
 struct harness {
 	struct simulation simulation;
-	struct config *config;
 	struct daemon daemon;
-	sqlite3 *database; /* keeps the in-memory database alive across restarts */
-	uint32_t refuses;  /* bit mask of the portals that refuse connections */
+	uint32_t refuses; /* bit mask of the portals that refuse connections */
 	bool replied;
 	bool default_timeout; /* of reinstate-timeout */
 	bool logged_out;      /* a logout was requested in this run */
 };
-
-static struct secret_key *secret_key;
-
-static void check(int result, const struct fault *fault)
-{
-	if (result >= 0)
-		return;
-	fprintf(stderr, "%s\n", fault->text);
-	abort();
-}
 
 /* ---- the daemon ---- */
 
@@ -78,54 +55,19 @@ static void on_event(void *owner, const struct manager_event *event)
 	simulation_verify_reads(&harness->simulation, false);
 }
 
-static void start_daemon(struct harness *harness)
-{
-	struct daemon *daemon = &harness->daemon;
-	struct manager_setup setup = {
-		.event = harness->simulation.event,
-		.plane_ops = &plane_engine,
-		.config = harness->config,
-		.secret_key = secret_key,
-	};
-	struct fault fault = { 0 };
-
-	check(pool_new(harness->simulation.event, 1, POOL_WITH_STORE, &daemon->pool, &fault),
-	      &fault);
-	check(store_open(simulation_directory(), &daemon->store, &fault), &fault);
-	store_attach(daemon->store, daemon->pool);
-	setup.pool = daemon->pool;
-	setup.store = daemon->store;
-	check(manager_open(&setup, &daemon->manager, &fault), &fault);
-	check(manager_subscribe(daemon->manager, 0, on_event, harness, &daemon->subscription,
-				&fault),
-	      &fault);
-}
-
-static void stop_daemon(struct harness *harness)
-{
-	struct daemon *daemon = &harness->daemon;
-
-	pool_drain(daemon->pool); /* the completion callbacks still need the manager */
-	manager_unsubscribe(daemon->subscription);
-	manager_close(daemon->manager);
-	pool_free(daemon->pool, 0);
-	store_close(daemon->store);
-	*daemon = (struct daemon){ 0 };
-}
-
 static void restart_daemon(struct harness *harness, bool kill)
 {
 	crash_set(kill);
-	stop_daemon(harness);
+	daemon_stop(&harness->daemon);
 	crash_set(false);
-	start_daemon(harness);
+	daemon_start(&harness->daemon, on_event, harness);
 }
 
 static void on_done(void *owner, const struct fault *fault)
 {
 	struct harness *harness = owner;
 
-	check(fault ? fault->code : 0, fault);
+	daemon_check(fault ? fault->code : 0, fault);
 	harness->replied = true;
 }
 
@@ -152,10 +94,11 @@ static void log_in(struct harness *harness, const struct manager_reply *reply)
 	struct manager *manager = harness->daemon.manager;
 	struct fault fault = { 0 };
 
-	check(manager_target_add(manager, TARGET_NAME, portals, PORTALS, &transient, &ignore_reply,
-				 &fault),
-	      &fault);
-	check(manager_login(manager, TARGET_NAME, NULL, 0, &persistent, reply, &fault), &fault);
+	daemon_check(manager_target_add(manager, TARGET_NAME, portals, PORTALS, &transient,
+					&ignore_reply, &fault),
+		     &fault);
+	daemon_check(manager_login(manager, TARGET_NAME, NULL, 0, &persistent, reply, &fault),
+		     &fault);
 }
 
 /* Run the administrator command that @what selects. */
@@ -285,26 +228,17 @@ static void run_step(struct harness *harness)
 static void open_harness(struct harness *harness)
 {
 	struct simulation *simulation = &harness->simulation;
-	struct config *config = config_new();
+	struct config *config = daemon_open(&harness->daemon, simulation->event);
 	const uint32_t rules = input_byte(&simulation->input);
-	char file[100];
 
-	assert(config);
-	harness->config = config;
-	snprintf(config->daemon.run_dir, sizeof(config->daemon.run_dir), "%s",
-		 simulation_directory());
-	strcpy(config->initiator.name, "iqn.2026-01.org.example:player");
 	harness->default_timeout = rules & 4;
 	if (!harness->default_timeout)
 		config->session.reinstate_timeout_ms = 600000;
 	config->session.lun_reset = rules & 1;
 	config->map.no_path = rules & 2 ? PLANE_NO_PATH_TIMEOUT : PLANE_NO_PATH_QUEUE;
 	config->map.no_path_timeout_ms = 5000;
-	snprintf(file, sizeof(file), "%s/pathd.db", simulation_directory());
-	assert(sqlite3_open_v2(file, &harness->database, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
-			       NULL) == SQLITE_OK);
 	network_set(&simulation->target, 0);
-	start_daemon(harness);
+	daemon_start(&harness->daemon, on_event, harness);
 	log_in(harness, &(struct manager_reply){ .done = on_done, .owner = harness });
 	wait_for_reply(harness);
 	simulation->target.passes_ordered = rules & 128;
@@ -327,10 +261,9 @@ static void recover_and_verify(struct harness *harness)
 
 static void close_harness(struct harness *harness)
 {
-	stop_daemon(harness);
+	daemon_stop(&harness->daemon);
 	network_set(NULL, 0);
-	sqlite3_close(harness->database);
-	config_free(harness->config);
+	daemon_close(&harness->daemon);
 	simulation_close(&harness->simulation);
 }
 
@@ -338,12 +271,8 @@ int LLVMFuzzerInitialize(int *argc, char ***argv);
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
-	struct fault fault = { 0 };
-
-	log_start(getenv("SIMULATION_LOG") ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR);
-	check(secret_key_open(simulation_directory(), &secret_key, &fault), &fault);
-	sqlite3_initialize();
-	return sqlite3_vfs_register(sqlite3_vfs_find("memdb"), true);
+	daemon_initialize();
+	return 0;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -17,6 +17,7 @@
 #include "simulation/virtual.h"
 
 #define SESSIONS 3
+#define LUNS 2
 #define MAP 7    /* map ID of LUN 0; LUN n has MAP + n */
 #define PATH 100 /* path ID of LUN 0 on session 0; each LUN has PATHS_APART IDs */
 #define PATHS_APART 10
@@ -38,7 +39,7 @@ struct sim_session {
 	bool up;
 	uint32_t nexus;
 	uint64_t revalidation_seq;
-	struct sim_path paths[TARGET_LUNS];
+	struct sim_path paths[LUNS];
 };
 
 struct harness {
@@ -48,10 +49,10 @@ struct harness {
 	uint32_t config_bits; /* input bits that select the configuration */
 	bool split_io;        /* limit the transfer length, so that I/O is split */
 	bool protected;       /* hold I/O after a reservation conflict until the keys are checked */
-	uint32_t checks[TARGET_LUNS];
+	uint32_t checks[LUNS];
 };
 
-static const char *const maps[TARGET_LUNS] = { "game", "other-game" };
+static const char *const maps[LUNS] = { "game", "other-game" };
 
 /* ---- the manager ---- */
 
@@ -102,7 +103,7 @@ static void publish(struct harness *harness, uint32_t lun)
 
 static void publish_all(struct harness *harness)
 {
-	for (uint32_t lun = 0; lun < TARGET_LUNS; lun++)
+	for (uint32_t lun = 0; lun < LUNS; lun++)
 		publish(harness, lun);
 }
 
@@ -206,7 +207,7 @@ static void log_in(struct harness *harness, uint32_t id)
 	session->nexus++;
 	session->up = true;
 	publish_all(harness);
-	for (uint32_t lun = 0; lun < TARGET_LUNS; lun++)
+	for (uint32_t lun = 0; lun < LUNS; lun++)
 		send_ordered_read(&session->paths[lun]);
 }
 
@@ -215,13 +216,13 @@ static void on_down(void *owner, uint32_t id, uint32_t nexus, enum plane_down re
 {
 	struct harness *harness = owner;
 	struct sim_session *session = &harness->sessions[id];
-	uint64_t luns[TARGET_LUNS];
+	uint64_t luns[LUNS];
 	size_t count;
 
 	assert(session->nexus == nexus);
 	session->up = false;
-	count = plane_engine.session_unacked_luns(harness->plane, id, luns, TARGET_LUNS);
-	assert(count <= TARGET_LUNS);
+	count = plane_engine.session_unacked_luns(harness->plane, id, luns, LUNS);
+	assert(count <= LUNS);
 	while (count-- > 0)
 		session->paths[luns[count] >> 48].lost = nexus;
 }
@@ -374,7 +375,7 @@ static void open_harness(struct harness *harness)
 		struct sim_session *session = &harness->sessions[i];
 
 		session->harness = harness;
-		for (uint32_t lun = 0; lun < TARGET_LUNS; lun++)
+		for (uint32_t lun = 0; lun < LUNS; lun++)
 			session->paths[lun] = (struct sim_path){ .session = session, .lun = lun };
 	}
 	log_in_all(harness);
@@ -387,7 +388,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static struct harness harness;
 
 	memset(&harness, 0, sizeof(harness));
-	simulation_open(&harness.simulation, data, size, maps, TARGET_LUNS);
+	simulation_open(&harness.simulation, data, size, maps, LUNS);
 	open_harness(&harness);
 	for (int i = 0; i < SIMULATION_STEPS_MAX && harness.simulation.input.left > 0; i++)
 		run_step(&harness);

@@ -49,7 +49,8 @@ foreach name : [
   simulation_links += '-Wl,--wrap=' + name
 endforeach
 fuzzers += {'engine' : [engine_dep], 'daemon' : [manager_dep, engine_dep]}
-extra_sources = {'engine' : simulation, 'daemon' : simulation + files('simulation/network.c', 'simulation/pool.c')}
+daemon_simulation = simulation + files('simulation/daemon.c', 'simulation/pool.c')
+extra_sources = {'engine' : simulation, 'daemon' : daemon_simulation + files('simulation/network.c')}
 extra_links = {'engine' : simulation_links, 'daemon' : simulation_links + ['-Wl,--wrap=connect']}
 
 if get_option('fuzzers')

@@ -20,8 +20,6 @@
 #define REPLY_MAGIC 0x67446698
 #define FLAG_FUA 1
 
-enum type { TYPE_READ = 0, TYPE_WRITE = 1, TYPE_FLUSH = 3, TYPE_ZEROES = 6 };
-
 void users_open(struct users *users, const char *socket)
 {
 	memset(users, 0, sizeof(*users));
@@ -126,14 +124,13 @@ static size_t fill_write(struct users *users, struct user_request *request, uint
 	return request->type == TYPE_ZEROES ? 0 : (size_t)request->blocks * TARGET_BLOCK_BYTES;
 }
 
-static void send_request(struct users *users, struct user *user, struct user_request *request,
-			 bool fua)
+static void send_request(struct users *users, struct user *user, struct user_request *request)
 {
-	uint8_t out[REQUEST_BYTES + TARGET_BLOCKS * TARGET_BLOCK_BYTES] = { 0 };
+	uint8_t out[REQUEST_BYTES + TARGET_BLOCKS * TARGET_BLOCK_BYTES];
 	size_t bytes = REQUEST_BYTES;
 
 	put_be32(out, REQUEST_MAGIC);
-	put_be16(out + 4, fua ? FLAG_FUA : 0);
+	put_be16(out + 4, request->fua ? FLAG_FUA : 0);
 	put_be16(out + 6, request->type);
 	put_be64(out + 8, request->cookie);
 	put_be64(out + 16, (uint64_t)request->lba * TARGET_BLOCK_BYTES);
@@ -159,6 +156,7 @@ static void submit_request(struct users *users, struct user *user, struct input 
 		.type = !writes             ? TYPE_READ
 			: (what & 15) == 13 ? TYPE_ZEROES
 					    : TYPE_WRITE,
+		.fua = (what & 15) == 15,
 		.cookie = ++users->cookie,
 		.lba = lba,
 		.blocks = blocks,
@@ -169,7 +167,7 @@ static void submit_request(struct users *users, struct user *user, struct input 
 	}
 	for (uint32_t i = 0; i < request->blocks; i++)
 		request->versions[i] = users->blocks[lba + i].oldest;
-	send_request(users, user, request, (what & 15) == 15);
+	send_request(users, user, request);
 }
 
 void user_step(struct users *users, uint32_t which, struct input *input)
@@ -242,6 +240,7 @@ static size_t parse_reply(struct users *users, struct user *user, const uint8_t 
 	if (error == 0)
 		on_success(users, request, reply + REPLY_BYTES);
 	users->errors += error != 0;
+	request->error = error;
 	complete_request(users, request);
 	return all;
 }

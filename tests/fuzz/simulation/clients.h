@@ -18,10 +18,14 @@
 #define USERS 2
 #define USER_REQUESTS 24
 
+enum user_request_type { TYPE_READ = 0, TYPE_WRITE = 1, TYPE_FLUSH = 3, TYPE_ZEROES = 6 };
+
 struct user_request {
 	bool open;
 	uint16_t type;
+	bool fua;
 	uint64_t cookie;
+	uint32_t error; /* from the reply */
 	uint32_t lba, blocks;
 	uint32_t versions[TARGET_BLOCKS]; /* write: new versions; read: oldest acceptable */
 };

@@ -35,6 +35,7 @@ struct sd_event_source {
 };
 
 struct sd_event {
+	unsigned int references;
 	struct list sources;
 	struct list ended; /* removed sources; freed when no handler is running */
 };
@@ -45,6 +46,7 @@ int sd_event_new(sd_event **out)
 
 	if (!event)
 		return -ENOMEM;
+	event->references = 1;
 	list_init(&event->sources);
 	list_init(&event->ended);
 	*out = event;
@@ -61,12 +63,18 @@ static void free_all(struct list *sources)
 	}
 }
 
+sd_event *sd_event_ref(sd_event *event)
+{
+	event->references++;
+	return event;
+}
+
 sd_event *sd_event_unref(sd_event *event)
 {
-	if (event) {
-		free_all(&event->sources);
-		free_all(&event->ended);
-	}
+	if (!event || --event->references > 0)
+		return NULL;
+	free_all(&event->sources);
+	free_all(&event->ended);
 	free(event);
 	return NULL;
 }
@@ -179,6 +187,16 @@ int sd_event_source_get_time(sd_event_source *source, uint64_t *at_us)
 }
 
 int sd_event_source_set_time_accuracy(sd_event_source *source, uint64_t accuracy_us)
+{
+	return 0;
+}
+
+int sd_event_source_set_priority(sd_event_source *source, int64_t priority)
+{
+	return 0;
+}
+
+int sd_event_source_set_ratelimit(sd_event_source *source, uint64_t interval_us, unsigned int burst)
 {
 	return 0;
 }

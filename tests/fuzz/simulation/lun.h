@@ -9,6 +9,9 @@
 
 #define LUN_RESPONSE_BYTES 64
 
+struct target;
+struct task;
+
 struct lun_rejection {
 	uint8_t key;  /* sense key; 0: the command succeeded */
 	uint16_t asc; /* additional sense code and qualifier */
@@ -20,5 +23,5 @@ struct lun_rejection {
  *
  * Returns the length of the response in @data.
  */
-uint32_t lun_build_response(const uint8_t *cdb, uint8_t data[LUN_RESPONSE_BYTES],
-			    struct lun_rejection *refusal);
+uint32_t lun_build_response(const struct target *target, const struct task *task,
+			    uint8_t data[LUN_RESPONSE_BYTES], struct lun_rejection *refusal);

@@ -2,6 +2,7 @@
 #include "simulation.h"
 
 #include <assert.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -203,4 +204,20 @@ void simulation_finish(struct simulation *simulation, void (*help)(void *owner),
 		virtual_advance_to_timer(simulation->event, 1000);
 	}
 	check_final_state(simulation);
+}
+
+void simulation_trace(const char *format, ...)
+{
+	static int enabled = -1;
+	va_list arguments;
+
+	if (enabled < 0)
+		enabled = getenv("SIMULATION_LOG") != NULL;
+	if (!enabled)
+		return;
+	va_start(arguments, format);
+	fprintf(stderr, "%lu: ", virtual_now_ms());
+	vfprintf(stderr, format, arguments);
+	fputc('\n', stderr);
+	va_end(arguments);
 }

@@ -83,3 +83,6 @@ void simulation_run_stalled(struct simulation *simulation, uint32_t rounds);
  *   automatically
  */
 void simulation_finish(struct simulation *simulation, void (*help)(void *owner), void *owner);
+
+/** simulation_trace - print a line with the virtual time, if SIMULATION_LOG is set. */
+__attribute__((format(printf, 1, 2))) void simulation_trace(const char *format, ...);

@@ -9,7 +9,7 @@
 #include "lun.h"
 
 /* SAM-5, "Task attributes". */
-static bool may_begin(const struct target *target, const struct task *task)
+bool target_may_begin(const struct target *target, const struct task *task)
 {
 	const struct task *older;
 
@@ -18,7 +18,7 @@ static bool may_begin(const struct target *target, const struct task *task)
 	list_for_each(older, &target->tasks, node) {
 		if (older == task)
 			break;
-		if (older->lun != task->lun)
+		if (older->lun != task->lun || older->port.server != task->port.server)
 			continue;
 		if (task->ordered || (older->ordered && !target->passes_ordered))
 			return false;
@@ -81,7 +81,8 @@ static void respond_to_non_io(struct target *target, const struct task *task)
 	uint8_t data[LUN_RESPONSE_BYTES] = { 0 };
 	uint8_t bhs[ISCSI_BHS_BYTES] = { ISCSI_OPCODE_DATA_IN, 0x81 };
 	struct lun_rejection refusal = { 0 };
-	const uint32_t length = MIN_OF(lun_build_response(task->cdb, data, &refusal), task->bytes);
+	const uint32_t length = MIN_OF(lun_build_response(target, task, data, &refusal),
+				       task->bytes);
 
 	if (refusal.key != 0 || length == 0) {
 		target_respond(target, task, refusal.key ? SCSI_CHECK_CONDITION : SCSI_GOOD,
@@ -98,7 +99,7 @@ static void respond_to_non_io(struct target *target, const struct task *task)
 	task->link->stat_sn++;
 }
 
-static void execute_task(struct target *target, struct task *task, uint32_t how)
+void target_execute_task(struct target *target, struct task *task, uint32_t how)
 {
 	const uint32_t blocks = how >= 0x80 ? 1 + (how & 7) : TARGET_BLOCKS;
 
@@ -126,9 +127,10 @@ void target_execute(struct target *target, uint32_t which, uint32_t count, uint3
 			which--;
 			continue;
 		}
-		if (!may_begin(target, task) || (target->delay_orphaned_tasks && !task->link))
+		if (!target_may_begin(target, task) ||
+		    (target->delay_orphaned_tasks && !task->link))
 			continue;
-		execute_task(target, task, how);
+		target_execute_task(target, task, how);
 		count--;
 	}
 }

@@ -10,6 +10,7 @@
 struct task {
 	struct list node;
 	struct target_link *link; /* NULL: the connection is closed, so no response is sent */
+	struct target_port port;
 	uint32_t itt;
 	uint32_t lun;
 	bool ordered;
@@ -19,6 +20,11 @@ struct task {
 	uint32_t bytes;
 	uint32_t got, requested; /* bytes of write data received and requested */
 	uint32_t r2t_sn;
+	/* Only array.c uses these: */
+	const struct connection *connection;
+	uint64_t sequence;   /* position among all PDUs that the initiator has sent */
+	uint64_t checked_ms; /* when it had all its data and was checked for errors; 0: not yet */
+	uint32_t rejection;  /* the result of that check */
 	uint8_t data[];
 };
 
@@ -28,6 +34,21 @@ static inline bool is_write(const struct task *task)
 }
 
 void target_free_task(struct task *task);
+
+/**
+ * target_close_link - close a connection. Its fully received commands stay queued and may still
+ * reach the disk. Writes with missing data are discarded.
+ */
+void target_close_link(struct target *target, struct target_link *link);
+
+/** target_process_pdu - process one complete PDU. A new command becomes the last of ->tasks. */
+void target_process_pdu(struct target *target, struct target_link *link, const uint8_t *pdu);
+
+/** target_may_begin - return whether @task has all its data, and no older task blocks it. */
+bool target_may_begin(const struct target *target, const struct task *task);
+
+/** target_execute_task - execute @task, and free it if it is complete. @how: see target_execute(). */
+void target_execute_task(struct target *target, struct task *task, uint32_t how);
 
 /**
  * target_find_link - return connection number @which modulo their count, or NULL if there is no

@@ -26,7 +26,7 @@ static void corrupt_header(struct target *target, uint8_t *bhs)
 void target_send_pdu(struct target *target, struct target_link *link, uint8_t *bhs,
 		     const void *data, uint32_t bytes)
 {
-	uint8_t pdu[ISCSI_BHS_BYTES + TARGET_BLOCKS * TARGET_BLOCK_BYTES] = { 0 };
+	uint8_t pdu[ISCSI_BHS_BYTES + TARGET_BLOCKS * TARGET_BLOCK_BYTES];
 
 	assert(bytes + pad4(bytes) <= sizeof(pdu) - ISCSI_BHS_BYTES);
 	if (!target->shut)
@@ -38,8 +38,14 @@ void target_send_pdu(struct target *target, struct target_link *link, uint8_t *b
 	memcpy(pdu, bhs, ISCSI_BHS_BYTES);
 	if (bytes > 0)
 		memcpy(pdu + ISCSI_BHS_BYTES, data, bytes);
+	memset(pdu + ISCSI_BHS_BYTES + bytes, 0, pad4(bytes));
 	if (target->hostile && input_byte(target->input) >= 0xf0)
 		corrupt_header(target, pdu);
+	if (target->transport) {
+		target->transport->send(link->connection, pdu,
+					ISCSI_BHS_BYTES + bytes + pad4(bytes));
+		return;
+	}
 	/* Drop the PDU if the socket is closed or full. The initiator has to detect that. */
 	if (send(link->fd, pdu, ISCSI_BHS_BYTES + bytes + pad4(bytes),
 		 MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
@@ -52,7 +58,6 @@ void target_send_empty_response(struct target *target, struct target_link *link,
 	uint8_t bhs[ISCSI_BHS_BYTES] = { (uint8_t)opcode, 0x80 };
 
 	put_be32(bhs + 16, itt);
-	put_be32(bhs + 20, opcode == ISCSI_OPCODE_NOP_IN ? ISCSI_TAG_NONE : 0);
 	target_send_pdu(target, link, bhs, NULL, 0);
 	link->stat_sn++;
 }

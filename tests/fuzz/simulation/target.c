@@ -18,6 +18,8 @@ void target_open(struct target *target, struct input *input)
 {
 	memset(target, 0, sizeof(*target));
 	target->input = input;
+	target->lun_count = 1;
+	target->segment_bytes = TARGET_SEGMENT_BYTES;
 	list_init(&target->links);
 	list_init(&target->tasks);
 }
@@ -28,11 +30,7 @@ void target_free_task(struct task *task)
 	free(task);
 }
 
-/*
- * Close a connection. Its fully received commands stay queued and may still reach the disk. Writes
- * with missing data are discarded.
- */
-static void close_link(struct target *target, struct target_link *link)
+void target_close_link(struct target *target, struct target_link *link)
 {
 	struct task *task, *after;
 
@@ -44,19 +42,22 @@ static void close_link(struct target *target, struct target_link *link)
 			target_free_task(task);
 	}
 	list_remove(&link->node);
-	close(link->fd);
+	if (target->transport)
+		target->transport->close(link->connection);
+	else
+		close(link->fd);
 	free(link);
 }
 
 void target_close(struct target *target)
 {
 	while (!list_empty(&target->links))
-		close_link(target, list_first(&target->links, struct target_link, node));
+		target_close_link(target, list_first(&target->links, struct target_link, node));
 	while (!list_empty(&target->tasks))
 		target_free_task(list_first(&target->tasks, struct task, node));
 }
 
-static struct target_link *add_link(struct target *target, int fd)
+struct target_link *target_accept(struct target *target, int fd)
 {
 	struct target_link *link = calloc(1, sizeof(*link));
 
@@ -75,20 +76,17 @@ static void log_in(struct target *target, struct target_link *link, uint64_t nex
 	struct target_link *other, *after;
 
 	list_for_each_safe(other, after, &target->links, node)
-		if (other->logged_in && other->nexus == nexus)
-			close_link(target, other);
+		if (other->logged_in && other->nexus == nexus &&
+		    other->port.server == link->port.server &&
+		    other->port.tag_offset == link->port.tag_offset)
+			target_close_link(target, other);
 	link->logged_in = true;
 	link->nexus = nexus;
 }
 
 void target_attach(struct target *target, uint64_t nexus, int fd)
 {
-	log_in(target, add_link(target, fd), nexus);
-}
-
-void target_accept(struct target *target, int fd)
-{
-	add_link(target, fd);
+	log_in(target, target_accept(target, fd), nexus);
 }
 
 static uint32_t count_links(const struct target *target)
@@ -122,7 +120,7 @@ void target_disconnect(struct target *target, uint32_t which, bool arrives)
 	if (link && arrives)
 		shutdown(link->fd, SHUT_WR);
 	else if (link)
-		close_link(target, link);
+		target_close_link(target, link);
 }
 
 /* Check that the command is within the LUN and that its transfer length matches its block count. */
@@ -151,6 +149,7 @@ static void on_command(struct target *target, struct target_link *link, const ui
 
 	assert(task && bytes <= expected);
 	task->link = link;
+	task->port = link->port;
 	task->itt = get_be32(bhs + 16);
 	task->lun = lun_of(bhs);
 	task->ordered = (bhs[1] & 7) == 2;
@@ -210,7 +209,8 @@ static bool is_aborted_by(const struct task *task, const struct target_link *lin
 
 	if (function == ISCSI_TASK_ABORT_TASK)
 		return task->link == link && task->itt == get_be32(bhs + 20);
-	return task->lun == lun_of(bhs) && (task->link == link || function == ISCSI_TASK_LUN_RESET);
+	return task->lun == lun_of(bhs) && task->port.server == link->port.server &&
+	       (task->link == link || function == ISCSI_TASK_LUN_RESET);
 }
 
 static void on_task_management(struct target *target, struct target_link *link, const uint8_t *bhs)
@@ -227,15 +227,16 @@ static void on_task_management(struct target *target, struct target_link *link, 
 static void on_login(struct target *target, struct target_link *link, const uint8_t *request,
 		     const uint8_t *data, uint32_t bytes)
 {
-	static const struct {
+	const struct {
 		const char *offer, *response;
+		uint32_t value; /* follows ->response unless it is 0 */
 	} keys[] = {
-		{ "AuthMethod=", "AuthMethod=None" },
-		{ "InitiatorName=", "TargetPortalGroupTag=1" },
-		{ "MaxRecvDataSegmentLength=", "MaxRecvDataSegmentLength=2048" },
-		{ "InitialR2T=", "InitialR2T=No" },
-		{ "MaxBurstLength=", "MaxBurstLength=4096" },
-		{ "FirstBurstLength=", "FirstBurstLength=3072" },
+		{ "AuthMethod=", "AuthMethod=None", 0 },
+		{ "InitiatorName=", "TargetPortalGroupTag=", 1U + link->port.tag_offset },
+		{ "MaxRecvDataSegmentLength=", "MaxRecvDataSegmentLength=", target->segment_bytes },
+		{ "InitialR2T=", "InitialR2T=No", 0 },
+		{ "MaxBurstLength=", "MaxBurstLength=", TARGET_MAX_BURST_BYTES },
+		{ "FirstBurstLength=", "FirstBurstLength=", TARGET_FIRST_BURST_BYTES },
 	};
 	uint8_t bhs[ISCSI_BHS_BYTES] = { ISCSI_OPCODE_LOGIN_RESPONSE, request[1] & 0x8f };
 	char text[LOGIN_TEXT_BYTES];
@@ -246,16 +247,29 @@ static void on_login(struct target *target, struct target_link *link, const uint
 	memcpy(bhs + 16, request + 16, 4);
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (memmem(data, bytes, keys[i].offer, strlen(keys[i].offer)))
-			length += 1 + (size_t)sprintf(text + length, "%s", keys[i].response);
+			length += 1 + (size_t)sprintf(text + length, "%s%.0u", keys[i].response,
+						      keys[i].value);
 	if ((bhs[1] & 0x83) == 0x83) /* transition to full feature phase */
 		log_in(target, link, get_be64(request + 6) & 0xffffffffffff);
 	target_send_pdu(target, link, bhs, text, (uint32_t)length);
 	link->stat_sn++;
 }
 
-static void on_pdu(struct target *target, struct target_link *link, const uint8_t *bhs,
-		   const uint8_t *data, uint32_t bytes)
+static void on_ping(struct target *target, struct target_link *link, uint32_t itt,
+		    const uint8_t *data, uint32_t bytes)
 {
+	uint8_t bhs[ISCSI_BHS_BYTES] = { ISCSI_OPCODE_NOP_IN, 0x80 };
+
+	put_be32(bhs + 16, itt);
+	put_be32(bhs + 20, ISCSI_TAG_NONE);
+	target_send_pdu(target, link, bhs, data, target->omits_nop_data ? 0 : bytes);
+	link->stat_sn++;
+}
+
+void target_process_pdu(struct target *target, struct target_link *link, const uint8_t *bhs)
+{
+	const uint8_t *data = bhs + ISCSI_BHS_BYTES;
+	const uint32_t bytes = get_be24(bhs + 5);
 	const enum iscsi_opcode opcode = bhs[0] & 0x3f;
 	const uint32_t itt = get_be32(bhs + 16);
 
@@ -275,7 +289,7 @@ static void on_pdu(struct target *target, struct target_link *link, const uint8_
 	else if (opcode == ISCSI_OPCODE_LOGOUT_REQUEST)
 		target_send_empty_response(target, link, ISCSI_OPCODE_LOGOUT_RESPONSE, itt);
 	else if (opcode == ISCSI_OPCODE_NOP_OUT && itt != ISCSI_TAG_NONE)
-		target_send_empty_response(target, link, ISCSI_OPCODE_NOP_IN, itt);
+		on_ping(target, link, itt, data, bytes);
 	else
 		assert(opcode == ISCSI_OPCODE_NOP_OUT || target->hostile);
 }
@@ -290,10 +304,10 @@ static void parse(struct target *target, struct target_link *link)
 		const uint32_t bytes = get_be24(bhs + 5);
 		const size_t all = ISCSI_BHS_BYTES + bytes + pad4(bytes);
 
-		assert(bhs[4] == 0 && (bytes <= TARGET_SEGMENT_BYTES || !link->logged_in));
+		assert(bhs[4] == 0 && (bytes <= target->segment_bytes || !link->logged_in));
 		if (link->in_bytes - at < all)
 			break;
-		on_pdu(target, link, bhs, bhs + ISCSI_BHS_BYTES, bytes);
+		target_process_pdu(target, link, bhs);
 		at += all;
 	}
 	link->in_bytes -= at;
@@ -309,7 +323,7 @@ void target_receive(struct target *target, uint32_t which, size_t bytes)
 		const ssize_t got = recv(link->fd, link->in + link->in_bytes, room, MSG_DONTWAIT);
 
 		if (got == 0) {
-			close_link(target, link);
+			target_close_link(target, link);
 			return;
 		}
 		if (got < 0)

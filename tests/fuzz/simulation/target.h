@@ -18,7 +18,8 @@
 
 #include "input.h"
 
-#define TARGET_LUNS 2 /* numbered from 0; REPORT LUNS lists only LUN 0 */
+#define TARGET_LUNS 3        /* numbered from 0 */
+#define TARGET_PORT_GROUPS 4 /* ALUA target port groups, numbered from 0 */
 #define TARGET_BLOCKS 32
 #define TARGET_BLOCK_BYTES 512
 #define TARGET_WINDOW 24 /* size of the command window */
@@ -26,11 +27,21 @@
 #define TARGET_FIRST_BURST_BYTES 3072
 #define TARGET_MAX_BURST_BYTES 4096
 
-#define TARGET_PORT_GROUP 1
 #define TARGET_NAME "iqn.2026-01.org.example:game"
+
+struct connection;
+
+/** Where a connection enters the target. A target with one controller leaves this zeroed. */
+struct target_port {
+	uint32_t server;     /* ports of one server share their sessions and their task sets */
+	uint16_t tag_offset; /* the portal group tag minus 1 */
+	uint16_t group;      /* ALUA target port group */
+};
 
 struct target_link {
 	struct list node;
+	struct target_port port;
+	struct connection *connection; /* with ->transport; otherwise ->fd is used */
 	bool logged_in;
 	uint64_t nexus; /* valid if logged_in; a new login with this number replaces it */
 	int fd;
@@ -41,7 +52,20 @@ struct target_link {
 	size_t in_bytes;
 };
 
+/** Replaces the sockets of a target. */
+struct target_transport {
+	void (*send)(struct connection *connection, const uint8_t *pdu, size_t bytes);
+	/** The target has closed the connection, and frees its link after this call. */
+	void (*close)(struct connection *connection);
+};
+
 struct target {
+	const struct target_transport *transport; /* NULL: each link has a socket */
+	uint32_t lun_count;                       /* listed by REPORT LUNS; default 1 */
+	uint32_t group_count;                     /* 0: no ALUA */
+	uint8_t alua_states[TARGET_LUNS][TARGET_PORT_GROUPS];
+	uint32_t segment_bytes; /* its MaxRecvDataSegmentLength */
+	bool omits_nop_data;    /* a NOP-In does not echo the data of the NOP-Out */
 	struct input *input;
 	bool hostile;
 	bool passes_ordered;       /* newer commands may overtake an ORDERED command */
@@ -63,7 +87,7 @@ void target_close(struct target *target);
 void target_attach(struct target *target, uint64_t nexus, int fd);
 
 /** target_accept - add a connection that has yet to log in, and take ownership of @fd. */
-void target_accept(struct target *target, int fd);
+struct target_link *target_accept(struct target *target, int fd);
 
 /**
  * target_receive - receive and process up to @bytes on connection number @which, modulo the number

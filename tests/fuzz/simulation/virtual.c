@@ -56,7 +56,7 @@ void virtual_advance_us(uint64_t us)
 	virtual_state.now_ns += us * 1000;
 }
 
-void virtual_advance_to_timer(struct sd_event *event, uint64_t most_ms)
+uint64_t virtual_next_timer_ns(struct sd_event *event, uint64_t most_ms)
 {
 	const uint64_t last_ns = virtual_state.now_ns + most_ms * NS_PER_MS;
 	const uint64_t next_us = loop_next_us(event);
@@ -64,7 +64,12 @@ void virtual_advance_to_timer(struct sd_event *event, uint64_t most_ms)
 
 	if (next_us < next_ns / 1000)
 		next_ns = next_us * 1000;
-	virtual_state.now_ns = MAX_OF(virtual_state.now_ns, next_ns);
+	return MAX_OF(virtual_state.now_ns, next_ns);
+}
+
+void virtual_advance_to_timer(struct sd_event *event, uint64_t most_ms)
+{
+	virtual_state.now_ns = virtual_next_timer_ns(event, most_ms);
 }
 
 /*
@@ -88,7 +93,7 @@ int __real_clock_gettime(clockid_t clock, struct timespec *at);
 int __wrap_clock_gettime(clockid_t clock, struct timespec *at);
 int __wrap_clock_gettime(clockid_t clock, struct timespec *at)
 {
-	if (!virtual_state.on || clock != CLOCK_MONOTONIC)
+	if (!virtual_state.on || (clock != CLOCK_MONOTONIC && clock != CLOCK_REALTIME))
 		return __real_clock_gettime(clock, at);
 	*at = (struct timespec){ (time_t)(virtual_state.now_ns / 1000000000),
 				 (long)(virtual_state.now_ns % 1000000000) };

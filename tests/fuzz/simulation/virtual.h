@@ -16,7 +16,7 @@
 struct sd_event;
 
 /**
- * virtual_begin - reset the simulated state. Until virtual_end(), CLOCK_MONOTONIC and new threads
+ * virtual_begin - reset the simulated state. Until virtual_end(), the clocks and new threads
  * are simulated.
  */
 void virtual_begin(void);
@@ -27,6 +27,9 @@ void virtual_advance_us(uint64_t us);
 
 /** virtual_advance_to_timer - advance the clock to the next timer, but by at most @most_ms. */
 void virtual_advance_to_timer(struct sd_event *event, uint64_t most_ms);
+
+/** virtual_next_timer_ns - return the time to which virtual_advance_to_timer() would advance. */
+uint64_t virtual_next_timer_ns(struct sd_event *event, uint64_t most_ms);
 
 /** virtual_run_thread - run the I/O thread until it would block. */
 void virtual_run_thread(void);
