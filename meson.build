@@ -66,7 +66,7 @@ if get_option('tests')
   cmocka_dep = dependency('cmocka')
   subdir('tests')
 endif
-if get_option('fuzzers') or (get_option('tests') and get_option('unit-tests'))
+if get_option('fuzzers') or get_option('tests')
   subdir('tests/fuzz')
 endif
 

@@ -53,6 +53,20 @@ daemon_simulation = simulation + files('simulation/daemon.c', 'simulation/pool.c
 extra_sources = {'engine' : simulation, 'daemon' : daemon_simulation + files('simulation/network.c')}
 extra_links = {'engine' : simulation_links, 'daemon' : simulation_links + ['-Wl,--wrap=connect']}
 
+# The same daemon under lasting faults that a seed selects; see simulation/rules.h.
+executable(
+  'simulate-faults',
+  files('simulate-faults.c', 'simulation/array.c', 'simulation/rules-drain.c', 'simulation/rules-status.c', 'simulation/rules.c',
+        'simulation/scenario.c', 'simulation/tcp.c') + daemon_simulation,
+  include_directories : include_dir,
+  dependencies : [control_dep, manager_dep, engine_dep],
+  link_args : simulation_links + '-Wl,--wrap=close,--wrap=connect,--wrap=getsockopt,--wrap=send,--wrap=sendmsg',
+)
+
+if not get_option('fuzzers') and not get_option('unit-tests')
+  subdir_done()
+endif
+
 if get_option('fuzzers')
   driver = declare_dependency(compile_args : '-fsanitize=fuzzer', link_args : '-fsanitize=fuzzer')
 else
