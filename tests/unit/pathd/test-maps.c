@@ -436,8 +436,7 @@ static void refresh_users(dev_t other)
 {
 	struct dm_map *map = dm_map_by_id(maps, 1);
 
-	map->others[0] = other;
-	map->other_count = other != 0;
+	dm_map_set_others(map, &other, other != 0);
 	dm_map_refresh_users(map);
 }
 
