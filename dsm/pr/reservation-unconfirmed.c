@@ -283,6 +283,9 @@ bool reservation_test_unlisted(struct dsm_reservation *pr)
 {
 	if (!pr->preempt_reported || !pr->observed.status_fresh || !pr->observed.status_complete)
 		return false;
+	/* The test proves nothing if a new registration may apply to all ports of this node. */
+	if (pr->observed.own_earlier == 0 && may_all_be_new(pr) && reservation_may_be_fenced(pr))
+		return false;
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
