@@ -32,7 +32,7 @@ for policy; do
 	wait_until 60 traffic_runs
 	in_target tc qdisc add dev t1 root netem delay "${delay_ms}ms"
 	since=$(epoch_ms) marginal_ms=''
-	! wait_until 30 is_marginal || marginal_ms=$(($(epoch_ms) - since))
+	! wait_until 9 is_marginal || marginal_ms=$(($(epoch_ms) - since))
 	kill "$spawned"
 	wait "$spawned"
 	echo "sample $policy alone=$alone slow=$(iops) marginal_ms=$marginal_ms"
