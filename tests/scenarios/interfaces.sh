@@ -8,7 +8,7 @@ if [ -z "${own_network:-}" ]; then
 fi
 mount -t sysfs sysfs /sys # sysfs shows the interfaces of the network namespace that mounted it
 . "$(dirname "$0")/lib.sh" "$1"
-needs tgtd tgtadm fio jq ip nsenter
+needs tgtd tgtadm fio jq ip ss nsenter
 
 # ---- the network ----
 
@@ -144,7 +144,12 @@ check "one portal: I/O starts" start_traffic 600 '[writes]' rw=randwrite offset=
 drain_logins() { event_count session-reinstated-elsewhere; }
 drain_logins_exceed() { [ "$(drain_logins)" -gt "$1" ]; } # N
 drain_logins_before=$(drain_logins)
+# A loss of carrier closes the connection immediately, so drop its packets until a write is in flight.
+has_unacked_write() { ss -Htn state established src 10.9.0.1 | awk '$2 >= 4096 { found = 1 } END { exit !found }'; }
+in_target_netns ip link set t0 nomaster
+check "one portal: a write on i0 is unacknowledged" wait_until 20 has_unacked_write
 pull 0
+in_target_netns ip link set t0 master br0
 check "one portal: a path fails when i0 is disconnected" wait_until 20 has_usable "$map" 1
 check "one portal: the write drain uses the other interface" wait_until 4 drain_logins_exceed "$drain_logins_before"
 check "one portal: I/O continues on the other interface" io_completes
