@@ -15,7 +15,7 @@
  * ROW(NAME, number, option, member, column, min, max, words, value, help)
  *
  * - number: bit in the mask and index of the value, also in the database. Never change or reuse
- *   one. 11 to 30 are free.
+ *   one. 22 to 30 are free.
  * - option: name in pathctl
  * - member: field of LoginOptions in org.pathd.varlink
  * - column: database column, created automatically
@@ -38,7 +38,40 @@
 	ROW(SCAN, 8, "scan", "scan", "scan", 0, 1, login_scans,                                       \
 	    "WHICH", "all: create a map for every LUN; manual: only after `pathctl lun attach`")      \
 	ROW(QUEUE_DEPTH, 10, "queue-depth", "queue_depth", "queue_depth", 1, 4096, NULL,              \
-	    "N", "maximum outstanding commands per session: 1 to 4096")
+	    "N", "maximum outstanding commands per session: 1 to 4096")                               \
+	ROW(NOP_TIMEOUT, 11, "nop-timeout", "nop_timeout_ms",                                         \
+	    "nop_timeout_ms", 100, 600000, NULL,                                                      \
+	    "MS", "close a connection whose target is silent for this long: 100 to 600000")           \
+	ROW(NOP_INTERVAL, 12, "nop-interval", "nop_interval_ms",                                      \
+	    "nop_interval_ms", 100, 600000, NULL,                                                     \
+	    "MS", "idle time before a NOP-Out ping: 100 to 600000")                                   \
+	ROW(ABORT_TIMEOUT, 13, "abort-timeout", "abort_timeout_ms",                                   \
+	    "abort_timeout_ms", 100, 600000, NULL,                                                    \
+	    "MS", "time limit for an abort or LUN reset: 100 to 600000")                              \
+	ROW(LOGIN_TIMEOUT, 14, "login-timeout", "login_timeout_ms",                                   \
+	    "login_timeout_ms", 100, 600000, NULL,                                                    \
+	    "MS", "time limit for connecting and logging in: 100 to 600000")                          \
+	ROW(RECOVERY_TIMEOUT, 15, "recovery-timeout", "recovery_timeout",                             \
+	    "recovery_timeout", 1, 86400, NULL,                                                       \
+	    "SECONDS", "how long I/O to a disk without a map waits in an outage: 1 to 86400")         \
+	ROW(MAX_RECV_SEGMENT, 16, "max-recv-segment", "max_recv_segment",                             \
+	    "max_recv_segment", 512, 16777215, NULL,                                                  \
+	    "BYTES", "MaxRecvDataSegmentLength: 512 to 16777215")                                     \
+	ROW(MAX_BURST, 17, "max-burst", "max_burst",                                                  \
+	    "max_burst", 512, 16777215, NULL,                                                         \
+	    "BYTES", "MaxBurstLength: 512 to 16777215")                                               \
+	ROW(FIRST_BURST, 18, "first-burst", "first_burst",                                            \
+	    "first_burst", 512, 16777215, NULL,                                                       \
+	    "BYTES", "FirstBurstLength: 512 to 16777215")                                             \
+	ROW(MAX_OUTSTANDING_R2T, 19, "max-outstanding-r2t", "max_outstanding_r2t",                    \
+	    "max_outstanding_r2t", 1, 65535, NULL,                                                    \
+	    "N", "MaxOutstandingR2T: 1 to 65535")                                                     \
+	ROW(INITIAL_R2T, 20, "initial-r2t", "initial_r2t",                                            \
+	    "initial_r2t", 0, 1, login_booleans,                                                      \
+	    "WHICH", "InitialR2T: yes or no")                                                         \
+	ROW(IMMEDIATE_DATA, 21, "immediate-data", "immediate_data",                                   \
+	    "immediate_data", 0, 1, login_booleans,                                                   \
+	    "WHICH", "ImmediateData: yes or no")
 /* clang-format on */
 
 enum login_option_number {
@@ -74,6 +107,7 @@ enum login_scan_mode {
 };
 
 static const char *const login_scans[] = { "all", "manual" };
+static const char *const login_booleans[] = { "no", "yes" };
 
 static const struct login_option login_option_table[] = {
 #define LOGIN_OPTION_ROW(name, number, option, member, column, min, max, words, ...) \

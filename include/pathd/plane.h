@@ -75,13 +75,20 @@ struct plane_session_names {
 	char interface[PLANE_INTERFACE_SIZE];
 };
 
-/** Timeouts of a session, in milliseconds. */
+#define PLANE_RECOVERY_TIMEOUT_S 120 /* the kernel's default for recovery_tmo */
+
+/** Timeouts of a session. */
 struct plane_session_timers {
 	uint32_t path_timeout_ms;    /* see iscsi-liveness.h; 100 .. 600000 */
 	uint32_t nop_timeout_ms;     /* see iscsi-liveness.h; at most 600000 */
 	uint32_t nop_interval_ms;    /* idle this long: send a NOP-Out; 100 .. 600000 */
 	uint32_t command_timeout_ms; /* abort a read or write after this; 1000 .. 600000 */
 	uint32_t abort_timeout_ms;   /* drop the connection if an abort or reset takes longer */
+	/*
+	 * How long I/O to a disk without a map waits in an outage. 0: the value with which the
+	 * session was adopted, or PLANE_RECOVERY_TIMEOUT_S.
+	 */
+	uint32_t recovery_timeout_s;
 };
 
 static inline struct iscsi_liveness_timers plane_liveness_timers(

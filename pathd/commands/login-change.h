@@ -39,6 +39,7 @@ struct login_change {
 	bool explicit_portals;      /* the user listed the portals explicitly */
 	bool allow_undiscovered;    /* the portals need not be known from discovery */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares the login; "": none */
+	bool resets_omitted;        /* options that the command omits lose their current values */
 	bool persistent;
 	bool only_store;
 	bool modifies_records; /* the command creates or modifies a record */

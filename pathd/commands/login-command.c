@@ -197,7 +197,8 @@ static int check_files(const struct login_change *change, const struct target *t
 {
 	const struct login_record *record;
 
-	if (change->file[0] || !has_any_option(&change->explicit_options))
+	if (change->file[0] ||
+	    !(change->resets_omitted || has_any_option(&change->explicit_options)))
 		return 0;
 	list_for_each(record, &target->login_records, of_target)
 		if (is_portal_selected(change, &record->address) &&
@@ -397,6 +398,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	change->allow_undiscovered = options && options->allow_unknown_portals && portal_count > 0;
 	if (options && options->file)
 		snprintf(change->file, sizeof(change->file), "%s", options->file);
+	change->resets_omitted = change->file[0] || (options && options->replace);
 	change->omitted_credentials = options_credentials_omitted(options);
 	change->only_store = options && options->persistent_only;
 	change->persistent = options && (options->persistent || options->persistent_only);

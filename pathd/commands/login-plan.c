@@ -111,13 +111,13 @@ static void resolve_credentials(const struct target *target, const struct iscsi_
 }
 
 /*
- * Returns the mask of options to reset. A command keeps the options that it omits, but a
+ * Returns the mask of options to reset. A command normally keeps the options that it omits, but a
  * configuration file specifies all of them.
  */
 static uint32_t options_to_reset(const struct login_change *change,
 				 const struct store_options *options)
 {
-	return change->file[0] ? options_omitted(options, &change->explicit_options) : 0;
+	return change->resets_omitted ? options_omitted(options, &change->explicit_options) : 0;
 }
 
 static void amend_record(const struct login_change *change, const struct login_record *record,

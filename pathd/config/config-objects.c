@@ -311,17 +311,12 @@ static int set_flag(const char *key, const char *value, bool *out, struct fault 
 static int unknown_option(const struct config_object *declared, const char *key,
 			  struct fault *fault)
 {
-	char others[200] = "";
-
-	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++)
-		snprintf(others + strlen(others), sizeof(others) - strlen(others), ", %s",
-			 login_option_table[i].option);
 	return fault_set(fault, -EINVAL,
 			 "%s: unknown option in [%s %.60s]; valid options: %suser, "
-			 "secret-file, one-way, target-user, target-secret-file%s",
+			 "secret-file, one-way, target-user, target-secret-file, and the "
+			 "login options in pathd.conf(5)",
 			 key, kind_name(declared->kind), declared->name,
-			 declared->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "",
-			 others);
+			 declared->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "");
 }
 
 static int set_login(struct config_object *declared, const char *key, const char *value,

@@ -86,6 +86,7 @@ static void on_login(struct call *call)
 	options.manager.from = from;
 	options.manager.initiator = call_text(call, "initiator");
 	options.manager.amend = call_flag(call, "amend");
+	options.manager.replace = call_flag(call, "replace");
 	options.manager.allow_unknown_portals = call_flag(call, "no_discovery");
 	options.manager.persistent_only = call_flag(call, "persistent_only");
 	options.manager.persistent = call_flag(call, "persistent") ||

@@ -121,6 +121,7 @@ struct manager_login_options {
 	const char *initiator;
 	bool persistent;            /* login: store it first, and repeat it at every start */
 	bool persistent_only;       /* login: only store it, do not log in now */
+	bool replace;               /* login: reset the options that are not in ->values */
 	const char *file;           /* configuration file that declares it; NULL: a command */
 	bool allow_unknown_portals; /* login: accept portals that are not known for the target */
 	bool discovered;            /* login: the portals come from discovery, not from the user */

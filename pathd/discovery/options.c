@@ -314,38 +314,78 @@ static int plan_auth(struct manager *manager, const struct store_options *option
 	return code;
 }
 
-uint32_t options_value(const struct manager *manager, const struct store_options *options,
-		       enum login_option_number number)
+static uint32_t configured_value(const struct manager *manager, enum login_option_number number)
 {
 	const struct config_session *config = &manager->setup.config->session;
-	uint32_t configured = 0;
 
 	switch (number) { /* no default, so that the compiler warns about a missing option */
 	case LOGIN_HEADER_DIGEST:
-		configured = config->offer.header_digest;
-		break;
+		return config->offer.header_digest;
 	case LOGIN_DATA_DIGEST:
-		configured = data_offer(manager);
-		break;
+		return data_offer(manager);
 	case LOGIN_TIME2WAIT:
-		configured = config->offer.time2wait_s;
-		break;
+		return config->offer.time2wait_s;
 	case LOGIN_TIME2RETAIN:
-		configured = config->offer.time2retain_s;
-		break;
+		return config->offer.time2retain_s;
 	case LOGIN_PATH_TIMEOUT:
-		configured = config->timers.path_timeout_ms;
-		break;
+		return config->timers.path_timeout_ms;
 	case LOGIN_QUEUE_DEPTH:
-		configured = config->queue_depth;
-		break;
+		return config->queue_depth;
 	case LOGIN_SCAN:
-		configured = config->scan;
-		break;
+		return config->scan;
+	case LOGIN_NOP_TIMEOUT:
+		return config->timers.nop_timeout_ms;
+	case LOGIN_NOP_INTERVAL:
+		return config->timers.nop_interval_ms;
+	case LOGIN_ABORT_TIMEOUT:
+		return config->timers.abort_timeout_ms;
+	case LOGIN_LOGIN_TIMEOUT:
+		return config->login_timeout_ms;
+	case LOGIN_RECOVERY_TIMEOUT:
+		return PLANE_RECOVERY_TIMEOUT_S;
+	case LOGIN_MAX_RECV_SEGMENT:
+		return config->offer.max_recv_data_segment_length;
+	case LOGIN_MAX_BURST:
+		return config->offer.max_burst_length;
+	case LOGIN_FIRST_BURST:
+		return config->offer.first_burst_length;
+	case LOGIN_MAX_OUTSTANDING_R2T:
+		return config->offer.max_outstanding_r2t;
+	case LOGIN_INITIAL_R2T:
+		return config->offer.initial_r2t;
+	case LOGIN_IMMEDIATE_DATA:
+		return config->offer.immediate_data;
 	case LOGIN_NUMBERS:
 		break;
 	}
-	return login_value(&options->values, number, configured);
+	return 0;
+}
+
+uint32_t options_value(const struct manager *manager, const struct store_options *options,
+		       enum login_option_number number)
+{
+	return login_value(&options->values, number, configured_value(manager, number));
+}
+
+static void plan_offer(const struct manager *manager, const struct store_options *options,
+		       struct login_plan *plan)
+{
+	plan->offer = manager->setup.config->session.offer;
+	plan->offer.header_digest = options_value(manager, options, LOGIN_HEADER_DIGEST);
+	plan->offer.data_digest = options_value(manager, options, LOGIN_DATA_DIGEST);
+	plan->offer.time2wait_s = (uint16_t)options_value(manager, options, LOGIN_TIME2WAIT);
+	plan->offer.time2retain_s = (uint16_t)options_value(manager, options, LOGIN_TIME2RETAIN);
+	plan->offer.max_recv_data_segment_length = options_value(manager, options,
+								 LOGIN_MAX_RECV_SEGMENT);
+	plan->offer.max_burst_length = options_value(manager, options, LOGIN_MAX_BURST);
+	plan->offer.first_burst_length = options_value(manager, options, LOGIN_FIRST_BURST);
+	/* The two lengths can come from different sources. RFC 7143, 13.14. */
+	if (plan->offer.first_burst_length > plan->offer.max_burst_length)
+		plan->offer.first_burst_length = plan->offer.max_burst_length;
+	plan->offer.max_outstanding_r2t = (uint16_t)options_value(manager, options,
+								  LOGIN_MAX_OUTSTANDING_R2T);
+	plan->offer.initial_r2t = options_value(manager, options, LOGIN_INITIAL_R2T);
+	plan->offer.immediate_data = options_value(manager, options, LOGIN_IMMEDIATE_DATA);
 }
 
 int options_plan(struct manager *manager, const struct store_options *options,
@@ -358,13 +398,9 @@ int options_plan(struct manager *manager, const struct store_options *options,
 	memcpy(plan->initiator_alias, config->initiator.alias, sizeof(plan->initiator_alias));
 	memcpy(plan->initiator_name, options_initiator(manager, options),
 	       sizeof(plan->initiator_name));
-	plan->offer = config->session.offer;
-	plan->offer.header_digest = options_value(manager, options, LOGIN_HEADER_DIGEST);
-	plan->offer.data_digest = options_value(manager, options, LOGIN_DATA_DIGEST);
-	plan->offer.time2wait_s = (uint16_t)options_value(manager, options, LOGIN_TIME2WAIT);
-	plan->offer.time2retain_s = (uint16_t)options_value(manager, options, LOGIN_TIME2RETAIN);
+	plan_offer(manager, options, plan);
 	plan->response_timeout_ms = config->session.response_timeout_ms;
-	plan->login_timeout_ms = config->session.login_timeout_ms;
+	plan->login_timeout_ms = options_value(manager, options, LOGIN_LOGIN_TIMEOUT);
 	plan->hosts = &manager->hosts;
 	plan->manager = manager;
 	return plan_auth(manager, options, target, auth_attempt, plan, fault);

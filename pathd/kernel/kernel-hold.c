@@ -23,7 +23,6 @@
 #include "base/cleanup.h"
 #include "util/timer.h"
 
-#define HOLD_UNMAPPED_S 120 /* the kernel's default, for disks that may be used directly */
 /*
  * Our limit: the I/O stall after a failure while the daemon is not running. `pathctl doctor` also
  * knows this value.
@@ -46,8 +45,10 @@ static uint64_t now_ms(const struct plane *plane)
 
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
 {
-	const uint32_t long_s = session->plain.timeout_s ?: HOLD_UNMAPPED_S;
-	const uint32_t hold_s = session->mapped && !session->plain.disk[0] ? HOLD_MAPPED_S : long_s;
+	const uint32_t plain_s = session->recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
+	const uint32_t mapped_s = session->plain.disk[0] ? MAX_OF(plain_s, (uint32_t)HOLD_MAPPED_S)
+							 : HOLD_MAPPED_S;
+	const uint32_t hold_s = session->mapped ? mapped_s : plain_s;
 
 	if (session->hold_set && session->hold_s == hold_s)
 		return;
@@ -65,7 +66,7 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 	if (found_s <= HOLD_MAPPED_S && session->has_port)
 		kernel_plain_disks_ignore_writes(plane, session);
 	/* In an outage the value may be an extension by extend_hold() instead of a setting. */
-	if (found_s > (running ? HOLD_MAPPED_S : HOLD_UNMAPPED_S))
+	if (found_s > (running ? HOLD_MAPPED_S : PLANE_RECOVERY_TIMEOUT_S))
 		session->plain.timeout_s = found_s;
 }
 

@@ -116,15 +116,18 @@ void kernel_session_set_timeouts(struct kernel_session *session,
 				 const struct plane_session_timers *timers, bool lun_reset)
 {
 	session->lun_reset = lun_reset;
+	session->recovery_timeout_s = timers->recovery_timeout_s;
 	session->command_s = whole_seconds(timers->command_timeout_ms);
 	session->recover_s = whole_seconds((uint64_t)timers->abort_timeout_ms * (1 + lun_reset));
 }
 
-static void apply_timeouts(struct plane *plane, const struct kernel_session *session)
+static void apply_timeouts(struct plane *plane, struct kernel_session *session)
 {
 	if (session->kind == PLANE_FOUND_ISCSI && session->has_port)
 		disks_timeouts(plane->disks, &session->port, session->command_s,
 			       session->recover_s);
+	if (session->hold_set)
+		kernel_hold_update_timeout(plane, session);
 }
 
 /* ---- up and down ---- */

@@ -68,6 +68,7 @@ struct kernel_session {
 	bool mapped;            /* a loaded table uses one of its disks */
 	uint32_t hold_s;        /* last value set; valid with hold_set */
 	bool hold_set;
+	uint32_t recovery_timeout_s; /* see struct plane_session_timers */
 	struct kernel_plain_disks plain;
 	bool unresponsive; /* see kernel-liveness.c */
 	/* after a timeout: until when its I/O may be resent; UINT64_MAX while the I/O is held */

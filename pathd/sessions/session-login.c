@@ -98,6 +98,11 @@ struct plane_session_timers session_timers(const struct session *session)
 	struct plane_session_timers timers = manager->setup.config->session.timers;
 
 	timers.path_timeout_ms = options_value(manager, session->options, LOGIN_PATH_TIMEOUT);
+	timers.nop_timeout_ms = options_value(manager, session->options, LOGIN_NOP_TIMEOUT);
+	timers.nop_interval_ms = options_value(manager, session->options, LOGIN_NOP_INTERVAL);
+	timers.abort_timeout_ms = options_value(manager, session->options, LOGIN_ABORT_TIMEOUT);
+	timers.recovery_timeout_s = login_value(&session->options->values, LOGIN_RECOVERY_TIMEOUT,
+						0);
 	return timers;
 }
 

@@ -283,7 +283,8 @@ void write_drain_own_portal(struct session *session, int fd,
  */
 static uint32_t login_limit_ms(const struct session *session, uint64_t began_ms, uint32_t usual_ms)
 {
-	const uint32_t most_ms = session->nexus.manager->setup.config->session.login_timeout_ms;
+	const uint32_t most_ms = options_value(session->nexus.manager, session->options,
+					       LOGIN_LOGIN_TIMEOUT);
 	const uint64_t age_ms = began_ms - session->retry.down_since_ms;
 	const uint64_t least_ms = MAX_OF(3 * usual_ms, LOGIN_LIMIT_MS);
 	const uint64_t grown_ms = MAX_OF(age_ms / 2, least_ms);

@@ -172,8 +172,8 @@ static const struct row rows[] = {
 	  "time2wait=3601: must be 0 to 3600, test.conf:2" },
 	{ "an inline secret is rejected", "[login iqn.2026-01.org.example:a]\nsecret = abc\n",
 	  "secret: unknown option in [login iqn.2026-01.org.example:a]; valid options: portal, from, sessions, user, "
-	  "secret-file, one-way, target-user, target-secret-file, header-digest, data-digest, time2wait, time2retain, path-timeout, "
-	  "scan, queue-depth, test.conf:2" },
+	  "secret-file, one-way, target-user, target-secret-file, and the login options in "
+	  "pathd.conf(5), test.conf:2" },
 	{ "an invalid IPv4 address is rejected", "[portal 192.0.2.300]\n",
 	  "[portal 192.0.2.300]: 192.0.2.300 is not an IPv4 address, test.conf:1" },
 	{ "a user without a secret", "[login iqn.2026-01.org.example:a]\nuser = joe\n",
