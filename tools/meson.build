@@ -27,6 +27,7 @@ open_iscsi_lib = static_library(
     'lib/open-iscsi/record-keys.c',
     'lib/open-iscsi/record-list.c',
     'lib/open-iscsi/record.c',
+    'lib/open-iscsi/settings.c',
   ),
   dependencies : open_iscsi_needs,
 )

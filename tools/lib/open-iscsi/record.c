@@ -14,6 +14,7 @@
 #define VERSION "2.1.8" /* the open-iscsi version that the keys come from */
 #define EMPTY "<empty>" /* printed for an empty value; callers also write it back */
 #define MASK "********"
+#define EXPLICIT "#explicit:" /* followed by a key; open-iscsi ignores the line as a comment */
 
 enum record_kind record_kind(const struct record *record)
 {
@@ -175,6 +176,27 @@ int record_set(struct record *record, const char *key, const char *value, struct
 	return 0;
 }
 
+int record_mark_explicit(struct record *record, const char *key)
+{
+	char mark[128];
+
+	snprintf(mark, sizeof(mark), EXPLICIT "%s", key);
+	return put_value(record, mark, "Yes", true);
+}
+
+bool record_is_explicit(const struct record *record, const char *key)
+{
+	char mark[128];
+
+	snprintf(mark, sizeof(mark), EXPLICIT "%s", key);
+	return find_line(record, mark) != NULL;
+}
+
+static bool is_mark(const char *key)
+{
+	return strncmp(key, EXPLICIT, strlen(EXPLICIT)) == 0;
+}
+
 struct record *record_new(enum record_kind kind)
 {
 	cleanup(record_freep) struct record *record = calloc(1, sizeof(*record));
@@ -197,7 +219,7 @@ static int parse_line(struct record *record, char *line, bool known_only)
 
 	line += strspn(line, " \t");
 	value = strchr(line, '=');
-	if (line[0] == '#' || !value)
+	if ((line[0] == '#' && !is_mark(line)) || !value)
 		return 0;
 	*value++ = '\0';
 	line[strcspn(line, " \t")] = '\0';
@@ -263,7 +285,8 @@ static void print_all(FILE *out, const struct record *record, enum record_view v
 	for (size_t i = 0; i < count; i++)
 		print_line(out, keys[i].name, record_get(record, keys[i].name), view);
 	for (size_t i = 0; i < record->count; i++)
-		if (!record_is_valid_key(record->kind, record->lines[i].key))
+		if (!record_is_valid_key(record->kind, record->lines[i].key) &&
+		    !is_mark(record->lines[i].key))
 			print_line(out, record->lines[i].key, record->lines[i].value, view);
 }
 

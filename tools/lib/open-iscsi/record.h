@@ -78,6 +78,13 @@ const char *record_get(const struct record *record, const char *key);
 int record_set(struct record *record, const char *key, const char *value, struct fault *fault);
 
 /**
+ * record_mark_explicit - note that the user has set @key, which the value alone does not show if it
+ * equals the default. The mark is a comment in the record's file. Returns 0 or -ENOMEM.
+ */
+int record_mark_explicit(struct record *record, const char *key);
+bool record_is_explicit(const struct record *record, const char *key);
+
+/**
  * record_parse - parse the contents of one record file.
  *
  * Unknown keys are preserved and written back. Returns 0 and sets *out, or -EINVAL or -ENOMEM.

@@ -155,11 +155,6 @@ static void import_chap(struct plan *plan, const struct record *record,
 	}
 	plan_report(plan, PLAN_IMPORTED, what, "[%s] user and secret-file", section);
 	allow_length(plan, what, secret);
-	if (keys == &node_auth &&
-	    !strcasestr(record_get(record, "node.session.auth.chap_algs"), "MD5"))
-		plan_report(plan, PLAN_NOT_IMPORTED, "chap_algs without MD5",
-			    "pathd offers MD5 last; to disable it for all targets, set "
-			    "algorithms in [chap]");
 	if (record_get(record, keys->password_in)[0]) {
 		import_mutual_chap(plan, record, keys, section, name);
 	} else if (keys == &node_auth) {
