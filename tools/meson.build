@@ -214,7 +214,7 @@ executable(
 
 # Replacements for the multipath-tools programs. They are installed together in a separate directory and take
 # effect only when they are put in place of the originals.
-multipath_needs = [client_dep, policies_dep, systemd_dep, threads_dep]
+multipath_needs = [client_dep, devmapper_dep, policies_dep, systemd_dep, threads_dep]
 multipath_lib = static_library(
   'multipath',
   files(
@@ -225,6 +225,7 @@ multipath_lib = static_library(
     'compat/multipath/config.c',
     'compat/multipath/daemon.c',
     'compat/multipath/format.c',
+    'compat/multipath/kernel-maps.c',
     'compat/multipath/map-wildcards.c',
     'compat/multipath/path-wildcards.c',
     'compat/multipath/program.c',

@@ -81,3 +81,12 @@ equals "the removed map is no longer listed" "$(multipathd show maps raw format 
 refused "a second multipath -f reports an invalid argument" "is not a valid argument" 1 multipath -f "/dev/$device"
 check "multipath -r succeeds" multipath -r
 check "the map is recreated under its previous name" wait_until 20 test -b "/dev/mapper/$map"
+
+# ---- queries work while pathd is stopped, as during a package upgrade ----
+
+check "the recreated map has two paths" wait_until 20 has_active "$map" 2
+end_pathd
+equals "multipath -ll matches multipath-tools without pathd" "$(multipath -ll | plain)" \
+	"$(multipath.original -ll 2>/dev/null | plain)"
+equals "multipath -ll lists all paths without pathd" "$(multipath -ll | grep -c 'active ready running$')" 4
+check "multipath -C and -c work without pathd" eval 'multipath -C "$map" && multipath -c "/dev/$disk"'

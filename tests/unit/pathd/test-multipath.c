@@ -21,6 +21,9 @@
 
 #include "lib/client.h"
 #include "compat/multipath/commands.h"
+#include "compat/multipath/kernel-maps.h"
+#include "compat/multipath/topology.h"
+#include "compat/multipath/view.h"
 #include "lib/json.h"
 #include "multipath-fixture.h"
 #include "compat/multipath/words.h"
@@ -165,6 +168,38 @@ static void command_fails_without_daemon(void **state)
 	free(reply);
 }
 
+static void map_is_described_from_its_table_and_status(void **state)
+{
+	char table[] = "3 queue_if_no_path pg_init_retries 50 1 alua 2 1 "
+		       "service-time 0 1 2 8:16 1 1 service-time 0 2 2 8:32 1 1 8:48 1 1 ";
+	char status[] = "2 0 0 0 2 1 A 0 1 2 8:16 A 0 0 1 E 0 2 2 8:32 F 3 0 1 8:48 A 0 0 1 ";
+	struct multipath_view view;
+	struct fault fault = { 0 };
+	char *text = NULL;
+	size_t length;
+	FILE *out = open_memstream(&text, &length);
+
+	multipath_view_init(&view);
+	assert_int_equal(kernel_map_add(&view, "dm-3", table, status), 0);
+	json_add_text(element_of(view.replies[MULTIPATH_MAPS], "maps", 0), "name", "data");
+	for (size_t i = 0; i < length_of(view.replies[MULTIPATH_PATHS], "paths"); i++)
+		json_add_text(element_of(view.replies[MULTIPATH_PATHS], "paths", i), "map", "data");
+	assert_int_equal(multipath_view_link(&view, &fault), 0);
+	assert_int_equal(number_of(view.maps[0].map, "paths_usable"), 2);
+	topology_print(out, &view.maps[0], false);
+	fclose(out);
+	assert_matches(text,
+		       "features='3 queue_if_no_path pg_init_retries 50' hwhandler='1 alua' wp=rw\n"
+		       ".-.- policy='service-time 0' prio=0 status=active\n"
+		       "[^\n]* active undef running\n"
+		       ".-.- policy='service-time 0' prio=0 status=enabled\n"
+		       "[^\n]* failed undef running\n"
+		       "[^\n]* active undef running\n$");
+	assert_true(kernel_map_add(&view, "dm-4", (char[]){ "0 0 1" }, (char[]){ "2 0" }) < 0);
+	multipath_view_free(&view);
+	free(text);
+}
+
 static void arguments_are_joined_with_quoting(void **state)
 {
 	static const struct {
@@ -242,7 +277,8 @@ static int remove_sysfs(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 5] = {
+		cmocka_unit_test(map_is_described_from_its_table_and_status),
 		cmocka_unit_test(json_output_is_valid_and_complete),
 		cmocka_unit_test(command_fails_without_daemon),
 		cmocka_unit_test(arguments_are_joined_with_quoting),
@@ -250,9 +286,9 @@ int main(void)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		tests[i + 4].name = rows[i].name;
-		tests[i + 4].test_func = check_row;
-		tests[i + 4].initial_state = (void *)&rows[i];
+		tests[i + 5].name = rows[i].name;
+		tests[i + 5].test_func = check_row;
+		tests[i + 5].initial_state = (void *)&rows[i];
 	}
 	return cmocka_run_group_tests_name("multipath", tests, make_sysfs, remove_sysfs);
 }

@@ -73,7 +73,17 @@ static void write_features(const struct multipath_item *item, char *field)
 	const bool queues = !member_equals(item, "no_path", "fail") &&
 			    !member_equals(item, "state", "failing");
 
-	multipath_put(field, queues ? "1 queue_if_no_path" : "0");
+	multipath_put(field, "%s",
+		      has(item->map->map, "features") ? text_of(item->map->map, "features")
+		      : queues                        ? "1 queue_if_no_path"
+						      : "0");
+}
+
+/* pathd's tables specify no hardware handler, because the kernel keeps the one of the disk. */
+static void write_handler(const struct multipath_item *item, char *field)
+{
+	multipath_put(field, "%s",
+		      has(item->map->map, "handler") ? text_of(item->map->map, "handler") : "0");
 }
 
 static void write_path_faults(const struct multipath_item *item, char *field)
@@ -91,11 +101,7 @@ static void write_loads(const struct multipath_item *item, char *field)
 	multipath_put(field, *device(item) ? "1" : "0");
 }
 
-/*
- * For the map's failures, path group switches, queueing time and queueing timeouts, which are not
- * reported, and for the hardware handler. pathd's tables specify no hardware handler, because the
- * kernel keeps the one that it attached to the disk.
- */
+/* For the counters that pathd does not have; see DIFFERENCES in pathd-multipath(8). */
 static void write_zero(const struct multipath_item *item, char *field)
 {
 	multipath_put(field, "0");
@@ -145,7 +151,7 @@ const struct multipath_wildcard multipath_map_wildcards[] = {
 	{ 'S', "size", .write = write_size },
 	{ 'f', "features", .write = write_features },
 	{ 'x', "failures", .write = write_zero },
-	{ 'h', "hwhandler", .write = write_zero },
+	{ 'h', "hwhandler", .write = write_handler },
 	{ 'A', "action", .write = write_nothing },
 	{ '0', "path_faults", .write = write_path_faults },
 	{ '1', "switch_grp", .write = write_zero },
@@ -169,7 +175,10 @@ static void write_selector(const struct multipath_item *item, char *field)
 {
 	const struct policy_ops *policy = policy_find(text_of(item->map->map, "policy"));
 
-	multipath_put(field, "%s 0", (policy ? policy : policy_single_path())->selector);
+	multipath_put(field, "%s 0",
+		      has(item->map->map, "selector")
+			      ? text_of(item->map->map, "selector")
+			      : (policy ? policy : policy_single_path())->selector);
 }
 
 /* The mean priority of the group's usable paths, which is what multipathd orders groups by. */

@@ -192,17 +192,18 @@ struct mode {
 	int letter;
 	int (*run)(const struct run *run, struct fault *fault);
 	bool standalone; /* does not contact the daemon */
+	bool kernel;     /* also sees the kernel's other maps, and works without the daemon */
 	bool device;     /* requires a device argument */
 };
 
 static const struct mode modes[] = {
-	{ 'l', .run = list },
+	{ 'l', .run = list, .kernel = true },
 	{ 'f', .run = flush, .device = true },
 	{ 'F', .run = flush_all },
-	{ 'C', .run = has_usable_path, .device = true },
-	{ 'c', .run = is_path, .device = true },
-	{ 'a', .run = add_wwid, .device = true },
-	{ 'w', .run = remove_wwid, .device = true },
+	{ 'C', .run = has_usable_path, .device = true, .kernel = true },
+	{ 'c', .run = is_path, .device = true, .kernel = true },
+	{ 'a', .run = add_wwid, .device = true, .kernel = true },
+	{ 'w', .run = remove_wwid, .device = true, .kernel = true },
 	{ 'W', .run = reset_wwids },
 	{ 't', .run = print_config },
 	{ 'T', .run = print_config },
@@ -278,7 +279,9 @@ int multipath_main(int argc, char **argv, FILE *out, FILE *errors)
 		help(letter == 'h' ? out : errors);
 		return letter != 'h';
 	}
-	if (!mode->standalone)
+	if (mode->kernel)
+		result = multipath_view_read_with_kernel(run.socket, &view, &fault);
+	else if (!mode->standalone)
 		result = multipath_view_read(run.socket, &view, &fault);
 	run.view = &view;
 	if (result == 0)

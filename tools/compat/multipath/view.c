@@ -12,6 +12,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "kernel-maps.h"
 #include "lib/client.h"
 #include "lib/json.h"
 
@@ -85,32 +86,66 @@ static void link_paths(struct multipath_view *view)
 	}
 }
 
-int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault)
+int multipath_view_link(struct multipath_view *view, struct fault *fault)
+{
+	view->path_count = length_of(view->replies[MULTIPATH_PATHS], "paths");
+	view->maps = calloc(length_of(view->replies[MULTIPATH_MAPS], "maps") + 1,
+			    sizeof(*view->maps));
+	view->paths = calloc(view->path_count + 1, sizeof(*view->paths));
+	if (!view->maps || !view->paths)
+		return fault_set(fault, -ENOMEM, "out of memory");
+	add_maps(view);
+	link_paths(view);
+	return 0;
+}
+
+/* ---- reading ---- */
+
+void multipath_view_init(struct multipath_view *out)
+{
+	const char *sys = getenv("PATHD_SYSFS"); /* for tests */
+
+	*out = (struct multipath_view){ .sys = sys ? sys : "/sys" };
+	out->replies[MULTIPATH_MAPS] = json_tokener_parse("{\"maps\":[]}");
+	out->replies[MULTIPATH_PATHS] = json_tokener_parse("{\"paths\":[]}");
+}
+
+static int read_replies(const char *socket, struct multipath_view *out, struct fault *fault)
 {
 	static const char *const methods[MULTIPATH_REPLY_COUNT] = {
 		[MULTIPATH_MAPS] = "ListMaps",
 		[MULTIPATH_PATHS] = "ListPaths",
 		[MULTIPATH_SESSIONS] = "ListSessions",
 	};
-	const char *sys = getenv("PATHD_SYSFS"); /* for tests */
 
-	*out = (struct multipath_view){ .sys = sys ? sys : "/sys" };
+	multipath_view_init(out);
 	for (size_t i = 0; i < ARRAY_SIZE(methods); i++) {
-		if (pathd_call(socket, methods[i], NULL, TIMEOUT_MS, &out->replies[i], fault) < 0) {
-			multipath_view_free(out);
+		json_object_put(take(out->replies[i]));
+		if (pathd_call(socket, methods[i], NULL, TIMEOUT_MS, &out->replies[i], fault) < 0)
 			return fault->code;
-		}
 	}
-	out->path_count = length_of(out->replies[MULTIPATH_PATHS], "paths");
-	out->maps = calloc(length_of(out->replies[MULTIPATH_MAPS], "maps") + 1, sizeof(*out->maps));
-	out->paths = calloc(out->path_count + 1, sizeof(*out->paths));
-	if (!out->maps || !out->paths) {
-		multipath_view_free(out);
-		return fault_set(fault, -ENOMEM, "out of memory");
-	}
-	add_maps(out);
-	link_paths(out);
 	return 0;
+}
+
+int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault)
+{
+	return read_replies(socket, out, fault) ?: multipath_view_link(out, fault);
+}
+
+int multipath_view_read_with_kernel(const char *socket, struct multipath_view *out,
+				    struct fault *fault)
+{
+	struct fault unreachable = { 0 };
+
+	if (read_replies(socket, out, &unreachable) == -EACCES) {
+		*fault = unreachable;
+		return fault->code;
+	}
+	if (unreachable.code < 0) {
+		multipath_view_free(out);
+		multipath_view_init(out);
+	}
+	return kernel_maps_add(out, fault) ?: multipath_view_link(out, fault);
 }
 
 void multipath_view_free(struct multipath_view *view)

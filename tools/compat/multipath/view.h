@@ -38,8 +38,23 @@ struct multipath_view {
 	size_t path_count;
 };
 
-/** multipath_view_read - query the daemon. Blocks. Returns 0, or a negative errno in @fault. */
+/**
+ * multipath_view_read - query the daemon. Blocks.
+ *
+ * Returns 0, or a negative errno in @fault. Call multipath_view_free() in both cases.
+ */
 int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault);
+
+/**
+ * multipath_view_read_with_kernel - like multipath_view_read(), and add the kernel's maps that the
+ * daemon does not list. It is not an error if the daemon does not respond.
+ */
+int multipath_view_read_with_kernel(const char *socket, struct multipath_view *out,
+				    struct fault *fault);
+
+/** The first and last step of reading: create empty replies, and fill ->maps and ->paths. */
+void multipath_view_init(struct multipath_view *out);
+int multipath_view_link(struct multipath_view *view, struct fault *fault);
 
 /** multipath_view_free - free the contents of @view, which may be zero-initialized. */
 void multipath_view_free(struct multipath_view *view);
