@@ -43,7 +43,7 @@ static const struct session *session_of(const struct login_record *record)
 	const struct session *session;
 
 	list_for_each(session, &record->target->sessions, of_target)
-		if (session->login_id == record->id)
+		if (session->nexus.login_id == record->id)
 			return session;
 	return NULL;
 }
@@ -137,7 +137,8 @@ static size_t count_logins(struct manager *manager, const struct target *target,
 		    (!from || interface_same_or_unset(record->from, from)) &&
 		    reconcile_options_match(manager, record->options, declared))
 			list_for_each(session, &target->sessions, of_target)
-				count += session->login_id == record->id && session->nexus.wanted;
+				count += session->nexus.login_id == record->id &&
+					 session->nexus.wanted;
 	return count;
 }
 

@@ -96,7 +96,7 @@ static void add_records(struct login_change *change)
 		 */
 		if (wanted->stored && login_record_add(manager, &record) == 0 && session &&
 		    session->target == target && session->identity.slot == wanted->slot) {
-			session->login_id = wanted->login_id;
+			session->nexus.login_id = wanted->login_id;
 			login_drop_for_boot(session);
 			previous_credentials_store(session);
 		}

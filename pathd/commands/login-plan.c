@@ -215,8 +215,8 @@ static int update_existing_session(struct login_change *change, struct session *
 	if (code == 0 && binds && session->kept_for_boot)
 		login_keep_for_boot(session);
 	if (code == 0 &&
-	    (session->login_id != 0 ? changes || binds || becomes_awaited || change->file[0]
-				    : change->persistent))
+	    (session->nexus.login_id != 0 ? changes || binds || becomes_awaited || change->file[0]
+					  : change->persistent))
 		code = plan_record_update(change, session);
 	if (code == 0 && !change->only_store)
 		join_or_report_login(session, changes || binds, change->command);

@@ -69,7 +69,9 @@ static int check_logout(struct manager *manager, const struct manager_session_se
 
 static bool will_log_out(const struct nexus *nexus, const struct manager_session_selector *which)
 {
-	return nexus->kind == NEXUS_ISCSI && !nexus->logout_exempt && nexus_selected(nexus, which);
+	return nexus->kind == NEXUS_ISCSI &&
+	       !container_of(nexus, const struct session, nexus)->logout_exempt &&
+	       nexus_selected(nexus, which);
 }
 
 /*
@@ -173,10 +175,10 @@ static int check_users(struct manager *manager, const struct manager_session_sel
 
 static void clear_needed(struct manager *manager)
 {
-	struct nexus *nexus;
+	struct session *session;
 
-	list_for_each(nexus, &manager->maps->nexuses, node)
-		nexus->logout_exempt = false;
+	list_for_each(session, &manager->sessions->all, node)
+		session->logout_exempt = false;
 }
 
 /*
@@ -204,7 +206,7 @@ static void find_needed(struct manager *manager, const struct manager_session_se
 
 			if (!will_log_out(nexus, which))
 				continue;
-			nexus->logout_exempt = true;
+			nexus_session(nexus)->logout_exempt = true;
 			command_part_session(command, nexus->portal, NULL, nexus->id, &fault);
 		}
 	}
@@ -349,7 +351,7 @@ static void mark_skipped_needed(const struct logout_op *logout, struct command *
 
 		if (!nexus)
 			continue;
-		nexus->logout_exempt = true;
+		nexus_session(nexus)->logout_exempt = true;
 		command_part_session(command, nexus->portal, NULL, nexus->id,
 				     &logout->skipped[i].why);
 	}

@@ -52,8 +52,8 @@ static void apply(const struct command_change *change)
 		command_part(change->command, portal, "removed", NULL);
 		note_removed(record, portal);
 		list_for_each(session, &record->target->sessions, of_target)
-			if (session->login_id == record->id) {
-				session->login_id = 0;
+			if (session->nexus.login_id == record->id) {
+				session->nexus.login_id = 0;
 				login_keep_for_boot(session);
 				previous_credentials_store(session);
 			}

@@ -266,7 +266,7 @@ static struct json_object *describe_session(struct nexus *nexus)
 	put_names(out, session);
 	put_enum(out, "state", manager_session_state_name(state_of(nexus)));
 	put_number(out, "nexus", nexus->number);
-	put_flag(out, "persistent", session->login_id != 0);
+	put_flag(out, "persistent", session->nexus.login_id != 0);
 	put_auth(out, session);
 	put_options(out, session);
 	put_attempts(out, session, nexus);

@@ -201,7 +201,7 @@ static size_t count_sessions(const struct login_record *record)
 	size_t count = 0;
 
 	list_for_each(session, &record->target->sessions, of_target)
-		count += session->login_id == record->id;
+		count += session->nexus.login_id == record->id;
 	return count;
 }
 

@@ -170,6 +170,7 @@ struct nexus {
 	const struct iscsi_address *address; /* with ->target, the key of stored path settings */
 	const char *initiator;               /* NULL, like ->isid, if the transport has none */
 	const struct iscsi_isid *isid;
+	uint64_t login_id; /* ID of its persistent login; 0: none */
 	struct nexus_auth auth;
 	enum manager_session_state state;
 	uint64_t since_us;
@@ -180,7 +181,6 @@ struct nexus {
 	bool expected; /* it has worked before or was named explicitly: report it if it is down */
 	bool ever_connected;     /* it has been connected, by this daemon or before it started */
 	bool shared_luns_logged; /* it was logged that its target shares LUNs with other targets */
-	bool logout_exempt;      /* exempt from a logout of all sessions; valid inside logout.c */
 	struct list paths;
 	struct hash paths_by_lun;
 	struct list skipped; /* paths whose LUN number keeps them out of a map; see map-lun.c */

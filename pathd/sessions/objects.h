@@ -73,12 +73,12 @@ struct session {
 	struct target *target;
 	struct session_identity identity;
 	const struct store_options *options; /* merged; shared */
-	uint64_t login_id;                   /* persistent record; 0: none */
 	uint64_t boot_login_id; /* ID of the record that lasts until the host reboots */
 	bool kept_for_boot;     /* that record exists */
 	struct session_previous previous;
-	bool reported;  /* the error of this outage was logged */
-	bool discarded; /* plane_host_ops.session_discard() was already called */
+	bool reported;      /* the error of this outage was logged */
+	bool logout_exempt; /* exempt from a logout of all sessions; valid inside logout.c */
+	bool discarded;     /* plane_host_ops.session_discard() was already called */
 	struct session_link link;
 	struct session_retry retry;
 	struct admission_request admission;

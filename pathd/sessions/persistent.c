@@ -55,14 +55,14 @@ static struct login_record *record_of(const struct session *session)
 {
 	struct login_record *record = login_record_at(session->target, session->identity.slot);
 
-	return record && record->id == session->login_id ? record : NULL;
+	return record && record->id == session->nexus.login_id ? record : NULL;
 }
 
 void login_mark_reachable(struct session *session)
 {
 	struct login_record *record = record_of(session);
 	const struct store_change change = { .kind = STORE_EXPECT_LOGIN,
-					     .login.id = session->login_id };
+					     .login.id = session->nexus.login_id };
 
 	if (session->nexus.expected)
 		return;
@@ -98,7 +98,7 @@ void login_put_record(const struct session *session, uint64_t id,
 	snprintf(login->initiator_name, sizeof(login->initiator_name), "%s",
 		 previous_name_or_current(session));
 	memcpy(login->target_name, session->target->name, sizeof(login->target_name));
-	if (session->login_id == 0)
+	if (session->nexus.login_id == 0)
 		memcpy(login->boot, manager->node.boot_id, sizeof(login->boot));
 	login->address = identity->address;
 	login->slot = identity->slot;
@@ -120,15 +120,16 @@ void login_store(const struct session *session)
 		options_unshare(record->options);
 		record->options = options;
 	}
-	if (session->login_id != 0 || session->kept_for_boot)
+	if (session->nexus.login_id != 0 || session->kept_for_boot)
 		login_put_record(session,
-				 session->login_id ? session->login_id : session->boot_login_id,
+				 session->nexus.login_id ? session->nexus.login_id
+							 : session->boot_login_id,
 				 session->options, false);
 }
 
 void login_keep_for_boot(struct session *session)
 {
-	if (session->login_id != 0 || !*session->nexus.manager->node.boot_id)
+	if (session->nexus.login_id != 0 || !*session->nexus.manager->node.boot_id)
 		return;
 	session->kept_for_boot = true;
 	login_put_record(session, session->boot_login_id, session->options, false);
@@ -156,7 +157,7 @@ static void claim(struct session *session, struct login_record *record)
 	} else {
 		session->boot_login_id = record->id;
 		session->kept_for_boot = true;
-		session->login_id = 0;
+		session->nexus.login_id = 0;
 	}
 	login_record_free(record);
 }

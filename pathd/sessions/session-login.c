@@ -315,7 +315,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 	fault_prefix(&prefixed, "cannot log in to %s at %s", session->target->name,
 		     session->identity.name);
 	session_reply_to_logins(session, NULL, &prefixed);
-	if (awaited && !session->nexus.ever_connected && session->login_id == 0 &&
+	if (awaited && !session->nexus.ever_connected && session->nexus.login_id == 0 &&
 	    !session->kept_for_boot) {
 		nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, session->retry.fault.text);
 		session_free(session);

@@ -99,7 +99,8 @@ void sessions_inherit(struct manager *manager)
 
 		inherit(session->target, &session->identity.address, session->options, &requested);
 		if (!options_contain(manager, session->options, &requested) &&
-		    session_change_options(session, &requested, 0) == 0 && session->login_id != 0)
+		    session_change_options(session, &requested, 0) == 0 &&
+		    session->nexus.login_id != 0)
 			login_store(session);
 	}
 }

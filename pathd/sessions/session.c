@@ -220,7 +220,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	list_init(&session->login_commands);
 	session->target = request->target;
 	session->options = options_share(manager, &options);
-	session->login_id = request->login_id;
+	session->nexus.login_id = request->login_id;
 	session->nexus.expected = request->expected;
 	session->boot_login_id =
 		store_next_login_id(manager->setup.store); /* preserves the order after a restart */
@@ -370,7 +370,7 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 static void report_logged_out(struct session *session)
 {
 	command_part_session(session->logout_command, session->identity.name,
-			     session->login_id
+			     session->nexus.login_id
 				     ? "logged out until pathd restarts (persistent login)"
 				     : "logged out",
 			     session->nexus.id, NULL);
