@@ -349,7 +349,7 @@ static void mark_skipped_needed(const struct logout_op *logout, struct command *
 		struct nexus *nexus = nexus_by_id(logout->wait.manager,
 						  logout->skipped[i].session_id);
 
-		if (!nexus)
+		if (!nexus || !nexus_session(nexus))
 			continue;
 		nexus_session(nexus)->logout_exempt = true;
 		command_part_session(command, nexus->portal, NULL, nexus->id,

@@ -140,6 +140,8 @@ static void probe_missing_paths(struct lun_attach_op *attach)
 			if (nexus->number == 0 || !lun_location_is_on(location, nexus))
 				continue;
 			path = lun_location_path(location, nexus);
+			if (path && path->membership == PATH_RELEASED)
+				map_place_path(path);
 			if (path && path->map)
 				map_unhide(path->map);
 			if (path)

@@ -172,6 +172,7 @@ static struct json_object *describe_path(const struct path *path)
 	put_text(out, "portal", path->nexus->portal);
 	put_text(out, "interface", path->nexus->interface);
 	put_text(out, "map", map_of(path));
+	put_text(out, "identity", path->dsm.has_lun ? path->dsm.lun.identity.wwid : "");
 	put_device(out, path);
 	put_enum(out, "state", manager_path_state_name(path_state(path)));
 	put_text(out, "reason", reason_of(path));

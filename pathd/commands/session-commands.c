@@ -85,6 +85,7 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 	if (code < 0)
 		return code;
 	command_await_maps(command);
+	wwids_file_read(manager);
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus_selected(nexus, which))
 			rescan(nexus, command);

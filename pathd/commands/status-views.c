@@ -58,6 +58,8 @@ static size_t count_targets(const struct manager *manager)
 
 void manager_status(struct manager *manager, struct manager_status *out)
 {
+	const enum config_find_multipaths find = find_multipaths_mode(manager);
+
 	*out = (struct manager_status){
 		.plane = manager->setup.plane_ops->name,
 		.plane_reason = manager->setup.plane_reason ? manager->setup.plane_reason : "",
@@ -67,6 +69,10 @@ void manager_status(struct manager *manager, struct manager_status *out)
 		.targets = count_targets(manager),
 		.persistents = list_count(&manager->sessions->login_records),
 		.write_drain_timeouts = events_count(manager->events, EVENT_WRITE_DRAIN_TIMEOUT),
+		.find_multipaths = find == CONFIG_FIND_STRICT ? "strict"
+				   : find == CONFIG_FIND_YES  ? "yes"
+							      : "no",
+		.name_prefix = manager->setup.config->map.name_prefix,
 		.last_event = events_last(manager->events),
 		.config_error_text = manager->core.config_error_text,
 	};

@@ -117,7 +117,7 @@ enum config_claim_result config_claims(const struct config *config, const char *
 	case CONFIG_TRANSPORTS_NONE:
 		return CONFIG_CLAIM_NO;
 	}
-	return result == CONFIG_CLAIM_IF_MULTIPATH && is_iscsi ? CONFIG_CLAIM_YES : result;
+	return result;
 }
 
 static bool belongs_to(const struct config_array *array, const char *target)

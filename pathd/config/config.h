@@ -189,6 +189,13 @@ enum config_transports {
 	CONFIG_TRANSPORTS_NONE,
 };
 
+/** Which eligible LUNs get a map; see maps/find-multipaths.h for those that always do. */
+enum config_find_multipaths {
+	CONFIG_FIND_NO,     /* every iSCSI LUN, and other LUNs that have two paths */
+	CONFIG_FIND_YES,    /* LUNs that have two paths or are in the wwids file */
+	CONFIG_FIND_STRICT, /* LUNs that are in the wwids file */
+};
+
 /** The targets of one array, as a space-separated list of fnmatch(3) patterns. */
 struct config_array {
 	char targets[CONFIG_TEXT_MAX];
@@ -206,6 +213,7 @@ struct config_claim {
 	struct config_array same_arrays[CONFIG_ARRAYS_MAX];
 	size_t same_array_count;
 	enum config_transports transports;
+	enum config_find_multipaths find_multipaths;
 	bool management_luns; /* also create maps for array management LUNs */
 };
 
@@ -349,7 +357,7 @@ const struct config_map *config_map_for(const struct config *config, const char 
 
 enum config_claim_result {
 	CONFIG_CLAIM_NO,           /* do not create a map */
-	CONFIG_CLAIM_IF_MULTIPATH, /* create a map if the LUN has a second path or had a map before */
+	CONFIG_CLAIM_IF_MULTIPATH, /* find-multipaths decides */
 	CONFIG_CLAIM_YES,          /* create a map */
 };
 

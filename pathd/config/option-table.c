@@ -39,6 +39,13 @@ static const struct option_word transports[] = {
 	{ NULL, 0 },
 };
 
+static const struct option_word find_modes[] = {
+	{ "no", CONFIG_FIND_NO },
+	{ "yes", CONFIG_FIND_YES },
+	{ "strict", CONFIG_FIND_STRICT },
+	{ NULL, 0 },
+};
+
 static const struct option_word log_levels[] = {
 	{ "error", CONFIG_LOG_ERROR },   { "warning", CONFIG_LOG_WARNING },
 	{ "notice", CONFIG_LOG_NOTICE }, { "info", CONFIG_LOG_INFO },
@@ -351,6 +358,10 @@ const struct option option_table[] = {
 
 	{ "claim", "transports", WORD(claim.transports, transports), "auto",
 	  "transports whose LUNs are eligible for maps", FIXED },
+	{ "claim", "find-multipaths", WORD(claim.find_multipaths, find_modes), "no",
+	  "yes: a LUN with one path remains a plain disk; strict: so does a LUN that is not in the "
+	  "wwids file",
+	  KERNEL },
 	{ "claim", "include", OPTION_PATTERN, FIELD(claim.include), 0, 0, NULL, NULL, "",
 	  "create maps only for matching LUNs; empty: all LUNs", LIVE },
 	{ "claim", "exclude", OPTION_PATTERN, FIELD(claim.exclude), 0, 0, NULL, NULL, "",

@@ -439,6 +439,8 @@ static void on_status(struct call *call)
 	put_text(parameters, "plane_reason", status.plane_reason);
 	put_text(parameters, "ignored_options", status.ignored_options);
 	put_text(parameters, "idle_options", status.ignored_options); /* name in 0.1.0 */
+	put_text(parameters, "find_multipaths", status.find_multipaths);
+	put_text(parameters, "name_prefix", status.name_prefix);
 	put_text(parameters, "node", status.node_name);
 	put_number(parameters, "pid", (uint64_t)getpid());
 	put_number(parameters, "started_us", status.started_us);

@@ -49,6 +49,7 @@ struct manager_setup {
 	/* source of the initiator name on first start; NULL: generate one */
 	const char *initiator_name_file;
 	const char *boot_maps_file;            /* file that lists the boot maps; NULL: none */
+	const char *wwids_file;                /* see pathd/wwids-file.h; NULL: none */
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */
 	bool early;

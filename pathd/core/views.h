@@ -194,6 +194,8 @@ struct manager_status {
 	const char *plane;             /* "engine" or "kernel" */
 	const char *plane_reason;      /* one sentence, or "" */
 	const char *config_error_text; /* error in the configuration files; "": none */
+	const char *find_multipaths;   /* the option's value that is in effect */
+	const char *name_prefix;
 	char ignored_options[200]; /* options in pathd.conf that this data plane ignores; or "" */
 	const char *node_name;
 	uint64_t started_us; /* CLOCK_REALTIME */

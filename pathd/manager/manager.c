@@ -46,9 +46,10 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	adoption_check(manager);
 	/*
 	 * A client expects the maps to exist when its login completes, so delay replies while new
-	 * maps wait for their records or for more paths.
+	 * maps wait for the wwids file, for their records or for more paths.
 	 */
 	commands_flush(manager, manager->maps->records_pending == 0 &&
+					!wwids_file_is_being_read(manager) &&
 					list_empty(&manager->maps->settle.maps));
 	for (enum portal_batch batch;
 	     (batch = portal_results_apply_batch(manager)) != PORTAL_BATCH_NONE;) {
@@ -281,6 +282,7 @@ void manager_close(struct manager *manager)
 	ipsec_free(manager);
 	adoption_free(manager);
 	boot_maps_free(manager);
+	wwids_file_free(manager);
 	conflict_monitor_free(manager->life.conflict_monitor);
 	lun_deletions_free(manager);
 	lun_attaches_free(manager);
@@ -323,5 +325,6 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 		no_path_restart_timeout(map);
 		map_touch(map);
 	}
+	wwids_file_read(manager);
 	map_place_again(manager);
 }

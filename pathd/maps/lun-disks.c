@@ -3,7 +3,7 @@
  * Supports programs that attach and detach volumes through sysfs: they scan the session's SCSI
  * host, and write to the disk's `delete` attribute. In manual scan mode, pathd treats these as an
  * attach and a detach. In automatic scan mode it recreates a deleted disk, unless the map was
- * removed first, which counts as a detach.
+ * removed first or the LUN is a plain disk. That counts as a detach.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -176,6 +176,13 @@ static void record_deleted(struct path *path)
 	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
 }
 
+static bool is_left_to_host(const struct path *path)
+{
+	if (!path->map)
+		return path->membership == PATH_RELEASED;
+	return map_is_removed(path->map) && !(path->map->holds & MAP_HOLD_DETACH);
+}
+
 void luns_sync_removed(struct nexus *nexus)
 {
 	cleanup(clear_list) struct disk_list disks = { 0 };
@@ -192,8 +199,7 @@ void luns_sync_removed(struct nexus *nexus)
 			lun_record_delete(nexus->manager, record);
 	}
 	list_for_each_safe(path, after, &nexus->paths, node)
-		if (path->map && map_is_removed(path->map) &&
-		    !(path->map->holds & MAP_HOLD_DETACH) && !has_lun(&disks, path->lun) &&
+		if (is_left_to_host(path) && !has_lun(&disks, path->lun) &&
 		    scsi_lun_number(path->lun, &number) == 0)
 			record_deleted(path);
 }

@@ -129,6 +129,13 @@ bool lun_should_have_path(const struct nexus *nexus, uint64_t lun)
 	return record->stored.attached || (record->suspect && !nexus->manual_scan);
 }
 
+bool lun_was_attached(const struct path *path)
+{
+	const struct lun_record *record = record_of(path->nexus, path->lun);
+
+	return record && record->stored.attached && record->is_stored;
+}
+
 /* Stores the WWID, so that a later reuse of the LUN number is detected. */
 static void store_wwid(struct manager *manager, struct lun_record *record, const char *wwid)
 {

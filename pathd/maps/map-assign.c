@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Assigns each path to the map of its LUN, and creates that map if necessary. A LUN of a transport
- * other than iSCSI gets a map only when it has two paths; until then, pathd leaves its path alone.
+ * Assigns each path to the map of its LUN, and creates that map if necessary. Unless
+ * find-multipaths.h selects a LUN, it gets a map only when it has two paths; until then, pathd leaves
+ * its disk to the host.
  */
 #include <errno.h>
 #include <string.h>
@@ -96,19 +97,47 @@ static void report_duplicate(struct event_origin *origin, enum condition_kind ki
 			duplicate->record->stored.name, path->nexus->target);
 }
 
+/*
+ * Releases a disk to the host. pathd first claims all disks of a session, before it knows which get
+ * a map.
+ */
+static void release(struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+
+	set_membership(path, PATH_RELEASED);
+	if (manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->lun_release(manager->plane, path->nexus->id,
+							    path->lun);
+}
+
 /* @another: the result of find_second_path(); @duplicate: a map with a duplicate WWID, or NULL */
-static void wait_for_second_path(struct path *path, enum dsm_join another,
-				 const struct map *duplicate)
+static void leave_plain(struct path *path, enum dsm_join another, const struct map *duplicate)
 {
 	struct manager *manager = path->nexus->manager;
+	const char *why =
+		find_multipaths_mode(manager) == CONFIG_FIND_STRICT
+			? "not claimed: the LUN is not in the wwids file; see find-multipaths in "
+			  "pathd.conf(5)"
+		: another == DSM_JOIN_DUPLICATE_WWID
+			? "not claimed: another disk has the same WWID, which is not globally "
+			  "unique; see same-array in pathd.conf(5)"
+			: "not claimed: the LUN has only one path";
 
-	leave_unused(path,
-		     another == DSM_JOIN_DUPLICATE_WWID
-			     ? "not claimed: another disk has the same WWID, which is not globally "
-			       "unique; see same-array in pathd.conf(5)"
-			     : "not claimed: the LUN has only one path");
 	lun_index_put(&manager->maps->waiting_by_lun, &path->waiting, &path->dsm.lun.identity,
 		      path);
+	/* Programs add a WWID to the file just before they attach its LUN. */
+	if (path->membership == PATH_UNDECIDED)
+		wwids_file_read(manager);
+	if (path->nexus->kind != NEXUS_ISCSI) {
+		leave_unused(path, why);
+	} else {
+		leave_unplaced(path);
+		condition_clear(&path->origin, CONDITION_PATH_SKIPPED);
+		path_note(path, why);
+		if (!wwids_file_is_being_read(manager))
+			release(path);
+	}
 	if (duplicate)
 		report_duplicate(&path->origin, CONDITION_PATH_DUPLICATE_WWID, duplicate, path);
 }
@@ -145,8 +174,9 @@ static enum dsm_join find_second_path(struct path *path)
 	while (nearest != DSM_JOIN_MEMBER && (other = lun_index_next(&walk))) {
 		enum dsm_join join;
 
+		/* A path whose LUN has a record waits for a verification instead. */
 		if (other == path || other->nexus == path->nexus ||
-		    other->membership != PATH_UNMANAGED)
+		    map_record_for(path->nexus->manager, other))
 			continue;
 		join = compare(&other->dsm.lun, path, nexus_same_array(other->nexus, path->nexus),
 			       allow_weak_id, &unused);
@@ -327,19 +357,15 @@ static bool had_map(struct path *path)
 	       (path->dsm.lun.identity.worldwide && map_is_preexisting(manager, wwid));
 }
 
-/*
- * Releases a disk to the host. pathd first claims all disks of a session, before it knows which get
- * a map.
- */
-static void release(struct path *path, const char *why)
+/* @another: receives the result of find_second_path(), if that is called */
+static bool needs_map(struct path *path, enum dsm_join *another)
 {
-	const struct manager *manager = path->nexus->manager;
-
-	map_refuse_path(path, why, NULL);
-	set_membership(path, PATH_RELEASED);
-	if (manager->setup.plane_ops->host)
-		manager->setup.plane_ops->host->lun_release(manager->plane, path->nexus->id,
-							    path->lun);
+	if (find_multipaths_selects(path) || had_map(path))
+		return true;
+	if (find_multipaths_mode(path->nexus->manager) == CONFIG_FIND_STRICT)
+		return false;
+	*another = find_second_path(path);
+	return *another == DSM_JOIN_MEMBER;
 }
 
 static void verify(struct map *map, struct path *path)
@@ -379,7 +405,7 @@ void map_place_path(struct path *path)
 	struct manager *manager = path->nexus->manager;
 	const char *not_claimed = "not claimed: see [claim] and [map WWID] in pathd.conf";
 	enum config_claim_result claim_result = claim(path);
-	enum dsm_join another;
+	enum dsm_join another = DSM_JOIN_OTHER;
 	struct map_match found;
 
 	if (path->map || !path->dsm.has_lun)
@@ -401,7 +427,8 @@ void map_place_path(struct path *path)
 	} else if (claim_result == CONFIG_CLAIM_NO && path->nexus->kind != NEXUS_ISCSI) {
 		leave_unused(path, not_claimed);
 	} else if (claim_result == CONFIG_CLAIM_NO) {
-		release(path, not_claimed);
+		map_refuse_path(path, not_claimed, NULL);
+		release(path);
 	} else if ((found.fault.code == 0 || found.fault.code == -EFBIG) &&
 		   !accepts_lun(path, &found)) {
 		return;
@@ -419,9 +446,8 @@ void map_place_path(struct path *path)
 		verify(found.map, path);
 	} else if (found.map) {
 		join(found.map, path);
-	} else if (claim_result == CONFIG_CLAIM_IF_MULTIPATH && !had_map(path) &&
-		   (another = find_second_path(path)) != DSM_JOIN_MEMBER) {
-		wait_for_second_path(path, another, found.duplicate);
+	} else if (claim_result == CONFIG_CLAIM_IF_MULTIPATH && !needs_map(path, &another)) {
+		leave_plain(path, another, found.duplicate);
 	} else {
 		create_map(path, found.duplicate);
 	}

@@ -92,6 +92,16 @@ bool map_record_use_config_name(const struct path *path, struct map_record *reco
 	return true;
 }
 
+bool map_config_declares(const struct path *path)
+{
+	const struct config_objects *config_objects =
+		path->nexus->manager->setup.config->config_objects;
+
+	return *name_at(path) ||
+	       (config_objects && config_objects_find(config_objects, CONFIG_OBJECT_MAP,
+						      path->dsm.lun.identity.wwid));
+}
+
 bool map_record_excluded(const struct map_record *record)
 {
 	return record->declared && record->declared->map.excluded;

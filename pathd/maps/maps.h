@@ -146,6 +146,8 @@ bool lun_should_have_path(const struct nexus *nexus, uint64_t lun);
  * applies.
  */
 bool lun_may_keep_path(const struct path *path);
+/** Returns whether a command has attached the LUN of @path. A scan through sysfs does not count. */
+bool lun_was_attached(const struct path *path);
 /** Stores the WWID of @path in the record of its LUN, if the record has none yet. */
 void lun_record_learn_wwid(const struct path *path);
 /**
@@ -173,8 +175,8 @@ void nexus_set_manual_scan(struct nexus *nexus, bool manual_scan);
  */
 void luns_sync_disks(struct nexus *nexus);
 /**
- * In automatic scan mode, treats a LUN as detached if its map was removed and its disk was then
- * deleted. This lasts until a disk reappears, or until luns_clear_deleted().
+ * In automatic scan mode, treats a LUN as detached if its disk was deleted while it had no map.
+ * This lasts until a disk reappears, or until luns_clear_deleted().
  */
 void luns_sync_removed(struct nexus *nexus);
 /**
@@ -600,6 +602,8 @@ void map_record_settings(const struct map_record *record, struct store_map *out)
  * Returns false if there is no such name, or another map has it.
  */
 bool map_record_use_config_name(const struct path *path, struct map_record *record);
+/** Returns whether a configuration file has a [map] or [lun] section for the LUN of @path. */
+bool map_config_declares(const struct path *path);
 /** Returns whether a configuration file excludes the LUN from getting a map. */
 bool map_record_excluded(const struct map_record *record);
 /** Returns whether the kernel has a pre-existing map with this WWID that is not adopted yet. */

@@ -4,6 +4,7 @@ maps_lib = static_library(
   'maps',
   files(
     'boot-maps.c',
+    'find-multipaths.c',
     'in-use.c',
     'lookup.c',
     'lun-addresses.c',

@@ -15,6 +15,7 @@
 #include "config/config.h"
 #include "util/hash.h"
 #include "store/store.h"
+#include "find-multipaths.h"
 #include "lun-index.h"
 #include "map-life.h"
 #include "map-remove.h"
@@ -506,6 +507,7 @@ struct manager_maps {
 	struct list boot_maps; /* maps that are created at boot; see maps/boot-maps.c */
 	struct hash boot_maps_by_wwid;
 	struct boot_maps_writer *boot_maps_writer; /* NULL: the boot maps file is not being written */
+	struct wwids_file wwids;
 	struct list lun_records;
 	struct hash lun_records_by_lun;
 	uint64_t wwid_check_seq;  /* last WWID check for an attach, flush or duplicate LUN */

@@ -696,6 +696,8 @@ void manager_status(struct manager *manager, struct manager_status *out)
 	*out = (struct manager_status){ .conditions[EVENT_LUN_SKIPPED] = 1,
 					.plane = manager->kernel_plane ? "kernel" : "engine",
 					.plane_reason = "asked for",
+					.find_multipaths = "no",
+					.name_prefix = "mpath",
 					.ignored_options = "adopt",
 					.node_name = "iqn.2026-01.org.example:node",
 					.started_us = 1700000000000000,

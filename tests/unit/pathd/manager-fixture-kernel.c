@@ -489,6 +489,7 @@ static void map_abandon(struct plane *plane, const char *identity)
 
 static void lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
+	the_fixture->kernel.lun_releases++;
 }
 
 void fixture_make_kernel_plane(struct fixture *fixture)

@@ -144,6 +144,7 @@ struct fixture_kernel {
 	size_t found_count;
 	unsigned int adoption_ends;
 	unsigned int lun_deletes;
+	unsigned int lun_releases;
 	/* bitmask of LUNs whose disks are no longer listed but still exist */
 	unsigned int ending_luns;
 	bool one_vanishes; /* the first session left at close disappears before adoption */
@@ -204,6 +205,7 @@ struct fixture {
 	struct manager *manager;
 	struct plane_ops ops;
 	struct plane_host_ops host;           /* ->ops.host of a kernel data plane */
+	const char *wwids_file;               /* applies from the next start */
 	const char *host_name_file;           /* applies to the first start only */
 	manager_ids_fn read_cluster_ids;      /* used with ids-from=corosync */
 	manager_conflicts_fn check_conflicts; /* NULL: no check for conflicting services */

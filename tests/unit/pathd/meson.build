@@ -173,6 +173,7 @@ foreach name : [
   'manager-duplicates',
   'manager-drain',
   'manager-ipsec',
+  'manager-find-multipaths',
   'manager-kernel',
   'manager-boot-maps',
   'manager-logins',

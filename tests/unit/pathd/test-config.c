@@ -415,10 +415,12 @@ static void claim_follows_include_and_exclude_patterns(void **state)
 		"[claim]\ntransports = auto\ninclude = NONE/*\ninclude =\ninclude = IET/*\ninclude = fc:LIO/*\n"
 		"exclude = IET/secret\n");
 
-	assert_int_equal(config_claims(all, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(all, "IET", "VIRTUAL-DISK", "iscsi"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(all, "IET", "Controller", "iscsi"), CONFIG_CLAIM_NO);
 	assert_int_equal(config_claims(all, "IET", "Controller", "fc"), CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "iscsi"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "sas"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(some, "IET", "secret", "iscsi"), CONFIG_CLAIM_NO);
@@ -454,14 +456,16 @@ static void claim_follows_transports_option(void **state)
 	cleanup(config_freep) struct config *none =
 		load("[claim]\ntransports = none\ninclude = fc:*/*\n");
 
-	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "iscsi"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
 	assert_false(config_claims_non_iscsi(iscsi));
 	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(coexisting, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
 	assert_false(config_claims_non_iscsi(coexisting));
-	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_YES);
 	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "sas"), CONFIG_CLAIM_NO);
 	assert_true(config_claims_non_iscsi(named));

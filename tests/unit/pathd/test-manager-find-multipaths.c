@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests which LUNs get a map and which remain plain disks in each mode of find-multipaths. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "manager-fixture-planes.h"
+
+#define YES "[claim]\nfind-multipaths = yes\n"
+#define STRICT "[claim]\nfind-multipaths = strict\n"
+
+static char wwids_file[96];
+
+static int set_up_with_wwids(void **state)
+{
+	struct fixture *fixture = fixture_new_kernel(NULL);
+
+	snprintf(wwids_file, sizeof(wwids_file), "%s/wwids", fixture->state_dir);
+	fixture->wwids_file = wwids_file;
+	fixture_restart(fixture);
+	*state = fixture;
+	return 0;
+}
+
+static int tear_down_with_wwids(void **state)
+{
+	unlink(wwids_file);
+	return tear_down(state);
+}
+
+static const char *wwid_of(struct fixture *fixture)
+{
+	return fixture_json_field(manager_describe_paths(fixture->manager, NULL, -1),
+				  "/0/identity");
+}
+
+/* @prefix: "/", or "#" for a removed WWID */
+static void write_wwids(const char *prefix, const char *wwid)
+{
+	FILE *file = fopen(wwids_file, "w");
+
+	fprintf(file, "# Valid WWIDs:\n/other/\n%s%s/\n", prefix, wwid);
+	assert_int_equal(fclose(file), 0);
+}
+
+static void log_out(struct fixture *fixture)
+{
+	const struct manager_session_selector all = { .all = true };
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	assert_int_equal(manager_logout(fixture->manager, &all, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	RUN_UNTIL(fixture, status_of(fixture).sessions == 0 && status_of(fixture).maps == 0);
+}
+
+static void log_in_to_plain_disk(struct fixture *fixture, const char *config)
+{
+	configure(fixture, config);
+	log_in(fixture, ALPHA, 0, NULL);
+	assert_int_equal(status_of(fixture).maps, 0);
+	assert_true(fixture->kernel.lun_releases > 0);
+	assert_int_equal(refusals_of(fixture).count, 0);
+}
+
+static void one_path_gets_a_map_by_default(void **state)
+{
+	log_in(*state, ALPHA, 0, NULL);
+	assert_int_equal(status_of(*state).maps, 1);
+}
+
+static void engine_ignores_the_option(void **state)
+{
+	configure(*state, STRICT);
+	one_path_gets_a_map_by_default(state);
+}
+
+static void second_path_creates_the_map(void **state)
+{
+	log_in_to_plain_disk(*state, YES);
+	log_in(*state, ALPHA, 1, NULL);
+	assert_int_equal(published_paths(*state), 2);
+}
+
+static void lun_that_had_a_map_gets_it_with_one_path(void **state)
+{
+	second_path_creates_the_map(state);
+	log_out(*state);
+	configure(*state, STRICT);
+	log_in(*state, ALPHA, 0, NULL);
+	assert_int_equal(published_paths(*state), 1);
+}
+
+static void strict_needs_the_wwid_in_the_file(void **state)
+{
+	log_in_to_plain_disk(*state, STRICT);
+	log_in(*state, ALPHA, 1, NULL);
+	write_wwids("#", wwid_of(*state));
+	rescan(*state, 0);
+	assert_int_equal(status_of(*state).maps, 0);
+	write_wwids("/", wwid_of(*state));
+	rescan(*state, 0);
+	assert_int_equal(published_paths(*state), 2);
+}
+
+static void disk_of_a_listed_wwid_is_never_released(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, YES);
+	write_wwids("/", wwid_of(fixture));
+	log_out(fixture);
+	fixture->kernel.lun_releases = 0;
+	log_in(fixture, ALPHA, 0, NULL);
+	assert_int_equal(published_paths(fixture), 1);
+	assert_int_equal(fixture->kernel.lun_releases, 0);
+}
+
+static void attach_creates_the_map(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct manager_lun lun = { .target = ALPHA, .lun = 0 };
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	log_in_to_plain_disk(fixture, STRICT);
+	assert_int_equal(manager_lun_attach(fixture->manager, &lun, 1, 5000, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(published_paths(fixture), 1);
+}
+
+static void map_section_creates_the_map(void **state)
+{
+	struct fixture *fixture = *state;
+	char config[256];
+
+	log_in_to_plain_disk(fixture, STRICT);
+	snprintf(config, sizeof(config), STRICT "[map %s]\nname = data\n", wwid_of(fixture));
+	configure(fixture, config);
+	RUN_UNTIL(fixture, published_paths(fixture) == 1);
+}
+
+static void lun_with_reservations_gets_a_map(void **state)
+{
+	configure(*state, STRICT "[reservation]\nuse = yes\n");
+	one_path_gets_a_map_by_default(state);
+}
+
+static void two_persistent_logins_create_the_map_with_one_path(void **state)
+{
+	struct fixture *fixture = *state;
+
+	configure(fixture, YES);
+	fixture->portals_listed = 2;
+	fixture->views[2].hidden_luns = 1;
+	fixture_log_in(fixture, &persistent);
+	RUN_UNTIL(fixture, published_paths(fixture) == 1);
+	assert_int_equal(fixture->kernel.lun_releases, 0);
+}
+
+static void deleted_plain_disk_returns_only_on_rescan(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, YES);
+	fixture->sessions[1].luns = 0;
+	fixture->events->nexus_luns(fixture->manager, 1);
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).paths, 0);
+	rescan(fixture, 0);
+	assert_int_equal(status_of(fixture).paths, 1);
+}
+
+#define TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up_with_wwids, tear_down_with_wwids)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(one_path_gets_a_map_by_default),
+		ENGINE_ROW(engine_ignores_the_option),
+		TEST(second_path_creates_the_map),
+		TEST(lun_that_had_a_map_gets_it_with_one_path),
+		TEST(strict_needs_the_wwid_in_the_file),
+		TEST(disk_of_a_listed_wwid_is_never_released),
+		TEST(attach_creates_the_map),
+		TEST(map_section_creates_the_map),
+		TEST(lun_with_reservations_gets_a_map),
+		TEST(two_persistent_logins_create_the_map_with_one_path),
+		TEST(deleted_plain_disk_returns_only_on_rescan),
+	};
+
+	return cmocka_run_group_tests_name("manager: find-multipaths", tests, NULL, NULL);
+}
