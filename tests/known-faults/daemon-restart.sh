@@ -4,7 +4,7 @@
 # Right result: `iscsiadm -m session` and `multipath -ll` list them, as the original programs do without
 # their daemons. Pacemaker's iscsi agent reports that the resource is running.
 . "$(dirname "$0")/lib/front-ends.sh"
-fails_today sessions-listed=0 maps-listed=0 agent-monitor=7
+fails_today sessions-listed=0 agent-monitor=7
 
 monitor() {
 	OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE=disk OCF_RESKEY_portal=$first OCF_RESKEY_target=$two \

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests pathd's multipath and multipathd front ends with real disks. Their output must match that of
 # Debian's tools for the same maps, and Debian's client must work with pathd's multipathd. Then grows and
-# removes volumes as container storage drivers do.
+# removes volumes as container storage drivers do, and uses a LUN with one path as a plain disk.
 . "$(dirname "$0")/../lib.sh" "$@"
 needs multipath multipathd systemd-socket-activate
 
@@ -67,9 +67,15 @@ equals "the map has the new size when resize map returns" "$(blockdev --getsize6
 # ---- failing a path manually, and removing a volume ----
 
 equals "fail path succeeds" "$(multipathd fail path "$disk")" ok
-check "the path is failed in the kernel" wait_until 10 has_active "$map" 1
+check "the path is failed in the kernel when the command returns" has_active "$map" 1
 equals "reinstate path succeeds" "$(multipathd reinstate path "$disk")" ok
 check "the path is reinstated in the kernel" wait_until 20 has_active "$map" 2
+
+check "help mentions switchgroup, as XCP-ng requires" eval 'echo help | multipathd -k | grep -q switchgroup'
+check "keywords can be abbreviated" eval 'multipathd -k"show conf" | grep -q "^defaults {" && multipathd show top | grep -q "$wwid"'
+check "show devices lists a path" eval 'multipathd show devices | grep -qx "    $disk devnode whitelisted, monitored"'
+equals "switchgroup accepts the active group" "$(multipathd switchgroup map "$wwid" group 1)" ok
+equals "getprkey reports no key" "$(multipathd getprkey map "$wwid")" none
 
 check "a file system is created and mounted" eval 'mkfs.ext4 -q "/dev/mapper/$map" && mount "/dev/mapper/$map" /mnt'
 refused "multipath -f fails for a mounted map" "map in use" 1 multipath -f "$map"
@@ -77,16 +83,38 @@ refused "multipathd del map fails for a mounted map" "^map or partition in use$"
 umount /mnt
 check "multipath -f succeeds after the map is unmounted" multipath -f "/dev/mapper/$map"
 check "the map is removed from the kernel" eval '! dmsetup info "$map"'
+check "its links are gone when the command returns" test ! -L "/dev/mapper/$map" -a ! -L "/dev/disk/by-id/dm-uuid-mpath-$wwid"
 equals "the removed map is no longer listed" "$(multipathd show maps raw format %n; multipath -l "$map")" "$(maps | grep -vx "$map")"
 refused "a second multipath -f reports an invalid argument" "is not a valid argument" 1 multipath -f "/dev/$device"
 check "multipath -r succeeds" multipath -r
-check "the map is recreated under its previous name" wait_until 20 test -b "/dev/mapper/$map"
+check "the map is recreated under its previous name" test -b "/dev/mapper/$map"
+
+# ---- with the settings of pathd-compat, a LUN with one path remains a plain disk ----
+
+single=$iqn-single
+link=/dev/disk/by-path/ip-10.0.1.2:3260-iscsi-$single-lun-0
+lio_disk three 16
+lio_target "$single" 1 three
+cp "$PATHD_SOURCE/packaging/00-compat.conf" "$work/pathd.conf"
+check "login through one portal succeeds" eval 'ctl reload && ctl portal refresh 10.0.1.2:3260 && ctl login "$single"'
+check "the disk has its by-path link" wait_until 20 test -b "$link"
+single_wwid=$(/lib/udev/scsi_id -g -u "$link")
+check "udev treats it as an ordinary disk" wait_until 20 test -b "/dev/disk/by-id/scsi-$single_wwid"
+check "the disk can be formatted and mounted" eval 'mkfs.ext4 -qF "$link" && mount "$link" /mnt && umount /mnt'
+check "show blacklist lists the disk" eval 'multipathd show blacklist | grep -qw "$(basename "$(realpath "$link")")"'
+check "add path leaves it a plain disk" eval 'multipathd add path "$link" && ! multipath -c "$link"'
+check "multipath -a and add path succeed, as os-brick runs them" eval 'multipath -a "$link" && multipathd add path "$link"'
+check "the map exists when add path returns" test -b "/dev/disk/by-id/dm-uuid-mpath-$single_wwid"
+check "reconfigure succeeds" multipathd reconfigure
+echo 'defaults { no_path_retry 3 }' >>/etc/multipath.conf
+check "reconfigure fails after a change of multipath.conf" eval '! multipathd reconfigure'
 
 # ---- queries work while pathd is stopped, as during a package upgrade ----
 
 check "the recreated map has two paths" wait_until 20 has_active "$map" 2
 end_pathd
-equals "multipath -ll matches multipath-tools without pathd" "$(multipath -ll | plain)" \
-	"$(multipath.original -ll 2>/dev/null | plain)"
-equals "multipath -ll lists all paths without pathd" "$(multipath -ll | grep -c 'active ready running$')" 4
+# The kernel knows the priorities only with scsi_dh_alua.
+equals "multipath -ll matches multipath-tools without pathd" "$(multipath -ll | sed 's/prio=[0-9]*//' | plain)" \
+	"$(multipath.original -ll 2>/dev/null | sed 's/prio=[0-9]*//' | plain)"
+equals "multipath -ll lists all paths without pathd" "$(multipath -ll | grep -c 'active ready running$')" 5
 check "multipath -C and -c work without pathd" eval 'multipath -C "$map" && multipath -c "/dev/$disk"'

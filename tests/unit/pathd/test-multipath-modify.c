@@ -19,10 +19,12 @@
 
 #include "lib/client.h"
 #include "compat/multipath/commands.h"
+#include "compat/multipath/conf-changes.h"
 #include "multipath-fixture.h"
 #include "compat/multipath/program.h"
 
 #define OK "{\"parameters\":{}}"
+#define NOT_FOUND "fail\ndevice not found\n"
 #define BUSY                                                                                     \
 	"{\"error\":\"org.pathd.Busy\",\"parameters\":{\"what\":\"data\",\"reason\":\"map data " \
 	"is open\",\"hint\":\"\"}}"
@@ -36,7 +38,7 @@ struct row {
 	const char *output; /* stdout and stderr combined, or multipathd's reply */
 	const char *call;   /* call expected besides the listings; NULL: none */
 	const char *reply;  /* pathd's reply to that call; NULL: OK */
-	int status;         /* exit status of multipath */
+	int status;         /* exit status; for multipathd, checked only without ->output */
 };
 
 static const struct row rows[] = {
@@ -45,8 +47,20 @@ static const struct row rows[] = {
 	{ "add path attaches the LUN of a new disk", "multipathd add path sdf", .output = "ok\n",
 	  .call = "AttachLun\",\"parameters\":{\"target\":\"iqn.2026-01.org.example:vol0\","
 		  "\"lun\":300," },
-	{ "add path reports an unmanaged disk as blacklisted", "multipathd add path sdz",
+	{ "add path reports an unmanaged disk as blacklisted", "multipathd add path sda",
 	  .output = "blacklisted\n" },
+	{ "add path fails for a missing disk", "multipathd add path sdz", .output = NOT_FOUND },
+	{ "del path fails for a missing disk", "multipathd del path sdz", .output = NOT_FOUND },
+	{ "add map fails if a rescan does not find the map", "multipathd add map nothing",
+	  .output = NOT_FOUND, .call = "Rescan" },
+	{ "switchgroup accepts the active group", "multipathd switchgroup map data group 1",
+	  .output = "ok\n" },
+	{ "switchgroup fails for another group", "multipathd switch map data group 2",
+	  .status = 1 },
+	{ "switchgroup fails for a missing group", "multipathd switch map data group 3",
+	  .status = 1 },
+	{ "del maps fails if a map is in use", "multipathd del maps", .call = "RemoveMap",
+	  .reply = BUSY, .status = 1 },
 	{ "fail path fails the path", "multipathd fail path sdb", .output = "ok\n",
 	  .call = "FailPath\",\"parameters\":{\"path\":\"1:1\"}" },
 	{ "fail path is refused for the last path", "multipathd fail path sdb", .call = "FailPath",
@@ -62,7 +76,8 @@ static const struct row rows[] = {
 	  .output = "fail\ndevice not found\n" },
 	{ "resize map rescans the sessions of the map's paths", "multipathd resize map /dev/dm-3",
 	  .output = "ok\n", .call = "Rescan\",\"parameters\":{\"session\":3}" },
-	{ "reconfigure is a no-op", "multipathd reconfigure", .output = "ok\n" },
+	{ "reconfigure does nothing if no file has changed", "multipathd reconfigure",
+	  .output = "ok\n" },
 	{ "disablequeueing map disables queueing", "multipathd disablequeueing map data",
 	  .output = "ok\n",
 	  .call = "SetMap\",\"parameters\":{\"map\":\"data\",\"queueing\":false}" },
@@ -117,6 +132,8 @@ static const struct row rows[] = {
 	{ "-a accepts a duplicate WWID", "multipath -a 3600a", .output = "wwid '3600a' added\n" },
 	{ "-a adds the WWID of a disk", "multipath -a /dev/sdb",
 	  .output = "wwid '" WWID "' added\n" },
+	{ "-a fails for a missing disk", "multipath -a /dev/sdz", .status = 1 },
+	{ "-p is rejected", "multipath -p multibus", .status = 1 },
 	{ "-w removes a WWID (gobrick)", "multipath -w 3600a", .output = "wwid '3600a' removed\n" },
 	{ "-w accepts a missing WWID", "multipath -w 3600a",
 	  .output = "wwid '3600a' not in wwids file\n" },
@@ -143,7 +160,7 @@ static int run_program(const char *line, FILE *out)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_reply replies[7] = { { row->call ? row->call : "nothing",
+	struct fake_reply replies[8] = { { row->call ? row->call : "nothing",
 					   row->reply ? row->reply : OK } };
 	const char *daemon_line = strstr(row->line, "multipathd ");
 	struct fake_pathd *daemon;
@@ -158,6 +175,7 @@ static void check_row(void **state)
 	daemon = fake_pathd_start(replies);
 	if (daemon_line) {
 		output = command_reply(daemon_line + strlen("multipathd "), true, pathd_socket());
+		status = !row->output && strncmp(output, "fail\n", 5) == 0;
 	} else {
 		FILE *out = open_memstream(&output, &length);
 
@@ -189,7 +207,7 @@ static void changes_require_root(void **state)
 static void add_path_reinstates_manually_failed_path(void **state)
 {
 	static const char up[] = "\"state\":\"up\"";
-	struct fake_reply replies[5] = { { "ReinstatePath", OK } };
+	struct fake_reply replies[6] = { { "ReinstatePath", OK } };
 	struct fake_pathd *daemon;
 	char text[2048];
 	char *calls, *reply;
@@ -211,6 +229,49 @@ static void add_path_reinstates_manually_failed_path(void **state)
 
 static char dir[] = "/tmp/pathd-multipath-XXXXXX";
 
+static void assert_reply(const char *line, const char *start)
+{
+	struct fake_reply replies[5] = { 0 };
+	struct fake_pathd *daemon;
+	char *reply;
+
+	multipath_fixture_add(replies, 0);
+	daemon = fake_pathd_start(replies);
+	reply = command_reply(line, true, pathd_socket());
+	free(fake_pathd_stop(daemon));
+	assert_int_equal(strncmp(reply, start, strlen(start)), 0);
+	free(reply);
+}
+
+static void write_drop_in(const char *text)
+{
+	FILE *file = fopen("conf.d/test.conf", "w");
+
+	fputs(text, file);
+	assert_int_equal(fclose(file), 0);
+}
+
+static void reconfigure_fails_only_while_multipath_conf_differs(void **state)
+{
+	assert_int_equal(mkdir("conf.d", 0700), 0);
+	write_drop_in("defaults {\n}\n");
+	conf_changes_reset();
+	assert_reply("reconfigure", "ok\n");
+	write_drop_in("defaults {\nno_path_retry 3\n}\n");
+	assert_reply("reconfigure", "fail\n");
+	write_drop_in("defaults {\n}\n");
+	assert_reply("reconfigure", "ok\n");
+	assert_int_equal(remove("conf.d/test.conf") + remove("conf.d"), 0);
+	conf_changes_reset();
+}
+
+static void reset_stats_clears_the_path_faults(void **state)
+{
+	assert_reply("show maps raw format %0", "2\n1\n");
+	assert_reply("reset map data stats", "ok\n");
+	assert_reply("show maps raw format %0", "0\n1\n");
+}
+
 /*
  * Creates a fake sysfs with one disk. Its LUN is 300 in flat space addressing, 16684 to the kernel.
  */
@@ -218,6 +279,7 @@ static int make_sysfs(void **state)
 {
 	if (!mkdtemp(dir) || chdir(dir) < 0 || mkdir("class", 0700) < 0 ||
 	    mkdir("class/block", 0700) < 0 || mkdir("class/block/sdf", 0700) < 0 ||
+	    mkdir("class/block/sda", 0700) < 0 ||
 	    symlink("../../../7:0:0:16684", "class/block/sdf/device") < 0)
 		return -1;
 	return setenv("MULTIPATH_FOLDER", dir, 1) + setenv("PATHD_SYSFS", dir, 1);
@@ -225,8 +287,9 @@ static int make_sysfs(void **state)
 
 static int remove_sysfs(void **state)
 {
-	static const char *const parts[] = { "wwids", "class/block/sdf/device", "class/block/sdf",
-					     "class/block", "class" };
+	static const char *const parts[] = { "wwids",           "class/block/sdf/device",
+					     "class/block/sdf", "class/block/sda",
+					     "class/block",     "class" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		if (remove(parts[i]) < 0)
@@ -236,15 +299,17 @@ static int remove_sysfs(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = {
+		cmocka_unit_test(reconfigure_fails_only_while_multipath_conf_differs),
+		cmocka_unit_test(reset_stats_clears_the_path_faults),
 		cmocka_unit_test(changes_require_root),
 		cmocka_unit_test(add_path_reinstates_manually_failed_path),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		tests[i + 2].name = rows[i].name;
-		tests[i + 2].test_func = check_row;
-		tests[i + 2].initial_state = (void *)&rows[i];
+		tests[i + 4].name = rows[i].name;
+		tests[i + 4].test_func = check_row;
+		tests[i + 4].initial_state = (void *)&rows[i];
 	}
 	return cmocka_run_group_tests_name("multipath", tests, make_sysfs, remove_sysfs);
 }

@@ -105,13 +105,22 @@ static const struct row rows[] = {
 	{ "an unknown map fails", "show map nothing topology",
 	  .reply = "fail\ndevice not found\n" },
 	{ "an unknown command fails and lists the commands", "show me",
-	  .pattern = "^fail\ncommands:\n.*show daemon\n" },
+	  .pattern = "^fail\n.*show daemon\n" },
+	{ "help mentions switchgroup (XCP-ng)", "help", .pattern = "switchgroup" },
+	{ "keywords can be abbreviated", "li multipaths ra form %n", .pattern = "^data\n" },
+	{ "an ambiguous abbreviation fails", "sh maps", .pattern = "^fail\n" },
+	{ "an argument is not expanded", "show maps raw format to", .reply = "to\nto\n" },
+	{ "show config has the settings of each map", "show conf",
+	  .pattern =
+		  "path_selector \"service-time 0\"\n\t\tfailback \"manual\"\n\t\tno_path_retry 12\n" },
+	{ "getprkey fails for an unknown map", "getprkey map nothing",
+	  .reply = "fail\ndevice not found\n" },
 	{ "an empty line", "", .pattern = "^fail\n" },
 	{ "an unprivileged user can run show commands", "show maps raw format %n",
 	  .reply = "data\n" OTHER_WWID "\n", .user = true },
 };
 
-static struct fake_reply replies[4];
+static struct fake_reply replies[5];
 
 static void assert_matches(const char *text, const char *pattern)
 {

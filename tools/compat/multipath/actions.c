@@ -3,20 +3,25 @@
 
 #include <errno.h>
 #include <json-c/json.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 
+#include "config.h"
 #include "lib/client.h"
 #include "lib/json.h"
 #include "view.h"
+#include "wwids.h"
 
 #define TIMEOUT_MS 300000 /* os-brick's limit for one removal, which may flush a lot of data */
-#define RESIZE_TRIES 100  /* 10 s in total */
-#define RESIZE_POLL_US 100000
+#define POLL_TRIES 500    /* 10 s for the effect of a command to become visible */
+#define POLL_US 20000
 
 /* Calls a method. Returns the error of the call itself, or that of the first object that failed. */
 static int call_daemon(const char *socket, const char *method, struct json_object *parameters,
@@ -44,12 +49,42 @@ static int no_map(const char *name, struct fault *fault)
 	return fault_set(fault, -ENODEV, "%s is not a map managed by pathd", name);
 }
 
+/* The kernel removes the device node immediately, and udev removes the links to it later. */
+static bool has_dangling_link(const struct multipath_map *map)
+{
+	static const char *const links[][2] = {
+		{ "mapper/", "name" },
+		{ "disk/by-id/dm-name-", "name" },
+		{ "disk/by-id/dm-uuid-mpath-", "identity" },
+		{ "disk/by-id/scsi-", "identity" },
+	};
+	char path[PATH_MAX];
+	struct stat file;
+
+	for (size_t i = 0; i < ARRAY_SIZE(links); i++) {
+		snprintf(path, sizeof(path), "/dev/%s%s", links[i][0],
+			 text_of(map->map, links[i][1]));
+		if (lstat(path, &file) == 0 && stat(path, &file) < 0)
+			return true;
+	}
+	return false;
+}
+
 static int remove_map(const char *socket, const struct multipath_map *map, struct fault *fault)
 {
 	struct json_object *parameters = json_object_new_object();
 
 	json_add_text(parameters, "map", text_of(map->map, "name"));
-	return call_daemon(socket, "RemoveMap", parameters, fault);
+	if (call_daemon(socket, "RemoveMap", parameters, fault) < 0)
+		return fault->code;
+	for (int i = 0; i < POLL_TRIES; i++) {
+		if (!*text_of(map->map, "device") || !has_dangling_link(map))
+			return 0;
+		usleep(POLL_US);
+	}
+	return fault_set(fault, -ETIMEDOUT,
+			 "map %s was removed, but udev has not removed its links",
+			 text_of(map->map, "name"));
 }
 
 int action_remove_map(const char *socket, const struct multipath_view *view, const char *map,
@@ -67,7 +102,7 @@ int action_remove_unused(const char *socket, const struct multipath_view *view, 
 	for (size_t i = 0; i < view->map_count; i++) {
 		struct fault own = { 0 };
 
-		if (remove_map(socket, &view->maps[i], &own) < 0 && own.code != -EBUSY) {
+		if (remove_map(socket, &view->maps[i], &own) < 0) {
 			*fault = own;
 			result = own.code;
 		}
@@ -115,10 +150,10 @@ int action_resize_map(const char *socket, const struct multipath_view *view, con
 	if (!found)
 		return no_map(map, fault);
 	rescan_map_sessions(socket, found);
-	for (int i = 0; i < RESIZE_TRIES; i++) {
+	for (int i = 0; i < POLL_TRIES; i++) {
 		if (has_size_of_disks(found))
 			return 0;
-		usleep(RESIZE_POLL_US);
+		usleep(POLL_US);
 	}
 	return fault_set(fault, -ETIMEDOUT,
 			 "timed out waiting for map %s to reach the size of its paths", map);
@@ -171,32 +206,141 @@ static struct json_object *session_of(const struct multipath_view *view, const c
 	return NULL;
 }
 
+/* Rereads @view, which the caller frees, until the path of @disk is @ready. */
+static int await_path(const char *socket, const char *disk,
+		      bool (*ready)(const struct multipath_path *path), struct multipath_view *view,
+		      struct fault *fault)
+{
+	for (int i = 0; i < POLL_TRIES; i++) {
+		const struct multipath_path *path;
+
+		multipath_view_free(view);
+		if (multipath_view_read(socket, view, fault) < 0)
+			return fault->code;
+		path = multipath_find_path(view, disk);
+		if (path && ready(path))
+			return 0;
+		usleep(POLL_US);
+	}
+	return fault_set(fault, -ETIMEDOUT, "timed out waiting for the check of path %s", disk);
+}
+
+static bool is_identified(const struct multipath_path *path)
+{
+	return *text_of(path->path, "identity");
+}
+
+static bool is_checked(const struct multipath_path *path)
+{
+	return strcmp(text_of(path->path, "state"), "checking") != 0;
+}
+
+/* Returns 1 if the LUN of @disk should have a map, 0 if it remains a plain disk, or -errno. */
+static int should_have_map(const char *socket, const char *disk, enum action_force force,
+			   struct fault *fault)
+{
+	cleanup(multipath_view_free) struct multipath_view view = { 0 };
+	const int mode = config_find_mode(socket, fault);
+	const struct multipath_path *path;
+
+	if (mode < 0)
+		return mode;
+	if (mode == FIND_NO || force == FORCE_ALWAYS ||
+	    (mode == FIND_YES && force == FORCE_UNLESS_STRICT))
+		return 1;
+	if (await_path(socket, disk, is_identified, &view, fault) < 0)
+		return fault->code;
+	path = multipath_find_path(&view, disk);
+	return *text_of(path->path, "map") || wwids_has(text_of(path->path, "identity"));
+}
+
 int action_add_path(const char *socket, const struct multipath_view *view, const char *disk,
-		    struct fault *fault)
+		    enum action_force force, struct fault *fault)
 {
 	const struct multipath_path *path = multipath_find_path(view, disk);
 	struct json_object *parameters;
 	struct json_object *session;
 	char name[256];
 	char address[64];
+	int result;
 
 	/* If the disk still existed, `del path` only failed the path, so reinstate it. */
 	if (path && path->map)
 		return strcmp(text_of(path->path, "state"), "admin_failed") == 0
 			       ? action_reinstate_path(socket, view, disk, fault)
 			       : 0;
-	multipath_kernel_name(disk, name, sizeof(name));
+	multipath_kernel_name(path ? text_of(path->path, "device") : disk, name, sizeof(name));
+	if (!multipath_disk_exists(view, name))
+		return fault_set(fault, -ENODEV, "'%s' is not a valid argument", disk);
 	multipath_disk_address(view, name, address, sizeof(address));
-	session = session_of(view, address);
-	if (!session)
+	session = path ? path->session : session_of(view, address);
+	if (!session || !strchr(address, ':'))
 		return fault_set(fault, -EPERM, "%s does not belong to a session managed by pathd",
 				 disk);
+	result = should_have_map(socket, name, force, fault);
+	if (result <= 0)
+		return result;
 	parameters = json_object_new_object();
+	/* Only iSCSI LUNs can be attached. A rescan makes pathd reread the wwids file. */
+	if (strcmp(text_of(session, "transport"), "iscsi") != 0) {
+		json_add_number(parameters, "session", number_of(session, "id"));
+		return call_daemon(socket, "Rescan", parameters, fault);
+	}
 	json_add_text(parameters, "target", text_of(session, "target"));
 	/* The top two bits of the kernel's 16-bit LUN are the address method. */
 	json_add_number(parameters, "lun", atoll(strrchr(address, ':') + 1) & 0x3fff);
 	json_add_number(parameters, "paths", 1);
 	return call_daemon(socket, "AttachLun", parameters, fault);
+}
+
+int action_add_map(const char *socket, const struct multipath_view *view, const char *name,
+		   enum action_force force, struct fault *fault)
+{
+	cleanup(multipath_view_free) struct multipath_view after = { 0 };
+	char disk[256];
+
+	if (multipath_find_map(view, name))
+		return 0;
+	/* Attaching one LUN is faster than a rescan, and restores no other removed map. */
+	for (size_t i = 0; i < view->path_count; i++) {
+		struct json_object *path = view->paths[i].path;
+
+		if (*text_of(path, "device") && (strcmp(text_of(path, "identity"), name) == 0 ||
+						 strcmp(text_of(path, "map"), name) == 0))
+			return action_add_path(socket, view, text_of(path, "device"), force, fault);
+	}
+	multipath_kernel_name(name, disk, sizeof(disk));
+	if (multipath_find_path(view, name) || multipath_disk_exists(view, disk))
+		return action_add_path(socket, view, name, force, fault);
+	if (action_rescan(socket, view, fault) < 0 ||
+	    multipath_view_read(socket, &after, fault) < 0)
+		return fault->code;
+	return multipath_find_map(&after, name)
+		       ? 0
+		       : fault_set(fault, -ENODEV, "'%s' is not a valid argument", name);
+}
+
+int action_add_listed(const char *socket, const struct multipath_view *view, struct fault *fault)
+{
+	for (size_t i = 0; i < view->path_count; i++) {
+		struct json_object *path = view->paths[i].path;
+		struct json_object *parameters;
+
+		if (*text_of(path, "map") || !wwids_has(text_of(path, "identity")))
+			continue;
+		/* A rescan of any session makes pathd reread the file for all LUNs. */
+		parameters = json_object_new_object();
+		json_add_number(parameters, "session", number_of(path, "session"));
+		if (call_daemon(socket, "Rescan", parameters, fault) != -ENOTCONN)
+			return fault->code;
+		*fault = (struct fault){ 0 };
+	}
+	return 0;
+}
+
+int action_reload(const char *socket, struct fault *fault)
+{
+	return call_daemon(socket, "Reload", NULL, fault);
 }
 
 static int call_path_method(const char *socket, const struct multipath_view *view,
@@ -221,5 +365,8 @@ int action_fail_path(const char *socket, const struct multipath_view *view, cons
 int action_reinstate_path(const char *socket, const struct multipath_view *view, const char *disk,
 			  struct fault *fault)
 {
-	return call_path_method(socket, view, "ReinstatePath", disk, fault);
+	cleanup(multipath_view_free) struct multipath_view after = { 0 };
+
+	return call_path_method(socket, view, "ReinstatePath", disk, fault)
+		       ?: await_path(socket, disk, is_checked, &after, fault);
 }

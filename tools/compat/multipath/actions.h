@@ -16,7 +16,7 @@ struct multipath_view;
 int action_remove_map(const char *socket, const struct multipath_view *view, const char *map,
 		      struct fault *fault);
 
-/** action_remove_unused - remove all maps that are not open. */
+/** action_remove_unused - remove all maps that are not open. Fails if a map remains. */
 int action_remove_unused(const char *socket, const struct multipath_view *view,
 			 struct fault *fault);
 
@@ -27,9 +27,26 @@ int action_resize_map(const char *socket, const struct multipath_view *view, con
 /** action_rescan - scan all targets for new LUNs. Their maps exist when this returns. */
 int action_rescan(const char *socket, const struct multipath_view *view, struct fault *fault);
 
-/** action_add_path - make @disk a path of a map. Returns -EPERM if it is not on a pathd session. */
+/** Whether a LUN gets a map although find-multipaths would leave it a plain disk. */
+enum action_force { FORCE_NEVER, FORCE_UNLESS_STRICT, FORCE_ALWAYS };
+
+/**
+ * action_add_path - make @disk a path of a map, unless it should remain a plain disk.
+ *
+ * Returns -EPERM if it is not on a pathd session.
+ */
 int action_add_path(const char *socket, const struct multipath_view *view, const char *disk,
-		    struct fault *fault);
+		    enum action_force force, struct fault *fault);
+
+/** action_add_map - like action_add_path(), for a map name, a WWID or a disk. */
+int action_add_map(const char *socket, const struct multipath_view *view, const char *name,
+		   enum action_force force, struct fault *fault);
+
+/** action_add_listed - create the maps of the plain disks that the wwids file lists. */
+int action_add_listed(const char *socket, const struct multipath_view *view, struct fault *fault);
+
+/** action_reload - make pathd reread its configuration. */
+int action_reload(const char *socket, struct fault *fault);
 
 /** action_fail_path, action_reinstate_path - manually fail or reinstate a path. */
 int action_fail_path(const char *socket, const struct multipath_view *view, const char *disk,

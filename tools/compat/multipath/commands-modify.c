@@ -2,18 +2,23 @@
 /* The multipathd commands that modify maps or paths. */
 #include <errno.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "actions.h"
 #include "commands.h"
+#include "conf-changes.h"
 #include "lib/json.h"
+#include "stats.h"
 #include "view.h"
+#include "wildcards.h"
 
 /* ---- paths ---- */
 
 static int add_path(const struct command_call *call, struct fault *fault)
 {
-	const int result = action_add_path(call->socket, call->view, call->arguments[0], fault);
+	const int result = action_add_path(call->socket, call->view, call->arguments[0],
+					   FORCE_NEVER, fault);
 
 	if (result != -EPERM)
 		return result;
@@ -25,12 +30,10 @@ static int add_path(const struct command_call *call, struct fault *fault)
 static int del_path(const struct command_call *call, struct fault *fault)
 {
 	const struct multipath_path *path = multipath_find_path(call->view, call->arguments[0]);
-	char number[32];
-	char disk[256];
 
-	multipath_kernel_name(call->arguments[0], disk, sizeof(disk));
-	if (!path || !path->map ||
-	    !*multipath_disk_text(call->view, disk, "dev", number, sizeof(number)))
+	if (!path)
+		return -ENODEV;
+	if (!path->map || !multipath_disk_exists(call->view, text_of(path->path, "device")))
 		return 0;
 	return action_fail_path(call->socket, call->view, call->arguments[0], fault);
 }
@@ -49,9 +52,7 @@ static int reinstate_path(const struct command_call *call, struct fault *fault)
 
 static int add_map(const struct command_call *call, struct fault *fault)
 {
-	return multipath_find_map(call->view, call->arguments[0])
-		       ? 0
-		       : action_rescan(call->socket, call->view, fault);
+	return action_add_map(call->socket, call->view, call->arguments[0], FORCE_ALWAYS, fault);
 }
 
 static int del_map(const struct command_call *call, struct fault *fault)
@@ -98,10 +99,59 @@ static int reload_map(const struct command_call *call, struct fault *fault)
 	return multipath_find_map(call->view, call->arguments[0]) ? 0 : -ENODEV;
 }
 
-/*
- * These commands are unnecessary: pathd detects changes automatically, and its maps keep queueing
- * when it is not running.
- */
+/* Groups are numbered from 1, in the order of `show topology`. */
+static int switch_group(const struct command_call *call, struct fault *fault)
+{
+	const struct multipath_map *map = multipath_find_map(call->view, call->arguments[0]);
+	const int wanted = atoi(call->arguments[1]);
+	int group = 0;
+
+	if (!map)
+		return -ENODEV;
+	for (size_t i = 0; i < map->path_count; i++) {
+		const struct multipath_path *path = &map->paths[i];
+
+		group += i == 0 || multipath_group_of(path) != multipath_group_of(path - 1);
+		if (group == wanted && flag_of(path->path, "in_use"))
+			return 0;
+	}
+	if (wanted < 1 || wanted > group)
+		return fault_set(fault, -EINVAL, "map %s has no path group %s", call->arguments[0],
+				 call->arguments[1]);
+	return fault_set(fault, -EOPNOTSUPP,
+			 "cannot switch the path group of map %s: pathd selects it; use `pathctl "
+			 "policy set` or `pathctl map switch`",
+			 call->arguments[0]);
+}
+
+static int reset_stats(const struct command_call *call, struct fault *fault)
+{
+	const char *name = call->arguments[0];
+	const struct multipath_map *map = name ? multipath_find_map(call->view, name) : NULL;
+
+	if (name && !map)
+		return -ENODEV;
+	for (size_t i = 0; i < call->view->map_count; i++)
+		if (!map || map == &call->view->maps[i])
+			stats_reset(&call->view->maps[i]);
+	return 0;
+}
+
+/* ---- the daemon ---- */
+
+/* Some callers send this for every resize, so it does little unless a file has changed. */
+static int reconfigure(const struct command_call *call, struct fault *fault)
+{
+	if (action_add_listed(call->socket, call->view, fault) < 0 || !conf_has_changed())
+		return fault->code;
+	if (!conf_is_imported())
+		return fault_set(fault, -EOPNOTSUPP, CONF_NOT_IMPORTED);
+	if (action_reload(call->socket, fault) == 0)
+		conf_changes_reset();
+	return fault->code;
+}
+
+/* Maps always keep queueing when pathd is not running. */
 static int do_nothing(const struct command_call *call, struct fault *fault)
 {
 	return 0;
@@ -117,13 +167,16 @@ const struct command command_modify_table[] = {
 	{ "del maps", .run = del_maps, .modifies = true },
 	{ "resize map *", .run = resize_map, .modifies = true },
 	{ "reload map *", .run = reload_map, .modifies = true },
+	{ "switchgroup map * group *", .run = switch_group, .modifies = true },
+	{ "reset maps stats", .run = reset_stats, .modifies = true },
+	{ "reset map * stats", .run = reset_stats, .modifies = true },
 	{ "disablequeueing map *", .run = disable_queueing, .modifies = true },
 	{ "restorequeueing map *", .run = restore_queueing, .modifies = true },
 	{ "disablequeueing maps", .run = disable_queueing, .modifies = true },
 	{ "restorequeueing maps", .run = restore_queueing, .modifies = true },
 	{ "forcequeueing daemon", .run = do_nothing, .modifies = true },
 	{ "restorequeueing daemon", .run = do_nothing, .modifies = true },
-	{ "reconfigure", .run = do_nothing, .modifies = true },
-	{ "reconfigure all", .run = do_nothing, .modifies = true },
+	{ "reconfigure", .run = reconfigure, .modifies = true },
+	{ "reconfigure all", .run = reconfigure, .modifies = true },
 	{ 0 },
 };

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The read-only multipathd commands. */
 #include <errno.h>
+#include <glob.h>
 #include <json-c/json.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -10,9 +13,12 @@
 #include "commands.h"
 #include "config.h"
 #include "format.h"
+#include "lib/client.h"
 #include "lib/json.h"
 #include "topology.h"
 #include "view.h"
+
+#define TIMEOUT_MS 10000
 
 /* ---- the daemon ---- */
 
@@ -59,7 +65,41 @@ static int show_status(const struct command_call *call, struct fault *fault)
 
 static int show_config(const struct command_call *call, struct fault *fault)
 {
-	config_print(call->out, call->view);
+	return config_print(call->out, call->socket, call->view, fault);
+}
+
+/* pathd's rules have a different form, so show their result. */
+static int show_blacklist(const struct command_call *call, struct fault *fault)
+{
+	fputs("pathd selects LUNs by [claim] in pathd.conf; disks without a map:\n", call->out);
+	for (size_t i = 0; i < call->view->path_count; i++) {
+		struct json_object *path = call->view->paths[i].path;
+
+		if (!*text_of(path, "map"))
+			fprintf(call->out, "    %s %s\n",
+				text_of(path, *text_of(path, "device") ? "device" : "name"),
+				text_of(path, "last_event"));
+	}
+	return 0;
+}
+
+static int show_devices(const struct command_call *call, struct fault *fault)
+{
+	char pattern[PATH_MAX];
+	glob_t disks = { 0 };
+
+	snprintf(pattern, sizeof(pattern), "%s/block/*", call->view->sys);
+	glob(pattern, 0, NULL, &disks);
+	fputs("available block devices:\n", call->out);
+	for (size_t i = 0; i < disks.gl_pathc; i++) {
+		const char *disk = strrchr(disks.gl_pathv[i], '/') + 1;
+
+		fprintf(call->out, "    %s devnode %s\n", disk,
+			multipath_find_path(call->view, disk) ? "whitelisted, monitored"
+			: strncmp(disk, "sd", 2) == 0         ? "whitelisted, unmonitored"
+							      : "blacklisted, unmonitored");
+	}
+	globfree(&disks);
 	return 0;
 }
 
@@ -141,11 +181,33 @@ static int show_json(const struct command_call *call, struct fault *fault)
 	return 0;
 }
 
+static int get_key(const struct command_call *call, struct fault *fault)
+{
+	const struct multipath_map *map = multipath_find_map(call->view, call->arguments[0]);
+	struct json_object *parameters, *reply, *reservation;
+
+	if (!map)
+		return -ENODEV;
+	parameters = json_object_new_object();
+	json_add_text(parameters, "map", text_of(map->map, "name"));
+	if (pathd_call(call->socket, "ListReservations", parameters, TIMEOUT_MS, &reply, fault) < 0)
+		return fault->code;
+	reservation = element_of(reply, "reservations", 0);
+	if (strcmp(text_of(reservation, "state"), "off") == 0 || !*text_of(reservation, "key"))
+		fputs("none\n", call->out);
+	else
+		fprintf(call->out, "0x%llx\n", strtoull(text_of(reservation, "key"), NULL, 16));
+	json_object_put(reply);
+	return 0;
+}
+
 const struct command command_show_table[] = {
 	{ "show daemon", .run = show_daemon },
 	{ "show status", .run = show_status },
 	{ "show config", .run = show_config },
 	{ "show config local", .run = show_config },
+	{ "show blacklist", .run = show_blacklist },
+	{ "show devices", .run = show_devices },
 	{ "show wildcards", .run = show_wildcards },
 	{ "show maps", .run = show_maps, .format = "%n %d %w" },
 	{ "show maps status", .run = show_maps, .format = "%n %F %Q %N %t %r" },
@@ -163,5 +225,6 @@ const struct command command_show_table[] = {
 	{ "show paths format *", .run = show_paths },
 	{ "show paths raw format *", .run = show_paths },
 	{ "show path *", .run = show_path, .format = "%o" },
+	{ "getprkey map *", .run = get_key },
 	{ 0 },
 };

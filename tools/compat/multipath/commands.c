@@ -12,7 +12,51 @@
 
 static const struct command *const tables[] = { command_show_table, command_modify_table };
 
-/* Replaces a synonym with the word that the patterns use. */
+/* All keywords of multipathd, because they determine which abbreviations are unique. */
+static const char *const keywords[] = {
+	"add",           "all",
+	"blacklist",     "config",
+	"daemon",        "del",
+	"devices",       "disablequeueing",
+	"exit",          "fail",
+	"forcequeueing", "format",
+	"getprkey",      "getprstatus",
+	"group",         "json",
+	"key",           "list",
+	"local",         "map",
+	"maps",          "multipath",
+	"multipaths",    "path",
+	"paths",         "quit",
+	"raw",           "reconfigure",
+	"reinstate",     "reload",
+	"remove",        "reset",
+	"resize",        "restorequeueing",
+	"resume",        "setmarginal",
+	"setprkey",      "setprstatus",
+	"show",          "shutdown",
+	"stats",         "status",
+	"suspend",       "switch",
+	"switchgroup",   "topology",
+	"unsetmarginal", "unsetprkey",
+	"unsetprstatus", "wildcards",
+};
+
+/* Returns the only keyword that starts with @word, or else @word. */
+static const char *expand(const char *word)
+{
+	const char *found = NULL;
+
+	for (size_t i = 0; i < ARRAY_SIZE(keywords); i++) {
+		if (strncmp(keywords[i], word, strlen(word)) != 0)
+			continue;
+		if (found)
+			return word;
+		found = keywords[i];
+	}
+	return found ?: word;
+}
+
+/* Replaces an abbreviation or a synonym with the word that the patterns use. */
 static const char *canonical_word(const char *word)
 {
 	static const struct {
@@ -20,9 +64,10 @@ static const char *canonical_word(const char *word)
 		const char *canonical;
 	} rows[] = {
 		{ "list", "show" },     { "remove", "del" },         { "multipaths", "maps" },
-		{ "multipath", "map" }, { "switchgroup", "switch" },
+		{ "multipath", "map" }, { "switch", "switchgroup" },
 	};
 
+	word = expand(word);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (strcmp(word, rows[i].word) == 0)
 			return rows[i].canonical;
@@ -79,9 +124,10 @@ static void write_failure(FILE *out, int result, const struct fault *fault)
 	}
 }
 
+/* XCP-ng sends `help`, and considers the daemon dead unless the reply contains "switchgroup". */
 static void write_help(FILE *out)
 {
-	fputs("fail\ncommands:\n", out);
+	fputs("fail\nunknown or unsupported command; pathd supports these commands:\n", out);
 	for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
 		for (const struct command *row = tables[i]; row->pattern; row++)
 			fprintf(out, "  %s\n", row->pattern);

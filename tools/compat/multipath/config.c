@@ -4,46 +4,72 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "base/array.h"
+#include "pathd/wwids-file.h"
 
+#include "format.h"
+#include "lib/client.h"
 #include "lib/json.h"
 #include "view.h"
 
-/*
- * Other programs depend on these values: Trident does not work if find_multipaths is yes, on or
- * smart, vdsm warns if user_friendly_names is yes, and dracut reads config_dir.
- */
-static const char *const defaults[][2] = {
-	{ "verbosity", "2" },
-	{ "polling_interval", "5" },
-	{ "path_selector", "\"round-robin 0\"" },
-	{ "path_grouping_policy", "\"group_by_prio\"" },
-	{ "prio", "\"alua\"" },
-	{ "path_checker", "\"tur\"" },
-	{ "failback", "\"immediate\"" },
-	{ "user_friendly_names", "\"no\"" },
-	{ "bindings_file", "\"/etc/multipath/bindings\"" },
-	{ "wwids_file", "\"/etc/multipath/wwids\"" },
-	{ "config_dir", "\"/etc/multipath/conf.d\"" },
-	{ "find_multipaths", "\"no\"" },
-};
+#define TIMEOUT_MS 10000
 
-void config_print(FILE *out, const struct multipath_view *maps)
+int config_find_mode(const char *socket, struct fault *fault)
 {
-	fputs("defaults {\n", out);
-	for (size_t i = 0; i < ARRAY_SIZE(defaults); i++)
-		fprintf(out, "\t%s %s\n", defaults[i][0], defaults[i][1]);
-	fputs("}\nblacklist {\n}\nblacklist_exceptions {\n}\ndevices {\n}\noverrides "
-	      "{\n}\nmultipaths {\n",
-	      out);
-	for (size_t i = 0; maps && i < maps->map_count; i++) {
-		struct json_object *map = maps->maps[i].map;
-		const char *name = text_of(map, "name");
+	struct json_object *status;
+	const char *word;
+	int mode;
 
-		fprintf(out, "\tmultipath {\n\t\twwid \"%s\"\n", text_of(map, "identity"));
-		if (strcmp(name, text_of(map, "identity")) != 0)
-			fprintf(out, "\t\talias \"%s\"\n", name);
-		fputs("\t}\n", out);
-	}
+	if (pathd_call(socket, "GetStatus", NULL, TIMEOUT_MS, &status, fault) < 0)
+		return fault->code;
+	word = text_of(status, "find_multipaths");
+	mode = strcmp(word, "strict") == 0 ? FIND_STRICT
+	       : strcmp(word, "yes") == 0  ? FIND_YES
+					   : FIND_NO;
+	json_object_put(status);
+	return mode;
+}
+
+static void print_map(FILE *out, const struct multipath_map *map)
+{
+	const char *name = text_of(map->map, "name");
+	const char *no_path = text_of(map->map, "no_path");
+
+	fprintf(out, "\tmultipath {\n\t\twwid \"%s\"\n", text_of(map->map, "identity"));
+	if (strcmp(name, text_of(map->map, "identity")) != 0)
+		fprintf(out, "\t\talias \"%s\"\n", name);
+	format_item(out, "\t\tpath_selector \"%s\"\n", multipath_group_wildcards,
+		    &(struct multipath_item){ map, NULL });
+	fprintf(out, "\t\tfailback \"%s\"\n", text_of(map->map, "failback"));
+	if (strcmp(no_path, "timeout") == 0)
+		fprintf(out, "\t\tno_path_retry %lld\n", (long long)multipath_no_path_checks(map));
+	else
+		fprintf(out, "\t\tno_path_retry \"%s\"\n", no_path);
+	fputs("\t}\n", out);
+}
+
+/*
+ * Trident does not work if find_multipaths is yes, vdsm warns if user_friendly_names is yes, and
+ * dracut reads config_dir.
+ */
+int config_print(FILE *out, const char *socket, const struct multipath_view *view,
+		 struct fault *fault)
+{
+	struct json_object *status;
+
+	if (pathd_call(socket, "GetStatus", NULL, TIMEOUT_MS, &status, fault) < 0)
+		return fault->code;
+	fprintf(out,
+		"defaults {\n"
+		"\tfind_multipaths \"%s\"\n"
+		"\tuser_friendly_names \"%s\"\n"
+		"\twwids_file \"" WWIDS_FILE_DIR "/" WWIDS_FILE_NAME "\"\n"
+		"\tconfig_dir \"" WWIDS_FILE_DIR "/conf.d\"\n"
+		"}\nblacklist {\n}\nblacklist_exceptions {\n}\ndevices {\n}\noverrides {\n}\n"
+		"multipaths {\n",
+		text_of(status, "find_multipaths"), *text_of(status, "name_prefix") ? "yes" : "no");
+	json_object_put(status);
+	for (size_t i = 0; i < view->map_count; i++)
+		print_map(out, &view->maps[i]);
 	fputs("}\n", out);
+	return 0;
 }

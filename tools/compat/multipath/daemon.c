@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 
+#include "conf-changes.h"
 #include "serve.h"
 #include "wire.h"
 #include "words.h"
@@ -105,6 +106,9 @@ static int start_service(bool foreground, FILE *errors)
 {
 	struct fault fault = { 0 };
 
+	conf_changes_reset();
+	if (!conf_is_imported())
+		fputs("multipathd: " CONF_NOT_IMPORTED "\n", errors);
 	if (!foreground && daemon(0, 0) < 0)
 		return 1;
 	if (serve(&fault) == 0)

@@ -9,6 +9,7 @@
 #include "pathd/policy.h"
 
 #include "lib/json.h"
+#include "stats.h"
 #include "view.h"
 #include "wildcards.h"
 #include "wildcards-internal.h"
@@ -30,6 +31,12 @@ static void write_device(const struct multipath_item *item, char *field)
 	multipath_put(field, "%s", *device(item) ? device(item) : "undef");
 }
 
+int64_t multipath_no_path_checks(const struct multipath_map *map)
+{
+	return (number_of(map->map, "no_path_timeout_ms") + CHECK_INTERVAL_MS - 1) /
+	       CHECK_INTERVAL_MS;
+}
+
 static void write_queueing(const struct multipath_item *item, char *field)
 {
 	const int64_t until_us = number_of(item->map->map, "held_until_us");
@@ -43,10 +50,7 @@ static void write_queueing(const struct multipath_item *item, char *field)
 	else if (until_us > 0)
 		multipath_put(field, "%lld sec", (long long)(until_us / 1000000 - now.tv_sec));
 	else
-		multipath_put(field, "%lld chk",
-			      (long long)(number_of(item->map->map, "no_path_timeout_ms") +
-					  CHECK_INTERVAL_MS - 1) /
-				      CHECK_INTERVAL_MS);
+		multipath_put(field, "%lld chk", (long long)multipath_no_path_checks(item->map));
 }
 
 static void write_protection(const struct multipath_item *item, char *field)
@@ -88,11 +92,7 @@ static void write_handler(const struct multipath_item *item, char *field)
 
 static void write_path_faults(const struct multipath_item *item, char *field)
 {
-	int64_t failures = 0;
-
-	for (size_t i = 0; i < item->map->path_count; i++)
-		failures += number_of(item->map->paths[i].path, "failures");
-	multipath_put(field, "%lld", (long long)failures);
+	multipath_put(field, "%lld", (long long)stats_path_faults(item->map));
 }
 
 /* pathd does not count table loads. If the device exists, there was at least one. */

@@ -101,7 +101,7 @@ static bool is_iscsi(const struct multipath_item *item)
 
 static void write_wwid(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", text_of(lu(item), "identity"));
+	multipath_put(field, "%s", text_of(lu(item) ?: item->path->path, "identity"));
 }
 
 static void write_address(const struct multipath_item *item, char *field)

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "actions.h"
 #include "lib/client.h"
@@ -23,9 +24,12 @@ struct run {
 	const struct multipath_view *view;
 	const char *device; /* NULL if none was given */
 	const char *socket;
-	bool names;   /* -v1: print only map names */
-	bool checked; /* -ll */
+	bool names;         /* -v1: print only map names */
+	bool checked;       /* -ll */
+	bool ignores_wwids; /* -i */
+	int retries;        /* -R */
 	FILE *out;
+	FILE *errors;
 };
 
 /* ---- queries ---- */
@@ -80,16 +84,19 @@ static int is_path(const struct run *run, struct fault *fault)
 
 static int print_config(const struct run *run, struct fault *fault)
 {
-	config_print(run->out, run->view);
-	return 0;
+	return config_print(run->out, run->socket, run->view, fault);
 }
 
 /* ---- maps ---- */
 
 static int flush(const struct run *run, struct fault *fault)
 {
-	const int result = action_remove_map(run->socket, run->view, run->device, fault);
+	int result = action_remove_map(run->socket, run->view, run->device, fault);
 
+	for (int i = 0; i < run->retries && result == -EBUSY; i++) {
+		sleep(1);
+		result = action_remove_map(run->socket, run->view, run->device, fault);
+	}
 	if (result == -EBUSY)
 		return fault_set(fault, -EBUSY, "%s: map in use", run->device);
 	if (result == -ENODEV || result == -ENOENT) /* a concurrent call has just removed it */
@@ -102,14 +109,12 @@ static int flush_all(const struct run *run, struct fault *fault)
 	return action_remove_unused(run->socket, run->view, fault);
 }
 
-/* If the argument is a disk, attach only its LUN, which is faster than rescanning all sessions. */
 static int create_maps(const struct run *run, struct fault *fault)
 {
-	if (run->device && multipath_find_map(run->view, run->device))
-		return 0;
-	if (run->device && action_add_path(run->socket, run->view, run->device, fault) == 0)
-		return 0;
-	return action_rescan(run->socket, run->view, fault);
+	if (!run->device)
+		return action_rescan(run->socket, run->view, fault);
+	return action_add_map(run->socket, run->view, run->device,
+			      run->ignores_wwids ? FORCE_ALWAYS : FORCE_UNLESS_STRICT, fault);
 }
 
 /*
@@ -128,12 +133,19 @@ static int reload(const struct run *run, struct fault *fault)
 
 /* ---- the list of WWIDs ---- */
 
-/* Gets the WWID of the named map or disk. Any other argument is taken as a WWID. */
-static void find_wwid(const struct run *run, char wwid[WWID_SIZE])
+/* Gets the WWID of the named map or disk. An argument that is no device is taken as a WWID. */
+static int find_wwid(const struct run *run, char wwid[WWID_SIZE], struct fault *fault)
 {
 	const struct multipath_map *map = selected_map(run);
+	const struct multipath_path *path = multipath_find_path(run->view, run->device);
 
-	snprintf(wwid, WWID_SIZE, "%s", map ? text_of(map->map, "identity") : run->device);
+	snprintf(wwid, WWID_SIZE, "%s",
+		 map    ? text_of(map->map, "identity")
+		 : path ? text_of(path->path, "identity")
+			: run->device);
+	if (!*wwid || strchr(wwid, '/') || (!map && multipath_disk_exists(run->view, wwid)))
+		return fault_set(fault, -ENODEV, "%s: failed to get wwid", run->device);
+	return 0;
 }
 
 static int add_wwid(const struct run *run, struct fault *fault)
@@ -141,8 +153,7 @@ static int add_wwid(const struct run *run, struct fault *fault)
 	char wwid[WWID_SIZE];
 	bool changed;
 
-	find_wwid(run, wwid);
-	if (wwids_set(wwid, true, &changed, fault) < 0)
+	if (find_wwid(run, wwid, fault) < 0 || wwids_set(wwid, true, &changed, fault) < 0)
 		return fault->code;
 	fprintf(run->out, "wwid '%s' added\n", wwid);
 	return 0;
@@ -153,8 +164,7 @@ static int remove_wwid(const struct run *run, struct fault *fault)
 	char wwid[WWID_SIZE];
 	bool changed;
 
-	find_wwid(run, wwid);
-	if (wwids_set(wwid, false, &changed, fault) < 0)
+	if (find_wwid(run, wwid, fault) < 0 || wwids_set(wwid, false, &changed, fault) < 0)
 		return fault->code;
 	fprintf(run->out, changed ? "wwid '%s' removed\n" : "wwid '%s' not in wwids file\n", wwid);
 	return 0;
@@ -227,8 +237,11 @@ static void help(FILE *out)
 	      "  -a, -w   Add a WWID to the wwids file, or remove it\n"
 	      "  -W       Reset the wwids file to the current maps\n"
 	      "  -t, -T   Show the configuration\n"
+	      "  -d       Create no maps; only list the existing ones\n"
+	      "  -i       Create the map of DEVICE even if the wwids file does not list it\n"
+	      "  -R N     With -f, retry N times while the map is in use\n"
 	      "  -h       Show this help\n"
-	      "Accepted but ignored: -B, -d, -e, -i, -q, -b FILE, -p POLICY, -R RETRIES\n",
+	      "Accepted, but not needed with pathd: -B, -e, -q\n",
 	      out);
 }
 
@@ -250,8 +263,14 @@ static const struct mode *parse(int argc, char **argv, struct run *run, int *let
 	optind = 0; /* makes glibc reinitialize getopt */
 	opterr = 0;
 	while ((*letter = getopt(argc, argv, "aBcCdeFfhil::p:qR:rTtUuv:Wwb:")) != -1) {
-		if (*letter == 'h' || *letter == '?')
+		if (*letter == 'b' || *letter == 'p')
+			fprintf(run->errors, "pathd does not support -%c; see pathd.conf(5)\n",
+				*letter);
+		if (strchr("bph?", *letter))
 			return NULL;
+		if (*letter == 'R')
+			run->retries = atoi(optarg);
+		run->ignores_wwids |= *letter == 'i';
 		if (*letter == 'v')
 			run->names = atoi(optarg) == 1;
 		if (*letter == 'l')
@@ -268,7 +287,7 @@ static const struct mode *parse(int argc, char **argv, struct run *run, int *let
 
 int multipath_main(int argc, char **argv, FILE *out, FILE *errors)
 {
-	struct run run = { .socket = pathd_socket(), .out = out };
+	struct run run = { .socket = pathd_socket(), .out = out, .errors = errors };
 	struct multipath_view view = { 0 };
 	struct fault fault = { 0 };
 	int letter;

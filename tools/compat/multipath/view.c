@@ -218,6 +218,14 @@ const char *multipath_disk_text(const struct multipath_view *view, const char *d
 	return out;
 }
 
+bool multipath_disk_exists(const struct multipath_view *view, const char *disk)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/class/block/%s", view->sys, disk);
+	return *disk && access(path, F_OK) == 0;
+}
+
 const char *multipath_disk_address(const struct multipath_view *view, const char *disk, char *out,
 				   size_t size)
 {

@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/fault.h"
@@ -86,6 +87,9 @@ void multipath_kernel_name(const char *name, char *out, size_t size);
  */
 const char *multipath_disk_text(const struct multipath_view *view, const char *disk,
 				const char *file, char *out, size_t size);
+
+/** multipath_disk_exists - return whether the kernel has this block device. */
+bool multipath_disk_exists(const struct multipath_view *view, const char *disk);
 
 /** multipath_disk_address - get a disk's HOST:CHANNEL:TARGET:LUN, or "". Returns @out. */
 const char *multipath_disk_address(const struct multipath_view *view, const char *disk, char *out,

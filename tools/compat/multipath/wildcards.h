@@ -41,6 +41,9 @@ extern const struct multipath_wildcard multipath_group_wildcards[];
 void multipath_field(const struct multipath_wildcard *wildcard, const struct multipath_item *item,
 		     char field[MULTIPATH_FIELD_SIZE]);
 
+/** multipath_no_path_checks - return the map's no-path timeout in multipathd's path checks. */
+int64_t multipath_no_path_checks(const struct multipath_map *map);
+
 /** multipath_group_of - return the number of the path's group, or -1 if it is in none. */
 int64_t multipath_group_of(const struct multipath_path *path);
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <json-c/json.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,22 +14,40 @@
 
 #include "base/cleanup.h"
 #include "base/whole-file.h"
+#include "pathd/wwids-file.h"
 
 #include "lib/json.h"
 #include "view.h"
 
-#define WWIDS_DIR "/etc/multipath"
-#define NAME "wwids"
+#define NAME WWIDS_FILE_NAME
 #define HEADING                                                            \
 	"# Multipath wwids, Version : 1.0\n"                               \
 	"# NOTE: This file is automatically maintained by multipath.\n#\n" \
 	"# Valid WWIDs:\n"
 
+const char *wwids_dir(void)
+{
+	return getenv("MULTIPATH_FOLDER") ?: WWIDS_FILE_DIR;
+}
+
+bool wwids_has(const char *wwid)
+{
+	cleanup(fclosep) FILE *file = NULL;
+	char path[PATH_MAX];
+	char line[1024];
+
+	snprintf(path, sizeof(path), "%s/" NAME, wwids_dir());
+	file = *wwid ? fopen(path, "re") : NULL;
+	while (file && fgets(line, sizeof(line), file))
+		if (wwids_text_lists(line, wwid))
+			return true;
+	return false;
+}
+
 /* Opens the directory and locks it until it is closed, because commands can run concurrently. */
 static int lock_dir(struct fault *fault)
 {
-	const char *test = getenv("MULTIPATH_FOLDER");
-	const char *dir = test ? test : WWIDS_DIR;
+	const char *dir = wwids_dir();
 	int fd = -1;
 
 	if (mkdir(dir, 0755) == 0 || errno == EEXIST)
@@ -68,14 +87,13 @@ static bool copy_other_lines(int dir, const char *wwid, FILE *out)
 {
 	const int fd = openat(dir, NAME, O_RDONLY | O_CLOEXEC);
 	cleanup(fclosep) FILE *old = fd >= 0 ? fdopen(fd, "r") : NULL;
-	const size_t length = strlen(wwid);
 	bool found = false;
 	char line[1024];
 
 	if (!old)
 		fputs(HEADING, out);
 	while (old && fgets(line, sizeof(line), old)) {
-		if (*line == '/' && strncmp(line + 1, wwid, length) == 0 && line[length + 1] == '/')
+		if (wwids_text_lists(line, wwid))
 			found = true;
 		else
 			fputs(line, out);

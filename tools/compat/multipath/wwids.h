@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Maintains multipath-tools' wwids file, which has one "/WWID/" per line. pathd does not need it,
- * but other programs read it, and it stays valid for a return to multipath-tools.
- */
+/* Maintains multipath-tools' wwids file, which pathd reads for the option find-multipaths. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,6 +7,12 @@
 #include "base/fault.h"
 
 struct multipath_view;
+
+/** wwids_dir - return /etc/multipath, or $MULTIPATH_FOLDER in tests. */
+const char *wwids_dir(void);
+
+/** wwids_has - return whether the file lists @wwid. */
+bool wwids_has(const char *wwid);
 
 /**
  * wwids_set - add @wwid to the file if @known is true, otherwise remove it.
