@@ -4,7 +4,7 @@
 # not implement.
 # Right result: the report lists each setting as imported or as not imported, and none as unnecessary.
 . "$(dirname "$0")/lib/host.sh"
-fails_today {devnode,find_multipaths,hardware_handler,path_grouping_policy}=not,needed
+fails_today {devnode,hardware_handler,path_grouping_policy}=not,needed
 
 expect_imported_or_lost() { expect "$1" "$(import_verdict "$1")" 'imported|not imported'; } # SETTING
 

@@ -148,6 +148,9 @@ static const struct row node_rows[] = {
 };
 
 static const struct row conf_rows[] = {
+	{ "defaults {\nfind_multipaths greedy\n}", PLAN_IMPORTED, "find-multipaths = no\n" },
+	{ "defaults {\nfind_multipaths smart\n}", PLAN_IMPORTED, "find-multipaths = yes\n" },
+	{ "defaults {\nfind_multipaths strict\n}", PLAN_IMPORTED, "find-multipaths = strict\n" },
 	{ "defaults {\nuser_friendly_names no\n}", PLAN_IMPORTED, "name-prefix = \n" },
 	{ "defaults {\nuser_friendly_names yes\nalias_prefix san\n}", PLAN_IMPORTED,
 	  "name-prefix = san\n" },
@@ -686,6 +689,26 @@ static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **
 	assert_false(is_reported(&plan, "sdh"));
 }
 
+static void mounted_disk_is_reported_if_its_lun_will_get_a_map(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "sys/class/iscsi_session/session1/targetname",
+		 "iqn.2026-01.org.example:a\n");
+	put_file(*state, "sys/class/iscsi_session/session2/targetname",
+		 "iqn.2026-01.org.example:a\n");
+	put_file(*state, SESSION_DISK(1, 0, "sdb") "/dev", "8:16\n");
+	put_file(*state, "proc/self/mountinfo", "30 1 8:16 / /a rw - ext4 /dev/sdb rw\n");
+	free(import(*state, &plan));
+	assert_true(is_reported(&plan, "sdb"));
+}
+
+static void default_of_find_multipaths_is_imported(void **state)
+{
+	put_file(*state, "etc/multipath/wwids", "");
+	assert_has(*state, "find-multipaths = strict\n", true);
+}
+
 static void non_iscsi_map_enables_all_transports(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -773,6 +796,8 @@ int main(void)
 		TEST(blacklist_exceptions_keep_maps_enabled),
 		TEST(blacklisted_devnode_is_excluded_by_wwid),
 		TEST(blacklisted_non_iscsi_lun_with_two_paths_is_excluded),
+		TEST(mounted_disk_is_reported_if_its_lun_will_get_a_map),
+		TEST(default_of_find_multipaths_is_imported),
 		TEST(used_plain_disks_are_reported_if_their_session_can_have_maps),
 		TEST(non_iscsi_map_enables_all_transports),
 		TEST(limitations_of_non_iscsi_maps_are_reported),

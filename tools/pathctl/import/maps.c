@@ -249,4 +249,5 @@ void import_maps(struct plan *plan, const char *root)
 	import_names(plan, &conf, root);
 	import_transports(plan, root);
 	import_plain_disks(plan, root);
+	import_find_multipaths(plan, &conf, root);
 }

@@ -12,9 +12,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
+#include "pathd/wwids-file.h"
 
 #include "machine.h"
+#include "multipath-conf.h"
 #include "plan.h"
 
 enum disk_use {
@@ -125,6 +128,32 @@ static void report_disk(struct plan *plan, const char *session, const char *disk
 			: "");
 }
 
+static bool has_second_session(const char *root, const char *session)
+{
+	cleanup(freep) char *target = machine_line("%s/targetname", session);
+	glob_t names = machine_find("%s/sys/class/iscsi_session/session*/targetname", root);
+	size_t count = 0;
+
+	for (size_t i = 0; i < names.gl_pathc; i++) {
+		cleanup(freep) char *other = machine_line("%s", names.gl_pathv[i]);
+
+		count += strcmp(target, other) == 0;
+	}
+	globfree(&names);
+	return count > 1;
+}
+
+static void report_future_map(struct plan *plan, const char *disk)
+{
+	cleanup(freep) char *what = plan_format("direct use of %s", strrchr(disk, '/') + 1);
+
+	plan_report(
+		plan, PLAN_NOT_IMPORTED, what,
+		"its target has several sessions, so the LUN gets a map once the disk is unused, "
+		"and the disk can no longer be mounted; mount it by UUID, or set use = no in "
+		"[map WWID]");
+}
+
 static void report_session(struct plan *plan, const char *root, const char *session,
 			   const char *open_devices)
 {
@@ -136,6 +165,8 @@ static void report_session(struct plan *plan, const char *root, const char *sess
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
 		uses[i] = disk_use(root, disks.gl_pathv[i], open_devices);
 		can_have_maps |= uses[i] != DISK_EXCLUSIVE;
+		if (uses[i] == DISK_EXCLUSIVE && has_second_session(root, session))
+			report_future_map(plan, disks.gl_pathv[i]);
 	}
 	for (size_t i = 0; i < disks.gl_pathc && can_have_maps; i++)
 		if (uses[i] == DISK_EXCLUSIVE || uses[i] == DISK_OPEN)
@@ -151,4 +182,42 @@ void import_plain_disks(struct plan *plan, const char *root)
 	for (size_t i = 0; i < sessions.gl_pathc; i++)
 		report_session(plan, root, sessions.gl_pathv[i], open_devices);
 	globfree(&sessions);
+}
+
+/* ---- find_multipaths ---- */
+
+static void set_find_multipaths(struct plan *plan, const char *what, const char *mode)
+{
+	plan_set(plan, "claim", "find-multipaths", mode, NULL);
+	plan_report(plan, PLAN_IMPORTED, what, "[claim] find-multipaths = %s%s", mode,
+		    strcmp(mode, "no") == 0
+			    ? ""
+			    : "; a LUN also gets a map if its target has two persistent logins");
+}
+
+void import_find_multipaths(struct plan *plan, const struct conf *conf, const char *root)
+{
+	static const char *const modes[][2] = {
+		{ "no", "no" },     { "off", "no" },    { "0", "no" },
+		{ "greedy", "no" }, { "yes", "yes" },   { "on", "yes" },
+		{ "1", "yes" },     { "smart", "yes" }, { "strict", "strict" },
+	};
+	const struct conf_entry *entry = conf_get(conf, "defaults", 0, "find_multipaths");
+	cleanup(freep) char *wwids = plan_format("%s" WWIDS_FILE_DIR "/" WWIDS_FILE_NAME, root);
+	cleanup(freep) char *what = NULL;
+
+	if (!entry) {
+		if (access(wwids, F_OK) == 0)
+			set_find_multipaths(plan, "the default find_multipaths strict", "strict");
+		else if (plan->setting_count > 0)
+			set_find_multipaths(plan, "use of disks without multipathd", "yes");
+		return;
+	}
+	what = plan_format("find_multipaths %s (%s:%u)", entry->value, entry->file, entry->line);
+	for (size_t i = 0; i < ARRAY_SIZE(modes); i++)
+		if (strcmp(entry->value, modes[i][0]) == 0) {
+			set_find_multipaths(plan, what, modes[i][1]);
+			return;
+		}
+	plan_report(plan, PLAN_NOT_IMPORTED, what, "the value is not known");
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #pragma once
 
+struct conf;
 struct plan;
 
 /**
@@ -9,3 +10,6 @@ struct plan;
  * @root: prefix of /sys, /proc and /dev; "" for this host
  */
 void import_plain_disks(struct plan *plan, const char *root);
+
+/** import_find_multipaths - keep the LUNs that have no map today as plain disks. Call it last. */
+void import_find_multipaths(struct plan *plan, const struct conf *conf, const char *root);
