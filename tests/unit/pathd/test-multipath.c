@@ -106,7 +106,7 @@ static const struct row rows[] = {
 	  .reply = "fail\ndevice not found\n" },
 	{ "an unknown command fails and lists the commands", "show me",
 	  .pattern = "^fail\n.*show daemon\n" },
-	{ "help mentions switchgroup (XCP-ng)", "help", .pattern = "switchgroup" },
+	{ "help mentions switchgroup (XCP-ng)", "help", .pattern = "^pathd.*switchgroup" },
 	{ "keywords can be abbreviated", "li multipaths ra form %n", .pattern = "^data\n" },
 	{ "an ambiguous abbreviation fails", "sh maps", .pattern = "^fail\n" },
 	{ "an argument is not expanded", "show maps raw format to", .reply = "to\nto\n" },

@@ -125,9 +125,11 @@ static void write_failure(FILE *out, int result, const struct fault *fault)
 }
 
 /* XCP-ng sends `help`, and considers the daemon dead unless the reply contains "switchgroup". */
-static void write_help(FILE *out)
+static void write_help(FILE *out, bool requested)
 {
-	fputs("fail\nunknown or unsupported command; pathd supports these commands:\n", out);
+	if (!requested)
+		fputs("fail\nunknown or unsupported command\n", out);
+	fputs("pathd supports these commands:\n", out);
 	for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
 		for (const struct command *row = tables[i]; row->pattern; row++)
 			fprintf(out, "  %s\n", row->pattern);
@@ -141,7 +143,7 @@ static void run(const struct words *words, bool privileged, struct command_call 
 
 	call->command = find(words, call);
 	if (!call->command) {
-		write_help(call->out);
+		write_help(call->out, words->count == 1 && strcmp(words->word[0], "help") == 0);
 		return;
 	}
 	if (call->command->modifies && !privileged) {
@@ -170,7 +172,7 @@ char *command_reply(const char *line, bool privileged, const char *socket)
 	if (!call.out)
 		return NULL;
 	if (words_split(line, &words) < 0)
-		write_help(call.out);
+		write_help(call.out, false);
 	else
 		run(&words, privileged, &call);
 	words_free(&words);

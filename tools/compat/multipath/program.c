@@ -46,6 +46,20 @@ static const struct multipath_map *selected_map(const struct run *run)
 	return path ? path->map : map;
 }
 
+/* An unknown name or WWID only matches nothing, but a missing device node is an error. */
+static int check_device(const struct run *run, struct fault *fault)
+{
+	char disk[256];
+
+	if (!run->device || *run->device != '/' || selected_map(run) ||
+	    multipath_find_path(run->view, run->device))
+		return 0;
+	multipath_kernel_name(run->device, disk, sizeof(disk));
+	return multipath_disk_exists(run->view, disk)
+		       ? 0
+		       : fault_set(fault, -ENODEV, "'%s' is not a valid argument", run->device);
+}
+
 static int list(const struct run *run, struct fault *fault)
 {
 	const struct multipath_map *only = selected_map(run);
@@ -60,7 +74,7 @@ static int list(const struct run *run, struct fault *fault)
 		else
 			topology_print(run->out, map, run->checked);
 	}
-	return 0;
+	return check_device(run, fault);
 }
 
 static int has_usable_path(const struct run *run, struct fault *fault)
@@ -78,6 +92,8 @@ static int is_path(const struct run *run, struct fault *fault)
 	/* the map may still be being created */
 	const bool is = path && *text_of(path->path, "map");
 
+	if (check_device(run, fault) < 0)
+		return fault->code;
 	fprintf(run->out, "DM_MULTIPATH_DEVICE_PATH=\"%d\"\n", is);
 	return is ? 0 : -ENODEV;
 }
