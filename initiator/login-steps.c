@@ -55,7 +55,8 @@ int login_begin(struct iscsi_login *login, struct fault *fault)
 	if (login->config.security_stage) {
 		login->progress.stage = ISCSI_STAGE_SECURITY;
 		login->progress.transit = true;
-		return iscsi_text_write(&login->writer, fault, "AuthMethod", "None");
+		return iscsi_text_write(&login->writer, fault, "AuthMethod", "%s",
+					login->config.detects_chap ? "None,CHAP" : "None");
 	}
 	/* Without authentication, skip the security stage, which saves a round trip. */
 	login->progress.stage = ISCSI_STAGE_OPERATIONAL;
@@ -211,6 +212,9 @@ static int on_auth_method(struct iscsi_login *login, const struct received_keys 
 		login->progress.step = LOGIN_AUTH_ALGORITHM;
 		return iscsi_chap_write_offer(&login->chap, &login->writer, fault);
 	}
+	if (strcmp(received_keys->auth_method, "CHAP") == 0 && login->config.detects_chap)
+		return fault_set_cause(fault, CAUSE_LOGIN_UNAUTHENTICATED, -EACCES,
+				       "target requires CHAP authentication, but no secret is set");
 	if (strcmp(received_keys->auth_method, "None") == 0 &&
 	    (methods & ISCSI_AUTH_NONE || !(methods & ISCSI_AUTH_CHAP))) {
 		login->progress.step = LOGIN_AUTH_DONE;

@@ -73,6 +73,11 @@ struct iscsi_login_config {
 	 * 7143, 6.3.5 requires reinstatement in either case.
 	 */
 	bool security_stage;
+	/**
+	 * With security_stage and no CHAP secret: offer "None,CHAP", and fail with
+	 * CAUSE_LOGIN_UNAUTHENTICATED if the target selects CHAP.
+	 */
+	bool detects_chap;
 	struct iscsi_offer offer;
 	uint32_t response_timeout_ms; /* for each response; 1 .. 600000 */
 	uint32_t login_timeout_ms;    /* for the whole login; 1 .. 600000 */

@@ -178,6 +178,18 @@ void login_fail(struct login_driver *driver, int error, const char *what)
 
 static void begin_hop(struct login_driver *driver);
 
+void login_on_closed(struct login_driver *driver, int error)
+{
+	if (!driver->plan.may_detect_chap || driver->plan.secret.length > 0 ||
+	    driver->detects_chap) {
+		login_fail(driver, error, "lost the connection during login to");
+		return;
+	}
+	driver->detects_chap = true;
+	close_link(driver);
+	begin_hop(driver);
+}
+
 void login_follow_redirect(struct login_driver *driver)
 {
 	const struct iscsi_login_redirect *redirect = iscsi_login_redirect(driver->login);
@@ -234,6 +246,7 @@ static void begin_login(struct login_driver *driver)
 		 * iscsi_login_config.security_stage.
 		 */
 		.security_stage = plan->target_name[0] != '\0',
+		.detects_chap = driver->detects_chap,
 		.offer = plan->offer,
 		.response_timeout_ms = plan->response_timeout_ms,
 		.login_timeout_ms = plan->login_timeout_ms,

@@ -59,6 +59,7 @@ struct login_plan {
 	uint32_t login_timeout_ms;   /* connecting included */
 	unsigned int auth_methods;   /* mask of iscsi_auth_method */
 	unsigned int auth_exceptions;
+	bool may_detect_chap; /* see login_on_closed() */
 	uint8_t algorithms[ISCSI_CHAP_OFFER_MAX];
 	size_t algorithm_count;
 	char user[ISCSI_CHAP_USER_MAX + 1];

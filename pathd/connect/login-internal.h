@@ -53,6 +53,7 @@ struct login_driver {
 	/* an address of this or an earlier hop needs IPsec, so all later ones do */
 	bool ipsec_only;
 	bool tcp_connected; /* a TCP connection was established at some hop */
+	bool detects_chap;  /* see login_on_closed() */
 	bool slow;          /* a timer expired after the connection was established */
 };
 
@@ -60,6 +61,12 @@ struct login_driver {
 /** Fails the login with @driver->fault. The callback runs in the next event loop iteration. */
 void login_end(struct login_driver *driver, enum iscsi_login_retry retry);
 void login_fail(struct login_driver *driver, int error, const char *what);
+/**
+ * Handles the loss of the connection. LIO closes it without a Login Response if it requires CHAP
+ * and the initiator offers only None. To distinguish that from a network failure, a login with
+ * ->plan.may_detect_chap is repeated once with both methods.
+ */
+void login_on_closed(struct login_driver *driver, int error);
 /** Reports that full-feature phase was reached: calls the callback and frees the driver. */
 void login_finish(struct login_driver *driver);
 /** Follows the redirect in the last Login Response. */

@@ -70,8 +70,7 @@ static bool receive_some(struct login_driver *driver)
 	if (got < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
 	if (got <= 0) {
-		login_fail(driver, got < 0 ? errno : ECONNRESET,
-			   "lost the connection during login to");
+		login_on_closed(driver, got < 0 ? errno : ECONNRESET);
 		return false;
 	}
 	return process_input(driver, bytes, (size_t)got);

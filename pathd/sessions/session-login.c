@@ -76,6 +76,8 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 		};
 	if (!session->nexus.expected && session->target->session_count > 1)
 		plan->connect_timeout_ms = UNKNOWN_CONNECT_MS;
+	plan->may_detect_chap = !session->nexus.ever_connected &&
+				!list_empty(&session->login_commands);
 	if (list_empty(&session->login_commands)) {
 		struct backoff_state backoff;
 

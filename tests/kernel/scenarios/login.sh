@@ -80,7 +80,7 @@ chmod 600 "$work"/*secret "$work/wrong"
 lio_chap 1 host-user initiator-secret
 lio_chap 2 host-user initiator-secret target-user target-secret-1
 login() { ctl login "$iqn" "$@"; }
-refused "CHAP: login without a secret fails" "during login|authentication" 1 login --portal 10.0.1.2
+fails_with "CHAP: login without a secret fails" login-unauthenticated login --portal 10.0.1.2
 fails_with "CHAP: login with a wrong secret fails" login-unauthenticated \
 	login --portal 10.0.1.2 --user host-user --secret-file "$work/wrong"
 equals "CHAP: failed logins leave no kernel session" "$(kernel_sessions)" ""

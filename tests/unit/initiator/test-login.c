@@ -79,6 +79,14 @@ static struct iscsi_login_config with_security_stage(void)
 	return config;
 }
 
+static struct iscsi_login_config detecting_chap(void)
+{
+	struct iscsi_login_config config = with_security_stage();
+
+	config.detects_chap = true;
+	return config;
+}
+
 static struct iscsi_login_config digests(void)
 {
 	struct iscsi_login_config config = plain();
@@ -131,6 +139,19 @@ static const struct row {
 	  -EACCES,
 	  "was not offered",
 	  ISCSI_LOGIN_RETRY_NEVER },
+	{ "CHAP detection fails the login if the target selects CHAP",
+	  detecting_chap,
+	  { STAY(SECURITY, TEXT_OF("AuthMethod=CHAP")) },
+	  -EACCES,
+	  "requires CHAP",
+	  ISCSI_LOGIN_RETRY_NEVER },
+	{ "CHAP detection completes the login if the target selects None",
+	  detecting_chap,
+	  { MOVE(SECURITY, OPERATIONAL, TEXT_OF("AuthMethod=None")),
+	    MOVE(OPERATIONAL, FULL, NO_TEXT) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  0 },
 	{ "skipping a requested security stage is refused",
 	  with_security_stage,
 	  { MOVE(OPERATIONAL, FULL, NO_TEXT) },
