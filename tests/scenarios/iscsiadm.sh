@@ -151,8 +151,49 @@ exits "iface initiator name: delete the records" 0 -m node -I pool -o delete
 exits "two sessions: set nr_sessions" 0 -m node -T "$iqn" -p "$a" -o update -n node.session.nr_sessions -v 2
 exits "two sessions: login" 0 -m node -T "$iqn" -p "$a" -l
 check "two sessions: both are logged in" wait_until 60 eval 'adm -m session && [ "$(wc -l <"$work/out")" = 2 ]'
+exits "two sessions: second login: exit status 15" 15 -m node -T "$iqn" -p "$a" -l
+adm -m session
+exits "more sessions: -o new" 0 -m session -r "$(sed -nE '1s/^tcp: \[([0-9]+)\].*/\1/p' "$work/out")" -o new
+equals "more sessions: -o new adds one" "$(ctl session list --json | jq '.sessions | length')" 3
+exits "more sessions: raise nr_sessions" 0 -m node -T "$iqn" -p "$a" -o update -n node.session.nr_sessions -v 4
+exits "more sessions: login" 0 -m node -T "$iqn" -p "$a" -l
+equals "more sessions: the login adds the missing one" "$(ctl session list --json | jq '.sessions | length')" 4
 exits "two sessions: log out of all" 0 -m node -U all
 exits "two sessions: none remains: exit status 21" 21 -m session
+
+# ---- persistent logins follow their records, even if those change while pathd is stopped ----
+stored() { ctl persistent list --json | jq -c "[.records[] | $1]"; } # FILTER
+node=(-m node -T "$iqn" -p "$a")
+exits "persistent: set a timeout" 0 "${node[@]}" -o update -n node.startup -v automatic -n node.session.err_timeo.abort_timeout -v 40
+equals "persistent: each session is stored with the timeout" "$(stored .abort_timeout_ms)" '[40000,40000,40000,40000]'
+exits "persistent: lower nr_sessions" 0 "${node[@]}" -o update -n node.session.nr_sessions -v 1
+equals "persistent: one login remains" "$(stored .abort_timeout_ms)" '[40000]'
+check "persistent: set a timeout that pathd does not support" adm "${node[@]}" -o update -n node.session.err_timeo.abort_timeout -v 601
+equals "persistent: the timeout is no longer stored" "$(stored .abort_timeout_ms)" '[null]'
+end_pathd
+exits "stopped: remove automatic startup" 0 "${node[@]}" -o update -n node.startup -v manual
+exits "stopped: create a record" 0 -m node -T "$iqn" -p "$b" -o new
+exits "stopped: set automatic startup" 0 -m node -T "$iqn" -p "$b" -o update -n node.startup -v automatic
+exits "stopped: --sync: exit status 20" 20 --sync
+start_pathd
+exits "restarted: --sync" 0 --sync
+equals "restarted: both changes are applied" "$(stored .portal)" "[\"$b\"]"
+exits "restarted: remove automatic startup" 0 -m node -T "$iqn" -o update -n node.startup -v manual
+equals "restarted: later changes apply immediately" "$(stored .portal)" '[]'
+
+# ---- a login that pathd.conf declares, as after an import ----
+end_pathd
+start_pathd - <<<"[login $iqn]
+portal = $b"
+node=(-m node -T "$iqn" -p "$b")
+check "declared: the session is logged in" wait_until 60 eval 'adm -m session && grep -qF "$b," "$work/out"'
+exits "declared: set automatic startup" 0 "${node[@]}" -o update -n node.startup -v automatic
+check "declared: a setting is stored" adm "${node[@]}" -o update -n node.session.cmds_max -v 64
+check "declared: the update prints a warning" test -n "$err"
+exits "declared: logout" 0 "${node[@]}" -u
+check "declared: login succeeds" adm "${node[@]}" -l
+check "declared: the login prints a warning" test -n "$err"
+ctl logout "$iqn" >/dev/null
 
 # ---- the target is unavailable ----
 end_spawned "$tgtd_pid"

@@ -18,6 +18,8 @@ for k in 1 2; do
 	portal=10.0.$k.2:3260
 	check "a node record is created for portal $k" adm -m node -T "$iqn" -p "$portal" -o new
 	check "manual scanning is set for portal $k" adm -m node -T "$iqn" -p "$portal" -o update -n node.session.scan -v manual
+	check "a timeout and the default digest are set for portal $k" adm -m node -T "$iqn" -p "$portal" -o update \
+		-n node.session.err_timeo.abort_timeout -v 40 -n 'node.conn[0].iscsi.DataDigest' -v None
 	begun=$(uptime_ms)
 	check "login at portal $k succeeds" adm -m node -T "$iqn" -p "$portal" --login
 	# csi-lib-iscsi kills iscsiadm after 3 s.
@@ -46,7 +48,22 @@ equals "no other LUN gets a map" "$(dmsetup ls --target multipath | grep -c '(')
 adm -m session -P 3 >"$work/tree"
 equals "iscsiadm -m session -P 3 lists the disks" "$(sed -nE 's/^\t\t\tAttached scsi disk (sd[a-z]+)\t\tState: running$/\1/p' "$work/tree" | sort | paste -sd' ')" \
 	"$(printf '%s\n' "${disks[@]}" | sort | paste -sd' ')"
+equals "the sessions have the settings of their records" "$(grep -cE 'Abort Timeout: 40$|DataDigest: None$' "$work/tree")" 4
 check "a write to the map succeeds" dd if=/dev/urandom of="/dev/mapper/$map" bs=64k count=16 oflag=direct
+
+# ---- the daemon restarts ----
+
+adm -m session -P 3 >"$work/tree"
+end_pathd
+equals "the sessions are listed while pathd is stopped" "$(adm -m session)" "$(<"$work/sessions")"
+equals "-P 3 prints the same while pathd is stopped" "$(adm -m session -P 3)" "$(<"$work/tree")"
+until [ -e "$work/restarted" ]; do adm -m session | wc -l; done >"$work/counts" &
+poller=$!
+start_pathd
+check "pathd adopts the map" wait_until 20 ctl wait "$map"
+touch "$work/restarted"
+wait $poller
+equals "both sessions are listed throughout the start" "$(sort -u "$work/counts")" 2
 
 # ---- grow ----
 

@@ -31,7 +31,8 @@
 	"{\"id\":" id ",\"sid\":" sid ",\"transport\":\"iscsi\",\"target\":\"" T         \
 	"\",\"portal\":\"" portal "\",\"address\":\"" portal "\",\"tag\":" tag           \
 	",\"nexus\":5,\"logins\":1,\"state\":\"up\",\"from\":\"\",\"device\":\"host7\"," \
-	"\"local\":\"192.0.2.1:40000\",\"initiator\":\"iqn.2026-01.org.example:host1\"" rest "}"
+	"\"local\":\"192.0.2.1:40000\",\"initiator\":\"iqn.2026-01.org.example:host1\"," \
+	"\"agreed\":{}" rest "}"
 #define TWO_SESSIONS                                                                           \
 	{                                                                                      \
 		"ListSessions",                                                                \
@@ -111,9 +112,7 @@ static const struct row rows[] = {
 	{ "-P 3 prints one session with its disks",
 	  "",
 	  "-m session -r 3 -P 3",
-	  { TWO_SESSIONS,
-	    { "ListPaths",
-	      "{\"parameters\":{\"paths\":[{\"session\":0,\"lun\":1,\"device\":\"sdb\"}]}}" } },
+	  { TWO_SESSIONS },
 	  0,
 	  "iSCSI Transport Class version 2.0-870\n"
 	  "version 2.1.8\n"
@@ -132,8 +131,8 @@ static const struct row rows[] = {
 	  "\t\tiSCSI Session State: LOGGED_IN\n"
 	  "\t\tInternal iscsid Session State: NO CHANGE\n"
 	  "\t\t*********\n\t\tTimeouts:\n\t\t*********\n"
-	  "\t\tRecovery Timeout: 120\n\t\tTarget Reset Timeout: 30\n"
-	  "\t\tLUN Reset Timeout: 30\n\t\tAbort Timeout: 15\n"
+	  "\t\tRecovery Timeout: 6\n\t\tTarget Reset Timeout: 7\n"
+	  "\t\tLUN Reset Timeout: 8\n\t\tAbort Timeout: 9\n"
 	  "\t\t*****\n\t\tCHAP:\n\t\t*****\n"
 	  "\t\tusername: <empty>\n\t\tpassword: ********\n"
 	  "\t\tusername_in: <empty>\n\t\tpassword_in: ********\n"
@@ -149,7 +148,7 @@ static const struct row rows[] = {
 	  "\t\t************************\n"
 	  "\t\tHost Number: 7\tState: running\n"
 	  "\t\tscsi7 Channel 00 Id 0 Lun: 1\n"
-	  "\t\t\tAttached scsi disk sdb\t\tState: running\n",
+	  "\t\t\tAttached scsi disk sdb\t\tState: blocked\n",
 	  "",
 	  "" },
 	{ "an unknown session",
@@ -319,8 +318,8 @@ static const struct row rows[] = {
 	  0,
 	  "",
 	  "",
-	  "\"portals\":[\"192.0.2.10:3260,1\"],\"no_discovery\":true,\"persistent\":true,"
-	  "\"persistent_only\":true" },
+	  "\"portals\":[\"192.0.2.10:3260,1\"],\"no_discovery\":true,\"initiator\":\"\","
+	  "\"persistent_only\":true,\"replace\":true" },
 	{ "node.startup manual removes the persistent login of that interface only",
 	  NEW "-m node -T " T " -o update -n node.startup -v automatic;",
 	  "-m node -T " T " -o update -n node.startup -v manual",
@@ -356,6 +355,50 @@ static const struct row rows[] = {
 	  "",
 	  "\"options\":{\"auth\":\"chap\",\"user\":\"u\",\"secret\":\"secret-secret\","
 	  "\"scan\":\"manual\"}" },
+	{ "login translates timeouts and iSCSI parameters",
+	  NEW KEY "timeo.replacement_timeout -v 600 -n node.session.iscsi.InitialR2T -v Yes "
+		  "-n node.conn[0].timeo.noop_out_timeout -v 20;",
+	  "-m node -l",
+	  { KERNEL, NO_SESSIONS, RESULT("Login", "\"ok\":true") },
+	  0,
+	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
+	  "",
+	  "\"options\":{\"recovery_timeout\":600,\"nop_timeout_ms\":20000,"
+	  "\"path_timeout_ms\":16000,\"initial_r2t\":\"yes\"}" },
+	{ "login passes a default value only if it was set explicitly",
+	  NEW KEY "err_timeo.abort_timeout -v 15;",
+	  "-m node -l",
+	  { KERNEL, NO_SESSIONS, RESULT("Login", "\"ok\":true") },
+	  0,
+	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
+	  "",
+	  "\"options\":{\"abort_timeout_ms\":15000}" },
+	{ "an unsupported setting causes a warning",
+	  NEW,
+	  KEY "queue_depth -v 64",
+	  {},
+	  0,
+	  "",
+	  "warning: node.session.queue_depth",
+	  "" },
+	{ "a value beyond pathd's range causes a warning",
+	  NEW,
+	  KEY "cmds_max -v 8192",
+	  {},
+	  0,
+	  "",
+	  "warning: node.session.cmds_max",
+	  "" },
+	{ "a login fails if one of its sessions fails",
+	  NEW KEY "nr_sessions -v 2;",
+	  "-m node -l",
+	  { KERNEL, TWO_SESSIONS,
+	    RESULT("Login",
+		   "\"unchanged\":true},{\"fault\":{\"cause\":\"login-too-many\",\"code\":111}") },
+	  19,
+	  "Logging in to " NODE_LABEL " (multiple)\n",
+	  "initiator reported error (19",
+	  "\"sessions\":2" },
 	{ "a second login reports an existing session",
 	  NEW,
 	  "-m node -l",
@@ -523,6 +566,23 @@ static void run_before(const char *lines, FILE *dev_null)
 		assert_int_equal(run(line, dev_null, dev_null), 0);
 }
 
+#define DISK "class/scsi_host/host7/device/session3/target7:0:0/7:0:0:1"
+
+/* Creates the sysfs attributes of session 3 below @root. */
+static void create_sysfs(const char *root)
+{
+	char command[600];
+
+	snprintf(command, sizeof(command),
+		 "cd %s && mkdir -p class/iscsi_session/session3 " DISK "/block/sdb && "
+		 "echo blocked >" DISK "/state && echo running >class/scsi_host/host7/state && "
+		 "cd class/iscsi_session/session3 && echo 6 >recovery_tmo && "
+		 "echo 7 >tgt_reset_tmo && echo 8 >lu_reset_tmo && echo 9 >abort_tmo",
+		 root);
+	assert_int_equal(system(command), 0);
+	setenv("PATHD_SYSFS", root, 1);
+}
+
 static void check_row(void **state)
 {
 	const struct row *row = *state;
@@ -540,6 +600,7 @@ static void check_row(void **state)
 	snprintf(command, sizeof(command), "mkdir -p %s/etc", root);
 	assert_int_equal(system(command), 0);
 	setenv("PATHD_ISCSI_ROOT", root, 1);
+	create_sysfs(root);
 	run_before(row->before, dev_null);
 	status = run(row->line, out_file, errors_file);
 	fclose(out_file);
@@ -560,8 +621,6 @@ static void check_row(void **state)
 }
 
 /* ---- rescan ---- */
-
-#define DISK "class/scsi_host/host7/device/session3/target7:0:0/7:0:0:1"
 
 static void check_scan(const char *which, const char *expected)
 {

@@ -77,3 +77,8 @@ void adm_call_free(struct adm_call *call)
 	json_object_put(take(call->message));
 	json_object_put(take(call->reply));
 }
+
+bool adm_daemon_is_unavailable(const struct fault *fault)
+{
+	return fault->cause == CAUSE_NO_DAEMON || fault->cause == CAUSE_DAEMON_TIMEOUT;
+}

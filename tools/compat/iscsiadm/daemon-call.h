@@ -37,3 +37,6 @@ void adm_call_free(struct adm_call *call);
  * adm_fault_read - convert a Varlink Fault object or the parameters of an error reply to @fault.
  */
 int adm_fault_read(struct json_object *object, struct fault *fault);
+
+/** adm_daemon_is_unavailable - whether a call failed because pathd is stopped or did not reply. */
+bool adm_daemon_is_unavailable(const struct fault *fault);

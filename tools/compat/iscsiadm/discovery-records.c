@@ -211,8 +211,9 @@ static enum adm_status check_type(const struct adm *adm, const char *type)
 	if (strcmp(type, "st") == 0 || strcmp(type, "sendtargets") == 0)
 		return ADM_DONE;
 	if (strcmp(type, "fw") == 0)
-		return adm_error(adm, ADM_NOTHING_FOUND,
-				 "Could not get list of targets from firmware.");
+		return adm_error(
+			adm, ADM_NOTHING_FOUND,
+			"Could not get list of targets from firmware: not supported by pathd");
 	return adm_error(adm,
 			 strcmp(type, "isns") == 0 || strcmp(type, "slp") == 0 ? ADM_NOT_SUPPORTED
 									       : ADM_INVALID,

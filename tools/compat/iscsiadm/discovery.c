@@ -140,8 +140,8 @@ static int save_node(const struct adm *adm, const struct adm_portal *discovery_p
 	if (record_save(adm->directory, record, fault) < 0)
 		return fault->code;
 	if (adm_login_is_persistent(record))
-		return adm_login_persist(record, fault);
-	return was_persistent ? adm_login_unpersist(record, fault) : 0;
+		return adm_login_persist(adm, record, fault);
+	return was_persistent ? adm_login_unpersist(adm, record, fault) : 0;
 }
 
 /* Collects the nodes that this portal reported earlier but no longer reports. */
@@ -252,6 +252,7 @@ enum adm_status adm_discover(const struct adm *adm, const struct record *source,
 	struct fault fault = { 0 };
 	enum adm_status status = ADM_DONE;
 
+	adm_record_warn(adm, source);
 	if (send_targets(adm, source, portal, &result, &fault) < 0) {
 		status = adm_status_of(&fault);
 		adm_error(adm, status, "%s", fault.text);

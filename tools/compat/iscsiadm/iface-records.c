@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 
 #include "iface.h"
+#include "login.h"
 #include "node.h"
 #include "session.h"
 
@@ -123,6 +124,19 @@ static enum adm_status create_iface(const struct adm *adm, const char *name)
 	return status;
 }
 
+/* pathd identifies a persistent login by its interface, so the old one must be removed first. */
+static int update_node(const struct adm *adm, const char *name, struct record *node,
+		       struct fault *fault)
+{
+	const bool is_persistent = adm_login_is_persistent(node);
+
+	if ((is_persistent && adm_login_unpersist(adm, node, fault) < 0) ||
+	    adm_iface_copy(adm, name, node, fault) < 0 ||
+	    record_save(adm->directory, node, fault) < 0)
+		return fault->code;
+	return is_persistent ? adm_login_persist(adm, node, fault) : 0;
+}
+
 /* Node records contain a copy of their iface's settings, so update those copies. */
 static enum adm_status update_nodes(const struct adm *adm, const char *name)
 {
@@ -135,8 +149,7 @@ static enum adm_status update_nodes(const struct adm *adm, const char *name)
 		struct record *node = nodes.records[i];
 
 		if (strcmp(record_get(node, "iface.iscsi_ifacename"), name) == 0 &&
-		    (adm_iface_copy(adm, name, node, &fault) < 0 ||
-		     record_save(adm->directory, node, &fault) < 0))
+		    update_node(adm, name, node, &fault) < 0)
 			return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	}
 	return ADM_DONE;

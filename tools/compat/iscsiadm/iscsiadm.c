@@ -8,6 +8,7 @@
 
 #include "adm.h"
 #include "lib/open-iscsi/record.h"
+#include "pending.h"
 
 enum adm_status adm_error(const struct adm *adm, enum adm_status status, const char *format, ...)
 {
@@ -43,8 +44,9 @@ static void help(FILE *out)
 	      "  -m node [-T TARGET] [-p PORTAL] [-I IFACE] [-l | -u | -R | -s] [-P 1] [-S] [-W]\n"
 	      "          [-o new | delete | update -n NAME -v VALUE... | show]\n"
 	      "  -m node [-L | -U all | manual | automatic | onboot]\n"
-	      "  -m session [-r NUMBER] [-u | -R | -s] [-P 1 | 2 | 3]\n"
+	      "  -m session [-r NUMBER] [-u | -R | -s | -o OPERATION] [-P 1 | 2 | 3]\n"
 	      "  -m iface [-I IFACE] [-o new | delete | update -n NAME -v VALUE... | show] [-P 1]\n"
+	      "  --sync\n"
 	      "  -V, --version\n"
 	      "  -h, --help\n\n"
 	      "See pathd-iscsiadm(8) for the differences. `pathctl` has more features.\n",
@@ -53,6 +55,12 @@ static void help(FILE *out)
 
 static enum adm_status run(struct adm *adm)
 {
+	const bool is_synced = adm_pending_send(adm);
+
+	if (adm->options->sync)
+		return is_synced ? ADM_DONE
+				 : adm_error(adm, ADM_NO_DAEMON, "%s",
+					     adm_status_text(ADM_NO_DAEMON));
 	switch (adm->options->mode) {
 	case ADM_DISCOVERY:
 	case ADM_DISCOVERYDB:
@@ -64,8 +72,9 @@ static enum adm_status run(struct adm *adm)
 	case ADM_IFACE:
 		return adm_iface(adm);
 	case ADM_FIRMWARE:
-		return adm_error(adm, ADM_NOTHING_FOUND,
-				 "Could not get list of targets from firmware.");
+		return adm_error(
+			adm, ADM_NOTHING_FOUND,
+			"Could not get list of targets from firmware: not supported by pathd");
 	case ADM_HOST:
 		break;
 	}
@@ -91,7 +100,7 @@ int adm_main(int argc, char **argv, FILE *out, FILE *errors)
 			help(out);
 		return ADM_DONE;
 	}
-	if (!options.has_mode) {
+	if (!options.has_mode && !options.sync) {
 		fputs("Try `iscsiadm --help' for more information.\n", errors);
 		return ADM_INVALID;
 	}

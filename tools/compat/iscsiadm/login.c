@@ -8,14 +8,16 @@
 #include <sys/prctl.h>
 #include <time.h>
 
-#include "base/array.h"
 #include "base/cleanup.h"
+#include "pathd/cause.h"
 
 #include "daemon-call.h"
 #include "iface.h"
 #include "lib/json.h"
+#include "lib/open-iscsi/settings.h"
 #include "login-auth.h"
 #include "node.h"
+#include "pending.h"
 #include "session.h"
 
 #define NO_WAIT_MS 1000 /* with -W: long enough for pathd to have read the call */
@@ -24,7 +26,15 @@
 
 bool adm_login_is_persistent(const struct record *node)
 {
-	return strcmp(record_get(node, "node.startup"), "manual") != 0;
+	return strcmp(record_get(node, "node.startup"), "manual") != 0 ||
+	       strcmp(record_get(node, "node.conn[0].startup"), "manual") != 0;
+}
+
+size_t adm_login_sessions(const struct record *node)
+{
+	const int sessions = atoi(record_get(node, "node.session.nr_sessions"));
+
+	return sessions > 1 ? (size_t)sessions : 1;
 }
 
 static void add_one_element_list(struct json_object *parameters, const char *name, const char *text)
@@ -35,37 +45,44 @@ static void add_one_element_list(struct json_object *parameters, const char *nam
 	json_object_object_add(parameters, name, list);
 }
 
-static void add_digest(struct json_object *options, const char *member, const char *value)
-{
-	static const struct {
-		const char *setting;
-		const char *word;
-	} words[] = { { "CRC32C", "crc32c" },
-		      { "CRC32C,None", "prefer_crc32c" },
-		      { "None,CRC32C", "prefer_none" } };
-
-	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-		if (strcmp(words[i].setting, value) == 0)
-			json_add_text(options, member, words[i].word);
-}
-
 static struct json_object *options_of(const struct record *node)
 {
 	struct json_object *options = json_object_new_object();
-	const int sessions = atoi(record_get(node, "node.session.nr_sessions"));
+	struct setting setting;
 
 	adm_auth_add(options, node, "node.session.auth");
-	add_digest(options, "header_digest", record_get(node, "node.conn[0].iscsi.HeaderDigest"));
-	add_digest(options, "data_digest", record_get(node, "node.conn[0].iscsi.DataDigest"));
-	if (strcmp(record_get(node, "node.session.scan"), "manual") == 0)
-		json_add_text(options, "scan", "manual");
-	if (sessions > 1)
-		json_add_number(options, "sessions", sessions);
+	for (size_t position = 0; setting_next(node, &position, &setting);) {
+		char word[sizeof(setting.text)];
+
+		if (setting.is_default || setting.effect != SETTING_OPTION)
+			continue;
+		login_word_format(setting.text, word, sizeof(word));
+		if (setting.option->words)
+			json_add_text(options, setting.option->member, word);
+		else
+			json_add_number(options, setting.option->member, setting.number);
+	}
 	return options;
 }
 
-/* Builds the parameters of pathd's Login method from a node record. */
-static int build_parameters(const struct record *node, bool persist_only, struct json_object **out,
+/*
+ * A login that pathd.conf declares, for example after `pathctl import`, accepts no options. It is
+ * already persistent, and logs in with the settings in that file.
+ */
+static void warn_declared(const struct adm *adm, const struct record *node,
+			  const struct fault *fault)
+{
+	struct json_object *options = options_of(node);
+
+	if (json_object_object_length(options) > 0)
+		adm_error(adm, ADM_DONE,
+			  "warning: the settings in the node record of %s have no effect: %s",
+			  record_get(node, "node.name"), fault->text);
+	json_object_put(options);
+}
+
+/* Builds the parameters of pathd's Login method, without options. */
+static int build_parameters(const struct record *node, struct json_object **out,
 			    struct fault *fault)
 {
 	struct adm_portal portal;
@@ -85,34 +102,37 @@ static int build_parameters(const struct record *node, bool persist_only, struct
 	json_add_flag(*out, "no_discovery", true);
 	if (*binding.interface)
 		add_one_element_list(*out, "from", binding.interface);
-	json_add_flag(*out, "persistent", adm_login_is_persistent(node));
-	json_add_flag(*out, "persistent_only", persist_only);
-	json_object_object_add(*out, "options", options_of(node));
 	json_add_text(*out, "initiator", binding.initiator);
 	return 0;
 }
 
 /* ---- persistent logins ---- */
 
-int adm_login_persist(const struct record *node, struct fault *fault)
+int adm_login_persist(const struct adm *adm, const struct record *node, struct fault *fault)
 {
 	struct json_object *parameters;
-	struct adm_call call;
+	struct json_object *options;
 
-	if (build_parameters(node, true, &parameters, fault) < 0)
+	if (build_parameters(node, &parameters, fault) < 0)
 		return fault->code;
-	adm_call_begin(&call, "Login", parameters);
-	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
-	adm_call_free(&call);
-	*fault = call.fault;
+	options = options_of(node);
+	if (!has(options, "auth"))
+		json_add_text(options, "auth", "none");
+	json_add_flag(parameters, "persistent_only", true);
+	json_add_flag(parameters, "replace", true);
+	json_object_object_add(parameters, "options", options);
+	if (adm_pending_call(adm, "Login", parameters, fault) < 0 &&
+	    fault->cause == CAUSE_SET_BY_CONFIGURATION) {
+		warn_declared(adm, node, fault);
+		*fault = (struct fault){ 0 };
+	}
 	return fault->code;
 }
 
-int adm_login_unpersist(const struct record *node, struct fault *fault)
+int adm_login_unpersist(const struct adm *adm, const struct record *node, struct fault *fault)
 {
 	struct json_object *parameters = json_object_new_object();
 	struct adm_portal portal;
-	struct adm_call call;
 	char text[ADM_ADDRESS_SIZE + 16];
 	struct adm_binding binding;
 
@@ -121,11 +141,8 @@ int adm_login_unpersist(const struct record *node, struct fault *fault)
 	if (adm_iface_binding(node, &binding, NULL) == 0)
 		json_add_text(parameters, "from", binding.interface);
 	json_add_text(parameters, "portal", adm_portal_format(&portal, text));
-	adm_call_begin(&call, "RemovePersistent", parameters);
-	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
-	adm_call_free(&call);
-	if (call.fault.code != -ENOENT)
-		*fault = call.fault;
+	if (adm_pending_call(adm, "RemovePersistent", parameters, fault) == -ENOENT)
+		*fault = (struct fault){ 0 };
 	return fault->code;
 }
 
@@ -135,6 +152,8 @@ struct attempt {
 	const struct record *node;
 	struct adm_portal portal;
 	struct adm_call call;
+	size_t present; /* sessions that the node had before */
+	size_t wanted;
 	bool begun;
 	enum adm_status status;
 };
@@ -163,46 +182,78 @@ static enum adm_status check_plane(const struct adm *adm)
 	return status;
 }
 
+/* Counts the node's sessions. With @logged_in, only those that have a connection. */
+static size_t count_sessions(const struct adm_sessions *sessions, const struct attempt *attempt,
+			     bool logged_in)
+{
+	struct adm_binding binding;
+	size_t count = 0;
+
+	if (adm_iface_binding(attempt->node, &binding, NULL) < 0)
+		return 0;
+	for (size_t i = 0; i < sessions->count; i++) {
+		const struct adm_sessions one = { .items = &sessions->items[i], .count = 1 };
+
+		count += adm_sessions_find(&one, record_get(attempt->node, "node.name"),
+					   &attempt->portal, &binding) &&
+			 (!logged_in || number_of(one.items->json, "nexus") > 0);
+	}
+	return count;
+}
+
+/* As in open-iscsi, a session from `-m session -o new` is not restored after a reboot. */
+static void send_login(const struct adm *adm, struct attempt *attempt, bool with_settings)
+{
+	struct json_object *parameters = NULL;
+	struct json_object *options;
+
+	if (build_parameters(attempt->node, &parameters, &attempt->call.fault) < 0)
+		return;
+	options = with_settings ? options_of(attempt->node) : json_object_new_object();
+	if (attempt->wanted > 1)
+		json_add_number(options, "sessions", (int64_t)attempt->wanted);
+	json_add_flag(parameters, "persistent",
+		      adm_login_is_persistent(attempt->node) && !adm->options->add_session);
+	json_object_object_add(parameters, "options", options);
+	adm_call_begin(&attempt->call, "Login", parameters);
+}
+
 static void start_login(const struct adm *adm, const struct adm_sessions *sessions,
 			struct attempt *attempt)
 {
 	const struct record *node = attempt->node;
-	struct json_object *parameters = NULL;
-	struct adm_binding binding;
 
 	adm_node_portal(node, &attempt->portal);
-	if (adm_iface_binding(node, &binding, &attempt->call.fault) == 0 &&
-	    adm_sessions_find(sessions, record_get(node, "node.name"), &attempt->portal,
-			      &binding)) {
+	attempt->present = count_sessions(sessions, attempt, false);
+	attempt->wanted = adm->options->add_session ? attempt->present + 1
+						    : adm_login_sessions(node);
+	if (attempt->present >= attempt->wanted) {
 		attempt->status = adm_error(adm, ADM_SESSION_EXISTS,
-					    "%s: 1 session requested, but 1 already present.",
-					    record_get(node, "iface.iscsi_ifacename"));
+					    "%s: %zu session%s requested, but %zu already present.",
+					    record_get(node, "iface.iscsi_ifacename"),
+					    attempt->wanted, attempt->wanted == 1 ? "" : "s",
+					    attempt->present);
 		return;
 	}
-	fprintf(adm->out, "Logging in to " NODE_FORMAT "\n", NODE_ARGS(attempt));
+	adm_record_warn(adm, node);
+	for (size_t i = attempt->present; i < attempt->wanted; i++)
+		fprintf(adm->out, "Logging in to " NODE_FORMAT "%s\n", NODE_ARGS(attempt),
+			attempt->wanted > 1 ? " (multiple)" : "");
 	attempt->begun = true;
-	if (attempt->call.fault.code == 0 &&
-	    build_parameters(node, false, &parameters, &attempt->call.fault) == 0)
-		adm_call_begin(&attempt->call, "Login", parameters);
+	send_login(adm, attempt, true);
 }
 
 /*
- * Checks the session directly, because pathd replies to Login only when all maps exist, which can
+ * Checks the sessions directly, because pathd replies to Login only when all maps exist, which can
  * take long if the target has many LUNs.
  */
 static bool is_logged_in(const struct attempt *attempt)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
-	const struct adm_session_item *item;
 	struct fault fault = { 0 };
-	struct adm_binding binding;
 
-	if (adm_sessions_read(&sessions, &fault) < 0 ||
-	    adm_iface_binding(attempt->node, &binding, NULL) < 0)
-		return false;
-	item = adm_sessions_find(&sessions, record_get(attempt->node, "node.name"),
-				 &attempt->portal, &binding);
-	return item && number_of(item->json, "nexus") > 0;
+	return adm_sessions_read(&sessions, &fault) == 0 &&
+	       count_sessions(&sessions, attempt, true) >= attempt->wanted;
 }
 
 static void report_login(const struct adm *adm, const struct attempt *attempt)
@@ -210,7 +261,9 @@ static void report_login(const struct adm *adm, const struct attempt *attempt)
 	const enum adm_status status = attempt->status;
 
 	if (status == ADM_DONE) {
-		fprintf(adm->out, "Login to " NODE_FORMAT " successful.\n", NODE_ARGS(attempt));
+		for (size_t i = attempt->present; i < attempt->wanted; i++)
+			fprintf(adm->out, "Login to " NODE_FORMAT " successful.\n",
+				NODE_ARGS(attempt));
 		return;
 	}
 	adm_error(adm, status, "Could not login to " NODE_FORMAT ".", NODE_ARGS(attempt));
@@ -249,29 +302,43 @@ static bool succeeds_before_reply(const struct adm *adm, struct attempt *attempt
 	return false;
 }
 
-static void finish_login(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
+/* The reply has one result per session. The first failure determines the status. */
+static enum adm_status wait_for_login(const struct adm *adm, struct attempt *attempt,
+				      int64_t begun_ms)
 {
 	struct adm_call *call = &attempt->call;
-	struct json_object *result;
+	struct json_object *failure = NULL;
+	size_t unchanged = 0;
 
+	/* Disconnecting before the reply does not cancel the login; pathd continues with it. */
+	if (succeeds_before_reply(adm, attempt, begun_ms))
+		return ADM_DONE;
+	adm_call_end(call, POLL_MS);
+	for (size_t i = 0; i < length_of(call->reply, "results"); i++) {
+		struct json_object *result = element_of(call->reply, "results", i);
+
+		failure = failure ?: member_of(result, "fault");
+		unchanged += flag_of(result, "unchanged");
+	}
+	failure = failure ?: member_of(call->reply, "fault");
+	if (failure)
+		adm_fault_read(failure, &call->fault);
+	return unchanged >= attempt->wanted ? ADM_SESSION_EXISTS : adm_status_of(&call->fault);
+}
+
+static void finish_login(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
+{
 	if (!attempt->begun)
 		return;
-	/* Disconnecting before the reply does not cancel the login; pathd continues with it. */
-	if (succeeds_before_reply(adm, attempt, begun_ms)) {
-		report_login(adm, attempt);
-		adm_call_free(call);
-		return;
+	attempt->status = wait_for_login(adm, attempt, begun_ms);
+	if (attempt->call.fault.cause == CAUSE_SET_BY_CONFIGURATION) {
+		warn_declared(adm, attempt->node, &attempt->call.fault);
+		adm_call_free(&attempt->call);
+		send_login(adm, attempt, false);
+		attempt->status = wait_for_login(adm, attempt, now_ms());
 	}
-	adm_call_end(call, POLL_MS);
-	result = element_of(call->reply, "results", 0);
-	if (member_of(result, "fault"))
-		adm_fault_read(member_of(result, "fault"), &call->fault);
-	else if (member_of(call->reply, "fault"))
-		adm_fault_read(member_of(call->reply, "fault"), &call->fault);
-	attempt->status = flag_of(result, "unchanged") ? ADM_SESSION_EXISTS
-						       : adm_status_of(&call->fault);
 	report_login(adm, attempt);
-	adm_call_free(call);
+	adm_call_free(&attempt->call);
 }
 
 enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, size_t count)

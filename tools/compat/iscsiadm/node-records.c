@@ -208,6 +208,18 @@ static bool is_used(const struct adm_sessions *sessions, const struct record *re
 	       adm_sessions_find(sessions, record_get(record, "node.name"), &portal, &binding);
 }
 
+const struct record *adm_node_of_session(const struct adm_session_item *item,
+					 const struct record_list *nodes)
+{
+	struct adm_session_item copy = *item;
+	const struct adm_sessions one = { .items = &copy, .count = 1 };
+
+	for (size_t i = 0; i < nodes->count; i++)
+		if (is_used(&one, nodes->records[i]))
+			return nodes->records[i];
+	return NULL;
+}
+
 bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record_list *nodes)
 {
 	for (size_t i = 0; i < nodes->count; i++)
@@ -218,7 +230,7 @@ bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record
 
 static int delete_record(const struct adm *adm, const struct record *record, struct fault *fault)
 {
-	if (adm_login_is_persistent(record) && adm_login_unpersist(record, fault) < 0)
+	if (adm_login_is_persistent(record) && adm_login_unpersist(adm, record, fault) < 0)
 		return fault->code;
 	return record_delete(adm->directory, record, fault);
 }

@@ -30,9 +30,9 @@ static enum adm_status sync_persistent_login(const struct adm *adm, const struct
 	struct fault fault = { 0 };
 
 	if (adm_login_is_persistent(node))
-		adm_login_persist(node, &fault);
+		adm_login_persist(adm, node, &fault);
 	else if (was_persistent)
-		adm_login_unpersist(node, &fault);
+		adm_login_unpersist(adm, node, &fault);
 	return fault.code == 0 ? ADM_DONE : adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 }
 
@@ -71,6 +71,7 @@ static enum adm_status create_node(const struct adm *adm)
 static enum adm_status update_one(const struct adm *adm, struct record *node)
 {
 	const bool was_persistent = adm_login_is_persistent(node);
+	const size_t sessions = adm_login_sessions(node);
 	struct fault fault = { 0 };
 	enum adm_status status = adm_record_update(adm, node);
 
@@ -78,6 +79,10 @@ static enum adm_status update_one(const struct adm *adm, struct record *node)
 		return status;
 	if (record_save(adm->directory, node, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
+	/* pathd stores one login per session, and storing fewer does not remove the others. */
+	if (was_persistent && adm_login_sessions(node) < sessions &&
+	    adm_login_unpersist(adm, node, &fault) < 0)
+		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	return sync_persistent_login(adm, node, was_persistent);
 }
 
@@ -138,16 +143,18 @@ static enum adm_status run_on_sessions(struct adm *adm)
 		return adm_sessions_rescan(adm, &sessions);
 	if (sessions.count == 0)
 		return adm_error(adm, ADM_NOTHING_FOUND, "No session found.");
-	adm_sessions_print_stats(adm, &sessions);
-	return ADM_DONE;
+	return adm_sessions_print_stats(adm, &sessions);
 }
 
 /* "all" excludes "onboot" nodes, because the running system may depend on them. */
 static bool matches_startup(const struct record *node, const char *startup)
 {
-	const char *own = record_get(node, "node.startup");
+	const bool all = strcmp(startup, "all") == 0;
+	const char *mode = all ? "onboot" : startup;
+	const bool has_mode = strcmp(record_get(node, "node.startup"), mode) == 0 ||
+			      strcmp(record_get(node, "node.conn[0].startup"), mode) == 0;
 
-	return strcmp(startup, "all") == 0 ? strcmp(own, "onboot") != 0 : strcmp(startup, own) == 0;
+	return all ? !has_mode : has_mode;
 }
 
 static bool is_startup(const char *text)
@@ -180,12 +187,9 @@ static enum adm_status log_out_all(const struct adm *adm, const struct record_li
 
 	if (adm_sessions_read(&sessions, &fault) < 0)
 		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
-	for (size_t i = 0; i < sessions.count; i++) {
-		const struct adm_sessions one = { .items = &sessions.items[i], .count = 1 };
-
-		if (adm_nodes_are_used(&one, nodes))
+	for (size_t i = 0; i < sessions.count; i++)
+		if (adm_node_of_session(&sessions.items[i], nodes))
 			sessions.items[kept++] = sessions.items[i];
-	}
 	sessions.count = kept;
 	return adm_sessions_log_out(adm, &sessions);
 }

@@ -6,6 +6,7 @@
 #include "portal.h"
 #include "lib/open-iscsi/record.h"
 
+struct adm_session_item;
 struct adm_sessions;
 
 /** adm_node_portal - get the portal of a node record. Returns -EINVAL if it has no address. */
@@ -37,6 +38,10 @@ int adm_node_create(const struct adm *adm, const struct adm_node_spec *spec, str
 
 /** adm_node_is_persistent - whether a record for @spec, with any tag, has a persistent login. */
 bool adm_node_is_persistent(const struct adm *adm, const struct adm_node_spec *spec);
+
+/** adm_node_of_session - return the record in @nodes to which @item belongs, or NULL. */
+const struct record *adm_node_of_session(const struct adm_session_item *item,
+					 const struct record_list *nodes);
 
 /** adm_nodes_are_used - whether any of @sessions belongs to one of @nodes. */
 bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record_list *nodes);
@@ -74,3 +79,6 @@ enum adm_status adm_record_print(const struct adm *adm, const struct record *rec
  * Stops at the first invalid pair. The caller must then not save the partly updated record.
  */
 enum adm_status adm_record_update(const struct adm *adm, struct record *record);
+
+/** adm_record_warn - print a warning for each changed setting that pathd cannot honour. */
+void adm_record_warn(const struct adm *adm, const struct record *record);

@@ -30,6 +30,7 @@ static const struct option long_options[] = {
 	{ "debug", required_argument, NULL, 'd' },
 	{ "show", no_argument, NULL, 'S' },
 	{ "no_wait", no_argument, NULL, 'W' },
+	{ "sync", no_argument, NULL, 'y' },
 	{ "version", no_argument, NULL, 'V' },
 	{ "help", no_argument, NULL, 'h' },
 	{ 0 },
@@ -157,6 +158,8 @@ static bool *flag_at(int letter, struct adm_options *out)
 		return &out->no_wait;
 	case 'S':
 		return &out->show_secrets;
+	case 'y':
+		return &out->sync;
 	case 'V':
 		return &out->version;
 	case 'h':

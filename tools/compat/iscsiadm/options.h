@@ -40,12 +40,14 @@ struct adm_setting {
 struct adm_options {
 	bool help;
 	bool version;
+	bool sync;
 	bool has_mode;
 	enum adm_mode mode; /* valid if has_mode */
 	unsigned int operations;
 	int print; /* the level of -P; -1 if not given */
 
 	bool login;
+	bool add_session; /* with login: one more session, regardless of nr_sessions */
 	bool logout;
 	bool rescan;
 	bool stats;

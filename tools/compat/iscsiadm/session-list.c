@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Listing pathd's sessions and selecting them by the command-line options. */
 #include <errno.h>
-#include <glob.h>
 #include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "pathd/cause.h"
 
 #include "daemon-call.h"
 #include "iface.h"
 #include "lib/json.h"
 #include "session.h"
+#include "sysfs.h"
 
 /*
  * Hides sessions that are logging out or have never been logged in, not even before this daemon
@@ -41,16 +39,6 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json)
 	sessions->count++;
 }
 
-/* Kernel sessions survive the daemon, so they may exist while it is not running. */
-static bool kernel_has_sessions(void)
-{
-	glob_t found;
-	const bool has = glob("/sys/class/iscsi_session/session*", 0, NULL, &found) == 0;
-
-	globfree(&found);
-	return has;
-}
-
 int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
 {
 	struct adm_call call;
@@ -58,9 +46,10 @@ int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
 	*out = (struct adm_sessions){ 0 };
 	adm_call_begin(&call, "ListSessions", NULL);
 	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
-	if (call.fault.cause == CAUSE_NO_DAEMON && !kernel_has_sessions())
-		return 0;
-	if (call.fault.code < 0) {
+	if (adm_daemon_is_unavailable(&call.fault)) { /* kernel sessions survive the daemon */
+		out->unavailable = call.fault;
+		call.reply = adm_sysfs_sessions();
+	} else if (call.fault.code < 0) {
 		*fault = call.fault;
 		return fault->code;
 	}

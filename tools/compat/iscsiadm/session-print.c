@@ -3,15 +3,20 @@
  * Prints sessions in the format of iscsiadm(8). Callers parse this output by spaces, tabs and line
  * numbers.
  */
+#include <glob.h>
 #include <json-c/json.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 
-#include "daemon-call.h"
 #include "iface.h"
 #include "lib/json.h"
+#include "node.h"
 #include "session.h"
+#include "sysfs.h"
 
 /* The tree format prints an unknown tag as -1. */
 static void print_portal(FILE *out, const char *title, const struct adm_portal *portal)
@@ -41,7 +46,7 @@ static void print_title(FILE *out, const char *title, int width)
 
 static void print_line(FILE *out, const char *title, const char *text)
 {
-	fprintf(out, "\t\t%s: %s\n", title, text);
+	fprintf(out, "\t\t%s: %s\n", title, *text ? text : "<empty>");
 }
 
 /* Prints only the address part of @local (ADDRESS:PORT). */
@@ -76,24 +81,47 @@ static void print_interface(const struct adm *adm, const struct adm_session_item
 	print_line(out, "Internal iscsid Session State", logged_in ? "NO CHANGE" : "REOPEN");
 }
 
-static void print_chap(const struct adm *adm, const struct adm_session_item *item)
+/* pathd does not return secrets or the target's user name, so they come from the node record. */
+static void print_chap(const struct adm *adm, const struct adm_session_item *item,
+		       const struct record *node)
 {
-	const char *user = text_of(item->json, "chap_user");
+	static const char *const names[] = { "username", "password", "username_in", "password_in" };
 
 	print_title(adm->out, "CHAP:", 5);
-	print_line(adm->out, "username", *user ? user : "<empty>");
-	print_line(adm->out, "password", "********");
-	print_line(adm->out, "username_in", "<empty>");
-	print_line(adm->out, "password_in", "********");
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		const char *value;
+		char key[40];
+
+		snprintf(key, sizeof(key), "node.session.auth.%s", names[i]);
+		value = node ? record_get(node, key) : "";
+		if (i == 0 && has(item->json, "chap_user"))
+			value = text_of(item->json, "chap_user");
+		if (strstr(key, "password") && !adm->options->show_secrets)
+			value = "********";
+		print_line(adm->out, names[i], value);
+	}
 }
 
-static void print_timeouts(FILE *out)
+/* These are the kernel's timers, which a session of the engine data plane does not have. */
+static void print_timeouts(FILE *out, const struct adm_session_item *item)
 {
+	static const struct {
+		const char *title;
+		const char *attribute;
+	} rows[] = {
+		{ "Recovery Timeout", "recovery_tmo" },
+		{ "Target Reset Timeout", "tgt_reset_tmo" },
+		{ "LUN Reset Timeout", "lu_reset_tmo" },
+		{ "Abort Timeout", "abort_tmo" },
+	};
+	char text[ADM_SYSFS_TEXT_SIZE];
+
 	print_title(out, "Timeouts:", 9);
-	print_line(out, "Recovery Timeout", "120");
-	print_line(out, "Target Reset Timeout", "30");
-	print_line(out, "LUN Reset Timeout", "30");
-	print_line(out, "Abort Timeout", "15");
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		print_line(out, rows[i].title,
+			   has(item->json, "sid")
+				   ? adm_sysfs_session(text, item->sid, rows[i].attribute)
+				   : "");
 }
 
 static void print_negotiated(FILE *out, struct json_object *agreed)
@@ -117,7 +145,9 @@ static void print_negotiated(FILE *out, struct json_object *agreed)
 
 	print_title(out, "Negotiated iSCSI params:", 24);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		if (rows[i].yes)
+		if (!agreed) /* not logged in */
+			print_line(out, rows[i].title, "");
+		else if (rows[i].yes)
 			print_line(out, rows[i].title,
 				   flag_of(agreed, rows[i].member) ? rows[i].yes : rows[i].no);
 		else
@@ -125,29 +155,48 @@ static void print_negotiated(FILE *out, struct json_object *agreed)
 				(long long)number_of(agreed, rows[i].member));
 }
 
-static void print_disks(FILE *out, const struct adm_session_item *item, struct json_object *paths)
+/* @device is the sysfs directory of a SCSI device, whose name is HOST:CHANNEL:ID:LUN. */
+static void print_device(FILE *out, const char *device)
 {
+	char text[ADM_SYSFS_TEXT_SIZE];
+	char pattern[PATH_MAX];
+	unsigned int host, channel, id;
+	unsigned long long lun;
+	glob_t disks = { 0 };
+
+	if (sscanf(strrchr(device, '/'), "/%u:%u:%u:%llu", &host, &channel, &id, &lun) != 4)
+		return;
+	fprintf(out, "\t\tscsi%u Channel %02u Id %u Lun: %llu\n", host, channel, id, lun);
+	snprintf(pattern, sizeof(pattern), "%s/block/*", device);
+	if (glob(pattern, 0, NULL, &disks) == 0)
+		fprintf(out, "\t\t\tAttached scsi disk %s\t\tState: %s\n",
+			strrchr(disks.gl_pathv[0], '/') + 1,
+			adm_sysfs_read(text, "%s/state", device));
+	globfree(&disks);
+}
+
+static void print_disks(FILE *out, const struct adm_session_item *item)
+{
+	char text[ADM_SYSFS_TEXT_SIZE];
+	char pattern[PATH_MAX];
 	unsigned int host = 0;
+	glob_t devices = { 0 };
 
 	print_title(out, "Attached SCSI devices:", 24);
 	if (sscanf(text_of(item->json, "device"), "host%u", &host) != 1)
 		return;
-	fprintf(out, "\t\tHost Number: %u\tState: running\n", host);
-	for (size_t i = 0; i < length_of(paths, "paths"); i++) {
-		struct json_object *path = element_of(paths, "paths", i);
-		const char *device = text_of(path, "device");
-
-		if (number_of(path, "session") != number_of(item->json, "id"))
-			continue;
-		fprintf(out, "\t\tscsi%u Channel 00 Id 0 Lun: %lld\n", host,
-			(long long)number_of(path, "lun"));
-		if (*device)
-			fprintf(out, "\t\t\tAttached scsi disk %s\t\tState: running\n", device);
-	}
+	fprintf(out, "\t\tHost Number: %u\tState: %s\n", host,
+		adm_sysfs_read(text, "%s/class/scsi_host/host%u/state", adm_sysfs(), host));
+	snprintf(pattern, sizeof(pattern), "%s/class/scsi_host/host%u/device/session*/target*/*:*",
+		 adm_sysfs(), host);
+	if (glob(pattern, 0, NULL, &devices) == 0)
+		for (size_t i = 0; i < devices.gl_pathc; i++)
+			print_device(out, devices.gl_pathv[i]);
+	globfree(&devices);
 }
 
 static void print_session(const struct adm *adm, const struct adm_session_item *item, int level,
-			  struct json_object *paths)
+			  const struct record_list *nodes)
 {
 	struct adm_portal current = item->portal;
 
@@ -158,68 +207,47 @@ static void print_session(const struct adm *adm, const struct adm_session_item *
 	print_portal(adm->out, "Persistent Portal", &item->portal);
 	print_interface(adm, item);
 	if (level >= 2) {
-		print_timeouts(adm->out);
-		print_chap(adm, item);
+		print_timeouts(adm->out, item);
+		print_chap(adm, item, adm_node_of_session(item, nodes));
 		print_negotiated(adm->out, member_of(item->json, "agreed"));
 	}
 	if (level >= 3)
-		print_disks(adm->out, item, paths);
+		print_disks(adm->out, item);
 }
 
 enum adm_status adm_sessions_print_tree(const struct adm *adm, const struct adm_sessions *sessions,
 					int level)
 {
-	struct adm_call call = { 0 };
+	cleanup(record_list_free) struct record_list nodes = { 0 };
 	const char *target = "";
 
 	if (level < 1 || level > 3)
 		return adm_error(adm, ADM_INVALID, "Invalid info level %d. Try 0 - 3.", level);
-	if (level == 3) {
-		adm_call_begin(&call, "ListPaths", NULL);
-		if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) < 0)
-			return adm_error(adm, adm_status_of(&call.fault), "%s", call.fault.text);
+	if (level >= 2)
+		record_list_read(adm->directory, RECORD_NODE, &nodes, NULL);
+	if (level == 3)
 		fputs("iSCSI Transport Class version 2.0-870\nversion " ADM_VERSION "\n", adm->out);
-	}
 	for (size_t i = 0; i < sessions->count; i++) {
 		const struct adm_session_item *item = &sessions->items[i];
 
 		if (strcmp(target, item->target) != 0)
 			fprintf(adm->out, "Target: %s (non-flash)\n", item->target);
 		target = item->target;
-		print_session(adm, item, level, call.reply);
+		print_session(adm, item, level, &nodes);
 	}
-	adm_call_free(&call);
 	return ADM_DONE;
 }
 
-/* Counters that pathd does not have are printed as 0, because callers expect every line. */
+/* Counters that pathd does not have are omitted. */
 static void print_counters(FILE *out, struct json_object *stats)
 {
 	static const struct {
 		const char *title;
-		const char *member; /* "" if pathd has no such counter */
+		const char *member;
 	} rows[] = {
-		{ "txdata_octets", "bytes_out" },
-		{ "rxdata_octets", "bytes_in" },
-		{ "noptx_pdus", "pings" },
-		{ "scsicmd_pdus", "commands" },
-		{ "tmfcmd_pdus", "aborts" },
-		{ "login_pdus", "" },
-		{ "text_pdus", "" },
-		{ "dataout_pdus", "" },
-		{ "logout_pdus", "" },
-		{ "snack_pdus", "" },
-		{ "noprx_pdus", "" },
-		{ "scsirsp_pdus", "commands" },
-		{ "tmfrsp_pdus", "" },
-		{ "textrsp_pdus", "" },
-		{ "datain_pdus", "" },
-		{ "logoutrsp_pdus", "" },
-		{ "r2t_pdus", "" },
-		{ "async_pdus", "" },
-		{ "rjt_pdus", "" },
-		{ "digest_err", "digest_errors" },
-		{ "timeout_err", "" },
+		{ "txdata_octets", "bytes_out" }, { "rxdata_octets", "bytes_in" },
+		{ "noptx_pdus", "pings" },        { "scsicmd_pdus", "commands" },
+		{ "tmfcmd_pdus", "aborts" },      { "digest_err", "digest_errors" },
 	};
 
 	fputs("iSCSI SNMP:\n", out);
@@ -228,8 +256,11 @@ static void print_counters(FILE *out, struct json_object *stats)
 			(long long)number_of(stats, rows[i].member));
 }
 
-void adm_sessions_print_stats(const struct adm *adm, const struct adm_sessions *sessions)
+enum adm_status adm_sessions_print_stats(const struct adm *adm, const struct adm_sessions *sessions)
 {
+	if (sessions->unavailable.code < 0)
+		return adm_error(adm, adm_status_of(&sessions->unavailable), "%s",
+				 sessions->unavailable.text);
 	for (size_t i = 0; i < sessions->count; i++) {
 		const struct adm_session_item *item = &sessions->items[i];
 
@@ -238,4 +269,5 @@ void adm_sessions_print_stats(const struct adm *adm, const struct adm_sessions *
 			item->portal.port);
 		print_counters(adm->out, member_of(item->json, "stats"));
 	}
+	return ADM_DONE;
 }

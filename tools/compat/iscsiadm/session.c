@@ -10,8 +10,10 @@
 #include "base/cleanup.h"
 
 #include "daemon-call.h"
+#include "iface.h"
 #include "lib/json.h"
 #include "session.h"
+#include "sysfs.h"
 
 #define SESSION_FORMAT "[sid: %lld, target: %s, portal: %s,%u]"
 #define SESSION_ARGS(item) \
@@ -39,8 +41,12 @@ static struct adm_call *start_calls(const struct adm_sessions *sessions, const c
 	struct adm_call *calls = calloc(sessions->count + 1, sizeof(*calls));
 
 	for (size_t i = 0; calls && i < sessions->count; i++) {
-		struct json_object *parameters = json_object_new_object();
+		struct json_object *parameters;
 
+		calls[i].fault = sessions->unavailable;
+		if (calls[i].fault.code < 0)
+			continue;
+		parameters = json_object_new_object();
 		json_add_number(parameters, "session", number_of(sessions->items[i].json, "id"));
 		adm_call_begin(&calls[i], method, parameters);
 	}
@@ -99,13 +105,6 @@ static bool has_manual_scan(struct json_object *session)
 	return false;
 }
 
-static const char *sysfs(void)
-{
-	const char *other = getenv("PATHD_SYSFS"); /* for tests */
-
-	return other ? other : "/sys";
-}
-
 static void write_sysfs(const char *path, const char *text)
 {
 	cleanup(fclosep) FILE *file = fopen(path, "we");
@@ -125,7 +124,7 @@ static void scan_host(const struct adm_session_item *item)
 
 	if (!*host || number_of(item->json, "nexus") == 0 || !has_manual_scan(item->json))
 		return;
-	snprintf(path, sizeof(path), "%s/class/scsi_host/%s/scan", sysfs(), host);
+	snprintf(path, sizeof(path), "%s/class/scsi_host/%s/scan", adm_sysfs(), host);
 	write_sysfs(path, "- - -\n");
 }
 
@@ -140,7 +139,7 @@ static void read_sizes(const struct adm_session_item *item)
 	glob_t found = { 0 };
 
 	snprintf(pattern, sizeof(pattern),
-		 "%s/class/scsi_host/%s/device/session*/target*/*:*/rescan", sysfs(), host);
+		 "%s/class/scsi_host/%s/device/session*/target*/*:*/rescan", adm_sysfs(), host);
 	if (*host && glob(pattern, 0, NULL, &found) == 0)
 		for (size_t i = 0; i < found.gl_pathc; i++)
 			write_sysfs(found.gl_pathv[i], "1\n");
@@ -180,13 +179,37 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 	return calls ? first : ADM_NO_MEMORY;
 }
 
+/* With -r, an operation applies to the session's node record, and `-o new` adds a session. */
+static enum adm_status run_on_node(const struct adm *adm, const struct adm_session_item *item)
+{
+	struct adm_options options = *adm->options;
+	struct adm node = *adm;
+	char portal[ADM_ADDRESS_SIZE + 16];
+	char iface[65];
+
+	adm_iface_name(adm, text_of(item->json, "from"), text_of(item->json, "initiator_override"),
+		       iface);
+	options.target = item->target;
+	options.portal = adm_portal_format(&item->portal, portal);
+	options.interfaces[0] = iface;
+	options.interface_count = 1;
+	if (options.operations & ADM_NEW) {
+		options.operations = 0;
+		options.login = options.add_session = true;
+	}
+	node.options = &options;
+	return adm_node(&node);
+}
+
 static enum adm_status run(struct adm *adm, const struct adm_sessions *sessions)
 {
 	const struct adm_options *options = adm->options;
 
+	if (options->session && !options->logout && !options->rescan && !options->stats &&
+	    (options->operations || options->print <= 0))
+		return run_on_node(adm, &sessions->items[0]);
 	if (options->operations & ~(unsigned int)ADM_SHOW)
-		return adm_error(adm, ADM_NOT_SUPPORTED,
-				 "session mode: only show, rescan and logout are supported");
+		return adm_error(adm, ADM_INVALID, "session mode: this operation requires --sid");
 	if (options->logout)
 		return adm_sessions_log_out(adm, sessions);
 	if (options->rescan)
@@ -194,11 +217,10 @@ static enum adm_status run(struct adm *adm, const struct adm_sessions *sessions)
 	if (sessions->count == 0)
 		return adm_error(adm, ADM_NOTHING_FOUND, "No active sessions.");
 	if (options->stats)
-		adm_sessions_print_stats(adm, sessions);
-	else if (options->print > 0)
+		return adm_sessions_print_stats(adm, sessions);
+	if (options->print > 0)
 		return adm_sessions_print_tree(adm, sessions, options->print);
-	else
-		adm_sessions_print(adm, sessions);
+	adm_sessions_print(adm, sessions);
 	return ADM_DONE;
 }
 

@@ -23,6 +23,7 @@ struct adm_sessions {
 	struct json_object *reply;
 	struct adm_session_item *items;
 	size_t count;
+	struct fault unavailable; /* set if pathd is unavailable, so that the list is from sysfs */
 };
 
 /**
@@ -57,4 +58,5 @@ enum adm_status adm_sessions_print_tree(const struct adm *adm, const struct adm_
 
 enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_sessions *sessions);
 enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sessions *sessions);
-void adm_sessions_print_stats(const struct adm *adm, const struct adm_sessions *sessions);
+enum adm_status adm_sessions_print_stats(const struct adm *adm,
+					 const struct adm_sessions *sessions);
