@@ -32,18 +32,18 @@ for peer in debian pathd; do
 done
 
 compare() { # NUMBER LINE
-	local command=${2%% ## *} name='' expected='' aspect original ours problems=''
+	local command=${2%% ## *} name='' expected='' aspect original replacement problems=''
 	[ "$command" = "$2" ] || IFS=: read -r name expected <<<"${2##* ## }"
 	[ -z "$name" ] || grep -qxF ".\\\" difference: $name" "$here"/../../../docs/man/pathd-{iscsiadm,multipath}.8 ||
 		problems+=" no man page lists '$name';"
 	[ -n "${results[debian:$1:status]:-}" ] || problems+=" it did not run;"
 	for aspect in status stdout stderr state; do
-		original=${results[debian:$1:$aspect]:-} ours=${results[pathd:$1:$aspect]:-}
-		if [ "$original" = "$ours" ] || [[ $aspect = stderr && -n $original && -n $ours ]]; then
+		original=${results[debian:$1:$aspect]:-} replacement=${results[pathd:$1:$aspect]:-}
+		if [ "$original" = "$replacement" ] || [[ $aspect = stderr && -n $original && -n $replacement ]]; then
 			[[ "$expected " != *" $aspect "* ]] || problems+=" $aspect no longer differs;"
 		elif [[ "$expected " != *" $aspect "* ]]; then
 			problems+=" $aspect differs;"
-			diff -U1 --label "original $aspect" --label "pathd $aspect" <(printf %s "$original") <(printf %s "$ours") >&2
+			diff -U1 --label "original $aspect" --label "pathd $aspect" <(printf %s "$original") <(printf %s "$replacement") >&2
 		fi
 	done
 	if [ -z "$problems" ]; then ok "line $1: $command"; else not_ok "line $1: $command" "${problems# }"; fi
