@@ -85,6 +85,9 @@ done
 for program in multipath multipathd; do
 	succeeds_with "$program is provided by pathd-compat" 'for pathd' in_root "/usr/sbin/$program" -h
 done
+check "pathd accepts the settings of pathd-compat" in_root sh -c 'test -s /etc/pathd/conf.d/00-compat.conf && pathd --check-config'
+sync_command=$(sed -n 's/^ExecStartPost=-+//p' "$root/lib/systemd/system/pathd.service.d/iscsiadm-sync.conf")
+check "the command that pathd-compat adds to pathd.service succeeds" in_root sh -c "${sync_command:-false}"
 succeeds_with "the original is available as iscsiadm.original" '^iscsiadm -m discoverydb' in_root iscsiadm.original --help
 check "pathd-compat is purged" in_root dpkg -P pathd-compat
 succeeds_with "purging restores the original iscsiadm" '^iscsiadm -m discoverydb' in_root iscsiadm --help
