@@ -8,11 +8,17 @@
 #include "config.h"
 #include "option.h"
 
-/* The caller has already removed the space padding of the INQUIRY strings. */
+/*
+ * The caller has already removed the space padding of the INQUIRY strings. A regular expression is
+ * tested last, because it is compiled each time.
+ */
 static bool matches(const char *vendor_pattern, const char *product_pattern, const char *vendor,
 		    const char *product)
 {
-	return fnmatch(vendor_pattern, vendor, 0) == 0 && fnmatch(product_pattern, product, 0) == 0;
+	if (pattern_expression(vendor_pattern))
+		return pattern_matches(product_pattern, product) &&
+		       pattern_matches(vendor_pattern, vendor);
+	return pattern_matches(vendor_pattern, vendor) && pattern_matches(product_pattern, product);
 }
 
 const struct config_map *config_map_for(const struct config *config, const char *vendor,
@@ -32,23 +38,37 @@ struct claim_candidate {
 	const char *vendor;
 	const char *product;
 	const char *transport;
+	const char *wwid;
 };
 
 static bool matches_pattern(const struct config_pattern *pattern, const struct claim_candidate *lun)
 {
+	if (strcmp(pattern->transport, CONFIG_PATTERN_WWID) == 0)
+		return pattern_matches(pattern->product, lun->wwid);
 	return fnmatch(pattern->transport, lun->transport, 0) == 0 &&
 	       matches(pattern->vendor, pattern->product, lun->vendor, lun->product);
+}
+
+static bool is_excepted(const struct config_claim *claim, const struct config_pattern *exclude,
+			const struct claim_candidate *lun)
+{
+	for (size_t i = 0; i < claim->except_count; i++)
+		if (strcmp(claim->except[i].transport, exclude->transport) == 0 &&
+		    matches_pattern(&claim->except[i], lun))
+			return true;
+	return false;
 }
 
 static bool is_excluded(const struct config_claim *claim, const struct claim_candidate *lun)
 {
 	for (size_t i = 0; i < claim->exclude_count; i++)
-		if (matches_pattern(&claim->exclude[i], lun))
+		if (matches_pattern(&claim->exclude[i], lun) &&
+		    !is_excepted(claim, &claim->exclude[i], lun))
 			return true;
 	return false;
 }
 
-/* An include pattern that names a transport claims its LUNs even if they have only one path. */
+/* An include pattern that names a transport or WWID claims its LUNs even if they have only one path. */
 static enum config_claim_result include(const struct config_claim *claim,
 					const struct claim_candidate *lun)
 {
@@ -95,10 +115,10 @@ static bool is_local(const char *transport)
 }
 
 enum config_claim_result config_claims(const struct config *config, const char *vendor,
-				       const char *product, const char *transport)
+				       const char *product, const char *transport, const char *wwid)
 {
 	const struct config_claim *claim = &config->claim;
-	const struct claim_candidate lun = { vendor, product, transport };
+	const struct claim_candidate lun = { vendor, product, transport, wwid };
 	const bool is_iscsi = strcmp(transport, "iscsi") == 0;
 	enum config_claim_result result;
 

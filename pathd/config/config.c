@@ -19,9 +19,10 @@
 #include "option.h"
 #include "config-objects.h"
 
-#define DEVICES_MAX 256
 #define SECTION_MAX 48 /* size of a section name, including the NUL; must fit inih's buffer */
 #define DEVICE_PREFIX "device "
+/* A [device] header may be longer, because only its prefix is taken from inih. */
+#define DEVICE_SECTION_MAX (PATTERN_VENDOR_SIZE + PATTERN_PRODUCT_SIZE + 16)
 
 /* An option of a [device] section. It is applied after all [map] options are known. */
 struct device_value {
@@ -101,7 +102,7 @@ static bool known_section(const char *section)
 static int parse_device(struct parser *parser, const char *section, struct config_device *out)
 {
 	const char *const whole = section;
-	char pattern[SECTION_MAX];
+	char pattern[DEVICE_SECTION_MAX];
 	char *slash;
 	size_t length;
 
@@ -115,13 +116,17 @@ static int parse_device(struct parser *parser, const char *section, struct confi
 		pattern[length - 1] = '\0';
 	slash = strchr(pattern, '/');
 	if (!slash || slash == pattern || !slash[1] ||
-	    (size_t)(slash - pattern) >= sizeof(out->vendor))
+	    (size_t)(slash - pattern) >= sizeof(out->vendor) ||
+	    strlen(slash + 1) >= sizeof(out->product))
 		return fault_set(parser->fault, -EINVAL,
 				 "[%s]: must be [device \"VENDOR/PRODUCT\"]", whole);
 	*slash = '\0';
 	*out = (struct config_device){ .line = parser->line };
 	strcpy(out->vendor, pattern);
 	snprintf(out->product, sizeof(out->product), "%s", slash + 1);
+	if (!pattern_is_valid(out->vendor) || !pattern_is_valid(out->product))
+		return fault_set(parser->fault, -EINVAL,
+				 "[%s]: the regular expression is invalid or too complex", whole);
 	return 0;
 }
 
@@ -130,9 +135,9 @@ static int add_device(struct parser *parser, const char *section)
 	struct config *config = parser->config;
 	struct config_device *grown;
 
-	if (config->device_count == DEVICES_MAX)
+	if (config->device_count == PATTERN_DEVICES_MAX)
 		return fault_set(parser->fault, -EINVAL, "[%s]: more than %u device sections",
-				 section, DEVICES_MAX);
+				 section, PATTERN_DEVICES_MAX);
 	grown = reallocarray(config->devices, config->device_count + 1, sizeof(*grown));
 	if (!grown)
 		return fault_set(parser->fault, -ENOMEM, "out of memory");
@@ -156,13 +161,16 @@ static int add_object(struct parser *parser, const char *section)
 				  parser->fault);
 }
 
-/* Return the length up to the closing bracket, skipping the brackets of an IPv6 address. */
+/* Return the length up to the closing bracket, skipping those of an IPv6 address or a pattern. */
 static size_t section_length(const char *section)
 {
 	const bool ipv6 = strncmp(section, "portal [", 8) == 0 ||
 			  strncmp(section, "isns [", 6) == 0;
+	const char *quote = strstr(section, "\"]");
 	size_t host = ipv6 ? strcspn(section, "]") : 0;
 
+	if (strncmp(section, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0 && quote)
+		return (size_t)(quote + 1 - section);
 	host += section[host] == ']' && host > 0;
 	return host + strcspn(section + host, "]");
 }
@@ -174,7 +182,10 @@ static size_t section_length(const char *section)
 static void on_section(struct parser *parser, const char *line)
 {
 	char section[CONFIG_OBJECT_NAME_SIZE + 16];
-	const size_t max_size = config_object_is_section(line + 1) ? sizeof(section) : SECTION_MAX;
+	const bool device = strncmp(line + 1, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0;
+	const size_t max_size = config_object_is_section(line + 1) ? sizeof(section)
+				: device                           ? DEVICE_SECTION_MAX
+								   : SECTION_MAX;
 	const size_t length = section_length(line + 1);
 	int result = 0;
 
@@ -189,7 +200,7 @@ static void on_section(struct parser *parser, const char *line)
 		section[length] = '\0';
 		if (config_object_is_section(section))
 			result = add_object(parser, section);
-		else if (strncmp(section, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0)
+		else if (device)
 			result = add_device(parser, section);
 		else if (!known_section(section))
 			result = fault_set(parser->fault, -EINVAL,

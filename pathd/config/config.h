@@ -11,6 +11,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "base/pattern.h"
+
 #include "pathd/dsm-reservation.h"
 #include "pathd/iscsi-login.h"
 #include "pathd/login-options.h"
@@ -22,7 +24,6 @@ struct config_objects;
 
 #define CONFIG_PATH_MAX 108 /* run or state directory; must leave space for a socket name */
 #define CONFIG_TEXT_MAX 256
-#define CONFIG_PATTERNS_MAX 64 /* limit for include and for exclude patterns */
 #define CONFIG_ARRAYS_MAX 32
 
 enum config_plane {
@@ -166,18 +167,20 @@ struct config_map {
 	enum config_reservation_mode reservation;
 };
 
-/** One [device "VENDOR/PRODUCT"] section. Vendor and product are fnmatch(3) patterns. */
+/** One [device "VENDOR/PRODUCT"] section. See base/pattern.h for the patterns. */
 struct config_device {
-	char vendor[32];
-	char product[64];
+	char vendor[PATTERN_VENDOR_SIZE];
+	char product[PATTERN_PRODUCT_SIZE];
 	struct config_map map; /* [map], overridden by this section's options */
 	unsigned int line;
 };
 
-/** A claim pattern: fnmatch(3) on vendor, product and transport ("iscsi", "*"). */
+#define CONFIG_PATTERN_WWID "wwid" /* as ->transport: ->product is a pattern for the WWID */
+
+/** A claim pattern for vendor, product and transport ("iscsi", "*"), or for the WWID. */
 struct config_pattern {
-	char vendor[32];
-	char product[64];
+	char vendor[PATTERN_VENDOR_SIZE];
+	char product[PATTERN_PRODUCT_SIZE];
 	char transport[16];
 };
 
@@ -206,10 +209,13 @@ struct config_array {
  * exclude pattern, and if ->transports allows it; see config_claims().
  */
 struct config_claim {
-	struct config_pattern include[CONFIG_PATTERNS_MAX];
+	struct config_pattern include[PATTERN_LIST_MAX];
 	size_t include_count;
-	struct config_pattern exclude[CONFIG_PATTERNS_MAX];
+	struct config_pattern exclude[PATTERN_LIST_MAX];
 	size_t exclude_count;
+	/* exceptions to the exclude patterns that have the same ->transport */
+	struct config_pattern except[PATTERN_LIST_MAX];
+	size_t except_count;
 	struct config_array same_arrays[CONFIG_ARRAYS_MAX];
 	size_t same_array_count;
 	enum config_transports transports;
@@ -366,7 +372,8 @@ bool config_claims_non_iscsi(const struct config *config);
 
 /** config_claims - decide whether a LUN gets a map. @transport is "iscsi", "fc", … */
 enum config_claim_result config_claims(const struct config *config, const char *vendor,
-				       const char *product, const char *transport);
+				       const char *product, const char *transport,
+				       const char *wwid);
 
 /** config_same_array - return whether same-array lists both targets as one array. */
 bool config_same_array(const struct config *config, const char *target, const char *other);

@@ -366,6 +366,8 @@ const struct option option_table[] = {
 	  "create maps only for matching LUNs; empty: all LUNs", LIVE },
 	{ "claim", "exclude", OPTION_PATTERN, FIELD(claim.exclude), 0, 0, NULL, NULL, "",
 	  "do not create maps for matching LUNs; takes precedence over include", LIVE },
+	{ "claim", "except", OPTION_PATTERN, FIELD(claim.except), 0, 0, NULL, NULL, "",
+	  "exempt matching LUNs from the exclude patterns that have the same prefix", LIVE },
 	{ "claim", "same-array", OPTION_TARGET_LIST, FIELD(claim.same_arrays), 0, 0, NULL, NULL, "",
 	  "targets that belong to one array, so that equal identifiers mean the same LUN", LIVE },
 	{ "claim", "management-luns", BOOL(claim.management_luns), "no",

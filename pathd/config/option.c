@@ -140,7 +140,8 @@ void option_values(const struct option *option, char *text, size_t size)
 		snprintf(text, size, "1 to 65535 or empty");
 		break;
 	case OPTION_PATTERN:
-		snprintf(text, size, "VENDOR/PRODUCT or TRANSPORT:VENDOR/PRODUCT, with * and ?");
+		snprintf(text, size,
+			 "[TRANSPORT:]VENDOR/PRODUCT or wwid:WWID, with * and ? or as ~REGEX");
 		break;
 	case OPTION_TARGET_LIST:
 		snprintf(text, size, "space-separated target names, with * and ?");
@@ -239,23 +240,26 @@ static bool copy_part(const char *from, size_t length, char *to, size_t size)
 	return true;
 }
 
-/* Parse [TRANSPORT:]VENDOR/PRODUCT. The product starts after the first slash. */
+/* Parse [TRANSPORT:]VENDOR/PRODUCT or wwid:WWID. The product starts after the first slash. */
 static bool parse_pattern(const char *value, struct config_pattern *out)
 {
 	const char *slash = strchr(value, '/');
 	const char *colon = strchr(value, ':');
 
-	if (!slash)
-		return false;
 	*out = (struct config_pattern){ .transport = "*" }; /* a reload compares all its bytes */
-	if (colon && colon < slash) {
+	if (colon && (!slash || colon < slash)) {
 		if (!copy_part(value, (size_t)(colon - value), out->transport,
 			       sizeof(out->transport)))
 			return false;
 		value = colon + 1;
 	}
-	return copy_part(value, (size_t)(slash - value), out->vendor, sizeof(out->vendor)) &&
-	       copy_part(slash + 1, strlen(slash + 1), out->product, sizeof(out->product));
+	if (strcmp(out->transport, CONFIG_PATTERN_WWID) == 0)
+		return copy_part(value, strlen(value), out->product, sizeof(out->product)) &&
+		       pattern_is_valid(out->product);
+	return slash &&
+	       copy_part(value, (size_t)(slash - value), out->vendor, sizeof(out->vendor)) &&
+	       copy_part(slash + 1, strlen(slash + 1), out->product, sizeof(out->product)) &&
+	       pattern_is_valid(out->vendor) && pattern_is_valid(out->product);
 }
 
 static bool parse_target_list(const char *value, struct config_array *out)

@@ -333,7 +333,7 @@ static enum config_claim_result claim(const struct path *path)
 	const struct dsm_product *product = &path->dsm.lun.product;
 
 	return config_claims(path->nexus->manager->setup.config, product->vendor, product->product,
-			     path->nexus->transport);
+			     path->nexus->transport, path->dsm.lun.identity.wwid);
 }
 
 /* A map that may be in use keeps all its paths until it can be removed. */

@@ -47,8 +47,8 @@ static void check_values(const struct config *config)
 	assert(session->offer.first_burst_length <= session->offer.max_burst_length);
 	assert(session->reconnect_min_ms <= session->reconnect_max_ms);
 	assert(config->chap.algorithms != 0 && (config->chap.algorithms & ~0x1e0U) == 0);
-	assert(config->claim.include_count <= CONFIG_PATTERNS_MAX);
-	assert(config->claim.exclude_count <= CONFIG_PATTERNS_MAX);
+	assert(config->claim.include_count <= PATTERN_LIST_MAX);
+	assert(config->claim.exclude_count <= PATTERN_LIST_MAX);
 	assert(config->claim.same_array_count <= CONFIG_ARRAYS_MAX);
 	config_same_array(config, "iqn.2026-01.org.example:a", "iqn.2026-01.org.example:b");
 	assert((config->nbd.socket_mode & ~0777U) == 0);
@@ -56,7 +56,7 @@ static void check_values(const struct config *config)
 	for (size_t i = 0; i < config->device_count; i++)
 		check_map(&config->devices[i].map);
 	check_map(config_map_for(config, "IET", "VIRTUAL-DISK"));
-	config_claims(config, "IET", "VIRTUAL-DISK", "iscsi");
+	config_claims(config, "IET", "VIRTUAL-DISK", "iscsi", "3600a");
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

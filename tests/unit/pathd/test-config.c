@@ -87,7 +87,7 @@ static const struct row rows[] = {
 	  "no-path-timeout=0: must be auto or 1 to 86400000 milliseconds, test.conf:2" },
 	{ "a claim pattern", "[claim]\ninclude = IET/*\nexclude = iscsi:LIO-ORG/ram*\n", NULL },
 	{ "a pattern without a product", "[claim]\ninclude = IET\n",
-	  "include=IET: must be VENDOR/PRODUCT or TRANSPORT:VENDOR/PRODUCT, with * and ?, "
+	  "include=IET: must be [TRANSPORT:]VENDOR/PRODUCT or wwid:WWID, with * and ? or as ~REGEX, "
 	  "test.conf:2" },
 
 	{ "a valid cluster ID is accepted", "[reservation]\ncluster-id = AA:bb:cc:cc:bb:aa\n",
@@ -143,6 +143,10 @@ static const struct row rows[] = {
 	  "rr-min-io=1001: must be 1 to 1000 I/Os, test.conf:2" },
 	{ "a device's unknown option", "[device \"IET/*\"]\nrr-min = 1\n",
 	  "rr-min: unknown option in [device \"IET/*\"]; did you mean rr-min-io, test.conf:2" },
+	{ "a device with an invalid regular expression", "[device \"~(A/*\"]\n",
+	  "[device \"~(A/*\"]: the regular expression is invalid or too complex, test.conf:1" },
+	{ "a device with nested repetitions", "[device \"A/~(a{99}){99}\"]\n",
+	  "[device \"A/~(a{99}){99}\"]: the regular expression is invalid or too complex, test.conf:1" },
 	{ "a device without a product", "[device \"IET\"]\n",
 	  "[device \"IET\"]: must be [device \"VENDOR/PRODUCT\"], test.conf:1" },
 
@@ -415,24 +419,52 @@ static void claim_follows_include_and_exclude_patterns(void **state)
 		"[claim]\ntransports = auto\ninclude = NONE/*\ninclude =\ninclude = IET/*\ninclude = fc:LIO/*\n"
 		"exclude = IET/secret\n");
 
-	assert_int_equal(config_claims(all, "IET", "VIRTUAL-DISK", "iscsi"),
+	assert_int_equal(config_claims(all, "IET", "VIRTUAL-DISK", "iscsi", "3600a"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(all, "IET", "Controller", "iscsi"), CONFIG_CLAIM_NO);
-	assert_int_equal(config_claims(all, "IET", "Controller", "fc"), CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "iscsi"),
+	assert_int_equal(config_claims(all, "IET", "Controller", "iscsi", "3600a"),
+			 CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(all, "IET", "Controller", "fc", "3600a"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "sas"),
+	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "iscsi", "3600a"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(some, "IET", "secret", "iscsi"), CONFIG_CLAIM_NO);
-	assert_int_equal(config_claims(some, "LIO", "disk", "iscsi"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "sas", "3600a"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
+	assert_int_equal(config_claims(some, "IET", "secret", "iscsi", "3600a"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(some, "LIO", "disk", "iscsi", "3600a"), CONFIG_CLAIM_NO);
 	/* fc is explicit */
-	assert_int_equal(config_claims(some, "LIO", "disk", "fc"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(some, "LIO", "disk", "fc", "3600a"), CONFIG_CLAIM_YES);
 	/* The empty "include =" line cleared this pattern. */
-	assert_int_equal(config_claims(some, "NONE", "disk", "iscsi"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(some, "NONE", "disk", "iscsi", "3600a"), CONFIG_CLAIM_NO);
 	/* Local disks are claimed only if a pattern names their transport. */
-	assert_int_equal(config_claims(all, "ATA", "disk", "ata"), CONFIG_CLAIM_NO);
-	assert_int_equal(config_claims(all, "Generic", "reader", "usb"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(all, "ATA", "disk", "ata", "3600a"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(all, "Generic", "reader", "usb", "3600a"), CONFIG_CLAIM_NO);
 	assert_true(config_claims_non_iscsi(all));
+}
+
+static void device_section_accepts_regular_expressions(void **state)
+{
+	cleanup(config_freep) struct config *config = load(
+		"[device \"~^(HP|HPE)$/~MSA [12]0[456]0 (SAN|SAS|FC/iSCSI|iSCSI)\"]\nrr-min-io = 7\n"
+		"[device \"!~^HP/*\"]\nrr-min-io = 8\n");
+
+	assert_int_equal(config_map_for(config, "HPE", "MSA 2050 SAN")->plane.rr_min_io, 7);
+	assert_ptr_equal(config_map_for(config, "HPE", "MSA 2070 SAN"), &config->map);
+	assert_int_equal(config_map_for(config, "IET", "disk")->plane.rr_min_io, 8);
+}
+
+static void except_cancels_only_exclude_patterns_with_the_same_prefix(void **state)
+{
+	cleanup(config_freep) struct config *config = load(
+		"[claim]\nexclude = */*\nexcept = ~^(A|B)$/*\nexclude = fc:*/*\n"
+		"exclude = wwid:~^36[[:digit:]]\nexcept = wwid:3600a\n");
+
+	assert_int_equal(config_claims(config, "A", "x", "iscsi", "3600a"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
+	assert_int_equal(config_claims(config, "B", "x", "iscsi", "2abc"),
+			 CONFIG_CLAIM_IF_MULTIPATH);
+	assert_int_equal(config_claims(config, "A", "x", "iscsi", "3600b"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(config, "A", "x", "fc", "3600a"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(config, "C", "x", "iscsi", "3600a"), CONFIG_CLAIM_NO);
 }
 
 /* Otherwise a reload would report the pattern as changed. */
@@ -456,21 +488,27 @@ static void claim_follows_transports_option(void **state)
 	cleanup(config_freep) struct config *none =
 		load("[claim]\ntransports = none\ninclude = fc:*/*\n");
 
-	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "iscsi"),
+	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "iscsi", "3600a"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "fc", "3600a"),
+			 CONFIG_CLAIM_NO);
 	assert_false(config_claims_non_iscsi(iscsi));
-	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc"),
+	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc", "3600a"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(coexisting, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(coexisting, "IET", "VIRTUAL-DISK", "fc", "3600a"),
+			 CONFIG_CLAIM_NO);
 	assert_false(config_claims_non_iscsi(coexisting));
-	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi"),
+	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi", "3600a"),
 			 CONFIG_CLAIM_IF_MULTIPATH);
-	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_YES);
-	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "sas"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "fc", "3600a"),
+			 CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "sas", "3600a"),
+			 CONFIG_CLAIM_NO);
 	assert_true(config_claims_non_iscsi(named));
-	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_NO);
-	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "iscsi", "3600a"),
+			 CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "fc", "3600a"),
+			 CONFIG_CLAIM_NO);
 	assert_false(config_claims_non_iscsi(none));
 }
 
@@ -691,6 +729,8 @@ int main(void)
 		cmocka_unit_test(only_hexadecimal_wwids_are_lowercased),
 		cmocka_unit_test(portal_login_and_map_sections_are_parsed),
 		cmocka_unit_test(device_section_inherits_from_map_section),
+		cmocka_unit_test(device_section_accepts_regular_expressions),
+		cmocka_unit_test(except_cancels_only_exclude_patterns_with_the_same_prefix),
 		cmocka_unit_test(claim_follows_include_and_exclude_patterns),
 		cmocka_unit_test(claim_follows_transports_option),
 		cmocka_unit_test(options_of_other_plane_are_listed_as_ignored),
