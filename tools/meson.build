@@ -39,6 +39,9 @@ import_lib = static_library(
   'import',
   files(
     'pathctl/import/blacklist.c',
+    'pathctl/import/devices.c',
+    'pathctl/import/effective.c',
+    'pathctl/import/expressions.c',
     'pathctl/import/machine.c',
     'pathctl/import/map-options.c',
     'pathctl/import/maps.c',
@@ -46,6 +49,7 @@ import_lib = static_library(
     'pathctl/import/node-interfaces.c',
     'pathctl/import/node-options.c',
     'pathctl/import/nodes.c',
+    'pathctl/import/other-options.c',
     'pathctl/import/plain-disks.c',
     'pathctl/import/plan.c',
     'pathctl/import/running.c',

@@ -14,6 +14,7 @@
 
 #include "base/array.h"
 #include "base/fault.h"
+#include "pathctl/import/effective.h"
 #include "pathctl/import/import.h"
 #include "pathctl/import/plan.h"
 #include "config/config.h"
@@ -73,7 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	put_file("etc/iscsi/nodes/t/192.0.2.10,3260", (const char *)data, first);
 	put_file("etc/multipath.conf", (const char *)data + second, size - second);
 	import_nodes(&plan, root);
-	import_maps(&plan, root);
+	import_maps(&plan, root, &(struct effective_dump){ 0 });
 	text = plan_text(&plan);
 	if (config_load_text("import.conf", text, &config, &fault) < 0) {
 		fprintf(stderr, "%s in:\n%s", fault.text, text);

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* `pathctl import`: migration from open-iscsi and multipath-tools. */
 #include <json-c/json.h>
+#include <stdlib.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
 
 #include "changeover.h"
 #include "context.h"
+#include "pathctl/import/effective.h"
 #include "pathctl/import/import.h"
 #include "lib/json.h"
 #include "pathctl/import/plan.h"
@@ -16,6 +18,7 @@
 static const char *const outcome_names[] = {
 	[PLAN_IMPORTED] = "imported",
 	[PLAN_NOT_NEEDED] = "not needed",
+	[PLAN_CHANGED] = "changed default",
 	[PLAN_NOT_IMPORTED] = "not imported",
 };
 
@@ -35,8 +38,10 @@ static void print(const struct screen *screen, const struct plan *plan)
 			fputc('\n', screen->out);
 			counts[outcome]++;
 		}
-	fprintf(screen->out, "%zu imported, %zu not needed, %zu not imported\n",
-		counts[PLAN_IMPORTED], counts[PLAN_NOT_NEEDED], counts[PLAN_NOT_IMPORTED]);
+	fprintf(screen->out,
+		"%zu imported, %zu not needed, %zu changed defaults, %zu not imported\n",
+		counts[PLAN_IMPORTED], counts[PLAN_NOT_NEEDED], counts[PLAN_CHANGED],
+		counts[PLAN_NOT_IMPORTED]);
 }
 
 static void print_as_json(FILE *out, const struct plan *plan)
@@ -63,12 +68,16 @@ static enum status run_import(struct context *context, const struct arguments *a
 	const bool migrates = !(root && *root) && !arguments_flag(arguments, "files-only");
 	const bool forced = arguments_flag(arguments, "force");
 	cleanup(plan_free) struct plan plan = { 0 };
+	struct effective_dump dump = { 0 };
 	struct fault fault = { 0 };
 
 	if (!root)
 		root = "";
+	if (!*root)
+		dump = effective_query();
 	import_nodes(&plan, root);
-	import_maps(&plan, root);
+	import_maps(&plan, root, &dump);
+	free(dump.text);
 	if (context->json)
 		print_as_json(context->screen.out, &plan);
 	else
@@ -127,7 +136,7 @@ static const struct verb verbs[] = {
 	  "Converts their node records, credentials, map names and settings to "
 	  "/etc/pathd/conf.d/00-import.conf, with the secrets in /etc/pathd/import. The "
 	  "original files are not modified. Each setting is reported as imported, not needed "
-	  "or not imported. pathd then takes over the sessions and maps from iscsid and "
+	  "or not imported, and defaults that change are listed. pathd then takes over the sessions and maps from iscsid and "
 	  "multipathd without stopping I/O.\n\n"
 	  "With --revert, iscsid logs in alongside pathd and multipathd takes over the maps "
 	  "under the same names. pathd then logs out and is stopped. If iscsid cannot log in "

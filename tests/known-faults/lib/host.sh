@@ -60,15 +60,3 @@ run_fio() { # SECONDS FIO-OPTION...
 	read -r fio_error longest_ms < <(sed -n '/^{/,$p' "$work/load.json" | jq -r '.jobs[0] |
 		"\(.error) \([.read.lat_ns.max, .write.lat_ns.max] | max / 1e6 | floor)"') || abort "no result from fio"
 }
-
-# ---- pathctl import ----
-
-# Imports the files below $work/root, with multipath.conf from standard input. Prints the verdict on
-# the setting.
-import_verdict() { # SETTING
-	rm -rf "$work/root/etc/pathd"
-	mkdir -p "$work/root/etc/iscsi"
-	cat >"$work/root/etc/multipath.conf"
-	ctl import --root "$work/root" --force --json | jq -r --arg setting "$1" \
-		'[.lines[] | select(.what | contains($setting)) | .verdict] | unique | join(" ") | sub("^$"; "unlisted")'
-}

@@ -16,6 +16,9 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "lib/open-iscsi/record.h"
+#include "lib/open-iscsi/settings.h"
+#include "pathctl/import/effective.h"
 #include "pathctl/import/import.h"
 #include "pathctl/import/plan.h"
 #include "pathctl/import/write.h"
@@ -71,20 +74,25 @@ static void put_node(const char *root, const char *address, const char *lines)
 }
 
 /* Runs the import, asserts that the daemon accepts the resulting file, and returns its text. */
-static char *import(const char *root, struct plan *plan)
+static char *import_dump(const char *root, const char *dump, struct plan *plan)
 {
 	struct config *config = NULL;
 	struct fault fault = { 0 };
 	char *text;
 
 	import_nodes(plan, root);
-	import_maps(plan, root);
+	import_maps(plan, root, &(struct effective_dump){ (char *)dump, dump != NULL });
 	text = plan_text(plan);
 	assert_non_null(text);
 	if (config_load_text("00-import.conf", text, &config, &fault) < 0)
 		fail_msg("%s in:\n%s", fault.text, text);
 	config_free(config);
 	return text;
+}
+
+static char *import(const char *root, struct plan *plan)
+{
+	return import_dump(root, NULL, plan);
 }
 
 static void assert_reported(const struct plan *plan, enum plan_outcome verdict, const char *what,
@@ -158,21 +166,22 @@ static const struct row conf_rows[] = {
 	  "policy = round-robin\n" },
 	{ "defaults {\npath_selector \"service-time 0\"\n}", PLAN_IMPORTED,
 	  "policy = least-blocks\n" },
-	{ "defaults {\npath_grouping_policy multibus\n}", PLAN_IMPORTED, "policy = round-robin\n" },
+	{ "defaults {\npath_grouping_policy multibus\n}", PLAN_IMPORTED,
+	  "policy = least-blocks\n" },
 	{ "defaults {\npath_grouping_policy failover\npath_selector \"round-robin 0\"\n}",
 	  PLAN_IMPORTED, "policy = failover\n" },
-	{ "defaults {\nno_path_retry fail\n}", PLAN_IMPORTED, "no-path = fail\n" },
-	{ "defaults {\nno_path_retry 0\n}", PLAN_IMPORTED, "no-path = fail\n" },
+	{ "defaults {\nno_path_retry fail\n}", PLAN_IMPORTED, "no-path-timeout = 5000\n" },
+	{ "defaults {\nno_path_retry 0\n}", PLAN_IMPORTED, "no-path-timeout = 5000\n" },
 	{ "defaults {\nno_path_retry queue\n}", PLAN_IMPORTED, "no-path = queue\n" },
-	{ "defaults {\nno_path_retry 12\n}", PLAN_IMPORTED, "no-path-timeout = 60000\n" },
+	{ "defaults {\nno_path_retry 12\n}", PLAN_IMPORTED, "no-path-timeout = 65000\n" },
 	{ "defaults {\nno_path_retry 12\npolling_interval 10\n}", PLAN_IMPORTED,
-	  "no-path-timeout = 120000\n" },
+	  "no-path-timeout = 125000\n" },
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\n}", PLAN_IMPORTED, "no-path = queue\n" },
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\nno_path_retry fail\n}", PLAN_IMPORTED,
-	  "no-path = fail\n" },
+	  "no-path-timeout = 5000\n" },
 	{ "defaults {\nskip_kpartx yes\n}", PLAN_NOT_IMPORTED, "partition devices" },
-	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "no equivalent option" },
-	{ "devices {\ndevice {\nvendor A\nmax_sectors_kb 512\n}\n}", PLAN_NOT_IMPORTED,
+	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "partition devices" },
+	{ "devices {\ndevice {\nvendor A\nproduct B\nmax_sectors_kb 512\n}\n}", PLAN_NOT_IMPORTED,
 	  "max_sectors_kb" },
 	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_NOT_IMPORTED,
 	  "owner and mode" },
@@ -182,8 +191,39 @@ static const struct row conf_rows[] = {
 	  "no-path = queue\n" },
 	{ "devices {\ndevice {\nvendor \"NETAPP\"\nproduct \"^LUN$\"\nfailback manual\n}\n}",
 	  PLAN_IMPORTED, "[device \"*NETAPP*/LUN\"]\nfailback = manual\n" },
-	{ "devices {\ndevice {\nvendor \"(A|B)\"\nfailback manual\n}\n}", PLAN_NOT_IMPORTED,
-	  "regular expressions are not supported" },
+	{ "devices {\ndevice {\nvendor \"(A|B)\"\nproduct \"MSA [12]0 .*\"\nfailback manual\n}\n}",
+	  PLAN_IMPORTED, "[device \"~(A|B)/~MSA [12]0 .*\"]\nfailback = manual\n" },
+	{ "devices {\ndevice {\nvendor A\nfailback manual\n}\n}", PLAN_NOT_IMPORTED,
+	  "no vendor or no product" },
+	{ "devices {\ndevice {\nvendor A\nproduct \"(B\"\n}\n}", PLAN_NOT_IMPORTED, "is invalid" },
+	{ "devices {\ndevice {\nvendor A\nproduct B\nproduct_blacklist C\n}\n}", PLAN_IMPORTED,
+	  "exclude = *A*/*C*\n" },
+	{ "defaults {\nno_path_retry 2\nfast_io_fail_tmo 15\n}", PLAN_IMPORTED,
+	  "no-path-timeout = 25000\n" },
+	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "no-path-timeout = 120000\n" },
+	{ "overrides {\nprotocol {\ntype scsi:iscsi\nfast_io_fail_tmo 9\n}\nfast_io_fail_tmo 7\n}",
+	  PLAN_IMPORTED, "no-path-timeout = 9000\n" },
+	{ "defaults {\nno_path_retry 20000\n}", PLAN_NOT_IMPORTED, "one day" },
+	{ "defaults {\nno_path_retry often\n}", PLAN_NOT_IMPORTED, "not valid" },
+	{ "defaults {\nverbosity 3\n}", PLAN_CHANGED, "15 minutes" },
+	{ "defaults {\nverbosity 3\n}", PLAN_NOT_IMPORTED, "they are not known" },
+	{ "defaults {\npolling_interval 2\n}", PLAN_IMPORTED,
+	  "recovery-interval = 2000\nverify-interval = 8000\n" },
+	{ "defaults {\nhardware_handler \"1 rdac\"\n}", PLAN_NOT_IMPORTED, "device handler" },
+	{ "defaults {\nhardware_handler \"1 alua\"\n}", PLAN_NOT_NEEDED, "device handler" },
+	{ "defaults {\nprio rdac\n}", PLAN_NOT_IMPORTED, "ALUA" },
+	{ "defaults {\npath_checker rdac\n}", PLAN_NOT_IMPORTED, "TEST UNIT READY" },
+	{ "defaults {\npath_grouping_policy group_by_serial\n}", PLAN_NOT_IMPORTED,
+	  "one controller" },
+	{ "defaults {\npath_grouping_policy group_by_serial\n}", PLAN_IMPORTED,
+	  "policy = failover\n" },
+	{ "defaults {\nno_such_option 1\n}", PLAN_NOT_IMPORTED, "does not know" },
+	{ "default {\nno_path_retry queue\n}", PLAN_NOT_IMPORTED, "section is not known" },
+	{ "no_path_retry queue\n", PLAN_NOT_IMPORTED, "not in a valid section" },
+	{ "defaults { no_path_retry queue }", PLAN_NOT_IMPORTED, "end of the line" },
+	{ "blacklist {\nproperty ID_X\n}", PLAN_NOT_IMPORTED, "udev properties" },
+	{ "blacklist {\ndevnode ^sda$\n}", PLAN_NOT_IMPORTED, "later LUNs" },
+	{ "blacklist {\ndevnode \"^(ram|loop)\"\n}", PLAN_NOT_NEEDED, "matches no SCSI disk" },
 	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias data\n}\n}", PLAN_IMPORTED,
 	  "[map " WWID "]\nname = data\n" },
 	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias \"my data\"\n}\n}", PLAN_NOT_IMPORTED,
@@ -194,26 +234,25 @@ static const struct row conf_rows[] = {
 	{ "multipaths {\nmultipath {\nwwid 3600A\nalias a\n}\nmultipath {\nwwid 3600a\nfailback "
 	  "manual\n}\n}",
 	  PLAN_IMPORTED, "[map 3600a]\nname = a\nfailback = manual\n" },
-	{ "blacklist {\nwwid \"3600 a]\"\n}", PLAN_NOT_IMPORTED, "WWID patterns" },
-	{ "blacklist {\nwwid \"3600 a\"\n}", PLAN_NOT_IMPORTED, "WWID cannot be used" },
+	{ "blacklist {\nwwid \"3600 a]\"\n}", PLAN_IMPORTED, "exclude = wwid:~3600 a]\n" },
+	{ "blacklist {\nwwid \"3600 ;a\"\n}", PLAN_NOT_IMPORTED, "do not fit" },
 	{ "blacklist {\nwwid " WWID "\n}", PLAN_IMPORTED, "[map " WWID "]\nuse = no\n" },
 	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid " WWID "\n}",
 	  PLAN_NOT_NEEDED, "overridden by blacklist_exceptions" },
-	{ "blacklist {\nwwid \".*\"\n}", PLAN_NOT_IMPORTED, "WWID patterns" },
-	{ "blacklist {\ndevnode \"^sd\"\n}", PLAN_NOT_NEEDED, "matches no disk" },
-	{ "blacklist {\nprotocol \"scsi:iscsi\"\n}", PLAN_NOT_IMPORTED, "transports = none" },
+	{ "blacklist {\nwwid \".*\"\n}", PLAN_IMPORTED, "exclude = wwid:*\n" },
+	{ "blacklist {\ndevnode \"^sd\"\n}", PLAN_IMPORTED, "transports = none\n" },
+	{ "blacklist {\nprotocol \"scsi:iscsi\"\n}", PLAN_IMPORTED, "exclude = iscsi:*/*\n" },
 	{ "blacklist {\nprotocol \"scsi:fcp\"\n}", PLAN_IMPORTED, "exclude = fc:*/*\n" },
-	{ "blacklist {\nprotocol \".*\"\n}", PLAN_NOT_IMPORTED, "transports = none" },
+	{ "blacklist {\nprotocol \".*\"\n}", PLAN_IMPORTED, "exclude = iscsi:*/*\n" },
 	{ "blacklist {\nprotocol \".*\"\n}\nblacklist_exceptions {\nprotocol \"scsi:(fcp|iscsi)\"\n}",
 	  PLAN_IMPORTED, "[claim]\nexclude = sas:*/*\n" },
 	{ "blacklist {\nprotocol \"scsi:unspec\"\n}", PLAN_NOT_IMPORTED, "exclude = TRANSPORT" },
 	{ "blacklist {\nprotocol nvme\n}", PLAN_NOT_NEEDED, "matches no protocol" },
 	{ "blacklist {\ndevice {\nvendor HP\nproduct \"A.C\" # tail\n}\n}", PLAN_IMPORTED,
 	  "exclude = *HP*/*A?C*\n" },
-	{ "blacklist_exceptions {\ndevnode \"^sda$\"\n}", PLAN_NOT_NEEDED, "that is not excluded" },
 	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid ^36001405\n}",
 	  PLAN_NOT_NEEDED, "overridden by blacklist_exceptions" },
-	{ "blacklist {\ndevice {\nvendor \"!LIO\"\n}\n}", PLAN_NOT_IMPORTED, "exclude in [claim]" },
+	{ "blacklist {\ndevice {\nvendor \"!LIO\"\n}\n}", PLAN_IMPORTED, "exclude = !~LIO/*\n" },
 	{ "blacklist {\ndevnode \"^sd[a-z\"\n}", PLAN_NOT_IMPORTED,
 	  "invalid regular expression (Unmatched [" },
 	{ "blacklist {\nwwid \"(36\"\n}", PLAN_NOT_IMPORTED, "invalid regular expression (" },
@@ -223,10 +262,9 @@ static const struct row conf_rows[] = {
 	  "invalid regular expression (" },
 	{ "blacklist_exceptions {\ndevice {\nvendor \"(A\"\n}\n}", PLAN_NOT_IMPORTED,
 	  "invalid regular expression (" },
-	{ "blacklist {\ndevnode \"*\"\n}", PLAN_NOT_NEEDED, "matches no disk" },
-	{ "blacklist {\nno_path_retry 5\n}", PLAN_NOT_NEEDED,
-	  "not a valid multipath-tools keyword" },
-	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 60000\n" },
+	{ "blacklist {\ndevnode \"*\"\n}", PLAN_IMPORTED, "transports = none\n" },
+	{ "blacklist {\nno_path_retry 5\n}", PLAN_NOT_IMPORTED, "keyword is not known" },
+	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 65000\n" },
 	{ "defaults\n{\nuser_friendly_names 1\n}", PLAN_IMPORTED, "name-prefix = mpath\n" },
 	{ "multipaths\n{\nmultipath\n{\nwwid 3600a\nalias a\n}\nmultipath{\nwwid 3600b\nalias b\n}\n}",
 	  PLAN_IMPORTED, "[map 3600a]\nname = a\n\n[map 3600b]\nname = b\n" },
@@ -589,6 +627,25 @@ static void put_disk(void **state)
 	put_file(*state, "sys/block/sdb/device/vendor", "LIO-ORG \n");
 }
 
+static struct config *import_config(const char *root, const char *dump, struct plan *plan)
+{
+	cleanup(freep) char *text = import_dump(root, dump, plan);
+	struct config *config = NULL;
+
+	assert_int_equal(config_load_text("import", text, &config, NULL), 0);
+	return config;
+}
+
+/* Returns whether pathd excludes the LUN of put_disk(). */
+static bool is_excluded(const char *root)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(config_freep) struct config *config = import_config(root, NULL, &plan);
+
+	return plan_has(&plan, "map " WWID, "use", "no") ||
+	       config_claims(config, "LIO-ORG", "disk", "iscsi", WWID) == CONFIG_CLAIM_NO;
+}
+
 static void blacklist_exceptions_keep_maps_enabled(void **state)
 {
 	static const struct {
@@ -609,12 +666,161 @@ static void blacklist_exceptions_keep_maps_enabled(void **state)
 		snprintf(text, sizeof(text), "blacklist {\n%s\n}\nblacklist_exceptions {\n%s\n}\n",
 			 rows[i].listed, rows[i].excepted);
 		put_file(*state, "etc/multipath.conf", text);
-		assert_has(*state, "use = no", rows[i].excluded);
-		assert_has(*state, "exclude", false);
+		assert_int_equal(is_excluded(*state), rows[i].excluded);
 	}
 	put_map(*state, "data\n");
 	put_file(*state, "etc/multipath.conf", "blacklist {\ndevnode ^sdb\n}");
 	assert_has(*state, "use = no", false);
+}
+
+static void blacklist_rule_does_not_remove_an_existing_map(void **state)
+{
+	static const char *const entries[] = { "devnode ^sd", "wwid .*", "protocol scsi:iscsi",
+					       "device {\nvendor LIO\n}" };
+
+	put_disk(state);
+	put_file(*state, "sys/block/sdb/holders/dm-0/dm/uuid", "mpath-" WWID "\n");
+	for (size_t i = 0; i < ARRAY_SIZE(entries); i++) {
+		cleanup(freep) char *text = plan_format("blacklist {\n%s\n}\n", entries[i]);
+
+		put_file(*state, "etc/multipath.conf", text);
+		assert_false(is_excluded(*state));
+	}
+}
+
+/* ---- effective settings ---- */
+
+/* The output of `multipathd show config`, with additional lines in the two sections. */
+#define DUMP(defaults, devices)                                                                  \
+	"defaults {\nfast_io_fail_tmo 5\nfind_multipaths on\nqueue_without_daemon no\n" defaults \
+	"}\nblacklist {\n\tdevice {\nvendor UNCLOSED\n}\ndevices {\n" DEVICE(                    \
+		"NETAPP", "LUN", "no_path_retry queue\nfailback manual\n")                       \
+		DEVICE("(LIO-ORG|SUSE)", ".*", "no_path_retry 12\nprio rdac\n") devices "}\n"
+#define DEVICE(vendor, product, lines) \
+	"\tdevice {\nvendor \"" vendor "\"\nproduct \"" product "\"\n" lines "}\n"
+
+static void assert_no_path(const struct config *config, const char *vendor, const char *product,
+			   uint32_t timeout_ms)
+{
+	const struct config_map *map = config_map_for(config, vendor, product);
+
+	assert_int_equal(map->no_path, timeout_ms ? PLANE_NO_PATH_TIMEOUT : PLANE_NO_PATH_QUEUE);
+	if (timeout_ms)
+		assert_int_equal(map->no_path_timeout_ms, timeout_ms);
+}
+
+static void built_in_devices_override_defaults_and_are_saved(void **state)
+{
+	const char *dumps[] = { DUMP("no_path_retry fail\n", ""), NULL };
+
+	put_file(*state, "etc/multipath.conf",
+		 "defaults {\nno_path_retry 0\n}\ndevices {\n" DEVICE("NETAPP", "LUN",
+								      "failback manual\n") "}");
+	for (size_t i = 0; i < ARRAY_SIZE(dumps); i++) {
+		cleanup(plan_free) struct plan plan = { 0 };
+		cleanup(config_freep) struct config *config = import_config(*state, dumps[i],
+									    &plan);
+
+		assert_no_path(config, "NETAPP", "LUN C-Mode", 0);
+		assert_no_path(config, "SUSE", "disk", 65000);
+		assert_no_path(config, "IET", "disk", 5000);
+		assert_int_equal(config->claim.find_multipaths, CONFIG_FIND_YES);
+		assert_reported(&plan, PLAN_IMPORTED, "multipath.conf:2", "no-path-timeout = 5000");
+		assert_reported(&plan, PLAN_CHANGED, "queue_without_daemon", "");
+		assert_int_equal(import_write(&plan, *state, NULL), 0);
+	}
+}
+
+static void running_multipathd_takes_precedence_over_its_files(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(config_freep) struct config *config = NULL;
+
+	put_file(*state, "etc/multipath.conf",
+		 "defaults {\nno_path_retry queue\nfind_multipaths strict\n}");
+	config = import_config(*state, DUMP("no_path_retry 1\n", ""), &plan);
+	assert_no_path(config, "IET", "disk", 10000);
+	assert_int_equal(config->claim.find_multipaths, CONFIG_FIND_YES);
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "no_path_retry queue", "the value 1");
+}
+
+static void matching_device_blocks_are_combined(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(config_freep) struct config *config =
+		import_config(*state,
+			      DUMP("", DEVICE("^NETAPP", "LUN C.*", "no_path_retry 2\n")
+					       DEVICE(".*", ".*", "fast_io_fail_tmo 20\n")),
+			      &plan);
+
+	assert_no_path(config, "NETAPP", "LUN C-Mode", 30000);
+	assert_int_equal(config_map_for(config, "NETAPP", "LUN C-Mode")->failback,
+			 POLICY_FAILBACK_MANUAL);
+	assert_no_path(config, "NETAPP", "LUN", 0);
+	assert_no_path(config, "SUSE", "disk", 80000);
+	assert_no_path(config, "IET", "disk", 20000);
+}
+
+static void existing_product_gets_all_blocks_that_overlap(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(config_freep) struct config *config = NULL;
+
+	put_disk(state);
+	put_file(*state, "sys/block/sdb/device/model", "disk   \n");
+	config = import_config(*state, DUMP("", DEVICE("IET|LIO", "disk", "fast_io_fail_tmo 20\n")),
+			       &plan);
+	assert_no_path(config, "LIO-ORG", "disk", 80000);
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "prio rdac", "");
+}
+
+static void existing_map_takes_the_recovery_timeout_of_its_session(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(freep) char *link = plan_format("%s/sys/block/dm-0/slaves/sdb", (char *)*state);
+
+	put_disk(state);
+	put_map(*state, "data\n");
+	put_file(*state, "sys/block/dm-0/slaves/.folder", "");
+	assert_int_equal(symlink("../../sdb", link), 0);
+	put_file(*state, "sys/class/iscsi_session/session1/recovery_tmo", "30\n");
+	free(import_dump(*state, DUMP("", ""), &plan));
+	assert_true(plan_has(&plan, "map " WWID, "no-path-timeout", "90000"));
+}
+
+static void timers_of_an_iscsid_session_replace_those_of_its_record(void **state)
+{
+	put_node(*state, "192.0.2.10", "");
+	put_session(*state, "default\n", "(null)\n");
+	put_file(*state, "sys/class/iscsi_connection/connection3:0/recv_tmo", "9\n");
+	put_file(*state, "sys/class/iscsi_session/session3/recovery_tmo", "30\n");
+	assert_has(*state, "nop-interval", false);
+	put_file(*state, "proc/7/comm", "iscsid\n");
+	assert_has(*state, "nop-interval = 9000\n", true);
+	assert_has(*state, "recovery-timeout", false);
+	put_file(*state,
+		 "sys/class/iscsi_session/session3/device/target3:0:0/3:0:0:0/block/sdb/dev", "");
+	assert_has(*state, "recovery-timeout = 30\n", true);
+}
+
+/* Also checks the import's copy of pathd's defaults. */
+static void every_changed_session_default_is_reported(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(record_freep) struct record *record = record_new(RECORD_NODE);
+	struct config_option_info info;
+	struct setting setting;
+
+	put_node(*state, "192.0.2.10", "");
+	free(import(*state, &plan));
+	for (size_t position = 0; setting_next(record, &position, &setting);)
+		for (size_t i = 0; setting.effect == SETTING_OPTION && config_option_at(i, &info);
+		     i++)
+			if (strcmp(info.key, setting.option->option) == 0 &&
+			    strcmp(info.default_value, setting.text) != 0)
+				assert_reported(&plan, PLAN_CHANGED, setting.key,
+						info.default_value);
+	assert_reported(&plan, PLAN_CHANGED, "node.session.queue_depth", "");
 }
 
 static void blacklisted_devnode_is_excluded_by_wwid(void **state)
@@ -644,7 +850,7 @@ static void blacklisted_non_iscsi_lun_with_two_paths_is_excluded(void **state)
 	plan_free(&plan);
 	free(import(*state, &plan));
 	for (size_t i = 0; i < plan.line_count; i++)
-		assert_int_not_equal(plan.lines[i].outcome, PLAN_NOT_IMPORTED);
+		assert_null(strstr(plan.lines[i].how, "no numeric WWID"));
 }
 
 #define SESSION_DISK(session, lun, name) \
@@ -689,7 +895,7 @@ static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **
 	assert_false(is_reported(&plan, "sdh"));
 }
 
-static void mounted_disk_is_reported_if_its_lun_will_get_a_map(void **state)
+static void mounted_disk_stays_plain_or_is_reported(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 
@@ -701,6 +907,14 @@ static void mounted_disk_is_reported_if_its_lun_will_get_a_map(void **state)
 	put_file(*state, "proc/self/mountinfo", "30 1 8:16 / /a rw - ext4 /dev/sdb rw\n");
 	free(import(*state, &plan));
 	assert_true(is_reported(&plan, "sdb"));
+	put_file(*state, SESSION_DISK(1, 0, "sdb") "/device/wwid", "naa.5000\n");
+	assert_has(*state, "[map 35000]\nuse = no\n", true);
+	/* An unused disk stays plain only if find_multipaths is strict and the WWID is not listed. */
+	put_file(*state, "proc/self/mountinfo", "");
+	put_file(*state, "etc/multipath/wwids", "");
+	assert_has(*state, "use = no", true);
+	put_file(*state, "etc/multipath/wwids", "/35000/\n");
+	assert_has(*state, "use = no", false);
 }
 
 static void default_of_find_multipaths_is_imported(void **state)
@@ -794,9 +1008,17 @@ int main(void)
 		TEST(binding_is_imported_only_if_map_uses_it),
 		TEST(aliases_and_bindings_become_map_names),
 		TEST(blacklist_exceptions_keep_maps_enabled),
+		TEST(blacklist_rule_does_not_remove_an_existing_map),
+		TEST(built_in_devices_override_defaults_and_are_saved),
+		TEST(running_multipathd_takes_precedence_over_its_files),
+		TEST(matching_device_blocks_are_combined),
+		TEST(existing_product_gets_all_blocks_that_overlap),
+		TEST(existing_map_takes_the_recovery_timeout_of_its_session),
+		TEST(timers_of_an_iscsid_session_replace_those_of_its_record),
+		TEST(every_changed_session_default_is_reported),
 		TEST(blacklisted_devnode_is_excluded_by_wwid),
 		TEST(blacklisted_non_iscsi_lun_with_two_paths_is_excluded),
-		TEST(mounted_disk_is_reported_if_its_lun_will_get_a_map),
+		TEST(mounted_disk_stays_plain_or_is_reported),
 		TEST(default_of_find_multipaths_is_imported),
 		TEST(used_plain_disks_are_reported_if_their_session_can_have_maps),
 		TEST(non_iscsi_map_enables_all_transports),

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Imports the blacklist and blacklist_exceptions sections. An exception overrides blacklist entries
- * of the same kind, and both are regular expressions. If pathd.conf cannot express an entry as a
- * rule, the LUNs that currently match it are excluded individually.
+ * of the same kind, as `except` does in pathd.conf. If pathd.conf cannot express an entry as a rule,
+ * the LUNs that currently match it are excluded individually.
  */
 #include "blacklist.h"
 
@@ -13,13 +13,17 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "base/pattern.h"
 
+#include "expressions.h"
 #include "machine.h"
 #include "map-options.h"
 #include "multipath-conf.h"
 #include "plan.h"
 
 #define REGEX_CHARS "!^$.[]*+?(){}|\\" /* regular expression metacharacters */
+#define WWID_SHORT 17 /* characters in the WWID for an 8-byte and a 16-byte identifier */
+#define WWID_LONG 33
 #define EXCEPTIONS "blacklist_exceptions"
 #define OTHER_TRANSPORTS                                                                   \
 	"add `exclude = TRANSPORT:*/*` to [claim], with the transport name from `pathctl " \
@@ -35,34 +39,15 @@ struct disk {
 
 /* ---- matching entries to disks ---- */
 
-/*
- * Returns the result of regcomp(). A lone "*" matches everything, as in Red Hat's multipath-tools.
- */
-static int compile(const struct conf_entry *entry, regex_t *out)
-{
-	const char *text = entry->value + (entry->value[0] == '!');
-
-	return regcomp(out, strcmp(entry->value, "*") == 0 ? ".*" : text, REG_EXTENDED | REG_NOSUB);
-}
-
-/* A NULL @entry matches everything. An invalid regular expression matches nothing. */
-static bool regex_matches(const struct conf_entry *entry, const char *text)
-{
-	regex_t regex;
-	bool found;
-
-	if (!entry)
-		return true;
-	if (compile(entry, &regex) != 0)
-		return false;
-	found = regexec(&regex, text, 0, NULL, 0) == 0;
-	regfree(&regex);
-	return found != (entry->value[0] == '!');
-}
-
 static bool is_device(const struct conf_entry *entry)
 {
 	return entry->block != 0;
+}
+
+/* A `product_blacklist` in the devices section blacklists that product of the block's vendor. */
+static const char *product_key(const struct conf_entry *entry)
+{
+	return conf_is_in(entry, "devices") ? "product_blacklist" : "product";
 }
 
 static const struct conf_entry *get_sibling(const struct conf *conf, const struct conf_entry *entry,
@@ -75,9 +60,10 @@ static bool matches_disk(const struct conf *conf, const struct conf_entry *entry
 			 const struct disk *disk)
 {
 	if (is_device(entry))
-		return regex_matches(get_sibling(conf, entry, "vendor"), disk->vendor) &&
-		       regex_matches(get_sibling(conf, entry, "product"), disk->product);
-	return regex_matches(entry, strcmp(entry->key, "wwid") == 0 ? disk->wwid : disk->name);
+		return expression_matches(get_sibling(conf, entry, "vendor"), disk->vendor) &&
+		       expression_matches(get_sibling(conf, entry, product_key(entry)),
+					  disk->product);
+	return expression_matches(entry, strcmp(entry->key, "wwid") == 0 ? disk->wwid : disk->name);
 }
 
 static bool is_exception_to(const struct conf_entry *entry, const struct conf_entry *listed)
@@ -86,13 +72,12 @@ static bool is_exception_to(const struct conf_entry *entry, const struct conf_en
 	       (is_device(entry) || strcmp(entry->key, listed->key) == 0);
 }
 
-/* With @disk NULL, returns whether there is any exception of the same kind as @listed. */
 static bool is_excepted(const struct conf *conf, const struct conf_entry *listed,
 			const struct disk *disk)
 {
 	for (size_t i = 0; i < conf->count; i++)
 		if (is_exception_to(&conf->entries[i], listed) &&
-		    (!disk || matches_disk(conf, &conf->entries[i], disk)))
+		    matches_disk(conf, &conf->entries[i], disk))
 			return true;
 	return false;
 }
@@ -111,26 +96,6 @@ static void exclude_wwid(struct plan *plan, const char *what, const char *wwid)
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 	else
 		plan_report(plan, PLAN_IMPORTED, what, "[%s] use = no", section);
-}
-
-/*
- * Converts the sysfs wwid @identity to the format of multipath-tools. Returns NULL unless it is an
- * NAA or EUI-64 identifier.
- */
-static char *format_wwid(const char *identity)
-{
-	if (strncmp(identity, "naa.", 4) != 0 && strncmp(identity, "eui.", 4) != 0)
-		return NULL;
-	return plan_format("%c%s", identity[0] == 'n' ? '3' : '2', identity + 4);
-}
-
-static char *read_inquiry(const char *disk, const char *field)
-{
-	char *text = machine_line("%s/device/%s", disk, field);
-
-	for (size_t length = strlen(text); length > 0 && text[length - 1] == ' '; length--)
-		text[length - 1] = '\0';
-	return text;
 }
 
 /* Returns the sysfs wwid of each of @disks, in order, with "" for a disk that has none. */
@@ -183,9 +148,9 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
 		const char *path = disks.gl_pathv[i];
-		cleanup(freep) char *wwid = format_wwid(identities[i]);
-		cleanup(freep) char *vendor = read_inquiry(path, "vendor");
-		cleanup(freep) char *product = read_inquiry(path, "model");
+		cleanup(freep) char *wwid = machine_wwid(path);
+		cleanup(freep) char *vendor = machine_inquiry(path, "vendor");
+		cleanup(freep) char *product = machine_inquiry(path, "model");
 		const struct disk disk = { strrchr(path, '/') + 1, wwid ?: "", vendor, product };
 
 		if (has_map(maps, path, wwid) || !matches_disk(conf, entry, &disk) ||
@@ -204,57 +169,134 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 	return any;
 }
 
+/* ---- rules ---- */
+
+#define ONLY_EXISTING \
+	"only the LUNs that match now are excluded; for later LUNs, use exclude in [claim]"
+
+/* Returns the pattern for a device or wwid entry, which the caller frees, or NULL. */
+static char *pattern_of(const struct conf *conf, const struct conf_entry *entry)
+{
+	cleanup(freep) char *pattern = NULL;
+
+	if (!is_device(entry))
+		return expression_wwid_pattern(entry);
+	pattern = expression_device_pattern(get_sibling(conf, entry, "vendor"),
+					    get_sibling(conf, entry, product_key(entry)));
+	/* A colon in the vendor would be taken for the end of a transport. */
+	if (pattern && pattern[strcspn(pattern, ":/")] == ':')
+		return plan_format("*:%s", pattern);
+	return take(pattern);
+}
+
+static bool add_pattern(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+			const char *option)
+{
+	cleanup(freep) char *pattern = pattern_of(conf, entry);
+	cleanup(freep) char *what = entry->file ? conf_describe(entry) : NULL;
+
+	/* The last three places are for the protocols. */
+	if (!pattern ||
+	    (plan_count(plan, "claim", option) >= PATTERN_LIST_MAX - 3 &&
+	     !plan_has(plan, "claim", option, pattern)) ||
+	    plan_add(plan, "claim", option, pattern, NULL) < 0)
+		return false;
+	plan_report(plan, PLAN_IMPORTED, what, "[claim] %s = %s", option, pattern);
+	return true;
+}
+
+/* A rule without all of its exceptions would exclude LUNs that need a map. */
+static bool add_rule(struct plan *plan, const struct conf *conf, const struct conf_entry *listed)
+{
+	for (size_t i = 0; i < conf->count; i++)
+		if (is_exception_to(&conf->entries[i], listed) &&
+		    !add_pattern(plan, conf, &conf->entries[i], "except"))
+			return false;
+	return add_pattern(plan, conf, listed, "exclude");
+}
+
+static bool is_held_by_map(const char *disk)
+{
+	glob_t holders = machine_find("%s/holders/dm-*/dm/uuid", disk);
+	bool found = false;
+
+	for (size_t i = 0; i < holders.gl_pathc; i++) {
+		cleanup(freep) char *uuid = machine_line("%s", holders.gl_pathv[i]);
+
+		found |= strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0;
+	}
+	globfree(&holders);
+	return found;
+}
+
+/*
+ * A blacklisted LUN has a map if the blacklist is newer than the map, or if it only keeps multipathd
+ * away from pathd's disks. As a rule, the entry would remove that map.
+ */
+static bool matches_a_path(const struct conf *conf, const struct conf_entry *entry,
+			   const char *root)
+{
+	const bool protocol = strcmp(entry->key, "protocol") == 0;
+	glob_t disks = machine_find("%s/sys/block/sd*", root);
+	bool found = false;
+
+	for (size_t i = 0; i < disks.gl_pathc && !found; i++) {
+		const char *path = disks.gl_pathv[i];
+		cleanup(freep) char *wwid = machine_wwid(path);
+		cleanup(freep) char *vendor = machine_inquiry(path, "vendor");
+		cleanup(freep) char *product = machine_inquiry(path, "model");
+		const struct disk disk = { protocol ? "scsi:iscsi" : strrchr(path, '/') + 1,
+					   wwid ?: "", vendor, product };
+
+		found = matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk) &&
+			(protocol ? machine_is_iscsi(path)
+				  : wwid || strcmp(entry->key, "wwid") != 0) &&
+			is_held_by_map(path);
+	}
+	globfree(&disks);
+	return found;
+}
+
 /* ---- entries ---- */
 
+#define MATCHES_A_PATH "it matches a LUN that has a map; " ONLY_EXISTING
+
+static void import_rule(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+			const char *root, const char *what)
+{
+	const bool conflict = matches_a_path(conf, entry, root);
+
+	if (!conflict && add_rule(plan, conf, entry))
+		return;
+	exclude_matching_luns(plan, conf, entry, root, what);
+	plan_report(plan, PLAN_NOT_IMPORTED, what, "%s",
+		    conflict ? MATCHES_A_PATH
+			     : "it or its exceptions do not fit in pathd.conf; " ONLY_EXISTING);
+}
+
+/* Whole WWIDs get sections, because their number has no limit. */
 static void import_wwid(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			const char *root, const char *what)
 {
-	exclude_matching_luns(plan, conf, entry, root, what);
-	if (entry->value[strcspn(entry->value, REGEX_CHARS)])
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "WWID patterns are not supported: set use = no in [map WWID] for "
-			    "each future LUN, or use exclude in [claim]");
+	const size_t length = strlen(entry->value);
+
+	if (strpbrk(entry->value, REGEX_CHARS) || (length != WWID_SHORT && length != WWID_LONG))
+		import_rule(plan, conf, entry, root, what);
 	else if (is_excepted(conf, entry, &(struct disk){ .wwid = entry->value }))
 		plan_report(plan, PLAN_NOT_NEEDED, what, "overridden by blacklist_exceptions");
 	else
 		exclude_wwid(plan, what, entry->value);
 }
 
-/* Nothing overrides an exclude rule, so importing "all except these" as one would leave no maps. */
-static void import_device(struct plan *plan, const struct conf *conf,
-			  const struct conf_entry *entry, const char *root, const char *what)
-{
-	cleanup(freep) char *pattern = import_device_pattern(get_sibling(conf, entry, "vendor"),
-							     get_sibling(conf, entry, "product"));
-	struct fault fault = { 0 };
-
-	if (!pattern || is_excepted(conf, entry, NULL)) {
-		exclude_matching_luns(plan, conf, entry, root, what);
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "to cover future LUNs, add it as VENDOR/PRODUCT to exclude in "
-			    "[claim], or add its exceptions to include");
-	} else if (plan_add(plan, "claim", "exclude", pattern, &fault) < 0) {
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
-	} else {
-		plan_report(plan, PLAN_IMPORTED, what, "[claim] exclude = %s", pattern);
-	}
-}
-
 static void import_protocol(struct plan *plan, const struct conf *conf,
-			    const struct conf_entry *entry, const char *what)
+			    const struct conf_entry *entry, const char *root, const char *what)
 {
 	static const struct {
 		const char *protocol;
-		const char *exclude; /* NULL: see ->why */
-		const char *why;
+		const char *exclude; /* NULL: pathd has no fixed name for the transport */
 	} rows[] = {
-		{ "scsi:iscsi", NULL,
-		  "this would exclude all iSCSI LUNs; to disable all maps, set transports = "
-		  "none in [claim]" },
-		{ "scsi:fcp", "fc:*/*", NULL },
-		{ "scsi:sas", "sas:*/*", NULL },
-		{ "scsi:srp", NULL, OTHER_TRANSPORTS },
-		{ "scsi:unspec", NULL, OTHER_TRANSPORTS },
+		{ "scsi:iscsi", "iscsi:*/*" }, { "scsi:fcp", "fc:*/*" }, { "scsi:sas", "sas:*/*" },
+		{ "scsi:srp", NULL },          { "scsi:unspec", NULL },
 	};
 	bool any = false;
 
@@ -264,48 +306,56 @@ static void import_protocol(struct plan *plan, const struct conf *conf,
 		if (!matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk))
 			continue;
 		any = true;
-		if (rows[i].exclude &&
-		    plan_add(plan, "claim", "exclude", rows[i].exclude, NULL) == 0)
+		if (i == 0 && matches_a_path(conf, entry, root))
+			plan_report(plan, PLAN_NOT_IMPORTED, what, "iSCSI LUNs have maps");
+		else if (rows[i].exclude &&
+			 plan_add(plan, "claim", "exclude", rows[i].exclude, NULL) == 0)
 			plan_report(plan, PLAN_IMPORTED, what, "[claim] exclude = %s",
 				    rows[i].exclude);
 		else
-			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s",
-				    rows[i].why ?: OTHER_TRANSPORTS);
+			plan_report(plan, PLAN_NOT_IMPORTED, what, OTHER_TRANSPORTS);
 	}
 	if (!any)
 		plan_report(plan, PLAN_NOT_NEEDED, what,
 			    "matches no protocol for which pathd creates maps");
 }
 
-/* Device names change between boots, so exclude the LUNs that currently have a matching name. */
+/* Device names change between boots, so only an entry for all SCSI disks can become a rule. */
 static void import_devnode(struct plan *plan, const struct conf *conf,
 			   const struct conf_entry *entry, const char *root, const char *what)
 {
-	if (!exclude_matching_luns(plan, conf, entry, root, what))
-		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "matches no disk for which pathd would create a map");
+	static const char *const long_names[] = { "sdaa", "sdzz" };
+	const size_t count = 26 + ARRAY_SIZE(long_names);
+	size_t listed = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const char name[] = { 's', 'd', (char)('a' + i), '\0' };
+		const struct disk disk = { .name = i < 26 ? name : long_names[i - 26] };
+
+		listed += matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk);
+	}
+	if (listed == count && !matches_a_path(conf, entry, root)) {
+		plan_set(plan, "claim", "transports", "none", NULL);
+		plan_report(plan, PLAN_IMPORTED, what, "[claim] transports = none");
+	} else if (exclude_matching_luns(plan, conf, entry, root, what) || listed > 0) {
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
+			    "pathd does not select disks by name; " ONLY_EXISTING);
+	} else {
+		plan_report(plan, PLAN_NOT_NEEDED, what, "matches no SCSI disk");
+	}
 }
 
 static void import_entry(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			 const char *root, const char *what)
 {
-	if (is_device(entry)) {
-		if (strcmp(entry->key, "vendor") == 0 ||
-		    (strcmp(entry->key, "product") == 0 && !get_sibling(conf, entry, "vendor")))
-			import_device(plan, conf, entry, root, what);
-	} else if (strcmp(entry->key, "wwid") == 0) {
+	if (is_device(entry))
+		import_rule(plan, conf, entry, root, what);
+	else if (strcmp(entry->key, "wwid") == 0)
 		import_wwid(plan, conf, entry, root, what);
-	} else if (strcmp(entry->key, "devnode") == 0) {
+	else if (strcmp(entry->key, "devnode") == 0)
 		import_devnode(plan, conf, entry, root, what);
-	} else if (strcmp(entry->key, "protocol") == 0) {
-		import_protocol(plan, conf, entry, what);
-	} else if (strcmp(entry->key, "property") == 0) {
-		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "pathd does not select disks by udev properties");
-	} else {
-		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "not a valid multipath-tools keyword either");
-	}
+	else
+		import_protocol(plan, conf, entry, root, what);
 }
 
 /*
@@ -315,17 +365,10 @@ static void import_entry(struct plan *plan, const struct conf *conf, const struc
 static bool report_invalid_regex(struct plan *plan, const struct conf_entry *entry,
 				 const char *what)
 {
-	static const char *const keys[] = { "devnode", "wwid", "vendor", "product", "protocol" };
-	size_t key = 0;
 	char reason[100];
 	regex_t regex;
-	int code;
+	const int code = expression_compile(entry, &regex);
 
-	while (key < ARRAY_SIZE(keys) && strcmp(keys[key], entry->key) != 0)
-		key++;
-	if (key == ARRAY_SIZE(keys))
-		return false;
-	code = compile(entry, &regex);
 	if (code == 0) {
 		regfree(&regex);
 		return false;
@@ -337,22 +380,40 @@ static bool report_invalid_regex(struct plan *plan, const struct conf_entry *ent
 	return true;
 }
 
+static bool is_known(const struct conf_entry *entry)
+{
+	if (strcmp(entry->key, "product_blacklist") == 0)
+		return conf_is_in(entry, "devices") && is_device(entry);
+	return conf_is_one_of(entry->key,
+			      is_device(entry) ? "vendor product" : "wwid devnode protocol");
+}
+
+static void import_line(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+			const char *root)
+{
+	cleanup(freep) char *what = conf_describe(entry);
+
+	if (strcmp(entry->key, "property") == 0)
+		plan_report(plan, entry->file ? PLAN_NOT_IMPORTED : PLAN_CHANGED, what,
+			    "pathd does not select disks by udev properties");
+	else if (!is_known(entry))
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "the keyword is not known");
+	else if (!report_invalid_regex(plan, entry, what) && !conf_is_in(entry, EXCEPTIONS))
+		import_entry(plan, conf, entry, root, entry->file ? what : NULL);
+}
+
 void import_blacklist(struct plan *plan, const struct conf *conf, const char *root)
 {
+	for (size_t i = 0; i < conf->count; i++)
+		if (conf_is_blacklist(&conf->entries[i]) ||
+		    strcmp(conf->entries[i].key, "product_blacklist") == 0)
+			import_line(plan, conf, &conf->entries[i], root);
 	for (size_t i = 0; i < conf->count; i++) {
-		const struct conf_entry *entry = &conf->entries[i];
-		cleanup(freep) char *what = plan_format("%s: %s %s (%s:%u)", entry->section,
-							entry->key, entry->value, entry->file,
-							entry->line);
-		const bool listed = strcmp(entry->section, "blacklist") == 0;
+		cleanup(freep) char *what = conf_describe(&conf->entries[i]);
 
-		if ((!listed && strcmp(entry->section, EXCEPTIONS) != 0) ||
-		    report_invalid_regex(plan, entry, what))
-			continue;
-		if (listed)
-			import_entry(plan, conf, entry, root, what);
-		else if (strcmp(entry->key, "wwid") != 0)
-			plan_report(plan, PLAN_NOT_NEEDED, what,
-				    "pathd creates a map for every LUN that is not excluded");
+		if (conf_is_in(&conf->entries[i], EXCEPTIONS) && conf->entries[i].file &&
+		    !plan_mentions(plan, what))
+			plan_report(plan, PLAN_IMPORTED, what,
+				    "applied to the blacklist entries of its kind");
 	}
 }

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+struct effective_dump;
 struct plan;
 
 /**
@@ -12,5 +13,5 @@ struct plan;
  */
 void import_nodes(struct plan *plan, const char *root);
 
-/** import_maps - import map names, blacklists and map options. */
-void import_maps(struct plan *plan, const char *root);
+/** import_maps - import map names, blacklists and map options. Call it after import_nodes(). */
+void import_maps(struct plan *plan, const char *root, const struct effective_dump *dump);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/cleanup.h"
 
@@ -28,6 +29,24 @@ char *machine_line(const char *format, ...)
 	}
 	line[strcspn(line, "\r\n")] = '\0';
 	return line;
+}
+
+char *machine_read_all(FILE *file)
+{
+	char *text = NULL;
+	size_t size = 0;
+
+	if (!file || getdelim(&text, &size, '\0', file) < 0)
+		free(take(text));
+	return text;
+}
+
+char *machine_text(const char *root, const char *name)
+{
+	cleanup(freep) char *path = plan_format("%s%s", root, name);
+	cleanup(fclosep) FILE *file = fopen(path, "re");
+
+	return machine_read_all(file);
 }
 
 glob_t machine_find(const char *format, ...)
@@ -95,4 +114,40 @@ bool machine_is_iscsi(const char *disk)
 	cleanup(freep) char *real = realpath(disk, NULL);
 
 	return real && strstr(real, "/session");
+}
+
+char *machine_inquiry(const char *disk, const char *field)
+{
+	char *text = machine_line("%s/device/%s", disk, field);
+
+	for (size_t length = strlen(text); length > 0 && text[length - 1] == ' '; length--)
+		text[length - 1] = '\0';
+	return text;
+}
+
+char *machine_wwid(const char *disk)
+{
+	cleanup(freep) char *identity = machine_line("%s/device/wwid", disk);
+
+	if (strncmp(identity, "naa.", 4) != 0 && strncmp(identity, "eui.", 4) != 0)
+		return NULL;
+	return plan_format("%c%s", identity[0] == 'n' ? '3' : '2', identity + 4);
+}
+
+bool machine_runs(const char *root, const char *name)
+{
+	glob_t processes = machine_find("%s/proc/[0-9]*", root);
+	bool found = false;
+
+	for (size_t i = 0; i < processes.gl_pathc && !found; i++) {
+		cleanup(freep) char *comm = machine_line("%s/comm", processes.gl_pathv[i]);
+		cleanup(freep) char *link = plan_format("%s/exe", processes.gl_pathv[i]);
+		char program[256] = "";
+
+		found = strcmp(comm, name) == 0 &&
+			(readlink(link, program, sizeof(program) - 1) < 0 ||
+			 !strstr(program, "/pathd-compat/"));
+	}
+	globfree(&processes);
+	return found;
 }

@@ -4,12 +4,19 @@
 
 #include <glob.h>
 #include <stdbool.h>
+#include <stdio.h>
 
 /**
  * machine_line - return the first line of a file without the newline, or "" if it cannot be read.
  * The arguments format the path. The caller frees the result.
  */
 char *machine_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/** machine_read - return the rest of @file, which the caller frees, or NULL. @file may be NULL. */
+char *machine_read_all(FILE *file);
+
+/** machine_text - return the contents of @name below @root, which the caller frees, or NULL. */
+char *machine_text(const char *root, const char *name);
 
 /** machine_find - return the sorted matches of a glob(7) pattern. Free them with globfree(). */
 glob_t machine_find(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -34,3 +41,15 @@ bool machine_is_path(const char *disk);
  * session.
  */
 bool machine_is_iscsi(const char *disk);
+
+/** machine_inquiry - return the "vendor", "model" or "rev" of @disk. The caller frees the result. */
+char *machine_inquiry(const char *disk, const char *field);
+
+/**
+ * machine_wwid - return the WWID of @disk in the format of multipath-tools, which the caller frees.
+ * Returns NULL unless it is an NAA or EUI-64 identifier.
+ */
+char *machine_wwid(const char *disk);
+
+/** machine_runs - return whether there is a process called @name that is not from pathd-compat. */
+bool machine_runs(const char *root, const char *name);

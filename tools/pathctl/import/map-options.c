@@ -2,352 +2,305 @@
 #include "map-options.h"
 
 #include <ctype.h>
-#include <errno.h>
-#include <inttypes.h>
-#include <stdint.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "pathd/plane.h"
+
 #include "multipath-conf.h"
 #include "plan.h"
 
-#define POLLING_S 5 /* multipath-tools' default */
-#define NO_PATH_MAX_MS 86400000
-#define VENDOR_MAX_BYTES 31 /* maximum pattern length in bytes */
-#define PRODUCT_MAX_BYTES 63
+#define POLLING_S 5 /* multipath-tools' defaults */
+#define FAST_IO_FAIL_S 5
+#define NO_PATH_MAX_S 86400U /* the limits of pathd.conf(5) */
+#define RECOVERY_MAX_S 600
+#define VERIFY_MAX_S 3600
+#define PREFIX_MAX_BYTES 31
 #define WWID_MAX_BYTES 190 /* the space for it in a line of pathd.conf */
 
-/** A section or block of multipath.conf, and its destination section in pathd.conf. */
-struct scope {
-	struct plan *plan;
-	const struct conf *conf;
-	const char *from;
-	unsigned int block;
-	const char *section;
-	bool single;
-};
+/* The entries that an option is derived from. Any of them may be NULL. */
+#define SOURCES_MAX 3
+#define FROM(...) ((const struct conf_entry *const[SOURCES_MAX]){ __VA_ARGS__ })
 
-/*
- * In multipath.conf, overrides takes precedence over devices, but in pathd.conf [device] takes
- * precedence over [map]. Therefore skip device options that are overridden.
- */
-static const struct conf_entry *get(const struct scope *scope, const char *key)
+/* ---- precedence; see multipath.conf(5) ---- */
+
+static unsigned int rank(const struct scope *scope, const struct conf_entry *entry)
 {
-	if (strcmp(scope->from, "devices") == 0 && conf_get(scope->conf, "overrides", 0, key))
-		return NULL;
-	return conf_get(scope->conf, scope->from, scope->block, key);
+	if (entry->block == 0)
+		return conf_is_in(entry, "overrides") ? 3 : conf_is_in(entry, "defaults");
+	if (conf_is_in(entry, "multipaths"))
+		return entry->block == scope->map_block ? 5 : 0;
+	if (conf_is_in(entry, "devices"))
+		return scope->devices && scope->devices[entry->block] ? 2 : 0;
+	return strcmp(conf_value(scope->conf, "overrides", entry->block, "type"), "scsi:iscsi") == 0
+		       ? 4
+		       : 0;
 }
+
+const struct conf_entry *scope_get(const struct scope *scope, const char *key)
+{
+	const struct conf_entry *found = NULL;
+	unsigned int best = 1;
+
+	for (size_t i = 0; i < scope->conf->count; i++) {
+		const struct conf_entry *entry = &scope->conf->entries[i];
+
+		if (strcmp(entry->key, key) == 0 && rank(scope, entry) >= best) {
+			found = entry;
+			best = rank(scope, entry);
+		}
+	}
+	return found;
+}
+
+/* ---- writing and reporting ---- */
 
 static void report(const struct scope *scope, enum plan_outcome outcome,
 		   const struct conf_entry *entry, const char *how)
 {
-	cleanup(freep) char *what = plan_format("%s %s (%s:%u)", entry->key, entry->value,
-						entry->file, entry->line);
+	cleanup(freep) char *what = entry && !scope->quiet ? conf_describe(entry) : NULL;
 
 	plan_report(scope->plan, outcome, what, "%s", how);
 }
 
-static void set(const struct scope *scope, const struct conf_entry *entry, const char *option,
-		const char *value)
+static void force(const struct scope *scope, const struct conf_entry *const *sources,
+		  const char *option, const char *value)
 {
-	struct fault fault = { 0 };
 	cleanup(freep) char *how = plan_format("[%s] %s = %s", scope->section, option, value);
+	struct fault fault = { 0 };
+	const bool done = plan_set(scope->plan, scope->section, option, value, &fault) == 0;
 
-	if (plan_set(scope->plan, scope->section, option, value, &fault) < 0) {
-		report(scope, fault.code == -EEXIST ? PLAN_NOT_NEEDED : PLAN_NOT_IMPORTED, entry,
-		       fault.text);
-		return;
-	}
-	report(scope, PLAN_IMPORTED, entry, how);
+	for (size_t i = 0; i < SOURCES_MAX; i++)
+		report(scope, done ? PLAN_IMPORTED : PLAN_NOT_IMPORTED, sources[i],
+		       done ? how : fault.text);
 }
 
-/*
- * Translates the first word of a value such as "round-robin 0". Returns NULL if it is not in
- * @words.
- */
-static const char *lookup_name(const char *const words[][2], size_t count, const char *value)
+/* If not, the section inherits the option, and the administrator can change it in one place. */
+static bool is_own(const struct scope *scope, const struct conf_entry *const *sources)
 {
-	const size_t length = strcspn(value, " ");
+	for (size_t i = 0; i < SOURCES_MAX; i++)
+		if (sources[i] && (!scope->level || conf_is_in(sources[i], scope->level)))
+			return true;
+	return false;
+}
 
-	for (size_t i = 0; i < count; i++)
-		if (strlen(words[i][0]) == length && strncmp(words[i][0], value, length) == 0)
-			return words[i][1];
+static void set(const struct scope *scope, const struct conf_entry *const *sources,
+		const char *option, const char *value)
+{
+	if (is_own(scope, sources))
+		force(scope, sources, option, value);
+}
+
+/* Returns @entry, or reports it and returns NULL if it is neither a number nor one of @words. */
+static const struct conf_entry *check_number(const struct scope *scope,
+					     const struct conf_entry *entry, const char *words)
+{
+	const size_t digits = entry ? strspn(entry->value, "0123456789") : 0;
+
+	if (!entry || (digits > 0 && digits < 10 && !entry->value[digits]) ||
+	    conf_is_one_of(entry->value, words))
+		return entry;
+	report(scope, PLAN_NOT_IMPORTED, entry, "the value is not valid");
 	return NULL;
 }
 
-/* ---- settings that depend on several options ---- */
+static uint64_t number_of(const struct conf_entry *entry)
+{
+	return entry ? strtoull(entry->value, NULL, 10) : 0;
+}
+
+static const struct conf_entry *get_interval(const struct scope *scope, const char *key)
+{
+	return check_number(scope, conf_get(scope->conf, "defaults", 0, key), "");
+}
+
+/* ---- time until I/O fails ---- */
+
+/*
+ * multipathd sets the recovery_tmo of a session to fast_io_fail_tmo. If that is off or 0, the
+ * session keeps its replacement_timeout.
+ */
+static uint64_t configured_hold_s(const struct scope *scope, const struct conf_entry *fast_io_fail)
+{
+	const char *replacement = plan_get(scope->plan, NULL, "recovery-timeout");
+
+	if (!fast_io_fail)
+		return FAST_IO_FAIL_S;
+	return number_of(fast_io_fail)
+		       ?: replacement ? strtoull(replacement, NULL, 10)
+				      : PLANE_RECOVERY_TIMEOUT_S;
+}
+
+/*
+ * Under iscsid a failed session first holds I/O for its recovery_tmo, and only then no_path_retry
+ * begins to count. pathd fails the path immediately, so its timeout is the sum of both.
+ */
+static void import_no_path(const struct scope *scope)
+{
+	const struct conf_entry *retry = check_number(scope, scope_get(scope, "no_path_retry"),
+						      "fail queue");
+	const struct conf_entry *features = scope_get(scope, "features");
+	const struct conf_entry *fast_io_fail =
+		check_number(scope, scope_get(scope, "fast_io_fail_tmo"), "off");
+	const struct conf_entry *polling = get_interval(scope, "polling_interval");
+	const uint64_t configured_s = configured_hold_s(scope, fast_io_fail);
+	const uint64_t hold_s = scope->has_hold ? scope->hold_s : configured_s;
+	const uint64_t total_s = hold_s + number_of(retry) * (number_of(polling) ?: POLLING_S);
+	/* `features "0"` can turn off the queueing that a section of lower precedence turns on. */
+	const bool cleared = features && strcmp(features->value, "0") == 0;
+	const struct conf_entry *const *sources = FROM(retry
+							       ?: cleared ? features
+									  : NULL,
+						       fast_io_fail);
+	cleanup(freep) char *timeout =
+		plan_format("%u", (unsigned int)MIN_OF(total_s, NO_PATH_MAX_S) * 1000);
+
+	if (retry ? strcmp(retry->value, "queue") == 0
+		  : features && strstr(features->value, "queue_if_no_path")) {
+		set(scope, FROM(retry ?: features), "no-path", "queue");
+		report(scope, PLAN_NOT_NEEDED,
+		       fast_io_fail && fast_io_fail->file ? fast_io_fail : NULL,
+		       "for maps that queue I/O without limit");
+		return;
+	}
+	if (hold_s == configured_s && !is_own(scope, sources))
+		return;
+	force(scope, total_s > 0 ? FROM(NULL) : sources, "no-path",
+	      total_s > 0 ? "timeout" : "fail");
+	if (total_s > 0)
+		force(scope, sources, "no-path-timeout", timeout);
+	if (total_s > NO_PATH_MAX_S)
+		report(scope, PLAN_NOT_IMPORTED, retry ?: fast_io_fail,
+		       "I/O fails after one day, which is pathd's longest timeout");
+	if (hold_s != configured_s)
+		plan_report(scope->plan, PLAN_IMPORTED, scope->section,
+			    "I/O fails after %s ms without a path, of which %u s are the "
+			    "recovery_tmo of iSCSI sessions",
+			    timeout, scope->hold_s);
+}
+
+/* ---- path selection ---- */
+
+static const char *policy_of(const struct scope *scope, const struct conf_entry *selector)
+{
+	static const char *const selectors[][2] = {
+		{ "round-robin ", "round-robin" },
+		{ "queue-length ", "least-queue-depth" },
+		{ "service-time ", "least-blocks" },
+	};
+
+	for (size_t i = 0; selector && i < ARRAY_SIZE(selectors); i++)
+		if (strncmp(selector->value, selectors[i][0], strlen(selectors[i][0])) == 0)
+			return selectors[i][1];
+	report(scope, PLAN_NOT_IMPORTED, selector, "pathd has no such policy; using least-blocks");
+	return NULL;
+}
 
 static void import_policy(const struct scope *scope)
 {
-	static const char *const selectors[][2] = {
-		{ "round-robin", "round-robin" },
-		{ "queue-length", "least-queue-depth" },
-		{ "service-time", "least-blocks" },
-		{ "historical-service-time", "least-blocks" },
-	};
-	const struct conf_entry *grouping = get(scope, "path_grouping_policy");
-	const struct conf_entry *selector = get(scope, "path_selector");
-	const char *policy =
-		selector ? lookup_name(selectors, ARRAY_SIZE(selectors), selector->value) : NULL;
+	const struct conf_entry *grouping = scope_get(scope, "path_grouping_policy");
+	const struct conf_entry *selector = scope_get(scope, "path_selector");
+	const char *policy;
 
-	if (grouping && strcmp(grouping->value, "failover") == 0) {
-		set(scope, grouping, "policy", "failover");
-		if (selector)
-			report(scope, PLAN_NOT_NEEDED, selector,
-			       "failover uses one path at a time");
+	if (!grouping || conf_is_one_of(grouping->value, "multibus group_by_prio group_by_tpg")) {
+		policy = policy_of(scope, selector);
+		if (is_own(scope, FROM(grouping, selector)))
+			force(scope, FROM(grouping, policy ? selector : NULL), "policy",
+			      policy ?: "least-blocks");
 		return;
 	}
-	if (policy)
-		set(scope, selector, "policy", policy);
-	else if (selector)
-		report(scope, PLAN_NOT_IMPORTED, selector, "pathd has no equivalent policy");
-	if (grouping && strcmp(grouping->value, "multibus") == 0 && !policy)
-		set(scope, grouping, "policy", "round-robin");
-	else if (grouping)
-		report(scope, PLAN_NOT_NEEDED, grouping,
-		       "all policies use the paths with the best ALUA state");
-}
-
-static uint64_t polling_s(const struct scope *scope)
-{
-	const struct conf_entry *entry = conf_get(scope->conf, "defaults", 0, "polling_interval");
-	const uint64_t seconds = entry ? strtoull(entry->value, NULL, 10) : 0;
-
-	return seconds > 0 && seconds < NO_PATH_MAX_MS / 1000 ? seconds : POLLING_S;
-}
-
-static void import_no_path(const struct scope *scope)
-{
-	const struct conf_entry *retry = get(scope, "no_path_retry");
-	const struct conf_entry *features = get(scope, "features");
-	const char *value = retry ? retry->value : "";
-	char *end;
-	const uint64_t count = strtoull(value, &end, 10);
-	char timeout[32];
-
-	if (features && !retry && strstr(features->value, "queue_if_no_path"))
-		set(scope, features, "no-path", "queue");
-	else if (features)
-		report(scope, PLAN_NOT_NEEDED, features,
-		       "pathd sets the table features automatically");
-	if (!retry)
-		return;
-	if (strcmp(value, "queue") == 0 || strcmp(value, "fail") == 0) {
-		set(scope, retry, "no-path", value);
-	} else if (*end || !*value || count > NO_PATH_MAX_MS / 1000 / polling_s(scope)) {
-		report(scope, PLAN_NOT_IMPORTED, retry,
-		       "must be fail, queue, or a retry count that amounts to at most one day");
-	} else if (count == 0) {
-		set(scope, retry, "no-path", "fail");
-	} else {
-		snprintf(timeout, sizeof(timeout), "%" PRIu64, count * polling_s(scope) * 1000);
-		set(scope, retry, "no-path", "timeout");
-		set(scope, retry, "no-path-timeout", timeout);
+	if (strcmp(grouping->value, "failover") == 0) {
+		set(scope, FROM(grouping), "policy", "failover");
+	} else if (is_own(scope, FROM(grouping))) {
+		force(scope, FROM(NULL), "policy", "failover");
+		report(scope, PLAN_NOT_IMPORTED, grouping,
+		       "pathd groups paths only by ALUA state; using policy = failover, so that "
+		       "I/O stays on one controller");
 	}
+	if (selector && selector->file)
+		report(scope, PLAN_NOT_NEEDED, selector, "for maps that use one path at a time");
 }
 
 static void import_failback(const struct scope *scope)
 {
-	const struct conf_entry *entry = get(scope, "failback");
+	const struct conf_entry *entry = scope_get(scope, "failback");
 
-	if (!entry)
+	if (!is_own(scope, FROM(entry)))
 		return;
-	if (strcmp(entry->value, "immediate") == 0 || strcmp(entry->value, "manual") == 0) {
-		set(scope, entry, "failback", entry->value);
+	if (conf_is_one_of(entry->value, "immediate manual")) {
+		force(scope, FROM(entry), "failback", entry->value);
 		return;
 	}
-	set(scope, entry, "failback", "immediate");
+	force(scope, FROM(NULL), "failback", "immediate");
 	report(scope, PLAN_NOT_IMPORTED, entry,
 	       "pathd supports only immediate and manual; using immediate");
 }
 
-/* ---- independent options ---- */
+/* ---- options that [map WWID] does not have ---- */
 
 static void import_checker(const struct scope *scope)
 {
-	static const char *const checkers[][2] = {
-		{ "tur", "tur" },
-		{ "directio", "read" },
-		{ "readsector0", "read" },
-	};
-	const struct conf_entry *entry = get(scope, "path_checker");
-	const char *checker = entry ? lookup_name(checkers, ARRAY_SIZE(checkers), entry->value)
-				    : NULL;
+	const struct conf_entry *entry = scope_get(scope, "path_checker");
 
-	if (checker)
-		set(scope, entry, "verify-with", checker);
-	else if (entry)
-		report(scope, PLAN_NOT_NEEDED, entry, "pathd detects the array type automatically");
+	if (entry && conf_is_one_of(entry->value, "tur directio readsector0"))
+		set(scope, FROM(entry), "verify-with", entry->value[0] == 't' ? "tur" : "read");
+	else
+		report(scope, PLAN_NOT_IMPORTED, entry,
+		       "pathd checks paths only with TEST UNIT READY or a read");
 }
 
+static void set_interval(const struct scope *scope, const struct conf_entry *entry,
+			 const char *option, uint64_t seconds, uint64_t max_s)
+{
+	cleanup(freep) char *text = plan_format("%u", (unsigned int)seconds * 1000);
+
+	if (seconds > 0 && seconds <= max_s)
+		set(scope, FROM(entry), option, text);
+	else
+		report(scope, PLAN_NOT_IMPORTED, entry, "outside the range that pathd supports");
+}
+
+/* multipathd checks a failed path every polling_interval, and a working path less often. */
 static void import_polling(const struct scope *scope)
 {
-	const struct conf_entry *entry = get(scope, "polling_interval");
-	char interval[32];
+	const struct conf_entry *polling = get_interval(scope, "polling_interval");
+	const struct conf_entry *max = get_interval(scope, "max_polling_interval");
 
-	if (!entry)
+	set_interval(scope, polling, "recovery-interval", number_of(polling), RECOVERY_MAX_S);
+	set_interval(scope, max ?: polling, "verify-interval",
+		     max ? number_of(max) : 4 * number_of(polling), VERIFY_MAX_S);
+}
+
+/* The prefix applies only to new maps. Existing maps keep their names. */
+static void import_prefix(const struct scope *scope)
+{
+	const struct conf_entry *friendly = scope_get(scope, "user_friendly_names");
+	const struct conf_entry *prefix = scope_get(scope, "alias_prefix");
+
+	if (!friendly || !conf_is_one_of(friendly->value, "yes 1")) {
+		if (!scope->level || is_own(scope, FROM(friendly)))
+			force(scope, FROM(friendly), "name-prefix", "");
+	} else if (prefix && strlen(prefix->value) > PREFIX_MAX_BYTES) {
+		report(scope, PLAN_NOT_IMPORTED, prefix, "the prefix is too long");
+	} else {
+		set(scope, FROM(friendly, prefix), "name-prefix", prefix ? prefix->value : "mpath");
+	}
+}
+
+void import_map_options(const struct scope *scope)
+{
+	import_policy(scope);
+	import_no_path(scope);
+	import_failback(scope);
+	if (scope->level && strcmp(scope->level, "multipaths") == 0)
 		return;
-	snprintf(interval, sizeof(interval), "%" PRIu64, polling_s(scope) * 1000);
-	if (polling_s(scope) == POLLING_S || polling_s(scope) > 3600)
-		report(scope, PLAN_NOT_NEEDED, entry,
-		       "pathd detects path failures without polling");
-	else
-		set(scope, entry, "verify-interval", interval);
-}
-
-static const struct {
-	const char *key;
-	enum plan_outcome outcome;
-	const char *why;
-} other_options[] = {
-	{ "prio", PLAN_NOT_NEEDED, "pathd reads the path priorities from the LUN" },
-	{ "prio_callout", PLAN_NOT_NEEDED, "pathd reads the path priorities from the LUN" },
-	{ "prio_args", PLAN_NOT_IMPORTED,
-	  "to prefer a path, use `pathctl policy set MAP --preferred PATH`" },
-	{ "hardware_handler", PLAN_NOT_NEEDED, "the kernel attaches the handler automatically" },
-	{ "retain_attached_hw_handler", PLAN_NOT_NEEDED,
-	  "the kernel attaches the handler automatically" },
-	{ "dev_loss_tmo", PLAN_NOT_NEEDED, "does not apply to iSCSI" },
-	{ "fast_io_fail_tmo", PLAN_NOT_NEEDED, "path-timeout in [session] applies instead" },
-	{ "flush_on_last_del", PLAN_NOT_NEEDED,
-	  "a map is removed when its last path is logged out" },
-	{ "queue_without_daemon", PLAN_NOT_NEEDED,
-	  "the kernel keeps queueing I/O while pathd is not running" },
-	{ "uid_attribute", PLAN_NOT_IMPORTED,
-	  "pathd reads the WWID from the LUN; see `pathctl map show`" },
-	{ "getuid_callout", PLAN_NOT_IMPORTED,
-	  "pathd reads the WWID from the LUN; see `pathctl map show`" },
-	{ "reservation_key", PLAN_NOT_IMPORTED,
-	  "pathd derives its keys from the cluster ID and node ID; see [reservation] in "
-	  "pathd.conf(5)" },
-	{ "vendor", PLAN_IMPORTED, NULL },
-	{ "product", PLAN_IMPORTED, NULL },
-	{ "revision", PLAN_NOT_IMPORTED, "pathd does not match devices by revision" },
-	{ "product_blacklist", PLAN_NOT_IMPORTED, "add it to exclude in [claim]" },
-	{ "user_friendly_names", PLAN_IMPORTED, NULL },
-	{ "alias_prefix", PLAN_IMPORTED, NULL },
-	{ "find_multipaths", PLAN_IMPORTED, NULL },
-	{ "bindings_file", PLAN_IMPORTED, NULL },
-	{ "wwid", PLAN_IMPORTED, NULL },
-	{ "alias", PLAN_IMPORTED, NULL },
-};
-
-/* Options that the functions above have already reported. */
-static const char *const handled_options[] = {
-	"path_grouping_policy", "path_selector",    "no_path_retry", "features", "failback",
-	"path_checker",         "polling_interval",
-};
-
-#define MARGINAL "use marginal-failures in [map] to avoid paths that fail repeatedly"
-#define OWNER "use a udev rule to set the owner and mode of the map"
-
-/* Options that cannot be imported, and are reported only if they are enabled. */
-static const char *const switches[][2] = {
-	{ "skip_kpartx", "the kpartx udev rules create the partition devices of maps" },
-	{ "max_sectors_kb", "use a udev rule to set queue/max_sectors_kb of the disks" },
-	{ "uid", OWNER },
-	{ "gid", OWNER },
-	{ "mode", OWNER },
-	{ "delay_watch_checks", MARGINAL },
-	{ "delay_wait_checks", MARGINAL },
-	{ "san_path_err_threshold", MARGINAL },
-	{ "marginal_path_double_failed_time", MARGINAL },
-};
-
-static bool is_off(const char *value)
-{
-	return strcmp(value, "no") == 0 || strcmp(value, "off") == 0 || strcmp(value, "0") == 0;
-}
-
-static void report_other_option(const struct scope *scope, const struct conf_entry *entry)
-{
-	const char *instead = lookup_name(switches, ARRAY_SIZE(switches), entry->key);
-
-	if (instead && !is_off(entry->value)) {
-		report(scope, PLAN_NOT_IMPORTED, entry, instead);
-		return;
-	}
-	for (size_t i = 0; i < ARRAY_SIZE(other_options); i++)
-		if (strcmp(other_options[i].key, entry->key) == 0) {
-			if (other_options[i].why)
-				report(scope, other_options[i].outcome, entry,
-				       other_options[i].why);
-			return;
-		}
-	for (size_t i = 0; i < ARRAY_SIZE(handled_options); i++)
-		if (strcmp(handled_options[i], entry->key) == 0) {
-			if (scope->single && i >= 5)
-				report(scope, PLAN_NOT_IMPORTED, entry,
-				       "pathd supports this setting only globally, not per map");
-			return;
-		}
-	report(scope, PLAN_NOT_NEEDED, entry, "pathd has no equivalent option");
-}
-
-void import_map_options(struct plan *plan, const struct conf *conf, const char *from,
-			unsigned int block, const char *section, bool single)
-{
-	const struct scope scope = { plan, conf, from, block, section, single };
-
-	import_policy(&scope);
-	import_no_path(&scope);
-	import_failback(&scope);
-	if (!single) {
-		import_checker(&scope);
-		import_polling(&scope);
-	}
-	for (size_t i = 0; i < conf->count; i++)
-		if (conf->entries[i].block == block &&
-		    strcmp(conf->entries[i].section, from) == 0 &&
-		    get(&scope, conf->entries[i].key) == &conf->entries[i])
-			report_other_option(&scope, &conf->entries[i]);
-}
-
-/*
- * Converts an unanchored regular expression to a wildcard pattern for the whole string. Returns
- * NULL if that is not possible.
- */
-static char *translate_pattern(const char *text)
-{
-	const bool begins = *text == '^';
-	char *pattern, *to;
-
-	if (*text == '!') /* a negated expression */
-		return NULL;
-	pattern = plan_format("%s%s*", begins ? "" : "*", text + begins);
-	to = pattern + !begins;
-	for (text += begins; *text; text++) {
-		const bool any = text[0] == '.' && text[1] == '*';
-
-		if (text[0] == '$' && text[1] == '\0') {
-			*to = '\0';
-			return pattern;
-		}
-		if (!any && strchr("[](){}+*?|^$\\/:\"", *text)) {
-			free(pattern);
-			return NULL;
-		}
-		text += any;
-		*to++ = any ? '*' : *text == '.' ? '?' : *text;
-	}
-	if (to == pattern || to[-1] != '*')
-		*to++ = '*';
-	*to = '\0';
-	return pattern;
-}
-
-char *import_device_pattern(const struct conf_entry *vendor, const struct conf_entry *product)
-{
-	cleanup(freep) char *one = translate_pattern(vendor ? vendor->value : "");
-	cleanup(freep) char *other = translate_pattern(product ? product->value : "");
-
-	if (!one || !other || strlen(one) > VENDOR_MAX_BYTES || strlen(other) > PRODUCT_MAX_BYTES)
-		return NULL;
-	return plan_format("%s/%s", one, other);
+	import_checker(scope);
+	import_prefix(scope);
+	if (!scope->level)
+		import_polling(scope);
 }
 
 /* pathd writes hexadecimal WWIDs in lower case, but multipath.conf may have them in upper case. */

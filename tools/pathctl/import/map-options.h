@@ -1,30 +1,35 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Converts multipath-tools' map options to options of [map], [device "V/P"] or [map WWID]. */
+/*
+ * Converts the options that multipath-tools applies to a group of LUNs to options of [map],
+ * [device "V/P"] or [map WWID].
+ */
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct conf;
 struct conf_entry;
 struct plan;
 
-/**
- * import_map_options - import the options of one section or block of multipath.conf.
- * @from: the section of multipath.conf
- * @block: a block within it, or 0 for the section itself
- * @section: the destination section in pathd.conf
- * @single: the destination is a [map WWID], which supports fewer options
- */
-void import_map_options(struct plan *plan, const struct conf *conf, const char *from,
-			unsigned int block, const char *section, bool single);
+/** A group of LUNs, the blocks of multipath.conf that apply to it, and its section in pathd.conf. */
+struct scope {
+	struct plan *plan;
+	const struct conf *conf;
+	const char *section;
+	/* "devices" or "multipaths": write only options that depend on that section. NULL: all. */
+	const char *level;
+	const bool *devices;    /* for each block number, whether that `device` applies; or NULL */
+	unsigned int map_block; /* the `multipath` block that applies, or 0 */
+	bool quiet;             /* write the options, but report nothing */
+	bool has_hold;
+	uint32_t hold_s; /* with ->has_hold: how long the map's iSCSI sessions now hold I/O */
+};
 
-/**
- * import_device_pattern - convert two regular expressions to a VENDOR/PRODUCT pattern of
- * pathd.conf(5). A NULL argument matches anything.
- *
- * Returns a string that the caller frees, or NULL if there is no equivalent pattern.
- */
-char *import_device_pattern(const struct conf_entry *vendor, const struct conf_entry *product);
+/** scope_get - return the entry for @key that has the highest precedence, or NULL. */
+const struct conf_entry *scope_get(const struct scope *scope, const char *key);
+
+void import_map_options(const struct scope *scope);
 
 /**
  * import_map_section - return the section name "map WWID", which the caller frees, or NULL if @wwid

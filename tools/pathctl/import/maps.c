@@ -5,21 +5,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 
 #include "pathd/plane.h"
 
 #include "blacklist.h"
+#include "devices.h"
+#include "effective.h"
 #include "import.h"
 #include "machine.h"
 #include "map-options.h"
 #include "multipath-conf.h"
+#include "other-options.h"
 #include "plain-disks.h"
 #include "plan.h"
-
-#define SECTION_MAX_BYTES 47 /* bytes between the brackets of [device …] */
 
 static void name_map(struct plan *plan, const char *what, const char *wwid, const char *name)
 {
@@ -39,86 +40,112 @@ static void name_map(struct plan *plan, const char *what, const char *wwid, cons
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 }
 
-/* ---- multipath.conf ---- */
+/* ---- map options ---- */
 
-/* Imports one `multipath { wwid … }` block. */
-static void import_single_map(struct plan *plan, const struct conf *conf, unsigned int block)
+static void import_defaults(struct plan *plan, const struct conf *conf)
+{
+	const struct scope scope = { plan, conf, .section = "map" };
+
+	import_map_options(&scope);
+	report_built_in_options(&scope);
+	if (!plan_get(plan, "map", "no-path"))
+		plan_report(plan, PLAN_CHANGED, "no_path_retry fail",
+			    "pathd queues I/O for 15 minutes; see no-path in [map]");
+	if (!conf->complete)
+		plan_report(plan, PLAN_CHANGED, "map options that multipath.conf does not set",
+			    "pathd's defaults apply; see [map] in pathd.conf(5)");
+}
+
+/* Returns the recovery_tmo of the session of @disk, UINT32_MAX for no limit, or 0 without iSCSI. */
+static uint32_t recovery_timeout_s(const char *root, const char *disk)
+{
+	cleanup(freep) char *real = realpath(disk, NULL);
+	const char *session = real ? strstr(real, "/session") : NULL;
+	cleanup(freep) char *text = NULL;
+
+	if (!session)
+		return 0;
+	text = machine_line("%s/sys/class/iscsi_session/%.*s/recovery_tmo", root,
+			    (int)strcspn(session + 1, "/"), session + 1);
+	return (uint32_t)atoi(text);
+}
+
+static unsigned int find_map_block(const struct conf *conf, const char *wwid)
+{
+	for (size_t i = 0; i < conf->count; i++)
+		if (conf_is_in(&conf->entries[i], "multipaths") &&
+		    strcmp(conf->entries[i].key, "wwid") == 0 &&
+		    strcmp(conf->entries[i].value, wwid) == 0)
+			return conf->entries[i].block;
+	return 0;
+}
+
+/*
+ * All LUNs of a session share its recovery_tmo, so the value can differ from the fast_io_fail_tmo
+ * of this map. Other transports still hold I/O themselves under pathd. @map is a sysfs path.
+ */
+static void import_existing_map(struct plan *plan, const struct conf *conf, const char *root,
+				const char *map)
+{
+	cleanup(freep) char *uuid = machine_line("%s/dm/uuid", map);
+	const char *wwid = uuid + strlen("mpath-");
+	cleanup(freep) char *section = import_map_section(wwid);
+	glob_t disks = machine_find("%s/slaves/*", map);
+	cleanup(freep) bool *devices = disks.gl_pathc ? devices_of_disk(conf, disks.gl_pathv[0])
+						      : NULL;
+	struct scope scope = { plan,         conf,    section,
+			       "multipaths", devices, .map_block = find_map_block(conf, wwid) };
+	bool iscsi = false;
+
+	for (size_t i = 0; i < disks.gl_pathc; i++) {
+		iscsi |= machine_is_iscsi(disks.gl_pathv[i]);
+		scope.hold_s = MAX_OF(scope.hold_s, recovery_timeout_s(root, disks.gl_pathv[i]));
+	}
+	scope.has_hold = conf->complete && disks.gl_pathc > 0 && (!iscsi || conf->running);
+	if (section)
+		import_map_options(&scope);
+	globfree(&disks);
+}
+
+/* Imports one `multipath { wwid … }` block. @maps is the result of machine_maps(). */
+static void import_map_block(struct plan *plan, const struct conf *conf, const char *maps,
+			     unsigned int block)
 {
 	const struct conf_entry *wwid = conf_get(conf, "multipaths", block, "wwid");
 	const struct conf_entry *alias = conf_get(conf, "multipaths", block, "alias");
 	cleanup(freep) char *section = wwid ? import_map_section(wwid->value) : NULL;
+	const struct scope scope = { plan, conf, section, "multipaths", .map_block = block };
 
 	if (wwid && alias) {
-		cleanup(freep) char *what = plan_format("alias %s (%s:%u)", alias->value,
-							alias->file, alias->line);
+		cleanup(freep) char *what = conf_describe(alias);
 
 		name_map(plan, what, wwid->value, alias->value);
 	}
-	if (section)
-		import_map_options(plan, conf, "multipaths", block, section, true);
+	if (section && !machine_has_map(maps, wwid->value))
+		import_map_options(&scope);
 }
 
-/* Imports one `device { vendor … product … }` block. */
-static void import_device(struct plan *plan, const struct conf *conf, unsigned int block)
+static void import_single_maps(struct plan *plan, const struct conf *conf, const char *root)
 {
-	const struct conf_entry *vendor = conf_get(conf, "devices", block, "vendor");
-	const struct conf_entry *product = conf_get(conf, "devices", block, "product");
-	const struct conf_entry *shown = vendor ? vendor : product;
-	cleanup(freep) char *pattern = import_device_pattern(vendor, product);
-	cleanup(freep) char *section = plan_format("device \"%s\"", pattern ? pattern : "");
+	cleanup(freep) char *existing = machine_maps(root);
+	glob_t maps = machine_find("%s/sys/block/dm-*", root);
 
-	if (!shown)
-		return;
-	if (pattern && strlen(section) <= SECTION_MAX_BYTES) {
-		import_map_options(plan, conf, "devices", block, section, false);
-	} else {
-		cleanup(freep) char *what =
-			plan_format("device %s/%s (%s:%u)", vendor ? vendor->value : "",
-				    product ? product->value : "", shown->file, shown->line);
-
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "regular expressions are not supported; add a [device "
-			    "\"VENDOR/PRODUCT\"] section manually");
-	}
-}
-
-/*
- * Overrides take precedence over defaults and devices, so they are imported first. pathd prefers
- * [device] to [map], which import_map_options() accounts for.
- */
-static void import_conf(struct plan *plan, const struct conf *conf)
-{
-	static const char *const sections[] = { "overrides", "defaults" };
-
-	for (size_t i = 0; i < 2; i++)
-		import_map_options(plan, conf, sections[i], 0, "map", false);
-	for (unsigned int block = 1; block <= conf->blocks; block++) {
-		import_device(plan, conf, block);
-		import_single_map(plan, conf, block);
-	}
+	for (unsigned int block = 1; block <= conf->blocks; block++)
+		import_map_block(plan, conf, existing, block);
+	for (size_t i = 0; i < maps.gl_pathc; i++)
+		if (machine_is_map(maps.gl_pathv[i]))
+			import_existing_map(plan, conf, root, maps.gl_pathv[i]);
+	globfree(&maps);
 }
 
 /* ---- names ---- */
-
-static const char *value_of(const struct conf *conf, const char *key, const char *otherwise)
-{
-	const struct conf_entry *over = conf_get(conf, "overrides", 0, key);
-	const struct conf_entry *entry = over ? over : conf_get(conf, "defaults", 0, key);
-
-	return entry ? entry->value : otherwise;
-}
-
-static bool is_yes(const char *value)
-{
-	return strcmp(value, "yes") == 0 || strcmp(value, "1") == 0;
-}
 
 /* Returns true if user_friendly_names is enabled in any section or block. */
 static bool has_friendly_names(const struct conf *conf)
 {
 	for (size_t i = 0; i < conf->count; i++)
 		if (strcmp(conf->entries[i].key, "user_friendly_names") == 0 &&
-		    is_yes(conf->entries[i].value))
+		    conf_is_one_of(conf->entries[i].value, "yes 1"))
 			return true;
 	return false;
 }
@@ -138,7 +165,8 @@ static bool is_stale(const struct conf *conf, const char *running, const char *n
 /* Each line of the bindings file is `ALIAS WWID`. */
 static void import_bindings(struct plan *plan, const struct conf *conf, const char *root)
 {
-	const char *from = value_of(conf, "bindings_file", "/etc/multipath/bindings");
+	const struct conf_entry *entry = conf_get(conf, "defaults", 0, "bindings_file");
+	const char *from = entry ? entry->value : "/etc/multipath/bindings";
 	cleanup(freep) char *path = plan_format("%s%s", root, from);
 	cleanup(freep) char *running = machine_maps(root);
 	cleanup(fclosep) FILE *file = fopen(path, "re");
@@ -155,21 +183,6 @@ static void import_bindings(struct plan *plan, const struct conf *conf, const ch
 		else
 			name_map(plan, what, wwid, name);
 	}
-}
-
-/* The prefix applies only to new maps. Existing maps keep their names. */
-static void import_names(struct plan *plan, const struct conf *conf, const char *root)
-{
-	const bool friendly = is_yes(value_of(conf, "user_friendly_names", "no"));
-	const char *prefix = friendly ? value_of(conf, "alias_prefix", "mpath") : "";
-	const char *what = friendly ? "user_friendly_names yes" : "user_friendly_names no";
-	cleanup(freep) char *known = plan_format("%s/etc/multipath/wwids", root);
-
-	if (conf->count == 0 && access(known, F_OK) < 0)
-		return;
-	plan_set(plan, "map", "name-prefix", prefix, NULL);
-	plan_report(plan, PLAN_IMPORTED, what, "[map] name-prefix = %s", prefix);
-	import_bindings(plan, conf, root);
 }
 
 /* ---- maps of other transports ---- */
@@ -237,17 +250,20 @@ static void import_transports(struct plan *plan, const char *root)
 	globfree(&maps);
 }
 
-void import_maps(struct plan *plan, const char *root)
+void import_maps(struct plan *plan, const char *root, const struct effective_dump *dump)
 {
 	cleanup(conf_free) struct conf conf = { 0 };
-	struct fault fault = { 0 };
 
-	if (conf_read(root, &conf, &fault) < 0)
-		plan_report(plan, PLAN_NOT_IMPORTED, "multipath.conf", "%s", fault.text);
-	import_conf(plan, &conf);
-	import_blacklist(plan, &conf, root);
-	import_names(plan, &conf, root);
+	effective_read(plan, root, dump, &conf);
+	if (conf.in_use) {
+		import_defaults(plan, &conf);
+		import_devices(plan, &conf, root);
+		import_single_maps(plan, &conf, root);
+		import_blacklist(plan, &conf, root);
+		import_bindings(plan, &conf, root);
+	}
 	import_transports(plan, root);
-	import_plain_disks(plan, root);
-	import_find_multipaths(plan, &conf, root);
+	import_find_multipaths(plan, &conf);
+	import_plain_disks(plan, &conf, root);
+	report_remaining_lines(plan, &conf);
 }

@@ -24,12 +24,18 @@ struct parser {
 	const char *names[DEPTH_MAX]; /* of the open sections */
 };
 
+void conf_truncate(struct conf *conf, size_t count)
+{
+	while (conf->count > count) {
+		conf->count--;
+		free(conf->entries[conf->count].key);
+		free(conf->entries[conf->count].value);
+	}
+}
+
 void conf_free(struct conf *conf)
 {
-	for (size_t i = 0; i < conf->count; i++) {
-		free(conf->entries[i].key);
-		free(conf->entries[i].value);
-	}
+	conf_truncate(conf, 0);
 	for (size_t i = 0; i < conf->text_count; i++)
 		free(conf->texts[i]);
 	free(conf->entries);
@@ -37,16 +43,13 @@ void conf_free(struct conf *conf)
 	*conf = (struct conf){ 0 };
 }
 
-/* Returns a copy of @text that is freed with @conf, or NULL if out of memory. */
+/* Returns a copy of @text that is freed with @conf. */
 static const char *store_string(struct conf *conf, const char *text)
 {
-	char **texts = reallocarray(conf->texts, conf->text_count + 1, sizeof(*texts));
-
-	if (!texts)
-		return NULL;
-	conf->texts = texts;
-	texts[conf->text_count] = strdup(text);
-	return texts[conf->text_count] ? texts[conf->text_count++] : NULL;
+	conf->texts = plan_check_alloc(
+		reallocarray(conf->texts, conf->text_count + 1, sizeof(*conf->texts)));
+	conf->texts[conf->text_count] = plan_format("%s", text);
+	return conf->texts[conf->text_count++];
 }
 
 /*
@@ -77,26 +80,41 @@ static const char *next_word(const char **rest, char **buffer)
 	return word;
 }
 
-static int add_entry(struct parser *parser, const char *key, const char *value)
+static void append(struct parser *parser, struct conf_entry entry)
 {
 	struct conf *conf = parser->conf;
-	struct conf_entry *entries = reallocarray(conf->entries, conf->count + 1, sizeof(*entries));
-	struct conf_entry *entry;
 
-	if (!entries)
-		return -ENOMEM;
-	conf->entries = entries;
-	entry = &entries[conf->count++];
-	*entry = (struct conf_entry){
+	entry.file = parser->file;
+	entry.line = parser->line;
+	conf->entries =
+		plan_check_alloc(reallocarray(conf->entries, conf->count + 1, sizeof(entry)));
+	conf->entries[conf->count++] = entry;
+}
+
+static void add_entry(struct parser *parser, const char *key, const char *value)
+{
+	const struct conf_entry entry = {
 		.section = parser->names[0],
-		.block = parser->depth > 1 ? conf->blocks : 0,
+		.block = parser->depth > 1 ? parser->conf->blocks : 0,
 		.block_name = parser->depth > 1 ? parser->names[1] : "",
-		.key = strdup(key),
-		.value = strdup(value),
-		.file = parser->file,
-		.line = parser->line,
+		.key = plan_format("%s", key),
+		.value = plan_format("%s", value),
 	};
-	return entry->key && entry->value ? 0 : -ENOMEM;
+
+	append(parser, entry);
+}
+
+static void add_unparsed(struct parser *parser, const char *line, const char *why)
+{
+	const char *text = line + strspn(line, " \t");
+	const struct conf_entry entry = {
+		.section = "",
+		.block_name = why,
+		.key = plan_format("text"),
+		.value = plan_format("`%.*s`", (int)strcspn(text, "\r\n"), text),
+	};
+
+	append(parser, entry);
 }
 
 /* multipath-tools warns about a missing opening brace and continues as if it were present. */
@@ -108,34 +126,53 @@ static bool opens_section(const struct parser *parser, const char *first, const 
 	       strcmp(first, "multipath") == 0;
 }
 
-static int parse_line(struct parser *parser, const char *line)
+static void open_section(struct parser *parser, const char *name)
 {
-	cleanup(freep) char *words = malloc(strlen(line) + 2);
-	char *buffer = words;
-	const char *first = words ? next_word(&line, &buffer) : NULL;
-	const char *second = first ? next_word(&line, &buffer) : NULL;
+	if (parser->depth < DEPTH_MAX)
+		parser->names[parser->depth] = store_string(parser->conf, *name ? name : "\"\"");
+	parser->depth++;
+	parser->conf->blocks += parser->depth == DEPTH_MAX;
+}
 
-	if (!words)
-		return -ENOMEM;
-	if (!first || strcmp(first, "{") == 0)
-		return 0;
-	if (strcmp(first, "}") == 0) {
-		parser->depth -= parser->depth > 0;
-		return 0;
+static void parse_line(struct parser *parser, const char *line)
+{
+	cleanup(freep) char *words = plan_check_alloc(malloc(2 * strlen(line) + 2));
+	char *buffer = words;
+	const char *rest = line;
+	const char *first = next_word(&rest, &buffer);
+	const char *second = first ? next_word(&rest, &buffer) : NULL;
+	const bool brace = first && conf_is_one_of(first, "{ }");
+
+	if (!first)
+		return;
+	if (second && (brace || next_word(&rest, &buffer)))
+		add_unparsed(parser, line,
+			     "the end of the line is ignored; write one keyword on each line, and "
+			     "quote a value that has spaces");
+	if (brace)
+		parser->depth -= first[0] == '}' && parser->depth > 0;
+	else if (opens_section(parser, first, second))
+		open_section(parser, first);
+	else if (parser->depth == 0 || parser->depth > DEPTH_MAX)
+		add_unparsed(parser, line, "the line is not in a valid section");
+	else
+		add_entry(parser, first, second ? second : "");
+}
+
+void conf_add_built_in(struct conf *conf, const char *text)
+{
+	cleanup(freep) char *copy = plan_format("%s", text);
+	struct parser parser = { .conf = conf };
+
+	for (char *rest = copy; rest;) {
+		const char *line = strsep(&rest, "\n");
+		const size_t indent = strspn(line, "\t");
+
+		/* Version 0.9.4 does not close a blacklisted device that has no product. */
+		if (strchr(line, '{') && indent < parser.depth)
+			parser.depth = (unsigned int)indent;
+		parse_line(&parser, line);
 	}
-	if (opens_section(parser, first, second)) {
-		if (parser->depth < DEPTH_MAX) {
-			parser->names[parser->depth] = store_string(parser->conf, first);
-			if (!parser->names[parser->depth])
-				return -ENOMEM;
-		}
-		parser->depth++;
-		parser->conf->blocks += parser->depth == DEPTH_MAX;
-		return 0;
-	}
-	if (parser->depth == 0 || parser->depth > DEPTH_MAX)
-		return 0;
-	return add_entry(parser, first, second ? second : "");
 }
 
 static int read_file(struct conf *conf, const char *root, const char *path, struct fault *fault)
@@ -144,63 +181,14 @@ static int read_file(struct conf *conf, const char *root, const char *path, stru
 	cleanup(freep) char *line = NULL;
 	struct parser parser = { .conf = conf };
 	size_t size = 0;
-	int code = 0;
 
 	if (!file)
 		return errno == ENOENT ? 0 : fault_set(fault, -errno, "%s: %m", path);
 	parser.file = store_string(conf, path + strlen(root));
-	if (!parser.file)
-		code = -ENOMEM;
-	while (code == 0 && getline(&line, &size, file) > 0) {
+	while (getline(&line, &size, file) > 0) {
 		parser.line++;
-		code = parse_line(&parser, line);
+		parse_line(&parser, line);
 	}
-	return code < 0 ? fault_set(fault, code, "%s: out of memory", path) : 0;
-}
-
-/*
- * Returns a string that identifies the block's map or device, which the caller frees. Returns NULL
- * if the block cannot be merged with others, or if out of memory.
- */
-static char *block_identity(const struct conf *conf, unsigned int block)
-{
-	const struct conf_entry *wwid = conf_get(conf, "multipaths", block, "wwid");
-	const struct conf_entry *vendor = conf_get(conf, "devices", block, "vendor");
-	const struct conf_entry *product = conf_get(conf, "devices", block, "product");
-	const struct conf_entry *revision = conf_get(conf, "devices", block, "revision");
-	char *name = NULL;
-
-	if (wwid)
-		return strdup(wwid->value);
-	if (!vendor || !product ||
-	    asprintf(&name, "%s\n%s\n%s", vendor->value, product->value,
-		     revision ? revision->value : "") < 0)
-		return NULL;
-	return name;
-}
-
-static void renumber(struct conf *conf, unsigned int block, unsigned int number)
-{
-	for (size_t i = 0; i < conf->count; i++)
-		if (conf->entries[i].block == block)
-			conf->entries[i].block = number;
-}
-
-/* Merges blocks for the same map or device, so that values from a drop-in file take precedence. */
-static int merge_duplicate_blocks(struct conf *conf, struct fault *fault)
-{
-	cleanup(freep) char **names = calloc(conf->blocks + 1, sizeof(*names));
-
-	if (!names)
-		return fault_set(fault, -ENOMEM, "out of memory");
-	for (unsigned int block = 1; block <= conf->blocks; block++) {
-		names[block] = block_identity(conf, block);
-		for (unsigned int earlier = 1; names[block] && earlier < block; earlier++)
-			if (names[earlier] && strcmp(names[earlier], names[block]) == 0)
-				renumber(conf, earlier, block);
-	}
-	for (unsigned int block = 1; block <= conf->blocks; block++)
-		free(names[block]);
 	return 0;
 }
 
@@ -217,16 +205,32 @@ static int read_drop_ins(struct conf *conf, const char *root, struct fault *faul
 	return code;
 }
 
-int conf_read(const char *root, struct conf *out, struct fault *fault)
+int conf_add_files(struct conf *conf, const char *root, struct fault *fault)
 {
 	cleanup(freep) char *path = plan_format("%s/etc/multipath.conf", root);
-	int code;
+	const int code = read_file(conf, root, path, fault);
 
-	*out = (struct conf){ 0 };
-	code = read_file(out, root, path, fault);
-	if (code == 0)
-		code = read_drop_ins(out, root, fault);
-	return code < 0 ? code : merge_duplicate_blocks(out, fault);
+	return code < 0 ? code : read_drop_ins(conf, root, fault);
+}
+
+static void renumber(struct conf *conf, unsigned int block, unsigned int number)
+{
+	for (size_t i = 0; i < conf->count; i++)
+		if (conf->entries[i].block == block)
+			conf->entries[i].block = number;
+}
+
+void conf_merge_map_blocks(struct conf *conf)
+{
+	cleanup(freep)
+		const char **wwids = plan_check_alloc(calloc(conf->blocks + 1, sizeof(*wwids)));
+
+	for (unsigned int block = 1; block <= conf->blocks; block++) {
+		wwids[block] = conf_value(conf, "multipaths", block, "wwid");
+		for (unsigned int earlier = 1; wwids[block][0] && earlier < block; earlier++)
+			if (strcmp(wwids[earlier], wwids[block]) == 0)
+				renumber(conf, earlier, block);
+	}
 }
 
 const struct conf_entry *conf_get(const struct conf *conf, const char *section, unsigned int block,
@@ -240,4 +244,49 @@ const struct conf_entry *conf_get(const struct conf *conf, const char *section, 
 			return entry;
 	}
 	return NULL;
+}
+
+const char *conf_value(const struct conf *conf, const char *section, unsigned int block,
+		       const char *key)
+{
+	const struct conf_entry *entry = conf_get(conf, section, block, key);
+
+	return entry ? entry->value : "";
+}
+
+char *conf_describe(const struct conf_entry *entry)
+{
+	cleanup(freep) char *text = conf_is_blacklist(entry)
+					    ? plan_format("%s: %s %s", entry->section, entry->key,
+							  entry->value)
+					    : plan_format("%s %s", entry->key, entry->value);
+
+	if (entry->file)
+		return plan_format("%s (%s:%u)", text, entry->file, entry->line);
+	return plan_format("%s (multipath-tools, section %s)", text, entry->section);
+}
+
+bool conf_is_in(const struct conf_entry *entry, const char *section)
+{
+	return strcmp(entry->section, section) == 0;
+}
+
+bool conf_is_blacklist(const struct conf_entry *entry)
+{
+	return conf_is_one_of(entry->section, "blacklist blacklist_exceptions");
+}
+
+bool conf_is_unparsed(const struct conf_entry *entry)
+{
+	return conf_is_in(entry, "");
+}
+
+bool conf_is_one_of(const char *word, const char *list)
+{
+	const size_t length = strlen(word);
+
+	for (; *list; list += strcspn(list, " "), list += *list == ' ')
+		if (strcspn(list, " ") == length && strncmp(list, word, length) == 0)
+			return true;
+	return false;
 }

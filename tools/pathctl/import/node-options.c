@@ -1,11 +1,36 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "node-options.h"
 
+#include <string.h>
+
+#include "base/array.h"
 #include "base/cleanup.h"
 
 #include "plan.h"
 #include "lib/open-iscsi/record.h"
 #include "lib/open-iscsi/settings.h"
+
+/* The defaults in [session] that can differ from open-iscsi's. */
+static const char *const pathd_defaults[][2] = {
+	{ "abort-timeout", "5000" },        { "login-timeout", "15000" },
+	{ "nop-timeout", "10000" },         { "time2wait", "0" },
+	{ "max-burst", "1048576" },         { "max-outstanding-r2t", "8" },
+	{ "header-digest", "prefer-none" }, { "data-digest", "auto" },
+};
+
+static void report_default(struct plan *plan, const struct setting *setting)
+{
+	cleanup(freep) char *what = plan_format("%s = %s", setting->key, setting->value);
+
+	if (setting->effect == SETTING_UNSUPPORTED)
+		plan_report(plan, PLAN_CHANGED, what, "%s", setting->reason);
+	for (size_t i = 0; setting->effect == SETTING_OPTION && i < ARRAY_SIZE(pathd_defaults); i++)
+		if (strcmp(pathd_defaults[i][0], setting->option->option) == 0 &&
+		    strcmp(pathd_defaults[i][1], setting->text) != 0)
+			plan_report(plan, PLAN_CHANGED, what,
+				    "pathd's default is [session] %s = %s", pathd_defaults[i][0],
+				    pathd_defaults[i][1]);
+}
 
 static void import_setting(struct plan *plan, const struct record *record,
 			   const struct setting *setting, const char *section)
@@ -30,6 +55,8 @@ void import_node_options(struct plan *plan, const struct record *record, const c
 	struct setting setting;
 
 	for (size_t position = 0; setting_next(record, &position, &setting);)
-		if (!setting.is_default)
+		if (setting.is_default)
+			report_default(plan, &setting);
+		else
 			import_setting(plan, record, &setting, section);
 }

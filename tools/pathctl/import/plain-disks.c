@@ -17,8 +17,11 @@
 #include "pathd/wwids-file.h"
 
 #include "machine.h"
+#include "map-options.h"
 #include "multipath-conf.h"
 #include "plan.h"
+
+#define HOLD_MAPPED_S 6 /* the recovery timeout that pathd gives a session with only maps */
 
 enum disk_use {
 	DISK_UNUSED,
@@ -128,9 +131,10 @@ static void report_disk(struct plan *plan, const char *session, const char *disk
 			: "");
 }
 
-static bool has_second_session(const char *root, const char *session)
+static bool has_second_session(const struct plan *plan, const char *root, const char *session)
 {
 	cleanup(freep) char *target = machine_line("%s/targetname", session);
+	cleanup(freep) char *section = plan_format("login %s", target);
 	glob_t names = machine_find("%s/sys/class/iscsi_session/session*/targetname", root);
 	size_t count = 0;
 
@@ -140,22 +144,52 @@ static bool has_second_session(const char *root, const char *session)
 		count += strcmp(target, other) == 0;
 	}
 	globfree(&names);
-	return count > 1;
+	return count > 1 || plan_count(plan, section, "portal") > 1;
 }
 
-static void report_future_map(struct plan *plan, const char *disk)
+/* Returns whether multipath-tools gives the LUN no map, however many paths it has. */
+static bool is_unlisted(const struct plan *plan, const struct conf *conf, const char *root,
+			const char *disk)
+{
+	cleanup(freep) char *wwids = machine_text(root, WWIDS_FILE_DIR "/" WWIDS_FILE_NAME);
+	cleanup(freep) char *wwid = machine_wwid(disk);
+
+	return wwid && !wwids_text_lists(wwids, wwid) &&
+	       (!conf->in_use || plan_has(plan, "claim", "find-multipaths", "strict"));
+}
+
+/* With two persistent logins the LUN would get a map once the disk is unused, as after a reboot. */
+static void keep_plain(struct plan *plan, const char *root, const char *disk)
 {
 	cleanup(freep) char *what = plan_format("direct use of %s", strrchr(disk, '/') + 1);
+	cleanup(freep) char *maps = machine_maps(root);
+	cleanup(freep) char *wwid = machine_wwid(disk);
+	cleanup(freep) char *section = wwid && !machine_has_map(maps, wwid)
+					       ? import_map_section(wwid)
+					       : NULL;
 
-	plan_report(
-		plan, PLAN_NOT_IMPORTED, what,
-		"its target has several sessions, so the LUN gets a map once the disk is unused, "
-		"and the disk can no longer be mounted; mount it by UUID, or set use = no in "
-		"[map WWID]");
+	if (section && plan_set(plan, section, "use", "no", NULL) == 0)
+		plan_report(plan, PLAN_IMPORTED, what,
+			    "[%s] use = no; remove that line to give the LUN a map", section);
+	else
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, what,
+			"its target has several sessions, so the LUN gets a map once the disk is "
+			"unused, and the disk can no longer be mounted; mount it by UUID, or set "
+			"use = no in [map WWID]");
 }
 
-static void report_session(struct plan *plan, const char *root, const char *session,
-			   const char *open_devices)
+static bool has_long_timeout(const struct plan *plan, const char *session)
+{
+	cleanup(freep) char *target = machine_line("%s/targetname", session);
+	cleanup(freep) char *section = plan_format("login %s", target);
+	const char *timeout = plan_get(plan, section, "recovery-timeout");
+
+	return !timeout || atoi(timeout) > HOLD_MAPPED_S;
+}
+
+static void report_session(struct plan *plan, const struct conf *conf, const char *root,
+			   const char *session, const char *open_devices)
 {
 	glob_t disks = machine_find("%s/device/target*/*/block/sd*", session);
 	cleanup(freep) enum disk_use *uses =
@@ -165,22 +199,24 @@ static void report_session(struct plan *plan, const char *root, const char *sess
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
 		uses[i] = disk_use(root, disks.gl_pathv[i], open_devices);
 		can_have_maps |= uses[i] != DISK_EXCLUSIVE;
-		if (uses[i] == DISK_EXCLUSIVE && has_second_session(root, session))
-			report_future_map(plan, disks.gl_pathv[i]);
+		if (uses[i] != DISK_PATH && has_second_session(plan, root, session) &&
+		    (uses[i] == DISK_EXCLUSIVE || is_unlisted(plan, conf, root, disks.gl_pathv[i])))
+			keep_plain(plan, root, disks.gl_pathv[i]);
 	}
-	for (size_t i = 0; i < disks.gl_pathc && can_have_maps; i++)
+	for (size_t i = 0; i < disks.gl_pathc && can_have_maps && has_long_timeout(plan, session);
+	     i++)
 		if (uses[i] == DISK_EXCLUSIVE || uses[i] == DISK_OPEN)
 			report_disk(plan, session, disks.gl_pathv[i], uses[i]);
 	globfree(&disks);
 }
 
-void import_plain_disks(struct plan *plan, const char *root)
+void import_plain_disks(struct plan *plan, const struct conf *conf, const char *root)
 {
 	glob_t sessions = machine_find("%s/sys/class/iscsi_session/session*", root);
 	cleanup(freep) char *open_devices = sessions.gl_pathc > 0 ? list_open_devices(root) : NULL;
 
 	for (size_t i = 0; i < sessions.gl_pathc; i++)
-		report_session(plan, root, sessions.gl_pathv[i], open_devices);
+		report_session(plan, conf, root, sessions.gl_pathv[i], open_devices);
 	globfree(&sessions);
 }
 
@@ -195,7 +231,7 @@ static void set_find_multipaths(struct plan *plan, const char *what, const char 
 			    : "; a LUN also gets a map if its target has two persistent logins");
 }
 
-void import_find_multipaths(struct plan *plan, const struct conf *conf, const char *root)
+void import_find_multipaths(struct plan *plan, const struct conf *conf)
 {
 	static const char *const modes[][2] = {
 		{ "no", "no" },     { "off", "no" },    { "0", "no" },
@@ -203,17 +239,16 @@ void import_find_multipaths(struct plan *plan, const struct conf *conf, const ch
 		{ "1", "yes" },     { "smart", "yes" }, { "strict", "strict" },
 	};
 	const struct conf_entry *entry = conf_get(conf, "defaults", 0, "find_multipaths");
-	cleanup(freep) char *wwids = plan_format("%s" WWIDS_FILE_DIR "/" WWIDS_FILE_NAME, root);
 	cleanup(freep) char *what = NULL;
 
 	if (!entry) {
-		if (access(wwids, F_OK) == 0)
+		if (conf->in_use)
 			set_find_multipaths(plan, "the default find_multipaths strict", "strict");
 		else if (plan->setting_count > 0)
 			set_find_multipaths(plan, "use of disks without multipathd", "yes");
 		return;
 	}
-	what = plan_format("find_multipaths %s (%s:%u)", entry->value, entry->file, entry->line);
+	what = conf_describe(entry);
 	for (size_t i = 0; i < ARRAY_SIZE(modes); i++)
 		if (strcmp(entry->value, modes[i][0]) == 0) {
 			set_find_multipaths(plan, what, modes[i][1]);

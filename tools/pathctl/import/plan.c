@@ -33,6 +33,7 @@ void plan_free(struct plan *plan)
 		free(plan->settings[i].key);
 		free(plan->settings[i].value);
 	}
+	free(plan->built_in);
 	free(plan->lines);
 	free(plan->secrets);
 	free(plan->settings);
@@ -80,6 +81,8 @@ void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what,
 	cleanup(freep) char *how = NULL;
 	va_list arguments;
 
+	if (!what)
+		return;
 	va_start(arguments, format);
 	how = plan_format_list(format, arguments);
 	va_end(arguments);
@@ -92,6 +95,14 @@ void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what,
 		.what = plan_check_alloc(strdup(what)),
 		.how = take(how),
 	};
+}
+
+bool plan_mentions(const struct plan *plan, const char *what)
+{
+	for (size_t i = 0; i < plan->line_count; i++)
+		if (strcmp(plan->lines[i].what, what) == 0)
+			return true;
+	return false;
 }
 
 /* ---- settings ---- */
@@ -129,10 +140,20 @@ static void append(struct plan *plan, const char *section, const char *key, cons
 	};
 }
 
-static const char *get_value(const struct plan *plan, const char *section, const char *key)
+size_t plan_count(const struct plan *plan, const char *section, const char *key)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < plan->setting_count; i++)
+		count += strcmp(plan->settings[i].section, section) == 0 &&
+			 strcmp(plan->settings[i].key, key) == 0;
+	return count;
+}
+
+const char *plan_get(const struct plan *plan, const char *section, const char *key)
 {
 	for (size_t i = 0; i < plan->setting_count; i++)
-		if (strcmp(plan->settings[i].section, section) == 0 &&
+		if ((!section || strcmp(plan->settings[i].section, section) == 0) &&
 		    strcmp(plan->settings[i].key, key) == 0)
 			return plan->settings[i].value;
 	return NULL;
@@ -161,7 +182,7 @@ bool plan_uses(const struct plan *plan, const char *key, const char *value, cons
 int plan_set(struct plan *plan, const char *section, const char *key, const char *value,
 	     struct fault *fault)
 {
-	const char *before = get_value(plan, section, key);
+	const char *before = plan_get(plan, section, key);
 
 	if (check_line(section, key, value, fault) < 0)
 		return -EINVAL;
@@ -231,6 +252,16 @@ static bool section_seen_before(const struct plan *plan, size_t setting)
 		if (strcmp(plan->settings[i].section, plan->settings[setting].section) == 0)
 			return true;
 	return false;
+}
+
+size_t plan_count_sections(const struct plan *plan, const char *prefix)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < plan->setting_count; i++)
+		count += strncmp(plan->settings[i].section, prefix, strlen(prefix)) == 0 &&
+			 !section_seen_before(plan, i);
+	return count;
 }
 
 static void print_section(FILE *out, const struct plan *plan, size_t first)

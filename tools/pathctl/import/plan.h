@@ -12,10 +12,12 @@
 #include "base/fault.h"
 
 #define PLAN_SECRETS "/etc/pathd/import" /* directory for secrets; readable only by root */
+#define PLAN_BUILT_IN PLAN_SECRETS "/multipath-built-in.conf"
 
 enum plan_outcome {
 	PLAN_IMPORTED,
-	PLAN_NOT_NEEDED,
+	PLAN_NOT_NEEDED,   /* pathd behaves the same without the setting */
+	PLAN_CHANGED,      /* a default that the user has not set, and that is different in pathd */
 	PLAN_NOT_IMPORTED, /* the user must act or do without the setting */
 };
 
@@ -40,6 +42,7 @@ struct plan {
 	size_t secret_count;
 	struct plan_setting *settings;
 	size_t setting_count;
+	char *built_in;   /* the text for PLAN_BUILT_IN; NULL: keep that file */
 	bool lacks_login; /* a required login or its credentials could not be imported */
 	bool lacks_map;   /* an existing map would be left unmanaged */
 };
@@ -55,10 +58,14 @@ char *plan_format_list(const char *format, va_list arguments);
 
 /**
  * plan_report - add a report line with the outcome for @what, unless the same line already exists.
+ * @what: NULL adds no line
  * @format: how the item was imported, or why it was not; must never contain a secret
  */
 void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what, const char *format,
 		 ...) __attribute__((format(printf, 4, 5)));
+
+/** plan_mentions - return whether the report has a line for @what. */
+bool plan_mentions(const struct plan *plan, const char *what);
 
 /**
  * plan_set - set `key = value` in [section].
@@ -72,6 +79,15 @@ int plan_set(struct plan *plan, const char *section, const char *key, const char
 /** plan_add - like plan_set(), for an option that may be repeated. */
 int plan_add(struct plan *plan, const char *section, const char *key, const char *value,
 	     struct fault *fault);
+
+/** plan_get - return the first value of @key in @section, or in any section if that is NULL. */
+const char *plan_get(const struct plan *plan, const char *section, const char *key);
+
+/** plan_count - return the number of lines for @key in @section. */
+size_t plan_count(const struct plan *plan, const char *section, const char *key);
+
+/** plan_count_sections - return the number of sections whose names start with @prefix. */
+size_t plan_count_sections(const struct plan *plan, const char *prefix);
 
 /** plan_has - return whether @section already has this line. */
 bool plan_has(const struct plan *plan, const char *section, const char *key, const char *value);

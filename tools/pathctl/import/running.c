@@ -27,6 +27,21 @@ static const char *const session_keys[][2] = {
 	{ "initiatorname", "iface.initiatorname" },
 };
 
+/* These can differ from the record, whose changes take effect only at the next login. */
+static const char *const connection_timers[][2] = {
+	{ "recv_tmo", "node.conn[0].timeo.noop_out_interval" },
+	{ "ping_tmo", "node.conn[0].timeo.noop_out_timeout" },
+};
+
+static const char *const session_timers[][2] = {
+	{ "abort_tmo", "node.session.err_timeo.abort_timeout" },
+};
+
+/* multipathd replaces this with fast_io_fail_tmo, which is imported with the maps. */
+static const char *const plain_disk_timers[][2] = {
+	{ "recovery_tmo", "node.session.timeo.replacement_timeout" },
+};
+
 static const char *const credentials[][2] = {
 	{ "username", "node.session.auth.username" },
 	{ "password", "node.session.auth.password" },
@@ -41,7 +56,8 @@ static void read_keys(struct record *record, const char *directory, const char *
 	for (size_t i = 0; i < count; i++) {
 		cleanup(freep) char *value = machine_line("%s/%s", directory, files[i][0]);
 
-		if (value[0] && strcmp(value, "(null)") != 0)
+		if (value[0] && strcmp(value, "(null)") != 0 &&
+		    strcmp(value, record_get(record, files[i][1])) != 0)
 			record_set(record, files[i][1], value, NULL);
 	}
 }
@@ -60,12 +76,39 @@ static bool is_software(const char *root, const char *session)
 	return !driver[0] || strcmp(driver, "iscsi_tcp") == 0;
 }
 
+static bool has_plain_disk(const char *session)
+{
+	glob_t disks = machine_find("%s/device/target*/*/block/sd*", session);
+	bool found = false;
+
+	for (size_t i = 0; i < disks.gl_pathc; i++)
+		found |= !machine_is_path(disks.gl_pathv[i]);
+	globfree(&disks);
+	return found;
+}
+
 /* A connection's name contains the number of its session: connection3:0. */
-static struct record *read_session(const char *root, const char *connection)
+static char *session_of(const char *root, const char *connection)
 {
 	const char *number = strrchr(connection, '/') + strlen("/connection");
-	cleanup(freep) char *session = plan_format("%s/sys/class/iscsi_session/session%.*s", root,
-						   (int)strcspn(number, ":"), number);
+
+	return plan_format("%s/sys/class/iscsi_session/session%.*s", root,
+			   (int)strcspn(number, ":"), number);
+}
+
+static void read_timers(struct record *record, const char *root, const char *connection)
+{
+	cleanup(freep) char *session = session_of(root, connection);
+
+	read_keys(record, connection, connection_timers, ARRAY_SIZE(connection_timers));
+	read_keys(record, session, session_timers, ARRAY_SIZE(session_timers));
+	if (has_plain_disk(session))
+		read_keys(record, session, plain_disk_timers, ARRAY_SIZE(plain_disk_timers));
+}
+
+static struct record *read_session(const char *root, const char *connection)
+{
+	cleanup(freep) char *session = session_of(root, connection);
 	struct record *record = plan_check_alloc(record_new(RECORD_NODE));
 
 	read_keys(record, connection, connection_keys, ARRAY_SIZE(connection_keys));
@@ -104,9 +147,12 @@ static void copy_credentials(struct record *record, const struct record *session
 		record_set(record, credentials[i][1], record_get(session, credentials[i][1]), NULL);
 }
 
-/* Marks the records that match @session best. Returns whether there are any. */
+/*
+ * Marks the records that match @session best. Returns whether there are any.
+ * @connection: the sysfs directory from which they take the timers, or NULL
+ */
 static bool mark_records(struct record_list *list, struct node_binding *bindings,
-			 const struct record *session)
+			 const struct record *session, const char *root, const char *connection)
 {
 	int best = 0;
 
@@ -122,6 +168,8 @@ static bool mark_records(struct record_list *list, struct node_binding *bindings
 		bindings[i].iface_matches |= same_value(list->records[i], session,
 							"iface.iscsi_ifacename");
 		copy_credentials(list->records[i], session);
+		if (connection)
+			read_timers(list->records[i], root, connection);
 	}
 	return best > 0;
 }
@@ -139,15 +187,21 @@ struct node_binding *running_match(const char *root, struct record_list *list)
 	glob_t connections = machine_find("%s/sys/class/iscsi_connection/connection*", root);
 	const size_t capacity = list->count + connections.gl_pathc + 1;
 	struct node_binding *bindings = plan_check_alloc(calloc(capacity, sizeof(*bindings)));
+	/* After the migration, the sessions have the timers that pathd has set. */
+	const bool has_iscsid = connections.gl_pathc > 0 && machine_runs(root, "iscsid") &&
+				!machine_runs(root, "pathd");
 
 	list->records =
 		plan_check_alloc(reallocarray(list->records, capacity, sizeof(*list->records)));
 	for (size_t i = 0; i < connections.gl_pathc; i++) {
 		cleanup(record_freep) struct record *session =
 			read_session(root, connections.gl_pathv[i]);
+		const char *timers = has_iscsid ? connections.gl_pathv[i] : NULL;
 
-		if (mark_records(list, bindings, session) || !needs_record(session))
+		if (mark_records(list, bindings, session, root, timers) || !needs_record(session))
 			continue;
+		if (timers)
+			read_timers(session, root, timers);
 		bindings[list->count].in_use = true;
 		list->records[list->count++] = take(session);
 	}

@@ -8,7 +8,8 @@ struct record_list;
 /**
  * running_match - complete the node records with information from the sysfs below @root.
  * @list: the node records. A record is added for each non-pathd TCP session that has none, such as
- *   one from an initramfs. A record without credentials gets those of its session.
+ *   one from an initramfs. A record without credentials gets those of its session. Under
+ *   iscsid, the timers of a session replace those of its record.
  *
  * Returns an array with one entry per record of @list, which the caller frees.
  */

@@ -52,5 +52,7 @@ int import_write(const struct plan *plan, const char *root, struct fault *fault)
 	for (size_t i = 0; i < plan->secret_count; i++)
 		if (write_file(root, plan->secrets[i].path, plan->secrets[i].text, 0600, fault) < 0)
 			return fault->code;
+	if (plan->built_in && write_file(root, PLAN_BUILT_IN, plan->built_in, 0600, fault) < 0)
+		return fault->code;
 	return write_file(root, IMPORT_FILE, text, 0644, fault);
 }

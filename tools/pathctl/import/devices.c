@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * multipath-tools combines all `device` blocks that match a LUN, but pathd uses only the last
+ * [device] section that matches. Each section therefore includes the options of the blocks that
+ * are broader than its own, and comes after their sections. That is approximate if two expressions
+ * overlap only in part, so each product that the host has now also gets an exact section.
+ */
+#include "devices.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/pattern.h"
+
+#include "expressions.h"
+#include "machine.h"
+#include "map-options.h"
+#include "multipath-conf.h"
+#include "other-options.h"
+#include "plan.h"
+
+#define RULES_MAX (PATTERN_DEVICES_MAX - 32) /* leaves space for exact sections and the user's */
+#define INQUIRY_MAX_BYTES 16
+
+struct device {
+	const struct conf_entry *vendor;
+	const struct conf_entry *product;
+	const struct conf_entry *revision; /* may be NULL */
+	bool *covered_by;                  /* for each block number; NULL: the block is no rule */
+	size_t cover_count;
+};
+
+/* Returns an array that is indexed by block number. Other blocks have no vendor and no product. */
+static struct device *list_devices(const struct conf *conf)
+{
+	struct device *devices = plan_check_alloc(calloc(conf->blocks + 1, sizeof(*devices)));
+
+	for (unsigned int block = 1; block <= conf->blocks; block++)
+		devices[block] = (struct device){
+			.vendor = conf_get(conf, "devices", block, "vendor"),
+			.product = conf_get(conf, "devices", block, "product"),
+			.revision = conf_get(conf, "devices", block, "revision"),
+		};
+	return devices;
+}
+
+static bool is_complete(const struct device *device)
+{
+	return device->vendor && device->product;
+}
+
+bool *devices_of_disk(const struct conf *conf, const char *disk)
+{
+	cleanup(freep) struct device *devices = list_devices(conf);
+	cleanup(freep) char *vendor = machine_inquiry(disk, "vendor");
+	cleanup(freep) char *product = machine_inquiry(disk, "model");
+	cleanup(freep) char *revision = machine_inquiry(disk, "rev");
+	bool *applies = plan_check_alloc(calloc(conf->blocks + 1, sizeof(*applies)));
+
+	for (unsigned int block = 1; block <= conf->blocks; block++)
+		applies[block] = is_complete(&devices[block]) &&
+				 expression_matches(devices[block].product, product) &&
+				 expression_matches(devices[block].vendor, vendor) &&
+				 expression_matches(devices[block].revision, revision);
+	return applies;
+}
+
+/* ---- rules ---- */
+
+/* Tests @broad on the text with which every match of @narrow begins. */
+static bool covers(const struct conf_entry *broad, const struct conf_entry *narrow)
+{
+	const char *text = narrow->value + (narrow->value[0] == '^');
+	size_t length = strchr(text, '|') && !strchr(text, '(') ? 0
+								: strcspn(text, "!^$.[*+?({|\\");
+	cleanup(freep) char *start = NULL;
+
+	if (strcmp(broad->value, narrow->value) == 0)
+		return true;
+	length -= length > 0 && text[length] && strchr("*?{", text[length]);
+	/* The tab stands for any continuation, so that "LUN$" does not cover "LUN". */
+	start = plan_format("%.*s%s", (int)length, text,
+			    strcmp(text + length, "$") == 0 ? "" : "\t");
+	return broad->value[0] != '!' && expression_matches(broad, start);
+}
+
+static void find_covers(const struct conf *conf, const struct device *devices,
+			struct device *device)
+{
+	device->covered_by = plan_check_alloc(calloc(conf->blocks + 1, sizeof(bool)));
+	for (unsigned int block = 1; block <= conf->blocks; block++) {
+		const struct device *other = &devices[block];
+
+		device->covered_by[block] = is_complete(other) && !other->revision &&
+					    covers(other->vendor, device->vendor) &&
+					    covers(other->product, device->product);
+		device->cover_count += device->covered_by[block];
+	}
+}
+
+static void report_block(struct plan *plan, const struct conf *conf, unsigned int block,
+			 const char *why)
+{
+	for (size_t i = 0; i < conf->count; i++)
+		if (conf->entries[i].block == block && conf_is_in(&conf->entries[i], "devices")) {
+			cleanup(freep) char *what = conf_describe(&conf->entries[i]);
+
+			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", why);
+		}
+}
+
+/* Returns why @device cannot become a rule, or NULL if it can. */
+static const char *unusable_reason(const struct device *device, size_t rules)
+{
+	cleanup(freep) char *pattern = expression_device_pattern(device->vendor, device->product);
+
+	if (!is_complete(device))
+		return "multipath-tools ignores a device that has no vendor or no product";
+	if (device->revision)
+		return "pathd does not match revisions; this applies only to products that the "
+		       "host has now";
+	if (rules == RULES_MAX)
+		return "too many devices; this applies only to products that the host has now";
+	return pattern ? NULL : EXPRESSION_UNUSABLE;
+}
+
+static void import_rule(struct plan *plan, const struct conf *conf, const struct device *device)
+{
+	cleanup(freep) char *pattern = expression_device_pattern(device->vendor, device->product);
+	cleanup(freep) char *section = plan_format("device \"%s\"", pattern);
+	const struct scope scope = {
+		plan, conf, section, "devices", device->covered_by, .quiet = !device->vendor->file
+	};
+
+	import_map_options(&scope);
+}
+
+static void import_rules(struct plan *plan, const struct conf *conf)
+{
+	cleanup(freep) struct device *devices = list_devices(conf);
+	size_t rules = 0, built_in = 0;
+
+	/* The last blocks are the administrator's, so they must be within the limit. */
+	for (unsigned int block = conf->blocks; block > 0; block--) {
+		const char *why = unusable_reason(&devices[block], rules);
+
+		if (why) {
+			report_block(plan, conf, block, why);
+			continue;
+		}
+		find_covers(conf, devices, &devices[block]);
+		rules++;
+		built_in += !devices[block].vendor->file;
+	}
+	for (size_t count = 1; count <= conf->blocks; count++)
+		for (unsigned int block = 1; block <= conf->blocks; block++)
+			if (devices[block].cover_count == count)
+				import_rule(plan, conf, &devices[block]);
+	for (unsigned int block = 1; block <= conf->blocks; block++)
+		free(devices[block].covered_by);
+	if (built_in > 0)
+		plan_report(plan, PLAN_IMPORTED, "the built-in devices of multipath-tools",
+			    "%zu [device] sections; only the products that this host has now were "
+			    "checked for settings that pathd lacks",
+			    built_in);
+}
+
+/* ---- the products of this host ---- */
+
+static char *exact_pattern(const char *disk, const char *field)
+{
+	cleanup(freep) char *text = machine_inquiry(disk, field);
+
+	for (char *c = text; *c; c++)
+		if (!isalnum((unsigned char)*c) && !strchr(" ._-", *c))
+			*c = '?';
+	return plan_format("%.*s", INQUIRY_MAX_BYTES, text);
+}
+
+static void import_product(struct plan *plan, const struct conf *conf, const char *disk)
+{
+	cleanup(freep) char *vendor = exact_pattern(disk, "vendor");
+	cleanup(freep) char *product = exact_pattern(disk, "model");
+	cleanup(freep) char *section = plan_format("device \"%s/%s\"", vendor, product);
+	cleanup(freep) bool *devices = devices_of_disk(conf, disk);
+	const struct scope scope = { plan, conf, section, "devices", .devices = devices };
+
+	/* LIO makes the name of each disk its product, so the number of products has no limit. */
+	if (!vendor[0] || !product[0] ||
+	    plan_count_sections(plan, "device ") >= PATTERN_DEVICES_MAX - 16)
+		return;
+	import_map_options(&scope);
+	report_built_in_options(&scope);
+}
+
+void import_devices(struct plan *plan, const struct conf *conf, const char *root)
+{
+	glob_t disks = machine_find("%s/sys/block/sd*", root);
+
+	import_rules(plan, conf);
+	for (size_t i = 0; i < disks.gl_pathc; i++)
+		if (machine_is_iscsi(disks.gl_pathv[i]) || machine_is_path(disks.gl_pathv[i]))
+			import_product(plan, conf, disks.gl_pathv[i]);
+	globfree(&disks);
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Reports the options of multipath-tools that have no pathd option. */
+#pragma once
+
+struct conf;
+struct plan;
+struct scope;
+
+/** report_built_in_options - report the built-in options in @scope that pathd does not follow. */
+void report_built_in_options(const struct scope *scope);
+
+/** report_remaining_lines - report each line of the files that has no verdict yet. Call it last. */
+void report_remaining_lines(struct plan *plan, const struct conf *conf);
