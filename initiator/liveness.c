@@ -99,7 +99,7 @@ static void explain(const struct iscsi_liveness *liveness, bool network, uint64_
 			  (unsigned int)(liveness->sampled_ms - since_ms));
 }
 
-enum iscsi_liveness_verdict iscsi_liveness_judge(struct iscsi_liveness *liveness,
+enum iscsi_liveness_verdict iscsi_liveness_check(struct iscsi_liveness *liveness,
 						 const struct iscsi_liveness_timers *timers,
 						 uint64_t since_ms,
 						 const struct iscsi_liveness_usage *usage,

@@ -77,11 +77,11 @@ bool iscsi_liveness_is_overdue(const struct iscsi_liveness *liveness,
 			       const struct iscsi_liveness_timers *timers, uint64_t since_ms);
 
 /**
- * iscsi_liveness_judge - apply the rules to the last sample, and set ->planned_ms.
+ * iscsi_liveness_check - apply the rules to the last sample, and set ->planned_ms.
  * @usage: needed only if iscsi_liveness_is_overdue()
  * @fault: receives the reason for ISCSI_LIVENESS_DEAD
  */
-enum iscsi_liveness_verdict iscsi_liveness_judge(struct iscsi_liveness *liveness,
+enum iscsi_liveness_verdict iscsi_liveness_check(struct iscsi_liveness *liveness,
 						 const struct iscsi_liveness_timers *timers,
 						 uint64_t since_ms,
 						 const struct iscsi_liveness_usage *usage,

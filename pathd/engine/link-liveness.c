@@ -31,7 +31,7 @@ void link_check_liveness(struct worker *worker, struct link *link, uint64_t sinc
 	iscsi_liveness_sample(&link->liveness, &status.send, since_ms, worker->clock.now_ms);
 	if (iscsi_liveness_is_overdue(&link->liveness, &timers, since_ms))
 		usage.has_other_path = maps_have_other_path(worker, link->session_id);
-	verdict = iscsi_liveness_judge(&link->liveness, &timers, since_ms, &usage, &fault);
+	verdict = iscsi_liveness_check(&link->liveness, &timers, since_ms, &usage, &fault);
 	if (verdict == ISCSI_LIVENESS_DEAD)
 		link_time_out(worker, link, &fault);
 	else

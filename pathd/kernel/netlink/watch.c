@@ -105,7 +105,7 @@ static uint64_t next_idle_sample_ms(const struct connection_watch *watch)
  * Our own delay in sending the ping must not count against the target: the ping gets at least a
  * quarter of path_timeout for its response.
  */
-static uint64_t judged_since_ms(const struct connection_watch *watch)
+static uint64_t checked_since_ms(const struct connection_watch *watch)
 {
 	const uint64_t ping_ms = watch->ping == WATCH_PING_SENT ? watch->ping_ms
 								: watch->liveness.sampled_ms;
@@ -129,11 +129,11 @@ enum watch_action watch_next_action(struct connection_watch *watch,
 	if (watch->ping == WATCH_PING_NONE) {
 		watch->liveness.planned_ms = next_idle_sample_ms(watch);
 	} else {
-		const uint64_t from_ms = judged_since_ms(watch);
+		const uint64_t from_ms = checked_since_ms(watch);
 
 		if (iscsi_liveness_is_overdue(&watch->liveness, &watch->timers, from_ms))
 			usage = queries->usage(owner, from_ms);
-		verdict = iscsi_liveness_judge(&watch->liveness, &watch->timers, from_ms, &usage,
+		verdict = iscsi_liveness_check(&watch->liveness, &watch->timers, from_ms, &usage,
 					       fault);
 	}
 	watch->unresponsive = verdict == ISCSI_LIVENESS_UNRESPONSIVE;

@@ -391,7 +391,7 @@ static void register_third_host(unsigned int lun, uint64_t key)
 }
 
 /* The arbiter has lost its keys before this node's first start, or node 3 uses another arbiter. */
-static void unknown_node_is_kept_if_nobody_was_ever_fenced(void **state)
+static void unknown_node_is_kept_if_no_node_was_ever_fenced(void **state)
 {
 	uint32_t peers[3];
 
@@ -634,7 +634,7 @@ int main(void)
 		ROW(former_member_is_reported_until_it_is_fenced),
 		ROW(former_member_survives_a_restart_and_keeps_luns_closed),
 		ROW(roster_of_another_arbiter_is_not_used),
-		ROW(unknown_node_is_kept_if_nobody_was_ever_fenced),
+		ROW(unknown_node_is_kept_if_no_node_was_ever_fenced),
 		ROW(unfence_skips_a_lun_that_was_handed_to_another_cluster),
 		ROW(foreign_key_on_a_joined_lun_is_reported),
 		ROW(istgt_is_reported_with_three_nodes),
