@@ -33,15 +33,20 @@ static char *read_source(const char *path)
 	return text;
 }
 
-/* Returns the man page with each `\-` replaced by `-`. */
+/* Returns the man page with each `\-` replaced by `-`, and each `\(ti` by `~`. */
 static char *read_page(void)
 {
 	char *text = read_source("docs/man/pathd.conf.5");
 	char *to = text;
 
-	for (const char *from = text; *from; from++)
-		if (from[0] != '\\' || from[1] != '-')
+	for (const char *from = text; *from; from++) {
+		if (strncmp(from, "\\(ti", 4) == 0) {
+			*to++ = '~';
+			from += 3;
+		} else if (from[0] != '\\' || from[1] != '-') {
 			*to++ = *from;
+		}
+	}
 	*to = '\0';
 	return text;
 }
