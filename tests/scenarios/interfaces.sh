@@ -129,6 +129,8 @@ output_has "doctor warns about arp_ignore for interfaces in one subnet" "^warnin
 output_has "doctor warns about rp_filter for interfaces in one subnet" "^warning: i1: .*i0.*rp_filter" ctl doctor
 arp_ignore 1
 rp_filter i1 0
+# The target may have learned the wrong MAC address while both interfaces answered ARP requests.
+in_target_netns ip neighbour flush all
 
 # ---- one portal: the write drain uses the other interface ----
 
