@@ -149,7 +149,8 @@ static void append_data_out(struct iscsi_session *session, struct burst *burst)
 }
 
 /* RFC 7143, 11.18. If the ring is full of Data-Out PDUs, those serve the same purpose. */
-void session_send_ping_data(struct iscsi_session *session, struct slot *slot)
+__attribute__((cold, noinline)) void session_send_ping_data(struct iscsi_session *session,
+							    struct slot *slot)
 {
 	struct ring *ring = &session->ring;
 	struct cursor cursor = { 0 };

@@ -61,14 +61,6 @@ void path_hold(struct io *io, struct engine_path *path)
 	path->holders++;
 }
 
-void path_drop(struct io *io)
-{
-	if (!io->path)
-		return;
-	io->path->holders--;
-	io->path = NULL;
-}
-
 static bool is_reenabled(const struct table_path *entry, const struct engine_path *path)
 {
 	return path->config.nexus != entry->path.nexus ||
@@ -363,7 +355,8 @@ static size_t run_policy(struct engine_map *map, const struct policy_io *io, uin
 	return index;
 }
 
-static size_t choose_index(struct engine_map *map, const struct io *io, uint64_t now_ns)
+__attribute__((noinline)) static size_t choose_index(struct engine_map *map, const struct io *io,
+						     uint64_t now_ns)
 {
 	const struct map_choice *choice = &map->choice;
 	const struct policy_io policy_io = {

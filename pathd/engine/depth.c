@@ -3,7 +3,8 @@
 
 #define RECOVER_NS (200 * NS_PER_MS) /* our limit: the depth grows by one command in this time */
 
-uint32_t path_depth_recover(struct engine_path *path, uint64_t now_ns)
+__attribute__((cold, noinline)) uint32_t path_depth_recover(struct engine_path *path,
+							    uint64_t now_ns)
 {
 	struct path_depth *depth = &path->depth;
 	const uint64_t steps = (now_ns - depth->changed_ns) / RECOVER_NS;

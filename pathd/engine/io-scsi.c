@@ -145,7 +145,8 @@ static void on_lost(struct worker *worker, struct link_task *task, struct link *
 		link_note_unacked(link, lun);
 }
 
-void io_submit_command(struct worker *worker, struct io *io)
+/* With link-time optimization, inlining the callees keeps the command in registers. */
+__attribute__((flatten)) void io_submit_command(struct worker *worker, struct io *io)
 {
 	struct link *link = worker->links[io->path->config.session_id];
 	struct iscsi_command command = command_of(worker, io, link);

@@ -33,7 +33,8 @@ void io_requeue(struct worker *worker, struct io *io)
 	list_append(&worker->retries, &io->node);
 }
 
-static void count_finish(struct worker *worker, struct engine_map *map, const struct io *io,
+/* Returns whether @io has failed or stalled. */
+static bool count_finish(struct worker *worker, struct engine_map *map, const struct io *io,
 			 int error)
 {
 	const uint64_t took_ms = worker->clock.now_ms - io->started_ms;
@@ -43,16 +44,18 @@ static void count_finish(struct worker *worker, struct engine_map *map, const st
 		counter_add(map->counters.errors, 1);
 	if (took_ms > counter_get(map->counters.longest_ms))
 		counter_set(map->counters.longest_ms, (uint32_t)took_ms);
-	if (error || took_ms > PLANE_STALL_MS)
-		stall_on_finish(worker, io, error);
+	return error || took_ms > PLANE_STALL_MS;
 }
 
 /* Not inlined, so that the common case in io_finish() is a tail call that needs no stack frame. */
 __attribute__((noinline)) static void finish_slow_path(struct worker *worker, struct io *io,
-						       int error)
+						       int error, bool failed_or_stalled)
 {
 	struct engine_map *map = io->map;
 
+	if (failed_or_stalled)
+		stall_on_finish(worker, io, error);
+	io->state = IO_IDLE;
 	if (io->ordered)
 		order_remove(worker, io);
 	io->done(worker, io, error);
@@ -62,13 +65,15 @@ __attribute__((noinline)) static void finish_slow_path(struct worker *worker, st
 
 void io_finish(struct worker *worker, struct io *io, int error)
 {
+	const bool failed_or_stalled = count_finish(worker, io->map, io, error);
+
 	path_drop(io);
-	count_finish(worker, io->map, io, error);
+	if (failed_or_stalled || io->ordered || io->map->removed) {
+		finish_slow_path(worker, io, error, failed_or_stalled);
+		return;
+	}
 	io->state = IO_IDLE;
-	if (io->ordered || io->map->removed)
-		finish_slow_path(worker, io, error);
-	else
-		io->done(worker, io, error);
+	io->done(worker, io, error);
 }
 
 static void count_start(struct path_counters *counters, const struct io *io)

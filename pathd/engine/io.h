@@ -16,6 +16,7 @@
 #include "pathd/plane.h"
 
 #include "link.h"
+#include "map.h"
 
 struct engine_map;
 struct engine_path;
@@ -165,6 +166,15 @@ void io_on_delay_timer(void *context, struct timer *timer);
 void io_resume_conflicted(struct worker *worker, struct engine_map *map);
 /** Fail the map's I/O in IO_DELAYED and IO_CONFLICT_WAIT. */
 void io_fail_delayed(struct worker *worker, struct engine_map *map, int error);
+
+/** Release the path that path_hold() assigned to @io, if any. */
+static inline void path_drop(struct io *io)
+{
+	if (!io->path)
+		return;
+	io->path->holders--;
+	io->path = NULL;
+}
 
 /* deadline.c: applies the no-path policy to each I/O. */
 /** Call when @io enters IO_WAITING or IO_HELD. */

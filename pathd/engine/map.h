@@ -246,7 +246,6 @@ bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns);
 void map_watch_windows(struct worker *worker, const struct engine_map *map);
 
 void path_hold(struct io *io, struct engine_path *path);
-void path_drop(struct io *io);
 
 /* queue.c: I/O that waits for a path. */
 /** Schedule the map's waiting I/O to start as soon as a slot is free. */
