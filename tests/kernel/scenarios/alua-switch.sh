@@ -56,8 +56,10 @@ check "active group unavailable: the other group is activated" wait_until 60 is_
 events_after=$(ctl status --json | jq .last_event)
 set_standby 1
 check "failback: the preferred group is activated" wait_until 60 has_event port-group-switched "port group 17"
-set_standby 2
+# The kernel can fail the path once, before scsi_dh_alua has reread its state. If the other group were in
+# standby during that time, pathd would rightly activate it again.
 check "failback: the preferred path is optimized and up" wait_until 30 is_optimized 1
+set_standby 2
 check "the other path is in standby after the failback" wait_until 30 path_is 2 standby
 
 events_after=$(ctl status --json | jq .last_event)
