@@ -158,6 +158,15 @@ static const char *reason_of(const struct path *path)
 	return path_is_slow(path) ? "slow" : "";
 }
 
+/* Adds why the session is not logged in, so that a client need not list all sessions. */
+static void put_session_error(struct json_object *out, const struct path *path)
+{
+	const struct session *session = nexus_session(path->nexus);
+
+	if (session && path->nexus->number == 0 && session->retry.fault.code < 0)
+		put_text(out, "session_error", session->retry.fault.text);
+}
+
 static struct json_object *describe_path(const struct path *path)
 {
 	struct json_object *out = json_object_new_object();
@@ -176,6 +185,7 @@ static struct json_object *describe_path(const struct path *path)
 	put_device(out, path);
 	put_enum(out, "state", manager_path_state_name(path_state(path)));
 	put_text(out, "reason", reason_of(path));
+	put_session_error(out, path);
 	put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));
 	put_flag(out, "in_use", path->in_use);
 	put(out, "holds", describe_holds(path));
