@@ -378,6 +378,8 @@ struct plane_map_stats {
 	uint32_t longest_ms; /* longest I/O since the last call with reset_longest */
 };
 
+#define PLANE_ALL_MAPS UINT32_MAX /* in place of a map ID */
+
 #define PLANE_STALL_MS 1000 /* a request that has been open for longer is stalled */
 
 /** Where a stalled request is. */
@@ -747,6 +749,11 @@ struct plane_host_ops {
 				char text[264]);
 	/** Get the map's device name, such as "dm-3"; "" if there is none. */
 	void (*map_device)(struct plane *plane, uint32_t map_id, char name[32]);
+	/**
+	 * Read the I/O counters of a map, or of PLANE_ALL_MAPS, without waiting for storage.
+	 * Otherwise path_stats() and map_stats() return values from the time of the previous call.
+	 */
+	void (*read_counters)(struct plane *plane, uint32_t map_id);
 };
 
 extern const struct plane_ops plane_engine;

@@ -27,6 +27,10 @@ void operations_init(struct manager_operations *operations);
 /* logout.c */
 void logouts_free(struct manager *manager);
 
+/* map-views.c */
+/** Bring the I/O counters of the map with this name up to date; of all maps if @name is NULL. */
+void maps_read_counters(struct manager *manager, const char *name);
+
 /* ping.c */
 void pings_free(struct manager *manager);
 

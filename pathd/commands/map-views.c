@@ -104,6 +104,15 @@ static void put_paths(struct json_object *out, const struct map *map)
 
 /* ---- lists ---- */
 
+void maps_read_counters(struct manager *manager, const char *name)
+{
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const struct map *map = name ? map_find(manager, name) : NULL;
+
+	if (host && (map || !name))
+		host->read_counters(manager->plane, map ? map->id : PLANE_ALL_MAPS);
+}
+
 static struct json_object *describe_stats(const struct map *map)
 {
 	const struct manager *manager = map->manager;
@@ -168,6 +177,7 @@ static struct json_object *list(struct manager *manager, const char *name,
 	const struct map *only = name ? map_find(manager, name) : NULL;
 	const struct map *map;
 
+	maps_read_counters(manager, name);
 	list_for_each(map, &manager->maps->all, node)
 		if (!name || map == only)
 			json_object_array_add(maps, describe(map));

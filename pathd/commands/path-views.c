@@ -287,30 +287,31 @@ static void add(void *owner, const struct path *path)
 		json_object_array_add(listing->array, listing->describe(path));
 }
 
+static struct json_object *list(struct manager *manager, const char *map, int64_t session,
+				struct json_object *(*describe)(const struct path *path))
+{
+	struct listing listing = { json_object_new_array(), session, describe };
+
+	maps_read_counters(manager, map);
+	visit_paths(manager, map, add, &listing);
+	return listing.array;
+}
+
 struct json_object *manager_describe_paths(struct manager *manager, const char *map,
 					   int64_t session)
 {
-	struct listing listing = { json_object_new_array(), session, describe_path };
-
-	visit_paths(manager, map, add, &listing);
-	return listing.array;
+	return list(manager, map, session, describe_path);
 }
 
 struct json_object *manager_describe_timed_paths(struct manager *manager, const char *map,
 						 int64_t session)
 {
-	struct listing listing = { json_object_new_array(), session, describe_timed_path };
-
-	visit_paths(manager, map, add, &listing);
-	return listing.array;
+	return list(manager, map, session, describe_timed_path);
 }
 
 struct json_object *manager_describe_path_stats(struct manager *manager, const char *map)
 {
-	struct listing listing = { json_object_new_array(), -1, describe_stats };
-
-	visit_paths(manager, map, add, &listing);
-	return listing.array;
+	return list(manager, map, -1, describe_stats);
 }
 
 /* ---- views for internal callers ---- */

@@ -391,6 +391,11 @@ void kernel_map_refresh_clients(struct plane *plane, uint32_t map_id)
 	dm_map_refresh_users(map);
 }
 
+void kernel_read_counters(struct plane *plane, uint32_t map_id)
+{
+	dm_maps_read_counters(plane->kernel_maps, map_id);
+}
+
 bool kernel_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out)
 {

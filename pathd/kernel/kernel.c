@@ -176,6 +176,7 @@ static const struct plane_host_ops host_ops = {
 	.lun_device_name = kernel_lun_device_name,
 	.lun_udev_serial = kernel_lun_udev_serial,
 	.map_device = kernel_map_device,
+	.read_counters = kernel_read_counters,
 	.map_ready = kernel_map_ready,
 };
 

@@ -315,6 +315,7 @@ void kernel_lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
 bool kernel_lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_map_refresh_clients(struct plane *plane, uint32_t map_id);
+void kernel_read_counters(struct plane *plane, uint32_t map_id);
 bool kernel_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out);
 bool kernel_map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,

@@ -166,6 +166,8 @@ void dm_maps_hold(struct dm_maps *maps, bool held);
 bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out);
 bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t path_id,
 			struct plane_path_stats *out);
+/** Implements read_counters() of struct plane_host_ops. */
+void dm_maps_read_counters(struct dm_maps *maps, uint32_t map_id);
 /** Gets the map's device name, such as "dm-3", or "" while it has none. */
 void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32]);
 /**

@@ -4,30 +4,82 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/sysmacros.h>
 
+#include "base/array.h"
 #include "util/text-file.h"
 
+#define LINE_SIZE 512 /* a name and 19 numbers */
+
 /*
- * The file lists I/Os, merges, sectors and ms for reads, the same for writes, then I/Os in flight.
+ * The fields are I/Os, merges, sectors and ms for reads, the same for writes, I/Os in flight, two
+ * times, and the number of discards.
  */
+static struct block_stats parse(char *text)
+{
+	uint64_t fields[12];
+
+	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+		fields[i] = strtoull(text, &text, 10);
+	return (struct block_stats){
+		.reads = fields[0],
+		.sectors_read = fields[2],
+		.read_ms = fields[3],
+		.writes = fields[4],
+		.sectors_written = fields[6],
+		.write_ms = fields[7],
+		.inflight = (uint32_t)fields[8],
+		.others = fields[11],
+	};
+}
+
 void block_stats_read(dev_t device, struct block_stats *out)
 {
-	char path[64];
-	FILE *file;
+	char path[64], text[LINE_SIZE];
 
-	*out = (struct block_stats){ 0 };
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/stat", major(device), minor(device));
-	file = fopen(path, "re");
+	text_file_read(AT_FDCWD, path, text, sizeof(text));
+	*out = parse(text);
+}
+
+/* A line of /proc/diskstats has the major and minor number and the name before the fields. */
+static struct block_stats_row parse_row(char *text)
+{
+	const unsigned int major_number = (unsigned int)strtoul(text, &text, 10);
+	const unsigned int minor_number = (unsigned int)strtoul(text, &text, 10);
+
+	text += strspn(text, " ");
+	return (struct block_stats_row){ makedev(major_number, minor_number),
+					 parse(text + strcspn(text, " ")) };
+}
+
+struct block_stats_row *block_stats_read_all(size_t *count)
+{
+	char buffer[BUFSIZ]; /* stdio would read this file in pieces of 1 KiB */
+	FILE *file = fopen("/proc/diskstats", "re");
+	struct block_stats_row *rows = NULL;
+	size_t capacity = 0;
+	char line[LINE_SIZE];
+
+	*count = 0;
 	if (!file)
-		return;
-	if (fscanf(file,
-		   "%" SCNu64 " %*u %" SCNu64 " %" SCNu64 " %" SCNu64 " %*u %" SCNu64 " %" SCNu64
-		   " %" SCNu32 " %*u %*u %" SCNu64,
-		   &out->reads, &out->sectors_read, &out->read_ms, &out->writes,
-		   &out->sectors_written, &out->write_ms, &out->inflight, &out->others) < 7)
-		*out = (struct block_stats){ 0 };
+		return NULL;
+	setvbuf(file, buffer, _IOFBF, sizeof(buffer));
+	while (fgets(line, sizeof(line), file)) {
+		if (*count == capacity) {
+			struct block_stats_row *more;
+
+			capacity = capacity * 2 + 64;
+			more = reallocarray(rows, capacity, sizeof(*rows));
+			if (!more)
+				break;
+			rows = more;
+		}
+		rows[(*count)++] = parse_row(line);
+	}
 	fclose(file);
+	return rows;
 }
 
 uint32_t block_stats_writes_inflight(dev_t device)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Read the I/O statistics of a block device from sysfs.
- * Source: Linux Documentation/block/stat.rst.
+ * Read the I/O statistics of block devices.
+ * Source: Linux Documentation/block/stat.rst and Documentation/admin-guide/iostats.rst.
  */
 #pragma once
 
@@ -22,6 +22,20 @@ struct block_stats {
 
 /** Read the counters of @device. Sets all of them to zero if the device no longer exists. */
 void block_stats_read(dev_t device, struct block_stats *out);
+
+struct block_stats_row {
+	dev_t device;
+	struct block_stats stats;
+};
+
+/**
+ * block_stats_read_all - read the counters of all block devices from /proc/diskstats.
+ * @count: set to the number of rows
+ *
+ * Returns the rows in no particular order, or NULL if the file cannot be read. The caller frees
+ * them. For each device, this takes a fraction of the time of block_stats_read().
+ */
+struct block_stats_row *block_stats_read_all(size_t *count);
 
 /** Return the number of writes and discards in flight on @device; 0 if it no longer exists. */
 uint32_t block_stats_writes_inflight(dev_t device);

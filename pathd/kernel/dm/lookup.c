@@ -24,6 +24,13 @@ struct dm_map *dm_map_by_id(const struct dm_maps *maps, uint32_t map_id)
 	return NULL;
 }
 
+struct dm_map *dm_map_published(const struct dm_maps *maps, uint32_t map_id)
+{
+	struct dm_map *map = dm_map_by_id(maps, map_id);
+
+	return map && dm_map_is_published(map) ? map : NULL;
+}
+
 struct dm_map *dm_map_by_device(const struct dm_maps *maps, dev_t device)
 {
 	struct dm_map *map;

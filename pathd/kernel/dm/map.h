@@ -163,6 +163,12 @@ struct dm_sampler {
 	bool all_due;
 };
 
+/** Only counters.c uses this. */
+struct dm_counters {
+	uint64_t read_ms;   /* when the counters of all maps were last read */
+	size_t next_status; /* index of the first map whose status the next such query reads */
+};
+
 struct dm_maps {
 	const struct dm_maps_events *events;
 	void *owner;
@@ -186,6 +192,7 @@ struct dm_maps {
 	int control_fd;        /* shared by all pools */
 	struct dm_watch *watch;
 	struct dm_sampler sampler;
+	struct dm_counters counters;
 };
 
 /* lookup.c */
@@ -202,6 +209,8 @@ struct kernel_path *dm_path_of_lun(const struct dm_maps *maps, uint32_t session_
 				   const struct kernel_path *before);
 struct dm_map *dm_map_by_handle(const struct dm_maps *maps, uint32_t handle);
 struct dm_map *dm_map_by_id(const struct dm_maps *maps, uint32_t map_id);
+/** Like dm_map_by_id(), but returns NULL if the map is not published yet. */
+struct dm_map *dm_map_published(const struct dm_maps *maps, uint32_t map_id);
 /** Find a map by the number of its own dm device. */
 struct dm_map *dm_map_by_device(const struct dm_maps *maps, dev_t device);
 /** Find a map by UUID. If there are several, prefer the one that is not being removed. */

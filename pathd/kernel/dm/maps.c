@@ -19,7 +19,6 @@
 #define CLOSE_WAIT_MS 1000
 /* Our own limit: udev has removed a stale node by then, unless it has a backlog of events. */
 #define OLD_NODE_MS 10000
-#define STATS_AGE_MS 500 /* a query rereads counters that are this old */
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *userdata)
 {
@@ -35,13 +34,6 @@ static int attach(struct dm_map *map, const char *uuid, struct fault *fault)
 	if (result == 0)
 		dm_map_set_uuid(map, uuid, ++map->maps->last_handle);
 	return result;
-}
-
-static struct dm_map *published_map(const struct dm_maps *maps, uint32_t map_id)
-{
-	struct dm_map *map = dm_map_by_id(maps, map_id);
-
-	return map && dm_map_is_published(map) ? map : NULL;
 }
 
 /* ---- pre-existing maps ---- */
@@ -453,68 +445,9 @@ int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, 
 						     : -ENOENT;
 }
 
-/* ---- counters ---- */
-
-static void refresh(struct dm_map *map)
-{
-	if (!map->kernel.device.exists || map->work.want_stats ||
-	    dm_maps_now_ms(map->maps) < map->kernel.stats_at_ms + STATS_AGE_MS)
-		return;
-	map->work.want_stats = true;
-	dm_map_update(map);
-}
-
-bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out)
-{
-	struct dm_map *map = published_map(maps, map_id);
-	const struct block_stats *stats;
-
-	if (!map)
-		return false;
-	refresh(map);
-	stats = &map->kernel.stats;
-	*out = (struct plane_map_stats){
-		.clients = map->kernel.users,
-		.inflight = stats->inflight,
-		.queued = map->outage.no_path ? stats->inflight : 0,
-		.ios = stats->reads + stats->writes + stats->others,
-	};
-	for (size_t i = 0; i < map->path_count; i++)
-		out->retries += map->paths[i].history.fail_count;
-	return true;
-}
-
-bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t path_id,
-			struct plane_path_stats *out)
-{
-	struct dm_map *map = published_map(maps, map_id);
-	const struct kernel_path *path;
-	const struct block_stats *stats;
-
-	if (!map)
-		return false;
-	refresh(map);
-	path = dm_map_path(map, path_id);
-	if (!path || !path->listed)
-		return false;
-	stats = &path->history.stats;
-	*out = (struct plane_path_stats){
-		.inflight = stats->inflight,
-		.reads = stats->reads,
-		.writes = stats->writes,
-		.other_commands = stats->others,
-		.bytes_read = stats->sectors_read * 512,
-		.bytes_written = stats->sectors_written * 512,
-		.waited_us = (stats->read_ms + stats->write_ms) * 1000,
-		.errors = path->history.fail_count,
-		.retries = path->history.fail_count,
-	};
-	return true;
-}
-
 void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32])
 {
-	const struct dm_map *map = published_map(maps, map_id);
+	const struct dm_map *map = dm_map_published(maps, map_id);
 
 	name[0] = '\0';
 	if (map && map->kernel.device.exists)
@@ -580,7 +513,7 @@ static bool awaits_path(const struct dm_map *map)
 
 bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
 {
-	const struct dm_map *map = published_map(maps, map_id);
+	const struct dm_map *map = dm_map_published(maps, map_id);
 	char path[DM_NAME_MAX + 16];
 	struct stat node;
 

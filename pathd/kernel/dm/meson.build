@@ -18,6 +18,7 @@ dm_maps_lib = static_library(
   files(
     'block-stats.c',
     'control.c',
+    'counters.c',
     'device.c',
     'holder.c',
     'job.c',

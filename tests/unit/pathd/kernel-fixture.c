@@ -533,6 +533,10 @@ void dm_map_refresh_users(struct dm_map *map)
 	note("look at %u and %zu others; ", map->map_id, map->other_count);
 }
 
+void dm_maps_read_counters(struct dm_maps *maps, uint32_t map_id)
+{
+}
+
 bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out)
 {
 	return false;

@@ -321,6 +321,10 @@ static void lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t l
 	snprintf(text, 264, "%s", the_fixture->kernel.udev_identity);
 }
 
+static void read_counters(struct plane *plane, uint32_t map_id)
+{
+}
+
 static void map_device(struct plane *plane, uint32_t map_id, char name[32])
 {
 	name[0] = '\0';
@@ -517,6 +521,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.lun_device_name = lun_device_name;
 	fixture->host.lun_udev_serial = lun_udev_serial;
 	fixture->host.map_device = map_device;
+	fixture->host.read_counters = read_counters;
 	fixture->host.map_ready = map_ready;
 	fixture->host.map_ready_ms = 4000;
 	fixture->ops.map_remove = kernel_map_remove;

@@ -47,6 +47,8 @@ static struct {
 	unsigned int used;             /* minor that is used directly, bypassing the map, or 0 */
 	unsigned int hidden;           /* minor with an unidentifiable exclusive user, or 0 */
 	unsigned int mapped;           /* minor that another program's map holds, or 0 */
+	bool any_uuid;                 /* every map exists, and has ->table */
+	unsigned int reads;            /* number of dm_read() calls */
 	atomic_bool busy;              /* loads and removals block while this is set */
 	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
@@ -189,7 +191,8 @@ int dm_read(const char *uuid, struct device *out, struct dm_table **table, struc
 
 	pthread_mutex_lock(&kernel.lock);
 	*out = (struct device){ .device = makedev(254, 0) };
-	if (kernel.table && strcmp(uuid, kernel.uuid) == 0) {
+	kernel.reads++;
+	if (kernel.table && (kernel.any_uuid || strcmp(uuid, kernel.uuid) == 0)) {
 		out->exists = true;
 		snprintf(out->name, sizeof(out->name), "%s", kernel.name);
 		*table = copy_table(kernel.table);
@@ -206,6 +209,17 @@ static struct block_stats counters; /* of every device */
 void block_stats_read(dev_t device, struct block_stats *out)
 {
 	*out = counters;
+}
+
+/* Lists only 8:1, with one more read than block_stats_read() reports. */
+struct block_stats_row *block_stats_read_all(size_t *count)
+{
+	struct block_stats_row *row = malloc(sizeof(*row));
+
+	*row = (struct block_stats_row){ makedev(8, 1), counters };
+	row->stats.reads++;
+	*count = 1;
+	return row;
 }
 
 uint32_t block_stats_writes_inflight(dev_t device)
@@ -356,6 +370,7 @@ static int set_up(void **state)
 	struct fault fault = { 0 };
 
 	kernel.log[0] = '\0';
+	kernel.any_uuid = false;
 	kernel.used = 0;
 	kernel.mapped = 0;
 	memset(kernel.disks, 0, sizeof(kernel.disks));
@@ -981,6 +996,58 @@ static void map_reports_io_only_if_it_has_completed_requests(void **state)
 	}
 }
 
+static uint64_t reads_of_path(uint32_t path_id)
+{
+	struct plane_path_stats stats;
+
+	assert_true(dm_maps_path_stats(maps, 1, path_id, &stats));
+	return stats.reads;
+}
+
+static void query_returns_current_counters(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	counters.reads = 10;
+	dm_maps_read_counters(maps, 1);
+	assert_int_equal(reads_of_path(1), 10);
+	counters.reads = 20;
+	dm_maps_read_counters(maps, PLANE_ALL_MAPS);
+	assert_int_equal(reads_of_path(1), 21);
+	assert_int_equal(reads_of_path(2), 20);
+}
+
+/* Queries the maps 1 to @count after @pause_ms. Returns the number of status jobs that it caused. */
+static unsigned int query_all_maps(uint32_t count, uint32_t pause_ms)
+{
+	struct plane_map_stats stats;
+
+	run(pause_ms);
+	kernel.reads = 0;
+	dm_maps_read_counters(maps, PLANE_ALL_MAPS);
+	for (uint32_t id = 1; id <= count; id++)
+		assert_true(dm_maps_stats(maps, id, &stats));
+	run(QUIET_MS);
+	return kernel.reads;
+}
+
+static void polling_reads_the_status_of_a_few_maps_at_a_time(void **state)
+{
+	kernel.any_uuid = true;
+	for (uint32_t id = 1; id <= 20; id++) {
+		char identity[16];
+
+		snprintf(identity, sizeof(identity), "wwid%u", id);
+		publish_as(id, identity, "A");
+		run(QUIET_MS);
+	}
+	assert_int_equal(query_all_maps(20, 1000), 20);
+	assert_int_equal(query_all_maps(20, 1000), 8);
+	assert_int_equal(query_all_maps(20, 1000), 4);
+	assert_int_equal(query_all_maps(20, 1000), 8);
+	assert_int_equal(query_all_maps(20, 60000), 20);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -1022,6 +1089,8 @@ int main(void)
 		TEST(timeout_extended_right_after_expiry_restores_queueing),
 		TEST(fence_during_timeout_leaves_queueing_off),
 		TEST(map_reports_io_only_if_it_has_completed_requests),
+		TEST(query_returns_current_counters),
+		TEST(polling_reads_the_status_of_a_few_maps_at_a_time),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
 
