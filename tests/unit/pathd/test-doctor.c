@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Tests every line of the `pathctl doctor` report, using fake root directories. */
+#include <json-c/json.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +19,9 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "lib/json.h"
 #include "pathctl/command.h"
+#include "pathctl/context.h"
 #include "pathctl/doctor/doctor.h"
 #include "config/config.h"
 
@@ -816,6 +819,60 @@ static void long_list_is_truncated_with_ellipsis(void **state)
 	assert_string_equal(list, "one, two, …");
 }
 
+/* ---- pings ---- */
+
+#define PING_COUNT 3
+#define REMOTE_SESSION(address) "{\"address\":\"" address "\",\"interface\":\"eth9\"}"
+
+/* Replies to the pings only when all have arrived, in reverse order. The second finds a mismatch. */
+static void *serve_pings(void *owner)
+{
+	const struct daemon *daemon = owner;
+	int fds[PING_COUNT];
+
+	for (size_t i = 0; i < PING_COUNT; i++)
+		fds[i] = accept(daemon->listener, NULL, NULL);
+	for (size_t i = PING_COUNT; i-- > 0;) {
+		const char *reply = i == 1 ? "{\"parameters\":{\"lost_segment_bytes\":8948}}"
+					   : "{\"error\":\"org.pathd.TimedOut\"}";
+		char byte = 1;
+
+		while (byte != '\0' && recv(fds[i], &byte, 1, 0) == 1)
+			;
+		send(fds[i], reply, strlen(reply) + 1, MSG_NOSIGNAL);
+		close(fds[i]);
+	}
+	return NULL;
+}
+
+static void portals_are_pinged_concurrently(void **state)
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	struct context context = { .socket_path = address.sun_path, .timeout_s = 20 };
+	struct doctor doctor = {
+		.context = &context,
+		.root = "",
+		.findings = json_object_new_array(),
+		.sessions = json_tokener_parse(
+			"{\"sessions\":[" REMOTE_SESSION("192.0.2.1:3260") "," REMOTE_SESSION(
+				"192.0.2.2:3260") "," REMOTE_SESSION("192.0.2.3:3260") "]}"),
+	};
+	struct daemon daemon = { .listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0) };
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/pathd.sock", (char *)*state);
+	assert_int_equal(bind(daemon.listener, (struct sockaddr *)&address, sizeof(address)), 0);
+	assert_int_equal(listen(daemon.listener, PING_COUNT), 0);
+	assert_int_equal(pthread_create(&daemon.thread, NULL, serve_pings, &daemon), 0);
+	for (const struct check *each = network_checks; each->run; each++)
+		each->run(&doctor);
+	daemon_stop(&daemon);
+	assert_int_equal(json_object_array_length(doctor.findings), 1);
+	assert_string_equal(text_of(json_object_array_get_idx(doctor.findings, 0), "what"),
+			    "192.0.2.2:3260");
+	json_object_put(doctor.findings);
+	json_object_put(doctor.sessions);
+}
+
 #define ROOT_TEST(function) cmocka_unit_test_setup_teardown(function, make_root, remove_root)
 
 int main(void)
@@ -837,6 +894,7 @@ int main(void)
 		ROOT_TEST(unsuitable_timeouts_and_queueing_are_reported),
 		ROOT_TEST(wrong_permissions_and_udev_rules_are_reported),
 		ROOT_TEST(indented_configuration_is_read_like_the_daemon),
+		ROOT_TEST(portals_are_pinged_concurrently),
 		cmocka_unit_test(default_settings_match_daemon),
 		cmocka_unit_test(long_list_is_truncated_with_ellipsis),
 	};

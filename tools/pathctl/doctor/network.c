@@ -6,16 +6,20 @@
 #include <json-c/json.h>
 #include <net/if.h>
 #include <string.h>
+#include <time.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 
 #include "pathctl/context.h"
 #include "doctor.h"
+#include "lib/client.h"
 #include "lib/json.h"
 #include "lib/varlink-client.h"
 
 #define DEPTH_MAX 4       /* a VLAN on a bridge on a VLAN of a bond */
 #define ROUTE_GATEWAY 0x2 /* RTF_GATEWAY in linux/route.h */
+#define PINGS_MAX 32      /* concurrent; a quarter of the connections that the daemon accepts */
 
 /* ---- the NICs underneath an interface ---- */
 
@@ -250,33 +254,79 @@ static bool is_first_on_route(const struct doctor *doctor, size_t index)
 	return true;
 }
 
-static void check_mtu(struct doctor *doctor)
+/* A PingPortal call. Each needs a connection, because the daemon handles its calls in sequence. */
+struct ping {
+	struct json_object *session;
+	struct client *client; /* NULL if the call could not be sent */
+};
+
+static struct ping start_ping(const struct context *context, struct json_object *session)
 {
-	const size_t count = is_live_host(doctor) ? length_of(doctor->sessions, "sessions") : 0;
+	struct json_object *parameters = json_object_new_object();
+	struct ping ping = { .session = session };
+	struct fault fault = { 0 };
 
-	for (size_t i = 0; i < count; i++) {
-		struct json_object *session = element_of(doctor->sessions, "sessions", i);
-		struct json_object *parameters, *reply;
+	json_add_text(parameters, "portal", text_of(session, "address"));
+	if (*text_of(session, "from"))
+		json_add_text(parameters, "from", text_of(session, "from"));
+	if (pathd_call_start(context->socket_path, "PingPortal", parameters,
+			     (int)context->timeout_s * 1000, &ping.client, &fault) < 0)
+		client_close(take(ping.client));
+	return ping;
+}
 
-		if (!has_remote_peer(session) || !is_first_on_route(doctor, i))
-			continue;
-		parameters = json_object_new_object();
-		json_add_text(parameters, "portal", text_of(session, "address"));
-		if (*text_of(session, "from"))
-			json_add_text(parameters, "from", text_of(session, "from"));
-		reply = call_quietly(doctor->context, "PingPortal", parameters);
-		if (!reply) /* a late reply would be mistaken for that of the next portal */
-			client_close(take(doctor->context->client));
-		else if (has(reply, "lost_segment_bytes"))
+static int64_t now_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+static void finish_pings(struct doctor *doctor, const struct ping *pings, size_t count)
+{
+	const int64_t deadline_ms = now_ms() + (int64_t)doctor->context->timeout_s * 1000;
+
+	for (const struct ping *ping = pings; ping < pings + count; ping++) {
+		const int64_t left_ms = deadline_ms - now_ms();
+		struct json_object *reply = NULL, *result;
+		struct fault fault = { 0 };
+
+		if (ping->client)
+			client_receive(ping->client, (int)MAX_OF(left_ms, 0), &reply, &fault);
+		result = member_of(reply, "parameters");
+		if (has(result, "lost_segment_bytes"))
 			add_finding(
-				doctor, LEVEL_PROBLEM, text_of(session, "address"),
+				doctor, LEVEL_PROBLEM, text_of(ping->session, "address"),
 				"set the same MTU on this host, the target and every switch port "
 				"between them",
 				"MTU mismatch: TCP segments of %lld bytes from %s do not reach this portal",
-				(long long)number_of(reply, "lost_segment_bytes"),
-				text_of(session, "interface"));
+				(long long)number_of(result, "lost_segment_bytes"),
+				text_of(ping->session, "interface"));
 		json_object_put(reply);
+		client_close(ping->client);
 	}
+}
+
+/* The pings run concurrently, because each one over a failing connection waits for a timeout. */
+static void check_mtu(struct doctor *doctor)
+{
+	const size_t count = is_live_host(doctor) ? length_of(doctor->sessions, "sessions") : 0;
+	struct ping pings[PINGS_MAX];
+	size_t started = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *session = element_of(doctor->sessions, "sessions", i);
+
+		if (!has_remote_peer(session) || !is_first_on_route(doctor, i))
+			continue;
+		pings[started++] = start_ping(doctor->context, session);
+		if (started == PINGS_MAX) {
+			finish_pings(doctor, pings, started);
+			started = 0;
+		}
+	}
+	finish_pings(doctor, pings, started);
 }
 
 const struct check network_checks[] = {
