@@ -102,6 +102,7 @@ extern const struct noun noun_scsi;
 extern const struct noun noun_node;
 extern const struct noun noun_chap;
 extern const struct noun noun_stats;
+extern const struct noun noun_top;
 extern const struct noun noun_events;
 extern const struct noun noun_reload;
 extern const struct noun noun_doctor;

@@ -9,7 +9,7 @@
 
 #define WIDTH 80
 #define COLUMN 28         /* width of the left column in lists of subcommands and options */
-#define GROUP_NOUNS_MAX 8 /* including the terminating NULL */
+#define GROUP_NOUNS_MAX 9 /* including the terminating NULL */
 
 /* All nouns, grouped by task, in the order in which the help lists them. */
 static const struct group {
@@ -17,8 +17,8 @@ static const struct group {
 	const struct noun *nouns[GROUP_NOUNS_MAX];
 } groups[] = {
 	{ "Monitoring",
-	  { &noun_status, &noun_events, &noun_stats, &noun_doctor, &noun_ping, &noun_what_if,
-	    &noun_support } },
+	  { &noun_status, &noun_top, &noun_events, &noun_stats, &noun_doctor, &noun_ping,
+	    &noun_what_if, &noun_support } },
 	{ "Discovery", { &noun_portal, &noun_target, &noun_isns, &noun_adapter } },
 	{ "Sessions",
 	  { &noun_login, &noun_logout, &noun_rescan, &noun_session, &noun_connection,

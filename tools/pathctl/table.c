@@ -268,8 +268,7 @@ static char *format_cell(const struct column *column, const struct screen *scree
 
 /* ---- rows ---- */
 
-/* Whether @word is in the space-separated list @words, which may be NULL. */
-static bool is_among(const char *words, const char *word)
+bool is_among(const char *words, const char *word)
 {
 	const size_t length = strlen(word);
 

@@ -80,6 +80,9 @@ void table_print(const struct table *table, const struct screen *screen, struct 
 char *table_rows(const struct table *table, const struct screen *screen, struct json_object *reply,
 		 size_t indent);
 
+/** is_among - return true if @word is in the space-separated list @words, which may be NULL. */
+bool is_among(const char *words, const char *word);
+
 /* ---- cell formatters ---- */
 
 /** cell_state_name - return the row's state to print: with --output, the value of --json. */

@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <json-c/json.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+
+#include "lib/json.h"
+#include "pathctl/path-table.h"
+#include "pathctl/table.h"
+#include "sample.h"
+
+const char *const top_sort_names[TOP_SORT_COUNT] = {
+	"name", "iops", "throughput", "latency", "in-flight", "errors",
+};
+const char top_sort_keys[TOP_SORT_COUNT] = { 'n', 'i', 't', 'l', 'f', 'e' };
+
+static struct top_row *new_rows(size_t count)
+{
+	struct top_row *rows = calloc(count + 1, sizeof(*rows));
+
+	if (!rows)
+		abort();
+	return rows;
+}
+
+static int compare_numbers(int64_t a, int64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+static int compare_names(const void *a, const void *b)
+{
+	return strverscmp(((const struct top_row *)a)->name, ((const struct top_row *)b)->name);
+}
+
+/* ---- rates ---- */
+
+static struct top_io counters_of(struct json_object *path)
+{
+	struct json_object *stats = member_of(path, "stats");
+
+	return (struct top_io){
+		.ios = number_of(stats, "reads") + number_of(stats, "writes"),
+		.bytes_read = number_of(stats, "bytes_read"),
+		.bytes_written = number_of(stats, "bytes_written"),
+		.waited_us = number_of(stats, "waited_us"),
+	};
+}
+
+static void measure(struct top_row *path, struct json_object *before)
+{
+	const struct top_io now = counters_of(path->object), old = counters_of(before);
+	const struct top_io io = { now.ios - old.ios, now.bytes_read - old.bytes_read,
+				   now.bytes_written - old.bytes_written,
+				   now.waited_us - old.waited_us };
+
+	/* The counters start again if the path is recreated, or gets another disk. */
+	if (number_of(before, "id") != number_of(path->object, "id") || io.ios < 0 ||
+	    io.bytes_read < 0 || io.bytes_written < 0 || io.waited_us < 0)
+		return;
+	/* The counters of a disk read as zero while it is not in the map's table. */
+	if (old.ios == 0 && io.ios > 0 && !flag_of(before, "usable"))
+		return;
+	path->measured = true;
+	path->io = io;
+}
+
+static void measure_paths(struct top_sample *sample, const struct top_sample *previous)
+{
+	cleanup(freep) struct top_row *earlier = new_rows(previous->path_count);
+
+	if (!previous->status ||
+	    number_of(previous->status, "started_us") != number_of(sample->status, "started_us"))
+		return;
+	sample->elapsed_us = sample->time_us - previous->time_us;
+	memcpy(earlier, previous->paths, previous->path_count * sizeof(*earlier));
+	qsort(earlier, previous->path_count, sizeof(*earlier), compare_names);
+	for (size_t i = 0; i < sample->path_count; i++) {
+		const struct top_row *before = bsearch(&sample->paths[i], earlier,
+						       previous->path_count, sizeof(*earlier),
+						       compare_names);
+
+		if (before)
+			measure(&sample->paths[i], before->object);
+	}
+}
+
+static void add_io(struct top_row *sum, const struct top_row *row)
+{
+	sum->measured |= row->measured;
+	sum->io.ios += row->io.ios;
+	sum->io.bytes_read += row->io.bytes_read;
+	sum->io.bytes_written += row->io.bytes_written;
+	sum->io.waited_us += row->io.waited_us;
+}
+
+double top_rate(const struct top_sample *sample, int64_t count)
+{
+	return sample->elapsed_us ? (double)count * 1e6 / (double)sample->elapsed_us : 0;
+}
+
+int64_t top_latency_us(const struct top_row *row)
+{
+	return row->io.ios > 0 ? row->io.waited_us / row->io.ios : 0;
+}
+
+/* ---- rows ---- */
+
+static struct top_row row_of(struct json_object *object, const char *failed, const char *degraded)
+{
+	struct json_object *stats = member_of(object, "stats");
+	const char *state = text_of(object, "state");
+
+	return (struct top_row){
+		.object = object,
+		.name = text_of(object, "name"),
+		.state = state,
+		.health = is_among(failed, state)     ? TOP_FAILED
+			  : is_among(degraded, state) ? TOP_DEGRADED
+						      : TOP_HEALTHY,
+		.inflight = number_of(stats, "inflight"),
+		.held = number_of(stats, "queued"),
+		.errors = number_of(stats, "errors"),
+	};
+}
+
+/* GetStatus has the problems that the state of a map does not show, such as a stall. */
+static bool has_problem(struct json_object *status, const struct top_row *map)
+{
+	for (size_t i = 0; i < length_of(status, "problems"); i++) {
+		const char *what = text_of(element_of(status, "problems", i), "what");
+
+		if (strncmp(what, "map ", 4) == 0 && strcmp(what + 4, map->name) == 0)
+			return true;
+	}
+	return number_of(member_of(map->object, "stats"), "stalled") > 0;
+}
+
+static const char *map_name_of(const struct top_row *path)
+{
+	return text_of(path->object, "map");
+}
+
+static int compare_map_names(const void *a, const void *b)
+{
+	return strcmp(map_name_of(a), map_name_of(b));
+}
+
+/* Paths without a map, and those of a map that is newer than the list of maps, get a new row. */
+static void assign_paths(struct top_sample *sample)
+{
+	const size_t listed = sample->map_count;
+
+	qsort(sample->maps, listed, sizeof(*sample->maps), compare_names);
+	qsort(sample->paths, sample->path_count, sizeof(*sample->paths), compare_map_names);
+	for (size_t i = 0; i < sample->path_count;) {
+		const struct top_row key = { .name = map_name_of(&sample->paths[i]), .state = "" };
+		struct top_row *map = bsearch(&key, sample->maps, listed, sizeof(key),
+					      compare_names);
+
+		if (!map) {
+			map = &sample->maps[sample->map_count++];
+			*map = key;
+		}
+		map->paths = &sample->paths[i];
+		for (; i < sample->path_count &&
+		       strcmp(map_name_of(&sample->paths[i]), map->name) == 0;
+		     i++) {
+			map->path_count++;
+			add_io(map, &sample->paths[i]);
+			if (sample->paths[i].health != TOP_HEALTHY && map->health == TOP_HEALTHY)
+				map->health = TOP_DEGRADED;
+		}
+		add_io(&sample->total, map);
+	}
+}
+
+void top_sample_build(struct top_sample *sample, const struct top_sample *previous)
+{
+	sample->path_count = length_of(sample->path_list, "paths");
+	sample->paths = new_rows(sample->path_count);
+	for (size_t i = 0; i < sample->path_count; i++)
+		sample->paths[i] = row_of(element_of(sample->path_list, "paths", i),
+					  PATH_STATES_FAILED, PATH_STATES_DEGRADED);
+	measure_paths(sample, previous);
+
+	sample->map_count = length_of(sample->map_list, "maps");
+	sample->maps = new_rows(sample->map_count + sample->path_count);
+	for (size_t i = 0; i < sample->map_count; i++) {
+		struct top_row *map = &sample->maps[i];
+
+		*map = row_of(element_of(sample->map_list, "maps", i), "queueing failing",
+			      "degraded new");
+		if (map->health == TOP_HEALTHY && has_problem(sample->status, map))
+			map->health = TOP_DEGRADED;
+	}
+	assign_paths(sample);
+}
+
+void top_sample_free(struct top_sample *sample)
+{
+	json_object_put(sample->status);
+	json_object_put(sample->map_list);
+	json_object_put(sample->path_list);
+	free(sample->maps);
+	free(sample->paths);
+	*sample = (struct top_sample){ 0 };
+}
+
+void top_path_reason(const struct top_row *path, char *out, size_t size)
+{
+	const char *error = text_of(path->object, "session_error");
+	size_t length = 0;
+
+	*out = '\0';
+	if (path->health != TOP_HEALTHY) {
+		snprintf(out, size, "%s", *error ? error : text_of(path->object, "reason"));
+		/* A path that waits for its reservation key has passed all other checks. */
+		if (*out && strcmp(out, "healthy") != 0)
+			return;
+		*out = '\0';
+	} else if (strcmp(path->state, "standby") == 0) {
+		return;
+	}
+	for (size_t i = 0; i < length_of(path->object, "holds") && length < size; i++)
+		length += (size_t)snprintf(out + length, size - length, "%s%s",
+					   i > 0 ? ", " : "held: ",
+					   json_object_get_string(
+						   element_of(path->object, "holds", i)));
+}
+
+/* ---- sorting ---- */
+
+struct order {
+	enum top_sort sort;
+	bool reverse;
+};
+
+static int64_t sort_value(const struct top_row *row, enum top_sort sort)
+{
+	int64_t errors = row->errors;
+
+	switch (sort) {
+	case TOP_SORT_IOPS:
+		return row->io.ios;
+	case TOP_SORT_THROUGHPUT:
+		return row->io.bytes_read + row->io.bytes_written;
+	case TOP_SORT_LATENCY:
+		return top_latency_us(row);
+	case TOP_SORT_IN_FLIGHT:
+		return row->inflight;
+	case TOP_SORT_ERRORS:
+		/* A failover hides the errors of a path from the clients of the map. */
+		for (size_t i = 0; i < row->path_count; i++)
+			errors += row->paths[i].errors;
+		return errors;
+	case TOP_SORT_NAME:
+	case TOP_SORT_COUNT:
+		break;
+	}
+	return 0;
+}
+
+static int compare_rows(const void *first, const void *second, void *owner)
+{
+	const struct top_row *a = first, *b = second;
+	const struct order *order = owner;
+	int result;
+
+	if (a->health != b->health)
+		return compare_numbers(b->health, a->health);
+	result = compare_numbers(sort_value(b, order->sort), sort_value(a, order->sort));
+	if (result == 0)
+		result = compare_names(a, b);
+	return order->reverse ? -result : result;
+}
+
+void top_sample_sort(struct top_sample *sample, enum top_sort sort, bool reverse)
+{
+	struct order order = { sort, reverse };
+
+	if (!sample->status)
+		return;
+	qsort_r(sample->maps, sample->map_count, sizeof(*sample->maps), compare_rows, &order);
+	for (size_t i = 0; i < sample->map_count; i++)
+		if (sample->maps[i].paths)
+			qsort_r(sample->maps[i].paths, sample->maps[i].path_count,
+				sizeof(*sample->paths), compare_rows, &order);
+}

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* One sample of `pathctl top`: a row for each map and path, with rates since the previous sample. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct json_object;
+
+/** In ascending order of severity. */
+enum top_health { TOP_HEALTHY, TOP_DEGRADED, TOP_FAILED };
+
+enum top_sort {
+	TOP_SORT_NAME,
+	TOP_SORT_IOPS,
+	TOP_SORT_THROUGHPUT,
+	TOP_SORT_LATENCY,
+	TOP_SORT_IN_FLIGHT,
+	TOP_SORT_ERRORS,
+	TOP_SORT_COUNT,
+};
+
+/** The values of --sort, and the keys that select them. */
+extern const char *const top_sort_names[TOP_SORT_COUNT];
+extern const char top_sort_keys[TOP_SORT_COUNT];
+
+/** Completed reads and writes. */
+struct top_io {
+	int64_t ios;
+	int64_t bytes_read;
+	int64_t bytes_written;
+	int64_t waited_us;
+};
+
+/** A map or a path. The strings belong to the replies in the sample. */
+struct top_row {
+	struct json_object *object; /* the Map or Path; NULL for the paths that are in no map */
+	const char *name;
+	const char *state;
+	enum top_health health;
+	bool measured;    /* false if there are no earlier counters to compare with */
+	struct top_io io; /* since the previous sample; of a map, the sum of its paths */
+	int64_t inflight;
+	int64_t held;          /* only maps hold requests */
+	int64_t errors;        /* since the object was created */
+	struct top_row *paths; /* of a map */
+	size_t path_count;
+};
+
+struct top_sample {
+	struct json_object *status; /* reply of GetStatus; NULL if there is no sample */
+	struct json_object *map_list;
+	struct json_object *path_list;
+	uint64_t time_us;    /* CLOCK_MONOTONIC */
+	uint64_t elapsed_us; /* since the previous sample; 0 if there is none */
+	struct top_row total;
+	struct top_row *maps;
+	size_t map_count;
+	struct top_row *paths;
+	size_t path_count;
+};
+
+/**
+ * top_sample_build - create the rows from ->status, ->map_list, ->path_list and ->time_us.
+ * @previous: may be zeroed
+ */
+void top_sample_build(struct top_sample *sample, const struct top_sample *previous);
+
+/** top_sample_free - release the rows and the replies, and zero @sample. */
+void top_sample_free(struct top_sample *sample);
+
+/** top_sample_sort - sort the maps, and the paths of each. Problems always come first. */
+void top_sample_sort(struct top_sample *sample, enum top_sort sort, bool reverse);
+
+/** top_rate - convert a member of struct top_io to a rate per second. */
+double top_rate(const struct top_sample *sample, int64_t count);
+
+/** top_latency_us - return the mean latency, or 0 if no request has completed. */
+int64_t top_latency_us(const struct top_row *row);
+
+/** top_path_reason - explain why a path has a problem or handles no I/O; "" if there is neither. */
+void top_path_reason(const struct top_row *path, char *out, size_t size);

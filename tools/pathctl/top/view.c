@@ -1,0 +1,443 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/utf8.h"
+#include "pathd/state-names.h"
+
+#include "lib/json.h"
+#include "lib/text.h"
+#include "pathctl/context.h"
+#include "terminal.h"
+#include "view.h"
+
+#define TEXT_SIZE 1024
+#define VALUES_FORMAT " %-12s %5s %5s %5s %7s %6s %4s %6s"
+#define VALUES_WIDTH 58U
+#define LABEL_WIDTH_MIN 10
+#define REASON_INDENT 4
+
+/* Parameters of SGR. The text always shows what a colour shows. */
+#define STYLE_PLAIN ""
+#define STYLE_BOLD "1"
+#define STYLE_BAR "7"
+static const char *const health_styles[] = {
+	[TOP_HEALTHY] = STYLE_PLAIN,
+	[TOP_DEGRADED] = "33",
+	[TOP_FAILED] = "31",
+};
+
+/* Counts lines, and prints those from ->first to before ->end. With ->end 0, it only counts. */
+struct area {
+	const struct screen *screen;
+	size_t width;
+	size_t top; /* the line of the screen at which the area starts, from 0 */
+	size_t first;
+	size_t end;
+	size_t count;
+};
+
+/* ---- lines ---- */
+
+/* Returns the length in bytes of the first @width characters. */
+static size_t prefix_length(const char *text, size_t width)
+{
+	size_t length = 0;
+
+	for (; text[length] && width > 0; width--)
+		length += MAX_OF(utf8_printable(text + length), 1U);
+	return length;
+}
+
+__attribute__((format(printf, 3, 4))) static void put_line(struct area *area, const char *style,
+							   const char *format, ...)
+{
+	const bool is_bar = strcmp(style, STYLE_BAR) == 0;
+	const size_t index = area->count++;
+	FILE *out = area->screen->out;
+	char text[TEXT_SIZE];
+	va_list arguments;
+
+	if (index < area->first || index >= area->end)
+		return;
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	text[prefix_length(text, area->width)] = '\0';
+	fprintf(out, "\033[%zuH\033[%sm", area->top + index - area->first + 1,
+		area->screen->colour || is_bar ? style : STYLE_PLAIN);
+	print_safe(out, text, area->screen->utf8);
+	if (is_bar)
+		fprintf(out, "%*s", (int)(area->width - text_width(text)), "");
+	/* In a full line, the cursor stays on the last character, which EL would erase. */
+	fputs(is_bar || text_width(text) == area->width ? "\033[m" : "\033[m\033[K", out);
+}
+
+/* Wraps @text at spaces. @first_indent applies to the first line and @indent to the others. */
+static void put_wrapped(struct area *area, const char *style, size_t first_indent, size_t indent,
+			const char *text)
+{
+	for (size_t margin = first_indent; *text; margin = indent) {
+		size_t length = prefix_length(text, MAX_OF(area->width, margin + 1) - margin);
+		const char *space = text[length] ? memrchr(text, ' ', length + 1) : NULL;
+
+		if (space && space > text)
+			length = (size_t)(space - text);
+		put_line(area, style, "%*s%.*s", (int)margin, "", (int)length, text);
+		text += length + strspn(text + length, " ");
+	}
+}
+
+static void fill(struct area *area)
+{
+	while (area->count < area->end)
+		put_line(area, STYLE_PLAIN, "%s", "");
+}
+
+/* ---- numbers ---- */
+
+struct number {
+	char text[24];
+};
+
+/* At most four characters, such as 9999, 12k or 3M. */
+static struct number format_count(double value)
+{
+	const char *prefix = " kMGTPE";
+	struct number number;
+
+	while (value >= (*prefix == ' ' ? 9999.5 : 999.5) && prefix[1]) {
+		value /= 1000;
+		prefix++;
+	}
+	snprintf(number.text, sizeof(number.text), "%.0f%.*s", value, *prefix != ' ', prefix);
+	return number;
+}
+
+/* At most five characters, such as 0, 512B, 4.0K or 1023M. */
+static struct number format_throughput(double bytes)
+{
+	const char *unit = "BKMGTPE";
+	struct number number = { "0" };
+
+	for (; bytes >= 1023.5 && unit[1]; unit++)
+		bytes /= 1024;
+	if (bytes > 0)
+		snprintf(number.text, sizeof(number.text), "%.*f%c", *unit != 'B' && bytes < 9.95,
+			 bytes, *unit);
+	return number;
+}
+
+static struct number format_latency(const struct top_row *row)
+{
+	const double ms = (double)top_latency_us(row) / 1000;
+	struct number number = { "-" };
+
+	if (row->io.ios > 0 && ms >= 9999.5)
+		snprintf(number.text, sizeof(number.text), "%.0fs", ms / 1000);
+	else if (row->io.ios > 0)
+		snprintf(number.text, sizeof(number.text), "%.*fms", (ms < 9.995) + (ms < 99.95),
+			 ms);
+	return number;
+}
+
+/* ---- the list ---- */
+
+static void format_map_label(const struct top_row *map, char *out, size_t size)
+{
+	snprintf(out, size, "%s", *map->name ? map->name : "(no map)");
+}
+
+/* The first column. */
+struct labels {
+	size_t width;
+	size_t details; /* number of path_details that are shown */
+};
+
+static const char *const path_details[] = { "device", "interface" };
+
+static void format_path_label(const struct top_row *path, size_t details, char *out, size_t size)
+{
+	const char *portal = text_of(path->object, "portal");
+	const char *port = strrchr(portal, ':');
+	const size_t length = port && strcmp(port, ":3260") == 0 ? (size_t)(port - portal)
+								 : strlen(portal);
+
+	snprintf(out, size, " %s%s%.*s", path->name, *portal ? " " : "", (int)length, portal);
+	/* On other transports than iSCSI, only the disk identifies the path. */
+	for (size_t i = 0; i < MAX_OF(details, (size_t) !*portal); i++) {
+		const char *detail = text_of(path->object, path_details[i]);
+
+		if (*detail)
+			snprintf(out + strlen(out), size - strlen(out), " %s", detail);
+	}
+}
+
+static size_t widest_path_label(const struct top_sample *sample, size_t details)
+{
+	size_t width = 0;
+	char label[256];
+
+	for (size_t i = 0; i < sample->path_count; i++) {
+		format_path_label(&sample->paths[i], details, label, sizeof(label));
+		width = MAX_OF(width, text_width(label));
+	}
+	return width;
+}
+
+static struct labels choose_labels(const struct top_sample *sample, size_t screen_width)
+{
+	const size_t most = MAX_OF(screen_width, VALUES_WIDTH + LABEL_WIDTH_MIN) - VALUES_WIDTH;
+	struct labels labels = { .details = ARRAY_SIZE(path_details) };
+
+	while ((labels.width = widest_path_label(sample, labels.details)) > most &&
+	       labels.details > 0)
+		labels.details--;
+	for (size_t i = 0; i < sample->map_count; i++)
+		labels.width = MAX_OF(labels.width, text_width(sample->maps[i].name));
+	labels.width = MAX_OF(labels.width, 80U - VALUES_WIDTH);
+	labels.width = MIN_OF(labels.width, most);
+	return labels;
+}
+
+/* Pads @label to @width. Names often differ only at their ends, so a long one loses its middle. */
+static void fit_label(const char *label, size_t width, char *out, size_t size)
+{
+	const size_t length = text_width(label);
+	const size_t head = (width - 1) / 2;
+
+	if (length <= width)
+		snprintf(out, size, "%s%*s", label, (int)(width - length), "");
+	else
+		snprintf(out, size, "%.*s~%s", (int)prefix_length(label, head), label,
+			 label + prefix_length(label, length - (width - 1 - head)));
+}
+
+static void put_row(struct area *area, const struct top_sample *sample, const struct top_row *row,
+		    bool is_map, const struct labels *labels)
+{
+	const struct number none = { "-" };
+	struct number iops = none, read = none, written = none;
+	const char *state = state_display_name(row->state);
+	char label[256], fitted[TEXT_SIZE / 2];
+
+	if (area->count < area->first || area->count >= area->end) {
+		area->count++;
+		return;
+	}
+	if (is_map)
+		format_map_label(row, label, sizeof(label));
+	else
+		format_path_label(row, labels->details, label, sizeof(label));
+	fit_label(label, labels->width, fitted, sizeof(fitted));
+	if (strcmp(state, "admin_failed") == 0)
+		state = "admin-failed";
+	if (row->measured) {
+		iops = format_count(top_rate(sample, row->io.ios));
+		read = format_throughput(top_rate(sample, row->io.bytes_read));
+		written = format_throughput(top_rate(sample, row->io.bytes_written));
+	}
+	put_line(area,
+		 is_map && row->health == TOP_HEALTHY ? STYLE_BOLD : health_styles[row->health],
+		 "%s" VALUES_FORMAT, fitted, state, iops.text, read.text, written.text,
+		 format_latency(row).text, format_count((double)row->inflight).text,
+		 is_map ? format_count((double)row->held).text : "",
+		 format_count((double)row->errors).text);
+}
+
+static void put_list(struct area *area, const struct top_view *view,
+		     const struct top_sample *sample, const struct labels *labels)
+{
+	char reason[512];
+
+	if (sample->map_count == 0)
+		put_wrapped(
+			area, STYLE_PLAIN, 0, 0,
+			"No maps. Run `pathctl portal add ADDRESS`, then `pathctl login TARGET`.");
+	for (size_t i = 0; i < sample->map_count; i++) {
+		const struct top_row *map = &sample->maps[i];
+
+		put_row(area, sample, map, true, labels);
+		for (size_t j = 0; j < map->path_count; j++) {
+			const struct top_row *path = &map->paths[j];
+
+			if (view->maps_only && path->health == TOP_HEALTHY)
+				continue;
+			put_row(area, sample, path, false, labels);
+			top_path_reason(path, reason, sizeof(reason));
+			put_wrapped(area, health_styles[path->health], REASON_INDENT, REASON_INDENT,
+				    reason);
+		}
+	}
+}
+
+/* ---- the summary and the problems ---- */
+
+static void put_summary(struct area *area, const struct top_sample *sample)
+{
+	struct json_object *counts = member_of(sample->status, "counts");
+	const char *state = text_of(sample->status, "state");
+	const struct top_io *io = &sample->total.io;
+	char time[48], rates[100] = "";
+
+	format_time((int64_t)area->screen->now_us, time, sizeof(time));
+	put_line(area,
+		 strcmp(state, "ok") == 0
+			 ? STYLE_BOLD
+			 : health_styles[strcmp(state, "failed") == 0 ? TOP_FAILED : TOP_DEGRADED],
+		 "%.8s  pathd: %s, %s data plane", strchr(time, ' ') + 1, state,
+		 text_of(sample->status, "plane"));
+	if (sample->total.measured)
+		snprintf(rates, sizeof(rates), "  IOPS %s  read %s/s  write %s/s",
+			 format_count(top_rate(sample, io->ios)).text,
+			 format_throughput(top_rate(sample, io->bytes_read)).text,
+			 format_throughput(top_rate(sample, io->bytes_written)).text);
+	put_line(area, STYLE_PLAIN,
+		 "maps %" PRId64 "/%" PRId64 " ok  paths %" PRId64 "/%" PRId64 " usable%s",
+		 number_of(counts, "maps_ok"), number_of(counts, "maps"),
+		 number_of(counts, "paths_usable"), number_of(counts, "paths"), rates);
+}
+
+static void put_problems(struct area *area, struct json_object *status, size_t count,
+			 bool with_hints)
+{
+	char text[TEXT_SIZE];
+
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *problem = element_of(status, "problems", i);
+
+		snprintf(text, sizeof(text), "! %s: %s", text_of(problem, "what"),
+			 text_of(problem, "reason"));
+		put_wrapped(area, health_styles[TOP_DEGRADED], 0, 2, text);
+		snprintf(text, sizeof(text), "hint: %s", text_of(problem, "hint"));
+		if (with_hints && *text_of(problem, "hint"))
+			put_wrapped(area, STYLE_PLAIN, 2, 2, text);
+	}
+	if (count < length_of(status, "problems"))
+		put_line(area, STYLE_PLAIN, "  There are more problems; run `pathctl status`.");
+}
+
+/* Omits the hints and then the last problems, until the rest fits into @lines. */
+static void put_fitting_problems(struct area *area, struct json_object *status, size_t lines)
+{
+	size_t count = length_of(status, "problems");
+	bool with_hints = true;
+
+	while (count > 0) {
+		struct area trial = { .screen = area->screen, .width = area->width };
+
+		put_problems(&trial, status, count, with_hints);
+		if (trial.count <= lines)
+			break;
+		count -= !with_hints;
+		with_hints = false;
+	}
+	put_problems(area, status, count, with_hints);
+}
+
+/* ---- the screen ---- */
+
+static struct area whole_screen(const struct top_view *view, const struct screen *screen)
+{
+	return (struct area){ .screen = screen, .width = view->width, .end = view->height - 1 };
+}
+
+static void put_footer(const struct top_view *view, const struct screen *screen, const char *text)
+{
+	struct area area = {
+		.screen = screen, .width = view->width, .top = view->height - 1, .end = 1
+	};
+
+	put_line(&area, STYLE_BAR, "%s", text);
+}
+
+void top_view_draw(struct top_view *view, const struct screen *screen,
+		   const struct top_sample *sample)
+{
+	const struct labels labels = choose_labels(sample, view->width);
+	struct area head = whole_screen(view, screen);
+	struct area list = { .screen = screen, .width = view->width };
+	char footer[160], position[64] = "";
+
+	put_summary(&head, sample);
+	put_fitting_problems(&head, sample->status, view->height / 3);
+	put_line(&head, STYLE_BAR, "%-*s" VALUES_FORMAT, (int)labels.width, "MAP/PATH", "STATE",
+		 "IOPS", "READ", "WRITE", "LATENCY", "FLIGHT", "HELD", "ERRORS");
+	view->page = head.end - MIN_OF(head.count, head.end);
+
+	put_list(&list, view, sample, &labels);
+	view->first = list.count > view->page ? MIN_OF(view->first, list.count - view->page) : 0;
+	if (list.count > view->page)
+		snprintf(position, sizeof(position), "  lines %zu-%zu/%zu", view->first + 1,
+			 view->first + view->page, list.count);
+	list.top = head.count;
+	list.first = view->first;
+	list.end = view->first + view->page;
+	list.count = 0;
+	put_list(&list, view, sample, &labels);
+	fill(&list);
+
+	snprintf(footer, sizeof(footer), "q quit  ? keys  sorted by %s%s%s%s",
+		 top_sort_names[view->sort], view->reverse ? ", reversed" : "",
+		 view->maps_only ? "  maps only" : "", position);
+	put_footer(view, screen, footer);
+}
+
+void top_view_draw_text(const struct top_view *view, const struct screen *screen, const char *text,
+			const char *footer)
+{
+	struct area area = whole_screen(view, screen);
+	char line[TEXT_SIZE];
+
+	while (*text) {
+		const size_t length = strcspn(text, "\n");
+
+		snprintf(line, sizeof(line), "%.*s", (int)length, text);
+		put_wrapped(&area, STYLE_PLAIN, 0, 2, length > 0 ? line : " ");
+		text += length + (text[length] == '\n');
+	}
+	fill(&area);
+	put_footer(view, screen, footer);
+}
+
+const char top_view_help[] =
+	"Keys\n"
+	"  n i t l f e  sort by name, IOPS, throughput, latency, in flight or errors\n"
+	"  r            reverse the order; problems always come first\n"
+	"  m            show only maps, and the paths that have a problem\n"
+	"  Up Down      scroll; also j, k, Page Up, Page Down, Space, Home and End\n"
+	"  q            quit\n"
+	"\n"
+	"Columns\n"
+	"  MAP/PATH     a map, or a path as SESSION:LUN with its portal\n"
+	"  IOPS         completed reads and writes per second\n"
+	"  READ, WRITE  bytes per second\n"
+	"  LATENCY      mean time of these reads and writes\n"
+	"  FLIGHT       requests in flight; of a map, including those that are held\n"
+	"  HELD         requests that wait for a path or for a write drain\n"
+	"  ERRORS       errors since the map or path was created\n";
+
+void top_view_on_key(struct top_view *view, int key)
+{
+	const char *sort = key < TERMINAL_TIMEOUT ? memchr(top_sort_keys, key, TOP_SORT_COUNT)
+						  : NULL;
+
+	if (sort)
+		view->sort = (enum top_sort)(sort - top_sort_keys);
+	view->reverse = key == 'r' ? !view->reverse : view->reverse && !sort;
+	view->maps_only ^= key == 'm';
+	if (sort || key == 'r' || key == 'm' || key == TERMINAL_HOME)
+		view->first = 0;
+	else if (key == TERMINAL_END)
+		view->first = SIZE_MAX / 2;
+	else if (key == TERMINAL_DOWN || key == 'j')
+		view->first++;
+	else if (key == TERMINAL_UP || key == 'k')
+		view->first -= view->first > 0;
+	else if (key == TERMINAL_PAGE_DOWN || key == ' ')
+		view->first += view->page;
+	else if (key == TERMINAL_PAGE_UP)
+		view->first -= MIN_OF(view->first, view->page);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The full-screen output of `pathctl top`. */
+#pragma once
+
+#include "sample.h"
+
+struct screen;
+
+/** What the user has selected with keys, and the size of the terminal. */
+struct top_view {
+	enum top_sort sort;
+	bool reverse;
+	bool maps_only; /* hide the paths that have no problem */
+	size_t first;   /* index of the first line of the list that is on the screen */
+	size_t page;    /* number of lines of the list that fit; set by top_view_draw() */
+	unsigned int width;
+	unsigned int height;
+};
+
+/** top_view_draw - draw the whole screen for a sorted @sample, and limit ->first to the list. */
+void top_view_draw(struct top_view *view, const struct screen *screen,
+		   const struct top_sample *sample);
+
+/** top_view_draw_text - draw a screen that has only the lines of @text and a @footer. */
+void top_view_draw_text(const struct top_view *view, const struct screen *screen, const char *text,
+			const char *footer);
+
+/** Describes the keys and the columns. */
+extern const char top_view_help[];
+
+/** top_view_on_key - apply a result of terminal_read_key(). Unknown keys are ignored. */
+void top_view_on_key(struct top_view *view, int key);
