@@ -185,6 +185,14 @@ install_data(
   install_dir : get_option('datadir') / 'bash-completion' / 'completions',
 )
 install_data(
+  'packaging/completion/_pathctl',
+  install_dir : get_option('datadir') / 'zsh' / 'site-functions',
+)
+install_data(
+  'packaging/completion/pathctl.fish',
+  install_dir : get_option('datadir') / 'fish' / 'vendor_completions.d',
+)
+install_data(
   'include/org.pathd.varlink',
   install_dir : get_option('datadir') / 'varlink',
 )

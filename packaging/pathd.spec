@@ -121,6 +121,8 @@ fi
 %config(noreplace) %{_sysconfdir}/pathd/pathd.conf
 %{_bindir}/pathctl
 %{_datadir}/bash-completion/completions/pathctl
+%{_datadir}/fish/vendor_completions.d/pathctl.fish
+%{_datadir}/zsh/site-functions/_pathctl
 %{_docdir}/pathd/CHANGELOG.md
 %{_docdir}/pathd/README.md
 %{_docdir}/pathd/architecture.md

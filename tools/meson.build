@@ -66,6 +66,7 @@ pathctl_lib = static_library(
     'pathctl/arguments.c',
     'pathctl/require.c',
     'pathctl/changeover.c',
+    'pathctl/complete.c',
     'pathctl/daemon-call.c',
     'pathctl/events.c',
     'pathctl/fields.c',

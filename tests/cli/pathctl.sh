@@ -90,7 +90,7 @@ compare "the man page lists every subcommand and option" "$missing"
 missing=''
 for option in $(grep -oE -- '--[a-z][a-z0-9-]*' <<<"$page" | sort -u); do
 	case $option in
-	--version | --list) continue ;;
+	--version | --list | --complete) continue ;;
 	esac
 	grep -qE -- " $option(=| |$)" <<<"$list" || missing+=" $option"
 done

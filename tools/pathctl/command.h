@@ -113,6 +113,9 @@ extern const struct noun noun_support;
 /** Options that every subcommand accepts. */
 extern const struct option_spec global_options[];
 
+/** noun_at - return noun number @index in the order of the help, or NULL after the last. */
+const struct noun *noun_at(size_t index);
+
 const struct noun *noun_find(const char *name);
 
 /**
@@ -162,10 +165,19 @@ void help_noun(FILE *out, const struct noun *noun);
 void help_verb(FILE *out, const struct noun *noun, const struct verb *verb);
 
 /**
- * help_list - print one line per subcommand with its options, for shell completion.
+ * help_list - print one line per subcommand with its options, for scripts.
  * @with_aliases: also print the former names of subcommands
  */
 void help_list(FILE *out, bool with_aliases);
+
+/**
+ * help_complete - print the candidates for the last of @words, for shell completion.
+ * @words: the command line up to the cursor, without the program's name
+ *
+ * Each line has a candidate, and may have a tab and a description after it. The line ":files" means
+ * that the word is a file name.
+ */
+void help_complete(FILE *out, const char *const *words, size_t count);
 
 /** pathctl_main - run pathctl and return its exit status. Called by main() and by the tests. */
 int pathctl_main(int argc, const char *const *argv, FILE *out, FILE *errors);

@@ -42,8 +42,7 @@ static const struct alias {
 	{ &noun_pr, "certificate", "fences", NULL },
 };
 
-/* Returns noun number @index, counted across all groups, or NULL after the last. */
-static const struct noun *noun_at(size_t index)
+const struct noun *noun_at(size_t index)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
 		for (const struct noun *const *noun = groups[i].nouns; *noun; noun++)

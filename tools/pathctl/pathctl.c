@@ -64,6 +64,10 @@ static enum status run_help(int argc, const char *const *argv, FILE *out, FILE *
 		help_list(out, argc > 1 && strcmp(argv[1], "--all") == 0);
 		return STATUS_DONE;
 	}
+	if (strcmp(argv[0], "--complete") == 0) {
+		help_complete(out, argv + 1, (size_t)argc - 1);
+		return STATUS_DONE;
+	}
 	noun = noun_find(argv[0]);
 	if (!noun)
 		return unknown_noun(errors, argv[0]);
