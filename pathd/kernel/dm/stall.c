@@ -120,8 +120,9 @@ static void sample_map(struct dm_map *map, uint64_t now_ms)
 	block_stats_read(map->kernel.device.device, &stats);
 	map->maps->sampler.devices++;
 	sample = sample_of(map->kernel.device.device, &stats, now_ms < stall->requeues_until_ms);
-	is_idle = stats.inflight == 0 && sample.completed == stall->all.last.completed &&
-		  sample.device == stall->all.last.device;
+	/* The first sample of a device only sets the baseline of its counters. */
+	is_idle = stats.inflight == 0 && (sample.completed == stall->all.last.completed ||
+					  sample.device != stall->all.last.device);
 	stalled[0] = add_sample(&round, &stall->all, &sample, 0);
 	stalled[1] = sample_writes(&round, map, &stats);
 	if (!is_idle) {

@@ -41,6 +41,13 @@ wait_state() { # STATES SECONDS: waits until all maps have these path states; se
 }
 resident() { awk '/VmRSS/ { print $2 }' "/proc/$drive_pid/status"; }
 cpu() { awk '{ print ($14 + $15) * 10 }' "/proc/$drive_pid/stat"; } # ms
+# The last round of stall sampling follows the last change by 2 ms for each map.
+is_at_rest() {
+	local from
+	from=$(cpu)
+	nap 3
+	[ $(($(cpu) - from)) -le 10 ]
+}
 within() { # NAME VALUE LIMIT UNIT
 	local limit=$3
 	if [ "$2" -le "$limit" ] 2>/dev/null; then ok "$1 ($2 $4)"; else not_ok "$1" "found $2 $4, at most $limit expected"; fi
@@ -54,7 +61,7 @@ made=$took
 check "device nodes are created without udev" test -b "/dev/mapper/lun$count"
 echo "maps created in $made ms, CPU $(cpu) ms, resident $before -> $(resident) kB" >&2
 within "memory used for 4096 paths" $(($(resident) - before)) 6000 kB
-nap 3
+check "the work that follows the creation comes to an end" wait_until 60 is_at_rest
 busy=$(cpu)
 nap 10
 within "CPU time in 10 idle seconds" $(($(cpu) - busy)) 50 ms

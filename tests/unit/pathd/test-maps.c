@@ -205,9 +205,11 @@ int dm_read(const char *uuid, struct device *out, struct dm_table **table, struc
 }
 
 static struct block_stats counters; /* of every device */
+static unsigned int disk_counter_reads;
 
 void block_stats_read(dev_t device, struct block_stats *out)
 {
+	disk_counter_reads += major(device) == 8;
 	*out = counters;
 }
 
@@ -1048,6 +1050,19 @@ static void polling_reads_the_status_of_a_few_maps_at_a_time(void **state)
 	assert_int_equal(query_all_maps(20, 60000), 20);
 }
 
+static void new_map_without_requests_does_not_read_disk_counters(void **state)
+{
+	disk_counter_reads = 0;
+	publish("AA");
+	expect("create ab; ", "AB");
+	run(1000);
+	assert_int_equal(disk_counter_reads, 0);
+	counters.inflight = 1;
+	dm_maps_sample_soon(maps);
+	run(1000);
+	assert_true(disk_counter_reads > 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -1091,6 +1106,7 @@ int main(void)
 		TEST(map_reports_io_only_if_it_has_completed_requests),
 		TEST(query_returns_current_counters),
 		TEST(polling_reads_the_status_of_a_few_maps_at_a_time),
+		TEST(new_map_without_requests_does_not_read_disk_counters),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
 
