@@ -73,11 +73,9 @@ static uint64_t ping_due_ms(const struct iscsi_session *session)
 	const struct iscsi_session_timers *timers = &session->timers;
 	uint32_t interval_ms = timers->nop_interval_ms;
 
-	/*
-	 * While a response is expected, ping early enough for the reply to beat the path timeout.
-	 */
 	if (session->activity.awaiting)
-		interval_ms = MIN_OF(interval_ms, timers->path_timeout_ms / 2);
+		interval_ms = MIN_OF(interval_ms,
+				     timers->path_timeout_ms / ISCSI_PING_DELAY_DIVISOR);
 	return inactive_since_ms(&session->activity) + interval_ms;
 }
 

@@ -39,12 +39,18 @@ struct iscsi_session;
 #define ISCSI_TIMEOUT_CLASSES 4
 #define ISCSI_DIRECT_BYTES_MIN 16384 /* from this size, a direct read is faster than a copy */
 
+/*
+ * A dead network shows only once TCP has unacknowledged data. If all commands were acknowledged,
+ * that is the ping, so its delay adds to the failover time. It is this fraction of path_timeout_ms.
+ */
+#define ISCSI_PING_DELAY_DIVISOR 10
+
 /** Timeouts of a session, in milliseconds. */
 struct iscsi_session_timers {
 	/** Determines when a ping is sent while a response is expected. 100 .. 600000. */
 	uint32_t path_timeout_ms;
 	/**
-	 * Send a ping after receiving nothing for this long, or after half of path_timeout_ms if
+	 * Send a ping after receiving nothing for this long, or after a tenth of path_timeout_ms if
 	 * that is shorter and tasks are outstanding. 1 .. 600000.
 	 */
 	uint32_t nop_interval_ms;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Applies the rules of iscsi-liveness.h to a link. TCP_INFO is read only after a response has been
- * awaited for half of path-timeout, so a working link costs no system calls.
+ * awaited for a tenth of path-timeout, so a working link costs no system calls.
  */
 #include "host/tcp.h"
 

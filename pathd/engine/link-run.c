@@ -367,9 +367,8 @@ static void publish_counters(const struct link *link)
 static uint64_t watch_liveness(struct worker *worker, struct link *link)
 {
 	const uint64_t since_ms = iscsi_session_waiting_since_ms(link->session);
-	const uint64_t first_ms = since_ms == UINT64_MAX
-					  ? UINT64_MAX
-					  : since_ms + link->timers.path_timeout_ms / 2;
+	const uint32_t delay_ms = link->timers.path_timeout_ms / ISCSI_PING_DELAY_DIVISOR;
+	const uint64_t first_ms = since_ms == UINT64_MAX ? UINT64_MAX : since_ms + delay_ms;
 
 	if (worker->clock.now_ms < first_ms) {
 		if (link->unresponsive)

@@ -105,11 +105,11 @@ static void outstanding_task_triggers_earlier_ping(void **state)
 
 	peer_flush(peer);
 	assert_int_equal(peer_tick(peer, 12000), 0);
-	assert_int_equal(deadline(peer), 12500);
-	assert_int_equal(peer_tick(peer, 12499), 0);
+	assert_int_equal(deadline(peer), 12100);
+	assert_int_equal(peer_tick(peer, 12099), 0);
 	peer_flush(peer);
 	assert_int_equal(peer_count(peer, ISCSI_OPCODE_NOP_OUT), 0);
-	assert_int_equal(peer_tick(peer, 12500), 0);
+	assert_int_equal(peer_tick(peer, 12100), 0);
 	peer_flush(peer);
 	assert_int_equal(peer_count(peer, ISCSI_OPCODE_NOP_OUT), 1);
 	/* A partial PDU also shows that the connection is alive. */
