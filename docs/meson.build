@@ -17,9 +17,10 @@ install_data(
   'comparison.svg', 'limits.md', 'microsoft.md', 'performance.md', 'testing.md', 'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )
+install_data('cockpit.png', install_dir : get_option('datadir') / 'doc' / 'pathd')
 install_data(
-  'howto/api.md', 'howto/cluster.md', 'howto/open-iscsi.md', 'howto/platforms.md',
-  'howto/virtual-machines.md', 'howto/windows.md',
+  'howto/api.md', 'howto/cluster.md', 'howto/cockpit.md', 'howto/open-iscsi.md',
+  'howto/platforms.md', 'howto/virtual-machines.md', 'howto/windows.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd' / 'howto',
 )
 install_data(

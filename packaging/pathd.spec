@@ -62,6 +62,16 @@ Requires:       kpartx
 %description initramfs
 A dracut module that adds pathd to the initramfs; see pathd-boot(7).
 
+%package -n cockpit-pathd
+Summary:        Cockpit page for pathd
+BuildArch:      noarch
+Requires:       %{name} = %{version}-%{release}
+Requires:       cockpit-bridge >= 266
+
+%description -n cockpit-pathd
+Adds the page "Storage paths" to the Cockpit web console. It shows the
+problems, maps and paths of pathd, and manages portals, logins and policies.
+
 %prep
 %autosetup
 
@@ -126,6 +136,7 @@ fi
 %{_docdir}/pathd/CHANGELOG.md
 %{_docdir}/pathd/README.md
 %{_docdir}/pathd/architecture.md
+%{_docdir}/pathd/cockpit.png
 %{_docdir}/pathd/comparison.svg
 %dir %{_docdir}/pathd/explanation
 %{_docdir}/pathd/explanation/data-loss.md
@@ -141,6 +152,7 @@ fi
 %dir %{_docdir}/pathd/howto
 %{_docdir}/pathd/howto/api.md
 %{_docdir}/pathd/howto/cluster.md
+%{_docdir}/pathd/howto/cockpit.md
 %{_docdir}/pathd/howto/open-iscsi.md
 %{_docdir}/pathd/howto/platforms.md
 %{_docdir}/pathd/howto/virtual-machines.md
@@ -212,6 +224,18 @@ fi
 %{dracut_modules}/90pathd/pathd-cmdline.sh
 %{dracut_modules}/90pathd/pathd-start.sh
 %{dracut_modules}/90pathd/pathd-stop.sh
+
+%files -n cockpit-pathd
+%dir %{_datadir}/cockpit/pathd
+%{_datadir}/cockpit/pathd/dialogs.js
+%{_datadir}/cockpit/pathd/dom.js
+%{_datadir}/cockpit/pathd/index.html
+%{_datadir}/cockpit/pathd/lists.js
+%{_datadir}/cockpit/pathd/main.js
+%{_datadir}/cockpit/pathd/manifest.json
+%{_datadir}/cockpit/pathd/overview.js
+%{_datadir}/cockpit/pathd/pathd.css
+%{_datadir}/cockpit/pathd/varlink.js
 
 %changelog
 * Mon Dec 21 2026 pathd maintainers <maintainers@pathd.invalid> - 0.1.0-1

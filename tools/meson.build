@@ -301,3 +301,17 @@ install_data(
   install_dir : get_option('libexecdir'),
   install_mode : 'rwxr-xr-x',
 )
+
+# The Cockpit page. It is installed as written, without a build step.
+install_data(
+  'cockpit/dialogs.js',
+  'cockpit/dom.js',
+  'cockpit/index.html',
+  'cockpit/lists.js',
+  'cockpit/main.js',
+  'cockpit/manifest.json',
+  'cockpit/overview.js',
+  'cockpit/pathd.css',
+  'cockpit/varlink.js',
+  install_dir : get_option('datadir') / 'cockpit' / 'pathd',
+)

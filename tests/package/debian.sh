@@ -57,6 +57,12 @@ equals "installing pathd-cluster enables no service" "$(find "$root/etc/systemd"
 install -m 755 debian/tests/first-session "$root/tmp"
 check "the autopkgtest first-session passes" in_root --net /tmp/first-session
 
+cp "$built"/cockpit-pathd_*.deb "$root/tmp"
+check "cockpit-pathd installs" in_root sh -c 'apt-get install -q -y --no-install-recommends /tmp/cockpit-pathd_*.deb'
+succeeds_with "Cockpit finds the page" '^pathd +Storage paths' in_root cockpit-bridge --packages
+check "cockpit-pathd contains every file of the page" diff -r tools/cockpit "$root/usr/share/cockpit/pathd"
+check "cockpit-pathd is purged" in_root dpkg -P cockpit-pathd
+
 # ---- maps of multipathd ----
 
 # Test how udev would handle such a map. The host's last disk stands in for it, because loop devices can

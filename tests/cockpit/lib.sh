@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Drives the Cockpit page in headless Chromium, through WebDriver and a real cockpit-ws. Source it after
+# targets.sh, in a script that runs under tests/lib/isolate: the page needs the socket /run/pathd/pathd.sock,
+# and cockpit-ws gives a session to every client without a login.
+#
+#   start_browser [WIDTH HEIGHT]  start Chromium
+#   start_cockpit [USER]          start cockpit-ws with a session of USER (default: root), and open the page
+#   js SCRIPT [ARGUMENT…]         run a function body in the page, and print its result
+#   shows SELECTOR [REGEX]        succeed if an element matches, and its text matches REGEX
+#   press LABEL                   click a button or link, in the dialog if one is open
+#   fill LABEL TEXT               type into a field, or choose an option
+#   screenshot FILE
+
+cockpit_page=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../tools/cockpit" && pwd)
+cockpit_programs=(chromium chromedriver cockpit-bridge /usr/lib/cockpit/cockpit-ws curl jq)
+pathd_run=/run/pathd
+key_tab=$'\xee\x80\x84' key_enter=$'\xee\x80\x87' key_escape=$'\xee\x80\x8c'
+
+webdriver() { # PATH [JSON]: POST the JSON, or GET; print the value of the reply
+	curl -sS --noproxy '*' --max-time 120 ${2:+--data-binary "$2"} "$webdriver_url$1" |
+		jq -rc '.value | if type == "object" and .error then "\(.message)\n" | halt_error else . end'
+}
+
+start_browser() { # [WIDTH HEIGHT]
+	local session
+	reserve_port || return
+	spawn chromedriver.log env HOME="$work" chromedriver --port="$port"
+	webdriver_url=http://127.0.0.1:$port
+	wait_until 10 listens "$port" || return
+	session=$(webdriver /session '{"capabilities": {"alwaysMatch": {"goog:loggingPrefs": {"browser": "SEVERE"},
+		"goog:chromeOptions": {"args": ["--headless=new", "--no-sandbox", "--disable-gpu", "--no-proxy-server", "--hide-scrollbars"]}}}}') || return
+	webdriver_url+=/session/$(jq -r .sessionId <<<"$session")
+	resize "${1:-1280}" "${2:-800}"
+}
+resize() { # WIDTH HEIGHT
+	webdriver /goog/cdp/execute '{"cmd": "Emulation.setDeviceMetricsOverride",
+		"params": {"width": '"$1"', "height": '"$2"', "deviceScaleFactor": 1, "mobile": false}}' >/dev/null
+}
+
+start_cockpit() { # [USER]
+	local user=${1:-root}
+	[ -z "${cockpit_pid:-}" ] || end_spawned "$cockpit_pid"
+	mkdir -p /run/share/cockpit && cp -rT "$cockpit_page" /run/share/cockpit/pathd && reserve_port || return
+	spawn cockpit.log setpriv --reuid "$user" --regid "$(id -g "$user")" --clear-groups \
+		env HOME=/run/share XDG_DATA_DIRS=/run/share:/usr/share XDG_RUNTIME_DIR="$(mktemp -d)" \
+		/usr/lib/cockpit/cockpit-ws --no-tls --address 127.0.0.1 --port "$port" --local-session cockpit-bridge
+	cockpit_pid=$spawned cockpit_url=http://127.0.0.1:$port
+	wait_until 10 listens "$port" && open_page
+}
+open_page() { # [PATH]: by default in Cockpit's shell
+	webdriver /url '{"url": "'"$cockpit_url${1:-/pathd}"'"}' >/dev/null || return
+	[ -n "${1:-}" ] || wait_until 20 enter_frame
+}
+enter_frame() {
+	local frame
+	frame=$(js 'return document.querySelector("iframe[name$=\"/pathd\"][data-loaded]")') && [ "$frame" != null ] &&
+		webdriver /frame '{"id": '"$frame"'}'
+}
+
+js() { webdriver /execute/sync "$(jq -nc --arg script "$1" '{$script, args: $ARGS.positional}' --args "${@:2}")"; }
+shows() { # SELECTOR [REGEX]
+	[ "$(js 'return [...document.querySelectorAll(arguments[0])].some(e => RegExp(arguments[1]).test(e.textContent))' "$1" "${2:-}")" = true ]
+}
+lacks() { [ "$(js 'return !document.querySelector(arguments[0])' "$1")" = true ]; } # SELECTOR
+# see SELECTOR [REGEX]: wait for an element; on a timeout, print what the page shows instead.
+see() { wait_until 5 shows "$@" || { js 'return (document.querySelector("dialog") ?? document.body).innerText'; return 1; }; }
+dialog_closes() { wait_until 5 lacks dialog || { js 'return document.querySelector("dialog").innerText'; return 1; }; }
+
+on_element() { # ACTION JSON SCRIPT ARGUMENT: apply a WebDriver action to the element that SCRIPT returns
+	local element
+	element=$(js "const scope = document.querySelector('dialog') ?? document; $3" "$4") && [ "$element" != null ] || return
+	element=${element##*:\"}
+	webdriver "/element/${element%%\"*}/$1" "$2" >/dev/null
+}
+press() { # LABEL
+	wait_until 5 on_element click '{}' 'return [...scope.querySelectorAll("button, a, summary, label.choice")]
+		.find(e => e.ariaLabel === arguments[0] || e.textContent === arguments[0])' "$1"
+}
+fill() { # LABEL TEXT
+	wait_until 5 on_element value "$(jq -nc --arg text "$2" '{$text}')" 'const control = [...scope.querySelectorAll("input, select")]
+		.find(e => (e.ariaLabel ?? e.labels[0]?.firstChild.textContent) === arguments[0]); control?.select?.(); return control' "$1"
+}
+type_keys() { # TEXT: send keys to the element that has the focus
+	webdriver /actions "$(jq -nc --arg text "$1" '{actions: [{type: "key", id: "keyboard",
+		actions: [$text | split("")[] | {type: ("keyDown", "keyUp"), value: .}]}]}')" >/dev/null
+}
+
+set_theme() { # light|dark: as the menu of Cockpit's shell does it
+	js 'parent.localStorage.setItem("shell:style", arguments[0]);
+		parent.dispatchEvent(new CustomEvent("cockpit-style", { detail: { style: arguments[0] } }))' "$1" >/dev/null
+}
+screenshot() { webdriver /screenshot | base64 -d >"$1"; } # FILE
+# Prints the page's uncaught exceptions and violations of the content security policy.
+page_errors() { webdriver /se/log '{"type": "browser"}' | jq -r '.[].message | select(test("^[^ ]*/pathd/"))'; }

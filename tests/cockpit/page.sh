@@ -1,0 +1,130 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Uses the Cockpit page in a browser, from a stopped daemon and an empty host to a working map and back.
+# With PATHD_TEST_SCREENSHOTS=DIRECTORY, it saves a screenshot of each step.
+[ -n "${isolated:-}" ] || exec env isolated=yes "$(dirname "$0")/../lib/isolate" bash "$0" "$@"
+. "$(dirname "$0")/../scenarios/lib.sh" "$1"
+. "$(dirname "$0")/lib.sh"
+needs "${cockpit_programs[@]}" tgtd istgt fio
+
+secret=chap-secret-4711
+initiator=iqn.2026-01.org.example:browser
+step() { # NAME COMMANDS: later steps build on this one, so a failure ends the test
+	check "$1" eval "$2"
+	[ -z "${PATHD_TEST_SCREENSHOTS:-}" ] || screenshot "$PATHD_TEST_SCREENSHOTS/$((++steps + 100)).png"
+	[ -z "${scenario_failed:-}" ] || exit 1
+}
+is() { [ "$1" = "$2" ] || { echo "found '$1', expected '$2'"; return 1; }; }
+query() { ctl "${@:2}" --json | jq -rc "$1"; } # FILTER COMMAND…
+path_in() { see "tr[data-path='$1'][data-state=$2]" "${3:-}"; } # PATH STATE [REGEX]
+
+truncate -s 128M "$work/disk.img" "$work/hostile.img"
+start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" && tgt_chap 1 alice $secret &&
+	start_proxy "${tgt_ports[@]}" || exit 1
+ln -s $pathd_run "$work/run" # for the NBD sockets
+mkdir "$work/bin"
+printf '#!/bin/sh\necho "$@" >%s\n' "$work/systemctl.txt" >"$work/bin/systemctl"
+chmod +x "$work/bin/systemctl"
+start_browser && PATH=$work/bin:$PATH start_cockpit || exit 1
+
+# ---- from an empty host to a map ----
+
+step "without a daemon, the page offers to start it" 'see "#stopped" && press "Start pathd" && press Start && dialog_closes &&
+	is "$(cat "$work/systemctl.txt")" "enable --now pathd.service"'
+start_pathd
+step "an empty host shows its initiator name and the next step" 'see .empty "$(query .name node show).*Add portal"'
+step "an invalid initiator name shows the daemon's error" 'press Targets && press "Change name" &&
+	fill "Initiator name" "no name$key_enter" && see "dialog .alert" "no name"'
+step "the initiator name is changed" 'fill "Initiator name" "$initiator$key_enter" && dialog_closes &&
+	see .card $initiator && is "$(query .name node show)" $initiator'
+step "a portal is added with the keyboard alone" 'js "document.querySelector(\"nav a\").focus()" && type_keys "$key_enter" &&
+	see .empty && type_keys "$key_tab$key_tab$key_tab$key_tab$key_enter" && see dialog &&
+	type_keys "127.0.0.1:${proxy_ports[0]}$key_enter" && dialog_closes && see td "$iqn"'
+step "a second portal is added" 'press "Add portal" && fill Address "127.0.0.1:${proxy_ports[1]}" && press Add && dialog_closes &&
+	see tr "$iqn.*${proxy_ports[1]}"'
+step "an unreachable iSNS server shows the error" 'press "Add iSNS server" && fill Address 127.0.0.1:1 && press Add &&
+	see "dialog .alert" refused && type_keys "$key_escape" && see tr "iSNS server.*failed"'
+step "the iSNS server is removed" 'press "Remove: 127.0.0.1:1" && press Remove && dialog_closes && is "$(query .servers isns list)" "[]"'
+step "a wrong CHAP secret shows the daemon's error and hint" 'press "Log in: $iqn" && fill Authentication CHAP &&
+	fill "User name" alice && press "Persistent: log in again after a reboot" &&
+	fill Secret wrong-secret-1 && press "Log in" && see "dialog .alert" "authentication.*Hint"'
+step "the right secret leads to a map with two paths" 'fill Secret $secret && press "Log in" && dialog_closes &&
+	see "[data-map=mpath0][data-state=ok]" "2 of 2 paths" && is "$(query "[.sessions[].auth]" session list)" "[\"chap\",\"chap\"]"'
+map=mpath0
+read -r first second < <(query '[.paths | sort_by(.portal != "127.0.0.1:'"${proxy_ports[0]}"'")[].name] | join(" ")' path list)
+step "the login is made persistent with its credentials" 'is "$(query .records persistent list)" "[]" && press Targets &&
+	press "Make persistent: $iqn" && see td ^persistent && wait_until 5 eval "is \"\$(query \"[.records[].chap_user] | join(\\\" \\\")\" persistent list)\" \"alice alice\""'
+step "the secret is in no URL, element, browser storage or log" '! js "return [top.location.href, location.href,
+	document.documentElement.outerHTML, JSON.stringify([localStorage, sessionStorage])]" | grep $secret - "$work"/{pathd,cockpit}.log'
+
+# ---- paths ----
+
+step "a path setting that the policy lacks shows the daemon's error" 'press Overview && press "Change policy: $map" &&
+	press "Path settings" && fill "Weight of path $first" 5 && press Save && see "dialog .alert" "does not support weights"'
+step "a policy is set with a weight" 'fill Policy weighted-paths && fill "Weight of path $first" 7 && press Save && dialog_closes &&
+	see .map weighted-paths && is "$(query "[.paths[].weight] | sort" path list)" "[0,7]"'
+step "another policy resets the weight" 'press "Change policy: $map" && fill Policy round-robin && press Save && dialog_closes &&
+	see .map round-robin && is "$(map_field $map policy)" round-robin'
+start_traffic 3600 || exit 1
+step "each path shows its throughput and latency" 'path_in $first up "iB/s.*IOPS.* ms" && path_in $second up "iB/s.*IOPS.* ms"'
+step "Enter cancels the confirmation that names the affected map" 'press "Fail: $first" &&
+	see dialog "$map .in use. will have 1 usable path" && type_keys "$key_enter" && dialog_closes && has_usable $map 2'
+step "a path is failed, and its button keeps the focus" 'press "Fail: $first" && see dialog && press "Fail path" && path_in $first admin_failed &&
+	is "$(js "return document.activeElement.ariaLabel")" "Reinstate: $first"'
+step "the last path of a map in use cannot be failed" 'press "Fail: $second" && see dialog "no usable path" && press "Fail path" &&
+	see "dialog .alert" && has_usable $map 1'
+step "a path is reinstated" 'press Cancel && press "Reinstate: $first" && path_in $first up'
+proxy p1 down >/dev/null
+step "a cut path is shown with its cause, below the daemon's problem and hint" 'path_in $second down refused &&
+	see "main > .problems:first-child" "${proxy_ports[1]}.*refused.*Hint" && path_in $first up'
+step "the page follows Cockpit's dark theme" 'lacks html.dark && set_theme dark && see html.dark'
+step "the events include the cut" 'press Events && see tr "path $second"'
+proxy p1 pass >/dev/null
+step "the path recovers and the problems disappear" 'press Overview && path_in $second up && wait_until 5 lacks .alert'
+step "a logout lists the affected map, and fails while it is in use" 'press Targets && press "Log out: $iqn" &&
+	see "dialog li" "$map .in use. loses 2 of 2 paths" && press "Log out" && see "dialog .alert" && has_usable $map 2'
+press Cancel
+intact stop_traffic "I/O had no errors"
+
+# ---- a restart, with reservations ----
+
+kill -STOP "$pathd_pid"
+step "a daemon that hangs is reported instead of its last state" 'see "#failed" "not replied" && lacks .card'
+kill_pathd
+step "a killed daemon is reported" 'see "#stopped"'
+start_pathd - <<CONF
+[daemon]
+allow-unprivileged-status = yes
+[reservation]
+use = yes
+cluster-id = aabbccccbbaa
+node-id = 7
+CONF
+step "the page reconnects after a restart" 'press Overview && see "[data-map=$map][data-state=ok]"'
+step "a reservation key is shown with its node" 'press Reservations && see tr "$(query .key node show)7this node"'
+
+# ---- untrusted names ----
+
+markup='<img src=x onerror=alert(1)>'
+start_istgt "$work/hostile.img" && end_spawned "$istgt_pid" KILL || exit 1
+sed -i "s/TargetAlias .*/TargetAlias \"$markup"$'\xe2\x80\xae'"x\"\n  UnitInquiry \"<b>v\" \"<img src=x>\" \"1\" \"77\"/" "$work/istgt/istgt.conf"
+start_istgt_again && attach_target=$istgt_iqn attach "${istgt_ports[0]}" || exit 1
+step "a hostile alias is shown as text, without its direction override" 'press Targets && see .alias &&
+	is "$(js "return document.querySelector(\".alias\").textContent")" "$markup???x" && lacks img'
+step "a hostile vendor and product are shown as text" 'press Overview && see .lun "<b>v <img src=x>" && lacks "img, b"'
+step "a map with a problem moves to the top" 'see ".problems + [data-map=mpath0]" &&
+	ctl path fail "$(query ".paths[0].name" path list mpath1)" && see ".problems + [data-map=mpath1]"'
+
+step "a logout removes the map and the persistent login" 'press Targets && press "Log out: $iqn" &&
+	press "Also remove the persistent login, which pathd restores at its next start" && press "Log out" && dialog_closes &&
+	is "$(query "[.sessions[].target]" session list)$(query .records persistent list)" "[\"$istgt_iqn\"][]"'
+equals "the page raised no exception and broke no content security rule" "$(page_errors)" ""
+
+# ---- a user outside the group pathd ----
+
+start_cockpit nobody || exit 1
+step "with read access, a change is refused with the next step" 'press "Change policy: mpath1" && press Save &&
+	see "dialog .alert" "administrative access" && press Cancel'
+end_pathd
+start_pathd - </dev/null
+step "without access, the page shows the next step and no data" 'see "#denied" "group pathd" && lacks .card'

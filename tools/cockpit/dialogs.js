@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+// The dialogs that change something. The daemon validates all input, and a dialog shows its errors. No dialog
+// sets `force`, so the daemon refuses to remove the last path of a map that is in use.
+import { button, count, fault, h, row, table, update } from "./dom.js";
+import { Failure, call, change } from "./varlink.js";
+
+export const PERMISSION_HINT = "Turn on administrative access in the top bar, or ask an administrator to add you to " +
+	"the group pathd and log in again.";
+
+const changed = () => window.dispatchEvent(new Event("pathd-changed"));
+
+// Opens a modal dialog, which stays open until submit() succeeds or the user cancels it.
+function dialog({ title, body, action, danger, submit }) {
+	const errors = h("div.errors", { role: "alert" });
+	const confirm = h(`button.${danger ? "destructive" : "primary"}`, { type: "submit" }, action);
+	const cancel = h("button.link", { type: "button", autofocus: Boolean(danger), onclick: () => element.close() }, "Cancel");
+	// The method "dialog" and inputs without names keep secrets out of URLs.
+	const form = h("form", { method: "dialog" }, h("h2", { id: "dialog-title" }, title), errors, body,
+		h("div.actions", confirm, cancel));
+	const element = h("dialog", { "aria-labelledby": "dialog-title" }, form);
+
+	form.addEventListener("submit", async event => {
+		event.preventDefault();
+		if (confirm.ariaBusy === "true")
+			return;
+		confirm.ariaBusy = "true";
+		update(errors);
+		try {
+			await submit();
+			element.close();
+		} catch (error) {
+			update(errors, describe(error));
+			element.scrollTop = 0;
+			if (!element.open)
+				report(error);
+		}
+		confirm.ariaBusy = "false";
+		changed();
+	});
+	element.addEventListener("close", () => element.remove());
+	document.body.append(element);
+	element.showModal();
+}
+
+const describe = error => [
+	(error.faults ?? [{ reason: error.message }]).map(entry => fault(error.denied ? { ...entry, hint: PERMISSION_HINT } : entry)),
+	error.succeeded?.map(({ what, detail }) => fault({ what, reason: detail ?? "done" }, "ok")),
+];
+
+function report(error) {
+	const element = h("dialog", { "aria-label": "The request failed" }, h("h2", "The request failed"), describe(error),
+		h("div.actions", button("Close", () => element.close(), { style: "primary" })));
+
+	element.addEventListener("close", () => element.remove());
+	document.body.append(element);
+	element.showModal();
+}
+
+// Runs an action whose errors have no dialog to appear in.
+const reporting = action => (...parameters) => action(...parameters).catch(report).finally(changed);
+
+// ---- fields ----
+
+const input = (attributes = {}) => h("input", { type: "text", autocomplete: "off", spellcheck: "false", ...attributes });
+const checkbox = checked => h("input", { type: "checkbox", checked });
+const select = (options, current, label) => h("select", { "aria-label": label },
+	options.map(([value, text = value]) => h("option", { value, selected: value === current }, text)));
+const field = (label, control, help) => h("label.field", h("span", label), control, help && h("small", help));
+const choice = (control, label) => h("label.choice", control, label);
+const valueOf = control => control.value.trim() || undefined;
+
+// Returns the fields for CHAP, and a function that converts them to LoginOptions.
+function authentication() {
+	const method = select([["", "As configured (none by default)"], ["none", "None"], ["chap", "CHAP"], ["mutual_chap", "Mutual CHAP"]]);
+	const [user, targetUser] = [input(), input()];
+	const [secret, targetSecret] = [0, 1].map(() => input({ type: "password", autocomplete: "new-password" }));
+	const chap = h("div", { hidden: true }, field("User name", user, "The default is the initiator name."), field("Secret", secret));
+	const mutual = h("div", { hidden: true }, field("Target's user name", targetUser), field("Target's secret", targetSecret));
+
+	method.addEventListener("change", () => {
+		chap.hidden = !method.value.endsWith("chap");
+		mutual.hidden = method.value !== "mutual_chap";
+	});
+	return [[field("Authentication", method), chap, mutual], () => ({
+		auth: valueOf(method),
+		...!chap.hidden && { user: valueOf(user), secret: secret.value || undefined },
+		...!mutual.hidden && { target_user: valueOf(targetUser), target_secret: targetSecret.value || undefined },
+	})];
+}
+
+const usage = map => map.stats.clients > 0 ? "in use" : "not in use";
+
+// ---- the daemon and the initiator ----
+
+export const startDaemon = () => dialog({
+	title: "Start pathd?",
+	body: [h("p", "pathd starts now and at every boot. It restores its persistent logins and creates maps for their LUNs."),
+		h("p", "If this host uses open-iscsi or multipath-tools, read /usr/share/doc/pathd/howto/open-iscsi.md first.")],
+	action: "Start",
+	submit: () => cockpit.spawn(["systemctl", "enable", "--now", "pathd.service"], { superuser: "try", err: "message" })
+		.catch(error => {
+			throw new Failure("systemctl", [{
+				reason: error.message,
+				hint: "this requires administrative access; if the service failed, see `journalctl -u pathd`",
+			}]);
+		}),
+});
+
+export function setName(status) {
+	const name = input({ value: status.node, required: true });
+
+	dialog({
+		title: "Change the initiator name",
+		body: [field("Initiator name", name, "Add the new name to the access list of each target."),
+			status.counts.sessions > 0 && h("p", `This affects ${count(status.counts.sessions, "session")} at the next login.`)],
+		action: "Save",
+		submit: () => change("SetNodeName", { name: name.value.trim() }),
+	});
+}
+
+// ---- discovery ----
+
+export function addPortal() {
+	const address = input({ required: true, placeholder: "192.0.2.10" });
+	const [fields, options] = authentication();
+
+	dialog({
+		title: "Add a portal",
+		body: [field("Address", address, "A host name or IP address, optionally with a port. The default port is 3260."), fields,
+			h("p.muted", "Add every portal of the target: some targets report only the portal that is queried.")],
+		action: "Add",
+		async submit() {
+			cockpit.location.go("/targets"); // a portal is added even if its discovery fails
+			await change("AddPortal", { portal: address.value.trim(), options: options() });
+		},
+	});
+}
+
+export function addIsnsServer() {
+	const address = input({ required: true, placeholder: "192.0.2.5" });
+
+	dialog({
+		title: "Add an iSNS server",
+		body: field("Address", address, "A host name or IP address, optionally with a port. The default port is 3205."),
+		action: "Add",
+		submit: () => change("AddIsnsServer", { server: address.value.trim() }),
+	});
+}
+
+export const refreshSource = reporting(({ name, isns }) =>
+	isns ? change("RefreshIsnsServers", { server: name }) : change("RefreshPortals", { portal: name }));
+
+export const removeSource = ({ name, isns, targets }) => dialog({
+	title: `Remove ${isns ? "iSNS server" : "portal"} ${name}?`,
+	body: h("p", `It reports ${count(targets, "target")}. Targets that no other source reports are removed. Sessions are not affected.`),
+	action: "Remove",
+	danger: true,
+	submit: () => isns ? change("RemoveIsnsServer", { server: name }) : change("RemovePortal", { portal: name }),
+});
+
+// ---- logins ----
+
+export function logIn(target) {
+	const portals = new Map(target.portals.map(({ portal, unusable_reason }) => [portal, checkbox(!unusable_reason)]));
+	const persistent = h("input", { type: "checkbox", checked: target.persistent || target.sessions === 0, disabled: target.persistent });
+	const [fields, options] = authentication();
+
+	dialog({
+		title: `Log in to ${target.name}`,
+		body: [h("fieldset", h("legend", "Portals"), [...portals].map(([portal, box]) => choice(box, portal))), fields,
+			choice(persistent, "Persistent: log in again after a reboot")],
+		action: "Log in",
+		async submit() {
+			const chosen = [...portals.keys()].filter(portal => portals.get(portal).checked);
+
+			// The daemon would take an empty list to mean all portals.
+			if (chosen.length === 0)
+				throw new Error("select at least one portal");
+			await change("Login", {
+				target: target.name,
+				portals: chosen.length < portals.size ? chosen : undefined,
+				persistent: persistent.checked,
+				options: options(),
+			});
+			cockpit.location.go("/");
+		},
+	});
+}
+
+export const makePersistent = reporting(async target => {
+	const { sessions } = await call("ListSessions", { target: target.name });
+
+	for (const { portal, from } of sessions)
+		await change("Login", { target: target.name, portals: [portal], from: from ? [from] : undefined, persistent_only: true });
+});
+
+export const removePersistent = target => dialog({
+	title: `Remove the persistent login to ${target.name}?`,
+	body: h("p", "The target's maps will be missing after the next reboot. Its current sessions are not affected."),
+	action: "Remove",
+	danger: true,
+	submit: () => change("RemovePersistent", { target: target.name }),
+});
+
+export const logOut = reporting(async target => {
+	const [{ maps }, { paths }] = await Promise.all([call("ListMaps"), call("ListPaths")]);
+	const lost = map => paths.filter(path => path.map === map.name && path.target === target.name).length;
+	const affected = maps.filter(lost);
+	const remove = checkbox(false);
+
+	dialog({
+		title: `Log out of ${target.name}?`,
+		body: [h("p", `This closes ${count(target.sessions, "session")}.`),
+			h("ul", affected.map(map => h("li", h("strong", map.name), ` (${usage(map)}) loses ${lost(map)} of ${count(map.paths, "path")}.`))),
+			target.persistent && choice(remove, "Also remove the persistent login, which pathd restores at its next start")],
+		action: "Log out",
+		danger: true,
+		async submit() {
+			await change("Logout", { target: target.name });
+			if (remove.checked)
+				await change("RemovePersistent", { target: target.name });
+		},
+	});
+});
+
+// ---- maps and paths ----
+
+export const setPolicy = reporting(async name => {
+	const [{ policies }, { map, paths }] = await Promise.all([call("ListPolicies"), call("GetMap", { map: name })]);
+	const policy = select([...policies.map(entry => [entry.name]), ["", "The default from pathd.conf"]], map.policy);
+	const preferred = select([["", "None"], ...paths.map(path => [path.name, `${path.name} (${path.portal || path.target})`])],
+		paths.find(path => path.preferred)?.name);
+	const settings = paths.map(path => ({
+		path,
+		role: select([["unset", "automatic"], ["primary"], ["standby"]], path.role, `Role of path ${path.name}`),
+		weight: input({ type: "number", min: 0, value: path.weight, "aria-label": `Weight of path ${path.name}` }),
+	}));
+
+	// The settings of one policy are usually invalid for another.
+	policy.addEventListener("change", () => {
+		preferred.value = "";
+		for (const { role, weight } of settings)
+			[role.value, weight.value] = ["unset", 0];
+	});
+	dialog({
+		title: `Path selection policy of ${name}`,
+		body: [field("Policy", policy, "The change takes effect immediately and is stored."),
+			h("details", { open: paths.some(path => path.preferred || path.role !== "unset" || path.weight > 0) },
+				h("summary", "Path settings"), field("Preferred path", preferred),
+				table(["Path", "Portal", "Role", "Weight"],
+					settings.map(({ path, role, weight }) => row(path.name, path.name, path.portal || path.target, role, weight))))],
+		action: "Save",
+		submit: () => !policy.value ? change("ResetPolicy", { map: name }) : change("SetPolicy", {
+			map: name,
+			policy: policy.value,
+			paths: settings.map(({ path, role, weight }) =>
+				({ path: path.name, role: role.value, weight: Number(weight.value), preferred: path.name === preferred.value })),
+		}),
+	});
+});
+
+export const failPath = reporting(async ({ name, portal, target, map: mapName }) => {
+	const { map, paths } = await call("GetMap", { map: mapName });
+	const others = paths.filter(path => path.usable && path.name !== name).length;
+
+	dialog({
+		title: `Fail path ${name}?`,
+		body: [h("p", `The path through ${portal || target} handles no I/O until you reinstate it.`),
+			h("p", h("strong", map.name), ` (${usage(map)}) will have ${others > 0 ? count(others, "usable path") : "no usable path"}.`)],
+		action: "Fail path",
+		danger: true,
+		submit: () => change("FailPath", { path: name }),
+	});
+});
+
+export const reinstatePath = reporting(path => change("ReinstatePath", { path: path.name }));
