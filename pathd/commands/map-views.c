@@ -113,11 +113,10 @@ void maps_read_counters(struct manager *manager, const char *name)
 		host->read_counters(manager->plane, map ? map->id : PLANE_ALL_MAPS);
 }
 
-static struct json_object *describe_stats(const struct map *map)
+static struct json_object *put_stats(struct json_object *out, const struct map *map)
 {
 	const struct manager *manager = map->manager;
 	const struct map_stall *stall = &map->status.stall;
-	struct json_object *out = json_object_new_object();
 	struct plane_map_stats stats = { 0 };
 
 	if (map->published)
@@ -142,10 +141,14 @@ static struct json_object *describe_stats(const struct map *map)
 	return out;
 }
 
-static struct json_object *describe_map(const struct map *map)
+static struct json_object *describe_stats(const struct map *map)
+{
+	return put_stats(json_object_new_object(), map);
+}
+
+static struct json_object *put_map(struct json_object *out, const struct map *map)
 {
 	const struct store_map *stored = &map->record->stored;
-	struct json_object *out = json_object_new_object();
 
 	put_number(out, "id", map->id);
 	put_text(out, "name", stored->name);
@@ -166,8 +169,18 @@ static struct json_object *describe_map(const struct map *map)
 	put_text(out, "last_event", map->origin.last_event);
 	if (map->origin.last_event_us > 0)
 		put_number(out, "last_event_us", map->origin.last_event_us);
-	put(out, "stats", describe_stats(map));
+	put(out, "stats", put_stats(object_new_like(out), map));
 	return out;
+}
+
+static struct json_object *describe_map(const struct map *map)
+{
+	return put_map(json_object_new_object(), map);
+}
+
+static struct json_object *format_map(const struct map *map)
+{
+	return put_map(write_only_object_new(), map);
 }
 
 static struct json_object *list(struct manager *manager, const char *name,
@@ -187,6 +200,11 @@ static struct json_object *list(struct manager *manager, const char *name,
 struct json_object *manager_describe_maps(struct manager *manager, const char *map)
 {
 	return list(manager, map, describe_map);
+}
+
+struct json_object *manager_format_maps(struct manager *manager)
+{
+	return list(manager, NULL, format_map);
 }
 
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map)

@@ -96,10 +96,9 @@ static struct plane_path_stats read_stats(const struct path *path)
 	return stats;
 }
 
-static struct json_object *describe_stats(const struct path *path)
+static struct json_object *put_stats(struct json_object *out, const struct path *path)
 {
 	const struct plane_path_stats stats = read_stats(path);
-	struct json_object *out = json_object_new_object();
 	char name[32];
 
 	path_name(path, name);
@@ -117,6 +116,11 @@ static struct json_object *describe_stats(const struct path *path)
 	put_number(out, "errors", stats.errors);
 	put_number(out, "retries", stats.retries);
 	return out;
+}
+
+static struct json_object *describe_stats(const struct path *path)
+{
+	return put_stats(json_object_new_object(), path);
 }
 
 static struct json_object *describe_holds(const struct path *path)
@@ -167,9 +171,8 @@ static void put_session_error(struct json_object *out, const struct path *path)
 		put_text(out, "session_error", session->retry.fault.text);
 }
 
-static struct json_object *describe_path(const struct path *path)
+static struct json_object *put_path(struct json_object *out, const struct path *path)
 {
-	struct json_object *out = json_object_new_object();
 	char name[32];
 
 	path_name(path, name);
@@ -195,8 +198,18 @@ static struct json_object *describe_path(const struct path *path)
 	put_text(out, "last_event", path->origin.last_event);
 	if (path->origin.last_event_us > 0)
 		put_number(out, "last_event_us", path->origin.last_event_us);
-	put(out, "stats", describe_stats(path));
+	put(out, "stats", put_stats(object_new_like(out), path));
 	return out;
+}
+
+static struct json_object *describe_path(const struct path *path)
+{
+	return put_path(json_object_new_object(), path);
+}
+
+static struct json_object *format_path(const struct path *path)
+{
+	return put_path(write_only_object_new(), path);
 }
 
 static struct json_object *describe_latency(const struct latency *latency)
@@ -301,6 +314,11 @@ struct json_object *manager_describe_paths(struct manager *manager, const char *
 					   int64_t session)
 {
 	return list(manager, map, session, describe_path);
+}
+
+struct json_object *manager_format_paths(struct manager *manager, const char *map, int64_t session)
+{
+	return list(manager, map, session, format_path);
 }
 
 struct json_object *manager_describe_timed_paths(struct manager *manager, const char *map,

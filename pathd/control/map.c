@@ -19,7 +19,7 @@
 
 static void on_list(struct call *call)
 {
-	call_reply_with(call, "maps", manager_describe_maps(call_manager(call), NULL));
+	call_reply_with(call, "maps", manager_format_maps(call_manager(call)));
 }
 
 void call_reply_map(struct call *call, const char *name)

@@ -96,7 +96,7 @@ static void on_list(struct call *call)
 	call_reply_with(call, "paths",
 			call_flag(call, "latency")
 				? manager_describe_timed_paths(call_manager(call), map, session)
-				: manager_describe_paths(call_manager(call), map, session));
+				: manager_format_paths(call_manager(call), map, session));
 }
 
 static void reply_unchanged(struct call *call, const char *why)

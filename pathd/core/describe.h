@@ -47,6 +47,8 @@ struct json_object *manager_describe_session_stats(struct manager *manager);
  */
 struct json_object *manager_describe_paths(struct manager *manager, const char *map,
 					   int64_t session);
+/** Like manager_describe_paths(), but much faster, because the elements are write-only objects. */
+struct json_object *manager_format_paths(struct manager *manager, const char *map, int64_t session);
 /** Like manager_describe_paths(), with latencies. This takes twice as long. */
 struct json_object *manager_describe_timed_paths(struct manager *manager, const char *map,
 						 int64_t session);
@@ -55,6 +57,8 @@ struct json_object *manager_describe_path_stats(struct manager *manager, const c
 
 /** Returns an array of Map. @map is a name, alias or WWID; NULL selects all. */
 struct json_object *manager_describe_maps(struct manager *manager, const char *map);
+/** Like manager_describe_maps() for all maps, but the elements are write-only objects. */
+struct json_object *manager_format_maps(struct manager *manager);
 /** Returns an array of MapStats. */
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map);
 

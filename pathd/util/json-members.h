@@ -12,6 +12,18 @@
 struct json_object;
 
 /**
+ * write_only_object_new - create an object that stores its members as JSON text.
+ *
+ * Only the functions in this file can add members, and none can be read back. The object can be put
+ * into an array or object, serialized and released as usual. All this takes a fraction of the time
+ * of an ordinary object, which matters for long lists that clients poll.
+ */
+struct json_object *write_only_object_new(void);
+
+/** object_new_like - create an object that is write-only if @parent is. */
+struct json_object *object_new_like(struct json_object *parent);
+
+/**
  * put_text - add a string member.
  *
  * Text from a target is untrusted, so invalid UTF-8 and control characters are replaced by '?'.

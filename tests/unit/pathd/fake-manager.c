@@ -617,6 +617,16 @@ struct json_object *manager_describe_paths(struct manager *manager, const char *
 	return fake_list(manager, "ListPaths", "session", session);
 }
 
+struct json_object *manager_format_paths(struct manager *manager, const char *map, int64_t session)
+{
+	return manager_describe_paths(manager, map, session);
+}
+
+struct json_object *manager_format_maps(struct manager *manager)
+{
+	return manager_describe_maps(manager, NULL);
+}
+
 struct json_object *manager_describe_timed_paths(struct manager *manager, const char *map,
 						 int64_t session)
 {

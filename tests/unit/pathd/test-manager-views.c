@@ -2,6 +2,7 @@
 /*
  * Tests of the manager's JSON descriptions of its objects, and that they match org.pathd.varlink.
  */
+#include <json-c/json.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 #include "manager-fixture-interface.h"
 #include "pathd/latency.h"
 #include "commands/required-maps.h"
+#include "util/json-members.h"
 
 /* ---- the interface ---- */
 
@@ -284,6 +286,49 @@ static void descriptions_are_filtered_by_map_and_session(void **state)
 			 0);
 }
 
+/* Releases both arguments. */
+static void assert_same_json(struct json_object *write_only, struct json_object *ordinary)
+{
+	struct json_object *parsed = json_tokener_parse(json_object_to_json_string(write_only));
+
+	assert_string_equal(json_object_to_json_string(parsed),
+			    json_object_to_json_string(ordinary));
+	json_object_put(parsed);
+	json_object_put(write_only);
+	json_object_put(ordinary);
+}
+
+static void formatted_lists_equal_the_descriptions(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	assert_same_json(manager_format_paths(fixture->manager, NULL, -1),
+			 describe_paths(fixture->manager));
+	assert_same_json(manager_format_maps(fixture->manager), describe_maps(fixture->manager));
+}
+
+static struct json_object *put_extreme_values(struct json_object *out)
+{
+	char long_text[5000] = "";
+
+	memset(long_text, '"', sizeof(long_text) - 1);
+	put_text(out, "hostile", "\",\"x\":\"\\\n\033\177\377/\303\244\\");
+	put_text(out, "long", long_text);
+	put_text(out, "null", NULL);
+	put_number(out, "zero", 0);
+	put_number(out, "huge", UINT64_MAX);
+	put(out, "empty", object_new_like(out));
+	return out;
+}
+
+static void write_only_object_escapes_text_and_limits_numbers(void **state)
+{
+	assert_same_json(put_extreme_values(write_only_object_new()),
+			 put_extreme_values(json_object_new_object()));
+}
+
 static void target_lookup_is_case_insensitive(void **state)
 {
 	struct fixture *fixture = *state;
@@ -310,6 +355,8 @@ int main(void)
 		ROW(persistent_login_reports_its_options),
 		ROW(session_reports_parameters_and_their_source),
 		ROW(descriptions_are_filtered_by_map_and_session),
+		ROW(formatted_lists_equal_the_descriptions),
+		cmocka_unit_test(write_only_object_escapes_text_and_limits_numbers),
 		ROW(target_lookup_is_case_insensitive),
 	};
 
