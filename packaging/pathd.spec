@@ -162,6 +162,7 @@ fi
 %{_docdir}/pathd/microsoft.md
 %{_docdir}/pathd/performance.md
 %{_docdir}/pathd/testing.md
+%{_docdir}/pathd/top.svg
 %{_docdir}/pathd/tutorial.md
 %{_datadir}/pathd/engine.conf
 %{_datadir}/pathd/metrics/grafana-pathd.json

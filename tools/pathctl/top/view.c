@@ -119,14 +119,14 @@ static struct number format_count(double value)
 /* At most five characters, such as 0, 512B, 4.0K or 1023M. */
 static struct number format_throughput(double bytes)
 {
-	const char *unit = "BKMGTPE";
+	const char *suffix = "BKMGTPE";
 	struct number number = { "0" };
 
-	for (; bytes >= 1023.5 && unit[1]; unit++)
+	for (; bytes >= 1023.5 && suffix[1]; suffix++)
 		bytes /= 1024;
 	if (bytes > 0)
-		snprintf(number.text, sizeof(number.text), "%.*f%c", *unit != 'B' && bytes < 9.95,
-			 bytes, *unit);
+		snprintf(number.text, sizeof(number.text), "%.*f%c", *suffix != 'B' && bytes < 9.95,
+			 bytes, *suffix);
 	return number;
 }
 
