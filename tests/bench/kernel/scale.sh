@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Guest side of tests/bench/scale and tests/bench/detach. Prints lines "sample NAME KEY=VALUE…"; see
-# scale.py.
+# Guest side of tests/bench/scale, tests/bench/detach and tests/bench/top. Prints lines
+# "sample NAME KEY=VALUE…"; see scale.py.
 #   scale.sh paths N IDLE-SECONDS    N scsi_debug disks: four hosts that present the same N / 4 LUNs
+#   scale.sh top N SECONDS ROUNDS    the same disks, with pathctl top; see ../top.sh
 #   scale.sh sessions N              N / 4 LIO targets, each with four portals and one LUN
 #   scale.sh detach N                one LIO target with two portals and N LUNs, which are all detached
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
@@ -56,8 +57,8 @@ disks() {
 	local found=(/sys/block/sd*)
 	[ ${#found[@]} -ge "$1" ]
 }
-paths() { # N IDLE-SECONDS
-	local n=$1 lun_count=$(($1 / 4)) targets=1 from
+create_disks() { # N
+	local n=$1 lun_count=$(($1 / 4)) targets=1
 	while [ $((lun_count / targets)) -gt 256 ]; do
 		targets=$((targets * 2))
 	done
@@ -70,6 +71,10 @@ paths() { # N IDLE-SECONDS
 		add_host=4 delay=0 removable=0
 	wait_until 900 disks "$n" || { not_ok "disks" "fewer than $n disks appeared"; exit 1; }
 	settle 900
+}
+paths() { # N IDLE-SECONDS
+	local lun_count=$(($1 / 4)) from
+	create_disks "$1"
 	rest without_ms "$2"
 	start_observer reloads
 	local reloads_pid=$observer_pid
@@ -92,6 +97,28 @@ paths() { # N IDLE-SECONDS
 	rest with_ms "$2"
 	measure process "$pid"
 	measure offline "$pid" "$lun_count" "$([ "$PEER" = pathd ] && echo "$pathd_run/pathd.sock")"
+}
+
+# ---- pathctl top ----
+
+set_disk_state() { echo "$1" >/sys/block/sda/device/state; }
+fail_path() {
+	local maps=(/sys/block/sda/holders/*)
+	set_disk_state offline
+	dd if="/dev/${maps[0]##*/}" of=/dev/null bs=4k count=64 iflag=direct status=none
+}
+restore_path() { set_disk_state running; }
+failover_ms() { measure offline "$pathd_pid" $((path_count / 4)) | sed 's/.* ms=\([^ ]*\).*/\1/'; }
+top() { # N SECONDS ROUNDS
+	path_count=$1
+	create_disks "$1"
+	start_observer maps $(($1 / 4))
+	printf '%s\n' "[claim]" "transports = auto" "same-array = scsi_debug" >"$work/pathd.conf"
+	without_waiting start_pathd
+	report_observed maps 0 >/dev/null || exit 1
+	settle 300
+	. "$PATHD_SOURCE/tests/bench/top.sh"
+	measure_top "$scenario_build/tools/pathctl" "$pathd_run/pathd.sock" "$@"
 }
 
 # ---- sessions ----
