@@ -102,7 +102,9 @@ check "map set succeeds after disablequeueing" eval \
 	'multipathd disablequeueing map "$map" && ctl map set "$map" --no-path queue'
 equals "map set with the unchanged value overrides disablequeueing" "$(map_field "$map" no_path)" queue
 
+end_pathd
+refused "without pathd, a query names the daemon as the cause" pathd 1 multipathd show maps
+
 kill "$multipathd_pid"
 check "the service exits cleanly on SIGTERM" wait "$multipathd_pid"
 check "the service removes its socket" test ! -e "$MULTIPATHD_SOCKET"
-end_pathd

@@ -154,6 +154,8 @@ static void run(const struct words *words, bool privileged, struct command_call 
 	call->view = &view;
 	if (result == 0)
 		result = call->command->run(call, &fault);
+	else if (result == -ENOENT) /* pathd's socket is missing, not the device */
+		result = -ECONNREFUSED;
 	multipath_view_free(&view);
 	if (result < 0)
 		write_failure(call->out, result, &fault);
