@@ -194,6 +194,11 @@ exits "declared: logout" 0 "${node[@]}" -u
 check "declared: login succeeds" adm "${node[@]}" -l
 check "declared: the login prints a warning" test -n "$err"
 ctl logout "$iqn" >/dev/null
+exits "declared: automatic startup cannot be removed" 1 "${node[@]}" -o update -n node.startup -v manual
+check "declared: a manual record is updated" adm "${node[@]}" -o update -n node.session.cmds_max -v 32
+check "declared: that update warns about the persistent login" grep -q "keeps a persistent login" <<<"$err"
+check "declared: a manual record is deleted" adm "${node[@]}" -o delete
+check "declared: the deletion warns about the persistent login" grep -q "keeps a persistent login" <<<"$err"
 
 # ---- the target is unavailable ----
 end_spawned "$tgtd_pid"

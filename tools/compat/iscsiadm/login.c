@@ -146,6 +146,40 @@ int adm_login_unpersist(const struct adm *adm, const struct record *node, struct
 	return fault->code;
 }
 
+static bool is_login_of(struct json_object *login, const struct record *node)
+{
+	char text[ADM_ADDRESS_SIZE + 16];
+	struct adm_binding binding;
+	struct adm_portal portal;
+
+	return adm_node_portal(node, &portal) == 0 &&
+	       adm_iface_binding(node, &binding, NULL) == 0 &&
+	       strcasecmp(text_of(login, "target"), record_get(node, "node.name")) == 0 &&
+	       strcmp(text_of(login, "portal"), adm_portal_format(&portal, text)) == 0 &&
+	       strcmp(text_of(login, "from"), binding.interface) == 0;
+}
+
+void adm_login_warn_if_stored(const struct adm *adm, const struct record *node)
+{
+	struct adm_call call;
+
+	adm_call_begin(&call, "ListPersistent", NULL);
+	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
+	for (size_t i = 0; i < length_of(call.reply, "records"); i++) {
+		struct json_object *login = element_of(call.reply, "records", i);
+
+		if (!is_login_of(login, node))
+			continue;
+		adm_error(
+			adm, ADM_DONE,
+			"warning: pathd keeps a persistent login to %s at %s that does not depend on "
+			"the node record; see `pathctl persistent list` and /etc/pathd/conf.d",
+			text_of(login, "target"), text_of(login, "portal"));
+		break;
+	}
+	adm_call_free(&call);
+}
+
 /* ---- immediate logins ---- */
 
 struct attempt {

@@ -24,3 +24,11 @@ int adm_login_persist(const struct adm *adm, const struct record *node, struct f
 
 /** adm_login_unpersist - remove the persistent login. An existing session stays logged in. */
 int adm_login_unpersist(const struct adm *adm, const struct record *node, struct fault *fault);
+
+/**
+ * adm_login_warn_if_stored - warn if pathd has a persistent login for a record that requests none.
+ *
+ * `pathctl import` and `pathctl login --persistent` create such logins, and changing or deleting
+ * the record does not affect them. Prints nothing if pathd does not respond.
+ */
+void adm_login_warn_if_stored(const struct adm *adm, const struct record *node);

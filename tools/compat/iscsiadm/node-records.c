@@ -251,6 +251,8 @@ static enum adm_status delete_one(const struct adm *adm, const struct adm_sessio
 				 record_get(record, "node.conn[0].port"));
 	if (delete_record(adm, record, &fault) < 0 && fault.code != -ENOENT)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
+	if (!adm_login_is_persistent(record))
+		adm_login_warn_if_stored(adm, record);
 	return ADM_DONE;
 }
 

@@ -83,6 +83,8 @@ static enum adm_status update_one(const struct adm *adm, struct record *node)
 	if (was_persistent && adm_login_sessions(node) < sessions &&
 	    adm_login_unpersist(adm, node, &fault) < 0)
 		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
+	if (!was_persistent && !adm_login_is_persistent(node))
+		adm_login_warn_if_stored(adm, node);
 	return sync_persistent_login(adm, node, was_persistent);
 }
 
