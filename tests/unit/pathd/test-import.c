@@ -464,6 +464,21 @@ static void manual_node_is_imported_only_if_logged_in(void **state)
 	put_file(*state, "sys/class/iscsi_connection/connection3:0/persistent_port", "3260\n");
 	text = import(*state, &after);
 	assert_non_null(strstr(text, LOGIN));
+	assert_reported(&after, PLAN_CHANGED, "node.startup = manual", "also logs in at boot");
+}
+
+static void mount_that_requires_a_masked_unit_is_reported(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "etc/fstab",
+		 "# /dev/sda /a ext4 x-systemd.requires=iscsid.service 0 0\n"
+		 "/dev/sdb /b ext4 _netdev,x-systemd.requires=iscsid.service 0 0\n"
+		 "/dev/sdc /c ext4 _netdev,x-systemd.after=iscsid.service 0 0\n");
+	free(import(*state, &plan));
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "/etc/fstab:2", "pathd.service");
+	assert_false(plan_mentions(&plan, "/etc/fstab:1"));
+	assert_false(plan_mentions(&plan, "/etc/fstab:3"));
 }
 
 static void assert_has(const char *root, const char *part, bool wanted)
@@ -1005,6 +1020,7 @@ int main(void)
 		TEST(a_link_local_portal_keeps_its_interface),
 		TEST(records_are_found_in_var_lib_iscsi),
 		TEST(open_iscsi_in_initramfs_is_reported),
+		TEST(mount_that_requires_a_masked_unit_is_reported),
 		TEST(binding_is_imported_only_if_map_uses_it),
 		TEST(aliases_and_bindings_become_map_names),
 		TEST(blacklist_exceptions_keep_maps_enabled),

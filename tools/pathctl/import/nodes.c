@@ -227,11 +227,15 @@ static const char *unsupported_reason(const struct record *record, const char *h
 }
 
 /* open-iscsi logs in at boot if either startup option is not manual. */
+static bool starts_at_boot(const struct record *record)
+{
+	return strcmp(record_get(record, "node.startup"), "manual") != 0 ||
+	       strcmp(record_get(record, "node.conn[0].startup"), "manual") != 0;
+}
+
 static bool is_needed(const struct node_binding *binding)
 {
-	return binding->in_use ||
-	       strcmp(record_get(binding->record, "node.startup"), "manual") != 0 ||
-	       strcmp(record_get(binding->record, "node.conn[0].startup"), "manual") != 0;
+	return binding->in_use || starts_at_boot(binding->record);
 }
 
 /* @bound is the result of node_bindings_are_full_mesh(). */
@@ -293,6 +297,14 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 		return;
 	}
 	report_imported_login(plan, what, section, portal, node_binding_name(record), bound);
+	if (!starts_at_boot(record)) {
+		cleanup(freep) char *startup = plan_format("%s: node.startup = manual", target);
+
+		plan_report(plan, PLAN_CHANGED, startup,
+			    "pathd also logs in at boot, because the target has a session now; to "
+			    "prevent that, remove [%s] after the import",
+			    section);
+	}
 	plan_set(plan, "daemon", "adopt", "all", NULL); /* keep its running session */
 	import_chap(plan, record, &node_auth, section, target);
 	import_node_options(plan, record, section);
@@ -366,6 +378,28 @@ static void report_boot(struct plan *plan, const char *root)
 	}
 }
 
+/* The import masks iscsid and multipathd, and systemd fails a mount that requires a masked unit. */
+static void report_fstab(struct plan *plan, const char *root)
+{
+	static const char *const options[] = { "x-systemd.requires=iscsid.",
+					       "x-systemd.requires=multipathd." };
+	cleanup(freep) char *text = machine_text(root, "/etc/fstab");
+	char *rest = text;
+
+	for (unsigned int number = 1; rest; number++) {
+		const char *line = strsep(&rest, "\n");
+		cleanup(freep) char *what = plan_format("/etc/fstab:%u", number);
+
+		line += strspn(line, " \t");
+		for (size_t i = 0; i < ARRAY_SIZE(options); i++)
+			if (line[0] != '#' && strstr(line, options[i]))
+				plan_report(
+					plan, PLAN_NOT_IMPORTED, what,
+					"the mount requires a unit that the import masks, and would "
+					"fail at boot; use x-systemd.requires=pathd.service instead");
+	}
+}
+
 void import_nodes(struct plan *plan, const char *root)
 {
 	cleanup(freep) char *directory = record_directory(root);
@@ -373,6 +407,7 @@ void import_nodes(struct plan *plan, const char *root)
 	import_initiator_value(plan, root, "InitiatorName", "name");
 	import_initiator_value(plan, root, "InitiatorAlias", "alias");
 	report_boot(plan, root);
+	report_fstab(plan, root);
 	if (!directory)
 		return;
 	import_kind(plan, root, directory, RECORD_SENDTARGETS);
