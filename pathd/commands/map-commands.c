@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "core/removed.h"
+#include "host/system-maps.h"
 #include "internal.h"
 #include "maps/in-use.h"
 #include "maps/port-switch.h"
@@ -232,6 +233,12 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 		return -ENOENT;
 	if (map_record_may_name(found->record, name, fault) < 0)
 		return -EPERM;
+	if (manager->setup.plane_ops->host && !map_find(manager, name) &&
+	    system_has_dm_device(name))
+		return fault_set(fault, -EEXIST,
+				 "cannot rename map %s: another device-mapper device is called %s; "
+				 "see `dmsetup ls`",
+				 found->record->stored.name, name);
 	return map_rename(found, name, reply, fault);
 }
 

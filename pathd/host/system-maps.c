@@ -123,3 +123,24 @@ void system_maps_add(const char *root, const char *dir, struct system_maps *maps
 	if (find_device(root, real ? real : dir, device))
 		add_below(device, 0, maps);
 }
+
+bool system_has_dm_device(const char *name)
+{
+	glob_t files = { 0 };
+	bool found = false;
+
+	glob("/sys/block/dm-*/dm/name", GLOB_NOSORT, NULL, &files);
+	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
+		FILE *file = open_file("%s", files.gl_pathv[i]);
+		char line[PLANE_NAME_MAX + 1] = "";
+
+		if (!file)
+			continue;
+		if (fgets(line, sizeof(line), file))
+			line[strcspn(line, "\n")] = '\0';
+		found = strcmp(line, name) == 0;
+		fclose(file);
+	}
+	globfree(&files);
+	return found;
+}

@@ -28,3 +28,9 @@ void system_maps_add(const char *root, const char *dir, struct system_maps *maps
 
 /** system_maps_have - return whether @wwid is in @maps. NULL is treated as an empty set. */
 bool system_maps_have(const struct system_maps *maps, const char *wwid);
+
+/**
+ * system_has_dm_device - return whether any device-mapper device, such as a logical volume, is
+ * called @name. Reads only sysfs, and does not wait for storage.
+ */
+bool system_has_dm_device(const char *name);
