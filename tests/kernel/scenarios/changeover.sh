@@ -66,11 +66,16 @@ iscsiadm -m node -o update -n node.session.auth.password -v another-secret
 refused "import --revert fails if iscsid cannot log in" "iscsid cannot log in to $iqn at 10.0..*pathd keeps running" 1 ctl import --revert
 check "pathd keeps the map and both paths after the failed revert" has_both_paths
 iscsiadm -m node -o update -n node.session.auth.password -v initiator-secret
+lio_disk plain 16
+lio_target "$iqn-plain" 1 plain
+check "pathd logs in to a target with one path" eval \
+	'ctl target add "$iqn-plain" 10.0.1.2 && ctl login "$iqn-plain"'
 check "import --revert succeeds" ctl import --revert || cat "$work/check.out" >&2
 log_on_failure
 check "import --revert stops pathd" eval '! runs pathd'
 equals "the map keeps its name, UUID and device number" "$(dmsetup info -c --noheadings -o name,uuid,minor)" "$before"
 check "both paths are active after the revert" wait_until 30 has_active "$map" 2
-equals "two sessions belong to iscsid after the revert" "$(cat /sys/class/iscsi_session/session*/creator | grep -vcx -- -1)" 2
-equals "no other session is left after the revert" "$(kernel_sessions | wc -w)" 2
+equals "three sessions belong to iscsid after the revert" "$(cat /sys/class/iscsi_session/session*/creator | grep -vcx -- -1)" 3
+equals "no other session is left after the revert" "$(kernel_sessions | wc -w)" 3
+equals "the plain disk is not in the wwids file after the revert" "$(grep -c "^/$(lio_wwid plain)/" /etc/multipath/wwids)" 0
 stop_traffic "no I/O error during the import and the revert"
