@@ -152,6 +152,7 @@ struct plane_session_stats {
 	/* After PLANE_DOWN_TIMEOUT: how long the connection had made no progress; 0: unknown. */
 	uint32_t unresponsive_ms;
 	bool unresponsive;    /* still connected, but see iscsi-liveness.h */
+	bool port_failed;     /* the kernel reports that an adopted SCSI port has failed */
 	uint16_t time2wait_s; /* reconnect delay from the last Logout Response; 0: none */
 	/* Kernel data plane: a disk in use without a map on a session with maps; "": none. */
 	char plain_disk[32];
@@ -171,6 +172,11 @@ struct plane_found {
 	enum plane_found_kind kind;
 	char transport[16]; /* "iscsi", "fc", "sas", "virtio", "scsi_debug", … */
 	char name[64];      /* SCSI: target port name, stable across reboots if possible */
+	/*
+	 * SCSI: "iser" or the driver of an offload HBA, if the port is a session that iscsid or the
+	 * HBA has logged in. ->names then describes it, without ISID and slot. Otherwise "".
+	 */
+	char driver[16];
 	/* For PLANE_FOUND_ISCSI: */
 	bool owned;             /* created by pathd; if false, ->names has no ISID and no slot */
 	bool running;           /* in full-feature phase; if false, it needs a login */
@@ -293,11 +299,16 @@ struct plane_lun {
 	bool unmap_reads_zero;
 };
 
+#define PLANE_DEV_LOSS_MAX_S 2147483647 /* multipath-tools' "infinity" */
+
 /** The options of [map] and [device] in pathd.conf that reach the data plane unchanged. */
 struct plane_map_options {
 	uint32_t rr_min_io;         /* I/Os on one path before switching to the next; 1 .. 1000 */
 	struct dsm_retries retries; /* engine only */
 	bool allow_direct_use;      /* kernel only: the LUN's disks may also be used directly */
+	/* Kernel only: the timeouts of Fibre Channel ports and of sessions that pathd does not own. */
+	uint32_t fast_io_fail_s; /* 0: do not change it */
+	uint32_t dev_loss_s;     /* 0: the default; raised to the time for which I/O is queued */
 };
 
 /**

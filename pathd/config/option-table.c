@@ -115,6 +115,16 @@ static const struct option_word no_path_timeouts[] = {
 	{ NULL, 0 },
 };
 
+static const struct option_word fast_io_fails[] = {
+	{ "off", 0 },
+	{ NULL, 0 },
+};
+
+static const struct option_word dev_losses[] = {
+	{ "auto", 0 },
+	{ NULL, 0 },
+};
+
 static const struct option_word retries[] = {
 	{ "auto", CONFIG_RETRY_AUTO },
 	{ NULL, 0 },
@@ -312,6 +322,14 @@ const struct option option_table[] = {
 	  "how long no-path=timeout queues I/O; auto: 15 minutes, or 20 s with persistent "
 	  "reservations",
 	  LIVE },
+	{ "map", "fast-io-fail-tmo", OPTION_NUMBER, FIELD(map.plane.fast_io_fail_s), 1, 599,
+	  "seconds", fast_io_fails, "5",
+	  "how long a failed Fibre Channel, iSER or offload path holds I/O; off: do not change it",
+	  KERNEL },
+	{ "map", "dev-loss-tmo", OPTION_NUMBER, FIELD(map.plane.dev_loss_s), 1,
+	  PLANE_DEV_LOSS_MAX_S, "seconds", dev_losses, "auto",
+	  "minimum time for which the disks of a failed Fibre Channel port remain; auto: 600",
+	  KERNEL },
 	{ "map", "rr-min-io", NUMBER(map.plane.rr_min_io, 1, 1000, "I/Os"), "1",
 	  "number of I/O requests on one path before round robin selects the next path", ENGINE },
 	{ "map", "verify-interval", NUMBER(map.verify_interval_ms, 0, 3600000, "milliseconds"),

@@ -18,7 +18,7 @@ struct disks;
 #define DISK_IDENTITY_SIZE 264
 #define DISK_MARKER_SIZE 40
 
-/** The kernel's address of a SCSI target port. For iSCSI, channel and target are 0. */
+/** The kernel's address of a SCSI target port. For iscsi_tcp, channel and target are 0. */
 struct disk_port {
 	uint32_t host;
 	uint32_t channel;
@@ -46,6 +46,19 @@ struct disk_target {
 	struct disk_port port;
 	char transport[16]; /* such as "fc", "sas", "virtio" or "usb"; "scsi" if unknown */
 	char name[64]; /* a stable name (WWPN, SAS address) if possible, else HOST:CHANNEL:TARGET */
+	char driver[16];                  /* as in struct plane_found */
+	struct plane_session_names names; /* valid with ->driver */
+};
+
+/** The timeouts of a remote port (see scsi/remote-port.h). 0 stands for the original value. */
+struct disk_port_timeouts {
+	uint32_t fast_io_fail_s; /* recovery_tmo of a session, or fast_io_fail_tmo */
+	uint32_t dev_loss_s;     /* Fibre Channel only */
+};
+
+struct disk_port_status {
+	bool failed;
+	uint32_t hold_s; /* how long the kernel holds I/O in an outage; UINT32_MAX: no limit */
 };
 
 struct disks_events {
@@ -146,6 +159,15 @@ void disks_set_online(struct disks *disks, const struct disk_port *port);
  */
 void disks_timeouts(struct disks *disks, const struct disk_port *port, uint32_t command_s,
 		    uint32_t recover_s);
+/**
+ * Sets the timeouts of the port's remote port, if it has one. If the remote port has failed, this
+ * happens when it recovers.
+ */
+void disks_port_timeouts(struct disks *disks, const struct disk_port *port,
+			 const struct disk_port_timeouts *timeouts);
+/** Reads the status of the port's remote port from sysfs. Returns false if it has none. */
+bool disks_port_status(const struct disks *disks, const struct disk_port *port,
+		       struct disk_port_status *out);
 /**
  * disks_depth - throttle a device to one command at a time (queue_depth), or undo that.
  * @lun: NULL for all LUNs of the port

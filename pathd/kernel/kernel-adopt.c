@@ -69,6 +69,8 @@ static bool describe(struct plane *plane, const struct disk_target *target, stru
 	out->running = true;
 	memcpy(out->transport, target->transport, sizeof(out->transport));
 	memcpy(out->name, target->name, sizeof(out->name));
+	memcpy(out->driver, target->driver, sizeof(out->driver));
+	out->names = target->names;
 	out->key = add_found(plane, &found);
 	return out->key != 0;
 }
@@ -145,12 +147,16 @@ static int adopt_iscsi(struct plane *plane, const struct plane_session_config *c
 static int adopt_scsi(struct plane *plane, const struct kernel_found *found,
 		      struct kernel_session *session, struct fault *fault)
 {
+	struct disk_port_status status;
+
 	if (disks_luns(plane->disks, &found->port, NULL, 0) == 0)
 		return fault_set(fault, -ENOENT,
 				 "cannot adopt the target port: its disks were removed");
 	session->kind = PLANE_FOUND_SCSI;
 	kernel_session_set_port(plane, session, &found->port);
 	session->state = KERNEL_SESSION_UP;
+	session->has_remote_port = disks_port_status(plane->disks, &found->port, &status);
+	kernel_port_update_timeouts(plane, session);
 	return 0;
 }
 

@@ -93,6 +93,8 @@ void kernel_session_update_hold(struct plane *plane, struct kernel_session *sess
 {
 	const bool was_mapped = session->mapped;
 
+	if (session->kind == PLANE_FOUND_SCSI)
+		kernel_port_update_timeouts(plane, session);
 	if (!session->has_port || session->kind == PLANE_FOUND_SCSI)
 		return;
 	session->mapped = (listed && session->mapped) ||
@@ -293,6 +295,7 @@ static void report_hold_expired(struct plane *plane, const struct kernel_session
 /* Fails the session's I/O in the kernel, so that dm-multipath retries it on other paths. */
 static void release_io(struct plane *plane, const struct kernel_session *session)
 {
+	assert(session->kind == PLANE_FOUND_ISCSI); /* see kernel-port-timeouts.c */
 	netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, 0);
 	disks_realloc_requests(plane->disks, &session->port);
 }

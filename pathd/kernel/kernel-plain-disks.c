@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Find plain disks: disks of an iSCSI session that are in use without a map. The kernel sends no
+ * Find plain disks: disks of a session that are in use without a map. The kernel sends no
  * event when a disk comes into use, so sessions with maps are polled, and checked again when their
- * connection fails. kernel-hold.c chooses the recovery timeout from the result.
+ * connection fails. kernel-hold.c and kernel-port-timeouts.c choose the timeouts from the result.
  */
 #include "kernel.h"
 
@@ -96,7 +96,10 @@ int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *ow
 		if (session->state != KERNEL_SESSION_UP)
 			continue;
 		find_plain_disk(plane, session, true);
-		kernel_hold_update_timeout(plane, session);
+		if (session->kind == PLANE_FOUND_SCSI)
+			kernel_port_update_timeouts(plane, session);
+		else
+			kernel_hold_update_timeout(plane, session);
 	}
 	return 0;
 }

@@ -62,6 +62,7 @@ void kernel_session_drop_port(struct plane *plane, struct kernel_session *sessio
 	if (!session->has_port)
 		return;
 	kernel_barriers_end(plane, session);
+	kernel_port_restore_timeouts(plane, session);
 	if (session->claimed)
 		disks_claim(plane->disks, &session->port, false);
 	session->claimed = false;
@@ -301,17 +302,22 @@ void kernel_session_drop(struct plane *plane, uint32_t session_id)
 bool kernel_session_stats(struct plane *plane, uint32_t session_id, struct plane_session_stats *out)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
+	struct disk_port_status status;
 
 	if (!session)
 		return false;
 	memset(out, 0, sizeof(*out));
+	status = (struct disk_port_status){ .hold_s = session->hold_s };
+	if (session->has_remote_port)
+		disks_port_status(plane->disks, &session->port, &status);
+	out->port_failed = status.failed;
 	if (session->kind == PLANE_FOUND_ISCSI)
 		netlink_sessions_stats(plane->kernel_sessions, session_id, out);
 	out->nexus = session->state == KERNEL_SESSION_DOWN ? 0 : session->nexus;
 	out->unresponsive = session->unresponsive;
 	if (session->plain.disk[0]) {
 		memcpy(out->plain_disk, session->plain.disk, sizeof(out->plain_disk));
-		out->recovery_timeout_s = session->hold_s;
+		out->recovery_timeout_s = status.hold_s;
 	}
 	return true;
 }

@@ -57,6 +57,7 @@ struct kernel_session {
 	bool revalidate_due;         /* a revalidation is needed */
 	bool in_login_burst;         /* it logged in during a login burst */
 	bool has_port;
+	bool has_remote_port; /* the kernel times its outages; see kernel-port-timeouts.c */
 	bool claimed;
 	bool logging_in;        /* login PDUs are passing through the kernel */
 	bool destroy_on_logout; /* destroy it after logout */
@@ -289,6 +290,15 @@ void kernel_plain_disks_check(struct plane *plane, struct kernel_session *sessio
 /** Do not treat earlier writes to the session's disks as evidence of a current user. */
 void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_session *session);
 int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *owner);
+
+/* kernel-port-timeouts.c: ports of other transports. These do nothing without ->has_remote_port. */
+/** Set the port's timeouts: those of its maps if only maps use it, otherwise the original ones. */
+void kernel_port_update_timeouts(struct plane *plane, struct kernel_session *session);
+/** Restore the original timeouts, because pathd stops using the port. */
+void kernel_port_restore_timeouts(struct plane *plane, struct kernel_session *session);
+/** Fail the disk's path if the kernel has blocked the disk because the port has failed. */
+void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_session *session,
+				 uint64_t lun);
 
 /* kernel-users.c */
 int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun,

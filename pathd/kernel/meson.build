@@ -31,6 +31,7 @@ kernel_glue_lib = static_library(
     'kernel-missing.c',
     'kernel-foreign-disks.c',
     'kernel-plain-disks.c',
+    'kernel-port-timeouts.c',
     'kernel-sessions.c',
     'kernel-table.c',
     'kernel-users.c',

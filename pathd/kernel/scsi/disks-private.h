@@ -17,6 +17,7 @@
  * - usage.c detects users that appear neither in sysfs nor in the mount table.
  * - same-lun.c finds the disks that belong to the same LUN.
  * - targets.c describes the target ports of other transports than iSCSI.
+ * - port-timeouts.c sets their failover timeouts, through remote-port.c.
  */
 #pragma once
 
@@ -226,6 +227,11 @@ void states_close(struct disks *disks);
 void target_describe(const struct port *port, struct disk_target *out);
 /** Call non_iscsi_port_changed() if the port has gained its first disk or lost its last one. */
 void target_report(struct disks *disks, struct port *port);
+
+/* ---- port-timeouts.c ---- */
+
+/** Write the timeouts again if the kernel has rejected them and the remote port has recovered. */
+void port_timeouts_retry(struct disks *disks, struct port *port);
 
 /* ---- claims.c ---- */
 

@@ -55,6 +55,7 @@ static void sample(struct disks *disks, struct port *port)
 {
 	if (port->sweep_left > 0 || list_empty(&port->sdevs))
 		return;
+	port_timeouts_retry(disks, port);
 	if (!port->sweep_again && (!port->iscsi || disks->poll_count == 0))
 		poll_state(disks, next_sdev(port));
 	if (port->sweep_again)

@@ -9,11 +9,18 @@
 #include "util/hash.h"
 
 #include "address.h"
+#include "remote-port.h"
 #include "usage.h"
 
 struct disks;
 struct sd_event_source;
 struct sg_channel;
+
+enum port_timeouts_state {
+	PORT_TIMEOUTS_UNKNOWN,   /* none were requested for this remote port */
+	PORT_TIMEOUTS_SUBMITTED, /* a worker is writing them, or has done so */
+	PORT_TIMEOUTS_REJECTED,  /* they must be written when the remote port has recovered */
+};
 
 /**
  * A SCSI target port. It exists at least as long as it has devices or commands that wait for a
@@ -35,6 +42,9 @@ struct port {
 	struct list scans;    /* struct scan; scans in flight */
 	size_t sweep_left;    /* devices whose state must still be read; see states.c */
 	bool sweep_again;     /* a state has changed since the last sweep began */
+	char remote[REMOTE_PORT_NAME_SIZE]; /* "": none, or a session of iscsi_tcp */
+	struct disk_port_timeouts timeouts;
+	enum port_timeouts_state timeouts_state;
 };
 
 /** A SCSI device. */

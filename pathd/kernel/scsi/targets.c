@@ -78,6 +78,7 @@ void target_describe(const struct port *port, struct disk_target *out)
 	if (!stable_name(port, transport, out->name, sizeof(out->name)))
 		snprintf(out->name, sizeof(out->name), "%" PRIu32 ":%" PRIu32 ":%" PRIu32,
 			 port->address.host, port->address.channel, port->address.target);
+	remote_port_describe("", port->remote, out);
 }
 
 static bool has_disks(const struct port *port)
@@ -98,6 +99,11 @@ void target_report(struct disks *disks, struct port *port)
 	if (port->target_reported == has)
 		return;
 	port->target_reported = has;
+	/* An offload HBA reuses the target number of a removed session. */
+	if (has) {
+		remote_port_find("", &port->address, port->remote);
+		port->timeouts_state = PORT_TIMEOUTS_UNKNOWN;
+	}
 	if (disks->opening)
 		return;
 	target_describe(port, &target);

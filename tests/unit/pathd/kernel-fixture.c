@@ -325,6 +325,19 @@ void disks_timeouts(struct disks *disks, const struct disk_port *port, uint32_t 
 	note("limits %u: %u and %u s; ", port->host, command_s, recover_s);
 }
 
+void disks_port_timeouts(struct disks *disks, const struct disk_port *port,
+			 const struct disk_port_timeouts *timeouts)
+{
+	the_fixture->port_timeouts = *timeouts;
+}
+
+bool disks_port_status(const struct disks *disks, const struct disk_port *port,
+		       struct disk_port_status *out)
+{
+	*out = the_fixture->port_status;
+	return the_fixture->has_remote_port;
+}
+
 void disks_depth(struct disks *disks, const struct disk_port *port, const uint64_t *lun,
 		 uint32_t depth)
 {

@@ -48,11 +48,14 @@ struct fixture {
 	size_t found_count;
 	struct disk_target target; /* reported by disks_visit_targets() */
 	bool has_target;
-	bool iscsid;        /* iscsid is running */
-	bool no_found_maps; /* dm_maps_found_with() returns NULL */
-	bool refuses;       /* maps are not created */
-	int refusal;        /* error from dm_map_publish() and netlink_sessions_attach(); 0: none */
-	uint32_t keys[4];   /* keys of the nexuses that the data plane found */
+	bool has_remote_port;                    /* every port of another transport has one */
+	struct disk_port_status port_status;     /* result of disks_port_status() */
+	struct disk_port_timeouts port_timeouts; /* from the last disks_port_timeouts() */
+	bool iscsid;                             /* iscsid is running */
+	bool no_found_maps;                      /* dm_maps_found_with() returns NULL */
+	bool refuses;                            /* maps are not created */
+	int refusal;      /* error from dm_map_publish() and netlink_sessions_attach(); 0: none */
+	uint32_t keys[4]; /* keys of the nexuses that the data plane found */
 	size_t key_count;
 	const struct dsm_rule *rule; /* from the last path_io_result() event */
 	/* Callbacks that the data plane registered with the fake layers. */

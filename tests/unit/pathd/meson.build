@@ -56,6 +56,7 @@ pathd_tests = {
     'dm-table' : [dm_table_dep, policies_dep],
     'disks-address' : [disks_dep],
     'disks-realloc-requests' : [disks_dep],
+    'disks-remote-port' : [disks_dep],
     'disks-scan' : [disks_dep, virtual_time_dep],
     'disks-sg' : [disks_dep],
     'disks-table' : [disks_dep],

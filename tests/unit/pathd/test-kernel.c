@@ -1279,6 +1279,118 @@ static void a_port_of_another_transport_is_adopted(void **state)
 	fixture_assert_log(&fixture, "down 3 logout; ");
 }
 
+/* ---- timeouts of Fibre Channel ports, and of iSER and offload sessions ---- */
+
+/* Adopt a port as session 1, with the LUNs 5, 6 and 7 as disks 1, 2 and 3. */
+static int set_up_port(void **state)
+{
+	set_up_found(state);
+	fixture.has_remote_port = true;
+	fixture.target.port.host = 101;
+	plane_kernel.host->found(fixture.plane, record_found, &fixture);
+	for (size_t i = 0; i < 3; i++)
+		fixture_disk(&fixture, i, 1, 5 + i, SECTORS);
+	assert_int_equal(adopt(1, 1, fixture.keys[2]), 0);
+	return 0;
+}
+
+/* Map 1 has LUN 5, and map 2 has LUN 6. I/O is queued for 15 minutes, if at all. */
+static void load_port_map(uint32_t map_id, enum plane_no_path no_path, uint32_t fast_io_fail_s,
+			  uint32_t dev_loss_s)
+{
+	struct plane_map_config config = fixture_map(map_id, paths, 1, 4 + map_id);
+
+	config.spec.no_path = no_path;
+	config.spec.no_path_timeout_ms = PLANE_HOLD_MS;
+	config.spec.options.fast_io_fail_s = fast_io_fail_s;
+	config.spec.options.dev_loss_s = dev_loss_s;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture.maps_events->loaded(fixture.owner, map_id);
+	fixture.log[0] = '\0';
+}
+
+static void remove_map(uint32_t map_id)
+{
+	plane_kernel.map_remove(fixture.plane, map_id, false);
+	fixture_removed(&fixture, map_id);
+}
+
+#define assert_port_timeouts(fast_io_fail, dev_loss)                                  \
+	do {                                                                          \
+		assert_int_equal(fixture.port_timeouts.fast_io_fail_s, fast_io_fail); \
+		assert_int_equal(fixture.port_timeouts.dev_loss_s, dev_loss);         \
+	} while (0)
+
+static void port_timeouts_combine_its_maps_until_the_last_is_removed(void **state)
+{
+	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
+	assert_port_timeouts(5, 600);
+	load_port_map(2, PLANE_NO_PATH_TIMEOUT, 20, 0);
+	assert_port_timeouts(5, 905);
+	remove_map(1);
+	assert_port_timeouts(20, 905);
+	remove_map(2);
+	assert_port_timeouts(0, 0);
+}
+
+static void dev_loss_timeout_covers_the_queueing_time(void **state)
+{
+	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 30);
+	assert_port_timeouts(5, 30);
+	load_port_map(1, PLANE_NO_PATH_TIMEOUT, 5, 30);
+	assert_port_timeouts(5, 905);
+	load_port_map(1, PLANE_NO_PATH_QUEUE, 5, 30);
+	assert_port_timeouts(5, PLANE_DEV_LOSS_MAX_S);
+	/* Without fast_io_fail_tmo, a longer dev_loss_tmo would delay the failover. */
+	load_port_map(1, PLANE_NO_PATH_QUEUE, 0, 30);
+	assert_port_timeouts(0, 30);
+}
+
+static void port_with_a_plain_disk_keeps_its_original_timeouts(void **state)
+{
+	struct plane_session_stats stats;
+
+	fixture.disks[2].held = true;
+	fixture.port_status.hold_s = 120;
+	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
+	assert_port_timeouts(0, 0);
+	assert_true(plane_kernel.session_stats(fixture.plane, 1, &stats));
+	assert_string_equal(stats.plain_disk, "sdc");
+	assert_int_equal(stats.recovery_timeout_s, 120);
+	fixture.disks[2].held = false;
+	fixture_run(&fixture, 6000);
+	assert_port_timeouts(5, 600);
+	fixture.disks[2].held = true;
+	fixture_run(&fixture, 6000);
+	assert_port_timeouts(0, 0);
+}
+
+static void block_first_disk(bool port_failed)
+{
+	fixture.port_status.failed = port_failed;
+	fixture.disks[0].disk.state = DISK_BLOCKED;
+	fixture.disks_events->changed(fixture.owner, &fixture.disks[0].disk);
+}
+
+/* The exact log also shows that no netlink command is sent, which would crash the kernel. */
+static void blocked_disk_of_a_failed_port_fails_its_path(void **state)
+{
+	load_port_map(1, PLANE_NO_PATH_QUEUE, 5, 0);
+	block_first_disk(false);
+	fixture_assert_log(&fixture, "");
+	block_first_disk(true);
+	fixture_assert_log(&fixture, "fail 1; verdict 1/11 on 1; ");
+	fixture_run(&fixture, 300000);
+	assert_null(strstr(fixture.log, "hold"));
+}
+
+static void map_that_does_not_queue_keeps_a_blocked_path(void **state)
+{
+	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
+	block_first_disk(true);
+	fixture_assert_log(&fixture, "");
+}
+
 static void logins_go_through_the_kernel(void **state)
 {
 	const struct plane_login_events none = { 0 };
@@ -1433,6 +1545,7 @@ static void excluded_disk_gives_a_new_session_the_long_timeout(void **state)
 
 #define TEST_EMPTY(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_WITH_MAP(name) cmocka_unit_test_setup_teardown(name, set_up_map, tear_down)
+#define TEST_PORT(function) cmocka_unit_test_setup_teardown(function, set_up_port, tear_down)
 #define TEST_ADOPTION(name) cmocka_unit_test_setup_teardown(name, set_up_found, tear_down)
 
 int main(void)
@@ -1516,6 +1629,11 @@ int main(void)
 		TEST_ADOPTION(old_writes_are_ignored_if_the_adopted_timeout_is_short),
 		TEST_EMPTY(excluded_disk_gives_a_new_session_the_long_timeout),
 		TEST_ADOPTION(a_port_of_another_transport_is_adopted),
+		TEST_PORT(port_timeouts_combine_its_maps_until_the_last_is_removed),
+		TEST_PORT(dev_loss_timeout_covers_the_queueing_time),
+		TEST_PORT(port_with_a_plain_disk_keeps_its_original_timeouts),
+		TEST_PORT(blocked_disk_of_a_failed_port_fails_its_path),
+		TEST_PORT(map_that_does_not_queue_keeps_a_blocked_path),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
 		TEST_EMPTY(own_disk_outside_map_is_not_treated_as_foreign),

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "remote-port.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/array.h"
+#include "base/whole-file.h"
+#include "util/text-file.h"
+
+#define PATH_SIZE 320
+#define OFF UINT32_MAX /* sysfs shows a timeout that is not set as "off" */
+/* Without fast_io_fail_tmo, the kernel rejects a longer dev_loss_tmo. */
+#define DEV_LOSS_BLOCKING_MAX_S 600U
+
+static bool is_session(const char *name)
+{
+	return strncmp(name, "session", strlen("session")) == 0;
+}
+
+static void attribute_path(const char *root, const char *name, const char *attribute,
+			   char out[PATH_SIZE])
+{
+	snprintf(out, PATH_SIZE, "%s/sys/class/%s/%s/%s", root,
+		 is_session(name) ? "iscsi_session" : "fc_remote_ports", name, attribute);
+}
+
+/* Returns false, with "" in @out, if the file is missing or the driver has never set it. */
+static bool read_text(const char *path, char *out, size_t size)
+{
+	text_file_line(AT_FDCWD, path, out, size);
+	if (strcmp(out, "(null)") == 0 || strcmp(out, "<NULL>") == 0)
+		out[0] = '\0';
+	return out[0] != '\0';
+}
+
+static bool read_attribute(const char *root, const char *name, const char *attribute, char *out,
+			   size_t size)
+{
+	char path[PATH_SIZE];
+
+	attribute_path(root, name, attribute, path);
+	return read_text(path, out, size);
+}
+
+/* ---- names ---- */
+
+/* All sessions of an offload HBA share one SCSI host, so only the target identifies a session. */
+void remote_port_find(const char *root, const struct disk_port *target,
+		      char name[REMOTE_PORT_NAME_SIZE])
+{
+	char link[PATH_SIZE], path[PATH_MAX];
+	const char *parent;
+
+	name[0] = '\0';
+	snprintf(link, sizeof(link),
+		 "%s/sys/bus/scsi/devices/target%" PRIu32 ":%" PRIu32 ":%" PRIu32 "/..", root,
+		 target->host, target->channel, target->target);
+	if (!realpath(link, path))
+		return;
+	parent = strrchr(path, '/') + 1;
+	if (is_session(parent) || strncmp(parent, "rport-", strlen("rport-")) == 0)
+		snprintf(name, REMOTE_PORT_NAME_SIZE, "%.*s", REMOTE_PORT_NAME_SIZE - 1, parent);
+}
+
+/* Reading "address" instead of "persistent_address" could wait for a reconnect. */
+static void read_portal(const char *root, const char *name, struct iscsi_address *out)
+{
+	static const char format[] = "%s/sys/class/iscsi_connection/connection%s:0/persistent_%s";
+	const char *sid = name + strlen("session");
+	char path[PATH_SIZE], text[32];
+
+	snprintf(path, sizeof(path), format, root, sid, "address");
+	read_text(path, out->host, sizeof(out->host));
+	snprintf(path, sizeof(path), format, root, sid, "port");
+	read_text(path, text, sizeof(text));
+	out->port = (uint16_t)strtoul(text, NULL, 10);
+	out->has_tag = read_attribute(root, name, "tpgt", text, sizeof(text)) && text[0] != '-';
+	out->tag = out->has_tag ? (uint16_t)strtoul(text, NULL, 10) : 0;
+}
+
+void remote_port_describe(const char *root, const char *name, struct disk_target *target)
+{
+	struct plane_session_names *names = &target->names;
+	char path[PATH_SIZE];
+
+	if (!is_session(name))
+		return;
+	snprintf(path, sizeof(path), "%s/sys/class/scsi_host/host%" PRIu32 "/proc_name", root,
+		 target->port.host);
+	if (!read_text(path, target->driver, sizeof(target->driver)))
+		strcpy(target->driver, "offload");
+	if (strcmp(target->driver, "iscsi_iser") == 0)
+		strcpy(target->driver, "iser"); /* the name that open-iscsi uses */
+	read_attribute(root, name, "targetname", names->target_name, sizeof(names->target_name));
+	read_attribute(root, name, "initiatorname", names->initiator_name,
+		       sizeof(names->initiator_name));
+	read_portal(root, name, &names->address);
+	snprintf(path, sizeof(path), "%s/sys/class/iscsi_host/host%" PRIu32 "/netdev", root,
+		 target->port.host);
+	read_text(path, names->interface, sizeof(names->interface));
+}
+
+/* ---- state and timeouts ---- */
+
+static const char *io_fail_attribute(const char *name)
+{
+	return is_session(name) ? "recovery_tmo" : "fast_io_fail_tmo";
+}
+
+static bool read_seconds(const char *root, const char *name, const char *attribute, uint32_t *out)
+{
+	char text[32];
+
+	if (!read_attribute(root, name, attribute, text, sizeof(text)))
+		return false;
+	*out = strcmp(text, "off") == 0 ? OFF : (uint32_t)strtoul(text, NULL, 10);
+	return true;
+}
+
+/* The values as in sysfs: 0 is a timeout, and OFF is none. iSCSI has no ->dev_loss_s. */
+struct values {
+	uint32_t io_fail_s;
+	uint32_t dev_loss_s;
+};
+
+static bool read_values(const char *root, const char *name, struct values *out)
+{
+	*out = (struct values){ OFF, OFF };
+	return read_seconds(root, name, io_fail_attribute(name), &out->io_fail_s) &&
+	       (is_session(name) || read_seconds(root, name, "dev_loss_tmo", &out->dev_loss_s));
+}
+
+void remote_port_read_status(const char *root, const char *name, struct disk_port_status *out)
+{
+	struct values values;
+	char state[32];
+
+	/* A marginal Fibre Channel port still handles I/O. */
+	out->failed = read_attribute(root, name, is_session(name) ? "state" : "port_state", state,
+				     sizeof(state)) &&
+		      strcmp(state, "LOGGED_IN") != 0 && strcmp(state, "Online") != 0 &&
+		      strcmp(state, "Marginal") != 0;
+	read_values(root, name, &values);
+	out->hold_s = MIN_OF(values.io_fail_s, values.dev_loss_s);
+}
+
+static int write_seconds(const char *root, const char *name, const char *attribute, uint32_t value)
+{
+	char path[PATH_SIZE], text[16] = "off";
+	cleanup(closep) int fd = -1;
+
+	if (value != OFF || strcmp(attribute, "dev_loss_tmo") == 0)
+		snprintf(text, sizeof(text), "%" PRIu32, value);
+	attribute_path(root, name, attribute, path);
+	fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+	return fd < 0 || write(fd, text, strlen(text)) < 0 ? -errno : 0;
+}
+
+/*
+ * The kernel requires fast_io_fail_tmo to be less than dev_loss_tmo, and accepts a long
+ * dev_loss_tmo only once fast_io_fail_tmo is set. So dev_loss_tmo may need two steps.
+ */
+static int write_values(const char *root, const char *name, struct values now, struct values wanted)
+{
+	int result = 0;
+
+	if (wanted.io_fail_s != OFF && now.dev_loss_s <= wanted.io_fail_s) {
+		now.dev_loss_s = wanted.io_fail_s + 1;
+		result = write_seconds(root, name, "dev_loss_tmo", now.dev_loss_s);
+	}
+	if (result == 0 && wanted.io_fail_s != now.io_fail_s)
+		result = write_seconds(root, name, io_fail_attribute(name), wanted.io_fail_s);
+	if (result < 0 || is_session(name))
+		return result;
+	wanted.dev_loss_s = wanted.io_fail_s == OFF
+				    ? MIN_OF(wanted.dev_loss_s, DEV_LOSS_BLOCKING_MAX_S)
+				    : MAX_OF(wanted.dev_loss_s, wanted.io_fail_s + 1);
+	if (wanted.dev_loss_s == now.dev_loss_s)
+		return 0;
+	return write_seconds(root, name, "dev_loss_tmo", wanted.dev_loss_s);
+}
+
+static bool load_original(const char *path, struct values *out)
+{
+	char text[64];
+
+	return text_file_line(AT_FDCWD, path, text, sizeof(text)) > 0 &&
+	       sscanf(text, "%" SCNu32 " %" SCNu32, &out->io_fail_s, &out->dev_loss_s) == 2;
+}
+
+static void save_original(const char *run_dir, const char *path, const struct values *values)
+{
+	char other[PATH_SIZE + 8], text[64];
+
+	snprintf(other, sizeof(other), "%s/timeouts", run_dir);
+	mkdir(other, 0755);
+	snprintf(other, sizeof(other), "%s.new", path);
+	snprintf(text, sizeof(text), "%" PRIu32 " %" PRIu32 "\n", values->io_fail_s,
+		 values->dev_loss_s);
+	/* Fast failover matters more than a later restore, so ignore an error. */
+	whole_file_write(AT_FDCWD, other, path, text, 0644);
+}
+
+int remote_port_set_timeouts(const char *root, const char *run_dir, const char *name,
+			     const struct disk_port_timeouts *wanted)
+{
+	const bool restores = wanted->fast_io_fail_s == 0 && wanted->dev_loss_s == 0;
+	struct values now, original;
+	char path[PATH_SIZE];
+	int result;
+
+	snprintf(path, sizeof(path), "%s/timeouts/%s", run_dir, name);
+	if (!read_values(root, name, &now)) { /* it was removed, or its driver has no timeouts */
+		unlink(path);
+		return 0;
+	}
+	if (!load_original(path, &original)) {
+		if (restores)
+			return 0;
+		original = now;
+		save_original(run_dir, path, &original);
+	}
+	result = write_values(root, name, now,
+			      (struct values){ wanted->fast_io_fail_s ?: original.io_fail_s,
+					       wanted->dev_loss_s ?: original.dev_loss_s });
+	if (result == 0 && restores)
+		unlink(path);
+	return result;
+}
