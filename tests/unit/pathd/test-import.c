@@ -203,6 +203,11 @@ static const struct row conf_rows[] = {
 	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "no-path-timeout = 120000\n" },
 	{ "overrides {\nprotocol {\ntype scsi:iscsi\nfast_io_fail_tmo 9\n}\nfast_io_fail_tmo 7\n}",
 	  PLAN_IMPORTED, "no-path-timeout = 9000\n" },
+	{ "defaults {\nfast_io_fail_tmo 15\n}", PLAN_IMPORTED, "fast-io-fail-tmo = 15\n" },
+	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "fast-io-fail-tmo = off\n" },
+	{ "defaults {\ndev_loss_tmo 90\n}", PLAN_IMPORTED, "dev-loss-tmo = 90\n" },
+	{ "devices {\ndevice {\nvendor A\nproduct B\ndev_loss_tmo infinity\n}\n}", PLAN_IMPORTED,
+	  "dev-loss-tmo = 2147483647\n" },
 	{ "defaults {\nno_path_retry 20000\n}", PLAN_NOT_IMPORTED, "one day" },
 	{ "defaults {\nno_path_retry often\n}", PLAN_NOT_IMPORTED, "not valid" },
 	{ "defaults {\nverbosity 3\n}", PLAN_CHANGED, "15 minutes" },
@@ -950,13 +955,32 @@ static void non_iscsi_map_enables_all_transports(void **state)
 	assert_non_null(strstr(text, "[claim]\ntransports = auto\n"));
 }
 
+/* pathd fails such a path at once, so its no-path timeout must include fast_io_fail_tmo. */
+static void fibre_channel_map_keeps_its_time_until_io_fails(void **state)
+{
+	static const char disk[] =
+		"sys/devices/pci/host2/rport-2:0-1/target2:0:0/2:0:0:1/block/sdc";
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(freep) char *file = plan_format("%s/dev", disk);
+	cleanup(freep) char *path = plan_format("%s/%s", (char *)*state, disk);
+	cleanup(freep) char *link = plan_format("%s/sys/block/dm-0/slaves/sdc", (char *)*state);
+
+	put_map(*state, "mpatha\n");
+	put_file(*state, "sys/block/dm-0/slaves/.folder", "");
+	put_file(*state, file, "");
+	assert_int_equal(symlink(path, link), 0);
+	free(import_dump(*state, DUMP("no_path_retry 2\n", ""), &plan));
+	assert_true(plan_has(&plan, "map", "no-path-timeout", "15000"));
+	assert_null(plan_get(&plan, "map " WWID, "no-path-timeout"));
+	assert_false(plan.lacks_map);
+}
+
 static void limitations_of_non_iscsi_maps_are_reported(void **state)
 {
 	static const struct {
 		const char *disk, *why;
 		bool lacks_map;
 	} rows[] = {
-		{ "host2/rport-2:0-1/target2:0:0/2:0:0:1/block/sdc", "fc_remote_ports", false },
 		{ "ata1/host0/target0:0:0/0:0:0:0/block/sda", "ATA and USB", true },
 		{ "nvme/nvme0/nvme0n1", "only SCSI disks", true },
 	};
@@ -1038,6 +1062,7 @@ int main(void)
 		TEST(default_of_find_multipaths_is_imported),
 		TEST(used_plain_disks_are_reported_if_their_session_can_have_maps),
 		TEST(non_iscsi_map_enables_all_transports),
+		TEST(fibre_channel_map_keeps_its_time_until_io_fails),
 		TEST(limitations_of_non_iscsi_maps_are_reported),
 		TEST(use_discoveryd_is_reported),
 		TEST(empty_root_gives_empty_plan),

@@ -17,6 +17,7 @@
 #define FAST_IO_FAIL_S 5
 #define NO_PATH_MAX_S 86400U /* the limits of pathd.conf(5) */
 #define RECOVERY_MAX_S 600
+#define FAST_IO_FAIL_MAX_S 599
 #define VERIFY_MAX_S 3600
 #define PREFIX_MAX_BYTES 31
 #define WWID_MAX_BYTES 190 /* the space for it in a line of pathd.conf */
@@ -182,6 +183,30 @@ static void import_no_path(const struct scope *scope)
 			    timeout, scope->hold_s);
 }
 
+/* ---- timeouts of Fibre Channel ports, and of iSER and offload sessions ---- */
+
+static void set_seconds(const struct scope *scope, const struct conf_entry *entry,
+			const char *option, uint64_t max_s)
+{
+	const uint64_t seconds = strcmp(entry->value, "infinity") == 0 ? max_s : number_of(entry);
+	cleanup(freep) char *text = plan_format("%u", (unsigned int)MIN_OF(seconds ?: 1, max_s));
+
+	set(scope, FROM(entry), option, strcmp(entry->value, "off") == 0 ? "off" : text);
+}
+
+static void import_port_timeouts(const struct scope *scope)
+{
+	const struct conf_entry *fast_io_fail =
+		check_number(scope, scope_get(scope, "fast_io_fail_tmo"), "off");
+	const struct conf_entry *dev_loss = check_number(scope, scope_get(scope, "dev_loss_tmo"),
+							 "infinity 2147483647 4294967295");
+
+	if (fast_io_fail)
+		set_seconds(scope, fast_io_fail, "fast-io-fail-tmo", FAST_IO_FAIL_MAX_S);
+	if (dev_loss)
+		set_seconds(scope, dev_loss, "dev-loss-tmo", PLANE_DEV_LOSS_MAX_S);
+}
+
 /* ---- path selection ---- */
 
 static const char *policy_of(const struct scope *scope, const struct conf_entry *selector)
@@ -297,6 +322,7 @@ void import_map_options(const struct scope *scope)
 	import_failback(scope);
 	if (scope->level && strcmp(scope->level, "multipaths") == 0)
 		return;
+	import_port_timeouts(scope);
 	import_checker(scope);
 	import_prefix(scope);
 	if (!scope->level)

@@ -80,9 +80,17 @@ static unsigned int find_map_block(const struct conf *conf, const char *wwid)
 	return 0;
 }
 
+static bool is_fibre_channel(const char *disk)
+{
+	cleanup(freep) char *real = realpath(disk, NULL);
+
+	return real && strstr(real, "/rport-");
+}
+
 /*
  * All LUNs of a session share its recovery_tmo, so the value can differ from the fast_io_fail_tmo
- * of this map. Other transports still hold I/O themselves under pathd. @map is a sysfs path.
+ * of this map. pathd fails a Fibre Channel path as early as an iSCSI path, so the configured value
+ * applies there. Other transports still hold I/O themselves under pathd. @map is a sysfs path.
  */
 static void import_existing_map(struct plan *plan, const struct conf *conf, const char *root,
 				const char *map)
@@ -95,13 +103,15 @@ static void import_existing_map(struct plan *plan, const struct conf *conf, cons
 						      : NULL;
 	struct scope scope = { plan,         conf,    section,
 			       "multipaths", devices, .map_block = find_map_block(conf, wwid) };
-	bool iscsi = false;
+	bool iscsi = false, fibre_channel = false;
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
 		iscsi |= machine_is_iscsi(disks.gl_pathv[i]);
+		fibre_channel |= is_fibre_channel(disks.gl_pathv[i]);
 		scope.hold_s = MAX_OF(scope.hold_s, recovery_timeout_s(root, disks.gl_pathv[i]));
 	}
-	scope.has_hold = conf->complete && disks.gl_pathc > 0 && (!iscsi || conf->running);
+	scope.has_hold = conf->complete && disks.gl_pathc > 0 && !fibre_channel &&
+			 (!iscsi || conf->running);
 	if (section)
 		import_map_options(&scope);
 	globfree(&disks);
@@ -202,18 +212,6 @@ static const char *unsupported_reason(const char *disk)
 	return NULL;
 }
 
-/* multipathd sets these timeouts from its built-in defaults even if they are not configured. */
-static void report_fc_timeouts(struct plan *plan, const char *disk)
-{
-	cleanup(freep) char *real = realpath(disk, NULL);
-
-	if (real && strstr(real, "/rport-"))
-		plan_report(plan, PLAN_NOT_IMPORTED,
-			    "fast_io_fail_tmo and dev_loss_tmo of Fibre Channel",
-			    "pathd does not set them, so the driver's defaults apply from the "
-			    "next boot; to change them, use a udev rule for fc_remote_ports");
-}
-
 /* @map is the map's sysfs path. */
 static void import_transport(struct plan *plan, const char *map)
 {
@@ -234,7 +232,6 @@ static void import_transport(struct plan *plan, const char *map)
 		}
 		plan_set(plan, "claim", "transports", "auto", NULL);
 		plan_report(plan, PLAN_IMPORTED, what, "[claim] transports = auto");
-		report_fc_timeouts(plan, disk);
 	}
 	globfree(&disks);
 }

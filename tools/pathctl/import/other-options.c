@@ -18,7 +18,7 @@
 #define CONVERTED                                                                                  \
 	"path_grouping_policy path_selector no_path_retry fast_io_fail_tmo failback path_checker " \
 	"polling_interval max_polling_interval user_friendly_names alias_prefix find_multipaths "  \
-	"product_blacklist"
+	"product_blacklist dev_loss_tmo"
 #define SELECTORS "vendor product revision wwid type"
 
 struct row {
@@ -39,7 +39,6 @@ static const struct row rows[] = {
 	  "pathd activates paths only through ALUA, and requests no other device handler" },
 	{ "retain_attached_hw_handler", ON, "pathd never detaches a device handler" },
 	{ "features", "0 queue_if_no_path", "pathd takes only queue_if_no_path from the features" },
-	{ "dev_loss_tmo", ANY, "does not apply to iSCSI" },
 	{ "eh_deadline", "off", "use a udev rule to set eh_deadline of the SCSI hosts" },
 	{ "checker_timeout", "", "pathd has its own timeout for path checks" },
 	{ "flush_on_last_del", ON " always",
