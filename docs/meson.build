@@ -20,8 +20,8 @@ install_data(
 )
 install_data('cockpit.png', install_dir : get_option('datadir') / 'doc' / 'pathd')
 install_data(
-  'howto/api.md', 'howto/cluster.md', 'howto/cockpit.md', 'howto/open-iscsi.md',
-  'howto/platforms.md', 'howto/virtual-machines.md', 'howto/windows.md',
+  'howto/api.md', 'howto/cluster.md', 'howto/cockpit.md', 'howto/hardware.md',
+  'howto/open-iscsi.md', 'howto/platforms.md', 'howto/virtual-machines.md', 'howto/windows.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd' / 'howto',
 )
 install_data(

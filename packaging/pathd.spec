@@ -153,6 +153,7 @@ fi
 %{_docdir}/pathd/howto/api.md
 %{_docdir}/pathd/howto/cluster.md
 %{_docdir}/pathd/howto/cockpit.md
+%{_docdir}/pathd/howto/hardware.md
 %{_docdir}/pathd/howto/open-iscsi.md
 %{_docdir}/pathd/howto/platforms.md
 %{_docdir}/pathd/howto/virtual-machines.md

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "adapters.h"
 #include "login-change.h"
 #include "pathd/cause.h"
 
@@ -407,6 +408,10 @@ int manager_login(struct manager *manager, const char *target, const char *const
 		return fault_set(fault, -EINVAL, "sessions=%u: must be 1 to %d", change->sessions,
 				 LOGIN_SESSIONS_MAX);
 	code = read_target(change, target, fault);
+	if (code == 0)
+		code = adapter_check_login(manager, change->target_name,
+					   options ? options->adapter : NULL,
+					   portal_count > 0 ? portals[0] : NULL, fault);
 	if (code == 0)
 		code = read_portals(change, portals, portal_count, fault);
 	if (code == 0)

@@ -3,6 +3,7 @@
 commands_lib = static_library(
   'commands',
   files(
+    'adapters.c',
     'command-reply.c',
     'command-steps.c',
     'config-reconcile-logins.c',

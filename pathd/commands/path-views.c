@@ -5,7 +5,7 @@
 #include "base/array.h"
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "internal.h"
+#include "adapters.h"
 #include "pathd/scsi-cdb.h"
 
 static const char *map_of(const struct path *path)
@@ -180,8 +180,11 @@ static struct json_object *put_path(struct json_object *out, const struct path *
 	put_text(out, "name", name);
 	put_number(out, "session", path->nexus->id);
 	put_number(out, "lun", lun_of(path));
-	put_text(out, "target", path->nexus->target);
+	put_text(out, "target", nexus_shown_target(path->nexus));
 	put_text(out, "portal", path->nexus->portal);
+	put_text(out, "transport", nexus_shown_transport(path->nexus));
+	nexus_adapter(path->nexus, name);
+	put_text(out, "adapter", name);
 	put_text(out, "interface", path->nexus->interface);
 	put_text(out, "map", map_of(path));
 	put_text(out, "identity", path->dsm.has_lun ? path->dsm.lun.identity.wwid : "");

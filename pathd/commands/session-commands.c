@@ -8,17 +8,18 @@
 
 static bool is_at(const struct nexus *nexus, const char *portal)
 {
+	const struct scsi_port *port = nexus_hardware_session(nexus);
 	struct iscsi_address address;
 
-	return nexus->kind == NEXUS_ISCSI && iscsi_address_parse(portal, &address, NULL) == 0 &&
-	       iscsi_address_equal(&address, nexus->address);
+	return nexus->portal[0] && iscsi_address_parse(portal, &address, NULL) == 0 &&
+	       iscsi_address_equal(&address, port ? &port->session.address : nexus->address);
 }
 
 bool nexus_selected(const struct nexus *nexus, const struct manager_session_selector *which)
 {
 	if (which->has_session && nexus->id != which->session_id)
 		return false;
-	if (which->target && strcasecmp(which->target, nexus->target) != 0)
+	if (which->target && strcasecmp(which->target, nexus_shown_target(nexus)) != 0)
 		return false;
 	if (which->portal && !is_at(nexus, which->portal))
 		return false;
@@ -32,6 +33,13 @@ int nexus_error_not_found(struct fault *fault)
 
 int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault)
 {
+	if (nexus_hardware_session(nexus))
+		return fault_set_cause(
+			fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,
+			"session %u uses transport %s, so pathd cannot disconnect it; run "
+			"`iscsiadm -m node -T %s -p %s --logout`",
+			nexus->id, nexus_shown_transport(nexus), nexus_shown_target(nexus),
+			nexus->portal);
 	return fault_set_cause(
 		fault, CAUSE_NON_ISCSI_TRANSPORT, -EOPNOTSUPP,
 		"session %u is port %s of transport %s, which the kernel manages; it is not "

@@ -9,7 +9,7 @@
 #include "util/json-members.h"
 #include "core/describe.h"
 #include "maps/skipped-luns.h"
-#include "internal.h"
+#include "adapters.h"
 
 #define SHOWN_ISID_SIZE 16
 
@@ -24,6 +24,8 @@ static const struct session *session_of(struct nexus *nexus)
 
 static enum manager_session_state state_of(const struct nexus *nexus)
 {
+	if (nexus_port_has_failed(nexus))
+		return MANAGER_SESSION_WAITING;
 	return nexus->wanted ? nexus->state : MANAGER_SESSION_LOGGING_OUT;
 }
 
@@ -164,7 +166,7 @@ static struct json_object *describe_stats(struct nexus *nexus)
 
 	manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats);
 	put_number(out, "session", nexus->id);
-	put_text(out, "target", nexus->target);
+	put_text(out, "target", nexus_shown_target(nexus));
 	put_text(out, "portal", nexus->portal);
 	put_number(out, "inflight", stats.inflight);
 	put_number(out, "inflight_bytes", stats.inflight_bytes);
@@ -185,7 +187,7 @@ static struct json_object *describe_connection(struct nexus *nexus)
 
 	put_number(out, "session", nexus->id);
 	put_number(out, "cid", agreed->cid);
-	put_text(out, "target", nexus->target);
+	put_text(out, "target", nexus_shown_target(nexus));
 	put_text(out, "portal", nexus->portal);
 	put_text(out, "address", session->link.address);
 	put_text(out, "local", session->link.local);
@@ -202,8 +204,11 @@ static void put_device(struct json_object *out, const struct nexus *nexus)
 	const struct manager *manager = nexus->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	char host[32] = "";
+	char adapter[32];
 	uint32_t sid;
 
+	nexus_adapter(nexus, adapter);
+	put_text(out, "adapter", adapter);
 	if (ops->host)
 		ops->host->session_device(manager->plane, nexus->id, host);
 	put_text(out, "device", host);
@@ -225,7 +230,6 @@ static void put_names(struct json_object *out, const struct session *session)
 	put_flag(out, "redirected", session->link.redirected);
 	put_flag(out, "ipsec", session->link.ipsec && session->nexus.number != 0);
 	put_number(out, "cid", negotiated_of(session)->cid);
-	put_number(out, "tag", identity->address.has_tag ? identity->address.tag : 0);
 	put_number(out, "portal_set", session->target ? portal_set_number(session) : 0);
 	put_text(out, "isid", text);
 	put_number(out, "tsih", negotiated_of(session)->tsih);
@@ -241,40 +245,58 @@ static void put_attempts(struct json_object *out, const struct session *session,
 	put_number(out, "logins", session->logins);
 	put_number(out, "drops", session->drops);
 	put_number(out, "failures", session->retry.attempts);
-	if (state == MANAGER_SESSION_WAITING || state == MANAGER_SESSION_FAILED)
+	if (nexus->kind == NEXUS_ISCSI &&
+	    (state == MANAGER_SESSION_WAITING || state == MANAGER_SESSION_FAILED))
 		put_number(out, "retry_in_ms", at_ms > now_ms ? at_ms - now_ms : 0);
 	put_number(out, "since_us", nexus->since_us);
 	put_text(out, "last_error", last_error(session));
 }
 
+/* The kernel records a session's credentials, but not whether the target requested them. */
+static void put_hardware_auth(struct json_object *out, const struct hardware_session *session)
+{
+	put_text(out, "initiator", session->initiator_name);
+	put_text(out, "auth", "unknown");
+	put_text(out, "chap_user", "");
+	put_text(out, "auth_source", "login");
+	put_flag(out, "uses_previous_credentials", false);
+}
+
 static struct json_object *describe_session(struct nexus *nexus)
 {
 	const struct session *session = session_of(nexus);
+	const struct scsi_port *hardware = nexus_hardware_session(nexus);
+	const struct iscsi_address *address = hardware ? &hardware->session.address
+						       : &session->identity.address;
 	const struct iscsi_parameters *agreed = &negotiated_of(session)->parameters;
 	struct json_object *out = json_object_new_object();
 	char left_out[400];
 
 	skipped_luns_format(nexus, left_out, sizeof(left_out));
 	put_number(out, "id", nexus->id);
-	put_text(out, "transport", nexus->transport);
-	put_text(out, "target", nexus->target);
+	put_text(out, "transport", nexus_shown_transport(nexus));
+	put_text(out, "target", nexus_shown_target(nexus));
 	put_text(out, "portal", nexus->portal);
 	put_device(out, nexus);
 	put_text(out, "address", session->link.address);
 	put_text(out, "local", session->link.local);
 	put_text(out, "interface", nexus->interface);
 	put_names(out, session);
+	put_number(out, "tag", address->has_tag ? address->tag : 0);
 	put_enum(out, "state", manager_session_state_name(state_of(nexus)));
 	put_number(out, "nexus", nexus->number);
 	put_flag(out, "persistent", session->nexus.login_id != 0);
-	put_auth(out, session);
+	if (hardware)
+		put_hardware_auth(out, &hardware->session);
+	else
+		put_auth(out, session);
 	put_options(out, session);
 	put_attempts(out, session, nexus);
 	put_number(out, "paths", nexus->paths_by_lun.count);
 	put_text(out, "skipped_luns", left_out);
 	put_text(out, "left_out", left_out); /* name in 0.1.0 */
 	put_number(out, "error_recovery_level", agreed->error_recovery_level);
-	if (nexus->number != 0)
+	if (nexus->number != 0 && !hardware)
 		put(out, "agreed", describe_negotiated(agreed));
 	put(out, "stats", describe_stats(nexus));
 	return out;
@@ -287,7 +309,7 @@ static struct json_object *list(struct manager *manager, const char *target, int
 	struct nexus *nexus;
 
 	list_for_each(nexus, &manager->maps->nexuses, node)
-		if ((!target || strcasecmp(target, nexus->target) == 0) &&
+		if ((!target || strcasecmp(target, nexus_shown_target(nexus)) == 0) &&
 		    (session < 0 || session == nexus->id))
 			json_object_array_add(sessions, describe(nexus));
 	return sessions;
@@ -353,7 +375,7 @@ void manager_visit_sessions(struct manager *manager,
 		const struct session *session = session_of(nexus);
 		const struct manager_session_view view = {
 			.id = nexus->id,
-			.target = nexus->target,
+			.target = nexus_shown_target(nexus),
 			.portal = nexus->portal,
 			.from = session->identity.from,
 			.state = state_of(nexus),

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* JSON descriptions and status views of portals, targets and stored logins. */
 #include <json-c/json.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "discovery/address-scope.h"
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "internal.h"
+#include "adapters.h"
 
 #define TARGET_PORTALS_MAX 256 /* maximum shown per target */
 
@@ -67,10 +68,30 @@ void manager_visit_portals(struct manager *manager,
 
 /* ---- targets ---- */
 
-static bool logged_in_at(const struct target *target, const char *portal)
+/* A target that pathd knows, that other initiators know, or both. */
+struct target_view {
+	const char *name;
+	const struct target *target; /* NULL: only other initiators know it */
+	const struct adapter_targets *adapters;
+	struct json_object *portals;
+	struct json_object *mechanisms;
+};
+
+static bool logged_in_at(const struct target_view *view, const struct iscsi_address *address,
+			 const char *portal)
 {
+	const struct target *target = view->target;
 	const struct session *session;
 
+	for (size_t i = 0; i < view->adapters->count; i++) {
+		const struct adapter_target *other = &view->adapters->all[i];
+
+		if (other->logged_in && strcmp(other->name, view->name) == 0 &&
+		    iscsi_address_equal(&other->address, address))
+			return true;
+	}
+	if (!target)
+		return false;
 	list_for_each(session, &target->sessions, of_target)
 		if (session->nexus.number != 0 && strcmp(session->identity.portal, portal) == 0)
 			return true;
@@ -90,9 +111,10 @@ static bool is_listed(struct json_object *portals, const char *text)
 }
 
 /* Lists each portal once, as reported by the mechanism with the highest precedence. */
-static void add_address(struct json_object *portals, const struct target_instance *instance,
-			const struct iscsi_address *address)
+static void add_address(const struct target_view *view, const struct target_instance *instance,
+			const char *mechanism, const struct iscsi_address *address)
 {
+	struct json_object *portals = view->portals;
 	struct json_object *out;
 	char text[ISCSI_ADDRESS_TEXT_SIZE];
 	bool logged_in;
@@ -100,32 +122,55 @@ static void add_address(struct json_object *portals, const struct target_instanc
 	iscsi_address_format(address, false, text);
 	if (json_object_array_length(portals) == TARGET_PORTALS_MAX || is_listed(portals, text))
 		return;
-	logged_in = logged_in_at(instance->target, text);
+	logged_in = logged_in_at(view, address, text);
 	out = json_object_new_object();
 	put_text(out, "portal", text);
 	put_number(out, "tag", address->has_tag ? address->tag : 0);
-	put_text(out, "mechanism", instance->mechanism);
+	put_text(out, "mechanism", mechanism);
 	put_flag(out, "logged_in", logged_in);
 	put_text(out, "unusable_reason",
-		 address_unusable_reason(instance->target, address, logged_in));
+		 instance ? address_unusable_reason(instance->target, address, logged_in) : "");
 	json_object_array_add(portals, out);
 }
 
-static void put_portals(struct json_object *out, const struct target *target)
+static void add_mechanism_once(struct json_object *mechanisms, const char *mechanism)
 {
-	struct json_object *portals = json_object_new_array();
-	struct json_object *mechanisms = json_object_new_array();
+	for (size_t i = 0; i < json_object_array_length(mechanisms); i++)
+		if (strcmp(json_object_get_string(json_object_array_get_idx(mechanisms, i)),
+			   mechanism) == 0)
+			return;
+	json_object_array_add(mechanisms, json_object_new_string(mechanism));
+}
+
+/* Adds either the flash entries or the sessions of other initiators. Returns their number. */
+static size_t add_adapters(const struct target_view *view, bool sessions)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < view->adapters->count; i++) {
+		const struct adapter_target *other = &view->adapters->all[i];
+
+		if (other->is_session != sessions || strcmp(other->name, view->name) != 0)
+			continue;
+		count++;
+		add_mechanism_once(view->mechanisms, other->mechanism);
+		if (other->address.host[0])
+			add_address(view, NULL, other->mechanism, &other->address);
+	}
+	return count;
+}
+
+static void add_instances(const struct target_view *view)
+{
 	const struct target_instance *instance;
 
-	list_for_each(instance, &target->instances, node) {
-		json_object_array_add(mechanisms,
+	list_for_each(instance, &view->target->instances, node) {
+		json_object_array_add(view->mechanisms,
 				      json_object_new_string(
 					      instance->hidden ? "hidden" : instance->mechanism));
 		for (size_t i = 0; i < instance->address_count; i++)
-			add_address(portals, instance, &instance->addresses[i]);
+			add_address(view, instance, instance->mechanism, &instance->addresses[i]);
 	}
-	put(out, "portals", portals);
-	put(out, "mechanisms", mechanisms);
 }
 
 /* Finds the options that a login would inherit if the command specified none. */
@@ -141,19 +186,31 @@ static void find_options(const struct target *target, struct store_options *opti
 		       options);
 }
 
-static struct json_object *describe_target(const struct target *target)
+static struct json_object *describe_target(struct manager *manager, const char *name,
+					   const struct adapter_targets *adapters)
 {
+	const struct target *target = target_find(manager, name);
+	const struct target_view view = { name, target, adapters, json_object_new_array(),
+					  json_object_new_array() };
 	struct json_object *out = json_object_new_object();
 	struct store_options options = { 0 };
+	const size_t flash_entries = add_adapters(&view, false);
+	size_t other_sessions;
 
-	find_options(target, &options);
-	put_text(out, "name", target->name);
-	put_portals(out, target);
-	put_number(out, "sessions", target->session_count);
-	put_flag(out, "persistent", !list_empty(&target->login_records));
-	put_flag(out, "hidden", target_is_hidden(target));
-	put_text(out, "alias", target->alias);
-	put_text(out, "chap_user", options_user(&options, target->manager->node.name));
+	if (target) {
+		find_options(target, &options);
+		add_instances(&view);
+	}
+	other_sessions = add_adapters(&view, true);
+	put_text(out, "name", name);
+	put(out, "portals", view.portals);
+	put(out, "mechanisms", view.mechanisms);
+	put_number(out, "sessions", other_sessions + (target ? target->session_count : 0));
+	put_flag(out, "persistent", target && !list_empty(&target->login_records));
+	put_flag(out, "hidden",
+		 flash_entries + other_sessions == 0 && target && target_is_hidden(target));
+	put_text(out, "alias", target ? target->alias : "");
+	put_text(out, "chap_user", options_user(&options, manager->node.name));
 	return out;
 }
 
@@ -163,15 +220,36 @@ static bool is_only_remembered(const struct target *target)
 	return target_is_hidden(target) && list_empty(&target->instances);
 }
 
+static bool is_new_name(struct manager *manager, const struct adapter_targets *adapters,
+			size_t index)
+{
+	const char *name = adapters->all[index].name;
+	const struct target *target = target_find(manager, name);
+
+	for (size_t i = 0; i < index; i++)
+		if (strcmp(adapters->all[i].name, name) == 0)
+			return false;
+	return !target || is_only_remembered(target);
+}
+
 struct json_object *manager_describe_targets(struct manager *manager, const char *name)
 {
+	const struct adapter_targets adapters = adapter_targets_read(manager);
 	struct json_object *targets = json_object_new_array();
 	const struct target *target;
 
 	/* Target names are normalized to lower case, but the user may type upper case. */
 	list_for_each(target, &manager->discovery->targets, node)
 		if ((!name || strcasecmp(name, target->name) == 0) && !is_only_remembered(target))
-			json_object_array_add(targets, describe_target(target));
+			json_object_array_add(targets,
+					      describe_target(manager, target->name, &adapters));
+	for (size_t i = 0; i < adapters.count; i++)
+		if ((!name || strcasecmp(name, adapters.all[i].name) == 0) &&
+		    is_new_name(manager, &adapters, i))
+			json_object_array_add(targets,
+					      describe_target(manager, adapters.all[i].name,
+							      &adapters));
+	free(adapters.all);
 	return targets;
 }
 

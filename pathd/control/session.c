@@ -85,6 +85,7 @@ static void on_login(struct call *call)
 		return;
 	options.manager.from = from;
 	options.manager.initiator = call_text(call, "initiator");
+	options.manager.adapter = call_text(call, "adapter");
 	options.manager.amend = call_flag(call, "amend");
 	options.manager.replace = call_flag(call, "replace");
 	options.manager.allow_unknown_portals = call_flag(call, "no_discovery");

@@ -225,6 +225,9 @@ static const struct cause_row rows[] = {
 	  CAUSE_STATUS_UNSUPPORTED,
 	  "the fabric or the HBA controls non-iSCSI connections; `pathctl path list` shows "
 	  "the paths that use them" },
+	{ CAUSE_ADAPTER_LOGIN, 0, "adapter-login", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
+	  "open-iscsi's iscsiadm logs iSER and offload sessions in and out, and pathd creates "
+	  "their maps; `iscsiadm -m iface` lists the values for IFACE" },
 	{ CAUSE_RESERVATIONS_UNAVAILABLE, 0, "reservations-unavailable", "NotSupported",
 	  CAUSE_STATUS_UNSUPPORTED,
 	  "run `pathctl pr status` to see what the LUN supports; see [reservation] in "

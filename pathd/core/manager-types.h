@@ -50,6 +50,7 @@ struct manager_setup {
 	const char *initiator_name_file;
 	const char *boot_maps_file;            /* file that lists the boot maps; NULL: none */
 	const char *wwids_file;                /* see pathd/wwids-file.h; NULL: none */
+	const char *sysfs_root;                /* see host/adapter-flash.h; NULL: no flash */
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */
 	bool early;
@@ -120,6 +121,7 @@ struct manager_login_options {
 	size_t from_count; /* 0 .. 16; 0: those of existing logins, else the routing table */
 	/* login, manager_discover(): initiator name; "": the node's; NULL: unchanged */
 	const char *initiator;
+	const char *adapter;        /* login: see adapter_check_login(); NULL: not specified */
 	bool persistent;            /* login: store it first, and repeat it at every start */
 	bool persistent_only;       /* login: only store it, do not log in now */
 	bool replace;               /* login: reset the options that are not in ->values */

@@ -405,6 +405,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.secret_key = daemon->secret_key,
 		.pool = daemon->pool,
 		.initiator_name_file = HOST_NAME_FILE,
+		.sysfs_root = "",
 		.wwids_file = WWIDS_FILE_DIR "/" WWIDS_FILE_NAME,
 		.boot_maps_file = options_boot_maps_file(&daemon->options, daemon->boot_maps_file),
 		.system_maps = &daemon->system_maps,

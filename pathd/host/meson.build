@@ -13,6 +13,7 @@ host_needs = [util_dep, initiator_dep, nettle_dep, cmap_dep]
 host_lib = static_library(
   'host',
   files(
+    'adapter-flash.c',
     'corosync.c',
     'group.c',
     'host-name.c',

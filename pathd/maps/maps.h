@@ -297,6 +297,15 @@ void scsi_port_list(struct scsi_port *port);
  */
 void scsi_port_remove(struct scsi_port *port, const char *why);
 struct scsi_port *scsi_port_find(struct manager *manager, const char *name);
+/** Returns the port if the nexus is an iSER or offload session, otherwise NULL. */
+const struct scsi_port *nexus_hardware_session(const struct nexus *nexus);
+/**
+ * The target name and the transport that users see. For an iSER or offload session they differ from
+ * ->target and ->transport, which are keys of stored records and claim patterns. Such a session
+ * often has its own initiator name, so the LUN numbers stored for the target do not apply to it.
+ */
+const char *nexus_shown_target(const struct nexus *nexus);
+const char *nexus_shown_transport(const struct nexus *nexus);
 
 /* task.c, task-probe.c, task-check.c: SCSI commands that pathd itself sends */
 #define PROBES_PER_NEXUS 8      /* our limit: a target's command window starts small */

@@ -183,7 +183,7 @@ void nexus_set_state(struct nexus *nexus, enum manager_session_state state, cons
 	origin_state_event(&nexus->origin, EVENT_STATE_CHANGE,
 			   lost ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO,
 			   manager_session_state_name(before), manager_session_state_name(state),
-			   "%s%s%s: %s", nexus->target, nexus->portal[0] ? " at " : "",
+			   "%s%s%s: %s", nexus_shown_target(nexus), nexus->portal[0] ? " at " : "",
 			   nexus->portal, why);
 }
 

@@ -200,12 +200,23 @@ struct nexus {
 	struct command *rescan_command;
 };
 
-/** A target port of a transport other than iSCSI. Its LUNs are available without a login. */
+/** An iSER or offload session, which iscsid or an HBA has logged in. Only used for display. */
+struct hardware_session {
+	char driver[16]; /* "iser", "be2iscsi", …; "": the port is no such session */
+	char target_name[ISCSI_NAME_SIZE];
+	char initiator_name[ISCSI_NAME_SIZE];
+	struct iscsi_address address;
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	char interface[PLANE_INTERFACE_SIZE];
+};
+
+/** A target port of a transport other than iscsi_tcp. Its LUNs are available without a login. */
 struct scsi_port {
 	struct nexus nexus;
 	char transport[16];
 	char name[64];
 	struct iscsi_address address; /* key of stored path settings: the transport name */
+	struct hardware_session session;
 };
 
 /* ---- paths and maps ---- */

@@ -50,6 +50,44 @@ struct scsi_port *scsi_port_find(struct manager *manager, const char *name)
 	return NULL;
 }
 
+/* ---- iSER and offload sessions ---- */
+
+const struct scsi_port *nexus_hardware_session(const struct nexus *nexus)
+{
+	const struct scsi_port *port = container_of(nexus, const struct scsi_port, nexus);
+
+	return nexus->kind == NEXUS_SCSI && port->session.driver[0] ? port : NULL;
+}
+
+const char *nexus_shown_target(const struct nexus *nexus)
+{
+	const struct scsi_port *port = nexus_hardware_session(nexus);
+
+	return port && port->session.target_name[0] ? port->session.target_name : nexus->target;
+}
+
+const char *nexus_shown_transport(const struct nexus *nexus)
+{
+	const struct scsi_port *port = nexus_hardware_session(nexus);
+
+	return port ? port->session.driver : nexus->transport;
+}
+
+static void describe_session(const struct plane_found *found, struct hardware_session *out)
+{
+	const struct plane_session_names *names = &found->names;
+
+	if (!found->driver[0])
+		return;
+	memcpy(out->driver, found->driver, sizeof(out->driver));
+	memcpy(out->target_name, names->target_name, sizeof(out->target_name));
+	memcpy(out->initiator_name, names->initiator_name, sizeof(out->initiator_name));
+	memcpy(out->interface, names->interface, sizeof(out->interface));
+	out->address = names->address;
+	if (names->address.host[0])
+		iscsi_address_format(&names->address, false, out->portal);
+}
+
 /* ---- creation and destruction ---- */
 
 static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
@@ -80,8 +118,9 @@ struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_foun
 		snprintf(port->address.host, sizeof(port->address.host), "%s", found->transport);
 		port->nexus.transport = port->transport;
 		port->nexus.target = port->name;
-		port->nexus.portal = "";
-		port->nexus.interface = "";
+		describe_session(found, &port->session);
+		port->nexus.portal = port->session.portal;
+		port->nexus.interface = port->session.interface;
 		port->nexus.address = &port->address;
 	}
 	if (port && nexus_init(manager, &port->nexus, NEXUS_SCSI, 0, &fault) == 0 &&

@@ -402,7 +402,7 @@ uint32_t reservation_gateway(const struct nexus *nexus)
 	for (const char *at = nexus->target; *at; at++)
 		hash = (hash ^ (uint8_t)*at) * 16777619;
 	hash *= 16777619;
-	for (const char *at = nexus->portal; *at; at++)
+	for (const char *at = nexus->kind == NEXUS_ISCSI ? nexus->portal : ""; *at; at++)
 		hash = (hash ^ (uint8_t)*at) * 16777619;
 	return hash != 0 ? hash : 1;
 }

@@ -36,10 +36,12 @@ case $1 in
 session)
 	echo HEADING
 	port=$([ -e no-iscsi ] && echo fc || echo 192.0.2.1:3260)
+	transport=$([ -e no-iscsi ] && echo fc || echo iscsi)
 	for session in 1 2; do
-		echo "$session iqn.2026-01.org.example:disks $port $([[ $4 == *device ]] && echo host1 || echo up)"
+		echo "$transport $session iqn.2026-01.org.example:disks $port $([[ $4 == *device ]] && echo host1 || echo up)"
 	done
-	echo "3 0x5000c50000000001 fc $([[ $4 == *device ]] && echo host9 || echo up)" ;;
+	echo "iser 4 iqn.2026-01.org.example:rdma 192.0.2.2:3260 $([[ $4 == *device ]] && echo host8 || echo up)"
+	echo "fc 3 0x5000c50000000001 fc $([[ $4 == *device ]] && echo host9 || echo up)" ;;
 path) echo HEADING; [ ! -e mounted ] || echo sdb ;;
 map)
 	echo HEADING
@@ -116,6 +118,11 @@ for session in 2 3; do
 	echo qla4xxx >"$work/class/iscsi_host/host$session/scsi_host/host/proc_name"
 done
 check "import ignores the sessions of HBAs" changeover import
+begin
+echo 813 >"$work/class/iscsi_session/session2/creator"
+refused "import is refused if iscsid has an offload session" "sessions need iscsid" 1 changeover import
+equals "the refused import stops no service" "$(call_count '^mask')" 0
+rm "$work/class/iscsi_session/session2/creator"
 
 begin slow
 setsid bash -c "$(declare -f changeover); work=$work source=$source; changeover import" >/dev/null 2>&1 &
@@ -171,7 +178,7 @@ printf '%s\n' "InitiatorName = iqn.old" >"$work/etc/iscsi/initiatorname.iscsi"
 check "revert succeeds without maps" changeover leave
 equals "revert logs in once to a portal with two sessions" "$(call_count --login)" 1
 equals "revert gives open-iscsi the initiator name of pathd" "$(cat "$work/etc/iscsi/initiatorname.iscsi")" InitiatorName=iqn.2026-01.org.example:host
-equals "revert does not log out of a non-iSCSI port" "$(call_count 'logout --session [12]') $(call_count 'logout --session 3')" "2 0"
+equals "revert does not log out of a non-iSCSI port" "$(call_count 'logout --session [12]') $(call_count 'logout --session [34]')" "2 0"
 
 # ---- what an import would lose ----
 

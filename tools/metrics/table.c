@@ -169,6 +169,8 @@ static const struct metric metrics[] = {
 		"Digest errors since the last login."),
 	COUNTER("pathd_session_drops_total", SESSIONS, "/drops",
 		"Number of times the session lost its connection."),
+	INFO("pathd_session_info", SESSIONS, "Transport and adapter of the session, always 1.",
+	     { "transport", "/transport" }, { "adapter", "/adapter" }),
 	COUNTER("pathd_session_logins_total", SESSIONS, "/logins", "Successful logins."),
 	COUNTER("pathd_session_received_bytes_total", SESSIONS, "/stats/bytes_in",
 		"Bytes received since the last login."),

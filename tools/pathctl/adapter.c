@@ -185,7 +185,7 @@ static const struct verb verbs[] = {
 	  options, run_list },
 	{ "targets", "", 0, 0, "List the targets stored in HBA flash memory",
 	  "The HBA logs in to these targets independently of pathd. To reach one through "
-	  "pathd, use `pathctl target add`. This command does not need the daemon.",
+	  "sw0, use `pathctl target add`. This command does not need the daemon.",
 	  options, run_targets },
 	{ 0 },
 };

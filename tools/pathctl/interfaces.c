@@ -67,6 +67,13 @@ static void name_of_route(const struct addrinfo *peer, char name[IF_NAMESIZE])
 		name_of_address((const struct sockaddr *)&local, name);
 }
 
+bool is_hardware_session(struct json_object *row)
+{
+	const char *transport = text_of(row, "transport");
+
+	return *text_of(row, "portal") && *transport && strcmp(transport, "iscsi") != 0;
+}
+
 void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 {
 	struct addrinfo *address;
@@ -84,8 +91,10 @@ void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 		freeaddrinfo(address);
 		return;
 	}
-	/* The local address of a session that predates the daemon is unknown, so use the route. */
-	address = read_address(text_of(session, "address"));
+	/* The local address of a session that predates the daemon or uses iSER is unknown, so use the route. */
+	address = read_address(text_of(session, strcmp(text_of(session, "transport"), "iser") == 0
+							? "portal"
+							: "address"));
 	if (address) {
 		name_of_route(address, name);
 		freeaddrinfo(address);

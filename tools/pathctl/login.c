@@ -35,6 +35,7 @@ static enum status run_login(struct context *context, const struct arguments *ar
 	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	add_option_values(parameters, "portals", arguments, "portal");
 	add_option_values(parameters, "from", arguments, "from");
+	json_add_text(parameters, "adapter", arguments_value(arguments, "adapter"));
 	json_add_flag(parameters, "no_discovery", arguments_flag(arguments, "no-discovery"));
 	json_add_flag(parameters, "persistent", arguments_flag(arguments, "persistent"));
 	json_add_flag(parameters, "persistent_only", arguments_flag(arguments, "persistent-only"));
@@ -72,6 +73,7 @@ static const struct option_spec login_options[] = {
 	{ "no-discovery", NULL,
 	  "accept a target and portals that have not been discovered (use with --portal)", false },
 	{ "from", "INTERFACE", "outgoing interface: a name, an address, or all", true },
+	{ "adapter", "NAME", "sw0; for iser or an HBA, only show the iscsiadm command", false },
 	{ "persistent", NULL, "store the login and restore it at every boot", false },
 	{ "persistent-only", NULL, "store the login, but do not log in now", false },
 	{ "sessions", "N", "sessions per portal, 1 to 1024", false },

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "context.h"
+#include "interfaces.h"
 #include "lib/json.h"
 #include "list.h"
 #include "path-table.h"
@@ -39,6 +40,18 @@ void cell_portal(struct cell *cell)
 		 *portal ? portal : text_of(cell->row, "target"));
 }
 
+void append_adapter(struct cell *cell)
+{
+	const char *transport = text_of(cell->row, "transport");
+	const char *adapter = text_of(cell->row, "adapter");
+	const bool is_same = strcmp(adapter, transport) == 0;
+	const size_t length = strlen(cell->text);
+
+	if (is_hardware_session(cell->row))
+		snprintf(cell->text + length, sizeof(cell->text) - length, " (%s%s%s)", transport,
+			 is_same ? "" : " ", is_same ? "" : adapter);
+}
+
 /* ---- rows in a tree, which have no headings, so each number has a label ---- */
 
 static void format_name(struct cell *cell)
@@ -52,6 +65,7 @@ static void format_session(struct cell *cell)
 	const char *interface = text_of(cell->row, "interface");
 
 	cell_portal(cell);
+	append_adapter(cell);
 	snprintf(cell->text + strlen(cell->text), sizeof(cell->text) - strlen(cell->text),
 		 "%s%s session %lld", *interface ? " from " : "", interface,
 		 (long long)number_of(cell->row, "session"));

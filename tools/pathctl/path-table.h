@@ -17,6 +17,8 @@ void cell_path_group(struct cell *cell);
 
 /** The portal of a path or session. For transports other than iSCSI, the target port. */
 void cell_portal(struct cell *cell);
+/** Append the transport and the adapter, such as " (be2iscsi host3)", for an iSER or offload session. */
+void append_adapter(struct cell *cell);
 
 /** path_rows - format the paths in @reply with table_rows(). The caller frees the result. */
 char *path_rows(const struct screen *screen, struct json_object *reply, size_t indent);

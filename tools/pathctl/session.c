@@ -2,10 +2,12 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 #include "pathd/state-names.h"
 
 #include "context.h"
+#include "interfaces.h"
 #include "lib/json.h"
 #include "list.h"
 #include "path-table.h"
@@ -40,7 +42,10 @@ static void format_interface(struct cell *cell)
 		 *interface ? interface : text_of(cell->row, "from"));
 }
 
-/* For a session that is not up, shows the last error and the time until the next login. */
+/*
+ * For a session that is not up, shows the last error and the time until the next login. For an iSER
+ * or offload session, shows its transport; the column DEVICE has the adapter.
+ */
 static void format_note(struct cell *cell)
 {
 	const int64_t retry_ms = number_of(cell->row, "retry_in_ms");
@@ -48,7 +53,10 @@ static void format_note(struct cell *cell)
 	char delay[40];
 
 	format_duration(retry_ms * 1000, delay, sizeof(delay));
-	if (strcmp(text_of(cell->row, "state"), "up") == 0)
+	if (is_hardware_session(cell->row))
+		snprintf(cell->text, sizeof(cell->text), "transport %s",
+			 text_of(cell->row, "transport"));
+	else if (strcmp(text_of(cell->row, "state"), "up") == 0)
 		snprintf(cell->text, sizeof(cell->text), "%s",
 			 flag_of(cell->row, "persistent") ? "persistent" : "");
 	else if (retry_ms > 0)
@@ -199,6 +207,16 @@ static void print_login(const struct screen *screen, struct json_object *session
 	print_options(screen, session);
 }
 
+static void print_hardware_session(const struct screen *screen, struct json_object *session)
+{
+	static const char *const members[] = { "portal", "transport", "adapter", "interface",
+					       "initiator" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(members); i++)
+		if (*text_of(session, members[i]))
+			tree_note(screen, "", members[i], text_of(session, members[i]));
+}
+
 static void print_one(const struct screen *screen, struct json_object *reply)
 {
 	struct json_object *session = member_of(reply, "session");
@@ -211,7 +229,9 @@ static void print_one(const struct screen *screen, struct json_object *reply)
 		(long long)number_of(session, "id"), state_display_name(text_of(session, "state")),
 		ago, flag_of(session, "persistent") ? ", persistent" : "");
 	tree_note(screen, "", "target", text_of(session, "target"));
-	if (*text_of(session, "portal"))
+	if (is_hardware_session(session))
+		print_hardware_session(screen, session);
+	else if (*text_of(session, "portal"))
 		print_login(screen, session);
 	else
 		tree_note(screen, "", "transport", text_of(session, "transport"));

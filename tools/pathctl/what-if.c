@@ -174,7 +174,8 @@ static bool matches_host(struct json_object *session, const char *name)
 	return is_host_of(name, text_of(session, "portal")) ||
 	       is_host_of(name, text_of(session, "address")) ||
 	       strcasecmp(name, text_of(session, "target")) == 0 ||
-	       strcmp(name, text_of(session, "device")) == 0;
+	       strcmp(name, text_of(session, "device")) == 0 ||
+	       strcmp(name, text_of(session, "adapter")) == 0;
 }
 
 struct lost_sessions {
@@ -265,7 +266,7 @@ static const struct verb verbs[] = {
 	  NULL, run_nic },
 	{ "host", "NAME", 1, 1, "Show the effect of losing a storage host",
 	  "NAME is the host's address (without a port), a target name, or a local adapter "
-	  "such as host7.",
+	  "such as host7 or iser.",
 	  NULL, run_host },
 	{ 0 },
 };

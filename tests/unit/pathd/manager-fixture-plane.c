@@ -585,6 +585,7 @@ static bool session_stats(struct plane *plane, uint32_t session_id, struct plane
 	out->unacked_lun_count = plane->fixture->has_writes_in_flight;
 	out->time2wait_s = plane->fixture->sessions[session_id].time2wait_s;
 	out->unresponsive = plane->fixture->sessions[session_id].unresponsive;
+	out->port_failed = plane->fixture->sessions[session_id].port_failed;
 	out->unresponsive_ms = plane->fixture->sessions[session_id].unresponsive_ms;
 	return true;
 }

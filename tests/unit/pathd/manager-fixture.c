@@ -44,6 +44,7 @@ static void open_all(struct fixture *fixture)
 		.initiator_name_file = fixture->host_name_file,
 		.boot_maps_file = *fixture->known_file ? fixture->known_file : NULL,
 		.wwids_file = fixture->wwids_file,
+		.sysfs_root = fixture->state_dir,
 		.system_maps = &fixture->system_maps,
 		.early = fixture->early,
 		.read_cluster_ids = fixture->read_cluster_ids,

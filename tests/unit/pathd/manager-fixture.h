@@ -125,7 +125,8 @@ struct fixture_session {
 	int login_fd;
 	uint8_t login_pdu[48 + 8192];
 	size_t login_length;
-	bool is_port; /* a non-iSCSI port, described by ->found */
+	bool is_port;     /* a non-iSCSI port, described by ->found */
+	bool port_failed; /* for session_stats() */
 	struct plane_found found;
 	unsigned int luns; /* bitmask of LUNs that have a disk */
 };

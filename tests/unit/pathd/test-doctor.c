@@ -640,6 +640,25 @@ static void multipathd_and_iscsid_are_reported(void **state)
 	      "run `ln -s /dev/null /etc/udev/rules.d/60-multipath.rules`\n" GOOD_QUEUES GOOD_HOST);
 }
 
+static void offload_session_needs_iscsid_unless_its_firmware_logs_in(void **state)
+{
+	put_healthy_host(*state);
+	put_session(*state, "be2iscsi.00:00:5e:00:53:01.ipv4.0\n");
+	put(*state, "sys/devices/platform/host3/scsi_host/host3/proc_name", "be2iscsi\n");
+	put(*state, SESSION "/iscsi_session/session1/creator", "813\n");
+	check(*state, "/nowhere", STATUS_FAILED,
+	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
+	      "ok: multipathd: not running\n"
+	      "problem: iscsid: not running, so these iSER or offload sessions cannot reconnect: "
+	      "session1: `systemctl unmask iscsid.service`, then `systemctl enable --now "
+	      "iscsid.service`\n" GOOD_UDEV GOOD_QUEUES GOOD_HOST);
+	put(*state, SESSION "/iscsi_session/session1/creator", "-1\n");
+	check(*state, "/nowhere", STATUS_FAILED,
+	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
+	      "ok: multipathd: not running\n"
+	      "ok: iscsid: not running\n" GOOD_UDEV GOOD_QUEUES GOOD_HOST);
+}
+
 static void coexisting_multipathd_needs_blacklist(void **state)
 {
 	put_healthy_host(*state);
@@ -890,6 +909,7 @@ int main(void)
 		ROOT_TEST(kernel_without_scsi_selects_engine_plane),
 		ROOT_TEST(forced_kernel_plane_reports_missing_modules),
 		ROOT_TEST(multipathd_and_iscsid_are_reported),
+		ROOT_TEST(offload_session_needs_iscsid_unless_its_firmware_logs_in),
 		ROOT_TEST(coexisting_multipathd_needs_blacklist),
 		ROOT_TEST(unsuitable_timeouts_and_queueing_are_reported),
 		ROOT_TEST(wrong_permissions_and_udev_rules_are_reported),

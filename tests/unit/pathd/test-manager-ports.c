@@ -355,6 +355,124 @@ static void new_maps_do_not_wait_for_hung_luns(void **state)
 	assert_int_equal(status_of(fixture).paths_usable, 2 * MANY);
 }
 
+/* ---- iSER and offload sessions ---- */
+
+#define OFFLOADED "iqn.2026-01.org.example:offloaded"
+
+static void add_hardware_session(struct fixture *fixture, uint32_t key, const char *name,
+				 const char *driver, const char *host)
+{
+	struct plane_found *found = &fixture->kernel.found[fixture->kernel.found_count].found;
+
+	fixture_port(fixture, key, name, LUN(0));
+	strcpy(found->transport, "iscsi");
+	strcpy(found->driver, driver);
+	strcpy(found->names.target_name, OFFLOADED);
+	assert_int_equal(iscsi_address_parse(host, &found->names.address, NULL), 0);
+}
+
+static void two_hardware_sessions(struct fixture *fixture)
+{
+	add_hardware_session(fixture, 11, "2:0:0", "iser", "192.0.2.10");
+	add_hardware_session(fixture, 12, "3:0:1", "qla4xxx", "192.0.2.11");
+}
+
+static int set_up_hardware(void **state)
+{
+	*state = fixture_new_kernel(two_hardware_sessions);
+	fixture_run(*state, is_adopted);
+	return 0;
+}
+
+static const char *target_field(struct fixture *fixture, const char *name, const char *path)
+{
+	return fixture_json_field(manager_describe_targets(fixture->manager, name), path);
+}
+
+static void hardware_sessions_are_shown_with_their_names(void **state)
+{
+	struct fixture *fixture = *state;
+
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 2);
+	assert_string_equal(fixture_session_field(fixture, 1, "target"), OFFLOADED);
+	assert_string_equal(fixture_session_field(fixture, 1, "portal"), "192.0.2.10:3260");
+	assert_string_equal(fixture_session_field(fixture, 1, "transport"), "iser");
+	assert_string_equal(fixture_session_field(fixture, 1, "adapter"), "iser");
+	assert_string_equal(fixture_session_field(fixture, 1, "auth"), "unknown");
+	assert_string_equal(fixture_session_field(fixture, 2, "transport"), "qla4xxx");
+	assert_memory_equal(fixture_session_field(fixture, 2, "adapter"), "host", 4);
+	assert_string_equal(fixture_json_field(manager_describe_paths(fixture->manager, NULL, 2),
+					       "/0/target"),
+			    OFFLOADED);
+	assert_string_equal(target_field(fixture, OFFLOADED, "/0/sessions"), "2");
+	assert_string_equal(target_field(fixture, OFFLOADED, "/0/portals/0/logged_in"), "true");
+	fixture->sessions[1].port_failed = true;
+	assert_string_equal(fixture_session_field(fixture, 1, "state"), "waiting");
+	assert_string_equal(fixture_session_field(fixture, 2, "state"), "up");
+	assert_string_equal(target_field(fixture, OFFLOADED, "/0/portals/0/logged_in"), "false");
+}
+
+static void put_flash_entry(const struct fixture *fixture, const char *target)
+{
+	char command[1024];
+
+	snprintf(command, sizeof(command),
+		 "d=%s/sys/bus/iscsi_flashnode/devices; s=$d/flashnode_sess-7:4; "
+		 "c=$d/flashnode_conn-7:4:0; mkdir -p $s $c $d/flashnode_sess-7:0 && "
+		 "echo %s >$s/targetname && echo 3 >$s/tpgt && echo 192.0.2.70 >$c/ipaddress && "
+		 "echo 3260 >$c/port",
+		 fixture->state_dir, target);
+	assert_int_equal(system(command), 0);
+}
+
+static void flash_entries_precede_other_discovery_sources(void **state)
+{
+	const char *portal = "192.0.2.10";
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	put_flash_entry(fixture, OFFLOADED);
+	assert_int_equal(manager_target_add(fixture->manager, OFFLOADED, &portal, 1, NULL, &reply,
+					    NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	assert_string_equal(target_field(fixture, OFFLOADED, "/0/mechanisms/0"), "flash:host7");
+	assert_string_equal(target_field(fixture, OFFLOADED, "/0/mechanisms/1"), "static");
+	assert_string_equal(target_field(fixture, OFFLOADED, "/0/mechanisms/2"), "session:iser");
+	assert_string_equal(target_field(fixture, OFFLOADED, "/0/portals/0/portal"),
+			    "192.0.2.70:3260");
+	assert_string_equal(target_field(fixture, OFFLOADED, "/0/portals/0/tag"), "3");
+}
+
+static void assert_login_needs(struct fixture *fixture, const char *adapter, const char *command)
+{
+	const struct manager_login_options options = { .adapter = adapter };
+	struct fault fault = { 0 };
+
+	assert_int_equal(manager_login(fixture->manager, OFFLOADED, NULL, 0, &options, NULL,
+				       &fault),
+			 -EOPNOTSUPP);
+	assert_non_null(strstr(fault.text, command));
+}
+
+static void logins_and_logouts_through_adapters_name_the_iscsiadm_command(void **state)
+{
+	const struct manager_session_selector by_portal = { .portal = "192.0.2.11" };
+	struct fixture *fixture = *state;
+	struct fault fault = { 0 };
+
+	put_flash_entry(fixture, OFFLOADED);
+	assert_login_needs(fixture, "iser", "iscsiadm -m node -T " OFFLOADED " -I iser --login");
+	assert_login_needs(fixture, "host8", "-I IFACE --login");
+	assert_login_needs(fixture, "host7", "iscsiadm -m host -H 7 -C flashnode -x 4 -o login");
+	assert_login_needs(fixture, NULL, "iscsiadm -m host -H 7 -C flashnode -x 4 -o login");
+	assert_int_equal(manager_logout(fixture->manager, &by_portal, true, NULL, &fault),
+			 -EOPNOTSUPP);
+	assert_non_null(strstr(fault.text, "-T " OFFLOADED " -p 192.0.2.11:3260 --logout"));
+}
+
+#define HARDWARE_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_hardware, tear_down)
 #define PORT_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_ports, tear_down)
 #define OWN_ROW(function) cmocka_unit_test_teardown(function, tear_down)
 
@@ -372,6 +490,9 @@ int main(void)
 		PORT_ROW(port_without_luns_is_removed_and_found_again),
 		PORT_ROW(ports_are_listed_but_refuse_login_and_logout),
 		PORT_ROW(weights_follow_the_port_over_a_restart),
+		HARDWARE_ROW(hardware_sessions_are_shown_with_their_names),
+		HARDWARE_ROW(flash_entries_precede_other_discovery_sources),
+		HARDWARE_ROW(logins_and_logouts_through_adapters_name_the_iscsiadm_command),
 		OWN_ROW(new_maps_wait_until_all_luns_are_probed),
 		OWN_ROW(new_maps_do_not_wait_for_hung_luns),
 	};

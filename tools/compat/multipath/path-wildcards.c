@@ -96,7 +96,8 @@ static struct json_object *lu(const struct multipath_item *item)
 
 static bool is_iscsi(const struct multipath_item *item)
 {
-	return strcmp(text_of(item->path->session, "transport"), "iscsi") == 0;
+	return strcmp(text_of(item->path->session, "transport"), "iscsi") == 0 ||
+	       *text_of(item->path->session, "portal"); /* iSER or an offload HBA */
 }
 
 static void write_wwid(const struct multipath_item *item, char *field)
@@ -150,7 +151,8 @@ static void write_map(const struct multipath_item *item, char *field)
 
 static void write_protocol(const struct multipath_item *item, char *field)
 {
-	const char *transport = text_of(item->path->session, "transport");
+	const char *transport = is_iscsi(item) ? "iscsi"
+					       : text_of(item->path->session, "transport");
 
 	multipath_put(field, "scsi:%s",
 		      strcmp(transport, "fc") == 0 ? "fcp"

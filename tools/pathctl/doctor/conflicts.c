@@ -72,16 +72,49 @@ static void add_session_at_risk(struct doctor *doctor, const char *path, void *o
 		list_add(owner, 200, last_component(path));
 }
 
+static void add_driver(struct doctor *doctor, const char *host, void *owner)
+{
+	machine_read(doctor, owner, 64, "%s/proc_name", host);
+}
+
+/* True for a session of iSER or an offload HBA. */
+static bool has_other_driver(struct doctor *doctor, const char *session)
+{
+	char pattern[PATH_MAX];
+	char drivers[64] = "";
+
+	snprintf(pattern, sizeof(pattern), "%s/device/../scsi_host/*", session);
+	machine_each(doctor, pattern, add_driver, drivers);
+	return *drivers && strcmp(drivers, "iscsi_tcp") != 0;
+}
+
+/* A session that an HBA's firmware manages has the creator -1. */
+static void add_session_of_iscsid(struct doctor *doctor, const char *path, void *owner)
+{
+	if (has_other_driver(doctor, path) && machine_number(doctor, -1, "%s/creator", path) != -1)
+		list_add(owner, 200, last_component(path));
+}
+
 static void check_iscsid(struct doctor *doctor)
 {
 	char at_risk[200] = "";
+	char dependent[200] = "";
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session_at_risk, at_risk);
-	if (doctor->conflict.iscsid == CONFLICT_ABSENT)
+	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session_of_iscsid, dependent);
+	if (doctor->conflict.iscsid != CONFLICT_RUNNING && *dependent)
+		add_finding(doctor, LEVEL_PROBLEM, "iscsid",
+			    "`systemctl unmask iscsid.service`, then `systemctl enable --now "
+			    "iscsid.service`",
+			    "not running, so these iSER or offload sessions cannot reconnect: %s",
+			    dependent);
+	else if (doctor->conflict.iscsid == CONFLICT_ABSENT)
 		add_finding(doctor, LEVEL_OK, "iscsid", NULL, "not running");
 	else if (*at_risk)
 		add_finding(
-			doctor, LEVEL_WARNING, "iscsid", MASK_ISCSID,
+			doctor, LEVEL_WARNING, "iscsid",
+			*dependent ? "log out of these sessions with pathctl, then log in again"
+				   : MASK_ISCSID,
 			"%s; at its next start, iscsid will log in again on these sessions, which "
 			"it created but pathd now manages: %s",
 			doctor->conflict.iscsid == CONFLICT_RUNNING
@@ -142,7 +175,8 @@ static void add_session(struct doctor *doctor, const char *path, void *owner)
 	char target[224] = "";
 	char text[260];
 
-	if (is_pathd_session(doctor, path))
+	/* pathd never adopts an iSER or offload session, but uses its disks as they are. */
+	if (is_pathd_session(doctor, path) || has_other_driver(doctor, path))
 		return;
 	machine_read(doctor, target, sizeof(target), "%s/targetname", path);
 	snprintf(text, sizeof(text), "%s to %s", last_component(path), target);

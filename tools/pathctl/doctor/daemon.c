@@ -9,6 +9,7 @@
 
 #include "pathctl/context.h"
 #include "doctor.h"
+#include "pathctl/interfaces.h"
 #include "lib/json.h"
 #include "lib/varlink-client.h"
 
@@ -103,7 +104,8 @@ static bool is_group_peer(const struct doctor *doctor, struct json_object *sessi
 {
 	struct json_object *other = element_of(doctor->sessions, "sessions", index);
 
-	return other && same(other, session, "target") && !same(other, session, "portal") &&
+	return other && !is_hardware_session(other) && same(other, session, "target") &&
+	       !same(other, session, "portal") &&
 	       number_of(other, "tag") == number_of(session, "tag") &&
 	       number_of(other, "portal_set") == number_of(session, "portal_set");
 }
@@ -147,8 +149,8 @@ static void check_portal_groups(struct doctor *doctor)
 	for (size_t i = 0; count > 1 && i < count && single < SINGLE_PORTALS_MAX; i++) {
 		struct json_object *session = element_of(doctor->sessions, "sessions", i);
 
-		if (!*text_of(session, "portal") || is_listed(listed, single, session) ||
-		    has_group_peer(doctor, session, i))
+		if (!*text_of(session, "portal") || is_hardware_session(session) ||
+		    is_listed(listed, single, session) || has_group_peer(doctor, session, i))
 			continue;
 		list_add(portals, sizeof(portals), text_of(session, "portal"));
 		listed[single++] = session;
@@ -177,10 +179,13 @@ static void check_portal_redundancy(struct doctor *doctor)
 	for (size_t i = 1; i < length_of(doctor->sessions, "sessions"); i++)
 		if (!same(first, element_of(doctor->sessions, "sessions", i), "portal"))
 			return;
-	add_finding(doctor, LEVEL_NOTE, "paths",
-		    "add another portal of the array with `pathctl portal add`, then log in again",
-		    "all sessions use portal %s, which is a single point of failure",
-		    text_of(first, "portal"));
+	add_finding(
+		doctor, LEVEL_NOTE, "paths",
+		is_hardware_session(first)
+			? "log in to another portal of the array with iscsiadm"
+			: "add another portal of the array with `pathctl portal add`, then log in again",
+		"all sessions use portal %s, which is a single point of failure",
+		text_of(first, "portal"));
 }
 
 const struct check daemon_checks[] = {

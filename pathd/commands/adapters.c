@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "adapters.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "host/adapter-flash.h"
+#include "pathd/cause.h"
+
+void nexus_adapter(const struct nexus *nexus, char name[32])
+{
+	const struct manager *manager = nexus->manager;
+
+	if (nexus->kind == NEXUS_ISCSI)
+		strcpy(name, ADAPTER_SOFTWARE);
+	else if (strcmp(nexus_shown_transport(nexus), "iser") == 0)
+		strcpy(name, "iser"); /* it has a SCSI host for each session */
+	else
+		manager->setup.plane_ops->host->session_device(manager->plane, nexus->id, name);
+}
+
+bool nexus_port_has_failed(const struct nexus *nexus)
+{
+	const struct manager *manager = nexus->manager;
+	struct plane_session_stats stats;
+
+	return nexus->kind == NEXUS_SCSI &&
+	       manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats) &&
+	       stats.port_failed;
+}
+
+/* ---- targets ---- */
+
+static void visit_flash(const struct manager *manager,
+			void (*visit)(void *owner, const struct flash_target *target), void *owner)
+{
+	if (manager->setup.sysfs_root)
+		flash_visit_targets(manager->setup.sysfs_root, visit, owner);
+}
+
+static struct adapter_target *add_target(struct adapter_targets *list, const char *name,
+					 const struct iscsi_address *address)
+{
+	struct adapter_target added = { .address = *address };
+	struct adapter_target *grown;
+
+	if (iscsi_target_normalize(name, added.name, NULL) < 0)
+		return NULL;
+	grown = reallocarray(list->all, list->count + 1, sizeof(*grown));
+	if (!grown)
+		return NULL;
+	list->all = grown;
+	grown[list->count] = added;
+	return &grown[list->count++];
+}
+
+static void add_flash_target(void *owner, const struct flash_target *flash)
+{
+	struct adapter_target *target = add_target(owner, flash->name, &flash->address);
+
+	if (target)
+		snprintf(target->mechanism, sizeof(target->mechanism), "flash:host%u", flash->host);
+}
+
+static void add_session(struct adapter_targets *list, const struct scsi_port *port)
+{
+	struct adapter_target *target = add_target(list, port->session.target_name,
+						   &port->session.address);
+	char adapter[32];
+
+	if (!target)
+		return;
+	nexus_adapter(&port->nexus, adapter);
+	snprintf(target->mechanism, sizeof(target->mechanism), "session:%s", adapter);
+	target->is_session = true;
+	target->logged_in = !nexus_port_has_failed(&port->nexus);
+}
+
+struct adapter_targets adapter_targets_read(struct manager *manager)
+{
+	struct adapter_targets list = { 0 };
+	const struct nexus *nexus;
+
+	visit_flash(manager, add_flash_target, &list);
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (nexus_hardware_session(nexus))
+			add_session(&list, nexus_hardware_session(nexus));
+	return list;
+}
+
+/* ---- logins ---- */
+
+struct flash_search {
+	const char *target;
+	const char *adapter; /* NULL: any */
+	bool found;
+	uint32_t host, entry; /* valid with ->found */
+};
+
+static void match_flash_target(void *owner, const struct flash_target *flash)
+{
+	struct flash_search *search = owner;
+	char adapter[32];
+
+	snprintf(adapter, sizeof(adapter), "host%u", flash->host);
+	if (search->found || strcasecmp(flash->name, search->target) != 0 ||
+	    (search->adapter && strcmp(search->adapter, adapter) != 0))
+		return;
+	search->found = true;
+	search->host = flash->host;
+	search->entry = flash->entry;
+}
+
+int adapter_check_login(struct manager *manager, const char *target, const char *adapter,
+			const char *portal, struct fault *fault)
+{
+	const struct target *known = target_find(manager, target);
+	struct flash_search search = { .target = target, .adapter = adapter };
+	unsigned int host;
+
+	if (adapter ? strcmp(adapter, ADAPTER_SOFTWARE) == 0
+		    : portal || (known && !target_is_hidden(known)))
+		return 0;
+	visit_flash(manager, match_flash_target, &search);
+	if (search.found)
+		return fault_set_cause(
+			fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,
+			"cannot log in through adapter host%u, which stores this target; run "
+			"`iscsiadm -m host -H %u -C flashnode -x %u -o login`",
+			search.host, search.host, search.entry);
+	if (!adapter)
+		return 0;
+	/* open-iscsi names an HBA port by an interface record, not by its SCSI host. */
+	return fault_set_cause(
+		fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,
+		"cannot log in through adapter %.40s; run `iscsiadm -m node -T %s%s%s -I %s --login`",
+		adapter, target, portal ? " -p " : "", portal ?: "",
+		sscanf(adapter, "host%u", &host) == 1 ? "IFACE" : adapter);
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The initiators other than pathd: iSER, and offload HBAs. pathd shows them, but never logs in. */
+#pragma once
+
+#include "internal.h"
+
+#define ADAPTER_SOFTWARE "sw0" /* pathd itself */
+
+/** A portal of a target that another initiator has stored in flash memory, or is using. */
+struct adapter_target {
+	char name[ISCSI_NAME_SIZE];   /* normalized */
+	struct iscsi_address address; /* ->host is "" if it is not known */
+	char mechanism[48];           /* "flash:host3", "session:host3" or "session:iser" */
+	bool is_session;
+	bool logged_in; /* with ->is_session */
+};
+
+/** The flash entries, followed by the sessions. The caller frees ->all. */
+struct adapter_targets {
+	struct adapter_target *all;
+	size_t count;
+};
+
+/** Reads sysfs. The list is incomplete if memory runs out. */
+struct adapter_targets adapter_targets_read(struct manager *manager);
+
+/** Get the adapter of a nexus: ADAPTER_SOFTWARE, "iser", or a SCSI host such as "host3". */
+void nexus_adapter(const struct nexus *nexus, char name[32]);
+
+/** True if the nexus is a port of another transport, and the kernel reports that it has failed. */
+bool nexus_port_has_failed(const struct nexus *nexus);
+
+/**
+ * adapter_check_login - refuse a login that another initiator must perform.
+ * @adapter: as requested, or NULL. With NULL, a target that is known only from flash memory is
+ *   refused, unless @portal is set.
+ * @portal: the first requested portal, or NULL
+ *
+ * Returns 0, or -EOPNOTSUPP in @fault with the iscsiadm command that performs the login.
+ */
+int adapter_check_login(struct manager *manager, const char *target, const char *adapter,
+			const char *portal, struct fault *fault);
