@@ -2,14 +2,16 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Guest side of tests/bench/faults: injects one fault after another while faults.py reads and writes a map
 # with two paths. Prints a line "sample FAULT KEY=VALUE…" for each fault.
-# Usage: faults.sh lio|tgt FAULT:SECONDS…
+# Usage: faults.sh lio|tgt|iser FAULT:SECONDS…
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 . "$kernel_lib/injection.sh"
+. "$kernel_lib/rdma.sh"
 target=$1
 shift
 
 start_tool() {
 	if [ "$PEER" = pathd ]; then
+		[ "$target" != iser ] || start_iscsid || return
 		start_pathd
 		return
 	fi
@@ -54,20 +56,28 @@ run_fault() { # FAULT SECONDS
 }
 # A new login clears the failure history, which would keep a marginal path out of the next measurement.
 restore_paths() {
-	if [ "$PEER" = pathd ]; then
+	if [ "$PEER" = pathd ] && [ "$target" != iser ]; then
 		settle
 		wait_until 3 ctl logout "$iqn" && ctl login "$iqn" --persistent || return
 	fi
 	wait_map 2 12
 }
 has_result() { grep -q longest= "$work/load.out"; }
+serve() {
+	case $target in
+	lio) serve_lio 2 ;;
+	tgt) serve_tgt ;;
+	iser) lio_block_disk one /dev/mapper/backing && serve_iser one ;;
+	esac
+}
+connect() { if [ "$target" = iser ]; then log_in_iser; else log_in 2 --persistent; fi; }
 
-network 2
+if [ "$target" = iser ]; then rdma_network 2; else network 2; fi
 start_udev
 create_backing 64 || exit
-if [ "$target" = lio ]; then serve_lio 2; else serve_tgt; fi >&2 || { not_ok "the target starts" "$target"; exit 1; }
+serve >&2 || { not_ok "the target starts" "$target"; exit 1; }
 start_tool >&2 || { not_ok "the initiator starts" "$PEER"; exit 1; }
-check "login succeeds" log_in 2 --persistent || exit
+check "login succeeds" connect || exit
 check "a map with two paths is created" wait_map 2 12 || exit
 while [ $# -gt 0 ]; do
 	name=${1%:*} seconds=${1#*:}

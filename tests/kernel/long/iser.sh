@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# iscsid logs in over two iSER paths, and pathd manages the map: it shows the sessions, shortens their
+# recovery timeout, and keeps verified I/O running while each path is cut in turn. Needs KERNEL=qemu.
+. "$(dirname "$0")/../lib.sh" "$@"
+. "$kernel_lib/rdma.sh"
+
+# iscsid's timeout is an hour, so I/O that completes during a cut shows that pathd has shortened it.
+original=3600
+recovery_timeouts() { cat /sys/class/iscsi_session/session*/recovery_tmo | xargs; }
+has_timeouts() { [ "$(recovery_timeouts)" = "$1 $1" ]; } # SECONDS
+sessions() { ctl session list --json | jq -c "[.sessions[] | $1] | sort"; } # FILTER
+configure() { # FAST-IO-FAIL-TMO
+	printf '[map]\nfast-io-fail-tmo = %s\n' "$1" >"$work/pathd.conf"
+	ctl reload
+}
+cut() { # K fails|holds: what the kernel does with the I/O in flight
+	fault black on "$1"
+	check "path $1 is failed" wait_until 6 has_active "$map" 1
+	equals "session $1 is shown as waiting" "$(sessions 'select(.state == "waiting") | .portal')" "[\"10.0.$1.2:3260\"]"
+	if [ "$2" = holds ]; then
+		equals "the path is failed before recovery_tmo expires" "$(cat "/sys/block/$(disks_of "$1")/device/state")" blocked
+	else
+		check "all I/O continues without path $1" wait_for_outstanding_io
+	fi
+	fault black off "$1"
+	check "path $1 recovers" wait_until 12 has_active "$map" 2
+}
+
+needs rdma iscsid fio jq
+rdma_network 2
+lio_disk one 64
+serve_iser one
+start_udev
+start_pathd
+PEER=A start_iscsid
+sed -i "s/^\(node.session.timeo.replacement_timeout\).*/\1 = $original/" /etc/iscsi/iscsid.conf
+check "iscsid logs in over iSER" log_in_iser || exit
+check "pathd creates a map with two paths" wait_map 2 12 || exit
+check "recovery_tmo of both sessions is 5 s" wait_until 3 has_timeouts 5
+
+equals "session list shows target, portal, transport and adapter" "$(sessions '[.portal, .target, .transport, .adapter]')" \
+	"[[\"10.0.1.2:3260\",\"$iqn\",\"iser\",\"iser\"],[\"10.0.2.2:3260\",\"$iqn\",\"iser\",\"iser\"]]"
+equals "target list shows the target" "$(ctl target list --json | jq -c '.targets[] | [.name, .sessions, .mechanisms]')" \
+	"[\"$iqn\",2,[\"session:iser\"]]"
+equals "map show prints portal and transport" "$(ctl map show "$map" | grep -c '10.0.[12].2:3260 (iser)')" 2
+equals "what-if finds the interface of an iSER session" "$(ctl what-if nic i1 --json | jq -r '.maps[].loses')" redundancy
+equals "doctor gives no advice that is only for pathd's sessions" \
+	"$(ctl doctor | grep -cE 'adopt = all|reinstate-timeout|mask --now iscsid')" 0
+equals "logout is refused" "$(ctl logout "$iqn" --json | jq -r '.. | .cause? // empty')" adapter-login
+
+traffic_iops=20
+start_traffic 900 || { not_ok "traffic starts" "$(tail -1 "$work/fio.log")"; exit 1; }
+cut 1 fails || exit
+cut 2 fails || exit
+configure 599 >&2
+check "a reload changes recovery_tmo" wait_until 3 has_timeouts 599
+cut 1 holds || exit
+stop_traffic "no I/O error, and all data is verified"
+
+end_pathd
+equals "recovery_tmo stays short while pathd is stopped" "$(recovery_timeouts)" "599 599"
+start_pathd
+check "the map is adopted" wait_until 6 eval '[ "$(ctl map list --json | jq -r ".maps[].state")" = ok ]'
+check "the map is removed" wait_until 3 ctl map remove "$map"
+check "recovery_tmo is restored when the last map is removed" wait_until 6 has_timeouts $original
+check "iscsid logs out" iscsiadm -m node -U all
+equals "the kernel logs no warning" "$(dmesg | grep -cE 'WARNING:|BUG:|Oops')" 0
