@@ -72,9 +72,6 @@ static bool read_auth(struct call *call, struct json_object *options, struct log
 	if (!chap && (manager->user || has_secret))
 		return reject_parameter(call, "options.auth",
 					"must be chap or mutual_chap if user or secret is set");
-	if (mutual && !has_target_secret)
-		return reject_parameter(call, "options.target_secret",
-					"is required for mutual CHAP");
 	if (manager->one_way && manager->auth != STORE_AUTH_CHAP)
 		return reject_parameter(call, "options.auth", "must be chap if one_way is set");
 	if (!mutual && (manager->target_user || has_target_secret))

@@ -58,7 +58,8 @@ static int copy_user(const char *what, const char *from, char to[ISCSI_CHAP_USER
 	return 0;
 }
 
-static int check_auth(const struct manager_login_options *from, struct fault *fault)
+static int check_auth(const struct manager *manager, const struct manager_login_options *from,
+		      struct fault *fault)
 {
 	if (from->auth == STORE_AUTH_NONE)
 		return 0;
@@ -68,6 +69,11 @@ static int check_auth(const struct manager_login_options *from, struct fault *fa
 	    secret_equal(from->secret, from->target_secret))
 		return fault_set(fault, -EINVAL,
 				 "the initiator and target CHAP secrets must differ");
+	/* The node's secret may still be loading when a configuration file is applied. */
+	if (from->auth == STORE_AUTH_MUTUAL && !from->target_secret && !from->file &&
+	    node_target_secret(manager)->length == 0)
+		return fault_set_cause(fault, CAUSE_TARGET_SECRET_MISSING, -EACCES,
+				       "mutual CHAP was requested, but no target secret is set");
 	return 0;
 }
 
@@ -75,7 +81,7 @@ static int seal_auth(struct manager *manager, const struct manager_login_options
 		     struct store_credentials *to, struct fault *fault)
 {
 	const struct secret_key *key = manager->setup.secret_key;
-	int code = check_auth(from, fault);
+	int code = check_auth(manager, from, fault);
 
 	if (code < 0)
 		return code;

@@ -118,7 +118,8 @@ static enum status add_auth(struct context *context, const struct arguments *arg
 			    struct json_object *options)
 {
 	const char *secret = arguments_value(arguments, "secret-file");
-	const char *mutual = arguments_value(arguments, "target-secret-file");
+	const char *target_secret = arguments_value(arguments, "target-secret-file");
+	const bool mutual = target_secret || arguments_flag(arguments, "mutual");
 	const char *user = arguments_value(arguments, "user");
 	struct json_object *text = NULL;
 
@@ -140,25 +141,26 @@ static enum status add_auth(struct context *context, const struct arguments *arg
 				"these CHAP options require --secret-file");
 		return STATUS_DONE;
 	}
-	if (mutual && strcmp(secret, "-") == 0 && strcmp(mutual, "-") == 0)
+	if (target_secret && strcmp(secret, "-") == 0 && strcmp(target_secret, "-") == 0)
 		return usage_error(context, "put one of the secrets in a file",
 				   "cannot read both secrets from standard input");
 	if (!mutual && arguments_flag(arguments, "target-user"))
-		return usage_error(context, NULL, "--target-user requires --target-secret-file");
-	if (mutual && arguments_flag(arguments, "one-way"))
 		return usage_error(context, NULL,
-				   "--one-way cannot be combined with --target-secret-file");
+				   "--target-user requires --target-secret-file or --mutual");
+	if (mutual && arguments_flag(arguments, "one-way"))
+		return usage_error(
+			context, NULL,
+			"--one-way cannot be combined with --target-secret-file or --mutual");
 	if (secret_load(context, secret, &text) != STATUS_DONE)
 		return STATUS_FAILED;
 	json_object_object_add(options, "secret", text);
 	json_add_flag(options, "one_way", arguments_flag(arguments, "one-way"));
 	json_add_text(options, "user", user);
 	json_add_text(options, "auth", mutual ? "mutual_chap" : "chap");
-	if (!mutual)
-		return STATUS_DONE;
-	if (secret_load(context, mutual, &text) != STATUS_DONE)
+	if (target_secret && secret_load(context, target_secret, &text) != STATUS_DONE)
 		return STATUS_FAILED;
-	json_object_object_add(options, "target_secret", text);
+	if (target_secret)
+		json_object_object_add(options, "target_secret", text);
 	json_add_text(options, "target_user", arguments_value(arguments, "target-user"));
 	return STATUS_DONE;
 }

@@ -205,8 +205,6 @@ static const struct command commands[] = {
 	  "{" T ",\"options\":{\"auth\":\"chap\",\"secret\":\"twelve bytes\","
 	  "\"target_secret\":\"twelve bytes\"}}",
 	  NULL, NOW, "/parameters/parameter", "options.auth" },
-	{ "Login", "{" T ",\"options\":{\"auth\":\"mutual_chap\",\"secret\":\"twelve bytes\"}}",
-	  NULL, NOW, "/parameters/parameter", "options.target_secret" },
 	{ "Login", "{" T ",\"options\":{\"path_timeout_ms\":99}}", NULL, NOW, "/parameters/allowed",
 	  "100 to 600000" },
 	{ "Login", "{" T ",\"options\":{\"time2wait\":3601}}", NULL, NOW, "/parameters/allowed",
