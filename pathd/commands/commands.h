@@ -309,6 +309,7 @@ enum manager_name_source manager_node_name_source(const struct manager *manager)
  * manager_node_set_name - validate, case-fold and store the initiator name for future logins.
  * Existing sessions keep the old name until they log in again. Returns -EPERM if pathd.conf sets
  * the name.
+ * @name: NULL to generate a name, as at a first start without open-iscsi
  */
 int manager_node_set_name(struct manager *manager, const char *name,
 			  const struct manager_reply *reply, struct fault *fault);

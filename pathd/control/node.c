@@ -97,6 +97,15 @@ static void on_set_name(struct call *call)
 		call_fault(call, "node", name, &fault);
 }
 
+static void on_reset_name(struct call *call)
+{
+	const struct manager_reply reply = call_await_then(call, "node", "node", reply_name);
+	struct fault fault = { 0 };
+
+	if (manager_node_set_name(call_manager(call), NULL, &reply, &fault) < 0)
+		call_fault(call, "node", "node", &fault);
+}
+
 static void on_set_target_secret(struct call *call)
 {
 	const struct manager_reply reply = call_await(call, "node", "target secret");
@@ -147,6 +156,7 @@ const struct method methods_node[] = {
 	{ .name = "GetNode", .handle = on_get, .read = true },
 	{ .name = "SetNodeName", .handle = on_set_name },
 	{ .name = "SetNodeIds", .handle = on_set_ids },
+	{ .name = "ResetNodeName", .handle = on_reset_name },
 	{ .name = "SetTargetSecret", .handle = on_set_target_secret },
 	{ 0 },
 };

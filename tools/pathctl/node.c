@@ -50,6 +50,11 @@ static enum status run_set_name(struct context *context, const struct arguments 
 	return show(context, "SetNodeName", parameters, print_name);
 }
 
+static enum status run_reset_name(struct context *context, const struct arguments *arguments)
+{
+	return show(context, "ResetNodeName", NULL, print_name);
+}
+
 static void print_key(const struct screen *screen, struct json_object *reply)
 {
 	const char *key = text_of(reply, "key");
@@ -100,6 +105,10 @@ static const struct verb node_verbs[] = {
 	  "keep the old name until you run `pathctl pr leave`, or the target rejects it after a "
 	  "reboot.",
 	  set_name_options, run_set_name },
+	{ "reset-name", "", 0, 0, "Change the initiator name to a generated default",
+	  "The name is in the host's domain, or is random if the host has none. Sessions are "
+	  "affected as by `pathctl node set-name`.",
+	  NULL, run_reset_name },
 	{ "cluster-id", "HEX", 1, 1, "Set the cluster ID for reservation keys",
 	  "HEX is 12 hexadecimal digits, the same on all nodes of a cluster. Existing "
 	  "registrations keep the old key until you run `pathctl pr rekey --all`.",

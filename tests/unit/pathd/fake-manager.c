@@ -387,7 +387,7 @@ enum manager_name_source manager_node_name_source(const struct manager *manager)
 int manager_node_set_name(struct manager *manager, const char *name,
 			  const struct manager_reply *reply, struct fault *fault)
 {
-	note(manager, "node_set_name %s", name);
+	note(manager, "node_set_name %s", name ?: "(generated)");
 	return defer_reply(manager, reply, fault);
 }
 

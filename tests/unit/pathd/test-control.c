@@ -289,6 +289,7 @@ static const struct command commands[] = {
 	{ "SetPolicy", "{\"map\":\"data\",\"failback\":\"manual\"}",
 	  "map_set data failback=1 no_path=-1 timeout=0", LATER, NULL, NULL },
 	{ "ResetPolicy", "{\"map\":\"data\"}", "policy_reset data", LATER, NULL, NULL },
+	{ "ResetNodeName", NULL, "node_set_name (generated)", LATER, NULL, NULL },
 	{ "SetNodeName", "{\"name\":\"iqn.b\"}", "node_set_name iqn.b", LATER, NULL, NULL },
 	{ "SetTargetSecret", "{\"secret\":\"0x000102030405060708090a0b\"}",
 	  "node_set_chap - incoming=1 - secret=12", LATER, NULL, NULL },

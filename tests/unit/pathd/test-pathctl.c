@@ -221,6 +221,7 @@ static const struct call_row call_rows[] = {
 	{ "node cluster-id aa:bb:cc:cc:bb:aa",
 	  CALL("SetNodeIds", "\"cluster_id\":\"aa:bb:cc:cc:bb:aa\"") },
 	{ "node id 0x10", CALL("SetNodeIds", "\"node_id\":16") },
+	{ "node reset-name", BARE("ResetNodeName") },
 	{ "node set-name iqn.b", CALL("SetNodeName", "\"name\":\"iqn.b\"") },
 	{ "chap remove", BARE("SetTargetSecret") },
 	{ "stats data", CALL("GetStats", "\"map\":\"data\"") },
