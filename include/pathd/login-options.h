@@ -15,7 +15,7 @@
  * ROW(NAME, number, option, member, column, min, max, words, value, help)
  *
  * - number: bit in the mask and index of the value, also in the database. Never change or reuse
- *   one. 22 to 30 are free.
+ *   one. 22 to 29 are free.
  * - option: name in pathctl
  * - member: field of LoginOptions in org.pathd.varlink
  * - column: database column, created automatically

@@ -51,7 +51,7 @@ struct login_change {
 
 static inline bool has_any_option(const struct store_options *options)
 {
-	return options->has_auth || options->values.given != 0;
+	return options->has_auth || options->values.given != 0 || options->lun_names[0];
 }
 
 /**

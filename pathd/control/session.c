@@ -75,14 +75,17 @@ static void on_login(struct call *call)
 	cleanup(login_options_wipe) struct login_options options = { 0 };
 	const char *portals[CALL_TEXTS_MAX];
 	const char *from[CALL_TEXTS_MAX];
+	const char *lun_names[CALL_TEXTS_MAX];
 	struct fault fault = { 0 };
 	size_t count;
 	int result;
 
 	if (!call_texts(call, "portals", portals, &count) ||
 	    !call_texts(call, "from", from, &options.manager.from_count) ||
+	    !call_texts(call, "lun_names", lun_names, &options.manager.lun_name_count) ||
 	    !login_options_read(call, &options))
 		return;
+	options.manager.lun_names = lun_names;
 	options.manager.from = from;
 	options.manager.initiator = call_text(call, "initiator");
 	options.manager.adapter = call_text(call, "adapter");

@@ -49,12 +49,16 @@ static void on_add(struct call *call)
 	const struct manager_reply reply = call_await(call, "target", target);
 	cleanup(login_options_wipe) struct login_options options = { 0 };
 	const char *portals[CALL_TEXTS_MAX];
+	const char *lun_names[CALL_TEXTS_MAX];
 	struct fault fault = { 0 };
 	size_t count;
 	int result;
 
-	if (!call_texts(call, "portals", portals, &count) || !login_options_read(call, &options))
+	if (!call_texts(call, "portals", portals, &count) ||
+	    !call_texts(call, "lun_names", lun_names, &options.manager.lun_name_count) ||
+	    !login_options_read(call, &options))
 		return;
+	options.manager.lun_names = lun_names;
 	options.manager.transient = call_flag(call, "volatile");
 	options.manager.amend = call_flag(call, "amend");
 	options.manager.hidden = call_flag(call, "hidden");

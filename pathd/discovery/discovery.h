@@ -98,6 +98,8 @@ void options_amend(struct store_credentials *requested, struct credentials_omitt
  */
 void options_keep_omitted(struct store_options *requested, const struct manager_login_options *from,
 			  const struct store_options *current);
+/** Returns the mask of the options that are set, in the format of ->from_target. */
+uint32_t options_specified(const struct store_options *options);
 bool options_same(const struct manager *manager, const struct store_options *a,
 		  const struct store_options *b);
 /** Returns true if applying @requested to @options would change nothing. */

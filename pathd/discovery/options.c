@@ -5,11 +5,14 @@
  * except that user names and secrets are taken together from one source.
  */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "discovery.h"
+
+#define LUN_NUMBER_MAX 16383 /* the limit of flat space addressing */
 
 const char *options_auth_name(const struct store_options *options)
 {
@@ -105,6 +108,31 @@ static int seal_auth(struct manager *manager, const struct manager_login_options
 	return code;
 }
 
+/* Appends @entry, which should be "LUN=NAME", to @names. */
+static int add_lun_name(char names[STORE_LUN_NAMES_SIZE], const char *entry, struct fault *fault)
+{
+	const size_t digits = strspn(entry, "0123456789");
+	const unsigned long lun = strtoul(entry, NULL, 10);
+	const size_t length = strlen(names);
+	const size_t space = STORE_LUN_NAMES_SIZE - length;
+	char key[16];
+
+	if (digits == 0 || lun > LUN_NUMBER_MAX || entry[digits] != '=' ||
+	    !plane_name_is_valid(entry + digits + 1))
+		return fault_set(fault, -EINVAL,
+				 "invalid LUN name '%.100s': must be LUN=NAME, with a LUN from 0 to "
+				 "%d and a valid map name",
+				 entry, LUN_NUMBER_MAX);
+	snprintf(key, sizeof(key), " %u=", (unsigned int)lun);
+	if (strstr(names, key))
+		return fault_set(fault, -EINVAL, "LUN %lu has more than one name", lun);
+	if ((size_t)snprintf(names + length, space, "%s%s", key, entry + digits + 1) >= space)
+		return fault_set(fault, -EINVAL,
+				 "the LUN names exceed %d bytes; use [lun] sections in pathd.conf",
+				 STORE_LUN_NAMES_SIZE - 1);
+	return 0;
+}
+
 int options_from_login(struct manager *manager, const struct manager_login_options *from,
 		       struct store_options *to, struct fault *fault)
 {
@@ -123,6 +151,9 @@ int options_from_login(struct manager *manager, const struct manager_login_optio
 	    iscsi_name_normalize(from->initiator, to->own_name, fault) < 0)
 		return fault_set(fault, -EINVAL, "initiator '%.100s': not a valid iSCSI name",
 				 from->initiator);
+	for (size_t i = 0; i < from->lun_name_count; i++)
+		if (add_lun_name(to->lun_names, from->lun_names[i], fault) < 0)
+			return -EINVAL;
 	to->values = from->values;
 	if (!from->has_auth)
 		return 0;
@@ -140,6 +171,10 @@ void options_merge(struct store_options *over, const struct store_options *under
 		login_set(&over->values, number, under->values.values[number]);
 		*from |= UINT32_C(1) << number;
 	}
+	if (!over->lun_names[0] && under->lun_names[0]) {
+		memcpy(over->lun_names, under->lun_names, sizeof(over->lun_names));
+		*from |= STORE_FROM_LUN_NAMES;
+	}
 	/*
 	 * The first source with credentials provides all of them. "none" from a higher source does
 	 * not override them.
@@ -151,10 +186,15 @@ void options_merge(struct store_options *over, const struct store_options *under
 	}
 }
 
+uint32_t options_specified(const struct store_options *options)
+{
+	return options->values.given | (options->has_auth ? STORE_FROM_AUTH : 0) |
+	       (options->lun_names[0] ? STORE_FROM_LUN_NAMES : 0);
+}
+
 void options_change(struct store_options *options, const struct store_options *requested)
 {
-	const uint32_t others = ~(requested->values.given |
-				  (requested->has_auth ? STORE_FROM_AUTH : 0));
+	const uint32_t others = ~options_specified(requested);
 
 	options->from_portal = (options->from_portal & others) | requested->from_portal;
 	options->from_target = (options->from_target & others) | requested->from_target;
@@ -164,6 +204,8 @@ void options_change(struct store_options *options, const struct store_options *r
 		if (login_has(&requested->values, number))
 			login_set(&options->values, number, requested->values.values[number]);
 	}
+	if (requested->lun_names[0])
+		memcpy(options->lun_names, requested->lun_names, sizeof(options->lun_names));
 	if (!requested->has_auth)
 		return;
 	options->has_auth = true;
@@ -229,6 +271,8 @@ bool options_contain(const struct manager *manager, const struct store_options *
 		     options->values.values[number] != requested->values.values[number]))
 			return false;
 	}
+	if (requested->lun_names[0] && strcmp(options->lun_names, requested->lun_names) != 0)
+		return false;
 	return !requested->has_auth ||
 	       (a->auth == b->auth && (a->one_way || !b->one_way) &&
 		strcmp(a->user, b->user) == 0 && strcmp(a->target_user, b->target_user) == 0 &&

@@ -79,13 +79,35 @@ static const char *name_at(const struct path *path)
 	return declared ? declared->map.name : "";
 }
 
+/* Returns the name that the path's login specifies for its LUN, or has inherited; "" if none. */
+static const char *login_name_at(const struct path *path, char name[PLANE_NAME_MAX])
+{
+	const struct store_options *const *options = path->nexus->options;
+	const char *found;
+	char key[16];
+	uint32_t lun;
+
+	if (!options || scsi_lun_number(path->lun, &lun) < 0)
+		return "";
+	snprintf(key, sizeof(key), " %u=", lun);
+	found = strstr((*options)->lun_names, key);
+	if (!found)
+		return "";
+	found += strlen(key);
+	snprintf(name, PLANE_NAME_MAX, "%.*s", (int)strcspn(found, " "), found);
+	return name;
+}
+
 bool map_record_use_config_name(const struct path *path, struct map_record *record)
 {
 	struct manager *manager = path->nexus->manager;
+	char buffer[PLANE_NAME_MAX];
 	const char *name = record->declared && record->declared->map.name[0]
 				   ? record->declared->map.name
 				   : name_at(path);
 
+	if (!*name)
+		name = login_name_at(path, buffer);
 	if (!*name || map_name_taken(manager, name, record))
 		return false;
 	snprintf(record->stored.name, sizeof(record->stored.name), "%s", name);

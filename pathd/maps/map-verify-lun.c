@@ -169,10 +169,10 @@ static void read_config(const struct map *map, const struct path *path,
 		.key = map->record->reservation.key ? map->record->reservation.key
 						    : manager->node.key,
 	};
-	if (!known || !known->nexus->isid)
+	if (!known || !known->nexus->initiator.isid)
 		return;
-	snprintf(out->initiator, sizeof(out->initiator), "%s", known->nexus->initiator);
-	memcpy(out->isid, known->nexus->isid->bytes, sizeof(out->isid));
+	snprintf(out->initiator, sizeof(out->initiator), "%s", known->nexus->initiator.name);
+	memcpy(out->isid, known->nexus->initiator.isid->bytes, sizeof(out->isid));
 }
 
 static struct lun_verification *verification_new(struct map *map, struct path *path)

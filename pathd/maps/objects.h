@@ -53,6 +53,12 @@ struct omitted {
 	uint32_t unknown_addressing;    /* LUNs with an unknown addressing method */
 };
 
+/** The initiator port of a nexus. Both members are NULL if the transport has none. */
+struct nexus_initiator {
+	const char *name;
+	const struct iscsi_isid *isid;
+};
+
 /** The authentication method of a nexus. */
 struct nexus_auth {
 	bool known;              /* false: no login yet, or the transport has no login */
@@ -169,9 +175,9 @@ struct nexus {
 	const char *from;                  /* iSCSI: the interface that it is bound to; "": any */
 	const union resolve_address *peer; /* iSCSI: remote address while connected; otherwise NULL */
 	const struct iscsi_address *address; /* with ->target, the key of stored path settings */
-	const char *initiator;               /* NULL, like ->isid, if the transport has none */
-	const struct iscsi_isid *isid;
-	uint64_t login_id; /* ID of its persistent login; 0: none */
+	struct nexus_initiator initiator;
+	const struct store_options *const *options; /* of its login; NULL if there is none */
+	uint64_t login_id;                          /* ID of its persistent login; 0: none */
 	struct nexus_auth auth;
 	enum manager_session_state state;
 	uint64_t since_us;

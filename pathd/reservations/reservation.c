@@ -424,10 +424,10 @@ static void fill_path(const struct path *path, struct dsm_reservation_path *out)
 		.has_port_group = port->has_group,
 		.port_group = port->group_id,
 	};
-	if (!nexus->isid)
+	if (!nexus->initiator.isid)
 		return;
-	out->initiator = nexus->initiator;
-	memcpy(out->isid, nexus->isid->bytes, sizeof(out->isid));
+	out->initiator = nexus->initiator.name;
+	memcpy(out->isid, nexus->initiator.isid->bytes, sizeof(out->isid));
 }
 
 /* A path is up if its WWID is verified on the current connection, even if it is not in service. */

@@ -24,7 +24,9 @@ static void inherit(const struct target *target, const struct iscsi_address *add
 	target_options(target, address, out);
 	out->values.given &= from;
 	out->has_auth = out->has_auth && (from & STORE_FROM_AUTH);
-	requested = out->values.given | (out->has_auth ? STORE_FROM_AUTH : 0);
+	if (!(from & STORE_FROM_LUN_NAMES))
+		memset(out->lun_names, 0, sizeof(out->lun_names));
+	requested = options_specified(out);
 	out->from_portal &= requested;
 	out->from_target &= requested;
 }

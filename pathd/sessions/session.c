@@ -201,7 +201,7 @@ int session_rename(struct session *session, const char *name, struct fault *faul
 				 "cannot change the session's initiator name: out of memory");
 	session_close_nexus(session);
 	session->identity.initiator_name = kept;
-	session->nexus.initiator = kept;
+	session->nexus.initiator.name = kept;
 	return choose_isid(session, NULL, fault);
 }
 
@@ -236,8 +236,9 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->nexus.from = session->identity.from;
 	session->nexus.peer = &session->link.peer;
 	session->nexus.address = &session->identity.address;
-	session->nexus.initiator = session->identity.initiator_name;
-	session->nexus.isid = &session->identity.isid;
+	session->nexus.initiator.name = session->identity.initiator_name;
+	session->nexus.options = &session->options;
+	session->nexus.initiator.isid = &session->identity.isid;
 	admission_request_init(&session->admission, &request->target->logins_running,
 			       session_on_admitted);
 	request->target->session_count++;

@@ -267,6 +267,8 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 		if (add_option_columns(database, tables[i], fault) < 0)
 			return fault->code;
 	if (add_column(database, "portals", "file", "TEXT NOT NULL DEFAULT ''", fault) < 0 ||
+	    add_column(database, "targets", "lun_names", "TEXT NOT NULL DEFAULT ''", fault) < 0 ||
+	    add_column(database, "logins", "lun_names", "TEXT NOT NULL DEFAULT ''", fault) < 0 ||
 	    add_column(database, "node", "file_secret", "BLOB", fault) < 0 ||
 	    add_column(database, "open_nexuses", "portal_group", group_column, fault) < 0 ||
 	    add_column(database, "reservations", "use", "INTEGER NOT NULL DEFAULT 0", fault) < 0 ||

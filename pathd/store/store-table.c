@@ -103,6 +103,7 @@ const struct store_table store_targets = {
 		NUMBER("port", store_target, address.port, UINT16_MAX),
 		OF(STORE_TAG, "tag", store_target, address),
 		OPTIONS(store_target),
+		TEXT("lun_names", store_target, options.lun_names),
 		END,
 	},
 };
@@ -158,6 +159,7 @@ const struct store_table store_logins = {
 		OPTIONS(store_login),
 		TEXT("own_name", store_login, options.own_name),
 		TEXT("boot", store_login, boot),
+		TEXT("lun_names", store_login, options.lun_names),
 		END,
 	},
 };

@@ -53,6 +53,8 @@ struct store_credentials {
 };
 
 #define STORE_FROM_AUTH 0x20 /* extends the mask of login options, which never uses this bit */
+#define STORE_FROM_LUN_NAMES 0x40000000 /* likewise */
+#define STORE_LUN_NAMES_SIZE 512
 
 /** Options of a portal, a target or a login. All zeroes: nothing specified. */
 struct store_options {
@@ -61,11 +63,13 @@ struct store_options {
 	struct store_credentials credentials;
 	/*
 	 * For a login: masks of the options that it inherited. They use the bits of ->values.given,
-	 * plus STORE_FROM_AUTH.
+	 * plus STORE_FROM_AUTH and STORE_FROM_LUN_NAMES.
 	 */
 	uint32_t from_portal;           /* inherited from the portal that discovered the target */
 	uint32_t from_target;           /* inherited from the manually added target */
 	char own_name[ISCSI_NAME_SIZE]; /* for a login: fixed initiator name; "": use the node's */
+	/* For a login or target: names for new maps, " LUN=NAME" for each. Never mixed. */
+	char lun_names[STORE_LUN_NAMES_SIZE];
 };
 
 /** A SendTargets portal, or an iSNS server, which has no options. Key: host and port. */

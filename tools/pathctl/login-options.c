@@ -165,6 +165,20 @@ static enum status add_auth(struct context *context, const struct arguments *arg
 	return STATUS_DONE;
 }
 
+void add_option_values(struct json_object *parameters, const char *member,
+		       const struct arguments *arguments, const char *option)
+{
+	struct json_object *texts = json_object_new_array();
+
+	for (size_t i = 0; i < arguments->option_count; i++)
+		if (strcmp(arguments->options[i].spec->name, option) == 0)
+			json_object_array_add(texts,
+					      json_object_new_string(arguments->options[i].value));
+	if (json_object_array_length(texts) > 0)
+		json_object_object_add(parameters, member, json_object_get(texts));
+	json_object_put(texts);
+}
+
 enum status add_login_options(struct context *context, const struct arguments *arguments,
 			      struct json_object *parameters)
 {

@@ -31,6 +31,10 @@ struct json_object;
 enum status add_login_options(struct context *context, const struct arguments *arguments,
 			      struct json_object *parameters);
 
+/** add_option_values - add all values of a repeatable option to @parameters as an array. */
+void add_option_values(struct json_object *parameters, const char *member,
+		       const struct arguments *arguments, const char *option);
+
 /**
  * secret_load - read a secret from a file, or from standard input if @path is "-".
  * @out: a new JSON string, without one trailing newline if the input had one

@@ -8,21 +8,6 @@
 #include "login-options.h"
 #include "session-selector.h"
 
-/* Adds all values of a repeatable option to @parameters as an array. */
-static void add_option_values(struct json_object *parameters, const char *member,
-			      const struct arguments *arguments, const char *option)
-{
-	struct json_object *texts = json_object_new_array();
-
-	for (size_t i = 0; i < arguments->option_count; i++)
-		if (strcmp(arguments->options[i].spec->name, option) == 0)
-			json_object_array_add(texts,
-					      json_object_new_string(arguments->options[i].value));
-	if (json_object_array_length(texts) > 0)
-		json_object_object_add(parameters, member, json_object_get(texts));
-	json_object_put(texts);
-}
-
 static enum status run_login(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
@@ -35,6 +20,7 @@ static enum status run_login(struct context *context, const struct arguments *ar
 	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	add_option_values(parameters, "portals", arguments, "portal");
 	add_option_values(parameters, "from", arguments, "from");
+	add_option_values(parameters, "lun_names", arguments, "lun-name");
 	json_add_text(parameters, "adapter", arguments_value(arguments, "adapter"));
 	json_add_flag(parameters, "no_discovery", arguments_flag(arguments, "no-discovery"));
 	json_add_flag(parameters, "persistent", arguments_flag(arguments, "persistent"));
@@ -74,6 +60,7 @@ static const struct option_spec login_options[] = {
 	  "accept a target and portals that have not been discovered (use with --portal)", false },
 	{ "from", "INTERFACE", "outgoing interface: a name, an address, or all", true },
 	{ "adapter", "NAME", "sw0; for iser or an HBA, only show the iscsiadm command", false },
+	{ "lun-name", "LUN=NAME", "name for the new map of this LUN", true },
 	{ "persistent", NULL, "store the login and restore it at every boot", false },
 	{ "persistent-only", NULL, "store the login, but do not log in now", false },
 	{ "sessions", "N", "sessions per portal, 1 to 1024", false },

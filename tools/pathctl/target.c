@@ -119,6 +119,7 @@ static enum status run_add(struct context *context, const struct arguments *argu
 		return status;
 	}
 	json_add_text(parameters, "target", arguments_word(arguments, 0));
+	add_option_values(parameters, "lun_names", arguments, "lun-name");
 	json_add_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
 	json_add_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
 	json_add_flag(parameters, "hidden", hidden);
@@ -144,6 +145,8 @@ static const struct option_spec add_options[] = {
 	{ "hidden", NULL, "store only login options, for a target that will be discovered later",
 	  false },
 	{ "volatile", NULL, "do not store the target across daemon restarts", false },
+	{ "lun-name", "LUN=NAME", "name for the new map of this LUN, unless the login has names",
+	  true },
 	LOGIN_OPTIONS,
 	{ 0 },
 };

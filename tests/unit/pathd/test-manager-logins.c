@@ -39,6 +39,74 @@ static void log_out(struct fixture *fixture)
 	assert_int_equal(result.code, 0);
 }
 
+/* ---- names for new maps ---- */
+
+static void add_target_with_lun_name(struct fixture *fixture, const char *entry)
+{
+	const struct manager_login_options options = { .lun_names = &entry,
+						       .lun_name_count = 1,
+						       .hidden = true };
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	assert_int_equal(manager_target_add(fixture->manager, FIXTURE_TARGET, NULL, 0, &options,
+					    &reply, NULL),
+			 0);
+	fixture_wait(fixture, &result);
+}
+
+static void login_uses_the_stored_lun_names_of_the_static_target(void **state)
+{
+	struct fixture *fixture = *state;
+
+	add_target_with_lun_name(fixture, "00=static");
+	fixture_restart(fixture);
+	fixture_log_in(fixture, NULL);
+	assert_string_equal(fixture_map_field(fixture, "name"), "static");
+}
+
+static void stored_lun_names_of_a_login_take_precedence(void **state)
+{
+	const char *const entries[] = { "10=other", "0=data" };
+	const struct manager_login_options options = { .lun_names = entries,
+						       .lun_name_count = ARRAY_SIZE(entries),
+						       .persistent_only = true };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+	char portal[32];
+
+	add_target_with_lun_name(fixture, "0=static");
+	assert_int_equal(manager_portal_add(fixture->manager,
+					    fixture_portal_name(fixture, 0, portal), NULL, &reply,
+					    NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	log_in(fixture, &options);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_four_up);
+	assert_string_equal(fixture_map_field(fixture, "name"), "data");
+}
+
+static void invalid_lun_names_are_rejected(void **state)
+{
+	static const char *const invalid[] = {
+		"data", "=data", "1=", "1=a b", "16384=a", "7=again"
+	};
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	for (size_t i = 0; i < ARRAY_SIZE(invalid); i++) {
+		const char *const entries[] = { "7=valid", invalid[i] };
+		const struct manager_login_options options = { .lun_names = entries,
+							       .lun_name_count = 2 };
+
+		assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, &options,
+					       NULL, NULL),
+				 -EINVAL);
+	}
+}
+
 /* ---- options ---- */
 
 static void new_options_apply_to_existing_sessions(void **state)
@@ -618,6 +686,9 @@ int main(void)
 		ROW(a_secret_may_change_at_the_target_first),
 		ROW(a_secret_may_change_at_the_initiator_first),
 		ROW(closed_connection_falls_back_to_previous_secret),
+		ROW(login_uses_the_stored_lun_names_of_the_static_target),
+		ROW(stored_lun_names_of_a_login_take_precedence),
+		ROW(invalid_lun_names_are_rejected),
 		ROW(mutual_chap_does_not_fall_back_to_one_way_chap),
 		ROW(default_target_secret_requires_mutual_chap),
 		ROW(stored_login_works_after_target_secret_is_removed),
