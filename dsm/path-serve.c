@@ -71,10 +71,13 @@ void path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *eve
 			 event->now_ms - path->failures_ms[path->failure_count - 1] >=
 				 DSM_FAILOVER_MS;
 
-	if (event->other_usable == 0 && due)
+	if (event->other_usable == 0 && due) {
 		path_set_marginal(path, DSM_PATH_REASON_TEST_FAILED, event->now_ms);
-	else
+		/* Without I/O, only another test shows that the path has recovered. */
+		path_timer_set(path, PATH_TIMER_VERIFY, event->now_ms + path->config->retry_max_ms);
+	} else {
 		path_fail(path, DSM_PATH_REASON_TEST_FAILED, event->now_ms);
+	}
 	path->rule = event->rule;
 }
 

@@ -687,9 +687,29 @@ static void config_change_reschedules_checks(void **state)
 	}
 }
 
+static void last_path_repeats_its_failed_test_without_periodic_checks(void **state)
+{
+	const struct step steps[] = {
+		START,
+		{ 10, IO_TIMEOUT, 0, 0, 0, 0 },
+		{ 0, TICK_AT_WAKE, 250, 0, 0, 0 },
+		{ 3000, TEST_FAILED, SENSE(2, 8, 0), 0, 0, 0 },
+	};
+	const struct step tick = { 0, TICK_AT_WAKE, 5000, 0, 0, 0 };
+	struct dsm_path_config config = dsm_path_defaults;
+	struct fixture fixture = { .now_ms = 5 };
+
+	config.verify = false;
+	dsm_path_init(&fixture.path, &config, fixture.now_ms);
+	for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
+		feed(&fixture, &steps[i]);
+	assert_int_equal(fixture.path.state, S(MARGINAL));
+	assert_int_equal(feed(&fixture, &tick), DO(CHECK));
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 5] = { 0 };
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		tests[i] = (struct CMUnitTest){ .name = rows[i].name,
@@ -703,5 +723,7 @@ int main(void)
 		(struct CMUnitTest)cmocka_unit_test(only_working_path_has_timer_slack);
 	tests[ARRAY_SIZE(rows) + 3] =
 		(struct CMUnitTest)cmocka_unit_test(config_change_reschedules_checks);
+	tests[ARRAY_SIZE(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(
+		last_path_repeats_its_failed_test_without_periodic_checks);
 	return cmocka_run_group_tests_name("dsm path", tests, NULL, NULL);
 }
