@@ -322,6 +322,7 @@ struct plane_map_spec {
 	uint32_t no_path_timeout_ms;
 	struct plane_map_options options;
 	bool has_standby; /* a standby path, usable or not, could replace the active paths */
+	bool has_reserve; /* a tested marginal path will be enabled if the usable paths fail */
 	/*
 	 * Persistent reservations. If ->protected is set, I/O that gets a reservation conflict
 	 * waits until ->checks increases, which means that the keys were reread, and is then

@@ -156,6 +156,21 @@ static bool is_standby(const struct path *path)
 	       !path_allows(path, PATH_HOLD_INACTIVE | PATH_HOLD_NOT_OWNER);
 }
 
+/* A marginal or untested path is enabled only after the data plane has lost the other paths. */
+static bool is_reserve(const struct path *path)
+{
+	const unsigned int reserve_holds = PATH_HOLD_OUT_OF_SERVICE | PATH_HOLD_UNTESTED;
+	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
+
+	return holds != 0 && !(holds & ~reserve_holds) && path_is_testable(path) &&
+	       path->nexus->transfer.state != TRANSFER_PENDING;
+}
+
+static bool is_tested(const struct path *path)
+{
+	return !path->dsm.needs_test && path->nexus->transfer.state == TRANSFER_PASSED;
+}
+
 /*
  * Paths that are down stay in the table, so that only their flags change. Logged-out paths do not.
  */
@@ -167,6 +182,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 		const bool usable = is_usable(path);
 
 		table->spec.has_standby |= is_standby(path);
+		table->spec.has_reserve |= is_tested(path) && is_reserve(path);
 		if (path->group == POLICY_GROUP_NONE || !path->nexus->wanted)
 			continue;
 		table->paths[table->path_count++] = (struct plane_path){
@@ -175,8 +191,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.usable = usable,
 			.mismatched = path->attributes.mismatch != PATH_MISMATCH_NONE,
 			.standby = is_standby(path),
-			.untested = usable && (path->dsm.needs_test ||
-					       path->nexus->transfer.state != TRANSFER_PASSED),
+			.untested = usable && !is_tested(path),
 			.nexus = usable ? path->dsm.nexus : 0,
 			.reinstate_seq = path->enable_seq,
 			.revalidation_seq = usable ? path->revalidation_seq : 0,
@@ -187,14 +202,12 @@ static void fill_paths(const struct map *map, struct map_table *table)
 	}
 }
 
-/* Such a path is enabled only after the data plane has lost the tested ones. */
-static bool has_untested_reserve(const struct map *map)
+static bool has_reserve(const struct map *map)
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path->nexus->transfer.state == TRANSFER_UNPROVEN &&
-		    (path_holds(path) & PATH_HOLDS_IO) == PATH_HOLD_UNTESTED)
+		if (is_reserve(path))
 			return true;
 	return false;
 }
@@ -244,7 +257,7 @@ static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
 	input.unmapped = map->members.count == 0 && map->members.last_unmapped;
 	input.may_switch = port_switch_may_provide_path(map);
 	input.has_reservation = map->reservation != NULL;
-	input.revalidating = awaits_revalidation(map) || has_untested_reserve(map);
+	input.revalidating = awaits_revalidation(map) || has_reserve(map);
 	input.extra_ms = map->outage.extra_ms;
 	no_path = no_path_policy(&input);
 	spec->no_path = no_path.action;

@@ -188,6 +188,7 @@ struct fixture_map {
 	struct plane_lun lun;
 	size_t mismatched_count;
 	bool blocked;
+	bool has_reserve;
 	enum plane_no_path no_path;
 	unsigned int publications;
 	unsigned int resets; /* resets of the longest I/O time */

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "pathd/dsm-lun.h"
+#include "pathd/dsm-path.h"
 #include "pathd/scsi-cdb.h"
 
 #include "manager-fixture-planes.h"
@@ -112,6 +113,28 @@ static void no_path_fail_waits_for_an_untested_path(void **state)
 	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
 		take_down(fixture, id);
 	assert_true(is_enabled(fixture, 1));
+	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_FAIL);
+}
+
+static void no_path_fail_waits_for_a_marginal_path(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->map.no_path = PLANE_NO_PATH_FAIL;
+	fixture_log_in(fixture, NULL);
+	assert_false(fixture_map(fixture, NULL)->has_reserve);
+	for (unsigned int i = 0; i < dsm_path_defaults.marginal_failures; i++) {
+		RUN_UNTIL(fixture, is_enabled(fixture, 1));
+		reconnect(fixture, 1, PLANE_DOWN_RESET);
+	}
+	RUN_UNTIL(fixture, fixture_map(fixture, NULL)->has_reserve);
+	assert_false(is_enabled(fixture, 1));
+	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_HOLD_CHECK_MS);
+	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
+		take_down(fixture, id);
+	assert_true(is_enabled(fixture, 1));
+	assert_false(fixture_map(fixture, NULL)->has_reserve);
 	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_FAIL);
 }
 
@@ -313,6 +336,7 @@ int main(void)
 		BOTH_PLANES(blocked_connection_gets_no_io_until_it_passes),
 		BOTH_PLANES(untested_path_is_used_while_no_other_has_passed),
 		BOTH_PLANES(no_path_fail_waits_for_an_untested_path),
+		BOTH_PLANES(no_path_fail_waits_for_a_marginal_path),
 		BOTH_PLANES(refused_read_passes),
 		BOTH_PLANES(standby_path_is_not_tested),
 		BOTH_PLANES(transition_ends_although_the_active_path_is_blocked),
