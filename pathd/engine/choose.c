@@ -86,6 +86,7 @@ static void list_path(struct engine_map *map, const struct table_path *entry)
 	if (is_reenabled(entry, path)) {
 		path->failed = false;
 		path->had_conflict = false;
+		path->transfers_at_enable = path_transfers(path);
 	}
 	path->config = entry->path;
 	path->listed = true;
@@ -133,6 +134,17 @@ static bool has_responsive_path(const struct worker *worker, const struct engine
 			return true;
 	}
 	return false;
+}
+
+static bool has_working_path(const struct worker *worker, const struct engine_map *map)
+{
+	const struct engine_path *path;
+
+	list_for_each(path, &map->paths, node) {
+		if (!path->config.standby && !path->config.untested && is_responsive(worker, path))
+			return true;
+	}
+	return map->spec.has_reserve;
 }
 
 /* An unresponsive path gets new I/O only if no active path responds. */
@@ -223,7 +235,7 @@ static void on_candidates(struct worker *worker, struct engine_map *map)
 	if (map->choice.count == 0)
 		map_on_no_path(worker, map);
 	else
-		map_on_usable_path(worker, map, has_responsive_path(worker, map));
+		map_on_usable_path(worker, map, has_working_path(worker, map));
 }
 
 /*

@@ -3,11 +3,12 @@
  * Applies the no-path policy to each I/O. The map's timer restarts whenever a path returns, so
  * paths that return and then fail again would keep an I/O open indefinitely.
  *
- * An I/O uses up no-path-timeout while it waits without a usable path that responds, and during all
- * attempts after it has failed as many paths as the map has. A wait for a free slot or a write drain
- * with a responding path counts only after yet another failure. An I/O that is held behind an
- * overlapping one shares the time and the path failures of that I/O. Otherwise each would get the
- * whole timeout in turn.
+ * From its first wait or path failure, an I/O uses up no-path-timeout while the map has no working
+ * path: one that responds and has passed the transfer test. The test does not detect every fault,
+ * so all time counts once the I/O has failed on tested paths more often than the map has paths.
+ *
+ * An I/O that is held behind an overlapping one shares the time and the path failures of that I/O.
+ * Otherwise each would get the whole timeout in turn.
  */
 #include "io.h"
 #include "map.h"
@@ -23,39 +24,51 @@ static unsigned int count_paths(const struct engine_map *map)
 	return count;
 }
 
-static uint64_t waiting_clock_ms(const struct worker *worker, const struct io *io)
+static bool exceeds_paths(const struct engine_map *map, unsigned int failures)
 {
-	return io->deadline.all_time_counts ? worker->clock.now_ms
-					    : map_no_path_total_ms(worker, io->map);
+	return failures > 0 && failures > count_paths(map);
 }
 
-static uint64_t spent_while_waiting_ms(const struct worker *worker, const struct io *io)
+static uint64_t spent_ms(const struct worker *worker, const struct io *io)
 {
-	return io->deadline.spent_ms + waiting_clock_ms(worker, io) - io->deadline.mark_ms;
+	const struct io_deadline *deadline = &io->deadline;
+
+	if (!deadline->running)
+		return 0;
+	if (exceeds_paths(io->map, deadline->tested_failures))
+		return deadline->spent_ms + worker->clock.now_ms - deadline->mark_ms;
+	return deadline->spent_ms + map_no_path_total_ms(worker, io->map) -
+	       deadline->no_path_mark_ms;
 }
 
-static bool is_timed(const struct engine_map *map)
+void deadline_update(struct worker *worker, struct io *io)
 {
-	return map->spec.no_path == PLANE_NO_PATH_TIMEOUT && map->no_path.all_paths_down &&
-	       !map->no_path.expired;
+	io->deadline.spent_ms = spent_ms(worker, io);
+	io->deadline.mark_ms = worker->clock.now_ms;
+	io->deadline.no_path_mark_ms = map_no_path_total_ms(worker, io->map);
+	io->deadline.running = true;
 }
 
 bool deadline_has_passed(const struct worker *worker, const struct io *io)
 {
-	return spent_while_waiting_ms(worker, io) >= io->map->spec.no_path_timeout_ms;
+	return spent_ms(worker, io) >= io->map->spec.no_path_timeout_ms;
 }
 
 static void arm_for(struct worker *worker, const struct io *io)
 {
-	const uint64_t timeout_ms = io->map->spec.no_path_timeout_ms;
-	const uint64_t left_ms = timeout_ms -
-				 MIN_OF(spent_while_waiting_ms(worker, io), timeout_ms);
+	struct engine_map *map = io->map;
+	const uint64_t now_ms = worker->clock.now_ms;
+	const uint64_t timeout_ms = map->spec.no_path_timeout_ms;
+	uint64_t used_ms;
 
-	/* For all other I/O, the map's own timeout expires first. */
-	if (io->deadline.spent_ms > 0 || io->deadline.all_time_counts ||
-	    io->deadline.mark_ms < io->map->no_path.earlier_ms)
-		timer_arm_sooner(&worker->timers, &io->map->no_path.timer,
-				 (worker->clock.now_ms + MAX_OF(left_ms, UINT64_C(1))) * NS_PER_MS);
+	if (map->spec.no_path != PLANE_NO_PATH_TIMEOUT || !map->no_path.all_paths_down ||
+	    map->no_path.expired)
+		return;
+	used_ms = spent_ms(worker, io);
+	if (used_ms <= now_ms - map->no_path.since_ns / NS_PER_MS)
+		return; /* the map's own timeout expires first */
+	timer_arm_sooner(&worker->timers, &map->no_path.timer,
+			 (now_ms + (used_ms < timeout_ms ? timeout_ms - used_ms : 1)) * NS_PER_MS);
 }
 
 void deadline_arm(struct worker *worker, struct engine_map *map)
@@ -72,18 +85,8 @@ void deadline_arm(struct worker *worker, struct engine_map *map)
 
 void deadline_on_wait(struct worker *worker, struct io *io)
 {
-	if (io->attempts.path_failures > 0 && io->attempts.path_failures >= count_paths(io->map))
-		io->deadline.spent_ms += worker->clock.now_ms - io->deadline.mark_ms;
-	io->deadline.all_time_counts = io->attempts.path_failures > count_paths(io->map);
-	io->deadline.mark_ms = waiting_clock_ms(worker, io);
-	if (is_timed(io->map))
-		arm_for(worker, io);
-}
-
-void deadline_on_resume(struct worker *worker, struct io *io)
-{
-	io->deadline.spent_ms = spent_while_waiting_ms(worker, io);
-	io->deadline.mark_ms = worker->clock.now_ms;
+	deadline_update(worker, io);
+	arm_for(worker, io);
 }
 
 static bool has_no_time_left(const struct io *io)
@@ -97,10 +100,19 @@ static bool has_no_time_left(const struct io *io)
 
 void deadline_on_path_failure(struct worker *worker, struct io *io)
 {
-	if (io->attempts.path_failures > count_paths(io->map))
-		io->deadline.spent_ms += worker->clock.now_ms - io->deadline.mark_ms;
-	io->deadline.mark_ms = worker->clock.now_ms;
-	io->deadline.late_failures += has_no_time_left(io);
+	struct io_deadline *deadline = &io->deadline;
+
+	if (!io->path->config.untested && deadline->tested_failures < UINT16_MAX)
+		deadline->tested_failures++;
+	deadline_update(worker, io);
+	deadline->late_failures += has_no_time_left(io);
+}
+
+static void inherit_failures(const struct engine_map *map, uint16_t *failures, uint16_t earlier)
+{
+	const uint16_t inherited = (uint16_t)MIN_OF((unsigned int)earlier, count_paths(map));
+
+	*failures = MAX_OF(*failures, inherited);
 }
 
 /* The inherited failures alone never forbid a retry, so @io is still sent at least once. */
@@ -108,35 +120,38 @@ void deadline_inherit(struct worker *worker, struct io *io, const struct io *ear
 {
 	const uint64_t age_ms = worker->clock.now_ms - io->started_ms;
 	const uint64_t inherited_ms = MIN_OF(earlier->deadline.spent_ms, age_ms);
-	const uint64_t spent_ms = spent_while_waiting_ms(worker, io);
-	const uint16_t failures = (uint16_t)MIN_OF((unsigned int)earlier->attempts.path_failures,
-						   count_paths(io->map));
 
-	io->attempts.path_failures = MAX_OF(io->attempts.path_failures, failures);
-	if (inherited_ms <= spent_ms)
-		return;
-	io->deadline.spent_ms += inherited_ms - spent_ms;
-	if (is_timed(io->map))
-		arm_for(worker, io);
+	deadline_update(worker, io);
+	io->deadline.spent_ms = MAX_OF(io->deadline.spent_ms, inherited_ms);
+	inherit_failures(io->map, &io->attempts.path_failures, earlier->attempts.path_failures);
+	inherit_failures(io->map, &io->deadline.tested_failures, earlier->deadline.tested_failures);
+	arm_for(worker, io);
 }
 
-static bool has_tested_path(const struct engine_map *map)
+/* Returns how many failures after the timeout the state of the paths excuses. */
+static unsigned int late_retries(const struct engine_map *map)
 {
-	for (size_t i = 0; i < map->choice.count; i++)
-		if (!map->choice.paths[i]->config.untested)
-			return true;
-	return false;
+	unsigned int retries = 0;
+
+	for (size_t i = 0; i < map->choice.count; i++) {
+		const struct engine_path *path = map->choice.paths[i];
+
+		if (!path->config.untested)
+			return count_paths(map);
+		/* It may have recovered, but its test is repeated only after a backoff. */
+		if (path_transfers(path) != path->transfers_at_enable)
+			retries = count_paths(map) - 1;
+	}
+	return map->spec.has_reserve ? count_paths(map) : retries;
 }
 
 /*
  * If paths return faster than the I/O fails on them, the map is never without a path. The I/O is
- * treated as having none once it has failed more often than the map has paths. A path that has
- * passed its transfer test may have recovered, so failures before the timeout do not count then.
+ * treated as having none once it has failed more often than the map has paths, unless a path has
+ * passed its test or completes other I/O.
  */
 bool deadline_forbids_retry(const struct io *io)
 {
-	if (io->deadline.late_failures == 0 || !has_no_time_left(io))
-		return false;
-	return (has_tested_path(io->map) ? io->deadline.late_failures
-					 : io->attempts.path_failures) > count_paths(io->map);
+	return has_no_time_left(io) && exceeds_paths(io->map, io->attempts.path_failures) &&
+	       io->deadline.late_failures > late_retries(io->map);
 }

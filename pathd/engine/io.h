@@ -53,10 +53,12 @@ struct io_drain {
 
 /** The part of no-path-timeout that an I/O has used. Only deadline.c uses this. */
 struct io_deadline {
-	uint32_t late_failures; /* path failures since the timeout was used up */
-	bool all_time_counts;   /* the current wait counts even while a path responds */
-	uint64_t spent_ms;      /* until ->mark_ms */
-	uint64_t mark_ms;       /* waiting or held: see waiting_clock_ms(); otherwise the clock */
+	bool running;             /* the I/O has waited or has failed a path */
+	uint16_t tested_failures; /* failures on paths that had passed the transfer test */
+	uint32_t late_failures;   /* path failures since the timeout was used up */
+	uint64_t spent_ms;        /* until ->mark_ms */
+	uint64_t mark_ms;
+	uint64_t no_path_mark_ms; /* map_no_path_total_ms() at ->mark_ms */
 };
 
 /** The operation to perform. The owner sets it before io_start(). */
@@ -179,8 +181,8 @@ static inline void path_drop(struct io *io)
 /* deadline.c: applies the no-path policy to each I/O. */
 /** Call when @io enters IO_WAITING or IO_HELD. */
 void deadline_on_wait(struct worker *worker, struct io *io);
-/** Call when @io leaves IO_WAITING or IO_HELD. */
-void deadline_on_resume(struct worker *worker, struct io *io);
+/** Add the time since the last update. Call when @io leaves IO_WAITING or IO_HELD. */
+void deadline_update(struct worker *worker, struct io *io);
 /** Account for an attempt that has failed its path. */
 void deadline_on_path_failure(struct worker *worker, struct io *io);
 /** Call when @earlier, which has failed a path, finishes while @io is held behind it. */

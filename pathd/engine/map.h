@@ -82,8 +82,15 @@ struct engine_path {
 	struct path_depth depth;
 	const struct dsm_rule *reported_rule; /* the last I/O result reported, at ->reported_ms */
 	uint64_t reported_ms;
-	struct list node; /* in map->paths */
+	uint64_t transfers_at_enable; /* path_transfers() when a table last enabled it */
+	struct list node;             /* in map->paths */
 };
+
+/** Return the number of reads and writes that have succeeded on @path. */
+static inline uint64_t path_transfers(const struct engine_path *path)
+{
+	return path->counters->reads + path->counters->writes;
+}
 
 /** A run of consecutive I/Os on one path, for a policy with POLICY_BATCHES. */
 struct map_path_run {
@@ -124,9 +131,9 @@ struct map_service {
 struct engine_no_path {
 	bool all_paths_down;
 	bool expired;
-	uint64_t since_ns;        /* when the last path was lost; valid if ->all_paths_down */
-	uint64_t silent_since_ms; /* since when all usable paths are unresponsive; otherwise 0 */
-	uint64_t earlier_ms;      /* total length of the past periods of both kinds */
+	uint64_t since_ns;         /* when the last path was lost; valid if ->all_paths_down */
+	uint64_t suspect_since_ms; /* since when paths are usable, but none works; otherwise 0 */
+	uint64_t earlier_ms;       /* total length of the past periods of both kinds */
 	struct timer timer;
 };
 
@@ -175,14 +182,14 @@ struct engine_map {
 	struct map_service service;
 };
 
-/** Return the total time for which @map has had no usable path that responds. */
+/** Return the total time for which @map has had no working path; see deadline.c. */
 static inline uint64_t map_no_path_total_ms(const struct worker *worker,
 					    const struct engine_map *map)
 {
 	const struct engine_no_path *no_path = &map->no_path;
 
-	if (no_path->silent_since_ms != 0)
-		return no_path->earlier_ms + worker->clock.now_ms - no_path->silent_since_ms;
+	if (no_path->suspect_since_ms != 0)
+		return no_path->earlier_ms + worker->clock.now_ms - no_path->suspect_since_ms;
 	return no_path->earlier_ms +
 	       (no_path->all_paths_down ? worker->clock.now_ms - no_path->since_ns / NS_PER_MS : 0);
 }
@@ -251,8 +258,8 @@ void path_hold(struct io *io, struct engine_path *path);
 /** Schedule the map's waiting I/O to start as soon as a slot is free. */
 void map_wake(struct worker *worker, struct engine_map *map);
 void map_on_no_path(struct worker *worker, struct engine_map *map);
-/** @responsive: false if no usable path responds */
-void map_on_usable_path(struct worker *worker, struct engine_map *map, bool responsive);
+/** @works: false if all usable paths are unresponsive or untested */
+void map_on_usable_path(struct worker *worker, struct engine_map *map, bool works);
 /** Queue @io because the map has no usable path or free slot, is quiesced, or has waiting I/O. */
 void map_wait(struct worker *worker, struct io *io);
 void maps_run_waiting(struct worker *worker);

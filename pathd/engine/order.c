@@ -183,7 +183,7 @@ void order_run(struct worker *worker, struct engine_map *map)
 		if (io->state != IO_HELD || !order_allows(io))
 			continue;
 		map->held--;
-		deadline_on_resume(worker, io);
+		deadline_update(worker, io);
 		io_requeue(worker, io);
 	}
 }

@@ -71,7 +71,7 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 
 	if (!no_path->all_paths_down) {
 		no_path->earlier_ms = map_no_path_total_ms(worker, map);
-		no_path->silent_since_ms = 0;
+		no_path->suspect_since_ms = 0;
 		no_path->all_paths_down = true;
 		clients_schedule_resume(worker);
 		engine_notify_no_path(worker, map->map_id, true);
@@ -96,13 +96,13 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 	}
 }
 
-void map_on_usable_path(struct worker *worker, struct engine_map *map, bool responsive)
+void map_on_usable_path(struct worker *worker, struct engine_map *map, bool works)
 {
 	struct engine_no_path *no_path = &map->no_path;
 
 	timer_disarm(&worker->timers, &no_path->timer);
 	no_path->earlier_ms = map_no_path_total_ms(worker, map);
-	no_path->silent_since_ms = responsive ? 0 : worker->clock.now_ms;
+	no_path->suspect_since_ms = works ? 0 : worker->clock.now_ms;
 	if (no_path->all_paths_down) {
 		no_path->all_paths_down = false;
 		no_path->expired = false;
@@ -154,7 +154,7 @@ static void dequeue(struct worker *worker, struct io *io)
 {
 	list_remove(&io->node);
 	set_queued(io->map, io->map->counters.queued - 1);
-	deadline_on_resume(worker, io);
+	deadline_update(worker, io);
 }
 
 /** Start waiting I/O. Returns true if some is still waiting for a free slot. */

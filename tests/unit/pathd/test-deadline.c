@@ -87,7 +87,7 @@ static void fail_attempt(struct request *request, uint64_t ms)
 	struct io *io = &request->io;
 
 	if (io->state == IO_WAITING)
-		deadline_on_resume(&worker, io);
+		deadline_update(&worker, io);
 	list_remove(&io->node);
 	path_hold(io, &path);
 	io->state = IO_SENT;
@@ -199,6 +199,60 @@ static void first_attempt_on_each_path_leaves_whole_timeout(void **state)
 	expect_failure_after(&read, TIMEOUT_MS);
 }
 
+static void attempt_without_a_working_path_counts(void **state)
+{
+	struct engine_path second = { 0 };
+	struct request read;
+
+	list_append(&map.paths, &second.node);
+	submit(&read, IO_READ);
+	fail_attempt(&read, 10);
+	map_on_usable_path(&worker, &map, false);
+	fail_attempt(&read, 4000);
+	expect_failure_after(&read, TIMEOUT_MS - 4000);
+}
+
+static void attempts_on_untested_path_do_not_count_while_another_works(void **state)
+{
+	struct request read;
+
+	path.config.untested = true;
+	submit(&read, IO_READ);
+	for (unsigned int i = 0; i < 3; i++)
+		fail_attempt(&read, TIMEOUT_MS);
+	expect_failure_after(&read, TIMEOUT_MS);
+}
+
+static void marginal_path_is_tried_after_the_timeout(void **state)
+{
+	struct request read;
+
+	map.spec.has_reserve = true;
+	submit(&read, IO_READ);
+	fail_attempt(&read, 10);
+	fail_attempt(&read, TIMEOUT_MS);
+	assert_int_equal(read.error, 0);
+	fail_attempt(&read, 10);
+	assert_int_equal(read.error, EIO);
+}
+
+static void untested_path_that_completes_io_is_tried_once_after_the_timeout(void **state)
+{
+	struct path_counters other_counters = { 0 };
+	struct engine_path other = { .config.untested = true, .counters = &other_counters };
+	struct io io = { .map = &map, .path = &path, .attempts.path_failures = 3 };
+
+	list_append(&map.paths, &other.node);
+	map.choice.paths[map.choice.count++] = &other;
+	io.deadline = (struct io_deadline){ .running = true, .spent_ms = TIMEOUT_MS };
+	deadline_on_path_failure(&worker, &io);
+	assert_true(deadline_forbids_retry(&io));
+	other_counters.reads++;
+	assert_false(deadline_forbids_retry(&io));
+	deadline_on_path_failure(&worker, &io);
+	assert_true(deadline_forbids_retry(&io));
+}
+
 static void held_io_shares_the_deadline_of_the_overlapping_write(void **state)
 {
 	struct request write, read;
@@ -233,7 +287,7 @@ static void io_fails_at_timeout_if_a_path_is_always_usable(void **state)
 
 static void recovered_path_is_tried_after_the_timeout(void **state)
 {
-	struct engine_path recovered = { .listed = true };
+	struct engine_path recovered = { .counters = &counters, .listed = true };
 	struct request first, read;
 
 	submit(&first, IO_READ); /* only the first waiting I/O needs the links of the paths */
@@ -273,7 +327,7 @@ static void io_fails_at_timeout_if_other_io_always_fails_its_path(void **state)
 		io_on_delay_timer(&worker, &worker.delay_timer);
 		io_run_fresh(&worker);
 		if (io->state == IO_WAITING)
-			deadline_on_resume(&worker, io);
+			deadline_update(&worker, io);
 	}
 	assert_int_equal(read.error, EIO);
 }
@@ -303,6 +357,10 @@ int main(void)
 		TEST(write_drain_with_unresponsive_path_counts),
 		TEST(write_drain_counts_after_failures_on_all_paths),
 		TEST(first_attempt_on_each_path_leaves_whole_timeout),
+		TEST(attempt_without_a_working_path_counts),
+		TEST(attempts_on_untested_path_do_not_count_while_another_works),
+		TEST(marginal_path_is_tried_after_the_timeout),
+		TEST(untested_path_that_completes_io_is_tried_once_after_the_timeout),
 		TEST(held_io_shares_the_deadline_of_the_overlapping_write),
 		TEST(io_fails_at_timeout_if_a_path_is_always_usable),
 		TEST(recovered_path_is_tried_after_the_timeout),
