@@ -192,13 +192,27 @@ static uint32_t last_path_ms(const struct scenario *scenario, const struct scena
 	}
 }
 
+/* If packets begin to vanish during a slow login, the portal has accepted TCP but never responds. */
+static uint32_t drain_ms(const struct scenario *scenario, const struct scenario_fault *fault,
+			 uint32_t portal)
+{
+	for (uint32_t i = 0; fault->kind == FAULT_DROP && i < scenario->fault_count; i++) {
+		const struct scenario_fault *slow = &scenario->faults[i];
+
+		if (slow->kind == FAULT_SLOW_LOGIN && fault_affects(slow, portal, 0) &&
+		    fault_is_active(slow, fault->begin_ms))
+			return effects[FAULT_HANG].drain_ms + effects[FAULT_DROP].drain_ms;
+	}
+	return effects[fault->kind].drain_ms;
+}
+
 /* Returns how long the faults may delay @watched, with a reliable path or without any. */
 static uint64_t allowance_ms(const struct rules *rules, uint32_t lun,
 			     const struct watched_request *watched, bool outage)
 {
 	const struct scenario *scenario = rules->scenario;
 	uint64_t failover_ms = 0, last_ms = 0, other_ms = SLACK_MS;
-	uint32_t count = 0, slow_ms = 0, attempt_ms = 0;
+	uint32_t count = 0, slow_ms = 0, attempt_ms = 0, stuck_ms = 0;
 	bool limited = false;
 
 	for (uint32_t i = 0; i < scenario->fault_count; i++) {
@@ -213,7 +227,8 @@ static uint64_t allowance_ms(const struct rules *rules, uint32_t lun,
 			/* The login of the drain waits for the old commands of all LUNs. */
 			if (scenario->login_waits && watched->met_drain &&
 			    (fault->portals >> portal & 1) && !disturbs(fault, portal, lun))
-				other_ms += slowness_ms(fault);
+				other_ms += fault->kind == FAULT_STUCK ? effect->drain_ms
+								       : slowness_ms(fault);
 			if (!disturbs(fault, portal, lun))
 				continue;
 			count += effect->result != WORKS;
@@ -221,9 +236,10 @@ static uint64_t allowance_ms(const struct rules *rules, uint32_t lun,
 			last_ms += outage ? last_path_ms(scenario, fault) : effect->last_ms;
 			attempt_ms = MAX_OF(attempt_ms, effect->last_ms);
 			slow_ms += slowness_ms(fault);
+			stuck_ms += fault->kind == FAULT_STUCK ? effect->last_ms : 0;
 			limited |= fault->kind == FAULT_QUEUE_LIMIT;
 			if (watched->met_drain && !outage)
-				other_ms += effect->drain_ms;
+				other_ms += drain_ms(scenario, fault, portal);
 		}
 	}
 	/* A request is sent once, and again after each fault; with a queue limit, they take turns. */
@@ -231,6 +247,9 @@ static uint64_t allowance_ms(const struct rules *rules, uint32_t lun,
 		(uint64_t)slow_ms *
 		(1 + count + watched->met_drain + watched->request->fua + watched->predecessors) *
 		(limited ? USER_REQUESTS : 1);
+	/* A request can wait for the slot of a stuck command, and then get stuck itself. */
+	if (limited)
+		other_ms += stuck_ms;
 	if (watched->met_drain)
 		other_ms += scenario->orphan_delay_ms;
 	/* A request fails only after an attempt on each path and one more, as do its predecessors. */
@@ -281,6 +300,8 @@ void rules_elapse(struct rules *rules, uint64_t ms)
 			watched->met_drain |= drain != DRAIN_NONE;
 			if (reliable && drain != DRAIN_BARRIER)
 				watched->reliable_ms += ms;
+			if (!reliable)
+				watched->unreliable_ms += ms;
 			/* A LUN without a write cache needs no path for a flush. */
 			if (watched->request->type == TYPE_FLUSH ||
 			    !is_impossible(rules->scenario, lun, watched->request))
@@ -312,7 +333,8 @@ static bool met_medium_error(const struct scenario *scenario, uint32_t lun,
 
 /*
  * The outage cannot have begun while a path was reliable. If other requests have succeeded since,
- * this one must have waited for the whole timeout itself.
+ * this one must have waited for the whole timeout itself. A path that returns and fails again does
+ * not restart the timeout of an open request.
  */
 static void check_failure(struct rules *rules, uint32_t lun, const struct watched_request *watched)
 {
@@ -328,7 +350,8 @@ static void check_failure(struct rules *rules, uint32_t lun, const struct watche
 			       "request %lu of LUN %u from %lu has failed with a reliable path",
 			       watched->request->cookie, lun, watched->submitted_ms);
 	else if (scenario->no_path == PLANE_NO_PATH_QUEUE ||
-		 outage_ms + EARLY_MS < scenario->no_path_timeout_ms)
+		 MAX_OF(outage_ms, watched->unreliable_ms) + EARLY_MS <
+			 scenario->no_path_timeout_ms)
 		rules_violated(
 			rules, RULE_DEADLINE,
 			"request %lu of LUN %u from %lu has failed after %lu ms without a path",

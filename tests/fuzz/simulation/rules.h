@@ -34,10 +34,11 @@ enum rule {
 struct watched_request {
 	const struct user_request *request; /* NULL: unused */
 	uint64_t submitted_ms;
-	uint64_t reliable_ms;  /* time with a reliable path and without a barrier in progress */
-	uint64_t outage_ms;    /* time since any path could last have completed it */
-	uint32_t predecessors; /* length of the chain of overlapping requests before it */
-	bool met_drain;        /* its LUN has had unacknowledged writes meanwhile */
+	uint64_t reliable_ms;   /* time with a reliable path and without a barrier in progress */
+	uint64_t unreliable_ms; /* time without a reliable path */
+	uint64_t outage_ms;     /* time since any path could last have completed it */
+	uint32_t predecessors;  /* length of the chain of overlapping requests before it */
+	bool met_drain;         /* its LUN has had unacknowledged writes meanwhile */
 };
 
 /** A closed connection had unacknowledged writes to a LUN. */
