@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "doctor.h"
+#include "pathctl/interfaces.h"
+#include "lib/json.h"
 
 bool is_live_host(const struct doctor *doctor)
 {
@@ -126,15 +128,33 @@ const char *last_component(const char *path)
 	return slash ? slash + 1 : path;
 }
 
+/* Each iscsi_tcp session has a SCSI host of its own, which the daemon reports as its device. */
+static bool daemon_lists(const struct doctor *doctor, const char *session)
+{
+	for (size_t i = 0; i < length_of(doctor->sessions, "sessions"); i++) {
+		struct json_object *row = element_of(doctor->sessions, "sessions", i);
+		const char *host = text_of(row, "device");
+
+		if (*host && !is_hardware_session(row) &&
+		    machine_has(doctor, "/sys/class/iscsi_host/%s/device/%s", host,
+				last_component(session)))
+			return true;
+	}
+	return false;
+}
+
 bool is_pathd_session(const struct doctor *doctor, const char *session)
 {
 	char ifacename[64];
 
 	/*
 	 * pathd stores the data that it needs after a restart in the session's ifacename attribute.
+	 * A session that it has adopted from iscsid can still have iscsid's value there.
 	 */
-	return machine_read(doctor, ifacename, sizeof(ifacename), "%s/ifacename", session) &&
-	       strncmp(ifacename, "pathd:", 6) == 0;
+	if (machine_read(doctor, ifacename, sizeof(ifacename), "%s/ifacename", session) &&
+	    strncmp(ifacename, "pathd:", 6) == 0)
+		return true;
+	return daemon_lists(doctor, session);
 }
 
 void list_add(char *list, size_t size, const char *text)

@@ -378,7 +378,7 @@ static void report_boot(struct plan *plan, const char *root)
 	}
 }
 
-/* The import masks iscsid and multipathd, and systemd fails a mount that requires a masked unit. */
+/* The import masks iscsid and multipathd, and systemd fails a mount that requires either. */
 static void report_fstab(struct plan *plan, const char *root)
 {
 	static const char *const options[] = { "x-systemd.requires=iscsid.",
@@ -395,7 +395,7 @@ static void report_fstab(struct plan *plan, const char *root)
 			if (line[0] != '#' && strstr(line, options[i]))
 				plan_report(
 					plan, PLAN_NOT_IMPORTED, what,
-					"the mount requires a unit that the import masks, and would "
+					"the mount requires a service that the import masks, and would "
 					"fail at boot; use x-systemd.requires=pathd.service instead");
 	}
 }
