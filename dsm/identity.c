@@ -220,6 +220,24 @@ static void add(struct dsm_identity *identity, const uint8_t *header)
 	};
 }
 
+/*
+ * The SCSI-2 form of the page is one NAA identifier without a designator header. udev's scsi_id
+ * derives the same WWID from it as from an NAA designator.
+ */
+static void decode_scsi_2_page(const uint8_t *page, size_t end, struct dsm_identity *identity)
+{
+	uint8_t designator[4 + 16] = { 0x01 /* binary */, DSM_DESIGNATOR_NAA };
+	const size_t length = end - 4;
+
+	if (identity->incomplete || !is_well_formed(DSM_DESIGNATOR_NAA, page + 4, length)) {
+		identity->incomplete = true;
+		return;
+	}
+	designator[3] = (uint8_t)length;
+	memcpy(designator + 4, page + 4, length);
+	add(identity, designator);
+}
+
 static void decode_page(const uint8_t *page, size_t length, struct dsm_identity *identity)
 {
 	size_t end;
@@ -232,9 +250,8 @@ static void decode_page(const uint8_t *page, size_t length, struct dsm_identity 
 	}
 	if ((size_t)get_be16(page + 2) + 4 > length)
 		identity->incomplete = true;
-	/* Before SPC-3 there were no designator headers, and byte 6 was data. Use page 80h then. */
-	if (end > 6 && page[6] != 0) {
-		identity->incomplete = true;
+	if (scsi_vpd_83_is_scsi_2(page, end)) {
+		decode_scsi_2_page(page, end, identity);
 		return;
 	}
 	for (size_t at = 4; at < end; at += (size_t)page[at + 3] + 4) {

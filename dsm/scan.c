@@ -109,10 +109,15 @@ static int on_result(struct dsm_scan *scan, const struct dsm_probe_event *event,
 						     : series_sleep(&scan->series, result.at_ms);
 	case PROBE_STATUS_REFUSED:
 		return assume_lun_0(scan);
+	case PROBE_STATUS_FATAL:
+		/* SPC-4 requires a response even without LUN 0, but some targets need a real LUN. */
+		if (result.error != -ENODEV || scan->lun == scan->last_lun)
+			break;
+		scan->lun++;
+		return send_command(scan, fault);
 	case PROBE_STATUS_CONFLICT:
 	case PROBE_STATUS_INACTIVE:
 	case PROBE_STATUS_STOPPED:
-	case PROBE_STATUS_FATAL:
 		break;
 	}
 	return probe_fault(&result, &event->outcome, "REPORT LUNS", fault);

@@ -79,6 +79,12 @@ int scsi_vpd_00_decode(const uint8_t *data, size_t length, uint32_t *pages)
 	return 0;
 }
 
+/* Byte 6 is reserved in a designator header. udev's scsi_id uses the same test. */
+bool scsi_vpd_83_is_scsi_2(const uint8_t *data, size_t end)
+{
+	return end > 6 && data[6] != 0;
+}
+
 /* SPC-4, "Device Identification VPD page"; association 01b is the target port. */
 int scsi_vpd_83_port_decode(const uint8_t *data, size_t length, struct dsm_port *port)
 {
@@ -86,6 +92,8 @@ int scsi_vpd_83_port_decode(const uint8_t *data, size_t length, struct dsm_port 
 
 	if (scsi_vpd_page(data, length, 0x83, &end) < 0)
 		return -EPROTO;
+	if (scsi_vpd_83_is_scsi_2(data, end) && (end == 4 + 8 || end == 4 + 16))
+		return 0;
 	for (size_t at = 4; at + 4 <= end; at += (size_t)data[at + 3] + 4) {
 		const uint8_t *designator = data + at;
 

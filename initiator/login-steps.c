@@ -12,13 +12,15 @@
 
 #define BIT(id) (UINT64_C(1) << (id))
 
-/* Our limit for unknown keys per text sequence, because their duplicate check is quadratic. */
+/* Our limits per text sequence, because the check for duplicates is quadratic. */
 #define UNKNOWN_KEYS_MAX 128
+#define REPEATED_KEYS_MAX 128
 
 /* The keys of one text sequence from the target, other than the operational ones. */
 struct received_keys {
 	uint64_t seen; /* mask of 1 << iscsi_key_id */
 	size_t unknown;
+	size_t repeated;
 	const char *auth_method;
 	const char *chap_a, *chap_i, *chap_c, *chap_n, *chap_r;
 };
@@ -66,30 +68,39 @@ int login_begin(struct iscsi_login *login, struct fault *fault)
 
 /* ---- parsing a text sequence ---- */
 
-/*
- * A key may appear only once per sequence, unless it has ISCSI_KEY_REPEATS. Unknown keys are
- * compared with every earlier key.
- */
-static int check_duplicate(const struct iscsi_login *login,
-			   const struct received_keys *received_keys,
-			   const struct iscsi_text_pair *pair, struct fault *fault)
+/* Find the first pair of the sequence that has the key of @pair. Returns false if that is @pair. */
+static bool find_earlier(const struct iscsi_login *login, const struct iscsi_text_pair *pair,
+			 struct iscsi_text_pair *earlier)
 {
 	struct iscsi_text_reader reader = { .bytes = login->text, .length = login->text_length };
-	char shown[ISCSI_TEXT_SHOWN_SIZE];
-	struct iscsi_text_pair before;
 
-	if (pair->known && !(received_keys->seen & BIT(pair->known->id)))
+	while (iscsi_text_next(&reader, earlier, NULL) > 0 && earlier->key != pair->key)
+		if (earlier->key_length == pair->key_length &&
+		    memcmp(earlier->key, pair->key, pair->key_length) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * A key may appear only once per sequence, unless it has ISCSI_KEY_REPEATS. Returns 0 for a new
+ * key, 1 for a repetition that can be skipped, or -EPROTO if the value in effect is unclear.
+ */
+static int check_duplicate(struct iscsi_login *login, struct received_keys *received_keys,
+			   const struct iscsi_text_pair *pair, struct fault *fault)
+{
+	const struct iscsi_key *key = pair->known;
+	struct iscsi_text_pair earlier;
+
+	if ((key && !(received_keys->seen & BIT(key->id))) || !find_earlier(login, pair, &earlier))
 		return 0;
-	if (!pair->known) {
-		while (iscsi_text_next(&reader, &before, NULL) > 0 && before.key != pair->key)
-			if (before.key_length == pair->key_length &&
-			    memcmp(before.key, pair->key, pair->key_length) == 0)
-				break;
-		if (before.key == pair->key)
-			return 0;
-	}
-	return fault_set(fault, -EPROTO, "target sent %s twice",
-			 iscsi_text_sanitize(pair->key, pair->key_length, shown));
+	if (key && key->id != ISCSI_KEY_TARGET_ALIAS && strcmp(earlier.value, pair->value) != 0)
+		return fault_set(fault, -EPROTO, "target sent %s twice, with different values",
+				 key->name);
+	if (++received_keys->repeated > REPEATED_KEYS_MAX)
+		return fault_set(fault, -EPROTO, "target repeated more than %d keys",
+				 REPEATED_KEYS_MAX);
+	login->negotiated.deviations |= ISCSI_DEVIATION_REPEATED_KEY;
+	return 1;
 }
 
 static int handle_unknown_key(struct iscsi_login *login, struct received_keys *received_keys,
@@ -160,23 +171,26 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 					   ? ISCSI_KEY_SECURITY
 					   : ISCSI_KEY_OPERATIONAL;
 	const struct iscsi_key *key = pair->known;
-	int result;
+	int result = check_duplicate(login, received_keys, pair, fault);
 
-	if (check_duplicate(login, received_keys, pair, fault) < 0)
-		return -EPROTO;
+	if (result != 0)
+		return result < 0 ? result : 0;
 	if (!key)
 		return handle_unknown_key(login, received_keys, pair, fault);
 	if (!(key->uses & ISCSI_KEY_REPEATS))
 		received_keys->seen |= BIT(key->id);
 	/* A response such as "InitiatorAlias=NotUnderstood" is valid for an initiator's key. */
-	if (key->uses & ISCSI_KEY_INITIATOR_ONLY)
-		return iscsi_key_response_kind(pair->value) != ISCSI_KEY_RESPONSE_VALUE
-			       ? 0
-			       : fault_set(fault, -EPROTO, "target sent the initiator-only key %s",
-					   key->name);
+	if (key->uses & ISCSI_KEY_INITIATOR_ONLY &&
+	    iscsi_key_response_kind(pair->value) != ISCSI_KEY_RESPONSE_VALUE)
+		return 0;
+	if (key->uses & ISCSI_KEY_INITIATOR_ONLY ||
+	    (stage == ISCSI_KEY_OPERATIONAL && !(key->uses & stage))) {
+		login->negotiated.deviations |= ISCSI_DEVIATION_MISPLACED_KEY;
+		return 0;
+	}
+	/* The target might apply this parameter, although it has not been negotiated. */
 	if (!(key->uses & stage))
-		return fault_set(fault, -EPROTO, "target sent %s in the %s stage", key->name,
-				 stage == ISCSI_KEY_SECURITY ? "security" : "operational");
+		return fault_set(fault, -EPROTO, "target sent %s in the security stage", key->name);
 	result = handle_text_key(login, received_keys, pair, fault);
 	if (result != 0)
 		return result < 0 ? result : 0;
@@ -338,9 +352,10 @@ static int finish(struct iscsi_login *login, const struct iscsi_login_response *
 {
 	struct iscsi_negotiated *negotiated = &login->negotiated;
 
+	/* The TSIH is needed only to add a connection to the session. */
 	if (response->tsih == 0)
-		return fault_set(fault, -EPROTO,
-				 "target assigned the invalid session handle (TSIH) 0");
+		negotiated->deviations |= ISCSI_DEVIATION_TSIH;
+	negotiated->deviations |= login->negotiation.deviations;
 	if (login->config.tsih != 0 && response->tsih != login->config.tsih)
 		return fault_set(fault, -EPROTO,
 				 "target responded with TSIH 0x%04x instead of 0x%04x",

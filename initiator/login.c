@@ -200,17 +200,16 @@ static int on_header(struct iscsi_login *login, struct fault *fault)
 				  (uint8_t *)login->text + login->text_length);
 }
 
-/* The ITT and the ISID must be the same in all PDUs of a login. RFC 7143, 11.13. */
-static int check_itt_and_isid(const struct iscsi_login *login,
-			      const struct iscsi_login_response *response, struct fault *fault)
+/*
+ * A response must repeat the ITT and the ISID of the request (RFC 7143, 11.13), but the connection
+ * has only one login to which it can belong.
+ */
+static void check_itt_and_isid(struct iscsi_login *login,
+			       const struct iscsi_login_response *response)
 {
-	if (response->itt != LOGIN_TASK_TAG)
-		return fault_set(fault, -EPROTO,
-				 "target responded with task tag 0x%08x instead of 0x%08x",
-				 response->itt, LOGIN_TASK_TAG);
-	if (memcmp(response->isid, login->config.isid.bytes, sizeof(response->isid)) != 0)
-		return fault_set(fault, -EPROTO, "target responded with a different ISID");
-	return 0;
+	if (response->itt != LOGIN_TASK_TAG ||
+	    memcmp(response->isid, login->config.isid.bytes, sizeof(response->isid)) != 0)
+		login->negotiated.deviations |= ISCSI_DEVIATION_LOGIN_ECHO;
 }
 
 /* ExpCmdSN and MaxCmdSN only increase, and an invalid window is ignored. RFC 7143, 4.2.2.1. */
@@ -237,14 +236,9 @@ static int on_pdu(struct iscsi_login *login, uint64_t now_ms, struct fault *faul
 
 	if (iscsi_login_response_decode(&response, login->intake.bhs, fault) < 0)
 		return -EPROTO;
-	/*
-	 * Handle a failure before checking the ISID, because tgt omits the ISID when it rejects a
-	 * login.
-	 */
 	if (response.status_class != 0)
 		return login_on_status(login, &response, fault);
-	if (check_itt_and_isid(login, &response, fault) < 0)
-		return -EPROTO;
+	check_itt_and_isid(login, &response);
 	update_sequence_numbers(login, &response);
 	login->text_length += response.data_bytes;
 	action = login_on_response(login, &response, fault);

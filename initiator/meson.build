@@ -8,6 +8,7 @@ initiator_lib = static_library(
     'binary-value.c',
     'chap-rules.c',
     'chap.c',
+    'deviation.c',
     'digest.c',
     'discovery-list.c',
     'discovery.c',

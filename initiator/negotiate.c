@@ -183,9 +183,17 @@ static int handle_response(struct negotiation *negotiation, const struct iscsi_k
 					       -EPROTO, "target chose %s=%s, which was not offered",
 					       key->name, key->words[value]);
 	} else if (!iscsi_key_response_is_valid(key, negotiation->local_values[key->id], value)) {
-		return fault_set(fault, -EPROTO,
-				 "target responded with %s=%u to the offered value %u", key->name,
-				 value, negotiation->local_values[key->id]);
+		/* At a higher level, the target may keep the tasks of a failed connection. */
+		if (key->id == ISCSI_KEY_ERROR_RECOVERY_LEVEL)
+			return fault_set(fault, -EPROTO,
+					 "target responded with %s=%u to the offered value %u",
+					 key->name, value, negotiation->local_values[key->id]);
+		/*
+		 * Apply the result function here. If the target acts on its own value, the
+		 * session still checks the offset and the length of all data.
+		 */
+		value = key->combine(negotiation->local_values[key->id], value);
+		negotiation->deviations |= ISCSI_DEVIATION_KEY_RESULT;
 	}
 	negotiation->result[key->id] = value;
 	return 0;
@@ -216,6 +224,20 @@ static int respond_to_proposal(struct negotiation *negotiation, const struct isc
 	return iscsi_key_write(writer, key, value, fault);
 }
 
+/* Accept a key from an earlier Login Response again if its value does not change the result. */
+static int handle_repetition(struct negotiation *negotiation, const struct iscsi_key *key,
+			     const char *text, struct fault *fault)
+{
+	uint32_t value;
+
+	if (iscsi_key_read(key, text, &value, NULL) < 0 || value != negotiation->result[key->id])
+		return fault_set(fault, -EPROTO,
+				 "target negotiated %s a second time, with a different value",
+				 key->name);
+	negotiation->deviations |= ISCSI_DEVIATION_REPEATED_KEY;
+	return 0;
+}
+
 int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
 			   struct iscsi_text_writer *writer, struct fault *fault)
 {
@@ -227,7 +249,7 @@ int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_t
 			       ? iscsi_text_write(writer, fault, key->name, "Reject")
 			       : 0;
 	if (negotiation->received & BIT(key->id) && !declared)
-		return fault_set(fault, -EPROTO, "target negotiated %s a second time", key->name);
+		return handle_repetition(negotiation, key, pair->value, fault);
 	negotiation->received |= BIT(key->id);
 	if (declared) /* declarations need no response */
 		return iscsi_key_read(key, pair->value, &negotiation->result[key->id], fault);

@@ -31,11 +31,6 @@ int iscsi_nop_in_decode(struct iscsi_nop_in *pdu, const uint8_t *bhs, struct fau
 
 	if (result < 0)
 		return result;
-	/* The reply to a ping must not request another reply. RFC 7143, 11.19. */
-	if (itt != ISCSI_TAG_NONE && ttt != ISCSI_TAG_NONE)
-		return fault_set(fault, -EPROTO,
-				 "target sent a NOP-In with both tags, 0x%08x and 0x%08x", itt,
-				 ttt);
 	pdu->lun = get_be64(bhs + 8);
 	pdu->itt = itt;
 	pdu->ttt = ttt;
@@ -188,9 +183,6 @@ int iscsi_text_response_decode(struct iscsi_text_response *pdu, const uint8_t *b
 		return fault_set(fault, -EPROTO,
 				 "target sent a Text Response with both the Final and "
 				 "Continue bits set");
-	if (final && ttt != ISCSI_TAG_NONE)
-		return fault_set(fault, -EPROTO,
-				 "target sent a final Text Response with transfer tag 0x%08x", ttt);
 	pdu->final = final;
 	pdu->more = more;
 	pdu->lun = get_be64(bhs + 8);
@@ -213,10 +205,6 @@ int iscsi_data_in_decode(struct iscsi_data_in *pdu, const uint8_t *bhs, struct f
 	if (result < 0)
 		return result;
 	if (has_status) {
-		if (!(flags & FINAL))
-			return fault_set(
-				fault, -EPROTO,
-				"target sent a Data-In with status but without the Final bit");
 		result = decode_residual(&residual, flags, OVERFLOW, UNDERFLOW, get_be32(bhs + 44),
 					 fault);
 		if (result < 0)
@@ -299,9 +287,6 @@ int iscsi_async_decode(struct iscsi_async *pdu, const uint8_t *bhs, struct fault
 
 	if (result < 0)
 		return result;
-	if (event > ISCSI_ASYNC_TASKS_TERMINATED && event != ISCSI_ASYNC_VENDOR)
-		return fault_set(fault, -EPROTO,
-				 "target sent an Async Message with reserved event %u", event);
 	pdu->event = (enum iscsi_async_event)event;
 	pdu->vendor_code = bhs[37];
 	pdu->lun = get_be64(bhs + 8);

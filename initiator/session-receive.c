@@ -36,7 +36,7 @@ static bool collect(struct stream *stream, uint8_t *buffer, uint32_t *have, uint
 #define UNDERFLOW 0x02
 #define HAS_STATUS 0x01
 
-/* Fast validation of a Data-In header. If it fails, session_data_in_error() finds the reason. */
+/* Fast validation of a Data-In header. If it fails, a slow path examines the header. */
 static inline bool is_valid_data_in(const struct iscsi_session *session, const struct slot *slot,
 				    const uint8_t *bhs, uint32_t bytes)
 {
@@ -58,18 +58,11 @@ static inline bool is_valid_data_in(const struct iscsi_session *session, const s
 static inline int begin_data_in(struct iscsi_session *session, const uint8_t *bhs, uint32_t bytes,
 				struct fault *fault)
 {
-	struct input *input = &session->input;
 	struct slot *slot = slot_find(session, get_be32(bhs + 16));
 
 	if (UNLIKELY(!slot || !is_valid_data_in(session, slot, bhs, bytes)))
-		return session_data_in_error(session, bhs, fault);
-	input->slot = slot;
-	input->flags = bhs[1];
-	input->status = bhs[3];
-	input->residual = get_be32(bhs + 44);
-	slot->transfer.data_sn++;
-	session->numbers.exp_stat_sn += bhs[1] & HAS_STATUS;
-	session_update_window(&session->numbers, bhs);
+		return session_on_irregular_data_in(session, bhs, fault);
+	session_accept_data_in(session, slot, bhs);
 	return 0;
 }
 
@@ -152,10 +145,12 @@ static inline int begin_data(struct iscsi_session *session, const uint8_t *bhs,
 {
 	struct input *input = &session->input;
 	const uint32_t bytes = input->frame.data_bytes;
-	const int result = LIKELY(input->frame.opcode == ISCSI_OPCODE_DATA_IN)
-				   ? begin_data_in(session, bhs, bytes, fault)
-				   : session_on_header(session, bhs, fault);
+	int result = 0;
 
+	if (LIKELY(input->frame.opcode == ISCSI_OPCODE_DATA_IN))
+		result = begin_data_in(session, bhs, bytes, fault);
+	else
+		session_on_header(session, bhs);
 	if (UNLIKELY(result < 0))
 		return result;
 	session->counters.pdus_received++;

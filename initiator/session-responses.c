@@ -4,19 +4,24 @@
 
 #include "session-state.h"
 
+static void tolerate(struct iscsi_session *session, enum iscsi_deviation deviation)
+{
+	session->pending |= !(session->deviations & deviation);
+	session->deviations |= deviation;
+}
+
 /* ---- headers ---- */
 
 /*
- * A gap in StatSN means that a response was lost, and error recovery level 0 cannot request it
- * again. RFC 7143, 7.1.4.
+ * Adopt the target's StatSN. Error recovery level 0 makes no use of it: the task tag identifies a
+ * response, and a command without a response times out.
  */
-static inline int advance_stat_sn(struct numbers *numbers, uint32_t stat_sn, struct fault *fault)
+static inline void follow_stat_sn(struct iscsi_session *session, uint32_t stat_sn)
 {
-	if (UNLIKELY(stat_sn != numbers->exp_stat_sn))
-		return fault_set(fault, -EPROTO, "target sent StatSN %u instead of %u", stat_sn,
-				 numbers->exp_stat_sn);
-	numbers->exp_stat_sn++;
-	return 0;
+	if (LIKELY(stat_sn == session->numbers.exp_stat_sn))
+		return;
+	tolerate(session, ISCSI_DEVIATION_STAT_SN);
+	session->numbers.exp_stat_sn = stat_sn;
 }
 
 /* Find the task that a response refers to. It must be outstanding and at least partly sent. */
@@ -42,9 +47,6 @@ static int check_data_in(const struct slot *slot, const struct iscsi_data_in *pd
 	if (!(slot->flags & SLOT_READ))
 		return fault_set(fault, -EPROTO,
 				 "target sent a Data-In for a command that reads no data");
-	if (pdu->data_sn != transfer->data_sn)
-		return fault_set(fault, -EPROTO, "target sent DataSN %u instead of %u",
-				 pdu->data_sn, transfer->data_sn);
 	if (pdu->data_bytes == 0)
 		return 0;
 	if (pdu->offset != transfer->done_bytes)
@@ -58,10 +60,10 @@ static int check_data_in(const struct slot *slot, const struct iscsi_data_in *pd
 	return 0;
 }
 
-int session_data_in_error(const struct iscsi_session *session, const uint8_t *bhs,
-			  struct fault *fault)
+/* Not inlined, so that it does not use registers of the code that receives a regular Data-In. */
+__attribute__((noinline)) int session_on_irregular_data_in(struct iscsi_session *session,
+							   const uint8_t *bhs, struct fault *fault)
 {
-	struct numbers numbers = session->numbers;
 	struct iscsi_data_in pdu;
 	struct slot *slot;
 	int result = iscsi_data_in_decode(&pdu, bhs, fault);
@@ -72,38 +74,37 @@ int session_data_in_error(const struct iscsi_session *session, const uint8_t *bh
 	if (!slot)
 		return -EPROTO;
 	result = check_data_in(slot, &pdu, fault);
-	if (result == 0)
-		result = advance_stat_sn(&numbers, pdu.stat_sn, fault);
-	/* The fast path has rejected this PDU, so fail even if no check here found the reason. */
-	return result < 0 ? result : fault_set(fault, -EPROTO, "target sent an invalid Data-In");
-}
-
-/* Check the StatSN of a PDU that does not advance it. It must not be ahead of ExpStatSN. */
-static int check_next_stat_sn(const struct numbers *numbers, uint32_t stat_sn, struct fault *fault)
-{
-	if (serial_less(numbers->exp_stat_sn, stat_sn))
-		return fault_set(fault, -EPROTO,
-				 "target's next StatSN is %u, but the last one received was %u",
-				 stat_sn, numbers->exp_stat_sn - 1);
+	if (result < 0)
+		return result;
+	/* The offset has shown that no data is missing or repeated. */
+	if (pdu.data_sn != slot->transfer.data_sn)
+		tolerate(session, ISCSI_DEVIATION_DATA_SN);
+	if (pdu.has_status && !pdu.final)
+		tolerate(session, ISCSI_DEVIATION_FINAL_BIT);
+	if (pdu.has_status)
+		follow_stat_sn(session, pdu.stat_sn);
+	session_accept_data_in(session, slot, bhs);
 	return 0;
 }
 
-int session_on_header(struct iscsi_session *session, const uint8_t *bhs, struct fault *fault)
+void session_on_header(struct iscsi_session *session, const uint8_t *bhs)
 {
 	struct input *input = &session->input;
 	const uint32_t stat_sn = get_be32(bhs + 24);
-	int result = 0;
 
 	if (bhs != input->header)
 		memcpy(input->header, bhs, ISCSI_BHS_BYTES);
 	input->slot = NULL;
 	input->saved_bytes = 0;
-	if (input->frame.opcode == ISCSI_OPCODE_NOP_IN && get_be32(bhs + 16) == ISCSI_TAG_NONE)
-		result = check_next_stat_sn(&session->numbers, stat_sn, fault);
-	else if (input->frame.opcode != ISCSI_OPCODE_R2T)
-		result = advance_stat_sn(&session->numbers, stat_sn, fault);
+	if (input->frame.opcode == ISCSI_OPCODE_NOP_IN && get_be32(bhs + 16) == ISCSI_TAG_NONE) {
+		/* An unsolicited NOP-In has the next StatSN, but does not advance it. */
+		if (serial_less(session->numbers.exp_stat_sn, stat_sn))
+			follow_stat_sn(session, stat_sn);
+	} else if (input->frame.opcode != ISCSI_OPCODE_R2T) {
+		follow_stat_sn(session, stat_sn);
+		session->numbers.exp_stat_sn++;
+	}
 	session_update_window(&session->numbers, bhs);
-	return result;
 }
 
 /* ---- tasks ---- */
@@ -185,13 +186,6 @@ static int check_r2t(const struct iscsi_session *session, const struct slot *slo
 	if (!(slot->flags & SLOT_WRITE))
 		return fault_set(fault, -EPROTO,
 				 "target sent an R2T for a command that writes no data");
-	if (pdu->r2t_sn != transfer->data_sn)
-		return fault_set(fault, -EPROTO, "target sent R2TSN %u instead of %u", pdu->r2t_sn,
-				 transfer->data_sn);
-	if (pdu->length > session->negotiated_params.max_burst_bytes)
-		return fault_set(fault, -EPROTO,
-				 "target sent an R2T for %u bytes, MaxBurstLength is %u",
-				 pdu->length, session->negotiated_params.max_burst_bytes);
 	if (pdu->offset != transfer->done_bytes)
 		return fault_set(fault, -EPROTO, "target sent an R2T at offset %u instead of %u",
 				 pdu->offset, transfer->done_bytes);
@@ -220,6 +214,10 @@ static int on_r2t(struct iscsi_session *session, struct fault *fault)
 	result = check_r2t(session, slot, &pdu, fault);
 	if (result < 0)
 		return result;
+	if (pdu.r2t_sn != slot->transfer.data_sn)
+		tolerate(session, ISCSI_DEVIATION_DATA_SN);
+	if (pdu.length > session->negotiated_params.max_burst_bytes)
+		tolerate(session, ISCSI_DEVIATION_BURST_LENGTH);
 	slot->transfer.data_sn++;
 	slot->transfer.done_bytes += pdu.length;
 	if (slot->transfer.done_bytes == slot->transfer.expected_bytes) {
@@ -242,9 +240,13 @@ static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event, s
 		return result;
 	if (pdu.itt == ISCSI_TAG_NONE)
 		return pdu.ttt == ISCSI_TAG_NONE ? 0 : session_reply_to_ping(session, &pdu, fault);
-	if (!session->ping.outstanding || pdu.itt != session->ping.itt)
-		return fault_set(fault, -EPROTO,
-				 "target responded to NOP-Out 0x%08x, which was not sent", pdu.itt);
+	if (!session->ping.outstanding || pdu.itt != session->ping.itt) {
+		tolerate(session, ISCSI_DEVIATION_NOP_IN);
+		return 0;
+	}
+	/* The reply to a ping must not request another reply. RFC 7143, 11.19. */
+	if (pdu.ttt != ISCSI_TAG_NONE)
+		tolerate(session, ISCSI_DEVIATION_NOP_IN);
 	session->ping.outstanding = false;
 	session->counters.ping_responses++;
 	event->kind = ISCSI_EVENT_PONG;
@@ -317,6 +319,10 @@ static int on_async(struct iscsi_session *session, struct iscsi_event *event, st
 
 	if (result < 0)
 		return result;
+	if (pdu.event > ISCSI_ASYNC_TASKS_TERMINATED && pdu.event != ISCSI_ASYNC_VENDOR) {
+		tolerate(session, ISCSI_DEVIATION_ASYNC_EVENT);
+		return 0;
+	}
 	event->kind = ISCSI_EVENT_ASYNC;
 	event->async = (struct iscsi_async_message){
 		.event = pdu.event,

@@ -112,6 +112,11 @@ void session_next_pending(struct iscsi_session *session, struct iscsi_event *eve
 		deferred->slot = NULL;
 	} else if (session->sweep.active) {
 		complete_next_aborted(session, event);
+	} else if (session->deviations != session->reported_deviations) {
+		event->kind = ISCSI_EVENT_DEVIATION;
+		event->deviations = session->deviations & ~session->reported_deviations;
+		session->reported_deviations = session->deviations;
 	}
-	session->pending = session->sweep.active || (deferred->slot && deferred->ready);
+	session->pending = session->sweep.active || (deferred->slot && deferred->ready) ||
+			   session->deviations != session->reported_deviations;
 }

@@ -19,6 +19,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/fault.h"
+#include "pathd/iscsi-deviation.h"
 #include "pathd/iscsi-digest.h"
 #include "pathd/iscsi-session.h"
 
@@ -260,7 +261,7 @@ enum session_state {
 
 struct iscsi_session {
 	enum session_state state;
-	bool pending; /* a sweep or deferred event may be ready without more input */
+	bool pending; /* a sweep, deferred or deviation event may be ready without more input */
 	uint32_t slot_count;
 	uint32_t slots_used; /* slots ever used, counted from the end of the array */
 	uint32_t outstanding;
@@ -285,6 +286,8 @@ struct iscsi_session {
 	struct sweep sweep;
 	struct deferred deferred;
 	struct iscsi_session_counters counters;
+	uint32_t deviations; /* mask of the enum iscsi_deviation values seen so far */
+	uint32_t reported_deviations;
 };
 
 /* ---- session-slots.c ---- */
@@ -296,7 +299,7 @@ void slot_insert_deadline(struct iscsi_session *session, struct slot_list *list,
 void slot_complete_unsent(struct iscsi_session *session, struct slot *slot,
 			  struct iscsi_event *event);
 
-/** Get the next sweep or deferred event. Sets the kind to ISCSI_EVENT_NONE if there is none. */
+/** Get the next event that needs no input. Sets the kind to ISCSI_EVENT_NONE if there is none. */
 void session_next_pending(struct iscsi_session *session, struct iscsi_event *event);
 
 static inline uint32_t slot_index(const struct iscsi_session *session, const struct slot *slot)
@@ -487,13 +490,28 @@ static inline void session_update_window(struct numbers *numbers, const uint8_t 
 		numbers->exp_cmd_sn = exp_cmd_sn;
 }
 
+/** Process the valid header of a Data-In for @slot. Bit 0 of byte 1 is set if it has a status. */
+static inline void session_accept_data_in(struct iscsi_session *session, struct slot *slot,
+					  const uint8_t *bhs)
+{
+	struct input *input = &session->input;
+
+	input->slot = slot;
+	input->flags = bhs[1];
+	input->status = bhs[3];
+	input->residual = get_be32(bhs + 44);
+	slot->transfer.data_sn++;
+	session->numbers.exp_stat_sn += bhs[1] & 1;
+	session_update_window(&session->numbers, bhs);
+}
+
 /** Process the header of a PDU other than Data-In: update the command window and StatSN. */
-int session_on_header(struct iscsi_session *session, const uint8_t *bhs, struct fault *fault);
+void session_on_header(struct iscsi_session *session, const uint8_t *bhs);
 /** Process a complete PDU other than Data-In. */
 int session_on_pdu(struct iscsi_session *session, struct iscsi_event *event, struct fault *fault);
-/** Record in @fault why a Data-In is invalid. Always returns a negative errno. */
-int session_data_in_error(const struct iscsi_session *session, const uint8_t *bhs,
-			  struct fault *fault);
+/** Process the header of a Data-In that the fast validation has rejected. It may be harmless. */
+int session_on_irregular_data_in(struct iscsi_session *session, const uint8_t *bhs,
+				 struct fault *fault);
 /** Fill in @event->task from a SCSI status and residual. Call slot_complete() afterwards. */
 int session_set_status(const struct slot *slot, uint8_t status,
 		       const struct iscsi_residual *residual, struct iscsi_event *event,

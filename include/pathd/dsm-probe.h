@@ -161,6 +161,7 @@ const char *dsm_probe_step_name(enum dsm_probe_step step);
 /* LUN scan: REPORT LUNS, with the same events and actions. */
 #define DSM_SCAN_LUNS_INITIAL 500 /* size of the first request; fits DSM_PROBE_DATA_MAX */
 #define DSM_SCAN_LUNS_MAX 16384   /* all of flat space addressing; more are only counted */
+#define DSM_SCAN_LAST_LUN 7       /* as far as Linux searches on a target without REPORT LUNS */
 #define DSM_SCAN_BYTES(luns) (8 + 8 * (luns)) /* size of the response */
 
 struct dsm_scan {
@@ -168,7 +169,9 @@ struct dsm_scan {
 	struct dsm_series series;
 	struct dsm_attempts attempts;
 	uint32_t events;
-	struct dsm_probe_command command; /* send it to LUN 0 */
+	struct dsm_probe_command command; /* send it to LUN number ->lun */
+	uint8_t lun;
+	uint8_t last_lun; /* the caller may raise it: try up to this LUN if LUN 0 does not exist */
 	uint32_t total;   /* number of LUNs that the target reports; may exceed ->capacity */
 	uint32_t unknown; /* received LUNs with an unsupported addressing method */
 	uint16_t capacity;

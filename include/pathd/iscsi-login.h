@@ -22,6 +22,7 @@
 #include <stdint.h>
 
 #include "pathd/iscsi-chap.h"
+#include "pathd/iscsi-deviation.h"
 #include "pathd/iscsi-name.h"
 
 struct fault;
@@ -115,12 +116,13 @@ struct iscsi_negotiated {
 	struct iscsi_parameters parameters;
 	struct iscsi_sequence_numbers numbers;
 	struct iscsi_isid isid;
-	uint16_t tsih; /* never 0 */
+	uint16_t tsih;
 	uint16_t cid;
 	bool has_portal_group;  /* the target sent TargetPortalGroupTag */
 	uint16_t portal_group;  /* valid if has_portal_group */
 	uint8_t chap_algorithm; /* 0: no CHAP; otherwise store it for iscsi_chap_offer() */
 	bool mutual;            /* the target was authenticated */
+	uint32_t deviations;    /* mask of the enum iscsi_deviation values in the Login Responses */
 	char target_alias[ISCSI_ALIAS_SIZE]; /* printable UTF-8; "" if none */
 };
 

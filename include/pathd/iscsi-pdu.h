@@ -227,7 +227,7 @@ void iscsi_logout_request_encode(uint8_t *bhs, const struct iscsi_logout_request
  *
  * Every decode function reads a 48-byte BHS and returns 0, or -EPROTO with the reason in @fault.
  * The opcode, known from iscsi_frame_decode(), must match the function. @pdu is written only on
- * success. Reserved fields are ignored, and reserved codes are rejected.
+ * success. Reserved fields are ignored, and reserved response codes are rejected.
  */
 
 /** RFC 7143, 11.19. */
@@ -409,7 +409,7 @@ enum iscsi_async_event {
 
 /** RFC 7143, 11.9. */
 struct iscsi_async {
-	enum iscsi_async_event event;
+	enum iscsi_async_event event; /* may be a reserved code */
 	uint8_t vendor_code;
 	uint64_t lun;
 	uint32_t stat_sn;

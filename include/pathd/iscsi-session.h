@@ -238,6 +238,7 @@ enum iscsi_event_kind {
 	ISCSI_EVENT_PONG,            /* the target replied to our ping */
 	ISCSI_EVENT_REJECT,          /* ->reject; for information only */
 	ISCSI_EVENT_LOGOUT_DONE,     /* ->logout; close the connection */
+	ISCSI_EVENT_DEVIATION,       /* ->deviations; may come as late as the next tick */
 };
 
 struct iscsi_event {
@@ -252,6 +253,7 @@ struct iscsi_event {
 		struct iscsi_async_message async;
 		struct iscsi_reject_notice reject;
 		struct iscsi_logout_result logout;
+		uint32_t deviations; /* mask of the enum iscsi_deviation values not reported before */
 	};
 };
 

@@ -426,6 +426,8 @@ struct plane_events {
 	/** The target sent an Async Message. The data plane handles events 2 and 3 itself. */
 	void (*session_async)(void *owner, uint32_t session_id, uint32_t nexus,
 			      const struct plane_async *async);
+	/** The engine has accepted invalid PDUs. @deviations: mask of enum iscsi_deviation. */
+	void (*session_deviations)(void *owner, uint32_t session_id, uint32_t deviations);
 	/**
 	 * The session's target reported that its LUN mapping may have changed, in response to I/O
 	 * or to a command that is not part of a probe. None of its paths handles I/O until it is

@@ -86,6 +86,7 @@ static int start_discovery(struct oneshot *oneshot, struct fault *fault)
 	struct login_plan plan;
 	int code = portal_plan(manager, &params, &plan, fault);
 
+	plan.may_detect_chap = true;
 	if (code == 0)
 		code = discovery_run_start(manager->setup.event, manager->setup.pool, &plan,
 					   on_done, oneshot, &oneshot->run, fault);

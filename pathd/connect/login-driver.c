@@ -180,9 +180,18 @@ static void begin_hop(struct login_driver *driver);
 
 void login_on_closed(struct login_driver *driver, int error)
 {
-	if (!driver->plan.may_detect_chap || driver->plan.secret.length > 0 ||
-	    driver->detects_chap) {
+	char where[ISCSI_ADDRESS_TEXT_SIZE];
+
+	if (!driver->plan.may_detect_chap || driver->plan.secret.length > 0) {
 		login_fail(driver, error, "lost the connection during login to");
+		return;
+	}
+	if (driver->detects_chap) {
+		fault_set_cause(&driver->fault, CAUSE_LOGIN_UNAUTHENTICATED, -error,
+				"%s closed the connection during the login twice; the target "
+				"probably requires CHAP authentication, but no secret is set",
+				iscsi_address_format(&driver->address, false, where));
+		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
 		return;
 	}
 	driver->detects_chap = true;
@@ -245,7 +254,7 @@ static void begin_login(struct login_driver *driver)
 		 * The login may reinstate a session that the target still has; see
 		 * iscsi_login_config.security_stage.
 		 */
-		.security_stage = plan->target_name[0] != '\0',
+		.security_stage = plan->target_name[0] != '\0' || driver->detects_chap,
 		.detects_chap = driver->detects_chap,
 		.offer = plan->offer,
 		.response_timeout_ms = plan->response_timeout_ms,

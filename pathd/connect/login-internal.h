@@ -64,7 +64,8 @@ void login_fail(struct login_driver *driver, int error, const char *what);
 /**
  * Handles the loss of the connection. LIO closes it without a Login Response if it requires CHAP
  * and the initiator offers only None. To distinguish that from a network failure, a login with
- * ->plan.may_detect_chap is repeated once with both methods.
+ * ->plan.may_detect_chap is repeated once with both methods. Other targets close that connection
+ * too, which is reported as a probable authentication failure.
  */
 void login_on_closed(struct login_driver *driver, int error);
 /** Reports that full-feature phase was reached: calls the callback and frees the driver. */

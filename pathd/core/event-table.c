@@ -247,6 +247,11 @@ static const struct event_row rows[] = {
 	  "Session @PATHD_OBJECT@ repeatedly fails soon after login",
 	  "pathd reconnects with increasing delays. The message includes the last error. Check "
 	  "the network, including its MTU, and the log of the target." },
+	{ EVENT_PROTOCOL_DEVIATION, NULL, NULL, "protocol-deviation",
+	  "a41f6c0d92b7483e8d15e7c3b06f59a2",
+	  "The target of session @PATHD_OBJECT@ deviates from the iSCSI standard",
+	  "The deviation cannot corrupt data, so pathd accepts it. Each kind is logged once per "
+	  "session. No action is needed, but the vendor of the target may want to know." },
 	{ EVENT_LARGE_TRANSFERS_FAIL, NULL, NULL, "large-transfers-fail",
 	  "5d0c7be1a3f64e0b9c28d4f7716a90e3",
 	  "Session @PATHD_OBJECT@ completes small commands, but no large transfers",

@@ -195,8 +195,10 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 		struct fault reported_error = *fault;
 
 		fault_prefix(&reported_error, "cannot discover targets at %s", portal->name);
-		reported_error.cause = reported_error.code == -EACCES ? CAUSE_DISCOVERY_REFUSED
-								      : CAUSE_DISCOVERY_FAILED;
+		reported_error.cause = fault->code == -EACCES ||
+						       fault->cause == CAUSE_LOGIN_UNAUTHENTICATED
+					       ? CAUSE_DISCOVERY_REFUSED
+					       : CAUSE_DISCOVERY_FAILED;
 		portal_fail(portal, &reported_error);
 		return;
 	}
@@ -265,6 +267,7 @@ static void start_send_targets(struct portal *portal)
 	struct fault fault = { 0 };
 	int code = portal_plan(manager, &params, &plan, &fault);
 
+	plan.may_detect_chap = portal->discovered_us == 0;
 	if (code == 0)
 		code = discovery_run_start(manager->setup.event, manager->setup.pool, &plan,
 					   on_done, portal, &portal->run, &fault);

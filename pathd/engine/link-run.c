@@ -149,6 +149,9 @@ static void on_event(struct worker *worker, struct link *link, const struct iscs
 	case ISCSI_EVENT_ASYNC:
 		on_async(worker, link, &event->async);
 		break;
+	case ISCSI_EVENT_DEVIATION:
+		engine_notify_deviations(worker, link, event->deviations);
+		break;
 	case ISCSI_EVENT_LOGOUT_DONE:
 		on_logout_done(worker, link, &event->logout);
 		break;

@@ -15,7 +15,7 @@
 struct notice {
 	struct message message;
 	uint32_t object_id; /* map ID or session ID */
-	uint32_t part_id;   /* path ID, or a boolean */
+	uint32_t part_id;   /* path ID, a boolean or a mask */
 	uint32_t nexus;
 	const struct dsm_rule *rule;
 	bool path_failed;
@@ -120,6 +120,20 @@ static void on_async(void *context, struct message *message)
 	plane->events->session_async(plane->owner, notice->object_id, notice->nexus,
 				     &notice->async);
 	free(notice);
+}
+
+static void on_deviations(void *context, struct message *message)
+{
+	struct notice *notice = container_of(message, struct notice, message);
+	struct plane *plane = context;
+
+	plane->events->session_deviations(plane->owner, notice->object_id, notice->part_id);
+	free(notice);
+}
+
+void engine_notify_deviations(struct worker *worker, const struct link *link, uint32_t deviations)
+{
+	post(worker, new_notice(link->session_id, deviations, on_deviations));
 }
 
 void engine_notify_no_path(struct worker *worker, uint32_t map_id, bool no_path)

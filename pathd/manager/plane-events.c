@@ -33,6 +33,14 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 		session_on_async(session, async);
 }
 
+static void on_session_deviations(void *owner, uint32_t session_id, uint32_t deviations)
+{
+	struct session *session = session_by_id(owner, session_id);
+
+	if (session)
+		session_report_deviations(session, deviations);
+}
+
 static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t revalidation_seq)
 {
 	struct nexus *nexus = nexus_by_id(owner, session_id);
@@ -204,6 +212,7 @@ static void on_map_vanished(void *owner, uint32_t map_id)
 const struct plane_events manager_plane_events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
+	.session_deviations = on_session_deviations,
 	.session_luns_suspect = on_session_luns_suspect,
 	.path_io_result = on_path_io_result,
 	.map_no_path_changed = on_map_no_path_changed,

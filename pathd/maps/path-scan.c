@@ -194,8 +194,8 @@ static void step_scan(struct task *task, const struct dsm_probe_event *event)
 	const int action = dsm_scan_handle(&task->buffer->scan, event, &fault);
 
 	if (action == DSM_PROBE_SEND)
-		task_execute(task, 0, command->cdb, command->cdb_length, command->data_in_length,
-			     task_timeout_ms(task));
+		task_execute(task, scsi_lun_from_number(task->buffer->scan.lun), command->cdb,
+			     command->cdb_length, command->data_in_length, task_timeout_ms(task));
 	else if (action < 0)
 		finish_scan(task, &fault);
 	else if (action == DSM_PROBE_DONE)
@@ -270,6 +270,9 @@ void task_scan(struct nexus *nexus)
 		lun_revalidate_poll(nexus);
 	nexus->scan.task = task;
 	dsm_scan_init(&task->buffer->scan, NULL, task->luns, nexus->scan.capacity);
+	/* The kernel data plane itself sends the command to a LUN that exists. */
+	if (!nexus->manager->setup.plane_ops->host)
+		task->buffer->scan.last_lun = DSM_SCAN_LAST_LUN;
 	event.now_ms = manager_now_ms(nexus->manager);
 	step_scan(task, &event);
 }

@@ -40,6 +40,7 @@ struct session_link {
 	uint64_t up_ms;       /* completion time of the last successful login */
 	uint32_t login_ms;    /* duration of the last successful login */
 	enum store_auth auth; /* of the last successful login, even if another program made it */
+	uint32_t deviations;  /* mask of the enum iscsi_deviation values that have been logged */
 };
 
 /** Reconnect state of a session. */

@@ -202,6 +202,19 @@ static void remember_redirect(struct session_link *link, const struct login_resu
 		*link->moved_to = result->moved_to;
 }
 
+void session_report_deviations(struct session *session, uint32_t deviations)
+{
+	const uint32_t unreported = deviations & ~session->link.deviations;
+
+	session->link.deviations |= deviations;
+	for (uint32_t bit = 1; bit != 0; bit <<= 1)
+		if (unreported & bit)
+			nexus_event(&session->nexus, EVENT_PROTOCOL_DEVIATION, MANAGER_EVENT_NOTICE,
+				    "%s at %s sent %s; this violates RFC 7143, but is harmless",
+				    session->nexus.target, session->nexus.portal,
+				    iscsi_deviation_text((enum iscsi_deviation)bit));
+}
+
 static void remember_link(struct session *session, const struct login_result *result)
 {
 	struct session_link *link = &session->link;
@@ -227,6 +240,7 @@ static void remember_link(struct session *session, const struct login_result *re
 		memcpy(session->target->alias, negotiated->target_alias,
 		       sizeof(session->target->alias));
 	remember_chap(session, negotiated->chap_algorithm);
+	session_report_deviations(session, negotiated->deviations);
 }
 
 /*

@@ -91,6 +91,8 @@ void session_on_settled(struct session *session);
 void session_schedule_retry(struct session *session, enum iscsi_login_retry retry);
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault);
+/** Logs those of @deviations (enum iscsi_deviation) that are new for this session. */
+void session_report_deviations(struct session *session, uint32_t deviations);
 void session_on_async(struct session *session, const struct plane_async *async);
 int session_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 void session_backoff_state(const struct session *session, struct backoff_state *out);

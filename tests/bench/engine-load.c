@@ -335,9 +335,14 @@ static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_rep
 {
 }
 
+static void on_deviations(void *owner, uint32_t session_id, uint32_t deviations)
+{
+}
+
 static const struct plane_events events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
+	.session_deviations = on_deviations,
 	.session_luns_suspect = on_luns_suspect,
 	.path_io_result = on_path_io_result,
 	.map_no_path_changed = on_no_path_changed,

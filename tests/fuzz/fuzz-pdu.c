@@ -26,7 +26,6 @@ static void check_task_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struct
 	}
 	if (iscsi_data_in_decode(&data_in, bhs, fault) == 0) {
 		assert(opcode == ISCSI_OPCODE_DATA_IN);
-		assert(data_in.final || !data_in.has_status);
 		assert(!data_in.residual.overflow_bytes || !data_in.residual.underflow_bytes);
 		assert(data_in.data_bytes <= MAX_DATA);
 	}
@@ -50,8 +49,7 @@ static void check_other_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struc
 	struct iscsi_reject reject;
 
 	if (iscsi_nop_in_decode(&nop, bhs, fault) == 0)
-		assert(opcode == ISCSI_OPCODE_NOP_IN &&
-		       (nop.itt == ISCSI_TAG_NONE || nop.ttt == ISCSI_TAG_NONE));
+		assert(opcode == ISCSI_OPCODE_NOP_IN);
 	if (iscsi_login_response_decode(&login, bhs, fault) == 0) {
 		assert(opcode == ISCSI_OPCODE_LOGIN_RESPONSE && login.status_class <= 3);
 		assert(login.status_class != 0 ||
@@ -62,7 +60,7 @@ static void check_other_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struc
 	if (iscsi_logout_response_decode(&logout, bhs, fault) == 0)
 		assert(opcode == ISCSI_OPCODE_LOGOUT_RESPONSE && logout.response <= 3);
 	if (iscsi_async_decode(&async, bhs, fault) == 0)
-		assert(opcode == ISCSI_OPCODE_ASYNC && (async.event <= 5 || async.event == 255));
+		assert(opcode == ISCSI_OPCODE_ASYNC);
 	if (iscsi_reject_decode(&reject, bhs, fault) == 0)
 		assert(opcode == ISCSI_OPCODE_REJECT && reject.data_bytes >= ISCSI_BHS_BYTES);
 }

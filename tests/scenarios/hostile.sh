@@ -39,7 +39,7 @@ broken() { # NAME LOST-CONNECTIONS WHAT: inject the violation three times under 
 	equals "$name: number of dropped connections" $(($(drops) - before)) "$lost"
 }
 broken "Reject PDU" 0 reject
-broken "StatSN gap" 3 wrong-statsn
+broken "StatSN gap" 0 wrong-statsn
 broken "header digest error" 3 header-digest
 broken "data digest error" 0 data-digest
 check "digest errors are counted" eval '[ "$(digest_errors)" -ge 3 ]'

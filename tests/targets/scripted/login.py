@@ -199,9 +199,9 @@ class Login:
     async def send(self, pdu, status, flags, data):
         session = self.session
         header = wire.make_header(0x23, flags, pdu.itt, [
-            (14, 2, session.tsih), (24, 4, session.stat_sn), (28, 4, session.exp_cmd_sn),
+            (14, 2, 0 if session.is_lax("tsih") else session.tsih), (24, 4, session.stat_sn), (28, 4, session.exp_cmd_sn),
             (32, 4, session.max_cmd_sn()), (36, 2, status)], data)
-        header[8:14] = session.isid
+        header[8:14] = bytes(6) if session.is_lax("isid") else session.isid
         session.stat_sn += 1
         session.writer.write(bytes(header) + data + bytes(-len(data) % 4))
         await session.writer.drain()

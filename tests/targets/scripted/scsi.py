@@ -69,7 +69,10 @@ def transfer(cdb):
 
 
 def vital_page(lu, page, session):
-    if page == 0x00:
+    replacement = session.portal_script("pages", {}).get(f"{page:02x}")
+    if replacement is not None:
+        body = bytes.fromhex(replacement)
+    elif page == 0x00:
         body = bytes([0x00, 0x80, 0x83, 0xB0, 0xB2])
     elif page == 0x80:
         body = session.portal_script("serial", lu.identity).encode()
@@ -122,7 +125,7 @@ def execute(session, lun, cdb):
     lu = session.lu(lun)
     opcode = cdb[0]
     illegal = CHECK, sense(5, 0x24, 0), b""
-    if opcode == 0xA0:
+    if opcode == 0xA0 and (lu or not session.is_lax("lun0")):
         luns = b"".join(struct.pack(">H6x", number) for number in sorted(target.luns))
         return GOOD, b"", struct.pack(">I4x", len(luns)) + luns
     if lu is None:

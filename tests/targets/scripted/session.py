@@ -37,6 +37,9 @@ class Session:
         """Return a script setting. The portal's value takes precedence over the target's."""
         return self.portal["script"].get(key, self.target.script.get(key, default))
 
+    def is_lax(self, deviation):
+        return deviation in self.portal_script("lax", [])
+
     def prefix(self):
         """Mark the log lines of the sessions with which pathd compares portals, so that tests do not count them."""
         return "spare " if self.isid[4:] == b"\xbf\xff" else ""
@@ -147,6 +150,8 @@ class Session:
             self.send(header, data)
 
     async def handle(self, pdu):
+        if self.is_lax("statsn"):
+            self.stat_sn = pdu.number(28)
         if pdu.opcode != 0x05 and not pdu.immediate:
             self.exp_cmd_sn = (pdu.cmd_sn + 1) % (1 << 32)
         if self.portal_script("hold", False):

@@ -110,7 +110,7 @@ static const struct row {
 	struct peer_reply replies[PEER_REPLIES_MAX];
 	int result;
 	const char *reason;
-	enum iscsi_login_retry retry; /* valid on failure */
+	unsigned int detail; /* failure: enum iscsi_login_retry; success: mask of deviations */
 } rows[] = {
 	/* ---- stages ---- */
 	{ "login completes in one exchange",
@@ -207,18 +207,18 @@ static const struct row {
 	  -EPROTO,
 	  NULL,
 	  ISCSI_LOGIN_RETRY_LATER },
-	{ "a response with a different ITT is refused",
+	{ "a response with a different ITT is tolerated",
 	  plain,
 	  { { .flags = 0x87, .text = "", .damage = 19 } },
-	  -EPROTO,
-	  "task",
-	  ISCSI_LOGIN_RETRY_LATER },
-	{ "a response with a different ISID is refused",
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_LOGIN_ECHO },
+	{ "a response with a different ISID is tolerated",
 	  plain,
 	  { { .flags = 0x87, .text = "", .damage = 13 } },
-	  -EPROTO,
-	  "ISID",
-	  ISCSI_LOGIN_RETRY_LATER },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_LOGIN_ECHO },
 	{ "another version is refused",
 	  plain,
 	  { { .flags = 0x87, .text = "", .damage = 3 } },
@@ -252,25 +252,38 @@ static const struct row {
 	  -EPROTO,
 	  "NUL",
 	  ISCSI_LOGIN_RETRY_LATER },
-	{ "a duplicate key is refused",
+	{ "a duplicate key is tolerated",
 	  plain,
 	  { MOVE(OPERATIONAL, FULL, TEXT_OF("ImmediateData=Yes\0ImmediateData=Yes")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_REPEATED_KEY },
+	{ "a duplicate unknown key is tolerated",
+	  plain,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("X-a=1\0X-b=1\0X-a=2")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_REPEATED_KEY },
+	{ "a duplicate TargetAlias is tolerated",
+	  plain,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("TargetAlias=a\0TargetAlias=b")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_REPEATED_KEY },
+	{ "a duplicate key with another value is refused",
+	  plain,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("ImmediateData=Yes\0ImmediateData=No")) },
 	  -EPROTO,
 	  "ImmediateData twice",
 	  ISCSI_LOGIN_RETRY_LATER },
-	{ "a duplicate unknown key is refused",
+	{ "repeating a result in a later response is tolerated",
 	  plain,
-	  { MOVE(OPERATIONAL, FULL, TEXT_OF("X-a=1\0X-b=1\0X-a=2")) },
-	  -EPROTO,
-	  "X-a twice",
-	  ISCSI_LOGIN_RETRY_LATER },
-	{ "a duplicate TargetAlias is refused",
-	  plain,
-	  { MOVE(OPERATIONAL, FULL, TEXT_OF("TargetAlias=a\0TargetAlias=b")) },
-	  -EPROTO,
-	  "TargetAlias twice",
-	  ISCSI_LOGIN_RETRY_LATER },
-	{ "negotiating a key again is refused",
+	  { STAY(OPERATIONAL, TEXT_OF("ImmediateData=No")),
+	    MOVE(OPERATIONAL, FULL, TEXT_OF("ImmediateData=No")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_REPEATED_KEY },
+	{ "changing a result in a later response is refused",
 	  plain,
 	  { STAY(OPERATIONAL, TEXT_OF("ImmediateData=Yes")),
 	    STAY(OPERATIONAL, TEXT_OF("ImmediateData=No")) },
@@ -284,24 +297,24 @@ static const struct row {
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  0 },
-	{ "an initiator's key is refused",
+	{ "an initiator's key is tolerated",
 	  plain,
 	  { MOVE(OPERATIONAL, FULL, TEXT_OF("InitiatorName=iqn.2001-04.com.example:x")) },
-	  -EPROTO,
-	  "initiator-only key",
-	  ISCSI_LOGIN_RETRY_LATER },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_MISPLACED_KEY },
 	{ "a response to the initiator's declaration is accepted",
 	  plain,
 	  { MOVE(OPERATIONAL, FULL, TEXT_OF("SessionType=NotUnderstood")) },
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  0 },
-	{ "a security key in the operational stage is refused",
+	{ "a security key in the operational stage is tolerated",
 	  plain,
-	  { STAY(OPERATIONAL, TEXT_OF("AuthMethod=CHAP")) },
-	  -EPROTO,
-	  "operational stage",
-	  ISCSI_LOGIN_RETRY_LATER },
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("AuthMethod=CHAP")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_MISPLACED_KEY },
 	{ "an operational key in the security stage is refused",
 	  with_chap,
 	  { STAY(SECURITY, TEXT_OF("AuthMethod=CHAP\0ImmediateData=Yes")) },
@@ -310,11 +323,17 @@ static const struct row {
 	  ISCSI_LOGIN_RETRY_LATER },
 
 	/* ---- negotiation ---- */
-	{ "a result above the offered value is refused",
+	{ "a result above the offered value is tolerated",
 	  plain,
 	  { MOVE(OPERATIONAL, FULL, TEXT_OF("MaxBurstLength=1048577")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_KEY_RESULT },
+	{ "a higher error recovery level is refused",
+	  plain,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("ErrorRecoveryLevel=2")) },
 	  -EPROTO,
-	  "MaxBurstLength=1048577 to the offered value 1048576",
+	  "ErrorRecoveryLevel=2",
 	  ISCSI_LOGIN_RETRY_LATER },
 	{ "a value out of range is refused",
 	  plain,
@@ -609,9 +628,16 @@ static void check_row(void **state)
 		assert_int_equal(iscsi_login_want(login), 0);
 		if (row->reason && !strstr(fault.text, row->reason))
 			fail_msg("reason: %s", fault.text);
+		if (result == ISCSI_LOGIN_FINISH) {
+			const struct iscsi_negotiated *negotiated = iscsi_login_negotiated(login);
+
+			assert_int_equal(negotiated->deviations, row->detail);
+			assert_true(negotiated->parameters.max_burst_length <=
+				    config.offer.max_burst_length);
+		}
 		if (result < 0) {
 			assert_int_equal(fault.code, result);
-			assert_int_equal(iscsi_login_retry(login), row->retry);
+			assert_int_equal(iscsi_login_retry(login), row->detail);
 			assert_int_equal(iscsi_login_state(login), ISCSI_LOGIN_STATE_FAILED);
 		}
 	}
@@ -996,7 +1022,7 @@ static void non_login_pdu_is_rejected(void **state)
 	assert_non_null(strstr(session->fault.text, "NOP-In"));
 }
 
-static void final_tsih_0_is_rejected(void **state)
+static void final_tsih_0_is_tolerated(void **state)
 {
 	struct session *session = *state;
 	struct iscsi_login_config config = plain();
@@ -1008,8 +1034,8 @@ static void final_tsih_0_is_rejected(void **state)
 	memcpy(header + 16, session->peer.requests[0].bhs + 16, 4);
 	assert_int_equal(iscsi_login_receive(session->login, header, sizeof(header), 0,
 					     &session->fault),
-			 -EPROTO);
-	assert_non_null(strstr(session->fault.text, "(TSIH) 0"));
+			 ISCSI_LOGIN_FINISH);
+	assert_int_equal(iscsi_login_negotiated(session->login)->deviations, ISCSI_DEVIATION_TSIH);
 }
 
 static void ahs_is_skipped(void **state)
@@ -1267,7 +1293,7 @@ int main(void)
 		SESSION_TEST(unknown_key_limit_includes_rejected_keys),
 		SESSION_TEST(a_data_segment_has_at_most_8192_bytes),
 		SESSION_TEST(non_login_pdu_is_rejected),
-		SESSION_TEST(final_tsih_0_is_rejected),
+		SESSION_TEST(final_tsih_0_is_tolerated),
 		SESSION_TEST(ahs_is_skipped),
 		SESSION_TEST(missing_response_times_out),
 		SESSION_TEST(partial_response_does_not_extend_deadline),

@@ -408,7 +408,7 @@ static int decode(const uint8_t *bhs, struct fault *fault)
 }
 
 static const struct refuse_row refusals[] = {
-	{ "a NOP-In with both tags", 0x20, 0x80, 47, 0, -EPROTO },
+	{ "a NOP-In with both tags", 0x20, 0x80, 47, 0, 0 },
 	{ "service response 1", 0x21, 0x80, 2, 0x01, 0 },
 	{ "service response 2", 0x21, 0x80, 2, 0x02, -EPROTO },
 	{ "service response 7fh", 0x21, 0x80, 2, 0x7f, -EPROTO },
@@ -428,10 +428,10 @@ static const struct refuse_row refusals[] = {
 	{ "login status class 3", 0x23, 0x00, 36, 3, 0 },
 	{ "login status class 4", 0x23, 0x00, 36, 4, -EPROTO },
 	{ "text with both F and C bits", 0x24, 0xc0, 47, 0, -EPROTO },
-	{ "final text with a transfer tag", 0x24, 0x80, 47, 0, -EPROTO },
+	{ "final text with a transfer tag", 0x24, 0x80, 47, 0, 0 },
 	{ "text with a transfer tag", 0x24, 0x00, 47, 0, 0 },
 	{ "status in the last Data-In", 0x25, 0x81, 47, 0, 0 },
-	{ "status before the last Data-In", 0x25, 0x01, 47, 0, -EPROTO },
+	{ "status before the last Data-In", 0x25, 0x01, 47, 0, 0 },
 	{ "both residuals in a Data-In", 0x25, 0x87, 47, 0, -EPROTO },
 	{ "residual flags without status are ignored", 0x25, 0x06, 47, 0, 0 },
 	{ "logout response 3", 0x26, 0x80, 2, 3, 0 },
@@ -439,8 +439,8 @@ static const struct refuse_row refusals[] = {
 	{ "an R2T for 1 byte", 0x31, 0x80, 47, 1, 0 },
 	{ "an R2T for 0 bytes", 0x31, 0x80, 47, 0, -EPROTO },
 	{ "async event 5", 0x32, 0x80, 36, 5, 0 },
-	{ "async event 6", 0x32, 0x80, 36, 6, -EPROTO },
-	{ "async event 254", 0x32, 0x80, 36, 254, -EPROTO },
+	{ "async event 6", 0x32, 0x80, 36, 6, 0 },
+	{ "async event 254", 0x32, 0x80, 36, 254, 0 },
 	{ "a Reject with 48 bytes", 0x3f, 0x80, 7, 48, 0 },
 	{ "a Reject with 47 bytes", 0x3f, 0x80, 7, 47, -EPROTO },
 };

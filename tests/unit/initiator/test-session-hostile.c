@@ -21,7 +21,7 @@ struct scene {
 struct row {
 	const char *name;
 	void (*send_pdus)(struct scene *scene);
-	int result;
+	int result; /* a negative errno, or the mask of the tolerated deviations */
 };
 
 static void data(struct scene *scene, uint32_t itt, uint32_t data_sn, uint32_t offset,
@@ -124,6 +124,13 @@ static void stat_sn_back(struct scene *scene)
 {
 	scene->peer->stat_sn--;
 	peer_response(scene->peer, (struct peer_response){ .itt = scene->none });
+}
+
+static void stat_sn_constant(struct scene *scene)
+{
+	stat_sn_back(scene);
+	scene->peer->stat_sn--;
+	peer_response(scene->peer, (struct peer_response){ .itt = scene->read });
 }
 
 static void stat_sn_gap_in_data(struct scene *scene)
@@ -339,23 +346,24 @@ static const struct row rows[] = {
 	{ "a duplicate response", duplicate_response, -EPROTO },
 	{ "read data for a write", data_for_a_write, -EPROTO },
 	{ "read data for a command without data", data_for_no_data, -EPROTO },
-	{ "a DataSN that is too high", wrong_data_sn, -EPROTO },
-	{ "a repeated DataSN", repeated_data_sn, -EPROTO },
+	{ "a DataSN that is too high", wrong_data_sn, ISCSI_DEVIATION_DATA_SN },
+	{ "a repeated DataSN", repeated_data_sn, ISCSI_DEVIATION_DATA_SN },
 	{ "read data after a gap", data_with_a_hole, -EPROTO },
 	{ "overlapping read data", overlapping_data, -EPROTO },
 	{ "read data beyond the end", too_much_data, -EPROTO },
 	{ "read data beyond the end in the second PDU", too_much_in_two, -EPROTO },
 	{ "read data up to the end", just_enough_in_two, 0 },
-	{ "a StatSN gap", stat_sn_gap, -EPROTO },
-	{ "a repeated StatSN", stat_sn_back, -EPROTO },
-	{ "a StatSN gap in a Data-In", stat_sn_gap_in_data, -EPROTO },
-	{ "a StatSN gap in a NOP-In", stat_sn_ahead_in_nop, -EPROTO },
+	{ "a StatSN gap", stat_sn_gap, ISCSI_DEVIATION_STAT_SN },
+	{ "a repeated StatSN", stat_sn_back, ISCSI_DEVIATION_STAT_SN },
+	{ "a deviation is reported only once", stat_sn_constant, ISCSI_DEVIATION_STAT_SN },
+	{ "a StatSN gap in a Data-In", stat_sn_gap_in_data, ISCSI_DEVIATION_STAT_SN },
+	{ "a StatSN gap in a NOP-In", stat_sn_ahead_in_nop, ISCSI_DEVIATION_STAT_SN },
 	{ "an unknown opcode", unknown_opcode, -EPROTO },
 	{ "an initiator opcode", initiator_opcode, -EPROTO },
 	{ "a Login Response", login_response, -EPROTO },
 	{ "a Text Response", text_response, -EPROTO },
 	{ "a data segment above MaxRecvDataSegmentLength", long_segment, -EPROTO },
-	{ "status in a Data-In that is not the last", status_not_final, -EPROTO },
+	{ "status in a Data-In that is not the last", status_not_final, ISCSI_DEVIATION_FINAL_BIT },
 	{ "both overflow and underflow", both_residuals, -EPROTO },
 	{ "both overflow and underflow in a Data-In", both_residuals_in_data, -EPROTO },
 	{ "a residual above the expected length", residual_beyond, -EPROTO },
@@ -365,22 +373,22 @@ static const struct row rows[] = {
 	{ "an R2T without a tag", r2t_without_tag, -EPROTO },
 	{ "an R2T beyond the end", r2t_beyond_the_end, -EPROTO },
 	{ "an R2T up to the end", r2t_at_the_end, 0 },
-	{ "an R2T beyond the burst", r2t_beyond_the_burst, -EPROTO },
+	{ "an R2T beyond the burst", r2t_beyond_the_burst, ISCSI_DEVIATION_BURST_LENGTH },
 	{ "an R2T that overflows", r2t_that_overflows, -EPROTO },
 	{ "an R2T with a wrong offset", r2t_wrong_offset, -EPROTO },
 	{ "an R2T for immediate data", r2t_for_immediate_data, -EPROTO },
-	{ "an R2TSN gap", r2t_sn_gap, -EPROTO },
+	{ "an R2TSN gap", r2t_sn_gap, ISCSI_DEVIATION_DATA_SN },
 	{ "more R2Ts than MaxOutstandingR2T", two_r2ts, -EPROTO },
 	{ "an R2T with data", r2t_with_data, -EPROTO },
-	{ "a NOP-In reply without a NOP-Out", pong_without_ping, -EPROTO },
-	{ "a NOP-In with both tags", nop_with_both_tags, -EPROTO },
+	{ "a NOP-In reply without a NOP-Out", pong_without_ping, ISCSI_DEVIATION_NOP_IN },
+	{ "a NOP-In with both tags", nop_with_both_tags, ISCSI_DEVIATION_NOP_IN },
 	{ "an unsolicited Logout Response", logout_without_request, -EPROTO },
 	{ "a task management response with the ITT of a command", tmf_response_for_command,
 	  -EPROTO },
 	{ "a late task management response is ignored", tmf_response_without_request, 0 },
 	{ "a task management response before its request is sent", tmf_response_before_request,
 	  -EPROTO },
-	{ "a reserved asynchronous event", reserved_async, -EPROTO },
+	{ "a reserved asynchronous event", reserved_async, ISCSI_DEVIATION_ASYNC_EVENT },
 	{ "a Reject without the rejected header", short_reject, -EPROTO },
 	{ "a Reject of an unsent command is ignored", reject_of_an_unsent_task, 0 },
 };
@@ -404,20 +412,28 @@ static struct scene open_scene(void)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
+	const int error = MIN_OF(row->result, 0);
 
 	for (size_t piece = 1; piece <= 8192; piece *= 8) {
 		struct scene scene = open_scene();
 		struct iscsi_lost lost;
 		unsigned int tasks = 0;
+		uint32_t deviations = 0;
 
 		row->send_pdus(&scene);
-		assert_int_equal(peer_deliver_as(scene.peer, piece, false), row->result);
-		assert_int_equal(scene.peer->fault.code, row->result);
+		assert_int_equal(peer_deliver_as(scene.peer, piece, false), error);
+		assert_int_equal(scene.peer->fault.code, error);
 		assert_int_equal(scene.peer->fault.text[0] != 0, row->result < 0);
+		if (row->result > 0)
+			assert_int_equal(peer_tick(scene.peer, 1), 0);
 		while (iscsi_session_lost(scene.peer->session, &lost))
 			tasks++;
 		for (size_t i = 0; i < scene.peer->event_count; i++)
 			tasks += scene.peer->events[i].kind == ISCSI_EVENT_TASK_DONE;
+		for (size_t i = 0; i < scene.peer->event_count; i++)
+			if (scene.peer->events[i].kind == ISCSI_EVENT_DEVIATION)
+				deviations += scene.peer->events[i].deviations;
+		assert_int_equal(deviations, row->result - error);
 		assert_int_equal(tasks, 4);
 		peer_free(scene.peer);
 	}

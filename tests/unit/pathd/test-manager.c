@@ -169,7 +169,7 @@ static void portal_is_stored_although_discovery_fails(void **state)
 	const struct manager_reply reply = fixture_reply(&result);
 	char text[32];
 
-	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture->portals[0].behavior = FIXTURE_FAILS;
 	assert_int_equal(manager_portal_add(fixture->manager, fixture_portal_name(fixture, 0, text),
 					    NULL, &reply, NULL),
 			 0);
