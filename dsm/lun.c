@@ -20,7 +20,8 @@ static bool same_limits(const struct dsm_limits *a, const struct dsm_limits *b)
 	       a->provisioned == b->provisioned && a->unmap == b->unmap &&
 	       a->unmap_write_same == b->unmap_write_same &&
 	       a->unmap_reads_zero == b->unmap_reads_zero && a->rotational == b->rotational &&
-	       a->write_cache == b->write_cache && a->fua == b->fua;
+	       a->write_cache == b->write_cache &&
+	       a->write_cache_reported == b->write_cache_reported && a->fua == b->fua;
 }
 
 static bool same_port(const struct dsm_port *a, const struct dsm_port *b)
@@ -87,6 +88,7 @@ void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *othe
 	const struct dsm_limits *b = other;
 
 	limits->write_cache = a.write_cache || b->write_cache;
+	limits->write_cache_reported = a.write_cache_reported || b->write_cache_reported;
 	limits->fua = a.fua && b->fua;
 	limits->max_transfer_blocks = (uint32_t)smaller_limit(a.max_transfer_blocks,
 							      b->max_transfer_blocks);
@@ -102,6 +104,8 @@ void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *othe
 	limits->max_unmap_descriptors = MIN_OF(a.max_unmap_descriptors, b->max_unmap_descriptors);
 	limits->unmap_granularity_blocks = MAX_OF(a.unmap_granularity_blocks,
 						  b->unmap_granularity_blocks);
+	if (b->unmap_granularity_blocks > a.unmap_granularity_blocks)
+		limits->unmap_alignment_block = b->unmap_alignment_block;
 	limits->max_write_same_blocks = has_write_same(&a) && has_write_same(b)
 						? smaller_limit(a.max_write_same_blocks,
 								b->max_write_same_blocks)

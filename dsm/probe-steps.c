@@ -196,6 +196,7 @@ static int accept_mode(struct dsm_probe *probe, const uint8_t *data, size_t leng
 	probe->lun.limits.fua = mode.fua;
 	if (mode.has_cache)
 		probe->lun.limits.write_cache = mode.write_cache;
+	probe->lun.limits.write_cache_reported = mode.has_cache && mode.write_cache;
 	return PROBE_STEP_ACCEPTED;
 }
 

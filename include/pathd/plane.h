@@ -34,6 +34,7 @@
 #include "pathd/iscsi-name.h"
 #include "pathd/latency.h"
 #include "pathd/policy.h"
+#include "pathd/scsi-sense.h"
 
 struct plane;
 struct sd_event;
@@ -285,7 +286,8 @@ struct plane_lun {
 	uint32_t block_size; /* bytes; 512 .. 65536, a power of two */
 	uint64_t capacity_blocks;
 	bool read_only;
-	bool write_cache; /* flushes are needed */
+	bool write_cache;          /* flushes are needed */
+	bool write_cache_reported; /* a flush must fail if the LUN rejects it */
 	bool fua;
 	uint32_t max_transfer_blocks;     /* 0: no limit reported */
 	uint32_t optimal_transfer_blocks; /* 0: not reported */
@@ -293,10 +295,29 @@ struct plane_lun {
 	uint32_t unmap_max_blocks;        /* 0: no UNMAP */
 	uint32_t unmap_max_descriptors;
 	uint32_t unmap_granularity_blocks;
+	uint32_t unmap_alignment_block; /* first block of a granule */
 	bool write_same_unmap;          /* WRITE SAME(16) with UNMAP reads back zeros */
 	bool write_same;                /* WRITE SAME(16) is supported */
 	uint64_t write_same_max_blocks; /* 0: no limit reported */
 	bool unmap_reads_zero;
+	unsigned int unused_commands; /* mask of the enum plane_feature values to avoid */
+};
+
+/** What a LUN may reject although it is otherwise usable. */
+enum plane_feature {
+	PLANE_FEATURE_UNMAP = 1 << 0,
+	PLANE_FEATURE_WRITE_SAME = 1 << 1,
+	PLANE_FEATURE_WRITE_SAME_UNMAP = 1 << 2,
+	PLANE_FEATURE_FLUSH = 1 << 3,
+	PLANE_FEATURE_CACHE_FLUSH = 1 << 4, /* a flush of a reported write cache; no fallback */
+	PLANE_FEATURE_LARGE_TRANSFER = 1 << 5,
+};
+
+/** A command that the LUN has rejected. */
+struct plane_refusal {
+	enum plane_feature feature;
+	uint32_t bytes; /* transfer length */
+	struct scsi_sense sense;
 };
 
 #define PLANE_DEV_LOSS_MAX_S 2147483647 /* multipath-tools' "infinity" */
@@ -452,6 +473,8 @@ struct plane_events {
 	 * periodically for an idle map.
 	 */
 	void (*map_io_report)(void *owner, uint32_t map_id, const struct plane_io_report *report);
+	/** The LUN has rejected a command of the engine. Called once per map and feature. */
+	void (*map_refusal)(void *owner, uint32_t map_id, const struct plane_refusal *refusal);
 	/** The number of users of the map changed. */
 	void (*map_clients)(void *owner, uint32_t map_id, uint32_t clients);
 	/** New clients are now rejected for the reason @why (static), or accepted again (NULL). */

@@ -129,6 +129,20 @@ enum config_verify {
 	CONFIG_VERIFY_READ, /* also read the first block */
 };
 
+enum config_write_cache {
+	CONFIG_WRITE_CACHE_AUTO,
+	CONFIG_WRITE_CACHE_YES,
+	CONFIG_WRITE_CACHE_NO,
+};
+
+/** Overrides for what a LUN reports about its commands. */
+struct config_commands {
+	enum config_write_cache write_cache;
+	bool discard;
+	bool write_same;
+	uint32_t max_transfer_kib; /* 0: auto */
+};
+
 /** Whether a map uses persistent reservations. Applies only with [reservation] use=yes. */
 enum config_reservation_mode {
 	CONFIG_RESERVATION_NO,
@@ -155,6 +169,7 @@ struct config_map {
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms; /* valid with PLANE_NO_PATH_TIMEOUT; or CONFIG_NO_PATH_AUTO */
 	struct plane_map_options plane;
+	struct config_commands commands;
 	enum config_verify verify_with;
 	uint32_t verify_interval_ms; /* period of the path test; 0: never */
 	struct config_marginal marginal;

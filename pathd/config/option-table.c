@@ -136,6 +136,18 @@ static const struct option_word verifications[] = {
 	{ NULL, 0 },
 };
 
+static const struct option_word write_caches[] = {
+	{ "auto", CONFIG_WRITE_CACHE_AUTO },
+	{ "yes", CONFIG_WRITE_CACHE_YES },
+	{ "no", CONFIG_WRITE_CACHE_NO },
+	{ NULL, 0 },
+};
+
+static const struct option_word transfer_limits[] = {
+	{ "auto", 0 },
+	{ NULL, 0 },
+};
+
 static const struct option_word ids_sources[] = {
 	{ "config", CONFIG_IDS_STATIC },
 	{ "corosync", CONFIG_IDS_COROSYNC },
@@ -369,6 +381,14 @@ const struct option option_table[] = {
 	{ "map", "name-prefix", OPTION_TEXT, FIELD(map.name_prefix), 0, 0, NULL, NULL, "mpath",
 	  "prefix for the names of new maps, followed by a number; empty: use the WWID", LIVE },
 	{ "map", "read-only", BOOL(map.read_only), "no", "make maps read-only", LIVE },
+	{ "map", "write-cache", WORD(map.commands.write_cache, write_caches), "auto",
+	  "whether the LUN has a volatile write cache that must be flushed", ENGINE },
+	{ "map", "discard", BOOL(map.commands.discard), "yes",
+	  "unmap blocks that a client trims or zeroes, if the LUN supports it", ENGINE },
+	{ "map", "write-same", BOOL(map.commands.write_same), "yes",
+	  "zero blocks with WRITE SAME, if the LUN supports it", ENGINE },
+	{ "map", "max-transfer", OPTION_NUMBER, FIELD(map.commands.max_transfer_kib), 16, 4096,
+	  "KiB", transfer_limits, "auto", "maximum size of one read or write command", ENGINE },
 	{ "map", "reservation", WORD(map.reservation, reservation_modes), "yes",
 	  "use persistent reservations if [reservation] use=yes; scsi2: emulate RESERVE and "
 	  "RELEASE",

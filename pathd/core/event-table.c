@@ -160,6 +160,13 @@ static const struct event_row rows[] = {
 	  "At least one request took longer than 1 second. pathd logs this event once, when the "
 	  "stall has ended. The message gives the longest wait and its main cause. While a stall "
 	  "lasts, `pathctl status` shows it and suggests a fix." },
+	{ EVENT_COMMAND_REJECTED, NULL, NULL, "command-rejected",
+	  "c7e2905b1d684fa3b0476e8a5d3f21c9",
+	  "The LUN of map @PATHD_OBJECT@ has rejected a command",
+	  "The message has the sense data and states what pathd does instead, until the map is "
+	  "removed or pathd restarts. Each kind of command is logged once. To avoid the command "
+	  "from the start, set write-cache, discard, write-same or max-transfer in a [device] "
+	  "section of pathd.conf(5)." },
 	{ EVENT_IO_FAILED, NULL, NULL, "io-failed", "cb5186ece9184e689c767ad987578795",
 	  "I/O on map @PATHD_OBJECT@ fails although a path is usable",
 	  "The target has rejected a read, a write or a flush with an error that a retry does not "

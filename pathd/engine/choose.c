@@ -106,6 +106,7 @@ static void read_table(struct engine_map *map)
 	for (size_t i = 0; i < table->path_count; i++)
 		list_path(map, &table->paths[i]);
 	map->spec = table->spec;
+	fallback_apply(map);
 	map_table_handover(table);
 	urcu_memb_read_unlock();
 	reap_paths(map);

@@ -73,6 +73,8 @@ bool engine_notify_io_report(struct worker *worker, uint32_t map_id,
 void engine_notify_map_clients(struct worker *worker, struct engine_map *map);
 void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struct plane_path *path,
 			     const struct dsm_rule *rule, bool path_failed);
+void engine_notify_refusal(struct worker *worker, uint32_t map_id,
+			   const struct plane_refusal *refusal);
 void engine_notify_luns_suspect(struct worker *worker, struct link *link);
 void engine_notify_deviations(struct worker *worker, const struct link *link, uint32_t deviations);
 void engine_notify_async(struct worker *worker, struct link *link, const struct plane_async *async);

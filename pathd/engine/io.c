@@ -40,8 +40,6 @@ static bool count_finish(struct worker *worker, struct engine_map *map, const st
 	const uint64_t took_ms = worker->clock.now_ms - io->started_ms;
 
 	counter_add(map->counters.inflight, (uint32_t)-1);
-	if (error)
-		counter_add(map->counters.errors, 1);
 	if (took_ms > counter_get(map->counters.longest_ms))
 		counter_set(map->counters.longest_ms, (uint32_t)took_ms);
 	return error || took_ms > PLANE_STALL_MS;
@@ -53,6 +51,8 @@ __attribute__((noinline)) static void finish_slow_path(struct worker *worker, st
 {
 	struct engine_map *map = io->map;
 
+	if (error && error != IO_REPLAN)
+		counter_add(map->counters.errors, 1);
 	if (failed_or_stalled)
 		stall_on_finish(worker, io, error);
 	io->state = IO_IDLE;

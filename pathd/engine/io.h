@@ -169,6 +169,15 @@ void io_resume_conflicted(struct worker *worker, struct engine_map *map);
 /** Fail the map's I/O in IO_DELAYED and IO_CONFLICT_WAIT. */
 void io_fail_delayed(struct worker *worker, struct engine_map *map, int error);
 
+/* fallback.c: commands that the LUN rejects. */
+#define IO_REPLAN ERESTART /* error for done(): repeat the I/O within the map's new limits */
+/** Return the result of @io, which fails with EREMOTEIO and @sense: that error, IO_REPLAN or 0. */
+int fallback_on_error(struct io *io, const struct scsi_sense *sense);
+/** Restrict map->spec, which has just been copied from a table, to what the LUN has accepted. */
+void fallback_apply(struct engine_map *map);
+/** Return whether a flush of @map has to be sent to the LUN. */
+bool fallback_needs_flush(const struct engine_map *map);
+
 /** Release the path that path_hold() assigned to @io, if any. */
 static inline void path_drop(struct io *io)
 {

@@ -77,6 +77,7 @@ struct engine_path {
 	bool listed;                    /* in the newest table */
 	bool failed;                    /* failed by an I/O error, until a table enables it again */
 	bool had_conflict;              /* got RESERVATION CONFLICT; cleared with ->failed */
+	bool rejects_flush;             /* SYNCHRONIZE CACHE is an unknown command on this path */
 	uint32_t holders;               /* number of I/Os whose ->path points here */
 	uint64_t next_lba;              /* saved while the path is not a candidate */
 	struct path_depth depth;
@@ -147,6 +148,13 @@ struct engine_stall {
 	uint64_t reported_ios; /* counters.ios at that time */
 };
 
+/** What the LUN has rejected. Only fallback.c changes this. */
+struct engine_fallback {
+	unsigned int refused;         /* mask of enum plane_feature */
+	uint32_t max_transfer_blocks; /* learned limit; 0: none */
+	uint32_t table_max_transfer_blocks;
+};
+
 struct engine_map {
 	/* Owned by the main loop. The I/O thread reads ->map_id and ->table. */
 	uint32_t map_id;
@@ -165,10 +173,9 @@ struct engine_map {
 	struct deferred_free deferred_free;
 	struct message message; /* returns the map to the main loop */
 	bool removed;
-	int reject_errno;        /* errno for all I/O if removed or blocked; 0: I/O is accepted */
-	bool deferred_error;     /* the next flush must report an earlier error */
-	bool write_same_refused; /* the LUN advertises WRITE SAME but rejects it */
-	struct plane_map_spec spec; /* copied from the newest table */
+	int reject_errno;    /* errno for all I/O if removed or blocked; 0: I/O is accepted */
+	bool deferred_error; /* the next flush must report an earlier error */
+	struct plane_map_spec spec; /* copied from the newest table; see fallback_apply() */
 	struct list paths;
 	struct map_choice choice;
 	struct engine_no_path no_path;
@@ -180,6 +187,7 @@ struct engine_map {
 	uint32_t held;            /* number of I/Os in ->ordered with state IO_HELD */
 	bool quiesced;            /* send no I/O: a write drain's ORDERED read is outstanding */
 	struct map_service service;
+	struct engine_fallback fallback;
 };
 
 /** Return the total time for which @map has had no working path; see deadline.c. */

@@ -22,6 +22,7 @@ struct notice {
 	struct link *link;
 	struct plane_async async;
 	struct plane_io_report report;
+	struct plane_refusal refusal;
 };
 
 static void discard(struct message *message)
@@ -73,6 +74,15 @@ static void on_io_report(void *context, struct message *message)
 	struct plane *plane = context;
 
 	plane->events->map_io_report(plane->owner, notice->object_id, &notice->report);
+	free(notice);
+}
+
+static void on_refusal(void *context, struct message *message)
+{
+	struct notice *notice = container_of(message, struct notice, message);
+	struct plane *plane = context;
+
+	plane->events->map_refusal(plane->owner, notice->object_id, &notice->refusal);
 	free(notice);
 }
 
@@ -156,6 +166,16 @@ bool engine_notify_io_report(struct worker *worker, uint32_t map_id,
 	notice->report = *report;
 	post(worker, notice);
 	return true;
+}
+
+void engine_notify_refusal(struct worker *worker, uint32_t map_id,
+			   const struct plane_refusal *refusal)
+{
+	struct notice *notice = new_notice(map_id, 0, on_refusal);
+
+	if (notice)
+		notice->refusal = *refusal;
+	post(worker, notice);
 }
 
 void engine_notify_map_clients(struct worker *worker, struct engine_map *map)

@@ -196,6 +196,21 @@ static void execute_step(struct worker *worker, struct io *io, const struct dsm_
 	}
 }
 
+/* Revise @step, which fails @io, if it has a fallback, and report the first refusal of a kind. */
+static void fall_back(struct worker *worker, struct io *io, const struct scsi_sense *sense,
+		      struct dsm_step *step)
+{
+	const unsigned int known = io->map->fallback.refused;
+	struct plane_refusal refusal = { .bytes = io->spec.bytes, .sense = *sense };
+
+	step->error = fallback_on_error(io, sense);
+	if (step->error == 0)
+		step->kind = DSM_STEP_DONE;
+	refusal.feature = io->map->fallback.refused & ~known;
+	if (refusal.feature)
+		engine_notify_refusal(worker, io->map->map_id, &refusal);
+}
+
 void io_on_response(struct worker *worker, struct io *io, const struct io_response *response)
 {
 	struct dsm_outcome outcome = {
@@ -231,6 +246,8 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 	if (rule->sense == DSM_RULE_DEFERRED)
 		io->map->deferred_error = true;
 	step = decide(worker, io, rule);
+	if (step.kind == DSM_STEP_FAIL && step.error == EREMOTEIO)
+		fall_back(worker, io, &outcome.sense, &step);
 	fails_path = step.kind == DSM_STEP_FAIL_PATH || step.kind == DSM_STEP_HOLD;
 	/* Bypass the rate limit when a path fails: only the manager can enable the path again. */
 	if (fails_path && !io->path->failed)

@@ -121,7 +121,8 @@ static bool is_unreported_error(const struct io *io, int error)
 	const enum io_kind kind = io->spec.kind;
 
 	return error && error != ECANCELED && error != ENOSPC && error != EBADE &&
-	       error != ENODATA && !io->map->reject_errno && !io->map->no_path.expired &&
+	       error != ENODATA && error != IO_REPLAN && !io->map->reject_errno &&
+	       !io->map->no_path.expired &&
 	       (kind == IO_READ || kind == IO_WRITE || kind == IO_FLUSH);
 }
 

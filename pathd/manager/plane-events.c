@@ -148,6 +148,14 @@ static void on_map_io_report(void *owner, uint32_t map_id, const struct plane_io
 	slow_monitor_on_io(map);
 }
 
+static void on_map_refusal(void *owner, uint32_t map_id, const struct plane_refusal *refusal)
+{
+	struct map *map = map_by_id(owner, map_id);
+
+	if (map)
+		map_report_refusal(map, refusal);
+}
+
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 {
 	struct map *map = map_by_id(owner, map_id);
@@ -218,6 +226,7 @@ const struct plane_events manager_plane_events = {
 	.map_no_path_changed = on_map_no_path_changed,
 	.map_expired = on_map_expired,
 	.map_io_report = on_map_io_report,
+	.map_refusal = on_map_refusal,
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,
 	.map_load_error = on_map_load_error,

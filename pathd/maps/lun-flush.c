@@ -13,7 +13,9 @@
 /* A LUN flushes its cache before it becomes write-protected: SPC-4, Control mode page, SWP. */
 bool lun_has_write_cache(const struct map *map)
 {
-	return map->lun.limits.write_cache && !map->lun.read_only;
+	return (map->lun.limits.write_cache ||
+		map->config->commands.write_cache == CONFIG_WRITE_CACHE_YES) &&
+	       !map->lun.read_only;
 }
 
 static bool is_late(const struct lun_flush *flush)

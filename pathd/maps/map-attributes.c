@@ -165,6 +165,7 @@ static void combine_limits(struct map *map)
 	}
 	/* A port that has just become active handles writes while it is probed again. */
 	list_for_each(path, &map->paths, in_map) {
+		limits->write_cache_reported |= path->dsm.lun.limits.write_cache_reported;
 		if (!is_active(path) || is_authoritative(path))
 			continue;
 		limits->write_cache |= path->dsm.lun.limits.write_cache;

@@ -111,6 +111,30 @@ void map_plan(struct map *map)
 	mark_in_use(map);
 }
 
+static void limit_transfers(struct plane_lun *lun, uint32_t kib)
+{
+	uint32_t blocks;
+
+	if (kib == 0 || lun->block_size == 0)
+		return;
+	blocks = MAX_OF(kib * 1024 / lun->block_size, 1U);
+	if (lun->max_transfer_blocks == 0 || blocks < lun->max_transfer_blocks)
+		lun->max_transfer_blocks = blocks;
+}
+
+static void apply_overrides(const struct config_commands *commands, struct plane_lun *lun)
+{
+	if (commands->write_cache != CONFIG_WRITE_CACHE_AUTO) {
+		lun->write_cache = commands->write_cache == CONFIG_WRITE_CACHE_YES;
+		lun->write_cache_reported = lun->write_cache;
+	}
+	if (!commands->discard)
+		lun->unused_commands |= PLANE_FEATURE_UNMAP | PLANE_FEATURE_WRITE_SAME_UNMAP;
+	if (!commands->write_same)
+		lun->unused_commands |= PLANE_FEATURE_WRITE_SAME | PLANE_FEATURE_WRITE_SAME_UNMAP;
+	limit_transfers(lun, commands->max_transfer_kib);
+}
+
 void map_fill_lun(const struct map *map, struct plane_lun *lun)
 {
 	const struct dsm_geometry *geometry = &map->lun.geometry;
@@ -120,6 +144,7 @@ void map_fill_lun(const struct map *map, struct plane_lun *lun)
 	lun->capacity_blocks = geometry->capacity_blocks;
 	lun->read_only = map->lun.read_only || map->config->read_only;
 	lun->write_cache = limits->write_cache;
+	lun->write_cache_reported = limits->write_cache_reported;
 	lun->fua = limits->fua;
 	lun->max_transfer_blocks = limits->max_transfer_blocks;
 	lun->optimal_transfer_blocks = limits->optimal_transfer_blocks;
@@ -127,12 +152,14 @@ void map_fill_lun(const struct map *map, struct plane_lun *lun)
 	if (limits->unmap) {
 		lun->unmap_max_blocks = limits->max_unmap_blocks;
 		lun->unmap_max_descriptors = limits->max_unmap_descriptors;
-		lun->unmap_granularity_blocks = limits->unmap_granularity_blocks;
 	}
+	lun->unmap_granularity_blocks = limits->unmap_granularity_blocks;
+	lun->unmap_alignment_block = limits->unmap_alignment_block;
 	lun->write_same = limits->max_write_same_blocks > 0 || limits->unmap_write_same;
 	lun->write_same_unmap = limits->unmap_write_same && limits->unmap_reads_zero;
 	lun->write_same_max_blocks = limits->max_write_same_blocks;
 	lun->unmap_reads_zero = limits->unmap_reads_zero;
+	apply_overrides(&map->config->commands, lun);
 }
 
 /*

@@ -376,6 +376,10 @@ static inline bool path_knows_size(const struct path *path)
 	return path->dsm.lun.geometry.capacity_blocks != 0;
 }
 
+/* map-quirks.c */
+/** Logs that the LUN has rejected a command, and what the data plane does instead. */
+void map_report_refusal(struct map *map, const struct plane_refusal *refusal);
+
 /* map-protection.c: no effect on maps that do not use persistent reservations */
 /** Records that the keys must be reread, after a result that a probe or port switch received. */
 void map_suspect_keys(struct map *map);

@@ -25,6 +25,7 @@ maps_lib = static_library(
     'map-lun.c',
     'map-plan.c',
     'map-protection.c',
+    'map-quirks.c',
     'map-reconcile.c',
     'map-record.c',
     'map-remove.c',

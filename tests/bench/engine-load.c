@@ -339,6 +339,10 @@ static void on_deviations(void *owner, uint32_t session_id, uint32_t deviations)
 {
 }
 
+static void on_refusal(void *owner, uint32_t map_id, const struct plane_refusal *refusal)
+{
+}
+
 static const struct plane_events events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
@@ -346,6 +350,7 @@ static const struct plane_events events = {
 	.session_luns_suspect = on_luns_suspect,
 	.path_io_result = on_path_io_result,
 	.map_no_path_changed = on_no_path_changed,
+	.map_refusal = on_refusal,
 	.map_expired = on_map_expired,
 	.map_io_report = on_io_report,
 	.map_clients = on_map_clients,

@@ -122,16 +122,29 @@ static uint32_t transfer_limit(const struct plane_lun *lun)
 	return (uint32_t)bytes;
 }
 
+static bool may_unmap(const struct plane_lun *lun)
+{
+	return lun->unmap_max_blocks && !(lun->unused_commands & PLANE_FEATURE_UNMAP);
+}
+
+static bool may_write_same_unmap(const struct plane_lun *lun)
+{
+	return lun->write_same_unmap && !(lun->unused_commands & PLANE_FEATURE_WRITE_SAME_UNMAP);
+}
+
+static enum io_kind allocating_zero_kind(const struct plane_lun *lun)
+{
+	return lun->write_same && !(lun->unused_commands & PLANE_FEATURE_WRITE_SAME) ? IO_WRITE_SAME
+										     : IO_WRITE;
+}
+
 static enum io_kind zero_kind(const struct request *request)
 {
-	const struct engine_map *map = request->client->map;
-	const struct plane_lun *lun = &map->spec.lun;
+	const struct plane_lun *lun = &request->client->map->spec.lun;
 
-	if (map->write_same_refused)
-		return IO_WRITE;
-	if (lun->write_same_unmap && !(request->wire.flags & NBD_COMMAND_NO_HOLE))
+	if (may_write_same_unmap(lun) && !(request->wire.flags & NBD_COMMAND_NO_HOLE))
 		return IO_WRITE_SAME_UNMAP;
-	return lun->write_same ? IO_WRITE_SAME : IO_WRITE;
+	return allocating_zero_kind(lun);
 }
 
 /** Return the maximum number of blocks for one command of @kind. */
@@ -151,11 +164,11 @@ static bool fua_of(const struct request *request)
 	return (request->wire.flags & NBD_COMMAND_FUA) && request->client->map->spec.lun.fua;
 }
 
-/** Prepare the next I/O of a trim or write-zeroes request. */
-static void plan_range(struct worker *worker, struct request *request, enum io_kind kind)
+/** Prepare the next I/O of a trim or write-zeroes request, for at most @left bytes. */
+static void plan_range(struct worker *worker, struct request *request, enum io_kind kind,
+		       uint64_t left)
 {
 	const struct plane_lun *lun = &request->client->map->spec.lun;
-	const uint64_t left = request->wire.length - request->done_bytes;
 	struct io_spec *spec = &request->io.spec;
 
 	spec->kind = kind;
@@ -170,6 +183,42 @@ static void plan_range(struct worker *worker, struct request *request, enum io_k
 	}
 	spec->blocks = (uint32_t)MIN_OF(left / lun->block_size, (uint64_t)range_limit(lun, kind));
 	spec->bytes = kind == IO_UNMAP ? (uint32_t)sizeof(request->io.parameters) : lun->block_size;
+}
+
+/* Like the other rare cases, this is not inlined, so that reads and writes do not pay for it. */
+__attribute__((noinline)) static void plan_trim(struct worker *worker, struct request *request)
+{
+	plan_range(worker, request,
+		   may_unmap(&request->client->map->spec.lun) ? IO_UNMAP : IO_WRITE_SAME_UNMAP,
+		   request->wire.length - request->done_bytes);
+}
+
+/*
+ * Some LUNs execute WRITE SAME with the UNMAP bit as a discard, which skips partial granules. Set
+ * the bit only for whole granules.
+ */
+__attribute__((noinline)) static void plan_zeroes(struct worker *worker, struct request *request)
+{
+	const struct plane_lun *lun = &request->client->map->spec.lun;
+	const uint64_t granule = MAX_OF(lun->unmap_granularity_blocks, 1U);
+	const uint64_t to_boundary =
+		(lun->unmap_alignment_block % granule + granule - request->io.spec.lba % granule) %
+		granule;
+	uint64_t blocks = (request->wire.length - request->done_bytes) / lun->block_size;
+	enum io_kind kind = zero_kind(request);
+
+	if (kind == IO_WRITE_SAME_UNMAP) {
+		const uint64_t most = MIN_OF(blocks, (uint64_t)range_limit(lun, kind));
+
+		if (to_boundary == 0 && most >= granule) {
+			blocks = most - most % granule;
+		} else {
+			kind = allocating_zero_kind(lun);
+			if (to_boundary > 0 && blocks >= to_boundary + granule)
+				blocks = to_boundary;
+		}
+	}
+	plan_range(worker, request, kind, blocks * lun->block_size);
 }
 
 static void plan_transfer(struct request *request, enum io_kind kind)
@@ -204,10 +253,10 @@ static void plan(struct worker *worker, struct request *request)
 		plan_transfer(request, IO_WRITE);
 		break;
 	case NBD_COMMAND_TRIM:
-		plan_range(worker, request, lun->unmap_max_blocks ? IO_UNMAP : IO_WRITE_SAME_UNMAP);
+		plan_trim(worker, request);
 		break;
 	case NBD_COMMAND_WRITE_ZEROES:
-		plan_range(worker, request, zero_kind(request));
+		plan_zeroes(worker, request);
 		break;
 	case NBD_COMMAND_FLUSH:
 		plan_flush(request);
@@ -224,10 +273,9 @@ static uint64_t covered(const struct request *request)
 /** Return whether a cache flush is needed to emulate FUA. */
 static bool needs_fua_flush(const struct request *request)
 {
-	const struct plane_lun *lun = &request->client->map->spec.lun;
-
-	return (request->wire.flags & NBD_COMMAND_FUA) && lun->write_cache && !request->flushing &&
-	       request->wire.command != NBD_COMMAND_READ && request->cached;
+	return (request->wire.flags & NBD_COMMAND_FUA) && !request->flushing &&
+	       request->wire.command != NBD_COMMAND_READ && request->cached &&
+	       fallback_needs_flush(request->client->map);
 }
 
 void request_add_ordered(struct request *request)
@@ -261,20 +309,14 @@ static void on_io_done(struct worker *worker, struct io *io, int error)
 	struct request *request = container_of(io, struct request, io);
 	struct engine_map *map = request->client->map;
 
-	if (error == EREMOTEIO && request->wire.command == NBD_COMMAND_WRITE_ZEROES &&
-	    !request->flushing && io->spec.kind != IO_WRITE) {
-		/*
-		 * The LUN advertises WRITE SAME but rejects it. Use plain writes of zeroes from now
-		 * on.
-		 */
-		map->write_same_refused = true;
-	} else if (error) {
+	if (error && error != IO_REPLAN) {
 		/* The client is gone, so let the next flush report the error. */
 		if (request->flushing && request->client->state == CLIENT_CLOSED)
 			map->deferred_error = true;
 		request_finish(worker, request, nbd_error_from_errno(error));
 		return;
-	} else if (!request->flushing) {
+	}
+	if (!error && !request->flushing) {
 		request->done_bytes += covered(request);
 		request->cached |= !io->spec.fua;
 	}
@@ -291,6 +333,28 @@ static void on_io_done(struct worker *worker, struct io *io, int error)
 	}
 }
 
+/** Finish a request that needs no command or must fail immediately. Returns false for others. */
+__attribute__((noinline)) static bool finish_without_io(struct worker *worker,
+							struct request *request)
+{
+	struct engine_map *map = request->client->map;
+	const struct nbd_request *wire = &request->wire;
+
+	if (wire->command == NBD_COMMAND_FLUSH && !fallback_needs_flush(map))
+		/* The target can report a deferred error even if it reports no write cache. */
+		request_finish(worker, request,
+			       nbd_error_from_errno(io_consume_deferred_error(map)));
+	else if (wire->command == NBD_COMMAND_TRIM && !may_unmap(&map->spec.lun) &&
+		 !may_write_same_unmap(&map->spec.lun))
+		request_finish(worker, request, NBD_OK); /* a trim is only a hint */
+	else if (wire->command == NBD_COMMAND_WRITE_ZEROES &&
+		 (wire->flags & NBD_COMMAND_FAST_ZERO) && zero_kind(request) == IO_WRITE)
+		request_finish(worker, request, NBD_ENOTSUP);
+	else
+		return false;
+	return true;
+}
+
 void request_start(struct worker *worker, struct request *request)
 {
 	struct engine_map *map = request->client->map;
@@ -299,19 +363,9 @@ void request_start(struct worker *worker, struct request *request)
 		request_finish(worker, request, NBD_ESHUTDOWN);
 		return;
 	}
-	if (request->wire.command == NBD_COMMAND_FLUSH && !map->spec.lun.write_cache) {
-		/* The target can report a deferred error even if it reports no write cache. */
-		request_finish(worker, request,
-			       nbd_error_from_errno(io_consume_deferred_error(map)));
+	if (!request_carries_data(&request->wire) && finish_without_io(worker, request))
 		return;
-	}
 	plan(worker, request);
-	if ((request->wire.flags & NBD_COMMAND_FAST_ZERO) &&
-	    request->wire.command == NBD_COMMAND_WRITE_ZEROES &&
-	    request->io.spec.kind == IO_WRITE) {
-		request_finish(worker, request, NBD_ENOTSUP);
-		return;
-	}
 	request->io.done = on_io_done;
 	submit(worker, request);
 }

@@ -145,9 +145,15 @@ def execute(session, lun, cdb):
     if opcode in (0x00, 0x35, 0x91):
         return GOOD, b"", b""
     if opcode == 0x25 or (opcode == 0x9E and cdb[1] & 0x1F == 0x10):
-        return GOOD, b"", read_capacity(lu, cdb)
+        data = bytearray(read_capacity(lu, cdb))
+        if opcode == 0x9E and session.portal_script("granule", None):
+            data[14] = 0xC0  # LBPME and LBPRZ
+        return GOOD, b"", bytes(data)
     if opcode in (0x1A, 0x5A):
         protect = 0x80 if lu.read_only else 0
+        cache = session.portal_script("write_cache", None)
+        if opcode == 0x1A and cache is not None:
+            return GOOD, b"", bytes([23, 0, protect, 0, 8, 18, 4 if cache else 0]) + bytes(17)
         return GOOD, b"", bytes([3, 0, protect, 0]) if opcode == 0x1A else \
             bytes([0, 6, 0, protect, 0, 0, 0, 0])
     if opcode == 0xA3 and cdb[1] & 0x1F == 0x0A and target.script.get("alua"):
@@ -157,6 +163,8 @@ def execute(session, lun, cdb):
         return CHECK, sense(5, 0x94, 1), b""
     if move and session.portal_script("io_result", None):
         return int(str(session.portal_script("io_result", None)), 16), b"", b""
+    if move and move[2] > session.portal_script("max_blocks", move[2]):
+        return illegal
     if move and not move[0]:
         start = move[1] * lu.block
         end = start + move[2] * lu.block
@@ -164,6 +172,18 @@ def execute(session, lun, cdb):
             return CHECK, sense(5, 0x21, 0), b""
         return GOOD, b"", bytes(lu.data[start:end])
     return CHECK, sense(5, 0x20, 0), b""
+
+
+def write_same(session, lu, cdb, data):
+    first, count = struct.unpack(">QI", cdb[2:14])
+    end = first + count
+    session.note(f"write-same {first} {count} {'unmap' if cdb[1] & 8 else 'keep'}")
+    if cdb[1] & 8:
+        granule = session.portal_script("granule", 1)
+        first, end = first + -first % granule, end - end % granule
+    if end > first:
+        lu.data[first * lu.block:end * lu.block] = data * (end - first)
+    return GOOD, b""
 
 
 def write(session, lun, cdb, data):
@@ -180,8 +200,12 @@ def write(session, lun, cdb, data):
     if cdb[0] == 0xA4 and cdb[1] & 0x1F == 0x0A:
         refusal = groups.switch(session, lun, data)
         return (CHECK, sense(*refusal)) if refusal else (GOOD, b"")
+    if cdb[0] == 0x93 and session.portal_script("granule", None):
+        return write_same(session, lu, cdb, data)
     if not move:
         return CHECK, sense(5, 0x20, 0)
+    if move[2] > session.portal_script("max_blocks", move[2]):
+        return CHECK, sense(5, 0x24, 0)
     if groups.refusal(session):
         return CHECK, sense(*groups.refusal(session))
     if session.portal_script("foreign", False):
