@@ -235,7 +235,8 @@ struct config_claim {
 	size_t same_array_count;
 	enum config_transports transports;
 	enum config_find_multipaths find_multipaths;
-	bool management_luns; /* also create maps for array management LUNs */
+	bool management_luns;         /* also create maps for array management LUNs */
+	uint32_t max_maps_per_target; /* stored maps, including those whose LUN is gone */
 };
 
 /** Source of the cluster ID and node ID if the configuration does not set them. */

@@ -12,6 +12,8 @@
 
 #include "base/cleanup.h"
 
+#include "util/timer.h"
+
 #include "server.h"
 
 static void receive_input(struct client *client)
@@ -60,6 +62,7 @@ static void process_client(struct client *client, bool hung_up)
 	bool more;
 	bool blocked;
 
+	client->active_ms = loop_now_ms(client->control->event);
 	client_flush(client);
 	more = dispatch_buffered(client);
 	blocked = client->unsent >= CONTROL_UNSENT_MAX;
@@ -121,6 +124,7 @@ int client_new(struct control *control, int fd, enum access_level access, struct
 	client->control = control;
 	client->access = access;
 	client->fd = fd;
+	client->active_ms = loop_now_ms(control->event);
 	list_init(&client->chunks);
 	list_append(client_list, &client->node);
 	result = sd_event_add_io(control->event, &client->io, fd, EPOLLIN, on_io, client);

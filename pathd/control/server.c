@@ -14,6 +14,7 @@
 #include "util/log.h"
 #include "config/config.h"
 #include "util/time-slice.h"
+#include "util/timer.h"
 
 #include "reply.h"
 #include "call.h"
@@ -72,8 +73,8 @@ static int on_round(sd_event_source *source, int fd, uint32_t events, void *owne
 	return 0;
 }
 
-/* Send a LimitReached error without waiting for a call, then close the connection in any case. */
-static void reject_connection(int fd)
+/* Send a LimitReached error without waiting for a call. */
+static void send_limit_error(int fd)
 {
 	struct json_object *parameters = NULL;
 	struct fault fault = { 0 };
@@ -88,7 +89,38 @@ static void reject_connection(int fd)
 		log_line(LOG_LEVEL_DEBUG,
 			 "control: cannot send the error reply to a rejected client");
 	free(bytes);
+}
+
+static void reject_connection(int fd)
+{
+	send_limit_error(fd);
 	close(fd);
+}
+
+/* Close the connection that has been without a call for longest. Returns false if none is idle. */
+static bool close_idle_client(struct control *control)
+{
+	struct client *client, *oldest = NULL;
+
+	list_for_each(client, &control->clients, node)
+		if (!client->call && (!oldest || client->active_ms < oldest->active_ms))
+			oldest = client;
+	if (!oldest || oldest->active_ms + CONTROL_IDLE_MS > loop_now_ms(control->event))
+		return false;
+	if (oldest->unsent == 0)
+		send_limit_error(oldest->fd);
+	client_free(oldest);
+	return true;
+}
+
+/* An unprivileged user must not be able to disconnect other clients. */
+static bool admit_client(struct control *control, enum access_level access)
+{
+	const bool full = list_count(&control->clients) >= CONTROL_CLIENTS_MAX;
+
+	if (access != ACCESS_ALL)
+		return !full && count_unprivileged(control) < CONTROL_UNPRIVILEGED_MAX;
+	return !full || close_idle_client(control);
 }
 
 /*
@@ -124,9 +156,7 @@ static int on_connection(sd_event_source *source, int listener, uint32_t revents
 	if (access_of_socket(&control->rule, fd, &access, &uid, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "control: %s", fault.text);
 		close(fd);
-	} else if (list_count(&control->clients) >= CONTROL_CLIENTS_MAX ||
-		   (access != ACCESS_ALL &&
-		    count_unprivileged(control) >= CONTROL_UNPRIVILEGED_MAX)) {
+	} else if (!admit_client(control, access)) {
 		reject_connection(fd);
 	} else if (client_new(control, fd, access, &control->clients, &client, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "control: %s", fault.text);

@@ -27,6 +27,7 @@ struct subscriber;
 #define CONTROL_CLIENTS_MAX 128     /* our limit: connections */
 #define CONTROL_UNPRIVILEGED_MAX 32 /* of these, connections without full access */
 #define CONTROL_SUBSCRIBERS_MAX 32
+#define CONTROL_IDLE_MS 2000          /* our limit: longer than a client needs between two calls */
 #define CONTROL_UNSENT_MAX (1U << 20) /* unsent bytes at which a client is too slow */
 #define CONTROL_CALLS_PER_WAKEUP 16   /* per client, so that other work is not starved */
 
@@ -60,10 +61,11 @@ struct client {
 	struct varlink_input input;
 	struct list chunks;
 	size_t unsent;
-	bool resume;       /* process buffered input in the next round */
-	bool input_closed; /* no more input will arrive */
-	bool finishing;    /* close once all output is sent */
-	bool broken;       /* close now */
+	uint64_t active_ms; /* when it connected, or last sent or received anything */
+	bool resume;        /* process buffered input in the next round */
+	bool input_closed;  /* no more input will arrive */
+	bool finishing;     /* close once all output is sent */
+	bool broken;        /* close now */
 };
 
 /* ---- client.c: one connection ---- */

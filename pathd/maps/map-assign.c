@@ -219,6 +219,9 @@ static const char *refusal_hint(int code)
 		return "run `pathctl rescan` to reread the sizes";
 	case -ENOMEM:
 		return "free some memory, then log out of the target and log in again";
+	case -EDQUOT:
+		return "delete the maps of LUNs that are gone with `pathctl map purge`, or raise "
+		       "that limit; then run `pathctl reload`";
 	case -EXDEV:
 		return verify_lun_hint;
 	case -EACCES:

@@ -237,6 +237,24 @@ struct store_map_target *map_record_add_target(struct map_record *record, const 
 	return add_target(record, &target);
 }
 
+/* Old records are never dropped instead: they have the names, the trust and the fences of LUNs. */
+static int check_record_limit(const struct nexus *nexus, struct fault *fault)
+{
+	const struct manager *manager = nexus->manager;
+	const uint32_t limit = manager->setup.config->claim.max_maps_per_target;
+	const struct map_record *record;
+	uint32_t count = 0;
+
+	if (manager->maps->records_by_wwid.count < limit)
+		return 0;
+	list_for_each(record, &manager->maps->records, node)
+		count += map_record_has_target(record, nexus_array_name(nexus));
+	if (count < limit)
+		return 0;
+	return fault_set(fault, -EDQUOT,
+			 "the target already has %u stored maps (max-maps-per-target)", count);
+}
+
 struct map_record *map_record_new(const struct path *path, const struct config_map *config,
 				  struct fault *fault)
 {
@@ -247,7 +265,8 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
 		return NULL;
 	}
-	if (map_choose_wwid(manager, path, record->stored.wwid, fault) < 0)
+	if (check_record_limit(path->nexus, fault) < 0 ||
+	    map_choose_wwid(manager, path, record->stored.wwid, fault) < 0)
 		return NULL;
 	if (!map_record_add_target(record, path->nexus)) {
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");

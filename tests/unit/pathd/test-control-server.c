@@ -304,6 +304,14 @@ static void server_close_cancels_pending_reply(void **state)
 	close(fd);
 }
 
+static void set_idle_since(struct fixture *fixture, uint64_t at_ms)
+{
+	struct client *client;
+
+	list_for_each(client, &fixture->control->clients, node)
+		client->active_ms = at_ms;
+}
+
 static void client_over_limit_is_rejected(void **state)
 {
 	struct fixture *fixture = *state;
@@ -311,6 +319,7 @@ static void client_over_limit_is_rejected(void **state)
 	struct json_object *reply;
 
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
+		set_idle_since(fixture, UINT64_MAX / 2);
 		fds[i] = fixture_connect(fixture);
 		fixture_run_loop(fixture);
 	}
@@ -344,6 +353,26 @@ static int subscribe(struct fixture *fixture, const char *parameters)
 	assert_string_equal(reply_text(reply, "/parameters/event"), "");
 	json_object_put(reply);
 	return fd;
+}
+
+static void idle_client_is_closed_for_a_new_one(void **state)
+{
+	struct fixture *fixture = *state;
+	int fds[CONTROL_CLIENTS_MAX + 1] = { subscribe(fixture, "{}") };
+	struct json_object *reply;
+
+	for (size_t i = 1; i < ARRAY_SIZE(fds); i++) {
+		set_idle_since(fixture, 0);
+		fds[i] = fixture_connect(fixture);
+		fixture_run_loop(fixture);
+	}
+	reply = fixture_request(fixture, fds[CONTROL_CLIENTS_MAX], "GetNode", NULL);
+	assert_false(json_object_object_get_ex(reply, "error", NULL));
+	json_object_put(reply);
+	assert_int_equal(list_count(&fixture->control->clients), CONTROL_CLIENTS_MAX);
+	assert_int_equal(list_count(&fixture->control->subscribers), 1);
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+		close(fds[i]);
 }
 
 static void events_reach_matching_subscribers(void **state)
@@ -658,6 +687,7 @@ int main(void)
 		WITH_SERVER(disconnect_during_call_is_harmless),
 		WITH_SERVER(server_close_cancels_pending_reply),
 		WITH_SERVER(client_over_limit_is_rejected),
+		WITH_SERVER(idle_client_is_closed_for_a_new_one),
 		WITH_SERVER(events_reach_matching_subscribers),
 		WITH_SERVER(oversized_event_filter_is_rejected),
 		WITH_SERVER(slow_subscriber_is_dropped),
