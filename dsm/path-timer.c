@@ -87,6 +87,19 @@ void dsm_path_retime(struct dsm_path *path, uint64_t now_ms)
 	path_timer_arm(path);
 }
 
+bool dsm_path_schedule_read(struct dsm_path *path, uint64_t now_ms)
+{
+	const struct dsm_path_config *config = path->config;
+
+	if (!dsm_path_in_service(path))
+		return true;
+	if (!config->verify || now_ms < path->read_at_ms)
+		return false;
+	/* Slightly less than a period, so that every periodic check qualifies. */
+	path->read_at_ms = now_ms + config->verify_period_ms - config->verify_period_ms / 8;
+	return true;
+}
+
 void path_flap_record(struct dsm_path *path, uint64_t now_ms)
 {
 	if (path->failure_count == DSM_PATH_FAILURES_MAX) {

@@ -11,31 +11,55 @@
 
 #define VENDOR_SIZE 8 /* in INQUIRY data and T10 designators */
 
+/* The E-Series of LSI and NetApp, under the names of its resellers. */
+#define RDAC(vendor_id, product_id)                                         \
+	{                                                                   \
+		.name = "rdac", .vendor = vendor_id, .product = product_id, \
+		.vendor_failover = true                                     \
+	}
+
 static const struct dsm_quirks families[] = {
 	/*
 	 * LIO, the Linux kernel's target. It treats some commands of an old session as still
 	 * running, which blocks ORDERED commands. Its PREEMPT AND ABORT aborts only commands that
 	 * arrived while the preempted node was the holder. Any abort or reset can hang indefinitely
 	 * if a crashed node had not sent all the data of a write; no node can log in after that.
+	 * It completes TEST UNIT READY without its backend, such as the cluster of a Ceph gateway.
 	 */
 	{
+		.name = "lio",
 		.vendor = "LIO-ORG",
 		.wwid = "36001405", /* NAA 6 and LIO's IEEE OUI */
 		.no_ordered = true,
 		.checks_at_execution = true,
 		.hides_aptpl_keys = true,
+		.check_with_read = true,
 	},
 	/*
 	 * tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may
 	 * crash.
 	 */
 	{
+		.name = "tgt",
 		.vendor = "IET",
 		.preempt_keeps_sender = true,
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
 	/* istgt, with its default vendor ID. The kernel target of FreeBSD reports "FREEBSD". */
-	{ .vendor = "FreeBSD", .preempt_removes_all_keys = true },
+	{ .name = "istgt", .vendor = "FreeBSD", .preempt_removes_all_keys = true },
+	/* The remaining entries follow the vendors' settings for Linux, and are untested. */
+	{ .name = "pure", .vendor = "PURE", .product = "FlashArray", .max_transfer_kib = 4096 },
+	{ .name = "qsan", .vendor = "Qsan", .exclusive_preferred = true },
+	{ .name = "vnx", .vendor = "DGC", .vendor_failover = true },
+	RDAC("DELL", "MD3"),
+	RDAC("IBM", "1726"),
+	RDAC("IBM", "1746"),
+	RDAC("IBM", "181"),
+	RDAC("LENOVO", "DE_Series"),
+	RDAC("NETAPP", "INF-01-00"),
+	RDAC("LSI", "INF-01-00"),
+	RDAC("ENGENIO", "INF-01-00"),
+	RDAC("SUN", "LCSM100"),
 	{ .management_product = "Universal Xport" }, /* LSI; resold by Dell, IBM, NetApp, Sun, … */
 	{ .management_product = "LUNZ" },            /* EMC */
 	{ .management_product = "VTrak V-LUN" },     /* Promise */
@@ -55,8 +79,10 @@ static bool designator_has_vendor(const struct dsm_identity *identity,
 }
 
 static bool matches_family(const struct dsm_quirks *family, const struct dsm_identity *identity,
-			   const char *vendor)
+			   const char *vendor, const char *product)
 {
+	if (family->product && strncmp(product, family->product, strlen(family->product)) != 0)
+		return false;
 	if (family->wwid && strncmp(identity->wwid, family->wwid, strlen(family->wwid)) == 0)
 		return true;
 	if (!family->vendor)
@@ -67,14 +93,25 @@ static bool matches_family(const struct dsm_quirks *family, const struct dsm_ide
 	return strcmp(vendor, family->vendor) == 0;
 }
 
-const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const char *vendor)
+static const struct dsm_quirks *find_family(const struct dsm_identity *identity, const char *vendor,
+					    const char *product)
 {
 	static const struct dsm_quirks none;
 
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
-		if (matches_family(&families[i], identity, vendor))
+		if (matches_family(&families[i], identity, vendor, product))
 			return &families[i];
 	return &none;
+}
+
+const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const char *vendor)
+{
+	return find_family(identity, vendor, "");
+}
+
+const struct dsm_quirks *dsm_lun_quirks(const struct dsm_lun *lun)
+{
+	return find_family(&lun->identity, lun->product.vendor, lun->product.product);
 }
 
 bool dsm_product_is_management(const struct dsm_product *product)

@@ -92,6 +92,7 @@ struct dsm_path {
 	enum dsm_path_state logged_state;   /* private: as of the last DO_LOG */
 	enum dsm_path_reason logged_reason; /* private */
 	uint64_t probed_ms;                 /* private: when the last probe was requested */
+	uint64_t read_at_ms;                /* private: see dsm_path_schedule_read() */
 	uint64_t verify_at_ms, retry_at_ms, release_at_ms, probe_at_ms; /* private; see ->timers */
 	uint8_t timers;                              /* private: mask of running timers */
 	uint8_t failure_count;                       /* valid entries in failures_ms */
@@ -181,3 +182,11 @@ bool dsm_path_probe_pending(const struct dsm_path *path);
 const char *dsm_path_state_name(enum dsm_path_state state);
 /** Return a human-readable phrase such as "connection lost". */
 const char *dsm_path_reason_text(enum dsm_path_reason reason);
+
+/**
+ * dsm_path_schedule_read - return whether the current check should include an optional read.
+ *
+ * A path in service is also checked to poll for LUN changes. This limits its reads to one per
+ * verify period. Every check of another path includes the read.
+ */
+bool dsm_path_schedule_read(struct dsm_path *path, uint64_t now_ms);

@@ -3,17 +3,27 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "pathd/scsi-reserve.h"
 
 struct dsm_identity;
+struct dsm_lun;
 
 struct dsm_quirks {
+	const char *name; /* for `pathctl map show`; NULL in the empty entry */
+
 	/* A LUN belongs to the family if either field matches. NULL matches nothing. */
-	const char *vendor; /* in INQUIRY data or a T10 designator */
-	const char *wwid;   /* WWID prefix; also matches under other vendor names */
+	const char *vendor;  /* in INQUIRY data or a T10 designator */
+	const char *wwid;    /* WWID prefix; also matches under other vendor names */
+	const char *product; /* if set, the product ID must also start with this */
 
 	const char *management_product; /* product ID of the family's management LUNs */
+
+	uint32_t max_transfer_kib; /* 0: as the LUN reports */
+	bool exclusive_preferred;  /* active ports without the PREF bit are only for failover */
+	bool check_with_read;      /* TEST UNIT READY does not reach the backing storage */
+	bool vendor_failover;      /* without ALUA, only a vendor command moves the LUN */
 
 	/* An ORDERED command can hang indefinitely, and block all later commands to the LUN. */
 	bool no_ordered;
@@ -29,3 +39,6 @@ struct dsm_quirks {
  * @vendor: from the INQUIRY data; "" if unknown
  */
 const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const char *vendor);
+
+/** Like dsm_quirks(), but also finds the families that are identified by their product ID. */
+const struct dsm_quirks *dsm_lun_quirks(const struct dsm_lun *lun);

@@ -6,6 +6,7 @@
 #include "util/json-members.h"
 #include "core/describe.h"
 #include "internal.h"
+#include "pathd/dsm-quirks.h"
 
 #define SOCKET_PATH_MAX 384
 
@@ -158,6 +159,8 @@ static struct json_object *put_map(struct json_object *out, const struct map *ma
 	put_text(out, "product", map->lun.product.product);
 	put_text(out, "revision", map->lun.product.revision);
 	put_text(out, "serial", map->lun.identity.serial);
+	if (dsm_lun_quirks(&map->lun)->name)
+		put_text(out, "quirks", dsm_lun_quirks(&map->lun)->name);
 	put_endpoints(out, map);
 	put_enum(out, "state", manager_map_state_name(state_of(map)));
 	put_lun(out, map);

@@ -127,6 +127,7 @@ struct config_marginal {
 enum config_verify {
 	CONFIG_VERIFY_TUR,  /* TEST UNIT READY */
 	CONFIG_VERIFY_READ, /* also read the first block */
+	CONFIG_VERIFY_AUTO, /* as the array's quirks specify */
 };
 
 enum config_write_cache {

@@ -131,6 +131,7 @@ static const struct option_word retries[] = {
 };
 
 static const struct option_word verifications[] = {
+	{ "auto", CONFIG_VERIFY_AUTO },
 	{ "tur", CONFIG_VERIFY_TUR },
 	{ "read", CONFIG_VERIFY_READ },
 	{ NULL, 0 },
@@ -346,8 +347,9 @@ const struct option option_table[] = {
 	  "number of I/O requests on one path before round robin selects the next path", ENGINE },
 	{ "map", "verify-interval", NUMBER(map.verify_interval_ms, 0, 3600000, "milliseconds"),
 	  "30000", "how often each path is checked; 0: never", LIVE },
-	{ "map", "verify-with", WORD(map.verify_with, verifications), "tur",
-	  "path checker; tur: TEST UNIT READY; read: also read the first block", LIVE },
+	{ "map", "verify-with", WORD(map.verify_with, verifications), "auto",
+	  "path checker; tur: TEST UNIT READY; read: also read the first block; auto: read on LIO",
+	  LIVE },
 	{ "map", "recovery-interval", NUMBER(map.recovery_interval_ms, 250, 600000, "milliseconds"),
 	  "5000",
 	  "maximum interval between checks of a failed path whose session is still logged in",

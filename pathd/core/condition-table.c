@@ -50,6 +50,9 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 			"preempt --force`"),
 	[CONDITION_PREEMPT_REMOVES_ALL] = ROW(PREEMPT_REMOVES_ALL_KEYS, WARNING,
 		.hint = "use another target for clusters with more than two nodes"),
+	[CONDITION_ALUA_REQUIRED] = ROW(ALUA_REQUIRED, WARNING,
+		.hint = "switch this host's type or failover mode on the array to ALUA; if the "
+			"array moves LUNs automatically, set alua-switch = no in pathd.conf"),
 	/* port-switch-report.c emits the event, because a failed failback has the same one. */
 	[CONDITION_FAILOVER_FAILED] = ROW(PORT_GROUP_SWITCH_FAILED, WARNING,
 		.emit = CONDITION_EMIT_NEVER,

@@ -213,6 +213,12 @@ static const struct event_row rows[] = {
 	  "Map @PATHD_OBJECT@ cannot switch to another target port group",
 	  "SET TARGET PORT GROUPS failed, and pathd retries it. If the map has no usable path, "
 	  "restore a path to the active port group, or move the LUN with the array's own tools." },
+	{ EVENT_ALUA_REQUIRED, NULL, NULL, "alua-required", "3b8d5f27e9c04a61a2f4d07c96e1b853",
+	  "The array of map @PATHD_OBJECT@ must be switched to ALUA",
+	  "The array is in RDAC or passive mode, in which only a vendor-specific command moves "
+	  "a LUN to the other controller. pathd does not send it, so I/O stops if all paths to "
+	  "the owning controller fail. Select an ALUA host type on an E-Series or PowerVault MD3, "
+	  "or failover mode 4 on a VNX or CLARiiON, then log in again." },
 	{ EVENT_PORT_GROUP_CONTENDED, NULL, NULL, "port-group-contended",
 	  "a716be2111fc403bb74100d5e34e647b",
 	  "Map @PATHD_OBJECT@ competes with another host for the active port group",

@@ -10,6 +10,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "maps.h"
+#include "pathd/dsm-quirks.h"
 #include "port-switch.h"
 
 /* The replacement is silent, as in Microsoft MPIO. */
@@ -96,7 +97,7 @@ void map_plan(struct map *map)
 			.usable = path_allows(path, PATH_HOLDS_IO),
 			.preferred = path->setting.preferred,
 			.target_preferred = path->dsm.lun.port.preferred,
-			.access = path_access(path),
+			.access = path_ranked_access(path),
 			.role = path->setting.role,
 			.weight = path->setting.weight,
 			.in_use = path->in_use,
@@ -160,6 +161,7 @@ void map_fill_lun(const struct map *map, struct plane_lun *lun)
 	lun->write_same_max_blocks = limits->max_write_same_blocks;
 	lun->unmap_reads_zero = limits->unmap_reads_zero;
 	apply_overrides(&map->config->commands, lun);
+	limit_transfers(lun, dsm_lun_quirks(&map->lun)->max_transfer_kib);
 }
 
 /*

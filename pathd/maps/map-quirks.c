@@ -1,6 +1,42 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reports what a map's LUN cannot do. */
+/* Applies the quirks of a map's array (dsm/quirks.c), and reports what its LUN cannot do. */
 #include "maps.h"
+#include "pathd/dsm-quirks.h"
+
+static bool is_preferred_and_active(const struct path *path)
+{
+	return path->dsm.lun.port.preferred && path_access(path) <= POLICY_ACCESS_NON_OPTIMIZED;
+}
+
+enum policy_access path_ranked_access(const struct path *path)
+{
+	const enum policy_access access = path_access(path);
+	const struct path *other;
+
+	if (access > POLICY_ACCESS_NON_OPTIMIZED || !path->dsm.lun.port.alua ||
+	    !dsm_lun_quirks(&path->map->lun)->exclusive_preferred)
+		return access;
+	if (path->dsm.lun.port.preferred)
+		return POLICY_ACCESS_OPTIMIZED;
+	list_for_each(other, &path->map->paths, in_map)
+		if (is_preferred_and_active(other))
+			return POLICY_ACCESS_NON_OPTIMIZED;
+	return access;
+}
+
+void map_check_failover_mode(struct map *map)
+{
+	const struct dsm_product *product = &map->lun.product;
+
+	if (product->tpgs == 0 && map->members.count > 1 && map->config->alua_switch &&
+	    dsm_lun_quirks(&map->lun)->vendor_failover)
+		condition_raise(&map->origin, CONDITION_ALUA_REQUIRED,
+				"pathd cannot fail over to another controller: without ALUA, %s %s "
+				"needs a vendor-specific command",
+				product->vendor, product->product);
+	else
+		condition_clear(&map->origin, CONDITION_ALUA_REQUIRED);
+}
 
 static const char *describe_refusal(enum plane_feature feature)
 {

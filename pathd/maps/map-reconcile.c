@@ -138,6 +138,7 @@ void map_refresh(struct map *map)
 {
 	map_store_luns(map);
 	map_update_attributes(map);
+	map_check_failover_mode(map);
 	notify_dependent_paths(map);
 }
 

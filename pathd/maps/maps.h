@@ -377,6 +377,10 @@ static inline bool path_knows_size(const struct path *path)
 }
 
 /* map-quirks.c */
+/** Like path_access() for a member of a map, but also applies an exclusive PREF bit. */
+enum policy_access path_ranked_access(const struct path *path);
+/** Raises or clears the condition that the array has to be switched to ALUA. */
+void map_check_failover_mode(struct map *map);
 /** Logs that the LUN has rejected a command, and what the data plane does instead. */
 void map_report_refusal(struct map *map, const struct plane_refusal *refusal);
 

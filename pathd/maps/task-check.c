@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pathd/dsm-quirks.h"
 #include "pathd/scsi-cdb.h"
 
 #include "task.h"
@@ -324,8 +325,18 @@ static bool apply_rule(struct task *task, const struct dsm_rule *rule)
 	return !path_on_rule(task->path, task->number, rule, false);
 }
 
+static bool is_read_configured(struct path *path)
+{
+	const struct map *map = path->map;
+
+	if (map->config->verify_with != CONFIG_VERIFY_AUTO)
+		return map->config->verify_with == CONFIG_VERIFY_READ;
+	return dsm_lun_quirks(&map->lun)->check_with_read &&
+	       dsm_path_schedule_read(&path->dsm, manager_now_ms(map->manager));
+}
+
 /* A READ needs a block that fits the buffer, and normally an active ALUA state. */
-static bool wants_read(const struct path *path)
+static bool wants_read(struct path *path)
 {
 	const struct dsm_geometry *geometry = &path->dsm.lun.geometry;
 	const enum policy_access access = path_access(path);
@@ -338,8 +349,8 @@ static bool wants_read(const struct path *path)
 		return false;
 	/* A controller that does not own the LUN accepts all commands except reads and writes. */
 	return path->dsm.not_owner ||
-	       (path->map->config->verify_with == CONFIG_VERIFY_READ &&
-		(access == POLICY_ACCESS_OPTIMIZED || access == POLICY_ACCESS_NON_OPTIMIZED));
+	       ((access == POLICY_ACCESS_OPTIMIZED || access == POLICY_ACCESS_NON_OPTIMIZED) &&
+		is_read_configured(path));
 }
 
 /* The test could block the connection, and with it the barrier of a write drain. */

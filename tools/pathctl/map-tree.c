@@ -110,6 +110,8 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 		 *text_of(map, "serial") ? ", serial " : "", text_of(map, "serial"),
 		 flag_of(map, "alua") ? ", ALUA" : "");
 	tree_note(screen, "", "product", text);
+	if (*text_of(map, "quirks"))
+		tree_note(screen, "", "quirks", text_of(map, "quirks"));
 	format_bytes(number_of(map, "size_bytes"), size, sizeof(size));
 	snprintf(text, sizeof(text), "%s in blocks of %lld B, %s", size,
 		 (long long)number_of(map, "block_size"),

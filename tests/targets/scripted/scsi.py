@@ -20,6 +20,7 @@ class LogicalUnit:
     def __init__(self, identity, size, block=512):
         self.identity = identity
         self.block = block
+        self.vendor = "PATHD"
         self.product = "SCRIPTED TARGET"
         self.data = bytearray(size)
         self.read_only = False
@@ -97,7 +98,7 @@ def inquiry(lu, cdb, session):
     data[2], data[3], data[4], data[7] = 0x06, 0x02, 31, 0x02
     if session.target.script.get("alua"):
         data[5] = session.target.script.get("tpgs", 1) << 4
-    data[8:16], data[16:32] = b"PATHD   ", lu.product.ljust(16).encode()
+    data[8:16], data[16:32] = lu.vendor.ljust(8).encode(), lu.product.ljust(16).encode()
     data[32:36] = b"1   "
     return bytes(data)
 

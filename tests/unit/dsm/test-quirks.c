@@ -80,16 +80,37 @@ static void management_luns_are_detected_by_product(void **state)
 	assert_false(dsm_product_is_management(&(struct dsm_product){ .product = "" }));
 }
 
+static const struct dsm_quirks *quirks_of(struct dsm_product product)
+{
+	return dsm_lun_quirks(&(struct dsm_lun){ .product = product });
+}
+
+#define QUIRKS(vendor_id, product_id) \
+	quirks_of((struct dsm_product){ .vendor = vendor_id, .product = product_id })
+
+static void arrays_are_detected_by_vendor_and_product(void **state)
+{
+	assert_int_equal(QUIRKS("PURE", "FlashArray")->max_transfer_kib, 4096);
+	assert_true(QUIRKS("Qsan", "XS5226")->exclusive_preferred);
+	assert_true(QUIRKS("LIO-ORG", "TCMU device")->check_with_read);
+	assert_true(QUIRKS("DGC", "VRAID")->vendor_failover);
+	assert_true(QUIRKS("DELL", "MD36xxi")->vendor_failover);
+	assert_true(QUIRKS("NETAPP", "INF-01-00")->vendor_failover);
+	assert_null(QUIRKS("NETAPP", "LUN C-Mode")->name);
+	assert_null(QUIRKS("IBM", "2145")->name);
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
 		cmocka_unit_test(management_luns_are_detected_by_product),
+		cmocka_unit_test(arrays_are_detected_by_vendor_and_product),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		tests[i + 1].name = rows[i].name;
-		tests[i + 1].test_func = check_row;
-		tests[i + 1].initial_state = (void *)&rows[i];
+		tests[i + 2].name = rows[i].name;
+		tests[i + 2].test_func = check_row;
+		tests[i + 2].initial_state = (void *)&rows[i];
 	}
 	return cmocka_run_group_tests_name("dsm quirks", tests, NULL, NULL);
 }

@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Tests the entries of the quirks table against a target that reports the vendor and product IDs of those arrays.
+set -u
+. "$(dirname "$0")/lib.sh" "$1"
+. "$(dirname "$0")/scripted.bash"
+needs jq python3
+
+scripted_portals=2 start_scripted --tag-per-portal --lun 0=plain,1048576 --lun 1=rdac,1048576 --lun 2=qsan,1048576 \
+	--lun 3=lio,1048576 || exit 1
+{ scripted vendor 1 DELL && scripted product 1 MD36xxi && scripted vendor 2 Qsan && scripted vendor 3 LIO-ORG; } >/dev/null
+start_pathd - <<CONF
+[map]
+verify-interval = 300
+CONF
+check "login creates maps" attach "${scripted_ports[0]}" || exit 1
+states() { ctl path list --json | jq -r "[.paths[] | select(.lun == $1)] | sort_by(.target_port_group) | map(.state) | join(\" \")"; } # LUN
+states_are() { [ "$(states "$1")" = "$2" ]; } # LUN STATES
+map_at() { ctl path list --json | jq -r "first(.paths[] | select(.lun == $1)).map"; } # LUN
+for lun in 0 1 2 3; do
+	check "LUN $lun has two paths" wait_until 20 states_are $lun "up up"
+done
+
+check "map show prints the entry" eval 'ctl map show "$(map_at 1)" | grep -qE "quirks:? +rdac"'
+equals "an unknown array has no entry" "$(map_field "$(map_at 0)" quirks)" null
+check "RDAC mode: the status recommends ALUA" wait_until 20 has_problem alua-required MD36xxi
+equals "only that map is reported" "$(problem_count alua-required)" 1
+check "RDAC mode: doctor recommends ALUA" eval 'ctl doctor | grep -q "to ALUA"'
+
+for lun in 0 3; do
+	scripted fault $lun 88 -1 02 2 04 0c >/dev/null
+done
+no_path_is_up() { [[ $(states "$1") != *up* ]]; } # LUN
+check "LIO: the path check detects that reads fail" wait_until 20 no_path_is_up 3
+equals "other arrays are checked without a read" "$(states 0)" "up up"
+for lun in 0 3; do
+	scripted heal $lun >/dev/null
+done
+check "LIO: the paths recover" wait_until 20 states_are 3 "up up"
+
+# Both groups are active/optimized, and the second has the preferred bit.
+scripted set alua '{"1": 0, "2": 128}' >/dev/null
+scripted reset >/dev/null
+groups() { ctl path list --json | jq -r "[.paths[] | select(.lun == $1 and .alua and .usable)] | sort_by(.target_port_group) | map(.group) | join(\" \")"; } # LUN
+groups_are() { [ "$(groups "$1")" = "$2" ]; } # LUN GROUPS
+check "QSAN: the preferred port has a separate path group" wait_until 20 groups_are 2 "1 0"
+check "other arrays use both ports" wait_until 20 groups_are 0 "0 0"
+check "with ALUA, the status has no such problem" wait_until 20 eval '[ "$(problem_count alua-required)" = 0 ]'
