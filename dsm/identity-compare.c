@@ -230,6 +230,30 @@ static bool has_equal(const struct dsm_identity *a, const struct dsm_designator 
 }
 
 /*
+ * Whether @b has all designators of @a, except the weak ones. A short T10 vendor ID must match too,
+ * because tgt reports a configured ID of up to 8 characters in that form.
+ */
+static bool keeps_designators(const struct dsm_identity *a, const struct dsm_identity *b)
+{
+	for (size_t i = 0; i < a->count; i++) {
+		const struct dsm_designator *x = &a->designators[i];
+
+		if ((dsm_designator_strong(a, x) || x->type == DSM_DESIGNATOR_T10) &&
+		    !has_equal(a, x, b))
+			return false;
+	}
+	return true;
+}
+
+bool dsm_identity_weak_change(const struct dsm_identity *before, const struct dsm_identity *after)
+{
+	return dsm_identity_compare(before, after, true, NULL) == DSM_IDENTITY_REFUSED &&
+	       dsm_identity_is_stable(before) && strcmp(before->wwid, after->wwid) == 0 &&
+	       strcmp(before->serial, after->serial) == 0 && keeps_designators(before, after) &&
+	       keeps_designators(after, before);
+}
+
+/*
  * Return the designator of @b to show next to @x of @a, or NULL if @x does not conflict with @b.
  * Among several of the same type, prefer one that @a lacks.
  */

@@ -188,6 +188,48 @@ bool dsm_designator_worldwide(const struct dsm_identity *identity,
 	}
 }
 
+/* ---- stability ---- */
+
+/* Whether @field consists of @prefix, @digits hexadecimal digits, and padding. */
+static bool is_numbered(const uint8_t *field, size_t length, const char *prefix, size_t digits)
+{
+	const size_t start = strlen(prefix);
+	const size_t end = start + digits;
+	uint8_t unused[DIGITS_MAX];
+
+	return length >= end && memcmp(field, prefix, start) == 0 &&
+	       read_digits(field + start, digits, unused) == digits &&
+	       (length == end || field[end] == '\0' || field[end] == ' ');
+}
+
+/*
+ * tgt 1.0.85 reports "IET", the target number and the LUN. istgt 0.4 reports the vendor, the
+ * product, and 10000000 plus the number of the logical unit.
+ */
+static bool is_default_t10(const uint8_t *bytes, size_t length)
+{
+	const size_t serial = 8 + 16;
+
+	return is_numbered(bytes, length, "IET     ", 8) ||
+	       (length > serial && is_numbered(bytes + serial, length - serial, "1000", 4));
+}
+
+bool dsm_identity_is_stable(const struct dsm_identity *identity)
+{
+	bool has_t10 = false;
+
+	for (size_t i = 0; i < identity->count; i++) {
+		const struct dsm_designator *designator = &identity->designators[i];
+
+		if (designator->type != DSM_DESIGNATOR_T10)
+			continue;
+		if (is_default_t10(dsm_designator_bytes(identity, designator), designator->length))
+			return identity->worldwide;
+		has_t10 |= designator->length > 8;
+	}
+	return identity->worldwide || (has_t10 && identity->weakness == DSM_IDENTITY_STRONG);
+}
+
 /* ---- page decoding ---- */
 
 static void add(struct dsm_identity *identity, const uint8_t *header)

@@ -56,7 +56,8 @@ uint32_t dsm_lun_compare(const struct dsm_lun *before, const struct dsm_lun *aft
 	uint32_t changes = compare_geometry(&before->geometry, &after->geometry);
 
 	if (dsm_identity_compare(&before->identity, &after->identity, true, NULL) !=
-	    DSM_IDENTITY_SAME)
+		    DSM_IDENTITY_SAME &&
+	    !dsm_identity_weak_change(&before->identity, &after->identity))
 		changes |= DSM_LUN_IDENTITY;
 	if (strcmp(a->vendor, b->vendor) != 0 || strcmp(a->product, b->product) != 0)
 		changes |= DSM_LUN_PRODUCT;

@@ -109,6 +109,23 @@ enum dsm_identity_match dsm_identity_compare(const struct dsm_identity *a,
  */
 bool dsm_identity_worldwide_equal(const struct dsm_identity *a, const struct dsm_identity *b);
 
+/**
+ * dsm_identity_is_stable - check whether the identifiers belong to a volume, not to its position.
+ *
+ * That is true of a globally unique WWID, and of a strong identity with a T10 vendor ID, except for
+ * the defaults of tgt and istgt. Those are derived from target and LUN numbers, so the next volume
+ * with the same numbers gets the same identifiers.
+ */
+bool dsm_identity_is_stable(const struct dsm_identity *identity);
+
+/**
+ * dsm_identity_weak_change - check whether a stable identity has changed only in weak designators.
+ *
+ * These are NAA 3 and vendor specific designators. Returns false if nothing has changed. The
+ * caller must ensure that both identities were read from the same target and LUN.
+ */
+bool dsm_identity_weak_change(const struct dsm_identity *before, const struct dsm_identity *after);
+
 /** Return a static description such as "its only designator is vendor specific"; never NULL. */
 const char *dsm_identity_weakness_text(enum dsm_identity_weakness weakness);
 

@@ -82,7 +82,7 @@ struct dsm_lun {
 	bool read_only; /* write protected: MODE SENSE header, WP bit */
 };
 
-/** Differences between two probes of a LUN, as bits. */
+/** Differences between two probes of a LUN, as bits. See also dsm_identity_weak_change(). */
 enum dsm_lun_change {
 	DSM_LUN_IDENTITY = 1 << 0,   /* different LUN, or undecidable: never reinstate */
 	DSM_LUN_BLOCK_SIZE = 1 << 1, /* treated like a different LUN */

@@ -51,8 +51,36 @@ static void read_setting(struct path *path)
 	path->setting.weight = stored->weight;
 }
 
+void map_set_identity(struct map *map, const struct dsm_identity *identity)
+{
+	struct lun_index_keys *keys = NULL;
+
+	/* If memory runs out, the old keys still find the map by the designators that remain. */
+	if (lun_index_put(&map->manager->maps->by_lun, &keys, identity, map)) {
+		lun_index_remove(&map->manager->maps->by_lun, &map->links.keys);
+		map->links.keys = keys;
+	}
+	map->lun.identity = *identity;
+}
+
+bool map_update_identity(struct map *map, const struct path *path)
+{
+	const struct dsm_identity *identity = &path->dsm.lun.identity;
+	char why[FAULT_TEXT_MAX];
+
+	if (!path->dsm.verified || !dsm_identity_weak_change(&map->lun.identity, identity))
+		return false;
+	dsm_identity_describe_refusal(&map->lun.identity, identity, DSM_IDENTITY_REASON_DESIGNATOR,
+				      why, sizeof(why));
+	map_event(map, EVENT_LUN_IDENTITY_ACCEPTED, MANAGER_EVENT_NOTICE,
+		  "accepted the change of a weak designator: %s", why);
+	map_set_identity(map, identity);
+	return true;
+}
+
 static void join(struct map *map, struct path *path)
 {
+	map_update_identity(map, path);
 	path->map = map;
 	if (path->membership == PATH_UNPLACED) /* replace the reason why it was in no map */
 		path_note(path, "added to its map");
@@ -233,6 +261,17 @@ static const char *refusal_hint(int code)
 	}
 }
 
+static enum dsm_join compare_with_map(const struct map *map, const struct path *path,
+				      struct fault *fault)
+{
+	struct dsm_lun lun = map->lun;
+
+	if (map_follows_identity(map, path))
+		lun.identity = path->dsm.lun.identity;
+	return compare(&lun, path, map_is_on_array(map, path->nexus), map->config->allow_weak_id,
+		       fault);
+}
+
 /** The maps whose identity matches that of a path. */
 struct map_match {
 	struct map *map;       /* the map that the path belongs to, or NULL */
@@ -256,8 +295,7 @@ static void find_map(struct path *path, struct map_match *out)
 	while ((map = lun_index_next(&walk))) {
 		struct fault fault = { 0 };
 
-		switch (compare(&map->lun, path, map_is_on_array(map, path->nexus),
-				map->config->allow_weak_id, &fault)) {
+		switch (compare_with_map(map, path, &fault)) {
 		case DSM_JOIN_OTHER:
 			break;
 		case DSM_JOIN_DUPLICATE_WWID:
@@ -474,11 +512,12 @@ void map_evict_path(struct path *path)
 	list_append(&path->nexus->skipped, &path->skipped);
 }
 
-void map_recheck_path_auth(struct path *path)
+void map_recheck_path(struct path *path)
 {
 	const struct map *map = path->map;
 
-	if (map && map_record_check_auth(map->record, map, map->config, path, NULL) < 0)
+	if (map && (map_record_check_auth(map->record, map, map->config, path, NULL) < 0 ||
+		    map_may_confuse_clone(map, path)))
 		leave_map(path);
 }
 

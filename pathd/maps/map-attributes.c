@@ -301,6 +301,8 @@ void map_attributes_on_probe(struct path *path, bool changed, bool was_verified)
 	struct map *map = path->map;
 
 	map->lun.product = path->dsm.lun.product;
+	if (map_update_identity(map, path))
+		map_place_again(map->manager);
 	if (map->lun.geometry.capacity_blocks == 0)
 		map->lun.geometry = path->dsm.lun.geometry;
 	map_touch(map);

@@ -87,9 +87,46 @@ bool map_knows_lun(const struct map *map, const struct path *path)
 
 	if (is_in_use(map, path->nexus, path->lun))
 		return true;
-	/* A locally assigned WWID may have been reused for another volume. */
-	return stored && stored->lun == path->lun && map->lun.identity.worldwide &&
-	       map->members.count > 0;
+	/* Any other identity may have been reused for another volume. */
+	if (!stored || !dsm_identity_is_stable(&map->lun.identity))
+		return false;
+	/* No other path has the map's size, so a smaller LUN would cut off the end of its data. */
+	if (map->members.count == 0)
+		return path->dsm.lun.geometry.capacity_blocks > map->lun.geometry.capacity_blocks;
+	return stored->lun == path->lun;
+}
+
+bool map_has_verified_path(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->dsm.verified)
+			return true;
+	return false;
+}
+
+bool map_record_has_location(const struct map_record *record, const struct path *path)
+{
+	const struct store_map_lun *stored = find_stored(record, path->nexus);
+
+	return stored && stored->lun == path->lun;
+}
+
+bool map_may_confuse_clone(const struct map *map, const struct path *path)
+{
+	const struct store_map_lun *stored = find_stored(map->record, path->nexus);
+
+	return stored && stored->duplicated &&
+	       dsm_identity_weak_change(&map->lun.identity, &path->dsm.lun.identity);
+}
+
+/* If a verified path still reports the old designator, the two paths may reach different LUNs. */
+bool map_follows_identity(const struct map *map, const struct path *path)
+{
+	return dsm_identity_weak_change(&map->lun.identity, &path->dsm.lun.identity) &&
+	       map_record_has_location(map->record, path) && !map_may_confuse_clone(map, path) &&
+	       !map_has_verified_path(map);
 }
 
 /* ---- choosing ---- */

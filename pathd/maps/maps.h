@@ -421,10 +421,17 @@ bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun);
  * map.
  */
 void map_place_path(struct path *path);
+/** Replaces the identifiers with which paths are compared. The map keeps its WWID. */
+void map_set_identity(struct map *map, const struct dsm_identity *identity);
+/** Adopts a changed weak designator of @path, a member or new member. Returns whether it did. */
+bool map_update_identity(struct map *map, const struct path *path);
 /** Clears the duplicate-WWID warnings of other maps that refer to @map. Call when @map is freed. */
 void map_clear_duplicate_warnings(const struct map *map);
-/** Removes @path from its map if its session has logged in again with weaker authentication. */
-void map_recheck_path_auth(struct path *path);
+/**
+ * Removes @path from its map if its session has logged in again with weaker authentication, or if
+ * it may now reach a clone.
+ */
+void map_recheck_path(struct path *path);
 /** Removes all paths from a map whose LUN is now excluded, and places them again. */
 void map_release_paths(struct map *map);
 void map_place_again(struct manager *manager);
@@ -454,6 +461,14 @@ enum lun_choice map_choose_lun(struct map *map, const struct config_map *config,
 void map_store_luns(struct map *map);
 /** Returns whether the target and LUN of @path show that it leads to the map's logical unit. */
 bool map_knows_lun(const struct map *map, const struct path *path);
+/** Returns whether a path of @map has confirmed the LUN's identity on its current connection. */
+bool map_has_verified_path(const struct map *map);
+/** Returns whether the target and LUN number of @path are stored for the map. */
+bool map_record_has_location(const struct map_record *record, const struct path *path);
+/** Returns whether a weak designator of @path has changed on a target that has presented a clone. */
+bool map_may_confuse_clone(const struct map *map, const struct path *path);
+/** Returns whether @path, which is in no map, reports the map's LUN with a new weak designator. */
+bool map_follows_identity(const struct map *map, const struct path *path);
 /** Returns whether a skipped path waits for @member, a path in a map, to report its WWID again. */
 bool map_has_unconfirmed_duplicate(const struct path *member);
 /** Places the skipped paths again. Call when a probe or scan has finished. */

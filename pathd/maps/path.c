@@ -367,7 +367,7 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 	compare_identity(path);
 	if ((events & DSM_EVENT_RESV_CHECK) && path->map)
 		map_suspect_keys(path->map);
-	map_recheck_path_auth(path);
+	map_recheck_path(path);
 	if (!path->map && !lun_may_keep_path(path)) {
 		path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
 		return;

@@ -464,6 +464,53 @@ static void captured_pages_give_expected_wwids(void **state)
 		assert_int_equal(identity.count, targets[i].count);
 		assert_string_equal(identity.serial, targets[i].serial);
 		assert_string_equal(identity.wwid, targets[i].wwid);
+		assert_int_equal(dsm_identity_is_stable(&identity),
+				 targets[i].page_83 == lio_vpd_83);
+	}
+}
+
+#define UNREGISTERED "\x01\x03\0\x10\x60\0\0\0\0\0\0\0\0\0\0\0\0\0\x0e\x01"
+#define SHORT_ID(text) T10(text "\0\0\0\0", "\x0c")
+#define ISTGT_ID(serial) T10("ACME    Super Disk      " serial "    ", "\x24")
+
+static void only_weak_designators_of_a_stable_identity_may_change(void **state)
+{
+#define CHANGE(kept)                     \
+	{ PAGE(kept NAA_3("\x01")) },    \
+	{                                \
+		PAGE(kept NAA_3("\x02")) \
+	}
+	static const struct {
+		struct page before, after;
+		const char *serial; /* afterwards; before, it is "one" */
+		bool accepted;
+	} changes[] = {
+		{ CHANGE(NAA_5), "one", true },
+		{ CHANGE(NAA_5), "two", false },
+		{ CHANGE(NAA_5), NULL, false },
+		{ CHANGE(SHORT_ID("volume-1") UNREGISTERED), "one", true },
+		{ CHANGE(T10("IET     00010001", "\x10") UNREGISTERED), "one", false },
+		{ CHANGE(ISTGT_ID("VOLUME01")), "one", true },
+		{ CHANGE(ISTGT_ID("10000002")), "one", false },
+		{ CHANGE(UNREGISTERED), "one", false },
+		{ CHANGE(VENDOR), "one", false },
+		{ CHANGE(UUID), "one", false }, /* the NAA 3 is the WWID */
+		{ { PAGE(NAA_5 NAA_6("\x01")) }, { PAGE(NAA_5 NAA_6("\x02")) }, "one", false },
+		{ { PAGE(NAA_5 EUI_8 NAA_3("\x01")) }, { PAGE(NAA_5 NAA_3("\x02")) }, "one", false },
+		{ { PAGE(SHORT_ID("volume-1") UNREGISTERED) },
+		  { PAGE(SHORT_ID("volune-1") UNREGISTERED) },
+		  "one",
+		  false },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(changes); i++) {
+		struct dsm_identity before, after;
+
+		decode(&changes[i].before, "one", &before);
+		decode(&changes[i].after, changes[i].serial, &after);
+		if (dsm_identity_weak_change(&before, &after) != changes[i].accepted ||
+		    dsm_identity_weak_change(&after, &before) != changes[i].accepted)
+			fail_msg("wrong result for change %zu", i);
 	}
 }
 
@@ -563,7 +610,7 @@ static void refusal_shows_the_values_that_differ(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(pairs) + 4] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(pairs) + 5] = { 0 };
 	size_t count = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
@@ -575,6 +622,8 @@ int main(void)
 						      .test_func = check_pair,
 						      .initial_state = (void *)&pairs[i] };
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(captured_pages_give_expected_wwids);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(
+		only_weak_designators_of_a_stable_identity_may_change);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(too_many_designators_set_incomplete);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(replaced_or_missing_lun_is_detected);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(refusal_shows_the_values_that_differ);

@@ -127,10 +127,22 @@ static size_t report_groups(const struct fixture *fixture, uint8_t *data)
 	return length;
 }
 
+static size_t add_designator(uint8_t *data, size_t at, uint8_t type, const void *value,
+			     size_t length)
+{
+	data[at] = type == 1 ? 2 : 1; /* a T10 vendor ID is ASCII */
+	data[at + 1] = type;
+	data[at + 3] = (uint8_t)length;
+	memcpy(data + at + 4, value, length);
+	put_be16(data + 2, (uint16_t)(at + length));
+	return at + 4 + length;
+}
+
 static size_t inquiry(const struct fixture *fixture, const struct fixture_lun *lun,
 		      const struct plane_command *command, uint8_t *data)
 {
 	const uint8_t *cdb = command->cdb;
+	size_t length = 24;
 
 	if (!(cdb[1] & 1)) {
 		data[0] = lun->device_type;
@@ -157,6 +169,8 @@ static size_t inquiry(const struct fixture *fixture, const struct fixture_lun *l
 		put_be16(data + 2, 8);
 		memcpy(data + 4, "SERIAL00", 8);
 		data[11] = (uint8_t)('0' + lun->naa);
+		if (lun->serial)
+			data[4] = (uint8_t)lun->serial;
 		return 12;
 	}
 	put_be16(data + 2, 20);
@@ -165,7 +179,12 @@ static size_t inquiry(const struct fixture *fixture, const struct fixture_lun *l
 	data[7] = 16;
 	put_be32(data + 8, lun->unregistered ? 0x60000000 : 0x60253850);
 	data[23] = lun->naa;
-	return fixture->alua ? add_port(data, 24, command->session_id) : 24;
+	if (lun->local_naa)
+		length = add_designator(data, length, 3, (uint8_t[8]){ 0x30, [7] = lun->local_naa },
+					8);
+	if (lun->t10)
+		length = add_designator(data, length, 1, lun->t10, strlen(lun->t10));
+	return fixture->alua ? add_port(data, length, command->session_id) : length;
 }
 
 static size_t capacity(const struct fixture_lun *lun, const struct fixture_view *view,

@@ -69,6 +69,9 @@ struct fixture_lun {
 	uint8_t naa;       /* last byte of its NAA designator */
 	bool unregistered; /* the NAA has no IEEE OUI, so it is not globally unique */
 	bool nameless;     /* has no VPD pages: no NAA and no serial number */
+	uint8_t local_naa; /* last byte of an additional NAA 3 designator; 0: none */
+	const char *t10;   /* an additional T10 vendor ID; NULL: none */
+	char serial;       /* replaces the first character of its serial number; 0: nothing */
 	uint64_t blocks;
 	uint8_t device_type;
 	const char *vendor;  /* 8 characters; NULL: EXAMPLE */

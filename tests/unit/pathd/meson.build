@@ -172,6 +172,7 @@ foreach name : [
   'manager-crash',
   'manager-revalidation',
   'manager-duplicates',
+  'manager-lun-changes',
   'manager-drain',
   'manager-ipsec',
   'manager-find-multipaths',

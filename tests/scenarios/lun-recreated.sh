@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# tgt restarts with other target numbers, and recreates a LUN with a larger size, while a client is writing.
+set -u
+. "$(dirname "$0")/lib.sh" "$1"
+needs tgtd tgtadm fio jq
+
+add_target() { tgt_closed "$1" "$2" && tgt_lun "$1" 1 "$3" "" "${4:-}" && tgt_open "$1"; } # TID IQN FILE [SERIAL]
+# pathd must not see the LUN before its serial number is set.
+recreate_lun() { # TID SERIAL
+	local status
+	kill -STOP "$pathd_pid"
+	tgt_lun "$1" 1 "$work/disk" "" "$2"
+	status=$?
+	kill -CONT "$pathd_pid"
+	return $status
+}
+has_no_paths() { [ "$(ctl path list --json | jq '.paths | length')" = 0 ]; }
+
+truncate -s 128M "$work/disk" "$work/other"
+start_tgtd 2 && add_target 1 "$iqn" "$work/disk" volume-1 || exit 1
+start_pathd - <<CONF
+[map]
+no-path = queue
+marginal-failures = 0
+CONF
+check "login creates a map" attach "${tgt_ports[@]}"
+start_traffic 600 || exit 1
+
+end_spawned "$tgtd_pid" KILL
+check "renumbered: the paths fail" wait_until 30 has_usable "$map" 0
+start_tgtd 2 restart && add_target 1 "$iqn-archive" "$work/other" && add_target 2 "$iqn" "$work/disk" volume-1 || exit 1
+check "renumbered: both paths return" wait_until 30 has_usable "$map" 2
+equals "renumbered: one event reports the new designator" "$(event_count lun-identity-accepted)" 1
+check "renumbered: I/O continues" io_completes
+
+tgt_delete_lun 2 1 || exit 1
+check "grown: the paths are removed" wait_until 30 has_no_paths
+truncate -s 192M "$work/disk"
+recreate_lun 2 volume-1 || exit 1
+check "grown: both paths return" wait_until 60 has_usable "$map" 2
+equals "grown: the map has the new size" "$(map_field "$map" size_bytes)" $((192 << 20))
+check "grown: I/O continues" io_completes
+
+stop_traffic "no I/O error"
+intact check "the other target's LUN has received no writes" cmp -n $((128 << 20)) "$work/other" /dev/zero

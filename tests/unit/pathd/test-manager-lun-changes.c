@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* A LUN that returns with another size or other identifiers while its map is in use. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "manager-fixture-planes.h"
+
+#define FULL 2048 /* blocks of the fixture's LUN */
+#define TGT_DEFAULT "IET     00010001"
+
+static void log_in_and_open(struct fixture *fixture)
+{
+	fixture->portals_listed = 2;
+	fixture_log_in(fixture, &persistent);
+	fixture_run(fixture, NULL);
+	fixture->kernel.users = 1;
+	fixture->kernel.used_map = fixture_map(fixture, "mpath0")->id;
+	fixture->events->map_clients(fixture->manager, fixture->kernel.used_map, 1);
+}
+
+/* Gives the LUN identifiers like those of tgt: @t10, and no globally unique designator. */
+static void use_t10(struct fixture *fixture, const char *t10)
+{
+	fixture->luns[0].unregistered = true;
+	fixture->luns[0].t10 = t10;
+}
+
+static size_t usable(struct fixture *fixture)
+{
+	return fixture_map(fixture, "mpath0")->path_count;
+}
+
+/* Removes the LUN from the target, and returns its settings. */
+static struct fixture_lun unmap(struct fixture *fixture)
+{
+	const struct fixture_lun lun = fixture->luns[0];
+
+	fixture->luns[0].present = false;
+	rescan(fixture, 0);
+	RUN_UNTIL(fixture, status_of(fixture).paths == 0 && usable(fixture) == 0);
+	return lun;
+}
+
+static void present(struct fixture *fixture, unsigned int number, struct fixture_lun lun)
+{
+	fixture->luns[number] = lun;
+	rescan(fixture, 0);
+	fixture_run(fixture, NULL);
+}
+
+static void present_with_size(struct fixture *fixture, uint64_t blocks)
+{
+	struct fixture_lun lun = unmap(fixture);
+
+	lun.blocks = blocks;
+	present(fixture, 0, lun);
+}
+
+static void assert_used(struct fixture *fixture, uint64_t blocks)
+{
+	RUN_UNTIL(fixture, usable(fixture) == 2);
+	assert_int_equal(fixture_map(fixture, "mpath0")->lun.capacity_blocks, blocks);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(status_of(fixture).maps, 1);
+}
+
+static void assert_refused(struct fixture *fixture)
+{
+	RUN_UNTIL(fixture, refusals_of(fixture).count == 2);
+	fixture_run(fixture, NULL);
+	assert_int_equal(usable(fixture), 0);
+	assert_int_equal(fixture_map(fixture, "mpath0")->lun.capacity_blocks, FULL);
+	assert_int_equal(events_named(fixture, "lun-identity-accepted"), 0);
+}
+
+static void reconnect_all(struct fixture *fixture)
+{
+	take_down(fixture, 1);
+	take_down(fixture, 2);
+	bring_up(fixture, 1);
+	bring_up(fixture, 2);
+}
+
+/* ---- size ---- */
+
+static void larger_lun_with_a_globally_unique_wwid_was_resized(void **state)
+{
+	log_in_and_open(*state);
+	present_with_size(*state, 2 * FULL);
+	assert_used(*state, 2 * FULL);
+}
+
+static void larger_lun_with_a_configured_t10_id_was_resized(void **state)
+{
+	use_t10(*state, "volume-0001");
+	log_in_and_open(*state);
+	present_with_size(*state, 2 * FULL);
+	assert_used(*state, 2 * FULL);
+}
+
+static void larger_lun_with_a_default_identity_is_refused(void **state)
+{
+	use_t10(*state, TGT_DEFAULT);
+	log_in_and_open(*state);
+	present_with_size(*state, 2 * FULL);
+	assert_refused(*state);
+}
+
+static void smaller_lun_is_refused(void **state)
+{
+	log_in_and_open(*state);
+	present_with_size(*state, FULL - 1);
+	assert_refused(*state);
+}
+
+static void larger_clone_is_refused_after_its_original_is_unmapped(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_lun clone = fixture->luns[0];
+
+	log_in_and_open(fixture);
+	clone.blocks = 2 * FULL;
+	present(fixture, 1, clone);
+	rescan(fixture, 0);
+	fixture->luns[0].present = false;
+	rescan(fixture, 0);
+	rescan(fixture, 0);
+	assert_refused(fixture);
+}
+
+/* ---- weak designators ---- */
+
+static void weak_designator_may_change_during_an_outage(void **state)
+{
+	struct fixture *fixture = *state;
+	uint32_t path_id;
+
+	fixture->luns[0].local_naa = 1;
+	log_in_and_open(fixture);
+	path_id = fixture_map_path(fixture_map(fixture, NULL), 1)->path_id;
+	fixture->luns[0].local_naa = 2;
+	reconnect_all(fixture);
+	assert_used(fixture, FULL);
+	/* A new path could not confirm the write drain of the old one. */
+	assert_int_equal(fixture_map_path(fixture_map(fixture, NULL), 1)->path_id, path_id);
+	assert_int_equal(events_named(fixture, "lun-identity-accepted"), 1);
+}
+
+static void weak_designator_may_change_while_the_lun_is_unmapped(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_lun lun;
+
+	fixture->luns[0].local_naa = 1;
+	log_in_and_open(fixture);
+	lun = unmap(fixture);
+	lun.local_naa = 2;
+	present(fixture, 0, lun);
+	assert_used(fixture, FULL);
+	assert_int_equal(events_named(fixture, "lun-identity-accepted"), 1);
+}
+
+static void weak_designator_of_a_default_identity_must_not_change(void **state)
+{
+	struct fixture *fixture = *state;
+
+	use_t10(fixture, TGT_DEFAULT);
+	fixture->luns[0].local_naa = 1;
+	log_in_and_open(fixture);
+	fixture->luns[0].local_naa = 2;
+	reconnect_all(fixture);
+	assert_refused(fixture);
+}
+
+static void weak_designator_must_not_change_with_the_lun_number(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_lun lun;
+
+	fixture->luns[0].local_naa = 1;
+	log_in_and_open(fixture);
+	lun = unmap(fixture);
+	lun.local_naa = 2;
+	present(fixture, 1, lun);
+	assert_refused(fixture);
+}
+
+static void weak_designator_must_not_change_with_the_target(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_lun lun;
+
+	fixture->luns[0].local_naa = 1;
+	log_in_and_open(fixture);
+	lun = unmap(fixture);
+	take_down(fixture, 1);
+	take_down(fixture, 2);
+	lun.local_naa = 2;
+	fixture->luns[0] = lun;
+	log_in(fixture, ALPHA, 2, NULL);
+	log_in(fixture, BETA, 3, NULL);
+	assert_refused(fixture);
+}
+
+static void weak_designator_must_not_change_after_a_clone_was_seen(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->luns[0].local_naa = 1;
+	log_in_and_open(fixture);
+	present(fixture, 1, fixture->luns[0]);
+	rescan(fixture, 0);
+	fixture->luns[1].present = false;
+	fixture->luns[0].local_naa = 2;
+	reconnect_all(fixture);
+	assert_refused(fixture);
+}
+
+static void new_path_must_agree_with_a_working_path(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->luns[0].local_naa = 1;
+	fixture->views[2].hidden_luns = 1;
+	log_in_and_open(fixture);
+	fixture->luns[0].local_naa = 2;
+	fixture->views[2].hidden_luns = 0;
+	rescan(fixture, 2);
+	assert_int_equal(refusals_of(fixture).count, 1);
+	assert_null(fixture_map_path(fixture_map(fixture, NULL), 2));
+	rescan(fixture, 1);
+	assert_used(fixture, FULL);
+}
+
+static void changed_serial_number_is_refused(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_and_open(fixture);
+	fixture->luns[0].serial = 'X';
+	reconnect_all(fixture);
+	assert_refused(fixture);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		BOTH_PLANES(larger_lun_with_a_globally_unique_wwid_was_resized),
+		BOTH_PLANES(larger_lun_with_a_configured_t10_id_was_resized),
+		BOTH_PLANES(larger_lun_with_a_default_identity_is_refused),
+		BOTH_PLANES(smaller_lun_is_refused),
+		BOTH_PLANES(larger_clone_is_refused_after_its_original_is_unmapped),
+		BOTH_PLANES(weak_designator_may_change_during_an_outage),
+		BOTH_PLANES(weak_designator_may_change_while_the_lun_is_unmapped),
+		BOTH_PLANES(weak_designator_of_a_default_identity_must_not_change),
+		BOTH_PLANES(weak_designator_must_not_change_with_the_lun_number),
+		BOTH_PLANES(weak_designator_must_not_change_with_the_target),
+		BOTH_PLANES(weak_designator_must_not_change_after_a_clone_was_seen),
+		BOTH_PLANES(new_path_must_agree_with_a_working_path),
+		BOTH_PLANES(changed_serial_number_is_refused),
+	};
+
+	return cmocka_run_group_tests_name("manager LUN changes", tests, NULL, NULL);
+}
