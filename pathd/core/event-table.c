@@ -124,10 +124,15 @@ static const struct event_row rows[] = {
 	  "Another initiator holds a reservation on the LUN. Usually a cluster is using the "
 	  "LUN, or a former cluster has left its reservation behind. `pathctl pr keys "
 	  "@PATHD_OBJECT@` lists the registered keys." },
+	{ EVENT_LUN_WRITE_PROTECTED, NULL, NULL, "lun-write-protected",
+	  "c3a8e1f46b2d4d7f9e05b71a84d2c690", "The LUN of map @PATHD_OBJECT@ is write-protected",
+	  "The array has write-protected the LUN on all active paths, so writes fail. pathd "
+	  "makes the map writable again when the array removes the protection." },
 	{ EVENT_LUN_WRITABLE, NULL, NULL, "lun-writable", "bfe9c83cd72146b1ac62b5efd3fb7769",
 	  "The LUN of map @PATHD_OBJECT@ accepts writes again",
-	  "The out-of-space condition or reservation conflict has cleared. Check applications "
-	  "that got I/O errors in the meantime: a file system may have become read-only." },
+	  "The out-of-space condition, reservation conflict or write protection has cleared. "
+	  "Check applications that got I/O errors in the meantime: a file system may have "
+	  "become read-only." },
 	{ EVENT_LUN_WWID_CHANGED, NULL, NULL, "lun-wwid-changed",
 	  "fb34f55f2f24462799119f321a3b09ce", "The WWID of path @PATHD_OBJECT@ has changed",
 	  "The array has assigned the LUN to a different logical unit. pathd removes the path "

@@ -8,7 +8,10 @@
 #include <inttypes.h>
 
 #include "base/array.h"
-#include "maps.h"
+#include "pathd/scsi-vpd.h"
+#include "task.h"
+
+#define MODE_BYTES 192
 
 static uint64_t blocks_of(const struct path *path)
 {
@@ -147,6 +150,18 @@ static bool choose_read_only(const struct map *map)
 	return failed_writable ? map->lun.read_only : read_only;
 }
 
+/* This is not a condition, because many LUNs are meant to be read-only. */
+static void set_read_only(struct map *map, bool read_only)
+{
+	if (map->published && read_only && !map->lun.read_only)
+		map_event(map, EVENT_LUN_WRITE_PROTECTED, MANAGER_EVENT_WARNING,
+			  "the LUN is write-protected, so the map is now read-only");
+	if (map->published && !read_only && map->lun.read_only)
+		map_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
+			  "the LUN is no longer write-protected");
+	map->lun.read_only = read_only;
+}
+
 /* ---- limits ---- */
 
 static void combine_limits(struct map *map)
@@ -217,7 +232,7 @@ void map_update_attributes(struct map *map)
 
 	if (blocks != map->lun.geometry.capacity_blocks)
 		resize(map, blocks);
-	map->lun.read_only = choose_read_only(map);
+	set_read_only(map, choose_read_only(map));
 	update_mismatches(map);
 	combine_limits(map);
 	list_for_each(path, &map->paths, in_map) {
@@ -227,6 +242,121 @@ void map_update_attributes(struct map *map)
 		    !dsm_path_probe_pending(&path->dsm))
 			request_probe(path);
 	}
+}
+
+/* ---- polling: many targets raise no unit attention for these changes ---- */
+
+/* Each command that is rejected is followed by its fallback, as in a probe. */
+enum poll_step { POLL_CAPACITY_16, POLL_CAPACITY_10, POLL_MODE_6, POLL_MODE_10, POLL_DONE };
+
+static void send_poll(struct task *task, uint64_t lun)
+{
+	uint8_t cdb[SCSI_CDB_SIZE];
+	uint32_t bytes = MODE_BYTES;
+	unsigned int length;
+
+	switch (task->rounds) {
+	case POLL_CAPACITY_16:
+		bytes = 32;
+		length = scsi_cdb_read_capacity_16(cdb, bytes);
+		break;
+	case POLL_CAPACITY_10:
+		bytes = 8;
+		length = scsi_cdb_read_capacity_10(cdb);
+		break;
+	case POLL_MODE_6:
+		length = scsi_cdb_mode_sense_6(cdb, 0x08, MODE_BYTES); /* the Caching page */
+		break;
+	default:
+		length = scsi_cdb_mode_sense_10(cdb, 0x3f, MODE_BYTES); /* all pages */
+		break;
+	}
+	task_execute(task, lun, cdb, (uint8_t)length, bytes, task_timeout_ms(task));
+}
+
+/* Returns 1 if the response differs from the path's last probe, 0 if not, or a negative errno. */
+static int compare_poll(const struct task *task, size_t length, const struct path *path)
+{
+	const uint8_t *data = task->buffer->data;
+	struct dsm_lun lun = path->dsm.lun;
+	struct scsi_mode mode = { .write_protected = lun.read_only };
+	const int code = task->rounds == POLL_CAPACITY_16
+				 ? scsi_capacity_16_decode(data, length, &lun.geometry, &lun.limits)
+			 : task->rounds == POLL_CAPACITY_10
+				 ? scsi_capacity_10_decode(data, length, &lun.geometry)
+			 : task->rounds == POLL_MODE_6 ? scsi_mode_6_decode(data, length, &mode)
+						       : scsi_mode_10_decode(data, length, &mode);
+
+	if (code < 0)
+		return code;
+	return lun.geometry.capacity_blocks != blocks_of(path) ||
+	       mode.write_protected != lun.read_only;
+}
+
+/* Returns the next step. An error never fails the path: that is left to the path check. */
+static enum poll_step evaluate_poll(const struct task *task, const struct plane_result *result,
+				    struct path *path)
+{
+	const struct dsm_rule *rule;
+	struct dsm_outcome outcome;
+	int changed;
+
+	task_read_outcome(result, &outcome);
+	if (outcome.transport != DSM_TRANSPORT_DELIVERED)
+		return POLL_DONE;
+	if (outcome.status != SCSI_GOOD) {
+		rule = dsm_classify(&outcome);
+		if (rule->events & DSM_EVENT_ATTENTION) /* the target reports it only once */
+			path_on_rule(path, task->number, rule, false);
+		return outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST ? task->rounds + 1 : POLL_DONE;
+	}
+	changed = compare_poll(task, result->transferred, path);
+	if (changed < 0)
+		return task->rounds + 1;
+	if (changed)
+		request_probe(path);
+	return changed || task->rounds >= POLL_MODE_6 ? POLL_DONE : POLL_MODE_6;
+}
+
+/* The task has no owner, so the session and the path may be gone. */
+static void on_poll(struct task *task, const struct plane_result *result)
+{
+	const uint64_t lun = task->command.lun;
+	struct nexus *nexus = nexus_by_id(task->manager, task->command.session_id);
+	struct path *path = nexus && nexus->number == task->number ? path_at(nexus, lun) : NULL;
+
+	task->rounds = path && path->map ? evaluate_poll(task, result, path) : POLL_DONE;
+	if (task->rounds == POLL_DONE)
+		task_free(task);
+	else
+		send_poll(task, lun);
+}
+
+static const struct task_ops poll_ops = { .data_bytes = MODE_BYTES, .step = on_poll };
+
+/* Polls one path of the map in each verify-interval: the one that was read longest ago. */
+static void poll_if_due(struct map *map)
+{
+	const uint32_t interval_ms = map->config->verify_interval_ms;
+	const uint64_t now_ms = manager_now_ms(map->manager);
+	struct path *path, *oldest = NULL;
+	struct task *task;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (!is_authoritative(path) || path->attributes.mismatch != PATH_MISMATCH_NONE ||
+		    !path_allows(path, PATH_HOLDS_COMMAND))
+			continue;
+		/* The margin keeps a check that completes early from skipping an interval. */
+		if (now_ms - path->attributes.read_ms < interval_ms - interval_ms / 8)
+			return;
+		if (!oldest || path->attributes.read_ms < oldest->attributes.read_ms)
+			oldest = path;
+	}
+	task = oldest && interval_ms > 0 ? task_new(oldest->nexus, &poll_ops) : NULL;
+	if (!task)
+		return;
+	oldest->attributes.read_ms = now_ms;
+	send_poll(task, oldest->lun);
 }
 
 /* ---- probe results ---- */
@@ -291,6 +421,7 @@ void map_attributes_on_join(struct path *path)
 		map->lun.geometry = path->dsm.lun.geometry;
 	if (!map->published && !map->inherited)
 		inherit_attributes(map);
+	path->attributes.read_ms = manager_now_ms(map->manager);
 	path->attributes.restores_size = blocks_of(path) > map->lun.geometry.capacity_blocks;
 	if (is_authoritative(path) && differs_from_map(path))
 		probe_other_paths(map, path);
@@ -300,6 +431,7 @@ void map_attributes_on_probe(struct path *path, bool changed, bool was_verified)
 {
 	struct map *map = path->map;
 
+	path->attributes.read_ms = manager_now_ms(map->manager);
 	map->lun.product = path->dsm.lun.product;
 	if (map_update_identity(map, path))
 		map_place_again(map->manager);
@@ -318,4 +450,6 @@ void map_attributes_on_check(struct path *path)
 {
 	if (path->attributes.mismatch != PATH_MISMATCH_NONE && is_active(path))
 		request_probe(path);
+	else if (path->map && is_active(path))
+		poll_if_due(path->map);
 }

@@ -252,6 +252,7 @@ struct path_attributes {
 	enum path_probe_source source;
 	enum path_mismatch mismatch;
 	bool restores_size; /* the map took a smaller size without this path, which can overrule it */
+	uint64_t read_ms;   /* when its size and write protection were last probed or polled */
 };
 
 /** Measurements of a path. Except for ->check, only the files of slow-paths.h change them. */

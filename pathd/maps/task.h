@@ -71,7 +71,10 @@ struct task {
 	uint64_t wwid_check_seq; /* likewise, manager->maps->wwid_check_seq */
 	sd_event_source *timer;  /* created on first use */
 	struct dsm_attempts attempts;
-	/* for a check: repetitions due to further LUN changes; for a report: paths already tried */
+	/*
+	 * for a check: repetitions due to further LUN changes; for a report: paths already tried;
+	 * for a poll of the attributes: its step
+	 */
 	unsigned int rounds;
 	struct check_commands *check_commands; /* for a check: its commands */
 	struct list in_check_queue; /* for a check: in a check_queue of its nexus, or unlinked */

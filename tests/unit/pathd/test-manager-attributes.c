@@ -336,6 +336,65 @@ static void a_port_is_probed_again_when_it_becomes_active(void **state)
 	assert_int_equal(events_named(fixture, "path-mismatch"), 0);
 }
 
+/* ---- changes without a unit attention ---- */
+
+static void log_in_with_short_interval(struct fixture *fixture)
+{
+	configure(fixture, "[map]\nverify-interval = 2000\n");
+	log_in_twice(fixture);
+}
+
+static void unannounced_growth_is_followed(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_with_short_interval(fixture);
+	fixture->luns[0].blocks = LARGE;
+	RUN_UNTIL(fixture, lun_of(fixture)->capacity_blocks == LARGE);
+	assert_healthy(fixture);
+}
+
+static void unannounced_write_protection_is_followed_and_reported(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_with_short_interval(fixture);
+	fixture->views[1].write_protected = fixture->views[2].write_protected = true;
+	RUN_UNTIL(fixture, lun_of(fixture)->read_only);
+	assert_int_equal(events_named(fixture, "lun-write-protected"), 1);
+	assert_int_equal(events_named(fixture, "lun-writable"), 0);
+	fixture->views[1].write_protected = fixture->views[2].write_protected = false;
+	RUN_UNTIL(fixture, !lun_of(fixture)->read_only);
+	assert_healthy(fixture);
+	assert_int_equal(events_named(fixture, "lun-writable"), 1);
+}
+
+static void every_path_is_polled_eventually(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_with_short_interval(fixture);
+	fixture->views[2].write_protected = true;
+	assert_only_path_2_is_out(fixture);
+}
+
+static void polling_costs_two_commands_per_map_and_interval(void **state)
+{
+	struct fixture *fixture = *state;
+	unsigned int commands, inquiries, lists;
+	uint64_t end_us;
+
+	log_in_with_short_interval(fixture);
+	commands = fixture->commands;
+	inquiries = fixture->inquiries;
+	lists = fixture->lists;
+	end_us = now_us(fixture) + 21000000;
+	RUN_UNTIL(fixture, now_us(fixture) >= end_us);
+	/* A path check consists of TEST UNIT READY and two INQUIRY commands. */
+	commands += (fixture->inquiries - inquiries) / 2 * 3 + fixture->lists - lists;
+	assert_in_range(fixture->commands - commands, 2 * 8, 2 * 12);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -356,6 +415,10 @@ int main(void)
 		BOTH_PLANES(a_standby_port_does_not_affect_the_map),
 		BOTH_PLANES(a_standby_port_does_not_keep_the_map_writable),
 		BOTH_PLANES(a_port_is_probed_again_when_it_becomes_active),
+		BOTH_PLANES(unannounced_growth_is_followed),
+		BOTH_PLANES(unannounced_write_protection_is_followed_and_reported),
+		BOTH_PLANES(every_path_is_polled_eventually),
+		BOTH_PLANES(polling_costs_two_commands_per_map_and_interval),
 	};
 
 	return cmocka_run_group_tests_name("manager attributes", tests, NULL, NULL);
