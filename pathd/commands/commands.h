@@ -220,7 +220,7 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 /**
  * manager_lun_attach - create a LUN's paths on all sessions to its target, and its map.
  * @paths: the number of usable paths required, 1 .. POLICY_PATHS_MAX. With 0, wait for one on each
- *   logged-in session, and accept fewer at the timeout.
+ *   logged-in session that presents the LUN, and accept fewer at the timeout.
  * @timeout_ms: the timeout, 100 .. 600000
  *
  * Completes when the map can be opened. Like a detach, it first waits for earlier detaches of the

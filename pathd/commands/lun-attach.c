@@ -17,6 +17,8 @@
 #include "internal.h"
 
 #define REPROBE_MS 500 /* our limit: probe interval for a LUN that is not present yet */
+/* our limit: after the first path, how long other portals get to start presenting the LUN */
+#define PRESENT_MS 2000
 
 enum attach_stage {
 	ATTACH_WAITING, /* for earlier detaches of the LUN */
@@ -28,15 +30,18 @@ struct lun_attach_op {
 	struct command_wait wait; /* in manager->operations->lun_attaches */
 	struct lun_locations locations;
 	enum attach_stage stage;
-	bool was_detached;     /* it was not attached before, so detach it on failure */
-	uint64_t number;       /* manager->maps->wwid_check_seq: only later WWID checks count */
-	uint32_t paths_wanted; /* 0: one for each logged-in session */
-	uint64_t reprobe_ms;   /* when to probe missing LUNs again */
+	bool was_detached;      /* it was not attached before, so detach it on failure */
+	uint64_t number;        /* manager->maps->wwid_check_seq: only later WWID checks count */
+	uint32_t paths_wanted;  /* 0: one for each logged-in session that presents the LUN */
+	uint64_t reprobe_ms;    /* when to probe missing LUNs again */
+	uint64_t first_path_ms; /* when a path was first in service; 0: never */
+	uint8_t absent[PLANE_SESSIONS_MAX / 8]; /* bitmap of sessions that have not presented it */
 };
 
 struct progress {
 	const struct path *released; /* a path whose LUN is not claimed, or NULL */
 	unsigned int sessions;       /* logged-in sessions */
+	unsigned int absent;         /* those that have reported that they do not have the LUN */
 	unsigned int paths;          /* paths in service, including standby paths */
 	struct map *map;
 	const struct path *path; /* the last path found */
@@ -92,7 +97,37 @@ static bool is_wwid_confirmed(const struct lun_attach_op *attach, struct path *p
 	return false;
 }
 
-static void count_location(const struct lun_attach_op *attach, const struct store_lun *location,
+/*
+ * If the target reports no logical unit, the kernel creates no disk, and the probe cannot be sent.
+ */
+static bool has_no_logical_unit(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+
+	return path->nexus->number != 0 && !path->dsm.has_lun && path->dsm.error != 0 &&
+	       path->dsm.error != ETIMEDOUT && host &&
+	       host->lun_is_gone(manager->plane, path->nexus->id, path->lun);
+}
+
+/*
+ * Returns whether the session has reported that it does not have the LUN. The last report counts
+ * while the probe is repeated. A path that probe_missing_paths() has created is freed in that case.
+ */
+static bool is_absent(struct lun_attach_op *attach, const struct nexus *nexus,
+		      const struct path *path)
+{
+	uint8_t *byte = &attach->absent[nexus->id / 8];
+	const uint8_t bit = (uint8_t)(1U << nexus->id % 8);
+
+	if (nexus->state != MANAGER_SESSION_UP || (path && path->dsm.verified))
+		*byte &= (uint8_t)~bit;
+	else if (!path || has_no_logical_unit(path) || path->dsm.reason == DSM_PATH_REASON_LUN_GONE)
+		*byte |= bit;
+	return *byte & bit;
+}
+
+static void count_location(struct lun_attach_op *attach, const struct store_lun *location,
 			   struct nexus *nexus, struct progress *out)
 {
 	struct path *path;
@@ -101,6 +136,7 @@ static void count_location(const struct lun_attach_op *attach, const struct stor
 		return;
 	out->sessions += nexus->number != 0;
 	path = lun_location_path(location, nexus);
+	out->absent += is_absent(attach, nexus, path);
 	if (!path)
 		return;
 	out->path = path;
@@ -115,7 +151,7 @@ static void count_location(const struct lun_attach_op *attach, const struct stor
 	lun_record_learn_wwid(path);
 }
 
-static struct progress get_progress(const struct lun_attach_op *attach)
+static struct progress get_progress(struct lun_attach_op *attach)
 {
 	struct progress progress = { 0 };
 	struct nexus *nexus;
@@ -184,19 +220,6 @@ static void succeed(struct lun_attach_op *attach, const struct progress *progres
 	snprintf(detail, sizeof(detail), "%u of %u paths", progress->paths, progress->sessions);
 	command_part(attach->wait.command, progress->map->record->stored.name, detail, NULL);
 	finish(attach, NULL);
-}
-
-/*
- * If the target reports no logical unit, the kernel creates no disk, and the probe cannot be sent.
- */
-static bool has_no_logical_unit(const struct path *path)
-{
-	const struct manager *manager = path->nexus->manager;
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-
-	return path->nexus->number != 0 && !path->dsm.has_lun && path->dsm.error != 0 &&
-	       path->dsm.error != ETIMEDOUT && host &&
-	       host->lun_is_gone(manager->plane, path->nexus->id, path->lun);
 }
 
 static void explain_timeout(const struct lun_attach_op *attach, const struct progress *progress,
@@ -271,14 +294,28 @@ static void fail_blocked(struct lun_attach_op *attach, const struct map *map)
 	finish(attach, &fault);
 }
 
+static uint32_t count_wanted(struct lun_attach_op *attach, const struct progress *progress)
+{
+	const uint64_t now_ms = manager_now_ms(attach->wait.manager);
+	uint32_t sessions = progress->sessions;
+
+	if (attach->paths_wanted > 0)
+		return attach->paths_wanted;
+	if (command_wait_expired(&attach->wait))
+		return 1;
+	if (progress->paths > 0 && attach->first_path_ms == 0)
+		attach->first_path_ms = now_ms;
+	if (progress->paths > 0 && now_ms - attach->first_path_ms >= PRESENT_MS)
+		sessions -= progress->absent;
+	return MAX_OF(sessions, 1U);
+}
+
 static void poll_attach(struct lun_attach_op *attach)
 {
 	const struct progress progress = get_progress(attach);
 	const uint64_t now_ms = manager_now_ms(attach->wait.manager);
 	const bool is_late = command_wait_expired(&attach->wait);
-	const uint32_t wanted = attach->paths_wanted ? attach->paths_wanted
-				: is_late            ? 1
-						     : MAX_OF(progress.sessions, 1U);
+	const uint32_t wanted = count_wanted(attach, &progress);
 
 	if (progress.paths >= wanted && map_can_be_opened(progress.map)) {
 		succeed(attach, &progress);

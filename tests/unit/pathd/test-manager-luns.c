@@ -924,6 +924,33 @@ static void wait_if_pending(struct fixture *fixture, struct fixture_command_resu
 		fixture_wait(fixture, result);
 }
 
+static void attach_does_not_wait_for_portals_without_the_lun(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t since_us;
+
+	fixture->views[3].hidden_luns = fixture->views[4].hidden_luns = 1 << 1;
+	fixture_log_in(fixture, &manual_scan);
+	since_us = now_us(fixture);
+	assert_string_equal(attach(fixture, &lun_1, 0, 30000).last_detail, "2 of 4 paths");
+	assert_in_range(now_us(fixture) - since_us, 2000000, 3000000);
+	assert_int_equal(attach(fixture, &lun_1, 3, 5000).code, -ETIMEDOUT);
+}
+
+static void attach_waits_briefly_for_a_portal_that_is_late(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+
+	fixture->views[4].hidden_luns = 1 << 1;
+	fixture_log_in(fixture, &manual_scan);
+	begin_attach(fixture, 0, 30000, &result);
+	fixture_run(fixture, has_one_map);
+	fixture->views[4].hidden_luns = 0;
+	fixture_wait(fixture, &result);
+	assert_string_equal(result.last_detail, "4 of 4 paths");
+}
+
 /*
  * Each string is a sequence of concurrent commands (a: attach, d: detach). It runs once on a
  * detached LUN and once on an attached one.
@@ -1219,6 +1246,9 @@ int main(void)
 		ENGINE_TEST(flush_error_is_reported_to_a_concurrent_detach),
 		KERNEL_TEST(flush_error_is_reported_to_a_retried_detach),
 		ENGINE_TEST(hanging_flush_fails_over_when_its_path_fails),
+		ENGINE_TEST(attach_does_not_wait_for_portals_without_the_lun),
+		KERNEL_TEST(attach_does_not_wait_for_portals_without_the_lun),
+		ENGINE_TEST(attach_waits_briefly_for_a_portal_that_is_late),
 		ENGINE_TEST(hanging_flush_times_out),
 		ENGINE_TEST(replaced_lun_is_not_flushed),
 		KERNEL_TEST(silently_replaced_lun_is_reported_as_unflushed),
