@@ -175,6 +175,15 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 			      const char *from, const struct manager_reply *reply,
 			      struct fault *fault);
 
+/**
+ * manager_persistent_acknowledge - stop reporting stored logins whose portal has never responded.
+ * @portal: NULL for all portals of the target
+ *
+ * Reports one part per acknowledged record.
+ */
+int manager_persistent_acknowledge(struct manager *manager, const char *target, const char *portal,
+				   const struct manager_reply *reply, struct fault *fault);
+
 /* ---- maps ---- */
 
 /**

@@ -72,6 +72,13 @@ static void copy_file(const struct login_change *change, const struct target *ta
 	memcpy(file, record && !change->file[0] ? record->file : change->file, STORE_FILE_SIZE);
 }
 
+static bool is_acknowledged(const struct target *target, uint16_t slot)
+{
+	const struct login_record *record = login_record_at(target, slot);
+
+	return record && record->acknowledged;
+}
+
 static void add_records(struct login_change *change)
 {
 	struct manager *manager = change->manager;
@@ -86,6 +93,7 @@ static void add_records(struct login_change *change)
 			.slot = wanted->slot,
 			.options = &wanted->options,
 			.expected = wanted->expected,
+			.acknowledged = is_acknowledged(target, wanted->slot),
 		};
 		struct session *session = session_by_id(manager, wanted->session_id);
 
@@ -178,6 +186,7 @@ static int store_logins(struct login_change *change, const struct target *target
 		login->slot = change->planned[i].slot;
 		strcpy(login->from, change->planned[i].from);
 		login->expected = change->planned[i].expected;
+		login->acknowledged = is_acknowledged(target, login->slot);
 		login->options = change->planned[i].options;
 		copy_file(change, target, login->slot, login->file);
 	}

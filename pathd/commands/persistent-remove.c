@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The command that deletes stored logins. Their sessions remain until the host reboots. */
+/*
+ * The commands that delete and acknowledge stored logins. The session of a deleted login remains
+ * until the host reboots.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +12,7 @@
 #include "host/interface.h"
 #include "internal.h"
 
-/* Selects the stored logins to remove. */
+/* Selects the stored logins to remove or acknowledge. */
 struct removal {
 	char target_name[ISCSI_NAME_SIZE];
 	bool has_address;
@@ -134,4 +137,62 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 	}
 	return count == 0 ? reply_not_found(manager, &removal, reply, fault)
 			  : submit(manager, &removal, count, reply, fault);
+}
+
+/* ---- acknowledging ---- */
+
+static bool can_acknowledge(const struct removal *selection, const struct login_record *record)
+{
+	return matches(selection, record) && !record->expected && !record->acknowledged;
+}
+
+static void apply_acknowledgement(const struct command_change *change)
+{
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	struct login_record *record;
+
+	list_for_each(record, &change->manager->sessions->login_records, node)
+		for (size_t i = 0; i < change->count; i++)
+			if (record->id == change->records[i].login.id) {
+				record->acknowledged = true;
+				command_part(change->command,
+					     iscsi_address_format(&record->address, false, portal),
+					     "acknowledged", NULL);
+			}
+}
+
+int manager_persistent_acknowledge(struct manager *manager, const char *target, const char *portal,
+				   const struct manager_reply *reply, struct fault *fault)
+{
+	cleanup(freep) struct store_change *changes = NULL;
+	struct removal selection = { .has_address = portal != NULL };
+	int code = iscsi_target_normalize(target, selection.target_name, fault);
+	const struct login_record *record;
+	size_t selected = 0, count = 0;
+
+	if (code == 0 && portal)
+		code = iscsi_address_parse(portal, &selection.address, fault);
+	if (code < 0)
+		return code;
+	list_for_each(record, &manager->sessions->login_records, node)
+		selected += matches(&selection, record);
+	if (selected == 0)
+		return reply_not_found(manager, &selection, reply, fault);
+	changes = calloc(selected, sizeof(*changes));
+	if (!changes)
+		return fault_set(fault, -ENOMEM, "cannot acknowledge the login: out of memory");
+	list_for_each(record, &manager->sessions->login_records, node)
+		if (can_acknowledge(&selection, record)) {
+			changes[count].kind = STORE_ACKNOWLEDGE_LOGIN;
+			changes[count++].login.id = record->id;
+		}
+	if (count == 0)
+		return command_reply_unchanged(manager, reply, selection.target_name,
+					       "already acknowledged, or the portal has responded",
+					       fault);
+	return command_store(manager, reply,
+			     &(struct command_change){ .records = changes,
+						       .count = count,
+						       .apply = apply_acknowledgement },
+			     fault);
 }

@@ -381,6 +381,7 @@ void manager_visit_sessions(struct manager *manager,
 			.state = state_of(nexus),
 			.expected = session->target &&
 				    (nexus->expected || !has_session_up(session->target)),
+			.never_responded = session->target && login_needs_acknowledgement(session),
 			.last_error = last_error(session),
 			.last_fault = session->retry.fault.code < 0 ? &session->retry.fault : NULL,
 		};

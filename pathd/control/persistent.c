@@ -20,8 +20,20 @@ static void on_remove(struct call *call)
 		call_fault(call, "persistent", target, &fault);
 }
 
+static void on_acknowledge(struct call *call)
+{
+	const char *target = call_text(call, "target");
+	const struct manager_reply reply = call_await_parts(call, "persistent", target, "results");
+	struct fault fault = { 0 };
+
+	if (manager_persistent_acknowledge(call_manager(call), target, call_text(call, "portal"),
+					   &reply, &fault) < 0)
+		call_fault(call, "persistent", target, &fault);
+}
+
 const struct method methods_persistent[] = {
 	{ .name = "ListPersistent", .handle = on_list, .read = true },
 	{ .name = "RemovePersistent", .handle = on_remove },
+	{ .name = "AcknowledgePersistent", .handle = on_acknowledge },
 	{ 0 },
 };

@@ -283,16 +283,23 @@ static bool is_logged_out(const struct manager_session_view *view)
 static void session_problem(void *owner, const struct manager_session_view *view)
 {
 	char what[24];
-	char more[64];
+	char more[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 200];
 	struct json_object *problem;
 
-	if (!is_logged_out(view) || !view->expected || !has_room(owner))
+	if (!is_logged_out(view) || !(view->expected || view->never_responded) || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "session %u", view->id);
-	snprintf(more, sizeof(more), "run `pathctl session show %u` for details", view->id);
+	if (view->expected)
+		snprintf(more, sizeof(more), "run `pathctl session show %u` for details", view->id);
+	else
+		snprintf(more, sizeof(more),
+			 "this portal has never responded; if this host is not meant to reach it, "
+			 "run `pathctl persistent acknowledge %s --portal %s`",
+			 view->target, view->portal);
 	problem = add_problem(owner, ENOTCONN,
-			      view->last_fault ? cause_row(view->last_fault)->hint : more, what,
-			      "not logged in to %s at %s%s%s%s%s", view->target, view->portal,
+			      view->expected && view->last_fault ? cause_row(view->last_fault)->hint
+								 : more,
+			      what, "not logged in to %s at %s%s%s%s%s", view->target, view->portal,
 			      *view->from ? " from " : "", view->from,
 			      *view->last_error ? ": " : "", view->last_error);
 	put_cause(problem, view->last_fault);

@@ -100,6 +100,7 @@ struct login_record {
 	struct iscsi_address address;
 	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface as specified; "": any */
 	bool expected;                   /* see nexus.expected */
+	bool acknowledged;               /* see store_login.acknowledged */
 	uint16_t slot;
 	/* valid only until the host reboots; in memory only until its session exists */
 	bool boot_scoped;

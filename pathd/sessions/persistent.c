@@ -58,6 +58,13 @@ static struct login_record *record_of(const struct session *session)
 	return record && record->id == session->nexus.login_id ? record : NULL;
 }
 
+bool login_needs_acknowledgement(const struct session *session)
+{
+	const struct login_record *record = record_of(session);
+
+	return record && !record->acknowledged && !session->nexus.expected;
+}
+
 void login_mark_reachable(struct session *session)
 {
 	struct login_record *record = record_of(session);
@@ -104,6 +111,7 @@ void login_put_record(const struct session *session, uint64_t id,
 	login->slot = identity->slot;
 	strcpy(login->from, identity->from);
 	login->expected = session->nexus.expected;
+	login->acknowledged = record && record->acknowledged;
 	login->options = *options;
 	if (record)
 		memcpy(login->file, record->file, sizeof(login->file));
@@ -189,6 +197,7 @@ static int add(struct manager *manager, const struct store_login *stored)
 	};
 
 	strcpy(record.from, stored->from);
+	record.acknowledged = stored->acknowledged;
 	memcpy(record.file, stored->file, sizeof(record.file));
 	return record.target ? login_record_add(manager, &record) : -ENOMEM;
 }

@@ -268,6 +268,8 @@ void login_record_delete(struct manager *manager, struct login_record *record);
  * session is reported as missing while it is down.
  */
 void login_mark_reachable(struct session *session);
+/** Returns true for a persistent login whose portal has never responded, until it is acknowledged. */
+bool login_needs_acknowledgement(const struct session *session);
 /**
  * Loads all records. Do this before creating sessions, because records reserve slots and keep
  * targets alive.

@@ -273,6 +273,8 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 	    add_column(database, "open_nexuses", "portal_group", group_column, fault) < 0 ||
 	    add_column(database, "reservations", "use", "INTEGER NOT NULL DEFAULT 0", fault) < 0 ||
 	    add_column(database, "reservations", "gateways", gateways_column, fault) < 0 ||
+	    add_column(database, "logins", "acknowledged", "INTEGER NOT NULL DEFAULT 0", fault) <
+		    0 ||
 	    sql_execute(database, rosters, fault) < 0 ||
 	    sql_execute(database, target_portals, fault) < 0 ||
 	    sql_execute(database, map_luns, fault) < 0 ||

@@ -155,6 +155,7 @@ const struct store_table store_logins = {
 		FLAG("former", store_login, is_previous),
 		TEXT("interface", store_login, from),
 		FLAG("awaited", store_login, expected),
+		FLAG("acknowledged", store_login, acknowledged),
 		TEXT("file", store_login, file),
 		OPTIONS(store_login),
 		TEXT("own_name", store_login, options.own_name),

@@ -123,6 +123,7 @@ struct store_login {
 	 * while it is down
 	 */
 	bool expected;
+	bool acknowledged; /* the administrator accepts that the portal has never responded */
 	char file[STORE_FILE_SIZE];           /* declaring file; "": created by a command */
 	struct store_options options;         /* merged; independent of portal and target records */
 	char boot[DSM_RESERVATION_BOOT_SIZE]; /* valid only for this boot ID; "": always valid */
@@ -424,9 +425,10 @@ enum store_change_kind {
 	STORE_PUT_DISCOVERED,
 	STORE_CLEAR_DISCOVERED, /* all results of .discovered.portal */
 	STORE_PUT_LOGIN,
-	STORE_REMOVE_LOGIN, /* .login.id */
-	STORE_EXPECT_LOGIN, /* .login.id: set ->expected if the login still exists */
-	STORE_PUT_ISID,     /* -EEXIST if the key has another ISID, or the ISID another key */
+	STORE_REMOVE_LOGIN,      /* .login.id */
+	STORE_EXPECT_LOGIN,      /* .login.id: set ->expected if the login still exists */
+	STORE_ACKNOWLEDGE_LOGIN, /* .login.id: likewise for ->acknowledged */
+	STORE_PUT_ISID,          /* -EEXIST if the key has another ISID, or the ISID another key */
 	/* like PUT, but deletes conflicting records, because a session already uses the ISID */
 	STORE_REPLACE_ISID,
 	STORE_OPEN_NEXUS,  /* the nexus may now have writes, or its portal group changed */

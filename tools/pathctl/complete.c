@@ -39,6 +39,7 @@ static const struct source {
 	{ "what-if host 1", TARGETS },
 	{ "target add 1", "" },
 	{ "persistent remove 1", "@persistent list --names" },
+	{ "persistent acknowledge 1", "@persistent list --names" },
 	{ "require remove 1", "@require list --names" },
 	{ "map purge 1", "@map list --absent --names" },
 	{ "lun detach 1", MAPS "," TARGETS },

@@ -45,15 +45,30 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	return show_list(context, arguments, "ListPersistent", NULL, &persistent_table);
 }
 
-static enum status run_remove(struct context *context, const struct arguments *arguments)
+static enum status change_logins(struct context *context, const struct arguments *arguments,
+				 const char *method)
 {
 	struct json_object *parameters = json_object_new_object();
 
 	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	json_add_text(parameters, "portal", arguments_value(arguments, "portal"));
-	return show_results(context, "RemovePersistent", parameters, "results",
-			    "no matching persistent login");
+	return show_results(context, method, parameters, "results", "no matching persistent login");
 }
+
+static enum status run_remove(struct context *context, const struct arguments *arguments)
+{
+	return change_logins(context, arguments, "RemovePersistent");
+}
+
+static enum status run_acknowledge(struct context *context, const struct arguments *arguments)
+{
+	return change_logins(context, arguments, "AcknowledgePersistent");
+}
+
+static const struct option_spec acknowledge_options[] = {
+	{ "portal", "ADDRESS", "acknowledge only the login through this portal", false },
+	{ 0 },
+};
 
 static const struct option_spec remove_options[] = {
 	{ "portal", "ADDRESS", "delete only the login through this portal", false },
@@ -65,6 +80,10 @@ static const struct verb verbs[] = {
 	  run_list },
 	{ "remove", "TARGET", 1, 1, "Delete the persistent logins of a target",
 	  "Its sessions stay logged in.", remove_options, run_remove },
+	{ "acknowledge", "TARGET", 1, 1, "Stop reporting portals that have never responded",
+	  "pathd still retries these logins. Once a portal has responded, `pathctl status` reports "
+	  "its failures again.",
+	  acknowledge_options, run_acknowledge },
 	{ 0 },
 };
 

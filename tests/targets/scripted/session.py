@@ -210,8 +210,9 @@ class Session:
         for name in self.target.names:
             keys.append(("TargetName", name))
             for portal in self.target.portals:
+                own = f"{portal['address']}:{portal['port']}"
                 keys.append(("TargetAddress",
-                             f"{portal['address']}:{portal['port']},{portal['tag']}"))
+                             f"{portal['script'].get('advertise', own)},{portal['tag']}"))
         data = wire.text_of(keys)
         self.send(wire.make_header(0x24, 0x80, pdu.itt, [(20, 4, wire.UNUSED)] + self.numbers(), data),
                   data)

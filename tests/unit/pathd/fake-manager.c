@@ -240,6 +240,13 @@ int manager_session_drop(struct manager *manager, uint32_t session_id, struct fa
 	return immediate_result(manager, fault);
 }
 
+int manager_persistent_acknowledge(struct manager *manager, const char *target, const char *portal,
+				   const struct manager_reply *reply, struct fault *fault)
+{
+	note(manager, "persistent_acknowledge %s %s", target, or_none(portal));
+	return defer_reply(manager, reply, fault);
+}
+
 int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,
 			      const char *from, const struct manager_reply *reply,
 			      struct fault *fault)

@@ -222,6 +222,8 @@ static const struct command commands[] = {
 	{ "Rescan", "{\"portal\":\"p\"}", "rescan - p session=0/0 all=0 force=0", LATER, NULL,
 	  NULL },
 	{ "DropSession", "{\"session\":1}", "session_drop 1", NOW, NULL, NULL },
+	{ "AcknowledgePersistent", "{" T ",\"portal\":\"p\"}", "persistent_acknowledge iqn.a p",
+	  LATER, NULL, NULL },
 	{ "RemovePersistent", "{" T "}", "persistent_remove iqn.a - -", LATER, NULL, NULL },
 	{ "RemovePersistent", "{" T ",\"portal\":\"p\",\"from\":\"eth0\"}",
 	  "persistent_remove iqn.a p eth0", LATER, NULL, NULL },

@@ -170,6 +170,8 @@ static const struct call_row call_rows[] = {
 	{ "session show 3", CALL("GetSession", "\"session\":3") },
 	{ "session drop 3", CALL("DropSession", "\"session\":3") },
 	{ "connection list", CALL("ListConnections", "") },
+	{ "persistent acknowledge iqn.a --portal p",
+	  CALL("AcknowledgePersistent", "\"target\":\"iqn.a\",\"portal\":\"p\"") },
 	{ "persistent remove iqn.a --portal p",
 	  CALL("RemovePersistent", "\"target\":\"iqn.a\",\"portal\":\"p\"") },
 	{ "map show data", CALL("GetMap", "\"map\":\"data\"") },
