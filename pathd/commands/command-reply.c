@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "base/cleanup.h"
 #include "internal.h"
 
 static void deliver_parts(struct command *command)
@@ -82,8 +83,12 @@ void commands_flush(struct manager *manager, bool may_finish)
 		deliver_parts(command);
 		if (command->refs > 0 || !may_finish || waits_for_device(command))
 			continue;
-		if (!command->session_succeeded && command->fault.code == 0)
+		if (!command->session_succeeded && command->fault.code == 0) {
+			if (command->unreachable_fault.code < 0 && command->fallback &&
+			    login_fall_back(take(command->fallback)))
+				continue;
 			command->fault = command->unreachable_fault;
+		}
 		if (command->reply.done)
 			command->reply.done(command->reply.owner,
 					    command->fault.code < 0 ? &command->fault : NULL);

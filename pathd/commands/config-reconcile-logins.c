@@ -134,6 +134,7 @@ static size_t count_logins(struct manager *manager, const struct target *target,
 	list_for_each(record, &target->login_records, of_target)
 		if (iscsi_address_equal(&record->address, address) &&
 		    strcmp(record->file, declared->file) == 0 &&
+		    record->all_portals == (declared->login.portal_count == 0) &&
 		    (!from || interface_same_or_unset(record->from, from)) &&
 		    reconcile_options_match(manager, record->options, declared))
 			list_for_each(session, &target->sessions, of_target)
@@ -241,10 +242,40 @@ static struct target *declared_target(struct manager *manager, const struct conf
 	return target;
 }
 
+static bool was_logged_out(const struct target *target, const struct iscsi_address *address)
+{
+	const struct login_record *record;
+
+	list_for_each(record, &target->login_records, of_target)
+		if (iscsi_address_equal(&record->address, address) && record->file[0] &&
+		    !session_of(record))
+			return true;
+	return false;
+}
+
+/* A new portal is used only if follow_portals() has accepted it, or if the login is new. */
+static bool may_add_discovered(const struct target *target, const struct iscsi_address *address,
+			       bool had_logins)
+{
+	return !was_logged_out(target, address) &&
+	       (!had_logins || known_portal_origin(target, address) != STORE_PORTAL_NEW);
+}
+
+static bool has_declared_record(const struct target *target)
+{
+	const struct login_record *record;
+
+	list_for_each(record, &target->login_records, of_target)
+		if (record->file[0] && record->all_portals)
+			return true;
+	return false;
+}
+
 static void log_in_all_portals(struct manager *manager, const struct config_object *declared,
-			       struct command *reload_command)
+			       struct command *reload_command, bool after_discovery)
 {
 	struct target *target = declared_target(manager, declared);
+	const bool had_logins = target && has_declared_record(target);
 	const struct target_instance *instance;
 
 	if (!target || !reconcile_has_secrets(declared))
@@ -259,19 +290,32 @@ static void log_in_all_portals(struct manager *manager, const struct config_obje
 			if (target_address(target, address) == address &&
 			    is_portal_selected(&declared->login, address) &&
 			    is_usable_portal(target, &declared->login, address) &&
+			    (!after_discovery || may_add_discovered(target, address, had_logins)) &&
 			    !has_pending_step(manager, declared->name, portal, 0) &&
 			    !has_logins(manager, target, address, declared))
 				log_in(manager, declared, address, reload_command);
 		}
 }
 
-void reconcile_add_logins(struct manager *manager, struct command *reload_command)
+static void add_logins(struct manager *manager, struct command *reload_command,
+		       bool after_discovery)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
 	for (size_t i = 0; config_objects && i < config_objects->count; i++)
 		if (config_objects->all[i].kind == CONFIG_OBJECT_LOGIN)
-			log_in_all_portals(manager, &config_objects->all[i], reload_command);
+			log_in_all_portals(manager, &config_objects->all[i], reload_command,
+					   after_discovery);
+}
+
+void reconcile_add_logins(struct manager *manager, struct command *reload_command)
+{
+	add_logins(manager, reload_command, false);
+}
+
+void reconcile_add_discovered(struct manager *manager)
+{
+	add_logins(manager, NULL, true);
 }
 
 /* ---- logins that are no longer declared ---- */

@@ -37,6 +37,26 @@ void pings_free(struct manager *manager);
 /* discovery-oneshot.c */
 void discovery_oneshots_free(struct manager *manager);
 
+/* login-command.c */
+struct login_change;
+/**
+ * Repeats a login command at the discovery addresses of its target. Consumes @change. Returns false
+ * if there is no such address.
+ */
+bool login_fall_back(struct login_change *change);
+/** Returns whether a login command that includes this portal is queued or being stored. */
+bool login_is_pending(const struct target *target, const struct iscsi_address *address);
+/**
+ * Logs in to @address in the background, with the options and the lifetime of @model.
+ * @layout: only ->sessions and the interfaces are used
+ */
+void login_extend(const struct session *model, const struct iscsi_address *address,
+		  const struct manager_login_options *layout);
+
+/* follow-portals.c */
+/** Adapts the logins to all portals of a target to the result that @portal has just delivered. */
+void follow_portals(const struct portal *portal);
+
 /* login-plan.c */
 /**
  * Returns true if @slot is used by a session, or by one that is created once its record is stored.
@@ -57,6 +77,8 @@ uint16_t session_free_slot(struct manager *manager, const struct target *target,
 void reconcile_at_startup(struct manager *manager);
 /** Starts the declared logins that are missing, for example after new targets were discovered. */
 void reconcile_add_logins(struct manager *manager, struct command *reload_command);
+/** Like reconcile_add_logins(), but a login that a command has logged out stays logged out. */
+void reconcile_add_discovered(struct manager *manager);
 void reconcile_free_steps(struct manager *manager);
 /** Returns -EPERM if @what is declared in @file ("": in no file), so that no command may change it. */
 int reconcile_check_not_declared(const char *file, const char *what, struct fault *fault);

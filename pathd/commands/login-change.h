@@ -16,6 +16,7 @@ struct planned_session {
 	uint64_t login_id;   /* ID of its record; 0: not persistent */
 	bool stored;         /* the command writes its record */
 	bool expected;       /* see nexus.expected */
+	bool all_portals;    /* see store_login.all_portals */
 	uint32_t session_id; /* existing session, of which only the record changes; 0: create one */
 };
 

@@ -10,8 +10,10 @@
 
 #include "base/cleanup.h"
 #include "adapters.h"
+#include "discovery/address-scope.h"
 #include "login-change.h"
 #include "pathd/cause.h"
+#include "util/log.h"
 
 #define LOGIN_SESSIONS_MAX 1024 /* per portal and interface; our limit */
 
@@ -44,6 +46,7 @@ static void start_sessions(struct login_change *change)
 			.from = wanted->from,
 			.slot = wanted->slot,
 			.login_id = wanted->login_id,
+			.all_portals = wanted->all_portals,
 			.expected = wanted->expected,
 		};
 		char portal[ISCSI_ADDRESS_TEXT_SIZE];
@@ -94,6 +97,7 @@ static void add_records(struct login_change *change)
 			.options = &wanted->options,
 			.expected = wanted->expected,
 			.acknowledged = is_acknowledged(target, wanted->slot),
+			.all_portals = wanted->all_portals,
 		};
 		struct session *session = session_by_id(manager, wanted->session_id);
 
@@ -112,10 +116,19 @@ static void add_records(struct login_change *change)
 	}
 }
 
+static void fail(const struct login_change *change, const struct fault *fault)
+{
+	if (change->command)
+		command_fail(change->command, fault);
+	else
+		log_line(LOG_LEVEL_ERROR, "cannot add a portal to the login to %s: %s",
+			 change->target_name, fault->text);
+}
+
 static void finish(struct login_change *change, int code, const struct fault *fault)
 {
 	if (code < 0) {
-		command_fail(change->command, fault);
+		fail(change, fault);
 	} else {
 		add_records(change);
 		if (!change->only_store)
@@ -187,6 +200,7 @@ static int store_logins(struct login_change *change, const struct target *target
 		strcpy(login->from, change->planned[i].from);
 		login->expected = change->planned[i].expected;
 		login->acknowledged = is_acknowledged(target, login->slot);
+		login->all_portals = change->planned[i].all_portals;
 		login->options = change->planned[i].options;
 		copy_file(change, target, login->slot, login->file);
 	}
@@ -345,7 +359,7 @@ static void begin_next(struct manager *manager, const char *target_name)
 
 		if (begin(change, &fault) == 0)
 			continue;
-		command_fail(change->command, &fault);
+		fail(change, &fault);
 		command_release(change->command);
 		free_change(change);
 	}
@@ -392,6 +406,96 @@ static int read_target(struct login_change *change, const char *target, struct f
 	return 0;
 }
 
+/* ---- logins that pathd adds itself ---- */
+
+static void enqueue(struct login_change *change)
+{
+	char target_name[ISCSI_NAME_SIZE];
+
+	memcpy(target_name, change->target_name, sizeof(target_name));
+	list_append(&change->manager->operations->login_changes, &change->node);
+	begin_next(change->manager, target_name);
+}
+
+/* If memory runs out, the command has no fallback. */
+static void prepare_fallback(const struct login_change *change)
+{
+	struct login_change *copy = malloc(sizeof(*copy));
+
+	if (!copy)
+		return;
+	*copy = *change;
+	copy->portals = NULL;
+	copy->allow_undiscovered = true;
+	copy->interfaces.from = copy->from;
+	for (size_t i = 0; i < copy->interfaces.from_count; i++)
+		copy->from[i] = copy->from_texts[i];
+	list_init(&copy->node);
+	command_set_fallback(change->command, copy);
+}
+
+bool login_fall_back(struct login_change *fallback)
+{
+	cleanup(free_changep) struct login_change *change = fallback;
+	struct target *target = target_find(change->manager, change->target_name);
+	const struct target_instance *instance;
+
+	if (!target || !target_has_fallback(target))
+		return false;
+	change->portals = calloc(list_count(&target->instances), sizeof(*change->portals));
+	if (!change->portals)
+		return false;
+	list_for_each(instance, &target->instances, node) {
+		const struct iscsi_address *address = address_fallback(instance);
+
+		if (address && known_portal_set(target, address, STORE_PORTAL_FALLBACK))
+			change->portals[change->portal_count++] = *address;
+	}
+	if (change->portal_count == 0)
+		return false;
+	command_hold(change->command);
+	enqueue(take(change));
+	return true;
+}
+
+bool login_is_pending(const struct target *target, const struct iscsi_address *address)
+{
+	const struct login_change *change;
+
+	list_for_each(change, &target->manager->operations->login_changes, node)
+		if (strcmp(change->target_name, target->name) == 0 &&
+		    is_portal_selected(change, address))
+			return true;
+	return false;
+}
+
+void login_extend(const struct session *model, const struct iscsi_address *address,
+		  const struct manager_login_options *layout)
+{
+	const struct login_record *record = login_record_at(model->target, model->identity.slot);
+	cleanup(free_changep) struct login_change *change = calloc(1, sizeof(*change));
+
+	if (!change)
+		return;
+	list_init(&change->node);
+	change->portals = malloc(sizeof(*change->portals));
+	if (!change->portals || read_interfaces(change, layout, NULL) < 0)
+		return;
+	change->portals[change->portal_count++] = *address;
+	change->manager = model->nexus.manager;
+	memcpy(change->target_name, model->target->name, sizeof(change->target_name));
+	snprintf(change->spelling, sizeof(change->spelling), "%s", target_spelling(model->target));
+	change->sessions = layout->sessions;
+	change->explicit_options = *model->options;
+	change->allow_undiscovered = true;
+	change->persistent = model->nexus.login_id != 0;
+	if (record)
+		memcpy(change->file, record->file, sizeof(change->file));
+	enqueue(take(change));
+}
+
+/* ---- the command ---- */
+
 int manager_login(struct manager *manager, const char *target, const char *const *portals,
 		  size_t portal_count, const struct manager_login_options *options,
 		  const struct manager_reply *reply, struct fault *fault)
@@ -432,6 +536,8 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	if (code < 0)
 		return code;
 	command_await_maps(change->command);
+	if (portal_count == 0)
+		prepare_fallback(change);
 	if (first_change(manager, change->target_name) == change)
 		code = begin(change, fault);
 	if (code < 0)

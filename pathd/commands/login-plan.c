@@ -129,6 +129,21 @@ static void amend_record(const struct login_change *change, const struct login_r
 	options_amend(requested, change->omitted_credentials, &current.credentials);
 }
 
+/*
+ * Returns whether the login in @slot is one to all portals after the command. Only its file decides
+ * that for a declared login. Naming the portal of a session to change its options has no effect.
+ * @before: the value of its session; false if it has none
+ */
+static bool covers_all_portals(const struct login_change *change, const struct target *target,
+			       uint16_t slot, bool before)
+{
+	const struct login_record *record = login_record_at(target, slot);
+
+	if (!change->file[0] && record && record->file[0])
+		return record->all_portals;
+	return !change->explicit_portals || (before && !change->file[0]);
+}
+
 /* Plans a new session. Options in its stored record that the command omits are kept. */
 static int plan_new_session(struct login_change *change, struct target *target,
 			    const struct iscsi_address *address, const char *from,
@@ -144,6 +159,7 @@ static int plan_new_session(struct login_change *change, struct target *target,
 	wanted->slot = session_free_slot(change->manager, target, address, from);
 	record = login_record_at(target, wanted->slot);
 	wanted->expected = change->explicit_portals || (record && record->expected);
+	wanted->all_portals = covers_all_portals(change, target, wanted->slot, false);
 	if (record) {
 		struct store_options requested;
 
@@ -155,6 +171,7 @@ static int plan_new_session(struct login_change *change, struct target *target,
 		change->modifies_records |= !options_contain(change->manager, &wanted->options,
 							     &requested) ||
 					    wanted->expected != record->expected ||
+					    wanted->all_portals != record->all_portals ||
 					    strcmp(wanted->from, record->from) != 0;
 		options_change(&wanted->options, &requested);
 		wanted->login_id = record->id;
@@ -182,6 +199,7 @@ static int plan_record_update(struct login_change *change, const struct session 
 	wanted->address = session->identity.address;
 	strcpy(wanted->from, session->identity.from);
 	wanted->expected = session->nexus.expected;
+	wanted->all_portals = session->identity.all_portals;
 	memcpy(&wanted->options, session->options, sizeof(wanted->options));
 	wanted->slot = session->identity.slot;
 	wanted->stored = true;
@@ -197,6 +215,9 @@ static int update_existing_session(struct login_change *change, struct session *
 	const bool binds = *from && !*session->identity.from;
 	const bool becomes_awaited = change->explicit_portals && !session->nexus.expected;
 	const uint32_t dropped = options_to_reset(change, session->options);
+	const bool all_portals = covers_all_portals(change, session->target, session->identity.slot,
+						    session->identity.all_portals);
+	const bool rescopes = all_portals != session->identity.all_portals;
 	struct store_options requested;
 	bool changes;
 	int code;
@@ -209,14 +230,16 @@ static int update_existing_session(struct login_change *change, struct session *
 	if (!session->nexus.wanted && !change->only_store)
 		session_cancel_removal(session);
 	session->nexus.expected |= becomes_awaited;
+	session->identity.all_portals = all_portals;
+	session_note_auth(session);
 	code = binds ? session_set_interface(session, from) : 0;
 	if (code == 0 && changes)
 		code = session_change_options(session, &requested, dropped);
-	if (code == 0 && binds && session->kept_for_boot)
+	if (code == 0 && (binds || rescopes) && session->kept_for_boot)
 		login_keep_for_boot(session);
-	if (code == 0 &&
-	    (session->nexus.login_id != 0 ? changes || binds || becomes_awaited || change->file[0]
-					  : change->persistent))
+	if (code == 0 && (session->nexus.login_id != 0 ? changes || binds || rescopes ||
+								 becomes_awaited || change->file[0]
+						       : change->persistent))
 		code = plan_record_update(change, session);
 	if (code == 0 && !change->only_store)
 		join_or_report_login(session, changes || binds, change->command);
@@ -249,12 +272,31 @@ static int plan_interface(struct login_change *change, struct target *target,
 	return code;
 }
 
+/* A command that includes a portal confirms it. A login that pathd starts itself does not. */
+static void confirm_portal(const struct login_change *change, struct target *target,
+			   const struct iscsi_address *address)
+{
+	const enum store_portal_origin origin = known_portal_origin(target, address);
+	struct session *session;
+
+	if (origin == STORE_PORTAL_NEW && !change->explicit_portals)
+		known_portal_set(target, address, STORE_PORTAL_CONFIRMED);
+	if (origin != STORE_PORTAL_LEARNED || !change->command ||
+	    (change->file[0] && !change->explicit_portals))
+		return;
+	known_portal_set(target, address, STORE_PORTAL_CONFIRMED);
+	list_for_each(session, &target->sessions, of_target)
+		session_note_auth(session);
+	map_place_again(change->manager);
+}
+
 static int plan_portal(struct login_change *change, struct target *target,
 		       const struct iscsi_address *address)
 {
 	struct login_interfaces interfaces;
 	int code = 0;
 
+	confirm_portal(change, target, address);
 	login_interfaces_find(target, address, &change->interfaces, &interfaces);
 	for (size_t i = 0; i < interfaces.count && code == 0; i++)
 		code = plan_interface(change, target, address, interfaces.from[i]);
@@ -300,6 +342,7 @@ static bool skip_unusable_portal(struct login_change *change, const struct targe
 static int plan_all_portals(struct login_change *change, struct target *target, struct fault *fault)
 {
 	struct target_instance *instance;
+	struct fault none = { 0 };
 	size_t portals = 0;
 	size_t skipped = 0;
 
@@ -315,12 +358,14 @@ static int plan_all_portals(struct login_change *change, struct target *target, 
 			if (plan_portal(change, target, &instance->addresses[i]) < 0)
 				return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
 		}
-	if (portals == 0)
-		return fault_set_cause(fault,
-				       skipped > 0 ? CAUSE_NO_USABLE_PORTAL
-						   : CAUSE_TARGET_NOT_FOUND,
-				       -ENOENT, "no portal of %s is %s", target->name,
-				       skipped > 0 ? "usable from this host" : "known");
+	if (portals > 0)
+		return 0;
+	fault_set_cause(&none, skipped > 0 ? CAUSE_NO_USABLE_PORTAL : CAUSE_TARGET_NOT_FOUND,
+			-ENOENT, "no portal of %s is %s", target->name,
+			skipped > 0 ? "usable from this host" : "known");
+	if (!target_has_fallback(target))
+		return fault_set_cause(fault, none.cause, none.code, "%s", none.text);
+	command_part_unreachable(change->command, target->name, &none);
 	return 0;
 }
 

@@ -10,6 +10,7 @@ commands_lib = static_library(
     'config-reconcile-steps.c',
     'config-reconcile.c',
     'discovery-oneshot.c',
+    'follow-portals.c',
     'ipsec-commands.c',
     'login-command.c',
     'login-interfaces.c',

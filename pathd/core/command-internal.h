@@ -33,6 +33,7 @@ struct command {
 	struct fault fault;             /* the first error; code 0: none */
 	bool session_succeeded;         /* a session part has succeeded */
 	struct fault unreachable_fault; /* becomes the error if no session part succeeded */
+	void *fallback;                 /* see command_set_fallback(); owned */
 };
 
 /** Both functions also remove the object from its list. */

@@ -110,6 +110,11 @@ void command_part_unreachable(struct command *command, const char *object,
 		command->unreachable_fault = *fault;
 }
 
+void command_set_fallback(struct command *command, void *fallback)
+{
+	command->fallback = fallback;
+}
+
 static void add_session_part(struct command *command, const struct manager_part *part)
 {
 	if (!command)
@@ -239,6 +244,7 @@ void command_free(struct command *command)
 	list_for_each_safe(part, after, &command->parts, node)
 		command_free_part(part);
 	list_remove(&command->node);
+	free(command->fallback);
 	free(command);
 }
 

@@ -60,6 +60,12 @@ void command_part(struct command *command, const char *object, const char *detai
 void command_part_unreachable(struct command *command, const char *object,
 			      const struct fault *fault);
 
+/**
+ * command_set_fallback - attach the login that runs if all portals of the command are unreachable.
+ * @fallback: the command frees it with free() if it is not needed
+ */
+void command_set_fallback(struct command *command, void *fallback);
+
 /** Like command_part(), with a session ID. */
 void command_part_session(struct command *command, const char *object, const char *detail,
 			  uint32_t session_id, const struct fault *fault);

@@ -265,6 +265,17 @@ static const struct event_row rows[] = {
 	  "Target @PATHD_OBJECT@ presents the same LUNs as another target",
 	  "pathd combines the paths through both targets in the same maps. This is normal for "
 	  "arrays that have one target per port. See join in pathd.conf(5)." },
+	{ EVENT_TARGET_PORTAL_ADDED, NULL, NULL, "target-portal-added",
+	  "8e27d4a1f05b4b93a6c1e9d3427fb058", "pathd uses a new portal of target @PATHD_OBJECT@",
+	  "The login was made to all portals of the target. Either discovery has reported a new "
+	  "portal, or no reported portal responds and pathd tries the discovery address. If the "
+	  "portal should not be used, run `pathctl persistent remove` and `pathctl logout` with "
+	  "--portal; pathd does not add it again." },
+	{ EVENT_TARGET_PORTAL_REPLACED, NULL, NULL, "target-portal-replaced",
+	  "1b9f63c0d7e84a25b3d8064fa2c7e91d", "A portal of target @PATHD_OBJECT@ has moved",
+	  "The target reports a new address instead of one that no longer responds, and the new "
+	  "address leads to the same LUNs. pathd has removed the login to the old address. No "
+	  "action is needed." },
 	{ EVENT_SESSION_FLAPPING, NULL, NULL, "session-flapping",
 	  "9b79a0728e384d5e93c75a82d2379005",
 	  "Session @PATHD_OBJECT@ repeatedly fails soon after login",

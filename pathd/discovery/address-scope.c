@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "connect/ipsec.h"
+#include "host/known-hosts.h"
+
 static bool is_link_local(const struct iscsi_address *address)
 {
 	union resolve_address numeric;
@@ -56,4 +59,55 @@ const char *address_unusable_reason(const struct target *target,
 	if (!bound && !strchr(address->host, '%') && is_link_local(address))
 		return "link-local address without an interface";
 	return is_remote_loopback(target, address) ? "loopback address of a remote target" : NULL;
+}
+
+bool address_bypasses_ipsec(const struct target *target, const struct iscsi_address *address)
+{
+	const struct known_portal *known;
+
+	if (ipsec_find_named(target->manager, address))
+		return false;
+	list_for_each(known, &target->known_portals, node)
+		if (ipsec_find_named(target->manager, &known->address))
+			return true;
+	return false;
+}
+
+/* Most targets report numeric addresses, even if the portal was added by its host name. */
+static bool reports_resolved_address(const struct target_instance *instance)
+{
+	const struct iscsi_address *named = &instance->portal->address;
+	union resolve_address resolved, reported;
+
+	if (!known_hosts_get(&instance->target->manager->hosts, named->host, named->port,
+			     &resolved))
+		return false;
+	for (size_t i = 0; i < instance->address_count; i++)
+		if (resolve_numeric(instance->addresses[i].host, instance->addresses[i].port,
+				    &reported) == 0 &&
+		    memcmp(&resolved, &reported, sizeof(resolved)) == 0)
+			return true;
+	return false;
+}
+
+const struct iscsi_address *address_fallback(const struct target_instance *instance)
+{
+	const struct portal *portal = instance->portal;
+
+	if (!portal || portal->isns || portal->state != MANAGER_PORTAL_OK ||
+	    target_address(instance->target, &portal->address) ||
+	    reports_resolved_address(instance) ||
+	    address_bypasses_ipsec(instance->target, &portal->address))
+		return NULL;
+	return &portal->address;
+}
+
+bool target_has_fallback(const struct target *target)
+{
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node)
+		if (address_fallback(instance))
+			return true;
+	return false;
 }

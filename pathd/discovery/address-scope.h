@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Handling of link-local and loopback addresses that targets report during discovery. */
+/* Handling of addresses that targets report during discovery, but that this host cannot use. */
 #pragma once
 
 #include "discovery.h"
@@ -19,3 +19,15 @@ void address_localize(struct iscsi_address *address, const struct iscsi_address 
  */
 const char *address_unusable_reason(const struct target *target,
 				    const struct iscsi_address *address, bool bound);
+
+/**
+ * address_fallback - return the address of the SendTargets portal of @instance if the target does
+ * not report that address itself, as behind NAT. Otherwise returns NULL.
+ */
+const struct iscsi_address *address_fallback(const struct target_instance *instance);
+
+/** target_has_fallback - return whether address_fallback() finds an address for any instance. */
+bool target_has_fallback(const struct target *target);
+
+/** address_bypasses_ipsec - return whether a portal of @target requires IPsec, but @address does not. */
+bool address_bypasses_ipsec(const struct target *target, const struct iscsi_address *address);

@@ -27,6 +27,18 @@ void isns_server_deregister(struct portal *portal);
 /** Schedules a query of each server if the node's initiator name has changed. */
 void isns_servers_on_name(struct manager *manager);
 
+/* known-portals.c */
+struct known_portal *known_portal_find(const struct target *target,
+				       const struct iscsi_address *address);
+enum store_portal_origin known_portal_origin(const struct target *target,
+					     const struct iscsi_address *address);
+/** Sets and stores the origin of a portal. Returns its entry, or NULL if out of memory. */
+struct known_portal *known_portal_set(struct target *target, const struct iscsi_address *address,
+				      enum store_portal_origin origin);
+/** Returns 0 or -ENOMEM. */
+int known_portals_load(struct target *target, const struct store_known_portal *stored);
+void known_portals_free(struct target *target);
+
 /* node.c */
 int node_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 /** Applies settings that were stored. The name in pathd.conf takes precedence. */
@@ -147,6 +159,12 @@ void portal_discover(struct portal *portal, struct command *command);
 void portal_rediscover(struct portal *portal, struct command *command);
 /** Schedules a discovery within @delay_ms. It is skipped if one is running at that time. */
 void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms);
+/**
+ * Repeats SendTargets on the portals that reported @target, unless that was done recently. A failure
+ * is not reported, and targets that are missing from the result are kept.
+ * @outage_ms: how long a session has been down; a longer outage is checked less often
+ */
+void portals_recheck(const struct target *target, uint64_t outage_ms);
 /** Records a failed discovery, fails the waiting commands and schedules a retry. */
 void portal_fail(struct portal *portal, const struct fault *fault);
 /** Finds a SendTargets portal or an iSNS server. An address cannot be both. */
@@ -179,8 +197,8 @@ enum portal_batch {
 	PORTAL_BATCH_APPLIED,
 	PORTAL_BATCH_BACKGROUND_DONE, /* it completed a discovery that no command waits for */
 };
-/** Applies one batch of the pending discovery results. */
-enum portal_batch portal_results_apply_batch(struct manager *manager);
+/** Applies one batch of the pending discovery results. Sets *@done if that completes a result. */
+enum portal_batch portal_results_apply_batch(struct manager *manager, struct portal **done);
 /**
  * Sends @command, which joined a running discovery, the targets that other commands have already
  * received.
@@ -228,6 +246,9 @@ void target_instance_free(struct target_instance *instance);
 int targets_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 /** Loads the portal sets of the known targets. An entry that is not loaded is checked again. */
 void targets_load_portal_sets(struct manager *manager, const struct store_image *image);
+/** Call it after everything that creates targets at startup, and before sessions are created. */
+int targets_load_known_portals(struct manager *manager, const struct store_image *image,
+			       struct fault *fault);
 /**
  * Fills the unset @options of a login to @address from the discovery portal, then from the static
  * entry.

@@ -5,6 +5,7 @@ discovery_lib = static_library(
   files(
     'address-scope.c',
     'isns-server.c',
+    'known-portals.c',
     'node-ids.c',
     'node.c',
     'options.c',

@@ -22,6 +22,7 @@ struct portal {
 	enum manager_portal_state state;
 	struct fault last_fault; /* code 0: none */
 	uint64_t discovered_us;
+	uint64_t started_ms;          /* monotonic start time of the last discovery */
 	unsigned int auth_attempt;    /* of the running discovery, for iscsi_chap_offer() */
 	struct discovery_run *run;    /* the running SendTargets discovery, or NULL */
 	struct portal_result *result; /* discovery result that is being applied, or NULL */
@@ -33,6 +34,7 @@ struct portal {
 	struct list instances;            /* struct target_instance: the targets it reported */
 	size_t instance_count;
 	uint32_t result_count; /* number of discovery results so far */
+	bool is_new;           /* no target was known from it before its last result */
 	/* targets last seen in a result numbered below this are kept if missing */
 	uint32_t keep_targets_below;
 	struct isns_server *isns; /* owned; NULL: SendTargets */
@@ -66,6 +68,14 @@ struct target_portal_set {
 	uint32_t retry_ms; /* delay after the last check, if that failed; otherwise 0 */
 };
 
+/** A portal of a login to all portals; see known-portals.c. */
+struct known_portal {
+	struct list node; /* in target->known_portals */
+	struct iscsi_address address;
+	enum store_portal_origin origin;
+	struct known_portal *successor; /* appeared when this one disappeared; not stored */
+};
+
 struct target {
 	struct list node; /* in manager->discovery->targets */
 	struct hash_node by_name;
@@ -76,6 +86,7 @@ struct target {
 	struct list instances;
 	struct list sessions;        /* struct session */
 	struct list login_records;   /* struct login_record */
+	struct list known_portals;   /* struct known_portal; only grows */
 	unsigned int logins_running; /* for login throttling (admission.h) */
 	size_t session_count;
 	struct target_portal_set *portal_sets; /* only grows */

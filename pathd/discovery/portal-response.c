@@ -113,7 +113,7 @@ static void store_result(struct portal *portal, struct iscsi_discovery *found)
 	kept->manager = portal->manager;
 	kept->portal = portal->address;
 	kept->found = found;
-	kept->append = portal->keep_targets_below > 0;
+	kept->append = portal->isns && portal->keep_targets_below > 0;
 	kept->found_s = (uint64_t)time(NULL);
 	portal->result_writer = kept; /* an older writer stops after its current batch */
 	store_next_batch(portal, kept);
@@ -233,13 +233,14 @@ void portal_result_replay(const struct portal *portal, struct command *command)
 				     NULL);
 }
 
-enum portal_batch portal_results_apply_batch(struct manager *manager)
+enum portal_batch portal_results_apply_batch(struct manager *manager, struct portal **done)
 {
 	struct portal_result *result;
 	bool in_background;
 	struct iscsi_discovery *found;
 	struct portal *portal;
 
+	*done = NULL;
 	if (list_empty(&manager->discovery->portal_results))
 		return PORTAL_BATCH_NONE;
 	result = list_first(&manager->discovery->portal_results, struct portal_result, node);
@@ -251,6 +252,7 @@ enum portal_batch portal_results_apply_batch(struct manager *manager)
 	portal_result_stop(portal);
 	portal_on_result_applied(portal, iscsi_discovery_summary(found));
 	store_result(portal, found);
+	*done = portal;
 	return in_background ? PORTAL_BATCH_BACKGROUND_DONE : PORTAL_BATCH_APPLIED;
 }
 
@@ -268,6 +270,7 @@ int portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
 	list_init(&result->reported);
 	list_append(&portal->manager->discovery->portal_results, &result->node);
 	portal->result = result;
+	portal->is_new = portal->result_count == 0 && portal->instance_count == 0;
 	portal->result_count++;
 	manager_settle_soon(portal->manager);
 	return 0;

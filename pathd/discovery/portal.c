@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Discovery portals. SendTargets runs when a portal is added, at startup and on a refresh command,
- * and is repeated only after a failure. The result is stored, so that the targets are known at the
- * next start even if the portal does not respond. The parts that differ for iSNS servers are in
- * isns-server.c.
+ * and is repeated only after a failure or while sessions stay down. The result is stored, so that the
+ * targets are known at the next start even if the portal does not respond. The parts that differ for
+ * iSNS servers are in isns-server.c.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -17,6 +17,7 @@
 /* first retry delay, then doubled; an array may start after its hosts */
 #define RETRY_FIRST_MS 1000U
 #define RETRY_MAX_MS 300000U  /* our limit for the retry delay */
+#define RECHECK_MIN_MS 5000U  /* our limit: between discoveries for a session that is down */
 #define DISCOVERY_SLOTS 16384 /* the highest ISID slots; sessions start at the lowest */
 
 static void emit(struct portal *portal, enum manager_portal_state from, const char *text)
@@ -97,6 +98,12 @@ static bool is_discovering(const struct portal *portal)
 	       (portal->isns && isns_server_query_running(portal->isns));
 }
 
+/* Nothing else runs SendTargets without a command on a portal whose last discovery succeeded. */
+static bool is_recheck(const struct portal *portal)
+{
+	return !portal->isns && portal->state == MANAGER_PORTAL_OK;
+}
+
 static void end_discovery(struct portal *portal)
 {
 	portal->discovered_us = wall_clock_us();
@@ -107,6 +114,10 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 {
 	char text[256];
 
+	if (is_recheck(portal)) {
+		end_discovery(portal);
+		return;
+	}
 	portal->state = MANAGER_PORTAL_OK;
 	portal->last_fault.code = 0;
 	portal->pause_ms = 0;
@@ -161,6 +172,8 @@ void portal_fail(struct portal *portal, const struct fault *fault)
 	const bool reported = portal->last_fault.code == fault->code &&
 			      strcmp(portal->last_fault.text, fault->text) == 0;
 
+	if (is_recheck(portal)) /* the status already reports the session that is down */
+		return;
 	portal->last_fault = *fault;
 	portal->state = MANAGER_PORTAL_FAILED;
 	if (!reported)
@@ -284,10 +297,38 @@ void portal_discover(struct portal *portal, struct command *command)
 	if (command || portal->state == MANAGER_PORTAL_NEW)
 		portal->state = MANAGER_PORTAL_DISCOVERING;
 	portal->auth_attempt = 0;
-	if (portal->isns)
+	portal->started_ms = manager_now_ms(portal->manager);
+	if (portal->isns) {
 		isns_server_query(portal);
-	else
-		start_send_targets(portal);
+		return;
+	}
+	/* An array that is starting may not list all of its targets yet. */
+	portal->keep_targets_below = is_recheck(portal) ? portal->result_count + 1 : 0;
+	start_send_targets(portal);
+}
+
+static void recheck(struct portal *portal, uint64_t outage_ms)
+{
+	const uint64_t pause_ms = MIN_OF(outage_ms / 4, (uint64_t)RETRY_MAX_MS);
+	const uint64_t age_ms = manager_now_ms(portal->manager) - portal->started_ms;
+
+	/* An iSNS server reports changes, and is queried periodically. */
+	if (!portal->isns && age_ms >= RECHECK_MIN_MS && age_ms >= pause_ms &&
+	    !is_discovering(portal))
+		portal_discover(portal, NULL);
+}
+
+void portals_recheck(const struct target *target, uint64_t outage_ms)
+{
+	const struct target_instance *instance;
+	struct portal *portal;
+
+	list_for_each(instance, &target->instances, node)
+		if (instance->portal)
+			recheck(instance->portal, outage_ms);
+	if (!target_is_reported(target))
+		list_for_each(portal, &target->manager->discovery->portals, node)
+			recheck(portal, outage_ms);
 }
 
 /* Lets @command share a discovery that another command started, and receive its complete result. */

@@ -38,6 +38,7 @@ struct target *target_get(struct manager *manager, const char *name)
 	list_init(&target->instances);
 	list_init(&target->sessions);
 	list_init(&target->login_records);
+	list_init(&target->known_portals);
 	list_append(&manager->discovery->targets, &target->node);
 	hash_put(&manager->discovery->targets_by_name, &target->by_name, hash_text(target->name));
 	return target;
@@ -108,6 +109,7 @@ void target_free(struct target *target)
 		target_instance_free(instance);
 	list_remove(&target->node);
 	hash_remove(&target->manager->discovery->targets_by_name, &target->by_name);
+	known_portals_free(target);
 	free(target->portal_sets);
 	free(target->spelling);
 	free(target);
@@ -235,7 +237,9 @@ void target_options(const struct target *target, const struct iscsi_address *add
 	const struct target_instance *instance;
 
 	list_for_each(instance, &target->instances, node)
-		if (instance->portal && find_address(instance, address)) {
+		if (instance->portal &&
+		    (find_address(instance, address) ||
+		     iscsi_address_equal(&instance->portal->address, address))) {
 			options_merge(options, &instance->portal->options, &options->from_portal);
 			break;
 		}
@@ -280,6 +284,19 @@ void targets_load_portal_sets(struct manager *manager, const struct store_image 
 		if (entry)
 			entry->set = stored->set;
 	}
+}
+
+int targets_load_known_portals(struct manager *manager, const struct store_image *image,
+			       struct fault *fault)
+{
+	for (size_t i = 0; i < image->known_portal_count; i++) {
+		struct target *target = target_find(manager, image->known_portals[i].target_name);
+
+		if (target && known_portals_load(target, &image->known_portals[i]) < 0)
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the portals of targets: out of memory");
+	}
+	return 0;
 }
 
 static int load_static(struct manager *manager, const struct store_target *stored)

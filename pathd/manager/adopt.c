@@ -81,6 +81,7 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 		request.options = record->options;
 		request.from = record->from[0] ? record->from : names->interface;
 		request.login_id = record->id;
+		request.all_portals = record->all_portals;
 	} else {
 		target_options(target, &names->address, &options);
 	}

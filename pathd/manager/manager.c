@@ -32,6 +32,7 @@ static void notify_sessions(struct manager *manager)
 static int on_settle(sd_event_source *source, int fd, uint32_t events, void *owner)
 {
 	struct manager *manager = owner;
+	struct portal *done;
 
 	notify_sessions(manager);
 	lun_revalidate_run(manager);
@@ -52,10 +53,13 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 					!wwids_file_is_being_read(manager) &&
 					list_empty(&manager->maps->settle.maps));
 	for (enum portal_batch batch;
-	     (batch = portal_results_apply_batch(manager)) != PORTAL_BATCH_NONE;) {
-		/* After a command's discovery, the issuer of the command starts the logins. */
-		if (batch == PORTAL_BATCH_BACKGROUND_DONE)
-			reconcile_add_logins(manager, NULL);
+	     (batch = portal_results_apply_batch(manager, &done)) != PORTAL_BATCH_NONE;) {
+		if (done)
+			follow_portals(done);
+		/* After a reload's discovery, the reload starts the logins and reports them. */
+		if (batch == PORTAL_BATCH_BACKGROUND_DONE ||
+		    (done && list_empty(&manager->operations->config_steps)))
+			reconcile_add_discovered(manager);
 		if (time_slice_expired(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 	}
@@ -147,6 +151,8 @@ static int load(struct manager *manager, struct fault *fault)
 		code = boot_maps_load(manager, fault);
 	if (code == 0)
 		code = logins_load(manager, &image, fault);
+	if (code == 0)
+		code = targets_load_known_portals(manager, &image, fault);
 	if (code == 0) {
 		targets_load_spellings(manager, &image);
 		targets_load_portal_sets(manager, &image);

@@ -470,6 +470,12 @@ void map_place_path(struct path *path)
 	} else if (claim_result == CONFIG_CLAIM_NO) {
 		map_refuse_path(path, not_claimed, NULL);
 		release(path);
+	} else if (!path_address_is_trusted(path)) {
+		map_refuse_path(path,
+				"discovery has added this portal, and the LUN's identifiers could "
+				"belong to another volume",
+				"if the portal leads to the same storage, confirm it with `pathctl "
+				"login TARGET`");
 	} else if ((found.fault.code == 0 || found.fault.code == -EFBIG) &&
 		   !accepts_lun(path, &found)) {
 		return;
@@ -517,7 +523,7 @@ void map_recheck_path(struct path *path)
 	const struct map *map = path->map;
 
 	if (map && (map_record_check_auth(map->record, map, map->config, path, NULL) < 0 ||
-		    map_may_confuse_clone(map, path)))
+		    map_may_confuse_clone(map, path) || !path_address_is_trusted(path)))
 		leave_map(path);
 }
 

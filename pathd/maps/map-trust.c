@@ -96,6 +96,15 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 	return 0;
 }
 
+/* Another machine with the same target name and default identifiers may now have the address. */
+bool path_address_is_trusted(const struct path *path)
+{
+	const struct nexus_auth *auth = &path->nexus->auth;
+
+	return !auth->learned_address || auth->current == STORE_AUTH_MUTUAL ||
+	       dsm_identity_is_stable(&path->dsm.lun.identity);
+}
+
 /* Ports of other transports are not verified, because an attacker cannot simply create one. */
 bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
 			    const struct path *path)

@@ -520,6 +520,8 @@ bool map_record_has_cluster_wwid(const struct manager *manager, const struct map
 				 const char *identity);
 
 /* map-trust.c */
+/** Returns false if pathd has added the portal of @path itself, and cannot identify the LUN there. */
+bool path_address_is_trusted(const struct path *path);
 /**
  * Checks that the authentication of the path's target is acceptable for the map. Returns 0 or
  * -EACCES.

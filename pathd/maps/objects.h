@@ -64,6 +64,7 @@ struct nexus_auth {
 	bool known;              /* false: no login yet, or the transport has no login */
 	enum store_auth current; /* of the current login, even if it was adopted */
 	enum store_auth next;    /* required for the next login */
+	bool learned_address;    /* a discovery added its portal, and no command has confirmed it */
 };
 
 /** Limits the number of concurrent path checks on a nexus; see task-check.c. */

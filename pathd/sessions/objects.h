@@ -12,6 +12,7 @@ struct write_drain;
 struct session_identity {
 	uint16_t slot;
 	struct iscsi_isid isid;
+	bool all_portals;                /* see store_login.all_portals */
 	bool isid_stored;                /* the ISID is in the state database and may be used */
 	bool isid_pending;               /* the ISID is being written */
 	bool open;                       /* an open-nexus record exists (see crash-recovery.c) */
@@ -101,6 +102,7 @@ struct login_record {
 	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface as specified; "": any */
 	bool expected;                   /* see nexus.expected */
 	bool acknowledged;               /* see store_login.acknowledged */
+	bool all_portals;                /* see store_login.all_portals */
 	uint16_t slot;
 	/* valid only until the host reboots; in memory only until its session exists */
 	bool boot_scoped;

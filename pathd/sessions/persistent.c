@@ -58,11 +58,24 @@ static struct login_record *record_of(const struct session *session)
 	return record && record->id == session->nexus.login_id ? record : NULL;
 }
 
+bool logins_use_fallback(const struct target *target)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (session->nexus.ever_connected &&
+		    known_portal_origin(target, &session->identity.address) ==
+			    STORE_PORTAL_FALLBACK)
+			return true;
+	return false;
+}
+
 bool login_needs_acknowledgement(const struct session *session)
 {
 	const struct login_record *record = record_of(session);
 
-	return record && !record->acknowledged && !session->nexus.expected;
+	return record && !record->acknowledged && !session->nexus.expected &&
+	       !logins_use_fallback(session->target);
 }
 
 void login_mark_reachable(struct session *session)
@@ -112,6 +125,7 @@ void login_put_record(const struct session *session, uint64_t id,
 	strcpy(login->from, identity->from);
 	login->expected = session->nexus.expected;
 	login->acknowledged = record && record->acknowledged;
+	login->all_portals = identity->all_portals;
 	login->options = *options;
 	if (record)
 		memcpy(login->file, record->file, sizeof(login->file));
@@ -194,10 +208,11 @@ static int add(struct manager *manager, const struct store_login *stored)
 		.previous = stored->is_previous,
 		.options = &stored->options,
 		.expected = stored->expected,
+		.acknowledged = stored->acknowledged,
+		.all_portals = stored->all_portals,
 	};
 
 	strcpy(record.from, stored->from);
-	record.acknowledged = stored->acknowledged;
 	memcpy(record.file, stored->file, sizeof(record.file));
 	return record.target ? login_record_add(manager, &record) : -ENOMEM;
 }
@@ -213,6 +228,7 @@ static int start(struct manager *manager, const struct store_login *stored, stru
 		.from = stored->from,
 		.slot = stored->slot,
 		.login_id = stored->id,
+		.all_portals = stored->all_portals,
 		.expected = stored->expected,
 	};
 	struct session *session;

@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "connect/ipsec.h"
+#include "discovery/address-scope.h"
 #include "maps/transfer-test.h"
 #include "sessions.h"
 #include "util/timer.h"
@@ -19,6 +20,7 @@
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */
 #define UNKNOWN_CONNECT_MS 3500
+#define REDISCOVER_MS 5000 /* our limit: after this long an outage, the address may have changed */
 
 /* ---- the login ---- */
 
@@ -74,7 +76,8 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 			.plane = session->nexus.manager->plane,
 			.session_id = session->nexus.id,
 		};
-	if (!session->nexus.expected && session->target->session_count > 1)
+	if (!session->nexus.expected &&
+	    (session->target->session_count > 1 || target_has_fallback(session->target)))
 		plan->connect_timeout_ms = UNKNOWN_CONNECT_MS;
 	plan->may_detect_chap = !session->nexus.ever_connected &&
 				!list_empty(&session->login_commands);
@@ -288,6 +291,10 @@ static void on_success(struct session *session, const struct login_result *resul
 	session->nexus.ever_connected = true;
 	session->reported = false;
 	session->link.up_ms = manager_now_ms(session->nexus.manager);
+	/* A discovery during the outage may have omitted this portal. */
+	if (session->identity.all_portals && session->retry.attempts > 0 &&
+	    !target_address(session->target, &session->identity.address))
+		portals_recheck(session->target, 0);
 	session->retry.attempts = 0;
 	session->retry.auth_attempt = 0;
 	session->retry.not_before_ms = 0;
@@ -306,6 +313,22 @@ static bool algorithms_left(struct session *session)
 	return iscsi_chap_offer(session->nexus.manager->setup.config->chap.algorithms,
 				session->target->best_chap_algorithm,
 				session->retry.auth_attempt + 1, offer) > 0;
+}
+
+/* A portal that has never responded is no sign of a change while another one works. */
+static void rediscover_if_due(const struct session *session)
+{
+	const uint64_t outage_ms = manager_now_ms(session->nexus.manager) -
+				   session->retry.down_since_ms;
+	const struct session *other;
+
+	if (!session->identity.all_portals || !session->nexus.wanted || outage_ms < REDISCOVER_MS)
+		return;
+	if (!session->nexus.expected)
+		list_for_each(other, &session->target->sessions, of_target)
+			if (other->nexus.number != 0)
+				return;
+	portals_recheck(session->target, outage_ms);
 }
 
 void session_on_failure(struct session *session, const struct fault *fault,
@@ -337,6 +360,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 		session_free(session);
 		return;
 	}
+	rediscover_if_due(session);
 	if (write_drain_other_portal(session))
 		return;
 	session_schedule_retry(session, retry);

@@ -176,6 +176,10 @@ void session_note_auth(struct session *session)
 		.current = session->nexus.number != 0 || only_foreign_login ? session->link.auth
 									    : own,
 		.next = own,
+		.learned_address = session->identity.all_portals &&
+				   known_portal_origin(session->target,
+						       &session->identity.address) ==
+					   STORE_PORTAL_LEARNED,
 	};
 }
 
@@ -225,6 +229,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->boot_login_id =
 		store_next_login_id(manager->setup.store); /* preserves the order after a restart */
 	session->identity.slot = request->slot;
+	session->identity.all_portals = request->all_portals;
 	session->identity.open_group = STORE_GROUP_UNKNOWN;
 	session->identity.address = *request->address;
 	session->identity.portal = strdup(portal);

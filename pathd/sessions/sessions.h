@@ -44,6 +44,7 @@ struct session_request {
 	uint16_t slot;
 	uint64_t login_id;
 	bool expected;                 /* see nexus.expected */
+	bool all_portals;              /* see store_login.all_portals */
 	const struct iscsi_isid *isid; /* ISID of an existing session; NULL: choose by slot */
 };
 int session_new(struct manager *manager, const struct session_request *request,
@@ -270,6 +271,8 @@ void login_record_delete(struct manager *manager, struct login_record *record);
 void login_mark_reachable(struct session *session);
 /** Returns true for a persistent login whose portal has never responded, until it is acknowledged. */
 bool login_needs_acknowledgement(const struct session *session);
+/** Returns true if a session to the discovery address has replaced the addresses of @target. */
+bool logins_use_fallback(const struct target *target);
 /**
  * Loads all records. Do this before creating sessions, because records reserve slots and keep
  * targets alive.

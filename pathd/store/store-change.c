@@ -263,6 +263,9 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 		return store_table_put(database, &store_chap_memory, &change->chap_memory, fault);
 	case STORE_PUT_PORTAL_SET:
 		return store_table_put(database, &store_portal_sets, &change->portal_set, fault);
+	case STORE_PUT_KNOWN_PORTAL:
+		return store_table_put(database, &store_known_portals, &change->known_portal,
+				       fault);
 	case STORE_PUT_SESSION_NUMBER:
 		return store_table_put(database, &store_session_numbers, &change->session_number,
 				       fault);

@@ -133,6 +133,7 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 		{ &store_luns, (void **)&out->luns, &out->lun_count },
 		{ &store_chap_memory, (void **)&out->chap_memory, &out->chap_memory_count },
 		{ &store_portal_sets, (void **)&out->portal_sets, &out->portal_set_count },
+		{ &store_known_portals, (void **)&out->known_portals, &out->known_portal_count },
 		{ &store_session_numbers, (void **)&out->session_numbers,
 		  &out->session_number_count },
 		{ &store_spellings, (void **)&out->spellings, &out->spelling_count },
@@ -166,6 +167,7 @@ void store_image_free(struct store_image *image)
 	free(image->luns);
 	free(image->chap_memory);
 	free(image->portal_sets);
+	free(image->known_portals);
 	free(image->session_numbers);
 	free(image->spellings);
 	free(image->reservations);

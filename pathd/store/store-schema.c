@@ -201,6 +201,10 @@ static const char portal_sets[] =
 	"CREATE TABLE IF NOT EXISTS portal_sets (target_name TEXT NOT NULL, portal TEXT NOT NULL, "
 	"	number INTEGER NOT NULL, PRIMARY KEY (target_name, portal));";
 
+static const char known_portals[] =
+	"CREATE TABLE IF NOT EXISTS known_portals (target_name TEXT NOT NULL, portal TEXT NOT NULL, "
+	"	origin INTEGER NOT NULL, PRIMARY KEY (target_name, portal));";
+
 static const char map_luns[] =
 	"CREATE TABLE IF NOT EXISTS map_luns (wwid TEXT NOT NULL REFERENCES maps ON DELETE CASCADE, "
 	"	target_name TEXT NOT NULL, lun BLOB NOT NULL, duplicated INTEGER NOT NULL, "
@@ -275,12 +279,15 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 	    add_column(database, "reservations", "gateways", gateways_column, fault) < 0 ||
 	    add_column(database, "logins", "acknowledged", "INTEGER NOT NULL DEFAULT 0", fault) <
 		    0 ||
+	    add_column(database, "logins", "all_portals", "INTEGER NOT NULL DEFAULT 0", fault) <
+		    0 ||
 	    sql_execute(database, rosters, fault) < 0 ||
 	    sql_execute(database, target_portals, fault) < 0 ||
 	    sql_execute(database, map_luns, fault) < 0 ||
 	    sql_execute(database, bindings, fault) < 0 ||
 	    sql_execute(database, session_numbers, fault) < 0 ||
 	    sql_execute(database, portal_sets, fault) < 0 ||
+	    sql_execute(database, known_portals, fault) < 0 ||
 	    sql_execute(database, isns_servers, fault) < 0 ||
 	    sql_execute(database, ipsec_portals, fault) < 0 ||
 	    sql_execute(database, luns_table, fault) < 0)

@@ -156,6 +156,7 @@ const struct store_table store_logins = {
 		TEXT("interface", store_login, from),
 		FLAG("awaited", store_login, expected),
 		FLAG("acknowledged", store_login, acknowledged),
+		FLAG("all_portals", store_login, all_portals),
 		TEXT("file", store_login, file),
 		OPTIONS(store_login),
 		TEXT("own_name", store_login, options.own_name),
@@ -304,6 +305,19 @@ const struct store_table store_portal_sets = {
 		KEY_TEXT("target_name", store_portal_set, target_name),
 		KEY_TEXT("portal", store_portal_set, portal),
 		NUMBER("number", store_portal_set, set, INT64_MAX),
+		END,
+	},
+};
+
+const struct store_table store_known_portals = {
+	"known_portals",
+	sizeof(struct store_known_portal),
+	STORE_UPDATE,
+	false,
+	{
+		KEY_TEXT("target_name", store_known_portal, target_name),
+		KEY_TEXT("portal", store_known_portal, portal),
+		NUMBER("origin", store_known_portal, origin, STORE_PORTAL_FALLBACK),
 		END,
 	},
 };

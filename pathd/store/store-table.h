@@ -34,7 +34,7 @@ enum store_conflict {
 	STORE_IGNORE,  /* keep the existing record */
 };
 
-#define STORE_COLUMNS_MAX 16
+#define STORE_COLUMNS_MAX 20
 
 struct store_table {
 	const char *name;
@@ -61,6 +61,7 @@ extern const struct store_table store_bindings;
 extern const struct store_table store_luns;
 extern const struct store_table store_chap_memory;
 extern const struct store_table store_portal_sets;
+extern const struct store_table store_known_portals;
 extern const struct store_table store_session_numbers;
 extern const struct store_table store_spellings;
 extern const struct store_table store_reservations;

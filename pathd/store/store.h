@@ -124,6 +124,7 @@ struct store_login {
 	 */
 	bool expected;
 	bool acknowledged; /* the administrator accepts that the portal has never responded */
+	bool all_portals;  /* the login was made to all portals of the target, so it follows them */
 	char file[STORE_FILE_SIZE];           /* declaring file; "": created by a command */
 	struct store_options options;         /* merged; independent of portal and target records */
 	char boot[DSM_RESERVATION_BOOT_SIZE]; /* valid only for this boot ID; "": always valid */
@@ -218,6 +219,21 @@ struct store_portal_set {
 	char target_name[ISCSI_NAME_SIZE];
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	uint64_t set; /* 0: not known */
+};
+
+/** How a portal became part of a login to all portals; see commands/follow-portals.c. */
+enum store_portal_origin {
+	STORE_PORTAL_NEW,       /* it has not been part of one */
+	STORE_PORTAL_CONFIRMED, /* through a command or a configuration file */
+	STORE_PORTAL_LEARNED,   /* a later discovery reported it */
+	STORE_PORTAL_FALLBACK,  /* it is the discovery address, used because no other responded */
+};
+
+/** Key: target name, portal. The record remains if the login to the portal is removed. */
+struct store_known_portal {
+	char target_name[ISCSI_NAME_SIZE];
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	enum store_portal_origin origin;
 };
 
 /** A session number that overrides the default of isids_number(). Key: target name, slot. */
@@ -391,6 +407,8 @@ struct store_image {
 	size_t chap_memory_count;
 	struct store_portal_set *portal_sets;
 	size_t portal_set_count;
+	struct store_known_portal *known_portals;
+	size_t known_portal_count;
 	struct store_session_number *session_numbers;
 	size_t session_number_count;
 	struct store_spelling *spellings;
@@ -445,6 +463,7 @@ enum store_change_kind {
 	STORE_REMOVE_LUN, /* key fields of .lun */
 	STORE_PUT_CHAP_MEMORY,
 	STORE_PUT_PORTAL_SET,
+	STORE_PUT_KNOWN_PORTAL,
 	STORE_PUT_SESSION_NUMBER,
 	STORE_PUT_SPELLING,
 	STORE_PUT_RESERVATION,
@@ -474,6 +493,7 @@ struct store_change {
 		struct store_lun lun;
 		struct store_chap_memory chap_memory;
 		struct store_portal_set portal_set;
+		struct store_known_portal known_portal;
 		struct store_session_number session_number;
 		struct store_spelling spelling;
 		struct store_reservation reservation;

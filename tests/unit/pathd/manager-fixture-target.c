@@ -207,12 +207,16 @@ static void on_text(struct fixture_connection *connection)
 				 fixture->spelling ? fixture->spelling : FIXTURE_TARGET);
 
 	for (unsigned int i = 0; i < fixture->portals_listed; i++) {
-		char line[64];
+		char line[80], own[32];
+		const char *address = fixture->portals[i].listed_as
+					      ?: fixture_portal_name(fixture, i, own);
 
-		snprintf(line, sizeof(line), "TargetAddress=127.0.0.1:%u,%u",
-			 fixture->portals[i].port, fixture->portals[i].tag);
-		length = add_text(text, length, line);
+		snprintf(line, sizeof(line), "TargetAddress=%s,%u", address,
+			 fixture->portals[i].tag);
+		if (*address)
+			length = add_text(text, length, line);
 	}
+	connection->portal->discoveries++;
 	memcpy(bhs + 16, connection->bytes + 16, 4);
 	put_be32(bhs + 20, 0xffffffff);
 	send_response(connection, bhs, text, length);

@@ -47,6 +47,8 @@ struct fixture_portal {
 	enum fixture_portal_behavior behavior;
 	bool closes_sessions; /* directly after the login */
 	unsigned int refusals;
+	const char *listed_as;      /* in SendTargets; NULL: its own address; "": omitted */
+	unsigned int discoveries;   /* SendTargets requests */
 	unsigned int logins;        /* accepted logins of normal sessions */
 	unsigned int ordered;       /* ORDERED reads on the manager's own connections */
 	bool digest_requested;      /* a login offered DataDigest=CRC32C,None */

@@ -173,6 +173,7 @@ foreach name : [
   'manager-revalidation',
   'manager-duplicates',
   'manager-lun-changes',
+  'manager-portal-changes',
   'manager-drain',
   'manager-ipsec',
   'manager-find-multipaths',

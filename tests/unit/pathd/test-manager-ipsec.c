@@ -178,6 +178,22 @@ static void hanging_name_lookup_does_not_block_ipsec_login(void **state)
 	pthread_mutex_unlock(&name_server);
 }
 
+static void discovery_adds_no_plain_portal_to_an_encrypted_login(void **state)
+{
+	struct fixture *fixture = *state = fixture_new();
+	struct fixture_command_result result;
+	struct manager_reply reply;
+
+	fixture->portals_listed = 1;
+	assert_int_equal(add(fixture, 0, false), 0);
+	fixture_log_in(fixture, NULL);
+	fixture->portals_listed = 3;
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_portal_refresh(fixture->manager, NULL, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(status_of(fixture).sessions, 1);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_teardown(function, tear_down)
@@ -186,6 +202,7 @@ int main(void)
 		TEST(adopted_redirected_session_reconnects_with_ipsec),
 		TEST(ipsec_add_detects_session_redirected_to_portal),
 		TEST(hanging_name_lookup_does_not_block_ipsec_login),
+		TEST(discovery_adds_no_plain_portal_to_an_encrypted_login),
 	};
 
 	return cmocka_run_group_tests_name("manager ipsec", tests, NULL, NULL);
