@@ -215,6 +215,16 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 int manager_reset_stats(struct manager *manager, const char *map, struct fault *fault);
 
 /**
+ * manager_map_accept - use the LUN at the map's stored target and LUN number for the map, although
+ * its identifiers or its size have changed.
+ * @wwid: the WWID that the LUN reports now; may be NULL if that is unchanged
+ *
+ * Only an unknown map is reported immediately; other errors are delivered through @reply.
+ */
+int manager_map_accept(struct manager *manager, const char *map, const char *wwid,
+		       const struct manager_reply *reply, struct fault *fault);
+
+/**
  * manager_map_purge - delete the stored name and settings of a map whose LUN was removed
  * permanently.
  *

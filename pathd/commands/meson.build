@@ -18,6 +18,7 @@ commands_lib = static_library(
     'logout.c',
     'lun-attach.c',
     'lun-detach.c',
+    'map-accept.c',
     'map-commands.c',
     'map-device.c',
     'map-purge.c',

@@ -172,6 +172,17 @@ static void on_remove(struct call *call)
 		call_fault(call, "map", map, &fault);
 }
 
+static void on_accept(struct call *call)
+{
+	const char *map = call_text(call, "map");
+	const struct manager_reply reply = call_await(call, "map", map);
+	struct fault fault = { 0 };
+
+	if (manager_map_accept(call_manager(call), map, call_text(call, "identity"), &reply,
+			       &fault) < 0)
+		call_fault(call, "map", map, &fault);
+}
+
 static void on_list_gone(struct call *call)
 {
 	call_reply_with(call, "maps", manager_describe_gone_maps(call_manager(call)));
@@ -195,6 +206,7 @@ const struct method methods_map[] = {
 	{ .name = "SetMapAlias", .handle = on_alias },
 	{ .name = "SetMap", .handle = on_set },
 	{ .name = "SwitchMap", .handle = on_switch },
+	{ .name = "AcceptMap", .handle = on_accept },
 	{ .name = "RemoveMap", .handle = on_remove },
 	{ .name = "ListGoneMaps", .handle = on_list_gone, .read = true },
 	{ .name = "ForgetMap", .handle = on_purge },

@@ -138,12 +138,12 @@ static const struct event_row rows[] = {
 	  "The array has assigned the LUN to a different logical unit. pathd removes the path "
 	  "from the old map, and the new logical unit gets a separate map. If the change was "
 	  "unintended, undo it on the array; the path then returns to the old map "
-	  "automatically." },
+	  "automatically. If the LUN still holds the same data, run `pathctl map accept`." },
 	{ EVENT_LUN_IDENTITY_ACCEPTED, NULL, NULL, "lun-identity-accepted",
 	  "5d1c0b7e9a3f4c62b8e47f20c6a91d35", "The LUN of map @PATHD_OBJECT@ has new identifiers",
-	  "pathd continues to use the LUN, because only a locally assigned or vendor specific "
-	  "designator has changed. tgt does this when it renumbers its targets. No action is "
-	  "needed." },
+	  "pathd continues to use the LUN. Either an administrator has run `pathctl map accept`, "
+	  "or only a locally assigned or vendor specific designator has changed, as when tgt "
+	  "renumbers its targets. No action is needed." },
 	{ EVENT_LUN_SKIPPED, NULL, NULL, "lun-skipped", "c7497594621e4781b2bbf198b6ad2f8f",
 	  "Path @PATHD_OBJECT@ was not added to a map",
 	  "pathd cannot identify the LUN reliably, or cannot use the path for another reason, "

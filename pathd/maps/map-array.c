@@ -81,22 +81,30 @@ void map_record_reported_wwid(const struct map_record *record, char wwid[STORE_W
 	const size_t length = unsuffixed_length(record);
 
 	memcpy(wwid, record->stored.wwid, STORE_WWID_SIZE);
-	if (length > 0)
+	if (record->stored.accepted_wwid[0])
+		memcpy(wwid, record->stored.accepted_wwid, STORE_WWID_SIZE);
+	else if (length > 0)
 		wwid[length] = '\0';
+}
+
+static bool reports_other_wwid(const struct map_record *record)
+{
+	return record->stored.accepted_wwid[0] || unsuffixed_length(record) > 0;
 }
 
 void map_record_index_reported(struct manager *manager, struct map_record *record)
 {
-	const size_t length = unsuffixed_length(record);
+	char wwid[STORE_WWID_SIZE];
 
-	if (length > 0)
+	map_record_reported_wwid(record, wwid);
+	if (reports_other_wwid(record))
 		hash_put(&manager->maps->records_by_reported_wwid, &record->by_reported_wwid,
-			 hash_bytes(record->stored.wwid, length));
+			 hash_text(wwid));
 }
 
 void map_record_unindex_reported(struct manager *manager, struct map_record *record)
 {
-	if (unsuffixed_length(record) > 0)
+	if (reports_other_wwid(record))
 		hash_remove(&manager->maps->records_by_reported_wwid, &record->by_reported_wwid);
 }
 
@@ -148,17 +156,40 @@ bool map_record_has_cluster_wwid(const struct manager *manager, const struct map
 static bool may_use(const struct manager *manager, const struct map_record *record,
 		    const struct path *path)
 {
-	return !record->map &&
+	const char *accepted = record->stored.accepted_wwid;
+
+	return !record->map && (!*accepted || strcmp(accepted, path->dsm.lun.identity.wwid) == 0) &&
 	       (path->dsm.lun.identity.worldwide || is_record_of(manager, record, path->nexus));
+}
+
+/* The early-boot instance does not know the record, and may have created a map with the new WWID. */
+static struct map_record *find_accepted(struct manager *manager, const struct path *path)
+{
+	const char *wwid = path->dsm.lun.identity.wwid;
+	struct hash_node *node = hash_first(&manager->maps->records_by_reported_wwid,
+					    hash_text(wwid));
+
+	for (; node; node = hash_next(node)) {
+		struct map_record *record = container_of(node, struct map_record, by_reported_wwid);
+
+		if (record->stored.accepted_wwid[0] && may_use(manager, record, path) &&
+		    (map_is_preexisting(manager, record->stored.wwid) ||
+		     !map_is_preexisting(manager, wwid)))
+			return record;
+	}
+	return NULL;
 }
 
 struct map_record *map_record_for(struct manager *manager, const struct path *path)
 {
 	const char *wwid = path->dsm.lun.identity.wwid;
-	struct map_record *record = map_record_find(manager, wwid);
+	struct map_record *record = find_accepted(manager, path);
 	struct hash_node *node = hash_first(&manager->maps->records_by_reported_wwid,
 					    hash_text(wwid));
 
+	if (record)
+		return record;
+	record = map_record_find(manager, wwid);
 	if (record ? may_use(manager, record, path) : path->dsm.lun.identity.worldwide)
 		return record;
 	/* The LUN that had the WWID without a suffix may never have returned. */

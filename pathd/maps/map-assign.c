@@ -244,7 +244,8 @@ static const char *refusal_hint(int code)
 {
 	switch (code) {
 	case -EFBIG:
-		return "run `pathctl rescan` to reread the sizes";
+		return "run `pathctl rescan` to reread the sizes; if the LUN was recreated with the "
+		       "same data, run `pathctl map accept MAP`";
 	case -ENOMEM:
 		return "free some memory, then log out of the target and log in again";
 	case -EDQUOT:
@@ -257,7 +258,8 @@ static const char *refusal_hint(int code)
 		       "the LUN, or set join = any in [map] of pathd.conf";
 	default:
 		return "give each LUN a unique WWID on the array; see also allow-weak-id in "
-		       "pathd.conf(5)";
+		       "pathd.conf(5); if the LUN is the same and only its identifiers have "
+		       "changed, run `pathctl map accept MAP`";
 	}
 }
 
@@ -527,7 +529,7 @@ void map_recheck_path(struct path *path)
 		leave_map(path);
 }
 
-void map_release_paths(struct map *map)
+void map_unplace_paths(struct map *map)
 {
 	struct path *path;
 	struct path *after;
@@ -536,6 +538,11 @@ void map_release_paths(struct map *map)
 		leave_map(path);
 		leave_unplaced(path);
 	}
+}
+
+void map_release_paths(struct map *map)
+{
+	map_unplace_paths(map);
 	map_place_again(map->manager);
 }
 

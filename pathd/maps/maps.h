@@ -434,6 +434,8 @@ void map_clear_duplicate_warnings(const struct map *map);
 void map_recheck_path(struct path *path);
 /** Removes all paths from a map whose LUN is now excluded, and places them again. */
 void map_release_paths(struct map *map);
+/** Like map_release_paths(), but leaves it to the caller to call map_place_again(). */
+void map_unplace_paths(struct map *map);
 void map_place_again(struct manager *manager);
 /** Places the paths that are waiting for @map. */
 void map_place_waiting(const struct map *map);
@@ -492,7 +494,7 @@ void map_verify_lun_end(struct path *path);
  * added.
  */
 void map_record_reported_wwid(const struct map_record *record, char wwid[STORE_WWID_SIZE]);
-/** Indexes the record by the reported WWID, if its stored WWID has a suffix. */
+/** Indexes the record by the reported WWID, if that differs from its stored WWID. */
 void map_record_index_reported(struct manager *manager, struct map_record *record);
 void map_record_unindex_reported(struct manager *manager, struct map_record *record);
 /**

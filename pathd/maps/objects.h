@@ -336,7 +336,7 @@ struct map_record {
 	struct hash_node by_wwid;
 	struct hash_node by_name;
 	struct hash_node by_alias;         /* hashed only if it has an alias */
-	struct hash_node by_reported_wwid; /* hashed only if its WWID has a suffix; see map-array.c */
+	struct hash_node by_reported_wwid; /* hashed only if that differs; see map-array.c */
 	struct store_map stored;
 	struct store_path *paths; /* owned */
 	size_t path_count;

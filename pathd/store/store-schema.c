@@ -281,6 +281,7 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 		    0 ||
 	    add_column(database, "logins", "all_portals", "INTEGER NOT NULL DEFAULT 0", fault) <
 		    0 ||
+	    add_column(database, "maps", "accepted_wwid", "TEXT NOT NULL DEFAULT ''", fault) < 0 ||
 	    sql_execute(database, rosters, fault) < 0 ||
 	    sql_execute(database, target_portals, fault) < 0 ||
 	    sql_execute(database, map_luns, fault) < 0 ||

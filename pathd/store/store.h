@@ -157,7 +157,9 @@ struct store_map {
 	char wwid[STORE_WWID_SIZE];
 	char name[PLANE_NAME_MAX];  /* such as "mpath0"; changed only by a rename */
 	char alias[PLANE_NAME_MAX]; /* set by the administrator; "": none */
-	unsigned int specified;     /* mask of store_map_field */
+	/* the WWID that its LUN reports since `pathctl map accept`; "": unchanged */
+	char accepted_wwid[STORE_WWID_SIZE];
+	unsigned int specified; /* mask of store_map_field */
 	char policy[STORE_POLICY_SIZE];
 	enum policy_failback failback;
 	enum plane_no_path no_path;

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# tgt restarts with other target numbers, and recreates a LUN with a larger size, while a client is writing.
+# tgt restarts with other target numbers, and recreates a LUN with a larger size or a new WWID, while a client is writing.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd tgtadm fio jq
@@ -41,6 +41,19 @@ recreate_lun 2 volume-1 || exit 1
 check "grown: both paths return" wait_until 60 has_usable "$map" 2
 equals "grown: the map has the new size" "$(map_field "$map" size_bytes)" $((192 << 20))
 check "grown: I/O continues" io_completes
+
+tgt_delete_lun 2 1 || exit 1
+check "new WWID: the paths are removed" wait_until 30 has_no_paths
+recreate_lun 2 volume-2 || exit 1
+has_two_maps() { [ "$(maps | wc -l)" = 2 ]; }
+check "new WWID: the LUN gets a separate map" wait_until 60 has_two_maps
+other=$(maps | grep -vx "$map")
+check "new WWID: that map has both paths" wait_until 60 has_usable "$other" 2
+check "new WWID: map accept fails without the WWID" eval '! ctl map accept "$map"'
+equals "new WWID: the old map has no path" "$(usable_paths "$map")" 0
+check "new WWID: map accept succeeds" ctl map accept "$map" "$(map_field "$other" identity)"
+check "new WWID: both paths return" wait_until 30 has_usable "$map" 2
+check "new WWID: I/O continues" io_completes
 
 stop_traffic "no I/O error"
 intact check "the other target's LUN has received no writes" cmp -n $((128 << 20)) "$work/other" /dev/zero

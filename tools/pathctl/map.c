@@ -149,6 +149,14 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	return show(context, "SetMap", parameters, NULL);
 }
 
+static enum status run_accept(struct context *context, const struct arguments *arguments)
+{
+	struct json_object *parameters = map_parameters(arguments);
+
+	json_add_text(parameters, "identity", arguments_word(arguments, 1));
+	return show(context, "AcceptMap", parameters, NULL);
+}
+
 static enum status run_purge(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = map_parameters(arguments);
@@ -205,6 +213,10 @@ static const struct verb verbs[] = {
 	  "The map is created again when a login or rescan finds one of its paths. To prevent "
 	  "that, use `pathctl lun detach`.",
 	  remove_options, run_remove },
+	{ "accept", "MAP [WWID]", 1, 2, "Keep using a LUN whose identifiers have changed",
+	  "Use this only if the LUN at the map's target and LUN number still holds the same data: "
+	  "queued writes are sent to it. If the WWID has changed, specify the new one.",
+	  NULL, run_accept },
 	{ "purge", "MAP", 1, 1, "Delete the stored settings of an absent map",
 	  "Use this if the LUN will not return. The name of the map becomes available again. "
 	  "MAP is a name, alias or WWID; see `pathctl map list --absent`.",

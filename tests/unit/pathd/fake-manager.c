@@ -327,6 +327,13 @@ const char *manager_lun_map(struct manager *manager, const struct manager_lun *l
 	return "data";
 }
 
+int manager_map_accept(struct manager *manager, const char *map, const char *wwid,
+		       const struct manager_reply *reply, struct fault *fault)
+{
+	note(manager, "map_accept %s %s", map, or_none(wwid));
+	return defer_reply(manager, reply, fault);
+}
+
 int manager_map_purge(struct manager *manager, const char *map, bool force,
 		      const struct manager_reply *reply, struct fault *fault)
 {

@@ -238,6 +238,8 @@ static const struct command commands[] = {
 	{ "ReinstatePath", "{\"path\":\"0:1\"}", "path_reinstate 12", NOW, NULL, NULL },
 	{ "RenameMap", "{\"map\":\"data\",\"name\":\"db\"}", "map_rename data db", LATER, NULL,
 	  NULL },
+	{ "AcceptMap", "{\"map\":\"data\",\"identity\":\"36\"}", "map_accept data 36", LATER, NULL,
+	  NULL },
 	{ "SwitchMap", "{\"map\":\"data\"}", "map_switch data path=0", LATER, NULL, NULL },
 	{ "SetMapAlias", "{\"map\":\"data\"}", "map_alias data -", LATER, NULL, NULL },
 	{ "AttachLun", "{\"target\":\"iqn.a\",\"lun\":7,\"paths\":2,\"wait_ms\":5000}",

@@ -246,6 +246,134 @@ static void changed_serial_number_is_refused(void **state)
 	assert_refused(fixture);
 }
 
+/* ---- pathctl map accept ---- */
+
+#define NEW_WWID "360253850000000000000000000000002"
+
+static int accept_lun(struct fixture *fixture, const char *wwid)
+{
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	assert_int_equal(manager_map_accept(fixture->manager, "mpath0", wwid, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	return result.code;
+}
+
+static void change_wwid(struct fixture *fixture)
+{
+	fixture->luns[0].naa = 2;
+	reconnect_all(fixture);
+	RUN_UNTIL(fixture, fixture_map(fixture, "mpath1") && status_of(fixture).paths_usable == 2);
+	fixture_run(fixture, NULL);
+}
+
+static void new_serial_number_and_size_can_be_accepted(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_and_open(fixture);
+	assert_int_equal(accept_lun(fixture, NULL), 0);
+	fixture->luns[0].serial = 'X';
+	present_with_size(fixture, 2 * FULL);
+	assert_refused(fixture);
+	assert_int_equal(accept_lun(fixture, NULL), 0);
+	assert_used(fixture, 2 * FULL);
+	assert_int_equal(events_named(fixture, "lun-identity-accepted"), 1);
+}
+
+static void new_wwid_can_be_accepted_permanently(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_and_open(fixture);
+	change_wwid(fixture);
+	assert_int_equal(accept_lun(fixture, NULL), -EINVAL);
+	assert_int_equal(accept_lun(fixture, "36001"), -EINVAL);
+	assert_int_equal(usable(fixture), 0);
+	assert_int_equal(accept_lun(fixture, NEW_WWID), 0);
+	assert_used(fixture, FULL);
+	/* The old WWID is now another volume, which must not get the map. */
+	fixture->luns[1] = fixture->luns[0];
+	fixture->luns[1].naa = 1;
+	fixture_restart(fixture);
+	RUN_UNTIL(fixture, status_of(fixture).maps == 2 && status_of(fixture).paths_usable == 4);
+	fixture_run(fixture, NULL);
+	assert_int_equal(fixture_map(fixture, "mpath0")->paths[0].lun, 0);
+	assert_null(fixture_map(fixture, "mpath1"));
+}
+
+static void lun_whose_new_map_is_in_use_is_not_accepted(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_and_open(fixture);
+	change_wwid(fixture);
+	fixture->kernel.used_map = 0;
+	fixture->kernel.map_in_use = true;
+	fixture->events->map_clients(fixture->manager, fixture_map(fixture, "mpath1")->id, 1);
+	assert_int_equal(accept_lun(fixture, NEW_WWID), -EBUSY);
+	assert_int_equal(usable(fixture), 0);
+	assert_int_equal(fixture_map(fixture, "mpath1")->path_count, 2);
+}
+
+static void smaller_or_missing_lun_is_not_accepted(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_lun lun;
+
+	log_in_and_open(fixture);
+	lun = unmap(fixture);
+	assert_int_equal(accept_lun(fixture, NULL), -ENOENT);
+	lun.blocks = FULL - 1;
+	present(fixture, 0, lun);
+	assert_int_equal(accept_lun(fixture, NULL), -EMEDIUMTYPE);
+	assert_refused(fixture);
+}
+
+static void lun_is_not_accepted_while_the_old_one_is_reachable(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->views[2].hidden_luns = 1;
+	log_in_and_open(fixture);
+	fixture->views[2].hidden_luns = 0;
+	fixture->luns[0].serial = 'X';
+	rescan(fixture, 2);
+	RUN_UNTIL(fixture, refusals_of(fixture).count == 1);
+	fixture->luns[0].serial = 0;
+	assert_int_equal(accept_lun(fixture, NULL), -EBUSY);
+}
+
+static void lun_is_not_accepted_if_the_sessions_disagree(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_lun lun;
+
+	log_in_and_open(fixture);
+	lun = unmap(fixture);
+	lun.serial = 'X';
+	fixture->views[2].blocks = 2 * FULL;
+	present(fixture, 0, lun);
+	assert_int_equal(accept_lun(fixture, NULL), -EUCLEAN);
+}
+
+static void old_lun_does_not_return_to_the_map_after_an_acceptance(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_and_open(fixture);
+	take_down(fixture, 2);
+	fixture->luns[0].serial = 'X';
+	rescan(fixture, 1);
+	RUN_UNTIL(fixture, refusals_of(fixture).count == 1);
+	assert_int_equal(accept_lun(fixture, NULL), 0);
+	RUN_UNTIL(fixture, usable(fixture) == 1);
+	fixture->luns[0].serial = 0;
+	bring_up(fixture, 2);
+	assert_null(fixture_map_path(fixture_map(fixture, "mpath0"), 2));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -262,6 +390,13 @@ int main(void)
 		BOTH_PLANES(weak_designator_must_not_change_after_a_clone_was_seen),
 		BOTH_PLANES(new_path_must_agree_with_a_working_path),
 		BOTH_PLANES(changed_serial_number_is_refused),
+		BOTH_PLANES(new_serial_number_and_size_can_be_accepted),
+		BOTH_PLANES(new_wwid_can_be_accepted_permanently),
+		BOTH_PLANES(lun_whose_new_map_is_in_use_is_not_accepted),
+		BOTH_PLANES(smaller_or_missing_lun_is_not_accepted),
+		BOTH_PLANES(lun_is_not_accepted_while_the_old_one_is_reachable),
+		BOTH_PLANES(lun_is_not_accepted_if_the_sessions_disagree),
+		BOTH_PLANES(old_lun_does_not_return_to_the_map_after_an_acceptance),
 	};
 
 	return cmocka_run_group_tests_name("manager LUN changes", tests, NULL, NULL);

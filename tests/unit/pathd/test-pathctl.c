@@ -192,6 +192,7 @@ static const struct call_row call_rows[] = {
 	{ "map forget mpath7 --force", CALL("ForgetMap", "\"map\":\"mpath7\",\"force\":true") },
 	{ "pr certificate data", CALL("ListFences", "\"map\":\"data\"") },
 	/* current names */
+	{ "map accept data 36", CALL("AcceptMap", "\"map\":\"data\",\"identity\":\"36\"") },
 	{ "map purge mpath7", CALL("ForgetMap", "\"map\":\"mpath7\"") },
 	{ "map purge mpath7 --force", CALL("ForgetMap", "\"map\":\"mpath7\",\"force\":true") },
 	{ "lun attach iqn.a 7 --paths 2 --wait 10s",

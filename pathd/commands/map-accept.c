@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The command with which the administrator confirms that the LUN at a map's stored target and LUN
+ * number still holds the map's data, although it reports other identifiers. A LUN with a new WWID
+ * has already got a separate map, which is removed first. The old map keeps its own WWID, because
+ * the UUID of a device-mapper device cannot change.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "internal.h"
+#include "maps/in-use.h"
+#include "pathd/cause.h"
+#include "pathd/dsm-group.h"
+#include "reservations/reservations.h"
+
+struct acceptance {
+	struct manager *manager;
+	struct command *command;
+	char map[STORE_WWID_SIZE];  /* the WWID of the record, which a rename does not change */
+	char wwid[STORE_WWID_SIZE]; /* the LUN's new WWID as the administrator gave it, or "" */
+};
+
+static bool is_candidate(const struct map_record *record, const struct path *path)
+{
+	return path->dsm.verified && (!path->map || path->map != record->map) &&
+	       map_record_has_location(record, path) && path_address_is_trusted(path);
+}
+
+/* Sets *@out to a path of the changed LUN, or NULL. Fails unless all such paths agree. */
+static int find_candidate(struct manager *manager, const struct map_record *record,
+			  struct path **out, struct fault *fault)
+{
+	struct nexus *nexus;
+	struct path *path;
+	struct fault unused;
+
+	*out = NULL;
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		list_for_each(path, &nexus->paths, node) {
+			if (!is_candidate(record, path))
+				continue;
+			if (*out && dsm_group_join(&(*out)->dsm.lun, &path->dsm.lun, true,
+						   &unused) != DSM_JOIN_MEMBER)
+				return fault_set(fault, -EUCLEAN,
+						 "sessions %u and %u present different LUNs; log "
+						 "out of the wrong one",
+						 (*out)->nexus->id, nexus->id);
+			if (!*out || path->map)
+				*out = path;
+		}
+	return 0;
+}
+
+static int check_lun(const struct map *map, const struct dsm_lun *lun, struct fault *fault)
+{
+	const struct dsm_geometry *known = &map->lun.geometry;
+
+	if (map_has_verified_path(map))
+		return fault_set(fault, -EBUSY,
+				 "another path still reaches the LUN with the old identifiers");
+	if (lun->geometry.block_bytes != known->block_bytes ||
+	    lun->geometry.capacity_blocks < known->capacity_blocks)
+		return fault_set(fault, -EMEDIUMTYPE,
+				 "the LUN is smaller than the map, or has another block size");
+	return 0;
+}
+
+static int check_new_wwid(const struct acceptance *acceptance, const struct map_record *record,
+			  const struct path *path, struct fault *fault)
+{
+	const char *wwid = path->dsm.lun.identity.wwid;
+	const struct map *other = path->map;
+
+	if (!*wwid || strlen(wwid) >= STORE_WWID_SIZE)
+		return fault_set(fault, -ENODATA, "the LUN has no usable WWID");
+	if (!*acceptance->wwid)
+		return fault_set(fault, -EINVAL,
+				 "the LUN has the new WWID %.100s; if it holds the same data, add "
+				 "that WWID to the command",
+				 wwid);
+	/* Other nodes and the initramfs would know the LUN by another WWID than this map. */
+	if (record->reservation.intent != DSM_RESERVATION_NEW || (other && other->reservation) ||
+	    (record->map && record->map->reservation) ||
+	    map_record_is_system(acceptance->manager, record))
+		return fault_set(fault, -EOPNOTSUPP,
+				 "the WWID of a map with reservations or of a system map must not "
+				 "change; restore it on the array");
+	if (other && other->record->stored.accepted_wwid[0])
+		return fault_set(fault, -EEXIST, "the LUN was already accepted for map %s",
+				 other->record->stored.name);
+	if (other &&
+	    (other->life == MAP_REMOVING ||
+	     (!other->published && map_is_preexisting(other->manager, other->record->stored.wwid))))
+		return fault_set(fault, -EALREADY, "map %s is being changed; retry the command",
+				 other->record->stored.name);
+	/* The kernel itself refuses to remove an open map. */
+	if (other && other->users.count > 0 && !other->manager->setup.plane_ops->host)
+		return map_error_in_use(other, CAUSE_MAP_IN_USE, NULL, fault);
+	return 0;
+}
+
+static int check(const struct acceptance *acceptance, const struct map_record *record,
+		 const struct path *path, struct fault *fault)
+{
+	const char *wwid = path->dsm.lun.identity.wwid;
+	char known[STORE_WWID_SIZE];
+
+	if (record->changing)
+		return fault_set(fault, -EALREADY, "another change to the map is in progress");
+	if (*acceptance->wwid && strcasecmp(acceptance->wwid, wwid) != 0)
+		return fault_set(fault, -EINVAL, "the LUN's WWID is %.100s, not %.100s", wwid,
+				 acceptance->wwid);
+	if (record->map && check_lun(record->map, &path->dsm.lun, fault) < 0)
+		return fault->code;
+	map_record_reported_wwid(record, known);
+	return strcmp(known, wwid) != 0 || path->map
+		       ? check_new_wwid(acceptance, record, path, fault)
+		       : 0;
+}
+
+/* A path that is down could return with the old identifiers, and would then remain in the map. */
+static void replace_lun(struct map *map, const struct dsm_lun *lun)
+{
+	struct path *path, *after;
+
+	list_for_each_safe(path, after, &map->paths, in_map)
+		path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
+	map_set_identity(map, &lun->identity);
+	map->lun.product = lun->product;
+	map->lun.geometry = lun->geometry;
+	map_read_config(map);
+}
+
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	if (code < 0)
+		command_fail(owner, fault);
+	command_release(owner);
+}
+
+static int apply(const struct acceptance *acceptance, struct map_record *record,
+		 const struct path *path, struct fault *fault)
+{
+	struct manager *manager = acceptance->manager;
+	struct store_change put = { .kind = STORE_PUT_MAP, .map = record->stored };
+	const char *wwid = path->dsm.lun.identity.wwid;
+	struct map *other = path->map;
+	char known[STORE_WWID_SIZE];
+
+	map_record_reported_wwid(record, known);
+	if (strcmp(known, wwid) != 0)
+		snprintf(put.map.accepted_wwid, STORE_WWID_SIZE, "%.*s", STORE_WWID_SIZE - 1, wwid);
+	if (manager_store(manager, &put, 1, on_stored, acceptance->command, fault) < 0)
+		return fault->code;
+	command_hold(acceptance->command);
+	map_record_unindex_reported(manager, record);
+	record->stored = put.map;
+	map_record_index_reported(manager, record);
+	if (other) {
+		map_unplace_paths(other);
+		map_destroy(other);
+	}
+	if (record->map)
+		replace_lun(record->map, &path->dsm.lun);
+	named_event(manager, EVENT_LUN_IDENTITY_ACCEPTED, MANAGER_EVENT_NOTICE, "map",
+		    record->stored.name, "the administrator has accepted the LUN with WWID %s",
+		    wwid);
+	map_place_again(manager);
+	if (record->map)
+		command_await_map(acceptance->command, record->map->id);
+	return 0;
+}
+
+static void finish(struct acceptance *acceptance, const struct fault *fault)
+{
+	if (fault->code < 0)
+		command_fail(acceptance->command, fault);
+	command_release(acceptance->command);
+	free(acceptance);
+}
+
+static void proceed(struct acceptance *acceptance);
+
+static void on_other_removed(void *owner, const struct fault *refusal)
+{
+	if (refusal)
+		finish(owner, refusal);
+	else
+		proceed(owner);
+}
+
+/* Runs again after the other map has been removed, because anything may have changed by then. */
+static void proceed(struct acceptance *acceptance)
+{
+	struct map_record *record = map_record_find(acceptance->manager, acceptance->map);
+	struct fault fault = { 0 };
+	struct path *path = NULL;
+
+	if (!record) {
+		fault_set_cause(&fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "the map has been purged");
+	} else if (find_candidate(acceptance->manager, record, &path, &fault) < 0) {
+		/* @fault has the reason */
+	} else if (!path && record->map && map_has_verified_path(record->map)) {
+		command_part_unchanged(acceptance->command, record->stored.name,
+				       "the LUN has not changed");
+	} else if (!path) {
+		fault_set_cause(&fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
+				"no session presents a LUN at the map's target and LUN number");
+	} else if (check(acceptance, record, path, &fault) == 0) {
+		if (path->map && path->map->published) {
+			map_remove(path->map, MAP_REMOVAL_COMMAND, on_other_removed, acceptance);
+			return;
+		}
+		apply(acceptance, record, path, &fault);
+	}
+	if (fault.code < 0 && record)
+		fault_prefix(&fault, "cannot accept the LUN of map %s", record->stored.name);
+	finish(acceptance, &fault);
+}
+
+int manager_map_accept(struct manager *manager, const char *map, const char *wwid,
+		       const struct manager_reply *reply, struct fault *fault)
+{
+	const struct map_record *record = map_record_find_by_name(manager, map);
+	cleanup(freep) struct acceptance *acceptance = NULL;
+
+	if (!record)
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
+				       map);
+	acceptance = calloc(1, sizeof(*acceptance));
+	if (!acceptance || command_new(manager, reply, &acceptance->command, fault) < 0)
+		return fault_set(fault, -ENOMEM, "cannot accept the LUN: out of memory");
+	acceptance->manager = manager;
+	memcpy(acceptance->map, record->stored.wwid, sizeof(acceptance->map));
+	snprintf(acceptance->wwid, sizeof(acceptance->wwid), "%s", wwid ? wwid : "");
+	proceed(take(acceptance));
+	return 0;
+}
