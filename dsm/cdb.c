@@ -64,6 +64,16 @@ unsigned int scsi_cdb_read_capacity_16(uint8_t cdb[SCSI_CDB_SIZE], uint32_t allo
 	return 16;
 }
 
+unsigned int scsi_cdb_get_lba_status(uint8_t cdb[SCSI_CDB_SIZE], uint64_t lba,
+				     uint32_t allocation_bytes)
+{
+	begin(cdb, SCSI_SERVICE_ACTION_IN_16);
+	cdb[1] = 0x12;
+	put_be64(cdb + 2, lba);
+	put_be32(cdb + 10, allocation_bytes);
+	return 16;
+}
+
 unsigned int scsi_cdb_report_luns(uint8_t cdb[SCSI_CDB_SIZE], uint32_t allocation_bytes)
 {
 	begin(cdb, SCSI_REPORT_LUNS);

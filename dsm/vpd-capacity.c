@@ -67,6 +67,25 @@ int scsi_capacity_16_decode(const uint8_t *data, size_t length, struct dsm_geome
 	return 0;
 }
 
+/* SBC-3, "GET LBA STATUS parameter data". */
+int scsi_lba_status_decode(const uint8_t *data, size_t length, uint64_t lba,
+			   uint64_t capacity_blocks, struct scsi_extent *out)
+{
+	uint64_t first;
+	uint32_t blocks;
+
+	if (length < SCSI_LBA_STATUS_BYTES || get_be32(data) < SCSI_LBA_STATUS_BYTES - 4)
+		return -EPROTO;
+	first = get_be64(data + 8);
+	blocks = get_be32(data + 16);
+	if (first > lba || lba - first >= blocks || first >= capacity_blocks ||
+	    blocks > capacity_blocks - first)
+		return -EPROTO;
+	out->blocks = blocks - (uint32_t)(lba - first);
+	out->deallocated = (data[20] & 0x0f) == 1;
+	return 0;
+}
+
 /* SBC-3, "Caching mode page"; @at is where the mode pages begin. */
 static void decode_pages(const uint8_t *data, size_t end, size_t at, struct scsi_mode *mode)
 {

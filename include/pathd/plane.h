@@ -300,6 +300,7 @@ struct plane_lun {
 	bool write_same;                /* WRITE SAME(16) is supported */
 	uint64_t write_same_max_blocks; /* 0: no limit reported */
 	bool unmap_reads_zero;
+	bool lba_status; /* blocks that GET LBA STATUS reports as deallocated read as zeroes */
 	unsigned int unused_commands; /* mask of the enum plane_feature values to avoid */
 };
 

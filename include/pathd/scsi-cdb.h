@@ -35,7 +35,7 @@ enum scsi_opcode {
 	SCSI_WRITE_16 = 0x8a,
 	SCSI_SYNCHRONIZE_CACHE_16 = 0x91,
 	SCSI_WRITE_SAME_16 = 0x93,
-	SCSI_SERVICE_ACTION_IN_16 = 0x9e, /* 10h: READ CAPACITY (16) */
+	SCSI_SERVICE_ACTION_IN_16 = 0x9e, /* 10h: READ CAPACITY (16), 12h: GET LBA STATUS */
 	SCSI_REPORT_LUNS = 0xa0,
 	SCSI_MAINTENANCE_IN = 0xa3,  /* 0Ah: REPORT TARGET PORT GROUPS */
 	SCSI_MAINTENANCE_OUT = 0xa4, /* 0Ah: SET TARGET PORT GROUPS */
@@ -93,6 +93,9 @@ unsigned int scsi_cdb_inquiry_vpd(uint8_t cdb[SCSI_CDB_SIZE], uint8_t page,
 unsigned int scsi_cdb_read_capacity_10(uint8_t cdb[SCSI_CDB_SIZE]);
 /** READ CAPACITY (16); the response has 32 bytes. */
 unsigned int scsi_cdb_read_capacity_16(uint8_t cdb[SCSI_CDB_SIZE], uint32_t allocation_bytes);
+/** GET LBA STATUS for the blocks from @lba on. */
+unsigned int scsi_cdb_get_lba_status(uint8_t cdb[SCSI_CDB_SIZE], uint64_t lba,
+				     uint32_t allocation_bytes);
 /** REPORT LUNS with SELECT REPORT 00h (no well-known LUNs); @allocation_bytes >= 16. */
 unsigned int scsi_cdb_report_luns(uint8_t cdb[SCSI_CDB_SIZE], uint32_t allocation_bytes);
 /** MODE SENSE (6) of current values without block descriptors. */

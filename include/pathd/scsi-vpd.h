@@ -67,6 +67,21 @@ int scsi_capacity_10_decode(const uint8_t *data, size_t length, struct dsm_geome
 int scsi_capacity_16_decode(const uint8_t *data, size_t length, struct dsm_geometry *out,
 			    struct dsm_limits *limits);
 
+#define SCSI_LBA_STATUS_BYTES 24 /* the header and one descriptor of GET LBA STATUS */
+
+/** Consecutive blocks with the same provisioning status. */
+struct scsi_extent {
+	uint32_t blocks;  /* at least 1 */
+	bool deallocated; /* otherwise mapped, anchored or unknown */
+};
+
+/**
+ * Decode the first descriptor of GET LBA STATUS into the extent that starts at @lba. Returns -EPROTO
+ * if the descriptor does not contain @lba or ends beyond @capacity_blocks.
+ */
+int scsi_lba_status_decode(const uint8_t *data, size_t length, uint64_t lba,
+			   uint64_t capacity_blocks, struct scsi_extent *out);
+
 /**
  * scsi_report_luns_decode - extract the SAM LUNs from a REPORT LUNS response, in order.
  * @max: capacity of @luns

@@ -110,6 +110,8 @@ int fallback_on_error(struct io *io, const struct scsi_sense *sense)
 	case IO_WRITE_SAME_UNMAP:
 		record(io, PLANE_FEATURE_WRITE_SAME_UNMAP);
 		break;
+	case IO_LBA_STATUS: /* io-scsi.c handles its failures */
+		return EREMOTEIO;
 	}
 	return IO_REPLAN;
 }

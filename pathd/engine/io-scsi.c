@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Translates an I/O into a SCSI command, and the command's result back into the I/O's result. */
+#include <string.h>
+
 #include "pathd/scsi-cdb.h"
+#include "pathd/scsi-sense.h"
 
 #include "depth.h"
 #include "io.h"
@@ -69,6 +72,12 @@ static uint8_t *encode(struct io *io, uint8_t cdb[SCSI_CDB_SIZE], struct iscsi_c
 	case IO_WRITE_SAME_UNMAP:
 		scsi_cdb_write_same_16(cdb, spec->lba, spec->blocks, SCSI_WRITE_SAME_UNMAP);
 		break;
+	case IO_LBA_STATUS:
+		command->direction = ISCSI_DIRECTION_READ;
+		scsi_cdb_get_lba_status(cdb, spec->lba, spec->bytes);
+		/* A short response then ends in zeroes, which never mean "deallocated". */
+		memset(io->parameters, 0, sizeof(io->parameters));
+		return io->parameters;
 	}
 	return spec->data;
 }
@@ -88,6 +97,25 @@ static enum dsm_transport transport_of(enum iscsi_outcome outcome)
 		return DSM_TRANSPORT_TIMEOUT;
 	}
 	return DSM_TRANSPORT_DELIVERED;
+}
+
+/*
+ * GET LBA STATUS is optional, so its failure is not retried and does not count against the path. If
+ * the path is really broken, the next read or write detects that.
+ */
+static void finish_without_lba_status(struct worker *worker, struct io *io)
+{
+	memset(io->spec.data, 0, io->spec.bytes);
+	io_on_ignored_failure(worker, io);
+}
+
+/* A LUN reports a unit attention or a deferred error only once, to any command. */
+static bool is_reported_once(const struct io_response *response)
+{
+	struct scsi_sense sense;
+
+	scsi_sense_decode(response->sense, response->sense_length, &sense);
+	return sense.valid && (sense.deferred || sense.key == SCSI_KEY_UNIT_ATTENTION);
 }
 
 /* Not inlined, so that successful completions do not pay for its registers and stack. */
@@ -110,6 +138,8 @@ __attribute__((noinline)) static void on_error(struct worker *worker, struct io 
 	    response.status == SCSI_TASK_SET_FULL &&
 	    path_depth_on_full(io->path, worker->clock.now_ns))
 		io_resend(worker, io);
+	else if (io->spec.kind == IO_LBA_STATUS && !is_reported_once(&response))
+		finish_without_lba_status(worker, io);
 	else
 		io_on_response(worker, io, &response);
 }
@@ -139,9 +169,13 @@ static void on_done(struct worker *worker, struct link_task *task,
 
 static void on_lost(struct worker *worker, struct link_task *task, struct link *link, bool sent)
 {
+	struct io *io = container_of(task, struct io, task);
 	const uint64_t lun = task->lun;
 
-	if (io_on_lost(worker, container_of(task, struct io, task), sent))
+	/* If the command has made the target close the connection, a retry would break every path. */
+	if (io->spec.kind == IO_LBA_STATUS && sent)
+		finish_without_lba_status(worker, io);
+	else if (io_on_lost(worker, io, sent))
 		link_note_unacked(link, lun);
 }
 

@@ -113,6 +113,7 @@ static void count_good(struct path_counters *counters, const struct io *io, uint
 	case IO_UNMAP:
 	case IO_WRITE_SAME:
 	case IO_WRITE_SAME_UNMAP:
+	case IO_LBA_STATUS:
 		counter_add(counters->others, 1);
 		break;
 	}
@@ -146,6 +147,14 @@ void io_on_good(struct worker *worker, struct io *io)
 	count_end(io->path->counters, io);
 	count_good(io->path->counters, io, worker->clock.now_ns);
 	io_finish_good(worker, io);
+}
+
+/* A second caller of io_on_good() would keep the compiler from inlining it for reads and writes. */
+void io_on_ignored_failure(struct worker *worker, struct io *io)
+{
+	count_end(io->path->counters, io);
+	counter_add(io->path->counters->others, 1);
+	io_finish(worker, io, 0);
 }
 
 void io_account_error(struct io *io)

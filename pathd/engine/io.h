@@ -30,6 +30,7 @@ enum io_kind {
 	IO_UNMAP,            /* one range */
 	IO_WRITE_SAME,       /* repeat one block of zeroes over a range */
 	IO_WRITE_SAME_UNMAP, /* like IO_WRITE_SAME, but the LUN may unmap instead */
+	IO_LBA_STATUS,       /* GET LBA STATUS; if the command fails, the data is zeroed instead */
 };
 
 enum io_state {
@@ -96,7 +97,7 @@ struct io {
 	/* blocks after this I/O's range that its owner writes next; included in overlap checks */
 	uint64_t following_blocks;
 	struct io_drain drain;
-	uint8_t parameters[24]; /* UNMAP parameter list */
+	uint8_t parameters[24]; /* UNMAP parameter list, or GET LBA STATUS data */
 };
 
 /** The result of a sent I/O. */
@@ -110,7 +111,8 @@ struct io_response {
 
 static inline bool io_changes_data(const struct io *io)
 {
-	return io->spec.kind != IO_READ && io->spec.kind != IO_FLUSH;
+	return io->spec.kind != IO_READ && io->spec.kind != IO_FLUSH &&
+	       io->spec.kind != IO_LBA_STATUS;
 }
 
 /* io.c: starting, sending and completing I/O. */
@@ -144,6 +146,9 @@ void io_account_error(struct io *io);
 
 /** Handle status GOOD with all data transferred. */
 void io_on_good(struct worker *worker, struct io *io);
+
+/** Complete @io successfully although its command has failed. No error is counted. */
+void io_on_ignored_failure(struct worker *worker, struct io *io);
 
 /* stall.c: reports of stalled and failed requests. */
 void stall_on_timer(void *context, struct timer *timer);

@@ -20,6 +20,7 @@ static enum dsm_command_class class_of(const struct io *io)
 {
 	switch (io->spec.kind) {
 	case IO_READ:
+	case IO_LBA_STATUS:
 		return DSM_COMMAND_READ;
 	case IO_FLUSH:
 		return DSM_COMMAND_IDEMPOTENT;

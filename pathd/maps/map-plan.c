@@ -160,6 +160,7 @@ void map_fill_lun(const struct map *map, struct plane_lun *lun)
 	lun->write_same_unmap = limits->unmap_write_same && limits->unmap_reads_zero;
 	lun->write_same_max_blocks = limits->max_write_same_blocks;
 	lun->unmap_reads_zero = limits->unmap_reads_zero;
+	lun->lba_status = limits->provisioned && limits->unmap_reads_zero;
 	apply_overrides(&map->config->commands, lun);
 	limit_transfers(lun, dsm_lun_quirks(&map->lun)->max_transfer_kib);
 }

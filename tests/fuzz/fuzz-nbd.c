@@ -27,12 +27,12 @@ static const struct nbd_export volume = {
 	.block_max = 1 << 16,
 };
 
-static void check_request(const uint8_t *in, bool structured)
+static void check_request(const uint8_t *in, const struct nbd_handshake *handshake)
 {
 	struct nbd_request request;
 
 	if (nbd_request_decode(in, &request) < 0 ||
-	    nbd_request_check(&request, &volume, structured) != NBD_OK ||
+	    nbd_request_check(&request, &volume, handshake) != NBD_OK ||
 	    request.command == NBD_COMMAND_FLUSH)
 		return;
 	assert(request.length > 0 && request.offset < volume.size_bytes);
@@ -77,7 +77,7 @@ static uint64_t feed_stream(const uint8_t *data, size_t size, size_t chunk_bytes
 		end = size - end > chunk_bytes ? end + chunk_bytes : size;
 	}
 	for (; begin + NBD_REQUEST_BYTES <= size; begin += NBD_REQUEST_BYTES)
-		check_request(data + begin, handshake.structured);
+		check_request(data + begin, &handshake);
 	return digest ^ 2;
 }
 
@@ -85,6 +85,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	assert(feed_stream(data, size, 1 << 20) == feed_stream(data, size, size > 4096 ? 509 : 1));
 	if (size >= NBD_REQUEST_BYTES)
-		check_request(data, true);
+		check_request(data,
+			      &(struct nbd_handshake){ .structured = true, .allocation = true });
 	return 0;
 }

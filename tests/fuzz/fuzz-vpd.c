@@ -61,6 +61,15 @@ static void check_capacity(const uint8_t *data, size_t size)
 	}
 }
 
+static void check_lba_status(const uint8_t *data, size_t size)
+{
+	const uint64_t lba = 100, capacity_blocks = 1 << 20;
+	struct scsi_extent extent;
+
+	if (scsi_lba_status_decode(data, size, lba, capacity_blocks, &extent) == 0)
+		assert(extent.blocks > 0 && lba + extent.blocks <= capacity_blocks);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct scsi_inquiry inquiry;
@@ -84,5 +93,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(scsi_rtpg_decode(data, size, groups, 8, &number) <= 8);
 	check_identity(data, size);
 	check_capacity(data, size);
+	check_lba_status(data, size);
 	return 0;
 }

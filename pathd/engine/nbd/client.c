@@ -199,8 +199,7 @@ static size_t parse_request(struct worker *worker, struct nbd_client *client, co
 		client->state = CLIENT_CLOSING;
 		return 0;
 	}
-	error = nbd_request_check(&wire, &client->map->service.export,
-				  client->handshake.structured);
+	error = nbd_request_check(&wire, &client->map->service.export, &client->handshake);
 	if (!may_start(worker, client, &wire, error))
 		return 0;
 	on_request(worker, client, &wire, error);

@@ -16,6 +16,7 @@
 
 #define OPTION_HEADER_BYTES 16
 #define EXPORT_NAME_PADDING 124
+#define ALLOCATION_CONTEXT "base:allocation"
 
 enum option {
 	OPTION_EXPORT_NAME = 1,
@@ -24,12 +25,15 @@ enum option {
 	OPTION_INFO = 6,
 	OPTION_GO = 7,
 	OPTION_STRUCTURED_REPLY = 8,
+	OPTION_LIST_META_CONTEXT = 9,
+	OPTION_SET_META_CONTEXT = 10,
 };
 
 enum reply {
 	REPLY_ACK = 1,
 	REPLY_SERVER = 2,
 	REPLY_INFO = 3,
+	REPLY_META_CONTEXT = 4,
 };
 #define REPLY_ERROR(number) (1u << 31 | (number))
 #define REPLY_UNSUPPORTED REPLY_ERROR(1)
@@ -72,13 +76,17 @@ static uint8_t *reply(struct output *out, uint32_t option, uint32_t type, uint32
 	return bytes + 20;
 }
 
+static bool is_text(const uint8_t *bytes, size_t length, const char *text)
+{
+	return strlen(text) == length && memcmp(text, bytes, length) == 0;
+}
+
 static bool matches_export(const struct nbd_export *export, const uint8_t *name, size_t length)
 {
 	if (length == 0)
 		return true; /* the default export */
 	for (size_t i = 0; i < export->name_count; i++) {
-		if (strlen(export->names[i]) == length &&
-		    memcmp(export->names[i], name, length) == 0)
+		if (is_text(name, length, export->names[i]))
 			return true;
 	}
 	return false;
@@ -209,6 +217,76 @@ static enum nbd_step on_structured_reply(struct nbd_handshake *handshake,
 	return NBD_STEP_NEXT;
 }
 
+/** Remove a string with a 4-byte length from the start of @rest. NULL: it does not fit. */
+static const uint8_t *next_string(struct client_option *rest, uint32_t *length)
+{
+	const uint8_t *start = rest->data;
+
+	if (rest->length < 4 || get_be32(start) > rest->length - 4)
+		return NULL;
+	*length = get_be32(start);
+	rest->data += 4 + *length;
+	rest->length -= 4 + *length;
+	return start + 4;
+}
+
+/**
+ * Parse a LIST_META_CONTEXT or SET_META_CONTEXT option: the export name, a 4-byte count, and that
+ * many queries. Returns the type of the final reply. @matches: a query selects base:allocation.
+ */
+static uint32_t parse_meta_context(const struct nbd_export *export, struct client_option rest,
+				   bool *matches)
+{
+	const bool lists = rest.option == OPTION_LIST_META_CONTEXT;
+	uint32_t name_length, length, count;
+	const uint8_t *name = next_string(&rest, &name_length);
+
+	if (!name || rest.length < 4)
+		return REPLY_INVALID;
+	count = get_be32(rest.data);
+	rest.data += 4;
+	rest.length -= 4;
+	*matches = lists && count == 0;
+	for (; count > 0; count--) {
+		const uint8_t *query = next_string(&rest, &length);
+
+		if (!query)
+			return REPLY_INVALID;
+		*matches |= is_text(query, length, ALLOCATION_CONTEXT) ||
+			    (lists && is_text(query, length, "base:"));
+	}
+	if (rest.length != 0)
+		return REPLY_INVALID;
+	return matches_export(export, name, name_length) ? REPLY_ACK : REPLY_UNKNOWN;
+}
+
+static enum nbd_step on_meta_context(struct nbd_handshake *handshake,
+				     const struct nbd_export *export,
+				     const struct client_option *message, struct output *out)
+{
+	const bool selects = message->option == OPTION_SET_META_CONTEXT;
+	const uint32_t length = sizeof(ALLOCATION_CONTEXT) - 1;
+	bool matches = false;
+	uint32_t result = parse_meta_context(export, *message, &matches);
+
+	if (export->simple_replies)
+		result = REPLY_UNSUPPORTED;
+	else if (selects && !handshake->structured)
+		result = REPLY_INVALID;
+	matches = matches && result == REPLY_ACK;
+	if (matches) {
+		uint8_t *data = reply(out, message->option, REPLY_META_CONTEXT, 4 + length);
+
+		put_be32(data, selects ? NBD_ALLOCATION_ID : 0);
+		memcpy(data + 4, ALLOCATION_CONTEXT, length);
+	}
+	/* Each SET_META_CONTEXT replaces the previous selection, even if it fails. */
+	if (selects)
+		handshake->allocation = matches;
+	reply(out, message->option, result, 0);
+	return NBD_STEP_NEXT;
+}
+
 /* Reject the option with a message that clients display. NBD_OPT_EXPORT_NAME has no error reply. */
 static enum nbd_step refuse(const char *refusal, const struct client_option *message,
 			    struct output *out)
@@ -239,7 +317,10 @@ static enum nbd_step on_message(struct nbd_handshake *handshake, const struct nb
 		return on_go(handshake, export, message, out);
 	case OPTION_STRUCTURED_REPLY:
 		return on_structured_reply(handshake, export, message, out);
-	default: /* TLS, metadata contexts, extended headers and future options */
+	case OPTION_LIST_META_CONTEXT:
+	case OPTION_SET_META_CONTEXT:
+		return on_meta_context(handshake, export, message, out);
+	default: /* TLS, extended headers and future options */
 		reply(out, message->option, REPLY_UNSUPPORTED, 0);
 		return NBD_STEP_NEXT;
 	}

@@ -12,7 +12,11 @@
 
 #define CHUNK_DONE (1 << 0)
 #define CHUNK_OFFSET_DATA 1
+#define CHUNK_BLOCK_STATUS 5
 #define CHUNK_ERROR ((1 << 15) + 1)
+
+#define STATE_HOLE (1 << 0)
+#define STATE_ZERO (1 << 1)
 
 int nbd_request_decode(const uint8_t in[NBD_REQUEST_BYTES], struct nbd_request *out)
 {
@@ -39,6 +43,8 @@ static uint16_t flags_allowed(const struct nbd_request *request, const struct nb
 		if (export->flags & NBD_FLAG_SEND_FAST_ZERO)
 			allowed |= NBD_COMMAND_FAST_ZERO;
 	}
+	if (request->command == NBD_COMMAND_BLOCK_STATUS)
+		allowed |= NBD_COMMAND_REQ_ONE;
 	return allowed;
 }
 
@@ -59,11 +65,12 @@ static enum nbd_error check_range(const struct nbd_request *request,
 }
 
 enum nbd_error nbd_request_check(const struct nbd_request *request, const struct nbd_export *export,
-				 bool structured)
+				 const struct nbd_handshake *handshake)
 {
 	bool writes = false;
 
-	if (request->flags & ~flags_allowed(request, export, structured))
+	if (request->flags &&
+	    (request->flags & ~flags_allowed(request, export, handshake->structured)))
 		return NBD_EINVAL;
 	switch (request->command) {
 	case NBD_COMMAND_READ:
@@ -83,6 +90,10 @@ enum nbd_error nbd_request_check(const struct nbd_request *request, const struct
 	case NBD_COMMAND_WRITE_ZEROES:
 		writes = true;
 		if (!(export->flags & NBD_FLAG_SEND_WRITE_ZEROES))
+			return NBD_EINVAL;
+		break;
+	case NBD_COMMAND_BLOCK_STATUS:
+		if (!handshake->allocation)
 			return NBD_EINVAL;
 		break;
 	case NBD_COMMAND_FLUSH:
@@ -145,6 +156,16 @@ size_t nbd_read_chunk_encode(uint8_t out[NBD_REPLY_HEADER_MAX], uint64_t cookie,
 	encode_chunk(out, CHUNK_OFFSET_DATA, cookie, NBD_CHUNK_OFFSET_BYTES + length);
 	put_be64(out + NBD_CHUNK_BYTES, offset);
 	return NBD_CHUNK_BYTES + NBD_CHUNK_OFFSET_BYTES;
+}
+
+size_t nbd_extent_chunk_encode(uint8_t out[NBD_REPLY_HEADER_MAX], uint64_t cookie, uint32_t length,
+			       bool zero)
+{
+	encode_chunk(out, CHUNK_BLOCK_STATUS, cookie, 12);
+	put_be32(out + NBD_CHUNK_BYTES, NBD_ALLOCATION_ID);
+	put_be32(out + NBD_CHUNK_BYTES + 4, length);
+	put_be32(out + NBD_CHUNK_BYTES + 8, zero ? STATE_HOLE | STATE_ZERO : 0);
+	return NBD_CHUNK_BYTES + 12;
 }
 
 size_t nbd_error_chunk_encode(uint8_t out[NBD_REPLY_HEADER_MAX], uint64_t cookie,

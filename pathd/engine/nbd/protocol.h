@@ -22,6 +22,7 @@
 #define NBD_OPTIONS_MAX 64             /* our limit: a client that sends more is looping */
 #define NBD_OUTPUT_MAX 2048            /* fits the output of one nbd_handshake_feed() */
 #define NBD_NAMES_MAX 3
+#define NBD_ALLOCATION_ID 1 /* our ID for the metadata context base:allocation */
 
 /** Transmission flags of an export. */
 enum nbd_transmission_flag {
@@ -52,6 +53,7 @@ enum nbd_command_flag {
 	NBD_COMMAND_FUA = 1 << 0,
 	NBD_COMMAND_NO_HOLE = 1 << 1,
 	NBD_COMMAND_DF = 1 << 2,
+	NBD_COMMAND_REQ_ONE = 1 << 3,
 	NBD_COMMAND_FAST_ZERO = 1 << 4,
 };
 
@@ -95,6 +97,7 @@ struct nbd_handshake {
 	const char *reject_reason; /* why the client is rejected, under 200 bytes; NULL: accept */
 	bool no_zeroes;            /* omit the padding after the EXPORT_NAME reply */
 	bool structured;           /* negotiated: read replies use chunks */
+	bool allocation;           /* negotiated: the metadata context base:allocation */
 	unsigned int options;      /* number of options received */
 	uint32_t skip_bytes;       /* valid in SKIP */
 };
@@ -138,12 +141,12 @@ int nbd_request_decode(const uint8_t in[NBD_REQUEST_BYTES], struct nbd_request *
 
 /**
  * nbd_request_check - check whether @request is valid for @export.
- * @structured: structured replies were negotiated, which the DF flag requires
+ * @handshake: the DF flag and NBD_CMD_BLOCK_STATUS are valid only if they were negotiated
  *
  * Returns NBD_OK or the error to reply with. A write's payload follows its request in both cases.
  */
 enum nbd_error nbd_request_check(const struct nbd_request *request, const struct nbd_export *export,
-				 bool structured);
+				 const struct nbd_handshake *handshake);
 
 /** Convert 0 or a positive errno to an NBD error. Errors without an equivalent become NBD_EIO. */
 enum nbd_error nbd_error_from_errno(int error);
@@ -155,6 +158,10 @@ size_t nbd_simple_reply_encode(uint8_t out[NBD_REPLY_HEADER_MAX], uint64_t cooki
 /** Encode the header of the single chunk for a successful read. @length data bytes must follow. */
 size_t nbd_read_chunk_encode(uint8_t out[NBD_REPLY_HEADER_MAX], uint64_t cookie, uint64_t offset,
 			     uint32_t length);
+
+/** Encode the single chunk of a block status reply: one extent, which is data or a zeroed hole. */
+size_t nbd_extent_chunk_encode(uint8_t out[NBD_REPLY_HEADER_MAX], uint64_t cookie, uint32_t length,
+			       bool zero);
 
 /** Encode the single chunk for a failed read. */
 size_t nbd_error_chunk_encode(uint8_t out[NBD_REPLY_HEADER_MAX], uint64_t cookie,

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pathd/scsi-vpd.h"
+
 #include "engine/map.h"
 #include "server.h"
 
@@ -84,6 +86,16 @@ void request_free(struct worker *worker, struct request *request)
 	worker->memory.free_requests++;
 }
 
+static void queue_reply(struct worker *worker, struct request *request)
+{
+	struct nbd_client *client = request->client;
+
+	list_remove(&request->node);
+	list_append(&client->output.replies, &request->node);
+	if (list_empty(&client->output.dirty_node))
+		list_append(&worker->dirty_clients, &client->output.dirty_node);
+}
+
 void request_finish(struct worker *worker, struct request *request, enum nbd_error error)
 {
 	struct nbd_client *client = request->client;
@@ -107,10 +119,7 @@ void request_finish(struct worker *worker, struct request *request, enum nbd_err
 		request->header_bytes = (uint32_t)nbd_read_chunk_encode(request->header,
 									wire->cookie, wire->offset,
 									wire->length);
-	list_remove(&request->node);
-	list_append(&client->output.replies, &request->node);
-	if (list_empty(&client->output.dirty_node))
-		list_append(&worker->dirty_clients, &client->output.dirty_node);
+	queue_reply(worker, request);
 }
 
 static uint32_t transfer_limit(const struct plane_lun *lun)
@@ -333,14 +342,73 @@ static void on_io_done(struct worker *worker, struct io *io, int error)
 	}
 }
 
-/** Finish a request that needs no command or must fail immediately. Returns false for others. */
-__attribute__((noinline)) static bool finish_without_io(struct worker *worker,
-							struct request *request)
+/**
+ * Reply to a block status request with its first extent. The client sends another request for the
+ * rest. An extent never exceeds the request, because only that range has waited for held writes.
+ */
+static void finish_block_status(struct worker *worker, struct request *request,
+				const struct scsi_extent *extent)
+{
+	const uint64_t bytes = (uint64_t)extent->blocks * request->client->map->spec.lun.block_size;
+
+	request->data_bytes = 0;
+	request->header_bytes = (uint32_t)nbd_extent_chunk_encode(
+		request->header, request->wire.cookie,
+		(uint32_t)MIN_OF(bytes, (uint64_t)request->wire.length), extent->deallocated);
+	queue_reply(worker, request);
+}
+
+/* "Allocated" is always a correct block status, whereas a wrong "zero" loses data in a copy. */
+static const struct scsi_extent all_allocated = { .blocks = UINT32_MAX };
+
+static void on_lba_status(struct worker *worker, struct io *io, int error)
+{
+	struct request *request = container_of(io, struct request, io);
+	const struct plane_lun *lun = &request->client->map->spec.lun;
+	struct scsi_extent extent = all_allocated;
+
+	if (error || request->client->state == CLIENT_CLOSED) {
+		request_finish(worker, request, nbd_error_from_errno(error));
+		return;
+	}
+	if (lun->lba_status)
+		scsi_lba_status_decode(io->spec.data, io->spec.bytes, io->spec.lba,
+				       lun->capacity_blocks, &extent);
+	finish_block_status(worker, request, &extent);
+}
+
+static void start_block_status(struct worker *worker, struct request *request)
+{
+	const struct plane_lun *lun = &request->client->map->spec.lun;
+
+	if (!lun->lba_status) {
+		finish_block_status(worker, request, &all_allocated);
+		return;
+	}
+	request->io.spec = (struct io_spec){
+		.kind = IO_LBA_STATUS,
+		.lba = request->wire.offset / lun->block_size,
+		.blocks = request->wire.length / lun->block_size,
+		.data = request->io.parameters,
+		.bytes = SCSI_LBA_STATUS_BYTES,
+	};
+	request->io.done = on_lba_status;
+	io_start(worker, request->client->map, &request->io);
+}
+
+/**
+ * Handle a request that plan() does not cover: block status, and those that need no command or must
+ * fail immediately. Returns false for others.
+ */
+__attribute__((noinline)) static bool handle_unplanned(struct worker *worker,
+						       struct request *request)
 {
 	struct engine_map *map = request->client->map;
 	const struct nbd_request *wire = &request->wire;
 
-	if (wire->command == NBD_COMMAND_FLUSH && !fallback_needs_flush(map))
+	if (wire->command == NBD_COMMAND_BLOCK_STATUS)
+		start_block_status(worker, request);
+	else if (wire->command == NBD_COMMAND_FLUSH && !fallback_needs_flush(map))
 		/* The target can report a deferred error even if it reports no write cache. */
 		request_finish(worker, request,
 			       nbd_error_from_errno(io_consume_deferred_error(map)));
@@ -363,7 +431,7 @@ void request_start(struct worker *worker, struct request *request)
 		request_finish(worker, request, NBD_ESHUTDOWN);
 		return;
 	}
-	if (!request_carries_data(&request->wire) && finish_without_io(worker, request))
+	if (!request_carries_data(&request->wire) && handle_unplanned(worker, request))
 		return;
 	plan(worker, request);
 	request->io.done = on_io_done;

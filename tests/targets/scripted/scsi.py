@@ -120,6 +120,14 @@ def read_capacity(lu, cdb):
     return struct.pack(">QI", last, lu.block) + bytes(20)
 
 
+def lba_status(lu, cdb, script):
+    """Return one descriptor: that of the script, or the status of 128 blocks by their content."""
+    first = struct.unpack(">Q", cdb[2:10])[0] // 128 * 128
+    descriptor = first, 128, 0 if any(lu.data[first * lu.block:(first + 128) * lu.block]) else 1
+    data = struct.pack(">I4xQIB3x", 20, *script.get("lba_status", descriptor))
+    return data[:script.get("lba_status_bytes")]
+
+
 def execute(session, lun, cdb):
     """Execute a command that has no Data-Out. Return (status, sense, data)."""
     target = session.target
@@ -145,6 +153,11 @@ def execute(session, lun, cdb):
         return CHECK, sense(*groups.refusal(session)), b""
     if opcode in (0x00, 0x35, 0x91):
         return GOOD, b"", b""
+    if opcode == 0x9E and "provisioning" in target.script:
+        if cdb[1] & 0x1F == 0x12:
+            return GOOD, b"", lba_status(lu, cdb, target.script)
+        flags = bytes([0, 0, target.script["provisioning"]])
+        return GOOD, b"", read_capacity(lu, cdb)[:12] + flags + bytes(17)
     if opcode == 0x25 or (opcode == 0x9E and cdb[1] & 0x1F == 0x10):
         data = bytearray(read_capacity(lu, cdb))
         if opcode == 0x9E and session.portal_script("granule", None):

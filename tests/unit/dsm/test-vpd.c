@@ -321,6 +321,38 @@ static void truncated_responses_cause_no_overread(void **state)
 	}
 }
 
+static void lba_status_is_deallocated_only_if_valid(void **state)
+{
+	static const struct {
+		uint32_t parameter_bytes;
+		uint64_t first;
+		uint32_t blocks;
+		uint8_t status;
+		struct scsi_extent extent; /* at block 100 of 1000; no blocks: invalid */
+	} rows[] = {
+		{ 20, 100, 900, 1, { 900, true } }, { 36, 96, 5, 1, { 1, true } },
+		{ 20, 100, 8, 0, { 8, false } },    { 20, 100, 8, 2, { 8, false } },
+		{ 20, 100, 8, 9, { 8, false } },    { 19, 100, 8, 1, { 0 } },
+		{ 20, 101, 8, 1, { 0 } },           { 20, 96, 4, 1, { 0 } },
+		{ 20, 100, 0, 1, { 0 } },           { 20, 100, 901, 1, { 0 } },
+		{ 20, UINT64_MAX, 200, 1, { 0 } },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		uint8_t data[SCSI_LBA_STATUS_BYTES] = { [20] = rows[i].status };
+		struct scsi_extent extent = { 0 };
+
+		put_be32(data, rows[i].parameter_bytes);
+		put_be64(data + 8, rows[i].first);
+		put_be32(data + 16, rows[i].blocks);
+		assert_int_equal(scsi_lba_status_decode(data, 23, 100, 1000, &extent), -EPROTO);
+		assert_int_equal(scsi_lba_status_decode(data, 24, 100, 1000, &extent),
+				 rows[i].extent.blocks ? 0 : -EPROTO);
+		assert_int_equal(extent.blocks, rows[i].extent.blocks);
+		assert_int_equal(extent.deallocated, rows[i].extent.deallocated);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -330,6 +362,7 @@ int main(void)
 		cmocka_unit_test(check_limits),
 		cmocka_unit_test(check_capacity_10),
 		cmocka_unit_test(check_capacity_16),
+		cmocka_unit_test(lba_status_is_deallocated_only_if_valid),
 		cmocka_unit_test(check_mode),
 		cmocka_unit_test(check_report_luns),
 		cmocka_unit_test(check_port_groups),

@@ -17,6 +17,7 @@
 #define ACK 1u
 #define SERVER 2u
 #define INFO 3u
+#define META_CONTEXT 4u
 #define UNSUPPORTED 0x80000001u
 #define POLICY 0x80000002u
 #define INVALID 0x80000003u
@@ -212,6 +213,60 @@ static void structured_replies_can_be_disabled(void **state)
 	assert_false(handshake.structured);
 }
 
+#define LIST 9
+#define SET 10
+#define DATA(text) text, sizeof(text) - 1
+#define ALLOCATION "\0\0\0\17base:allocation"
+
+static void meta_context_selects_only_base_allocation(void **state)
+{
+	static const struct {
+		uint32_t option;
+		const char *data;
+		size_t length;
+		uint32_t reply;
+	} rows[] = {
+		{ SET, DATA("\0\0\0\4vol0\0\0\0\1" ALLOCATION), META_CONTEXT },
+		{ SET, DATA("\0\0\0\0\0\0\0\2" ALLOCATION "\0\0\0\3x:y"), META_CONTEXT },
+		{ SET, DATA("\0\0\0\0\0\0\0\0"), ACK },
+		{ SET, DATA("\0\0\0\0\0\0\0\1\0\0\0\5base:"), ACK },
+		{ SET, DATA("\0\0\0\1x\0\0\0\1" ALLOCATION), UNKNOWN },
+		{ SET, DATA("\0\0\0\0\0\0\0\2" ALLOCATION), INVALID },
+		{ SET, DATA("\0\0\0\0\0\0\0\1" ALLOCATION "x"), INVALID },
+		{ SET, DATA("\377\377\377\377\0\0\0\0"), INVALID },
+		{ SET, DATA("\0\0\0\0"), INVALID },
+		{ LIST, DATA("\0\0\0\0\0\0\0\0"), META_CONTEXT },
+		{ LIST, DATA("\0\0\0\0\0\0\0\1\0\0\0\5base:"), META_CONTEXT },
+		{ LIST, DATA("\0\0\0\0\0\0\0\1\0\0\0\3x:y"), ACK },
+	};
+
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(rows); i++) {
+		const bool before = i % 2, matches = rows[i / 2].reply == META_CONTEXT;
+		struct conversation conv;
+
+		greet(&conv, 3);
+		conv.handshake.structured = true;
+		conv.handshake.allocation = before;
+		add_option(&conv, rows[i / 2].option, rows[i / 2].data, rows[i / 2].length);
+		feed(&conv);
+		assert_int_equal(reply_type(&conv, 0), rows[i / 2].reply);
+		assert_int_equal(reply_type(&conv, 1), matches ? ACK : 0);
+		assert_int_equal(conv.handshake.allocation,
+				 rows[i / 2].option == SET ? matches : before);
+	}
+}
+
+static void meta_context_requires_structured_replies(void **state)
+{
+	struct conversation conv;
+
+	greet(&conv, 3);
+	add_option(&conv, SET, DATA("\0\0\0\0\0\0\0\1" ALLOCATION));
+	feed(&conv);
+	assert_int_equal(reply_type(&conv, 0), INVALID);
+	assert_false(conv.handshake.allocation);
+}
+
 static void malformed_go_is_invalid(void **state)
 {
 	static const struct {
@@ -334,6 +389,7 @@ struct row {
 	uint16_t without; /* export flags to clear for this case */
 	uint16_t with;
 	bool structured;
+	bool allocation;
 	enum nbd_error error;
 };
 
@@ -403,16 +459,35 @@ static const struct row rows[] = {
 	{ "block status, not offered",
 	  { 0, NBD_COMMAND_BLOCK_STATUS, 1, 0, 512 },
 	  .error = NBD_EINVAL },
+	{ "block status of one extent",
+	  { NBD_COMMAND_REQ_ONE, NBD_COMMAND_BLOCK_STATUS, 1, 0, MIB },
+	  .allocation = true,
+	  .error = NBD_OK },
+	{ "block status of a read-only volume",
+	  { 0, NBD_COMMAND_BLOCK_STATUS, 1, 0, 512 },
+	  .with = NBD_FLAG_READ_ONLY,
+	  .allocation = true,
+	  .error = NBD_OK },
+	{ "block status beyond the end",
+	  { 0, NBD_COMMAND_BLOCK_STATUS, 1, 512, MIB },
+	  .allocation = true,
+	  .error = NBD_EINVAL },
+	{ "a read with REQ_ONE",
+	  { NBD_COMMAND_REQ_ONE, NBD_COMMAND_READ, 1, 0, 512 },
+	  .allocation = true,
+	  .error = NBD_EINVAL },
 	{ "an unknown command", { 0, 77, 1, 0, 512 }, .error = NBD_EINVAL },
 };
 
 static void check_row(void **state)
 {
 	const struct row *row = *state;
+	const struct nbd_handshake handshake = { .structured = row->structured,
+						 .allocation = row->allocation };
 	struct nbd_export export = volume;
 
 	export.flags = (uint16_t)((export.flags & ~row->without) | row->with);
-	assert_int_equal(nbd_request_check(&row->request, &export, row->structured), row->error);
+	assert_int_equal(nbd_request_check(&row->request, &export, &handshake), row->error);
 }
 
 static void requests_are_decoded(void **state)
@@ -470,6 +545,8 @@ int main(void)
 		cmocka_unit_test(go_returns_size_flags_and_block_sizes),
 		cmocka_unit_test(structured_replies_enable_df_flag),
 		cmocka_unit_test(structured_replies_can_be_disabled),
+		cmocka_unit_test(meta_context_selects_only_base_allocation),
+		cmocka_unit_test(meta_context_requires_structured_replies),
 		cmocka_unit_test(malformed_go_is_invalid),
 		cmocka_unit_test(list_returns_export_name),
 		cmocka_unit_test(export_name_succeeds_or_disconnects),
