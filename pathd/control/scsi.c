@@ -74,15 +74,16 @@ static bool read_lun(struct call *call, struct manager_scsi_command *command)
 	if (!call_number(call, "session", 0, PLANE_SESSIONS_MAX - 1, &session) ||
 	    !call_number(call, "lun", 0, SCSI_LUN_NUMBER_MAX, &lun))
 		return false;
-	if (command->map ? session >= 0 || lun >= 0 : session < 0 || lun < 0) {
+	if (command->map ? lun >= 0 : session < 0 || lun < 0) {
 		call_invalid_parameter(call, "map",
 				       command->map
-					       ? "cannot be combined with session or lun"
+					       ? "cannot be combined with lun"
 					       : "is required unless both session and lun are set",
 				       "");
 		return false;
 	}
-	command->session_id = command->map ? 0 : (uint32_t)session;
+	command->one_session = command->map && session >= 0;
+	command->session_id = session < 0 ? 0 : (uint32_t)session;
 	command->lun = command->map ? 0 : (uint32_t)lun;
 	return true;
 }

@@ -12,6 +12,7 @@ struct nexus;
 struct manager_scsi_command {
 	/* name, alias or WWID; NULL: use ->session_id and ->lun, for query commands only */
 	const char *map;
+	bool one_session; /* with ->map: use only the path of ->session_id */
 	uint32_t session_id;
 	uint32_t lun; /* the LUN number as shown to users */
 	bool reset;   /* send LOGICAL UNIT RESET instead of a CDB */

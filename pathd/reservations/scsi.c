@@ -9,12 +9,14 @@
 #include "reservation.h"
 
 /* Returns any verified path. It need not be usable for I/O: the LUN decides what it accepts. */
-static const struct path *choose_path(const struct map *map)
+static const struct path *choose_path(const struct map *map,
+				      const struct manager_scsi_command *command)
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path_allows(path, PATH_HOLDS_COMMAND))
+		if (path_allows(path, PATH_HOLDS_COMMAND) &&
+		    (!command->one_session || path->nexus->id == command->session_id))
 			return path;
 	return NULL;
 }
@@ -81,7 +83,10 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 	if (!only_reads(command) && !command->force)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				       "the command may modify the LUN; use --force to send it");
-	path = choose_path(map);
+	path = choose_path(map, command);
+	if (!path && command->one_session)
+		return fault_set(fault, -ENOTCONN, "the map has no verified path on session %u",
+				 command->session_id);
 	if (!path)
 		return fault_set(fault, -ENOTCONN, "the map has no usable path");
 	return passthrough_send(path->nexus, path->lun, command, done, owner, fault);
