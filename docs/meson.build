@@ -15,6 +15,7 @@ install_man(
 install_data(
   '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md',
   'top.svg',
+  'compatibility.md',
   'comparison.svg', 'limits.md', 'microsoft.md', 'performance.md', 'testing.md', 'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )

@@ -137,6 +137,7 @@ fi
 %{_docdir}/pathd/README.md
 %{_docdir}/pathd/architecture.md
 %{_docdir}/pathd/cockpit.png
+%{_docdir}/pathd/compatibility.md
 %{_docdir}/pathd/comparison.svg
 %dir %{_docdir}/pathd/explanation
 %{_docdir}/pathd/explanation/data-loss.md

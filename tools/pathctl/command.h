@@ -106,6 +106,7 @@ extern const struct noun noun_top;
 extern const struct noun noun_events;
 extern const struct noun noun_reload;
 extern const struct noun noun_doctor;
+extern const struct noun noun_check;
 extern const struct noun noun_what_if;
 extern const struct noun noun_import;
 extern const struct noun noun_support;

@@ -62,6 +62,7 @@ static const struct source {
 	{ "--key-file", FILES },
 	{ "--socket", FILES },
 	{ "--root", FILES },
+	{ "--report", FILES },
 	{ "--from", "all,@interfaces" },
 	{ "--portal", PORTALS },
 	{ "--session", SESSIONS },

@@ -19,7 +19,7 @@ static const struct group {
 	{ "Monitoring",
 	  { &noun_status, &noun_top, &noun_events, &noun_stats, &noun_doctor, &noun_ping,
 	    &noun_what_if, &noun_support } },
-	{ "Discovery", { &noun_portal, &noun_target, &noun_isns, &noun_adapter } },
+	{ "Discovery", { &noun_portal, &noun_target, &noun_isns, &noun_adapter, &noun_check } },
 	{ "Sessions",
 	  { &noun_login, &noun_logout, &noun_rescan, &noun_session, &noun_connection,
 	    &noun_persistent } },

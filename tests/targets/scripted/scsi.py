@@ -172,6 +172,8 @@ def execute(session, lun, cdb):
             bytes([0, 6, 0, protect, 0, 0, 0, 0])
     if opcode == 0xA3 and cdb[1] & 0x1F == 0x0A and target.script.get("alua"):
         return GOOD, b"", target_port_groups(session)
+    if opcode == 0x5E and target.script.get("ignore_reservations"):
+        return GOOD, b"", bytes(8)
     move = transfer(cdb)
     if move and session.portal_script("foreign", False):
         return CHECK, sense(5, 0x94, 1), b""
@@ -216,6 +218,8 @@ def write(session, lun, cdb, data):
         return (CHECK, sense(*refusal)) if refusal else (GOOD, b"")
     if cdb[0] == 0x93 and session.portal_script("granule", None):
         return write_same(session, lu, cdb, data)
+    if cdb[0] == 0x5F and session.target.script.get("ignore_reservations"):
+        return GOOD, b""
     if not move:
         return CHECK, sense(5, 0x20, 0)
     if move[2] > session.portal_script("max_blocks", move[2]):
@@ -231,6 +235,7 @@ def write(session, lun, cdb, data):
     start = move[1] * lu.block
     if start + move[2] * lu.block > len(lu.data):
         return CHECK, sense(5, 0x21, 0)
-    lu.data[start:start + len(data)] = data
+    if not session.target.script.get("lose_writes"):
+        lu.data[start:start + len(data)] = data
     session.note(f"write {lun} {move[1]} {move[2]} {data[0]:02x}")
     return GOOD, b""

@@ -1,0 +1,93 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Tests `pathctl check target`: its results for tgt and istgt, which the documentation lists, and its verdicts on
+# faulty targets.
+set -u
+. "$(dirname "$0")/lib.sh" "$1"
+. "$(dirname "$0")/../lib/compatibility.sh"
+needs tgtd istgt qemu-io jq python3
+
+is_zeroed() { cmp -n $((64 << 20)) "$1" /dev/zero; } # FILE
+truncate -s 64M "$work/tgt.img" "$work/istgt.img"
+start_pathd - <<CONF
+[session]
+path-timeout = 10000
+CONF
+refused "a target without a session is an error" "$iqn" 1 ctl check target "$iqn"
+
+# ---- tgt ----
+
+start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/tgt.img" && tgt_chap 1 chap-user chap-secret-123 &&
+	tgt --op update --mode logicalunit --tid 1 --lun 1 --params thin_provisioning=1 || exit 1
+echo chap-secret-123 >"$work/secret" && chmod 600 "$work/secret"
+check "tgt: login" attach "${tgt_ports[@]}" --user chap-user --secret-file "$work/secret" || exit 1
+check "tgt: the portals are verified" wait_until 10 portals_are_verified
+check_target "$iqn" --scratch-lun 1 >/dev/null
+check "tgt: the results equal the documentation" matches_table tgt
+intact check "tgt: the test data is removed" is_zeroed "$work/tgt.img"
+
+qemu-io -f raw -c 'write -P 0x5a 0 4k' "$(uri "$map")" >/dev/null
+cp "$work/tgt.img" "$work/before.img"
+check_json "a LUN with data is not used as a scratch LUN" 1 '[.checks[-2:][].result] == ["not-scratch", "not-scratch"]' \
+	ctl check target "$iqn" --scratch-lun 1
+check_json "without --scratch-lun, only the read-only checks run" 0 '.checks | length == 7' ctl check target "$iqn" \
+	--report "$work/report.txt"
+intact check "the LUN is unchanged" cmp "$work/tgt.img" "$work/before.img"
+equals "the report contains no credentials and no data" "$(grep -cE 'chap-(user|secret)|5a5a5a5a' "$work/report.txt")" 0
+refused "a LUN without a path is an error" "LUN 7" 1 ctl check target "$iqn" --lun 7
+check "tgt: logout" ctl logout "$iqn"
+
+# ---- istgt ----
+
+istgt_portals=2 start_istgt "$work/istgt.img" || exit 1
+attach_target=$istgt_iqn
+check "istgt: login" attach "${istgt_ports[@]}" || exit 1
+check_target "$istgt_iqn" --scratch-lun 0 >/dev/null
+check "istgt: the results equal the documentation" matches_table istgt
+intact check "istgt: the test data is removed" is_zeroed "$work/istgt.img"
+check "istgt: logout" ctl logout "$istgt_iqn"
+
+# ---- faulty targets ----
+
+. "$(dirname "$0")/scripted.bash"
+scripted_portals=2 start_scripted --tag-per-portal --lun 0=unit,1048576 --set 'alua={"1": 0, "2": 2}' --set tpgs=2 || exit 1
+check "active/passive: login" attach "${scripted_ports[0]}" || exit 1
+check_target "$attach_target" --scratch-lun 0 >/dev/null
+equals "active/passive: explicit ALUA" "$(result_of alua)" "ok: explicit"
+equals "active/passive: no read is sent to the standby path" "$(result_of large-pdus)" "ok: passed"
+equals "active/passive: no reservations" "$(result_of reservations)" "note: unsupported"
+equals "active/passive: the failover test switches port groups" "$(result_of failover)" "ok: passed"
+check "active/passive: the first port group is active again" wait_until 10 path_state_is "${scripted_ports[0]}" up
+check "active/passive: logout" ctl logout "$attach_target"
+
+scripted unset tpgs >/dev/null
+scripted unset alua >/dev/null
+scripted set ignore_reservations true >/dev/null
+check "login" attach
+check_target "$attach_target" --scratch-lun 0 >/dev/null
+equals "a target that does not enforce reservations is detected" "$(result_of fencing)" "problem: not-fenced"
+scripted set lose_writes true >/dev/null
+check_target "$attach_target" --scratch-lun 0 >/dev/null
+equals "a target that loses writes is detected" "$(result_of failover)" "problem: failed"
+scripted portal "${scripted_ports[1]}" identity other >/dev/null
+check_json "different LUNs behind two portals are detected" 1 '.checks[2] | .name == "identity" and .verdict == "problem"' \
+	ctl check target "$attach_target"
+check "logout" ctl logout "$attach_target"
+
+# ---- reservations that pathd manages ----
+
+end_pathd
+rm -rf "$work/state"
+start_pathd - <<CONF
+[reservation]
+use = yes
+cluster-id = 0123456789ab
+node-id = 1
+CONF
+attach_target=$iqn
+dd if=/dev/zero of="$work/tgt.img" bs=4k count=1 conv=notrunc status=none
+check "managed: login" attach "${tgt_ports[@]}" --user chap-user --secret-file "$work/secret" || exit 1
+check "managed: the node joins" wait_until 10 ctl pr verify "$map"
+check_target "$iqn" --scratch-lun 1 >/dev/null
+equals "managed: the daemon's reservation state is reported" "$(result_of reservations)" "ok: in-use"
+equals "managed: the LUN is not used as a scratch LUN" "$(result_of fencing)" "problem: not-scratch"

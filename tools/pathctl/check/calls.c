@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Calls to the daemon and SCSI commands, within the time limit of the check. */
+#include <json-c/json.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/hex.h"
+
+#include "check.h"
+#include "lib/json.h"
+#include "lib/varlink-client.h"
+#include "pathctl/context.h"
+
+#define ATTENTIONS_MAX 8 /* our limit on the unit attentions pending for one nexus */
+#define POLL_US 50000
+#define VPD_BYTES 1024
+
+static uint64_t now_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+void check_limit_time(struct target_check *check, uint32_t total_ms, uint32_t call_ms)
+{
+	check->deadline_ms = now_ms() + total_ms;
+	check->call_timeout_ms = call_ms;
+}
+
+bool check_pause(const struct target_check *check)
+{
+	usleep(POLL_US);
+	return now_ms() < check->deadline_ms;
+}
+
+bool check_fail(struct target_check *check, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(check->error, sizeof(check->error), format, arguments);
+	va_end(arguments);
+	return false;
+}
+
+static struct json_object *exchange(struct target_check *check, const char *method,
+				    struct json_object *parameters, int timeout_ms)
+{
+	struct context *context = check->context;
+	struct json_object *reply = NULL;
+	struct fault fault = { 0 };
+	char name[80];
+
+	snprintf(name, sizeof(name), "org.pathd.%s", method);
+	if ((context->client ||
+	     client_open(context->socket_path, timeout_ms, &context->client, &fault) == 0) &&
+	    client_send(context->client, name, json_object_get(parameters), false, &fault) == 0 &&
+	    client_receive(context->client, timeout_ms, &reply, &fault) == 0)
+		return reply;
+	check_fail(check, "%s", fault.text);
+	/* A late reply must not be mistaken for the reply to the next call. */
+	client_close(context->client);
+	context->client = NULL;
+	return NULL;
+}
+
+struct json_object *check_call(struct target_check *check, const char *method,
+			       struct json_object *parameters)
+{
+	const uint64_t now = now_ms();
+	const uint64_t left_ms = check->deadline_ms - MIN_OF(now, check->deadline_ms);
+	struct json_object *reply = NULL, *result;
+
+	if (left_ms == 0)
+		check_fail(check, "the time limit has expired");
+	else
+		reply = exchange(check, method, parameters,
+				 (int)MIN_OF(left_ms, (uint64_t)check->call_timeout_ms));
+	json_object_put(parameters);
+	if (!reply)
+		return NULL;
+	result = member_of(reply, "parameters");
+	if (has(reply, "error")) {
+		check_fail(check, "%s",
+			   has(result, "reason") ? text_of(result, "reason")
+						 : text_of(reply, "error"));
+		result = NULL;
+	} else {
+		result = result ? json_object_get(result) : json_object_new_object();
+	}
+	json_object_put(reply);
+	return result;
+}
+
+struct json_object *check_call_map(struct target_check *check, const char *method)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_text(parameters, "map", text_of(check_best_path(check), "map"));
+	return check_call(check, method, parameters);
+}
+
+struct json_object *check_path(const struct target_check *check, size_t index)
+{
+	return json_object_array_get_idx(check->paths, index);
+}
+
+bool path_is_active(struct json_object *path)
+{
+	return strcmp(text_of(path, "state"), "up") == 0 ||
+	       strcmp(text_of(path, "state"), "ready") == 0;
+}
+
+struct json_object *check_best_path(const struct target_check *check)
+{
+	struct json_object *path;
+
+	for (size_t i = 0; (path = check_path(check, i)); i++)
+		if (path_is_active(path))
+			return path;
+	for (size_t i = 0; (path = check_path(check, i)); i++)
+		if (strcmp(text_of(path, "state"), "down") != 0)
+			return path;
+	return check_path(check, 0);
+}
+
+static void add_hex(struct json_object *object, const char *name, const uint8_t *bytes,
+		    size_t count)
+{
+	char text[2 * CHECK_DATA_BYTES + 1] = "";
+
+	hex_format(bytes, count, text);
+	json_add_text(object, name, count ? text : NULL);
+}
+
+static struct json_object *parameters_of(struct json_object *path,
+					 const struct check_command *command)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_number(parameters, "session", number_of(path, "session"));
+	if (*text_of(path, "map"))
+		json_add_text(parameters, "map", text_of(path, "map"));
+	else
+		json_add_number(parameters, "lun", number_of(path, "lun"));
+	add_hex(parameters, "cdb", command->cdb, command->cdb_bytes);
+	add_hex(parameters, "data_out", command->data, command->out_bytes);
+	json_add_number(parameters, "data_in_length", (int64_t)command->in_bytes);
+	json_add_flag(parameters, "force", command->out_bytes > 0);
+	return parameters;
+}
+
+static void send_once(struct target_check *check, struct json_object *path,
+		      struct check_command *command)
+{
+	struct json_object *reply = check_call(check, "ScsiCommand", parameters_of(path, command));
+	uint8_t sense[256];
+	ssize_t length;
+
+	command->status = reply ? (int)number_of(reply, "status") : -1;
+	length = hex_parse(text_of(reply, "sense"), sense, sizeof(sense));
+	scsi_sense_decode(sense, length < 0 ? 0 : (size_t)length, &command->sense);
+	length = hex_parse(text_of(reply, "data"), command->data, command->in_bytes);
+	command->length = length < 0 ? 0 : (size_t)length;
+	json_object_put(reply);
+}
+
+static void describe_failure(struct target_check *check, const struct check_command *command)
+{
+	if (command->status == SCSI_CHECK_CONDITION)
+		scsi_sense_format(&command->sense, check->error, sizeof(check->error));
+	else if (command->status == SCSI_RESERVATION_CONFLICT)
+		check_fail(check, "reservation conflict");
+	else if (command->status > 0)
+		check_fail(check, "SCSI status %02xh", command->status);
+}
+
+/* The report must contain neither the LUN's data nor the keys and names of other hosts. */
+static bool may_publish_data(const uint8_t *cdb)
+{
+	return cdb[0] == SCSI_INQUIRY || cdb[0] == SCSI_SERVICE_ACTION_IN_16 ||
+	       cdb[0] == SCSI_READ_CAPACITY_10 || cdb[0] == SCSI_MAINTENANCE_IN ||
+	       (cdb[0] == SCSI_PERSISTENT_RESERVE_IN && cdb[1] == SCSI_PR_REPORT_CAPABILITIES);
+}
+
+static void record(struct target_check *check, struct json_object *path,
+		   const struct check_command *command)
+{
+	struct json_object *item;
+
+	if (command->status == SCSI_GOOD &&
+	    (command->cdb[0] == SCSI_READ_16 || command->cdb[0] == SCSI_WRITE_16))
+		return;
+	item = json_object_new_object();
+	json_add_text(item, "path", text_of(path, "name"));
+	add_hex(item, "cdb", command->cdb, command->cdb_bytes);
+	if (command->status != SCSI_GOOD)
+		json_add_text(item, "error", check->error);
+	else if (may_publish_data(command->cdb))
+		add_hex(item, "data", command->data, command->length);
+	if (!has(check->entry, "commands"))
+		json_object_object_add(check->entry, "commands", json_object_new_array());
+	json_object_array_add(member_of(check->entry, "commands"), item);
+}
+
+bool check_send(struct target_check *check, struct json_object *path, struct check_command *command)
+{
+	int attentions = 0;
+
+	do
+		send_once(check, path, command);
+	while (command->status == SCSI_CHECK_CONDITION &&
+	       command->sense.key == SCSI_KEY_UNIT_ATTENTION && attentions++ < ATTENTIONS_MAX);
+	describe_failure(check, command);
+	record(check, path, command);
+	return command->status == SCSI_GOOD;
+}
+
+bool command_is_unsupported(const struct check_command *command)
+{
+	return command->status == SCSI_CHECK_CONDITION &&
+	       command->sense.key == SCSI_KEY_ILLEGAL_REQUEST;
+}
+
+bool check_read_vpd(struct target_check *check, struct json_object *path, uint8_t page,
+		    struct check_command *command)
+{
+	*command = (struct check_command){ .in_bytes = VPD_BYTES };
+	command->cdb_bytes = scsi_cdb_inquiry_vpd(command->cdb, page, VPD_BYTES);
+	return check_send(check, path, command);
+}
+
+bool check_read(struct target_check *check, struct json_object *path, uint64_t lba,
+		struct check_command *command)
+{
+	const struct dsm_geometry *geometry = &check->lun.geometry;
+	const uint32_t blocks = (uint32_t)MIN_OF((uint64_t)CHECK_DATA_BYTES / geometry->block_bytes,
+						 geometry->capacity_blocks - lba);
+
+	*command = (struct check_command){ .in_bytes = (size_t)blocks * geometry->block_bytes };
+	command->cdb_bytes = scsi_cdb_read_16(command->cdb, lba, blocks, false);
+	if (!check_send(check, path, command))
+		return false;
+	if (blocks > 0 && command->length == command->in_bytes)
+		return true;
+	return check_fail(check, "the read has returned %zu bytes", command->length);
+}
+
+bool check_pr_in(struct target_check *check, enum scsi_pr_in action, struct check_command *command)
+{
+	*command = (struct check_command){ .in_bytes = SCSI_PR_IN_MAX };
+	command->cdb_bytes = scsi_cdb_pr_in(command->cdb, action, SCSI_PR_IN_MAX);
+	return check_send(check, check_best_path(check), command);
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * `pathctl check target`: tests how well a target works with pathd, through the daemon's API. Each
+ * check is a function that calls conclude(). Its result names are stable, unlike its text.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "pathd/dsm-lun.h"
+#include "pathd/scsi-cdb.h"
+#include "pathd/scsi-reserve.h"
+#include "pathd/scsi-sense.h"
+
+struct context;
+struct json_object;
+
+#define CHECK_DATA_BYTES 16384 /* the limit of ScsiCommand, and more than a jumbo frame */
+#define CHECK_ERROR_SIZE 400
+
+/** In ascending order of severity. */
+enum verdict { VERDICT_OK, VERDICT_SKIPPED, VERDICT_NOTE, VERDICT_WARNING, VERDICT_PROBLEM };
+
+struct target_check {
+	struct context *context;
+	struct json_object *sessions; /* array of Session: those of the target; not empty */
+	struct json_object *paths;    /* array of Path: those of the LUN under test; may be empty */
+	struct dsm_lun lun;           /* as far as the earlier checks have read it */
+	struct json_object *entry;    /* the running check's entry in the report */
+	enum verdict worst;
+	uint64_t deadline_ms; /* monotonic; later calls fail */
+	uint32_t call_timeout_ms;
+	char error[CHECK_ERROR_SIZE]; /* why the last call or command has failed */
+};
+
+/** A SCSI command and its response. The caller fills in the first four fields. */
+struct check_command {
+	uint8_t cdb[SCSI_CDB_SIZE];
+	unsigned int cdb_bytes;
+	size_t in_bytes;
+	size_t out_bytes;
+	uint8_t data[CHECK_DATA_BYTES];
+	size_t length; /* bytes received */
+	int status;    /* enum scsi_status; -1 without a response */
+	struct scsi_sense sense;
+};
+
+/* check.c */
+
+/** Record the verdict of the running check, in place of any earlier one. @hint may be NULL. */
+void conclude(struct target_check *check, enum verdict verdict, const char *result,
+	      const char *hint, const char *format, ...) __attribute__((format(printf, 5, 6)));
+/** Conclude that the check could not be completed, because of check->error. */
+void conclude_error(struct target_check *check, const char *action);
+
+/* calls.c */
+
+/** Give the following calls @total_ms together, and @call_ms each. */
+void check_limit_time(struct target_check *check, uint32_t total_ms, uint32_t call_ms);
+/** Pause briefly between two polls. Returns false if the time limit has expired. */
+bool check_pause(const struct target_check *check);
+/** Set check->error. Returns false. */
+bool check_fail(struct target_check *check, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+/** Call @method and consume @parameters. Returns the reply, or NULL and sets check->error. */
+struct json_object *check_call(struct target_check *check, const char *method,
+			       struct json_object *parameters);
+/** Like check_call(), with the map of check_best_path() as the only parameter. */
+struct json_object *check_call_map(struct target_check *check, const char *method);
+/** Return the path @index of the LUN under test, or NULL after the last. */
+struct json_object *check_path(const struct target_check *check, size_t index);
+/** Return whether a Path accepts reads and writes. A standby path is usable, but not active. */
+bool path_is_active(struct json_object *path);
+/** Return an active path if there is one, otherwise one that is not down, the first, or NULL. */
+struct json_object *check_best_path(const struct target_check *check);
+/**
+ * Send @command through @path, retry it after unit attentions, and add it to the report. Returns
+ * whether its status is GOOD; otherwise sets check->error.
+ */
+bool check_send(struct target_check *check, struct json_object *path,
+		struct check_command *command);
+/** Return whether the LUN has rejected @command with ILLEGAL REQUEST. */
+bool command_is_unsupported(const struct check_command *command);
+bool check_read_vpd(struct target_check *check, struct json_object *path, uint8_t page,
+		    struct check_command *command);
+/** Read as many blocks as fit into @command. check->lun.geometry must be known. */
+bool check_read(struct target_check *check, struct json_object *path, uint64_t lba,
+		struct check_command *command);
+bool check_pr_in(struct target_check *check, enum scsi_pr_in action, struct check_command *command);
+
+/* sessions.c */
+void check_login(struct target_check *check);
+void check_portal_groups(struct target_check *check);
+void check_large_pdus(struct target_check *check);
+
+/* lun.c */
+void check_identity(struct target_check *check);
+void check_alua(struct target_check *check);
+void check_reservations(struct target_check *check);
+void check_thin_provisioning(struct target_check *check);
+
+/* scratch.c: these modify the LUN. */
+void check_failover(struct target_check *check);
+void check_fencing(struct target_check *check);

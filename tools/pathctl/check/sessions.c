@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The checks of the target's sessions and their connections. */
+#include <json-c/json.h>
+#include <string.h>
+
+#include "check.h"
+#include "lib/json.h"
+
+static struct json_object *session_at(const struct target_check *check, size_t index)
+{
+	return json_object_array_get_idx(check->sessions, index);
+}
+
+static const char *on_off(struct json_object *agreed, const char *name)
+{
+	return flag_of(agreed, name) ? "on" : "off";
+}
+
+void check_login(struct target_check *check)
+{
+	struct json_object *agreed = member_of(session_at(check, 0), "agreed");
+	struct json_object *session;
+	bool differ = false;
+
+	for (size_t i = 0; (session = session_at(check, i)); i++) {
+		if (strcmp(text_of(session, "state"), "up") != 0) {
+			conclude(check, VERDICT_PROBLEM, "session-down", "see `pathctl status`",
+				 "the session to %s is %s%s%s", text_of(session, "portal"),
+				 text_of(session, "state"),
+				 *text_of(session, "last_error") ? ": " : "",
+				 text_of(session, "last_error"));
+			return;
+		}
+		differ |= !json_object_equal(member_of(session, "agreed"), agreed);
+	}
+	if (differ)
+		conclude(check, VERDICT_NOTE, "parameters-differ",
+			 "compare them with `pathctl session show`",
+			 "the sessions have negotiated different parameters");
+	else
+		conclude(check, VERDICT_OK, "logged-in", NULL,
+			 "header digest %s, data digest %s, immediate data %s, initial R2T %s; the "
+			 "target accepts segments of %lld and bursts of %lld bytes",
+			 on_off(agreed, "header_digest"), on_off(agreed, "data_digest"),
+			 on_off(agreed, "immediate_data"), on_off(agreed, "initial_r2t"),
+			 (long long)number_of(agreed, "max_xmit_data_segment_length"),
+			 (long long)number_of(agreed, "max_burst_length"));
+}
+
+/* Returns whether a session to another portal has the same @field. NULL: any such session. */
+static bool has_peer(const struct target_check *check, struct json_object *session,
+		     const char *field)
+{
+	struct json_object *other;
+
+	for (size_t i = 0; (other = session_at(check, i)); i++)
+		if (strcmp(text_of(other, "portal"), text_of(session, "portal")) != 0 &&
+		    (!field || number_of(other, field) == number_of(session, field)))
+			return true;
+	return false;
+}
+
+void check_portal_groups(struct target_check *check)
+{
+	struct json_object *session;
+
+	for (size_t i = 0; (session = session_at(check, i)); i++) {
+		const char *portal = text_of(session, "portal");
+
+		if (has_peer(check, session, "portal_set"))
+			continue;
+		if (!has_peer(check, session, NULL))
+			conclude(check, VERDICT_WARNING, "single-portal",
+				 "log in through a second portal",
+				 "all sessions use the portal %s, so its failure stops all I/O",
+				 portal);
+		else if (has_peer(check, session, "tag"))
+			conclude(check, VERDICT_NOTE, "not-shared",
+				 "after a recent login, repeat the check; see shared-portals in "
+				 "pathd.conf(5)",
+				 "%s is not known to share its sessions with the other portals of "
+				 "its group, so they cannot confirm a write drain for it",
+				 portal);
+		else
+			conclude(check, VERDICT_NOTE, "separate",
+				 "if the target allows it, use two portals in each portal group",
+				 "%s is the only portal in use in portal group %lld, so no other "
+				 "portal can confirm a write drain for it",
+				 portal, (long long)number_of(session, "tag"));
+		return;
+	}
+	conclude(check, VERDICT_OK, "shared", NULL,
+		 "each portal has another portal that can confirm its write drain");
+}
+
+/* Tests the direction to the target. Returns false after a conclusion. */
+static bool ping(struct target_check *check, struct json_object *session)
+{
+	struct json_object *parameters = json_object_new_object();
+	struct json_object *reply;
+	long long lost_bytes;
+
+	json_add_text(parameters, "portal", text_of(session, "address"));
+	if (*text_of(session, "from"))
+		json_add_text(parameters, "from", text_of(session, "from"));
+	reply = check_call(check, "PingPortal", parameters);
+	if (!reply) {
+		conclude_error(check, "ping a portal");
+		return false;
+	}
+	lost_bytes = number_of(reply, "lost_segment_bytes");
+	json_object_put(reply);
+	if (lost_bytes)
+		conclude(check, VERDICT_PROBLEM, "mtu-mismatch",
+			 "set the same MTU on this host, the target and every switch port between "
+			 "them",
+			 "TCP segments of %lld bytes do not reach %s", lost_bytes,
+			 text_of(session, "address"));
+	return lost_bytes == 0;
+}
+
+static bool is_untested(struct json_object *path)
+{
+	for (size_t i = 0; i < length_of(path, "holds"); i++)
+		if (strcmp(json_object_get_string(element_of(path, "holds", i)), "untested") == 0)
+			return true;
+	return false;
+}
+
+void check_large_pdus(struct target_check *check)
+{
+	const uint32_t block_bytes = check->lun.geometry.block_bytes;
+	struct json_object *session, *path;
+	struct check_command command;
+	size_t reads = 0;
+
+	for (size_t i = 0; (session = session_at(check, i)); i++)
+		if (has(session, "agreed") && !ping(check, session))
+			return;
+	for (size_t i = 0; (path = check_path(check, i)); i++) {
+		if (is_untested(path)) {
+			conclude(check, VERDICT_PROBLEM, "transfer-test-failed",
+				 "compare the MTU of this host and of the target",
+				 "path %s has not passed the transfer test", text_of(path, "name"));
+			return;
+		}
+		if (!path_is_active(path) || block_bytes == 0 || block_bytes > CHECK_DATA_BYTES)
+			continue;
+		if (!check_read(check, path, 0, &command)) {
+			conclude_error(check, "read from the LUN");
+			return;
+		}
+		reads++;
+	}
+	if (reads == 0)
+		conclude(check, VERDICT_SKIPPED, "no-read", NULL,
+			 "no MTU mismatch was found towards the target, but no read was possible");
+	else
+		conclude(check, VERDICT_OK, "passed", NULL,
+			 "no MTU mismatch was found, and each active path returns a read of %d KiB",
+			 CHECK_DATA_BYTES / 1024);
+}
