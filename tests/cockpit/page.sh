@@ -23,13 +23,18 @@ start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" && tgt_chap 
 	start_proxy "${tgt_ports[@]}" || exit 1
 ln -s $pathd_run "$work/run" # for the NBD sockets
 mkdir "$work/bin"
-printf '#!/bin/sh\necho "$@" >%s\n' "$work/systemctl.txt" >"$work/bin/systemctl"
+cat >"$work/bin/systemctl" <<SCRIPT
+#!/bin/sh
+[ -e "$work/systemctl.txt" ] || { : >"$work/systemctl.txt"; echo "no such service" >&2; exit 1; }
+echo "\$@" >"$work/systemctl.txt"
+SCRIPT
 chmod +x "$work/bin/systemctl"
 start_browser && PATH=$work/bin:$PATH start_cockpit || exit 1
 
 # ---- from an empty host to a map ----
 
-step "without a daemon, the page offers to start it" 'see "#stopped" && press "Start pathd" && press Start && dialog_closes &&
+step "a failed start of the daemon shows the reason" 'see "#stopped" && press "Start pathd" && press Start && see "dialog .alert" "no such service"'
+step "the page starts the daemon" 'press Start && dialog_closes &&
 	is "$(cat "$work/systemctl.txt")" "enable --now pathd.service"'
 start_pathd
 step "an empty host shows its initiator name and the next step" 'see .empty "$(query .name node show).*Add portal"'
@@ -40,8 +45,9 @@ step "the initiator name is changed" 'fill "Initiator name" "$initiator$key_ente
 step "a portal is added with the keyboard alone" 'js "document.querySelector(\"nav a\").focus()" && type_keys "$key_enter" &&
 	see .empty && type_keys "$key_tab$key_tab$key_tab$key_tab$key_enter" && see dialog &&
 	type_keys "127.0.0.1:${proxy_ports[0]}$key_enter" && dialog_closes && see td "$iqn"'
-step "a second portal is added" 'press "Add portal" && fill Address "127.0.0.1:${proxy_ports[1]}" && press Add && dialog_closes &&
-	see tr "$iqn.*${proxy_ports[1]}"'
+step "a mistyped portal is replaced by the corrected one" 'press "Add portal" && fill Address 127.0.0.1:1 && press Add &&
+	see "dialog .alert" refused && fill Address "127.0.0.1:${proxy_ports[1]}" && press Add && dialog_closes &&
+	see tr "$iqn.*${proxy_ports[1]}" && is "$(query ".portals | length" portal list)" 2'
 step "an unreachable iSNS server shows the error" 'press "Add iSNS server" && fill Address 127.0.0.1:1 && press Add &&
 	see "dialog .alert" refused && type_keys "$key_escape" && see tr "iSNS server.*failed"'
 step "the iSNS server is removed" 'press "Remove: 127.0.0.1:1" && press Remove && dialog_closes && is "$(query .servers isns list)" "[]"'
@@ -115,6 +121,8 @@ step "a hostile vendor and product are shown as text" 'press Overview && see .lu
 step "a map with a problem moves to the top" 'see ".problems + [data-map=mpath0]" &&
 	ctl path fail "$(query ".paths[0].name" path list mpath1)" && see ".problems + [data-map=mpath1]"'
 
+step "a new secret for existing sessions is reported as untested" 'press Targets && press "Log in: $iqn" && fill Authentication CHAP &&
+	fill "User name" alice && fill Secret another-secret-1 && press "Log in" && see dialog "not been tested" && press Close'
 step "a logout removes the map and the persistent login" 'press Targets && press "Log out: $iqn" &&
 	press "Also remove the persistent login, which pathd restores at its next start" && press "Log out" && dialog_closes &&
 	is "$(query "[.sessions[].target]" session list)$(query .records persistent list)" "[\"$istgt_iqn\"][]"'

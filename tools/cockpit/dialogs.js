@@ -47,14 +47,16 @@ const describe = error => [
 	error.succeeded?.map(({ what, detail }) => fault({ what, reason: detail ?? "done" }, "ok")),
 ];
 
-function report(error) {
-	const element = h("dialog", { "aria-label": "The request failed" }, h("h2", "The request failed"), describe(error),
+function inform(title, body) {
+	const element = h("dialog", { "aria-label": title }, h("h2", title), body,
 		h("div.actions", button("Close", () => element.close(), { style: "primary" })));
 
 	element.addEventListener("close", () => element.remove());
 	document.body.append(element);
 	element.showModal();
 }
+
+const report = error => inform("The request failed", describe(error));
 
 // Runs an action whose errors have no dialog to appear in.
 const reporting = action => (...parameters) => action(...parameters).catch(report).finally(changed);
@@ -97,13 +99,17 @@ export const startDaemon = () => dialog({
 	body: [h("p", "pathd starts now and at every boot. It restores its persistent logins and creates maps for their LUNs."),
 		h("p", "If this host uses open-iscsi or multipath-tools, read /usr/share/doc/pathd/howto/open-iscsi.md first.")],
 	action: "Start",
-	submit: () => cockpit.spawn(["systemctl", "enable", "--now", "pathd.service"], { superuser: "try", err: "message" })
-		.catch(error => {
+	// Cockpit's own promises do not pass on an exception that is thrown in their catch().
+	async submit() {
+		try {
+			await cockpit.spawn(["systemctl", "enable", "--now", "pathd.service"], { superuser: "try", err: "message" });
+		} catch (error) {
 			throw new Failure("systemctl", [{
 				reason: error.message,
 				hint: "this requires administrative access; if the service failed, see `journalctl -u pathd`",
 			}]);
-		}),
+		}
+	},
 });
 
 export function setName(status) {
@@ -123,6 +129,8 @@ export function setName(status) {
 export function addPortal() {
 	const address = input({ required: true, placeholder: "192.0.2.10" });
 	const [fields, options] = authentication();
+	const listPortals = async () => (await call("ListPortals")).portals.map(({ name }) => name);
+	let failed = []; // portals that the previous attempt in this dialog has added
 
 	dialog({
 		title: "Add a portal",
@@ -131,7 +139,16 @@ export function addPortal() {
 		action: "Add",
 		async submit() {
 			cockpit.location.go("/targets"); // a portal is added even if its discovery fails
-			await change("AddPortal", { portal: address.value.trim(), options: options() });
+			for (const name of failed.splice(0))
+				await change("RemovePortal", { portal: name });
+			const [portal, before] = [address.value.trim(), await listPortals()];
+
+			try {
+				await change("AddPortal", { portal, options: options() });
+			} catch (error) {
+				failed = (await listPortals()).filter(name => name.includes(portal) && !before.includes(name));
+				throw error;
+			}
 		},
 	});
 }
@@ -176,13 +193,19 @@ export function logIn(target) {
 			// The daemon would take an empty list to mean all portals.
 			if (chosen.length === 0)
 				throw new Error("select at least one portal");
-			await change("Login", {
+			const { results } = await change("Login", {
 				target: target.name,
 				portals: chosen.length < portals.size ? chosen : undefined,
 				persistent: persistent.checked,
 				options: options(),
 			});
+			const untested = results.filter(({ detail }) => detail?.includes("next login"));
+
 			cockpit.location.go("/");
+			if (untested.length > 0)
+				inform("The new settings have not been tested", [
+					untested.map(({ what, detail }) => fault({ what, reason: detail }, "warning")),
+					h("p", "If the target rejects them, these sessions may be unable to reconnect after a failure.")]);
 		},
 	});
 }
