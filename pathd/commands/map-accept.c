@@ -73,14 +73,18 @@ static int check_new_wwid(const struct acceptance *acceptance, const struct map_
 {
 	const char *wwid = path->dsm.lun.identity.wwid;
 	const struct map *other = path->map;
+	char name[32];
 
+	path_name(path, name);
 	if (!*wwid || strlen(wwid) >= STORE_WWID_SIZE)
 		return fault_set(fault, -ENODATA, "the LUN has no usable WWID");
 	if (!*acceptance->wwid)
-		return fault_set(fault, -EINVAL,
-				 "the LUN has the new WWID %.100s; if it holds the same data, add "
-				 "that WWID to the command",
-				 wwid);
+		return fault_set(
+			fault, -EINVAL,
+			"path %s has the map's LUN number, but the WWID %.100s, so it may be "
+			"another volume; if it holds the same data, add that WWID to the "
+			"command",
+			name, wwid);
 	/* Other nodes and the initramfs would know the LUN by another WWID than this map. */
 	if (record->reservation.intent != DSM_RESERVATION_NEW || (other && other->reservation) ||
 	    (record->map && record->map->reservation) ||

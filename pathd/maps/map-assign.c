@@ -258,8 +258,8 @@ static const char *refusal_hint(int code)
 		       "the LUN, or set join = any in [map] of pathd.conf";
 	default:
 		return "give each LUN a unique WWID on the array; see also allow-weak-id in "
-		       "pathd.conf(5); if the LUN is the same and only its identifiers have "
-		       "changed, run `pathctl map accept MAP`";
+		       "pathd.conf(5); if the LUN has kept its number and its data, run `pathctl map "
+		       "accept MAP`; if it has moved, restore its number";
 	}
 }
 
@@ -520,12 +520,13 @@ void map_evict_path(struct path *path)
 	list_append(&path->nexus->skipped, &path->skipped);
 }
 
-void map_recheck_path(struct path *path)
+void map_recheck_path(struct path *path, bool was_verified)
 {
 	const struct map *map = path->map;
 
 	if (map && (map_record_check_auth(map->record, map, map->config, path, NULL) < 0 ||
-		    map_may_confuse_clone(map, path) || !path_address_is_trusted(path)))
+		    map_may_confuse_clone(map, path) || !path_address_is_trusted(path) ||
+		    (!was_verified && map_may_confuse_replacement(map, path))))
 		leave_map(path);
 }
 

@@ -106,6 +106,21 @@ bool map_has_verified_path(const struct map *map)
 	return false;
 }
 
+/* Without a stable identity, a new size is the only sign that the volume has been replaced. */
+bool map_may_confuse_replacement(const struct map *map, const struct path *path)
+{
+	const uint64_t known_blocks = map->lun.geometry.capacity_blocks;
+	const struct path *other;
+
+	if (known_blocks == 0 || path->dsm.lun.geometry.capacity_blocks <= known_blocks ||
+	    dsm_identity_is_stable(&map->lun.identity))
+		return false;
+	list_for_each(other, &map->paths, in_map)
+		if (other != path && other->dsm.verified)
+			return false;
+	return true;
+}
+
 bool map_record_has_location(const struct map_record *record, const struct path *path)
 {
 	const struct store_map_lun *stored = find_stored(record, path->nexus);

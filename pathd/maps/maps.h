@@ -429,9 +429,9 @@ bool map_update_identity(struct map *map, const struct path *path);
 void map_clear_duplicate_warnings(const struct map *map);
 /**
  * Removes @path from its map if its session has logged in again with weaker authentication, or if
- * it may now reach a clone.
+ * it may now reach a clone or another volume. @was_verified: before the probe that just ended.
  */
-void map_recheck_path(struct path *path);
+void map_recheck_path(struct path *path, bool was_verified);
 /** Removes all paths from a map whose LUN is now excluded, and places them again. */
 void map_release_paths(struct map *map);
 /** Like map_release_paths(), but leaves it to the caller to call map_place_again(). */
@@ -463,6 +463,8 @@ enum lun_choice map_choose_lun(struct map *map, const struct config_map *config,
 void map_store_luns(struct map *map);
 /** Returns whether the target and LUN of @path show that it leads to the map's logical unit. */
 bool map_knows_lun(const struct map *map, const struct path *path);
+/** Returns whether @path, a member that has just reconnected, may now lead to a larger volume. */
+bool map_may_confuse_replacement(const struct map *map, const struct path *path);
 /** Returns whether a path of @map has confirmed the LUN's identity on its current connection. */
 bool map_has_verified_path(const struct map *map);
 /** Returns whether the target and LUN number of @path are stored for the map. */

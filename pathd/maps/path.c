@@ -334,6 +334,7 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 	struct nexus *nexus = path->nexus;
 	const uint64_t old_blocks = path->dsm.lun.geometry.capacity_blocks;
 	const bool was_read_only = path->dsm.lun.read_only;
+	const bool was_connected = path->dsm.verified;
 	const bool was_verified = path->dsm.verified &&
 				  path->attributes.source == PATH_PROBED_ACTIVE;
 	struct dsm_path_event event = { .nexus = nexus_number };
@@ -367,7 +368,7 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 	compare_identity(path);
 	if ((events & DSM_EVENT_RESV_CHECK) && path->map)
 		map_suspect_keys(path->map);
-	map_recheck_path(path);
+	map_recheck_path(path, was_connected);
 	if (!path->map && !lun_may_keep_path(path)) {
 		path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
 		return;

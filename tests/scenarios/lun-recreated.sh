@@ -57,3 +57,25 @@ check "new WWID: I/O continues" io_completes
 
 stop_traffic "no I/O error"
 intact check "the other target's LUN has received no writes" cmp -n $((128 << 20)) "$work/other" /dev/zero
+
+# ---- with tgt's default identity, a larger LUN may be another volume ----
+
+ctl logout --all >/dev/null
+restart_with() { # FILE
+	end_spawned "$tgtd_pid" KILL
+	start_tgtd 2 restart && add_target 3 "$iqn-default" "$1"
+}
+truncate -s 192M "$work/larger"
+restart_with "$work/other" || exit 1
+check "default identity: login creates a map" eval 'attach_target=$iqn-default attach "${tgt_ports[@]}"'
+start_traffic 600 || exit 1
+restart_with "$work/larger" || exit 1
+refusals() { [ "$(ctl status --json | jq '[.problems[] | select(.hint | test("map accept"))] | length')" -ge 2 ]; }
+check "default identity: both paths to the larger LUN are refused" wait_until 60 refusals
+equals "default identity: the map has no path" "$(usable_paths "$map")" 0
+intact check "default identity: the larger LUN has received no writes" cmp -n $((192 << 20)) "$work/larger" /dev/zero
+dd if="$work/other" of="$work/larger" bs=1M conv=notrunc status=none
+check "default identity: map accept succeeds" ctl map accept "$map"
+check "default identity: both paths return" wait_until 30 has_usable "$map" 2
+equals "default identity: the map has the new size" "$(map_field "$map" size_bytes)" $((192 << 20))
+stop_traffic "default identity: no I/O error"
