@@ -43,7 +43,7 @@ static void visit_flash(const struct manager *manager,
 static struct adapter_target *add_target(struct adapter_targets *list, const char *name,
 					 const struct iscsi_address *address)
 {
-	struct adapter_target added = { .address = *address };
+	struct adapter_target added = { .address = *address, .kind = ADAPTER_FLASH_ENTRY };
 	struct adapter_target *grown;
 
 	if (iscsi_target_normalize(name, added.name, NULL) < 0)
@@ -74,8 +74,8 @@ static void add_session(struct adapter_targets *list, const struct scsi_port *po
 		return;
 	nexus_adapter(&port->nexus, adapter);
 	snprintf(target->mechanism, sizeof(target->mechanism), "session:%s", adapter);
-	target->is_session = true;
-	target->logged_in = !nexus_port_has_failed(&port->nexus);
+	target->kind = nexus_port_has_failed(&port->nexus) ? ADAPTER_SESSION_FAILED
+							   : ADAPTER_SESSION_UP;
 }
 
 struct adapter_targets adapter_targets_read(struct manager *manager)

@@ -6,13 +6,18 @@
 
 #define ADAPTER_SOFTWARE "sw0" /* pathd itself */
 
+enum adapter_target_kind {
+	ADAPTER_FLASH_ENTRY,
+	ADAPTER_SESSION_UP,
+	ADAPTER_SESSION_FAILED,
+};
+
 /** A portal of a target that another initiator has stored in flash memory, or is using. */
 struct adapter_target {
 	char name[ISCSI_NAME_SIZE];   /* normalized */
 	struct iscsi_address address; /* ->host is "" if it is not known */
 	char mechanism[48];           /* "flash:host3", "session:host3" or "session:iser" */
-	bool is_session;
-	bool logged_in; /* with ->is_session */
+	enum adapter_target_kind kind;
 };
 
 /** The flash entries, followed by the sessions. The caller frees ->all. */

@@ -86,7 +86,7 @@ static bool logged_in_at(const struct target_view *view, const struct iscsi_addr
 	for (size_t i = 0; i < view->adapters->count; i++) {
 		const struct adapter_target *other = &view->adapters->all[i];
 
-		if (other->logged_in && strcmp(other->name, view->name) == 0 &&
+		if (other->kind == ADAPTER_SESSION_UP && strcmp(other->name, view->name) == 0 &&
 		    iscsi_address_equal(&other->address, address))
 			return true;
 	}
@@ -150,7 +150,8 @@ static size_t add_adapters(const struct target_view *view, bool sessions)
 	for (size_t i = 0; i < view->adapters->count; i++) {
 		const struct adapter_target *other = &view->adapters->all[i];
 
-		if (other->is_session != sessions || strcmp(other->name, view->name) != 0)
+		if ((other->kind != ADAPTER_FLASH_ENTRY) != sessions ||
+		    strcmp(other->name, view->name) != 0)
 			continue;
 		count++;
 		add_mechanism_once(view->mechanisms, other->mechanism);
