@@ -50,8 +50,9 @@ struct manager_session_view {
 	enum manager_session_state state;
 	/* false: the portal was never reached, and the target has other sessions up */
 	bool expected;
-	bool never_responded;   /* likewise, but it is persistent and has not been acknowledged */
-	const char *last_error; /* "" when none */
+	/* The portal of a persistent login was never reached, and the user has not acknowledged that. */
+	bool never_responded;
+	const char *last_error;         /* "" when none */
 	const struct fault *last_fault; /* the same error as a struct; NULL: none */
 };
 

@@ -520,13 +520,13 @@ void map_evict_path(struct path *path)
 	list_append(&path->nexus->skipped, &path->skipped);
 }
 
-void map_recheck_path(struct path *path, bool was_verified)
+void map_recheck_path(struct path *path, bool was_connected)
 {
 	const struct map *map = path->map;
 
 	if (map && (map_record_check_auth(map->record, map, map->config, path, NULL) < 0 ||
 		    map_may_confuse_clone(map, path) || !path_address_is_trusted(path) ||
-		    (!was_verified && map_may_confuse_replacement(map, path))))
+		    (!was_connected && map_may_confuse_replacement(map, path))))
 		leave_map(path);
 }
 

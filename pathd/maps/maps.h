@@ -429,9 +429,10 @@ bool map_update_identity(struct map *map, const struct path *path);
 void map_clear_duplicate_warnings(const struct map *map);
 /**
  * Removes @path from its map if its session has logged in again with weaker authentication, or if
- * it may now reach a clone or another volume. @was_verified: before the probe that just ended.
+ * it may now reach a clone or another volume. Call it after each probe.
+ * @was_connected: an earlier probe has already verified the path on its current connection
  */
-void map_recheck_path(struct path *path, bool was_verified);
+void map_recheck_path(struct path *path, bool was_connected);
 /** Removes all paths from a map whose LUN is now excluded, and places them again. */
 void map_release_paths(struct map *map);
 /** Like map_release_paths(), but leaves it to the caller to call map_place_again(). */
