@@ -8,7 +8,6 @@
 
 #define TRY_MS 1000 /* our limit: the minimum time to wait for a response */
 #define ASC_INVALID_OPCODE 0x20
-#define ASC_INVALID_FIELD 0x24
 
 /* A LUN flushes its cache before it becomes write-protected: SPC-4, Control mode page, SWP. */
 bool lun_has_write_cache(const struct map *map)
@@ -41,14 +40,17 @@ static void succeed(struct lun_flush *flush)
 	flush->attempt_done(flush, false);
 }
 
-/*
- * A LUN that does not support the command has no cache. Other ILLEGAL REQUEST codes mean that the
- * LUN does not exist, or is not accessible through this port.
- */
-static bool is_unknown_command(const struct scsi_sense *sense)
+/* A LUN that neither knows the command nor reports a write cache has nothing to flush. */
+static bool can_ignore_rejection(const struct lun_flush *flush, const struct scsi_sense *sense)
 {
-	return sense->valid && sense->key == SCSI_KEY_ILLEGAL_REQUEST &&
-	       (sense->asc == ASC_INVALID_OPCODE || sense->asc == ASC_INVALID_FIELD);
+	const struct map *map = map_by_id(flush->manager, flush->map_id);
+	struct plane_lun lun = { 0 };
+
+	if (!map || !sense->valid || sense->key != SCSI_KEY_ILLEGAL_REQUEST ||
+	    sense->asc != ASC_INVALID_OPCODE || sense->ascq != 0)
+		return false;
+	map_fill_lun(map, &lun);
+	return !lun.write_cache_reported;
 }
 
 /* Checks the WWID after the flush: the target may have reused the LUN number without notice. */
@@ -70,7 +72,7 @@ static void on_flushed(struct task *task, const struct plane_result *result)
 	task_free(task);
 	if (result->outcome != PLANE_OUTCOME_RESPONSE)
 		fail(flush, "no response from the LUN");
-	else if (result->status == SCSI_GOOD || is_unknown_command(&outcome.sense))
+	else if (result->status == SCSI_GOOD || can_ignore_rejection(flush, &outcome.sense))
 		verify_wwid(flush);
 	else
 		fail(flush, "SYNCHRONIZE CACHE failed");

@@ -77,3 +77,17 @@ check "the flush fails once one path reports a write cache" wait_until 20 io_fai
 configure "write-cache = no"
 check "write-cache = no: the flush succeeds" io "write 0 4k" flush
 check "a detach succeeds" ctl lun detach "$map"
+equals "write-cache = no: the detach ignores the rejected flush" "$(event_count cache-not-flushed)" 0
+
+# Prints the number of failed flushes so far.
+attach_and_detach() {
+	{ ctl lun attach "$attach_target" 0 && map=$(maps) && wait_until 20 has_usable "$map" 2; } >&2 || return
+	ctl lun detach "$map" --wait 1s >&2
+	event_count cache-not-flushed
+}
+configure
+equals "a detach reports the rejected flush if one path reports a write cache" "$(attach_and_detach)" 1
+scripted portal "${scripted_ports[1]}" write_cache false >/dev/null
+equals "a detach ignores it if no path does" "$(attach_and_detach)" 1
+reject 35 24
+equals "a detach reports a flush that is rejected with another sense code" "$(attach_and_detach)" 2
