@@ -390,7 +390,7 @@ const struct option option_table[] = {
 	{ "map", "write-same", BOOL(map.commands.write_same), "yes",
 	  "zero blocks with WRITE SAME, if the LUN supports it", ENGINE },
 	{ "map", "max-transfer", OPTION_NUMBER, FIELD(map.commands.max_transfer_kib), 16, 4096,
-	  "KiB", transfer_limits, "auto", "maximum size of one read or write command", ENGINE },
+	  "KiB", transfer_limits, "auto", "maximum size of one read or write command", LIVE },
 	{ "map", "reservation", WORD(map.reservation, reservation_modes), "yes",
 	  "use persistent reservations if [reservation] use=yes; scsi2: emulate RESERVE and "
 	  "RELEASE",

@@ -13,6 +13,7 @@
 #include "map.h"
 #include "partitions.h"
 #include "read.h"
+#include "transfer-limit.h"
 
 struct job *dm_job_new(enum job_kind kind, int control_fd)
 {
@@ -188,6 +189,24 @@ static int no_usable_path_error(struct job *job)
 			 dm_job_skip_reason(job));
 }
 
+/* A disk that is already below this map or another device must keep its limit. */
+static void limit_new_disks(const struct job *job, const struct dm_table *present)
+{
+	const struct dm_table *table = job->request.table;
+	const struct device *map = &job->result.device;
+	char why[256];
+
+	for (size_t i = 0; i < table->path_count; i++) {
+		const struct dm_table_path *path = &table->paths[i];
+
+		if (!table_has_device(present, path->device) &&
+		    !holder_is_other_disk(path->device, path->sequence) &&
+		    !holder_find(path->device, why, sizeof(why)))
+			transfer_limit_apply(path->device, map->exists ? map->device : 0,
+					     job->request.max_transfer_kib);
+	}
+}
+
 static int load_once(struct job *job, const struct dm_table *present)
 {
 	const struct device_check check = { verify_disks, job };
@@ -196,6 +215,8 @@ static int load_once(struct job *job, const struct dm_table *present)
 	const size_t count = table->path_count;
 
 	result->fault = (struct fault){ 0 };
+	if (job->request.max_transfer_kib > 0)
+		limit_new_disks(job, present);
 	if (!result->device.exists)
 		device_create(job->control_fd, job->request.uuid, job->request.name, table, &check,
 			      &result->fault);

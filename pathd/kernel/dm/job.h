@@ -26,12 +26,13 @@ struct job_request {
 	struct dm_table *table; /* APPLY: desired; STATUS: previously read, or NULL */
 	dev_t *others;          /* disks of the same LUN that are not paths of the map */
 	size_t other_count;
-	bool shared;            /* create the map even if such disks are in use */
-	bool force;             /* REMOVE */
-	bool skip_held_first;   /* APPLY: skip disks held by other users before loading */
-	bool with_stats;        /* STATUS: also read the I/O counters */
-	bool check_other_users; /* STATUS: also check for users that bypass the map */
-	bool had_other_user;    /* STATUS: the previous check found such a user */
+	uint64_t max_transfer_kib; /* APPLY: limit for disks that are added; 0: none */
+	bool shared;               /* create the map even if such disks are in use */
+	bool force;                /* REMOVE */
+	bool skip_held_first;      /* APPLY: skip disks held by other users before loading */
+	bool with_stats;           /* STATUS: also read the I/O counters */
+	bool check_other_users;    /* STATUS: also check for users that bypass the map */
+	bool had_other_user;       /* STATUS: the previous check found such a user */
 };
 
 /** Output of a job. */

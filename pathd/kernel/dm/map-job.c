@@ -271,6 +271,8 @@ void dm_map_start_apply(struct dm_map *map)
 		dm_job_free(job);
 		return;
 	}
+	job->request.max_transfer_kib = (uint64_t)map->spec.lun.max_transfer_blocks *
+					map->spec.lun.block_size / 1024;
 	job->request.skip_held_first = map->work.failures > 0;
 	if (!map->kernel.device.exists)
 		map->kernel.create_start_ms = dm_maps_now_ms(map->maps);

@@ -33,6 +33,7 @@ dm_maps_lib = static_library(
     'partitions.c',
     'read.c',
     'stall.c',
+    'transfer-limit.c',
     'watch.c',
     'desired-table.c',
     'writes.c',

@@ -10,6 +10,10 @@ is_read_only() { [ "$(blockdev --getro "/dev/mapper/$map")" = "$1" ]; }
 protect() { tgt --op update --mode logicalunit --tid 1 --lun 1 --params "readonly=$1"; } # 0|1
 has_no_paths() { [ "$(ctl path list --json | jq '.paths | length')" = 0 ]; }
 has_other_map() { other=$(maps | grep -vx "$map") && has_active "$other" 1; }
+transfer_limits() { # of the map and its disks
+	local device=/sys/block/$(basename "$(realpath "/dev/mapper/$map")")
+	cat "$device"/{.,slaves/*}/queue/max_sectors_kb | xargs
+}
 
 network 2
 start_udev
@@ -21,9 +25,13 @@ start_pathd - <<CONF
 verify-interval = 1000
 no-path = queue
 marginal-failures = 0
+max-transfer = 128
 CONF
 check "login succeeds" eval 'ctl portal add nas.example.org && ctl login "$iqn" --persistent'
 check "a map is created" wait_map 1 30 || exit
+settle
+equals "max-transfer applies to a new map and its disk" "$(transfer_limits)" "128 128"
+check "max-transfer is lowered" eval 'sed -i "s/^max-transfer.*/max-transfer = 64/" "$work/pathd.conf" && ctl reload'
 
 protect 1
 check "write-protected: the map is read-only" wait_until 30 is_read_only 1
@@ -41,6 +49,7 @@ check "grown: the path is removed" wait_until 60 has_no_paths
 truncate -s 96M /tmp/disk.img
 check "grown: tgtd restarts" restart_target 2 volume-1
 check "grown: the map has the new size" wait_until 60 has_size 96
+equals "grown: the new disk has the transfer limit of the map" "$(transfer_limits)" "128 128"
 check "grown: I/O continues" io_completes
 
 check "new WWID: tgtd restarts" restart_target 2 volume-2
@@ -48,6 +57,7 @@ check "new WWID: the LUN gets a separate map" wait_until 60 has_other_map
 settle
 check "new WWID: map accept succeeds" ctl map accept "$map" "$(map_field "$other" identity)"
 check "new WWID: the path returns" wait_until 60 has_active "$map" 1
+equals "new WWID: the disk of the separate map gets the limit of the old map" "$(transfer_limits)" "128 128"
 end_pathd
 start_pathd
 check "new WWID: a restarted pathd adopts the map" wait_until 60 has_usable "$map" 1

@@ -20,7 +20,7 @@
 
 static char *read_source(const char *path)
 {
-	char *text = calloc(1, 65536);
+	char *text = calloc(1, 131072);
 	char whole[512];
 	FILE *file;
 
@@ -28,7 +28,7 @@ static char *read_source(const char *path)
 	file = fopen(whole, "re");
 	if (!file)
 		fail_msg("cannot open %s", path);
-	assert_true(fread(text, 1, 65535, file) < 65535);
+	assert_true(fread(text, 1, 131071, file) < 131071);
 	fclose(file);
 	return text;
 }

@@ -182,7 +182,7 @@ static const struct row conf_rows[] = {
 	{ "defaults {\nskip_kpartx yes\n}", PLAN_NOT_IMPORTED, "partition devices" },
 	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "partition devices" },
 	{ "devices {\ndevice {\nvendor A\nproduct B\nmax_sectors_kb 512\n}\n}", PLAN_NOT_IMPORTED,
-	  "max_sectors_kb" },
+	  "set max-transfer" },
 	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_NOT_IMPORTED,
 	  "owner and mode" },
 	{ "defaults {\nfailback 30\n}", PLAN_NOT_IMPORTED, "using immediate" },

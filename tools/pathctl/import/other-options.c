@@ -59,7 +59,7 @@ static const struct row rows[] = {
 	{ "rr_min_io_rq rr_weight", ANY, "current kernels ignore repeat counts" },
 	{ "skip_kpartx", OFF, "the kpartx udev rules create the partition devices of maps" },
 	{ "partition_delimiter", "", "the kpartx udev rules name the partition devices of maps" },
-	{ "max_sectors_kb", OFF, "use a udev rule to set queue/max_sectors_kb of the disks" },
+	{ "max_sectors_kb", OFF, "set max-transfer in a [device] section of pathd.conf" },
 	{ "uid gid mode", "", "use a udev rule to set the owner and mode of the map" },
 	{ "delay_watch_checks delay_wait_checks san_path_err_threshold san_path_err_forget_rate "
 	  "san_path_err_recovery_time marginal_path_err_sample_time "
