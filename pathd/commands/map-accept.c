@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The command with which the administrator confirms that the LUN at a map's stored target and LUN
- * number still holds the map's data, although it reports other identifiers. A LUN with a new WWID
- * has already got a separate map, which is removed first. The old map keeps its own WWID, because
- * the UUID of a device-mapper device cannot change.
+ * number still holds the map's data, although it reports other identifiers. A LUN that has moved to
+ * another number must be named by its WWID, because nothing else links it to the map. A LUN with a
+ * new WWID has already got a separate map, which is removed first. The old map keeps its own WWID,
+ * because the UUID of a device-mapper device cannot change.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -23,25 +24,42 @@ struct acceptance {
 	char wwid[STORE_WWID_SIZE]; /* the LUN's new WWID as the administrator gave it, or "" */
 };
 
-static bool is_candidate(const struct map_record *record, const struct path *path)
+static bool has_wwid(const struct path *path, const char *wwid)
 {
-	return path->dsm.verified && (!path->map || path->map != record->map) &&
-	       map_record_has_location(record, path) && path_address_is_trusted(path);
+	return strcasecmp(path->dsm.lun.identity.wwid, wwid) == 0;
 }
 
-/* Sets *@out to a path of the changed LUN, or NULL. Fails unless all such paths agree. */
-static int find_candidate(struct manager *manager, const struct map_record *record,
-			  struct path **out, struct fault *fault)
+static bool is_candidate(const struct map_record *record, const char *wwid, const struct path *path)
 {
-	struct nexus *nexus;
+	if (!path->dsm.verified || (path->map && path->map == record->map) ||
+	    !path_address_is_trusted(path))
+		return false;
+	return wwid ? has_wwid(path, wwid) && map_record_allows_renumbering(record, path)
+		    : map_record_has_location(record, path);
+}
+
+/*
+ * Sets *@out to a path of the changed LUN, or NULL. Fails unless all such paths agree.
+ * @wwid: search for this WWID at any LUN number; NULL: for any WWID at the stored number
+ */
+static int find_candidate(struct manager *manager, const struct map_record *record,
+			  const char *wwid, struct path **out, struct fault *fault)
+{
+	struct nexus *nexus, *previous = NULL;
 	struct path *path;
 	struct fault unused;
 
 	*out = NULL;
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		list_for_each(path, &nexus->paths, node) {
-			if (!is_candidate(record, path))
+			if (!is_candidate(record, wwid, path))
 				continue;
+			if (previous == nexus)
+				return fault_set(
+					fault, -ENOTUNIQ,
+					"session %u presents two LUNs with that WWID; unmap the clone on the array",
+					nexus->id);
+			previous = nexus;
 			if (*out && dsm_group_join(&(*out)->dsm.lun, &path->dsm.lun, true,
 						   &unused) != DSM_JOIN_MEMBER)
 				return fault_set(fault, -EUCLEAN,
@@ -51,6 +69,23 @@ static int find_candidate(struct manager *manager, const struct map_record *reco
 			if (!*out || path->map)
 				*out = path;
 		}
+	return 0;
+}
+
+/* Prefers the stored LUN number, because another LUN with the same WWID may be a clone. */
+static int find_lun(const struct acceptance *acceptance, const struct map_record *record,
+		    struct path **out, struct fault *fault)
+{
+	struct path *moved;
+
+	if (find_candidate(acceptance->manager, record, NULL, out, fault) < 0)
+		return fault->code;
+	if (!*acceptance->wwid || (*out && has_wwid(*out, acceptance->wwid)))
+		return 0;
+	if (find_candidate(acceptance->manager, record, acceptance->wwid, &moved, fault) < 0)
+		return fault->code;
+	if (moved)
+		*out = moved;
 	return 0;
 }
 
@@ -114,7 +149,7 @@ static int check(const struct acceptance *acceptance, const struct map_record *r
 
 	if (record->changing)
 		return fault_set(fault, -EALREADY, "another change to the map is in progress");
-	if (*acceptance->wwid && strcasecmp(acceptance->wwid, wwid) != 0)
+	if (*acceptance->wwid && !has_wwid(path, acceptance->wwid))
 		return fault_set(fault, -EINVAL, "the LUN's WWID is %.100s, not %.100s", wwid,
 				 acceptance->wwid);
 	if (record->map && check_lun(record->map, &path->dsm.lun, fault) < 0)
@@ -205,14 +240,21 @@ static void proceed(struct acceptance *acceptance)
 
 	if (!record) {
 		fault_set_cause(&fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "the map has been purged");
-	} else if (find_candidate(acceptance->manager, record, &path, &fault) < 0) {
+	} else if (find_lun(acceptance, record, &path, &fault) < 0) {
 		/* @fault has the reason */
 	} else if (!path && record->map && map_has_verified_path(record->map)) {
 		command_part_unchanged(acceptance->command, record->stored.name,
 				       "the LUN has not changed");
+	} else if (!path && *acceptance->wwid) {
+		fault_set_cause(
+			&fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
+			"the map's targets present no LUN with WWID %.100s, or only one that may be a clone",
+			acceptance->wwid);
 	} else if (!path) {
 		fault_set_cause(&fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
-				"no session presents a LUN at the map's target and LUN number");
+				"no session presents a LUN at the map's target and LUN number; "
+				"if the LUN has moved to another number, add its current WWID "
+				"to the command");
 	} else if (check(acceptance, record, path, &fault) == 0) {
 		if (path->map && path->map->published) {
 			map_remove(path->map, MAP_REMOVAL_COMMAND, on_other_removed, acceptance);

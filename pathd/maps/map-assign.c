@@ -258,8 +258,8 @@ static const char *refusal_hint(int code)
 		       "the LUN, or set join = any in [map] of pathd.conf";
 	default:
 		return "give each LUN a unique WWID on the array; see also allow-weak-id in "
-		       "pathd.conf(5); if the LUN has kept its number and its data, run `pathctl map "
-		       "accept MAP`; if it has moved, restore its number";
+		       "pathd.conf(5); if the LUN has kept its data, run `pathctl map "
+		       "accept MAP`, and add the WWID if its number has changed";
 	}
 }
 

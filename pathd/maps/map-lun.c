@@ -128,6 +128,13 @@ bool map_record_has_location(const struct map_record *record, const struct path 
 	return stored && stored->lun == path->lun;
 }
 
+bool map_record_allows_renumbering(const struct map_record *record, const struct path *path)
+{
+	const struct store_map_lun *stored = find_stored(record, path->nexus);
+
+	return stored && !stored->duplicated;
+}
+
 bool map_may_confuse_clone(const struct map *map, const struct path *path)
 {
 	const struct store_map_lun *stored = find_stored(map->record, path->nexus);

@@ -470,6 +470,8 @@ bool map_may_confuse_replacement(const struct map *map, const struct path *path)
 bool map_has_verified_path(const struct map *map);
 /** Returns whether the target and LUN number of @path are stored for the map. */
 bool map_record_has_location(const struct map_record *record, const struct path *path);
+/** Returns whether the target of @path has presented the map's LUN, and no clone of it. */
+bool map_record_allows_renumbering(const struct map_record *record, const struct path *path);
 /** Returns whether a weak designator of @path has changed on a target that has presented a clone. */
 bool map_may_confuse_clone(const struct map *map, const struct path *path);
 /** Returns whether @path, which is in no map, reports the map's LUN with a new weak designator. */

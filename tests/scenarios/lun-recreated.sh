@@ -15,6 +15,7 @@ recreate_lun() { # TID SERIAL
 	kill -CONT "$pathd_pid"
 	return $status
 }
+refusals() { [ "$(ctl status --json | jq '[.problems[] | select(.hint | test("map accept"))] | length')" -ge 2 ]; }
 has_no_paths() { [ "$(ctl path list --json | jq '.paths | length')" = 0 ]; }
 
 truncate -s 128M "$work/disk" "$work/other"
@@ -51,9 +52,18 @@ other=$(maps | grep -vx "$map")
 check "new WWID: that map has both paths" wait_until 60 has_usable "$other" 2
 check "new WWID: map accept fails without the WWID" eval '! ctl map accept "$map"'
 equals "new WWID: the old map has no path" "$(usable_paths "$map")" 0
-check "new WWID: map accept succeeds" ctl map accept "$map" "$(map_field "$other" identity)"
+wwid=$(map_field "$other" identity)
+check "new WWID: map accept succeeds" ctl map accept "$map" "$wwid"
 check "new WWID: both paths return" wait_until 30 has_usable "$map" 2
 check "new WWID: I/O continues" io_completes
+
+end_spawned "$tgtd_pid" KILL
+start_tgtd 2 restart && tgt_closed 2 "$iqn" && tgt_lun 2 5 "$work/disk" "" volume-2 && tgt_open 2 || exit 1
+check "moved: both paths are refused" wait_until 60 refusals
+check "moved: map accept fails without the WWID" eval '! ctl map accept "$map"'
+check "moved: map accept succeeds" ctl map accept "$map" "$wwid"
+check "moved: both paths return" wait_until 30 has_usable "$map" 2
+check "moved: I/O continues" io_completes
 
 stop_traffic "no I/O error"
 intact check "the other target's LUN has received no writes" cmp -n $((128 << 20)) "$work/other" /dev/zero
@@ -70,7 +80,6 @@ restart_with "$work/other" || exit 1
 check "default identity: login creates a map" eval 'attach_target=$iqn-default attach "${tgt_ports[@]}"'
 start_traffic 600 || exit 1
 restart_with "$work/larger" || exit 1
-refusals() { [ "$(ctl status --json | jq '[.problems[] | select(.hint | test("map accept"))] | length')" -ge 2 ]; }
 check "default identity: both paths to the larger LUN are refused" wait_until 60 refusals
 equals "default identity: the map has no path" "$(usable_paths "$map")" 0
 intact check "default identity: the larger LUN has received no writes" cmp -n $((192 << 20)) "$work/larger" /dev/zero
@@ -78,4 +87,19 @@ dd if="$work/other" of="$work/larger" bs=1M conv=notrunc status=none
 check "default identity: map accept succeeds" ctl map accept "$map"
 check "default identity: both paths return" wait_until 30 has_usable "$map" 2
 equals "default identity: the map has the new size" "$(map_field "$map" size_bytes)" $((192 << 20))
+
+end_spawned "$tgtd_pid" KILL
+start_tgtd 2 restart && tgt_closed 3 "$iqn-default" && tgt_lun 3 2 "$work/larger" && tgt_open 3 || exit 1
+check "default identity, moved: the LUN gets a separate map" wait_until 60 has_two_maps
+other=$(maps | grep -vx "$map")
+check "default identity, moved: that map has both paths" wait_until 60 has_usable "$other" 2
+check "default identity, moved: map accept fails without the WWID" eval '! ctl map accept "$map"'
+check "default identity, moved: map accept fails with a wrong WWID" eval '! ctl map accept "$map" "$wwid"'
+check "default identity, moved: map accept succeeds" ctl map accept "$map" "$(map_field "$other" identity)"
+check "default identity, moved: both paths return" wait_until 30 has_usable "$map" 2
+truncate -s 192M "$work/successor"
+tgt_lun 3 1 "$work/successor" && ctl rescan >/dev/null
+check "default identity, moved: a new volume at the old number gets a separate map" wait_until 60 has_two_maps
+check "default identity, moved: I/O continues" io_completes
 stop_traffic "default identity: no I/O error"
+intact check "default identity, moved: the new volume has received no writes" cmp -n $((192 << 20)) "$work/successor" /dev/zero

@@ -214,8 +214,8 @@ static const struct verb verbs[] = {
 	  "that, use `pathctl lun detach`.",
 	  remove_options, run_remove },
 	{ "accept", "MAP [WWID]", 1, 2, "Keep using a LUN whose identifiers have changed",
-	  "Use this only if the LUN at the map's target and LUN number still holds the same data: "
-	  "queued writes are sent to it. If the WWID has changed, specify the new one.",
+	  "Use this only if the LUN still holds the same data: "
+	  "queued writes are sent to it. If its WWID or LUN number has changed, specify its current WWID.",
 	  NULL, run_accept },
 	{ "purge", "MAP", 1, 1, "Delete the stored settings of an absent map",
 	  "Use this if the LUN will not return. The name of the map becomes available again. "
