@@ -57,6 +57,7 @@ static void apply(const struct command_change *change)
 		list_for_each(session, &record->target->sessions, of_target)
 			if (session->nexus.login_id == record->id) {
 				session->nexus.login_id = 0;
+				login_update_acknowledgement(session);
 				login_keep_for_boot(session);
 				previous_credentials_store(session);
 			}
@@ -141,9 +142,22 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 
 /* ---- acknowledging ---- */
 
+static struct session *find_session(const struct login_record *record)
+{
+	struct session *session;
+
+	list_for_each(session, &record->target->sessions, of_target)
+		if (session->nexus.login_id == record->id)
+			return session;
+	return NULL;
+}
+
 static bool can_acknowledge(const struct removal *selection, const struct login_record *record)
 {
-	return matches(selection, record) && !record->expected && !record->acknowledged;
+	const struct session *session = find_session(record);
+
+	return matches(selection, record) && !record->acknowledged &&
+	       !(session && session->nexus.ever_connected);
 }
 
 static void apply_acknowledgement(const struct command_change *change)
@@ -154,7 +168,11 @@ static void apply_acknowledgement(const struct command_change *change)
 	list_for_each(record, &change->manager->sessions->login_records, node)
 		for (size_t i = 0; i < change->count; i++)
 			if (record->id == change->records[i].login.id) {
+				struct session *session = find_session(record);
+
 				record->acknowledged = true;
+				if (session)
+					login_update_acknowledgement(session);
 				command_part(change->command,
 					     iscsi_address_format(&record->address, false, portal),
 					     "acknowledged", NULL);
@@ -188,7 +206,7 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
 		}
 	if (count == 0)
 		return command_reply_unchanged(manager, reply, selection.target_name,
-					       "already acknowledged, or the portal has responded",
+					       "already acknowledged, or the login has succeeded",
 					       fault);
 	return command_store(manager, reply,
 			     &(struct command_change){ .records = changes,

@@ -286,6 +286,8 @@ static struct json_object *describe_session(struct nexus *nexus)
 	put_enum(out, "state", manager_session_state_name(state_of(nexus)));
 	put_number(out, "nexus", nexus->number);
 	put_flag(out, "persistent", session->nexus.login_id != 0);
+	if (nexus->presence.acknowledged)
+		put_flag(out, "acknowledged", true);
 	if (hardware)
 		put_hardware_auth(out, &hardware->session);
 	else
@@ -380,7 +382,8 @@ void manager_visit_sessions(struct manager *manager,
 			.from = session->identity.from,
 			.state = state_of(nexus),
 			.expected = session->target &&
-				    (nexus->expected || !has_session_up(session->target)),
+				    ((nexus->expected && !nexus->presence.acknowledged) ||
+				     !has_session_up(session->target)),
 			.never_responded = session->target && login_needs_acknowledgement(session),
 			.last_error = last_error(session),
 			.last_fault = session->retry.fault.code < 0 ? &session->retry.fault : NULL,

@@ -119,6 +119,7 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	struct session_link *link = &session->link;
 
 	session->nexus.ever_connected = true;
+	login_update_acknowledgement(session);
 	session->foreign_login = !found->owned;
 	if (found->chap)
 		link->auth = found->mutual_chap ? STORE_AUTH_MUTUAL : STORE_AUTH_CHAP;

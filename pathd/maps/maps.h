@@ -65,6 +65,8 @@ void nexus_clear_missing(struct nexus *nexus);
  * started.
  */
 size_t map_count_missing_paths(const struct map *map);
+/** Sets presence.acknowledged. Maps do not count the paths of such a nexus as missing. */
+void nexus_set_acknowledged(struct nexus *nexus, bool acknowledged);
 /** Returns whether @nexus is wanted, and its target has presented the LUN before. */
 bool nexus_should_provide_path(const struct nexus *nexus, const struct map_record *record);
 /** Returns whether the LUN may still appear on a session that has not been scanned yet. */

@@ -62,6 +62,15 @@ static void set_presence(struct nexus *nexus, enum nexus_presence_state state)
 		touch_maps(nexus);
 }
 
+void nexus_set_acknowledged(struct nexus *nexus, bool acknowledged)
+{
+	if (nexus->presence.acknowledged == acknowledged)
+		return;
+	nexus->presence.acknowledged = acknowledged;
+	if (nexus->presence.state == NEXUS_ABSENT)
+		touch_maps(nexus);
+}
+
 void nexus_clear_missing(struct nexus *nexus)
 {
 	if (nexus->presence.state == NEXUS_ABSENT)
@@ -106,8 +115,8 @@ static bool has_path_of(const struct map *map, const struct nexus *nexus)
 
 static bool lacks_path_of(const struct map *map, const struct nexus *nexus)
 {
-	return nexus->expected && nexus_should_provide_path(nexus, map->record) &&
-	       !has_path_of(map, nexus);
+	return nexus->expected && !nexus->presence.acknowledged &&
+	       nexus_should_provide_path(nexus, map->record) && !has_path_of(map, nexus);
 }
 
 size_t map_count_missing_paths(const struct map *map)

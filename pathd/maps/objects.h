@@ -145,8 +145,9 @@ enum nexus_presence_state {
 /** Whether the LUNs of a nexus are known. Only missing-sessions.c changes this. */
 struct nexus_presence {
 	enum nexus_presence_state state;
-	struct list node; /* in manager->maps->absent_nexuses while it is NEXUS_ABSENT */
-	uint64_t lost_us; /* CLOCK_REALTIME: down since; 0: up, or no login has finished yet */
+	struct list node;  /* in manager->maps->absent_nexuses while it is NEXUS_ABSENT */
+	uint64_t lost_us;  /* CLOCK_REALTIME: down since; 0: up, or no login has finished yet */
+	bool acknowledged; /* see store_login.acknowledged; suppresses reports only */
 };
 
 /** For a nexus that existed before pathd started, until its LUNs are probed. Set by nexus.c. */

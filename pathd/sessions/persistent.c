@@ -78,6 +78,19 @@ bool login_needs_acknowledgement(const struct session *session)
 	       !logins_use_fallback(session->target);
 }
 
+void login_update_acknowledgement(struct session *session)
+{
+	struct login_record *record = session->target ? record_of(session) : NULL;
+	const struct store_change change = { .kind = STORE_UNACKNOWLEDGE_LOGIN,
+					     .login.id = session->nexus.login_id };
+
+	if (record && record->acknowledged && session->nexus.ever_connected) {
+		record->acknowledged = false;
+		manager_store(session->nexus.manager, &change, 1, NULL, NULL, NULL);
+	}
+	nexus_set_acknowledged(&session->nexus, record && record->acknowledged);
+}
+
 void login_mark_reachable(struct session *session)
 {
 	struct login_record *record = record_of(session);

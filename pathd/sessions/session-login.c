@@ -289,6 +289,7 @@ static void on_success(struct session *session, const struct login_result *resul
 	if (!session->kept_for_boot)
 		login_keep_for_boot(session);
 	session->nexus.ever_connected = true;
+	login_update_acknowledgement(session);
 	session->reported = false;
 	session->link.up_ms = manager_now_ms(session->nexus.manager);
 	/* A discovery during the outage may have omitted this portal. */

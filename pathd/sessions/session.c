@@ -243,6 +243,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->nexus.address = &session->identity.address;
 	session->nexus.initiator.name = session->identity.initiator_name;
 	session->nexus.options = &session->options;
+	login_update_acknowledgement(session);
 	session->nexus.initiator.isid = &session->identity.isid;
 	admission_request_init(&session->admission, &request->target->logins_running,
 			       session_on_admitted);

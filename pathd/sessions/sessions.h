@@ -271,6 +271,8 @@ void login_record_delete(struct manager *manager, struct login_record *record);
 void login_mark_reachable(struct session *session);
 /** Returns true for a persistent login whose portal has never responded, until it is acknowledged. */
 bool login_needs_acknowledgement(const struct session *session);
+/** Copies the stored acknowledgement to the nexus, or deletes it once the session has logged in. */
+void login_update_acknowledgement(struct session *session);
 /** Returns true if a session to the discovery address has replaced the addresses of @target. */
 bool logins_use_fallback(const struct target *target);
 /**

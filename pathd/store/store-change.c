@@ -225,6 +225,9 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_EXPECT_LOGIN:
 		return change_login(database, "UPDATE logins SET awaited = 1 WHERE id = ?",
 				    change->login.id, fault);
+	case STORE_UNACKNOWLEDGE_LOGIN:
+		return change_login(database, "UPDATE logins SET acknowledged = 0 WHERE id = ?",
+				    change->login.id, fault);
 	case STORE_ACKNOWLEDGE_LOGIN:
 		return change_login(database, "UPDATE logins SET acknowledged = 1 WHERE id = ?",
 				    change->login.id, fault);

@@ -123,7 +123,7 @@ struct store_login {
 	 * while it is down
 	 */
 	bool expected;
-	bool acknowledged; /* the administrator accepts that the portal has never responded */
+	bool acknowledged; /* the administrator accepts that the login has not succeeded yet */
 	bool all_portals;  /* the login was made to all portals of the target, so it follows them */
 	char file[STORE_FILE_SIZE];           /* declaring file; "": created by a command */
 	struct store_options options;         /* merged; independent of portal and target records */
@@ -445,10 +445,11 @@ enum store_change_kind {
 	STORE_PUT_DISCOVERED,
 	STORE_CLEAR_DISCOVERED, /* all results of .discovered.portal */
 	STORE_PUT_LOGIN,
-	STORE_REMOVE_LOGIN,      /* .login.id */
-	STORE_EXPECT_LOGIN,      /* .login.id: set ->expected if the login still exists */
-	STORE_ACKNOWLEDGE_LOGIN, /* .login.id: likewise for ->acknowledged */
-	STORE_PUT_ISID,          /* -EEXIST if the key has another ISID, or the ISID another key */
+	STORE_REMOVE_LOGIN,        /* .login.id */
+	STORE_EXPECT_LOGIN,        /* .login.id: set ->expected if the login still exists */
+	STORE_ACKNOWLEDGE_LOGIN,   /* .login.id: likewise for ->acknowledged */
+	STORE_UNACKNOWLEDGE_LOGIN, /* .login.id: clear ->acknowledged */
+	STORE_PUT_ISID, /* -EEXIST if the key has another ISID, or the ISID another key */
 	/* like PUT, but deletes conflicting records, because a session already uses the ISID */
 	STORE_REPLACE_ISID,
 	STORE_OPEN_NEXUS,  /* the nexus may now have writes, or its portal group changed */

@@ -40,6 +40,33 @@ check "dead portal: the login's options are changed" ctl login "$attach_target" 
 restart_pathd
 check "dead portal: the acknowledgement survives that and a restart" wait_until 30 state_is ok
 equals "dead portal: pathd still retries the login" "$(ctl session list --json | jq '.sessions | length')" 2
+login_check() { ctl check target "$attach_target" --json | grep -oE 'session-down|logged-in'; }
+equals "dead portal: check target skips the acknowledged login" "$(login_check)" logged-in
+
+# ---- a static portal that refuses connections ----
+
+serve_ports() { end_spawned "$scripted_pid" KILL; scripted_portals=0 start_scripted "$@"; }
+end_pathd && rm -rf "$work/state" && start_pathd
+serve_ports --port 127.0.0.1:3261
+ctl target add "$attach_target" 127.0.0.1:3261 127.0.0.1:3262 >/dev/null
+for port in 3261 3262; do
+	ctl login "$attach_target" --portal "127.0.0.1:$port" --persistent-only
+done >/dev/null
+restart_pathd
+check "refused: the other portal provides a map" wait_until 30 eval 'map=$(maps) && has_usable "$map" 1'
+check "refused: the status is degraded" state_is degraded
+equals "refused: check target reports the login" "$(login_check)" session-down
+check "refused: persistent acknowledge succeeds" ctl persistent acknowledge "$attach_target"
+check "refused: the status is ok" wait_until 10 state_is ok
+restart_pathd
+check "refused: the status is ok after a restart" wait_until 10 state_is ok
+equals "refused: check target skips the login" "$(login_check)" logged-in
+serve_ports --port 127.0.0.1:3261 --port 127.0.0.1:3262
+check "refused: the portal starts to work" wait_until 30 has_usable "$map" 2
+serve_ports --port 127.0.0.1:3261
+restart_pathd
+check "refused: one path returns" wait_until 30 has_usable "$map" 1
+equals "refused: a failure after a successful login is reported" "$(login_check)" session-down
 
 serve_at() { # ADDRESS
 	end_spawned "$scripted_pid" KILL

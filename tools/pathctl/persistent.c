@@ -80,8 +80,8 @@ static const struct verb verbs[] = {
 	  run_list },
 	{ "remove", "TARGET", 1, 1, "Delete the persistent logins of a target",
 	  "Its sessions stay logged in.", remove_options, run_remove },
-	{ "acknowledge", "TARGET", 1, 1, "Stop reporting portals that have never responded",
-	  "pathd still retries these logins. Once a portal has responded, `pathctl status` reports "
+	{ "acknowledge", "TARGET", 1, 1, "Stop reporting logins that have not succeeded yet",
+	  "pathd still retries these logins. Once a login has succeeded, `pathctl status` reports "
 	  "its failures again.",
 	  acknowledge_options, run_acknowledge },
 	{ 0 },

@@ -205,6 +205,23 @@ static struct json_object *select_paths(struct json_object *reply, const char *t
 	return paths;
 }
 
+/* Omits acknowledged logins, unless the target has no other session. */
+static struct json_object *select_sessions(struct json_object *reply)
+{
+	struct json_object *sessions = json_object_new_array();
+
+	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
+		struct json_object *session = element_of(reply, "sessions", i);
+
+		if (!flag_of(session, "acknowledged"))
+			json_object_array_add(sessions, json_object_get(session));
+	}
+	if (json_object_array_length(sessions) > 0)
+		return sessions;
+	json_object_put(sessions);
+	return json_object_get(member_of(reply, "sessions"));
+}
+
 static const char *target_of(const struct target_check *check)
 {
 	return text_of(json_object_array_get_idx(check->sessions, 0), "target");
@@ -221,7 +238,7 @@ static enum status load(struct target_check *check, const char *target, long lon
 	status = call_method(context, "ListSessions", parameters, &reply);
 	if (status != STATUS_DONE)
 		return status;
-	check->sessions = json_object_get(member_of(reply, "sessions"));
+	check->sessions = select_sessions(reply);
 	if (length_of(reply, "sessions") == 0)
 		status = report_error(context, "log in first with `pathctl login`",
 				      "cannot check target %s: it has no session", target);
