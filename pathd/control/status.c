@@ -109,11 +109,12 @@ static void add_map(struct json_object *problems, const struct manager_map_view 
 		    const char *reason)
 {
 	char what[PLANE_NAME_MAX + 8];
-	char hint[PLANE_NAME_MAX + 48];
+	char hint[PLANE_NAME_MAX + 64];
 	char loss[LOSS_TEXT_SIZE];
 
 	snprintf(what, sizeof(what), "map %s", view->name);
-	snprintf(hint, sizeof(hint), "run `pathctl map show %s` to see its paths", view->name);
+	snprintf(hint, sizeof(hint), "check the state of its paths (`pathctl map show %s`)",
+		 view->name);
 	format_session_loss(&view->loss, loss, sizeof(loss));
 	if (view->usable_count > 0 || view->non_owner_count == 0)
 		put_since(add_problem(problems, code, hint, what, "%s%s", reason, loss),
@@ -290,7 +291,9 @@ static void session_problem(void *owner, const struct manager_session_view *view
 		return;
 	snprintf(what, sizeof(what), "session %u", view->id);
 	if (view->expected)
-		snprintf(more, sizeof(more), "run `pathctl session show %u` for details", view->id);
+		snprintf(more, sizeof(more),
+			 "check the connection to the portal (`pathctl session show %u`)",
+			 view->id);
 	else
 		snprintf(more, sizeof(more),
 			 "this portal has never responded; if this host is not meant to reach it, "
@@ -332,8 +335,8 @@ static void portal_problem(void *owner, const struct manager_portal_view *view)
 		return;
 	snprintf(what, sizeof(what), "%s %s", noun, view->name);
 	snprintf(hint, sizeof(hint),
-		 "retry with `pathctl %s refresh`, or remove it with `pathctl %s remove %s`", noun,
-		 noun, view->name);
+		 "refresh it to retry (`pathctl %s refresh`), or remove it (`pathctl %s remove %s`)",
+		 noun, noun, view->name);
 	if (view->state == MANAGER_PORTAL_FAILED)
 		add_problem(owner, ENOTCONN, hint, what, "discovery failed: %s", view->last_error);
 	else

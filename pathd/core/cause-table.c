@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The table of error causes, each with its name, Varlink error, status and hint for the user. */
+/*
+ * The table of error causes, each with its name, Varlink error, status and hint for the user.
+ * The Cockpit page also shows the hints; see Fault in org.pathd.varlink for their form.
+ */
 #include <stddef.h>
 #include <errno.h>
 
@@ -13,13 +16,13 @@ static const struct cause_row rows[] = {
 	{ CAUSE_FROM_ERRNO, EEXIST, "exists", "Exists", CAUSE_STATUS_FAILED,
 	  "choose another name, or remove the existing object first" },
 	{ CAUSE_FROM_ERRNO, EBUSY, "busy", "Busy", CAUSE_STATUS_FAILED,
-	  "wait until it is no longer in use, or use --force" },
+	  "wait until it is no longer in use (--force proceeds anyway)" },
 	{ CAUSE_FROM_ERRNO, EALREADY, "in-progress", "Busy", CAUSE_STATUS_FAILED,
 	  "the same operation is already in progress; wait for it to finish" },
 	{ CAUSE_FROM_ERRNO, EINVAL, "invalid", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "run the command with --help to see the valid arguments" },
+	  "correct the value and retry (--help lists the valid arguments)" },
 	{ CAUSE_FROM_ERRNO, ERANGE, "out-of-range", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "run the command with --help to see the valid arguments" },
+	  "correct the value and retry (--help lists the valid arguments)" },
 	{ CAUSE_FROM_ERRNO, EPERM, "not-permitted", "PermissionDenied", CAUSE_STATUS_FAILED,
 	  "only root and members of the control group may do this" },
 	{ CAUSE_FROM_ERRNO, EACCES, "access-denied", "AuthenticationFailed", CAUSE_STATUS_FAILED,
@@ -70,18 +73,18 @@ static const struct cause_row rows[] = {
 	  "the target gave no specific reason; check its log" },
 	{ CAUSE_LOGIN_UNAUTHENTICATED, 0, "login-unauthenticated", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "run `pathctl login` with the CHAP credentials (--user, --secret-file) that the "
-	  "target has for this host" },
+	  "log in with the CHAP user name and secret that the target has for this host "
+	  "(`pathctl login` with --user and --secret-file)" },
 	{ CAUSE_LOGIN_NOT_ALLOWED, 0, "login-not-allowed", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
 	  "add this host's initiator name (`pathctl node show`) to the target's ACL; this is "
 	  "not a CHAP failure" },
 	{ CAUSE_LOGIN_NOT_FOUND, 0, "login-not-found", "NotFound", CAUSE_STATUS_FAILED,
-	  "the target does not exist at this portal, or is hidden from this host; run "
-	  "`pathctl portal refresh` to repeat discovery" },
+	  "the target does not exist at this portal, or is hidden from this host; refresh the "
+	  "portal to repeat discovery (`pathctl portal refresh`)" },
 	{ CAUSE_LOGIN_REMOVED, 0, "login-removed", "Failed", CAUSE_STATUS_FAILED,
-	  "the target was removed from the array; run `pathctl portal refresh` to repeat "
-	  "discovery, or `pathctl logout` to stop retrying" },
+	  "the target was removed from the array; refresh the portal to repeat discovery "
+	  "(`pathctl portal refresh`), or log out to stop retrying (`pathctl logout`)" },
 	{ CAUSE_LOGIN_VERSION, 0, "login-version", "Failed", CAUSE_STATUS_FAILED,
 	  "the target does not support the iSCSI version of RFC 7143; update the array's software" },
 	{ CAUSE_LOGIN_TOO_MANY, 0, "login-too-many", "Failed", CAUSE_STATUS_FAILED,
@@ -101,12 +104,12 @@ static const struct cause_row rows[] = {
 
 	/* Errors that pathd detects before or during a login. */
 	{ CAUSE_SECRET_MISSING, 0, "secret-missing", "AuthenticationFailed", CAUSE_STATUS_FAILED,
-	  "specify CHAP credentials with --user and --secret-file, or see `required` in "
+	  "specify a CHAP user name and secret (--user, --secret-file), or see `required` in "
 	  "[chap] of pathd.conf" },
 	{ CAUSE_TARGET_SECRET_MISSING, 0, "target-secret-missing", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "specify the target's secret with --target-secret-file, or set it for all targets "
-	  "with `pathctl chap set`" },
+	  "specify the target's secret (--target-secret-file), or set it for all targets with "
+	  "`pathctl chap set`" },
 	{ CAUSE_TARGET_WITHOUT_CHAP, 0, "target-without-chap", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
 	  "enable CHAP for this host on the target, or log in without a secret" },
@@ -120,10 +123,10 @@ static const struct cause_row rows[] = {
 	  "list interfaces and addresses with `ip address`; a persistent login waits until "
 	  "its interface appears" },
 	{ CAUSE_INTERFACE_IS_MEMBER, 0, "interface-is-member", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "specify the bond or bridge in --from, not its member interface" },
+	  "log in from the bond or bridge (--from), not from its member interface" },
 	{ CAUSE_NO_USABLE_PORTAL, 0, "no-usable-portal", "NotFound", CAUSE_STATUS_FAILED,
-	  "run `pathctl target show` to see why; for a link-local portal, specify the "
-	  "interface with --from" },
+	  "check why the target's portals are unusable (`pathctl target show`); a link-local "
+	  "portal requires `pathctl login TARGET --from INTERFACE`" },
 	{ CAUSE_NAME_NOT_RESOLVED, 0, "name-not-resolved", "Failed", CAUSE_STATUS_FAILED,
 	  "check that `getent hosts` resolves the name, or use an IP address" },
 
@@ -133,21 +136,21 @@ static const struct cause_row rows[] = {
 	 */
 	{ CAUSE_DISCOVERY_REFUSED, 0, "discovery-refused", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
-	  "check that the portal allows this host's initiator name (`pathctl node show`); if "
-	  "it requires CHAP, run `pathctl portal remove`, then add it again with --user and "
-	  "--secret-file" },
+	  "check that the portal allows this host's initiator name (`pathctl node show`); if it "
+	  "requires CHAP, remove the portal (`pathctl portal remove`), then add it again with "
+	  "a user name and secret (--user, --secret-file)" },
 	{ CAUSE_DISCOVERY_FAILED, 0, "discovery-failed", "Failed", CAUSE_STATUS_FAILED,
-	  "check the address. The portal remains configured: retry with `pathctl portal "
-	  "refresh`, or remove it with `pathctl portal remove`" },
+	  "check the address. The portal remains configured: refresh it to retry (`pathctl "
+	  "portal refresh`), or remove it (`pathctl portal remove`)" },
 	{ CAUSE_ISNS_FAILED, 0, "isns-failed", "Failed", CAUSE_STATUS_FAILED,
 	  "check the address, and that the server allows this host (`pathctl node show`). The "
-	  "server remains configured: retry with `pathctl isns refresh`, or remove it with "
-	  "`pathctl isns remove`" },
+	  "server remains configured: refresh it to retry (`pathctl isns refresh`), or remove "
+	  "it (`pathctl isns remove`)" },
 
 	{ CAUSE_DIGEST_NEGOTIATION_FAILED, 0, "digest-negotiation-failed", "Failed",
 	  CAUSE_STATUS_FAILED,
-	  "to use digests only if the target supports them, set --header-digest and "
-	  "--data-digest (or the options in pathd.conf) to prefer-crc32c" },
+	  "to use digests only if the target supports them, set both digests to prefer-crc32c "
+	  "in pathd.conf or for this login (--header-digest, --data-digest)" },
 	{ CAUSE_IPSEC_NO_IKE_DAEMON, 0, "ipsec-no-ike-daemon", "Failed", CAUSE_STATUS_FAILED,
 	  "install strongSwan with swanctl, then run `systemctl start strongswan`" },
 	{ CAUSE_IPSEC_KEY_REJECTED, 0, "ipsec-key-rejected", "AuthenticationFailed",
@@ -190,28 +193,29 @@ static const struct cause_row rows[] = {
 
 	/* The request would disrupt users of a map or disk. */
 	{ CAUSE_MAP_IN_USE, 0, "map-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "disconnect its clients first, or use --force" },
+	  "disconnect its clients first (--force proceeds anyway)" },
 	{ CAUSE_DISK_IN_USE, 0, "disk-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "unmount the disk or stop the process that uses it; a logout or detach with --force "
-	  "proceeds anyway and fails its I/O" },
+	  "unmount the disk or stop the process that uses it (--force lets a logout or detach "
+	  "proceed anyway and fails its I/O)" },
 	{ CAUSE_LAST_SESSION, 0, "last-session", "Busy", CAUSE_STATUS_FAILED,
-	  "unmount the map or stop the programs that use it first, or use --force" },
+	  "unmount the map or stop the programs that use it first (--force proceeds anyway)" },
 	{ CAUSE_LOGIN_IN_USE, 0, "login-in-use", "Busy", CAUSE_STATUS_FAILED,
 	  "the login is kept in case its file is missing by mistake; to remove it, run "
 	  "`pathctl logout`, then `pathctl reload`" },
 	{ CAUSE_LAST_PATH, 0, "last-path", "Busy", CAUSE_STATUS_FAILED,
-	  "restore another path of the map first, or use --force" },
+	  "restore another path of the map first (--force proceeds anyway)" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
-	  "use --force to proceed anyway" },
+	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,
 	  "a map can be purged only after its LUN is gone; log out of its targets first" },
 
 	/* Usage errors. */
 	{ CAUSE_BAD_POLICY, 0, "bad-policy", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "list the policies with `pathctl policy list`, and the paths with `pathctl path "
-	  "list MAP`" },
+	  "choose a policy that supports these settings (`pathctl policy list`), and check the "
+	  "map's paths (`pathctl path list MAP`)" },
 	{ CAUSE_BAD_TARGET, 0, "bad-target", "InvalidValue", CAUSE_STATUS_FAILED,
-	  "list the targets with `pathctl target list`; see --help for the options" },
+	  "check the target's name (`pathctl target list`) and the login settings (--help lists "
+	  "them)" },
 	{ CAUSE_SET_BY_CONFIGURATION, 0, "set-by-configuration", "PermissionDenied",
 	  CAUSE_STATUS_FAILED,
 	  "change the setting in the configuration file, then run `pathctl reload`" },
@@ -239,12 +243,12 @@ static const struct cause_row rows[] = {
 	 * Errors of the control socket (connection, permissions, limits) and of the state database.
 	 */
 	{ CAUSE_NO_DAEMON, 0, "no-daemon", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "start it with `systemctl start pathd`, or run `pathd` in the foreground; use "
-	  "--socket if it listens on another socket" },
+	  "start it with `systemctl start pathd`, or run `pathd` in the foreground; if it "
+	  "listens on another socket, specify that socket (--socket)" },
 	{ CAUSE_EARLY_BOOT_INSTANCE, 0, "early-boot-instance", "Busy", CAUSE_STATUS_UNKNOWN,
 	  "run `systemctl start pathd` to replace the early-boot instance; see pathd-boot(7)" },
 	{ CAUSE_BAD_SOCKET, 0, "bad-socket", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "specify the daemon's control socket with --socket" },
+	  "specify the daemon's control socket (--socket)" },
 	{ CAUSE_DAEMON_TIMEOUT, 0, "daemon-timeout", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "run `pathctl doctor` to diagnose the daemon" },
 	{ CAUSE_NOT_IN_GROUP, 0, "not-in-group", "PermissionDenied", CAUSE_STATUS_FAILED,

@@ -51,9 +51,9 @@ step "a mistyped portal is replaced by the corrected one" 'press "Add portal" &&
 step "an unreachable iSNS server shows the error" 'press "Add iSNS server" && fill Address 127.0.0.1:1 && press Add &&
 	see "dialog .alert" refused && type_keys "$key_escape" && see tr "iSNS server.*failed"'
 step "the iSNS server is removed" 'press "Remove: 127.0.0.1:1" && press Remove && dialog_closes && is "$(query .servers isns list)" "[]"'
-step "a wrong CHAP secret shows the daemon's error and hint" 'press "Log in: $iqn" && fill Authentication CHAP &&
+step "a wrong CHAP secret shows the daemon's error, and its hint without pathctl's options" 'press "Log in: $iqn" && fill Authentication CHAP &&
 	fill "User name" alice && press "Persistent: log in again after a reboot" &&
-	fill Secret wrong-secret-1 && press "Log in" && see "dialog .alert" "authentication.*Hint"'
+	fill Secret wrong-secret-1 && press "Log in" && see "dialog .alert" "authentication.*Hint: [^-]*secret[^-]*$"'
 step "the right secret leads to a map with two paths" 'fill Secret $secret && press "Log in" && dialog_closes &&
 	see "[data-map=mpath0][data-state=ok]" "2 of 2 paths" && is "$(query "[.sessions[].auth]" session list)" "[\"chap\",\"chap\"]"'
 map=mpath0
@@ -78,7 +78,7 @@ step "Enter cancels the confirmation that names the affected map" 'press "Fail: 
 step "a path is failed, and its button keeps the focus" 'press "Fail: $first" && see dialog && press "Fail path" && path_in $first admin_failed &&
 	is "$(js "return document.activeElement.ariaLabel")" "Reinstate: $first"'
 step "the last path of a map in use cannot be failed" 'press "Fail: $second" && see dialog "no usable path" && press "Fail path" &&
-	see "dialog .alert" && has_usable $map 1'
+	see "dialog .alert" "Hint: [^-]*$" && has_usable $map 1'
 step "a path is reinstated" 'press Cancel && press "Reinstate: $first" && path_in $first up'
 proxy p1 down >/dev/null
 step "a cut path is shown with its cause, below the daemon's problem and hint" 'path_in $second down refused &&
@@ -88,7 +88,7 @@ step "the events include the cut" 'press Events && see tr "path $second"'
 proxy p1 pass >/dev/null
 step "the path recovers and the problems disappear" 'press Overview && path_in $second up && wait_until 5 lacks .alert'
 step "a logout lists the affected map, and fails while it is in use" 'press Targets && press "Log out: $iqn" &&
-	see "dialog li" "$map .in use. loses 2 of 2 paths" && press "Log out" && see "dialog .alert" && has_usable $map 2'
+	see "dialog li" "$map .in use. loses 2 of 2 paths" && press "Log out" && see "dialog .alert" "Hint: [^-]*$" && has_usable $map 2'
 press Cancel
 intact stop_traffic "I/O had no errors"
 

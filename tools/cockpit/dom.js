@@ -95,11 +95,14 @@ export const row = (key, ...cells) => h("tr", { key }, cells.map(cell => h("td",
 // The daemon puts commands between backquotes.
 export const prose = text => text.split("`").map((part, i) => i % 2 ? h("code", part) : part);
 
+// The parts of a hint that are only for users of pathctl; see Fault in org.pathd.varlink.
+const PATHCTL_USAGE = / \((--|`pathctl )[^)]*\)/g;
+
 // Shows a Fault of org.pathd.varlink.
 export const fault = ({ what, reason, hint, since_us }, level = "danger") => h(`div.alert.${level}`,
 	badge(level, h("strong", what && !reason.includes(what) && `${what}: `, prose(reason)),
 		since_us && h("span.muted", ` since ${formatTime(since_us)}`)),
-	hint && h("p", "Hint: ", prose(hint)));
+	hint && h("p", "Hint: ", prose(hint.replace(PATHCTL_USAGE, ""))));
 
 // ---- text ----
 

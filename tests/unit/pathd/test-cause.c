@@ -48,11 +48,28 @@ static void explicit_cause_overrides_errno(void **state)
 	assert_string_equal(cause_row(&fault)->name, "failed");
 }
 
+static void hints_have_options_only_in_commands_or_parentheses(void **state)
+{
+	const struct cause_row *row;
+
+	for (size_t i = 0; (row = cause_row_at(i)); i++)
+		for (const char *at = row->hint; *at; at++) {
+			if (strncmp(at, " (--", 4) == 0 || strncmp(at, " (`pathctl ", 11) == 0)
+				at = strchr(at, ')');
+			else if (*at == '`')
+				at = strchr(at + 1, '`');
+			else if (strncmp(at, "--", 2) == 0)
+				fail_msg("the Cockpit page would show an option: %s", row->hint);
+			assert_non_null(at);
+		}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_cause_has_one_unique_entry),
 		cmocka_unit_test(explicit_cause_overrides_errno),
+		cmocka_unit_test(hints_have_options_only_in_commands_or_parentheses),
 	};
 
 	return cmocka_run_group_tests_name("cause", tests, NULL, NULL);

@@ -65,8 +65,8 @@ static const struct query queries[] = {
 	{ "GetStatus", NULL, "/parameters/problems/1/hint",
 	  "check the address and port, and that the target is running" },
 	{ "GetStatus", NULL, "/parameters/problems/2/hint",
-	  "retry with `pathctl portal refresh`, or remove it with `pathctl portal remove "
-	  "127.0.0.2:3260`" },
+	  "refresh it to retry (`pathctl portal refresh`), or remove it (`pathctl portal remove "
+	  "127.0.0.2:3260`)" },
 	{ "GetStatus", NULL, "/parameters/conditions/0/event", "lun-skipped" },
 	{ "GetStatus", NULL, "/parameters/conditions/0/count", "1" },
 	{ "GetStatus", NULL, "/parameters/problems/3/what", "path 0:2" },
