@@ -434,12 +434,13 @@ static void on_status(struct call *call)
 				      "last valid configuration applies",
 				      "configuration", "%s", status.config_error_text),
 			  EVENT_CONFIGURATION_INVALID);
+	/* One failed session can degrade hundreds of maps, so it precedes them. */
+	ipsec_portals = manager_visit_ipsec(manager, ipsec_problem, problems);
+	manager_visit_sessions(manager, session_problem, problems);
 	absent_maps = manager_visit_absent_maps(manager, PROBLEMS_MAX, absent_map_problem,
 						problems);
 	manager_visit_unhealthy_maps(manager, PROBLEMS_MAX, map_problem, problems);
 	manager_visit_deleted_luns(manager, deleted_lun_problem, problems);
-	ipsec_portals = manager_visit_ipsec(manager, ipsec_problem, problems);
-	manager_visit_sessions(manager, session_problem, problems);
 	manager_visit_portals(manager, portal_problem, problems);
 	manager_visit_missing_logins(manager, unmet_login_problem, problems);
 	manager_visit_problems(manager, PROBLEMS_MAX, add_standing_problem, problems);

@@ -81,8 +81,8 @@ step "the last path of a map in use cannot be failed" 'press "Fail: $second" && 
 	see "dialog .alert" "Hint: [^-]*$" && has_usable $map 1'
 step "a path is reinstated" 'press Cancel && press "Reinstate: $first" && path_in $first up'
 proxy p1 down >/dev/null
-step "a cut path is shown with its cause, below the daemon's problem and hint" 'path_in $second down refused &&
-	see "main > .problems:first-child" "${proxy_ports[1]}.*refused.*Hint" && path_in $first up'
+step "a cut path is shown with its cause, and its session is the first problem" 'path_in $second down refused &&
+	see "main > .problems:first-child > :first-child" "${proxy_ports[1]}.*refused.*Hint" && path_in $first up'
 step "the page follows Cockpit's dark theme" 'lacks html.dark && set_theme dark && see html.dark'
 step "the events include the cut" 'press Events && see tr "path $second"'
 proxy p1 pass >/dev/null

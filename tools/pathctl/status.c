@@ -136,10 +136,26 @@ void status_print(const struct screen *screen, struct json_object *reply)
 /* ---- for monitoring ---- */
 
 /*
+ * Returns the problem for a one-line summary. The daemon lists failed connections before maps, but
+ * the worst map determines the state, and its problem also names the portal.
+ */
+static struct json_object *main_problem(struct json_object *reply)
+{
+	struct json_object *problem;
+	size_t i = 0;
+
+	do
+		problem = element_of(reply, "problems", i++);
+	while (number_of(problem, "code") == ENOTCONN);
+	return strncmp(text_of(problem, "what"), "map ", 4) == 0 ? problem
+								 : element_of(reply, "problems", 0);
+}
+
+/*
  * Monitoring systems expect performance data after a '|', so replace any '|' in the text, which may
  * come from a target.
  */
-static void print_first_problem(const struct screen *screen, struct json_object *reply)
+static void print_main_problem(const struct screen *screen, struct json_object *reply)
 {
 	cleanup(freep) char *text = NULL;
 	size_t size = 0;
@@ -148,7 +164,7 @@ static void print_first_problem(const struct screen *screen, struct json_object 
 	line.out = open_memstream(&text, &size);
 	if (!line.out)
 		return;
-	print_problem(&line, element_of(reply, "problems", 0));
+	print_problem(&line, main_problem(reply));
 	fclose(line.out);
 	for (size_t i = 0; i < size; i++)
 		fputc(text[i] == '|' ? '/' : text[i], screen->out);
@@ -168,7 +184,7 @@ static void print_check(const struct screen *screen, struct json_object *reply)
 		fprintf(screen->out, "%lld maps, %lld of %lld paths usable", maps, paths_usable,
 			paths);
 	else
-		print_first_problem(screen, reply);
+		print_main_problem(screen, reply);
 	if (problems > 1)
 		fprintf(screen->out, "; %zu more", problems - 1);
 	fprintf(screen->out, " | maps_ok=%lld;;;0;%lld paths_usable=%lld;;;0;%lld\n",
