@@ -92,3 +92,14 @@ set_theme() { # light|dark: as the menu of Cockpit's shell does it
 screenshot() { webdriver /screenshot | base64 -d >"$1"; } # FILE
 # Prints the page's uncaught exceptions and violations of the content security policy.
 page_errors() { webdriver /se/log '{"type": "browser"}' | jq -r '.[].message | select(test("^[^ ]*/pathd/"))'; }
+
+# ---- for tests ----
+
+step() { # NAME COMMANDS: later steps build on this one, so a failure ends the test
+	check "$1" eval "$2"
+	[ -z "${PATHD_TEST_SCREENSHOTS:-}" ] || screenshot "$PATHD_TEST_SCREENSHOTS/$(basename "$0" .sh)-$((++steps + 100)).png"
+	[ -z "${scenario_failed:-}" ] || exit 1
+}
+is() { [ "$1" = "$2" ] || { echo "found '$1', expected '$2'"; return 1; }; }
+query() { ctl "${@:2}" --json | jq -rc "$1"; } # FILTER COMMAND…
+path_in() { see "tr[data-path='$1'][data-state=$2]" "${3:-}"; } # PATH STATE [REGEX]

@@ -9,14 +9,6 @@ needs "${cockpit_programs[@]}" tgtd istgt fio
 
 secret=chap-secret-4711
 initiator=iqn.2026-01.org.example:browser
-step() { # NAME COMMANDS: later steps build on this one, so a failure ends the test
-	check "$1" eval "$2"
-	[ -z "${PATHD_TEST_SCREENSHOTS:-}" ] || screenshot "$PATHD_TEST_SCREENSHOTS/$((++steps + 100)).png"
-	[ -z "${scenario_failed:-}" ] || exit 1
-}
-is() { [ "$1" = "$2" ] || { echo "found '$1', expected '$2'"; return 1; }; }
-query() { ctl "${@:2}" --json | jq -rc "$1"; } # FILTER COMMAND…
-path_in() { see "tr[data-path='$1'][data-state=$2]" "${3:-}"; } # PATH STATE [REGEX]
 
 truncate -s 128M "$work/disk.img" "$work/hostile.img"
 start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" && tgt_chap 1 alice $secret &&

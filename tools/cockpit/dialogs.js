@@ -4,8 +4,8 @@
 import { button, count, fault, h, row, table, update } from "./dom.js";
 import { Failure, call, change } from "./varlink.js";
 
-export const PERMISSION_HINT = "Turn on administrative access in the top bar, or ask an administrator to add you to " +
-	"the group pathd and log in again.";
+export const PERMISSION_HINT = "Select “Limited access” in the top bar to turn on administrative access, or ask an " +
+	"administrator to add you to the group pathd and log in again.";
 
 const changed = () => window.dispatchEvent(new Event("pathd-changed"));
 
@@ -90,7 +90,8 @@ function authentication() {
 	})];
 }
 
-const usage = map => map.stats.clients > 0 ? "in use" : "not in use";
+// The kernel data plane returns the open count of an earlier query, so 0 does not prove that a map is unused.
+const usage = map => map.stats.clients > 0 ? " (in use)" : "";
 
 // ---- the daemon and the initiator ----
 
@@ -234,7 +235,7 @@ export const logOut = reporting(async target => {
 	dialog({
 		title: `Log out of ${target.name}?`,
 		body: [h("p", `This closes ${count(target.sessions, "session")}.`),
-			h("ul", affected.map(map => h("li", h("strong", map.name), ` (${usage(map)}) loses ${lost(map)} of ${count(map.paths, "path")}.`))),
+			h("ul", affected.map(map => h("li", h("strong", map.name), `${usage(map)} loses ${lost(map)} of ${count(map.paths, "path")}.`))),
 			target.persistent && choice(remove, "Also remove the persistent login, which pathd restores at its next start")],
 		action: "Log out",
 		danger: true,
@@ -289,7 +290,7 @@ export const failPath = reporting(async ({ name, portal, target, map: mapName })
 	dialog({
 		title: `Fail path ${name}?`,
 		body: [h("p", `The path through ${portal || target} handles no I/O until you reinstate it.`),
-			h("p", h("strong", map.name), ` (${usage(map)}) will have ${others > 0 ? count(others, "usable path") : "no usable path"}.`)],
+			h("p", h("strong", map.name), `${usage(map)} will have ${others > 0 ? count(others, "usable path") : "no usable path"}.`)],
 		action: "Fail path",
 		danger: true,
 		submit: () => change("FailPath", { path: name }),

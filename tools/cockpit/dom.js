@@ -101,7 +101,7 @@ const PATHCTL_USAGE = / \((--|`pathctl )[^)]*\)/g;
 // Shows a Fault of org.pathd.varlink.
 export const fault = ({ what, reason, hint, since_us }, level = "danger") => h(`div.alert.${level}`,
 	badge(level, h("strong", what && !reason.includes(what) && `${what}: `, prose(reason)),
-		since_us && h("span.muted", ` since ${formatTime(since_us)}`)),
+		since_us && [" ", h("span.muted.nowrap", `since ${formatTime(since_us)}`)]),
 	hint && h("p", "Hint: ", prose(hint.replace(PATHCTL_USAGE, ""))));
 
 // ---- text ----

@@ -119,7 +119,9 @@ function mapCard(map, paths) {
 			badge(mapLevel(map), `${map.state}, ${map.paths_usable} of ${count(map.paths, "path")} usable`),
 			h("div.actions", button("Change policy", () => setPolicy(map.name), { object: map.name }))),
 		h("p.muted", h("code", map.node || map.socket), ` · WWID ${map.identity} · ${map.policy}`, map.read_only && " · read-only",
-			` · ${stats.inflight} in flight`, stats.queued > 0 && ` · ${stats.queued} queued`),
+			// Before Linux 6.10, the kernel does not count the requests that a map has queued.
+			(map.state !== "queueing" || stats.inflight > 0) && ` · ${stats.inflight} in flight`,
+			stats.queued > 0 && ` · ${stats.queued} queued`),
 		paths.length > 0 && h("div.scroll", h("table.diagram",
 			h("thead", h("tr", heading("Host interface"), heading("Path"), heading("Portal"), h("td"), heading("LUN"), heading("Action", true))),
 			h("tbody", paths.map((path, index) => pathRow(path, index, paths, map))))));
