@@ -113,7 +113,7 @@ top() { # N SECONDS ROUNDS
 	path_count=$1
 	create_disks "$1"
 	start_observer maps $(($1 / 4))
-	printf '%s\n' "[claim]" "transports = auto" "same-array = scsi_debug" >"$work/pathd.conf"
+	printf '%s\n' "[claim]" "transports = auto" "same-array = scsi_debug" "[map]" "marginal-failures = 0" >"$work/pathd.conf"
 	without_waiting start_pathd
 	report_observed maps 0 >/dev/null || exit 1
 	settle 300
