@@ -128,30 +128,41 @@ void deadline_inherit(struct worker *worker, struct io *io, const struct io *ear
 	arm_for(worker, io);
 }
 
-/* Returns how many failures after the timeout the state of the paths excuses. */
-static unsigned int late_retries(const struct engine_map *map)
+static bool has_tested_path(const struct engine_map *map)
 {
-	unsigned int retries = 0;
+	for (size_t i = 0; i < map->choice.count; i++)
+		if (!map->choice.paths[i]->config.untested)
+			return true;
+	return map->spec.has_reserve;
+}
 
+/* An untested path may have recovered, because its test is repeated only after a backoff. */
+static bool completes_other_io(const struct engine_map *map)
+{
 	for (size_t i = 0; i < map->choice.count; i++) {
 		const struct engine_path *path = map->choice.paths[i];
 
-		if (!path->config.untested)
-			return count_paths(map);
-		/* It may have recovered, but its test is repeated only after a backoff. */
 		if (path_transfers(path) != path->transfers_at_enable)
-			retries = count_paths(map) - 1;
+			return true;
 	}
-	return map->spec.has_reserve ? count_paths(map) : retries;
+	return false;
 }
 
 /*
  * If paths return faster than the I/O fails on them, the map is never without a path. The I/O is
  * treated as having none once it has failed more often than the map has paths, unless a path has
- * passed its test or completes other I/O.
+ * passed its test or completes other I/O. Failures on untested paths are no evidence against a
+ * tested path.
  */
 bool deadline_forbids_retry(const struct io *io)
 {
-	return has_no_time_left(io) && exceeds_paths(io->map, io->attempts.path_failures) &&
-	       io->deadline.late_failures > late_retries(io->map);
+	const struct io_deadline *deadline = &io->deadline;
+	const struct engine_map *map = io->map;
+
+	if (!has_no_time_left(io) || !exceeds_paths(map, io->attempts.path_failures))
+		return false;
+	if (has_tested_path(map))
+		return exceeds_paths(map, deadline->late_failures) &&
+		       exceeds_paths(map, deadline->tested_failures);
+	return deadline->late_failures >= (completes_other_io(map) ? count_paths(map) : 1);
 }

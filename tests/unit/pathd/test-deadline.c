@@ -236,6 +236,25 @@ static void marginal_path_is_tried_after_the_timeout(void **state)
 	assert_int_equal(read.error, EIO);
 }
 
+static void failures_on_untested_path_leave_the_retries_on_a_tested_one(void **state)
+{
+	struct request read;
+
+	map.spec.has_reserve = true;
+	path.config.untested = true;
+	submit(&read, IO_READ);
+	map_on_usable_path(&worker, &map, false);
+	for (unsigned int i = 0; i < 3; i++) {
+		fail_attempt(&read, TIMEOUT_MS);
+		assert_int_equal(read.error, 0);
+	}
+	path.config.untested = false;
+	fail_attempt(&read, 10);
+	assert_int_equal(read.error, 0);
+	fail_attempt(&read, 10);
+	assert_int_equal(read.error, EIO);
+}
+
 static void untested_path_that_completes_io_is_tried_once_after_the_timeout(void **state)
 {
 	struct path_counters other_counters = { 0 };
@@ -360,6 +379,7 @@ int main(void)
 		TEST(attempt_without_a_working_path_counts),
 		TEST(attempts_on_untested_path_do_not_count_while_another_works),
 		TEST(marginal_path_is_tried_after_the_timeout),
+		TEST(failures_on_untested_path_leave_the_retries_on_a_tested_one),
 		TEST(untested_path_that_completes_io_is_tried_once_after_the_timeout),
 		TEST(held_io_shares_the_deadline_of_the_overlapping_write),
 		TEST(io_fails_at_timeout_if_a_path_is_always_usable),
