@@ -15,10 +15,11 @@ static bool is_healthy(const struct path *path)
 {
 	const enum manager_map_state state = path->map->status.state;
 	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
+	const bool failed_test = path->dsm.needs_test || path->nexus->transfer.pause_ms > 0;
 
 	if (holds == PATH_HOLD_UNTESTED && path->nexus->transfer.state == TRANSFER_PENDING)
 		return state == MANAGER_MAP_NEW || state == MANAGER_MAP_OK;
-	return (!holds && !path->dsm.needs_test) || path->dsm.state == DSM_PATH_STANDBY;
+	return (!holds && !failed_test) || path->dsm.state == DSM_PATH_STANDBY;
 }
 
 static bool all_paths_healthy(const struct map *map)

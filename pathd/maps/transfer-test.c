@@ -129,10 +129,14 @@ static void on_result(struct task *task, const struct plane_result *result)
 	}
 }
 
-/* A slow barrier on one LUN must not keep the other LUNs of the session out of use. */
+/*
+ * A slow barrier on one LUN must not keep the other LUNs of the session out of use. But a test that
+ * has blocked the previous connection would block the barrier again, so it waits for the drain.
+ */
 static void on_tick(struct task *task)
 {
-	task->nexus->transfer.deferred = false;
+	if (task->nexus->transfer.pause_ms == 0)
+		task->nexus->transfer.deferred = false;
 	set_state(task->nexus, TRANSFER_UNPROVEN);
 	if (!task->busy)
 		send_read(task);

@@ -86,6 +86,21 @@ static void blocked_connection_gets_no_io_until_it_passes(void **state)
 	assert_int_equal(status_of(fixture).conditions[EVENT_LARGE_TRANSFERS_FAIL], 0);
 }
 
+static void map_is_not_ok_if_all_connections_fail_the_test(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->no_unacked_writes = true;
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
+		fixture->views[id].drops_large_frames = true;
+	fixture_log_in(fixture, NULL);
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
+		reconnect(fixture, id, PLANE_DOWN_TIMEOUT);
+	run_for(fixture, 1000);
+	assert_int_equal(status_of(fixture).paths_usable, FIXTURE_PORTALS);
+	assert_int_equal(status_of(fixture).maps_ok, 0);
+}
+
 static void untested_path_is_used_while_no_other_has_passed(void **state)
 {
 	struct fixture *fixture = *state;
@@ -276,6 +291,24 @@ static void test_waits_briefly_for_the_write_drain(void **state)
 	assert_int_equal(fixture->views[1].transfer_tests, 2);
 }
 
+static void test_that_blocked_a_connection_waits_for_the_whole_drain(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->portals[0].tag = 9;
+	fixture->views[1].drops_large_frames = true;
+	fixture_log_in(fixture, NULL);
+	fixture->luns[0].stuck = true;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	RUN_UNTIL(fixture, fixture->sessions[1].barrier);
+	run_for(fixture, 20000);
+	assert_int_equal(fixture->views[1].transfer_tests, 1);
+	fixture->views[1].drops_large_frames = false;
+	fixture->luns[0].stuck = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	RUN_UNTIL(fixture, is_enabled(fixture, 1));
+}
+
 static void test_of_failed_path_waits_for_the_write_drain(void **state)
 {
 	struct fixture *fixture = *state;
@@ -334,6 +367,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(login_sends_one_test_per_session),
 		BOTH_PLANES(blocked_connection_gets_no_io_until_it_passes),
+		BOTH_PLANES(map_is_not_ok_if_all_connections_fail_the_test),
 		BOTH_PLANES(untested_path_is_used_while_no_other_has_passed),
 		BOTH_PLANES(no_path_fail_waits_for_an_untested_path),
 		BOTH_PLANES(no_path_fail_waits_for_a_marginal_path),
@@ -346,6 +380,7 @@ int main(void)
 		BOTH_PLANES(failed_path_returns_only_when_reads_work),
 		BOTH_PLANES(last_path_is_retried_although_its_test_fails),
 		ENGINE_ROW(test_waits_briefly_for_the_write_drain),
+		ENGINE_ROW(test_that_blocked_a_connection_waits_for_the_whole_drain),
 		ENGINE_ROW(test_of_failed_path_waits_for_the_write_drain),
 		ENGINE_ROW(crash_recovery_does_not_wait_for_the_test),
 		ENGINE_ROW(check_repeats_only_commands_that_got_task_set_full),
