@@ -22,7 +22,7 @@ struct array {
 	struct array_observer observer;
 	uint32_t begun;                                 /* bit mask of the faults that have begun */
 	uint64_t sequences[TARGET_LUNS][TARGET_BLOCKS]; /* of the last write to each block */
-	uint64_t accepted_ms[TARGET_LUNS]; /* when it accepted the newest I/O that it has executed */
+	uint64_t accepted_ms[TARGET_LUNS];     /* when it accepted the newest executed client I/O */
 	uint64_t medium_error_ms[TARGET_LUNS]; /* when it last reported one */
 	uint64_t next_ms; /* when a login or command is next due; set by array_run() */
 };

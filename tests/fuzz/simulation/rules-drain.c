@@ -116,6 +116,24 @@ static bool may_refuse(const struct rules *rules, const struct loss *loss)
 	return false;
 }
 
+static bool has_outstanding_barrier(const struct rules *rules, const struct loss *loss)
+{
+	const struct task *task;
+
+	list_for_each(task, &rules->array->target->tasks, node)
+		if (task->ordered && task->lun == loss->lun && task->link && !task->rejection &&
+		    is_live(task->connection) && reinstates(rules, task->connection, loss))
+			return true;
+	return false;
+}
+
+/* A warning may have been meant for another LUN of the session; see drain_on_warning(). */
+static bool is_draining(const struct rules *rules, const struct loss *loss)
+{
+	return loss->state == LOSS_PENDING ||
+	       (loss->state == LOSS_TIMED_OUT && has_outstanding_barrier(rules, loss));
+}
+
 enum drain_phase drain_elapse(struct rules *rules, uint32_t lun, bool reliable, uint64_t ms)
 {
 	enum drain_phase phase = DRAIN_NONE;
@@ -125,7 +143,7 @@ enum drain_phase drain_elapse(struct rules *rules, uint32_t lun, bool reliable, 
 		const struct connection *connection;
 		bool has_session = false, in_barrier = false;
 
-		if (loss->lun != lun || loss->state != LOSS_PENDING)
+		if (loss->lun != lun || !is_draining(rules, loss))
 			continue;
 		list_for_each(connection, tcp_connections(), node) {
 			if (!is_live(connection))
@@ -146,17 +164,6 @@ enum drain_phase drain_elapse(struct rules *rules, uint32_t lun, bool reliable, 
 }
 
 /* ---- the lower limit ---- */
-
-static bool has_outstanding_barrier(const struct rules *rules, const struct loss *loss)
-{
-	const struct task *task;
-
-	list_for_each(task, &rules->array->target->tasks, node)
-		if (task->ordered && task->lun == loss->lun && task->link && !task->rejection &&
-		    is_live(task->connection) && reinstates(rules, task->connection, loss))
-			return true;
-	return false;
-}
 
 bool drain_awaits_response(const struct rules *rules, uint32_t lun)
 {
