@@ -81,25 +81,34 @@ static bool has_requeued_request(const struct dm_map *map)
 	return false;
 }
 
+static bool still_waits(const struct dm_outage_mark *mark, uint64_t completed)
+{
+	return mark->open && mark->completed == completed;
+}
+
 /*
  * A path that returns and fails again must not restart the timeout. The kernel does not show the age
  * of a request. But if requests were open at the previous failure and none has completed since,
- * they are still waiting.
+ * they are still waiting. Writes are also counted alone, because they can hang while reads complete.
  */
 static void start_outage(struct dm_map *map)
 {
+	const dev_t device = map->kernel.device.device;
 	struct dm_map_outage *outage = &map->outage;
 	struct block_stats stats;
-	uint64_t completed;
+	uint64_t writes, all;
 
-	block_stats_read(map->kernel.device.device, &stats);
-	completed = stats.reads + stats.writes + stats.others;
+	block_stats_read(device, &stats);
+	writes = stats.writes + stats.others;
+	all = stats.reads + writes;
 	/* With queue/iostats off, the counters stay zero. udev reads every new map. */
-	if (outage->had_requests && completed == outage->completed && completed > 0)
+	if (all > 0 && (still_waits(&outage->all, all) || still_waits(&outage->writes, writes)))
 		return;
 	outage->since_ms = dm_maps_now_ms(map->maps);
-	outage->had_requests = stats.inflight > 0 || has_requeued_request(map);
-	outage->completed = completed;
+	outage->all.open = stats.inflight > 0 || has_requeued_request(map);
+	outage->all.completed = all;
+	outage->writes.open = stats.inflight > 0 && block_stats_writes_inflight(device) > 0;
+	outage->writes.completed = writes;
 }
 
 static void update_outage(struct dm_map *map)

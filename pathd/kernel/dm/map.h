@@ -56,13 +56,19 @@ struct dm_map_work {
 	bool want_user_check; /* check for users of the LUN that bypass the map */
 };
 
+/** A map's requests at the time when its last path failed. */
+struct dm_outage_mark {
+	bool open;          /* there were open requests */
+	uint64_t completed; /* number of completed requests */
+};
+
 /** State of a period without a usable path. */
 struct dm_map_outage {
 	bool no_path;
 	bool expired;
 	uint64_t since_ms;            /* the no-path timeout runs from this time */
-	bool had_requests;            /* requests were open when the last path failed */
-	uint64_t completed;           /* number of completed requests at that time */
+	struct dm_outage_mark all;    /* requests of any kind */
+	struct dm_outage_mark writes; /* writes, flushes and discards */
 	struct dm_message_job *alarm; /* the pending fail_if_no_path, or NULL */
 	uint64_t alarm_ms;            /* when it is due */
 };

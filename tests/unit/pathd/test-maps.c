@@ -224,9 +224,11 @@ struct block_stats_row *block_stats_read_all(size_t *count)
 	return row;
 }
 
+static uint32_t writes_inflight;
+
 uint32_t block_stats_writes_inflight(dev_t device)
 {
-	return 0;
+	return writes_inflight;
 }
 
 /* minor of a disk that LVM holds; the kernel still lets a map use it */
@@ -920,7 +922,7 @@ static void queueing_stops_exactly_at_no_path_timeout(void **state)
 }
 
 /* The only path fails for 20 ms, works for 10 ms, and fails again. */
-static void expect_timeout_after_second_failure(uint32_t inflight, uint64_t completed, uint32_t ms)
+static void expect_timeout_after_second_failure(uint32_t inflight, uint64_t *completes, uint32_t ms)
 {
 	no_path = PLANE_NO_PATH_TIMEOUT;
 	publish("A");
@@ -930,8 +932,10 @@ static void expect_timeout_after_second_failure(uint32_t inflight, uint64_t comp
 	run(20);
 	publish("A");
 	run(10);
-	counters.writes += completed;
+	if (completes)
+		(*completes)++;
 	publish("F");
+	writes_inflight = 0;
 	run(ms - 1);
 	assert_true(is_queueing());
 	run(1);
@@ -940,17 +944,29 @@ static void expect_timeout_after_second_failure(uint32_t inflight, uint64_t comp
 
 static void returning_path_does_not_restart_timeout(void **state)
 {
-	expect_timeout_after_second_failure(1, 0, 20);
+	expect_timeout_after_second_failure(1, NULL, 20);
 }
 
 static void completed_request_restarts_timeout(void **state)
 {
-	expect_timeout_after_second_failure(1, 1, 50);
+	expect_timeout_after_second_failure(1, &counters.reads, 50);
+}
+
+static void completed_write_restarts_timeout_of_writes(void **state)
+{
+	writes_inflight = 1;
+	expect_timeout_after_second_failure(1, &counters.writes, 50);
+}
+
+static void completed_read_does_not_restart_timeout_of_writes(void **state)
+{
+	writes_inflight = 1;
+	expect_timeout_after_second_failure(1, &counters.reads, 20);
 }
 
 static void outage_of_idle_map_does_not_shorten_next_timeout(void **state)
 {
-	expect_timeout_after_second_failure(0, 0, 50);
+	expect_timeout_after_second_failure(0, NULL, 50);
 }
 
 /* Calls dm_maps_may_write() with these sysfs values for the map on top of disk 8:1. */
@@ -1098,6 +1114,8 @@ int main(void)
 		TEST(queueing_stops_exactly_at_no_path_timeout),
 		TEST(returning_path_does_not_restart_timeout),
 		TEST(completed_request_restarts_timeout),
+		TEST(completed_write_restarts_timeout_of_writes),
+		TEST(completed_read_does_not_restart_timeout_of_writes),
 		TEST(outage_of_idle_map_does_not_shorten_next_timeout),
 		TEST(path_recovery_during_timeout_restores_queueing),
 		TEST(path_recovery_right_after_timeout_restores_queueing),
