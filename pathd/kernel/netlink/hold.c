@@ -35,6 +35,8 @@ static void on_timer_restarted(struct netlink_session *session, struct netlink_s
 {
 	const struct netlink_sessions *all = session->all;
 
+	if (job->hold_s == 0)
+		session->releasing_ms = netlink_session_now_ms(all);
 	if (job->result < 0 && session->state == NETLINK_SESSION_WAITING)
 		all->events->hold_failed(all->owner, session->session_id, &job->fault);
 }

@@ -15,6 +15,13 @@
 #include "pathd/iscsi-pdu.h"
 
 #define TASK_TAG_AT 16 /* RFC 7143, 11.2.1.8 */
+/*
+ * The SCSI layer fails a requeued command only at the third run of its queue. The runs are up to
+ * two jiffies apart, which is 20 ms with HZ=100. Source: Linux, scsi_dev_queue_ready().
+ */
+#define RELEASE_SETTLE_MS 60
+#define RELEASE_POLL_MS 10
+#define RELEASE_WAIT_MS 5000 /* our limit: targets close a connection that sends no login */
 
 void login_discard(struct netlink_session *session)
 {
@@ -38,9 +45,26 @@ void login_report_failure(struct netlink_session *session, const struct fault *f
 
 /* ---- open ---- */
 
+/*
+ * The kernel releases held I/O (see hold.c) asynchronously, and a login can be faster. The kernel
+ * would then resend the I/O on the new connection, which is not verified and may fail in the same
+ * way. So the login waits for the release.
+ */
+static void run_check_release(struct netlink_session_job *job)
+{
+	job->release_pending = sysfs_release_is_pending(job->sid);
+}
+
+static void run_open(struct netlink_session_job *job)
+{
+	job_run_batch(job);
+	run_check_release(job);
+}
+
 static void on_opened(struct netlink_session *session, struct netlink_session_job *job)
 {
 	struct netlink_session_login *login = &session->login;
+	const uint64_t now_ms = netlink_session_now_ms(session->all);
 
 	/* Process the queued events first, because they belong to the previous connection. */
 	listen_drain(session->all);
@@ -53,10 +77,27 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 		login_report_failure(session, &job->fault);
 		return;
 	}
+	if (job->release_pending)
+		session->releasing_ms = now_ms;
+	if (now_ms < session->releasing_ms + RELEASE_SETTLE_MS && now_ms < session->deadline_ms) {
+		netlink_session_set_timer(session, now_ms + RELEASE_POLL_MS);
+		return;
+	}
 	session->state = NETLINK_SESSION_LOGIN;
 	for (struct netlink_session_job *request;
 	     (request = list_pop(&login->requests, struct netlink_session_job, node));)
 		job_submit(request);
+}
+
+void login_on_timer(struct netlink_session *session)
+{
+	struct netlink_session_job *job = job_new(session->all, session, on_opened);
+
+	if (!job) /* out of memory; the login times out */
+		return;
+	job->run = run_check_release;
+	job->sid = session->sid;
+	job_submit(job);
 }
 
 int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t session_id, int fd,
@@ -94,6 +135,9 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 	session->state = NETLINK_SESSION_OPENING;
 	session->login.events = events;
 	session->login.owner = owner;
+	session->deadline_ms = netlink_session_now_ms(sessions) + RELEASE_WAIT_MS;
+	job->run = run_open;
+	job->sid = session->sid;
 	job->fd = copy; /* keeps the descriptor in the batch open until it is bound */
 	job_submit(job);
 	return 0;
@@ -155,5 +199,6 @@ void netlink_sessions_login_close(struct netlink_sessions *sessions, uint32_t se
 	if (session->state != NETLINK_SESSION_OPENING && session->state != NETLINK_SESSION_LOGIN)
 		return;
 	session->state = NETLINK_SESSION_WAITING;
+	netlink_session_stop_timer(session);
 	netlink_session_stop(session, NULL);
 }

@@ -23,9 +23,11 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	case NETLINK_SESSION_DESTROYING:
 		logout_on_timer(session);
 		break;
+	case NETLINK_SESSION_OPENING:
+		login_on_timer(session);
+		break;
 	case NETLINK_SESSION_STARTING:
 	case NETLINK_SESSION_WAITING:
-	case NETLINK_SESSION_OPENING:
 	case NETLINK_SESSION_LOGIN:
 		break;
 	}

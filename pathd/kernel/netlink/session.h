@@ -24,7 +24,7 @@ enum netlink_session_state {
 	NETLINK_SESSION_UNBINDING,   /* logout: removing the disks */
 	NETLINK_SESSION_LOGGING_OUT, /* logout: waiting for the Logout Response */
 	NETLINK_SESSION_WAITING,     /* no connection; waiting for login_open() */
-	NETLINK_SESSION_OPENING,     /* binding a socket for a login */
+	NETLINK_SESSION_OPENING,     /* binding a socket for a login, and releasing old I/O */
 	NETLINK_SESSION_LOGIN,       /* exchanging Login PDUs */
 	NETLINK_SESSION_DESTROYING,  /* destroying the kernel session */
 };
@@ -60,6 +60,7 @@ struct netlink_session {
 	struct plane_session_names names;
 	struct plane_session_timers timers;
 	uint32_t hold_s;
+	uint64_t releasing_ms;            /* when a release of held I/O was last seen in progress */
 	struct netlink_session_loss loss; /* failure during STARTING */
 	struct netlink_session_login login;
 	int fd;                 /* our duplicate of the kernel's socket; -1 if adopted without it */
@@ -70,7 +71,7 @@ struct netlink_session {
 	uint64_t up_ms;         /* when ->state became UP */
 	uint32_t overdue_ms;    /* wait time of an overdue command to check; 0 if none */
 	sd_event_source *timer; /* its purpose depends on ->state */
-	uint64_t deadline_ms;   /* DRAINING: when to stop waiting */
+	uint64_t deadline_ms;   /* OPENING, DRAINING: when to stop waiting */
 	struct {
 		uint64_t bytes_in; /* totals of closed connections */
 		uint64_t bytes_out;
@@ -102,6 +103,7 @@ struct netlink_session_job {
 	int fd; /* owned by the job; -1 if none */
 	unsigned int interface;
 	enum sysfs_session state;
+	bool release_pending;       /* see sysfs_release_is_pending() */
 	char peer[SYSFS_PEER_SIZE]; /* used to find the interface if ->fd is -1 */
 	struct netlink_batch batch;
 	struct netlink_reply replies[NETLINK_BATCH_MESSAGES];
@@ -191,6 +193,7 @@ void netlink_session_up(struct netlink_session *session);
 
 /* ---- login.c ---- */
 
+void login_on_timer(struct netlink_session *session);
 void login_on_pdu(struct netlink_session *session, const uint8_t *pdu, size_t length);
 /** Report to the owner of the login that its connection failed. */
 void login_report_failure(struct netlink_session *session, const struct fault *fault);

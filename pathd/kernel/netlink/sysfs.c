@@ -71,6 +71,15 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 	return SYSFS_SESSION_WAITING;
 }
 
+bool sysfs_release_is_pending(uint32_t sid)
+{
+	char timeout[32], state[32];
+
+	return read_session(sid, "recovery_tmo", timeout, sizeof(timeout)) >= 0 &&
+	       strcmp(timeout, "0") == 0 && read_session(sid, "state", state, sizeof(state)) >= 0 &&
+	       strcmp(state, "FREE") != 0;
+}
+
 void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner)
 {
 	DIR *directory = opendir(SESSIONS);

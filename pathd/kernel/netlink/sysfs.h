@@ -23,6 +23,9 @@ enum sysfs_session {
 
 enum sysfs_session sysfs_session_state(uint32_t sid);
 
+/** Return whether a stopped session has a recovery_tmo of 0, but has not failed its I/O yet. */
+bool sysfs_release_is_pending(uint32_t sid);
+
 /** Call @visit for each iSCSI session in the kernel. */
 void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner);
 

@@ -48,6 +48,25 @@ check_json "failed disk: the status is not ok" 0 '.state != "ok"' ctl status
 set_backing "$linear"
 check "failed disk: both paths recover" wait_until 20 has_usable "$map" 2
 
+# ---- a write leaves a path that accepts logins but drops its data ----
+
+# The login races with the kernel's release of the held write, so the fault is repeated.
+count_drops() { ctl session list --json | jq '[.sessions[].drops] | add'; }
+if [ "$plane" = kernel ]; then
+	ctl policy set "$map" failover >&2
+	before=$(count_drops)
+	for round in 1 2 3 4; do
+		settle
+		k=$(ctl path list --json | jq -r '.paths[] | select(.in_use) | .portal | split(".")[2]')
+		drop_large -A INPUT "$k"
+		check "dropped data $round: the write succeeds" io "write 0 64k"
+		drop_large -D INPUT "$k"
+		check "dropped data $round: the path recovers" wait_until 20 has_active "$map" 2
+	done
+	at_most "dropped data: no write is resent on its session's next connection" $(($(count_drops) - before)) 4
+	ctl policy set "$map" least-queue-depth >&2
+fi
+
 # ---- one path drops large frames: in the engine, even if only towards the target ----
 
 direction=INPUT

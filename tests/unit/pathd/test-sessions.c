@@ -38,6 +38,7 @@ static struct {
 	unsigned int hold_s;   /* recovery_tmo */
 	uint32_t busy;         /* number of commands that never complete */
 	unsigned int sent;     /* number of PDUs sent */
+	bool release_pending;
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 int command_open(struct command_socket *command, struct fault *fault)
@@ -103,6 +104,11 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 		kernel.state = SYSFS_SESSION_WAITING;
 	pthread_mutex_unlock(&kernel.lock);
 	return state;
+}
+
+bool sysfs_release_is_pending(uint32_t sid)
+{
+	return kernel.release_pending;
 }
 
 void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner)
@@ -314,6 +320,18 @@ static void open_login(void)
 	close(fd);
 }
 
+static void run_for(unsigned int ms)
+{
+	uint64_t start_us, now_us;
+
+	sd_event_run(event, 0);
+	sd_event_now(event, CLOCK_MONOTONIC, &start_us);
+	do {
+		sd_event_run(event, 1000);
+		sd_event_now(event, CLOCK_MONOTONIC, &now_us);
+	} while (now_us - start_us < ms * 1000ULL);
+}
+
 /* ---- tests ---- */
 
 static void failed_session_accepts_new_connection(void **state)
@@ -417,10 +435,53 @@ static void hold_now_applies_only_to_current_outage(void **state)
 	run_until_idle();
 	assert_int_equal(kernel.hold_s, 0);
 	open_login();
-	run_until_idle();
+	run_for(100);
 	attach(2);
 	expect("attached 2; ");
 	assert_int_equal(kernel.hold_s, 5);
+}
+
+static void log_in_during_release(bool pending)
+{
+	const uint8_t request[48] = { 0 };
+
+	attach(1);
+	expect("attached 1; ");
+	send_conn_error();
+	expect("down 1; ");
+	kernel.release_pending = pending;
+	netlink_sessions_hold_now(sessions, 1, 0);
+	open_login();
+	assert_int_equal(netlink_sessions_login_send(sessions, 1, request, sizeof(request)), 0);
+}
+
+static void expect_login_request_after(unsigned int ms)
+{
+	run_for(ms - 15);
+	assert_int_equal(kernel.sent, 0);
+	run_for(30);
+	assert_int_equal(kernel.sent, 1);
+	kernel.release_pending = false;
+}
+
+static void login_waits_for_requeued_commands_after_a_release(void **state)
+{
+	log_in_during_release(false);
+	expect_login_request_after(60);
+}
+
+static void login_waits_for_a_slow_release(void **state)
+{
+	log_in_during_release(true);
+	run_for(1000);
+	kernel.release_pending = false;
+	expect_login_request_after(60);
+}
+
+static void login_waits_at_most_five_seconds_for_a_release(void **state)
+{
+	log_in_during_release(true);
+	expect_login_request_after(5000);
 }
 
 static void failure_to_extend_hold_is_reported(void **state)
@@ -488,6 +549,9 @@ int main(void)
 		TEST(events_lost_during_resync_trigger_another_resync),
 		TEST(adopted_session_keeps_recovery_timeout),
 		TEST(hold_now_applies_only_to_current_outage),
+		TEST(login_waits_for_requeued_commands_after_a_release),
+		TEST(login_waits_for_a_slow_release),
+		TEST(login_waits_at_most_five_seconds_for_a_release),
 		TEST(failure_to_extend_hold_is_reported),
 		TEST(logout_is_not_sent_with_commands_outstanding),
 		TEST(closed_command_window_times_out_connection),
