@@ -90,6 +90,33 @@ struct adapter_targets adapter_targets_read(struct manager *manager)
 	return list;
 }
 
+bool adapter_target_is_first(const struct adapter_targets *list, size_t index)
+{
+	for (size_t i = 0; i < index; i++)
+		if (strcmp(list->all[i].name, list->all[index].name) == 0)
+			return false;
+	return true;
+}
+
+static bool is_known_to_pathd(struct manager *manager, const char *name)
+{
+	const struct target *target = target_find(manager, name);
+
+	return target && !target_is_hidden(target);
+}
+
+size_t adapter_count_own_targets(struct manager *manager)
+{
+	const struct adapter_targets list = adapter_targets_read(manager);
+	size_t count = 0;
+
+	for (size_t i = 0; i < list.count; i++)
+		count += adapter_target_is_first(&list, i) &&
+			 !is_known_to_pathd(manager, list.all[i].name);
+	free(list.all);
+	return count;
+}
+
 /* ---- logins ---- */
 
 struct flash_search {
@@ -116,12 +143,11 @@ static void match_flash_target(void *owner, const struct flash_target *flash)
 int adapter_check_login(struct manager *manager, const char *target, const char *adapter,
 			const char *portal, struct fault *fault)
 {
-	const struct target *known = target_find(manager, target);
 	struct flash_search search = { .target = target, .adapter = adapter };
 	unsigned int host;
 
 	if (adapter ? strcmp(adapter, ADAPTER_SOFTWARE) == 0
-		    : portal || (known && !target_is_hidden(known)))
+		    : portal || is_known_to_pathd(manager, target))
 		return 0;
 	visit_flash(manager, match_flash_target, &search);
 	if (search.found)

@@ -29,6 +29,12 @@ struct adapter_targets {
 /** Reads sysfs. The list is incomplete if memory runs out. */
 struct adapter_targets adapter_targets_read(struct manager *manager);
 
+/** True if @index is the first entry of @list with its target name. */
+bool adapter_target_is_first(const struct adapter_targets *list, size_t index);
+
+/** Count the targets that only other initiators know. Reads sysfs. */
+size_t adapter_count_own_targets(struct manager *manager);
+
 /** Get the adapter of a nexus: ADAPTER_SOFTWARE, "iser", or a SCSI host such as "host3". */
 void nexus_adapter(const struct nexus *nexus, char name[32]);
 

@@ -367,6 +367,27 @@ static bool has_session_up(const struct target *target)
 	return false;
 }
 
+/* The LUNs of a port that failed before pathd started cannot be identified until it recovers. */
+static bool may_back_a_map(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (path->membership == PATH_MEMBER || path->membership == PATH_UNDECIDED)
+			return true;
+	return false;
+}
+
+static bool is_expected(struct nexus *nexus)
+{
+	const struct target *target = session_of(nexus)->target;
+
+	if (nexus->kind == NEXUS_SCSI)
+		return may_back_a_map(nexus);
+	return target &&
+	       ((nexus->expected && !nexus->presence.acknowledged) || !has_session_up(target));
+}
+
 void manager_visit_sessions(struct manager *manager,
 			    void (*visit)(void *owner, const struct manager_session_view *view),
 			    void *owner)
@@ -381,9 +402,7 @@ void manager_visit_sessions(struct manager *manager,
 			.portal = nexus->portal,
 			.from = session->identity.from,
 			.state = state_of(nexus),
-			.expected = session->target &&
-				    ((nexus->expected && !nexus->presence.acknowledged) ||
-				     !has_session_up(session->target)),
+			.expected = is_expected(nexus),
 			.never_responded = session->target && login_needs_acknowledgement(session),
 			.last_error = last_error(session),
 			.last_fault = session->retry.fault.code < 0 ? &session->retry.fault : NULL,

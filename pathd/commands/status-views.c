@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The overall status of the manager: its data plane and the number of objects of each kind. */
-#include "internal.h"
+#include "adapters.h"
 
 static void count_sessions(const struct manager *manager, struct manager_status *out)
 {
@@ -8,7 +8,7 @@ static void count_sessions(const struct manager *manager, struct manager_status 
 
 	list_for_each(nexus, &manager->maps->nexuses, node) {
 		out->sessions++;
-		out->sessions_up += nexus->number != 0;
+		out->sessions_up += nexus->number != 0 && !nexus_port_has_failed(nexus);
 		out->paths += nexus->paths_by_lun.count;
 	}
 }
@@ -46,14 +46,14 @@ static size_t count_portals(const struct manager *manager)
 	return count;
 }
 
-static size_t count_targets(const struct manager *manager)
+static size_t count_targets(struct manager *manager)
 {
 	const struct target *target;
 	size_t count = 0;
 
 	list_for_each(target, &manager->discovery->targets, node)
 		count += !target_is_hidden(target);
-	return count;
+	return count + adapter_count_own_targets(manager);
 }
 
 void manager_status(struct manager *manager, struct manager_status *out)

@@ -227,10 +227,7 @@ static bool is_new_name(struct manager *manager, const struct adapter_targets *a
 	const char *name = adapters->all[index].name;
 	const struct target *target = target_find(manager, name);
 
-	for (size_t i = 0; i < index; i++)
-		if (strcmp(adapters->all[i].name, name) == 0)
-			return false;
-	return !target || is_only_remembered(target);
+	return adapter_target_is_first(adapters, index) && (!target || is_only_remembered(target));
 }
 
 struct json_object *manager_describe_targets(struct manager *manager, const char *name)

@@ -292,8 +292,8 @@ static void session_problem(void *owner, const struct manager_session_view *view
 	snprintf(what, sizeof(what), "session %u", view->id);
 	if (view->expected)
 		snprintf(more, sizeof(more),
-			 "check the connection to the portal (`pathctl session show %u`)",
-			 view->id);
+			 "check the connection to the %s (`pathctl session show %u`)",
+			 *view->portal ? "portal" : "target port", view->id);
 	else
 		snprintf(more, sizeof(more),
 			 "this portal has never responded; if this host is not meant to reach it, "
@@ -302,7 +302,8 @@ static void session_problem(void *owner, const struct manager_session_view *view
 	problem = add_problem(owner, ENOTCONN,
 			      view->expected && view->last_fault ? cause_row(view->last_fault)->hint
 								 : more,
-			      what, "not logged in to %s at %s%s%s%s%s", view->target, view->portal,
+			      what, "not logged in to %s%s%s%s%s%s%s", view->target,
+			      *view->portal ? " at " : "", view->portal,
 			      *view->from ? " from " : "", view->from,
 			      *view->last_error ? ": " : "", view->last_error);
 	put_cause(problem, view->last_fault);

@@ -10,11 +10,17 @@ original=3600
 recovery_timeouts() { cat /sys/class/iscsi_session/session*/recovery_tmo | xargs; }
 has_timeouts() { [ "$(recovery_timeouts)" = "$1 $1" ]; } # SECONDS
 sessions() { ctl session list --json | jq -c "[.sessions[] | $1] | sort"; } # FILTER
+status_is() { # STATE SESSIONS-UP [FAILED-PORTAL]
+	local found
+	found=$(ctl status --json | jq -r '[.state, .counts.sessions_up,
+		(.problems[] | select(.what | startswith("session")) | .reason | sub(".* at "; ""))] | join(" ")')
+	[ "$found" = "$*" ] || { echo "$found"; return 1; }
+}
 configure() { # FAST-IO-FAIL-TMO
 	printf '[map]\nfast-io-fail-tmo = %s\n' "$1" >"$work/pathd.conf"
 	ctl reload
 }
-cut() { # K fails|holds: what the kernel does with the I/O in flight
+cut() { # K fails|holds [COMMAND…]: what the kernel does with the I/O in flight, and what to run during the cut
 	fault black on "$1"
 	check "path $1 is failed" wait_until 6 has_active "$map" 1
 	equals "session $1 is shown as waiting" "$(sessions 'select(.state == "waiting") | .portal')" "[\"10.0.$1.2:3260\"]"
@@ -23,8 +29,16 @@ cut() { # K fails|holds: what the kernel does with the I/O in flight
 	else
 		check "all I/O continues without path $1" wait_for_outstanding_io
 	fi
+	check "status reports session $1" status_is degraded 1 "10.0.$1.2:3260"
+	"${@:3}"
 	fault black off "$1"
 	check "path $1 recovers" wait_until 12 has_active "$map" 2
+}
+restart_during_cut() { # K
+	kill_pathd
+	start_pathd
+	check "the map is adopted during the cut" wait_until 6 eval '[ "$(ctl status --json | jq .counts.maps)" = 1 ]'
+	check "status reports a session that failed before pathd started" status_is degraded 1 "10.0.$1.2:3260"
 }
 
 needs rdma iscsid fio jq
@@ -43,6 +57,7 @@ equals "session list shows target, portal, transport and adapter" "$(sessions '[
 	"[[\"10.0.1.2:3260\",\"$iqn\",\"iser\",\"iser\"],[\"10.0.2.2:3260\",\"$iqn\",\"iser\",\"iser\"]]"
 equals "target list shows the target" "$(ctl target list --json | jq -c '.targets[] | [.name, .sessions, .mechanisms]')" \
 	"[\"$iqn\",2,[\"session:iser\"]]"
+equals "status counts the target" "$(ctl status --json | jq .counts.targets)" 1
 equals "map show prints portal and transport" "$(ctl map show "$map" | grep -c '10.0.[12].2:3260 (iser)')" 2
 equals "what-if finds the interface of an iSER session" "$(ctl what-if nic i1 --json | jq -r '.maps[].loses')" redundancy
 equals "doctor gives no advice that is only for pathd's sessions" \
@@ -52,7 +67,8 @@ equals "logout is refused" "$(ctl logout "$iqn" --json | jq -r '.. | .cause? // 
 traffic_iops=20
 start_traffic 900 || { not_ok "traffic starts" "$(tail -1 "$work/fio.log")"; exit 1; }
 cut 1 fails || exit
-cut 2 fails || exit
+cut 2 fails restart_during_cut 2 || exit
+check "status is ok after the recovery" wait_until 3 status_is ok 2
 configure 599 >&2
 check "a reload changes recovery_tmo" wait_until 3 has_timeouts 599
 cut 1 holds || exit

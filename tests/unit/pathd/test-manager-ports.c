@@ -437,6 +437,7 @@ static void flash_entries_precede_other_discovery_sources(void **state)
 					    NULL),
 			 0);
 	fixture_wait(fixture, &result);
+	assert_int_equal(status_of(fixture).targets, 1);
 	assert_string_equal(target_field(fixture, OFFLOADED, "/0/mechanisms/0"), "flash:host7");
 	assert_string_equal(target_field(fixture, OFFLOADED, "/0/mechanisms/1"), "static");
 	assert_string_equal(target_field(fixture, OFFLOADED, "/0/mechanisms/2"), "session:iser");
@@ -472,6 +473,50 @@ static void logins_and_logouts_through_adapters_name_the_iscsiadm_command(void *
 	assert_non_null(strstr(fault.text, "-T " OFFLOADED " -p 192.0.2.11:3260 --logout"));
 }
 
+static void count_reported(void *owner, const struct manager_session_view *view)
+{
+	*(size_t *)owner += view->expected && view->state == MANAGER_SESSION_WAITING;
+}
+
+static size_t reported_sessions(struct fixture *fixture)
+{
+	size_t count = 0;
+
+	manager_visit_sessions(fixture->manager, count_reported, &count);
+	return count;
+}
+
+static void status_reports_a_failed_session_of_a_map(void **state)
+{
+	struct fixture *fixture = *state;
+
+	assert_int_equal(status_of(fixture).targets, 1);
+	assert_int_equal(reported_sessions(fixture), 0);
+	fixture->sessions[1].port_failed = true;
+	assert_int_equal(status_of(fixture).sessions_up, 1);
+	assert_int_equal(reported_sessions(fixture), 1);
+}
+
+static void status_reports_a_failed_port_with_unidentified_luns(void **state)
+{
+	struct fixture *fixture = fixture_new_kernel(add_hanging_port);
+
+	*state = fixture;
+	fixture_run(fixture, has_a_map);
+	fixture->sessions[3].port_failed = true;
+	assert_int_equal(reported_sessions(fixture), 1);
+}
+
+static void status_ignores_a_failed_port_with_only_excluded_disks(void **state)
+{
+	struct fixture *fixture = fixture_new_kernel(exclude_scsi_debug);
+
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	fixture->sessions[1].port_failed = true;
+	assert_int_equal(reported_sessions(fixture), 0);
+}
+
 #define HARDWARE_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_hardware, tear_down)
 #define PORT_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_ports, tear_down)
 #define OWN_ROW(function) cmocka_unit_test_teardown(function, tear_down)
@@ -493,6 +538,9 @@ int main(void)
 		HARDWARE_ROW(hardware_sessions_are_shown_with_their_names),
 		HARDWARE_ROW(flash_entries_precede_other_discovery_sources),
 		HARDWARE_ROW(logins_and_logouts_through_adapters_name_the_iscsiadm_command),
+		HARDWARE_ROW(status_reports_a_failed_session_of_a_map),
+		OWN_ROW(status_reports_a_failed_port_with_unidentified_luns),
+		OWN_ROW(status_ignores_a_failed_port_with_only_excluded_disks),
 		OWN_ROW(new_maps_wait_until_all_luns_are_probed),
 		OWN_ROW(new_maps_do_not_wait_for_hung_luns),
 	};
