@@ -194,6 +194,7 @@ node() { # TRANSPORT
 logins() { cat "$work"/etc/pathd/conf.d/*import.conf 2>/dev/null | grep -c '^\[login'; }
 node iser
 refused "import changes nothing if a login cannot be imported" "cannot import a required login" 1 import
+refused "the hint for an iSER login names --files-only and the how-to" "use --files-only.*hardware.md" 1 import
 node tcp
 check "import --files-only imports a TCP login" import --files-only
 rm -r "$work/etc/iscsi/nodes"

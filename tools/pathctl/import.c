@@ -15,6 +15,10 @@
 #include "lib/text.h"
 #include "pathctl/import/write.h"
 
+#define HARDWARE_HINT                                                       \
+	"iSER and offload logins need iscsid; use --files-only and follow " \
+	"/usr/share/doc/pathd/howto/hardware.md"
+
 static const char *const outcome_names[] = {
 	[PLAN_IMPORTED] = "imported",
 	[PLAN_NOT_NEEDED] = "not needed",
@@ -85,7 +89,9 @@ static enum status run_import(struct context *context, const struct arguments *a
 	if (arguments_flag(arguments, "dry-run"))
 		return STATUS_DONE;
 	if (!forced && migrates && plan.lacks_login)
-		return report_error(context, "use --force to import anyway",
+		return report_error(context,
+				    plan.needs_iscsid ? HARDWARE_HINT
+						      : "use --force to import anyway",
 				    "cannot import a required login or its credentials; nothing "
 				    "was changed");
 	if (!forced && migrates && plan.lacks_map)

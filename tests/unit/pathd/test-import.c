@@ -303,6 +303,18 @@ static void node_options_are_converted(void **state)
 	}
 }
 
+static void fast_io_fail_tmo_of_queueing_maps_is_only_reported_as_imported(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "etc/multipath.conf",
+		 "defaults {\nfast_io_fail_tmo 7\nno_path_retry queue\n}");
+	free(import(*state, &plan));
+	assert_reported(&plan, PLAN_IMPORTED, "fast_io_fail_tmo 7", "fast-io-fail-tmo = 7");
+	for (size_t i = 0; i < plan.line_count; i++)
+		assert_int_not_equal(plan.lines[i].outcome, PLAN_NOT_NEEDED);
+}
+
 static void multipath_conf_options_are_converted(void **state)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(conf_rows); i++) {
@@ -1031,6 +1043,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(node_options_are_converted),
 		TEST(multipath_conf_options_are_converted),
+		TEST(fast_io_fail_tmo_of_queueing_maps_is_only_reported_as_imported),
 		TEST(portals_of_one_target_become_one_login),
 		TEST(two_interfaces_to_one_portal_are_imported),
 		TEST(interfaces_are_bound_only_if_each_reaches_every_portal),

@@ -162,9 +162,6 @@ static void import_no_path(const struct scope *scope)
 	if (retry ? strcmp(retry->value, "queue") == 0
 		  : features && strstr(features->value, "queue_if_no_path")) {
 		set(scope, FROM(retry ?: features), "no-path", "queue");
-		report(scope, PLAN_NOT_NEEDED,
-		       fast_io_fail && fast_io_fail->file ? fast_io_fail : NULL,
-		       "for maps that queue I/O without limit");
 		return;
 	}
 	if (hold_s == configured_s && !is_own(scope, sources))

@@ -210,6 +210,11 @@ static void import_discovery_portal(struct plan *plan, const struct record *reco
 
 /* ---- targets ---- */
 
+static bool uses_tcp(const struct record *record)
+{
+	return strcmp(record_get(record, "iface.transport_name"), "tcp") == 0;
+}
+
 /*
  * Returns why pathd cannot import this record, or NULL if it can. @host is the host's initiator
  * name.
@@ -218,7 +223,7 @@ static const char *unsupported_reason(const struct record *record, const char *h
 {
 	const char *own = record_get(record, "iface.initiatorname");
 
-	if (strcmp(record_get(record, "iface.transport_name"), "tcp") != 0)
+	if (!uses_tcp(record))
 		return "pathd supports only the tcp transport";
 	if (own[0] && strcasecmp(own, host) != 0)
 		return "logins in pathd.conf always use the host's initiator name; to use another "
@@ -293,6 +298,7 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 		reason = fault.text;
 	if (reason) {
 		plan->lacks_login = true;
+		plan->needs_iscsid |= !uses_tcp(record);
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", reason);
 		return;
 	}

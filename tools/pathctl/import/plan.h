@@ -42,9 +42,10 @@ struct plan {
 	size_t secret_count;
 	struct plan_setting *settings;
 	size_t setting_count;
-	char *built_in;   /* the text for PLAN_BUILT_IN; NULL: keep that file */
-	bool lacks_login; /* a required login or its credentials could not be imported */
-	bool lacks_map;   /* an existing map would be left unmanaged */
+	char *built_in;    /* the text for PLAN_BUILT_IN; NULL: keep that file */
+	bool lacks_login;  /* a required login or its credentials could not be imported */
+	bool needs_iscsid; /* one such login uses iSER or an offload HBA */
+	bool lacks_map;    /* an existing map would be left unmanaged */
 };
 
 void plan_free(struct plan *plan); /* also usable with cleanup() */
