@@ -140,6 +140,22 @@ static void match_flash_target(void *owner, const struct flash_target *flash)
 	search->entry = flash->entry;
 }
 
+static int check_hardware_sessions(struct manager *manager, const char *target, struct fault *fault)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (nexus_hardware_session(nexus) &&
+		    strcasecmp(nexus_shown_target(nexus), target) == 0)
+			return fault_set_cause(
+				fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,
+				"cannot log in to a target that is known only from %s sessions; run "
+				"`iscsiadm -m node -T %s --login`, or `pathctl portal add ADDRESS` "
+				"to discover its TCP portals",
+				nexus_shown_transport(nexus), nexus_shown_target(nexus));
+	return 0;
+}
+
 int adapter_check_login(struct manager *manager, const char *target, const char *adapter,
 			const char *portal, struct fault *fault)
 {
@@ -157,7 +173,7 @@ int adapter_check_login(struct manager *manager, const char *target, const char 
 			"`iscsiadm -m host -H %u -C flashnode -x %u -o login`",
 			search.host, search.host, search.entry);
 	if (!adapter)
-		return 0;
+		return check_hardware_sessions(manager, target, fault);
 	/* open-iscsi names an HBA port by an interface record, not by its SCSI host. */
 	return fault_set_cause(
 		fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,

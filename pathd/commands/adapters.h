@@ -43,8 +43,8 @@ bool nexus_port_has_failed(const struct nexus *nexus);
 
 /**
  * adapter_check_login - refuse a login that another initiator must perform.
- * @adapter: as requested, or NULL. With NULL, a target that is known only from flash memory is
- *   refused, unless @portal is set.
+ * @adapter: as requested, or NULL. With NULL, a target that is known only from flash memory or
+ *   from iSER or offload sessions is refused, unless @portal is set.
  * @portal: the first requested portal, or NULL
  *
  * Returns 0, or -EOPNOTSUPP in @fault with the iscsiadm command that performs the login.

@@ -55,6 +55,7 @@ static int check_logout(struct manager *manager, const struct manager_session_se
 {
 	const struct nexus *port = NULL;
 	const struct nexus *nexus;
+	size_t hardware_sessions = 0;
 
 	list_for_each(nexus, &manager->maps->nexuses, node) {
 		if (!nexus_selected(nexus, which))
@@ -62,7 +63,16 @@ static int check_logout(struct manager *manager, const struct manager_session_se
 		if (nexus->kind == NEXUS_ISCSI)
 			return 0;
 		port = nexus;
+		hardware_sessions += nexus_hardware_session(nexus) != NULL;
 	}
+	if (hardware_sessions > 1 && !which->all)
+		return fault_set_cause(fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,
+				       "cannot log out %zu iSER or offload sessions; run "
+				       "`iscsiadm -m node%s%s%s%s --logout`",
+				       hardware_sessions, which->target ? " -T " : "",
+				       which->target ? nexus_shown_target(port) : "",
+				       which->portal ? " -p " : "",
+				       which->portal ? port->portal : "");
 	return port && !which->all ? nexus_error_unmanaged(port, fault)
 				   : nexus_error_not_found(fault);
 }

@@ -517,6 +517,22 @@ static void status_ignores_a_failed_port_with_only_excluded_disks(void **state)
 	assert_int_equal(reported_sessions(fixture), 0);
 }
 
+static void login_to_a_target_known_only_from_sessions_names_iscsiadm(void **state)
+{
+	assert_login_needs(*state, NULL, "iscsiadm -m node -T " OFFLOADED " --login");
+}
+
+static void logout_of_a_target_names_a_command_for_all_its_sessions(void **state)
+{
+	const struct manager_session_selector by_target = { .target = OFFLOADED };
+	struct fixture *fixture = *state;
+	struct fault fault = { 0 };
+
+	assert_int_equal(manager_logout(fixture->manager, &by_target, true, NULL, &fault),
+			 -EOPNOTSUPP);
+	assert_non_null(strstr(fault.text, "`iscsiadm -m node -T " OFFLOADED " --logout`"));
+}
+
 #define HARDWARE_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_hardware, tear_down)
 #define PORT_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_ports, tear_down)
 #define OWN_ROW(function) cmocka_unit_test_teardown(function, tear_down)
@@ -541,6 +557,8 @@ int main(void)
 		HARDWARE_ROW(status_reports_a_failed_session_of_a_map),
 		OWN_ROW(status_reports_a_failed_port_with_unidentified_luns),
 		OWN_ROW(status_ignores_a_failed_port_with_only_excluded_disks),
+		HARDWARE_ROW(login_to_a_target_known_only_from_sessions_names_iscsiadm),
+		HARDWARE_ROW(logout_of_a_target_names_a_command_for_all_its_sessions),
 		OWN_ROW(new_maps_wait_until_all_luns_are_probed),
 		OWN_ROW(new_maps_do_not_wait_for_hung_luns),
 	};
