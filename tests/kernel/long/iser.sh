@@ -8,7 +8,7 @@
 # iscsid's timeout is an hour, so I/O that completes during a cut shows that pathd has shortened it.
 original=3600
 recovery_timeouts() { cat /sys/class/iscsi_session/session*/recovery_tmo | xargs; }
-has_timeouts() { [ "$(recovery_timeouts)" = "$1 $1" ]; } # SECONDS
+has_timeouts() { [ "$(recovery_timeouts)" = "$1 ${2:-$1}" ]; } # SECONDS [SECONDS]
 sessions() { ctl session list --json | jq -c "[.sessions[] | $1] | sort"; } # FILTER
 status_is() { # STATE SESSIONS-UP [FAILED-PORTAL]
 	local found
@@ -78,6 +78,21 @@ end_pathd
 equals "recovery_tmo stays short while pathd is stopped" "$(recovery_timeouts)" "599 599"
 start_pathd
 check "the map is adopted" wait_until 6 eval '[ "$(ctl map list --json | jq -r ".maps[].state")" = ok ]'
+
+# Only session 1 is scanned, so the new LUN has one path and gets no map.
+lio_disk two 16
+lio_lun 1 1 two
+device=$(realpath "/sys/block/$(disks_of 1)/device")
+echo '- - 1' >"$(echo "$device"/../../../scsi_host/*/scan)"
+plain=$(ls "${device%0}1/block")
+slow_disks() { ctl status --json | jq -r '[.slow_failover[].disk] | join(" ")'; }
+settle
+check "a second LUN is used without a map" dmsetup create plain --table "0 2048 linear /dev/$plain 0"
+check "status reports the plain disk" wait_until 6 eval '[ "$(slow_disks)" = "$plain" ]'
+check "only its session gets the original recovery_tmo" wait_until 3 eval 'has_timeouts 599 $original || has_timeouts $original 599'
+check "the plain disk is released" dmsetup remove --retry plain
+check "recovery_tmo is shortened again" wait_until 6 has_timeouts 599
+
 check "the map is removed" wait_until 3 ctl map remove "$map"
 check "recovery_tmo is restored when the last map is removed" wait_until 6 has_timeouts $original
 check "iscsid logs out" iscsiadm -m node -U all
