@@ -404,7 +404,9 @@ void map_watch_windows(struct worker *worker, const struct engine_map *map)
 		link_watch_window(worker, link_of_load(map->choice.candidates[i].nexus));
 }
 
-bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns)
+/* With link-time optimization, this saves a call and a stack frame for each I/O. */
+__attribute__((always_inline)) inline bool map_choose(struct engine_map *map, struct io *io,
+						      uint64_t now_ns)
 {
 	struct map_choice *choice = &map->choice;
 	size_t index = choice->count > 1 ? choose_index(map, io, now_ns) : 0;
