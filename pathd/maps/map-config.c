@@ -108,8 +108,15 @@ bool map_record_use_config_name(const struct path *path, struct map_record *reco
 
 	if (!*name)
 		name = login_name_at(path, buffer);
-	if (!*name || map_name_taken(manager, name, record))
+	if (!*name)
 		return false;
+	if (map_name_taken(manager, name, record)) {
+		nexus_event(path->nexus, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING,
+			    "cannot give the name %s to the map of %s: the name is in use; choose "
+			    "another with `pathctl map rename`",
+			    name, record->stored.wwid);
+		return false;
+	}
 	snprintf(record->stored.name, sizeof(record->stored.name), "%s", name);
 	return true;
 }

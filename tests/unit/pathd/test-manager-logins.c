@@ -88,6 +88,17 @@ static void stored_lun_names_of_a_login_take_precedence(void **state)
 	assert_string_equal(fixture_map_field(fixture, "name"), "data");
 }
 
+static void lun_name_that_is_in_use_causes_a_warning(void **state)
+{
+	const char *const entries[] = { "0=data", "1=data" };
+	const struct manager_login_options options = { .lun_names = entries, .lun_name_count = 2 };
+	struct fixture *fixture = *state;
+
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 101, .blocks = 2048 };
+	fixture_log_in(fixture, &options);
+	assert_int_equal(events_about(fixture, "session", "cannot give the name data"), 1);
+}
+
 static void invalid_lun_names_are_rejected(void **state)
 {
 	static const char *const invalid[] = {
@@ -688,6 +699,7 @@ int main(void)
 		ROW(closed_connection_falls_back_to_previous_secret),
 		ROW(login_uses_the_stored_lun_names_of_the_static_target),
 		ROW(stored_lun_names_of_a_login_take_precedence),
+		ROW(lun_name_that_is_in_use_causes_a_warning),
 		ROW(invalid_lun_names_are_rejected),
 		ROW(mutual_chap_does_not_fall_back_to_one_way_chap),
 		ROW(default_target_secret_requires_mutual_chap),
