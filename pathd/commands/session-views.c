@@ -116,19 +116,19 @@ static bool uses_previous_credentials(const struct session *session)
  */
 static const char *auth_of(const struct session *session, const struct store_options *options)
 {
-	const struct config_chap *chap = &session->nexus.manager->setup.config->chap;
 	const struct session_link *link = &session->link;
+	const bool mutual = link->auth == STORE_AUTH_MUTUAL;
 
 	if (session->nexus.number == 0)
 		return options_auth_name(options);
-	if (link->auth == STORE_AUTH_CHAP && session->logins == 0 &&
-	    (session->foreign_login || (chap->allow_none && !chap->required)))
-		return "unknown";
-	if (options->credentials.auth != STORE_AUTH_NONE &&
-	    (session->logins == 0 ? link->auth == STORE_AUTH_NONE
-				  : link->negotiated && link->negotiated->chap_algorithm == 0))
+	if (link->auth == STORE_AUTH_NONE)
 		return "none";
-	return options_auth_name(options);
+	/* sysfs has iscsid's credentials, but pathd's own may have changed since the login. */
+	if (session->logins == 0)
+		return mutual && session->foreign_login ? "mutual_chap" : "unknown";
+	if (link->negotiated && link->negotiated->chap_algorithm == 0)
+		return "none";
+	return mutual ? "mutual_chap" : "chap";
 }
 
 static void put_auth(struct json_object *out, const struct session *session)

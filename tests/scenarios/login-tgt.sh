@@ -50,6 +50,9 @@ fails_with "login without CHAP fails if the target requires it" login-unauthenti
 fails_with "login with a wrong secret fails" login-unauthenticated ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}" --user alice --secret-file "$work/wrong"
 check "login with one-way CHAP succeeds" ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}" --user alice --secret-file "$work/one"
 equals "the session reports one-way CHAP" "$(ctl session list --json | jq -r '[.sessions[] | select(.state == "up")][0].auth')" chap
+check "a target secret is added to the login" ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}" --user alice \
+	--secret-file "$work/one" --target-secret-file "$work/target"
+equals "the session still reports one-way CHAP" "$(ctl session list --json | jq -r '[.sessions[] | select(.state == "up")][0].auth')" chap
 check "logout of the one-way CHAP session" ctl logout "$iqn.chap"
 fails_with "mutual CHAP fails if the target has the wrong secret" target-auth-failed \
 	ctl login "$iqn.mutual" --portal "127.0.0.1:${tgt_ports[0]}" --user bob --secret-file "$work/two" --target-secret-file "$work/wrong"

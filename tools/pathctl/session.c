@@ -143,7 +143,7 @@ static const char *auth_remark(struct json_object *session)
 	if (flag_of(session, "uses_previous_credentials"))
 		return ", previous credentials: no login with the new ones has succeeded yet";
 	if (strcmp(auth, "unknown") == 0)
-		return ": adopted session; the target may not have required CHAP";
+		return ": adopted session; the method is shown after the next login";
 	return strcmp(auth, "none") == 0 && *text_of(session, "chap_user")
 		       ? ": logged in without using the CHAP secret"
 		       : "";

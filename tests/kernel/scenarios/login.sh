@@ -102,5 +102,10 @@ check "CHAP: both paths are active after the reset" wait_until 10 eval \
 equals "no secret appears in sysfs" "$(grep -rlsE 'initiator-secret|target-secret' \
 	/sys/class/iscsi_session/*/* /sys/class/iscsi_connection/*/* 2>/dev/null)" ""
 equals "no secret appears in the log" "$(grep -cE 'initiator-secret|target-secret' "$work/pathd.log")" 0
+end_pathd
+start_pathd
+check "CHAP: the method of adopted sessions is unknown" wait_until 10 json_matches 0 \
+	'[.sessions[] | select(.state == "up") | .auth] == ["unknown", "unknown"]' ctl session list
+settle
 check "logout of the CHAP sessions succeeds" ctl logout "$iqn"
 nothing_left "CHAP"
