@@ -82,6 +82,7 @@ mutual_config="[chap]
 target-secret-file = $work/theirs"
 start_pathd - <<<"$mutual_config"
 check "login with [chap] target-secret-file succeeds" log_in third-secret
+check "the sessions log in again with the target secret" drop_each
 equals "all sessions use mutual CHAP" "$(ctl session list --json | jq -r '[.sessions[].auth] | unique | join(" ")')" mutual_chap
 end_pathd
 printf its-next-secret >"$work/theirs"
