@@ -105,7 +105,7 @@ static bool is_known_to_pathd(struct manager *manager, const char *name)
 	return target && !target_is_hidden(target);
 }
 
-size_t adapter_count_own_targets(struct manager *manager)
+size_t adapter_count_exclusive_targets(struct manager *manager)
 {
 	const struct adapter_targets list = adapter_targets_read(manager);
 	size_t count = 0;

@@ -33,7 +33,7 @@ struct adapter_targets adapter_targets_read(struct manager *manager);
 bool adapter_target_is_first(const struct adapter_targets *list, size_t index);
 
 /** Count the targets that only other initiators know. Reads sysfs. */
-size_t adapter_count_own_targets(struct manager *manager);
+size_t adapter_count_exclusive_targets(struct manager *manager);
 
 /** Get the adapter of a nexus: ADAPTER_SOFTWARE, "iser", or a SCSI host such as "host3". */
 void nexus_adapter(const struct nexus *nexus, char name[32]);

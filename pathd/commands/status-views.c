@@ -53,7 +53,7 @@ static size_t count_targets(struct manager *manager)
 
 	list_for_each(target, &manager->discovery->targets, node)
 		count += !target_is_hidden(target);
-	return count + adapter_count_own_targets(manager);
+	return count + adapter_count_exclusive_targets(manager);
 }
 
 void manager_status(struct manager *manager, struct manager_status *out)
