@@ -5,6 +5,7 @@
  * together, this costs one table for each map instead of one for each path.
  */
 #include "port-switch.h"
+#include "transfer-test.h"
 #include "util/timer.h"
 
 /*
@@ -15,7 +16,7 @@ static bool is_healthy(const struct path *path)
 {
 	const enum manager_map_state state = path->map->status.state;
 	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
-	const bool failed_test = path->dsm.needs_test || path->nexus->transfer.pause_ms > 0;
+	const bool failed_test = path->dsm.needs_test || transfer_test_has_timed_out(path->nexus);
 
 	if (holds == PATH_HOLD_UNTESTED && path->nexus->transfer.state == TRANSFER_PENDING)
 		return state == MANAGER_MAP_NEW || state == MANAGER_MAP_OK;

@@ -135,7 +135,7 @@ static void on_result(struct task *task, const struct plane_result *result)
  */
 static void on_tick(struct task *task)
 {
-	if (task->nexus->transfer.pause_ms == 0)
+	if (!transfer_test_has_timed_out(task->nexus))
 		task->nexus->transfer.deferred = false;
 	set_state(task->nexus, TRANSFER_UNPROVEN);
 	if (!task->busy)
@@ -159,7 +159,8 @@ static void start(struct nexus *nexus)
 		return;
 	}
 	transfer->task->command.through_sg = true;
-	transfer->task->command.interrupted = transfer->pause_ms > 0; /* the disk may be slow */
+	/* The disk may be slow. */
+	transfer->task->command.interrupted = transfer_test_has_timed_out(nexus);
 	if (transfer->state == TRANSFER_PENDING &&
 	    !task_sleep_until(transfer->task, now_ms + WAIT_MS))
 		set_state(nexus, TRANSFER_UNPROVEN);
@@ -190,7 +191,8 @@ void transfer_test_start(struct map *map)
 void transfer_test_on_login(struct nexus *nexus, bool draining)
 {
 	nexus->transfer.deferred = draining;
-	nexus->transfer.state = nexus->transfer.pause_ms ? TRANSFER_UNPROVEN : TRANSFER_PENDING;
+	nexus->transfer.state = transfer_test_has_timed_out(nexus) ? TRANSFER_UNPROVEN
+								   : TRANSFER_PENDING;
 	nexus->transfer.unanswered = false;
 }
 

@@ -4,10 +4,17 @@
 
 #include "maps.h"
 
+/** Returns whether a connection of @nexus has timed out in the test, and none has passed since. */
+static inline bool transfer_test_has_timed_out(const struct nexus *nexus)
+{
+	return nexus->transfer.pause_ms > 0;
+}
+
 /**
  * Requires a test of the connection that has just logged in. Call before nexus_bring_up().
  * @draining: the test could block the connection and with it the barrier of the write drain, so it
- *            waits for transfer_test_on_drained(), but at most 1 s or its current backoff
+ *            waits for transfer_test_on_drained(). The wait is limited to 1 s unless
+ *            transfer_test_has_timed_out().
  */
 void transfer_test_on_login(struct nexus *nexus, bool draining);
 
