@@ -116,7 +116,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_TARGET_AUTH_FAILED, 0, "target-auth-failed", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
 	  "check the target's mutual CHAP credentials (--target-user, --target-secret-file); "
-	  "the node's target secret applies unless the login is one-way (--one-way); "
+	  "if the target has no secret of its own, log in with one-way CHAP (--one-way); "
 	  "if the credentials are correct, another host may be impersonating the target" },
 	{ CAUSE_CHAP_ALGORITHMS, 0, "chap-algorithms", "AuthenticationFailed", CAUSE_STATUS_FAILED,
 	  "add an algorithm that the target supports to `algorithms` in [chap] of pathd.conf" },

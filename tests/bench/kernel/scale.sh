@@ -113,6 +113,7 @@ top() { # N SECONDS ROUNDS
 	path_count=$1
 	create_disks "$1"
 	start_observer maps $(($1 / 4))
+	# The repeated faults would make paths marginal, and the benchmark would wait for their return.
 	printf '%s\n' "[claim]" "transports = auto" "same-array = scsi_debug" "[map]" "marginal-failures = 0" >"$work/pathd.conf"
 	without_waiting start_pathd
 	report_observed maps 0 >/dev/null || exit 1
