@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reads small files in /proc and /sys. */
+/* Reads and writes small files in /proc and /sys. */
 #pragma once
 
 #include <errno.h>
@@ -36,4 +36,14 @@ static inline int text_file_line(int at, const char *path, char *out, size_t siz
 		return length;
 	out[strcspn(out, "\n")] = '\0';
 	return (int)strlen(out);
+}
+
+/** text_file_write - write @value to an existing file. May block. Returns 0 or a negative errno. */
+static inline int text_file_write(const char *path, const char *value)
+{
+	cleanup(closep) int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return -errno;
+	return write(fd, value, strlen(value)) < 0 ? -errno : 0;
 }

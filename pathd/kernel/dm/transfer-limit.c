@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "transfer-limit.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
-#include <unistd.h>
 
 #include "base/array.h"
 #include "util/log.h"
@@ -34,16 +32,14 @@ static uint64_t read_limit_kib(dev_t device)
 
 static void write_limit(dev_t device, uint64_t kib)
 {
-	char path[PATH_SIZE];
-	int fd;
+	char path[PATH_SIZE], text[24];
+	int code;
 
 	format_path(device, path);
-	fd = open(path, O_WRONLY | O_CLOEXEC);
-	if (fd < 0 || dprintf(fd, "%" PRIu64, kib) < 0)
-		log_line(LOG_LEVEL_WARNING, "cannot set %s to %" PRIu64 ": %s", path, kib,
-			 strerror(errno));
-	if (fd >= 0)
-		close(fd);
+	snprintf(text, sizeof(text), "%" PRIu64, kib);
+	code = text_file_write(path, text);
+	if (code < 0)
+		log_line(LOG_LEVEL_WARNING, "cannot set %s to %s: %s", path, text, strerror(-code));
 }
 
 void transfer_limit_apply(dev_t disk, dev_t map, uint64_t limit_kib)

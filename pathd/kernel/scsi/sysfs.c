@@ -17,15 +17,6 @@
 
 #define PATH_SIZE 256
 
-static int write_text(const char *path, const char *value)
-{
-	cleanup(closep) int fd = open(path, O_WRONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return -errno;
-	return write(fd, value, strlen(value)) < 0 ? -errno : 0;
-}
-
 static void closedirp(DIR **directory)
 {
 	if (*directory)
@@ -238,7 +229,7 @@ int sysfs_write_attribute(const struct disk_address *address, const char *file, 
 	char path[PATH_SIZE];
 
 	device_path(address, file, path);
-	return write_text(path, value);
+	return text_file_write(path, value);
 }
 
 int sysfs_write_host(uint32_t host, const char *file, const char *value)
@@ -246,7 +237,7 @@ int sysfs_write_host(uint32_t host, const char *file, const char *value)
 	char path[PATH_SIZE];
 
 	snprintf(path, sizeof(path), "/sys/class/scsi_host/host%" PRIu32 "/%s", host, file);
-	return write_text(path, value);
+	return text_file_write(path, value);
 }
 
 int sysfs_scan(const struct disk_port *port, const uint64_t *lun)
@@ -265,5 +256,5 @@ int sysfs_trigger(const char *name, const char *action)
 	char path[PATH_SIZE];
 
 	snprintf(path, sizeof(path), "/sys/class/block/%s/uevent", name);
-	return write_text(path, action);
+	return text_file_write(path, action);
 }
