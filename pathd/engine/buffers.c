@@ -9,7 +9,7 @@
 static unsigned int class_of(size_t bytes)
 {
 	assert(bytes > 0 && bytes <= BUFFER_BYTES_MAX);
-	return bytes <= 4096 ? 0 : 52 - (unsigned int)__builtin_clzl(bytes - 1);
+	return bytes <= 4096 ? 0 : 52 - (unsigned int)__builtin_clzll(bytes - 1);
 }
 
 static size_t size_of(unsigned int class)
