@@ -19,9 +19,14 @@ add_project_arguments(
 )
 
 # The I/O path spans several static libraries; inlining across them saves a fifth of its instructions.
+# Only programs that depend on lto_dep are linked that way, because it is slow and bypasses the
+# linker's --wrap option, which the tests use.
+lto_dep = declare_dependency()
 if get_option('buildtype') == 'release' and meson.get_compiler('c').get_id() == 'gcc'
   add_project_arguments('-flto=auto', '-ffat-lto-objects', language : 'c')
-  add_project_link_arguments('-flto=auto', language : 'c')
+  add_project_link_arguments('-fno-lto', language : 'c')
+  # Only the plain -flto overrides -fno-lto.
+  lto_dep = declare_dependency(link_args : ['-flto', '-flto=auto'])
 endif
 
 if get_option('fuzzers')

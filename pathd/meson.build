@@ -29,7 +29,7 @@ executable(
     'daemon/run-lock.c',
     'daemon/socket-groups.c',
   ),
-  dependencies : [manager_dep, control_dep, engine_dep, kernel_dep],
+  dependencies : [manager_dep, control_dep, engine_dep, kernel_dep, lto_dep],
   install : true,
   install_dir : get_option('sbindir'),
 )

@@ -53,17 +53,21 @@ bench_begin() { # ARGUMENT…
 	bench_bin=$bench_build_dir/tests/bench
 }
 
+bench_programs() { # the installed programs, the load generators and the test targets
+	meson introspect "$bench_build_dir" --targets | jq -r --arg prefix "$bench_build_dir/" '.[] |
+		select(.installed or (.defined_in | test("/tests/(bench|targets)/"))) | .filename[0] | ltrimstr($prefix)'
+}
 bench_build() {
 	mkdir -p "$bench_build_dir"
 	bench_build_dir=$(cd "$bench_build_dir" && pwd)
 	if [ ! -f "$bench_build_dir/build.ninja" ]; then
 		"$bench_source/tools/packages" build demo test ||
 			echo "some packages are missing; benchmarks that need them are skipped" >&2
-		meson setup "$bench_build_dir" "$bench_source" -Dbuildtype=release \
+		meson setup "$bench_build_dir" "$bench_source" -Dbuildtype=release -Dunit-tests=false \
 			>"$bench_build_dir/setup.log" 2>&1 ||
 			{ echo "meson: $(tail -1 "$bench_build_dir/setup.log")" >&2; exit 1; }
 	fi
-	ninja -C "$bench_build_dir" >"$bench_build_dir/ninja.log" 2>&1 ||
+	ninja -C "$bench_build_dir" $(bench_programs) >"$bench_build_dir/ninja.log" 2>&1 ||
 		{ echo "build: $(grep -m1 -E 'error:|FAILED' "$bench_build_dir/ninja.log")" >&2; exit 1; }
 }
 

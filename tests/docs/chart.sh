@@ -13,3 +13,14 @@ chart() { "$source/tests/bench/chart"; }
 equals "comparison.svg is drawn from comparison.txt" \
 	"$(chart <"$source/docs/comparison.txt" | cmp - "$source/docs/comparison.svg" 2>&1)" ""
 refused "a missing figure is an error" kernel-black-median 1 chart </dev/null
+
+cp "$source/tests/bench/compare" "$work"
+compare_with() { # COMMANDS: they replace each benchmark
+	printf '#!/bin/sh\n%s\n' "$1" | tee "$work/failover" "$work/scale" >"$work/engine"
+	chmod +x "$work"/{failover,scale,engine}
+	"$work/compare"
+}
+check "compare accepts a missed goal" compare_with 'echo figure a 2 ms goal 1 miss; exit 1'
+refused "compare fails if a benchmark does not start" failover 1 compare_with 'exit 1'
+refused "compare fails if a figure has no value" failover 1 compare_with 'echo figure a none ms goal - miss'
+refused "compare fails if a part is skipped" failover 1 compare_with 'echo figure a 2 ms goal - ok; echo skip b'

@@ -151,9 +151,7 @@ test(
     'test-queues',
     files('test-queues.c'),
     dependencies : [engine_dep, cmocka_dep],
-    # Link-time optimization would bypass the wrappers.
-    c_args : '-fno-lto',
-    link_args : ['-fno-lto', '-Wl,--wrap=link_submit,--wrap=link_watch_window,--wrap=iscsi_session_available_slots'],
+    link_args : ['-Wl,--wrap=link_submit,--wrap=link_watch_window,--wrap=iscsi_session_available_slots'],
   ),
   suite : ['unit', 'engine'],
 )
