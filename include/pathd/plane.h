@@ -543,13 +543,6 @@ struct plane_ops {
 	 */
 	const struct plane_host_ops *host;
 
-	/**
-	 * Without a data digest, TCP sends directly from the writer's pages. If an unacknowledged
-	 * write is completed on another path, those pages are reused. Data of the original write
-	 * that is still in transit then changes, and overwrites the block with unrelated data.
-	 */
-	bool zero_copy_send;
-
 	/** The data plane determines a LUN's transfer and discard limits itself. */
 	bool knows_limits;
 

@@ -68,8 +68,6 @@ struct config_initiator {
 	char alias[ISCSI_ALIAS_SIZE]; /* "": not sent */
 };
 
-#define CONFIG_DATA_DIGEST_AUTO 4 /* extends enum iscsi_digest_offer: the data plane decides */
-
 /** Whether portals with the same portal group tag are taken to share their sessions. */
 enum config_shared_portals {
 	CONFIG_SHARED_PORTALS_VERIFY,
@@ -84,8 +82,7 @@ struct config_session {
 	uint32_t drain_login_timeout_ms;
 	uint32_t drain_timeout_ms;
 	enum config_shared_portals shared_portals;
-	struct iscsi_offer offer;     /* ->data_digest overrides its data digest */
-	unsigned int data_digest;     /* enum iscsi_digest_offer, or CONFIG_DATA_DIGEST_AUTO */
+	struct iscsi_offer offer;
 	uint32_t login_timeout_ms;    /* for connect() plus the whole login */
 	uint32_t response_timeout_ms; /* for each response of a discovery or ping */
 	uint32_t reconnect_min_ms;    /* first delay after a failed login; then doubles */

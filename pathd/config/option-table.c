@@ -74,11 +74,11 @@ static const struct option_word digests[] = {
 };
 
 static const struct option_word data_digests[] = {
-	{ "auto", CONFIG_DATA_DIGEST_AUTO },
 	{ "none", ISCSI_DIGEST_OFFER_NONE },
 	{ "crc32c", ISCSI_DIGEST_OFFER_CRC32C },
 	{ "prefer-crc32c", ISCSI_DIGEST_OFFER_CRC32C_NONE },
 	{ "prefer-none", ISCSI_DIGEST_OFFER_NONE_CRC32C },
+	{ "auto", ISCSI_DIGEST_OFFER_NONE_CRC32C },
 	{ NULL, 0 },
 };
 
@@ -265,7 +265,7 @@ const struct option option_table[] = {
 	  "maximum number of outstanding commands per session", LIVE },
 	{ "session", "header-digest", WORD(session.offer.header_digest, digests), "prefer-none",
 	  "CRC32C checksum of PDU headers (HeaderDigest)", LIVE },
-	{ "session", "data-digest", WORD(session.data_digest, data_digests), "auto",
+	{ "session", "data-digest", WORD(session.offer.data_digest, data_digests), "prefer-none",
 	  "CRC32C checksum of PDU data (DataDigest)", LIVE },
 	{ "session", "max-recv-segment",
 	  NUMBER(session.offer.max_recv_data_segment_length, 512, 16777215, "bytes"), "262144",

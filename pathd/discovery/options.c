@@ -37,16 +37,6 @@ const char *options_initiator(const struct manager *manager, const struct store_
 	return options->own_name[0] ? options->own_name : manager->node.name;
 }
 
-static enum iscsi_digest_offer data_offer(const struct manager *manager)
-{
-	const unsigned int configured = manager->setup.config->session.data_digest;
-
-	if (configured != CONFIG_DATA_DIGEST_AUTO)
-		return (enum iscsi_digest_offer)configured;
-	return manager->setup.plane_ops->zero_copy_send ? ISCSI_DIGEST_OFFER_CRC32C_NONE
-							: ISCSI_DIGEST_OFFER_NONE_CRC32C;
-}
-
 static int copy_user(const char *what, const char *from, char to[ISCSI_CHAP_USER_MAX + 1],
 		     struct fault *fault)
 {
@@ -372,7 +362,7 @@ static uint32_t configured_value(const struct manager *manager, enum login_optio
 	case LOGIN_HEADER_DIGEST:
 		return config->offer.header_digest;
 	case LOGIN_DATA_DIGEST:
-		return data_offer(manager);
+		return config->offer.data_digest;
 	case LOGIN_TIME2WAIT:
 		return config->offer.time2wait_s;
 	case LOGIN_TIME2RETAIN:

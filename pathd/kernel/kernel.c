@@ -183,7 +183,6 @@ static const struct plane_host_ops host_ops = {
 const struct plane_ops plane_kernel = {
 	.name = "kernel",
 	.host = &host_ops,
-	.zero_copy_send = true,
 	.knows_limits = true,
 	.holds_unacked_ms = KERNEL_HOLD_MAX_MS,
 	.open = kernel_open,

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Delays a write on a failed path until its buffer has been reused. The write must still carry its original
-# data. The delay comes from a local network queue or from a stopped target.
+# Delays a write on a failed path until its buffer has been reused. The target must not store the new
+# content. The delay comes from a local network queue or from a stopped target.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
@@ -18,14 +18,13 @@ for k in 1 2; do # a target for each path, so that one of them can be stopped
 	start_tgtd $k || not_ok "tgtd starts" "$k"
 	pids[k]=$tgtd_pid
 	tgt_target 1 "$iqn"
-	tgt --op update --mode target --tid 1 --name DataDigest --value CRC32C,None
 	tgt_lun 1 1 /tmp/disk.img one
 	tgt_open 1
 done
 start_initiator
 check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 20 || exit
-equals "both connections use a data digest" "$(cat /sys/class/iscsi_connection/*/data_digest | tr -d '\n')" 11
+equals "neither connection uses a data digest" "$(cat /sys/class/iscsi_connection/*/data_digest | tr -d '\n')" 00
 
 fio_with_offsets "/dev/mapper/$map" --direct=1 --rw=randwrite --do_verify=0 --numjobs=8 --rate_iops=40 \
 	--time_based --runtime=600 >"$work/fio.log" 2>&1 &

@@ -269,9 +269,7 @@ static void healthy_daemon_passes_all_checks(void **state)
 
 	put_healthy_host(*state);
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
-	/* A session that is reconnecting has no digests yet, which must not cause a warning. */
 	put(*state, SESSION "/iscsi_session/session1/state", "FREE\n");
-	put(*state, "sys/class/iscsi_connection/connection1:0/data_digest", "0\n");
 	put(*state, "dmsetup-table", "data: 0 8192 multipath 1 queue_if_no_path 0 1 1 x\n");
 	put_good_daemon(*state);
 	daemon_start(&daemon, *state, replies);
@@ -688,7 +686,6 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	put(*state, SESSION "/iscsi_session/session1/recovery_tmo", "5\n");
 	put(*state, SESSION "/target3:0:0/3:0:0:1/block/sdb/device/timeout", "180\n");
 	put(*state, "sys/class/scsi_host/host3/eh_deadline", "off\n");
-	put(*state, "sys/class/iscsi_connection/connection1:0/data_digest", "0\n");
 	put(*state, SESSION "/iscsi_session/session1/creator", "812\n");
 	put(*state, "proc/813/comm", "iscsid\n");
 	put(*state, "dmsetup-table",
@@ -714,10 +711,6 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "problem: hung_task_panic: the kernel panics if a process is blocked for 4 s, "
 	      "but I/O may be queued for longer when all paths fail: run `sysctl "
 	      "kernel.hung_task_panic=0`, or set a shorter no-path-timeout\n"
-	      "warning: data digest: disabled; after a path failure, the old connection may "
-	      "still send a write from memory that has been reused, and the target would "
-	      "store unrelated data: session1: enable CRC32C data digests on the target, "
-	      "and keep data-digest = auto\n"
 	      "warning: no-path-timeout: 4000 ms: a map may fail its I/O before pathd tries "
 	      "to reconnect a failed session (path-timeout 200 ms, reconnect-max 5000 ms): "
 	      "set no-path-timeout higher than the sum of path-timeout and reconnect-max\n"

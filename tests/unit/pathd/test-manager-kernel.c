@@ -166,27 +166,17 @@ static void login_and_rename_do_not_wait_for_other_maps(void **state)
 	assert_non_null(strstr(result.last_detail, "udevadm settle"));
 }
 
-static void data_digest_is_preferred_with_sends_from_memory(void **state)
+static void data_digest_is_requested_only_if_configured(void **state)
 {
 	struct fixture *fixture = *state;
 
 	fixture_log_in(fixture, NULL);
 	assert_false(fixture->portals[0].digest_requested);
-	fixture->ops.zero_copy_send = true;
+	fixture->config->session.offer.data_digest = ISCSI_DIGEST_OFFER_CRC32C_NONE;
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 	fixture_run(fixture, map_has_three_paths);
 	fixture_run(fixture, has_four_up);
 	assert_true(fixture->portals[0].digest_requested);
-}
-
-static void configured_data_digest_overrides_the_default(void **state)
-{
-	struct fixture *fixture = *state;
-
-	fixture->ops.zero_copy_send = true;
-	fixture->config->session.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
-	fixture_log_in(fixture, NULL);
-	assert_false(fixture->portals[0].digest_requested);
 }
 
 static void relogin_goes_through_the_data_plane(void **state)
@@ -1171,8 +1161,7 @@ int main(void)
 		KERNEL_ROW(additional_login_waits_until_map_is_ready),
 		KERNEL_ROW(login_warns_if_device_node_does_not_appear),
 		KERNEL_ROW(login_and_rename_do_not_wait_for_other_maps),
-		KERNEL_ROW(data_digest_is_preferred_with_sends_from_memory),
-		KERNEL_ROW(configured_data_digest_overrides_the_default),
+		KERNEL_ROW(data_digest_is_requested_only_if_configured),
 		KERNEL_ROW(relogin_goes_through_the_data_plane),
 		KERNEL_ROW(existing_map_keeps_its_name),
 		KERNEL_ROW(invalid_name_of_existing_map_is_not_kept),

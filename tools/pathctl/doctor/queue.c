@@ -158,36 +158,10 @@ static void check_hung_task_panic(struct doctor *doctor)
 			(long long)limit_s);
 }
 
-static void add_without_digest(struct doctor *doctor, const char *path, void *owner)
-{
-	const char *session = last_component(path);
-	char state[32];
-
-	/* A connection has its negotiated digests only while it is logged in. */
-	if (is_pathd_session(doctor, path) &&
-	    machine_read(doctor, state, sizeof(state), "%s/state", path) &&
-	    strcmp(state, "LOGGED_IN") == 0 &&
-	    machine_number(doctor, 1, "/sys/class/iscsi_connection/connection%s:0/data_digest",
-			   session + strlen("session")) == 0)
-		list_add(owner, 300, session);
-}
-
-static void check_data_digests(struct doctor *doctor)
-{
-	char sessions[300] = "";
-
-	machine_each(doctor, "/sys/class/iscsi_session/session*", add_without_digest, sessions);
-	if (*sessions)
-		add_finding(
-			doctor, LEVEL_WARNING, "data digest",
-			"enable CRC32C data digests on the target, and keep data-digest = auto",
-			"disabled; after a path failure, the old connection may still send a write "
-			"from memory that has been reused, and the target would store unrelated "
-			"data: %s",
-			sessions);
-}
-
 const struct check queue_checks[] = {
-	{ check_unmanaged_maps },  { check_indefinite_queueing }, { check_kernel_timer },
-	{ check_hung_task_panic }, { check_data_digests },        { 0 },
+	{ check_unmanaged_maps },
+	{ check_indefinite_queueing },
+	{ check_kernel_timer },
+	{ check_hung_task_panic },
+	{ 0 },
 };
