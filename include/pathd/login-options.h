@@ -39,6 +39,9 @@
 	    "WHICH", "all: create a map for every LUN; manual: only after `pathctl lun attach`")      \
 	ROW(QUEUE_DEPTH, 10, "queue-depth", "queue_depth", "queue_depth", 1, 4096, NULL,              \
 	    "N", "maximum outstanding commands per session: 1 to 4096")                               \
+	ROW(LUN_QUEUE_DEPTH, 22, "lun-queue-depth", "lun_queue_depth",                                \
+	    "lun_queue_depth", 1, 4096, NULL,                                                         \
+	    "N", "maximum outstanding commands per path in the kernel data plane: 1 to 4096")         \
 	ROW(NOP_TIMEOUT, 11, "nop-timeout", "nop_timeout_ms",                                         \
 	    "nop_timeout_ms", 100, 600000, NULL,                                                      \
 	    "MS", "close a connection whose target is silent for this long: 100 to 600000")           \

@@ -105,10 +105,11 @@ static inline struct iscsi_liveness_timers plane_liveness_timers(
 struct plane_session_config {
 	/* set by the manager, stable across reconnects; < PLANE_SESSIONS_MAX */
 	uint32_t session_id;
-	uint32_t nexus;  /* increases with each attach of this session; never 0 */
-	uint32_t target; /* sessions with equal values are revalidated together; 0: not shared */
-	uint32_t slots;  /* maximum outstanding commands; 1 .. 4096 */
-	bool coalesce;   /* accept extra latency for fewer wake-ups at high queue depth */
+	uint32_t nexus;     /* increases with each attach of this session; never 0 */
+	uint32_t target;    /* sessions with equal values are revalidated together; 0: not shared */
+	uint32_t slots;     /* maximum outstanding commands; 1 .. 4096 */
+	uint32_t lun_slots; /* kernel only: the same for each LUN; ->slots also limits it */
+	bool coalesce;      /* accept extra latency for fewer wake-ups at high queue depth */
 	uint32_t coalesce_us; /* maximum extra latency; 50 .. 10000 */
 	bool lun_reset;       /* if an abort fails, reset the LUN before dropping the connection */
 	/*

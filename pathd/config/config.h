@@ -91,6 +91,7 @@ struct config_session {
 	uint32_t scan_interval_ms;    /* REPORT LUNS period; 0: only on a reported change */
 	enum login_scan_mode scan;
 	uint32_t queue_depth;           /* commands outstanding on one session; 1 .. 4096 */
+	uint32_t lun_queue_depth;       /* the same for each of its LUNs */
 	uint32_t login_concurrency;     /* concurrent logins, all targets together */
 	uint32_t max_logins_per_target; /* concurrent logins to one target */
 	bool coalesce;

@@ -263,6 +263,8 @@ const struct option option_table[] = {
 	  "LUNs of a target for which maps are created; manual: only attached LUNs", LIVE },
 	{ "session", "queue-depth", NUMBER(session.queue_depth, 1, 4096, "commands"), "128",
 	  "maximum number of outstanding commands per session", LIVE },
+	{ "session", "lun-queue-depth", NUMBER(session.lun_queue_depth, 1, 4096, "commands"), "32",
+	  "maximum number of outstanding commands for each LUN of a session", KERNEL },
 	{ "session", "header-digest", WORD(session.offer.header_digest, digests), "prefer-none",
 	  "CRC32C checksum of PDU headers (HeaderDigest)", LIVE },
 	{ "session", "data-digest", WORD(session.offer.data_digest, data_digests), "prefer-none",

@@ -371,6 +371,8 @@ static uint32_t configured_value(const struct manager *manager, enum login_optio
 		return config->timers.path_timeout_ms;
 	case LOGIN_QUEUE_DEPTH:
 		return config->queue_depth;
+	case LOGIN_LUN_QUEUE_DEPTH:
+		return config->lun_queue_depth;
 	case LOGIN_SCAN:
 		return config->scan;
 	case LOGIN_NOP_TIMEOUT:

@@ -125,7 +125,7 @@ static int adopt_iscsi(struct plane *plane, const struct plane_session_config *c
 	if (result < 0)
 		return result;
 	session->kind = PLANE_FOUND_ISCSI;
-	session->depth = MIN_OF(config->slots, (uint32_t)NETLINK_SESSIONS_DEPTH_MAX);
+	session->depth = MIN_OF(config->slots, config->lun_slots);
 	session->throttled = true; /* an earlier daemon may have left the disks throttled */
 	if (netlink_sessions_host(plane->kernel_sessions, config->session_id, &port.host))
 		kernel_session_set_port(plane, session, &port);

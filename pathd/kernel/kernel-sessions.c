@@ -270,7 +270,7 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 	session->nexus = config->nexus;
 	session->target = config->target;
 	session->in_login_burst = config->in_login_burst;
-	session->depth = MIN_OF(config->slots, (uint32_t)NETLINK_SESSIONS_DEPTH_MAX);
+	session->depth = MIN_OF(config->slots, config->lun_slots);
 	kernel_session_set_timeouts(session, &config->timers, config->lun_reset);
 	session->destroy_on_logout = false;
 	session->destroying = false;

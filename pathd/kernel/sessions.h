@@ -32,8 +32,6 @@
 
 struct netlink_sessions;
 
-#define NETLINK_SESSIONS_DEPTH_MAX 256 /* our limit: queue depth of one LUN */
-
 /* Each session has a SCSI host, and its LUNs have the addresses HOST:0:0:LUN. */
 struct netlink_sessions_events {
 	/**

@@ -97,6 +97,7 @@ static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
 		.session_id = port->nexus.id,
 		.nexus = nexus_new_number(manager),
 		.slots = manager->setup.config->session.queue_depth,
+		.lun_slots = manager->setup.config->session.lun_queue_depth,
 		.timers = manager->setup.config->session.timers,
 	};
 	int code = manager->setup.plane_ops->host->nexus_adopt(manager->plane, &config, key, fault);

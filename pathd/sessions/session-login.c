@@ -157,6 +157,7 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 		.nexus = nexus_new_number(manager),
 		.target = config->revalidate_all_sessions ? session->target->number : 0,
 		.slots = options_value(manager, session->options, LOGIN_QUEUE_DEPTH),
+		.lun_slots = options_value(manager, session->options, LOGIN_LUN_QUEUE_DEPTH),
 		.coalesce = config->coalesce,
 		.coalesce_us = config->coalesce_us,
 		.lun_reset = config->lun_reset,

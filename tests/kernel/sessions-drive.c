@@ -103,6 +103,7 @@ static struct plane_session_config config_of(struct drive *drive, uint32_t id,
 		.session_id = id,
 		.nexus = ++drive->nexus,
 		.slots = 64,
+		.lun_slots = 64,
 		.timers = drive->timers,
 		.names = names,
 	};

@@ -248,7 +248,7 @@ static int attach_first(struct netlink_sessions *all, const struct plane_session
 	session->timers = config->timers;
 	job->run = run_create;
 	job->cmd_sn = negotiated->numbers.cmd_sn;
-	job->depth = netlink_session_depth_of(config->slots);
+	job->depth = netlink_session_depth_of(config->slots, config->lun_slots);
 	job->fd = take_fd(fd);
 	netlink_create_connection(&job->batch, 0);
 	netlink_bind(&job->batch, 0, job->fd);

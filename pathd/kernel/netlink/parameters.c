@@ -46,14 +46,14 @@ bool netlink_session_mark_parse(const char *text, struct netlink_session_mark *o
 	return true;
 }
 
-struct netlink_session_depth netlink_session_depth_of(uint32_t slots)
+struct netlink_session_depth netlink_session_depth_of(uint32_t slots, uint32_t lun_slots)
 {
 	struct netlink_session_depth depth = { .commands_max = 32 };
 
 	while (depth.commands_max < slots + KERNEL_COMMANDS_RESERVED &&
 	       depth.commands_max < KERNEL_COMMANDS_MAX)
 		depth.commands_max *= 2;
-	depth.queue_depth = (uint16_t)MIN_OF(slots, (uint32_t)NETLINK_SESSIONS_DEPTH_MAX);
+	depth.queue_depth = (uint16_t)MIN_OF(slots, lun_slots);
 	return depth;
 }
 

@@ -45,7 +45,7 @@ struct netlink_session_depth {
 	uint16_t commands_max; /* 32 .. 4096; the kernel reserves 15 for itself */
 	uint16_t queue_depth;
 };
-struct netlink_session_depth netlink_session_depth_of(uint32_t slots);
+struct netlink_session_depth netlink_session_depth_of(uint32_t slots, uint32_t lun_slots);
 
 /** Append the parameters that identify the session: iSCSI names, portal and session mark. */
 void parameters_add_names(struct netlink_batch *batch, uint32_t sid,

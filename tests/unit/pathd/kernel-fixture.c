@@ -767,6 +767,7 @@ static void attach(struct fixture *fixture, uint32_t id, uint32_t nexus, bool cr
 		.nexus = nexus,
 		.target = id <= 2 ? 1 : id,
 		.slots = 32,
+		.lun_slots = 32,
 		.lun_reset = true,
 		.in_login_burst = crowded,
 		.timers = { .command_timeout_ms = 30000, .abort_timeout_ms = 2500 },

@@ -118,6 +118,7 @@ struct row {
 
 static const struct row node_rows[] = {
 	{ "node.session.cmds_max = 256", PLAN_IMPORTED, "queue-depth = 256" },
+	{ "node.session.queue_depth = 64", PLAN_IMPORTED, "lun-queue-depth = 64" },
 	{ "node.session.cmds_max = 4096", PLAN_IMPORTED, "queue-depth = 4096" },
 	{ "node.session.cmds_max = 4097", PLAN_NOT_IMPORTED, "supports 1 to 4096" },
 	{ "node.session.nr_sessions = 2", PLAN_IMPORTED, "sessions = 2" },
@@ -852,7 +853,7 @@ static void every_changed_session_default_is_reported(void **state)
 			    strcmp(info.default_value, setting.text) != 0)
 				assert_reported(&plan, PLAN_CHANGED, setting.key,
 						info.default_value);
-	assert_reported(&plan, PLAN_CHANGED, "node.session.queue_depth", "");
+	assert_reported(&plan, PLAN_CHANGED, "node.session.err_timeo.lu_reset_timeout", "");
 }
 
 static void blacklisted_devnode_is_excluded_by_wwid(void **state)

@@ -445,7 +445,8 @@ static void depth_is_a_power_of_two(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		const struct netlink_session_depth depth = netlink_session_depth_of(rows[i][0]);
+		const struct netlink_session_depth depth = netlink_session_depth_of(rows[i][0],
+										    256);
 
 		assert_int_equal(depth.commands_max, rows[i][1]);
 		assert_int_equal(depth.queue_depth, rows[i][2]);

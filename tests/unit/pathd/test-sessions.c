@@ -301,6 +301,7 @@ static void attach(uint32_t nexus)
 		.session_id = 1,
 		.nexus = nexus,
 		.slots = 32,
+		.lun_slots = 32,
 		.names = &names,
 	};
 	const struct iscsi_negotiated negotiated = { 0 };
@@ -399,6 +400,7 @@ static void adopted_session_keeps_recovery_timeout(void **state)
 		.session_id = 1,
 		.nexus = 1,
 		.slots = 32,
+		.lun_slots = 32,
 		.names = &names,
 	};
 	struct fault fault = { 0 };

@@ -31,6 +31,7 @@ struct row {
 static const struct row rows[] = {
 	{ "node.session.nr_sessions", "1", NUMBER("sessions") },
 	{ "node.session.cmds_max", "128", NUMBER("queue-depth") },
+	{ "node.session.queue_depth", "32", NUMBER("lun-queue-depth") },
 	{ "node.session.scan", "auto", WORD("scan") },
 	{ "node.session.timeo.replacement_timeout", "120", NUMBER("recovery-timeout") },
 	{ "node.session.err_timeo.abort_timeout", "15", SECONDS("abort-timeout") },
@@ -55,8 +56,6 @@ static const struct row rows[] = {
 	  ONLY("0 1",
 	       "a login command reports its first failure, and a persistent login is retried indefinitely") },
 	{ "node.session.reopen_max", "0", ONLY("0", "pathd retries until the login succeeds") },
-	{ "node.session.queue_depth", "32",
-	  ONLY("", "the queue depth of each LUN follows from node.session.cmds_max") },
 	{ "node.session.xmit_thread_priority", "-20 0",
 	  ONLY("-20", "pathd does not change the priority of the kernel's transmit work") },
 	{ "node.session.auth.chap_algs", "MD5",
