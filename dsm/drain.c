@@ -88,7 +88,10 @@ static uint32_t left_of(uint32_t limit_ms, uint64_t used_ms)
 static uint32_t portal_left_ms(const struct dsm_drain_lun *lun,
 			       const struct dsm_drain_limits *limits)
 {
-	return left_of(limits->reinstate_ms, lun->refused_ms);
+	const uint64_t silent_ms = lun->tick_ms - lun->lost_ms + lun->silent_ms;
+
+	return MAX_OF(left_of(limits->reinstate_ms, lun->refused_ms),
+		      lun->unreachable ? left_of(limits->unreachable_ms, silent_ms) : 0);
 }
 
 /* However long the connection was unresponsive, a login gets reinstate_ms. */
@@ -159,6 +162,7 @@ void dsm_drain_lun_start(struct dsm_drain_lun *lun, const struct dsm_drain *drai
 	*lun = (struct dsm_drain_lun){
 		.since_ms = now_ms,
 		.tick_ms = now_ms,
+		.lost_ms = now_ms,
 		.refusals = drain->refusals,
 		.timeouts = drain->timeouts,
 	};
@@ -256,6 +260,7 @@ static unsigned int on_tick(struct dsm_drain_lun *lun, const struct dsm_drain *d
 	lun->wait = event->has_path ? choose_wait(drain, activity, last_chance_failed)
 				    : DSM_DRAIN_FOR_PATH;
 	lun->tick_ms = event->now_ms;
+	lun->unreachable = event->unreachable;
 	lun->refusals = drain->refusals;
 	lun->timeouts = drain->timeouts;
 	if (left_ms(lun, limits) == 0)
@@ -300,7 +305,8 @@ unsigned int dsm_drain_lun_handle(struct dsm_drain_lun *lun, const struct dsm_dr
 		if (lun->wait != DSM_DRAIN_FOR_PATH)
 			lun->total_ms += (uint32_t)MIN_OF(event->now_ms - lun->tick_ms,
 							  (uint64_t)tick_interval_ms(limits));
-		lun->tick_ms = event->now_ms;
+		lun->tick_ms = lun->lost_ms = event->now_ms;
+		lun->silent_ms = event->unresponsive_ms;
 		restart_login_wait(lun, event->unresponsive_ms);
 		break;
 	case DSM_DRAIN_BARRIER_STOPPED:

@@ -4,7 +4,8 @@
  * may be resent: after a barrier (dsm-barrier.h) on a connection that has reinstated the nexus, or
  * with a warning after a time limit. The limit depends on what the drain waits for:
  *
- *   the portal refuses the login or is unreachable, or the LUN rejects the barrier   reinstate_ms
+ *   the portal refuses the login, or the LUN rejects the barrier                     reinstate_ms
+ *   the portal is unreachable                                                        unreachable_ms
  *   the portal accepts the TCP connection, but does not respond to the login         login_ms
  *   a barrier is outstanding on a live session, and in any case                      total_ms
  *
@@ -29,6 +30,7 @@ struct dsm_drain_limits {
 	uint32_t login_ms; /* from the last response on the failed connection */
 	uint32_t total_ms;
 	uint32_t hold_ms; /* the data plane cannot hold writes longer, even if paused; 0: it can */
+	uint32_t unreachable_ms; /* from the last response; extends reinstate_ms, up to login_ms */
 };
 
 /* ---- the nexus ---- */
@@ -99,6 +101,9 @@ struct dsm_drain_lun {
 	/* The rest is private. */
 	uint64_t tick_ms;       /* time of the last tick */
 	uint64_t pause_ends_ms; /* 0: the LUN's I/O is not paused */
+	uint64_t lost_ms;       /* when the connection last failed */
+	uint32_t silent_ms;     /* how long it had been unresponsive by then */
+	bool unreachable;       /* as of the last tick */
 	uint32_t refused_ms;    /* counted time since the last sign that the target is working */
 	uint32_t no_session_ms; /* counted time since a session was last live */
 	uint32_t credit_ms;     /* how long that session was unresponsive before it failed */
@@ -116,7 +121,7 @@ enum dsm_drain_activity {
 };
 
 enum dsm_drain_lun_event_kind {
-	DSM_DRAIN_TICK,            /* ->activity, ->has_path */
+	DSM_DRAIN_TICK,            /* ->activity, ->has_path, ->unreachable */
 	DSM_DRAIN_BARRIER_STARTED, /* a command of the barrier is outstanding */
 	DSM_DRAIN_BARRIER_STOPPED, /* none is: it waits to retry, has failed or was cancelled */
 	DSM_DRAIN_BARRIER_DONE,
@@ -129,6 +134,7 @@ struct dsm_drain_lun_event {
 	enum dsm_drain_activity activity;
 	bool has_path;            /* a path could take the writes */
 	uint32_t unresponsive_ms; /* time for which the connection had awaited a response */
+	bool unreachable; /* the connection went silent, or no login has reached its portal since */
 };
 
 enum dsm_drain_action {

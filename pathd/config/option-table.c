@@ -233,8 +233,8 @@ const struct option option_table[] = {
 	  "when a target reports a LUN change, reread the WWIDs on all of its sessions", FIXED },
 	{ "session", "reinstate-timeout",
 	  NUMBER(session.reinstate_timeout_ms, 0, 600000, "milliseconds"), "5000",
-	  "how long unacknowledged writes are delayed if the portal is unreachable or refuses the "
-	  "login",
+	  "how long unacknowledged writes are delayed if the portal refuses the login; "
+	  "an unreachable portal also gets nop-timeout",
 	  LIVE },
 	{ "session", "drain-login-timeout",
 	  NUMBER(session.drain_login_timeout_ms, 0, 600000, "milliseconds"), "25000",

@@ -271,6 +271,7 @@ void write_drain_own_portal(struct session *session, int fd,
 	 */
 	write_drain_login_stop(session->drain);
 	session->drain->logged_in = true;
+	session->drain->portal_responded = true;
 	other_portal->routes[0] = route_of(session, session);
 	other_portal->count = other_portal->next = 1;
 	drain_on_connection(session->drain, fd, negotiated);

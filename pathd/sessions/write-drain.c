@@ -33,6 +33,8 @@ static struct dsm_drain_limits limits_of(const struct write_drain *drain)
 		.login_ms = config->drain_login_timeout_ms,
 		.total_ms = config->drain_timeout_ms,
 		.hold_ms = drain->released ? 0 : drain->manager->setup.plane_ops->holds_unacked_ms,
+		/* iscsid also waits for a NOP-Out to time out, and then for its recovery timeout. */
+		.unreachable_ms = config->timers.nop_timeout_ms + config->reinstate_timeout_ms,
 	};
 }
 
@@ -259,6 +261,7 @@ static void tick_lun(struct write_drain *drain, struct write_drain_lun *entry, s
 		.now_ms = manager_now_ms(drain->manager),
 		.activity = activity_of(drain, entry),
 		.has_path = !drain_is_paused(drain, entry),
+		.unreachable = !drain->portal_reachable || !drain->portal_responded,
 	};
 	const unsigned int actions = entry ? lun_event(drain, entry, &event)
 					   : dsm_drain_lun_handle(lun, &drain->machine, &limits,
@@ -489,6 +492,7 @@ int crash_recovery_add_drain(struct manager *manager, const struct store_open_ne
 	if (!drain)
 		return -ENOMEM;
 	drain->crash_recovery = true;
+	drain->portal_reachable = true;
 	drain->nexus_key = nexus->key;
 	manager->sessions->recovery_drains++;
 	return 0;
@@ -518,6 +522,7 @@ static void on_connection_lost(struct write_drain *drain, struct write_drain_los
 	};
 
 	drain->portal_reachable = loss.portal_reachable;
+	drain->portal_responded = false;
 	drain->other_portal.count = 0;
 	drain->other_portal.tried_unverified = false;
 	for (size_t i = 0; i < drain->count; i++)
@@ -595,6 +600,7 @@ void write_drain_on_login(struct session *session)
 	if (!session->drain)
 		return;
 	cancel_barriers(session->drain);
+	session->drain->portal_responded = true;
 	write_drain_event(session->drain, &event);
 }
 
@@ -603,6 +609,8 @@ void write_drain_on_login_failure(struct session *session, const struct login_re
 	if (!session->drain)
 		return;
 	write_drain_login_failed(session->drain, result, session->link.began_ms);
+	session->drain->portal_responded |= result->connected ||
+					    result->fault->code == -ECONNREFUSED;
 	session->drain->logged_in = false;
 }
 

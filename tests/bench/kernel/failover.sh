@@ -6,9 +6,10 @@
 #   FAULT        a KIND of fault(), all-KIND (on all paths together), none, or logout (the target
 #                requests a logout; needs --scripted)
 #   --scripted   use the scripted target instead of LIO
+#   --separate   give each portal its own portal group, and send only writes
 #   --warm       time for the other initiators to reach their longest path check interval
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
-paths=4 warm=3 target=lio path_timeout=1000
+paths=4 warm=3 target=lio path_timeout=1000 groups=1 pattern=randrw
 # Reads and writes per second for each job. This rate leaves the emulated CPU idle half of the time. Without
 # a limit, the longest I/O would only measure the wait for the CPU.
 rate=10
@@ -16,6 +17,7 @@ while [ $# -gt 0 ]; do
 	case $1 in
 	--warm) warm=$2; shift ;;
 	--path-timeout) path_timeout=$2; shift ;;
+	--separate) groups=$paths pattern=randwrite ;;
 	--scripted) target=scripted ;;
 	*) break ;;
 	esac
@@ -29,7 +31,7 @@ printf '[session]\npath-timeout = %s\n[map]\nmarginal-failures = 0\n' "$path_tim
 start_fio() {
 	rm -f "$work"/lat_*.log "$work/fio.json"
 	(cd "$work" && exec fio --name=failover --filename="/dev/mapper/$map" --direct=1 --ioengine=psync \
-		--thread --numjobs=8 --rw=randrw --bs=4k --size=32M --runtime=600 --time_based \
+		--thread --numjobs=8 --rw=$pattern --bs=4k --size=32M --runtime=600 --time_based \
 		--rate_iops=$rate,$rate --continue_on_error=all --write_lat_log=lat --log_unix_epoch=1 \
 		--group_reporting --output-format=json --output=fio.json) >"$work/fio.log" 2>&1 &
 	fio_pid=$!
@@ -84,10 +86,9 @@ one_fault() { # FAULT TURN SECONDS
 network $paths
 if [ $target = lio ]; then
 	lio_disk one 64
-	# Use one portal group, like a single controller, so that another portal can confirm the write
-	# drain.
-	lio_target "$iqn" 1 one
-	for k in $(seq 2 $paths); do
+	# In a shared portal group, another portal can confirm the write drain.
+	lio_target "$iqn" $groups one
+	for k in $(seq $((groups + 1)) $paths); do
 		lio_portal 1 "10.0.$k.2"
 	done
 else

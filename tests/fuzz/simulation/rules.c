@@ -28,8 +28,8 @@ static const struct effect {
 	uint32_t last_ms;     /* the same if there is none, or the request was cut off before */
 	uint32_t drain_ms;    /* in addition, if there were unacknowledged writes */
 } effects[FAULT_KINDS] = {
-	[FAULT_DROP] = { BREAKS, 1000, 30000, 5000 },
-	[FAULT_LARGE_OUT] = { BREAKS_LARGE, 1000, 30000, 5000 },
+	[FAULT_DROP] = { BREAKS, 1000, 30000, 14000 },
+	[FAULT_LARGE_OUT] = { BREAKS_LARGE, 1000, 30000, 14000 },
 	[FAULT_LARGE_IN] = { BREAKS_LARGE, 10000, 30000, 5000 },
 	[FAULT_REFUSE] = { BREAKS, 0, 0, 5000 },
 	[FAULT_REJECT] = { BREAKS, 0, 0, 5000 },

@@ -67,7 +67,7 @@ fail_over offline 1
 
 configure
 time_out black 3
-time_out black-to 4 5000 # the only portal of its group: the write drain also waits for reinstate-timeout
+time_out black-to 4 14000 # the only portal of its group: unconfirmed writes wait 15 s in all
 time_out black-from 1
 [ "$PEER" != pathd ] || slow_arp 2
 time_out carrier 2

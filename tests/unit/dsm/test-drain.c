@@ -14,7 +14,7 @@
 #define GROUP 1
 #define START_MS 1000000
 
-static const struct dsm_drain_limits defaults = { 5000, 25000, 240000, 0 };
+static const struct dsm_drain_limits defaults = { 5000, 25000, 240000, 0, 15000 };
 
 struct fixture {
 	struct dsm_drain_limits limits;
@@ -23,14 +23,19 @@ struct fixture {
 	uint64_t now_ms;
 	enum dsm_drain_activity activity;
 	bool has_path;
+	bool unreachable;
 	unsigned int actions; /* of all events so far */
 };
 
 static unsigned int lun_event(struct fixture *fixture, enum dsm_drain_lun_event_kind kind,
 			      uint32_t unresponsive_ms)
 {
-	const struct dsm_drain_lun_event event = { kind, fixture->now_ms, fixture->activity,
-						   fixture->has_path, unresponsive_ms };
+	const struct dsm_drain_lun_event event = { kind,
+						   fixture->now_ms,
+						   fixture->activity,
+						   fixture->has_path,
+						   unresponsive_ms,
+						   fixture->unreachable };
 	const unsigned int actions = dsm_drain_lun_handle(&fixture->lun, &fixture->drain,
 							  &fixture->limits, &event);
 
@@ -87,13 +92,25 @@ static void reinstate(struct fixture *fixture)
 
 /* ---- the limits ---- */
 
-static void unreachable_portal_gets_reinstate_timeout(void **state)
+static void refusing_portal_gets_reinstate_timeout(void **state)
 {
 	struct fixture fixture;
 
 	start(&fixture, 1000);
 	assert_times_out(&fixture, 5000, DSM_DRAIN_FOR_PORTAL);
 	assert_true(fixture.actions & DSM_DRAIN_DO_CHECK_PATHS);
+}
+
+static void unreachable_portal_is_timed_from_the_last_response(void **state)
+{
+	static const uint32_t rows[][2] = { { 0, 15000 }, { 1000, 14000 }, { 30000, 5000 } };
+	struct fixture fixture;
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		start(&fixture, rows[i][0]);
+		fixture.unreachable = true;
+		assert_times_out(&fixture, rows[i][1], DSM_DRAIN_FOR_PORTAL);
+	}
 }
 
 static void slow_refusals_extend_the_wait_by_one_login_at_most(void **state)
@@ -454,7 +471,8 @@ static void writes_are_released_only_after_confirmation_or_the_full_wait(void **
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(unreachable_portal_gets_reinstate_timeout),
+		cmocka_unit_test(refusing_portal_gets_reinstate_timeout),
+		cmocka_unit_test(unreachable_portal_is_timed_from_the_last_response),
 		cmocka_unit_test(slow_refusals_extend_the_wait_by_one_login_at_most),
 		cmocka_unit_test(unanswered_login_is_timed_from_the_last_response),
 		cmocka_unit_test(login_gets_reinstate_timeout_after_a_long_silence),

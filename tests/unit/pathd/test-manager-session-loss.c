@@ -332,6 +332,21 @@ static void target_error_delays_writes_only_for_reinstate_timeout(void **state)
 	assert_int_equal(drain_timeouts(fixture, "session"), 1);
 }
 
+/* A firewall can reject new connections while the target still works on the old one. */
+static void refusal_does_not_shorten_the_wait_for_a_silent_connection(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t lost_us;
+
+	fixture_log_in(fixture, NULL);
+	set_all_portals(fixture, FIXTURE_REFUSES);
+	lost_us = now_us(fixture);
+	fixture->sessions[1].unresponsive_ms = 1000;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	fixture_run(fixture, session_one_is_drained);
+	assert_elapsed_ms(fixture, lost_us, 15000 - 1000);
+}
+
 /* The target process hangs, but its kernel accepts connections. */
 static void hung_controller_delays_writes_for_drain_login_timeout(void **state)
 {
@@ -955,6 +970,7 @@ int main(void)
 		ROW(probe_finishing_at_timeout_confirms_write_drain),
 		ROW(write_drain_does_not_time_out_waiting_for_login_slot),
 		ROW(write_drain_waits_for_slow_login_response),
+		ROW(refusal_does_not_shorten_the_wait_for_a_silent_connection),
 		ROW(target_error_delays_writes_only_for_reinstate_timeout),
 		ROW(hung_controller_delays_writes_for_drain_login_timeout),
 		ROW(connected_login_is_not_abandoned_before_login_timeout),
