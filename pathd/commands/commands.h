@@ -225,6 +225,14 @@ int manager_map_accept(struct manager *manager, const char *map, const char *wwi
 		       const struct manager_reply *reply, struct fault *fault);
 
 /**
+ * manager_map_acknowledge - stop reporting that a write drain of @map has timed out.
+ * @map: name, alias or WWID, also of an absent map; NULL: all maps
+ *
+ * Returns 0, or -ENOENT in @fault. Does not block.
+ */
+int manager_map_acknowledge(struct manager *manager, const char *map, struct fault *fault);
+
+/**
  * manager_map_purge - delete the stored name and settings of a map whose LUN was removed
  * permanently.
  *

@@ -262,6 +262,26 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 	return submit(&change, reply, fault);
 }
 
+/* ---- write drain timeouts ---- */
+
+int manager_map_acknowledge(struct manager *manager, const char *map, struct fault *fault)
+{
+	const struct map_record *named = map ? map_record_find_by_name(manager, map) : NULL;
+	struct map_record *record;
+
+	if (map && !named)
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
+				       map);
+	list_for_each(record, &manager->maps->records, node) {
+		if (record->drain_timeout_us == 0 || (named && record != named))
+			continue;
+		map_record_set_drain_timeout(manager, record, 0);
+		named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
+			    record->stored.name, "write drain timeout acknowledged");
+	}
+	return 0;
+}
+
 /* ---- removal ---- */
 
 /* Completes the command @owner. */

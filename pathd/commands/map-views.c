@@ -285,3 +285,21 @@ void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 				visit_map(map, visit, owner);
 	}
 }
+
+struct json_object *manager_describe_unconfirmed_writes(struct manager *manager)
+{
+	struct json_object *entries = json_object_new_array();
+	const struct map_record *record;
+
+	list_for_each(record, &manager->maps->records, node) {
+		struct json_object *entry;
+
+		if (record->drain_timeout_us == 0)
+			continue;
+		entry = json_object_new_object();
+		put_text(entry, "map", record->stored.name);
+		put_number(entry, "since_us", record->drain_timeout_us);
+		json_object_array_add(entries, entry);
+	}
+	return entries;
+}

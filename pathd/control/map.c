@@ -183,6 +183,17 @@ static void on_accept(struct call *call)
 		call_fault(call, "map", map, &fault);
 }
 
+static void on_acknowledge(struct call *call)
+{
+	const char *map = call_text(call, "map");
+	struct fault fault = { 0 };
+
+	if (manager_map_acknowledge(call_manager(call), map, &fault) < 0)
+		call_fault(call, "map", map, &fault);
+	else
+		call_reply(call, json_object_new_object());
+}
+
 static void on_list_gone(struct call *call)
 {
 	call_reply_with(call, "maps", manager_describe_gone_maps(call_manager(call)));
@@ -207,6 +218,7 @@ const struct method methods_map[] = {
 	{ .name = "SetMap", .handle = on_set },
 	{ .name = "SwitchMap", .handle = on_switch },
 	{ .name = "AcceptMap", .handle = on_accept },
+	{ .name = "AcknowledgeMap", .handle = on_acknowledge },
 	{ .name = "RemoveMap", .handle = on_remove },
 	{ .name = "ListGoneMaps", .handle = on_list_gone, .read = true },
 	{ .name = "ForgetMap", .handle = on_purge },

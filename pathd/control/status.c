@@ -460,6 +460,7 @@ static void on_status(struct call *call)
 	put(parameters, "counts", counts_json(call, &status, absent_maps, ipsec_portals));
 	put(parameters, "login_failures", manager_describe_login_failures(manager));
 	put_number(parameters, "write_drain_timeouts", status.write_drain_timeouts);
+	put(parameters, "unconfirmed_writes", manager_describe_unconfirmed_writes(manager));
 	put(parameters, "slow_failover", manager_describe_slow_failover(manager));
 	put_number(parameters, "last_event", status.last_event);
 	put(parameters, "problems", problems);

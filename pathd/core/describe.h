@@ -59,6 +59,8 @@ struct json_object *manager_describe_path_stats(struct manager *manager, const c
 struct json_object *manager_describe_maps(struct manager *manager, const char *map);
 /** Like manager_describe_maps() for all maps, but the elements are write-only objects. */
 struct json_object *manager_format_maps(struct manager *manager);
+/** Returns an array of UnconfirmedWrites. */
+struct json_object *manager_describe_unconfirmed_writes(struct manager *manager);
 /** Returns an array of MapStats. */
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map);
 

@@ -90,6 +90,17 @@ static void unindex_names(struct manager *manager, struct map_record *record)
 	manager->maps->numbers.next = 0; /* a lower number may be free again */
 }
 
+void map_record_set_drain_timeout(struct manager *manager, struct map_record *record,
+				  uint64_t time_us)
+{
+	struct store_change put = { .kind = STORE_PUT_DRAIN_TIMEOUT,
+				    .drain_timeout.time_us = time_us };
+
+	strcpy(put.drain_timeout.wwid, record->stored.wwid);
+	record->drain_timeout_us = time_us;
+	manager_store(manager, &put, 1, NULL, NULL, NULL);
+}
+
 void map_record_change(struct manager *manager, struct map_record *record,
 		       const struct store_map *stored)
 {
@@ -345,6 +356,12 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 
 		if (record)
 			record->required = true;
+	}
+	for (size_t i = 0; i < image->drain_timeout_count; i++) {
+		struct map_record *record = map_record_find(manager, image->drain_timeouts[i].wwid);
+
+		if (record)
+			record->drain_timeout_us = image->drain_timeouts[i].time_us;
 	}
 	for (size_t i = 0; i < image->reservation_count; i++) {
 		struct map_record *record = map_record_find(manager, image->reservations[i].wwid);

@@ -716,5 +716,8 @@ bool map_name_taken(struct manager *manager, const char *name, const struct map_
 /** Replaces the record's name, alias and settings in memory. */
 void map_record_change(struct manager *manager, struct map_record *record,
 		       const struct store_map *stored);
+/** Records when a write drain of the map timed out, or with 0 acknowledges it. Stores it in the background. */
+void map_record_set_drain_timeout(struct manager *manager, struct map_record *record,
+				  uint64_t time_us);
 const struct store_path *map_record_path(const struct map_record *record,
 					 const struct nexus *nexus);

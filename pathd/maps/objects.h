@@ -353,6 +353,7 @@ struct map_record {
 	size_t fence_count;
 	bool changing; /* new settings are being written to the state database */
 	bool required; /* required by services: awaited at boot, and reported if missing */
+	uint64_t drain_timeout_us; /* see struct store_drain_timeout */
 	enum map_crash_recovery crash_recovery;
 };
 

@@ -122,11 +122,13 @@ bool unlisted_luns_block_target(const struct manager *manager, const char *targe
 
 void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record)
 {
-	if (record->crash_recovery == MAP_RECOVERY_UNLISTED)
+	if (record->crash_recovery == MAP_RECOVERY_UNLISTED) {
 		named_event(
 			manager, EVENT_WRITE_DRAIN_TIMEOUT, MANAGER_EVENT_WARNING, "map",
 			record->stored.name,
 			"opening the map although writes of the previous daemon may not have finished: "
 			"a session to its target did not list the LUN (reinstate-timeout)");
+		map_record_set_drain_timeout(manager, record, wall_clock_us());
+	}
 	record->crash_recovery = MAP_RECOVERY_NONE;
 }

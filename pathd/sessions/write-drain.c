@@ -212,7 +212,60 @@ static void emit(const struct write_drain *drain, enum event event, const char *
 		    has_session ? name : drain->nexus_key.target_name, "%s", text);
 }
 
-static void warn_timed_out(const struct write_drain *drain, const struct dsm_drain_lun *lun)
+/* The maps whose writes resume without confirmation. */
+struct unconfirmed_maps {
+	char names[PLANE_NAME_MAX]; /* as many as fit */
+	size_t unnamed;
+};
+
+static void add_unconfirmed_map(struct manager *manager, struct map_record *record,
+				struct unconfirmed_maps *maps)
+{
+	const char *separator = maps->names[0] ? ", " : "";
+
+	map_record_set_drain_timeout(manager, record, wall_clock_us());
+	if (strlen(maps->names) + strlen(separator) + strlen(record->stored.name) <
+	    sizeof(maps->names))
+		strcat(strcat(maps->names, separator), record->stored.name);
+	else
+		maps->unnamed++;
+}
+
+/* @entry: NULL if the LUNs are not known, so that any map of the target may be affected */
+static void add_unconfirmed_lun(const struct write_drain *drain,
+				const struct write_drain_lun *entry, struct unconfirmed_maps *maps)
+{
+	struct map_record *record;
+	const struct map *map;
+
+	if (!entry) {
+		list_for_each(record, &drain->manager->maps->records, node)
+			if (map_record_has_target(record, drain->nexus_key.target_name))
+				add_unconfirmed_map(drain->manager, record, maps);
+		return;
+	}
+	map = drain_map(drain, entry);
+	record = map ? map->record : map_record_find(drain->manager, entry->wwid);
+	if (record)
+		add_unconfirmed_map(drain->manager, record, maps);
+}
+
+static void warn_unconfirmed(const struct write_drain *drain, const struct unconfirmed_maps *maps,
+			     const char *why)
+{
+	char text[sizeof(maps->names) + FAULT_TEXT_MAX + 160], more[40] = "";
+
+	if (maps->unnamed > 0)
+		snprintf(more, sizeof(more), " and %zu more maps", maps->unnamed);
+	snprintf(text, sizeof(text), "resuming writes%s%s%s although %s may not have finished: %s",
+		 maps->names[0] ? " to " : "", maps->names, more,
+		 drain->crash_recovery ? "writes of the previous daemon" : "unacknowledged writes",
+		 why);
+	emit(drain, EVENT_WRITE_DRAIN_TIMEOUT, text);
+}
+
+static void warn_timed_out(const struct write_drain *drain, const struct dsm_drain_lun *lun,
+			   const struct unconfirmed_maps *maps)
 {
 	const char *why = "the portal group is unreachable or refuses to confirm it "
 			  "(reinstate-timeout)";
@@ -222,11 +275,9 @@ static void warn_timed_out(const struct write_drain *drain, const struct dsm_dra
 		why = "the target does not respond to the login (drain-login-timeout)";
 	else if (lun->wait == DSM_DRAIN_FOR_BARRIER)
 		why = "the target has not confirmed it in time (drain-timeout)";
-	snprintf(text, sizeof(text), "%s may not have finished after %llu ms: %s",
-		 drain->crash_recovery ? "opening maps although writes of the previous daemon"
-				       : "resuming writes although unacknowledged writes",
+	snprintf(text, sizeof(text), "after %llu ms, %s",
 		 (unsigned long long)(manager_now_ms(drain->manager) - lun->since_ms), why);
-	emit(drain, EVENT_WRITE_DRAIN_TIMEOUT, text);
+	warn_unconfirmed(drain, maps, text);
 }
 
 static void warn_slow(struct write_drain *drain)
@@ -249,6 +300,7 @@ struct tick {
 	uint32_t longest_ms;                    /* counted time of the LUNs that still wait */
 	const struct dsm_drain_lun *expired;    /* one that has timed out, or NULL */
 	const struct write_drain_lun *to_check; /* one whose paths are to be checked, or NULL */
+	struct unconfirmed_maps unconfirmed;
 };
 
 /* @entry: NULL for the list of LUNs */
@@ -270,6 +322,7 @@ static void tick_lun(struct write_drain *drain, struct write_drain_lun *entry, s
 	tick->actions |= actions;
 	if (actions & DSM_DRAIN_DO_WARN) {
 		tick->expired = lun;
+		add_unconfirmed_lun(drain, entry, &tick->unconfirmed);
 		return;
 	}
 	if (entry && (actions & DSM_DRAIN_DO_CHECK_PATHS))
@@ -318,7 +371,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	drain_release(drain);
 	tick_luns(drain, &tick);
 	if (tick.expired)
-		warn_timed_out(drain, tick.expired);
+		warn_timed_out(drain, tick.expired, &tick.unconfirmed);
 	if (!write_drain_check_done(drain)) {
 		if (waits)
 			session_on_drain_attempt(session);
@@ -569,14 +622,15 @@ bool write_drain_can_confirm(const struct session *session)
 
 void write_drain_on_hold_failed(const struct session *session, const struct fault *fault)
 {
-	char text[FAULT_TEXT_MAX + 80];
+	const struct write_drain *drain = session->drain;
+	struct unconfirmed_maps maps = { 0 };
 
-	if (!session->drain)
+	if (!drain)
 		return;
-	snprintf(text, sizeof(text),
-		 "resuming writes although unacknowledged writes may not have finished: %s",
-		 fault->text);
-	emit(session->drain, EVENT_WRITE_DRAIN_TIMEOUT, text);
+	for (size_t i = 0; i < drain->count; i++)
+		if (!write_drain_lun_is_finished(&drain->luns[i]))
+			add_unconfirmed_lun(drain, &drain->luns[i], &maps);
+	warn_unconfirmed(drain, &maps, fault->text);
 }
 
 void write_drain_detach_session(struct session *session)

@@ -258,6 +258,9 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_REMOVE_BINDING:
 		return remove_by_text(database, "DELETE FROM bindings WHERE wwid = ?",
 				      change->binding.wwid, fault);
+	case STORE_PUT_DRAIN_TIMEOUT:
+		return store_table_put(database, &store_drain_timeouts, &change->drain_timeout,
+				       fault);
 	case STORE_PUT_LUN:
 		return store_table_put(database, &store_luns, &change->lun, fault);
 	case STORE_REMOVE_LUN:

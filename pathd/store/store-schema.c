@@ -210,6 +210,11 @@ static const char map_luns[] =
 	"	target_name TEXT NOT NULL, lun BLOB NOT NULL, duplicated INTEGER NOT NULL, "
 	"	PRIMARY KEY (wwid, target_name));";
 
+static const char drain_timeouts[] =
+	"CREATE TABLE IF NOT EXISTS drain_timeouts ("
+	"	wwid TEXT NOT NULL PRIMARY KEY REFERENCES maps ON DELETE CASCADE, "
+	"	time_us INTEGER NOT NULL);";
+
 static const char bindings[] =
 	"CREATE TABLE IF NOT EXISTS bindings ("
 	"	wwid TEXT NOT NULL PRIMARY KEY REFERENCES maps ON DELETE CASCADE);";
@@ -286,6 +291,7 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 	    sql_execute(database, target_portals, fault) < 0 ||
 	    sql_execute(database, map_luns, fault) < 0 ||
 	    sql_execute(database, bindings, fault) < 0 ||
+	    sql_execute(database, drain_timeouts, fault) < 0 ||
 	    sql_execute(database, session_numbers, fault) < 0 ||
 	    sql_execute(database, portal_sets, fault) < 0 ||
 	    sql_execute(database, known_portals, fault) < 0 ||

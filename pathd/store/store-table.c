@@ -260,6 +260,18 @@ const struct store_table store_map_luns = {
 	},
 };
 
+const struct store_table store_drain_timeouts = {
+	"drain_timeouts",
+	sizeof(struct store_drain_timeout),
+	STORE_REPLACE,
+	false,
+	{
+		KEY_TEXT("wwid", store_drain_timeout, wwid),
+		NUMBER("time_us", store_drain_timeout, time_us, INT64_MAX),
+		END,
+	},
+};
+
 const struct store_table store_bindings = {
 	"bindings",
 	sizeof(struct store_binding),

@@ -199,6 +199,12 @@ struct store_binding {
 	char wwid[STORE_WWID_SIZE];
 };
 
+/** The last write drain of a map that timed out and is not acknowledged. Key: wwid. */
+struct store_drain_timeout {
+	char wwid[STORE_WWID_SIZE];
+	uint64_t time_us; /* CLOCK_REALTIME; 0: none */
+};
+
 /** A LUN that was explicitly attached or detached. Key: target name and LUN. */
 struct store_lun {
 	char target_name[ISCSI_NAME_SIZE];
@@ -403,6 +409,8 @@ struct store_image {
 	size_t map_lun_count;
 	struct store_binding *bindings;
 	size_t binding_count;
+	struct store_drain_timeout *drain_timeouts;
+	size_t drain_timeout_count;
 	struct store_lun *luns;
 	size_t lun_count;
 	struct store_chap_memory *chap_memory;
@@ -462,6 +470,7 @@ enum store_change_kind {
 	STORE_PUT_MAP_LUN,    /* -ENOENT as above */
 	STORE_PUT_BINDING,    /* -ENOENT as above */
 	STORE_REMOVE_BINDING,
+	STORE_PUT_DRAIN_TIMEOUT,
 	STORE_PUT_LUN,
 	STORE_REMOVE_LUN, /* key fields of .lun */
 	STORE_PUT_CHAP_MEMORY,
@@ -493,6 +502,7 @@ struct store_change {
 		struct store_map_target map_target;
 		struct store_map_lun map_lun;
 		struct store_binding binding;
+		struct store_drain_timeout drain_timeout;
 		struct store_lun lun;
 		struct store_chap_memory chap_memory;
 		struct store_portal_set portal_set;

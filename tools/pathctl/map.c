@@ -157,6 +157,14 @@ static enum status run_accept(struct context *context, const struct arguments *a
 	return show(context, "AcceptMap", parameters, NULL);
 }
 
+static enum status run_acknowledge(struct context *context, const struct arguments *arguments)
+{
+	if (arguments_flag(arguments, "all") == (arguments->word_count > 0))
+		return usage_error(context, "`pathctl status` lists the maps",
+				   "specify either a map or --all");
+	return show(context, "AcknowledgeMap", map_parameters(arguments), NULL);
+}
+
 static enum status run_purge(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = map_parameters(arguments);
@@ -174,6 +182,11 @@ static const struct option_spec map_list_options[] = {
 
 static const struct option_spec remove_options[] = {
 	{ "force", NULL, "remove the map even if it is in use; its I/O fails", false },
+	{ 0 },
+};
+
+static const struct option_spec acknowledge_options[] = {
+	{ "all", NULL, "acknowledge the timeouts of all maps", false },
 	{ 0 },
 };
 
@@ -217,6 +230,10 @@ static const struct verb verbs[] = {
 	  "Use this only if the LUN still holds the same data: "
 	  "queued writes are sent to it. If its WWID or LUN number has changed, specify its current WWID.",
 	  NULL, run_accept },
+	{ "acknowledge", "[MAP]", 0, 1, "Stop reporting unconfirmed writes",
+	  "`pathctl status` lists a map if pathd has resent writes that the target might still have "
+	  "been executing. Use this after you have checked the target or the data.",
+	  acknowledge_options, run_acknowledge },
 	{ "purge", "MAP", 1, 1, "Delete the stored settings of an absent map",
 	  "Use this if the LUN will not return. The name of the map becomes available again. "
 	  "MAP is a name, alias or WWID; see `pathctl map list --absent`.",

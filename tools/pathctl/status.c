@@ -102,6 +102,25 @@ static void print_slow_failover(const struct screen *screen, struct json_object 
 	      screen->out);
 }
 
+static void print_unconfirmed_writes(const struct screen *screen, struct json_object *reply)
+{
+	const size_t count = length_of(reply, "unconfirmed_writes");
+
+	if (count == 0)
+		return;
+	fputs("unconfirmed writes (write-drain-timeout)\n", screen->out);
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *entry = element_of(reply, "unconfirmed_writes", i);
+
+		fprintf(screen->out, "  map %s: writes were resent", text_of(entry, "map"));
+		print_since(screen, entry, " at ");
+		fputs("; the originals may have overwritten newer data\n", screen->out);
+	}
+	fputs("    hint: if the target logged stalled commands at that time, verify the data; then "
+	      "run `pathctl map acknowledge MAP`\n",
+	      screen->out);
+}
+
 void status_print(const struct screen *screen, struct json_object *reply)
 {
 	char uptime[32];
@@ -120,6 +139,7 @@ void status_print(const struct screen *screen, struct json_object *reply)
 	fprintf(screen->out, "node      %s\n", text_of(reply, "node"));
 	print_counts(screen, member_of(reply, "counts"));
 	print_slow_failover(screen, reply);
+	print_unconfirmed_writes(screen, reply);
 	if (length_of(reply, "problems") > 0)
 		fputs("problems\n", screen->out);
 	for (size_t i = 0; i < length_of(reply, "problems"); i++) {

@@ -334,6 +334,12 @@ int manager_map_accept(struct manager *manager, const char *map, const char *wwi
 	return defer_reply(manager, reply, fault);
 }
 
+int manager_map_acknowledge(struct manager *manager, const char *map, struct fault *fault)
+{
+	note(manager, "map_acknowledge %s", or_none(map));
+	return 0;
+}
+
 int manager_map_purge(struct manager *manager, const char *map, bool force,
 		      const struct manager_reply *reply, struct fault *fault)
 {
@@ -611,6 +617,11 @@ struct json_object *manager_describe_connections(struct manager *manager, int64_
 }
 
 struct json_object *manager_describe_login_failures(struct manager *manager)
+{
+	return json_object_new_array();
+}
+
+struct json_object *manager_describe_unconfirmed_writes(struct manager *manager)
 {
 	return json_object_new_array();
 }
