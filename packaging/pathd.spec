@@ -100,8 +100,8 @@ fi || :
 %preun
 if [ $1 -eq 0 ]; then
     clients=$(pathctl status --json 2>/dev/null | sed -n 's/.*"clients": *\([0-9]*\).*/\1/p')
-    if [ "${clients:-0}" != 0 ]; then
-        echo "Cannot remove pathd: its maps are in use (see pathctl map list). Unmount their file systems first." >&2
+    if [ -n "$clients" ] && { ! pathctl logout --all --dry-run >&2 || [ "$clients" != 0 ]; }; then
+        echo "Cannot remove pathd: its disks or maps are in use. Unmount them, or stop the programs that use them." >&2
         exit 1
     fi
     if [ -z "$clients" ] && [ -n "$(ls /run/pathd/claimed 2>/dev/null)" ]; then

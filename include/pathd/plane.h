@@ -413,6 +413,13 @@ struct plane_map_stats {
 	uint32_t longest_ms; /* longest I/O since the last call with reset_longest */
 };
 
+/** A user of a map's block device. */
+struct plane_map_user {
+	uint64_t checked_ms; /* event loop time at which the search began; 0: none has finished */
+	bool active;    /* it is more than an unopened partition, or linear or striped volume */
+	char text[200]; /* such as "vg-data is mounted at /srv"; "": the map has no user */
+};
+
 #define PLANE_ALL_MAPS UINT32_MAX /* in place of a map ID */
 
 #define PLANE_STALL_MS 1000 /* a request that has been open for longer is stalled */
@@ -729,8 +736,14 @@ struct plane_host_ops {
 	/** Refresh the map's open count. map_clients() follows even if it is unchanged. */
 	void (*map_refresh_clients)(struct plane *plane, uint32_t map_id);
 	/**
+	 * Get the result of the last search for a user of the map, and start another search.
+	 * @identity: selects a pre-existing map if no map is published as @map_id
+	 */
+	void (*map_user)(struct plane *plane, uint32_t map_id, const char *identity,
+			 struct plane_map_user *out);
+	/**
 	 * Check whether a disk of the session is used outside a published map: mounted, or held by
-	 * LVM, ZFS or a pre-existing map. A plain open is not detected. Reads /sys and /proc.
+	 * LVM, ZFS or a pre-existing map, or open for writing in a process. Reads /sys and /proc.
 	 * @lun: NULL for all disks of the session
 	 * @since_ms: event loop time, not 0; older results are ignored
 	 *

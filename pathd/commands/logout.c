@@ -204,7 +204,7 @@ static void find_needed(struct manager *manager, const struct manager_session_se
 	struct path *path;
 	struct fault fault;
 
-	if (!which->all)
+	if (!which->all || which->ignore_users)
 		return;
 	list_for_each(map, &manager->maps->all, node) {
 		if (!(ended ? map->published != NULL : map_may_be_in_use(map)) ||
@@ -228,10 +228,20 @@ static void log_out(struct manager *manager, const struct manager_session_select
 {
 	struct session *session;
 	struct session *after;
+	struct path *path;
 
 	list_for_each_safe(session, after, &manager->sessions->all, node) {
 		if (!will_log_out(&session->nexus, which))
 			continue;
+		if (which->dry_run) {
+			command_part_session(command, session->identity.name, "can be logged out",
+					     session->nexus.id, NULL);
+			continue;
+		}
+		list_for_each(path, &session->nexus.paths, node)
+			if (path->map)
+				path->map->members.awaits_login = which->ignore_users &&
+								  map_may_be_in_use(path->map);
 		if (session->logout_command)
 			command_part_session(command, session->identity.name,
 					     "logout already in progress", session->nexus.id, NULL);
@@ -297,7 +307,7 @@ static bool poll_open_counts(struct manager *manager, const struct manager_sessi
 static void check_session(const struct nexus *nexus, const struct manager_session_selector *which,
 			  struct disk_users *users)
 {
-	if (nexus->wanted && will_log_out(nexus, which))
+	if (nexus->wanted && !which->ignore_users && will_log_out(nexus, which))
 		disk_users_check(users, nexus, NULL);
 }
 
@@ -374,12 +384,13 @@ static void continue_logout(struct logout_op *logout)
 	list_for_each(map, &logout->wait.manager->maps->all, node)
 		if (map->removal.owner == logout && map->life == MAP_REMOVING)
 			return;
-	if (logout->refusal.code < 0 && !logout->which.all) {
+	if (logout->refusal.code < 0 && !logout->which.all && !logout->which.ignore_users) {
 		finish(logout, &logout->refusal);
 		return;
 	}
 	mark_skipped_needed(logout, logout->wait.command);
-	find_needed(logout->wait.manager, &logout->which, true, logout->wait.command);
+	find_needed(logout->wait.manager, &logout->which, !logout->which.dry_run,
+		    logout->wait.command);
 	log_out(logout->wait.manager, &logout->which, false, take(logout->wait.command));
 	finish(logout, NULL);
 }
@@ -427,9 +438,10 @@ static void on_poll(struct command_wait *wait)
 	if (code == -EAGAIN ? !command_wait_expired(wait) : code < 0 && !last) {
 		poll_open_counts(manager, &logout->which, true);
 		command_wait_for(wait, POLL_INTERVAL_MS);
-	} else if (code < 0 && (!logout->which.all || skip_busy_sessions(logout, &fault) < 0)) {
+	} else if (code < 0 && !logout->which.ignore_users &&
+		   (!logout->which.all || skip_busy_sessions(logout, &fault) < 0)) {
 		finish(logout, &fault);
-	} else if (!remove_maps(logout)) {
+	} else if (logout->which.dry_run || !remove_maps(logout)) {
 		continue_logout(logout);
 	}
 }
@@ -555,7 +567,8 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 		code = check_unscanned_sessions(manager, which, fault);
 	if (code < 0)
 		return code;
-	if (!force && !must_poll && !which->all && check_users(manager, which, fault) < 0)
+	if (!force && !must_poll && !which->all && !which->ignore_users &&
+	    check_users(manager, which, fault) < 0)
 		return fault->code;
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)

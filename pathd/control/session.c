@@ -145,6 +145,8 @@ static void on_logout(struct call *call)
 	const char *what = selector_name(&selector);
 	const struct manager_reply reply = call_await_parts(call, "session", what, "results");
 
+	selector.ignore_users = call_flag(call, "ignore_users");
+	selector.dry_run = call_flag(call, "dry_run");
 	if (manager_logout(call_manager(call), &selector, call_flag(call, "force"), &reply,
 			   &fault) < 0)
 		call_fault(call, "session", what, &fault);

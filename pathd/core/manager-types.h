@@ -145,6 +145,8 @@ struct manager_session_selector {
 	uint32_t session_id; /* valid if has_session */
 	bool all;
 	bool keep_used_paths; /* logout: remove no path from a map that is or may be in use */
+	bool ignore_users;    /* logout: refuse nothing, and let maps in use wait for a new login */
+	bool dry_run;         /* logout: only report what would be refused */
 };
 
 /** Identifies a LUN, either by its map or by target and LUN number. */

@@ -22,6 +22,7 @@ host_lib = static_library(
     'link-monitor.c',
     'machine.c',
     'neighbour.c',
+    'openers.c',
     'resolve.c',
     'route.c',
     'system-maps.c',

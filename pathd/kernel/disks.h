@@ -177,13 +177,17 @@ bool disks_port_status(const struct disks *disks, const struct disk_port *port,
 void disks_depth(struct disks *disks, const struct disk_port *port, const uint64_t *lun,
 		 uint32_t depth);
 /**
- * disks_check_free - check that the disk has no exclusive user, such as a mount in any namespace.
+ * disks_check_free - check that the disk has no exclusive user, such as a mount in any namespace,
+ * and that no process has it open for writing.
+ * @mapped: its exclusive user is a map, so only search for a process
+ * @writer: set to that process, if there is one; valid in this event loop iteration
  * @since_ms: event loop time, not 0; results from before this time are ignored
  *
  * Returns 0, -EBUSY, or -EAGAIN if the result is not known yet. After an error a new check is
  * started, so call again.
  */
-int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms);
+int disks_check_free(struct disks *disks, dev_t device, bool mapped, uint64_t since_ms,
+		     const char **writer);
 /** True if the disk exists, is not being removed, and is not a path of any multipath map. */
 bool disks_is_plain(const struct disks *disks, dev_t device);
 /**

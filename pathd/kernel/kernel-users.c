@@ -13,16 +13,19 @@
 static int check_disk(struct plane *plane, const struct kernel_session *session, uint64_t lun,
 		      uint64_t since_ms, struct fault *fault)
 {
+	const char *writer = NULL;
 	struct disk disk;
 	int code;
 
 	if (!disks_find(plane->disks, &session->port, lun, &disk) || disk.device == 0)
 		return 0;
 	code = dm_maps_check_device(plane->kernel_maps, disk.device, since_ms, fault);
-	if (code != -ENOENT)
+	if (code < 0 && code != -ENOENT)
 		return code;
-	code = disks_check_free(plane->disks, disk.device, since_ms);
-	if (code == -EBUSY)
+	code = disks_check_free(plane->disks, disk.device, code == 0, since_ms, &writer);
+	if (code == -EBUSY && writer)
+		fault_set(fault, code, "%s is open for writing in %s", disk.name, writer);
+	else if (code == -EBUSY)
 		fault_set(fault, code,
 			  "%s is opened exclusively by a process, or mounted in another mount "
 			  "namespace",
@@ -57,4 +60,17 @@ int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 	for (size_t i = 0; i < count && result != -EBUSY; i++)
 		result = check_disk(plane, session, luns[i], since_ms, fault) ?: result;
 	return result;
+}
+
+void kernel_map_user(struct plane *plane, uint32_t map_id, const char *identity,
+		     struct plane_map_user *out)
+{
+	struct dm_map *map = dm_map_published(plane->kernel_maps, map_id)
+				     ?: dm_map_find_preexisting(plane->kernel_maps, identity);
+
+	*out = (struct plane_map_user){ .checked_ms = UINT64_MAX };
+	if (!map)
+		return;
+	*out = map->kernel.user;
+	dm_map_find_user(map);
 }

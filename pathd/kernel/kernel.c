@@ -160,6 +160,7 @@ static const struct plane_host_ops host_ops = {
 	.lun_stalled = kernel_lun_stalled,
 	.map_abandon = kernel_map_abandon,
 	.map_refresh_clients = kernel_map_refresh_clients,
+	.map_user = kernel_map_user,
 	.check_disks = kernel_check_disks,
 	.nexus_adopt = kernel_nexus_adopt,
 	.adoption_end = kernel_adoption_end,

@@ -301,6 +301,8 @@ void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_sessio
 				 uint64_t lun);
 
 /* kernel-users.c */
+void kernel_map_user(struct plane *plane, uint32_t map_id, const char *identity,
+		     struct plane_map_user *out);
 int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun,
 		       uint64_t since_ms, struct fault *fault);
 

@@ -188,6 +188,8 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
  * always called afterwards, and ->used_outside_map() only if the result has changed.
  */
 void dm_map_refresh_users(struct dm_map *map);
+/** Updates map->kernel.user in a worker thread, unless that is in progress. */
+void dm_map_find_user(struct dm_map *map);
 
 /** Calls @visit with the name and WWID of each map that existed before this daemon started. */
 void dm_maps_visit_found(const struct dm_maps *maps,

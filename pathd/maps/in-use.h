@@ -4,6 +4,8 @@
 
 #include "maps.h"
 
+/** Returns a user of the map, which need not be adopted yet; see plane_host_ops.map_user(). */
+struct plane_map_user map_find_user(const struct manager *manager, const struct map_record *record);
 /** Has the kernel data plane count the map's users again. */
 void map_refresh_users(struct map *map);
 /** Records the number of users, and completes a refresh. */

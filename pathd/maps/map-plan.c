@@ -282,7 +282,7 @@ static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
 	struct no_path_input input = no_path_settings(map->manager, map->config, map->record);
 	struct map_no_path no_path;
 
-	input.logged_out = is_logged_out(map);
+	input.logged_out = is_logged_out(map) && !map->members.awaits_login;
 	input.draining = (map->holds & MAP_HOLD_REQUEUED_WRITES) && map_count_usable(map, NULL) > 0;
 	input.unmapped = map->members.count == 0 && map->members.last_unmapped;
 	input.may_switch = port_switch_may_provide_path(map);

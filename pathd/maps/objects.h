@@ -397,6 +397,7 @@ struct map_options {
 struct map_members {
 	size_t count;
 	bool last_logged_out; /* the most recently removed path was logged out */
+	bool awaits_login;    /* the last logout leaves the no-path policy in effect */
 	bool last_unmapped;   /* the most recently removed path was unmapped by the target */
 };
 

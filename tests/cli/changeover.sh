@@ -30,6 +30,8 @@ case "$*" in
 esac
 SCRIPT
 program pathctl <<'SCRIPT'
+[[ $* != *--dry-run* ]] || exec printf '%s\n' '"results": [' '"reason": "sdb is mounted at /mnt",' \
+	"\"cause\": \"$([ -e mounted ] && echo disk-in-use || echo last-session)\","
 echo "pathctl $*" >>calls
 [ ! -e "no-$1" ] || exit 1
 case $1 in
@@ -42,7 +44,7 @@ session)
 	done
 	echo "iser 4 iqn.2026-01.org.example:rdma 192.0.2.2:3260 $([[ $4 == *device ]] && echo host8 || echo up)"
 	echo "fc 3 0x5000c50000000001 fc $([[ $4 == *device ]] && echo host9 || echo up)" ;;
-path) echo HEADING; [ ! -e mounted ] || echo sdb ;;
+path) echo HEADING ;;
 map)
 	echo HEADING
 	[ ! -e no-maps ] || exit 0
@@ -63,7 +65,6 @@ echo "one: 0 8 multipath 2 0 0 0 1 1 A 0 2 0 8:0 A 0 8:16 A 0"
 SCRIPT
 program iscsiadm <<<'echo "iscsiadm $*" >>calls; [ ! -e no-record ] || [ $# != 6 ]'
 program multipathd <<<'[ "$1" != show ] || [ -e blacklisted ] || echo 3600a one'
-program lsblk <<<'printf "%s\n" disk "part /mnt"'
 for name in pathd iscsid udevadm; do program $name </dev/null; done
 
 changeover() { # import|leave
@@ -148,7 +149,7 @@ touch "$work/run/pathd/boot.log"
 refused "revert fails on a host that boots with pathd" "in the initramfs" 1 changeover leave
 rm "$work/run/pathd/boot.log"
 
-for case in "engine:engine data plane" "ipsec:require IPsec" "beside:created with coexist-with-multipathd" "mounted:sdb is in use without a map"; do
+for case in "engine:engine data plane" "ipsec:require IPsec" "beside:created with coexist-with-multipathd" "mounted:sdb is mounted at /mnt"; do
 	begin "${case%:*}"
 	refused "${case%:*}: revert rejects a setup that open-iscsi and multipathd cannot adopt" "${case#*:}" 1 changeover leave
 	equals "${case%:*}: the rejected revert changes nothing" "$(call_count 'logout\|^restart\|mask')" 0

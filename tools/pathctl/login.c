@@ -39,6 +39,7 @@ static enum status run_logout(struct context *context, const struct arguments *a
 		return status;
 	}
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "dry_run", arguments_flag(arguments, "dry-run"));
 	return show_results(context, "Logout", parameters, "results", "no sessions");
 }
 
@@ -71,6 +72,7 @@ static const struct option_spec login_options[] = {
 static const struct option_spec logout_options[] = {
 	SESSION_SELECTOR_OPTIONS,
 	{ "force", NULL, "log out even if a map or disk is in use; its I/O fails", false },
+	{ "dry-run", NULL, "only report whether a map or disk in use prevents the logout", false },
 	{ 0 },
 };
 

@@ -12,8 +12,10 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "host/openers.h"
 #include "util/text-file.h"
 
+#include "library.h"
 #include "mounted.h"
 
 #define MAP_TEXT_SIZE 256 /* device-mapper names and UUIDs have at most 129 bytes */
@@ -229,4 +231,45 @@ bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid
 	if (at >= 0)
 		describe_holder(name, holder, text, size);
 	return at >= 0;
+}
+
+static void describe_opener(const struct device *device, uint64_t since_ms, char *text, size_t size)
+{
+	char user[300];
+
+	if (mounted_find(device->device, user, sizeof(user)))
+		snprintf(text, size, "%s is %s", device->name, user);
+	else if (opener_find(device->device, false, since_ms, user))
+		snprintf(text, size, "%s is open in %s", device->name, user);
+	else
+		snprintf(text, size,
+			 "%s is open in the kernel, or mounted in another mount namespace",
+			 device->name);
+}
+
+bool holder_find_user(const struct device *device, uint64_t since_ms, char *text, size_t size)
+{
+	cleanup(dir_closep) DIR *holders = open_holders(device->device);
+	const struct dirent *entry;
+	char name[MAP_TEXT_SIZE];
+	struct device holder;
+	uint32_t count = 0;
+
+	while (holders && (entry = readdir(holders))) {
+		bool is_dm;
+
+		if (entry->d_name[0] == '.')
+			continue;
+		count++;
+		is_dm = read_dm_attribute(entry->d_name, "name", name);
+		snprintf(text, size, "%s is used by %s", device->name,
+			 is_dm ? name : entry->d_name);
+		if (!is_dm || device_status(NULL, name, &holder, NULL) < 0 ||
+		    holder_find_user(&holder, since_ms, text, size) || !device_only_remaps(name))
+			return true;
+	}
+	if (device->open_count <= count)
+		return false;
+	describe_opener(device, since_ms, text, size);
+	return true;
 }

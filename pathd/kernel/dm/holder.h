@@ -7,6 +7,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+struct device;
+
 /**
  * holder_find - find the reason why device-mapper cannot claim or release a device.
  * @text: receives the reason: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)",
@@ -47,3 +49,13 @@ void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid
  */
 bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner,
 		     char *text, size_t size);
+
+/**
+ * holder_find_user - find a user of a device-mapper device, or of the volumes on it.
+ * @since_ms: as for opener_find()
+ * @text: receives the user; unchanged if the device is not open
+ *
+ * Returns false if there is no user except unopened partitions and linear or striped volumes. @text
+ * then names one of those. May block like opener_find().
+ */
+bool holder_find_user(const struct device *device, uint64_t since_ms, char *text, size_t size);

@@ -469,11 +469,8 @@ static bool map_in_use(struct job *job, const struct partitions *partitions)
 
 	if (device->open_count <= partitions->count)
 		return false;
-	if (partitions->count == 0 && holder_find(device->device, why, sizeof(why)))
-		fault_set(&job->result.fault, -EBUSY, "%s", why);
-	else
-		fault_set(&job->result.fault, -EBUSY, "%s is in use (open count %zu)", device->name,
-			  device->open_count - partitions->count);
+	holder_find_user(device, UINT64_MAX, why, sizeof(why));
+	fault_set(&job->result.fault, -EBUSY, "%s", why);
 	return true;
 }
 

@@ -111,6 +111,24 @@ int device_target(const char *uuid, bool table, struct device *out, uint64_t *si
 				 "cannot read a device-mapper table: out of memory");
 }
 
+bool device_only_remaps(const char *name)
+{
+	/* The status of a thin pool can wait for I/O. The table cannot, but may contain a key. */
+	cleanup(end_task) struct dm_task *task = begin_task(DM_DEVICE_TABLE, NULL, name);
+	char *type = NULL, *parameters;
+	uint64_t start, length;
+	void *next = NULL;
+
+	if (!task || !dm_task_secure_data(task) || run_task(task) < 0)
+		return false;
+	do {
+		next = dm_get_next_target(task, next, &start, &length, &type, &parameters);
+		if (!type || (strcmp(type, "linear") != 0 && strcmp(type, "striped") != 0))
+			return false;
+	} while (next);
+	return true;
+}
+
 static const struct dm_names *next_name(const struct dm_names *entry)
 {
 	return entry->next ? (const void *)((const char *)entry + entry->next) : NULL;

@@ -50,6 +50,9 @@ int device_status(const char *uuid, const char *name, struct device *out, struct
 int device_target(const char *uuid, bool table, struct device *out, uint64_t *size_sectors,
 		  char **text, struct fault *fault);
 
+/** Return true if the device @name has only linear and striped targets, which cache nothing. */
+bool device_only_remaps(const char *name);
+
 /** List all devices in an array that the caller frees. Sets only ->device, ->name and ->event_nr. */
 int device_list(struct device **out, size_t *count, struct fault *fault);
 

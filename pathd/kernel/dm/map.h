@@ -26,7 +26,8 @@ struct dm_map_kernel {
 	struct dm_table *table;   /* NULL if there is no map or its table is unreadable */
 	uint64_t create_start_ms; /* when pathd began to create the device; 0 if pre-existing */
 	uint32_t users;
-	char *other_user; /* describes a user of the LUN that bypasses the map, or NULL */
+	struct plane_map_user user; /* see dm_map_find_user() */
+	char *other_user;           /* describes a user of the LUN that bypasses the map, or NULL */
 	bool locked;      /* pre-existing: no table changes while dm_maps_hold() applies */
 	bool abandoned;   /* its sessions were logged out before it was published */
 	char *found_name; /* name at startup; NULL if this daemon created it */
@@ -51,6 +52,7 @@ struct dm_map_work {
 	bool urgent;       /* load without waiting for further changes */
 	bool stale;        /* the status must be read again */
 	bool reread;       /* the table must be read again as well */
+	bool finding_user; /* the job of dm_map_find_user() is in flight */
 	bool report_users; /* call open_count_changed() after the next status read */
 	bool want_stats;
 	bool want_user_check; /* check for users of the LUN that bypass the map */

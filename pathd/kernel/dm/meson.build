@@ -34,6 +34,7 @@ dm_maps_lib = static_library(
     'read.c',
     'stall.c',
     'transfer-limit.c',
+    'user-search.c',
     'watch.c',
     'desired-table.c',
     'writes.c',

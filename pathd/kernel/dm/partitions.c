@@ -61,10 +61,8 @@ bool partitions_in_use(const struct partitions *partitions, struct fault *fault)
 		if (device_status(partitions->uuids[i], NULL, &partition, NULL) < 0 ||
 		    partition.open_count == 0)
 			continue;
-		if (holder_find(partition.device, why, sizeof(why)))
-			fault_set(fault, -EBUSY, "%s", why);
-		else
-			fault_set(fault, -EBUSY, "partition %s is open", partition.name);
+		holder_find_user(&partition, UINT64_MAX, why, sizeof(why));
+		fault_set(fault, -EBUSY, "%s", why);
 		return true;
 	}
 	return false;

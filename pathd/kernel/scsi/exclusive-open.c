@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Detect exclusive users of a disk. ZFS, applications and mounts in containers are not visible in
- * /sys or /proc, so try an O_EXCL open, which can block.
+ * /sys or /proc, so try an O_EXCL open, which can block. Before a disk is removed, also search for
+ * a process that has it open for writing without O_EXCL, such as a virtual machine.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/cleanup.h"
 
@@ -18,7 +20,10 @@ struct exclusive_open_job {
 	struct disks *disks;
 	struct disk_address address;
 	uint64_t requested_ms;
+	bool opens;   /* try the O_EXCL open */
+	dev_t device; /* search for its writer; 0: do not */
 	bool held;
+	char writer[OPENER_TEXT_SIZE];
 };
 
 bool exclusive_open_is_busy(const struct disk_address *address)
@@ -38,7 +43,9 @@ static void run_open(struct pool_job *pool_job)
 {
 	struct exclusive_open_job *job = container_of(pool_job, struct exclusive_open_job, job);
 
-	job->held = exclusive_open_is_busy(&job->address);
+	if (job->device != 0)
+		opener_find(job->device, true, job->requested_ms, job->writer);
+	job->held = job->opens && exclusive_open_is_busy(&job->address);
 }
 
 static void on_opened(struct pool_job *pool_job)
@@ -53,10 +60,13 @@ static void on_opened(struct pool_job *pool_job)
 		return;
 	sdev->opening = false;
 	sdev->held = job->held;
-	sdev->held_ms = job->requested_ms;
+	if (job->device == 0)
+		return;
+	strcpy(sdev->writer, job->writer);
+	sdev->checked_ms = job->requested_ms;
 }
 
-void probe_exclusive_open(struct disks *disks, struct sdev *sdev)
+static void start_job(struct disks *disks, struct sdev *sdev, bool opens, dev_t device)
 {
 	struct exclusive_open_job *job = sdev->opening ? NULL : calloc(1, sizeof(*job));
 
@@ -65,22 +75,32 @@ void probe_exclusive_open(struct disks *disks, struct sdev *sdev)
 	job->job.run = run_open;
 	job->job.done = on_opened;
 	job->disks = disks;
+	job->opens = opens;
+	job->device = device;
 	job->address = sdev_address(sdev);
 	job->requested_ms = loop_now_ms(disks->event);
 	sdev->opening = true;
 	port_submit(disks, sdev->port, PORT_QUEUE_OPEN, &job->job);
 }
 
-int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
+void probe_exclusive_open(struct disks *disks, struct sdev *sdev)
+{
+	start_job(disks, sdev, true, 0);
+}
+
+int disks_check_free(struct disks *disks, dev_t device, bool mapped, uint64_t since_ms,
+		     const char **writer)
 {
 	struct sdev *sdev = disk_table_find_device(&disks->table, device);
 	bool known;
 
 	if (!sdev || sdev->deleting)
 		return 0;
-	known = sdev->held_ms >= since_ms;
-	if (known && !sdev->held)
+	known = sdev->checked_ms >= since_ms;
+	if (known && (mapped || !sdev->held) && !sdev->writer[0])
 		return 0;
-	probe_exclusive_open(disks, sdev);
+	if (sdev->writer[0])
+		*writer = sdev->writer;
+	start_job(disks, sdev, !mapped, device);
 	return known ? -EBUSY : -EAGAIN;
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/list.h"
+#include "host/openers.h"
 #include "util/hash.h"
 
 #include "address.h"
@@ -66,7 +67,8 @@ struct sdev {
 	bool claim_pending;          /* its claim marker is not written yet; see claims.c */
 	bool opening;                /* an O_EXCL open is in flight; see exclusive-open.c */
 	bool held;                   /* the last such open found an exclusive user */
-	uint64_t held_ms;            /* when that open was requested; 0 if never */
+	char writer[OPENER_TEXT_SIZE]; /* a process that has it open for writing; "": none */
+	uint64_t checked_ms;           /* when the search for ->writer was requested; 0 if never */
 	struct disk_usage usage;
 	/* The block device in the kernel. It is copied to ->disk when udev has processed it. */
 	dev_t block;

@@ -357,9 +357,11 @@ void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint
 	note("forget unused %u:%llu; ", port->host, (unsigned long long)lun);
 }
 
-int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
+int disks_check_free(struct disks *disks, dev_t device, bool mapped, uint64_t since_ms,
+		     const char **writer)
 {
-	note("open %u; ", (unsigned int)device);
+	if (!mapped)
+		note("open %u; ", (unsigned int)device);
 	return the_fixture->disks[device - 1].opens;
 }
 
@@ -500,6 +502,11 @@ bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
 bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
 {
 	return the_fixture->disks[device - 1].held;
+}
+
+void dm_map_find_user(struct dm_map *map)
+{
+	note("find user of %u; ", map->map_id);
 }
 
 int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault)

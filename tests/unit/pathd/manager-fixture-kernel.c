@@ -346,6 +346,15 @@ static bool is_used(uint32_t map_id)
 	return the_fixture->kernel.used_map == 0 || the_fixture->kernel.used_map == map_id;
 }
 
+static void map_user(struct plane *plane, uint32_t map_id, const char *identity,
+		     struct plane_map_user *out)
+{
+	*out = (struct plane_map_user){
+		.checked_ms = the_fixture->kernel.user_checks_hang ? 0 : UINT64_MAX,
+		.active = is_used(map_id) && the_fixture->kernel.users > 0,
+	};
+}
+
 static void map_refresh_clients(struct plane *plane, uint32_t map_id)
 {
 	struct fixture_kernel *kernel = &the_fixture->kernel;
@@ -526,6 +535,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.map_ready_ms = 4000;
 	fixture->ops.map_remove = kernel_map_remove;
 	fixture->host.map_refresh_clients = map_refresh_clients;
+	fixture->host.map_user = map_user;
 	fixture->host.check_disks = check_disks;
 	fixture->host.map_abandon = map_abandon;
 	fixture->host.lun_release = lun_release;

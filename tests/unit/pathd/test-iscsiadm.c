@@ -167,7 +167,7 @@ static const struct row rows[] = {
 	  "Logging out of session [sid: 4, target: " T ", portal: 2001:db8::5,3260]\n"
 	  "Logout of [sid: 4, target: " T ", portal: 2001:db8::5,3260] successful.\n",
 	  "",
-	  "{\"session\":1}" },
+	  "{\"session\":1,\"ignore_users\":true}" },
 	{ "logout fails if the map is in use",
 	  "",
 	  "-m session --sid 3 -u",

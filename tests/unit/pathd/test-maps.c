@@ -256,6 +256,12 @@ bool holder_is_exclusive(dev_t device, char *text, size_t size)
 	return hidden;
 }
 
+bool holder_find_user(const struct device *device, uint64_t since_ms, char *text, size_t size)
+{
+	snprintf(text, size, "%s is in use", device->name);
+	return true;
+}
+
 bool holder_is_gone(dev_t device)
 {
 	return false;

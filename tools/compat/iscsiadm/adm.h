@@ -21,20 +21,15 @@ struct adm {
 	FILE *out;
 	FILE *errors;
 	char *directory; /* directory of the records */
-	char *settings; /* path of iscsid.conf: defaults for new records, and pathd.engine_logins */
+	char *settings;  /* path of iscsid.conf: defaults for new records, and global settings */
 };
 
 /** adm_error - print "iscsiadm: …" to adm->errors. Returns @status. */
 enum adm_status adm_error(const struct adm *adm, enum adm_status status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/**
- * adm_allows_engine - whether logins are allowed with the engine data plane, which creates no
- * disks.
- *
- * This requires `pathd.engine_logins = Yes` in iscsid.conf.
- */
-bool adm_allows_engine(const struct adm *adm);
+/** adm_is_enabled - return whether iscsid.conf sets @key to Yes. Reads the file. */
+bool adm_is_enabled(const struct adm *adm, const char *key);
 
 /** adm_main - run iscsiadm. $PATHD_ISCSI_ROOT sets another root directory for the records. */
 int adm_main(int argc, char **argv, FILE *out, FILE *errors);

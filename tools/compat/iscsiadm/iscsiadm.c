@@ -23,14 +23,14 @@ enum adm_status adm_error(const struct adm *adm, enum adm_status status, const c
 	return status;
 }
 
-bool adm_allows_engine(const struct adm *adm)
+bool adm_is_enabled(const struct adm *adm, const char *key)
 {
 	cleanup(fclosep) FILE *file = fopen(adm->settings, "re");
 	char line[256];
-	char value[16];
+	char name[64], value[16];
 
 	while (file && fgets(line, sizeof(line), file))
-		if (sscanf(line, " pathd.engine_logins = %15s", value) == 1)
+		if (sscanf(line, " %63[^= \t] = %15s", name, value) == 2 && strcmp(name, key) == 0)
 			return strcasecmp(value, "yes") == 0;
 	return false;
 }

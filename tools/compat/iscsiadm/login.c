@@ -206,7 +206,8 @@ static enum adm_status check_plane(const struct adm *adm)
 
 	adm_call_begin(&call, "GetVersion", NULL);
 	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
-	    strcmp(text_of(call.reply, "plane"), "engine") == 0 && !adm_allows_engine(adm))
+	    strcmp(text_of(call.reply, "plane"), "engine") == 0 &&
+	    !adm_is_enabled(adm, "pathd.engine_logins"))
 		status = adm_error(adm, ADM_NO_DRIVER,
 				   "pathd uses the engine data plane, so a login would create "
 				   "no block device. To log in anyway, set "

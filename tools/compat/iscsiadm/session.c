@@ -36,7 +36,8 @@ static int finish_call(struct adm_call *call)
  * Starts the calls for all sessions concurrently, because callers have short timeouts. Returns NULL
  * if out of memory.
  */
-static struct adm_call *start_calls(const struct adm_sessions *sessions, const char *method)
+static struct adm_call *start_calls(const struct adm_sessions *sessions, const char *method,
+				    bool ignore_users)
 {
 	struct adm_call *calls = calloc(sessions->count + 1, sizeof(*calls));
 
@@ -48,6 +49,7 @@ static struct adm_call *start_calls(const struct adm_sessions *sessions, const c
 			continue;
 		parameters = json_object_new_object();
 		json_add_number(parameters, "session", number_of(sessions->items[i].json, "id"));
+		json_add_flag(parameters, "ignore_users", ignore_users);
 		adm_call_begin(&calls[i], method, parameters);
 	}
 	return calls;
@@ -64,7 +66,7 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 		fprintf(adm->out, "Logging out of session " SESSION_FORMAT "\n",
 			SESSION_ARGS(&sessions->items[i]));
 	fflush(adm->out);
-	calls = start_calls(sessions, "Logout");
+	calls = start_calls(sessions, "Logout", !adm_is_enabled(adm, "iscsid.safe_logout"));
 	for (size_t i = 0; calls && i < sessions->count; i++) {
 		const struct adm_session_item *item = &sessions->items[i];
 		enum adm_status status;
@@ -159,7 +161,7 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 	fflush(adm->out);
 	for (size_t i = 0; i < sessions->count; i++)
 		scan_host(&sessions->items[i]);
-	calls = start_calls(sessions, "Rescan");
+	calls = start_calls(sessions, "Rescan", false);
 	for (size_t i = 0; calls && i < sessions->count; i++) {
 		/*
 		 * A session that is down rescans when it recovers, so report success: vdsm and

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Searches for a user of a map in a worker thread, so that a refusal can name it. */
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/sysmacros.h>
+
+#include "base/cleanup.h"
+#include "util/pool.h"
+
+#include "holder.h"
+#include "map.h"
+
+struct search {
+	struct pool_job job;
+	struct dm_maps *maps;
+	uint32_t handle;
+	char uuid[DM_UUID_MAX];
+	bool blocked;
+	struct plane_map_user user;
+};
+
+/*
+ * The page cache of a device is written and dropped on its last close, which does not happen while a
+ * volume holds it. A write from before a fence must fail now instead of succeeding after the unfence.
+ */
+static void drop_cache(dev_t device)
+{
+	cleanup(closep) int fd = -1;
+	char node[32];
+
+	snprintf(node, sizeof(node), "/dev/dm-%u", minor(device));
+	fd = open(node, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0)
+		ioctl(fd, BLKFLSBUF, 0);
+}
+
+static void run_search(struct pool_job *job)
+{
+	struct search *search = container_of(job, struct search, job);
+	struct plane_map_user *user = &search->user;
+	struct device device;
+
+	if (device_status(search->uuid, NULL, &device, NULL) < 0) {
+		user->checked_ms = 0;
+		return;
+	}
+	if (device.open_count == 0)
+		return;
+	user->active = holder_find_user(&device, user->checked_ms, user->text, sizeof(user->text));
+	if (search->blocked && !user->active)
+		drop_cache(device.device);
+}
+
+static void on_searched(struct pool_job *job)
+{
+	cleanup(freep) struct search *search = container_of(job, struct search, job);
+	struct dm_map *map = job->cancelled || search->maps->closing
+				     ? NULL
+				     : dm_map_by_handle(search->maps, search->handle);
+
+	if (!map)
+		return;
+	map->work.finding_user = false;
+	map->kernel.user = search->user;
+}
+
+void dm_map_find_user(struct dm_map *map)
+{
+	struct search *search = map->work.finding_user ? NULL : malloc(sizeof(*search));
+
+	if (!search)
+		return;
+	*search = (struct search){
+		.job = { .run = run_search, .done = on_searched },
+		.maps = map->maps,
+		.handle = map->handle,
+		.blocked = map->spec.blocked,
+		.user.checked_ms = dm_maps_now_ms(map->maps),
+	};
+	strcpy(search->uuid, map->uuid);
+	map->work.finding_user = true;
+	pool_submit(map->maps->executor, &search->job);
+}
