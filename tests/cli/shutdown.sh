@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests how long pathd-shutdown waits, and for what, on a fake host with three maps: "busy" is written to
+# Tests how long pathd-shutdown waits, and for what, on a fake host with four maps: "busy" is written to
 # continuously, "lost" has no path, and "root" holds the root file system and has no path either.
+# "other" has no path and belongs to multipathd.
 set -u
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
 work=$(mktemp -d)
@@ -16,10 +17,14 @@ fi
 
 # ---- the fake host ----
 
-mkdir -p "$work"/{bin,block/dm-7/{dm,slaves},class/dm-7}
-echo mpath-1 >"$work/block/dm-7/dm/uuid"
-echo busy >"$work/block/dm-7/dm/name"
-echo 4095:7 >"$work/class/dm-7/dev"
+mkdir "$work/bin"
+for map in 6:other 7:busy 8:lost 9:root; do
+	device=dm-${map%:*}
+	mkdir -p "$work"/{block/$device/{dm,slaves},class/$device}
+	echo "mpath-${map%:*}" >"$work/block/$device/dm/uuid"
+	echo "${map#*:}" >"$work/block/$device/dm/name"
+	echo "4095:${map%:*}" >"$work/class/$device/dev"
+done
 program() { { echo '#!/bin/bash'; cat; } >"$work/bin/$1" && chmod +x "$work/bin/$1"; } # NAME: reads the script from standard input
 program systemctl <<'SCRIPT'
 [ "$1" != is-system-running ] || echo stopping
@@ -28,9 +33,10 @@ program findmnt <<'SCRIPT'
 [ "${!#}" != / ] || echo 4095:9 /dev/mapper/renamed
 SCRIPT
 program lsblk <<'SCRIPT'
-[ "${!#}" != /dev/block/4095:9 ] || printf '%s\n' root sda
+[ "${!#}" != /dev/block/4095:9 ] || printf '%s\n' dm-9 sda
 SCRIPT
 program pathctl <<'SCRIPT'
+[ "$2" != list ] || exec printf '%s\n' DEVICE dm-7 dm-8 dm-9
 echo "pathctl $*" >>"${0%/*}/calls"
 exit 1
 SCRIPT
@@ -39,6 +45,7 @@ case $1 in
 status)
 	echo "busy: 0 8 multipath 2 0 0 0 1 1 A 0 1 0 8:0 A 0"
 	echo "lost: 0 8 multipath 2 0 0 0 1 1 E 0 1 0 8:16 F 1"
+	echo "other: 0 8 multipath 2 0 0 0 1 1 E 0 1 0 8:48 F 1"
 	echo "root: 0 8 multipath 2 0 0 0 1 1 E 0 1 0 8:32 F 1" ;;
 table) grep -qsx "$2 fail_if_no_path" "${0%/*}/calls" || echo "0 8 multipath 1 queue_if_no_path 0 1 1" ;;
 info) echo 1 ;; # time open
@@ -71,7 +78,7 @@ for ((i = 0; i < 60; i++)); do
 	sleep 1
 done
 refused "pathd-shutdown does not wait indefinitely for a continuous writer" "No such process" 1 kill -0 $script
-equals "queueing is disabled on a map without paths, except on the root map" "$(grep -v pathctl "$work/bin/calls" | sort -u)" \
+equals "queueing is disabled on a map without paths, except on the root map and multipathd's" "$(grep -v pathctl "$work/bin/calls" | sort -u)" \
 	"lost fail_if_no_path"
 equals "pathd-shutdown runs logout --all" "$(grep pathctl "$work/bin/calls")" "pathctl logout --all"
 [ -z "${scenario_failed:-}" ]

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Powers off a systemd guest while file systems on maps have unflushed data. One is mounted manually, one is
 # on LVM, one is on a mirror of two targets of which one has failed, and one has lost its target and queues
-# indefinitely.
+# indefinitely. With the argument "disks", the LUNs of the working target are plain disks; with
+# "disks-without-daemon", the daemon has also stopped.
 # The script runs three times: on the host, which checks the disks afterwards; as the guest's process 1, to
 # set up a minimal systemd system; and as a service in that system.
 here=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
@@ -36,6 +37,7 @@ if [ "${PATHD_GUEST:-}" != yes ]; then
 	# shellcheck source=tests/lib/checks.sh
 	. "$here/../../lib/checks.sh"
 	needs debugfs mdadm
+	echo "${1:-maps}" >"$work/mode"
 	head -c 2M /dev/urandom >"$work/data"
 	# Create the file systems on the host, which is faster.
 	truncate -s 16M "$work"/{plain,volume,mirror,lost,lost-half}.img
@@ -74,13 +76,16 @@ mkdir -p "$PATHD_GUEST_WORK"
 # shellcheck source=tests/kernel/lib.sh
 . "$here/../lib.sh"
 
+mode=$(</share/mode)
 disk() { # NAME SERIAL
 	ln -s "/share/$1.img" /tmp/
 	lio_disk "$1" 16
 	echo "$2" >"$lio/core/fileio_0/$1/wwn/vpd_unit_serial"
 }
-find_device() { # SERIAL: sets $device to its map
-	device=$(compgen -G "/dev/disk/by-id/dm-uuid-mpath-?6001405$1*") && [ -b "$device" ]
+find_device() { # SERIAL: sets $device to its map or plain disk
+	local link=dm-uuid-mpath
+	[[ $mode == maps || $1 == [ce]* ]] || link=scsi
+	device=$(compgen -G "/dev/disk/by-id/$link-?6001405$1*") && [ -b "$device" ]
 }
 mount_at() { # WHERE DEVICE [OPTION…]
 	mkdir -p "/mnt/$1" && mount "${@:3}" "$2" "/mnt/$1"
@@ -96,17 +101,21 @@ prepare() {
 	lio_target "$iqn-lost" 2 lost lost-half
 	mkdir -p /etc/pathd
 	printf '%s\n' '[session]' 'path-timeout = 5000' >/etc/pathd/pathd.conf # the disks are slow
+	[ "$mode" = maps ] ||
+		printf '[map 36001405%s00000000000000000]\nuse = no\n' aaaa0001 bbbb0002 dddd0004 >>/etc/pathd/pathd.conf
 	check "pathd.service starts" systemctl start pathd.service || return
 	{ ctl portal add 10.0.1.2 && ctl portal add 10.0.2.2; } >&2
 	check "login succeeds" ctl login "$iqn" || return
 	check "login to the target that will fail succeeds" ctl login "$iqn-lost" --portal 10.0.2.2 || return
-	check "a map is mounted manually" eval 'wait_until 30 find_device aaaa0001 && mount_at plain "$device"' || return
+	check "a LUN is mounted manually" eval 'wait_until 30 find_device aaaa0001 && mount_at plain "$device"' || return
+	check "a loop device keeps that file system busy" eval \
+		'load_modules loop && truncate -s 1M /mnt/plain/image && losetup --find /mnt/plain/image' || return
 	# Create the logical volume around the existing file system.
-	check "an LVM volume on a map is mounted" eval 'wait_until 30 find_device bbbb0002 &&
+	check "an LVM volume is mounted" eval 'wait_until 30 find_device bbbb0002 &&
 		vgcreate -qq --config devices/data_alignment_detection=0 --dataalignment 1m group "$device" &&
 		lvcreate -qq -Wn -Zn -n volume -l 100%FREE group && mount_at volume /dev/group/volume' || return
 	# Metadata version 1.0 puts the RAID superblock after the file system.
-	check "an MD mirror of two maps is mounted" eval 'wait_until 30 find_device dddd0004 && half=$device &&
+	check "an MD mirror of two LUNs is mounted" eval 'wait_until 30 find_device dddd0004 && half=$device &&
 		wait_until 30 find_device eeee0005 && mdadm --create /dev/md0 --run --level=1 --metadata=1.0 \
 		--bitmap=none --assume-clean --raid-devices=2 "$half" "$device" && mount_at mirror /dev/md0' || return
 	check "a map of the target that will fail is mounted with _netdev" eval \
@@ -123,6 +132,7 @@ else
 		cp /share/data "/mnt/$directory/data"
 	done
 	systemctl start last-word.service
+	[ "$mode" != disks-without-daemon ] || systemctl stop pathd.service
 	fault black on 2
 	cut -d. -f1 /proc/uptime >/share/began
 	echo 0 >/out/status
