@@ -81,6 +81,9 @@ static void update_path_state(struct plane *plane, const struct dm_map *map,
 	path->device = disk.device;
 	path->sequence = disk.sequence;
 	path->size_sectors = disk.size_sectors;
+	/* A blocked map has no usable path, but must still adopt its table to fail the paths. */
+	path->listed |= map->spec.blocked && !dm_map_is_published(map) &&
+			dm_maps_found_with(plane->kernel_maps, disk.device);
 	/*
 	 * A LUN may complete an ALUA transition long after accepting it. The rescan also makes
 	 * scsi_dh_alua read the new state.

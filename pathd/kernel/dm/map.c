@@ -189,6 +189,19 @@ static void send_messages(struct dm_map *map, const struct dm_change *change)
 	}
 }
 
+/* This includes the paths that the manager does not know yet, and does not wait for the adoption. */
+static void block_io(struct dm_map *map)
+{
+	const struct dm_table *table = map->kernel.table;
+
+	if (table->queue)
+		dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_NO_QUEUE });
+	for (size_t i = 0; i < table->path_count; i++)
+		if (table->paths[i].active)
+			dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_FAIL,
+							       .device = table->paths[i].device });
+}
+
 void dm_map_refresh_status(struct dm_map *map)
 {
 	map->work.stale = true;
@@ -311,6 +324,8 @@ void dm_map_update(struct dm_map *map)
 	if (!map->uuid[0])
 		return; /* only configured */
 	dm_map_sample_soon(map);
+	if (map->spec.blocked && map->kernel.table && !map->removal.requested)
+		block_io(map);
 	if (!map->removal.requested)
 		update_outage(map);
 	want = dm_map_desired_table(map);
