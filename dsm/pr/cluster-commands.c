@@ -8,6 +8,7 @@
 #include "cluster-internal.h"
 
 #define REPEATS_MAX 2 /* how often a command starts again because of a concurrent change */
+#define USERS_POLL_MS 100
 
 enum {
 	ARBITER_FIRST = 1 << 0,
@@ -221,6 +222,30 @@ static bool has_waited(struct dsm_cluster *cluster, const struct dsm_cluster_com
 	return cluster_has_reached(cluster, command->phase_ms + DSM_CLUSTER_WAIT_MS);
 }
 
+/* Whatever used a map before the fence has stale data, and must never write again. */
+static bool unfence(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+		    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
+{
+	/* Give the data plane time to fail the I/O from before the fence. */
+	if (cluster->membership == DSM_MEMBERSHIP_FENCED &&
+	    !cluster_has_reached(cluster, cluster->fenced_ms + DSM_CLUSTER_FENCED_MS))
+		return false;
+	if (lun->user_ms != cluster->now_ms) {
+		lun->user_ms = cluster->now_ms;
+		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_FIND_USER,
+						       .lun = lun,
+						       .command = command };
+		return true;
+	}
+	if (!lun->stale_user) {
+		lun->user_ms = UINT64_MAX; /* this request may be the one that detects the fence */
+		return start(cluster, command, lun, action);
+	}
+	if (cluster->now_ms >= MAX_OF(command->phase_ms, cluster->fenced_ms) + DSM_CLUSTER_USERS_MS)
+		return finish(command, lun, DSM_CLUSTER_REFUSED, -ETXTBSY, lun->stale_user, action);
+	return cluster_has_reached(cluster, cluster->now_ms + USERS_POLL_MS);
+}
+
 static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
 				struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
 {
@@ -248,11 +273,8 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 	if (has(command, NEEDS_OPEN) && view.awaits_open)
 		return has_waited(cluster, command) &&
 		       finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, view.reason, action);
-	/* Give the data plane time to fail the I/O from before the fence. */
-	if (is_op(command, DSM_RESERVATION_UNFENCE) &&
-	    cluster->membership == DSM_MEMBERSHIP_FENCED &&
-	    !cluster_has_reached(cluster, cluster->fenced_ms + DSM_CLUSTER_FENCED_MS))
-		return false;
+	if (is_op(command, DSM_RESERVATION_UNFENCE))
+		return unfence(cluster, command, lun, action);
 	return start(cluster, command, lun, action);
 }
 

@@ -25,6 +25,7 @@
 #define DSM_CLUSTER_WAIT_MS 10000   /* how long a command waits for a LUN to appear or open */
 #define DSM_CLUSTER_MISSING_MS 500  /* how long a fence waits for an optional LUN that fails */
 #define DSM_CLUSTER_FENCED_MS 1000  /* how long a fenced node fails I/O before it is unfenced */
+#define DSM_CLUSTER_USERS_MS 3000   /* how long an unfence waits for the users of a map to exit */
 
 /** What this node knows about another node. The values are stored. */
 enum dsm_node_state {
@@ -50,6 +51,7 @@ struct dsm_cluster_lun {
 	bool reachable;             /* a path is in service */
 	bool optional;              /* commands for all LUNs may skip it while it is unreachable */
 	bool leaving;               /* it no longer uses reservations, and accepts only LEAVE */
+	const char *stale_user;     /* the reply to DSM_CLUSTER_FIND_USER: a refusal, or NULL */
 
 	struct list node;  /* in dsm_cluster.luns */
 	struct list dirty; /* in dsm_cluster.dirty, or unlinked */
@@ -60,6 +62,7 @@ struct dsm_cluster_lun {
 	uint32_t config_version; /* dsm_cluster.config_version at its last CONFIGURE action */
 	uint32_t epoch;          /* of its snapshot when ->needed_read was set */
 	uint32_t needed_read;    /* the first read of the arbiter that began after that snapshot */
+	uint64_t user_ms;        /* time of its last DSM_CLUSTER_FIND_USER action */
 	uint64_t retry_ms;       /* remove no non-member's key before this time */
 };
 
@@ -115,6 +118,7 @@ enum dsm_cluster_action_kind {
 	DSM_CLUSTER_FEED,      /* pass ->event to the state machine of ->lun */
 	DSM_CLUSTER_CONFIGURE, /* apply dsm_cluster_fill_config() to ->lun, and send it CONFIG */
 	DSM_CLUSTER_STORE,     /* write the roster to disk; nothing waits for that */
+	DSM_CLUSTER_FIND_USER, /* set ->lun->stale_user if ->command would unfence a map in use */
 	DSM_CLUSTER_RESULT,    /* ->lun->request has finished with ->result */
 	DSM_CLUSTER_REFUSED,   /* ->command fails on ->lun with ->result */
 	DSM_CLUSTER_SKIPPED,   /* ->command does not apply to ->lun */

@@ -205,6 +205,9 @@ static const struct cause_row rows[] = {
 	  "`pathctl logout`, then `pathctl reload`" },
 	{ CAUSE_LAST_PATH, 0, "last-path", "Busy", CAUSE_STATUS_FAILED,
 	  "restore another path of the map first (--force proceeds anyway)" },
+	{ CAUSE_FENCED_MAP_IN_USE, 0, "fenced-map-in-use", "Busy", CAUSE_STATUS_FAILED,
+	  "a user from before the fence would overwrite newer data; reboot this node, or stop "
+	  "every user of its shared maps, and unfence it again" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
 	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,

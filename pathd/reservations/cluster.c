@@ -203,6 +203,10 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 	case DSM_CLUSTER_STORE:
 		store_roster(cluster);
 		break;
+	case DSM_CLUSTER_FIND_USER:
+		cluster_find_stale_user(cluster, cluster_lun_of(action->lun),
+					action->command->phase_ms);
+		break;
 	case DSM_CLUSTER_RESULT:
 	case DSM_CLUSTER_REFUSED:
 	case DSM_CLUSTER_SKIPPED:

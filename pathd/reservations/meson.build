@@ -12,6 +12,7 @@ reservations_lib = static_library(
     'reservation-scsi2.c',
     'reservation-view.c',
     'reservation.c',
+    'stale-users.c',
     'scsi.c',
   ),
   include_directories : daemon_includes,

@@ -83,6 +83,7 @@ static void describe_result(const struct dsm_cluster_action *action, char text[F
 static enum cause cause_of(int result)
 {
 	return result == -EBUSY        ? CAUSE_NEEDS_FORCE
+	       : result == -ETXTBSY    ? CAUSE_FENCED_MAP_IN_USE
 	       : result == -EOPNOTSUPP ? CAUSE_RESERVATIONS_UNAVAILABLE
 				       : CAUSE_FROM_ERRNO;
 }

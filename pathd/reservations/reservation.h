@@ -6,6 +6,7 @@
  * - reservation-command.c: sends the SCSI commands
  * - cluster.c: coordinates all maps through dsm-cluster.h
  * - cluster-conditions.c: reports what prevents fencing
+ * - stale-users.c: finds the users that prevent an unfence
  * - reservation-run.c: accepts requests and reports their results
  * - reservation-fences.c: stores the history of fences
  * - reservation-scsi2.c: translates SCSI-2 commands to requests
@@ -38,6 +39,7 @@ struct cluster_lun {
 	struct dsm_cluster_lun dsm;
 	struct reservation *reservation; /* NULL: the state database lists it, but it has no map */
 	char wwid[STORE_WWID_SIZE];      /* of its map record */
+	struct fault stale_user;         /* holds the text of ->dsm.stale_user */
 };
 
 static inline struct cluster_lun *cluster_lun_of(struct dsm_cluster_lun *lun)
@@ -128,6 +130,11 @@ uint64_t cluster_update_conditions(struct cluster *cluster);
 void reservation_update_conditions(const struct reservation *reservation);
 /** Returns 0 if an arbiter is configured, or else -EOPNOTSUPP with the line to add in @fault. */
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault);
+
+/* stale-users.c */
+/** Sets @lun->dsm.stale_user. Searches for users that began before @since_ms are not trusted. */
+void cluster_find_stale_user(const struct cluster *cluster, struct cluster_lun *lun,
+			     uint64_t since_ms);
 
 /* reservation-fences.c */
 /**
