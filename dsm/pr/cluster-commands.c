@@ -81,6 +81,20 @@ static void unqueue(struct dsm_cluster_command *command, struct dsm_cluster_lun 
 	command->pending--;
 }
 
+/* A node that was never seen with a key of this cluster may be writing with any other key. */
+static bool may_have_foreign_key(const struct dsm_cluster *cluster,
+				 const struct dsm_cluster_command *command,
+				 const struct dsm_reservation_view *view)
+{
+	return is_op(command, DSM_RESERVATION_FENCE) && !command->request.force &&
+	       !command->removed_key && view->foreign_key != 0 &&
+	       !roster_has_seen(cluster, command->request.key);
+}
+
+static const char foreign_key_text[] =
+	"the node was never seen with a key of this cluster, and may own a foreign key on this LUN; "
+	"see `pathctl pr keys`, or use --force if the node is powered off";
+
 static bool finish(struct dsm_cluster_command *command, struct dsm_cluster_lun *lun,
 		   enum dsm_cluster_action_kind kind, int result, const char *text,
 		   struct dsm_cluster_action *action)
@@ -265,6 +279,9 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 	if (!cluster_is_idle(lun))
 		return false;
 	dsm_reservation_view(lun->pr, &view);
+	if (is_exempt(command, lun, &view) && may_have_foreign_key(cluster, command, &view))
+		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, foreign_key_text,
+			      action);
 	if (is_exempt(command, lun, &view))
 		return finish(command, lun, DSM_CLUSTER_SKIPPED, 0, view.reason, action);
 	code = check_start(cluster, command, lun, &view, &text);
@@ -350,6 +367,9 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 	lun->command = NULL;
 	dsm_reservation_view(lun->pr, &view);
 	check_goal(command, &view, action);
+	command->removed_key |= dsm_reservation_removed_key(lun->pr);
+	if (action->result == 0 && may_have_foreign_key(cluster, command, &view))
+		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, foreign_key_text, action);
 	/* In these cases the command stays queued, and command_next_on_lun() decides again. */
 	if (action->result == 0 && has(command, NEEDS_OPEN) && view.awaits_open)
 		return false;
@@ -363,7 +383,7 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 	if (action->result == 0 && on_arbiter && is_op(command, DSM_RESERVATION_FENCE)) {
 		if (lun->request.never_hidden && roster_may_miss(cluster, command->request.key))
 			return false; /* the arbiter has restarted meanwhile */
-		roster_note_fenced(cluster, command->request.key);
+		roster_note_fenced(cluster, command->request.key, command->removed_key);
 	}
 	if (action->result == 0 && lun->request.only_if_listed) {
 		unqueue(command, lun);

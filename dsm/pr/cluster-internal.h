@@ -60,8 +60,10 @@ bool roster_note_unfenced(struct dsm_cluster *cluster, uint16_t node,
 bool roster_is_member(const struct dsm_cluster *cluster, uint64_t key);
 /** Whether the arbiter may have restarted since @key was last seen there, or was removed. */
 bool roster_may_miss(const struct dsm_cluster *cluster, uint64_t key);
-/** Note that this node has fenced @key on the arbiter. */
-void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key);
+/** Note that this node has fenced @key on the arbiter. @removed: the key was registered */
+void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key, bool removed);
+/** Whether this node has ever seen @key as that of a member. */
+bool roster_has_seen(const struct dsm_cluster *cluster, uint64_t key);
 
 /* ---- cluster-commands.c ---- */
 

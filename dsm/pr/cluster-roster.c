@@ -134,8 +134,16 @@ bool roster_may_miss(const struct dsm_cluster *cluster, uint64_t key)
 	       view.generation < view.registrations;
 }
 
-void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key)
+bool roster_has_seen(const struct dsm_cluster *cluster, uint64_t key)
 {
-	if (state_of_key(cluster, key) == DSM_NODE_FORMER)
+	return state_of_key(cluster, key) != DSM_NODE_UNKNOWN;
+}
+
+void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key, bool removed)
+{
+	const bool is_peer = reservation_key_owner(key, cluster->key) == RESERVATION_KEY_PEER;
+
+	if (state_of_key(cluster, key) == DSM_NODE_FORMER ||
+	    (removed && is_peer && !roster_has_seen(cluster, key)))
 		set_state(cluster, reservation_key_node(key), DSM_NODE_REMOVED);
 }

@@ -85,9 +85,10 @@ struct dsm_cluster_command {
 	uint64_t phase_ms; /* when the phase began */
 	size_t pending;    /* LUNs on which the phase has not finished */
 	unsigned int repeats;
-	bool failed;  /* on at least one LUN */
-	bool applied; /* to at least one LUN that was not skipped */
-	int result;   /* an error of the command as a whole, which ->text describes; or 0 */
+	bool failed;      /* on at least one LUN */
+	bool removed_key; /* it has found and removed the key of its request */
+	bool applied;     /* to at least one LUN that was not skipped */
+	int result;       /* an error of the command as a whole, which ->text describes; or 0 */
 	const char *text;
 };
 

@@ -89,6 +89,7 @@ struct survey {
 	const struct nodes *nodes;
 	uint16_t node;
 	uint64_t key;             /* this node's key, from its current IDs */
+	bool has_foreign_key;     /* a LUN has a key that is not this cluster's */
 	bool seen;                /* at least one LUN has the key of ->node */
 	struct fault uncertainty; /* why ->node might be able to write without a visible key */
 };
@@ -195,15 +196,17 @@ static uint16_t id_of(const struct node *node)
 	return id;
 }
 
-/* Sets ->node to a node of this cluster that has a key, but is not in the node list. */
+/* Sets ->node to a node of this cluster that has a key, but is not in the node list, and ->has_foreign_key. */
 static int find_unlisted(struct survey *survey, struct json_object *reservation,
 			 struct fault *fault)
 {
 	for (size_t i = 0; i < length_of(reservation, "keys"); i++) {
 		struct json_object *key = element_of(reservation, "keys", i);
 		const uint16_t node = (uint16_t)number_of(key, "node");
-		bool listed = node == 0 || strcmp(text_of(key, "owner"), "peer") != 0;
+		const char *owner = text_of(key, "owner");
+		bool listed = node == 0 || strcmp(owner, "peer") != 0;
 
+		survey->has_foreign_key |= strcmp(owner, "peer") != 0 && strcmp(owner, "own") != 0;
 		for (size_t k = 0; k < survey->nodes->count; k++)
 			listed |= id_of(&survey->nodes->list[k]) == node;
 		if (!listed)
@@ -223,18 +226,25 @@ static int check_node_list(struct agent *agent, uint16_t victim, uint16_t own, s
 
 	if (list_members(agent, &members, fault) < 0 || survey_one(agent, NULL, &survey, fault) < 0)
 		return fault->code;
-	if (survey.node == 0)
-		return 0;
 	for (size_t i = 0; i < agent->nodes.count; i++) {
 		const uint16_t id = id_of(&agent->nodes.list[i]);
 
-		if (id != own && (victim == 0 || id == victim) && !was_member(members, id))
+		if (id == own || (victim != 0 && id != victim) || was_member(members, id))
+			continue;
+		if (survey.has_foreign_key)
+			return fault_set(
+				fault, -ENODATA,
+				"node %u has never been seen on the arbiter, and may own a foreign key; see `pathctl pr keys`",
+				id);
+		if (survey.node != 0)
 			return fault_set(
 				fault, -ENODATA,
 				"node %u has never been seen on the arbiter, whereas node %u is "
 				"registered but not in the node list; correct the list",
 				id, survey.node);
 	}
+	if (survey.node == 0)
+		return 0;
 	fprintf(agent->errors,
 		"fence_pathd: warning: node %u is registered but not in the node list, so it "
 		"cannot be fenced\n",
@@ -335,6 +345,9 @@ static int report_status(struct agent *agent, struct fault *fault)
 		*fault = survey.uncertainty;
 		return fault->code;
 	}
+	if (!survey.seen && survey.node != own &&
+	    check_node_list(agent, survey.node, own, fault) < 0)
+		return fault->code;
 	agent->status = survey.seen ? FENCE_DONE : FENCE_OFF;
 	fprintf(agent->out, "Status: %s\n", survey.seen ? "ON" : "OFF");
 	return 0;
