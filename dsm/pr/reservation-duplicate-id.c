@@ -7,13 +7,58 @@
 
 /*
  * Whether our key now belongs to another host. If both hosts are registered, this host's
- * registration may predate the replacement, unless only the daemon was restarted. Without READ FULL
- * STATUS there is no evidence, because other nodes may be fenced or leave at any time.
+ * registration may predate the replacement, unless only the daemon was restarted.
  */
 static bool key_is_another_hosts(const struct dsm_reservation *pr)
 {
 	return pr->observed.status_fresh && pr->observed.duplicate_id &&
 	       (pr->observed.local_entries == 0 || !reservation_is_this_boot(pr));
+}
+
+/*
+ * Without READ FULL STATUS, a rebooted node knows that the key is its own only if no key has been
+ * removed since it last read them, or if one of its paths still has the key.
+ */
+static bool lacks_evidence(const struct dsm_reservation *pr)
+{
+	return pr->support.status == SUPPORT_NO && !reservation_is_this_boot(pr) &&
+	       reservation_count_registered(pr) == 0 &&
+	       reservation_gen_offset(pr) != pr->record.confirmed_offset;
+}
+
+/* Returns false if no path is left to test. An unconfirmed key may date from after a fence. */
+static bool test_next_path(struct dsm_reservation *pr)
+{
+	for (size_t i = 0; i < pr->nexus_count && pr->inherited == 0; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
+
+		if (nexus->registration == DSM_REGISTRATION_UNKNOWN &&
+		    reservation_ready(pr, nexus)) {
+			reservation_send(pr, STEP_CHECK_FENCED, nexus);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* The old boot ID stays, and the key counts as unconfirmed, so that an unfence needs no force. */
+static void await_unfence(struct dsm_reservation *pr)
+{
+	pr->record.intent = DSM_RESERVATION_FENCED;
+	pr->record.unconfirmed = 1;
+	pr->record_dirty = true;
+}
+
+bool reservation_note_offset(struct dsm_reservation *pr)
+{
+	struct dsm_reservation_record *record = &pr->record;
+
+	if (!record->confirmed || record->unconfirmed > 0 || reservation_has_arbiter(pr) ||
+	    record->confirmed_offset == pr->confirmed_offset || pr->support.status == SUPPORT_YES)
+		return false;
+	record->confirmed_offset = pr->confirmed_offset;
+	pr->record_dirty = true;
+	return true;
 }
 
 bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
@@ -46,6 +91,12 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 		return true;
 	}
 	pr->keys_reread = false;
+	if (lacks_evidence(pr)) {
+		*again = !test_next_path(pr);
+		if (*again)
+			await_unfence(pr);
+		return true;
+	}
 	pr->own_key_verified = !key_is_another_hosts(pr);
 	if (pr->own_key_verified)
 		return false;

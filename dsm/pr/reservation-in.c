@@ -287,5 +287,5 @@ bool reservation_on_intent_registered(struct dsm_reservation *pr)
 	reservation_drop_unlisted(pr);
 	if (!pr->split && reservation_register_next(pr))
 		return pr->record_dirty;
-	return reservation_clear_unconfirmed(pr) || on_joined(pr);
+	return reservation_clear_unconfirmed(pr) || reservation_note_offset(pr) || on_joined(pr);
 }

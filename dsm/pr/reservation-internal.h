@@ -456,6 +456,8 @@ void reservation_confirm_completed(struct dsm_reservation *pr);
  * command was sent (*@again is false) or the state must be evaluated again (*@again is true).
  */
 bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again);
+/** Record reservation_gen_offset() for that check after a reboot. True if the record changed. */
+bool reservation_note_offset(struct dsm_reservation *pr);
 
 /* reservation-handover.c */
 /** Return the vacant key of the cluster that @key belongs to. */

@@ -34,14 +34,14 @@ static bool on_foreign(struct dsm_reservation *pr)
 /*
  * Our key is registered unexpectedly. Whether it must be treated as another node's. Without READ
  * FULL STATUS, a member assumes that an earlier login has left it; so does a node that has
- * registered a path just after it was fenced.
+ * registered a path just after it was fenced, or that could not verify its key after a reboot.
  */
 static bool is_duplicate_id(struct dsm_reservation *pr)
 {
-	const bool left_over = reservation_has_arbiter(pr) ||
-			       (pr->config->role == DSM_ROLE_ARBITER &&
-				pr->record.intent == DSM_RESERVATION_FENCED &&
-				pr->record.unconfirmed > 0);
+	const bool left_over =
+		reservation_has_arbiter(pr) ||
+		((pr->config->role == DSM_ROLE_ARBITER || !reservation_is_this_boot(pr)) &&
+		 pr->record.intent == DSM_RESERVATION_FENCED && pr->record.unconfirmed > 0);
 
 	return pr->observed.duplicate_id ||
 	       (pr->support.status == SUPPORT_NO && (!left_over || pr->any_lun));

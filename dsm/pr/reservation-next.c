@@ -143,8 +143,9 @@ static bool on_fenced(struct dsm_reservation *pr)
 {
 	if (!reservation_is_this_boot(pr)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
-				  "this node was fenced before this boot; run `pathctl pr "
-				  "unfence` to register again");
+				  "this node %s fenced before this boot; run `pathctl pr "
+				  "unfence` to register again",
+				  pr->observed.own > 0 ? "may have been" : "was");
 		return reservation_on_stable(pr);
 	}
 	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "this node's key was preempted");

@@ -29,3 +29,18 @@ check "a member can still be fenced" agent a off b
 check "that fence can be repeated" agent a off b
 check "node b is unfenced" agent b on b
 end_nodes c
+
+# ---- reboots ----
+
+check "node a reads the keys" on a pr verify --all
+end_node a KILL
+boot_node a
+check "if no key was removed meanwhile, a rebooted node joins" reaches a joined 11 12
+end_node a KILL
+check "node a is fenced" agent b off a
+check "a spare host takes over its ID" joins spare 1
+boot_node a
+check "the replaced host waits for an unfence" reaches a left 11 12
+cannot_write "the replaced host cannot write" a 12
+check "the spare host can write" writes spare 12
+end_nodes a b spare

@@ -79,6 +79,20 @@ static void on_readmitted(struct world *world, size_t node)
 	host->key_survived = false;
 }
 
+/* A key was removed while the node rebooted, and the arbiter does not report who owns the others. */
+static bool cannot_verify_key(const struct world *world, const struct host *host,
+			      const struct dsm_reservation_record *record)
+{
+	struct dsm_reservation_view view;
+
+	if (!host->running || !host->cluster.arbiter || !host->cluster.arbiter->pr ||
+	    !(world->quirks[array_of(ARBITER)] & SIM_NO_FULL_STATUS) ||
+	    record->intent != DSM_RESERVATION_FENCED || strcmp(record->boot_id, host->boot_id) == 0)
+		return false;
+	dsm_reservation_view(host->cluster.arbiter->pr, &view);
+	return view.generation - view.registrations != record->confirmed_offset;
+}
+
 static void track_membership(struct world *world, size_t node)
 {
 	struct host *host = &world->hosts[node];
@@ -97,6 +111,7 @@ static void track_membership(struct world *world, size_t node)
 	}
 	host->intent = record->intent;
 	host->knows_fenced_ms = fenced ? MIN_OF(host->knows_fenced_ms, world->now_ms) : NEVER;
+	host->may_suspect_fence |= cannot_verify_key(world, host, record);
 	if (!host->may_suspect_fence && (record->intent == DSM_RESERVATION_FENCED ||
 					 record->intent == DSM_RESERVATION_DUPLICATE_ID))
 		oracle_fail(world, node, "4: a node is wrongly marked as fenced or duplicate");

@@ -173,6 +173,10 @@ static void rebooted_node_is_no_duplicate_after_others_left(void **state)
 		fixture_restart(fixture, A, "boot 2");
 		bring_up(fixture, A);
 		pass(fixture, 2 * SETTLE_MS);
+		if (quirks[i] == SIM_TGT) { /* a new session cannot show that the key is its own */
+			assert_int_equal(write_blocks(fixture, A, 10), 0);
+			assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_UNFENCE, 0), 0);
+		}
 		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
 		assert_int_equal(write_blocks(fixture, A, 10), 10);
 	}
