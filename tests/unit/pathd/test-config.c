@@ -251,7 +251,7 @@ static void empty_file_gives_defaults(void **state)
 	assert_int_equal(config->session.reinstate_timeout_ms, 5000);
 	assert_int_equal(config->session.reconnect_min_ms, 50);
 	assert_int_equal(offer->header_digest, ISCSI_DIGEST_OFFER_NONE_CRC32C);
-	assert_int_equal(offer->max_outstanding_r2t, 8);
+	assert_int_equal(offer->max_outstanding_r2t, 1);
 	assert_true(offer->immediate_data && !offer->initial_r2t);
 	assert_int_equal(config->chap.algorithms, 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8);
 	assert_int_equal(config->chap.exceptions, 0);

@@ -14,7 +14,6 @@
 static const char *const pathd_defaults[][2] = {
 	{ "abort-timeout", "5000" },        { "login-timeout", "15000" },
 	{ "nop-timeout", "10000" },         { "time2wait", "0" },
-	{ "max-burst", "1048576" },         { "max-outstanding-r2t", "8" },
 	{ "header-digest", "prefer-none" }, { "data-digest", "prefer-none" },
 };
 
