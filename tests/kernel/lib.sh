@@ -9,7 +9,8 @@
 
 kernel_lib=$(dirname "$(readlink -e "${BASH_SOURCE[0]}")")
 if [ "${PATHD_GUEST:-}" != yes ]; then
-	exec "$kernel_lib/boot" ${kernel_memory:+--mem "$kernel_memory"} ${kernel_cpus:+--cpus "$kernel_cpus"} "$0" "$@"
+	exec "$kernel_lib/boot" ${kernel_memory:+--mem "$kernel_memory"} ${kernel_cpus:+--cpus "$kernel_cpus"} \
+		${kernel_virtual_time:+--virtual-time} "$0" "$@"
 fi
 set -u
 work=$PATHD_GUEST_WORK

@@ -7,3 +7,10 @@ executable(
   dependencies : [kernel_sessions_dep, systemd_dep],
 )
 executable('maps-drive', files('maps-drive.c'), dependencies : [dm_maps_dep, systemd_dep])
+shared_module(
+  'uml-clock',
+  files('uml-clock.c'),
+  name_prefix : '',
+  link_args : '-Wl,-z,now',
+  override_options : ['b_sanitize=none'],
+)

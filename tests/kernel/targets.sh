@@ -11,6 +11,7 @@
 #   lio_target IQN TPGS DISK…        portal group K listens on 10.0.K.2:3260, LUN i is the i-th disk
 #   lio_lun TPG LUN DISK             adds a LUN to $lio_iqn, the target that was created last
 #   lio_no_lun TPG LUN               removes a LUN
+#   lio_port_groups DISK LUN         puts the even portal groups into ALUA group g0, and the odd ones into g1
 #   lio_portal TPG ADDRESS           adds a portal
 #   lio_no_portal TPG ADDRESS        removes a portal
 #   lio_chap TPG USER SECRET [USER SECRET]   sets the initiator's and optionally the target's credentials
@@ -127,6 +128,19 @@ lio_no_lun() { # TPG LUN
 	local directory
 	directory=$(lio_tpg "$1")/lun/lun_$2
 	rm "$directory/disk" && rmdir "$directory"
+}
+lio_port_groups() { # DISK LUN
+	local k group
+	for k in 0 1; do
+		group=$lio/core/fileio_0/$1/alua/g$k
+		mkdir "$group"
+		echo $((16 + k)) >"$group/tg_pt_gp_id"
+		echo 1 >"$group/alua_access_type" # implicit
+		echo 0 >"$group/nonop_delay_msecs"
+	done
+	for k in $(seq "$lio_tpgs"); do
+		echo "g$((k % 2))" >"$(lio_tpg "$k")/lun/lun_$2/alua_tg_pt_gp"
+	done
 }
 lio_portal() { in_target mkdir "$(lio_tpg "$1")/np/$2:3260"; }
 lio_no_portal() { rmdir "$(lio_tpg "$1")/np/$2:3260"; }
