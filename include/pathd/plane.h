@@ -358,6 +358,12 @@ struct plane_map_spec {
 	uint32_t checks;
 };
 
+/** Whether a path that handles no I/O now takes over if the map's active paths fail. */
+static inline bool plane_spec_has_fallback(const struct plane_map_spec *spec)
+{
+	return spec->has_standby || spec->has_reserve;
+}
+
 /** The complete desired state of a map. Its pointers are valid only during map_publish(). */
 struct plane_map_config {
 	uint32_t map_id;

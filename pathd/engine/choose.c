@@ -165,7 +165,7 @@ bool map_has_other_path(const struct worker *worker, const struct engine_map *ma
 		if (other != path && !other->config.standby && usable(worker, other))
 			return true;
 	}
-	return map->spec.has_standby;
+	return plane_spec_has_fallback(&map->spec);
 }
 
 bool maps_have_other_path(const struct worker *worker, uint32_t session_id)
@@ -173,7 +173,7 @@ bool maps_have_other_path(const struct worker *worker, uint32_t session_id)
 	const struct engine_map *map;
 
 	list_for_each(map, &worker->maps, node) {
-		bool uses = false, has_other = map->spec.has_standby;
+		bool uses = false, has_other = plane_spec_has_fallback(&map->spec);
 		const struct engine_path *path;
 
 		list_for_each(path, &map->paths, node) {

@@ -40,7 +40,7 @@ struct iscsi_liveness_usage kernel_session_usage(void *owner, uint32_t session_i
 	list_for_each(map, &plane->kernel_maps->all, node) {
 		if (!uses_session(map, session_id))
 			continue;
-		usage.has_other_path |= map->spec.has_standby;
+		usage.has_other_path |= plane_spec_has_fallback(&map->spec);
 		for (size_t i = 0; i < map->path_count; i++) {
 			const struct kernel_path *path = &map->paths[i];
 

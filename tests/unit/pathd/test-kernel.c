@@ -285,6 +285,10 @@ static void unresponsive_path_is_avoided_while_another_responds(void **state)
 	map.spec.has_standby = true;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &map, NULL), 0);
 	assert_true(usage_of(1, 1).has_other_path);
+	map.spec.has_standby = false;
+	map.spec.has_reserve = true;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &map, NULL), 0);
+	assert_true(usage_of(1, 1).has_other_path);
 }
 
 static void commands_count_as_slow_for_a_while_after_a_timeout(void **state)
