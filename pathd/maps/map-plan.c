@@ -203,17 +203,23 @@ static bool is_tested(const struct path *path)
 
 /*
  * Paths that are down stay in the table, so that only their flags change. Logged-out paths do not.
+ * Unavailable paths form the last group: their sessions may still have I/O that must fail over.
  */
 static void fill_paths(const struct map *map, struct map_table *table)
 {
 	const struct path *path;
+	uint32_t last_group = 0;
 
+	list_for_each(path, &map->paths, in_map)
+		if (path->group != POLICY_GROUP_NONE)
+			last_group = MAX_OF(last_group, path->group + 1);
 	list_for_each(path, &map->paths, in_map) {
-		const bool usable = is_usable(path);
+		const bool available = path->group != POLICY_GROUP_NONE;
+		const bool usable = available && is_usable(path);
 
 		table->spec.has_standby |= is_standby(path);
 		table->spec.has_reserve |= is_tested(path) && is_reserve(path);
-		if (path->group == POLICY_GROUP_NONE || !path->nexus->wanted)
+		if (!path->nexus->wanted)
 			continue;
 		table->paths[table->path_count++] = (struct plane_path){
 			.path_id = path->id,
@@ -226,7 +232,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.reinstate_seq = path->enable_seq,
 			.revalidation_seq = usable ? path->revalidation_seq : 0,
 			.lun = path->lun,
-			.group = path->group,
+			.group = available ? path->group : last_group,
 			.weight = path->setting.weight,
 		};
 	}
