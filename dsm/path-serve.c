@@ -29,8 +29,11 @@ void path_enter_service(struct dsm_path *path, enum dsm_path_state state,
 {
 	path_enter(path, state, reason, now_ms);
 	path->retry_ms = path->config->retry_first_ms;
-	if (state == DSM_PATH_STANDBY) /* this explains the failure, and reads are refused */
+	/* Standby explains the last failure, so it does not count. A test read would be refused. */
+	if (state == DSM_PATH_STANDBY && path->needs_test) {
 		path->needs_test = false;
+		path->failure_count -= path->failure_count > 0;
+	}
 	if (path->config->verify && !(path->timers & PATH_TIMER_VERIFY))
 		path_timer_set(path, PATH_TIMER_VERIFY, now_ms + path->config->verify_period_ms);
 }
@@ -43,7 +46,11 @@ void path_set_marginal(struct dsm_path *path, enum dsm_path_reason reason, uint6
 
 void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms)
 {
-	if (dsm_path_in_service(path))
+	/* A standby port is right to reject I/O. */
+	const bool expected = path->state == DSM_PATH_STANDBY &&
+			      reason == DSM_PATH_REASON_IO_FAILED;
+
+	if (dsm_path_in_service(path) && !expected)
 		path_flap_record(path, now_ms);
 	path_enter(path, DSM_PATH_FAILED, reason, now_ms);
 	path_timer_retry(path, now_ms);
