@@ -215,7 +215,7 @@ static int load_once(struct job *job, const struct dm_table *present)
 	const size_t count = table->path_count;
 
 	result->fault = (struct fault){ 0 };
-	if (job->request.max_transfer_kib > 0)
+	if (job->request.max_transfer_kib > 0 || result->device.exists)
 		limit_new_disks(job, present);
 	if (!result->device.exists)
 		device_create(job->control_fd, job->request.uuid, job->request.name, table, &check,

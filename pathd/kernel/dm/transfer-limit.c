@@ -46,7 +46,7 @@ void transfer_limit_apply(dev_t disk, dev_t map, uint64_t limit_kib)
 {
 	const uint64_t disk_kib = read_limit_kib(disk);
 	const uint64_t map_kib = map ? read_limit_kib(map) : 0;
-	const uint64_t lowered_kib = MIN_OF(disk_kib, limit_kib);
+	const uint64_t lowered_kib = limit_kib > 0 ? MIN_OF(disk_kib, limit_kib) : disk_kib;
 	const uint64_t kib = MAX_OF(lowered_kib, map_kib);
 
 	if (disk_kib == 0 || (map && map_kib == 0))

@@ -8,6 +8,7 @@
 /**
  * transfer_limit_apply - set the limit of @disk before it is added to a table. May block.
  * @map: the device of the map, or 0 if the map is about to be created
+ * @limit_kib: the configured limit; 0: none
  *
  * A new map inherits the lowest limit of its disks. An existing map may hold requests as large as
  * its current limit, and the kernel fails those on a disk with a lower one. The map's limit
