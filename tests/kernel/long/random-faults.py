@@ -91,16 +91,28 @@ def rolling_upgrade(rng, paths):
         yield start + 90, f"alua {OPTIMIZED} {NON_OPTIMIZED}"
 
 
-def plan(seed):
-    rng, now = random.Random(int(seed)), 5
+CASES = {
+    "handover": ("alua", 4, [handover]),
+    "marginal": ("shared", 2, [failover_to_flapping_link]),
+    "tuned": ("separate", 2, [restart_with_late_lun]),
+}
+
+
+def choose(rng):
     topology, paths = rng.choice(["tgt", "shared", "separate", "alua"]), rng.choice([2, 4])
     episodes = [overlapping_faults, overlapping_faults, outage, failover_to_flapping_link, lun_changes]
     if topology == "alua":
         episodes += [handover, rolling_upgrade] * 2
     if topology == "separate":
         episodes.append(restart_with_late_lun)
+    return topology, paths, rng.sample(episodes, 2)
+
+
+def plan(seed):
+    rng, now = random.Random(0 if seed in CASES else int(seed)), 5
+    topology, paths, episodes = CASES.get(seed) or choose(rng)
     print(topology, paths)
-    for episode in rng.sample(episodes, 2):
+    for episode in episodes:
         events = sorted(episode(rng, range(1, paths + 1)), key=lambda event: event[0])
         for at, command in events:
             print(now + at, command)

@@ -3,7 +3,7 @@
 # Runs the kernel data plane with default settings and several LUNs under random lasting faults and
 # ordinary work, in virtual time. random-faults.py selects the topology and the events, sends the I/O
 # and checks its log. PEER=debian runs the same seed under iscsid and multipathd.
-# Usage: random-faults.sh SEED
+# Usage: random-faults.sh SEED|CASE; see CASES in random-faults.py
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/injection.sh"
