@@ -421,7 +421,8 @@ struct plane_map_stats {
 
 /** A user of a map's block device. */
 struct plane_map_user {
-	uint64_t checked_ms; /* event loop time at which the search began; 0: none has finished */
+	/* event loop time at which the search began; 0: none has finished; UINT64_MAX: no device */
+	uint64_t checked_ms;
 	bool active;    /* it is more than an unopened partition, or linear or striped volume */
 	char text[200]; /* such as "vg-data is mounted at /srv"; "": the map has no user */
 };

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "host/system-maps.h"
 #include "maps/in-use.h"
 #include "reservation.h"
 
@@ -36,6 +37,12 @@ static void check_map(const struct cluster *cluster, const struct map_record *re
 	if (!is_fenced(cluster, record))
 		return;
 	user = map_find_user(cluster->manager, record);
+	/* After a forced removal the device exists until its last close, and a new map would reuse it. */
+	if (cluster->manager->setup.plane_ops->host && user.checked_ms == UINT64_MAX &&
+	    system_has_dm_device(record->stored.name)) {
+		user.active = true;
+		strcpy(user.text, "it was removed, but its device is still open; see `lsblk`");
+	}
 	if (user.checked_ms >= since_ms && user.active)
 		fault_set(fault, -ETXTBSY,
 			  "cannot unfence: map %s is still in use (%s); reboot this node",

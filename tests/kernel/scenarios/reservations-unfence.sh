@@ -56,4 +56,17 @@ check "the adopted map has active paths again" wait_until 10 has_active "$map" 2
 check "node a can write" write
 blockdev --flushbufs "/dev/mapper/$map"
 intact check "the cached write was discarded" cmp -n 4096 -i $((10000 * 4096)):0 /tmp/one.img /dev/zero
+
+# ---- a forced removal leaves the device to its users ----
+
+check "the volume is mounted again" mount /dev/mapper/files /mnt/data
+check "node a is fenced a third time" on b pr fence 1 --all
+check "node a reports that fence" wait_until 10 has_states fenced
+check "the map is removed by force" ctl map remove "$map" --force
+is_refused "the user of a removed map" "$map"
+check "the LUN is detached by force" ctl lun detach "$iqn" 1 --force
+is_refused "the user of a detached LUN" "$map"
+umount /mnt/data
+dmsetup remove --retry files stripes
+check "the unfence succeeds when the device is gone" pr unfence --all
 end_node b
