@@ -110,6 +110,10 @@ prepare() {
 	check "a LUN is mounted manually" eval 'wait_until 30 find_device aaaa0001 && mount_at plain "$device"' || return
 	check "a loop device keeps that file system busy" eval \
 		'load_modules loop && truncate -s 1M /mnt/plain/image && losetup --find /mnt/plain/image' || return
+	check "an overlay has its layers there" eval 'mkdir /mnt/plain/{lower,upper,work} && mount_at merged none \
+		-t overlay -o lowerdir=/mnt/plain/lower,upperdir=/mnt/plain/upper,workdir=/mnt/plain/work' || return
+	check "a swap file with a space in its name is active there" eval \
+		'head -c 1M /dev/zero >"/mnt/plain/swap 1" && mkswap "/mnt/plain/swap 1" && swapon "/mnt/plain/swap 1"' || return
 	# Create the logical volume around the existing file system.
 	check "an LVM volume is mounted" eval 'wait_until 30 find_device bbbb0002 &&
 		vgcreate -qq --config devices/data_alignment_detection=0 --dataalignment 1m group "$device" &&
