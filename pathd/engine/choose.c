@@ -137,6 +137,7 @@ static bool has_responsive_path(const struct worker *worker, const struct engine
 	return false;
 }
 
+/* For the no-path timeout. Unlike in map_has_other_path(), a standby path does not count. */
 static bool has_working_path(const struct worker *worker, const struct engine_map *map)
 {
 	const struct engine_path *path;
@@ -157,12 +158,12 @@ static bool is_candidate(const struct worker *worker, const struct engine_map *m
 }
 
 bool map_has_other_path(const struct worker *worker, const struct engine_map *map,
-			const struct engine_path *path)
+			uint32_t session_id)
 {
-	const struct engine_path *other;
+	const struct engine_path *path;
 
-	list_for_each(other, &map->paths, node) {
-		if (other != path && !other->config.standby && usable(worker, other))
+	list_for_each(path, &map->paths, node) {
+		if (path->config.session_id != session_id && is_responsive(worker, path))
 			return true;
 	}
 	return plane_spec_has_fallback(&map->spec);
@@ -171,19 +172,14 @@ bool map_has_other_path(const struct worker *worker, const struct engine_map *ma
 bool maps_have_other_path(const struct worker *worker, uint32_t session_id)
 {
 	const struct engine_map *map;
+	const struct engine_path *path;
 
 	list_for_each(map, &worker->maps, node) {
-		bool uses = false, has_other = plane_spec_has_fallback(&map->spec);
-		const struct engine_path *path;
-
 		list_for_each(path, &map->paths, node) {
-			if (path->config.session_id == session_id)
-				uses = true;
-			else
-				has_other |= is_responsive(worker, path);
+			if (path->config.session_id == session_id &&
+			    map_has_other_path(worker, map, session_id))
+				return true;
 		}
-		if (uses && has_other)
-			return true;
 	}
 	return false;
 }

@@ -241,15 +241,15 @@ void map_rebuild(struct worker *worker, struct engine_map *map);
  */
 void maps_on_session(struct worker *worker, uint32_t session_id);
 
-/** Return whether a map that uses the session has a working path on another session. */
+/** Return whether map_has_other_path() holds for a map that uses the session. */
 bool maps_have_other_path(const struct worker *worker, uint32_t session_id);
 
 /** Remove the paths that are waiting for LUN revalidation from the candidates of all maps. */
 void maps_on_revalidate(struct worker *worker);
 
-/** Return whether @map can continue without @path, in any path group. */
+/** Return whether @map can continue without the session, on any responsive or fallback path. */
 bool map_has_other_path(const struct worker *worker, const struct engine_map *map,
-			const struct engine_path *path);
+			uint32_t session_id);
 
 /** Stop using @path after an I/O error. */
 void map_fail_path(struct worker *worker, struct engine_map *map, struct engine_path *path);

@@ -54,7 +54,7 @@ static struct dsm_step decide(struct worker *worker, struct io *io, const struct
 		.can_check_resv = map->spec.protected,
 		.other_paths = map->choice.count > 1 ? (unsigned int)map->choice.count - 1 : 0,
 		.may_fail_over = map->spec.no_path != PLANE_NO_PATH_FAIL ||
-				 map_has_other_path(worker, map, io->path),
+				 map_has_other_path(worker, map, io->path->config.session_id),
 		.retries = map->spec.options.retries,
 	};
 	struct dsm_step step;
