@@ -56,6 +56,14 @@ void barrier_cancel(struct barrier *barrier)
 	free(barrier);
 }
 
+bool barrier_is_running(const struct barrier *barrier, uint64_t lun)
+{
+	for (size_t i = 0; i < barrier->count; i++)
+		if (barrier->lun_jobs[i].lun == lun)
+			return barrier->lun_jobs[i].lun_state != LUN_REPORTED;
+	return false;
+}
+
 static uint64_t now_ms(const struct barrier *barrier)
 {
 	return loop_now_ms(sd_event_source_get_event(barrier->timer));

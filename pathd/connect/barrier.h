@@ -59,6 +59,9 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 		  const struct barrier_events *events, void *owner, struct barrier **out,
 		  struct fault *fault);
 
+/** barrier_is_running - return whether @lun is one of the LUNs, and has not been reported yet. */
+bool barrier_is_running(const struct barrier *barrier, uint64_t lun);
+
 /**
  * barrier_cancel - close the connection and free @barrier without further callbacks. NULL is
  * allowed.

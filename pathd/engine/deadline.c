@@ -105,7 +105,15 @@ void deadline_on_path_failure(struct worker *worker, struct io *io)
 	if (!io->path->config.untested && deadline->tested_failures < UINT16_MAX)
 		deadline->tested_failures++;
 	deadline_update(worker, io);
-	deadline->late_failures += has_no_time_left(io);
+	if (!has_no_time_left(io))
+		return;
+	/* It has returned to the same untested path, so no other path was able to take it. */
+	if (io->path->config.untested && deadline->late_path_id == io->path->config.path_id)
+		io->attempts.path_failures =
+			(uint16_t)MAX_OF((unsigned int)io->attempts.path_failures,
+					 count_paths(io->map) + 1);
+	deadline->late_path_id = io->path->config.path_id;
+	deadline->late_failures++;
 }
 
 static void inherit_failures(const struct engine_map *map, uint16_t *failures, uint16_t earlier)

@@ -57,6 +57,7 @@ struct io_deadline {
 	bool running;             /* the I/O has waited or has failed a path */
 	uint16_t tested_failures; /* failures on paths that had passed the transfer test */
 	uint32_t late_failures;   /* path failures since the timeout was used up */
+	uint32_t late_path_id;    /* the path of the last of those */
 	uint64_t spent_ms;        /* until ->mark_ms */
 	uint64_t mark_ms;
 	uint64_t no_path_mark_ms; /* map_no_path_total_ms() at ->mark_ms */

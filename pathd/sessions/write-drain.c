@@ -13,6 +13,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "connect/barrier.h"
 #include "maps/transfer-test.h"
 #include "pathd/dsm-quirks.h"
 #include "util/log.h"
@@ -178,6 +179,17 @@ static bool barrier_is_pending(const struct write_drain *drain, const struct wri
 	       (path->probe || !list_empty(&path->in_probe_queue) || !list_empty(&path->probed));
 }
 
+/*
+ * A LUN that has rejected its barrier does not wait for those of the other LUNs. The kernel data
+ * plane releases all LUNs together, so there it keeps its chance of a later confirmation.
+ */
+static bool waits_for_temporary_connection(const struct write_drain *drain,
+					   const struct write_drain_lun *entry)
+{
+	return !entry || drain->manager->setup.plane_ops->host ||
+	       barrier_is_running(drain->other_portal.barrier, entry->lun);
+}
+
 /* @entry: NULL while waiting for the list of LUNs */
 static enum dsm_drain_activity activity_of(const struct write_drain *drain,
 					   const struct write_drain_lun *entry)
@@ -190,7 +202,8 @@ static enum dsm_drain_activity activity_of(const struct write_drain *drain,
 		return !entry || barrier_is_pending(drain, entry) ? DSM_DRAIN_CONFIRMING
 								  : DSM_DRAIN_IDLE;
 	if (drain->other_portal.barrier)
-		return DSM_DRAIN_CONFIRMING;
+		return waits_for_temporary_connection(drain, entry) ? DSM_DRAIN_CONFIRMING
+								    : DSM_DRAIN_IDLE;
 	if (login_driver_is_connected(drain->other_portal.driver) ||
 	    login_driver_is_connected(session->link.driver))
 		return DSM_DRAIN_LOGGING_IN;

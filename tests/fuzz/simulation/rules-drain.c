@@ -127,13 +127,6 @@ static bool has_outstanding_barrier(const struct rules *rules, const struct loss
 	return false;
 }
 
-/* A warning may have been meant for another LUN of the session; see drain_on_warning(). */
-static bool is_draining(const struct rules *rules, const struct loss *loss)
-{
-	return loss->state == LOSS_PENDING ||
-	       (loss->state == LOSS_TIMED_OUT && has_outstanding_barrier(rules, loss));
-}
-
 enum drain_phase drain_elapse(struct rules *rules, uint32_t lun, bool reliable, uint64_t ms)
 {
 	enum drain_phase phase = DRAIN_NONE;
@@ -143,7 +136,7 @@ enum drain_phase drain_elapse(struct rules *rules, uint32_t lun, bool reliable, 
 		const struct connection *connection;
 		bool has_session = false, in_barrier = false;
 
-		if (loss->lun != lun || !is_draining(rules, loss))
+		if (loss->lun != lun || loss->state != LOSS_PENDING)
 			continue;
 		list_for_each(connection, tcp_connections(), node) {
 			if (!is_live(connection))
@@ -187,8 +180,7 @@ static bool has_waited_fully(const struct rules *rules, const struct loss *loss)
 	       (loss->refused || now_ms >= loss->connection->received_ms + LOGIN_MS);
 }
 
-/* The event names only the session, so it applies to each LUN that has waited long enough. */
-void drain_on_warning(struct rules *rules, uint32_t portal)
+void drain_on_warning(struct rules *rules, uint32_t portal, uint32_t lun)
 {
 	const struct loss *early = NULL;
 	bool justified = false;
@@ -196,7 +188,8 @@ void drain_on_warning(struct rules *rules, uint32_t portal)
 	for (uint32_t i = 0; i < rules->loss_count; i++) {
 		struct loss *loss = &rules->losses[i];
 
-		if (loss->state != LOSS_PENDING || loss->connection->portal != portal)
+		if (loss->state != LOSS_PENDING || loss->connection->portal != portal ||
+		    loss->lun != lun)
 			continue;
 		if (has_waited_fully(rules, loss)) {
 			loss->state = LOSS_TIMED_OUT;
@@ -207,8 +200,8 @@ void drain_on_warning(struct rules *rules, uint32_t portal)
 	}
 	if (early && !justified)
 		rules_violated(rules, RULE_DRAIN,
-			       "the drain of LUN %u on portal %u from %lu has timed out early",
-			       early->lun, portal, early->connection->closed_ms);
+			       "the drain of LUN %u on portal %u from %lu has timed out early", lun,
+			       portal, early->connection->closed_ms);
 }
 
 void rules_on_late_write(void *owner, const struct connection *connection, uint32_t lun)

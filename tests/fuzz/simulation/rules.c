@@ -420,6 +420,8 @@ void rules_on_event(void *owner, const struct manager_event *event)
 	if (!event->name || strcmp(event->name, "write-drain-timeout") != 0)
 		return;
 	for (uint32_t portal = 0; portal < rules->scenario->portals; portal++)
-		if (rules->session_ids[portal] == strtoul(event->object, NULL, 10))
-			drain_on_warning(rules, portal);
+		for (uint32_t lun = 0; lun < rules->scenario->luns; lun++)
+			if (rules->session_ids[portal] == strtoul(event->object, NULL, 10) &&
+			    strstr(event->text, rules->luns[lun].map))
+				drain_on_warning(rules, portal, lun);
 }

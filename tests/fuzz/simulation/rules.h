@@ -111,7 +111,8 @@ bool rules_is_outage(const struct rules *rules, uint32_t lun);
 
 /* ---- rules-drain.c ---- */
 
-void drain_on_warning(struct rules *rules, uint32_t portal);
+/** drain_on_warning - check a write-drain-timeout event that names the map of @lun. */
+void drain_on_warning(struct rules *rules, uint32_t portal, uint32_t lun);
 
 enum drain_phase { DRAIN_NONE, DRAIN_WAITING, DRAIN_BARRIER };
 
