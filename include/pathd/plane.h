@@ -499,7 +499,8 @@ struct plane_events {
 	/* Only the kernel data plane uses the remaining callbacks. */
 
 	/**
-	 * The map cannot be loaded as published, and the data plane will retry. Code 0: now loaded.
+	 * The map cannot be loaded as published, and the data plane will retry. Code 0: a table
+	 * has been loaded.
 	 */
 	void (*map_load_error)(void *owner, uint32_t map_id, const struct fault *fault);
 	/**

@@ -254,7 +254,8 @@ static void visit_map(const struct map *map,
 
 bool map_has_no_path(const struct map *map)
 {
-	return (map->status.state == MANAGER_MAP_NEW && !(map->holds & MAP_HOLD_REJECTED)) ||
+	return (map->status.state == MANAGER_MAP_NEW && !(map->holds & MAP_HOLD_REJECTED) &&
+		map_count_usable(map, NULL) == 0) ||
 	       map->status.state == MANAGER_MAP_QUEUEING ||
 	       map->status.state == MANAGER_MAP_FAILING;
 }
@@ -265,8 +266,9 @@ static bool has_problem(const struct map *map)
 
 	return (map->holds & MAP_HOLD_REJECTED) || map_is_removed(map) ||
 	       reservation_why_denied(map, &state) ||
-	       (map->status.state == MANAGER_MAP_NEW ? map_count_non_owners(map) > 0
-						     : map->status.state != MANAGER_MAP_OK);
+	       (map->status.state == MANAGER_MAP_NEW
+			? map_count_non_owners(map) > 0 || !map_has_no_path(map)
+			: map->status.state != MANAGER_MAP_OK);
 }
 
 void manager_visit_unhealthy_maps(struct manager *manager, size_t max,

@@ -221,7 +221,9 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 	case MANAGER_MAP_OK:
 		break;
 	case MANAGER_MAP_NEW:
-		add_map(owner, view, ENETDOWN, "no usable path");
+		add_map(owner, view, ENETDOWN,
+			view->usable_count > 0 ? "its device has not been created yet"
+					       : "no usable path");
 		break;
 	case MANAGER_MAP_DEGRADED:
 		snprintf(reason, sizeof(reason), "%zu of %zu paths are usable", view->usable_count,

@@ -184,8 +184,7 @@ static void on_loaded(void *owner, uint32_t map_id)
 	if (!map)
 		return;
 	kernel_map_loaded(plane, map);
-	if (map->create_failed)
-		plane->events->map_load_error(plane->owner, map_id, &(struct fault){ 0 });
+	plane->events->map_load_error(plane->owner, map_id, &(struct fault){ 0 });
 	map->create_failed = false;
 }
 

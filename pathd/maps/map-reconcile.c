@@ -33,11 +33,18 @@ static bool all_paths_healthy(const struct map *map)
 	return true;
 }
 
+static bool has_device(const struct map *map)
+{
+	char name[32];
+
+	return map->published && (!map->manager->setup.plane_ops->host || *map_device(map, name));
+}
+
 static enum manager_map_state compute_state(const struct map *map, size_t usable)
 {
-	/* A map that is not published yet has no I/O to fail. */
-	if ((map->holds & MAP_HOLD_REJECTED) ||
-	    (usable == 0 && (!map->status.ever_usable || !map->published)))
+	/* A map without a device has no I/O to fail. */
+	if ((map->holds & MAP_HOLD_REJECTED) || !has_device(map) ||
+	    (usable == 0 && !map->status.ever_usable))
 		return MANAGER_MAP_NEW;
 	/* I/O waits for the write drain even after the no-path timeout; see fill_no_path(). */
 	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) &&

@@ -1098,7 +1098,7 @@ static void directly_used_disk_is_not_claimed(void **state)
 	fixture_assert_log(&fixture, "unclaim 101:5; trouble 1; ");
 	fixture.disks[0].held = false;
 	fixture.maps_events->loaded(fixture.owner, 1);
-	fixture_assert_log(&fixture, "claim 101:5; hold 1 for 6 s; ");
+	fixture_assert_log(&fixture, "claim 101:5; hold 1 for 6 s; made 1; ");
 }
 
 static void io_hold_time_is_unchanged_for_directly_used_disk(void **state)
@@ -1132,7 +1132,7 @@ static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
 	assert_int_equal(fixture.given[1].other_count, 1);
 	fixture.disks[0].held = false;
 	fixture.maps_events->loaded(fixture.owner, 1);
-	fixture_assert_log(&fixture, "mark naa.6001; show 77; hold 1 for 6 s; ");
+	fixture_assert_log(&fixture, "mark naa.6001; show 77; hold 1 for 6 s; made 1; ");
 	plane_kernel.map_remove(fixture.plane, 1, false);
 	fixture_removed(&fixture, 1);
 	fixture_assert_log(
@@ -1235,14 +1235,13 @@ static void a_map_is_ready_when_its_paths_have_their_disks(void **state)
 	assert_true(plane_kernel.host->map_ready(fixture.plane, 1));
 }
 
-static void map_load_after_error_is_reported_once(void **state)
+static void map_load_is_reported_after_an_error(void **state)
 {
 	const struct fault busy = { .code = -EBUSY };
 
 	fixture.refuses = true;
 	fixture.maps_events->load_failed(fixture.owner, 1, &busy);
 	fixture.refuses = false;
-	fixture.maps_events->loaded(fixture.owner, 1);
 	fixture.maps_events->loaded(fixture.owner, 1);
 	fixture_assert_log(&fixture, "trouble 1; made 1; ");
 }
@@ -1642,7 +1641,7 @@ int main(void)
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
 		TEST_EMPTY(own_disk_outside_map_is_not_treated_as_foreign),
 		TEST_EMPTY(a_map_is_ready_when_its_paths_have_their_disks),
-		TEST_WITH_MAP(map_load_after_error_is_reported_once),
+		TEST_WITH_MAP(map_load_is_reported_after_an_error),
 		TEST_WITH_MAP(new_foreign_disk_of_a_mapped_lun_is_claimed),
 		TEST_EMPTY(expected_lun_is_claimed_unless_already_in_use),
 		TEST_EMPTY(foreign_disks_of_a_shared_lun_are_not_claimed),

@@ -224,9 +224,9 @@ static void stuck_lun_blocks_only_its_own_map(void **state)
 	fixture_run(fixture, second_map_is_open);
 }
 
-static bool map_is_ok(struct fixture *fixture)
+static bool paths_are_usable(struct fixture *fixture)
 {
-	return status_of(fixture).maps_ok == 1;
+	return status_of(fixture).paths_usable > 0;
 }
 
 static bool has_no_path(struct fixture *fixture)
@@ -241,7 +241,8 @@ static void unopened_map_stays_new_after_losing_all_paths(void **state)
 	fixture_log_in(fixture, &persistent);
 	fixture->luns[0].stuck = true;
 	kill_and_restart(fixture);
-	fixture_run(fixture, map_is_ok);
+	fixture_run(fixture, paths_are_usable);
+	assert_int_equal(status_of(fixture).maps_ok, 0);
 	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
 		fixture->portals[i].behavior = FIXTURE_REFUSES;
 	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)

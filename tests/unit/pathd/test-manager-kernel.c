@@ -680,6 +680,24 @@ static void note_refusal(void *owner, const struct manager_map_view *view)
 	snprintf(owner, 160, "%s: %s", manager_map_state_name(view->state), view->load_error);
 }
 
+static void map_is_not_ok_until_it_has_a_device(void **state)
+{
+	struct fixture *fixture = *state;
+	char reported[160] = "";
+
+	fixture->kernel.has_no_maps = true;
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_four_up);
+	manager_visit_unhealthy_maps(fixture->manager, 9, note_refusal, reported);
+	assert_string_equal(reported, "new: ");
+	assert_int_equal(status_of(fixture).maps_ok, 0);
+	fixture->kernel.has_no_maps = false;
+	fixture->events->map_load_error(fixture->manager, fixture_map(fixture, NULL)->id,
+					&(struct fault){ 0 });
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).maps_ok, 1);
+}
+
 static void map_that_fails_to_load_is_not_ok(void **state)
 {
 	const struct fault busy = { .code = -EBUSY,
@@ -1190,6 +1208,7 @@ int main(void)
 		KERNEL_ROW(rescan_recreates_a_removed_map),
 		KERNEL_ROW(map_load_error_is_reported_once_per_table),
 		KERNEL_ROW(map_that_fails_to_load_is_not_ok),
+		KERNEL_ROW(map_is_not_ok_until_it_has_a_device),
 		KERNEL_ROW(status_reports_second_user_while_it_exists),
 		KERNEL_ROW(allowed_second_user_is_reported_as_unusable_path),
 		KERNEL_ROW(descriptions_include_kernel_device_names),
