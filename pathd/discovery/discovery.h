@@ -162,9 +162,12 @@ void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms);
 /**
  * Repeats SendTargets on the portals that reported @target, unless that was done recently. A failure
  * is not reported, and targets that are missing from the result are kept.
- * @outage_ms: how long a session has been down; a longer outage is checked less often
+ * @outage_ms: how long a session has been down; a longer outage is checked less often.
+ *	0: it has logged in again, so the discovery is at most delayed.
  */
 void portals_recheck(const struct target *target, uint64_t outage_ms);
+/** Retries a failed discovery at @address soon, because a session has just logged in there. */
+void portal_on_login(struct manager *manager, const struct iscsi_address *address);
 /** Records a failed discovery, fails the waiting commands and schedules a retry. */
 void portal_fail(struct portal *portal, const struct fault *fault);
 /** Finds a SendTargets portal or an iSNS server. An address cannot be both. */

@@ -313,9 +313,12 @@ static void recheck(struct portal *portal, uint64_t outage_ms)
 	const uint64_t age_ms = manager_now_ms(portal->manager) - portal->started_ms;
 
 	/* An iSNS server reports changes, and is queried periodically. */
-	if (!portal->isns && age_ms >= RECHECK_MIN_MS && age_ms >= pause_ms &&
-	    !is_discovering(portal))
+	if (portal->isns)
+		return;
+	if (age_ms >= RECHECK_MIN_MS && age_ms >= pause_ms && !is_discovering(portal))
 		portal_discover(portal, NULL);
+	else if (outage_ms == 0) /* no further login attempt will repeat this request */
+		portal_schedule_discovery(portal, RECHECK_MIN_MS);
 }
 
 void portals_recheck(const struct target *target, uint64_t outage_ms)
@@ -329,6 +332,16 @@ void portals_recheck(const struct target *target, uint64_t outage_ms)
 	if (!target_is_reported(target))
 		list_for_each(portal, &target->manager->discovery->portals, node)
 			recheck(portal, outage_ms);
+}
+
+void portal_on_login(struct manager *manager, const struct iscsi_address *address)
+{
+	struct portal *portal = portal_find(manager, address);
+
+	if (!portal || portal->state != MANAGER_PORTAL_FAILED)
+		return;
+	portal->pause_ms = 0;
+	schedule_retry(portal);
 }
 
 /* Lets @command share a discovery that another command started, and receive its complete result. */

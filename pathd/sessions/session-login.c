@@ -277,6 +277,7 @@ static void on_success(struct session *session, const struct login_result *resul
 	}
 	remember_link(session, result);
 	write_drain_on_login(session);
+	portal_on_login(session->nexus.manager, &session->identity.address);
 	session_update_nexus_record(session);
 	if (attach(session, result, &fault) < 0) {
 		session->retry.fault = fault;

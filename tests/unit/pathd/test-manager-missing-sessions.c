@@ -86,6 +86,31 @@ static void portal_down_at_start_is_reported_as_missing_path(void **state)
 	fixture_run(fixture, has_all_paths);
 }
 
+static bool discovery_is_ok(struct fixture *fixture)
+{
+	return strcmp(fixture_json_field(manager_describe_portals(fixture->manager), "/0/state"),
+		      "ok") == 0;
+}
+
+static void failed_discovery_is_retried_when_its_portal_accepts_a_login(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t begin_us;
+
+	log_in_persistently(fixture);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	/* The next retry of the discovery is then due in two minutes. */
+	for (begin_us = now_us(fixture); now_us(fixture) - begin_us < 130000000;)
+		assert_true(sd_event_run(fixture->event, 1000000) >= 0);
+	assert_false(discovery_is_ok(fixture));
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_all_paths);
+	begin_us = now_us(fixture);
+	fixture_run(fixture, discovery_is_ok);
+	assert_in_range(now_us(fixture) - begin_us, 0, 1100000);
+}
+
 static void denied_login_is_reported_as_refused(void **state)
 {
 	struct fixture *fixture = *state;
@@ -217,6 +242,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(portal_down_at_start_is_reported_as_missing_path),
+		ROW(failed_discovery_is_retried_when_its_portal_accepts_a_login),
 		ROW(denied_login_is_reported_as_refused),
 		ROW(service_unavailable_is_reported_as_refused),
 		ROW(logout_clears_the_missing_path),

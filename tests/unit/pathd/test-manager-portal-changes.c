@@ -243,6 +243,21 @@ static void discovery_does_not_undo_the_logout_of_a_declared_login(void **state)
 	assert_int_equal(status_of(fixture).sessions, 1);
 }
 
+static void portal_that_returns_just_after_a_discovery_is_listed_again(void **state)
+{
+	struct fixture *fixture = *state;
+
+	start_with(fixture, 0x6, NULL);
+	lose_portal_1(fixture, 0x4);
+	RUN_UNTIL(fixture, fixture->portals[0].discoveries == 2);
+	list_portals(fixture, 0x6);
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	run_for(fixture, 20);
+	log_out(fixture, 1);
+	log_in_to_all(fixture, NULL);
+	assert_int_equal(status_of(fixture).sessions_up, 2);
+}
+
 /* ---- trust ---- */
 
 static void assert_needs_confirmation(struct fixture *fixture)
@@ -374,6 +389,7 @@ int main(void)
 		ROW(discovery_is_repeated_only_in_an_outage_and_backs_off),
 		BOTH_PLANES(login_that_named_its_portal_gets_no_others),
 		ROW(removed_portal_stays_removed),
+		ROW(portal_that_returns_just_after_a_discovery_is_listed_again),
 		ROW(discovery_does_not_undo_the_logout_of_a_declared_login),
 		BOTH_PLANES(default_identity_at_a_new_address_needs_confirmation),
 		ROW(declared_login_needs_the_same_confirmation),
