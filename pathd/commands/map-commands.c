@@ -262,7 +262,7 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 	return submit(&change, reply, fault);
 }
 
-/* ---- write drain timeouts ---- */
+/* ---- write drain timeouts and lost paths ---- */
 
 int manager_map_acknowledge(struct manager *manager, const char *map, struct fault *fault)
 {
@@ -273,7 +273,12 @@ int manager_map_acknowledge(struct manager *manager, const char *map, struct fau
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       map);
 	list_for_each(record, &manager->maps->records, node) {
-		if (record->drain_timeout_us == 0 || (named && record != named))
+		if (named && record != named)
+			continue;
+		if (lost_paths_clear(manager, record))
+			named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
+				    record->stored.name, "loss of paths acknowledged");
+		if (record->drain_timeout_us == 0)
 			continue;
 		map_record_set_drain_timeout(manager, record, 0);
 		named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",

@@ -93,6 +93,7 @@ static void put_timers(struct json_object *out, const struct map *map)
 static void put_paths(struct json_object *out, const struct map *map)
 {
 	struct manager_session_loss loss;
+	const char *lun_missing_at;
 
 	map_fill_loss(map, &loss);
 	put_number(out, "paths", map->members.count + map->status.absent_count);
@@ -101,6 +102,8 @@ static void put_paths(struct json_object *out, const struct map *map)
 		put_text(out, "lost_portal", loss.portal);
 		put_number(out, "lost_us", loss.since_us);
 	}
+	if (lost_paths_count(map, &lun_missing_at) > 0)
+		put_text(out, "lun_missing_at", lun_missing_at);
 }
 
 /* ---- lists ---- */
@@ -249,6 +252,7 @@ static void visit_map(const struct map *map,
 
 	view.denied_reason = reservation_why_denied(map, &view.reservation);
 	map_fill_loss(map, &view.loss);
+	lost_paths_count(map, &view.lun_missing_at);
 	visit(owner, &view);
 }
 

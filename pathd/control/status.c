@@ -128,6 +128,27 @@ static void add_map(struct json_object *problems, const struct manager_map_view 
 			    reason, view->non_owner_count, view->path_count);
 }
 
+static void add_degraded_map(struct json_object *problems, const struct manager_map_view *view)
+{
+	char what[PLANE_NAME_MAX + 8];
+	char hint[PLANE_NAME_MAX + 120];
+	char reason[80];
+
+	snprintf(reason, sizeof(reason), "%zu of %zu paths are usable", view->usable_count,
+		 view->path_count);
+	if (!view->lun_missing_at) {
+		add_map(problems, view, ENOLINK, reason);
+		return;
+	}
+	snprintf(what, sizeof(what), "map %s", view->name);
+	snprintf(hint, sizeof(hint),
+		 "restore the LUN there; if it was removed on purpose, run `pathctl map "
+		 "acknowledge %s`",
+		 view->name);
+	add_problem(problems, ENOLINK, hint, what, "%s: %s no longer presents the LUN", reason,
+		    view->lun_missing_at);
+}
+
 /* Report a map that could not be created, usually because the LUN is in use outside the map. */
 static void add_map_load_failure(struct json_object *problems, const struct manager_map_view *view)
 {
@@ -226,9 +247,7 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 					       : "no usable path");
 		break;
 	case MANAGER_MAP_DEGRADED:
-		snprintf(reason, sizeof(reason), "%zu of %zu paths are usable", view->usable_count,
-			 view->path_count);
-		add_map(owner, view, ENOLINK, reason);
+		add_degraded_map(owner, view);
 		break;
 	case MANAGER_MAP_QUEUEING:
 		format_queueing(view, reason, sizeof(reason));

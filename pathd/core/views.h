@@ -109,6 +109,7 @@ struct manager_map_view {
 	size_t path_count; /* includes paths whose sessions have not logged in since startup */
 	size_t usable_count;
 	struct manager_session_loss loss;
+	const char *lun_missing_at; /* a portal or port that no longer presents the LUN, or NULL */
 	/* paths to controllers that reject I/O because another one owns the LUN */
 	size_t non_owner_count;
 	/* why the data plane could not create the map although it has paths; "": it exists */

@@ -90,6 +90,7 @@ static void join(struct map *map, struct path *path)
 	path->dsm.config = &map->options.path;
 	path_update_timer(path);
 	map_add_path(map, path);
+	lost_paths_on_join(path);
 	map->manager->maps->paths_placed++;
 	map_set_hold(map, MAP_HOLD_REMOVED, map->holds & MAP_HOLD_DETACH);
 	map_remember_target(map, path->nexus);

@@ -363,6 +363,13 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 		if (record)
 			record->drain_timeout_us = image->drain_timeouts[i].time_us;
 	}
+	for (size_t i = 0; i < image->lost_path_count; i++) {
+		struct map_record *record = map_record_find(manager, image->lost_paths[i].wwid);
+
+		if (record && !map_record_add_lost_path(record, &image->lost_paths[i]))
+			return fault_set(fault, -ENOMEM,
+					 "cannot load the lost paths of maps: out of memory");
+	}
 	for (size_t i = 0; i < image->reservation_count; i++) {
 		struct map_record *record = map_record_find(manager, image->reservations[i].wwid);
 
@@ -385,6 +392,7 @@ void map_record_free(struct map_record *record)
 	free(record->paths);
 	free(record->targets);
 	free(record->luns);
+	free(record->lost_paths);
 	free(record->fences);
 	free(record);
 }

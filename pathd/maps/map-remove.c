@@ -21,8 +21,10 @@ void map_free(struct map *map)
 	map->record->map = NULL;
 	if (map->published && map->life != MAP_REMOVING && !manager->life.closing)
 		manager->setup.plane_ops->map_remove(manager->plane, map->id, true);
-	if (!manager->life.closing)
+	if (!manager->life.closing) {
+		lost_paths_clear(manager, map->record);
 		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "removed: no paths remain");
+	}
 	list_remove(&map->links.dirty);
 	map_settle_end(map);
 	list_remove(&map->links.awaited);

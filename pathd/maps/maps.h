@@ -62,9 +62,12 @@ void nexus_update_missing(struct nexus *nexus);
 void nexus_clear_missing(struct nexus *nexus);
 /**
  * Counts the paths that the map lacks because their sessions have not logged in since pathd
- * started.
+ * started, and those that it has lost.
  */
 size_t map_count_missing_paths(const struct map *map);
+bool map_has_path_of(const struct map *map, const struct nexus *nexus);
+/** Returns whether the map lacks a path because @nexus has not logged in since pathd started. */
+bool map_awaits_first_login(const struct map *map, const struct nexus *nexus);
 /** Sets presence.acknowledged. Maps do not count the paths of such a nexus as missing. */
 void nexus_set_acknowledged(struct nexus *nexus, bool acknowledged);
 /** Returns whether @nexus is wanted, and its target has presented the LUN before. */
@@ -82,6 +85,23 @@ void map_fill_loss(const struct map *map, struct manager_session_loss *loss);
  */
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,
 			  struct manager_session_loss *loss);
+
+/* lost-paths.c */
+/** Records the loss of @path, whose LUN has vanished, unless that was intended. Call it first. */
+void lost_paths_add(const struct path *path);
+/** Deletes the record of a path that has returned. */
+void lost_paths_on_join(const struct path *path);
+/** Touches the maps that have lost a path of @nexus. Call it when the session comes or goes. */
+void lost_paths_on_session(const struct nexus *nexus);
+/** Deletes all lost paths of @record. Returns whether there were any. */
+bool lost_paths_clear(struct manager *manager, struct map_record *record);
+/**
+ * Returns the number of lost paths that could return.
+ * @where: NULL, or set to the portal or port of one of them; valid until the map's paths change
+ */
+size_t lost_paths_count(const struct map *map, const char **where);
+/** Adds a stored lost path to @record. Returns false if out of memory. */
+bool map_record_add_lost_path(struct map_record *record, const struct store_lost_path *lost);
 
 /* map-settle.c */
 /** Starts delaying new maps, because more paths are about to be probed. */

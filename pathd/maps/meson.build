@@ -7,6 +7,7 @@ maps_lib = static_library(
     'find-multipaths.c',
     'in-use.c',
     'lookup.c',
+    'lost-paths.c',
     'lun-addresses.c',
     'lun-alerts.c',
     'lun-disks.c',

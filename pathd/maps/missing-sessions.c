@@ -52,8 +52,10 @@ static void set_presence(struct nexus *nexus, enum nexus_presence_state state)
 
 	assert(before != NEXUS_KNOWN && before != state);
 	nexus->presence.state = state;
-	if (state == NEXUS_KNOWN)
+	if (state == NEXUS_KNOWN) {
 		touch_inherited_maps(nexus->manager);
+		lost_paths_on_session(nexus);
+	}
 	if (state == NEXUS_ABSENT)
 		list_append(&nexus->manager->maps->absent_nexuses, &nexus->presence.node);
 	if (before == NEXUS_ABSENT)
@@ -75,6 +77,8 @@ void nexus_clear_missing(struct nexus *nexus)
 {
 	if (nexus->presence.state == NEXUS_ABSENT)
 		set_presence(nexus, NEXUS_UNKNOWN);
+	if (!nexus->manager->life.closing)
+		lost_paths_on_session(nexus);
 }
 
 void nexus_update_missing(struct nexus *nexus)
@@ -103,7 +107,7 @@ void nexus_update_missing(struct nexus *nexus)
 
 /* ---- missing paths ---- */
 
-static bool has_path_of(const struct map *map, const struct nexus *nexus)
+bool map_has_path_of(const struct map *map, const struct nexus *nexus)
 {
 	const struct path *path;
 
@@ -116,13 +120,18 @@ static bool has_path_of(const struct map *map, const struct nexus *nexus)
 static bool lacks_path_of(const struct map *map, const struct nexus *nexus)
 {
 	return nexus->expected && !nexus->presence.acknowledged &&
-	       nexus_should_provide_path(nexus, map->record) && !has_path_of(map, nexus);
+	       nexus_should_provide_path(nexus, map->record) && !map_has_path_of(map, nexus);
+}
+
+bool map_awaits_first_login(const struct map *map, const struct nexus *nexus)
+{
+	return nexus->presence.state == NEXUS_ABSENT && lacks_path_of(map, nexus);
 }
 
 size_t map_count_missing_paths(const struct map *map)
 {
 	const struct nexus *nexus;
-	size_t count = 0;
+	size_t count = lost_paths_count(map, NULL);
 
 	list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
 		count += lacks_path_of(map, nexus);

@@ -345,6 +345,8 @@ struct map_record {
 	size_t target_count;
 	struct store_map_lun *luns; /* at most one for each target; owned */
 	size_t lun_count;
+	struct store_lost_path *lost_paths; /* owned */
+	size_t lost_path_count;
 	struct map *map;                      /* the map that uses it now, or NULL */
 	const struct config_object *declared; /* its configuration section, not owned; or NULL */
 	bool config_changed; /* a reload has changed its settings, and this is not reported yet */
@@ -407,7 +409,7 @@ struct map_status {
 	uint64_t since_us;
 	bool ever_usable;
 	bool no_path_expired;
-	size_t absent_count;    /* expected paths that it lacks; see missing-sessions.c */
+	size_t absent_count;    /* expected paths that it lacks; see map_count_missing_paths() */
 	size_t reported_usable; /* number of usable paths, as last reported */
 	size_t reported_paths;  /* number of all paths, as last reported */
 	struct map_stall stall;

@@ -92,6 +92,7 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 		if (path->on_target)
 			continue;
 		lost |= path->map != NULL;
+		lost_paths_add(path);
 		path_event(path, &gone);
 	}
 	skipped_luns_end(nexus);

@@ -150,6 +150,8 @@ static void remove_path(struct path *path)
 	const bool replaced = path->dsm.reason == DSM_PATH_REASON_IDENTITY_CHANGED ||
 			      path->dsm.reason == DSM_PATH_REASON_BLOCK_SIZE_CHANGED;
 
+	if (replaced)
+		lost_paths_add(path);
 	path_free(path);
 	/* On other transports, a LUN that is no longer listed has no device left to delete. */
 	if (nexus->wanted && nexus->number != 0 && (replaced || nexus->kind == NEXUS_ISCSI))

@@ -261,6 +261,11 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_PUT_DRAIN_TIMEOUT:
 		return store_table_put(database, &store_drain_timeouts, &change->drain_timeout,
 				       fault);
+	case STORE_PUT_LOST_PATH:
+		return store_table_put(database, &store_lost_paths, &change->lost_path, fault);
+	case STORE_REMOVE_LOST_PATHS:
+		return remove_by_text(database, "DELETE FROM lost_paths WHERE wwid = ?",
+				      change->lost_path.wwid, fault);
 	case STORE_PUT_LUN:
 		return store_table_put(database, &store_luns, &change->lun, fault);
 	case STORE_REMOVE_LUN:

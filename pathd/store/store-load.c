@@ -131,6 +131,7 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 		{ &store_map_luns, (void **)&out->map_luns, &out->map_lun_count },
 		{ &store_bindings, (void **)&out->bindings, &out->binding_count },
 		{ &store_drain_timeouts, (void **)&out->drain_timeouts, &out->drain_timeout_count },
+		{ &store_lost_paths, (void **)&out->lost_paths, &out->lost_path_count },
 		{ &store_luns, (void **)&out->luns, &out->lun_count },
 		{ &store_chap_memory, (void **)&out->chap_memory, &out->chap_memory_count },
 		{ &store_portal_sets, (void **)&out->portal_sets, &out->portal_set_count },
@@ -166,6 +167,7 @@ void store_image_free(struct store_image *image)
 	free(image->map_luns);
 	free(image->bindings);
 	free(image->drain_timeouts);
+	free(image->lost_paths);
 	free(image->luns);
 	free(image->chap_memory);
 	free(image->portal_sets);

@@ -215,6 +215,10 @@ static const char drain_timeouts[] =
 	"	wwid TEXT NOT NULL PRIMARY KEY REFERENCES maps ON DELETE CASCADE, "
 	"	time_us INTEGER NOT NULL);";
 
+static const char lost_paths[] =
+	"CREATE TABLE IF NOT EXISTS lost_paths (wwid TEXT NOT NULL REFERENCES maps ON DELETE CASCADE, "
+	"	target_name TEXT NOT NULL, portal TEXT NOT NULL, PRIMARY KEY (wwid, target_name, portal));";
+
 static const char bindings[] =
 	"CREATE TABLE IF NOT EXISTS bindings ("
 	"	wwid TEXT NOT NULL PRIMARY KEY REFERENCES maps ON DELETE CASCADE);";
@@ -292,6 +296,7 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 	    sql_execute(database, map_luns, fault) < 0 ||
 	    sql_execute(database, bindings, fault) < 0 ||
 	    sql_execute(database, drain_timeouts, fault) < 0 ||
+	    sql_execute(database, lost_paths, fault) < 0 ||
 	    sql_execute(database, session_numbers, fault) < 0 ||
 	    sql_execute(database, portal_sets, fault) < 0 ||
 	    sql_execute(database, known_portals, fault) < 0 ||

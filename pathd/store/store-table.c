@@ -272,6 +272,19 @@ const struct store_table store_drain_timeouts = {
 	},
 };
 
+const struct store_table store_lost_paths = {
+	"lost_paths",
+	sizeof(struct store_lost_path),
+	STORE_REPLACE,
+	false,
+	{
+		KEY_TEXT("wwid", store_lost_path, wwid),
+		KEY_TEXT("target_name", store_lost_path, target_name),
+		KEY_TEXT("portal", store_lost_path, portal),
+		END,
+	},
+};
+
 const struct store_table store_bindings = {
 	"bindings",
 	sizeof(struct store_binding),

@@ -59,6 +59,7 @@ extern const struct store_table store_map_targets;
 extern const struct store_table store_map_luns;
 extern const struct store_table store_bindings;
 extern const struct store_table store_drain_timeouts;
+extern const struct store_table store_lost_paths;
 extern const struct store_table store_luns;
 extern const struct store_table store_chap_memory;
 extern const struct store_table store_portal_sets;

@@ -205,6 +205,13 @@ struct store_drain_timeout {
 	uint64_t time_us; /* CLOCK_REALTIME; 0: none */
 };
 
+/** A path whose LUN has vanished, until it returns or is acknowledged. Key: all fields. */
+struct store_lost_path {
+	char wwid[STORE_WWID_SIZE];
+	char target_name[ISCSI_NAME_SIZE];    /* for other transports: the port name */
+	char portal[ISCSI_ADDRESS_TEXT_SIZE]; /* for other transports: "" */
+};
+
 /** A LUN that was explicitly attached or detached. Key: target name and LUN. */
 struct store_lun {
 	char target_name[ISCSI_NAME_SIZE];
@@ -411,6 +418,8 @@ struct store_image {
 	size_t binding_count;
 	struct store_drain_timeout *drain_timeouts;
 	size_t drain_timeout_count;
+	struct store_lost_path *lost_paths;
+	size_t lost_path_count;
 	struct store_lun *luns;
 	size_t lun_count;
 	struct store_chap_memory *chap_memory;
@@ -471,6 +480,8 @@ enum store_change_kind {
 	STORE_PUT_BINDING,    /* -ENOENT as above */
 	STORE_REMOVE_BINDING,
 	STORE_PUT_DRAIN_TIMEOUT,
+	STORE_PUT_LOST_PATH,
+	STORE_REMOVE_LOST_PATHS, /* all of .lost_path.wwid */
 	STORE_PUT_LUN,
 	STORE_REMOVE_LUN, /* key fields of .lun */
 	STORE_PUT_CHAP_MEMORY,
@@ -503,6 +514,7 @@ struct store_change {
 		struct store_map_lun map_lun;
 		struct store_binding binding;
 		struct store_drain_timeout drain_timeout;
+		struct store_lost_path lost_path;
 		struct store_lun lun;
 		struct store_chap_memory chap_memory;
 		struct store_portal_set portal_set;

@@ -145,6 +145,11 @@ static void print_loss_note(const struct screen *screen, struct json_object *map
 	char time[40];
 	char text[400];
 
+	if (has(map, "lun_missing_at")) {
+		snprintf(text, sizeof(text), "%s no longer presents the LUN",
+			 text_of(map, "lun_missing_at"));
+		tree_note(screen, "", "lost", text);
+	}
 	if (!has(map, "lost_portal"))
 		return;
 	format_time(number_of(map, "lost_us"), time, sizeof(time));

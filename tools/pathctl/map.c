@@ -186,7 +186,7 @@ static const struct option_spec remove_options[] = {
 };
 
 static const struct option_spec acknowledge_options[] = {
-	{ "all", NULL, "acknowledge the timeouts of all maps", false },
+	{ "all", NULL, "acknowledge all maps", false },
 	{ 0 },
 };
 
@@ -230,9 +230,10 @@ static const struct verb verbs[] = {
 	  "Use this only if the LUN still holds the same data: "
 	  "queued writes are sent to it. If its WWID or LUN number has changed, specify its current WWID.",
 	  NULL, run_accept },
-	{ "acknowledge", "[MAP]", 0, 1, "Stop reporting unconfirmed writes",
-	  "`pathctl status` lists a map if pathd has resent writes that the target might still have "
-	  "been executing. Use this after you have checked the target or the data.",
+	{ "acknowledge", "[MAP]", 0, 1, "Stop reporting lost paths and unconfirmed writes",
+	  "`pathctl status` lists a map if a portal no longer presents its LUN, or if pathd has "
+	  "resent writes that the target might still have been executing. Use this after you have "
+	  "checked the target or the data.",
 	  acknowledge_options, run_acknowledge },
 	{ "purge", "MAP", 1, 1, "Delete the stored settings of an absent map",
 	  "Use this if the LUN will not return. The name of the map becomes available again. "

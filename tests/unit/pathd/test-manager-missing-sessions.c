@@ -238,6 +238,82 @@ static void early_boot_instance_cannot_list_bound_volumes(void **state)
 			    "missing");
 }
 
+/* ---- paths whose LUN has vanished ---- */
+
+static void present_lun(struct fixture *fixture, uint32_t session_id, bool present)
+{
+	fixture->views[session_id].hidden_luns = !present;
+	fixture->events->unit_attention(fixture->manager, session_id, UINT64_C(9) << 48, 0x3f,
+					0x0e);
+}
+
+static bool lun_is_missing_on_one_path(struct fixture *fixture)
+{
+	return one_path_is_missing(fixture) && *fixture_map_field(fixture, "lun_missing_at") &&
+	       status_of(fixture).sessions_up == 4;
+}
+
+static bool has_three_healthy_paths(struct fixture *fixture)
+{
+	return is_ok_with_paths(fixture, "3");
+}
+
+static struct fixture *lose_lun_on_session_2(void **state)
+{
+	struct fixture *fixture = *state;
+	char portal[32];
+
+	log_in_persistently(fixture);
+	fixture_run(fixture, has_all_paths);
+	present_lun(fixture, 2, false);
+	fixture_run(fixture, lun_is_missing_on_one_path);
+	assert_string_equal(unhealthy_map(fixture).map.lun_missing_at,
+			    fixture_portal_name(fixture, 1, portal));
+	return fixture;
+}
+
+static void map_is_degraded_until_the_lun_returns_even_after_a_restart(void **state)
+{
+	struct fixture *fixture = lose_lun_on_session_2(state);
+
+	fixture_restart(fixture);
+	fixture_run(fixture, lun_is_missing_on_one_path);
+	present_lun(fixture, 2, true);
+	fixture_run(fixture, has_all_paths);
+}
+
+static void acknowledged_loss_is_not_reported_even_after_a_restart(void **state)
+{
+	struct fixture *fixture = lose_lun_on_session_2(state);
+
+	assert_int_equal(manager_map_acknowledge(fixture->manager, "mpath0", NULL), 0);
+	fixture_run(fixture, has_three_healthy_paths);
+	fixture_run(fixture, NULL);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_three_healthy_paths);
+}
+
+static void logout_clears_the_loss_of_a_lun(void **state)
+{
+	struct fixture *fixture = lose_lun_on_session_2(state);
+	const struct manager_session_selector which = { .has_session = true, .session_id = 2 };
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	fixture_run(fixture, has_three_healthy_paths);
+}
+
+static void portal_that_never_presented_the_lun_is_no_loss(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->views[2].hidden_luns = 1;
+	log_in_persistently(fixture);
+	fixture_run(fixture, has_three_healthy_paths);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -250,6 +326,10 @@ int main(void)
 		ROW(maps_are_missing_while_all_portals_are_down),
 		ROW(map_of_non_persistent_login_is_not_missing),
 		ROW(early_boot_instance_cannot_list_bound_volumes),
+		ROW(map_is_degraded_until_the_lun_returns_even_after_a_restart),
+		ROW(acknowledged_loss_is_not_reported_even_after_a_restart),
+		ROW(logout_clears_the_loss_of_a_lun),
+		ROW(portal_that_never_presented_the_lun_is_no_loss),
 	};
 
 	return cmocka_run_group_tests_name("manager missing sessions", tests, NULL, NULL);

@@ -120,6 +120,40 @@ static void previously_mapped_lun_gets_map_with_one_path(void **state)
 	assert_int_equal(fixture_map(fixture, name)->path_count, 1);
 }
 
+static void two_named_ports(struct fixture *fixture)
+{
+	fixture_port(fixture, 11, "0x5000000000000001", LUN(0));
+	fixture_port(fixture, 12, "0x5000000000000002", LUN(0));
+}
+
+static const char *state_after_disk_vanishes(void **state, bool failed_before)
+{
+	struct fixture *fixture = fixture_new_kernel(two_named_ports);
+
+	*state = fixture;
+	fixture_run(fixture, has_a_map_of_two);
+	if (failed_before) {
+		fixture->sessions[2].deaf = true;
+		fixture_run(fixture, has_one_path);
+	}
+	fixture->sessions[2].luns = 0;
+	fixture->events->nexus_luns(fixture->manager, 2);
+	fixture_run(fixture, has_one_path);
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).sessions, 1);
+	return fixture_map_field(fixture, "state");
+}
+
+static void map_stays_degraded_if_the_disk_of_a_failed_path_vanishes(void **state)
+{
+	assert_string_equal(state_after_disk_vanishes(state, true), "degraded");
+}
+
+static void map_is_ok_if_a_working_disk_is_deleted(void **state)
+{
+	assert_string_equal(state_after_disk_vanishes(state, false), "ok");
+}
+
 static void include_scsi_debug(struct fixture *fixture)
 {
 	struct config_pattern *pattern = &fixture->config->claim.include[0];
@@ -544,6 +578,8 @@ int main(void)
 		OWN_ROW(single_disk_is_not_checked_until_second_path),
 		OWN_ROW(disks_with_non_unique_wwid_get_no_map_and_a_hint),
 		PORT_ROW(previously_mapped_lun_gets_map_with_one_path),
+		OWN_ROW(map_stays_degraded_if_the_disk_of_a_failed_path_vanishes),
+		OWN_ROW(map_is_ok_if_a_working_disk_is_deleted),
 		OWN_ROW(included_transport_gets_maps_for_single_disks),
 		OWN_ROW(excluded_disks_are_left_alone),
 		OWN_ROW(non_iscsi_disk_joins_iscsi_map_of_same_lun),
