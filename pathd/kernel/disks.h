@@ -72,8 +72,8 @@ struct disks_events {
 	/** The set of LUNs on a port has changed. */
 	void (*luns_changed)(void *owner, const struct disk_port *port);
 	/**
-	 * One of pathd's commands has had no response for @waited_ms, which exceeds the limit set
-	 * by disks_timeouts(). It may not even have been sent to the target. Repeated every second.
+	 * One of pathd's commands has had no response for @waited_ms, at least one second. It may
+	 * not even have been sent to the target. Repeated every second, after disks_timeouts().
 	 */
 	void (*overdue)(void *owner, const struct disk_port *port, uint32_t waited_ms);
 };

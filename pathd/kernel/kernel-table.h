@@ -32,6 +32,7 @@ struct path_history {
 	bool withdrawn;      /* by pathd; cleared when it is published as usable */
 	bool report_failure; /* the path_failed() callback is pending */
 	uint64_t fail_count;
+	uint32_t scsi_errors; /* at the last sample; see dm/stall.c */
 	struct block_stats stats;
 	struct progress progress; /* see dm/stall.c */
 };

@@ -86,10 +86,10 @@ void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session
 void netlink_sessions_logout(struct netlink_sessions *sessions, uint32_t session_id,
 			     uint32_t drain_ms, bool keep);
 /**
- * Call this when a command has had no response for @waited_ms. If it has waited for at least
- * command_timeout_ms since the last login, although no command is outstanding at the target, the
- * target is keeping its command window closed. The connection is then dropped and down() follows,
- * so that the next login opens a new window.
+ * Call this every second while a command has had no response for @waited_ms. If no command is
+ * outstanding at the target, the target is keeping its command window closed, and unresponsive()
+ * follows. After command_timeout_ms since the last login, the connection is dropped and down()
+ * follows, so that the next login opens a new window.
  */
 void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t session_id,
 				   uint32_t waited_ms);

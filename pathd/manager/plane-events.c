@@ -145,6 +145,7 @@ static void on_map_io_report(void *owner, uint32_t map_id, const struct plane_io
 	if (!map)
 		return;
 	stall_on_report(map, report);
+	stuck_paths_on_report(map, report);
 	slow_monitor_on_io(map);
 }
 

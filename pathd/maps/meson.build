@@ -50,6 +50,7 @@ maps_lib = static_library(
     'slow-monitor.c',
     'slow-paths.c',
     'stall.c',
+    'stuck-paths.c',
     'task-check.c',
     'task-probe.c',
     'task.c',

@@ -13,6 +13,7 @@
 struct manager;
 struct map;
 struct path;
+struct plane_io_report;
 
 /* slow-paths.c */
 /** Returns whether @path is marginal because it is slow. */
@@ -33,3 +34,7 @@ void slow_path_remove(struct path *path);
 void slow_monitor_on_io(struct map *map);
 /** Call after the data plane has closed. */
 void slow_monitor_free(struct manager *manager);
+
+/* stuck-paths.c */
+/** Tests the paths of @map while @report shows a stall, and fails those that complete nothing. */
+void stuck_paths_on_report(struct map *map, const struct plane_io_report *report);

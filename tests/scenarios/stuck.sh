@@ -40,3 +40,15 @@ scripted portal "$first" window 2 >/dev/null
 scripted set window 2 >/dev/null
 check "a queued read succeeds when the window opens" wait "$reader"
 check "both paths recover" wait_until 20 has_usable "$map" 2
+
+# ---- new I/O does not wait for the command timeout ----
+
+printf '[session]\ncommand-timeout = 600000\n[map]\npolicy = failover\nno-path = queue\n' >"$work/pathd.conf"
+check "the command timeout is raised" ctl reload
+first=$(in_use)
+scripted portal "$first" window 0 >/dev/null
+for read in 1 2 3 4; do
+	check "long timeout: read $read succeeds" read_block
+done
+check "long timeout: the other path is used" eval '[ "$(in_use)" != "$first" ]'
+equals "long timeout: both sessions stay logged in" "$(sessions_up)" 2

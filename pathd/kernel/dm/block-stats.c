@@ -82,6 +82,17 @@ struct block_stats_row *block_stats_read_all(size_t *count)
 	return rows;
 }
 
+uint32_t block_stats_scsi_errors(dev_t device)
+{
+	char path[64], text[32];
+
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/device/ioerr_cnt", major(device),
+		 minor(device));
+	if (text_file_line(AT_FDCWD, path, text, sizeof(text)) < 0)
+		return 0;
+	return (uint32_t)strtoul(text, NULL, 16);
+}
+
 uint32_t block_stats_writes_inflight(dev_t device)
 {
 	char path[64], text[64];

@@ -37,5 +37,8 @@ struct block_stats_row {
  */
 struct block_stats_row *block_stats_read_all(size_t *count);
 
+/** Return how many commands of the SCSI disk @device have got a status other than GOOD, or 0. */
+uint32_t block_stats_scsi_errors(dev_t device);
+
 /** Return the number of writes and discards in flight on @device; 0 if it no longer exists. */
 uint32_t block_stats_writes_inflight(dev_t device);

@@ -49,6 +49,15 @@ static struct progress_sample sample_of(dev_t device, const struct block_stats *
 	};
 }
 
+/* A command that gets BUSY is rarely in flight, but the SCSI layer counts each of its retries. */
+static bool is_retrying(struct kernel_path *path)
+{
+	const uint32_t before = path->history.scsi_errors;
+
+	path->history.scsi_errors = block_stats_scsi_errors(path->device);
+	return path->history.scsi_errors != before;
+}
+
 /* One path can hang while the others complete requests. Returns the number of stalled ones. */
 static uint32_t sample_paths(struct round *round, struct dm_map *map)
 {
@@ -64,6 +73,9 @@ static uint32_t sample_paths(struct round *round, struct dm_map *map)
 		block_stats_read(path->device, &stats);
 		map->maps->sampler.devices++;
 		sample = sample_of(path->device, &stats, map->holds_io && !path->reachable);
+		if (sample.inflight == 0 &&
+		    sample.completed == path->history.progress.last.completed)
+			sample.inflight = is_retrying(path);
 		stalled += add_sample(round, &path->history.progress, &sample, path->path.path_id);
 	}
 	return stalled;

@@ -156,6 +156,7 @@ void netlink_session_up(struct netlink_session *session)
 	session->state = NETLINK_SESSION_UP;
 	session->up_ms = netlink_session_now_ms(all);
 	session->overdue_ms = 0;
+	session->window_closed_ms = 0;
 	netlink_session_watch(session);
 	if (session->loss.happened) {
 		const struct netlink_session_loss loss = session->loss;

@@ -17,6 +17,9 @@
 #include "base/cleanup.h"
 #include "pathd/iscsi-pdu.h"
 
+#define TRAFFIC_SAMPLES 10    /* about 1 s; see report_if_busy() */
+#define WINDOW_REPORT_MS 3000 /* without a further overdue command, the window has opened */
+
 /* ---- closing a connection ---- */
 
 static void run_unstore(struct netlink_session_job *job)
@@ -233,28 +236,12 @@ void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t s
 		return;
 	/* Count only the time since the last login, which opened a new command window. */
 	waited_ms = (uint32_t)MIN_OF(waited_ms, now_ms - session->up_ms);
-	if (waited_ms < session->timers.command_timeout_ms)
+	if (waited_ms < session->timers.path_timeout_ms)
 		return;
-	session->overdue_ms = waited_ms;
-	netlink_session_set_timer(session, now_ms);
-}
-
-/*
- * If a command is overdue although none is outstanding, the target keeps its command window closed.
- * Fail the connection and return true in that case.
- */
-static bool fail_if_window_closed(struct netlink_session *session)
-{
-	const uint32_t waited_ms = session->overdue_ms;
-	struct fault fault;
-
-	session->overdue_ms = 0;
-	if (waited_ms == 0 || session->busy_fd < 0 || sysfs_read_busy(session->busy_fd) > 0)
-		return false;
-	fault_set(&fault, -ETIMEDOUT, "the target's command window stayed closed for %u ms",
-		  waited_ms);
-	netlink_session_lost(session, PLANE_DOWN_RECOVERY, &fault);
-	return true;
+	session->overdue_ms = MAX_OF(session->overdue_ms, waited_ms);
+	/* Wait for the next sample, if there is one. An early one would show a gap in the traffic. */
+	if (sd_event_source_get_enabled(session->timer, NULL) <= 0)
+		netlink_session_set_timer(session, now_ms);
 }
 
 static bool has_commands(void *owner)
@@ -262,6 +249,36 @@ static bool has_commands(void *owner)
 	const struct netlink_session *session = owner;
 
 	return sysfs_read_busy(session->busy_fd) > 0;
+}
+
+/*
+ * If a command is overdue although none is outstanding, the target keeps its command window closed,
+ * unless the traffic shows that the kernel is retrying the command. Returns true if that has lasted
+ * so long that this function has failed the connection.
+ */
+static bool check_window(struct netlink_session *session, uint64_t now_ms)
+{
+	const uint32_t waited_ms = session->overdue_ms;
+	struct fault fault;
+
+	session->overdue_ms = 0;
+	if (now_ms > session->window_closed_ms + WINDOW_REPORT_MS)
+		session->window_closed_ms = 0;
+	if (waited_ms == 0 || session->busy_fd < 0 || has_commands(session) ||
+	    session->active_samples >= TRAFFIC_SAMPLES / 2)
+		return false;
+	session->window_closed_ms = now_ms;
+	if (waited_ms < session->timers.command_timeout_ms)
+		return false;
+	fault_set(&fault, -ETIMEDOUT, "the target's command window stayed closed for %u ms",
+		  waited_ms);
+	netlink_session_lost(session, PLANE_DOWN_RECOVERY, &fault);
+	return true;
+}
+
+static bool is_unresponsive(const struct netlink_session *session)
+{
+	return session->watch.unresponsive || session->window_closed_ms != 0;
 }
 
 static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
@@ -275,35 +292,41 @@ static const struct watch_queries queries = { .has_commands = has_commands, .usa
 
 /*
  * A command that waits causes pings, so an idle connection needs no query. A single busy sample is
- * ignored, because path checks cause those on idle sessions too.
+ * ignored, because path checks cause those on idle sessions too. A command that the kernel keeps
+ * retrying is rarely outstanding, so uninterrupted traffic counts as well.
  */
 static void report_if_busy(struct netlink_session *session)
 {
 	const struct netlink_sessions *all = session->all;
 	const bool was_busy = session->was_busy;
+	bool has_traffic;
 
 	session->was_busy = (session->watch.active || session->watch.ping != WATCH_PING_NONE) &&
 			    has_commands(session);
-	if (was_busy && session->was_busy && all->events->busy)
+	session->active_samples = session->watch.active ? session->active_samples + 1 : 0;
+	has_traffic = session->active_samples % TRAFFIC_SAMPLES == TRAFFIC_SAMPLES - 1;
+	if (((was_busy && session->was_busy) || has_traffic) && all->events->busy)
 		all->events->busy(all->owner);
 }
 
 void netlink_session_check(struct netlink_session *session)
 {
-	const bool was_unresponsive = session->watch.unresponsive;
+	const uint64_t now_ms = netlink_session_now_ms(session->all);
+	const bool was_silent = session->watch.unresponsive;
+	const bool was_unresponsive = is_unresponsive(session);
 	enum watch_action action;
 	struct tcp_status tcp;
 	struct fault fault;
 	uint64_t next_ms;
 
-	if (fail_if_window_closed(session) || !tcp_status_read(session->fd, &tcp))
+	if (check_window(session, now_ms) || !tcp_status_read(session->fd, &tcp))
 		return;
 	if (!tcp.established) {
 		fault_set(&fault, -ECONNRESET, "the connection was closed");
 		netlink_session_lost(session, PLANE_DOWN_RESET, &fault);
 		return;
 	}
-	watch_add_sample(&session->watch, &tcp, netlink_session_now_ms(session->all));
+	watch_add_sample(&session->watch, &tcp, now_ms);
 	action = watch_next_action(&session->watch, &queries, session, &next_ms, &fault);
 	if (action == WATCH_DEAD) {
 		netlink_session_lost(session, PLANE_DOWN_TIMEOUT, &fault);
@@ -313,9 +336,9 @@ void netlink_session_check(struct netlink_session *session)
 	if (action == WATCH_PING)
 		send_ping(session);
 	report_if_busy(session);
-	if (session->watch.unresponsive == was_unresponsive)
-		return;
-	netlink_session_set_kernel_timers(session);
-	session->all->events->unresponsive(session->all->owner, session->session_id,
-					   session->watch.unresponsive);
+	if (session->watch.unresponsive != was_silent)
+		netlink_session_set_kernel_timers(session);
+	if (is_unresponsive(session) != was_unresponsive)
+		session->all->events->unresponsive(session->all->owner, session->session_id,
+						   !was_unresponsive);
 }

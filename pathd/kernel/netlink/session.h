@@ -67,11 +67,13 @@ struct netlink_session {
 	int busy_fd;            /* sysfs host_busy (commands outstanding), or -1 */
 	unsigned int interface; /* index of the local interface; 0 if unknown */
 	struct connection_watch watch;
-	bool was_busy;          /* commands were outstanding at the last sample */
-	uint64_t up_ms;         /* when ->state became UP */
-	uint32_t overdue_ms;    /* wait time of an overdue command to check; 0 if none */
-	sd_event_source *timer; /* its purpose depends on ->state */
-	uint64_t deadline_ms;   /* OPENING, DRAINING: when to stop waiting */
+	bool was_busy;             /* commands were outstanding at the last sample */
+	uint32_t active_samples;   /* consecutive samples that have shown traffic */
+	uint64_t up_ms;            /* when ->state became UP */
+	uint32_t overdue_ms;       /* wait time of an overdue command to check; 0 if none */
+	uint64_t window_closed_ms; /* when the command window was last found closed; 0: it is open */
+	sd_event_source *timer;    /* its purpose depends on ->state */
+	uint64_t deadline_ms;      /* OPENING, DRAINING: when to stop waiting */
 	struct {
 		uint64_t bytes_in; /* totals of closed connections */
 		uint64_t bytes_out;

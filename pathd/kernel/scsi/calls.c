@@ -102,21 +102,26 @@ static uint64_t now_us(const struct disks *disks)
 	return now;
 }
 
+static uint64_t deadline_us(const struct disk_call *call)
+{
+	return call->begun_us + (call->copy.timeout_ms + GRACE_MS) * 1000ULL;
+}
+
 /*
- * Rearm the timer to report the command as overdue. The kernel times out only commands that it has
- * sent. A command that it cannot send waits indefinitely, and so does all other I/O.
+ * The kernel times out only commands that it has sent. A command that it cannot send waits
+ * indefinitely, and so does all other I/O. So a late command is reported until it completes.
  */
-static void arm_overdue_timer(struct disk_call *call)
+static bool is_watched(const struct disk_call *call)
 {
 	const struct disk_address address = { .port = call->port, .lun = call->copy.lun };
 	const struct sdev *sdev = disk_table_find(&call->disks->table, &address);
-	uint64_t limit_us;
 
-	if (!sdev || sdev->port->command_s == 0 || call->copy.reset)
-		return;
-	limit_us = call->begun_us + sdev->port->command_s * 1000000ULL;
-	sd_event_source_set_time(call->deadline,
-				 MAX_OF(limit_us, now_us(call->disks) + OVERDUE_US));
+	return sdev && sdev->port->command_s != 0 && !call->copy.reset;
+}
+
+static void arm_timer(struct disk_call *call, uint64_t at_us)
+{
+	sd_event_source_set_time(call->deadline, at_us);
 	sd_event_source_set_enabled(call->deadline, SD_EVENT_ONESHOT);
 }
 
@@ -125,33 +130,35 @@ static int on_deadline(sd_event_source *source, uint64_t usec, void *userdata)
 	struct disk_call *call = userdata;
 	struct disks *disks = call->disks;
 	const struct disk_port port = call->port;
-	const uint64_t waited_us = now_us(disks) - call->begun_us;
+	const uint64_t at_us = now_us(disks);
+	const bool expired = at_us >= deadline_us(call);
+	const bool watched = is_watched(call);
 
-	if (call->stage == CALL_WAITING) {
+	if (expired && call->stage == CALL_WAITING) {
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
 		return 0;
 	}
-	arm_overdue_timer(call);
+	if (!expired)
+		arm_timer(call, MIN_OF(deadline_us(call), at_us + OVERDUE_US));
+	else if (watched)
+		arm_timer(call, at_us + OVERDUE_US);
 	/*
 	 * This may free the call. A command that a worker still holds has not reached the kernel
 	 * yet.
 	 */
-	if (call->command)
+	if (expired && call->command)
 		channel_abandon(call);
-	else if (call->stage == CALL_SENT)
-		disks->events->overdue(disks->owner, &port, (uint32_t)(waited_us / 1000));
+	else if (watched && call->stage == CALL_SENT)
+		disks->events->overdue(disks->owner, &port,
+				       (uint32_t)((at_us - call->begun_us) / 1000));
 	return 0;
-}
-
-static uint64_t wait_us(const struct plane_command *command)
-{
-	return (command->timeout_ms + GRACE_MS) * 1000ULL;
 }
 
 void disk_call_restart_timeout(struct disk_call *call)
 {
 	call->begun_us = now_us(call->disks);
-	sd_event_source_set_time(call->deadline, call->begun_us + wait_us(&call->copy));
+	sd_event_source_set_time(call->deadline,
+				 MIN_OF(deadline_us(call), call->begun_us + OVERDUE_US));
 }
 
 static void disk_call_freep(struct disk_call **call)
@@ -165,6 +172,7 @@ static struct disk_call *new_call(struct disks *disks, const struct disk_port *p
 				  struct plane_command *command)
 {
 	cleanup(disk_call_freep) struct disk_call *call = calloc(1, sizeof(*call));
+	uint64_t wait_us;
 
 	if (!call)
 		return NULL;
@@ -182,9 +190,9 @@ static struct disk_call *new_call(struct disks *disks, const struct disk_port *p
 	}
 	if (command->data_out && command->data_length > 0)
 		memcpy(call->copy.data, command->data, command->data_length);
-	if (sd_event_add_time_relative(disks->event, &call->deadline, CLOCK_MONOTONIC,
-				       wait_us(command), wait_us(command) / 20, on_deadline,
-				       call) < 0)
+	wait_us = MIN_OF(deadline_us(call) - call->begun_us, (uint64_t)OVERDUE_US);
+	if (sd_event_add_time_relative(disks->event, &call->deadline, CLOCK_MONOTONIC, wait_us,
+				       wait_us / 4, on_deadline, call) < 0)
 		return NULL;
 	return take(call);
 }

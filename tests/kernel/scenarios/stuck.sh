@@ -33,7 +33,7 @@ for read in 1 2 3 4 5 6 7 8 9 10; do
 	check "read $read succeeds with the window closed" read_block
 done
 echo "# after $(($(uptime_ms) - begun)) ms"
-check "I/O fails over to the other path" eval '[ "$(in_use)" != "$first" ]'
+check "the status shows the other path in use" wait_until 30 eval '[ "$(in_use)" != "$first" ]'
 check "the session-lost event names the command window" wait_until 30 has_event session-lost "command window"
 check "the target opens the command window" scripted portal "$first" window 8
 check "both paths recover" wait_until 90 has_active "$map" 2

@@ -11,6 +11,7 @@
 #include "manager-events.h"
 #include "manager-fixture-checks.h"
 #include "maps/maps.h"
+#include "pathd/scsi-cdb.h"
 
 static void report(struct fixture *fixture, struct plane_io_report report)
 {
@@ -127,6 +128,67 @@ static void flapping_path_has_a_bounded_event_rate(void **state)
 	assert_in_range(status_of(fixture).last_event - before, EVENT_BURST / 2, EVENT_BURST);
 }
 
+/* ---- paths that complete nothing ---- */
+
+static void stall_for(struct fixture *fixture, uint32_t ms)
+{
+	const uint64_t end_us = now_us(fixture) + ms * 1000ULL;
+
+	while (now_us(fixture) < end_us) {
+		report_stall(fixture, PLANE_WAIT_RESPONSE);
+		assert_true(sd_event_run(fixture->event, 100000) >= 0);
+	}
+}
+
+static void stuck_path_fails_while_another_works_and_returns_later(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->views[2].read_status = SCSI_BUSY;
+	stall_for(fixture, 2500);
+	assert_true(has_four_up(fixture));
+	stall_for(fixture, 2000);
+	assert_true(map_has_three_paths(fixture));
+	assert_null(fixture_map_path(fixture_map(fixture, NULL), 2));
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	fixture->views[2].read_status = SCSI_GOOD;
+	fixture_run(fixture, has_four_up);
+}
+
+static void expect_no_failed_path(struct fixture *fixture)
+{
+	const unsigned int publications = fixture_map(fixture, NULL)->publications;
+
+	stall_for(fixture, 20000);
+	assert_int_equal(fixture_map(fixture, NULL)->publications, publications);
+}
+
+static void lun_that_is_slow_on_all_paths_loses_none(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->reads_wait = true;
+	expect_no_failed_path(fixture);
+}
+
+static void path_that_completes_other_io_is_not_stuck(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->views[2].read_status = SCSI_BUSY;
+	fixture->path_reads = 1;
+	expect_no_failed_path(fixture);
+}
+
+static void path_of_an_unresponsive_session_is_left_to_the_data_plane(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->views[2].read_status = SCSI_BUSY;
+	fixture->sessions[2].unresponsive = true;
+	expect_no_failed_path(fixture);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -136,6 +198,10 @@ int main(void)
 		ROW(failed_requests_are_a_condition),
 		ROW(events_beyond_the_burst_are_merged_and_delayed),
 		ROW(flapping_path_has_a_bounded_event_rate),
+		ROW(stuck_path_fails_while_another_works_and_returns_later),
+		ROW(lun_that_is_slow_on_all_paths_loses_none),
+		ROW(path_that_completes_other_io_is_not_stuck),
+		ROW(path_of_an_unresponsive_session_is_left_to_the_data_plane),
 	};
 
 	return cmocka_run_group_tests_name("manager stalls", tests, NULL, NULL);

@@ -226,6 +226,13 @@ struct block_stats_row *block_stats_read_all(size_t *count)
 
 static uint32_t writes_inflight;
 
+uint32_t block_stats_scsi_errors(dev_t device)
+{
+	static uint32_t errors;
+
+	return minor(device) == retrying_minor ? ++errors : 0;
+}
+
 uint32_t block_stats_writes_inflight(dev_t device)
 {
 	return writes_inflight;
