@@ -181,7 +181,8 @@ static const struct event_row rows[] = {
 	  "I/O on map @PATHD_OBJECT@ fails although a path is usable",
 	  "The target has rejected a read, a write or a flush with an error that a retry does not "
 	  "fix. Check the state and the write protection of the LUN on the array. Only the engine "
-	  "data plane reports this event; the kernel logs its own I/O errors." },
+	  "data plane reports such errors; the kernel logs its own. Both report requests that no "
+	  "path has completed within no-path-timeout." },
 	{ EVENT_PATH_SLOW, NULL, NULL, "path-slow", "6dfdc4de847740ecbb07a5a0f75f6989",
 	  "Path @PATHD_OBJECT@ is much slower than the other paths of its map",
 	  "For several seconds, reads on this path took more than three times as long as on the "

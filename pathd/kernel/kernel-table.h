@@ -20,6 +20,13 @@
 #include "dm/progress.h"
 #include "maps.h"
 
+/** Whether a path has failed since the requests of its map began to wait; see dm/outage.c. */
+enum path_trial {
+	PATH_UNTRIED,
+	PATH_TRIED,
+	PATH_KEPT_FAILED, /* it has failed after the no-path deadline */
+};
+
 /** What has happened to a listed path. It is reset if the path gets another disk or is unlisted. */
 struct path_history {
 	/* at the last dm_map_publish() */
@@ -31,6 +38,8 @@ struct path_history {
 	bool failed;         /* by the kernel; cleared when ->path.reinstate_seq changes */
 	bool withdrawn;      /* by pathd; cleared when it is published as usable */
 	bool report_failure; /* the path_failed() callback is pending */
+	bool was_active;     /* at the last dm_map_update_outage() */
+	enum path_trial trial;
 	uint64_t fail_count;
 	uint32_t scsi_errors; /* at the last sample; see dm/stall.c */
 	struct block_stats stats;
@@ -72,7 +81,8 @@ static inline struct dm_maps_path kernel_path_entry(const struct kernel_path *pa
 	return (struct dm_maps_path){
 		.device = path->device,
 		.sequence = path->sequence,
-		.usable = path->usable && !path->history.failed,
+		.usable = path->usable && !path->history.failed &&
+			  path->history.trial != PATH_KEPT_FAILED,
 		.disconnected = path->disconnected,
 		.group = path->path.group,
 	};

@@ -21,134 +21,7 @@ uint64_t dm_maps_now_ms(const struct dm_maps *maps)
 	return loop_now_ms(maps->event);
 }
 
-/* A pre-existing map gets only urgent changes until it is published and the hold is released. */
-static bool is_locked(const struct dm_map *map)
-{
-	return map->kernel.locked && (map->maps->held || !dm_map_is_published(map));
-}
-
-/* ---- no usable path ---- */
-
-static bool has_active(const struct dm_table *table)
-{
-	for (size_t i = 0; table && i < table->path_count; i++)
-		if (table->paths[i].active)
-			return true;
-	return false;
-}
-
-/* The paths of a locked map are not verified yet, so use the path states from the kernel. */
-static bool has_path(const struct dm_map *map)
-{
-	if (is_locked(map))
-		return !map->kernel.table || has_active(map->kernel.table);
-	for (size_t i = 0; i < map->path_count; i++)
-		if (dm_map_path_is_active(&map->paths[i]))
-			return true;
-	return false;
-}
-
-static void set_alarm(struct dm_map *map)
-{
-	struct dm_map_outage *outage = &map->outage;
-	uint64_t at_ms = outage->since_ms;
-	/* The table of a locked map is not changed, so only the alarm can stop its queueing. */
-	bool timed = map->spec.no_path == PLANE_NO_PATH_FAIL && is_locked(map);
-
-	if (map->spec.no_path == PLANE_NO_PATH_TIMEOUT) {
-		timed = true;
-		at_ms += map->spec.no_path_timeout_ms;
-	}
-	if (!timed || !outage->no_path || outage->expired)
-		dm_map_stop_alarm(map);
-	else if (!dm_map_set_alarm(map, at_ms))
-		timer_set_earlier(map->work.timer, dm_maps_now_ms(map->maps) + QUIET_MS);
-}
-
-static void note_expired(struct dm_map *map)
-{
-	map->outage.expired = true;
-	map->callbacks.expired = true;
-	callbacks_schedule(map);
-}
-
-/* The kernel fails a path only for a request, which it then requeues. */
-static bool has_requeued_request(const struct dm_map *map)
-{
-	for (size_t i = 0; i < map->path_count; i++)
-		if (map->paths[i].history.report_failure)
-			return true;
-	return false;
-}
-
-static bool still_waits(const struct dm_outage_mark *mark, uint64_t completed)
-{
-	return mark->open && mark->completed == completed;
-}
-
-/*
- * A path that returns and fails again must not restart the timeout. The kernel does not show the age
- * of a request. But if requests were open at the previous failure and none has completed since,
- * they are still waiting. Writes are also counted alone, because they can hang while reads complete.
- */
-static void start_outage(struct dm_map *map)
-{
-	const dev_t device = map->kernel.device.device;
-	struct dm_map_outage *outage = &map->outage;
-	struct block_stats stats;
-	uint64_t writes, all;
-
-	block_stats_read(device, &stats);
-	writes = stats.writes + stats.others;
-	all = stats.reads + writes;
-	/* With queue/iostats off, the counters stay zero. udev reads every new map. */
-	if (all > 0 && (still_waits(&outage->all, all) || still_waits(&outage->writes, writes)))
-		return;
-	outage->since_ms = dm_maps_now_ms(map->maps);
-	outage->all.open = stats.inflight > 0 || has_requeued_request(map);
-	outage->all.completed = all;
-	outage->writes.open = stats.inflight > 0 && block_stats_writes_inflight(device) > 0;
-	outage->writes.completed = writes;
-}
-
-static void update_outage(struct dm_map *map)
-{
-	struct dm_map_outage *outage = &map->outage;
-	const bool starved = map->kernel.device.exists && !has_path(map);
-
-	if (starved != outage->no_path) {
-		outage->no_path = starved;
-		outage->expired = false;
-		if (starved)
-			start_outage(map);
-		map->callbacks.no_path = true;
-		callbacks_schedule(map);
-	}
-	/* The map no longer queues, so the timeout expired before this daemon started. */
-	if (starved && !outage->expired && is_locked(map) && map->kernel.table &&
-	    !map->kernel.table->queue && map->spec.no_path == PLANE_NO_PATH_TIMEOUT)
-		note_expired(map);
-	set_alarm(map);
-}
-
-void dm_map_on_expired(struct dm_map *map)
-{
-	/* Repeat the message, because the alarm may have overtaken a pending queue_if_no_path. */
-	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_NO_QUEUE });
-	note_expired(map);
-	dm_map_update(map);
-}
-
 /* ---- messages ---- */
-
-void dm_map_queue_again(struct dm_map *map)
-{
-	if (!map->outage.expired || !map->kernel.table)
-		return;
-	map->outage.expired = false;
-	map->outage.since_ms = dm_maps_now_ms(map->maps);
-	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_QUEUE });
-}
 
 /*
  * Not all paths of a locked map are known yet. Only fail withdrawn paths and reinstate usable ones.
@@ -157,7 +30,7 @@ static bool may_send(const struct dm_map *map, const struct dm_message *message)
 {
 	const struct kernel_path *path;
 
-	if (!is_locked(map))
+	if (!dm_map_is_locked(map))
 		return true;
 	if (message->kind != DM_MESSAGE_FAIL && message->kind != DM_MESSAGE_REINSTATE)
 		return false;
@@ -214,16 +87,16 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 {
 	const struct dm_map_kernel *kernel = &map->kernel;
 
-	if (is_locked(map))
+	if (dm_map_is_locked(map))
 		return false;
 	/* Do not create a map that programs could open before it has a usable path. */
 	if (!kernel->device.exists)
-		return has_path(map);
+		return dm_map_has_path(map);
 	/*
 	 * A load waits for the held I/O, and meanwhile blocks even a path that is reinstated. That
 	 * is worthwhile only to add the map's only usable path.
 	 */
-	if (map->holds_io && (has_active(kernel->table) || !has_path(map)))
+	if (map->holds_io && (dm_table_has_active(kernel->table) || !dm_map_has_path(map)))
 		return false;
 	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->name) != 0;
 }
@@ -250,7 +123,7 @@ static uint64_t due_ms(struct dm_map *map)
 	 * Wait the full time for such paths only if the map has an active path, so that no I/O
 	 * waits.
 	 */
-	if (!has_active(map->kernel.table) || !expects_paths(map))
+	if (!dm_table_has_active(map->kernel.table) || !expects_paths(map))
 		due = MIN_OF(work->last_ms + QUIET_MS, due);
 	if (work->urgent)
 		due = 0;
@@ -327,7 +200,7 @@ void dm_map_update(struct dm_map *map)
 	if (map->spec.blocked && map->kernel.table && !map->removal.requested)
 		block_io(map);
 	if (!map->removal.requested)
-		update_outage(map);
+		dm_map_update_outage(map);
 	want = dm_map_desired_table(map);
 	if (!want)
 		return; /* out of memory; the next event retries */

@@ -58,7 +58,7 @@ struct dm_map_work {
 	bool want_user_check; /* check for users of the LUN that bypass the map */
 };
 
-/** A map's requests at the time when its last path failed. */
+/** A map's requests at the first path failure of a wait; see outage.c. */
 struct dm_outage_mark {
 	bool open;          /* there were open requests */
 	uint64_t completed; /* number of completed requests */
@@ -68,7 +68,9 @@ struct dm_outage_mark {
 struct dm_map_outage {
 	bool no_path;
 	bool expired;
-	uint64_t since_ms;            /* the no-path timeout runs from this time */
+	bool all_failed;              /* every path has failed during the wait of the marks below */
+	uint64_t since_ms;            /* since then; the no-path timeout runs from this time */
+	uint64_t busy_ms;             /* when a path last failed or a request was seen in flight */
 	struct dm_outage_mark all;    /* requests of any kind */
 	struct dm_outage_mark writes; /* writes, flushes and discards */
 	struct dm_message_job *alarm; /* the pending fail_if_no_path, or NULL */
@@ -203,6 +205,12 @@ struct dm_maps {
 	struct dm_counters counters;
 };
 
+/** A pre-existing map gets only urgent changes until it is published and the hold is released. */
+static inline bool dm_map_is_locked(const struct dm_map *map)
+{
+	return map->kernel.locked && (map->maps->held || !dm_map_is_published(map));
+}
+
 /* lookup.c */
 /** Allocate the lists and indexes, but no threads or descriptors. Returns NULL if out of memory. */
 struct dm_maps *dm_maps_new(struct sd_event *event, const struct dm_maps_events *events,
@@ -275,10 +283,16 @@ void dm_map_update(struct dm_map *map);
 /** Reconcile the map when its timer expires. */
 void dm_map_on_timer(struct dm_map *map);
 uint64_t dm_maps_now_ms(const struct dm_maps *maps);
-/** Handle the no-path alarm, after it has stopped the queueing. */
-void dm_map_on_expired(struct dm_map *map);
 /** Read the status of the map as soon as no message is in flight. */
 void dm_map_refresh_status(struct dm_map *map);
+
+/* outage.c */
+/** Return true if the map has an active path, or will have one after the pending messages. */
+bool dm_map_has_path(const struct dm_map *map);
+/** Apply the no-path timeout after a change. This may keep paths failed or release them. */
+void dm_map_update_outage(struct dm_map *map);
+/** Handle the no-path alarm, after it has stopped the queueing. */
+void dm_map_on_expired(struct dm_map *map);
 /**
  * Turn queueing back on for an unpublished pre-existing map whose no-path timeout has expired, and
  * restart that timeout.

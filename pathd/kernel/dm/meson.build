@@ -30,6 +30,7 @@ dm_maps_lib = static_library(
     'maps.c',
     'mounted.c',
     'callbacks.c',
+    'outage.c',
     'partitions.c',
     'read.c',
     'stall.c',

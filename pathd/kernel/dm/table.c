@@ -71,6 +71,14 @@ struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue)
 	return table;
 }
 
+bool dm_table_has_active(const struct dm_table *table)
+{
+	for (size_t i = 0; table && i < table->path_count; i++)
+		if (table->paths[i].active)
+			return true;
+	return false;
+}
+
 uint32_t dm_table_best_group(const struct dm_table *table)
 {
 	for (size_t i = 0; i < table->path_count; i++)

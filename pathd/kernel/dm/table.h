@@ -60,6 +60,9 @@ struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue)
  */
 uint32_t dm_table_best_group(const struct dm_table *table);
 
+/** Return true if @table has an active path. @table may be NULL. */
+bool dm_table_has_active(const struct dm_table *table);
+
 /** Return the path with this device number, or NULL if the table has none. */
 struct dm_table_path *dm_table_find(const struct dm_table *table, dev_t device);
 

@@ -67,6 +67,14 @@ if [ "$plane" = kernel ]; then
 	ctl policy set "$map" least-queue-depth >&2
 fi
 
+# ---- both paths drop large frames towards the target, and each returns before the other fails ----
+
+for k in 1 2; do drop_large -A INPUT $k; done
+check "both paths: a write fails at the no-path deadline" io_fails "write 0 64k"
+for k in 1 2; do drop_large -D INPUT $k; done
+check "both paths: they recover" wait_until 40 json_matches 0 '.state == "ok"' ctl status
+check "both paths: a write succeeds afterwards" io "write 0 64k"
+
 # ---- one path drops large frames: in the engine, even if only towards the target ----
 
 direction=INPUT

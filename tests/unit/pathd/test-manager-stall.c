@@ -80,6 +80,14 @@ static void held_write_without_any_path_waits_for_a_path(void **state)
 	assert_string_equal(fixture_map_field(fixture, "stats/waiting_for"), "path");
 }
 
+static void deadline_that_passes_with_usable_paths_is_reported(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->events->map_expired(fixture->manager, fixture_map(fixture, NULL)->id);
+	assert_int_equal(count_events_of(fixture, EVENT_IO_FAILED), 1);
+}
+
 static void failed_requests_are_a_condition(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -195,6 +203,7 @@ int main(void)
 		ROW(stall_is_a_condition_and_ends_with_one_event),
 		ROW(hold_reasons_explain_a_wait_for_a_path),
 		ROW(held_write_without_any_path_waits_for_a_path),
+		ROW(deadline_that_passes_with_usable_paths_is_reported),
 		ROW(failed_requests_are_a_condition),
 		ROW(events_beyond_the_burst_are_merged_and_delayed),
 		ROW(flapping_path_has_a_bounded_event_rate),

@@ -206,11 +206,16 @@ int dm_read(const char *uuid, struct device *out, struct dm_table **table, struc
 
 static struct block_stats counters; /* of every device */
 static unsigned int disk_counter_reads;
+static unsigned int retrying_minor; /* of a disk whose command is retried indefinitely, or 0 */
 
 void block_stats_read(dev_t device, struct block_stats *out)
 {
 	disk_counter_reads += major(device) == 8;
 	*out = counters;
+	if (major(device) == 8 && retrying_minor != 0)
+		*out = minor(device) == retrying_minor
+			       ? (struct block_stats){ 0 }
+			       : (struct block_stats){ .reads = counters.reads };
 }
 
 /* Lists only 8:1, with one more read than block_stats_read() reports. */
@@ -362,10 +367,12 @@ static void on_vanished(void *owner, uint32_t map_id)
 }
 
 static unsigned int io_reports; /* number of io_report() callbacks */
+static struct plane_io_report last_report;
 
 static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
 {
 	io_reports++;
+	last_report = *report;
 }
 
 static const struct dm_maps_events events = {
@@ -392,6 +399,7 @@ static int set_up(void **state)
 	kernel.mapped = 0;
 	memset(kernel.disks, 0, sizeof(kernel.disks));
 	counters = (struct block_stats){ 0 };
+	retrying_minor = 0;
 	last_failed_path = 0;
 	load_error[0] = '\0';
 	vanished = 0;
@@ -982,6 +990,106 @@ static void outage_of_idle_map_does_not_shorten_next_timeout(void **state)
 	expect_timeout_after_second_failure(0, NULL, 50);
 }
 
+/* The paths fail in turn, and each returns before the other fails. */
+static void fail_in_turn(uint32_t inflight, uint64_t *completes)
+{
+	static const char *const steps[] = { "FA", "AA", "AF", "AA" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+		counters.inflight = inflight;
+		if (completes)
+			(*completes)++;
+		publish(steps[i]);
+		run(1);
+	}
+}
+
+static void create_map_with_timeout(uint32_t timeout_ms)
+{
+	no_path = PLANE_NO_PATH_TIMEOUT;
+	no_path_timeout_ms = timeout_ms;
+	publish("AA");
+	expect("create ab; ", "AB");
+	counters.reads = 7;
+}
+
+static void paths_that_fail_after_the_deadline_stay_failed_until_the_request_ends(void **state)
+{
+	create_map_with_timeout(5000);
+	fail_in_turn(1, NULL);
+	run(4000);
+	fail_in_turn(1, NULL);
+	expect("", "AB");
+	assert_true(is_queueing());
+	run(1000);
+	fail_in_turn(1, NULL);
+	expect("", "ab");
+	assert_false(is_queueing());
+	counters.reads++;
+	expect("", "AB");
+	assert_true(is_queueing());
+}
+
+static void paths_return_after_the_deadline_if_requests_complete(void **state)
+{
+	create_map_with_timeout(50);
+	fail_in_turn(1, &counters.reads);
+	run(100);
+	fail_in_turn(1, &counters.reads);
+	expect("", "AB");
+	assert_true(is_queueing());
+}
+
+static void deadline_does_not_start_while_a_path_has_not_failed(void **state)
+{
+	create_map_with_timeout(50);
+	counters.inflight = 1;
+	for (int i = 0; i < 3; i++) {
+		publish("FA");
+		run(100);
+		publish("AA");
+		expect("", "AB");
+	}
+}
+
+static void path_does_not_stay_failed_on_an_idle_map(void **state)
+{
+	create_map_with_timeout(50);
+	fail_in_turn(1, NULL);
+	run(100);
+	publish("FA");
+	publish("AA");
+	expect("", "aB");
+	counters.inflight = 0;
+	run(1000);
+	expect("", "AB");
+}
+
+static void paths_never_stay_failed_if_the_map_queues_indefinitely(void **state)
+{
+	create_map_with_timeout(50);
+	no_path = PLANE_NO_PATH_QUEUE;
+	fail_in_turn(1, NULL);
+	run(100);
+	fail_in_turn(1, NULL);
+	expect("", "AB");
+}
+
+static void retried_command_is_a_stall_although_other_requests_complete(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	retrying_minor = 2;
+	counters.inflight = 1;
+	dm_maps_sample_soon(maps);
+	for (int i = 0; i < 20; i++) {
+		counters.reads++;
+		run(100);
+	}
+	assert_int_equal(last_report.stalled, 1);
+	assert_int_equal(last_report.path_id, 2);
+}
+
 /* Calls dm_maps_may_write() with these sysfs values for the map on top of disk 8:1. */
 static bool may_write(const char *inflight, const char *iostats)
 {
@@ -1130,6 +1238,12 @@ int main(void)
 		TEST(completed_write_restarts_timeout_of_writes),
 		TEST(completed_read_does_not_restart_timeout_of_writes),
 		TEST(outage_of_idle_map_does_not_shorten_next_timeout),
+		TEST(paths_that_fail_after_the_deadline_stay_failed_until_the_request_ends),
+		TEST(paths_return_after_the_deadline_if_requests_complete),
+		TEST(deadline_does_not_start_while_a_path_has_not_failed),
+		TEST(path_does_not_stay_failed_on_an_idle_map),
+		TEST(paths_never_stay_failed_if_the_map_queues_indefinitely),
+		TEST(retried_command_is_a_stall_although_other_requests_complete),
 		TEST(path_recovery_during_timeout_restores_queueing),
 		TEST(path_recovery_right_after_timeout_restores_queueing),
 		TEST(timeout_extended_right_after_expiry_restores_queueing),

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Applies the no-path timeout to a map.
+ *
+ * Paths that return and fail again must not restart the timeout. The kernel does not show the age of
+ * a request. But if requests were open at a path failure and none has completed since, they are
+ * still waiting. The timeout starts once every path has failed during that wait.
+ *
+ * dm-multipath fails a request only while all paths are failed at the same time. So a path that
+ * fails after the deadline stays failed until the waiting requests have completed or failed.
+ */
+#include "map.h"
+
+#include "util/timer.h"
+
+#define POLL_MS 50   /* the end of a request has no event */
+#define IDLE_MS 1000 /* a requeued request is in flight again, or has failed, within this time */
+
+/* The paths of a locked map are not verified yet, so use the path states from the kernel. */
+bool dm_map_has_path(const struct dm_map *map)
+{
+	if (dm_map_is_locked(map))
+		return !map->kernel.table || dm_table_has_active(map->kernel.table);
+	for (size_t i = 0; i < map->path_count; i++)
+		if (dm_map_path_is_active(&map->paths[i]))
+			return true;
+	return false;
+}
+
+/* ---- the requests that wait ---- */
+
+/* The kernel fails a path only for a request, which it then requeues. */
+static bool has_requeued_request(const struct dm_map *map)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].history.report_failure)
+			return true;
+	return false;
+}
+
+static bool is_unchanged(const struct dm_outage_mark *mark, uint64_t completed)
+{
+	return mark->open && mark->completed == completed;
+}
+
+/* Writes are also counted alone, because they can hang while reads complete. */
+static bool still_waits(const struct dm_map_outage *outage, const struct block_stats *stats)
+{
+	const uint64_t writes = stats->writes + stats->others, all = stats->reads + writes;
+
+	/* With queue/iostats off, the counters stay zero. udev reads every new map. */
+	return all > 0 &&
+	       (is_unchanged(&outage->all, all) || is_unchanged(&outage->writes, writes));
+}
+
+static void end_wait(struct dm_map *map)
+{
+	map->outage.all.open = map->outage.writes.open = false;
+	map->outage.all_failed = false;
+	for (size_t i = 0; i < map->path_count; i++)
+		map->paths[i].history.trial = PATH_UNTRIED;
+}
+
+static void start_wait(struct dm_map *map, const struct block_stats *stats)
+{
+	struct dm_map_outage *outage = &map->outage;
+
+	end_wait(map);
+	outage->writes.completed = stats->writes + stats->others;
+	outage->writes.open = stats->inflight > 0 &&
+			      block_stats_writes_inflight(map->kernel.device.device) > 0;
+	outage->all.completed = stats->reads + outage->writes.completed;
+	outage->all.open = stats->inflight > 0 || has_requeued_request(map);
+}
+
+/* ---- the paths that fail meanwhile ---- */
+
+static bool is_past_deadline(const struct dm_map *map)
+{
+	const uint32_t timeout_ms = map->spec.no_path == PLANE_NO_PATH_TIMEOUT
+					    ? map->spec.no_path_timeout_ms
+					    : 0;
+
+	return map->spec.no_path != PLANE_NO_PATH_QUEUE && map->outage.all_failed &&
+	       dm_maps_now_ms(map->maps) > map->outage.since_ms + timeout_ms;
+}
+
+static bool has_just_failed(const struct kernel_path *path)
+{
+	return path->history.was_active && !dm_map_path_is_active(path);
+}
+
+static bool is_kept_failed(const struct kernel_path *path)
+{
+	return path->history.trial == PATH_KEPT_FAILED;
+}
+
+static bool is_untried(const struct kernel_path *path)
+{
+	return path->history.trial == PATH_UNTRIED && dm_map_path_is_active(path);
+}
+
+static bool any_path(const struct dm_map *map, bool (*matches)(const struct kernel_path *path))
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (matches(&map->paths[i]))
+			return true;
+	return false;
+}
+
+static void on_path_failure(struct dm_map *map)
+{
+	struct dm_map_outage *outage = &map->outage;
+	struct block_stats stats;
+
+	block_stats_read(map->kernel.device.device, &stats);
+	if (!still_waits(outage, &stats))
+		start_wait(map, &stats);
+	outage->busy_ms = dm_maps_now_ms(map->maps);
+	for (size_t i = 0; i < map->path_count; i++)
+		if (has_just_failed(&map->paths[i]))
+			map->paths[i].history.trial = is_past_deadline(map) ? PATH_KEPT_FAILED
+									    : PATH_TRIED;
+	if (outage->all_failed || (dm_map_has_path(map) && any_path(map, is_untried)))
+		return;
+	outage->all_failed = true;
+	outage->since_ms = dm_maps_now_ms(map->maps);
+}
+
+/* An idle map has no waiting request, even if has_requeued_request() was wrong. */
+static void release_kept_paths(struct dm_map *map)
+{
+	const uint64_t now_ms = dm_maps_now_ms(map->maps);
+	struct block_stats stats;
+
+	block_stats_read(map->kernel.device.device, &stats);
+	if (stats.inflight > 0)
+		map->outage.busy_ms = now_ms;
+	if (is_past_deadline(map) && still_waits(&map->outage, &stats) &&
+	    now_ms < map->outage.busy_ms + IDLE_MS)
+		timer_set_earlier(map->work.timer, now_ms + POLL_MS);
+	else
+		end_wait(map);
+}
+
+/* ---- the timeout ---- */
+
+static void set_alarm(struct dm_map *map)
+{
+	struct dm_map_outage *outage = &map->outage;
+	uint64_t at_ms = outage->since_ms;
+	/* The table of a locked map is not changed, so only the alarm can stop its queueing. */
+	bool timed = map->spec.no_path == PLANE_NO_PATH_FAIL && dm_map_is_locked(map);
+
+	if (map->spec.no_path == PLANE_NO_PATH_TIMEOUT) {
+		timed = true;
+		at_ms += map->spec.no_path_timeout_ms;
+	}
+	if (!timed || !outage->no_path || outage->expired)
+		dm_map_stop_alarm(map);
+	else if (!dm_map_set_alarm(map, at_ms))
+		timer_set_earlier(map->work.timer, dm_maps_now_ms(map->maps) + POLL_MS);
+}
+
+static void note_expired(struct dm_map *map)
+{
+	map->outage.expired = true;
+	map->callbacks.expired = true;
+	callbacks_schedule(map);
+}
+
+static bool is_starved(const struct dm_map *map)
+{
+	return map->kernel.device.exists && !dm_map_has_path(map);
+}
+
+void dm_map_update_outage(struct dm_map *map)
+{
+	struct dm_map_outage *outage = &map->outage;
+
+	if (any_path(map, has_just_failed) || (is_starved(map) && !outage->no_path))
+		on_path_failure(map);
+	if (any_path(map, is_kept_failed))
+		release_kept_paths(map);
+	for (size_t i = 0; i < map->path_count; i++)
+		map->paths[i].history.was_active = dm_map_path_is_active(&map->paths[i]);
+	if (is_starved(map) != outage->no_path) {
+		outage->no_path = !outage->no_path;
+		outage->expired = false;
+		map->callbacks.no_path = true;
+		callbacks_schedule(map);
+	}
+	/* The map no longer queues, so the timeout expired before this daemon started. */
+	if (outage->no_path && !outage->expired && dm_map_is_locked(map) && map->kernel.table &&
+	    !map->kernel.table->queue && map->spec.no_path == PLANE_NO_PATH_TIMEOUT)
+		note_expired(map);
+	set_alarm(map);
+}
+
+void dm_map_on_expired(struct dm_map *map)
+{
+	/* Repeat the message, because the alarm may have overtaken a pending queue_if_no_path. */
+	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_NO_QUEUE });
+	note_expired(map);
+	dm_map_update(map);
+}
+
+void dm_map_queue_again(struct dm_map *map)
+{
+	if (!map->outage.expired || !map->kernel.table)
+		return;
+	map->outage.expired = false;
+	map->outage.since_ms = dm_maps_now_ms(map->maps);
+	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_QUEUE });
+}
