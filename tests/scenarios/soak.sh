@@ -127,7 +127,7 @@ hostile_clients() { # begin|end
 	fi
 }
 administrator() { # SEED: run random commands, including invalid ones
-	local verbs nouns=(map path session target portal policy) odd words i
+	local verbs nouns=(map path session target portal policy) odd words command i
 	RANDOM=$1
 	odd=(--json --nonsense "" -1 99999999999999999999 "$(printf '%5000s' x)" $'\e[31m' ../../etc)
 	# Skip import, which changes this host's files and services regardless of the daemon
@@ -138,9 +138,9 @@ administrator() { # SEED: run random commands, including invalid ones
 		mapfile -t words < <(ctl "${nouns[RANDOM % ${#nouns[@]}]}" list --names)
 		words+=("${odd[RANDOM % ${#odd[@]}]}")
 		for i in {1..8}; do
-			timeout 60 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" ${verbs[RANDOM % ${#verbs[@]}]} \
-				"${words[@]:RANDOM % ${#words[@]}:RANDOM % 3}"
-			[ $? != 124 ] || echo "timed out" >>"$work/administrator.err"
+			command=(${verbs[RANDOM % ${#verbs[@]}]} "${words[@]:RANDOM % ${#words[@]}:RANDOM % 3}")
+			timeout 60 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" "${command[@]}"
+			[ $? != 124 ] || echo "${command[*]}" >>"$work/administrator.err"
 			sleep 0.$((RANDOM % 5))
 		done
 	done >"$work/administrator.out" 2>&1
@@ -272,7 +272,7 @@ round() {
 	for i in "${!writers[@]}"; do
 		end_stamps "$i"
 	done
-	[ ! -e "$work/administrator.err" ] || fail "every pathctl command completes within a minute" "a command timed out in this round"
+	[ ! -e "$work/administrator.err" ] || fail "every pathctl command completes within a minute" "$(head -c 200 "$work/administrator.err")"
 	wait_until 20 no_clients || fail "disconnected clients are released" "$(ctl status 2>&1)"
 }
 
