@@ -132,7 +132,7 @@ lio_no_lun() { # TPG LUN
 lio_port_groups() { # DISK LUN
 	local k group
 	for k in 0 1; do
-		group=$lio/core/fileio_0/$1/alua/g$k
+		group=$(echo "$lio"/core/*_0/"$1")/alua/g$k
 		mkdir "$group"
 		echo $((16 + k)) >"$group/tg_pt_gp_id"
 		echo 1 >"$group/alua_access_type" # implicit

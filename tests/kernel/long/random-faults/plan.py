@@ -1,0 +1,200 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Prints the topology and the events of a seed for random-faults.sh.
+
+Usage: plan.py SEED [ROUNDS] | CASE
+A seed has several rounds. Each consists of an episode, ordinary work that overlaps it, and a quiet
+period. An episode yields pairs of a time in seconds and a shell command.
+"""
+
+import random
+import sys
+
+QUIET = 130  # after each episode; a marginal path returns within marginal-hold
+NO_PATH = 900  # the default no-path-timeout
+NETWORK_FAULTS = ["black", "black-to", "black-from", "carrier", "refuse", "silent"]
+WORK = ["rescan", "trigger_udev", "restart crash", "restart clean"]
+OPTIMIZED, NON_OPTIMIZED, STANDBY, UNAVAILABLE = range(4)
+
+
+def fault(kind, path, start, length):
+    yield start, f"set_fault {kind} on {path}"
+    yield start + length, f"set_fault {kind} off {path}"
+
+
+def network_fault(rng, paths, latest):
+    return fault(rng.choice(NETWORK_FAULTS), rng.choice(paths), rng.randrange(latest), 30)
+
+
+# ---- faults of the network ----
+
+
+def overlapping_faults(rng, paths):
+    for path in rng.sample(paths, rng.randint(1, len(paths))):
+        kind = rng.choice(NETWORK_FAULTS + ["mtu"])
+        yield from fault(kind, path, rng.randrange(40), rng.choice([3, 20, 60, 200]))
+    yield 95, "expect_status"
+
+
+def outage(rng, paths, length=None):
+    length = length or rng.choice([80, 300])
+    for path in paths:
+        yield from fault(rng.choice(["black", "refuse", "carrier"]), path, rng.randrange(10), length)
+    yield 60, "expect_status"
+    yield 60, "expect_degraded"
+
+
+def long_outage(rng, paths):
+    return outage(rng, paths, NO_PATH + 250)
+
+
+def large_frames_lost(rng, paths):
+    for path in paths:
+        yield from fault("large-to", path, 5, 120)
+    yield 15, "expect_degraded"
+
+
+def flapping_link(rng, paths):
+    flapping = rng.choice(paths)
+    for turn in range(6):
+        yield from fault("carrier", flapping, 8 * turn, 2)
+    for path in paths:
+        if path != flapping:
+            yield from fault("black", path, 65, 40)
+
+
+# ---- faults of the array ----
+
+
+def target_restart(rng, paths):
+    return fault("target-down", 0, 5, rng.choice([2, 20, 100]))
+
+
+def slow_lun(rng, paths):
+    yield from fault("disk-pause", 0, 5, 22)
+    yield 24, "expect_all_paths"
+
+
+def late_lun(rng, paths):
+    yield 0, "raise_request_size"
+    for path in paths:
+        yield from fault("refuse", path, 5, 20)
+    yield 15, "unmap_lun 1"
+    yield 33, "map_lun 1 a2"
+    yield 34, "rescan"
+
+
+def controller_without_lun(rng, paths):
+    path = rng.choice(paths)
+    yield from fault("portal-down", path, 5, 10)
+    yield from fault("no-lun", path, 10, 190)
+    yield 190, "expect_status"
+    yield 190, "expect_degraded"
+
+
+def stuck_gateway(rng, paths, kind=None):
+    yield from fault(kind or rng.choice(["busy", "window"]), 1, 5, 220)
+    yield 100, "expect_degraded"
+
+
+def handover(rng, paths):
+    yield 0, f"alua {OPTIMIZED} {STANDBY}"
+    yield 10, f"alua {STANDBY} {STANDBY}"
+    yield 14, f"alua {STANDBY} {OPTIMIZED}"
+    yield 20, "expect_no_marginal_path"
+    yield 30, f"alua {OPTIMIZED} {NON_OPTIMIZED}"
+
+
+# ---- maintenance ----
+
+
+def rolling_upgrade(rng, paths):
+    for controller, states in enumerate([(UNAVAILABLE, OPTIMIZED), (OPTIMIZED, UNAVAILABLE)]):
+        start, kind = 150 * controller, rng.choice(["black", "refuse"])
+        for path in paths:
+            if path % 2 == controller:
+                yield from fault(kind, path, start, 80)
+        yield start, "alua %d %d" % states
+        yield start + 55, "expect_status"
+        yield start + 55, "expect_degraded"
+        yield start + 90, f"alua {OPTIMIZED} {NON_OPTIMIZED}"
+
+
+def new_lun(rng, paths):
+    yield 0, "map_lun 3 b4"
+    yield from network_fault(rng, paths, 40)
+    yield 130, "expect_maps 4"
+    yield 131, "unmap_lun 3"
+
+
+def larger_lun(rng, paths):
+    yield 10, "grow_lun"
+    yield rng.randrange(11, 30), "rescan"
+    yield from network_fault(rng, paths, 30)
+
+
+COMMON = [overlapping_faults] * 3 + [outage, long_outage, flapping_link, new_lun]
+LIO = COMMON + [target_restart, slow_lun, larger_lun]
+EPISODES = {
+    "tgt": COMMON + [target_restart, slow_lun],
+    "shared": LIO,
+    "separate": LIO + [late_lun, controller_without_lun] * 2,
+    "alua": LIO + [controller_without_lun] + [handover, rolling_upgrade] * 3,
+    "gateways": COMMON + [larger_lun] + [stuck_gateway] * 4,
+}
+
+
+# A daemon cannot exit while the kernel holds one of its commands, which would delay the later events.
+# And pathd does not miss a path that it has not seen since it started; see docs/explanation/failover.md.
+WITHOUT_RESTART = [slow_lun, stuck_gateway, controller_without_lun]
+
+
+def busy_gateway(rng, paths):
+    yield from stuck_gateway(rng, paths, "busy")
+    yield 220, "expect_no_drop"
+
+
+def closed_window(rng, paths):
+    return stuck_gateway(rng, paths, "window")
+
+
+# Known faults: the topology, the number of paths and the episodes, without other work.
+CASES = {
+    "handover": ("alua", 4, [handover]),
+    "marginal": ("shared", 2, [flapping_link]),
+    "tuned": ("separate", 2, [late_lun]),
+    "controller": ("separate", 2, [controller_without_lun]),
+    "frames": ("separate", 2, [large_frames_lost]),
+    "gateway": ("gateways", 2, [busy_gateway, closed_window]),
+    "slow": ("shared", 2, [slow_lun]),
+}
+
+
+def choose(rng, rounds):
+    topology = rng.choice(list(EPISODES))
+    paths = 2 if topology == "gateways" else rng.choice([2, 2, 4])
+    return topology, paths, rng.choices(EPISODES[topology], k=rounds)
+
+
+def print_plan(seed, rounds=5):
+    is_random = seed not in CASES
+    rng, now = random.Random(int(seed) if is_random else 0), 5
+    topology, paths, episodes = choose(rng, int(rounds)) if is_random else CASES[seed]
+    has_plain_disk = is_random and topology != "gateways" and rng.random() < 0.4
+    # The logins of that case would take too long until the default deadline.
+    no_path = 10 if seed == "frames" else NO_PATH
+    print(topology, paths, "yes" if has_plain_disk else "no", no_path)
+    for number, episode in enumerate(episodes, 1):
+        events = list(episode(rng, range(1, paths + 1)))
+        if is_random:
+            events += [(rng.randrange(50), work) for work in rng.sample(WORK, rng.randint(0, 2))]
+        if episode in WITHOUT_RESTART:
+            events = [event for event in events if not event[1].startswith("restart")]
+        events.sort(key=lambda event: event[0])
+        print(now, "begin_round", number, episode.__name__)
+        for at, command in events:
+            print(now + at, command)
+        now += events[-1][0] + QUIET
+        print(now, "end_round")
+
+
+print_plan(*sys.argv[1:])

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Checks the requests of random-faults.sh against its faults. Usage: rules.py LOG-DIRECTORY
+
+Prints the checks of each round, and a "# round" line with its figures for compare.py.
+The time limits are those of docs/explanation/failover.md, and apply only to pathd. All times are in
+seconds.
+"""
+
+import os
+import sys
+from collections import namedtuple
+
+PLAIN_NO_PATH = 120  # the default recovery_tmo of a disk without a map
+COMMAND = 30  # the default command-timeout
+DRAIN = 25  # the default drain-login-timeout
+RECOVERY = 20  # login-timeout and reconnect-max: a repaired path need not work before that
+ADOPTED = 5  # until the kernel notices a dead connection whose socket no service manager has kept
+LEAVE_PATH = 10  # until new I/O avoids a path that completes nothing
+KERNEL_RETRIES = 6 * COMMAND + 10  # of a request that was dispatched before that
+HANG = 60  # for the comparison with the peer: a longer wait with a working path is a hang
+SLACK = 3
+STANDBY = 2
+
+# How long a fault may delay a request: if another portal can confirm the write drain, and if not.
+DELAYS = {
+    "black": (2, 15), "black-to": (2, 15), "black-from": (2, 15), "carrier": (1, 15),
+    "refuse": (1, 5), "portal-down": (1, 5), "target-down": (1, 5), "silent": (11, 25),
+    "mtu": (11, 25), "large-to": (2, 15), "window": (LEAVE_PATH, LEAVE_PATH),
+}
+# Further time until a repaired path must work: for the next scan or check, or the next transfer test.
+LATE_RECOVERY = {"no-lun": 30, "inactive": 10, "mtu": 60, "large-to": 60}
+
+Request = namedtuple("Request", "start end device kind result")
+Fault = namedtuple("Fault", "start end kind path")
+Round = namedtuple("Round", "start end number name recovered")
+
+
+def is_plain(request):
+    return not request.device.startswith("/dev/mapper/")
+
+
+class Run:
+    def __init__(self, directory):
+        def rows(name):
+            with open(f"{directory}/{name}.log") as file:
+                return [line.split() for line in file]
+
+        self.topology, paths, _, no_path = rows("plan")[0]
+        self.paths, self.no_path = range(1, int(paths) + 1), int(no_path)
+        self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
+        self.faults, self.rounds, self.restarts, self.begun = [], [], [], {}
+        for at, command, *words in rows("faults"):
+            self.add_event(float(at), command, words)
+
+    def add_event(self, at, command, words):
+        if command == "set_fault":
+            for path in [int(words[2])] if words[2] != "0" else self.paths:
+                self.switch(at, words[0], path, words[1] == "on")
+        elif command == "alua":
+            for path in self.paths:
+                self.switch(at, "inactive", path, int(words[path % 2]) >= STANDBY)
+        elif command == "restart":
+            self.restarts.append(at)
+        elif command == "begin_round":
+            self.rounds.append(Round(at, None, *words, True))
+        elif command == "end_round":
+            self.rounds[-1] = self.rounds[-1]._replace(end=at)
+        elif command == "unrecovered":
+            self.rounds[-1] = self.rounds[-1]._replace(recovered=False)
+
+    def switch(self, at, kind, path, on):
+        if on:
+            self.begun.setdefault((kind, path), at)
+        elif (kind, path) in self.begun:
+            self.faults.append(Fault(self.begun.pop((kind, path)), at, kind, path))
+
+    def faults_between(self, start, end):
+        return [each for each in self.faults
+                if each.start <= end and start < each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0)]
+
+    def time_with_path(self, request, start, end):
+        """Returns for how long in this interval the device of the request had a working path."""
+        paths = {1} if is_plain(request) else set(self.paths)
+        return sum(bool(paths - {each.path for each in self.faults_between(at, at)})
+                   for at in range(int(start) + 1, int(end)))
+
+    def waited(self, request):
+        return self.time_with_path(request, request.start, request.end)
+
+    def is_retried_by_kernel(self, request):
+        faults = self.faults_between(request.start, request.end)
+        return any(each.kind == "busy" and request.start < each.start + LEAVE_PATH for each in faults)
+
+    # ---- the rules: each returns whether a request violates it ----
+
+    def is_wrong(self, request):
+        return request.result == "wrong"
+
+    def is_stalled(self, request):
+        unconfirmed = self.topology not in ("tgt", "shared")
+        faults = self.faults_between(request.start, request.end)
+        limit = sum(DELAYS[each.kind][unconfirmed] for each in faults if each.kind in DELAYS)
+        if limit:
+            # A new daemon repeats the drain, and cannot know that the target saw the connection close.
+            restarts = sum(request.start - DRAIN < at < request.end for at in self.restarts)
+            limit += restarts * max(limit, DELAYS["black"][unconfirmed])
+            limit += (ADOPTED - DELAYS["black"][0]) * any(at < request.start for at in self.restarts)
+        limit += KERNEL_RETRIES * self.is_retried_by_kernel(request)
+        return request.result == "open" or self.waited(request) > limit + SLACK
+
+    def fails_early(self, request):
+        """A plain disk fails earlier if its session keeps failing: each login uses up one of five retries."""
+        faults = self.faults_between(request.start, request.end)
+        if is_plain(request) and any(each.kind == "mtu" and each.path == 1 for each in faults):
+            return False
+        timeout = PLAIN_NO_PATH if is_plain(request) else self.no_path
+        return request.result == "error" and self.time_with_path(request, request.end - timeout, request.end) > SLACK
+
+    def fails_late(self, request):
+        """The timeout starts again with the daemon."""
+        start = max([request.start] + [at for at in self.restarts if at < request.end])
+        return request.end - start > self.no_path + COMMAND * len(self.paths) + DRAIN
+
+    def hangs(self, request):
+        return request.result == "open" or self.waited(request) > HANG or self.fails_late(request)
+
+
+def check(name, rule, requests):
+    request = next(filter(rule, requests), None)
+    if not request:
+        print("ok", name)
+        return True
+    print(f"not ok {name}: a {request.kind} on {request.device} at {request.start:.1f} took "
+          f"{request.end - request.start:.1f} s ({request.result})")
+    return False
+
+
+def check_round(run, each):
+    requests = [request for request in run.requests if each.start <= request.start < each.end]
+    assert requests, "the load has sent no request"
+    unusual = [request for request in requests if request.result != "ok" or request.end - request.start > 1]
+    maps = [request for request in unusual if not is_plain(request)]
+    print(f"# round {each.number} {each.name} seconds={each.end - each.start:.0f} requests={len(requests)}",
+          f"errors={sum(request.result == 'error' for request in maps)}",
+          f"plain_errors={sum(request.result == 'error' and is_plain(request) for request in unusual)}",
+          f"hangs={sum(map(run.hangs, unusual))} wrong={sum(map(run.is_wrong, unusual))}",
+          f"unrecovered={int(not each.recovered)} longest={max(map(run.waited, unusual), default=0)}")
+    if not check(f"round {each.number}: every read returns the last data written", run.is_wrong, unusual):
+        print("fatal: wrong data")
+    if os.environ["PEER"] == "pathd":
+        check(f"round {each.number}: I/O completes while a path works", run.is_stalled, unusual)
+        check(f"round {each.number}: no I/O fails before the no-path deadline", run.fails_early, unusual)
+        check(f"round {each.number}: no I/O waits beyond the no-path deadline", run.fails_late, unusual)
+
+
+if __name__ == "__main__":
+    the_run = Run(sys.argv[1])
+    for the_round in the_run.rounds:
+        check_round(the_run, the_round)
