@@ -12,5 +12,5 @@ shared_module(
   files('uml-clock.c'),
   name_prefix : '',
   link_args : '-Wl,-z,now',
-  override_options : ['b_sanitize=none'],
+  override_options : ['b_sanitize=none', 'b_coverage=false'],
 )

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The builds that the tests run on: build_NAME creates or updates $build/NAME. Warnings are errors.
-# The caller sets $source and $build.
+# The caller sets $source and $build, and coverage=yes for builds that count the executed lines.
 
 configure() { # NAME MESON-OPTION...
-	[ -f "$build/$1/build.ninja" ] || meson setup "$build/$1" "$source" -Dwerror=true -Dbuildtype=plain "${@:2}"
+	local options=(-Dwerror=true -Dbuildtype=plain)
+	[ "${coverage:-no}" = no ] || options+=(-Db_coverage=true)
+	[ -f "$build/$1/build.ninja" ] || meson setup "$build/$1" "$source" "${options[@]}" "${@:2}"
 }
 compile() { ninja -C "$build/$1" "${@:2}"; } # NAME [TARGET...]
 compile_directories() { # NAME PATTERN: only the programs of the matching directories below tests/
