@@ -43,4 +43,7 @@ build_fuzz() {
 build_package() { bash "$source/tests/package/build" "$build/package"; }
 
 # The kernel that qemu boots. Tests have no network, so it is downloaded before they start.
-build_linux() { "$source/tests/kernel/linux" "$build/linux${KERNEL_SUITE:+-$KERNEL_SUITE}"; }
+build_linux() { # [SUITE]
+	local suite=${1:-${KERNEL_SUITE:-}}
+	KERNEL_SUITE=$suite "$source/tests/kernel/linux" "$build/linux${suite:+-$suite}"
+}

@@ -31,17 +31,19 @@ run_queue() { # QUEUE JOBS ROWS
 }
 
 run_queues() { # WITH-UNIT-TESTS ROWS
-	if [ "$1" = yes ]; then
-		meson_test dev unit "$host_jobs" --suite unit --timeout-multiplier 5 --wrapper "'$source/tests/lib/run-one' --unit"
+	local suites=(--suite unit)
+	[ "$1" != quick ] || suites+=(--no-suite model)
+	if [ "$1" != no ]; then
+		meson_test dev unit "$host_jobs" "${suites[@]}" --timeout-multiplier 5 --wrapper "'$source/tests/lib/run-one' --unit"
 	fi
 	run_queue guest "$guest_jobs" "$2" &
 	run_queue host "$host_jobs" "$2" &
 	wait
 }
 
-unit_test_names() {
-	meson introspect "$build/dev" --tests |
-		jq -r '.[] | select(any(.suite[]; endswith(":unit"))) | "unit/" + (.cmd[0] | sub(".*/"; ""))'
+unit_test_names() { # WITH-UNIT-TESTS
+	meson introspect "$build/dev" --tests | jq -r --arg which "$1" '.[] | select(any(.suite[]; endswith(":unit"))) |
+		select($which != "quick" or all(.suite[]; endswith(":model") | not)) | "unit/" + (.cmd[0] | sub(".*/"; ""))'
 }
 
 # Prints a line for each result until process PID has exited: show_progress PID TOTAL
@@ -87,7 +89,7 @@ run_round() {
 	[ $rounds = 1 ] || PATHD_TEST_LOGS=$logs/round-$rounds
 	mkdir -p "$PATHD_TEST_LOGS"
 	: >"$PATHD_TEST_LOGS/results"
-	names=$([ "$1" = no ] || unit_test_names || echo unit; cut -d' ' -f1 <<<"$2")
+	names=$([ "$1" = no ] || unit_test_names "$1" || echo unit; cut -d' ' -f1 <<<"$2")
 
 	run_queues "$@" &
 	show_progress $! "$(wc -w <<<"$names")"
