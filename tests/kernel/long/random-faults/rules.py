@@ -109,10 +109,6 @@ class Run:
         return request.result == "open" or self.waited(request) > limit + SLACK
 
     def fails_early(self, request):
-        """A plain disk fails earlier if its session keeps failing: each login uses up one of five retries."""
-        faults = self.faults_between(request.start, request.end)
-        if is_plain(request) and any(each.kind == "mtu" and each.path == 1 for each in faults):
-            return False
         timeout = PLAIN_NO_PATH if is_plain(request) else self.no_path
         return request.result == "error" and self.time_with_path(request, request.end - timeout, request.end) > SLACK
 
