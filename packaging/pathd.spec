@@ -90,7 +90,8 @@ problems, maps and paths of pathd, and manages portals, logins and policies.
 %systemd_post pathd.service pathd-metrics.socket pathd-volumes.service
 if [ $1 -gt 1 ] && pathctl status --json 2>/dev/null | grep -q '"plane": *"kernel"'; then
     systemctl daemon-reload
-    if %{_sbindir}/pathd --check-config; then
+    # Status 3 reports outdated lines, with which the daemon starts.
+    if %{_sbindir}/pathd --check-config || [ $? = 3 ]; then
         systemctl try-restart pathd.service
     else
         echo "pathd was not restarted, because the new version would fail to start. Fix the error above, then run: systemctl restart pathd"

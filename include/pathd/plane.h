@@ -109,9 +109,9 @@ struct plane_session_config {
 	uint32_t target;    /* sessions with equal values are revalidated together; 0: not shared */
 	uint32_t slots;     /* maximum outstanding commands; 1 .. 4096 */
 	uint32_t lun_slots; /* kernel only: the same for each LUN; ->slots also limits it */
-	bool coalesce;      /* accept extra latency for fewer wake-ups at high queue depth */
-	uint32_t coalesce_us; /* maximum extra latency; 50 .. 10000 */
-	bool lun_reset;       /* if an abort fails, reset the LUN before dropping the connection */
+	/* extra latency that is accepted for fewer wake-ups at high queue depth; 0 .. 10000 */
+	uint32_t coalesce_us;
+	bool lun_reset; /* if an abort fails, reset the LUN before dropping the connection */
 	/*
 	 * part of a login burst: a new session may defer probing its LUNs until the burst has
 	 * finished
@@ -326,7 +326,6 @@ struct plane_refusal {
 
 /** The options of [map] and [device] in pathd.conf that reach the data plane unchanged. */
 struct plane_map_options {
-	uint32_t rr_min_io;         /* I/Os on one path before switching to the next; 1 .. 1000 */
 	struct dsm_retries retries; /* engine only */
 	bool allow_direct_use;      /* kernel only: the LUN's disks may also be used directly */
 	/* Kernel only: the timeouts of Fibre Channel ports and of sessions that pathd does not own. */
@@ -528,12 +527,11 @@ struct plane_events {
 			       uint8_t ascq);
 };
 
+#define PLANE_NBD_HANDSHAKE_MS 10000 /* our limit: the usual ->handshake_timeout_ms */
+
 /** Settings for serving maps on NBD sockets. */
 struct plane_nbd {
 	uint32_t socket_mode;          /* permissions; 0600 .. 0777 */
-	bool structured_replies;       /* allow them if a client requests them */
-	bool multi_conn;               /* advertise that multiple connections are consistent */
-	uint32_t max_clients;          /* connections to one map; 1 .. 1024 */
 	uint32_t memory_mib;           /* limit on the I/O buffers of all clients; 128 .. 1048576 */
 	uint32_t handshake_timeout_ms; /* time to choose an export; 100 .. 600000 */
 };
@@ -541,7 +539,6 @@ struct plane_nbd {
 struct plane_config {
 	struct sd_event *event;
 	const char *run_dir;          /* NBD sockets are created in RUN_DIR/nbd/ */
-	uint32_t busy_poll_us;        /* 0 .. 1000 */
 	const struct plane_nbd *nbd;  /* copied; NULL: the defaults of pathd.conf(5) */
 	bool coexist_with_multipathd; /* kernel: start even if multipathd is running */
 	bool all_transports;          /* kernel: also manage SCSI disks of non-iSCSI transports */

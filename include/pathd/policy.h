@@ -97,8 +97,6 @@ enum policy_flag {
 	POLICY_ONE_PRIMARY = 1 << 3,   /* accepts at most one primary path */
 	/* Small I/Os that arrive together may follow the first one without a call of choose(). */
 	POLICY_BATCHES = 1 << 4,
-	/* With POLICY_BATCHES: each choice also applies to at least rr-min-io I/Os. */
-	POLICY_USES_MIN_IO = 1 << 5,
 	/* Avoids a path as soon as its latency is an outlier, before the path is marginal. */
 	POLICY_SKIPS_OUTLIERS = 1 << 6,
 };

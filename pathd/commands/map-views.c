@@ -56,7 +56,7 @@ static void put_lun(struct json_object *out, const struct map *map)
 
 	map_fill_lun(map, &lun);
 	put_number(out, "size_bytes", lun.capacity_blocks * lun.block_size);
-	put_number(out, "block_size", lun.block_size);
+	put_number(out, "block_size_bytes", lun.block_size);
 	put_flag(out, "read_only", lun.read_only);
 }
 

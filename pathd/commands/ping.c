@@ -121,7 +121,6 @@ static int make_plan(struct manager *manager, const char *portal, const char *fr
 		.manager = manager,
 		.isid = portal_isid(manager, portal_new_number(manager)),
 		.offer = config->offer,
-		.response_timeout_ms = config->response_timeout_ms,
 		.login_timeout_ms = config->login_timeout_ms,
 		.auth_methods = ISCSI_AUTH_NONE,
 	};

@@ -58,13 +58,13 @@ static struct json_object *describe_negotiated(const struct iscsi_parameters *ag
 	put_flag(out, "data_digest", agreed->data_digest);
 	put_flag(out, "initial_r2t", agreed->initial_r2t);
 	put_flag(out, "immediate_data", agreed->immediate_data);
-	put_number(out, "max_recv_data_segment_length", agreed->max_recv_data_segment_length);
-	put_number(out, "max_xmit_data_segment_length", agreed->max_send_data_segment_length);
-	put_number(out, "max_burst_length", agreed->max_burst_length);
-	put_number(out, "first_burst_length", agreed->first_burst_length);
+	put_number(out, "max_recv_segment_bytes", agreed->max_recv_data_segment_length);
+	put_number(out, "max_xmit_segment_bytes", agreed->max_send_data_segment_length);
+	put_number(out, "max_burst_bytes", agreed->max_burst_length);
+	put_number(out, "first_burst_bytes", agreed->first_burst_length);
 	put_number(out, "max_outstanding_r2t", agreed->max_outstanding_r2t);
-	put_number(out, "time2wait", agreed->time2wait_s);
-	put_number(out, "time2retain", agreed->time2retain_s);
+	put_number(out, "time2wait_s", agreed->time2wait_s);
+	put_number(out, "time2retain_s", agreed->time2retain_s);
 	return out;
 }
 
@@ -86,14 +86,10 @@ static struct json_object *describe_option(const struct session *session,
 	const struct store_options *options = session->options;
 	const uint32_t value = options_value(session->nexus.manager, options, option->number);
 	struct json_object *out = json_object_new_object();
-	char text[32];
 
-	if (option->words)
-		snprintf(text, sizeof(text), "%s", option->words[value]);
-	else
-		snprintf(text, sizeof(text), "%u", value);
 	put_text(out, "option", option->option);
-	put_text(out, "value", text);
+	put_text(out, "value",
+		 option->words ? option->words[value] : quantity_format(value, option->unit).text);
 	put_text(out, "source",
 		 source_of(options, UINT32_C(1) << option->number,
 			   login_has(&options->values, option->number)));

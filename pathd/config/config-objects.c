@@ -245,15 +245,14 @@ static int set_value(struct login_values *values, const struct login_option *opt
 			}
 		list_words(option, allowed, sizeof(allowed));
 	} else {
-		const size_t length = strlen(text);
-		const unsigned long number = strtoul(text, NULL, 10);
+		uint64_t number;
 
-		if (length > 0 && length < 10 && strspn(text, "0123456789") == length &&
-		    number >= option->min && number <= option->max) {
+		if (quantity_parse(text, login_option_range(option), &number)) {
 			login_set(values, option->number, (uint32_t)number);
 			return 0;
 		}
-		snprintf(allowed, sizeof(allowed), "%u to %u", option->min, option->max);
+		snprintf(allowed, sizeof(allowed), "%s",
+			 quantity_range_format(login_option_range(option)).text);
 	}
 	return fault_set(fault, -EINVAL, "%s=%.60s: must be %s", option->option, text, allowed);
 }

@@ -276,15 +276,10 @@ void config_print_help(FILE *out)
 		     "# [portal ADDRESS], [isns ADDRESS], [login TARGET], [map WWID] and\n"
 		     "# [lun TARGET LUN] declare portals, logins and per-map settings.\n");
 	for (size_t i = 0; config_option_at(i, &info); i++) {
-		const char *old_name = option_old_name(&option_table[i]);
-
 		if (strcmp(section, info.section) != 0)
 			fprintf(out, "\n[%s]\n", info.section);
 		section = info.section;
-		fprintf(out, "# %s", info.help);
-		if (old_name)
-			fprintf(out, " (formerly %s)", old_name);
-		fprintf(out, "\n# %s%s%s%s%s\n#%s =%s%s\n", info.values,
+		fprintf(out, "# %s\n# %s%s%s%s%s\n#%s =%s%s\n", info.help, info.values,
 			info.live ? "" : "; at start only", info.plane ? "; " : "",
 			info.plane ? info.plane : "", info.plane ? " plane only" : "", info.key,
 			info.default_value[0] ? " " : "", info.default_value);

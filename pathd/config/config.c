@@ -16,10 +16,12 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "base/utf8.h"
-#include "option.h"
 #include "config-objects.h"
+#include "config-upgrade.h"
+#include "option.h"
 
 #define SECTION_MAX 48 /* size of a section name, including the NUL; must fit inih's buffer */
+#define RECONNECT_MIN_MS 50
 #define DEVICE_PREFIX "device "
 /* A [device] header may be longer, because only its prefix is taken from inih. */
 #define DEVICE_SECTION_MAX (PATTERN_VENDOR_SIZE + PATTERN_PRODUCT_SIZE + 16)
@@ -54,6 +56,8 @@ struct config *config_new(void)
 	for (size_t i = 0; i < option_count; i++)
 		if (option_set(&option_table[i], config, option_table[i].default_value, &fault) < 0)
 			assert(!"invalid default value of an option");
+	config->session.reconnect_min_ms = RECONNECT_MIN_MS;
+	config->session.offer.max_outstanding_r2t = 1; /* the default of RFC 7143, 13.17 */
 	return config;
 }
 
@@ -62,6 +66,7 @@ void config_free(struct config *config)
 	if (!config)
 		return;
 	free(config->devices);
+	free(config->notices);
 	if (config->config_objects)
 		config_objects_free(config->config_objects);
 	free(config->config_objects);
@@ -295,28 +300,57 @@ static int defer_device_value(struct parser *parser, const struct option *option
 	return 0;
 }
 
+static int set_value(struct parser *parser, const char *section, const char *table_section,
+		     const struct config_line *line)
+{
+	const struct option *option;
+
+	if (!table_section)
+		return config_objects_set(parser->config->config_objects, line->key, line->value,
+					  parser->fault);
+	if (!*section)
+		return fault_set(parser->fault, -EINVAL, "%s: option before the first section",
+				 line->key);
+	option = option_find(table_section, line->key);
+	if (!option)
+		return unknown_key(parser, table_section, section, line->key);
+	if (strcmp(section, table_section) != 0)
+		return defer_device_value(parser, option, line->value);
+	return option_set(option, parser->config, line->value, parser->fault);
+}
+
+static int add_notice(struct parser *parser, const struct config_notice *notice)
+{
+	struct config *config = parser->config;
+	struct config_notice *grown = reallocarray(config->notices, config->notice_count + 1,
+						   sizeof(*grown));
+
+	if (!grown)
+		return fault_set(parser->fault, -ENOMEM, "out of memory");
+	config->notices = grown;
+	grown += config->notice_count++;
+	grown->is_error = notice->is_error;
+	snprintf(grown->text, sizeof(grown->text), "%.250s, %.50s:%u", notice->text, parser->name,
+		 parser->line);
+	return 0;
+}
+
 /* inih's value handler. Returns 0 on error, after which next_line() stops. */
 static int on_value(void *user, const char *section, const char *key, const char *value)
 {
 	struct parser *parser = user;
 	const bool device = strncmp(section, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0;
-	const struct option *option = option_find(device ? "map" : section, key);
-	int result;
+	const char *table_section = parser->in_object ? NULL : device ? "map" : section;
+	struct config_line line = { .key = key, .value = value };
+	struct config_notice notice;
+	int result = 0;
 
 	if (parser->fault->code < 0)
 		return 0;
-	if (!*section)
-		result = fault_set(parser->fault, -EINVAL, "%s: option before the first section",
-				   key);
-	else if (parser->in_object)
-		result = config_objects_set(parser->config->config_objects, key, value,
-					    parser->fault);
-	else if (!option)
-		result = unknown_key(parser, device ? "map" : section, section, key);
-	else if (device)
-		result = defer_device_value(parser, option, value);
-	else
-		result = option_set(option, parser->config, value, parser->fault);
+	if (config_upgrade_line(table_section, &line, &notice))
+		result = set_value(parser, section, table_section, &line);
+	if (result == 0 && *notice.text)
+		result = add_notice(parser, &notice);
 	if (result < 0)
 		fail_here(parser);
 	return result == 0;
@@ -348,14 +382,10 @@ static int check_relations(const struct config *config, struct fault *fault)
 	const struct config_session *session = &config->session;
 
 	if (session->offer.first_burst_length > session->offer.max_burst_length)
-		return fault_set(fault, -EINVAL,
-				 "first-burst=%u: must be at most max-burst, which is %u",
-				 session->offer.first_burst_length,
-				 session->offer.max_burst_length);
-	if (session->reconnect_min_ms > session->reconnect_max_ms)
-		return fault_set(fault, -EINVAL,
-				 "reconnect-min=%u: must be at most reconnect-max, which is %u",
-				 session->reconnect_min_ms, session->reconnect_max_ms);
+		return fault_set(
+			fault, -EINVAL, "first-burst=%s: must be at most max-burst, which is %s",
+			quantity_format(session->offer.first_burst_length, QUANTITY_BYTES).text,
+			quantity_format(session->offer.max_burst_length, QUANTITY_BYTES).text);
 	return 0;
 }
 
@@ -363,6 +393,8 @@ static int finish(struct parser *parser)
 {
 	struct config *config = parser->config;
 
+	config->session.reconnect_min_ms = MIN_OF(config->session.reconnect_min_ms,
+						  config->session.reconnect_max_ms);
 	for (size_t i = 0; i < config->device_count; i++)
 		config->devices[i].map = config->map;
 	for (size_t i = 0; i < parser->value_count; i++) {
@@ -413,6 +445,14 @@ int config_load_files(const struct config_file *files, size_t count, struct conf
 	if (finish(&parser) < 0)
 		return parser.fault->code;
 	*out = take(parser.config);
+	return 0;
+}
+
+int config_check(const struct config *config, struct fault *fault)
+{
+	for (size_t i = 0; i < config->notice_count; i++)
+		if (config->notices[i].is_error)
+			return fault_set(fault, -EINVAL, "%s", config->notices[i].text);
 	return 0;
 }
 

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "base/fault.h"
 #include "base/pattern.h"
 
 #include "pathd/dsm-reservation.h"
@@ -19,7 +20,6 @@
 #include "pathd/plane.h"
 #include "pathd/policy.h"
 
-struct fault;
 struct config_objects;
 
 #define CONFIG_PATH_MAX 108 /* run or state directory; must leave space for a socket name */
@@ -52,9 +52,7 @@ struct config_daemon {
 	enum config_plane plane;
 	enum config_adopt adopt;
 	bool coexist_with_multipathd; /* allow the kernel plane while multipathd is running */
-	bool watch_conflicts;         /* detect conflicting services that start later */
 	enum config_log_level log_level;
-	uint32_t busy_poll_us; /* 0 .. 1000 */
 	char run_dir[CONFIG_PATH_MAX];
 	char state_dir[CONFIG_PATH_MAX];
 	char control_group[64];   /* its members may use the control socket */
@@ -78,27 +76,20 @@ enum config_shared_portals {
 /** [session]: defaults for all sessions. Options of a portal, target or login take precedence. */
 struct config_session {
 	struct plane_session_timers timers;
-	uint32_t reinstate_timeout_ms; /* the three limits of a write drain; see dsm-drain.h */
+	uint32_t reinstate_timeout_ms; /* limits of a write drain; see dsm-drain.h */
 	uint32_t drain_login_timeout_ms;
-	uint32_t drain_timeout_ms;
 	enum config_shared_portals shared_portals;
 	struct iscsi_offer offer;
-	uint32_t login_timeout_ms;    /* for connect() plus the whole login */
-	uint32_t response_timeout_ms; /* for each response of a discovery or ping */
-	uint32_t reconnect_min_ms;    /* first delay after a failed login; then doubles */
-	uint32_t reconnect_max_ms;    /* longest delay between login attempts */
-	uint32_t logout_drain_ms;     /* time for in-flight commands to finish at logout */
-	uint32_t scan_interval_ms;    /* REPORT LUNS period; 0: only on a reported change */
+	uint32_t login_timeout_ms; /* for connect() plus the whole login */
+	uint32_t reconnect_min_ms; /* first delay after a failed login; not an option */
+	uint32_t reconnect_max_ms; /* longest delay between login attempts */
+	uint32_t logout_drain_ms;  /* time for in-flight commands to finish at logout */
+	uint32_t scan_interval_ms; /* REPORT LUNS period; 0: only on a reported change */
 	enum login_scan_mode scan;
-	uint32_t queue_depth;           /* commands outstanding on one session; 1 .. 4096 */
-	uint32_t lun_queue_depth;       /* the same for each of its LUNs */
-	uint32_t login_concurrency;     /* concurrent logins, all targets together */
-	uint32_t max_logins_per_target; /* concurrent logins to one target */
-	bool coalesce;
-	uint32_t coalesce_us;
+	uint32_t queue_depth;     /* commands outstanding on one session; 1 .. 4096 */
+	uint32_t lun_queue_depth; /* the same for each of its LUNs */
+	uint32_t coalesce_us;     /* 0: do not coalesce */
 	bool lun_reset; /* after a failed abort, reset the LUN before dropping the connection */
-	/* a LUN change reported on one session applies to all sessions of that target */
-	bool revalidate_all_sessions;
 };
 
 /** [chap] */
@@ -116,9 +107,8 @@ struct config_chap {
 
 /** When a flapping path becomes marginal. */
 struct config_marginal {
-	uint32_t failures; /* failures within the window; 0: never marginal */
-	uint32_t window_ms;
-	uint32_t hold_ms; /* how long the path stays marginal */
+	uint32_t failures; /* failures within a minute; 0: never marginal */
+	uint32_t hold_ms;  /* how long the path stays marginal */
 };
 
 /** How a path is tested. */
@@ -253,26 +243,20 @@ struct config_reservation {
 	enum scsi_pr_type type; /* NONE: the best type that the LUN supports */
 	bool reserve;           /* hold a reservation; false: only register keys */
 	bool join;              /* register when a LUN appears; false: wait for `pathctl pr join` */
-	bool rejoin;            /* only causes a warning */
 	bool aptpl;             /* request that keys persist through a power loss */
 	enum dsm_reservation_abort abort;
 	char arbiter[CONFIG_TEXT_MAX]; /* WWID of the LUN that defines the members; "": none */
 	/* targets or WWIDs that a fence may skip while they are unavailable */
 	struct config_array fence_optional[CONFIG_ARRAYS_MAX];
 	size_t fence_optional_count;
-	uint32_t check_interval_ms;  /* 1000 .. 60000 */
-	uint32_t command_timeout_ms; /* 1000 .. 600000 */
+	uint32_t check_interval_ms; /* 1000 .. 60000 */
 };
 
 /** [nbd] */
 struct config_nbd {
 	unsigned int socket_mode; /* permission bits */
 	char socket_group[64];    /* "": the daemon's group */
-	bool structured_replies;
-	bool multi_conn;
-	uint32_t max_clients; /* per map */
 	uint32_t memory_mib;
-	uint32_t handshake_timeout_ms;
 };
 
 #define CONFIG_FILE_NAME_SIZE 272 /* "conf.d/" plus a file name */
@@ -282,6 +266,12 @@ struct config_file {
 	char name[CONFIG_FILE_NAME_SIZE]; /* name used in error messages */
 	char *text;                       /* NULL: missing or unreadable */
 	size_t length;
+};
+
+/** An outdated line, which does not prevent loading; see config-upgrade.h. */
+struct config_notice {
+	bool is_error;             /* config_check() fails; otherwise it is a warning */
+	char text[FAULT_TEXT_MAX]; /* ends with the file name and the line number */
 };
 
 /** The complete configuration; immutable once loaded. */
@@ -296,8 +286,10 @@ struct config {
 	struct config_nbd nbd;
 	struct config_device *devices; /* in file order; the last match wins */
 	size_t device_count;
-	struct config_objects
-		*config_objects; /* declared objects, see config-objects.h; NULL: none */
+	/* Declared objects, see config-objects.h; NULL: none. */
+	struct config_objects *config_objects;
+	struct config_notice *notices; /* in file order */
+	size_t notice_count;
 	/* The source files, pathd.conf first. Freed by config_backup_files(). */
 	struct config_file *files;
 	size_t file_count;
@@ -319,6 +311,13 @@ void config_freep(struct config **config);
  */
 int config_load(const char *path, bool must_exist, const char *dropin_dir, struct config **out,
 		struct fault *fault);
+
+/**
+ * config_check - return -EINVAL, with the first such notice in @fault, if a notice is an error.
+ *
+ * pathd starts with such a configuration, but a check or a reload fails.
+ */
+int config_check(const struct config *config, struct fault *fault);
 
 /**
  * config_load_fallback - like config_load(), but tolerate invalid files in @dropin_dir.
@@ -403,7 +402,7 @@ bool config_optional_for_fence(const struct config *config, const char *name);
 struct config_option_info {
 	const char *section;
 	const char *key;
-	char values[192]; /* "100 to 600000 milliseconds", "yes or no", "none, crc32c, …" */
+	char values[192]; /* "100ms to 10min", "yes or no", "none, crc32c, …" */
 	char default_value[CONFIG_TEXT_MAX]; /* as it would be written in the file */
 	const char *help;                    /* one line */
 	bool live;                           /* applied by a reload */
@@ -416,7 +415,7 @@ bool config_option_at(size_t index, struct config_option_info *out);
 /**
  * config_ignored_options - list the non-default options that data plane @plane ignores.
  *
- * Writes a list such as "coalesce, rr-min-io" to @text. Allocates temporary memory.
+ * Writes a list such as "coalesce, retry-count" to @text. Allocates temporary memory.
  */
 void config_ignored_options(const struct config *config, const char *plane, char *text,
 			    size_t size);

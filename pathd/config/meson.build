@@ -6,6 +6,7 @@ config_lib = static_library(
   files(
     'config-files.c',
     'config-objects.c',
+    'config-upgrade.c',
     'config-use.c',
     'config.c',
     'option-table.c',

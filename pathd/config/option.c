@@ -12,43 +12,8 @@
 #include "pathd/iscsi-name.h"
 #include "pathd/reservation-key.h"
 
-/* Old option names, which are still accepted in configuration files. */
-static const struct option_alias {
-	const char *section;
-	const char *old_key;
-	const char *new_key;
-} option_aliases[] = {
-	{ "daemon", "beside-multipathd", "coexist-with-multipathd" },
-	{ "daemon", "watch-neighbours", "detect-conflicts" },
-	{ "daemon", "others-read", "allow-unprivileged-status" },
-	{ "session", "ask-all-units", "revalidate-all-sessions" },
-	{ "session", "fence-timeout", "reinstate-timeout" },
-	{ "claim", "same-storage", "same-array" },
-	{ "claim", "management-units", "management-luns" },
-	{ "reservation", "may-be-missing", "optional-for-fencing" },
-};
-
-static const char *current_name(const char *section, const char *key)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(option_aliases); i++)
-		if (strcmp(option_aliases[i].section, section) == 0 &&
-		    strcmp(option_aliases[i].old_key, key) == 0)
-			return option_aliases[i].new_key;
-	return key;
-}
-
-const char *option_old_name(const struct option *option)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(option_aliases); i++)
-		if (strcmp(option_aliases[i].section, option->section) == 0 &&
-		    strcmp(option_aliases[i].new_key, option->key) == 0)
-			return option_aliases[i].old_key;
-	return NULL;
-}
-
 const struct option *option_find(const char *section, const char *key)
 {
-	key = current_name(section, key);
 	for (size_t i = 0; i < option_count; i++)
 		if (strcmp(option_table[i].section, section) == 0 &&
 		    strcmp(option_table[i].key, key) == 0)
@@ -92,6 +57,11 @@ static void list_words(const struct option_word *words, const char *last, char *
 	}
 }
 
+static struct quantity_range range_of(const struct option *option)
+{
+	return (struct quantity_range){ option->unit, option->low, option->high };
+}
+
 void option_values(const struct option *option, char *text, size_t size)
 {
 	const char *empty = option->low == 0 ? " or empty" : "";
@@ -103,9 +73,11 @@ void option_values(const struct option *option, char *text, size_t size)
 		snprintf(text, size, "yes or no");
 		break;
 	case OPTION_NUMBER:
-		snprintf(text, size, "%s%s%u to %u%s%s", option->words ? option->words->text : "",
-			 option->words ? " or " : "", option->low, option->high,
-			 option->unit ? " " : "", option->unit ? option->unit : "");
+		if (option->words) {
+			list_words(option->words, ", ", text, size);
+			append(text, size, " or ");
+		}
+		append(text, size, quantity_range_format(range_of(option)).text);
 		break;
 	case OPTION_OCTAL:
 		snprintf(text, size, "octal, %04o to %04o", option->low, option->high);
@@ -157,19 +129,13 @@ static bool parse_bool(const char *value, bool *out)
 	return true;
 }
 
-/* Accepts digits only: no sign, space or 0x prefix. */
-static bool parse_number(const char *value, int base, uint32_t low, uint32_t high, uint32_t *out)
+static bool set_octal(const struct option *option, unsigned int *field, const char *value)
 {
-	const char *digits = base == 8 ? "01234567" : "0123456789";
-	const size_t length = strlen(value);
-	unsigned long long number;
+	const unsigned long mode = strtoul(value, NULL, 8);
 
-	if (length < 1 || length > 12 || strspn(value, digits) != length)
+	if (value[strspn(value, "01234567")] || mode < option->low || mode > option->high)
 		return false;
-	number = strtoull(value, NULL, base);
-	if (number < low || number > high)
-		return false;
-	*out = (uint32_t)number;
+	*field = (unsigned int)mode;
 	return true;
 }
 
@@ -182,21 +148,18 @@ static const struct option_word *find_word(const struct option_word *words, cons
 	return NULL;
 }
 
-static bool set_number(const struct option *option, void *field, const char *value)
+static bool set_number(const struct option *option, uint32_t *field, const char *value)
 {
 	const struct option_word *word = option->words
 						 ? find_word(option->words, value, strlen(value))
 						 : NULL;
-	uint32_t number;
+	uint64_t number;
 
 	if (word)
 		number = word->value;
-	else if (!parse_number(value, 10, option->low, option->high, &number))
+	else if (!quantity_parse(value, range_of(option), &number))
 		return false;
-	if (option->size == sizeof(uint16_t))
-		*(uint16_t *)field = (uint16_t)number;
-	else
-		*(uint32_t *)field = number;
+	*field = (uint32_t)number;
 	return true;
 }
 
@@ -341,7 +304,7 @@ static bool set_field(const struct option *option, void *field, const char *valu
 	case OPTION_NUMBER:
 		return set_number(option, field, value);
 	case OPTION_OCTAL:
-		return parse_number(value, 8, option->low, option->high, field);
+		return set_octal(option, field, value);
 	case OPTION_WORD:
 		word = find_word(option->words, value, strlen(value));
 		if (word)

@@ -2,11 +2,13 @@
 /* The table of configuration options, and operations on its entries. Internal to config/. */
 #pragma once
 
+#include "base/quantity.h"
+
 #include "config.h"
 
 enum option_type {
 	OPTION_BOOL,        /* bool */
-	OPTION_NUMBER,      /* uint32_t or uint16_t, depending on ->size; has a range */
+	OPTION_NUMBER,      /* uint32_t: a number, duration or size; has a range */
 	OPTION_OCTAL,       /* unsigned int; has a range */
 	OPTION_WORD,        /* enum: one of ->words */
 	OPTION_WORDS,       /* unsigned int: mask of 1 << value for each listed keyword */
@@ -43,7 +45,7 @@ struct option {
 	size_t size;
 	uint32_t low; /* minimum; for PATH and GROUP: 0 allows ""; for EXCEPTION: its bit */
 	uint32_t high;
-	const char *unit; /* unit of measure; NULL: none */
+	enum quantity_unit unit; /* of the field, ->low and ->high */
 	/* keywords; for NUMBER: allowed instead of a number, or NULL */
 	const struct option_word *words;
 	const char *default_value;
@@ -63,14 +65,11 @@ extern const size_t option_count;
  */
 int option_set(const struct option *option, void *base, const char *value, struct fault *fault);
 
-/** option_values - describe the allowed values in @text: "yes or no", "1 to 1000 I/Os", … */
+/** option_values - describe the allowed values in @text: "yes or no", "100ms to 10min", … */
 void option_values(const struct option *option, char *text, size_t size);
 
-/** option_find - look up an option by its current or an old name. NULL: not found. */
+/** option_find - look up an option by its name. NULL: not found. */
 const struct option *option_find(const char *section, const char *key);
-
-/** option_old_name - return the name that @option had in an earlier release, or NULL. */
-const char *option_old_name(const struct option *option);
 
 /** option_suggest - return the key in @section most similar to @key, or NULL if none is close. */
 const char *option_suggest(const char *section, const char *key);

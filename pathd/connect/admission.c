@@ -3,20 +3,12 @@
 
 #include <assert.h>
 #include <stddef.h>
-#include <stddef.h>
 
 void admission_init(struct admission *admission, unsigned int limit, unsigned int target_limit)
 {
 	*admission = (struct admission){ .limit = limit, .target_limit = target_limit };
 	list_init(&admission->urgent);
 	list_init(&admission->waiting);
-}
-
-void admission_set_limits(struct admission *admission, unsigned int limit,
-			  unsigned int target_limit)
-{
-	admission->limit = limit;
-	admission->target_limit = target_limit;
 }
 
 void admission_request_init(struct admission_request *request, unsigned int *target_running,

@@ -9,6 +9,10 @@
 
 #include "base/list.h"
 
+/* Our limits for concurrent logins. */
+#define ADMISSION_LOGINS 64
+#define ADMISSION_LOGINS_PER_TARGET 16
+
 struct admission {
 	unsigned int limit;        /* concurrent logins in total; >= 1 */
 	unsigned int target_limit; /* concurrent logins per target; >= 1 */
@@ -28,8 +32,6 @@ struct admission_request {
 };
 
 void admission_init(struct admission *admission, unsigned int limit, unsigned int target_limit);
-void admission_set_limits(struct admission *admission, unsigned int limit,
-			  unsigned int target_limit);
 
 /**
  * Initializes @request before its first use. @target_running and @granted must not change later.

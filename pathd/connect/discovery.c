@@ -197,7 +197,7 @@ int discovery_run_start(struct sd_event *event, struct pool *pool, const struct 
 	if (!run)
 		return fault_set(fault, -ENOMEM, "cannot start discovery: out of memory");
 	run->event = event;
-	run->response_timeout_ms = plan->response_timeout_ms;
+	run->response_timeout_ms = plan->login_timeout_ms;
 	run->done = done;
 	run->owner = owner;
 	run->fd = -1;

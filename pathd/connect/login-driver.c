@@ -257,7 +257,7 @@ static void begin_login(struct login_driver *driver)
 		.security_stage = plan->target_name[0] != '\0' || driver->detects_chap,
 		.detects_chap = driver->detects_chap,
 		.offer = plan->offer,
-		.response_timeout_ms = plan->response_timeout_ms,
+		.response_timeout_ms = plan->login_timeout_ms,
 		.login_timeout_ms = plan->login_timeout_ms,
 	};
 

@@ -53,7 +53,6 @@ struct login_plan {
 	bool use_cached_address; /* use the cached address, if there is one, instead of resolving */
 	struct iscsi_isid isid;
 	struct iscsi_offer offer;
-	uint32_t response_timeout_ms;
 	uint32_t connect_timeout_ms; /* for each address; 0: its share of the remaining time */
 	uint32_t reach_timeout_ms;   /* until TCP is first connected; 0: login_timeout_ms */
 	uint32_t login_timeout_ms;   /* connecting included */

@@ -102,10 +102,10 @@ static void on_command(struct call *call)
 	if (!read_lun(call, &command) ||
 	    !read_bytes(call, "cdb", command.cdb, sizeof(command.cdb), &command.cdb_length) ||
 	    !read_bytes(call, "data_out", data, sizeof(data), &command.data_out_length) ||
-	    !call_number(call, "data_in_length", 0, MANAGER_SCSI_DATA_MAX, &data_in_length))
+	    !call_number(call, "data_in_bytes", 0, MANAGER_SCSI_DATA_MAX, &data_in_length))
 		return;
 	if (command.data_out_length > 0 && data_in_length > 0) {
-		call_invalid_parameter(call, "data_in_length", "cannot be combined with data_out",
+		call_invalid_parameter(call, "data_in_bytes", "cannot be combined with data_out",
 				       "");
 		return;
 	}

@@ -451,11 +451,12 @@ static void on_status(struct call *call)
 	manager_status(manager, &status);
 	add_fence(problems, &status);
 	if (status.config_error_text && *status.config_error_text)
-		put_event(add_problem(problems, EINVAL,
-				      "fix the file, then run `pathctl reload`; until then, the "
-				      "last valid configuration applies",
-				      "configuration", "%s", status.config_error_text),
-			  EVENT_CONFIGURATION_INVALID);
+		put_event(
+			add_problem(
+				problems, EINVAL,
+				"fix the file, then run `pathctl reload`; `pathd --check-config` checks it",
+				"configuration", "%s", status.config_error_text),
+			EVENT_CONFIGURATION_INVALID);
 	/* One failed session can degrade hundreds of maps, so it precedes them. */
 	ipsec_portals = manager_visit_ipsec(manager, ipsec_problem, problems);
 	manager_visit_sessions(manager, session_problem, problems);

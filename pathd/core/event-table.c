@@ -206,8 +206,7 @@ static const struct event_row rows[] = {
 	  "loads the table automatically once the disk is free." },
 	{ EVENT_MAP_CLIENT_LIMIT, NULL, NULL, "map-client-limit",
 	  "59a61070de5f4deea6ffad095c7d50d7", "Map @PATHD_OBJECT@ has reached the NBD client limit",
-	  "New clients are rejected. Disconnect unused clients, or raise max-clients or "
-	  "memory in [nbd] and restart pathd. See pathd.conf(5)." },
+	  "New clients are rejected. Disconnect unused clients, or raise memory in [nbd] and restart pathd. See pathd.conf(5)." },
 	{ EVENT_MAP_UNPROTECTED, NULL, NULL, "map-unprotected", "11f45fab27144290ace3918bb5a28d7c",
 	  "Map @PATHD_OBJECT@ cannot use the configured persistent reservations",
 	  "This node cannot be fenced from the LUN. pathd restricts the map to the failover "

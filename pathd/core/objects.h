@@ -62,9 +62,10 @@ struct manager_core {
 	unsigned int inits_since_trim; /* session initializations since the last trim */
 	sd_event_source *backup_timer; /* timer for the state database backup */
 	struct list commands;
-	struct list conditions;                 /* the active ones, oldest first */
-	char config_error_text[FAULT_TEXT_MAX]; /* error in the configuration files; "": none */
-	struct list removed;                    /* recently removed names; see removed.h */
+	struct list conditions; /* the active ones, oldest first */
+	/* An error in the configuration files, and its consequence; "": none. */
+	char config_error_text[FAULT_TEXT_MAX + 64];
+	struct list removed; /* recently removed names; see removed.h */
 	size_t removed_count;
 };
 

@@ -42,11 +42,14 @@ void manager_schedule_trim(struct manager *manager)
 
 void manager_on_config(struct manager *manager, const struct fault *error, const char *fallback)
 {
-	snprintf(manager->core.config_error_text, sizeof(manager->core.config_error_text), "%s",
-		 error ? error->text : "");
-	if (error)
-		named_event(manager, EVENT_CONFIGURATION_INVALID, MANAGER_EVENT_ERROR, "daemon",
-			    "configuration", "%s; %s", error->text, fallback);
+	char *text = manager->core.config_error_text;
+
+	*text = '\0';
+	if (!error)
+		return;
+	snprintf(text, sizeof(manager->core.config_error_text), "%s; %.60s", error->text, fallback);
+	named_event(manager, EVENT_CONFIGURATION_INVALID, MANAGER_EVENT_ERROR, "daemon",
+		    "configuration", "%s", text);
 }
 
 /* ---- state database ---- */

@@ -36,7 +36,6 @@ int early_configure(struct config *config, struct fault *fault)
 	strcpy(daemon->state_dir, dir);
 	daemon->plane = CONFIG_PLANE_KERNEL;
 	daemon->adopt = CONFIG_ADOPT_OWNED;
-	daemon->watch_conflicts = false;
 	/*
 	 * The firmware's initiator name takes precedence. The script that starts this instance sets
 	 * the name.

@@ -41,6 +41,7 @@
 #define POOL_THREADS 3
 #define MMAP_THRESHOLD_BYTES (32 * 1024)
 #define POOL_END_WAIT_MS 2000
+#define EXIT_OUTDATED_CONFIG 3 /* --check-config has failed, but the daemon would start */
 
 /** The objects that exist for the daemon's whole lifetime, in creation order. */
 struct daemon {
@@ -161,12 +162,18 @@ static void backup_files(struct config *config, const char *backup_dir)
 			 fault.text);
 }
 
+static void log_notices(const struct config *config)
+{
+	for (size_t i = 0; i < config->notice_count; i++)
+		log_line(LOG_LEVEL_WARNING, "%s", config->notices[i].text);
+}
+
 static void run_reload(struct pool_job *job)
 {
 	struct reload *reload = container_of(job, struct reload, job);
 
 	if (options_load_config(&reload->options, &reload->config, &reload->fault) == 0 &&
-	    reload->config->config_objects)
+	    config_check(reload->config, &reload->fault) == 0 && reload->config->config_objects)
 		config_objects_read_secrets(reload->config->config_objects,
 					    reload->daemon->secret_key,
 					    reload->config->chap.exceptions, &reload->fault);
@@ -193,6 +200,7 @@ static void apply_config(struct daemon *daemon, struct config *config,
 
 	daemon->config = config;
 	log_start((enum log_level)config->daemon.log_level);
+	log_notices(config);
 	manager_reconfigure(daemon->manager, config);
 	control_reconfigure(daemon->control, config);
 }
@@ -211,7 +219,7 @@ static void on_config_read(struct pool_job *job)
 	if (reload->fault.code == 0)
 		apply_config(reload->daemon, reload->config, &outcome);
 	manager_on_config(reload->daemon->manager, reload->fault.code < 0 ? &reload->fault : NULL,
-			  "keeping the previous configuration");
+			  "pathd keeps the previous configuration");
 	reload->done(reload->waiter, &outcome, reload->fault.code < 0 ? &reload->fault : NULL);
 }
 
@@ -371,9 +379,23 @@ static void find_system_maps(struct daemon *daemon)
 		system_maps_add("", dirs[i], &daemon->system_maps);
 }
 
-static int daemon_start(struct daemon *daemon, struct fault *fault)
+static void report_config(struct daemon *daemon)
 {
 	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
+	struct fault outdated;
+
+	if (daemon->config_error.code < 0) {
+		manager_on_config(daemon->manager, &daemon->config_error,
+				  "pathd uses the last valid configuration");
+		return;
+	}
+	if (config_check(daemon->config, &outdated) < 0)
+		manager_on_config(daemon->manager, &outdated, "the other lines are in effect");
+	backup_files(daemon->config, options_backup_dir(daemon->config, backup_dir));
+}
+
+static int daemon_start(struct daemon *daemon, struct fault *fault)
+{
 	const struct plane_ops *plane;
 	int result;
 
@@ -411,18 +433,14 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.system_maps = &daemon->system_maps,
 		.early = daemon->options.early,
 		.read_cluster_ids = corosync_read_ids,
-		.check_conflicts = check_conflicts,
+		.check_conflicts = daemon->options.early ? NULL : check_conflicts,
 	};
 
 	if (manager_open(&setup, &daemon->manager, fault) < 0 ||
 	    control_open(daemon->event, daemon->manager, daemon->config, &daemon->control, fault) <
 		    0)
 		return fault->code;
-	if (daemon->config_error.code < 0)
-		manager_on_config(daemon->manager, &daemon->config_error,
-				  "using the last valid configuration");
-	else
-		backup_files(daemon->config, options_backup_dir(daemon->config, backup_dir));
+	report_config(daemon);
 	control_on_reload(daemon->control, start_reload, daemon);
 	daemon->socket_groups = (struct socket_groups){ daemon->manager, daemon->control };
 	return socket_groups_apply(&daemon->socket_groups, daemon->pool, daemon->config, fault);
@@ -461,6 +479,7 @@ static int run(const struct options *options)
 		return EXIT_FAILURE;
 	}
 	log_start((enum log_level)daemon.config->daemon.log_level);
+	log_notices(daemon.config);
 	if (daemon_start(&daemon, &fault) < 0) {
 		log_line(LOG_LEVEL_ERROR, "%s", fault.text);
 		/* Only for a corrupt database or row. The backup does not include secret.key. */
@@ -490,7 +509,10 @@ static int check_config(const struct options *options)
 		fprintf(stderr, "pathd: %s\n", fault.text);
 		return EXIT_FAILURE;
 	}
-	return EXIT_SUCCESS;
+	for (size_t i = 0; i < config->notice_count; i++)
+		fprintf(stderr, "pathd: %s%s\n",
+			config->notices[i].is_error ? "" : "warning: ", config->notices[i].text);
+	return config_check(config, NULL) < 0 ? EXIT_OUTDATED_CONFIG : EXIT_SUCCESS;
 }
 
 static int check_secret(const struct options *options)

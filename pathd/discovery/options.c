@@ -441,7 +441,6 @@ int options_plan(struct manager *manager, const struct store_options *options,
 	memcpy(plan->initiator_name, options_initiator(manager, options),
 	       sizeof(plan->initiator_name));
 	plan_offer(manager, options, plan);
-	plan->response_timeout_ms = config->session.response_timeout_ms;
 	plan->login_timeout_ms = options_value(manager, options, LOGIN_LOGIN_TIMEOUT);
 	plan->hosts = &manager->hosts;
 	plan->manager = manager;

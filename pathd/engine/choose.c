@@ -331,10 +331,6 @@ void maps_on_revalidate(struct worker *worker)
  */
 static bool run_continues(struct map_path_run *run, const struct policy_io *io, uint64_t now_ns)
 {
-	if (run->ios_left > 0) {
-		run->ios_left--;
-		return true;
-	}
 	if (run->pass_ns != now_ns || run->bytes_left < io->bytes)
 		return false;
 	run->bytes_left -= io->bytes;
@@ -355,9 +351,6 @@ static size_t run_policy(struct engine_map *map, const struct policy_io *io, uin
 	if (with_runs)
 		choice->run = (struct map_path_run){
 			.index = index,
-			.ios_left = spec->policy->flags & POLICY_USES_MIN_IO
-					    ? spec->options.rr_min_io - 1
-					    : 0,
 			.bytes_left = io->bytes < RUN_BYTES ? RUN_BYTES - io->bytes : 0,
 			.pass_ns = now_ns,
 		};

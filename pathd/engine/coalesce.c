@@ -59,7 +59,7 @@ void link_coalesce(struct worker *worker, struct link *link)
 	struct link_coalescing *coalescing = &link->coalescing;
 	uint32_t bytes;
 
-	if (!coalescing->allowed)
+	if (coalescing->bound_us == 0)
 		return;
 	bytes = stalled(coalescing, link->session) ? 1 : desired_low_water(link);
 	/* Each change costs a system call, so keep a value that is close enough. */

@@ -60,11 +60,8 @@ static void free_planep(struct plane **plane)
 
 static const struct plane_nbd nbd_defaults = {
 	.socket_mode = 0660,
-	.structured_replies = true,
-	.multi_conn = true,
-	.max_clients = 64,
 	.memory_mib = 256,
-	.handshake_timeout_ms = 10000,
+	.handshake_timeout_ms = PLANE_NBD_HANDSHAKE_MS,
 };
 
 static int make_socket_dir(struct plane *plane, const char *run_dir, struct fault *fault)
@@ -118,8 +115,7 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	/* Ignore an error: path-timeout also detects a loss of carrier. */
 	plane->link_monitor.lost = engine_on_carrier_loss;
 	link_monitor_open(&plane->link_monitor, config->event, NULL);
-	result = worker_start(&plane->worker, &plane->inbox, config->busy_poll_us,
-			      (size_t)plane->nbd.memory_mib << 20);
+	result = worker_start(&plane->worker, &plane->inbox, (size_t)plane->nbd.memory_mib << 20);
 	if (result < 0)
 		return fault_set(fault, result, "cannot start an I/O thread: %s",
 				 strerror(-result));

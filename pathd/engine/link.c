@@ -101,7 +101,6 @@ int link_new(const struct plane_session_config *config, const struct iscsi_negot
 	link->slots = slots;
 	link->timers = config->timers;
 	link->lun_reset = config->lun_reset;
-	link->coalescing.allowed = config->coalesce;
 	link->coalescing.bound_us = config->coalesce_us;
 	link->coalescing.low_water = 1;
 	list_init(&link->node);

@@ -41,8 +41,7 @@ enum link_state {
 
 /** State for coalescing receive wake-ups at high queue depth; see coalesce.c. */
 struct link_coalescing {
-	bool allowed;
-	uint32_t bound_us;
+	uint32_t bound_us;   /* 0: do not coalesce */
 	uint32_t low_water;  /* current SO_RCVLOWAT; 1: wake for every byte */
 	bool stalled;        /* the guard timer found no data, and none has arrived since */
 	uint64_t stalled_at; /* bytes_received at that time */

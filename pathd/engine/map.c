@@ -73,7 +73,6 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 
 static int check_config(const struct plane_map_config *config, struct fault *fault)
 {
-	const uint32_t rr_min_io = config->spec.options.rr_min_io;
 	const int result = plane_map_check(config, fault);
 
 	if (!plane_name_is_valid(config->name))
@@ -90,9 +89,6 @@ static int check_config(const struct plane_map_config *config, struct fault *fau
 					 config->name, config->paths[i].path_id,
 					 config->paths[i].session_id);
 	}
-	if (rr_min_io == 0 || rr_min_io > 1000)
-		return fault_set(fault, -EINVAL, "map %s: rr_min_io %u: must be 1 to 1000",
-				 config->name, rr_min_io);
 	return 0;
 }
 

@@ -96,7 +96,6 @@ static inline uint64_t path_transfers(const struct engine_path *path)
 /** A run of consecutive I/Os on one path, for a policy with POLICY_BATCHES. */
 struct map_path_run {
 	size_t index;
-	uint32_t ios_left;   /* rest of rr_min_io, with POLICY_USES_MIN_IO */
 	uint32_t bytes_left; /* budget for small I/Os in the same pass */
 	uint64_t pass_ns;    /* clock value of the pass in which the run began */
 };

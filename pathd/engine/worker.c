@@ -87,21 +87,12 @@ static int wait_for(struct worker *worker, struct epoll_event *events, uint64_t 
 	return count;
 }
 
-/** Wait for events. Does not sleep if work is due, or within busy_poll_us of the last event. */
+/** Wait for events. Does not sleep if work is due. */
 static int wait_for_events(struct worker *worker, struct epoll_event *events)
 {
-	const uint64_t wake_ns = next_wake_ns(worker);
-	int count;
+	const int count = wait_for(worker, events, next_wake_ns(worker));
 
-	if (worker->clock.now_ns < worker->busy_until_ns) {
-		count = wait_for(worker, events, 0);
-		read_clock(worker);
-	} else {
-		count = wait_for(worker, events, wake_ns);
-		read_clock(worker);
-	}
-	if (count > 0 && worker->busy_poll_us)
-		worker->busy_until_ns = worker->clock.now_ns + worker->busy_poll_us * 1000ULL;
+	read_clock(worker);
 	return count;
 }
 
@@ -268,12 +259,11 @@ static int open_descriptors(struct worker *worker)
 	return worker_watch(worker, &worker->alarm_watch, EPOLLIN);
 }
 
-int worker_start(struct worker *worker, struct mailbox *outbox, uint32_t busy_poll_us,
-		 size_t memory_bytes)
+int worker_start(struct worker *worker, struct mailbox *outbox, size_t memory_bytes)
 {
 	int result;
 
-	*worker = (struct worker){ .outbox = outbox, .busy_poll_us = busy_poll_us, .epoll_fd = -1 };
+	*worker = (struct worker){ .outbox = outbox, .epoll_fd = -1 };
 	worker->mailbox.fd = -1;
 	worker->alarm_watch = (struct watch){ .fd = -1, .ready = on_alarm };
 	worker->delay_timer.fire = io_on_delay_timer;

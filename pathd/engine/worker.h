@@ -69,8 +69,6 @@ struct worker {
 	pthread_t thread;
 	bool stop;
 	int epoll_fd;
-	uint32_t busy_poll_us;
-	uint64_t busy_until_ns;
 	struct worker_clock clock;
 	struct worker_memory memory;
 	struct timers timers;
@@ -108,8 +106,7 @@ struct worker {
  * Start the thread. Returns 0 or a negative errno.
  * @memory_bytes: limit for the data buffers of all clients; see struct plane_nbd
  */
-int worker_start(struct worker *worker, struct mailbox *outbox, uint32_t busy_poll_us,
-		 size_t memory_bytes);
+int worker_start(struct worker *worker, struct mailbox *outbox, size_t memory_bytes);
 
 /** Stop the thread and free everything it owns. Blocks until the thread has exited. */
 void worker_stop(struct worker *worker);

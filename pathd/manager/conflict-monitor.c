@@ -53,9 +53,7 @@ static void apply_result(struct conflict_monitor *conflict_monitor,
 		/* Compare only the codes, because the text may contain a PID. */
 		if (found->code < 0 && conflict_monitor->found[i].code == 0)
 			named_event(conflict_monitor->manager, EVENT_CONFLICTING_SERVICE,
-				    MANAGER_EVENT_WARNING, "daemon", "conflicts",
-				    "%s (to disable this check, set detect-conflicts = no in "
-				    "[daemon])",
+				    MANAGER_EVENT_WARNING, "daemon", "conflicts", "%s",
 				    found->text);
 		conflict_monitor->found[i] = *found;
 	}
@@ -113,15 +111,10 @@ static void refresh_next_maps(struct conflict_monitor *conflict_monitor)
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct conflict_monitor *conflict_monitor = owner;
-	const bool wanted = conflict_monitor->manager->setup.config->daemon.watch_conflicts;
 
-	if (wanted) {
-		refresh_next_maps(conflict_monitor);
-		if (conflict_monitor->ticks++ % BATCHES == 0)
-			check(conflict_monitor);
-	} else {
-		memset(conflict_monitor->found, 0, sizeof(conflict_monitor->found));
-	}
+	refresh_next_maps(conflict_monitor);
+	if (conflict_monitor->ticks++ % BATCHES == 0)
+		check(conflict_monitor);
 	timer_set_with_slack(conflict_monitor->timer,
 			     manager_now_ms(conflict_monitor->manager) + CHECK_INTERVAL_MS,
 			     CHECK_INTERVAL_MS / 10);

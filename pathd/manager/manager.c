@@ -68,31 +68,18 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 
 /* ---- setup and teardown ---- */
 
-static void read_config(struct manager *manager)
-{
-	const struct config *config = manager->setup.config;
-
-	admission_set_limits(manager->admission, config->session.login_concurrency,
-			     config->session.max_logins_per_target);
-	maps_read_config(manager);
-}
-
 static int open_plane(struct manager *manager, struct fault *fault)
 {
 	const struct config_daemon *daemon = &manager->setup.config->daemon;
 	const struct config_nbd *options = &manager->setup.config->nbd;
 	const struct plane_nbd nbd = {
 		.socket_mode = options->socket_mode,
-		.structured_replies = options->structured_replies,
-		.multi_conn = options->multi_conn,
-		.max_clients = options->max_clients,
 		.memory_mib = options->memory_mib,
-		.handshake_timeout_ms = options->handshake_timeout_ms,
+		.handshake_timeout_ms = PLANE_NBD_HANDSHAKE_MS,
 	};
 	const struct plane_config config = {
 		.event = manager->setup.event,
 		.run_dir = daemon->run_dir,
-		.busy_poll_us = daemon->busy_poll_us,
 		.coexist_with_multipathd = daemon->coexist_with_multipathd,
 		.all_transports = config_claims_non_iscsi(manager->setup.config),
 		.nbd = &nbd,
@@ -205,12 +192,12 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	};
 	known_hosts_init(&manager->hosts);
 	maps_init(manager->maps);
-	admission_init(manager->admission, 1, 1);
+	admission_init(manager->admission, ADMISSION_LOGINS, ADMISSION_LOGINS_PER_TARGET);
 	ipsec_init(manager->ipsec);
 	discovery_init(manager);
 	sessions_init(manager->sessions);
 	operations_init(manager->operations);
-	read_config(manager);
+	maps_read_config(manager);
 	code = core_open(manager, on_settle, fault);
 	if (code == 0 && !manager->events)
 		code = fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
@@ -316,7 +303,7 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 	struct map *map;
 
 	manager->setup.config = config;
-	read_config(manager);
+	maps_read_config(manager);
 	map_records_link_config(manager);
 	node_reload_secrets(manager);
 	node_ids_read(manager);

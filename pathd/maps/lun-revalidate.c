@@ -18,12 +18,6 @@
 #define SCAN_PAUSE_MS 100     /* the WWID checks go first; see lun_revalidate_poll() */
 #define RECHECK_MS 2000 /* our limit: from the last trigger until all LUNs are checked again */
 
-static bool revalidate_together(struct nexus *a, struct nexus *b)
-{
-	return a == b || (a->target == b->target &&
-			  a->manager->setup.config->session.revalidate_all_sessions);
-}
-
 static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 static void schedule_poll(struct nexus *nexus, uint32_t pause_ms)
@@ -56,7 +50,7 @@ void lun_revalidate_begin(struct nexus *reporter, uint64_t revalidation_seq)
 
 	lun_records_suspect(reporter);
 	list_for_each(nexus, &manager->maps->nexuses, node) {
-		if (!revalidate_together(reporter, nexus))
+		if (nexus->target != reporter->target)
 			continue;
 		nexus->revalidation_seq = MAX_OF(nexus->revalidation_seq, revalidation_seq);
 		nexus->watch.pending = true;

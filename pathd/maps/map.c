@@ -29,7 +29,6 @@ static void path_config_from(const struct config_map *config, struct dsm_path_co
 	if (out->marginal) {
 		out->marginal_failures = (uint8_t)MIN_OF(config->marginal.failures,
 							 (uint32_t)DSM_PATH_FAILURES_MAX);
-		out->marginal_window_ms = config->marginal.window_ms;
 		out->marginal_hold_ms = config->marginal.hold_ms;
 	}
 }

@@ -274,10 +274,6 @@ static void set_arbiter(struct cluster *cluster, const struct dsm_roster *roster
 
 void reservations_configure(struct manager *manager)
 {
-	if (manager->setup.config->reservation.rejoin)
-		log_line(LOG_LEVEL_WARNING,
-			 "ignoring rejoin = yes, because it could readmit a fenced node; remove "
-			 "it from pathd.conf, and configure an arbiter");
 	if (strcmp(manager->cluster->arbiter, configured_arbiter(manager)) != 0)
 		set_arbiter(manager->cluster, NULL);
 }

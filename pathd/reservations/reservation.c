@@ -17,6 +17,8 @@
 #include "maps/task.h"
 #include "util/timer.h"
 
+#define COMMAND_TIMEOUT_MS 20000 /* our limit for the response to a reservation command */
+
 /* ---- actions of the state machine ---- */
 
 static enum manager_event_level level_of(enum dsm_reservation_state state)
@@ -318,7 +320,7 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 	out->checks_at_execution = quirks->checks_at_execution;
 	out->hides_aptpl_keys = quirks->hides_aptpl_keys;
 	out->preempt_keeps_sender = quirks->preempt_keeps_sender;
-	out->command_timeout_ms = config->command_timeout_ms;
+	out->command_timeout_ms = COMMAND_TIMEOUT_MS;
 	out->boot_id = map->manager->node.boot_id;
 	if (out->type == SCSI_PR_TYPE_NONE)
 		out->type = quirks->type;

@@ -16,7 +16,7 @@ struct backoff_state {
 	uint64_t age_ms;
 	uint32_t login_ms;     /* duration of the last successful login; 0: none yet */
 	uint32_t pause_ms;     /* last delay for ISCSI_LOGIN_RETRY_SOON, before jitter; 0: none */
-	uint32_t pause_min_ms; /* reconnect-min */
+	uint32_t pause_min_ms; /* the first delay */
 	uint32_t pause_max_ms; /* reconnect-max, >= pause_min_ms */
 };
 

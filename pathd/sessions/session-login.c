@@ -63,7 +63,6 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 	plan->address = choose_address(session);
 	strcpy(plan->from, session->identity.from);
 	plan->isid = choose_isid(session);
-	plan->response_timeout_ms = plan->login_timeout_ms;
 	/*
 	 * Every second attempt resolves the name again, because the host's address may have
 	 * changed.
@@ -155,10 +154,9 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 	*out = (struct plane_session_config){
 		.session_id = session->nexus.id,
 		.nexus = nexus_new_number(manager),
-		.target = config->revalidate_all_sessions ? session->target->number : 0,
+		.target = session->target->number,
 		.slots = options_value(manager, session->options, LOGIN_QUEUE_DEPTH),
 		.lun_slots = options_value(manager, session->options, LOGIN_LUN_QUEUE_DEPTH),
-		.coalesce = config->coalesce,
 		.coalesce_us = config->coalesce_us,
 		.lun_reset = config->lun_reset,
 		.in_login_burst = manager->admission->running > LOGIN_BURST_THRESHOLD,

@@ -310,7 +310,6 @@ static bool log_in_next(struct write_drain *drain)
 		other_portal->began_ms = manager_now_ms(manager);
 		plan.login_timeout_ms = login_limit_ms(drain->session, other_portal->began_ms,
 						       route->login_ms);
-		plan.response_timeout_ms = plan.login_timeout_ms;
 		plan.offer.header_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		plan.offer.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		if (code == 0)

@@ -19,7 +19,8 @@
 #include "util/log.h"
 #include "util/timer.h"
 
-#define WARN_AFTER_MS 10000 /* our limit: a longer drain causes a warning */
+#define DRAIN_TOTAL_MS 240000 /* our limit: it applies even if the target responds */
+#define WARN_AFTER_MS 10000   /* our limit: a longer drain causes a warning */
 
 _Static_assert(STORE_GROUP_UNKNOWN == DSM_DRAIN_GROUP_UNKNOWN &&
 		       STORE_GROUP_SEVERAL == DSM_DRAIN_GROUP_SEVERAL,
@@ -32,7 +33,7 @@ static struct dsm_drain_limits limits_of(const struct write_drain *drain)
 	return (struct dsm_drain_limits){
 		.reinstate_ms = config->reinstate_timeout_ms,
 		.login_ms = config->drain_login_timeout_ms,
-		.total_ms = config->drain_timeout_ms,
+		.total_ms = DRAIN_TOTAL_MS,
 		.hold_ms = drain->released ? 0 : drain->manager->setup.plane_ops->holds_unacked_ms,
 		/* iscsid also waits for a NOP-Out to time out, and then for its recovery timeout. */
 		.unreachable_ms = config->timers.nop_timeout_ms + config->reinstate_timeout_ms,

@@ -237,8 +237,7 @@ static void attach(struct plane *plane, const struct load_options *options, uint
 		.session_id = path,
 		.nexus = path + 1,
 		.slots = 256,
-		.coalesce = options->coalesce,
-		.coalesce_us = 500,
+		.coalesce_us = options->coalesce ? 500 : 0,
 		.timers = { .path_timeout_ms = 1000,
 			    .nop_interval_ms = 500,
 			    .command_timeout_ms = 30000,
@@ -268,7 +267,6 @@ static void publish(struct plane *plane, const struct load_options *options)
 			      .physical_block_size = 512 },
 		.spec.policy = policy_find(options->policy),
 		.spec.no_path = PLANE_NO_PATH_FAIL,
-		.spec.options.rr_min_io = 1,
 		.paths = paths,
 		.path_count = options->portal_count,
 	};
@@ -387,7 +385,6 @@ int main(int argc, char **argv)
 	}
 	sd_event_new(&config.event);
 	config.run_dir = directory;
-	config.busy_poll_us = load.options.busy_poll_us;
 	if (plane_engine.open(&config, &plane, &fault) < 0)
 		die("open", &fault);
 	for (uint32_t i = 0; i < load.options.portal_count; i++)

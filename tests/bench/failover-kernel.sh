@@ -73,7 +73,7 @@ kernel_pathd() {
 	kernel_faults pathd "$times" "" none reset=150,300,-,200 refuse=150,300,500,200 \
 		carrier=-,300,500,200
 	kernel_faults pathd "$times" "" black=-,1150,500,200
-	suffix=-250 kernel_faults pathd "$times" "--path-timeout 250" black=-,350,500,200
+	suffix=-250 kernel_faults pathd "$times" "--path-timeout 250ms" black=-,350,500,200
 	suffix=-separate kernel_faults pathd 3 --separate black=-,15500,-,-
 	kernel_faults pathd 3 "" all-black=-,500,-,-
 	kernel_faults pathd "$times" "--scripted" logout=-,0,-,-

@@ -14,7 +14,7 @@ static const char usage[] =
 	"  --socket PATH --export NAME                   NBD\n"
 	"  --block BYTES --depth N --write --sequential --size BYTES\n"
 	"  --seconds S | --count N\n"
-	"  --policy NAME --coalesce --header-digest --data-digest --busy-poll US\n"
+	"  --policy NAME --coalesce --header-digest --data-digest\n"
 	"  --cpu-of PID                                  process whose CPU time is measured\n";
 
 enum {
@@ -34,7 +34,6 @@ enum {
 	COALESCE,
 	HEADER_DIGEST,
 	DATA_DIGEST,
-	BUSY,
 	CPU
 };
 
@@ -90,9 +89,6 @@ static void parse_option(struct load_options *options, int option, const char *v
 	case DATA_DIGEST:
 		options->data_digest = true;
 		break;
-	case BUSY:
-		options->busy_poll_us = (uint32_t)strtoul(value, NULL, 0);
-		break;
 	case CPU:
 		options->cpu_of = atoi(value);
 		break;
@@ -121,7 +117,6 @@ void load_options_read(struct load_options *options, int argc, char **argv)
 		{ "coalesce", 0, NULL, COALESCE },
 		{ "header-digest", 0, NULL, HEADER_DIGEST },
 		{ "data-digest", 0, NULL, DATA_DIGEST },
-		{ "busy-poll", 1, NULL, BUSY },
 		{ "cpu-of", 1, NULL, CPU },
 		{ 0 },
 	};

@@ -26,7 +26,6 @@ struct load_options {
 	bool sequential;
 	bool coalesce;
 	bool header_digest, data_digest;
-	uint32_t busy_poll_us;
 	double seconds; /* measurement time; an extra fifth of it is run first as warm-up */
 	uint64_t count; /* if not 0: run exactly this many I/Os, without warm-up */
 	int cpu_of;     /* PID whose CPU time is measured; 0: this process */

@@ -77,7 +77,7 @@ add_command_service() {
 		ln -sf /dev/null "$units/$unit"
 	done
 	mkdir -p "$root/etc/pathd/conf.d"
-	printf '%s\n' '[session]' 'path-timeout = 10000' >"$root/etc/pathd/conf.d/slow.conf"
+	printf '%s\n' '[session]' 'path-timeout = 10s' >"$root/etc/pathd/conf.d/slow.conf"
 }
 leave_network() {
 	if [ -n "${PATHD_BOOT_DEBIAN:-}" ]; then

@@ -189,13 +189,13 @@ status_is "unknown option: exit status 2" 2 "^pathctl: .*--frobnicate" "$pathctl
 status_is "missing argument: exit status 2" 2 "^pathctl: .*TARGET" "$pathctl" login
 status_is "extra argument: exit status 2" 2 "^pathctl: .*more" "$pathctl" status more
 status_is "missing option value: exit status 2" 2 "^pathctl: .*--portal" "$pathctl" login iqn.a --portal
-status_is "repeated option: exit status 2" 2 "^pathctl: .*--timeout" "$pathctl" status --timeout 1 --timeout 2
+status_is "repeated option: exit status 2" 2 "^pathctl: .*--timeout" "$pathctl" status --timeout 1s --timeout 2s
 status_is "flag with a value: exit status 2" 2 "^pathctl: .*--json" "$pathctl" status --json=yes
 status_is "unknown column: lists the columns, exit status 2" 2 "hint: .*map, device, state, " \
 	"$pathctl" map list -o map,wwid
 status_is "empty column list: exit status 2" 2 "^pathctl: .*--output" "$pathctl" map list --output=
 status_is "number out of range: prints the range, exit status 2" 2 "0.* 3600" \
-	"$pathctl" login iqn.a --time2wait 3601
+	"$pathctl" login iqn.a --time2wait 3601s
 status_is "invalid digest: lists the digests, exit status 2" 2 "none, prefer-none, prefer-crc32c, crc32c" \
 	"$pathctl" login iqn.a --header-digest md5
 status_is "--user without a secret: exit status 2" 2 "^pathctl: .*secret-file" "$pathctl" login iqn.a --user joe

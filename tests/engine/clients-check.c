@@ -129,7 +129,6 @@ static int set_up(void **state)
 
 static const struct plane_nbd little_memory = {
 	.socket_mode = 0660,
-	.max_clients = 64,
 	.memory_mib = MEMORY_MIB,
 	.handshake_timeout_ms = TIMEOUT_MS,
 };
@@ -371,7 +370,6 @@ static void publish_extra_map(uint32_t map_id, const char *name)
 		.identity = name,
 		.spec.lun = fixture.lun,
 		.spec.policy = policy_find("round-robin"),
-		.spec.options.rr_min_io = 1,
 	};
 
 	assert_int_equal(plane_engine.map_publish(fixture.plane, &config, NULL), 0);

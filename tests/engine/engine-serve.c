@@ -14,7 +14,7 @@ static const char usage[] =
 	"Usage: engine-serve --target IQN --portal ADDRESS:PORT [--portal …] --run DIR [OPTION]…\n"
 	"  --policy NAME --path-timeout MS --no-path-timeout MS|fail|queue --reinstate-timeout MS\n"
 	"  --coalesce --slots N --read-only --quiet --write-same --unmap --max-transfer BLOCKS\n"
-	"  --rr-min-io N --no-drain-on-login --stay-down --claim N[M]\n"
+	"  --no-drain-on-login --stay-down --claim N[M]\n"
 	"Prints \"ready DIR/nbd/rig.sock\", then events; SIGUSR1: statistics.\n";
 
 enum {
@@ -30,7 +30,6 @@ enum {
 	READ_ONLY,
 	QUIET,
 	WRITE_SAME,
-	RR_MIN_IO,
 	UNMAP,
 	MAX_TRANSFER,
 	NO_DRAIN,
@@ -51,7 +50,6 @@ static const struct option options[] = {
 	{ "read-only", 0, NULL, READ_ONLY },
 	{ "quiet", 0, NULL, QUIET },
 	{ "write-same", 0, NULL, WRITE_SAME },
-	{ "rr-min-io", 1, NULL, RR_MIN_IO },
 	{ "unmap", 0, NULL, UNMAP },
 	{ "max-transfer", 1, NULL, MAX_TRANSFER },
 	{ "no-drain-on-login", 0, NULL, NO_DRAIN },
@@ -102,7 +100,7 @@ static void parse(struct fixture *fixture, int argc, char **argv)
 			out->reinstate_ms = (uint32_t)atoi(optarg);
 			break;
 		case COALESCE:
-			out->session.coalesce = true;
+			out->session.coalesce_us = 200;
 			break;
 		case SLOTS:
 			out->session.slots = (uint32_t)atoi(optarg);
@@ -115,9 +113,6 @@ static void parse(struct fixture *fixture, int argc, char **argv)
 			break;
 		case WRITE_SAME:
 			fixture->lun.write_same = true;
-			break;
-		case RR_MIN_IO:
-			out->rr_min_io = (uint32_t)atoi(optarg);
 			break;
 		case UNMAP:
 			fixture->lun.unmap_max_blocks = 8192;

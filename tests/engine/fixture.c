@@ -396,8 +396,6 @@ bool fixture_publish(struct fixture *fixture)
 								   : "round-robin"),
 		.spec.no_path = fixture->options.no_path,
 		.spec.no_path_timeout_ms = fixture->options.no_path_timeout_ms,
-		.spec.options.rr_min_io = fixture->options.rr_min_io ? fixture->options.rr_min_io
-								     : 1,
 		.spec.protected = fixture->protected,
 		.spec.blocked = fixture->blocked,
 		.spec.checks = fixture->checks,
@@ -430,8 +428,6 @@ static void set_defaults(struct plane_session_config *session)
 
 	if (!session->slots)
 		session->slots = 128;
-	if (!session->coalesce_us)
-		session->coalesce_us = 200;
 	if (!timers->path_timeout_ms)
 		timers->path_timeout_ms = 1000;
 	if (!timers->nop_interval_ms)

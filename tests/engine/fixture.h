@@ -28,7 +28,6 @@ struct fixture_options {
 	struct plane_session_config session;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
-	uint32_t rr_min_io;
 	uint64_t claim_bytes;        /* capacity to publish; 0: the real capacity of the LUN */
 	bool stay_down;              /* do not reconnect a failed session */
 	uint32_t reinstate_ms;       /* longest hold of unacknowledged writes; default 3000 */

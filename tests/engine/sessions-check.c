@@ -175,9 +175,8 @@ static void invalid_map_config_is_rejected(void **state)
 		.name = "good",
 		.spec.lun = { .block_size = 512, .capacity_blocks = 8 },
 		.spec.policy = policy_find("round-robin"),
-		.spec.options.rr_min_io = 1,
 	};
-	struct plane_map_config invalid[6];
+	struct plane_map_config invalid[5];
 	struct fault fault;
 
 	for (size_t i = 0; i < ARRAY_SIZE(invalid); i++)
@@ -186,8 +185,7 @@ static void invalid_map_config_is_rejected(void **state)
 	invalid[1].name = "";
 	invalid[2].spec.lun.block_size = 520;
 	invalid[3].spec.lun.capacity_blocks = UINT64_MAX;
-	invalid[4].spec.options.rr_min_io = 0;
-	invalid[5].path_count = POLICY_PATHS_MAX + 1;
+	invalid[4].path_count = POLICY_PATHS_MAX + 1;
 	for (size_t i = 0; i < ARRAY_SIZE(invalid); i++) {
 		memset(&fault, 0, sizeof(fault));
 		assert_int_equal(plane_engine.map_publish(fixture.plane, &invalid[i], &fault),

@@ -27,8 +27,6 @@ static void check_map(const struct config_map *map)
 	assert(map->failback <= POLICY_FAILBACK_MANUAL);
 	assert(map->no_path <= PLANE_NO_PATH_QUEUE);
 	assert(map->no_path_timeout_ms <= 86400000);
-	assert(map->plane.rr_min_io >= 1 && map->plane.rr_min_io <= 1000);
-	assert(map->marginal.window_ms >= 1000);
 	assert(!map->policy || policy_find(map->policy->name) == map->policy);
 	assert(strnlen(map->name_prefix, sizeof(map->name_prefix)) < sizeof(map->name_prefix));
 }
@@ -37,7 +35,6 @@ static void check_values(const struct config *config)
 {
 	const struct config_session *session = &config->session;
 
-	assert(config->daemon.busy_poll_us <= 1000);
 	assert(config->daemon.run_dir[0] == '/' && config->daemon.state_dir[0] == '/');
 	assert(session->timers.path_timeout_ms >= 100 && session->timers.path_timeout_ms <= 600000);
 	assert(session->reinstate_timeout_ms <= 600000);

@@ -75,7 +75,6 @@ static void publish(struct harness *harness, uint32_t lun)
 		.spec.no_path = harness->config_bits & 2 ? PLANE_NO_PATH_TIMEOUT
 							 : PLANE_NO_PATH_QUEUE,
 		.spec.no_path_timeout_ms = 2000,
-		.spec.options.rr_min_io = 1,
 		.spec.protected = harness->protected,
 		.spec.checks = harness->checks[lun],
 		.paths = paths,
@@ -185,8 +184,7 @@ static void log_in(struct harness *harness, uint32_t id)
 		.nexus = session->nexus + 1,
 		.target = 1,
 		.slots = harness->config_bits & 16 ? 2 : 16,
-		.coalesce = harness->config_bits & 32,
-		.coalesce_us = 200,
+		.coalesce_us = harness->config_bits & 32 ? 200 : 0,
 		.lun_reset = harness->config_bits & 64,
 		.timers = { .path_timeout_ms = 1000,
 			    .nop_interval_ms = 5000,

@@ -28,7 +28,7 @@ node_conf() { # NAME ID [LINE…]
 	use = yes
 	cluster-id = ${cluster:-aabbccccbbaa}
 	node-id = $id
-	check-interval = 1000
+	check-interval = 1s
 	${arbiter:+arbiter = $(lio_wwid "$arbiter")}
 	$(printf '%s\n' "$@")
 	CONF

@@ -14,7 +14,7 @@ start_node() { # NAME ID [LINE…]
 	use = yes
 	cluster-id = ${cluster:-aabbccccbbaa}
 	node-id = $id
-	check-interval = 1000
+	check-interval = 1s
 	${arbiter:+arbiter = $arbiter}
 	$(printf '%s\n' "$@")
 	CONF

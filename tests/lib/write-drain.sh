@@ -8,7 +8,7 @@
 #   write_is_in_flight
 
 write_drain_config="[session]
-reinstate-timeout = 2000
+reinstate-timeout = 2s
 [map]
 marginal-failures = 0"
 outage_s=4
@@ -49,7 +49,7 @@ check_queued_write() {
 }
 
 check_failed_write() {
-	check "no-path timeout: set the no-path policy" ctl map set "$map" --no-path 500
+	check "no-path timeout: set the no-path policy" ctl map set "$map" --no-path 500ms
 	begin_outage "no-path timeout"
 	check "no-path timeout: the write completes during the outage" wait_until 10 has_exited "$writer"
 	nap $outage_s

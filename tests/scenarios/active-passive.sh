@@ -13,7 +13,7 @@ scripted product 31 Universal Xport >/dev/null
 scripted portal "${scripted_ports[1]}" foreign true >/dev/null
 start_pathd - <<CONF
 [session]
-scan-interval = 1000
+scan-interval = 1s
 CONF
 check "login creates a map" attach "${scripted_ports[0]}"
 luns() { ctl path list --json | jq -c '[.paths[].lun] | unique'; }

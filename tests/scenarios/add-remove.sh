@@ -28,7 +28,7 @@ for what in "portal add $portal" "target add $spelled $portal"; do
 	noun=${add[0]}
 	ctl "${add[@]}" --user alice --secret-file "$work/other" --queue-depth 7 >/dev/null
 	ctl "${add[@]}" --secret-file "$work/first" >/dev/null
-	ctl "${add[@]}" --path-timeout 77000 >/dev/null
+	ctl "${add[@]}" --path-timeout 77s >/dev/null
 	equals "$noun add keeps the settings that are not specified" "$(login_has)" "alice 7 77000"
 	refused "$noun add with the current value reports no change" "already exists|nothing changed" 0 ctl "${add[@]}" --queue-depth 7
 	ctl "${add[@]}" --queue-depth 9 --volatile >/dev/null

@@ -15,13 +15,13 @@ configure() { # NAME [LINE…]: LINEs go into [map]
 	[initiator]
 	name = iqn.2026-01.org.example:$1
 	[session]
-	path-timeout = 30000
-	reinstate-timeout = 1500
-	reconnect-max = 200
+	path-timeout = 30s
+	reinstate-timeout = 1500ms
+	reconnect-max = 200ms
 	[map]
 	marginal-failures = 0
-	verify-interval = 200
-	alua-delay = 200
+	verify-interval = 200ms
+	alua-delay = 200ms
 	$(printf '%s\n' "${@:2}")
 	CONF
 }

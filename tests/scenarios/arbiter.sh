@@ -9,8 +9,8 @@ start_array two 1 2
 start_array three 1 3
 start_proxy "${portal_one##*:}" "${portal_one##*:}" "${portal_two##*:}" "${portal_two##*:}" || exit 1
 arbiter=$(tgt_wwid 11)
-start_node a 1 'rejoin = yes'
-start_node b 2 'rejoin = yes'
+start_node a 1
+start_node b 2
 node_log_in a one "${proxy_ports[0]}"
 node_log_in a two "${proxy_ports[2]}"
 node_log_in a two "${proxy_ports[3]}"
@@ -91,7 +91,7 @@ check "fenced: node b detects the lost keys" reaches b lost 11 12
 check "fenced: node a is unfenced" on a pr unfence --all
 exits "fenced: pr join fails on node b" 4 on b pr join --all
 for lun in 11 12 21; do
-	cannot_write "fenced: node b cannot write to LUN $lun despite rejoin = yes" b $lun
+	cannot_write "fenced: node b cannot write to LUN $lun" b $lun
 	equals "fenced: only node a is registered on LUN $lun" "$(reread_nodes_on a $lun)" 1
 done
 equals "fenced: node b is not a former member" "$(on a problem_count former-member)" 0

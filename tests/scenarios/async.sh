@@ -11,7 +11,7 @@ needs fio jq python3
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 10000
+path-timeout = 10s
 [map]
 marginal-failures = 0
 CONF

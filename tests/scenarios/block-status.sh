@@ -14,7 +14,7 @@ start_tgtd 1 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" &&
 	tgt --op update --mode logicalunit --tid 1 --lun 1 --params thin_provisioning=1 || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 10000
+path-timeout = 10s
 CONF
 check "tgt: login creates a map" attach "${tgt_ports[@]}" || exit 1
 equals "tgt: the unwritten blocks are zeroes" "$(zero_bytes)" $(((5 << 30) - (1088 << 10)))

@@ -11,7 +11,7 @@ is_zeroed() { cmp -n $((64 << 20)) "$1" /dev/zero; } # FILE
 truncate -s 64M "$work/tgt.img" "$work/istgt.img"
 start_pathd - <<CONF
 [session]
-path-timeout = 10000
+path-timeout = 10s
 CONF
 refused "a target without a session is an error" "$iqn" 1 ctl check target "$iqn"
 

@@ -11,10 +11,9 @@ start_proxy "${tgt_ports[@]}" || exit 1
 refused "no daemon: exit status 3" "." 3 ctl status
 start_pathd - <<CONF
 [session]
-path-timeout = 600000
-login-timeout = 600000
-response-timeout = 600000
-nop-interval = 100
+path-timeout = 10min
+login-timeout = 10min
+nop-interval = 100ms
 CONF
 check "login creates a map" attach "${proxy_ports[@]}"
 equals "--output accepts the old name of a renamed column" "$(ctl map list --output unit)" "$(ctl map list --output model || echo failed)"
@@ -33,7 +32,7 @@ sleep 0.3
 # The timers are ten minutes long, so a reply that waited for a path would not arrive at all.
 status_replies() {
 	for _ in $(seq 10); do
-		ctl status --json --timeout 60 | jq -e .counts || return
+		ctl status --json --timeout 60s | jq -e .counts || return
 		sleep 0.05
 	done
 }

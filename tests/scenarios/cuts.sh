@@ -21,8 +21,8 @@ start_proxy "${tgt_ports[@]}" || exit 1
 # Limit the reconnect backoff. It grows with repeated failures, and soon no session would be left to break.
 start_pathd - <<CONF
 [session]
-reinstate-timeout = 20000
-reconnect-max = 80
+reinstate-timeout = 20s
+reconnect-max = 80ms
 [map]
 marginal-failures = 0
 CONF

@@ -20,7 +20,7 @@ write_shared_config() { # write the configuration that all nodes share
 	[login $iqn]
 	user = alice
 	secret-file = $work/${secret:-secret}
-	path-timeout = 3000
+	path-timeout = 3s
 	CONF
 }
 reload() { # NAME PATTERN: the output must match, and a second reload must change nothing
@@ -162,5 +162,5 @@ rm "$work/conf.d/zone.conf"
 cp "$work/right" "$storage"
 check_json "reload changes nothing after the file is fixed" 0 '.changes == []' ctl reload
 equals "status clears the problem after the file is fixed" "$(problem_count configuration-invalid)" 0
-printf '%s\n' "[portal 127.0.0.1:${tgt_ports[0]}]" "time2wait = 1" >"$storage"
+printf '%s\n' "[portal 127.0.0.1:${tgt_ports[0]}]" "time2wait = 1s" >"$storage"
 equals "removing one portal triggers one discovery on the remaining portal" "$(ctl reload | grep -c "^portal 127.0.0.1:${tgt_ports[0]}: ")" 1

@@ -12,8 +12,8 @@ start_proxy "${tgt_ports[@]}" || exit 1
 # A connection that is closed must fail over without waiting for either timer.
 start_pathd - <<CONF
 [session]
-path-timeout = 600000
-reinstate-timeout = 600000
+path-timeout = 10min
+reinstate-timeout = 10min
 [map]
 marginal-failures = 0
 CONF
@@ -64,9 +64,9 @@ stop_traffic "closed connections: no I/O error"
 
 cat >"$work/pathd.conf" <<CONF
 [session]
-path-timeout = 500
-nop-timeout = 500
-reinstate-timeout = 600000
+path-timeout = 500ms
+nop-timeout = 500ms
+reinstate-timeout = 10min
 [map]
 marginal-failures = 0
 CONF

@@ -12,9 +12,9 @@ tgt --op update --mode target --tid 1 --name DataDigest --value CRC32C,None
 start_proxy "${tgt_ports[@]}" || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 500
-nop-timeout = 500
-reinstate-timeout = 20000
+path-timeout = 500ms
+nop-timeout = 500ms
+reinstate-timeout = 20s
 [map]
 marginal-failures = 0
 CONF

@@ -12,7 +12,7 @@ start_pathd - <<CONF
 [session]
 header-digest = crc32c
 data-digest = crc32c
-path-timeout = 10000
+path-timeout = 10s
 [map]
 marginal-failures = 0
 CONF
@@ -45,7 +45,7 @@ broken "data digest error" 0 data-digest
 check "digest errors are counted" eval '[ "$(digest_errors)" -ge 3 ]'
 
 # A target that rejects every command must not block a client indefinitely.
-check "set the no-path timeout to 1000 ms" ctl map set "$map" --no-path 1000
+check "set the no-path timeout to 1000 ms" ctl map set "$map" --no-path 1s
 scripted once reject 1000000 >/dev/null
 refused "a read fails if the target rejects every command" "rror" 1 \
 	timeout 60 qemu-io -f raw -c "read 0 4k" "$(uri "$map")"

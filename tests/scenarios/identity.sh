@@ -14,8 +14,8 @@ scripted portal "$unverified" serial another-serial >/dev/null
 # Make the polling interval very long: the target's notifications must be sufficient.
 start_pathd - <<CONF
 [session]
-path-timeout = 10000
-nop-interval = 600000
+path-timeout = 10s
+nop-interval = 10min
 [map]
 marginal-failures = 0
 CONF
@@ -97,7 +97,7 @@ check "the path returns after the write test" switch_to_original_lun
 
 # ---- the last path ----
 
-check "set the no-path timeout to 500 ms" ctl map set "$map" --no-path 500
+check "set the no-path timeout to 500 ms" ctl map set "$map" --no-path 500ms
 # Connect the client first: a map without clients is removed as soon as a path check finds the other LUN.
 change_and_write() {
 	wait_until 10 grep -q 'read 4096/' "$work/client.out"

@@ -54,8 +54,8 @@ tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 # A loss of carrier must be detected without a timer.
 start_pathd - <<CONF
 [session]
-path-timeout = 600000
-command-timeout = 600000
+path-timeout = 10min
+command-timeout = 10min
 [map]
 marginal-failures = 0
 CONF

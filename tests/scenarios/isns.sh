@@ -176,7 +176,7 @@ fails_with "isns refresh fails on an endless response" isns-failed:4194304 ctl i
 behave garbage
 fails_with "isns refresh fails on a response that is not iSNS" isns-failed:version ctl isns refresh
 behave silent
-printf '[session]\nlogin-timeout = 1000\nresponse-timeout = 1000\n' >"$work/pathd.conf"
+printf '[session]\nlogin-timeout = 1s\n' >"$work/pathd.conf"
 ctl reload >/dev/null || exit 1
 check_json "isns refresh times out without a response" 1 '.fault | .cause == "isns-failed" and .code == 110' ctl isns refresh
 equals "failed queries remove no target" "$(count_targets)" 1

@@ -11,7 +11,7 @@ scripted_portals=2 start_scripted --tag-per-portal --lun 0=plain,1048576 --lun 1
 { scripted vendor 1 DELL && scripted product 1 MD36xxi && scripted vendor 2 Qsan && scripted vendor 3 LIO-ORG; } >/dev/null
 start_pathd - <<CONF
 [map]
-verify-interval = 300
+verify-interval = 300ms
 CONF
 check "login creates maps" attach "${scripted_ports[0]}" || exit 1
 states() { ctl path list --json | jq -r "[.paths[] | select(.lun == $1)] | sort_by(.target_port_group) | map(.state) | join(\" \")"; } # LUN

@@ -41,10 +41,10 @@ try() { # NAME PORT…: run the test through proxies in front of these ports
 	# faults lengthen the reconnect pause, which reconnect-max limits.
 	start_pathd - <<-CONF
 	[session]
-	path-timeout = 300
-	nop-timeout = 300
-	reinstate-timeout = 20000
-	reconnect-max = 80
+	path-timeout = 300ms
+	nop-timeout = 300ms
+	reinstate-timeout = 20s
+	reconnect-max = 80ms
 	[map]
 	marginal-failures = 0
 	CONF

@@ -15,8 +15,7 @@ start_scripted --set chap=joe --set chap_secret=joes-secret-123 --set mutual=tar
 	--set mutual_secret=targets-secret-1 || exit 1
 start_pathd - <<CONF
 [session]
-login-timeout = 4000
-response-timeout = 4000
+login-timeout = 4s
 CONF
 check "target add succeeds" ctl target add "$attach_target" "127.0.0.1:${scripted_ports[0]}"
 

@@ -28,7 +28,7 @@ check "the added blocks can be written and read" qemu-io -f raw -c "write -P 7 8
 equals "the WWID is unchanged after the resize" "$(map_field "$map" identity)" "$identity"
 
 # Put a different logical unit at the same LUN while the paths are down, then restore the paths.
-check "set the no-path timeout" ctl map set "$map" --no-path 500
+check "set the no-path timeout" ctl map set "$map" --no-path 500ms
 proxy all down >/dev/null
 wait_until 5 has_usable "$map" 0
 tgt_delete_lun 1 1

@@ -13,9 +13,9 @@ tgt_target 1 "$iqn"
 tgt_lun 1 2 "$work/beside" "" vol-beside
 start_pathd - <<CONF
 [session]
-nop-interval = 600000
+nop-interval = 10min
 [map]
-no-path-timeout = 500
+no-path-timeout = 500ms
 CONF
 check "login creates a map" attach "${tgt_ports[@]}"
 other_lun_map=$map
@@ -55,7 +55,7 @@ end "unit attention on another LUN"
 
 # ---- no I/O receives the unit attention, so pathd polls ----
 
-sed -i 's/^nop-interval = .*/nop-interval = 200/' "$work/pathd.conf"
+sed -i 's/^nop-interval = .*/nop-interval = 200ms/' "$work/pathd.conf"
 kill -HUP "$pathd_pid"
 begin "idle session"
 check "idle session: the new volume gets a separate map" wait_until 20 eval '[ -n "$(path_maps)" ] && [ "$(path_maps | head -1)" != "$map" ]'

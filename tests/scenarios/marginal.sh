@@ -11,12 +11,11 @@ scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 steady=${scripted_ports[0]} flapping=${scripted_ports[1]}
 start_pathd - <<CONF
 [session]
-path-timeout = 10000
-login-timeout = 1000
+path-timeout = 10s
+login-timeout = 1s
 [map]
 marginal-failures = 3
-marginal-window = 20000
-marginal-hold = 15000
+marginal-hold = 15s
 CONF
 check "login creates a map" attach "$steady"
 check "two paths are usable" wait_until 5 has_usable "$map" 2

@@ -10,10 +10,10 @@ start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_proxy "${tgt_ports[@]}" || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 500
-reconnect-max = 1000
+path-timeout = 500ms
+reconnect-max = 1s
 [map]
-verify-interval = 200
+verify-interval = 200ms
 # Keep the delayed path in use, so that its failure counts as a failover.
 policy = round-robin
 marginal-failures = 0

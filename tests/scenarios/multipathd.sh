@@ -15,7 +15,7 @@ start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_proxy "${tgt_ports[@]}" || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 500
+path-timeout = 500ms
 CONF
 refused "the multipathd command fails without the service" "cannot reach multipathd" 1 multipathd show daemon
 check "multipath -l works without the service" multipath -l

@@ -62,25 +62,20 @@ start_pathd - <<CONF
 [nbd]
 socket-mode = 0606
 socket-group = daemon
-structured-replies = no
-multi-conn = no
-max-clients = 2
-handshake-timeout = 2000
 CONF
 check "login creates a map with [nbd] options set" attach "${tgt_ports[@]}"
 check "socket-mode and socket-group are applied" socket_is "606 daemon"
-equals "multi-conn = no: multi-conn is not advertised" "$(export_field '.exports[0].can_multi_conn')" false
-equals "structured-replies = no: structured replies are disabled" "$(export_field .structured)" false
-equals "an idle client is disconnected after handshake-timeout" "$(idle_connections 2 4)" "2 0"
-with_clients 2 bash -c "timeout 60 qemu-io -r -f raw -c 'read 0 4k' '$(uri "$map")'
+equals "an idle client is disconnected after 10 s" "$(idle_connections 2 12)" "2 0"
+ulimit -n 4096
+with_clients 1024 bash -c "timeout 60 qemu-io -r -f raw -c 'read 0 4k' '$(uri "$map")'
 	'$scenario_build/tools/pathctl' --socket '$work/run/pathd.sock' status" >"$work/beside.out"
-check "max-clients: the third client receives the reason for its rejection" grep "reported: .*max-clients in .nbd." "$work/beside.out"
-check "max-clients: status reports the limit" grep -E "map $map.*max-clients" "$work/beside.out"
-check "max-clients: a map-client-limit event is raised" has_event map-client-limit "$map.*max-clients"
+check "client limit: a further client receives the reason for its rejection" grep "reported: .*1024 clients" "$work/beside.out"
+check "client limit: status reports the limit" grep -E "map $map.*1024 clients" "$work/beside.out"
+check "client limit: a map-client-limit event is raised" has_event map-client-limit "$map.*1024 clients"
 is_ok() { [ "$(ctl status --json | jq -r .state)" = ok ]; }
-check "max-clients: status is ok after the clients disconnect" wait_until 10 is_ok
-check "max-clients: a new client is accepted again" nbdinfo "$(uri "$map")"
-check "handshake-timeout does not apply after the handshake" timeout 60 qemu-io -f raw -c "read 0 4k" -c "sleep 4000" -c "read 4k 4k" "$(uri "$map")"
+check "client limit: status is ok after the clients disconnect" wait_until 10 is_ok
+check "client limit: a new client is accepted again" nbdinfo "$(uri "$map")"
+check "the handshake timeout does not apply after the handshake" timeout 60 qemu-io -f raw -c "read 0 4k" -c "sleep 12000" -c "read 4k 4k" "$(uri "$map")"
 check "map rename succeeds" ctl map rename "$map" renamed
 map=renamed
 check "the renamed socket has the same mode and group" socket_is "606 daemon"

@@ -31,13 +31,13 @@ try "default parameters" ""
 try "InitialR2T=Yes" "" --initial-r2t yes
 try "ImmediateData=No" "" --immediate no
 try "no unsolicited or immediate data" "" --immediate no --initial-r2t yes
-try "smallest segments and bursts" "" --max-recv 512 --first-burst 512 --max-burst 1024
-try "MaxOutstandingR2T=1" "" --max-r2t 1 --first-burst 4096 --max-burst 8192
+try "smallest segments and bursts" "" --max-recv 512 --first-burst 512B --max-burst 1KiB
+try "MaxOutstandingR2T=1" "" --max-r2t 1 --first-burst 4KiB --max-burst 8KiB
 try "command window of 1" "" --window 1
 try "StatSN wraparound" "" --first-stat-sn 4294967280
 try "digests" "--header-digest crc32c --data-digest crc32c" --header-digest require --data-digest require
 try "digests and small segments" "--header-digest crc32c --data-digest crc32c" \
-	--header-digest require --data-digest require --max-recv 512 --first-burst 1024 --max-burst 4096
+	--header-digest require --data-digest require --max-recv 512 --first-burst 1KiB --max-burst 4KiB
 smallest=4096 try "4 KiB blocks" "" --block 4096
 
 rm -rf "$work/state"

@@ -11,9 +11,9 @@ start_tgtd 4 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_proxy "${tgt_ports[@]}" || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 500
-nop-timeout = 500
-reinstate-timeout = 20000
+path-timeout = 500ms
+nop-timeout = 500ms
+reinstate-timeout = 20s
 [map]
 marginal-failures = 0
 CONF
@@ -43,7 +43,7 @@ check "target restarted: I/O completes" io_completes
 stop_traffic "target restarted: no I/O error"
 check "target restarted: the paths recover" wait_until 8 has_usable "$map" 4
 
-check "set the no-path timeout to 1000 ms" ctl map set "$map" --no-path 1000
+check "set the no-path timeout to 1000 ms" ctl map set "$map" --no-path 1s
 from=$(epoch_ms) # the timer starts later than this, when the last path fails
 proxy all down >/dev/null
 refused "I/O fails after the no-path timeout" "rror" 1 timeout 60 qemu-io -f raw -c "read 0 4k" "$(uri "$map")"
@@ -52,7 +52,7 @@ check "the map state is failing after the no-path timeout" wait_until 5 eval '[ 
 proxy all pass >/dev/null
 check "the paths recover after the no-path timeout" wait_until 8 has_usable "$map" 4
 check "I/O succeeds after the paths recover" qemu-io -f raw -c "read 0 4k" "$(uri "$map")"
-check "set a no-path timeout of one hour, which \"fail\" must not wait for" ctl map set "$map" --no-path 3600000
+check "set a no-path timeout of one hour, which \"fail\" must not wait for" ctl map set "$map" --no-path 1h
 check "set no-path to fail" ctl map set "$map" --no-path fail
 proxy all down >/dev/null
 wait_until 5 has_usable "$map" 0

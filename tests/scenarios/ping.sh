@@ -12,8 +12,7 @@ start_pathd - <<CONF
 [chap]
 required = yes
 [session]
-login-timeout = 300000
-response-timeout = 300000
+login-timeout = 5min
 CONF
 refused "ping prints the response time and source address" "^$portal responded in [0-9.]+ ms, from 127.0.0.1:[0-9]+" 0 ctl ping "$portal"
 refused "ping --count 2 reports two responses" "2 of 2 pings" 0 ctl ping "$portal" --count 2
@@ -27,12 +26,11 @@ tgt --op bind --mode account --user bob
 check_json "a rejected login counts as a response" 0 '.time_us > 0 and .login_error != null' ctl ping "$portal"
 
 kill -STOP "$tgtd_pid"
-refused "--timeout reports that the request is still running in pathd" "after 3 s; pathd is still processing" 1 ctl ping "$portal" --timeout 3
+refused "--timeout reports that the request is still running in pathd" "after 3 s; pathd is still processing" 1 ctl ping "$portal" --timeout 3s
 end_pathd # while this ping is in progress
 start_pathd - <<CONF
 [session]
-login-timeout = 1000
-response-timeout = 1000
+login-timeout = 1s
 CONF
 fails_with "ping times out if the portal connects but does not respond" timed-out ctl ping "$portal"
 kill -CONT "$tgtd_pid"

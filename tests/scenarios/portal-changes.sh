@@ -29,7 +29,7 @@ IP
 
 scripted_portals=2 start_scripted || exit 1
 scripted portal "${scripted_ports[1]}" advertise 203.0.113.9:3260 >/dev/null
-start_pathd - <<<$'[session]\nlogin-timeout = 600000'
+start_pathd - <<<$'[session]\nlogin-timeout = 10min'
 check "dead portal: the login succeeds through the other portal" attach "${scripted_ports[0]}" --persistent
 check "dead portal: the status is degraded" state_is degraded
 check "dead portal: the hint shows the command" eval \

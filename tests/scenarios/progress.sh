@@ -12,7 +12,7 @@ start_pathd - <<CONF
 [map]
 policy = failover
 no-path = queue
-recovery-interval = 250
+recovery-interval = 250ms
 CONF
 check "login creates a map" attach "${scripted_ports[0]}"
 check "two paths are usable" has_usable "$map" 2
@@ -36,6 +36,6 @@ check "NOT READY on all paths: the stall is reported" wait_until 10 has_problem 
 scripted heal 0 >/dev/null
 check "NOT READY on all paths: the write completes afterwards" wait "$writer"
 
-check "no-path-timeout is set" ctl map set "$map" --no-path 1500
+check "no-path-timeout is set" ctl map set "$map" --no-path 1500ms
 scripted fault 0 8a -1 02 2 08 00 >/dev/null
 check "paths that keep returning do not restart no-path-timeout" write_fails

@@ -36,7 +36,7 @@ intact check "a range with partial granules is zeroed completely, and nothing el
 equals "only the whole granule is unmapped" "$(last_commands 3)" \
 	"write-same 8 120 keep,write-same 128 128 unmap,write-same 256 8 keep"
 
-configure "discard = no" "max-transfer = 32"
+configure "discard = no" "max-transfer = 32KiB"
 io "write -z -u 0 64k" "discard 0 1M" "write 0 64k" >/dev/null
 equals "discard = no and max-transfer apply" "$(last_commands 3)" "write-same 0 128 keep,write 0 0 64,write 0 64 64"
 configure "write-same = no"

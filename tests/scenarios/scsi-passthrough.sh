@@ -10,7 +10,7 @@ needs jq python3
 start_scripted --lun 0=base,8388608 || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 60000
+path-timeout = 1min
 scan-interval = 0
 [map]
 verify-interval = 0

@@ -20,7 +20,7 @@ start_node() { # NAME ID
 	use = yes
 	cluster-id = aabbccccbbaa
 	node-id = $2
-	check-interval = 1000
+	check-interval = 1s
 	[map]
 	reservation = scsi2
 	CONF

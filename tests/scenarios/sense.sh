@@ -11,7 +11,7 @@ needs fio jq python3 qemu-io
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 10000
+path-timeout = 10s
 [map]
 marginal-failures = 0
 CONF
@@ -56,7 +56,7 @@ for _ in 1 2 3 4 5 6; do
 done
 stop_traffic "revalidation of all paths causes no I/O error with no-path = fail"
 check "both paths are usable after revalidation" wait_until 5 has_usable "$map" 2
-check "set the no-path timeout to 20 s" ctl map set "$map" --no-path 20000
+check "set the no-path timeout to 20 s" ctl map set "$map" --no-path 20s
 
 # A path that the engine disables after NOT READY is restored when a path check succeeds.
 scripted fault 0 any 8 02 2 04 00 0 7 >/dev/null

@@ -14,8 +14,8 @@ try() { # NAME PATHS OPCODE COMMAND [LBA]
 	scripted_portals=$2 start_scripted --lun 0=unit-a,16777216 || exit 1
 	start_pathd - <<-CONF
 	[session]
-	path-timeout = 300
-	nop-timeout = 500
+	path-timeout = 300ms
+	nop-timeout = 500ms
 	CONF
 	check "$1: login creates a map" attach "${scripted_ports[0]}"
 	check "$1: all paths are usable" wait_until 10 has_usable "$map" "$2"

@@ -77,9 +77,9 @@ mkdir "$work/state"
 mount -t tmpfs -o size=16M tmpfs "$work/state" 2>/dev/null || echo "# not testing a full state disk: cannot mount a tmpfs"
 start_pathd - <<CONF
 [session]
-nop-timeout = 1000
-reinstate-timeout = 600000
-reconnect-max = 1000
+nop-timeout = 1s
+reinstate-timeout = 10min
+reconnect-max = 1s
 [nbd]
 memory = 128
 CONF

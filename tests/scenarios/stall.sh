@@ -13,8 +13,8 @@ status_is_ok() { ctl status --check; }
 scripted_portals=1 start_scripted --lun 0=unit-a,16777216 || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 600000
-command-timeout = 600000
+path-timeout = 10min
+command-timeout = 10min
 CONF
 check "login creates a map" attach "${scripted_ports[0]}"
 check "the status is ok" wait_until 10 status_is_ok

@@ -13,8 +13,8 @@ is_state() { [ "$(ctl status --json | jq -r .state)" = "$1" ]; }
 
 start_pathd - <<CONF
 [session]
-path-timeout = 500
-reconnect-max = 1000
+path-timeout = 500ms
+reconnect-max = 1s
 CONF
 check "persistent login creates a map" attach "${proxy_ports[@]}" --persistent
 check "status --check succeeds with all paths up" wait_until 5 ctl status --check
@@ -100,8 +100,7 @@ rm -r "$work/state"
 proxy p1 blackhole >/dev/null
 start_pathd - <<CONF
 [session]
-login-timeout = 600000
-response-timeout = 600000
+login-timeout = 10min
 CONF
 reports_degraded() { ctl status --check | grep "^pathd degraded: $1"; } # PATTERN
 spawn first.log "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" \

@@ -11,7 +11,7 @@ needs jq python3 qemu-io
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 --set window=2 || exit 1
 start_pathd - <<CONF
 [session]
-command-timeout = 2000
+command-timeout = 2s
 [map]
 policy = failover
 no-path = queue
@@ -43,7 +43,7 @@ check "both paths recover" wait_until 20 has_usable "$map" 2
 
 # ---- new I/O does not wait for the command timeout ----
 
-printf '[session]\ncommand-timeout = 600000\n[map]\npolicy = failover\nno-path = queue\n' >"$work/pathd.conf"
+printf '[session]\ncommand-timeout = 10min\n[map]\npolicy = failover\nno-path = queue\n' >"$work/pathd.conf"
 check "the command timeout is raised" ctl reload
 first=$(in_use)
 scripted portal "$first" window 0 >/dev/null

@@ -10,9 +10,9 @@ needs fio jq python3
 start() { # LINE…: start pathd with these session options
 	start_pathd - <<-CONF
 	[session]
-	command-timeout = 2000
-	abort-timeout = 2000
-	path-timeout = 10000
+	command-timeout = 2s
+	abort-timeout = 2s
+	path-timeout = 10s
 	$(printf '%s\n' "$@")
 	[map]
 	marginal-failures = 0

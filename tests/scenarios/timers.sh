@@ -11,12 +11,12 @@ start_scripted --lun 0=unit-a,33554432 --lun 1=unit-b,33554432 --lun 2=unit-c,33
 scripted product 1 SPECIAL >/dev/null
 scripted product 2 SPECIAL >/dev/null
 general='[session]
-path-timeout = 60000
+path-timeout = 1min
 [map]
 marginal-failures = 0
 verify-interval = 0
-recovery-interval = 600000
-no-path-timeout = 500000'
+recovery-interval = 10min
+no-path-timeout = 500s'
 start_pathd - <<<"$general"
 check "login creates a map" attach "${scripted_ports[0]}"
 map_at() { ctl path list --json | jq -r ".paths[] | select(.lun == $1) | .map"; } # LUN
@@ -35,13 +35,13 @@ reload() { # LINE…
 
 # ---- precedence of the settings ----
 
-device=('[device "*/SPECIAL"]' 'verify-interval = 70000' 'recovery-interval = 3000' 'retry-count = 4' 'no-path-timeout = 400000')
-check "reload with [device] and [map WWID] timers succeeds" reload "${device[@]}" "[map $wwid]" 'recovery-interval = 2000' 'retry-count = auto' 'retry-interval = 50' \
-	'no-path-timeout = 300000'
+device=('[device "*/SPECIAL"]' 'verify-interval = 70s' 'recovery-interval = 3s' 'retry-count = 4' 'no-path-timeout = 400s')
+check "reload with [device] and [map WWID] timers succeeds" reload "${device[@]}" "[map $wwid]" 'recovery-interval = 2s' 'retry-count = auto' 'retry-interval = 50ms' \
+	'no-path-timeout = 5min'
 equals "the global timers apply by default" "$(timers "$plain")" "0 600000 auto auto 500000"
 equals "[device] timers override the global timers" "$(timers "$kind")" "70000 3000 4 auto 400000"
 equals "each [map WWID] timer overrides its [device] timer" "$(timers "$one")" "70000 2000 auto 50 300000"
-check "map show prints the timers" grep -E 'timers.* verify-interval 70000 ms, recovery-interval 3000 ms, retry-count 4$' \
+check "map show prints the timers" grep -E 'timers.* verify-interval 70s, recovery-interval 3s, retry-count 4$' \
 	<(ctl map show "$kind")
 end_pathd
 start_pathd
@@ -60,7 +60,7 @@ equals "timers removed from the file revert to the global values" "$(timers "$on
 
 read_block() { timeout 120 qemu-io -r -f raw -c "read 32k 4k" "$(uri "$1")"; } # MAP
 fail_reads() { scripted fault "$1" 88 "$2" 02 4 44 00 64 71 >/dev/null; }      # LUN COUNT: internal target failure
-reload '[device "*/SPECIAL"]' 'retry-count = 4' "[map $wwid]" 'retry-interval = 400' >/dev/null
+reload '[device "*/SPECIAL"]' 'retry-count = 4' "[map $wwid]" 'retry-interval = 400ms' >/dev/null
 fail_reads 0 2
 refused "retry-count = auto: the second failure is returned to the client" 'read failed' 1 read_block "$plain"
 fail_reads 1 4
@@ -74,7 +74,7 @@ at_least "retry-interval: each retry is delayed" $(($(epoch_ms) - began)) 1500
 
 # If the backoff kept doubling, these failures would take a quarter of an hour.
 scripted fault 2 00 12 02 4 44 00 >/dev/null # TEST UNIT READY
-reload "[map $wwid]" 'verify-interval = 100' 'recovery-interval = 250' >/dev/null
+reload "[map $wwid]" 'verify-interval = 100ms' 'recovery-interval = 250ms' >/dev/null
 has_failed() { [ "$(ctl path list --json | jq '.paths[] | select(.lun == 2) | .failures')" -gt 0 ]; }
 check "verify-interval: a reload starts the checks of an idle path" wait_until 20 has_failed
 check "recovery-interval: a failed path is checked at this interval" wait_until 20 has_usable "$one" 1

@@ -77,7 +77,7 @@ check "JSON: rates are counter differences per second, and a map is the sum of i
 	'pathctl top mpath2 --count 1 --json | jq -e ".rows as [\$map, \$a, \$b] | (.rows | length) == 3 and \$map.iops > 0 and
 		(\$map.iops - \$a.iops - \$b.iops | fabs) <= 1 and (\$map.read_bytes_per_s / 4096 - \$map.iops | fabs) <= 1"'
 
-type_line "pathctl top --interval 3600; echo status=\$?"
+type_line "pathctl top --interval 3600s; echo status=\$?"
 check "the first screen does not wait for the interval" shows 'paths 6/6 usable'
 proxy p1 down >/dev/null
 check "a cut path appears without waiting for the interval" shows "^ [0-9]+:0 127.0.0.1:${proxy_ports[1]} +down "

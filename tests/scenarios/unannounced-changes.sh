@@ -9,7 +9,7 @@ needs jq python3 qemu-io
 writes() { timeout 60 qemu-io -f raw -c "write $1 4k" "$(uri "$map")"; } # OFFSET
 
 scripted_portals=2 start_scripted --lun 0=volume,16777216 || exit 1
-start_pathd - <<<$'[map]\nverify-interval = 300'
+start_pathd - <<<$'[map]\nverify-interval = 300ms'
 check "login creates a map" attach "${scripted_ports[0]}"
 scripted readonly 0 yes >/dev/null
 check "an event reports the write protection" wait_until 30 has_event lun-write-protected

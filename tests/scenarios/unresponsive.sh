@@ -11,10 +11,10 @@ iqn=iqn.2026-01.org.example:null
 start_proxy "${null_ports[@]}" || exit 1
 start_pathd - <<CONF
 [session]
-path-timeout = 300
-nop-timeout = 600000
-command-timeout = 600000
-reinstate-timeout = 600000
+path-timeout = 300ms
+nop-timeout = 10min
+command-timeout = 10min
+reinstate-timeout = 10min
 [map]
 policy = failover
 marginal-failures = 0

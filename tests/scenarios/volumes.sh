@@ -12,18 +12,18 @@ succeeds_with() { # NAME PATTERN COMMAND…
 }
 required_volumes() { ctl require list --json | jq -r '[.volumes[] | .name + " " + .state] | sort | join(", ")'; }
 waiter() { # NAME ARGUMENT…: sets $spawned
-	spawn "$1.log" "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" --timeout 600 "${@:2}"
+	spawn "$1.log" "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" --timeout 600s "${@:2}"
 }
 
 start_scripted --lun 0=base,8388608 --lun 5=five,8388608 || exit 1
 target=$attach_target
-refused "wait times out without a daemon" "pathd.sock" 3 ctl wait data --timeout 1
+refused "wait times out without a daemon" "pathd.sock" 3 ctl wait data --timeout 1s
 waiter one wait data
 one=$spawned
 start_pathd
 check_json "require wait succeeds if no map is required" 0 '.volumes == []' ctl require wait
 check_json "wait reports an unknown map as missing" 1 '.volumes[0] | .state == "missing" and .identity == ""' \
-	ctl wait data --timeout 1
+	ctl wait data --timeout 1s
 check "login creates a map" attach "${scripted_ports[0]}" || exit 1
 check "a wait that started before the daemon is still running" kill -0 "$one"
 ctl map rename mpath0 data
@@ -31,7 +31,7 @@ check "wait succeeds when the map appears" wait "$one"
 wwid=$(ctl wait data --json | jq -r '.volumes[0].identity')
 check "wait accepts an upper-case WWID" ctl wait "${wwid^^}"
 check "map show accepts an upper-case WWID" ctl map show "${wwid^^}"
-check_json "map names are case-sensitive" 1 '.volumes[0] | .state == "missing" and .identity == ""' ctl wait DATA --timeout 1
+check_json "map names are case-sensitive" 1 '.volumes[0] | .state == "missing" and .identity == ""' ctl wait DATA --timeout 1s
 
 # ---- binding ----
 
@@ -52,9 +52,9 @@ succeeds_with "status is ok when all required maps are ready" "ok" ctl status --
 check "lun detach succeeds on a required map" ctl lun detach logs
 equals "require list shows the detached map as missing" "$(required_volumes)" "data ready, logs missing"
 check_json "require wait fails with a reason for the missing map" 1 'any(.volumes[]; .name == "logs" and .state == "missing" and .reason != "")' \
-	ctl require wait --timeout 1
-equals "require wait prints an error only for the missing map" "$(ctl require wait --timeout 1 2>&1 | grep -c '^pathctl: ')" 1
-check_json "status reports the missing map" 2 '.counts.maps_absent == 1 and .problems[0].what == "map logs"' ctl status --check --timeout 120
+	ctl require wait --timeout 1s
+equals "require wait prints an error only for the missing map" "$(ctl require wait --timeout 1s 2>&1 | grep -c '^pathctl: ')" 1
+check_json "status reports the missing map" 2 '.counts.maps_absent == 1 and .problems[0].what == "map logs"' ctl status --check --timeout 120s
 waiter all require wait
 all=$spawned
 kill_pathd
@@ -66,7 +66,7 @@ check "lun attach restores the missing map by WWID" ctl lun attach "$(ctl requir
 check "require wait succeeds once the map is restored" wait "$all"
 path=$(ctl map show logs --json | jq -r '.paths[0].name')
 ctl path fail "$path" --force
-check_json "wait reports a map without a usable path as missing" 1 '.volumes[0] | .state == "missing" and .identity != ""' ctl wait logs --timeout 1
+check_json "wait reports a map without a usable path as missing" 1 '.volumes[0] | .state == "missing" and .identity != ""' ctl wait logs --timeout 1s
 ctl path reinstate "$path"
 
 # ---- removing a binding ----

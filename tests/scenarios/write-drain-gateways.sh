@@ -26,9 +26,9 @@ first_port=${tgt_ports[0]} first_pid=$tgtd_pid
 start_gateway && start_proxy "$first_port" "${tgt_ports[0]}" || exit 1
 start_pathd - <<CONF
 [session]
-reinstate-timeout = 3000
-drain-login-timeout = 4000
-nop-timeout = 2000
+reinstate-timeout = 3s
+drain-login-timeout = 4s
+nop-timeout = 2s
 CONF
 check "login creates a map" attach "${proxy_ports[@]}" || exit 1
 check "two paths are usable" wait_until 10 has_usable "$map" 2

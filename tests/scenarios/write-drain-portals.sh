@@ -15,10 +15,10 @@ reinstate_ms=600000 # so long that a test that finishes cannot have waited for i
 configure() { # LINE…
 	start_pathd - <<-CONF
 	[session]
-	nop-timeout = 1000
-	command-timeout = 2000
-	login-timeout = 2000
-	reinstate-timeout = $reinstate_ms
+	nop-timeout = 1s
+	command-timeout = 2s
+	login-timeout = 2s
+	reinstate-timeout = ${reinstate_ms}ms
 	$(printf '%s\n' "$@")
 	[map]
 	marginal-failures = 0

@@ -53,15 +53,15 @@ void format_duration(int64_t us, char *out, size_t size)
 	const int64_t s = us / 1000000;
 
 	if (us < 0)
-		snprintf(out, size, "0 s");
+		snprintf(out, size, "0s");
 	else if (s < 1)
-		snprintf(out, size, "%" PRId64 " ms", us / 1000);
+		snprintf(out, size, "%" PRId64 "ms", us / 1000);
 	else if (s < 60)
-		snprintf(out, size, "%" PRId64 " s", s);
+		snprintf(out, size, "%" PRId64 "s", s);
 	else if (s < 3600)
-		snprintf(out, size, "%" PRId64 "m %" PRId64 "s", s / 60, s % 60);
+		snprintf(out, size, "%" PRId64 "min %" PRId64 "s", s / 60, s % 60);
 	else if (s < 86400)
-		snprintf(out, size, "%" PRId64 "h %" PRId64 "m", s / 3600, s % 3600 / 60);
+		snprintf(out, size, "%" PRId64 "h %" PRId64 "min", s / 3600, s % 3600 / 60);
 	else
 		snprintf(out, size, "%" PRId64 "d %" PRId64 "h", s / 86400, s % 86400 / 3600);
 }

@@ -22,7 +22,7 @@ size_t text_width(const char *text);
 /** format_bytes - format a size, such as "5.0 GiB" or "512 B". */
 void format_bytes(int64_t bytes, char *out, size_t size);
 
-/** format_duration - format a duration, such as "3 s", "2m 5s", "4h 12m" or "3d 2h". */
+/** format_duration - format a duration, such as "3s", "2min 5s", "4h 12min" or "3d 2h". */
 void format_duration(int64_t us, char *out, size_t size);
 
 /** format_time - format a timestamp in local time, such as "2026-11-23 05:44:01.123". */

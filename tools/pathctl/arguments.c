@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <string.h>
 
-#include "command.h"
+#include "context.h"
 
 const struct option_spec global_options[] = {
 	{ "json", NULL, "print the daemon's reply as JSON", false },
 	{ "socket", "PATH", "control socket (default: $PATHD_SOCKET or /run/pathd/pathd.sock)",
 	  false },
-	{ "timeout", "SECONDS", "time to wait for a reply (default: 120)", false },
+	{ "timeout", "TIME", "time to wait for a reply (default: 2min)", false },
 	{ "ascii", NULL, "draw trees with ASCII characters only", false },
 	{ "help", NULL, "show this help", false },
 	{ 0 },
@@ -29,6 +29,34 @@ const char *arguments_value(const struct arguments *arguments, const char *optio
 bool arguments_flag(const struct arguments *arguments, const char *option)
 {
 	return arguments_value(arguments, option) != NULL;
+}
+
+enum status argument_parse(struct context *context, const char *name, const char *text,
+			   struct quantity_range range, long long *out)
+{
+	const bool is_time = quantity_units[range.unit].base == QUANTITY_US;
+	char hint[200];
+	uint64_t value;
+
+	if (quantity_parse(text, range, &value)) {
+		*out = (long long)value;
+		return STATUS_DONE;
+	}
+	if (!quantity_lacks_unit(text, range.unit)) {
+		snprintf(hint, sizeof(hint), "allowed: %s", quantity_range_format(range).text);
+		return usage_error(context, hint, "invalid value for %s: '%s'", name, text);
+	}
+	snprintf(hint, sizeof(hint), "add a unit, as in %.20s%s; allowed: %s", text,
+		 is_time ? "s" : "KiB", quantity_range_format(range).text);
+	return usage_error(context, hint, "invalid value for %s: '%s' has no unit", name, text);
+}
+
+enum status number_parse(struct context *context, const char *name, const char *text, long long min,
+			 long long max, long long *out)
+{
+	const struct quantity_range range = { QUANTITY_NONE, (uint64_t)min, (uint64_t)max };
+
+	return argument_parse(context, name, text, range, out);
 }
 
 static const struct option_spec *find_in(const struct option_spec *options, const char *name,

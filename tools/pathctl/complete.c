@@ -108,7 +108,7 @@ static void offer(const struct completion *completion, const char *word, const c
 /* Runs pathctl with the space-separated @command. Returns its output, which the caller frees. */
 static char *capture(const struct completion *completion, char *command)
 {
-	const char *words[WORDS_MAX] = { "pathctl", "--timeout", "2", "--socket",
+	const char *words[WORDS_MAX] = { "pathctl", "--timeout", "2s", "--socket",
 					 completion->socket };
 	int count = completion->socket ? 5 : 3;
 	cleanup(freep) char *error_text = NULL;

@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "base/quantity.h"
+
 #include "command.h"
 
 struct client;
@@ -87,6 +89,18 @@ enum status report_connection_error(struct context *context, const struct fault 
 /** report_daemon_error - print the Varlink @error as call_method() does; returns STATUS_FAILED. */
 enum status report_daemon_error(struct context *context, const char *error,
 				struct json_object *parameters);
+
+/**
+ * argument_parse - parse a number, a duration or a size. Returns STATUS_DONE, or prints the error.
+ * @name: names the argument in the error message, for example "--count"
+ * @out: in the unit of @range
+ */
+enum status argument_parse(struct context *context, const char *name, const char *text,
+			   struct quantity_range range, long long *out);
+
+/** number_parse - like argument_parse(), for a plain number from @min to @max. */
+enum status number_parse(struct context *context, const char *name, const char *text, long long min,
+			 long long max, long long *out);
 
 /** usage_error - like report_error(), but returns STATUS_USAGE. */
 enum status usage_error(struct context *context, const char *hint, const char *format, ...)

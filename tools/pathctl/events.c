@@ -7,7 +7,6 @@
 #include "context.h"
 #include "events.h"
 #include "lib/json.h"
-#include "login-options.h"
 #include "lib/text.h"
 
 void event_print(const struct screen *screen, struct json_object *event)

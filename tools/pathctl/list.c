@@ -51,6 +51,12 @@ enum status show_list(struct context *context, const struct arguments *arguments
 	return status;
 }
 
+struct quantity_text quantity_of(struct json_object *object, const char *member,
+				 enum quantity_unit unit)
+{
+	return quantity_format((uint64_t)number_of(object, member), unit);
+}
+
 void format_ago(const struct screen *screen, int64_t time_us, char *out, size_t size)
 {
 	char duration[32];

@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/quantity.h"
+
 #include "command.h"
 
 struct context;
@@ -32,6 +34,10 @@ enum status show_list(struct context *context, const struct arguments *arguments
  */
 void print_list(struct context *context, const struct arguments *arguments,
 		const struct table *table, struct json_object *reply);
+
+/** quantity_of - format the setting @member of @object, which is in @unit, as users write it. */
+struct quantity_text quantity_of(struct json_object *object, const char *member,
+				 enum quantity_unit unit);
 
 /** format_ago - format the age of a timestamp, such as "3 s ago", or "never" if @time_us is 0. */
 void format_ago(const struct screen *screen, int64_t time_us, char *out, size_t size);

@@ -16,24 +16,6 @@
 
 #define SECRET_FILE_MAX 1024
 
-enum status number_parse(struct context *context, const char *name, const char *text,
-			 long long least, long long most, long long *out)
-{
-	char hint[80];
-	char *end;
-	long long number;
-
-	errno = 0;
-	number = strtoll(text, &end, 10);
-	if (*end == '\0' && text[0] >= '0' && text[0] <= '9' && errno == 0 && number >= least &&
-	    number <= most) {
-		*out = number;
-		return STATUS_DONE;
-	}
-	snprintf(hint, sizeof(hint), "allowed: %lld to %lld", least, most);
-	return usage_error(context, hint, "invalid value for %s: '%s'", name, text);
-}
-
 /* A file that every user on this host can read does not keep a secret. */
 static bool readable_by_others(int fd)
 {
@@ -108,7 +90,8 @@ static enum status add_option(struct context *context, const struct arguments *a
 	if (option->words)
 		return add_enum_option(context, option, value, options);
 	snprintf(name, sizeof(name), "--%s", option->option);
-	if (number_parse(context, name, value, option->min, option->max, &number) != STATUS_DONE)
+	if (argument_parse(context, name, value, login_option_range(option), &number) !=
+	    STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_number(options, option->member, number);
 	return STATUS_DONE;

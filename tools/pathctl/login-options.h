@@ -10,7 +10,7 @@ struct context;
 struct json_object;
 
 /* clang-format off */
-#define LOGIN_OPTION_SPEC(name, number, option, member, column, min, max, words, value, help) \
+#define LOGIN_OPTION_SPEC(name, number, option, member, column, min, max, unit, words, value, help) \
 	{ option, value, help, false },
 #define LOGIN_OPTIONS                                                                              \
 	{ "user", "NAME", "CHAP user name (default: the initiator name)", false },                 \
@@ -40,10 +40,3 @@ void add_option_values(struct json_object *parameters, const char *member,
  * @out: a new JSON string, without one trailing newline if the input had one
  */
 enum status secret_load(struct context *context, const char *path, struct json_object **out);
-
-/**
- * number_parse - parse a decimal number in the range @min to @max.
- * @name: names the argument in the error message, for example "--count"
- */
-enum status number_parse(struct context *context, const char *name, const char *text, long long min,
-			 long long max, long long *out);

@@ -3,11 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
-
 #include "context.h"
 #include "lib/json.h"
-#include "login-options.h"
 #include "lib/text.h"
 
 #define LUN_MAX 16383
@@ -15,28 +12,15 @@
 #define WAIT_DEFAULT_MS 30000
 #define LUN_WAIT_MAX_MS 600000
 
-/* Parses --wait, such as 10s, 500ms or 2m. A number without a suffix means seconds. */
 static enum status add_wait_time(struct context *context, const struct arguments *arguments,
 				 struct json_object *parameters)
 {
-	static const struct {
-		const char *unit;
-		long long ms;
-	} units[] = { { "ms", 1 }, { "s", 1000 }, { "", 1000 }, { "m", 60000 } };
+	const struct quantity_range range = { QUANTITY_MS, 100, LUN_WAIT_MAX_MS };
 	const char *text = arguments_value(arguments, "wait");
-	long long ms = text ? 0 : WAIT_DEFAULT_MS;
-	char *end = NULL;
+	long long ms = WAIT_DEFAULT_MS;
 
-	for (size_t i = 0; text && i < ARRAY_SIZE(units); i++) {
-		const long long number = strtoll(text, &end, 10);
-
-		if (end != text && strcmp(end, units[i].unit) == 0 && number > 0 &&
-		    number <= LUN_WAIT_MAX_MS)
-			ms = number * units[i].ms;
-	}
-	if (ms < 100 || ms > LUN_WAIT_MAX_MS)
-		return usage_error(context, "allowed: 100ms to 10m, for example 10s",
-				   "invalid value for --wait: '%s'", text);
+	if (text && argument_parse(context, "--wait", text, range, &ms) != STATUS_DONE)
+		return STATUS_USAGE;
 	if (text)
 		json_add_number(parameters, "wait_ms", ms);
 	/*
@@ -131,13 +115,13 @@ static const struct option_spec attach_options[] = {
 	  "require N usable paths (default: wait for one per session; at the timeout, accept "
 	  "fewer)",
 	  false },
-	{ "wait", "TIME", "time limit, such as 500ms or 2m (default: 30s)", false },
+	{ "wait", "TIME", "time limit, such as 500ms or 2min (default: 30s)", false },
 	{ 0 },
 };
 
 static const struct option_spec detach_options[] = {
 	{ "force", NULL, "detach even if the LUN is in use; its I/O fails", false },
-	{ "wait", "TIME", "time limit, such as 500ms or 2m (default: 30s)", false },
+	{ "wait", "TIME", "time limit, such as 500ms or 2min (default: 30s)", false },
 	{ 0 },
 };
 

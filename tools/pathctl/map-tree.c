@@ -28,16 +28,12 @@ static void note_no_path(struct json_object *map, char *out, size_t size)
 {
 	const char *no_path = text_of(map, "no_path");
 
-	if (strcmp(no_path, "timeout") == 0) {
-		char duration[32];
-
-		format_duration(number_of(map, "no_path_timeout_ms") * 1000, duration,
-				sizeof(duration));
-		snprintf(out, size, "queue for %s, then fail", duration);
-	} else {
+	if (strcmp(no_path, "timeout") == 0)
+		snprintf(out, size, "queue for %.20s, then fail",
+			 quantity_of(map, "no_path_timeout_ms", QUANTITY_MS).text);
+	else
 		snprintf(out, size, "%s",
 			 strcmp(no_path, "queue") == 0 ? "queue indefinitely" : "fail immediately");
-	}
 }
 
 static void print_policy_note(const struct screen *screen, struct json_object *map)
@@ -56,23 +52,23 @@ static void print_policy_note(const struct screen *screen, struct json_object *m
 static void print_timers_note(const struct screen *screen, struct json_object *map)
 {
 	static const struct {
-		const char *field, *option, *unit;
+		const char *field, *option;
+		enum quantity_unit unit;
 	} timers[] = {
-		{ "verify_interval_ms", "verify-interval", " ms" },
-		{ "recovery_interval_ms", "recovery-interval", " ms" },
-		{ "retry_count", "retry-count", "" },
-		{ "retry_interval_ms", "retry-interval", " ms" },
+		{ "verify_interval_ms", "verify-interval", QUANTITY_MS },
+		{ "recovery_interval_ms", "recovery-interval", QUANTITY_MS },
+		{ "retry_count", "retry-count", QUANTITY_NONE },
+		{ "retry_interval_ms", "retry-interval", QUANTITY_MS },
 	};
 	char text[200];
 	size_t length = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(timers); i++)
 		if (has(map, timers[i].field))
-			length += (size_t)snprintf(text + length, sizeof(text) - length,
-						   "%s%s %lld%s", length > 0 ? ", " : "",
-						   timers[i].option,
-						   (long long)number_of(map, timers[i].field),
-						   timers[i].unit);
+			length += (size_t)
+				snprintf(text + length, sizeof(text) - length, "%s%s %s",
+					 length > 0 ? ", " : "", timers[i].option,
+					 quantity_of(map, timers[i].field, timers[i].unit).text);
 	if (length > 0)
 		tree_note(screen, "", "timers", text);
 }
@@ -114,7 +110,7 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 		tree_note(screen, "", "quirks", text_of(map, "quirks"));
 	format_bytes(number_of(map, "size_bytes"), size, sizeof(size));
 	snprintf(text, sizeof(text), "%s in blocks of %lld B, %s", size,
-		 (long long)number_of(map, "block_size"),
+		 (long long)number_of(map, "block_size_bytes"),
 		 flag_of(map, "read_only") ? "read-only" : "read-write");
 	tree_note(screen, "", "size", text);
 }

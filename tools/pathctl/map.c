@@ -5,7 +5,6 @@
 #include "context.h"
 #include "lib/json.h"
 #include "list.h"
-#include "login-options.h"
 #include "map.h"
 #include "table.h"
 
@@ -108,10 +107,11 @@ static enum status run_remove(struct context *context, const struct arguments *a
 	return show(context, "RemoveMap", parameters, NULL);
 }
 
-/* Parses the value of --no-path: auto, fail, queue, or a timeout in milliseconds. */
+/* Parses the value of --no-path: auto, fail, queue, or a timeout. */
 static enum status add_no_path(struct context *context, const char *text,
 			       struct json_object *parameters)
 {
+	const struct quantity_range range = { QUANTITY_MS, 1, NO_PATH_MAX_MS };
 	long long timeout_ms;
 
 	if (strcmp(text, "auto") == 0 || strcmp(text, "fail") == 0 || strcmp(text, "queue") == 0) {
@@ -120,9 +120,9 @@ static enum status add_no_path(struct context *context, const char *text,
 	}
 	if (text[0] < '0' || text[0] > '9')
 		return usage_error(context,
-				   "allowed: auto, fail, queue, or 1 to 86400000 milliseconds",
+				   "allowed: auto, fail, queue, or a time such as 30s or 15min",
 				   "invalid value for --no-path: '%s'", text);
-	if (number_parse(context, "--no-path", text, 1, NO_PATH_MAX_MS, &timeout_ms) != STATUS_DONE)
+	if (argument_parse(context, "--no-path", text, range, &timeout_ms) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_text(parameters, "no_path", "timeout");
 	json_add_number(parameters, "no_path_timeout_ms", timeout_ms);
@@ -199,8 +199,7 @@ static const struct option_spec purge_options[] = {
 static const struct option_spec set_options[] = {
 	{ "failback", "WHEN", "immediate or manual", false },
 	{ "no-path", "WHAT",
-	  "what I/O does while no path is usable: fail, queue, a time to wait in "
-	  "milliseconds, or auto (as in pathd.conf)",
+	  "what I/O does while no path is usable: fail, queue, a time to wait such as 30s, or auto (as in pathd.conf)",
 	  false },
 	{ 0 },
 };

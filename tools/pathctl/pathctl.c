@@ -102,6 +102,8 @@ static enum status set_up(struct context *context, const struct arguments *argum
 {
 	const char *socket = arguments_value(arguments, "socket");
 	const char *timeout = arguments_value(arguments, "timeout");
+	const struct quantity_range timeout_range = { QUANTITY_S, 1, TIMEOUT_MAX_S };
+	long long timeout_s = TIMEOUT_DEFAULT_S;
 	struct timespec now;
 
 	clock_gettime(CLOCK_REALTIME, &now);
@@ -113,17 +115,10 @@ static enum status set_up(struct context *context, const struct arguments *argum
 	context->socket_path = socket ? socket : getenv("PATHD_SOCKET");
 	if (!context->socket_path)
 		context->socket_path = SOCKET_DEFAULT;
-	context->timeout_s = TIMEOUT_DEFAULT_S;
-	if (timeout) {
-		char *end;
-		const unsigned long seconds = strtoul(timeout, &end, 10);
-
-		if (*end || timeout[0] < '0' || timeout[0] > '9' || seconds < 1 ||
-		    seconds > TIMEOUT_MAX_S)
-			return usage_error(context, "allowed: 1 to 86400",
-					   "--timeout %s: not accepted", timeout);
-		context->timeout_s = (unsigned int)seconds;
-	}
+	if (timeout &&
+	    argument_parse(context, "--timeout", timeout, timeout_range, &timeout_s) != STATUS_DONE)
+		return STATUS_USAGE;
+	context->timeout_s = (unsigned int)timeout_s;
 	return STATUS_DONE;
 }
 

@@ -18,8 +18,8 @@ static void format_word(struct cell *cell)
 static void format_ms(struct cell *cell)
 {
 	if (has(cell->row, cell->member))
-		snprintf(cell->text, sizeof(cell->text), "%lld ms",
-			 (long long)number_of(cell->row, cell->member));
+		snprintf(cell->text, sizeof(cell->text), "%s",
+			 quantity_of(cell->row, cell->member, QUANTITY_MS).text);
 }
 
 static const struct table persistent_table = {

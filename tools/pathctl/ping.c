@@ -4,7 +4,6 @@
 
 #include "context.h"
 #include "lib/json.h"
-#include "login-options.h"
 #include "lib/text.h"
 #include "lib/varlink-client.h"
 

@@ -8,7 +8,6 @@
 #include "context.h"
 #include "lib/json.h"
 #include "list.h"
-#include "login-options.h"
 #include "map.h"
 #include "path-table.h"
 #include "table.h"

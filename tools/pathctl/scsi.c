@@ -14,7 +14,6 @@
 
 #include "context.h"
 #include "lib/json.h"
-#include "login-options.h"
 #include "lib/text.h"
 #include "session-selector.h"
 
@@ -202,7 +201,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	parameters = json_object_new_object();
 	status = add_lun_argument(context, arguments_word(arguments, 0), parameters);
 	json_add_text(parameters, "cdb", block ? block : request->cdb);
-	json_add_number(parameters, "data_in_length", block ? DATA_MAX : request->data_in_length);
+	json_add_number(parameters, "data_in_bytes", block ? DATA_MAX : request->data_in_length);
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	if (status == STATUS_DONE)
 		status = send_command(context, parameters, &reply);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "context.h"
 #include "lib/json.h"
-#include "login-options.h"
 #include "session-selector.h"
 
 #define SESSION_LAST 8191

@@ -95,26 +95,24 @@ static const char *yes(bool flag)
 
 static void print_negotiated(const struct screen *screen, struct json_object *agreed)
 {
-	char text[400];
+	char text[500];
 
 	snprintf(text, sizeof(text), "header %s, data %s",
 		 flag_of(agreed, "header_digest") ? "CRC32C" : "none",
 		 flag_of(agreed, "data_digest") ? "CRC32C" : "none");
 	tree_note(screen, "", "digests", text);
-	snprintf(text, sizeof(text),
-		 "burst %lld, first burst %lld, segments in %lld out %lld bytes",
-		 (long long)number_of(agreed, "max_burst_length"),
-		 (long long)number_of(agreed, "first_burst_length"),
-		 (long long)number_of(agreed, "max_recv_data_segment_length"),
-		 (long long)number_of(agreed, "max_xmit_data_segment_length"));
+	snprintf(text, sizeof(text), "burst %s, first burst %s, segments in %s out %s",
+		 quantity_of(agreed, "max_burst_bytes", QUANTITY_BYTES).text,
+		 quantity_of(agreed, "first_burst_bytes", QUANTITY_BYTES).text,
+		 quantity_of(agreed, "max_recv_segment_bytes", QUANTITY_BYTES).text,
+		 quantity_of(agreed, "max_xmit_segment_bytes", QUANTITY_BYTES).text);
 	tree_note(screen, "", "data", text);
-	snprintf(
-		text, sizeof(text),
-		"initial R2T %s, immediate data %s, R2Ts %lld, time2wait %lld s, time2retain %lld s",
-		yes(flag_of(agreed, "initial_r2t")), yes(flag_of(agreed, "immediate_data")),
-		(long long)number_of(agreed, "max_outstanding_r2t"),
-		(long long)number_of(agreed, "time2wait"),
-		(long long)number_of(agreed, "time2retain"));
+	snprintf(text, sizeof(text),
+		 "initial R2T %s, immediate data %s, R2Ts %lld, time2wait %s, time2retain %s",
+		 yes(flag_of(agreed, "initial_r2t")), yes(flag_of(agreed, "immediate_data")),
+		 (long long)number_of(agreed, "max_outstanding_r2t"),
+		 quantity_of(agreed, "time2wait_s", QUANTITY_S).text,
+		 quantity_of(agreed, "time2retain_s", QUANTITY_S).text);
 	tree_note(screen, "", "transfer", text);
 }
 

@@ -201,13 +201,8 @@ static enum nbd_step on_go(struct nbd_handshake *handshake, const struct nbd_exp
 }
 
 static enum nbd_step on_structured_reply(struct nbd_handshake *handshake,
-					 const struct nbd_export *export,
 					 const struct client_option *message, struct output *out)
 {
-	if (export->simple_replies) {
-		reply(out, message->option, REPLY_UNSUPPORTED, 0);
-		return NBD_STEP_NEXT;
-	}
 	if (message->length != 0) {
 		reply(out, message->option, REPLY_INVALID, 0);
 		return NBD_STEP_NEXT;
@@ -269,9 +264,7 @@ static enum nbd_step on_meta_context(struct nbd_handshake *handshake,
 	bool matches = false;
 	uint32_t result = parse_meta_context(export, *message, &matches);
 
-	if (export->simple_replies)
-		result = REPLY_UNSUPPORTED;
-	else if (selects && !handshake->structured)
+	if (selects && !handshake->structured)
 		result = REPLY_INVALID;
 	matches = matches && result == REPLY_ACK;
 	if (matches) {
@@ -316,7 +309,7 @@ static enum nbd_step on_message(struct nbd_handshake *handshake, const struct nb
 	case OPTION_GO:
 		return on_go(handshake, export, message, out);
 	case OPTION_STRUCTURED_REPLY:
-		return on_structured_reply(handshake, export, message, out);
+		return on_structured_reply(handshake, message, out);
 	case OPTION_LIST_META_CONTEXT:
 	case OPTION_SET_META_CONTEXT:
 		return on_meta_context(handshake, export, message, out);

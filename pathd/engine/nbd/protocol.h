@@ -77,9 +77,8 @@ struct nbd_export {
 	const char *names[NBD_NAMES_MAX]; /* [0] is reported; "" is also accepted */
 	size_t name_count;                /* 1 .. NBD_NAMES_MAX */
 	uint64_t size_bytes;
-	uint16_t flags;      /* NBD_FLAG_*, without SEND_DF */
-	bool simple_replies; /* do not support structured replies */
-	uint32_t block_min;  /* bytes; powers of two, min <= preferred <= max */
+	uint16_t flags;     /* NBD_FLAG_*, without SEND_DF */
+	uint32_t block_min; /* bytes; powers of two, min <= preferred <= max */
 	uint32_t block_preferred;
 	uint32_t block_max; /* largest payload; <= NBD_PAYLOAD_MAX */
 };

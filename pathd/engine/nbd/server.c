@@ -9,6 +9,9 @@
 #include "engine/engine.h"
 #include "engine/map.h"
 
+/* Our limit, so that the clients of one map do not lock out those of the others. */
+#define CLIENTS_PER_MAP 1024
+
 #define SOCKET_BUFFER_BYTES ((size_t)4 << 20)
 /* send buffers of all clients together; with many clients each gets a smaller buffer */
 #define SOCKET_BUFFERS_BYTES ((size_t)16 << 20)
@@ -22,8 +25,8 @@ static const char *full_reason(const struct worker *worker, const struct engine_
 {
 	const struct plane_nbd *settings = map->service.settings;
 
-	if (map->counters.clients >= settings->max_clients)
-		return "this map has reached its client limit (max-clients in [nbd] of pathd.conf)";
+	if (map->counters.clients >= CLIENTS_PER_MAP)
+		return "this map has reached the limit of 1024 clients";
 	if (worker->clients / CLIENTS_PER_MIB >= settings->memory_mib)
 		return "pathd has reached the client limit for its memory setting (memory in [nbd] "
 		       "of pathd.conf)";
@@ -105,7 +108,7 @@ void client_reap(struct worker *worker, struct nbd_client *client)
 	map_reap(worker, client->map);
 }
 
-/** The client did not select an export within handshake-timeout. */
+/** The client did not select an export in time. */
 static void on_handshake_timer(void *context, struct timer *timer)
 {
 	struct nbd_client *client = container_of(timer, struct nbd_client, handshake_timer);
@@ -295,10 +298,8 @@ void service_update_export(struct engine_map *map)
 	export->block_min = lun->block_size;
 	export->block_preferred = preferred_block(lun);
 	export->block_max = NBD_PAYLOAD_MAX;
-	export->simple_replies = !map->service.settings->structured_replies;
-	export->flags = NBD_FLAG_HAS_FLAGS | NBD_FLAG_SEND_FLUSH | NBD_FLAG_SEND_FUA;
-	if (map->service.settings->multi_conn)
-		export->flags |= NBD_FLAG_CAN_MULTI_CONN;
+	export->flags = NBD_FLAG_HAS_FLAGS | NBD_FLAG_SEND_FLUSH | NBD_FLAG_SEND_FUA |
+			NBD_FLAG_CAN_MULTI_CONN;
 	if (lun->read_only) {
 		export->flags |= NBD_FLAG_READ_ONLY;
 		return;

@@ -93,7 +93,7 @@ for k in $(seq -f %03g "$lun_count"); do # LIO derives the WWID from these digit
 done
 arbiter=${disks[0]}
 lio_target "$iqn" 4 "${disks[@]}"
-start_node b 2 'type = write-exclusive-registrants' 'check-interval = 60000'
+start_node b 2 'type = write-exclusive-registrants' 'check-interval = 1min'
 PEER=pathd on b log_in 1 --portal 10.0.1.2 >/dev/null
 check "the other node has registered on all LUNs" wait_until 300 is_reserved || exit
 start_local_node

@@ -186,12 +186,12 @@ detach() { # N
 	load_modules sd_mod sg iscsi_tcp dm-multipath dm-round-robin dm-service-time dm-queue-length
 	echo 64 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
 	create_luns "$1"
-	printf '%s\n' "[session]" "path-timeout = 60000" >"$work/pathd.conf" # target and initiator share one CPU
+	printf '%s\n' "[session]" "path-timeout = 1min" >"$work/pathd.conf" # target and initiator share one CPU
 	start_initiator
 	pid=${pathd_pid:-$multipathd_pid}
 	start_observer maps "$1" 2
 	from=$(epoch_ms)
-	log_in 2 --timeout 3600 >&2
+	log_in 2 --timeout 3600s >&2
 	report_observed maps "$from" || exit 1
 	settle 900
 	cpu_ms=$(daemon_cpu_ms) from=$(epoch_ms)

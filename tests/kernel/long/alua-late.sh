@@ -15,9 +15,9 @@ spawn scripted.log nsenter --net=/run/netns/tgt "$PATHD_SOURCE/tests/targets/scr
 check "the target starts" wait_until 60 test -S "$work/scripted"
 start_pathd - <<CONF
 [session]
-path-timeout = 30000
+path-timeout = 30s
 [map]
-alua-delay = 30000
+alua-delay = 30s
 CONF
 path_of() { ctl path list --json | jq -r ".paths[] | select(.portal == \"10.0.$1.2:3260\") | .$2"; } # K FIELD
 path_is() { [ "$(path_of "$1" state)" = "$2" ]; } # K STATE

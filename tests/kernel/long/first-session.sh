@@ -144,7 +144,7 @@ first_session() {
 	echo "from before" >/mnt/file
 	# The guest's disk is slow.
 	mkdir -p /etc/pathd/conf.d
-	printf '%s\n' '[session]' 'path-timeout = 10000' >/etc/pathd/conf.d/slow.conf
+	printf '%s\n' '[session]' 'path-timeout = 10s' >/etc/pathd/conf.d/slow.conf
 }
 
 # Writes in the background during the administrative steps.

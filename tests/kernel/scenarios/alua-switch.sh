@@ -27,8 +27,8 @@ echo 1 >"${groups[1]}/preferred"
 set_standby 2
 
 # Each path check reads the first block. scsi_dh_alua also rejects that read, based on its cached state.
-start_a "[map]" "alua-delay = 200" "verify-interval = 1000" "verify-with = read" "marginal-failures = 0" \
-	"no-path = queue" "[session]" "path-timeout = 10000" # a slow guest must not cause a failover
+start_a "[map]" "alua-delay = 200ms" "verify-interval = 1s" "verify-with = read" "marginal-failures = 0" \
+	"no-path = queue" "[session]" "path-timeout = 10s" # a slow guest must not cause a failover
 attach
 check "the key is registered on both paths, including the standby path" wait_until 60 has_registrations a 2
 map=$(maps)
@@ -76,7 +76,7 @@ check "map switch: scsi_dh_alua is updated without any I/O" wait_until 30 handle
 
 # ---- a fenced node ----
 
-start_node b 2 "[map]" "alua-switch = no" "[session]" "path-timeout = 10000"
+start_node b 2 "[map]" "alua-switch = no" "[session]" "path-timeout = 10s"
 on b attach
 check "node b joins" wait_until 60 has_registrations b 2
 check "node b fences node a" on b pr fence 1 "$map"

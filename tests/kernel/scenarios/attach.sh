@@ -75,7 +75,7 @@ equals "no disk exists" "$(disks_of)" ""
 
 lun_is_not_found() { has_cause lun-not-found "LUN 9" ctl lun attach "$iqn" 9 --wait 2s; }
 check "lun attach reports a nonexistent LUN" wait_until 20 lun_is_not_found
-ctl lun attach "$iqn" 9 --wait 2m >"$work/out" 2>&1 &
+ctl lun attach "$iqn" 9 --wait 2min >"$work/out" 2>&1 &
 waiting=$!
 check "lun attach waits for a LUN that does not exist yet" wait_until 20 eval 'ctl path list --json | grep -q "\"lun\": *9"'
 for k in 1 2; do lio_lun $k 9 v0; done
@@ -84,7 +84,7 @@ check "lun detach succeeds" ctl lun detach "$iqn" 9
 
 # Unlike other targets, LIO does not use flat space addressing for LUNs above 255.
 for k in 1 2; do lio_lun $k 300 v0; done
-node=$(ctl lun attach "$iqn" 300 --paths 2 --wait 2m) || not_ok "lun attach succeeds for a LUN above 255" "$(tail -1 "$work/pathd.log")"
+node=$(ctl lun attach "$iqn" 300 --paths 2 --wait 2min) || not_ok "lun attach succeeds for a LUN above 255" "$(tail -1 "$work/pathd.log")"
 check "only the disks of LUN 300 exist" wait_until 60 eval '[ "$(disks_of | wc -w)" = 2 ] && [ -n "$(disks_at 300)" ]'
 settle
 check "logout succeeds" ctl logout "$iqn"
@@ -111,7 +111,7 @@ node=$(ctl lun attach "$iqn" 4)
 settle
 udevadm control --stop-exec-queue
 check "lun detach succeeds" ctl lun detach "$iqn" 4
-ctl lun attach "$iqn" 4 --wait 2m >"$work/out" 2>&1 &
+ctl lun attach "$iqn" 4 --wait 2min >"$work/out" 2>&1 &
 check "the map is created again" wait_until 60 has_active "${node##*/}" 2
 kill_pathd
 wait $!
@@ -121,7 +121,7 @@ refused "the link of the previous map is not printed" "pathctl:" 1 ctl lun attac
 check "the error blames udev, not the network" \
 	wait_until 10 has_cause device-not-ready '' ctl lun attach "$iqn" 4 --wait 1s
 udevadm control --start-exec-queue
-equals "the current map's link is printed once udev has caught up" "$(ctl lun attach "$iqn" 4 --wait 2m)" "$node"
+equals "the current map's link is printed once udev has caught up" "$(ctl lun attach "$iqn" 4 --wait 2min)" "$node"
 check "lun detach succeeds" ctl lun detach "$iqn" 4
 settle
 
@@ -145,7 +145,7 @@ unblock_udev() {
 # udev creates the next map's link before it writes its database, and then removes the link again.
 udevadm control --stop-exec-queue
 for step in first second; do
-	ctl lun attach "$iqn" 4 --wait 2m >"$work/out" 2>&1 &
+	ctl lun attach "$iqn" 4 --wait 2min >"$work/out" 2>&1 &
 	check "the $step map is created" wait_until 60 has_active "${node##*/}" 2
 	[ $step = second ] || check "lun detach succeeds" ctl lun detach "$iqn" 4
 done
@@ -153,7 +153,7 @@ hold_at change
 ln -s "../dm-$(dmsetup info -c --noheadings -o minor "${node##*/}")" "$node"
 refused "a link from the events of an earlier map is not printed" "pathctl:" 1 ctl lun attach "$iqn" 4 --wait 3s
 unblock_udev
-equals "the current map's link is printed once udev has caught up" "$(ctl lun attach "$iqn" 4 --wait 2m)" "$node"
+equals "the current map's link is printed once udev has caught up" "$(ctl lun attach "$iqn" 4 --wait 2min)" "$node"
 settle
 
 # A path event contains the map's name. When udev processes it, the name may belong to another device and
@@ -212,12 +212,12 @@ retry_ctl() { # LUN COMMAND…
 }
 volume() { # LUN ROUND: on failure, $step names the failed step
 	local node
-	step=attach && retry_ctl "$1" ctl lun attach "$iqn" "$1" --wait 2m && node=$ctl_output &&
+	step=attach && retry_ctl "$1" ctl lun attach "$iqn" "$1" --wait 2min && node=$ctl_output &&
 		step=mkfs && test -b "$node" && retry_ctl "$1" mkfs.ext4 -q -F -E nodiscard -O ^has_journal -N 16 "$node" 256k &&
 		step=mount && retry_ctl "$1" mount -t ext4 "$node" "$work/m$1" &&
 		step=write && echo "round $2." >"$work/m$1/data" &&
 		step=umount && retry_ctl "$1" umount "$work/m$1" &&
-		step=detach && retry_ctl "$1" ctl lun detach "$iqn" "$1" --wait 2m &&
+		step=detach && retry_ctl "$1" ctl lun detach "$iqn" "$1" --wait 2min &&
 		step="a disk is left" && none_at "$1" &&
 		step="the map is left" && ! grep -qs "eeee000$1" /sys/block/dm-*/dm/uuid &&
 		step="the data is missing on the LUN" && grep -qF "round $2." "/tmp/v$1.img"

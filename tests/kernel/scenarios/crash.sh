@@ -17,7 +17,7 @@ lio_target "$iqn" 2 one
 # Adoption must not wait for this timer.
 start_pathd - <<CONF
 [session]
-reinstate-timeout = 600000
+reinstate-timeout = 10min
 CONF
 check "a persistent login succeeds" log_in 2 --persistent
 check "a map with two paths is created" wait_map 2 20 || exit

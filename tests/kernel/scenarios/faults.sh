@@ -58,7 +58,7 @@ slow_arp() { # K
 }
 
 # These faults are reported by TCP, the interface or the SCSI layer: failover must not wait for a timer.
-configure 'path-timeout = 600000' 'reinstate-timeout = 600000'
+configure 'path-timeout = 10min' 'reinstate-timeout = 10min'
 fail_over reset 1
 fail_over refuse 2
 fail_over cable 3

@@ -26,7 +26,7 @@ lio_disk one 64
 lio_target "$iqn" 2 one
 start_pathd - <<CONF
 [session]
-path-timeout = 600000
+path-timeout = 10min
 [map]
 marginal-failures = 0
 CONF

@@ -93,7 +93,7 @@ lio_portal 1 '[fd00::2]'
 start_udev
 start_charon target
 # Use a short timeout only while waiting for a path failure, so that a busy host does not cause one.
-path_timeout() { printf '%s\n' '[session]' "path-timeout = $1" '[map]' 'no-path = queue' >"$work/pathd.conf"; }
+path_timeout() { printf '%s\n' '[session]' "path-timeout = $1ms" '[map]' 'no-path = queue' >"$work/pathd.conf"; }
 path_timeout 100000
 start_pathd
 

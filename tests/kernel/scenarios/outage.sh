@@ -86,7 +86,7 @@ check "fail: I/O succeeds after recovery" read_one
 
 # ---- timeout ----
 
-check "no-path is set to 2 s" ctl map set "$map" --no-path 2000
+check "no-path is set to 2 s" ctl map set "$map" --no-path 2s
 before=$(epoch_ms)
 all refuse on
 check "timeout: I/O fails" read_fails
@@ -105,7 +105,7 @@ check "timeout: both paths recover from the short outage" wait_until 20 has_acti
 
 # ---- the daemon is killed during the no-path timeout: the next daemon stops the queueing ----
 
-check "no-path is set to 3 s" ctl map set "$map" --no-path 3000
+check "no-path is set to 3 s" ctl map set "$map" --no-path 3s
 kill_pathd
 all refuse on
 read_one >"$work/orphan" &

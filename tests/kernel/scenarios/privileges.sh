@@ -21,7 +21,7 @@ if [ "$1" = init ]; then
 	umask 022
 	cat >/etc/pathd/pathd.conf <<-CONF
 		[session]
-		path-timeout = 5000
+		path-timeout = 5s
 		[reservation]
 		use = yes
 		cluster-id = aabbccccbbaa

@@ -17,10 +17,10 @@ lio_target "$iqn" 2 one
 pathd_options=(--plane "$plane")
 start_pathd - <<CONF
 [session]
-command-timeout = 3000
+command-timeout = 3s
 [map]
-no-path-timeout = 5000
-recovery-interval = 1000
+no-path-timeout = 5s
+recovery-interval = 1s
 marginal-failures = 0
 CONF
 check "login succeeds" log_in 2

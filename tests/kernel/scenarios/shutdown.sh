@@ -100,7 +100,7 @@ prepare() {
 	lio_target "$iqn" 1 plain volume mirror
 	lio_target "$iqn-lost" 2 lost lost-half
 	mkdir -p /etc/pathd
-	printf '%s\n' '[session]' 'path-timeout = 5000' >/etc/pathd/pathd.conf # the disks are slow
+	printf '%s\n' '[session]' 'path-timeout = 5s' >/etc/pathd/pathd.conf # the disks are slow
 	[ "$mode" = maps ] ||
 		printf '[map 36001405%s00000000000000000]\nuse = no\n' aaaa0001 bbbb0002 dddd0004 >>/etc/pathd/pathd.conf
 	check "pathd.service starts" systemctl start pathd.service || return

@@ -23,8 +23,8 @@ echo serial-slow >"$directory/wwn/vpd_unit_serial"
 lio_target "$iqn" 2 slow
 start_pathd - <<CONF
 [session]
-nop-interval = 1000
-nop-timeout = 30000
+nop-interval = 1s
+nop-timeout = 30s
 CONF
 check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 20 || exit

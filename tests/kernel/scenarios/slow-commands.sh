@@ -25,8 +25,8 @@ has_dropped() { [ "$(ctl session list --json | jq '[.sessions[].drops] | add')" 
 check "LIO starts" serve
 start_pathd - <<CONF
 [session]
-path-timeout = 500
-nop-timeout = 500
+path-timeout = 500ms
+nop-timeout = 500ms
 CONF
 check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 20 || exit

@@ -46,8 +46,8 @@ start_udev
 check "the target starts" "serve_$target" || exit
 start_pathd - <<-CONF
 	[session]
-	path-timeout = 1000
-	logout-drain = 50
+	path-timeout = 1s
+	logout-drain = 50ms
 	[map]
 	marginal-failures = 0
 CONF

@@ -12,8 +12,8 @@ lio_block_disk one /dev/mapper/backing
 lio_target "$iqn" 1 one
 start_pathd - <<CONF
 [session]
-path-timeout = 600000
-command-timeout = 600000
+path-timeout = 10min
+command-timeout = 10min
 CONF
 check "login succeeds" log_in 1
 check "a map is created" wait_map 1 20 || exit

@@ -22,16 +22,16 @@ echo "10.0.1.2 nas.example.org" >>/etc/hosts
 check "tgtd starts" serve 1 volume-1
 start_pathd - <<CONF
 [map]
-verify-interval = 1000
+verify-interval = 1s
 no-path = queue
 marginal-failures = 0
-max-transfer = 128
+max-transfer = 128KiB
 CONF
 check "login succeeds" eval 'ctl portal add nas.example.org && ctl login "$iqn" --persistent'
 check "a map is created" wait_map 1 30 || exit
 settle
 equals "max-transfer applies to a new map and its disk" "$(transfer_limits)" "128 128"
-check "max-transfer is lowered" eval 'sed -i "s/^max-transfer.*/max-transfer = 64/" "$work/pathd.conf" && ctl reload'
+check "max-transfer is lowered" eval 'sed -i "s/^max-transfer.*/max-transfer = 64KiB/" "$work/pathd.conf" && ctl reload'
 
 protect 1
 check "write-protected: the map is read-only" wait_until 30 is_read_only 1

@@ -13,8 +13,8 @@ scripted() { "$PATHD_SOURCE/tests/targets/scripted/scripted-target" --send "$wor
 check "the target starts" wait_until 20 test -S "$work/scripted"
 start_pathd - <<CONF
 [session]
-command-timeout = 6000
-nop-interval = 2000
+command-timeout = 6s
+nop-interval = 2s
 [map]
 policy = failover
 no-path = queue

@@ -12,7 +12,7 @@ lio_target "$iqn" 2 one
 lio_port_groups one 0
 alua() { echo "$2" >"$lio/core/fileio_0/one/alua/g$(($1 % 2))/alua_access_state"; } # PATH STATE
 alua 2 1
-start_pathd - <<<$'[session]\npath-timeout = 5000\nnop-timeout = 600000\ncommand-timeout = 600000'
+start_pathd - <<<$'[session]\npath-timeout = 5s\nnop-timeout = 10min\ncommand-timeout = 10min'
 check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 20 || exit
 settle

@@ -14,7 +14,7 @@ check "tgtd starts" serve
 start_pathd - <<TEXT
 [map]
 verify-with = read
-verify-interval = 1000
+verify-interval = 1s
 TEXT
 check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 20 || exit

@@ -41,8 +41,8 @@ start_udev
 check "LIO starts" serve || exit
 start_pathd - <<-CONF
 	[session]
-	reinstate-timeout = 2000
-	drain-login-timeout = 600000
+	reinstate-timeout = 2s
+	drain-login-timeout = 10min
 	[map]
 	marginal-failures = 0
 CONF

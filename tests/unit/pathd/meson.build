@@ -88,6 +88,7 @@ pathd_tests = {
     'notify' : [util_dep],
     'pool' : [host_dep],
     'pool-queues' : [util_dep],
+    'quantity' : [],
   },
   'tools' : {
     'import' : [import_dep, store_dep],

@@ -26,35 +26,38 @@ struct row {
 
 static const struct row rows[] = {
 	{ "an empty file", "", NULL },
-	{ "comments", "# one\n; two\n\n[session]\n# three\npath-timeout = 100 ; four\n", NULL },
-	{ "no newline at the end", "[session]\npath-timeout = 100", NULL },
-	{ "DOS line endings", "[session]\r\npath-timeout = 100\r\n", NULL },
+	{ "comments", "# one\n; two\n\n[session]\n# three\npath-timeout = 100ms ; four\n", NULL },
+	{ "no newline at the end", "[session]\npath-timeout = 100ms", NULL },
+	{ "DOS line endings", "[session]\r\npath-timeout = 100ms\r\n", NULL },
 	{ "a section after white space and byte order marks",
-	  "\f\xef\xbb\xbf\xef\xbb\xbf [device \"IET/*\"]\nrr-min-io = 7\n", NULL },
-	{ "a byte order mark", "\xef\xbb\xbf[session]\npath-timeout = 100\n", NULL },
+	  "\f\xef\xbb\xbf\xef\xbb\xbf [device \"IET/*\"]\nretry-count = 7\n", NULL },
+	{ "a byte order mark", "\xef\xbb\xbf[session]\npath-timeout = 100ms\n", NULL },
 
-	{ "minimum path-timeout is accepted", "[session]\npath-timeout = 100\n", NULL },
-	{ "path-timeout below the minimum is rejected", "[session]\npath-timeout = 99\n",
-	  "path-timeout=99: must be 100 to 600000 milliseconds, test.conf:2" },
-	{ "highest", "[session]\npath-timeout = 600000\n", NULL },
-	{ "path-timeout above the maximum is rejected", "\n[session]\n\npath-timeout = 600001\n",
-	  "path-timeout=600001: must be 100 to 600000 milliseconds, test.conf:4" },
-	{ "a number that overflows is rejected", "[session]\npath-timeout = 99999999999999999999\n",
-	  "path-timeout=99999999999999999999: must be 100 to 600000 milliseconds, test.conf:2" },
+	{ "minimum path-timeout is accepted", "[session]\npath-timeout = 100ms\n", NULL },
+	{ "path-timeout below the minimum is rejected", "[session]\npath-timeout = 99ms\n",
+	  "path-timeout=99ms: must be 100ms to 10min, test.conf:2" },
+	{ "highest", "[session]\npath-timeout = 10min\n", NULL },
+	{ "path-timeout above the maximum is rejected", "\n[session]\n\npath-timeout = 600001ms\n",
+	  "path-timeout=600001ms: must be 100ms to 10min, test.conf:4" },
+	{ "a number that overflows is rejected",
+	  "[session]\npath-timeout = 99999999999999999999ms\n",
+	  "path-timeout=99999999999999999999ms: must be 100ms to 10min, test.conf:2" },
 	{ "a negative number", "[session]\npath-timeout = -1\n",
-	  "path-timeout=-1: must be 100 to 600000 milliseconds, test.conf:2" },
-	{ "a number with a suffix is rejected", "[session]\npath-timeout = 1s\n",
-	  "path-timeout=1s: must be 100 to 600000 milliseconds, test.conf:2" },
+	  "path-timeout=-1: must be 100ms to 10min, test.conf:2" },
+	{ "a size is rejected as a duration", "[session]\npath-timeout = 1KiB\n",
+	  "path-timeout=1KiB: must be 100ms to 10min, test.conf:2" },
 	{ "no value", "[session]\npath-timeout =\n",
-	  "path-timeout=: must be 100 to 600000 milliseconds, test.conf:2" },
+	  "path-timeout=: must be 100ms to 10min, test.conf:2" },
 	{ "maximum marginal-failures is accepted", "[map]\nmarginal-failures = 16\n", NULL },
 	{ "marginal-failures above the maximum is rejected", "[map]\nmarginal-failures = 17\n",
-	  "marginal-failures=17: must be 0 to 16 failures, test.conf:2" },
+	  "marginal-failures=17: must be 0 to 16, test.conf:2" },
 	{ "verify-interval 0 is accepted", "[map]\nverify-interval = 0\n", NULL },
 
 	{ "yes", "[session]\ncoalesce = yes\n", NULL },
-	{ "true is rejected as a boolean", "[session]\ncoalesce = true\n",
-	  "coalesce=true: must be yes or no, test.conf:2" },
+	{ "true is rejected as a boolean", "[session]\nlun-reset = true\n",
+	  "lun-reset=true: must be yes or no, test.conf:2" },
+	{ "the error lists the keywords and the range", "[session]\ncoalesce = 1s\n",
+	  "coalesce=1s: must be no, yes or 50us to 10ms, test.conf:2" },
 	{ "a valid keyword is accepted", "[session]\ndata-digest = prefer-crc32c\n", NULL },
 	{ "an invalid keyword is rejected", "[session]\ndata-digest = CRC32C\n",
 	  "data-digest=CRC32C: must be none, crc32c, prefer-crc32c, prefer-none or auto, test.conf:2" },
@@ -84,7 +87,7 @@ static const struct row rows[] = {
 	  "least-queue-depth, weighted-paths, least-blocks, test.conf:2" },
 	{ "no-path-timeout auto is accepted", "[map]\nno-path-timeout = auto\n", NULL },
 	{ "no-path-timeout 0 is rejected", "[map]\nno-path-timeout = 0\n",
-	  "no-path-timeout=0: must be auto or 1 to 86400000 milliseconds, test.conf:2" },
+	  "no-path-timeout=0: must be auto or 1ms to 24h, test.conf:2" },
 	{ "a claim pattern", "[claim]\ninclude = IET/*\nexclude = iscsi:LIO-ORG/ram*\n", NULL },
 	{ "a pattern without a product", "[claim]\ninclude = IET\n",
 	  "include=IET: must be [TRANSPORT:]VENDOR/PRODUCT or wwid:WWID, with * and ? or as ~REGEX, "
@@ -108,9 +111,9 @@ static const struct row rows[] = {
 	  "type=write-exclusive: must be auto, write-exclusive-registrants, "
 	  "exclusive-access-registrants, write-exclusive-all-registrants or "
 	  "exclusive-access-all-registrants, test.conf:2" },
-	{ "minimum check-interval is accepted", "[reservation]\ncheck-interval = 1000\n", NULL },
-	{ "check-interval below the minimum is rejected", "[reservation]\ncheck-interval = 999\n",
-	  "check-interval=999: must be 1000 to 60000 milliseconds, test.conf:2" },
+	{ "minimum check-interval is accepted", "[reservation]\ncheck-interval = 1s\n", NULL },
+	{ "check-interval below the minimum is rejected", "[reservation]\ncheck-interval = 999ms\n",
+	  "check-interval=999ms: must be 1s to 1min, test.conf:2" },
 
 	{ "an unknown section", "[sesion]\n",
 	  "[sesion]: unknown section; valid sections: daemon, initiator, session, chap, map, "
@@ -126,23 +129,24 @@ static const struct row rows[] = {
 	  "colour: unknown option in [session]; pathd --help-config lists all options, test.conf:2" },
 	{ "an option of another section", "[session]\npolicy = failover\n",
 	  "policy: unknown option in [session]; pathd --help-config lists all options, test.conf:2" },
-	{ "an option before any section", "path-timeout = 100\n",
+	{ "an option before any section", "path-timeout = 100ms\n",
 	  "path-timeout: option before the first section, test.conf:1" },
 	{ "a line that is neither section nor option is rejected", "[session]\nhello\n",
 	  "line is neither [section] nor option = value, test.conf:2" },
 	{ "an indented option is not a continuation line",
-	  "[session]\npath-timeout = 100\n  nop-interval = 99\n",
-	  "nop-interval=99: must be 100 to 600000 milliseconds, test.conf:3" },
+	  "[session]\npath-timeout = 100ms\n  nop-interval = 99ms\n",
+	  "nop-interval=99ms: must be 100ms to 10min, test.conf:3" },
 	{ "control characters are replaced in the error", "[session]\n\033[2J = 1\n",
 	  "?[2J: unknown option in [session]; pathd --help-config lists all options, test.conf:2" },
-	{ "only the first error is reported", "[session]\nnop-interval = 99\npath-timeout = 99\n",
-	  "nop-interval=99: must be 100 to 600000 milliseconds, test.conf:2" },
+	{ "only the first error is reported",
+	  "[session]\nnop-interval = 99ms\npath-timeout = 99ms\n",
+	  "nop-interval=99ms: must be 100ms to 10min, test.conf:2" },
 
-	{ "a device", "[device \"IET/VIRTUAL-DISK\"]\nrr-min-io = 1000\n", NULL },
-	{ "a device's value out of range", "[device \"IET/*\"]\nrr-min-io = 1001\n",
-	  "rr-min-io=1001: must be 1 to 1000 I/Os, test.conf:2" },
-	{ "a device's unknown option", "[device \"IET/*\"]\nrr-min = 1\n",
-	  "rr-min: unknown option in [device \"IET/*\"]; did you mean rr-min-io, test.conf:2" },
+	{ "a device", "[device \"IET/VIRTUAL-DISK\"]\nretry-count = 30\n", NULL },
+	{ "a device's value out of range", "[device \"IET/*\"]\nretry-count = 31\n",
+	  "retry-count=31: must be auto or 1 to 30, test.conf:2" },
+	{ "a device's unknown option", "[device \"IET/*\"]\nretry-cont = 1\n",
+	  "retry-cont: unknown option in [device \"IET/*\"]; did you mean retry-count, test.conf:2" },
 	{ "a device with an invalid regular expression", "[device \"~(A/*\"]\n",
 	  "[device \"~(A/*\"]: the regular expression is invalid or too complex, test.conf:1" },
 	{ "a device with nested repetitions", "[device \"A/~(a{99}){99}\"]\n",
@@ -153,7 +157,7 @@ static const struct row rows[] = {
 	{ "portal, login and map sections are accepted",
 	  "[portal 192.0.2.10]\nuser = joe\nsecret-file = /etc/pathd/joe\n"
 	  "[login iqn.2026-01.org.example:vol0]\nportal = 192.0.2.10\nportal = [2001:db8::1]:3261\n"
-	  "sessions = 2\nheader-digest = crc32c\npath-timeout = 3000\n"
+	  "sessions = 2\nheader-digest = crc32c\npath-timeout = 3s\n"
 	  "[map 360014051234]\nname = data\npolicy = failover\nno-path = queue\nuse = yes\n",
 	  NULL },
 	{ "a duplicate portal in another notation is rejected",
@@ -172,8 +176,8 @@ static const struct row rows[] = {
 	  "[login iqn.2026-01.org.example:a]\ndata-digest = md5\n",
 	  "data-digest=md5: must be none, prefer-none, prefer-crc32c, crc32c, test.conf:2" },
 	{ "a login with time2wait out of range is rejected",
-	  "[login iqn.2026-01.org.example:a]\ntime2wait = 3601\n",
-	  "time2wait=3601: must be 0 to 3600, test.conf:2" },
+	  "[login iqn.2026-01.org.example:a]\ntime2wait = 3601s\n",
+	  "time2wait=3601s: must be 0 to 1h in steps of 1s, test.conf:2" },
 	{ "an inline secret is rejected", "[login iqn.2026-01.org.example:a]\nsecret = abc\n",
 	  "secret: unknown option in [login iqn.2026-01.org.example:a]; valid options: portal, from, sessions, user, "
 	  "secret-file, one-way, target-user, target-secret-file, and the login options in "
@@ -207,13 +211,10 @@ static const struct row rows[] = {
 	{ "the same name for two maps is rejected", "[map 36]\nname = a\n[map 37]\nname = a\n",
 	  "[map 37]: name=a: already assigned to another map in test.conf:1, test.conf:3" },
 
-	{ "first-burst as large as max-burst", "[session]\nfirst-burst = 4096\nmax-burst = 4096\n",
+	{ "first-burst as large as max-burst", "[session]\nfirst-burst = 4KiB\nmax-burst = 4KiB\n",
 	  NULL },
-	{ "first-burst larger than max-burst", "[session]\nfirst-burst = 4097\nmax-burst = 4096\n",
-	  "first-burst=4097: must be at most max-burst, which is 4096" },
-	{ "reconnect-min above reconnect-max",
-	  "[session]\nreconnect-min = 51\nreconnect-max = 50\n",
-	  "reconnect-min=51: must be at most reconnect-max, which is 50" },
+	{ "first-burst larger than max-burst", "[session]\nfirst-burst = 4097B\nmax-burst = 4KiB\n",
+	  "first-burst=4097B: must be at most max-burst, which is 4KiB" },
 };
 
 static void check_row(void **state)
@@ -270,10 +271,9 @@ static void empty_file_gives_reservation_defaults(void **state)
 	assert_int_equal(reservation->ids_from, CONFIG_IDS_STATIC);
 	assert_int_equal(reservation->type, SCSI_PR_TYPE_NONE);
 	assert_true(reservation->reserve && reservation->join);
-	assert_false(reservation->rejoin || reservation->aptpl);
+	assert_false(reservation->aptpl);
 	assert_int_equal(reservation->abort, DSM_RESERVATION_ABORT_RESET);
 	assert_int_equal(reservation->check_interval_ms, 4000);
-	assert_int_equal(reservation->command_timeout_ms, 20000);
 	assert_int_equal(config->map.reservation, CONFIG_RESERVATION_YES);
 }
 
@@ -312,13 +312,12 @@ static void options_are_parsed(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
 		"[initiator]\nname = IQN.2026-01.org.example:Host\n"
-		"[session]\nmax-outstanding-r2t = 65535\nheader-digest = crc32c\n"
+		"[session]\nheader-digest = crc32c\n"
 		"[chap]\nalgorithms = sha3-256, md5\nallow-long-secret = yes\n"
 		"[map]\npolicy = 4\nno-path = queue\nfailback = manual\n"
-		"[nbd]\nsocket-mode = 0600\nstructured-replies = no\n");
+		"[nbd]\nsocket-mode = 0600\n");
 
 	assert_string_equal(config->initiator.name, "iqn.2026-01.org.example:host");
-	assert_int_equal(config->session.offer.max_outstanding_r2t, 65535);
 	assert_int_equal(config->session.offer.header_digest, ISCSI_DIGEST_OFFER_CRC32C);
 	assert_int_equal(config->chap.algorithms, 1 << 5 | 1 << 8);
 	assert_int_equal(config->chap.exceptions, ISCSI_CHAP_ALLOW_LONG_SECRET);
@@ -326,25 +325,84 @@ static void options_are_parsed(void **state)
 	assert_int_equal(config->map.no_path, PLANE_NO_PATH_QUEUE);
 	assert_int_equal(config->map.failback, POLICY_FAILBACK_MANUAL);
 	assert_int_equal(config->nbd.socket_mode, 0600);
-	assert_false(config->nbd.structured_replies);
 }
 
-static void old_option_name_is_accepted(void **state)
+static void assert_notice(const struct config *config, size_t index, bool is_error,
+			  const char *text)
+{
+	assert_true(index < config->notice_count);
+	assert_string_equal(config->notices[index].text, text);
+	assert_int_equal(config->notices[index].is_error, is_error);
+}
+
+static void number_without_unit_keeps_its_meaning_and_warns(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
-		"[daemon]\nbeside-multipathd = yes\nwatch-neighbours = no\nothers-read = yes\n"
-		"[session]\nfence-timeout = 4321\nask-all-units = no\n"
-		"[claim]\nsame-storage = iqn.a iqn.b\nmanagement-units = yes\n"
-		"[reservation]\nmay-be-missing = iqn.c\n");
+		"[session]\npath-timeout = 2000\nscan-interval = 0\nqueue-depth = 8\n"
+		"[device \"A/*\"]\nmax-transfer = 64\n[nbd]\nmemory = 512\n"
+		"[login iqn.2026-01.org.example:a]\ntime2wait = 3\n[map 36]\nno-path-timeout = 1000\n");
+	const struct config_object *objects = config->config_objects->all;
+
+	assert_int_equal(config->session.timers.path_timeout_ms, 2000);
+	assert_int_equal(config->devices[0].map.commands.max_transfer_kib, 64);
+	assert_int_equal(config->nbd.memory_mib, 512);
+	assert_int_equal(login_value(&objects[0].login.values, LOGIN_TIME2WAIT, 0), 3);
+	assert_int_equal(objects[1].map.config.no_path_timeout_ms, 1000);
+	assert_int_equal(config->notice_count, 5);
+	assert_notice(
+		config, 0, false,
+		"path-timeout=2000: the unit is missing; pathd reads this as 2000ms, test.conf:2");
+	assert_int_equal(config_check(config, NULL), 0);
+}
+
+static void short_no_path_timeout_without_unit_is_ignored_and_fails_the_check(void **state)
+{
+	cleanup(config_freep) struct config *config = load(
+		"[map]\nno-path-timeout = 999\n[device \"A/*\"]\nno-path-timeout = 30\n"
+		"[map 36]\nno-path-timeout = 30\n");
+	struct fault fault = { 0 };
+
+	assert_int_equal(config->map.no_path_timeout_ms, CONFIG_NO_PATH_AUTO);
+	assert_int_equal(config->devices[0].map.no_path_timeout_ms, CONFIG_NO_PATH_AUTO);
+	assert_int_equal(config->config_objects->all[0].map.specified, 0);
+	assert_int_equal(config_check(config, &fault), -EINVAL);
+	assert_string_equal(fault.text,
+			    "no-path-timeout=999: ignored, because the unit is missing; "
+			    "write 999s or 999ms, test.conf:2");
+}
+
+static void removed_option_is_ignored_and_fails_the_check(void **state)
+{
+	cleanup(config_freep) struct config *config = load(
+		"[reservation]\ncommand-timeout = 1000\nuse = yes\n[device \"A/*\"]\nrr-min-io = 7\n");
+
+	assert_true(config->reservation.use);
+	assert_int_equal(config->session.timers.command_timeout_ms, 30000);
+	assert_notice(
+		config, 1, true,
+		"rr-min-io: ignored, because this option was removed from [map]; delete the line, test.conf:5");
+	assert_int_equal(config_check(config, NULL), -EINVAL);
+}
+
+/* With the default of coexist-with-multipathd, for example, pathd would not start. */
+static void renamed_option_applies_and_fails_the_check(void **state)
+{
+	cleanup(config_freep) struct config *config =
+		load("[daemon]\nbeside-multipathd = yes\n[session]\nfence-timeout = 4321\n");
 
 	assert_true(config->daemon.coexist_with_multipathd);
-	assert_false(config->daemon.watch_conflicts);
-	assert_true(config->daemon.unprivileged_status);
 	assert_int_equal(config->session.reinstate_timeout_ms, 4321);
-	assert_false(config->session.revalidate_all_sessions);
-	assert_string_equal(config->claim.same_arrays[0].targets, "iqn.a iqn.b");
-	assert_true(config->claim.management_luns);
-	assert_string_equal(config->reservation.fence_optional[0].targets, "iqn.c");
+	assert_notice(
+		config, 1, true,
+		"fence-timeout: this option was renamed; write reinstate-timeout, test.conf:4");
+	assert_int_equal(config_check(config, NULL), -EINVAL);
+}
+
+static void short_reconnect_max_also_limits_the_first_delay(void **state)
+{
+	cleanup(config_freep) struct config *config = load("[session]\nreconnect-max = 20ms\n");
+
+	assert_int_equal(config->session.reconnect_min_ms, 20);
 }
 
 static void only_hexadecimal_wwids_are_lowercased(void **state)
@@ -361,11 +419,11 @@ static void only_hexadecimal_wwids_are_lowercased(void **state)
 static void portal_login_and_map_sections_are_parsed(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
-		"[portal [2001:DB8::1]:3261]\ntime2wait = 2\n"
+		"[portal [2001:DB8::1]:3261]\ntime2wait = 2s\n"
 		"[login IQN.2026-01.org.example:a-name-that-is-longer-than-inih-keeps-of-a-section]\n"
 		"portal = 192.0.2.10\nsessions = 2\nfrom = eth0\nfrom = all\n"
-		"[session]\npath-timeout = 4321\n"
-		"[map 36]\nname = data\nno-path-timeout = 500\nuse = no\n");
+		"[session]\npath-timeout = 4321ms\n"
+		"[map 36]\nname = data\nno-path-timeout = 500ms\nuse = no\n");
 	const struct config_object *portal = config_objects_find(config->config_objects,
 								 CONFIG_OBJECT_PORTAL,
 								 "[2001:db8::1]:3261");
@@ -395,20 +453,20 @@ static void portal_login_and_map_sections_are_parsed(void **state)
 static void device_section_inherits_from_map_section(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
-		"\xef\xbb\xbf\f[device \"IET/*\"]\nrr-min-io = 7\npolicy = failover\n"
-		"[device \"IET/SPECIAL\"]\nrr-min-io = 8\n"
-		"[map]\nmarginal-failures = 3\nrr-min-io = 2\n");
+		"\xef\xbb\xbf\f[device \"IET/*\"]\nretry-count = 7\npolicy = failover\n"
+		"[device \"IET/SPECIAL\"]\nretry-count = 8\n"
+		"[map]\nmarginal-failures = 3\nretry-count = 2\n");
 	const struct config_map *map = config_map_for(config, "IET", "VIRTUAL-DISK");
 
-	assert_int_equal(map->plane.rr_min_io, 7);
+	assert_int_equal(map->plane.retries.count, 7);
 	assert_int_equal(map->marginal.failures, 3); /* inherited from the later [map] */
 	assert_string_equal(map->policy->name, "failover");
 	map = config_map_for(config, "IET", "SPECIAL"); /* only the last matching section applies */
-	assert_int_equal(map->plane.rr_min_io, 8);
+	assert_int_equal(map->plane.retries.count, 8);
 	assert_null(map->policy);
 	map = config_map_for(config, "LIO-ORG", "disk0");
 	assert_ptr_equal(map, &config->map);
-	assert_int_equal(map->plane.rr_min_io, 2);
+	assert_int_equal(map->plane.retries.count, 2);
 }
 
 static void claim_follows_include_and_exclude_patterns(void **state)
@@ -444,12 +502,12 @@ static void claim_follows_include_and_exclude_patterns(void **state)
 static void device_section_accepts_regular_expressions(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
-		"[device \"~^(HP|HPE)$/~MSA [12]0[456]0 (SAN|SAS|FC/iSCSI|iSCSI)\"]\nrr-min-io = 7\n"
-		"[device \"!~^HP/*\"]\nrr-min-io = 8\n");
+		"[device \"~^(HP|HPE)$/~MSA [12]0[456]0 (SAN|SAS|FC/iSCSI|iSCSI)\"]\nretry-count = 7\n"
+		"[device \"!~^HP/*\"]\nretry-count = 8\n");
 
-	assert_int_equal(config_map_for(config, "HPE", "MSA 2050 SAN")->plane.rr_min_io, 7);
+	assert_int_equal(config_map_for(config, "HPE", "MSA 2050 SAN")->plane.retries.count, 7);
 	assert_ptr_equal(config_map_for(config, "HPE", "MSA 2070 SAN"), &config->map);
-	assert_int_equal(config_map_for(config, "IET", "disk")->plane.rr_min_io, 8);
+	assert_int_equal(config_map_for(config, "IET", "disk")->plane.retries.count, 8);
 }
 
 static void except_cancels_only_exclude_patterns_with_the_same_prefix(void **state)
@@ -515,13 +573,13 @@ static void claim_follows_transports_option(void **state)
 static void reload_reports_changed_start_only_option(void **state)
 {
 	cleanup(config_freep) struct config *old = load("");
-	cleanup(config_freep) struct config *live = load("[session]\npath-timeout = 100\n");
-	cleanup(config_freep) struct config *fixed = load("[daemon]\nbusy-poll-us = 2\n");
+	cleanup(config_freep) struct config *live = load("[session]\npath-timeout = 100ms\n");
+	cleanup(config_freep) struct config *fixed = load("[daemon]\nadopt = all\n");
 	cleanup(config_freep) struct config *same = load("[daemon]\nrun-dir = /run/pathd\n");
 
 	assert_null(config_keep_fixed(old, live));
 	assert_null(config_keep_fixed(old, same));
-	assert_string_equal(config_keep_fixed(old, fixed), "daemon.busy-poll-us");
+	assert_string_equal(config_keep_fixed(old, fixed), "daemon.adopt");
 }
 
 /* An administrator who revokes access must be warned that it remains until a restart. */
@@ -543,7 +601,7 @@ static void reload_keeps_start_only_options(void **state)
 		"[initiator]\nname = iqn.2026-01.org.example:host\n"
 		"[claim]\ntransports = iscsi\n[reservation]\nuse = yes\n");
 	cleanup(config_freep) struct config *new =
-		load("[session]\npath-timeout = 100\n[reservation]\njoin = no\n");
+		load("[session]\npath-timeout = 100ms\n[reservation]\njoin = no\n");
 
 	assert_string_equal(config_keep_fixed(old, new), "initiator.name");
 	assert_string_equal(new->initiator.name, "iqn.2026-01.org.example:host");
@@ -581,12 +639,12 @@ static void dropins_override_main_file_in_name_order(void **state)
 	assert_int_equal(config_load(conf, true, dropins, &config, &fault), -ENOENT);
 	assert_null(config);
 
-	write_file(conf, "[session]\npath-timeout = 200\nnop-interval = 300\n");
+	write_file(conf, "[session]\npath-timeout = 200ms\nnop-interval = 300ms\n");
 	assert_int_equal(mkdir(dropins, 0700), 0);
 	snprintf(file, sizeof(file), "%s/20.conf", dropins);
-	write_file(file, "[session]\npath-timeout = 400\n");
+	write_file(file, "[session]\npath-timeout = 400ms\n");
 	snprintf(file, sizeof(file), "%s/10.conf", dropins);
-	write_file(file, "[session]\npath-timeout = 350\nnop-interval = 350\n");
+	write_file(file, "[session]\npath-timeout = 350ms\nnop-interval = 350ms\n");
 	snprintf(file, sizeof(file), "%s/30.conf.bak", dropins);
 	write_file(file, "not read");
 	assert_int_equal(config_load(conf, true, dropins, &config, &fault), 0);
@@ -598,8 +656,7 @@ static void dropins_override_main_file_in_name_order(void **state)
 	snprintf(file, sizeof(file), "%s/10.conf", dropins);
 	write_file(file, "[session]\n\npath-timeout = 0\n");
 	assert_int_equal(config_load(conf, true, dropins, &config, &fault), -EINVAL);
-	assert_string_equal(fault.text,
-			    "path-timeout=0: must be 100 to 600000 milliseconds, conf.d/10.conf:3");
+	assert_string_equal(fault.text, "path-timeout=0: must be 100ms to 10min, conf.d/10.conf:3");
 	assert_null(config);
 
 	unlink(file);
@@ -627,14 +684,14 @@ static void invalid_dropin_falls_back_to_backup(void **state)
 	snprintf(first, sizeof(first), "%s/10.conf", dropins);
 	snprintf(second, sizeof(second), "%s/20.conf", dropins);
 	assert_int_equal(mkdir(dropins, 0700), 0);
-	write_file(first, "[session]\npath-timeout = 400\n");
-	write_file(second, "[session]\nnop-interval = 400\n");
+	write_file(first, "[session]\npath-timeout = 400ms\n");
+	write_file(second, "[session]\nnop-interval = 400ms\n");
 	assert_int_equal(config_load(conf, false, dropins, &config, &fault), 0);
 	assert_int_equal(config_backup_files(config, backup_dir, &fault), 0);
 	config_free(config);
 
 	write_file(first, "[session]\npath-timeout = 0\n");
-	write_file(second, "[session]\nnop-interval = 500\n");
+	write_file(second, "[session]\nnop-interval = 500ms\n");
 	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
 					      &dropin_error, &fault),
 			 0);
@@ -644,13 +701,13 @@ static void invalid_dropin_falls_back_to_backup(void **state)
 	config_free(config);
 
 	/* Each file is valid, but the two conflict, so one falls back to its backup. */
-	write_file(first, "[session]\nreconnect-min = 5000\n");
-	write_file(second, "[session]\nreconnect-max = 4000\n");
+	write_file(first, "[session]\nfirst-burst = 1MiB\n");
+	write_file(second, "[session]\nmax-burst = 512KiB\n");
 	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
 					      &dropin_error, &fault),
 			 0);
-	assert_non_null(strstr(dropin_error.text, "reconnect-min"));
-	assert_int_equal(config->session.reconnect_min_ms, 5000);
+	assert_non_null(strstr(dropin_error.text, "first-burst"));
+	assert_int_equal(config->session.offer.first_burst_length, 1 << 20);
 	assert_int_equal(config->session.timers.nop_interval_ms, 400);
 	config_free(config);
 
@@ -660,7 +717,7 @@ static void invalid_dropin_falls_back_to_backup(void **state)
 	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
 					      &dropin_error, &fault),
 			 0);
-	assert_non_null(strstr(dropin_error.text, "reconnect-min"));
+	assert_non_null(strstr(dropin_error.text, "first-burst"));
 	assert_true(config->reservation.use);
 	config_free(config);
 
@@ -705,12 +762,12 @@ static void help_text_parses_to_defaults(void **state)
 static void options_of_other_plane_are_listed_as_ignored(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
-		"[session]\ncoalesce = yes\ncoalesce-us = 500\n[map]\nrr-min-io = 7\n"
+		"[session]\ncoalesce = yes\n[map]\nretry-count = 7\n"
 		"allow-second-user = yes\nfailback = manual\n");
 	char text[100];
 
 	config_ignored_options(config, "kernel", text, sizeof(text));
-	assert_string_equal(text, "coalesce, rr-min-io");
+	assert_string_equal(text, "coalesce, retry-count");
 	config_ignored_options(config, "engine", text, sizeof(text));
 	assert_string_equal(text, "allow-second-user");
 	config_ignored_options(config, "kernel", text, 12); /* truncated to fit the buffer */
@@ -725,7 +782,11 @@ int main(void)
 		cmocka_unit_test(empty_file_gives_reservation_defaults),
 		cmocka_unit_test(reservation_options_are_parsed),
 		cmocka_unit_test(reservation_type_names_are_accepted),
-		cmocka_unit_test(old_option_name_is_accepted),
+		cmocka_unit_test(number_without_unit_keeps_its_meaning_and_warns),
+		cmocka_unit_test(short_no_path_timeout_without_unit_is_ignored_and_fails_the_check),
+		cmocka_unit_test(removed_option_is_ignored_and_fails_the_check),
+		cmocka_unit_test(renamed_option_applies_and_fails_the_check),
+		cmocka_unit_test(short_reconnect_max_also_limits_the_first_delay),
 		cmocka_unit_test(only_hexadecimal_wwids_are_lowercased),
 		cmocka_unit_test(portal_login_and_map_sections_are_parsed),
 		cmocka_unit_test(device_section_inherits_from_map_section),

@@ -187,7 +187,7 @@ static const struct command commands[] = {
 	  ",\"portals\":[\"p\"],\"persistent_only\":true,\"options\":{\"auth\":\"mutual_chap\","
 	  "\"user\":\"u\",\"secret\":\"initiator-sec\",\"target_user\":\"t\","
 	  "\"target_secret\":\"target-secret\",\"header_digest\":\"crc32c\","
-	  "\"data_digest\":\"prefer_none\",\"time2wait\":0,\"sessions\":2},\"from\":[\"eth0\",\"all\"]}",
+	  "\"data_digest\":\"prefer_none\",\"time2wait_s\":0,\"sessions\":2},\"from\":[\"eth0\",\"all\"]}",
 	  "login iqn.a portals=1 first=p persistent=1 only=1 sessions=2 header=3 data=1 auth=2 "
 	  "user=u secret=initiator-sec target_user=t target_secret=target-secret t2w=1/0 from=2/eth0",
 	  LATER, NULL, NULL },
@@ -207,7 +207,7 @@ static const struct command commands[] = {
 	  NULL, NOW, "/parameters/parameter", "options.auth" },
 	{ "Login", "{" T ",\"options\":{\"path_timeout_ms\":99}}", NULL, NOW, "/parameters/allowed",
 	  "100 to 600000" },
-	{ "Login", "{" T ",\"options\":{\"time2wait\":3601}}", NULL, NOW, "/parameters/allowed",
+	{ "Login", "{" T ",\"options\":{\"time2wait_s\":3601}}", NULL, NOW, "/parameters/allowed",
 	  "0 to 3600" },
 	{ "Login", "{" T ",\"options\":{\"sessions\":0}}", NULL, NOW, "/parameters/allowed",
 	  "1 to 1024" },
@@ -355,9 +355,9 @@ static const struct command commands[] = {
 	  "scsi data reset=0 cdb=2a/10 out=2 in=0 force=1", NOW, NULL, NULL },
 	{ "ScsiCommand", "{\"map\":\"data\",\"cdb\":\"0\"}", NULL, NOW, "/parameters/parameter",
 	  "cdb" },
-	{ "ScsiCommand", "{\"map\":\"data\",\"data_in_length\":16385}", NULL, NOW,
+	{ "ScsiCommand", "{\"map\":\"data\",\"data_in_bytes\":16385}", NULL, NOW,
 	  "/parameters/allowed", "0 to 16384" },
-	{ "ScsiCommand", "{\"map\":\"data\",\"data_out\":\"00\",\"data_in_length\":1}", NULL, NOW,
+	{ "ScsiCommand", "{\"map\":\"data\",\"data_out\":\"00\",\"data_in_bytes\":1}", NULL, NOW,
 	  "/parameters/reason", "cannot be combined with data_out" },
 	{ "SetMap", "{\"map\":\"data\",\"failback\":\"never\"}", NULL, NOW, "/parameters/allowed",
 	  "immediate, manual" },

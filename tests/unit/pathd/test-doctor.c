@@ -531,7 +531,7 @@ static void missing_capabilities_and_low_limits_are_reported(void **state)
 	      "ok: plane: the kernel data plane is in use\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
 	      "note: map data: no-path = queue: if all paths fail, I/O is queued "
 	      "indefinitely, and the waiting processes cannot be killed: `pathctl map set "
-	      "data --no-path 900000`\n" GOOD_QUEUES
+	      "data --no-path 15min`\n" GOOD_QUEUES
 	      "warning: open files: the daemon's limit is 4096, which is too low for 8192 "
 	      "sessions: set LimitNOFILE=65536 in pathd.service\n"
 	      "note: memory: the OOM killer may kill the daemon (oom_score_adj 0): set "
@@ -694,7 +694,7 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	put(*state, "proc/sys/kernel/hung_task_panic", "1\n");
 	put(*state, "proc/sys/kernel/hung_task_timeout_secs", "4\n");
 	put(*state, "etc/pathd/pathd.conf",
-	    "[session]\npath-timeout = 200\n[map]\nno-path-timeout = 4000\n[nbd]\nmax-clients = 2\n");
+	    "[session]\npath-timeout = 200ms\n[map]\nno-path-timeout = 4s\n[nbd]\nmax-clients = 2\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
 	      "ok: multipathd: not running\n"
@@ -801,11 +801,11 @@ static void default_settings_match_daemon(void **state)
 static void indented_configuration_is_read_like_the_daemon(void **state)
 {
 	static const char text[] = "[session]\n"
-				   "\tcommand-timeout = 40000\n"
-				   "\treconnect-max = 7000\n"
+				   "\tcommand-timeout = 40s\n"
+				   "\treconnect-max = 7s\n"
 				   " \n"
 				   "  [map]\n"
-				   "    no-path-timeout = 90000\n";
+				   "    no-path-timeout = 90s\n";
 	struct doctor doctor = { .root = *state };
 	cleanup(config_freep) struct config *config = NULL;
 	struct fault fault = { 0 };

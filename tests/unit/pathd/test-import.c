@@ -122,27 +122,27 @@ static const struct row node_rows[] = {
 	{ "node.session.cmds_max = 4096", PLAN_IMPORTED, "queue-depth = 4096" },
 	{ "node.session.cmds_max = 4097", PLAN_NOT_IMPORTED, "supports 1 to 4096" },
 	{ "node.session.nr_sessions = 2", PLAN_IMPORTED, "sessions = 2" },
-	{ "node.session.iscsi.DefaultTime2Wait = 5", PLAN_IMPORTED, "time2wait = 5" },
-	{ "node.session.iscsi.DefaultTime2Retain = 5", PLAN_IMPORTED, "time2retain = 5" },
+	{ "node.session.iscsi.DefaultTime2Wait = 5", PLAN_IMPORTED, "time2wait = 5s" },
+	{ "node.session.iscsi.DefaultTime2Retain = 5", PLAN_IMPORTED, "time2retain = 5s" },
 	{ "node.conn[0].iscsi.HeaderDigest = None,CRC32C", PLAN_IMPORTED,
 	  "header-digest = prefer-none" },
 	{ "node.conn[0].iscsi.DataDigest = CRC32C,None", PLAN_IMPORTED,
 	  "data-digest = prefer-crc32c" },
-	{ "node.conn[0].timeo.noop_out_timeout = 10", PLAN_IMPORTED, "nop-timeout = 10000" },
-	{ "node.conn[0].timeo.noop_out_timeout = 11", PLAN_IMPORTED, "path-timeout = 7000" },
-	{ "node.conn[0].timeo.noop_out_timeout = 2", PLAN_IMPORTED, "path-timeout = 1000" },
-	{ "node.conn[0].timeo.noop_out_interval = 10", PLAN_IMPORTED, "nop-interval = 10000" },
+	{ "node.conn[0].timeo.noop_out_timeout = 10", PLAN_IMPORTED, "nop-timeout = 10s" },
+	{ "node.conn[0].timeo.noop_out_timeout = 11", PLAN_IMPORTED, "path-timeout = 7s" },
+	{ "node.conn[0].timeo.noop_out_timeout = 2", PLAN_IMPORTED, "path-timeout = 1s" },
+	{ "node.conn[0].timeo.noop_out_interval = 10", PLAN_IMPORTED, "nop-interval = 10s" },
 	{ "node.conn[0].timeo.noop_out_interval = 0", PLAN_NOT_IMPORTED, "supports 1 to 600" },
-	{ "node.conn[0].timeo.login_timeout = 10", PLAN_IMPORTED, "login-timeout = 10000" },
+	{ "node.conn[0].timeo.login_timeout = 10", PLAN_IMPORTED, "login-timeout = 10s" },
 	{ "node.conn[0].timeo.login_timeout = 601", PLAN_NOT_IMPORTED, "supports 1 to 600" },
-	{ "node.session.err_timeo.abort_timeout = 20", PLAN_IMPORTED, "abort-timeout = 20000" },
+	{ "node.session.err_timeo.abort_timeout = 20", PLAN_IMPORTED, "abort-timeout = 20s" },
 	{ "node.conn[0].timeo.logout_timeout = 1", PLAN_NOT_IMPORTED, "logout-drain" },
 	{ "node.session.iscsi.InitialR2T = Yes", PLAN_IMPORTED, "initial-r2t = yes" },
 	{ "node.session.iscsi.ImmediateData = No", PLAN_IMPORTED, "immediate-data = no" },
 	{ "node.session.iscsi.MaxOutstandingR2T = 4", PLAN_IMPORTED, "max-outstanding-r2t = 4" },
-	{ "node.session.iscsi.MaxBurstLength = 65536", PLAN_IMPORTED, "max-burst = 65536" },
-	{ "node.session.iscsi.FirstBurstLength = 65536", PLAN_IMPORTED, "first-burst = 65536" },
-	{ "node.session.timeo.replacement_timeout = 5", PLAN_IMPORTED, "recovery-timeout = 5" },
+	{ "node.session.iscsi.MaxBurstLength = 65536", PLAN_IMPORTED, "max-burst = 64KiB" },
+	{ "node.session.iscsi.FirstBurstLength = 65536", PLAN_IMPORTED, "first-burst = 64KiB" },
+	{ "node.session.timeo.replacement_timeout = 5", PLAN_IMPORTED, "recovery-timeout = 5s" },
 	{ "node.session.reopen_max = 3", PLAN_NOT_IMPORTED, "until the login succeeds" },
 	{ "node.session.iscsi.ERL = 2", PLAN_NOT_NEEDED, "does not implement" },
 	{ "node.session.scan = manual", PLAN_IMPORTED, "scan = manual" },
@@ -171,15 +171,15 @@ static const struct row conf_rows[] = {
 	  "policy = least-blocks\n" },
 	{ "defaults {\npath_grouping_policy failover\npath_selector \"round-robin 0\"\n}",
 	  PLAN_IMPORTED, "policy = failover\n" },
-	{ "defaults {\nno_path_retry fail\n}", PLAN_IMPORTED, "no-path-timeout = 5000\n" },
-	{ "defaults {\nno_path_retry 0\n}", PLAN_IMPORTED, "no-path-timeout = 5000\n" },
+	{ "defaults {\nno_path_retry fail\n}", PLAN_IMPORTED, "no-path-timeout = 5s\n" },
+	{ "defaults {\nno_path_retry 0\n}", PLAN_IMPORTED, "no-path-timeout = 5s\n" },
 	{ "defaults {\nno_path_retry queue\n}", PLAN_IMPORTED, "no-path = queue\n" },
-	{ "defaults {\nno_path_retry 12\n}", PLAN_IMPORTED, "no-path-timeout = 65000\n" },
+	{ "defaults {\nno_path_retry 12\n}", PLAN_IMPORTED, "no-path-timeout = 65s\n" },
 	{ "defaults {\nno_path_retry 12\npolling_interval 10\n}", PLAN_IMPORTED,
-	  "no-path-timeout = 125000\n" },
+	  "no-path-timeout = 125s\n" },
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\n}", PLAN_IMPORTED, "no-path = queue\n" },
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\nno_path_retry fail\n}", PLAN_IMPORTED,
-	  "no-path-timeout = 5000\n" },
+	  "no-path-timeout = 5s\n" },
 	{ "defaults {\nskip_kpartx yes\n}", PLAN_NOT_IMPORTED, "partition devices" },
 	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "partition devices" },
 	{ "devices {\ndevice {\nvendor A\nproduct B\nmax_sectors_kb 512\n}\n}", PLAN_NOT_IMPORTED,
@@ -200,21 +200,21 @@ static const struct row conf_rows[] = {
 	{ "devices {\ndevice {\nvendor A\nproduct B\nproduct_blacklist C\n}\n}", PLAN_IMPORTED,
 	  "exclude = *A*/*C*\n" },
 	{ "defaults {\nno_path_retry 2\nfast_io_fail_tmo 15\n}", PLAN_IMPORTED,
-	  "no-path-timeout = 25000\n" },
-	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "no-path-timeout = 120000\n" },
+	  "no-path-timeout = 25s\n" },
+	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "no-path-timeout = 2min\n" },
 	{ "overrides {\nprotocol {\ntype scsi:iscsi\nfast_io_fail_tmo 9\n}\nfast_io_fail_tmo 7\n}",
-	  PLAN_IMPORTED, "no-path-timeout = 9000\n" },
-	{ "defaults {\nfast_io_fail_tmo 15\n}", PLAN_IMPORTED, "fast-io-fail-tmo = 15\n" },
+	  PLAN_IMPORTED, "no-path-timeout = 9s\n" },
+	{ "defaults {\nfast_io_fail_tmo 15\n}", PLAN_IMPORTED, "fast-io-fail-tmo = 15s\n" },
 	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "fast-io-fail-tmo = off\n" },
-	{ "defaults {\ndev_loss_tmo 90\n}", PLAN_IMPORTED, "dev-loss-tmo = 90\n" },
+	{ "defaults {\ndev_loss_tmo 90\n}", PLAN_IMPORTED, "dev-loss-tmo = 90s\n" },
 	{ "devices {\ndevice {\nvendor A\nproduct B\ndev_loss_tmo infinity\n}\n}", PLAN_IMPORTED,
-	  "dev-loss-tmo = 2147483647\n" },
+	  "dev-loss-tmo = 2147483647s\n" },
 	{ "defaults {\nno_path_retry 20000\n}", PLAN_NOT_IMPORTED, "one day" },
 	{ "defaults {\nno_path_retry often\n}", PLAN_NOT_IMPORTED, "not valid" },
 	{ "defaults {\nverbosity 3\n}", PLAN_CHANGED, "15 minutes" },
 	{ "defaults {\nverbosity 3\n}", PLAN_NOT_IMPORTED, "they are not known" },
 	{ "defaults {\npolling_interval 2\n}", PLAN_IMPORTED,
-	  "recovery-interval = 2000\nverify-interval = 8000\n" },
+	  "recovery-interval = 2s\nverify-interval = 8s\n" },
 	{ "defaults {\nhardware_handler \"1 rdac\"\n}", PLAN_NOT_IMPORTED, "device handler" },
 	{ "defaults {\nhardware_handler \"1 alua\"\n}", PLAN_NOT_NEEDED, "device handler" },
 	{ "defaults {\nprio rdac\n}", PLAN_NOT_IMPORTED, "ALUA" },
@@ -270,7 +270,7 @@ static const struct row conf_rows[] = {
 	  "invalid regular expression (" },
 	{ "blacklist {\ndevnode \"*\"\n}", PLAN_IMPORTED, "transports = none\n" },
 	{ "blacklist {\nno_path_retry 5\n}", PLAN_NOT_IMPORTED, "keyword is not known" },
-	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 65000\n" },
+	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 65s\n" },
 	{ "defaults\n{\nuser_friendly_names 1\n}", PLAN_IMPORTED, "name-prefix = mpath\n" },
 	{ "multipaths\n{\nmultipath\n{\nwwid 3600a\nalias a\n}\nmultipath{\nwwid 3600b\nalias b\n}\n}",
 	  PLAN_IMPORTED, "[map 3600a]\nname = a\n\n[map 3600b]\nname = b\n" },
@@ -311,7 +311,7 @@ static void fast_io_fail_tmo_of_queueing_maps_is_only_reported_as_imported(void 
 	put_file(*state, "etc/multipath.conf",
 		 "defaults {\nfast_io_fail_tmo 7\nno_path_retry queue\n}");
 	free(import(*state, &plan));
-	assert_reported(&plan, PLAN_IMPORTED, "fast_io_fail_tmo 7", "fast-io-fail-tmo = 7");
+	assert_reported(&plan, PLAN_IMPORTED, "fast_io_fail_tmo 7", "fast-io-fail-tmo = 7s");
 	for (size_t i = 0; i < plan.line_count; i++)
 		assert_int_not_equal(plan.lines[i].outcome, PLAN_NOT_NEEDED);
 }
@@ -758,7 +758,7 @@ static void built_in_devices_override_defaults_and_are_saved(void **state)
 		assert_no_path(config, "SUSE", "disk", 65000);
 		assert_no_path(config, "IET", "disk", 5000);
 		assert_int_equal(config->claim.find_multipaths, CONFIG_FIND_YES);
-		assert_reported(&plan, PLAN_IMPORTED, "multipath.conf:2", "no-path-timeout = 5000");
+		assert_reported(&plan, PLAN_IMPORTED, "multipath.conf:2", "no-path-timeout = 5s");
 		assert_reported(&plan, PLAN_CHANGED, "queue_without_daemon", "");
 		assert_int_equal(import_write(&plan, *state, NULL), 0);
 	}
@@ -818,7 +818,7 @@ static void existing_map_takes_the_recovery_timeout_of_its_session(void **state)
 	assert_int_equal(symlink("../../sdb", link), 0);
 	put_file(*state, "sys/class/iscsi_session/session1/recovery_tmo", "30\n");
 	free(import_dump(*state, DUMP("", ""), &plan));
-	assert_true(plan_has(&plan, "map " WWID, "no-path-timeout", "90000"));
+	assert_true(plan_has(&plan, "map " WWID, "no-path-timeout", "90s"));
 }
 
 static void timers_of_an_iscsid_session_replace_those_of_its_record(void **state)
@@ -829,11 +829,11 @@ static void timers_of_an_iscsid_session_replace_those_of_its_record(void **state
 	put_file(*state, "sys/class/iscsi_session/session3/recovery_tmo", "30\n");
 	assert_has(*state, "nop-interval", false);
 	put_file(*state, "proc/7/comm", "iscsid\n");
-	assert_has(*state, "nop-interval = 9000\n", true);
+	assert_has(*state, "nop-interval = 9s\n", true);
 	assert_has(*state, "recovery-timeout", false);
 	put_file(*state,
 		 "sys/class/iscsi_session/session3/device/target3:0:0/3:0:0:0/block/sdb/dev", "");
-	assert_has(*state, "recovery-timeout = 30\n", true);
+	assert_has(*state, "recovery-timeout = 30s\n", true);
 }
 
 /* Also checks the import's copy of pathd's defaults. */
@@ -983,7 +983,7 @@ static void fibre_channel_map_keeps_its_time_until_io_fails(void **state)
 	put_file(*state, file, "");
 	assert_int_equal(symlink(path, link), 0);
 	free(import_dump(*state, DUMP("no_path_retry 2\n", ""), &plan));
-	assert_true(plan_has(&plan, "map", "no-path-timeout", "15000"));
+	assert_true(plan_has(&plan, "map", "no-path-timeout", "15s"));
 	assert_null(plan_get(&plan, "map " WWID, "no-path-timeout"));
 	assert_false(plan.lacks_map);
 }

@@ -108,7 +108,7 @@ static void a_path_that_returns_smaller_is_kept_out_until_it_grows(void **state)
 {
 	struct fixture *fixture = *state;
 
-	configure(fixture, "[map]\nverify-interval = 100\n");
+	configure(fixture, "[map]\nverify-interval = 100ms\n");
 	log_in_twice(fixture);
 	fixture->views[2].blocks = SMALL;
 	reconnect(fixture, 2);
@@ -121,7 +121,7 @@ static void a_write_protected_path_is_kept_out_until_it_is_writable(void **state
 {
 	struct fixture *fixture = *state;
 
-	configure(fixture, "[map]\nverify-interval = 100\n");
+	configure(fixture, "[map]\nverify-interval = 100ms\n");
 	log_in_twice(fixture);
 	fixture->views[2].write_protected = true;
 	rescan(fixture, 2);
@@ -340,7 +340,7 @@ static void a_port_is_probed_again_when_it_becomes_active(void **state)
 
 static void log_in_with_short_interval(struct fixture *fixture)
 {
-	configure(fixture, "[map]\nverify-interval = 2000\n");
+	configure(fixture, "[map]\nverify-interval = 2s\n");
 	log_in_twice(fixture);
 }
 

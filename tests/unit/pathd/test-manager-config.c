@@ -185,7 +185,7 @@ static void removed_option_reverts_to_its_default(void **state)
 	struct fixture *fixture = *state;
 	const uint32_t default_ms = fixture->config->session.timers.path_timeout_ms;
 
-	reload(fixture, login_config(fixture, "path-timeout = 1234\nqueue-depth = 7\n"));
+	reload(fixture, login_config(fixture, "path-timeout = 1234ms\nqueue-depth = 7\n"));
 	assert_int_equal(fixture->sessions[1].path_timeout_ms, 1234);
 	reload(fixture, login_config(fixture, "queue-depth = 7\n"));
 	assert_int_equal(fixture->sessions[1].path_timeout_ms, default_ms);

@@ -249,7 +249,7 @@ static void a_lun_that_moves_without_notice_is_followed(void **state)
 {
 	struct fixture *fixture = *state;
 
-	configure(fixture, "[session]\nscan-interval = 100\n[map]\nverify-interval = 0\n");
+	configure(fixture, "[session]\nscan-interval = 100ms\n[map]\nverify-interval = 0\n");
 	fixture->luns[0].naa = 7; /* LUN 0 is checked before each scan, so another LUN must move */
 	add_lun(fixture, 2);
 	log_in_twice(fixture);

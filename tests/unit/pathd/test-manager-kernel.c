@@ -304,7 +304,6 @@ static void login_to_unresponsive_target_is_retried(void **state)
 {
 	struct fixture *fixture = *state;
 
-	fixture->config->session.response_timeout_ms = 500;
 	fixture_log_in(fixture, NULL);
 	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
 	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);

@@ -233,12 +233,12 @@ static void a_path_is_tested_with_a_read(void **state)
 {
 	struct fixture *fixture = *state;
 
-	reconfigure(fixture, "[map]\nverify-interval = 20\nmarginal-failures = 0\n");
+	reconfigure(fixture, "[map]\nverify-interval = 20ms\nmarginal-failures = 0\n");
 	fixture_log_in(fixture, NULL);
 	fixture_run(fixture, NULL);
 	assert_int_equal(fixture->reads, 0);
 	reconfigure(fixture,
-		    "[map]\nverify-interval = 20\nverify-with = read\nmarginal-failures = 0\n");
+		    "[map]\nverify-interval = 20ms\nverify-with = read\nmarginal-failures = 0\n");
 	fixture_run(fixture, has_read_each_path);
 	assert_true(has_four_live_paths(fixture));
 	/* A medium error in the first block is not a path failure. */
@@ -267,7 +267,7 @@ static void check_timeout_fails_no_path_that_completes_io(void **state)
 	fixture->inquiries = 0;
 	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
 		fixture->sessions[id].deaf = true;
-	reconfigure(fixture, "[map]\nverify-interval = 20\n");
+	reconfigure(fixture, "[map]\nverify-interval = 20ms\n");
 	fixture_run(fixture, has_repeated_checks);
 	fixture->path_reads = 0;
 	fixture_run(fixture, uses_no_path);
@@ -436,7 +436,7 @@ static void empty_lun_0_is_removed_although_still_listed(void **state)
 {
 	struct fixture *fixture = *state;
 
-	reconfigure(fixture, "[session]\nscan-interval = 50\n[map]\nverify-interval = 20\n");
+	reconfigure(fixture, "[session]\nscan-interval = 50ms\n[map]\nverify-interval = 20ms\n");
 	fixture->lists_lun_0 = true;
 	fixture_log_in(fixture, NULL);
 	fixture->luns[0].present = false;
@@ -610,7 +610,7 @@ static void paths_to_non_owning_controller_are_standby(void **state)
 {
 	struct fixture *fixture = *state;
 
-	reconfigure(fixture, "[map]\nverify-interval = 20\n");
+	reconfigure(fixture, "[map]\nverify-interval = 20ms\n");
 	fixture_log_in(fixture, NULL);
 	set_owning_sessions(fixture, 3, 4);
 	report_sense(fixture, 1, 5, 0x94, 1);

@@ -12,6 +12,8 @@
 #include <cmocka.h>
 
 #include "base/array.h"
+#include "connect/admission.h"
+#include "core/objects.h"
 #include "manager-fixture-checks.h"
 #include "manager-fixture-internal.h"
 #include "util/timer.h"
@@ -268,7 +270,7 @@ static void write_drain_does_not_time_out_waiting_for_login_slot(void **state)
 	fixture_log_in(fixture, NULL);
 	fixture->config->session.reinstate_timeout_ms = 1000;
 	fixture->config->session.login_timeout_ms = 2500;
-	fixture->config->session.login_concurrency = 1;
+	fixture->manager->admission->limit = 1;
 	manager_reconfigure(fixture->manager, fixture->config);
 	fixture->portals[3].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
 	assert_int_equal(manager_target_add(fixture->manager, other, portals, 1, NULL, &reply,
@@ -305,7 +307,6 @@ static void connected_login_is_not_abandoned_before_login_timeout(void **state)
 {
 	struct fixture *fixture = *state;
 
-	fixture->config->session.response_timeout_ms = 100;
 	fixture_log_in(fixture, NULL);
 	set_all_portals(fixture, FIXTURE_PORTAL_UNRESPONSIVE);
 	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)

@@ -94,11 +94,11 @@ static void io_is_queued_longer_than_the_switch_delay(void **state)
 {
 	struct fixture *fixture = log_in_with(state, DSM_ALUA_STANDBY);
 
-	assert_int_equal(hold_ms(fixture, "[map]\nno-path = fail\nalua-delay = 100\n"), 30000);
-	assert_int_equal(hold_ms(fixture, "[map]\nno-path = fail\nalua-delay = 30000\n"), 170000);
-	assert_int_equal(hold_ms(fixture, "[map]\nno-path-timeout = 40000\nalua-delay = 20000\n"),
+	assert_int_equal(hold_ms(fixture, "[map]\nno-path = fail\nalua-delay = 100ms\n"), 30000);
+	assert_int_equal(hold_ms(fixture, "[map]\nno-path = fail\nalua-delay = 30s\n"), 170000);
+	assert_int_equal(hold_ms(fixture, "[map]\nno-path-timeout = 40s\nalua-delay = 20s\n"),
 			 120000);
-	assert_int_equal(hold_ms(fixture, "[map]\nno-path-timeout = 40000\n"), 40000);
+	assert_int_equal(hold_ms(fixture, "[map]\nno-path-timeout = 40s\n"), 40000);
 }
 
 int main(void)

@@ -230,7 +230,7 @@ static void persistent_login_reports_its_options(void **state)
 	} rows[] = {
 		{ "/0/target", FIXTURE_TARGET }, { "/0/header_digest", "prefer_none" },
 		{ "/0/data_digest", "unset" },   { "/0/path_timeout_ms", "2500" },
-		{ "/0/time2wait", "" },          { "/0/auth", "unset" },
+		{ "/0/time2wait_s", "" },        { "/0/auth", "unset" },
 		{ "/0/sessions", "1" },
 	};
 	struct fixture *fixture = *state;

@@ -196,23 +196,6 @@ static void rejected_client_gets_policy_error_with_reason(void **state)
 	assert_int_equal(conv.out_bytes, 0);
 }
 
-static void structured_replies_can_be_disabled(void **state)
-{
-	const struct nbd_export export = {
-		.names = { "vol0" }, .name_count = 1, .size_bytes = 1 << 20, .simple_replies = true
-	};
-	struct nbd_handshake handshake = { .state = NBD_HANDSHAKE_OPTION };
-	const uint8_t option[] = { 'I', 'H', 'A', 'V', 'E', 'O', 'P', 'T', 0, 0, 0, 8, 0, 0, 0, 0 };
-	uint8_t out[NBD_OUTPUT_MAX];
-	size_t consumed, out_bytes;
-
-	assert_int_equal(nbd_handshake_feed(&handshake, &export, option, sizeof(option), &consumed,
-					    out, &out_bytes),
-			 NBD_STEP_NEXT);
-	assert_int_equal(get_be32(out + 12), UNSUPPORTED);
-	assert_false(handshake.structured);
-}
-
 #define LIST 9
 #define SET 10
 #define DATA(text) text, sizeof(text) - 1
@@ -544,7 +527,6 @@ int main(void)
 		cmocka_unit_test(go_accepts_every_export_name),
 		cmocka_unit_test(go_returns_size_flags_and_block_sizes),
 		cmocka_unit_test(structured_replies_enable_df_flag),
-		cmocka_unit_test(structured_replies_can_be_disabled),
 		cmocka_unit_test(meta_context_selects_only_base_allocation),
 		cmocka_unit_test(meta_context_requires_structured_replies),
 		cmocka_unit_test(malformed_go_is_invalid),

@@ -56,7 +56,7 @@ static const char map_text[] =
 	"{\"map\":{\"name\":\"data\",\"alias\":\"db\",\"identity\":\"360014051234\","
 	"\"vendor\":\"IET\",\"product\":\"VIRTUAL-DISK\",\"revision\":\"0001\",\"serial\":\"b1\","
 	"\"socket\":\"/run/pathd/nbd/data.sock\",\"state\":\"degraded\",\"size_bytes\":1073741824,"
-	"\"block_size\":512,\"policy\":\"round-robin\",\"policy_source\":\"map\","
+	"\"block_size_bytes\":512,\"policy\":\"round-robin\",\"policy_source\":\"map\","
 	"\"failback\":\"immediate\",\"no_path\":\"timeout\",\"no_path_timeout_ms\":20000,"
 	"\"paths\":3,\"paths_usable\":2,\"last_event\":\"2 of 3 paths usable\","
 	"\"last_event_us\":1700000097000000,\"stats\":{\"clients\":1,\"inflight\":12}},\"paths\":["
@@ -77,13 +77,13 @@ static void map_is_printed_as_tree(void **state)
 	      "│  product   IET VIRTUAL-DISK 0001, serial b1\n"
 	      "│  size      1.0 GiB in blocks of 512 B, read-write\n"
 	      "│  policy    round-robin (set for this map), failback immediate; without a path: "
-	      "queue for 20 s, then fail\n"
+	      "queue for 20s, then fail\n"
 	      "│  socket    /run/pathd/nbd/data.sock\n"
 	      "│  traffic   1 clients, 12 in flight, 0 waiting for a path, 0 errors, 0 retries\n"
-	      "│  event     2 of 3 paths usable, 3 s ago\n"
+	      "│  event     2 of 3 paths usable, 3s ago\n"
 	      "├─ group 0  in use\n"
 	      "│  └─ 0:1   up                        10.0.0.1:3260 session 0    in flight 12  "
-	      "errors 0  -                                           up, 1m 40s ago\n"
+	      "errors 0  -                                           up, 1min 40s ago\n"
 	      "├─ group 1\n"
 	      "│  └─ 11:1  ready                     10.0.0.22:3260 session 11  in flight 0   "
 	      "errors 0  active/non-optimized standby-role weight 7  -\n"
@@ -115,8 +115,8 @@ static void map_without_path_shows_queueing_deadline(void **state)
 	      "|  identity  \n"
 	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
-	      "|  policy     (built in), failback ; without a path: queue for 15m 0s, then fail\n"
-	      "|  waiting   I/O is queued and fails in 13m 20s, at 2023-11-14 22:28:20\n"
+	      "|  policy     (built in), failback ; without a path: queue for 15min, then fail\n"
+	      "|  waiting   I/O is queued and fails in 13min 20s, at 2023-11-14 22:28:20\n"
 	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, 0 errors, 0 retries\n");
 }
 
@@ -245,7 +245,7 @@ static void status_lists_problems_with_hints(void **state)
 	      "\"since_us\":1700000000000000}]}",
 	      true,
 	      "pathd 0.1.0  degraded\n"
-	      "daemon    engine data plane (asked for), pid 7, up 1m 40s\n"
+	      "daemon    engine data plane (asked for), pid 7, up 1min 40s\n"
 	      "node      iqn.a\n"
 	      "portals   1\n"
 	      "targets   1, 0 persistent logins\n"
@@ -266,7 +266,7 @@ static void status_lists_sessions_with_slow_failover(void **state)
 	      "{\"session\":1,\"disk\":\"sdb\",\"timeout_s\":120},{\"session\":2,\"disk\":\"sdc\"}]}",
 	      true,
 	      "pathd 0.1.0  ok\n"
-	      "daemon    kernel data plane, pid 7, up 1m 40s\n"
+	      "daemon    kernel data plane, pid 7, up 1min 40s\n"
 	      "node      iqn.a\n"
 	      "portals   0\n"
 	      "targets   0, 0 persistent logins\n"
@@ -294,7 +294,7 @@ static void status_of_fenced_node_starts_with_fence(void **state)
 	      true,
 	      "this node is fenced by node 2, 22:13\n"
 	      "pathd 0.1.0  failed\n"
-	      "daemon    engine data plane, pid 7, up 1m 40s\n"
+	      "daemon    engine data plane, pid 7, up 1min 40s\n"
 	      "node      iqn.a\n"
 	      "portals   0\n"
 	      "targets   0, 0 persistent logins\n"
@@ -447,9 +447,15 @@ static void durations_are_human_readable(void **state)
 		int64_t us;
 		const char *text;
 	} rows[] = {
-		{ -5, "0 s" },           { 999999, "999 ms" },       { 1000000, "1 s" },
-		{ 59999999, "59 s" },    { 60000000, "1m 0s" },      { 3599000000, "59m 59s" },
-		{ 3600000000, "1h 0m" }, { 86399000000, "23h 59m" }, { 86400000000, "1d 0h" },
+		{ -5, "0s" },
+		{ 999999, "999ms" },
+		{ 1000000, "1s" },
+		{ 59999999, "59s" },
+		{ 60000000, "1min 0s" },
+		{ 3599000000, "59min 59s" },
+		{ 3600000000, "1h 0min" },
+		{ 86399000000, "23h 59min" },
+		{ 86400000000, "1d 0h" },
 	};
 	char text[32];
 

@@ -155,9 +155,9 @@ static const struct call_row call_rows[] = {
 	{ "target remove iqn.a", CALL("RemoveTarget", "\"target\":\"iqn.a\"") },
 	{ "login iqn.a", CALL("Login", "\"target\":\"iqn.a\"") },
 	{ "login --portal p1 iqn.a --portal=p2 --persistent --sessions 2 --header-digest CRC32C "
-	  "--data-digest prefer-none --time2wait 0 --time2retain 3600 --path-timeout 3000 --queue-depth 64",
+	  "--data-digest prefer-none --time2wait 0 --time2retain 1h --path-timeout 3s --queue-depth 64",
 	  CALL("Login", "\"options\":{\"header_digest\":\"crc32c\",\"data_digest\":\"prefer_none\","
-			"\"time2wait\":0,\"time2retain\":3600,\"path_timeout_ms\":3000,"
+			"\"time2wait_s\":0,\"time2retain_s\":3600,\"path_timeout_ms\":3000,"
 			"\"queue_depth\":64,\"sessions\":2},\"target\":\"iqn.a\","
 			"\"portals\":[\"p1\",\"p2\"],\"persistent\":true") },
 	{ "login iqn.a --no-auth",
@@ -175,7 +175,7 @@ static const struct call_row call_rows[] = {
 	{ "persistent remove iqn.a --portal p",
 	  CALL("RemovePersistent", "\"target\":\"iqn.a\",\"portal\":\"p\"") },
 	{ "map show data", CALL("GetMap", "\"map\":\"data\"") },
-	{ "map set data --no-path 500 --failback manual",
+	{ "map set data --no-path 500ms --failback manual",
 	  CALL("SetMap", "\"map\":\"data\",\"no_path\":\"timeout\",\"no_path_timeout_ms\":500,"
 			 "\"failback\":\"manual\"") },
 	{ "map set data --no-path queue",
@@ -188,7 +188,7 @@ static const struct call_row call_rows[] = {
 	{ "map list --absent", BARE("ListGoneMaps") },
 	/* former names from 0.1.0 */
 	{ "map gone", BARE("ListGoneMaps") },
-	{ "--timeout 5 map gone --names", BARE("ListGoneMaps") },
+	{ "--timeout 5s map gone --names", BARE("ListGoneMaps") },
 	{ "map forget mpath7 --force", CALL("ForgetMap", "\"map\":\"mpath7\",\"force\":true") },
 	{ "pr certificate data", CALL("ListFences", "\"map\":\"data\"") },
 	/* current names */
@@ -200,7 +200,7 @@ static const struct call_row call_rows[] = {
 	{ "lun attach 3600 --wait 500ms",
 	  CALL("AttachLun", "\"identity\":\"3600\",\"wait_ms\":500") },
 	{ "lun detach data --force", CALL("DetachLun", "\"map\":\"data\",\"force\":true") },
-	{ "lun detach iqn.a 0 --wait 2m",
+	{ "lun detach iqn.a 0 --wait 2min",
 	  CALL("DetachLun", "\"target\":\"iqn.a\",\"lun\":0,\"wait_ms\":120000") },
 	{ "path list data --session 2", CALL("ListPaths", "\"session\":2,\"map\":\"data\"") },
 	{ "path fail 0:1", CALL("FailPath", "\"path\":\"0:1\"") },
@@ -229,11 +229,11 @@ static const struct call_row call_rows[] = {
 	{ "chap remove", BARE("SetTargetSecret") },
 	{ "stats data", CALL("GetStats", "\"map\":\"data\"") },
 	{ "scsi data reserve", CALL("ScsiCommand", "\"map\":\"data\",\"cdb\":\"160000000000\","
-						   "\"data_in_length\":0") },
-	{ "scsi data reset", CALL("ScsiCommand", "\"map\":\"data\",\"data_in_length\":0") },
+						   "\"data_in_bytes\":0") },
+	{ "scsi data reset", CALL("ScsiCommand", "\"map\":\"data\",\"data_in_bytes\":0") },
 	{ "scsi --force data cdb 2f000000000000000100",
 	  CALL("ScsiCommand", "\"map\":\"data\",\"cdb\":\"2f000000000000000100\","
-			      "\"data_in_length\":16384,\"force\":true") },
+			      "\"data_in_bytes\":16384,\"force\":true") },
 	{ "reload", BARE("Reload") },
 	{ "events --past --noun map",
 	  "{\"method\":\"org.pathd.Subscribe\",\"parameters\":{\"nouns\":[\"map\"],\"after\":0},"
@@ -533,11 +533,11 @@ static void unresponsive_daemon_times_out(void **state)
 	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_int_equal(listen(listener, 1), 0);
-	run = run_line("status --timeout 1", address.sun_path);
+	run = run_line("status --timeout 1s", address.sun_path);
 	assert_int_equal(run.status, STATUS_FAILED);
 	assert_non_null(strstr(run.errors, "did not reply within 1 s"));
 	run_free(&run);
-	run = run_line("pr fence 2 --all --timeout 1", address.sun_path);
+	run = run_line("pr fence 2 --all --timeout 1s", address.sun_path);
 	assert_int_equal(run.status, STATUS_UNKNOWN);
 	run_free(&run);
 	close(listener);

@@ -62,7 +62,7 @@ static void ready_descriptors_are_handled_before_timers(void **state)
 	struct mailbox outbox;
 
 	assert_int_equal(mailbox_open(&outbox), 0);
-	assert_int_equal(worker_start(&worker, &outbox, 0, 0), 0);
+	assert_int_equal(worker_start(&worker, &outbox, 0), 0);
 	sem_init(&burst.fired, 0, 0);
 	burst.message.run = start_burst;
 	mailbox_post(&worker.mailbox, &burst.message);

@@ -159,7 +159,8 @@ static enum setting_effect translate_number(const struct row *row, struct settin
 	if (row->lead > 0)
 		number = number > row->lead ? number - row->lead : 1;
 	setting->number = (uint32_t)number * row->factor;
-	snprintf(setting->text, sizeof(setting->text), "%u", setting->number);
+	snprintf(setting->text, sizeof(setting->text), "%.20s",
+		 quantity_format(setting->number, setting->option->unit).text);
 	return SETTING_OPTION;
 }
 

@@ -151,7 +151,7 @@ static struct json_object *parameters_of(struct json_object *path,
 		json_add_number(parameters, "lun", number_of(path, "lun"));
 	add_hex(parameters, "cdb", command->cdb, command->cdb_bytes);
 	add_hex(parameters, "data_out", command->data, command->out_bytes);
-	json_add_number(parameters, "data_in_length", (int64_t)command->in_bytes);
+	json_add_number(parameters, "data_in_bytes", (int64_t)command->in_bytes);
 	json_add_flag(parameters, "force", command->out_bytes > 0);
 	return parameters;
 }

@@ -43,8 +43,8 @@ void check_login(struct target_check *check)
 			 "target accepts segments of %lld and bursts of %lld bytes",
 			 on_off(agreed, "header_digest"), on_off(agreed, "data_digest"),
 			 on_off(agreed, "immediate_data"), on_off(agreed, "initial_r2t"),
-			 (long long)number_of(agreed, "max_xmit_data_segment_length"),
-			 (long long)number_of(agreed, "max_burst_length"));
+			 (long long)number_of(agreed, "max_xmit_segment_bytes"),
+			 (long long)number_of(agreed, "max_burst_bytes"));
 }
 
 /* Returns whether a session to another portal has the same @field. NULL: any such session. */

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "base/quantity.h"
 
 #include "pathd/plane.h"
 
@@ -127,12 +128,14 @@ static const struct conf_entry *get_interval(const struct scope *scope, const ch
 static uint64_t configured_hold_s(const struct scope *scope, const struct conf_entry *fast_io_fail)
 {
 	const char *replacement = plan_get(scope->plan, NULL, "recovery-timeout");
+	uint64_t replacement_s = PLANE_RECOVERY_TIMEOUT_S;
 
 	if (!fast_io_fail)
 		return FAST_IO_FAIL_S;
-	return number_of(fast_io_fail)
-		       ?: replacement ? strtoull(replacement, NULL, 10)
-				      : PLANE_RECOVERY_TIMEOUT_S;
+	if (replacement)
+		quantity_parse(replacement, (struct quantity_range){ QUANTITY_S, 1, UINT32_MAX },
+			       &replacement_s);
+	return number_of(fast_io_fail) ?: replacement_s;
 }
 
 /*
@@ -156,8 +159,8 @@ static void import_no_path(const struct scope *scope)
 							       ?: cleared ? features
 									  : NULL,
 						       fast_io_fail);
-	cleanup(freep) char *timeout =
-		plan_format("%u", (unsigned int)MIN_OF(total_s, NO_PATH_MAX_S) * 1000);
+	const struct quantity_text timeout = quantity_format(MIN_OF(total_s, NO_PATH_MAX_S),
+							     QUANTITY_S);
 
 	if (retry ? strcmp(retry->value, "queue") == 0
 		  : features && strstr(features->value, "queue_if_no_path")) {
@@ -169,15 +172,15 @@ static void import_no_path(const struct scope *scope)
 	force(scope, total_s > 0 ? FROM(NULL) : sources, "no-path",
 	      total_s > 0 ? "timeout" : "fail");
 	if (total_s > 0)
-		force(scope, sources, "no-path-timeout", timeout);
+		force(scope, sources, "no-path-timeout", timeout.text);
 	if (total_s > NO_PATH_MAX_S)
 		report(scope, PLAN_NOT_IMPORTED, retry ?: fast_io_fail,
 		       "I/O fails after one day, which is pathd's longest timeout");
 	if (hold_s != configured_s)
 		plan_report(scope->plan, PLAN_IMPORTED, scope->section,
-			    "I/O fails after %s ms without a path, of which %u s are the "
+			    "I/O fails after %s without a path, of which %us are the "
 			    "recovery_tmo of iSCSI sessions",
-			    timeout, scope->hold_s);
+			    timeout.text, scope->hold_s);
 }
 
 /* ---- timeouts of Fibre Channel ports, and of iSER and offload sessions ---- */
@@ -186,9 +189,9 @@ static void set_seconds(const struct scope *scope, const struct conf_entry *entr
 			const char *option, uint64_t max_s)
 {
 	const uint64_t seconds = strcmp(entry->value, "infinity") == 0 ? max_s : number_of(entry);
-	cleanup(freep) char *text = plan_format("%u", (unsigned int)MIN_OF(seconds ?: 1, max_s));
+	const struct quantity_text time = quantity_format(MIN_OF(seconds ?: 1, max_s), QUANTITY_S);
 
-	set(scope, FROM(entry), option, strcmp(entry->value, "off") == 0 ? "off" : text);
+	set(scope, FROM(entry), option, strcmp(entry->value, "off") == 0 ? "off" : time.text);
 }
 
 static void import_port_timeouts(const struct scope *scope)
@@ -277,10 +280,8 @@ static void import_checker(const struct scope *scope)
 static void set_interval(const struct scope *scope, const struct conf_entry *entry,
 			 const char *option, uint64_t seconds, uint64_t max_s)
 {
-	cleanup(freep) char *text = plan_format("%u", (unsigned int)seconds * 1000);
-
 	if (seconds > 0 && seconds <= max_s)
-		set(scope, FROM(entry), option, text);
+		set(scope, FROM(entry), option, quantity_format(seconds, QUANTITY_S).text);
 	else
 		report(scope, PLAN_NOT_IMPORTED, entry, "outside the range that pathd supports");
 }

@@ -10,10 +10,10 @@
 #include "lib/open-iscsi/record.h"
 #include "lib/open-iscsi/settings.h"
 
-/* The defaults in [session] that can differ from open-iscsi's. */
+/* The defaults of login options that can differ from open-iscsi's. */
 static const char *const pathd_defaults[][2] = {
-	{ "abort-timeout", "5000" },        { "login-timeout", "15000" },
-	{ "nop-timeout", "10000" },         { "time2wait", "0" },
+	{ "abort-timeout", "5s" },          { "login-timeout", "15s" },
+	{ "nop-timeout", "10s" },           { "time2wait", "0" },
 	{ "header-digest", "prefer-none" }, { "data-digest", "prefer-none" },
 };
 
@@ -26,9 +26,8 @@ static void report_default(struct plan *plan, const struct setting *setting)
 	for (size_t i = 0; setting->effect == SETTING_OPTION && i < ARRAY_SIZE(pathd_defaults); i++)
 		if (strcmp(pathd_defaults[i][0], setting->option->option) == 0 &&
 		    strcmp(pathd_defaults[i][1], setting->text) != 0)
-			plan_report(plan, PLAN_CHANGED, what,
-				    "pathd's default is [session] %s = %s", pathd_defaults[i][0],
-				    pathd_defaults[i][1]);
+			plan_report(plan, PLAN_CHANGED, what, "pathd's default is %s = %s",
+				    pathd_defaults[i][0], pathd_defaults[i][1]);
 }
 
 static void import_setting(struct plan *plan, const struct record *record,

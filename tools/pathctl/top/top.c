@@ -15,7 +15,6 @@
 #include "lib/json.h"
 #include "lib/varlink-client.h"
 #include "pathctl/context.h"
-#include "pathctl/login-options.h"
 #include "plain.h"
 #include "terminal.h"
 #include "view.h"
@@ -245,12 +244,13 @@ static enum status run_full_screen(struct top *top)
 
 static enum status parse_options(struct top *top, const struct arguments *arguments)
 {
+	const struct quantity_range intervals = { QUANTITY_S, 1, INTERVAL_MAX_S };
 	const char *interval = arguments_value(arguments, "interval");
 	const char *count = arguments_value(arguments, "count");
 	const char *sort = arguments_value(arguments, "sort");
 
-	if (interval && number_parse(top->context, "--interval", interval, 1, INTERVAL_MAX_S,
-				     &top->interval_s) != STATUS_DONE)
+	if (interval && argument_parse(top->context, "--interval", interval, intervals,
+				       &top->interval_s) != STATUS_DONE)
 		return STATUS_USAGE;
 	if (count &&
 	    number_parse(top->context, "--count", count, 1, INT32_MAX, &top->count) != STATUS_DONE)
@@ -284,8 +284,7 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct option_spec options[] = {
-	{ "interval", "SECONDS", "time between samples (default: 1, longer above 400 paths)",
-	  false },
+	{ "interval", "TIME", "time between samples (default: 1s, longer above 400 paths)", false },
 	{ "count", "N", "print N plain samples and exit, also on a terminal", false },
 	{ "sort", "COLUMN", "name (default), iops, throughput, latency, in-flight or errors",
 	  false },

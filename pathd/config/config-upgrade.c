@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "config-upgrade.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/quantity.h"
+
+#include "option.h"
+
+#define NO_PATH_PLAUSIBLE_MS 1000 /* a smaller number without a unit was meant as seconds */
+
+static const struct removed_option {
+	const char *section;
+	const char *key;
+	const char *successor; /* has the same meaning; NULL: none */
+} removed_options[] = {
+	{ "daemon", "beside-multipathd", "coexist-with-multipathd" },
+	{ "daemon", "busy-poll-us", NULL },
+	{ "daemon", "detect-conflicts", NULL },
+	{ "daemon", "others-read", "allow-unprivileged-status" },
+	{ "daemon", "watch-neighbours", NULL },
+	{ "session", "ask-all-units", NULL },
+	{ "session", "coalesce-us", NULL },
+	{ "session", "drain-timeout", NULL },
+	{ "session", "fence-timeout", "reinstate-timeout" },
+	{ "session", "login-concurrency", NULL },
+	{ "session", "max-logins-per-target", NULL },
+	{ "session", "max-outstanding-r2t", NULL },
+	{ "session", "reconnect-min", NULL },
+	{ "session", "response-timeout", NULL },
+	{ "session", "revalidate-all-sessions", NULL },
+	{ "session", "time2retain", NULL },
+	{ "session", "time2wait", NULL },
+	{ "map", "marginal-window", NULL },
+	{ "map", "rr-min-io", NULL },
+	{ "claim", "management-units", "management-luns" },
+	{ "claim", "same-storage", "same-array" },
+	{ "reservation", "command-timeout", NULL },
+	{ "reservation", "may-be-missing", "optional-for-fencing" },
+	{ "reservation", "rejoin", NULL },
+	{ "nbd", "handshake-timeout", NULL },
+	{ "nbd", "max-clients", NULL },
+	{ "nbd", "multi-conn", NULL },
+	{ "nbd", "structured-replies", NULL },
+};
+
+static const struct removed_option *find_removed(const char *section, const char *key)
+{
+	for (size_t i = 0; section && i < ARRAY_SIZE(removed_options); i++)
+		if (strcmp(removed_options[i].section, section) == 0 &&
+		    strcmp(removed_options[i].key, key) == 0)
+			return &removed_options[i];
+	return NULL;
+}
+
+static enum quantity_unit unit_of(const char *section, const char *key)
+{
+	const struct option *option = option_find(section ?: "map", key);
+
+	for (size_t i = 0; !section && i < LOGIN_OPTION_COUNT; i++)
+		if (strcmp(login_option_table[i].option, key) == 0)
+			return login_option_table[i].unit;
+	return option ? option->unit : QUANTITY_NONE;
+}
+
+/* Returns false if the line must be ignored. */
+static bool add_unit(const char *section, struct config_line *line, struct config_notice *notice)
+{
+	const enum quantity_unit unit = unit_of(section, line->key);
+	const char *number = line->value;
+
+	if (!quantity_lacks_unit(number, unit))
+		return true;
+	if (strcmp(line->key, "no-path-timeout") == 0 &&
+	    strtoull(number, NULL, 10) < NO_PATH_PLAUSIBLE_MS) {
+		notice->is_error = true;
+		snprintf(notice->text, sizeof(notice->text),
+			 "%s=%.20s: ignored, because the unit is missing; write %.20ss or %.20sms",
+			 line->key, number, number, number);
+		return false;
+	}
+	snprintf(line->with_unit, sizeof(line->with_unit), "%.24s%s", number,
+		 quantity_units[unit].symbol);
+	line->value = line->with_unit;
+	if (!notice->is_error)
+		snprintf(notice->text, sizeof(notice->text),
+			 "%s=%.24s: the unit is missing; pathd reads this as %s", line->key, number,
+			 line->value);
+	return true;
+}
+
+bool config_upgrade_line(const char *section, struct config_line *line,
+			 struct config_notice *notice)
+{
+	const struct removed_option *removed = find_removed(section, line->key);
+
+	*notice = (struct config_notice){ .is_error = removed };
+	if (removed && !removed->successor) {
+		snprintf(notice->text, sizeof(notice->text),
+			 "%s: ignored, because this option was removed from [%s]; delete the line",
+			 line->key, section);
+		return false;
+	}
+	if (removed) {
+		snprintf(notice->text, sizeof(notice->text),
+			 "%s: this option was renamed; write %s", line->key, removed->successor);
+		line->key = removed->successor;
+	}
+	return add_unit(section, line, notice);
+}
