@@ -126,7 +126,7 @@ static bool is_exempt(const struct dsm_cluster_command *command, const struct ds
 	const enum dsm_reservation_intent intent = view->record->intent;
 	const bool left = intent == DSM_RESERVATION_UNREGISTERED ||
 			  (intent == DSM_RESERVATION_NEW &&
-			   view->state == DSM_RESERVATION_STATE_LEFT);
+			   view->state == DSM_RESERVATION_STATE_UNREGISTERED);
 
 	if (!may_skip(command) || is_op(command, DSM_RESERVATION_VERIFY))
 		return false;
@@ -348,7 +348,7 @@ static void repeat_fence(const struct dsm_cluster *cluster, struct dsm_cluster_c
 static void check_goal(const struct dsm_cluster_command *command,
 		       const struct dsm_reservation_view *view, struct dsm_cluster_action *action)
 {
-	if (action->result < 0 || view->state != DSM_RESERVATION_STATE_LEFT)
+	if (action->result < 0 || view->state != DSM_RESERVATION_STATE_UNREGISTERED)
 		return;
 	if (is_op(command, DSM_RESERVATION_LEAVE) &&
 	    view->record->intent == DSM_RESERVATION_UNREGISTERED && view->record->key != 0)

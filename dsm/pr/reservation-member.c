@@ -83,7 +83,7 @@ void reservation_enter_waiting(struct dsm_reservation *pr)
 		reservation_enter(pr, DSM_RESERVATION_STATE_LOST,
 				  "the arbiter has lost all registrations");
 	else if (pr->membership == DSM_MEMBERSHIP_OUT)
-		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
+		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
 				  "this node is not registered on the arbiter; run `pathctl pr "
 				  "unfence --all`");
 	else if (pr->record.intent == DSM_RESERVATION_LOST)

@@ -123,7 +123,7 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		return true;
 	}
 	if (!config->join && !reservation_request_joins(pr) && !reservation_must_rejoin(pr)) {
-		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT, "not joined yet");
+		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED, "not joined yet");
 		return reservation_on_stable(pr);
 	}
 	if (reservation_has_arbiter(pr) && pr->granted != DSM_NEED_ADMIT) {

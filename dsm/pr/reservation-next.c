@@ -142,7 +142,7 @@ bool reservation_uses_aptpl(const struct dsm_reservation *pr)
 static bool on_fenced(struct dsm_reservation *pr)
 {
 	if (!reservation_is_this_boot(pr)) {
-		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
+		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
 				  "this node %s fenced before this boot; run `pathctl pr "
 				  "unfence` to register again",
 				  pr->observed.own > 0 ? "may have been" : "was");

@@ -5,7 +5,7 @@
 bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 {
 	if (pr->record.key == 0) {
-		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT, "%s", "");
+		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED, "%s", "");
 		return reservation_on_stable(pr);
 	}
 	/* The node is leaving during a rekey: remove the new key first, then the old one. */
@@ -59,7 +59,7 @@ bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING, "%s", "");
 		return reservation_on_stable(pr);
 	}
-	reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
+	reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
 			  "%u registrations remain on paths that are down",
 			  pr->observed.own + reservation_count_abandoned(pr));
 	return reservation_on_stable(pr);

@@ -174,8 +174,8 @@ static const struct state_error {
 	int result;
 	const char *text;
 } state_errors[] = {
-	[DSM_RESERVATION_STATE_LEFT] = { -ENOKEY,
-					 "this node is not registered; run `pathctl pr join` first" },
+	[DSM_RESERVATION_STATE_UNREGISTERED] = { -ENOKEY,
+						 "this node is not registered; run `pathctl pr join` first" },
 	[DSM_RESERVATION_STATE_FENCED] = { -EKEYREVOKED, "this node is fenced" },
 	[DSM_RESERVATION_STATE_FOREIGN] = { -EKEYREJECTED, NULL },
 	[DSM_RESERVATION_STATE_DUPLICATE_ID] = { -EKEYREJECTED, NULL },
@@ -189,13 +189,14 @@ static bool finish_if_impossible(struct dsm_reservation *pr)
 	const enum dsm_reservation_op verb = pr->cur_request.params.op;
 	const struct state_error *state_error;
 
-	if (pr->state == DSM_RESERVATION_STATE_LEFT &&
+	if (pr->state == DSM_RESERVATION_STATE_UNREGISTERED &&
 	    (verb == DSM_RESERVATION_LEAVE || verb == DSM_RESERVATION_VERIFY)) {
 		reservation_request_finish(pr, 0, "not registered%s%s", pr->reason[0] ? ": " : "",
 					   pr->reason);
 		return true;
 	}
-	if (pr->state == DSM_RESERVATION_STATE_LEFT && pr->record.intent != DSM_RESERVATION_NEW &&
+	if (pr->state == DSM_RESERVATION_STATE_UNREGISTERED &&
+	    pr->record.intent != DSM_RESERVATION_NEW &&
 	    pr->record.intent != DSM_RESERVATION_UNREGISTERED) { /* a join would not help */
 		reservation_request_finish(pr, -ENOKEY, "%s", pr->reason);
 		return true;
@@ -419,7 +420,8 @@ bool reservation_request_next(struct dsm_reservation *pr)
 		return false;
 	if (pr->cur_request.params.may_register && !pr->cur_request.as_new &&
 	    !reservation_is_barred(pr) &&
-	    (pr->state == DSM_RESERVATION_STATE_LEFT || pr->state == DSM_RESERVATION_STATE_LEAVING))
+	    (pr->state == DSM_RESERVATION_STATE_UNREGISTERED ||
+	     pr->state == DSM_RESERVATION_STATE_LEAVING))
 		return reservation_preempt_unregistered(pr);
 	if (finish_if_impossible(pr))
 		return false;

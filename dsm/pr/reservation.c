@@ -198,7 +198,7 @@ static bool may_handle_io(const struct dsm_reservation *pr,
 		return false;
 	if (pr->state == DSM_RESERVATION_STATE_UNSUPPORTED)
 		return true;
-	if (pr->state == DSM_RESERVATION_STATE_LEFT)
+	if (pr->state == DSM_RESERVATION_STATE_UNREGISTERED)
 		return true;
 	if (pr->record.intent != DSM_RESERVATION_REGISTERED || pr->preempt_reported ||
 	    reservation_is_closed(pr))
@@ -228,7 +228,7 @@ bool dsm_reservation_blocked(const struct dsm_reservation *pr)
 		return true;
 	return pr->state == DSM_RESERVATION_STATE_FENCED ||
 	       pr->membership == DSM_MEMBERSHIP_FENCED || pr->record.use == DSM_USE_FENCE_ONLY ||
-	       (pr->state == DSM_RESERVATION_STATE_LEFT && !allows_unregistered_io(pr));
+	       (pr->state == DSM_RESERVATION_STATE_UNREGISTERED && !allows_unregistered_io(pr));
 }
 
 /* Update the I/O permissions. The caller rereads them only after DSM_RESERVATION_DO_UPDATE_IO. */
@@ -402,13 +402,13 @@ const char *dsm_reservation_state_name(enum dsm_reservation_state state)
 {
 	static const char *const names[] = {
 		[DSM_RESERVATION_STATE_UNKNOWN] = "unknown",
-		[DSM_RESERVATION_STATE_LEFT] = "left",
+		[DSM_RESERVATION_STATE_UNREGISTERED] = "unregistered",
 		[DSM_RESERVATION_STATE_JOINING] = "joining",
 		[DSM_RESERVATION_STATE_JOINED] = "joined",
 		[DSM_RESERVATION_STATE_LEAVING] = "leaving",
 		[DSM_RESERVATION_STATE_FENCED] = "fenced",
 		[DSM_RESERVATION_STATE_FOREIGN] = "foreign",
-		[DSM_RESERVATION_STATE_DUPLICATE_ID] = "twin",
+		[DSM_RESERVATION_STATE_DUPLICATE_ID] = "duplicate-id",
 		[DSM_RESERVATION_STATE_LOST] = "lost",
 		[DSM_RESERVATION_STATE_BLOCKED] = "blocked",
 		[DSM_RESERVATION_STATE_UNSUPPORTED] = "unsupported",

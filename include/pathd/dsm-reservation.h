@@ -142,10 +142,10 @@ struct dsm_reservation_record {
 
 /** The current state, as reported to users and programs. */
 enum dsm_reservation_state {
-	DSM_RESERVATION_STATE_UNKNOWN, /* the keys have not been or cannot be read */
-	DSM_RESERVATION_STATE_LEFT,    /* intentionally unregistered */
-	DSM_RESERVATION_STATE_JOINING, /* registering */
-	DSM_RESERVATION_STATE_JOINED,  /* registered on all usable paths */
+	DSM_RESERVATION_STATE_UNKNOWN,      /* the keys have not been or cannot be read */
+	DSM_RESERVATION_STATE_UNREGISTERED, /* intentionally unregistered */
+	DSM_RESERVATION_STATE_JOINING,      /* registering */
+	DSM_RESERVATION_STATE_JOINED,       /* registered on all usable paths */
 	DSM_RESERVATION_STATE_LEAVING,
 	DSM_RESERVATION_STATE_FENCED,
 	DSM_RESERVATION_STATE_FOREIGN,      /* has another cluster's keys; left unchanged */

@@ -32,7 +32,7 @@ static void join_or_report_login(struct session *session, bool changed, struct c
 		return;
 	}
 	command_join(&session->login_commands, command);
-	if (session->nexus.state == MANAGER_SESSION_WAITING ||
+	if (session->nexus.state == MANAGER_SESSION_RECONNECTING ||
 	    session->nexus.state == MANAGER_SESSION_FAILED)
 		session_connect(session, true);
 }

@@ -20,12 +20,12 @@ static struct json_object *describe(const struct map_record *record)
 
 	put_text(out, "name", record->stored.name);
 	put_text(out, "alias", record->stored.alias);
-	put_text(out, "identity", record->stored.wwid);
+	put_text(out, "wwid", record->stored.wwid);
 	put_text(out, "target", record->target_count > 0 ? record->targets[0].target_name : "");
 	return out;
 }
 
-struct json_object *manager_describe_gone_maps(struct manager *manager)
+struct json_object *manager_describe_absent_maps(struct manager *manager)
 {
 	struct json_object *maps = json_object_new_array();
 	const struct map_record *record;

@@ -187,9 +187,9 @@ static struct json_object *put_path(struct json_object *out, const struct path *
 	put_text(out, "adapter", name);
 	put_text(out, "interface", path->nexus->interface);
 	put_text(out, "map", map_of(path));
-	put_text(out, "identity", path->dsm.has_lun ? path->dsm.lun.identity.wwid : "");
+	put_text(out, "wwid", path->dsm.has_lun ? path->dsm.lun.identity.wwid : "");
 	put_device(out, path);
-	put_enum(out, "state", manager_path_state_name(path_state(path)));
+	put_text(out, "state", manager_path_state_name(path_state(path)));
 	put_text(out, "reason", reason_of(path));
 	put_session_error(out, path);
 	put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));

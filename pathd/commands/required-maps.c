@@ -25,7 +25,7 @@ static int early_boot_error(struct fault *fault)
 			       "instance of pathd");
 }
 
-/* ---- describing volumes ---- */
+/* ---- describing maps ---- */
 
 /* Returns the reason why a map cannot be opened: a constant, or text formatted in @buffer. */
 static const char *missing_reason(const struct manager *manager, const struct map_record *record,
@@ -67,7 +67,7 @@ static struct json_object *describe(const struct manager *manager, const char *n
 	char buffer[REASON_SIZE];
 
 	put_text(out, "name", record ? record->stored.name : name);
-	put_text(out, "identity", record ? record->stored.wwid : "");
+	put_text(out, "wwid", record ? record->stored.wwid : "");
 	put_flag(out, "required", record && record->required);
 	put_enum(out, "state", ready ? "ready" : "missing");
 	put_text(out, "reason",
@@ -77,26 +77,26 @@ static struct json_object *describe(const struct manager *manager, const char *n
 	return out;
 }
 
-struct json_object *manager_describe_volumes(struct manager *manager, const char *map,
-					     struct fault *fault)
+struct json_object *manager_describe_required_maps(struct manager *manager, const char *map,
+						   struct fault *fault)
 {
 	const struct map_record *record;
-	struct json_object *volumes;
+	struct json_object *maps;
 
 	if (!map && manager->setup.early) {
 		early_boot_error(fault);
 		return NULL;
 	}
-	volumes = json_object_new_array();
+	maps = json_object_new_array();
 	if (map) {
-		json_object_array_add(volumes, describe(manager, map,
-							map_record_find_by_name(manager, map)));
-		return volumes;
+		json_object_array_add(maps, describe(manager, map,
+						     map_record_find_by_name(manager, map)));
+		return maps;
 	}
 	list_for_each(record, &manager->maps->records, node)
 		if (record->required)
-			json_object_array_add(volumes, describe(manager, NULL, record));
-	return volumes;
+			json_object_array_add(maps, describe(manager, NULL, record));
+	return maps;
 }
 
 /* ---- binding ---- */

@@ -21,11 +21,11 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 		 const struct manager_reply *reply, struct fault *fault);
 
 /**
- * manager_describe_volumes - return a new JSON array of the Varlink type Volume.
+ * manager_describe_required_maps - return a new JSON array of the Varlink type RequiredMap.
  * @map: describe this map, even if it is unknown or not required; NULL: all required maps
  *
  * Returns NULL with -EAGAIN in @fault if @map is NULL in the early-boot instance, which does not
  * know which maps are required.
  */
-struct json_object *manager_describe_volumes(struct manager *manager, const char *map,
-					     struct fault *fault);
+struct json_object *manager_describe_required_maps(struct manager *manager, const char *map,
+						   struct fault *fault);

@@ -25,7 +25,7 @@ static const struct session *session_of(struct nexus *nexus)
 static enum manager_session_state state_of(const struct nexus *nexus)
 {
 	if (nexus_port_has_failed(nexus))
-		return MANAGER_SESSION_WAITING;
+		return MANAGER_SESSION_RECONNECTING;
 	return nexus->wanted ? nexus->state : MANAGER_SESSION_LOGGING_OUT;
 }
 
@@ -242,7 +242,7 @@ static void put_attempts(struct json_object *out, const struct session *session,
 	put_number(out, "drops", session->drops);
 	put_number(out, "failures", session->retry.attempts);
 	if (nexus->kind == NEXUS_ISCSI &&
-	    (state == MANAGER_SESSION_WAITING || state == MANAGER_SESSION_FAILED))
+	    (state == MANAGER_SESSION_RECONNECTING || state == MANAGER_SESSION_FAILED))
 		put_number(out, "retry_in_ms", at_ms > now_ms ? at_ms - now_ms : 0);
 	put_number(out, "since_us", nexus->since_us);
 	put_text(out, "last_error", last_error(session));
@@ -266,9 +266,9 @@ static struct json_object *describe_session(struct nexus *nexus)
 						       : &session->identity.address;
 	const struct iscsi_parameters *agreed = &negotiated_of(session)->parameters;
 	struct json_object *out = json_object_new_object();
-	char left_out[400];
+	char skipped[400];
 
-	skipped_luns_format(nexus, left_out, sizeof(left_out));
+	skipped_luns_format(nexus, skipped, sizeof(skipped));
 	put_number(out, "id", nexus->id);
 	put_text(out, "transport", nexus_shown_transport(nexus));
 	put_text(out, "target", nexus_shown_target(nexus));
@@ -279,7 +279,7 @@ static struct json_object *describe_session(struct nexus *nexus)
 	put_text(out, "interface", nexus->interface);
 	put_names(out, session);
 	put_number(out, "tag", address->has_tag ? address->tag : 0);
-	put_enum(out, "state", manager_session_state_name(state_of(nexus)));
+	put_text(out, "state", manager_session_state_name(state_of(nexus)));
 	put_number(out, "nexus", nexus->number);
 	put_flag(out, "persistent", session->nexus.login_id != 0);
 	if (nexus->presence.acknowledged)
@@ -291,8 +291,7 @@ static struct json_object *describe_session(struct nexus *nexus)
 	put_options(out, session);
 	put_attempts(out, session, nexus);
 	put_number(out, "paths", nexus->paths_by_lun.count);
-	put_text(out, "skipped_luns", left_out);
-	put_text(out, "left_out", left_out); /* name in 0.1.0 */
+	put_text(out, "skipped_luns", skipped);
 	put_number(out, "error_recovery_level", agreed->error_recovery_level);
 	if (nexus->number != 0 && !hardware)
 		put(out, "agreed", describe_negotiated(agreed));

@@ -63,7 +63,7 @@ static void reply_map(struct call *call)
 	struct fault fault = { 0 };
 	const char *map;
 
-	if (!read_lun(call, "identity", &lun_spec))
+	if (!read_lun(call, "wwid", &lun_spec))
 		return;
 	/* Another client may have detached the LUN in the meantime. */
 	map = manager_lun_map(call_manager(call), &lun_spec, &fault);
@@ -81,7 +81,7 @@ static void on_attach(struct call *call)
 	uint32_t timeout_ms;
 	int64_t paths = 0;
 
-	if (!read_lun(call, "identity", &lun_spec) || !read_wait_ms(call, &timeout_ms) ||
+	if (!read_lun(call, "wwid", &lun_spec) || !read_wait_ms(call, &timeout_ms) ||
 	    !call_number(call, "paths", 1, POLICY_PATHS_MAX, &paths))
 		return;
 	reply = call_await_then(call, "lun", name_of(&lun_spec), reply_map);

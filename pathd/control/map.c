@@ -178,8 +178,8 @@ static void on_accept(struct call *call)
 	const struct manager_reply reply = call_await(call, "map", map);
 	struct fault fault = { 0 };
 
-	if (manager_map_accept(call_manager(call), map, call_text(call, "identity"), &reply,
-			       &fault) < 0)
+	if (manager_map_accept(call_manager(call), map, call_text(call, "wwid"), &reply, &fault) <
+	    0)
 		call_fault(call, "map", map, &fault);
 }
 
@@ -194,9 +194,9 @@ static void on_acknowledge(struct call *call)
 		call_reply(call, json_object_new_object());
 }
 
-static void on_list_gone(struct call *call)
+static void on_list_absent(struct call *call)
 {
-	call_reply_with(call, "maps", manager_describe_gone_maps(call_manager(call)));
+	call_reply_with(call, "maps", manager_describe_absent_maps(call_manager(call)));
 }
 
 static void on_purge(struct call *call)
@@ -220,7 +220,7 @@ const struct method methods_map[] = {
 	{ .name = "AcceptMap", .handle = on_accept },
 	{ .name = "AcknowledgeMap", .handle = on_acknowledge },
 	{ .name = "RemoveMap", .handle = on_remove },
-	{ .name = "ListGoneMaps", .handle = on_list_gone, .read = true },
-	{ .name = "ForgetMap", .handle = on_purge },
+	{ .name = "ListAbsentMaps", .handle = on_list_absent, .read = true },
+	{ .name = "PurgeMap", .handle = on_purge },
 	{ 0 },
 };

@@ -129,7 +129,7 @@ static void on_reinstate(struct call *call)
 	if (find(manager, NULL, &path, &fault) < 0 ||
 	    manager_path_reinstate(manager, path.id, &fault) < 0)
 		call_fault(call, "path", path.name, &fault);
-	else if (path.state == MANAGER_PATH_UP || path.state == MANAGER_PATH_READY)
+	else if (path.state == MANAGER_PATH_UP)
 		reply_unchanged(call, "the path is already usable");
 	else
 		call_reply(call, NULL);

@@ -36,11 +36,11 @@ static void on_unbind(struct call *call)
 static void on_list(struct call *call)
 {
 	struct fault fault = { 0 };
-	struct json_object *volumes = manager_describe_volumes(call_manager(call),
-							       call_text(call, "map"), &fault);
+	struct json_object *maps = manager_describe_required_maps(call_manager(call),
+								  call_text(call, "map"), &fault);
 
-	if (volumes)
-		call_reply_with(call, "volumes", volumes);
+	if (maps)
+		call_reply_with(call, "maps", maps);
 	else
 		call_fault(call, "map", "required maps", &fault);
 }
@@ -48,6 +48,6 @@ static void on_list(struct call *call)
 const struct method methods_binding[] = {
 	{ .name = "AddRequiredMaps", .handle = on_bind },
 	{ .name = "RemoveRequiredMaps", .handle = on_unbind },
-	{ .name = "ListVolumes", .handle = on_list, .read = true },
+	{ .name = "ListRequiredMaps", .handle = on_list, .read = true },
 	{ 0 },
 };

@@ -182,7 +182,7 @@ static void add_reservation_problem(struct json_object *problems,
 				    const struct manager_map_view *view)
 {
 	static const char *const hints[] = {
-		[DSM_RESERVATION_STATE_LEFT] =
+		[DSM_RESERVATION_STATE_UNREGISTERED] =
 			"run `pathctl pr unfence --all` if this node was fenced; otherwise register it with `pathctl pr join MAP`",
 		[DSM_RESERVATION_STATE_JOINING] =
 			"run `pathctl pr keys` to compare the nodes on this LUN with those on the arbiter",
@@ -298,8 +298,8 @@ static void deleted_lun_problem(void *owner, const char *map)
  */
 static bool is_logged_out(const struct manager_session_view *view)
 {
-	return view->state == MANAGER_SESSION_WAITING || view->state == MANAGER_SESSION_FAILED ||
-	       view->state == MANAGER_SESSION_CONNECTING;
+	return view->state == MANAGER_SESSION_RECONNECTING ||
+	       view->state == MANAGER_SESSION_FAILED || view->state == MANAGER_SESSION_CONNECTING;
 }
 
 static void session_problem(void *owner, const struct manager_session_view *view)
@@ -472,7 +472,6 @@ static void on_status(struct call *call)
 	put_text(parameters, "plane", status.plane);
 	put_text(parameters, "plane_reason", status.plane_reason);
 	put_text(parameters, "ignored_options", status.ignored_options);
-	put_text(parameters, "idle_options", status.ignored_options); /* name in 0.1.0 */
 	put_text(parameters, "find_multipaths", status.find_multipaths);
 	put_text(parameters, "name_prefix", status.name_prefix);
 	put_text(parameters, "node", status.node_name);

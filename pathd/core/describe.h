@@ -64,8 +64,8 @@ struct json_object *manager_describe_unconfirmed_writes(struct manager *manager)
 /** Returns an array of MapStats. */
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map);
 
-/** Returns an array of GoneMap: the stored maps whose LUNs are absent. */
-struct json_object *manager_describe_gone_maps(struct manager *manager);
+/** Returns an array of AbsentMap: the stored maps whose LUNs are absent. */
+struct json_object *manager_describe_absent_maps(struct manager *manager);
 
 /** Returns an array of Reservation, as last read from the LUN. @map NULL selects all maps. */
 struct json_object *manager_describe_reservations(struct manager *manager, const char *map);

@@ -41,7 +41,7 @@ static const struct event_row rows[] = {
 	  "is usable. Check for a bad cable, port or transceiver. `pathctl path reinstate "
 	  "@PATHD_OBJECT@` returns the path to service immediately. marginal-failures in "
 	  "pathd.conf(5) sets the threshold." },
-	{ EVENT_STATE_CHANGE, "session", "waiting", "session-lost",
+	{ EVENT_STATE_CHANGE, "session", "reconnecting", "session-lost",
 	  "f3f671b6308a4093ba88ae967f30f408", "Session @PATHD_OBJECT@ is reconnecting",
 	  "The connection to the target was lost, or a login failed. pathd retries the login "
 	  "with increasing delays. `pathctl session show @PATHD_OBJECT@` shows the last "
@@ -83,7 +83,7 @@ static const struct event_row rows[] = {
 	  "the LUN's reservations. `pathctl pr keys @PATHD_OBJECT@` lists them. If this "
 	  "cluster should use the LUN, stop its other users and remove their keys, then run "
 	  "`pathctl pr join @PATHD_OBJECT@`." },
-	{ EVENT_STATE_CHANGE, "reservation", "twin", "duplicate-node-id",
+	{ EVENT_STATE_CHANGE, "reservation", "duplicate-id", "duplicate-node-id",
 	  "24070fbf77c64a52931bdd4859037b60",
 	  "Another node uses this node's ID on map @PATHD_OBJECT@",
 	  "Two nodes with the same ID cannot fence each other. Change the ID of one of them "

@@ -10,7 +10,6 @@
 #include "base/list.h"
 #include "internal.h"
 #include "util/log.h"
-#include "pathd/state-names.h"
 #include "util/timer.h"
 
 #define EVENT_TEXT_MAX 512
@@ -155,8 +154,8 @@ static void log_event(const struct event_subject *subject, const char *map,
 	char line[EVENT_TEXT_MAX + 400];
 
 	snprintf(line, sizeof(line), "%s %s: %s%s%s%s%s", subject->noun, subject->object,
-		 changed ? state_display_name(subject->from) : "", changed ? " -> " : "",
-		 changed ? state_display_name(subject->to) : "", changed ? ": " : "", text);
+		 changed ? subject->from : "", changed ? " -> " : "", changed ? subject->to : "",
+		 changed ? ": " : "", text);
 	log_fields(levels[subject->level], fields, ARRAY_SIZE(fields), line);
 }
 

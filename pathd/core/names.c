@@ -26,8 +26,8 @@ const char *manager_session_state_name(enum manager_session_state state)
 		return "probing";
 	case MANAGER_SESSION_UP:
 		return "up";
-	case MANAGER_SESSION_WAITING:
-		return "waiting";
+	case MANAGER_SESSION_RECONNECTING:
+		return "reconnecting";
 	case MANAGER_SESSION_LOGGING_OUT:
 		return "logging-out";
 	case MANAGER_SESSION_FAILED:
@@ -43,8 +43,6 @@ const char *manager_path_state_name(enum manager_path_state state)
 		return "checking";
 	case MANAGER_PATH_UP:
 		return "up";
-	case MANAGER_PATH_READY:
-		return "ready";
 	case MANAGER_PATH_STANDBY:
 		return "standby";
 	case MANAGER_PATH_FAILED:
@@ -54,7 +52,7 @@ const char *manager_path_state_name(enum manager_path_state state)
 	case MANAGER_PATH_MARGINAL:
 		return "marginal";
 	case MANAGER_PATH_AWAITING_KEY:
-		return "gated";
+		return "awaiting-key";
 	case MANAGER_PATH_DOWN:
 		break;
 	}

@@ -36,7 +36,7 @@ enum manager_session_state {
 	MANAGER_SESSION_CONNECTING, /* resolving, connecting, logging in */
 	MANAGER_SESSION_PROBING,    /* full-feature phase; its paths are being verified */
 	MANAGER_SESSION_UP,
-	MANAGER_SESSION_WAITING, /* connection lost; waiting for the next attempt */
+	MANAGER_SESSION_RECONNECTING, /* connection lost; waiting for the next attempt */
 	MANAGER_SESSION_LOGGING_OUT,
 	MANAGER_SESSION_FAILED, /* rejected permanently (authentication, …); retried rarely */
 };
@@ -59,7 +59,6 @@ struct manager_session_view {
 enum manager_path_state {
 	MANAGER_PATH_CHECKING,     /* being probed or verified */
 	MANAGER_PATH_UP,           /* handles I/O */
-	MANAGER_PATH_READY,        /* usable, but its path group is not active */
 	MANAGER_PATH_STANDBY,      /* the LUN does not accept I/O on this port now */
 	MANAGER_PATH_FAILED,       /* cannot handle I/O */
 	MANAGER_PATH_ADMIN_FAILED, /* manager_path_fail() */

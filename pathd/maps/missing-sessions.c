@@ -84,7 +84,7 @@ void nexus_clear_missing(struct nexus *nexus)
 void nexus_update_missing(struct nexus *nexus)
 {
 	switch (nexus->state) {
-	case MANAGER_SESSION_WAITING:
+	case MANAGER_SESSION_RECONNECTING:
 	case MANAGER_SESSION_FAILED:
 		if (nexus->presence.lost_us == 0)
 			nexus->presence.lost_us = nexus->since_us;

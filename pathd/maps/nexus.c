@@ -167,7 +167,7 @@ void nexus_clear(struct nexus *nexus)
 void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why)
 {
 	const enum manager_session_state before = nexus->state;
-	const bool lost = state == MANAGER_SESSION_WAITING || state == MANAGER_SESSION_FAILED;
+	const bool lost = state == MANAGER_SESSION_RECONNECTING || state == MANAGER_SESSION_FAILED;
 
 	if (state == before)
 		return;

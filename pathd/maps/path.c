@@ -53,7 +53,7 @@ enum policy_access path_access(const struct path *path)
 	return POLICY_ACCESS_UNAVAILABLE;
 }
 
-static enum manager_path_state state_of(enum dsm_path_state state, bool in_use)
+static enum manager_path_state state_of(enum dsm_path_state state)
 {
 	switch (state) {
 	case DSM_PATH_DOWN:
@@ -63,7 +63,7 @@ static enum manager_path_state state_of(enum dsm_path_state state, bool in_use)
 	case DSM_PATH_VERIFYING:
 		return MANAGER_PATH_CHECKING;
 	case DSM_PATH_USABLE:
-		return in_use ? MANAGER_PATH_UP : MANAGER_PATH_READY;
+		return MANAGER_PATH_UP;
 	case DSM_PATH_STANDBY:
 		return MANAGER_PATH_STANDBY;
 	case DSM_PATH_MARGINAL:
@@ -86,7 +86,7 @@ enum manager_path_state path_state(const struct path *path)
 		return holds & PATH_HOLD_MISMATCH ? MANAGER_PATH_FAILED : MANAGER_PATH_AWAITING_KEY;
 	if (path->dsm.state == DSM_PATH_USABLE && path_is_slow(path))
 		return MANAGER_PATH_MARGINAL;
-	return state_of(path->dsm.state, path->in_use);
+	return state_of(path->dsm.state);
 }
 
 /* ---- executing the state machine's actions ---- */
@@ -122,9 +122,9 @@ static void log_change(struct path *path, enum dsm_path_state before)
 		return;
 	origin_state_event(&path->origin, replaced ? EVENT_LUN_WWID_CHANGED : EVENT_STATE_CHANGE,
 			   warn ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO,
-			   manager_path_state_name(state_of(before, true)),
-			   manager_path_state_name(state_of(now, true)), "%s%s%s: %s",
-			   map ? map : "", map ? " through " : "",
+			   manager_path_state_name(state_of(before)),
+			   manager_path_state_name(state_of(now)), "%s%s%s: %s", map ? map : "",
+			   map ? " through " : "",
 			   path->nexus->portal[0] ? path->nexus->portal : path->nexus->target, why);
 }
 

@@ -49,7 +49,6 @@ struct json_object *reservation_describe_key(uint64_t key, uint32_t registration
 	put_number(out, "registrations", registrations);
 	put_text(out, "owner", owner_name(reservation_key_owner(key, own)));
 	put_text(out, "owner_text", owner_text);
-	put_text(out, "whose", owner_text); /* name in 0.1.0 */
 	put_node(out, key, own);
 	return out;
 }
@@ -150,7 +149,7 @@ static void add_fence(void *owner, const char *map, const struct store_fence *fe
 	struct json_object *out = json_object_new_object();
 
 	put_text(out, "map", map);
-	put_text(out, "identity", fence->wwid);
+	put_text(out, "wwid", fence->wwid);
 	reservation_put_key(out, "victim", fence->victim);
 	put_node(out, fence->victim, listing->own);
 	put_text(out, "state", fence_state_name(fence->state));

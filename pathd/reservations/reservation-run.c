@@ -7,7 +7,6 @@
 #include "base/cleanup.h"
 
 #include "pathd/cause.h"
-#include "pathd/state-names.h"
 
 #include "reservation.h"
 #include "util/timer.h"
@@ -76,8 +75,7 @@ static void describe_result(const struct dsm_cluster_action *action, char text[F
 	}
 	dsm_reservation_view(action->lun->pr, &view);
 	snprintf(text, FAULT_TEXT_MAX, "skipped because this node is not registered: %s%s%s",
-		 state_display_name(dsm_reservation_state_name(view.state)),
-		 *view.reason ? ", " : "", view.reason);
+		 dsm_reservation_state_name(view.state), *view.reason ? ", " : "", view.reason);
 }
 
 static enum cause cause_of(int result)

@@ -28,7 +28,7 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 	dsm_reservation_view(map->reservation->pr, &view);
 	*state = view.state;
 	switch (view.state) {
-	case DSM_RESERVATION_STATE_LEFT:
+	case DSM_RESERVATION_STATE_UNREGISTERED:
 		/*
 		 * With scsi2 this state is normal: the key is registered when a client reserves the
 		 * LUN.
@@ -67,37 +67,6 @@ bool reservations_pending(const struct manager *manager)
 }
 
 /* ---- descriptions for the API ---- */
-
-const char *reservation_state_name(enum dsm_reservation_state state)
-{
-	switch (state) {
-	case DSM_RESERVATION_STATE_UNKNOWN:
-		return "unknown";
-	case DSM_RESERVATION_STATE_LEFT:
-		return "left";
-	case DSM_RESERVATION_STATE_JOINING:
-		return "joining";
-	case DSM_RESERVATION_STATE_JOINED:
-		return "joined";
-	case DSM_RESERVATION_STATE_LEAVING:
-		return "leaving";
-	case DSM_RESERVATION_STATE_FENCED:
-		return "fenced";
-	case DSM_RESERVATION_STATE_FOREIGN:
-		return "foreign";
-	case DSM_RESERVATION_STATE_DUPLICATE_ID:
-		return "twin";
-	case DSM_RESERVATION_STATE_LOST:
-		return "lost";
-	case DSM_RESERVATION_STATE_BLOCKED:
-		return "blocked";
-	case DSM_RESERVATION_STATE_UNSUPPORTED:
-		return "unsupported";
-	case DSM_RESERVATION_STATE_SPLIT:
-		return "split";
-	}
-	return "unknown";
-}
 
 static const char *registration_name(enum dsm_registration registration)
 {
@@ -219,7 +188,7 @@ static void put_protected(struct json_object *out, const struct map *map)
 	struct dsm_reservation_view view;
 
 	dsm_reservation_view(map->reservation->pr, &view);
-	put_text(out, "state", reservation_state_name(view.state));
+	put_text(out, "state", dsm_reservation_state_name(view.state));
 	put_reason(out, map, &view);
 	reservation_put_key(out, "key", view.record->key);
 	put_text(out, "type",
@@ -244,7 +213,7 @@ struct json_object *manager_describe_reservations(struct manager *manager, const
 			continue;
 		out = json_object_new_object();
 		put_text(out, "map", each->record->stored.name);
-		put_text(out, "identity", each->record->stored.wwid);
+		put_text(out, "wwid", each->record->stored.wwid);
 		if (each->reservation)
 			put_protected(out, each);
 		else

@@ -95,8 +95,6 @@ bool reservation_is_left_over(const struct map *map);
 void reservation_create_for_leave(struct map *map);
 
 /* reservation-view.c */
-/** Returns the name of @state in the Varlink API. */
-const char *reservation_state_name(enum dsm_reservation_state state);
 
 /* fence-views.c */
 /** Adds @key to @out as 16 hexadecimal digits, or as "" if it is 0. */

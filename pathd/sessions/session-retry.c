@@ -71,7 +71,8 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 				      session->retry.not_before_ms);
 	timer_set(session->retry.timer, session->retry.at_ms);
 	session->nexus.rejected = refused || is_login_status(&session->retry.fault);
-	nexus_set_state(&session->nexus, refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_WAITING,
+	nexus_set_state(&session->nexus,
+			refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_RECONNECTING,
 			session->reported ? NULL : session->retry.fault.text);
 	session->reported = true;
 	nexus_adoption_end(&session->nexus); /* maps stop waiting for an adopted session */
@@ -106,7 +107,7 @@ int session_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct fault fault;
 
 	switch (session->nexus.state) {
-	case MANAGER_SESSION_WAITING:
+	case MANAGER_SESSION_RECONNECTING:
 		session_connect(session, false);
 		break;
 	case MANAGER_SESSION_FAILED:
@@ -290,7 +291,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 		logged_out; /* after a logout, the next login follows immediately */
 	session->retry.fault.code = 0;
 	session->nexus.rejected = false;
-	nexus_set_state(&session->nexus, MANAGER_SESSION_WAITING,
+	nexus_set_state(&session->nexus, MANAGER_SESSION_RECONNECTING,
 			fault && fault->code < 0 ? fault->text : "connection closed");
 	reconnect(session, reason, now_ms);
 	log_session_flapping(session, reason, fault);

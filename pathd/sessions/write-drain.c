@@ -209,7 +209,7 @@ static enum dsm_drain_activity activity_of(const struct write_drain *drain,
 	    login_driver_is_connected(session->link.driver))
 		return DSM_DRAIN_LOGGING_IN;
 	if (session->retry.fault.code == 0 && !drain->logged_in &&
-	    (session->nexus.state == MANAGER_SESSION_WAITING ||
+	    (session->nexus.state == MANAGER_SESSION_RECONNECTING ||
 	     session->admission.state == ADMISSION_WAITING))
 		return DSM_DRAIN_DELAYED;
 	return DSM_DRAIN_IDLE;

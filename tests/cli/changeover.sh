@@ -48,7 +48,7 @@ path) echo HEADING ;;
 map)
 	echo HEADING
 	[ ! -e no-maps ] || exit 0
-	[[ $4 != identity,* ]] || printf '3600a  '
+	[[ $4 != wwid,* ]] || printf '3600a  '
 	[ "$4" != map,device ] || printf 'one  '
 	[ -e other-map ] && echo dm-7 || echo dm-0
 	[ ! -e unmade ] || { [ "$4" = map,device ] && echo 'two  -' || echo -; } ;;

@@ -64,8 +64,6 @@ while read -r noun verb _; do
 	grep -qE "^$noun (${verb:--}|-) " <<<"$list" || missing+=" '$noun $verb'"
 done < <(sed -n '/^Common commands/,/^$/s/^  \([a-z]\+\( [a-z]\+\)\?\).*/\1/p' <<<"$overview")
 compare "the common commands in the overview exist" "$missing"
-compare "former names are hidden from the help and from completion" \
-	"$({ echo "$list"; "$pathctl" help --all; } | grep -E '^ *(map gone|map forget|pr certificate) ')"
 
 status_is "a mistyped command gets a suggestion" 2 "did you mean 'status'" "$pathctl" stauts
 status_is "an abbreviated command gets a suggestion" 2 "did you mean 'persistent'" "$pathctl" pers list

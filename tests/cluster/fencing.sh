@@ -48,7 +48,7 @@ exits "pr status exits with 6 for a foreign reservation" 6 c pr status
 fatal_on_success exits "writes from the other cluster's node fail" 1 c stamps write one 3 40
 on c end_pathd
 check "node c logs in with the node ID of node a" on c start_node c 1
-check "node c reports a duplicate node ID on the arbiter and enables no path" all_are c left 0 twin
+check "node c reports a duplicate node ID on the arbiter and enables no path" all_are c left 0 duplicate-id
 held_by "neither attempt by node c leaves a registration" a:2 b:2
 on c end_pathd
 check "node c logs in with node ID 3" on c start_node c 3

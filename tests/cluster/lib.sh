@@ -134,7 +134,7 @@ exits() { # NAME STATUS GUEST COMMAND…
 all_are() { # GUEST STATE PATHS [STATE-OF-THE-ARBITER]
 	local found end=$((SECONDS + 60))
 	# Run jq on the host, where it is much faster than in the guest.
-	until found=$(on "$1" ctl pr status --json | jq -r '[.reservations | sort_by(.identity)[] |
+	until found=$(on "$1" ctl pr status --json | jq -r '[.reservations | sort_by(.wwid)[] |
 			"\(.state) \([.paths[] | select(.admitted)] | length)"] | join(", ")') &&
 		[ "$found" = "$2 $3, $2 $3, ${4:-$2} $3" ]; do
 		[ $SECONDS -lt $end ] || { echo "$found"; return 1; }

@@ -21,7 +21,7 @@ step "a policy is set" 'press "Change policy: mpath0" && fill Policy round-robin
 step "a device that has just been opened is not described as unused" 'press Targets && see td "logged in" &&
 	in_guest "wait_map 2 20 && traffic_iops=10 start_traffic 600" && press "Log out" && see "dialog li" "^mpath0( .in use.)? loses" && press Cancel'
 step "each path shows its throughput and latency" 'press Overview && path_in $first up "iB/s.*IOPS.* ms" && path_in $second up "iB/s.*IOPS.* ms"'
-step "a path of a map in use is failed" 'press "Fail: $first" && see dialog "mpath0 .in use." && press "Fail path" && path_in $first admin_failed'
+step "a path of a map in use is failed" 'press "Fail: $first" && see dialog "mpath0 .in use." && press "Fail path" && path_in $first admin-failed'
 step "the path is reinstated" 'press "Reinstate: $first" && path_in $first up'
 step "a cut path is shown with its cause" 'in_guest "fault refuse on 2" && path_in $second down refused && see ".alert:first-child" "10.0.2.2.*refused"'
 step "a map without a path is shown as queueing, not as idle" 'in_guest "fault refuse on 1" &&

@@ -67,7 +67,7 @@ start_traffic 3600 || exit 1
 step "each path shows its throughput and latency" 'path_in $first up "iB/s.*IOPS.* ms" && path_in $second up "iB/s.*IOPS.* ms"'
 step "Enter cancels the confirmation that names the affected map" 'press "Fail: $first" &&
 	see dialog "$map .in use. will have 1 usable path" && type_keys "$key_enter" && dialog_closes && has_usable $map 2'
-step "a path is failed, and its button keeps the focus" 'press "Fail: $first" && see dialog && press "Fail path" && path_in $first admin_failed &&
+step "a path is failed, and its button keeps the focus" 'press "Fail: $first" && see dialog && press "Fail path" && path_in $first admin-failed &&
 	is "$(js "return document.activeElement.ariaLabel")" "Reinstate: $first"'
 step "the last path of a map in use cannot be failed" 'press "Fail: $second" && see dialog "no usable path" && press "Fail path" &&
 	see "dialog .alert" "Hint: [^-]*$" && has_usable $map 1'

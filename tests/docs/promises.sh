@@ -9,8 +9,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 print_names() { # BUILD
 	"$1/pathd/pathd" --help-config | sed -nE 's/^\[([a-z]+)\]$/\1/; T option; h; b
-		:option; s/^#([a-z0-9-]+) =.*/\1/; t name; s/^# .*\(formerly ([a-z0-9-]+)\)$/\1/; T; :name; G; s/(.*)\n(.*)/pathd.conf [\2] \1/p'
-	"$1/tools/pathctl" help --list --all | while read -r noun verb options; do
+		:option; s/^#([a-z0-9-]+) =.*/\1/; T; G; s/(.*)\n(.*)/pathd.conf [\2] \1/p'
+	"$1/tools/pathctl" help --list | while read -r noun verb options; do
 		[ "$verb" != - ] || verb=''
 		printf '%s\n' "pathctl $noun${verb:+ $verb}"
 		for option in $options; do

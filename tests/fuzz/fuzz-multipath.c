@@ -39,7 +39,7 @@ static void check_format(const char *format)
 	FILE *out = open_memstream(&text, &length);
 
 	if (!map.map)
-		map.map = json_tokener_parse("{\"name\":\"a\",\"identity\":\"36001405aa0000000\","
+		map.map = json_tokener_parse("{\"name\":\"a\",\"wwid\":\"36001405aa0000000\","
 					     "\"vendor\":\"EXAMPLE\",\"size_bytes\":65536}");
 	view.maps = &map;
 	view.map_count = 1;

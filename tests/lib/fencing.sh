@@ -46,16 +46,16 @@ end_nodes() { # NODE…: checks that each daemon shuts down cleanly
 # ---- state ----
 
 lun_query() { # NODE LUN FILTER
-	on "$1" ctl pr status --json | jq -r --arg lun "$2" ".reservations[] | select(.identity | endswith(\$lun)) | $3"
+	on "$1" ctl pr status --json | jq -r --arg lun "$2" ".reservations[] | select(.wwid | endswith(\$lun)) | $3"
 }
 map_of() { lun_query "$1" "$2" .map; } # NODE LUN
 has_state() { # NODE STATE LUN…
 	on "$1" ctl pr status --json | jq -e --arg state "$2" \
-		'$ARGS.positional - [.reservations[] | select(.state == $state) | .identity[-2:]] == []' --args "${@:3}"
+		'$ARGS.positional - [.reservations[] | select(.state == $state) | .wwid[-2:]] == []' --args "${@:3}"
 }
 reaches() { # NODE STATE LUN…: waits for that state
 	wait_until 3 has_state "$@" && return
-	on "$1" ctl pr status --json | jq -r '.reservations[] | "\(.identity[-2:]): \(.state) (\(.reason))"'
+	on "$1" ctl pr status --json | jq -r '.reservations[] | "\(.wwid[-2:]): \(.state) (\(.reason))"'
 	return 1
 }
 # Prints the IDs of the nodes that are registered on a reserved LUN, as NODE has last read them.

@@ -37,7 +37,7 @@ check "the original node rejoins after a restart" on a wait_until 20 is_state jo
 
 start_node clone 1
 on clone log_in_to disks
-check "a clone with the same node ID does not join" on clone wait_until 20 is_state twin
+check "a clone with the same node ID does not join" on clone wait_until 20 is_state duplicate-id
 equals "the clone registers no path" "$(on clone registered)" 0
 check "the original node can write while the clone runs" on a wait_until 20 writes
 end_node clone
@@ -49,9 +49,9 @@ check "the original node can write after the clone has joined" on a wait_until 2
 end_node a KILL
 start_node heir 1
 on heir log_in_to disks
-check "a clone that replaces the crashed original does not join" on heir wait_until 20 is_state twin
+check "a clone that replaces the crashed original does not join" on heir wait_until 20 is_state duplicate-id
 on heir pr join --all >/dev/null 2>&1
-check "pr join without --force does not join the replacement" on heir is_state twin
+check "pr join without --force does not join the replacement" on heir is_state duplicate-id
 check "pr join --force joins the replacement" on heir pr join --all --force
 check "the replacement can write after joining" on heir wait_until 20 writes
 end_node heir

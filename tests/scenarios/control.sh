@@ -16,7 +16,6 @@ login-timeout = 10min
 nop-interval = 100ms
 CONF
 check "login creates a map" attach "${proxy_ports[@]}"
-equals "--output accepts the old name of a renamed column" "$(ctl map list --output unit)" "$(ctl map list --output model || echo failed)"
 equals "event_count rejects an unknown event name" "$(event_count no-such-event)" "unknown event no-such-event"
 equals "problem_count rejects an unknown name" "$(problem_count no-such-name)" "unknown event or cause no-such-name"
 equals "event_count fails without a daemon" "$(pathd_run=$work/none event_count path-failed 2>/dev/null)" "cannot read the events"
@@ -49,7 +48,7 @@ kill "$follower" 2>/dev/null
 wait "$follower" 2>/dev/null
 check "pathctl events shows path events" grep -q path "$work/events.out"
 check "the log uses the new name of a renamed state" grep -q 'up -> reconnecting' "$work/pathd.log"
-check "--json keeps the released value of that state" has_event session-lost '"to":"waiting"'
+check "--json has the same name for that state" has_event session-lost '"to":"reconnecting"'
 if [ -n "$(getent passwd nobody)" ]; then
 	chmod 755 "$work" "$work/run"
 	chmod 666 "$work/run/pathd.sock"

@@ -30,7 +30,7 @@ for map in $(maps); do
 	check "FUA and flush, $block-byte blocks" fio --name=s --ioengine=nbd --uri="$uri" --rw=randwrite --bs=$block --size=2M \
 		--iodepth=8 --fsync=16 --verify=crc32c --do_verify=1 --verify_fatal=1 --output="$work/fio.out" --aux-path="$work"
 	check "the export can be opened by WWID, $block-byte blocks" \
-		nbdinfo "nbd+unix:///$(map_field "$map" identity)?socket=$work/run/nbd/$map.sock"
+		nbdinfo "nbd+unix:///$(map_field "$map" wwid)?socket=$work/run/nbd/$map.sock"
 	refused "an unknown export is rejected, $block-byte blocks" "." 1 \
 		nbdinfo "nbd+unix:///nobody?socket=$work/run/nbd/$map.sock"
 	check "listing exports, $block-byte blocks" nbdinfo --list "nbd+unix:///?socket=$work/run/nbd/$map.sock"

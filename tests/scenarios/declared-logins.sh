@@ -35,7 +35,7 @@ reload "reload adds the declared portals and login" "^login $iqn at 127.0.0.1:${
 equals "the declared login has one session per portal" "$(sessions_up)" 2
 equals "the declared login creates two maps" "$(maps | wc -l)" 2
 map=$(maps | head -1)
-wwid=$(map_field "$map" identity)
+wwid=$(map_field "$map" wwid)
 
 fails_with "portal remove fails for a declared portal" set-by-configuration:conf.d/storage.conf ctl portal remove "127.0.0.1:${tgt_ports[0]}"
 fails_with "persistent remove fails for a declared login" set-by-configuration:conf.d/storage.conf ctl persistent remove "$iqn"

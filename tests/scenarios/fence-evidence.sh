@@ -33,7 +33,7 @@ for _ in 1 2; do
 	gateways+=("${null_ports[0]}")
 done
 node_log_in a volume "${gateways[0]}"
-wwid=$(on a ctl map list --json | jq -r '.maps[] | select(.serial == "same-0000") | .identity')
+wwid=$(on a ctl map list --json | jq -r '.maps[] | select(.serial == "same-0000") | .wwid')
 lun=${wwid: -2}
 check "gateways: node a joins through the first" reaches a joined "$lun"
 node_log_in b volume "${gateways[1]}"

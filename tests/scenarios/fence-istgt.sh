@@ -17,7 +17,7 @@ for node in a b; do
 done
 map=$(on a maps)
 for node in a b; do
-	check "node $node uses the LUN as its arbiter" set_arbiter $node "$(on a map_field "$map" identity)"
+	check "node $node uses the LUN as its arbiter" set_arbiter $node "$(on a map_field "$map" wwid)"
 done
 check "node a reads the keys" on a ctl pr verify "$map"
 check "the fence succeeds" agent a off b

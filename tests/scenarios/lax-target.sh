@@ -21,7 +21,7 @@ scripted set login normal >/dev/null
 
 check "discovery and login create a map for a target without LUN 0" attach "${scripted_ports[1]}" || exit 1
 check "a SCSI-2 identifier combines both paths" wait_until 20 has_usable "$map" 2
-equals "the WWID is the one that scsi_id computes" "$(map_field "$map" identity)" "3$naa"
+equals "the WWID is the one that scsi_id computes" "$(map_field "$map" wwid)" "3$naa"
 
 requests=(-c "write -P 7 0 256k")
 for offset in {8..128..8}; do

@@ -52,7 +52,7 @@ other=$(maps | grep -vx "$map")
 check "new WWID: that map has both paths" wait_until 60 has_usable "$other" 2
 check "new WWID: map accept fails without the WWID" eval '! ctl map accept "$map"'
 equals "new WWID: the old map has no path" "$(usable_paths "$map")" 0
-wwid=$(map_field "$other" identity)
+wwid=$(map_field "$other" wwid)
 check "new WWID: map accept succeeds" ctl map accept "$map" "$wwid"
 check "new WWID: both paths return" wait_until 30 has_usable "$map" 2
 check "new WWID: I/O continues" io_completes
@@ -95,7 +95,7 @@ other=$(maps | grep -vx "$map")
 check "default identity, moved: that map has both paths" wait_until 60 has_usable "$other" 2
 check "default identity, moved: map accept fails without the WWID" eval '! ctl map accept "$map"'
 check "default identity, moved: map accept fails with a wrong WWID" eval '! ctl map accept "$map" "$wwid"'
-check "default identity, moved: map accept succeeds" ctl map accept "$map" "$(map_field "$other" identity)"
+check "default identity, moved: map accept succeeds" ctl map accept "$map" "$(map_field "$other" wwid)"
 check "default identity, moved: both paths return" wait_until 30 has_usable "$map" 2
 truncate -s 192M "$work/successor"
 tgt_lun 3 1 "$work/successor" && ctl rescan >/dev/null

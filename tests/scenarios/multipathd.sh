@@ -26,7 +26,7 @@ check "the multipathd service responds" wait_until 5 multipathd show daemon
 equals "show daemon reports idle without paths" "$(multipathd show daemon)" "pid $multipathd_pid idle"
 
 check "login creates a map" attach "${proxy_ports[@]}"
-wwid=$(map_field "$map" identity)
+wwid=$(map_field "$map" wwid)
 equals "show daemon reports running with paths" "$(multipathd show daemon)" "pid $multipathd_pid running"
 equals "show maps prints the name, WWID and path count" "$(multipathd show maps raw format "%n %w %N")" "$map $wwid 2"
 equals "-kCOMMAND is accepted as one argument" "$(multipathd "-kshow maps raw format %w")" "$wwid"

@@ -57,7 +57,7 @@ done
 check "set failover with a preferred path" ctl policy set "$map" failover --preferred "$c"
 only "the preferred path handles all I/O" "$c"
 check "path fail succeeds on the preferred path" ctl path fail "$c"
-equals "the failed path is in state admin_failed" "$(ctl map show "$map" --json | jq -r ".paths[] | select(.name == \"$c\") | .state")" admin_failed
+equals "the failed path is in state admin-failed" "$(ctl map show "$map" --json | jq -r ".paths[] | select(.name == \"$c\") | .state")" admin-failed
 check "the failed path handles no I/O" wait_until 1 is_idle "$c"
 check "path reinstate succeeds" ctl path reinstate "$c"
 check "the reinstated path is usable" wait_until 3 has_usable "$map" 4

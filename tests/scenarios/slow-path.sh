@@ -27,7 +27,7 @@ check "I/O continues" wait_until 10 traffic_runs
 equals "the slow path handles none of it" "$(second stats.reads)" "$reads"
 
 proxy p1 pass >/dev/null
-check "the recovered path is up" wait_until 30 second_is up
+check "the recovered path is up and in use" wait_until 30 eval 'second_is up && [ "$(second in_use)" = true ]'
 check "the recovered path handles I/O" wait_until 30 second_has_read "$reads"
 equals "the status no longer reports it" "$(problem_count path-slow)" 0
 equals "no I/O has failed" "$(map_field "$map" stats.errors)" 0

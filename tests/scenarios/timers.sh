@@ -23,7 +23,7 @@ map_at() { ctl path list --json | jq -r ".paths[] | select(.lun == $1) | .map"; 
 three_maps() { [ "$(maps | wc -l)" = 3 ]; }
 check "three maps are created" wait_until 20 three_maps
 plain=$(map_at 0) kind=$(map_at 1) one=$(map_at 2)
-wwid=$(map_field "$one" identity)
+wwid=$(map_field "$one" wwid)
 timers() { # MAP
 	ctl map show "$1" --json | jq -r '.map | [.verify_interval_ms, .recovery_interval_ms, .retry_count,
 		.retry_interval_ms, .no_path_timeout_ms] | map(. // "auto") | join(" ")'

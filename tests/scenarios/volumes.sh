@@ -21,17 +21,17 @@ refused "wait times out without a daemon" "pathd.sock" 3 ctl wait data --timeout
 waiter one wait data
 one=$spawned
 start_pathd
-check_json "require wait succeeds if no map is required" 0 '.volumes == []' ctl require wait
-check_json "wait reports an unknown map as missing" 1 '.volumes[0] | .state == "missing" and .identity == ""' \
+check_json "require wait succeeds if no map is required" 0 '.maps == []' ctl require wait
+check_json "wait reports an unknown map as missing" 1 '.maps[0] | .state == "missing" and .wwid == ""' \
 	ctl wait data --timeout 1s
 check "login creates a map" attach "${scripted_ports[0]}" || exit 1
 check "a wait that started before the daemon is still running" kill -0 "$one"
 ctl map rename mpath0 data
 check "wait succeeds when the map appears" wait "$one"
-wwid=$(ctl wait data --json | jq -r '.volumes[0].identity')
+wwid=$(ctl wait data --json | jq -r '.maps[0].wwid')
 check "wait accepts an upper-case WWID" ctl wait "${wwid^^}"
 check "map show accepts an upper-case WWID" ctl map show "${wwid^^}"
-check_json "map names are case-sensitive" 1 '.volumes[0] | .state == "missing" and .identity == ""' ctl wait DATA --timeout 1s
+check_json "map names are case-sensitive" 1 '.maps[0] | .state == "missing" and .wwid == ""' ctl wait DATA --timeout 1s
 
 # ---- binding ----
 
@@ -51,7 +51,7 @@ succeeds_with "status is ok when all required maps are ready" "ok" ctl status --
 
 check "lun detach succeeds on a required map" ctl lun detach logs
 equals "require list shows the detached map as missing" "$(required_volumes)" "data ready, logs missing"
-check_json "require wait fails with a reason for the missing map" 1 'any(.volumes[]; .name == "logs" and .state == "missing" and .reason != "")' \
+check_json "require wait fails with a reason for the missing map" 1 'any(.maps[]; .name == "logs" and .state == "missing" and .reason != "")' \
 	ctl require wait --timeout 1s
 equals "require wait prints an error only for the missing map" "$(ctl require wait --timeout 1s 2>&1 | grep -c '^pathctl: ')" 1
 check_json "status reports the missing map" 2 '.counts.maps_absent == 1 and .problems[0].what == "map logs"' ctl status --check --timeout 120s
@@ -62,11 +62,11 @@ start_pathd
 check "the other required map is restored after a crash" ctl wait data
 equals "both maps are still required after a crash" "$(required_volumes)" "data ready, logs missing"
 check "require wait keeps waiting across a crash" kill -0 "$all"
-check "lun attach restores the missing map by WWID" ctl lun attach "$(ctl require list --json | jq -r '.volumes[] | select(.name == "logs") | .identity')"
+check "lun attach restores the missing map by WWID" ctl lun attach "$(ctl require list --json | jq -r '.maps[] | select(.name == "logs") | .wwid')"
 check "require wait succeeds once the map is restored" wait "$all"
 path=$(ctl map show logs --json | jq -r '.paths[0].name')
 ctl path fail "$path" --force
-check_json "wait reports a map without a usable path as missing" 1 '.volumes[0] | .state == "missing" and .identity != ""' ctl wait logs --timeout 1s
+check_json "wait reports a map without a usable path as missing" 1 '.maps[0] | .state == "missing" and .wwid != ""' ctl wait logs --timeout 1s
 ctl path reinstate "$path"
 
 # ---- removing a binding ----
@@ -95,10 +95,10 @@ early = {"error": "org.pathd.Busy", "parameters": {"reason": "early", "cause": "
 server = socket.socket(socket.AF_UNIX)
 server.bind(sys.argv[1])
 server.listen()
-for answer in early, early, {"parameters": {"volumes": [{"name": "data", "state": "ready"}]}}:
+for answer in early, early, {"parameters": {"maps": [{"name": "data", "state": "ready"}]}}:
     with server.accept()[0] as client:
         client.recv(4096)
         client.sendall(json.dumps(answer).encode() + b"\0")
 PYTHON
 spawn early.log python3 "$work/early.py" "$work/early.sock"
-check_json "require wait retries until the early-boot instance is replaced" 0 '.volumes | length == 1' "$scenario_build/tools/pathctl" --socket "$work/early.sock" require wait
+check_json "require wait retries until the early-boot instance is replaced" 0 '.maps | length == 1' "$scenario_build/tools/pathctl" --socket "$work/early.sock" require wait

@@ -48,7 +48,7 @@ export const targets = {
 
 // ---- reservations ----
 
-const RESERVATION_LEVELS = { joined: "ok", left: "idle", joining: "warning", leaving: "warning", unknown: "warning" };
+const RESERVATION_LEVELS = { joined: "ok", unregistered: "idle", joining: "warning", leaving: "warning", unknown: "warning" };
 
 function reservationCard({ map, state, reason, type, holder, keys }) {
 	const reserved = type && type !== "none";

@@ -8,10 +8,10 @@ const PROBLEMS_SHOWN = 4; // more would push the diagrams off the screen
 const SAMPLE_MS = 1900;
 const LEVELS = ["danger", "warning", "ok"];
 const MAP_LEVELS = { ok: "ok", degraded: "warning", new: "warning" };
-const PATH_LEVELS = { up: "ok", ready: "idle", standby: "idle", checking: "warning", marginal: "warning", gated: "warning" };
+const PATH_LEVELS = { up: "ok", standby: "idle", checking: "warning", marginal: "warning", "awaiting-key": "warning" };
 
 const mapLevel = map => MAP_LEVELS[map.state] ?? "danger";
-const pathLevel = path => PATH_LEVELS[path.state] ?? "danger";
+const pathLevel = path => path.state === "up" && !path.in_use ? "idle" : PATH_LEVELS[path.state] ?? "danger";
 
 async function load() {
 	const [{ maps }, { paths }] = await Promise.all([call("ListMaps"), call("ListPaths")]);
@@ -95,11 +95,11 @@ const wire = (above, below) => h("td.wire", h("div", h("div", [above]), h("hr", 
 function pathRow(path, index, paths, map) {
 	const level = pathLevel(path);
 	const since = !path.usable && h("span.muted.nowrap", ` since ${formatTime(path.since_us)}`);
-	const reinstate = path.state === "admin_failed" || path.state === "marginal";
+	const reinstate = path.state === "admin-failed" || path.state === "marginal";
 
 	return h(`tr.path.${level}`, { key: path.name, "data-path": path.name, "data-state": path.state },
 		h("td.node", box(path.interface || sessions.get(path.session)?.from || "—", `path ${path.name} ${path.device}`)),
-		wire(badge(level, path.state.replace("_", "-"), since), path.usable ? traffic(path) : explanation(path)),
+		wire(badge(level, path.state, since), path.usable ? traffic(path) : explanation(path)),
 		h("td.node", box(path.portal || path.target, path.alua && path.access_name)),
 		wire(),
 		h("td.lun", { rowspan: paths.length, hidden: index > 0 }, index === 0 && lunBox(map, paths)),
@@ -118,7 +118,7 @@ function mapCard(map, paths) {
 		h("div.title", h("h2", map.name, map.alias && ` (${map.alias})`),
 			badge(mapLevel(map), `${map.state}, ${map.paths_usable} of ${count(map.paths, "path")} usable`),
 			h("div.actions", button("Change policy", () => setPolicy(map.name), { object: map.name }))),
-		h("p.muted", h("code", map.node || map.socket), ` · WWID ${map.identity} · ${map.policy}`, map.read_only && " · read-only",
+		h("p.muted", h("code", map.node || map.socket), ` · WWID ${map.wwid} · ${map.policy}`, map.read_only && " · read-only",
 			// Before Linux 6.10, the kernel does not count the requests that a map has queued.
 			(map.state !== "queueing" || stats.inflight > 0) && ` · ${stats.inflight} in flight`,
 			stats.queued > 0 && ` · ${stats.queued} queued`),

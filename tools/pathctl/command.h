@@ -123,12 +123,9 @@ const struct noun *noun_find(const char *name);
  * verb_find - look up the subcommand @name of @noun.
  * @name: NULL selects the unnamed entry of a noun that has no subcommands
  *
- * Also accepts the former name of a subcommand. Returns NULL if there is no match.
+ * Returns NULL if there is no match.
  */
 const struct verb *verb_find(const struct noun *noun, const char *name);
-
-/** verb_implied_option - return the option that the former subcommand @name implies, or NULL. */
-const char *verb_implied_option(const struct noun *noun, const char *name);
 
 /** noun_suggest - return the noun that the mistyped @name most resembles, or NULL. */
 const struct noun *noun_suggest(const char *name);
@@ -165,11 +162,8 @@ void help_all(FILE *out);
 void help_noun(FILE *out, const struct noun *noun);
 void help_verb(FILE *out, const struct noun *noun, const struct verb *verb);
 
-/**
- * help_list - print one line per subcommand with its options, for scripts.
- * @with_aliases: also print the former names of subcommands
- */
-void help_list(FILE *out, bool with_aliases);
+/** help_list - print one line per subcommand with its options, for scripts. */
+void help_list(FILE *out);
 
 /**
  * help_complete - print the candidates for the last of @words, for shell completion.

@@ -2,8 +2,6 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "pathd/state-names.h"
-
 #include "context.h"
 #include "events.h"
 #include "lib/json.h"
@@ -19,8 +17,8 @@ void event_print(const struct screen *screen, struct json_object *event)
 	print_safe(screen->out, text_of(event, "object"), screen->utf8);
 	fputs(": ", screen->out);
 	if (has(event, "from") && has(event, "to"))
-		fprintf(screen->out, "%s %s %s: ", state_display_name(text_of(event, "from")),
-			screen->utf8 ? "→" : "->", state_display_name(text_of(event, "to")));
+		fprintf(screen->out, "%s %s %s: ", text_of(event, "from"),
+			screen->utf8 ? "→" : "->", text_of(event, "to"));
 	print_safe(screen->out, text_of(event, "text"), screen->utf8);
 	fputc('\n', screen->out);
 }

@@ -30,18 +30,6 @@ static const struct group {
 	{ "Host setup", { &noun_node, &noun_reload, &noun_import } },
 };
 
-/* Former names of released subcommands. They still work, but the help does not list them. */
-static const struct alias {
-	const struct noun *noun;
-	const char *name;
-	const char *verb;
-	const char *option; /* implied by the former name; may be NULL */
-} aliases[] = {
-	{ &noun_map, "gone", "list", "--absent" },
-	{ &noun_map, "forget", "purge", NULL },
-	{ &noun_pr, "certificate", "fences", NULL },
-};
-
 const struct noun *noun_at(size_t index)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
@@ -61,31 +49,12 @@ const struct noun *noun_find(const char *name)
 	return NULL;
 }
 
-static const struct alias *alias_find(const struct noun *noun, const char *name)
-{
-	for (size_t i = 0; name && i < ARRAY_SIZE(aliases); i++)
-		if (aliases[i].noun == noun && strcmp(aliases[i].name, name) == 0)
-			return &aliases[i];
-	return NULL;
-}
-
 const struct verb *verb_find(const struct noun *noun, const char *name)
 {
-	const struct alias *alias = alias_find(noun, name);
-
-	if (alias)
-		name = alias->verb;
 	for (const struct verb *verb = noun->verbs; verb->run; verb++)
 		if (strcmp(verb->name, name ? name : "") == 0)
 			return verb;
 	return NULL;
-}
-
-const char *verb_implied_option(const struct noun *noun, const char *name)
-{
-	const struct alias *alias = alias_find(noun, name);
-
-	return alias ? alias->option : NULL;
 }
 
 /* ---- suggestions ---- */
@@ -283,21 +252,19 @@ static void print_option_names(FILE *out, const struct option_spec *options)
 		fprintf(out, " --%s%s", options->name, options->value ? "=" : "");
 }
 
-static void print_list_line(FILE *out, const struct noun *noun, const char *name)
+static void print_list_line(FILE *out, const struct noun *noun, const struct verb *verb)
 {
-	fprintf(out, "%s %s", noun->name, *name ? name : "-");
-	print_option_names(out, verb_find(noun, name)->options);
+	fprintf(out, "%s %s", noun->name, *verb->name ? verb->name : "-");
+	print_option_names(out, verb->options);
 	print_option_names(out, global_options);
 	fputc('\n', out);
 }
 
-void help_list(FILE *out, bool with_aliases)
+void help_list(FILE *out)
 {
 	const struct noun *noun;
 
 	for (size_t i = 0; (noun = noun_at(i)); i++)
 		for (const struct verb *verb = noun->verbs; verb->run; verb++)
-			print_list_line(out, noun, verb->name);
-	for (size_t i = 0; with_aliases && i < ARRAY_SIZE(aliases); i++)
-		print_list_line(out, aliases[i].noun, aliases[i].name);
+			print_list_line(out, noun, verb);
 }

@@ -63,7 +63,7 @@ static enum status run_attach(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = json_object_new_object();
 	const char *paths = arguments_value(arguments, "paths");
-	enum status status = add_lun_arguments(context, arguments, "identity", parameters);
+	enum status status = add_lun_arguments(context, arguments, "wwid", parameters);
 	long long count;
 
 	if (status == STATUS_DONE && paths) {

@@ -98,9 +98,9 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 	char size[32];
 	char text[400];
 
-	snprintf(text, sizeof(text), "%s%s%s", text_of(map, "identity"),
+	snprintf(text, sizeof(text), "%s%s%s", text_of(map, "wwid"),
 		 *text_of(map, "alias") ? ", alias " : "", text_of(map, "alias"));
-	tree_note(screen, "", "identity", text);
+	tree_note(screen, "", "WWID", text);
 	snprintf(text, sizeof(text), "%s %s %s%s%s%s", text_of(map, "vendor"),
 		 text_of(map, "product"), text_of(map, "revision"),
 		 *text_of(map, "serial") ? ", serial " : "", text_of(map, "serial"),
@@ -260,6 +260,6 @@ const struct table map_table = {
 		{ "CLIENTS", "stats.clients", cell_number, COLUMN_OPTIONAL },
 		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_OPTIONAL },
 		{ "MODEL", "vendor", format_product, COLUMN_OPTIONAL },
-		{ "IDENTITY", "identity", NULL, COLUMN_OPTIONAL },
+		{ "WWID", "wwid", NULL, COLUMN_OPTIONAL },
 	},
 };

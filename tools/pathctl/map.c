@@ -12,20 +12,20 @@
 
 static const struct table absent_table = {
 	.list = "maps",
-	.type = "GoneMap",
+	.type = "AbsentMap",
 	.name = "name",
 	.empty = "no absent maps",
 	.columns = {
 		{ "MAP", "name", NULL, COLUMN_REQUIRED },
 		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
-		{ "IDENTITY", "identity", NULL, COLUMN_REQUIRED },
+		{ "WWID", "wwid", NULL, COLUMN_REQUIRED },
 	},
 };
 
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
 	if (arguments_flag(arguments, "absent"))
-		return show_list(context, arguments, "ListGoneMaps", NULL, &absent_table);
+		return show_list(context, arguments, "ListAbsentMaps", NULL, &absent_table);
 	return show_list(context, arguments, "ListMaps", NULL, &map_table);
 }
 
@@ -153,7 +153,7 @@ static enum status run_accept(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = map_parameters(arguments);
 
-	json_add_text(parameters, "identity", arguments_word(arguments, 1));
+	json_add_text(parameters, "wwid", arguments_word(arguments, 1));
 	return show(context, "AcceptMap", parameters, NULL);
 }
 
@@ -170,7 +170,7 @@ static enum status run_purge(struct context *context, const struct arguments *ar
 	struct json_object *parameters = map_parameters(arguments);
 
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
-	return show(context, "ForgetMap", parameters, NULL);
+	return show(context, "PurgeMap", parameters, NULL);
 }
 
 static const struct option_spec map_list_options[] = {

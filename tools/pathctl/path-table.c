@@ -12,12 +12,9 @@
 
 void cell_path_state(struct cell *cell)
 {
-	const char *state = cell_state_name(cell);
-	const bool plain = strcmp(state, "up") == 0 || strcmp(state, "ready") == 0;
-	const char *reason = plain ? "" : text_of(cell->row, "reason");
+	const char *state = text_of(cell->row, "state");
+	const char *reason = strcmp(state, "up") == 0 ? "" : text_of(cell->row, "reason");
 
-	if (strcmp(state, "admin_failed") == 0)
-		state = "admin-failed";
 	if (*reason && strcmp(reason, state) != 0)
 		snprintf(cell->text, sizeof(cell->text), "%s (%s)", state, reason);
 	else

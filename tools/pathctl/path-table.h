@@ -6,8 +6,8 @@ struct cell;
 struct json_object;
 struct screen;
 
-#define PATH_STATES_FAILED "failed admin_failed down"
-#define PATH_STATES_DEGRADED "marginal gated checking"
+#define PATH_STATES_FAILED "failed admin-failed down"
+#define PATH_STATES_DEGRADED "marginal awaiting-key checking"
 
 /** The human-readable state of a path, with the reason. */
 void cell_path_state(struct cell *cell);

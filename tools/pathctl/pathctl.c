@@ -61,7 +61,7 @@ static enum status run_help(int argc, const char *const *argv, FILE *out, FILE *
 		return STATUS_DONE;
 	}
 	if (strcmp(argv[0], "--list") == 0) {
-		help_list(out, argc > 1 && strcmp(argv[1], "--all") == 0);
+		help_list(out);
 		return STATUS_DONE;
 	}
 	if (strcmp(argv[0], "--complete") == 0) {
@@ -173,8 +173,6 @@ static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *
 	cleanup(freep) const char **given = calloc((size_t)argc + 1, sizeof(*given));
 	const struct noun *noun;
 	const struct verb *verb;
-	const char *implied = NULL;
-	size_t count = leading;
 	size_t used = 1;
 
 	if (rest_count == 0) {
@@ -201,16 +199,13 @@ static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *
 		verb = verb_find(noun, rest[1]);
 		if (!verb)
 			return unknown_verb(errors, noun, rest[1]);
-		implied = verb_implied_option(noun, rest[1]);
 		used = 2;
 	}
 	if (!given)
 		return STATUS_FAILED;
 	memcpy(given, argv, leading * sizeof(*given));
-	if (implied)
-		given[count++] = implied;
-	memcpy(given + count, rest + used, (rest_count - used) * sizeof(*given));
-	return run_verb(noun, verb, given, count + rest_count - used, out, errors);
+	memcpy(given + leading, rest + used, (rest_count - used) * sizeof(*given));
+	return run_verb(noun, verb, given, leading + rest_count - used, out, errors);
 }
 
 /* ---- status --check ---- */

@@ -42,15 +42,19 @@ enum status pr_status_of_state(const char *state, bool named)
 		const char *state;
 		enum status status;
 	} statuses[] = {
-		{ "joined", STATUS_DONE },       { "fenced", STATUS_FENCED },
-		{ "lost", STATUS_LOST },         { "foreign", STATUS_FOREIGN },
-		{ "twin", STATUS_FOREIGN },      { "unsupported", STATUS_UNSUPPORTED },
-		{ "split", STATUS_UNSUPPORTED }, { "blocked", STATUS_CONFLICT },
+		{ "joined", STATUS_DONE },
+		{ "fenced", STATUS_FENCED },
+		{ "lost", STATUS_LOST },
+		{ "foreign", STATUS_FOREIGN },
+		{ "duplicate-id", STATUS_FOREIGN },
+		{ "unsupported", STATUS_UNSUPPORTED },
+		{ "split", STATUS_UNSUPPORTED },
+		{ "blocked", STATUS_CONFLICT },
 	};
 
 	if (strcmp(state, "off") == 0)
 		return named ? STATUS_UNSUPPORTED : STATUS_DONE;
-	if (strcmp(state, "left") == 0)
+	if (strcmp(state, "unregistered") == 0)
 		return named ? STATUS_LOST : STATUS_DONE;
 	for (size_t i = 0; i < ARRAY_SIZE(statuses); i++)
 		if (strcmp(statuses[i].state, state) == 0)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "pathd/state-names.h"
 
 #include "context.h"
 #include "lib/json.h"
@@ -131,8 +130,7 @@ static void print_state(const struct screen *screen, struct json_object *reserva
 	const char *reason = text_of(reservation, "reason");
 
 	print_safe(screen->out, text_of(reservation, "map"), screen->utf8);
-	fprintf(screen->out, "  %s",
-		strcmp(state, "off") == 0 ? "reservations not in use" : state_display_name(state));
+	fprintf(screen->out, "  %s", strcmp(state, "off") == 0 ? "reservations not in use" : state);
 	if (*reason) {
 		fputs(" (", screen->out);
 		print_safe(screen->out, reason, screen->utf8);

@@ -19,7 +19,7 @@ enum status pr_status_of_error(int64_t error);
 /**
  * pr_status_of_state - return the exit status for a reservation state ("joined", "fenced", …).
  * @named: the user named this map. If false, a map that is not meant to use reservations (state
- *   "off" or "left") yields success.
+ *   "off" or "unregistered") yields success.
  */
 enum status pr_status_of_state(const char *state, bool named);
 

@@ -7,23 +7,23 @@
 #include "table.h"
 #include "wait.h"
 
-static const struct table volume_table = {
-	.list = "volumes",
-	.type = "Volume",
+static const struct table required_table = {
+	.list = "maps",
+	.type = "RequiredMap",
 	.name = "name",
 	.empty = "no required maps; add one with `pathctl require add MAP`",
 	.failed = "missing",
 	.columns = {
 		{ "MAP", "name", NULL, COLUMN_REQUIRED },
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
-		{ "IDENTITY", "identity", NULL, COLUMN_OPTIONAL },
+		{ "WWID", "wwid", NULL, COLUMN_OPTIONAL },
 		{ "NOTE", "reason", NULL, COLUMN_WRAPPED },
 	},
 };
 
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
-	return show_list(context, arguments, "ListVolumes", NULL, &volume_table);
+	return show_list(context, arguments, "ListRequiredMaps", NULL, &required_table);
 }
 
 static enum status change(struct context *context, const struct arguments *arguments,
@@ -57,7 +57,7 @@ static enum status run_remove(struct context *context, const struct arguments *a
 
 static enum status run_wait(struct context *context, const struct arguments *arguments)
 {
-	return wait_for_volumes(context, NULL);
+	return wait_for_maps(context, NULL);
 }
 
 static const struct option_spec add_options[] = {

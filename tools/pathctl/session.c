@@ -4,7 +4,6 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "pathd/state-names.h"
 
 #include "context.h"
 #include "interfaces.h"
@@ -15,15 +14,6 @@
 #include "lib/text.h"
 #include "tree.h"
 #include "session-selector.h"
-
-/* Replaces underscores with spaces, so that logging_out is shown as "logging out". */
-static void format_state(struct cell *cell)
-{
-	snprintf(cell->text, sizeof(cell->text), "%s", cell_state_name(cell));
-	for (char *c = cell->text; *c; c++)
-		if (*c == '_')
-			*c = ' ';
-}
 
 static void format_portal(struct cell *cell)
 {
@@ -71,13 +61,13 @@ static const struct table session_table = {
 	.type = "Session",
 	.name = "id",
 	.empty = "no sessions; log in with `pathctl login TARGET`",
-	.failed = "waiting failed",
+	.failed = "reconnecting failed",
 	.degraded = "connecting probing",
 	.columns = {
 		{ "SESSION", "id", cell_number, COLUMN_REQUIRED },
 		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
 		{ "PORTAL", "portal", format_portal, COLUMN_REQUIRED },
-		{ "STATE", "state", format_state, COLUMN_REQUIRED },
+		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "SINCE", "since_us", cell_ago, COLUMN_OPTIONAL },
 		{ "PATHS", "paths", cell_number, COLUMN_OPTIONAL },
 		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_OPTIONAL },
@@ -224,8 +214,8 @@ static void print_one(const struct screen *screen, struct json_object *reply)
 
 	format_ago(screen, number_of(session, "since_us"), ago, sizeof(ago));
 	fprintf(screen->out, "session %lld  %s, changed %s%s\n",
-		(long long)number_of(session, "id"), state_display_name(text_of(session, "state")),
-		ago, flag_of(session, "persistent") ? ", persistent" : "");
+		(long long)number_of(session, "id"), text_of(session, "state"), ago,
+		flag_of(session, "persistent") ? ", persistent" : "");
 	tree_note(screen, "", "target", text_of(session, "target"));
 	if (is_hardware_session(session))
 		print_hardware_session(screen, session);

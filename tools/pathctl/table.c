@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "pathd/state-names.h"
 
 #include "context.h"
 #include "fields.h"
@@ -51,24 +50,9 @@ static void format_name(const struct column *column, char *out, size_t size)
 		*c = *c == ' ' ? '-' : *c >= 'A' && *c <= 'Z' ? (char)(*c - 'A' + 'a') : *c;
 }
 
-/* The name of a renamed column in version 0.1.0, which --output still accepts; otherwise NULL. */
-static const char *old_name(const struct column *column)
-{
-	static const char *const names[][2] = {
-		{ "MODEL", "unit" },
-		{ "USED BY", "whose" },
-		{ "QUERIED", "asked" },
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		if (strcmp(column->heading, names[i][0]) == 0)
-			return names[i][1];
-	return NULL;
-}
-
 static bool name_equals(const char *text, const char *name, size_t length)
 {
-	return text && strlen(text) == length && memcmp(text, name, length) == 0;
+	return strlen(text) == length && memcmp(text, name, length) == 0;
 }
 
 static const struct column *find_column(const struct table *table, const char *name, size_t length)
@@ -77,7 +61,7 @@ static const struct column *find_column(const struct table *table, const char *n
 
 	for (const struct column *column = table->columns; column->heading; column++) {
 		format_name(column, text, sizeof(text));
-		if (name_equals(text, name, length) || name_equals(old_name(column), name, length))
+		if (name_equals(text, name, length))
 			return column;
 	}
 	return NULL;
@@ -136,8 +120,6 @@ static void print_column_error(FILE *out, const struct table *table)
 
 		format_name(column, name, sizeof(name));
 		json_object_array_add(allowed, json_object_new_string(name));
-		if (old_name(column))
-			json_object_array_add(allowed, json_object_new_string(old_name(column)));
 	}
 	json_add_text(parameters, "what", "--output");
 	json_object_object_add(parameters, "allowed", allowed);
@@ -220,13 +202,6 @@ void cell_yes(struct cell *cell)
 {
 	snprintf(cell->text, sizeof(cell->text), "%s",
 		 json_object_get_boolean(value_of(cell)) ? "yes" : "no");
-}
-
-const char *cell_state_name(const struct cell *cell)
-{
-	const char *state = text_of(cell->row, "state");
-
-	return cell->screen->columns ? state : state_display_name(state);
 }
 
 static bool is_number(const struct column *column)

@@ -85,9 +85,6 @@ bool is_among(const char *words, const char *word);
 
 /* ---- cell formatters ---- */
 
-/** cell_state_name - return the row's state to print: with --output, the value of --json. */
-const char *cell_state_name(const struct cell *cell);
-
 void cell_number(struct cell *cell); /* right-aligned */
 void cell_length(struct cell *cell); /* length of an array; right-aligned */
 void cell_bytes(struct cell *cell);

@@ -34,11 +34,11 @@ static int64_t now_ms(void)
 }
 
 /*
- * Calls ListVolumes. Returns the whole Varlink message, which may be an error reply, or NULL with
+ * Calls ListRequiredMaps. Returns the whole Varlink message, which may be an error reply, or NULL with
  * the reason in @fault.
  */
-static struct json_object *query_volumes(struct context *context, const char *map, int timeout_ms,
-					 struct fault *fault)
+static struct json_object *query_maps(struct context *context, const char *map, int timeout_ms,
+				      struct fault *fault)
 {
 	struct json_object *parameters;
 	struct json_object *reply = NULL;
@@ -48,7 +48,8 @@ static struct json_object *query_volumes(struct context *context, const char *ma
 		return NULL;
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", map);
-	if (client_send(context->client, "org.pathd.ListVolumes", parameters, false, fault) == 0)
+	if (client_send(context->client, "org.pathd.ListRequiredMaps", parameters, false, fault) ==
+	    0)
 		client_receive(context->client, timeout_ms, &reply, fault);
 	if (!reply || has(reply, "error")) {
 		client_close(context->client);
@@ -57,9 +58,9 @@ static struct json_object *query_volumes(struct context *context, const char *ma
 	return reply;
 }
 
-static bool is_ready(struct json_object *volume)
+static bool is_ready(struct json_object *entry)
 {
-	return strcmp(text_of(volume, "state"), "ready") == 0;
+	return strcmp(text_of(entry, "state"), "ready") == 0;
 }
 
 /* Whether waiting longer is pointless: all maps are ready, or the error is permanent. */
@@ -71,29 +72,28 @@ static bool is_final(struct json_object *reply)
 	if (has(reply, "error"))
 		return strcmp(cause, "early-boot-instance") != 0 &&
 		       strcmp(cause, "too-many-connections") != 0;
-	for (size_t i = 0; i < length_of(parameters, "volumes"); i++)
-		if (!is_ready(element_of(parameters, "volumes", i)))
+	for (size_t i = 0; i < length_of(parameters, "maps"); i++)
+		if (!is_ready(element_of(parameters, "maps", i)))
 			return false;
 	return true;
 }
 
-static enum status report_volumes(struct context *context, struct json_object *parameters,
-				  const char *map)
+static enum status report_maps(struct context *context, struct json_object *parameters,
+			       const char *map)
 {
-	const size_t count = length_of(parameters, "volumes");
+	const size_t count = length_of(parameters, "maps");
 	size_t missing = 0;
 
 	if (context->json)
 		print_json(context->screen.out, parameters);
 	for (size_t i = 0; i < count; i++) {
-		struct json_object *volume = element_of(parameters, "volumes", i);
+		struct json_object *entry = element_of(parameters, "maps", i);
 
-		if (is_ready(volume))
+		if (is_ready(entry))
 			continue;
 		missing++;
 		report_error(context, NULL, "map %s is missing after %u s: %s",
-			     text_of(volume, "name"), context->timeout_s,
-			     text_of(volume, "reason"));
+			     text_of(entry, "name"), context->timeout_s, text_of(entry, "reason"));
 	}
 	if (missing > 0) {
 		fprintf(context->errors, "hint: run `pathctl status` to see the problems%s\n",
@@ -111,13 +111,13 @@ static enum status report_reply(struct context *context, struct json_object *rep
 	struct json_object *parameters = member_of(reply, "parameters");
 
 	if (!has(reply, "error"))
-		return report_volumes(context, parameters, map);
+		return report_maps(context, parameters, map);
 	if (context->json)
 		print_json(context->screen.out, reply);
 	return report_daemon_error(context, text_of(reply, "error"), parameters);
 }
 
-enum status wait_for_volumes(struct context *context, const char *map)
+enum status wait_for_maps(struct context *context, const char *map)
 {
 	const int64_t deadline_ms = now_ms() + context->timeout_s * 1000LL;
 	int64_t not_denied_ms = now_ms(); /* last attempt that was not denied access */
@@ -126,8 +126,8 @@ enum status wait_for_volumes(struct context *context, const char *map)
 		const int64_t left_ms = deadline_ms - now_ms();
 		struct fault fault = { 0 };
 		struct json_object *reply =
-			query_volumes(context, map,
-				      (int)MAX_OF(left_ms, (int64_t)REPLY_TIMEOUT_MIN_MS), &fault);
+			query_maps(context, map,
+				   (int)MAX_OF(left_ms, (int64_t)REPLY_TIMEOUT_MIN_MS), &fault);
 		const bool late = now_ms() >= deadline_ms;
 
 		if (reply && (late || is_final(reply))) {
@@ -148,7 +148,7 @@ enum status wait_for_volumes(struct context *context, const char *map)
 
 static enum status run(struct context *context, const struct arguments *arguments)
 {
-	return wait_for_volumes(context, arguments_word(arguments, 0));
+	return wait_for_maps(context, arguments_word(arguments, 0));
 }
 
 static const struct verb verbs[] = {

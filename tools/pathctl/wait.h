@@ -4,9 +4,9 @@
 #include "command.h"
 
 /**
- * wait_for_volumes - wait until maps can be opened, or until --timeout expires.
+ * wait_for_maps - wait until maps can be opened, or until --timeout expires.
  * @map: the map to wait for, or NULL for all maps that were added with `pathctl require add`
  *
  * After a timeout, prints which maps are missing and why.
  */
-enum status wait_for_volumes(struct context *context, const char *map);
+enum status wait_for_maps(struct context *context, const char *map);

@@ -20,7 +20,7 @@ present_first_lun() { # CONTROLLER
 }
 # Succeeds if the maps have these states and numbers of usable paths, such as "degraded 2/4, ok 4/4".
 maps_are() { # STATUS MAPS
-	[ "$(ctl map list --json | jq -r '.maps | sort_by(.identity) |
+	[ "$(ctl map list --json | jq -r '.maps | sort_by(.wwid) |
 		map("\(.state) \(.paths_usable)/\(.paths)") | join(", ")')" = "$2" ] &&
 		json_matches 0 ".state == \"$1\"" ctl status &&
 		python3 -BS "$kernel_lib/long/random-faults/status.py" "$scenario_build/tools/pathctl"

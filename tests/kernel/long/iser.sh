@@ -23,7 +23,7 @@ configure() { # FAST-IO-FAIL-TMO
 cut() { # K fails|holds [COMMAND…]: what the kernel does with the I/O in flight, and what to run during the cut
 	fault black on "$1"
 	check "path $1 is failed" wait_until 6 has_active "$map" 1
-	equals "session $1 is shown as waiting" "$(sessions 'select(.state == "waiting") | .portal')" "[\"10.0.$1.2:3260\"]"
+	equals "session $1 is shown as reconnecting" "$(sessions 'select(.state == "reconnecting") | .portal')" "[\"10.0.$1.2:3260\"]"
 	if [ "$2" = holds ]; then
 		equals "the path is failed before recovery_tmo expires" "$(cat "/sys/block/$(disks_of "$1")/device/state")" blocked
 	else

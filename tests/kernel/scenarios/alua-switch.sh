@@ -51,7 +51,7 @@ set_standby 2
 check "the second path returns to standby" wait_until 30 path_is 2 standby
 
 echo 3 >"${groups[1]}/alua_access_state"
-is_optimized() { [ "$(state_of "$1")" = 0 ] && path_is "$1" up; } # K
+is_optimized() { [ "$(state_of "$1")" = 0 ] && path_is "$1" up && [ "$(path_of "$1" in_use)" = true ]; } # K
 check "active group unavailable: the other group is activated" wait_until 60 is_optimized 2
 events_after=$(ctl status --json | jq .last_event)
 set_standby 1

@@ -70,7 +70,7 @@ session() { # sets $id, $state and $ipsec for the session to $at (default 10.0.1
 	done < <(ctl session list --output id,portal,state,ipsec)
 	return 1
 }
-is_logged_out() { session && [[ $state =~ waiting|connecting ]]; }
+is_logged_out() { session && [[ $state =~ reconnecting|connecting ]]; }
 is_logged_in() { session && echo "$state $ipsec" && [ "$state $ipsec" = "up $1" ] && ctl scsi "$id:0" inquiry; } # true|false: whether IPsec is expected
 works() { is_logged_in true; }
 

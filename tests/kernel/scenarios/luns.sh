@@ -8,7 +8,7 @@ map_of() { # DISK: prints the map whose WWID LIO derived from this disk's serial
 	local id
 	id=$(sed 's/.*: //' "$lio/core/fileio_0/$1/wwn/vpd_unit_serial")
 	ctl map list --json | jq -r --arg id "$(printf %s "$id" | tr -dc 0-9a-f | cut -c1-25)" \
-		'.maps[] | select(.identity | contains($id)) | .name'
+		'.maps[] | select(.wwid | contains($id)) | .name'
 }
 count_maps() { dmsetup ls --target multipath | grep -c '('; }
 is_zero() { cmp -n "$(stat -c %s "$1")" "$1" /dev/zero; }

@@ -45,7 +45,7 @@ equals "the multipath-tools client works with the front end" "$(multipathd.origi
 	"$(multipathd show maps raw format "%n %d")"
 equals "show paths lists all disks, as os-brick expects" "$(multipathd show paths raw format "%d" | sort | tr '\n' ' ')" \
 	"$(disks_of | tr ' ' '\n' | sort | tr '\n' ' ')"
-wwid=$(map_field "$map" identity)
+wwid=$(map_field "$map" wwid)
 disk=$(multipathd show paths raw format "%d %m" | awk -v map="$map" '$2 == map { print $1; exit }')
 device=$(multipathd show maps raw format "%n %d" | awk -v map="$map" '$1 == map { print $2 }')
 equals "the map's WWID matches scsi_id" "$(/lib/udev/scsi_id --page 0x83 --whitelisted "/dev/$disk")" "$wwid"

@@ -14,7 +14,7 @@ slow_disks() { ctl status --json | jq -r '[.slow_failover[].disk] | join(" ")'; 
 is_slow() { [ "$(slow_disks)" = "$plain" ] && timeout_is 120; }
 is_fast() { timeout_is 6 && [ -z "$(slow_disks)" ]; }
 state_is() { local state; read -r state <"/sys/block/$plain/device/state" && [ "$state" = "$1" ]; }
-is_down() { ctl session list --json | jq -e '.sessions[0].state | . == "waiting" or . == "connecting"'; }
+is_down() { ctl session list --json | jq -e '.sessions[0].state | . == "reconnecting" or . == "connecting"'; }
 begin_outage() { fault refuse on 1 && wait_until 10 is_down; }
 end_outage() { fault refuse off 1 && wait_until 20 state_is running; }
 is_waiting() { [[ $(<"/proc/$1/stat") == *") D "* ]] || ! kill -0 "$1"; } # PID; or it has failed

@@ -53,7 +53,7 @@ kill_pathd
 cat /proc/sys/kernel/random/uuid >"$work/boot_id"
 mount --bind "$work/boot_id" /proc/sys/kernel/random/boot_id
 start_pathd
-check "the node is unregistered after a reboot" wait_until 60 is_state left
+check "the node is unregistered after a reboot" wait_until 60 is_state unregistered
 equals "the restarts register no key" "$(registrations a) $(changes)" "0 $before"
 exits "pr unfence succeeds" 0 pr unfence "$map"
 check "a write succeeds after pr unfence" wait_until 30 write

@@ -49,7 +49,7 @@ check "both paths are active" wait_map 2 60
 start_node c 1
 on c attach
 before=$(generation)
-check "a second node with the same ID detects the duplicate" on c wait_until 60 is_state twin
+check "a second node with the same ID detects the duplicate" on c wait_until 60 is_state duplicate-id
 equals "the duplicate node registers no key" "$(registrations c) $(generation)" "0 $before"
 end_node c
 
@@ -69,7 +69,7 @@ check "the other initiator takes a SCSI-2 reservation" reserve_6
 check "the reservation state is blocked" wait_until 60 is_state blocked
 equals "the sessions stay logged in" "$(sessions_up)" 2
 check "the SCSI-2 reservation is released" release_6
-check "the state returns to unregistered" wait_until 60 is_state left
+check "the state returns to unregistered" wait_until 60 is_state unregistered
 exits "pr join succeeds" 0 pr join "$map"
 check "a write succeeds" wait_until 30 write
 exits "pr leave succeeds" 0 pr leave "$map"

@@ -55,7 +55,7 @@ check "grown: I/O continues" io_completes
 check "new WWID: tgtd restarts" restart_target 2 volume-2
 check "new WWID: the LUN gets a separate map" wait_until 60 has_other_map
 settle
-check "new WWID: map accept succeeds" ctl map accept "$map" "$(map_field "$other" identity)"
+check "new WWID: map accept succeeds" ctl map accept "$map" "$(map_field "$other" wwid)"
 check "new WWID: the path returns" wait_until 60 has_active "$map" 1
 equals "new WWID: the disk of the separate map gets the limit of the old map" "$(transfer_limits)" "128 128"
 end_pathd

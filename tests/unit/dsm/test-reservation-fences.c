@@ -127,7 +127,7 @@ static void scenario_42_43_fence_persists_until_unfence(void **state)
 	fixture_restart(fixture, A, "boot 2");
 	bring_up(fixture, A);
 	pass(fixture, 10000);
-	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LEFT);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_UNREGISTERED);
 	assert_int_equal(fixture->nodes[A].changes, changes);
 	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_UNFENCE, 0), 0);
 	assert_int_equal(write_blocks(fixture, A, 10), 10);

@@ -461,7 +461,7 @@ static void restarted_daemon_completes_leave(void **state)
 		pass(fixture, 30000);
 		if (fixture->nodes[A].disk.intent == DSM_RESERVATION_REGISTERED)
 			continue; /* nothing was stored yet */
-		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LEFT);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_UNREGISTERED);
 		assert_int_equal(fixture->lun.registration_count, 0);
 	}
 }

@@ -61,7 +61,7 @@ static void scenario_34_fenced_node_stays_blocked_after_key_loss(void **state)
 		bring_up(fixture, A);
 		pass(fixture, 10000);
 		assert_int_equal(fixture->lun.type, SCSI_PR_TYPE_NONE);
-		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LEFT);
+		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_UNREGISTERED);
 		assert_int_equal(write_blocks(fixture, A, 10), 0);
 		bring_up(fixture, B);
 		pass(fixture, SETTLE_MS);
@@ -526,7 +526,7 @@ static void scenario_59_rejected_read_keys_keeps_io_blocked(void **state)
 	assert_int_equal(fixture->plans[0].times, 0);
 	assert_int_equal(write_blocks(fixture, B, 10), 10);
 	pass(fixture, 10000);
-	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_LEFT);
+	assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_UNREGISTERED);
 	assert_int_equal(fixture_state(fixture, B), DSM_RESERVATION_STATE_JOINED);
 }
 

@@ -347,9 +347,9 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 	return defer_reply(manager, reply, fault);
 }
 
-struct json_object *manager_describe_gone_maps(struct manager *manager)
+struct json_object *manager_describe_absent_maps(struct manager *manager)
 {
-	return example_list(manager->idl, "ListGoneMaps", "[{\"name\":\"mpath7\"}]");
+	return example_list(manager->idl, "ListAbsentMaps", "[{\"name\":\"mpath7\"}]");
 }
 
 int manager_bind(struct manager *manager, const char *map, bool bound,
@@ -359,10 +359,10 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 	return defer_reply(manager, reply, fault);
 }
 
-struct json_object *manager_describe_volumes(struct manager *manager, const char *map,
-					     struct fault *fault)
+struct json_object *manager_describe_required_maps(struct manager *manager, const char *map,
+						   struct fault *fault)
 {
-	return example_list(manager->idl, "ListVolumes", "[{\"name\":\"data\"}]");
+	return example_list(manager->idl, "ListRequiredMaps", "[{\"name\":\"data\"}]");
 }
 
 int manager_policy_set(struct manager *manager, const char *map, const char *policy,
@@ -586,7 +586,7 @@ void manager_visit_sessions(struct manager *manager,
 	for (size_t i = 0; i < manager->sessions; i++) {
 		view.id = (uint32_t)i;
 		visit(owner, &view);
-		view.state = MANAGER_SESSION_WAITING;
+		view.state = MANAGER_SESSION_RECONNECTING;
 		view.last_error = "connection refused";
 		view.last_fault = &refused;
 	}
@@ -784,7 +784,7 @@ void fake_event(struct manager *manager, uint64_t sequence, const char *text)
 					     .noun = "session",
 					     .object = "0",
 					     .from = "up",
-					     .to = "waiting",
+					     .to = "reconnecting",
 					     .text = text };
 
 	for (size_t i = 0; i < ARRAY_SIZE(manager->subscriptions); i++)

@@ -86,7 +86,7 @@ static inline struct search search(struct fixture *fixture, const char *target)
 			strcpy(result.map, list_item_field(paths, i, "map"));
 	for (size_t i = 0; i < result.maps; i++)
 		if (strcmp(list_item_field(maps, i, "name"), result.map) == 0)
-			strcpy(result.identity, list_item_field(maps, i, "identity"));
+			strcpy(result.identity, list_item_field(maps, i, "wwid"));
 	json_object_put(paths);
 	json_object_put(maps);
 	return result;

@@ -41,17 +41,3 @@ size_t fixture_check_interface(const char *method, size_t field, struct json_obj
 	idl_free(idl);
 	return count;
 }
-
-bool fixture_interface_has_value(const char *method, const char *member, const char *word)
-{
-	struct idl *idl = parse();
-	const struct idl_type *type = type_of(idl, method, 0);
-	bool found = false;
-
-	for (size_t i = 0; i < type->field_count; i++)
-		for (size_t j = 0; j < type->fields[i].type.field_count; j++)
-			found |= strcmp(type->fields[i].name, member) == 0 &&
-				 strcmp(type->fields[i].type.fields[j].name, word) == 0;
-	idl_free(idl);
-	return found;
-}

@@ -15,9 +15,3 @@ struct json_object;
  * match the interface.
  */
 size_t fixture_check_interface(const char *method, size_t field, struct json_object *list);
-
-/**
- * fixture_interface_has_value - check whether the interface allows the enum value @word for @member of
- * the objects in the first output parameter of @method.
- */
-bool fixture_interface_has_value(const char *method, const char *member, const char *word);

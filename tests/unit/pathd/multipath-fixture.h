@@ -16,15 +16,15 @@
 static const struct fake_reply multipath_fixture[] = {
 	{ "ListMaps",
 	  "{'parameters':{'maps':["
-	  "{'name':'data','alias':'','identity':'" WWID "','device':'dm-3','vendor':'EXAMPLE',"
+	  "{'name':'data','alias':'','wwid':'" WWID "','device':'dm-3','vendor':'EXAMPLE',"
 	  "'product':'DISK','revision':'1.0','serial':'abc','state':'ok','size_bytes':10737418240,"
 	  "'alua':true,'policy':'round-robin','failback':'immediate','no_path':'queue','paths':3,"
 	  "'paths_usable':3},"
-	  "{'name':'" OTHER_WWID "','alias':'','identity':'" OTHER_WWID "','device':'',"
+	  "{'name':'" OTHER_WWID "','alias':'','wwid':'" OTHER_WWID "','device':'',"
 	  "'vendor':'EXAMPLE','product':'DISK','revision':'1.0','serial':'','state':'failing',"
 	  "'size_bytes':1610612736,'read_only':true,'policy':'least-blocks','failback':'manual',"
 	  "'no_path':'timeout','no_path_timeout_ms':60000,'paths':1,'paths_usable':0},"
-	  "{'name':'removed','identity':'36001405aa00000000000000000000003','device':'','state':'new',"
+	  "{'name':'removed','wwid':'36001405aa00000000000000000000003','device':'','state':'new',"
 	  "'paths':1}]}}" },
 	{ "ListPaths",
 	  "{'parameters':{'paths':["
@@ -33,7 +33,7 @@ static const struct fake_reply multipath_fixture[] = {
 	  "'target':'iqn.2026-01.org.example:vol0'},"
 	  "{'name':'2:1','device':'sdc','session':2,'lun':1,'map':'data','state':'up','usable':true,"
 	  "'in_use':true,'group':0,'alua':true,'access':'optimized','failures':0},"
-	  "{'name':'3:1','device':'sdd','session':3,'lun':1,'map':'data','state':'ready',"
+	  "{'name':'3:1','device':'sdd','session':3,'lun':1,'map':'data','state':'up',"
 	  "'usable':true,'group':1,'alua':true,'access':'non_optimized','failures':2},"
 	  "{'name':'1:2','device':'','session':1,'lun':2,'map':'" OTHER_WWID "','state':'down',"
 	  "'failures':1},"

@@ -387,7 +387,7 @@ static void events_reach_matching_subscribers(void **state)
 	reply = fixture_read(fixture, all);
 	fixture_check_reply(fixture, "Subscribe", reply);
 	assert_string_equal(reply_text(reply, "/continues"), "true");
-	assert_string_equal(reply_text(reply, "/parameters/event/to"), "waiting");
+	assert_string_equal(reply_text(reply, "/parameters/event/to"), "reconnecting");
 	assert_string_equal(reply_text(reply, "/parameters/event/sequence"), "8");
 	json_object_put(reply);
 	assert_null(fixture_read(fixture, maps));

@@ -258,7 +258,7 @@ static const struct row rows[] = {
 	    { "verify", FAILS("129", "of another cluster") },
 	    { "ListReservations",
 	      RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION(
-		      "left", "none",
+		      "unregistered", "none",
 		      KEY("3")) "," RESERVATION("lost", "none",
 						"") "," RESERVATION("joined",
 								    "write-exclusive-registrants",
@@ -281,8 +281,9 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "ListReservations", RESERVATIONS(RESERVATION("left", "none", KEY("2")) "," RESERVATION(
-					  "joined", "write-exclusive-registrants", KEY("1"))) } },
+	    { "ListReservations",
+	      RESERVATIONS(RESERVATION("unregistered", "none", KEY("2")) "," RESERVATION(
+		      "joined", "write-exclusive-registrants", KEY("1"))) } },
 	  FENCE_DONE,
 	  "Status: ON\n",
 	  "",
@@ -399,7 +400,7 @@ static const struct row rows[] = {
 	  NULL },
 	{ "validate-all accepts a valid configuration",
 	  "action=validate-all\nplug=node1\n",
-	  { NODE_1, { "ListReservations", RESERVATIONS(RESERVATION("left", "none", "")) } },
+	  { NODE_1, { "ListReservations", RESERVATIONS(RESERVATION("unregistered", "none", "")) } },
 	  FENCE_DONE,
 	  "",
 	  "",

@@ -865,7 +865,7 @@ static void blacklisted_devnode_is_excluded_by_wwid(void **state)
 	put_file(*state, "etc/multipath.conf", "blacklist {\ndevnode \"^sd[a-z]$\"\n}");
 	text = import(*state, &plan);
 	assert_non_null(strstr(text, "[map " WWID "]\nuse = no\n"));
-	assert_null(strstr(text, "5000"));
+	assert_null(strstr(text, "no-path-timeout"));
 }
 
 static void blacklisted_non_iscsi_lun_with_two_paths_is_excluded(void **state)

@@ -96,7 +96,7 @@ static const struct row rows[] = {
 	  { { "ListSessions",
 	      "{\"parameters\":{\"sessions\":[{\"transport\":\"iscsi\",\"target\":\"" T
 	      "\",\"portal\":\"192.0.2.10:3260\",\"nexus\":5,\"logins\":1,"
-	      "\"state\":\"logging_out\"}]}}" } },
+	      "\"state\":\"logging-out\"}]}}" } },
 	  21,
 	  "",
 	  "No active sessions.",

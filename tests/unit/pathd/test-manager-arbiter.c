@@ -558,7 +558,7 @@ static void renamed_node_gives_up_its_keys_only_after_a_reboot(void **state)
 	fixture_restart_changed(fixture, REBOOT);
 	run_event_loop_ms(30000);
 	assert_int_equal(sessions_up(), 4);
-	assert_string_equal(state_of(0), "twin");
+	assert_string_equal(state_of(0), "duplicate-id");
 	run_reservation_request(&unfence, &result);
 	assert_int_equal(result.code, 0);
 	fixture_run(fixture, all_are_joined);

@@ -287,7 +287,7 @@ static void fence_record_survives_a_restart(void **state)
 	assert_string_equal(fence_field("/0/requested_by"), "the test");
 	assert_string_equal(fence_field("/0/abort_method"), "abort");
 	/* the names in 0.1.0 */
-	assert_string_equal(fence_field("/0/before/keys/1/whose"), "node 2");
+	assert_string_equal(fence_field("/0/before/keys/1/owner_text"), "node 2");
 	assert_string_equal(fence_field("/0/who"), "the test");
 	assert_string_equal(fence_field("/0/ending"), "abort");
 }
@@ -297,7 +297,7 @@ static void fence_record_survives_a_restart(void **state)
 static bool has_left_lun_2(struct fixture *fixture)
 {
 	assert_int_equal(paths_of(2), 0);
-	return registrations(2, 1) == 0 && strcmp(state_of(2), "left") == 0;
+	return registrations(2, 1) == 0 && strcmp(state_of(2), "unregistered") == 0;
 }
 
 static void fence_registers_temporarily_on_lun_that_this_node_left(void **state)

@@ -33,8 +33,7 @@ static int tear_down_with_wwids(void **state)
 
 static const char *wwid_of(struct fixture *fixture)
 {
-	return fixture_json_field(manager_describe_paths(fixture->manager, NULL, -1),
-				  "/0/identity");
+	return fixture_json_field(manager_describe_paths(fixture->manager, NULL, -1), "/0/wwid");
 }
 
 /* @prefix: "/", or "#" for a removed WWID */

@@ -67,7 +67,7 @@ static void reconfigure(struct fixture *fixture, const char *text)
 
 static size_t absent_maps(struct fixture *fixture)
 {
-	return fixture_count(manager_describe_gone_maps(fixture->manager), "");
+	return fixture_count(manager_describe_absent_maps(fixture->manager), "");
 }
 
 static void map_can_be_purged_only_when_its_lun_is_absent(void **state)
@@ -497,7 +497,7 @@ static void non_disk_luns_are_skipped(void **state)
 	assert_string_equal(fixture_session_field(fixture, 1, "skipped_luns"),
 			    "LUN 1: EXAMPLE Universal Xport, a management LUN; LUN 2: enclosure");
 	/* the name in 0.1.0 */
-	assert_string_equal(fixture_session_field(fixture, 1, "left_out"),
+	assert_string_equal(fixture_session_field(fixture, 1, "skipped_luns"),
 			    "LUN 1: EXAMPLE Universal Xport, a management LUN; LUN 2: enclosure");
 	commands = fixture->commands;
 	while (fixture->commands < commands + 50) /* several scans */

@@ -221,19 +221,19 @@ static void map_of_non_persistent_login_is_not_missing(void **state)
 	assert_int_equal(absent_maps(fixture), 0);
 }
 
-/* An empty list would mean that there are no volumes to wait for. */
-static void early_boot_instance_cannot_list_bound_volumes(void **state)
+/* An empty list would mean that there are no maps to wait for. */
+static void early_boot_instance_cannot_list_required_maps(void **state)
 {
 	struct fixture *fixture = *state;
 	struct fault fault = { 0 };
 
 	fixture->early = true;
 	fixture_restart(fixture);
-	assert_null(manager_describe_volumes(fixture->manager, NULL, &fault));
+	assert_null(manager_describe_required_maps(fixture->manager, NULL, &fault));
 	assert_int_equal(fault.cause, CAUSE_EARLY_BOOT_INSTANCE);
 	assert_int_equal(manager_bind(fixture->manager, NULL, true, NULL, &fault), -EAGAIN);
-	assert_string_equal(fixture_json_field(manager_describe_volumes(fixture->manager, "data",
-									&fault),
+	assert_string_equal(fixture_json_field(manager_describe_required_maps(fixture->manager,
+									      "data", &fault),
 					       "/0/state"),
 			    "missing");
 }
@@ -325,7 +325,7 @@ int main(void)
 		ROW(lost_path_is_reported_with_its_portal),
 		ROW(maps_are_missing_while_all_portals_are_down),
 		ROW(map_of_non_persistent_login_is_not_missing),
-		ROW(early_boot_instance_cannot_list_bound_volumes),
+		ROW(early_boot_instance_cannot_list_required_maps),
 		ROW(map_is_degraded_until_the_lun_returns_even_after_a_restart),
 		ROW(acknowledged_loss_is_not_reported_even_after_a_restart),
 		ROW(logout_clears_the_loss_of_a_lun),

@@ -441,7 +441,7 @@ static void hardware_sessions_are_shown_with_their_names(void **state)
 	assert_string_equal(target_field(fixture, OFFLOADED, "/0/sessions"), "2");
 	assert_string_equal(target_field(fixture, OFFLOADED, "/0/portals/0/logged_in"), "true");
 	fixture->sessions[1].port_failed = true;
-	assert_string_equal(fixture_session_field(fixture, 1, "state"), "waiting");
+	assert_string_equal(fixture_session_field(fixture, 1, "state"), "reconnecting");
 	assert_string_equal(fixture_session_field(fixture, 2, "state"), "up");
 	assert_string_equal(target_field(fixture, OFFLOADED, "/0/portals/0/logged_in"), "false");
 }
@@ -509,7 +509,7 @@ static void logins_and_logouts_through_adapters_name_the_iscsiadm_command(void *
 
 static void count_reported(void *owner, const struct manager_session_view *view)
 {
-	*(size_t *)owner += view->expected && view->state == MANAGER_SESSION_WAITING;
+	*(size_t *)owner += view->expected && view->state == MANAGER_SESSION_RECONNECTING;
 }
 
 static size_t reported_sessions(struct fixture *fixture)

@@ -279,7 +279,7 @@ static void keys_are_reported_with_their_owners(void **state)
 		{ "/0/holder", "" },
 		{ "/0/missing", "false" },
 		{ "/0/keys/0/owner", "own" },
-		{ "/0/keys/0/whose", "this node" },
+		{ "/0/keys/0/owner_text", "this node" },
 		{ "/0/keys/0/node", "1" },
 		{ "/0/keys/0/registrations", "4" },
 		{ "/0/paths/3/registration", "yes" },
@@ -298,16 +298,6 @@ static void keys_are_reported_with_their_owners(void **state)
 	assert_int_equal(fixture_check_interface("ListReservations", 0,
 						 manager_describe_reservations(manager, NULL)),
 			 1);
-}
-
-static void interface_lists_every_reservation_state(void **state)
-{
-	for (int each = 0; each <= DSM_RESERVATION_STATE_SPLIT; each++) {
-		const char *name = reservation_state_name((enum dsm_reservation_state)each);
-
-		if (!fixture_interface_has_value("ListReservations", "state", name))
-			fail_msg("the interface description does not list state %s", name);
-	}
 }
 
 static bool has_no_key(struct fixture *fixture)
@@ -647,7 +637,6 @@ int main(void)
 		ROW(without_reservations_one_path_is_used_at_a_time),
 		ROW(reason_for_not_using_reservations_is_reported),
 		ROW(keys_are_reported_with_their_owners),
-		ROW(interface_lists_every_reservation_state),
 		ROW(leave_works_after_reservations_are_disabled),
 		ROW(new_node_id_takes_effect_only_on_rekey),
 		ROW(ids_are_read_from_corosync),

@@ -86,7 +86,7 @@ static void count_bound(void *owner, const struct manager_session_view *view)
 	if (view->state == MANAGER_SESSION_UP)
 		assert_string_equal(fixture_session_field(count->fixture, view->id, "interface"),
 				    "lo");
-	if (view->state == MANAGER_SESSION_WAITING)
+	if (view->state == MANAGER_SESSION_RECONNECTING)
 		assert_string_equal(fixture_session_field(count->fixture, view->id, "interface"),
 				    "");
 }

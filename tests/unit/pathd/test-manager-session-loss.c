@@ -684,7 +684,7 @@ static void async_logout_request_causes_logout_and_relogin(void **state)
 
 static bool session_one_waits(struct fixture *fixture)
 {
-	return session_one_state(fixture) == MANAGER_SESSION_WAITING;
+	return session_one_state(fixture) == MANAGER_SESSION_RECONNECTING;
 }
 
 static void time2wait_in_logout_response_delays_relogin(void **state)
@@ -743,7 +743,7 @@ static void flapping_session_backs_off(void **state)
 		fixture_run(fixture, has_four_up);
 	}
 	fixture_lose(fixture, 1, PLANE_DOWN_PROTOCOL);
-	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_WAITING);
+	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_RECONNECTING);
 	fixture_run(fixture, has_four_up);
 	assert_int_equal(count_events_of(fixture, EVENT_SESSION_FLAPPING), 1);
 	assert_int_equal(count_events_of(fixture, EVENT_INITIATOR_NAME_CONFLICT), 0);
@@ -798,7 +798,7 @@ static void configured_time2wait_delays_relogin(void **state)
 
 	fixture_log_in(fixture, &options);
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
-	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_WAITING);
+	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_RECONNECTING);
 	fixture_run(fixture, has_four_up);
 }
 
@@ -810,7 +810,7 @@ static void time2wait_in_async_message_delays_relogin(void **state)
 	fixture_log_in(fixture, NULL);
 	fixture->events->session_async(fixture->manager, 1, fixture->sessions[1].nexus, &async);
 	fixture_lose(fixture, 1, PLANE_DOWN_TARGET);
-	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_WAITING);
+	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_RECONNECTING);
 	fixture_run(fixture, has_four_up);
 }
 

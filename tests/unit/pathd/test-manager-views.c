@@ -67,7 +67,7 @@ static struct json_object *describe_reservations(struct manager *manager)
 
 static struct json_object *describe_volume(struct manager *manager)
 {
-	return manager_describe_volumes(manager, "mpath0", NULL);
+	return manager_describe_required_maps(manager, "mpath0", NULL);
 }
 
 static const struct {
@@ -83,8 +83,8 @@ static const struct {
 	{ "ListPaths", 0, describe_paths },
 	{ "ListPaths", 0, describe_timed_paths },
 	{ "ListMaps", 0, describe_maps },
-	{ "ListGoneMaps", 0, manager_describe_gone_maps },
-	{ "ListVolumes", 0, describe_volume },
+	{ "ListAbsentMaps", 0, manager_describe_absent_maps },
+	{ "ListRequiredMaps", 0, describe_volume },
 	{ "ListReservations", 0, describe_reservations },
 	{ "GetStats", 0, describe_map_stats },
 	{ "GetStats", 1, describe_path_stats },
@@ -264,7 +264,7 @@ static void session_reports_parameters_and_their_source(void **state)
 				    given ? "login" : "configuration");
 		snprintf(member, sizeof(member), "options/%zu/value", i);
 		if (given)
-			assert_string_equal(fixture_session_field(fixture, 1, member), "2500");
+			assert_string_equal(fixture_session_field(fixture, 1, member), "2500ms");
 	}
 }
 

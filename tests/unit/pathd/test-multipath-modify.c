@@ -216,7 +216,7 @@ static void add_path_reinstates_manually_failed_path(void **state)
 
 	multipath_fixture_add(replies, 1);
 	at = strstr(replies[2].reply, up);
-	snprintf(text, sizeof(text), "%.*s\"state\":\"admin_failed\"%s",
+	snprintf(text, sizeof(text), "%.*s\"state\":\"admin-failed\"%s",
 		 (int)(at - replies[2].reply), replies[2].reply, at + strlen(up));
 	replies[2].reply = text;
 	daemon = fake_pathd_start(replies);

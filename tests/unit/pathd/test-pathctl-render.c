@@ -53,7 +53,7 @@ static void print_maps(const struct screen *screen, struct json_object *object)
 }
 
 static const char map_text[] =
-	"{\"map\":{\"name\":\"data\",\"alias\":\"db\",\"identity\":\"360014051234\","
+	"{\"map\":{\"name\":\"data\",\"alias\":\"db\",\"wwid\":\"360014051234\","
 	"\"vendor\":\"IET\",\"product\":\"VIRTUAL-DISK\",\"revision\":\"0001\",\"serial\":\"b1\","
 	"\"socket\":\"/run/pathd/nbd/data.sock\",\"state\":\"degraded\",\"size_bytes\":1073741824,"
 	"\"block_size_bytes\":512,\"policy\":\"round-robin\",\"policy_source\":\"map\","
@@ -73,7 +73,7 @@ static void map_is_printed_as_tree(void **state)
 {
 	check(map_print_tree, map_text, true,
 	      "data  degraded, 2 of 3 paths usable\n"
-	      "│  identity  360014051234, alias db\n"
+	      "│  WWID      360014051234, alias db\n"
 	      "│  product   IET VIRTUAL-DISK 0001, serial b1\n"
 	      "│  size      1.0 GiB in blocks of 512 B, read-write\n"
 	      "│  policy    round-robin (set for this map), failback immediate; without a path: "
@@ -112,7 +112,7 @@ static void map_without_path_shows_queueing_deadline(void **state)
 	      "\"no_path_timeout_ms\":900000,\"held_until_us\":1700000900000000},\"paths\":[]}",
 	      false,
 	      "data  queueing, 0 of 0 paths usable\n"
-	      "|  identity  \n"
+	      "|  WWID      \n"
 	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
 	      "|  policy     (built in), failback ; without a path: queue for 15min, then fail\n"
@@ -127,7 +127,7 @@ static void a_tree_without_utf8_is_ascii(void **state)
 	      "\"paths\":[{\"name\":\"0:1\",\"state\":\"up\",\"group\":0,\"in_use\":true}]}",
 	      false,
 	      "d?ta  ok, 0 of 0 paths usable\n"
-	      "|  identity  \n"
+	      "|  WWID      \n"
 	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
 	      "|  policy     (built in), failback ; without a path: queue indefinitely\n"
@@ -145,7 +145,7 @@ static void kernel_map_shows_its_device(void **state)
 	      "\"portal\":\"\",\"target\":\"0x500\",\"in_use\":true}]}",
 	      false,
 	      "data  ok, 0 of 0 paths usable\n"
-	      "|  identity  \n"
+	      "|  WWID      \n"
 	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
 	      "|  policy     (built in), failback ; without a path: queue indefinitely\n"
@@ -212,12 +212,12 @@ static void maps_are_printed_as_table(void **state)
 	check(print_maps,
 	      "{\"maps\":[{\"name\":\"data\",\"alias\":\"db\",\"state\":\"ok\","
 	      "\"size_bytes\":1073741824,\"paths\":4,\"paths_usable\":4,\"policy\":\"failover\","
-	      "\"vendor\":\"IET\",\"product\":\"DISK\",\"identity\":\"36\",\"stats\":{\"clients\":2,"
+	      "\"vendor\":\"IET\",\"product\":\"DISK\",\"wwid\":\"36\",\"stats\":{\"clients\":2,"
 	      "\"inflight\":100}},{\"name\":\"x\",\"state\":\"queueing\",\"size_bytes\":512,"
-	      "\"paths\":10,\"policy\":\"least-queue-depth\",\"identity\":\"37\"}]}",
+	      "\"paths\":10,\"policy\":\"least-queue-depth\",\"wwid\":\"37\"}]}",
 	      true,
 	      "MAP        DEVICE  STATE     SIZE     PATHS  POLICY             CLIENTS  IN FLIGHT  "
-	      "MODEL     IDENTITY\n"
+	      "MODEL     WWID\n"
 	      "data (db)  -       ok        1.0 GiB  4/4    failover                 2        100  "
 	      "IET DISK  36\n"
 	      "x          -       queueing  512 B    0/10   least-queue-depth        -          -  "
@@ -226,7 +226,7 @@ static void maps_are_printed_as_table(void **state)
 	      "{\"maps\":[{\"name\":\"data\",\"state\":\"ok\",\"size_bytes\":512,"
 	      "\"device\":\"dm-3\"}]}",
 	      true,
-	      "MAP   DEVICE  STATE  SIZE   PATHS  POLICY  CLIENTS  IN FLIGHT  MODEL  IDENTITY\n"
+	      "MAP   DEVICE  STATE  SIZE   PATHS  POLICY  CLIENTS  IN FLIGHT  MODEL  WWID\n"
 	      "data  dm-3    ok     512 B  0/0    -             -          -  -      -\n");
 	check(print_maps, "{\"maps\":[]}", true,
 	      "no maps; log in to a target with `pathctl login TARGET`\n");
@@ -404,16 +404,16 @@ static void renamed_states_are_printed_with_new_names(void **state)
 	tzset();
 	check(event_print,
 	      "{\"time_us\":1700000000123456,\"level\":\"info\",\"noun\":\"session\","
-	      "\"object\":\"1\",\"from\":\"up\",\"to\":\"waiting\",\"text\":\"t\"}",
+	      "\"object\":\"1\",\"from\":\"up\",\"to\":\"reconnecting\",\"text\":\"t\"}",
 	      false, "2023-11-14 22:13:20.123  info     session 1: up -> reconnecting: t\n");
 	check(event_print,
 	      "{\"time_us\":1700000000123456,\"level\":\"info\",\"noun\":\"reservation\","
-	      "\"object\":\"m\",\"from\":\"left\",\"to\":\"joined\",\"text\":\"t\"}",
+	      "\"object\":\"m\",\"from\":\"unregistered\",\"to\":\"joined\",\"text\":\"t\"}",
 	      false,
 	      "2023-11-14 22:13:20.123  info     reservation m: unregistered -> joined: t\n");
-	check(pr_print_problems, "{\"reservations\":[{\"map\":\"m\",\"state\":\"twin\"}]}", false,
-	      "m  duplicate-id\n");
-	check(print_path_states, "{\"paths\":[{\"state\":\"gated\"}]}", false,
+	check(pr_print_problems, "{\"reservations\":[{\"map\":\"m\",\"state\":\"duplicate-id\"}]}",
+	      false, "m  duplicate-id\n");
+	check(print_path_states, "{\"paths\":[{\"state\":\"awaiting-key\"}]}", false,
 	      "STATE\nawaiting-key\n");
 }
 

@@ -185,20 +185,17 @@ static const struct call_row call_rows[] = {
 	{ "map switch data 2:0", CALL("SwitchMap", "\"map\":\"data\",\"path\":\"2:0\"") },
 	{ "map alias data", CALL("SetMapAlias", "\"map\":\"data\"") },
 	{ "map remove data --force", CALL("RemoveMap", "\"map\":\"data\",\"force\":true") },
-	{ "map list --absent", BARE("ListGoneMaps") },
+	{ "map list --absent", BARE("ListAbsentMaps") },
 	/* former names from 0.1.0 */
-	{ "map gone", BARE("ListGoneMaps") },
-	{ "--timeout 5s map gone --names", BARE("ListGoneMaps") },
-	{ "map forget mpath7 --force", CALL("ForgetMap", "\"map\":\"mpath7\",\"force\":true") },
-	{ "pr certificate data", CALL("ListFences", "\"map\":\"data\"") },
+	{ "--timeout 5s map list --absent --names", BARE("ListAbsentMaps") },
+	{ "map purge mpath7 --force", CALL("PurgeMap", "\"map\":\"mpath7\",\"force\":true") },
 	/* current names */
-	{ "map accept data 36", CALL("AcceptMap", "\"map\":\"data\",\"identity\":\"36\"") },
-	{ "map purge mpath7", CALL("ForgetMap", "\"map\":\"mpath7\"") },
-	{ "map purge mpath7 --force", CALL("ForgetMap", "\"map\":\"mpath7\",\"force\":true") },
+	{ "map accept data 36", CALL("AcceptMap", "\"map\":\"data\",\"wwid\":\"36\"") },
+	{ "map purge mpath7", CALL("PurgeMap", "\"map\":\"mpath7\"") },
+	{ "map purge mpath7 --force", CALL("PurgeMap", "\"map\":\"mpath7\",\"force\":true") },
 	{ "lun attach iqn.a 7 --paths 2 --wait 10s",
 	  CALL("AttachLun", "\"target\":\"iqn.a\",\"lun\":7,\"paths\":2,\"wait_ms\":10000") },
-	{ "lun attach 3600 --wait 500ms",
-	  CALL("AttachLun", "\"identity\":\"3600\",\"wait_ms\":500") },
+	{ "lun attach 3600 --wait 500ms", CALL("AttachLun", "\"wwid\":\"3600\",\"wait_ms\":500") },
 	{ "lun detach data --force", CALL("DetachLun", "\"map\":\"data\",\"force\":true") },
 	{ "lun detach iqn.a 0 --wait 2min",
 	  CALL("DetachLun", "\"target\":\"iqn.a\",\"lun\":0,\"wait_ms\":120000") },
@@ -342,8 +339,8 @@ static const struct exit_row exit_rows[] = {
 	  "pathctl: the LUN is busy\nhint: retry the command\n" },
 	{ "joined and off maps succeed", "pr verify --quick --all", STATES("joined", "off"),
 	  STATUS_DONE, "", "" },
-	{ "a deliberately unregistered map succeeds", "pr verify --quick", STATES("joined", "left"),
-	  STATUS_DONE, "", "" },
+	{ "a deliberately unregistered map succeeds", "pr verify --quick",
+	  STATES("joined", "unregistered"), STATUS_DONE, "", "" },
 	{ "fenced on one map", "pr verify --quick --all", STATES("joined", "fenced"), STATUS_FENCED,
 	  "b  fenced (why)\n", "" },
 	{ "fenced is worse than lost", "pr verify --quick", STATES("fenced", "lost"), STATUS_FENCED,
@@ -351,7 +348,8 @@ static const struct exit_row exit_rows[] = {
 	{ "lost is worse than foreign", "pr verify --quick", STATES("foreign", "lost"), STATUS_LOST,
 	  "a  foreign\nb  lost (why)\n", "" },
 	{ "duplicate-id has the same exit status as foreign", "pr verify --quick",
-	  STATES("unknown", "twin"), STATUS_FOREIGN, "a  unknown\nb  duplicate-id (why)\n", "" },
+	  STATES("unknown", "duplicate-id"), STATUS_FOREIGN, "a  unknown\nb  duplicate-id (why)\n",
+	  "" },
 	{ "unknown is not fenced", "pr verify --quick", STATES("blocked", "unknown"),
 	  STATUS_UNKNOWN, "a  blocked\nb  unknown (why)\n", "" },
 	{ "not yet registered is unknown", "pr verify --quick", STATES("joined", "joining"),
@@ -365,7 +363,7 @@ static const struct exit_row exit_rows[] = {
 	  "{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"off\"}]}}\0",
 	  STATUS_UNSUPPORTED, "a  reservations not in use\n", "" },
 	{ "pr keys of one map fails if the node is unregistered", "pr keys a",
-	  "{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"left\",\"generation\":1}]}}\0",
+	  "{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"unregistered\",\"generation\":1}]}}\0",
 	  STATUS_LOST, "no keys\n", "" },
 	{ "a map missing from the reply is unknown", "pr status a",
 	  "{\"parameters\":{\"reservations\":[]}}\0", STATUS_UNKNOWN, "no maps\n", "" },
@@ -466,16 +464,16 @@ static const struct exit_row exit_rows[] = {
 	  "persistent list -o auth,scan",
 	  "{\"parameters\":{\"records\":[{\"auth\":\"chap\",\"scan\":\"manual\"}]}}\0", STATUS_DONE,
 	  "AUTH  SCAN\nchap  manual\n", "" },
-	{ "--output prints the released value of a renamed session state", "session list -o state",
-	  "{\"parameters\":{\"sessions\":[{\"state\":\"waiting\"}]}}\0", STATUS_DONE,
-	  "STATE\nwaiting\n", "" },
-	{ "--output prints the released value of a renamed path state", "path list -o state",
-	  "{\"parameters\":{\"paths\":[{\"state\":\"gated\"}]}}\0", STATUS_DONE, "STATE\ngated\n",
-	  "" },
-	{ "--json prints the released value of a renamed state", "events --past --json",
-	  "{\"parameters\":{\"event\":{\"to\":\"waiting\"}},\"continues\":true}\0"
+	{ "--output prints the name of a session state", "session list -o state",
+	  "{\"parameters\":{\"sessions\":[{\"state\":\"reconnecting\"}]}}\0", STATUS_DONE,
+	  "STATE\nreconnecting\n", "" },
+	{ "--output prints the name of a path state", "path list -o state",
+	  "{\"parameters\":{\"paths\":[{\"state\":\"awaiting-key\"}]}}\0", STATUS_DONE,
+	  "STATE\nawaiting-key\n", "" },
+	{ "--json prints the name of a state", "events --past --json",
+	  "{\"parameters\":{\"event\":{\"to\":\"reconnecting\"}},\"continues\":true}\0"
 	  "{\"parameters\":{},\"continues\":true}\0",
-	  STATUS_DONE, "{\"to\":\"waiting\"}\n", "" },
+	  STATUS_DONE, "{\"to\":\"reconnecting\"}\n", "" },
 	{ "--past prints the stored events and exits", "events --past --json",
 	  "{\"parameters\":{\"event\":{\"sequence\":1}},\"continues\":true}\0"
 	  "{\"parameters\":{},\"continues\":true}\0"
@@ -586,7 +584,7 @@ static void terminal_width_and_no_color_are_honoured(void **state)
 				5, 3, output);
 		daemon_stop(&daemon);
 		assert_non_null(strstr(output, "MAP  DEVICE  STATE    SIZE  PATHS"));
-		assert_null(strstr(output, "IDENTITY"));
+		assert_null(strstr(output, "WWID"));
 		assert_non_null(strstr(output, i == 0 ? "\x1b[31mb " : "\nb "));
 	}
 	unsetenv("NO_COLOR");

@@ -118,7 +118,7 @@ static int survey_one(struct agent *agent, const char *map, void *owner, struct 
 		 * unreachable.
 		 */
 		if (is_state(reservation, "off") || is_state(reservation, "foreign") ||
-		    is_state(reservation, "twin") || flag_of(reservation, "missing"))
+		    is_state(reservation, "duplicate-id") || flag_of(reservation, "missing"))
 			continue;
 		if (survey->inspect(survey, reservation, fault) < 0)
 			return fault_prefix(fault, "map %s", text_of(reservation, "map"));
@@ -311,7 +311,7 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 	for (size_t i = 0; i < length_of(reservation, "keys"); i++)
 		seen |= number_of(element_of(reservation, "keys", i), "node") == survey->node;
 	/* A LUN on which this node is not registered matters only if the other node is. */
-	if ((is_state(reservation, "left") || is_state(reservation, "lost")) && !seen)
+	if ((is_state(reservation, "unregistered") || is_state(reservation, "lost")) && !seen)
 		return 0;
 	survey->lun_count++;
 	survey->seen |= seen;

@@ -18,7 +18,7 @@
 static bool is_visible_session(struct json_object *session)
 {
 	return strcmp(text_of(session, "transport"), "iscsi") == 0 &&
-	       strcmp(text_of(session, "state"), "logging_out") != 0 &&
+	       strcmp(text_of(session, "state"), "logging-out") != 0 &&
 	       (number_of(session, "nexus") > 0 || number_of(session, "logins") > 0 ||
 		has(session, "sid"));
 }

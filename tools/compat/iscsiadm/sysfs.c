@@ -134,8 +134,9 @@ static void add_session(struct json_object *list, int64_t sid)
 	json_add_text(session, "from", read_interface(text, sid, host));
 	json_add_text(session, "initiator", adm_sysfs_session(text, sid, "initiatorname"));
 	json_add_text(session, "state",
-		      strcmp(adm_sysfs_session(text, sid, "state"), "LOGGED_IN") == 0 ? "up"
-										      : "waiting");
+		      strcmp(adm_sysfs_session(text, sid, "state"), "LOGGED_IN") == 0
+			      ? "up"
+			      : "reconnecting");
 	json_object_object_add(session, "agreed", read_negotiated(sid));
 	json_object_array_add(list, session);
 }

@@ -55,8 +55,8 @@ static bool has_dangling_link(const struct multipath_map *map)
 	static const char *const links[][2] = {
 		{ "mapper/", "name" },
 		{ "disk/by-id/dm-name-", "name" },
-		{ "disk/by-id/dm-uuid-mpath-", "identity" },
-		{ "disk/by-id/scsi-", "identity" },
+		{ "disk/by-id/dm-uuid-mpath-", "wwid" },
+		{ "disk/by-id/scsi-", "wwid" },
 	};
 	char path[PATH_MAX];
 	struct stat file;
@@ -227,7 +227,7 @@ static int await_path(const char *socket, const char *disk,
 
 static bool is_identified(const struct multipath_path *path)
 {
-	return *text_of(path->path, "identity");
+	return *text_of(path->path, "wwid");
 }
 
 static bool is_checked(const struct multipath_path *path)
@@ -251,7 +251,7 @@ static int should_have_map(const char *socket, const char *disk, enum action_for
 	if (await_path(socket, disk, is_identified, &view, fault) < 0)
 		return fault->code;
 	path = multipath_find_path(&view, disk);
-	return *text_of(path->path, "map") || wwids_has(text_of(path->path, "identity"));
+	return *text_of(path->path, "map") || wwids_has(text_of(path->path, "wwid"));
 }
 
 int action_add_path(const char *socket, const struct multipath_view *view, const char *disk,
@@ -266,7 +266,7 @@ int action_add_path(const char *socket, const struct multipath_view *view, const
 
 	/* If the disk still existed, `del path` only failed the path, so reinstate it. */
 	if (path && path->map)
-		return strcmp(text_of(path->path, "state"), "admin_failed") == 0
+		return strcmp(text_of(path->path, "state"), "admin-failed") == 0
 			       ? action_reinstate_path(socket, view, disk, fault)
 			       : 0;
 	multipath_kernel_name(path ? text_of(path->path, "device") : disk, name, sizeof(name));
@@ -305,7 +305,7 @@ int action_add_map(const char *socket, const struct multipath_view *view, const 
 	for (size_t i = 0; i < view->path_count; i++) {
 		struct json_object *path = view->paths[i].path;
 
-		if (*text_of(path, "device") && (strcmp(text_of(path, "identity"), name) == 0 ||
+		if (*text_of(path, "device") && (strcmp(text_of(path, "wwid"), name) == 0 ||
 						 strcmp(text_of(path, "map"), name) == 0))
 			return action_add_path(socket, view, text_of(path, "device"), force, fault);
 	}
@@ -326,7 +326,7 @@ int action_add_listed(const char *socket, const struct multipath_view *view, str
 		struct json_object *path = view->paths[i].path;
 		struct json_object *parameters;
 
-		if (*text_of(path, "map") || !wwids_has(text_of(path, "identity")))
+		if (*text_of(path, "map") || !wwids_has(text_of(path, "wwid")))
 			continue;
 		/* A rescan of any session makes pathd reread the file for all LUNs. */
 		parameters = json_object_new_object();

@@ -34,8 +34,8 @@ static void print_map(FILE *out, const struct multipath_map *map)
 	const char *name = text_of(map->map, "name");
 	const char *no_path = text_of(map->map, "no_path");
 
-	fprintf(out, "\tmultipath {\n\t\twwid \"%s\"\n", text_of(map->map, "identity"));
-	if (strcmp(name, text_of(map->map, "identity")) != 0)
+	fprintf(out, "\tmultipath {\n\t\twwid \"%s\"\n", text_of(map->map, "wwid"));
+	if (strcmp(name, text_of(map->map, "wwid")) != 0)
 		fprintf(out, "\t\talias \"%s\"\n", name);
 	format_item(out, "\t\tpath_selector \"%s\"\n", multipath_group_wildcards,
 		    &(struct multipath_item){ map, NULL });

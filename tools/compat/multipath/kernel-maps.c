@@ -92,7 +92,7 @@ static struct json_object *describe_path(const struct multipath_view *view, cons
 	multipath_disk_text(view, disk, "device/state", state, sizeof(state));
 	json_add_text(path, "device", disk);
 	json_add_flag(path, "usable", active);
-	json_add_text(path, "state", active && strcmp(state, "running") == 0 ? "ready" : "failed");
+	json_add_text(path, "state", active && strcmp(state, "running") == 0 ? "up" : "failed");
 	add_access(path, view, disk);
 	return path;
 }
@@ -158,7 +158,7 @@ int kernel_map_add(struct multipath_view *view, const char *device, char *table,
 	add_attribute(map, "name", view, device, "dm/name");
 	if (strlen(multipath_disk_text(view, device, "dm/uuid", text, sizeof(text))) >
 	    UUID_PREFIX_LENGTH)
-		json_add_text(map, "identity", text + UUID_PREFIX_LENGTH);
+		json_add_text(map, "wwid", text + UUID_PREFIX_LENGTH);
 	json_add_number(map, "size_bytes",
 			atoll(multipath_disk_text(view, device, "size", text, sizeof(text))) * 512);
 	json_add_flag(map, "read_only",

@@ -141,7 +141,7 @@ static void write_nothing(const struct multipath_item *item, char *field)
 
 const struct multipath_wildcard multipath_map_wildcards[] = {
 	{ 'n', "name", .member = "name" },
-	{ 'w', "uuid", .member = "identity" },
+	{ 'w', "uuid", .member = "wwid" },
 	{ 'd', "sysfs", .write = write_device },
 	{ 'F', "failback", .member = "failback" },
 	{ 'Q', "queueing", .write = write_queueing },

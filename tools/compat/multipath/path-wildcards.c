@@ -102,7 +102,7 @@ static bool is_iscsi(const struct multipath_item *item)
 
 static void write_wwid(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", text_of(lu(item) ?: item->path->path, "identity"));
+	multipath_put(field, "%s", text_of(lu(item) ?: item->path->path, "wwid"));
 }
 
 static void write_address(const struct multipath_item *item, char *field)
@@ -248,9 +248,8 @@ const char *multipath_checker_state(const struct multipath_path *path)
 		const char *state;
 		const char *word;
 	} rows[] = {
-		{ "up", "ready" },      { "ready", "ready" },   { "marginal", "ready" },
-		{ "standby", "ghost" }, { "failed", "faulty" }, { "admin_failed", "faulty" },
-		{ "down", "faulty" },
+		{ "up", "ready" },      { "marginal", "ready" },      { "standby", "ghost" },
+		{ "failed", "faulty" }, { "admin-failed", "faulty" }, { "down", "faulty" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows) && path->map; i++)

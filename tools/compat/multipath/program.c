@@ -156,8 +156,8 @@ static int find_wwid(const struct run *run, char wwid[WWID_SIZE], struct fault *
 	const struct multipath_path *path = multipath_find_path(run->view, run->device);
 
 	snprintf(wwid, WWID_SIZE, "%s",
-		 map    ? text_of(map->map, "identity")
-		 : path ? text_of(path->path, "identity")
+		 map    ? text_of(map->map, "wwid")
+		 : path ? text_of(path->path, "wwid")
 			: run->device);
 	if (!*wwid || strchr(wwid, '/') || (!map && multipath_disk_exists(run->view, wwid)))
 		return fault_set(fault, -ENODEV, "%s: failed to get wwid", run->device);

@@ -54,7 +54,7 @@ static void print_group(FILE *out, const struct multipath_map *map, bool checked
 
 void topology_print(FILE *out, const struct multipath_map *map, bool checked)
 {
-	const bool named = strcmp(text_of(map->map, "name"), text_of(map->map, "identity")) != 0;
+	const bool named = strcmp(text_of(map->map, "name"), text_of(map->map, "wwid")) != 0;
 	const struct multipath_item item = { map, NULL };
 
 	format_item(out, named ? "%n (%w) %d %s\n" : "%n %d %s\n", multipath_map_wildcards, &item);

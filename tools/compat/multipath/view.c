@@ -171,7 +171,7 @@ void multipath_kernel_name(const char *name, char *out, size_t size)
 
 const struct multipath_map *multipath_find_map(const struct multipath_view *view, const char *name)
 {
-	static const char *const members[] = { "name", "alias", "identity", "device" };
+	static const char *const members[] = { "name", "alias", "wwid", "device" };
 	char device[256];
 
 	multipath_kernel_name(name, device, sizeof(device));

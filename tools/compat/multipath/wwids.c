@@ -127,7 +127,7 @@ static void print_present(int dir, const void *what, FILE *out)
 
 	fputs(HEADING, out);
 	for (size_t i = 0; i < view->map_count; i++)
-		fprintf(out, "/%s/\n", text_of(view->maps[i].map, "identity"));
+		fprintf(out, "/%s/\n", text_of(view->maps[i].map, "wwid"));
 }
 
 int wwids_reset(const struct multipath_view *view, struct fault *fault)

@@ -113,8 +113,7 @@ struct json_object *check_path(const struct target_check *check, size_t index)
 
 bool path_is_active(struct json_object *path)
 {
-	return strcmp(text_of(path, "state"), "up") == 0 ||
-	       strcmp(text_of(path, "state"), "ready") == 0;
+	return strcmp(text_of(path, "state"), "up") == 0;
 }
 
 struct json_object *check_best_path(const struct target_check *check)

@@ -137,19 +137,17 @@ static bool begin(struct target_check *check)
 
 /* ---- paths ---- */
 
-/* Returns whether @path is a path of the map under test, and now has one of the two states. */
-static bool is_in_state(struct target_check *check, struct json_object *path, const char *first,
-			const char *second)
+/* Returns whether @path is a path of the map under test, and now has this state. */
+static bool is_in_state(struct target_check *check, struct json_object *path, const char *state)
 {
 	struct json_object *reply = check_call_map(check, "GetMap");
 	bool found = false;
 
 	for (size_t i = 0; i < length_of(reply, "paths"); i++) {
 		struct json_object *now = element_of(reply, "paths", i);
-		const char *state = text_of(now, "state");
 
 		if (strcmp(text_of(now, "name"), text_of(path, "name")) == 0)
-			found = strcmp(state, first) == 0 || strcmp(state, second) == 0;
+			found = strcmp(text_of(now, "state"), state) == 0;
 	}
 	json_object_put(reply);
 	return found;
@@ -157,7 +155,7 @@ static bool is_in_state(struct target_check *check, struct json_object *path, co
 
 static bool is_active(struct target_check *check, struct json_object *path)
 {
-	return is_in_state(check, path, "up", "ready");
+	return is_in_state(check, path, "up");
 }
 
 static bool wait_until_active(struct target_check *check, struct json_object *path)
@@ -172,7 +170,7 @@ static bool wait_until_active(struct target_check *check, struct json_object *pa
 static bool can_activate(struct target_check *check, struct json_object *path)
 {
 	return is_active(check, path) ||
-	       ((check->lun.product.tpgs & 2) && is_in_state(check, path, "standby", "standby"));
+	       ((check->lun.product.tpgs & 2) && is_in_state(check, path, "standby"));
 }
 
 static bool call_succeeds(struct target_check *check, const char *method,

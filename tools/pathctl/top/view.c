@@ -5,7 +5,6 @@
 
 #include "base/array.h"
 #include "base/utf8.h"
-#include "pathd/state-names.h"
 
 #include "lib/json.h"
 #include "lib/text.h"
@@ -220,7 +219,6 @@ static void put_row(struct area *area, const struct top_sample *sample, const st
 {
 	const struct number none = { "-" };
 	struct number iops = none, read = none, written = none;
-	const char *state = state_display_name(row->state);
 	char label[256], fitted[TEXT_SIZE / 2];
 
 	if (area->count < area->first || area->count >= area->end) {
@@ -232,8 +230,6 @@ static void put_row(struct area *area, const struct top_sample *sample, const st
 	else
 		format_path_label(row, labels->details, label, sizeof(label));
 	fit_label(label, labels->width, fitted, sizeof(fitted));
-	if (strcmp(state, "admin_failed") == 0)
-		state = "admin-failed";
 	if (row->measured) {
 		iops = format_count(top_rate(sample, row->io.ios));
 		read = format_throughput(top_rate(sample, row->io.bytes_read));
@@ -241,7 +237,7 @@ static void put_row(struct area *area, const struct top_sample *sample, const st
 	}
 	put_line(area,
 		 is_map && row->health == TOP_HEALTHY ? STYLE_BOLD : health_styles[row->health],
-		 "%s" VALUES_FORMAT, fitted, state, iops.text, read.text, written.text,
+		 "%s" VALUES_FORMAT, fitted, row->state, iops.text, read.text, written.text,
 		 format_latency(row).text, format_count((double)row->inflight).text,
 		 is_map ? format_count((double)row->held).text : "",
 		 format_count((double)row->errors).text);
