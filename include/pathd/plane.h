@@ -77,6 +77,11 @@ struct plane_session_names {
 };
 
 #define PLANE_RECOVERY_TIMEOUT_S 120 /* the kernel's default for recovery_tmo */
+/*
+ * The recovery_tmo of a session whose disks are all in maps. Our limit: the I/O stall after a
+ * failure while the daemon is not running.
+ */
+#define PLANE_RECOVERY_MAPPED_S 6
 
 /** Timeouts of a session. */
 struct plane_session_timers {

@@ -24,11 +24,6 @@
 #include "util/timer.h"
 
 /*
- * Our limit: the I/O stall after a failure while the daemon is not running. `pathctl doctor` also
- * knows this value.
- */
-#define HOLD_MAPPED_S 6
-/*
  * Our limits for the extensions: the first one, which doubles each time, and the longest. If the
  * daemon exits, I/O waits little longer than it already has. The kernel's five retries last for 4
  * minutes in total.
@@ -46,8 +41,9 @@ static uint64_t now_ms(const struct plane *plane)
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
 {
 	const uint32_t plain_s = session->recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
-	const uint32_t mapped_s = session->plain.disk[0] ? MAX_OF(plain_s, (uint32_t)HOLD_MAPPED_S)
-							 : HOLD_MAPPED_S;
+	const uint32_t mapped_s = session->plain.disk[0]
+					  ? MAX_OF(plain_s, (uint32_t)PLANE_RECOVERY_MAPPED_S)
+					  : PLANE_RECOVERY_MAPPED_S;
 	const uint32_t hold_s = session->mapped ? mapped_s : plain_s;
 
 	if (session->hold_set && session->hold_s == hold_s)
@@ -63,10 +59,10 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 								   session->session_id);
 
 	/* A short timeout shows that the previous daemon found no plain disk. */
-	if (found_s <= HOLD_MAPPED_S && session->has_port)
+	if (found_s <= PLANE_RECOVERY_MAPPED_S && session->has_port)
 		kernel_plain_disks_ignore_writes(plane, session);
 	/* In an outage the value may be an extension by extend_hold() instead of a setting. */
-	if (found_s > (running ? HOLD_MAPPED_S : PLANE_RECOVERY_TIMEOUT_S))
+	if (found_s > (running ? PLANE_RECOVERY_MAPPED_S : PLANE_RECOVERY_TIMEOUT_S))
 		session->plain.timeout_s = found_s;
 }
 
@@ -273,7 +269,7 @@ void kernel_hold_failed(struct plane *plane, const struct kernel_session *sessio
  */
 static void extend_hold(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
-	const uint32_t more_s = session->mapped ? session->hold_extend_s : HOLD_MAPPED_S;
+	const uint32_t more_s = session->mapped ? session->hold_extend_s : PLANE_RECOVERY_MAPPED_S;
 
 	if (session->mapped) {
 		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, more_s);

@@ -5,13 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pathd/plane.h"
+
 #include "doctor.h"
 #include "lib/json.h"
 
 /* The minimum delay before Linux retransmits a lost TCP segment (TCP_RTO_MIN). */
 #define TCP_RTO_MIN_MS 200
 
-#define PATHD_RECOVERY_TMO_S 6 /* set by pathd; see HOLD_MAPPED_S in pathd/kernel/kernel-hold.c */
 #define MULTIPATHD_RECOVERY_TMO_S 5 /* set by multipathd by default */
 
 /* Unexpected timeout settings, collected over all sessions of pathd. */
@@ -69,8 +70,8 @@ static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, in
 static void check_recovery_tmo(struct doctor *doctor, const char *session,
 			       struct mismatches *mismatches)
 {
-	const int64_t recovery_s = machine_number(doctor, PATHD_RECOVERY_TMO_S, "%s/recovery_tmo",
-						  session);
+	const int64_t recovery_s = machine_number(doctor, PLANE_RECOVERY_MAPPED_S,
+						  "%s/recovery_tmo", session);
 	char pattern[512];
 	char state[32];
 	char text[80];
@@ -78,7 +79,7 @@ static void check_recovery_tmo(struct doctor *doctor, const char *session,
 	mismatches->shared = false;
 	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*/holders/dm-*", session);
 	machine_each(doctor, pattern, check_holder, mismatches);
-	if (recovery_s == PATHD_RECOVERY_TMO_S || !mismatches->shared ||
+	if (recovery_s == PLANE_RECOVERY_MAPPED_S || !mismatches->shared ||
 	    is_set_for_plain_disk(doctor, session, recovery_s) ||
 	    !machine_read(doctor, state, sizeof(state), "%s/state", session) ||
 	    strcmp(state, "LOGGED_IN") != 0)

@@ -14,14 +14,13 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "pathd/plane.h"
 #include "pathd/wwids-file.h"
 
 #include "machine.h"
 #include "map-options.h"
 #include "multipath-conf.h"
 #include "plan.h"
-
-#define HOLD_MAPPED_S 6 /* the recovery timeout that pathd gives a session with only maps */
 
 enum disk_use {
 	DISK_UNUSED,
@@ -185,7 +184,7 @@ static bool has_long_timeout(const struct plan *plan, const char *session)
 	cleanup(freep) char *section = plan_format("login %s", target);
 	const char *timeout = plan_get(plan, section, "recovery-timeout");
 
-	return !timeout || atoi(timeout) > HOLD_MAPPED_S;
+	return !timeout || atoi(timeout) > PLANE_RECOVERY_MAPPED_S;
 }
 
 static void report_session(struct plan *plan, const struct conf *conf, const char *root,
