@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Configuration files, the option table and CHAP secrets.
+# Configuration files, the option table, the no-path policy and CHAP secrets.
 config_needs = [host_dep, dsm_dep, policies_dep, inih_dep]
 config_lib = static_library(
   'config',
@@ -9,6 +9,7 @@ config_lib = static_library(
     'config-upgrade.c',
     'config-use.c',
     'config.c',
+    'no-path-policy.c',
     'option-table.c',
     'option.c',
     'secrets.c',

@@ -5,8 +5,8 @@
  */
 #pragma once
 
+#include "config/no-path-policy.h"
 #include "core/internal.h"
-#include "no-path-policy.h"
 #include "objects.h"
 #include "path-control.h"
 #include "slow-paths.h"

@@ -36,7 +36,6 @@ maps_lib = static_library(
     'map.c',
     'missing-sessions.c',
     'nexus.c',
-    'no-path-policy.c',
     'no-path.c',
     'passthrough.c',
     'path-holds.c',

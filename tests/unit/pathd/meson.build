@@ -68,6 +68,7 @@ pathd_tests = {
   'config' : {
     'config' : [config_dep],
     'config-man' : [config_dep],
+    'no-path-policy' : [config_dep],
     'secrets' : [config_dep],
   },
   'host' : {
@@ -254,8 +255,7 @@ test(
   ),
   suite : ['unit', 'manager'],
 )
-foreach name : ['admission', 'events', 'hash', 'reconnect-backoff', 'lun-alerts', 'map-life',
-                'no-path-policy']
+foreach name : ['admission', 'events', 'hash', 'reconnect-backoff', 'lun-alerts', 'map-life']
   test(
     name,
     executable(

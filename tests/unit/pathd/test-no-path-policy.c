@@ -9,7 +9,7 @@
 
 #include "base/array.h"
 #include "config/config.h"
-#include "maps/no-path-policy.h"
+#include "config/no-path-policy.h"
 
 /* clang-format off */
 #define FAIL { PLANE_NO_PATH_FAIL, 0 }

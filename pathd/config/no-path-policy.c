@@ -2,7 +2,7 @@
 #include "no-path-policy.h"
 
 #include "base/array.h"
-#include "config/config.h"
+#include "config.h"
 
 #define SWITCH_MS 30000U        /* our limit: how long I/O is queued for a port group switch */
 #define SWITCH_WORK_MS 20000U   /* time for the switch itself, without alua-delay */
