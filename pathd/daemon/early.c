@@ -61,7 +61,7 @@ int early_open_store(const char *state_dir, struct store **out, struct fault *fa
 {
 	struct machine machine;
 
-	machine_read("", state_dir, &machine);
+	machine_identify("", state_dir, &machine);
 	machine.id[0] = '\0';
 	if (!machine.host[0])
 		strcpy(machine.host, "b00700");

@@ -104,7 +104,7 @@ static void read_id(char text[MACHINE_TEXT_SIZE])
 		sd_id128_to_string(machine, text);
 }
 
-void machine_read(const char *root, const char *state_dir, struct machine *out)
+void machine_identify(const char *root, const char *state_dir, struct machine *out)
 {
 	*out = (struct machine){ 0 };
 	if (root[0] == '\0')

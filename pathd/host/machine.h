@@ -22,10 +22,10 @@ struct machine {
 };
 
 /**
- * machine_read - compute this host's hashes.
+ * machine_identify - compute this host's hashes.
  * @root: "", or an alternative root directory, in which case ->id stays ""
  */
-void machine_read(const char *root, const char *state_dir, struct machine *out);
+void machine_identify(const char *root, const char *state_dir, struct machine *out);
 
 /**
  * machine_read_boot - read the kernel's boot ID. On failure, returns false and sets @text to "".

@@ -274,7 +274,7 @@ int store_open(const char *state_dir, struct store **out, struct fault *fault)
 {
 	struct machine machine;
 
-	machine_read("", state_dir, &machine);
+	machine_identify("", state_dir, &machine);
 	return store_open_on(state_dir, &machine, out, fault);
 }
 

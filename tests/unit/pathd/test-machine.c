@@ -33,7 +33,7 @@ static void read_files(const struct files *files, struct machine *out)
 		 "echo '%s' >proc/sys/kernel/hostname",
 		 dir, files->uuid, files->serial, files->name);
 	assert_int_equal(system(command), 0);
-	machine_read(dir, files->state_dir, out);
+	machine_identify(dir, files->state_dir, out);
 	snprintf(command, sizeof(command), "rm -rf %s", dir);
 	assert_int_equal(system(command), 0);
 }
