@@ -1,19 +1,12 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Detects other programs that manage disks. It depends only on libc, because `pathctl doctor` also links it.
-conflict_lib = static_library(
-  'conflict',
-  files('conflict.c', 'multipath-conf.c'),
-  include_directories : daemon_includes,
-  gnu_symbol_visibility : 'hidden',
-)
-conflict_dep = declare_dependency(link_with : conflict_lib, include_directories : include_dir)
-
-# Queries to the operating system: routes, interfaces, name resolution, IPsec policies and corosync.
+# Queries to the operating system: routes, interfaces, name resolution, IPsec policies, corosync, disks and
+# other programs that manage them.
 host_needs = [util_dep, initiator_dep, nettle_dep, cmap_dep]
 host_lib = static_library(
   'host',
   files(
     'adapter-flash.c',
+    'conflict.c',
     'corosync.c',
     'group.c',
     'host-name.c',
@@ -21,6 +14,7 @@ host_lib = static_library(
     'known-hosts.c',
     'link-monitor.c',
     'machine.c',
+    'multipath-conf.c',
     'neighbour.c',
     'openers.c',
     'resolve.c',

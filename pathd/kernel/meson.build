@@ -13,7 +13,7 @@ subdir('dm')
 
 # The code that connects sessions, disks and maps. Its tests replace those three with stubs.
 kernel_glue_needs = [
-  threads_dep, util_dep, kernel_module_dep, dsm_dep, conflict_dep,
+  threads_dep, util_dep, kernel_module_dep, dsm_dep, host_dep,
 ]
 kernel_glue_lib = static_library(
   'kernel-glue',

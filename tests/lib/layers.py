@@ -35,7 +35,7 @@ class Table:
 
     def allows(self, user, used):
         if user.startswith("tools/") and used.startswith("pathd/"):
-            return used in self.for_tools
+            return used.startswith(tuple(self.for_tools))
         upper, lower = self.directory_of(user), self.directory_of(used)
         return upper == lower or (None not in (upper, lower) and self.level[upper] > self.level[lower])
 

@@ -72,7 +72,7 @@ pathd_tests = {
     'secrets' : [config_dep],
   },
   'host' : {
-    'conflict' : [conflict_dep, util_dep],
+    'conflict' : [host_dep],
     'corosync' : [host_dep],
     'group' : [host_dep, virtual_time_dep],
     'interface' : [host_dep],
