@@ -22,6 +22,9 @@
 
 struct config_objects;
 
+#define CONFIG_DEFAULT_DIR "/etc/pathd"
+#define CONFIG_DEFAULT_FILE CONFIG_DEFAULT_DIR "/pathd.conf"
+
 #define CONFIG_PATH_MAX 108 /* run or state directory; must leave space for a socket name */
 #define CONFIG_TEXT_MAX 256
 #define CONFIG_ARRAYS_MAX 32

@@ -8,6 +8,16 @@
 #define SWITCH_WORK_MS 20000U   /* time for the switch itself, without alua-delay */
 #define UNMAPPED_HOLD_MS 60000U /* our limit: a controller may list no LUNs during a takeover */
 
+struct no_path_input no_path_configured(const struct config *config, const struct config_map *map)
+{
+	return (struct no_path_input){
+		.configured = { map->no_path, map->no_path_timeout_ms },
+		.reservation_wanted = config->reservation.use &&
+				      map->reservation != CONFIG_RESERVATION_NO,
+		.alua_delay_ms = map->alua_delay_ms,
+	};
+}
+
 static struct map_no_path from_settings(const struct no_path_input *input)
 {
 	struct map_no_path no_path = input->configured;

@@ -4,6 +4,9 @@
 
 #include "pathd/plane.h"
 
+struct config;
+struct config_map;
+
 struct map_no_path {
 	enum plane_no_path action;
 	uint32_t timeout_ms; /* valid with PLANE_NO_PATH_TIMEOUT */
@@ -27,6 +30,9 @@ struct no_path_input {
 	bool revalidating;    /* a path needs only a check or a new table to become usable */
 	uint32_t extra_ms;    /* added to the timeout; see no_path_restart_timeout() */
 };
+
+/** no_path_configured - return the input for a map of which only the options @map are known. */
+struct no_path_input no_path_configured(const struct config *config, const struct config_map *map);
 
 /** no_path_policy - return the policy that the data plane must apply. Has no side effects. */
 struct map_no_path no_path_policy(const struct no_path_input *input);

@@ -14,8 +14,6 @@
 #include "early.h"
 #include "config/config.h"
 
-#define DEFAULT_CONFIG "/etc/pathd/pathd.conf"
-
 enum {
 	OPTION_CONFIG = 256,
 	OPTION_PLANE,
@@ -50,7 +48,7 @@ void options_print_help(void)
 	printf("usage: pathd [options]\n"
 	       "iSCSI initiator and multipath daemon. Runs in the foreground.\n"
 	       "\n"
-	       "  --config FILE       read FILE instead of " DEFAULT_CONFIG "\n"
+	       "  --config FILE       read FILE instead of " CONFIG_DEFAULT_FILE "\n"
 	       "  --plane PLANE       data plane: auto, engine or kernel\n"
 	       "  --run-dir DIR       directory for sockets (default: /run/pathd)\n"
 	       "  --state-dir DIR     directory for the state database (default: /var/lib/pathd)\n"
@@ -188,12 +186,13 @@ static const char *sibling_path(const char *file, const char *name, char path[OP
 
 const char *options_boot_maps_file(const struct options *options, char path[OPTIONS_PATH_SIZE])
 {
-	return sibling_path(options->config ? options->config : DEFAULT_CONFIG, "known-maps", path);
+	return sibling_path(options->config ? options->config : CONFIG_DEFAULT_FILE, "known-maps",
+			    path);
 }
 
 static int find_locations(const struct options *options, struct locations *out, struct fault *fault)
 {
-	out->file = options->config ? options->config : DEFAULT_CONFIG;
+	out->file = options->config ? options->config : CONFIG_DEFAULT_FILE;
 	if (strlen(out->file) >= PATH_MAX)
 		return fault_set(fault, -ENAMETOOLONG, "--config: the path is too long");
 	sibling_path(out->file, "conf.d", out->dropins);

@@ -10,15 +10,12 @@ struct no_path_input no_path_settings(const struct manager *manager,
 				      const struct config_map *config,
 				      const struct map_record *record)
 {
-	struct no_path_input input = {
-		.configured = { config->no_path, config->no_path_timeout_ms },
-		.no_queueing = record->map && record->map->outage.no_queueing,
-		.system = map_record_is_system(manager, record),
-		.reservation_wanted = reservation_wanted(manager, config, record),
-		.alua_delay_ms = config->alua_delay_ms,
-	};
+	struct no_path_input input = no_path_configured(manager->setup.config, config);
 	struct store_map own;
 
+	input.no_queueing = record->map && record->map->outage.no_queueing;
+	input.system = map_record_is_system(manager, record);
+	input.reservation_wanted = reservation_wanted(manager, config, record);
 	map_record_settings(record, &own);
 	if (own.specified & STORE_MAP_NO_PATH)
 		input.configured = (struct map_no_path){ own.no_path, own.no_path_timeout_ms };

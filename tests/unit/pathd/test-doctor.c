@@ -23,7 +23,6 @@
 #include "pathctl/command.h"
 #include "pathctl/context.h"
 #include "pathctl/doctor/doctor.h"
-#include "config/config.h"
 
 #define SESSION "sys/devices/platform/host3/session1"
 #define RELEASE "6.1.0-test"
@@ -344,13 +343,12 @@ static void single_portal_is_reported(void **state)
 	daemon_start(&daemon, *state, replies);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
-	      "note: configuration: the kernel data plane ignores these options: "
-	      "rr-min-io\n"
 	      "note: paths: all sessions use portal a, which is a single point of failure: "
 	      "add another portal of the array with `pathctl portal add`, then log in "
 	      "again\n"
-	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
-		      GOOD_UDEV GOOD_QUEUES
+	      "ok: plane: the kernel data plane is in use: auto\n"
+	      "note: configuration: the kernel data plane ignores these options: rr-min-io\n" GOOD_KERNEL
+		      NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
 	      "ok: open files: the daemon's limit is 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
 }
@@ -696,7 +694,8 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	put(*state, "etc/pathd/pathd.conf",
 	    "[session]\npath-timeout = 200ms\n[map]\nno-path-timeout = 4s\n[nbd]\nmax-clients = 2\n");
 	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
+	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL
+	      "note: configuration: the kernel data plane ignores these options: max-clients\n" GOOD_KERNEL
 	      "ok: multipathd: not running\n"
 	      "warning: iscsid: running; at its next start, iscsid will log in again on "
 	      "these sessions, which it created but pathd now manages: session1: `systemctl "
@@ -705,20 +704,18 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "if all paths fail, I/O is queued indefinitely: start pathd, or run `dmsetup "
 	      "message data 0 fail_if_no_path` to fail the queued I/O\n"
 	      "warning: queue_if_no_path_timeout_secs: the kernel fails queued I/O after 3 "
-	      "s, earlier than no-path in pathd.conf specifies: run `echo 0 "
+	      "s, earlier than no-path in [map] of pathd.conf specifies: run `echo 0 "
 	      ">/sys/module/dm_multipath/parameters/queue_if_no_path_timeout_secs`, or "
 	      "write a larger value\n"
 	      "problem: hung_task_panic: the kernel panics if a process is blocked for 4 s, "
-	      "but I/O may be queued for longer when all paths fail: run `sysctl "
+	      "but I/O may be queued for longer when all paths fail (no-path in [map]): run `sysctl "
 	      "kernel.hung_task_panic=0`, or set a shorter no-path-timeout\n"
-	      "warning: no-path-timeout: 4000 ms: a map may fail its I/O before pathd tries "
+	      "warning: no-path-timeout: 4000 ms in [map]: a map may fail its I/O before pathd tries "
 	      "to reconnect a failed session (path-timeout 200 ms, reconnect-max 5000 ms): "
 	      "set no-path-timeout higher than the sum of path-timeout and reconnect-max\n"
 	      "note: path-timeout: 200 ms: TCP waits at least 200 ms before it retransmits, "
 	      "so a single lost segment can fail the path: set path-timeout to 250 ms or "
 	      "more\n"
-	      "note: [nbd]: these options apply only to the engine data plane; the kernel "
-	      "data plane ignores them\n"
 	      "warning: recovery_tmo: set through sysfs by another program, so pathd no "
 	      "longer controls how long the kernel blocks the I/O of a failed path: "
 	      "session1 5 s (multipathd writes 5 by default): blacklist these disks in "
@@ -739,7 +736,7 @@ static void wrong_permissions_and_udev_rules_are_reported(void **state)
 	put(*state, "usr/lib/udev/rules.d/61-pathd-map.rules", "# pathd " PATHD_VERSION "\n");
 	put(*state, "etc/udev/rules.d/61-pathd-map.rules", "");
 	put(*state, "etc/udev/rules.d/60-kpartx.rules", "");
-	put(*state, "etc/pathd/pathd.conf", "[daemon]\ncontrol-group = storage\n[map\n");
+	put(*state, "etc/pathd/pathd.conf", "[daemon]\ncontrol-group = storage\n");
 	set_mode(*state, "etc/pathd/pathd.conf", 0666);
 	put(*state, "var/lib/pathd/pathd.db", "");
 	put(*state, "var/lib/pathd/secret.key", "");
@@ -749,9 +746,7 @@ static void wrong_permissions_and_udev_rules_are_reported(void **state)
 	    "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n23 22 254:2 / /var rw - ext4 /dev/dm-2 rw\n");
 	put(*state, "sys/dev/block/254:2/dm/uuid", "mpath-36001405\n");
 	check(*state, "/nowhere", STATUS_FAILED,
-	      "problem: configuration: /etc/pathd/pathd.conf, line 3: syntax error: "
-	      "expected [SECTION] or OPTION = VALUE: run `pathd --check-config` for "
-	      "details\n" NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS
+	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS
 	      "ok: udev: running\n"
 	      "problem: 61-pathd-map.rules: masked by an empty file, so LVM, md and blkid "
 	      "may use the individual paths of a map: remove the empty file from "
@@ -774,48 +769,51 @@ static void wrong_permissions_and_udev_rules_are_reported(void **state)
 	      "0640): `chmod go= /var/lib/pathd/secret.key`\n");
 }
 
-/* The defaults that the checks assume must equal the daemon's defaults. */
-static void default_settings_match_daemon(void **state)
+/* Returns the line of the report that starts with @prefix, or "". */
+static const char *finding(const char *root, const char *prefix)
 {
-	struct settings settings;
-	cleanup(config_freep) struct config *config = NULL;
-	struct fault fault = { 0 };
+	const char *const words[] = { "pathctl", "doctor", "--root", root, "--socket", "/nowhere" };
+	cleanup(fclosep) FILE *file = tmpfile();
+	static char line[1024];
 
-	settings_default(&settings);
-	assert_int_equal(config_load_text("nothing", "", &config, &fault), 0);
-	assert_int_equal(config->daemon.plane, CONFIG_PLANE_AUTO);
-	assert_string_equal(settings.plane, "auto");
-	assert_string_equal(settings.run_dir, config->daemon.run_dir);
-	assert_string_equal(settings.state_dir, config->daemon.state_dir);
-	assert_string_equal(settings.control_group, config->daemon.control_group);
-	assert_int_equal(settings.coexist_with_multipathd, config->daemon.coexist_with_multipathd);
-	assert_int_equal(settings.path_timeout_ms, config->session.timers.path_timeout_ms);
-	assert_int_equal(settings.command_timeout_ms, config->session.timers.command_timeout_ms);
-	assert_int_equal(settings.reconnect_max_ms, config->session.reconnect_max_ms);
-	assert_int_equal(config->map.no_path, PLANE_NO_PATH_TIMEOUT);
-	assert_string_equal(settings.no_path, "timeout");
-	assert_int_equal(settings.no_path_timeout_ms, config->map.no_path_timeout_ms);
-	assert_int_equal(settings.reservations, config->reservation.use);
+	pathctl_main((int)ARRAY_SIZE(words), words, file, file);
+	rewind(file);
+	while (fgets(line, sizeof(line), file))
+		if (strncmp(line, prefix, strlen(prefix)) == 0)
+			return line;
+	return "";
 }
 
-static void indented_configuration_is_read_like_the_daemon(void **state)
+static void invalid_option_is_a_problem(void **state)
 {
-	static const char text[] = "[session]\n"
-				   "\tcommand-timeout = 40s\n"
-				   "\treconnect-max = 7s\n"
-				   " \n"
-				   "  [map]\n"
-				   "    no-path-timeout = 90s\n";
-	struct doctor doctor = { .root = *state };
-	cleanup(config_freep) struct config *config = NULL;
-	struct fault fault = { 0 };
+	put(*state, "etc/pathd/pathd.conf", "[map]\nno_path = queue\n");
+	assert_non_null(strstr(finding(*state, "problem: configuration: no_path"), "pathd.conf:2"));
+	put(*state, "etc/pathd/pathd.conf", "[map]\n\tno-path = queue\n");
+	assert_string_equal(finding(*state, "problem: configuration"), "");
+	put(*state, "etc/pathd/conf.d/a.conf", "[map]\nno-path = sometimes\n");
+	assert_non_null(strstr(finding(*state, "problem: configuration"), "conf.d/a.conf:2"));
+}
 
-	assert_int_equal(config_load_text("pathd.conf", text, &config, &fault), 0);
-	put(*state, "etc/pathd/pathd.conf", text);
-	settings_read(&doctor);
-	assert_string_equal(doctor.settings_error, "");
-	assert_int_equal(doctor.settings.reconnect_max_ms, config->session.reconnect_max_ms);
-	assert_int_equal(doctor.settings.no_path_timeout_ms, config->map.no_path_timeout_ms);
+#define SHORT_QUEUE "[map]\nno-path-timeout = 60000\n"
+
+static void no_path_of_every_section_is_checked(void **state)
+{
+	static const char panic[] = "problem: hung_task_panic";
+	static const char too_short[] = "warning: no-path-timeout";
+
+	put(*state, "proc/sys/kernel/hung_task_panic", "1\n");
+	put(*state, "etc/pathd/pathd.conf", SHORT_QUEUE);
+	assert_string_equal(finding(*state, panic), "");
+	put(*state, "etc/pathd/pathd.conf",
+	    SHORT_QUEUE "[device \"NETAPP/LUN*\"]\nno-path = queue\n");
+	assert_non_null(strstr(finding(*state, panic), "[device \"NETAPP/LUN*\"]"));
+	put(*state, "etc/pathd/pathd.conf", SHORT_QUEUE "[map 36001405]\nno-path = queue\n");
+	assert_non_null(strstr(finding(*state, panic), "[map 36001405]"));
+	put(*state, "etc/pathd/pathd.conf", SHORT_QUEUE "[device \"A/B\"]\nno-path = fail\n");
+	assert_string_equal(finding(*state, too_short), "");
+	put(*state, "etc/pathd/pathd.conf",
+	    SHORT_QUEUE "[device \"A/B\"]\nno-path-timeout = 2000\n");
+	assert_non_null(strstr(finding(*state, too_short), "[device \"A/B\"]"));
 }
 
 static void long_list_is_truncated_with_ellipsis(void **state)
@@ -906,9 +904,9 @@ int main(void)
 		ROOT_TEST(coexisting_multipathd_needs_blacklist),
 		ROOT_TEST(unsuitable_timeouts_and_queueing_are_reported),
 		ROOT_TEST(wrong_permissions_and_udev_rules_are_reported),
-		ROOT_TEST(indented_configuration_is_read_like_the_daemon),
+		ROOT_TEST(no_path_of_every_section_is_checked),
 		ROOT_TEST(portals_are_pinged_concurrently),
-		cmocka_unit_test(default_settings_match_daemon),
+		ROOT_TEST(invalid_option_is_a_problem),
 		cmocka_unit_test(long_list_is_truncated_with_ellipsis),
 	};
 

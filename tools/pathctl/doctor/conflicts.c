@@ -52,7 +52,7 @@ static void check_multipathd(struct doctor *doctor)
 	else if (!doctor->kernel_plane)
 		report_multipathd(doctor, LEVEL_NOTE, NULL,
 				  "; this does not affect the engine data plane");
-	else if (!doctor->settings.coexist_with_multipathd)
+	else if (!doctor->config->daemon.coexist_with_multipathd)
 		report_multipathd(doctor, LEVEL_PROBLEM,
 				  MASK_MULTIPATHD ", or set coexist-with-multipathd = yes",
 				  "; it would take over or remove pathd's maps, so the kernel data "
@@ -164,7 +164,7 @@ static void check_next_boot(struct doctor *doctor)
 
 	machine_each(doctor, "/etc/systemd/system/*.wants/multipathd.s*", add_unless_masked, names);
 	if (*names && !doctor->conflict.is_replacement && doctor->kernel_plane &&
-	    !doctor->settings.coexist_with_multipathd)
+	    !doctor->config->daemon.coexist_with_multipathd)
 		add_finding(doctor, LEVEL_WARNING, "next boot", MASK_MULTIPATHD,
 			    "%s: enabled, which will prevent the kernel data plane from starting",
 			    names);

@@ -15,13 +15,6 @@
 
 #define SINGLE_PORTALS_MAX 32 /* more portals do not fit into one finding */
 
-static void check_configuration(struct doctor *doctor)
-{
-	if (*doctor->settings_error)
-		add_finding(doctor, LEVEL_PROBLEM, "configuration",
-			    "run `pathd --check-config` for details", "%s", doctor->settings_error);
-}
-
 static void check_daemon(struct doctor *doctor)
 {
 	const char *version;
@@ -56,16 +49,6 @@ static void check_reported_problems(struct doctor *doctor)
 	}
 }
 
-static void check_ignored_options(struct doctor *doctor)
-{
-	const char *options = text_of(doctor->status, "ignored_options");
-
-	if (*options)
-		add_finding(doctor, LEVEL_NOTE, "configuration", NULL,
-			    "the %s data plane ignores these options: %s",
-			    text_of(doctor->status, "plane"), options);
-}
-
 /* Only the daemon knows the LUNs, so its error has the complete line to add. */
 static void check_arbiter(struct doctor *doctor)
 {
@@ -75,7 +58,7 @@ static void check_arbiter(struct doctor *doctor)
 	struct json_object *reply = NULL;
 	struct fault fault = { 0 };
 
-	if (!doctor->settings.reservations || *doctor->settings.arbiter)
+	if (!doctor->config->reservation.use || *doctor->config->reservation.arbiter)
 		return;
 	if (doctor->paths &&
 	    client_send(context->client, "org.pathd.ListMembers", NULL, false, &fault) == 0)
@@ -88,7 +71,7 @@ static void check_arbiter(struct doctor *doctor)
 
 static void check_rejoin(struct doctor *doctor)
 {
-	if (doctor->settings.rejoin)
+	if (doctor->config->reservation.rejoin)
 		add_finding(doctor, LEVEL_WARNING, "rejoin",
 			    "remove it from [reservation] in pathd.conf",
 			    "rejoin = yes is ignored, because it could readmit a fenced node");
@@ -189,10 +172,8 @@ static void check_portal_redundancy(struct doctor *doctor)
 }
 
 const struct check daemon_checks[] = {
-	{ check_configuration },
 	{ check_daemon },
 	{ check_reported_problems },
-	{ check_ignored_options },
 	{ check_arbiter },
 	{ check_rejoin },
 	{ check_portal_groups },

@@ -117,8 +117,8 @@ static void detect_run_dir(struct doctor *doctor)
 	char path[PATH_MAX];
 
 	if (realpath(doctor->context->socket_path, path))
-		snprintf(doctor->settings.run_dir, sizeof(doctor->settings.run_dir), "%s",
-			 dirname(path));
+		snprintf(doctor->config->daemon.run_dir, sizeof(doctor->config->daemon.run_dir),
+			 "%s", dirname(path));
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)
@@ -130,7 +130,10 @@ static enum status run(struct context *context, const struct arguments *argument
 		.findings = json_object_new_array(),
 	};
 
-	settings_read(&doctor);
+	if (!settings_load(&doctor)) {
+		json_object_put(doctor.findings);
+		return report_error(context, NULL, "out of memory");
+	}
 	conflict_detect(doctor.root, &doctor.conflict);
 	doctor.status = call_quietly(context, "GetStatus", NULL);
 	if (doctor.status && is_live_host(&doctor))
@@ -147,6 +150,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	json_object_put(doctor.sessions);
 	json_object_put(doctor.paths);
 	json_object_put(doctor.findings);
+	config_free(doctor.config);
 	return doctor.worst == LEVEL_PROBLEM ? STATUS_FAILED : STATUS_DONE;
 }
 

@@ -15,6 +15,8 @@
 
 #include "pathd/conflict.h"
 
+#include "config/config.h"
+
 struct context;
 struct json_object;
 
@@ -25,32 +27,13 @@ enum level {
 	LEVEL_PROBLEM, /* does not work; the exit status is 1 */
 };
 
-/** The pathd.conf options that the checks need. Options that are not set have their defaults. */
-struct settings {
-	char plane[16];
-	char run_dir[108];
-	char state_dir[108];
-	char control_group[33];
-	char no_path[16];
-	bool coexist_with_multipathd;
-	bool reservations;
-	bool rejoin;
-	char arbiter[128];
-	bool has_nbd_options; /* the [nbd] section sets at least one option */
-	int64_t path_timeout_ms;
-	int64_t command_timeout_ms;
-	int64_t reconnect_max_ms;
-	int64_t no_path_timeout_ms; /* 0 means auto */
-};
-
 struct doctor {
 	struct context *context;
 	/* "" for this host, which may also be queried directly; otherwise only files are read */
 	const char *root;
 	struct json_object *findings;
 	enum level worst;
-	struct settings settings;
-	char settings_error[200];   /* "" if pathd.conf has no syntax error */
+	struct config *config;      /* the defaults if pathd.conf cannot be loaded */
 	struct json_object *status; /* GetStatus reply; NULL if the daemon does not respond */
 	struct json_object *maps;   /* ListMaps reply, or NULL */
 	struct json_object *sessions;
@@ -64,7 +47,7 @@ struct check {
 };
 
 /* One table per group of checks, in the order of the report. */
-extern const struct check daemon_checks[];   /* configuration, daemon status, portal redundancy */
+extern const struct check daemon_checks[];   /* daemon status, fencing, portal redundancy */
 extern const struct check kernel_checks[];   /* kernel features and the data plane */
 extern const struct check conflict_checks[]; /* iscsid, multipathd, their sessions and maps */
 extern const struct check udev_checks[];     /* udev and its rules */
@@ -112,12 +95,23 @@ size_t machine_each(struct doctor *doctor, const char *pattern,
 		    void *owner);
 
 /* settings.c */
-void settings_default(struct settings *settings);
-void settings_read(struct doctor *doctor);
-/**
- * settings_queue_ms - how long I/O is queued without a path. -1 means indefinitely, 0 not at all.
- */
-int64_t settings_queue_ms(const struct settings *settings);
+
+/** settings_load - set doctor->config, and report its errors. Returns false if out of memory. */
+bool settings_load(struct doctor *doctor);
+
+/** How long the maps of one section of pathd.conf queue I/O without a path. */
+struct queue_time {
+	uint64_t ms;                       /* UINT64_MAX: indefinitely */
+	char section[2 * CONFIG_TEXT_MAX]; /* with its brackets */
+};
+
+struct queue_times {
+	struct queue_time shortest; /* of the sections that queue at all; UINT64_MAX if none does */
+	struct queue_time longest;
+};
+
+/** settings_queue_times - apply the no-path policy to [map], each [device] and each [map WWID]. */
+struct queue_times settings_queue_times(const struct config *config);
 
 /** last_component - return the part of @path after the last '/'. */
 const char *last_component(const char *path);

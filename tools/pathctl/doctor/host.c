@@ -102,8 +102,8 @@ static void check_capabilities(struct doctor *doctor)
 
 static void check_group(struct doctor *doctor)
 {
-	const char *name = doctor->settings.control_group;
-	char prefix[40];
+	const char *name = doctor->config->daemon.control_group;
+	char prefix[sizeof(doctor->config->daemon.control_group) + 1];
 	char line[256];
 	bool matched = false;
 	FILE *file;
@@ -157,13 +157,13 @@ static void check_permissions(struct doctor *doctor)
 {
 	char state_files[128];
 
-	snprintf(state_files, sizeof(state_files), "%s/*", doctor->settings.state_dir);
-	check_write_permission(doctor, "/etc/pathd", NULL);
-	check_write_permission(doctor, "/etc/pathd/pathd.conf", NULL);
-	machine_each(doctor, "/etc/pathd/conf.d", check_write_permission, NULL);
-	machine_each(doctor, "/etc/pathd/conf.d/*.conf", check_write_permission, NULL);
-	check_write_permission(doctor, doctor->settings.run_dir, NULL);
-	check_write_permission(doctor, doctor->settings.state_dir, NULL);
+	snprintf(state_files, sizeof(state_files), "%s/*", doctor->config->daemon.state_dir);
+	check_write_permission(doctor, CONFIG_DEFAULT_DIR, NULL);
+	check_write_permission(doctor, CONFIG_DEFAULT_FILE, NULL);
+	machine_each(doctor, CONFIG_DEFAULT_DIR "/conf.d", check_write_permission, NULL);
+	machine_each(doctor, CONFIG_DEFAULT_DIR "/conf.d/*.conf", check_write_permission, NULL);
+	check_write_permission(doctor, doctor->config->daemon.run_dir, NULL);
+	check_write_permission(doctor, doctor->config->daemon.state_dir, NULL);
 	machine_each(doctor, state_files, check_read_permission, NULL);
 }
 
@@ -196,7 +196,7 @@ static bool find_backing_device(const struct doctor *doctor, const char *dir, ch
 /* The daemon would deadlock if it had to write to one of its maps in order to recover that map. */
 static void check_state_device(struct doctor *doctor)
 {
-	const char *dir = doctor->settings.state_dir;
+	const char *dir = doctor->config->daemon.state_dir;
 	char device[32] = "";
 	char uuid[160];
 
@@ -211,8 +211,8 @@ static void check_state_device(struct doctor *doctor)
 
 static void check_directories(struct doctor *doctor)
 {
-	const char *state = doctor->settings.state_dir;
-	const char *run_dir = doctor->settings.run_dir;
+	const char *state = doctor->config->daemon.state_dir;
+	const char *run_dir = doctor->config->daemon.run_dir;
 	char full[PATH_MAX];
 	struct statvfs space;
 
@@ -239,7 +239,8 @@ static void check_clock(struct doctor *doctor)
 	char full[PATH_MAX];
 	struct stat file;
 
-	if (machine_path(doctor, full, sizeof(full), "%s/pathd.db", doctor->settings.state_dir) &&
+	if (machine_path(doctor, full, sizeof(full), "%s/pathd.db",
+			 doctor->config->daemon.state_dir) &&
 	    stat(full, &file) == 0 && file.st_mtime > now + CLOCK_SLACK_S)
 		add_finding(doctor, LEVEL_NOTE, "clock", "set the clock (`timedatectl`)",
 			    "the modification time of the state database is in the future, so "

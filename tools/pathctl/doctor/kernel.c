@@ -101,9 +101,14 @@ static const char *missing_feature(const struct doctor *doctor)
 	return NULL;
 }
 
+static const char *plane_name(const struct doctor *doctor)
+{
+	return doctor->kernel_plane ? "kernel" : "engine";
+}
+
 static void check_data_plane(struct doctor *doctor)
 {
-	const char *configured = doctor->settings.plane;
+	const enum config_plane configured = doctor->config->daemon.plane;
 	const char *missing = missing_feature(doctor);
 	const char *reason = text_of(doctor->status, "plane_reason");
 
@@ -113,20 +118,36 @@ static void check_data_plane(struct doctor *doctor)
 			    text_of(doctor->status, "plane"), *reason ? ": " : "", reason);
 		return;
 	}
-	doctor->kernel_plane = strcmp(configured, "kernel") == 0 ||
-			       (strcmp(configured, "auto") == 0 && !missing);
-	if (strcmp(configured, "kernel") == 0 && missing)
+	doctor->kernel_plane = configured == CONFIG_PLANE_KERNEL ||
+			       (configured == CONFIG_PLANE_AUTO && !missing);
+	if (configured == CONFIG_PLANE_KERNEL && missing)
 		add_finding(doctor, LEVEL_PROBLEM, "plane",
 			    "set plane = auto to fall back to the engine data plane",
 			    "plane = kernel, but this kernel has no %s", missing);
+	else if (configured == CONFIG_PLANE_AUTO && missing)
+		add_finding(doctor, LEVEL_OK, "plane", NULL,
+			    "plane = auto: pathd will use the engine data plane, because this "
+			    "kernel has no %s",
+			    missing);
 	else
 		add_finding(doctor, LEVEL_OK, "plane", NULL,
-			    "plane = %s: pathd will use the %s data plane%s%s", configured,
-			    doctor->kernel_plane ? "kernel" : "engine",
-			    missing && strcmp(configured, "auto") == 0
-				    ? ", because this kernel has no "
-				    : "",
-			    missing && strcmp(configured, "auto") == 0 ? missing : "");
+			    "plane = %s: pathd will use the %s data plane",
+			    configured == CONFIG_PLANE_AUTO ? "auto" : plane_name(doctor),
+			    plane_name(doctor));
+}
+
+/* A running daemon may have been started with another configuration file. */
+static void check_ignored_options(struct doctor *doctor)
+{
+	char configured[200];
+	const char *options = doctor->status ? text_of(doctor->status, "ignored_options")
+					     : configured;
+
+	config_ignored_options(doctor->config, plane_name(doctor), configured, sizeof(configured));
+	if (*options)
+		add_finding(doctor, LEVEL_NOTE, "configuration", NULL,
+			    "the %s data plane ignores these options: %s", plane_name(doctor),
+			    options);
 }
 
 static void check_features(struct doctor *doctor)
@@ -226,6 +247,11 @@ static void check_uevents(struct doctor *doctor)
 }
 
 const struct check kernel_checks[] = {
-	{ check_data_plane },    { check_features }, { check_netlink },
-	{ check_device_mapper }, { check_uevents },  { 0 },
+	{ check_data_plane },
+	{ check_ignored_options },
+	{ check_features },
+	{ check_netlink },
+	{ check_device_mapper },
+	{ check_uevents },
+	{ 0 },
 };

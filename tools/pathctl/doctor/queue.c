@@ -121,7 +121,7 @@ static void check_kernel_timer(struct doctor *doctor)
 	static const char file[] = "/sys/module/dm_multipath/parameters/"
 				   "queue_if_no_path_timeout_secs";
 	const int64_t timeout_s = machine_number(doctor, -1, "%s", file);
-	const int64_t wait_ms = settings_queue_ms(&doctor->settings);
+	const struct queue_time queue = settings_queue_times(doctor->config).longest;
 	char remedy[160];
 
 	if (timeout_s < 0)
@@ -130,12 +130,12 @@ static void check_kernel_timer(struct doctor *doctor)
 	if (timeout_s == 0)
 		add_finding(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
 			    "disabled; pathd's no-path setting limits how long I/O is queued");
-	else if (wait_ms < 0 || timeout_s * 1000 < wait_ms)
+	else if ((uint64_t)timeout_s * 1000 < queue.ms)
 		add_finding(doctor, doctor->kernel_plane ? LEVEL_WARNING : LEVEL_NOTE,
 			    "queue_if_no_path_timeout_secs", remedy,
 			    "the kernel fails queued I/O after %lld s, earlier than no-path in "
-			    "pathd.conf specifies",
-			    (long long)timeout_s);
+			    "%s of pathd.conf specifies",
+			    (long long)timeout_s, queue.section);
 	else
 		add_finding(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
 			    "%lld s, which does not expire before pathd's no-path-timeout",
@@ -147,15 +147,15 @@ static void check_hung_task_panic(struct doctor *doctor)
 	const int64_t panics = machine_number(doctor, 0, "/proc/sys/kernel/hung_task_panic");
 	const int64_t limit_s = machine_number(doctor, HUNG_TASK_DEFAULT_S,
 					       "/proc/sys/kernel/hung_task_timeout_secs");
-	const int64_t wait_ms = settings_queue_ms(&doctor->settings);
+	const struct queue_time queue = settings_queue_times(doctor->config).longest;
 
-	if (panics > 0 && limit_s > 0 && (wait_ms < 0 || wait_ms >= limit_s * 1000))
+	if (panics > 0 && limit_s > 0 && queue.ms >= (uint64_t)limit_s * 1000)
 		add_finding(
 			doctor, LEVEL_PROBLEM, "hung_task_panic",
 			"run `sysctl kernel.hung_task_panic=0`, or set a shorter no-path-timeout",
 			"the kernel panics if a process is blocked for %lld s, but I/O may be "
-			"queued for longer when all paths fail",
-			(long long)limit_s);
+			"queued for longer when all paths fail (no-path in %s)",
+			(long long)limit_s, queue.section);
 }
 
 const struct check queue_checks[] = {

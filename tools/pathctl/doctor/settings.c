@@ -1,136 +1,88 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Reads the few pathd.conf options that the checks need. Validation is left to the daemon: here, a
- * numeric option with an invalid value keeps its default.
- */
-#include <ctype.h>
-#include <ini.h>
-#include <stdlib.h>
-#include <string.h>
+/* The host's pathd.conf, loaded and interpreted by the daemon's own code. */
+#include <errno.h>
+#include <limits.h>
 
-#include "base/array.h"
-#include "pathd/plane.h"
+#include "base/fault.h"
 
+#include "config/config-objects.h"
+#include "config/map-settings.h"
+#include "config/no-path-policy.h"
 #include "doctor.h"
 
-enum kind { KIND_TEXT, KIND_FLAG, KIND_NUMBER };
-
-struct option {
-	const char *section;
-	const char *key;
-	enum kind kind;
-	size_t offset;
-	size_t size;
-};
-
-#define MEMBER(name) offsetof(struct settings, name), sizeof(((struct settings *)NULL)->name)
-
-static const struct option options[] = {
-	{ "daemon", "plane", KIND_TEXT, MEMBER(plane) },
-	{ "daemon", "run-dir", KIND_TEXT, MEMBER(run_dir) },
-	{ "daemon", "state-dir", KIND_TEXT, MEMBER(state_dir) },
-	{ "daemon", "control-group", KIND_TEXT, MEMBER(control_group) },
-	{ "daemon", "coexist-with-multipathd", KIND_FLAG, MEMBER(coexist_with_multipathd) },
-	{ "daemon", "beside-multipathd", KIND_FLAG,
-	  MEMBER(coexist_with_multipathd) }, /* name in 0.1.0 */
-	{ "session", "path-timeout", KIND_NUMBER, MEMBER(path_timeout_ms) },
-	{ "session", "command-timeout", KIND_NUMBER, MEMBER(command_timeout_ms) },
-	{ "session", "reconnect-max", KIND_NUMBER, MEMBER(reconnect_max_ms) },
-	{ "map", "no-path", KIND_TEXT, MEMBER(no_path) },
-	{ "map", "no-path-timeout", KIND_NUMBER, MEMBER(no_path_timeout_ms) },
-	{ "reservation", "use", KIND_FLAG, MEMBER(reservations) },
-	{ "reservation", "rejoin", KIND_FLAG, MEMBER(rejoin) },
-	{ "reservation", "arbiter", KIND_TEXT, MEMBER(arbiter) },
-};
-
-void settings_default(struct settings *settings)
+bool settings_load(struct doctor *doctor)
 {
-	*settings = (struct settings){
-		.plane = "auto",
-		.run_dir = "/run/pathd",
-		.state_dir = "/var/lib/pathd",
-		.control_group = "pathd",
-		.no_path = "timeout",
-		.path_timeout_ms = 1000,
-		.command_timeout_ms = 30000,
-		.reconnect_max_ms = 5000,
-	};
+	char path[PATH_MAX], dropin_dir[PATH_MAX];
+	struct fault fault = { 0 };
+
+	snprintf(path, sizeof(path), "%s" CONFIG_DEFAULT_FILE, doctor->root);
+	snprintf(dropin_dir, sizeof(dropin_dir), "%s" CONFIG_DEFAULT_DIR "/conf.d", doctor->root);
+	if (config_load(path, false, dropin_dir, &doctor->config, &fault) == 0)
+		return true;
+	/* The daemon runs as root, so it can read a file that this user cannot. */
+	if (fault.code == -EACCES)
+		add_finding(doctor, LEVEL_WARNING, "configuration", "run pathctl as root",
+			    "%s; the other checks assume the default settings", fault.text);
+	else
+		add_finding(doctor, LEVEL_PROBLEM, "configuration",
+			    "correct the file, then run `pathd --check-config`",
+			    "%s; the other checks assume the default settings", fault.text);
+	doctor->config = config_new();
+	return doctor->config != NULL;
 }
 
-static void set(struct settings *settings, const struct option *option, const char *value)
-{
-	char *member = (char *)settings + option->offset;
-	long long number;
-	char *end;
+/* ---- the no-path policy ---- */
 
-	switch (option->kind) {
-	case KIND_TEXT:
-		snprintf(member, option->size, "%s", value);
-		break;
-	case KIND_FLAG:
-		*(bool *)member = strcmp(value, "yes") == 0;
-		break;
-	case KIND_NUMBER:
-		number = strtoll(value, &end, 10);
-		if (end != value || strcmp(value, "auto") == 0)
-			*(int64_t *)member = number;
+static uint64_t queue_time_ms(const struct config *config, const struct config_map *map)
+{
+	const struct no_path_input input = no_path_configured(config, map);
+	const struct map_no_path no_path = no_path_policy(&input);
+
+	switch (no_path.action) {
+	case PLANE_NO_PATH_FAIL:
+		return 0;
+	case PLANE_NO_PATH_TIMEOUT:
+		return no_path.timeout_ms;
+	case PLANE_NO_PATH_QUEUE:
 		break;
 	}
+	return UINT64_MAX;
 }
 
-static int on_option(void *owner, const char *section, const char *key, const char *value)
+static void add_time(struct queue_times *times, const struct queue_time *time)
 {
-	struct settings *settings = owner;
-
-	for (size_t i = 0; i < ARRAY_SIZE(options); i++)
-		if (strcmp(options[i].section, section) == 0 && strcmp(options[i].key, key) == 0)
-			set(settings, &options[i], value);
-	settings->has_nbd_options = settings->has_nbd_options || strcmp(section, "nbd") == 0;
-	return 1;
+	if (time->ms > times->longest.ms)
+		times->longest = *time;
+	if (time->ms > 0 && time->ms < times->shortest.ms)
+		times->shortest = *time;
 }
 
-int64_t settings_queue_ms(const struct settings *settings)
+struct queue_times settings_queue_times(const struct config *config)
 {
-	if (strcmp(settings->no_path, "queue") == 0)
-		return -1;
-	if (strcmp(settings->no_path, "fail") == 0)
-		return 0;
-	if (settings->no_path_timeout_ms > 0)
-		return settings->no_path_timeout_ms;
-	return settings->reservations ? PLANE_HOLD_PROTECTED_MS : PLANE_HOLD_MS;
-}
+	const struct config_objects *objects = config->config_objects;
+	struct queue_time time = { queue_time_ms(config, &config->map), "[map]" };
+	struct queue_times times = { .shortest.ms = UINT64_MAX };
 
-/* Skip indentation, as the daemon does. inih would treat an indented line as a continuation. */
-static char *next_line(char *line, int size, void *stream)
-{
-	FILE *file = stream;
-	int byte;
+	add_time(&times, &time);
+	for (size_t i = 0; i < config->device_count; i++) {
+		const struct config_device *device = &config->devices[i];
 
-	do
-		byte = getc(file);
-	while (byte != '\n' && isspace(byte));
-	ungetc(byte, file);
-	return fgets(line, size, file);
-}
+		time.ms = queue_time_ms(config, &device->map);
+		snprintf(time.section, sizeof(time.section), "[device \"%s/%s\"]", device->vendor,
+			 device->product);
+		add_time(&times, &time);
+	}
+	for (size_t i = 0; objects && i < objects->count; i++) {
+		const struct config_object *object = &objects->all[i];
+		struct config_map map = config->map;
 
-static void read_file(struct doctor *doctor, const char *path, void *owner)
-{
-	FILE *file = machine_open(doctor, path);
-	int line;
-
-	if (!file)
-		return;
-	line = ini_parse_stream(next_line, file, on_option, &doctor->settings);
-	fclose(file);
-	if (line > 0 && *doctor->settings_error == '\0')
-		snprintf(doctor->settings_error, sizeof(doctor->settings_error),
-			 "%s, line %d: syntax error: expected [SECTION] or OPTION = VALUE", path,
-			 line);
-}
-
-void settings_read(struct doctor *doctor)
-{
-	settings_default(&doctor->settings);
-	read_file(doctor, "/etc/pathd/pathd.conf", NULL);
-	machine_each(doctor, "/etc/pathd/conf.d/*.conf", read_file, NULL);
+		if (!(object->map.specified & STORE_MAP_NO_PATH))
+			continue;
+		map.no_path = object->map.config.no_path;
+		map.no_path_timeout_ms = object->map.config.no_path_timeout_ms;
+		time.ms = queue_time_ms(config, &map);
+		snprintf(time.section, sizeof(time.section), "[map %s]", object->name);
+		add_time(&times, &time);
+	}
+	return times;
 }

@@ -35,7 +35,7 @@ static void check_holder(struct doctor *doctor, const char *path, void *owner)
 
 static void check_disk_timeout(struct doctor *doctor, const char *path, void *owner)
 {
-	const int64_t expected_s = (doctor->settings.command_timeout_ms + 999) / 1000;
+	const int64_t expected_s = (doctor->config->session.timers.command_timeout_ms + 999) / 1000;
 	const int64_t timeout_s = machine_number(doctor, expected_s, "%s/device/timeout", path);
 	struct mismatches *mismatches = owner;
 	char text[80];
@@ -139,7 +139,8 @@ static void check_sessions(struct doctor *doctor)
 			"/lib/udev/rules.d`), or set command-timeout",
 			"the SCSI command timeout of these disks differs from command-timeout (%lld "
 			"ms): %s",
-			(long long)doctor->settings.command_timeout_ms, mismatches.timeouts);
+			(long long)doctor->config->session.timers.command_timeout_ms,
+			mismatches.timeouts);
 	if (*mismatches.hosts)
 		add_finding(
 			doctor, LEVEL_NOTE, "eh_deadline",
@@ -151,35 +152,31 @@ static void check_sessions(struct doctor *doctor)
 
 static void check_settings(struct doctor *doctor)
 {
-	const struct settings *settings = &doctor->settings;
-	const int64_t queue_ms = settings_queue_ms(settings);
+	const struct config_session *session = &doctor->config->session;
+	const struct plane_session_timers *timers = &session->timers;
+	const struct queue_time queue = settings_queue_times(doctor->config).shortest;
 
-	if (settings->command_timeout_ms < settings->path_timeout_ms)
+	if (timers->command_timeout_ms < timers->path_timeout_ms)
 		add_finding(doctor, LEVEL_WARNING, "command-timeout",
 			    "set command-timeout higher than path-timeout",
 			    "%lld ms is less than path-timeout (%lld ms), so commands are aborted "
 			    "before an unresponsive path is failed",
-			    (long long)settings->command_timeout_ms,
-			    (long long)settings->path_timeout_ms);
-	if (queue_ms > 0 && queue_ms < settings->path_timeout_ms + settings->reconnect_max_ms)
+			    (long long)timers->command_timeout_ms,
+			    (long long)timers->path_timeout_ms);
+	if (queue.ms < timers->path_timeout_ms + session->reconnect_max_ms)
 		add_finding(
 			doctor, LEVEL_WARNING, "no-path-timeout",
 			"set no-path-timeout higher than the sum of path-timeout and reconnect-max",
-			"%lld ms: a map may fail its I/O before pathd tries to reconnect a failed "
-			"session (path-timeout %lld ms, reconnect-max %lld ms)",
-			(long long)queue_ms, (long long)settings->path_timeout_ms,
-			(long long)settings->reconnect_max_ms);
-	if (settings->path_timeout_ms < TCP_RTO_MIN_MS + TCP_RTO_MIN_MS / 4)
+			"%lld ms in %s: a map may fail its I/O before pathd tries to reconnect a "
+			"failed session (path-timeout %lld ms, reconnect-max %lld ms)",
+			(long long)queue.ms, queue.section, (long long)timers->path_timeout_ms,
+			(long long)session->reconnect_max_ms);
+	if (timers->path_timeout_ms < TCP_RTO_MIN_MS + TCP_RTO_MIN_MS / 4)
 		add_finding(
 			doctor, LEVEL_NOTE, "path-timeout", "set path-timeout to 250 ms or more",
 			"%lld ms: TCP waits at least %d ms before it retransmits, so a single lost "
 			"segment can fail the path",
-			(long long)settings->path_timeout_ms, TCP_RTO_MIN_MS);
-	if (doctor->kernel_plane && settings->has_nbd_options)
-		add_finding(
-			doctor, LEVEL_NOTE, "[nbd]", NULL,
-			"these options apply only to the engine data plane; the kernel data plane "
-			"ignores them");
+			(long long)timers->path_timeout_ms, TCP_RTO_MIN_MS);
 }
 
 const struct check timer_checks[] = {
