@@ -14,7 +14,7 @@
 #include "base/cleanup.h"
 #include "util/text-file.h"
 
-#include "multipath-conf.h"
+#include "multipath-blacklist.h"
 
 #define MULTIPATHD "/usr/sbin/multipathd"
 #define OWN_DIRECTORY "/pathd-compat/" /* in the symlink target if MULTIPATHD is replaced */

@@ -14,7 +14,7 @@ host_lib = static_library(
     'known-hosts.c',
     'link-monitor.c',
     'machine.c',
-    'multipath-conf.c',
+    'multipath-blacklist.c',
     'neighbour.c',
     'openers.c',
     'resolve.c',

@@ -15,10 +15,10 @@
 #include "base/cleanup.h"
 #include "base/pattern.h"
 
+#include "conf-entries.h"
 #include "expressions.h"
 #include "machine.h"
 #include "map-options.h"
-#include "multipath-conf.h"
 #include "plan.h"
 
 #define REGEX_CHARS "!^$.[]*+?(){}|\\" /* regular expression metacharacters */

@@ -14,10 +14,10 @@
 #include "base/cleanup.h"
 #include "base/pattern.h"
 
+#include "conf-entries.h"
 #include "expressions.h"
 #include "machine.h"
 #include "map-options.h"
-#include "multipath-conf.h"
 #include "other-options.h"
 #include "plan.h"
 

@@ -10,8 +10,8 @@
 #include "base/cleanup.h"
 #include "pathd/wwids-file.h"
 
+#include "conf-entries.h"
 #include "machine.h"
-#include "multipath-conf.h"
 #include "plan.h"
 
 #define COMMAND(line) "PATH=$PATH:/usr/sbin:/sbin timeout 30 " line " 2>/dev/null"

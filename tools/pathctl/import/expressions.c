@@ -4,7 +4,7 @@
 #include "base/cleanup.h"
 #include "base/pattern.h"
 
-#include "multipath-conf.h"
+#include "conf-entries.h"
 #include "plan.h"
 
 static bool is_negated(const struct conf_entry *entry)

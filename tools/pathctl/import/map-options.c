@@ -11,7 +11,7 @@
 
 #include "pathd/plane.h"
 
-#include "multipath-conf.h"
+#include "conf-entries.h"
 #include "plan.h"
 
 #define POLLING_S 5 /* multipath-tools' defaults */

@@ -12,12 +12,12 @@
 #include "pathd/plane.h"
 
 #include "blacklist.h"
+#include "conf-entries.h"
 #include "devices.h"
 #include "effective.h"
 #include "import.h"
 #include "machine.h"
 #include "map-options.h"
-#include "multipath-conf.h"
 #include "other-options.h"
 #include "plain-disks.h"
 #include "plan.h"

@@ -6,8 +6,8 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "conf-entries.h"
 #include "map-options.h"
-#include "multipath-conf.h"
 #include "plan.h"
 
 #define ANY NULL

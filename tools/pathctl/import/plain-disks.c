@@ -17,9 +17,9 @@
 #include "pathd/plane.h"
 #include "pathd/wwids-file.h"
 
+#include "conf-entries.h"
 #include "machine.h"
 #include "map-options.h"
-#include "multipath-conf.h"
 #include "plan.h"
 
 enum disk_use {

@@ -5,7 +5,7 @@
  * is an extended regular expression, negated by a leading '!'. Outside quotes, # and ! begin a
  * comment.
  */
-#include "multipath-conf.h"
+#include "multipath-blacklist.h"
 
 #include <glob.h>
 #include <limits.h>

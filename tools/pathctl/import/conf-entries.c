@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include "multipath-conf.h"
+#include "conf-entries.h"
 
 #include <errno.h>
 #include <glob.h>
