@@ -15,6 +15,7 @@ host_lib = static_library(
     'link-monitor.c',
     'machine.c',
     'multipath-blacklist.c',
+    'multipath-conf.c',
     'neighbour.c',
     'openers.c',
     'resolve.c',

@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Syntax of multipath.conf(5): a section opens with `NAME {` and closes with `}`, each on a
- * separate line, and the rest of such a line is ignored. Other lines are `KEYWORD VALUE`. A value
- * is an extended regular expression, negated by a leading '!'. Outside quotes, # and ! begin a
- * comment.
- */
 #include "multipath-blacklist.h"
 
-#include <glob.h>
-#include <limits.h>
 #include <regex.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/array.h"
+
+#include "multipath-conf.h"
 
 /* A regular expression that matches all of these samples is assumed to match the whole class. */
 static const char *const iscsi_protocols[] = { "scsi:iscsi" };
@@ -33,10 +26,9 @@ struct blacklist {
 	struct kind protocol;
 	struct kind devnode;
 	struct kind wwid;
-	unsigned int depth;
-	enum { SECTION_OTHER, SECTION_BLACKLIST, SECTION_EXCEPTIONS } section;
 };
 
+/* @expression is an extended regular expression, negated by a leading '!'. */
 static bool matches_all(const char *expression, const char *const *samples, size_t count)
 {
 	const bool negated = expression[0] == '!';
@@ -51,12 +43,19 @@ static bool matches_all(const char *expression, const char *const *samples, size
 	return all;
 }
 
-static void parse_value(struct blacklist *list, const char *keyword, const char *value)
+static void on_entry(void *owner, const struct conf_entry *entry)
 {
+	const bool is_exception = strcmp(entry->section, "blacklist_exceptions") == 0;
+	const char *keyword = entry->key, *value = entry->value;
+	struct blacklist *list = owner;
 	struct kind *kind;
 	bool iscsi;
 	bool all;
 
+	/* An empty expression would match every disk, but multipathd ignores a missing value. */
+	if (entry->block != 0 || !*value ||
+	    (!is_exception && strcmp(entry->section, "blacklist") != 0))
+		return;
 	if (strcmp(keyword, "protocol") == 0) {
 		kind = &list->protocol;
 		iscsi = matches_all(value, iscsi_protocols, ARRAY_SIZE(iscsi_protocols));
@@ -70,7 +69,7 @@ static void parse_value(struct blacklist *list, const char *keyword, const char 
 	} else {
 		return;
 	}
-	if (list->section == SECTION_EXCEPTIONS) {
+	if (is_exception) {
 		kind->excepted = true;
 		return;
 	}
@@ -78,75 +77,13 @@ static void parse_value(struct blacklist *list, const char *keyword, const char 
 	kind->all = kind->all || all;
 }
 
-/* The next word, without its quotes; NULL at the end of the line or at a comment. */
-static char *next_word(char **rest)
-{
-	char *word = *rest + strspn(*rest, " \t\n");
-	const bool quoted = *word == '"';
-	size_t length;
-
-	if (*word == '\0' || *word == '#' || *word == '!')
-		return NULL;
-	word += quoted;
-	length = strcspn(word, quoted ? "\"\n" : " \t\n");
-	*rest = word + length + (word[length] != '\0');
-	word[length] = '\0';
-	return word;
-}
-
-static void parse_line(struct blacklist *list, char *line)
-{
-	char *rest = line;
-	const char *first = next_word(&rest);
-	const char *second = first ? next_word(&rest) : NULL;
-
-	if (!first)
-		return;
-	if (strcmp(first, "}") == 0) {
-		list->depth -= list->depth > 0;
-		return;
-	}
-	if (!second)
-		return;
-	if (strcmp(second, "{") == 0) {
-		if (list->depth++ == 0)
-			list->section = strcmp(first, "blacklist") == 0 ? SECTION_BLACKLIST
-					: strcmp(first, "blacklist_exceptions") == 0
-						? SECTION_EXCEPTIONS
-						: SECTION_OTHER;
-		return;
-	}
-	if (list->depth == 1 && list->section != SECTION_OTHER)
-		parse_value(list, first, second);
-}
-
-static void read_conf(struct blacklist *list, const char *path)
-{
-	FILE *file = fopen(path, "re");
-	char line[1024];
-
-	list->depth = 0;
-	while (file && fgets(line, sizeof(line), file))
-		parse_line(list, line);
-	if (file)
-		fclose(file);
-}
-
 void multipath_conf_blacklists(const char *root, bool *iscsi, bool *all)
 {
-	struct blacklist list = { .section = SECTION_OTHER };
+	struct blacklist list = { 0 };
+	struct multipath_conf_reader reader = { .visit = on_entry, .owner = &list };
 	const struct kind *const kinds[] = { &list.protocol, &list.devnode, &list.wwid };
-	char path[PATH_MAX];
-	glob_t files;
 
-	snprintf(path, sizeof(path), "%s/etc/multipath.conf", root);
-	read_conf(&list, path);
-	snprintf(path, sizeof(path), "%s/etc/multipath/conf.d/*.conf", root);
-	if (glob(path, 0, NULL, &files) == 0) {
-		for (size_t i = 0; i < files.gl_pathc; i++)
-			read_conf(&list, files.gl_pathv[i]);
-		globfree(&files);
-	}
+	multipath_conf_read(&reader, root, NULL);
 	*iscsi = *all = false;
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
 		*iscsi = *iscsi || (kinds[i]->iscsi && !kinds[i]->excepted);

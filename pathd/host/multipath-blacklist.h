@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 /**
- * multipath_conf_blacklists - read /etc/multipath.conf and /etc/multipath/conf.d below @root.
+ * multipath_conf_blacklists - read /etc/multipath.conf and its drop-in files below @root.
  * @iscsi: set to whether the blacklist covers all iSCSI disks
  * @all: set to whether the blacklist covers all SCSI disks
  *

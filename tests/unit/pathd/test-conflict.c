@@ -249,6 +249,8 @@ static const struct conf_row conf_rows[] = {
 	{ "an invalid regular expression", "blacklist {\n\tdevnode \"[\"\n}\n", false, false },
 	{ "an unmatched closing brace", "}\n}\nblacklist {\n\tdevnode .*\n}\n", true, true },
 	{ "an unterminated quote", "blacklist {\n\tprotocol \"scsi:iscsi\n}\n", true, false },
+	{ "a brace without a space", "blacklist{\n\tdevnode .*\n}\n", true, true },
+	{ "a keyword without a value", "blacklist {\n\tdevnode\n}\n", false, false },
 	{ "an empty file", "", false, false },
 };
 
@@ -275,6 +277,18 @@ static void blacklist_in_dropin_applies(void **state)
 	put_file(*state, "etc/multipath/conf.d/pathd.conf",
 		 "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n");
 	put_file(*state, "etc/multipath/conf.d/other", "blacklist {\n\tdevnode .*\n}\n");
+	conflict_detect(*state, &conflict);
+	assert_true(conflict.blacklists_iscsi);
+	assert_false(conflict.blacklists_all);
+}
+
+static void config_dir_replaces_the_dropin_directory(void **state)
+{
+	struct conflict conflict;
+
+	put_file(*state, "etc/multipath.conf", "defaults {\n\tconfig_dir /etc/other\n}\n");
+	put_file(*state, "etc/other/pathd.conf", "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n");
+	put_file(*state, "etc/multipath/conf.d/unused.conf", "blacklist {\n\tdevnode .*\n}\n");
 	conflict_detect(*state, &conflict);
 	assert_true(conflict.blacklists_iscsi);
 	assert_false(conflict.blacklists_all);
@@ -313,6 +327,7 @@ int main(void)
 		ROOT_TEST(listening_socket_means_activatable),
 		cmocka_unit_test(coexist_option_allows_multipathd),
 		ROOT_TEST(blacklist_in_dropin_applies),
+		ROOT_TEST(config_dir_replaces_the_dropin_directory),
 		ROOT_TEST(service_started_later_is_reported_with_hint),
 	};
 	struct CMUnitTest rows[ARRAY_SIZE(conf_rows)] = { 0 };

@@ -1,41 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "conf-entries.h"
 
-#include <errno.h>
-#include <glob.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 
-#include "machine.h"
 #include "plan.h"
-
-#define DEPTH_MAX 2
-
-/** Parser state for one file. */
-struct parser {
-	struct conf *conf;
-	const char *file;
-	unsigned int line;
-	unsigned int depth;
-	const char *names[DEPTH_MAX]; /* of the open sections */
-};
-
-void conf_truncate(struct conf *conf, size_t count)
-{
-	while (conf->count > count) {
-		conf->count--;
-		free(conf->entries[conf->count].key);
-		free(conf->entries[conf->count].value);
-	}
-}
 
 void conf_free(struct conf *conf)
 {
-	conf_truncate(conf, 0);
 	for (size_t i = 0; i < conf->text_count; i++)
 		free(conf->texts[i]);
 	free(conf->entries);
@@ -52,165 +26,35 @@ static const char *store_string(struct conf *conf, const char *text)
 	return conf->texts[conf->text_count++];
 }
 
-/*
- * Returns the next word, brace or "quoted text", in which "" stands for one quote. Returns NULL at
- * the end of the line or at a comment. The token is stored at *@buffer, which is advanced past it.
- */
-static const char *next_word(const char **rest, char **buffer)
+static void append(void *owner, const struct conf_entry *entry)
 {
-	const char *from = *rest + strspn(*rest, " \t\r\n");
-	const bool quoted = *from == '"';
-	char *const word = *buffer;
-	char *to = word;
+	struct conf *conf = owner;
 
-	if (*from == '\0' || *from == '#' || *from == '!')
-		return NULL;
-	from += quoted;
-	if (!quoted && (*from == '{' || *from == '}'))
-		*to++ = *from++;
-	else
-		while (*from && (quoted ? *from != '"' || from[1] == '"'
-					: !strchr(" \t\r\n\"#!{}", *from))) {
-			from += quoted && *from == '"';
-			*to++ = *from++;
-		}
-	*rest = from + (quoted && *from);
-	*to = '\0';
-	*buffer = to + 1;
-	return word;
-}
-
-static void append(struct parser *parser, struct conf_entry entry)
-{
-	struct conf *conf = parser->conf;
-
-	entry.file = parser->file;
-	entry.line = parser->line;
 	conf->entries =
-		plan_check_alloc(reallocarray(conf->entries, conf->count + 1, sizeof(entry)));
-	conf->entries[conf->count++] = entry;
-}
-
-static void add_entry(struct parser *parser, const char *key, const char *value)
-{
-	const struct conf_entry entry = {
-		.section = parser->names[0],
-		.block = parser->depth > 1 ? parser->conf->blocks : 0,
-		.block_name = parser->depth > 1 ? parser->names[1] : "",
-		.key = plan_format("%s", key),
-		.value = plan_format("%s", value),
+		plan_check_alloc(reallocarray(conf->entries, conf->count + 1, sizeof(*entry)));
+	conf->entries[conf->count++] = (struct conf_entry){
+		.section = store_string(conf, entry->section),
+		.block = entry->block,
+		.block_name = store_string(conf, entry->block_name),
+		.key = store_string(conf, entry->key),
+		.value = store_string(conf, entry->value),
+		.file = entry->file ? store_string(conf, entry->file) : NULL,
+		.line = entry->line,
 	};
-
-	append(parser, entry);
 }
 
-static void add_unparsed(struct parser *parser, const char *line, const char *why)
+int conf_read(struct conf *conf, const char *built_in, const char *root, size_t *built_in_count,
+	      struct fault *fault)
 {
-	const char *text = line + strspn(line, " \t");
-	const struct conf_entry entry = {
-		.section = "",
-		.block_name = why,
-		.key = plan_format("text"),
-		.value = plan_format("`%.*s`", (int)strcspn(text, "\r\n"), text),
-	};
+	struct multipath_conf_reader reader = { .visit = append, .owner = conf };
+	int code;
 
-	append(parser, entry);
-}
-
-/* multipath-tools warns about a missing opening brace and continues as if it were present. */
-static bool opens_section(const struct parser *parser, const char *first, const char *second)
-{
-	if (second)
-		return strcmp(second, "{") == 0;
-	return parser->depth == 0 || strcmp(first, "device") == 0 ||
-	       strcmp(first, "multipath") == 0;
-}
-
-static void open_section(struct parser *parser, const char *name)
-{
-	if (parser->depth < DEPTH_MAX)
-		parser->names[parser->depth] = store_string(parser->conf, *name ? name : "\"\"");
-	parser->depth++;
-	parser->conf->blocks += parser->depth == DEPTH_MAX;
-}
-
-static void parse_line(struct parser *parser, const char *line)
-{
-	cleanup(freep) char *words = plan_check_alloc(malloc(2 * strlen(line) + 2));
-	char *buffer = words;
-	const char *rest = line;
-	const char *first = next_word(&rest, &buffer);
-	const char *second = first ? next_word(&rest, &buffer) : NULL;
-	const bool brace = first && conf_is_one_of(first, "{ }");
-
-	if (!first)
-		return;
-	if (second && (brace || next_word(&rest, &buffer)))
-		add_unparsed(parser, line,
-			     "the end of the line is ignored; write one keyword on each line, and "
-			     "quote a value that has spaces");
-	if (brace)
-		parser->depth -= first[0] == '}' && parser->depth > 0;
-	else if (opens_section(parser, first, second))
-		open_section(parser, first);
-	else if (parser->depth == 0 || parser->depth > DEPTH_MAX)
-		add_unparsed(parser, line, "the line is not in a valid section");
-	else
-		add_entry(parser, first, second ? second : "");
-}
-
-void conf_add_built_in(struct conf *conf, const char *text)
-{
-	cleanup(freep) char *copy = plan_format("%s", text);
-	struct parser parser = { .conf = conf };
-
-	for (char *rest = copy; rest;) {
-		const char *line = strsep(&rest, "\n");
-		const size_t indent = strspn(line, "\t");
-
-		/* Version 0.9.4 does not close a blacklisted device that has no product. */
-		if (strchr(line, '{') && indent < parser.depth)
-			parser.depth = (unsigned int)indent;
-		parse_line(&parser, line);
-	}
-}
-
-static int read_file(struct conf *conf, const char *root, const char *path, struct fault *fault)
-{
-	cleanup(fclosep) FILE *file = fopen(path, "re");
-	cleanup(freep) char *line = NULL;
-	struct parser parser = { .conf = conf };
-	size_t size = 0;
-
-	if (!file)
-		return errno == ENOENT ? 0 : fault_set(fault, -errno, "%s: %m", path);
-	parser.file = store_string(conf, path + strlen(root));
-	while (getline(&line, &size, file) > 0) {
-		parser.line++;
-		parse_line(&parser, line);
-	}
-	return 0;
-}
-
-static int read_drop_ins(struct conf *conf, const char *root, struct fault *fault)
-{
-	const struct conf_entry *directory = conf_get(conf, "defaults", 0, "config_dir");
-	glob_t files = machine_find("%s%s/*.conf", root,
-				    directory ? directory->value : "/etc/multipath/conf.d");
-	int code = 0;
-
-	for (size_t i = 0; code == 0 && i < files.gl_pathc; i++)
-		code = read_file(conf, root, files.gl_pathv[i], fault);
-	globfree(&files);
+	if (built_in && multipath_conf_parse_dump(&reader, built_in) < 0)
+		plan_check_alloc(NULL);
+	*built_in_count = conf->count;
+	code = multipath_conf_read(&reader, root, fault);
+	conf->blocks = reader.blocks;
 	return code;
-}
-
-int conf_add_files(struct conf *conf, const char *root, struct fault *fault)
-{
-	cleanup(freep) char *path = plan_format("%s/etc/multipath.conf", root);
-	const int code = read_file(conf, root, path, fault);
-
-	return code < 0 ? code : read_drop_ins(conf, root, fault);
 }
 
 static void renumber(struct conf *conf, unsigned int block, unsigned int number)
@@ -256,7 +100,8 @@ const char *conf_value(const struct conf *conf, const char *section, unsigned in
 
 char *conf_describe(const struct conf_entry *entry)
 {
-	cleanup(freep) char *text = conf_is_blacklist(entry)
+	cleanup(freep) char *text = conf_is_unparsed(entry) ? plan_format("text `%s`", entry->value)
+				    : conf_is_blacklist(entry)
 					    ? plan_format("%s: %s %s", entry->section, entry->key,
 							  entry->value)
 					    : plan_format("%s %s", entry->key, entry->value);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Parses multipath.conf(5) and its drop-in files into a flat list of entries. A line is `NAME {`,
- * `}` or `KEYWORD VALUE`. If a keyword is repeated, the last value applies, even across several
- * blocks for the same map.
+ * The settings of multipath.conf(5) and its drop-in files as a flat list of entries. If a keyword is
+ * repeated, the last value applies, even across several blocks for the same map.
  */
 #pragma once
 
@@ -11,16 +10,7 @@
 
 #include "base/fault.h"
 
-/** Text that cannot be parsed has the section "", and the reason in ->block_name. */
-struct conf_entry {
-	const char *section; /* "defaults", "blacklist", "devices", "overrides", "multipaths", … */
-	unsigned int block; /* number of its block (`device {`) across all files; 0: not in a block */
-	const char *block_name; /* "device", "multipath", "protocol"; "": not in a block */
-	char *key;
-	char *value;      /* without quotes */
-	const char *file; /* without the root prefix; NULL: not in a file, so normally built in */
-	unsigned int line;
-};
+#include "host/multipath-conf.h"
 
 struct conf {
 	struct conf_entry *entries;
@@ -35,21 +25,19 @@ struct conf {
 	bool complete; /* they include the built-in settings */
 };
 
-/** conf_add_built_in - append the entries in @text, without a file. A zeroed @conf is empty. */
-void conf_add_built_in(struct conf *conf, const char *text);
-
 /**
- * conf_add_files - append /etc/multipath.conf and the .conf files in its config_dir below @root.
+ * conf_read - fill a zeroed @conf with the entries of @built_in, then those of the files below @root.
+ * @built_in: the output of `multipath -t`, or NULL
+ * @built_in_count: receives the number of its entries
  *
- * Missing files are ignored. Returns 0, or the negative errno from reading a file.
+ * Returns the result of multipath_conf_read().
  */
-int conf_add_files(struct conf *conf, const char *root, struct fault *fault);
+int conf_read(struct conf *conf, const char *built_in, const char *root, size_t *built_in_count,
+	      struct fault *fault);
 
 /** conf_merge_map_blocks - give all `multipath` blocks for one WWID the same block number. */
 void conf_merge_map_blocks(struct conf *conf);
 
-/** conf_truncate - keep only the first @count entries. */
-void conf_truncate(struct conf *conf, size_t count);
 void conf_free(struct conf *conf); /* also usable with cleanup() */
 
 /** conf_get - return the last entry for @key, or NULL. @block is 0 for entries outside blocks. */

@@ -175,10 +175,7 @@ void effective_read(struct plan *plan, const char *root, const struct effective_
 	struct fault fault = { 0 };
 	size_t dumped;
 
-	if (dump->text || saved)
-		conf_add_built_in(out, dump->text ?: saved);
-	dumped = out->count;
-	if (conf_add_files(out, root, &fault) < 0)
+	if (conf_read(out, dump->text ?: saved, root, &dumped, &fault) < 0)
 		plan_report(plan, PLAN_NOT_IMPORTED, "multipath.conf", "%s", fault.text);
 	out->in_use = dump->running || saved || out->count > dumped || has_wwids_file(root);
 	out->running = dump->running;
@@ -198,7 +195,7 @@ void effective_read(struct plan *plan, const char *root, const struct effective_
 		for (size_t i = out->count; i > dumped; i--)
 			if (!conf_is_unparsed(&out->entries[i - 1]))
 				locate(plan, out, dumped, dump->running, &out->entries[i - 1]);
-		conf_truncate(out, dumped);
+		out->count = dumped;
 		plan->built_in = format_built_in(out);
 	} else if (!saved) {
 		plan_report(plan, PLAN_NOT_IMPORTED, "the built-in settings of multipath-tools",
