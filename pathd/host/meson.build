@@ -14,6 +14,7 @@ host_lib = static_library(
     'known-hosts.c',
     'link-monitor.c',
     'machine.c',
+    'mounts.c',
     'multipath-blacklist.c',
     'multipath-conf.c',
     'neighbour.c',

@@ -7,8 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
+
+#include "mounts.h"
 
 #define LAYERS_MAX 16 /* our limit: depth of stacked block devices */
 
@@ -78,39 +81,31 @@ static bool is_within(const char *dir, const char *mount_point)
  * Find the sysfs directory of a mount's device. btrfs reports an anonymous device number (major 0),
  * so use the mount source instead.
  */
-static void device_sysfs_dir(const char *root, const char *numbers, const char *line,
-			     char device[PATH_MAX])
+static void device_sysfs_dir(const char *root, const struct mount *mount, char device[PATH_MAX])
 {
-	const char *rest = strstr(line, " - ");
 	cleanup(freep) char *node = NULL;
-	char source[256], path[PATH_MAX];
+	char path[PATH_MAX];
 
-	snprintf(device, PATH_MAX, "%s/sys/dev/block/%s", root, numbers);
-	if (strncmp(numbers, "0:", 2) != 0 || !rest ||
-	    sscanf(rest, " - %*s /dev/%255s", source) != 1)
+	snprintf(device, PATH_MAX, "%s/sys/dev/block/%u:%u", root, major(mount->device),
+		 minor(mount->device));
+	if (major(mount->device) != 0 || strncmp(mount->source, "/dev/", 5) != 0)
 		return;
-	snprintf(path, sizeof(path), "%s/dev/%s", root, source);
+	snprintf(path, sizeof(path), "%s%s", root, mount->source);
 	node = realpath(path, NULL);
 	if (node)
 		snprintf(device, PATH_MAX, "%s/sys/class/block%s", root, strrchr(node, '/'));
 }
 
-/*
- * Fields of /proc/self/mountinfo: ID PARENT MAJOR:MINOR ROOT WHERE OPTIONS … - TYPE SOURCE OPTIONS.
- * Source: proc_pid_mountinfo(5).
- */
 static bool find_device(const char *root, const char *dir, char device[PATH_MAX])
 {
-	cleanup(fclosep) FILE *file = open_file("%s/proc/self/mountinfo", root);
-	cleanup(freep) char *line = NULL;
-	char numbers[32], where[256];
-	size_t capacity = 0, longest = 0;
+	cleanup(mounts_close) struct mounts mounts = mounts_open(root);
+	struct mount mount;
+	size_t longest = 0;
 
-	while (file && getline(&line, &capacity, file) > 0)
-		if (sscanf(line, "%*s %*s %31s %*s %255s", numbers, where) == 2 &&
-		    strlen(where) >= longest && is_within(dir, where)) {
-			longest = strlen(where);
-			device_sysfs_dir(root, numbers, line, device);
+	while (mounts_next(&mounts, &mount))
+		if (strlen(mount.point) >= longest && is_within(dir, mount.point)) {
+			longest = strlen(mount.point);
+			device_sysfs_dir(root, &mount, device);
 		}
 	return longest > 0;
 }

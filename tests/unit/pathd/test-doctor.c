@@ -816,6 +816,15 @@ static void no_path_of_every_section_is_checked(void **state)
 	assert_non_null(strstr(finding(*state, too_short), "[device \"A/B\"]"));
 }
 
+static void state_directory_on_a_volume_on_a_map_is_reported(void **state)
+{
+	put(*state, "proc/self/mountinfo", "22 1 254:3 / / rw - ext4 /dev/mapper/vg-root rw\n");
+	put(*state, "sys/dev/block/254:3/dm/uuid", "LVM-abc\n");
+	assert_string_equal(finding(*state, "warning: /var/lib/pathd"), "");
+	put(*state, "sys/dev/block/254:3/slaves/dm-2/dm/uuid", "mpath-36001405\n");
+	assert_string_not_equal(finding(*state, "warning: /var/lib/pathd"), "");
+}
+
 static void long_list_is_truncated_with_ellipsis(void **state)
 {
 	char list[16] = "";
@@ -907,6 +916,7 @@ int main(void)
 		ROOT_TEST(no_path_of_every_section_is_checked),
 		ROOT_TEST(portals_are_pinged_concurrently),
 		ROOT_TEST(invalid_option_is_a_problem),
+		ROOT_TEST(state_directory_on_a_volume_on_a_map_is_reported),
 		cmocka_unit_test(long_list_is_truncated_with_ellipsis),
 	};
 

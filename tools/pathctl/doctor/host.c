@@ -17,6 +17,7 @@
 
 #include "pathctl/context.h"
 #include "doctor.h"
+#include "host/system-maps.h"
 #include "lib/json.h"
 
 #define DESCRIPTORS_MIN 16384 /* two per session, plus the clients */
@@ -167,42 +168,14 @@ static void check_permissions(struct doctor *doctor)
 	machine_each(doctor, state_files, check_read_permission, NULL);
 }
 
-/* Gets MAJOR:MINOR of the file system that contains @dir. Returns false if it is unknown. */
-static bool find_backing_device(const struct doctor *doctor, const char *dir, char out[32])
-{
-	FILE *file = machine_open(doctor, "/proc/self/mountinfo");
-	char line[1024];
-	char device[32];
-	char point[512];
-	size_t longest = 0;
-
-	while (file && fgets(line, sizeof(line), file)) {
-		size_t length;
-
-		if (sscanf(line, "%*s %*s %31s %*s %511s", device, point) != 2)
-			continue;
-		length = strcmp(point, "/") == 0 ? 0 : strlen(point);
-		if (strncmp(dir, point, length) == 0 &&
-		    (dir[length] == '/' || dir[length] == '\0') && length >= longest) {
-			longest = length;
-			strcpy(out, device);
-		}
-	}
-	if (file)
-		fclose(file);
-	return longest > 0 || (file && *out);
-}
-
 /* The daemon would deadlock if it had to write to one of its maps in order to recover that map. */
 static void check_state_device(struct doctor *doctor)
 {
 	const char *dir = doctor->config->daemon.state_dir;
-	char device[32] = "";
-	char uuid[160];
+	struct system_maps maps = { 0 };
 
-	if (find_backing_device(doctor, dir, device) &&
-	    machine_read(doctor, uuid, sizeof(uuid), "/sys/dev/block/%s/dm/uuid", device) &&
-	    (strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0))
+	system_maps_add(doctor->root, dir, &maps);
+	if (maps.count > 0)
 		add_finding(
 			doctor, LEVEL_WARNING, dir, "set state-dir to a directory on a local disk",
 			"the state directory is on a multipath device; if all its paths fail, pathd "

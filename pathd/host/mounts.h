@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* An iterator over /proc/self/mountinfo. Source: proc_pid_mountinfo(5). */
+#pragma once
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <sys/types.h>
+
+/** One mount. The strings keep the kernel's octal escapes, and last until the next mounts_next(). */
+struct mount {
+	/* File systems such as btrfs have an anonymous number (major 0); ->source names their disk. */
+	dev_t device;
+	const char *point;
+	const char *source; /* "/dev/sda1", "tmpfs", or "" */
+};
+
+struct mounts {
+	FILE *file;
+	char *line;
+	size_t capacity;
+};
+
+/**
+ * mounts_open - start reading the mount table. A table that cannot be read is empty.
+ * @root: "" or an alternative root directory
+ */
+struct mounts mounts_open(const char *root);
+void mounts_close(struct mounts *mounts); /* also usable with cleanup() */
+
+/** mounts_next - read the next mount. Returns false after the last. May block briefly. */
+bool mounts_next(struct mounts *mounts, struct mount *out);
