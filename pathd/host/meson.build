@@ -8,6 +8,7 @@ host_lib = static_library(
     'adapter-flash.c',
     'conflict.c',
     'corosync.c',
+    'disk-users.c',
     'group.c',
     'host-name.c',
     'interface.c',

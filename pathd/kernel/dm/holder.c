@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "host/disk-users.h"
 #include "host/openers.h"
 #include "util/text-file.h"
 
 #include "library.h"
-#include "mounted.h"
 
 #define MAP_TEXT_SIZE 256 /* device-mapper names and UUIDs have at most 129 bytes */
 

@@ -28,7 +28,6 @@ dm_maps_lib = static_library(
     'map-job.c',
     'map.c',
     'maps.c',
-    'mounted.c',
     'callbacks.c',
     'outage.c',
     'partitions.c',

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include "mounted.h"
+#include "disk-users.h"
 
 #include <fcntl.h>
 #include <glob.h>
