@@ -39,12 +39,6 @@ static const struct signature iscsid = {
 	.socket = "@ISCSIADM_ABSTRACT_NAMESPACE",
 };
 
-static void closedirp(DIR **directory)
-{
-	if (*directory)
-		closedir(*directory);
-}
-
 /* Returns the PID of the lock holder, 0 if there is none, or -1 if its PID is not visible. */
 static int lock_holder(const char *root, const char *lock_file)
 {

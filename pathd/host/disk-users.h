@@ -1,15 +1,46 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Finds out what is using a block device. These functions read /sys and /proc, and may block briefly.
+ * For processes that have a disk open without O_EXCL, see openers.h.
+ *
+ * @root is "" or an alternative root directory. @dir is the sysfs directory of a disk or partition,
+ * including @root; its last component is the device's name, such as "sdb".
+ */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
+/** disk_read_number - get the device number. Returns false if the device does not exist. */
+bool disk_read_number(const char *dir, dev_t *device);
+
 /**
- * mounted_find - find a user of a block device other than device-mapper or md.
+ * disk_find_user - find a holder, mount or other visible use of a disk or one of its partitions.
+ * @text: receives the use: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)"
+ */
+bool disk_find_user(const char *root, const char *dir, char *text, size_t size);
+
+/**
+ * disk_find_mount - find a user of a block device other than device-mapper or md.
  * @text: receives the use: "mounted at /mnt", "part of a mounted btrfs file system",
  *   "used as swap space", "used by loop0"
- *
- * Returns false if no such use is visible. Reads /proc and /sys, and may block briefly.
  */
-bool mounted_find(dev_t device, char *text, size_t size);
+bool disk_find_mount(const char *root, dev_t device, char *text, size_t size);
+
+/** disk_describe_holder - write "sdb is used by dm-0 (vg-root)" to @text. @holder is "dm-0". */
+void disk_describe_holder(const char *dir, const char *holder, char *text, size_t size);
+
+/** disk_is_path - return whether the disk is a path of a map of pathd or multipathd. */
+bool disk_is_path(const char *dir);
+
+/**
+ * disk_node_is_exclusive - test with O_EXCL whether the disk @name is opened exclusively.
+ *
+ * This detects users that disk_find_user() cannot see, such as ZFS or a mount in another mount
+ * namespace. May block on the disk.
+ */
+bool disk_node_is_exclusive(const char *root, const char *name);
+
+/** disk_is_exclusive - like disk_node_is_exclusive(), but false for a disk that is not running. */
+bool disk_is_exclusive(const char *root, const char *dir);

@@ -10,6 +10,7 @@
 
 /**
  * opener_find - find another process that has @device or one of its partitions open.
+ * @root: "" or an alternative root directory; the same for all calls that share a scan
  * @writing: ignore processes that have it open only for reading
  * @since_ms: CLOCK_MONOTONIC; a scan of /proc that began after this time is reused, so that the
  *   checks of many disks need only one. UINT64_MAX forces a new scan.
@@ -17,4 +18,5 @@
  *
  * Thread safe. Blocks for as long as it takes to examine every open file of the host.
  */
-bool opener_find(dev_t device, bool writing, uint64_t since_ms, char text[OPENER_TEXT_SIZE]);
+bool opener_find(const char *root, dev_t device, bool writing, uint64_t since_ms,
+		 char text[OPENER_TEXT_SIZE]);

@@ -2,12 +2,20 @@
 /* Reads and writes small files in /proc and /sys. */
 #pragma once
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
+
+/** For `cleanup(closedirp) DIR *directory`. */
+static inline void closedirp(DIR *const *directory)
+{
+	if (*directory)
+		closedir(*directory);
+}
 
 /**
  * text_file_read - read a file into a NUL-terminated buffer, truncating it if necessary.

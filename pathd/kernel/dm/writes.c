@@ -10,12 +10,6 @@
 #include "kernel/maps.h"
 #include "util/text-file.h"
 
-static void close_directoryp(DIR **directory)
-{
-	if (*directory)
-		closedir(*directory);
-}
-
 /* The kernel counts I/O in flight only if queue/iostats is on. Assume writes if it is off. */
 static bool may_write(int holders, const char *name)
 {
@@ -33,7 +27,7 @@ static bool may_write(int holders, const char *name)
 bool dm_maps_may_write(const char *root, dev_t device)
 {
 	char path[256];
-	cleanup(close_directoryp) DIR *directory = NULL;
+	cleanup(closedirp) DIR *directory = NULL;
 	const struct dirent *entry;
 
 	snprintf(path, sizeof(path), "%s/sys/dev/block/%u:%u/holders", root, major(device),

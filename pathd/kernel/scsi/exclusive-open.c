@@ -5,14 +5,13 @@
  * a process that has it open for writing without O_EXCL, such as a virtual machine.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 
 #include "disks-private.h"
+#include "host/disk-users.h"
 #include "util/timer.h"
 
 struct exclusive_open_job {
@@ -29,14 +28,9 @@ struct exclusive_open_job {
 bool exclusive_open_is_busy(const struct disk_address *address)
 {
 	struct sysfs_device device;
-	char node[48];
-	cleanup(closep) int fd = -1;
 
-	if (sysfs_read_device(address, &device) < 0 || device.block == 0)
-		return false;
-	snprintf(node, sizeof(node), "/dev/%s", device.name);
-	fd = open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
-	return fd < 0 && errno == EBUSY;
+	return sysfs_read_device(address, &device) >= 0 && device.block != 0 &&
+	       disk_node_is_exclusive("", device.name);
 }
 
 static void run_open(struct pool_job *pool_job)
@@ -44,7 +38,7 @@ static void run_open(struct pool_job *pool_job)
 	struct exclusive_open_job *job = container_of(pool_job, struct exclusive_open_job, job);
 
 	if (job->device != 0)
-		opener_find(job->device, true, job->requested_ms, job->writer);
+		opener_find("", job->device, true, job->requested_ms, job->writer);
 	job->held = job->opens && exclusive_open_is_busy(&job->address);
 }
 

@@ -13,15 +13,10 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "host/disk-users.h"
 #include "util/text-file.h"
 
 #define PATH_SIZE 256
-
-static void closedirp(DIR **directory)
-{
-	if (*directory)
-		closedir(*directory);
-}
 
 /*
  * Find the first directory entry that starts with @prefix. Avoids the 32 KiB buffer of opendir().
@@ -104,13 +99,11 @@ enum disk_state sysfs_read_state(const struct disk_address *address)
 
 bool sysfs_is_mapped(const struct disk_address *address, const char *name)
 {
-	char path[PATH_SIZE], file[64], holder[32], uuid[160];
+	char path[PATH_SIZE], file[64];
 
-	snprintf(file, sizeof(file), "block/%s/holders", name);
+	snprintf(file, sizeof(file), "block/%s", name);
 	device_path(address, file, path);
-	return find_entry(AT_FDCWD, path, "dm-", holder, sizeof(holder)) &&
-	       sysfs_read_class(uuid, sizeof(uuid), "block/%s/dm/uuid", holder) &&
-	       (strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0);
+	return disk_is_path(path);
 }
 
 uint64_t sysfs_read_size(const char *name)

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -901,16 +902,15 @@ static bool is_reported(const struct plan *plan, const char *disk)
 static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
-	char link[512];
 
-	/* LVM, a path, an unused disk, and a disk that a process has open. */
+	/* LVM, a path, an unused disk, and a second disk of a btrfs file system. */
 	put_file(*state, SESSION_DISK(1, 0, "sdb") "/holders/dm-1/dm/uuid", "LVM-abc\n");
 	put_file(*state, SESSION_DISK(1, 1, "sdc") "/holders/dm-0/dm/uuid", "mpath-" WWID "\n");
 	put_file(*state, SESSION_DISK(1, 2, "sdd") "/dev", "8:48\n");
 	put_file(*state, SESSION_DISK(1, 3, "sde") "/dev", "8:64\n");
-	put_file(*state, "proc/7/fd/0", "");
-	snprintf(link, sizeof(link), "%s/proc/7/fd/3", (char *)*state);
-	assert_int_equal(symlink("/dev/sde", link), 0);
+	put_file(*state, "sys/fs/btrfs/1234/devices/sde/dev", "8:64\n");
+	/* A path of a map that pathd has created alongside multipathd. */
+	put_file(*state, SESSION_DISK(1, 4, "sdi") "/holders/dm-2/dm/uuid", "pathd-3600b\n");
 	/* A mounted partition, and an unused disk that gets the session's first map. */
 	put_file(*state, SESSION_DISK(2, 0, "sdf") "/sdf1/dev", "8:81\n");
 	put_file(*state, SESSION_DISK(2, 1, "sdg") "/dev", "8:96\n");
@@ -926,6 +926,25 @@ static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **
 	assert_true(is_reported(&plan, "sdf"));
 	assert_false(is_reported(&plan, "sdg"));
 	assert_false(is_reported(&plan, "sdh"));
+	assert_false(is_reported(&plan, "sdi"));
+}
+
+static void disk_that_a_process_has_open_is_reported(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	char node[512], link[512];
+
+	snprintf(node, sizeof(node), "%s/node", (char *)*state);
+	snprintf(link, sizeof(link), "%s/proc/9999999/fd/3", (char *)*state);
+	if (mknod(node, S_IFBLK, makedev(8, 64)) < 0)
+		skip(); /* needs CAP_MKNOD */
+	put_file(*state, SESSION_DISK(1, 0, "sdd") "/dev", "8:48\n");
+	put_file(*state, SESSION_DISK(1, 1, "sde") "/dev", "8:64\n");
+	put_file(*state, "proc/9999999/fd/0", "");
+	assert_int_equal(symlink(node, link), 0);
+	free(import(*state, &plan));
+	assert_false(is_reported(&plan, "sdd"));
+	assert_true(is_reported(&plan, "sde"));
 }
 
 static void mounted_disk_stays_plain_or_is_reported(void **state)
@@ -1072,6 +1091,7 @@ int main(void)
 		TEST(every_changed_session_default_is_reported),
 		TEST(blacklisted_devnode_is_excluded_by_wwid),
 		TEST(blacklisted_non_iscsi_lun_with_two_paths_is_excluded),
+		TEST(disk_that_a_process_has_open_is_reported),
 		TEST(mounted_disk_stays_plain_or_is_reported),
 		TEST(default_of_find_multipaths_is_imported),
 		TEST(used_plain_disks_are_reported_if_their_session_can_have_maps),

@@ -17,6 +17,7 @@
 
 #include "conf-entries.h"
 #include "expressions.h"
+#include "host/disk-users.h"
 #include "machine.h"
 #include "map-options.h"
 #include "plan.h"
@@ -133,7 +134,7 @@ static bool would_be_mapped(const char *disk, char *const *identities, size_t ow
  */
 static bool has_map(const char *maps, const char *disk, const char *wwid)
 {
-	return machine_is_path(disk) || (wwid && machine_has_map(maps, wwid));
+	return disk_is_path(disk) || (wwid && machine_has_map(maps, wwid));
 }
 
 /* Excludes the existing LUNs that match @entry. Returns whether there were any. */
@@ -215,20 +216,6 @@ static bool add_rule(struct plan *plan, const struct conf *conf, const struct co
 	return add_pattern(plan, conf, listed, "exclude");
 }
 
-static bool is_held_by_map(const char *disk)
-{
-	glob_t holders = machine_find("%s/holders/dm-*/dm/uuid", disk);
-	bool found = false;
-
-	for (size_t i = 0; i < holders.gl_pathc; i++) {
-		cleanup(freep) char *uuid = machine_line("%s", holders.gl_pathv[i]);
-
-		found |= strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0;
-	}
-	globfree(&holders);
-	return found;
-}
-
 /*
  * A blacklisted LUN has a map if the blacklist is newer than the map, or if it only keeps multipathd
  * away from pathd's disks. As a rule, the entry would remove that map.
@@ -251,7 +238,7 @@ static bool matches_a_path(const struct conf *conf, const struct conf_entry *ent
 		found = matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk) &&
 			(protocol ? machine_is_iscsi(path)
 				  : wwid || strcmp(entry->key, "wwid") != 0) &&
-			is_held_by_map(path);
+			disk_is_path(path);
 	}
 	globfree(&disks);
 	return found;

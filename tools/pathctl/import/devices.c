@@ -16,6 +16,7 @@
 
 #include "conf-entries.h"
 #include "expressions.h"
+#include "host/disk-users.h"
 #include "machine.h"
 #include "map-options.h"
 #include "other-options.h"
@@ -201,7 +202,7 @@ void import_devices(struct plan *plan, const struct conf *conf, const char *root
 
 	import_rules(plan, conf);
 	for (size_t i = 0; i < disks.gl_pathc; i++)
-		if (machine_is_iscsi(disks.gl_pathv[i]) || machine_is_path(disks.gl_pathv[i]))
+		if (machine_is_iscsi(disks.gl_pathv[i]) || disk_is_path(disks.gl_pathv[i]))
 			import_product(plan, conf, disks.gl_pathv[i]);
 	globfree(&disks);
 }

@@ -98,17 +98,6 @@ bool machine_has_map(const char *maps, const char *wwid)
 	return strstr(maps, line);
 }
 
-bool machine_is_path(const char *disk)
-{
-	glob_t holders = machine_find("%s/holders/dm-*", disk);
-	bool found = false;
-
-	for (size_t i = 0; i < holders.gl_pathc; i++)
-		found |= machine_is_map(holders.gl_pathv[i]);
-	globfree(&holders);
-	return found;
-}
-
 bool machine_is_iscsi(const char *disk)
 {
 	cleanup(freep) char *real = realpath(disk, NULL);

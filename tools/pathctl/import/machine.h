@@ -33,9 +33,6 @@ char *machine_maps(const char *root);
 /** machine_has_map - return whether @maps, from machine_maps(), contains @wwid. */
 bool machine_has_map(const char *maps, const char *wwid);
 
-/** machine_is_path - return whether @disk, a sysfs path, is a path of a multipath map. */
-bool machine_is_path(const char *disk);
-
 /**
  * machine_is_iscsi - return whether @disk, a sysfs path or a link to one, belongs to an iSCSI
  * session.

@@ -5,12 +5,10 @@
  */
 #include "plain-disks.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <time.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
@@ -18,6 +16,8 @@
 #include "pathd/wwids-file.h"
 
 #include "conf-entries.h"
+#include "host/disk-users.h"
+#include "host/openers.h"
 #include "machine.h"
 #include "map-options.h"
 #include "plan.h"
@@ -29,88 +29,19 @@ enum disk_use {
 	DISK_OPEN,      /* open without O_EXCL, which does not prevent a map */
 };
 
-/* @device: a disk or partition in sysfs */
-static bool is_mounted(const char *root, const char *device)
+/* @since_ms: as for opener_find() */
+static enum disk_use disk_use(const char *root, const char *disk, uint64_t since_ms)
 {
-	cleanup(freep) char *numbers = machine_line("%s/dev", device);
-	cleanup(freep) char *path = plan_format("%s/proc/self/mountinfo", root);
-	cleanup(fclosep) FILE *file = fopen(path, "re");
-	cleanup(freep) char *line = NULL;
-	char mounted[32];
-	size_t size = 0;
+	char user[OPENER_TEXT_SIZE];
+	dev_t device;
 
-	while (file && getline(&line, &size, file) > 0)
-		if (sscanf(line, "%*s %*s %31s", mounted) == 1 && strcmp(mounted, numbers) == 0)
-			return true;
-	return false;
-}
-
-static bool has_holder(const char *device)
-{
-	glob_t holders = machine_find("%s/holders/*", device);
-	const bool found = holders.gl_pathc > 0;
-
-	globfree(&holders);
-	return found;
-}
-
-/* Detects swap, btrfs, ZFS and mounts in containers. Opening a disk that is not running can block. */
-static bool is_busy(const char *root, const char *disk)
-{
-	cleanup(freep) char *state = machine_line("%s/device/state", disk);
-	cleanup(freep) char *node = plan_format("%s/dev%s", root, strrchr(disk, '/'));
-	cleanup(closep) int fd = -1;
-
-	if (strcmp(state, "running") != 0)
-		return false;
-	fd = open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
-	return fd < 0 && errno == EBUSY;
-}
-
-/* Returns "\nsdb\nsdc1\n": the SCSI disks and partitions that processes have open. The caller frees it. */
-static char *list_open_devices(const char *root)
-{
-	glob_t links = machine_find("%s/proc/[0-9]*/fd/*", root);
-	char *list = plan_format("\n");
-
-	for (size_t i = 0; i < links.gl_pathc; i++) {
-		cleanup(freep) char *before = NULL;
-		char target[64] = "";
-
-		if (readlink(links.gl_pathv[i], target, sizeof(target) - 1) < 0 ||
-		    strncmp(target, "/dev/sd", strlen("/dev/sd")) != 0)
-			continue;
-		before = list;
-		list = plan_format("%s%s\n", before, target + strlen("/dev/"));
-	}
-	globfree(&links);
-	return list;
-}
-
-static enum disk_use device_use(const char *root, const char *device, const char *open_devices)
-{
-	cleanup(freep) char *line = plan_format("\n%s\n", strrchr(device, '/') + 1);
-
-	if (has_holder(device) || is_mounted(root, device))
-		return DISK_EXCLUSIVE;
-	return strstr(open_devices, line) ? DISK_OPEN : DISK_UNUSED;
-}
-
-static enum disk_use disk_use(const char *root, const char *disk, const char *open_devices)
-{
-	glob_t partitions;
-	enum disk_use use;
-
-	if (machine_is_path(disk))
+	if (disk_is_path(disk))
 		return DISK_PATH;
-	if (is_busy(root, disk))
+	if (disk_find_user(root, disk, user, sizeof(user)) || disk_is_exclusive(root, disk))
 		return DISK_EXCLUSIVE;
-	use = device_use(root, disk, open_devices);
-	partitions = machine_find("%s%s[0-9]*", disk, strrchr(disk, '/'));
-	for (size_t i = 0; i < partitions.gl_pathc && use != DISK_EXCLUSIVE; i++)
-		use = device_use(root, partitions.gl_pathv[i], open_devices) ?: use;
-	globfree(&partitions);
-	return use;
+	if (disk_read_number(disk, &device) && opener_find(root, device, false, since_ms, user))
+		return DISK_OPEN;
+	return DISK_UNUSED;
 }
 
 static void report_disk(struct plan *plan, const char *session, const char *disk, enum disk_use use)
@@ -188,7 +119,7 @@ static bool has_long_timeout(const struct plan *plan, const char *session)
 }
 
 static void report_session(struct plan *plan, const struct conf *conf, const char *root,
-			   const char *session, const char *open_devices)
+			   const char *session, uint64_t since_ms)
 {
 	glob_t disks = machine_find("%s/device/target*/*/block/sd*", session);
 	cleanup(freep) enum disk_use *uses =
@@ -196,7 +127,7 @@ static void report_session(struct plan *plan, const struct conf *conf, const cha
 	bool can_have_maps = false;
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
-		uses[i] = disk_use(root, disks.gl_pathv[i], open_devices);
+		uses[i] = disk_use(root, disks.gl_pathv[i], since_ms);
 		can_have_maps |= uses[i] != DISK_EXCLUSIVE;
 		if (uses[i] != DISK_PATH && has_second_session(plan, root, session) &&
 		    (uses[i] == DISK_EXCLUSIVE || is_unlisted(plan, conf, root, disks.gl_pathv[i])))
@@ -212,10 +143,12 @@ static void report_session(struct plan *plan, const struct conf *conf, const cha
 void import_plain_disks(struct plan *plan, const struct conf *conf, const char *root)
 {
 	glob_t sessions = machine_find("%s/sys/class/iscsi_session/session*", root);
-	cleanup(freep) char *open_devices = sessions.gl_pathc > 0 ? list_open_devices(root) : NULL;
+	struct timespec now;
 
+	clock_gettime(CLOCK_MONOTONIC, &now);
 	for (size_t i = 0; i < sessions.gl_pathc; i++)
-		report_session(plan, conf, root, sessions.gl_pathv[i], open_devices);
+		report_session(plan, conf, root, sessions.gl_pathv[i],
+			       (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000);
 	globfree(&sessions);
 }
 

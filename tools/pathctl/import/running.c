@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "host/disk-users.h"
 #include "machine.h"
 #include "node-interfaces.h"
 #include "plan.h"
@@ -82,7 +83,7 @@ static bool has_plain_disk(const char *session)
 	bool found = false;
 
 	for (size_t i = 0; i < disks.gl_pathc; i++)
-		found |= !machine_is_path(disks.gl_pathv[i]);
+		found |= !disk_is_path(disks.gl_pathv[i]);
 	globfree(&disks);
 	return found;
 }
