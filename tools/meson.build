@@ -59,7 +59,7 @@ import_lib = static_library(
 )
 import_dep = declare_dependency(link_with : import_lib, dependencies : import_needs)
 
-pathctl_needs = [client_dep, config_dep, devmapper_dep, import_dep, policies_dep, smartcols_dep]
+pathctl_needs = [client_dep, config_dep, dm_library_dep, import_dep, policies_dep, smartcols_dep]
 pathctl_lib = static_library(
   'pathctl',
   files(
@@ -231,7 +231,7 @@ executable(
 
 # Replacements for the multipath-tools programs. They are installed together in a separate directory and take
 # effect only when they are put in place of the originals.
-multipath_needs = [client_dep, devmapper_dep, policies_dep, systemd_dep, threads_dep]
+multipath_needs = [client_dep, dm_library_dep, policies_dep, systemd_dep, threads_dep]
 multipath_lib = static_library(
   'multipath',
   files(

@@ -11,8 +11,21 @@ dm_table_dep = declare_dependency(
   include_directories : daemon_includes,
 )
 
+# The calls to libdevmapper. The tools link them too.
+dm_library_lib = static_library(
+  'dm-library',
+  files('library.c'),
+  include_directories : daemon_includes,
+  dependencies : [devmapper_dep, threads_dep],
+  gnu_symbol_visibility : 'hidden',
+)
+dm_library_dep = declare_dependency(
+  link_with : dm_library_lib,
+  dependencies : [dm_table_dep, devmapper_dep, threads_dep],
+)
+
 # Map management, which uses threads, file descriptors and libdevmapper.
-maps_needs = [dm_table_dep, host_dep, devmapper_dep, threads_dep, systemd_dep, policies_dep]
+maps_needs = [dm_library_dep, host_dep, threads_dep, systemd_dep, policies_dep]
 dm_maps_lib = static_library(
   'dm-maps',
   files(
@@ -23,7 +36,6 @@ dm_maps_lib = static_library(
     'holder.c',
     'job.c',
     'message.c',
-    'library.c',
     'lookup.c',
     'map-job.c',
     'map.c',

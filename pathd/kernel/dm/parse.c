@@ -6,6 +6,7 @@
 #include "table.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
@@ -93,11 +94,13 @@ static bool at_end(struct words *words)
 
 #define COUNT_MAX 1024 /* the kernel's limit for groups, paths per group and arguments */
 
-/* A table that is being parsed, allocated for the maximum number of paths. */
-struct draft {
-	struct dm_table *table;
-	bool too_big;
-};
+/* Copy the list of words from @start to the current position. */
+static void copy_list(const struct words *words, const char *start, char out[DM_LIST_TEXT_MAX])
+{
+	while (start < words->at && *start == ' ')
+		start++;
+	snprintf(out, DM_LIST_TEXT_MAX, "%.*s", (int)(words->at - start), start);
+}
 
 static void parse_features(struct words *words, struct dm_table *table)
 {
@@ -121,19 +124,16 @@ static void parse_features(struct words *words, struct dm_table *table)
 	}
 }
 
-static void set_selector(struct draft *draft, const char *name, uint64_t arguments)
+static void set_selector(struct dm_table *table, const char *name, uint64_t arguments)
 {
-	struct dm_table *table = draft->table;
-
 	if (table->group_count == 0 && strlen(name) < sizeof(table->selector))
 		memcpy(table->selector, name, strlen(name) + 1);
 	if (arguments > 0 || strcmp(table->selector, name) != 0)
 		table->plain = false;
 }
 
-static void parse_path(struct words *words, struct draft *draft, uint64_t argument_count)
+static void parse_path(struct words *words, struct dm_table *table, uint64_t argument_count)
 {
-	struct dm_table *table = draft->table;
 	const dev_t device = next_device(words);
 	char arguments[DM_PATH_ARGS_MAX] = "", word[WORD_MAX];
 	size_t length = 0;
@@ -150,10 +150,6 @@ static void parse_path(struct words *words, struct draft *draft, uint64_t argume
 	}
 	if (words->invalid)
 		return;
-	if (table->path_count == POLICY_PATHS_MAX) {
-		draft->too_big = true;
-		return;
-	}
 	if (table->path_count == 0)
 		memcpy(table->path_args, arguments, sizeof(arguments));
 	else if (strcmp(table->path_args, arguments) != 0)
@@ -165,7 +161,7 @@ static void parse_path(struct words *words, struct draft *draft, uint64_t argume
 	};
 }
 
-static void parse_group(struct words *words, struct draft *draft)
+static void parse_group(struct words *words, struct dm_table *table)
 {
 	uint64_t arguments, paths, path_arguments;
 	char name[WORD_MAX];
@@ -173,29 +169,33 @@ static void parse_group(struct words *words, struct draft *draft)
 	next_word(words, name);
 	arguments = next_number(words, COUNT_MAX);
 	skip_words(words, arguments);
-	set_selector(draft, name, arguments);
+	set_selector(table, name, arguments);
 	paths = next_number(words, COUNT_MAX);
 	path_arguments = next_number(words, COUNT_MAX);
 	if (paths == 0)
 		words->invalid = true;
 	for (uint64_t i = 0; i < paths && !words->invalid; i++)
-		parse_path(words, draft, path_arguments);
-	draft->table->group_count++;
+		parse_path(words, table, path_arguments);
+	table->group_count++;
 }
 
-static void parse_target(struct words *words, struct draft *draft)
+static void parse_target(struct words *words, struct dm_table *table, struct dm_table_lists *lists)
 {
+	const char *start = words->at;
 	uint64_t groups, current;
 
-	parse_features(words, draft->table);
-	skip_words(words, next_number(words, COUNT_MAX)); /* hardware handler */
+	parse_features(words, table);
+	copy_list(words, start, lists->features);
+	start = words->at;
+	skip_words(words, next_number(words, COUNT_MAX));
+	copy_list(words, start, lists->handler);
 	groups = next_number(words, COUNT_MAX);
 	current = next_number(words, groups);
 	if ((groups == 0) != (current == 0))
 		words->invalid = true;
 	for (uint64_t i = 0; i < groups && !words->invalid; i++)
-		parse_group(words, draft);
-	draft->table->current = current ? (uint32_t)current - 1 : 0;
+		parse_group(words, table);
+	table->current = current ? (uint32_t)current - 1 : 0;
 }
 
 static size_t bytes_of(size_t path_count)
@@ -203,29 +203,42 @@ static size_t bytes_of(size_t path_count)
 	return sizeof(struct dm_table) + path_count * sizeof(struct dm_table_path);
 }
 
-int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **out,
-		   struct fault *fault)
+int dm_table_parse_any(const char *text, struct dm_table **out, struct dm_table_lists *lists,
+		       struct fault *fault)
 {
-	cleanup(freep) struct dm_table *table = calloc(1, bytes_of(POLICY_PATHS_MAX));
-	struct draft draft = { .table = table };
+	/* No path is shorter than " 8:0". */
+	cleanup(freep) struct dm_table *table = calloc(1, bytes_of(strlen(text) / 4));
 	struct words words = { .at = text };
 	struct dm_table *exact;
 
 	if (!table)
 		return fault_set(fault, -ENOMEM, "cannot parse a multipath table: out of memory");
-	table->size_sectors = size_sectors;
 	table->plain = true;
-	parse_target(&words, &draft);
+	parse_target(&words, table, lists);
 	if (words.invalid || !at_end(&words))
 		return fault_set(fault, -EINVAL, "not a multipath table: %.200s", text);
-	if (draft.too_big)
-		return fault_set(fault, -E2BIG, "multipath table has more than %u paths",
-				 POLICY_PATHS_MAX);
 	exact = realloc(table, bytes_of(table->path_count));
 	if (!exact)
 		return fault_set(fault, -ENOMEM, "cannot parse a multipath table: out of memory");
 	table = NULL;
 	*out = exact;
+	return 0;
+}
+
+int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **out,
+		   struct fault *fault)
+{
+	cleanup(freep) struct dm_table *table = NULL;
+	struct dm_table_lists lists;
+	const int code = dm_table_parse_any(text, &table, &lists, fault);
+
+	if (code < 0)
+		return code;
+	if (table->path_count > POLICY_PATHS_MAX)
+		return fault_set(fault, -E2BIG, "multipath table has more than %u paths",
+				 POLICY_PATHS_MAX);
+	table->size_sectors = size_sectors;
+	*out = take(table);
 	return 0;
 }
 
@@ -271,6 +284,7 @@ static void parse_group_status(struct words *words, struct dm_table *table, uint
 			words->invalid = true;
 			return;
 		}
+		table->paths[*path].in_use = word[0] == 'A';
 		parse_path_status(words, &table->paths[(*path)++], arguments);
 	}
 }

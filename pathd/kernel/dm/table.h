@@ -19,6 +19,7 @@ struct dm_maps_config;
 #define DM_SELECTOR_MAX 32
 #define DM_PATH_ARGS_MAX 16
 #define DM_TABLE_TEXT_MAX 4096 /* fits POLICY_PATHS_MAX paths, each in its own group */
+#define DM_LIST_TEXT_MAX 128
 #define DM_MESSAGE_TEXT_MAX 48
 
 struct dm_table_path {
@@ -28,6 +29,7 @@ struct dm_table_path {
 	uint32_t fail_count; /* read: times the kernel failed it since the table was loaded */
 	uint64_t load;       /* read: the selector's count of I/Os or bytes; 0 if it has none */
 	bool active;         /* desired: may handle I/O; read: not failed */
+	bool in_use;         /* read: the kernel has selected its group for I/O */
 	bool unverified;     /* desired: unverified, so it must be omitted from any load */
 };
 
@@ -84,6 +86,20 @@ void dm_table_format(const struct dm_table *table, char *text);
  */
 int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **out,
 		   struct fault *fault);
+
+/** The lists at the start of a table, as text that begins with the number of words. */
+struct dm_table_lists {
+	char features[DM_LIST_TEXT_MAX]; /* "1 queue_if_no_path" */
+	char handler[DM_LIST_TEXT_MAX];  /* the hardware handler: "1 alua" */
+};
+
+/**
+ * dm_table_parse_any - like dm_table_parse(), for tools that only display a table.
+ *
+ * The table may have more than POLICY_PATHS_MAX paths, so pass it only to dm_status_apply().
+ */
+int dm_table_parse_any(const char *text, struct dm_table **out, struct dm_table_lists *lists,
+		       struct fault *fault);
 
 /**
  * dm_status_apply - update the state of the paths and groups of @table from the kernel's status.

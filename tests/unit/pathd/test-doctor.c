@@ -269,7 +269,7 @@ static void healthy_daemon_passes_all_checks(void **state)
 	put_healthy_host(*state);
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
 	put(*state, SESSION "/iscsi_session/session1/state", "FREE\n");
-	put(*state, "dmsetup-table", "data: 0 8192 multipath 1 queue_if_no_path 0 1 1 x\n");
+	put(*state, "dmsetup-table", "data: 0 8192 multipath 1 queue_if_no_path 0 0 0\n");
 	put_good_daemon(*state);
 	daemon_start(&daemon, *state, replies);
 	check(*state, daemon.path, STATUS_DONE,
@@ -687,7 +687,8 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	put(*state, SESSION "/iscsi_session/session1/creator", "812\n");
 	put(*state, "proc/813/comm", "iscsid\n");
 	put(*state, "dmsetup-table",
-	    "x: 0 1 linear 8:0 0\ndata: 0 8192 multipath 1 queue_if_no_path 0 1 1 round-robin\n");
+	    "x: 0 1 linear 8:0 0\ndata: 0 8192 multipath 1 queue_if_no_path 0 1 1 "
+	    "round-robin 0 1 1 8:16 1\n");
 	put(*state, "sys/module/dm_multipath/parameters/queue_if_no_path_timeout_secs", "3\n");
 	put(*state, "proc/sys/kernel/hung_task_panic", "1\n");
 	put(*state, "proc/sys/kernel/hung_task_timeout_secs", "4\n");

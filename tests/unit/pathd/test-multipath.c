@@ -204,9 +204,25 @@ static void map_is_described_from_its_table_and_status(void **state)
 		       ".-.- policy='service-time 0' prio=0 status=enabled\n"
 		       "[^\n]* failed undef running\n"
 		       "[^\n]* active undef running\n$");
-	assert_true(kernel_map_add(&view, "dm-4", (char[]){ "0 0 1" }, (char[]){ "2 0" }) < 0);
+	assert_true(kernel_map_add(&view, "dm-4", "0 0 1", "2 0") < 0);
 	multipath_view_free(&view);
 	free(text);
+}
+
+/* pathd cannot adopt such a map, but multipathd can create one. */
+static void map_with_more_paths_than_pathd_supports_is_described(void **state)
+{
+	char table[1024] = "0 0 1 1 round-robin 0 100 1", status[2048] = "2 0 0 0 1 1 E 0 100 0";
+	struct multipath_view view;
+
+	for (int i = 0; i < 100; i++) {
+		sprintf(table + strlen(table), " 8:%d 1", i);
+		sprintf(status + strlen(status), " 8:%d A 0", i);
+	}
+	multipath_view_init(&view);
+	assert_int_equal(kernel_map_add(&view, "dm-3", table, status), 0);
+	assert_int_equal(length_of(view.replies[MULTIPATH_PATHS], "paths"), 100);
+	multipath_view_free(&view);
 }
 
 static void arguments_are_joined_with_quoting(void **state)
@@ -288,6 +304,7 @@ int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 5] = {
 		cmocka_unit_test(map_is_described_from_its_table_and_status),
+		cmocka_unit_test(map_with_more_paths_than_pathd_supports_is_described),
 		cmocka_unit_test(json_output_is_valid_and_complete),
 		cmocka_unit_test(command_fails_without_daemon),
 		cmocka_unit_test(arguments_are_joined_with_quoting),

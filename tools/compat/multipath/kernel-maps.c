@@ -4,49 +4,23 @@
 #include <errno.h>
 #include <glob.h>
 #include <json-c/json.h>
-#include <libdevmapper.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
 
+#include "kernel/dm/library.h"
+#include "kernel/dm/table.h"
 #include "lib/json.h"
 #include "view.h"
 
 #define TEXT_SIZE 256
 #define UUID_PREFIX_LENGTH 6 /* "mpath-" or "pathd-" */
-
-/* Both return an empty word or 0 at the end, and set *@rest to NULL. */
-static const char *next_word(char **rest)
-{
-	return strsep(rest, " ") ?: "";
-}
-
-static unsigned long next_number(char **rest)
-{
-	return strtoul(next_word(rest), NULL, 10);
-}
-
-static void skip_words(char **rest, unsigned long count)
-{
-	for (; count > 0 && *rest; count--)
-		next_word(rest);
-}
-
-/* Returns a list of words that starts with its length, such as "1 queue_if_no_path". */
-static const char *next_list(char **rest)
-{
-	const char *list = *rest ?: "";
-	char *const start = *rest;
-
-	skip_words(rest, next_number(rest));
-	for (char *at = start; *rest && at < *rest - 1; at++)
-		if (!*at)
-			*at = ' ';
-	return list;
-}
+#define READ_TRIES 3         /* a new table may be loaded between the reads of table and status */
 
 static void add_attribute(struct json_object *object, const char *member,
 			  const struct multipath_view *view, const char *disk, const char *file)
@@ -76,23 +50,28 @@ static void add_access(struct json_object *path, const struct multipath_view *vi
 	json_add_flag(path, "target_preferred", *text == '1');
 }
 
-/* @number: the disk's MAJOR:MINOR; @active: dm-multipath has not failed the path */
-static struct json_object *describe_path(const struct multipath_view *view, const char *number,
-					 bool active)
+static struct json_object *describe_path(const struct multipath_view *view,
+					 const struct dm_table_path *entry)
 {
 	struct json_object *path = json_object_new_object();
 	char link[PATH_MAX];
 	char disk[TEXT_SIZE];
+	char number[32];
 	char state[32];
 
+	snprintf(number, sizeof(number), "%u:%u", major(entry->device), minor(entry->device));
 	snprintf(link, sizeof(link), "%s/dev/block/%s", view->sys, number);
 	multipath_kernel_name(link, disk, sizeof(disk));
 	if (strcmp(disk, number) == 0) /* the disk was deleted */
 		*disk = '\0';
 	multipath_disk_text(view, disk, "device/state", state, sizeof(state));
 	json_add_text(path, "device", disk);
-	json_add_flag(path, "usable", active);
-	json_add_text(path, "state", active && strcmp(state, "running") == 0 ? "up" : "failed");
+	json_add_flag(path, "usable", entry->active);
+	json_add_text(path, "state",
+		      entry->active && strcmp(state, "running") == 0 ? "up" : "failed");
+	json_add_number(path, "failures", entry->fail_count);
+	json_add_number(path, "group", entry->group);
+	json_add_flag(path, "in_use", entry->in_use);
 	add_access(path, view, disk);
 	return path;
 }
@@ -109,50 +88,38 @@ static void add_path(struct multipath_view *view, struct json_object *path)
 	json_object_array_add(paths, path);
 }
 
-/* Adds the paths of the next path group. Returns the number of active ones. */
-static int add_group(struct multipath_view *view, struct json_object *map, int64_t group,
-		     char **table, char **status)
+static void add_paths(struct multipath_view *view, struct json_object *map,
+		      const struct dm_table *table)
 {
-	const bool in_use = *next_word(status) == 'A';
-	unsigned long count, table_arguments, status_arguments;
 	int usable = 0;
 
-	json_add_text(map, "selector", next_word(table));
-	next_list(table);
-	next_list(status);
-	count = next_number(table);
-	table_arguments = next_number(table);
-	next_word(status);
-	status_arguments = next_number(status);
-	for (; count > 0 && *status; count--) {
-		const char *number = next_word(status);
-		const bool active = *next_word(status) == 'A';
-		struct json_object *path = describe_path(view, number, active);
+	for (size_t i = 0; i < table->path_count; i++) {
+		struct json_object *path = describe_path(view, &table->paths[i]);
 		const char *disk = text_of(path, "device");
 
-		json_add_number(path, "failures", (int64_t)next_number(status));
 		json_add_text(path, "map", text_of(map, "name"));
-		json_add_number(path, "group", group);
-		json_add_flag(path, "in_use", in_use);
 		if (!*text_of(map, "vendor")) {
 			add_attribute(map, "vendor", view, disk, "device/vendor");
 			add_attribute(map, "product", view, disk, "device/model");
 		}
 		add_path(view, path);
-		usable += active;
-		skip_words(table, 1 + table_arguments);
-		skip_words(status, status_arguments);
+		usable += table->paths[i].active;
 	}
-	return usable;
+	json_add_number(map, "paths_usable", usable);
 }
 
-int kernel_map_add(struct multipath_view *view, const char *device, char *table, char *status)
+int kernel_map_add(struct multipath_view *view, const char *device, const char *parameters,
+		   const char *status)
 {
-	struct json_object *map = json_object_new_object();
+	cleanup(freep) struct dm_table *table = NULL;
+	struct dm_table_lists lists;
+	struct json_object *map;
 	char text[TEXT_SIZE];
-	unsigned long groups;
-	int usable = 0;
 
+	if (dm_table_parse_any(parameters, &table, &lists, NULL) < 0 ||
+	    dm_status_apply(table, status, NULL) < 0)
+		return -EPROTO;
+	map = json_object_new_object();
 	json_object_array_add(member_of(view->replies[MULTIPATH_MAPS], "maps"), map);
 	json_add_text(map, "device", device);
 	add_attribute(map, "name", view, device, "dm/name");
@@ -163,44 +130,14 @@ int kernel_map_add(struct multipath_view *view, const char *device, char *table,
 			atoll(multipath_disk_text(view, device, "size", text, sizeof(text))) * 512);
 	json_add_flag(map, "read_only",
 		      *multipath_disk_text(view, device, "ro", text, sizeof(text)) == '1');
-	json_add_text(map, "features", next_list(&table));
-	json_add_text(map, "handler", next_list(&table));
-	groups = next_number(&table);
-	next_word(&table);
-	next_list(&status);
-	next_list(&status);
-	if (!status || next_number(&status) != groups)
-		return -EPROTO;
-	next_word(&status);
-	for (unsigned long group = 0; group < groups && status; group++)
-		usable += add_group(view, map, (int64_t)group, &table, &status);
-	json_add_number(map, "paths_usable", usable);
+	json_add_text(map, "features", lists.features);
+	json_add_text(map, "handler", lists.handler);
+	json_add_text(map, "selector", table->group_count > 0 ? table->selector : NULL);
+	add_paths(view, map, table);
 	return 0;
 }
 
 /* ---- device-mapper ---- */
-
-static void discard_dm_log(int level, const char *file, int line, int dm_errno, const char *format,
-			   ...)
-{
-}
-
-/* Returns the parameters of the multipath target, which the caller frees, or NULL. */
-static char *read_target(int type, const char *uuid)
-{
-	struct dm_task *task = dm_task_create(type);
-	char *target = NULL, *parameters = NULL, *copy = NULL;
-	uint64_t start, length;
-
-	if (!task)
-		return NULL;
-	if (dm_task_set_uuid(task, uuid) && dm_task_no_flush(task) && dm_task_run(task))
-		dm_get_next_target(task, NULL, &start, &length, &target, &parameters);
-	if (target && strcmp(target, "multipath") == 0)
-		copy = strdup(parameters);
-	dm_task_destroy(task);
-	return copy;
-}
 
 static bool is_listed(const struct multipath_view *view, const char *device)
 {
@@ -216,27 +153,42 @@ static bool is_listed(const struct multipath_view *view, const char *device)
 	return false;
 }
 
-static int add_device(struct multipath_view *view, const char *device, struct fault *fault)
+static int read_map(struct multipath_view *view, const char *name, const char *uuid,
+		    struct fault *fault)
 {
 	cleanup(freep) char *table = NULL;
 	cleanup(freep) char *status = NULL;
-	char text[TEXT_SIZE];
+	struct device device;
+	uint64_t size_sectors;
 
-	multipath_disk_text(view, device, "dm/uuid", text, sizeof(text));
-	if ((strncmp(text, "mpath-", UUID_PREFIX_LENGTH) != 0 &&
-	     strncmp(text, "pathd-", UUID_PREFIX_LENGTH) != 0) ||
+	if (device_target(uuid, true, &device, &size_sectors, &table, fault) < 0 ||
+	    device_target(uuid, false, &device, &size_sectors, &status, fault) < 0)
+		return geteuid() == 0
+			       ? fault_prefix(fault, "cannot read map %s", name)
+			       : fault_set(fault, -EACCES,
+					   "cannot read map %s from device-mapper: need to be root",
+					   name);
+	/* Skip a map that is just being created or removed. */
+	if (table && status && kernel_map_add(view, name, table, status) < 0)
+		return fault_set(fault, -EPROTO, "cannot parse the table of map %s", name);
+	return 0;
+}
+
+static int add_device(struct multipath_view *view, const char *device, struct fault *fault)
+{
+	static pthread_once_t started = PTHREAD_ONCE_INIT;
+	char uuid[TEXT_SIZE];
+	int result = -EPROTO;
+
+	multipath_disk_text(view, device, "dm/uuid", uuid, sizeof(uuid));
+	if ((strncmp(uuid, "mpath-", UUID_PREFIX_LENGTH) != 0 &&
+	     strncmp(uuid, "pathd-", UUID_PREFIX_LENGTH) != 0) ||
 	    is_listed(view, device))
 		return 0;
-	dm_log_with_errno_init(discard_dm_log);
-	if (!dm_driver_version((char[64]){ 0 }, 64))
-		return fault_set(fault, -EACCES,
-				 "cannot read map %s from device-mapper: need to be root", device);
-	table = read_target(DM_DEVICE_TABLE, text);
-	status = read_target(DM_DEVICE_STATUS, text);
-	/* Skip a map that is just being created or removed. */
-	if (table && status && kernel_map_add(view, device, table, status) < 0)
-		return fault_set(fault, -EPROTO, "cannot parse the table of map %s", device);
-	return 0;
+	pthread_once(&started, device_start);
+	for (int tries = 0; tries < READ_TRIES && result == -EPROTO; tries++)
+		result = read_map(view, device, uuid, fault);
+	return result;
 }
 
 int kernel_maps_add(struct multipath_view *view, struct fault *fault)

@@ -2,7 +2,6 @@
 /*
  * Reads multipath maps from device-mapper and sysfs, and describes them as pathd's API does. Queries
  * use this for the maps that pathd does not list, for example while it restarts.
- * Source: the table and status formats in the kernel's drivers/md/dm-mpath.c.
  */
 #pragma once
 
@@ -16,6 +15,7 @@ int kernel_maps_add(struct multipath_view *view, struct fault *fault);
 /**
  * kernel_map_add - add one map and its paths to the replies in @view. Returns 0 or -EPROTO.
  * @device: for example "dm-3"
- * @table, @status: the parameters of its multipath target; they are modified
+ * @parameters, @status: the table and the status of its multipath target
  */
-int kernel_map_add(struct multipath_view *view, const char *device, char *table, char *status);
+int kernel_map_add(struct multipath_view *view, const char *device, const char *parameters,
+		   const char *status);

@@ -4,54 +4,52 @@
  * detector would panic first, and whether data digests guard against writes that were in flight
  * when a path failed.
  */
-#include <libdevmapper.h>
 #include <limits.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "doctor.h"
+#include "kernel/dm/library.h"
+#include "kernel/dm/table.h"
 #include "lib/json.h"
 
 #define HUNG_TASK_DEFAULT_S 120
 
-static void discard_dm_log(int level, const char *file, int line, int dm_errno, const char *format,
-			   ...)
+/*
+ * Returns the parameters of a map's multipath target, which the caller frees, or NULL. With --root,
+ * reads the output of `dmsetup table` from the file /dmsetup-table instead.
+ */
+static char *read_table(const struct doctor *doctor, const char *name, const char *uuid)
 {
+	cleanup(fclosep) FILE *file = NULL;
+	char line[DM_TABLE_TEXT_MAX], found[DM_NAME_MAX + 1];
+	struct device device;
+	uint64_t size_sectors;
+	char *text;
+
+	if (is_live_host(doctor)) {
+		device_target(uuid, true, &device, &size_sectors, &text, NULL);
+		return text;
+	}
+	file = machine_open(doctor, "/dmsetup-table");
+	while (file && fgets(line, sizeof(line), file)) {
+		int start = 0;
+
+		sscanf(line, "%128[^:]: %*u %*u multipath %n", found, &start);
+		if (start > 0 && strcmp(found, name) == 0)
+			return strndup(line + start, strcspn(line + start, "\n"));
+	}
+	return NULL;
 }
 
-/*
- * Reads the device-mapper table of a map. With --root, reads the output of `dmsetup table` from the
- * file /dmsetup-table instead.
- */
-static bool read_table(const struct doctor *doctor, const char *name, char *out, size_t size)
+static bool queues_without_path(const struct doctor *doctor, const char *name, const char *uuid)
 {
-	struct dm_task *task;
-	uint64_t start;
-	uint64_t length;
-	char *type = NULL;
-	char *parameters = NULL;
-	char prefix[160];
-	FILE *file;
+	cleanup(freep) char *text = read_table(doctor, name, uuid);
+	cleanup(freep) struct dm_table *table = NULL;
+	struct dm_table_lists lists;
 
-	if (!is_live_host(doctor)) {
-		snprintf(prefix, sizeof(prefix), "%s: ", name);
-		file = machine_open(doctor, "/dmsetup-table");
-		out[0] = '\0';
-		while (file && fgets(out, (int)size, file) &&
-		       strncmp(out, prefix, strlen(prefix)) != 0)
-			out[0] = '\0';
-		if (file)
-			fclose(file);
-		return out[0] != '\0';
-	}
-	dm_log_with_errno_init(discard_dm_log);
-	task = dm_task_create(DM_DEVICE_TABLE);
-	if (task && dm_task_set_name(task, name) && dm_task_run(task)) {
-		dm_get_next_target(task, NULL, &start, &length, &type, &parameters);
-		snprintf(out, size, "%s %s", type ? type : "", parameters ? parameters : "");
-	}
-	if (task)
-		dm_task_destroy(task);
-	return type != NULL;
+	return text && dm_table_parse_any(text, &table, &lists, NULL) == 0 && table->queue;
 }
 
 /* Returns the daemon's map of this name, or NULL. */
@@ -72,12 +70,11 @@ static void check_unmanaged_map(struct doctor *doctor, const char *path, void *o
 	char name[128];
 	char what[140];
 	char remedy[256];
-	char table[4096];
 
 	if (!machine_read(doctor, uuid, sizeof(uuid), "%s/dm/uuid", path) ||
 	    (strncmp(uuid, "mpath-", 6) != 0 && strncmp(uuid, "pathd-", 6) != 0) ||
 	    !machine_read(doctor, name, sizeof(name), "%s/dm/name", path) ||
-	    !read_table(doctor, name, table, sizeof(table)) || !strstr(table, "queue_if_no_path"))
+	    !queues_without_path(doctor, name, uuid))
 		return;
 	snprintf(what, sizeof(what), "map %s", name);
 	snprintf(remedy, sizeof(remedy),
@@ -92,6 +89,7 @@ static void check_unmanaged_map(struct doctor *doctor, const char *path, void *o
 
 static void check_unmanaged_maps(struct doctor *doctor)
 {
+	device_start();
 	machine_each(doctor, "/sys/block/dm-*", check_unmanaged_map, NULL);
 }
 
