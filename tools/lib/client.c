@@ -21,11 +21,6 @@ static void client_closep(struct client **client)
 	client_close(*client);
 }
 
-static void json_putp(struct json_object **object)
-{
-	json_object_put(*object);
-}
-
 const char *pathd_socket(void)
 {
 	const char *path = getenv("PATHD_SOCKET");

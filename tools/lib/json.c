@@ -3,6 +3,11 @@
 
 #include "json.h"
 
+void json_putp(struct json_object **object)
+{
+	json_object_put(*object);
+}
+
 struct json_object *member_of(struct json_object *object, const char *name)
 {
 	return json_object_is_type(object, json_type_object) ? json_object_object_get(object, name)

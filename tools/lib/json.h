@@ -10,6 +10,9 @@
 
 struct json_object;
 
+/** For `cleanup(json_putp) struct json_object *reply`. */
+void json_putp(struct json_object **object);
+
 const char *text_of(struct json_object *object, const char *name);
 int64_t number_of(struct json_object *object, const char *name);
 bool flag_of(struct json_object *object, const char *name);

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
+#include "json.h"
 #include "varlink-client.h"
 
 #define REPLY_BYTES_MAX (256U << 20)
@@ -97,11 +98,10 @@ void client_close(struct client *client)
 int client_send(struct client *client, const char *method, struct json_object *parameters,
 		bool more, struct fault *fault)
 {
-	struct json_object *call = json_object_new_object();
+	cleanup(json_putp) struct json_object *call = json_object_new_object();
 	const char *text;
 	size_t length;
 	size_t sent = 0;
-	int result = 0;
 
 	json_object_object_add(call, "method", json_object_new_string(method));
 	if (parameters)
@@ -121,20 +121,15 @@ int client_send(struct client *client, const char *method, struct json_object *p
 		 */
 		if (count < 0 && errno == EPIPE)
 			break;
-		if (count < 0 && errno == EAGAIN) {
-			result = timeout_error(client->timeout_ms, fault);
-			break;
-		}
-		if (count < 0) {
-			result = fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -errno,
-						 "cannot send the request to pathd: %s",
-						 strerror(errno));
-			break;
-		}
+		if (count < 0 && errno == EAGAIN)
+			return timeout_error(client->timeout_ms, fault);
+		if (count < 0)
+			return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -errno,
+					       "cannot send the request to pathd: %s",
+					       strerror(errno));
 		sent += (size_t)count;
 	}
-	json_object_put(call);
-	return result;
+	return 0;
 }
 
 static int read_some(struct client *client, int timeout_ms, struct fault *fault)

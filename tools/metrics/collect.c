@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "lib/client.h"
 #include "deadline.h"
 #include "lib/json.h"
@@ -40,7 +42,7 @@ static int fetch_source(enum metric_source source, const struct metrics_request 
  */
 static void add_path_interfaces(struct json_object *sessions, struct json_object *paths)
 {
-	struct json_object *by_id = json_object_new_object();
+	cleanup(json_putp) struct json_object *by_id = json_object_new_object();
 	char id[24];
 
 	for (size_t i = 0; i < length_of(sessions, "sessions"); i++) {
@@ -55,7 +57,6 @@ static void add_path_interfaces(struct json_object *sessions, struct json_object
 		snprintf(id, sizeof(id), "%lld", (long long)number_of(path, "session"));
 		json_object_object_add(path, "from", json_object_get(member_of(by_id, id)));
 	}
-	json_object_put(by_id);
 }
 
 int metrics_collect(const struct metrics_request *request, struct metric_replies *out,

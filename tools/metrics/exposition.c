@@ -90,7 +90,7 @@ static void source_read(enum metric_source number, struct json_object *reply, st
 	struct json_object *list = member_at(reply, row->list);
 	const bool many = json_object_is_type(list, json_type_array);
 	const size_t count = many ? json_object_array_length(list) : list != NULL;
-	struct json_object *seen = json_object_new_object();
+	cleanup(json_putp) struct json_object *seen = json_object_new_object();
 
 	out->series = calloc(count + 1, sizeof(*out->series));
 	for (size_t i = 0; out->series && i < count; i++) {
@@ -100,7 +100,6 @@ static void source_read(enum metric_source number, struct json_object *reply, st
 		series->labels = format_unique_labels(row, series->object, seen);
 		out->count += series->labels != NULL;
 	}
-	json_object_put(seen);
 }
 
 static void source_free(struct source *source)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 
 #include "pathd/cause.h"
 
@@ -246,7 +247,7 @@ void print_unchanged(const struct screen *screen, struct json_object *reply)
 enum status show(struct context *context, const char *method, struct json_object *parameters,
 		 void (*print)(const struct screen *screen, struct json_object *reply))
 {
-	struct json_object *reply = NULL;
+	cleanup(json_putp) struct json_object *reply = NULL;
 	const enum status status = call_method(context, method, parameters, &reply);
 
 	if (status == STATUS_DONE && context->json)
@@ -255,7 +256,6 @@ enum status show(struct context *context, const char *method, struct json_object
 		print(&context->screen, reply);
 	else if (status == STATUS_DONE)
 		print_unchanged(&context->screen, reply);
-	json_object_put(reply);
 	return status;
 }
 
@@ -319,12 +319,10 @@ enum status report_results(struct context *context, struct json_object *reply, c
 enum status show_results(struct context *context, const char *method,
 			 struct json_object *parameters, const char *list, const char *empty)
 {
-	struct json_object *reply = NULL;
-	enum status status = call_method(context, method, parameters, &reply);
+	cleanup(json_putp) struct json_object *reply = NULL;
+	const enum status status = call_method(context, method, parameters, &reply);
 
 	if (status != STATUS_DONE)
 		return status;
-	status = report_results(context, reply, list, empty);
-	json_object_put(reply);
-	return status;
+	return report_results(context, reply, list, empty);
 }

@@ -39,11 +39,6 @@ static int left_ms(const struct agent *agent)
 	return (int)MAX_OF(agent->deadline_ms - now_ms(), 1);
 }
 
-static void json_putp(struct json_object **object)
-{
-	json_object_put(*object);
-}
-
 /* ---- map selection ---- */
 
 /*

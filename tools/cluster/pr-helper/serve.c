@@ -14,6 +14,7 @@
 
 #include "lib/pr-in.h"
 #include "lib/client.h"
+#include "lib/json.h"
 #include "request.h"
 
 #define TIMEOUT_MS 60000 /* as long as guests wait for a command */
@@ -104,7 +105,7 @@ static int execute_pr_in(const struct request *request, const char *map, struct 
 			 struct fault *fault)
 {
 	const uint8_t action = request->cdb[1] & 0x1f;
-	struct json_object *reservation;
+	cleanup(json_putp) struct json_object *reservation = NULL;
 
 	if (action == SCSI_PR_REPORT_CAPABILITIES) {
 		uint8_t data[SCSI_PR_IN_MAX];
@@ -123,7 +124,6 @@ static int execute_pr_in(const struct request *request, const char *map, struct 
 		pr_reply_keys(reply, reservation, request->length);
 	else
 		pr_reply_reservation(reply, reservation, request->length);
-	json_object_put(reservation);
 	return 0;
 }
 
@@ -133,7 +133,7 @@ static int execute_pr_in(const struct request *request, const char *map, struct 
  */
 static int check_no_arbiter(const struct pr_out *out, struct fault *fault)
 {
-	struct json_object *members = NULL;
+	cleanup(json_putp) struct json_object *members = NULL;
 
 	if (out->action != SCSI_PR_PREEMPT && out->action != SCSI_PR_PREEMPT_AND_ABORT &&
 	    out->action != SCSI_PR_CLEAR)
@@ -141,7 +141,6 @@ static int check_no_arbiter(const struct pr_out *out, struct fault *fault)
 	if (pathd_call(pathd_socket(), "ListMembers", json_object_new_object(), TIMEOUT_MS,
 		       &members, fault) < 0)
 		return fault->code == -EOPNOTSUPP ? 0 : fault->code;
-	json_object_put(members);
 	return fault_set(fault, -EINVAL,
 			 "a guest cannot remove the keys of other hosts while an arbiter is set in "
 			 "pathd.conf");

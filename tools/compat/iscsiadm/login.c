@@ -72,13 +72,12 @@ static struct json_object *options_of(const struct record *node)
 static void warn_declared(const struct adm *adm, const struct record *node,
 			  const struct fault *fault)
 {
-	struct json_object *options = options_of(node);
+	cleanup(json_putp) struct json_object *options = options_of(node);
 
 	if (json_object_object_length(options) > 0)
 		adm_error(adm, ADM_DONE,
 			  "warning: the settings in the node record of %s have no effect: %s",
 			  record_get(node, "node.name"), fault->text);
-	json_object_put(options);
 }
 
 /* Builds the parameters of pathd's Login method, without options. */

@@ -47,7 +47,7 @@ static int append(const char *path, struct json_object *entry, struct fault *fau
 int adm_pending_call(const struct adm *adm, const char *method, struct json_object *parameters,
 		     struct fault *fault)
 {
-	struct json_object *entry = json_object_new_object();
+	cleanup(json_putp) struct json_object *entry = json_object_new_object();
 	char path[PATH_MAX];
 
 	json_add_text(entry, "method", method);
@@ -55,7 +55,6 @@ int adm_pending_call(const struct adm *adm, const char *method, struct json_obje
 	if (access(pending_path(adm, path), F_OK) == 0 ||
 	    (send_call(entry, fault) < 0 && adm_daemon_is_unavailable(fault)))
 		append(path, entry, fault);
-	json_object_put(entry);
 	return fault->code;
 }
 
@@ -75,12 +74,11 @@ bool adm_pending_send(const struct adm *adm)
 		return false;
 	file = fopen(path, "re");
 	while (file && getline(&line, &size, file) > 0) {
-		struct json_object *entry = json_tokener_parse(line);
+		cleanup(json_putp) struct json_object *entry = json_tokener_parse(line);
 		struct fault fault = { 0 };
 
 		if (entry)
 			send_call(entry, &fault);
-		json_object_put(entry);
 		if (adm_daemon_is_unavailable(&fault))
 			return false;
 		if (fault.code < 0 && fault.code != -ENOENT)

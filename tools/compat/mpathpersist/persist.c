@@ -8,6 +8,7 @@
 
 #include "lib/pr-in.h"
 #include "lib/client.h"
+#include "lib/json.h"
 #include "options.h"
 #include "persist.h"
 #include "lib/pr-plan.h"
@@ -49,7 +50,7 @@ static int read_directly(const struct persist_options *options, FILE *out, struc
 static int execute_pr_in(const struct persist_options *options, const char *map, FILE *out,
 			 struct fault *fault)
 {
-	struct json_object *reservation;
+	cleanup(json_putp) struct json_object *reservation = NULL;
 
 	if (options->read == SCSI_PR_REPORT_CAPABILITIES ||
 	    options->read == SCSI_PR_READ_FULL_STATUS)
@@ -60,7 +61,6 @@ static int execute_pr_in(const struct persist_options *options, const char *map,
 		print_keys(out, reservation);
 	else
 		print_reservation(out, reservation);
-	json_object_put(reservation);
 	return 0;
 }
 

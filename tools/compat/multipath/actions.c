@@ -27,7 +27,7 @@
 static int call_daemon(const char *socket, const char *method, struct json_object *parameters,
 		       struct fault *fault)
 {
-	struct json_object *reply = NULL;
+	cleanup(json_putp) struct json_object *reply = NULL;
 	struct json_object *failure;
 	int64_t code;
 
@@ -38,7 +38,6 @@ static int call_daemon(const char *socket, const char *method, struct json_objec
 	if (failure)
 		fault_set(fault, code > 0 && code < 4096 ? -(int)code : -EPROTO, "%s: %s",
 			  text_of(failure, "what"), text_of(failure, "reason"));
-	json_object_put(reply);
 	return failure ? fault->code : 0;
 }
 

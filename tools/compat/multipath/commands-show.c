@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 
 #include "commands.h"
 #include "config.h"
@@ -184,7 +185,8 @@ static int show_json(const struct command_call *call, struct fault *fault)
 static int get_key(const struct command_call *call, struct fault *fault)
 {
 	const struct multipath_map *map = multipath_find_map(call->view, call->arguments[0]);
-	struct json_object *parameters, *reply, *reservation;
+	cleanup(json_putp) struct json_object *reply = NULL;
+	struct json_object *parameters, *reservation;
 
 	if (!map)
 		return -ENODEV;
@@ -197,7 +199,6 @@ static int get_key(const struct command_call *call, struct fault *fault)
 		fputs("none\n", call->out);
 	else
 		fprintf(call->out, "0x%llx\n", strtoull(text_of(reservation, "key"), NULL, 16));
-	json_object_put(reply);
 	return 0;
 }
 

@@ -4,6 +4,8 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "pathd/wwids-file.h"
 
 #include "format.h"
@@ -15,18 +17,15 @@
 
 int config_find_mode(const char *socket, struct fault *fault)
 {
-	struct json_object *status;
+	cleanup(json_putp) struct json_object *status = NULL;
 	const char *word;
-	int mode;
 
 	if (pathd_call(socket, "GetStatus", NULL, TIMEOUT_MS, &status, fault) < 0)
 		return fault->code;
 	word = text_of(status, "find_multipaths");
-	mode = strcmp(word, "strict") == 0 ? FIND_STRICT
+	return strcmp(word, "strict") == 0 ? FIND_STRICT
 	       : strcmp(word, "yes") == 0  ? FIND_YES
 					   : FIND_NO;
-	json_object_put(status);
-	return mode;
 }
 
 static void print_map(FILE *out, const struct multipath_map *map)
@@ -54,7 +53,7 @@ static void print_map(FILE *out, const struct multipath_map *map)
 int config_print(FILE *out, const char *socket, const struct multipath_view *view,
 		 struct fault *fault)
 {
-	struct json_object *status;
+	cleanup(json_putp) struct json_object *status = NULL;
 
 	if (pathd_call(socket, "GetStatus", NULL, TIMEOUT_MS, &status, fault) < 0)
 		return fault->code;
@@ -67,7 +66,6 @@ int config_print(FILE *out, const char *socket, const struct multipath_view *vie
 		"}\nblacklist {\n}\nblacklist_exceptions {\n}\ndevices {\n}\noverrides {\n}\n"
 		"multipaths {\n",
 		text_of(status, "find_multipaths"), *text_of(status, "name_prefix") ? "yes" : "no");
-	json_object_put(status);
 	for (size_t i = 0; i < view->map_count; i++)
 		print_map(out, &view->maps[i]);
 	fputs("}\n", out);

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "format.h"
 #include "lib/json.h"
 #include "view.h"
@@ -119,10 +121,9 @@ static const struct member path_members[] = {
 
 static void write_text(FILE *out, const char *text)
 {
-	struct json_object *string = json_object_new_string(text);
+	cleanup(json_putp) struct json_object *string = json_object_new_string(text);
 
 	fputs(json_object_to_json_string_ext(string, JSON_C_TO_STRING_NOSLASHESCAPE), out);
-	json_object_put(string);
 }
 
 /* Prints the members of one object, one per line. The caller prints what follows the last one. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 #include "base/hex.h"
 
 #include "check.h"
@@ -158,7 +159,8 @@ static struct json_object *parameters_of(struct json_object *path,
 static void send_once(struct target_check *check, struct json_object *path,
 		      struct check_command *command)
 {
-	struct json_object *reply = check_call(check, "ScsiCommand", parameters_of(path, command));
+	cleanup(json_putp) struct json_object *reply = check_call(check, "ScsiCommand",
+								  parameters_of(path, command));
 	uint8_t sense[256];
 	ssize_t length;
 
@@ -167,7 +169,6 @@ static void send_once(struct target_check *check, struct json_object *path,
 	scsi_sense_decode(sense, length < 0 ? 0 : (size_t)length, &command->sense);
 	length = hex_parse(text_of(reply, "data"), command->data, command->in_bytes);
 	command->length = length < 0 ? 0 : (size_t)length;
-	json_object_put(reply);
 }
 
 static void describe_failure(struct target_check *check, const struct check_command *command)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 #include "base/utf8.h"
 
 #include "check.h"
@@ -152,7 +153,7 @@ static struct json_object *copy_members(struct json_object *objects, const char 
 static struct json_object *build_report(struct target_check *check, const char *target,
 					bool scratch)
 {
-	struct json_object *version = check_call(check, "GetVersion", NULL);
+	cleanup(json_putp) struct json_object *version = check_call(check, "GetVersion", NULL);
 	struct json_object *entries = run_rows(check, scratch);
 	struct json_object *report = json_object_new_object();
 
@@ -166,7 +167,6 @@ static struct json_object *build_report(struct target_check *check, const char *
 	json_object_object_add(report, "checks", entries);
 	json_object_object_add(report, "sessions", copy_members(check->sessions, session_members));
 	json_object_object_add(report, "paths", copy_members(check->paths, path_members));
-	json_object_put(version);
 	return report;
 }
 
@@ -207,7 +207,7 @@ static struct json_object *select_paths(struct json_object *reply, const char *t
 /* Omits acknowledged logins, unless the target has no other session. */
 static struct json_object *select_sessions(struct json_object *reply)
 {
-	struct json_object *sessions = json_object_new_array();
+	cleanup(json_putp) struct json_object *sessions = json_object_new_array();
 
 	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
 		struct json_object *session = element_of(reply, "sessions", i);
@@ -216,8 +216,7 @@ static struct json_object *select_sessions(struct json_object *reply)
 			json_object_array_add(sessions, json_object_get(session));
 	}
 	if (json_object_array_length(sessions) > 0)
-		return sessions;
-	json_object_put(sessions);
+		return take(sessions);
 	return json_object_get(member_of(reply, "sessions"));
 }
 
@@ -230,24 +229,22 @@ static enum status load(struct target_check *check, const char *target, long lon
 {
 	struct context *context = check->context;
 	struct json_object *parameters = json_object_new_object();
-	struct json_object *reply = NULL;
+	cleanup(json_putp) struct json_object *sessions = NULL;
+	cleanup(json_putp) struct json_object *paths = NULL;
 	enum status status;
 
 	json_add_text(parameters, "target", target);
-	status = call_method(context, "ListSessions", parameters, &reply);
+	status = call_method(context, "ListSessions", parameters, &sessions);
 	if (status != STATUS_DONE)
 		return status;
-	check->sessions = select_sessions(reply);
-	if (length_of(reply, "sessions") == 0)
-		status = report_error(context, "log in first with `pathctl login`",
-				      "cannot check target %s: it has no session", target);
-	json_object_put(reply);
-	if (status == STATUS_DONE)
-		status = call_method(context, "ListPaths", NULL, &reply);
+	if (length_of(sessions, "sessions") == 0)
+		return report_error(context, "log in first with `pathctl login`",
+				    "cannot check target %s: it has no session", target);
+	check->sessions = select_sessions(sessions);
+	status = call_method(context, "ListPaths", NULL, &paths);
 	if (status != STATUS_DONE)
 		return status;
-	check->paths = select_paths(reply, target_of(check), lun);
-	json_object_put(reply);
+	check->paths = select_paths(paths, target_of(check), lun);
 	if (lun >= 0 && !check_path(check, 0))
 		return report_error(context, "see `pathctl path list`",
 				    "cannot check LUN %lld of target %s: it has no path", lun,
@@ -272,13 +269,13 @@ static enum status run(struct context *context, const struct arguments *argument
 	check_limit_time(&check, READ_ONLY_MS, CALL_MS);
 	status = load(&check, arguments_word(arguments, 0), lun);
 	if (status == STATUS_DONE) {
-		struct json_object *report = build_report(&check, target_of(&check), scratch);
+		cleanup(json_putp) struct json_object *report =
+			build_report(&check, target_of(&check), scratch);
 
 		if (context->json)
 			print_json(context->screen.out, report);
 		if (file)
 			status = store_report(context, file, report);
-		json_object_put(report);
 	}
 	json_object_put(check.sessions);
 	json_object_put(check.paths);

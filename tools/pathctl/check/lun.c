@@ -3,6 +3,8 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "pathd/dsm-quirks.h"
 #include "pathd/scsi-reserve.h"
 #include "pathd/scsi-vpd.h"
@@ -212,7 +214,7 @@ static void check_capabilities(struct target_check *check)
 
 void check_reservations(struct target_check *check)
 {
-	struct json_object *reply = check_call_map(check, "ListReservations");
+	cleanup(json_putp) struct json_object *reply = check_call_map(check, "ListReservations");
 	struct json_object *reservation = element_of(reply, "reservations", 0);
 
 	if (!reply)
@@ -221,7 +223,6 @@ void check_reservations(struct target_check *check)
 		conclude_managed(check, reservation);
 	else
 		check_capabilities(check);
-	json_object_put(reply);
 }
 
 /* ---- thin provisioning ---- */

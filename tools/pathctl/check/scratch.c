@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
+
 #include "pathd/dsm-quirks.h"
 #include "pathd/scsi-reserve.h"
 
@@ -67,16 +69,14 @@ static bool is_claimed(const char *node)
 
 static bool is_unused(struct target_check *check)
 {
-	struct json_object *reply = check_call_map(check, "GetMap");
+	cleanup(json_putp) struct json_object *reply = check_call_map(check, "GetMap");
 	struct json_object *map = member_of(reply, "map");
-	bool unused = reply != NULL;
 
 	if (number_of(member_of(map, "stats"), "clients") > 0 || is_claimed(text_of(map, "node")))
-		unused = check_fail(check, "it is in use");
-	else if (flag_of(map, "read_only"))
-		unused = check_fail(check, "it is read-only");
-	json_object_put(reply);
-	return unused;
+		return check_fail(check, "it is in use");
+	if (flag_of(map, "read_only"))
+		return check_fail(check, "it is read-only");
+	return reply != NULL;
 }
 
 static bool is_empty(struct target_check *check, struct json_object *path)
@@ -111,14 +111,12 @@ static bool has_no_keys(struct target_check *check)
 
 static bool is_unmanaged(struct target_check *check)
 {
-	struct json_object *reply = check_call_map(check, "ListReservations");
+	cleanup(json_putp) struct json_object *reply = check_call_map(check, "ListReservations");
 	struct json_object *reservation = element_of(reply, "reservations", 0);
-	bool unmanaged = reply != NULL;
 
 	if (reservation && strcmp(text_of(reservation, "state"), "off") != 0)
-		unmanaged = check_fail(check, "pathd manages its reservations");
-	json_object_put(reply);
-	return unmanaged;
+		return check_fail(check, "pathd manages its reservations");
+	return reply != NULL;
 }
 
 /* Returns whether the check may modify the LUN. Otherwise concludes the check. */
@@ -140,7 +138,7 @@ static bool begin(struct target_check *check)
 /* Returns whether @path is a path of the map under test, and now has this state. */
 static bool is_in_state(struct target_check *check, struct json_object *path, const char *state)
 {
-	struct json_object *reply = check_call_map(check, "GetMap");
+	cleanup(json_putp) struct json_object *reply = check_call_map(check, "GetMap");
 	bool found = false;
 
 	for (size_t i = 0; i < length_of(reply, "paths"); i++) {
@@ -149,7 +147,6 @@ static bool is_in_state(struct target_check *check, struct json_object *path, co
 		if (strcmp(text_of(now, "name"), text_of(path, "name")) == 0)
 			found = strcmp(text_of(now, "state"), state) == 0;
 	}
-	json_object_put(reply);
 	return found;
 }
 
@@ -176,11 +173,9 @@ static bool can_activate(struct target_check *check, struct json_object *path)
 static bool call_succeeds(struct target_check *check, const char *method,
 			  struct json_object *parameters)
 {
-	struct json_object *reply = check_call(check, method, parameters);
-	const bool succeeded = reply != NULL;
+	cleanup(json_putp) struct json_object *reply = check_call(check, method, parameters);
 
-	json_object_put(reply);
-	return succeeded;
+	return reply != NULL;
 }
 
 static bool activate(struct target_check *check, struct json_object *path)
@@ -201,15 +196,12 @@ static bool activate(struct target_check *check, struct json_object *path)
 static int64_t read_session(struct target_check *check, struct json_object *path, bool *alone)
 {
 	struct json_object *parameters = json_object_new_object();
-	struct json_object *reply;
-	int64_t logins;
+	cleanup(json_putp) struct json_object *reply = NULL;
 
 	json_add_number(parameters, "session", number_of(path, "session"));
 	reply = check_call(check, "GetSession", parameters);
 	*alone = length_of(reply, "paths") == 1;
-	logins = number_of(member_of(reply, "session"), "logins");
-	json_object_put(reply);
-	return logins;
+	return number_of(member_of(reply, "session"), "logins");
 }
 
 /* Closes the connection of @path and waits for its recovery, unless other LUNs depend on it. */

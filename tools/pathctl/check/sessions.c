@@ -3,6 +3,8 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "check.h"
 #include "lib/json.h"
 
@@ -97,7 +99,7 @@ void check_portal_groups(struct target_check *check)
 static bool ping(struct target_check *check, struct json_object *session)
 {
 	struct json_object *parameters = json_object_new_object();
-	struct json_object *reply;
+	cleanup(json_putp) struct json_object *reply = NULL;
 	long long lost_bytes;
 
 	json_add_text(parameters, "portal", text_of(session, "address"));
@@ -109,7 +111,6 @@ static bool ping(struct target_check *check, struct json_object *session)
 		return false;
 	}
 	lost_bytes = number_of(reply, "lost_segment_bytes");
-	json_object_put(reply);
 	if (lost_bytes)
 		conclude(check, VERDICT_PROBLEM, "mtu-mismatch",
 			 "set the same MTU on this host, the target and every switch port between "

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 #include "base/utf8.h"
 
 #include "pathctl/context.h"
@@ -95,7 +96,7 @@ struct json_object *call_quietly(struct context *context, const char *method,
 
 static void print_report(struct doctor *doctor)
 {
-	struct json_object *reply;
+	cleanup(json_putp) struct json_object *reply = NULL;
 
 	if (!doctor->context->json) {
 		print(&doctor->context->screen, doctor->findings);
@@ -105,7 +106,6 @@ static void print_report(struct doctor *doctor)
 	json_add_text(reply, "worst", level_names[doctor->worst]);
 	json_object_object_add(reply, "findings", json_object_get(doctor->findings));
 	print_json(doctor->context->screen.out, reply);
-	json_object_put(reply);
 }
 
 /*
