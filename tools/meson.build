@@ -7,6 +7,7 @@ client_needs = [tools_dep, causes_dep, dsm_dep, json_dep]
 client_lib = static_library(
   'client',
   files(
+    'lib/call.c',
     'lib/client.c',
     'lib/json.c',
     'lib/pr-in.c',

@@ -5,82 +5,12 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 
-#include "base/array.h"
 #include "base/cleanup.h"
 
 #include "pathd/reservation-key.h"
 
 #include "client.h"
 #include "json.h"
-#include "varlink-client.h"
-
-#define INTERFACE "org.pathd."
-
-static void client_closep(struct client **client)
-{
-	client_close(*client);
-}
-
-const char *pathd_socket(void)
-{
-	const char *path = getenv("PATHD_SOCKET");
-
-	return path && *path ? path : "/run/pathd/pathd.sock";
-}
-
-/* Converts a Varlink error to an errno. The errors in the table have no "code" parameter. */
-static int error_code(const char *error, struct json_object *parameters)
-{
-	static const struct {
-		const char *name;
-		int code;
-	} known[] = {
-		{ INTERFACE "NotFound", -ENOENT },     { INTERFACE "Busy", -EBUSY },
-		{ INTERFACE "InvalidValue", -EINVAL }, { INTERFACE "PermissionDenied", -EACCES },
-		{ INTERFACE "TimedOut", -ETIMEDOUT },  { INTERFACE "NotSupported", -EOPNOTSUPP },
-	};
-	const int64_t code = number_of(parameters, "code");
-
-	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-		if (strcmp(error, known[i].name) == 0)
-			return known[i].code;
-	return code > 0 && code < 4096 ? (int)-code : -EPROTO;
-}
-
-int pathd_call_start(const char *socket, const char *method, struct json_object *parameters,
-		     int timeout_ms, struct client **client, struct fault *fault)
-{
-	char name[80];
-
-	snprintf(name, sizeof(name), INTERFACE "%s", method);
-	if (client_open(socket, timeout_ms, client, fault) < 0) {
-		json_object_put(parameters);
-		return fault->code;
-	}
-	return client_send(*client, name, parameters, false, fault);
-}
-
-int pathd_call(const char *socket, const char *method, struct json_object *parameters,
-	       int timeout_ms, struct json_object **reply, struct fault *fault)
-{
-	cleanup(client_closep) struct client *client = NULL;
-	cleanup(json_putp) struct json_object *message = NULL;
-	struct json_object *body;
-	const char *error;
-
-	if (pathd_call_start(socket, method, parameters, timeout_ms, &client, fault) < 0 ||
-	    client_receive(client, timeout_ms, &message, fault) < 0)
-		return fault->code;
-	error = text_of(message, "error");
-	body = member_of(message, "parameters");
-	if (*error) {
-		const char *reason = text_of(body, "reason");
-
-		return fault_set(fault, error_code(error, body), "%s", *reason ? reason : error);
-	}
-	*reply = json_object_get(body);
-	return 0;
-}
 
 static struct json_object *change_parameters(const struct reservation_change *change)
 {

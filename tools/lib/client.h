@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Calls to the daemon, and wrappers for its persistent reservation methods, which the fence agent,
+ * Wrappers for the daemon's persistent reservation methods, which the fence agent,
  * mpathpersist and the QEMU helper use. All calls block, with a timeout.
  * Source: org.pathd.varlink, ListReservations and ChangeReservation.
  */
@@ -13,33 +13,7 @@
 
 #include "base/fault.h"
 
-struct client;
-struct json_object;
-
-/** Return the path of the daemon's socket: $PATHD_SOCKET, or /run/pathd/pathd.sock. */
-const char *pathd_socket(void);
-
-/**
- * pathd_call_start - connect to the daemon and send one method call, without waiting for the reply.
- * @method: the name without the interface
- * @parameters: consumed; may be NULL
- * @client: set once connected, even if sending fails; the caller closes it with client_close()
- *
- * Returns 0, or a negative errno in @fault. Read the reply with client_receive().
- */
-int pathd_call_start(const char *socket, const char *method, struct json_object *parameters,
-		     int timeout_ms, struct client **client, struct fault *fault);
-
-/**
- * pathd_call - connect to the daemon, call one method and disconnect.
- * @method: the name without the interface
- * @parameters: consumed; may be NULL
- *
- * Returns 0 and sets *reply, which the caller releases with json_object_put(). Otherwise returns a
- * negative errno in @fault, from the daemon's reply or from the connection.
- */
-int pathd_call(const char *socket, const char *method, struct json_object *parameters,
-	       int timeout_ms, struct json_object **reply, struct fault *fault);
+#include "call.h"
 
 struct reservation_change {
 	const char *action; /* an action of ChangeReservation */

@@ -11,11 +11,10 @@
 #include "pathd/cause.h"
 
 #include "context.h"
+#include "lib/call.h"
 #include "lib/json.h"
 #include "lib/text.h"
-#include "lib/varlink-client.h"
 
-#define INTERFACE "org.pathd."
 #define SERVICE "org.varlink.service."
 #define LIVENESS_TIMEOUT_S 3u /* our own limit for a reply that involves no target or disk */
 
@@ -62,16 +61,6 @@ enum status report_connection_error(struct context *context, const struct fault 
 	return fault->cause == CAUSE_NO_DAEMON ? STATUS_NO_DAEMON : STATUS_FAILED;
 }
 
-static enum status connect_once(struct context *context)
-{
-	struct fault fault = { 0 };
-
-	if (context->client || client_open(context->socket_path, (int)context->timeout_s * 1000,
-					   &context->client, &fault) == 0)
-		return STATUS_DONE;
-	return report_connection_error(context, &fault);
-}
-
 /* Reports an invalid parameter by name, with the allowed values. */
 static enum status report_invalid_parameter(struct context *context, struct json_object *parameters)
 {
@@ -110,29 +99,14 @@ enum status report_daemon_error(struct context *context, const char *error,
 	return report_error(context, hint, "%s", reason);
 }
 
-/* Returns the errno for a Varlink error, so that scripts can get a specific exit status. */
-static int errno_of(const char *error, struct json_object *parameters)
-{
-	if (strcmp(error, INTERFACE "NotSupported") == 0)
-		return EOPNOTSUPP;
-	if (strcmp(error, INTERFACE "TimedOut") == 0)
-		return ETIMEDOUT;
-	return (int)number_of(parameters, "code");
-}
-
 static bool daemon_is_responsive(const struct context *context)
 {
-	struct json_object *reply = NULL;
-	struct client *client = NULL;
-	struct fault fault = { 0 };
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 	const int timeout_ms = (int)MIN_OF(context->timeout_s, LIVENESS_TIMEOUT_S) * 1000;
-	const bool responds = client_open(context->socket_path, timeout_ms, &client, &fault) == 0 &&
-			      client_send(client, SERVICE "GetInfo", NULL, false, &fault) == 0 &&
-			      client_receive(client, timeout_ms, &reply, &fault) == 0;
 
-	json_object_put(reply);
-	client_close(client);
-	return responds;
+	pathd_call_start(&call, context->socket_path, SERVICE "GetInfo", NULL, timeout_ms);
+	pathd_call_finish(&call, timeout_ms);
+	return call.message != NULL;
 }
 
 /*
@@ -152,58 +126,28 @@ static enum status report_no_reply(struct context *context, const struct fault *
 			    context->timeout_s);
 }
 
-/* Receives one reply. The caller releases *parameters. */
-static enum status receive(struct context *context, int timeout_ms, struct json_object **parameters,
-			   bool *continues)
+static enum status report_failed_call(struct context *context, const struct pathd_call *call)
 {
-	struct json_object *reply = NULL;
-	struct fault fault = { 0 };
-	const char *error;
-	enum status status = STATUS_DONE;
-
-	if (client_receive(context->client, timeout_ms, &reply, &fault) < 0)
-		return report_no_reply(context, &fault);
-	error = text_of(reply, "error");
-	*parameters = json_object_get(member_of(reply, "parameters"));
-	*continues = flag_of(reply, "continues");
-	if (*error) {
-		if (context->json)
-			print_json(context->screen.out, reply);
-		context->error = errno_of(error, *parameters);
-		status = report_daemon_error(context, error, *parameters);
-		json_object_put(*parameters);
-		*parameters = NULL;
-	}
-	json_object_put(reply);
-	return status;
-}
-
-static enum status send_call(struct context *context, const char *method,
-			     struct json_object *parameters, bool more)
-{
-	struct fault fault = { 0 };
-	enum status status = connect_once(context);
-	char name[80];
-
-	if (status != STATUS_DONE) {
-		json_object_put(parameters);
-		return status;
-	}
-	snprintf(name, sizeof(name), INTERFACE "%s", method);
-	if (client_send(context->client, name, parameters, more, &fault) == 0)
-		return STATUS_DONE;
-	return report_connection_error(context, &fault);
+	if (!call->client && !call->message)
+		return report_connection_error(context, &call->fault);
+	if (!call->message)
+		return report_no_reply(context, &call->fault);
+	if (context->json)
+		print_json(context->screen.out, call->message);
+	context->error = -call->fault.code;
+	return report_daemon_error(context, text_of(call->message, "error"),
+				   member_of(call->message, "parameters"));
 }
 
 enum status call_method(struct context *context, const char *method, struct json_object *parameters,
 			struct json_object **reply)
 {
-	enum status status = send_call(context, method, parameters, false);
-	bool continues;
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
-	if (status == STATUS_DONE)
-		status = receive(context, (int)context->timeout_s * 1000, reply, &continues);
-	return status;
+	pathd_call_on(&call, &context->client, context->socket_path, method, parameters,
+		      (int)context->timeout_s * 1000);
+	*reply = take(call.reply);
+	return call.fault.code < 0 ? report_failed_call(context, &call) : STATUS_DONE;
 }
 
 enum status call_method_stream(struct context *context, const char *method,
@@ -212,18 +156,16 @@ enum status call_method_stream(struct context *context, const char *method,
 						void *owner),
 			       void *owner)
 {
-	enum status status = send_call(context, method, parameters, true);
-	bool continues = true;
+	cleanup(pathd_call_free) struct pathd_call call = { .client = take(context->client),
+							    .more = true };
 
-	while (status == STATUS_DONE && continues) {
-		struct json_object *reply = NULL;
-
-		status = receive(context, -1, &reply, &continues);
-		if (status == STATUS_DONE && !on_reply(context, reply, owner))
-			continues = false;
-		json_object_put(reply);
-	}
-	return status;
+	pathd_call_start(&call, context->socket_path, method, parameters,
+			 (int)context->timeout_s * 1000);
+	do {
+		if (pathd_call_finish(&call, -1) < 0)
+			return report_failed_call(context, &call);
+	} while (on_reply(context, call.reply, owner) && pathd_call_next(&call));
+	return STATUS_DONE;
 }
 
 void print_json(FILE *out, struct json_object *object)

@@ -1,22 +1,17 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <errno.h>
-#include <json-c/json.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "pathd/cause.h"
 
 #include "adm.h"
 #include "daemon-call.h"
-#include "lib/client.h"
 #include "lib/json.h"
-#include "lib/varlink-client.h"
 
-void adm_call_begin(struct adm_call *call, const char *method, struct json_object *parameters)
+void adm_call_begin(struct pathd_call *call, const char *method, struct json_object *parameters)
 {
-	*call = (struct adm_call){ 0 };
-	pathd_call_start(pathd_socket(), method, parameters, ADM_QUERY_TIMEOUT_MS, &call->client,
-			 &call->fault);
+	*call = (struct pathd_call){ 0 };
+	pathd_call_start(call, pathd_socket(), method, parameters, ADM_QUERY_TIMEOUT_MS);
 }
 
 static const struct cause_row *row_of_name(const char *name)
@@ -45,37 +40,11 @@ int adm_fault_read(struct json_object *object, struct fault *fault)
 			       *reason ? reason : "pathd reported no reason");
 }
 
-bool adm_call_wait(struct adm_call *call, int timeout_ms)
+int adm_call_end(struct pathd_call *call, int timeout_ms)
 {
-	struct fault fault = { 0 };
-
-	if (call->fault.code < 0 || call->message ||
-	    client_receive(call->client, timeout_ms, &call->message, &fault) == 0)
-		return true;
-	if (fault.code == -ETIMEDOUT)
-		return false;
-	call->fault = fault;
-	return true;
-}
-
-int adm_call_end(struct adm_call *call, int timeout_ms)
-{
-	if (call->fault.code == 0 && !call->message)
-		client_receive(call->client, timeout_ms, &call->message, &call->fault);
-	client_close(take(call->client));
-	if (call->fault.code == 0 && *text_of(call->message, "error"))
+	if (pathd_call_finish(call, timeout_ms) < 0 && call->message)
 		adm_fault_read(member_of(call->message, "parameters"), &call->fault);
-	if (call->fault.code == 0)
-		call->reply = json_object_get(member_of(call->message, "parameters"));
-	json_object_put(take(call->message));
 	return call->fault.code;
-}
-
-void adm_call_free(struct adm_call *call)
-{
-	client_close(take(call->client));
-	json_object_put(take(call->message));
-	json_object_put(take(call->reply));
 }
 
 bool adm_daemon_is_unavailable(const struct fault *fault)

@@ -60,7 +60,7 @@ static int send_targets(const struct adm *adm, const struct record *source,
 	struct json_object *parameters = json_object_new_object();
 	struct json_object *options = json_object_new_object();
 	char text[ADM_ADDRESS_SIZE + 16];
-	struct adm_call call;
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 	struct adm_binding binding;
 
 	if (adm_iface_binding_by_name(adm, interface_at(adm, 0), &binding, &(struct fault){ 0 }) ==
@@ -73,7 +73,7 @@ static int send_targets(const struct adm *adm, const struct record *source,
 	adm_call_begin(&call, "Discover", parameters);
 	if (adm_call_end(&call, ADM_TARGET_TIMEOUT_MS) == 0 && member_of(call.reply, "fault"))
 		adm_fault_read(member_of(call.reply, "fault"), &call.fault);
-	result->json = call.reply;
+	result->json = json_object_get(call.reply);
 	*fault = call.fault;
 	if (fault->code < 0)
 		return fault->code;

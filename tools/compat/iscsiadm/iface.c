@@ -59,14 +59,11 @@ static const char *iface_value(const struct record *record, const char *key)
  */
 static bool is_host_initiator(const char *initiator)
 {
-	struct adm_call call;
-	bool same;
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
 	adm_call_begin(&call, "GetNode", NULL);
-	same = adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
+	return adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
 	       strcasecmp(text_of(call.reply, "name"), initiator) == 0;
-	adm_call_free(&call);
-	return same;
 }
 
 int adm_iface_binding(const struct record *record, struct adm_binding *binding, struct fault *fault)

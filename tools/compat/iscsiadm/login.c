@@ -160,7 +160,7 @@ static bool is_login_of(struct json_object *login, const struct record *node)
 
 void adm_login_warn_if_stored(const struct adm *adm, const struct record *node)
 {
-	struct adm_call call;
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
 	adm_call_begin(&call, "ListPersistent", NULL);
 	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
@@ -176,7 +176,6 @@ void adm_login_warn_if_stored(const struct adm *adm, const struct record *node)
 			text_of(login, "target"), text_of(login, "portal"));
 		break;
 	}
-	adm_call_free(&call);
 }
 
 /* ---- immediate logins ---- */
@@ -184,7 +183,7 @@ void adm_login_warn_if_stored(const struct adm *adm, const struct record *node)
 struct attempt {
 	const struct record *node;
 	struct adm_portal portal;
-	struct adm_call call;
+	struct pathd_call call;
 	size_t present; /* sessions that the node had before */
 	size_t wanted;
 	bool begun;
@@ -200,20 +199,18 @@ struct attempt {
 /* A login with the engine data plane creates no disk, and callers would keep waiting for one. */
 static enum adm_status check_plane(const struct adm *adm)
 {
-	enum adm_status status = ADM_DONE;
-	struct adm_call call;
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
 	adm_call_begin(&call, "GetVersion", NULL);
 	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
 	    strcmp(text_of(call.reply, "plane"), "engine") == 0 &&
 	    !adm_is_enabled(adm, "pathd.engine_logins"))
-		status = adm_error(adm, ADM_NO_DRIVER,
-				   "pathd uses the engine data plane, so a login would create "
-				   "no block device. To log in anyway, set "
-				   "`pathd.engine_logins = Yes` in %s",
-				   adm->settings);
-	adm_call_free(&call);
-	return status;
+		return adm_error(adm, ADM_NO_DRIVER,
+				 "pathd uses the engine data plane, so a login would create "
+				 "no block device. To log in anyway, set "
+				 "`pathd.engine_logins = Yes` in %s",
+				 adm->settings);
+	return ADM_DONE;
 }
 
 /* Counts the node's sessions. With @logged_in, only those that have a connection. */
@@ -327,8 +324,8 @@ static bool succeeds_before_reply(const struct adm *adm, struct attempt *attempt
 
 	do {
 		now = now_ms();
-		if (adm_call_wait(&attempt->call,
-				  now < settled_ms ? (int)(settled_ms - now) : POLL_MS))
+		if (pathd_call_wait(&attempt->call,
+				    now < settled_ms ? (int)(settled_ms - now) : POLL_MS))
 			return false;
 		if (no_wait || is_logged_in(attempt))
 			return true;
@@ -340,7 +337,7 @@ static bool succeeds_before_reply(const struct adm *adm, struct attempt *attempt
 static enum adm_status wait_for_login(const struct adm *adm, struct attempt *attempt,
 				      int64_t begun_ms)
 {
-	struct adm_call *call = &attempt->call;
+	struct pathd_call *call = &attempt->call;
 	struct json_object *failure = NULL;
 	size_t unchanged = 0;
 
@@ -367,12 +364,12 @@ static void finish_login(const struct adm *adm, struct attempt *attempt, int64_t
 	attempt->status = wait_for_login(adm, attempt, begun_ms);
 	if (attempt->call.fault.cause == CAUSE_SET_BY_CONFIGURATION) {
 		warn_declared(adm, attempt->node, &attempt->call.fault);
-		adm_call_free(&attempt->call);
+		pathd_call_free(&attempt->call);
 		send_login(adm, attempt, false);
 		attempt->status = wait_for_login(adm, attempt, now_ms());
 	}
 	report_login(adm, attempt);
-	adm_call_free(&attempt->call);
+	pathd_call_free(&attempt->call);
 }
 
 enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, size_t count)

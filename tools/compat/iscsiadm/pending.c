@@ -22,13 +22,12 @@ static const char *pending_path(const struct adm *adm, char path[PATH_MAX])
 
 static int send_call(struct json_object *entry, struct fault *fault)
 {
-	struct adm_call call;
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
 	adm_call_begin(&call, text_of(entry, "method"),
 		       json_object_get(member_of(entry, "parameters")));
 	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 && member_of(call.reply, "fault"))
 		adm_fault_read(member_of(call.reply, "fault"), &call.fault);
-	adm_call_free(&call);
 	*fault = call.fault;
 	return fault->code;
 }

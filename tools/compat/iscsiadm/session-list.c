@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "daemon-call.h"
 #include "iface.h"
 #include "lib/json.h"
@@ -41,7 +43,7 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json)
 
 int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
 {
-	struct adm_call call;
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
 	*out = (struct adm_sessions){ 0 };
 	adm_call_begin(&call, "ListSessions", NULL);
@@ -53,7 +55,7 @@ int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
 		*fault = call.fault;
 		return fault->code;
 	}
-	out->reply = call.reply;
+	out->reply = json_object_get(call.reply);
 	out->items = calloc(length_of(call.reply, "sessions") + 1, sizeof(*out->items));
 	if (!out->items)
 		return fault_set(fault, -ENOMEM, "cannot list the sessions: out of memory");

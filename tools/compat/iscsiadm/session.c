@@ -20,7 +20,7 @@
 	(long long)(item)->sid, (item)->target, (item)->portal.address, (item)->portal.port
 
 /* Waits for a call that concerns one session, and returns its single result. */
-static int finish_call(struct adm_call *call)
+static int finish_call(struct pathd_call *call)
 {
 	struct json_object *failure;
 
@@ -36,10 +36,10 @@ static int finish_call(struct adm_call *call)
  * Starts the calls for all sessions concurrently, because callers have short timeouts. Returns NULL
  * if out of memory.
  */
-static struct adm_call *start_calls(const struct adm_sessions *sessions, const char *method,
-				    bool ignore_users)
+static struct pathd_call *start_calls(const struct adm_sessions *sessions, const char *method,
+				      bool ignore_users)
 {
-	struct adm_call *calls = calloc(sessions->count + 1, sizeof(*calls));
+	struct pathd_call *calls = calloc(sessions->count + 1, sizeof(*calls));
 
 	for (size_t i = 0; calls && i < sessions->count; i++) {
 		struct json_object *parameters;
@@ -57,7 +57,7 @@ static struct adm_call *start_calls(const struct adm_sessions *sessions, const c
 
 enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_sessions *sessions)
 {
-	cleanup(freep) struct adm_call *calls = NULL;
+	cleanup(freep) struct pathd_call *calls = NULL;
 	enum adm_status first = ADM_DONE;
 
 	if (sessions->count == 0)
@@ -86,7 +86,7 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 			adm_error(adm, status, "%s", calls[i].fault.text);
 		}
 		first = first == ADM_DONE ? status : first;
-		adm_call_free(&calls[i]);
+		pathd_call_free(&calls[i]);
 	}
 	if (first != ADM_DONE)
 		adm_error(adm, first, "Could not logout of all requested sessions");
@@ -150,7 +150,7 @@ static void read_sizes(const struct adm_session_item *item)
 
 enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sessions *sessions)
 {
-	cleanup(freep) struct adm_call *calls = NULL;
+	cleanup(freep) struct pathd_call *calls = NULL;
 	enum adm_status first = ADM_DONE;
 
 	if (sessions->count == 0)
@@ -176,7 +176,7 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 			adm_error(adm, status, "Could not rescan session sid %lld: %s",
 				  (long long)sessions->items[i].sid, calls[i].fault.text);
 		first = first == ADM_DONE ? status : first;
-		adm_call_free(&calls[i]);
+		pathd_call_free(&calls[i]);
 	}
 	return calls ? first : ADM_NO_MEMORY;
 }

@@ -12,8 +12,8 @@
 #include "base/hex.h"
 
 #include "check.h"
+#include "lib/call.h"
 #include "lib/json.h"
-#include "lib/varlink-client.h"
 #include "pathctl/context.h"
 
 #define ATTENTIONS_MAX 8 /* our limit on the unit attentions pending for one nexus */
@@ -50,53 +50,22 @@ bool check_fail(struct target_check *check, const char *format, ...)
 	return false;
 }
 
-static struct json_object *exchange(struct target_check *check, const char *method,
-				    struct json_object *parameters, int timeout_ms)
-{
-	struct context *context = check->context;
-	struct json_object *reply = NULL;
-	struct fault fault = { 0 };
-	char name[80];
-
-	snprintf(name, sizeof(name), "org.pathd.%s", method);
-	if ((context->client ||
-	     client_open(context->socket_path, timeout_ms, &context->client, &fault) == 0) &&
-	    client_send(context->client, name, json_object_get(parameters), false, &fault) == 0 &&
-	    client_receive(context->client, timeout_ms, &reply, &fault) == 0)
-		return reply;
-	check_fail(check, "%s", fault.text);
-	/* A late reply must not be mistaken for the reply to the next call. */
-	client_close(context->client);
-	context->client = NULL;
-	return NULL;
-}
-
 struct json_object *check_call(struct target_check *check, const char *method,
 			       struct json_object *parameters)
 {
 	const uint64_t now = now_ms();
 	const uint64_t left_ms = check->deadline_ms - MIN_OF(now, check->deadline_ms);
-	struct json_object *reply = NULL, *result;
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+	struct context *context = check->context;
 
-	if (left_ms == 0)
+	if (left_ms == 0) {
+		json_object_put(parameters);
 		check_fail(check, "the time limit has expired");
-	else
-		reply = exchange(check, method, parameters,
-				 (int)MIN_OF(left_ms, (uint64_t)check->call_timeout_ms));
-	json_object_put(parameters);
-	if (!reply)
-		return NULL;
-	result = member_of(reply, "parameters");
-	if (has(reply, "error")) {
-		check_fail(check, "%s",
-			   has(result, "reason") ? text_of(result, "reason")
-						 : text_of(reply, "error"));
-		result = NULL;
-	} else {
-		result = result ? json_object_get(result) : json_object_new_object();
+	} else if (pathd_call_on(&call, &context->client, context->socket_path, method, parameters,
+				 (int)MIN_OF(left_ms, (uint64_t)check->call_timeout_ms)) < 0) {
+		check_fail(check, "%s", call.fault.text);
 	}
-	json_object_put(reply);
-	return result;
+	return take(call.reply);
 }
 
 struct json_object *check_call_map(struct target_check *check, const char *method)

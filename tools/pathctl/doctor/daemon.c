@@ -7,11 +7,13 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "pathctl/context.h"
 #include "doctor.h"
 #include "pathctl/interfaces.h"
+#include "lib/call.h"
 #include "lib/json.h"
-#include "lib/varlink-client.h"
 
 #define SINGLE_PORTALS_MAX 32 /* more portals do not fit into one finding */
 
@@ -52,21 +54,20 @@ static void check_reported_problems(struct doctor *doctor)
 /* Only the daemon knows the LUNs, so its error has the complete line to add. */
 static void check_arbiter(struct doctor *doctor)
 {
-	const struct context *context = doctor->context;
+	struct context *context = doctor->context;
 	const char *reason = "fencing requires an arbiter, a LUN that all nodes share; add "
 			     "`arbiter = WWID` to [reservation] in pathd.conf on every node";
-	struct json_object *reply = NULL;
-	struct fault fault = { 0 };
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
 	if (!doctor->config->reservation.use || *doctor->config->reservation.arbiter)
 		return;
-	if (doctor->paths &&
-	    client_send(context->client, "org.pathd.ListMembers", NULL, false, &fault) == 0)
-		client_receive(context->client, (int)context->timeout_s * 1000, &reply, &fault);
-	if (strcmp(text_of(member_of(reply, "parameters"), "cause"), "arbiter-required") == 0)
-		reason = text_of(member_of(reply, "parameters"), "reason");
+	if (doctor->paths)
+		pathd_call_on(&call, &context->client, context->socket_path, "ListMembers", NULL,
+			      (int)context->timeout_s * 1000);
+	if (strcmp(text_of(member_of(call.message, "parameters"), "cause"), "arbiter-required") ==
+	    0)
+		reason = call.fault.text;
 	add_finding(doctor, LEVEL_WARNING, "arbiter", "see pathd-cluster(7)", "%s", reason);
-	json_object_put(reply);
 }
 
 static void check_rejoin(struct doctor *doctor)

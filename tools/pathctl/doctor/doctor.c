@@ -16,6 +16,7 @@
 
 #include "pathctl/context.h"
 #include "doctor.h"
+#include "lib/call.h"
 #include "lib/json.h"
 #include "lib/text.h"
 
@@ -71,27 +72,15 @@ static void print(const struct screen *screen, struct json_object *findings)
 	}
 }
 
-struct json_object *call_quietly(struct context *context, const char *method,
-				 struct json_object *parameters)
+/* Returns the reply, or NULL with the errno in context->error. */
+static struct json_object *query(struct context *context, const char *method)
 {
-	struct context quiet = *context;
-	struct json_object *reply = NULL;
-	FILE *dev_null = fopen("/dev/null", "we");
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
-	if (!dev_null) {
-		json_object_put(parameters);
-		return NULL;
-	}
-	quiet.errors = dev_null;
-	quiet.json = false;
-	if (call_method(&quiet, method, parameters, &reply) != STATUS_DONE) {
-		json_object_put(reply);
-		reply = NULL;
-	}
-	context->client = quiet.client;
-	context->error = quiet.error;
-	fclose(dev_null);
-	return reply;
+	if (pathd_call_on(&call, &context->client, context->socket_path, method, NULL,
+			  (int)context->timeout_s * 1000) < 0)
+		context->error = -call.fault.code;
+	return take(call.reply);
 }
 
 static void print_report(struct doctor *doctor)
@@ -135,12 +124,12 @@ static enum status run(struct context *context, const struct arguments *argument
 		return report_error(context, NULL, "out of memory");
 	}
 	conflict_detect(doctor.root, &doctor.conflict);
-	doctor.status = call_quietly(context, "GetStatus", NULL);
+	doctor.status = query(context, "GetStatus");
 	if (doctor.status && is_live_host(&doctor))
 		detect_run_dir(&doctor);
-	doctor.maps = doctor.status ? call_quietly(context, "ListMaps", NULL) : NULL;
-	doctor.sessions = doctor.maps ? call_quietly(context, "ListSessions", NULL) : NULL;
-	doctor.paths = doctor.sessions ? call_quietly(context, "ListPaths", NULL) : NULL;
+	doctor.maps = doctor.status ? query(context, "ListMaps") : NULL;
+	doctor.sessions = doctor.maps ? query(context, "ListSessions") : NULL;
+	doctor.paths = doctor.sessions ? query(context, "ListPaths") : NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(check_groups); i++)
 		for (const struct check *check = check_groups[i]; check->run; check++)
 			check->run(&doctor);

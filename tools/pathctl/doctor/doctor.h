@@ -65,10 +65,6 @@ extern const struct check host_checks[];     /* limits, permissions, directories
 void add_finding(struct doctor *doctor, enum level level, const char *what, const char *hint,
 		 const char *format, ...) __attribute__((format(printf, 5, 6)));
 
-/** Calls a method and releases @parameters. Returns NULL on failure, without printing an error. */
-struct json_object *call_quietly(struct context *context, const char *method,
-				 struct json_object *parameters);
-
 /* machine.c: access to files relative to doctor->root */
 
 bool is_live_host(const struct doctor *doctor);

@@ -13,9 +13,8 @@
 
 #include "pathctl/context.h"
 #include "doctor.h"
-#include "lib/client.h"
+#include "lib/call.h"
 #include "lib/json.h"
-#include "lib/varlink-client.h"
 
 #define DEPTH_MAX 4       /* a VLAN on a bridge on a VLAN of a bond */
 #define ROUTE_GATEWAY 0x2 /* RTF_GATEWAY in linux/route.h */
@@ -254,24 +253,22 @@ static bool is_first_on_route(const struct doctor *doctor, size_t index)
 	return true;
 }
 
-/* A PingPortal call. Each needs a connection, because the daemon handles its calls in sequence. */
+/* A PingPortal call. */
 struct ping {
 	struct json_object *session;
-	struct client *client; /* NULL if the call could not be sent */
+	struct pathd_call call;
 };
 
 static struct ping start_ping(const struct context *context, struct json_object *session)
 {
 	struct json_object *parameters = json_object_new_object();
 	struct ping ping = { .session = session };
-	struct fault fault = { 0 };
 
 	json_add_text(parameters, "portal", text_of(session, "address"));
 	if (*text_of(session, "from"))
 		json_add_text(parameters, "from", text_of(session, "from"));
-	if (pathd_call_start(context->socket_path, "PingPortal", parameters,
-			     (int)context->timeout_s * 1000, &ping.client, &fault) < 0)
-		client_close(take(ping.client));
+	pathd_call_start(&ping.call, context->socket_path, "PingPortal", parameters,
+			 (int)context->timeout_s * 1000);
 	return ping;
 }
 
@@ -283,28 +280,23 @@ static int64_t now_ms(void)
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-static void finish_pings(struct doctor *doctor, const struct ping *pings, size_t count)
+static void finish_pings(struct doctor *doctor, struct ping *pings, size_t count)
 {
 	const int64_t deadline_ms = now_ms() + (int64_t)doctor->context->timeout_s * 1000;
 
-	for (const struct ping *ping = pings; ping < pings + count; ping++) {
+	for (struct ping *ping = pings; ping < pings + count; ping++) {
 		const int64_t left_ms = deadline_ms - now_ms();
-		struct json_object *reply = NULL, *result;
-		struct fault fault = { 0 };
 
-		if (ping->client)
-			client_receive(ping->client, (int)MAX_OF(left_ms, 0), &reply, &fault);
-		result = member_of(reply, "parameters");
-		if (has(result, "lost_segment_bytes"))
+		pathd_call_finish(&ping->call, (int)MAX_OF(left_ms, 0));
+		if (has(ping->call.reply, "lost_segment_bytes"))
 			add_finding(
 				doctor, LEVEL_PROBLEM, text_of(ping->session, "address"),
 				"set the same MTU on this host, the target and every switch port "
 				"between them",
 				"MTU mismatch: TCP segments of %lld bytes from %s do not reach this portal",
-				(long long)number_of(result, "lost_segment_bytes"),
+				(long long)number_of(ping->call.reply, "lost_segment_bytes"),
 				text_of(ping->session, "interface"));
-		json_object_put(reply);
-		client_close(ping->client);
+		pathd_call_free(&ping->call);
 	}
 }
 
