@@ -20,6 +20,7 @@ host_lib = static_library(
     'multipath-conf.c',
     'neighbour.c',
     'openers.c',
+    'resolve-lookup.c',
     'resolve.c',
     'route.c',
     'system-maps.c',

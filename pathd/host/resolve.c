@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "resolve.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 #include <stdatomic.h>
@@ -46,45 +45,6 @@ static int code_of(int error)
 	}
 }
 
-static bool copy_address(const struct addrinfo *info, uint16_t port, union resolve_address *out)
-{
-	memset(out, 0, sizeof(*out));
-	if (info->ai_family == AF_INET && info->ai_addrlen == sizeof(out->in)) {
-		memcpy(&out->in, info->ai_addr, sizeof(out->in));
-		out->in.sin_port = htons(port);
-		return true;
-	}
-	if (info->ai_family == AF_INET6 && info->ai_addrlen == sizeof(out->in6)) {
-		memcpy(&out->in6, info->ai_addr, sizeof(out->in6));
-		out->in6.sin6_port = htons(port);
-		return true;
-	}
-	return false;
-}
-
-static int lookup_name(const char *host, uint16_t port, int flags, union resolve_address *addresses,
-		       size_t capacity, size_t *count)
-{
-	const struct addrinfo hints = {
-		.ai_flags = flags,
-		.ai_family = AF_UNSPEC,
-		.ai_socktype = SOCK_STREAM,
-	};
-	struct addrinfo *list = NULL;
-	int error;
-
-	errno = 0;
-	error = getaddrinfo(host, NULL, &hints, &list);
-	if (error)
-		return error;
-	*count = 0;
-	for (const struct addrinfo *at = list; at && *count < capacity; at = at->ai_next)
-		if (copy_address(at, port, &addresses[*count]))
-			(*count)++;
-	freeaddrinfo(list);
-	return *count == 0 ? EAI_NODATA : 0;
-}
-
 static void run(struct pool_job *job)
 {
 	struct resolve *resolve = container_of(job, struct resolve, job);
@@ -92,8 +52,8 @@ static void run(struct pool_job *job)
 
 	if (atomic_load(&resolve->abandoned))
 		return;
-	error = lookup_name(resolve->host, resolve->port, 0, resolve->addresses,
-			    RESOLVE_ADDRESSES_MAX, &resolve->count);
+	error = resolve_lookup(resolve->host, resolve->port, 0, resolve->addresses,
+			       RESOLVE_ADDRESSES_MAX, &resolve->count);
 	if (error)
 		resolve->code = fault_set_cause(&resolve->fault, CAUSE_NAME_NOT_RESOLVED,
 						code_of(error), "cannot resolve %s: %s",
@@ -144,13 +104,4 @@ void resolve_cancel(struct resolve *resolve)
 		return;
 	resolve->done = NULL;
 	atomic_store(&resolve->abandoned, true);
-}
-
-int resolve_numeric(const char *host, uint16_t port, union resolve_address *out)
-{
-	char address[INET6_ADDRSTRLEN + 1] = "";
-	size_t count;
-
-	memcpy(address, host, MIN_OF(strcspn(host, "%"), sizeof(address) - 1));
-	return lookup_name(address, port, AI_NUMERICHOST, out, 1, &count) ? -EINVAL : 0;
 }

@@ -46,6 +46,14 @@ struct resolve *resolve_start(struct pool *pool, const char *host, uint16_t port
 void resolve_cancel(struct resolve *resolve);
 
 /**
+ * resolve_lookup - call getaddrinfo(3) with @flags. Blocks, unless they include AI_NUMERICHOST.
+ *
+ * Returns 0 and at least one address, or an EAI_ code.
+ */
+int resolve_lookup(const char *host, uint16_t port, int flags, union resolve_address *addresses,
+		   size_t capacity, size_t *count);
+
+/**
  * resolve_numeric - parse a numeric address. Returns -EINVAL if @host is not numeric.
  *
  * Never blocks. The zone of a link-local address (fe80::1%eth0) is ignored; pass that interface to
