@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Tests every line of the `pathctl doctor` report, using fake root directories. */
+#include <errno.h>
 #include <json-c/json.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -795,6 +796,20 @@ static void invalid_option_is_a_problem(void **state)
 	assert_non_null(strstr(finding(*state, "problem: configuration"), "conf.d/a.conf:2"));
 }
 
+static void unreadable_configuration_is_only_a_warning(void **state)
+{
+	const bool is_root = geteuid() == 0;
+	const char *line;
+
+	put(*state, "etc/pathd/pathd.conf", "");
+	set_mode(*state, "etc/pathd/pathd.conf", 0);
+	if (is_root && seteuid(65534) < 0)
+		skip();
+	line = finding(*state, "warning: configuration");
+	assert_true(!is_root || seteuid(0) == 0);
+	assert_non_null(strstr(line, "run pathctl as root"));
+}
+
 #define SHORT_QUEUE "[map]\nno-path-timeout = 60000\n"
 
 static void no_path_of_every_section_is_checked(void **state)
@@ -893,6 +908,23 @@ static void portals_are_pinged_concurrently(void **state)
 	json_object_put(doctor.sessions);
 }
 
+static void connection_is_not_reused_after_a_timeout(void **state)
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	cleanup(closep) int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct context context = { .socket_path = address.sun_path };
+	cleanup(fclosep) FILE *errors = tmpfile();
+	struct json_object *reply;
+
+	context.errors = errors;
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/pathd.sock", (char *)*state);
+	assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
+	assert_int_equal(listen(listener, 2), 0);
+	assert_int_equal(call_method(&context, "GetStatus", NULL, &reply), STATUS_FAILED);
+	assert_int_equal(context.error, ETIMEDOUT);
+	assert_null(context.client);
+}
+
 #define ROOT_TEST(function) cmocka_unit_test_setup_teardown(function, make_root, remove_root)
 
 int main(void)
@@ -914,8 +946,10 @@ int main(void)
 		ROOT_TEST(coexisting_multipathd_needs_blacklist),
 		ROOT_TEST(unsuitable_timeouts_and_queueing_are_reported),
 		ROOT_TEST(wrong_permissions_and_udev_rules_are_reported),
+		ROOT_TEST(unreadable_configuration_is_only_a_warning),
 		ROOT_TEST(no_path_of_every_section_is_checked),
 		ROOT_TEST(portals_are_pinged_concurrently),
+		ROOT_TEST(connection_is_not_reused_after_a_timeout),
 		ROOT_TEST(invalid_option_is_a_problem),
 		ROOT_TEST(state_directory_on_a_volume_on_a_map_is_reported),
 		cmocka_unit_test(long_list_is_truncated_with_ellipsis),
