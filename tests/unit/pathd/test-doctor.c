@@ -311,16 +311,14 @@ static void missing_arbiter_is_reported_with_the_line_from_the_daemon(void **sta
 	daemon_stop(&daemon);
 }
 
-static void missing_arbiter_and_rejoin_are_reported_without_the_daemon(void **state)
+static void missing_arbiter_is_reported_without_the_daemon(void **state)
 {
 	put_healthy_host(*state);
-	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\nrejoin = yes\n");
+	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON(
 		      "/nowhere") "warning: arbiter: fencing requires an arbiter, a LUN that all nodes share; add "
-				  "`arbiter = WWID` to [reservation] in pathd.conf on every node: see pathd-cluster(7)\n"
-				  "warning: rejoin: rejoin = yes is ignored, because it could readmit a fenced node: "
-				  "remove it from [reservation] in pathd.conf\n" WOULD_RUN_KERNEL
+				  "`arbiter = WWID` to [reservation] in pathd.conf on every node: see pathd-cluster(7)\n" WOULD_RUN_KERNEL
 					  GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES GOOD_HOST);
 	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\narbiter = 36001405\n");
 	check(*state, "/nowhere", STATUS_FAILED,
@@ -332,7 +330,7 @@ static void single_portal_is_reported(void **state)
 {
 	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
-		"\"plane_reason\":\"auto\",\"ignored_options\":\"rr-min-io\",\"pid\":42,\"problems\":[]}}",
+		"\"plane_reason\":\"auto\",\"ignored_options\":\"retry-count\",\"pid\":42,\"problems\":[]}}",
 		"{\"parameters\":{\"maps\":[]}}",
 		"{\"parameters\":{\"sessions\":[{\"target\":\"t\",\"portal\":\"a\",\"tag\":1}]}}",
 		NULL,
@@ -348,7 +346,7 @@ static void single_portal_is_reported(void **state)
 	      "add another portal of the array with `pathctl portal add`, then log in "
 	      "again\n"
 	      "ok: plane: the kernel data plane is in use: auto\n"
-	      "note: configuration: the kernel data plane ignores these options: rr-min-io\n" GOOD_KERNEL
+	      "note: configuration: the kernel data plane ignores these options: retry-count\n" GOOD_KERNEL
 		      NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
 	      "ok: open files: the daemon's limit is 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
@@ -694,10 +692,10 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	put(*state, "proc/sys/kernel/hung_task_panic", "1\n");
 	put(*state, "proc/sys/kernel/hung_task_timeout_secs", "4\n");
 	put(*state, "etc/pathd/pathd.conf",
-	    "[session]\npath-timeout = 200ms\n[map]\nno-path-timeout = 4s\n[nbd]\nmax-clients = 2\n");
+	    "[session]\npath-timeout = 200ms\n[map]\nno-path-timeout = 4s\n[nbd]\nmemory = 1GiB\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL
-	      "note: configuration: the kernel data plane ignores these options: max-clients\n" GOOD_KERNEL
+	      "note: configuration: the kernel data plane ignores these options: memory\n" GOOD_KERNEL
 	      "ok: multipathd: not running\n"
 	      "warning: iscsid: running; at its next start, iscsid will log in again on "
 	      "these sessions, which it created but pathd now manages: session1: `systemctl "
@@ -712,11 +710,11 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "problem: hung_task_panic: the kernel panics if a process is blocked for 4 s, "
 	      "but I/O may be queued for longer when all paths fail (no-path in [map]): run `sysctl "
 	      "kernel.hung_task_panic=0`, or set a shorter no-path-timeout\n"
-	      "warning: no-path-timeout: 4000 ms in [map]: a map may fail its I/O before pathd tries "
-	      "to reconnect a failed session (path-timeout 200 ms, reconnect-max 5000 ms): "
+	      "warning: no-path-timeout: 4s in [map]: a map may fail its I/O before pathd tries "
+	      "to reconnect a failed session (path-timeout 200ms, reconnect-max 5s): "
 	      "set no-path-timeout higher than the sum of path-timeout and reconnect-max\n"
-	      "note: path-timeout: 200 ms: TCP waits at least 200 ms before it retransmits, "
-	      "so a single lost segment can fail the path: set path-timeout to 250 ms or "
+	      "note: path-timeout: 200ms: TCP waits at least 200 ms before it retransmits, "
+	      "so a single lost segment can fail the path: set path-timeout to 250ms or "
 	      "more\n"
 	      "warning: recovery_tmo: set through sysfs by another program, so pathd no "
 	      "longer controls how long the kernel blocks the I/O of a failed path: "
@@ -810,7 +808,14 @@ static void unreadable_configuration_is_only_a_warning(void **state)
 	assert_non_null(strstr(line, "run pathctl as root"));
 }
 
-#define SHORT_QUEUE "[map]\nno-path-timeout = 60000\n"
+static void outdated_lines_are_reported(void **state)
+{
+	put(*state, "etc/pathd/pathd.conf", "[map]\nno-path-timeout = 60000\nrr-min-io = 2\n");
+	assert_non_null(strstr(finding(*state, "warning: configuration: no-path"), "60000ms"));
+	assert_non_null(strstr(finding(*state, "problem: configuration: rr-min-io"), "removed"));
+}
+
+#define SHORT_QUEUE "[map]\nno-path-timeout = 1min\n"
 
 static void no_path_of_every_section_is_checked(void **state)
 {
@@ -827,8 +832,7 @@ static void no_path_of_every_section_is_checked(void **state)
 	assert_non_null(strstr(finding(*state, panic), "[map 36001405]"));
 	put(*state, "etc/pathd/pathd.conf", SHORT_QUEUE "[device \"A/B\"]\nno-path = fail\n");
 	assert_string_equal(finding(*state, too_short), "");
-	put(*state, "etc/pathd/pathd.conf",
-	    SHORT_QUEUE "[device \"A/B\"]\nno-path-timeout = 2000\n");
+	put(*state, "etc/pathd/pathd.conf", SHORT_QUEUE "[device \"A/B\"]\nno-path-timeout = 2s\n");
 	assert_non_null(strstr(finding(*state, too_short), "[device \"A/B\"]"));
 }
 
@@ -934,7 +938,7 @@ int main(void)
 		ROOT_TEST(healthy_daemon_passes_all_checks),
 		ROOT_TEST(long_recovery_timeout_for_a_plain_disk_causes_no_warning),
 		ROOT_TEST(missing_arbiter_is_reported_with_the_line_from_the_daemon),
-		ROOT_TEST(missing_arbiter_and_rejoin_are_reported_without_the_daemon),
+		ROOT_TEST(missing_arbiter_is_reported_without_the_daemon),
 		ROOT_TEST(single_portal_is_reported),
 		ROOT_TEST(maps_that_depend_on_one_interface_are_reported),
 		ROOT_TEST(shared_subnet_reports_arp_ignore_and_rp_filter),
@@ -951,6 +955,7 @@ int main(void)
 		ROOT_TEST(portals_are_pinged_concurrently),
 		ROOT_TEST(connection_is_not_reused_after_a_timeout),
 		ROOT_TEST(invalid_option_is_a_problem),
+		ROOT_TEST(outdated_lines_are_reported),
 		ROOT_TEST(state_directory_on_a_volume_on_a_map_is_reported),
 		cmocka_unit_test(long_list_is_truncated_with_ellipsis),
 	};

@@ -70,14 +70,6 @@ static void check_arbiter(struct doctor *doctor)
 	add_finding(doctor, LEVEL_WARNING, "arbiter", "see pathd-cluster(7)", "%s", reason);
 }
 
-static void check_rejoin(struct doctor *doctor)
-{
-	if (doctor->config->reservation.rejoin)
-		add_finding(doctor, LEVEL_WARNING, "rejoin",
-			    "remove it from [reservation] in pathd.conf",
-			    "rejoin = yes is ignored, because it could readmit a fenced node");
-}
-
 static bool same(struct json_object *a, struct json_object *b, const char *member)
 {
 	return strcmp(text_of(a, member), text_of(b, member)) == 0;
@@ -173,11 +165,6 @@ static void check_portal_redundancy(struct doctor *doctor)
 }
 
 const struct check daemon_checks[] = {
-	{ check_daemon },
-	{ check_reported_problems },
-	{ check_arbiter },
-	{ check_rejoin },
-	{ check_portal_groups },
-	{ check_portal_redundancy },
-	{ 0 },
+	{ check_daemon },        { check_reported_problems }, { check_arbiter },
+	{ check_portal_groups }, { check_portal_redundancy }, { 0 },
 };

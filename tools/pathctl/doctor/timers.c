@@ -159,24 +159,25 @@ static void check_settings(struct doctor *doctor)
 	if (timers->command_timeout_ms < timers->path_timeout_ms)
 		add_finding(doctor, LEVEL_WARNING, "command-timeout",
 			    "set command-timeout higher than path-timeout",
-			    "%lld ms is less than path-timeout (%lld ms), so commands are aborted "
+			    "%s is less than path-timeout (%s), so commands are aborted "
 			    "before an unresponsive path is failed",
-			    (long long)timers->command_timeout_ms,
-			    (long long)timers->path_timeout_ms);
+			    quantity_format(timers->command_timeout_ms, QUANTITY_MS).text,
+			    quantity_format(timers->path_timeout_ms, QUANTITY_MS).text);
 	if (queue.ms < timers->path_timeout_ms + session->reconnect_max_ms)
 		add_finding(
 			doctor, LEVEL_WARNING, "no-path-timeout",
 			"set no-path-timeout higher than the sum of path-timeout and reconnect-max",
-			"%lld ms in %s: a map may fail its I/O before pathd tries to reconnect a "
-			"failed session (path-timeout %lld ms, reconnect-max %lld ms)",
-			(long long)queue.ms, queue.section, (long long)timers->path_timeout_ms,
-			(long long)session->reconnect_max_ms);
+			"%s in %s: a map may fail its I/O before pathd tries to reconnect a "
+			"failed session (path-timeout %s, reconnect-max %s)",
+			quantity_format(queue.ms, QUANTITY_MS).text, queue.section,
+			quantity_format(timers->path_timeout_ms, QUANTITY_MS).text,
+			quantity_format(session->reconnect_max_ms, QUANTITY_MS).text);
 	if (timers->path_timeout_ms < TCP_RTO_MIN_MS + TCP_RTO_MIN_MS / 4)
-		add_finding(
-			doctor, LEVEL_NOTE, "path-timeout", "set path-timeout to 250 ms or more",
-			"%lld ms: TCP waits at least %d ms before it retransmits, so a single lost "
-			"segment can fail the path",
-			(long long)timers->path_timeout_ms, TCP_RTO_MIN_MS);
+		add_finding(doctor, LEVEL_NOTE, "path-timeout", "set path-timeout to 250ms or more",
+			    "%s: TCP waits at least %d ms before it retransmits, so a single lost "
+			    "segment can fail the path",
+			    quantity_format(timers->path_timeout_ms, QUANTITY_MS).text,
+			    TCP_RTO_MIN_MS);
 }
 
 const struct check timer_checks[] = {
