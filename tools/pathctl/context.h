@@ -28,6 +28,11 @@ struct context {
 	struct screen screen;
 	FILE *errors;
 	bool json;
+	bool streams; /* with --json, the command prints a document on each line */
+	/* With --json: the reply that is printed when the command has ended, or NULL. */
+	struct json_object *document;
+	/* The first error message, in the form of a reply of the daemon, or NULL. */
+	struct json_object *first_error;
 	const char *socket_path;
 	unsigned int timeout_s;
 	struct client *client; /* NULL until the first call */
@@ -73,6 +78,20 @@ enum status show_results(struct context *context, const char *method,
 /** report_results - print a reply as show_results() does, for callers that also need @reply. */
 enum status report_results(struct context *context, struct json_object *reply, const char *list,
 			   const char *empty);
+
+/**
+ * report_json - make @object the output of --json, in place of any earlier one. Takes a reference.
+ *
+ * If the command streams, @object is printed now. Otherwise finish_json() prints it.
+ */
+void report_json(struct context *context, struct json_object *object);
+
+/**
+ * finish_json - with --json, print the one document of a command that has ended with @status.
+ *
+ * If the command has reported none, this is its first error, or an empty object.
+ */
+void finish_json(struct context *context, enum status status);
 
 /** print_json - pretty-print @object, followed by a newline. */
 void print_json(FILE *out, struct json_object *object);

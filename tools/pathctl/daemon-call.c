@@ -18,12 +18,27 @@
 #define SERVICE "org.varlink.service."
 #define LIVENESS_TIMEOUT_S 3u /* our own limit for a reply that involves no target or disk */
 
+static struct json_object *describe_error(const char *text, const char *hint)
+{
+	struct json_object *error = json_object_new_object();
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_text(parameters, "what", "pathctl");
+	json_add_text(parameters, "reason", text);
+	json_add_text(parameters, "hint", hint ?: "");
+	json_add_text(error, "error", "org.pathd.Failed");
+	json_object_object_add(error, "parameters", parameters);
+	return error;
+}
+
 static void print_error(struct context *context, const char *hint, const char *format,
 			va_list arguments)
 {
 	char text[1024];
 
 	vsnprintf(text, sizeof(text), format, arguments);
+	if (!context->first_error)
+		context->first_error = describe_error(text, hint);
 	fputs("pathctl: ", context->errors);
 	print_safe(context->errors, text, context->screen.utf8);
 	fputc('\n', context->errors);
@@ -133,7 +148,7 @@ static enum status report_failed_call(struct context *context, const struct path
 	if (!call->message)
 		return report_no_reply(context, &call->fault);
 	if (context->json)
-		print_json(context->screen.out, call->message);
+		report_json(context, call->message);
 	context->error = -call->fault.code;
 	return report_daemon_error(context, text_of(call->message, "error"),
 				   member_of(call->message, "parameters"));
@@ -177,6 +192,49 @@ void print_json(FILE *out, struct json_object *object)
 	fputc('\n', out);
 }
 
+void report_json(struct context *context, struct json_object *object)
+{
+	const int flags = JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE;
+
+	if (context->streams) {
+		fprintf(context->screen.out, "%s\n", json_object_to_json_string_ext(object, flags));
+		return;
+	}
+	json_object_put(context->document);
+	context->document = json_object_get(object);
+}
+
+/* Combines the replies of a command that makes several changes: their lists are joined. */
+static void merge_json(struct context *context, struct json_object *reply)
+{
+	if (!context->document)
+		context->document = json_object_new_object();
+	if (!reply)
+		return;
+	json_object_object_foreach(reply, name, value) {
+		struct json_object *list = member_of(context->document, name);
+
+		if (!json_object_is_type(list, json_type_array))
+			json_object_object_add(context->document, name, json_object_get(value));
+		else
+			for (size_t i = 0; i < length_of(reply, name); i++)
+				json_object_array_add(list,
+						      json_object_get(element_of(reply, name, i)));
+	}
+}
+
+void finish_json(struct context *context, enum status status)
+{
+	cleanup(json_putp) struct json_object *document = take(context->document);
+	cleanup(json_putp) struct json_object *error = take(context->first_error);
+
+	if (!context->json || context->streams)
+		return;
+	if (!document)
+		document = status != STATUS_DONE && error ? take(error) : json_object_new_object();
+	print_json(context->screen.out, document);
+}
+
 void print_unchanged(const struct screen *screen, struct json_object *reply)
 {
 	if (!has(reply, "unchanged"))
@@ -193,7 +251,7 @@ enum status show(struct context *context, const char *method, struct json_object
 	const enum status status = call_method(context, method, parameters, &reply);
 
 	if (status == STATUS_DONE && context->json)
-		print_json(context->screen.out, reply);
+		merge_json(context, reply);
 	else if (status == STATUS_DONE && print)
 		print(&context->screen, reply);
 	else if (status == STATUS_DONE)
@@ -225,7 +283,7 @@ enum status report_results(struct context *context, struct json_object *reply, c
 	const char *hint = NULL;
 
 	if (context->json)
-		print_json(context->screen.out, reply);
+		merge_json(context, reply);
 	for (size_t i = 0; i < count; i++) {
 		struct json_object *result = element_of(reply, list, i);
 

@@ -36,10 +36,7 @@ static bool on_reply(struct context *context, struct json_object *reply, void *o
 	if (!event)
 		return !follow_options->only_past;
 	if (context->json)
-		fprintf(context->screen.out, "%s\n",
-			json_object_to_json_string_ext(event,
-						       JSON_C_TO_STRING_PLAIN |
-							       JSON_C_TO_STRING_NOSLASHESCAPE));
+		report_json(context, event);
 	else
 		event_print(&context->screen, event);
 	return fflush(context->screen.out) == 0;
@@ -67,6 +64,7 @@ static enum status run(struct context *context, const struct arguments *argument
 		json_object_put(parameters);
 		return status;
 	}
+	context->streams = true;
 	if (after || follow_options.only_past)
 		json_add_number(parameters, "after", sequence);
 	return call_method_stream(context, "Subscribe", parameters, on_reply, &follow_options);

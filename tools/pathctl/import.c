@@ -48,7 +48,7 @@ static void print(const struct screen *screen, const struct plan *plan)
 		counts[PLAN_NOT_IMPORTED]);
 }
 
-static void print_as_json(FILE *out, const struct plan *plan)
+static void report_plan(struct context *context, const struct plan *plan)
 {
 	struct json_object *reply = json_object_new_object();
 	struct json_object *lines = json_object_new_array();
@@ -62,7 +62,7 @@ static void print_as_json(FILE *out, const struct plan *plan)
 		json_object_array_add(lines, line);
 	}
 	json_object_object_add(reply, "lines", lines);
-	print_json(out, reply);
+	report_json(context, reply);
 	json_object_put(reply);
 }
 
@@ -83,7 +83,7 @@ static enum status run_import(struct context *context, const struct arguments *a
 	import_maps(&plan, root, &dump);
 	free(dump.text);
 	if (context->json)
-		print_as_json(context->screen.out, &plan);
+		report_plan(context, &plan);
 	else
 		print(&context->screen, &plan);
 	if (arguments_flag(arguments, "dry-run"))

@@ -27,7 +27,7 @@ void print_list(struct context *context, const struct arguments *arguments,
 		const struct table *table, struct json_object *reply)
 {
 	if (context->json)
-		print_json(context->screen.out, reply);
+		report_json(context, reply);
 	else if (arguments_flag(arguments, "names"))
 		print_names(&context->screen, table, reply);
 	else

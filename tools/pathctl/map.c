@@ -2,6 +2,8 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "context.h"
 #include "lib/json.h"
 #include "list.h"
@@ -29,20 +31,16 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	return show_list(context, arguments, "ListMaps", NULL, &map_table);
 }
 
-static void print_all(const struct screen *screen, struct json_object *reply, bool first)
-{
-	if (!first)
-		fputc('\n', screen->out);
-	map_print_tree(screen, reply);
-}
-
 /* Prints every map in turn, for `map show` without a name. */
 static enum status show_all(struct context *context)
 {
-	struct json_object *maps = NULL;
+	cleanup(json_putp) struct json_object *document = json_object_new_object();
+	cleanup(json_putp) struct json_object *maps = NULL;
+	struct json_object *replies = json_object_new_array();
 	enum status status = call_method(context, "ListMaps", NULL, &maps);
 
-	if (status == STATUS_DONE && length_of(maps, "maps") == 0)
+	json_object_object_add(document, "maps", replies);
+	if (status == STATUS_DONE && length_of(maps, "maps") == 0 && !context->json)
 		table_print(&map_table, &context->screen, maps);
 	for (size_t i = 0; status == STATUS_DONE && i < length_of(maps, "maps"); i++) {
 		struct json_object *parameters = json_object_new_object();
@@ -50,13 +48,15 @@ static enum status show_all(struct context *context)
 
 		json_add_text(parameters, "map", text_of(element_of(maps, "maps", i), "name"));
 		status = call_method(context, "GetMap", parameters, &reply);
-		if (status == STATUS_DONE && context->json)
-			print_json(context->screen.out, reply);
-		else if (status == STATUS_DONE)
-			print_all(&context->screen, reply, i == 0);
-		json_object_put(reply);
+		json_object_array_add(replies, reply);
+		if (status != STATUS_DONE || context->json)
+			continue;
+		if (i > 0)
+			fputc('\n', context->screen.out);
+		map_print_tree(&context->screen, reply);
 	}
-	json_object_put(maps);
+	if (status == STATUS_DONE)
+		report_json(context, document);
 	return status;
 }
 

@@ -142,6 +142,7 @@ static enum status run_verb(const struct noun *noun, const struct verb *verb,
 	status = set_up(&context, &arguments);
 	if (status == STATUS_DONE)
 		status = verb->run(&context, &arguments);
+	finish_json(&context, status);
 	client_close(context.client);
 	return status;
 }
@@ -212,15 +213,21 @@ static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *
 
 #define CHECK_UNKNOWN 3
 
+static bool has_word(int argc, const char *const *argv, const char *word)
+{
+	for (int i = 0; i < argc; i++)
+		if (strcmp(argv[i], word) == 0)
+			return true;
+	return false;
+}
+
 /* Detects `status --check` even if the rest of the command line is invalid. */
 static bool is_check(int argc, const char *const *argv)
 {
 	const size_t leading = leading_options(argc, argv);
-	bool checks = false;
 
-	for (int i = 0; i < argc; i++)
-		checks = checks || strcmp(argv[i], "--check") == 0;
-	return checks && leading < (size_t)argc && strcmp(argv[leading], "status") == 0;
+	return has_word(argc, argv, "--check") && leading < (size_t)argc &&
+	       strcmp(argv[leading], "status") == 0;
 }
 
 /*
@@ -246,7 +253,8 @@ static int check(int argc, const char *const *argv, FILE *out)
 	text = error_text ? error_text : "out of memory";
 	if (strncmp(text, prefix, strlen(prefix)) == 0)
 		text += strlen(prefix);
-	fprintf(out, "pathd unknown: %.*s\n", (int)strcspn(text, "\n"), text);
+	if (!has_word(argc, argv, "--json"))
+		fprintf(out, "pathd unknown: %.*s\n", (int)strcspn(text, "\n"), text);
 	fflush(out);
 	return CHECK_UNKNOWN;
 }

@@ -43,6 +43,7 @@ static enum status run(struct context *context, const struct arguments *argument
 
 	if (given && number_parse(context, "--count", given, 1, COUNT_MAX, &count) != STATUS_DONE)
 		return STATUS_USAGE;
+	context->streams = given;
 	for (long long i = 0; i < count; i++) {
 		struct json_object *parameters = json_object_new_object();
 		struct json_object *reply = NULL;
@@ -54,7 +55,7 @@ static enum status run(struct context *context, const struct arguments *argument
 		json_add_text(parameters, "from", arguments_value(arguments, "from"));
 		status = call_method(context, "PingPortal", parameters, &reply);
 		if (status == STATUS_DONE && context->json)
-			print_json(context->screen.out, reply);
+			report_json(context, reply);
 		else if (status == STATUS_DONE)
 			print_reply(&context->screen, reply);
 		mismatch |= status == STATUS_DONE && has(reply, "lost_segment_bytes");

@@ -38,7 +38,7 @@ static enum status show_reservations(struct context *context, const char *map, b
 	status = call_daemon(context, "ListReservations", parameters, &reply);
 	if (status == STATUS_DONE) {
 		if (context->json)
-			print_json(context->screen.out, reply);
+			report_json(context, reply);
 		else
 			print(&context->screen, reply);
 		status = pr_status_of_states(reply, named);
@@ -71,10 +71,11 @@ static enum status run_fences(struct context *context, const struct arguments *a
 	struct json_object *reply = NULL;
 	enum status status;
 
+	context->json = true;
 	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	status = call_daemon(context, "ListFences", parameters, &reply);
 	if (status == STATUS_DONE)
-		print_json(context->screen.out, reply);
+		report_json(context, reply);
 	json_object_put(reply);
 	return status;
 }
@@ -109,7 +110,7 @@ static enum status print_node_key(struct context *context, struct json_object *i
 		json_add_text(object, "key", key);
 		json_add_number(object, "node_id", node);
 		json_add_text(object, "ids_source", source);
-		print_json(context->screen.out, object);
+		report_json(context, object);
 		json_object_put(object);
 	} else {
 		fprintf(context->screen.out, "%s  from %s\n", key, source_text(source));

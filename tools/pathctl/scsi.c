@@ -135,7 +135,7 @@ static enum status print_response(struct context *context, const struct request 
 	const ssize_t length = hex_parse(text_of(reply, "data"), data, sizeof(data));
 
 	if (context->json)
-		print_json(context->screen.out, reply);
+		report_json(context, reply);
 	else if (length > 0)
 		request->print(context->screen.out, data, (size_t)length);
 	return check_scsi_status(context, reply);

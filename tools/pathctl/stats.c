@@ -79,7 +79,7 @@ static enum status run(struct context *context, const struct arguments *argument
 		return status;
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", map);
-	return call_method(context, "ResetStats", parameters, &(struct json_object *){ NULL });
+	return show(context, "ResetStats", parameters, NULL);
 }
 
 static const struct option_spec options[] = {

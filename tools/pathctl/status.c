@@ -223,7 +223,7 @@ static enum status run_check(struct context *context, const struct arguments *ar
 	if (status != STATUS_DONE)
 		return status;
 	if (context->json)
-		print_json(context->screen.out, reply);
+		report_json(context, reply);
 	else
 		print_check(&context->screen, reply);
 	if (strcmp(text_of(reply, "state"), "ok") == 0)

@@ -148,6 +148,8 @@ static enum status run(struct context *context, const struct arguments *argument
 {
 	char program[4096] = "";
 
+	if (context->json)
+		return usage_error(context, "omit --json", "the support report has no JSON form");
 	if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
 		return report_error(context, NULL, "cannot read /proc/self/exe: %s",
 				    strerror(errno));

@@ -109,7 +109,7 @@ static const char *choose(const struct table *table, const char *names, struct c
 }
 
 /* The JSON form of an unknown column. Shell completion reads the column names from it. */
-static void print_column_error(FILE *out, const struct table *table)
+static void report_column_error(struct context *context, const struct table *table)
 {
 	struct json_object *error = check_alloc(json_object_new_object());
 	struct json_object *parameters = check_alloc(json_object_new_object());
@@ -125,7 +125,7 @@ static void print_column_error(FILE *out, const struct table *table)
 	json_object_object_add(parameters, "allowed", allowed);
 	json_add_text(error, "error", "org.pathd.InvalidValue");
 	json_object_object_add(error, "parameters", parameters);
-	print_json(out, error);
+	report_json(context, error);
 	json_object_put(error);
 }
 
@@ -142,7 +142,7 @@ enum status table_choose(struct context *context, const struct arguments *argume
 	if (!wrong)
 		return STATUS_DONE;
 	if (context->json)
-		print_column_error(context->screen.out, table);
+		report_column_error(context, table);
 	for (const struct column *column = table->columns; column->heading; column++) {
 		char name[32];
 

@@ -85,7 +85,7 @@ static enum status report_maps(struct context *context, struct json_object *para
 	size_t missing = 0;
 
 	if (context->json)
-		print_json(context->screen.out, parameters);
+		report_json(context, parameters);
 	for (size_t i = 0; i < count; i++) {
 		struct json_object *entry = element_of(parameters, "maps", i);
 
@@ -113,7 +113,7 @@ static enum status report_reply(struct context *context, struct json_object *rep
 	if (!has(reply, "error"))
 		return report_maps(context, parameters, map);
 	if (context->json)
-		print_json(context->screen.out, reply);
+		report_json(context, reply);
 	return report_daemon_error(context, text_of(reply, "error"), parameters);
 }
 

@@ -230,7 +230,7 @@ static enum status run(struct context *context, const struct arguments *argument
 		struct json_object *reply = what_if_evaluate(paths, session_is_lost, lost_sessions);
 
 		if (context->json)
-			print_json(context->screen.out, reply);
+			report_json(context, reply);
 		else
 			what_if_print(&context->screen, reply);
 		status = count(reply, "all") > 0 ? STATUS_FAILED : STATUS_DONE;

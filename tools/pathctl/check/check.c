@@ -273,7 +273,7 @@ static enum status run(struct context *context, const struct arguments *argument
 			build_report(&check, target_of(&check), scratch);
 
 		if (context->json)
-			print_json(context->screen.out, report);
+			report_json(context, report);
 		if (file)
 			status = store_report(context, file, report);
 	}

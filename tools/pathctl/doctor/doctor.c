@@ -94,7 +94,7 @@ static void print_report(struct doctor *doctor)
 	reply = json_object_new_object();
 	json_add_text(reply, "worst", level_names[doctor->worst]);
 	json_object_object_add(reply, "findings", json_object_get(doctor->findings));
-	print_json(doctor->context->screen.out, reply);
+	report_json(doctor->context, reply);
 }
 
 /*

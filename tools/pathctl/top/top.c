@@ -119,6 +119,7 @@ static enum status run_plain(struct top *top)
 {
 	const struct screen *screen = &top->context->screen;
 
+	top->context->streams = true;
 	for (long long printed = 0; top->count == 0 || printed < top->count; printed++) {
 		const uint64_t due_us = next_sample_us(top);
 		const struct timespec due = { (time_t)(due_us / SECOND_US),
