@@ -24,7 +24,11 @@ const struct policy_ops *policy_find(const char *name)
 		    (name[0] == '0' + (char)policy->number && name[1] == '\0'))
 			return policy;
 	}
-	return NULL;
+	/* multipath.conf selects these two policies by their path selectors. */
+	if (strcmp(name, policy_least_blocks.selector) == 0)
+		return &policy_least_blocks;
+	return strcmp(name, policy_least_queue_depth.selector) == 0 ? &policy_least_queue_depth
+								    : NULL;
 }
 
 struct policy_names policy_names(unsigned int flags)

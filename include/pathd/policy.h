@@ -144,7 +144,7 @@ struct policy_ops {
 /** All policies, ordered by number; NULL-terminated. */
 extern const struct policy_ops *const policy_table[];
 
-/** policy_find - look up a policy by name, alias or number ("2"). Returns NULL if not found. */
+/** policy_find - look up a policy by name, alias or number ("2"), or as service-time or queue-length. Returns NULL if not found. */
 const struct policy_ops *policy_find(const char *name);
 
 struct policy_names {

@@ -228,6 +228,8 @@ static void policies_are_found_by_name_alias_and_number(void **state)
 			    "round-robin-subset");
 	assert_string_equal(policy_names(POLICY_BATCHES).text,
 			    "round-robin, round-robin-subset, least-queue-depth");
+	assert_string_equal(policy_find("service-time")->name, "least-blocks");
+	assert_string_equal(policy_find("queue-length")->name, "least-queue-depth");
 	assert_null(policy_find("0"));
 	assert_null(policy_find("7"));
 	assert_null(policy_find("11"));
