@@ -547,7 +547,7 @@ static bool has_reported_lun(struct nexus *nexus, const struct lun_locations *lo
 static bool is_presence_unknown(struct manager *manager, const struct lun_locations *locations,
 				const char *wwid)
 {
-	const struct map_record *named = wwid[0] ? lun_find_map_record(manager, wwid) : NULL;
+	const struct map_record *named = wwid[0] ? map_record_find_by_name(manager, wwid) : NULL;
 	struct nexus *nexus;
 	bool any = false;
 
@@ -741,7 +741,8 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, b
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(lun_locations_clear) struct lun_locations locations = { 0 };
-	const struct map_record *named = lun->map ? lun_find_map_record(manager, lun->map) : NULL;
+	const struct map_record *named = lun->map ? map_record_find_by_name(manager, lun->map)
+						  : NULL;
 	const char *wwid = named ? named->stored.wwid : "";
 	struct lun_detach_op *detach;
 	struct map *map;

@@ -8,8 +8,6 @@
 #include "internal.h"
 #include "pathd/dsm-quirks.h"
 
-#define SOCKET_PATH_MAX 384
-
 /* A map that was removed by a command cannot be used, so it is reported as new. */
 static enum manager_map_state state_of(const struct map *map)
 {
@@ -34,18 +32,14 @@ static const char *no_path_name(enum plane_no_path action)
 /* Adds how to open the map: the engine's NBD socket, or the kernel's device. */
 static void put_endpoints(struct json_object *out, const struct map *map)
 {
-	const struct manager *manager = map->manager;
 	const char *name = map->record->stored.name;
-	char socket[SOCKET_PATH_MAX] = "";
-	char node[SOCKET_PATH_MAX] = "";
+	char socket[MAP_SOCKET_SIZE];
+	char node[PLANE_NAME_MAX + 16] = "";
 	char device[32];
 
-	if (map->published && !manager->setup.plane_ops->host)
-		snprintf(socket, sizeof(socket), "%s/nbd/%s.sock",
-			 manager->setup.config->daemon.run_dir, name);
 	if (*map_device(map, device))
 		snprintf(node, sizeof(node), "/dev/mapper/%s", name);
-	put_text(out, "socket", socket);
+	put_text(out, "socket", map_socket(map, socket));
 	put_text(out, "device", device);
 	put_text(out, "node", node);
 }

@@ -21,18 +21,6 @@ static uint32_t lun_of(const struct path *path)
 	return number;
 }
 
-/* Adds the kernel's name of the path's disk, or "" if the data plane has no block devices. */
-static void put_device(struct json_object *out, const struct path *path)
-{
-	const struct manager *manager = path->nexus->manager;
-	char name[32] = "";
-
-	if (manager->setup.plane_ops->host)
-		manager->setup.plane_ops->host->lun_device_name(manager->plane, path->nexus->id,
-								path->lun, name);
-	put_text(out, "device", name);
-}
-
 /* ---- path selection attributes ---- */
 
 static const char *access_name(enum policy_access access)
@@ -188,7 +176,7 @@ static struct json_object *put_path(struct json_object *out, const struct path *
 	put_text(out, "interface", path->nexus->interface);
 	put_text(out, "map", map_of(path));
 	put_text(out, "wwid", path->dsm.has_lun ? path->dsm.lun.identity.wwid : "");
-	put_device(out, path);
+	put_text(out, "device", path_device(path, (char[32]){ 0 }));
 	put_text(out, "state", manager_path_state_name(path_state(path)));
 	put_text(out, "reason", reason_of(path));
 	put_session_error(out, path);
@@ -345,8 +333,9 @@ struct visitor {
 static void show(void *owner, const struct path *path)
 {
 	const struct visitor *visitor = owner;
-	char name[32];
+	char name[32], device[32];
 	const struct manager_path_view view = {
+		.device = path_device(path, device),
 		.id = path->id,
 		.name = name,
 		.lun_number = lun_of(path),

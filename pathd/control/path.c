@@ -14,7 +14,7 @@
 #include "paths.h"
 
 struct lookup {
-	const char *name; /* SESSION:LUN, PORTAL/LUN, or an ID */
+	const char *name; /* SESSION:LUN, PORTAL/LUN, a disk or an ID */
 	uint32_t id;
 	enum manager_path_state state;
 	size_t count;
@@ -46,6 +46,7 @@ static void find_path(void *owner, const struct manager_path_view *view)
 
 	snprintf(id, sizeof(id), "%u", view->id);
 	if (strcmp(lookup->name, view->name) != 0 && strcmp(lookup->name, id) != 0 &&
+	    !names_device(lookup->name, view->device) &&
 	    !matches_portal_and_lun(view, lookup->name))
 		return;
 	lookup->id = view->id;

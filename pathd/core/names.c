@@ -1,6 +1,17 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* User-visible names of the states in views.h. */
+/* User-visible names of devices, and of the states in views.h. */
 #include "views.h"
+
+#include <string.h>
+
+bool names_device(const char *name, const char *device)
+{
+	static const char directory[] = "/dev/";
+
+	if (strncmp(name, directory, strlen(directory)) == 0)
+		name += strlen(directory);
+	return *device && strcmp(name, device) == 0;
+}
 
 const char *manager_portal_state_name(enum manager_portal_state state)
 {

@@ -68,9 +68,13 @@ enum manager_path_state {
 };
 
 /** The names and the state of a path. */
+/** names_device - return whether @name, such as sdb or /dev/sdb, is the kernel's @device. */
+bool names_device(const char *name, const char *device);
+
 struct manager_path_view {
 	uint32_t id;
-	const char *name; /* SESSION:LUN */
+	const char *name;   /* SESSION:LUN */
+	const char *device; /* such as sdb, or "" */
 	const char *portal;
 	uint32_t lun_number; /* as shown to users */
 	const char *map;     /* name, or "" when it has none */

@@ -49,12 +49,60 @@ struct map *map_by_id(struct manager *manager, uint32_t map_id)
 	return map;
 }
 
+const char *path_device(const struct path *path, char name[32])
+{
+	const struct manager *manager = path->nexus->manager;
+
+	name[0] = '\0';
+	if (manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->lun_device_name(manager->plane, path->nexus->id,
+								path->lun, name);
+	return name;
+}
+
+const char *map_socket(const struct map *map, char path[MAP_SOCKET_SIZE])
+{
+	const struct manager_setup *setup = &map->manager->setup;
+
+	path[0] = '\0';
+	if (map->published && !setup->plane_ops->host)
+		snprintf(path, MAP_SOCKET_SIZE, "%s/nbd/%s.sock", setup->config->daemon.run_dir,
+			 map->record->stored.name);
+	return path;
+}
+
+struct path *map_path_by_device(const struct map *map, const char *name)
+{
+	struct path *path;
+	char device[32];
+
+	list_for_each(path, &map->paths, in_map)
+		if (names_device(name, path_device(path, device)))
+			return path;
+	return NULL;
+}
+
 struct map *map_find(struct manager *manager, const char *name)
 {
 	struct map *map;
 
 	list_for_each(map, &manager->maps->all, node)
 		if (map_record_matches_name(map->record, name))
+			return map;
+	return map_find_by_device(manager, name);
+}
+
+struct map *map_find_by_device(const struct manager *manager, const char *name)
+{
+	char socket[MAP_SOCKET_SIZE], device[32];
+	struct map *map;
+
+	/* Most names that are not found are WWIDs, for which the search would only cost time. */
+	if (name[0] != '/' && strncmp(name, "sd", 2) != 0 && strncmp(name, "dm-", 3) != 0)
+		return NULL;
+	list_for_each(map, &manager->maps->all, node)
+		if (names_device(name, map_device(map, device)) || map_path_by_device(map, name) ||
+		    strcmp(name, map_socket(map, socket)) == 0)
 			return map;
 	return NULL;
 }

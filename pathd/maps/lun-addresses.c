@@ -174,22 +174,12 @@ static int add_records(struct manager *manager, const struct map_record *known,
 	return 0;
 }
 
-const struct map_record *lun_find_map_record(const struct manager *manager, const char *name)
-{
-	const struct map_record *record;
-
-	list_for_each(record, &manager->maps->records, node)
-		if (map_record_matches_name(record, name))
-			return record;
-	return NULL;
-}
-
 int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
 		       struct lun_locations *out, struct fault *fault)
 {
 	const struct map *map = lun->map ? map_find(manager, lun->map) : NULL;
 	const struct map_record *record = map        ? map->record
-					  : lun->map ? lun_find_map_record(manager, lun->map)
+					  : lun->map ? map_record_find_by_name(manager, lun->map)
 						     : NULL;
 	char target[ISCSI_NAME_SIZE];
 	int code = 0;

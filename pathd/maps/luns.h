@@ -46,8 +46,6 @@ bool lun_location_is_reused(const struct store_lun *location, const struct path 
 /** Returns whether the location's target has a session, or is known from a map or LUN record. */
 bool lun_location_is_known(struct manager *manager, const struct store_lun *location);
 
-/** Returns the record with this name, alias or WWID, even if its map does not exist; or NULL. */
-const struct map_record *lun_find_map_record(const struct manager *manager, const char *name);
 /** Returns whether a pre-existing map with this WWID has not been adopted yet. False for "". */
 bool map_awaits_adoption(struct manager *manager, const char *wwid);
 /** Returns whether a pre-existing map that is not adopted yet uses a disk at these locations. */

@@ -131,14 +131,16 @@ bool map_record_matches_name(const struct map_record *record, const char *name)
 	       (*name && strcmp(record->stored.alias, name) == 0);
 }
 
-struct map_record *map_record_find_by_name(struct manager *manager, const char *name)
+struct map_record *map_record_find_by_name(const struct manager *manager, const char *name)
 {
 	struct map_record *record;
+	const struct map *map;
 
 	list_for_each(record, &manager->maps->records, node)
 		if (map_record_matches_name(record, name))
 			return record;
-	return NULL;
+	map = map_find_by_device(manager, name);
+	return map ? map->record : NULL;
 }
 
 bool map_record_is_system(const struct manager *manager, const struct map_record *record)

@@ -25,6 +25,15 @@ struct path *path_find(struct manager *manager, uint32_t path_id);
 struct path *path_at(struct nexus *nexus, uint64_t lun);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);
 struct map *map_find(struct manager *manager, const char *name);
+/** Returns the map that has this kernel device, NBD socket or disk of a path, or NULL. */
+struct map *map_find_by_device(const struct manager *manager, const char *name);
+/** Returns the map's path whose disk is @name, such as sdb or /dev/sdb, or NULL. */
+struct path *map_path_by_device(const struct map *map, const char *name);
+/** Writes the name of the path's disk to @name and returns it; "" if the path has no disk. */
+const char *path_device(const struct path *path, char name[32]);
+#define MAP_SOCKET_SIZE (CONFIG_PATH_MAX + PLANE_NAME_MAX + 16)
+/** Writes the map's NBD socket to @path and returns it; "" if the map has no socket. */
+const char *map_socket(const struct map *map, char path[MAP_SOCKET_SIZE]);
 /** Returns the map's path with this ID, or NULL. */
 struct path *map_path(const struct map *map, uint32_t path_id);
 /** Returns whether the map has a path to this target. */
@@ -721,8 +730,8 @@ void map_record_free(struct map_record *record);
 struct map_record *map_record_find(struct manager *manager, const char *wwid);
 /** Returns whether @name is the record's name, alias, WWID or /dev/mapper path. */
 bool map_record_matches_name(const struct map_record *record, const char *name);
-/** Returns the record for which map_record_matches_name() is true, or NULL. */
-struct map_record *map_record_find_by_name(struct manager *manager, const char *name);
+/** Like map_find(), but also finds the record of an absent map. */
+struct map_record *map_record_find_by_name(const struct manager *manager, const char *name);
 /**
  * Creates and names the record of a new LUN, without storing it. Returns NULL and sets @fault on
  * failure.

@@ -135,14 +135,13 @@ bool manager_visit_fences(struct manager *manager, const char *map,
 			  void *owner)
 {
 	const struct map_record *record;
-	bool found = !map;
+	const struct map_record *named = map ? map_record_find_by_name(manager, map) : NULL;
 
 	list_for_each(record, &manager->maps->records, node) {
-		if (map && !map_record_matches_name(record, map))
+		if (map && record != named)
 			continue;
-		found = true;
 		for (size_t i = 0; i < record->fence_count; i++)
 			visit(owner, record->stored.name, &record->fences[i]);
 	}
-	return found;
+	return !map || named;
 }

@@ -12,10 +12,13 @@
 static const struct path *choose_path(const struct map *map,
 				      const struct manager_scsi_command *command)
 {
+	const struct path *named = map_record_matches_name(map->record, command->map)
+					   ? NULL
+					   : map_path_by_device(map, command->map);
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path_allows(path, PATH_HOLDS_COMMAND) &&
+		if (path_allows(path, PATH_HOLDS_COMMAND) && (!named || path == named) &&
 		    (!command->one_session || path->nexus->id == command->session_id))
 			return path;
 	return NULL;

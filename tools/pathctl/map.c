@@ -210,7 +210,8 @@ static const struct verb verbs[] = {
 	  "name and settings, and uses them again if the LUN returns.",
 	  map_list_options, run_list },
 	{ "show", "[MAP]", 0, 1, "Show the path groups and paths of a map",
-	  "MAP is a name, alias or WWID. Without MAP, all maps are shown.", NULL, run_show },
+	  "MAP is a name, alias, WWID or device, or the disk of a path. Without MAP, all maps are shown.",
+	  NULL, run_show },
 	{ "set", "MAP", 1, 1, "Change the settings of a map", NULL, set_options, run_set },
 	{ "switch", "MAP [PATH]", 1, 2, "Activate the target port group of a path (ALUA)",
 	  "Requires explicit ALUA, and affects all hosts that use the LUN. Without PATH, the "

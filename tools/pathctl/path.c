@@ -77,7 +77,7 @@ static const struct verb verbs[] = {
 	{ "list", "[MAP]", 0, 1, "List the paths of one or all maps", NULL, path_list_options,
 	  run_list },
 	{ "fail", "PATH", 1, 1, "Disable a path until it is reinstated",
-	  "PATH is SESSION:LUN, as shown by `pathctl path list`, or PORTAL/LUN. I/O in flight "
+	  "PATH is SESSION:LUN or a disk, as shown by `pathctl path list`, or PORTAL/LUN. I/O in flight "
 	  "on the path is not lost, and new I/O uses the other paths.",
 	  fail_options, run_fail },
 	{ "reinstate", "PATH", 1, 1, "Check a path and use it again if it works",

@@ -1,9 +1,35 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <string.h>
+
+#include "base/cleanup.h"
+
 #include "context.h"
 #include "lib/json.h"
 #include "session-selector.h"
 
 #define SESSION_LAST 8191
+
+/* Selects the session that has the SCSI host @device. */
+static enum status add_by_device(struct context *context, const char *device,
+				 struct json_object *parameters)
+{
+	cleanup(json_putp) struct json_object *reply = NULL;
+	const enum status status = call_method(context, "ListSessions", NULL, &reply);
+	size_t count = 0;
+
+	if (status != STATUS_DONE)
+		return status;
+	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
+		struct json_object *session = element_of(reply, "sessions", i);
+
+		if (strcmp(text_of(session, "device"), device) == 0 && count++ == 0)
+			json_add_number(parameters, "session", number_of(session, "id"));
+	}
+	if (count == 1)
+		return STATUS_DONE;
+	return report_error(context, "specify a session number from `pathctl session list`",
+			    "%zu sessions have the SCSI host %s", count, device);
+}
 
 enum status session_selector_add_id(struct context *context, const char *text,
 				    struct json_object *parameters)
@@ -12,6 +38,8 @@ enum status session_selector_add_id(struct context *context, const char *text,
 
 	if (!text)
 		return STATUS_DONE;
+	if (strncmp(text, "host", 4) == 0)
+		return add_by_device(context, text, parameters);
 	if (number_parse(context, "session", text, 0, SESSION_LAST, &session) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_number(parameters, "session", session);
