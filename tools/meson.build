@@ -64,6 +64,7 @@ pathctl_needs = [client_dep, config_dep, dm_library_dep, import_dep, policies_de
 pathctl_lib = static_library(
   'pathctl',
   files(
+    'pathctl/acknowledge.c',
     'pathctl/arguments.c',
     'pathctl/require.c',
     'pathctl/changeover.c',

@@ -175,25 +175,6 @@ static struct json_object *describe_stats(struct nexus *nexus)
 	return out;
 }
 
-static struct json_object *describe_connection(struct nexus *nexus)
-{
-	const struct session *session = session_of(nexus);
-	const struct iscsi_negotiated *agreed = negotiated_of(session);
-	struct json_object *out = json_object_new_object();
-
-	put_number(out, "session", nexus->id);
-	put_number(out, "cid", agreed->cid);
-	put_text(out, "target", nexus_shown_target(nexus));
-	put_text(out, "portal", nexus->portal);
-	put_text(out, "address", session->link.address);
-	put_text(out, "local", session->link.local);
-	put_text(out, "interface", nexus->interface);
-	put_flag(out, "redirected", session->link.redirected);
-	put_flag(out, "header_digest", agreed->parameters.header_digest);
-	put_flag(out, "data_digest", agreed->parameters.data_digest);
-	return out;
-}
-
 /* Adds the kernel's names for the session. A data plane without kernel devices has none. */
 static void put_device(struct json_object *out, const struct nexus *nexus)
 {
@@ -316,11 +297,6 @@ struct json_object *manager_describe_sessions(struct manager *manager, const cha
 					      int64_t session)
 {
 	return list(manager, target, session, describe_session);
-}
-
-struct json_object *manager_describe_connections(struct manager *manager, int64_t session)
-{
-	return list(manager, NULL, session, describe_connection);
 }
 
 struct json_object *manager_describe_slow_failover(struct manager *manager)

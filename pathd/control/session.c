@@ -56,18 +56,6 @@ static void on_get(struct call *call)
 	call_reply(call, parameters);
 }
 
-static void on_connections(struct call *call)
-{
-	struct json_object *connections;
-	int64_t session = -1;
-
-	if (!call_number(call, "session", 0, PLANE_SESSIONS_MAX - 1, &session))
-		return;
-	connections = manager_describe_connections(call_manager(call), session);
-	if (has_session(call, session, connections))
-		call_reply_with(call, "connections", connections);
-}
-
 static void on_login(struct call *call)
 {
 	const char *target = call_text(call, "target");
@@ -189,6 +177,5 @@ const struct method methods_session[] = {
 	{ .name = "DropSession", .handle = on_drop },
 	{ .name = "ListSessions", .handle = on_list, .read = true },
 	{ .name = "GetSession", .handle = on_get, .read = true },
-	{ .name = "ListConnections", .handle = on_connections, .read = true },
 	{ 0 },
 };

@@ -142,7 +142,7 @@ static void add_degraded_map(struct json_object *problems, const struct manager_
 	}
 	snprintf(what, sizeof(what), "map %s", view->name);
 	snprintf(hint, sizeof(hint),
-		 "restore the LUN there; if it was removed on purpose, run `pathctl map "
+		 "restore the LUN there; if it was removed on purpose, run `pathctl "
 		 "acknowledge %s`",
 		 view->name);
 	add_problem(problems, ENOLINK, hint, what, "%s: %s no longer presents the LUN", reason,
@@ -189,7 +189,7 @@ static void add_reservation_problem(struct json_object *problems,
 		[DSM_RESERVATION_STATE_FOREIGN] =
 			"compare cluster-id in pathd.conf with the keys in `pathctl pr keys`; if their owner no longer uses the LUN, run `pathctl pr join MAP --force`",
 		[DSM_RESERVATION_STATE_DUPLICATE_ID] =
-			"change the ID of one of the two nodes with `pathctl node id`, then "
+			"change the ID of one of the two nodes with `pathctl node set --node-id`, then "
 			"run `pathctl pr join --all`; if the key is this node's own, for example from a previous initiator name, run `pathctl pr unfence --all --force`",
 		[DSM_RESERVATION_STATE_LOST] =
 			"make sure that no fenced node is running, then run `pathctl pr "
@@ -318,7 +318,7 @@ static void session_problem(void *owner, const struct manager_session_view *view
 	else
 		snprintf(more, sizeof(more),
 			 "this portal has never responded; if this host is not meant to reach it, "
-			 "run `pathctl persistent acknowledge %s --portal %s`",
+			 "run `pathctl acknowledge %s --portal %s`",
 			 view->target, view->portal);
 	problem = add_problem(owner, ENOTCONN,
 			      view->expected && view->last_fault ? cause_row(view->last_fault)->hint

@@ -33,8 +33,6 @@ struct json_object *manager_describe_sessions(struct manager *manager, const cha
 					      int64_t session);
 /** Returns an array of LoginFailures, with the causes seen since the daemon started. */
 struct json_object *manager_describe_login_failures(struct manager *manager);
-/** Returns an array of Connection. @session selects one session; -1 selects all. */
-struct json_object *manager_describe_connections(struct manager *manager, int64_t session);
 /** Returns an array of SlowFailover: sessions that have maps and a disk in use without a map. */
 struct json_object *manager_describe_slow_failover(struct manager *manager);
 /** Returns an array of SessionStats. */

@@ -87,7 +87,7 @@ static const struct event_row rows[] = {
 	  "24070fbf77c64a52931bdd4859037b60",
 	  "Another node uses this node's ID on map @PATHD_OBJECT@",
 	  "Two nodes with the same ID cannot fence each other. Change the ID of one of them "
-	  "with `pathctl node id`, then run `pathctl pr join @PATHD_OBJECT@`. If only this "
+	  "with `pathctl node set --node-id`, then run `pathctl pr join @PATHD_OBJECT@`. If only this "
 	  "node's initiator name has changed, run `pathctl pr unfence --all --force`." },
 	{ EVENT_STATE_CHANGE, "reservation", "blocked", "lun-reservation-incompatible",
 	  "4bd74a05495e4653bced023946444be9",
@@ -269,7 +269,7 @@ static const struct event_row rows[] = {
 	  "8e27d4a1f05b4b93a6c1e9d3427fb058", "pathd uses a new portal of target @PATHD_OBJECT@",
 	  "The login was made to all portals of the target. Either discovery has reported a new "
 	  "portal, or no reported portal responds and pathd tries the discovery address. If the "
-	  "portal should not be used, run `pathctl persistent remove` and `pathctl logout` with "
+	  "portal should not be used, run `pathctl logout --persistent` with "
 	  "--portal; pathd does not add it again." },
 	{ EVENT_TARGET_PORTAL_REPLACED, NULL, NULL, "target-portal-replaced",
 	  "1b9f63c0d7e84a25b3d8064fa2c7e91d", "A portal of target @PATHD_OBJECT@ has moved",

@@ -29,28 +29,3 @@ equals "adapter list prints the attributes of an HBA" "$(list | sed -n '3,$s/  \
 	"host4|offload|be2iscsi|LINK UP|192.0.2.4|00:00:5e:00:53:01|iqn.2026-01.org.example:card host5|offload|bnx2i|-|-|00:00:5e:00:53:02|-"
 equals "adapter list --json prints the attributes of an HBA" "$(list --json | jq -c '.adapters[2]')" \
 	'{"name":"host5","kind":"offload","driver":"bnx2i","mac":"00:00:5e:00:53:02"}'
-
-# Flash node entries in the layout of scsi_transport_iscsi, with values in the formats of qla4xxx.
-targets() { "$pathctl" --socket "$work/nobody" adapter targets --root "$work" "$@"; }
-entry() { # HOST:INDEX TARGET TAG ADDRESS PORT
-	local devices=$work/sys/bus/iscsi_flashnode/devices
-	local session=$work/sys/devices/flashnode_sess-$1
-	local connection=$session/flashnode_conn-$1:0
-	mkdir -p "$devices" "$connection"
-	ln -s "$session" "$connection" "$devices"
-	echo "$2" >"$session/targetname"
-	echo "$3" >"$session/tpgt"
-	echo "$4" >"$connection/ipaddress"
-	echo "$5" >"$connection/port"
-}
-equals "adapter targets is empty without flash node entries" "$(targets --json | jq -c .)" '{"targets":[]}'
-entry 7:0 '' 0 192.0.2.10 3260
-entry 7:1 iqn.2026-01.org.example:vol0 1 192.0.2.10 3260
-entry 7:2 iqn.2026-01.org.example:vol0 2 2001:0db8:0000:0000:0000:0000:0000:0010 3261
-entry 8:0 $'iqn.2026-01.org.example:\e[2J' 1 0.0.0.0 0
-equals "adapter targets lists targets but not discovery entries" "$(targets | sed -n '2,$s/  \+/|/gp')" \
-	"host7|1|iqn.2026-01.org.example:vol0|192.0.2.10:3260|1
-host7|2|iqn.2026-01.org.example:vol0|[2001:0db8:0000:0000:0000:0000:0000:0010]:3261|2
-host8|0|iqn.2026-01.org.example:?[2J|-|1"
-equals "adapter targets --json prints the flash node entries" "$(targets --json | jq -c '.targets[0]')" \
-	'{"name":"iqn.2026-01.org.example:vol0","adapter":"host7","entry":1,"portal":"192.0.2.10:3260","tag":1}'

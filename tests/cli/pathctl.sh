@@ -142,7 +142,7 @@ status_is "pr leave without a map: exit status 2" 2 "--all" "$pathctl" pr leave
 status_is "pr leave with both a map and --all: exit status 2" 2 "--all" "$pathctl" pr leave data --all
 status_is "node ID out of range: exit status 2" 2 "65535" "$pathctl" pr fence 65536 --all
 status_is "invalid reservation key: exit status 2" 2 "16 hex" "$pathctl" pr preempt 0 data
-status_is "cluster ID too short: exit status 2" 2 "12 hex" "$pathctl" node cluster-id aabb
+status_is "cluster ID too short: exit status 2" 2 "12 hex" "$pathctl" node set --cluster-id aabb
 status_is "doctor without a daemon: exit status 1" 1 "^problem: daemon: .*systemctl start pathd" \
 	"$pathctl" doctor
 if [ "$(id -u)" = 0 ]; then
@@ -190,9 +190,9 @@ status_is "missing option value: exit status 2" 2 "^pathctl: .*--portal" "$pathc
 status_is "repeated option: exit status 2" 2 "^pathctl: .*--timeout" "$pathctl" status --timeout 1s --timeout 2s
 status_is "flag with a value: exit status 2" 2 "^pathctl: .*--json" "$pathctl" status --json=yes
 status_is "unknown column: lists the columns, exit status 2" 2 "hint: .*map, device, state, " \
-	"$pathctl" map list -o map,wwid
+	"$pathctl" map list -o map,colour
 status_is "empty column list: exit status 2" 2 "^pathctl: .*--output" "$pathctl" map list --output=
-status_is "number out of range: prints the range, exit status 2" 2 "0.* 3600" \
+status_is "number out of range: prints the range, exit status 2" 2 "0 to 1h" \
 	"$pathctl" login iqn.a --time2wait 3601s
 status_is "invalid digest: lists the digests, exit status 2" 2 "none, prefer-none, prefer-crc32c, crc32c" \
 	"$pathctl" login iqn.a --header-digest md5

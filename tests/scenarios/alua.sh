@@ -189,7 +189,7 @@ scripted fault 0 a4 -1 02 4 67 0a >/dev/null
 reconnect_group 2
 configure a
 check "all port groups in standby: status reports the rejected switch" wait_until 30 has_problem port-group-switch-failed
-check "all port groups in standby: the map can be removed" ctl map remove "$map"
+check "all port groups in standby: the map can be removed" ctl lun detach --map-only "$map"
 stops_switching() { # 19 is ENODEV
 	json_matches 0 'any(.problems[]; .code == 19)' ctl status && [ "$(problem_count port-group-switch-failed)" = 0 ]
 }

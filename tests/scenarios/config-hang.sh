@@ -14,6 +14,6 @@ for reload in 1 2 3 4 5; do
 	kill -HUP "$pathd_pid"
 	check "the daemon responds while reload $reload hangs" ctl_with_timeout status
 done
-check "a change is stored while reloads hang" ctl_with_timeout node set-name iqn.2026-01.org.example:other
-check "a second change is stored while reloads hang" ctl_with_timeout node set-name iqn.2026-01.org.example:third
+check "a change is stored while reloads hang" ctl_with_timeout node set --name iqn.2026-01.org.example:other
+check "a second change is stored while reloads hang" ctl_with_timeout node set --name iqn.2026-01.org.example:third
 end_pathd

@@ -10,7 +10,7 @@ start_tgtd 4 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_pathd
 check "persistent login creates a map" attach "${tgt_ports[@]}" --persistent
 check "set a policy" ctl policy set "$map" least-blocks
-check "set an alias" ctl map alias "$map" keep
+check "set an alias" ctl map set "$map" --alias keep
 isids=$(ctl session list --json | jq -r '[.sessions[] | .isid] | sort | join(" ")')
 head -c 16M /dev/urandom >"$work/random"
 check "write data before the crashes" nbdcopy --flush "$work/random" "$(uri "$map")" || exit 1
@@ -36,7 +36,7 @@ equals "logout keeps the persistent record" "$(ctl persistent list --json | jq '
 end_pathd
 start_pathd
 check "the persistent login is restored at the next start" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
-check "persistent remove succeeds" ctl persistent remove "$iqn"
+check "logout --persistent-only succeeds" ctl logout --persistent-only "$iqn"
 end_pathd
 start_pathd
 check "an active login is restored after a restart without a persistent record" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
@@ -44,4 +44,4 @@ check "logout without a persistent record succeeds" ctl logout "$iqn"
 end_pathd
 start_pathd
 sleep 1
-equals "no session is restored after logout and persistent remove" "$(sessions_up)" 0
+equals "no session is restored after logout and logout --persistent-only" "$(sessions_up)" 0

@@ -42,14 +42,14 @@ first=$!
 check "concurrent clients: the second verifies its data" fio --name=two --ioengine=nbd --uri="$(uri "$map")" --rw=randwrite --bs=4k --offset=32M --size=16M \
 	--iodepth=16 --verify=crc32c --do_verify=1 --verify_fatal=1 --output="$work/two.out" --aux-path="$work"
 check "concurrent clients: the first verifies its data" wait $first
-check "map alias succeeds" ctl map alias "$map" database
+check "map set --alias succeeds" ctl map set "$map" --alias database
 check "the export can be opened by alias" nbdinfo "nbd+unix:///database?socket=$work/run/nbd/$map.sock"
 check "map rename succeeds" ctl map rename "$map" data.1
 check "a renamed map is exported under its new name" nbdinfo "nbd+unix:///?socket=$work/run/nbd/data.1.sock"
 qemu-io -f raw -c "read 0 4k" -c "sleep 300000" "$(uri data.1)" >/dev/null 2>&1 &
 client=$!
 wait_until 3 eval '[ "$(map_field data.1 stats.clients)" = 1 ]'
-fails_with "map remove fails while the map is in use" map-in-use ctl map remove data.1
+fails_with "lun detach --map-only fails while the map is in use" map-in-use ctl lun detach --map-only data.1
 fails_with "logout fails while the map is in use" last-session ctl logout "$iqn"
 check "logout --force succeeds while the map is in use" ctl logout "$iqn" --force
 kill $client 2>/dev/null

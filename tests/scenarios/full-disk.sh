@@ -29,4 +29,4 @@ check "require add succeeds once space is available" ctl require add mpath1
 kill_pathd
 start_pathd
 equals "the map is still required after a crash" "$(ctl require list --names)" mpath1
-check "require wait finds the map after a crash" ctl require wait
+check "wait finds the map after a crash" ctl wait

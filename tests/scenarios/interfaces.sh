@@ -135,7 +135,7 @@ in_target_netns ip neighbour flush all
 # ---- one portal: the write drain uses the other interface ----
 
 ctl logout "$iqn" --force >/dev/null
-ctl persistent remove "$iqn" >/dev/null
+ctl logout --persistent-only "$iqn" >/dev/null
 check "one portal: login from two interfaces succeeds" ctl login "$iqn" --portal 10.9.0.10 --from i0 --from 10.9.0.2
 equals "one portal: there are two sessions" "$(sessions_up)" 2
 map=$(maps)

@@ -54,7 +54,7 @@ truncate -s 16M "$work/disk.img"
 start_tgtd 2 && tgt_target 1 "$spelled" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_isnsd && add_tgt "$spelled" && add_array 1 15 && add_array 2 15 || exit 1
 start_pathd
-ctl node set-name "$host" >/dev/null || exit 1
+ctl node set --name "$host" >/dev/null || exit 1
 
 tgt_chap 1 alice one-way-secret
 check "a hidden target is added with CHAP credentials" ctl target add "$folded" --hidden --user alice --secret-file "$work/secret"
@@ -100,7 +100,7 @@ for array in 4 5 6 7; do
 done
 check "all targets are found when their names do not fit into one response" wait_until 10 has_targets 74
 
-ctl node set-name "$host-2" >/dev/null
+ctl node set --name "$host-2" >/dev/null
 check "a new initiator name is registered" wait_until 10 is_registered "$host-2"
 check "the old initiator name is deregistered" wait_until 10 is_gone "$host"
 host=$host-2

@@ -50,7 +50,7 @@ equals "the sessions report no error once the target has the new secret" "$(ctl 
 name=iqn.2026-01.org.example:renamed
 before=$(ctl node show --json | jq -r .name)
 tgt --op bind --mode target --tid 1 -Q "$before" && tgt --op unbind --mode target --tid 1 -I ALL
-check "the initiator name is changed" ctl node set-name $name
+check "the initiator name is changed" ctl node set --name $name
 check "new name not in the target's ACL: the sessions reconnect" drop_each
 equals "new name not in the target's ACL: the sessions use the old name" "$(ctl session list --json | jq -r '[.sessions[].initiator] | unique | join(" ")')" "$before"
 tgt --op bind --mode target --tid 1 -Q $name && tgt --op unbind --mode target --tid 1 -Q "$before"

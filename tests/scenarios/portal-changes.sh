@@ -33,8 +33,8 @@ start_pathd - <<<$'[session]\nlogin-timeout = 10min'
 check "dead portal: the login succeeds through the other portal" attach "${scripted_ports[0]}" --persistent
 check "dead portal: the status is degraded" state_is degraded
 check "dead portal: the hint shows the command" eval \
-	'ctl status --json | grep -F "persistent acknowledge $attach_target --portal 203.0.113.9:3260"'
-check "dead portal: persistent acknowledge succeeds" ctl persistent acknowledge "$attach_target"
+	'ctl status --json | grep -F "acknowledge $attach_target --portal 203.0.113.9:3260"'
+check "dead portal: acknowledge succeeds" ctl acknowledge "$attach_target"
 check "dead portal: the status is ok" wait_until 30 state_is ok
 check "dead portal: the login's options are changed" ctl login "$attach_target" --persistent-only --queue-depth 64
 restart_pathd
@@ -56,7 +56,7 @@ restart_pathd
 check "refused: the other portal provides a map" wait_until 30 eval 'map=$(maps) && has_usable "$map" 1'
 check "refused: the status is degraded" state_is degraded
 equals "refused: check target reports the login" "$(login_check)" session-down
-check "refused: persistent acknowledge succeeds" ctl persistent acknowledge "$attach_target"
+check "refused: acknowledge succeeds" ctl acknowledge "$attach_target"
 check "refused: the status is ok" wait_until 10 state_is ok
 restart_pathd
 check "refused: the status is ok after a restart" wait_until 10 state_is ok

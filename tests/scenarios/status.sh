@@ -26,11 +26,11 @@ chmod o+w "$work/run"
 equals "doctor reports a world-writable run directory" "$(run_dir_findings)" 1
 chmod o-w "$work/run"
 
-check_json "what-if portal reports a loss of redundancy" 0 '.maps[0] | .loses == "redundancy" and .paths == 2 and .paths_left == 1' \
-	ctl what-if portal "127.0.0.1:${proxy_ports[1]}"
-check_json "what-if host reports the loss of all paths" 1 '.maps[0].loses == "all"' ctl what-if host 127.0.0.1
-check_json "what-if nic reports the loss of all paths" 1 '.maps[0].loses == "all"' ctl what-if nic lo
-refused "what-if nic fails for an unused interface" "^pathctl: .*none0" 1 ctl what-if nic none0
+check_json "what-if reports a loss of redundancy" 0 '.maps[0] | .loses == "redundancy" and .paths == 2 and .paths_left == 1' \
+	ctl what-if "127.0.0.1:${proxy_ports[1]}"
+check_json "what-if reports the loss of all paths" 1 '.maps[0].loses == "all"' ctl what-if 127.0.0.1
+check_json "what-if reports the loss of all paths" 1 '.maps[0].loses == "all"' ctl what-if lo
+refused "what-if fails for an unused interface" "^pathctl: .*none0" 1 ctl what-if none0
 
 twice() { # ARGUMENT…: pathctl arguments
 	check_json "$1 $2 reports a change" 0 "$unchanged | not" ctl "$@"
@@ -47,12 +47,12 @@ store_twice() { # NAME ARGUMENT…: login arguments
 }
 store_twice "a login" "$iqn-other"
 store_twice "a login option" "$iqn-other" --queue-depth 8
-check "persistent remove succeeds" ctl persistent remove "$iqn-other"
+check "logout --persistent-only succeeds" ctl logout --persistent-only "$iqn-other"
 store_twice "an option of an active login" "$iqn" --queue-depth 8
 twice chap set --secret-file "$work/secret"
 twice chap remove
-twice node id 7
-twice node set-name "$iqn-node"
+twice node set --node-id 7
+twice node set --name "$iqn-node"
 twice map rename "$map" renamed
 fails_with "map rename fails for an unknown map" map-not-found:mistyped ctl map rename mistyped renamed
 check "map rename restores the original name" ctl map rename renamed "$map"
@@ -60,10 +60,10 @@ twice path fail 1:1
 check "path reinstate makes the path usable" eval 'ctl path reinstate 1:1 && wait_until 10 has_usable "$map" 2'
 check_json "path reinstate reports no change when repeated" 0 "$unchanged" ctl path reinstate 1:1
 
-check "map remove succeeds" ctl map remove "$map"
+check "lun detach --map-only succeeds" ctl lun detach --map-only "$map"
 check_json "status reports the removed map as a problem" 1 ".problems[0] | .what == \"map $map\" and .code == 19" \
 	ctl status --check # ENODEV
-check "rescan succeeds after map remove" ctl rescan --all
+check "rescan succeeds after lun detach --map-only" ctl rescan --all
 check "status is ok after the rescan" ctl status --check
 
 proxy p1 down >/dev/null
@@ -118,16 +118,16 @@ end_spawned "$spawned"
 
 name_in_copy() { grep -aohE "$iqn-name-(first|second|third)" "$work/state/pathd.db.copy"; } # any byte may follow
 for word in first second; do
-	ctl node set-name "$iqn-name-$word" >/dev/null
+	ctl node set --name "$iqn-name-$word" >/dev/null
 	end_pathd
 	equals "the $word clean shutdown updates the database copy" "$(name_in_copy | sort -u | tail -1)" "$iqn-name-$word"
 	start_pathd
 done
-ctl node set-name "$iqn-name-third" >/dev/null
+ctl node set --name "$iqn-name-third" >/dev/null
 kill_pathd
 for id in 1 2; do
 	start_pathd
-	ctl node id $id >/dev/null
+	ctl node set --node-id $id >/dev/null
 	end_pathd
 done
 equals "the database copy is not updated soon after a crash" "$(name_in_copy | sort -u | tail -1)" "$iqn-name-second"

@@ -21,7 +21,7 @@ refused "wait times out without a daemon" "pathd.sock" 3 ctl wait data --timeout
 waiter one wait data
 one=$spawned
 start_pathd
-check_json "require wait succeeds if no map is required" 0 '.maps == []' ctl require wait
+check_json "wait succeeds if no map is required" 0 '.maps == []' ctl wait
 check_json "wait reports an unknown map as missing" 1 '.maps[0] | .state == "missing" and .wwid == ""' \
 	ctl wait data --timeout 1s
 check "login creates a map" attach "${scripted_ports[0]}" || exit 1
@@ -44,26 +44,26 @@ equals "require add --all adds the remaining map" "$(ctl require add --all --jso
 check_json "repeating the command reports no change" 0 '.results == []' ctl require add --all
 ctl map rename mpath1 logs
 equals "a required map stays required after a rename" "$(required_volumes)" "data ready, logs ready"
-check_json "require wait reports both maps as ready" 0 '[.volumes[].state] == ["ready", "ready"]' ctl require wait
+check_json "wait reports both maps as ready" 0 '[.volumes[].state] == ["ready", "ready"]' ctl wait
 succeeds_with "status is ok when all required maps are ready" "ok" ctl status --check
 
 # ---- missing ----
 
 check "lun detach succeeds on a required map" ctl lun detach logs
 equals "require list shows the detached map as missing" "$(required_volumes)" "data ready, logs missing"
-check_json "require wait fails with a reason for the missing map" 1 'any(.maps[]; .name == "logs" and .state == "missing" and .reason != "")' \
-	ctl require wait --timeout 1s
-equals "require wait prints an error only for the missing map" "$(ctl require wait --timeout 1s 2>&1 | grep -c '^pathctl: ')" 1
+check_json "wait fails with a reason for the missing map" 1 'any(.maps[]; .name == "logs" and .state == "missing" and .reason != "")' \
+	ctl wait --timeout 1s
+equals "wait prints an error only for the missing map" "$(ctl wait --timeout 1s 2>&1 | grep -c '^pathctl: ')" 1
 check_json "status reports the missing map" 2 '.counts.maps_absent == 1 and .problems[0].what == "map logs"' ctl status --check --timeout 120s
-waiter all require wait
+waiter all wait
 all=$spawned
 kill_pathd
 start_pathd
 check "the other required map is restored after a crash" ctl wait data
 equals "both maps are still required after a crash" "$(required_volumes)" "data ready, logs missing"
-check "require wait keeps waiting across a crash" kill -0 "$all"
+check "wait keeps waiting across a crash" kill -0 "$all"
 check "lun attach restores the missing map by WWID" ctl lun attach "$(ctl require list --json | jq -r '.maps[] | select(.name == "logs") | .wwid')"
-check "require wait succeeds once the map is restored" wait "$all"
+check "wait succeeds once the map is restored" wait "$all"
 path=$(ctl map show logs --json | jq -r '.paths[0].name')
 ctl path fail "$path" --force
 check_json "wait reports a map without a usable path as missing" 1 '.maps[0] | .state == "missing" and .wwid != ""' ctl wait logs --timeout 1s
@@ -101,4 +101,4 @@ for answer in early, early, {"parameters": {"maps": [{"name": "data", "state": "
         client.sendall(json.dumps(answer).encode() + b"\0")
 PYTHON
 spawn early.log python3 "$work/early.py" "$work/early.sock"
-check_json "require wait retries until the early-boot instance is replaced" 0 '.maps | length == 1' "$scenario_build/tools/pathctl" --socket "$work/early.sock" require wait
+check_json "wait retries until the early-boot instance is replaced" 0 '.maps | length == 1' "$scenario_build/tools/pathctl" --socket "$work/early.sock" wait

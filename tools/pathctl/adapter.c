@@ -13,8 +13,6 @@
 #include "list.h"
 #include "table.h"
 
-#define FLASH "/sys/bus/iscsi_flashnode/devices" /* entries in the HBAs' flash memory */
-
 static const struct table adapter_table = {
 	.list = "adapters",
 	.name = "name",
@@ -26,18 +24,6 @@ static const struct table adapter_table = {
 		{ "ADDRESS", "address", NULL, COLUMN_REQUIRED },
 		{ "MAC", "mac", NULL, COLUMN_OPTIONAL },
 		{ "INITIATOR", "initiator", NULL, COLUMN_OPTIONAL },
-	},
-};
-
-static const struct table target_table = {
-	.list = "targets",
-	.name = "name",
-	.columns = {
-		{ "ADAPTER", "adapter", NULL, COLUMN_REQUIRED },
-		{ "ENTRY", "entry", cell_number, COLUMN_REQUIRED },
-		{ "TARGET", "name", NULL, COLUMN_REQUIRED },
-		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
-		{ "GROUP", "tag", cell_number, COLUMN_OPTIONAL },
 	},
 };
 
@@ -85,68 +71,11 @@ static void add_host(struct doctor *machine, const char *host, void *rows)
 	add_attribute(machine, row, "initiator", host, "initiatorname");
 }
 
-static void add_adapters(struct doctor *machine, struct json_object *rows)
-{
-	add_row(rows, "sw0", "software", "pathd");
-	machine_each(machine, "/sys/class/iscsi_host/host*", add_host, rows);
-}
-
-static void add_portal(const struct doctor *machine, struct json_object *row,
-		       const char *connection)
-{
-	const int64_t port = machine_number(machine, 0, "%s/port", connection);
-	char address[64];
-	char portal[96];
-
-	if (port > 0 &&
-	    machine_read(machine, address, sizeof(address), "%s/ipaddress", connection) &&
-	    has_value(address)) {
-		snprintf(portal, sizeof(portal), strchr(address, ':') ? "[%s]:%u" : "%s:%u",
-			 address, (unsigned int)port);
-		json_add_text(row, "portal", portal);
-	}
-}
-
-/*
- * Skips entries without a target name, which are unused or are discovery portals. Never reads
- * secrets.
- */
-static void add_entry(struct doctor *machine, const char *session, void *rows)
-{
-	const int64_t tag = machine_number(machine, -1, "%s/tpgt", session);
-	struct json_object *row;
-	unsigned int host;
-	unsigned int entry;
-	char text[256];
-
-	if (sscanf(last_component(session), "flashnode_sess-%u:%u", &host, &entry) != 2 ||
-	    !machine_read(machine, text, sizeof(text), "%s/targetname", session) ||
-	    !has_value(text))
-		return;
-	row = json_object_new_object();
-	json_object_array_add(rows, row);
-	json_add_text(row, "name", text);
-	snprintf(text, sizeof(text), "host%u", host);
-	json_add_text(row, "adapter", text);
-	json_object_object_add(row, "entry", json_object_new_int64(entry));
-	snprintf(text, sizeof(text), FLASH "/flashnode_conn-%u:%u:0", host, entry);
-	add_portal(machine, row, text);
-	if (tag >= 0)
-		json_object_object_add(row, "tag", json_object_new_int64(tag));
-}
-
-static void add_targets(struct doctor *machine, struct json_object *rows)
-{
-	machine_each(machine, FLASH "/flashnode_sess-*", add_entry, rows);
-}
-
-static enum status list_of(struct context *context, const struct arguments *arguments,
-			   const struct table *table,
-			   void (*add)(struct doctor *machine, struct json_object *rows))
+static enum status run_list(struct context *context, const struct arguments *arguments)
 {
 	const char *root = arguments_value(arguments, "root");
 	struct doctor machine = { .context = context, .root = root ? root : "" };
-	const enum status status = table_choose(context, arguments, table);
+	const enum status status = table_choose(context, arguments, &adapter_table);
 	struct json_object *reply;
 	struct json_object *rows;
 
@@ -154,21 +83,12 @@ static enum status list_of(struct context *context, const struct arguments *argu
 		return status;
 	reply = json_object_new_object();
 	rows = json_object_new_array();
-	json_object_object_add(reply, table->list, rows);
-	add(&machine, rows);
-	print_list(context, arguments, table, reply);
+	json_object_object_add(reply, adapter_table.list, rows);
+	add_row(rows, "sw0", "software", "pathd");
+	machine_each(&machine, "/sys/class/iscsi_host/host*", add_host, rows);
+	print_list(context, arguments, &adapter_table, reply);
 	json_object_put(reply);
 	return STATUS_DONE;
-}
-
-static enum status run_list(struct context *context, const struct arguments *arguments)
-{
-	return list_of(context, arguments, &adapter_table, add_adapters);
-}
-
-static enum status run_targets(struct context *context, const struct arguments *arguments)
-{
-	return list_of(context, arguments, &target_table, add_targets);
 }
 
 static const struct option_spec options[] = {
@@ -183,10 +103,6 @@ static const struct verb verbs[] = {
 	  "pathd uses the software initiator sw0 for all logins, and never logs in through an "
 	  "HBA. This command does not need the daemon.",
 	  options, run_list },
-	{ "targets", "", 0, 0, "List the targets stored in HBA flash memory",
-	  "The HBA logs in to these targets independently of pathd. To reach one through "
-	  "sw0, use `pathctl target add`. This command does not need the daemon.",
-	  options, run_targets },
 	{ 0 },
 };
 

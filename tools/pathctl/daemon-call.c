@@ -37,7 +37,7 @@ static void print_error(struct context *context, const char *hint, const char *f
 	char text[1024];
 
 	vsnprintf(text, sizeof(text), format, arguments);
-	if (!context->first_error)
+	if (context->json && !context->first_error)
 		context->first_error = describe_error(text, hint);
 	fputs("pathctl: ", context->errors);
 	print_safe(context->errors, text, context->screen.utf8);

@@ -17,17 +17,17 @@ static const struct group {
 	const struct noun *nouns[GROUP_NOUNS_MAX];
 } groups[] = {
 	{ "Monitoring",
-	  { &noun_status, &noun_top, &noun_events, &noun_stats, &noun_doctor, &noun_ping,
-	    &noun_what_if, &noun_support } },
-	{ "Discovery", { &noun_portal, &noun_target, &noun_isns, &noun_adapter, &noun_check } },
+	  { &noun_status, &noun_acknowledge, &noun_top, &noun_events, &noun_stats, &noun_doctor,
+	    &noun_what_if } },
+	{ "Discovery",
+	  { &noun_portal, &noun_target, &noun_isns, &noun_adapter, &noun_ping, &noun_check } },
 	{ "Sessions",
-	  { &noun_login, &noun_logout, &noun_rescan, &noun_session, &noun_connection,
-	    &noun_persistent } },
+	  { &noun_login, &noun_logout, &noun_rescan, &noun_session, &noun_persistent } },
 	{ "Multipath",
 	  { &noun_map, &noun_path, &noun_policy, &noun_lun, &noun_require, &noun_wait,
 	    &noun_scsi } },
 	{ "Access control", { &noun_chap, &noun_ipsec, &noun_pr } },
-	{ "Host setup", { &noun_node, &noun_reload, &noun_import } },
+	{ "Host setup", { &noun_node, &noun_reload, &noun_import, &noun_support } },
 };
 
 const struct noun *noun_at(size_t index)

@@ -29,7 +29,7 @@ static enum status run_login(struct context *context, const struct arguments *ar
 	return show_results(context, "Login", parameters, "results", NULL);
 }
 
-static enum status run_logout(struct context *context, const struct arguments *arguments)
+static enum status log_out(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 	const enum status status = session_selector_add(context, arguments, parameters);
@@ -41,6 +41,33 @@ static enum status run_logout(struct context *context, const struct arguments *a
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	json_add_flag(parameters, "dry_run", arguments_flag(arguments, "dry-run"));
 	return show_results(context, "Logout", parameters, "results", "no sessions");
+}
+
+static enum status delete_persistent(struct context *context, const struct arguments *arguments)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_text(parameters, "portal", arguments_value(arguments, "portal"));
+	return show_results(context, "RemovePersistent", parameters, "results",
+			    "no matching persistent login");
+}
+
+/* A refused logout keeps the persistent login, because the storage is still needed. */
+static enum status run_logout(struct context *context, const struct arguments *arguments)
+{
+	const bool stays = arguments_flag(arguments, "persistent-only");
+	enum status status;
+
+	if (!stays && !arguments_flag(arguments, "persistent"))
+		return log_out(context, arguments);
+	if (arguments->word_count == 0 || arguments_flag(arguments, "session") ||
+	    arguments_flag(arguments, "all") || arguments_flag(arguments, "dry-run"))
+		return usage_error(
+			context, "specify TARGET, and optionally --portal",
+			"cannot delete a persistent login without a target, or with --session, --all or --dry-run");
+	status = stays ? STATUS_DONE : log_out(context, arguments);
+	return status == STATUS_DONE ? delete_persistent(context, arguments) : status;
 }
 
 static enum status run_rescan(struct context *context, const struct arguments *arguments)
@@ -71,6 +98,8 @@ static const struct option_spec login_options[] = {
 
 static const struct option_spec logout_options[] = {
 	SESSION_SELECTOR_OPTIONS,
+	{ "persistent", NULL, "also delete the persistent login", false },
+	{ "persistent-only", NULL, "delete the persistent login, but stay logged in", false },
 	{ "force", NULL, "log out even if a map or disk is in use; its I/O fails", false },
 	{ "dry-run", NULL, "only report whether a map or disk in use prevents the logout", false },
 	{ 0 },
@@ -98,8 +127,7 @@ static const struct verb login_verbs[] = {
 static const struct verb logout_verbs[] = {
 	{ "", "[TARGET]", 0, 1, "Log out of the selected sessions",
 	  "The logout is refused if a map that is in use would lose its last usable path. "
-	  "Persistent logins are restored when pathd next starts; delete them with `pathctl "
-	  "persistent remove`.",
+	  "Persistent logins are restored when pathd next starts, unless you specify --persistent.",
 	  logout_options, run_logout },
 	{ 0 },
 };

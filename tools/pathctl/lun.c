@@ -95,7 +95,20 @@ static void print_detached(const struct screen *screen, struct json_object *repl
 	print_message(screen, "", text_of(reply, "key_warning"));
 }
 
-static enum status run_detach(struct context *context, const struct arguments *arguments)
+static enum status remove_map(struct context *context, const struct arguments *arguments)
+{
+	struct json_object *parameters;
+
+	if (arguments->word_count > 1 || arguments_flag(arguments, "wait"))
+		return usage_error(context, NULL,
+				   "--map-only requires a map, and does not accept --wait");
+	parameters = json_object_new_object();
+	json_add_text(parameters, "map", arguments_word(arguments, 0));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
+	return show(context, "RemoveMap", parameters, NULL);
+}
+
+static enum status detach(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 	enum status status = add_lun_arguments(context, arguments, "map", parameters);
@@ -110,6 +123,11 @@ static enum status run_detach(struct context *context, const struct arguments *a
 	return show(context, "DetachLun", parameters, print_detached);
 }
 
+static enum status run_detach(struct context *context, const struct arguments *arguments)
+{
+	return (arguments_flag(arguments, "map-only") ? remove_map : detach)(context, arguments);
+}
+
 static const struct option_spec attach_options[] = {
 	{ "paths", "N",
 	  "require N usable paths (default: wait for one per session; at the timeout, accept "
@@ -120,6 +138,8 @@ static const struct option_spec attach_options[] = {
 };
 
 static const struct option_spec detach_options[] = {
+	{ "map-only", NULL,
+	  "remove only the map, until the next login or rescan, like multipath -f", false },
 	{ "force", NULL, "detach even if the LUN is in use; its I/O fails", false },
 	{ "wait", "TIME", "time limit, such as 500ms or 2min (default: 30s)", false },
 	{ 0 },

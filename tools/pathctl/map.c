@@ -83,28 +83,12 @@ static enum status run_rename(struct context *context, const struct arguments *a
 	return show(context, "RenameMap", parameters, NULL);
 }
 
-static enum status run_alias(struct context *context, const struct arguments *arguments)
-{
-	struct json_object *parameters = map_parameters(arguments);
-
-	json_add_text(parameters, "alias", arguments_word(arguments, 1));
-	return show(context, "SetMapAlias", parameters, NULL);
-}
-
 static enum status run_switch(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = map_parameters(arguments);
 
 	json_add_text(parameters, "path", arguments_word(arguments, 1));
 	return show(context, "SwitchMap", parameters, NULL);
-}
-
-static enum status run_remove(struct context *context, const struct arguments *arguments)
-{
-	struct json_object *parameters = map_parameters(arguments);
-
-	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
-	return show(context, "RemoveMap", parameters, NULL);
 }
 
 /* Parses the value of --no-path: auto, fail, queue, or a timeout. */
@@ -129,24 +113,32 @@ static enum status add_no_path(struct context *context, const char *text,
 	return STATUS_DONE;
 }
 
-static enum status run_set(struct context *context, const struct arguments *arguments)
+static enum status set_alias(struct context *context, const struct arguments *arguments,
+			     const char *alias)
 {
 	struct json_object *parameters = map_parameters(arguments);
+
+	json_add_text(parameters, "alias", *alias ? alias : NULL);
+	return show(context, "SetMapAlias", parameters, NULL);
+}
+
+static enum status run_set(struct context *context, const struct arguments *arguments)
+{
+	cleanup(json_putp) struct json_object *parameters = map_parameters(arguments);
 	const char *no_path = arguments_value(arguments, "no-path");
 	const char *failback = arguments_value(arguments, "failback");
+	const char *alias = arguments_value(arguments, "alias");
 	enum status status = STATUS_DONE;
 
-	if (!no_path && !failback)
-		status = usage_error(context, "specify --failback or --no-path",
-				     "no setting specified");
-	if (no_path)
-		status = add_no_path(context, no_path, parameters);
-	if (status != STATUS_DONE) {
-		json_object_put(parameters);
-		return status;
-	}
+	if (!no_path && !failback && !alias)
+		return usage_error(context, "specify --failback, --no-path or --alias",
+				   "no setting specified");
+	if (no_path && add_no_path(context, no_path, parameters) != STATUS_DONE)
+		return STATUS_USAGE;
 	json_add_text(parameters, "failback", failback);
-	return show(context, "SetMap", parameters, NULL);
+	if (no_path || failback)
+		status = show(context, "SetMap", take(parameters), NULL);
+	return status == STATUS_DONE && alias ? set_alias(context, arguments, alias) : status;
 }
 
 static enum status run_accept(struct context *context, const struct arguments *arguments)
@@ -155,14 +147,6 @@ static enum status run_accept(struct context *context, const struct arguments *a
 
 	json_add_text(parameters, "wwid", arguments_word(arguments, 1));
 	return show(context, "AcceptMap", parameters, NULL);
-}
-
-static enum status run_acknowledge(struct context *context, const struct arguments *arguments)
-{
-	if (arguments_flag(arguments, "all") == (arguments->word_count > 0))
-		return usage_error(context, "`pathctl status` lists the maps",
-				   "specify either a map or --all");
-	return show(context, "AcknowledgeMap", map_parameters(arguments), NULL);
 }
 
 static enum status run_purge(struct context *context, const struct arguments *arguments)
@@ -180,16 +164,6 @@ static const struct option_spec map_list_options[] = {
 	{ 0 },
 };
 
-static const struct option_spec remove_options[] = {
-	{ "force", NULL, "remove the map even if it is in use; its I/O fails", false },
-	{ 0 },
-};
-
-static const struct option_spec acknowledge_options[] = {
-	{ "all", NULL, "acknowledge all maps", false },
-	{ 0 },
-};
-
 static const struct option_spec purge_options[] = {
 	{ "force", NULL,
 	  "also discard this node's reservation state and pending fences for the LUN", false },
@@ -197,6 +171,7 @@ static const struct option_spec purge_options[] = {
 };
 
 static const struct option_spec set_options[] = {
+	{ "alias", "NAME", "second NBD export name; an empty value removes it", false },
 	{ "failback", "WHEN", "immediate or manual", false },
 	{ "no-path", "WHAT",
 	  "what I/O does while no path is usable: fail, queue, a time to wait such as 30s, or auto (as in pathd.conf)",
@@ -220,21 +195,10 @@ static const struct verb verbs[] = {
 	{ "rename", "MAP NAME", 2, 2, "Rename a map",
 	  "Its device node or NBD socket is renamed too. Clients stay connected.", NULL,
 	  run_rename },
-	{ "alias", "MAP [ALIAS]", 1, 2, "Set or remove a second NBD export name", NULL, NULL,
-	  run_alias },
-	{ "remove", "MAP", 1, 1, "Remove a map",
-	  "The map is created again when a login or rescan finds one of its paths. To prevent "
-	  "that, use `pathctl lun detach`.",
-	  remove_options, run_remove },
 	{ "accept", "MAP [WWID]", 1, 2, "Keep using a LUN whose identifiers have changed",
 	  "Use this only if the LUN still holds the same data: "
 	  "queued writes are sent to it. If its WWID or LUN number has changed, specify its current WWID.",
 	  NULL, run_accept },
-	{ "acknowledge", "[MAP]", 0, 1, "Stop reporting lost paths and unconfirmed writes",
-	  "`pathctl status` lists a map if a portal no longer presents its LUN, or if pathd has "
-	  "resent writes that the target might still have been executing. Use this after you have "
-	  "checked the target or the data.",
-	  acknowledge_options, run_acknowledge },
 	{ "purge", "MAP", 1, 1, "Delete the stored settings of an absent map",
 	  "Use this if the LUN will not return. The name of the map becomes available again. "
 	  "MAP is a name, alias or WWID; see `pathctl map list --absent`.",

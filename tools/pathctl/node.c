@@ -4,7 +4,9 @@
  * secret for mutual CHAP).
  */
 #include <json-c/json.h>
+#include <string.h>
 
+#include "base/cleanup.h"
 #include "base/fault.h"
 
 #include "pathd/reservation-key.h"
@@ -24,6 +26,13 @@ static const char *or_unset(const char *text)
 	return *text ? text : "not set";
 }
 
+static const char *source_text(const char *source)
+{
+	if (strcmp(source, "configured") == 0)
+		return "from pathd.conf";
+	return strcmp(source, "corosync") == 0 ? "from corosync" : "from pathctl node set";
+}
+
 /* A node that does not use reservations has no IDs, so omit that line. */
 static void print_node(const struct screen *screen, struct json_object *reply)
 {
@@ -32,27 +41,14 @@ static void print_node(const struct screen *screen, struct json_object *reply)
 
 	print_name(screen, reply);
 	if (*cluster_id || *node_id)
-		fprintf(screen->out, "cluster ID %s, node ID %s, reservation key %s\n",
-			or_unset(cluster_id), or_unset(node_id), or_unset(text_of(reply, "key")));
+		fprintf(screen->out, "cluster ID %s, node ID %s, reservation key %s (%s)\n",
+			or_unset(cluster_id), or_unset(node_id), or_unset(text_of(reply, "key")),
+			source_text(text_of(reply, "ids_source")));
 }
 
 static enum status run_show(struct context *context, const struct arguments *arguments)
 {
 	return show(context, "GetNode", NULL, print_node);
-}
-
-static enum status run_set_name(struct context *context, const struct arguments *arguments)
-{
-	struct json_object *parameters = json_object_new_object();
-
-	json_add_text(parameters, "name", arguments_word(arguments, 0));
-	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
-	return show(context, "SetNodeName", parameters, print_name);
-}
-
-static enum status run_reset_name(struct context *context, const struct arguments *arguments)
-{
-	return show(context, "ResetNodeName", NULL, print_name);
 }
 
 static void print_key(const struct screen *screen, struct json_object *reply)
@@ -64,57 +60,77 @@ static void print_key(const struct screen *screen, struct json_object *reply)
 	print_unchanged(screen, reply);
 }
 
-static enum status run_cluster_id(struct context *context, const struct arguments *arguments)
+static enum status add_ids(struct context *context, const struct arguments *arguments,
+			   struct json_object *parameters)
 {
-	const char *text = arguments_word(arguments, 0);
-	struct json_object *parameters;
+	const char *cluster_text = arguments_value(arguments, "cluster-id");
+	const char *node_text = arguments_value(arguments, "node-id");
 	struct fault fault = { 0 };
 	uint64_t cluster_id;
-
-	if (reservation_cluster_parse(text, &cluster_id, &fault) < 0)
-		return usage_error(context, NULL, "%s", fault.text);
-	parameters = json_object_new_object();
-	json_add_text(parameters, "cluster_id", text);
-	return show(context, "SetNodeIds", parameters, print_key);
-}
-
-static enum status run_id(struct context *context, const struct arguments *arguments)
-{
-	struct json_object *parameters;
-	struct fault fault = { 0 };
 	uint16_t node_id;
 
-	if (reservation_node_parse(arguments_word(arguments, 0), &node_id, &fault) < 0)
+	if ((cluster_text && reservation_cluster_parse(cluster_text, &cluster_id, &fault) < 0) ||
+	    (node_text && reservation_node_parse(node_text, &node_id, &fault) < 0))
 		return usage_error(context, NULL, "%s", fault.text);
-	parameters = json_object_new_object();
-	json_add_number(parameters, "node_id", node_id);
-	return show(context, "SetNodeIds", parameters, print_key);
+	json_add_text(parameters, "cluster_id", cluster_text);
+	if (node_text)
+		json_add_number(parameters, "node_id", node_id);
+	return STATUS_DONE;
 }
 
-static const struct option_spec set_name_options[] = {
-	{ "force", NULL, "has no effect; accepted for compatibility", false },
+static enum status set_name(struct context *context, const char *name)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_text(parameters, "name", name);
+	return show(context, "SetNodeName", parameters, print_name);
+}
+
+static enum status run_set(struct context *context, const struct arguments *arguments)
+{
+	cleanup(json_putp) struct json_object *ids = json_object_new_object();
+	const char *name = arguments_value(arguments, "name");
+	const bool default_name = arguments_flag(arguments, "default-name");
+	enum status status = add_ids(context, arguments, ids);
+	const bool has_ids = json_object_object_length(ids) > 0;
+
+	if (status != STATUS_DONE)
+		return status;
+	if (name && default_name)
+		return usage_error(context, NULL, "--name cannot be combined with --default-name");
+	if (!name && !default_name && !has_ids)
+		return usage_error(context,
+				   "specify --name, --default-name, --cluster-id or --node-id",
+				   "no setting specified");
+	if (name)
+		status = set_name(context, name);
+	if (default_name)
+		status = show(context, "ResetNodeName", NULL, print_name);
+	if (status == STATUS_DONE && has_ids)
+		status = show(context, "SetNodeIds", take(ids), print_key);
+	return status;
+}
+
+static const struct option_spec set_options[] = {
+	{ "name", "NAME", "the initiator name", false },
+	{ "default-name", NULL, "generate an initiator name from the host's name and domain",
+	  false },
+	{ "cluster-id", "HEX", "12 hexadecimal digits, the same on all nodes of a cluster", false },
+	{ "node-id", "N", "1 to 65535, unique in the cluster", false },
 	{ 0 },
 };
 
 static const struct verb node_verbs[] = {
-	{ "show", "", 0, 0, "Show the initiator name and reservation IDs", NULL, NULL, run_show },
-	{ "set-name", "NAME", 1, 1, "Change the initiator name",
-	  "Existing sessions stay connected and use the new name at their next login. If a "
+	{ "show", "", 0, 0, "Show the initiator name and the reservation key", NULL, NULL,
+	  run_show },
+	{ "set", "", 0, 0, "Change the initiator name or the IDs in the reservation key",
+	  "Existing sessions stay connected and use a new name at their next login. If a "
 	  "target rejects it, pathd falls back to the old name, so you can update the "
 	  "target's ACLs later. Sessions to a target on which this node has a reservation key "
 	  "keep the old name until you run `pathctl pr leave`, or the target rejects it after a "
-	  "reboot.",
-	  set_name_options, run_set_name },
-	{ "reset-name", "", 0, 0, "Change the initiator name to a generated default",
-	  "The name is in the host's domain, or is random if the host has none. Sessions are "
-	  "affected as by `pathctl node set-name`.",
-	  NULL, run_reset_name },
-	{ "cluster-id", "HEX", 1, 1, "Set the cluster ID for reservation keys",
-	  "HEX is 12 hexadecimal digits, the same on all nodes of a cluster. Existing "
-	  "registrations keep the old key until you run `pathctl pr rekey --all`.",
-	  NULL, run_cluster_id },
-	{ "id", "N", 1, 1, "Set the node ID for reservation keys",
-	  "N is 1 to 65535, and must be unique in the cluster.", NULL, run_id },
+	  "reboot.\n\n"
+	  "After a change of an ID, existing registrations keep the old key until you run `pathctl pr rekey --all`.",
+	  set_options, run_set },
 	{ 0 },
 };
 

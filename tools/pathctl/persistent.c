@@ -45,48 +45,12 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	return show_list(context, arguments, "ListPersistent", NULL, &persistent_table);
 }
 
-static enum status change_logins(struct context *context, const struct arguments *arguments,
-				 const char *method)
-{
-	struct json_object *parameters = json_object_new_object();
-
-	json_add_text(parameters, "target", arguments_word(arguments, 0));
-	json_add_text(parameters, "portal", arguments_value(arguments, "portal"));
-	return show_results(context, method, parameters, "results", "no matching persistent login");
-}
-
-static enum status run_remove(struct context *context, const struct arguments *arguments)
-{
-	return change_logins(context, arguments, "RemovePersistent");
-}
-
-static enum status run_acknowledge(struct context *context, const struct arguments *arguments)
-{
-	return change_logins(context, arguments, "AcknowledgePersistent");
-}
-
-static const struct option_spec acknowledge_options[] = {
-	{ "portal", "ADDRESS", "acknowledge only the login through this portal", false },
-	{ 0 },
-};
-
-static const struct option_spec remove_options[] = {
-	{ "portal", "ADDRESS", "delete only the login through this portal", false },
-	{ 0 },
-};
-
 static const struct verb verbs[] = {
-	{ "list", "", 0, 0, "List the logins that are restored at boot", NULL, list_options,
-	  run_list },
-	{ "remove", "TARGET", 1, 1, "Delete the persistent logins of a target",
-	  "Its sessions stay logged in.", remove_options, run_remove },
-	{ "acknowledge", "TARGET", 1, 1, "Stop reporting logins that have not succeeded yet",
-	  "pathd still retries these logins. Once a login has succeeded, `pathctl status` reports "
-	  "its failures again.",
-	  acknowledge_options, run_acknowledge },
+	{ "list", "", 0, 0, "List the logins that are restored at boot",
+	  "Add one with `pathctl login --persistent`, and delete one with `pathctl logout --persistent`.",
+	  list_options, run_list },
 	{ 0 },
 };
 
 const struct noun noun_persistent = { "persistent",
-				      "Manage persistent logins, which are restored at boot",
-				      verbs };
+				      "Show persistent logins, which are restored at boot", verbs };

@@ -8,8 +8,6 @@
 #include "context.h"
 #include "lib/json.h"
 #include "list.h"
-#include "map.h"
-#include "path-table.h"
 #include "table.h"
 
 #define WEIGHT_MAX 4294967295LL
@@ -26,42 +24,9 @@ static const struct table policy_table = {
 	},
 };
 
-static const struct table choice_table = {
-	.list = "paths",
-	.empty = "no paths",
-	.failed = PATH_STATES_FAILED,
-	.degraded = PATH_STATES_DEGRADED,
-	.columns = {
-		{ "PATH", "name", NULL, COLUMN_REQUIRED },
-		{ "GROUP", "group", cell_path_group, COLUMN_REQUIRED },
-		{ "ROLE", "role", NULL, COLUMN_REQUIRED },
-		{ "PREFERRED", "preferred", cell_yes, COLUMN_REQUIRED },
-		{ "WEIGHT", "weight", cell_number, COLUMN_REQUIRED },
-		{ "ACCESS", "access_name", NULL, COLUMN_REQUIRED },
-	},
-};
-
-static void print_one(const struct screen *screen, struct json_object *reply)
-{
-	struct json_object *map = member_of(reply, "map");
-
-	fprintf(screen->out, "%s  %s (%s), failback %s\n", text_of(map, "name"),
-		text_of(map, "policy"), map_policy_source(text_of(map, "policy_source")),
-		text_of(map, "failback"));
-	table_print(&choice_table, screen, reply);
-}
-
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
 	return show_list(context, arguments, "ListPolicies", NULL, &policy_table);
-}
-
-static enum status run_show(struct context *context, const struct arguments *arguments)
-{
-	struct json_object *parameters = json_object_new_object();
-
-	json_add_text(parameters, "map", arguments_word(arguments, 0));
-	return show(context, "GetMap", parameters, print_one);
 }
 
 /*
@@ -121,7 +86,7 @@ static enum status add_option(struct context *context, const char *name, const c
 	return status;
 }
 
-static enum status run_set(struct context *context, const struct arguments *arguments)
+static enum status set(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 	struct json_object *settings = json_object_new_array();
@@ -139,14 +104,22 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	}
 	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	json_add_text(parameters, "policy", arguments_word(arguments, 1));
-	json_add_text(parameters, "failback", arguments_value(arguments, "failback"));
 	return show(context, "SetPolicy", parameters, NULL);
 }
 
-static enum status run_reset(struct context *context, const struct arguments *arguments)
+static enum status run_set(struct context *context, const struct arguments *arguments)
 {
-	struct json_object *parameters = json_object_new_object();
+	const char *policy = arguments_word(arguments, 1);
+	struct json_object *parameters;
 
+	if (!policy || strcmp(policy, "default") != 0)
+		return set(context, arguments);
+	for (const struct option_spec *option = arguments->verb->options; option->name; option++)
+		if (arguments_flag(arguments, option->name))
+			return usage_error(context, NULL,
+					   "the policy default cannot be combined with --%s",
+					   option->name);
+	parameters = json_object_new_object();
 	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	return show(context, "ResetPolicy", parameters, NULL);
 }
@@ -157,19 +130,14 @@ static const struct option_spec set_options[] = {
 	{ "standby", "PATH", "use these paths if no primary path is usable", true },
 	{ "weight", "PATH=N",
 	  "weight for weighted-paths, which uses the lowest; 4294967295 excludes the path", true },
-	{ "failback", "WHEN", "immediate or manual", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
 	{ "list", "", 0, 0, "List the path selection policies", NULL, list_options, run_list },
-	{ "show", "MAP", 1, 1, "Show the policy and path settings of a map", NULL, NULL, run_show },
 	{ "set", "MAP [POLICY]", 1, 2, "Change the policy or path settings of a map",
-	  "The change is stored, and does not interrupt I/O. POLICY is the name or the number of a "
-	  "policy. If you omit it, the policy stays the same. PATH is SESSION:LUN. Paths that you "
-	  "do not specify are reset to no role and weight 0, unless you specify only --failback.",
+	  "The change is stored, and does not interrupt I/O. POLICY is the name or the number of a policy, or `default` for the policy in pathd.conf. If you omit it, the policy stays the same. Paths that you do not specify are reset to no role and weight 0. `pathctl map show` shows the settings.",
 	  set_options, run_set },
-	{ "reset", "MAP", 1, 1, "Return to the policy set in pathd.conf", NULL, NULL, run_reset },
 	{ 0 },
 };
 

@@ -80,61 +80,6 @@ static enum status run_fences(struct context *context, const struct arguments *a
 	return status;
 }
 
-static const char *source_text(const char *source)
-{
-	if (strcmp(source, "configured") == 0)
-		return "pathd.conf";
-	return strcmp(source, "stored") == 0 ? "pathctl node" : source;
-}
-
-/* Prints the reservation key of @node, or of this node if @node is 0. */
-static enum status print_node_key(struct context *context, struct json_object *ids, uint16_t node)
-{
-	const char *source = text_of(ids, "ids_source");
-	char key[RESERVATION_KEY_TEXT_SIZE];
-	uint64_t cluster_id;
-
-	if (node == 0)
-		node = (uint16_t)number_of(ids, "node_id");
-	if (reservation_cluster_parse(text_of(ids, "cluster_id"), &cluster_id, NULL) < 0 ||
-	    node == 0)
-		return report_error(context,
-				    "set them with `pathctl node cluster-id HEX` and `pathctl "
-				    "node id N`, or in [reservation] of pathd.conf(5)",
-				    "cannot derive a reservation key: the cluster ID or node ID "
-				    "is not set");
-	reservation_key_format(reservation_key(cluster_id, node), key);
-	if (context->json) {
-		struct json_object *object = json_object_new_object();
-
-		json_add_text(object, "key", key);
-		json_add_number(object, "node_id", node);
-		json_add_text(object, "ids_source", source);
-		report_json(context, object);
-		json_object_put(object);
-	} else {
-		fprintf(context->screen.out, "%s  from %s\n", key, source_text(source));
-	}
-	return STATUS_DONE;
-}
-
-static enum status run_key(struct context *context, const struct arguments *arguments)
-{
-	const char *of = arguments_value(arguments, "of");
-	struct json_object *ids = NULL;
-	struct fault fault = { 0 };
-	uint16_t node = 0;
-	enum status status;
-
-	if (of && reservation_node_parse(of, &node, &fault) < 0)
-		return usage_error(context, NULL, "--of: %s", fault.text);
-	status = call_daemon(context, "GetNode", NULL, &ids);
-	if (status == STATUS_DONE)
-		status = print_node_key(context, ids, node);
-	json_object_put(ids);
-	return status;
-}
-
 /* ---- changing the state ---- */
 
 /* The user must either name a map or give --all; there is no default. */
@@ -250,10 +195,6 @@ static const struct option_spec keys_options[] = {
 	{ 0 },
 };
 
-static const struct option_spec key_options[] = {
-	{ "of", "NODE", "show the key of this cluster node instead", false },
-	{ 0 },
-};
 static const struct option_spec change_options[] = { ALL, FORCE, { 0 } };
 static const struct option_spec reserve_options[] = {
 	{ "type", "TYPE",
@@ -286,8 +227,6 @@ static const struct verb verbs[] = {
 	  NULL, run_status },
 	{ "keys", "[MAP]", 0, 1, "List the registered keys and their owners",
 	  "The exit status is the same as for `pr status`.", keys_options, run_keys },
-	{ "key", "", 0, 0, "Show this node's reservation key and where it is configured", NULL,
-	  key_options, run_key },
 	{ "fences", "[MAP]", 0, 1, "Print the stored fence records as JSON",
 	  "Shows the latest fence of each node on each LUN: the requester, the time, the keys "
 	  "before and "

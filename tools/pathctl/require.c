@@ -5,7 +5,6 @@
 #include "lib/json.h"
 #include "list.h"
 #include "table.h"
-#include "wait.h"
 
 static const struct table required_table = {
 	.list = "maps",
@@ -55,11 +54,6 @@ static enum status run_remove(struct context *context, const struct arguments *a
 		      "nothing changed: no map is marked as required");
 }
 
-static enum status run_wait(struct context *context, const struct arguments *arguments)
-{
-	return wait_for_maps(context, NULL);
-}
-
 static const struct option_spec add_options[] = {
 	{ "all", NULL, "mark all current maps", false },
 	{ 0 },
@@ -78,10 +72,6 @@ static const struct verb verbs[] = {
 	  add_options, run_add },
 	{ "remove", "[MAP]", 0, 1, "Stop requiring a map", "The map itself is not affected.",
 	  remove_options, run_remove },
-	{ "wait", "", 0, 0, "Wait until all required maps are ready",
-	  "Keeps waiting if pathd has not started yet. When --timeout expires, the command "
-	  "fails and lists the missing maps.",
-	  NULL, run_wait },
 	{ 0 },
 };
 

@@ -117,7 +117,7 @@ static void print_unconfirmed_writes(const struct screen *screen, struct json_ob
 		fputs("; the originals may have overwritten newer data\n", screen->out);
 	}
 	fputs("    hint: if the target logged stalled commands at that time, verify the data; then "
-	      "run `pathctl map acknowledge MAP`\n",
+	      "run `pathctl acknowledge MAP`\n",
 	      screen->out);
 }
 

@@ -3,8 +3,6 @@
  * Waiting for maps. The daemon is polled, so it may start later, be the early-boot instance, or
  * restart during the wait.
  */
-#include "wait.h"
-
 #include <json-c/json.h>
 #include <string.h>
 #include <time.h>
@@ -117,8 +115,9 @@ static enum status report_reply(struct context *context, struct json_object *rep
 	return report_daemon_error(context, text_of(reply, "error"), parameters);
 }
 
-enum status wait_for_maps(struct context *context, const char *map)
+static enum status run(struct context *context, const struct arguments *arguments)
 {
+	const char *map = arguments_word(arguments, 0);
 	const int64_t deadline_ms = now_ms() + context->timeout_s * 1000LL;
 	int64_t not_denied_ms = now_ms(); /* last attempt that was not denied access */
 
@@ -146,13 +145,8 @@ enum status wait_for_maps(struct context *context, const char *map)
 	}
 }
 
-static enum status run(struct context *context, const struct arguments *arguments)
-{
-	return wait_for_maps(context, arguments_word(arguments, 0));
-}
-
 static const struct verb verbs[] = {
-	{ "", "MAP", 1, 1, "Wait until a map is ready",
+	{ "", "[MAP]", 0, 1, "Wait until a map, or every required map, is ready",
 	  "Keeps waiting if the map does not exist yet or pathd has not started. When "
 	  "--timeout expires, the command fails and prints the reason.",
 	  NULL, run },

@@ -151,15 +151,6 @@ static bool is_host_of(const char *host, const char *portal)
 	       strncasecmp(host, portal + bracketed, length) == 0;
 }
 
-static bool matches_portal(struct json_object *session, const char *name)
-{
-	const char *portal = text_of(session, "portal");
-	const char *port = strrchr(portal, ':');
-
-	return strcasecmp(portal, name) == 0 ||
-	       (port && strcmp(port, ":3260") == 0 && is_host_of(name, portal));
-}
-
 static bool matches_nic(struct json_object *session, const char *name)
 {
 	char interface[IF_NAMESIZE];
@@ -168,10 +159,11 @@ static bool matches_nic(struct json_object *session, const char *name)
 	return interface[0] && interface_depends_on(interface, name);
 }
 
-/* @name is an address or target of a storage host or, for other transports, a local adapter. */
+/* @name is a portal, an address or target of a storage host, or a local adapter. */
 static bool matches_host(struct json_object *session, const char *name)
 {
-	return is_host_of(name, text_of(session, "portal")) ||
+	return strcasecmp(name, text_of(session, "portal")) == 0 ||
+	       is_host_of(name, text_of(session, "portal")) ||
 	       is_host_of(name, text_of(session, "address")) ||
 	       strcasecmp(name, text_of(session, "target")) == 0 ||
 	       strcmp(name, text_of(session, "device")) == 0 ||
@@ -191,23 +183,21 @@ static bool session_is_lost(const void *owner, struct json_object *path)
 	return session >= 0 && session < SESSIONS_MAX && lost_sessions->sessions[session];
 }
 
-static void choose(struct json_object *reply, const char *name,
-		   bool (*matches)(struct json_object *session, const char *name),
-		   struct lost_sessions *out)
+static void choose(struct json_object *reply, const char *name, struct lost_sessions *out)
 {
 	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
 		struct json_object *session = element_of(reply, "sessions", i);
 		const int64_t id = number_of(session, "id");
 
-		if (id < 0 || id >= SESSIONS_MAX || !matches(session, name))
+		if (id < 0 || id >= SESSIONS_MAX ||
+		    !(matches_host(session, name) || matches_nic(session, name)))
 			continue;
 		out->sessions[id] = true;
 		out->count++;
 	}
 }
 
-static enum status run(struct context *context, const struct arguments *arguments,
-		       bool (*matches)(struct json_object *session, const char *name))
+static enum status run(struct context *context, const struct arguments *arguments)
 {
 	const char *name = arguments_word(arguments, 0);
 	cleanup(freep) struct lost_sessions *lost_sessions = calloc(1, sizeof(*lost_sessions));
@@ -219,10 +209,10 @@ static enum status run(struct context *context, const struct arguments *argument
 		return report_error(context, NULL, "out of memory");
 	status = call_method(context, "ListSessions", NULL, &sessions);
 	if (status == STATUS_DONE) {
-		choose(sessions, name, matches, lost_sessions);
+		choose(sessions, name, lost_sessions);
 		if (lost_sessions->count == 0)
 			status = report_error(context, "`pathctl session list` shows the sessions",
-					      "no session uses %s %s", arguments->verb->name, name);
+					      "no session uses %s", name);
 	}
 	if (status == STATUS_DONE)
 		status = call_method(context, "ListPaths", NULL, &paths);
@@ -241,33 +231,12 @@ static enum status run(struct context *context, const struct arguments *argument
 	return status;
 }
 
-static enum status run_portal(struct context *context, const struct arguments *arguments)
-{
-	return run(context, arguments, matches_portal);
-}
-
-static enum status run_nic(struct context *context, const struct arguments *arguments)
-{
-	return run(context, arguments, matches_nic);
-}
-
-static enum status run_host(struct context *context, const struct arguments *arguments)
-{
-	return run(context, arguments, matches_host);
-}
-
 static const struct verb verbs[] = {
-	{ "portal", "ADDRESS", 1, 1,
-	  "Show which maps would lose redundancy or all paths if a portal failed", NULL, NULL,
-	  run_portal },
-	{ "nic", "INTERFACE", 1, 1, "Show the effect of losing a local network interface",
-	  "Includes VLANs and bridges on the interface. A bond fails only if its last member "
-	  "fails.",
-	  NULL, run_nic },
-	{ "host", "NAME", 1, 1, "Show the effect of losing a storage host",
-	  "NAME is the host's address (without a port), a target name, or a local adapter "
-	  "such as host7 or iser.",
-	  NULL, run_host },
+	{ "", "OBJECT", 1, 1, "Show which maps a failure would affect",
+	  "OBJECT is a local network interface, a portal (ADDRESS:PORT), the address of a storage "
+	  "host, a target, or a local adapter such as host7 or iser. An interface includes the "
+	  "VLANs and bridges on it, and a bond fails only if its last member fails.",
+	  NULL, run },
 	{ 0 },
 };
 

@@ -59,7 +59,7 @@ equals "target list shows the target" "$(ctl target list --json | jq -c '.target
 	"[\"$iqn\",2,[\"session:iser\"]]"
 equals "status counts the target" "$(ctl status --json | jq .counts.targets)" 1
 equals "map show prints portal and transport" "$(ctl map show "$map" | grep -c '10.0.[12].2:3260 (iser)')" 2
-equals "what-if finds the interface of an iSER session" "$(ctl what-if nic i1 --json | jq -r '.maps[].loses')" redundancy
+equals "what-if finds the interface of an iSER session" "$(ctl what-if i1 --json | jq -r '.maps[].loses')" redundancy
 equals "doctor gives no advice that is only for pathd's sessions" \
 	"$(ctl doctor | grep -cE 'adopt = all|reinstate-timeout|mask --now iscsid')" 0
 equals "logout is refused" "$(ctl logout "$iqn" --json | jq -r '.. | .cause? // empty')" adapter-login
@@ -93,7 +93,7 @@ check "only its session gets the original recovery_tmo" wait_until 3 eval 'has_t
 check "the plain disk is released" dmsetup remove --retry plain
 check "recovery_tmo is shortened again" wait_until 6 has_timeouts 599
 
-check "the map is removed" wait_until 3 ctl map remove "$map"
+check "the map is removed" wait_until 3 ctl lun detach --map-only "$map"
 check "recovery_tmo is restored when the last map is removed" wait_until 6 has_timeouts $original
 check "iscsid logs out" iscsiadm -m node -U all
 equals "the kernel logs no warning" "$(dmesg | grep -cE 'WARNING:|BUG:|Oops')" 0

@@ -186,7 +186,7 @@ for host in /sys/class/iscsi_host/host*; do
 done
 check "a LUN scanned through sysfs gets a map" wait_map 2 20
 settle
-check "map remove succeeds, as multipath -f would" ctl map remove "$map"
+check "lun detach --map-only succeeds, as multipath -f would" ctl lun detach --map-only "$map"
 for disk in $(disks_at 3); do
 	echo 1 >"/sys/block/$disk/device/delete"
 done

@@ -86,7 +86,7 @@ exec 7<&-
 # ---- users that only the kernel can detect ----
 
 settle
-check "the map is removed" ctl map remove "$map"
+check "the map is removed" ctl lun detach --map-only "$map"
 mkdir "$work/raw"
 load_modules loop
 loop=$(losetup --find --show "/dev/$disk")
@@ -126,7 +126,7 @@ check "the LUN is attached again" restore_paths || exit
 check "the file system is mounted" mount "/dev/mapper/$map" "$work/raw"
 restart_without_paths
 equals "iscsiadm lists the sessions of a map with no verified path" "$("$scenario_build/tools/iscsiadm" -m session | wc -l)" 2
-fails_with "map remove reports an unverified map as busy, not as missing" "busy:$map" ctl map remove "$map"
+fails_with "lun detach --map-only reports an unverified map as busy, not as missing" "busy:$map" ctl lun detach --map-only "$map"
 check "logout --force succeeds" ctl logout "$iqn" --force
 umount "$work/raw" &
 check "after a forced logout, umount does not hang and the map is removed" wait_until 30 has_no_map || exit

@@ -60,7 +60,7 @@ start_pathd
 check "the second login succeeds" log_in 1
 check "a map is created" wait_map 1 20 || exit
 check_users map "/dev/mapper/$map"
-refused "map remove names the process" "process $holder" 1 ctl map remove "$map"
+refused "lun detach --map-only names the process" "process $holder" 1 ctl lun detach --map-only "$map"
 check "iscsiadm logs out the last session of a map in use" adm -m session -u
 dd if=/dev/zero of="/dev/mapper/$map" bs=4k count=1 oflag=direct conv=nocreat &
 check "the map has no path" wait_until 10 has_active "$map" 0

@@ -81,7 +81,7 @@ equals "verified file I/O succeeds during the failover and the rename" "$?" 0
 
 # ---- removal while it is open ----
 
-fails_with "map remove fails while the map is in use" busy ctl map remove renamed
+fails_with "lun detach --map-only fails while the map is in use" busy ctl lun detach --map-only renamed
 check "the map remains after the failed removal" has_active renamed 2
 fails_with "logout fails while the map is in use" last-session ctl logout "$iqn"
 check "the file system still works after the failed logout" eval 'echo lives >/mnt/files/word && sync -f /mnt/files/word && grep -q lives /mnt/files/word'
@@ -89,7 +89,7 @@ check "umount succeeds" umount /mnt/files
 intact check "fsck finds no error" fsck.ext4 -fn /dev/group/files
 check "the volume group is deactivated" quiet vgchange -an group
 settle
-check "map remove succeeds once the map is unused" ctl map remove renamed
+check "lun detach --map-only succeeds once the map is unused" ctl lun detach --map-only renamed
 check "the map's device node is removed" wait_until 10 eval '! test -e /dev/mapper/renamed'
 check "the other map is unaffected" has_active "$other" 2
 check "rescan succeeds after the removal" ctl rescan "$iqn"
@@ -109,9 +109,9 @@ check "a device is created automatically for the partition" wait_until 15 test -
 equals "the partition device has the correct size" "$(blockdev --getsz "$partition")" 32768
 check "a write to the partition succeeds" dd if=/dev/zero of="$partition" bs=64k count=16 oflag=direct
 exec {held}<"$partition"
-fails_with "map remove fails while a partition is open" busy ctl map remove "$other"
+fails_with "lun detach --map-only fails while a partition is open" busy ctl lun detach --map-only "$other"
 check "the partition remains after the failed removal" blockdev --getsz "$partition"
 exec {held}<&-
 settle
-check "map remove succeeds after the partition is closed" ctl map remove "$other"
+check "lun detach --map-only succeeds after the partition is closed" ctl lun detach --map-only "$other"
 check "the map and its partition are removed" wait_until 10 eval '! compgen -G "/dev/mapper/$other*"'

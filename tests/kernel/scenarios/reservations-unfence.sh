@@ -62,7 +62,7 @@ intact check "the cached write was discarded" cmp -n 4096 -i $((10000 * 4096)):0
 check "the volume is mounted again" mount /dev/mapper/files /mnt/data
 check "node a is fenced a third time" on b pr fence 1 --all
 check "node a reports that fence" wait_until 10 has_states fenced
-check "the map is removed by force" ctl map remove "$map" --force
+check "the map is removed by force" ctl lun detach --map-only "$map" --force
 is_refused "the user of a removed map" "$map"
 check "the LUN is detached by force" ctl lun detach "$iqn" 1 --force
 is_refused "the user of a detached LUN" "$map"

@@ -43,8 +43,8 @@ fault black off 1
 check "status --check succeeds when the path has returned" wait_until 10 ctl status --check
 restart
 equals "status lists the map after a restart" "$(unconfirmed)" "[\"$map\"]"
-check "status names the next step" grep -q "map acknowledge" <(ctl status)
-fails_with "an unknown map is an error" map-not-found ctl map acknowledge other
-check "the timeout is acknowledged" ctl map acknowledge "$map"
+check "status names the next step" grep -q "acknowledge" <(ctl status)
+fails_with "an unknown map is an error" map-not-found ctl acknowledge other
+check "the timeout is acknowledged" ctl acknowledge "$map"
 restart
 equals "status no longer lists the map" "$(unconfirmed)" "[]"

@@ -611,11 +611,6 @@ struct json_object *manager_describe_sessions(struct manager *manager, const cha
 	return fake_list(manager, "ListSessions", "id", session);
 }
 
-struct json_object *manager_describe_connections(struct manager *manager, int64_t session)
-{
-	return fake_list(manager, "ListConnections", "session", session);
-}
-
 struct json_object *manager_describe_login_failures(struct manager *manager)
 {
 	return json_object_new_array();
@@ -684,11 +679,11 @@ void manager_visit_paths(struct manager *manager, const char *map,
 			 void *owner)
 {
 	static const struct manager_path_view views[] = {
-		{ 12, "0:1", "127.0.0.1:3260", 1, "data", MANAGER_PATH_FAILED },
-		{ 13, "1:1", "127.0.0.2:3260", 1, "data", MANAGER_PATH_FAILED },
-		{ 14, "2:1", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED },
+		{ 12, "0:1", "", "127.0.0.1:3260", 1, "data", MANAGER_PATH_FAILED },
+		{ 13, "1:1", "", "127.0.0.2:3260", 1, "data", MANAGER_PATH_FAILED },
+		{ 14, "2:1", "sdb", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED },
 		/* via another interface */
-		{ 15, "3:1", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED },
+		{ 15, "3:1", "", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(views); i++)

@@ -86,8 +86,6 @@ static const struct query queries[] = {
 	{ "GetSession", "{\"session\":1}", "/parameters/paths/0/session", "1" },
 	{ "GetSession", "{\"session\":9}", "/error", "org.pathd.NotFound" },
 	{ "GetSession", "{\"session\":8192}", "/parameters/allowed", "0 to 8191" },
-	{ "ListConnections", "{\"session\":1}", "/parameters/connections/0/session", "1" },
-	{ "ListConnections", "{\"session\":9}", "/error", "org.pathd.NotFound" },
 	{ "ListPersistent", NULL, "/parameters/records/0/target", "iqn.2026-01.org.example:vol0" },
 	{ "ListMaps", NULL, "/parameters/maps/0/name", "data" },
 	{ "GetMap", "{\"map\":\"data\"}", "/parameters/map/name", "data" },

@@ -668,7 +668,7 @@ static void coexisting_multipathd_needs_blacklist(void **state)
 	put(*state, "etc/multipath.conf", "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n");
 	/* The option's name in 0.1.0 has the same effect. */
 	put(*state, "etc/pathd/conf.d/beside.conf",
-	    "[daemon]\nbeside-multipathd = yes\n[claim]\ntransports = iscsi\n");
+	    "[daemon]\ncoexist-with-multipathd = yes\n[claim]\ntransports = iscsi\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
 	      "ok: multipathd: running alongside pathd (coexist-with-multipathd = yes); its "
@@ -721,7 +721,7 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "session1 5 s (multipathd writes 5 by default): blacklist these disks in "
 	      "multipath.conf, then log out and log in again\n"
 	      "warning: device/timeout: the SCSI command timeout of these disks differs "
-	      "from command-timeout (30000 ms): sdb 180 s: remove the udev rule that sets "
+	      "from command-timeout (30s): sdb 180 s: remove the udev rule that sets "
 	      "it (`grep -r timeout /etc/udev/rules.d /lib/udev/rules.d`), or set "
 	      "command-timeout\n"
 	      "note: eh_deadline: off: if a LUN stops responding while its connection stays "

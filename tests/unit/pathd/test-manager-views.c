@@ -30,11 +30,6 @@ static struct json_object *describe_sessions(struct manager *manager)
 	return manager_describe_sessions(manager, NULL, -1);
 }
 
-static struct json_object *describe_connections(struct manager *manager)
-{
-	return manager_describe_connections(manager, -1);
-}
-
 static struct json_object *describe_paths(struct manager *manager)
 {
 	return manager_describe_paths(manager, NULL, -1);
@@ -79,7 +74,6 @@ static const struct {
 	{ "ListTargets", 0, describe_targets },
 	{ "ListPersistent", 0, manager_describe_persistents },
 	{ "ListSessions", 0, describe_sessions },
-	{ "ListConnections", 0, describe_connections },
 	{ "ListPaths", 0, describe_paths },
 	{ "ListPaths", 0, describe_timed_paths },
 	{ "ListMaps", 0, describe_maps },
@@ -280,7 +274,6 @@ static void descriptions_are_filtered_by_map_and_session(void **state)
 	assert_int_equal(fixture_count(manager_describe_paths(fixture->manager, name, -1), ""), 4);
 	assert_int_equal(fixture_count(manager_describe_paths(fixture->manager, name, 1), ""), 1);
 	assert_int_equal(fixture_count(manager_describe_paths(fixture->manager, NULL, 1), ""), 2);
-	assert_int_equal(fixture_count(manager_describe_connections(fixture->manager, 1), ""), 1);
 	assert_int_equal(fixture_count(manager_describe_sessions(fixture->manager, "IQN.X", -1),
 				       ""),
 			 0);

@@ -104,7 +104,7 @@ static void check_indefinite_queueing(struct doctor *doctor)
 		if (strcmp(text_of(map, "no_path"), "queue") != 0)
 			continue;
 		snprintf(what, sizeof(what), "map %s", text_of(map, "name"));
-		snprintf(remedy, sizeof(remedy), "`pathctl map set %s --no-path 900000`",
+		snprintf(remedy, sizeof(remedy), "`pathctl map set %s --no-path 15min`",
 			 text_of(map, "name"));
 		add_finding(
 			doctor, LEVEL_NOTE, what, remedy,

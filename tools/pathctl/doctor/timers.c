@@ -137,9 +137,10 @@ static void check_sessions(struct doctor *doctor)
 			doctor, LEVEL_WARNING, "device/timeout",
 			"remove the udev rule that sets it (`grep -r timeout /etc/udev/rules.d "
 			"/lib/udev/rules.d`), or set command-timeout",
-			"the SCSI command timeout of these disks differs from command-timeout (%lld "
-			"ms): %s",
-			(long long)doctor->config->session.timers.command_timeout_ms,
+			"the SCSI command timeout of these disks differs from command-timeout (%s): %s",
+			quantity_format(doctor->config->session.timers.command_timeout_ms,
+					QUANTITY_MS)
+				.text,
 			mismatches.timeouts);
 	if (*mismatches.hosts)
 		add_finding(

@@ -1,0 +1,80 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Tests the rules that hold for the whole interface: units, one JSON document, and outdated configuration files.
+set -u
+. "$(dirname "$0")/lib.sh" "$1"
+needs jq
+
+# Prints the commands whose output with --json is not exactly one document. Each runs once with arguments that name
+# nothing, and once with the name of the map, so that both its failure and its success are likely to be seen.
+commands_without_one_document() {
+	local noun verb name count output
+	while read -r noun verb _; do
+		[[ $noun =~ ^(events|top|import)$ ]] && continue
+		for name in nothing "$@"; do
+			for count in 0 1 2; do
+				output=$(ctl "$noun" ${verb#-} $(yes "$name" | head -$count) --json --timeout 1s 2>"$work/errors")
+				! grep -qE 'missing argument|unexpected argument' "$work/errors" || continue
+				[ "$(jq -s length <<<"$output" 2>&1)" = 1 ] || echo "$noun $verb ($count arguments)"
+			done
+		done
+	done < <(ctl help --list | grep -vE '^(logout|lun detach|wait) ' ; printf '%s\n' 'wait -' 'lun detach' 'logout -')
+}
+check_config() { "$scenario_build/pathd/pathd" --config "$work/pathd.conf" --state-dir "$work/state" --check-config; }
+
+spawn null.log "$targets_bin/null-target" --die-with-parent --listen 127.0.0.1:3260 --name "$iqn"
+wait_until 10 listens 3260 || exit 1
+
+# ---- JSON ----
+
+equals "without a daemon, every command prints one JSON document" "$(commands_without_one_document)" ""
+equals "status --check --json prints one document without a daemon" "$(ctl status --check --json | jq -s length)" 1
+start_pathd
+equals "without a map, map show --json prints an empty list" "$(ctl map show --json | jq -c .)" '{"maps":[]}'
+check "login creates a map" attach 3260 || exit 1
+equals "map show --json lists each map with its paths" "$(ctl map show --json | jq -c '[.maps[] | .map.name, (.paths | length)]')" "[\"$map\",1]"
+equals "ping --count prints one document on each line" "$(ctl ping 127.0.0.1 --count 2 --json | jq -R 'fromjson | .portal' | wc -l)" 2
+equals "the replies to several changes are combined" "$(ctl node set --name "$iqn.a" --node-id 3 --json | jq -c '[has("name", "key")]')" '[true,true]'
+
+# ---- units and names ----
+
+refused "a time without a unit is refused, with the right form" "300s" 2 ctl map set "$map" --no-path 300
+equals "the refused command has changed nothing" "$(map_field "$map" no_path_timeout_ms)" 900000
+check "a time with a unit is accepted" ctl map set "$map" --no-path 300s
+refused "map show prints the time with its unit" "queue for 5min" 0 ctl map show "$map"
+equals "a map can be named by its NBD socket" "$(map_field "$(map_field "$map" socket)" name)" "$map"
+
+# ---- persistent logins ----
+
+check "the login is made persistent" ctl login "$iqn" --persistent
+check "logout --persistent succeeds" ctl logout "$iqn" --persistent
+equals "it leaves neither a session nor a persistent login" "$(ctl session list --names)$(ctl persistent list --names)" ""
+check "login creates the map again" attach 3260 || exit 1
+equals "with a daemon, every command prints one JSON document" "$(commands_without_one_document "$map")" ""
+end_pathd
+rm -rf "$work/state"
+
+# ---- a configuration file from before the upgrade ----
+
+start_pathd - <<<$'[map]\nno-path-timeout = 45000'
+refused "a number without a unit passes the check with a warning" "warning: no-path-timeout=45000.*45000ms" 0 check_config
+check "the daemon logs the warning" grep -q "no-path-timeout=45000: the unit is missing" "$work/pathd.log"
+check "login creates a map with that file" attach 3260 || exit 1
+equals "the number keeps its meaning" "$(map_field "$map" no_path_timeout_ms)" 45000
+equals "the warning is not a problem in the status" "$(problem_count configuration-invalid)" 0
+end_pathd
+
+for line in 'no-path-timeout = 30' 'rr-min-io = 8'; do
+	key=${line%% *}
+	start_pathd - <<<$'[map]\npolicy = failover\n'"$line"
+	refused "$key: the check fails" "$key.*pathd.conf:3" 3 check_config
+	check "$key: the daemon starts, and the status reports the line" has_problem configuration-invalid "$key.*pathd.conf:3"
+	check "$key: the login is restored" wait_until 20 has_usable "$map" 1
+	equals "$key: the other lines and the default timeout apply" \
+		"$(map_field "$map" policy) $(map_field "$map" no_path_timeout_ms)" "failover 900000"
+	refused "$key: a reload fails" "$key" 1 ctl reload
+	sed -i 3d "$work/pathd.conf"
+	check "$key: a reload succeeds without the line" ctl reload
+	equals "$key: the problem is gone" "$(problem_count configuration-invalid)" 0
+	end_pathd
+done
