@@ -10,7 +10,7 @@ needs jq python3
 succeeds_with() { # NAME PATTERN COMMAND…
 	refused "$1" "$2" 0 "${@:3}"
 }
-required_volumes() { ctl require list --json | jq -r '[.volumes[] | .name + " " + .state] | sort | join(", ")'; }
+required_volumes() { ctl require list --json | jq -r '[.maps[] | .name + " " + .state] | sort | join(", ")'; }
 waiter() { # NAME ARGUMENT…: sets $spawned
 	spawn "$1.log" "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" --timeout 600s "${@:2}"
 }
@@ -44,7 +44,7 @@ equals "require add --all adds the remaining map" "$(ctl require add --all --jso
 check_json "repeating the command reports no change" 0 '.results == []' ctl require add --all
 ctl map rename mpath1 logs
 equals "a required map stays required after a rename" "$(required_volumes)" "data ready, logs ready"
-check_json "wait reports both maps as ready" 0 '[.volumes[].state] == ["ready", "ready"]' ctl wait
+check_json "wait reports both maps as ready" 0 '[.maps[].state] == ["ready", "ready"]' ctl wait
 succeeds_with "status is ok when all required maps are ready" "ok" ctl status --check
 
 # ---- missing ----
