@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "base/array.h"
 #include "pathd/conflict.h"
 #include "pathd/dsm-verdict.h"
 
@@ -20,17 +20,47 @@
 
 static struct fixture *the_fixture;
 
-void fixture_note(struct fixture *fixture, const char *format, ...)
+static struct fixture_session *session_of(uint32_t session_id)
 {
-	const size_t length = strlen(fixture->log);
-	va_list arguments;
-
-	va_start(arguments, format);
-	vsnprintf(fixture->log + length, sizeof(fixture->log) - length, format, arguments);
-	va_end(arguments);
+	assert_in_range(session_id, 0, FIXTURE_HOSTS - 1);
+	return &the_fixture->actual.sessions[session_id];
 }
 
-#define note(...) fixture_note(the_fixture, __VA_ARGS__)
+static struct fixture_session *host_of(const struct disk_port *port)
+{
+	return session_of(port->host - 100);
+}
+
+static struct fixture_lun *lun_of(const struct disk_port *port, uint64_t lun)
+{
+	assert_in_range(lun, 0, FIXTURE_LUNS - 1);
+	return &host_of(port)->luns[lun];
+}
+
+static struct fixture_lun *lun_of_device(dev_t device)
+{
+	const struct disk *disk = &the_fixture->disks[device - 1].disk;
+
+	return lun_of(&disk->port, disk->lun);
+}
+
+static struct fixture_map *map_of(uint32_t map_id)
+{
+	assert_in_range(map_id, 0, FIXTURE_MAPS - 1);
+	return &the_fixture->actual.maps[map_id];
+}
+
+/* Otherwise dm-multipath would send new or released I/O to the session. */
+static void assert_paths_failed(uint32_t session_id)
+{
+	for (size_t map = 0; map < FIXTURE_MAPS; map++)
+		for (size_t i = 0; i < the_fixture->given[map].path_count; i++) {
+			const struct dm_maps_path *path = &the_fixture->given_paths[map][i];
+
+			if (the_fixture->disks[path->device - 1].disk.port.host == 100 + session_id)
+				assert_false(path->usable);
+		}
+}
 
 /* ---- sessions ---- */
 
@@ -51,38 +81,41 @@ int netlink_sessions_attach(struct netlink_sessions *sessions,
 			    const struct plane_session_config *config,
 			    const struct iscsi_negotiated *negotiated, int fd, struct fault *fault)
 {
-	note("attach %u; ", config->session_id);
 	if (the_fixture->refusal < 0)
 		return fault_set(fault, the_fixture->refusal, "refused");
+	session_of(config->session_id)->phase = PHASE_ATTACHED;
 	return 0;
 }
 
 void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session_id,
 			     const struct plane_session_timers *timers)
 {
-	note("retime %u; ", session_id);
+	session_of(session_id)->command_timeout_ms = timers->command_timeout_ms;
 }
 
 void netlink_sessions_logout(struct netlink_sessions *sessions, uint32_t session_id,
 			     uint32_t drain_ms, bool keep)
 {
-	note("logout %u %s; ", session_id, keep ? "kept" : "for good");
+	assert_paths_failed(session_id);
+	assert_int_equal(session_of(session_id)->phase, PHASE_ATTACHED);
+	session_of(session_id)->phase = keep ? PHASE_LOGOUT : PHASE_FINAL_LOGOUT;
 }
 
 void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_id)
 {
-	note("drop %u; ", session_id);
+	session_of(session_id)->phase = PHASE_WAITING;
 }
 
 void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t session_id,
 				   uint32_t waited_ms)
 {
-	note("window %u %u; ", session_id, waited_ms);
+	session_of(session_id)->overdue_ms = waited_ms;
 }
 
 void netlink_sessions_destroy(struct netlink_sessions *sessions, uint32_t session_id)
 {
-	note("destroy %u; ", session_id);
+	assert_int_equal(session_of(session_id)->phase, PHASE_WAITING);
+	session_of(session_id)->phase = PHASE_DESTROYING;
 }
 
 void netlink_sessions_found(struct netlink_sessions *sessions,
@@ -97,7 +130,11 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 			   const struct plane_session_config *config, uint32_t key,
 			   struct fault *fault)
 {
-	note("adopt %u of %u; ", config->session_id, key);
+	struct fixture_session *session = session_of(config->session_id);
+
+	session->phase = the_fixture->found[key - 1].running ? PHASE_ATTACHED : PHASE_WAITING;
+	session->adopted_key = key;
+	session->recovery_timeout_s = the_fixture->recovery_timeout_s;
 	the_fixture->has_host[config->session_id] = true;
 	return 0;
 }
@@ -106,20 +143,20 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 				const struct plane_login_events *events, void *owner,
 				struct fault *fault)
 {
-	note("login open %u; ", session_id);
+	session_of(session_id)->login_open = true;
 	return 0;
 }
 
 int netlink_sessions_login_send(struct netlink_sessions *sessions, uint32_t session_id,
 				const uint8_t *pdu, size_t length)
 {
-	note("login send %u; ", session_id);
+	session_of(session_id)->login_pdus++;
 	return 0;
 }
 
 void netlink_sessions_login_close(struct netlink_sessions *sessions, uint32_t session_id)
 {
-	note("login close %u; ", session_id);
+	session_of(session_id)->login_open = false;
 }
 
 bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_id,
@@ -145,19 +182,28 @@ bool netlink_sessions_sid(const struct netlink_sessions *sessions, uint32_t sess
 
 void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_id, uint32_t hold_s)
 {
-	note("hold %u for %u s; ", session_id, hold_s);
+	session_of(session_id)->recovery_timeout_s = hold_s;
 }
 
 uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
 					   uint32_t session_id)
 {
-	return the_fixture->recovery_timeout_s;
+	return session_of(session_id)->recovery_timeout_s;
 }
 
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
 			       uint32_t hold_s)
 {
-	note("hold what %u lost for %u s; ", session_id, hold_s);
+	struct fixture_session *session = session_of(session_id);
+
+	assert_paths_failed(session_id);
+	/* The real function does nothing after a login or the destruction has begun. */
+	assert_int_equal(session->phase, PHASE_WAITING);
+	assert_false(session->login_open);
+	session->hold_s = hold_s;
+	session->retries_used++;
+	if (hold_s == 0)
+		session->reallocated = false;
 }
 
 /* ---- disks ---- */
@@ -182,7 +228,14 @@ void disks_close(struct disks *disks)
 
 void disks_execute(struct disks *disks, const struct disk_port *port, struct plane_command *command)
 {
-	note("execute %u:%llu; ", port->host, (unsigned long long)command->lun);
+	const struct fixture_session *session = host_of(port);
+
+	/* A command can create a disk, which must get the timeouts. */
+	if (session->phase != PHASE_NONE)
+		assert_true(session->online && session->command_s > 0);
+	assert_in_range(the_fixture->sent_count, 0, ARRAY_SIZE(the_fixture->sent) - 1);
+	the_fixture->sent[the_fixture->sent_count++] = command;
+	lun_of(port, command->lun)->commands++;
 }
 
 static struct fixture_disk *disk_at(const struct disk_port *port, uint64_t lun)
@@ -270,7 +323,7 @@ void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK
 {
 	strcpy(mark, the_fixture->other != 0 ? "naa.6001" : "");
 	if (mark[0])
-		fixture_note(the_fixture, "mark %s; ", mark);
+		disks_claim_marker(disks, mark);
 }
 
 bool disks_find_marker(const char *identity, char mark[DISK_MARKER_SIZE])
@@ -280,7 +333,7 @@ bool disks_find_marker(const char *identity, char mark[DISK_MARKER_SIZE])
 
 bool disks_claim_marker(struct disks *disks, const char *mark)
 {
-	fixture_note(the_fixture, "mark %s; ", mark);
+	strcpy(the_fixture->actual.marker, mark);
 	return true;
 }
 
@@ -291,38 +344,44 @@ bool holder_find(dev_t device, char *text, size_t size)
 
 void disks_release_identity(struct disks *disks, const char *mark)
 {
-	fixture_note(the_fixture, "unmark %s; ", mark);
+	assert_string_equal(mark, the_fixture->actual.marker);
+	the_fixture->actual.marker[0] = '\0';
 }
 
 void disks_retrigger_udev(struct disks *disks, dev_t device)
 {
-	fixture_note(the_fixture, "show %u; ", minor(device));
+	struct fixture_state *state = &the_fixture->actual;
+
+	state->udev_device = device;
+	state->udev_saw_claim = state->marker[0] ||
+				(device <= FIXTURE_DISKS && lun_of_device(device)->claimed);
 }
 
 void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
-	note("rescan %u:%llu; ", port->host, (unsigned long long)lun);
+	lun_of(port, lun)->rescans++;
 }
 
 void disks_realloc_requests(struct disks *disks, const struct disk_port *port)
 {
-	note("renew %u; ", port->host);
+	host_of(port)->reallocated = true;
 }
 
 void disks_restore_schedulers(struct disks *disks, const struct disk_port *port)
 {
-	note("end loans %u; ", port->host);
+	host_of(port)->schedulers_restored = true;
 }
 
 void disks_set_online(struct disks *disks, const struct disk_port *port)
 {
-	note("revive %u; ", port->host);
+	host_of(port)->online = true;
 }
 
 void disks_timeouts(struct disks *disks, const struct disk_port *port, uint32_t command_s,
 		    uint32_t recover_s)
 {
-	note("limits %u: %u and %u s; ", port->host, command_s, recover_s);
+	host_of(port)->command_s = command_s;
+	host_of(port)->recover_s = recover_s;
 }
 
 void disks_port_timeouts(struct disks *disks, const struct disk_port *port,
@@ -341,27 +400,28 @@ bool disks_port_status(const struct disks *disks, const struct disk_port *port,
 void disks_depth(struct disks *disks, const struct disk_port *port, const uint64_t *lun,
 		 uint32_t depth)
 {
-	if (lun)
-		note("depth %u:%llu: %u; ", port->host, (unsigned long long)*lun, depth);
-	else
-		note("depth %u: %u; ", port->host, depth);
+	assert_true(depth == 1 || depth == 32);
+	for (uint64_t each = 0; each < FIXTURE_LUNS; each++)
+		if (!lun || each == *lun)
+			lun_of(port, each)->throttled = depth == 1;
 }
 
 void disks_delete(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
-	note("forget %u:%llu; ", port->host, (unsigned long long)lun);
+	lun_of(port, lun)->deleted = true;
+	lun_of(port, lun)->commands = 0;
 }
 
 void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
-	note("forget unused %u:%llu; ", port->host, (unsigned long long)lun);
+	disks_delete(disks, port, lun);
 }
 
 int disks_check_free(struct disks *disks, dev_t device, bool mapped, uint64_t since_ms,
 		     const char **writer)
 {
 	if (!mapped)
-		note("open %u; ", (unsigned int)device);
+		lun_of_device(device)->opened = true;
 	return the_fixture->disks[device - 1].opens;
 }
 
@@ -387,12 +447,15 @@ void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_
 
 void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed)
 {
-	note("%s %u; ", claimed ? "claim" : "unclaim", port->host);
+	/* udev must see the claim when the first command creates a disk. */
+	for (uint64_t lun = 0; claimed && lun < FIXTURE_LUNS; lun++)
+		assert_int_equal(lun_of(port, lun)->commands, 0);
+	host_of(port)->claimed = claimed;
 }
 
 void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool claimed)
 {
-	note("%s %u:%llu; ", claimed ? "claim" : "unclaim", port->host, (unsigned long long)lun);
+	lun_of(port, lun)->claimed = claimed;
 }
 
 /* ---- maps ---- */
@@ -410,6 +473,19 @@ void dm_maps_close(struct dm_maps *maps)
 	dm_maps_free(maps);
 }
 
+static void describe_table(uint32_t map_id)
+{
+	const size_t count = the_fixture->given[map_id].path_count;
+	char *table = map_of(map_id)->table;
+
+	strcpy(table, "none");
+	for (size_t i = 0; i < count; i++) {
+		const struct dm_maps_path *path = &the_fixture->given_paths[map_id][i];
+
+		strcpy(table + i, path->usable ? "A" : path->disconnected ? "f" : "F");
+	}
+}
+
 int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *fault)
 {
 	struct dm_map *given = &the_fixture->given[map->map_id];
@@ -424,13 +500,15 @@ int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *faul
 		if (map->paths[i].listed)
 			the_fixture->given_paths[map->map_id][given->path_count++] =
 				kernel_path_entry(&map->paths[i]);
-	note("table %u: %s; ", map->map_id, fixture_table(the_fixture, map->map_id));
+	describe_table(map->map_id);
+	the_fixture->publications++;
 	return 0;
 }
 
 void dm_map_remove(struct dm_map *map, bool force)
 {
-	note("%s %u; ", force ? "force out" : "remove", map->map_id);
+	map_of(map->map_id)->removal = force ? REMOVAL_FORCED : REMOVAL_REQUESTED;
+	map_of(map->map_id)->table[0] = '\0';
 	map->removal.requested = true;
 	the_fixture->given[map->map_id].path_count = 0;
 }
@@ -444,6 +522,7 @@ void fixture_removed(struct fixture *fixture, uint32_t map_id)
 void fixture_remove_failed(struct fixture *fixture, uint32_t map_id, const struct fault *fault)
 {
 	dm_map_by_id(fixture->maps, map_id)->removal.requested = false;
+	map_of(map_id)->removal = REMOVAL_NONE;
 	fixture->maps_events->remove_failed(fixture->owner, map_id, fault);
 }
 
@@ -451,24 +530,19 @@ void dm_maps_sample_soon(struct dm_maps *maps)
 {
 }
 
-/* Logs the newly withdrawn paths. Failures with nothing between them share one log entry. */
+/* Fails the withdrawn paths in the table. */
 void dm_map_update(struct dm_map *map)
 {
-	for (size_t i = 0; i < map->path_count; i++) {
-		char *last = strrchr(the_fixture->log, 'f');
-		int length = 0;
+	for (size_t i = 0; i < the_fixture->given[map->map_id].path_count; i++) {
+		struct dm_maps_path *entry = &the_fixture->given_paths[map->map_id][i];
+		struct kernel_path *path = dm_map_listed_path(map, entry->device);
 
-		if (!map->paths[i].history.withdrawn)
-			continue;
-		map->paths[i].history.withdrawn = false;
-		if (last)
-			sscanf(last, "fail %*[0-9 ]; %n", &length);
-		if (length > 0 && last[length] == '\0')
-			last[length - 2] = '\0';
-		else
-			note("fail");
-		note(" %u; ", (unsigned int)map->paths[i].device);
+		if (path && path->history.withdrawn) {
+			path->history.withdrawn = false;
+			entry->usable = false;
+		}
 	}
+	describe_table(map->map_id);
 }
 
 void dm_maps_abandon(struct dm_maps *maps, const char *identity)
@@ -477,7 +551,7 @@ void dm_maps_abandon(struct dm_maps *maps, const char *identity)
 
 void dm_maps_device_removed(struct dm_maps *maps, dev_t device)
 {
-	note("device %u is gone; ", (unsigned int)device);
+	lun_of_device(device)->removed = true;
 }
 
 bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
@@ -506,7 +580,7 @@ bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
 
 void dm_map_find_user(struct dm_map *map)
 {
-	note("find user of %u; ", map->map_id);
+	map_of(map->map_id)->user_checks++;
 }
 
 int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault)
@@ -539,18 +613,20 @@ bool dm_maps_any_device(const struct dm_maps *maps, bool (*fits)(void *owner, de
 
 void dm_maps_hold(struct dm_maps *maps, bool held)
 {
-	note(held ? "hold maps; " : "release maps; ");
+	the_fixture->actual.found_maps_released = !held;
 }
 
 void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_path no_path,
 		    uint32_t no_path_timeout_ms)
 {
-	note("expect %s %u ms; ", identity, no_path_timeout_ms);
+	assert_string_equal(identity, "other");
+	the_fixture->actual.found_map_timeout_ms = no_path_timeout_ms;
 }
 
 void dm_map_refresh_users(struct dm_map *map)
 {
-	note("look at %u and %zu others; ", map->map_id, map->other_count);
+	map_of(map->map_id)->user_checks++;
+	the_fixture->checked_others = map->other_count;
 }
 
 void dm_maps_read_counters(struct dm_maps *maps, uint32_t map_id)
@@ -619,87 +695,93 @@ const char *conflict_warning(const struct conflict *conflict, bool coexist, bool
 static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 			    enum plane_down reason, const struct fault *fault)
 {
-	note("down %u %s; ", session_id, reason == PLANE_DOWN_LOGOUT ? "logout" : "lost");
+	struct fixture_session *session = session_of(session_id);
+
+	assert_paths_failed(session_id);
+	if (reason == PLANE_DOWN_LOGOUT)
+		session->logouts++;
+	else
+		session->losses++;
+	/* The manager decides now whether a write drain is necessary. */
+	session->unacked_luns = plane_kernel.session_unacked_luns(the_fixture->plane, session_id,
+								  NULL, 0);
 }
 
 static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t revalidation_seq)
 {
-	note("doubt %llu of %u; ", (unsigned long long)revalidation_seq, session_id);
-}
-
-static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
-			     const struct plane_async *async)
-{
-	note("async %u; ", session_id);
+	session_of(session_id)->revalidation_seq = revalidation_seq;
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			      const struct dsm_rule *rule, bool path_failed)
 {
 	the_fixture->rule = rule;
-	note("verdict %u/%u on %u; ", map_id, path_id, nexus);
+	map_of(map_id)->path_failures++;
+	map_of(map_id)->failed_path_id = path_id;
+	map_of(map_id)->failed_nexus = nexus;
 }
 
 static void on_map_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
-	note("%s %u; ", starved ? "starved" : "fed", map_id);
+	map_of(map_id)->no_path = starved;
 }
 
 static void on_map_expired(void *owner, uint32_t map_id)
 {
-	note("expired %u; ", map_id);
+	map_of(map_id)->expired = true;
 }
 
 static void on_map_vanished(void *owner, uint32_t map_id)
 {
-	note("vanished %u; ", map_id);
+	map_of(map_id)->vanished = true;
 }
 
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 {
-	note("%u users of %u; ", clients, map_id);
+	map_of(map_id)->clients = clients;
 }
 
 static void on_map_load_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	note(fault->code == 0 ? "made %u; " : "trouble %u; ", map_id);
+	map_of(map_id)->load_error = fault->code;
+	map_of(map_id)->loads += fault->code == 0;
 }
 
 static void on_map_shared(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	note("%u is shared: %s; ", map_id, fault->text);
+	map_of(map_id)->shared_error = fault->code;
 }
 
 static void on_map_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	note("kept %u; ", map_id);
+	map_of(map_id)->remove_error = fault->code;
 }
 
 static void on_map_gone(void *owner, uint32_t map_id)
 {
-	note("gone %u; ", map_id);
+	map_of(map_id)->removed = true;
 }
 
 static void on_session_hold_failed(void *owner, uint32_t session_id, const struct fault *fault)
 {
-	note("unheld %u: %s; ", session_id, fault->text);
+	session_of(session_id)->hold_error = fault->code;
 }
 
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
-	note("found %s; ", found->name);
-	the_fixture->keys[the_fixture->key_count++] = found->key;
+	the_fixture->nexuses[the_fixture->actual.found_nexuses++] = *found;
 }
 
 static void on_nexus_luns(void *owner, uint32_t session_id)
 {
-	note("luns of %u; ", session_id);
+	session_of(session_id)->lun_changes++;
 }
 
 static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, uint8_t asc,
 			      uint8_t ascq)
 {
-	note("attention %u:%llu %02x/%02x; ", session_id, (unsigned long long)lun, asc, ascq);
+	session_of(session_id)->luns[lun].attention = (uint32_t)asc << 8 | ascq;
+	the_fixture->seq_at_attention = session_of(session_id)->revalidation_seq;
 }
 
 static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
@@ -708,7 +790,6 @@ static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_rep
 
 static const struct plane_events manager_events = {
 	.session_down = on_session_down,
-	.session_async = on_session_async,
 	.session_luns_suspect = on_session_luns_suspect,
 	.path_io_result = on_path_io_result,
 	.map_no_path_changed = on_map_no_path_changed,
@@ -808,14 +889,35 @@ void fixture_up(struct fixture *fixture, uint32_t id, uint32_t nexus)
 	fixture_attach(fixture, id, nexus);
 	fixture_attached(fixture, id, nexus);
 	fixture_turn(fixture);
-	fixture->log[0] = '\0';
+	fixture_accept_state(fixture);
+}
+
+void fixture_down_for(struct fixture *fixture, uint32_t id, uint32_t nexus, enum plane_down reason)
+{
+	const struct fault fault = { .code = -ECONNRESET, .text = "reset" };
+
+	session_of(id)->phase = PHASE_WAITING;
+	session_of(id)->online = false;
+	fixture->sessions_events->down(fixture->owner, id, nexus, reason, &fault);
 }
 
 void fixture_down(struct fixture *fixture, uint32_t id, uint32_t nexus)
 {
-	const struct fault fault = { .code = -ECONNRESET, .text = "reset" };
+	fixture_down_for(fixture, id, nexus, PLANE_DOWN_RESET);
+}
 
-	fixture->sessions_events->down(fixture->owner, id, nexus, PLANE_DOWN_RESET, &fault);
+void fixture_gone(struct fixture *fixture, uint32_t id)
+{
+	session_of(id)->phase = PHASE_NONE;
+	session_of(id)->recovery_timeout_s = 0;
+	fixture->has_host[id] = false;
+	fixture->sessions_events->gone(fixture->owner, id);
+}
+
+void fixture_find(struct fixture *fixture)
+{
+	plane_kernel.host->found(fixture->plane, on_nexus_found, NULL);
+	fixture_accept_state(fixture);
 }
 
 void fixture_disk(struct fixture *fixture, size_t index, uint32_t id, uint64_t lun,
@@ -858,16 +960,113 @@ struct plane_map_config fixture_map(uint32_t map_id, struct plane_path *paths, s
 	};
 }
 
-const char *fixture_table(const struct fixture *fixture, uint32_t map_id)
-{
-	static char text[2 * POLICY_PATHS_MAX + 1];
-	const struct dm_map *given = &fixture->given[map_id];
+/* ---- comparing states ---- */
 
-	snprintf(text, sizeof(text), "none");
-	for (size_t i = 0; i < given->path_count; i++)
-		snprintf(text + i, sizeof(text) - i, "%c",
-			 fixture->given_paths[map_id][i].usable         ? 'A'
-			 : fixture->given_paths[map_id][i].disconnected ? 'f'
-									: 'F');
-	return text;
+/** The location of an assertion, and the object that is being compared. */
+struct comparison {
+	const char *file;
+	int line;
+	char object[32];
+};
+
+static void compare_number(const struct comparison *at, const char *field, long long actual,
+			   long long expected)
+{
+	if (actual == expected)
+		return;
+	print_error("%s: %s is %lld instead of %lld\n", at->object, field, actual, expected);
+	_fail(at->file, at->line);
+}
+
+#define COMPARE(field) \
+	compare_number(at, #field, (long long)actual->field, (long long)expected->field)
+
+static void compare_lun(const struct comparison *at, const struct fixture_lun *actual,
+			const struct fixture_lun *expected)
+{
+	COMPARE(claimed);
+	COMPARE(throttled);
+	COMPARE(deleted);
+	COMPARE(opened);
+	COMPARE(removed);
+	COMPARE(commands);
+	COMPARE(rescans);
+	COMPARE(attention);
+}
+
+static void compare_session(const struct comparison *at, const struct fixture_session *actual,
+			    const struct fixture_session *expected)
+{
+	COMPARE(phase);
+	COMPARE(adopted_key);
+	COMPARE(login_open);
+	COMPARE(login_pdus);
+	COMPARE(command_timeout_ms);
+	COMPARE(overdue_ms);
+	COMPARE(recovery_timeout_s);
+	COMPARE(hold_s);
+	COMPARE(retries_used);
+	COMPARE(claimed);
+	COMPARE(online);
+	COMPARE(reallocated);
+	COMPARE(schedulers_restored);
+	COMPARE(command_s);
+	COMPARE(recover_s);
+	COMPARE(losses);
+	COMPARE(logouts);
+	COMPARE(unacked_luns);
+	COMPARE(hold_error);
+	COMPARE(lun_changes);
+	COMPARE(revalidation_seq);
+}
+
+static void compare_map(const struct comparison *at, const struct fixture_map *actual,
+			const struct fixture_map *expected)
+{
+	_assert_string_equal(actual->table, expected->table, at->file, at->line);
+	COMPARE(removal);
+	COMPARE(user_checks);
+	COMPARE(path_failures);
+	COMPARE(failed_path_id);
+	COMPARE(failed_nexus);
+	COMPARE(loads);
+	COMPARE(load_error);
+	COMPARE(remove_error);
+	COMPARE(removed);
+	COMPARE(no_path);
+	COMPARE(expired);
+	COMPARE(vanished);
+	COMPARE(clients);
+	COMPARE(shared_error);
+}
+
+void fixture_compare(const struct fixture *fixture, const char *file, int line)
+{
+	const struct fixture_state *actual = &fixture->actual, *expected = &fixture->expected;
+	struct comparison *at = &(struct comparison){ file, line, "host" };
+
+	_assert_string_equal(actual->marker, expected->marker, file, line);
+	COMPARE(udev_device);
+	COMPARE(udev_saw_claim);
+	COMPARE(found_maps_released);
+	COMPARE(found_map_timeout_ms);
+	COMPARE(found_nexuses);
+	for (size_t id = 0; id < FIXTURE_HOSTS; id++) {
+		snprintf(at->object, sizeof(at->object), "session %zu", id);
+		compare_session(at, &actual->sessions[id], &expected->sessions[id]);
+		for (size_t lun = 0; lun < FIXTURE_LUNS; lun++) {
+			snprintf(at->object, sizeof(at->object), "session %zu, LUN %zu", id, lun);
+			compare_lun(at, &actual->sessions[id].luns[lun],
+				    &expected->sessions[id].luns[lun]);
+		}
+	}
+	for (size_t id = 0; id < FIXTURE_MAPS; id++) {
+		snprintf(at->object, sizeof(at->object), "map %zu", id);
+		compare_map(at, &actual->maps[id], &expected->maps[id]);
+	}
+}
+
+void fixture_accept_state(struct fixture *fixture)
+{
+	fixture->expected = fixture->actual;
 }

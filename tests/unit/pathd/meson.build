@@ -357,7 +357,7 @@ test(
   suite : ['unit', 'kernel'],
 )
 
-# The kernel data plane, with stubs that only record calls.
+# The kernel data plane, between fakes of the manager and of its lower layers.
 test(
   'kernel-table',
   executable('test-kernel-table', files('test-kernel-table.c'),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Tests of the calls and events that the kernel data plane passes between sessions, disks and maps,
- * and of their order.
+ * Tests of the state in which the kernel data plane leaves sessions, disks and maps, and of what it
+ * reports to the manager. See kernel-fixture.h.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,6 +26,104 @@ static struct fixture fixture;
 static struct plane_path paths[4];
 static unsigned int completions;
 static struct plane_result last_result;
+
+/* ---- the expected state ---- */
+
+#define assert_state() fixture_assert_state(&fixture)
+
+static struct fixture_state *const expected = &fixture.expected;
+
+static struct fixture_session *expect_session(uint32_t id)
+{
+	return &expected->sessions[id];
+}
+
+static struct fixture_lun *expect_lun(uint32_t session_id, uint64_t lun)
+{
+	return &expected->sessions[session_id].luns[lun];
+}
+
+static struct fixture_map *expect_map(uint32_t id)
+{
+	return &expected->maps[id];
+}
+
+static void expect_table(uint32_t map_id, const char *table)
+{
+	strcpy(expect_map(map_id)->table, table);
+}
+
+/* The disks are online, and have the fixture's timeouts. */
+static void expect_up(uint32_t id)
+{
+	expect_session(id)->phase = PHASE_ATTACHED;
+	expect_session(id)->online = true;
+	expect_session(id)->command_s = 30;
+	expect_session(id)->recover_s = 5;
+}
+
+static void expect_disconnected(uint32_t id)
+{
+	expect_session(id)->phase = PHASE_WAITING;
+	expect_session(id)->online = false;
+}
+
+/* The manager knows of the loss, and of the number of LUNs that need a write drain. */
+static void expect_lost(uint32_t id, size_t unacked_luns)
+{
+	expect_disconnected(id);
+	expect_session(id)->losses++;
+	expect_session(id)->unacked_luns = unacked_luns;
+}
+
+/* The kernel holds the I/O of the failed session for @hold_s from now. */
+static void expect_held(uint32_t id, uint32_t hold_s)
+{
+	expect_session(id)->hold_s = hold_s;
+	expect_session(id)->retries_used++;
+}
+
+/* The kernel has failed the session's I/O, so that the maps resend it. */
+static void expect_released(uint32_t id)
+{
+	expect_held(id, 0);
+	expect_session(id)->reallocated = true;
+}
+
+static void expect_mapped(uint32_t id)
+{
+	expect_session(id)->recovery_timeout_s = 6;
+}
+
+static void expect_unmapped(uint32_t id)
+{
+	expect_session(id)->recovery_timeout_s = 120;
+	expect_session(id)->schedulers_restored = true;
+}
+
+static void expect_gone(uint32_t id)
+{
+	expect_session(id)->phase = PHASE_NONE;
+	expect_session(id)->recovery_timeout_s = 0;
+	expect_session(id)->claimed = false;
+}
+
+static void expect_path_failure(uint32_t map_id, uint32_t path_id, uint32_t nexus)
+{
+	expect_map(map_id)->path_failures++;
+	expect_map(map_id)->failed_path_id = path_id;
+	expect_map(map_id)->failed_nexus = nexus;
+}
+
+/* udev has processed a foreign disk again, after the claim marker was created or removed. */
+static void expect_marker(const char *marker, dev_t device)
+{
+	strcpy(expected->marker, marker);
+	expected->udev_device = device;
+	expected->udev_saw_claim = marker[0];
+}
+
+/* ---- setup ---- */
 
 static int set_up(void **state)
 {
@@ -54,7 +152,7 @@ static int set_up_map(void **state)
 	const struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	return 0;
 }
 
@@ -68,6 +166,15 @@ static void publish(uint32_t map_id, size_t count)
 	config = fixture_map(map_id, paths, count, 5);
 	memcpy(paths, copy, sizeof(copy));
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
+}
+
+/* Session 1 of set_up_map() fails while LUN 5 has writes in flight. */
+static void lose_writes(void)
+{
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	expect_table(1, "FA");
+	expect_lost(1, 1);
 }
 
 /* ---- commands ---- */
@@ -91,11 +198,15 @@ static void commands_wait_until_the_queue_runs(void **state)
 	plane_kernel.execute(fixture.plane, &first);
 	plane_kernel.execute(fixture.plane, &second);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "attach 1; ");
+	expect_session(1)->phase = PHASE_ATTACHED;
+	assert_state();
 	fixture_attached(&fixture, 1, 7);
-	fixture_assert_log(
-		&fixture,
-		"claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; ");
+	expect_session(1)->claimed = true;
+	expect_up(1);
+	expect_lun(1, 5)->commands = 1;
+	expect_lun(1, 6)->commands = 1;
+	assert_state();
+	assert_ptr_equal(fixture.sent[0], &first);
 }
 
 static void command_queued_before_lun_delete_creates_no_disk(void **state)
@@ -114,10 +225,13 @@ static void command_queued_before_lun_delete_creates_no_disk(void **state)
 	assert_true(after.no_new_disk);
 	fixture_run(&fixture, 20);
 	fixture_attached(&fixture, 1, 7);
-	fixture_assert_log(
-		&fixture,
-		"attach 1; claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; "
-		"execute 101:5; ");
+	expect_session(1)->claimed = true;
+	expect_up(1);
+	expect_lun(1, 5)->commands = 2;
+	expect_lun(1, 6)->commands = 1;
+	assert_state();
+	assert_ptr_equal(fixture.sent[0], &before);
+	assert_ptr_equal(fixture.sent[2], &after);
 }
 
 static void commands_are_refused_when_the_attach_fails(void **state)
@@ -131,7 +245,8 @@ static void commands_are_refused_when_the_attach_fails(void **state)
 	fixture_turn(&fixture);
 	assert_int_equal(completions, 1);
 	assert_int_equal(last_result.outcome, PLANE_OUTCOME_NOT_SENT);
-	fixture_assert_log(&fixture, "attach 1; down 1 lost; ");
+	expect_lost(1, 0);
+	assert_state();
 }
 
 static void commands_without_a_session_are_not_sent(void **state)
@@ -152,8 +267,9 @@ static void events_of_a_previous_nexus_are_ignored(void **state)
 {
 	fixture_attach(&fixture, 1, 7);
 	fixture_attached(&fixture, 1, 6);
-	fixture_down(&fixture, 1, 6);
-	fixture_assert_log(&fixture, "attach 1; ");
+	fixture.sessions_events->down(fixture.owner, 1, 6, PLANE_DOWN_RESET, NULL);
+	expect_session(1)->phase = PHASE_ATTACHED;
+	assert_state();
 }
 
 static void second_attach_fails_with_ebusy(void **state)
@@ -188,20 +304,25 @@ static void new_sessions_wait_until_login_burst_ends(void **state)
 	fixture_attached(&fixture, 1, 1);
 	fixture_attached(&fixture, 2, 2);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "attach 1; attach 2; claim 101; claim 102; ");
+	expect_session(1)->phase = expect_session(2)->phase = PHASE_ATTACHED;
+	expect_session(1)->claimed = expect_session(2)->claimed = true;
+	assert_state();
 	fixture_run(&fixture, 300);
-	fixture_assert_log(&fixture, "limits 101: 30 and 5 s; revive 101; execute 101:5; "
-				     "limits 102: 30 and 5 s; revive 102; execute 102:5; ");
+	expect_up(1);
+	expect_up(2);
+	expect_lun(1, 5)->commands = expect_lun(2, 5)->commands = 1;
+	assert_state();
 }
 
 static void reconnected_session_does_not_wait_for_login_burst(void **state)
 {
 	fixture_up(&fixture, 1, 1);
 	fixture_down(&fixture, 1, 1);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_attach_in_burst(&fixture, 1, 2);
 	fixture_attached(&fixture, 1, 2);
-	fixture_assert_log(&fixture, "attach 1; limits 101: 30 and 5 s; revive 101; ");
+	expect_up(1);
+	assert_state();
 }
 
 static void session_lost_during_login_burst_stays_down(void **state)
@@ -213,7 +334,9 @@ static void session_lost_during_login_burst_stays_down(void **state)
 	fixture_attached(&fixture, 1, 1);
 	fixture_down(&fixture, 1, 1);
 	fixture_run(&fixture, 300);
-	fixture_assert_log(&fixture, "attach 1; claim 101; down 1 lost; ");
+	expect_session(1)->claimed = true;
+	expect_lost(1, 0);
+	assert_state();
 	assert_int_equal(last_result.outcome, PLANE_OUTCOME_NOT_SENT);
 }
 
@@ -225,15 +348,20 @@ static void map_is_created_when_first_disk_appears(void **state)
 	fixture_up(&fixture, 2, 2);
 	fixture_map(1, paths, 2, 5);
 	publish(1, 2);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
-	fixture_assert_log(&fixture, "table 1: A; hold 1 for 6 s; ");
+	expect_table(1, "A");
+	expect_mapped(1);
+	assert_state();
 	assert_int_equal(fixture.given[1].size_sectors, SECTORS);
 	assert_string_equal(fixture.given[1].identity, "wwid");
 	fixture_disk(&fixture, 2, 1, 6, SECTORS); /* another LUN */
-	fixture_assert_log(&fixture, "");
+	assert_state();
+	assert_int_equal(fixture.publications, 1);
 	fixture_disk(&fixture, 1, 2, 5, SECTORS);
-	fixture_assert_log(&fixture, "table 1: AA; hold 2 for 6 s; ");
+	expect_table(1, "AA");
+	expect_mapped(2);
+	assert_state();
 }
 
 static void a_lost_session_fails_its_devices_in_all_maps_first(void **state)
@@ -244,13 +372,16 @@ static void a_lost_session_fails_its_devices_in_all_maps_first(void **state)
 	fixture_disk(&fixture, 2, 1, 6, SECTORS);
 	second = fixture_map(2, others, 2, 6);
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &second, NULL), 0);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_down(&fixture, 1, 1);
-	fixture_assert_log(&fixture,
-			   "fail 1 3; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_table(2, "F");
+	expect_lost(1, 0);
+	expect_released(1);
+	assert_state();
 	fixture_down(&fixture, 1, 1);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 static void set_unresponsive(uint32_t session_id, bool unresponsive)
@@ -272,15 +403,15 @@ static void unresponsive_path_is_avoided_while_another_responds(void **state)
 	map.spec.no_path = PLANE_NO_PATH_QUEUE;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &map, NULL), 0);
 	set_unresponsive(1, true);
-	assert_string_equal(fixture_table(&fixture, 1), "FA");
+	assert_string_equal(fixture.actual.maps[1].table, "FA");
 	assert_true(usage_of(1, 1).has_other_path);
 	set_unresponsive(2, true);
-	assert_string_equal(fixture_table(&fixture, 1), "AA");
+	assert_string_equal(fixture.actual.maps[1].table, "AA");
 	assert_false(usage_of(1, 1).has_other_path);
 	set_unresponsive(2, false);
 	fixture_down(&fixture, 2, 2);
 	fixture_turn(&fixture);
-	assert_string_equal(fixture_table(&fixture, 1), "Af");
+	assert_string_equal(fixture.actual.maps[1].table, "Af");
 	assert_false(usage_of(1, 1).has_other_path);
 	map.spec.has_standby = true;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &map, NULL), 0);
@@ -293,10 +424,8 @@ static void unresponsive_path_is_avoided_while_another_responds(void **state)
 
 static void commands_count_as_slow_for_a_while_after_a_timeout(void **state)
 {
-	const struct fault fault = { .code = -ETIMEDOUT };
-
 	assert_false(usage_of(2, 1).has_slow_command);
-	fixture.sessions_events->down(fixture.owner, 1, 1, PLANE_DOWN_TIMEOUT, &fault);
+	fixture_down_for(&fixture, 1, 1, PLANE_DOWN_TIMEOUT);
 	assert_true(usage_of(2, 1).has_slow_command);
 	assert_false(usage_of(2, UINT64_MAX - 1).has_slow_command);
 }
@@ -308,15 +437,18 @@ static void unacked_io_is_held_until_writes_are_drained(void **state)
 	fixture.disks[0].writes = true;
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, luns, 2), 0);
 	fixture_down(&fixture, 1, 1);
-	fixture_assert_log(&fixture, "fail 1; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_lost(1, 1);
+	assert_state();
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, luns, 2), 1);
 	assert_int_equal(luns[0], 5);
 	plane_kernel.session_drained(fixture.plane, 1, 1, &lun); /* other LUNs may not be drained */
-	fixture_assert_log(&fixture, "");
+	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
-	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; ");
+	expect_released(1);
+	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 #define MANY_DISKS (PLANE_UNACKED_LUNS_MAX + 2)
@@ -363,62 +495,73 @@ static void unacked_reads_are_not_held(void **state)
 	uint64_t lun;
 
 	fixture_down(&fixture, 1, 1);
-	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_lost(1, 0);
+	expect_released(1);
+	assert_state();
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 0);
 }
 
 static void io_hold_is_extended_before_it_expires(void **state)
 {
-	fixture.disks[0].writes = true;
-	fixture_down(&fixture, 1, 1);
+	lose_writes();
 	fixture_run(&fixture, 4499);
-	fixture_assert_log(&fixture, "fail 1; down 1 lost; ");
+	assert_state();
 	fixture_run(&fixture, 1);
-	fixture_assert_log(
-		&fixture, "hold what 1 lost for 16 s; "); /* limited, because the daemon may exit */
+	expect_held(1, 16); /* limited, because the daemon may exit */
+	assert_state();
+	fixture_run(&fixture, 14500);
+	expect_held(1, 32);
+	assert_state();
 }
 
 static void slow_ordered_read_throttles_other_paths(void **state)
 {
-	fixture.disks[0].writes = true;
-	fixture_down(&fixture, 1, 1);
+	lose_writes();
 	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
 	fixture_run(&fixture, 999);
-	fixture_assert_log(&fixture, "fail 1; down 1 lost; ");
+	assert_state();
 	fixture_run(&fixture, 1);
-	fixture_assert_log(&fixture, "depth 102:5: 1; ");
+	expect_lun(2, 5)->throttled = true;
+	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
-	fixture_assert_log(&fixture, "depth 102:5: 32; hold what 1 lost for 0 s; renew 101; ");
+	expect_lun(2, 5)->throttled = false;
+	expect_released(1);
+	assert_state();
 }
 
 static void drain_of_one_lun_keeps_other_lun_throttled(void **state)
 {
 	uint64_t lun = 5;
 
-	fixture.disks[0].writes = true;
-	fixture_down(&fixture, 1, 1);
+	lose_writes();
 	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
 	plane_kernel.session_barrier(fixture.plane, 1, 6, true);
 	fixture_run(&fixture, 1200);
-	fixture_assert_log(&fixture, "fail 1; down 1 lost; depth 102:5: 1; depth 102:6: 1; ");
+	expect_lun(2, 5)->throttled = expect_lun(2, 6)->throttled = true;
+	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, &lun);
-	fixture_assert_log(&fixture, "depth 102:5: 32; ");
+	expect_lun(2, 5)->throttled = false;
+	assert_state();
+	fixture.actual.sessions[2].luns[6].throttled = false; /* as on a path that was just added */
 	fixture_run(&fixture, 1000);
-	fixture_assert_log(&fixture, "depth 102:6: 1; "); /* for paths added in the meantime */
+	assert_state();
 	plane_kernel.session_barrier(fixture.plane, 1, 6, false);
-	fixture_assert_log(&fixture, "depth 102:6: 32; ");
+	expect_lun(2, 6)->throttled = false;
+	assert_state();
 }
 
 /* The kernel would keep the reduced queue depth, and the daemon may not restart soon. */
 static void daemon_exit_restores_queue_depth(void **state)
 {
-	fixture.disks[0].writes = true;
-	fixture_down(&fixture, 1, 1);
+	lose_writes();
 	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
 	fixture_run(&fixture, 1200);
-	fixture_assert_log(&fixture, "fail 1; down 1 lost; depth 102:5: 1; ");
+	expect_lun(2, 5)->throttled = true;
+	assert_state();
 	fixture_stop(&fixture);
-	fixture_assert_log(&fixture, "depth 102: 32; ");
+	expect_lun(2, 5)->throttled = false;
+	assert_state();
 	fixture_start(&fixture, false);
 }
 
@@ -428,10 +571,11 @@ static void failure_to_hold_unacked_io_is_reported(void **state)
 
 	fixture.sessions_events->hold_failed(fixture.owner, 1,
 					     &fault); /* no I/O is unacknowledged yet */
-	fixture.disks[0].writes = true;
-	fixture_down(&fixture, 1, 1);
+	assert_state();
+	lose_writes();
 	fixture.sessions_events->hold_failed(fixture.owner, 1, &fault);
-	fixture_assert_log(&fixture, "fail 1; down 1 lost; unheld 1: no socket; ");
+	expect_session(1)->hold_error = -EMFILE;
+	assert_state();
 }
 
 static void slow_ordered_read_throttles_paths_without_map(void **state)
@@ -440,11 +584,13 @@ static void slow_ordered_read_throttles_paths_without_map(void **state)
 	fixture_up(&fixture, 2, 2);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.disks[0].held = true;
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_down(&fixture, 1, 1);
 	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
 	fixture_run(&fixture, 1200);
-	fixture_assert_log(&fixture, "down 1 lost; depth 102:5: 1; ");
+	expect_lost(1, 1);
+	expect_lun(2, 5)->throttled = true;
+	assert_state();
 }
 
 static void held_io_is_released_before_kernel_login(void **state)
@@ -452,12 +598,12 @@ static void held_io_is_released_before_kernel_login(void **state)
 	const struct plane_login_events none = { 0 };
 	struct fault fault = { 0 };
 
-	fixture.disks[0].writes = true;
-	fixture_down(&fixture, 1, 1);
-	fixture.log[0] = '\0';
+	lose_writes();
 	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, &fault),
 			 0);
-	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; login open 1; ");
+	expect_released(1);
+	expect_session(1)->login_open = true;
+	assert_state();
 }
 
 static void map_has_holds_io_set_until_drain(void **state)
@@ -476,10 +622,12 @@ static void path_of_a_previous_nexus_is_not_usable(void **state)
 	fixture_down(&fixture, 1, 1);
 	fixture_up(&fixture, 1, 3);
 	publish(1, 2);
-	fixture_assert_log(&fixture, "table 1: FA; ");
+	expect_table(1, "FA");
+	assert_state();
 	paths[0].nexus = 3;
 	publish(1, 2);
-	fixture_assert_log(&fixture, "table 1: AA; ");
+	expect_table(1, "AA");
+	assert_state();
 }
 
 static void blocked_map_fails_all_paths_and_does_not_queue(void **state)
@@ -489,16 +637,19 @@ static void blocked_map_fails_all_paths_and_does_not_queue(void **state)
 	config.spec.no_path = PLANE_NO_PATH_QUEUE;
 	config.spec.blocked = true;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture_assert_log(&fixture, "table 1: FF; ");
+	expect_table(1, "FF");
+	assert_state();
 	assert_int_equal(fixture.given[1].spec.no_path, PLANE_NO_PATH_FAIL);
 	fixture_down(&fixture, 1, 1);
 	fixture_up(&fixture, 1, 3);
 	paths[0].nexus = 3;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture_assert_log(&fixture, "table 1: FF; "); /* also applies to a recovered path */
+	expect_table(1, "FF"); /* also applies to a recovered path */
+	assert_state();
 	config.spec.blocked = false;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture_assert_log(&fixture, "table 1: AA; ");
+	expect_table(1, "AA");
+	assert_state();
 	assert_int_equal(fixture.given[1].spec.no_path, PLANE_NO_PATH_QUEUE);
 }
 
@@ -509,22 +660,29 @@ static void path_is_unavailable_unless_login_is_in_progress(void **state)
 	struct fault fault = { 0 };
 
 	fixture_down(&fixture, 1, 1);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	publish(1, 2);
-	fixture_assert_log(&fixture, "table 1: fA; ");
+	expect_table(1, "fA");
+	assert_state();
 	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, &fault),
 			 0);
 	publish(1, 2);
-	fixture_assert_log(&fixture, "login open 1; table 1: FA; ");
+	expect_session(1)->login_open = true;
+	expect_table(1, "FA");
+	assert_state();
 	plane_kernel.host->login_close(fixture.plane, 1);
 	publish(1, 2);
-	fixture_assert_log(&fixture, "login close 1; table 1: fA; ");
+	expect_session(1)->login_open = false;
+	expect_table(1, "fA");
+	assert_state();
 	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, &fault),
 			 0);
 	fixture_attach(&fixture, 1, 3);
 	plane_kernel.host->login_close(fixture.plane, 1);
 	publish(1, 2);
-	fixture_assert_log(&fixture, "login open 1; attach 1; login close 1; table 1: FA; ");
+	expect_session(1)->phase = PHASE_ATTACHED;
+	expect_table(1, "FA");
+	assert_state();
 }
 
 static void removing_last_disk_publishes_empty_table(void **state)
@@ -532,19 +690,24 @@ static void removing_last_disk_publishes_empty_table(void **state)
 	fixture.disks[0].there = false;
 	fixture.disks_events->removed(fixture.owner, &fixture.disks[0].disk);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture,
-			   "device 1 is gone; table 1: A; end loans 101; hold 1 for 120 s; ");
+	expect_lun(1, 5)->removed = true;
+	expect_table(1, "A");
+	expect_unmapped(1);
+	assert_state();
 	fixture.disks[1].there = false;
 	fixture.disks_events->removed(fixture.owner, &fixture.disks[1].disk);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture,
-			   "device 2 is gone; table 1: none; end loans 102; hold 2 for 120 s; ");
+	expect_lun(2, 5)->removed = true;
+	expect_table(1, "none");
+	expect_unmapped(2);
+	assert_state();
 }
 
 static void overdue_command_triggers_command_window_check(void **state)
 {
 	fixture.disks_events->overdue(fixture.owner, &fixture.disks[0].disk.port, 30000);
-	fixture_assert_log(&fixture, "window 1 30000; ");
+	expect_session(1)->overdue_ms = 30000;
+	assert_state();
 }
 
 static void map_is_resized_after_all_disks_are_rescanned(void **state)
@@ -554,12 +717,14 @@ static void map_is_resized_after_all_disks_are_rescanned(void **state)
 	config.spec.lun.capacity_blocks = 200;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	assert_int_equal(fixture.given[1].size_sectors, SECTORS);
-	fixture_assert_log(&fixture, "rescan 101:5; rescan 102:5; table 1: AA; ");
+	expect_lun(1, 5)->rescans = expect_lun(2, 5)->rescans = 1;
+	assert_state();
 	fixture_disk(&fixture, 0, 1, 5, 2 * SECTORS);
 	assert_int_equal(fixture.given[1].size_sectors, SECTORS);
+	assert_state();
 	fixture_disk(&fixture, 1, 2, 5, 2 * SECTORS);
 	assert_int_equal(fixture.given[1].size_sectors, 2 * SECTORS);
-	fixture_assert_log(&fixture, "table 1: AA; table 1: AA; ");
+	assert_state();
 }
 
 /* A port in standby state need not report the capacity. */
@@ -568,12 +733,16 @@ static void disk_with_wrong_size_is_rescanned_when_reenabled(void **state)
 	struct plane_map_config config = fixture_map(1, paths, 2, 5);
 
 	fixture_disk(&fixture, 1, 2, 5, 0);
-	fixture_assert_log(&fixture, "rescan 102:5; table 1: A; end loans 102; hold 2 for 120 s; ");
+	expect_lun(2, 5)->rescans = 1;
+	expect_table(1, "A");
+	expect_unmapped(2);
+	assert_state();
 	paths[1].reinstate_seq++;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture_assert_log(&fixture, "rescan 102:5; table 1: A; ");
+	expect_lun(2, 5)->rescans = 2;
+	assert_state();
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture_assert_log(&fixture, "table 1: A; ");
+	assert_state();
 }
 
 static void disk_is_rescanned_after_port_group_switch(void **state)
@@ -584,14 +753,16 @@ static void disk_is_rescanned_after_port_group_switch(void **state)
 	order.cdb[0] = SCSI_MAINTENANCE_OUT;
 	plane_kernel.execute(fixture.plane, &order);
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture_assert_log(&fixture, "execute 102:5; table 1: AA; ");
+	expect_lun(2, 5)->commands = 1;
+	assert_state();
 	paths[0].reinstate_seq++;
 	paths[1].reinstate_seq++;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture_assert_log(&fixture, "rescan 102:5; table 1: AA; ");
+	expect_lun(2, 5)->rescans = 1;
+	assert_state();
 	paths[1].reinstate_seq++;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture_assert_log(&fixture, "table 1: AA; ");
+	assert_state();
 }
 
 static void publish_failure_is_reported(void **state)
@@ -601,8 +772,10 @@ static void publish_failure_is_reported(void **state)
 
 	fixture.refusal = -EINVAL;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
+	assert_state();
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
-	fixture_assert_log(&fixture, "trouble 1; ");
+	expect_map(1)->load_error = -EINVAL;
+	assert_state();
 	fixture.refusal = 0;
 	config.spec.lun.block_size = 520;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), -EINVAL);
@@ -619,61 +792,75 @@ static void publish_failure_is_reported(void **state)
 static void path_failed_by_kernel_is_reported_once(void **state)
 {
 	fixture.maps_events->path_failed(fixture.owner, 1, 11);
-	fixture_assert_log(&fixture, "verdict 1/11 on 1; ");
+	expect_path_failure(1, 11, 1);
+	assert_state();
 	assert_int_equal(fixture.rule->action, DSM_ACTION_FAIL_PATH);
 	fixture.maps_events->path_failed(fixture.owner, 1, 11);
 	fixture.maps_events->path_failed(fixture.owner, 1, 99);
 	fixture.maps_events->path_failed(fixture.owner, 3, 11);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 	paths[0].reinstate_seq++;
 	publish(1, 2);
 	assert_int_equal(fixture.given[1].paths[0].history.reinstate_seq, 2);
-	fixture_assert_log(&fixture, "table 1: AA; ");
+	assert_state();
 	fixture.maps_events->path_failed(fixture.owner, 1, 11);
-	fixture_assert_log(&fixture, "verdict 1/11 on 1; ");
+	expect_path_failure(1, 11, 1);
+	assert_state();
 }
 
 static void path_failure_after_session_loss_is_not_reported(void **state)
 {
 	fixture_down(&fixture, 1, 1);
-	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_lost(1, 0);
+	expect_released(1);
+	assert_state();
 	fixture.maps_events->path_failed(fixture.owner, 1, 11);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 static void an_offline_device_fails_its_path(void **state)
 {
 	fixture.disks[1].disk.state = DISK_OFFLINE;
 	fixture.disks_events->changed(fixture.owner, &fixture.disks[1].disk);
-	fixture_assert_log(&fixture, "fail 2; verdict 1/12 on 2; ");
+	expect_table(1, "AF");
+	expect_path_failure(1, 12, 2);
+	assert_state();
 	fixture.disks_events->changed(fixture.owner, &fixture.disks[1].disk);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 static void unit_attention_is_reported_while_session_is_up(void **state)
 {
 	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x2a, 0x09);
-	fixture_assert_log(&fixture, "attention 2:5 2a/09; ");
+	expect_lun(2, 5)->attention = 0x2a09;
+	assert_state();
 	fixture_down(&fixture, 2, 2);
-	fixture.log[0] = '\0';
+	fixture.actual.sessions[2].luns[5].attention = 0;
+	fixture_accept_state(&fixture);
 	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x2a, 0x09);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 /* Both sessions belong to the same target. */
 static void repeated_lun_change_is_reported_once_after_delay(void **state)
 {
 	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x0e);
-	fixture_assert_log(&fixture, "doubt 1 of 2; attention 2:5 3f/0e; ");
+	expect_session(2)->revalidation_seq = 1;
+	expect_lun(2, 5)->attention = 0x3f0e;
+	assert_state();
+	assert_int_equal(fixture.seq_at_attention, 1);
 	fixture.disks_events->attention(fixture.owner, &fixture.disks[0].disk, 0x3f, 0x0e);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "attention 1:5 3f/0e; ");
+	expect_lun(1, 5)->attention = 0x3f0e;
+	assert_state();
 	fixture_run(&fixture, 2500);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "doubt 2 of 1; ");
+	expect_session(1)->revalidation_seq = 2;
+	assert_state();
 	fixture_run(&fixture, 2500);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 static void lun_change_delay_is_per_target(void **state)
@@ -687,15 +874,17 @@ static void lun_change_delay_is_per_target(void **state)
 	fixture_run(&fixture, 1500);
 	fixture.disks_events->attention(fixture.owner, other, 0x3f, 0x0e);
 	fixture.disks_events->attention(fixture.owner, other, 0x3f, 0x0e);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_run(&fixture, 1000);
-	fixture_assert_log(&fixture, "doubt 3 of 2; ");
+	expect_session(2)->revalidation_seq = 3;
+	assert_state();
 }
 
 static void new_luns_are_reported_for_their_session(void **state)
 {
 	fixture.disks_events->luns_changed(fixture.owner, &fixture.disks[0].disk.port);
-	fixture_assert_log(&fixture, "luns of 1; ");
+	expect_session(1)->lun_changes = 1;
+	assert_state();
 }
 
 /* ---- logout and removal ---- */
@@ -706,16 +895,25 @@ static void final_logout_waits_until_maps_release_disks(void **state)
 	plane_kernel.host->session_discard(fixture.plane, 1);
 	plane_kernel.session_logout(fixture.plane, 1, 5000);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "fail 1; ");
+	expect_table(1, "FA");
+	assert_state();
 	fixture.disks[0].in_use = false;
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "logout 1 for good; ");
-	fixture.sessions_events->down(fixture.owner, 1, 1, PLANE_DOWN_LOGOUT, NULL);
-	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; down 1 logout; ");
+	expect_session(1)->phase = PHASE_FINAL_LOGOUT;
+	assert_state();
+	fixture_down_for(&fixture, 1, 1, PLANE_DOWN_LOGOUT);
+	expect_disconnected(1);
+	expect_released(1);
+	expect_session(1)->logouts = 1;
+	assert_state();
 	plane_kernel.host->session_discard(fixture.plane, 1); /* the manager releases the session */
-	fixture.sessions_events->gone(fixture.owner, 1);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "unclaim 101; table 1: A; ");
+	assert_state(); /* the logout is already destroying it */
+	fixture_gone(&fixture, 1);
+	fixture_run(&fixture, 20);
+	expect_gone(1);
+	expect_table(1, "A");
+	assert_state();
 }
 
 static void disk_is_opened_only_if_no_user_is_known(void **state)
@@ -724,15 +922,16 @@ static void disk_is_opened_only_if_no_user_is_known(void **state)
 	struct fault fault = { 0 };
 
 	fixture_disk(&fixture, 2, 1, other, SECTORS);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture.disks[0].in_use = true;
 	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, &lun, 1, &fault), 0);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 	fixture.disks[0].in_use = false;
 	fixture.disks[0].opens = -EAGAIN;
 	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, NULL, 1, &fault),
 			 -EAGAIN);
-	fixture_assert_log(&fixture, "open 1; open 3; ");
+	expect_lun(1, 5)->opened = expect_lun(1, 6)->opened = true;
+	assert_state();
 	fixture.disks[2].opens = -EBUSY;
 	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "is opened exclusively"));
@@ -748,7 +947,9 @@ static void logout_proceeds_after_drain_timeout(void **state)
 	plane_kernel.host->session_discard(fixture.plane, 1);
 	plane_kernel.session_logout(fixture.plane, 1, 10);
 	fixture_run(&fixture, 50);
-	fixture_assert_log(&fixture, "fail 1; logout 1 for good; ");
+	expect_table(1, "FA");
+	expect_session(1)->phase = PHASE_FINAL_LOGOUT;
+	assert_state();
 }
 
 static void temporary_logout_keeps_the_disks(void **state)
@@ -756,7 +957,9 @@ static void temporary_logout_keeps_the_disks(void **state)
 	fixture.disks[0].in_use = true;
 	plane_kernel.session_logout(fixture.plane, 1, 5000);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "fail 1; logout 1 kept; ");
+	expect_table(1, "FA");
+	expect_session(1)->phase = PHASE_LOGOUT;
+	assert_state();
 }
 
 static void connection_loss_cancels_pending_logout(void **state)
@@ -765,7 +968,10 @@ static void connection_loss_cancels_pending_logout(void **state)
 	plane_kernel.session_logout(fixture.plane, 1, 5000);
 	fixture_down(&fixture, 1, 1);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_lost(1, 0);
+	expect_released(1);
+	assert_state();
 }
 
 static void session_lost_during_final_logout_is_destroyed(void **state)
@@ -775,23 +981,29 @@ static void session_lost_during_final_logout_is_destroyed(void **state)
 	plane_kernel.session_logout(fixture.plane, 1, 5000);
 	fixture_down(&fixture, 1, 1);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_lost(1, 0);
+	expect_released(1);
+	assert_state();
 	fixture.disks[0].in_use = false;
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "destroy 1; ");
+	expect_session(1)->phase = PHASE_DESTROYING;
+	assert_state();
 }
 
 static void a_session_is_not_destroyed_while_its_io_is_held(void **state)
 {
-	fixture.disks[0].writes = true;
-	fixture_down(&fixture, 1, 1);
+	lose_writes();
 	plane_kernel.host->session_discard(fixture.plane, 1);
 	fixture_run(&fixture, 5200);
-	fixture_assert_log(&fixture, "fail 1; down 1 lost; hold what 1 lost for 16 s; ");
+	expect_held(1, 16);
+	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture,
-			   "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
+	expect_released(1);
+	expect_table(1, "fA");
+	expect_session(1)->phase = PHASE_DESTROYING;
+	assert_state();
 }
 
 /* The I/O may be held for minutes. */
@@ -802,10 +1014,8 @@ static void session_is_not_polled_while_its_io_is_held(void **state)
 	plane_kernel.host->session_discard(fixture.plane, 1);
 	fixture_run(&fixture, 20);
 	assert_int_equal(sd_event_run(fixture.event, 100000), 0);
-	fixture.log[0] = '\0';
-	fixture.has_host[1] = false;
 	/* Another program destroys the session, including the held I/O. */
-	fixture.sessions_events->gone(fixture.owner, 1);
+	fixture_gone(&fixture, 1);
 	fixture_run(&fixture, 20);
 	assert_int_equal(plane_kernel.session_stats(fixture.plane, 1,
 						    &(struct plane_session_stats){ 0 }),
@@ -814,40 +1024,50 @@ static void session_is_not_polled_while_its_io_is_held(void **state)
 
 static void logout_with_writes_in_flight_requires_drain(void **state)
 {
-	const struct fault fault = { .code = -ETIME, .text = "1 commands had not ended" };
 	uint64_t lun;
 
 	fixture.disks[0].writes = true;
 	plane_kernel.host->session_discard(fixture.plane, 1);
 	plane_kernel.session_logout(fixture.plane, 1, 0);
 	fixture_run(&fixture, 20);
-	fixture.sessions_events->down(fixture.owner, 1, 1, PLANE_DOWN_DROPPED, &fault);
+	assert_int_equal(fixture.actual.sessions[1].phase, PHASE_FINAL_LOGOUT);
+	fixture_down_for(&fixture, 1, 1, PLANE_DOWN_DROPPED);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "fail 1; logout 1 for good; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_lost(1, 1);
+	assert_state();
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture,
-			   "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
+	expect_released(1);
+	expect_table(1, "fA");
+	expect_session(1)->phase = PHASE_DESTROYING;
+	assert_state();
 }
 
 static void discarding_a_lost_session_destroys_it(void **state)
 {
 	fixture_down(&fixture, 1, 1);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	plane_kernel.host->session_discard(fixture.plane, 1);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "destroy 1; ");
-	fixture.sessions_events->gone(fixture.owner, 1);
+	expect_session(1)->phase = PHASE_DESTROYING;
+	assert_state();
+	fixture_gone(&fixture, 1);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "unclaim 101; table 1: A; ");
+	expect_gone(1);
+	expect_table(1, "A");
+	assert_state();
 	fixture_attach(&fixture, 1, 9); /* the session id is free again */
 }
 
 static void externally_destroyed_session_is_reported_lost(void **state)
 {
-	fixture.sessions_events->gone(fixture.owner, 1);
-	fixture_assert_log(&fixture, "unclaim 101; fail 1; down 1 lost; ");
+	fixture_gone(&fixture, 1);
+	expect_gone(1);
+	expect_table(1, "FA");
+	expect_session(1)->losses = 1;
+	assert_state();
 }
 
 static void lun_is_deleted_after_maps_release_its_disk(void **state)
@@ -862,23 +1082,29 @@ static void lun_is_deleted_after_maps_release_its_disk(void **state)
 	plane_kernel.execute(fixture.plane, &next);
 	plane_kernel.execute(fixture.plane, &other);
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "execute 101:6; ");
+	expect_lun(1, 6)->commands = 1;
+	assert_state();
 	fixture.disks[0].in_use = false;
 	fixture_run(&fixture, 20);
-	fixture_assert_log(&fixture, "forget 101:5; execute 101:5; ");
+	expect_lun(1, 5)->deleted = true;
+	expect_lun(1, 5)->commands = 1;
+	assert_state();
 }
 
 static void map_is_reported_gone_when_removal_completes(void **state)
 {
 	plane_kernel.map_remove(fixture.plane, 1, false);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "remove 1; ");
+	expect_map(1)->removal = REMOVAL_REQUESTED;
+	expect_table(1, "");
+	assert_state();
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 	fixture_removed(&fixture, 1);
-	fixture_assert_log(
-		&fixture,
-		"end loans 101; hold 1 for 120 s; end loans 102; hold 2 for 120 s; gone 1; ");
+	expect_unmapped(1);
+	expect_unmapped(2);
+	expect_map(1)->removed = true;
+	assert_state();
 }
 
 static void failed_map_removal_republishes_the_table(void **state)
@@ -886,9 +1112,12 @@ static void failed_map_removal_republishes_the_table(void **state)
 	const struct fault fault = { .code = -EBUSY, .text = "in use" };
 
 	plane_kernel.map_remove(fixture.plane, 1, false);
+	assert_string_equal(fixture.actual.maps[1].table, "");
 	fixture_remove_failed(&fixture, 1, &fault);
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "remove 1; kept 1; table 1: AA; ");
+	expect_map(1)->remove_error = -EBUSY;
+	expect_table(1, "AA");
+	assert_state();
 }
 
 static void map_without_dm_device_is_removed_immediately(void **state)
@@ -896,9 +1125,10 @@ static void map_without_dm_device_is_removed_immediately(void **state)
 	fixture_map(2, paths, 2, 6);
 	publish(2, 2);
 	plane_kernel.map_remove(fixture.plane, 2, false);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 	fixture_turn(&fixture);
-	fixture_assert_log(&fixture, "gone 2; ");
+	expect_map(2)->removed = true;
+	assert_state();
 }
 
 static void map_events_and_queries_are_forwarded(void **state)
@@ -908,19 +1138,25 @@ static void map_events_and_queries_are_forwarded(void **state)
 	char name[32], serial[264], found[PLANE_NAME_MAX];
 
 	fixture.maps_events->no_path(fixture.owner, 1, true);
+	assert_true(fixture.actual.maps[1].no_path);
 	fixture.maps_events->no_path(fixture.owner, 1, false);
 	fixture.maps_events->expired(fixture.owner, 1);
 	fixture.maps_events->open_count_changed(fixture.owner, 1, 4);
 	fixture.maps_events->load_failed(fixture.owner, 1, &fault);
 	fixture.maps_events->used_outside_map(fixture.owner, 1, &fault);
-	fixture_assert_log(
-		&fixture,
-		"starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
+	expect_map(1)->expired = true;
+	expect_map(1)->clients = 4;
+	expect_map(1)->load_error = expect_map(1)->shared_error = -EBUSY;
+	assert_state();
 	fixture.maps_events->vanished(fixture.owner, 1);
-	fixture_assert_log(&fixture, "vanished 1; ");
+	expect_map(1)->vanished = true;
+	assert_state();
 	plane_kernel.host->map_expect(fixture.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);
 	plane_kernel.host->map_refresh_clients(fixture.plane, 1);
-	fixture_assert_log(&fixture, "expect other 3000 ms; look at 1 and 0 others; ");
+	expected->found_map_timeout_ms = 3000;
+	expect_map(1)->user_checks = 1;
+	assert_state();
+	assert_int_equal(fixture.checked_others, 0);
 	assert_true(plane_kernel.host->map_found(fixture.plane, "somebody", found));
 	assert_string_equal(found, "mpatha");
 	assert_false(plane_kernel.host->map_found(fixture.plane, "nobody", found));
@@ -951,7 +1187,10 @@ static void new_timeouts_are_applied_to_disks(void **state)
 						     .abort_timeout_ms = 1000 };
 
 	plane_kernel.session_retime(fixture.plane, 1, &timers);
-	fixture_assert_log(&fixture, "limits 101: 13 and 2 s; retime 1; ");
+	expect_session(1)->command_s = 13;
+	expect_session(1)->recover_s = 2;
+	expect_session(1)->command_timeout_ms = 12001;
+	assert_state();
 }
 
 static void session_stats_include_the_nexus_number(void **state)
@@ -969,12 +1208,6 @@ static void session_stats_include_the_nexus_number(void **state)
 
 /* ---- adoption ---- */
 
-static void record_found(void *owner, const struct plane_found *found)
-{
-	fixture_note(owner, "%s%s; ", found->owned ? "ours " : "", found->name);
-	fixture.keys[fixture.key_count++] = found->key;
-}
-
 static int set_up_found(void **state)
 {
 	memset(&fixture, 0, sizeof(fixture));
@@ -986,27 +1219,46 @@ static int set_up_found(void **state)
 	fixture.found[1] =
 		(struct plane_found){ .key = 2, .kind = PLANE_FOUND_ISCSI, .name = "second" };
 	fixture.found_count = 2;
-	fixture.target = (struct disk_target){ .port.host = 1, .transport = "fc", .name = "third" };
+	fixture.target =
+		(struct disk_target){ .port.host = 103, .transport = "fc", .name = "third" };
 	fixture.has_target = true;
 	return 0;
 }
 
 static int adopt(uint32_t session_id, uint32_t nexus, uint32_t key)
 {
-	const struct plane_session_config config = { .session_id = session_id, .nexus = nexus };
+	const struct plane_session_config config = {
+		.session_id = session_id,
+		.nexus = nexus,
+		.timers = { .command_timeout_ms = 30000, .abort_timeout_ms = 5000 },
+	};
 	struct fault fault = { 0 };
 
 	return plane_kernel.host->nexus_adopt(fixture.plane, &config, key, &fault);
 }
 
+static void expect_adopted(uint32_t id, uint32_t key, enum fixture_phase phase)
+{
+	expect_session(id)->adopted_key = key;
+	expect_session(id)->phase = phase;
+}
+
+static void assert_found(size_t index, const char *name, bool owned)
+{
+	assert_string_equal(fixture.nexuses[index].name, name);
+	assert_int_equal(fixture.nexuses[index].owned, owned);
+}
+
 static void found_sessions_and_ports_have_unique_keys(void **state)
 {
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
-	fixture_assert_log(&fixture, "ours first; second; third; ");
-	assert_int_equal(fixture.key_count, 3);
-	assert_int_not_equal(fixture.keys[0], fixture.keys[1]);
-	assert_int_not_equal(fixture.keys[1], fixture.keys[2]);
-	assert_int_not_equal(fixture.keys[0], fixture.keys[2]);
+	fixture_find(&fixture);
+	assert_int_equal(fixture.actual.found_nexuses, 3);
+	assert_found(0, "first", true);
+	assert_found(1, "second", false);
+	assert_found(2, "third", false);
+	assert_int_not_equal(fixture.nexuses[0].key, fixture.nexuses[1].key);
+	assert_int_not_equal(fixture.nexuses[1].key, fixture.nexuses[2].key);
+	assert_int_not_equal(fixture.nexuses[0].key, fixture.nexuses[2].key);
 	assert_int_equal(adopt(1, 1, 0), -ENOENT);
 	assert_int_equal(adopt(1, 1, 99), -ENOENT);
 }
@@ -1016,53 +1268,66 @@ static void sessions_of_running_iscsid_are_not_adopted(void **state)
 	fixture_stop(&fixture);
 	fixture.iscsid = true;
 	fixture_start(&fixture, false);
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
-	fixture_assert_log(&fixture, "ours first; ");
+	fixture_find(&fixture);
+	assert_int_equal(fixture.actual.found_nexuses, 1);
+	assert_found(0, "first", true);
 }
 
 static void a_running_session_is_adopted_without_a_login(void **state)
 {
 	struct plane_command waiting = command(1, 5);
 
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
-	fixture.log[0] = '\0';
-	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
+	fixture_find(&fixture);
+	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
 	plane_kernel.execute(fixture.plane, &waiting);
-	fixture_assert_log(&fixture, "adopt 1 of 1; claim 101; ");
-	assert_int_equal(adopt(1, 2, fixture.keys[1]), -EBUSY);
+	expect_adopted(1, 1, PHASE_ATTACHED);
+	expect_session(1)->claimed = true;
+	assert_state();
+	assert_int_equal(adopt(1, 2, fixture.nexuses[1].key), -EBUSY);
 	fixture_attached(&fixture, 1, 1);
-	fixture_assert_log(&fixture, "limits 101: 0 and 0 s; revive 101; execute 101:5; ");
+	expect_up(1);
+	expect_lun(1, 5)->commands = 1;
+	assert_state();
 	plane_kernel.host->adoption_end(fixture.plane);
-	fixture_assert_log(&fixture, "release maps; ");
+	expected->found_maps_released = true;
+	assert_state();
 }
 
 /* The session may have lost commands while no daemon ran, or just before the last one exited. */
 static void adoption_reallocates_requests_of_mapped_disks(void **state)
 {
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
+	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
 	fixture.given[0].path_count = 1;
-	fixture.log[0] = '\0';
-	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
-	fixture_assert_log(&fixture, "adopt 1 of 1; claim 101; hold 1 for 6 s; renew 101; ");
+	fixture_accept_state(&fixture);
+	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
+	expect_adopted(1, 1, PHASE_ATTACHED);
+	expect_session(1)->claimed = true;
+	expect_mapped(1);
+	expect_session(1)->reallocated = true;
+	assert_state();
 }
 
 static void adopted_disconnected_session_keeps_its_disks(void **state)
 {
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
-	assert_int_equal(adopt(1, 1, fixture.keys[1]), 0);
+	fixture_find(&fixture);
+	assert_int_equal(adopt(1, 1, fixture.nexuses[1].key), 0);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture_map(1, paths, 1, 5);
-	fixture.log[0] = '\0';
+	fixture.actual.sessions[1].luns[5].throttled = true; /* by the previous daemon */
+	fixture_accept_state(&fixture);
 	publish(1, 1);
-	fixture_assert_log(&fixture, "table 1: f; hold 1 for 6 s; ");
+	expect_table(1, "f");
+	expect_mapped(1);
+	assert_state();
 	fixture_attach(&fixture, 1, 2);
 	fixture_attached(&fixture, 1, 2);
 	fixture_turn(&fixture);
-	fixture_assert_log(
-		&fixture,
-		"attach 1; limits 101: 30 and 5 s; depth 101: 32; revive 101; table 1: F; ");
+	expect_up(1);
+	expect_lun(1, 5)->throttled = false;
+	expect_table(1, "F");
+	assert_state();
 }
 
 /* Writes that dm-multipath has queued or failed are not counted as in flight. */
@@ -1070,13 +1335,12 @@ static void a_failed_session_is_drained_after_adoption_if_its_map_has_no_path(vo
 {
 	uint64_t lun = 0;
 
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
+	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.disks[0].stalled = true;
 	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
 	fixture.given[0].path_count = 1;
-	assert_int_equal(adopt(1, 1, fixture.keys[1]), 0);
-	fixture.log[0] = '\0';
+	assert_int_equal(adopt(1, 1, fixture.nexuses[1].key), 0);
 	assert_true(plane_kernel.host->lun_stalled(fixture.plane, 1, 5));
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
 	assert_int_equal(lun, 5);
@@ -1084,38 +1348,47 @@ static void a_failed_session_is_drained_after_adoption_if_its_map_has_no_path(vo
 
 static void directly_used_disk_is_not_claimed(void **state)
 {
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
+	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.disks[0].held = true;
-	fixture.log[0] = '\0';
-	assert_int_equal(adopt(1, 1, fixture.keys[1]), 0);
-	fixture_assert_log(&fixture, "adopt 1 of 2; ");
+	fixture_accept_state(&fixture);
+	assert_int_equal(adopt(1, 1, fixture.nexuses[1].key), 0);
+	expect_adopted(1, 2, PHASE_WAITING);
+	assert_state();
 	fixture_map(1, paths, 1, 5);
 	publish(1, 1);
-	fixture_assert_log(&fixture, "table 1: f; ");
+	expect_table(1, "f");
+	assert_state();
 	/* An earlier disk with the same SCSI address may have been claimed. */
+	fixture.actual.sessions[1].luns[5].claimed = true;
 	fixture.maps_events->load_failed(fixture.owner, 1, &(struct fault){ .code = -EBUSY });
-	fixture_assert_log(&fixture, "unclaim 101:5; trouble 1; ");
+	expect_map(1)->load_error = -EBUSY;
+	assert_state();
 	fixture.disks[0].held = false;
 	fixture.maps_events->loaded(fixture.owner, 1);
-	fixture_assert_log(&fixture, "claim 101:5; hold 1 for 6 s; made 1; ");
+	expect_lun(1, 5)->claimed = true;
+	expect_mapped(1);
+	expect_map(1)->load_error = 0;
+	expect_map(1)->loads = 1;
+	assert_state();
 }
 
 static void io_hold_time_is_unchanged_for_directly_used_disk(void **state)
 {
 	uint64_t lun;
 
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
+	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.disks[0].held = true;
-	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
+	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
 	fixture_attached(&fixture, 1, 1);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_down(&fixture, 1, 1);
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
 	fixture_run(&fixture, 100);
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
-	fixture_assert_log(&fixture, "down 1 lost; ");
+	expect_lost(1, 1);
+	assert_state();
 }
 
 static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
@@ -1125,19 +1398,26 @@ static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
 	fixture.other = makedev(8, 77);
 	fixture.disks[0].held = true;
 	fixture_map(1, paths, 1, 5);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	publish(1, 1);
-	fixture_assert_log(&fixture, "table 1: A; ");
+	expect_table(1, "A");
+	assert_state();
 	/* the map layer checks whether it is in use */
 	assert_int_equal(fixture.given[1].other_count, 1);
 	fixture.disks[0].held = false;
 	fixture.maps_events->loaded(fixture.owner, 1);
-	fixture_assert_log(&fixture, "mark naa.6001; show 77; hold 1 for 6 s; made 1; ");
+	expect_marker("naa.6001", fixture.other);
+	expect_mapped(1);
+	expect_map(1)->loads = 1;
+	assert_state();
 	plane_kernel.map_remove(fixture.plane, 1, false);
 	fixture_removed(&fixture, 1);
-	fixture_assert_log(
-		&fixture,
-		"remove 1; unmark naa.6001; show 77; end loans 101; hold 1 for 120 s; gone 1; ");
+	expect_map(1)->removal = REMOVAL_REQUESTED;
+	expect_table(1, "");
+	expect_marker("", fixture.other);
+	expect_unmapped(1);
+	expect_map(1)->removed = true;
+	assert_state();
 }
 
 /* The foreign disk was claimed individually when it appeared, and the map has no paths left. */
@@ -1147,18 +1427,24 @@ static void forced_logout_releases_foreign_disks(void **state)
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.other = fixture.disks[0].disk.device;
 	fixture.disks[0].in_use = true;
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_disk(&fixture, 3, 4, 5, SECTORS);
 	fixture.other = fixture.disks[3].disk.device;
 	fixture_map(1, paths, 1, 5);
 	publish(1, 1);
-	fixture_assert_log(&fixture,
-			   "claim 104:5; table 1: A; hold 1 for 6 s; mark naa.6001; show 4; ");
+	expect_lun(4, 5)->claimed = true;
+	expect_table(1, "A");
+	expect_mapped(1);
+	expect_marker("naa.6001", fixture.other);
+	assert_state();
 	publish(1, 0);
 	plane_kernel.map_remove(fixture.plane, 1, true);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_removed(&fixture, 1);
-	fixture_assert_log(&fixture, "unmark naa.6001; unclaim 104:5; show 4; gone 1; ");
+	expect_marker("", fixture.other);
+	expect_lun(4, 5)->claimed = false;
+	expect_map(1)->removed = true;
+	assert_state();
 }
 
 static void own_disk_outside_map_is_not_treated_as_foreign(void **state)
@@ -1169,9 +1455,12 @@ static void own_disk_outside_map_is_not_treated_as_foreign(void **state)
 	fixture_disk(&fixture, 1, 2, 5, SECTORS);
 	fixture.other = fixture.disks[1].disk.device;
 	fixture_map(1, paths, 1, 5);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	publish(1, 1);
-	fixture_assert_log(&fixture, "table 1: A; hold 1 for 6 s; mark naa.6001; ");
+	expect_table(1, "A");
+	expect_mapped(1);
+	strcpy(expected->marker, "naa.6001");
+	assert_state();
 }
 
 static void new_foreign_disk_of_a_mapped_lun_is_claimed(void **state)
@@ -1179,23 +1468,28 @@ static void new_foreign_disk_of_a_mapped_lun_is_claimed(void **state)
 	fixture.other = fixture.disks[0].disk.device;
 	fixture.disks[0].in_use = true;
 	fixture_disk(&fixture, 3, 4, 5, SECTORS); /* on a session that pathd does not manage */
-	fixture_assert_log(&fixture, "claim 104:5; ");
+	expect_lun(4, 5)->claimed = true;
+	assert_state();
 	fixture.disks[0].in_use = false;
+	fixture.actual.sessions[4].luns[5].claimed = false;
 	fixture_disk(&fixture, 3, 4, 5, SECTORS);
-	fixture_assert_log(&fixture, "");
+	expect_lun(4, 5)->claimed = false;
+	assert_state();
 }
 
 static void expected_lun_is_claimed_unless_already_in_use(void **state)
 {
 	plane_kernel.host->lun_expect(fixture.plane, "36001", true);
-	fixture_assert_log(&fixture, "mark naa.6001; ");
+	strcpy(expected->marker, "naa.6001");
+	assert_state();
 	fixture.other = makedev(8, 77);
 	plane_kernel.host->lun_expect(fixture.plane, "36001", false);
-	fixture_assert_log(&fixture, "unmark naa.6001; show 77; ");
+	expect_marker("", fixture.other);
+	assert_state();
 	fixture.other_is_used = true;
 	plane_kernel.host->lun_expect(fixture.plane, "36001", true);
 	plane_kernel.host->lun_expect(fixture.plane, "1IET", true);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 static void foreign_disks_of_a_shared_lun_are_not_claimed(void **state)
@@ -1206,20 +1500,24 @@ static void foreign_disks_of_a_shared_lun_are_not_claimed(void **state)
 	fixture_up(&fixture, 1, 1);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.other = makedev(8, 77);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	publish(1, 1);
 	plane_kernel.host->map_refresh_clients(fixture.plane, 1);
-	fixture_assert_log(
-		&fixture,
-		"table 1: A; hold 1 for 6 s; mark naa.6001; show 77; look at 1 and 1 others; ");
+	expect_table(1, "A");
+	expect_mapped(1);
+	expect_marker("naa.6001", fixture.other);
+	expect_map(1)->user_checks = 1;
+	assert_state();
+	assert_int_equal(fixture.checked_others, 1);
 	config.spec.options.allow_direct_use = true;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
-	fixture_assert_log(&fixture, "table 1: A; unmark naa.6001; show 77; ");
+	expect_marker("", fixture.other);
+	assert_state();
 	assert_int_equal(fixture.given[1].other_count, 0); /* no check for a second user */
 	fixture.other = fixture.disks[0].disk.device;
 	fixture.disks[0].in_use = true;
 	fixture_disk(&fixture, 3, 4, 5, SECTORS);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 static void a_map_is_ready_when_its_paths_have_their_disks(void **state)
@@ -1241,45 +1539,57 @@ static void map_load_is_reported_after_an_error(void **state)
 
 	fixture.refuses = true;
 	fixture.maps_events->load_failed(fixture.owner, 1, &busy);
+	assert_int_equal(fixture.actual.maps[1].load_error, -EBUSY);
 	fixture.refuses = false;
 	fixture.maps_events->loaded(fixture.owner, 1);
-	fixture_assert_log(&fixture, "trouble 1; made 1; ");
+	expect_map(1)->loads = 1;
+	assert_state();
 }
 
 static void a_port_of_another_transport_is_adopted(void **state)
 {
 	struct plane_command waiting = command(3, 5);
 
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
-	assert_int_equal(adopt(3, 1, fixture.keys[2]), -ENOENT); /* no disks */
+	fixture_find(&fixture);
+	assert_int_equal(adopt(3, 1, fixture.nexuses[2].key), -ENOENT); /* no disks */
 	fixture_disk(&fixture, 0, 3, 5, SECTORS);
-	fixture.disks[0].disk.port.host = 1;
-	fixture.log[0] = '\0';
-	assert_int_equal(adopt(3, 1, fixture.keys[2]), 0);
+	fixture_accept_state(&fixture);
+	assert_int_equal(adopt(3, 1, fixture.nexuses[2].key), 0);
 	plane_kernel.execute(fixture.plane, &waiting);
-	fixture_assert_log(&fixture, "execute 1:5; ");
+	expect_lun(3, 5)->commands = 1;
+	assert_state();
 	/* Only disks that are in a map are claimed. */
 	fixture_map(1, paths, 1, 5);
 	paths[0].session_id = 3;
 	publish(1, 1);
-	fixture_assert_log(&fixture, "table 1: A; claim 1:5; ");
+	expect_table(1, "A");
+	expect_lun(3, 5)->claimed = true;
+	assert_state();
 	/* The port's last disk disappears and reappears. */
 	fixture.disks[0].there = false;
 	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
-	fixture_assert_log(&fixture, "fail 1; down 3 lost; ");
+	expect_table(1, "F");
+	expect_session(3)->losses = 1;
+	assert_state();
 	fixture.disks[0].there = true;
 	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
-	fixture_assert_log(&fixture, "found third; ");
-	assert_int_equal(fixture.keys[3], fixture.keys[2]);
-	assert_int_equal(adopt(3, 2, fixture.keys[3]), 0);
+	expected->found_nexuses++;
+	assert_state();
+	assert_found(3, "third", false);
+	assert_int_equal(fixture.nexuses[3].key, fixture.nexuses[2].key);
+	assert_int_equal(adopt(3, 2, fixture.nexuses[3].key), 0);
 	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
-	fixture_assert_log(&fixture, "luns of 3; ");
+	expect_session(3)->lun_changes = 1;
+	assert_state();
 	publish(1, 0);
-	fixture_assert_log(&fixture, "unclaim 1:5; table 1: none; ");
+	expect_lun(3, 5)->claimed = false;
+	expect_table(1, "none");
+	assert_state();
 	plane_kernel.host->session_discard(fixture.plane, 3);
 	plane_kernel.session_logout(fixture.plane, 3, 1000);
 	fixture_run(&fixture, 10);
-	fixture_assert_log(&fixture, "down 3 logout; ");
+	expect_session(3)->logouts = 1;
+	assert_state();
 }
 
 /* ---- timeouts of Fibre Channel ports, and of iSER and offload sessions ---- */
@@ -1290,10 +1600,10 @@ static int set_up_port(void **state)
 	set_up_found(state);
 	fixture.has_remote_port = true;
 	fixture.target.port.host = 101;
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
+	fixture_find(&fixture);
 	for (size_t i = 0; i < 3; i++)
 		fixture_disk(&fixture, i, 1, 5 + i, SECTORS);
-	assert_int_equal(adopt(1, 1, fixture.keys[2]), 0);
+	assert_int_equal(adopt(1, 1, fixture.nexuses[2].key), 0);
 	return 0;
 }
 
@@ -1309,7 +1619,7 @@ static void load_port_map(uint32_t map_id, enum plane_no_path no_path, uint32_t 
 	config.spec.options.dev_loss_s = dev_loss_s;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture.maps_events->loaded(fixture.owner, map_id);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 }
 
 static void remove_map(uint32_t map_id)
@@ -1375,23 +1685,26 @@ static void block_first_disk(bool port_failed)
 	fixture.disks_events->changed(fixture.owner, &fixture.disks[0].disk);
 }
 
-/* The exact log also shows that no netlink command is sent, which would crash the kernel. */
+/* The unchanged session also shows that no netlink command is sent, which would crash the kernel. */
 static void blocked_disk_of_a_failed_port_fails_its_path(void **state)
 {
 	load_port_map(1, PLANE_NO_PATH_QUEUE, 5, 0);
 	block_first_disk(false);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 	block_first_disk(true);
-	fixture_assert_log(&fixture, "fail 1; verdict 1/11 on 1; ");
+	expect_table(1, "F");
+	expect_path_failure(1, 11, 1);
+	assert_state();
 	fixture_run(&fixture, 300000);
-	assert_null(strstr(fixture.log, "hold"));
+	assert_memory_equal(&fixture.actual.sessions[1], expect_session(1),
+			    sizeof(struct fixture_session));
 }
 
 static void map_that_does_not_queue_keeps_a_blocked_path(void **state)
 {
 	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
 	block_first_disk(true);
-	fixture_assert_log(&fixture, "");
+	assert_state();
 }
 
 static void logins_go_through_the_kernel(void **state)
@@ -1402,8 +1715,10 @@ static void logins_go_through_the_kernel(void **state)
 	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, &fault),
 			 0);
 	assert_int_equal(plane_kernel.host->login_send(fixture.plane, 1, NULL, 0), 0);
+	assert_true(fixture.actual.sessions[1].login_open);
 	plane_kernel.host->login_close(fixture.plane, 1);
-	fixture_assert_log(&fixture, "login open 1; login send 1; login close 1; ");
+	expect_session(1)->login_pdus = 1;
+	assert_state();
 }
 
 /* ---- disks that are in use without a map ---- */
@@ -1428,32 +1743,34 @@ static void assert_plain_disk(const char *name, uint32_t timeout_s)
 /* Adopts session 1, whose LUN 5 is in an existing map. @found: 0 if it is logged in, 1 if not */
 static void adopt_with_map(size_t found, uint32_t recovery_timeout_s)
 {
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
+	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.given_paths[0][0].device = fixture.disks[0].disk.device;
 	fixture.given[0].path_count = 1;
 	fixture.recovery_timeout_s = recovery_timeout_s;
-	assert_int_equal(adopt(1, 1, fixture.keys[found]), 0);
+	assert_int_equal(adopt(1, 1, fixture.nexuses[found].key), 0);
 	if (found == 0)
 		fixture_attached(&fixture, 1, 1);
 }
 
 static void first_map_keeps_the_adopted_timeout_of_a_mounted_disk(void **state)
 {
-	plane_kernel.host->found(fixture.plane, record_found, &fixture);
+	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	add_plain_disk()->held = true;
 	fixture.recovery_timeout_s = 900;
-	assert_int_equal(adopt(1, 1, fixture.keys[0]), 0);
+	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
 	fixture_attached(&fixture, 1, 1);
 	assert_plain_disk("", 0);
 	fixture_map(1, paths, 1, 5);
 	publish(1, 1);
 	assert_plain_disk("sdc", 900);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_down(&fixture, 1, 1);
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
-	fixture_assert_log(&fixture, "fail 1; down 1 lost; ");
+	expect_table(1, "F");
+	expect_lost(1, 1);
+	assert_state();
 }
 
 static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
@@ -1463,12 +1780,16 @@ static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
 
 	add_plain_disk()->held = true;
 	fixture_down(&fixture, 1, 1);
-	fixture_assert_log(&fixture,
-			   "fail 1; hold 1 for 120 s; hold what 1 lost for 120 s; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_lost(1, 1);
+	expect_session(1)->recovery_timeout_s = 120;
+	expect_held(1, 120);
+	assert_state();
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 1);
 	assert_int_equal(lun, 6);
 	assert_int_equal(plane_kernel.host->login_open(fixture.plane, 1, -1, &none, NULL, NULL), 0);
-	fixture_assert_log(&fixture, "login open 1; ");
+	expect_session(1)->login_open = true;
+	assert_state();
 }
 
 /* A table load suspends the map, which would then wait for the blocked I/O. */
@@ -1490,7 +1811,10 @@ static void unused_disks_and_other_devices_keep_fast_failover(void **state)
 	fixture_disk(&fixture, 4, 1, 8, SECTORS);
 	fixture.disks[4].held = fixture.disks[4].in_use = true; /* by a map that is being loaded */
 	fixture_down(&fixture, 1, 1);
-	fixture_assert_log(&fixture, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	expect_table(1, "FA");
+	expect_lost(1, 0);
+	expect_released(1);
+	assert_state();
 	assert_plain_disk("", 0);
 }
 
@@ -1503,7 +1827,9 @@ static void poll_updates_the_timeout_when_use_begins_or_ends(void **state)
 	fixture_disk(&fixture, 3, 2, 6, SECTORS);
 	fixture.disks[3].held = true;
 	fixture_run(&fixture, 5100);
-	fixture_assert_log(&fixture, "hold 1 for 6 s; hold 2 for 120 s; ");
+	expect_session(1)->recovery_timeout_s = 6;
+	expect_session(2)->recovery_timeout_s = 120;
+	assert_state();
 	assert_plain_disk("", 0);
 }
 
@@ -1511,12 +1837,58 @@ static void map_io_is_released_when_the_long_timeout_expires(void **state)
 {
 	add_plain_disk()->hidden_user = true;
 	adopt_with_map(0, 7);
-	fixture.log[0] = '\0';
+	fixture_accept_state(&fixture);
 	fixture_down(&fixture, 1, 1);
 	fixture_run(&fixture, 6000);
-	fixture_assert_log(&fixture, "down 1 lost; ");
+	expect_lost(1, 0);
+	assert_state();
 	fixture_run(&fixture, 1100);
-	fixture_assert_log(&fixture, "hold what 1 lost for 0 s; renew 101; ");
+	expect_released(1);
+	assert_state();
+}
+
+static void long_timeout_does_not_release_io_during_a_write_drain(void **state)
+{
+	add_plain_disk()->held = true;
+	adopt_with_map(0, 7);
+	fixture_accept_state(&fixture);
+	fixture_down(&fixture, 1, 1);
+	fixture_run(&fixture, 7100);
+	expect_lost(1, 1);
+	expect_held(1, 16);
+	assert_state();
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	expect_released(1);
+	assert_state();
+}
+
+static void login_ends_the_wait_of_a_plain_disk_without_a_release(void **state)
+{
+	add_plain_disk()->hidden_user = true;
+	fixture_down(&fixture, 1, 1);
+	fixture_up(&fixture, 1, 3);
+	assert_int_equal(fixture.actual.sessions[1].hold_s, 120);
+	fixture_run(&fixture, 121000);
+	assert_state();
+}
+
+/* The kernel's 120 s must not delay the first extension, which the new map needs after 6 s. */
+static void hold_is_extended_if_an_adopted_session_gets_a_map_during_the_drain(void **state)
+{
+	fixture_find(&fixture);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.disks[0].held = true;
+	fixture.recovery_timeout_s = 120;
+	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
+	fixture_attached(&fixture, 1, 1);
+	fixture_down(&fixture, 1, 1);
+	fixture.disks[0].held = false;
+	fixture_map(1, paths, 1, 5);
+	publish(1, 1);
+	fixture_accept_state(&fixture);
+	fixture_run(&fixture, 4500);
+	expect_held(1, 16);
+	assert_state();
 }
 
 /* 16 s is what the previous daemon used to extend a hold. */
@@ -1525,9 +1897,10 @@ static void restart_in_an_outage_does_not_fail_a_mounted_disk(void **state)
 	add_plain_disk()->held = true;
 	adopt_with_map(1, 16);
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
-	assert_non_null(strstr(fixture.log, "adopt 1 of 2;"));
-	assert_string_equal(strstr(fixture.log, "hold"),
-			    "hold 1 for 120 s; hold what 1 lost for 120 s; ");
+	expect_adopted(1, 2, PHASE_WAITING);
+	expect_session(1)->recovery_timeout_s = 120;
+	expect_held(1, 120);
+	assert_state();
 }
 
 static void old_writes_are_ignored_if_the_adopted_timeout_is_short(void **state)
@@ -1543,7 +1916,36 @@ static void excluded_disk_gives_a_new_session_the_long_timeout(void **state)
 	fixture_up(&fixture, 1, 1);
 	add_plain_disk();
 	plane_kernel.host->lun_release(fixture.plane, 1, 6);
-	fixture_assert_log(&fixture, "hold 1 for 120 s; ");
+	expect_session(1)->recovery_timeout_s = 120;
+	assert_state();
+}
+
+static void configured_recovery_timeout_applies_once_pathd_has_set_one(void **state)
+{
+	const struct plane_session_timers timers = { .recovery_timeout_s = 300 };
+
+	fixture.no_found_maps = true;
+	fixture_up(&fixture, 1, 1);
+	plane_kernel.session_retime(fixture.plane, 1, &timers);
+	assert_int_equal(fixture.actual.sessions[1].recovery_timeout_s, 0);
+	add_plain_disk();
+	plane_kernel.host->lun_release(fixture.plane, 1, 6);
+	assert_int_equal(fixture.actual.sessions[1].recovery_timeout_s, 300);
+	plane_kernel.session_retime(fixture.plane, 1, &(struct plane_session_timers){ 0 });
+	assert_int_equal(fixture.actual.sessions[1].recovery_timeout_s, 120);
+}
+
+static void destroyed_session_holds_no_io(void **state)
+{
+	add_plain_disk()->held = true;
+	fixture_down(&fixture, 1, 1);
+	fixture_gone(&fixture, 1);
+	fixture_turn(&fixture);
+	assert_false(fixture.given[1].holds_io);
+	assert_plain_disk("", 0);
+	fixture_accept_state(&fixture);
+	fixture_run(&fixture, 121000);
+	assert_state();
 }
 
 #define TEST_EMPTY(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -1628,9 +2030,14 @@ int main(void)
 		TEST_WITH_MAP(unused_disks_and_other_devices_keep_fast_failover),
 		TEST_WITH_MAP(poll_updates_the_timeout_when_use_begins_or_ends),
 		TEST_ADOPTION(map_io_is_released_when_the_long_timeout_expires),
+		TEST_ADOPTION(long_timeout_does_not_release_io_during_a_write_drain),
+		TEST_WITH_MAP(login_ends_the_wait_of_a_plain_disk_without_a_release),
+		TEST_ADOPTION(hold_is_extended_if_an_adopted_session_gets_a_map_during_the_drain),
 		TEST_ADOPTION(restart_in_an_outage_does_not_fail_a_mounted_disk),
 		TEST_ADOPTION(old_writes_are_ignored_if_the_adopted_timeout_is_short),
 		TEST_EMPTY(excluded_disk_gives_a_new_session_the_long_timeout),
+		TEST_EMPTY(configured_recovery_timeout_applies_once_pathd_has_set_one),
+		TEST_WITH_MAP(destroyed_session_holds_no_io),
 		TEST_ADOPTION(a_port_of_another_transport_is_adopted),
 		TEST_PORT(port_timeouts_combine_its_maps_until_the_last_is_removed),
 		TEST_PORT(dev_loss_timeout_covers_the_queueing_time),
