@@ -76,8 +76,9 @@ void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session
 
 static void start_plain_wait(struct plane *plane, struct kernel_session *session)
 {
-	session->plain.wait_until_ms = now_ms(plane) + session->hold_s * 1000ULL;
-	timer_set_earlier(plane->hold_timer, session->plain.wait_until_ms);
+	session->hold.reasons |= IO_HOLD_PLAIN_DISK;
+	session->hold.plain_until_ms = now_ms(plane) + session->hold_s * 1000ULL;
+	timer_set_earlier(plane->hold_timer, session->hold.plain_until_ms);
 }
 
 /*
@@ -217,7 +218,7 @@ void kernel_session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 	size_t i = 0;
 
-	if (!session || !session->holds_io)
+	if (!session || !kernel_session_is_draining(session))
 		return;
 	while (i < session->barrier_count && session->barriers[i].lun != lun)
 		i++;
@@ -259,7 +260,7 @@ void kernel_barriers_end(struct plane *plane, struct kernel_session *session)
 void kernel_hold_failed(struct plane *plane, const struct kernel_session *session,
 			const struct fault *fault)
 {
-	if (session->holds_io && session->mapped)
+	if (kernel_session_is_draining(session) && session->mapped)
 		plane->events->session_hold_failed(plane->owner, session->session_id, fault);
 }
 
@@ -269,28 +270,37 @@ void kernel_hold_failed(struct plane *plane, const struct kernel_session *sessio
  */
 static void extend_hold(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
-	const uint32_t more_s = session->mapped ? session->hold_extend_s : PLANE_RECOVERY_MAPPED_S;
+	const uint32_t more_s = session->mapped ? session->hold.extend_s : PLANE_RECOVERY_MAPPED_S;
 
 	if (session->mapped) {
 		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, more_s);
-		session->hold_extend_s = MIN_OF(2 * more_s, (uint32_t)HOLD_EXTEND_MAX_S);
+		session->hold.extend_s = MIN_OF(2 * more_s, (uint32_t)HOLD_EXTEND_MAX_S);
 	}
-	session->held_until_ms = now + more_s * 1000ULL;
+	session->hold.drain_until_ms = now + more_s * 1000ULL;
 }
 
 static void report_hold_expired(struct plane *plane, const struct kernel_session *session,
 				uint64_t now)
 {
-	const uint64_t late_ms = now - session->held_until_ms + HOLD_MARGIN_MS;
+	const uint64_t late_ms = now - session->hold.drain_until_ms + HOLD_MARGIN_MS;
 	struct fault fault;
 
 	fault_set(&fault, -ETIME, "pathd was stalled for %llu ms", (unsigned long long)late_ms);
 	kernel_hold_failed(plane, session, &fault);
 }
 
-/* Fails the session's I/O in the kernel, so that dm-multipath retries it on other paths. */
-static void release_io(struct plane *plane, const struct kernel_session *session)
+/*
+ * With the last reason, fails the session's I/O in the kernel, so that dm-multipath retries it on
+ * other paths. Without a map the I/O has no other path, so it stays held until the next login.
+ */
+static void clear_hold(struct plane *plane, struct kernel_session *session,
+		       enum kernel_hold_reason reason)
 {
+	const bool is_last = session->hold.reasons == reason;
+
+	session->hold.reasons &= ~reason;
+	if (!is_last || !session->mapped)
+		return;
 	assert(session->kind == PLANE_FOUND_ISCSI); /* see kernel-port-timeouts.c */
 	netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, 0);
 	disks_realloc_requests(plane->disks, &session->port);
@@ -298,13 +308,11 @@ static void release_io(struct plane *plane, const struct kernel_session *session
 
 static void check_plain_wait(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
-	if (session->plain.wait_until_ms > now) {
-		timer_set_earlier(plane->hold_timer, session->plain.wait_until_ms);
+	if (session->hold.plain_until_ms > now) {
+		timer_set_earlier(plane->hold_timer, session->hold.plain_until_ms);
 		return;
 	}
-	session->plain.wait_until_ms = 0;
-	if (session->mapped && !session->holds_io)
-		release_io(plane, session);
+	clear_hold(plane, session, IO_HOLD_PLAIN_DISK);
 	kernel_maps_touch_session(plane, session->session_id); /* table loads were deferred */
 }
 
@@ -315,16 +323,17 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct kernel_session *session;
 
 	list_for_each(session, &plane->session_list, node) {
-		if (session->plain.wait_until_ms != 0)
+		if (session->hold.reasons & IO_HOLD_PLAIN_DISK)
 			check_plain_wait(plane, session, now);
-		if (!session->holds_io)
+		if (!kernel_session_is_draining(session))
 			continue;
-		if (session->held_until_ms < now)
+		if (session->hold.drain_until_ms < now)
 			report_hold_expired(plane, session, now);
-		if (session->held_until_ms <= now + HOLD_MARGIN_MS)
+		if (session->hold.drain_until_ms <= now + HOLD_MARGIN_MS)
 			extend_hold(plane, session, now);
-		timer_set_earlier(plane->hold_timer, MIN_OF(session->held_until_ms - HOLD_MARGIN_MS,
-							    throttle_overdue(plane, session, now)));
+		timer_set_earlier(plane->hold_timer,
+				  MIN_OF(session->hold.drain_until_ms - HOLD_MARGIN_MS,
+					 throttle_overdue(plane, session, now)));
 	}
 	return 0;
 }
@@ -336,7 +345,7 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session *session,
 				      uint32_t kernel_s)
 {
-	session->plain.wait_until_ms = 0;
+	session->hold.reasons &= ~IO_HOLD_PLAIN_DISK;
 	kernel_plain_disks_check(plane, session);
 	kernel_hold_update_timeout(plane, session);
 	if (!session->plain.disk[0])
@@ -358,33 +367,33 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 	if (session->mapped && !session->destroying)
 		kernel_s = choose_outage_timeout(plane, session, kernel_s);
 	find_unacked_luns(plane, session, adopted);
-	session->holds_io = true;
+	session->hold.reasons |= IO_HOLD_WRITE_DRAIN;
 	if (session->unacked_count == 0) {
-		kernel_hold_end(plane, session);
+		kernel_hold_end_drain(plane, session);
 		return;
 	}
-	session->hold_extend_s = HOLD_EXTEND_S;
-	session->held_until_ms = now + kernel_s * 1000ULL;
+	session->hold.extend_s = HOLD_EXTEND_S;
+	session->hold.drain_until_ms = now + kernel_s * 1000ULL;
 	if (kernel_s == 0)
 		extend_hold(plane, session, now);
-	timer_set_earlier(plane->hold_timer, session->held_until_ms - HOLD_MARGIN_MS);
+	timer_set_earlier(plane->hold_timer, session->hold.drain_until_ms - HOLD_MARGIN_MS);
 }
 
-/*
- * The I/O of disks that are used directly has no other path, so it stays held until the next login.
- */
-void kernel_hold_end(struct plane *plane, struct kernel_session *session)
+void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session)
 {
 	kernel_barriers_end(plane, session);
-	if (session->holds_io && session->mapped && session->plain.wait_until_ms == 0)
-		release_io(plane, session);
+	clear_hold(plane, session, IO_HOLD_WRITE_DRAIN);
 	/* table loads may have waited for this */
 	if (session->unacked_count > 0)
 		kernel_maps_touch_session(plane, session->session_id);
-	session->holds_io = false;
 	session->unacked_count = 0;
 	kernel_liveness_on_release(plane, session);
 	kernel_teardown_schedule(plane);
+}
+
+void kernel_hold_on_up(struct kernel_session *session)
+{
+	session->hold.reasons &= ~IO_HOLD_PLAIN_DISK;
 }
 
 /* ---- plane_ops ---- */
@@ -415,5 +424,5 @@ void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t n
 	if (lun)
 		kernel_session_barrier(plane, session_id, *lun, false);
 	else
-		kernel_hold_end(plane, session);
+		kernel_hold_end_drain(plane, session);
 }

@@ -153,7 +153,7 @@ static bool holds_io(struct plane *plane, const struct teardown *teardown)
 {
 	const struct kernel_session *session = kernel_session_find(plane, teardown->session_id);
 
-	return teardown->kind == TEARDOWN_SESSION && session && session->holds_io;
+	return teardown->kind == TEARDOWN_SESSION && session && kernel_session_is_draining(session);
 }
 
 static struct teardown *first_due(struct plane *plane)

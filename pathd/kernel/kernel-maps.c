@@ -196,7 +196,7 @@ static bool holds_io(struct plane *plane, const struct dm_map *map)
 		const struct kernel_session *session =
 			kernel_session_find(plane, map->paths[i].path.session_id);
 
-		if (session && (session->holds_io || session->plain.wait_until_ms != 0))
+		if (session && session->hold.reasons != 0)
 			return true;
 	}
 	return false;

@@ -69,7 +69,7 @@ void kernel_session_drop_port(struct plane *plane, struct kernel_session *sessio
 	session->has_port = false;
 	session->hold_set = false;
 	session->mapped = false;
-	session->holds_io = false;
+	session->hold = (struct kernel_hold){ 0 };
 	session->plain = (struct kernel_plain_disks){ 0 };
 	kernel_teardown_schedule(plane);
 }
@@ -136,7 +136,7 @@ static void apply_timeouts(struct plane *plane, struct kernel_session *session)
 void kernel_session_up(struct plane *plane, struct kernel_session *session)
 {
 	session->state = KERNEL_SESSION_UP;
-	session->plain.wait_until_ms = 0;
+	kernel_hold_on_up(session);
 	apply_timeouts(plane, session);
 	kernel_session_unthrottle(plane, session);
 	disks_set_online(plane->disks, &session->port);
@@ -348,7 +348,7 @@ int kernel_login_open(struct plane *plane, uint32_t session_id, int fd,
 	int result;
 
 	if (session)
-		kernel_hold_end(plane, session);
+		kernel_hold_end_drain(plane, session);
 	result = netlink_sessions_login_open(plane->kernel_sessions, session_id, fd, events, owner,
 					     fault);
 	if (session && result == 0)

@@ -42,7 +42,19 @@ enum kernel_session_state {
 struct kernel_plain_disks {
 	char disk[32];      /* name of the first one on a session with maps; "": none */
 	uint32_t timeout_s; /* the long recovery timeout that the session was adopted with; 0: none */
-	uint64_t wait_until_ms; /* in an outage: all I/O of the session waits until then; 0: it does not */
+};
+
+/** Why the I/O of a failed session stays in the kernel. Only kernel-hold.c sets these reasons. */
+enum kernel_hold_reason {
+	IO_HOLD_WRITE_DRAIN = 1 << 0, /* until the manager reports the end of the write drain */
+	IO_HOLD_PLAIN_DISK = 1 << 1,  /* until the next login, or the end of the recovery timeout */
+};
+
+struct kernel_hold {
+	unsigned int reasons; /* enum kernel_hold_reason */
+	uint64_t drain_until_ms; /* WRITE_DRAIN: when the kernel's timer expires unless it is extended */
+	uint32_t extend_s;       /* WRITE_DRAIN: length of the next extension */
+	uint64_t plain_until_ms; /* PLAIN_DISK: when the recovery timeout ends */
 };
 
 struct kernel_session {
@@ -74,9 +86,7 @@ struct kernel_session {
 	bool unresponsive; /* see kernel-liveness.c */
 	/* after a timeout: until when its I/O may be resent; UINT64_MAX while the I/O is held */
 	uint64_t resends_until_ms;
-	bool holds_io;          /* the kernel is holding its I/O until the write drain completes */
-	uint64_t held_until_ms; /* when the hold expires unless it is extended */
-	uint32_t hold_extend_s; /* length of the next extension */
+	struct kernel_hold hold;
 	struct kernel_barrier barriers[KERNEL_BARRIERS_MAX]; /* outstanding */
 	size_t barrier_count;
 	bool throttled;       /* its disks may have queue depth 1, for another session's barrier */
@@ -86,6 +96,11 @@ struct kernel_session {
 	struct plane_command *first_waiting;           /* commands that wait for the queue to run */
 	struct plane_command **last_waiting;
 };
+
+static inline bool kernel_session_is_draining(const struct kernel_session *session)
+{
+	return session->hold.reasons & IO_HOLD_WRITE_DRAIN;
+}
 
 /** A pre-existing session or port that can be adopted. Its key is its index + 1. */
 struct kernel_found {
@@ -207,8 +222,10 @@ void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session
  * extension, or 0 if that is unknown.
  */
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s);
-/** Releases the held I/O to the maps. */
-void kernel_hold_end(struct plane *plane, struct kernel_session *session);
+/** Clears IO_HOLD_WRITE_DRAIN. Without another reason, that releases the I/O to the maps. */
+void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session);
+/** Clears IO_HOLD_PLAIN_DISK without a release, because the kernel resends the I/O after a login. */
+void kernel_hold_on_up(struct kernel_session *session);
 size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
 				   size_t max);
 void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
