@@ -180,8 +180,7 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 	session->nexus = config->nexus;
 	session->target = config->target;
 	kernel_session_set_timeouts(session, &config->timers, config->lun_reset);
-	session->destroy_on_logout = false;
-	session->destroying = false;
+	session->removal = KERNEL_REMOVAL_NONE;
 	result = found->kind == PLANE_FOUND_ISCSI
 			 ? adopt_iscsi(plane, config, found, session, fault)
 			 : adopt_scsi(plane, found, session, fault);

@@ -140,7 +140,8 @@ static void find_unacked_luns(struct plane *plane, struct kernel_session *sessio
 	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
 
 	session->unacked_count = 0;
-	if (session->destroying) /* after a final logout, the disks are gone and had no I/O left */
+	/* After a final logout, the disks are gone and had no I/O left. */
+	if (session->removal == KERNEL_REMOVAL_STARTED)
 		return;
 	if (!luns) { /* out of memory: assume that all LUNs are affected */
 		session->unacked_count = disks_luns(plane->disks, &session->port,
@@ -364,7 +365,7 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 
 	if (!session->has_port || session->kind != PLANE_FOUND_ISCSI)
 		return;
-	if (session->mapped && !session->destroying)
+	if (session->mapped && session->removal != KERNEL_REMOVAL_STARTED)
 		kernel_s = choose_outage_timeout(plane, session, kernel_s);
 	find_unacked_luns(plane, session, adopted);
 	session->hold.reasons |= IO_HOLD_WRITE_DRAIN;

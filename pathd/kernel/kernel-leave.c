@@ -64,7 +64,7 @@ static bool in_use(struct plane *plane, const struct teardown *teardown)
 	if (!session || !session->has_port)
 		return false;
 	/* A session that will log in again keeps its devices in the tables. */
-	if (teardown->kind == TEARDOWN_LOGOUT && !session->destroy_on_logout)
+	if (teardown->kind == TEARDOWN_LOGOUT && session->removal == KERNEL_REMOVAL_NONE)
 		return false;
 	return teardown->kind == TEARDOWN_LUN ? lun_in_use(plane, session, teardown->lun)
 					      : session_in_use(plane, session);
@@ -77,14 +77,14 @@ static void log_out(struct plane *plane, struct kernel_session *session, uint32_
 		return;
 	}
 	netlink_sessions_logout(plane->kernel_sessions, session->session_id, drain_ms,
-				!session->destroy_on_logout);
+				session->removal == KERNEL_REMOVAL_NONE);
 }
 
 static void destroy_session(struct plane *plane, struct kernel_session *session)
 {
 	uint32_t host;
 
-	session->destroying = true;
+	session->removal = KERNEL_REMOVAL_STARTED;
 	if (session->kind == PLANE_FOUND_ISCSI &&
 	    netlink_sessions_host(plane->kernel_sessions, session->session_id, &host)) {
 		netlink_sessions_destroy(plane->kernel_sessions, session->session_id);
@@ -108,7 +108,8 @@ static void run_teardown(struct plane *plane, const struct teardown *teardown)
 			log_out(plane, session, (uint32_t)(left_us / 1000));
 		break;
 	case TEARDOWN_SESSION:
-		if (session->state == KERNEL_SESSION_DOWN && session->destroy_on_logout)
+		if (session->state == KERNEL_SESSION_DOWN &&
+		    session->removal != KERNEL_REMOVAL_NONE)
 			destroy_session(plane, session);
 		break;
 	case TEARDOWN_LUN:
@@ -249,9 +250,9 @@ void kernel_session_discard(struct plane *plane, uint32_t session_id)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 
-	if (!session || session->destroying)
+	if (!session || session->removal == KERNEL_REMOVAL_STARTED)
 		return;
-	session->destroy_on_logout = true;
+	session->removal = KERNEL_REMOVAL_REQUESTED;
 	if (session->state == KERNEL_SESSION_DOWN)
 		add_teardown(plane, TEARDOWN_SESSION, session_id, 0, TEARDOWN_TIMEOUT_MS);
 }
@@ -319,7 +320,7 @@ void kernel_teardown_on_down(struct plane *plane, uint32_t session_id)
 	/*
 	 * The logout would have destroyed the session, and the manager does not request that again.
 	 */
-	if (session->destroy_on_logout && !session->destroying)
+	if (session->removal == KERNEL_REMOVAL_REQUESTED)
 		add_teardown(plane, TEARDOWN_SESSION, session_id, 0, TEARDOWN_TIMEOUT_MS);
 }
 

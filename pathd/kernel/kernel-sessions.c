@@ -184,7 +184,8 @@ static void on_down(void *owner, uint32_t session_id, uint32_t nexus, enum plane
 
 	if (!session || session->state == KERNEL_SESSION_DOWN || session->nexus != nexus)
 		return;
-	session->destroying |= session->destroy_on_logout && reason == PLANE_DOWN_LOGOUT;
+	if (session->removal == KERNEL_REMOVAL_REQUESTED && reason == PLANE_DOWN_LOGOUT)
+		session->removal = KERNEL_REMOVAL_STARTED;
 	kernel_session_down(plane, session, reason, fault);
 }
 
@@ -207,7 +208,7 @@ static void on_gone(void *owner, uint32_t session_id)
 	kernel_session_drop_port(plane, session);
 	kernel_maps_touch_session(plane, session_id);
 	if (session->state == KERNEL_SESSION_DOWN) {
-		if (session->destroying)
+		if (session->removal == KERNEL_REMOVAL_STARTED)
 			kernel_session_free(plane, session);
 		return;
 	}
@@ -272,8 +273,7 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 	session->in_login_burst = config->in_login_burst;
 	session->depth = MIN_OF(config->slots, config->lun_slots);
 	kernel_session_set_timeouts(session, &config->timers, config->lun_reset);
-	session->destroy_on_logout = false;
-	session->destroying = false;
+	session->removal = KERNEL_REMOVAL_NONE;
 	return 0;
 }
 

@@ -38,6 +38,12 @@ enum kernel_session_state {
 	KERNEL_SESSION_UP,
 };
 
+enum kernel_session_removal {
+	KERNEL_REMOVAL_NONE,      /* the kernel session and its disks survive a logout */
+	KERNEL_REMOVAL_REQUESTED, /* destroy them with the logout, or once the session is down */
+	KERNEL_REMOVAL_STARTED,
+};
+
 /** A plain disk is in use without a map. Its I/O cannot fail over, so it must wait for a new login. */
 struct kernel_plain_disks {
 	char disk[32];      /* name of the first one on a session with maps; "": none */
@@ -63,6 +69,7 @@ struct kernel_session {
 	uint32_t session_id;
 	enum plane_found_kind kind;
 	enum kernel_session_state state;
+	enum kernel_session_removal removal;
 	uint32_t nexus;  /* of the last attach */
 	uint32_t target; /* sessions of one target are revalidated together; 0: this one alone */
 	uint64_t next_revalidate_ms; /* earliest time of the target's next revalidation */
@@ -71,15 +78,13 @@ struct kernel_session {
 	bool has_port;
 	bool has_remote_port; /* the kernel times its outages; see kernel-port-timeouts.c */
 	bool claimed;
-	bool logging_in;        /* login PDUs are passing through the kernel */
-	bool destroy_on_logout; /* destroy it after logout */
-	bool destroying;        /* the kernel session is being destroyed */
-	struct disk_port port;  /* valid with has_port */
-	bool lun_reset;         /* as configured */
-	uint32_t command_s;     /* command timeout of its disks */
-	uint32_t recover_s;     /* time limit for the kernel's error handling after a timeout */
-	bool mapped;            /* a loaded table uses one of its disks */
-	uint32_t hold_s;        /* last value set; valid with hold_set */
+	bool logging_in;       /* login PDUs are passing through the kernel */
+	struct disk_port port; /* valid with has_port */
+	bool lun_reset;        /* as configured */
+	uint32_t command_s;    /* command timeout of its disks */
+	uint32_t recover_s;    /* time limit for the kernel's error handling after a timeout */
+	bool mapped;           /* a loaded table uses one of its disks */
+	uint32_t hold_s;       /* last value set; valid with hold_set */
 	bool hold_set;
 	uint32_t recovery_timeout_s; /* see struct plane_session_timers */
 	struct kernel_plain_disks plain;
@@ -257,7 +262,7 @@ void kernel_teardown_schedule(struct plane *plane);
 int kernel_teardown_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 /**
  * Called when the session is down. Cancels its pending logout, and schedules its destruction if
- * ->destroy_on_logout is set.
+ * that has been requested.
  */
 void kernel_teardown_on_down(struct plane *plane, uint32_t session_id);
 void kernel_teardown_free(struct plane *plane);
