@@ -41,16 +41,19 @@ static uint64_t now_ms(const struct plane *plane)
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
 {
 	const uint32_t plain_s = session->recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
-	const uint32_t mapped_s = session->plain.disk[0]
-					  ? MAX_OF(plain_s, (uint32_t)PLANE_RECOVERY_MAPPED_S)
-					  : PLANE_RECOVERY_MAPPED_S;
-	const uint32_t hold_s = session->mapped ? mapped_s : plain_s;
+	const uint32_t mapped_s = session->plain.disk[0] ? MAX_OF(plain_s, (uint32_t)PLANE_RECOVERY_MAPPED_S)
+							 : PLANE_RECOVERY_MAPPED_S;
 
-	if (session->hold_set && session->hold_s == hold_s)
-		return;
-	session->hold_set = true;
-	session->hold_s = hold_s;
-	netlink_sessions_hold(plane->kernel_sessions, session->session_id, hold_s);
+	session->manages_timeout = true;
+	netlink_sessions_hold(plane->kernel_sessions, session->session_id,
+			      session->mapped ? mapped_s : plain_s);
+}
+
+uint32_t kernel_hold_timeout(const struct plane *plane, const struct kernel_session *session)
+{
+	if (!session->manages_timeout)
+		return 0;
+	return netlink_sessions_recovery_timeout(plane->kernel_sessions, session->session_id);
 }
 
 void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool running)
@@ -69,7 +72,7 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 /* pathd creates sessions with a timeout of 0, which fails all I/O at the first connection error. */
 void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session)
 {
-	if (session->kind == PLANE_FOUND_ISCSI && !session->hold_set &&
+	if (session->kind == PLANE_FOUND_ISCSI && !session->manages_timeout &&
 	    netlink_sessions_recovery_timeout(plane->kernel_sessions, session->session_id) == 0)
 		kernel_hold_update_timeout(plane, session);
 }
@@ -77,7 +80,8 @@ void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session
 static void start_plain_wait(struct plane *plane, struct kernel_session *session)
 {
 	session->hold.reasons |= IO_HOLD_PLAIN_DISK;
-	session->hold.plain_until_ms = now_ms(plane) + session->hold_s * 1000ULL;
+	session->hold.plain_until_ms = now_ms(plane) +
+				       kernel_hold_timeout(plane, session) * 1000ULL;
 	timer_set_earlier(plane->hold_timer, session->hold.plain_until_ms);
 }
 
@@ -346,16 +350,18 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session *session,
 				      uint32_t kernel_s)
 {
+	uint32_t hold_s;
+
 	session->hold.reasons &= ~IO_HOLD_PLAIN_DISK;
 	kernel_plain_disks_check(plane, session);
 	kernel_hold_update_timeout(plane, session);
+	hold_s = kernel_hold_timeout(plane, session);
 	if (!session->plain.disk[0])
-		return MIN_OF(kernel_s, session->hold_s);
-	if (kernel_s < session->hold_s)
-		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id,
-					  session->hold_s);
+		return MIN_OF(kernel_s, hold_s);
+	if (kernel_s < hold_s)
+		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, hold_s);
 	start_plain_wait(plane, session);
-	return session->hold_s;
+	return hold_s;
 }
 
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s)

@@ -67,7 +67,7 @@ void kernel_session_drop_port(struct plane *plane, struct kernel_session *sessio
 		disks_claim(plane->disks, &session->port, false);
 	session->claimed = false;
 	session->has_port = false;
-	session->hold_set = false;
+	session->manages_timeout = false;
 	session->mapped = false;
 	session->hold = (struct kernel_hold){ 0 };
 	session->plain = (struct kernel_plain_disks){ 0 };
@@ -127,7 +127,7 @@ static void apply_timeouts(struct plane *plane, struct kernel_session *session)
 	if (session->kind == PLANE_FOUND_ISCSI && session->has_port)
 		disks_timeouts(plane->disks, &session->port, session->command_s,
 			       session->recover_s);
-	if (session->hold_set)
+	if (session->manages_timeout)
 		kernel_hold_update_timeout(plane, session);
 }
 
@@ -153,7 +153,7 @@ void kernel_session_down(struct plane *plane, struct kernel_session *session,
 	list_remove(&session->burst_node);
 	kernel_maps_fail_session(plane, session_id);
 	kernel_liveness_on_down(plane, session, reason);
-	kernel_hold_begin(plane, session, session->hold_s);
+	kernel_hold_begin(plane, session, kernel_hold_timeout(plane, session));
 	kernel_commands_release(plane, session);
 	kernel_teardown_on_down(plane, session_id);
 	plane->events->session_down(plane->owner, session_id, session->nexus, reason, fault);
@@ -307,7 +307,7 @@ bool kernel_session_stats(struct plane *plane, uint32_t session_id, struct plane
 	if (!session)
 		return false;
 	memset(out, 0, sizeof(*out));
-	status = (struct disk_port_status){ .hold_s = session->hold_s };
+	status = (struct disk_port_status){ .hold_s = kernel_hold_timeout(plane, session) };
 	if (session->has_remote_port)
 		disks_port_status(plane->disks, &session->port, &status);
 	out->port_failed = status.failed;

@@ -84,8 +84,7 @@ struct kernel_session {
 	uint32_t command_s;    /* command timeout of its disks */
 	uint32_t recover_s;    /* time limit for the kernel's error handling after a timeout */
 	bool mapped;           /* a loaded table uses one of its disks */
-	uint32_t hold_s;       /* last value set; valid with hold_set */
-	bool hold_set;
+	bool manages_timeout;  /* pathd has chosen its recovery_tmo, and keeps it up to date */
 	uint32_t recovery_timeout_s; /* see struct plane_session_timers */
 	struct kernel_plain_disks plain;
 	bool unresponsive; /* see kernel-liveness.c */
@@ -218,6 +217,8 @@ int kernel_revalidate_on_timer(sd_event_source *source, uint64_t usec, void *own
 void kernel_session_update_hold(struct plane *plane, struct kernel_session *session, bool listed);
 /** Set recovery_tmo: short if only maps use the session, otherwise long. */
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session);
+/** Returns the recovery_tmo that pathd has chosen for the session, or 0 if it has chosen none. */
+uint32_t kernel_hold_timeout(const struct plane *plane, const struct kernel_session *session);
 /** Remember the recovery timeout of an adopted session. @running: it is logged in */
 void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool running);
 /** A LUN is excluded from maps: make sure that the session has a recovery timeout. */
