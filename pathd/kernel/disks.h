@@ -131,9 +131,15 @@ size_t disks_of_lun(const struct disks *disks, dev_t device,
 size_t disks_of_marker(const struct disks *disks, const char *marker,
 		       bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
 		       size_t max);
-/** Stores up to @max LUNs of the port's disks in @luns, and returns their total number. */
-size_t disks_luns(const struct disks *disks, const struct disk_port *port, uint64_t *luns,
-		  size_t max);
+/**
+ * disks_next - return the port's next disk, or NULL after the last one. A disk may have no block
+ * device yet. The result is valid until the caller returns to the event loop.
+ * @previous: the previous result, or NULL to start
+ */
+const struct disk *disks_next(const struct disks *disks, const struct disk_port *port,
+			      const struct disk *previous);
+#define disks_for_each(disk, disks, port) \
+	for (disk = disks_next(disks, port, NULL); disk; disk = disks_next(disks, port, disk))
 void disks_visit_targets(const struct disks *disks,
 			 void (*visit)(void *owner, const struct disk_target *target), void *owner);
 

@@ -98,7 +98,7 @@ void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct p
 void kernel_on_non_iscsi_port_changed(struct plane *plane, const struct disk_target *target)
 {
 	struct kernel_session *session = kernel_session_at(plane, &target->port);
-	const bool has_disks = disks_luns(plane->disks, &target->port, NULL, 0) > 0;
+	const bool has_disks = disks_next(plane->disks, &target->port, NULL) != NULL;
 	struct plane_found found;
 	struct fault fault;
 
@@ -149,7 +149,7 @@ static int adopt_scsi(struct plane *plane, const struct kernel_found *found,
 {
 	struct disk_port_status status;
 
-	if (disks_luns(plane->disks, &found->port, NULL, 0) == 0)
+	if (!disks_next(plane->disks, &found->port, NULL))
 		return fault_set(fault, -ENOENT,
 				 "cannot adopt the target port: its disks were removed");
 	session->kind = PLANE_FOUND_SCSI;

@@ -82,11 +82,16 @@ const struct disks_events kernel_disks_events = {
 size_t kernel_nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
-	size_t count, left = 0;
+	const struct disk *disk;
+	size_t count = 0, left = 0;
 
 	if (!session || !session->has_port)
 		return 0;
-	count = disks_luns(plane->disks, &session->port, luns, max);
+	disks_for_each(disk, plane->disks, &session->port) {
+		if (count < max)
+			luns[count] = disk->lun;
+		count++;
+	}
 	if (session->kind != PLANE_FOUND_ISCSI || count > max)
 		return count;
 	/*

@@ -17,10 +17,8 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <stdlib.h>
 
 #include "base/array.h"
-#include "base/cleanup.h"
 #include "util/timer.h"
 
 /*
@@ -120,45 +118,35 @@ void kernel_session_update_hold(struct plane *plane, struct kernel_session *sess
  * have unacknowledged writes.
  */
 static bool may_have_unacked_writes(struct plane *plane, const struct kernel_session *session,
-				    uint64_t lun, bool adopted)
+				    dev_t device, bool adopted)
 {
-	struct disk disk;
-
-	if (!disks_find(plane->disks, &session->port, lun, &disk) || disk.device == 0)
-		return false;
 	/*
 	 * If the outage began before this daemon started, the map may have queued or failed the writes
 	 * already. sysfs does not count those as in flight.
 	 */
-	if (adopted && dm_maps_stalled(plane->kernel_maps, disk.device, NULL, NULL))
+	if (adopted && dm_maps_stalled(plane->kernel_maps, device, NULL, NULL))
 		return true;
-	if (session->mapped && dm_maps_may_write("", disk.device))
+	if (session->mapped && dm_maps_may_write("", device))
 		return true;
 	return (!session->mapped || session->plain.disk[0]) &&
-	       dm_maps_device_held(plane->kernel_maps, disk.device);
+	       dm_maps_device_held(plane->kernel_maps, device);
 }
 
 static void find_unacked_luns(struct plane *plane, struct kernel_session *session, bool adopted)
 {
-	const size_t count = disks_luns(plane->disks, &session->port, NULL, 0);
-	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
+	const struct disk *disk;
 
 	session->unacked_count = 0;
 	/* After a final logout, the disks are gone and had no I/O left. */
 	if (session->removal == KERNEL_REMOVAL_STARTED)
 		return;
-	if (!luns) { /* out of memory: assume that all LUNs are affected */
-		session->unacked_count = disks_luns(plane->disks, &session->port,
-						    session->unacked_luns, PLANE_UNACKED_LUNS_MAX);
-		return;
-	}
-	disks_luns(plane->disks, &session->port, luns, count);
-	for (size_t i = 0; i < count && session->unacked_count <= PLANE_UNACKED_LUNS_MAX; i++) {
-		if (!may_have_unacked_writes(plane, session, luns[i], adopted))
+	disks_for_each(disk, plane->disks, &session->port) {
+		if (disk->device == 0 ||
+		    !may_have_unacked_writes(plane, session, disk->device, adopted))
 			continue;
-		if (session->unacked_count < PLANE_UNACKED_LUNS_MAX)
-			session->unacked_luns[session->unacked_count] = luns[i];
-		session->unacked_count++;
+		if (session->unacked_count++ == PLANE_UNACKED_LUNS_MAX)
+			return; /* a count above the limit means that the list is incomplete */
+		session->unacked_luns[session->unacked_count - 1] = disk->lun;
 	}
 }
 

@@ -47,14 +47,12 @@ static bool lun_in_use(struct plane *plane, const struct kernel_session *session
 
 static bool session_in_use(struct plane *plane, const struct kernel_session *session)
 {
-	const size_t count = disks_luns(plane->disks, &session->port, NULL, 0);
-	uint64_t *luns = calloc(count ? count : 1, sizeof(*luns));
-	bool used = false;
+	const struct disk *disk;
 
-	for (size_t i = 0; luns && i < disks_luns(plane->disks, &session->port, luns, count); i++)
-		used = used || lun_in_use(plane, session, luns[i]);
-	free(luns);
-	return used;
+	disks_for_each(disk, plane->disks, &session->port)
+		if (lun_in_use(plane, session, disk->lun))
+			return true;
+	return false;
 }
 
 static bool in_use(struct plane *plane, const struct teardown *teardown)

@@ -7,9 +7,7 @@
 #include "kernel.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
-#include "base/cleanup.h"
 #include "util/timer.h"
 
 #define POLL_MS 5000 /* our limit: how long recovery_tmo and the status may be out of date */
@@ -38,32 +36,17 @@ static bool is_in_use(struct plane *plane, const struct kernel_session *session,
 	return disks_has_hidden_user(plane->disks, disk->device, probe);
 }
 
-/* Returns the session's LUNs, which the caller frees, or NULL if out of memory. */
-static uint64_t *list_luns(struct plane *plane, const struct kernel_session *session, size_t *count)
-{
-	uint64_t *luns;
-
-	*count = disks_luns(plane->disks, &session->port, NULL, 0);
-	luns = calloc(*count + 1, sizeof(*luns));
-	if (luns)
-		disks_luns(plane->disks, &session->port, luns, *count);
-	return luns;
-}
-
 static void find_plain_disk(struct plane *plane, struct kernel_session *session, bool probe)
 {
-	size_t count;
-	cleanup(freep) uint64_t *luns = list_luns(plane, session, &count);
-	struct disk disk;
+	const struct disk *disk;
 
-	if (!luns)
-		return;
 	session->plain.disk[0] = '\0';
 	/* Visit every disk, because each check also samples the disk's write counter. */
-	for (size_t i = 0; i < count; i++)
-		if (disks_find(plane->disks, &session->port, luns[i], &disk) && disk.device != 0 &&
-		    is_in_use(plane, session, &disk, probe) && !session->plain.disk[0])
-			snprintf(session->plain.disk, sizeof(session->plain.disk), "%s", disk.name);
+	disks_for_each(disk, plane->disks, &session->port)
+		if (disk->device != 0 && is_in_use(plane, session, disk, probe) &&
+		    !session->plain.disk[0])
+			snprintf(session->plain.disk, sizeof(session->plain.disk), "%s",
+				 disk->name);
 }
 
 void kernel_plain_disks_check(struct plane *plane, struct kernel_session *session)
@@ -75,13 +58,11 @@ void kernel_plain_disks_check(struct plane *plane, struct kernel_session *sessio
 
 void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_session *session)
 {
-	size_t count;
-	cleanup(freep) uint64_t *luns = list_luns(plane, session, &count);
-	struct disk disk;
+	const struct disk *disk;
 
-	for (size_t i = 0; luns && i < count; i++)
-		if (disks_find(plane->disks, &session->port, luns[i], &disk) && disk.device != 0)
-			disks_ignore_writes(plane->disks, disk.device);
+	disks_for_each(disk, plane->disks, &session->port)
+		if (disk->device != 0)
+			disks_ignore_writes(plane->disks, disk->device);
 }
 
 int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *owner)

@@ -9,9 +9,9 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/array.h"
-#include "base/cleanup.h"
 
 /* ---- session table ---- */
 
@@ -76,15 +76,10 @@ void kernel_session_drop_port(struct plane *plane, struct kernel_session *sessio
 
 static bool has_direct_user(struct plane *plane, const struct disk_port *port)
 {
-	const size_t count = disks_luns(plane->disks, port, NULL, 0);
-	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
-	struct disk disk;
+	const struct disk *disk;
 
-	if (luns)
-		disks_luns(plane->disks, port, luns, count);
-	for (size_t i = 0; luns && i < count; i++)
-		if (disks_find(plane->disks, port, luns[i], &disk) && disk.device != 0 &&
-		    dm_maps_device_held(plane->kernel_maps, disk.device))
+	disks_for_each(disk, plane->disks, port)
+		if (disk->device != 0 && dm_maps_device_held(plane->kernel_maps, disk->device))
 			return true;
 	return false;
 }

@@ -6,9 +6,6 @@
 #include "kernel.h"
 
 #include <errno.h>
-#include <stdlib.h>
-
-#include "base/cleanup.h"
 
 static int check_disk(struct plane *plane, const struct kernel_session *session, uint64_t lun,
 		      uint64_t since_ms, struct fault *fault)
@@ -42,23 +39,19 @@ int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 		       uint64_t since_ms, struct fault *fault)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
-	cleanup(freep) uint64_t *luns = NULL;
-	size_t count;
+	const struct disk *disk;
 	int result = 0;
 
 	if (!session || !session->has_port)
 		return 0;
 	if (lun)
 		return check_disk(plane, session, *lun, since_ms, fault);
-	count = disks_luns(plane->disks, &session->port, NULL, 0);
-	luns = calloc(count + 1, sizeof(*luns));
-	if (!luns)
-		return fault_set(fault, -EAGAIN,
-				 "cannot determine whether the disks are in use: out of memory");
-	disks_luns(plane->disks, &session->port, luns, count);
 	/* Continue after -EAGAIN, so that the checks of all disks run concurrently. */
-	for (size_t i = 0; i < count && result != -EBUSY; i++)
-		result = check_disk(plane, session, luns[i], since_ms, fault) ?: result;
+	disks_for_each(disk, plane->disks, &session->port) {
+		result = check_disk(plane, session, disk->lun, since_ms, fault) ?: result;
+		if (result == -EBUSY)
+			break;
+	}
 	return result;
 }
 

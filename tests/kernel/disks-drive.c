@@ -298,12 +298,14 @@ static void do_find(struct drive *drive, const struct disk_port *port, const cha
 
 static void do_luns(struct drive *drive, const struct disk_port *port, const char *rest)
 {
-	uint64_t luns[16];
-	const size_t count = disks_luns(drive->disks, port, luns, ARRAY_SIZE(luns));
+	const struct disk *disk;
+	size_t count = 0;
 
+	disks_for_each(disk, drive->disks, port)
+		count++;
 	printf("has %zu luns", count);
-	for (size_t i = 0; i < MIN_OF(count, ARRAY_SIZE(luns)); i++)
-		printf(" %" PRIu64, luns[i] >> 48);
+	disks_for_each(disk, drive->disks, port)
+		printf(" %" PRIu64, disk->lun >> 48);
 	printf("\n");
 }
 

@@ -197,27 +197,25 @@ bool disks_by_device(const struct disks *disks, dev_t device, struct disk *out)
 	return true;
 }
 
-size_t disks_luns(const struct disks *disks, const struct disk_port *address, uint64_t *luns,
-		  size_t max)
+const struct disk *disks_next(const struct disks *disks, const struct disk_port *address,
+			      const struct disk *previous)
 {
-	const struct port *port = disk_table_find_port(&disks->table, address);
-	const struct sdev *sdev;
-	size_t count = 0;
+	const struct sdev *sdev = previous ? container_of(previous, struct sdev, disk) : NULL;
+	const struct port *port = sdev ? sdev->port : disk_table_find_port(&disks->table, address);
 
 	if (!port)
-		return 0;
-	list_for_each(sdev, &port->sdevs, node) {
+		return NULL;
+	for (const struct list *at = sdev ? sdev->node.next : port->sdevs.next; at != &port->sdevs;
+	     at = at->next) {
+		sdev = list_entry(at, struct sdev, node);
 		/*
 		 * List only devices that have or will get a block device; this excludes enclosures,
 		 * for example.
 		 */
-		if (sdev->deleting || !sdev->is_disk || scan_is_cancelled(port, sdev->disk.lun))
-			continue;
-		if (count < max)
-			luns[count] = sdev->disk.lun;
-		count++;
+		if (!sdev->deleting && sdev->is_disk && !scan_is_cancelled(port, sdev->disk.lun))
+			return &sdev->disk;
 	}
-	return count;
+	return NULL;
 }
 
 void disks_visit_targets(const struct disks *disks,

@@ -279,20 +279,17 @@ bool disks_identity(const struct disks *disks, const struct disk_port *port, uin
 	return true;
 }
 
-size_t disks_luns(const struct disks *disks, const struct disk_port *port, uint64_t *luns,
-		  size_t max)
+const struct disk *disks_next(const struct disks *disks, const struct disk_port *port,
+			      const struct disk *previous)
 {
-	size_t count = 0;
+	const struct fixture_disk *each =
+		previous ? container_of(previous, struct fixture_disk, disk) + 1
+			 : the_fixture->disks;
 
-	for (size_t i = 0; i < FIXTURE_DISKS; i++) {
-		if (!the_fixture->disks[i].there ||
-		    the_fixture->disks[i].disk.port.host != port->host)
-			continue;
-		if (count < max)
-			luns[count] = the_fixture->disks[i].disk.lun;
-		count++;
-	}
-	return count;
+	for (; each < the_fixture->disks + FIXTURE_DISKS; each++)
+		if (each->there && each->disk.port.host == port->host)
+			return &each->disk;
+	return NULL;
 }
 
 void disks_visit_targets(const struct disks *disks,
