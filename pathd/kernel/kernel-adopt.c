@@ -95,8 +95,9 @@ void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct p
 }
 
 /* Called when a non-iSCSI port has gained disks or lost its last one. */
-void kernel_on_non_iscsi_port_changed(struct plane *plane, const struct disk_target *target)
+void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *target)
 {
+	struct plane *plane = owner;
 	struct kernel_session *session = kernel_session_at(plane, &target->port);
 	const bool has_disks = disks_next(plane->disks, &target->port, NULL) != NULL;
 	struct plane_found found;

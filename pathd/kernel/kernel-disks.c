@@ -43,11 +43,6 @@ static void on_attention(void *owner, const struct disk *disk, uint8_t asc, uint
 	plane->events->unit_attention(plane->owner, session->session_id, disk->lun, asc, ascq);
 }
 
-static void on_non_iscsi_port_changed(void *owner, const struct disk_target *target)
-{
-	kernel_on_non_iscsi_port_changed(owner, target);
-}
-
 static void on_luns_changed(void *owner, const struct disk_port *port)
 {
 	struct plane *plane = owner;
@@ -74,7 +69,7 @@ const struct disks_events kernel_disks_events = {
 	.changed = on_changed,
 	.removed = on_removed,
 	.attention = on_attention,
-	.non_iscsi_port_changed = on_non_iscsi_port_changed,
+	.non_iscsi_port_changed = kernel_on_non_iscsi_port_changed,
 	.luns_changed = on_luns_changed,
 	.overdue = on_overdue,
 };

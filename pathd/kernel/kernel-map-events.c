@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Applies the events of sessions and disks to the maps, and forwards device-mapper events to the manager.
+ * Applies the events of sessions and disks to the maps, and handles the events of device-mapper.
  */
 #include "kernel.h"
 
@@ -127,34 +127,6 @@ static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 	report_path_failed(plane, map_id, path);
 }
 
-static void on_no_path_changed(void *owner, uint32_t map_id, bool no_path)
-{
-	struct plane *plane = owner;
-
-	plane->events->map_no_path_changed(plane->owner, map_id, no_path);
-}
-
-static void on_expired(void *owner, uint32_t map_id)
-{
-	struct plane *plane = owner;
-
-	plane->events->map_expired(plane->owner, map_id);
-}
-
-static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
-{
-	struct plane *plane = owner;
-
-	plane->events->map_io_report(plane->owner, map_id, report);
-}
-
-static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_count)
-{
-	struct plane *plane = owner;
-
-	plane->events->map_clients(plane->owner, map_id, open_count);
-}
-
 static void on_load_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct plane *plane = owner;
@@ -167,13 +139,6 @@ static void on_load_error(void *owner, uint32_t map_id, const struct fault *faul
 	if (map && !device[0])
 		map->create_failed = true;
 	plane->events->map_load_error(plane->owner, map_id, fault);
-}
-
-static void on_used_outside_map(void *owner, uint32_t map_id, const struct fault *fault)
-{
-	struct plane *plane = owner;
-
-	plane->events->map_shared(plane->owner, map_id, fault);
 }
 
 static void on_loaded(void *owner, uint32_t map_id)
@@ -206,23 +171,10 @@ static void on_removed(void *owner, struct dm_map *map)
 	plane->events->map_removed(plane->owner, map->map_id);
 }
 
-static void on_vanished(void *owner, uint32_t map_id)
-{
-	struct plane *plane = owner;
-
-	plane->events->map_removed_externally(plane->owner, map_id);
-}
-
 const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
-	.no_path = on_no_path_changed,
-	.expired = on_expired,
-	.io_report = on_io_report,
-	.open_count_changed = on_open_count_changed,
 	.loaded = on_loaded,
 	.load_failed = on_load_error,
-	.used_outside_map = on_used_outside_map,
 	.remove_failed = on_remove_failed,
 	.removed = on_removed,
-	.vanished = on_vanished,
 };

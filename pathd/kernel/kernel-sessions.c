@@ -184,14 +184,6 @@ static void on_down(void *owner, uint32_t session_id, uint32_t nexus, enum plane
 	kernel_session_down(plane, session, reason, fault);
 }
 
-static void on_async(void *owner, uint32_t session_id, uint32_t nexus,
-		     const struct plane_async *async)
-{
-	struct plane *plane = owner;
-
-	plane->events->session_async(plane->owner, session_id, nexus, async);
-}
-
 static void on_gone(void *owner, uint32_t session_id)
 {
 	struct plane *plane = owner;
@@ -229,7 +221,6 @@ static void on_busy(void *owner)
 const struct netlink_sessions_events kernel_sessions_events = {
 	.attached = on_attached,
 	.down = on_down,
-	.async = on_async,
 	.gone = on_gone,
 	.busy = on_busy,
 	.hold_failed = on_hold_failed,

@@ -274,7 +274,7 @@ void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct p
 int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *config, uint32_t key,
 		       struct fault *fault);
 void kernel_adoption_end(struct plane *plane);
-void kernel_on_non_iscsi_port_changed(struct plane *plane, const struct disk_target *target);
+void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *target);
 
 /* kernel-disks.c */
 extern const struct disks_events kernel_disks_events;

@@ -45,40 +45,31 @@ struct dm_maps_config {
 	size_t path_count; /* 0: an empty table, which keeps the map and queues I/O */
 };
 
+/*
+ * Events that the owner must handle. These functions of struct plane_events are called directly:
+ * map_no_path_changed(), map_expired(), map_io_report(), map_clients(), map_shared() and
+ * map_removed_externally().
+ */
 struct dm_maps_events {
-	/**
-	 * The kernel has failed the path after a path error.
-	 *
-	 * The next four callbacks correspond to map_no_path_changed(), map_expired(), map_clients()
-	 * and map_load_error() in struct plane_events, and ->remove_failed() to map_remove_failed().
-	 */
+	/** The kernel has failed the path after a path error. */
 	void (*path_failed)(void *owner, uint32_t map_id, uint32_t path_id);
-	void (*no_path)(void *owner, uint32_t map_id, bool no_path);
-	void (*expired)(void *owner, uint32_t map_id);
-	void (*open_count_changed)(void *owner, uint32_t map_id, uint32_t open_count);
+	/** Like map_load_error() and map_remove_failed() in struct plane_events. */
 	void (*load_failed)(void *owner, uint32_t map_id, const struct fault *fault);
-	/**
-	 * An existing map's LUN is also in use through another disk. @fault names the user, or has
-	 * code 0 when that use has stopped.
-	 */
-	void (*used_outside_map)(void *owner, uint32_t map_id, const struct fault *fault);
 	void (*remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
-	/** Like plane_events.map_io_report. */
-	void (*io_report)(void *owner, uint32_t map_id, const struct plane_io_report *report);
 	/** A new table has been loaded; see dm_maps_any_device(). */
 	void (*loaded)(void *owner, uint32_t map_id);
 	/** The map no longer exists in the kernel. @map is freed after the call. */
 	void (*removed)(void *owner, struct dm_map *map);
-	/** Another program has removed the map. It is being recreated, or already has been. */
-	void (*vanished)(void *owner, uint32_t map_id);
 };
 
 /**
  * dm_maps_open - open device-mapper and list the existing multipath maps. May block.
+ * @config: the event loop, and the manager's callbacks
  * @prefix: precedes the WWID in the dm UUID, "mpath-" or "pathd-"; maps with either are adopted
  */
-int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_maps_events *events,
-		 void *owner, struct dm_maps **out, struct fault *fault);
+int dm_maps_open(const struct plane_config *config, const char *prefix,
+		 const struct dm_maps_events *events, void *owner, struct dm_maps **out,
+		 struct fault *fault);
 /** Leaves all maps in the kernel unchanged. */
 void dm_maps_close(struct dm_maps *maps);
 
@@ -184,8 +175,8 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 		    uint32_t timeout_ms);
 
 /**
- * Reads the map's open count and checks the disks in ->others for users. ->open_count_changed() is
- * always called afterwards, and ->used_outside_map() only if the result has changed.
+ * Reads the map's open count and checks the disks in ->others for users. map_clients() is
+ * always called afterwards, and map_shared() only if the result has changed.
  */
 void dm_map_refresh_users(struct dm_map *map);
 /** Updates map->kernel.user in a worker thread, unless that is in progress. */

@@ -45,8 +45,6 @@ struct netlink_sessions_events {
 	 */
 	void (*down)(void *owner, uint32_t session_id, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault);
-	void (*async)(void *owner, uint32_t session_id, uint32_t nexus,
-		      const struct plane_async *async);
 	/** The kernel session and its SCSI host have been destroyed; see above. */
 	void (*gone)(void *owner, uint32_t session_id);
 	/** Optional. Called repeatedly while a session has SCSI commands outstanding. */
@@ -62,9 +60,11 @@ struct netlink_sessions_events {
 /**
  * netlink_sessions_open - load iscsi_tcp and open the netlink sockets. May block. Returns 0 or a
  * negative errno in @fault.
+ * @config: the event loop, and the manager's session_async(), which is called directly
  */
-int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_events *events,
-			  void *owner, struct netlink_sessions **out, struct fault *fault);
+int netlink_sessions_open(const struct plane_config *config,
+			  const struct netlink_sessions_events *events, void *owner,
+			  struct netlink_sessions **out, struct fault *fault);
 /** Leaves the kernel sessions unchanged. Accepts NULL. Blocks briefly. */
 void netlink_sessions_close(struct netlink_sessions *sessions);
 

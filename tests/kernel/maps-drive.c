@@ -107,16 +107,19 @@ static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_rep
 
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
-	.no_path = on_no_path_changed,
-	.expired = on_expired,
-	.io_report = on_io_report,
-	.open_count_changed = on_open_count_changed,
 	.loaded = on_loaded,
 	.load_failed = on_map_error,
-	.used_outside_map = on_used_outside_map,
 	.remove_failed = on_remove_failed,
 	.removed = on_removed,
-	.vanished = on_vanished,
+};
+
+static const struct plane_events manager_events = {
+	.map_removed_externally = on_vanished,
+	.map_no_path_changed = on_no_path_changed,
+	.map_expired = on_expired,
+	.map_clients = on_open_count_changed,
+	.map_shared = on_used_outside_map,
+	.map_io_report = on_io_report,
 };
 
 static void print_found(void *owner, const char *name, const char *identity)
@@ -306,13 +309,15 @@ static int on_input(sd_event_source *source, int fd, uint32_t revents, void *use
 int main(int argc, char **argv)
 {
 	struct drive *drive = calloc(1, sizeof(*drive));
+	struct plane_config config = { .events = &manager_events };
 	struct fault fault = { 0 };
 
 	if (!drive)
 		return 1;
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	sd_event_default(&drive->event);
-	if (dm_maps_open(drive->event, argc > 1 ? argv[1] : "mpath-", &events, drive, &drive->maps,
+	config.event = drive->event;
+	if (dm_maps_open(&config, argc > 1 ? argv[1] : "mpath-", &events, drive, &drive->maps,
 			 &fault) < 0) {
 		print_line("refused %s", fault.text);
 		return 1;

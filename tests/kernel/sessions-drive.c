@@ -380,11 +380,14 @@ static struct iscsi_liveness_usage on_usage(void *owner, uint32_t id, uint64_t s
 static const struct netlink_sessions_events events = {
 	.attached = on_attached,
 	.down = on_down,
-	.async = on_async,
 	.gone = on_gone,
 	.hold_failed = on_not_held,
 	.unresponsive = on_unresponsive,
 	.usage = on_usage,
+};
+
+static const struct plane_events manager_events = {
+	.session_async = on_async,
 };
 
 /* ---- commands ---- */
@@ -505,6 +508,7 @@ static int on_input(sd_event_source *source, int fd, uint32_t revents, void *own
 static int run(struct drive *drive, struct fault *fault)
 {
 	int result = sd_event_default(&drive->event);
+	const struct plane_config config = { .event = drive->event, .events = &manager_events };
 
 	if (result >= 0)
 		result = sd_event_add_io(drive->event, NULL, STDIN_FILENO, EPOLLIN, on_input,
@@ -517,8 +521,7 @@ static int run(struct drive *drive, struct fault *fault)
 			sd_event_source_set_enabled(drive->attempts[i].retry, SD_EVENT_OFF);
 	}
 	if (result >= 0)
-		result = netlink_sessions_open(drive->event, &events, drive, &drive->sessions,
-					       fault);
+		result = netlink_sessions_open(&config, &events, drive, &drive->sessions, fault);
 	if (result < 0)
 		return result;
 	print_line("ready");

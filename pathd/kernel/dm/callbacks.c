@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Deliver the callbacks of struct dm_maps_events to the owner. They run from their own event
+ * Deliver the callbacks of struct dm_maps_events and struct plane_events. They run from their own event
  * source, never from inside a call into this module.
  */
 #include "map.h"
@@ -59,27 +59,28 @@ static bool test_and_clear(bool *flag)
 static void run_callbacks(struct dm_map *map)
 {
 	const struct dm_maps_events *events = map->maps->events;
-	void *owner = map->maps->owner;
+	const struct plane_events *manager_events = map->maps->manager_events;
+	void *owner = map->maps->owner, *manager = map->maps->manager;
 	struct dm_map_callbacks *callbacks = &map->callbacks;
 
 	if (test_and_clear(&callbacks->vanished))
-		events->vanished(owner, map->map_id);
+		manager_events->map_removed_externally(manager, map->map_id);
 	if (test_and_clear(&callbacks->paths))
 		report_failed_paths(map, events, owner);
 	if (test_and_clear(&callbacks->no_path))
-		events->no_path(owner, map->map_id, map->outage.no_path);
+		manager_events->map_no_path_changed(manager, map->map_id, map->outage.no_path);
 	if (test_and_clear(&callbacks->expired))
-		events->expired(owner, map->map_id);
+		manager_events->map_expired(manager, map->map_id);
 	if (test_and_clear(&callbacks->loaded))
 		events->loaded(owner, map->map_id);
 	if (test_and_clear(&callbacks->users))
-		events->open_count_changed(owner, map->map_id, map->kernel.users);
+		manager_events->map_clients(manager, map->map_id, map->kernel.users);
 	if (test_and_clear(&callbacks->shared)) {
 		struct fault user = { 0 };
 
 		if (map->kernel.other_user)
 			fault_set(&user, -EBUSY, "%s", map->kernel.other_user);
-		events->used_outside_map(owner, map->map_id, &user);
+		manager_events->map_shared(manager, map->map_id, &user);
 	}
 	if (test_and_clear(&callbacks->load_failed))
 		events->load_failed(owner, map->map_id, &callbacks->error);

@@ -212,14 +212,16 @@ void dm_map_free(struct dm_map *map)
 	free(map);
 }
 
-struct dm_maps *dm_maps_new(struct sd_event *event, const struct dm_maps_events *events,
+struct dm_maps *dm_maps_new(const struct plane_config *config, const struct dm_maps_events *events,
 			    void *owner)
 {
 	struct dm_maps *maps = calloc(1, sizeof(*maps));
 
 	if (!maps)
 		return NULL;
-	maps->event = event;
+	maps->event = config->event;
+	maps->manager_events = config->events;
+	maps->manager = config->owner;
 	maps->events = events;
 	maps->owner = owner;
 	maps->held = true;

@@ -53,7 +53,7 @@ struct dm_map_work {
 	bool stale;        /* the status must be read again */
 	bool reread;       /* the table must be read again as well */
 	bool finding_user; /* the job of dm_map_find_user() is in flight */
-	bool report_users; /* call open_count_changed() after the next status read */
+	bool report_users; /* call map_clients() after the next status read */
 	bool want_stats;
 	bool want_user_check; /* check for users of the LUN that bypass the map */
 };
@@ -86,7 +86,7 @@ struct dm_map_removal {
 	uint64_t deadline_ms; /* if the map is still open at this time, it is in use */
 };
 
-/** Callbacks to the owner (struct dm_maps_events) that are pending for a map. */
+/** Callbacks to the owner and the manager that are pending for a map. */
 struct dm_map_callbacks {
 	struct list node; /* in maps->callbacks, or unlinked */
 	bool paths;       /* ->report_failure is set on at least one path */
@@ -182,6 +182,8 @@ struct dm_counters {
 struct dm_maps {
 	const struct dm_maps_events *events;
 	void *owner;
+	const struct plane_events *manager_events;
+	void *manager;
 	struct sd_event *event;
 	char prefix[16];
 	bool held;
@@ -213,7 +215,7 @@ static inline bool dm_map_is_locked(const struct dm_map *map)
 
 /* lookup.c */
 /** Allocate the lists and indexes, but no threads or descriptors. Returns NULL if out of memory. */
-struct dm_maps *dm_maps_new(struct sd_event *event, const struct dm_maps_events *events,
+struct dm_maps *dm_maps_new(const struct plane_config *config, const struct dm_maps_events *events,
 			    void *owner);
 /** Free @maps and all map objects. No job may complete afterwards. */
 void dm_maps_free(struct dm_maps *maps);

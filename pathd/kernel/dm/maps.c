@@ -117,10 +117,11 @@ static void maps_freep(struct dm_maps **maps)
 	dm_maps_close(*maps);
 }
 
-int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_maps_events *events,
-		 void *owner, struct dm_maps **out, struct fault *fault)
+int dm_maps_open(const struct plane_config *config, const char *prefix,
+		 const struct dm_maps_events *events, void *owner, struct dm_maps **out,
+		 struct fault *fault)
 {
-	cleanup(maps_freep) struct dm_maps *maps = dm_maps_new(event, events, owner);
+	cleanup(maps_freep) struct dm_maps *maps = dm_maps_new(config, events, owner);
 
 	assert(dm_uuid_wwid(prefix));
 	if (!maps)
@@ -134,10 +135,10 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 	/* Start watching before reading the maps, so that no event is missed. */
 	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
 	    sampler_open(maps, fault) < 0 ||
-	    pool_new(event, CHANGES_MAX, 0, &maps->executor, fault) < 0 ||
-	    pool_new(event, 1, 0, &maps->reader, fault) < 0 ||
-	    pool_new(event, 1, POOL_URGENT, &maps->messages, fault) < 0 ||
-	    pool_new(event, 1, POOL_URGENT, &maps->alarms, fault) < 0 ||
+	    pool_new(maps->event, CHANGES_MAX, 0, &maps->executor, fault) < 0 ||
+	    pool_new(maps->event, 1, 0, &maps->reader, fault) < 0 ||
+	    pool_new(maps->event, 1, POOL_URGENT, &maps->messages, fault) < 0 ||
+	    pool_new(maps->event, 1, POOL_URGENT, &maps->alarms, fault) < 0 ||
 	    add_preexisting_maps(maps, fault) < 0)
 		return fault->code;
 	*out = take(maps);

@@ -115,7 +115,7 @@ static void report(struct dm_map *map, struct round *round, bool is_idle)
 					   : PLANE_WAIT_RESPONSE;
 	if (report->stalled == 0 && stall->all.last.may_requeue)
 		report->wait = PLANE_WAIT_PATH;
-	map->maps->events->io_report(map->maps->owner, map->map_id, report);
+	map->maps->manager_events->map_io_report(map->maps->manager, map->map_id, report);
 }
 
 static void sample_map(struct dm_map *map, uint64_t now_ms)

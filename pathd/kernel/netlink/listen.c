@@ -34,7 +34,8 @@ static void on_async(struct netlink_session *session, const uint8_t *pdu)
 		.parameter2 = message.parameter2,
 		.parameter3 = message.parameter3,
 	};
-	all->events->async(all->owner, session->session_id, session->nexus, &async);
+	all->manager_events->session_async(all->manager, session->session_id, session->nexus,
+					   &async);
 	if (message.event != ISCSI_ASYNC_CONNECTION_DROP &&
 	    message.event != ISCSI_ASYNC_SESSION_DROP)
 		return;

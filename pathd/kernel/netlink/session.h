@@ -129,6 +129,8 @@ struct netlink_sessions {
 	struct sd_event *event;
 	const struct netlink_sessions_events *events;
 	void *owner;
+	const struct plane_events *manager_events;
+	void *manager;
 	struct pool *executor;
 	struct command_socket *command; /* executor thread only */
 	bool store_hangs; /* executor only: the service manager did not read the last message */

@@ -56,8 +56,9 @@ static int open_all(struct netlink_sessions *sessions, struct fault *fault)
 	return result < 0 ? fault_set(fault, result, "cannot create a timer") : 0;
 }
 
-int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_events *events,
-			  void *owner, struct netlink_sessions **out, struct fault *fault)
+int netlink_sessions_open(const struct plane_config *config,
+			  const struct netlink_sessions_events *events, void *owner,
+			  struct netlink_sessions **out, struct fault *fault)
 {
 	struct netlink_sessions *sessions = calloc(1, sizeof(*sessions));
 	int result;
@@ -65,7 +66,9 @@ int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_
 	if (!sessions)
 		return fault_set(fault, -ENOMEM,
 				 "cannot set up kernel iSCSI sessions: out of memory");
-	sessions->event = event;
+	sessions->event = config->event;
+	sessions->manager_events = config->events;
+	sessions->manager = config->owner;
 	sessions->events = events;
 	sessions->owner = owner;
 	sessions->event_fd = -1;

@@ -64,8 +64,9 @@ static void assert_paths_failed(uint32_t session_id)
 
 /* ---- sessions ---- */
 
-int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_events *events,
-			  void *owner, struct netlink_sessions **out, struct fault *fault)
+int netlink_sessions_open(const struct plane_config *config,
+			  const struct netlink_sessions_events *events, void *owner,
+			  struct netlink_sessions **out, struct fault *fault)
 {
 	the_fixture->sessions_events = events;
 	the_fixture->owner = owner;
@@ -457,11 +458,12 @@ void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t
 
 /* ---- maps ---- */
 
-int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_maps_events *events,
-		 void *owner, struct dm_maps **out, struct fault *fault)
+int dm_maps_open(const struct plane_config *config, const char *prefix,
+		 const struct dm_maps_events *events, void *owner, struct dm_maps **out,
+		 struct fault *fault)
 {
 	the_fixture->maps_events = events;
-	*out = the_fixture->maps = dm_maps_new(event, events, owner);
+	*out = the_fixture->maps = dm_maps_new(config, events, owner);
 	return callbacks_open(*out, fault);
 }
 

@@ -1133,22 +1133,27 @@ static void map_without_dm_device_is_removed_immediately(void **state)
 
 static void map_events_and_queries_are_forwarded(void **state)
 {
+	struct dm_map *map = dm_map_by_id(fixture.maps, 1);
 	uint32_t sid;
-	const struct fault fault = { .code = -EBUSY, .text = "in use" };
 	char name[32], serial[264], found[PLANE_NAME_MAX];
 
-	fixture.maps_events->no_path(fixture.owner, 1, true);
-	assert_true(fixture.actual.maps[1].no_path);
-	fixture.maps_events->no_path(fixture.owner, 1, false);
-	fixture.maps_events->expired(fixture.owner, 1);
-	fixture.maps_events->open_count_changed(fixture.owner, 1, 4);
-	fixture.maps_events->load_failed(fixture.owner, 1, &fault);
-	fixture.maps_events->used_outside_map(fixture.owner, 1, &fault);
+	map->outage.no_path = map->callbacks.no_path = true;
+	callbacks_schedule(map);
+	fixture_turn(&fixture);
+	expect_map(1)->no_path = true;
+	assert_state();
+	map->outage.no_path = false;
+	map->kernel.users = 4;
+	map->kernel.other_user = strdup("mounted");
+	map->callbacks.no_path = map->callbacks.expired = map->callbacks.users = true;
+	map->callbacks.shared = map->callbacks.load_failed = map->callbacks.vanished = true;
+	map->callbacks.error.code = -EBUSY;
+	callbacks_schedule(map);
+	fixture_turn(&fixture);
+	expect_map(1)->no_path = false;
 	expect_map(1)->expired = true;
 	expect_map(1)->clients = 4;
 	expect_map(1)->load_error = expect_map(1)->shared_error = -EBUSY;
-	assert_state();
-	fixture.maps_events->vanished(fixture.owner, 1);
 	expect_map(1)->vanished = true;
 	assert_state();
 	plane_kernel.host->map_expect(fixture.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);

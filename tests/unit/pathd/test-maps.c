@@ -359,14 +359,14 @@ static void on_used_outside_map(void *owner, uint32_t map_id, const struct fault
 	snprintf(shared_by, sizeof(shared_by), "%s", fault->text);
 }
 
-static unsigned int vanished; /* number of vanished() callbacks */
+static unsigned int vanished; /* number of map_removed_externally() callbacks */
 
 static void on_vanished(void *owner, uint32_t map_id)
 {
 	vanished++;
 }
 
-static unsigned int io_reports; /* number of io_report() callbacks */
+static unsigned int io_reports; /* number of map_io_report() callbacks */
 static struct plane_io_report last_report;
 
 static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
@@ -377,20 +377,24 @@ static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_rep
 
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
-	.no_path = on_no_path,
-	.expired = on_ignored_event,
-	.io_report = on_io_report,
-	.open_count_changed = on_open_count_changed,
 	.loaded = on_ignored_event,
 	.load_failed = on_fault,
-	.used_outside_map = on_used_outside_map,
 	.remove_failed = on_fault,
 	.removed = on_removed,
-	.vanished = on_vanished,
+};
+
+static const struct plane_events manager_events = {
+	.map_removed_externally = on_vanished,
+	.map_no_path_changed = on_no_path,
+	.map_expired = on_ignored_event,
+	.map_clients = on_open_count_changed,
+	.map_shared = on_used_outside_map,
+	.map_io_report = on_io_report,
 };
 
 static int set_up(void **state)
 {
+	struct plane_config config = { .events = &manager_events };
 	struct fault fault = { 0 };
 
 	kernel.log[0] = '\0';
@@ -409,7 +413,8 @@ static int set_up(void **state)
 	holds_io = false;
 	shared = false;
 	assert_int_equal(sd_event_new(&event), 0);
-	assert_int_equal(dm_maps_open(event, "mpath-", &events, NULL, &maps, &fault), 0);
+	config.event = event;
+	assert_int_equal(dm_maps_open(&config, "mpath-", &events, NULL, &maps, &fault), 0);
 	dm_maps_hold(maps, false);
 	return 0;
 }

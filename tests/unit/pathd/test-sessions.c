@@ -236,9 +236,12 @@ static void on_not_held(void *owner, uint32_t session_id, const struct fault *fa
 static const struct netlink_sessions_events events = {
 	.attached = on_attached,
 	.down = on_down,
-	.async = on_async,
 	.gone = on_gone,
 	.hold_failed = on_not_held,
+};
+
+static const struct plane_events manager_events = {
+	.session_async = on_async,
 };
 
 static void on_failed(void *owner, const struct fault *fault)
@@ -250,6 +253,7 @@ static const struct plane_login_events login_events = { .failed = on_failed };
 
 static int set_up(void **state)
 {
+	struct plane_config config = { .events = &manager_events };
 	struct fault fault = { 0 };
 
 	callback_log[0] = '\0';
@@ -260,7 +264,8 @@ static int set_up(void **state)
 	kernel.sent = 0;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, kernel.events), 0);
 	assert_int_equal(sd_event_new(&event), 0);
-	assert_int_equal(netlink_sessions_open(event, &events, NULL, &sessions, &fault), 0);
+	config.event = event;
+	assert_int_equal(netlink_sessions_open(&config, &events, NULL, &sessions, &fault), 0);
 	return 0;
 }
 
