@@ -70,8 +70,10 @@ static uint64_t network_deadline_ms(const struct iscsi_liveness *liveness,
 				    const struct iscsi_liveness_usage *usage)
 {
 	const uint32_t last_path_ms = MIN_OF(timers->nop_timeout_ms, timers->command_timeout_ms);
-	const uint32_t timeout_ms = usage->has_other_path ? 0 : last_path_ms;
+	uint32_t timeout_ms = usage->has_other_path ? 0 : last_path_ms;
 
+	if (usage->has_few_retries)
+		timeout_ms = timers->command_timeout_ms;
 	if (liveness->unacked_since_ms == 0)
 		return UINT64_MAX;
 	return liveness->unacked_since_ms + MAX_OF(timeout_ms, timers->path_timeout_ms);
@@ -80,10 +82,10 @@ static uint64_t network_deadline_ms(const struct iscsi_liveness *liveness,
 static uint32_t target_timeout_ms(const struct iscsi_liveness_timers *timers,
 				  const struct iscsi_liveness_usage *usage)
 {
-	const uint32_t timeout_ms = usage->has_other_path && !usage->has_slow_command
-					    ? MIN_OF(timers->nop_timeout_ms,
-						     timers->command_timeout_ms)
-					    : timers->command_timeout_ms;
+	const uint32_t timeout_ms =
+		usage->has_other_path && !usage->has_slow_command && !usage->has_few_retries
+			? MIN_OF(timers->nop_timeout_ms, timers->command_timeout_ms)
+			: timers->command_timeout_ms;
 
 	return MAX_OF(timeout_ms, timers->path_timeout_ms);
 }

@@ -15,6 +15,9 @@
  * Some targets, such as LIO, send nothing while a slow disk executes a command. Dropping the
  * connection would only repeat that command. So a command that was already interrupted once gets
  * command_timeout_ms on every path on which TCP works.
+ *
+ * The kernel retries the I/O of a disk without a map only five times, and each drop uses up one
+ * retry. So after the first drop, such a connection gets command_timeout_ms in all four cases.
  */
 #pragma once
 
@@ -43,6 +46,7 @@ struct iscsi_liveness_timers {
 struct iscsi_liveness_usage {
 	bool has_other_path;   /* one of its maps has another path that works */
 	bool has_slow_command; /* a command that was interrupted before, or a LUN reset */
+	bool has_few_retries; /* interrupted I/O that cannot fail over, and fails after a few drops */
 };
 
 /** Initialize it with zeroes. */

@@ -30,13 +30,29 @@ static bool may_have_resent(struct plane *plane, const struct kernel_path *path,
 	return session && since_ms < session->resends_until_ms;
 }
 
+/* Without a map, nothing checks for users. So assume that the disks are in use, unless they await a map. */
+static bool may_have_plain_disk(const struct plane *plane, const struct kernel_session *session)
+{
+	const struct dm_map *map;
+
+	if (session->mapped)
+		return session->plain.disk[0];
+	list_for_each(map, &plane->kernel_maps->all, node)
+		if (uses_session(map, session->session_id) && !map->create_failed)
+			return false;
+	return true;
+}
+
 struct iscsi_liveness_usage kernel_session_usage(void *owner, uint32_t session_id,
 						 uint64_t since_ms)
 {
 	struct iscsi_liveness_usage usage = { 0 };
 	struct plane *plane = owner;
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
 	const struct dm_map *map;
 
+	usage.has_few_retries = session && since_ms < session->resends_until_ms &&
+				may_have_plain_disk(plane, session);
 	list_for_each(map, &plane->kernel_maps->all, node) {
 		if (!uses_session(map, session_id))
 			continue;

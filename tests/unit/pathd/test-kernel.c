@@ -1953,6 +1953,37 @@ static void destroyed_session_holds_no_io(void **state)
 	assert_state();
 }
 
+static void plain_disk_has_few_retries_for_a_while_after_a_timeout(void **state)
+{
+	add_plain_disk()->held = true;
+	fixture_down(&fixture, 1, 1);
+	fixture_up(&fixture, 1, 3);
+	assert_false(usage_of(1, 1).has_few_retries);
+	fixture_down_for(&fixture, 1, 3, PLANE_DOWN_TIMEOUT);
+	plane_kernel.session_drained(fixture.plane, 1, 3, NULL);
+	fixture_up(&fixture, 1, 4);
+	assert_true(usage_of(1, 1).has_few_retries);
+	assert_false(usage_of(1, UINT64_MAX - 1).has_few_retries);
+	assert_false(usage_of(2, 1).has_few_retries);
+	fixture.disks[PLAIN].held = false;
+	fixture_run(&fixture, 5100);
+	assert_false(usage_of(1, 1).has_few_retries);
+}
+
+static void session_without_a_map_has_few_retries_unless_it_awaits_one(void **state)
+{
+	fixture_up(&fixture, 1, 1);
+	fixture_down_for(&fixture, 1, 1, PLANE_DOWN_TIMEOUT);
+	fixture_up(&fixture, 1, 2);
+	assert_true(usage_of(1, 1).has_few_retries);
+	fixture_map(1, paths, 1, 5);
+	publish(1, 1);
+	assert_false(usage_of(1, 1).has_few_retries);
+	fixture.refuses = true;
+	fixture.maps_events->load_failed(fixture.owner, 1, &(struct fault){ .code = -EBUSY });
+	assert_true(usage_of(1, 1).has_few_retries);
+}
+
 #define TEST_EMPTY(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_WITH_MAP(name) cmocka_unit_test_setup_teardown(name, set_up_map, tear_down)
 #define TEST_PORT(function) cmocka_unit_test_setup_teardown(function, set_up_port, tear_down)
@@ -2043,6 +2074,8 @@ int main(void)
 		TEST_EMPTY(excluded_disk_gives_a_new_session_the_long_timeout),
 		TEST_EMPTY(configured_recovery_timeout_applies_once_pathd_has_set_one),
 		TEST_WITH_MAP(destroyed_session_holds_no_io),
+		TEST_WITH_MAP(plain_disk_has_few_retries_for_a_while_after_a_timeout),
+		TEST_EMPTY(session_without_a_map_has_few_retries_unless_it_awaits_one),
 		TEST_ADOPTION(a_port_of_another_transport_is_adopted),
 		TEST_PORT(port_timeouts_combine_its_maps_until_the_last_is_removed),
 		TEST_PORT(dev_loss_timeout_covers_the_queueing_time),

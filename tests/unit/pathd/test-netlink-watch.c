@@ -29,10 +29,11 @@ struct scenario {
 	uint32_t ping_delay_ms;  /* delay until the kernel sends a ping; 0 means 1 */
 	uint64_t stall_from_ms, stall_until_ms; /* the local host and its network are frozen */
 	bool last_path;
-	bool slow_command;                    /* a command was interrupted before */
-	uint64_t window_closed_ms;            /* from this time, the window is zero; 0: never */
-	uint64_t upload_until_ms;             /* a large write is acknowledged slowly until then */
-	uint64_t end_ms;                      /* end of the simulation */
+	bool slow_command;         /* a command was interrupted before */
+	bool few_retries;          /* the I/O of a disk without a map was interrupted before */
+	uint64_t window_closed_ms; /* from this time, the window is zero; 0: never */
+	uint64_t upload_until_ms;  /* a large write is acknowledged slowly until then */
+	uint64_t end_ms;           /* end of the simulation */
 	uint64_t dead_from_ms, dead_until_ms; /* expected detection; both NEVER: stays up */
 	uint64_t checks_max, pings_max;
 };
@@ -151,6 +152,7 @@ static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
 	return (struct iscsi_liveness_usage){
 		.has_other_path = !conn->scenario->last_path,
 		.has_slow_command = conn->scenario->slow_command,
+		.has_few_retries = conn->scenario->few_retries,
 	};
 }
 
@@ -247,6 +249,12 @@ static const struct scenario scenarios[] = {
 	  COST(400, 2) },
 	{ "a command that was interrupted before gets command-timeout", TIMES(1000, 5000),
 	  COMMANDS(0, 9000, 30, 1), HANG(4000), .slow_command = true, DIES(33990, 34130),
+	  COST(400, 2) },
+	{ "a black hole gets command-timeout if the I/O has few retries", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 3, 1), BLACKHOLE(4321), .few_retries = true, DIES(34300, 34330),
+	  COST(400, 2) },
+	{ "a hung target gets command-timeout if the I/O has few retries", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 30, 1), HANG(4000), .few_retries = true, DIES(33990, 34130),
 	  COST(400, 2) },
 	{ "a zero window with acknowledged probes is working TCP", TIMES(1000, 5000),
 	  COMMANDS(0, 9000, 30, 1), HANG(4000), .window_closed_ms = 4000, DIES(13990, 14130),

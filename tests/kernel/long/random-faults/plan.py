@@ -53,6 +53,10 @@ def large_frames_lost(rng, paths):
     yield 15, "expect_degraded"
 
 
+def plain_disk_loses_large_frames(rng, paths):
+    return fault("mtu", 1, 5, 100)
+
+
 def flapping_link(rng, paths):
     flapping = rng.choice(paths)
     for turn in range(6):
@@ -164,6 +168,7 @@ CASES = {
     "tuned": ("separate", 2, [late_lun]),
     "controller": ("separate", 2, [controller_without_lun]),
     "frames": ("separate", 2, [large_frames_lost]),
+    "plain": ("separate", 2, [plain_disk_loses_large_frames]),
     "gateway": ("gateways", 2, [busy_gateway, closed_window]),
     "slow": ("shared", 2, [slow_lun]),
 }
@@ -179,7 +184,7 @@ def print_plan(seed, rounds=5):
     is_random = seed not in CASES
     rng, now = random.Random(int(seed) if is_random else 0), 5
     topology, paths, episodes = choose(rng, int(rounds)) if is_random else CASES[seed]
-    has_plain_disk = is_random and topology != "gateways" and rng.random() < 0.4
+    has_plain_disk = seed == "plain" or (is_random and topology != "gateways" and rng.random() < 0.4)
     # The logins of that case would take too long until the default deadline.
     no_path = 10 if seed == "frames" else NO_PATH
     print(topology, paths, "yes" if has_plain_disk else "no", no_path)
