@@ -169,7 +169,7 @@ int manager_ipsec_add(struct manager *manager, const char *portal, const struct 
 		      bool force, const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(freep) struct ipsec_change *change = calloc(1, sizeof(*change));
-	struct store_change put = { .kind = STORE_PUT_IPSEC };
+	struct store_change put = { .op = STORE_PUT, .table = &store_ipsecs };
 	struct ipsec_portal wanted = { .manager = manager };
 	const struct ipsec_portal *found;
 
@@ -235,7 +235,8 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 static void on_teardown(void *owner, const struct fault *fault)
 {
 	struct ipsec_change *change = owner;
-	const struct store_change remove = { .kind = STORE_REMOVE_IPSEC,
+	const struct store_change remove = { .op = STORE_DELETE,
+					     .table = &store_ipsecs,
 					     .ipsec = change->portal->stored };
 	struct fault own;
 

@@ -172,8 +172,8 @@ static bool stores_any(const struct login_change *change)
 	return false;
 }
 
-static int store_logins(struct login_change *change, const struct target *target,
-			struct fault *fault)
+static int save_logins(struct login_change *change, const struct target *target,
+		       struct fault *fault)
 {
 	cleanup(freep) struct store_change *changes = calloc(change->count + 1, sizeof(*changes));
 	size_t count = 0;
@@ -187,7 +187,8 @@ static int store_logins(struct login_change *change, const struct target *target
 
 		if (!change->planned[i].stored)
 			continue;
-		changes[count++].kind = STORE_PUT_LOGIN;
+		changes[count].op = STORE_PUT;
+		changes[count++].table = &store_logins;
 		change->planned[i].login_id = choose_login_id(change->manager, target,
 							      change->planned[i].slot);
 		login->id = change->planned[i].login_id;
@@ -331,7 +332,7 @@ static int begin(struct login_change *change, struct fault *fault)
 		target_set_spelling(target, change->spelling);
 	code = login_select_sessions(change, target, fault);
 	if (code == 0 && stores_any(change))
-		code = store_logins(change, target, fault);
+		code = save_logins(change, target, fault);
 	else if (code == 0)
 		finish(change, 0, NULL);
 	if (code < 0)

@@ -383,7 +383,7 @@ static int store(struct lun_attach_op *attach, struct fault *fault)
 
 		attach->was_detached |= is_detached(attach->wait.manager, location);
 		location->attached = true;
-		changes[i] = (struct store_change){ .kind = STORE_PUT_LUN };
+		changes[i] = (struct store_change){ .op = STORE_PUT, .table = &store_luns };
 		changes[i].lun = *location;
 	}
 	attach->stage = ATTACH_STORING;

@@ -300,10 +300,10 @@ static void store(struct lun_detach_op *detach)
 	for (size_t i = 0; changes && i < count; i++) {
 		fill_wwid(detach->wait.manager, &detach->locations.locations[i]);
 		detach->locations.locations[i].attached = false;
-		changes[i].kind = needs_record(detach->wait.manager,
-					       &detach->locations.locations[i])
-					  ? STORE_PUT_LUN
-					  : STORE_REMOVE_LUN;
+		changes[i].table = &store_luns;
+		changes[i].op = needs_record(detach->wait.manager, &detach->locations.locations[i])
+					? STORE_PUT
+					: STORE_DELETE;
 		changes[i].lun = detach->locations.locations[i];
 	}
 	if (!changes ||

@@ -184,7 +184,7 @@ static int apply(const struct acceptance *acceptance, struct map_record *record,
 		 const struct path *path, struct fault *fault)
 {
 	struct manager *manager = acceptance->manager;
-	struct store_change put = { .kind = STORE_PUT_MAP, .map = record->stored };
+	struct store_change put = { .op = STORE_PUT, .table = &store_maps, .map = record->stored };
 	const char *wwid = path->dsm.lun.identity.wwid;
 	struct map *other = path->map;
 	char known[STORE_WWID_SIZE];

@@ -131,13 +131,16 @@ static int store(struct map_change *change, const struct manager_reply *reply, s
 
 	if (!changes)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	changes[0].kind = STORE_PUT_MAP;
+	changes[0].op = STORE_PUT;
+	changes[0].table = &store_maps;
 	changes[0].map = change->stored;
 	if (change->with_paths) {
-		changes[1].kind = STORE_REMOVE_PATHS;
+		changes[1].op = STORE_CLEAR;
+		changes[1].table = &store_paths;
 		memcpy(changes[1].path.wwid, change->stored.wwid, sizeof(changes[1].path.wwid));
 		for (size_t i = 0; i < change->path_count; i++) {
-			changes[2 + i].kind = STORE_PUT_PATH;
+			changes[2 + i].op = STORE_PUT;
+			changes[2 + i].table = &store_paths;
 			changes[2 + i].path = change->paths[i];
 		}
 	}

@@ -115,8 +115,8 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 		      const struct manager_reply *reply, struct fault *fault)
 {
 	struct map_record *record = map_record_find_by_name(manager, map);
-	struct store_change removals[] = { { .kind = STORE_REMOVE_MAP },
-					   { .kind = STORE_REMOVE_RESERVATION } };
+	struct store_change removals[] = { { .op = STORE_DELETE, .table = &store_maps },
+					   { .op = STORE_DELETE, .table = &store_reservations } };
 	const struct command_change change = { .records = removals,
 					       .count = ARRAY_SIZE(removals),
 					       .data = &record,

@@ -38,7 +38,9 @@ static int read_secrets(const struct config_chap *chap, struct file_secrets *out
 
 static void store_file_secret(struct manager *manager, const struct secret_sealed *target)
 {
-	struct store_change put = { .kind = STORE_PUT_FILE_SECRET, .node.file_secret = *target };
+	struct store_change put = { .op = STORE_UPDATE,
+				    .table = &store_node_file_secret,
+				    .node.file_secret = *target };
 
 	if (!secret_same(manager->setup.secret_key, &manager->node_settings.target_secret, target))
 		manager_store(manager, &put, 1, NULL, NULL, NULL);
@@ -216,7 +218,9 @@ static void apply_change(const struct command_change *change)
 int node_store(struct manager *manager, const struct store_node *node,
 	       const struct manager_reply *reply, struct fault *fault)
 {
-	const struct store_change put = { .kind = STORE_PUT_NODE, .node = *node };
+	const struct store_change put = { .op = STORE_UPDATE,
+					  .table = &store_node_settings,
+					  .node = *node };
 	const struct command_change change = {
 		.records = &put, .count = 1, .apply = apply_change, .undo = undo_change
 	};

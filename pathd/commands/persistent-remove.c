@@ -79,7 +79,8 @@ static int submit(struct manager *manager, const struct removal *removal, size_t
 		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
 	list_for_each(record, &manager->sessions->login_records, node)
 		if (matches(removal, record)) {
-			changes[next].kind = STORE_REMOVE_LOGIN;
+			changes[next].op = STORE_DELETE;
+			changes[next].table = &store_logins;
 			changes[next++].login.id = record->id;
 		}
 	return command_store(manager, reply,
@@ -201,7 +202,9 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
 		return fault_set(fault, -ENOMEM, "cannot acknowledge the login: out of memory");
 	list_for_each(record, &manager->sessions->login_records, node)
 		if (can_acknowledge(&selection, record)) {
-			changes[count].kind = STORE_ACKNOWLEDGE_LOGIN;
+			changes[count].op = STORE_UPDATE;
+			changes[count].table = &store_login_acknowledged;
+			changes[count].login.acknowledged = true;
 			changes[count++].login.id = record->id;
 		}
 	if (count == 0)

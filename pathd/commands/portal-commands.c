@@ -46,7 +46,7 @@ static int check_kind(const struct portal *portal, bool isns, struct fault *faul
 static void apply_addition(const struct command_change *change)
 {
 	const struct store_portal *stored = &change->records->portal;
-	const bool isns = change->records->kind == STORE_PUT_ISNS_SERVER;
+	const bool isns = change->records->table == &store_isns_servers;
 	struct portal *found = portal_find(change->manager, &stored->address);
 	struct portal *portal = found ?: portal_new(change->manager, stored, isns);
 	struct fault fault = { 0 };
@@ -91,7 +91,7 @@ int manager_portal_add(struct manager *manager, const char *portal,
 		       const struct manager_login_options *options,
 		       const struct manager_reply *reply, struct fault *fault)
 {
-	struct store_change put = { .kind = STORE_PUT_PORTAL };
+	struct store_change put = { .op = STORE_PUT, .table = &store_portals };
 	struct command_change change = { .records = &put,
 					 .count = 1,
 					 .transient = options && options->transient,
@@ -125,7 +125,7 @@ int manager_portal_add(struct manager *manager, const char *portal,
 int manager_isns_add(struct manager *manager, const char *server, const char *file, bool transient,
 		     const struct manager_reply *reply, struct fault *fault)
 {
-	struct store_change put = { .kind = STORE_PUT_ISNS_SERVER };
+	struct store_change put = { .op = STORE_PUT, .table = &store_isns_servers };
 	struct command_change change = {
 		.records = &put, .count = 1, .detail = "already exists", .apply = apply_addition
 	};
@@ -165,10 +165,17 @@ static void apply_removal(const struct command_change *change)
 int portal_remove(const struct portal *portal, const struct manager_reply *reply,
 		  struct fault *fault)
 {
-	const struct store_change removal = { .kind = STORE_REMOVE_PORTAL,
-					      .portal.address = portal->address };
-	const struct command_change change = { .records = &removal,
-					       .count = 1,
+	const struct store_change removals[] = {
+		{ .op = STORE_DELETE, .table = &store_portals, .portal.address = portal->address },
+		{ .op = STORE_DELETE,
+		  .table = &store_isns_servers,
+		  .portal.address = portal->address },
+		{ .op = STORE_CLEAR,
+		  .table = &store_discovered,
+		  .discovered.portal = portal->address },
+	};
+	const struct command_change change = { .records = removals,
+					       .count = ARRAY_SIZE(removals),
 					       .apply = apply_removal };
 
 	return command_store(portal->manager, reply, &change, fault);

@@ -137,12 +137,12 @@ static void apply(const struct command_change *change)
 		const struct store_change *stored = &change->records[i];
 		struct map_record *record;
 
-		if (stored->kind != STORE_PUT_BINDING && stored->kind != STORE_REMOVE_BINDING)
+		if (stored->table != &store_bindings)
 			continue;
 		record = map_record_find(change->manager, stored->binding.wwid);
 		if (!record)
 			continue; /* the record is being purged */
-		record->required = stored->kind == STORE_PUT_BINDING;
+		record->required = stored->op == STORE_PUT;
 		command_part(change->command, record->stored.name,
 			     change_detail(change->manager, record), NULL);
 	}
@@ -159,9 +159,12 @@ static size_t put_record(const struct map_record *record, struct store_change *o
 	if (!record->map || record->changing)
 		return 0;
 	if (out)
-		out[0] = (struct store_change){ .kind = STORE_PUT_MAP, .map = record->stored };
+		out[0] = (struct store_change){ .op = STORE_PUT,
+						.table = &store_maps,
+						.map = record->stored };
 	for (size_t i = 0; out && i < record->target_count; i++)
-		out[1 + i] = (struct store_change){ .kind = STORE_PUT_MAP_TARGET,
+		out[1 + i] = (struct store_change){ .op = STORE_PUT,
+						    .table = &store_map_targets,
 						    .map_target = record->targets[i] };
 	return 1 + record->target_count;
 }
@@ -226,7 +229,8 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 			continue;
 		if (bound)
 			change.count += put_record(record, &records[change.count]);
-		records[change.count].kind = bound ? STORE_PUT_BINDING : STORE_REMOVE_BINDING;
+		records[change.count].op = bound ? STORE_PUT : STORE_DELETE;
+		records[change.count].table = &store_bindings;
 		memcpy(records[change.count++].binding.wwid, record->stored.wwid, STORE_WWID_SIZE);
 	}
 	change.records = records;

@@ -93,12 +93,14 @@ static int store_static_target(struct manager *manager, const struct target_chan
 
 	if (!puts)
 		return fault_set(fault, -ENOMEM, "cannot add the target: out of memory");
-	puts[0].kind = STORE_PUT_TARGET;
+	puts[0].op = STORE_PUT;
+	puts[0].table = &store_targets;
 	puts[0].target = change->stored;
 	for (size_t i = 1; i < change->address_count; i++) {
 		struct store_target_portal *portal = &puts[i].target_portal;
 
-		puts[i].kind = STORE_PUT_TARGET_PORTAL;
+		puts[i].op = STORE_PUT;
+		puts[i].table = &store_target_portals;
 		memcpy(portal->target_name, change->stored.name, sizeof(portal->target_name));
 		portal->address = change->addresses[i];
 	}
@@ -106,7 +108,8 @@ static int store_static_target(struct manager *manager, const struct target_chan
 	if (!target_find(manager, change->stored.name)) {
 		struct store_spelling *spelling = &puts[count].spelling;
 
-		puts[count++].kind = STORE_PUT_SPELLING;
+		puts[count].op = STORE_PUT;
+		puts[count++].table = &store_spellings;
 		memcpy(spelling->target_name, change->stored.name, sizeof(spelling->target_name));
 		memcpy(spelling->spelling, change->spelling, sizeof(spelling->spelling));
 	}
@@ -219,7 +222,7 @@ static int reply_not_found(struct manager *manager, const char *name,
 int manager_target_remove(struct manager *manager, const char *target,
 			  const struct manager_reply *reply, struct fault *fault)
 {
-	struct store_change removal = { .kind = STORE_REMOVE_TARGET };
+	struct store_change removal = { .op = STORE_DELETE, .table = &store_targets };
 	const struct command_change change = { .records = &removal,
 					       .count = 1,
 					       .apply = apply_removal };

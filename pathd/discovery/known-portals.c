@@ -45,7 +45,9 @@ static struct known_portal *get(struct target *target, const struct iscsi_addres
 struct known_portal *known_portal_set(struct target *target, const struct iscsi_address *address,
 				      enum store_portal_origin origin)
 {
-	struct store_change put = { .kind = STORE_PUT_KNOWN_PORTAL, .known_portal.origin = origin };
+	struct store_change put = { .op = STORE_PUT,
+				    .table = &store_known_portals,
+				    .known_portal.origin = origin };
 	struct known_portal *known = get(target, address);
 
 	if (!known || known->origin == origin)

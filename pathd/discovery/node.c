@@ -81,7 +81,9 @@ static int find_name(const struct manager *manager, const struct store_image *im
 static int store_first_name(struct manager *manager, const struct store_image *image,
 			    struct fault *fault)
 {
-	struct store_change put = { .kind = STORE_PUT_NODE, .node = image->node };
+	struct store_change put = { .op = STORE_UPDATE,
+				    .table = &store_node_settings,
+				    .node = image->node };
 
 	if (find_name(manager, image, put.node.name, fault) < 0 ||
 	    store_apply(manager->setup.store, &put, 1, fault) < 0)

@@ -73,13 +73,15 @@ static size_t fill(struct portal_result_writer *kept, struct store_change *chang
 	size_t count = 0;
 
 	if (kept->cursor == 0 && !kept->append) {
-		changes[count].kind = STORE_CLEAR_DISCOVERED;
+		changes[count].op = STORE_CLEAR;
+		changes[count].table = &store_discovered;
 		changes[count++].discovered.portal = kept->portal;
 	}
 	while (count < BATCH_RECORDS && iscsi_discovery_next(kept->found, &kept->cursor, &record)) {
 		struct store_change *change = &changes[count++];
 
-		change->kind = STORE_PUT_DISCOVERED;
+		change->op = STORE_PUT;
+		change->table = &store_discovered;
 		change->discovered.portal = kept->portal;
 		change->discovered.address = record.address;
 		change->discovered.found_s = kept->found_s;

@@ -80,7 +80,7 @@ static void set_spelling(struct target *target, const char *spelling)
 
 void target_set_spelling(struct target *target, const char *spelling)
 {
-	struct store_change put = { .kind = STORE_PUT_SPELLING };
+	struct store_change put = { .op = STORE_PUT, .table = &store_spellings };
 
 	if (strcmp(spelling, target_spelling(target)) == 0)
 		return;

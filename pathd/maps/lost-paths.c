@@ -35,10 +35,12 @@ static void save(struct manager *manager, const struct map_record *record)
 			 record->stored.name);
 		return;
 	}
-	changes[0].kind = STORE_REMOVE_LOST_PATHS;
+	changes[0].op = STORE_CLEAR;
+	changes[0].table = &store_lost_paths;
 	strcpy(changes[0].lost_path.wwid, record->stored.wwid);
 	for (size_t i = 1; i < count; i++) {
-		changes[i].kind = STORE_PUT_LOST_PATH;
+		changes[i].op = STORE_PUT;
+		changes[i].table = &store_lost_paths;
 		changes[i].lost_path = record->lost_paths[i - 1];
 	}
 	manager_store(manager, changes, count, NULL, NULL, NULL);

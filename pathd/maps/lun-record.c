@@ -61,7 +61,9 @@ static void free_record(struct manager *manager, struct lun_record *record)
 
 void lun_record_delete(struct manager *manager, struct lun_record *record)
 {
-	const struct store_change removal = { .kind = STORE_REMOVE_LUN, .lun = record->stored };
+	const struct store_change removal = { .op = STORE_DELETE,
+					      .table = &store_luns,
+					      .lun = record->stored };
 
 	if (record->is_stored)
 		manager_store(manager, &removal, 1, NULL, NULL, NULL);
@@ -139,7 +141,7 @@ bool lun_was_attached(const struct path *path)
 /* Stores the WWID, so that a later reuse of the LUN number is detected. */
 static void store_wwid(struct manager *manager, struct lun_record *record, const char *wwid)
 {
-	struct store_change put = { .kind = STORE_PUT_LUN };
+	struct store_change put = { .op = STORE_PUT, .table = &store_luns };
 
 	snprintf(record->stored.wwid, sizeof(record->stored.wwid), "%s", wwid);
 	put.lun = record->stored;

@@ -35,7 +35,9 @@ static struct store_map_lun *find_stored(const struct map_record *record, const 
 
 static void save(struct manager *manager, const struct store_map_lun *stored)
 {
-	const struct store_change put = { .kind = STORE_PUT_MAP_LUN, .map_lun = *stored };
+	const struct store_change put = { .op = STORE_PUT,
+					  .table = &store_map_luns,
+					  .map_lun = *stored };
 
 	manager_store(manager, &put, 1, NULL, NULL, NULL);
 }

@@ -93,7 +93,8 @@ static void unindex_names(struct manager *manager, struct map_record *record)
 void map_record_set_drain_timeout(struct manager *manager, struct map_record *record,
 				  uint64_t time_us)
 {
-	struct store_change put = { .kind = STORE_PUT_DRAIN_TIMEOUT,
+	struct store_change put = { .op = STORE_PUT,
+				    .table = &store_drain_timeouts,
 				    .drain_timeout.time_us = time_us };
 
 	strcpy(put.drain_timeout.wwid, record->stored.wwid);

@@ -156,7 +156,7 @@ static enum store_auth weakest(const struct map *map, const struct nexus *nexus)
 
 void map_remember_target(struct map *map, struct nexus *nexus)
 {
-	struct store_change put = { .kind = STORE_PUT_MAP_TARGET };
+	struct store_change put = { .op = STORE_PUT, .table = &store_map_targets };
 	struct map_record *record = map->record;
 	struct store_map_target *target = map_record_target(record, nexus_array_name(nexus));
 	const enum store_auth auth = weakest(map, nexus);

@@ -81,8 +81,10 @@ static void on_recorded(void *owner, int code, const struct fault *fault)
 static void record_map(struct map *map)
 {
 	const struct store_change puts[] = {
-		{ .kind = STORE_PUT_MAP, .map = map->record->stored },
-		{ .kind = STORE_PUT_MAP_TARGET, .map_target = map->record->targets[0] },
+		{ .op = STORE_PUT, .table = &store_maps, .map = map->record->stored },
+		{ .op = STORE_PUT,
+		  .table = &store_map_targets,
+		  .map_target = map->record->targets[0] },
 	};
 	struct record_change *change = calloc(1, sizeof(*change));
 

@@ -183,7 +183,8 @@ static void feed(struct reservation *reservation, const struct dsm_reservation_e
 
 static void store_roster(struct cluster *cluster)
 {
-	struct store_change put = { .kind = STORE_PUT_ROSTER,
+	struct store_change put = { .op = STORE_PUT,
+				    .table = &store_rosters,
 				    .roster.roster = cluster->dsm.roster };
 
 	snprintf(put.roster.arbiter, sizeof(put.roster.arbiter), "%.*s",

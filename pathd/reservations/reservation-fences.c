@@ -12,7 +12,7 @@
 /* A failure only leaves a gap in the history. */
 static void save_fence(struct map *map, const struct store_fence *fence)
 {
-	struct store_change put = { .kind = STORE_PUT_FENCE, .fence = *fence };
+	struct store_change put = { .op = STORE_PUT, .table = &store_fences, .fence = *fence };
 
 	memcpy(put.fence.wwid, map->record->stored.wwid, sizeof(put.fence.wwid));
 	if (map_record_add_fence(map->record, &put.fence) == 0)

@@ -159,7 +159,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 static void store_record(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
-	struct store_change put = { .kind = STORE_PUT_RESERVATION };
+	struct store_change put = { .op = STORE_PUT, .table = &store_reservations };
 	struct stored *stored = calloc(1, sizeof(*stored));
 	struct dsm_reservation_view view;
 

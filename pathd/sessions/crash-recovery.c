@@ -37,7 +37,9 @@ void session_nexus_key(const struct session *session, struct store_isid *out)
 
 static void delete_nexus_record(struct manager *manager, const struct store_isid *nexus)
 {
-	const struct store_change change = { .kind = STORE_CLOSE_NEXUS, .open_nexus.key = *nexus };
+	const struct store_change change = { .op = STORE_DELETE,
+					     .table = &store_open_nexuses,
+					     .open_nexus.key = *nexus };
 
 	/*
 	 * Keep the record while a map waits for an unlisted LUN, so that the next daemon would wait
@@ -89,7 +91,7 @@ void session_open_nexus(struct session *session, struct store_open_nexus *out)
 /* Writes do not wait for this update, because some targets fail over by redirecting the login. */
 void session_update_nexus_record(struct session *session)
 {
-	struct store_change change = { .kind = STORE_OPEN_NEXUS };
+	struct store_change change = { .op = STORE_PUT, .table = &store_open_nexuses };
 	const uint32_t before = session->identity.open_group;
 
 	if (!session->identity.open || !session_needs_crash_recovery(session))

@@ -81,8 +81,10 @@ bool login_needs_acknowledgement(const struct session *session)
 void login_update_acknowledgement(struct session *session)
 {
 	struct login_record *record = session->target ? record_of(session) : NULL;
-	const struct store_change change = { .kind = STORE_UNACKNOWLEDGE_LOGIN,
-					     .login.id = session->nexus.login_id };
+	const struct store_change change = { .op = STORE_UPDATE,
+					     .table = &store_login_acknowledged,
+					     .login.id = session->nexus.login_id,
+					     .login.acknowledged = false };
 
 	if (record && record->acknowledged && session->nexus.ever_connected) {
 		record->acknowledged = false;
@@ -94,8 +96,10 @@ void login_update_acknowledgement(struct session *session)
 void login_mark_reachable(struct session *session)
 {
 	struct login_record *record = record_of(session);
-	const struct store_change change = { .kind = STORE_EXPECT_LOGIN,
-					     .login.id = session->nexus.login_id };
+	const struct store_change change = { .op = STORE_UPDATE,
+					     .table = &store_login_expected,
+					     .login.id = session->nexus.login_id,
+					     .login.expected = true };
 
 	if (session->nexus.expected)
 		return;
@@ -123,7 +127,7 @@ void login_put_record(const struct session *session, uint64_t id,
 	const struct session_identity *identity = &session->identity;
 	const struct login_record *record = record_of(session);
 	struct manager *manager = session->nexus.manager;
-	struct store_change put = { .kind = STORE_PUT_LOGIN };
+	struct store_change put = { .op = STORE_PUT, .table = &store_logins };
 	struct store_login *login = &put.login;
 
 	login->id = id;
@@ -172,7 +176,9 @@ void login_keep_for_boot(struct session *session)
 
 void login_remove_record(struct manager *manager, uint64_t id)
 {
-	const struct store_change removal = { .kind = STORE_REMOVE_LOGIN, .login = { .id = id } };
+	const struct store_change removal = { .op = STORE_DELETE,
+					      .table = &store_logins,
+					      .login = { .id = id } };
 
 	manager_store(manager, &removal, 1, NULL, NULL, NULL);
 }

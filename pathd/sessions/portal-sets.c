@@ -78,7 +78,9 @@ uint32_t portal_set_number(const struct session *session)
 
 static void assign(struct target *target, struct target_portal_set *entry, uint64_t set)
 {
-	struct store_change put = { .kind = STORE_PUT_PORTAL_SET, .portal_set.set = set };
+	struct store_change put = { .op = STORE_PUT,
+				    .table = &store_portal_sets,
+				    .portal_set.set = set };
 
 	if (entry->set == set)
 		return;

@@ -183,7 +183,7 @@ static int attach(struct session *session, const struct login_result *result, st
 static void remember_chap(struct session *session, uint8_t algorithm)
 {
 	struct target *target = session->target;
-	struct store_change put = { .kind = STORE_PUT_CHAP_MEMORY };
+	struct store_change put = { .op = STORE_PUT, .table = &store_chap_memory };
 
 	if (algorithm <= target->best_chap_algorithm)
 		return;

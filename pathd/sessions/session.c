@@ -91,7 +91,8 @@ static void fill_isid_record(const struct session *session, const struct iscsi_i
 
 int session_store_isid(struct session *session, struct fault *fault)
 {
-	struct store_change puts[] = { { .kind = STORE_PUT_ISID }, { .kind = STORE_OPEN_NEXUS } };
+	struct store_change puts[] = { { .op = STORE_PUT, .table = &store_isids },
+				       { .op = STORE_PUT, .table = &store_open_nexuses } };
 	cleanup(freep) struct isid_change *change = NULL;
 	int code;
 
@@ -155,7 +156,7 @@ static int choose_isid(struct session *session, const struct iscsi_isid *kept, s
 static void store_session_id(const struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
-	struct store_change put = { .kind = STORE_PUT_SESSION_NUMBER };
+	struct store_change put = { .op = STORE_PUT, .table = &store_session_numbers };
 
 	strcpy(put.session_number.target_name, session->target->name);
 	put.session_number.slot = session->identity.slot;

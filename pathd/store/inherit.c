@@ -28,9 +28,11 @@ static void transfer_cleanup(struct transfer *transfer)
 	free(transfer->changes);
 }
 
-static struct store_change *add_change(struct transfer *transfer, enum store_change_kind kind)
+static struct store_change *add_change(struct transfer *transfer, enum store_op op,
+				       const struct store_table *table)
 {
-	transfer->changes[transfer->count].kind = kind;
+	transfer->changes[transfer->count].op = op;
+	transfer->changes[transfer->count].table = table;
 	return &transfer->changes[transfer->count++];
 }
 
@@ -54,7 +56,7 @@ static bool is_slot_assigned(const struct transfer *transfer, const char *target
 	for (size_t i = 0; i < transfer->count; i++) {
 		const struct store_change *change = &transfer->changes[i];
 
-		if (change->kind == STORE_REPLACE_ISID && change->isid.slot == slot &&
+		if (change->op == STORE_FORCE_ISID && change->isid.slot == slot &&
 		    strcmp(change->isid.target_name, target_name) == 0)
 			return true;
 	}
@@ -165,7 +167,7 @@ static int inherit_login(struct transfer *transfer, const struct store_login *ea
 	    reseal(transfer, &credentials->target_secret, fault) < 0)
 		return fault->code;
 	login.slot = own ? own->slot : find_free_slot(transfer, early->target_name);
-	kept = &add_change(transfer, STORE_REPLACE_ISID)->isid;
+	kept = &add_change(transfer, STORE_FORCE_ISID, &store_isids)->isid;
 	*kept = *isid;
 	kept->slot = login.slot;
 	if (own && !needs_early_credentials(transfer, own, credentials))
@@ -174,7 +176,7 @@ static int inherit_login(struct transfer *transfer, const struct store_login *ea
 	login.is_previous = own != NULL;
 	memcpy(login.initiator_name, isid->initiator_name, sizeof(login.initiator_name));
 	snprintf(login.boot, sizeof(login.boot), "%s", transfer->boot);
-	add_change(transfer, STORE_PUT_LOGIN)->login = login;
+	add_change(transfer, STORE_PUT, &store_logins)->login = login;
 	return 0;
 }
 
@@ -185,7 +187,7 @@ static void inherit_name(struct transfer *transfer)
 
 	if (transfer->count == 0 || *transfer->own.node.name)
 		return;
-	node = &add_change(transfer, STORE_PUT_NODE)->node;
+	node = &add_change(transfer, STORE_UPDATE, &store_node_settings)->node;
 	*node = transfer->own.node;
 	memcpy(node->name, transfer->early_image.node.name, sizeof(node->name));
 }
@@ -212,7 +214,8 @@ int inherit_logins(const struct inherit_side *early, const struct inherit_side *
 			return fault->code;
 	inherit_name(&transfer);
 	for (size_t i = 0; i < early_image->spelling_count; i++)
-		add_change(&transfer, STORE_PUT_SPELLING)->spelling = early_image->spellings[i];
+		add_change(&transfer, STORE_PUT, &store_spellings)->spelling =
+			early_image->spellings[i];
 	return transfer.count > 0
 		       ? store_apply(successor->store, transfer.changes, transfer.count, fault)
 		       : 0;

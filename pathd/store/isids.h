@@ -23,7 +23,7 @@ void isids_free(struct isids *isids);
 
 /**
  * isids_choose - return the ISID of a slot, allocating one if necessary.
- * @is_new: set to true if the ISID is not on disk yet. The caller must then submit STORE_PUT_ISID
+ * @is_new: set to true if the ISID is not on disk yet. The caller must then put it in store_isids
  *   with *out, call isids_stored() when that completes, and only then log in.
  *
  * Returns 0 and sets *out; -ENOMEM; or -ENOSPC if all 65536 ISIDs of this initiator and target are
@@ -51,7 +51,7 @@ uint32_t isids_number(const struct isids *isids, const char *target_name, uint16
 /**
  * isids_renumber - change the number that isids_number() returns for a slot.
  *
- * Returns true if the number has changed; the caller must then submit STORE_PUT_SESSION_NUMBER.
+ * Returns true if the number has changed; the caller must then put it in store_session_numbers.
  * Does nothing for a slot without an ISID.
  */
 bool isids_renumber(struct isids *isids, const struct store_session_number *given);
@@ -64,5 +64,5 @@ bool isids_renumber(struct isids *isids, const struct store_session_number *give
  */
 int isids_adopt(struct isids *isids, const struct store_isid *existing, bool *is_new);
 
-/** isids_stored - record that STORE_PUT_ISID has succeeded for @stored. */
+/** isids_stored - record that @stored is now on disk. */
 void isids_stored(struct isids *isids, const struct store_isid *stored);

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "store-records.h"
@@ -59,6 +58,15 @@ struct table_load {
 	void **records;
 	size_t *count;
 };
+
+static struct table_load table_in_image(const struct store_table *table, struct store_image *image)
+{
+	return (struct table_load){
+		.table = table,
+		.records = (void **)((char *)image + table->records_offset),
+		.count = (size_t *)((char *)image + table->count_offset),
+	};
+}
 
 static int clear_table(sqlite3 *database, const struct table_load *table_load, struct fault *fault)
 {
@@ -115,67 +123,19 @@ static int read_table(sqlite3 *database, const struct table_load *table_load, st
 
 int store_read_records(sqlite3 *database, struct store_image *out, struct fault *fault)
 {
-	const struct table_load loads[] = {
-		{ &store_portals, (void **)&out->portals, &out->portal_count },
-		{ &store_isns_servers, (void **)&out->isns_servers, &out->isns_server_count },
-		{ &store_ipsecs, (void **)&out->ipsecs, &out->ipsec_count },
-		{ &store_targets, (void **)&out->targets, &out->target_count },
-		{ &store_target_portals, (void **)&out->target_portals, &out->target_portal_count },
-		{ &store_discovered, (void **)&out->discovered, &out->discovered_count },
-		{ &store_logins, (void **)&out->logins, &out->login_count },
-		{ &store_isids, (void **)&out->isids, &out->isid_count },
-		{ &store_open_nexuses, (void **)&out->open_nexuses, &out->open_nexus_count },
-		{ &store_maps, (void **)&out->maps, &out->map_count },
-		{ &store_paths, (void **)&out->paths, &out->path_count },
-		{ &store_map_targets, (void **)&out->map_targets, &out->map_target_count },
-		{ &store_map_luns, (void **)&out->map_luns, &out->map_lun_count },
-		{ &store_bindings, (void **)&out->bindings, &out->binding_count },
-		{ &store_drain_timeouts, (void **)&out->drain_timeouts, &out->drain_timeout_count },
-		{ &store_lost_paths, (void **)&out->lost_paths, &out->lost_path_count },
-		{ &store_luns, (void **)&out->luns, &out->lun_count },
-		{ &store_chap_memory, (void **)&out->chap_memory, &out->chap_memory_count },
-		{ &store_portal_sets, (void **)&out->portal_sets, &out->portal_set_count },
-		{ &store_known_portals, (void **)&out->known_portals, &out->known_portal_count },
-		{ &store_session_numbers, (void **)&out->session_numbers,
-		  &out->session_number_count },
-		{ &store_spellings, (void **)&out->spellings, &out->spelling_count },
-		{ &store_reservations, (void **)&out->reservations, &out->reservation_count },
-		{ &store_fences, (void **)&out->fences, &out->fence_count },
-		{ &store_rosters, (void **)&out->rosters, &out->roster_count },
-	};
 	int result = read_node(database, &out->node, fault);
 
-	for (size_t i = 0; i < ARRAY_SIZE(loads) && result == 0; i++)
-		result = read_table(database, &loads[i], fault);
+	for (size_t i = 0; store_tables[i] && result == 0; i++) {
+		const struct table_load table_load = table_in_image(store_tables[i], out);
+
+		result = read_table(database, &table_load, fault);
+	}
 	return result;
 }
 
 void store_image_free(struct store_image *image)
 {
-	free(image->portals);
-	free(image->isns_servers);
-	free(image->ipsecs);
-	free(image->targets);
-	free(image->target_portals);
-	free(image->discovered);
-	free(image->logins);
-	free(image->isids);
-	free(image->open_nexuses);
-	free(image->maps);
-	free(image->paths);
-	free(image->map_targets);
-	free(image->map_luns);
-	free(image->bindings);
-	free(image->drain_timeouts);
-	free(image->lost_paths);
-	free(image->luns);
-	free(image->chap_memory);
-	free(image->portal_sets);
-	free(image->known_portals);
-	free(image->session_numbers);
-	free(image->spellings);
-	free(image->reservations);
-	free(image->fences);
-	free(image->rosters);
+	for (size_t i = 0; store_tables[i]; i++)
+		free(*table_in_image(store_tables[i], image).records);
 	*image = (struct store_image){ 0 };
 }

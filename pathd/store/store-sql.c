@@ -134,12 +134,6 @@ void sql_put_secret(struct sql *sql, const struct secret_sealed *secret)
 	sql_put_bytes(sql, blob, (size_t)(at - blob));
 }
 
-void sql_put_address(struct sql *sql, const struct iscsi_address *address)
-{
-	sql_put_text(sql, address->host);
-	sql_put_number(sql, address->port);
-}
-
 void sql_put_tag(struct sql *sql, const struct iscsi_address *address)
 {
 	if (address->has_tag)

@@ -37,8 +37,7 @@ void sql_put_number(struct sql *sql, int64_t value);
 void sql_put_text(struct sql *sql, const char *text); /* must stay valid until sql_run() */
 void sql_put_bytes(struct sql *sql, const void *bytes, size_t length); /* copied */
 void sql_put_secret(struct sql *sql, const struct secret_sealed *secret);
-void sql_put_address(struct sql *sql, const struct iscsi_address *address); /* host, port */
-void sql_put_tag(struct sql *sql, const struct iscsi_address *address);     /* tag or NULL */
+void sql_put_tag(struct sql *sql, const struct iscsi_address *address); /* tag or NULL */
 void sql_put_options(struct sql *sql, const struct store_options *options);
 
 /** sql_run - execute the statement. Returns 0 or a negative errno, like sql_fault(). */
@@ -62,12 +61,3 @@ void sql_get_options(struct sql *sql, struct store_options *out);
 	"specified, from_portal, from_target, " LOGIN_OPTION_ROWS( \
 		SQL_OPTION_COLUMN) "auth, user, secret, target_user, target_secret"
 #define SQL_OPTIONS_PARAMETERS "?, ?, ?, " LOGIN_OPTION_ROWS(SQL_OPTION_PARAMETER) "?, ?, ?, ?, ?"
-
-/** Assignments to those columns, for ON CONFLICT DO UPDATE SET. */
-#define SQL_OPTION_CHANGE(name, number, option, member, column, ...) \
-	column " = excluded." column ", "
-#define SQL_OPTIONS_CHANGES                                                                                 \
-	"specified = excluded.specified, from_portal = excluded.from_portal, "                              \
-	"from_target = excluded.from_target, " LOGIN_OPTION_ROWS(                                           \
-		SQL_OPTION_CHANGE) "auth = excluded.auth, user = excluded.user, secret = excluded.secret, " \
-				   "target_user = excluded.target_user, target_secret = excluded.target_secret"

@@ -7,12 +7,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/cleanup.h"
 #include "store-records.h"
 
 #define SQL_MAX 3000
 
+#define TABLE(table_name, record, records, count)                 \
+	.name = table_name, .record_size = sizeof(struct record), \
+	.records_offset = offsetof(struct store_image, records),  \
+	.count_offset = offsetof(struct store_image, count)
 #define AT(record, member) offsetof(struct record, member), sizeof(((struct record *)0)->member)
 #define NUMBER(name, record, member, highest)                          \
 	{                                                              \
@@ -50,11 +55,8 @@
 	}
 
 const struct store_table store_portals = {
-	"portals",
-	sizeof(struct store_portal),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("portals", store_portal, portals, portal_count),
+	.columns = {
 		KEY_TEXT("host", store_portal, address.host),
 		KEY_NUMBER("port", store_portal, address.port, UINT16_MAX),
 		TEXT("file", store_portal, file),
@@ -64,11 +66,8 @@ const struct store_table store_portals = {
 };
 
 const struct store_table store_isns_servers = {
-	"isns_servers",
-	sizeof(struct store_portal),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("isns_servers", store_portal, isns_servers, isns_server_count),
+	.columns = {
 		KEY_TEXT("host", store_portal, address.host),
 		KEY_NUMBER("port", store_portal, address.port, UINT16_MAX),
 		TEXT("file", store_portal, file),
@@ -77,11 +76,8 @@ const struct store_table store_isns_servers = {
 };
 
 const struct store_table store_ipsecs = {
-	"ipsec_portals",
-	sizeof(struct store_ipsec),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("ipsec_portals", store_ipsec, ipsecs, ipsec_count),
+	.columns = {
 		KEY_TEXT("host", store_ipsec, address.host),
 		KEY_NUMBER("port", store_ipsec, address.port, UINT16_MAX),
 		OF(STORE_SECRET, "secret", store_ipsec, key),
@@ -90,11 +86,8 @@ const struct store_table store_ipsecs = {
 };
 
 const struct store_table store_targets = {
-	"targets",
-	sizeof(struct store_target),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("targets", store_target, targets, target_count),
+	.columns = {
 		KEY_TEXT("name", store_target, name),
 		TEXT("alias", store_target, alias),
 		FLAG("hidden", store_target, hidden),
@@ -109,11 +102,9 @@ const struct store_table store_targets = {
 };
 
 const struct store_table store_target_portals = {
-	"target_portals",
-	sizeof(struct store_target_portal),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("target_portals", store_target_portal, target_portals, target_portal_count),
+	.owner_keys = 1,
+	.columns = {
 		KEY_TEXT("target_name", store_target_portal, target_name),
 		KEY_TEXT("host", store_target_portal, address.host),
 		KEY_NUMBER("port", store_target_portal, address.port, UINT16_MAX),
@@ -123,11 +114,10 @@ const struct store_table store_target_portals = {
 };
 
 const struct store_table store_discovered = {
-	"discovered",
-	sizeof(struct store_discovered),
-	STORE_UPDATE,
-	true,
-	{
+	TABLE("discovered", store_discovered, discovered, discovered_count),
+	.cache = true,
+	.owner_keys = 2,
+	.columns = {
 		KEY_TEXT("portal_host", store_discovered, portal.host),
 		KEY_NUMBER("portal_port", store_discovered, portal.port, UINT16_MAX),
 		KEY_TEXT("target_name", store_discovered, target_name),
@@ -140,11 +130,8 @@ const struct store_table store_discovered = {
 };
 
 const struct store_table store_logins = {
-	"logins",
-	sizeof(struct store_login),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("logins", store_login, logins, login_count),
+	.columns = {
 		KEY_NUMBER("id", store_login, id, INT64_MAX),
 		TEXT("initiator_name", store_login, initiator_name),
 		TEXT("target_name", store_login, target_name),
@@ -167,11 +154,9 @@ const struct store_table store_logins = {
 };
 
 const struct store_table store_isids = {
-	"isids",
-	sizeof(struct store_isid),
-	STORE_IGNORE,
-	false,
-	{
+	TABLE("isids", store_isid, isids, isid_count),
+	.conflict = STORE_IGNORE,
+	.columns = {
 		KEY_TEXT("initiator_name", store_isid, initiator_name),
 		KEY_TEXT("target_name", store_isid, target_name),
 		KEY_NUMBER("slot", store_isid, slot, UINT16_MAX),
@@ -181,11 +166,8 @@ const struct store_table store_isids = {
 };
 
 const struct store_table store_open_nexuses = {
-	"open_nexuses",
-	sizeof(struct store_open_nexus),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("open_nexuses", store_open_nexus, open_nexuses, open_nexus_count),
+	.columns = {
 		KEY_TEXT("initiator_name", store_open_nexus, key.initiator_name),
 		KEY_TEXT("target_name", store_open_nexus, key.target_name),
 		KEY_NUMBER("slot", store_open_nexus, key.slot, UINT16_MAX),
@@ -195,11 +177,8 @@ const struct store_table store_open_nexuses = {
 };
 
 const struct store_table store_maps = {
-	"maps",
-	sizeof(struct store_map),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("maps", store_map, maps, map_count),
+	.columns = {
 		KEY_TEXT("wwid", store_map, wwid),
 		TEXT("name", store_map, name),
 		TEXT("alias", store_map, alias),
@@ -215,11 +194,9 @@ const struct store_table store_maps = {
 };
 
 const struct store_table store_paths = {
-	"paths",
-	sizeof(struct store_path),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("paths", store_path, paths, path_count),
+	.owner_keys = 1,
+	.columns = {
 		KEY_TEXT("wwid", store_path, wwid),
 		KEY_TEXT("target_name", store_path, target_name),
 		KEY_TEXT("host", store_path, address.host),
@@ -234,11 +211,8 @@ const struct store_table store_paths = {
 };
 
 const struct store_table store_map_targets = {
-	"map_targets",
-	sizeof(struct store_map_target),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("map_targets", store_map_target, map_targets, map_target_count),
+	.columns = {
 		KEY_TEXT("wwid", store_map_target, wwid),
 		KEY_TEXT("target_name", store_map_target, target_name),
 		NUMBER("auth", store_map_target, auth, STORE_AUTH_MUTUAL),
@@ -247,11 +221,8 @@ const struct store_table store_map_targets = {
 };
 
 const struct store_table store_map_luns = {
-	"map_luns",
-	sizeof(struct store_map_lun),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("map_luns", store_map_lun, map_luns, map_lun_count),
+	.columns = {
 		KEY_TEXT("wwid", store_map_lun, wwid),
 		KEY_TEXT("target_name", store_map_lun, target_name),
 		OF(STORE_KEY, "lun", store_map_lun, lun),
@@ -261,11 +232,9 @@ const struct store_table store_map_luns = {
 };
 
 const struct store_table store_drain_timeouts = {
-	"drain_timeouts",
-	sizeof(struct store_drain_timeout),
-	STORE_REPLACE,
-	false,
-	{
+	TABLE("drain_timeouts", store_drain_timeout, drain_timeouts, drain_timeout_count),
+	.conflict = STORE_APPEND,
+	.columns = {
 		KEY_TEXT("wwid", store_drain_timeout, wwid),
 		NUMBER("time_us", store_drain_timeout, time_us, INT64_MAX),
 		END,
@@ -273,11 +242,10 @@ const struct store_table store_drain_timeouts = {
 };
 
 const struct store_table store_lost_paths = {
-	"lost_paths",
-	sizeof(struct store_lost_path),
-	STORE_REPLACE,
-	false,
-	{
+	TABLE("lost_paths", store_lost_path, lost_paths, lost_path_count),
+	.conflict = STORE_APPEND,
+	.owner_keys = 1,
+	.columns = {
 		KEY_TEXT("wwid", store_lost_path, wwid),
 		KEY_TEXT("target_name", store_lost_path, target_name),
 		KEY_TEXT("portal", store_lost_path, portal),
@@ -286,22 +254,17 @@ const struct store_table store_lost_paths = {
 };
 
 const struct store_table store_bindings = {
-	"bindings",
-	sizeof(struct store_binding),
-	STORE_IGNORE,
-	false,
-	{
+	TABLE("bindings", store_binding, bindings, binding_count),
+	.conflict = STORE_IGNORE,
+	.columns = {
 		KEY_TEXT("wwid", store_binding, wwid),
 		END,
 	},
 };
 
 const struct store_table store_luns = {
-	"units",
-	sizeof(struct store_lun),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("units", store_lun, luns, lun_count),
+	.columns = {
 		KEY_TEXT("target_name", store_lun, target_name),
 		KEY_NUMBER("lun", store_lun, lun, UINT32_MAX),
 		TEXT("wwid", store_lun, wwid),
@@ -311,11 +274,9 @@ const struct store_table store_luns = {
 };
 
 const struct store_table store_chap_memory = {
-	"chap_memory",
-	sizeof(struct store_chap_memory),
-	STORE_UPDATE,
-	true,
-	{
+	TABLE("chap_memory", store_chap_memory, chap_memory, chap_memory_count),
+	.cache = true,
+	.columns = {
 		KEY_TEXT("target_name", store_chap_memory, target_name),
 		NUMBER("algorithm", store_chap_memory, algorithm, UINT8_MAX),
 		END,
@@ -323,11 +284,9 @@ const struct store_table store_chap_memory = {
 };
 
 const struct store_table store_portal_sets = {
-	"portal_sets",
-	sizeof(struct store_portal_set),
-	STORE_UPDATE,
-	true,
-	{
+	TABLE("portal_sets", store_portal_set, portal_sets, portal_set_count),
+	.cache = true,
+	.columns = {
 		KEY_TEXT("target_name", store_portal_set, target_name),
 		KEY_TEXT("portal", store_portal_set, portal),
 		NUMBER("number", store_portal_set, set, INT64_MAX),
@@ -336,11 +295,8 @@ const struct store_table store_portal_sets = {
 };
 
 const struct store_table store_known_portals = {
-	"known_portals",
-	sizeof(struct store_known_portal),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("known_portals", store_known_portal, known_portals, known_portal_count),
+	.columns = {
 		KEY_TEXT("target_name", store_known_portal, target_name),
 		KEY_TEXT("portal", store_known_portal, portal),
 		NUMBER("origin", store_known_portal, origin, STORE_PORTAL_FALLBACK),
@@ -349,11 +305,9 @@ const struct store_table store_known_portals = {
 };
 
 const struct store_table store_session_numbers = {
-	"session_numbers",
-	sizeof(struct store_session_number),
-	STORE_UPDATE,
-	true,
-	{
+	TABLE("session_numbers", store_session_number, session_numbers, session_number_count),
+	.cache = true,
+	.columns = {
 		KEY_TEXT("target_name", store_session_number, target_name),
 		KEY_NUMBER("slot", store_session_number, slot, UINT16_MAX),
 		NUMBER("number", store_session_number, number, UINT16_MAX),
@@ -362,11 +316,8 @@ const struct store_table store_session_numbers = {
 };
 
 const struct store_table store_spellings = {
-	"spellings",
-	sizeof(struct store_spelling),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("spellings", store_spelling, spellings, spelling_count),
+	.columns = {
 		KEY_TEXT("target_name", store_spelling, target_name),
 		TEXT("spelling", store_spelling, spelling),
 		END,
@@ -374,11 +325,8 @@ const struct store_table store_spellings = {
 };
 
 const struct store_table store_reservations = {
-	"reservations",
-	sizeof(struct store_reservation),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("reservations", store_reservation, reservations, reservation_count),
+	.columns = {
 		KEY_TEXT("wwid", store_reservation, wwid),
 		NUMBER("intent", store_reservation, record.intent, DSM_RESERVATION_LOST),
 		OF(STORE_KEY, "key", store_reservation, record.key),
@@ -399,11 +347,9 @@ const struct store_table store_reservations = {
 };
 
 const struct store_table store_fences = {
-	"fences",
-	sizeof(struct store_fence),
-	STORE_REPLACE,
-	false,
-	{
+	TABLE("fences", store_fence, fences, fence_count),
+	.conflict = STORE_APPEND,
+	.columns = {
 		KEY_TEXT("wwid", store_fence, wwid),
 		{ "victim", STORE_KEY, AT(store_fence, victim), 0, true },
 		NUMBER("state", store_fence, state, STORE_FENCE_CANCELLED),
@@ -420,17 +366,83 @@ const struct store_table store_fences = {
 };
 
 const struct store_table store_rosters = {
-	"rosters",
-	sizeof(struct store_roster),
-	STORE_UPDATE,
-	false,
-	{
+	TABLE("rosters", store_roster, rosters, roster_count),
+	.columns = {
 		KEY_NUMBER("id", store_roster, id, 0),
 		TEXT("arbiter", store_roster, arbiter),
 		FLAG("known", store_roster, roster.known),
 		NUMBER("generation", store_roster, roster.generation, UINT32_MAX),
 		OF(STORE_BYTES, "nodes", store_roster, roster.nodes),
 		OF(STORE_BYTES, "states", store_roster, roster.states),
+		END,
+	},
+};
+
+const struct store_table *const store_tables[] = {
+	&store_portals,
+	&store_isns_servers,
+	&store_ipsecs,
+	&store_targets,
+	&store_target_portals,
+	&store_discovered,
+	&store_logins,
+	&store_isids,
+	&store_open_nexuses,
+	&store_maps,
+	&store_paths,
+	&store_map_targets,
+	&store_map_luns,
+	&store_drain_timeouts,
+	&store_lost_paths,
+	&store_bindings,
+	&store_luns,
+	&store_chap_memory,
+	&store_portal_sets,
+	&store_known_portals,
+	&store_session_numbers,
+	&store_spellings,
+	&store_reservations,
+	&store_fences,
+	&store_rosters,
+	NULL,
+};
+
+/* ---- parts of records ---- */
+
+const struct store_table store_login_expected = {
+	.name = "logins",
+	.columns = {
+		KEY_NUMBER("id", store_login, id, INT64_MAX),
+		FLAG("awaited", store_login, expected),
+		END,
+	},
+};
+
+const struct store_table store_login_acknowledged = {
+	.name = "logins",
+	.columns = {
+		KEY_NUMBER("id", store_login, id, INT64_MAX),
+		FLAG("acknowledged", store_login, acknowledged),
+		END,
+	},
+};
+
+/* The node table has one row, so it needs no key. */
+const struct store_table store_node_settings = {
+	.name = "node",
+	.columns = {
+		TEXT("name", store_node, name),
+		OF(STORE_SECRET, "target_secret", store_node, target_secret),
+		NUMBER("cluster_id", store_node, cluster_id, 0xffffffffffff),
+		NUMBER("node_id", store_node, node_id, UINT16_MAX),
+		END,
+	},
+};
+
+const struct store_table store_node_file_secret = {
+	.name = "node",
+	.columns = {
+		OF(STORE_SECRET, "file_secret", store_node, file_secret),
 		END,
 	},
 };
@@ -448,57 +460,93 @@ __attribute__((format(printf, 2, 3))) static void add(char sql[SQL_MAX], const c
 	assert(strlen(sql) < SQL_MAX - 1);
 }
 
-static void add_names(char sql[SQL_MAX], const struct store_table *table, bool only_keys)
+/* A selection of a table's columns. NULL terminates it. */
+struct columns {
+	const struct store_column *list[STORE_COLUMNS_MAX + 1];
+};
+
+enum selection { ALL, KEYS, VALUES };
+
+static struct columns select_columns(const struct store_table *table, enum selection selection)
 {
-	const char *before = "";
+	struct columns out = { 0 };
+	size_t count = 0;
 
 	for (const struct store_column *column = table->columns; column->name; column++)
-		if (column->key || !only_keys) {
-			add(sql, "%s%s", before, column->name);
-			before = ", ";
-		}
+		if (selection == ALL || column->key == (selection == KEYS))
+			out.list[count++] = column;
+	return out;
 }
 
-static void add_parameters(char sql[SQL_MAX], const struct store_table *table)
+static void add_names(char sql[SQL_MAX], const struct columns *columns)
 {
-	for (const struct store_column *column = table->columns; column->name; column++)
-		add(sql, "%s%s", column == table->columns ? "" : ", ",
-		    column->type == STORE_UNUSED    ? "0"
-		    : column->type == STORE_OPTIONS ? SQL_OPTIONS_PARAMETERS
-						    : "?");
-}
-
-static void add_changes(char sql[SQL_MAX], const struct store_table *table)
-{
-	const char *before = "";
-
-	for (const struct store_column *column = table->columns; column->name; column++) {
-		if (column->key || column->type == STORE_UNUSED)
-			continue;
-		if (column->type == STORE_OPTIONS)
-			add(sql, "%s" SQL_OPTIONS_CHANGES, before);
-		else
-			add(sql, "%s%s = excluded.%s", before, column->name, column->name);
-		before = ", ";
-	}
-}
-
-static void make_insert(char sql[SQL_MAX], const struct store_table *table)
-{
-	add(sql, "INSERT %sINTO %s (", table->conflict == STORE_REPLACE ? "OR REPLACE " : "",
-	    table->name);
-	add_names(sql, table, false);
-	add(sql, ") VALUES (");
-	add_parameters(sql, table);
+	for (size_t i = 0; columns->list[i]; i++)
+		add(sql, "%s%s", i > 0 ? ", " : "(", columns->list[i]->name);
 	add(sql, ")");
+}
+
+static void add_parameters(char sql[SQL_MAX], const struct columns *columns)
+{
+	for (size_t i = 0; columns->list[i]; i++)
+		add(sql, "%s%s", i > 0 ? ", " : "(",
+		    columns->list[i]->type == STORE_OPTIONS ? SQL_OPTIONS_PARAMETERS : "?");
+	add(sql, ")");
+}
+
+/* Append " KEYWORD (a, b) = (?, ?)", which serves as an assignment and as a condition. */
+static void add_equation(char sql[SQL_MAX], const char *keyword, const struct columns *columns)
+{
+	if (!columns->list[0])
+		return;
+	add(sql, " %s ", keyword);
+	add_names(sql, columns);
+	add(sql, " = ");
+	add_parameters(sql, columns);
+}
+
+/* A statement, and the columns that supply its parameters, in that order. */
+struct statement {
+	char text[SQL_MAX];
+	struct columns parameters[2];
+};
+
+static void make_insert(const struct store_table *table, struct statement *out)
+{
+	const struct columns keys = select_columns(table, KEYS);
+
+	out->parameters[0] = select_columns(table, ALL);
+	add(out->text, "INSERT %sINTO %s ", table->conflict == STORE_APPEND ? "OR REPLACE " : "",
+	    table->name);
+	add_names(out->text, &out->parameters[0]);
+	add(out->text, " VALUES ");
+	add_parameters(out->text, &out->parameters[0]);
 	if (table->conflict == STORE_IGNORE) {
-		add(sql, " ON CONFLICT DO NOTHING");
-	} else if (table->conflict == STORE_UPDATE) {
-		add(sql, " ON CONFLICT (");
-		add_names(sql, table, true);
-		add(sql, ") DO UPDATE SET ");
-		add_changes(sql, table);
+		add(out->text, " ON CONFLICT DO NOTHING");
+	} else if (table->conflict == STORE_IN_PLACE) {
+		out->parameters[1] = select_columns(table, VALUES);
+		add(out->text, " ON CONFLICT ");
+		add_names(out->text, &keys);
+		add_equation(out->text, "DO UPDATE SET", &out->parameters[1]);
 	}
+}
+
+static void make_update(const struct store_table *table, struct statement *out)
+{
+	out->parameters[0] = select_columns(table, VALUES);
+	out->parameters[1] = select_columns(table, KEYS);
+	add(out->text, "UPDATE %s", table->name);
+	add_equation(out->text, "SET", &out->parameters[0]);
+	add_equation(out->text, "WHERE", &out->parameters[1]);
+}
+
+static void make_delete(const struct store_table *table, enum store_op op, struct statement *out)
+{
+	out->parameters[0] = select_columns(table, KEYS);
+	if (op == STORE_CLEAR)
+		out->parameters[0].list[table->owner_keys] = NULL;
+	assert(out->parameters[0].list[0]); /* never delete all rows */
+	add(out->text, "DELETE FROM %s", table->name);
+	add_equation(out->text, "WHERE", &out->parameters[0]);
 }
 
 /* ---- values ---- */
@@ -610,6 +658,7 @@ static void put_value(struct sql *sql, const struct store_column *column, const 
 		sql_put_options(sql, value);
 		return;
 	case STORE_UNUSED:
+		sql_put_number(sql, 0);
 		return;
 	}
 }
@@ -647,17 +696,23 @@ static void get_value(struct sql *sql, const struct store_column *column, void *
 	}
 }
 
-int store_table_put(sqlite3 *database, const struct store_table *table, const void *record,
-		    struct fault *fault)
+int store_table_change(sqlite3 *database, enum store_op op, const struct store_table *table,
+		       const void *record, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
-	char text[SQL_MAX] = "";
+	struct statement statement = { 0 };
 
-	make_insert(text, table);
-	if (sql_prepare(database, text, &sql, fault) < 0)
+	if (op == STORE_PUT)
+		make_insert(table, &statement);
+	else if (op == STORE_UPDATE)
+		make_update(table, &statement);
+	else
+		make_delete(table, op, &statement);
+	if (sql_prepare(database, statement.text, &sql, fault) < 0)
 		return fault->code;
-	for (const struct store_column *column = table->columns; column->name; column++)
-		put_value(&sql, column, (const char *)record + column->offset);
+	for (size_t i = 0; i < ARRAY_SIZE(statement.parameters); i++)
+		for (const struct store_column **at = statement.parameters[i].list; *at; at++)
+			put_value(&sql, *at, (const char *)record + (*at)->offset);
 	return sql_run(&sql, fault);
 }
 
@@ -666,8 +721,9 @@ int store_table_select(sqlite3 *database, const struct store_table *table, struc
 {
 	char text[SQL_MAX] = "SELECT ";
 
-	add_names(text, table, false);
-	add(text, ", rowid FROM %s ORDER BY rowid", table->name);
+	for (const struct store_column *column = table->columns; column->name; column++)
+		add(text, "%s, ", column->name);
+	add(text, "rowid FROM %s ORDER BY rowid", table->name);
 	return sql_prepare(database, text, out, fault);
 }
 

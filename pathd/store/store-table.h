@@ -27,11 +27,11 @@ struct store_column {
 	bool key; /* part of the primary key */
 };
 
-/** What an insert does if a record with the same key exists. */
+/** What STORE_PUT does if a record with the same key exists. */
 enum store_conflict {
-	STORE_UPDATE,  /* update it in place, keeping its position */
-	STORE_REPLACE, /* replace it, so that it becomes the newest record */
-	STORE_IGNORE,  /* keep the existing record */
+	STORE_IN_PLACE, /* update it, keeping its position */
+	STORE_APPEND,   /* replace it, so that it becomes the newest record */
+	STORE_IGNORE,   /* keep the existing record */
 };
 
 #define STORE_COLUMNS_MAX 20
@@ -39,40 +39,20 @@ enum store_conflict {
 struct store_table {
 	const char *name;
 	size_t record_size;
+	size_t records_offset; /* of its array in struct store_image */
+	size_t count_offset;
 	enum store_conflict conflict;
-	bool cache; /* if a row is invalid, empty the table instead of failing */
+	bool cache;        /* if a row is invalid, empty the table instead of failing */
+	size_t owner_keys; /* STORE_CLEAR compares this many key columns, from the first */
 	struct store_column columns[STORE_COLUMNS_MAX + 1];
 };
 
-extern const struct store_table store_portals;
-extern const struct store_table store_isns_servers; /* also uses struct store_portal */
-extern const struct store_table store_ipsecs;
-extern const struct store_table store_targets;
-extern const struct store_table store_target_portals;
-extern const struct store_table store_discovered;
-extern const struct store_table store_logins;
-extern const struct store_table store_isids;
-extern const struct store_table store_open_nexuses;
-extern const struct store_table store_maps;
-extern const struct store_table store_paths;
-extern const struct store_table store_map_targets;
-extern const struct store_table store_map_luns;
-extern const struct store_table store_bindings;
-extern const struct store_table store_drain_timeouts;
-extern const struct store_table store_lost_paths;
-extern const struct store_table store_luns;
-extern const struct store_table store_chap_memory;
-extern const struct store_table store_portal_sets;
-extern const struct store_table store_known_portals;
-extern const struct store_table store_session_numbers;
-extern const struct store_table store_spellings;
-extern const struct store_table store_reservations;
-extern const struct store_table store_fences;
-extern const struct store_table store_rosters;
+/** The tables that have an array in struct store_image. NULL terminates the list. */
+extern const struct store_table *const store_tables[];
 
-/** store_table_put - insert a record. */
-int store_table_put(sqlite3 *database, const struct store_table *table, const void *record,
-		    struct fault *fault);
+/** store_table_change - perform STORE_PUT, STORE_UPDATE, STORE_DELETE or STORE_CLEAR. */
+int store_table_change(sqlite3 *database, enum store_op op, const struct store_table *table,
+		       const void *record, struct fault *fault);
 
 /**
  * store_table_select - prepare a query for all records in creation order.

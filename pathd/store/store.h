@@ -26,6 +26,7 @@ struct fault;
 struct machine;
 struct pool;
 struct store;
+struct store_table;
 
 #define STORE_POLICY_SIZE 32
 #define STORE_FILE_SIZE 64
@@ -449,56 +450,55 @@ uint64_t store_next_login_id(struct store *store);
 
 /* ---- changes ---- */
 
-enum store_change_kind {
-	STORE_PUT_PORTAL, /* insert or replace, like all PUTs except STORE_PUT_ISID */
-	/* .portal.address; also for an iSNS server; removes its discovery results */
-	STORE_REMOVE_PORTAL,
-	STORE_PUT_ISNS_SERVER, /* .portal */
-	STORE_PUT_IPSEC,
-	STORE_REMOVE_IPSEC,      /* .ipsec.address */
-	STORE_PUT_TARGET,        /* also removes the target's additional portals */
-	STORE_REMOVE_TARGET,     /* .target.name */
-	STORE_PUT_TARGET_PORTAL, /* -ENOENT if there is no such target */
-	STORE_PUT_DISCOVERED,
-	STORE_CLEAR_DISCOVERED, /* all results of .discovered.portal */
-	STORE_PUT_LOGIN,
-	STORE_REMOVE_LOGIN,        /* .login.id */
-	STORE_EXPECT_LOGIN,        /* .login.id: set ->expected if the login still exists */
-	STORE_ACKNOWLEDGE_LOGIN,   /* .login.id: likewise for ->acknowledged */
-	STORE_UNACKNOWLEDGE_LOGIN, /* .login.id: clear ->acknowledged */
-	STORE_PUT_ISID, /* -EEXIST if the key has another ISID, or the ISID another key */
-	/* like PUT, but deletes conflicting records, because a session already uses the ISID */
-	STORE_REPLACE_ISID,
-	STORE_OPEN_NEXUS,  /* the nexus may now have writes, or its portal group changed */
-	STORE_CLOSE_NEXUS, /* .open_nexus.key: closed, with no writes in flight */
-	STORE_PUT_MAP,
-	STORE_REMOVE_MAP,     /* .map.wwid; also its paths, targets, map LUNs, binding and fences */
-	STORE_PUT_PATH,       /* -ENOENT if there is no such map */
-	STORE_REMOVE_PATHS,   /* all paths of .path.wwid */
-	STORE_PUT_MAP_TARGET, /* -ENOENT as above */
-	STORE_PUT_MAP_LUN,    /* -ENOENT as above */
-	STORE_PUT_BINDING,    /* -ENOENT as above */
-	STORE_REMOVE_BINDING,
-	STORE_PUT_DRAIN_TIMEOUT,
-	STORE_PUT_LOST_PATH,
-	STORE_REMOVE_LOST_PATHS, /* all of .lost_path.wwid */
-	STORE_PUT_LUN,
-	STORE_REMOVE_LUN, /* key fields of .lun */
-	STORE_PUT_CHAP_MEMORY,
-	STORE_PUT_PORTAL_SET,
-	STORE_PUT_KNOWN_PORTAL,
-	STORE_PUT_SESSION_NUMBER,
-	STORE_PUT_SPELLING,
-	STORE_PUT_RESERVATION,
-	STORE_REMOVE_RESERVATION, /* .reservation.wwid */
-	STORE_PUT_FENCE,          /* -ENOENT if there is no such map */
-	STORE_PUT_ROSTER,
-	STORE_PUT_NODE,        /* does not change host_random and file_secret */
-	STORE_PUT_FILE_SECRET, /* .node.file_secret */
+/*
+ * The tables. Each uses the member of struct store_change that has its record type. A record that
+ * belongs to a map or a target is deleted with it, and cannot be stored without it (-ENOENT).
+ */
+extern const struct store_table store_portals;
+extern const struct store_table store_isns_servers; /* also uses struct store_portal */
+extern const struct store_table store_ipsecs;
+extern const struct store_table store_targets; /* STORE_PUT deletes its additional portals */
+extern const struct store_table store_target_portals;
+extern const struct store_table store_discovered; /* STORE_CLEAR: by ->portal */
+extern const struct store_table store_logins;
+/* STORE_PUT returns -EEXIST if the key has another ISID, or the ISID another key. */
+extern const struct store_table store_isids;
+extern const struct store_table store_open_nexuses;
+extern const struct store_table store_maps;
+extern const struct store_table store_paths; /* STORE_CLEAR: by ->wwid */
+extern const struct store_table store_map_targets;
+extern const struct store_table store_map_luns;
+extern const struct store_table store_bindings;
+extern const struct store_table store_drain_timeouts;
+extern const struct store_table store_lost_paths; /* STORE_CLEAR: by ->wwid */
+extern const struct store_table store_luns;
+extern const struct store_table store_chap_memory;
+extern const struct store_table store_portal_sets;
+extern const struct store_table store_known_portals;
+extern const struct store_table store_session_numbers;
+extern const struct store_table store_spellings;
+extern const struct store_table store_reservations; /* independent of the map's record */
+extern const struct store_table store_fences;
+extern const struct store_table store_rosters;
+
+/* Parts of a record, for STORE_UPDATE. */
+extern const struct store_table store_login_expected;     /* .login.expected */
+extern const struct store_table store_login_acknowledged; /* .login.acknowledged */
+extern const struct store_table store_node_settings; /* .node except host_random and file_secret */
+extern const struct store_table store_node_file_secret;
+
+enum store_op {
+	STORE_PUT,    /* insert the record, or replace the one with its key */
+	STORE_UPDATE, /* change the record with this key, if it still exists */
+	STORE_DELETE, /* delete the record with this key, if it exists */
+	STORE_CLEAR,  /* delete all records of one owner, such as the paths of a map */
+	/* store_isids: like PUT, but delete conflicting records, because a session uses the ISID */
+	STORE_FORCE_ISID,
 };
 
 struct store_change {
-	enum store_change_kind kind;
+	enum store_op op;
+	const struct store_table *table;
 	union {
 		struct store_portal portal;
 		struct store_ipsec ipsec;
@@ -531,9 +531,8 @@ struct store_change {
 /**
  * store_apply - apply all @changes in one transaction. Blocks.
  *
- * The changes are on disk when it returns 0. Removing a record that does not exist is not an error.
- * Errors: -EEXIST and -ENOENT as listed in enum store_change_kind; -EEXIST for a map name that is
- * in use; other SQLite errors, such as -EIO and -ENOSPC.
+ * The changes are on disk when it returns 0. Errors: -EEXIST and -ENOENT as described with the
+ * tables; -EEXIST for a map name that is in use; other SQLite errors, such as -EIO and -ENOSPC.
  */
 int store_apply(struct store *store, const struct store_change *changes, size_t count,
 		struct fault *fault);

@@ -52,7 +52,7 @@ static void close_instance(struct instance *instance)
 
 static void set_initiator_name(struct instance *instance, const char *name)
 {
-	struct store_change put = { .kind = STORE_PUT_NODE };
+	struct store_change put = { .op = STORE_UPDATE, .table = &store_node_settings };
 
 	strcpy(put.node.name, name);
 	assert_int_equal(store_apply(instance->store, &put, 1, NULL), 0);
@@ -84,9 +84,11 @@ static void add_login(struct instance *instance, uint16_t slot, const char *host
 		      const char *secret, const char *boot)
 {
 	struct store_change puts[] = {
-		{ .kind = STORE_PUT_LOGIN,
+		{ .op = STORE_PUT,
+		  .table = &store_logins,
 		  .login = { .initiator_name = HOST, .target_name = TARGET, .slot = slot } },
-		{ .kind = STORE_PUT_ISID,
+		{ .op = STORE_PUT,
+		  .table = &store_isids,
 		  .isid = { HOST, TARGET, slot, iscsi_isid_make(instance->host_random, slot) } },
 	};
 	struct store_login *login = &puts[0].login;

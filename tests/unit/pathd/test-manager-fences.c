@@ -634,11 +634,13 @@ static void purge_takes_effect_while_another_command_waits_for_the_lun(void **st
 static void fence_skips_lun_of_a_target_without_a_login(void **state)
 {
 	const struct store_change changes[] = {
-		{ .kind = STORE_PUT_MAP, .map = { "naa.7", "far", .policy = "" } },
-		{ .kind = STORE_PUT_MAP_TARGET,
+		{ .op = STORE_PUT, .table = &store_maps, .map = { "naa.7", "far", .policy = "" } },
+		{ .op = STORE_PUT,
+		  .table = &store_map_targets,
 		  .map_target = { .wwid = "naa.7",
 				  .target_name = "iqn.2026-01.org.example:away" } },
-		{ .kind = STORE_PUT_RESERVATION,
+		{ .op = STORE_PUT,
+		  .table = &store_reservations,
 		  .reservation = { "naa.7",
 				   { .intent = DSM_RESERVATION_REGISTERED,
 				     .key = fixture_node_key(1) } } },

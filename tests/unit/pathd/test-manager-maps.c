@@ -95,14 +95,17 @@ static void map_can_be_purged_only_when_its_lun_is_absent(void **state)
 
 static void store_absent_map(struct fixture *fixture, enum dsm_reservation_intent intent)
 {
-	const struct store_change map = { .kind = STORE_PUT_MAP,
+	const struct store_change map = { .op = STORE_PUT,
+					  .table = &store_maps,
 					  .map = { "naa.7", "far", .policy = "" } };
 	const struct store_change reservation = {
-		.kind = STORE_PUT_RESERVATION,
+		.op = STORE_PUT,
+		.table = &store_reservations,
 		.reservation = { "naa.7", { .intent = intent, .key = 7 } },
 	};
 	const struct store_change fence = {
-		.kind = STORE_PUT_FENCE,
+		.op = STORE_PUT,
+		.table = &store_fences,
 		.fence = { .wwid = "naa.7", .victim = 8, .state = STORE_FENCE_DONE },
 	};
 

@@ -83,14 +83,19 @@ static void skipped_lun_is_fenced_after_a_restart(void **state)
 static void optional_lun_unseen_since_start_is_skipped(void **state)
 {
 	static const char away[] = "iqn.2026-01.org.example:away";
-	struct store_change login = { .kind = STORE_PUT_LOGIN,
+	struct store_change login = { .op = STORE_PUT,
+				      .table = &store_logins,
 				      .login = { .id = 77,
 						 .address = { "127.0.0.1", 1, false, 0 } } };
-	struct store_change map = { .kind = STORE_PUT_MAP,
+	struct store_change map = { .op = STORE_PUT,
+				    .table = &store_maps,
 				    .map = { "naa.7", "far", .policy = "" } };
-	struct store_change target = { .kind = STORE_PUT_MAP_TARGET, .map_target.wwid = "naa.7" };
+	struct store_change target = { .op = STORE_PUT,
+				       .table = &store_map_targets,
+				       .map_target.wwid = "naa.7" };
 	const struct store_change reservation = {
-		.kind = STORE_PUT_RESERVATION,
+		.op = STORE_PUT,
+		.table = &store_reservations,
 		.reservation = { "naa.7",
 				 { .intent = DSM_RESERVATION_REGISTERED,
 				   .key = fixture_node_key(1) } },

@@ -554,7 +554,8 @@ static void path_can_be_removed_with_pr_out_in_flight(void **state)
 static void unconfirmed_registration_state_is_stored(void **state)
 {
 	const struct store_change put = {
-		.kind = STORE_PUT_RESERVATION,
+		.op = STORE_PUT,
+		.table = &store_reservations,
 		.reservation = { "naa.1",
 				 { .intent = DSM_RESERVATION_REGISTERED,
 				   .key = 1,

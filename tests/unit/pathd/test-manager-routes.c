@@ -392,8 +392,8 @@ static void link_local_portal_uses_zone_of_discovery_portal(void **state)
 	struct fixture *fixture = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		struct store_change portal = { .kind = STORE_PUT_PORTAL };
-		struct store_change change = { .kind = STORE_PUT_DISCOVERED };
+		struct store_change portal = { .op = STORE_PUT, .table = &store_portals };
+		struct store_change change = { .op = STORE_PUT, .table = &store_discovered };
 		const char *obstacle;
 
 		strcpy(portal.portal.address.host, rows[i].requested);
@@ -412,8 +412,10 @@ static void link_local_portal_uses_zone_of_discovery_portal(void **state)
 		obstacle = fixture_json_field(manager_describe_targets(fixture->manager, NULL),
 					      "/0/portals/0/unusable_reason");
 		assert_int_equal(*obstacle == '\0', rows[i].usable);
-		portal.kind = STORE_REMOVE_PORTAL;
+		portal.op = STORE_DELETE;
+		change.op = STORE_CLEAR;
 		fixture_store(fixture, &portal);
+		fixture_store(fixture, &change);
 	}
 }
 

@@ -902,7 +902,8 @@ static void failed_isid_write_is_retried_before_login(void **state)
 	struct fixture *fixture = *state;
 	const struct manager_login_options persistent = { .persistent = true };
 	const struct store_change room = {
-		.kind = STORE_PUT_CHAP_MEMORY,
+		.op = STORE_PUT,
+		.table = &store_chap_memory,
 		.chap_memory = { .target_name = "iqn.2026-01.org.example:room" },
 	};
 	struct fixture_command_result result;
@@ -934,7 +935,8 @@ static void a_known_isid_is_not_written_again(void **state)
 	struct fixture *fixture = *state;
 	const struct manager_session_selector which = { .all = true };
 	const struct store_change full = {
-		.kind = STORE_PUT_CHAP_MEMORY,
+		.op = STORE_PUT,
+		.table = &store_chap_memory,
 		.chap_memory = { .target_name = "iqn.2026-01.org.example:full" },
 	};
 	struct fixture_command_result result;

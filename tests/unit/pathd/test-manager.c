@@ -919,7 +919,7 @@ static void duplicate_login_record_creates_one_session(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct manager_login_options persistent = { .persistent = true };
-	struct store_change again = { .kind = STORE_PUT_LOGIN };
+	struct store_change again = { .op = STORE_PUT, .table = &store_logins };
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 

@@ -51,9 +51,9 @@ static void on_done(void *owner, int code, const struct fault *fault)
 static void submit_next(struct child *child)
 {
 	const uint32_t number = ++child->next;
-	struct store_change changes[3] = { { .kind = STORE_PUT_TARGET },
-					   { .kind = STORE_PUT_ISID },
-					   { .kind = STORE_PUT_RESERVATION } };
+	struct store_change changes[3] = { { .op = STORE_PUT, .table = &store_targets },
+					   { .op = STORE_PUT, .table = &store_isids },
+					   { .op = STORE_PUT, .table = &store_reservations } };
 
 	snprintf(changes[0].target.name, sizeof(changes[0].target.name),
 		 "iqn.2026-01.org.example:%u", number);

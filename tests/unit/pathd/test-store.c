@@ -116,19 +116,24 @@ static const struct store_options some_options = {
 };
 
 static const struct store_change changes[] = {
-	{ .kind = STORE_PUT_PORTAL, .portal = { .address = { .host = "fe80::1", .port = 3260 } } },
-	{ .kind = STORE_PUT_TARGET,
+	{ .op = STORE_PUT,
+	  .table = &store_portals,
+	  .portal = { .address = { .host = "fe80::1", .port = 3260 } } },
+	{ .op = STORE_PUT,
+	  .table = &store_targets,
 	  .target = { .name = DISK,
 		      .alias = "a \"quoted\" one; DROP TABLE",
 		      .hidden = true,
 		      .has_address = true,
 		      .address = { "10.0.0.1", 65535, true, 65535 } } },
-	{ .kind = STORE_PUT_DISCOVERED,
+	{ .op = STORE_PUT,
+	  .table = &store_discovered,
 	  .discovered = { .portal = { .host = "fe80::1", .port = 3260 },
 			  .target_name = DISK,
 			  .address = { "10.0.0.2", 1, true, 0 },
 			  .found_s = 1800000000000 } },
-	{ .kind = STORE_PUT_LOGIN,
+	{ .op = STORE_PUT,
+	  .table = &store_logins,
 	  .login = { .id = 7,
 		     .initiator_name = NODE,
 		     .target_name = DISK,
@@ -136,8 +141,11 @@ static const struct store_change changes[] = {
 		     .slot = 65535,
 		     .from = "enP1p1s0",
 		     .expected = true } },
-	{ .kind = STORE_PUT_ISID, .isid = { NODE, DISK, 65535, { { 0x80, 0, 0xff, 1, 2, 3 } } } },
-	{ .kind = STORE_PUT_MAP,
+	{ .op = STORE_PUT,
+	  .table = &store_isids,
+	  .isid = { NODE, DISK, 65535, { { 0x80, 0, 0xff, 1, 2, 3 } } } },
+	{ .op = STORE_PUT,
+	  .table = &store_maps,
 	  .map = { .wwid = WWID,
 		   .name = "mpath0",
 		   .alias = "data",
@@ -146,16 +154,19 @@ static const struct store_change changes[] = {
 		   .failback = POLICY_FAILBACK_MANUAL,
 		   .no_path = PLANE_NO_PATH_QUEUE,
 		   .no_path_timeout_ms = UINT32_MAX } },
-	{ .kind = STORE_PUT_PATH,
+	{ .op = STORE_PUT,
+	  .table = &store_paths,
 	  .path = { .wwid = WWID,
 		    .target_name = DISK,
 		    .address = { "10.0.0.1", 3260, true, 1 },
 		    .role = POLICY_ROLE_STANDBY,
 		    .preferred = true,
 		    .weight = UINT32_MAX } },
-	{ .kind = STORE_PUT_CHAP_MEMORY,
+	{ .op = STORE_PUT,
+	  .table = &store_chap_memory,
 	  .chap_memory = { .target_name = DISK, .algorithm = ISCSI_CHAP_SHA3_256 } },
-	{ .kind = STORE_PUT_RESERVATION,
+	{ .op = STORE_PUT,
+	  .table = &store_reservations,
 	  .reservation = { WWID,
 			   { .intent = DSM_RESERVATION_FENCED,
 			     .key = 0xffeeddccbbaa0001,
@@ -166,9 +177,11 @@ static const struct store_change changes[] = {
 			     .gateways = { 1, [DSM_RESERVATION_GATEWAYS_MAX - 1] = UINT32_MAX },
 			     .generation = UINT32_MAX,
 			     .boot_id = "01234567-89ab-cdef-0123-456789abcdef" } } },
-	{ .kind = STORE_PUT_MAP_TARGET,
+	{ .op = STORE_PUT,
+	  .table = &store_map_targets,
 	  .map_target = { .wwid = WWID, .target_name = DISK, .auth = STORE_AUTH_MUTUAL } },
-	{ .kind = STORE_PUT_FENCE,
+	{ .op = STORE_PUT,
+	  .table = &store_fences,
 	  .fence = { .wwid = WWID,
 		     .victim = 0xffeeddccbbaa0002,
 		     .state = STORE_FENCE_CANCELLED,
@@ -183,11 +196,14 @@ static const struct store_change changes[] = {
 				 .keys = { 1, UINT64_MAX },
 				 .registrations = { UINT32_MAX, 4 } },
 		     .after = { .generation = 1, .count = 0 } } },
-	{ .kind = STORE_PUT_TARGET_PORTAL,
+	{ .op = STORE_PUT,
+	  .table = &store_target_portals,
 	  .target_portal = { .target_name = DISK, .address = { "10.0.0.3", 3260, true, 3 } } },
-	{ .kind = STORE_PUT_LUN,
+	{ .op = STORE_PUT,
+	  .table = &store_luns,
 	  .lun = { .target_name = DISK, .lun = UINT32_MAX, .wwid = WWID, .attached = true } },
-	{ .kind = STORE_PUT_ROSTER,
+	{ .op = STORE_PUT,
+	  .table = &store_rosters,
 	  .roster = { .arbiter = WWID,
 		      .roster = { .known = true,
 				  .generation = UINT32_MAX,
@@ -212,8 +228,9 @@ static void all_record_types_survive_reopen(void **state)
 {
 	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
-	struct store_change node = { .kind = STORE_PUT_NODE };
-	const struct store_change file = { .kind = STORE_PUT_FILE_SECRET,
+	struct store_change node = { .op = STORE_UPDATE, .table = &store_node_settings };
+	const struct store_change file = { .op = STORE_UPDATE,
+					   .table = &store_node_file_secret,
 					   .node.file_secret = { "n", "t", "file", 4 } };
 	struct store_image image;
 	uint32_t host_random;
@@ -277,7 +294,8 @@ static void put_replaces_record_and_keeps_order(void **state)
 {
 	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
-	struct store_change second = { .kind = STORE_PUT_PORTAL,
+	struct store_change second = { .op = STORE_PUT,
+				       .table = &store_portals,
 				       .portal = { .address = { .host = "z", .port = 1 } } };
 	struct store_image image;
 
@@ -337,13 +355,17 @@ static void removal_deletes_only_dependent_records(void **state)
 	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	const struct store_change removals[] = {
-		{ .kind = STORE_REMOVE_PORTAL, .portal = changes[0].portal },
-		{ .kind = STORE_REMOVE_TARGET, .target = changes[1].target },
-		{ .kind = STORE_REMOVE_LOGIN, .login = changes[3].login },
-		{ .kind = STORE_REMOVE_PATHS, .path = changes[6].path },
-		{ .kind = STORE_REMOVE_LUN, .lun = changes[12].lun },
+		{ .op = STORE_DELETE, .table = &store_portals, .portal = changes[0].portal },
+		{ .op = STORE_CLEAR,
+		  .table = &store_discovered,
+		  .discovered.portal = changes[0].portal.address },
+		{ .op = STORE_DELETE, .table = &store_targets, .target = changes[1].target },
+		{ .op = STORE_DELETE, .table = &store_logins, .login = changes[3].login },
+		{ .op = STORE_CLEAR, .table = &store_paths, .path = changes[6].path },
+		{ .op = STORE_DELETE, .table = &store_luns, .lun = changes[12].lun },
 	};
-	const struct store_change reservation = { .kind = STORE_REMOVE_RESERVATION,
+	const struct store_change reservation = { .op = STORE_DELETE,
+						  .table = &store_reservations,
 						  .reservation = changes[8].reservation };
 	struct store_image image;
 
@@ -352,7 +374,7 @@ static void removal_deletes_only_dependent_records(void **state)
 	assert_int_equal(store_apply(fixture->store, removals, ARRAY_SIZE(removals), NULL), 0);
 	image = load(fixture);
 	assert_int_equal(image.portal_count, 0);
-	assert_int_equal(image.discovered_count, 0); /* removed with its portal */
+	assert_int_equal(image.discovered_count, 0);
 	assert_int_equal(image.target_count, 0);
 	assert_int_equal(image.target_portal_count, 0);
 	assert_int_equal(image.login_count, 0);
@@ -372,13 +394,13 @@ static void removal_deletes_only_dependent_records(void **state)
 static void login_ids_are_not_used_again(void **state)
 {
 	struct fixture *fixture = *state;
-	struct store_change login = { .kind = STORE_PUT_LOGIN };
+	struct store_change login = { .op = STORE_PUT, .table = &store_logins };
 
 	assert_int_equal(store_next_login_id(fixture->store), 1);
 	assert_int_equal(store_next_login_id(fixture->store), 2);
 	login.login.id = 2;
 	apply(fixture, &login);
-	login.kind = STORE_REMOVE_LOGIN;
+	login.op = STORE_DELETE;
 	apply(fixture, &login);
 	reopen(fixture);
 	assert_int_equal(store_next_login_id(fixture->store), 3);
@@ -388,7 +410,7 @@ static void an_isid_never_changes(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct store_isid first = { NODE, DISK, 0, { { 0x80, 0, 0, 0, 0, 0 } } };
-	struct store_change change = { .kind = STORE_PUT_ISID, .isid = first };
+	struct store_change change = { .op = STORE_PUT, .table = &store_isids, .isid = first };
 	struct fault fault = { 0 };
 
 	apply(fixture, &change);
@@ -406,8 +428,10 @@ static void failed_transaction_changes_nothing(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct store_change both[] = {
-		{ .kind = STORE_PUT_PORTAL, .portal = { .address = { .host = "a", .port = 1 } } },
-		{ .kind = STORE_PUT_PATH, .path = { .wwid = "no such map" } },
+		{ .op = STORE_PUT,
+		  .table = &store_portals,
+		  .portal = { .address = { .host = "a", .port = 1 } } },
+		{ .op = STORE_PUT, .table = &store_paths, .path = { .wwid = "no such map" } },
 	};
 	struct store_image image;
 
@@ -420,7 +444,8 @@ static void failed_transaction_changes_nothing(void **state)
 static void two_maps_cannot_have_one_name(void **state)
 {
 	struct fixture *fixture = *state;
-	struct store_change map = { .kind = STORE_PUT_MAP,
+	struct store_change map = { .op = STORE_PUT,
+				    .table = &store_maps,
 				    .map = { .wwid = "wwid1", .name = "mpath0" } };
 
 	apply(fixture, &map);
@@ -603,7 +628,8 @@ static void garbage_is_refused(void **state)
 static void invalid_map_row_is_rejected(void **state)
 {
 	struct fixture *fixture = *state;
-	struct store_change map = { .kind = STORE_PUT_MAP,
+	struct store_change map = { .op = STORE_PUT,
+				    .table = &store_maps,
 				    .map = { .wwid = "wwid1", .name = "mpath0" } };
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
@@ -903,7 +929,8 @@ static void remove_state_dir(const struct fixture *fixture)
 static void recreated_container_keeps_isids_and_open_nexuses(void **state)
 {
 	const struct store_change open = {
-		.kind = STORE_OPEN_NEXUS,
+		.op = STORE_PUT,
+		.table = &store_open_nexuses,
 		.open_nexus.key = { .initiator_name = NODE, .target_name = DISK },
 	};
 	struct fixture *fixture = *state;
@@ -942,7 +969,9 @@ static void map_removal_deletes_paths_but_keeps_reservation(void **state)
 {
 	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
-	const struct store_change removal = { .kind = STORE_REMOVE_MAP, .map = changes[5].map };
+	const struct store_change removal = { .op = STORE_DELETE,
+					      .table = &store_maps,
+					      .map = changes[5].map };
 	struct store_image image;
 
 	put_everything(fixture, all);
@@ -974,8 +1003,10 @@ static void submissions_fail_independently_and_keep_order(void **state)
 {
 	struct fixture *fixture = *state;
 	struct submitted submitted = { 0 };
-	struct store_change change = { .kind = STORE_PUT_PORTAL };
-	const struct store_change bad = { .kind = STORE_PUT_PATH, .path = { .wwid = "none" } };
+	struct store_change change = { .op = STORE_PUT, .table = &store_portals };
+	const struct store_change bad = { .op = STORE_PUT,
+					  .table = &store_paths,
+					  .path = { .wwid = "none" } };
 	struct store_image image;
 	sd_event *event;
 	struct pool *pool;
@@ -1009,7 +1040,7 @@ static void writes_fail_on_full_disk_and_succeed_afterwards(void **state)
 {
 	struct fixture *fixture = *state;
 	struct submitted submitted = { 0 };
-	struct store_change change = { .kind = STORE_PUT_PORTAL };
+	struct store_change change = { .op = STORE_PUT, .table = &store_portals };
 	struct store_image image;
 	struct rlimit before;
 	struct rlimit full;
@@ -1050,7 +1081,7 @@ static void rolled_back_batch_stores_nothing(void **state)
 {
 	struct fixture *fixture = *state;
 	struct submitted submitted = { 0 };
-	struct store_change change = { .kind = STORE_PUT_PORTAL };
+	struct store_change change = { .op = STORE_PUT, .table = &store_portals };
 	struct store_image image;
 	sd_event *event;
 	struct pool *pool;
@@ -1084,7 +1115,8 @@ static void submit_another(void *owner, int code, const struct fault *fault)
 {
 	struct submitted *submitted = owner;
 	const struct store_change change = {
-		.kind = STORE_PUT_PORTAL,
+		.op = STORE_PUT,
+		.table = &store_portals,
 		.portal = { .address = { .host = "late",
 					 .port = (uint16_t)(1 + submitted->done) } },
 	};
@@ -1098,7 +1130,7 @@ static void shutdown_completes_pending_submissions(void **state)
 {
 	struct fixture *fixture = *state;
 	struct submitted submitted = { .store = fixture->store };
-	const struct store_change change = { .kind = STORE_PUT_PORTAL };
+	const struct store_change change = { .op = STORE_PUT, .table = &store_portals };
 	struct store_image image;
 	sd_event *event;
 	struct pool *pool;
