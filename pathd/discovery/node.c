@@ -38,31 +38,12 @@ static void node_select_name(struct manager *manager)
 	       sizeof(node->name));
 }
 
-/*
- * Older versions generated the name at each start and did not store it. Targets know the host by
- * that name, so recover it from the ISID records.
- */
-static bool find_used_name(const struct store_image *image, char out[ISCSI_NAME_SIZE])
-{
-	static const char prefix[] = "iqn.2026-01.io.pathd:";
-
-	for (size_t i = image->isid_count; i-- > 0;)
-		if (strncmp(image->isids[i].initiator_name, prefix, strlen(prefix)) == 0) {
-			memcpy(out, image->isids[i].initiator_name, ISCSI_NAME_SIZE);
-			return true;
-		}
-	return false;
-}
-
-static int find_name(const struct manager *manager, const struct store_image *image,
-		     char out[ISCSI_NAME_SIZE], struct fault *fault)
+static int find_name(const struct manager *manager, char out[ISCSI_NAME_SIZE], struct fault *fault)
 {
 	const char *file = manager->setup.initiator_name_file;
 	struct fault unusable = { 0 };
 	int code;
 
-	if (find_used_name(image, out))
-		return 0;
 	if (file) {
 		code = host_name_read(file, out, &unusable);
 		if (code == 0)
@@ -85,7 +66,7 @@ static int store_first_name(struct manager *manager, const struct store_image *i
 				    .table = &store_node_settings,
 				    .node = image->node };
 
-	if (find_name(manager, image, put.node.name, fault) < 0 ||
+	if (find_name(manager, put.node.name, fault) < 0 ||
 	    store_apply(manager->setup.store, &put, 1, fault) < 0)
 		return fault->code;
 	manager->node.stored = put.node;

@@ -96,18 +96,14 @@ int manager_describe_members(struct manager *manager, struct json_object **out, 
 static const char *fence_state_name(enum store_fence_state state)
 {
 	switch (state) {
-	case STORE_FENCE_PENDING:
-		return "open";
 	case STORE_FENCE_DONE:
 		return "done";
 	case STORE_FENCE_BY_PEER:
 		return "suffered";
 	case STORE_FENCE_LIFTED:
 		return "over";
-	case STORE_FENCE_CANCELLED:
-		return "given_up";
 	}
-	return "open";
+	return "lifted";
 }
 
 static const char *abort_method_name(enum dsm_reservation_abort_method ending)

@@ -196,7 +196,8 @@ static int restore(const struct names *names, struct fault *fault)
 		return fault_set(fault, -ENOENT, "no backup found (%s)", strerror(errno));
 	if (sqlite3_open_v2(names->backup, &backup, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK)
 		return sql_fault(backup, fault);
-	if (write_temp(backup, names, fault) < 0 || open_temp(names, &temp, fault) < 0)
+	if (store_read_version(backup, fault) < 0 || write_temp(backup, names, fault) < 0 ||
+	    open_temp(names, &temp, fault) < 0)
 		return fault->code;
 	return mark_fenced(temp, fault);
 }

@@ -12,8 +12,16 @@ struct machine;
 /** Size of struct store_keys as a blob: generation, count, then each key and its registrations. */
 #define STORE_KEYS_BYTES (8 + 12 * STORE_KEYS_MAX)
 
-/** store_migrate - upgrade the schema to the current version, or create it in an empty database. */
-int store_migrate(sqlite3 *database, const struct machine *machine, struct fault *fault);
+/**
+ * store_read_version - return the schema version, or 0 for an empty database. Changes nothing.
+ *
+ * Errors: -ENOTSUP if this pathd cannot use or upgrade the version; -EUCLEAN for a foreign database.
+ */
+int store_read_version(sqlite3 *database, struct fault *fault);
+
+/** store_migrate - upgrade the schema from @version, or create it in an empty database. */
+int store_migrate(sqlite3 *database, int version, const struct machine *machine,
+		  struct fault *fault);
 
 /** store_change_record - apply one change inside the caller's transaction. */
 int store_change_record(sqlite3 *database, const struct store_change *change, struct fault *fault);

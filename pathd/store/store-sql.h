@@ -11,6 +11,8 @@
 
 struct fault;
 
+#define SQL_MAX 3000 /* size of a buffer for a generated statement */
+
 /** sql_fault - store the connection's last error in @fault and return it as a negative errno. */
 int sql_fault(sqlite3 *database, struct fault *fault);
 

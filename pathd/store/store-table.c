@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Column descriptions of all tables. A new column also needs an upgrade step in store-schema.c. */
+/* Column descriptions of all tables. A new column also goes into the schema in store-schema.c. */
 #include "store-table.h"
 
 #include <assert.h>
@@ -11,8 +11,6 @@
 #include "base/bytes.h"
 #include "base/cleanup.h"
 #include "store-records.h"
-
-#define SQL_MAX 3000
 
 #define TABLE(table_name, record, records, count)                 \
 	.name = table_name, .record_size = sizeof(struct record), \
@@ -39,10 +37,6 @@
 #define KEY_TEXT(name, record, member)                        \
 	{                                                     \
 		name, STORE_TEXT, AT(record, member), 0, true \
-	}
-#define UNUSED(name)                               \
-	{                                          \
-		name, STORE_UNUSED, 0, 0, 0, false \
 	}
 #define OPTIONS(record)                                                   \
 	{                                                                 \
@@ -139,14 +133,14 @@ const struct store_table store_logins = {
 		NUMBER("port", store_login, address.port, UINT16_MAX),
 		OF(STORE_TAG, "tag", store_login, address),
 		NUMBER("slot", store_login, slot, UINT16_MAX),
-		FLAG("former", store_login, is_previous),
+		FLAG("is_previous", store_login, is_previous),
 		TEXT("interface", store_login, from),
-		FLAG("awaited", store_login, expected),
+		FLAG("expected", store_login, expected),
 		FLAG("acknowledged", store_login, acknowledged),
 		FLAG("all_portals", store_login, all_portals),
 		TEXT("file", store_login, file),
 		OPTIONS(store_login),
-		TEXT("own_name", store_login, options.own_name),
+		TEXT("fixed_initiator_name", store_login, options.own_name),
 		TEXT("boot", store_login, boot),
 		TEXT("lun_names", store_login, options.lun_names),
 		END,
@@ -188,7 +182,6 @@ const struct store_table store_maps = {
 		NUMBER("failback", store_map, failback, POLICY_FAILBACK_MANUAL),
 		NUMBER("no_path", store_map, no_path, PLANE_NO_PATH_QUEUE),
 		NUMBER("no_path_timeout_ms", store_map, no_path_timeout_ms, UINT32_MAX),
-		UNUSED("rr_min_io"),
 		END,
 	},
 };
@@ -205,7 +198,6 @@ const struct store_table store_paths = {
 		NUMBER("role", store_path, role, POLICY_ROLE_STANDBY),
 		FLAG("preferred", store_path, preferred),
 		NUMBER("weight", store_path, weight, UINT32_MAX),
-		UNUSED("admin_failed"),
 		END,
 	},
 };
@@ -263,12 +255,12 @@ const struct store_table store_bindings = {
 };
 
 const struct store_table store_luns = {
-	TABLE("units", store_lun, luns, lun_count),
+	TABLE("luns", store_lun, luns, lun_count),
 	.columns = {
 		KEY_TEXT("target_name", store_lun, target_name),
 		KEY_NUMBER("lun", store_lun, lun, UINT32_MAX),
 		TEXT("wwid", store_lun, wwid),
-		FLAG("wanted", store_lun, attached),
+		FLAG("attached", store_lun, attached),
 		END,
 	},
 };
@@ -334,12 +326,11 @@ const struct store_table store_reservations = {
 		NUMBER("type", store_reservation, record.type,
 		       SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS),
 		FLAG("confirmed", store_reservation, record.confirmed),
-		UNUSED("fenced_peer"),
 		NUMBER("generation", store_reservation, record.generation, UINT32_MAX),
 		TEXT("boot", store_reservation, record.boot_id),
-		NUMBER("doubts", store_reservation, record.unconfirmed, UINT32_MAX),
-		NUMBER("calm", store_reservation, record.confirmed_offset, UINT32_MAX),
-		OF(STORE_KEY, "elder", store_reservation, record.earlier_port),
+		NUMBER("unconfirmed", store_reservation, record.unconfirmed, UINT32_MAX),
+		NUMBER("confirmed_offset", store_reservation, record.confirmed_offset, UINT32_MAX),
+		OF(STORE_KEY, "earlier_port", store_reservation, record.earlier_port),
 		NUMBER("use", store_reservation, record.use, DSM_USE_FENCE_ONLY),
 		OF(STORE_BYTES, "gateways", store_reservation, record.gateways),
 		END,
@@ -352,12 +343,12 @@ const struct store_table store_fences = {
 	.columns = {
 		KEY_TEXT("wwid", store_fence, wwid),
 		{ "victim", STORE_KEY, AT(store_fence, victim), 0, true },
-		NUMBER("state", store_fence, state, STORE_FENCE_CANCELLED),
-		TEXT("who", store_fence, requester),
-		NUMBER("ordered_us", store_fence, requested_us, INT64_MAX),
+		NUMBER("state", store_fence, state, STORE_FENCE_LIFTED),
+		TEXT("requested_by", store_fence, requester),
+		NUMBER("requested_us", store_fence, requested_us, INT64_MAX),
 		NUMBER("ended_us", store_fence, ended_us, INT64_MAX),
-		FLAG("met", store_fence, victim_registered),
-		NUMBER("ending", store_fence, abort_method, DSM_ABORT_METHOD_FLUSH),
+		FLAG("victim_registered", store_fence, victim_registered),
+		NUMBER("abort_method", store_fence, abort_method, DSM_ABORT_METHOD_FLUSH),
 		TEXT("result", store_fence, result),
 		OF(STORE_KEYS, "keys_before", store_fence, before),
 		OF(STORE_KEYS, "keys_after", store_fence, after),
@@ -413,7 +404,7 @@ const struct store_table store_login_expected = {
 	.name = "logins",
 	.columns = {
 		KEY_NUMBER("id", store_login, id, INT64_MAX),
-		FLAG("awaited", store_login, expected),
+		FLAG("expected", store_login, expected),
 		END,
 	},
 };
@@ -657,9 +648,6 @@ static void put_value(struct sql *sql, const struct store_column *column, const 
 	case STORE_OPTIONS:
 		sql_put_options(sql, value);
 		return;
-	case STORE_UNUSED:
-		sql_put_number(sql, 0);
-		return;
 	}
 }
 
@@ -689,9 +677,6 @@ static void get_value(struct sql *sql, const struct store_column *column, void *
 		return;
 	case STORE_OPTIONS:
 		sql_get_options(sql, out);
-		return;
-	case STORE_UNUSED:
-		sql->index++;
 		return;
 	}
 }

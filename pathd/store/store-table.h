@@ -15,7 +15,6 @@ enum store_column_type {
 	STORE_SECRET,  /* struct secret_sealed, or NULL */
 	STORE_TAG,     /* portal group tag of a struct iscsi_address, or NULL */
 	STORE_OPTIONS, /* struct store_options: several columns */
-	STORE_UNUSED,  /* always 0; has no member in the record */
 };
 
 struct store_column {

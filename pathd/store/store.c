@@ -202,6 +202,7 @@ static int set_up(struct store *store, const struct machine *machine, struct fau
 {
 	sqlite3 *database = store->database;
 	int64_t next_login_id;
+	int version;
 
 	sqlite3_extended_result_codes(database, 1);
 	sqlite3_busy_timeout(database, BUSY_WAIT_MS);
@@ -212,8 +213,12 @@ static int set_up(struct store *store, const struct machine *machine, struct fau
 			"PRAGMA trusted_schema = OFF; PRAGMA locking_mode = EXCLUSIVE; "
 			"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; "
 			"PRAGMA foreign_keys = ON; BEGIN EXCLUSIVE; COMMIT",
-			fault) < 0 ||
-	    check_or_repair(database, fault) < 0 || store_migrate(database, machine, fault) < 0 ||
+			fault) < 0)
+		return fault->code;
+	/* Not even a repair may change a database whose schema is unknown. */
+	version = store_read_version(database, fault);
+	if (version < 0 || check_or_repair(database, fault) < 0 ||
+	    store_migrate(database, version, machine, fault) < 0 ||
 	    check_machine(store, machine, fault) < 0 ||
 	    /* Update the file header for store_check_version() in another pathd. */
 	    sql_execute(database, "PRAGMA wal_checkpoint", fault) < 0 ||

@@ -287,11 +287,9 @@ struct store_keys {
 };
 
 enum store_fence_state {
-	STORE_FENCE_PENDING, /* only written by earlier versions */
 	STORE_FENCE_DONE,
-	STORE_FENCE_BY_PEER,   /* this node was fenced by another node */
-	STORE_FENCE_LIFTED,    /* the fenced node has been readmitted */
-	STORE_FENCE_CANCELLED, /* only written by earlier versions */
+	STORE_FENCE_BY_PEER, /* this node was fenced by another node */
+	STORE_FENCE_LIFTED,  /* the fenced node has been readmitted */
 };
 
 /** The most recent fence of one node on one LUN. Key: wwid and ->victim. */
@@ -329,7 +327,7 @@ struct store_node {
  *
  * Returns 0 and sets *out, or in @fault:
  *   -EUCLEAN  the database is corrupt, or is missing although its backup exists
- *   -ENOTSUP  it was written by a newer pathd
+ *   -ENOTSUP  its schema is too new or too old; the database is left unchanged
  *   -EBUSY    another daemon has it open
  *   -EACCES, -EIO, -ENOSPC with their usual meanings
  */
@@ -340,7 +338,7 @@ int store_open_on(const char *state_dir, const struct machine *machine, struct s
 		  struct fault *fault);
 
 /**
- * store_check_version - return -ENOTSUP if a newer pathd wrote the database.
+ * store_check_version - return -ENOTSUP if the schema of the database is too new or too old.
  *
  * This pathd would then fail to start. The check also works while another daemon is running. Only
  * store_open() detects other problems.

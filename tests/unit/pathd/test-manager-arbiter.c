@@ -477,16 +477,16 @@ static void luns_of_new_sessions_wait_for_the_arbiter(void **state)
 	assert_int_equal(paths_of(1), 0);
 }
 
-/* The previous version stored no roster, no use and no gateways. */
+/* An upgraded database can have no roster, and the default use and gateways. */
 static void node_is_a_member_after_an_upgrade(void **state)
 {
 	uint32_t peers[3];
 
 	share_three_luns(peers);
 	strcpy(reserve->fixture->config->reservation.arbiter, wwid_of(0));
-	fixture_restart_changed(reserve->fixture, "DROP TABLE rosters;"
-						  "ALTER TABLE reservations DROP COLUMN use;"
-						  "ALTER TABLE reservations DROP COLUMN gateways");
+	fixture_restart_changed(reserve->fixture,
+				"DELETE FROM rosters; UPDATE reservations SET use = 0, "
+				"gateways = zeroblob(length(gateways))");
 	log_in_again();
 	fixture_run(reserve->fixture, all_are_joined);
 	assert_string_equal(members_field("/nodes/0/state"), "member");

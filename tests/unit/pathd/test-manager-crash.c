@@ -574,7 +574,7 @@ static void record_without_group_uses_group_of_its_portal(void **state)
 	fixture_log_in(fixture, &persistent);
 	fixture->portals[0].behavior = FIXTURE_REFUSES;
 	fixture->killed = true;
-	fixture_restart_changed(fixture, "ALTER TABLE open_nexuses DROP COLUMN portal_group");
+	fixture_restart_changed(fixture, "UPDATE open_nexuses SET portal_group = 65536");
 	fixture_run(fixture, is_open);
 	assert_true(drain_reads_at_portals(fixture) > 0);
 }

@@ -844,7 +844,7 @@ static void restart_keeps_mapped_disks_of_detached_lun(void **state)
 
 	fixture_log_in(fixture, &manual_scan);
 	assert_int_equal(attach(fixture, &lun_1, 0, 60000).code, 0);
-	fixture_restart_changed(fixture, "UPDATE units SET wanted = 0");
+	fixture_restart_changed(fixture, "UPDATE luns SET attached = 0");
 	fixture_run(fixture, has_four_up);
 	assert_int_equal(fixture->kernel.lun_deletes, 0);
 }

@@ -88,19 +88,6 @@ static void missing_and_unreadable_name_files_differ(void **state)
 	assert_int_equal(host_name_read("/dev/null/none", name, &fault), -ENOTDIR);
 }
 
-static void name_of_stored_isids_overrides_open_iscsi_name(void **state)
-{
-	struct fixture *fixture = *state;
-
-	fixture->host_name_file = write_file(fixture,
-					     "InitiatorName=iqn.2026-01.org.example:host\n");
-	fixture_log_in(fixture, NULL);
-	fixture_restart_changed(fixture,
-				"UPDATE node SET name = '';"
-				"UPDATE isids SET initiator_name = 'iqn.2026-01.io.pathd:node1'");
-	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.io.pathd:node1");
-}
-
 /* ---- per-login initiator names ---- */
 
 #define LOGIN_INITIATOR "iqn.2026-01.org.example:pool"
@@ -192,7 +179,6 @@ int main(void)
 		ROW(open_iscsi_name_is_imported_on_first_start_only),
 		ROW(name_is_generated_once),
 		ROW(an_unusable_name_is_replaced),
-		ROW(name_of_stored_isids_overrides_open_iscsi_name),
 		ROW(per_login_name_survives_reconnect_and_reboot),
 		ROW(login_with_other_name_than_its_session_is_refused),
 		ROW(explicit_login_name_overrides_the_stored_one),

@@ -184,7 +184,7 @@ static const struct store_change changes[] = {
 	  .table = &store_fences,
 	  .fence = { .wwid = WWID,
 		     .victim = 0xffeeddccbbaa0002,
-		     .state = STORE_FENCE_CANCELLED,
+		     .state = STORE_FENCE_LIFTED,
 		     .requester = "node \"2\"",
 		     .requested_us = 1800000000000000,
 		     .ended_us = INT64_MAX,
@@ -310,7 +310,7 @@ static void put_replaces_record_and_keeps_order(void **state)
 	all[8].reservation.record =
 		(struct dsm_reservation_record){ .intent = DSM_RESERVATION_UNREGISTERED };
 	all[9].map_target.auth = STORE_AUTH_CHAP;
-	all[10].fence.state = STORE_FENCE_PENDING;
+	all[10].fence.state = STORE_FENCE_DONE;
 	all[12].lun.attached = false;
 	assert_int_equal(store_apply(fixture->store, all, ARRAY_SIZE(all), NULL), 0);
 	image = load(fixture);
@@ -327,7 +327,7 @@ static void put_replaces_record_and_keeps_order(void **state)
 	assert_int_equal(image.map_target_count, 1);
 	assert_int_equal(image.map_targets[0].auth, STORE_AUTH_CHAP);
 	assert_int_equal(image.fence_count, 1);
-	assert_int_equal(image.fences[0].state, STORE_FENCE_PENDING);
+	assert_int_equal(image.fences[0].state, STORE_FENCE_DONE);
 	assert_int_equal(image.lun_count, 1);
 	assert_false(image.luns[0].attached);
 	assert_int_equal(image.reservation_count, 1);
@@ -486,75 +486,61 @@ static void expect_open_error(struct fixture *fixture, int code)
 	assert_null(store);
 }
 
-/* Reverts all later schema steps to get a database from before reservation support. */
-static void version_1_is_upgraded(void **state)
+static void roster_of_another_arbiter_replaces_the_old_one(void **state)
 {
 	struct fixture *fixture = *state;
-	struct store_change all[ARRAY_SIZE(changes)];
-	struct store_image image;
-	uint32_t host_random;
-
-	put_everything(fixture, all);
-	image = load(fixture);
-	host_random = image.node.host_random;
-	store_image_free(&image);
-	store_close(fixture->store);
-	fixture->store = NULL;
-	execute(fixture,
-		"ALTER TABLE portals RENAME COLUMN from_portal TO flags; "
-		"ALTER TABLE portals RENAME COLUMN from_target TO max_connections; "
-		"ALTER TABLE targets RENAME COLUMN from_portal TO flags; "
-		"ALTER TABLE targets RENAME COLUMN from_target TO max_connections; "
-		"ALTER TABLE logins RENAME COLUMN from_portal TO flags; "
-		"ALTER TABLE logins RENAME COLUMN from_target TO max_connections; "
-		"DROP TABLE spellings; DROP TABLE target_portals; DROP TABLE units; "
-		"ALTER TABLE logins RENAME COLUMN former TO informational; "
-		"ALTER TABLE logins DROP COLUMN boot; ALTER TABLE logins DROP COLUMN own_name; "
-		"ALTER TABLE logins DROP COLUMN awaited; ALTER TABLE logins DROP COLUMN interface; "
-		"ALTER TABLE node DROP COLUMN host; ALTER TABLE node DROP COLUMN machine; "
-		"DROP TABLE fences; DROP TABLE open_nexuses; DROP TABLE map_targets; "
-		"DROP TABLE reservations; ALTER TABLE node DROP COLUMN cluster_id; "
-		"ALTER TABLE node DROP COLUMN node_id; PRAGMA user_version = 1");
-	reopen(fixture);
-	image = load(fixture);
-	assert_int_equal(image.node.host_random, host_random);
-	assert_true(image.node.cluster_id == 0 && image.node.node_id == 0);
-	assert_int_equal(image.login_count, 1);
-	assert_int_equal(image.path_count, 1);
-	assert_int_equal(image.reservation_count, 0);
-	store_image_free(&image);
-	apply(fixture, &all[8]);
-	image = load(fixture);
-	assert_int_equal(image.reservation_count, 1);
-	store_image_free(&image);
-}
-
-static void database_from_before_the_arbiter_is_upgraded(void **state)
-{
-	struct fixture *fixture = *state;
-	struct store_change all[ARRAY_SIZE(changes)];
-	struct dsm_reservation_record *record = &all[8].reservation.record;
+	struct store_change roster = changes[13];
 	struct store_image image;
 
-	put_everything(fixture, all);
-	store_close(fixture->store);
-	fixture->store = NULL;
-	execute(fixture, "DROP TABLE rosters; UPDATE reservations SET fenced_peer = 1; "
-			 "ALTER TABLE reservations DROP COLUMN use; "
-			 "ALTER TABLE reservations DROP COLUMN gateways");
-	reopen(fixture);
-	image = load(fixture);
-	record->use = DSM_USE_CLOSED;
-	memset(record->gateways, 0, sizeof(record->gateways));
-	assert_memory_equal(&image.reservations[0].record, record, sizeof(*record));
-	assert_int_equal(image.roster_count, 0);
-	store_image_free(&image);
-	apply(fixture, &all[13]);
-	strcpy(all[13].roster.arbiter, "another"); /* replaces the roster */
-	apply(fixture, &all[13]);
+	apply(fixture, &roster);
+	strcpy(roster.roster.arbiter, "another");
+	apply(fixture, &roster);
 	image = load(fixture);
 	assert_int_equal(image.roster_count, 1);
 	assert_string_equal(image.rosters[0].arbiter, "another");
+	store_image_free(&image);
+}
+
+static void clear_deletes_only_the_records_of_one_owner(void **state)
+{
+	struct fixture *fixture = *state;
+	struct store_change first = changes[2];
+	struct store_change second = changes[2];
+	struct store_image image;
+
+	second.discovered.portal.port++;
+	apply(fixture, &first);
+	apply(fixture, &second);
+	first.discovered.address.port++;
+	apply(fixture, &first);
+	first.op = STORE_CLEAR;
+	apply(fixture, &first);
+	image = load(fixture);
+	assert_int_equal(image.discovered_count, 1);
+	assert_memory_equal(&image.discovered[0], &second.discovered, sizeof(second.discovered));
+	store_image_free(&image);
+}
+
+static void update_changes_one_part_and_creates_no_record(void **state)
+{
+	struct fixture *fixture = *state;
+	struct store_change update = { .op = STORE_UPDATE,
+				       .table = &store_login_acknowledged,
+				       .login = { .id = 8, .acknowledged = true } };
+	struct store_login expected = changes[3].login;
+	struct store_image image;
+
+	apply(fixture, &changes[3]);
+	apply(fixture, &update);
+	image = load(fixture);
+	assert_int_equal(image.login_count, 1);
+	assert_false(image.logins[0].acknowledged);
+	store_image_free(&image);
+	update.login.id = expected.id;
+	apply(fixture, &update);
+	image = load(fixture);
+	expected.acknowledged = true;
+	assert_memory_equal(&image.logins[0], &expected, sizeof(expected));
 	store_image_free(&image);
 }
 
@@ -1162,8 +1148,9 @@ int main(void)
 		WITH_STORE(failed_transaction_changes_nothing),
 		WITH_STORE(two_maps_cannot_have_one_name),
 		WITH_STORE(database_is_private_and_locked),
-		WITH_STORE(version_1_is_upgraded),
-		WITH_STORE(database_from_before_the_arbiter_is_upgraded),
+		WITH_STORE(roster_of_another_arbiter_replaces_the_old_one),
+		WITH_STORE(clear_deletes_only_the_records_of_one_owner),
+		WITH_STORE(update_changes_one_part_and_creates_no_record),
 		WITH_STORE(a_new_login_option_gets_its_column),
 		WITH_STORE(a_newer_schema_is_refused),
 		WITH_STORE(a_foreign_database_is_refused),
