@@ -99,9 +99,9 @@ static const char *fence_state_name(enum store_fence_state state)
 	case STORE_FENCE_DONE:
 		return "done";
 	case STORE_FENCE_BY_PEER:
-		return "suffered";
+		return "fenced-by-peer";
 	case STORE_FENCE_LIFTED:
-		return "over";
+		return "lifted";
 	}
 	return "lifted";
 }

@@ -89,8 +89,7 @@ static const struct metric metrics[] = {
 		"Time when the latest fence of a node was requested, in seconds since the "
 		"Unix epoch."),
 	INFO("pathd_fence_state", FENCES,
-	     "State of the latest fence of a node, always 1: open (pending), done, suffered "
-	     "(fenced by a peer), over (lifted) or given_up (cancelled).",
+	     "State of the latest fence of a node, always 1: done, fenced-by-peer or lifted.",
 	     { "node", "/node" }, { "state", "/state" }),
 	INFO("pathd_info", STATUS, "Version, data plane and initiator name of pathd, always 1.",
 	     { "version", "/version" }, { "plane", "/plane" }, { "initiator", "/node" }),

@@ -166,7 +166,7 @@ static const struct option_spec map_list_options[] = {
 
 static const struct option_spec purge_options[] = {
 	{ "force", NULL,
-	  "also discard this node's reservation state and pending fences for the LUN", false },
+	  "also discard this node's reservation state and fence records for the LUN", false },
 	{ 0 },
 };
 

@@ -210,6 +210,12 @@ static bool all_are_blocked(struct fixture *fixture)
 	return map_of(0)->blocked && map_of(1)->blocked && map_of(2)->blocked;
 }
 
+static const char *arbiter_fence_state(void)
+{
+	return fixture_json_field(manager_describe_fences(reserve->fixture->manager, name_of(0)),
+				  "/0/state");
+}
+
 static void fenced_node_blocks_all_maps_until_it_is_unfenced(void **state)
 {
 	struct fixture_command_result result;
@@ -228,6 +234,7 @@ static void fenced_node_blocks_all_maps_until_it_is_unfenced(void **state)
 	assert_string_equal(members_field("/membership"), "fenced");
 	manager_status(reserve->fixture->manager, &status);
 	assert_int_equal(status.maps_fenced, 3);
+	assert_string_equal(arbiter_fence_state(), "fenced-by-peer");
 	make_lun_2_reachable();
 	fixture_wait(reserve->fixture, &result);
 	assert_int_equal(result.code, 0);
@@ -235,6 +242,7 @@ static void fenced_node_blocks_all_maps_until_it_is_unfenced(void **state)
 	assert_true(all_are_joined(reserve->fixture));
 	for (unsigned int lun = 0; lun < 3; lun++)
 		assert_false(map_of(lun)->blocked);
+	assert_string_equal(arbiter_fence_state(), "lifted");
 }
 
 /* The unfence is what makes this node notice the fence. */
