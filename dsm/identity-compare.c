@@ -248,7 +248,8 @@ static bool keeps_designators(const struct dsm_identity *a, const struct dsm_ide
 bool dsm_identity_weak_change(const struct dsm_identity *before, const struct dsm_identity *after)
 {
 	return dsm_identity_compare(before, after, true, NULL) == DSM_IDENTITY_REFUSED &&
-	       dsm_identity_is_stable(before) && strcmp(before->wwid, after->wwid) == 0 &&
+	       dsm_identity_is_stable(before) &&
+	       strcmp(before->original_wwid, after->original_wwid) == 0 &&
 	       strcmp(before->serial, after->serial) == 0 && keeps_designators(before, after) &&
 	       keeps_designators(after, before);
 }

@@ -15,5 +15,5 @@ bool dsm_designator_strong(const struct dsm_identity *identity,
 /** Whether the designator is globally unique. */
 bool dsm_designator_worldwide(const struct dsm_identity *identity,
 			      const struct dsm_designator *designator);
-/** Set ->wwid and ->worldwide from the designators and the serial number. */
+/** Set both WWIDs and ->worldwide from the designators and the serial number. */
 void dsm_wwid_format(struct dsm_identity *identity, const char *vendor, const char *product);

@@ -3,11 +3,14 @@
  * Format the WWID as multipath-tools and udev do: the digit of the designator type, then
  * hexadecimal or text. Priority: NAA 6, 5, 2, EUI-64, SCSI name, T10, NAA 3; the first designator
  * wins a tie. If multipath-tools would find no WWID, pathd falls back to UUID, MD5, vendor
- * specific, and finally "S" with the serial number of page 80h.
+ * specific, and finally "S" with the serial number of page 80h. The result is reduced to
+ * the alphabet of pathd/wwid.h.
  */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "pathd/wwid.h"
 
 #include "identity.h"
 
@@ -110,18 +113,18 @@ static void put_name(struct writer *writer, const uint8_t *bytes, size_t length)
 		put(writer, isalnum(bytes[i]) ? (char)tolower(bytes[i]) : '?');
 }
 
-void dsm_wwid_format(struct dsm_identity *identity, const char *vendor, const char *product)
+static void format_original(struct dsm_identity *identity, const struct dsm_designator *best,
+			    const char *vendor, const char *product)
 {
-	const struct dsm_designator *best = best_of(identity);
-	struct writer writer = { .text = identity->wwid, .size = sizeof(identity->wwid) };
+	struct writer writer = { .text = identity->original_wwid,
+				 .size = sizeof(identity->original_wwid) };
 	const uint8_t *bytes;
 
-	identity->worldwide = best && dsm_designator_worldwide(identity, best);
 	if (!best) {
 		if (identity->serial[0])
-			snprintf(identity->wwid, sizeof(identity->wwid), "S%s_%s_%s", vendor,
-				 product, identity->serial);
-		for (char *at = identity->wwid; *at; at++)
+			snprintf(identity->original_wwid, sizeof(identity->original_wwid),
+				 "S%s_%s_%s", vendor, product, identity->serial);
+		for (char *at = identity->original_wwid; *at; at++)
 			*at = *at == ' ' ? '_' : *at;
 		return;
 	}
@@ -139,4 +142,13 @@ void dsm_wwid_format(struct dsm_identity *identity, const char *vendor, const ch
 		put_hex(&writer, bytes, best->length);
 		break;
 	}
+}
+
+void dsm_wwid_format(struct dsm_identity *identity, const char *vendor, const char *product)
+{
+	const struct dsm_designator *best = best_of(identity);
+
+	identity->worldwide = best && dsm_designator_worldwide(identity, best);
+	format_original(identity, best, vendor, product);
+	wwid_reduce(identity->original_wwid, identity->wwid, sizeof(identity->wwid));
 }

@@ -50,7 +50,9 @@ enum dsm_identity_weakness {
 };
 
 struct dsm_identity {
-	char wwid[DSM_WWID_SIZE];     /* NUL-terminated; "" without any identifier */
+	char wwid[DSM_WWID_SIZE]; /* in the alphabet of pathd/wwid.h; "" without any identifier */
+	/* ->wwid with the target's punctuation; use this one to compare LUNs */
+	char original_wwid[DSM_WWID_SIZE];
 	char serial[DSM_SERIAL_SIZE]; /* VPD 80h, trimmed; "" if not reported */
 	enum dsm_identity_weakness weakness;
 	bool worldwide;  /* the WWID appears to be globally unique */

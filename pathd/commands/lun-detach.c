@@ -287,7 +287,7 @@ static void fill_wwid(struct manager *manager, struct store_lun *location)
 
 		if (path && path->dsm.has_lun)
 			snprintf(location->wwid, sizeof(location->wwid), "%.*s",
-				 STORE_WWID_SIZE - 1, path->dsm.lun.identity.wwid);
+				 STORE_WWID_SIZE - 1, path->dsm.lun.identity.original_wwid);
 	}
 }
 

@@ -26,7 +26,8 @@ struct acceptance {
 
 static bool has_wwid(const struct path *path, const char *wwid)
 {
-	return strcasecmp(path->dsm.lun.identity.wwid, wwid) == 0;
+	return strcasecmp(path->dsm.lun.identity.wwid, wwid) == 0 ||
+	       strcmp(path->dsm.lun.identity.original_wwid, wwid) == 0;
 }
 
 static bool is_candidate(const struct map_record *record, const char *wwid, const struct path *path)
@@ -155,7 +156,7 @@ static int check(const struct acceptance *acceptance, const struct map_record *r
 	if (record->map && check_lun(record->map, &path->dsm.lun, fault) < 0)
 		return fault->code;
 	map_record_reported_wwid(record, known);
-	return strcmp(known, wwid) != 0 || path->map
+	return strcmp(known, path->dsm.lun.identity.original_wwid) != 0 || path->map
 		       ? check_new_wwid(acceptance, record, path, fault)
 		       : 0;
 }
@@ -185,7 +186,7 @@ static int apply(const struct acceptance *acceptance, struct map_record *record,
 {
 	struct manager *manager = acceptance->manager;
 	struct store_change put = { .op = STORE_PUT, .table = &store_maps, .map = record->stored };
-	const char *wwid = path->dsm.lun.identity.wwid;
+	const char *wwid = path->dsm.lun.identity.original_wwid;
 	struct map *other = path->map;
 	char known[STORE_WWID_SIZE];
 
@@ -206,7 +207,7 @@ static int apply(const struct acceptance *acceptance, struct map_record *record,
 		replace_lun(record->map, &path->dsm.lun);
 	named_event(manager, EVENT_LUN_IDENTITY_ACCEPTED, MANAGER_EVENT_NOTICE, "map",
 		    record->stored.name, "the administrator has accepted the LUN with WWID %s",
-		    wwid);
+		    path->dsm.lun.identity.wwid);
 	map_place_again(manager);
 	if (record->map)
 		command_await_map(acceptance->command, record->map->id);

@@ -5,6 +5,8 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "pathd/dsm-identity.h"
+#include "pathd/wwid.h"
 #include "config.h"
 #include "option.h"
 
@@ -38,13 +40,25 @@ struct claim_candidate {
 	const char *vendor;
 	const char *product;
 	const char *transport;
-	const char *wwid;
+	const char *original_wwid;
+	char wwid[DSM_WWID_SIZE];
 };
+
+/* A pattern may describe either form of the WWID. A negated one must apply to both. */
+static bool matches_wwid(const char *pattern, const struct claim_candidate *lun)
+{
+	const bool matched = pattern_matches(pattern, lun->wwid);
+	const bool negated = pattern[0] == '!' && pattern_expression(pattern);
+
+	if (matched != negated || strcmp(lun->wwid, lun->original_wwid) == 0)
+		return matched;
+	return pattern_matches(pattern, lun->original_wwid);
+}
 
 static bool matches_pattern(const struct config_pattern *pattern, const struct claim_candidate *lun)
 {
 	if (strcmp(pattern->transport, CONFIG_PATTERN_WWID) == 0)
-		return pattern_matches(pattern->product, lun->wwid);
+		return matches_wwid(pattern->product, lun);
 	return fnmatch(pattern->transport, lun->transport, 0) == 0 &&
 	       matches(pattern->vendor, pattern->product, lun->vendor, lun->product);
 }
@@ -115,13 +129,15 @@ static bool is_local(const char *transport)
 }
 
 enum config_claim_result config_claims(const struct config *config, const char *vendor,
-				       const char *product, const char *transport, const char *wwid)
+				       const char *product, const char *transport,
+				       const char *original_wwid)
 {
 	const struct config_claim *claim = &config->claim;
-	const struct claim_candidate lun = { vendor, product, transport, wwid };
+	struct claim_candidate lun = { vendor, product, transport, original_wwid, "" };
 	const bool is_iscsi = strcmp(transport, "iscsi") == 0;
 	enum config_claim_result result;
 
+	wwid_reduce(original_wwid, lun.wwid, sizeof(lun.wwid));
 	if (is_excluded(claim, &lun))
 		return CONFIG_CLAIM_NO;
 	result = include(claim, &lun);

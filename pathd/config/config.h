@@ -390,7 +390,7 @@ bool config_claims_non_iscsi(const struct config *config);
 /** config_claims - decide whether a LUN gets a map. @transport is "iscsi", "fc", … */
 enum config_claim_result config_claims(const struct config *config, const char *vendor,
 				       const char *product, const char *transport,
-				       const char *wwid);
+				       const char *original_wwid);
 
 /** config_same_array - return whether same-array lists both targets as one array. */
 bool config_same_array(const struct config *config, const char *target, const char *other);

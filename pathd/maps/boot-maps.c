@@ -5,7 +5,7 @@
  * open one path of such a disk as soon as udev announces it.
  *
  * The list is a file next to the configuration, with one line for each map: WWID [NAME
- * [protected]].
+ * [protected]]. Its WWIDs are always reduced, even while a map still has its original WWID.
  */
 #include <errno.h>
 #include <limits.h>
@@ -14,6 +14,7 @@
 
 #include "base/cleanup.h"
 #include "base/whole-file.h"
+#include "pathd/wwid.h"
 #include "maps.h"
 #include "util/log.h"
 #include "util/pool.h"
@@ -42,12 +43,15 @@ struct boot_maps_writer {
 
 static struct boot_map *find(const struct manager *manager, const char *wwid)
 {
-	struct hash_node *node = hash_first(&manager->maps->boot_maps_by_wwid, hash_text(wwid));
+	char reduced[DSM_WWID_SIZE];
+	struct hash_node *node;
 
+	wwid_reduce(wwid, reduced, sizeof(reduced));
+	node = hash_first(&manager->maps->boot_maps_by_wwid, hash_text(reduced));
 	for (; node; node = hash_next(node)) {
 		struct boot_map *boot_map = container_of(node, struct boot_map, by_wwid);
 
-		if (strcmp(boot_map->wwid, wwid) == 0)
+		if (strcmp(boot_map->wwid, reduced) == 0)
 			return boot_map;
 	}
 	return NULL;
@@ -59,9 +63,10 @@ static struct boot_map *add(struct manager *manager, const char *wwid)
 								  : NULL;
 
 	if (boot_map) {
-		strcpy(boot_map->wwid, wwid);
+		wwid_reduce(wwid, boot_map->wwid, sizeof(boot_map->wwid));
 		list_append(&manager->maps->boot_maps, &boot_map->node);
-		hash_put(&manager->maps->boot_maps_by_wwid, &boot_map->by_wwid, hash_text(wwid));
+		hash_put(&manager->maps->boot_maps_by_wwid, &boot_map->by_wwid,
+			 hash_text(boot_map->wwid));
 	}
 	return boot_map;
 }

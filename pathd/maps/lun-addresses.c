@@ -9,6 +9,7 @@
 #include "pathd/cause.h"
 #include "pathd/iscsi-name.h"
 #include "pathd/scsi-cdb.h"
+#include "pathd/wwid.h"
 
 static struct store_lun *find_location(const struct lun_locations *locations, const char *target,
 				       uint32_t lun)
@@ -94,7 +95,7 @@ const struct store_lun *lun_location_of(const struct lun_locations *locations,
 bool lun_location_is_reused(const struct store_lun *location, const struct path *path)
 {
 	return path->dsm.has_lun && location->wwid[0] &&
-	       strcmp(location->wwid, path->dsm.lun.identity.wwid) != 0;
+	       strcmp(location->wwid, path->dsm.lun.identity.original_wwid) != 0;
 }
 
 bool lun_location_is_known(struct manager *manager, const struct store_lun *location)
@@ -144,7 +145,7 @@ static int add_paths(const struct map *map, struct lun_locations *out)
 	list_for_each(path, &map->paths, in_map)
 		if (path->nexus->kind == NEXUS_ISCSI && scsi_lun_number(path->lun, &number) == 0 &&
 		    lun_locations_add(out, path->nexus->target, number,
-				      path->dsm.lun.identity.wwid) < 0)
+				      path->dsm.lun.identity.original_wwid) < 0)
 			return -ENOMEM;
 	return 0;
 }
@@ -164,11 +165,15 @@ static int add_records(struct manager *manager, const struct map_record *known,
 		map_record_reported_wwid(known, wwid);
 	list_for_each(record, &manager->maps->lun_records, node) {
 		const struct store_lun *location = &record->stored;
+		char reduced[STORE_WWID_SIZE];
 
-		if (!wwid[0] || strcmp(location->wwid, wwid) != 0 ||
+		wwid_reduce(location->wwid, reduced, sizeof(reduced));
+		if (!wwid[0] ||
+		    (strcmp(location->wwid, wwid) != 0 && (known || strcmp(reduced, wwid) != 0)) ||
 		    (known && !map_record_has_target(known, location->target_name)))
 			continue;
-		if (lun_locations_add(out, location->target_name, location->lun, wwid) < 0)
+		if (lun_locations_add(out, location->target_name, location->lun, location->wwid) <
+		    0)
 			return -ENOMEM;
 	}
 	return 0;

@@ -154,13 +154,13 @@ void lun_record_learn_wwid(const struct path *path)
 	struct lun_record *record = record_of(path->nexus, path->lun);
 
 	if (record && record->stored.wwid[0] == '\0')
-		store_wwid(path->nexus->manager, record, path->dsm.lun.identity.wwid);
+		store_wwid(path->nexus->manager, record, path->dsm.lun.identity.original_wwid);
 }
 
 bool lun_may_keep_path(const struct path *path)
 {
 	struct lun_record *record = record_of(path->nexus, path->lun);
-	const char *wwid = path->dsm.lun.identity.wwid;
+	const char *wwid = path->dsm.lun.identity.original_wwid;
 	struct manager *manager = path->nexus->manager;
 
 	if (!record)

@@ -4,6 +4,9 @@
  * array, but two arrays can use the same ones, especially with default settings. Only a globally
  * unique designator therefore joins paths from different arrays. Without one, the second LUN's map
  * gets the WWID plus a suffix that is derived from its target name.
+ *
+ * Two LUNs can also get the same WWID because it lacks their punctuation (pathd/wwid.h). The second
+ * gets a suffix too. A LUN's record is always found by the original WWID.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -11,6 +14,8 @@
 
 #include "base/cleanup.h"
 #include "maps.h"
+#include "pathd/wwid.h"
+#include "util/log.h"
 
 const char *nexus_array_name(const struct nexus *nexus)
 {
@@ -42,6 +47,41 @@ bool map_is_on_array(const struct map *map, const struct nexus *nexus)
 	return nexus_same_array(list_first(&map->paths, struct path, in_map)->nexus, nexus);
 }
 
+/* ---- original WWIDs ---- */
+
+static const char *original_of(const struct store_map *stored)
+{
+	return stored->original_wwid[0] ? stored->original_wwid : stored->wwid;
+}
+
+const char *map_record_original_wwid(const struct map_record *record)
+{
+	return original_of(&record->stored);
+}
+
+/* Few LUNs have a WWID outside the alphabet, so those need no index. */
+static struct map_record *find_by_original(struct manager *manager, const char *original)
+{
+	struct map_record *record;
+
+	if (wwid_is_reduced(original)) {
+		record = map_record_find(manager, original);
+		return record && !record->stored.original_wwid[0] ? record : NULL;
+	}
+	list_for_each(record, &manager->maps->records, node)
+		if (strcmp(map_record_original_wwid(record), original) == 0)
+			return record;
+	return NULL;
+}
+
+bool path_wwid_is_preexisting(const struct path *path)
+{
+	const struct dsm_identity *identity = &path->dsm.lun.identity;
+
+	return map_is_preexisting(path->nexus->manager, identity->wwid) ||
+	       map_is_preexisting(path->nexus->manager, identity->original_wwid);
+}
+
 /* ---- WWID suffixes ---- */
 
 #define SUFFIXES_MAX 256 /* our limit: arrays with the same WWID that can be distinguished */
@@ -65,31 +105,41 @@ static bool is_suffix_of(const char *text, const char *array_name)
 		       SUFFIXES_MAX;
 }
 
-/* Returns the length of the WWID without its suffix, or 0 if it has no suffix. */
-static size_t unsuffixed_length(const struct map_record *record)
+/* Returns the length of the WWID without its suffix, if it has one. */
+static size_t unsuffixed_length(const char *wwid)
 {
-	const char *wwid = record->stored.wwid;
 	const size_t length = strlen(wwid);
 
 	return length > SUFFIX_LENGTH && is_suffix(wwid + length - SUFFIX_LENGTH)
 		       ? length - SUFFIX_LENGTH
-		       : 0;
+		       : length;
+}
+
+static bool has_suffix(const char *wwid)
+{
+	return wwid[unsuffixed_length(wwid)] != '\0';
+}
+
+static bool equal_without_suffixes(const char *a, const char *b)
+{
+	const size_t length = unsuffixed_length(a);
+
+	return length == unsuffixed_length(b) && strncmp(a, b, length) == 0;
 }
 
 void map_record_reported_wwid(const struct map_record *record, char wwid[STORE_WWID_SIZE])
 {
-	const size_t length = unsuffixed_length(record);
+	const char *original = map_record_original_wwid(record);
 
-	memcpy(wwid, record->stored.wwid, STORE_WWID_SIZE);
 	if (record->stored.accepted_wwid[0])
 		memcpy(wwid, record->stored.accepted_wwid, STORE_WWID_SIZE);
-	else if (length > 0)
-		wwid[length] = '\0';
+	else
+		snprintf(wwid, STORE_WWID_SIZE, "%.*s", (int)unsuffixed_length(original), original);
 }
 
 static bool reports_other_wwid(const struct map_record *record)
 {
-	return record->stored.accepted_wwid[0] || unsuffixed_length(record) > 0;
+	return record->stored.accepted_wwid[0] || has_suffix(map_record_original_wwid(record));
 }
 
 void map_record_index_reported(struct manager *manager, struct map_record *record)
@@ -110,12 +160,13 @@ void map_record_unindex_reported(struct manager *manager, struct map_record *rec
 
 static bool is_suffixed_form(const struct map_record *record, const char *wwid)
 {
+	const char *original = map_record_original_wwid(record);
 	const size_t length = strlen(wwid);
 
-	if (strncmp(record->stored.wwid, wwid, length) != 0)
+	if (strncmp(original, wwid, length) != 0)
 		return false;
 	for (size_t i = 0; i < record->target_count; i++)
-		if (is_suffix_of(record->stored.wwid + length, record->targets[i].target_name))
+		if (is_suffix_of(original + length, record->targets[i].target_name))
 			return true;
 	return false;
 }
@@ -128,22 +179,40 @@ static bool has_suffixed_duplicate(const struct manager *manager, const char *ww
 	for (; node; node = hash_next(node)) {
 		const struct map_record *record = container_of(node, struct map_record,
 							       by_reported_wwid);
+		const char *original = map_record_original_wwid(record);
 
-		if (strncmp(record->stored.wwid, wwid, unsuffixed_length(record)) == 0 &&
-		    wwid[unsuffixed_length(record)] == '\0')
+		if (has_suffix(original) && equal_without_suffixes(original, wwid))
 			return true;
 	}
 	return false;
 }
 
+/* Returns whether @identity starts with the reduced form of @original, and no other LUN has it. */
+static bool starts_with_reduced(const struct manager *manager, const char *identity,
+				const char *original)
+{
+	char reduced[STORE_WWID_SIZE], other[STORE_WWID_SIZE];
+	const struct map_record *record;
+
+	wwid_reduce(original, reduced, sizeof(reduced));
+	if (strncmp(identity, reduced, unsuffixed_length(reduced)) != 0)
+		return false;
+	list_for_each(record, &manager->maps->records, node) {
+		wwid_reduce(map_record_original_wwid(record), other, sizeof(other));
+		if (equal_without_suffixes(other, reduced) &&
+		    !equal_without_suffixes(map_record_original_wwid(record), original))
+			return false;
+	}
+	return true;
+}
+
 bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
 				 const char *identity)
 {
-	const char *wwid = record->stored.wwid;
-	const size_t length = unsuffixed_length(record) > 0 ? unsuffixed_length(record)
-							    : strlen(wwid);
+	const char *wwid = map_record_original_wwid(record);
+	const size_t length = unsuffixed_length(wwid);
 
-	if (strncmp(identity, wwid, length) != 0)
+	if (strncmp(identity, wwid, length) != 0 && !starts_with_reduced(manager, identity, wwid))
 		return false;
 	if (identity[length] == '\0')
 		return wwid[length] == '\0' && !has_suffixed_duplicate(manager, wwid);
@@ -158,14 +227,15 @@ static bool may_use(const struct manager *manager, const struct map_record *reco
 {
 	const char *accepted = record->stored.accepted_wwid;
 
-	return !record->map && (!*accepted || strcmp(accepted, path->dsm.lun.identity.wwid) == 0) &&
+	return !record->map &&
+	       (!*accepted || strcmp(accepted, path->dsm.lun.identity.original_wwid) == 0) &&
 	       (path->dsm.lun.identity.worldwide || is_record_of(manager, record, path->nexus));
 }
 
 /* The early-boot instance does not know the record, and may have created a map with the new WWID. */
 static struct map_record *find_accepted(struct manager *manager, const struct path *path)
 {
-	const char *wwid = path->dsm.lun.identity.wwid;
+	const char *wwid = path->dsm.lun.identity.original_wwid;
 	struct hash_node *node = hash_first(&manager->maps->records_by_reported_wwid,
 					    hash_text(wwid));
 
@@ -174,7 +244,7 @@ static struct map_record *find_accepted(struct manager *manager, const struct pa
 
 		if (record->stored.accepted_wwid[0] && may_use(manager, record, path) &&
 		    (map_is_preexisting(manager, record->stored.wwid) ||
-		     !map_is_preexisting(manager, wwid)))
+		     !path_wwid_is_preexisting(path)))
 			return record;
 	}
 	return NULL;
@@ -182,16 +252,18 @@ static struct map_record *find_accepted(struct manager *manager, const struct pa
 
 struct map_record *map_record_for(struct manager *manager, const struct path *path)
 {
-	const char *wwid = path->dsm.lun.identity.wwid;
+	const char *wwid = path->dsm.lun.identity.original_wwid;
 	struct map_record *record = find_accepted(manager, path);
 	struct hash_node *node = hash_first(&manager->maps->records_by_reported_wwid,
 					    hash_text(wwid));
 
 	if (record)
 		return record;
-	record = map_record_find(manager, wwid);
-	if (record ? may_use(manager, record, path) : path->dsm.lun.identity.worldwide)
+	record = find_by_original(manager, wwid);
+	if (record && may_use(manager, record, path))
 		return record;
+	if (!record && path->dsm.lun.identity.worldwide && !map_record_find(manager, wwid))
+		return NULL;
 	/* The LUN that had the WWID without a suffix may never have returned. */
 	for (; node; node = hash_next(node)) {
 		record = container_of(node, struct map_record, by_reported_wwid);
@@ -200,6 +272,31 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 	}
 	return NULL;
 }
+
+/*
+ * The early-boot instance has no records, so it may have given the suffix to the other of two LUNs.
+ * Adopting the map with the record's WWID would then replace its disks with those of another LUN.
+ */
+int map_record_check_kernel_map(const struct map_record *record, const struct path *path,
+				struct fault *fault)
+{
+	const struct manager *manager = path->nexus->manager;
+	const char *wwid = record->stored.wwid;
+	char holder[PLANE_NAME_MAX];
+
+	if (!map_is_preexisting(manager, wwid))
+		return 0;
+	manager->setup.plane_ops->host->lun_map_wwid(manager->plane, path->nexus->id, path->lun,
+						     holder);
+	if (strcmp(holder, wwid) == 0 || !equal_without_suffixes(holder, wwid))
+		return 0;
+	return fault_set(
+		fault, -EEXIST,
+		"the LUN belongs to map %.64s, but its disk is in the kernel's map with WWID %.110s",
+		record->stored.name, holder);
+}
+
+/* ---- choosing the WWID ---- */
 
 /*
  * Finds the WWID of a pre-existing map that has no record. If two such maps have the same reported
@@ -225,24 +322,28 @@ static bool find_preexisting_wwid(const struct manager *manager, const struct pa
 	return false;
 }
 
-static bool is_taken(struct manager *manager, const struct path *path, const char *wwid)
+static bool has_record(struct manager *manager, const char *wwid)
 {
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-	char name[PLANE_NAME_MAX];
-
-	return map_record_find(manager, wwid) || (!path->dsm.lun.identity.worldwide && host &&
-						  host->map_found(manager->plane, wwid, name));
+	return map_record_find(manager, wwid) || find_by_original(manager, wwid);
 }
 
-int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
-		    struct fault *fault)
+static bool is_taken(struct manager *manager, const struct path *path, const char *wwid)
 {
-	const char *reported = path->dsm.lun.identity.wwid;
+	return has_record(manager, wwid) ||
+	       (!path->dsm.lun.identity.worldwide && map_is_preexisting(manager, wwid));
+}
+
+/* @reported: the LUN's original or reduced WWID */
+static int make_unique(struct manager *manager, const struct path *path, const char *reported,
+		       char wwid[STORE_WWID_SIZE], struct fault *fault)
+{
+	const struct dsm_identity *identity = &path->dsm.lun.identity;
+	const bool unique = identity->worldwide && wwid_is_reduced(identity->original_wwid);
 	uint32_t number = (uint32_t)hash_text(nexus_array_name(path->nexus));
 	int length;
 
-	if (!path->dsm.lun.identity.worldwide && manager->setup.plane_ops->host &&
-	    find_preexisting_wwid(manager, path, reported, wwid) && !map_record_find(manager, wwid))
+	if (!unique && manager->setup.plane_ops->host &&
+	    find_preexisting_wwid(manager, path, reported, wwid) && !has_record(manager, wwid))
 		return 0;
 	length = snprintf(wwid, STORE_WWID_SIZE, "%s", reported);
 	while (length < STORE_WWID_SIZE && is_taken(manager, path, wwid))
@@ -250,4 +351,92 @@ int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[
 	if (length < STORE_WWID_SIZE)
 		return 0;
 	return fault_set(fault, -ENAMETOOLONG, "the LUN's WWID is too long");
+}
+
+int map_choose_wwid(struct manager *manager, const struct path *path, struct store_map *out,
+		    struct fault *fault)
+{
+	const struct dsm_identity *identity = &path->dsm.lun.identity;
+
+	if (!wwid_is_reduced(identity->original_wwid)) {
+		const int code = make_unique(manager, path, identity->original_wwid,
+					     out->original_wwid, fault);
+
+		if (code < 0)
+			return code;
+		/* The UUID of a device-mapper device cannot change. */
+		if (map_is_preexisting(manager, out->original_wwid)) {
+			memcpy(out->wwid, out->original_wwid, sizeof(out->wwid));
+			return 0;
+		}
+	}
+	return make_unique(manager, path, identity->wwid, out->wwid, fault);
+}
+
+/* ---- reducing stored WWIDs ---- */
+
+static bool is_stored(const struct store_image *image, const char *wwid)
+{
+	for (size_t i = 0; i < image->map_count; i++)
+		if (strcmp(image->maps[i].wwid, wwid) == 0)
+			return true;
+	return false;
+}
+
+/* The suffix must be derived from the map's first target, like that of a new map. */
+static uint32_t first_suffix(const struct store_image *image, const char *wwid)
+{
+	for (size_t i = 0; i < image->map_target_count; i++)
+		if (strcmp(image->map_targets[i].wwid, wwid) == 0)
+			return (uint32_t)hash_text(image->map_targets[i].target_name);
+	return 0;
+}
+
+/*
+ * Returns false if the map keeps its WWID. While the kernel has a map with the original WWID, from
+ * before an upgrade or from an old initramfs, the record must have that WWID to adopt the map.
+ */
+static bool find_new_wwid(const struct manager *manager, const struct store_image *image,
+			  const struct store_map *map, char wwid[STORE_WWID_SIZE])
+{
+	char reduced[STORE_WWID_SIZE];
+	uint32_t number;
+	int length = 0;
+
+	if (wwid_is_reduced(original_of(map)) || map_is_preexisting(manager, map->wwid))
+		return false;
+	if (wwid_is_reduced(map->wwid)) {
+		memcpy(wwid, map->original_wwid, STORE_WWID_SIZE);
+		return map_is_preexisting(manager, wwid);
+	}
+	wwid_reduce(map->wwid, reduced, sizeof(reduced));
+	memcpy(wwid, reduced, sizeof(reduced));
+	number = first_suffix(image, map->wwid);
+	while (length < STORE_WWID_SIZE && is_stored(image, wwid))
+		length = snprintf(wwid, STORE_WWID_SIZE, "%s-%08x", reduced, number++);
+	return length < STORE_WWID_SIZE;
+}
+
+bool maps_update_stored_wwids(struct manager *manager, struct store_image *image)
+{
+	bool changed = false;
+
+	for (size_t i = 0; i < image->map_count; i++) {
+		struct store_map *map = &image->maps[i];
+		struct fault fault = { 0 };
+		char wwid[STORE_WWID_SIZE];
+
+		if (!find_new_wwid(manager, image, map, wwid))
+			continue;
+		if (store_change_wwid(manager->setup.store, map, wwid, &fault) < 0) {
+			log_line(LOG_LEVEL_WARNING, "cannot change the WWID of map %s to %s: %s",
+				 map->name, wwid, fault.text);
+			continue;
+		}
+		log_line(LOG_LEVEL_INFO, "changed the WWID of map %s from %s to %s", map->name,
+			 map->wwid, wwid);
+		memcpy(map->wwid, wwid, sizeof(wwid));
+		changed = true;
+	}
+	return changed;
 }

@@ -342,7 +342,8 @@ static int check_new_map(struct path *path, struct fault *fault)
 
 	if (dsm_group_check_new_map(&path->dsm.lun, fault) < 0)
 		return fault->code;
-	if (!record || map_record_check_auth(record, NULL, config_of(path), path, fault) < 0)
+	if (!record || map_record_check_auth(record, NULL, config_of(path), path, fault) < 0 ||
+	    map_record_check_kernel_map(record, path, fault) < 0)
 		return fault->code;
 	if (!map_record_must_verify(record, config_of(path), path))
 		return 0;
@@ -377,7 +378,7 @@ static enum config_claim_result claim(const struct path *path)
 	const struct dsm_product *product = &path->dsm.lun.product;
 
 	return config_claims(path->nexus->manager->setup.config, product->vendor, product->product,
-			     path->nexus->transport, path->dsm.lun.identity.wwid);
+			     path->nexus->transport, path->dsm.lun.identity.original_wwid);
 }
 
 /* A map that may be in use keeps all its paths until it can be removed. */
@@ -398,7 +399,7 @@ static bool had_map(struct path *path)
 	const char *wwid = path->dsm.lun.identity.wwid;
 
 	return map_record_for(manager, path) || boot_maps_find_name(manager, wwid) ||
-	       (path->dsm.lun.identity.worldwide && map_is_preexisting(manager, wwid));
+	       (path->dsm.lun.identity.worldwide && path_wwid_is_preexisting(path));
 }
 
 /* @another: receives the result of find_second_path(), if that is called */

@@ -11,13 +11,21 @@
 #include "pathd/scsi-cdb.h"
 #include "config/config-objects.h"
 
-void map_record_link_config(struct manager *manager, struct map_record *record)
+/* The section [map WWID] may have either form of the WWID. @original may be "". */
+static const struct config_object *find_section(const struct manager *manager, const char *wwid,
+						const char *original)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
-	record->declared = config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_MAP,
-								record->stored.wwid)
-					  : NULL;
+	if (!config_objects)
+		return NULL;
+	return config_objects_find(config_objects, CONFIG_OBJECT_MAP, original)
+		       ?: config_objects_find(config_objects, CONFIG_OBJECT_MAP, wwid);
+}
+
+void map_record_link_config(struct manager *manager, struct map_record *record)
+{
+	record->declared = find_section(manager, record->stored.wwid, record->stored.original_wwid);
 }
 
 void map_records_link_config(struct manager *manager)
@@ -123,12 +131,10 @@ bool map_record_use_config_name(const struct path *path, struct map_record *reco
 
 bool map_config_declares(const struct path *path)
 {
-	const struct config_objects *config_objects =
-		path->nexus->manager->setup.config->config_objects;
+	const struct dsm_identity *identity = &path->dsm.lun.identity;
 
 	return *name_at(path) ||
-	       (config_objects && config_objects_find(config_objects, CONFIG_OBJECT_MAP,
-						      path->dsm.lun.identity.wwid));
+	       find_section(path->nexus->manager, identity->wwid, identity->original_wwid);
 }
 
 bool map_record_excluded(const struct map_record *record)
@@ -153,11 +159,11 @@ bool map_config_excludes(const struct path *path)
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	const struct map_record *record = config_objects ? map_record_for(manager, path) : NULL;
 	const struct config_object *declared = record ? record->declared : NULL;
-	char wwid[STORE_WWID_SIZE];
+	struct store_map map = record ? record->stored : (struct store_map){ 0 };
 
-	if (config_objects && !record && map_choose_wwid(manager, path, wwid, NULL) == 0)
-		declared = config_objects_find(config_objects, CONFIG_OBJECT_MAP, wwid);
-	return declared && declared->map.excluded && !map_is_preexisting(manager, declared->name);
+	if (config_objects && !record && map_choose_wwid(manager, path, &map, NULL) == 0)
+		declared = find_section(manager, map.wwid, map.original_wwid);
+	return declared && declared->map.excluded && !map_is_preexisting(manager, map.wwid);
 }
 
 static int set_in_file(const struct map_record *record, const char *what, struct fault *fault)

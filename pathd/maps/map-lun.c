@@ -198,8 +198,7 @@ static bool must_wait(const struct path *path)
 
 	if (path->nexus->number == 0 || unprobed < path->lun)
 		return true;
-	if (!map_is_preexisting(path->nexus->manager, path->dsm.lun.identity.wwid) ||
-	    is_in_kernel_map(path))
+	if (!path_wwid_is_preexisting(path) || is_in_kernel_map(path))
 		return false;
 	/* The kernel's map may be mounted, so its LUN takes precedence over a lower one. */
 	list_for_each(other, &path->nexus->skipped, skipped)

@@ -129,7 +129,8 @@ bool map_record_matches_name(const struct map_record *record, const char *name)
 	if (strncmp(name, directory, strlen(directory)) == 0)
 		return strcmp(record->stored.name, name + strlen(directory)) == 0;
 	return strcmp(record->stored.name, name) == 0 || is_wwid(record->stored.wwid, name) ||
-	       (*name && strcmp(record->stored.alias, name) == 0);
+	       (*name && (strcmp(record->stored.alias, name) == 0 ||
+			  strcmp(record->stored.original_wwid, name) == 0));
 }
 
 struct map_record *map_record_find_by_name(const struct manager *manager, const char *name)
@@ -283,7 +284,7 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 		return NULL;
 	}
 	if (check_record_limit(path->nexus, fault) < 0 ||
-	    map_choose_wwid(manager, path, record->stored.wwid, fault) < 0)
+	    map_choose_wwid(manager, path, &record->stored, fault) < 0)
 		return NULL;
 	if (!map_record_add_target(record, path->nexus)) {
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");

@@ -525,9 +525,11 @@ extern const char verify_lun_hint[]; /* suggested fix if the verification fails 
 void map_verify_lun_end(struct path *path);
 
 /* map-array.c */
+/** Returns the map's WWID with the target's punctuation, and with its suffix if it has one. */
+const char *map_record_original_wwid(const struct map_record *record);
 /**
- * Copies the WWID as the LUN reports it to every node: without the suffix that pathd may have
- * added.
+ * Copies the original WWID as the LUN reports it to every node: without the suffix that pathd may
+ * have added.
  */
 void map_record_reported_wwid(const struct map_record *record, char wwid[STORE_WWID_SIZE]);
 /** Indexes the record by the reported WWID, if that differs from its stored WWID. */
@@ -545,11 +547,22 @@ bool nexus_same_array(const struct nexus *nexus, const struct nexus *other);
 bool map_is_on_array(const struct map *map, const struct nexus *nexus);
 /** Returns the unused record of the map that the path's LUN had before, or NULL. */
 struct map_record *map_record_for(struct manager *manager, const struct path *path);
+/** Returns -EEXIST if the kernel's maps of two LUNs with the same WWID have swapped their WWIDs. */
+int map_record_check_kernel_map(const struct map_record *record, const struct path *path,
+				struct fault *fault);
+/** Returns whether a pre-existing map has the WWID of the path's LUN, in either form. */
+bool path_wwid_is_preexisting(const struct path *path);
 /**
  * Chooses the WWID of a new map: that of the LUN, with a numeric suffix if it is already in use.
+ * Sets ->wwid and ->original_wwid of the zeroed @out.
  */
-int map_choose_wwid(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
+int map_choose_wwid(struct manager *manager, const struct path *path, struct store_map *out,
 		    struct fault *fault);
+/**
+ * Reduces the stored WWIDs to the alphabet of pathd/wwid.h, unless the kernel has a map with the
+ * original WWID. Blocks; for startup. Returns true if @image must be loaded again.
+ */
+bool maps_update_stored_wwids(struct manager *manager, struct store_image *image);
 /**
  * Returns whether @identity refers to this record's LUN on every host. If several LUNs report the
  * same WWID, the WWID without a suffix does not: each host may have given it to a different LUN.

@@ -15,12 +15,17 @@
 
 /* ---- LUNs ---- */
 
+static bool is_optional_wwid(const struct manager *manager, const struct map_record *record,
+			     const char *wwid)
+{
+	return config_optional_for_fence(manager->setup.config, wwid) &&
+	       map_record_has_cluster_wwid(manager, record, wwid);
+}
+
 bool map_record_is_optional(const struct manager *manager, const struct map_record *record)
 {
-	const char *wwid = record->stored.wwid;
-
-	if (config_optional_for_fence(manager->setup.config, wwid) &&
-	    map_record_has_cluster_wwid(manager, record, wwid))
+	if (is_optional_wwid(manager, record, record->stored.wwid) ||
+	    is_optional_wwid(manager, record, map_record_original_wwid(record)))
 		return true;
 	for (size_t i = 0; i < record->target_count; i++)
 		if (!config_optional_for_fence(manager->setup.config,

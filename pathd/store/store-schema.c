@@ -82,9 +82,10 @@ static const char schema[] =
 	"	slot INTEGER NOT NULL, portal_group INTEGER NOT NULL DEFAULT 65536, "
 	"	PRIMARY KEY (initiator_name, target_name, slot));"
 	"CREATE TABLE maps (wwid TEXT NOT NULL PRIMARY KEY, name TEXT NOT NULL UNIQUE, "
-	"	alias TEXT NOT NULL, accepted_wwid TEXT NOT NULL DEFAULT '', "
-	"	specified INTEGER NOT NULL, policy TEXT NOT NULL, failback INTEGER NOT NULL, "
-	"	no_path INTEGER NOT NULL, no_path_timeout_ms INTEGER NOT NULL);"
+	"	alias TEXT NOT NULL, original_wwid TEXT NOT NULL DEFAULT '', "
+	"	accepted_wwid TEXT NOT NULL DEFAULT '', specified INTEGER NOT NULL, "
+	"	policy TEXT NOT NULL, failback INTEGER NOT NULL, no_path INTEGER NOT NULL, "
+	"	no_path_timeout_ms INTEGER NOT NULL);"
 	"CREATE TABLE paths ("
 	MAP_COLUMN
 	"	target_name TEXT NOT NULL, host TEXT NOT NULL, port INTEGER NOT NULL, "

@@ -176,6 +176,7 @@ const struct store_table store_maps = {
 		KEY_TEXT("wwid", store_map, wwid),
 		TEXT("name", store_map, name),
 		TEXT("alias", store_map, alias),
+		TEXT("original_wwid", store_map, original_wwid),
 		TEXT("accepted_wwid", store_map, accepted_wwid),
 		NUMBER("specified", store_map, specified, UINT32_MAX),
 		TEXT("policy", store_map, policy),

@@ -158,7 +158,9 @@ struct store_map {
 	char wwid[STORE_WWID_SIZE];
 	char name[PLANE_NAME_MAX];  /* such as "mpath0"; changed only by a rename */
 	char alias[PLANE_NAME_MAX]; /* set by the administrator; "": none */
-	/* the WWID that its LUN reports since `pathctl map accept`; "": unchanged */
+	/* the WWID before it was reduced to the alphabet of pathd/wwid.h; "": ->wwid */
+	char original_wwid[STORE_WWID_SIZE];
+	/* the original WWID that its LUN reports since `pathctl map accept`; "": unchanged */
 	char accepted_wwid[STORE_WWID_SIZE];
 	unsigned int specified; /* mask of store_map_field */
 	char policy[STORE_POLICY_SIZE];
@@ -217,7 +219,7 @@ struct store_lost_path {
 struct store_lun {
 	char target_name[ISCSI_NAME_SIZE];
 	uint32_t lun;               /* plain LUN number, not SAM-encoded */
-	char wwid[STORE_WWID_SIZE]; /* WWID at that time; "": not seen yet */
+	char wwid[STORE_WWID_SIZE]; /* original WWID at that time; "": not seen yet */
 	bool attached;              /* true: attached; false: detached */
 };
 
@@ -534,6 +536,14 @@ struct store_change {
  */
 int store_apply(struct store *store, const struct store_change *changes, size_t count,
 		struct fault *fault);
+
+/**
+ * store_change_wwid - change the WWID of @map, and of all records that belong to it, to @wwid.
+ *
+ * Also sets ->original_wwid if it is empty. Blocks. Errors are as for store_apply().
+ */
+int store_change_wwid(struct store *store, const struct store_map *map, const char *wwid,
+		      struct fault *fault);
 
 /** Completion, called in the main loop. @code is as for store_apply(); @fault is valid if < 0. */
 typedef void (*store_done_fn)(void *owner, int code, const struct fault *fault);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "pathd/scsi-vpd.h"
+#include "pathd/wwid.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -27,7 +28,9 @@ static void check_identity(const uint8_t *data, size_t size)
 	enum dsm_identity_match match;
 
 	dsm_identity_decode(data, size, data, size, "vendor", "product", &identity);
+	check_text(identity.original_wwid, sizeof(identity.original_wwid));
 	check_text(identity.wwid, sizeof(identity.wwid));
+	assert(wwid_is_reduced(identity.wwid));
 	check_text(identity.serial, sizeof(identity.serial));
 	assert(identity.count <= DSM_DESIGNATORS_MAX);
 	for (size_t i = 0; i < identity.count; i++) {

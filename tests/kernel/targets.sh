@@ -20,6 +20,7 @@
 #   start_tgtd [K]                   starts tgtd; with K only on path K, so that several can run.
 #                                    These apply to the last one started: tgt_target TID IQN,
 #                                    tgt_lun TID LUN FILE [SERIAL], tgt_open TID, end_tgtd
+#   start_t10_target K IQN TEXT      starts the scripted target on path K; its LUN has only this T10 vendor ID
 #   scsi_debug ARGUMENT…             creates local disks
 #   fault KIND on|off K              injects or clears a fault; see the function
 
@@ -168,6 +169,14 @@ lio_end() {
 
 # ---- tgtd and scsi_debug ----
 
+start_t10_target() { # K IQN TEXT
+	local page
+	page=$(perl -e 'print unpack "H*", pack("CCCC/a", 2, 1, 0, $ARGV[0])' "$3")
+	spawn scripted.log nsenter --net=/run/netns/tgt "$PATHD_SOURCE/tests/targets/scripted/scripted-target" \
+		--control "$work/scripted-$1" --port "10.0.$1.2:3260" --name "$2" --lun "0=lun-$1,16777216" \
+		--set "pages={\"83\": \"$page\"}"
+	wait_until 60 test -S "$work/scripted-$1"
+}
 start_tgtd() { # [K]
 	local address=0.0.0.0
 	[ $# -eq 0 ] || address=10.0.$1.2

@@ -125,7 +125,7 @@ static const struct row rows[] = {
 	{ "T10 vendor ID: unprintable bytes are sanitized",
 	  { PAGE(T10("ACME    a\x1b/\xff\0z", "\x0e")) },
 	  NULL,
-	  "1ACME_a?/?",
+	  "1ACME_a___",
 	  DSM_IDENTITY_STRONG,
 	  false },
 	{ "T10 vendor ID is preferred to NAA 3",
@@ -251,6 +251,50 @@ static void check_row(void **state)
 	assert_string_equal(identity.wwid, row->wwid);
 	assert_int_equal(identity.weakness, row->weakness);
 	assert_int_equal(identity.incomplete, row->incomplete);
+}
+
+/*
+ * The expected WWIDs are the output of `scsi_id -g -u` of udev 252 for a LUN with this T10 vendor
+ * ID. tests/kernel/scenarios/wwid.sh compares with the installed scsi_id.
+ */
+static void wwid_has_the_alphabet_of_scsi_id(void **state)
+{
+	static const struct {
+		const char *t10, *wwid;
+	} ids[] = {
+		{ "ACME    pool/vol1 (db)", "1ACME_pool_vol1__db_" },
+		{ "ACME    !\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~",
+		  "1ACME___#_______+_-._:__=__@__________" },
+		{ "ACME    a\x1b\x7f\xff\tz", "1ACME_a____z" },
+		/* scsi_id keeps these two, but libdevmapper does not accept them. */
+		{ "ACME    \\x41", "1ACME__x41" },
+		{ "ACME    caf\xc3\xa9", "1ACME_caf__" },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(ids); i++) {
+		const size_t length = strlen(ids[i].t10);
+		char designator[64] = { 0x02, DSM_DESIGNATOR_T10, 0, (char)length };
+		struct dsm_identity identity;
+
+		memcpy(designator + 4, ids[i].t10, length);
+		decode(&(struct page){ designator, 4 + length }, NULL, &identity);
+		assert_string_equal(identity.wwid, ids[i].wwid);
+	}
+}
+
+static void luns_that_differ_in_punctuation_are_different(void **state)
+{
+	struct dsm_identity a, b;
+
+	decode(&(struct page){ PAGE(T10("ACME    a/b", "\x0b")) }, NULL, &a);
+	decode(&(struct page){ PAGE(T10("ACME    a,b", "\x0b")) }, NULL, &b);
+	assert_string_equal(a.wwid, b.wwid);
+	assert_string_equal(a.original_wwid, "1ACME_a/b");
+	assert_int_equal(dsm_identity_compare(&a, &b, true, NULL), DSM_IDENTITY_DIFFERENT);
+	decode(&(struct page){ "", 0 }, "7/1", &a);
+	assert_string_equal(a.wwid, "SACME_Super_Disk_7_1");
+	decode(&(struct page){ PAGE(NAME("iqn.x:1,L,0x1\0\0\0", "\x10")) }, NULL, &a);
+	assert_string_equal(a.wwid, "8x:1_L_0x1");
 }
 
 struct pair {
@@ -610,7 +654,7 @@ static void refusal_shows_the_values_that_differ(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(pairs) + 5] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(pairs) + 7] = { 0 };
 	size_t count = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
@@ -627,5 +671,8 @@ int main(void)
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(too_many_designators_set_incomplete);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(replaced_or_missing_lun_is_detected);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(refusal_shows_the_values_that_differ);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(wwid_has_the_alphabet_of_scsi_id);
+	tests[count++] =
+		(struct CMUnitTest)cmocka_unit_test(luns_that_differ_in_punctuation_are_different);
 	return cmocka_run_group_tests_name("dsm identity", tests, NULL, NULL);
 }

@@ -179,6 +179,8 @@ static size_t inquiry(const struct fixture *fixture, const struct fixture_lun *l
 	data[7] = 16;
 	put_be32(data + 8, lun->unregistered ? 0x60000000 : 0x60253850);
 	data[23] = lun->naa;
+	if (lun->no_naa)
+		length = 4;
 	if (lun->local_naa)
 		length = add_designator(data, length, 3, (uint8_t[8]){ 0x30, [7] = lun->local_naa },
 					8);

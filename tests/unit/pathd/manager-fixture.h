@@ -73,6 +73,7 @@ struct fixture_lun {
 	bool nameless;     /* has no VPD pages: no NAA and no serial number */
 	uint8_t local_naa; /* last byte of an additional NAA 3 designator; 0: none */
 	const char *t10;   /* an additional T10 vendor ID; NULL: none */
+	bool no_naa;       /* has only the additional designators */
 	char serial;       /* replaces the first character of its serial number; 0: nothing */
 	uint64_t blocks;
 	uint8_t device_type;

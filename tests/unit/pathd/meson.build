@@ -188,6 +188,7 @@ foreach name : [
   'manager-name',
   'manager-ports',
   'manager-arrays',
+  'manager-wwids',
   'manager-slow-paths',
   'manager-switch',
   'manager-transfer',

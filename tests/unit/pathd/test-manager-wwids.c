@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests of LUNs whose identifiers have characters that a WWID must not contain. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "manager-fixture-arrays.h"
+#include "maps/maps.h"
+#include "reservations/reservation.h"
+
+#define SLASH "1ACME_a/b"
+#define COMMA "1ACME_a,b"
+#define REDUCED "1ACME_a_b"
+
+/* Gives the records the WWIDs that they have after the upgrade from schema version 15. */
+#define AS_BEFORE_UPGRADE           \
+	"PRAGMA foreign_keys = ON;" \
+	"UPDATE maps SET wwid = original_wwid, original_wwid = '' WHERE original_wwid != '';"
+
+static void present(struct fixture *fixture, unsigned int lun, const char *t10)
+{
+	fixture->luns[lun] =
+		(struct fixture_lun){ .present = true, .no_naa = true, .t10 = t10, .blocks = 2048 };
+}
+
+static const struct map_record *record_at(struct fixture *fixture, unsigned int lun)
+{
+	struct nexus *nexus = list_first(&fixture->manager->maps->nexuses, struct nexus, node);
+	const struct path *path = path_at(nexus, (uint64_t)lun << 48);
+
+	assert_non_null(path);
+	return path->map ? path->map->record : NULL;
+}
+
+static void wait_for_maps(struct fixture *fixture)
+{
+	fixture_run(fixture, has_one_up);
+	fixture_run(fixture, NULL);
+}
+
+static void restart(struct fixture *fixture, const char *sql)
+{
+	fixture_restart_changed(fixture, sql);
+	wait_for_maps(fixture);
+}
+
+static struct fixture_map *kernel_map(struct fixture *fixture, const char *wwid)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(fixture->maps); i++)
+		if (fixture->maps[i].present && strcmp(fixture->maps[i].identity, wwid) == 0)
+			return &fixture->maps[i];
+	return NULL;
+}
+
+/* ---- new maps ---- */
+
+static void check_swap_keeps_names(struct fixture *fixture, const char *first, const char *second)
+{
+	struct store_map maps[2];
+
+	present(fixture, 0, first);
+	present(fixture, 1, second);
+	log_in(fixture, ALPHA, 0, &persistent);
+	maps[0] = record_at(fixture, 0)->stored;
+	maps[1] = record_at(fixture, 1)->stored;
+	assert_string_equal(maps[0].wwid, REDUCED);
+	assert_memory_equal(maps[1].wwid, REDUCED "-", strlen(REDUCED "-"));
+	present(fixture, 0, second);
+	present(fixture, 1, first);
+	restart(fixture, "");
+	assert_memory_equal(&record_at(fixture, 0)->stored, &maps[1], sizeof(maps[1]));
+	assert_memory_equal(&record_at(fixture, 1)->stored, &maps[0], sizeof(maps[0]));
+}
+
+static void luns_that_differ_in_punctuation_keep_their_own_maps(void **state)
+{
+	check_swap_keeps_names(*state, "ACME    a/b", "ACME    a,b");
+}
+
+static void lun_without_punctuation_does_not_get_the_record_of_another(void **state)
+{
+	check_swap_keeps_names(*state, "ACME    a/b", "ACME    a_b");
+}
+
+static void lun_with_punctuation_does_not_get_the_record_of_another(void **state)
+{
+	check_swap_keeps_names(*state, "ACME    a_b", "ACME    a/b");
+}
+
+static void two_arrays_with_the_same_punctuation_keep_their_own_maps(void **state)
+{
+	struct fixture *fixture = *state;
+	struct search beta;
+
+	log_in(fixture, ALPHA, 0, &persistent);
+	log_in(fixture, BETA, 1, &persistent);
+	beta = search(fixture, BETA);
+	assert_int_equal(beta.maps, 2);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	restart(fixture, AS_BEFORE_UPGRADE);
+	assert_string_equal(search(fixture, BETA).map, beta.map);
+	assert_string_equal(search(fixture, BETA).identity, beta.identity);
+}
+
+/* ---- the configuration ---- */
+
+static void map_section_may_have_either_wwid(void **state)
+{
+	struct fixture *fixture = *state;
+
+	present(fixture, 1, "ACME    c/d");
+	present(fixture, 2, "ACME    e/f");
+	configure(fixture, "[map " SLASH "]\nname = one\n[map 1ACME_c_d]\nname = two\n"
+			   "[map 1ACME_e/f]\nuse = no\n");
+	log_in(fixture, ALPHA, 0, &persistent);
+	assert_string_equal(record_at(fixture, 0)->stored.name, "one");
+	assert_string_equal(record_at(fixture, 1)->stored.name, "two");
+	assert_null(record_at(fixture, 2));
+}
+
+static void claim_pattern_may_describe_either_wwid(void **state)
+{
+	static const struct {
+		const char *pattern;
+		bool matches;
+	} rows[] = {
+		{ SLASH, true },    { REDUCED, true },  { COMMA, false },
+		{ "!~a/b", false }, { "!~a_b", false }, { "!~a,b", true },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct fixture *fixture = *state;
+		char text[80];
+
+		snprintf(text, sizeof(text), "[claim]\nexclude = wwid:%s\n", rows[i].pattern);
+		configure(fixture, text);
+		assert_int_equal(config_claims(fixture->config, "A", "x", "iscsi", SLASH) ==
+					 CONFIG_CLAIM_NO,
+				 rows[i].matches);
+	}
+}
+
+/* Each node may have given the reduced WWID to a different one of the two LUNs. */
+static void arbiter_may_have_either_wwid_unless_it_is_ambiguous(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in(fixture, ALPHA, 0, &persistent);
+	assert_true(map_record_has_cluster_wwid(fixture->manager, record_at(fixture, 0), SLASH));
+	assert_true(map_record_has_cluster_wwid(fixture->manager, record_at(fixture, 0), REDUCED));
+	assert_false(map_record_has_cluster_wwid(fixture->manager, record_at(fixture, 0), COMMA));
+	present(fixture, 1, "ACME    a,b");
+	restart(fixture, "");
+	for (unsigned int lun = 0; lun < 2; lun++) {
+		const struct map_record *record = record_at(fixture, lun);
+
+		assert_false(map_record_has_cluster_wwid(fixture->manager, record, REDUCED));
+		assert_int_equal(map_record_has_cluster_wwid(fixture->manager, record, SLASH),
+				 lun == 0);
+		assert_int_equal(map_record_has_cluster_wwid(fixture->manager, record, COMMA),
+				 lun == 1);
+	}
+}
+
+static void optional_lun_may_have_either_wwid(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in(fixture, ALPHA, 0, &persistent);
+	assert_false(map_record_is_optional(fixture->manager, record_at(fixture, 0)));
+	configure(fixture, "[reservation]\noptional-for-fencing = " SLASH "\n");
+	assert_true(map_record_is_optional(fixture->manager, record_at(fixture, 0)));
+	configure(fixture, "[reservation]\noptional-for-fencing = " REDUCED "\n");
+	assert_true(map_record_is_optional(fixture->manager, record_at(fixture, 0)));
+}
+
+/* ---- the upgrade ---- */
+
+static void stored_map_keeps_name_settings_and_fences(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct map_record *record;
+
+	log_in(fixture, ALPHA, 0, &persistent);
+	restart(fixture, AS_BEFORE_UPGRADE
+		"UPDATE maps SET name = 'old', alias = 'alias';"
+		"INSERT INTO bindings VALUES ('" SLASH "');"
+		"INSERT INTO luns VALUES ('" ALPHA "', 0, '" SLASH "', 1);"
+		"INSERT INTO paths VALUES ('" SLASH "', 'iqn.x', 'host', 1, NULL, 0, 0, 7);"
+		"INSERT INTO reservations VALUES ('" SLASH "', 0, x'0000000000000005', zeroblob(8),"
+		"	0, 0, 0, '', 0, 0, zeroblob(8), 0, zeroblob(128));"
+		"INSERT INTO fences VALUES ('" SLASH
+		"', x'0000000000000002', 0, '', 1, 2, 1, 1, '',"
+		"	zeroblob(392), zeroblob(392))");
+	for (int start = 0; start < 2; start++) {
+		record = record_at(fixture, 0);
+		assert_string_equal(record->stored.wwid, REDUCED);
+		assert_string_equal(record->stored.name, "old");
+		assert_string_equal(record->stored.alias, "alias");
+		assert_true(record->required);
+		assert_int_equal(record->paths[0].weight, 7);
+		assert_int_equal(record->reservation.key, 5);
+		assert_non_null(map_record_fence(record, 2));
+		assert_non_null(lun_record_find(fixture->manager, ALPHA, 0));
+		assert_ptr_equal(map_record_find_by_name(fixture->manager, SLASH), record);
+		restart(fixture, "");
+	}
+}
+
+static void stored_maps_that_differ_in_punctuation_stay_apart(void **state)
+{
+	struct fixture *fixture = *state;
+
+	present(fixture, 1, "ACME    a,b");
+	log_in(fixture, ALPHA, 0, &persistent);
+	present(fixture, 0, "ACME    a,b");
+	present(fixture, 1, "ACME    a/b");
+	restart(fixture,
+		AS_BEFORE_UPGRADE "UPDATE maps SET name = 'slash' WHERE wwid = '" SLASH "';"
+				  "UPDATE maps SET name = 'comma' WHERE wwid = '" COMMA "'");
+	assert_string_equal(record_at(fixture, 0)->stored.name, "comma");
+	assert_string_equal(record_at(fixture, 1)->stored.name, "slash");
+	assert_memory_equal(record_at(fixture, 0)->stored.wwid, REDUCED "-", strlen(REDUCED "-"));
+}
+
+static void check_old_uuid_is_adopted(struct fixture *fixture, const char *sql)
+{
+	char name[PLANE_NAME_MAX];
+
+	log_in(fixture, ALPHA, 0, &persistent);
+	strcpy(name, record_at(fixture, 0)->stored.name);
+	strcpy(kernel_map(fixture, REDUCED)->identity, SLASH);
+	restart(fixture, sql);
+	assert_string_equal(record_at(fixture, 0)->stored.name, name);
+	assert_int_equal(kernel_map(fixture, SLASH)->id, record_at(fixture, 0)->map->id);
+	assert_null(kernel_map(fixture, REDUCED));
+
+	memset(fixture->maps, 0, sizeof(fixture->maps)); /* a reboot */
+	restart(fixture, "");
+	assert_string_equal(kernel_map(fixture, REDUCED)->name, name);
+	assert_null(kernel_map(fixture, SLASH));
+}
+
+static void kernel_map_keeps_its_wwid_until_a_reboot(void **state)
+{
+	check_old_uuid_is_adopted(*state, AS_BEFORE_UPGRADE);
+}
+
+static void map_of_an_old_initramfs_is_adopted(void **state)
+{
+	check_old_uuid_is_adopted(*state, "");
+}
+
+static void kernel_map_without_a_record_is_adopted(void **state)
+{
+	check_old_uuid_is_adopted(*state, "PRAGMA foreign_keys = ON; DELETE FROM maps");
+}
+
+/* The early-boot instance has probed the two LUNs in another order than the first daemon. */
+static void kernel_maps_with_swapped_wwids_keep_their_disks(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_map *maps[2];
+
+	present(fixture, 1, "ACME    a,b");
+	log_in(fixture, ALPHA, 0, &persistent);
+	maps[0] = kernel_map(fixture, REDUCED);
+	maps[1] = kernel_map(fixture, record_at(fixture, 1)->stored.wwid);
+	strcpy(maps[0]->identity, maps[1]->identity);
+	strcpy(maps[1]->identity, REDUCED);
+	restart(fixture, "");
+	assert_int_equal(maps[0]->paths[0].lun, 0);
+	assert_int_equal(maps[1]->paths[0].lun, 1ULL << 48);
+	assert_int_equal(refusals_of(fixture).count, 2);
+}
+
+static void present_slash(struct fixture *fixture)
+{
+	present(fixture, 0, "ACME    a/b");
+}
+
+static int set_up_engine(void **state)
+{
+	*state = fixture_new();
+	present_slash(*state);
+	return 0;
+}
+
+static int set_up_kernel(void **state)
+{
+	*state = fixture_new_kernel(present_slash);
+	return 0;
+}
+
+#define ENGINE(test) cmocka_unit_test_setup_teardown(test, set_up_engine, tear_down)
+#define KERNEL(test) cmocka_unit_test_setup_teardown(test, set_up_kernel, tear_down)
+
+int main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		ENGINE(luns_that_differ_in_punctuation_keep_their_own_maps),
+		ENGINE(lun_without_punctuation_does_not_get_the_record_of_another),
+		ENGINE(lun_with_punctuation_does_not_get_the_record_of_another),
+		ENGINE(two_arrays_with_the_same_punctuation_keep_their_own_maps),
+		ENGINE(map_section_may_have_either_wwid),
+		ENGINE(claim_pattern_may_describe_either_wwid),
+		ENGINE(arbiter_may_have_either_wwid_unless_it_is_ambiguous),
+		ENGINE(optional_lun_may_have_either_wwid),
+		ENGINE(stored_map_keeps_name_settings_and_fences),
+		ENGINE(stored_maps_that_differ_in_punctuation_stay_apart),
+		KERNEL(kernel_map_keeps_its_wwid_until_a_reboot),
+		KERNEL(map_of_an_old_initramfs_is_adopted),
+		KERNEL(kernel_map_without_a_record_is_adopted),
+		KERNEL(kernel_maps_with_swapped_wwids_keep_their_disks),
+	};
+
+	return cmocka_run_group_tests_name("manager WWIDs", tests, NULL, NULL);
+}
