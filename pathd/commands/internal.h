@@ -4,7 +4,7 @@
 
 #include "command-steps.h"
 #include "commands.h"
-#include "maps/luns.h"
+#include "maps/luns/luns.h"
 #include "sessions/sessions.h"
 
 /** The part of struct manager that commands/ writes: the commands in progress. */

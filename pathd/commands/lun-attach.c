@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/skipped-luns.h"
-#include "maps/lun-form.h"
+#include "maps/luns/skipped-luns.h"
+#include "maps/luns/lun-form.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
 #include "internal.h"

@@ -8,7 +8,7 @@
 
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "maps/skipped-luns.h"
+#include "maps/luns/skipped-luns.h"
 #include "adapters.h"
 
 #define SHOWN_ISID_SIZE 16

@@ -12,7 +12,7 @@
 #include "connect/ipsec.h"
 #include "connect/isns-sockets.h"
 #include "commands/internal.h"
-#include "maps/transfer-test.h"
+#include "maps/health/transfer-test.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
 

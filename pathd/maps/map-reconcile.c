@@ -5,7 +5,7 @@
  * together, this costs one table for each map instead of one for each path.
  */
 #include "port-switch.h"
-#include "transfer-test.h"
+#include "health/transfer-test.h"
 #include "util/timer.h"
 
 /*

@@ -9,7 +9,7 @@
 #include "core/internal.h"
 #include "objects.h"
 #include "path-control.h"
-#include "slow-paths.h"
+#include "health/slow-paths.h"
 
 /* lookup.c */
 void maps_init(struct manager_maps *maps);

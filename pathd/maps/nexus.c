@@ -4,7 +4,7 @@
  * scans, and bringing paths up and down.
  */
 #include "base/array.h"
-#include "skipped-luns.h"
+#include "luns/skipped-luns.h"
 
 #include <errno.h>
 #include <string.h>

@@ -15,12 +15,12 @@
 #include "config/config.h"
 #include "util/hash.h"
 #include "store/store.h"
-#include "find-multipaths.h"
-#include "lun-index.h"
+#include "identity/find-multipaths.h"
+#include "identity/lun-index.h"
 #include "map-life.h"
 #include "map-remove.h"
 #include "path-holds.h"
-#include "stall.h"
+#include "health/stall.h"
 
 struct map;
 struct map_alerts;
@@ -545,7 +545,7 @@ struct manager_maps {
 	struct list lun_records;
 	struct hash lun_records_by_lun;
 	uint64_t wwid_check_seq;  /* last WWID check for an attach, flush or duplicate LUN */
-	struct list lun_removals; /* LUNs that must not get a new map; see maps/lun-remove.h */
+	struct list lun_removals; /* LUNs that must not get a new map; see maps/luns/lun-remove.h */
 	struct list lun_deletions;
 	struct list tasks;
 	struct list scsi_passthroughs;      /* outstanding SCSI passthrough commands */

@@ -11,7 +11,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "lun-form.h"
+#include "luns/lun-form.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-vpd.h"
 #include "task.h"

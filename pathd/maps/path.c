@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "skipped-luns.h"
+#include "luns/skipped-luns.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
 #include "util/timer.h"

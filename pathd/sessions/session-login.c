@@ -12,7 +12,7 @@
 #include "base/cleanup.h"
 #include "connect/ipsec.h"
 #include "discovery/address-scope.h"
-#include "maps/transfer-test.h"
+#include "maps/health/transfer-test.h"
 #include "sessions.h"
 #include "util/timer.h"
 #include "write-drain.h"

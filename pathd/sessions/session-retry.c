@@ -10,7 +10,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "maps/transfer-test.h"
+#include "maps/health/transfer-test.h"
 #include "pathd/cause.h"
 #include "sessions.h"
 #include "util/timer.h"

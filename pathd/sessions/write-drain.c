@@ -14,7 +14,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "connect/barrier.h"
-#include "maps/transfer-test.h"
+#include "maps/health/transfer-test.h"
 #include "pathd/dsm-quirks.h"
 #include "util/log.h"
 #include "util/timer.h"

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "maps/lun-index.h"
+#include "maps/identity/lun-index.h"
 #include "util/hash.h"
 
 #define OBJECTS 5000

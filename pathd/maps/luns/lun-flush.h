@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "maps.h"
+#include "maps/maps.h"
 
 /** The owner zeroes this, and sets ->manager, ->map_id, ->has_cache, ->deadline_ms and ->attempt_done. */
 struct lun_flush {

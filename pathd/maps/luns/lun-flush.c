@@ -4,7 +4,7 @@
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
-#include "task.h"
+#include "maps/task.h"
 
 #define TRY_MS 1000 /* our limit: the minimum time to wait for a response */
 #define ASC_INVALID_OPCODE 0x20

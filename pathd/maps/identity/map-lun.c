@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps.h"
+#include "maps/maps.h"
 #include "pathd/scsi-cdb.h"
 
 const char duplicate_lun_hint[] =

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "lun-form.h"
-#include "maps.h"
+#include "maps/maps.h"
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
 

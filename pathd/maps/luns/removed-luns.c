@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 
-#include "maps.h"
+#include "maps/maps.h"
 #include "util/log.h"
 
 struct lun_deletion {

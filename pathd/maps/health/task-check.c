@@ -13,7 +13,7 @@
 #include "pathd/dsm-quirks.h"
 #include "pathd/scsi-cdb.h"
 
-#include "task.h"
+#include "maps/task.h"
 
 #define SERIAL_BYTES 252
 #define LATE_US 1000000 /* our limit: a slower response means that the target is overloaded */

@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 #include "pathd/dsm-probe-key.h"
-#include "task.h"
+#include "maps/task.h"
 
 #define RETRY_MS 2000       /* our limit: retry delay if a path did not respond */
 #define BUSY_RETRY_MS 60000 /* our limit: retry delay if other hosts had keys registered */

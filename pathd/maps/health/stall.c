@@ -2,7 +2,7 @@
 #include "stall.h"
 
 #include "base/array.h"
-#include "maps.h"
+#include "maps/maps.h"
 
 static const struct {
 	const char *name;

@@ -15,7 +15,7 @@
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-vpd.h"
-#include "task.h"
+#include "maps/task.h"
 
 #define SHOWN_MAX 4 /* our limit: LUNs listed in the one-line summary */
 

@@ -15,7 +15,7 @@
 #include "pathd/scsi-cdb.h"
 
 #include "slow-paths.h"
-#include "task.h"
+#include "maps/task.h"
 
 #define BUSY_MS 5000           /* a map counts as busy for this long after its last I/O */
 #define ROUND_GAP_MS 100       /* mean pause between rounds while a path is undecided */

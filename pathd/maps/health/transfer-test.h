@@ -2,7 +2,7 @@
 /* The transfer test of a new connection. PATH_HOLD_UNTESTED keeps I/O off its paths. */
 #pragma once
 
-#include "maps.h"
+#include "maps/maps.h"
 
 /** Returns whether a connection of @nexus has timed out in the test, and none has passed since. */
 static inline bool transfer_test_has_timed_out(const struct nexus *nexus)

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "maps.h"
+#include "maps/maps.h"
 
 /**
  * A set of locations. Each is a target and a LUN number, and applies to all sessions to that

@@ -10,7 +10,7 @@
 #include "base/cleanup.h"
 #include "lun-form.h"
 #include "skipped-luns.h"
-#include "task.h"
+#include "maps/task.h"
 #include "util/log.h"
 
 #define SCAN_RETRY_MS 5000   /* retry delay after a failed scan */

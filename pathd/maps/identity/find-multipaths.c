@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps.h"
+#include "maps/maps.h"
 #include "pathd/wwids-file.h"
 #include "util/log.h"
 #include "util/pool.h"

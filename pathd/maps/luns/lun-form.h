@@ -2,7 +2,7 @@
 /* Converts a LUN number to the 8-byte LUN in the addressing format of a nexus's target. */
 #pragma once
 
-#include "maps.h"
+#include "maps/maps.h"
 
 #define LOW_LUNS 256 /* these have one encoding; a longer list includes a higher LUN */
 

@@ -2,7 +2,7 @@
 /* Tracks the LUNs that a target reports but pathd skips. */
 #pragma once
 
-#include "maps.h"
+#include "maps/maps.h"
 
 /**
  * Records that @lun is not a usable disk, because its probe failed with @fault. Logs each reason

@@ -12,7 +12,7 @@
 #include "pathd/scsi-cdb.h"
 
 #include "slow-paths.h"
-#include "task.h"
+#include "maps/task.h"
 
 #define READ_GAP_MS 1000  /* between the test reads of a path */
 #define OVERTAKEN_MS 2000 /* our limit: how long other paths may overtake a test read */

@@ -9,10 +9,10 @@
  */
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "maps.h"
+#include "maps/maps.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
-#include "task.h"
+#include "maps/task.h"
 
 #define POLL_SLACK_DIVISOR 10 /* timer slack is 1/10 of the interval, to poll sessions together */
 #define SCAN_PAUSE_MS 100     /* the WWID checks go first; see lun_revalidate_poll() */

@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lun-remove.h"
+#include "maps/luns/lun-remove.h"
 #include "pathd/dsm-group.h"
 #include "util/log.h"
 

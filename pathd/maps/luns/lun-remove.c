@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "in-use.h"
+#include "maps/in-use.h"
 #include "lun-form.h"
 #include "pathd/scsi-cdb.h"
 

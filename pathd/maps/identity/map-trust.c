@@ -12,7 +12,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "maps.h"
+#include "maps/maps.h"
 #include "pathd/iscsi-name.h"
 
 /*

@@ -8,7 +8,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "task.h"
+#include "maps/task.h"
 
 #define WAIT_MS 1000  /* how long a login and the last path of a map wait for the test */
 #define RETRY_MS 1000 /* delay after a LUN has failed the test */

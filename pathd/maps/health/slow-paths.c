@@ -2,7 +2,7 @@
 /* Takes slow paths out of the active path group, and reports them. */
 #include "slow-paths.h"
 
-#include "maps.h"
+#include "maps/maps.h"
 #include "util/timer.h"
 
 bool path_is_slow(const struct path *path)

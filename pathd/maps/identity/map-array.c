@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps.h"
+#include "maps/maps.h"
 #include "pathd/wwid.h"
 #include "util/log.h"
 
