@@ -104,7 +104,7 @@ foreach suite, tests : pathd_tests
       name,
       executable(
         'test-' + name,
-        files('test-' + name + '.c'),
+        files(suite / 'test-' + name + '.c'),
         include_directories : include_dir,
         dependencies : deps + [cmocka_dep],
         c_args : ['-DSOURCE_ROOT="@0@"'.format(meson.project_source_root())],
@@ -118,7 +118,7 @@ test(
   'log',
   executable(
     'test-log',
-    files('../../../pathd/util/log.c', 'test-log.c'),
+    files('../../../pathd/util/log.c', 'util/test-log.c'),
     include_directories : daemon_includes,
     dependencies : [threads_dep, cmocka_dep],
     c_args : '-DJOURNAL_SOCKET="test-log.socket"',
@@ -130,7 +130,7 @@ foreach name : ['realtime', 'run-lock']
     name,
     executable(
       'test-' + name,
-      files('../../../pathd/daemon' / name + '.c', 'test-' + name + '.c'),
+      files('../../../pathd/daemon' / name + '.c', 'daemon/test-' + name + '.c'),
       dependencies : [util_dep, cmocka_dep],
     ),
     suite : ['unit', 'daemon'],
@@ -140,7 +140,7 @@ test(
   'charon',
   executable(
     'test-charon',
-    files('../../../pathd/connect/charon.c', '../../../pathd/connect/vici.c', 'test-charon.c'),
+    files('../../../pathd/connect/charon.c', '../../../pathd/connect/vici.c', 'manager/test-charon.c'),
     dependencies : [store_dep, virtual_time_dep, cmocka_dep],
     c_args : '-DCHARON_SOCKET="charon.vici"',
   ),
@@ -152,7 +152,7 @@ test(
   'queues',
   executable(
     'test-queues',
-    files('test-queues.c'),
+    files('engine/test-queues.c'),
     dependencies : [engine_dep, cmocka_dep],
     link_args : ['-Wl,--wrap=link_submit,--wrap=link_watch_window,--wrap=iscsi_session_available_slots'],
   ),
@@ -162,7 +162,7 @@ test(
 # The manager with a fake target and a fake data plane, in one event loop.
 manager_fixture = static_library(
   'manager-fixture',
-  files('manager-fixture-kernel.c', 'manager-fixture-plane.c', 'manager-fixture-target.c', 'manager-fixture.c'),
+  files('manager/manager-fixture-kernel.c', 'manager/manager-fixture-plane.c', 'manager/manager-fixture-target.c', 'manager/manager-fixture.c'),
   include_directories : include_dir,
   dependencies : [manager_dep, cmocka_dep],
 ).extract_all_objects(recursive : false)
@@ -200,7 +200,7 @@ foreach name : [
     name,
     executable(
       'test-' + name,
-      files('test-' + name + '.c'),
+      files('manager/test-' + name + '.c'),
       objects : manager_fixture,
       include_directories : include_dir,
       dependencies : [manager_dep, virtual_time_dep, cmocka_dep],
@@ -211,12 +211,12 @@ foreach name : [
 endforeach
 manager_fixture_interface = static_library(
   'manager-fixture-interface',
-  files('manager-fixture-interface.c'),
+  files('manager/manager-fixture-interface.c'),
   dependencies : [manager_dep, varlink_dep, cmocka_dep],
 ).extract_all_objects(recursive : false)
 manager_fixture_reserve = static_library(
   'manager-fixture-reserve',
-  files('manager-fixture-reserve.c'),
+  files('manager/manager-fixture-reserve.c'),
   dependencies : [manager_dep, varlink_dep, cmocka_dep],
 ).extract_all_objects(recursive : false)
 # Validates the manager's descriptions of its objects against the Varlink interface.
@@ -224,7 +224,7 @@ test(
   'manager-views',
   executable(
     'test-manager-views',
-    files('test-manager-views.c'),
+    files('manager/test-manager-views.c'),
     objects : [manager_fixture, manager_fixture_interface],
     dependencies : [manager_dep, varlink_dep, virtual_time_dep, cmocka_dep],
   ),
@@ -237,7 +237,7 @@ foreach name : ['manager-arbiter', 'manager-fences', 'manager-probe-key', 'manag
     name,
     executable(
       'test-' + name,
-      files('test-' + name + '.c'),
+      files('manager/test-' + name + '.c'),
       objects : [manager_fixture, manager_fixture_interface, manager_fixture_reserve],
       include_directories : include_dir,
       link_with : sim_lun_lib,
@@ -251,7 +251,7 @@ test(
   'conditions',
   executable(
     'test-conditions',
-    files('test-conditions.c'),
+    files('manager/test-conditions.c'),
     dependencies : [manager_dep, cmocka_dep],
     link_args : '-Wl,--wrap=sd_event_now',
   ),
@@ -262,7 +262,7 @@ foreach name : ['admission', 'events', 'hash', 'reconnect-backoff', 'lun-alerts'
     name,
     executable(
       'test-' + name,
-      files('test-' + name + '.c'),
+      files('manager/test-' + name + '.c'),
       include_directories : include_dir,
       dependencies : [manager_dep, cmocka_dep],
     ),
@@ -275,9 +275,9 @@ control_fixture_lib = static_library(
   'control-fixture',
   files(
     '../../../pathd/core/names.c',
-    'control-fixture.c',
-    'example.c',
-    'fake-manager.c',
+    'control/control-fixture.c',
+    'control/example.c',
+    'control/fake-manager.c',
   ),
   include_directories : include_directories('../../../pathd/control'),
   dependencies : [control_dep, store_dep, cmocka_dep],
@@ -287,7 +287,7 @@ foreach name : ['control', 'control-access', 'control-server']
     name,
     executable(
       'test-' + name,
-      files('test-' + name + '.c'),
+      files('control/test-' + name + '.c'),
       include_directories : include_directories('../../../pathd/control'),
       link_with : control_fixture_lib,
       dependencies : [control_dep, store_dep, policies_dep, virtual_time_dep, cmocka_dep],
@@ -302,7 +302,7 @@ foreach name : ['doctor', 'pathctl', 'pathctl-render', 'pathctl-table']
     name,
     executable(
       'test-' + name,
-      files('test-' + name + '.c'),
+      files('tools/test-' + name + '.c'),
       dependencies : [pathctl_dep, store_dep, threads_dep, cmocka_dep],
     ),
     suite : ['unit', 'tools'],
@@ -312,7 +312,7 @@ endforeach
 # Other clients, against a fake daemon that replies from a table.
 fake_pathd_lib = static_library(
   'fake-pathd',
-  files('fake-pathd.c'),
+  files('tools/fake-pathd.c'),
   dependencies : [threads_dep, cmocka_dep],
 )
 foreach name, deps : {
@@ -328,7 +328,7 @@ foreach name, deps : {
     name,
     executable(
       'test-' + name,
-      files('test-' + name + '.c'),
+      files('tools/test-' + name + '.c'),
       link_with : fake_pathd_lib,
       dependencies : deps + [threads_dep, cmocka_dep],
     ),
@@ -338,7 +338,7 @@ endforeach
 
 test(
   'pr-in',
-  executable('test-pr-in', files('test-pr-in.c'),
+  executable('test-pr-in', files('tools/test-pr-in.c'),
     dependencies : [client_dep, cmocka_dep], link_args : '-Wl,--wrap=ioctl'),
   suite : ['unit', 'tools'],
 )
@@ -346,7 +346,7 @@ test(
 # Kernel sessions, against a fake kernel that accepts every request.
 test(
   'sessions',
-  executable('test-sessions', files('test-sessions.c'),
+  executable('test-sessions', files('kernel/test-sessions.c'),
     dependencies : [kernel_sessions_dep, virtual_time_dep, cmocka_dep]),
   suite : ['unit', 'kernel'],
 )
@@ -354,7 +354,7 @@ test(
 # Kernel maps, against a fake device-mapper that keeps a table and logs calls.
 test(
   'maps',
-  executable('test-maps', files('test-maps.c'),
+  executable('test-maps', files('kernel/test-maps.c'),
     dependencies : [dm_maps_dep, virtual_time_dep, cmocka_dep]),
   suite : ['unit', 'kernel'],
 )
@@ -362,7 +362,7 @@ test(
 # The kernel data plane, between fakes of the manager and of its lower layers.
 test(
   'kernel-table',
-  executable('test-kernel-table', files('test-kernel-table.c'),
+  executable('test-kernel-table', files('kernel/test-kernel-table.c'),
     dependencies : [kernel_glue_dep, cmocka_dep]),
   suite : ['unit', 'kernel'],
 )
@@ -370,7 +370,7 @@ test(
   'kernel',
   executable(
     'test-kernel',
-    files('kernel-fixture.c', 'test-kernel.c'),
+    files('kernel/kernel-fixture.c', 'kernel/test-kernel.c'),
     dependencies : [kernel_glue_dep, dm_maps_dep, virtual_time_dep, cmocka_dep],
   ),
   suite : ['unit', 'kernel'],

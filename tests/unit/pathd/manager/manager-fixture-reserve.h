@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "../dsm/sim-lun.h"
+#include "../../dsm/sim-lun.h"
 #include "manager-fixture.h"
 #include "pathd/reservation-key.h"
 

@@ -29,7 +29,7 @@
 #include "kernel/dm/map.h"
 #include "kernel/dm/read.h"
 
-#include "../../kernel/publish-map.h"
+#include "../../../kernel/publish-map.h"
 
 #define QUIET_MS 300 /* all activity has finished after this time */
 
