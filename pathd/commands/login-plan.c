@@ -10,6 +10,7 @@
 #include "discovery/address-scope.h"
 #include "login-change.h"
 #include "pathd/cause.h"
+#include "maps/identity/identity.h"
 
 /*
  * Reports success for a session that is up. Otherwise @command waits for the login, and any backoff

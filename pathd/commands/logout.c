@@ -19,6 +19,7 @@
 #include "pathd/cause.h"
 #include "internal.h"
 #include "core/removed.h"
+#include "maps/identity/identity.h"
 #include "maps/in-use.h"
 
 #define FIRST_POLL_MS 20

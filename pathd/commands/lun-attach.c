@@ -10,11 +10,11 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/luns/skipped-luns.h"
-#include "maps/luns/lun-form.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
 #include "internal.h"
+#include "maps/identity/identity.h"
+#include "maps/luns/luns.h"
 
 #define REPROBE_MS 500 /* our limit: probe interval for a LUN that is not present yet */
 /* our limit: after the first path, how long other portals get to start presenting the LUN */

@@ -14,14 +14,13 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/luns/lun-form.h"
+#include "maps/identity/identity.h"
+#include "maps/luns/luns.h"
 #include "util/timer.h"
 #include "pathd/cause.h"
 #include "pathd/iscsi-name.h"
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
-#include "maps/luns/lun-remove.h"
-#include "maps/luns/lun-flush.h"
 #include "internal.h"
 
 #define BUSY_MS 5000    /* our limit: udev and others briefly open devices that have changed */

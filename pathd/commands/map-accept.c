@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "internal.h"
+#include "maps/identity/identity.h"
 #include "maps/in-use.h"
 #include "pathd/cause.h"
 #include "pathd/dsm-group.h"

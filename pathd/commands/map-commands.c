@@ -10,6 +10,7 @@
 #include "host/system-maps.h"
 #include "internal.h"
 #include "maps/in-use.h"
+#include "maps/luns/luns.h"
 #include "maps/port-switch.h"
 
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)

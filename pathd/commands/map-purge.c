@@ -12,6 +12,7 @@
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "internal.h"
+#include "maps/luns/luns.h"
 #include "maps/maps.h"
 
 static struct json_object *describe(const struct map_record *record)

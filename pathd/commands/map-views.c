@@ -7,6 +7,7 @@
 #include "core/describe.h"
 #include "internal.h"
 #include "pathd/dsm-quirks.h"
+#include "maps/health/health.h"
 
 /* A map that was removed by a command cannot be used, so it is reported as new. */
 static enum manager_map_state state_of(const struct map *map)

@@ -3,6 +3,7 @@
 #include <json-c/json.h>
 
 #include "base/array.h"
+#include "maps/health/health.h"
 #include "util/json-members.h"
 #include "core/describe.h"
 #include "adapters.h"

@@ -5,6 +5,8 @@
 
 #include "pathd/cause.h"
 #include "internal.h"
+#include "maps/identity/identity.h"
+#include "maps/luns/luns.h"
 
 static bool is_at(const struct nexus *nexus, const char *portal)
 {

@@ -8,8 +8,8 @@
 
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "maps/luns/skipped-luns.h"
 #include "adapters.h"
+#include "maps/luns/luns.h"
 
 #define SHOWN_ISID_SIZE 16
 

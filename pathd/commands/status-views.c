@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The overall status of the manager: its data plane and the number of objects of each kind. */
 #include "adapters.h"
+#include "maps/identity/identity.h"
 
 static void count_sessions(const struct manager *manager, struct manager_status *out)
 {

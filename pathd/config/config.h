@@ -199,7 +199,7 @@ enum config_transports {
 	CONFIG_TRANSPORTS_NONE,
 };
 
-/** Which eligible LUNs get a map; see maps/identity/find-multipaths.h for those that always do. */
+/** Which eligible LUNs get a map; see maps/identity/identity.h for those that always do. */
 enum config_find_multipaths {
 	CONFIG_FIND_NO,     /* every iSCSI LUN, and other LUNs that have two paths */
 	CONFIG_FIND_YES,    /* LUNs that have two paths or are in the wwids file */

@@ -22,6 +22,7 @@
 
 #include "control/control.h"
 #include "early.h"
+#include "maps/identity/identity.h"
 #include "util/log.h"
 #include "manager/manager.h"
 #include "util/notify.h"

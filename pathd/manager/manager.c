@@ -12,7 +12,9 @@
 #include "connect/ipsec.h"
 #include "connect/isns-sockets.h"
 #include "commands/internal.h"
-#include "maps/health/transfer-test.h"
+#include "maps/health/health.h"
+#include "maps/identity/identity.h"
+#include "maps/luns/luns.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
 

@@ -2,9 +2,12 @@
 /* Dispatches events from the data plane to the affected session, path or map. */
 #include "sessions/sessions.h"
 
+#include "maps/health/health.h"
+#include "maps/identity/identity.h"
 #include "maps/in-use.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
+#include "maps/luns/luns.h"
 
 #define PORT_SCAN_DELAY_MS 10 /* the LUNs of a port appear and disappear together */
 #define SESSION_SCAN_DELAY_MS 1000

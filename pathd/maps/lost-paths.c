@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "identity/identity.h"
 #include "maps.h"
 #include "util/log.h"
 

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "pathd/scsi-vpd.h"
+#include "identity/identity.h"
 #include "task.h"
 
 #define MODE_BYTES 192

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "health/health.h"
 #include "maps.h"
 #include "pathd/dsm-quirks.h"
 #include "port-switch.h"

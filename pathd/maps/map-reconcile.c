@@ -5,7 +5,8 @@
  * together, this costs one table for each map instead of one for each path.
  */
 #include "port-switch.h"
-#include "health/transfer-test.h"
+#include "health/health.h"
+#include "identity/identity.h"
 #include "util/timer.h"
 
 /*

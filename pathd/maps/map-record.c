@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "identity/identity.h"
 #include "maps.h"
 #include "host/system-maps.h"
 #include "config/config-objects.h"

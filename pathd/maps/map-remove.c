@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+#include "identity/identity.h"
 #include "in-use.h"
 #include "port-switch.h"
 

@@ -5,6 +5,8 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "health/health.h"
+#include "identity/identity.h"
 #include "maps.h"
 #include "util/log.h"
 #include "config/config-objects.h"

@@ -9,7 +9,6 @@
 #include "core/internal.h"
 #include "objects.h"
 #include "path-control.h"
-#include "health/slow-paths.h"
 
 /* lookup.c */
 void maps_init(struct manager_maps *maps);
@@ -153,99 +152,6 @@ void no_path_set_queueing(struct map *map, bool on);
  */
 void no_path_set_preexisting(struct manager *manager, const struct map_record *record);
 
-/* lun-record.c */
-int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-void lun_records_free(struct manager *manager);
-/** Returns the record of a LUN, or NULL if it has been neither attached nor detached. */
-struct lun_record *lun_record_find(struct manager *manager, const char *target, uint32_t lun);
-/**
- * Creates or replaces a record in memory. Returns 0 or -ENOMEM.
- * @is_stored: the record is in the state database, or is being written to it
- */
-int lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored);
-/** Returns whether the LUN of @map was detached. */
-bool map_record_is_detached(const struct manager *manager, const struct map_record *map);
-/** Deletes the records that mark the LUN of @map as detached. Call when the map is purged. */
-void lun_records_purge(struct manager *manager, const struct map_record *map);
-/** Deletes a record from memory and from the state database. */
-void lun_record_delete(struct manager *manager, struct lun_record *record);
-/** Returns whether a LUN that the target reports should get a path. */
-bool lun_should_have_path(const struct nexus *nexus, uint64_t lun);
-/**
- * Returns whether to keep a path after its probe has read the WWID. The path of a detached LUN is
- * not kept. A record that belongs to a different WWID is deleted, and the session's default
- * applies.
- */
-bool lun_may_keep_path(const struct path *path);
-/** Returns whether a command has attached the LUN of @path. A scan through sysfs does not count. */
-bool lun_was_attached(const struct path *path);
-/** Stores the WWID of @path in the record of its LUN, if the record has none yet. */
-void lun_record_learn_wwid(const struct path *path);
-/**
- * Marks the detached LUNs of the target for a WWID check. Call when the target reports a LUN
- * change.
- */
-void lun_records_suspect(const struct nexus *nexus);
-/** Notes that the target does not present this detached LUN, so it may reuse the number. */
-void lun_record_set_missing(struct lun_record *record);
-/** Calls lun_record_set_missing() for each detached LUN of the target that is not in @luns. */
-void lun_records_set_missing(const struct nexus *nexus, const uint64_t *luns, size_t count);
-/** Creates paths for the attached LUNs of the target, whether or not REPORT LUNS lists them. */
-void luns_probe_attached(struct nexus *nexus);
-/**
- * Call when a session is removed. If it is the last one to its target, deletes the target's
- * memory-only records, such as those of LUNs that were added by a sysfs scan.
- */
-void lun_records_delete_transient(const struct nexus *nexus);
-/** Sets whether only attached LUNs get paths. LUNs that already have a path count as attached. */
-void nexus_set_manual_scan(struct nexus *nexus, bool manual_scan);
-
-/* lun-disks.c: reacts when other programs add or delete SCSI disks of the kernel's sessions */
-/**
- * In manual scan mode, treats a new disk as an attach of its LUN, and a deleted disk as a detach.
- */
-void luns_sync_disks(struct nexus *nexus);
-/**
- * In automatic scan mode, treats a LUN as detached if its disk was deleted while it had no map.
- * This lasts until a disk reappears, or until luns_clear_deleted().
- */
-void luns_sync_removed(struct nexus *nexus);
-/**
- * Lets the LUNs that luns_sync_removed() detached get paths again. Call for a rescan or a login.
- */
-void luns_clear_deleted(const struct nexus *nexus);
-/**
- * Sends a command through the data plane. In manual scan mode, prevents the kernel from creating
- * disks for REPORT LUNS, and from recreating a deleted disk.
- */
-void lun_send_command(struct manager *manager, struct plane_command *command);
-/** Returns whether REPORT LUNS can be sent without making the kernel create unwanted disks. */
-bool luns_can_be_listed(const struct nexus *nexus);
-/** Deletes the SCSI disk of a LUN that has no path, unless the disk is in use. */
-void lun_delete_disk(struct nexus *nexus, uint64_t lun);
-/**
- * Deletes unused disks of detached LUNs. A daemon that crashed, or a scan, can leave such disks.
- */
-void luns_delete_unwanted(struct nexus *nexus);
-/**
- * Like luns_delete_unwanted(), for manual scan mode. There a new disk means an attach, so this runs
- * only once, when an adopted session first finishes probing.
- */
-void luns_delete_leftover(struct nexus *nexus);
-/** Deletes a disk that was created only for a pass-through query. @lun: NULL for all LUNs */
-void luns_delete_queried(struct nexus *nexus, const uint64_t *lun);
-
-/* removed-luns.c */
-/**
- * Schedules the deletion of a LUN's device in the data plane. Its path must have been freed.
- * @replaced: a different logical unit now has this LUN, and is probed afterwards
- */
-void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced);
-/** Returns whether the deletion of the LUN's device is scheduled. */
-bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun);
-void lun_deletions_run(struct manager *manager);
-void lun_deletions_free(struct manager *manager);
-
 /* nexus.c */
 /**
  * Initializes @nexus and adds it to the manager, not yet attached to the data plane. @nexus must be
@@ -283,36 +189,6 @@ void nexus_set_state(struct nexus *nexus, enum manager_session_state state, cons
  * If the scan and all probes have finished, marks the session as up and completes waiting commands.
  */
 void nexus_settle(struct nexus *nexus);
-
-/* lun-revalidate.c */
-/**
- * Starts revalidating the LUNs of the session's target. Call when the data plane reports a LUN
- * change.
- * @revalidation_seq: the data plane's new revalidation generation; see plane.h
- */
-void lun_revalidate_begin(struct nexus *nexus, uint64_t revalidation_seq);
-/**
- * Records that the path's WWID was confirmed.
- * @revalidation_seq: nexus->revalidation_seq when the commands were sent
- * @wwid_check_seq: manager->maps->wwid_check_seq when the commands were sent
- */
-void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t wwid_check_seq);
-/** Starts the pending WWID checks of all nexuses. Call at the end of an event loop iteration. */
-void lun_revalidate_run(struct manager *manager);
-/**
- * Polls one LUN for a REPORTED LUNS DATA HAS CHANGED unit attention. Call this before each REPORT
- * LUNS, because that command clears the unit attention for all LUNs.
- */
-void lun_revalidate_poll(struct nexus *nexus);
-/**
- * Schedules another check of all LUNs. A unit attention during a WWID check usually repeats a known
- * change. However, SPC-4 and later targets report a change only once, on any LUN, so it may be new.
- */
-void lun_revalidate_repeat(struct nexus *nexus);
-/** Arms the timer that polls for LUN changes every nop-interval while the nexus is up. */
-void lun_revalidate_arm_poll(struct nexus *nexus);
-/** Stops polling. Call when the connection is lost. */
-void lun_revalidate_stop(struct nexus *nexus);
 
 /* scsi-port.c */
 /**
@@ -352,11 +228,9 @@ void task_port_groups(struct map *map);
 void task_orphan(struct task *task);
 void tasks_free(struct manager *manager);
 
-/* path.c, path-scan.c */
+/* path.c */
 struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault);
 void path_free(struct path *path);
-/** Creates and probes a path for a LUN that has none. */
-void path_found(struct nexus *nexus, uint64_t lun);
 /**
  * Passes @event to the path's state machine and executes its actions. Returns false if @path was
  * freed.
@@ -380,15 +254,6 @@ void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_ru
 void path_check_now(struct path *path);
 /** Recomputes the path's timer after its configuration has changed. */
 void path_update_timer(struct path *path);
-/** Discards the scan state of the previous connection. */
-void lun_scan_reset(struct nexus *nexus);
-/** Cancels the running and the scheduled scan. */
-void lun_scan_stop(struct nexus *nexus);
-/** Scans for LUNs now, or after the running scan. */
-void task_scan(struct nexus *nexus);
-/** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
-void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
-void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
 /**
  * Applies the error rule that an I/O or a command of pathd has matched. Returns false if @path was
  * freed.
@@ -445,149 +310,6 @@ void scsi_passthroughs_free(struct manager *manager);
  * disk.
  */
 bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun);
-
-/* map-assign.c */
-/**
- * Adds a probed path to its map, and creates the map if necessary. The path may remain without a
- * map.
- */
-void map_place_path(struct path *path);
-/** Replaces the identifiers with which paths are compared. The map keeps its WWID. */
-void map_set_identity(struct map *map, const struct dsm_identity *identity);
-/** Adopts a changed weak designator of @path, a member or new member. Returns whether it did. */
-bool map_update_identity(struct map *map, const struct path *path);
-/** Clears the duplicate-WWID warnings of other maps that refer to @map. Call when @map is freed. */
-void map_clear_duplicate_warnings(const struct map *map);
-/**
- * Removes @path from its map if its session has logged in again with weaker authentication, or if
- * it may now reach a clone or another volume. Call it after each probe.
- * @was_connected: an earlier probe has already verified the path on its current connection
- */
-void map_recheck_path(struct path *path, bool was_connected);
-/** Removes all paths from a map whose LUN is now excluded, and places them again. */
-void map_release_paths(struct map *map);
-/** Like map_release_paths(), but leaves it to the caller to call map_place_again(). */
-void map_unplace_paths(struct map *map);
-void map_place_again(struct manager *manager);
-/** Places the paths that are waiting for @map. */
-void map_place_waiting(const struct map *map);
-/**
- * Reports why @path is in no map.
- * @hint: suggested fix, a static string; NULL if this is intended and not shown in the status
- */
-void map_refuse_path(struct path *path, const char *why, const char *hint);
-/** Removes a path from its map, and lets map_choose_lun() decide on it again. */
-void map_evict_path(struct path *path);
-
-/* map-lun.c */
-enum lun_choice {
-	LUN_USE,
-	LUN_SKIP,   /* it is a duplicate and was reported, or other LUNs must be probed first */
-	LUN_VERIFY, /* it is a duplicate that may join if map_verify_lun_begin() confirms it */
-};
-extern const char duplicate_lun_hint[];
-/**
- * Decides whether the LUN number of @path may be used for its map. @map: NULL if there is none yet.
- * Unless the result is LUN_USE, the path is added to its nexus's list of skipped paths.
- */
-enum lun_choice map_choose_lun(struct map *map, const struct config_map *config, struct path *path);
-/** Stores the LUN numbers that the map's paths use, if they have changed. */
-void map_store_luns(struct map *map);
-/** Returns whether the target and LUN of @path show that it leads to the map's logical unit. */
-bool map_knows_lun(const struct map *map, const struct path *path);
-/** Returns whether @path, a member that has just reconnected, may now lead to a larger volume. */
-bool map_may_confuse_replacement(const struct map *map, const struct path *path);
-/** Returns whether a path of @map has confirmed the LUN's identity on its current connection. */
-bool map_has_verified_path(const struct map *map);
-/** Returns whether the target and LUN number of @path are stored for the map. */
-bool map_record_has_location(const struct map_record *record, const struct path *path);
-/** Returns whether the target of @path has presented the map's LUN, and no clone of it. */
-bool map_record_allows_renumbering(const struct map_record *record, const struct path *path);
-/** Returns whether a weak designator of @path has changed on a target that has presented a clone. */
-bool map_may_confuse_clone(const struct map *map, const struct path *path);
-/** Returns whether @path, which is in no map, reports the map's LUN with a new weak designator. */
-bool map_follows_identity(const struct map *map, const struct path *path);
-/** Returns whether a skipped path waits for @member, a path in a map, to report its WWID again. */
-bool map_has_unconfirmed_duplicate(const struct path *member);
-/** Places the skipped paths again. Call when a probe or scan has finished. */
-void nexus_place_skipped(struct nexus *nexus);
-/** Allows renumbering again for maps whose duplicate LUNs are gone. Call when all LUNs are probed. */
-void nexus_clear_duplicates(struct nexus *nexus);
-
-/* map-verify-lun.c */
-/**
- * Starts verifying with a probe key that @path, which reports the map's WWID on a new target or LUN
- * number, reaches the same logical unit. The path is placed again when the result is known.
- */
-void map_verify_lun_begin(struct map *map, struct path *path);
-extern const char verify_lun_hint[]; /* suggested fix if the verification fails */
-/** Stops the verification of @path and discards its result. Does nothing if there is none. */
-void map_verify_lun_end(struct path *path);
-
-/* map-array.c */
-/** Returns the map's WWID with the target's punctuation, and with its suffix if it has one. */
-const char *map_record_original_wwid(const struct map_record *record);
-/**
- * Copies the original WWID as the LUN reports it to every node: without the suffix that pathd may
- * have added.
- */
-void map_record_reported_wwid(const struct map_record *record, char wwid[STORE_WWID_SIZE]);
-/** Indexes the record by the reported WWID, if that differs from its stored WWID. */
-void map_record_index_reported(struct manager *manager, struct map_record *record);
-void map_record_unindex_reported(struct manager *manager, struct map_record *record);
-/**
- * Returns the name that identifies the array: the target name, or the transport if that is not
- * stable.
- */
-const char *nexus_array_name(const struct nexus *nexus);
-/**
- * Returns whether two nexuses reach the same array, so that a locally unique ID identifies a LUN.
- */
-bool nexus_same_array(const struct nexus *nexus, const struct nexus *other);
-bool map_is_on_array(const struct map *map, const struct nexus *nexus);
-/** Returns the unused record of the map that the path's LUN had before, or NULL. */
-struct map_record *map_record_for(struct manager *manager, const struct path *path);
-/** Returns -EEXIST if the kernel's maps of two LUNs with the same WWID have swapped their WWIDs. */
-int map_record_check_kernel_map(const struct map_record *record, const struct path *path,
-				struct fault *fault);
-/** Returns whether a pre-existing map has the WWID of the path's LUN, in either form. */
-bool path_wwid_is_preexisting(const struct path *path);
-/**
- * Chooses the WWID of a new map: that of the LUN, with a numeric suffix if it is already in use.
- * Sets ->wwid and ->original_wwid of the zeroed @out.
- */
-int map_choose_wwid(struct manager *manager, const struct path *path, struct store_map *out,
-		    struct fault *fault);
-/**
- * Reduces the stored WWIDs to the alphabet of pathd/wwid.h, unless the kernel has a map with the
- * original WWID. Blocks; for startup. Returns true if @image must be loaded again.
- */
-bool maps_update_stored_wwids(struct manager *manager, struct store_image *image);
-/**
- * Returns whether @identity refers to this record's LUN on every host. If several LUNs report the
- * same WWID, the WWID without a suffix does not: each host may have given it to a different LUN.
- */
-bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
-				 const char *identity);
-
-/* map-trust.c */
-/** Returns false if pathd has added the portal of @path itself, and cannot identify the LUN there. */
-bool path_address_is_trusted(const struct path *path);
-/**
- * Checks that the authentication of the path's target is acceptable for the map. Returns 0 or
- * -EACCES.
- * @map: the map of @record, or NULL if it does not exist
- */
-int map_record_check_auth(const struct map_record *record, const struct map *map,
-			  const struct config_map *config, const struct path *path,
-			  struct fault *fault);
-/** Returns whether the path's target must be verified with a probe key before the path may join. */
-bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
-			    const struct path *path);
-/**
- * Stores permanently that the target of @nexus has presented the map's LUN, and its authentication.
- */
-void map_remember_target(struct map *map, struct nexus *nexus);
 
 /* map-alerts.c */
 /** Raises an alert if @rule, which a command to the map's LUN has matched, indicates one. */

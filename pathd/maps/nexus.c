@@ -4,12 +4,13 @@
  * scans, and bringing paths up and down.
  */
 #include "base/array.h"
-#include "luns/skipped-luns.h"
 
 #include <errno.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "identity/identity.h"
+#include "luns/luns.h"
 #include "util/timer.h"
 
 static bool id_is_set(const uint8_t *ids, uint32_t id)

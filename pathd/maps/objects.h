@@ -15,12 +15,10 @@
 #include "config/config.h"
 #include "util/hash.h"
 #include "store/store.h"
-#include "identity/find-multipaths.h"
 #include "identity/lun-index.h"
 #include "map-life.h"
 #include "map-remove.h"
 #include "path-holds.h"
-#include "health/stall.h"
 
 struct map;
 struct map_alerts;
@@ -266,7 +264,7 @@ struct path_progress {
 	uint64_t overtaken_ms; /* when a later test read on another path completed; 0: none has */
 };
 
-/** Measurements of a path. Except for ->check, only the files of slow-paths.h change them. */
+/** Measurements of a path. Except for ->check, only the files in health/ change them. */
 struct path_latency {
 	struct latency check; /* of the TEST UNIT READY commands of its checks */
 	struct dsm_slow slow;
@@ -413,6 +411,36 @@ struct map_members {
 	bool last_unmapped;   /* the most recently removed path was unmapped by the target */
 };
 
+/** What stalled requests wait for. MapStats in org.pathd.varlink describes these for users. */
+enum stall_cause {
+	STALL_UNKNOWN,
+	STALL_RESPONSE,
+	STALL_RETRY,
+	STALL_QUEUE,
+	STALL_PATH,
+	STALL_PORT_GROUP,
+	STALL_REVALIDATION,
+	STALL_RESERVATION,
+	STALL_WRITE_DRAIN,
+	STALL_CAUSE_COUNT,
+};
+
+/** Only stall.c changes this. */
+struct map_stall {
+	/* The current stall. All are 0 if there is none. */
+	struct {
+		uint32_t requests;
+		uint32_t longest_ms;
+		enum stall_cause cause;
+		uint32_t most_requests;
+		uint32_t path_id;                     /* the last one that was reported */
+		uint32_t cause_ms[STALL_CAUSE_COUNT]; /* how much of ->longest_ms each explains */
+	} now;
+	uint32_t count;      /* completed stalls */
+	uint64_t total_ms;   /* sum of their longest requests */
+	uint32_t longest_ms; /* longest stalled request since stall_reset_longest() */
+};
+
 /** The state of a map as users see it. Only map-reconcile.c changes this. */
 struct map_status {
 	enum manager_map_state state;
@@ -510,11 +538,17 @@ struct map_numbers {
 	unsigned int next;
 };
 
+/** The wwids file as it was last read. Only find-multipaths.c uses this. */
+struct wwids_file {
+	char *text;                  /* NULL: not read yet, or missing */
+	struct wwids_reader *reader; /* NULL: the file is not being read */
+};
+
 /** The part of struct manager that maps/ writes. */
 struct manager_maps {
 	unsigned int adopting; /* adopted nexuses that have not settled yet */
 	struct map_settle settle;
-	struct slow_monitor *slow_monitor; /* see slow-paths.h; created on first use */
+	struct slow_monitor *slow_monitor; /* see health/health.h; created on first use */
 	unsigned int paths_placed; /* progress counter: paths added to a map or given their key */
 	struct list nexuses;
 	struct list absent_nexuses;

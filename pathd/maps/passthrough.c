@@ -11,9 +11,10 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "luns/lun-form.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-vpd.h"
+#include "identity/identity.h"
+#include "luns/luns.h"
 #include "task.h"
 
 #define TIMEOUT_MS 30000

@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "luns/skipped-luns.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
+#include "health/health.h"
+#include "identity/identity.h"
+#include "luns/luns.h"
 #include "util/timer.h"
 
 void path_name(const struct path *path, char text[32])

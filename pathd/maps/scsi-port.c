@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "base/cleanup.h"
+#include "luns/luns.h"
 #include "maps.h"
 #include "util/log.h"
 

@@ -9,6 +9,8 @@
 
 #include "base/cleanup.h"
 
+#include "maps/identity/identity.h"
+#include "maps/luns/luns.h"
 #include "reservation.h"
 #include "util/log.h"
 #include "util/timer.h"

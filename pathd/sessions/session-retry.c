@@ -10,8 +10,9 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "maps/health/transfer-test.h"
 #include "pathd/cause.h"
+#include "maps/health/health.h"
+#include "maps/luns/luns.h"
 #include "sessions.h"
 #include "util/timer.h"
 

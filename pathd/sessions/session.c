@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "maps/identity/identity.h"
 #include "util/log.h"
 #include "util/timer.h"
 

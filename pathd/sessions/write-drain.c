@@ -14,8 +14,8 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "connect/barrier.h"
-#include "maps/health/transfer-test.h"
 #include "pathd/dsm-quirks.h"
+#include "maps/health/health.h"
 #include "util/log.h"
 #include "util/timer.h"
 

@@ -29,7 +29,7 @@ struct context {
 	FILE *errors;
 	bool json;
 	bool streams; /* with --json, the command prints a document on each line */
-	/* With --json: the reply that is printed when the command has ended, or NULL. */
+	/* With --json: the reply that is printed when the command has finished, or NULL. */
 	struct json_object *document;
 	/* The first error message, in the form of a reply of the daemon, or NULL. */
 	struct json_object *first_error;
@@ -87,7 +87,7 @@ enum status report_results(struct context *context, struct json_object *reply, c
 void report_json(struct context *context, struct json_object *object);
 
 /**
- * finish_json - with --json, print the one document of a command that has ended with @status.
+ * finish_json - with --json, print the one document of a command that has finished with @status.
  *
  * If the command has reported none, this is its first error, or an empty object.
  */

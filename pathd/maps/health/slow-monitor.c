@@ -14,8 +14,9 @@
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
 
-#include "slow-paths.h"
+#include "maps/luns/luns.h"
 #include "maps/task.h"
+#include "health.h"
 
 #define BUSY_MS 5000           /* a map counts as busy for this long after its last I/O */
 #define ROUND_GAP_MS 100       /* mean pause between rounds while a path is undecided */

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Takes slow paths out of the active path group, and reports them. */
-#include "slow-paths.h"
 
-#include "maps/maps.h"
 #include "util/timer.h"
+#include "health.h"
 
 bool path_is_slow(const struct path *path)
 {

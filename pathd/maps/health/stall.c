@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include "stall.h"
 
 #include "base/array.h"
-#include "maps/maps.h"
+#include "health.h"
 
 static const struct {
 	const char *name;

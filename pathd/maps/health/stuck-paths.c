@@ -11,8 +11,8 @@
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
 
-#include "slow-paths.h"
 #include "maps/task.h"
+#include "health.h"
 
 #define READ_GAP_MS 1000  /* between the test reads of a path */
 #define OVERTAKEN_MS 2000 /* our limit: how long other paths may overtake a test read */

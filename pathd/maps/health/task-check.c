@@ -13,7 +13,10 @@
 #include "pathd/dsm-quirks.h"
 #include "pathd/scsi-cdb.h"
 
+#include "maps/identity/identity.h"
+#include "maps/luns/luns.h"
 #include "maps/task.h"
+#include "health.h"
 
 #define SERIAL_BYTES 252
 #define LATE_US 1000000 /* our limit: a slower response means that the target is overloaded */

@@ -4,11 +4,11 @@
  * is a property of the connection, so one read of one LUN tests it for all paths of the session. A
  * path that has failed under I/O also gets a separate test; see task-check.c.
  */
-#include "transfer-test.h"
 
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "maps/task.h"
+#include "health.h"
 
 #define WAIT_MS 1000  /* how long a login and the last path of a map wait for the test */
 #define RETRY_MS 1000 /* delay after a LUN has failed the test */

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include "find-multipaths.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -7,10 +6,11 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/maps.h"
 #include "pathd/wwids-file.h"
+#include "maps/luns/luns.h"
 #include "util/log.h"
 #include "util/pool.h"
+#include "identity.h"
 
 enum config_find_multipaths find_multipaths_mode(const struct manager *manager)
 {

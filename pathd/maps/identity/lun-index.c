@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "identity.h"
 
 static size_t hashes_of(const struct dsm_identity *identity, uint64_t hashes[LUN_INDEX_KEYS_MAX])
 {

@@ -9,10 +9,11 @@
  */
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "maps/maps.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
+#include "maps/luns/luns.h"
 #include "maps/task.h"
+#include "identity.h"
 
 #define POLL_SLACK_DIVISOR 10 /* timer slack is 1/10 of the interval, to poll sessions together */
 #define SCAN_PAUSE_MS 100     /* the WWID checks go first; see lun_revalidate_poll() */

@@ -13,9 +13,9 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/maps.h"
 #include "pathd/wwid.h"
 #include "util/log.h"
+#include "identity.h"
 
 const char *nexus_array_name(const struct nexus *nexus)
 {

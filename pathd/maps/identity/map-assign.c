@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Assigns each path to the map of its LUN, and creates that map if necessary. Unless
- * find-multipaths.h selects a LUN, it gets a map only when it has two paths; until then, pathd leaves
+ * find-multipaths.c selects a LUN, it gets a map only when it has two paths; until then, pathd leaves
  * its disk to the host.
  */
 #include <errno.h>
 #include <string.h>
 
-#include "maps/luns/lun-remove.h"
 #include "pathd/dsm-group.h"
+#include "maps/luns/luns.h"
 #include "util/log.h"
+#include "identity.h"
 
 static void set_membership(struct path *path, enum path_membership membership)
 {

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/maps.h"
 #include "pathd/scsi-cdb.h"
+#include "identity.h"
 
 const char duplicate_lun_hint[] =
 	"give the clone its own WWID or unmap it; if both LUNs are one logical unit, set "

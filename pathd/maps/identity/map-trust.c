@@ -12,8 +12,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "maps/maps.h"
 #include "pathd/iscsi-name.h"
+#include "identity.h"
 
 /*
  * Finds the strongest authentication among the record's targets. Returns false if none is an iSCSI

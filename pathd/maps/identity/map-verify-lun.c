@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "pathd/dsm-probe-key.h"
 #include "maps/task.h"
+#include "identity.h"
 
 #define RETRY_MS 2000       /* our limit: retry delay if a path did not respond */
 #define BUSY_RETRY_MS 60000 /* our limit: retry delay if other hosts had keys registered */

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include "luns.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "lun-form.h"
 #include "pathd/cause.h"
 #include "pathd/iscsi-name.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/wwid.h"
+#include "maps/identity/identity.h"
+#include "luns.h"
 
 static struct store_lun *find_location(const struct lun_locations *locations, const char *target,
 				       uint32_t lun)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include "lun-flush.h"
 
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
 #include "maps/task.h"
+#include "luns.h"
 
 #define TRY_MS 1000 /* our limit: the minimum time to wait for a response */
 #define ASC_INVALID_OPCODE 0x20

@@ -5,9 +5,9 @@
  * LUNS.
  * Source: SAM-5, "Single level LUN structure"; Linux drivers/scsi/scsi_common.c (int_to_scsilun).
  */
-#include "lun-form.h"
 
 #include "pathd/scsi-cdb.h"
+#include "luns.h"
 
 uint64_t nexus_lun(const struct nexus *nexus, uint32_t number)
 {

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lun-form.h"
-#include "maps/maps.h"
+#include "maps/identity/identity.h"
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
+#include "luns.h"
 
 static uint64_t hash_lun(const char *target, uint32_t lun)
 {

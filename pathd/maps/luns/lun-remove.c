@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include "lun-remove.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
 #include "maps/in-use.h"
-#include "lun-form.h"
 #include "pathd/scsi-cdb.h"
+#include "luns.h"
 
 static void check_locations(struct disk_users *users, struct nexus *nexus,
 			    const struct lun_locations *locations, const struct map *map)

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * The locations (target and LUN number) of a logical unit, mainly for attach and detach.
- */
+/* Tracks the LUNs of each target: scans, skipped LUNs, and the steps of an attach or detach. */
 #pragma once
 
 #include "maps/maps.h"
+
+/* lun-addresses.c */
+
+/*
+ * The locations (target and LUN number) of a logical unit, mainly for attach and detach.
+ */
 
 /**
  * A set of locations. Each is a target and a LUN number, and applies to all sessions to that
@@ -54,3 +58,242 @@ bool lun_locations_await_adoption(struct manager *manager, const struct lun_loca
 /** Returns whether the two sets have a location in common. */
 bool lun_locations_overlap(const struct lun_locations *locations,
 			   const struct lun_locations *others);
+
+/* lun-form.c */
+
+/*
+ * Converts a LUN number to the 8-byte LUN in the addressing format of a nexus's target.
+ */
+
+#define LOW_LUNS 256 /* these have one encoding; a longer list includes a higher LUN */
+
+/** Returns the 8-byte LUN for @number. Assumes flat space addressing until the format is known. */
+uint64_t nexus_lun(const struct nexus *nexus, uint32_t number);
+
+/** Returns false if nexus_lun() would have to guess the format for @number. */
+bool lun_form_is_known(const struct nexus *nexus, uint32_t number);
+
+/** Learns the format from the LUNs that the target has reported. */
+void lun_form_learn(struct nexus *nexus, const uint64_t *luns, size_t count);
+
+/* lun-flush.c */
+
+/*
+ * Flushes the write cache of a LUN that has no more writers. Retries on any path until a deadline.
+ */
+
+/** The owner zeroes this, and sets ->manager, ->map_id, ->has_cache, ->deadline_ms and ->attempt_done. */
+struct lun_flush {
+	struct manager *manager;
+	uint32_t map_id; /* 0, or the ID of a freed map: the LUN has no path */
+	bool has_cache;  /* used if there is no map; see lun_has_write_cache() */
+	/* Monotonic. The first attempt, and any that starts before this time, gets at least 1 s. */
+	uint64_t deadline_ms;
+	/**
+	 * If @again is true, the flush is unfinished and has time left: the owner must call
+	 * lun_flush_try() later. The callback may free @flush.
+	 */
+	void (*attempt_done)(struct lun_flush *flush, bool again);
+	struct task *task;            /* the running SYNCHRONIZE CACHE, or NULL */
+	uint32_t path_id;             /* path of the last attempt; 0: there was none */
+	uint64_t attempt_deadline_ms; /* deadline of the last attempt */
+	uint64_t wwid_check_seq;      /* path->wwid_check_seq to reach after the flush; or 0 */
+	char error[160];              /* human-readable error; "": nothing is left to flush */
+};
+
+/** Returns whether acknowledged writes may exist only in the LUN's volatile cache. */
+bool lun_has_write_cache(const struct map *map);
+/**
+ * lun_flush_try - start an attempt, or check on the running one.
+ *
+ * Calls ->attempt_done() before it returns, and again when the LUN responds. Never blocks.
+ */
+void lun_flush_try(struct lun_flush *flush);
+/** lun_flush_stop - stop calling ->attempt_done(). An outstanding command is orphaned. */
+void lun_flush_stop(struct lun_flush *flush);
+
+/* lun-remove.c */
+
+/*
+ * The last step of a detach: remove the LUN's paths, then wait until the kernel has deleted their
+ * disks.
+ */
+
+/** A disk whose deletion is pending. */
+struct pending_disk {
+	uint32_t nexus_id;
+	uint64_t lun;
+};
+
+/** The owner must zero this before use. */
+struct lun_removal {
+	struct list node; /* in manager->maps->lun_removals, after lun_removal_announce() */
+	const struct lun_locations *locations; /* not owned; NULL: not announced */
+	uint32_t map_id;                       /* 0: the LUN had no map */
+	struct pending_disk *disks;
+	size_t disk_count;
+};
+
+/**
+ * lun_removal_check - check whether lun_removal_start() would delete a disk that is used outside
+ * @map.
+ *
+ * @since_ms and the return value are those of plane_host_ops.check_disks.
+ */
+int lun_removal_check(struct manager *manager, const struct lun_locations *locations,
+		      const struct map *map, uint64_t since_ms, struct fault *fault);
+/** lun_removal_announce - prevent a new map for the LUN at @locations, until lun_removal_clear(). */
+void lun_removal_announce(struct lun_removal *removal, struct manager *manager,
+			  const struct lun_locations *locations, uint32_t map_id);
+/**
+ * lun_removal_start - remove the paths of @map, and all paths at @locations except those that now
+ * reach a different logical unit. @map may be NULL. Never blocks.
+ */
+void lun_removal_start(struct lun_removal *removal, struct manager *manager,
+		       const struct lun_locations *locations, const struct map *map);
+/** Returns a disk that the kernel has not deleted yet, or NULL if all are gone. */
+const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *removal,
+						    const struct manager *manager);
+void lun_removal_clear(struct lun_removal *removal);
+
+/* skipped-luns.c */
+
+/*
+ * Tracks the LUNs that a target reports but pathd skips.
+ */
+
+/**
+ * Records that @lun is not a usable disk, because its probe failed with @fault. Logs each reason
+ * once.
+ */
+void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
+		      const struct fault *fault);
+/** Removes @lun from the skipped LUNs, if it is one of them. */
+void skipped_luns_remove(struct nexus *nexus, uint64_t lun);
+
+/**
+ * Starts processing a new LUN list. Next, call skipped_luns_recheck() for each listed LUN that has
+ * no path, and then skipped_luns_end().
+ */
+void skipped_luns_begin(struct nexus *nexus);
+/**
+ * Returns whether @lun was skipped. If so, sends an INQUIRY, and creates a path if it is now a
+ * disk.
+ */
+bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun);
+void skipped_luns_end(struct nexus *nexus);
+/** Records how many listed LUNs exceed the session's limit, or use an unknown addressing method. */
+void skipped_luns_set_counts(struct nexus *nexus, uint32_t over_limit, uint32_t unknown);
+
+/** Abandons the outstanding INQUIRY commands. Call when the connection is lost. */
+void skipped_luns_stop(struct nexus *nexus);
+void skipped_luns_free(struct nexus *nexus);
+
+/** Formats a one-line, human-readable summary, or "" if no LUN is skipped. */
+void skipped_luns_format(const struct nexus *nexus, char *text, size_t size);
+
+/* lun-record.c */
+int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void lun_records_free(struct manager *manager);
+/** Returns the record of a LUN, or NULL if it has been neither attached nor detached. */
+struct lun_record *lun_record_find(struct manager *manager, const char *target, uint32_t lun);
+/**
+ * Creates or replaces a record in memory. Returns 0 or -ENOMEM.
+ * @is_stored: the record is in the state database, or is being written to it
+ */
+int lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored);
+/** Returns whether the LUN of @map was detached. */
+bool map_record_is_detached(const struct manager *manager, const struct map_record *map);
+/** Deletes the records that mark the LUN of @map as detached. Call when the map is purged. */
+void lun_records_purge(struct manager *manager, const struct map_record *map);
+/** Deletes a record from memory and from the state database. */
+void lun_record_delete(struct manager *manager, struct lun_record *record);
+/** Returns whether a LUN that the target reports should get a path. */
+bool lun_should_have_path(const struct nexus *nexus, uint64_t lun);
+/**
+ * Returns whether to keep a path after its probe has read the WWID. The path of a detached LUN is
+ * not kept. A record that belongs to a different WWID is deleted, and the session's default
+ * applies.
+ */
+bool lun_may_keep_path(const struct path *path);
+/** Returns whether a command has attached the LUN of @path. A scan through sysfs does not count. */
+bool lun_was_attached(const struct path *path);
+/** Stores the WWID of @path in the record of its LUN, if the record has none yet. */
+void lun_record_learn_wwid(const struct path *path);
+/**
+ * Marks the detached LUNs of the target for a WWID check. Call when the target reports a LUN
+ * change.
+ */
+void lun_records_suspect(const struct nexus *nexus);
+/** Notes that the target does not present this detached LUN, so it may reuse the number. */
+void lun_record_set_missing(struct lun_record *record);
+/** Calls lun_record_set_missing() for each detached LUN of the target that is not in @luns. */
+void lun_records_set_missing(const struct nexus *nexus, const uint64_t *luns, size_t count);
+/** Creates paths for the attached LUNs of the target, whether or not REPORT LUNS lists them. */
+void luns_probe_attached(struct nexus *nexus);
+/**
+ * Call when a session is removed. If it is the last one to its target, deletes the target's
+ * memory-only records, such as those of LUNs that were added by a sysfs scan.
+ */
+void lun_records_delete_transient(const struct nexus *nexus);
+/** Sets whether only attached LUNs get paths. LUNs that already have a path count as attached. */
+void nexus_set_manual_scan(struct nexus *nexus, bool manual_scan);
+
+/* lun-disks.c: reacts when other programs add or delete SCSI disks of the kernel's sessions */
+/**
+ * In manual scan mode, treats a new disk as an attach of its LUN, and a deleted disk as a detach.
+ */
+void luns_sync_disks(struct nexus *nexus);
+/**
+ * In automatic scan mode, treats a LUN as detached if its disk was deleted while it had no map.
+ * This lasts until a disk reappears, or until luns_clear_deleted().
+ */
+void luns_sync_removed(struct nexus *nexus);
+/**
+ * Lets the LUNs that luns_sync_removed() detached get paths again. Call for a rescan or a login.
+ */
+void luns_clear_deleted(const struct nexus *nexus);
+/**
+ * Sends a command through the data plane. In manual scan mode, prevents the kernel from creating
+ * disks for REPORT LUNS, and from recreating a deleted disk.
+ */
+void lun_send_command(struct manager *manager, struct plane_command *command);
+/** Returns whether REPORT LUNS can be sent without making the kernel create unwanted disks. */
+bool luns_can_be_listed(const struct nexus *nexus);
+/** Deletes the SCSI disk of a LUN that has no path, unless the disk is in use. */
+void lun_delete_disk(struct nexus *nexus, uint64_t lun);
+/**
+ * Deletes unused disks of detached LUNs. A daemon that crashed, or a scan, can leave such disks.
+ */
+void luns_delete_unwanted(struct nexus *nexus);
+/**
+ * Like luns_delete_unwanted(), for manual scan mode. There a new disk means an attach, so this runs
+ * only once, when an adopted session first finishes probing.
+ */
+void luns_delete_leftover(struct nexus *nexus);
+/** Deletes a disk that was created only for a pass-through query. @lun: NULL for all LUNs */
+void luns_delete_queried(struct nexus *nexus, const uint64_t *lun);
+
+/* removed-luns.c */
+/**
+ * Schedules the deletion of a LUN's device in the data plane. Its path must have been freed.
+ * @replaced: a different logical unit now has this LUN, and is probed afterwards
+ */
+void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced);
+/** Returns whether the deletion of the LUN's device is scheduled. */
+bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun);
+void lun_deletions_run(struct manager *manager);
+void lun_deletions_free(struct manager *manager);
+
+/* path-scan.c */
+/** Creates and probes a path for a LUN that has none. */
+void path_found(struct nexus *nexus, uint64_t lun);
+void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
+/** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
+void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
+/** Scans for LUNs now, or after the running scan. */
+void task_scan(struct nexus *nexus);
+/** Discards the scan state of the previous connection. */
+void lun_scan_reset(struct nexus *nexus);
+/** Cancels the running and the scheduled scan. */
+void lun_scan_stop(struct nexus *nexus);

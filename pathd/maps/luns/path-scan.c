@@ -8,10 +8,10 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "lun-form.h"
-#include "skipped-luns.h"
+#include "maps/identity/identity.h"
 #include "maps/task.h"
 #include "util/log.h"
+#include "luns.h"
 
 #define SCAN_RETRY_MS 5000   /* retry delay after a failed scan */
 #define SEARCH_FIRST_MS 1000 /* our limits: about two minutes in total */

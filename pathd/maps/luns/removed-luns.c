@@ -6,8 +6,8 @@
  */
 #include <stdlib.h>
 
-#include "maps/maps.h"
 #include "util/log.h"
+#include "luns.h"
 
 struct lun_deletion {
 	struct list node; /* in manager->maps->lun_deletions */

@@ -4,7 +4,6 @@
  * numbers without a logical unit. pathd logs each one once and counts them. After each REPORT LUNS,
  * it sends one INQUIRY to each of them to check whether it has become a disk.
  */
-#include "skipped-luns.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -16,6 +15,7 @@
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-vpd.h"
 #include "maps/task.h"
+#include "luns.h"
 
 #define SHOWN_MAX 4 /* our limit: LUNs listed in the one-line summary */
 

@@ -9,7 +9,7 @@
 
 #include "base/array.h"
 #include "manager-fixture-arrays.h"
-#include "maps/maps.h"
+#include "maps/identity/identity.h"
 #include "config/secrets.h"
 
 static void log_out(struct fixture *fixture, const char *target)

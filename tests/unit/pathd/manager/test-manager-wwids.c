@@ -7,7 +7,8 @@
 #include <cmocka.h>
 
 #include "manager-fixture-arrays.h"
-#include "maps/maps.h"
+#include "maps/identity/identity.h"
+#include "maps/luns/luns.h"
 #include "reservations/reservation.h"
 
 #define SLASH "1ACME_a/b"

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Finds paths that do not work, or work badly, and explains stalled I/O. */
+#pragma once
+
+#include "maps/maps.h"
+
+/* transfer-test.c */
+
+/*
+ * The transfer test of a new connection. PATH_HOLD_UNTESTED keeps I/O off its paths.
+ */
+
+/** Returns whether a connection of @nexus has timed out in the test, and none has passed since. */
+static inline bool transfer_test_has_timed_out(const struct nexus *nexus)
+{
+	return nexus->transfer.pause_ms > 0;
+}
+
+/**
+ * Requires a test of the connection that has just logged in. Call before nexus_bring_up().
+ * @draining: the test could block the connection and with it the barrier of the write drain, so it
+ *            waits for transfer_test_on_drained(). The wait is limited to 1 s unless
+ *            transfer_test_has_timed_out().
+ */
+void transfer_test_on_login(struct nexus *nexus, bool draining);
+
+/** Starts a test that has waited for the write drain of its session. */
+void transfer_test_on_drained(struct nexus *nexus);
+
+/** Starts the test for each connection that needs one and has a testable path in @map. */
+void transfer_test_start(struct map *map);
+
+/** Records whether the test may have caused the connection's failure. */
+void transfer_test_on_down(struct nexus *nexus, enum plane_down reason);
+
+/* slow-monitor.c, slow-paths.c */
+
+/*
+ * Slow paths, for both data planes. dsm-slow.h has the rules. slow-monitor.c measures the paths,
+ * and slow-paths.c applies and reports the result.
+ *
+ * A slow path stays usable, and only moves to a separate path group behind its peers. The data
+ * plane therefore fails over to it without the help of the manager.
+ */
+
+/* slow-paths.c */
+/** Returns whether @path is marginal because it is slow. */
+bool path_is_slow(const struct path *path);
+/** Returns whether the map's policy skips a slow path even before that path is marginal. */
+bool map_skips_outliers(const struct map *map);
+/** Moves the slow paths to their own group. Call after the policy has assigned the groups. */
+void slow_paths_regroup(struct map *map);
+/** Emits the events for a change of path_is_slow(), and updates the condition. */
+void slow_path_report(struct path *path);
+/** Returns @path to normal use. The caller must touch its map. */
+void slow_path_clear(struct path *path);
+/** Discards the measurements of a path that has left its map. */
+void slow_path_remove(struct path *path);
+
+/* slow-monitor.c */
+/** Samples the counters of @map until it is idle. Call when it reports I/O. */
+void slow_monitor_on_io(struct map *map);
+/** Call after the data plane has closed. */
+void slow_monitor_free(struct manager *manager);
+
+/* stuck-paths.c */
+/** Tests the paths of @map while @report shows a stall, and fails those that complete nothing. */
+void stuck_paths_on_report(struct map *map, const struct plane_io_report *report);
+
+/* stall.c */
+
+/*
+ * Explains the stalled and failed requests that the data plane reports for a map.
+ */
+
+/** Updates the map's conditions, and emits the event after a stall. */
+void stall_on_report(struct map *map, const struct plane_io_report *report);
+void stall_reset_longest(struct map *map);
+/** Returns the name of @cause in the API. */
+const char *stall_cause_name(enum stall_cause cause);

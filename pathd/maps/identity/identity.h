@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Decides which map a path belongs to, and verifies that it still leads to the same logical unit. */
+#pragma once
+
+#include "maps/maps.h"
+
+/* find-multipaths.c */
+
+/*
+ * The option find-multipaths, which lets a LUN remain a plain disk, and the wwids file of
+ * multipath-tools, which lists LUNs that get a map anyway.
+ * Source: multipath.conf(5), find_multipaths.
+ */
+
+/** Returns the mode in effect. A data plane without disks gives every LUN a map. */
+enum config_find_multipaths find_multipaths_mode(const struct manager *manager);
+
+/** Returns whether the path's LUN gets a map regardless of the number of its paths. */
+bool find_multipaths_selects(const struct path *path);
+
+/**
+ * Starts reading the wwids file, if the mode uses it. Commands reply only after the file has been
+ * read and the paths without a map have been placed again.
+ */
+void wwids_file_read(struct manager *manager);
+bool wwids_file_is_being_read(const struct manager *manager);
+void wwids_file_free(struct manager *manager);
+
+/* map-assign.c */
+/**
+ * Adds a probed path to its map, and creates the map if necessary. The path may remain without a
+ * map.
+ */
+void map_place_path(struct path *path);
+/** Replaces the identifiers with which paths are compared. The map keeps its WWID. */
+void map_set_identity(struct map *map, const struct dsm_identity *identity);
+/** Adopts a changed weak designator of @path, a member or new member. Returns whether it did. */
+bool map_update_identity(struct map *map, const struct path *path);
+/** Clears the duplicate-WWID warnings of other maps that refer to @map. Call when @map is freed. */
+void map_clear_duplicate_warnings(const struct map *map);
+/**
+ * Removes @path from its map if its session has logged in again with weaker authentication, or if
+ * it may now reach a clone or another volume. Call it after each probe.
+ * @was_connected: an earlier probe has already verified the path on its current connection
+ */
+void map_recheck_path(struct path *path, bool was_connected);
+/** Removes all paths from a map whose LUN is now excluded, and places them again. */
+void map_release_paths(struct map *map);
+/** Like map_release_paths(), but leaves it to the caller to call map_place_again(). */
+void map_unplace_paths(struct map *map);
+void map_place_again(struct manager *manager);
+/** Places the paths that are waiting for @map. */
+void map_place_waiting(const struct map *map);
+/**
+ * Reports why @path is in no map.
+ * @hint: suggested fix, a static string; NULL if this is intended and not shown in the status
+ */
+void map_refuse_path(struct path *path, const char *why, const char *hint);
+/** Removes a path from its map, and lets map_choose_lun() decide on it again. */
+void map_evict_path(struct path *path);
+
+/* map-lun.c */
+enum lun_choice {
+	LUN_USE,
+	LUN_SKIP,   /* it is a duplicate and was reported, or other LUNs must be probed first */
+	LUN_VERIFY, /* it is a duplicate that may join if map_verify_lun_begin() confirms it */
+};
+extern const char duplicate_lun_hint[];
+/**
+ * Decides whether the LUN number of @path may be used for its map. @map: NULL if there is none yet.
+ * Unless the result is LUN_USE, the path is added to its nexus's list of skipped paths.
+ */
+enum lun_choice map_choose_lun(struct map *map, const struct config_map *config, struct path *path);
+/** Stores the LUN numbers that the map's paths use, if they have changed. */
+void map_store_luns(struct map *map);
+/** Returns whether the target and LUN of @path show that it leads to the map's logical unit. */
+bool map_knows_lun(const struct map *map, const struct path *path);
+/** Returns whether @path, a member that has just reconnected, may now lead to a larger volume. */
+bool map_may_confuse_replacement(const struct map *map, const struct path *path);
+/** Returns whether a path of @map has confirmed the LUN's identity on its current connection. */
+bool map_has_verified_path(const struct map *map);
+/** Returns whether the target and LUN number of @path are stored for the map. */
+bool map_record_has_location(const struct map_record *record, const struct path *path);
+/** Returns whether the target of @path has presented the map's LUN, and no clone of it. */
+bool map_record_allows_renumbering(const struct map_record *record, const struct path *path);
+/** Returns whether a weak designator of @path has changed on a target that has presented a clone. */
+bool map_may_confuse_clone(const struct map *map, const struct path *path);
+/** Returns whether @path, which is in no map, reports the map's LUN with a new weak designator. */
+bool map_follows_identity(const struct map *map, const struct path *path);
+/** Returns whether a skipped path waits for @member, a path in a map, to report its WWID again. */
+bool map_has_unconfirmed_duplicate(const struct path *member);
+/** Places the skipped paths again. Call when a probe or scan has finished. */
+void nexus_place_skipped(struct nexus *nexus);
+/** Allows renumbering again for maps whose duplicate LUNs are gone. Call when all LUNs are probed. */
+void nexus_clear_duplicates(struct nexus *nexus);
+
+/* map-verify-lun.c */
+/**
+ * Starts verifying with a probe key that @path, which reports the map's WWID on a new target or LUN
+ * number, reaches the same logical unit. The path is placed again when the result is known.
+ */
+void map_verify_lun_begin(struct map *map, struct path *path);
+extern const char verify_lun_hint[]; /* suggested fix if the verification fails */
+/** Stops the verification of @path and discards its result. Does nothing if there is none. */
+void map_verify_lun_end(struct path *path);
+
+/* map-array.c */
+/** Returns the map's WWID with the target's punctuation, and with its suffix if it has one. */
+const char *map_record_original_wwid(const struct map_record *record);
+/**
+ * Copies the original WWID as the LUN reports it to every node: without the suffix that pathd may
+ * have added.
+ */
+void map_record_reported_wwid(const struct map_record *record, char wwid[STORE_WWID_SIZE]);
+/** Indexes the record by the reported WWID, if that differs from its stored WWID. */
+void map_record_index_reported(struct manager *manager, struct map_record *record);
+void map_record_unindex_reported(struct manager *manager, struct map_record *record);
+/**
+ * Returns the name that identifies the array: the target name, or the transport if that is not
+ * stable.
+ */
+const char *nexus_array_name(const struct nexus *nexus);
+/**
+ * Returns whether two nexuses reach the same array, so that a locally unique ID identifies a LUN.
+ */
+bool nexus_same_array(const struct nexus *nexus, const struct nexus *other);
+bool map_is_on_array(const struct map *map, const struct nexus *nexus);
+/** Returns the unused record of the map that the path's LUN had before, or NULL. */
+struct map_record *map_record_for(struct manager *manager, const struct path *path);
+/** Returns -EEXIST if the kernel's maps of two LUNs with the same WWID have swapped their WWIDs. */
+int map_record_check_kernel_map(const struct map_record *record, const struct path *path,
+				struct fault *fault);
+/** Returns whether a pre-existing map has the WWID of the path's LUN, in either form. */
+bool path_wwid_is_preexisting(const struct path *path);
+/**
+ * Chooses the WWID of a new map: that of the LUN, with a numeric suffix if it is already in use.
+ * Sets ->wwid and ->original_wwid of the zeroed @out.
+ */
+int map_choose_wwid(struct manager *manager, const struct path *path, struct store_map *out,
+		    struct fault *fault);
+/**
+ * Reduces the stored WWIDs to the alphabet of pathd/wwid.h, unless the kernel has a map with the
+ * original WWID. Blocks; for startup. Returns true if @image must be loaded again.
+ */
+bool maps_update_stored_wwids(struct manager *manager, struct store_image *image);
+/**
+ * Returns whether @identity refers to this record's LUN on every host. If several LUNs report the
+ * same WWID, the WWID without a suffix does not: each host may have given it to a different LUN.
+ */
+bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
+				 const char *identity);
+
+/* map-trust.c */
+/** Returns false if pathd has added the portal of @path itself, and cannot identify the LUN there. */
+bool path_address_is_trusted(const struct path *path);
+/**
+ * Checks that the authentication of the path's target is acceptable for the map. Returns 0 or
+ * -EACCES.
+ * @map: the map of @record, or NULL if it does not exist
+ */
+int map_record_check_auth(const struct map_record *record, const struct map *map,
+			  const struct config_map *config, const struct path *path,
+			  struct fault *fault);
+/** Returns whether the path's target must be verified with a probe key before the path may join. */
+bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
+			    const struct path *path);
+/**
+ * Stores permanently that the target of @nexus has presented the map's LUN, and its authentication.
+ */
+void map_remember_target(struct map *map, struct nexus *nexus);
+
+/* lun-revalidate.c */
+/**
+ * Starts revalidating the LUNs of the session's target. Call when the data plane reports a LUN
+ * change.
+ * @revalidation_seq: the data plane's new revalidation generation; see plane.h
+ */
+void lun_revalidate_begin(struct nexus *nexus, uint64_t revalidation_seq);
+/**
+ * Records that the path's WWID was confirmed.
+ * @revalidation_seq: nexus->revalidation_seq when the commands were sent
+ * @wwid_check_seq: manager->maps->wwid_check_seq when the commands were sent
+ */
+void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t wwid_check_seq);
+/** Starts the pending WWID checks of all nexuses. Call at the end of an event loop iteration. */
+void lun_revalidate_run(struct manager *manager);
+/**
+ * Polls one LUN for a REPORTED LUNS DATA HAS CHANGED unit attention. Call this before each REPORT
+ * LUNS, because that command clears the unit attention for all LUNs.
+ */
+void lun_revalidate_poll(struct nexus *nexus);
+/**
+ * Schedules another check of all LUNs. A unit attention during a WWID check usually repeats a known
+ * change. However, SPC-4 and later targets report a change only once, on any LUN, so it may be new.
+ */
+void lun_revalidate_repeat(struct nexus *nexus);
+/** Arms the timer that polls for LUN changes every nop-interval while the nexus is up. */
+void lun_revalidate_arm_poll(struct nexus *nexus);
+/** Stops polling. Call when the connection is lost. */
+void lun_revalidate_stop(struct nexus *nexus);
