@@ -150,12 +150,10 @@ static void add_fence(void *owner, const char *map, const struct store_fence *fe
 	put_node(out, fence->victim, listing->own);
 	put_text(out, "state", fence_state_name(fence->state));
 	put_text(out, "requested_by", fence->requester);
-	put_text(out, "who", fence->requester); /* name in 0.1.0 */
-	put_number(out, "ordered_us", fence->requested_us);
+	put_number(out, "requested_us", fence->requested_us);
 	if (fence->ended_us != 0)
 		put_number(out, "ended_us", fence->ended_us);
 	put_text(out, "abort_method", abort_method_name(fence->abort_method));
-	put_text(out, "ending", abort_method_name(fence->abort_method)); /* name in 0.1.0 */
 	put_text(out, "result", fence->result);
 	put(out, "before", describe_keys(&fence->before, listing->own));
 	put(out, "after", describe_keys(&fence->after, listing->own));

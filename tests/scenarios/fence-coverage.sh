@@ -111,7 +111,7 @@ booted_us=${EPOCHREALTIME/[.,]/}
 boot_node a
 check "after a reboot: the fence succeeds" wait_until 6 agent a off b
 equals "after a reboot: the key of node b is gone from the slow array" "$(nodes_on a 21)" 1
-check_json "after a reboot: the fence itself has covered that LUN" 0 "any(.fences[]; .ordered_us > $booted_us and
+check_json "after a reboot: the fence itself has covered that LUN" 0 "any(.fences[]; .requested_us > $booted_us and
 	(.wwid | endswith(\"21\")) and (.requested_by | startswith(\"fence_pathd\")))" on a pr fences
 proxy p0 delay 0 >/dev/null
 kill -CONT "$pid_b"

@@ -85,7 +85,7 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 static const struct metric metrics[] = {
 	GAUGE("pathd_conditions", CONDITIONS, "/count",
 	      "Number of lasting problems, by event; see pathd-events(7)."),
-	SECONDS("pathd_fence_requested_time_seconds", FENCES, "/ordered_us", SECOND_US,
+	SECONDS("pathd_fence_requested_time_seconds", FENCES, "/requested_us", SECOND_US,
 		"Time when the latest fence of a node was requested, in seconds since the "
 		"Unix epoch."),
 	INFO("pathd_fence_state", FENCES,

@@ -288,8 +288,8 @@ static void fence_record_survives_a_restart(void **state)
 	assert_string_equal(fence_field("/0/abort_method"), "abort");
 	/* the names in 0.1.0 */
 	assert_string_equal(fence_field("/0/before/keys/1/owner_text"), "node 2");
-	assert_string_equal(fence_field("/0/who"), "the test");
-	assert_string_equal(fence_field("/0/ending"), "abort");
+	assert_string_equal(fence_field("/0/requested_by"), "the test");
+	assert_string_equal(fence_field("/0/abort_method"), "abort");
 }
 
 /* ---- LUNs that a fence does not apply to ---- */
