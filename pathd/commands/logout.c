@@ -35,10 +35,10 @@ struct skipped {
 
 /* A logout that waits for maps and disks to be closed. */
 struct logout_op {
-	struct command_wait
-		wait; /* in manager->operations->logouts; the deadline is that of the disk check */
-	struct manager_session_selector
-		which; /* its strings are ->target and ->portal, which are owned */
+	/* in manager->operations->logouts; the deadline is that of the disk check */
+	struct command_wait wait;
+	/* its strings are ->target and ->portal, which are owned */
+	struct manager_session_selector which;
 	char *target;
 	char *portal;
 	unsigned int polls;

@@ -26,8 +26,8 @@ struct portal {
 	unsigned int auth_attempt;    /* of the running discovery, for iscsi_chap_offer() */
 	struct discovery_run *run;    /* the running SendTargets discovery, or NULL */
 	struct portal_result *result; /* discovery result that is being applied, or NULL */
-	struct portal_result_writer
-		*result_writer;           /* last result, while it is being stored; or NULL */
+	/* last result, while it is being stored; or NULL */
+	struct portal_result_writer *result_writer;
 	sd_event_source *discovery_timer; /* timer for the next discovery; created on first use */
 	uint32_t pause_ms;                /* current retry delay; 0: the last discovery succeeded */
 	struct list commands;             /* commands that wait for the discovery */

@@ -24,8 +24,8 @@ struct disk_users {
 	uint64_t since_ms; /* see plane_host_ops.check_disks() */
 	bool busy;         /* a disk is used directly, bypassing its map */
 	bool unknown;      /* the result for a disk is still pending */
-	struct fault
-		why; /* about the first busy disk, or else a pending one; code 0: neither exists */
+	/* about the first busy disk, or else a pending one; code 0: neither exists */
+	struct fault why;
 	uint32_t session_id; /* the session of that disk */
 };
 

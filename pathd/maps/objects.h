@@ -69,8 +69,8 @@ struct nexus_auth {
 struct check_queue {
 	struct list waiting;      /* struct task */
 	unsigned int outstanding; /* checks whose commands are outstanding */
-	unsigned int
-		limit_reduction; /* lowers the limit: +1 for a slow response, -1 for a fast one */
+	/* lowers the limit: +1 for a slow response, -1 for a fast one */
+	unsigned int limit_reduction;
 	/*
 	 * Consecutive timeouts. They raise the limit, or checking all paths of an unresponsive port
 	 * would take minutes.
@@ -191,8 +191,8 @@ struct nexus {
 	struct list paths;
 	struct hash paths_by_lun;
 	struct list skipped; /* paths whose LUN number keeps them out of a map; see map-lun.c */
-	struct list
-		settled; /* in manager->maps->settled_nexuses: probing finished in this iteration */
+	/* in manager->maps->settled_nexuses: probing finished in this iteration */
+	struct list settled;
 	struct probe_queue probes;
 	struct nexus_transfer transfer;
 	struct check_queue checks;
@@ -320,8 +320,8 @@ struct path {
 	bool unmapped_by_target;
 	bool has_disk; /* the kernel has had a disk for it on this connection */
 	bool in_use;   /* in the active path group */
-	struct lun_index_keys
-		*waiting; /* in manager->maps->waiting_by_lun: for a second path, or its map */
+	/* in manager->maps->waiting_by_lun: for a second path, or its map */
+	struct lun_index_keys *waiting;
 	struct lun_verification *
 		lun_verification; /* running or failed verification, see map-verify-lun.c; or NULL */
 	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */

@@ -64,9 +64,9 @@ struct write_drain {
 	bool released;  /* kernel data plane: the held I/O was returned to the blocked maps */
 	bool reported;  /* the warning about a long drain was emitted */
 	bool crash_recovery; /* crash recovery: the writes are from a previous daemon */
-	struct store_isid
-		nexus_key; /* key of the open-nexus record that it holds without a session */
-	bool luns_listed;  /* ->luns is complete; crash recovery must first list the LUNs */
+	/* key of the open-nexus record that it holds without a session */
+	struct store_isid nexus_key;
+	bool luns_listed; /* ->luns is complete; crash recovery must first list the LUNs */
 	struct dsm_drain_lun lun_list; /* the wait for ->luns_listed, which has the same limits */
 	bool lun_list_timed_out;       /* listing the LUNs timed out, and an event reported it */
 	sd_event_source *timer;

@@ -27,8 +27,8 @@ struct lun_verification {
 	uint32_t map_id;
 	bool duplicate_lun; /* the path has another LUN number than the map uses on its target */
 	struct task *task;
-	struct dsm_probe_key
-		machine; /* after a failure, the path waits for a retry or its next login */
+	/* after a failure, the path waits for a retry or its next login */
+	struct dsm_probe_key machine;
 };
 
 /* Chooses the map's path to compare with. Prefers one on which this node's key is registered. */
