@@ -36,6 +36,7 @@ static const struct removed_option {
 	{ "map", "marginal-window", NULL },
 	{ "map", "rr-min-io", NULL },
 	{ "claim", "management-units", "management-luns" },
+	{ "claim", "max-maps-per-target", NULL },
 	{ "claim", "same-storage", "same-array" },
 	{ "reservation", "command-timeout", NULL },
 	{ "reservation", "may-be-missing", "optional-for-fencing" },

@@ -22,6 +22,8 @@
 
 #define SECTION_MAX 48 /* size of a section name, including the NUL; must fit inih's buffer */
 #define RECONNECT_MIN_MS 50
+#define MAPS_PER_TARGET_MAX \
+	32768 /* a target whose WWIDs keep changing must not fill the database */
 #define DEVICE_PREFIX "device "
 /* A [device] header may be longer, because only its prefix is taken from inih. */
 #define DEVICE_SECTION_MAX (PATTERN_VENDOR_SIZE + PATTERN_PRODUCT_SIZE + 16)
@@ -57,6 +59,7 @@ struct config *config_new(void)
 		if (option_set(&option_table[i], config, option_table[i].default_value, &fault) < 0)
 			assert(!"invalid default value of an option");
 	config->session.reconnect_min_ms = RECONNECT_MIN_MS;
+	config->claim.max_maps_per_target = MAPS_PER_TARGET_MAX;
 	config->session.offer.max_outstanding_r2t = 1; /* the default of RFC 7143, 13.17 */
 	return config;
 }

@@ -228,7 +228,7 @@ struct config_claim {
 	enum config_transports transports;
 	enum config_find_multipaths find_multipaths;
 	bool management_luns;         /* also create maps for array management LUNs */
-	uint32_t max_maps_per_target; /* stored maps, including those whose LUN is gone */
+	uint32_t max_maps_per_target; /* stored maps, including absent ones; not an option */
 };
 
 /** Source of the cluster ID and node ID if the configuration does not set them. */

@@ -391,9 +391,6 @@ const struct option option_table[] = {
 	  "targets that belong to one array, so that equal identifiers mean the same LUN", LIVE },
 	{ "claim", "management-luns", BOOL(claim.management_luns), "no",
 	  "also create maps for array management LUNs", LIVE },
-	{ "claim", "max-maps-per-target",
-	  NUMBER(claim.max_maps_per_target, 1, 1000000, QUANTITY_NONE), "32768",
-	  "maximum number of stored maps of one target, including those whose LUN is gone", LIVE },
 
 	{ "reservation", "use", BOOL(reservation.use), "no",
 	  "enable persistent reservations on maps, so that only registered nodes can write",

@@ -270,8 +270,10 @@ static int check_record_limit(const struct nexus *nexus, struct fault *fault)
 		count += map_record_has_target(record, nexus_array_name(nexus));
 	if (count < limit)
 		return 0;
-	return fault_set(fault, -EDQUOT,
-			 "the target already has %u stored maps (max-maps-per-target)", count);
+	return fault_set(
+		fault, -EDQUOT,
+		"the target already has %u stored maps; delete absent ones with `pathctl map purge`",
+		count);
 }
 
 struct map_record *map_record_new(const struct path *path, const struct config_map *config,

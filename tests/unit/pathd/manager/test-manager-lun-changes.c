@@ -303,6 +303,36 @@ static void new_wwid_can_be_accepted_permanently(void **state)
 	assert_null(fixture_map(fixture, "mpath1"));
 }
 
+static void replace_lun(struct fixture *fixture, uint64_t naa)
+{
+	fixture->luns[0].present = false;
+	rescan(fixture, 0);
+	RUN_UNTIL(fixture, status_of(fixture).paths == 0);
+	present(fixture, 0, (struct fixture_lun){ .present = true, .naa = naa, .blocks = FULL });
+}
+
+static void number_of_stored_maps_of_a_target_is_limited(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	fixture->config->claim.max_maps_per_target = 2;
+	fixture->portals_listed = 2;
+	fixture_log_in(fixture, &persistent);
+	replace_lun(fixture, 2);
+	RUN_UNTIL(fixture, fixture_map(fixture, "mpath1"));
+	replace_lun(fixture, 3);
+	RUN_UNTIL(fixture, events_named(fixture, "lun-skipped") > 0);
+	assert_int_equal(status_of(fixture).maps, 0);
+	replace_lun(fixture, 1); /* a known WWID still gets its map */
+	RUN_UNTIL(fixture, fixture_map(fixture, "mpath0"));
+	assert_int_equal(manager_map_purge(fixture->manager, "mpath1", false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	replace_lun(fixture, 3);
+	RUN_UNTIL(fixture, fixture_map(fixture, "mpath1"));
+}
+
 static void lun_whose_new_map_is_in_use_is_not_accepted(void **state)
 {
 	struct fixture *fixture = *state;
@@ -392,6 +422,7 @@ int main(void)
 		BOTH_PLANES(changed_serial_number_is_refused),
 		BOTH_PLANES(new_serial_number_and_size_can_be_accepted),
 		BOTH_PLANES(new_wwid_can_be_accepted_permanently),
+		BOTH_PLANES(number_of_stored_maps_of_a_target_is_limited),
 		BOTH_PLANES(lun_whose_new_map_is_in_use_is_not_accepted),
 		BOTH_PLANES(smaller_or_missing_lun_is_not_accepted),
 		BOTH_PLANES(lun_is_not_accepted_while_the_old_one_is_reachable),
