@@ -109,7 +109,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_TARGET_SECRET_MISSING, 0, "target-secret-missing", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
 	  "specify the target's secret (--target-secret-file), or set it for all targets with "
-	  "`pathctl chap set`" },
+	  "`pathctl node set`" },
 	{ CAUSE_TARGET_WITHOUT_CHAP, 0, "target-without-chap", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
 	  "enable CHAP for this host on the target, or log in without a secret" },

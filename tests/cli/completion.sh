@@ -46,6 +46,6 @@ for shell in bash zsh fish; do
 	completes $shell 'top ' 'top mpath0'
 	completes $shell 'logout iqn.2026-01.org.example:n' "logout $attach_target"
 	completes $shell 'map list -o map,sta' 'map list -o map,state'
-	completes $shell 'chap set --secret-file sec' 'chap set --secret-file secret.txt'
+	completes $shell 'node set --target-secret-file sec' 'node set --target-secret-file secret.txt'
 	terminal_stop
 done

@@ -198,14 +198,14 @@ status_is "invalid digest: lists the digests, exit status 2" 2 "none, prefer-non
 	"$pathctl" login iqn.a --header-digest md5
 status_is "--user without a secret: exit status 2" 2 "^pathctl: .*secret-file" "$pathctl" login iqn.a --user joe
 status_is "logout without a target: exit status 2" 2 "--all" "$pathctl" logout
-status_is "empty secret: exit status 1" 1 "standard input: empty" "$pathctl" chap set --secret-file -
+status_is "empty secret: exit status 1" 1 "standard input: empty" "$pathctl" node set --target-secret-file -
 printf 'twelve bytes' >"$unprivileged_dir/secret"
 chmod 644 "$unprivileged_dir/secret"
 status_is "world-readable secret file: exit status 1" 1 "$unprivileged_dir/secret" \
-	"$pathctl" chap set --secret-file "$unprivileged_dir/secret"
+	"$pathctl" node set --target-secret-file "$unprivileged_dir/secret"
 chmod 640 "$unprivileged_dir/secret"
 status_is "a group-readable secret file is accepted" 3 "systemctl start pathd" \
-	"$pathctl" chap set --secret-file "$unprivileged_dir/secret"
+	"$pathctl" node set --target-secret-file "$unprivileged_dir/secret"
 status_is "socket path too long: exit status 1" 1 "." \
 	"$pathctl" status --socket "$(printf 'x%.0s' $(seq 200))"
 status_is "--version: exit status 0" 0 "^pathctl [0-9]" "$pathctl" --version

@@ -124,7 +124,7 @@ check "login --persistent-only accepts a new secret" rotate second-secret --pers
 check "the stored login succeeds with the new secret" log_in_afresh
 equals "the stored login still uses mutual CHAP" "$(auths)" mutual_chap
 check "login --one-way succeeds" rotate second-secret --one-way
-check "chap set stores a global secret" ctl chap set --secret-file "$work/theirs"
+check "node set stores a global secret" ctl node set --target-secret-file "$work/theirs"
 check "the one-way login succeeds after a restart" log_in_afresh
 set_secret third-secret
 check "the one-way login accepts a new secret" rotate third-secret

@@ -61,7 +61,7 @@ fails_with "login with a wrong secret fails" login-unauthenticated \
 	ctl login "$iqn" --user bob --secret-file "$work/wrong" --target-secret-file "$work/theirs"
 check "login with mutual CHAP succeeds" \
 	ctl login "$iqn" --user bob --secret-file "$work/ours" --target-secret-file "$work/theirs"
-check "chap set stores a global secret" ctl chap set --secret-file "$work/theirs"
+check "node set stores a global secret" ctl node set --target-secret-file "$work/theirs"
 login='{"method":"org.pathd.Login","parameters":{"target":"x","options":{"auth":"chap","secret":'
 send_raw "$login\"marked-unknown\",\"what\":1}}}@"
 send_raw "$login\"marked-cut\",\"user\":@"

@@ -49,8 +49,8 @@ store_twice "a login" "$iqn-other"
 store_twice "a login option" "$iqn-other" --queue-depth 8
 check "logout --persistent-only succeeds" ctl logout --persistent-only "$iqn-other"
 store_twice "an option of an active login" "$iqn" --queue-depth 8
-twice chap set --secret-file "$work/secret"
-twice chap remove
+twice node set --target-secret-file "$work/secret"
+twice node set --no-target-secret
 twice node set --node-id 7
 twice node set --name "$iqn-node"
 twice map rename "$map" renamed

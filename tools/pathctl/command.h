@@ -99,7 +99,6 @@ extern const struct noun noun_policy;
 extern const struct noun noun_pr;
 extern const struct noun noun_scsi;
 extern const struct noun noun_node;
-extern const struct noun noun_chap;
 extern const struct noun noun_stats;
 extern const struct noun noun_acknowledge;
 extern const struct noun noun_top;

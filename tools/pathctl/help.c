@@ -26,7 +26,7 @@ static const struct group {
 	{ "Multipath",
 	  { &noun_map, &noun_path, &noun_policy, &noun_lun, &noun_require, &noun_wait,
 	    &noun_scsi } },
-	{ "Access control", { &noun_chap, &noun_ipsec, &noun_pr } },
+	{ "Access control", { &noun_ipsec, &noun_pr } },
 	{ "Host setup", { &noun_node, &noun_reload, &noun_import, &noun_support } },
 };
 

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * `pathctl node` (the initiator name and the cluster and node IDs) and `pathctl chap` (the target
- * secret for mutual CHAP).
- */
+/* `pathctl node`: the initiator name, the reservation IDs and the default target secret. */
 #include <json-c/json.h>
 #include <string.h>
 
@@ -86,11 +83,24 @@ static enum status set_name(struct context *context, const char *name)
 	return show(context, "SetNodeName", parameters, print_name);
 }
 
+/* Without @secret, deletes the stored one. */
+static enum status set_target_secret(struct context *context, struct json_object *secret)
+{
+	struct json_object *parameters = secret ? json_object_new_object() : NULL;
+
+	if (secret)
+		json_object_object_add(parameters, "secret", secret);
+	return show(context, "SetTargetSecret", parameters, NULL);
+}
+
 static enum status run_set(struct context *context, const struct arguments *arguments)
 {
 	cleanup(json_putp) struct json_object *ids = json_object_new_object();
+	cleanup(json_putp) struct json_object *secret = NULL;
 	const char *name = arguments_value(arguments, "name");
+	const char *file = arguments_value(arguments, "target-secret-file");
 	const bool default_name = arguments_flag(arguments, "default-name");
+	const bool no_secret = arguments_flag(arguments, "no-target-secret");
 	enum status status = add_ids(context, arguments, ids);
 	const bool has_ids = json_object_object_length(ids) > 0;
 
@@ -98,14 +108,20 @@ static enum status run_set(struct context *context, const struct arguments *argu
 		return status;
 	if (name && default_name)
 		return usage_error(context, NULL, "--name cannot be combined with --default-name");
-	if (!name && !default_name && !has_ids)
-		return usage_error(context,
-				   "specify --name, --default-name, --cluster-id or --node-id",
+	if (file && no_secret)
+		return usage_error(
+			context, NULL,
+			"--target-secret-file cannot be combined with --no-target-secret");
+	if (!name && !default_name && !has_ids && !file && !no_secret)
+		return usage_error(context, "see `pathctl node set --help`",
 				   "no setting specified");
-	if (name)
-		status = set_name(context, name);
-	if (default_name)
-		status = show(context, "ResetNodeName", NULL, print_name);
+	if (file)
+		status = secret_load(context, file, &secret);
+	if (status == STATUS_DONE && (file || no_secret))
+		status = set_target_secret(context, take(secret));
+	if (status == STATUS_DONE && (name || default_name))
+		status = name ? set_name(context, name)
+			      : show(context, "ResetNodeName", NULL, print_name);
 	if (status == STATUS_DONE && has_ids)
 		status = show(context, "SetNodeIds", take(ids), print_key);
 	return status;
@@ -117,13 +133,17 @@ static const struct option_spec set_options[] = {
 	  false },
 	{ "cluster-id", "HEX", "12 hexadecimal digits, the same on all nodes of a cluster", false },
 	{ "node-id", "N", "1 to 65535, unique in the cluster", false },
+	{ "target-secret-file", "FILE",
+	  "file with the default secret with which targets authenticate (mutual CHAP), or - for standard input",
+	  false },
+	{ "no-target-secret", NULL, "delete the default target secret", false },
 	{ 0 },
 };
 
 static const struct verb node_verbs[] = {
 	{ "show", "", 0, 0, "Show the initiator name and the reservation key", NULL, NULL,
 	  run_show },
-	{ "set", "", 0, 0, "Change the initiator name or the IDs in the reservation key",
+	{ "set", "", 0, 0, "Change the initiator name, reservation IDs or target secret",
 	  "Existing sessions stay connected and use a new name at their next login. If a "
 	  "target rejects it, pathd falls back to the old name, so you can update the "
 	  "target's ACLs later. Sessions to a target on which this node has a reservation key "
@@ -137,47 +157,3 @@ static const struct verb node_verbs[] = {
 const struct noun noun_node = { "node",
 				"Manage the initiator name and reservation IDs of this host",
 				node_verbs };
-
-static enum status run_chap_set(struct context *context, const struct arguments *arguments)
-{
-	const char *file = arguments_value(arguments, "secret-file");
-	struct json_object *parameters;
-	struct json_object *secret = NULL;
-	enum status status;
-
-	if (!file)
-		return usage_error(
-			context,
-			"specify the file that contains the CHAP secret, or - for standard input",
-			"--secret-file is required");
-	status = secret_load(context, file, &secret);
-	if (status != STATUS_DONE)
-		return status;
-	parameters = json_object_new_object();
-	json_object_object_add(parameters, "secret", secret);
-	return show(context, "SetTargetSecret", parameters, NULL);
-}
-
-static enum status run_chap_remove(struct context *context, const struct arguments *arguments)
-{
-	return show(context, "SetTargetSecret", NULL, NULL);
-}
-
-static const struct option_spec chap_set_options[] = {
-	{ "secret-file", "FILE", "file with the secret, or - for standard input", false },
-	{ 0 },
-};
-
-static const struct verb chap_verbs[] = {
-	{ "set", "", 0, 0, "Set the default target secret for mutual CHAP",
-	  "Applies to subsequent CHAP logins that specify neither --target-secret-file nor "
-	  "--one-way. The secret is 12 to 16 bytes, unless pathd.conf allows other lengths, "
-	  "written as text or in hexadecimal with the prefix 0x. The file must not be "
-	  "accessible to all users. pathd stores secrets encrypted and never shows them.",
-	  chap_set_options, run_chap_set },
-	{ "remove", "", 0, 0, "Delete the default target secret", NULL, NULL, run_chap_remove },
-	{ 0 },
-};
-
-const struct noun noun_chap = { "chap", "Manage the default target secret for mutual CHAP",
-				chap_verbs };

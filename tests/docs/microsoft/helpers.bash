@@ -156,7 +156,7 @@ logged_in_again() { is '.session | .state == "up" and .logins > 1' session show 
 stored() { is ".records | length == $1" persistent list; }
 required_are() { [ "$(ctl require list --names)" = "$1" ]; }
 no_map() { is '.maps == []' map list; }
-secret_needs_setting() { ! ctl chap set --secret-file "$1" && conf && ctl chap set --secret-file "$1"; } # FILE: the secret is accepted only after the row's next setting
+secret_needs_setting() { ! ctl node set --target-secret-file "$1" && conf && ctl node set --target-secret-file "$1"; } # FILE: the secret is accepted only after the row's next setting
 reads() { qemu-io -f raw '-cread '{7..0}'00k 4k' "$(socket)" >/dev/null; }
 reads_of_paths() { ctl path list -o path,stats.reads | sort; }
 reads_use() { eventually reads_use_now "$@"; } # PATH…: exactly these paths receive reads

@@ -224,7 +224,7 @@ static const struct call_row call_rows[] = {
 	{ "node set --node-id 0x10", CALL("SetNodeIds", "\"node_id\":16") },
 	{ "node set --default-name", BARE("ResetNodeName") },
 	{ "node set --name iqn.b", CALL("SetNodeName", "\"name\":\"iqn.b\"") },
-	{ "chap remove", BARE("SetTargetSecret") },
+	{ "node set --no-target-secret", BARE("SetTargetSecret") },
 	{ "stats data", CALL("GetStats", "\"map\":\"data\"") },
 	{ "scsi data reserve", CALL("ScsiCommand", "\"map\":\"data\",\"cdb\":\"160000000000\","
 						   "\"data_in_bytes\":0") },
