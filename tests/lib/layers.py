@@ -14,13 +14,14 @@ from pathlib import Path
 
 SOURCE_DIRECTORIES = ["include", "initiator", "dsm", "policies", "pathd", "tools"]
 INCLUDE_PATH = ["include", "pathd", "tools"]
+KEYWORDS = ["layer", "tools-may-use", "largest-cycle", "fields", "lines", "options", "commands", "part"]
 
 
 class Table:
     """The contents of tests/layers, which describes the format."""
 
     def __init__(self, path):
-        self.rows = {keyword: [] for keyword in ("layer", "tools-may-use", "largest-cycle", "fields", "part")}
+        self.rows = {keyword: [] for keyword in KEYWORDS}
         for line in path.read_text().splitlines():
             words = line.partition("#")[0].split()
             if words and words[0] not in self.rows:
@@ -102,15 +103,43 @@ def largest_cycle(callees, files):
     return max(([other for other in files if other in reached[file] and file in reached[other]] for file in files), key=len)
 
 
-def count_fields(headers, name):
-    """Returns the number of members of a struct, or 0 if no header defines it. A nested struct counts once."""
-    for text in headers:
-        found = re.search(rf"^struct {name} {{(.*?)^}};", text, re.MULTILINE | re.DOTALL)
+def struct_body(source, files, name):
+    """Returns the header that defines a struct and its members without comments, or (None, "")."""
+    for file in files:
+        found = re.search(rf"^struct {name} {{(.*?)^}};", (source / file).read_text(), re.MULTILINE | re.DOTALL)
         if found:
-            body = re.sub(r"/\*.*?\*/", "", found[1], flags=re.DOTALL)
-            body = re.sub(r"{[^{}]*}|\([^()]*\)", "", body)
-            return body.count(";") + body.count(",")
-    return 0
+            return file, re.sub(r"/\*.*?\*/|\([^()]*\)", "", found[1], flags=re.DOTALL)
+    return None, ""
+
+
+def count_fields(source, headers, name):
+    """Returns the number of members of a struct, or 0 if no header defines it.
+
+    The members of an embedded struct count individually, unless another directory defines that struct.
+    """
+    file, body = struct_body(source, headers, name)
+    own = [header for header in headers if file and os.path.dirname(header) == os.path.dirname(file)]
+    count = 0
+    for member in re.sub(r"(?:struct|union) {|}[^;]*;", "", body).split(";")[:-1]:
+        embedded = re.match(r"\s*struct (\w+)\s+\w", member)
+        count += (member.count(",") + 1) * (embedded and count_fields(source, own, embedded[1]) or 1)
+    return count
+
+
+def count_lines(source, files):
+    """Returns the number of lines of code in the files, without comments and blank lines."""
+    texts = (re.sub(r"/\*.*?\*/", "", (source / file).read_text(), flags=re.DOTALL) for file in files)
+    return sum(1 for text in texts for line in text.splitlines() if line.strip())
+
+
+def split_declarations(source, files):
+    """Returns the members that clang-format has split after their type, to make space for a comment."""
+    pattern = re.compile(r"^\t+((?:const )?(?:struct|enum|unsigned) \w+)\n\t+\*?(\w+);", re.MULTILINE)
+    return [f"{file}: {' '.join(found)}" for file in sorted(files) for found in pattern.findall((source / file).read_text())]
+
+
+def limit_findings(count, limit, what):
+    return [] if 0 < count <= int(limit) else [f"{count} {what}, limit {limit}"]
 
 
 def written_parts(text):
@@ -151,13 +180,21 @@ def checks(source, build):
     yield "the largest call cycle of the daemon has not grown", [
         f"{len(cycle)} files, limit {limit}: {' '.join(cycle)}"] if len(cycle) > limit else []
 
-    headers = [(source / file).read_text() for file in sorted(files) if file.endswith("/objects.h")]
+    headers = sorted(file for file in files if file.endswith(".h"))
     for name, limit in table.rows["fields"]:
-        count = count_fields(headers, name)
-        yield f"struct {name} has not grown", [] if 0 < count <= int(limit) else [f"{count} fields, limit {limit}"]
+        yield f"struct {name} has not grown", limit_findings(count_fields(source, headers, name), limit, "fields")
+    for directory, limit in table.rows["lines"]:
+        count = count_lines(source, [file for file in files if table.directory_of(file) == directory])
+        yield f"{directory} has not grown", limit_findings(count, limit, "lines")
+    yield "every directory has a limit", sorted(set(table.level) - {row[0] for row in table.rows["lines"]})
+    options = re.findall(r'^\t{ "\w+", "[\w-]+",', (source / "pathd/config/option-table.c").read_text(), re.MULTILINE)
+    yield "the number of options has not grown", limit_findings(len(options), table.rows["options"][0][0], "options")
+    commands = subprocess.run([build / "tools/pathctl", "help", "--list"], stdout=subprocess.PIPE, check=True).stdout.splitlines()
+    yield "the number of commands has not grown", limit_findings(len(commands), table.rows["commands"][0][0], "commands")
+    yield "a comment that does not fit beside a member is above it", split_declarations(source, files)
 
     owners = dict(table.rows["part"])
-    count = count_fields(headers, "manager")
+    count = struct_body(source, headers, "manager")[1].count(";")
     yield "struct manager consists of its parts", [] if count == len(owners) else [f"{count} fields, {len(owners)} parts"]
     yield "only its owner writes a part of struct manager", [
         f"{file} writes manager->{part}" for file in sorted(files) if file.startswith("pathd/")
