@@ -442,8 +442,7 @@ int manager_policy_reset(struct manager *manager, const char *map,
 		return -ENOENT;
 	if (map_record_may_set(found->record, STORE_MAP_POLICY, "policy", fault) < 0)
 		return -EPERM;
-	code = change_begin(manager, found->record, "policy set to default the default", &change,
-			    fault);
+	code = change_begin(manager, found->record, "policy reset to the default", &change, fault);
 	if (code < 0)
 		return code;
 	change.stored.specified &= ~(unsigned int)STORE_MAP_POLICY;
