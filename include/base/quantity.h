@@ -51,9 +51,13 @@ struct quantity_range {
 	uint64_t max; /* must fit 64 bits in microseconds or bytes */
 };
 
-/** A string that is returned by value, so that it can be an argument of printf(). */
+/** Strings that are returned by value, so that they can be arguments of printf(). */
 struct quantity_text {
-	char text[96];
+	char text[24];
+};
+
+struct quantity_range_text {
+	char text[128];
 };
 
 /**
@@ -114,14 +118,31 @@ static inline struct quantity_text quantity_format(uint64_t value, enum quantity
 }
 
 /** quantity_range_format - describe @range, as in "100ms to 10min" or "1s to 1h in steps of 1s". */
-static inline struct quantity_text quantity_range_format(struct quantity_range range)
+static inline struct quantity_range_text quantity_range_format(struct quantity_range range)
 {
 	const bool coarse = range.unit == QUANTITY_S || range.unit > QUANTITY_BYTES;
-	struct quantity_text out;
+	struct quantity_range_text out;
 
-	snprintf(out.text, sizeof(out.text), "%.30s to %.30s%s%.3s",
+	snprintf(out.text, sizeof(out.text), "%s to %s%s%.3s",
 		 quantity_format(range.min, range.unit).text,
 		 quantity_format(range.max, range.unit).text, coarse ? " in steps of 1" : "",
 		 coarse ? quantity_units[range.unit].symbol : "");
+	return out;
+}
+
+/** quantity_expected - describe @range to a user who wrote @text, and the units if @text is malformed. */
+static inline struct quantity_range_text quantity_expected(const char *text,
+							   struct quantity_range range)
+{
+	const enum quantity_unit base = quantity_units[range.unit].base;
+	struct quantity_range_text out = quantity_range_format(range);
+	const size_t length = strlen(out.text);
+	uint64_t value;
+
+	if (base != QUANTITY_NONE &&
+	    !quantity_parse(text, (struct quantity_range){ base, 0, UINT64_MAX }, &value))
+		snprintf(out.text + length, sizeof(out.text) - length,
+			 ", as a whole number with %s",
+			 base == QUANTITY_US ? "us, ms, s, min or h" : "B, KiB, MiB or GiB");
 	return out;
 }

@@ -235,7 +235,7 @@ static void list_words(const struct login_option *option, char *text, size_t siz
 static int set_value(struct login_values *values, const struct login_option *option,
 		     const char *text, struct fault *fault)
 {
-	char allowed[120];
+	char allowed[128];
 
 	if (option->words) {
 		for (uint32_t i = option->min; i <= option->max; i++)
@@ -252,7 +252,7 @@ static int set_value(struct login_values *values, const struct login_option *opt
 			return 0;
 		}
 		snprintf(allowed, sizeof(allowed), "%s",
-			 quantity_range_format(login_option_range(option)).text);
+			 quantity_expected(text, login_option_range(option)).text);
 	}
 	return fault_set(fault, -EINVAL, "%s=%.60s: must be %s", option->option, text, allowed);
 }

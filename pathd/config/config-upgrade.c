@@ -10,41 +10,43 @@
 #include "option.h"
 
 #define NO_PATH_PLAUSIBLE_MS 1000 /* a smaller number without a unit was meant as seconds */
+#define PER_LOGIN "set it in a [portal] or [login] section instead"
 
 static const struct removed_option {
 	const char *section;
 	const char *key;
 	const char *successor; /* has the same meaning; NULL: none */
+	const char *advice;    /* without a successor; NULL: delete the line */
 } removed_options[] = {
-	{ "daemon", "beside-multipathd", "coexist-with-multipathd" },
-	{ "daemon", "busy-poll-us", NULL },
-	{ "daemon", "detect-conflicts", NULL },
-	{ "daemon", "others-read", "allow-unprivileged-status" },
-	{ "daemon", "watch-neighbours", NULL },
-	{ "session", "ask-all-units", NULL },
-	{ "session", "coalesce-us", NULL },
-	{ "session", "drain-timeout", NULL },
-	{ "session", "fence-timeout", "reinstate-timeout" },
-	{ "session", "login-concurrency", NULL },
-	{ "session", "max-logins-per-target", NULL },
-	{ "session", "max-outstanding-r2t", NULL },
-	{ "session", "reconnect-min", NULL },
-	{ "session", "response-timeout", NULL },
-	{ "session", "revalidate-all-sessions", NULL },
-	{ "session", "time2retain", NULL },
-	{ "session", "time2wait", NULL },
-	{ "map", "marginal-window", NULL },
-	{ "map", "rr-min-io", NULL },
-	{ "claim", "management-units", "management-luns" },
-	{ "claim", "max-maps-per-target", NULL },
-	{ "claim", "same-storage", "same-array" },
-	{ "reservation", "command-timeout", NULL },
-	{ "reservation", "may-be-missing", "optional-for-fencing" },
-	{ "reservation", "rejoin", NULL },
-	{ "nbd", "handshake-timeout", NULL },
-	{ "nbd", "max-clients", NULL },
-	{ "nbd", "multi-conn", NULL },
-	{ "nbd", "structured-replies", NULL },
+	{ "daemon", "beside-multipathd", "coexist-with-multipathd", NULL },
+	{ "daemon", "busy-poll-us", NULL, NULL },
+	{ "daemon", "detect-conflicts", NULL, NULL },
+	{ "daemon", "others-read", "allow-unprivileged-status", NULL },
+	{ "daemon", "watch-neighbours", NULL, NULL },
+	{ "session", "ask-all-units", NULL, NULL },
+	{ "session", "coalesce-us", NULL, "set coalesce to a duration instead" },
+	{ "session", "drain-timeout", NULL, NULL },
+	{ "session", "fence-timeout", "reinstate-timeout", NULL },
+	{ "session", "login-concurrency", NULL, NULL },
+	{ "session", "max-logins-per-target", NULL, NULL },
+	{ "session", "max-outstanding-r2t", NULL, PER_LOGIN },
+	{ "session", "reconnect-min", NULL, NULL },
+	{ "session", "response-timeout", NULL, "login-timeout applies instead" },
+	{ "session", "revalidate-all-sessions", NULL, NULL },
+	{ "session", "time2retain", NULL, PER_LOGIN },
+	{ "session", "time2wait", NULL, PER_LOGIN },
+	{ "map", "marginal-window", NULL, NULL },
+	{ "map", "rr-min-io", NULL, NULL },
+	{ "claim", "management-units", "management-luns", NULL },
+	{ "claim", "max-maps-per-target", NULL, NULL },
+	{ "claim", "same-storage", "same-array", NULL },
+	{ "reservation", "command-timeout", NULL, NULL },
+	{ "reservation", "may-be-missing", "optional-for-fencing", NULL },
+	{ "reservation", "rejoin", NULL, NULL },
+	{ "nbd", "handshake-timeout", NULL, NULL },
+	{ "nbd", "max-clients", NULL, NULL },
+	{ "nbd", "multi-conn", NULL, NULL },
+	{ "nbd", "structured-replies", NULL, NULL },
 };
 
 static const struct removed_option *find_removed(const char *section, const char *key)
@@ -100,8 +102,8 @@ bool config_upgrade_line(const char *section, struct config_line *line,
 	*notice = (struct config_notice){ .is_error = removed };
 	if (removed && !removed->successor) {
 		snprintf(notice->text, sizeof(notice->text),
-			 "%s: ignored, because this option was removed from [%s]; delete the line",
-			 line->key, section);
+			 "%s: ignored, because this option was removed from [%s]; %s", line->key,
+			 section, removed->advice ?: "delete the line");
 		return false;
 	}
 	if (removed) {

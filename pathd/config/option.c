@@ -62,7 +62,9 @@ static struct quantity_range range_of(const struct option *option)
 	return (struct quantity_range){ option->unit, option->low, option->high };
 }
 
-void option_values(const struct option *option, char *text, size_t size)
+/* @rejected: the value that the user wrote, or NULL */
+static void describe_values(const struct option *option, const char *rejected, char *text,
+			    size_t size)
 {
 	const char *empty = option->low == 0 ? " or empty" : "";
 
@@ -77,7 +79,7 @@ void option_values(const struct option *option, char *text, size_t size)
 			list_words(option->words, ", ", text, size);
 			append(text, size, " or ");
 		}
-		append(text, size, quantity_range_format(range_of(option)).text);
+		append(text, size, quantity_expected(rejected ?: "0", range_of(option)).text);
 		break;
 	case OPTION_OCTAL:
 		snprintf(text, size, "octal, %04o to %04o", option->low, option->high);
@@ -119,6 +121,11 @@ void option_values(const struct option *option, char *text, size_t size)
 		snprintf(text, size, "space-separated target names, with * and ?");
 		break;
 	}
+}
+
+void option_values(const struct option *option, char *text, size_t size)
+{
+	describe_values(option, NULL, text, size);
 }
 
 static bool parse_bool(const char *value, bool *out)
@@ -344,7 +351,7 @@ int option_set(const struct option *option, void *base, const char *value, struc
 
 	if (set_field(option, (char *)base + option->offset, value, &detail))
 		return 0;
-	option_values(option, values, sizeof(values));
+	describe_values(option, value, values, sizeof(values));
 	if (detail.code < 0)
 		return fault_set(fault, -EINVAL, "%s=%.60s: %s", option->key, value, detail.text);
 	return fault_set(fault, -EINVAL, "%s=%.60s: must be %s", option->key, value, values);

@@ -202,6 +202,8 @@ static void apply_config(struct daemon *daemon, struct config *config,
 	daemon->config = config;
 	log_start((enum log_level)config->daemon.log_level);
 	log_notices(config);
+	outcome->warnings = config->notices;
+	outcome->warning_count = config->notice_count;
 	manager_reconfigure(daemon->manager, config);
 	control_reconfigure(daemon->control, config);
 }

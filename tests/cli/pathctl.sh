@@ -194,6 +194,8 @@ status_is "unknown column: lists the columns, exit status 2" 2 "hint: .*map, dev
 status_is "empty column list: exit status 2" 2 "^pathctl: .*--output" "$pathctl" map list --output=
 status_is "number out of range: prints the range, exit status 2" 2 "0 to 1h" \
 	"$pathctl" login iqn.a --time2wait 3601s
+status_is "number without a unit: suggests only valid values, exit status 2" 2 "as in 1000ms;" "$pathctl" login iqn.a --path-timeout 1000
+status_is "unknown unit: lists the units, exit status 2" 2 "B, KiB, MiB or GiB" "$pathctl" login iqn.a --max-burst 256K
 status_is "invalid digest: lists the digests, exit status 2" 2 "none, prefer-none, prefer-crc32c, crc32c" \
 	"$pathctl" login iqn.a --header-digest md5
 status_is "--user without a secret: exit status 2" 2 "^pathctl: .*secret-file" "$pathctl" login iqn.a --user joe

@@ -59,6 +59,7 @@ rm -rf "$work/state"
 start_pathd - <<<$'[map]\nno-path-timeout = 45000'
 refused "a number without a unit passes the check with a warning" "warning: no-path-timeout=45000.*45000ms" 0 check_config
 check "the daemon logs the warning" grep -q "no-path-timeout=45000: the unit is missing" "$work/pathd.log"
+refused "a reload prints the warning" "warning: no-path-timeout=45000" 0 ctl reload
 check "login creates a map with that file" attach 3260 || exit 1
 equals "the number keeps its meaning" "$(map_field "$map" no_path_timeout_ms)" 45000
 equals "the warning is not a problem in the status" "$(problem_count configuration-invalid)" 0

@@ -31,11 +31,25 @@ bool arguments_flag(const struct arguments *arguments, const char *option)
 	return arguments_value(arguments, option) != NULL;
 }
 
+/* Appends " as in 30s" or " or 30s" to @hint if @number is valid with @unit. */
+static void suggest(char *hint, size_t size, const char *number, enum quantity_unit unit,
+		    struct quantity_range range)
+{
+	const size_t length = strlen(hint);
+	char text[32];
+	uint64_t value;
+
+	snprintf(text, sizeof(text), "%.24s%s", number, quantity_units[unit].symbol);
+	if (quantity_parse(text, range, &value))
+		snprintf(hint + length, size - length, "%s %s",
+			 strchr(hint, ',') ? " or" : ", as in", text);
+}
+
 enum status argument_parse(struct context *context, const char *name, const char *text,
 			   struct quantity_range range, long long *out)
 {
-	const bool is_time = quantity_units[range.unit].base == QUANTITY_US;
-	char hint[200];
+	char advice[100] = "add a unit";
+	char hint[256];
 	uint64_t value;
 
 	if (quantity_parse(text, range, &value)) {
@@ -43,11 +57,13 @@ enum status argument_parse(struct context *context, const char *name, const char
 		return STATUS_DONE;
 	}
 	if (!quantity_lacks_unit(text, range.unit)) {
-		snprintf(hint, sizeof(hint), "allowed: %s", quantity_range_format(range).text);
+		snprintf(hint, sizeof(hint), "allowed: %s", quantity_expected(text, range).text);
 		return usage_error(context, hint, "invalid value for %s: '%s'", name, text);
 	}
-	snprintf(hint, sizeof(hint), "add a unit, as in %.20s%s; allowed: %s", text,
-		 is_time ? "s" : "KiB", quantity_range_format(range).text);
+	if (range.unit == QUANTITY_MS)
+		suggest(advice, sizeof(advice), text, QUANTITY_S, range);
+	suggest(advice, sizeof(advice), text, range.unit, range);
+	snprintf(hint, sizeof(hint), "%s; allowed: %s", advice, quantity_range_format(range).text);
 	return usage_error(context, hint, "invalid value for %s: '%s' has no unit", name, text);
 }
 

@@ -29,7 +29,7 @@ static void note_no_path(struct json_object *map, char *out, size_t size)
 	const char *no_path = text_of(map, "no_path");
 
 	if (strcmp(no_path, "timeout") == 0)
-		snprintf(out, size, "queue for %.20s, then fail",
+		snprintf(out, size, "queue for %s, then fail",
 			 quantity_of(map, "no_path_timeout_ms", QUANTITY_MS).text);
 	else
 		snprintf(out, size, "%s",

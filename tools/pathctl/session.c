@@ -85,7 +85,7 @@ static const char *yes(bool flag)
 
 static void print_negotiated(const struct screen *screen, struct json_object *agreed)
 {
-	char text[500];
+	char text[400];
 
 	snprintf(text, sizeof(text), "header %s, data %s",
 		 flag_of(agreed, "header_digest") ? "CRC32C" : "none",
