@@ -3,7 +3,7 @@
 # Tests the rules that hold for the whole interface: units, one JSON document, and outdated configuration files.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
-needs jq
+needs jq qemu-io
 
 # Prints the commands whose output with --json is not exactly one document. Each runs once with arguments that name
 # nothing, and once with the name of the map, so that both its failure and its success are likely to be seen.
@@ -34,7 +34,6 @@ equals "without a map, map show --json prints an empty list" "$(ctl map show --j
 check "login creates a map" attach 3260 || exit 1
 equals "map show --json lists each map with its paths" "$(ctl map show --json | jq -c '[.maps[] | .map.name, (.paths | length)]')" "[\"$map\",1]"
 equals "ping --count prints one document on each line" "$(ctl ping 127.0.0.1 --count 2 --json | jq -R 'fromjson | .portal' | wc -l)" 2
-equals "the replies to several changes are combined" "$(ctl node set --name "$iqn.a" --node-id 3 --json | jq -c '[has("name", "key")]')" '[true,true]'
 
 # ---- units and names ----
 
@@ -44,10 +43,25 @@ check "a time with a unit is accepted" ctl map set "$map" --no-path 300s
 refused "map show prints the time with its unit" "queue for 5min" 0 ctl map show "$map"
 equals "a map can be named by its NBD socket" "$(map_field "$(map_field "$map" socket)" name)" "$map"
 
+refused "settings that could fail separately cannot be combined" "alias" 2 ctl map set "$map" --alias db --no-path fail
+check "the map gets an alias" ctl map set "$map" --alias db
+equals "--output prints the name without the alias" "$(ctl map list -o map | tail -1)" "$map"
+check "the path is disabled" ctl path fail 1:0 --force
+equals "--output prints the state without its reason" "$(ctl path list -o state | tail -1)" admin-failed
+check "the path is reinstated" ctl path reinstate 1:0
+
 # ---- persistent logins ----
 
 check "the login is made persistent" ctl login "$iqn" --persistent
-check "logout --persistent succeeds" ctl logout "$iqn" --persistent
+spawn client.log qemu-io -f raw -c "sleep 60000" "$(uri "$map")"
+client=$spawned
+wait_until 10 eval '[ "$(map_field "$map" stats.clients)" = 1 ]' || exit 1
+refused "logout --persistent is refused while the map is in use" "would lose its last path" 1 ctl logout "$iqn" --persistent
+equals "the refused logout keeps the persistent login" "$(ctl persistent list --names)" "$iqn"
+kill "$client"
+wait_until 10 eval '[ "$(map_field "$map" stats.clients)" = 0 ]' || exit 1
+equals "logout --persistent reports the deletion and a final logout" \
+	"$(ctl logout "$iqn" --persistent --json | jq -c '[.results[].detail]')" '["removed","logged out"]'
 equals "it leaves neither a session nor a persistent login" "$(ctl session list --names)$(ctl persistent list --names)" ""
 check "login creates the map again" attach 3260 || exit 1
 equals "with a daemon, every command prints one JSON document" "$(commands_without_one_document "$map")" ""

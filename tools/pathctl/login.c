@@ -3,6 +3,8 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+
 #include "context.h"
 #include "lib/json.h"
 #include "login-options.h"
@@ -53,7 +55,24 @@ static enum status delete_persistent(struct context *context, const struct argum
 			    "no matching persistent login");
 }
 
-/* A refused logout keeps the persistent login, because the storage is still needed. */
+/* Reports only a refusal. */
+static enum status check_logout(struct context *context, const struct arguments *arguments)
+{
+	cleanup(json_putp) struct json_object *reply = NULL;
+	struct json_object *parameters = json_object_new_object();
+	enum status status;
+
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_text(parameters, "portal", arguments_value(arguments, "portal"));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "dry_run", true);
+	status = call_method(context, "Logout", parameters, &reply);
+	if (status == STATUS_DONE && has(reply, "fault"))
+		return report_results(context, reply, "results", NULL);
+	return status;
+}
+
+/* If the logout would be refused, the storage is still needed, so the persistent login is kept. */
 static enum status run_logout(struct context *context, const struct arguments *arguments)
 {
 	const bool stays = arguments_flag(arguments, "persistent-only");
@@ -66,8 +85,12 @@ static enum status run_logout(struct context *context, const struct arguments *a
 		return usage_error(
 			context, "specify TARGET, and optionally --portal",
 			"cannot delete a persistent login without a target, or with --session, --all or --dry-run");
-	status = stays ? STATUS_DONE : log_out(context, arguments);
-	return status == STATUS_DONE ? delete_persistent(context, arguments) : status;
+	if (stays)
+		return delete_persistent(context, arguments);
+	status = check_logout(context, arguments);
+	if (status == STATUS_DONE)
+		status = delete_persistent(context, arguments);
+	return status == STATUS_DONE ? log_out(context, arguments) : status;
 }
 
 static enum status run_rescan(struct context *context, const struct arguments *arguments)

@@ -224,7 +224,7 @@ void map_print_tree(const struct screen *screen, struct json_object *reply)
 
 static void format_map_name(struct cell *cell)
 {
-	const char *alias = text_of(cell->row, "alias");
+	const char *alias = cell->screen->columns ? "" : text_of(cell->row, "alias");
 
 	snprintf(cell->text, sizeof(cell->text), "%s%s%s%s", text_of(cell->row, "name"),
 		 *alias ? " (" : "", alias, *alias ? ")" : "");

@@ -128,17 +128,19 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	const char *no_path = arguments_value(arguments, "no-path");
 	const char *failback = arguments_value(arguments, "failback");
 	const char *alias = arguments_value(arguments, "alias");
-	enum status status = STATUS_DONE;
 
 	if (!no_path && !failback && !alias)
 		return usage_error(context, "specify --failback, --no-path or --alias",
 				   "no setting specified");
+	if (alias && (no_path || failback))
+		return usage_error(context, "run two commands",
+				   "--alias cannot be combined with other settings");
+	if (alias)
+		return set_alias(context, arguments, alias);
 	if (no_path && add_no_path(context, no_path, parameters) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_text(parameters, "failback", failback);
-	if (no_path || failback)
-		status = show(context, "SetMap", take(parameters), NULL);
-	return status == STATUS_DONE && alias ? set_alias(context, arguments, alias) : status;
+	return show(context, "SetMap", take(parameters), NULL);
 }
 
 static enum status run_accept(struct context *context, const struct arguments *arguments)
@@ -165,8 +167,8 @@ static const struct option_spec map_list_options[] = {
 };
 
 static const struct option_spec purge_options[] = {
-	{ "force", NULL,
-	  "also discard this node's reservation state and fence records for the LUN", false },
+	{ "force", NULL, "also discard this node's reservation state and fence records for the LUN",
+	  false },
 	{ 0 },
 };
 

@@ -3,7 +3,6 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "base/fault.h"
 
 #include "pathd/reservation-key.h"
@@ -57,11 +56,11 @@ static void print_key(const struct screen *screen, struct json_object *reply)
 	print_unchanged(screen, reply);
 }
 
-static enum status add_ids(struct context *context, const struct arguments *arguments,
-			   struct json_object *parameters)
+static enum status set_ids(struct context *context, const struct arguments *arguments)
 {
 	const char *cluster_text = arguments_value(arguments, "cluster-id");
 	const char *node_text = arguments_value(arguments, "node-id");
+	struct json_object *parameters;
 	struct fault fault = { 0 };
 	uint64_t cluster_id;
 	uint16_t node_id;
@@ -69,10 +68,11 @@ static enum status add_ids(struct context *context, const struct arguments *argu
 	if ((cluster_text && reservation_cluster_parse(cluster_text, &cluster_id, &fault) < 0) ||
 	    (node_text && reservation_node_parse(node_text, &node_id, &fault) < 0))
 		return usage_error(context, NULL, "%s", fault.text);
+	parameters = json_object_new_object();
 	json_add_text(parameters, "cluster_id", cluster_text);
 	if (node_text)
 		json_add_number(parameters, "node_id", node_id);
-	return STATUS_DONE;
+	return show(context, "SetNodeIds", parameters, print_key);
 }
 
 static enum status set_name(struct context *context, const char *name)
@@ -83,48 +83,40 @@ static enum status set_name(struct context *context, const char *name)
 	return show(context, "SetNodeName", parameters, print_name);
 }
 
-/* Without @secret, deletes the stored one. */
-static enum status set_target_secret(struct context *context, struct json_object *secret)
+static enum status set_target_secret(struct context *context, const char *file)
 {
-	struct json_object *parameters = secret ? json_object_new_object() : NULL;
+	struct json_object *secret = NULL;
+	struct json_object *parameters;
+	const enum status status = secret_load(context, file, &secret);
 
-	if (secret)
-		json_object_object_add(parameters, "secret", secret);
+	if (status != STATUS_DONE)
+		return status;
+	parameters = json_object_new_object();
+	json_object_object_add(parameters, "secret", secret);
 	return show(context, "SetTargetSecret", parameters, NULL);
 }
 
+/* Makes one call, so that a command that fails has changed nothing. */
 static enum status run_set(struct context *context, const struct arguments *arguments)
 {
-	cleanup(json_putp) struct json_object *ids = json_object_new_object();
-	cleanup(json_putp) struct json_object *secret = NULL;
 	const char *name = arguments_value(arguments, "name");
 	const char *file = arguments_value(arguments, "target-secret-file");
 	const bool default_name = arguments_flag(arguments, "default-name");
 	const bool no_secret = arguments_flag(arguments, "no-target-secret");
-	enum status status = add_ids(context, arguments, ids);
-	const bool has_ids = json_object_object_length(ids) > 0;
+	const bool ids = arguments_flag(arguments, "cluster-id") ||
+			 arguments_flag(arguments, "node-id");
 
-	if (status != STATUS_DONE)
-		return status;
-	if (name && default_name)
-		return usage_error(context, NULL, "--name cannot be combined with --default-name");
-	if (file && no_secret)
-		return usage_error(
-			context, NULL,
-			"--target-secret-file cannot be combined with --no-target-secret");
-	if (!name && !default_name && !has_ids && !file && !no_secret)
+	if ((name != NULL) + (file != NULL) + default_name + no_secret + ids != 1)
 		return usage_error(context, "see `pathctl node set --help`",
-				   "no setting specified");
+				   "specify exactly one of the name, the IDs and the target secret");
+	if (name)
+		return set_name(context, name);
+	if (default_name)
+		return show(context, "ResetNodeName", NULL, print_name);
 	if (file)
-		status = secret_load(context, file, &secret);
-	if (status == STATUS_DONE && (file || no_secret))
-		status = set_target_secret(context, take(secret));
-	if (status == STATUS_DONE && (name || default_name))
-		status = name ? set_name(context, name)
-			      : show(context, "ResetNodeName", NULL, print_name);
-	if (status == STATUS_DONE && has_ids)
-		status = show(context, "SetNodeIds", take(ids), print_key);
-	return status;
+		return set_target_secret(context, file);
+	return no_secret ? show(context, "SetTargetSecret", NULL, NULL)
+			 : set_ids(context, arguments);
 }
 
 static const struct option_spec set_options[] = {

@@ -13,7 +13,10 @@
 void cell_path_state(struct cell *cell)
 {
 	const char *state = text_of(cell->row, "state");
-	const char *reason = strcmp(state, "up") == 0 ? "" : text_of(cell->row, "reason");
+	/* With --output, a script may compare the state. */
+	const char *reason = cell->screen->columns || strcmp(state, "up") == 0
+				     ? ""
+				     : text_of(cell->row, "reason");
 
 	if (*reason && strcmp(reason, state) != 0)
 		snprintf(cell->text, sizeof(cell->text), "%s (%s)", state, reason);

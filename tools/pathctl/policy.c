@@ -136,7 +136,7 @@ static const struct option_spec set_options[] = {
 static const struct verb verbs[] = {
 	{ "list", "", 0, 0, "List the path selection policies", NULL, list_options, run_list },
 	{ "set", "MAP [POLICY]", 1, 2, "Change the policy or path settings of a map",
-	  "The change is stored, and does not interrupt I/O. POLICY is the name or the number of a policy, or `default` for the policy in pathd.conf. If you omit it, the policy stays the same. Paths that you do not specify are reset to no role and weight 0. `pathctl map show` shows the settings.",
+	  "The change is stored, and does not interrupt I/O. POLICY is the name or the number of a policy, or `default` for the policy in pathd.conf. multipath.conf's queue-length and service-time select least-queue-depth and least-blocks. If you omit it, the policy stays the same. Paths that you do not specify are reset to no role and weight 0. `pathctl map show` shows the settings.",
 	  set_options, run_set },
 	{ 0 },
 };

@@ -242,10 +242,13 @@ static void print_one(const struct screen *screen, struct json_object *reply)
 
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
+	struct table table = session_table;
 	struct json_object *parameters = json_object_new_object();
 
+	if (arguments->word_count > 0)
+		table.empty = "no sessions to this target; `pathctl target list` lists the targets";
 	json_add_text(parameters, "target", arguments_word(arguments, 0));
-	return show_list(context, arguments, "ListSessions", parameters, &session_table);
+	return show_list(context, arguments, "ListSessions", parameters, &table);
 }
 
 static enum status with_session(struct context *context, const struct arguments *arguments,

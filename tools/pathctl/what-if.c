@@ -211,8 +211,10 @@ static enum status run(struct context *context, const struct arguments *argument
 	if (status == STATUS_DONE) {
 		choose(sessions, name, lost_sessions);
 		if (lost_sessions->count == 0)
-			status = report_error(context, "`pathctl session list` shows the sessions",
-					      "no session uses %s", name);
+			status = report_error(
+				context, "`pathctl session list` shows the sessions",
+				"%s is not an interface, portal, address, target or adapter of any session",
+				name);
 	}
 	if (status == STATUS_DONE)
 		status = call_method(context, "ListPaths", NULL, &paths);

@@ -119,7 +119,6 @@ static enum status run_plain(struct top *top)
 {
 	const struct screen *screen = &top->context->screen;
 
-	top->context->streams = true;
 	for (long long printed = 0; top->count == 0 || printed < top->count; printed++) {
 		const uint64_t due_us = next_sample_us(top);
 		const struct timespec due = { (time_t)(due_us / SECOND_US),
@@ -273,6 +272,7 @@ static enum status run(struct context *context, const struct arguments *argument
 				 fileno(context->screen.out) == STDOUT_FILENO &&
 				 terminal_is_usable();
 
+	context->streams = true;
 	if (full_screen && !arguments_value(arguments, "timeout"))
 		context->timeout_s = LIVE_TIMEOUT_S;
 	if (status == STATUS_DONE)
