@@ -39,8 +39,9 @@ static uint64_t now_ms(const struct plane *plane)
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
 {
 	const uint32_t plain_s = session->recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
-	const uint32_t mapped_s = session->plain.disk[0] ? MAX_OF(plain_s, (uint32_t)PLANE_RECOVERY_MAPPED_S)
-							 : PLANE_RECOVERY_MAPPED_S;
+	const uint32_t mapped_s = session->plain.disk[0]
+					  ? MAX_OF(plain_s, (uint32_t)PLANE_RECOVERY_MAPPED_S)
+					  : PLANE_RECOVERY_MAPPED_S;
 
 	session->manages_timeout = true;
 	netlink_sessions_hold(plane->kernel_sessions, session->session_id,

@@ -20,7 +20,7 @@ equals "there is no candidate after the last argument" "$(candidates top mpath0 
 equals "names come from the daemon that --socket selects" \
 	"$(PATHD_SOCKET=/nowhere candidates --socket="$PATHD_SOCKET" map show '')" mpath0
 equals "without a daemon, nothing is printed" "$(PATHD_SOCKET=/nowhere pathctl help --complete map show '' 2>&1)" ''
-equals "a portal is completed without the table's heading" "$(candidates what-if '')" "127.0.0.1:${null_ports[0]}"
+equals "a portal is completed without the table's heading" "$(candidates what-if '' | grep -oE '^(PORTAL|127[^ ]*)')" "127.0.0.1:${null_ports[0]}"
 candidates logout --all -o '' >/dev/null
 equals "a command without --output is not run for its columns" "$(sessions_up)" 1
 

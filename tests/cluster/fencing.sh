@@ -48,7 +48,7 @@ exits "pr status exits with 6 for a foreign reservation" 6 c pr status
 fatal_on_success exits "writes from the other cluster's node fail" 1 c stamps write one 3 40
 on c end_pathd
 check "node c logs in with the node ID of node a" on c start_node c 1
-check "node c reports a duplicate node ID on the arbiter and enables no path" all_are c left 0 duplicate-id
+check "node c reports a duplicate node ID on the arbiter and enables no path" all_are c unregistered 0 duplicate-id
 held_by "neither attempt by node c leaves a registration" a:2 b:2
 on c end_pathd
 check "node c logs in with node ID 3" on c start_node c 3
@@ -66,7 +66,7 @@ held_by "the fence removes the registrations of the crashed node" b:2 c:2
 start_guest a 11 node
 check "node a boots again" guest_reply a
 check "node a logs in after the reboot" on a start_node a 1
-check "node a does not join automatically after the reboot" all_are a left 0
+check "node a does not join automatically after the reboot" all_are a unregistered 0
 fatal_on_success exits "writes from the unregistered node fail" 1 a stamps write one 1 40
 held_by "nodes b and c stay registered" b:2 c:2
 exits "pr join fails on the rebooted node" 3 a pr join --all

@@ -29,11 +29,11 @@ for what in "portal add $portal" "target add $spelled $portal"; do
 	ctl "${add[@]}" --user alice --secret-file "$work/other" --queue-depth 7 >/dev/null
 	ctl "${add[@]}" --secret-file "$work/first" >/dev/null
 	ctl "${add[@]}" --path-timeout 77s >/dev/null
-	equals "$noun add keeps the settings that are not specified" "$(login_has)" "alice 7 77000"
+	equals "$noun add keeps the settings that are not specified" "$(login_has)" "alice 7 77s"
 	refused "$noun add with the current value reports no change" "already exists|nothing changed" 0 ctl "${add[@]}" --queue-depth 7
 	ctl "${add[@]}" --queue-depth 9 --volatile >/dev/null
 	crash
-	equals "$noun add --volatile on a stored record: the change survives a crash" "$(login_has)" "alice 9 77000"
+	equals "$noun add --volatile on a stored record: the change survives a crash" "$(login_has)" "alice 9 77s"
 	ctl "${add[@]}" --no-auth >/dev/null
 	fails_with "$noun add --no-auth disables CHAP" login-unauthenticated ctl login "$folded"
 	ctl "$noun" remove "${add[2]}"

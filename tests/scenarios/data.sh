@@ -13,7 +13,7 @@ start_pathd
 check "login creates a map" attach "${tgt_ports[@]}"
 equals "two LUNs yield two maps" "$(maps | wc -l)" 2
 for map in $(maps); do
-	block=$(map_field "$map" block_size)
+	block=$(map_field "$map" block_size_bytes)
 	uri=$(uri "$map")
 	equals "export size, $block-byte blocks" "$(nbdinfo --size "$uri")" 67108864
 	equals "minimum request size, $block-byte blocks" \

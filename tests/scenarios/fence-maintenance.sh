@@ -52,7 +52,7 @@ reboot_a_during() { # CASE COMMAND…
 	end_nodes a
 	check "$1: the key of node c is removed" "${@:2}"
 	boot_node a
-	check "$1: node a waits, because tgt does not show who owns its key" reaches a left "${luns[@]}"
+	check "$1: node a waits, because tgt does not show who owns its key" reaches a unregistered "${luns[@]}"
 	check "$1: the unfence at the start of the cluster succeeds" agent a on a
 	check "$1: node a can write" writes a 12
 	equals "$1: nodes a and b are registered" "$(registered_nodes a)" "1 2"

@@ -40,7 +40,7 @@ end_node a KILL
 check "node a is fenced" agent b off a
 check "a spare host takes over its ID" joins spare 1
 boot_node a
-check "the replaced host waits for an unfence" reaches a left 11 12
+check "the replaced host waits for an unfence" reaches a unregistered 11 12
 cannot_write "the replaced host cannot write" a 12
 check "the spare host can write" writes spare 12
 end_nodes a b spare

@@ -81,8 +81,8 @@ start_pathd
 check "the paths are restored after a restart" wait_until 8 has_usable "$map" 4
 equals "the policy persists across a restart" "$(map_field "$map" policy)" round-robin-subset
 equals "the path roles persist across a restart" "$(ctl map show "$map" --json | jq -r '[.paths[] | .role] | sort | join(" ")')" "primary primary standby standby"
-check "policy set default succeeds" ctl policy set "$map"
-equals default "policy set default restores the default" "$(map_field "$map" policy)" least-queue-depth
+check "policy set default succeeds" ctl policy set "$map" default
+equals "policy set default restores the default" "$(map_field "$map" policy)" least-queue-depth
 
 proxy p0 delay 150 >/dev/null
 slow=$(ctl map show "$map" --json | jq -r ".paths[] | select(.portal | endswith(\":${proxy_ports[0]}\")) | .name")

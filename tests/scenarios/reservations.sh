@@ -26,7 +26,7 @@ map=$(on a maps | head -1)
 check "node a joins automatically" on a wait_until 10 is_state joined
 check "node a is registered on both paths" on a wait_until 10 has_registered 2
 equals "the key consists of the cluster ID and the node ID" "$(on a keys)" aabbccccbbaa0001
-equals "node show prints the key" "$(on a node show | grep -oP 'reservation key \K\w+')" aabbccccbbaa0001
+equals "node show prints the key" "$(on a ctl node show | grep -oP 'reservation key \K\w+')" aabbccccbbaa0001
 check "node a can write" on a write
 start_node b 2
 check "node b logs in" on b attach "${tgt_ports[@]}"

@@ -105,7 +105,7 @@ fields() { # the output must contain the fields that the row lists
 # ---- preconditions ----
 
 # Use long timeouts so that sessions do not fail on a busy host.
-plain_configuration() { printf '%s\n' '[session]' {path,response,login}'-timeout = 120000' >"$work/pathd.conf"; }
+plain_configuration() { printf '%s\n' '[session]' {path,login}'-timeout = 2min' >"$work/pathd.conf"; }
 configure() { echo "${1/] /]$'\n'}" >>"$work/pathd.conf" && ctl reload; } # '[SECTION] LINE'
 restart() { end_pathd && start_pathd; }
 found() { ctl portal add 192.0.2.10 && ctl portal add 198.51.100.10; }

@@ -31,16 +31,16 @@ check "the map has two paths" wait_until 10 has_active "$one" 2
 
 # ---- names ----
 
-device=$(map_field "$one" device)
-read -r path disk session < <(ctl path list "$one" --json | jq -r '.paths[1] | "\(.name) \(.device) \(.session)"')
-for name in "$device" "/dev/$device" "/dev/mapper/$one" "$disk" "/dev/$disk" "$(map_field "$one" wwid)"; do
+dm=$(map_field "$one" device)
+read -r path sd session < <(ctl path list "$one" --json | jq -r '.paths[1] | "\(.name) \(.device) \(.session)"')
+for name in "$dm" "/dev/$dm" "/dev/mapper/$one" "$sd" "/dev/$sd" "$(map_field "$one" wwid)"; do
 	equals "map show accepts $name" "$(map_field "$name" name)" "$one"
 done
-check "commands on stored maps accept a device" eval 'ctl require add "$device" && ctl require remove "$disk" && ctl pr fences "$device"'
-check "path fail accepts a disk" ctl path fail "/dev/$disk"
+check "commands on stored maps accept a device" eval 'ctl require add "$dm" && ctl require remove "$sd" && ctl pr fences "$dm"'
+check "path fail accepts a disk" ctl path fail "/dev/$sd"
 equals "that path is disabled" "$(ctl path list --json | jq -r '.paths[] | select(.state == "admin-failed") | .name')" "$path"
-check "path reinstate accepts a disk" eval 'ctl path reinstate "$disk" && wait_until 10 has_active "$one" 2'
-check "scsi accepts a disk" ctl scsi "$disk" inquiry
+check "path reinstate accepts a disk" eval 'ctl path reinstate "$sd" && wait_until 10 has_active "$one" 2'
+check "scsi accepts a disk" ctl scsi "$sd" inquiry
 host=$(ctl session show "$session" --json | jq -r .session.device)
 equals "session show accepts a SCSI host" "$(ctl session show "$host" --json | jq .session.id)" "$session"
 
