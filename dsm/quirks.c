@@ -33,6 +33,7 @@ static const struct dsm_quirks families[] = {
 		.no_ordered = true,
 		.checks_at_execution = true,
 		.hides_aptpl_keys = true,
+		.registers_despite_error = true, /* if the directory for APTPL data is missing */
 		.check_with_read = true,
 	},
 	/*
@@ -43,6 +44,7 @@ static const struct dsm_quirks families[] = {
 		.name = "tgt",
 		.vendor = "IET",
 		.preempt_keeps_sender = true,
+		.key_per_login = true,
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
 	/* istgt, with its default vendor ID. The kernel target of FreeBSD reports "FREEBSD". */

@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "base/array.h"
 #include "base/fault.h"
@@ -132,6 +134,16 @@ int reservation_key_parse(const char *text, uint64_t *key, struct fault *fault)
 				 "key %.60s: must be 1 to 16 hexadecimal digits, not all 0", text);
 	*key = number;
 	return 0;
+}
+
+int reservation_key_parse_aptpl(const char *text, uint64_t *key, bool *aptpl, struct fault *fault)
+{
+	const char *suffix = strchr(text, ':');
+	char digits[32];
+
+	*aptpl = suffix && strcmp(suffix, ":aptpl") == 0;
+	snprintf(digits, sizeof(digits), "%.*s", *aptpl ? (int)(suffix - text) : -1, text);
+	return reservation_key_parse(digits, key, fault);
 }
 
 int reservation_cluster_parse(const char *text, uint64_t *cluster_id, struct fault *fault)

@@ -79,6 +79,8 @@ void reservation_key_format(uint64_t key, char text[RESERVATION_KEY_TEXT_SIZE]);
 
 /** Parse 1 to 16 hexadecimal digits, not all 0. Returns 0, or -EINVAL in @fault. */
 int reservation_key_parse(const char *text, uint64_t *key, struct fault *fault);
+/** Parse a key with an optional suffix ":aptpl", as in multipath.conf. */
+int reservation_key_parse_aptpl(const char *text, uint64_t *key, bool *aptpl, struct fault *fault);
 /** Parse exactly 12 hexadecimal digits, not all 0, with optional ':' or '-' between bytes. */
 int reservation_cluster_parse(const char *text, uint64_t *cluster_id, struct fault *fault);
 /** Parse a number from 1 to 65535, in decimal or, after 0x, in hexadecimal. */

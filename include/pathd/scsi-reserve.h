@@ -72,6 +72,11 @@ unsigned int scsi_cdb_pr_out(uint8_t cdb[SCSI_CDB_SIZE], enum scsi_pr_out action
 #define SCSI_PR_OUT_BYTES 24
 #define SCSI_PR_IN_MAX 8192 /* allocation length: 1023 keys, which is also targets' limit */
 
+/* Flags in byte 20 of the PERSISTENT RESERVE OUT parameter list. */
+#define SCSI_PR_APTPL 0x01
+#define SCSI_PR_ALL_TG_PT 0x04
+#define SCSI_PR_SPEC_I_PT 0x08
+
 struct scsi_pr_parameters {
 	uint64_t key;         /* RESERVATION KEY: the current key; 0: not registered */
 	uint64_t service_key; /* SERVICE ACTION RESERVATION KEY: new key, or key to preempt */

@@ -82,6 +82,7 @@ endforeach
 # the sanitizers would find.
 foreach name, sources : {
   'reservation-model' : files('model-events.c') + reservation_fixture_sources,
+  'caller-key-model' : [],
   'cluster-model' : files('cluster-fixture.c', 'cluster-oracle.c'),
 }
   test(
