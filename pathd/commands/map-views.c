@@ -7,6 +7,7 @@
 #include "core/describe.h"
 #include "internal.h"
 #include "pathd/dsm-quirks.h"
+#include "pathd/reservation-key.h"
 #include "maps/health/health.h"
 
 /* A map that was removed by a command cannot be used, so it is reported as new. */
@@ -55,6 +56,17 @@ static void put_lun(struct json_object *out, const struct map *map)
 	put_flag(out, "read_only", lun.read_only);
 }
 
+static void put_key_mode(struct json_object *out, const struct map *map)
+{
+	const uint64_t key = map->reservation ? 0 : map->record->caller_key.key;
+	char text[RESERVATION_KEY_TEXT_SIZE];
+
+	put_text(out, "key_mode", map->reservation ? "cluster" : key ? "caller" : "none");
+	reservation_key_format(key, text);
+	if (key)
+		put_text(out, "caller_key", text);
+}
+
 static void put_settings(struct json_object *out, const struct map *map)
 {
 	const struct map_no_path no_path = no_path_of(map->manager, map->config, map->record);
@@ -69,6 +81,7 @@ static void put_settings(struct json_object *out, const struct map *map)
 		put_number(out, "no_path_timeout_ms", no_path.timeout_ms);
 	if (held_until_us > 0)
 		put_number(out, "held_until_us", held_until_us);
+	put_key_mode(out, map);
 }
 
 static void put_timers(struct json_object *out, const struct map *map)

@@ -432,6 +432,8 @@ static int set_map(struct config_object *declared, const char *key, const char *
 		map->excluded = !use;
 		return 0;
 	}
+	if (strcmp(key, "reservation-key") == 0)
+		return set_map_option(map, key, value, fault);
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (strcmp(keys[i].key, key) == 0) {
 			map->specified |= keys[i].field;
@@ -445,7 +447,7 @@ static int set_map(struct config_object *declared, const char *key, const char *
 	return fault_set(fault, -EINVAL,
 			 "%s: unknown option in [map %s]; valid options: name, use, policy, "
 			 "failback, no-path, no-path-timeout, verify-interval, recovery-interval, "
-			 "retry-count, retry-interval",
+			 "retry-count, retry-interval, reservation-key",
 			 key, declared->name);
 }
 

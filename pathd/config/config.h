@@ -153,6 +153,12 @@ enum config_join {
 #define CONFIG_RETRY_AUTO 0   /* use the default for each error; see struct dsm_retries */
 
 /** Map options, from [map] and overridden by [device "VENDOR/PRODUCT"]. */
+/** A reservation key that another program registers. */
+struct config_key {
+	uint64_t key; /* 0: none */
+	bool aptpl;
+};
+
 struct config_map {
 	const struct policy_ops *policy; /* NULL: policy_default() */
 	enum policy_failback failback;
@@ -172,6 +178,7 @@ struct config_map {
 	char name_prefix[32];      /* maps are named prefix + number; "": named by WWID */
 	bool read_only;
 	enum config_reservation_mode reservation;
+	struct config_key reservation_key;
 };
 
 /** One [device "VENDOR/PRODUCT"] section. See base/pattern.h for the patterns. */

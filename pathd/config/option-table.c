@@ -374,6 +374,8 @@ const struct option option_table[] = {
 	  "use persistent reservations if [reservation] use=yes; scsi2: emulate RESERVE and "
 	  "RELEASE",
 	  LIVE },
+	{ "map", "reservation-key", OPTION_KEY, FIELD(map.reservation_key), 0, 0, 0, NULL, "",
+	  "key that another program has already registered, and that new paths also get", LIVE },
 
 	{ "claim", "transports", WORD(claim.transports, transports), "auto",
 	  "transports whose LUNs are eligible for maps", FIXED },

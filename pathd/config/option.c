@@ -110,6 +110,9 @@ static void describe_values(const struct option *option, const char *rejected, c
 	case OPTION_CLUSTER_ID:
 		snprintf(text, size, "12 hexadecimal digits, not all 0, or empty");
 		break;
+	case OPTION_KEY:
+		snprintf(text, size, "1 to 16 hexadecimal digits and an optional :aptpl, or empty");
+		break;
 	case OPTION_NODE_ID:
 		snprintf(text, size, "1 to 65535 or empty");
 		break;
@@ -282,6 +285,12 @@ static bool set_cluster_id(uint64_t *field, const char *value)
 	return true;
 }
 
+static bool set_key(struct config_key *field, const char *value)
+{
+	memset(field, 0, sizeof(*field));
+	return !*value || reservation_key_parse_aptpl(value, &field->key, &field->aptpl, NULL) == 0;
+}
+
 static bool set_node_id(uint16_t *field, const char *value)
 {
 	if (*value)
@@ -330,6 +339,8 @@ static bool set_field(const struct option *option, void *field, const char *valu
 		return set_policy(field, value);
 	case OPTION_CLUSTER_ID:
 		return set_cluster_id(field, value);
+	case OPTION_KEY:
+		return set_key(field, value);
 	case OPTION_NODE_ID:
 		return set_node_id(field, value);
 	case OPTION_PATTERN:

@@ -20,6 +20,7 @@ enum option_type {
 	OPTION_EXCEPTION,   /* yes or no, stored as bit mask ->low in an unsigned int */
 	OPTION_CLUSTER_ID,  /* uint64_t, 0: not set */
 	OPTION_NODE_ID,     /* uint16_t, 0: not set */
+	OPTION_KEY,         /* struct config_key */
 	OPTION_PATTERN,     /* struct config_pattern array: each line adds one */
 	OPTION_TARGET_LIST, /* struct config_array array: each line adds one */
 };

@@ -6,6 +6,8 @@
 #include "base/cleanup.h"
 #include "base/hex.h"
 
+#include "pathd/reservation-key.h"
+
 #include "reservations/scsi.h"
 
 #include "reply.h"
@@ -115,7 +117,32 @@ static void on_command(struct call *call)
 		reply_error(call, &fault);
 }
 
+static void on_adopted(void *owner, const struct manager_scsi_response *response,
+		       const struct fault *fault)
+{
+	if (fault)
+		reply_error(owner, fault);
+	else
+		call_reply(owner, json_object_new_object());
+}
+
+static void on_adopt_key(struct call *call)
+{
+	const char *text = call_text(call, "key");
+	struct fault fault = { 0 };
+	uint64_t key = 0;
+	bool aptpl = false;
+
+	if (text && reservation_key_parse_aptpl(text, &key, &aptpl, &fault) < 0)
+		call_invalid_parameter(call, "key", "is not a reservation key",
+				       "1 to 16 hexadecimal digits, and optionally :aptpl");
+	else if (manager_adopt_key(call_manager(call), call_text(call, "map"), key, aptpl,
+				   on_adopted, call, &fault) < 0)
+		reply_error(call, &fault);
+}
+
 const struct method methods_scsi[] = {
+	{ .name = "AdoptKey", .handle = on_adopt_key },
 	{ .name = "ScsiCommand", .handle = on_command },
 	{ 0 },
 };

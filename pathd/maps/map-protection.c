@@ -8,7 +8,7 @@
 
 void map_suspect_keys(struct map *map)
 {
-	if (!map->reservation)
+	if (!map_checks_keys(map))
 		return;
 	map->protection.suspect = true;
 	map_touch(map);
@@ -16,14 +16,34 @@ void map_suspect_keys(struct map *map)
 
 void path_suspect_key(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule)
 {
-	if (!path->map || !path->map->reservation)
+	if (!path->map || !map_checks_keys(path->map))
 		return;
 	/* A conflict on a path check does not show that reads and writes would conflict. */
 	if (rule->status == SCSI_RESERVATION_CONFLICT && rule->commands != DSM_COMMAND_PROBE &&
 	    nexus_number == path->key.nexus)
 		path->key.conflict = true;
+	/* The engine also disables the path for this unit attention. */
+	path->key.conflict |= path->map->protection.caller && rule->action == DSM_ACTION_PREEMPT_UA;
 	path->map->protection.preempted |= rule->action == DSM_ACTION_PREEMPT_UA;
 	map_suspect_keys(path->map);
+}
+
+void map_end_protection(struct map *map)
+{
+	struct path *path;
+
+	map->protection = (struct map_protection){ 0 };
+	list_for_each(path, &map->paths, in_map) {
+		path->registered = false;
+		path->key = (struct path_key){ 0 };
+	}
+}
+
+void map_record_set_caller_key(struct manager *manager, struct map_record *record,
+			       const struct dsm_caller_record *caller_key)
+{
+	record->caller_key = *caller_key;
+	manager->maps->has_caller_keys |= caller_key->key != 0;
 }
 
 /* Incrementing ->enable_seq makes the data plane clear earlier failures. */
@@ -59,7 +79,8 @@ bool reservation_is_checking(const struct map *map)
 
 	if (map->reservation)
 		dsm_reservation_view(map->protection.pr, &view);
-	return view.checking;
+	return view.checking ||
+	       (map->protection.caller && dsm_caller_is_busy(map->protection.caller));
 }
 
 bool reservation_is_joining(const struct map *map)
@@ -76,6 +97,10 @@ void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec)
 {
 	struct dsm_reservation_view view;
 
+	if (map->protection.caller) {
+		spec->protected = map->protection.caller->record.key != 0;
+		spec->checks = map->protection.caller->checks;
+	}
 	if (!map->reservation || map->protection.leaving)
 		return;
 	dsm_reservation_view(map->protection.pr, &view);

@@ -370,6 +370,12 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 		if (record)
 			record->drain_timeout_us = image->drain_timeouts[i].time_us;
 	}
+	for (size_t i = 0; i < image->caller_key_count; i++) {
+		struct map_record *record = map_record_find(manager, image->caller_keys[i].wwid);
+
+		if (record)
+			map_record_set_caller_key(manager, record, &image->caller_keys[i].record);
+	}
 	for (size_t i = 0; i < image->lost_path_count; i++) {
 		struct map_record *record = map_record_find(manager, image->lost_paths[i].wwid);
 

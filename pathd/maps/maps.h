@@ -285,6 +285,15 @@ void map_report_refusal(struct map *map, const struct plane_refusal *refusal);
 void map_suspect_keys(struct map *map);
 /** Like map_suspect_keys(), for a command on @path whose result has matched @rule. */
 void path_suspect_key(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule);
+/** Returns whether only the paths that path_set_registered() has allowed may handle I/O. */
+static inline bool map_checks_keys(const struct map *map)
+{
+	return map->reservation || map->protection.caller;
+}
+/** Clears what the map and its paths know about a reservation or a caller's key. */
+void map_end_protection(struct map *map);
+void map_record_set_caller_key(struct manager *manager, struct map_record *record,
+			       const struct dsm_caller_record *caller_key);
 /** Allows or forbids I/O on @path. Returns whether that has enabled the path. */
 bool path_set_registered(struct path *path, bool registered);
 /**

@@ -363,6 +363,7 @@ struct map_record {
 	size_t fence_count;
 	bool changing; /* new settings are being written to the state database */
 	bool required; /* required by services: awaited at boot, and reported if missing */
+	struct dsm_caller_record caller_key;
 	uint64_t drain_timeout_us; /* see struct store_drain_timeout */
 	enum map_crash_recovery crash_recovery;
 };
@@ -484,6 +485,7 @@ struct map_users {
 struct map_protection {
 	/* Set by reservations/. */
 	const struct dsm_reservation *pr;
+	const struct dsm_caller *caller; /* instead of ->pr, on a map that is not a cluster disk */
 	bool leaving; /* no longer configured: it only unregisters keys, and blocks no I/O */
 	/* Set by maps/, and cleared when reservations/ has read them. */
 	bool path_left;
@@ -584,6 +586,7 @@ struct manager_maps {
 	struct list tasks;
 	struct list scsi_passthroughs;      /* outstanding SCSI passthrough commands */
 	struct dsm_path_config path_config; /* for paths that have no map */
+	bool has_caller_keys;               /* some map has had a caller's key */
 	bool needs_revalidation;            /* some nexus needs its LUNs revalidated */
 	unsigned int records_pending;       /* maps whose record is being stored */
 	uint32_t last_session_id;

@@ -5,7 +5,9 @@
 #include "core/manager-types.h"
 #include "pathd/scsi-cdb.h"
 
+struct dsm_outcome;
 struct nexus;
+struct path;
 
 #define MANAGER_SCSI_DATA_MAX 16384 /* our limit: a reply must fit in one message */
 
@@ -35,6 +37,10 @@ struct manager_scsi_response {
 /** @fault is set if there was no response. Otherwise @response is valid during the call. */
 typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_response *response,
 				const struct fault *fault);
+
+/** A LUN reports a unit attention only once, to any command, so the path must process each one. */
+void path_on_unit_attention(struct path *path, uint32_t nexus_number,
+			    const struct dsm_outcome *outcome);
 
 /** Checks the lengths in @command. Returns 0 or -EINVAL. */
 int passthrough_check(const struct manager_scsi_command *command, struct fault *fault);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "path-holds.h"
 
-#include "objects.h"
+#include "maps.h"
 
 static unsigned int map_holds(const struct path *path)
 {
@@ -12,7 +12,7 @@ static unsigned int map_holds(const struct path *path)
 		return PATH_HOLD_NO_MAP;
 	if (path->attributes.mismatch != PATH_MISMATCH_NONE)
 		holds |= PATH_HOLD_MISMATCH;
-	if (map->reservation && !path->registered)
+	if (map_checks_keys(map) && !path->registered)
 		holds |= PATH_HOLD_NO_KEY;
 	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) ||
 	    (map->life == MAP_UNPUBLISHED && (map->holds & MAP_HOLD_CRASH_RECOVERY)))

@@ -3,6 +3,7 @@
 reservations_lib = static_library(
   'reservations',
   files(
+    'caller-key.c',
     'cluster-conditions.c',
     'cluster.c',
     'fence-views.c',

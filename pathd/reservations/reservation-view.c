@@ -5,6 +5,7 @@
 
 #include "util/json-members.h"
 #include "core/describe.h"
+#include "caller-key.h"
 #include "reservation.h"
 
 /* ---- queries for the manager ---- */
@@ -61,7 +62,7 @@ bool reservations_pending(const struct manager *manager)
 	const struct map *map;
 
 	list_for_each(map, &manager->maps->all, node)
-		if (map->reservation && !map->reservation->settled)
+		if (map->reservation ? !map->reservation->settled : caller_key_is_pending(map))
 			return true;
 	return false;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "caller-key.h"
 #include "core/conditions.h"
 #include "pathd/dsm-quirks.h"
 #include "util/log.h"
@@ -268,6 +269,8 @@ static void catch_up(struct map *map)
 	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_SUSPECT };
 	struct path *path;
 
+	if (!map->reservation)
+		return;
 	while (map->protection.path_left)
 		remove_left_path(map);
 	if (!map->protection.suspect)
@@ -386,6 +389,7 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 		reservation_free(reservation);
 		return NULL;
 	}
+	caller_key_free(map);
 	read_config(reservation, &reservation->config);
 	dsm_reservation_init(reservation->pr, &reservation->config,
 			     record->intent == DSM_RESERVATION_NEW ? NULL : record,
@@ -455,18 +459,12 @@ static void sync_path(struct reservation *reservation, struct path *path)
 
 static void unprotect(struct map *map)
 {
-	struct path *path;
-
 	if (!map->reservation)
 		return;
-	map->protection = (struct map_protection){ 0 };
+	map_end_protection(map);
 	reservation_free(take(map->reservation));
 	condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
 	condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
-	list_for_each(path, &map->paths, in_map) {
-		path->registered = false;
-		path->key = (struct path_key){ 0 };
-	}
 }
 
 static void sync_paths(struct reservation *reservation)
@@ -543,6 +541,7 @@ static void reservation_reconcile(struct map *map)
 void map_destroy(struct map *map)
 {
 	unprotect(map);
+	caller_key_free(map);
 	map_free(map);
 }
 
@@ -552,6 +551,8 @@ void map_reconcile(struct map *map)
 	if (map->members.count > 0 || map->users.count > 0 || map->life == MAP_REMOVAL_REFUSED) {
 		map_refresh(map);
 		reservation_reconcile(map);
+		if (!map->reservation)
+			caller_key_reconcile(map);
 		map_apply(map);
 	} else if (map->life != MAP_REMOVING) {
 		if (map->published && map->manager->setup.plane_ops->host)

@@ -4,6 +4,7 @@
  * dsm-reservation.h, and executes its actions.
  * - reservation.c: handles events, and enables or disables paths
  * - reservation-command.c: sends the SCSI commands
+ * - caller-key.c: the keys of other programs, on the maps that have no struct reservation
  * - cluster.c: coordinates all maps through dsm-cluster.h
  * - cluster-conditions.c: reports what prevents fencing
  * - stale-users.c: finds the users that prevent an unfence

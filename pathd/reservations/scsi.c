@@ -6,15 +6,23 @@
 
 #include "pathd/cause.h"
 #include "pathd/scsi-sense.h"
+#include "caller-key.h"
 #include "reservation.h"
+
+/* Returns the path whose disk the command names, or NULL if it names the map. */
+static const struct path *named_path(const struct map *map,
+				     const struct manager_scsi_command *command)
+{
+	return map_record_matches_name(map->record, command->map)
+		       ? NULL
+		       : map_path_by_device(map, command->map);
+}
 
 /* Returns any verified path. It need not be usable for I/O: the LUN decides what it accepts. */
 static const struct path *choose_path(const struct map *map,
 				      const struct manager_scsi_command *command)
 {
-	const struct path *named = map_record_matches_name(map->record, command->map)
-					   ? NULL
-					   : map_path_by_device(map, command->map);
+	const struct path *named = named_path(map, command);
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
@@ -45,12 +53,10 @@ static bool only_reads(const struct manager_scsi_command *command)
 	}
 }
 
-/* pathd manages this map's reservations. Clients must not change them, and need not read them. */
-static bool is_managed_pr_command(const struct map *map, const struct manager_scsi_command *command)
+static bool is_pr_command(const struct manager_scsi_command *command)
 {
-	return map->reservation && !command->reset &&
-	       (command->cdb[0] == SCSI_PERSISTENT_RESERVE_IN ||
-		command->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT);
+	return !command->reset && (command->cdb[0] == SCSI_PERSISTENT_RESERVE_IN ||
+				   command->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT);
 }
 
 void scsi_reply(uint8_t status, uint8_t key, uint8_t asc, manager_scsi_fn done, void *owner)
@@ -79,13 +85,16 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 		return code;
 	if (map->reservation && reservation_translate(map->reservation, command, done, owner))
 		return 0;
-	if (is_managed_pr_command(map, command)) {
+	/* pathd manages these reservations. Clients must not change them, and need not read them. */
+	if (map->reservation && is_pr_command(command)) {
 		scsi_reply(SCSI_CHECK_CONDITION, SCSI_KEY_ILLEGAL_REQUEST, 0x24, done, owner);
 		return 0;
 	}
 	if (!only_reads(command) && !command->force)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				       "the command may modify the LUN; use --force to send it");
+	if (is_pr_command(command) && !command->one_session && !named_path(map, command))
+		return caller_key_execute(map, command, done, owner, fault);
 	path = choose_path(map, command);
 	if (!path && command->one_session)
 		return fault_set(fault, -ENOTCONN, "the map has no verified path on session %u",

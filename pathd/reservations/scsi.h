@@ -11,7 +11,8 @@
  * manager_scsi - execute a SCSI command. @done is called once, possibly before this returns.
  *
  * With reservation=scsi2, RESERVE, RELEASE and resets are emulated with persistent reservations.
- * PERSISTENT RESERVE commands are never passed through to a map that pathd protects. A LUN that is
+ * PERSISTENT RESERVE commands are never passed through to a cluster disk. On other maps they
+ * apply to all paths (dsm-caller-key.h), unless the command selects one path. A LUN that is
  * addressed by session needs no path, and none is created for it.
  *
  * Returns 0, or one of these errors without calling @done:
@@ -23,3 +24,12 @@
  */
 int manager_scsi(struct manager *manager, const struct manager_scsi_command *command,
 		 manager_scsi_fn done, void *owner, struct fault *fault);
+
+/**
+ * manager_adopt_key - maintain @key, which another program has registered on @map, as the caller's
+ * key. 0 means that the program has unregistered.
+ *
+ * Returns 0, or without calling @done -ENOENT, -ENOMEM, or -EINVAL for a cluster disk.
+ */
+int manager_adopt_key(struct manager *manager, const char *map, uint64_t key, bool aptpl,
+		      manager_scsi_fn done, void *owner, struct fault *fault);

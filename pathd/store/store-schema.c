@@ -105,6 +105,12 @@ static const char schema[] =
 	"CREATE TABLE drain_timeouts ("
 	MAP_COLUMN
 	"	time_us INTEGER NOT NULL, PRIMARY KEY (wwid));"
+	"CREATE TABLE caller_keys ("
+	MAP_COLUMN
+	"	key BLOB NOT NULL, flags INTEGER NOT NULL, adopted INTEGER NOT NULL, "
+	"	configured BLOB NOT NULL, changing INTEGER NOT NULL, next_key BLOB NOT NULL, "
+	"	next_flags INTEGER NOT NULL, holder INTEGER NOT NULL, type INTEGER NOT NULL, "
+	"	ports BLOB NOT NULL, marks BLOB NOT NULL, PRIMARY KEY (wwid));"
 	"CREATE TABLE lost_paths ("
 	MAP_COLUMN
 	"	target_name TEXT NOT NULL, portal TEXT NOT NULL, PRIMARY KEY (wwid, "

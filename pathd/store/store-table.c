@@ -234,6 +234,25 @@ const struct store_table store_drain_timeouts = {
 	},
 };
 
+const struct store_table store_caller_keys = {
+	TABLE("caller_keys", store_caller_key, caller_keys, caller_key_count),
+	.columns = {
+		KEY_TEXT("wwid", store_caller_key, wwid),
+		OF(STORE_KEY, "key", store_caller_key, record.key),
+		NUMBER("flags", store_caller_key, record.flags, UINT8_MAX),
+		FLAG("adopted", store_caller_key, record.adopted),
+		OF(STORE_KEY, "configured", store_caller_key, record.configured),
+		NUMBER("changing", store_caller_key, record.changing, UINT32_MAX),
+		OF(STORE_KEY, "next_key", store_caller_key, record.next_key),
+		NUMBER("next_flags", store_caller_key, record.next_flags, UINT8_MAX),
+		NUMBER("holder", store_caller_key, record.holder, UINT32_MAX),
+		NUMBER("type", store_caller_key, record.type, 15),
+		OF(STORE_BYTES, "ports", store_caller_key, record.ports),
+		OF(STORE_BYTES, "marks", store_caller_key, record.marks),
+		END,
+	},
+};
+
 const struct store_table store_lost_paths = {
 	TABLE("lost_paths", store_lost_path, lost_paths, lost_path_count),
 	.conflict = STORE_APPEND,
@@ -385,6 +404,7 @@ const struct store_table *const store_tables[] = {
 	&store_map_targets,
 	&store_map_luns,
 	&store_drain_timeouts,
+	&store_caller_keys,
 	&store_lost_paths,
 	&store_bindings,
 	&store_luns,

@@ -133,12 +133,13 @@ static int discard_sessions(sqlite3 *database, const struct machine *here, struc
  */
 static int disown_keys(sqlite3 *database, struct fault *fault)
 {
-	char text[320];
+	char text[400];
 
 	snprintf(text, sizeof(text),
 		 "UPDATE reservations SET intent = %d WHERE intent IN (%d, %d); "
 		 "UPDATE reservations SET key = zeroblob(8), confirmed = 0 WHERE intent = %d; "
-		 "UPDATE reservations SET old_key = zeroblob(8)",
+		 "UPDATE reservations SET old_key = zeroblob(8); "
+		 "UPDATE caller_keys SET key = zeroblob(8), changing = 0, holder = 0, type = 0",
 		 DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_REGISTERED, DSM_RESERVATION_LOST,
 		 DSM_RESERVATION_UNREGISTERED);
 	return sql_execute(database, text, fault);

@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "pathd/dsm-caller-key.h"
 #include "pathd/dsm-cluster.h"
 #include "pathd/iscsi-login.h"
 #include "pathd/login-options.h"
@@ -206,6 +207,12 @@ struct store_binding {
 struct store_drain_timeout {
 	char wwid[STORE_WWID_SIZE];
 	uint64_t time_us; /* CLOCK_REALTIME; 0: none */
+};
+
+/** The reservation key that another program has registered through a map. Key: wwid. */
+struct store_caller_key {
+	char wwid[STORE_WWID_SIZE];
+	struct dsm_caller_record record;
 };
 
 /** A path whose LUN has vanished, until it returns or is acknowledged. Key: all fields. */
@@ -419,6 +426,8 @@ struct store_image {
 	size_t binding_count;
 	struct store_drain_timeout *drain_timeouts;
 	size_t drain_timeout_count;
+	struct store_caller_key *caller_keys;
+	size_t caller_key_count;
 	struct store_lost_path *lost_paths;
 	size_t lost_path_count;
 	struct store_lun *luns;
@@ -470,6 +479,7 @@ extern const struct store_table store_map_targets;
 extern const struct store_table store_map_luns;
 extern const struct store_table store_bindings;
 extern const struct store_table store_drain_timeouts;
+extern const struct store_table store_caller_keys;
 extern const struct store_table store_lost_paths; /* STORE_CLEAR: by ->wwid */
 extern const struct store_table store_luns;
 extern const struct store_table store_chap_memory;
@@ -514,6 +524,7 @@ struct store_change {
 		struct store_map_lun map_lun;
 		struct store_binding binding;
 		struct store_drain_timeout drain_timeout;
+		struct store_caller_key caller_key;
 		struct store_lost_path lost_path;
 		struct store_lun lun;
 		struct store_chap_memory chap_memory;

@@ -93,6 +93,20 @@ static void print_wait_note(const struct screen *screen, struct json_object *map
 	tree_note(screen, "", "waiting", text);
 }
 
+static void print_key_note(const struct screen *screen, struct json_object *map)
+{
+	const char *mode = text_of(map, "key_mode");
+	char text[80];
+
+	if (strcmp(mode, "caller") == 0)
+		snprintf(text, sizeof(text), "the caller's key, %s", text_of(map, "caller_key"));
+	else
+		snprintf(text, sizeof(text), "%s",
+			 strcmp(mode, "cluster") == 0 ? "cluster disk" : mode);
+	if (*mode)
+		tree_note(screen, "", "key", text);
+}
+
 static void print_lun_notes(const struct screen *screen, struct json_object *map)
 {
 	char size[32];
@@ -113,6 +127,7 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 		 (long long)number_of(map, "block_size_bytes"),
 		 flag_of(map, "read_only") ? "read-only" : "read-write");
 	tree_note(screen, "", "size", text);
+	print_key_note(screen, map);
 }
 
 static void print_traffic_note(const struct screen *screen, struct json_object *map)

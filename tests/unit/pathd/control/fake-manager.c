@@ -443,6 +443,13 @@ int manager_reservation_change(struct manager *manager,
 }
 
 /* Completes immediately with RESERVATION CONFLICT, or fails with ->refuse if that is set. */
+int manager_adopt_key(struct manager *manager, const char *map, uint64_t key, bool aptpl,
+		      manager_scsi_fn done, void *owner, struct fault *fault)
+{
+	done(owner, &(struct manager_scsi_response){ 0 }, NULL);
+	return 0;
+}
+
 int manager_scsi(struct manager *manager, const struct manager_scsi_command *command,
 		 manager_scsi_fn done, void *owner, struct fault *fault)
 {

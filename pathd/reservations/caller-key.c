@@ -1,0 +1,414 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "caller-key.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
+#include "pathd/cause.h"
+#include "pathd/dsm-quirks.h"
+
+#include "config/config-objects.h"
+#include "maps/task.h"
+#include "reservation.h"
+#include "util/log.h"
+#include "util/timer.h"
+
+#define SENSE_BYTES 96 /* as much as QEMU accepts */
+#define SIP_C 0x08     /* in byte 2 of the REPORT CAPABILITIES data */
+
+struct caller_request {
+	struct list node;
+	struct dsm_caller_request dsm;
+	manager_scsi_fn done;
+	void *owner;
+	struct manager_scsi_response response;
+	uint8_t sense[SENSE_BYTES];
+	uint8_t data[];
+};
+
+struct caller_key {
+	struct dsm_caller dsm;
+	struct map *map;
+	sd_event_source *timer;
+	struct task *task;              /* the outstanding command, or NULL */
+	struct caller_request *running; /* or NULL */
+	struct list requests;           /* waiting */
+	uint64_t created_us;            /* distinguishes the logins of different daemons */
+	uint32_t checks;                /* ->dsm.checks, as last applied to the paths */
+	bool settled;                   /* it has been idle at least once */
+};
+
+static struct caller_key *caller_of(const struct map *map)
+{
+	return map->protection.caller ? container_of(map->protection.caller, struct caller_key, dsm)
+				      : NULL;
+}
+
+static void feed(struct caller_key *caller, struct dsm_caller_event *event,
+		 const struct plane_result *result);
+
+/* ---- actions of the state machine ---- */
+
+static void on_response(struct task *task, const struct plane_result *result)
+{
+	struct caller_key *caller = task->owner;
+	struct path *path = map_path(caller->map, caller->dsm.command.path_id);
+	struct dsm_caller_event event = {
+		.kind = DSM_CALLER_RESPONSE,
+		.data = task->buffer->data,
+		.data_length = task->command.data_out ? 0 : result->transferred,
+	};
+
+	task_read_outcome(result, &event.outcome);
+	caller->task = NULL;
+	if (path)
+		path_on_unit_attention(path, task->number, &event.outcome);
+	feed(caller, &event, result);
+	task_free(task);
+}
+
+static const struct task_ops caller_ops = { .data_bytes = SCSI_PR_IN_MAX, .step = on_response };
+
+static void send_command(struct caller_key *caller)
+{
+	const struct path *path = map_path(caller->map, caller->dsm.command.path_id);
+
+	/* A path may have left since the last reconciliation, or lead to another LUN by now. */
+	if (path && path_allows(path, PATH_HOLDS_COMMAND) && path->key.nexus == path->nexus->number)
+		caller->task = task_new(path->nexus, &caller_ops);
+	if (!caller->task) {
+		feed(caller,
+		     &(struct dsm_caller_event){ DSM_CALLER_RESPONSE,
+						 .outcome.transport = DSM_TRANSPORT_NO_CONNECTION },
+		     NULL);
+		return;
+	}
+	caller->task->owner = caller;
+	task_fill_reservation(caller->task, path->lun, &caller->dsm.command);
+	task_execute_command(caller->task);
+}
+
+struct stored {
+	struct manager *manager;
+	uint32_t map_id;
+};
+
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	cleanup(freep) struct stored *stored = owner;
+	const struct map *map = map_by_id(stored->manager, stored->map_id);
+
+	if (code < 0)
+		log_line(LOG_LEVEL_ERROR, "cannot store a reservation key: %s", fault->text);
+	if (map && caller_of(map))
+		feed(caller_of(map), &(struct dsm_caller_event){ DSM_CALLER_STORED, .error = code },
+		     NULL);
+}
+
+static void store_record(struct caller_key *caller)
+{
+	struct map *map = caller->map;
+	struct store_change put = { .op = STORE_PUT, .table = &store_caller_keys };
+	struct stored *stored = calloc(1, sizeof(*stored));
+
+	map_record_set_caller_key(map->manager, map->record, &caller->dsm.record);
+	put.caller_key.record = caller->dsm.record;
+	memcpy(put.caller_key.wwid, map->record->stored.wwid, sizeof(put.caller_key.wwid));
+	if (stored) {
+		*stored = (struct stored){ map->manager, map->id };
+		if (manager_store(map->manager, &put, 1, on_stored, stored, NULL) == 0)
+			return;
+		free(stored);
+	}
+	feed(caller, &(struct dsm_caller_event){ DSM_CALLER_STORED, .error = -ENOMEM }, NULL);
+}
+
+static void save_response(struct caller_request *request, const struct dsm_caller_event *event,
+			  const struct plane_result *result)
+{
+	request->response.status = result->status;
+	request->response.sense_length = MIN_OF((size_t)result->sense_length, (size_t)SENSE_BYTES);
+	request->response.data_length = MIN_OF(event->data_length,
+					       (size_t)request->dsm.allocation_bytes);
+	if (request->response.sense_length > 0)
+		memcpy(request->sense, result->sense, request->response.sense_length);
+	memcpy(request->data, event->data, request->response.data_length);
+	if (request->dsm.action == SCSI_PR_REPORT_CAPABILITIES && request->response.data_length > 2)
+		request->data[2] &= (uint8_t)~SIP_C;
+}
+
+static void complete(struct caller_request *request, int code)
+{
+	struct fault fault = { 0 };
+
+	if (code < 0)
+		fault_set(&fault, code, "%s",
+			  code == -ENODATA
+				  ? "no response: the command may or may not have been executed"
+			  : code == -ENOENT ? "the map was removed, or has become a cluster disk"
+			  : code == -ENOTCONN
+				  ? "the map has no usable path"
+				  : "the command was not sent: the LUN or the state database fails");
+	request->done(request->owner, code < 0 ? NULL : &request->response,
+		      code < 0 ? &fault : NULL);
+	free(request);
+}
+
+static void update_path_access(struct caller_key *caller)
+{
+	const bool checked = caller->checks != caller->dsm.checks &&
+			     !caller->map->protection.suspect;
+	bool size_unknown = false;
+	struct path *path;
+
+	list_for_each(path, &caller->map->paths, in_map) {
+		/* The engine has disabled a path that had a conflict. */
+		if (checked && path->key.conflict)
+			path->registered = path->key.conflict = false;
+		if (path_set_registered(path, dsm_caller_allows_io(&caller->dsm, path->id,
+								   path->nexus->number)))
+			size_unknown |= !path_knows_size(path);
+	}
+	if (checked)
+		caller->checks = caller->dsm.checks;
+	if (size_unknown)
+		map_reprobe_paths(caller->map);
+}
+
+static void start_request(struct caller_key *caller)
+{
+	if (caller->running)
+		return;
+	caller->running = list_pop(&caller->requests, struct caller_request, node);
+	if (caller->running)
+		feed(caller,
+		     &(struct dsm_caller_event){ DSM_CALLER_REQUEST,
+						 .request = &caller->running->dsm },
+		     NULL);
+}
+
+static void feed(struct caller_key *caller, struct dsm_caller_event *event,
+		 const struct plane_result *result)
+{
+	struct map *map = caller->map;
+	const uint64_t key = caller->dsm.record.key;
+	uint32_t todo;
+
+	event->now_ms = manager_now_ms(map->manager);
+	todo = dsm_caller_handle(&caller->dsm, event);
+	update_path_access(caller);
+	/* These two come from the reconciliation, which a touch would repeat. */
+	if (event->kind != DSM_CALLER_PATHS && event->kind != DSM_CALLER_SUSPECT)
+		map_touch(map);
+	if (!caller->settled && !dsm_caller_is_busy(&caller->dsm)) {
+		caller->settled = true;
+		manager_settle_soon(map->manager);
+	}
+	if (caller->dsm.wake_ms != UINT64_MAX)
+		timer_set(caller->timer, caller->dsm.wake_ms);
+	else
+		timer_stop(caller->timer);
+	if (todo & DSM_CALLER_DO_LOST)
+		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING,
+			  "the reservation key 0x%" PRIx64
+			  " is not registered on the LUN, probably "
+			  "because another host has preempted it; pathd does not restore it",
+			  key);
+	if (todo & DSM_CALLER_DO_SAVE)
+		save_response(caller->running, event, result);
+	if (todo & DSM_CALLER_DO_STORE)
+		store_record(caller);
+	if (todo & DSM_CALLER_DO_SEND)
+		send_command(caller);
+	if (todo & DSM_CALLER_DO_DONE)
+		complete(take(caller->running), caller->dsm.result);
+	start_request(caller);
+}
+
+/* ---- the map and its paths ---- */
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	feed(owner, &(struct dsm_caller_event){ .kind = DSM_CALLER_TICK }, NULL);
+	return 0;
+}
+
+/* FNV-1a. The result is stored, so the function must not change. */
+static uint32_t mix(uint32_t hash, const void *bytes, size_t length)
+{
+	for (size_t i = 0; i < length; i++)
+		hash = (hash ^ ((const uint8_t *)bytes)[i]) * 16777619;
+	return hash;
+}
+
+/* Identifies the I_T nexus to which the LUN binds a registration. */
+static uint32_t port_of(const struct caller_key *caller, const struct path *path)
+{
+	const struct nexus *nexus = path->nexus;
+	const struct dsm_port *port = &path->dsm.lun.port;
+	uint32_t hash = mix(2166136261, nexus->target, strlen(nexus->target));
+
+	hash = mix(hash, &path->lun, sizeof(path->lun));
+	if (port->has_relative)
+		hash = mix(hash, &port->relative_id, sizeof(port->relative_id));
+	if (nexus->initiator.isid)
+		hash = mix(hash, nexus->initiator.isid->bytes,
+			   sizeof(nexus->initiator.isid->bytes));
+	else
+		hash = mix(hash, &nexus->id, sizeof(nexus->id));
+	if (dsm_lun_quirks(&caller->map->lun)->key_per_login) {
+		hash = mix(hash, &caller->created_us, sizeof(caller->created_us));
+		hash = mix(hash, &nexus->number, sizeof(nexus->number));
+	}
+	return hash % (DSM_CALLER_SOME_PORT - 1) + 1;
+}
+
+static const struct config_key *configured_key(const struct map *map)
+{
+	const struct config_object *declared = map->record->declared;
+
+	return declared && declared->map.config.reservation_key.key
+		       ? &declared->map.config.reservation_key
+		       : &map->config->reservation_key;
+}
+
+static void sync_paths(struct caller_key *caller)
+{
+	struct map *map = caller->map;
+	struct dsm_caller_path paths[POLICY_PATHS_MAX];
+	struct dsm_caller_event event = { DSM_CALLER_PATHS, .paths = paths };
+	struct path *path;
+
+	caller->dsm.config = (struct dsm_caller_config){
+		.key = configured_key(map)->key,
+		.flags = configured_key(map)->aptpl ? SCSI_PR_APTPL : 0,
+		.registers_despite_error = dsm_lun_quirks(&map->lun)->registers_despite_error,
+	};
+	list_for_each(path, &map->paths, in_map) {
+		path->key.nexus = path_allows(path, PATH_HOLDS_COMMAND) ? path->nexus->number : 0;
+		if (path->key.nexus != 0)
+			paths[event.path_count++] = (struct dsm_caller_path){
+				.id = path->id,
+				.login = path->key.nexus,
+				.port = port_of(caller, path),
+				.active = path_allows(path, PATH_HOLDS_ACCESS),
+			};
+	}
+	feed(caller, &event, NULL);
+}
+
+static struct caller_key *caller_key_new(struct map *map)
+{
+	struct caller_key *caller = calloc(1, sizeof(*caller));
+
+	if (!caller ||
+	    timer_new(map->manager->setup.event, on_timer, caller, &caller->timer, NULL) < 0) {
+		free(caller);
+		return NULL;
+	}
+	caller->map = map;
+	caller->created_us = wall_clock_us();
+	list_init(&caller->requests);
+	dsm_caller_init(&caller->dsm, &map->record->caller_key);
+	map->protection.caller = &caller->dsm;
+	return caller;
+}
+
+void caller_key_reconcile(struct map *map)
+{
+	struct caller_key *caller = caller_of(map);
+
+	if (!caller && (dsm_caller_record_is_used(&map->record->caller_key) ||
+			configured_key(map)->key != map->record->caller_key.configured))
+		caller = caller_key_new(map);
+	if (!caller)
+		return;
+	sync_paths(caller);
+	if (!map->protection.suspect)
+		return;
+	map->protection.suspect = false;
+	feed(caller, &(struct dsm_caller_event){ .kind = DSM_CALLER_SUSPECT }, NULL);
+}
+
+void caller_key_free(struct map *map)
+{
+	cleanup(freep) struct caller_key *caller = caller_of(map);
+	struct caller_request *request;
+
+	if (!caller)
+		return;
+	map_end_protection(map);
+	if (caller->task)
+		task_orphan(caller->task);
+	sd_event_source_disable_unref(caller->timer);
+	if (caller->running)
+		list_append(&caller->requests, &caller->running->node);
+	while ((request = list_pop(&caller->requests, struct caller_request, node)))
+		if (map->manager->life.closing)
+			free(request);
+		else
+			complete(request, -ENOENT);
+}
+
+bool caller_key_is_pending(const struct map *map)
+{
+	return caller_of(map) && !caller_of(map)->settled;
+}
+
+/* ---- requests ---- */
+
+static int submit(struct map *map, const struct dsm_caller_request *dsm, manager_scsi_fn done,
+		  void *owner, struct fault *fault)
+{
+	struct caller_key *caller = caller_of(map) ? caller_of(map) : caller_key_new(map);
+	struct caller_request *request = calloc(1, sizeof(*request) + dsm->allocation_bytes);
+
+	if (caller)
+		sync_paths(caller);
+	if (!caller || !request) {
+		free(request);
+		return fault_set(fault, -ENOMEM, "cannot queue the command: out of memory");
+	}
+	request->dsm = *dsm;
+	request->done = done;
+	request->owner = owner;
+	request->response.sense = request->sense;
+	request->response.data = request->data;
+	list_append(&caller->requests, &request->node);
+	start_request(caller);
+	return 0;
+}
+
+int caller_key_execute(struct map *map, const struct manager_scsi_command *command,
+		       manager_scsi_fn done, void *owner, struct fault *fault)
+{
+	struct dsm_caller_request request;
+	const uint8_t asc = dsm_caller_decode(command->cdb, command->data_out,
+					      command->data_out_length, &request);
+
+	if (asc == 0)
+		return submit(map, &request, done, owner, fault);
+	scsi_reply(SCSI_CHECK_CONDITION, SCSI_KEY_ILLEGAL_REQUEST, asc, done, owner);
+	return 0;
+}
+
+int manager_adopt_key(struct manager *manager, const char *name, uint64_t key, bool aptpl,
+		      manager_scsi_fn done, void *owner, struct fault *fault)
+{
+	const struct dsm_caller_request request = { DSM_CALLER_ADOPT, .service_key = key,
+						    .flags = aptpl ? SCSI_PR_APTPL : 0 };
+	struct map *map = map_find(manager, name);
+
+	if (!map)
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
+				       name);
+	if (map->reservation)
+		return fault_set(fault, -EINVAL,
+				 "cannot adopt the key: the map is a cluster disk, on which pathd "
+				 "registers this node's key");
+	return submit(map, &request, done, owner, fault);
+}
