@@ -10,6 +10,7 @@ client_lib = static_library(
     'lib/call.c',
     'lib/client.c',
     'lib/json.c',
+    'lib/pr-command.c',
     'lib/pr-in.c',
     'lib/pr-plan.c',
     'lib/text.c',

@@ -4,8 +4,13 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "pr-in.h"
+#include "base/array.h"
+
+#include "pathd/reservation-key.h"
 #include "pathd/scsi-sense.h"
+
+#include "json.h"
+#include "pr-in.h"
 
 #define TIMEOUT_MS 10000
 #define ATTEMPTS 4 /* several unit attentions may be pending */
@@ -48,4 +53,45 @@ int send_pr_in(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *faul
 		if (decoded.key != SCSI_KEY_UNIT_ATTENTION || attempt == ATTEMPTS)
 			return fault_set(fault, -EIO, "sense key 0x%x", decoded.key);
 	}
+}
+
+static uint64_t key_of(struct json_object *object, const char *member)
+{
+	uint64_t key = 0;
+
+	reservation_key_parse(text_of(object, member), &key, NULL);
+	return key;
+}
+
+size_t pr_in_encode_keys(struct json_object *reservation, uint8_t *data)
+{
+	size_t length = 8;
+
+	for (size_t i = 0; i < length_of(reservation, "keys"); i++) {
+		struct json_object *entry = element_of(reservation, "keys", i);
+		const uint64_t key = key_of(entry, "key");
+
+		for (int64_t left = number_of(entry, "registrations"); left > 0; left--) {
+			if (length + 8 <= SCSI_PR_IN_MAX)
+				put_be64(data + length, key);
+			length += 8;
+		}
+	}
+	put_be32(data, (uint32_t)number_of(reservation, "generation"));
+	/* ADDITIONAL LENGTH covers all keys, including those that did not fit. */
+	put_be32(data + 4, (uint32_t)length - 8);
+	return MIN_OF(length, (size_t)SCSI_PR_IN_MAX);
+}
+
+size_t pr_in_encode_reservation(struct json_object *reservation, uint8_t *data)
+{
+	enum scsi_pr_type type = SCSI_PR_TYPE_NONE;
+	const size_t length = scsi_pr_type_parse(text_of(reservation, "type"), &type) == 0 ? 24 : 8;
+
+	memset(data, 0, 24);
+	put_be32(data, (uint32_t)number_of(reservation, "generation"));
+	put_be32(data + 4, (uint32_t)length - 8);
+	put_be64(data + 8, key_of(reservation, "holder"));
+	data[21] = (uint8_t)type;
+	return length;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sends PERSISTENT RESERVE IN directly to a device, for data that the daemon does not provide. */
+/* PERSISTENT RESERVE IN on a cluster disk: from the daemon's view, or else from the device. */
 #pragma once
 
 #include <stddef.h>
@@ -17,3 +17,12 @@
  * not support the service action, -EBADE for a reservation conflict.
  */
 int send_pr_in(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault);
+
+struct json_object;
+
+/*
+ * These encode an entry of a ListReservations reply as READ KEYS or READ RESERVATION data, in a
+ * buffer of SCSI_PR_IN_MAX bytes. They return the length.
+ */
+size_t pr_in_encode_keys(struct json_object *reservation, uint8_t *data);
+size_t pr_in_encode_reservation(struct json_object *reservation, uint8_t *data);

@@ -2,15 +2,12 @@
 #include "request.h"
 
 #include <errno.h>
-#include <json-c/json.h>
 #include <string.h>
 
 #include "base/array.h"
 #include "base/bytes.h"
 
-#include "pathd/reservation-key.h"
-
-#include "lib/json.h"
+#include "lib/pr-in.h"
 
 /* Sense key, ASC, ASCQ. */
 #define NOT_READY 0x020400
@@ -18,11 +15,6 @@
 #define INVALID_COMMAND 0x052000
 #define INVALID_FIELD_IN_CDB 0x052400
 #define INVALID_FIELD_IN_PARAMETERS 0x052600
-
-/* Flags in byte 20 of the parameter list. */
-#define SPEC_I_PT 0x08
-#define ALL_TG_PT 0x04
-#define APTPL 0x01
 
 int pr_cdb_length(const uint8_t cdb[PR_CDB_BYTES])
 {
@@ -84,7 +76,7 @@ int pr_out_decode(const uint8_t cdb[PR_CDB_BYTES], const uint8_t *parameters, si
 	else if (length != SCSI_PR_OUT_BYTES)
 		sense = PARAMETER_LIST_LENGTH;
 	/* Our REPORT CAPABILITIES reply advertises none of these features. */
-	else if (parameters[20] & (SPEC_I_PT | ALL_TG_PT | APTPL))
+	else if (parameters[20] & (SCSI_PR_SPEC_I_PT | SCSI_PR_ALL_TG_PT | SCSI_PR_APTPL))
 		sense = INVALID_FIELD_IN_PARAMETERS;
 	if (sense) {
 		pr_reply_sense(reply, sense);
@@ -105,46 +97,15 @@ static void finish(struct pr_reply *reply, size_t length, size_t alloc_length)
 	reply->length = (uint32_t)MIN_OF(length, alloc_length);
 }
 
-static uint64_t key_of(struct json_object *object, const char *member)
-{
-	uint64_t key = 0;
-
-	reservation_key_parse(text_of(object, member), &key, NULL);
-	return key;
-}
-
 void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size_t alloc_length)
 {
-	size_t length = 8;
-
-	for (size_t i = 0; i < length_of(reservation, "keys"); i++) {
-		struct json_object *entry = element_of(reservation, "keys", i);
-		const uint64_t key = key_of(entry, "key");
-
-		for (int64_t left = number_of(entry, "registrations"); left > 0; left--) {
-			if (length + 8 <= sizeof(reply->data))
-				put_be64(reply->data + length, key);
-			length += 8;
-		}
-	}
-	put_be32(reply->data, (uint32_t)number_of(reservation, "generation"));
-	/* ADDITIONAL LENGTH covers all keys, including those that did not fit. */
-	put_be32(reply->data + 4, (uint32_t)length - 8);
-	finish(reply, length, alloc_length);
+	finish(reply, pr_in_encode_keys(reservation, reply->data), alloc_length);
 }
 
 void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation,
 			  size_t alloc_length)
 {
-	enum scsi_pr_type type = SCSI_PR_TYPE_NONE;
-	const size_t length = scsi_pr_type_parse(text_of(reservation, "type"), &type) == 0 ? 24 : 8;
-
-	memset(reply->data, 0, 24);
-	put_be32(reply->data, (uint32_t)number_of(reservation, "generation"));
-	put_be32(reply->data + 4, (uint32_t)length - 8);
-	put_be64(reply->data + 8, key_of(reservation, "holder"));
-	reply->data[21] = (uint8_t)type;
-	finish(reply, length, alloc_length);
+	finish(reply, pr_in_encode_reservation(reservation, reply->data), alloc_length);
 }
 
 void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length,

@@ -10,21 +10,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/pr-command.h"
 #include "lib/pr-plan.h"
 
 struct json_object;
 
 #define PR_CDB_BYTES 16
-#define PR_DATA_MAX 8192 /* the protocol's limit in both directions */
-#define PR_SENSE_BYTES 96
-
-/** The SCSI status, sense data (valid with CHECK CONDITION), and PERSISTENT RESERVE IN data. */
-struct pr_reply {
-	uint8_t status;
-	uint8_t sense[PR_SENSE_BYTES];
-	uint32_t length;
-	uint8_t data[PR_DATA_MAX];
-};
+#define PR_DATA_MAX SCSI_PR_IN_MAX /* the protocol's limit in both directions */
 
 /**
  * pr_cdb_length - return the parameter list length (OUT) or the allocation length (IN) of @cdb.

@@ -155,14 +155,29 @@ static int execute_pr_out(const struct request *request, const char *map, struct
 
 	if (pr_out_decode(request->cdb, request->parameters, request->length, &out, reply) < 0)
 		return 0;
-	if ((fcntl(request->device, F_GETFL) & O_ACCMODE) == O_RDONLY)
-		return fault_set(fault, -EINVAL, "the device was opened read-only");
 	if (own_key(pathd_socket(), TIMEOUT_MS, &own, fault) < 0 ||
 	    reservation_plan(&out, own, &change, fault) < 0 || check_no_arbiter(&out, fault) < 0 ||
 	    reservation_change(pathd_socket(), &change, TIMEOUT_MS, fault) < 0)
 		return fault->code;
 	pr_reply_result(reply, 0);
 	return 0;
+}
+
+static int execute_on_map(const struct request *request, const char *map, struct pr_reply *reply,
+			  struct fault *fault)
+{
+	const bool out = request->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT;
+	int cluster;
+
+	if (out && (fcntl(request->device, F_GETFL) & O_ACCMODE) == O_RDONLY)
+		return fault_set(fault, -EINVAL, "the device was opened read-only");
+	cluster = map_is_cluster_disk(map, TIMEOUT_MS, fault);
+	if (cluster < 0)
+		return cluster;
+	if (cluster)
+		return (out ? execute_pr_out : execute_pr_in)(request, map, reply, fault);
+	return pr_command(map, request->cdb, request->parameters, request->length, TIMEOUT_MS,
+			  reply, fault);
 }
 
 static void execute(const struct request *request, struct pr_reply *reply, FILE *errors)
@@ -178,9 +193,7 @@ static void execute(const struct request *request, struct pr_reply *reply, FILE 
 	else
 		result = map_of_device(pathd_socket(), status.st_rdev, TIMEOUT_MS, map, &fault);
 	if (result == 0)
-		result = request->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT
-				 ? execute_pr_out(request, map, reply, &fault)
-				 : execute_pr_in(request, map, reply, &fault);
+		result = execute_on_map(request, map, reply, &fault);
 	if (result == 0)
 		return;
 	pr_reply_result(reply, result);

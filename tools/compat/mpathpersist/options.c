@@ -137,8 +137,12 @@ int persist_options_parse(int argc, char **argv, struct persist_options *out, st
 		case 'h':
 			out->help = true;
 			return 0;
-		case 'Z': /* pathd.conf sets APTPL for all LUNs */
-		case 'Y': /* pathd registers on every path */
+		case 'Z':
+			out->aptpl = true;
+			break;
+		case 'Y':
+			out->all_target_ports = true;
+			break;
 		case 'l':
 		case 'v':
 			break;

@@ -15,7 +15,9 @@ struct persist_options {
 	bool out;             /* PERSISTENT RESERVE OUT if true, otherwise IN */
 	enum scsi_pr_in read; /* valid if ->out is false */
 	struct pr_out change; /* valid if ->out is true; omitted values are 0 */
-	const char *device;   /* points into argv */
+	bool aptpl;
+	bool all_target_ports;
+	const char *device; /* points into argv */
 };
 
 /** persist_options_parse - parse the command line. Returns 0, or -EINVAL in @fault. */

@@ -6,6 +6,9 @@
 
 #include "base/cleanup.h"
 
+#include "pathd/scsi-sense.h"
+
+#include "lib/pr-command.h"
 #include "lib/pr-in.h"
 #include "lib/client.h"
 #include "lib/json.h"
@@ -16,8 +19,10 @@
 
 #define TIMEOUT_MS 60000 /* PERSISTENT RESERVE OUT may take 20 s on each of several paths */
 
-static int execute_pr_out(const struct persist_options *options, const char *map,
-			  struct fault *fault)
+/* ---- cluster disks ---- */
+
+static int change_cluster_disk(const struct persist_options *options, const char *map,
+			       struct fault *fault)
 {
 	struct reservation_change change = { .map = map };
 	uint64_t own;
@@ -28,39 +33,90 @@ static int execute_pr_out(const struct persist_options *options, const char *map
 	return reservation_change(pathd_socket(), &change, TIMEOUT_MS, fault);
 }
 
-static int read_directly(const struct persist_options *options, FILE *out, struct fault *fault)
+static int read_directly(const struct persist_options *options, uint8_t *data, struct fault *fault)
 {
 	cleanup(closep) const int fd = open(options->device, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	uint8_t data[SCSI_PR_IN_MAX];
-	int length;
 
 	if (fd < 0)
 		return fault_set(fault, -errno, "%s: %s", options->device, strerror(errno));
-	length = send_pr_in(fd, options->read, data, fault);
-	if (length < 0)
-		return length;
-	if ((options->read == SCSI_PR_REPORT_CAPABILITIES
-		     ? print_capabilities(out, data, (size_t)length)
-		     : print_full_status(out, data, (size_t)length)) < 0)
-		return fault_set(fault, -EPROTO,
-				 "the LUN returned a malformed PERSISTENT RESERVE IN response");
-	return 0;
+	return send_pr_in(fd, options->read, data, fault);
 }
 
-static int execute_pr_in(const struct persist_options *options, const char *map, FILE *out,
-			 struct fault *fault)
+/* Returns the length of @data, or a negative errno. */
+static int read_cluster_disk(const struct persist_options *options, const char *map, uint8_t *data,
+			     struct fault *fault)
 {
 	cleanup(json_putp) struct json_object *reservation = NULL;
 
 	if (options->read == SCSI_PR_REPORT_CAPABILITIES ||
 	    options->read == SCSI_PR_READ_FULL_STATUS)
-		return read_directly(options, out, fault);
+		return read_directly(options, data, fault);
 	if (reservation_read(pathd_socket(), map, TIMEOUT_MS, &reservation, fault) < 0)
 		return fault->code;
-	if (options->read == SCSI_PR_READ_KEYS)
-		print_keys(out, reservation);
+	return (int)(options->read == SCSI_PR_READ_KEYS
+			     ? pr_in_encode_keys(reservation, data)
+			     : pr_in_encode_reservation(reservation, data));
+}
+
+/* ---- all maps ---- */
+
+/* Returns the length of @reply->data, or a negative errno unless the status is GOOD. */
+static int send_command(const struct persist_options *options, const char *map,
+			struct pr_reply *reply, struct fault *fault)
+{
+	const struct scsi_pr_parameters values = {
+		.key = options->change.key,
+		.service_key = options->change.service_key,
+		.all_target_ports = options->all_target_ports,
+		.aptpl = options->aptpl,
+	};
+	uint8_t cdb[SCSI_CDB_SIZE], parameters[SCSI_PR_OUT_BYTES];
+	struct scsi_sense sense;
+
+	scsi_pr_parameters_encode(parameters, &values);
+	if (options->out)
+		scsi_cdb_pr_out(cdb, options->change.action, options->change.type,
+				sizeof(parameters));
 	else
-		print_reservation(out, reservation);
+		scsi_cdb_pr_in(cdb, options->read, SCSI_PR_IN_MAX);
+	if (pr_command(map, cdb, parameters, sizeof(parameters), TIMEOUT_MS, reply, fault) < 0)
+		return fault->code;
+	if (reply->status == SCSI_GOOD)
+		return (int)reply->length;
+	if (reply->status == SCSI_RESERVATION_CONFLICT)
+		return fault_set(fault, -EBADE, "%s: reservation conflict", map);
+	scsi_sense_decode(reply->sense, sizeof(reply->sense), &sense);
+	return fault_set(fault,
+			 sense.key == SCSI_KEY_NOT_READY         ? -ENODATA
+			 : sense.key != SCSI_KEY_ILLEGAL_REQUEST ? -EIO
+			 : sense.asc == 0x20                     ? -EOPNOTSUPP
+								 : -EINVAL,
+			 "%s: SCSI status 0x%02x, sense %x/%02x/%02x", map, reply->status,
+			 sense.key, sense.asc, sense.ascq);
+}
+
+static int execute(const struct persist_options *options, const char *map, FILE *out,
+		   struct fault *fault)
+{
+	static int (*const print[])(FILE *, const uint8_t *, size_t) = {
+		[SCSI_PR_READ_KEYS] = print_keys,
+		[SCSI_PR_READ_RESERVATION] = print_reservation,
+		[SCSI_PR_REPORT_CAPABILITIES] = print_capabilities,
+		[SCSI_PR_READ_FULL_STATUS] = print_full_status,
+	};
+	struct pr_reply reply = { 0 };
+	int result = map_is_cluster_disk(map, TIMEOUT_MS, fault);
+
+	if (result == 0)
+		result = send_command(options, map, &reply, fault);
+	else if (result > 0)
+		result = options->out ? change_cluster_disk(options, map, fault)
+				      : read_cluster_disk(options, map, reply.data, fault);
+	if (result < 0)
+		return result;
+	if (!options->out && print[options->read](out, reply.data, (size_t)result) < 0)
+		return fault_set(fault, -EPROTO,
+				 "the LUN returned a malformed PERSISTENT RESERVE IN response");
 	return 0;
 }
 
@@ -83,6 +139,7 @@ static enum persist_status status_of(int result)
 	case 0:
 		return PERSIST_DONE;
 	case ENODATA:
+	case ENOTCONN:
 		return PERSIST_NOT_READY;
 	case EINVAL:
 		return PERSIST_ILLEGAL;
@@ -113,20 +170,21 @@ static void help(FILE *out)
 	      "  -s, --read-full-status       show both, with the initiator ports\n"
 	      "  -c, --report-capabilities    show the capabilities of the LUN\n"
 	      "  -o, --out                  PERSISTENT RESERVE OUT, with one of:\n"
-	      "  -G, --register               register or unregister this node's key\n"
+	      "  -G, --register               register, change or unregister a key\n"
 	      "  -I, --register-ignore        the same, ignoring any existing key\n"
 	      "  -R, --reserve                reserve the LUN\n"
 	      "  -L, --release                release the reservation\n"
 	      "  -C, --clear                  remove all keys and the reservation\n"
-	      "  -P, --preempt                remove another node's key\n"
+	      "  -P, --preempt                remove the registrations of a key\n"
 	      "  -A, --preempt-abort          the same, and abort its commands\n"
-	      "  -K, --param-rk=KEY         This node's key\n"
+	      "  -K, --param-rk=KEY         The registered key\n"
 	      "  -S, --param-sark=KEY       New key (0 to unregister), or the key to preempt\n"
-	      "  -T, --prout-type=TYPE      Reservation type: 5 to 8\n"
+	      "  -T, --prout-type=TYPE      Reservation type: 1, 3, or 5 to 8\n"
+	      "  -Z, --param-aptpl          Keep the registration through a power loss\n"
+	      "  -Y, --param-alltgpt        Register for all target ports\n"
 	      "  -d, --device=DEVICE        The same as DEVICE\n"
 	      "  -h, --help                 Show this help\n"
-	      "Accepted but ignored: -Z, --param-aptpl; -Y, --param-alltgpt;\n"
-	      "  -l, --alloc-length=BYTES; -v, --verbose=LEVEL\n",
+	      "Accepted but ignored: -l, --alloc-length=BYTES; -v, --verbose=LEVEL\n",
 	      out);
 }
 
@@ -148,8 +206,7 @@ int persist_main(int argc, char **argv, FILE *out, FILE *errors)
 	}
 	result = find_map(options.device, map, &fault);
 	if (result == 0)
-		result = options.out ? execute_pr_out(&options, map, &fault)
-				     : execute_pr_in(&options, map, out, &fault);
+		result = execute(&options, map, out, &fault);
 	if (result == 0)
 		return PERSIST_DONE;
 	fprintf(errors, "%s\n", fault.text);

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <errno.h>
 #include <inttypes.h>
-#include <json-c/json.h>
 
 #include "base/array.h"
 
-#include "pathd/reservation-key.h"
 #include "pathd/scsi-reserve.h"
 
-#include "lib/json.h"
 #include "print.h"
 
 static const char *type_text(enum scsi_pr_type type)
@@ -32,49 +29,39 @@ static const char *type_text(enum scsi_pr_type type)
 	return "obsolete [0]";
 }
 
-static uint64_t key_of(struct json_object *object, const char *member)
+int print_keys(FILE *out, const uint8_t *data, size_t length)
 {
-	uint64_t key = 0;
+	struct scsi_pr_keys keys;
 
-	reservation_key_parse(text_of(object, member), &key, NULL);
-	return key;
-}
-
-void print_keys(FILE *out, struct json_object *reservation)
-{
-	const size_t count = length_of(reservation, "keys");
-	int64_t registrations = 0;
-
-	for (size_t i = 0; i < count; i++)
-		registrations += number_of(element_of(reservation, "keys", i), "registrations");
-	fprintf(out, "  PR generation=0x%x, ", (unsigned int)number_of(reservation, "generation"));
-	if (registrations == 0)
+	if (scsi_pr_keys_decode(data, length, &keys) < 0)
+		return -EPROTO;
+	fprintf(out, "  PR generation=0x%x, ", keys.generation);
+	if (keys.total == 0)
 		fputs("\t0 registered reservation key.\n", out);
-	else if (registrations == 1)
+	else if (keys.total == 1)
 		fputs("\t1 registered reservation key follows:\n", out);
 	else
-		fprintf(out, "\t%" PRId64 " registered reservation keys follow:\n", registrations);
-	for (size_t i = 0; i < count; i++) {
-		struct json_object *key = element_of(reservation, "keys", i);
-
-		for (int64_t left = number_of(key, "registrations"); left > 0; left--)
-			fprintf(out, "    0x%" PRIx64 "\n", key_of(key, "key"));
-	}
+		fprintf(out, "\t%u registered reservation keys follow:\n", keys.total);
+	for (uint32_t i = 0; i < keys.count; i++)
+		fprintf(out, "    0x%" PRIx64 "\n", scsi_pr_key_at(data, i));
+	return 0;
 }
 
-void print_reservation(FILE *out, struct json_object *reservation)
+int print_reservation(FILE *out, const uint8_t *data, size_t length)
 {
-	const unsigned int generation = (unsigned int)number_of(reservation, "generation");
-	enum scsi_pr_type type = SCSI_PR_TYPE_NONE;
+	struct scsi_pr_reservation held;
 
-	scsi_pr_type_parse(text_of(reservation, "type"), &type);
-	if (type == SCSI_PR_TYPE_NONE) {
-		fprintf(out, "  PR generation=0x%x, there is NO reservation held \n", generation);
-		return;
+	if (scsi_pr_reservation_decode(data, length, &held) < 0)
+		return -EPROTO;
+	if (held.type == SCSI_PR_TYPE_NONE) {
+		fprintf(out, "  PR generation=0x%x, there is NO reservation held \n",
+			held.generation);
+		return 0;
 	}
-	fprintf(out, "  PR generation=0x%x, Reservation follows:\n", generation);
-	fprintf(out, "   Key = 0x%" PRIx64 "\n", key_of(reservation, "holder"));
-	fprintf(out, "  scope = LU_SCOPE, type = %s\n", type_text(type));
+	fprintf(out, "  PR generation=0x%x, Reservation follows:\n", held.generation);
+	fprintf(out, "   Key = 0x%" PRIx64 "\n", held.key);
+	fprintf(out, "  scope = LU_SCOPE, type = %s\n", type_text(held.type));
+	return 0;
 }
 
 int print_capabilities(FILE *out, const uint8_t *data, size_t length)

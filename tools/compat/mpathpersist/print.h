@@ -9,12 +9,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-struct json_object;
-
-/* @reservation is an entry of a ListReservations reply. */
-void print_keys(FILE *out, struct json_object *reservation);
-void print_reservation(FILE *out, struct json_object *reservation);
-
 /* @data is the LUN's response. These return 0, or -EPROTO if it is malformed. */
+int print_keys(FILE *out, const uint8_t *data, size_t length);
+int print_reservation(FILE *out, const uint8_t *data, size_t length);
 int print_capabilities(FILE *out, const uint8_t *data, size_t length);
 int print_full_status(FILE *out, const uint8_t *data, size_t length);

@@ -47,6 +47,14 @@
 	}
 #define CONFLICT \
 	"persistent reserve out: scsi status: Reservation Conflict\nPR out: command failed\n"
+#define MODE(mode)                                                                 \
+	{                                                                          \
+		"GetMap", "{\"parameters\":{\"map\":{\"key_mode\":\"" mode "\"}}}" \
+	}
+#define SCSI(rest)                                                      \
+	{                                                               \
+		"ScsiCommand", "{\"parameters\":{\"status\":" rest "}}" \
+	}
 #define FAILED "PR out: command failed\n"
 
 struct row {
@@ -58,7 +66,33 @@ struct row {
 	const char *calls; /* substring of the daemon calls; "": no call is made */
 };
 
+/* The map is a cluster disk unless a row has its own MODE. */
 static const struct row rows[] = {
+	{ "the caller's key is passed on with its flags",
+	  "-o -I -S 123abc -Z -Y data",
+	  { MODE("none"), SCSI("0") },
+	  PERSIST_DONE,
+	  "",
+	  "\"cdb\":\"5f060000000000001800\","
+	  "\"data_out\":\"00000000000000000000000000123abc0000000005000000\"" },
+	{ "a conflict with the caller's key is reported",
+	  "-o -R -T1 -K 1 data",
+	  { MODE("caller"), SCSI("24") },
+	  PERSIST_CONFLICT,
+	  CONFLICT,
+	  "5f0101" },
+	{ "ILLEGAL REQUEST with the caller's key is reported",
+	  "-o -L -T1 -K 1 data",
+	  { MODE("caller"), SCSI("2,\"sense\":\"700005000000000a00000000260400000000\"") },
+	  PERSIST_ILLEGAL,
+	  FAILED,
+	  "5f0201" },
+	{ "the keys of a map without a key are read",
+	  "-i -k data",
+	  { MODE("none"), SCSI("0,\"data\":\"00000002000000080000000000000007\"") },
+	  PERSIST_DONE,
+	  "  PR generation=0x2, \t1 registered reservation key follows:\n    0x7\n",
+	  "5e00" },
 	{ "registering this node's key joins",
 	  "-o -G -S 0x" OWN " -d data",
 	  { NODE, DONE },
@@ -211,7 +245,11 @@ static const struct row rows[] = {
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_pathd *daemon = fake_pathd_start(row->replies);
+	struct fake_reply replies[FAKE_REPLIES_MAX] = { row->replies[0],
+							row->replies[1].call ? row->replies[1]
+									     : row->replies[0],
+							MODE("cluster") };
+	struct fake_pathd *daemon = fake_pathd_start(replies);
 	char *line = strdup(row->line);
 	char *words[16] = { "mpathpersist" };
 	char *text = NULL;

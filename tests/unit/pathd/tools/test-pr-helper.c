@@ -285,6 +285,11 @@ static void check_protocol(void **state)
 		"Change", "{\"parameters\":{\"results\":[{\"ok\":true}]}}" \
 	}
 
+#define MODE(mode)                                                                 \
+	{                                                                          \
+		"GetMap", "{\"parameters\":{\"map\":{\"key_mode\":\"" mode "\"}}}" \
+	}
+#define CLUSTER_DISK MAPS("loop0"), MODE("cluster")
 #define NO_ARBITER                                                                        \
 	{                                                                                 \
 		"ListMembers", "{\"error\":\"org.pathd.NotSupported\",\"parameters\":{}}" \
@@ -302,16 +307,24 @@ struct end_to_end_row {
 };
 
 static const struct end_to_end_row end_to_end_rows[] = {
+	{ "a guest registers its own key",
+	  { MAPS("loop0"), MODE("none"), { "ScsiCommand", "{\"parameters\":{\"status\":0}}" } },
+	  { 0x5f, 0, [8] = 24 },
+	  0x123abc,
+	  SCSI_GOOD,
+	  0,
+	  "0000000000123abc",
+	  0 },
 	{ "a guest registers the host's key",
-	  { MAPS("loop0"), NODE, DONE },
+	  { CLUSTER_DISK, NODE, DONE },
 	  { 0x5f, 0, [8] = 24 },
 	  OWN,
 	  SCSI_GOOD,
 	  0,
 	  "{\"action\":\"join\",\"map\":\"data\"}",
 	  0 },
-	{ "a guest's own key is rejected",
-	  { MAPS("loop0"), NODE },
+	{ "a guest's own key is rejected on a cluster disk",
+	  { CLUSTER_DISK, NODE },
 	  { 0x5f, 0, [8] = 24 },
 	  0x123abc,
 	  SCSI_CHECK_CONDITION,
@@ -319,7 +332,7 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  "GetNode",
 	  0 },
 	{ "PREEMPT without the host's key is a conflict",
-	  { MAPS("loop0"), NODE },
+	  { CLUSTER_DISK, NODE },
 	  { 0x5f, 4, 5, [8] = 24 },
 	  OWN + 1,
 	  SCSI_RESERVATION_CONFLICT,
@@ -327,7 +340,7 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  "GetNode",
 	  0 },
 	{ "with an arbiter, a guest cannot fence another host",
-	  { MAPS("loop0"), NODE, { "ListMembers", "{\"parameters\":{}}" }, DONE },
+	  { CLUSTER_DISK, NODE, { "ListMembers", "{\"parameters\":{}}" }, DONE },
 	  { 0x5f, 5, 5, [8] = 24 },
 	  OWN + 1,
 	  SCSI_CHECK_CONDITION,
@@ -335,7 +348,7 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  "ListMembers",
 	  OWN },
 	{ "without an arbiter, a guest fences another host on its LUN",
-	  { MAPS("loop0"), NODE, NO_ARBITER, DONE },
+	  { CLUSTER_DISK, NODE, NO_ARBITER, DONE },
 	  { 0x5f, 5, 5, [8] = 24 },
 	  OWN + 1,
 	  SCSI_GOOD,
@@ -343,7 +356,7 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  "\"action\":\"fence\"",
 	  OWN },
 	{ "a guest reads the keys",
-	  { MAPS("loop0"),
+	  { CLUSTER_DISK,
 	    DONE,
 	    { "List", "{\"parameters\":{\"reservations\":[{\"generation\":1,\"type\":\"none\","
 		      "\"keys\":[{\"key\":\"1\",\"registrations\":2}]}]}}" } },
