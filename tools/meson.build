@@ -234,11 +234,12 @@ executable(
 
 # Replacements for the multipath-tools programs. They are installed together in a separate directory and take
 # effect only when they are put in place of the originals.
-multipath_needs = [client_dep, dm_library_dep, policies_dep, systemd_dep, threads_dep]
+multipath_needs = [client_dep, host_dep, dm_library_dep, policies_dep, systemd_dep, threads_dep]
 multipath_lib = static_library(
   'multipath',
   files(
     'compat/multipath/actions.c',
+    'compat/multipath/commands-keys.c',
     'compat/multipath/commands-modify.c',
     'compat/multipath/commands-show.c',
     'compat/multipath/commands.c',

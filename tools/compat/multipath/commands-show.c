@@ -19,8 +19,6 @@
 #include "topology.h"
 #include "view.h"
 
-#define TIMEOUT_MS 10000
-
 /* ---- the daemon ---- */
 
 static int show_daemon(const struct command_call *call, struct fault *fault)
@@ -182,26 +180,6 @@ static int show_json(const struct command_call *call, struct fault *fault)
 	return 0;
 }
 
-static int get_key(const struct command_call *call, struct fault *fault)
-{
-	const struct multipath_map *map = multipath_find_map(call->view, call->arguments[0]);
-	cleanup(json_putp) struct json_object *reply = NULL;
-	struct json_object *parameters, *reservation;
-
-	if (!map)
-		return -ENODEV;
-	parameters = json_object_new_object();
-	json_add_text(parameters, "map", text_of(map->map, "name"));
-	if (pathd_call(call->socket, "ListReservations", parameters, TIMEOUT_MS, &reply, fault) < 0)
-		return fault->code;
-	reservation = element_of(reply, "reservations", 0);
-	if (strcmp(text_of(reservation, "state"), "off") == 0 || !*text_of(reservation, "key"))
-		fputs("none\n", call->out);
-	else
-		fprintf(call->out, "0x%llx\n", strtoull(text_of(reservation, "key"), NULL, 16));
-	return 0;
-}
-
 const struct command command_show_table[] = {
 	{ "show daemon", .run = show_daemon },
 	{ "show status", .run = show_status },
@@ -226,6 +204,5 @@ const struct command command_show_table[] = {
 	{ "show paths format *", .run = show_paths },
 	{ "show paths raw format *", .run = show_paths },
 	{ "show path *", .run = show_path, .format = "%o" },
-	{ "getprkey map *", .run = get_key },
 	{ 0 },
 };

@@ -10,7 +10,8 @@
 #include "view.h"
 #include "words.h"
 
-static const struct command *const tables[] = { command_show_table, command_modify_table };
+static const struct command *const tables[] = { command_show_table, command_modify_table,
+						command_key_table };
 
 /* All keywords of multipathd, because they determine which abbreviations are unique. */
 static const char *const keywords[] = {

@@ -35,6 +35,7 @@ struct command {
 
 extern const struct command command_show_table[];
 extern const struct command command_modify_table[];
+extern const struct command command_key_table[];
 
 /**
  * command_reply - execute one command line and return the complete reply.
