@@ -10,12 +10,14 @@
 #include "base/cleanup.h"
 
 #include "pathd/plane.h"
+#include "pathd/reservation-key.h"
 
 #include "blacklist.h"
 #include "conf-entries.h"
 #include "devices.h"
 #include "effective.h"
 #include "import.h"
+#include "lib/prkeys.h"
 #include "machine.h"
 #include "map-options.h"
 #include "other-options.h"
@@ -195,6 +197,65 @@ static void import_bindings(struct plan *plan, const struct conf *conf, const ch
 	}
 }
 
+/* ---- reservation keys ---- */
+
+static void import_key(struct plan *plan, const char *what, const char *section, const char *value)
+{
+	struct fault fault = { 0 };
+	uint64_t key;
+	bool aptpl;
+
+	if (strcmp(value, "file") == 0)
+		plan_report(plan, PLAN_NOT_NEEDED, what, "the import has read the prkeys file");
+	else if (reservation_key_parse_aptpl(value, &key, &aptpl, &fault) < 0 ||
+		 plan_set(plan, section, "reservation-key", value, &fault) < 0)
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+	else
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] reservation-key = %s", section, value);
+}
+
+static void import_prkeys(struct plan *plan, const struct conf *conf, const char *root)
+{
+	const struct conf_entry *entry = conf_get(conf, "defaults", 0, "prkeys_file");
+	const char *from = entry ? entry->value : PRKEYS_FILE;
+	cleanup(freep) char *path = plan_format("%s%s", root, from);
+	cleanup(fclosep) FILE *file = fopen(path, "re");
+	struct prkey prkey;
+	char line[600];
+
+	while (file && fgets(line, sizeof(line), file)) {
+		cleanup(freep) char *section = NULL;
+		cleanup(freep) char *what = NULL;
+
+		if (!prkey_parse(line, &prkey))
+			continue;
+		entry = conf_get(conf, "multipaths", find_map_block(conf, prkey.wwid),
+				 "reservation_key");
+		if (!entry)
+			entry = conf_get(conf, "defaults", 0, "reservation_key");
+		section = import_map_section(prkey.wwid);
+		what = plan_format("%s: %s %s", from, prkey.key, prkey.wwid);
+		if (section && entry && strcmp(entry->value, "file") == 0)
+			import_key(plan, what, section, prkey.key);
+	}
+}
+
+/* Block 0 stands for the `defaults` section. */
+static void import_keys(struct plan *plan, const struct conf *conf, const char *root)
+{
+	for (unsigned int block = 0; block <= conf->blocks; block++) {
+		const struct conf_entry *wwid = conf_get(conf, "multipaths", block, "wwid");
+		const struct conf_entry *key = conf_get(conf, block ? "multipaths" : "defaults",
+							block, "reservation_key");
+		cleanup(freep) char *section = wwid ? import_map_section(wwid->value) : NULL;
+		cleanup(freep) char *what = key ? conf_describe(key) : NULL;
+
+		if (key && (section || block == 0))
+			import_key(plan, what, block ? section : "map", key->value);
+	}
+	import_prkeys(plan, conf, root);
+}
+
 /* ---- maps of other transports ---- */
 
 /* Returns why pathd creates no map for @disk, a sysfs path, or NULL if it does create one. */
@@ -258,6 +319,7 @@ void import_maps(struct plan *plan, const char *root, const struct effective_dum
 		import_single_maps(plan, &conf, root);
 		import_blacklist(plan, &conf, root);
 		import_bindings(plan, &conf, root);
+		import_keys(plan, &conf, root);
 	}
 	import_transports(plan, root);
 	import_find_multipaths(plan, &conf);

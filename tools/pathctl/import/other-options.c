@@ -18,7 +18,7 @@
 #define CONVERTED                                                                                  \
 	"path_grouping_policy path_selector no_path_retry fast_io_fail_tmo failback path_checker " \
 	"polling_interval max_polling_interval user_friendly_names alias_prefix find_multipaths "  \
-	"product_blacklist dev_loss_tmo"
+	"product_blacklist dev_loss_tmo reservation_key"
 #define SELECTORS "vendor product revision wwid type"
 
 struct row {
@@ -51,9 +51,6 @@ static const struct row rows[] = {
 	{ "uid_attrs getuid_callout", "",
 	  "pathd reads the WWID from the LUN; see `pathctl map show`" },
 	{ "recheck_wwid", ON, "pathd rereads the WWID when a path recovers" },
-	{ "reservation_key", "",
-	  "pathd derives its keys from the cluster ID and node ID; see [reservation] in "
-	  "pathd.conf(5)" },
 	{ "all_tg_pt", OFF, "pathd registers its key on each path" },
 	{ "rr_min_io", ANY, "applies only to kernels before 2.6.31" },
 	{ "rr_min_io_rq rr_weight", ANY, "current kernels ignore repeat counts" },
@@ -75,9 +72,9 @@ static const struct row rows[] = {
 	{ "auto_resize", "", "pathd resizes maps by its own rules; see pathd(8)" },
 	{ "find_multipaths_timeout", "-10", "pathd does not wait for a second path" },
 	{ "wwids_file", "/etc/multipath/wwids", "pathd reads only /etc/multipath/wwids" },
-	{ "bindings_file config_dir", ANY, "the import has read these files" },
+	{ "bindings_file config_dir prkeys_file", ANY, "the import has read these files" },
 	{ "verbosity log_checker_err max_fds uxsock_timeout force_sync strict_timing "
-	  "retrigger_tries retrigger_delay missing_uev_wait_timeout multipath_dir prkeys_file "
+	  "retrigger_tries retrigger_delay missing_uev_wait_timeout multipath_dir "
 	  "enable_foreign disable_changed_wwids vpd_vendor",
 	  ANY, "concerns only the internals or the output of multipathd" },
 };

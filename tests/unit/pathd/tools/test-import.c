@@ -158,6 +158,8 @@ static const struct row node_rows[] = {
 };
 
 static const struct row conf_rows[] = {
+	{ "defaults {\nreservation_key 0x1:aptpl\n}", PLAN_IMPORTED,
+	  "reservation-key = 0x1:aptpl\n" },
 	{ "defaults {\nfind_multipaths greedy\n}", PLAN_IMPORTED, "find-multipaths = no\n" },
 	{ "defaults {\nfind_multipaths smart\n}", PLAN_IMPORTED, "find-multipaths = yes\n" },
 	{ "defaults {\nfind_multipaths strict\n}", PLAN_IMPORTED, "find-multipaths = strict\n" },
@@ -326,6 +328,23 @@ static void multipath_conf_options_are_converted(void **state)
 }
 
 /* ---- complete configurations ---- */
+
+static void keys_of_single_maps_are_converted(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "etc/multipath.conf",
+		 "defaults {\nreservation_key file\n}\n"
+		 "multipaths {\nmultipath {\nwwid 3600b\nreservation_key 0x7\n}\n}");
+	put_file(*state, "etc/multipath/prkeys",
+		 "# prkey wwid\n0X0000000000000abc 3600a\n0x0000000000000001 3600b\n"
+		 "#x0000000000000002 3600c\n");
+	free(import(*state, &plan));
+	assert_string_equal(plan_get(&plan, "map 3600a", "reservation-key"), "0xabc:aptpl");
+	assert_string_equal(plan_get(&plan, "map 3600b", "reservation-key"), "0x7");
+	assert_null(plan_get(&plan, "map 3600c", "reservation-key"));
+	assert_null(plan_get(&plan, "map", "reservation-key"));
+}
 
 static void portals_of_one_target_become_one_login(void **state)
 {
@@ -1064,6 +1083,7 @@ int main(void)
 		TEST(node_options_are_converted),
 		TEST(multipath_conf_options_are_converted),
 		TEST(fast_io_fail_tmo_of_queueing_maps_is_only_reported_as_imported),
+		TEST(keys_of_single_maps_are_converted),
 		TEST(portals_of_one_target_become_one_login),
 		TEST(two_interfaces_to_one_portal_are_imported),
 		TEST(interfaces_are_bound_only_if_each_reaches_every_portal),
