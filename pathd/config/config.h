@@ -152,13 +152,13 @@ enum config_join {
 #define CONFIG_NO_PATH_AUTO 0 /* timeout depends on the map; see no_path_policy() */
 #define CONFIG_RETRY_AUTO 0   /* use the default for each error; see struct dsm_retries */
 
-/** Map options, from [map] and overridden by [device "VENDOR/PRODUCT"]. */
 /** A reservation key that another program registers. */
 struct config_key {
 	uint64_t key; /* 0: none */
 	bool aptpl;
 };
 
+/** Map options, from [map] and overridden by [device "VENDOR/PRODUCT"]. */
 struct config_map {
 	const struct policy_ops *policy; /* NULL: policy_default() */
 	enum policy_failback failback;
