@@ -68,7 +68,7 @@ static struct {
 
 static void violation(const char *condition, int line)
 {
-	printf("not ok seed %" PRIu64 ": line %d: %s\n", seed, line, condition);
+	printf("not ok 1 - seed %" PRIu64 ": line %d: %s\n", seed, line, condition);
 	exit(1);
 }
 
@@ -616,7 +616,7 @@ int main(int argc, char **argv)
 	check_refused_key();
 	for (seed = first; seed < first + (verbose ? 1 : count); seed++)
 		run_schedule();
-	printf("ok %" PRIu64 " schedules: %" PRIu64 " commands compared, %" PRIu64
+	printf("ok 1 - %" PRIu64 " schedules: %" PRIu64 " commands compared, %" PRIu64
 	       " keys lost, %" PRIu64 " registrations removed, %" PRIu64
 	       " reservations moved, %" PRIu64 " migrations, %" PRIu64 " ended uncertain\n",
 	       seed - first, totals.compared, totals.preempted, totals.withdrawn, totals.moved,
