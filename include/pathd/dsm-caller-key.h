@@ -157,7 +157,7 @@ struct dsm_caller {
 		struct dsm_caller_request request;
 		struct dsm_caller_path path;
 		bool sent;
-		bool alone; /* the command can take access away from the other paths */
+		bool alone; /* the command can lock out the other paths */
 		uint8_t attentions;
 		uint64_t send_ms;
 		uint32_t holder; /* ->record.holder and ->record.type, if the command fails */

@@ -82,7 +82,7 @@ static int number(const struct host *host)
 	return (int)(host - hosts);
 }
 
-/* Each host has two keys of its own. */
+/* Each host has two dedicated keys. */
 static uint64_t key_of(const struct host *host, unsigned int index)
 {
 	return (uint64_t)(number(host) + 1) << 4 | index;
