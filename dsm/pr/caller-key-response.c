@@ -211,7 +211,7 @@ static void on_change(struct dsm_caller *caller, struct dsm_caller_path *path, e
 		on_changed(caller, path->port);
 	else if (!possibly_executed)
 		caller_undo_step(caller);
-	/* A preempt of its own key also removes the sender, unless the key held the reservation. */
+	/* Preempting the sender's key removes the sender too, unless the key held the reservation. */
 	path->recheck = result != RESULT_GOOD || caller->next.alone;
 	if (result == RESULT_UNKNOWN)
 		path->key = DSM_CALLER_KEY_UNKNOWN;

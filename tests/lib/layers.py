@@ -191,7 +191,7 @@ def checks(source, build):
     yield "the number of options has not grown", limit_findings(len(options), table.rows["options"][0][0], "options")
     commands = subprocess.run([build / "tools/pathctl", "help", "--list"], stdout=subprocess.PIPE, check=True).stdout.splitlines()
     yield "the number of commands has not grown", limit_findings(len(commands), table.rows["commands"][0][0], "commands")
-    yield "a comment that does not fit beside a member is above it", split_declarations(source, files)
+    yield "a comment that does not fit alongside a member is above it", split_declarations(source, files)
 
     owners = dict(table.rows["part"])
     count = struct_body(source, headers, "manager")[1].count(";")
