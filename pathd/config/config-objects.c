@@ -358,36 +358,37 @@ static int set_login(struct config_object *declared, const char *key, const char
 
 /* ---- options of maps ---- */
 
-/* Options of [map] that no command can set. Each has a bit in config_object_map.timers. */
-static const char *const timer_keys[] = {
+/* Options of [map] that no command can set. Each has a bit in config_object_map.overrides. */
+static const char *const override_keys[] = {
 	"verify-interval",
 	"recovery-interval",
 	"retry-count",
 	"retry-interval",
 };
 
-void config_object_apply_timers(const struct config_object_map *map, struct config_map *config)
+void config_object_apply_overrides(const struct config_object_map *map, struct config_map *config)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(timer_keys); i++) {
-		const struct option *option = option_find("map", timer_keys[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(override_keys); i++) {
+		const struct option *option = option_find("map", override_keys[i]);
 		const size_t at = option->offset - offsetof(struct config, map);
 
-		if (map->timers >> i & 1)
+		if (map->overrides >> i & 1)
 			memcpy((char *)config + at, (const char *)&map->config + at, option->size);
 	}
 }
 
-bool config_object_same_timers(const struct config_object_map *a, const struct config_object_map *b)
+bool config_object_same_overrides(const struct config_object_map *a,
+				  const struct config_object_map *b)
 {
 	struct config_map of_a, of_b;
 
 	if (!a || !b)
-		return (a ? a->timers : 0) == (b ? b->timers : 0);
+		return (a ? a->overrides : 0) == (b ? b->overrides : 0);
 	memset(&of_a, 0, sizeof(of_a));
 	memset(&of_b, 0, sizeof(of_b));
-	config_object_apply_timers(a, &of_a);
-	config_object_apply_timers(b, &of_b);
-	return a->timers == b->timers && memcmp(&of_a, &of_b, sizeof(of_a)) == 0;
+	config_object_apply_overrides(a, &of_a);
+	config_object_apply_overrides(b, &of_b);
+	return a->overrides == b->overrides && memcmp(&of_a, &of_b, sizeof(of_a)) == 0;
 }
 
 static int set_map_option(struct config_object_map *map, const char *key, const char *value,
@@ -439,9 +440,9 @@ static int set_map(struct config_object *declared, const char *key, const char *
 			map->specified |= keys[i].field;
 			return set_map_option(map, key, value, fault);
 		}
-	for (size_t i = 0; i < ARRAY_SIZE(timer_keys); i++)
-		if (strcmp(timer_keys[i], key) == 0) {
-			map->timers |= 1U << i;
+	for (size_t i = 0; i < ARRAY_SIZE(override_keys); i++)
+		if (strcmp(override_keys[i], key) == 0) {
+			map->overrides |= 1U << i;
 			return set_map_option(map, key, value, fault);
 		}
 	return fault_set(fault, -EINVAL,

@@ -53,7 +53,7 @@ struct config_object_map {
 	char name[PLANE_NAME_MAX]; /* "": not specified */
 	bool excluded;             /* create no map for this LUN */
 	unsigned int specified;    /* mask of store_map_field */
-	unsigned int timers;       /* mask of specified timers; see config_object_apply_timers() */
+	unsigned int overrides;    /* mask of other options; see config_object_apply_overrides() */
 	struct config_map config;  /* only the specified members are valid */
 };
 
@@ -115,12 +115,12 @@ const struct config_object *config_objects_find_lun(const struct config_objects 
 /** config_objects_has_map_name - return whether a [map] or [lun] section assigns @name. */
 bool config_objects_has_map_name(const struct config_objects *config_objects, const char *name);
 
-/** config_object_apply_timers - override the timers in @config with those that @map specifies. */
-void config_object_apply_timers(const struct config_object_map *map, struct config_map *config);
+/** config_object_apply_overrides - override the options in @config with those that @map specifies. */
+void config_object_apply_overrides(const struct config_object_map *map, struct config_map *config);
 
-/** config_object_same_timers - return whether both specify the same timers. NULL specifies none. */
-bool config_object_same_timers(const struct config_object_map *a,
-			       const struct config_object_map *b);
+/** config_object_same_overrides - return whether both have the same overrides. NULL has none. */
+bool config_object_same_overrides(const struct config_object_map *a,
+				  const struct config_object_map *b);
 
 /** config_objects_keep_only - remove all objects that are not of @kind. */
 void config_objects_keep_only(struct config_objects *config_objects, enum config_object_kind kind);

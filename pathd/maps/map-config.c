@@ -45,8 +45,8 @@ void map_records_link_config(struct manager *manager)
 		record->config_changed |=
 			excluded != map_record_excluded(record) ||
 			memcmp(&before, &after, sizeof(before)) != 0 ||
-			!config_object_same_timers(had, record->declared ? &record->declared->map
-									 : NULL);
+			!config_object_same_overrides(had, record->declared ? &record->declared->map
+									    : NULL);
 	}
 }
 

@@ -47,9 +47,9 @@ void map_read_config(struct map *map)
 
 	map->config = config_map_for(map->manager->setup.config, map->lun.product.vendor,
 				     map->lun.product.product);
-	if (declared && declared->map.timers) {
+	if (declared && declared->map.overrides) {
 		map->options.own = *map->config;
-		config_object_apply_timers(&declared->map, &map->options.own);
+		config_object_apply_overrides(&declared->map, &map->options.own);
 		map->config = &map->options.own;
 	}
 	path_config_from(map->config, &map->options.path);
