@@ -45,6 +45,7 @@ static const struct dsm_quirks families[] = {
 		.vendor = "IET",
 		.preempt_keeps_sender = true,
 		.key_per_login = true,
+		.preempt_reports_clear = true,
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
 	/* istgt, with its default vendor ID. The kernel target of FreeBSD reports "FREEBSD". */

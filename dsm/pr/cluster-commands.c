@@ -5,6 +5,8 @@
  */
 #include <errno.h>
 
+#include "pathd/reservation-key.h"
+
 #include "cluster-internal.h"
 
 #define REPEATS_MAX 2 /* how often a command starts again because of a concurrent change */
@@ -95,6 +97,10 @@ static const char foreign_key_text[] =
 	"the node was never seen with a key of this cluster, and may own a foreign key on this LUN; "
 	"see `pathctl pr keys`, or use --force if the node is powered off";
 
+static const char hidden_key_text[] =
+	"the arbiter may hide the key of a former member, so its fence would fail; if that node is "
+	"powered off, run `pathctl pr fence NODE --all --force`";
+
 static bool finish(struct dsm_cluster_command *command, struct dsm_cluster_lun *lun,
 		   enum dsm_cluster_action_kind kind, int result, const char *text,
 		   struct dsm_cluster_action *action)
@@ -114,9 +120,26 @@ static bool may_skip(const struct dsm_cluster_command *command)
 	return !command->lun && command->phase == DSM_CLUSTER_LUNS;
 }
 
+/* A LUN that is masked from this host looks like a deleted one, and other nodes may still use it. */
+static bool may_be_shared(const struct dsm_cluster_command *command,
+			  const struct dsm_cluster_lun *lun)
+{
+	struct dsm_reservation_view view;
+	uint64_t seen = lun->seen_nodes;
+
+	if (lun->pr) {
+		dsm_reservation_view(lun->pr, &view);
+		seen = view.record->seen_nodes;
+	}
+	if (is_op(command, DSM_RESERVATION_FENCE))
+		seen &= dsm_node_bit(reservation_key_node(command->request.key));
+	return seen != 0;
+}
+
 static bool is_missing(const struct dsm_cluster_command *command, const struct dsm_cluster_lun *lun)
 {
-	return may_skip(command) && has(command, SKIPS_MISSING) && lun->optional && !lun->reachable;
+	return may_skip(command) && has(command, SKIPS_MISSING) && !lun->reachable &&
+	       (lun->optional || (lun->absent && !may_be_shared(command, lun)));
 }
 
 /* Whether the command does not apply to a LUN of other hosts, or to one that this node has left. */
@@ -154,6 +177,23 @@ static bool uses_other_luns(const struct dsm_cluster *cluster)
 	return false;
 }
 
+/* Whether another tool may have fenced this node on a LUN that a fence must cover. */
+static bool is_preempted_elsewhere(const struct dsm_cluster *cluster)
+{
+	struct dsm_reservation_view view;
+	struct dsm_cluster_lun *lun;
+
+	list_for_each(lun, &cluster->luns, node) {
+		if (!lun->pr || lun == cluster->arbiter || !lun->reachable)
+			continue;
+		dsm_reservation_view(lun->pr, &view);
+		if (view.record->intent == DSM_RESERVATION_FENCED &&
+		    view.record->use == DSM_USE_PREEMPTED)
+			return true;
+	}
+	return false;
+}
+
 static bool has_lost_key(const struct dsm_reservation_view *view)
 {
 	return view->record->intent == DSM_RESERVATION_FENCED ||
@@ -183,6 +223,12 @@ static int check_start(const struct dsm_cluster *cluster, const struct dsm_clust
 	if (is_op(command, DSM_RESERVATION_JOIN) && has_lost_key(view)) {
 		*text = "this node has lost its membership; run `pathctl pr unfence --all`";
 		return view->record->intent == DSM_RESERVATION_FENCED ? -EKEYREVOKED : -ENOKEY;
+	}
+	/* The fence would fail on that LUN, and leave both nodes without access. */
+	if (has(command, FENCES) && command->phase == DSM_CLUSTER_ARBITER_FIRST &&
+	    is_preempted_elsewhere(cluster)) {
+		*text = "this node is fenced on another LUN; see `pathctl pr status`";
+		return -EKEYREVOKED;
 	}
 	if (is_op(command, DSM_RESERVATION_LEAVE) && !force && uses_other_luns(cluster)) {
 		*text = "this is the arbiter, and other nodes would remove this node's keys from all "
@@ -227,13 +273,24 @@ static bool skip_missing(struct dsm_cluster *cluster, struct dsm_cluster_command
 		       cluster_feed(action, lun, DSM_RESERVATION_ABORT);
 	if (view.may_open && is_op(command, DSM_RESERVATION_FENCE))
 		return cluster_feed(action, lun, DSM_RESERVATION_CLOSE);
-	return finish(command, lun, DSM_CLUSTER_MISSING, 0, "optional LUN is missing: skipped",
+	return finish(command, lun, DSM_CLUSTER_MISSING, 0,
+		      lun->optional ? "optional LUN is missing: skipped"
+				    : "the target no longer presents the LUN: skipped",
 		      action);
 }
 
 static bool has_waited(struct dsm_cluster *cluster, const struct dsm_cluster_command *command)
 {
 	return cluster_has_reached(cluster, command->phase_ms + DSM_CLUSTER_WAIT_MS);
+}
+
+static bool refuse_missing(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+			   struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
+{
+	return has_waited(cluster, command) &&
+	       finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA,
+		      "the LUN is missing; if it was deleted, run `pathctl pr retire MAP --force`",
+		      action);
 }
 
 /* Whatever used a map before the fence has stale data, and must never write again. */
@@ -253,6 +310,7 @@ static bool unfence(struct dsm_cluster *cluster, struct dsm_cluster_command *com
 	}
 	if (!lun->stale_user) {
 		lun->user_ms = UINT64_MAX; /* this request may be the one that detects the fence */
+		cluster->unfencing |= lun == cluster->arbiter;
 		return start(cluster, command, lun, action);
 	}
 	if (cluster->now_ms >= MAX_OF(command->phase_ms, cluster->fenced_ms) + DSM_CLUSTER_USERS_MS)
@@ -271,11 +329,7 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 	if (is_missing(command, lun) && !has(command, JOINS))
 		return skip_missing(cluster, command, lun, action);
 	if (!lun->pr)
-		return has_waited(cluster, command) &&
-		       finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA,
-			      "the LUN is missing; if it was deleted, run `pathctl map purge "
-			      "--force` for its map",
-			      action);
+		return refuse_missing(cluster, command, lun, action);
 	if (!cluster_is_idle(lun))
 		return false;
 	dsm_reservation_view(lun->pr, &view);
@@ -284,6 +338,8 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 			      action);
 	if (is_exempt(command, lun, &view))
 		return finish(command, lun, DSM_CLUSTER_SKIPPED, 0, view.reason, action);
+	if (lun->absent && has(command, FENCES))
+		return refuse_missing(cluster, command, lun, action);
 	code = check_start(cluster, command, lun, &view, &text);
 	if (code < 0)
 		return finish(command, lun, DSM_CLUSTER_REFUSED, code, text, action);
@@ -370,6 +426,9 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 	command->removed_key |= dsm_reservation_removed_key(lun->pr);
 	if (action->result == 0 && may_have_foreign_key(cluster, command, &view))
 		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, foreign_key_text, action);
+	if (action->result == 0 && on_arbiter && is_op(command, DSM_RESERVATION_CHECK_FENCE) &&
+	    roster_may_have_hidden_node(cluster))
+		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, hidden_key_text, action);
 	/* In these cases the command stays queued, and command_next_on_lun() decides again. */
 	if (action->result == 0 && has(command, NEEDS_OPEN) && view.awaits_open)
 		return false;

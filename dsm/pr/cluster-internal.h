@@ -48,6 +48,10 @@ static inline bool cluster_is_idle(const struct dsm_cluster_lun *lun)
 /* ---- cluster-roster.c ---- */
 
 bool snapshot_has_peer(const struct dsm_reservation_snapshot *snapshot, uint16_t node);
+/** Derive ->awaited from ->listed and the roster. */
+void roster_update_awaited(struct dsm_cluster *cluster);
+/** Whether the arbiter may hide the key of a node that is not known to be fenced. */
+bool roster_may_have_hidden_node(const struct dsm_cluster *cluster);
 /** Update the roster from the arbiter's @keys. @lost: this node has just found its own key lost. */
 void roster_update(struct dsm_cluster *cluster, const struct dsm_reservation_snapshot *keys,
 		   bool lost);

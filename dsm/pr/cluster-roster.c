@@ -25,6 +25,15 @@ enum dsm_node_state dsm_roster_state(const struct dsm_roster *roster, uint16_t n
 	return i < DSM_RESERVATION_NODES_MAX ? roster->states[i] : DSM_NODE_UNKNOWN;
 }
 
+void roster_update_awaited(struct dsm_cluster *cluster)
+{
+	cluster->awaited = (struct dsm_node_list){ .unknown = cluster->listed.unknown };
+	for (size_t i = 0; i < cluster->listed.count; i++)
+		if (dsm_roster_state(&cluster->roster, cluster->listed.nodes[i]) !=
+		    DSM_NODE_REMOVED)
+			dsm_node_list_add(&cluster->awaited, cluster->listed.nodes[i]);
+}
+
 /* In a full roster, a new node replaces one that was removed. */
 static void set_state(struct dsm_cluster *cluster, uint16_t node, enum dsm_node_state state)
 {
@@ -36,11 +45,13 @@ static void set_state(struct dsm_cluster *cluster, uint16_t node, enum dsm_node_
 	for (size_t k = 0; k < DSM_RESERVATION_NODES_MAX && i == DSM_RESERVATION_NODES_MAX; k++)
 		if (roster->states[k] == DSM_NODE_REMOVED)
 			i = k;
-	if (i == DSM_RESERVATION_NODES_MAX)
+	if (i == DSM_RESERVATION_NODES_MAX ||
+	    (roster->nodes[i] == node && roster->states[i] == state))
 		return;
-	cluster->roster_dirty |= roster->nodes[i] != node || roster->states[i] != state;
+	cluster->roster_dirty = true;
 	roster->nodes[i] = node;
 	roster->states[i] = (uint8_t)state;
+	roster_update_awaited(cluster);
 }
 
 bool snapshot_has_peer(const struct dsm_reservation_snapshot *snapshot, uint16_t node)
@@ -132,6 +143,17 @@ bool roster_may_miss(const struct dsm_cluster *cluster, uint64_t key)
 	dsm_reservation_view(cluster->arbiter->pr, &view);
 	return state_of_key(cluster, key) == DSM_NODE_FORMER ||
 	       view.generation < view.registrations;
+}
+
+bool roster_may_have_hidden_node(const struct dsm_cluster *cluster)
+{
+	for (size_t i = 0; i < DSM_RESERVATION_NODES_MAX; i++)
+		if (cluster->roster.states[i] == DSM_NODE_FORMER &&
+		    dsm_reservation_may_hide(cluster->arbiter->pr,
+					     reservation_key(reservation_key_cluster(cluster->key),
+							     cluster->roster.nodes[i])))
+			return true;
+	return false;
 }
 
 bool roster_has_seen(const struct dsm_cluster *cluster, uint64_t key)

@@ -142,6 +142,22 @@ static bool remove_nonmember(struct dsm_cluster *cluster, struct dsm_cluster_lun
 }
 
 /*
+ * Whether a listed node may have been fenced; every fence reserves the arbiter. That node could
+ * write to a LUN that still waits for its first reservation.
+ */
+static bool may_have_fenced_node(const struct dsm_cluster *cluster,
+				 const struct dsm_reservation_view *arbiter)
+{
+	const struct dsm_node_list *listed = &cluster->listed;
+	bool found = listed->unknown;
+
+	for (size_t i = 0; i < listed->count; i++)
+		found |= listed->nodes[i] != reservation_key_node(cluster->key) &&
+			 !snapshot_has_peer(arbiter->snapshot, listed->nodes[i]);
+	return found && arbiter->record->reserves;
+}
+
+/*
  * A node registers on the arbiter before any other LUN. So a key that is on @lun, and is missing in
  * a later read of the arbiter, belongs to a node that is no longer a member.
  */
@@ -184,6 +200,8 @@ static bool check_members(struct dsm_cluster *cluster, struct dsm_cluster_lun *l
 			nonmembers = find_nonmembers(cluster, keys, arbiter.snapshot);
 	if (nonmembers.to_remove != 0)
 		return remove_nonmember(cluster, lun, nonmembers.to_remove, action);
+	if (!view.record->reserves && may_have_fenced_node(cluster, &arbiter))
+		return false;
 	return nonmembers.count == 0 && cluster_feed(action, lun, DSM_RESERVATION_OPEN);
 }
 
@@ -235,6 +253,11 @@ bool dsm_cluster_next(struct dsm_cluster *cluster, uint64_t now_ms,
 		cluster_touch_all(cluster);
 	}
 	follow_arbiter(cluster);
+	if (cluster->unfencing) {
+		cluster->unfencing = false;
+		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_UNFENCING };
+		return true;
+	}
 	do {
 		while (!list_empty(&cluster->dirty)) {
 			struct dsm_cluster_lun *lun = list_first(&cluster->dirty,
@@ -270,12 +293,20 @@ void dsm_cluster_configure(struct dsm_cluster *cluster, bool has_arbiter,
 	cluster->now_ms = now_ms;
 	cluster->has_arbiter = has_arbiter;
 	cluster->roster = roster ? *roster : (struct dsm_roster){ 0 };
+	roster_update_awaited(cluster);
 	dsm_cluster_set_arbiter(cluster, NULL);
 	if (has_arbiter && record)
 		apply_record(cluster, record);
 	else
 		set_membership(cluster, has_arbiter ? DSM_MEMBERSHIP_UNKNOWN : DSM_MEMBERSHIP_NONE,
 			       0);
+}
+
+void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_list *nodes)
+{
+	cluster->listed = *nodes;
+	roster_update_awaited(cluster);
+	cluster_touch_all(cluster);
 }
 
 void dsm_cluster_set_arbiter(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
@@ -317,6 +348,7 @@ void dsm_cluster_fill_config(const struct dsm_cluster *cluster, const struct dsm
 			     struct dsm_reservation_config *config)
 {
 	config->membership = DSM_MEMBERSHIP_NONE;
+	config->awaited = &cluster->awaited;
 	config->role = lun == cluster->arbiter ? DSM_ROLE_ARBITER
 		       : lun->optional         ? DSM_ROLE_OPTIONAL
 					       : DSM_ROLE_REQUIRED;

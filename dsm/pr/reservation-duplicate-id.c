@@ -26,6 +26,16 @@ static bool lacks_evidence(const struct dsm_reservation *pr)
 	       reservation_gen_offset(pr) != pr->record.confirmed_offset;
 }
 
+/*
+ * If the arbiter has restarted while this node was off, a forced fence may have missed our hidden
+ * key. That leaves no trace: once the keys are back, PRGENERATION can have its old value.
+ */
+static bool may_have_missed_fence(const struct dsm_reservation *pr)
+{
+	return pr->config->role == DSM_ROLE_ARBITER && pr->config->hides_aptpl_keys &&
+	       reservation_uses_aptpl(pr) && !reservation_is_this_boot(pr);
+}
+
 /* Returns false if no path is left to test. An unconfirmed key may date from after a fence. */
 static bool test_next_path(struct dsm_reservation *pr)
 {
@@ -95,6 +105,11 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 		*again = !test_next_path(pr);
 		if (*again)
 			await_unfence(pr);
+		return true;
+	}
+	if (!key_is_another_hosts(pr) && may_have_missed_fence(pr)) {
+		await_unfence(pr);
+		*again = true;
 		return true;
 	}
 	pr->own_key_verified = !key_is_another_hosts(pr);

@@ -114,7 +114,8 @@ static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 			"cluster ID is registered; run `pathctl pr rekey --all` on "
 			"every node",
 			peer);
-	else if (!certain && reservation_may_hide(pr, request->params.key))
+	else if (!certain && !request->params.never_hidden &&
+		 dsm_reservation_may_hide(pr, request->params.key))
 		reservation_request_finish(pr, -ENODATA,
 					   "%s has no visible key, but its key may reappear when it "
 					   "reconnects; use --force if the node is powered off",
@@ -156,8 +157,10 @@ bool reservation_preempt(struct dsm_reservation *pr)
 		reservation_request_finish(pr, 0, "%s has no key", peer);
 		return false;
 	}
+	/* A fence creates the first reservation, so that cannot make it fail. */
 	if (params->op != DSM_RESERVATION_PREEMPT &&
-	    pr->observed.reservation.type == SCSI_PR_TYPE_NONE) {
+	    pr->observed.reservation.type == SCSI_PR_TYPE_NONE &&
+	    (pr->record.reserves || pr->record.type == SCSI_PR_TYPE_NONE)) {
 		reservation_request_finish(pr, -EBADE,
 					   "cannot fence: the LUN has no reservation; run `pathctl "
 					   "pr reserve` first");

@@ -13,6 +13,7 @@ static bool on_no_key(struct dsm_reservation *pr)
 	reservation_close(pr);
 	/* fenced while the node was down: no I/O from then remains */
 	if (!lost && !reservation_is_this_boot(pr)) {
+		reservation_note_evidence(pr);
 		record->intent = DSM_RESERVATION_FENCED;
 		pr->record_dirty = true;
 		return true;
@@ -51,6 +52,8 @@ static bool confirm(struct dsm_reservation *pr)
 		pr->nexuses[i].confirmed = pr->nexuses[i].registration == DSM_REGISTRATION_YES &&
 					   (pr->nexuses[i].confirmed ||
 					    reservation_group_has_key(&pr->nexuses[i]));
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		pr->nexuses[i].had_key |= pr->nexuses[i].confirmed;
 	reservation_confirm_all(pr);
 	pr->any_key = false;
 	return false;
@@ -124,11 +127,26 @@ static bool remove_old_key(struct dsm_reservation *pr, bool *again)
 	return reservation_sweep(pr, 0);
 }
 
+static bool request_needs_reservation(const struct reservation_request_state *request)
+{
+	return request->running &&
+	       (request->params.op == DSM_RESERVATION_FENCE ||
+		(request->params.op == DSM_RESERVATION_RESERVE && request->params.force));
+}
+
 static bool maintain_reservation(struct dsm_reservation *pr, bool *again)
 {
 	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
+	char why[REASON_SIZE];
 
 	*again = false;
+	if (!pr->record.reserves) {
+		*again = !reservation_awaits_nodes(pr, why) ||
+			 request_needs_reservation(&pr->cur_request);
+		pr->record.reserves = *again;
+		pr->record_dirty |= *again;
+		return *again;
+	}
 	if (through && reservation_is_vacant(pr)) {
 		reservation_send(pr, STEP_PREEMPT_VACANT, through);
 		return true;
@@ -165,6 +183,7 @@ static bool on_joined(struct dsm_reservation *pr)
 {
 	const struct scsi_pr_reservation *reservation = &pr->observed.reservation;
 	size_t confirmed = 0;
+	char why[REASON_SIZE] = "";
 	bool again;
 
 	for (size_t i = 0; i < pr->nexus_count; i++)
@@ -185,6 +204,7 @@ static bool on_joined(struct dsm_reservation *pr)
 		return false;
 	if (reservation_is_closed(pr))
 		return reservation_on_closed(pr);
+	reservation_awaits_nodes(pr, why);
 	if (reservation->type != SCSI_PR_TYPE_NONE && !scsi_pr_type_shared(reservation->type))
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
 				  "reserved as %s by key %016llx: only one path can write",
@@ -198,7 +218,7 @@ static bool on_joined(struct dsm_reservation *pr)
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
 				  "this node's key has changed; run `pathctl pr rekey --all`");
 	else
-		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED, "%s", "");
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED, "%s", why);
 	return reservation_on_stable(pr);
 }
 
@@ -270,6 +290,8 @@ bool reservation_on_intent_registered(struct dsm_reservation *pr)
 	if (reservation_may_be_fenced(pr))
 		return reservation_check_fenced(pr);
 	reservation_set_baseline(pr);
+	if (pr->record_dirty)
+		return true;
 	if (pr->record.confirmed)
 		reservation_confirm_completed(pr);
 	/*

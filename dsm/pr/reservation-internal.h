@@ -85,6 +85,15 @@ enum reservation_support {
 	SUPPORT_NO,
 };
 
+/** What was observed since our key was last verified, and may explain its loss. As bits. */
+enum reservation_sign {
+	SIGN_PREEMPT = 1 << 0,  /* REGISTRATIONS PREEMPTED */
+	SIGN_CLEAR = 1 << 1,    /* RESERVATIONS PREEMPTED */
+	SIGN_RESET = 1 << 2,    /* a session that had our key has reported a reset */
+	SIGN_CONFLICT = 1 << 3, /* such a session has got a reservation conflict */
+	SIGN_READ = 1 << 4,     /* such a session has returned the last list of keys */
+};
+
 /** Keys and reservation as last read. "fresh" means that nothing has invalidated them since. */
 struct reservation_observed {
 	bool keys_fresh, keys_known;
@@ -146,6 +155,7 @@ struct reservation_request_state {
 	char text[200];
 };
 
+#define REASON_SIZE 128
 #define RESERVATION_SEEN_MAX 64 /* pathd's limit: more than the nodes that share a LUN */
 
 struct dsm_reservation {
@@ -154,7 +164,7 @@ struct dsm_reservation {
 	bool record_dirty; /* ->record must be written to disk */
 	bool storing;
 	enum dsm_reservation_state state;
-	char reason[128];
+	char reason[REASON_SIZE];
 	enum dsm_membership membership;    /* from the configuration, as last applied */
 	enum dsm_reservation_need need;    /* found by the current evaluation */
 	enum dsm_reservation_need granted; /* by an ADMIT or OPEN event that was not used yet */
@@ -184,6 +194,7 @@ struct dsm_reservation {
 	bool preempt_reported; /* keys were preempted: no I/O until our key is verified */
 	bool invalidated;      /* the state was invalidated after the current command was sent */
 	bool blocked;          /* dsm_reservation_blocked() as last reported */
+	unsigned int signs;    /* mask of enum reservation_sign */
 	uint32_t checks;
 	struct dsm_reservation_nexus nexuses[DSM_RESERVATION_PATHS_MAX];
 	size_t nexus_count;
@@ -231,11 +242,6 @@ void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reserv
 void reservation_on_read(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 			 enum reservation_step step, enum reservation_status result,
 			 const struct dsm_reservation_event *event);
-/**
- * Whether the LUN may have preserved @key across a restart without listing it until its owner logs
- * in again. False if the key has been seen since.
- */
-bool reservation_may_hide(const struct dsm_reservation *pr, uint64_t key);
 /**
  * Delay the next read on @nexus. The delay is constant, not a backoff, so that a path that recovers
  * is used again soon, however often it has failed.
@@ -290,7 +296,9 @@ bool reservation_uses_aptpl(const struct dsm_reservation *pr);
 /** Mark the observed state as stale, so that it is read again. */
 void reservation_invalidate(struct dsm_reservation *pr);
 /** Handle a unit attention that reports preempted keys: stop I/O until our key is verified. */
-void reservation_on_preempt_ua(struct dsm_reservation *pr);
+void reservation_on_preempt_ua(struct dsm_reservation *pr, bool cleared);
+/** Our key is gone. Record it if there is evidence that it was preempted. */
+void reservation_note_evidence(struct dsm_reservation *pr);
 
 /*
  * The reservation_on_*() functions below take the next step for one intent each. They return true
@@ -312,6 +320,14 @@ bool reservation_on_intent_registered(struct dsm_reservation *pr);
 bool reservation_has_arbiter(const struct dsm_reservation *pr);
 /** Whether this node's registration does not allow I/O, because of the arbiter or a fence. */
 bool reservation_is_closed(const struct dsm_reservation *pr);
+/** Whether the LUN depends on an arbiter, and stays closed until an unfence. */
+bool reservation_is_preempted(const struct dsm_reservation *pr);
+/** Discard the evidence of earlier preempts, because this node is being unfenced. */
+void reservation_on_unfencing(struct dsm_reservation *pr);
+/** Add the nodes that have a key to the record. Returns true if it changed. */
+bool reservation_note_peers(struct dsm_reservation *pr);
+/** Whether the first reservation must wait for another node. If so, @why describes that. */
+bool reservation_awaits_nodes(const struct dsm_reservation *pr, char why[REASON_SIZE]);
 /** Whether this node maintains a reservation, and the LUN has none. */
 bool reservation_is_missing(const struct dsm_reservation *pr);
 /** Whether the LUN depends on an arbiter and has lost this node's key. */

@@ -2,9 +2,14 @@
 /*
  * A LUN that depends on an arbiter; see dsm-cluster.h. A missing key on such a LUN does not decide
  * whether this node is fenced. The intents FENCED and LOST then only mean that the node must
- * register again, which it does as soon as the arbiter shows that it is a member.
+ * register again, which it does as soon as the arbiter shows that it is a member. The exception is
+ * evidence of a preempt, which may be the fence of a tool that does not know the arbiter.
  */
+#include <stdio.h>
+
 #include "base/array.h"
+
+#include "pathd/reservation-key.h"
 
 #include "reservation-internal.h"
 
@@ -19,9 +24,72 @@ bool reservation_is_closed(const struct dsm_reservation *pr)
 	       (reservation_has_arbiter(pr) && pr->record.use != DSM_USE_OPEN);
 }
 
+bool reservation_is_preempted(const struct dsm_reservation *pr)
+{
+	return reservation_has_arbiter(pr) && pr->record.use == DSM_USE_PREEMPTED;
+}
+
+void reservation_on_unfencing(struct dsm_reservation *pr)
+{
+	if (!reservation_has_arbiter(pr) || pr->record.intent == DSM_RESERVATION_NEW ||
+	    (pr->record.use != DSM_USE_CLOSED && pr->record.use != DSM_USE_PREEMPTED))
+		return;
+	pr->record.use = DSM_USE_UNFENCED;
+	pr->record_dirty = true;
+	if (reservation_must_rejoin(pr))
+		reservation_enter_waiting(pr);
+}
+
+bool reservation_note_peers(struct dsm_reservation *pr)
+{
+	const struct reservation_observed *facts = &pr->observed;
+	const bool complete = !facts->truncated &&
+			      facts->peer_node_count <= ARRAY_SIZE(facts->peer_nodes);
+	uint64_t seen = complete ? pr->record.seen_nodes : UINT64_MAX;
+
+	for (size_t i = 0; complete && i < facts->peer_node_count; i++)
+		seen |= dsm_node_bit(facts->peer_nodes[i]);
+	if (!reservation_has_arbiter(pr) || seen == pr->record.seen_nodes)
+		return false;
+	pr->record.seen_nodes = seen;
+	pr->record_dirty = true;
+	return true;
+}
+
+static bool has_key(const struct dsm_reservation *pr, uint16_t node)
+{
+	const struct reservation_observed *facts = &pr->observed;
+
+	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
+		if (facts->peer_nodes[i] == node)
+			return true;
+	return node == reservation_key_node(pr->record.key);
+}
+
+/* A node that uses the LUN without a key would get I/O errors. */
+bool reservation_awaits_nodes(const struct dsm_reservation *pr, char why[REASON_SIZE])
+{
+	const struct dsm_node_list *awaited = pr->config->awaited;
+	char what[32] = "the node list is known";
+	size_t i = 0;
+
+	if (!awaited || pr->record.reserves || pr->record.type == SCSI_PR_TYPE_NONE ||
+	    pr->observed.reservation.type != SCSI_PR_TYPE_NONE)
+		return false;
+	while (i < awaited->count && has_key(pr, awaited->nodes[i]))
+		i++;
+	if (i < awaited->count)
+		snprintf(what, sizeof(what), "node %u has a key", awaited->nodes[i]);
+	else if (!awaited->unknown)
+		return false;
+	snprintf(why, REASON_SIZE,
+		 "not reserved until %s; `pathctl pr reserve --force` does not wait", what);
+	return true;
+}
+
 bool reservation_is_missing(const struct dsm_reservation *pr)
 {
-	return pr->record.type != SCSI_PR_TYPE_NONE &&
+	return pr->record.reserves && pr->record.type != SCSI_PR_TYPE_NONE &&
 	       pr->observed.reservation.type == SCSI_PR_TYPE_NONE;
 }
 
@@ -40,7 +108,7 @@ static bool is_nonmember(const struct dsm_reservation *pr)
 /* Only a fence closes an open LUN. A fence also changes the intent; see below. */
 bool reservation_is_barred(const struct dsm_reservation *pr)
 {
-	return is_nonmember(pr) &&
+	return (is_nonmember(pr) || reservation_is_preempted(pr)) &&
 	       (pr->record.intent != DSM_RESERVATION_REGISTERED || pr->record.use != DSM_USE_OPEN);
 }
 
@@ -72,13 +140,20 @@ void reservation_end_temporary(struct dsm_reservation *pr)
 
 void reservation_enter_waiting(struct dsm_reservation *pr)
 {
-	const bool preempted = pr->record.intent == DSM_RESERVATION_FENCED &&
-			       reservation_is_this_boot(pr);
+	const bool removed = pr->record.intent == DSM_RESERVATION_FENCED &&
+			     reservation_is_this_boot(pr);
 
-	if (pr->membership == DSM_MEMBERSHIP_FENCED ||
-	    (pr->membership == DSM_MEMBERSHIP_LOST && preempted))
+	if (removed && reservation_is_preempted(pr))
 		reservation_enter(pr, DSM_RESERVATION_STATE_FENCED,
 				  "this node's key was preempted");
+	else if (pr->membership == DSM_MEMBERSHIP_FENCED ||
+		 (pr->membership == DSM_MEMBERSHIP_LOST && removed))
+		reservation_enter(pr, DSM_RESERVATION_STATE_FENCED,
+				  "this node's key on the arbiter was removed or lost");
+	else if (reservation_is_preempted(pr))
+		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
+				  "this node's key was preempted before this boot; run `pathctl pr "
+				  "unfence --all`");
 	else if (pr->membership == DSM_MEMBERSHIP_LOST)
 		reservation_enter(pr, DSM_RESERVATION_STATE_LOST,
 				  "the arbiter has lost all registrations");
@@ -136,7 +211,7 @@ bool reservation_on_nonmember(struct dsm_reservation *pr)
 		pr->inherited = MAX_OF(pr->inherited, 1U);
 	if (pr->record.intent == DSM_RESERVATION_FENCED && reservation_withdraw(pr))
 		return false;
-	if (!is_nonmember(pr))
+	if (!is_nonmember(pr) && !reservation_is_preempted(pr))
 		return reservation_on_new(pr);
 	reservation_enter_waiting(pr);
 	return reservation_on_stable(pr);
@@ -157,6 +232,8 @@ static const char *find_obstacle(const struct dsm_reservation *pr)
 bool reservation_on_closed(struct dsm_reservation *pr)
 {
 	const char *obstacle = find_obstacle(pr);
+	char why[REASON_SIZE] =
+		"not used until the arbiter shows that all registered nodes are members";
 
 	if (!obstacle && pr->granted == DSM_NEED_OPEN &&
 	    pr->observed.digest == pr->snapshot.digest) {
@@ -166,10 +243,7 @@ bool reservation_on_closed(struct dsm_reservation *pr)
 	}
 	if (!obstacle)
 		pr->need = DSM_NEED_OPEN;
-	reservation_enter(
-		pr, DSM_RESERVATION_STATE_JOINING, "%s",
-		obstacle
-			? obstacle
-			: "not used until the arbiter shows that all registered nodes are members");
+	reservation_awaits_nodes(pr, why);
+	reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", obstacle ? obstacle : why);
 	return reservation_on_stable(pr);
 }

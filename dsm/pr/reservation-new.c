@@ -68,11 +68,16 @@ static void start_joining(struct dsm_reservation *pr, uint64_t old_key)
 		.key = config->key,
 		.old_key = old_key,
 		.type = config->reserve ? reservation_type(pr) : SCSI_PR_TYPE_NONE,
+		.reserves = pr->record.reserves,
+		.seen_nodes = pr->record.seen_nodes,
 		.use = for_fence ? DSM_USE_FENCE_ONLY : DSM_USE_CLOSED,
 	};
+	char why[REASON_SIZE];
 
 	memcpy(record.gateways, pr->record.gateways, sizeof(record.gateways));
 	pr->record = record;
+	pr->record.reserves = !reservation_awaits_nodes(pr, why);
+	pr->signs = 0;
 	pr->granted = DSM_NEED_NOTHING;
 	pr->cur_request.as_new = false;
 	pr->restarted = false;
@@ -155,7 +160,8 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 	 */
 	if (pr->record.key != pr->config->key &&
 	    (duplicate_id || (pr->observed.own == 0 && !pr->observed.truncated))) {
-		pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_NEW };
+		pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_NEW,
+							      .seen_nodes = pr->record.seen_nodes };
 		pr->new_registrations = 0;
 		reservation_invalidate(pr);
 		reservation_change_record(pr);

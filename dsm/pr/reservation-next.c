@@ -28,8 +28,9 @@ void reservation_invalidate(struct dsm_reservation *pr)
  * The LUN blocks a fenced node only while it is reserved. The fencing node may leave, and release
  * the reservation, before this node has read the keys. So I/O must stop now.
  */
-void reservation_on_preempt_ua(struct dsm_reservation *pr)
+void reservation_on_preempt_ua(struct dsm_reservation *pr, bool cleared)
 {
+	pr->signs |= cleared ? SIGN_CLEAR : SIGN_PREEMPT;
 	reservation_invalidate(pr);
 	pr->preempt_reported = true;
 }
@@ -95,9 +96,35 @@ bool reservation_on_stable(struct dsm_reservation *pr)
 	return reservation_request_next(pr);
 }
 
+/* A session does not survive a restart of the target. Only a preempt leaves a key behind. */
+static bool has_preempt_evidence(const struct dsm_reservation *pr)
+{
+	const bool cleared = pr->signs & SIGN_CLEAR &&
+			     (!pr->config->preempt_reports_clear || pr->observed.total == 0);
+	const bool reset = pr->signs & SIGN_RESET || pr->restarted;
+
+	return pr->signs & SIGN_PREEMPT ||
+	       (pr->signs & (SIGN_CONFLICT | SIGN_READ) && !cleared && !reset);
+}
+
+void reservation_note_evidence(struct dsm_reservation *pr)
+{
+	if (pr->record.intent == DSM_RESERVATION_REGISTERED && pr->record.use == DSM_USE_CLOSED &&
+	    pr->membership != DSM_MEMBERSHIP_FENCED && pr->membership != DSM_MEMBERSHIP_OUT &&
+	    has_preempt_evidence(pr))
+		pr->record.use = DSM_USE_PREEMPTED;
+}
+
+static void enter_fenced(struct dsm_reservation *pr)
+{
+	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "this node's key was %s",
+			  pr->record.use == DSM_USE_PREEMPTED ? "preempted" : "removed or lost");
+}
+
 void reservation_fenced(struct dsm_reservation *pr)
 {
 	reservation_close(pr);
+	reservation_note_evidence(pr);
 	reservation_change_record(pr);
 	/* With an arbiter, the intent FENCED would make a node register that wants to leave. */
 	if (reservation_has_arbiter(pr) && pr->record.intent == DSM_RESERVATION_UNREGISTERED) {
@@ -109,8 +136,7 @@ void reservation_fenced(struct dsm_reservation *pr)
 	if (reservation_has_arbiter(pr))
 		reservation_enter_waiting(pr);
 	else
-		reservation_enter(pr, DSM_RESERVATION_STATE_FENCED,
-				  "this node's key was preempted");
+		enter_fenced(pr);
 }
 
 /*
@@ -145,10 +171,10 @@ static bool on_fenced(struct dsm_reservation *pr)
 		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
 				  "this node %s fenced before this boot; run `pathctl pr "
 				  "unfence` to register again",
-				  pr->observed.own > 0 ? "may have been" : "was");
+				  pr->record.use == DSM_USE_PREEMPTED ? "was" : "may have been");
 		return reservation_on_stable(pr);
 	}
-	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "this node's key was preempted");
+	enter_fenced(pr);
 	/* Remove the registrations made before the fence was detected. */
 	if (pr->observed.own > 0 && reservation_unregister_next(pr, true))
 		return false;
@@ -235,7 +261,7 @@ static bool iterate(struct dsm_reservation *pr)
 		pr->pause_until_ms = pr->now_ms + BURST_DELAY_MS;
 		return false;
 	}
-	return read_next(pr) && (pr->record_dirty || evaluate(pr));
+	return read_next(pr) && (pr->record_dirty || reservation_note_peers(pr) || evaluate(pr));
 }
 
 void reservation_next(struct dsm_reservation *pr)

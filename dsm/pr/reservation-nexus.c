@@ -73,6 +73,7 @@ void reservation_reset_nexuses(struct dsm_reservation *pr, enum dsm_registration
 		nexus->has_old_key = false;
 		nexus->on_earlier_port = false;
 		nexus->key_seen = false;
+		nexus->had_key = false;
 		nexus->guess = GUESS_NONE;
 		nexus->backoff_until_ms = 0;
 		nexus->nexus_backoff_ms = 0;

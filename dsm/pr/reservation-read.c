@@ -28,10 +28,9 @@ static void record_seen_key(struct dsm_reservation *pr, uint64_t key)
 		pr->seen[pr->seen_count++] = key;
 }
 
-bool reservation_may_hide(const struct dsm_reservation *pr, uint64_t key)
+bool dsm_reservation_may_hide(const struct dsm_reservation *pr, uint64_t key)
 {
-	if (!pr->config->hides_aptpl_keys || !reservation_uses_aptpl(pr) ||
-	    pr->cur_request.params.never_hidden)
+	if (!pr->config->hides_aptpl_keys || !reservation_uses_aptpl(pr))
 		return false;
 	for (size_t i = 0; i < pr->seen_count; i++)
 		if (pr->seen[i] == key)
@@ -111,6 +110,7 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 	if (keys.generation != facts->generation || keys.total != facts->total)
 		pr->differences = 0; /* a concurrent change explains a difference between paths */
 	pr->reregistrations = 0;
+	pr->signs = reader->had_key ? pr->signs | SIGN_READ : pr->signs & ~SIGN_READ;
 	facts->read = pr->reads;
 	facts->generation = keys.generation;
 	facts->total = keys.total;
@@ -125,6 +125,8 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		pr->seen_count = 0;
 	for (uint32_t i = 0; i < keys.count; i++)
 		count_key(pr, scsi_pr_key_at(data, i));
+	if (facts->own > 0) /* our key has survived that reset */
+		pr->signs &= ~SIGN_RESET;
 	pr->cur_request.peer_key_absent &= facts->peer_key_count == 0;
 	if (facts->keys_known && reservation_gen_offset(pr) != pr->expected_offset) {
 		pr->key_removal_ms = pr->now_ms;

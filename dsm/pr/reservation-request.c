@@ -90,6 +90,14 @@ static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_
 	bool in = pr->record.intent == DSM_RESERVATION_REGISTERED &&
 		  pr->state != DSM_RESERVATION_STATE_LOST;
 
+	if (params->op == DSM_RESERVATION_JOIN && reservation_is_preempted(pr)) {
+		reservation_request_finish(
+			pr, -EKEYREVOKED,
+			"this node's key was preempted; use `pathctl pr unfence` to register again");
+		return;
+	}
+	if (reservation_is_preempted(pr))
+		reservation_on_unfencing(pr);
 	/* A LEAVE has not unregistered anything yet, although a peer may have preempted the key. */
 	if (pr->record.intent == DSM_RESERVATION_UNREGISTERED && pr->record.key != 0 &&
 	    (pr->record.confirmed || pr->new_registrations > 0)) {
@@ -234,7 +242,7 @@ static bool reserve(struct dsm_reservation *pr)
 	const struct scsi_pr_reservation *present = &pr->observed.reservation;
 	const enum scsi_pr_type wanted = pr->cur_request.params.type ? pr->cur_request.params.type
 								     : reservation_type(pr);
-	char holder[32];
+	char holder[32], why[REASON_SIZE];
 
 	if (!pr->cur_request.recorded && present->type == SCSI_PR_TYPE_NONE) {
 		pr->cur_request.recorded = true;
@@ -249,6 +257,8 @@ static bool reserve(struct dsm_reservation *pr)
 			reservation_request_finish(pr, -EOPNOTSUPP,
 						   "the LUN does not support reservation type %s",
 						   scsi_pr_type_name(wanted));
+		else if (reservation_awaits_nodes(pr, why))
+			reservation_request_finish(pr, -EBUSY, "%s", why);
 		return false;
 	}
 	if (present->type != wanted) {
@@ -351,7 +361,9 @@ bool reservation_request_cleared(struct dsm_reservation *pr)
 	if (!request->running || request->params.op != DSM_RESERVATION_CLEAR ||
 	    request->tries == 0 || pr->observed.total > 0)
 		return false;
-	pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_UNREGISTERED };
+	pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_UNREGISTERED,
+						      .reserves = pr->record.reserves,
+						      .seen_nodes = pr->record.seen_nodes };
 	pr->record_dirty = true;
 	reservation_reset_nexuses(pr, DSM_REGISTRATION_NO);
 	reservation_confirm_all(pr);

@@ -167,6 +167,7 @@ static void on_unregister(struct dsm_reservation *pr, struct dsm_reservation_nex
 			  enum reservation_status pr_status)
 {
 	nexus->key_seen = false;
+	nexus->had_key = false;
 	pr->observed.keys_fresh = false;
 	if ((pr_status == PR_STATUS_GOOD || pr_status == PR_STATUS_UNKNOWN) &&
 	    pr->new_registrations > 0)
@@ -214,6 +215,7 @@ static void on_check_fenced(struct dsm_reservation *pr, struct dsm_reservation_n
 			    enum reservation_status pr_status)
 {
 	if (pr_status == PR_STATUS_CONFLICT && nexus->confirmed) {
+		pr->signs |= SIGN_CONFLICT;
 		reservation_fenced(pr);
 	} else if (pr_status == PR_STATUS_CONFLICT) {
 		/* the LUN drops keys with their session */
@@ -399,15 +401,17 @@ static void on_change(struct dsm_reservation *pr, struct dsm_reservation_nexus *
 	reservation_invalidate(pr);
 }
 
-/* RESERVATIONS PREEMPTED, REGISTRATIONS PREEMPTED. */
-static bool is_preempt_attention(const struct dsm_outcome *outcome)
+/* @nexus may be NULL. */
+static void on_attention(struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus,
+			 const struct scsi_sense *sense)
 {
-	const struct scsi_sense *sense = &outcome->sense;
+	const bool had_key = nexus && nexus->had_key && nexus->path.nexus == pr->step_nexus;
 
-	return outcome->transport == DSM_TRANSPORT_DELIVERED &&
-	       outcome->status == SCSI_CHECK_CONDITION && sense->valid &&
-	       sense->key == SCSI_KEY_UNIT_ATTENTION && sense->asc == 0x2a &&
-	       (sense->ascq == 0x03 || sense->ascq == 0x05);
+	/* RESERVATIONS PREEMPTED, REGISTRATIONS PREEMPTED. */
+	if (sense->asc == 0x2a && (sense->ascq == 0x03 || sense->ascq == 0x05))
+		reservation_on_preempt_ua(pr, sense->ascq == 0x03);
+	if (sense->asc == 0x29 && had_key)
+		pr->signs |= SIGN_RESET;
 }
 
 /* A key that was registered with ALL_TG_PT can only be changed with ALL_TG_PT. */
@@ -435,8 +439,8 @@ void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reserv
 		pr->unresponsive = !responded;
 	if (nexus)
 		nexus->unresponsive = !responded;
-	if (is_preempt_attention(&event->outcome))
-		reservation_on_preempt_ua(pr);
+	if (pr_status == PR_STATUS_ATTENTION)
+		on_attention(pr, nexus, &event->outcome.sense);
 	if (!nexus) { /* the path was removed meanwhile */
 		reservation_invalidate(pr);
 		return;

@@ -357,4 +357,9 @@ void reservation_set_baseline(struct dsm_reservation *pr)
 	pr->confirmed_offset = reservation_gen_offset(pr);
 	pr->preempt_reported = false;
 	pr->restarted = false;
+	pr->signs = 0;
+	if (pr->record.use != DSM_USE_UNFENCED)
+		return;
+	pr->record.use = DSM_USE_CLOSED;
+	pr->record_dirty = true;
 }

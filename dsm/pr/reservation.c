@@ -82,6 +82,8 @@ static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_
 		.register_pending = late,
 		.on_earlier_port = on_earlier_port,
 		.key_seen = shown,
+		.had_key = inherits_open(pr, path) && pr->record.confirmed &&
+			   (pr->record.use == DSM_USE_OPEN || !reservation_has_arbiter(pr)),
 		.since_ms = pr->now_ms,
 	};
 	reservation_invalidate(pr);
@@ -126,11 +128,12 @@ static void on_suspect(struct dsm_reservation *pr, const struct dsm_reservation_
 	reservation_invalidate(pr);
 	pr->suspect = true;
 	if (event->preempted)
-		reservation_on_preempt_ua(pr);
+		reservation_on_preempt_ua(pr, event->cleared);
 	if (!event->conflict)
 		return;
 	if (!nexus || nexus->path.nexus != event->path.nexus || !nexus->confirmed)
 		return;
+	pr->signs |= SIGN_CONFLICT;
 	nexus->registration = DSM_REGISTRATION_UNKNOWN;
 	nexus->confirmed = false;
 	/* With two sessions to one portal group, LIO allows I/O on only one of them. */
@@ -299,6 +302,11 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 	case DSM_RESERVATION_CLOSE:
 		reservation_close(pr);
 		break;
+	case DSM_RESERVATION_UNFENCING:
+		if (!has_other_path(pr, 0))
+			reservation_close(pr);
+		reservation_on_unfencing(pr);
+		break;
 	case DSM_RESERVATION_CONFIG:
 		reservation_apply_membership(pr);
 		reservation_invalidate(pr);
@@ -337,6 +345,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.reads = pr->reads,
 		.awaits_open = reservation_is_closed(pr) && reservation_is_registered(pr),
 		.may_open = pr->record.use == DSM_USE_OPEN || pr->granted == DSM_NEED_OPEN,
+		.aptpl = reservation_uses_aptpl(pr),
 		.snapshot = &pr->snapshot,
 	};
 }

@@ -8,6 +8,7 @@
  * - A fence preempts the key on the arbiter first, which decides any race, then on the other LUNs.
  * - Before a node registers on another LUN, and again before it sends I/O there, it reads the
  *   arbiter. It removes the keys of nodes that are not members, also from LUNs that are open.
+ * - A LUN is first reserved when all listed nodes that are not fenced have a key there.
  * - If the arbiter loses its keys, the former members are not treated as fenced.
  *
  * After each event of a LUN's state machine, and after changing a LUN's inputs, call
@@ -50,6 +51,8 @@ struct dsm_cluster_lun {
 	struct dsm_reservation *pr; /* NULL: a LUN that is expected, but has not appeared yet */
 	bool reachable;             /* a path is in service */
 	bool optional;              /* commands for all LUNs may skip it while it is unreachable */
+	bool absent;                /* every target that presented it reports that it is gone */
+	uint64_t seen_nodes;        /* as in its stored record; used if ->pr is NULL */
 	bool leaving;               /* it no longer uses reservations, and accepts only LEAVE */
 	const char *stale_user;     /* the reply to DSM_CLUSTER_FIND_USER: a refusal, or NULL */
 
@@ -102,7 +105,10 @@ struct dsm_cluster {
 	uint64_t fenced_ms;      /* when the membership became FENCED */
 	struct dsm_roster roster;
 	bool roster_dirty;
-	uint32_t processed_read; /* the arbiter's snapshot that the roster reflects */
+	struct dsm_node_list listed;  /* all nodes of the cluster */
+	struct dsm_node_list awaited; /* those of them that were not removed from the arbiter */
+	bool unfencing;               /* DSM_CLUSTER_UNFENCING is due */
+	uint32_t processed_read;      /* the arbiter's snapshot that the roster reflects */
 	enum dsm_reservation_state processed_state;
 	uint32_t wanted_read;    /* the highest ->needed_read that a LUN waits for */
 	uint32_t requested_read; /* the read that the last REREAD event was to cause */
@@ -123,8 +129,17 @@ enum dsm_cluster_action_kind {
 	DSM_CLUSTER_RESULT,    /* ->lun->request has finished with ->result */
 	DSM_CLUSTER_REFUSED,   /* ->command fails on ->lun with ->result */
 	DSM_CLUSTER_SKIPPED,   /* ->command does not apply to ->lun */
-	DSM_CLUSTER_MISSING,   /* ->command skips ->lun, which is optional and unreachable */
-	DSM_CLUSTER_DONE,      /* ->command has finished, and the caller may free it */
+	/*
+	 * ->command skips ->lun, which is absent, or optional and unreachable. For a fence, store
+	 * that the LUN is not open before you report the success.
+	 */
+	DSM_CLUSTER_MISSING,
+	/*
+	 * Send DSM_RESERVATION_UNFENCING to all state machines, and set DSM_USE_UNFENCED in the stored
+	 * records of all other LUNs.
+	 */
+	DSM_CLUSTER_UNFENCING,
+	DSM_CLUSTER_DONE, /* ->command has finished, and the caller may free it */
 };
 
 struct dsm_cluster_action {
@@ -148,6 +163,9 @@ void dsm_cluster_configure(struct dsm_cluster *cluster, bool has_arbiter,
 			   const struct dsm_roster *roster,
 			   const struct dsm_reservation_record *record, uint64_t now_ms);
 
+/** Set the list of all nodes of the cluster. It is empty at first. */
+void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_list *nodes);
+
 /** Add @lun, which must be zeroed except for its inputs. */
 void dsm_cluster_add(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);
 /** Remove @lun. Commands that have not finished on it fail with -ENOENT. */
@@ -157,7 +175,7 @@ void dsm_cluster_set_arbiter(struct dsm_cluster *cluster, struct dsm_cluster_lun
 /** Schedule @lun for the next dsm_cluster_next(). */
 void dsm_cluster_touch(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);
 
-/** Set the members of a LUN's @config that the coordinator decides: role, membership, key, APTPL. */
+/** Set the members of a LUN's @config that the coordinator decides, such as role and membership. */
 void dsm_cluster_fill_config(const struct dsm_cluster *cluster, const struct dsm_cluster_lun *lun,
 			     struct dsm_reservation_config *config);
 

@@ -30,6 +30,7 @@ struct dsm_quirks {
 	bool checks_at_execution;      /* see struct dsm_reservation_config */
 	bool hides_aptpl_keys;         /* see struct dsm_reservation_config */
 	bool preempt_keeps_sender;     /* see struct dsm_reservation_config */
+	bool preempt_reports_clear;    /* see struct dsm_reservation_config */
 	bool preempt_removes_all_keys; /* a PREEMPT also removes the keys of all other nodes */
 	bool key_per_login;            /* a registration does not apply to the next login */
 	bool registers_despite_error;  /* a REGISTER that returns 2/08/00 has succeeded */

@@ -70,6 +70,21 @@ enum dsm_reservation_abort_method {
 	DSM_ABORT_METHOD_FLUSH,   /* SYNCHRONIZE CACHE, see ->checks_at_execution */
 };
 
+/** The IDs of cluster nodes. */
+struct dsm_node_list {
+	bool unknown; /* the list cannot be read, so any node may be in it */
+	size_t count;
+	uint16_t nodes[DSM_RESERVATION_NODES_MAX + 1];
+};
+
+static inline void dsm_node_list_add(struct dsm_node_list *list, uint16_t node)
+{
+	if (list->count < sizeof(list->nodes) / sizeof(list->nodes[0]))
+		list->nodes[list->count++] = node;
+	else
+		list->unknown = true;
+}
+
 struct dsm_reservation_config {
 	uint64_t key;           /* cluster ID and node ID; never 0 */
 	enum scsi_pr_type type; /* type to maintain; NONE: 7 if supported, otherwise 5 */
@@ -78,6 +93,8 @@ struct dsm_reservation_config {
 	 * software; while the LUN is not reserved, it may then be used without a key.
 	 */
 	bool reserve;
+	/* The first reservation waits until these nodes have a key; may be NULL. Not owned. */
+	const struct dsm_node_list *awaited;
 	bool join;  /* register on a new LUN; false: wait for a JOIN request */
 	bool aptpl; /* set APTPL if supported, so that keys survive a power loss */
 	enum dsm_reservation_abort abort;
@@ -94,6 +111,7 @@ struct dsm_reservation_config {
 	 */
 	bool hides_aptpl_keys;
 	bool preempt_keeps_sender; /* preempting one's own key never unregisters the sending path */
+	bool preempt_reports_clear;  /* a preempt raises the unit attention of a CLEAR */
 	uint32_t check_interval_ms;  /* interval for reading the keys; at least 1000 */
 	uint32_t command_timeout_ms; /* for PERSISTENT RESERVE OUT; default 20000 */
 	const char *boot_id;         /* the node's current boot ID */
@@ -120,7 +138,15 @@ enum dsm_reservation_use {
 	DSM_USE_CLOSED,     /* no I/O until the arbiter has been checked */
 	DSM_USE_OPEN,       /* the arbiter was checked, and a path has been up ever since */
 	DSM_USE_FENCE_ONLY, /* no I/O; unregister when the running fence ends */
+	DSM_USE_PREEMPTED,  /* there is evidence of a preempt: do not register before an unfence */
+	DSM_USE_UNFENCED,   /* closed; evidence of a preempt may predate the last unfence */
 };
+
+/** Return the bit of @node in dsm_reservation_record.seen_nodes. Several nodes share one bit. */
+static inline uint64_t dsm_node_bit(uint16_t node)
+{
+	return UINT64_C(1) << node % 64;
+}
 
 /** Persistent state, stored by WWID and written before the step that it describes. Plain data. */
 struct dsm_reservation_record {
@@ -129,6 +155,8 @@ struct dsm_reservation_record {
 	uint64_t old_key;       /* previous key that may still be registered; 0: none */
 	enum scsi_pr_type type; /* reservation type to maintain; NONE: none */
 	bool confirmed;         /* ->key was seen on the LUN since the intent became REGISTERED */
+	bool reserves;          /* the wait for the first reservation is over */
+	uint64_t seen_nodes;    /* the other nodes whose key was ever seen; only with an arbiter */
 	enum dsm_reservation_use use;
 	uint32_t generation;                     /* PRGENERATION at the last confirmation */
 	char boot_id[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
@@ -194,6 +222,7 @@ struct dsm_reservation_nexus {
 	uint8_t earlier_unconfirmed_regs; /* private: unconfirmed ones from earlier logins */
 	bool register_pending; /* private: a REGISTER got no response and may still execute */
 	bool key_seen;         /* private: our key was registered or seen on it in this join */
+	bool had_key;          /* private: it was confirmed at some time since its last login */
 	bool on_earlier_port;  /* private: key seen at the last read; none registered since */
 	uint8_t group;         /* private: progress of comparing its port group */
 	bool group_has_own_key,
@@ -245,14 +274,15 @@ enum dsm_reservation_event_kind {
 	 * the path, or 0.
 	 */
 	DSM_RESERVATION_SUSPECT,
-	DSM_RESERVATION_REQUEST, /* ->request; only while no request is running */
-	DSM_RESERVATION_ABORT,   /* fail the running request with -ENODATA */
-	DSM_RESERVATION_REREAD,  /* read the keys again */
-	DSM_RESERVATION_ADMIT,   /* the reply to DSM_NEED_ADMIT */
-	DSM_RESERVATION_OPEN,    /* the reply to DSM_NEED_OPEN */
-	DSM_RESERVATION_CLOSE,   /* stop I/O until the arbiter has been checked again */
-	DSM_RESERVATION_CONFIG,  /* the configuration was changed in place */
-	DSM_RESERVATION_TICK,    /* the time from dsm_reservation_wake() was reached */
+	DSM_RESERVATION_REQUEST,   /* ->request; only while no request is running */
+	DSM_RESERVATION_ABORT,     /* fail the running request with -ENODATA */
+	DSM_RESERVATION_REREAD,    /* read the keys again */
+	DSM_RESERVATION_ADMIT,     /* the reply to DSM_NEED_ADMIT */
+	DSM_RESERVATION_OPEN,      /* the reply to DSM_NEED_OPEN */
+	DSM_RESERVATION_CLOSE,     /* stop I/O until the arbiter has been checked again */
+	DSM_RESERVATION_UNFENCING, /* this node is being unfenced, on all LUNs */
+	DSM_RESERVATION_CONFIG,    /* the configuration was changed in place */
+	DSM_RESERVATION_TICK,      /* the time from dsm_reservation_wake() was reached */
 };
 
 struct dsm_reservation_event {
@@ -265,6 +295,7 @@ struct dsm_reservation_event {
 	int error;      /* STORED: 0 or a negative errno */
 	bool conflict;  /* SUSPECT: I/O on ->path got RESERVATION CONFLICT */
 	bool preempted; /* SUSPECT: unit attention 2Ah/03h or 2Ah/05h */
+	bool cleared;   /* SUSPECT: it was 2Ah/03h, which reports a CLEAR */
 	const struct dsm_reservation_request *request;
 	/* REQUEST: the gateways that should provide a path but are unreachable; copied */
 	const uint32_t *absent_gateways;
@@ -381,6 +412,7 @@ struct dsm_reservation_view {
 	uint32_t reads;            /* number of READ KEYS commands sent */
 	bool awaits_open;          /* registered, but the arbiter has not allowed I/O yet */
 	bool may_open;             /* open, or about to open without another OPEN event */
+	bool aptpl; /* the LUN preserves its keys across a restart, if ->keys_known */
 	const struct dsm_reservation_snapshot *snapshot;
 };
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out);
@@ -401,6 +433,12 @@ int dsm_reservation_result(const struct dsm_reservation *pr, const char **text);
 enum dsm_reservation_abort_method dsm_reservation_abort_method(const struct dsm_reservation *pr);
 /** Whether the last request was a successful FENCE or PREEMPT of a key that was registered. */
 bool dsm_reservation_removed_key(const struct dsm_reservation *pr);
+
+/**
+ * Whether the LUN may have preserved @key across a restart without listing it until its owner logs
+ * in again. False if the key has been seen since.
+ */
+bool dsm_reservation_may_hide(const struct dsm_reservation *pr, uint64_t key);
 
 /** Return "joined", "fenced", …; never NULL. */
 const char *dsm_reservation_state_name(enum dsm_reservation_state state);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Gets the cluster ID and node ID for reservation keys from corosync. corosync may start long after
- * pathd and may hang, so a worker thread polls it, and the last result is kept in the state
+ * Gets the cluster ID, the node ID and the node list from corosync. corosync may start long after
+ * pathd and may hang, so a worker thread polls it, and the last IDs are kept in the state
  * database.
  */
 #include <errno.h>
@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "internal.h"
+#include "reservations/reservations.h"
 #include "util/log.h"
 #include "util/pool.h"
 #include "util/timer.h"
@@ -20,6 +21,8 @@
 struct query {
 	struct pool_job job;
 	manager_ids_fn read_ids;
+	void (*read_nodes)(struct dsm_node_list *out);
+	struct dsm_node_list nodes;
 	struct corosync_watch *watch; /* NULL: the result is no longer needed */
 	uint64_t cluster_id;
 	uint16_t node_id;
@@ -39,6 +42,8 @@ static void run(struct pool_job *job)
 	struct query *query = container_of(job, struct query, job);
 
 	query->read_ids(&query->cluster_id, &query->node_id, &query->fault);
+	if (query->read_nodes)
+		query->read_nodes(&query->nodes);
 }
 
 static void store_ids(struct manager *manager, const struct query *query)
@@ -59,6 +64,8 @@ static void handle_result(struct corosync_watch *watch, const struct query *quer
 {
 	const struct fault *fault = &query->fault;
 
+	if (query->nodes.count > 0)
+		reservations_set_corosync_nodes(watch->manager, &query->nodes);
 	if (fault->code == 0)
 		store_ids(watch->manager, query);
 	else if (fault->code != watch->logged_error)
@@ -93,6 +100,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	}
 	query->job = (struct pool_job){ .run = run, .done = on_done, .queue = POOL_QUEUE_ANY };
 	query->read_ids = watch->manager->setup.read_cluster_ids;
+	query->read_nodes = watch->manager->setup.read_cluster_nodes;
 	query->watch = watch;
 	watch->query = query;
 	pool_submit(watch->manager->setup.pool, &query->job);

@@ -30,6 +30,8 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 				reservation_fence_by_peer(map->reservation);
 
 			out->maps_fenced++;
+			if (out->fenced_by && *out->fenced_by)
+				continue; /* prefer a map that has evidence of the fence */
 			out->fenced_map = map->record->stored.name;
 			out->fenced_by = fence ? fence->requester : "";
 			out->fenced_us = fence ? fence->requested_us : 0;

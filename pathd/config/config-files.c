@@ -16,6 +16,7 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "base/whole-file.h"
+#include "pathd/reservation-key.h"
 #include "config.h"
 
 #define FILE_BYTES_MAX (1024 * 1024)
@@ -143,6 +144,30 @@ static int read_main(const char *path, bool must_exist, struct files *files, str
 	return path ? read_text(path, must_exist, file, fault) : 0;
 }
 
+/* Reads the IDs in the node list of fence_pathd(8). An error there must not keep pathd from starting. */
+static void read_node_list(const char *main_path, struct dsm_node_list *out)
+{
+	struct config_file file = { 0 };
+	char path[4096], id[16], *rest = NULL;
+	uint16_t node;
+
+	snprintf(path, sizeof(path), "%.*snodes", (int)(base_name(main_path) - main_path),
+		 main_path);
+	out->unknown = read_text(path, false, &file, NULL) < 0;
+	if (!file.text)
+		return;
+	for (char *line = strtok_r(file.text, "\n", &rest); line;
+	     line = strtok_r(NULL, "\n", &rest)) {
+		if (sscanf(line, "%15s", id) < 1 || *id == '#')
+			continue;
+		if (reservation_node_parse(id, &node, NULL) == 0)
+			dsm_node_list_add(out, node);
+		else
+			out->unknown = true;
+	}
+	free(file.text);
+}
+
 int config_load(const char *path, bool must_exist, const char *dropin_dir, struct config **out,
 		struct fault *fault)
 {
@@ -156,6 +181,7 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 		code = config_load_files(files.all, files.count, out, &bad_index, fault);
 	if (code < 0)
 		return code;
+	read_node_list(path, &(*out)->reservation.nodes);
 	(*out)->files = take(files.all);
 	(*out)->file_count = files.count;
 	files.count = 0;
@@ -256,6 +282,7 @@ int config_load_fallback(const char *path, bool must_exist, const char *dropin_d
 			return own.code;
 		}
 	}
+	read_node_list(path, &(*out)->reservation.nodes);
 	return 0;
 }
 

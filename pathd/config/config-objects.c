@@ -360,10 +360,7 @@ static int set_login(struct config_object *declared, const char *key, const char
 
 /* Options of [map] that no command can set. Each has a bit in config_object_map.overrides. */
 static const char *const override_keys[] = {
-	"verify-interval",
-	"recovery-interval",
-	"retry-count",
-	"retry-interval",
+	"verify-interval", "recovery-interval", "retry-count", "retry-interval", "reservation",
 };
 
 void config_object_apply_overrides(const struct config_object_map *map, struct config_map *config)
@@ -448,7 +445,7 @@ static int set_map(struct config_object *declared, const char *key, const char *
 	return fault_set(fault, -EINVAL,
 			 "%s: unknown option in [map %s]; valid options: name, use, policy, "
 			 "failback, no-path, no-path-timeout, verify-interval, recovery-interval, "
-			 "retry-count, retry-interval, reservation-key",
+			 "retry-count, retry-interval, reservation, reservation-key",
 			 key, declared->name);
 }
 

@@ -138,6 +138,7 @@ struct config_commands {
 /** Whether a map uses persistent reservations. Applies only with [reservation] use=yes. */
 enum config_reservation_mode {
 	CONFIG_RESERVATION_NO,
+	CONFIG_RESERVATION_AUTO, /* only if it is a cluster disk for another reason */
 	CONFIG_RESERVATION_YES,
 	CONFIG_RESERVATION_SCSI2, /* driven by the SCSI-2 reservation commands of the map's user */
 };
@@ -260,6 +261,7 @@ struct config_reservation {
 	struct config_array fence_optional[CONFIG_ARRAYS_MAX];
 	size_t fence_optional_count;
 	uint32_t check_interval_ms; /* 1000 .. 60000 */
+	struct dsm_node_list nodes; /* from the file "nodes" next to pathd.conf */
 };
 
 /** [nbd] */

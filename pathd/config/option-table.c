@@ -172,6 +172,7 @@ static const struct option_word reservation_types[] = {
 };
 
 static const struct option_word reservation_modes[] = {
+	{ "auto", CONFIG_RESERVATION_AUTO },
 	{ "yes", CONFIG_RESERVATION_YES },
 	{ "no", CONFIG_RESERVATION_NO },
 	{ "scsi2", CONFIG_RESERVATION_SCSI2 },
@@ -370,9 +371,9 @@ const struct option option_table[] = {
 	{ "map", "max-transfer", OPTION_NUMBER, FIELD(map.commands.max_transfer_kib), 16, 4096,
 	  QUANTITY_KIB, transfer_limits, "auto", "maximum size of one read or write command",
 	  LIVE },
-	{ "map", "reservation", WORD(map.reservation, reservation_modes), "yes",
-	  "use persistent reservations if [reservation] use=yes; scsi2: emulate RESERVE and "
-	  "RELEASE",
+	{ "map", "reservation", WORD(map.reservation, reservation_modes), "auto",
+	  "make the LUN a cluster disk if [reservation] use=yes; auto: once a node has joined it; "
+	  "scsi2: emulate RESERVE and RELEASE",
 	  LIVE },
 	{ "map", "reservation-key", OPTION_KEY, FIELD(map.reservation_key), 0, 0, 0, NULL, "",
 	  "key that another program has already registered, and that new paths also get", LIVE },
@@ -410,8 +411,7 @@ const struct option option_table[] = {
 	{ "reservation", "reserve", BOOL(reservation.reserve), "yes",
 	  "create and maintain a reservation; no: only register keys, which blocks no host", LIVE },
 	{ "reservation", "join", BOOL(reservation.join), "yes",
-	  "register this node's key when a LUN is first detected; no: wait for `pathctl pr join`",
-	  LIVE },
+	  "register this node's key on a new cluster disk; no: wait for `pathctl pr join`", LIVE },
 	{ "reservation", "aptpl", BOOL(reservation.aptpl), "no",
 	  "request that LUNs preserve registrations and the reservation across a power loss; "
 	  "always requested for the arbiter",

@@ -173,6 +173,17 @@ static int check_force_required(const struct manager_node_ids *ids,
 			       owner_text);
 }
 
+static void on_retire(struct call *call)
+{
+	const char *map = call_text(call, "map");
+	const struct manager_reply reply = call_await_parts(call, "reservation", map, "results");
+	struct fault fault = { 0 };
+
+	if (manager_reservation_retire(call_manager(call), map, call_flag(call, "force"), &reply,
+				       &fault) < 0)
+		call_fault(call, "reservation", map, &fault);
+}
+
 static void on_change(struct call *call)
 {
 	const char *map = call_text(call, "map");
@@ -202,5 +213,6 @@ const struct method methods_reservation[] = {
 	{ .name = "ListFences", .handle = on_list_fences, .read = true },
 	{ .name = "ListMembers", .handle = on_list_members, .read = true },
 	{ .name = "ChangeReservation", .handle = on_change },
+	{ .name = "RetireClusterDisk", .handle = on_retire },
 	{ 0 },
 };

@@ -286,7 +286,7 @@ static void deleted_lun_problem(void *owner, const char *map)
 	if (!has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "map %s", map);
-	snprintf(hint, sizeof(hint), "if the LUN was deleted, run `pathctl map purge %s --force`",
+	snprintf(hint, sizeof(hint), "if the LUN was deleted, run `pathctl pr retire %s --force`",
 		 map);
 	add_problem(owner, ENODEV, hint, what,
 		    "the target no longer presents this LUN, so fences fail");
@@ -411,8 +411,9 @@ static void add_fence(struct json_object *problems, const struct manager_status 
 		 "all I/O fails on map %s%s; stop all applications that were using the maps, "
 		 "then run `pathctl pr unfence --all`",
 		 status->fenced_map, more);
-	add_problem(problems, EKEYREVOKED, hint, "this node", "fenced by %s",
-		    *status->fenced_by ? status->fenced_by : "another node");
+	add_problem(problems, EKEYREVOKED, hint, "this node", "fenced%s%s",
+		    *status->fenced_by ? " by " : ", or the array has lost its key",
+		    status->fenced_by);
 	if (status->fenced_us != 0)
 		put_number(json_object_array_get_idx(problems, 0), "since_us", status->fenced_us);
 }

@@ -325,7 +325,8 @@ static const struct event_row rows[] = {
 	{ EVENT_MISSING_LUN_SKIPPED, NULL, NULL, "missing-lun-skipped",
 	  "94e0edec51974d6884a2408419557ed5",
 	  "A fence, an unfence or a forced request skipped the missing map @PATHD_OBJECT@",
-	  "The LUN is unavailable and is listed in optional-for-fencing, so the request completed without "
+	  "The LUN is unavailable and is listed in optional-for-fencing, or it is gone and the fenced node "
+	  "was never seen there. So the request completed without "
 	  "it. Check `pathctl pr status @PATHD_OBJECT@` when the LUN is available again." },
 	{ EVENT_ARBITER_UNAVAILABLE, NULL, NULL, "arbiter-unavailable",
 	  "555582accd794fc89ba784c0ee1e8152", "The arbiter LUN is unavailable",

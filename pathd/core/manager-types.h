@@ -17,6 +17,7 @@ struct config;
 struct manager;
 struct pool;
 struct sd_event;
+struct dsm_node_list;
 struct secret;
 struct secret_key;
 struct store;
@@ -54,8 +55,9 @@ struct manager_setup {
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */
 	bool early;
-	manager_ids_fn read_cluster_ids;      /* used with ids-from=corosync */
-	manager_conflicts_fn check_conflicts; /* NULL: no conflict check */
+	manager_ids_fn read_cluster_ids;                       /* used with ids-from=corosync */
+	void (*read_cluster_nodes)(struct dsm_node_list *out); /* likewise; may block, or be NULL */
+	manager_conflicts_fn check_conflicts;                  /* NULL: no conflict check */
 };
 
 /* ---- replies of asynchronous commands ---- */

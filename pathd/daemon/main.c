@@ -436,6 +436,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.system_maps = &daemon->system_maps,
 		.early = daemon->options.early,
 		.read_cluster_ids = corosync_read_ids,
+		.read_cluster_nodes = corosync_read_nodes,
 		.check_conflicts = daemon->options.early ? NULL : check_conflicts,
 	};
 

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/cleanup.h"
+#include "pathd/dsm-reservation.h"
 #include "base/fault.h"
 
 int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uint16_t *node_id,
@@ -92,7 +93,37 @@ int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fau
 		cluster_id, node_id, fault);
 }
 
+void corosync_read_nodes(struct dsm_node_list *out)
+{
+	char name[CMAP_KEYNAME_MAXLEN + 1];
+	cmap_handle_t opened;
+	cmap_iter_handle_t keys;
+	cs_error_t error;
+	uint32_t id;
+
+	if (cmap_initialize(&opened) != CS_OK)
+		return;
+
+	cleanup(finalize) const cmap_handle_t handle = opened;
+
+	if (cmap_iter_init(handle, "nodelist.node.", &keys) != CS_OK)
+		return;
+	while ((error = cmap_iter_next(handle, keys, name, NULL, NULL)) == CS_OK) {
+		if (strcmp(strrchr(name, '.'), ".nodeid") != 0)
+			continue;
+		if (cmap_get_uint32(handle, name, &id) == CS_OK && id <= UINT16_MAX)
+			dsm_node_list_add(out, (uint16_t)id);
+		else
+			out->unknown = true;
+	}
+	out->unknown |= error != CS_ERR_NO_SECTIONS;
+}
+
 #else
+
+void corosync_read_nodes(struct dsm_node_list *out)
+{
+}
 
 int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault)
 {

@@ -7,6 +7,7 @@
 
 #include <stdint.h>
 
+struct dsm_node_list;
 struct fault;
 
 /** Values read from corosync. The strings may be NULL. */
@@ -35,3 +36,6 @@ int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uin
  * without libcmap; or an error of corosync_ids().
  */
 int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault);
+
+/** corosync_read_nodes - add the IDs in corosync's node list to @out, if there are any. May block. */
+void corosync_read_nodes(struct dsm_node_list *out);

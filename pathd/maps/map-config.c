@@ -204,10 +204,28 @@ enum policy_failback map_failback(const struct map *map)
  * System maps are excluded: a key is stored before use, which would deadlock if the map held the
  * database.
  */
-bool reservation_wanted(const struct manager *manager, const struct config_map *config,
-			const struct map_record *record)
+bool reservation_allowed(const struct manager *manager, const struct config_map *config,
+			 const struct map_record *record)
 {
 	return manager->setup.config->reservation.use &&
 	       config->reservation != CONFIG_RESERVATION_NO &&
 	       !map_record_is_system(manager, record);
+}
+
+bool reservation_is_configured(const struct manager *manager, const struct config_map *config,
+			       const struct map_record *record)
+{
+	const char *arbiter = manager->setup.config->reservation.arbiter;
+
+	return reservation_allowed(manager, config, record) &&
+	       (config->reservation != CONFIG_RESERVATION_AUTO ||
+		(*arbiter && map_record_has_cluster_wwid(manager, record, arbiter)));
+}
+
+bool reservation_wanted(const struct manager *manager, const struct config_map *config,
+			const struct map_record *record)
+{
+	return record->disk_mode == STORE_DISK_CLUSTER
+		       ? reservation_allowed(manager, config, record)
+		       : reservation_is_configured(manager, config, record);
 }

@@ -256,7 +256,8 @@ static bool has_reserve(const struct map *map)
 static bool awaits_revalidation(const struct map *map)
 {
 	const struct path *path;
-	bool found = reservation_is_checking(map);
+	bool found = reservation_is_checking(map) ||
+		     (map->reservation && map->protection.undecided);
 
 	list_for_each(path, &map->paths, in_map) {
 		if (path_allows(path, PATH_HOLDS_IO))

@@ -24,7 +24,9 @@ void path_suspect_key(struct path *path, uint32_t nexus_number, const struct dsm
 		path->key.conflict = true;
 	/* The engine also disables the path for this unit attention. */
 	path->key.conflict |= path->map->protection.caller && rule->action == DSM_ACTION_PREEMPT_UA;
-	path->map->protection.preempted |= rule->action == DSM_ACTION_PREEMPT_UA;
+	if (rule->action == DSM_ACTION_PREEMPT_UA &&
+	    rule->ascq_first > path->map->protection.preempt_ascq)
+		path->map->protection.preempt_ascq = rule->ascq_first;
 	map_suspect_keys(path->map);
 }
 

@@ -386,8 +386,10 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 	for (size_t i = 0; i < image->reservation_count; i++) {
 		struct map_record *record = map_record_find(manager, image->reservations[i].wwid);
 
-		if (record)
-			record->reservation = image->reservations[i].record;
+		if (!record)
+			continue;
+		record->disk_mode = image->reservations[i].mode;
+		record->reservation = image->reservations[i].record;
 	}
 	for (size_t i = 0; i < image->fence_count; i++) {
 		struct map_record *record = map_record_find(manager, image->fences[i].wwid);

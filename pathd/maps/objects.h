@@ -24,6 +24,7 @@ struct map;
 struct map_alerts;
 struct lun_verification;
 struct port_switch;
+struct key_watch;
 struct reservation;
 struct task;
 struct config_object;
@@ -358,6 +359,7 @@ struct map_record {
 	struct map *map;                      /* the map that uses it now, or NULL */
 	const struct config_object *declared; /* its configuration section, not owned; or NULL */
 	bool config_changed; /* a reload has changed its settings, and this is not reported yet */
+	enum store_disk_mode disk_mode;
 	struct dsm_reservation_record reservation; /* intent NEW: none is stored */
 	struct store_fence *fences;                /* one for each fenced key; owned */
 	size_t fence_count;
@@ -481,16 +483,18 @@ struct map_users {
 	bool refreshing; /* the data plane is counting them again */
 };
 
-/** What a map and its reservation exchange; see map-protection.c. Zeroed without a reservation. */
+/** What a map and its reservation exchange; see map-protection.c. */
 struct map_protection {
 	/* Set by reservations/. */
 	const struct dsm_reservation *pr;
 	const struct dsm_caller *caller; /* instead of ->pr, on a map that is not a cluster disk */
 	bool leaving; /* no longer configured: it only unregisters keys, and blocks no I/O */
+	struct key_watch *watch; /* of a map that may become a cluster disk; otherwise NULL */
+	bool undecided; /* its keys were not read yet, or it has just become a cluster disk */
 	/* Set by maps/, and cleared when reservations/ has read them. */
 	bool path_left;
-	bool suspect;   /* the keys may have changed */
-	bool preempted; /* a unit attention has reported a preemption */
+	bool suspect;         /* the keys may have changed */
+	uint8_t preempt_ascq; /* the highest of the unit attentions 2Ah/03h and 2Ah/05h; 0: none */
 };
 
 struct map {

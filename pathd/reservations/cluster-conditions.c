@@ -136,6 +136,6 @@ void manager_visit_deleted_luns(struct manager *manager,
 	list_for_each(record, &manager->maps->records, node)
 		if (manager->cluster->dsm.has_arbiter && cluster_expects(manager, record) &&
 		    !map_record_is_awaited(manager, record) &&
-		    !map_record_is_optional(manager, record))
+		    record->reservation.seen_nodes != 0 && !map_record_is_optional(manager, record))
 			visit(owner, record->stored.name);
 }

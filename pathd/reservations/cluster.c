@@ -52,11 +52,24 @@ static bool has_session(const struct manager *manager, const struct map_record *
 	return false;
 }
 
+bool map_record_is_gone(const struct manager *manager, const struct map_record *record)
+{
+	const struct nexus *nexus;
+
+	if (record->map && record->map->members.count > 0)
+		return false;
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (nexus_should_provide_path(nexus, record) &&
+		    (nexus->number == 0 || nexus->state == MANAGER_SESSION_PROBING))
+			return false;
+	return has_session(manager, record) && !map_record_is_awaited(manager, record);
+}
+
 bool cluster_expects(const struct manager *manager, const struct map_record *record)
 {
 	const enum dsm_reservation_intent intent = record->reservation.intent;
 
-	return !record->map &&
+	return !record->map && record->disk_mode == STORE_DISK_CLUSTER &&
 	       (intent == DSM_RESERVATION_REGISTERED || intent == DSM_RESERVATION_FENCED ||
 		intent == DSM_RESERVATION_LOST) &&
 	       !map_record_excluded(record) && !map_record_is_detached(manager, record) &&
@@ -199,6 +212,22 @@ static void store_roster(struct cluster *cluster)
 	manager_store(cluster->manager, &put, 1, NULL, NULL, NULL);
 }
 
+static void on_unfencing(struct cluster *cluster)
+{
+	struct map_record *record;
+
+	list_for_each(record, &cluster->manager->maps->records, node) {
+		if (record->map && record->map->reservation) {
+			feed(record->map->reservation,
+			     &(struct dsm_reservation_event){ .kind = DSM_RESERVATION_UNFENCING });
+		} else if (record->reservation.intent != DSM_RESERVATION_NEW &&
+			   record->reservation.use != DSM_USE_FENCE_ONLY) {
+			record->reservation.use = DSM_USE_UNFENCED;
+			disk_store(cluster->manager, record, NULL);
+		}
+	}
+}
+
 static void execute(struct cluster *cluster, const struct dsm_cluster_action *action)
 {
 	switch (action->kind) {
@@ -215,6 +244,9 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 		cluster_find_stale_user(cluster, cluster_lun_of(action->lun),
 					action->command->phase_ms);
 		break;
+	case DSM_CLUSTER_UNFENCING:
+		on_unfencing(cluster);
+		break;
 	case DSM_CLUSTER_RESULT:
 	case DSM_CLUSTER_REFUSED:
 	case DSM_CLUSTER_SKIPPED:
@@ -228,12 +260,31 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 	}
 }
 
+/* Only running commands use these inputs. */
+static void update_absent_luns(struct cluster *cluster)
+{
+	struct cluster_lun *lun;
+
+	list_for_each(lun, &cluster->dsm.luns, dsm.node) {
+		const struct map_record *record =
+			lun->dsm.reachable ? NULL : map_record_find(cluster->manager, lun->wwid);
+		const bool absent = record && map_record_is_gone(cluster->manager, record);
+
+		if (absent != lun->dsm.absent)
+			dsm_cluster_touch(&cluster->dsm, &lun->dsm);
+		lun->dsm.absent = absent;
+		lun->dsm.seen_nodes = absent ? record->reservation.seen_nodes : 0;
+	}
+}
+
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct cluster *cluster = owner;
 	struct dsm_cluster_action action;
 	uint64_t wake_ms;
 
+	if (cluster->dsm.slots != 0)
+		update_absent_luns(cluster);
 	while (dsm_cluster_next(&cluster->dsm, manager_now_ms(cluster->manager), &action))
 		execute(cluster, &action);
 	wake_ms = cluster_update_conditions(cluster);
@@ -280,8 +331,22 @@ static void set_arbiter(struct cluster *cluster, const struct dsm_roster *roster
 	cluster_wake(cluster, NULL);
 }
 
+void reservations_set_corosync_nodes(struct manager *manager, const struct dsm_node_list *nodes)
+{
+	manager->cluster->corosync_nodes = *nodes;
+	reservations_configure(manager);
+}
+
 void reservations_configure(struct manager *manager)
 {
+	const struct config_reservation *config = &manager->setup.config->reservation;
+	struct dsm_node_list nodes = config->nodes;
+
+	if (nodes.count == 0 && !nodes.unknown && config->ids_from == CONFIG_IDS_COROSYNC) {
+		nodes = manager->cluster->corosync_nodes;
+		nodes.unknown |= nodes.count == 0;
+	}
+	dsm_cluster_set_nodes(&manager->cluster->dsm, &nodes);
 	if (strcmp(manager->cluster->arbiter, configured_arbiter(manager)) != 0)
 		set_arbiter(manager->cluster, NULL);
 }

@@ -68,6 +68,7 @@ int manager_describe_members(struct manager *manager, struct json_object **out, 
 		[DSM_NODE_FORMER] = "former",
 	};
 	const struct dsm_cluster *cluster = &manager->cluster->dsm;
+	struct dsm_reservation_view arbiter = { 0 };
 	struct json_object *nodes;
 
 	if (cluster_require_arbiter(manager->cluster, fault) < 0)
@@ -88,6 +89,10 @@ int manager_describe_members(struct manager *manager, struct json_object **out, 
 	put_text(*out, "arbiter", manager->cluster->arbiter);
 	put_text(*out, "membership", memberships[cluster->membership]);
 	put(*out, "nodes", nodes);
+	if (cluster->arbiter && cluster->arbiter->pr)
+		dsm_reservation_view(cluster->arbiter->pr, &arbiter);
+	if (arbiter.reservation_known)
+		put_flag(*out, "aptpl", arbiter.aptpl);
 	return 0;
 }
 

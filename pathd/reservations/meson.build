@@ -5,6 +5,7 @@ reservations_lib = static_library(
   files(
     'caller-key.c',
     'cluster-conditions.c',
+    'cluster-disks.c',
     'cluster.c',
     'fence-views.c',
     'reservation-command.c',

@@ -16,6 +16,8 @@ struct reservation_run {
 	struct command *command;
 	uint64_t requested_us;
 	char requester[64];
+	uint32_t declared_map_id; /* the map that this request has made a cluster disk; 0: none */
+	enum store_disk_mode previous_mode;
 };
 
 static bool removes_key(const struct dsm_reservation_request *request)
@@ -89,7 +91,7 @@ static enum cause cause_of(int result)
 void reservation_report(struct manager *manager, const struct dsm_cluster_action *action)
 {
 	const struct cluster_lun *lun = cluster_lun_of(action->lun);
-	const struct map_record *record = map_record_find(manager, lun->wwid);
+	struct map_record *record = map_record_find(manager, lun->wwid);
 	const char *map = record ? record->stored.name : lun->wwid;
 	const struct reservation_run *run =
 		action->command ? container_of(action->command, struct reservation_run, dsm) : NULL;
@@ -106,6 +108,11 @@ void reservation_report(struct manager *manager, const struct dsm_cluster_action
 	if (action->kind == DSM_CLUSTER_RESULT && !failed && request->op == DSM_RESERVATION_FENCE)
 		reservation_store_fence(lun->reservation, requester,
 					run ? run->requested_us : wall_clock_us(), text);
+	if (action->kind == DSM_CLUSTER_MISSING && request->op == DSM_RESERVATION_FENCE && record) {
+		if (record->reservation.use == DSM_USE_OPEN)
+			record->reservation.use = DSM_USE_CLOSED;
+		disk_store(manager, record, run->command);
+	}
 	audit(manager, event, map, request, requester, failed, text);
 	if (failed)
 		fault_set_cause(&fault, cause_of(action->result), action->result, "%s", text);
@@ -126,6 +133,10 @@ void reservation_complete(struct manager *manager, struct dsm_cluster_command *c
 		fault_set(&fault, command->result, "%s", command->text);
 		command_fail(run->command, &fault);
 	}
+	/* Otherwise a refused join would leave a map that was in use without access. */
+	map = run->declared_map_id != 0 ? map_by_id(manager, run->declared_map_id) : NULL;
+	if (map && (command->failed || command->result < 0))
+		disk_undo_declare(map, run->previous_mode);
 	command_release(run->command);
 	list_for_each(map, &manager->maps->all, node)
 		if (map->reservation && map->reservation->leaving)
@@ -145,7 +156,7 @@ static bool accepts_request(struct map *map, const struct dsm_reservation_reques
 }
 
 static int choose_one(struct manager *manager, const struct manager_reservation_request *request,
-		      struct dsm_cluster_lun **out, struct fault *fault)
+		      struct reservation_run *run, struct fault *fault)
 {
 	struct map *map = map_find(manager, request->map);
 	const char *missing;
@@ -153,6 +164,9 @@ static int choose_one(struct manager *manager, const struct manager_reservation_
 	if (!map)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       request->map);
+	run->previous_mode = map->record->disk_mode;
+	if (request->request.op == DSM_RESERVATION_JOIN && disk_declare(map, run->command))
+		run->declared_map_id = map->id;
 	missing = reservation_why_unavailable(map);
 	if (!accepts_request(map, &request->request))
 		return fault_set_cause(fault, CAUSE_RESERVATIONS_UNAVAILABLE, -EOPNOTSUPP,
@@ -162,7 +176,7 @@ static int choose_one(struct manager *manager, const struct manager_reservation_
 		return fault_set(fault, -EINVAL,
 				 "cannot rekey a single map: all LUNs must have the same key as "
 				 "the arbiter; use --all");
-	*out = &map->reservation->lun->dsm;
+	run->dsm.lun = &map->reservation->lun->dsm;
 	return 0;
 }
 
@@ -178,7 +192,9 @@ static int check_all(struct manager *manager, const struct dsm_reservation_reque
 	if (any)
 		return 0;
 	if (manager->setup.config->reservation.use)
-		return fault_set(fault, -ENOENT, "no map uses persistent reservations");
+		return fault_set(
+			fault, -ENOENT,
+			"no map uses persistent reservations; `pathctl pr join MAP` makes one a cluster disk");
 	return cluster_require_arbiter(manager->cluster, fault);
 }
 
@@ -213,19 +229,18 @@ int manager_reservation_change(struct manager *manager,
 		return fault_set(fault, -ENOMEM, "cannot start the request: out of memory");
 	if (removes_key(&request->request) && request->request.key == manager->node.key)
 		return fault_set(fault, -EINVAL, "cannot fence or preempt this node's own key");
-	code = request->map ? choose_one(manager, request, &run->dsm.lun, fault)
-			    : check_all(manager, &request->request, fault);
-	if (code == 0)
-		code = command_new(manager, reply, &run->command, fault);
-	if (code < 0)
-		return code;
+	if (command_new(manager, reply, &run->command, fault) < 0)
+		return fault->code;
 	run->dsm.request = request->request;
 	run->requested_us = wall_clock_us();
 	snprintf(run->requester, sizeof(run->requester), "%s",
 		 request->requester ? request->requester : "an unknown user");
-	code = submit(manager->cluster, run, fault);
+	code = request->map ? choose_one(manager, request, run, fault)
+			    : check_all(manager, &request->request, fault);
+	if (code == 0)
+		code = submit(manager->cluster, run, fault);
 	if (code < 0)
-		command_discard(run->command);
+		command_cancel_reply(run->command);
 	else
 		take(run);
 	return code;

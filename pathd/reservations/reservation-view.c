@@ -123,6 +123,8 @@ static const char *why_not_protected(const struct map *map)
 		return "reservation = no in [map]";
 	if (map_record_is_system(map->manager, map->record))
 		return "the map holds the operating system";
+	if (!reservation_wanted(map->manager, map->config, map->record))
+		return "not a cluster disk; `pathctl pr join` makes it one";
 	return missing ? missing : "out of memory";
 }
 
@@ -180,8 +182,25 @@ static void put_unprotected(struct json_object *out, const struct map *map)
 	put_text(out, "type", "");
 	put_text(out, "holder", "");
 	put_flag(out, "missing", false);
+	put_flag(out, "covered", false);
 	put(out, "keys", json_object_new_array());
 	put(out, "paths", json_object_new_array());
+}
+
+static bool is_skipped_as_missing(const struct map *map)
+{
+	return map->in_service == 0 && (map->reservation->lun->dsm.optional ||
+					(map->record->reservation.seen_nodes == 0 &&
+					 map_record_is_gone(map->manager, map->record)));
+}
+
+/* Whether a fence by this node would keep its victim from writing to the LUN. */
+static bool is_covered(const struct map *map, const struct dsm_reservation_view *view)
+{
+	return view->record->intent == DSM_RESERVATION_REGISTERED && !is_skipped_as_missing(map) &&
+	       view->state != DSM_RESERVATION_STATE_SPLIT &&
+	       (view->record->type != SCSI_PR_TYPE_NONE ||
+		view->reservation.type != SCSI_PR_TYPE_NONE);
 }
 
 static void put_protected(struct json_object *out, const struct map *map)
@@ -197,7 +216,8 @@ static void put_protected(struct json_object *out, const struct map *map)
 	reservation_put_key(out, "holder", view.reservation_known ? view.reservation.key : 0);
 	if (view.keys_known)
 		put_number(out, "generation", view.generation);
-	put_flag(out, "missing", map->reservation->lun->dsm.optional && map->in_service == 0);
+	put_flag(out, "missing", is_skipped_as_missing(map));
+	put_flag(out, "covered", is_covered(map, &view));
 	put_lists(out, map, &view);
 }
 

@@ -48,7 +48,7 @@ static enum manager_event_level level_of(enum dsm_reservation_state state)
 static const char *hint_for(enum dsm_reservation_state state)
 {
 	if (state == DSM_RESERVATION_STATE_FOREIGN)
-		return "; to use the LUN anyway, set reservation = no in [map]";
+		return "; to use the LUN anyway, run `pathctl pr retire`, or set reservation = no in [map]";
 	if (state == DSM_RESERVATION_STATE_LOST)
 		return "; run `pathctl pr unfence --all` to register again";
 	if (state == DSM_RESERVATION_STATE_SPLIT)
@@ -67,7 +67,7 @@ static void format_peers(const struct reservation *reservation, uint64_t own, ch
 	size_t length = 0;
 	char owner_text[32];
 
-	text[0] = '\0';
+	strcpy(text, "another node");
 	for (size_t i = 0; i < reservation->key_count && length < 60; i++) {
 		if (reservation->keys[i].key == own)
 			continue;
@@ -98,7 +98,8 @@ static void log_state(struct reservation *reservation)
 	    (view.state == DSM_RESERVATION_STATE_JOINING && !is_interrupted(reservation, &view)))
 		return;
 	if (view.state == DSM_RESERVATION_STATE_FENCED) {
-		format_peers(reservation, view.record->key, peers);
+		if (view.record->use == DSM_USE_PREEMPTED)
+			format_peers(reservation, view.record->key, peers);
 		reservation_note_fenced(reservation, peers);
 	} else if (view.state == DSM_RESERVATION_STATE_JOINED) {
 		reservation_note_joined(reservation);
@@ -116,6 +117,7 @@ static void log_state(struct reservation *reservation)
 	map_touch(map); /* a new map may have been waiting for the join */
 	if (view.state != DSM_RESERVATION_STATE_UNKNOWN && !reservation->settled) {
 		reservation->settled = true;
+		map->protection.undecided = false;
 		manager_settle_soon(map->manager);
 	}
 }
@@ -160,7 +162,6 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 static void store_record(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
-	struct store_change put = { .op = STORE_PUT, .table = &store_reservations };
 	struct stored *stored = calloc(1, sizeof(*stored));
 	struct dsm_reservation_view view;
 
@@ -168,12 +169,10 @@ static void store_record(struct reservation *reservation)
 	map->record->reservation = *view.record;
 	if (reservation->leaving)
 		map_touch(map);
-	put.reservation.record = *view.record;
-	memcpy(put.reservation.wwid, map->record->stored.wwid, sizeof(put.reservation.wwid));
 	if (stored) {
 		stored->manager = map->manager;
 		stored->map_id = map->id;
-		if (manager_store(map->manager, &put, 1, on_stored, stored, NULL) == 0)
+		if (disk_submit(map->manager, map->record, on_stored, stored) == 0)
 			return;
 		free(stored);
 	}
@@ -275,8 +274,10 @@ static void catch_up(struct map *map)
 		remove_left_path(map);
 	if (!map->protection.suspect)
 		return;
-	event.preempted = map->protection.preempted;
-	map->protection.suspect = map->protection.preempted = false;
+	event.preempted = map->protection.preempt_ascq != 0;
+	event.cleared = map->protection.preempt_ascq == 0x03;
+	map->protection.suspect = false;
+	map->protection.preempt_ascq = 0;
 	list_for_each(path, &map->paths, in_map) {
 		if (!path->key.conflict)
 			continue;
@@ -323,6 +324,7 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 	out->checks_at_execution = quirks->checks_at_execution;
 	out->hides_aptpl_keys = quirks->hides_aptpl_keys;
 	out->preempt_keeps_sender = quirks->preempt_keeps_sender;
+	out->preempt_reports_clear = quirks->preempt_reports_clear;
 	out->command_timeout_ms = COMMAND_TIMEOUT_MS;
 	out->boot_id = map->manager->node.boot_id;
 	if (out->type == SCSI_PR_TYPE_NONE)
@@ -333,6 +335,7 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 	/* Keys are registered only while a client holds the SCSI-2 reservation. */
 	out->type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
 	out->reserve = false;
+	out->awaited = NULL;
 	out->join = false;
 	/* A reset by another node removes the key, and a member must then not register again. */
 	if (out->membership == DSM_MEMBERSHIP_MEMBER || out->membership == DSM_MEMBERSHIP_UNKNOWN)
@@ -391,10 +394,15 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 	}
 	caller_key_free(map);
 	read_config(reservation, &reservation->config);
-	dsm_reservation_init(reservation->pr, &reservation->config,
-			     record->intent == DSM_RESERVATION_NEW ? NULL : record,
+	dsm_reservation_init(reservation->pr, &reservation->config, record,
 			     manager_now_ms(map->manager));
-	map->protection = (struct map_protection){ .pr = reservation->pr, .leaving = leaving };
+	map->protection = (struct map_protection){
+		.pr = reservation->pr,
+		.leaving = leaving,
+		.undecided = !leaving && map->protection.watch,
+		.watch = map->protection.watch,
+	};
+	key_watch_stop(map);
 	return reservation;
 }
 
@@ -513,8 +521,7 @@ static bool is_still_leaving(const struct map *map)
 		(record->intent == DSM_RESERVATION_UNREGISTERED && record->key != 0));
 }
 
-/* Enables or disables the reservation as configured, and updates its list of paths. */
-static void reservation_reconcile(struct map *map)
+void reservation_reconcile(struct map *map)
 {
 	catch_up(map);
 	if (map->reservation && map->reservation->leaving) {
@@ -526,8 +533,10 @@ static void reservation_reconcile(struct map *map)
 	}
 	if (!is_to_be_protected(map)) {
 		unprotect(map);
+		key_watch_update(map);
 		return;
 	}
+	map->record->disk_mode = STORE_DISK_CLUSTER;
 	if (!map->reservation)
 		map->reservation = reservation_new(map, false);
 	if (!map->reservation)
@@ -540,6 +549,7 @@ static void reservation_reconcile(struct map *map)
 
 void map_destroy(struct map *map)
 {
+	key_watch_stop(map);
 	unprotect(map);
 	caller_key_free(map);
 	map_free(map);

@@ -6,6 +6,7 @@
  * - reservation-command.c: sends the SCSI commands
  * - caller-key.c: the keys of other programs, on the maps that have no struct reservation
  * - cluster.c: coordinates all maps through dsm-cluster.h
+ * - cluster-disks.c: decides which maps are cluster disks, and so have a reservation
  * - cluster-conditions.c: reports what prevents fencing
  * - stale-users.c: finds the users that prevent an unfence
  * - reservation-run.c: accepts requests and reports their results
@@ -30,9 +31,10 @@ struct task;
 struct cluster {
 	struct manager *manager;
 	struct dsm_cluster dsm;
-	char arbiter[CONFIG_TEXT_MAX]; /* the option that ->dsm was configured with */
-	uint64_t arbiter_down_ms;      /* since when it has been unreachable; 0: it is reachable */
-	sd_event_source *timer;        /* runs the actions of ->dsm */
+	char arbiter[CONFIG_TEXT_MAX];       /* the option that ->dsm was configured with */
+	struct dsm_node_list corosync_nodes; /* as last read; empty until then */
+	uint64_t arbiter_down_ms; /* since when it has been unreachable; 0: it is reachable */
+	sd_event_source *timer;   /* runs the actions of ->dsm */
 };
 
 /** A LUN of the coordinator. One without a map exists only while requests are running. */
@@ -79,6 +81,8 @@ struct reservation {
 /** Passes @event to the state machine and executes the resulting actions. */
 void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event);
 
+/** Creates or frees the reservation as the map's mode requires, and updates its list of paths. */
+void reservation_reconcile(struct map *map);
 /** Passes changes of the configuration and of the membership to the state machine. */
 void reservation_update_config(struct reservation *reservation);
 /** Returns the ID of the gateway that @nexus connects to; see struct dsm_reservation_path. */
@@ -121,6 +125,23 @@ int cluster_add_absent_luns(struct cluster *cluster);
 bool cluster_expects(const struct manager *manager, const struct map_record *record);
 /** Returns whether the LUN, or all its targets, are configured as optional for fencing. */
 bool map_record_is_optional(const struct manager *manager, const struct map_record *record);
+
+/** Returns whether all targets of the LUN are logged in, and none presents it. */
+bool map_record_is_gone(const struct manager *manager, const struct map_record *record);
+
+/* cluster-disks.c */
+/** Stores the mode and the reservation state of @record. Returns like manager_store(). */
+int disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
+		void *owner);
+/** Like disk_submit(). @command waits for the result, and may be NULL. */
+void disk_store(struct manager *manager, const struct map_record *record, struct command *command);
+/** Makes @map a cluster disk. Returns false if it already is one, or cannot be one. */
+bool disk_declare(struct map *map, struct command *command);
+/** Reverts disk_declare() after a failed join, unless this node has begun to register. */
+void disk_undo_declare(struct map *map, enum store_disk_mode previous);
+/** Starts or stops reading the keys of a map that has no reservation, as configured. */
+void key_watch_update(struct map *map);
+void key_watch_stop(struct map *map);
 
 /* cluster-conditions.c */
 /** Raises or clears the conditions of this node. Returns when to call it again, or UINT64_MAX. */

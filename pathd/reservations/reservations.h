@@ -38,7 +38,7 @@ struct manager_reservation_request {
 /**
  * manager_reservation_change - execute @request on one map, or on all protected maps.
  *
- * The request is queued behind running ones; dsm-cluster.h describes the order. A request for all
+ * A JOIN of one map makes it a cluster disk. The request is queued behind running ones; dsm-cluster.h describes the order. A request for all
  * maps skips those with foreign keys or a duplicate node ID, and absent LUNs that are configured as
  * optional-for-fencing. Their parts report this and are not failures.
  *
@@ -54,6 +54,15 @@ int manager_reservation_change(struct manager *manager,
 			       const struct manager_reservation_request *request,
 			       const struct manager_reply *reply, struct fault *fault);
 
+/**
+ * manager_reservation_retire - stop treating a LUN as a cluster disk. The map may be absent.
+ *
+ * Returns -ENOENT, -EPERM if the configuration names the LUN, -EBUSY if this node has not left it
+ * and @force is false, or -ENOMEM.
+ */
+int manager_reservation_retire(struct manager *manager, const char *map, bool force,
+			       const struct manager_reply *reply, struct fault *fault);
+
 struct json_object;
 struct map;
 struct reservation;
@@ -65,6 +74,8 @@ int reservations_open(struct manager *manager, const struct store_image *image,
 		      struct fault *fault);
 /** Applies a new configuration. */
 void reservations_configure(struct manager *manager);
+/** Sets corosync's node list, which applies if there is no file with a node list. */
+void reservations_set_corosync_nodes(struct manager *manager, const struct dsm_node_list *nodes);
 /** Drops all requests without a reply. Call after freeing the maps. */
 void reservations_close(struct manager *manager);
 

@@ -132,7 +132,10 @@ static const char schema[] =
 	"	confirmed INTEGER NOT NULL, generation INTEGER NOT NULL, boot TEXT NOT NULL, "
 	"	unconfirmed INTEGER NOT NULL, confirmed_offset INTEGER NOT NULL, "
 	"	earlier_port BLOB NOT NULL, use INTEGER NOT NULL DEFAULT 0, "
-	"	gateways BLOB NOT NULL DEFAULT (zeroblob(128)));"
+	"	gateways BLOB NOT NULL DEFAULT (zeroblob(128)), "
+	/* The defaults are for version 15: a reserved cluster disk that any node may have used. */
+	"	mode INTEGER NOT NULL DEFAULT 1, reserves INTEGER NOT NULL DEFAULT 1, "
+	"	seen_nodes BLOB NOT NULL DEFAULT x'ffffffffffffffff');"
 	/* keys_before and keys_after: see STORE_KEYS_BYTES. */
 	"CREATE TABLE fences ("
 	MAP_COLUMN

@@ -274,9 +274,17 @@ struct store_spelling {
 	char spelling[ISCSI_NAME_SIZE];
 };
 
+/** Whether a LUN is a cluster disk. The values are stored. */
+enum store_disk_mode {
+	STORE_DISK_PLAIN,
+	STORE_DISK_CLUSTER,
+	STORE_DISK_RETIRED, /* plain, although it may still have keys of this cluster */
+};
+
 /** This node's persistent reservation state for a LUN. Key: wwid. Survives removal of the map. */
 struct store_reservation {
 	char wwid[STORE_WWID_SIZE];
+	enum store_disk_mode mode;
 	struct dsm_reservation_record record;
 };
 

@@ -32,8 +32,8 @@ fi
 check "the initramfs is built" make_initramfs || exit
 [ "$maker" = dracut ] || equals "only root can read the initramfs" "$(stat -c %a "$work/initrd")" 600
 # Configure a cluster node. Exclude the disk that qemu emulates, which does not support reservations.
-printf '%s\n' '[reservation]' 'use = yes' 'cluster-id = aabbccccbbaa' 'node-id = 1' '[device "QEMU/*"]' \
-	'reservation = no' >"$root/etc/pathd/conf.d/cluster.conf"
+printf '%s\n' '[reservation]' 'use = yes' 'cluster-id = aabbccccbbaa' 'node-id = 1' '[map]' 'reservation = yes' \
+	'[device "QEMU/*"]' 'reservation = no' >"$root/etc/pathd/conf.d/cluster.conf"
 echo "LABEL=var /var ext4 defaults 0 0" >>"$root/etc/fstab"
 check "the disk image for /var is created" mkfs.ext4 -q -L var -d "$root/var" "$work/var.img" 200m || exit
 check "the root disk image is created" make_root "$work/root.img" || exit

@@ -93,6 +93,8 @@ step "a killed daemon is reported" 'see "#stopped"'
 start_pathd - <<CONF
 [daemon]
 allow-unprivileged-status = yes
+[map]
+reservation = yes
 [reservation]
 use = yes
 cluster-id = aabbccccbbaa

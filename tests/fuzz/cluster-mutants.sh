@@ -51,8 +51,8 @@ mutant "a fence ignores unreachable gateways" reservation-fence \
 	'!certain && !reservation_gateways_verified(pr)' 'false'
 mutant "gateways are assumed to share their keys" reservation-group \
 	'if (a == b || reads_every_path(pr))' 'return true; if (false)'
-mutant "a fence trusts an arbiter that may hide keys" reservation-read \
-	'pr->cur_request.params.never_hidden' 'true'
+mutant "a fence trusts an arbiter that may hide keys" reservation-fence \
+	'!request->params.never_hidden' 'false'
 mutant "a join readmits a fenced node" cluster-commands \
 	'is_op(command, DSM_RESERVATION_JOIN) && has_lost_key(view)' 'false'
 mutant "an unfence does not wait for held I/O to fail" cluster-commands \
@@ -60,7 +60,7 @@ mutant "an unfence does not wait for held I/O to fail" cluster-commands \
 mutant "a node does not leave the arbiter last" cluster-commands \
 	'!force && uses_other_luns(cluster)' 'false'
 mutant "a non-member registers" reservation-member \
-	'return is_nonmember(pr) &&' 'return false &&'
+	'return (is_nonmember(pr) ||' 'return (false ||'
 mutant "a node registers again without reading the arbiter" reservation-new \
 	'pr->granted != DSM_NEED_ADMIT' 'false'
 mutant "a fenced node keeps its other LUNs" cluster \
@@ -72,7 +72,7 @@ mutant "a LUN is opened although a non-member has a key" cluster \
 mutant "a LUN stays open after losing all paths" reservation \
 	'!has_other_path(pr, path->id) && !inherits_open(pr, path)' 'false'
 mutant "a member does not register again after its key has vanished" reservation-member \
-	'if (!is_nonmember(pr))' 'if (false)'
+	'if (!is_nonmember(pr) &&' 'if (false &&'
 mutant "keys of non-members stay on open LUNs" cluster \
 	'keys->need == DSM_NEED_NOTHING && nonmembers.to_remove == 0' 'keys->need == DSM_NEED_NOTHING'
 mutant "former members are treated as fenced" cluster \
@@ -81,4 +81,22 @@ mutant "a LUN with a former member's key is opened" cluster \
 	'nonmembers.count == 0 &&' ''
 mutant "a loss of the arbiter's keys fences the node" cluster \
 	'return DSM_MEMBERSHIP_LOST;' 'return DSM_MEMBERSHIP_FENCED;'
+mutant "the first reservation does not wait for the listed nodes" cluster \
+	'config->awaited = &cluster->awaited;' ''
+mutant "a fence does not create the first reservation" reservation-in \
+	'request->params.op == DSM_RESERVATION_FENCE' 'false'
+mutant "an unreserved LUN is opened while a node is fenced" cluster \
+	'!view.record->reserves &&' 'false &&'
+mutant "a fence skips an absent LUN that its victim has used" cluster-commands \
+	'!may_be_shared(command, lun)' 'true'
+mutant "a node undoes the fence of another tool" reservation-next \
+	'pr->record.use = DSM_USE_PREEMPTED;' ';'
+mutant "a lost key is taken for a preempt" reservation-next \
+	'return pr->signs & SIGN_PREEMPT' 'return true'
+mutant "a node that another tool has fenced starts a fence" cluster-commands \
+	'is_preempted_elsewhere(cluster)' 'false'
+mutant "a rebooted node ignores a forced fence" reservation-duplicate-id \
+	'&& may_have_missed_fence(pr)' '&& false'
+mutant "the check of a fence ignores hidden keys" cluster-commands \
+	'roster_may_have_hidden_node(cluster)' 'false'
 exit $failed

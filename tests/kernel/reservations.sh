@@ -10,6 +10,7 @@
 #   generation [DISK]           prints PRGENERATION, as reported by the target
 #   registrations NAME [DISK]   prints the number of a node's registrations, as reported by the target
 # If $arbiter is set, it is the name of the disk that the nodes use as their arbiter.
+# Every LUN is a cluster disk, unless $reservation is "auto".
 
 . "$PATHD_SOURCE/tests/lib/reservations.sh"
 load_modules sg
@@ -22,6 +23,7 @@ node_conf() { # NAME ID [LINE…]
 	name = iqn.2026-01.org.example:$node
 	[map]
 	policy = round-robin
+	reservation = ${reservation:-yes}
 	[claim]
 	transports = iscsi
 	[reservation]

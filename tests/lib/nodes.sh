@@ -3,6 +3,7 @@
 # Needs daemon.sh, targets.sh and reservations.sh.
 
 # LINEs go into [reservation]. $cluster overrides the cluster ID, and $arbiter is the WWID of the arbiter.
+# Every LUN is a cluster disk, unless $reservation is "auto".
 start_node() { # NAME ID [LINE…]
 	local node=$1 id=$2
 	shift 2
@@ -10,6 +11,8 @@ start_node() { # NAME ID [LINE…]
 	cat >"$work/$node/pathd.conf" <<-CONF
 	[initiator]
 	name = iqn.2026-01.org.example:$node
+	[map]
+	reservation = ${reservation:-yes}
 	[reservation]
 	use = yes
 	cluster-id = ${cluster:-aabbccccbbaa}

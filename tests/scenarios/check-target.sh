@@ -79,6 +79,8 @@ check "logout" ctl logout "$attach_target"
 end_pathd
 rm -rf "$work/state"
 start_pathd - <<CONF
+[map]
+reservation = yes
 [reservation]
 use = yes
 cluster-id = 0123456789ab

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <inttypes.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/array.h"
@@ -75,4 +76,15 @@ void format_time(int64_t time_us, char *out, size_t size)
 	localtime_r(&seconds, &local);
 	strftime(date, sizeof(date), "%Y-%m-%d %H:%M:%S", &local);
 	snprintf(out, size, "%s.%03d", date, (int)(time_us / 1000 % 1000));
+}
+
+void list_add(char *list, size_t size, const char *text)
+{
+	const size_t length = strlen(list);
+	const size_t more = strlen(text) + 2 * (length > 0);
+
+	if (length + more + sizeof(", …") <= size)
+		snprintf(list + length, size - length, "%s%s", length > 0 ? ", " : "", text);
+	else if (length >= 3 && strcmp(list + length - 3, "…") != 0)
+		snprintf(list + length, size - length, ", …");
 }

@@ -27,3 +27,6 @@ void format_duration(int64_t us, char *out, size_t size);
 
 /** format_time - format a timestamp in local time, such as "2026-11-23 05:44:01.123". */
 void format_time(int64_t time_us, char *out, size_t size);
+
+/** list_add - append @text to a comma-separated list. If it does not fit, append ", …" once. */
+void list_add(char *list, size_t size, const char *text);

@@ -151,14 +151,37 @@ static void print_tree(const struct screen *screen, struct json_object *reservat
 	print_paths(screen, reservation);
 }
 
+bool pr_list_uncovered(struct json_object *reply, char *out, size_t size)
+{
+	*out = '\0';
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
+		struct json_object *reservation = element_of(reply, "reservations", i);
+
+		if (has(reservation, "covered") && !flag_of(reservation, "covered"))
+			list_add(out, size, text_of(reservation, "map"));
+	}
+	return *out != '\0';
+}
+
 void pr_print_trees(const struct screen *screen, struct json_object *reply)
 {
 	const size_t count = length_of(reply, "reservations");
+	bool any_used = false;
+	char maps[400];
 
 	if (count == 0)
 		fputs("no maps\n", screen->out);
-	for (size_t i = 0; i < count; i++)
-		print_tree(screen, element_of(reply, "reservations", i));
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *reservation = element_of(reply, "reservations", i);
+
+		print_tree(screen, reservation);
+		any_used |= strcmp(text_of(reservation, "state"), "off") != 0;
+	}
+	if (any_used && pr_list_uncovered(reply, maps, sizeof(maps))) {
+		fputs("a fence would not cover: ", screen->out);
+		print_safe(screen->out, maps, screen->utf8);
+		fputc('\n', screen->out);
+	}
 }
 
 static bool holds_reservation(struct json_object *reservation, const char *key)

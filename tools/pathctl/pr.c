@@ -171,6 +171,23 @@ static enum status run_fence(struct context *context, const struct arguments *ar
 	return change(context, arguments, 1, parameters);
 }
 
+static enum status run_retire(struct context *context, const struct arguments *arguments)
+{
+	struct json_object *parameters = json_object_new_object();
+	struct json_object *reply = NULL;
+	enum status status;
+
+	json_add_text(parameters, "map", arguments_word(arguments, 0));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
+	status = call_daemon(context, "RetireClusterDisk", parameters, &reply);
+	if (status == STATUS_DONE) {
+		report_results(context, reply, "results", NULL);
+		status = pr_status_of_results(reply);
+	}
+	json_object_put(reply);
+	return status;
+}
+
 static enum status run_verify(struct context *context, const struct arguments *arguments)
 {
 	if (arguments_flag(arguments, "quick"))
@@ -196,6 +213,7 @@ static const struct option_spec keys_options[] = {
 };
 
 static const struct option_spec change_options[] = { ALL, FORCE, { 0 } };
+static const struct option_spec retire_options[] = { FORCE, { 0 } };
 static const struct option_spec reserve_options[] = {
 	{ "type", "TYPE",
 	  "use this reservation type instead of the configured one; see pathd.conf(5)", false },
@@ -234,11 +252,15 @@ static const struct verb verbs[] = {
 	  "missing.",
 	  NULL, run_fences },
 	{ "join", "MAP|--all", 0, 1, "Register this node's key",
-	  "With an arbiter, this node registers there first. Fails if this node was fenced, or if the arbiter has lost its keys; use `pr unfence` then.",
+	  "Naming a map makes it a cluster disk, which the other nodes then join. With an arbiter, this node registers there first. Fails if this node was fenced, or if the arbiter has lost its keys; use `pr unfence` then.",
 	  change_options, run_change },
 	{ "leave", "MAP|--all", 0, 1, "Unregister this node's key, giving up write access", NULL,
 	  change_options, run_change },
-	{ "reserve", "MAP|--all", 0, 1, "Reserve the LUN for all registered nodes", NULL,
+	{ "retire", "MAP", 1, 1, "Stop treating a LUN as a cluster disk",
+	  "Run `pr leave` first, or use --force if the LUN was deleted.", retire_options,
+	  run_retire },
+	{ "reserve", "MAP|--all", 0, 1, "Reserve the LUN for all registered nodes",
+	  "Without --force, the first reservation waits until all listed nodes have a key.",
 	  reserve_options, run_with_type },
 	{ "release", "MAP|--all", 0, 1, "Release the reservation; keys stay registered", NULL,
 	  release_options, run_with_type },

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "command.h"
@@ -40,3 +41,6 @@ void pr_print_keys(const struct screen *screen, struct json_object *reply);
 
 /** Print one line for each map whose reservation state indicates a problem. */
 void pr_print_problems(const struct screen *screen, struct json_object *reply);
+
+/** Lists the maps in a ListReservations reply that a fence would not cover. False if there are none. */
+bool pr_list_uncovered(struct json_object *reply, char *out, size_t size);

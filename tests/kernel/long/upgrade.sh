@@ -55,7 +55,8 @@ write_text_lun() {
 network 3
 start_udev
 lio_disk one 64
-lio_target "$iqn" 2 one
+lio_disk two 8 # a cluster disk that the configuration does not name
+lio_target "$iqn" 2 one two
 start_t10_target 3 "$iqn-text" 'ACME    pool/vol1 (db)'
 
 # ---- the earlier daemon ----
@@ -89,6 +90,8 @@ end_pathd
 scenario_build=$current_build
 start_pathd
 check "the new daemon reports both paths as registered" wait_until 20 has_registered 2
+joined_luns() { pr status --json | jq '[.reservations[] | select(.state == "joined")] | length'; }
+check "both LUNs are still cluster disks" wait_until 20 eval '[ "$(joined_luns)" = 2 ]'
 check "it adopts the map with the old UUID" wait_until 20 has_usable db 1
 check "I/O completes after the upgrade" io_completes
 equals "the maps and sessions are the same" "$(kernel_state)" "$kernel_before"

@@ -22,6 +22,8 @@ if [ "$1" = init ]; then
 	cat >/etc/pathd/pathd.conf <<-CONF
 		[session]
 		path-timeout = 5s
+		[map]
+		reservation = yes
 		[reservation]
 		use = yes
 		cluster-id = aabbccccbbaa

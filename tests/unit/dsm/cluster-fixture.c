@@ -52,7 +52,7 @@ static void reset_host(struct host *host)
 	memset(host, 0, sizeof(*host));
 	memset(host->link_up, true, sizeof(host->link_up));
 	strcpy(host->boot_id, "first boot");
-	host->run_ms = host->knows_fenced_ms = NEVER;
+	host->run_ms = host->knows_fenced_ms = host->off_ms = NEVER;
 	for (size_t lun = 0; lun < LUNS; lun++) {
 		host->luns[lun].machine = machines[lun];
 		host->luns[lun].attached = true;
@@ -190,6 +190,7 @@ static void read_config(struct world *world, size_t node, size_t lun,
 	out->boot_id = host->boot_id;
 	out->checks_at_execution = quirks & SIM_ABORT_IGNORED;
 	out->preempt_keeps_sender = quirks & SIM_SENDER_STAYS;
+	out->preempt_reports_clear = quirks & SIM_PREEMPT_IS_CLEAR;
 	out->hides_aptpl_keys = quirks & SIM_HIDES_APTPL_KEYS;
 	if (quirks & SIM_SENDER_STAYS)
 		out->type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
@@ -344,6 +345,7 @@ static void log_out(struct world *world, size_t node, size_t lun, size_t gateway
 	own->login_ms[gateway] = NEVER;
 	if (own->logins[gateway] == 0)
 		return;
+	own->must_stay_out &= own->disk.use == DSM_USE_PREEMPTED;
 	if (own->flight.gateway == gateway)
 		lose_command(world, node, lun);
 	sim_lun_logout(world_table(world, lun, gateway), own->logins[gateway]);
@@ -361,7 +363,8 @@ static void schedule_logins(struct world *world, size_t node)
 
 	for (size_t lun = 0; lun < LUNS && host->running; lun++)
 		for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
-			if (host->luns[lun].attached && host->link_up[array_of(lun)][gateway] &&
+			if (host->luns[lun].attached && !host->luns[lun].masked &&
+			    host->link_up[array_of(lun)][gateway] &&
 			    host->luns[lun].logins[gateway] == 0 &&
 			    host->luns[lun].login_ms[gateway] == NEVER)
 				host->luns[lun].login_ms[gateway] = choose_due_ms(world);
@@ -393,11 +396,49 @@ static void update_config(struct world *world, size_t node, size_t lun)
 	feed_kind(world, node, lun, DSM_RESERVATION_CONFIG);
 }
 
+static void on_unfencing(struct world *world, size_t node)
+{
+	for (size_t lun = 0; lun < LUNS; lun++) {
+		struct host_lun *own = &world->hosts[node].luns[lun];
+
+		if (own->dsm.pr)
+			feed_kind(world, node, lun, DSM_RESERVATION_UNFENCING);
+		else if (own->disk.intent != DSM_RESERVATION_NEW &&
+			 own->disk.use != DSM_USE_FENCE_ONLY)
+			own->disk.use = DSM_USE_UNFENCED;
+	}
+}
+
+static void on_missing(struct host_lun *own, const struct dsm_cluster_command *command)
+{
+	if (command->request.op != DSM_RESERVATION_FENCE)
+		return;
+	if (own->disk.use == DSM_USE_OPEN)
+		own->disk.use = DSM_USE_CLOSED;
+	if (own->storing.use == DSM_USE_OPEN)
+		own->storing.use = DSM_USE_CLOSED;
+}
+
+static void update_absent_luns(struct host *host)
+{
+	for (size_t lun = 0; lun < LUNS; lun++) {
+		struct host_lun *own = &host->luns[lun];
+		const bool *link_up = host->link_up[array_of(lun)];
+		const bool absent = own->masked && link_up[0] && link_up[1];
+
+		if (own->added && absent != own->dsm.absent)
+			dsm_cluster_touch(&host->cluster, &own->dsm);
+		own->dsm.absent = absent;
+		own->dsm.seen_nodes = own->disk.seen_nodes;
+	}
+}
+
 static void run_cluster(struct world *world, size_t node)
 {
 	struct host *host = &world->hosts[node];
 	struct dsm_cluster_action action;
 
+	update_absent_luns(host);
 	for (int count = 0; dsm_cluster_next(&host->cluster, world->now_ms, &action); count++) {
 		const size_t lun =
 			action.lun ? (size_t)(container_of(action.lun, struct host_lun, dsm) -
@@ -422,6 +463,10 @@ static void run_cluster(struct world *world, size_t node)
 			update_config(world, node, lun);
 		else if (action.kind == DSM_CLUSTER_STORE)
 			host->roster = host->cluster.roster;
+		else if (action.kind == DSM_CLUSTER_UNFENCING)
+			on_unfencing(world, node);
+		else if (action.kind == DSM_CLUSTER_MISSING)
+			on_missing(&host->luns[lun], action.command);
 		else if (action.kind == DSM_CLUSTER_DONE)
 			container_of(action.command, struct host_command, dsm)->running = false;
 	}
@@ -463,7 +508,12 @@ void host_start(struct world *world, size_t node)
 		return;
 	world_trace(world, node, "starts");
 	host->running = true;
+	host->off_ms = NEVER;
 	dsm_cluster_init(&host->cluster, host->boot_id);
+	if (world->listed)
+		dsm_cluster_set_nodes(&host->cluster,
+				      &(struct dsm_node_list){ .count = NODES,
+							       .nodes = { 1, 2, 3 } });
 	dsm_cluster_configure(&host->cluster, true, &host->roster, &host->luns[ARBITER].disk,
 			      world->now_ms);
 	for (size_t lun = 0; lun < LUNS; lun++) {
@@ -517,6 +567,7 @@ void host_power_off(struct world *world, size_t node)
 
 	host_crash(world, node);
 	world_trace(world, node, "is off");
+	host->off_ms = MIN_OF(host->off_ms, world->now_ms);
 	for (size_t lun = 0; lun < LUNS; lun++)
 		for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
 			log_out(world, node, lun, gateway);
@@ -570,6 +621,60 @@ void host_set_attached(struct world *world, size_t node, size_t lun, bool attach
 	schedule_logins(world, node);
 }
 
+void host_set_masked(struct world *world, size_t node, size_t lun, bool masked)
+{
+	if (world->hosts[node].luns[lun].masked == masked)
+		return;
+	world_trace(world, node, "LUN %zu is %s", lun, masked ? "masked" : "presented");
+	world->hosts[node].luns[lun].masked = masked;
+	for (size_t gateway = 0; gateway < GATEWAYS && masked; gateway++)
+		log_out(world, node, lun, gateway);
+	schedule_logins(world, node);
+}
+
+static void tool_send(struct sim_lun *table, uint32_t login, enum scsi_pr_out action, uint64_t key,
+		      uint64_t service_key)
+{
+	const enum scsi_pr_type type = table->type ?: SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
+
+	while (sim_lun_pr_out(table, login, action, type, key, service_key) >> 16 ==
+	       SCSI_KEY_UNIT_ATTENTION)
+		continue;
+}
+
+static bool is_only_holder(const struct sim_lun *table, uint64_t key)
+{
+	for (size_t i = 0; i < table->registration_count; i++)
+		if (table->registrations[i].key == key && table->registrations[i].holder)
+			return true;
+	for (size_t i = 0; i < table->registration_count; i++)
+		if (table->registrations[i].key != key && !table->registrations[i].hidden)
+			return false;
+	return true;
+}
+
+/*
+ * The tool unregisters afterwards, so that no node finds a foreign key. It therefore does nothing if
+ * that would release the reservation.
+ */
+void tool_preempt(struct world *world, size_t node, size_t lun)
+{
+	const struct sim_port port = { "iqn.2026-01.org.example:tool", 1, 1 };
+	struct sim_lun *table = world_table(world, lun, 0);
+	const uint64_t key = 0x7001;
+	uint32_t login;
+
+	if (is_only_holder(table, key_of(node)))
+		return;
+	login = sim_lun_login(table, &port);
+	world_trace(world, node, "is preempted on LUN %zu by another tool", lun);
+	oracle_on_tool_preempt(world, node, lun);
+	tool_send(table, login, SCSI_PR_REGISTER, 0, key);
+	tool_send(table, login, SCSI_PR_PREEMPT, key, key_of(node));
+	tool_send(table, login, SCSI_PR_REGISTER, key, 0);
+	sim_lun_logout(table, login);
+}
+
 void array_restart(struct world *world, size_t array)
 {
 	world_trace(world, 0, "array %zu restarts", array);
@@ -617,7 +722,8 @@ static void write_on(struct world *world, size_t node, size_t lun, size_t gatewa
 			     .path = { .id = (uint32_t)gateway + 1,
 				       .nexus = login * 2 + (uint32_t)gateway },
 			     .conflict = response.status == SCSI_RESERVATION_CONFLICT,
-			     .preempted = response.code == 0x2a03 || response.code == 0x2a05 });
+			     .preempted = response.code == 0x2a03 || response.code == 0x2a05,
+			     .cleared = response.code == 0x2a03 });
 }
 
 void host_write(struct world *world, size_t node)

@@ -33,7 +33,8 @@ static inline uint64_t key_of(size_t node)
 
 /** The outstanding SCSI command of a state machine. */
 struct flight {
-	uint64_t at_ms; /* when it is executed or, with ->executed, completes; or NEVER */
+	uint64_t at_ms;    /* when it is executed or, with ->executed, completes; or NEVER */
+	uint64_t basis_ms; /* host_lun.basis_ms when it was sent */
 	bool executed;
 	size_t gateway;
 	uint32_t login;
@@ -48,6 +49,7 @@ struct host_lun {
 	struct dsm_reservation *machine; /* the memory for ->dsm.pr */
 	struct dsm_reservation_config config;
 	bool attached;               /* the node is configured to use the LUN */
+	bool masked;                 /* the array does not present it to this node */
 	bool added;                  /* to the coordinator */
 	uint32_t logins[GATEWAYS];   /* 0: the path is down */
 	uint64_t login_ms[GATEWAYS]; /* when a path comes up; or NEVER */
@@ -60,7 +62,12 @@ struct host_lun {
 	uint64_t closed_ms; /* the last time at which the node had certainly not opened the LUN */
 	uint64_t basis_ms;  /* the running request may rely on the arbiter's keys since this time */
 	uint64_t lost_ms;   /* when it last found its key missing */
-	uint64_t registered_ms; /* its last new registration */
+	uint64_t registered_ms;      /* its last new registration */
+	bool had_key, lost_key;      /* it has ever had a key there, or lost it to a preempt */
+	bool saw_key[NODES];         /* it has seen the key of that node there */
+	bool arbiter_was_unreserved; /* when it opened the LUN */
+	bool about_to_reserve;       /* it has just stopped waiting for the first reservation */
+	bool must_stay_out;          /* it has evidence of another tool's preempt */
 };
 
 struct host_command {
@@ -93,6 +100,8 @@ struct host {
 	bool key_survived;         /* a preempt there missed a registration that was hidden */
 	uint64_t fenced_by[NODES]; /* when a node's fence of this node succeeded; 0: it has not */
 	uint64_t fenced_ms;        /* since when every member can see that; 0: it is not fenced */
+	uint64_t off_ms;           /* since when it is powered off; or NEVER */
+	bool forced_out;           /* a forced fence succeeded while it was off */
 	bool spares[NODES];        /* former members whose keys this node must not remove */
 };
 
@@ -102,9 +111,13 @@ struct world {
 	uint32_t quirks[ARRAYS];
 	bool separate_keys; /* each gateway of the second array has its own keys */
 	bool optional;      /* the second array is optional for fencing */
+	bool listed;        /* the nodes have a node list, so first reservations wait */
 	bool slow;          /* commands and logins take random times */
 	bool faulty;        /* commands and responses get lost */
 	bool arbiter_restarted;
+	uint64_t arbiter_restart_ms;
+	bool may_skip_wait; /* a node may have been fenced, or a reservation forced */
+	bool was_reserved[LUNS];
 	bool trace;
 	struct sim_lun tables[LUNS][GATEWAYS];
 	struct host hosts[NODES];
@@ -134,6 +147,9 @@ void host_power_off(struct world *world, size_t node);
 void host_set_link(struct world *world, size_t node, size_t array, size_t gateway, bool up);
 void host_set_stalled(struct world *world, size_t node, size_t array, bool stalled);
 void host_set_attached(struct world *world, size_t node, size_t lun, bool attached);
+void host_set_masked(struct world *world, size_t node, size_t lun, bool masked);
+/** Preempt the key of @node on @lun, as a fence tool does that does not know the arbiter. */
+void tool_preempt(struct world *world, size_t node, size_t lun);
 /** Submit a command for @lun or ALL_LUNS. Returns NULL if that is not possible now. */
 struct host_command *host_submit(struct world *world, size_t node,
 				 const struct dsm_reservation_request *request, size_t lun);
@@ -159,8 +175,10 @@ void oracle_on_send(struct world *world, size_t node, size_t lun);
 void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool had_key[NODES]);
 void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster_action *action);
 void oracle_on_submit(struct world *world, size_t node, struct host_command *command);
-/** Called before the array of the arbiter restarts. */
+/** Called before another tool preempts the key of @node. */
+void oracle_on_tool_preempt(struct world *world, size_t node, size_t lun);
 void oracle_on_crash(struct world *world, size_t node);
+/** Called before the array of the arbiter restarts. */
 void oracle_on_arbiter_restart(struct world *world);
 /** Whether any gateway of @lun lists a key of @node. */
 bool oracle_has_key(struct world *world, size_t node, size_t lun);

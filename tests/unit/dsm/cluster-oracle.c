@@ -79,18 +79,22 @@ static void on_readmitted(struct world *world, size_t node)
 	host->key_survived = false;
 }
 
-/* A key was removed while the node rebooted, and the arbiter does not report who owns the others. */
+/*
+ * The node has rebooted, and the arbiter may have hidden its key. Or a key was removed meanwhile, and
+ * the arbiter does not report who owns the others.
+ */
 static bool cannot_verify_key(const struct world *world, const struct host *host,
 			      const struct dsm_reservation_record *record)
 {
 	struct dsm_reservation_view view;
 
 	if (!host->running || !host->cluster.arbiter || !host->cluster.arbiter->pr ||
-	    !(world->quirks[array_of(ARBITER)] & SIM_NO_FULL_STATUS) ||
+	    !(world->quirks[array_of(ARBITER)] & (SIM_NO_FULL_STATUS | SIM_HIDES_APTPL_KEYS)) ||
 	    record->intent != DSM_RESERVATION_FENCED || strcmp(record->boot_id, host->boot_id) == 0)
 		return false;
 	dsm_reservation_view(host->cluster.arbiter->pr, &view);
-	return view.generation - view.registrations != record->confirmed_offset;
+	return view.generation - view.registrations != record->confirmed_offset ||
+	       world->quirks[array_of(ARBITER)] & SIM_HIDES_APTPL_KEYS;
 }
 
 static void track_membership(struct world *world, size_t node)
@@ -117,6 +121,7 @@ static void track_membership(struct world *world, size_t node)
 		oracle_fail(world, node, "4: a node is wrongly marked as fenced or duplicate");
 	if (!oracle_has_key(world, node, ARBITER)) {
 		host->absent_ms = world->now_ms;
+		world->may_skip_wait |= host->present_ms != 0;
 		return;
 	}
 	host->present_ms = world->now_ms;
@@ -126,6 +131,13 @@ static void track_membership(struct world *world, size_t node)
 }
 
 /* ---- guarantee 1 ---- */
+
+static bool awaits_first_reservation(struct world *world, size_t node, size_t lun)
+{
+	return world_table(world, lun, 0)->type == SCSI_PR_TYPE_NONE &&
+	       (!host_record(&world->hosts[node], lun)->reserves ||
+		world->hosts[node].luns[lun].about_to_reserve);
+}
 
 static void check_victim(struct world *world, size_t victim, size_t lun)
 {
@@ -139,11 +151,69 @@ static void check_victim(struct world *world, size_t victim, size_t lun)
 		if (closed_ms < fenced->fenced_by[node])
 			oracle_fail(world, victim,
 				    "1: a fenced node can write to a LUN of the fencing node");
+		/* A new node cannot know of a fence if the arbiter has lost its reservation. */
+		if (awaits_first_reservation(world, node, lun) &&
+		    (lun == ARBITER || world->hosts[node].luns[lun].arbiter_was_unreserved))
+			continue;
 		/* A node that opens a LUN cannot check the gateways that it does not reach. */
 		if (closed_ms > fenced->fenced_ms && !has_separate_keys(world, lun))
 			oracle_fail(world, victim,
 				    "1: a fenced node can write to a LUN that was opened later");
 	}
+}
+
+/* ---- other tools, and forced fences ---- */
+
+static bool has_attention(struct sim_lun *table, uint32_t login)
+{
+	return sim_lun_nexus(table, login)->attention_count > 0;
+}
+
+/* The node has evidence if its sessions are established, and until one of them breaks. */
+void oracle_on_tool_preempt(struct world *world, size_t node, size_t lun)
+{
+	struct host *host = &world->hosts[node];
+	struct host_lun *own = &host->luns[lun];
+	struct sim_lun *table = world_table(world, lun, 0);
+	bool evident = host->running && host->intent == DSM_RESERVATION_REGISTERED &&
+		       !has_separate_keys(world, lun) && own->disk.use == DSM_USE_OPEN &&
+		       own->flight.at_ms == NEVER &&
+		       sim_lun_count(table, key_of(node)) < table->registration_count;
+
+	for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
+		evident = evident && own->enabled[gateway] &&
+			  sim_lun_key(table, own->logins[gateway]) != 0 &&
+			  !has_attention(table, own->logins[gateway]);
+	own->must_stay_out |= evident;
+	own->lost_key = true;
+}
+
+static void check_evidence(struct world *world, size_t node, size_t lun)
+{
+	struct host *host = &world->hosts[node];
+	struct host_lun *own = &host->luns[lun];
+	const struct dsm_reservation_record *record;
+
+	if (!own->must_stay_out && own->disk.use != DSM_USE_PREEMPTED)
+		return;
+	record = host_record(host, lun);
+	if (!own->lost_key && lun != ARBITER && !has_separate_keys(world, lun))
+		oracle_fail(world, node, "4: a node stays out of a LUN without a preempt");
+	/* Before it has found the evidence, the node leaves, or the LUN looks as after a CLEAR. */
+	if (record->use != DSM_USE_PREEMPTED &&
+	    (host->intent != DSM_RESERVATION_REGISTERED || runs(host, DSM_RESERVATION_LEAVE) ||
+	     world_table(world, lun, 0)->registration_count == 0))
+		own->must_stay_out = false;
+	if (own->must_stay_out && record->intent == DSM_RESERVATION_REGISTERED &&
+	    !record->confirmed)
+		oracle_fail(world, node, "1: a node undoes the fence of another tool");
+}
+
+static void check_forced_out(struct world *world, size_t node)
+{
+	for (size_t lun = 0; lun < LUNS; lun++)
+		if (oracle_uses_lun(world, node, lun))
+			oracle_fail(world, node, "1: a node writes after a forced fence");
 }
 
 void oracle_check(struct world *world)
@@ -152,6 +222,10 @@ void oracle_check(struct world *world)
 		const struct host *host = &world->hosts[node];
 
 		track_membership(world, node);
+		for (size_t lun = 0; lun < LUNS; lun++)
+			check_evidence(world, node, lun);
+		if (host->forced_out)
+			check_forced_out(world, node);
 		for (size_t lun = 0; lun < LUNS && host->fenced_ms != 0; lun++)
 			if (oracle_uses_lun(world, node, lun))
 				check_victim(world, node, lun);
@@ -167,10 +241,16 @@ void oracle_on_crash(struct world *world, size_t node)
 {
 	struct host *host = &world->hosts[node];
 
-	for (size_t lun = 0; lun < LUNS; lun++)
-		if (host->luns[lun].disk.use == DSM_USE_OPEN &&
-		    host_record(host, lun)->use != DSM_USE_OPEN)
-			host->luns[lun].closed_ms = 0;
+	for (size_t lun = 0; lun < LUNS; lun++) {
+		struct host_lun *own = &host->luns[lun];
+
+		if ((own->disk.use == DSM_USE_OPEN || own->storing.use == DSM_USE_OPEN) &&
+		    host_record(host, lun)->use != DSM_USE_OPEN) {
+			own->closed_ms = 0;
+			own->lost_key = true; /* and takes its sessions for unbroken */
+		}
+		own->must_stay_out &= own->disk.use == DSM_USE_PREEMPTED;
+	}
 }
 
 static bool is_member(const struct host *host)
@@ -190,6 +270,8 @@ void oracle_check_open_luns(struct world *world)
 				if (is_member(&world->hosts[node]) &&
 				    !has_separate_keys(world, lun) &&
 				    relies_on_lun(world, node, lun) &&
+				    (oracle_has_key(world, victim, lun) ||
+				     !awaits_first_reservation(world, node, lun)) &&
 				    oracle_uses_lun(world, victim, lun))
 					oracle_fail(
 						world, victim,
@@ -213,9 +295,10 @@ static bool registers(const struct dsm_reservation_command *command, size_t node
 
 void oracle_on_send(struct world *world, size_t node, size_t lun)
 {
-	const struct host *host = &world->hosts[node];
+	struct host *host = &world->hosts[node];
 	const struct dsm_reservation_command *command = &host->luns[lun].flight.command;
 
+	host->luns[lun].flight.basis_ms = host->luns[lun].basis_ms;
 	/* An open LUN keeps recovering its paths unless the node is fenced. */
 	if (lun != ARBITER && registers(command, node) &&
 	    host->intent != DSM_RESERVATION_REGISTERED &&
@@ -238,8 +321,9 @@ static bool has_hidden_key(const struct world *world, size_t node)
 static void on_key_removed(struct world *world, size_t node, size_t lun, size_t victim)
 {
 	struct host *host = &world->hosts[node];
-	const uint64_t basis_ms = host->luns[lun].basis_ms;
+	const uint64_t basis_ms = host->luns[lun].flight.basis_ms;
 
+	world->hosts[victim].luns[lun].lost_key = true;
 	if (lun == ARBITER) {
 		world->hosts[victim].may_suspect_fence = true;
 		world->hosts[victim].key_survived |= has_hidden_key(world, victim);
@@ -249,7 +333,7 @@ static void on_key_removed(struct world *world, size_t node, size_t lun, size_t 
 		oracle_fail(world, node, "2: a node removed the key of a member");
 	if (host->present_ms < basis_ms)
 		oracle_fail(world, node, "2: a node that is no member removed a key");
-	if (host->spares[victim])
+	if (host->spares[victim] && basis_ms >= world->arbiter_restart_ms)
 		oracle_fail(world, node, "4: a node removed the key of a former member");
 }
 
@@ -265,6 +349,16 @@ static void on_arbiter_read(struct world *world, size_t node)
 		memset(host->spares, 0, sizeof(host->spares));
 }
 
+static void check_first_reservation(struct world *world, size_t node, size_t lun)
+{
+	if (world->was_reserved[lun])
+		return;
+	world->was_reserved[lun] = true;
+	for (size_t other = 0; other < NODES && world->listed && !world->may_skip_wait; other++)
+		if (!world->hosts[other].luns[lun].had_key)
+			oracle_fail(world, node, "4: a first reservation locks out a listed node");
+}
+
 void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool had_key[NODES])
 {
 	struct host *host = &world->hosts[node];
@@ -274,10 +368,18 @@ void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool
 	if (lun == ARBITER && command->cdb[0] == SCSI_PERSISTENT_RESERVE_IN &&
 	    command->cdb[1] == SCSI_PR_READ_KEYS)
 		on_arbiter_read(world, node);
+	for (size_t other = 0; other < NODES && command->reset; other++)
+		world->hosts[other].luns[lun].must_stay_out &=
+			world->hosts[other].luns[lun].disk.use == DSM_USE_PREEMPTED;
+	own->about_to_reserve &= world_table(world, lun, 0)->type == SCSI_PR_TYPE_NONE;
 	if (command->data_out_length == 0)
 		return;
-	if (registers(command, node))
+	if (registers(command, node)) {
 		own->registered_ms = world->now_ms;
+		own->had_key = true;
+	}
+	if (is_pr_out(command, SCSI_PR_RESERVE))
+		check_first_reservation(world, node, lun);
 	for (size_t other = 0; other < NODES; other++) {
 		if (other != node && had_key[other] && !oracle_has_key(world, other, lun))
 			on_key_removed(world, node, lun, other);
@@ -298,6 +400,7 @@ void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool
 void oracle_on_arbiter_restart(struct world *world)
 {
 	world->arbiter_restarted = true;
+	world->arbiter_restart_ms = world->now_ms;
 	for (size_t node = 0; node < NODES; node++) {
 		struct host *host = &world->hosts[node];
 
@@ -323,6 +426,8 @@ void oracle_on_submit(struct world *world, size_t node, struct host_command *com
 {
 	struct host *host = &world->hosts[node];
 
+	world->may_skip_wait |= command->dsm.request.op == DSM_RESERVATION_FENCE ||
+				command->dsm.request.force;
 	if (command->dsm.request.op != DSM_RESERVATION_FENCE)
 		return;
 	host->spares[victim_of(&command->dsm.request)] = false;
@@ -360,6 +465,10 @@ static void on_fenced(struct world *world, size_t node, const struct host_comman
 			oracle_fail(world, node, "3: a fence succeeded, but left a key on a LUN");
 	if (fenced->joining_ms >= command->started_ms)
 		return; /* the victim joined during the fence, and so after it */
+	if (command->dsm.request.force) {
+		fenced->forced_out |= fenced->off_ms <= command->started_ms;
+		return;
+	}
 	if (hides_key_unnoticed(world, victim))
 		return;
 	if (world->hosts[node].fenced_by[victim] != 0)
@@ -386,6 +495,8 @@ void oracle_on_store(struct world *world, size_t node, size_t lun)
 {
 	struct host_lun *own = &world->hosts[node].luns[lun];
 
+	own->about_to_reserve |= own->storing.reserves && !own->disk.reserves &&
+				 own->disk.confirmed;
 	if (lun == ARBITER || own->storing.intent == own->disk.intent)
 		return;
 	if (own->storing.intent == DSM_RESERVATION_FENCED)
@@ -394,6 +505,19 @@ void oracle_on_store(struct world *world, size_t node, size_t lun)
 	    own->storing.intent == DSM_RESERVATION_REGISTERED &&
 	    arbiter_read_ms(&world->hosts[node]) < own->lost_ms)
 		oracle_fail(world, node, "1: a node restores its key without reading the arbiter");
+}
+
+/* Its fence would fail on that LUN, after it has cost the victim its membership. */
+static void check_may_fence(struct world *world, size_t node)
+{
+	const struct host *host = &world->hosts[node];
+
+	for (size_t lun = ARBITER + 1; lun < LUNS; lun++)
+		if (host->luns[lun].dsm.pr && host->luns[lun].dsm.reachable &&
+		    host_record(host, lun)->intent == DSM_RESERVATION_FENCED &&
+		    host_record(host, lun)->use == DSM_USE_PREEMPTED)
+			oracle_fail(world, node,
+				    "2: a node that another tool has fenced starts a fence");
 }
 
 static void on_request(struct world *world, size_t node, size_t lun)
@@ -405,12 +529,45 @@ static void on_request(struct world *world, size_t node, size_t lun)
 		own->dsm.command
 			? container_of(own->dsm.command, struct host_command, dsm)->started_ms
 			: arbiter_read_ms(host);
+	own->must_stay_out &= own->dsm.request.op != DSM_RESERVATION_UNFENCE;
+	if (lun == ARBITER && own->dsm.request.op == DSM_RESERVATION_FENCE &&
+	    own->dsm.command->phase == DSM_CLUSTER_ARBITER_FIRST)
+		check_may_fence(world, node);
 	if (lun != ARBITER || own->dsm.request.op != DSM_RESERVATION_LEAVE)
 		return;
 	for (size_t other = 0; other < LUNS; other++)
 		if (other != ARBITER && oracle_uses_lun(world, node, other))
 			oracle_fail(world, node,
 				    "4: a node leaves the arbiter before its other LUNs");
+}
+
+static void on_open(const struct host *host, struct host_lun *own)
+{
+	struct dsm_reservation_view view;
+
+	own->closed_ms = MAX_OF(own->closed_ms, arbiter_read_ms(host));
+	own->arbiter_was_unreserved = !host_record(host, ARBITER)->reserves;
+	dsm_reservation_view(own->dsm.pr, &view);
+	for (size_t i = 0; i < view.snapshot->peer_count; i++)
+		own->saw_key[view.snapshot->peers[i] - 1] = true;
+}
+
+static void on_unfencing(struct host *host)
+{
+	host->forced_out = false;
+	for (size_t lun = 0; lun < LUNS; lun++)
+		host->luns[lun].must_stay_out = false;
+}
+
+static void on_absent_skipped(struct world *world, size_t node, size_t lun,
+			      struct host_command *command)
+{
+	const struct host_lun *own = &world->hosts[node].luns[lun];
+
+	command->must_cover[lun] = false;
+	if (command->dsm.request.op == DSM_RESERVATION_FENCE &&
+	    (!own->masked || own->saw_key[victim_of(&command->dsm.request)]))
+		oracle_fail(world, node, "3: a fence skips a LUN that its victim has used");
 }
 
 void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster_action *action)
@@ -424,7 +581,11 @@ void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster
 	if (action->kind == DSM_CLUSTER_FEED && action->event.kind == DSM_RESERVATION_REQUEST)
 		on_request(world, node, lun);
 	if (action->kind == DSM_CLUSTER_FEED && action->event.kind == DSM_RESERVATION_OPEN)
-		own->closed_ms = MAX_OF(own->closed_ms, arbiter_read_ms(host));
+		on_open(host, own);
+	if (action->kind == DSM_CLUSTER_UNFENCING)
+		on_unfencing(host);
+	if (action->kind == DSM_CLUSTER_MISSING && !own->dsm.optional)
+		on_absent_skipped(world, node, lun, command);
 	if (action->kind == DSM_CLUSTER_SKIPPED) /* it has left the LUN, and cannot reach it */
 		command->must_cover[lun] &= own->dsm.reachable;
 	/* The first phase of a fence decides, although a later restart may reveal a hidden key. */

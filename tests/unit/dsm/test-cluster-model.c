@@ -39,6 +39,14 @@ static struct host_command *fence(struct world *world, size_t node, size_t victi
 	return host_submit(world, node, &request, lun);
 }
 
+static struct host_command *force(struct world *world, size_t node, enum dsm_reservation_op op,
+				  uint64_t key)
+{
+	const struct dsm_reservation_request request = { .op = op, .key = key, .force = true };
+
+	return host_submit(world, node, &request, ALL_LUNS);
+}
+
 static void set_links(struct world *world, size_t node, size_t array, bool up)
 {
 	for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
@@ -51,6 +59,8 @@ static void repair_host(struct world *world, size_t node)
 		host_set_stalled(world, node, array, false);
 		set_links(world, node, array, true);
 	}
+	for (size_t lun = 0; lun < LUNS; lun++)
+		host_set_masked(world, node, lun, false);
 }
 
 /* ---- random events ---- */
@@ -76,6 +86,8 @@ enum event {
 	REBOOT,
 	START,
 	WRITE,
+	MASK,
+	TOOL_PREEMPT,
 	EVENT_COUNT,
 };
 
@@ -139,6 +151,13 @@ static void run_event(struct world *world, enum event event)
 	case WRITE:
 		host_write(world, node);
 		break;
+	case MASK:
+		host_set_masked(world, node, lun, lun != ARBITER);
+		break;
+	case TOOL_PREEMPT:
+		if (lun != ARBITER)
+			tool_preempt(world, node, lun);
+		break;
 	default:
 		run_command_event(world, event, node, lun);
 	}
@@ -194,6 +213,16 @@ static bool is_taken_for_duplicate(const struct host *host)
 	       (host->may_suspect_fence && host->commands[0].result == -EKEYREJECTED);
 }
 
+static void check_reserved(struct world *world, size_t lun)
+{
+	bool all_attached = true;
+
+	for (size_t node = 0; node < NODES; node++)
+		all_attached &= world->hosts[node].luns[lun].attached;
+	expect(world, 0, !all_attached || world_table(world, lun, 0)->type != SCSI_PR_TYPE_NONE,
+	       "1: a LUN is not reserved although all nodes have joined");
+}
+
 /* Run the commands that `pathctl status` names. A node may have to wait for a former member. */
 static void recover(struct world *world)
 {
@@ -223,6 +252,8 @@ static void recover(struct world *world)
 			       "4: a node cannot use a LUN after the faults");
 		world->hosts[node].may_suspect_fence = world->hosts[node].key_survived = false;
 	}
+	for (size_t lun = 0; lun < LUNS; lun++)
+		check_reserved(world, lun);
 	world->arbiter_restarted = false;
 }
 
@@ -234,6 +265,8 @@ static void drill_fence(struct world *world, size_t node, size_t victim)
 	host_crash(world, victim);
 	host_power_off(world, node);
 	host_start(world, node);
+	if (world->quirks[0] & SIM_HIDES_APTPL_KEYS) /* it cannot exclude a forced fence */
+		finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ALL_LUNS));
 	submit(world, node, DSM_RESERVATION_VERIFY, ALL_LUNS);
 	first = fence(world, node, victim, ALL_LUNS);
 	second = fence(world, node, victim, ALL_LUNS);
@@ -286,12 +319,35 @@ static void drill_array_restart(struct world *world, size_t node, size_t other)
 	       "4: a member does not register again after a restart of another array");
 }
 
+/* One node returns after a power failure of the whole site. */
+static void drill_power_failure(struct world *world, size_t node, size_t victim)
+{
+	bool ready;
+
+	for (size_t each = 0; each < NODES; each++)
+		host_power_off(world, each);
+	for (size_t array = 0; array < ARRAYS; array++)
+		array_restart(world, array);
+	host_start(world, node);
+	world_run(world, 1000);
+	finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ARBITER));
+	ready = finishes(world, submit(world, node, DSM_RESERVATION_CHECK_FENCE, ALL_LUNS));
+	if (!finishes(world, fence(world, node, victim, ALL_LUNS))) {
+		expect(world, node, !ready, "5: a fence fails although its check has succeeded");
+		expect(world, node,
+		       finishes(world, force(world, node, DSM_RESERVATION_FENCE, key_of(victim))),
+		       "4: a forced fence fails after a power failure");
+	}
+	host_start(world, victim);
+	world_run(world, CHECK_MS);
+}
+
 static void run_schedule(struct world *world, uint64_t seed, bool trace)
 {
 	static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_ABORT, SIM_NO_FULL_STATUS };
 	static void (*const drills[])(struct world * world, size_t node, size_t other) = {
 		drill_fence,           drill_race,          drill_arbiter_down,
-		drill_arbiter_restart, drill_array_restart,
+		drill_arbiter_restart, drill_array_restart, drill_power_failure,
 	};
 	size_t node;
 
@@ -301,9 +357,11 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 		world->quirks[array] = targets[world_choose(world, ARRAY_SIZE(targets))];
 	world->separate_keys = world_choose(world, 6) == 0;
 	world->optional = world_choose(world, 2);
+	world->listed = world_choose(world, 2);
 	world_create_luns(world);
-	world_trace(world, 0, "quirks %#x and %#x, separate keys %d, optional %d", world->quirks[0],
-		    world->quirks[1], world->separate_keys, world->optional);
+	world_trace(world, 0, "quirks %#x and %#x, separate keys %d, optional %d, listed %d",
+		    world->quirks[0], world->quirks[1], world->separate_keys, world->optional,
+		    world->listed);
 	for (node = 0; node < NODES; node++) {
 		for (size_t lun = ARBITER + 1; lun < LUNS; lun++)
 			host_set_attached(world, node, lun, world_choose(world, 4) != 0);

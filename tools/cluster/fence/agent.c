@@ -262,8 +262,12 @@ static int switch_on(struct agent *agent, struct fault *fault)
 				 "cannot unfence %s from this node: each node must register "
 				 "its own key",
 				 agent->options.plug);
-	if (change(agent, "unfence", 0, fault) < 0 || change(agent, "reserve", 0, fault) < 0)
+	if (change(agent, "unfence", 0, fault) < 0)
 		return fault->code;
+	/* -EBUSY means that a first reservation waits for other nodes. */
+	result = change(agent, "reserve", 0, fault);
+	if (result < 0 && result != -EBUSY)
+		return result;
 	result = change(agent, "verify", 0, fault);
 	/*
 	 * -EKEYREJECTED means that the worst result was a LUN of another cluster, which the

@@ -12,6 +12,7 @@
 #include "pathctl/context.h"
 #include "doctor.h"
 #include "pathctl/interfaces.h"
+#include "pathctl/pr.h"
 #include "lib/call.h"
 #include "lib/json.h"
 
@@ -68,6 +69,36 @@ static void check_arbiter(struct doctor *doctor)
 	    0)
 		reason = call.fault.text;
 	add_finding(doctor, LEVEL_WARNING, "arbiter", "see pathd-cluster(7)", "%s", reason);
+}
+
+static void check_fencing(struct doctor *doctor)
+{
+	struct context *context = doctor->context;
+	const int timeout_ms = (int)context->timeout_s * 1000;
+	cleanup(pathd_call_free) struct pathd_call members = { 0 };
+	cleanup(pathd_call_free) struct pathd_call reservations = { 0 };
+	struct json_object *reply;
+	char maps[300];
+
+	if (!doctor->paths)
+		return;
+	pathd_call_on(&members, &context->client, context->socket_path, "ListMembers", NULL,
+		      timeout_ms);
+	reply = member_of(members.message, "parameters");
+	if (!has(reply, "arbiter"))
+		return;
+	if (has(reply, "aptpl") && !flag_of(reply, "aptpl"))
+		add_finding(
+			doctor, LEVEL_WARNING, "arbiter",
+			"prefer an arbiter on an array that supports APTPL",
+			"the arbiter loses its keys when its array restarts; every node then needs "
+			"`pathctl pr unfence --all`");
+	pathd_call_on(&reservations, &context->client, context->socket_path, "ListReservations",
+		      NULL, timeout_ms);
+	if (pr_list_uncovered(member_of(reservations.message, "parameters"), maps, sizeof(maps)))
+		add_finding(doctor, LEVEL_NOTE, "fencing",
+			    "if the nodes share one of them, see `pathctl pr status MAP`",
+			    "a fence would not cover: %s", maps);
 }
 
 static bool same(struct json_object *a, struct json_object *b, const char *member)
@@ -165,6 +196,11 @@ static void check_portal_redundancy(struct doctor *doctor)
 }
 
 const struct check daemon_checks[] = {
-	{ check_daemon },        { check_reported_problems }, { check_arbiter },
-	{ check_portal_groups }, { check_portal_redundancy }, { 0 },
+	{ check_daemon },
+	{ check_reported_problems },
+	{ check_arbiter },
+	{ check_fencing },
+	{ check_portal_groups },
+	{ check_portal_redundancy },
+	{ 0 },
 };

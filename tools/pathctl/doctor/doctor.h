@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "pathd/conflict.h"
+#include "lib/text.h"
 
 #include "config/config.h"
 
@@ -113,5 +114,3 @@ struct queue_times settings_queue_times(const struct config *config);
 const char *last_component(const char *path);
 /** is_pathd_session - whether pathd created or adopted the session at the sysfs path @session. */
 bool is_pathd_session(const struct doctor *doctor, const char *session);
-/** list_add - append @text to a comma-separated list. If it does not fit, append ", …" once. */
-void list_add(char *list, size_t size, const char *text);

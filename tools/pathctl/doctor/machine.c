@@ -156,14 +156,3 @@ bool is_pathd_session(const struct doctor *doctor, const char *session)
 		return true;
 	return daemon_lists(doctor, session);
 }
-
-void list_add(char *list, size_t size, const char *text)
-{
-	const size_t length = strlen(list);
-	const size_t more = strlen(text) + 2 * (length > 0);
-
-	if (length + more + sizeof(", …") <= size)
-		snprintf(list + length, size - length, "%s%s", length > 0 ? ", " : "", text);
-	else if (length >= 3 && strcmp(list + length - 3, "…") != 0)
-		snprintf(list + length, size - length, ", …");
-}

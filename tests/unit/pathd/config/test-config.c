@@ -198,7 +198,8 @@ static const struct row rows[] = {
 	  "least-queue-depth, weighted-paths, least-blocks, test.conf:2" },
 	{ "a global option in a section for one map is rejected", "[map 36]\nread-only = yes\n",
 	  "read-only: unknown option in [map 36]; valid options: name, use, policy, failback, no-path, "
-	  "no-path-timeout, verify-interval, recovery-interval, retry-count, retry-interval, reservation-key, test.conf:2" },
+	  "no-path-timeout, verify-interval, recovery-interval, retry-count, retry-interval, reservation, reservation-key, test.conf:2" },
+	{ "a map section can make a cluster disk", "[map 36]\nreservation = yes\n", NULL },
 	{ "a lun section without a LUN is rejected", "[lun iqn.2026-01.org.example:a]\nname = a\n",
 	  "[lun iqn.2026-01.org.example:a]: must be a target name and a LUN from 0 to 16383, test.conf:1" },
 	{ "a LUN out of range is rejected", "[lun iqn.2026-01.org.example:a 16384]\n",
@@ -274,7 +275,7 @@ static void empty_file_gives_reservation_defaults(void **state)
 	assert_false(reservation->aptpl);
 	assert_int_equal(reservation->abort, DSM_RESERVATION_ABORT_RESET);
 	assert_int_equal(reservation->check_interval_ms, 4000);
-	assert_int_equal(config->map.reservation, CONFIG_RESERVATION_YES);
+	assert_int_equal(config->map.reservation, CONFIG_RESERVATION_AUTO);
 }
 
 static void reservation_options_are_parsed(void **state)

@@ -442,6 +442,13 @@ int manager_reservation_change(struct manager *manager,
 	return defer_reply(manager, reply, fault);
 }
 
+int manager_reservation_retire(struct manager *manager, const char *map, bool force,
+			       const struct manager_reply *reply, struct fault *fault)
+{
+	note(manager, "retire %s force=%d", map, force);
+	return defer_reply(manager, reply, fault);
+}
+
 /* Completes immediately with RESERVATION CONFLICT, or fails with ->refuse if that is set. */
 int manager_adopt_key(struct manager *manager, const char *map, uint64_t key, bool aptpl,
 		      manager_scsi_fn done, void *owner, struct fault *fault)

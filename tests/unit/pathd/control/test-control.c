@@ -308,6 +308,8 @@ static const struct command commands[] = {
 	  "reservation - verb=0 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"verify\",\"map\":\"data\"}",
 	  "reservation data verb=9 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
+	{ "RetireClusterDisk", "{\"map\":\"data\",\"force\":true}", "retire data force=1", LATER,
+	  NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"check_fence\"}",
 	  "reservation - verb=10 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":2}",
@@ -532,7 +534,7 @@ static void status_names_the_purge_of_a_deleted_lun(void **state)
 	reply = fixture_request(fixture, fd, "GetStatus", NULL);
 	assert_string_equal(reply_text(reply, "/parameters/problems/2/what"), "map old");
 	assert_non_null(strstr(reply_text(reply, "/parameters/problems/2/hint"),
-			       "`pathctl map purge old --force`"));
+			       "`pathctl pr retire old --force`"));
 	json_object_put(reply);
 	close(fd);
 }

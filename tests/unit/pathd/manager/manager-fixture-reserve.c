@@ -247,6 +247,7 @@ static struct fixture_reserve *reserve_new(struct fixture *fixture, uint32_t qui
 	reserve->fixture->ops.close = plane_close;
 	config = &reserve->fixture->config->reservation;
 	config->use = true;
+	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_YES;
 	config->cluster_id = FIXTURE_CLUSTER;
 	config->node_id = 1;
 	config->check_interval_ms = 50;

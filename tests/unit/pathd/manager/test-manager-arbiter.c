@@ -574,6 +574,111 @@ static void renamed_node_gives_up_its_keys_only_after_a_reboot(void **state)
 		assert_int_equal(registrations(lun, 2), 1);
 }
 
+/* ---- cluster disks ---- */
+
+static void log_in_with_only_the_arbiter_named(void)
+{
+	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_AUTO;
+	configure_arbiter();
+	for (unsigned int lun = 0; lun < 3; lun++)
+		reserve->fixture->luns[lun] = (struct fixture_lun){
+			.present = true,
+			.naa = (uint8_t)(3 - lun),
+			.blocks = 2048,
+		};
+	fixture_log_in(reserve->fixture, NULL);
+	run_event_loop_ms(200);
+}
+
+static void node_joins_only_luns_with_keys_of_its_cluster_alone(void **state)
+{
+	log_in_with_only_the_arbiter_named();
+	assert_string_equal(state_of(0), "joined");
+	assert_int_equal(registrations(1, 1) + registrations(2, 1), 0);
+	assert_int_equal(paths_of(1), 4);
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	fixture_peer(reserve, 1, fixture_node_key(2));
+	fixture_peer(reserve, 2, FOREIGN_KEY);
+	run_event_loop_ms(300);
+	assert_string_equal(state_of(1), "joined");
+	assert_string_equal(state_of(2), "off");
+}
+
+static void refused_join_leaves_a_plain_map_usable(void **state)
+{
+	log_in_with_only_the_arbiter_named();
+	fixture_peer(reserve, 2, FOREIGN_KEY);
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(2)), -EKEYREJECTED);
+	run_event_loop_ms(100);
+	assert_string_equal(state_of(2), "off");
+	assert_int_equal(paths_of(2), 4);
+}
+
+static void cluster_disk_stays_one_when_the_configuration_no_longer_names_it(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_AUTO;
+	drop_registrations(1);
+	fixture_restart(reserve->fixture);
+	log_in_again();
+	run_event_loop_ms(300);
+	assert_string_equal(state_of(1), "joined");
+}
+
+static void first_reservation_waits_for_corosync_and_its_nodes(void **state)
+{
+	reserve->fixture->config->reservation.ids_from = CONFIG_IDS_COROSYNC;
+	log_in_with_only_the_arbiter_named();
+	assert_int_equal(registrations(0, 1), 4);
+	assert_int_equal(reserve->luns[0].type, SCSI_PR_TYPE_NONE);
+	reservations_set_corosync_nodes(reserve->fixture->manager,
+					&(struct dsm_node_list){ .count = 2, .nodes = { 1, 2 } });
+	assert_int_equal(run_op(DSM_RESERVATION_RESERVE, NULL), -EBUSY);
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	run_event_loop_ms(200);
+	assert_int_not_equal(reserve->luns[0].type, SCSI_PR_TYPE_NONE);
+}
+
+static void member_registers_again_after_a_clear_but_not_after_a_preempt(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(sim_lun_pr_out(&reserve->luns[1], peers[1], SCSI_PR_CLEAR,
+					SCSI_PR_TYPE_NONE, fixture_node_key(2), 0),
+			 0);
+	peer_preempts(2, peers[2], 1);
+	run_event_loop_ms(500);
+	assert_string_equal(state_of(1), "joined");
+	assert_string_equal(state_of(2), "fenced");
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(2)), -EKEYREVOKED);
+	assert_int_equal(registrations(2, 1), 0);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -EKEYREVOKED);
+	assert_int_equal(registrations(0, 2), 1);
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, wwid_of(0)), 0);
+	run_event_loop_ms(300);
+	assert_string_equal(state_of(2), "joined");
+}
+
+static void node_names_no_fencing_node_without_evidence(void **state)
+{
+	struct manager_status status;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	set_reachable(0, false);
+	peer_preempts(0, peers[0], 1);
+	for (size_t i = 0; i < reserve->luns[0].nexus_count; i++)
+		reserve->luns[0].nexuses[i].attention_count = 0;
+	set_reachable(0, true);
+	run_event_loop_ms(5000);
+	manager_status(reserve->fixture->manager, &status);
+	assert_int_equal(status.maps_fenced, 3);
+	assert_string_equal(status.fenced_by, "");
+}
+
 /* ---- reservation = scsi2 ---- */
 
 #define RESERVE_6 0x16
@@ -653,6 +758,12 @@ int main(void)
 		ROW(unreachable_gateway_that_shared_its_keys_does_not_fail_a_fence),
 		ROW(unreachable_gateway_that_was_never_compared_fails_a_fence),
 		ROW(renamed_node_gives_up_its_keys_only_after_a_reboot),
+		ROW(node_joins_only_luns_with_keys_of_its_cluster_alone),
+		ROW(refused_join_leaves_a_plain_map_usable),
+		ROW(cluster_disk_stays_one_when_the_configuration_no_longer_names_it),
+		ROW(first_reservation_waits_for_corosync_and_its_nodes),
+		ROW(member_registers_again_after_a_clear_but_not_after_a_preempt),
+		ROW(node_names_no_fencing_node_without_evidence),
 		ROW(scsi2_reservations_work_but_provide_no_arbiter),
 	};
 

@@ -373,7 +373,8 @@ static void fence_covers_a_lun_on_which_only_the_peer_is_registered(void **state
 	uint32_t peers[3];
 
 	start_cluster(peers);
-	peer_preempts(2, peers[2], 1);
+	drop_registrations(2);
+	fixture_peer(reserve, 2, fixture_node_key(2));
 	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
 	assert_int_equal(registrations(2, 2), 0);
 	fixture_run(reserve->fixture, all_are_joined);
@@ -642,6 +643,7 @@ static void fence_skips_lun_of_a_target_without_a_login(void **state)
 		{ .op = STORE_PUT,
 		  .table = &store_reservations,
 		  .reservation = { "naa.7",
+				   STORE_DISK_CLUSTER,
 				   { .intent = DSM_RESERVATION_REGISTERED,
 				     .key = fixture_node_key(1) } } },
 	};

@@ -101,7 +101,7 @@ static void store_absent_map(struct fixture *fixture, enum dsm_reservation_inten
 	const struct store_change reservation = {
 		.op = STORE_PUT,
 		.table = &store_reservations,
-		.reservation = { "naa.7", { .intent = intent, .key = 7 } },
+		.reservation = { "naa.7", STORE_DISK_CLUSTER, { .intent = intent, .key = 7 } },
 	};
 	const struct store_change fence = {
 		.op = STORE_PUT,

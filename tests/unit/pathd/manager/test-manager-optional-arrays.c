@@ -97,6 +97,7 @@ static void optional_lun_unseen_since_start_is_skipped(void **state)
 		.op = STORE_PUT,
 		.table = &store_reservations,
 		.reservation = { "naa.7",
+				 STORE_DISK_CLUSTER,
 				 { .intent = DSM_RESERVATION_REGISTERED,
 				   .key = fixture_node_key(1) } },
 	};

@@ -164,9 +164,10 @@ static void lun_with_reservations_needs_no_probe_key(void **state)
 {
 	struct fixture *fixture = reserve->fixture;
 
-	configure(fixture,
-		  "[map]\njoin = verified\n[reservation]\nuse = yes\ncluster-id = aabbccccbbaa\n"
-		  "node-id = 1\n");
+	configure(
+		fixture,
+		"[map]\njoin = verified\nreservation = yes\n[reservation]\nuse = yes\ncluster-id = aabbccccbbaa\n"
+		"node-id = 1\n");
 	log_in(fixture, ALPHA, 0, &persistent);
 	log_in(fixture, BETA, 1, &persistent);
 	fixture_run(fixture, map_has_two_paths);

@@ -557,6 +557,7 @@ static void unconfirmed_registration_state_is_stored(void **state)
 		.op = STORE_PUT,
 		.table = &store_reservations,
 		.reservation = { "naa.1",
+				 STORE_DISK_CLUSTER,
 				 { .intent = DSM_RESERVATION_REGISTERED,
 				   .key = 1,
 				   .confirmed = true,

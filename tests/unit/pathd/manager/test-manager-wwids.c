@@ -191,7 +191,7 @@ static void stored_map_keeps_name_settings_and_fences(void **state)
 		"INSERT INTO luns VALUES ('" ALPHA "', 0, '" SLASH "', 1);"
 		"INSERT INTO paths VALUES ('" SLASH "', 'iqn.x', 'host', 1, NULL, 0, 0, 7);"
 		"INSERT INTO reservations VALUES ('" SLASH "', 0, x'0000000000000005', zeroblob(8),"
-		"	0, 0, 0, '', 0, 0, zeroblob(8), 0, zeroblob(128));"
+		"	0, 0, 0, '', 0, 0, zeroblob(8), 0, zeroblob(128), 1, 1, zeroblob(8));"
 		"INSERT INTO fences VALUES ('" SLASH
 		"', x'0000000000000002', 0, '', 1, 2, 1, 1, '',"
 		"	zeroblob(392), zeroblob(392))");

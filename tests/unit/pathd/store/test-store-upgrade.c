@@ -266,6 +266,9 @@ static void columns_that_version_15_lacked_at_first_get_defaults(void **state)
 	assert_int_equal(image->login_count, 1);
 	assert_int_equal(image->roster_count + image->lun_count, 0);
 	assert_int_equal(image->reservations[0].record.use, DSM_USE_CLOSED);
+	assert_int_equal(image->reservations[0].mode, STORE_DISK_CLUSTER);
+	assert_true(image->reservations[0].record.reserves);
+	assert_int_equal(image->reservations[0].record.seen_nodes, UINT64_MAX);
 	assert_int_equal(image->open_nexuses[0].portal_group, STORE_GROUP_UNKNOWN);
 	check_fences(image);
 }

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Decides which LUNs are cluster disks. A login alone never makes one: an administrator names the
+ * LUN on one node, in a command or in the configuration, and the other nodes find that node's key.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+
+#include "pathd/cause.h"
+#include "pathd/scsi-cdb.h"
+
+#include "maps/task.h"
+#include "reservation.h"
+
+#define ATTENTION_RETRY_MS 50 /* our limit: delay after a unit attention */
+#define UNSUPPORTED_CHECKS 15 /* multiplies the check interval if the LUN rejects READ KEYS */
+
+/* ---- the stored mode ---- */
+
+int disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
+		void *owner)
+{
+	struct store_change put = { .op = STORE_PUT, .table = &store_reservations };
+
+	memcpy(put.reservation.wwid, record->stored.wwid, sizeof(put.reservation.wwid));
+	put.reservation.mode = record->disk_mode;
+	put.reservation.record = record->reservation;
+	return manager_store(manager, &put, 1, done, owner, NULL);
+}
+
+static void on_stored(void *command, int code, const struct fault *fault)
+{
+	if (code < 0)
+		command_fail(command,
+			     &(struct fault){ .code = -EIO,
+					      .text = "cannot write to the state database" });
+	command_release(command);
+}
+
+void disk_store(struct manager *manager, const struct map_record *record, struct command *command)
+{
+	const int code = disk_submit(manager, record, command ? on_stored : NULL,
+				     command_hold(command));
+
+	if (code < 0)
+		on_stored(command, code, NULL);
+}
+
+static void set_mode(struct manager *manager, struct map_record *record, enum store_disk_mode mode,
+		     struct command *command)
+{
+	record->disk_mode = mode;
+	disk_store(manager, record, command);
+	if (record->map)
+		map_touch(record->map);
+}
+
+/* ---- finding this cluster's keys ---- */
+
+struct key_watch {
+	struct map *map;
+	sd_event_source *timer;
+	struct task *task;     /* the outstanding READ KEYS, or NULL */
+	unsigned int failures; /* selects the path */
+};
+
+static void on_keys(struct key_watch *watch, const uint8_t *data, const struct scsi_pr_keys *keys)
+{
+	struct manager *manager = watch->map->manager;
+	struct map_record *record = watch->map->record;
+	bool of_cluster = false, foreign = false;
+
+	for (uint32_t i = 0; i < keys->count; i++) {
+		const uint64_t key = scsi_pr_key_at(data, i);
+
+		if (reservation_key_cluster(key) == reservation_key_cluster(manager->node.key))
+			of_cluster = true;
+		else if (!reservation_key_is_probe(key))
+			foreign = true;
+	}
+	if (record->disk_mode == STORE_DISK_PLAIN && of_cluster && !foreign) {
+		set_mode(manager, record, STORE_DISK_CLUSTER, NULL);
+	} else if (record->disk_mode == STORE_DISK_RETIRED && !of_cluster) {
+		/* All nodes have left, so this node follows if one makes it a cluster disk again. */
+		record->reservation = (struct dsm_reservation_record){ 0 };
+		set_mode(manager, record, STORE_DISK_PLAIN, NULL);
+	}
+}
+
+static void on_response(struct task *task, const struct plane_result *result)
+{
+	struct key_watch *watch = task->owner;
+	struct map *map = watch->map;
+	uint64_t delay_ms = map->manager->setup.config->reservation.check_interval_ms;
+	struct dsm_outcome outcome;
+	struct scsi_pr_keys keys;
+
+	task_read_outcome(result, &outcome);
+	if (outcome.transport == DSM_TRANSPORT_DELIVERED && outcome.status == SCSI_GOOD &&
+	    scsi_pr_keys_decode(task->buffer->data, result->transferred, &keys) == 0)
+		on_keys(watch, task->buffer->data, &keys);
+	else if (outcome.sense.valid && outcome.sense.key == SCSI_KEY_UNIT_ATTENTION)
+		delay_ms = ATTENTION_RETRY_MS;
+	else if (outcome.sense.valid && outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST)
+		delay_ms *= UNSUPPORTED_CHECKS;
+	else
+		watch->failures++;
+	if (map->protection.undecided &&
+	    !(outcome.sense.valid && outcome.sense.key == SCSI_KEY_UNIT_ATTENTION)) {
+		map->protection.undecided = false;
+		map_touch(map);
+	}
+	task_free(take(watch->task));
+	timer_set(watch->timer, manager_now_ms(map->manager) + delay_ms);
+}
+
+static const struct task_ops watch_ops = { .data_bytes = SCSI_PR_IN_MAX, .step = on_response };
+
+/* Returns the first path that accepts commands, after skipping one path for each failure. */
+static struct path *choose_path(const struct key_watch *watch)
+{
+	struct path *path, *chosen = NULL;
+	size_t index = 0;
+
+	list_for_each(path, &watch->map->paths, in_map) {
+		if (path_allows(path, PATH_HOLDS_COMMAND) &&
+		    (!chosen || index == watch->failures % watch->map->members.count))
+			chosen = path;
+		index++;
+	}
+	return chosen;
+}
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct key_watch *watch = owner;
+	struct manager *manager = watch->map->manager;
+	const struct path *path = choose_path(watch);
+	uint8_t cdb[SCSI_CDB_SIZE];
+	const uint8_t length = (uint8_t)scsi_cdb_pr_in(cdb, SCSI_PR_READ_KEYS, SCSI_PR_IN_MAX);
+
+	watch->task = path ? task_new(path->nexus, &watch_ops) : NULL;
+	if (!watch->task) {
+		timer_set(source, manager_now_ms(manager) +
+					  manager->setup.config->reservation.check_interval_ms);
+		return 0;
+	}
+	watch->task->owner = watch;
+	task_execute(watch->task, path->lun, cdb, length, SCSI_PR_IN_MAX,
+		     task_timeout_ms(watch->task));
+	return 0;
+}
+
+static struct key_watch *key_watch_new(struct map *map)
+{
+	cleanup(freep) struct key_watch *watch = calloc(1, sizeof(*watch));
+
+	if (!watch ||
+	    timer_new(map->manager->setup.event, on_timer, watch, &watch->timer, NULL) < 0)
+		return NULL;
+	watch->map = map;
+	map->protection.undecided = true;
+	return take(watch);
+}
+
+void key_watch_stop(struct map *map)
+{
+	cleanup(freep) struct key_watch *watch = take(map->protection.watch);
+
+	if (!watch)
+		return;
+	if (watch->task)
+		task_orphan(watch->task);
+	sd_event_source_disable_unref(watch->timer);
+}
+
+static bool may_be_cluster_disk(const struct map *map)
+{
+	return map->manager->node.key != 0 &&
+	       reservation_allowed(map->manager, map->config, map->record);
+}
+
+void key_watch_update(struct map *map)
+{
+	struct map_protection *protection = &map->protection;
+
+	if (!may_be_cluster_disk(map)) {
+		key_watch_stop(map);
+		protection->undecided = false;
+		return;
+	}
+	if (!protection->watch)
+		protection->watch = key_watch_new(map);
+	if (protection->undecided && !protection->watch->task)
+		timer_set(protection->watch->timer, 0);
+}
+
+/* ---- commands ---- */
+
+bool disk_declare(struct map *map, struct command *command)
+{
+	if (!may_be_cluster_disk(map) || map->record->disk_mode == STORE_DISK_CLUSTER)
+		return false;
+	set_mode(map->manager, map->record, STORE_DISK_CLUSTER, command);
+	reservation_reconcile(map);
+	return true;
+}
+
+void disk_undo_declare(struct map *map, enum store_disk_mode previous)
+{
+	struct map_record *record = map->record;
+
+	if (record->reservation.intent == DSM_RESERVATION_REGISTERED)
+		return;
+	if (record->reservation.intent == DSM_RESERVATION_FOREIGN)
+		record->reservation = (struct dsm_reservation_record){ 0 };
+	set_mode(map->manager, record, previous, NULL);
+}
+
+static int check_retire(struct manager *manager, const struct map_record *record, bool force,
+			struct fault *fault)
+{
+	const struct dsm_reservation_record *state = &record->reservation;
+	const struct config_map *config = record->map ? record->map->config : NULL;
+
+	if (config && reservation_is_configured(manager, config, record))
+		return fault_set_cause(
+			fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+			"arbiter or reservation in pathd.conf makes map %s a cluster disk",
+			record->stored.name);
+	if (!force && state->key != 0 && state->intent != DSM_RESERVATION_FOREIGN &&
+	    state->intent != DSM_RESERVATION_DUPLICATE_ID)
+		return fault_set_cause(
+			fault, CAUSE_NEEDS_FORCE, -EBUSY,
+			"this node has not left map %s; run `pathctl pr leave`, or use "
+			"--force if the LUN was deleted",
+			record->stored.name);
+	return 0;
+}
+
+int manager_reservation_retire(struct manager *manager, const char *map, bool force,
+			       const struct manager_reply *reply, struct fault *fault)
+{
+	struct map_record *record = map_record_find_by_name(manager, map);
+	struct command *command;
+
+	if (!record)
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
+				       map);
+	if (check_retire(manager, record, force, fault) < 0 ||
+	    command_new(manager, reply, &command, fault) < 0)
+		return fault->code;
+	set_mode(manager, record, STORE_DISK_RETIRED, command);
+	events_emit(manager->events,
+		    &(struct event_subject){ .level = MANAGER_EVENT_NOTICE,
+					     .noun = "reservation",
+					     .object = record->stored.name },
+		    "retired: it is no longer a cluster disk on this node");
+	command_part(command, record->stored.name, "no longer a cluster disk on this node", NULL);
+	command_release(command);
+	return 0;
+}

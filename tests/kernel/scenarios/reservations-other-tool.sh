@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Node b uses other tools, and fences node a with a preempt on the data LUN only, as fence_mpath does. Node a is
+# still a member on the arbiter, but must stay out of that LUN until it is unfenced.
+. "$(dirname "$0")/../lib.sh" "$@"
+. "$kernel_lib/reservations.sh"
+
+# Node b has a separate I_T nexus to each DISK through LIO's loopback fabric. Sets other[DISK].
+declare -A other=()
+other_host() { # DISK...
+	local tpg=$lio/loopback/naa.5001405000000001/tpgt_1 lun=0 disk address
+	load_modules tcm_loop sd_mod
+	mkdir -p "$tpg" && echo naa.5001405000000002 >"$tpg/nexus" && read -r address <"$tpg/address" || return
+	for disk in "$@"; do
+		mkdir "$tpg/lun/lun_$lun" && ln -s "$lio/core/fileio_0/$disk" "$tpg/lun/lun_$lun/disk"
+		wait_until 30 ls "/sys/class/scsi_device/$address:$lun/device/block" || return
+		other[$disk]=/dev/$(ls "/sys/class/scsi_device/$address:$lun/device/block")
+		lun=$((lun + 1))
+	done
+}
+other_pr() { # DISK OPTION…
+	sg_turs -n 3 "${other[$1]}" >/dev/null 2>&1
+	sg_persist -n --out "${@:2}" "${other[$1]}"
+}
+key_a=0xaabbccccbbaa0001 key_b=0xaabbccccbbaa0002
+reservation=auto
+
+network 2
+start_udev
+lio_disk quorum 4
+lio_disk one 64
+lio_target "$iqn" 2 quorum one
+arbiter=quorum
+check "node b reaches the LUNs" other_host quorum one || exit
+for disk in quorum one; do
+	check "node b registers on $disk" other_pr $disk -I -S $key_b
+	check "node b reserves $disk" other_pr $disk -R -K $key_b -T 5
+done
+start_a
+attach
+check "the data LUN has a map with two paths" wait_until 20 find_map_of one 2 || exit
+check "node a joins it, because it has a key of this cluster" wait_until 10 has_registered 2
+check "node a writes" write
+
+kill -STOP "$pathd_pid" # the node hangs, which is why it is fenced
+check "node b preempts node a" other_pr one -P -K $key_b -S $key_a -T 5
+kill -CONT "$pathd_pid"
+check "node a is fenced on that LUN" wait_until 10 is_state fenced
+equals "status names the other node" "$(ctl status --json | jq -r '.problems[0].reason')" "fenced by node 2"
+exits "a join is refused" 3 pr join "$map"
+exits "node a cannot fence node b" 3 pr fence 2 --all
+check "node b keeps its key on the arbiter" grep -q aabbccccbbaa0002 "$lio/core/fileio_0/quorum/pr/res_pr_registered_i_pts"
+kill_pathd
+start_pathd
+check "the fence survives a restart of the daemon" wait_until 10 is_state fenced
+exits "a verify reports it" 3 pr verify "$map"
+equals "node a has not registered again" "$(registrations a)" 0
+fatal_on_success refused "node a cannot write" "rror|exchange" 1 write
+settle
+exits "an unfence succeeds" 0 pr unfence --all
+check "both paths are active again" wait_until 10 has_active "$map" 2
+check "node a writes again" write
