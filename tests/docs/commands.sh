@@ -8,7 +8,7 @@ list=$("$1/tools/pathctl" help --list)
 
 # Print the lines of code blocks without comments, and inline code, including spans that cross a line break.
 commands_of() { # PAGE
-	awk '/^```/ { inside = !inside; next }
+	awk '/^ *```/ { inside = !inside; next }
 		inside { sub(/(^| )#.*/, ""); print; next }
 		{ text = text " " $0 }
 		END { count = split(text, spans, "`"); for (i = 2; i <= count; i += 2) print spans[i] }' "$1" |
