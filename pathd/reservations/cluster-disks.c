@@ -64,6 +64,7 @@ struct key_watch {
 	struct map *map;
 	sd_event_source *timer;
 	struct task *task;     /* the outstanding READ KEYS, or NULL */
+	uint32_t path_id; /* of ->task */
 	unsigned int failures; /* selects the path */
 };
 
@@ -95,10 +96,13 @@ static void on_response(struct task *task, const struct plane_result *result)
 	struct key_watch *watch = task->owner;
 	struct map *map = watch->map;
 	uint64_t delay_ms = map->manager->setup.config->reservation.check_interval_ms;
+	struct path *path = map_path(map, watch->path_id);
 	struct dsm_outcome outcome;
 	struct scsi_pr_keys keys;
 
 	task_read_outcome(result, &outcome);
+	if (path)
+		path_on_unit_attention(path, task->number, &outcome);
 	if (outcome.transport == DSM_TRANSPORT_DELIVERED && outcome.status == SCSI_GOOD &&
 	    scsi_pr_keys_decode(task->buffer->data, result->transferred, &keys) == 0)
 		on_keys(watch, task->buffer->data, &keys);
@@ -149,6 +153,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		return 0;
 	}
 	watch->task->owner = watch;
+	watch->path_id = path->id;
 	task_execute(watch->task, path->lun, cdb, length, SCSI_PR_IN_MAX,
 		     task_timeout_ms(watch->task));
 	return 0;

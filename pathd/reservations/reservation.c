@@ -378,6 +378,7 @@ static void reservation_free(struct reservation *reservation)
 static struct reservation *reservation_new(struct map *map, bool leaving)
 {
 	const struct dsm_reservation_record *record = &map->record->reservation;
+	const bool was_watched = map->protection.watch;
 	struct reservation *reservation = calloc(1, sizeof(*reservation));
 
 	if (!reservation)
@@ -392,6 +393,7 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 		reservation_free(reservation);
 		return NULL;
 	}
+	key_watch_stop(map);
 	caller_key_free(map);
 	read_config(reservation, &reservation->config);
 	dsm_reservation_init(reservation->pr, &reservation->config, record,
@@ -399,10 +401,8 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 	map->protection = (struct map_protection){
 		.pr = reservation->pr,
 		.leaving = leaving,
-		.undecided = !leaving && map->protection.watch,
-		.watch = map->protection.watch,
+		.undecided = was_watched && !leaving,
 	};
-	key_watch_stop(map);
 	return reservation;
 }
 
