@@ -434,9 +434,11 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 		return false;
 	if (action->result < 0 && is_exempt(command, lun, &view))
 		return false;
-	if (action->result < 0 && on_arbiter && is_op(command, DSM_RESERVATION_UNFENCE) &&
-	    has_lost_key(&view) && action->result != -ENODATA && command->repeats++ == 0)
+	if (action->result < 0 && is_op(command, DSM_RESERVATION_UNFENCE) && has_lost_key(&view) &&
+	    action->result != -ENODATA && !(lun->repeated & bit_of(command))) {
+		lun->repeated |= bit_of(command);
 		return false; /* only this request made the node notice that its key is gone */
+	}
 	if (action->result == -ENODATA && is_missing(command, lun))
 		return skip_missing(cluster, command, lun, action);
 	if (action->result == 0 && on_arbiter && is_op(command, DSM_RESERVATION_FENCE)) {
@@ -468,6 +470,7 @@ static void enqueue(struct dsm_cluster *cluster, struct dsm_cluster_command *com
 		    struct dsm_cluster_lun *lun)
 {
 	lun->queued |= bit_of(command);
+	lun->repeated &= ~bit_of(command);
 	command->pending++;
 	cluster_touch(cluster, lun);
 }

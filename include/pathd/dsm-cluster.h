@@ -59,6 +59,7 @@ struct dsm_cluster_lun {
 	struct list node;  /* in dsm_cluster.luns */
 	struct list dirty; /* in dsm_cluster.dirty, or unlinked */
 	uint64_t queued;   /* bit i: dsm_cluster.commands[i] has not finished on this LUN */
+	uint64_t repeated; /* likewise: it has started a second time on this LUN */
 	bool busy;         /* ->request is running, or its result has not been processed */
 	struct dsm_cluster_command *command; /* of ->request; NULL: it removes a non-member's key */
 	struct dsm_reservation_request request;

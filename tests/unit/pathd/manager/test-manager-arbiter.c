@@ -662,6 +662,19 @@ static void member_registers_again_after_a_clear_but_not_after_a_preempt(void **
 	assert_string_equal(state_of(2), "joined");
 }
 
+static void unfence_succeeds_if_it_is_the_first_to_detect_a_preempt(void **state)
+{
+	uint32_t peers[3];
+
+	reserve->fixture->config->reservation.check_interval_ms = 60000;
+	start_cluster(peers);
+	peer_preempts(1, peers[1], 1);
+	peer_preempts(2, peers[2], 1);
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	assert_string_equal(state_of(1), "joined");
+	assert_string_equal(state_of(2), "joined");
+}
+
 static void node_names_no_fencing_node_without_evidence(void **state)
 {
 	struct manager_status status;
@@ -763,6 +776,7 @@ int main(void)
 		ROW(cluster_disk_stays_one_when_the_configuration_no_longer_names_it),
 		ROW(first_reservation_waits_for_corosync_and_its_nodes),
 		ROW(member_registers_again_after_a_clear_but_not_after_a_preempt),
+		ROW(unfence_succeeds_if_it_is_the_first_to_detect_a_preempt),
 		ROW(node_names_no_fencing_node_without_evidence),
 		ROW(scsi2_reservations_work_but_provide_no_arbiter),
 	};
