@@ -134,6 +134,12 @@ struct iscsi_isid {
  */
 struct iscsi_isid iscsi_isid_make(uint32_t random, uint16_t qualifier);
 
+/** iscsi_isid_is_open_iscsi - return whether @isid has the prefix that open-iscsi uses. */
+static inline bool iscsi_isid_is_open_iscsi(const struct iscsi_isid *isid)
+{
+	return isid->bytes[0] == 0x00 && isid->bytes[1] == 0x02 && isid->bytes[2] == 0x3d;
+}
+
 /** iscsi_isid_format - format an ISID as 12 lower-case hex digits. Returns @text. */
 char *iscsi_isid_format(const struct iscsi_isid *isid, char text[ISCSI_ISID_TEXT_SIZE]);
 

@@ -196,7 +196,7 @@ static void put_device(struct json_object *out, const struct nexus *nexus)
 static void put_names(struct json_object *out, const struct session *session)
 {
 	const struct session_identity *identity = &session->identity;
-	const uint8_t *isid = identity->isid.bytes;
+	const uint8_t *isid = identity->login_isid.bytes;
 	char text[SHOWN_ISID_SIZE];
 
 	snprintf(text, sizeof(text), "%02x%02x%02x%02x%02x%02x", isid[0], isid[1], isid[2], isid[3],

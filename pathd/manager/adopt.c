@@ -132,6 +132,12 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	link->negotiated = malloc(sizeof(*link->negotiated));
 	if (link->negotiated)
 		*link->negotiated = found->negotiated;
+	/*
+	 * Registrations belong to the ISID, so keep that of open-iscsi. It contains the kernel's
+	 * session ID, which is unique only until the next boot, so it is not stored.
+	 */
+	if (iscsi_isid_is_open_iscsi(&found->negotiated.isid))
+		session->identity.login_isid = found->negotiated.isid;
 	if (!found->running) {
 		write_drain_begin(session, number, (struct write_drain_loss){ 0 });
 		drain_on_adoption(session);

@@ -12,14 +12,15 @@ struct write_drain;
 struct session_identity {
 	uint16_t slot;
 	struct iscsi_isid isid;
-	bool all_portals;                /* see store_login.all_portals */
-	bool isid_stored;                /* the ISID is in the state database and may be used */
-	bool isid_pending;               /* the ISID is being written */
-	bool open;                       /* an open-nexus record exists (see crash-recovery.c) */
-	uint32_t open_group;             /* portal group in that record */
-	const char *initiator_name;      /* interned by node_intern_name() */
-	struct iscsi_address address;    /* the configured portal, with its group tag */
-	char *portal;                    /* ->address as text; owned */
+	struct iscsi_isid login_isid; /* ->isid, or that of open-iscsi if it created the session */
+	bool all_portals;             /* see store_login.all_portals */
+	bool isid_stored;             /* the ISID is in the state database and may be used */
+	bool isid_pending;            /* the ISID is being written */
+	bool open;                    /* an open-nexus record exists (see crash-recovery.c) */
+	uint32_t open_group;          /* portal group in that record */
+	const char *initiator_name;   /* interned by node_intern_name() */
+	struct iscsi_address address; /* the configured portal, with its group tag */
+	char *portal;                 /* ->address as text; owned */
 	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface as specified; "": any */
 	char *name;                      /* display name: portal and interface; owned */
 };

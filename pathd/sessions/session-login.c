@@ -25,14 +25,11 @@
 
 /* ---- the login ---- */
 
-/*
- * An adopted session has the ISID that its creator chose. Only a login with that ISID can drain its
- * writes.
- */
+/* An adopted session may have had another ISID. Only a login with that one can drain its writes. */
 static struct iscsi_isid choose_isid(const struct session *session)
 {
 	return session->drain && session->link.negotiated ? session->link.negotiated->isid
-							  : session->identity.isid;
+							  : session->identity.login_isid;
 }
 
 /* A remembered redirect must not bypass the IPsec requirement of the configured portal. */

@@ -146,7 +146,7 @@ static int choose_isid(struct session *session, const struct iscsi_isid *kept, s
 	if (code < 0)
 		return fault_set(fault, code, "cannot allocate an ISID for %s: %s",
 				 session->target->name, strerror(-code));
-	identity->isid = isid.isid;
+	identity->isid = identity->login_isid = isid.isid;
 	identity->isid_stored = !is_new;
 	return is_new ? session_store_isid(session, fault) : 0;
 }
@@ -246,7 +246,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->nexus.initiator.name = session->identity.initiator_name;
 	session->nexus.options = &session->options;
 	login_update_acknowledgement(session);
-	session->nexus.initiator.isid = &session->identity.isid;
+	session->nexus.initiator.isid = &session->identity.login_isid;
 	admission_request_init(&session->admission, &request->target->logins_running,
 			       session_on_admitted);
 	request->target->session_count++;

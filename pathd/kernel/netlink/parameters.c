@@ -62,7 +62,7 @@ void parameters_add_names(struct netlink_batch *batch, uint32_t sid,
 			  const struct iscsi_negotiated *negotiated)
 {
 	struct netlink_session_mark mark = {
-		.isid = names->isid,
+		.isid = negotiated->isid,
 		.slot = names->slot,
 		.tsih = negotiated->tsih,
 	};

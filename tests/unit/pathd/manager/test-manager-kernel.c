@@ -1146,7 +1146,7 @@ static void login_sets_credentials_of_adopted_session(void **state)
 	assert_int_equal(fixture_count_chap(fixture), 1);
 }
 
-static void write_drain_of_adopted_iscsid_session_uses_its_isid(void **state)
+static void adopted_iscsid_session_keeps_its_isid(void **state)
 {
 	static const uint8_t theirs[] = { 0x00, 0x02, 0x3d, 0, 0, 77 };
 	struct fixture *fixture = fixture_new_kernel(add_adoptable_iscsid_session);
@@ -1160,14 +1160,12 @@ static void write_drain_of_adopted_iscsid_session_uses_its_isid(void **state)
 	assert_memory_equal(fixture->portals[0].last_isid, theirs, 6);
 	assert_int_equal(drain_timeouts(fixture, "session"), 0);
 	fixture_run(fixture, has_one_up);
-	assert_memory_equal(fixture->portals[0].last_isid, fixture->sessions[1].isid, 6);
-	assert_memory_not_equal(fixture->sessions[1].isid, theirs, 6);
 	fixture_run(fixture, NULL);
-	fixture->sessions[1].drained = 0;
-	fixture_lose(fixture, 1, PLANE_DOWN_RESET); /* now it has pathd's ISID */
-	fixture_run(fixture, session_one_is_drained);
-	assert_int_equal(fixture->portals[0].ordered, 2);
-	assert_memory_equal(fixture->portals[0].last_isid, fixture->sessions[1].isid, 6);
+	fixture->no_unacked_writes = true;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_one_up);
+	assert_int_equal(fixture->portals[0].ordered, 1);
+	assert_memory_equal(fixture->portals[0].last_isid, theirs, 6);
 }
 
 int main(void)
@@ -1227,8 +1225,7 @@ int main(void)
 		cmocka_unit_test_teardown(iscsid_sessions_are_not_adopted_by_default, tear_down),
 		cmocka_unit_test_teardown(iscsid_sessions_are_adopted_with_adopt_all, tear_down),
 		cmocka_unit_test_teardown(login_sets_credentials_of_adopted_session, tear_down),
-		cmocka_unit_test_teardown(write_drain_of_adopted_iscsid_session_uses_its_isid,
-					  tear_down),
+		cmocka_unit_test_teardown(adopted_iscsid_session_keeps_its_isid, tear_down),
 	};
 
 	return cmocka_run_group_tests_name("manager kernel data plane", tests, NULL, NULL);
