@@ -2,7 +2,7 @@
 # Two hosts without any reservation settings on one LIO LUN with two paths. Source this file after
 # reservations.sh. Node a uses the kernel data plane and sets $map; node b uses the engine.
 
-node_conf() { printf '%s\n' '[initiator]' "name = iqn.2026-01.org.example:$1" '[map]' 'policy = round-robin'; }
+node_conf() { printf '%s\n' '[initiator]' "name = iqn.2026-01.org.example:$1" '[map]' 'policy = round-robin' "${settings:-}"; }
 start_two_hosts() {
 	network 2
 	start_udev
@@ -19,4 +19,4 @@ persist() { PATHD_SOCKET=$pathd_run/pathd.sock "$scenario_build/tools/pathd-mpat
 listed_keys() { persist -i -k | awk '/^ +0x/ { print $1 }' | sort | xargs; }
 holder_path() { grep -oP 'Portal Group Tag: \K\d+' "$lio/core/fileio_0/one/pr/res_pr_holder_tg_port"; }
 is_holder_path() { [ "$(holder_path)" = "$1" ]; } # K
-engine_write() { timeout 30 qemu-io -f raw -c "write -P 34 2M 4k" "nbd+unix:///?socket=$work/b/run/nbd/$map.sock"; }
+engine_write() { timeout 30 qemu-io -f raw -c "write -P 34 2M 4k" "nbd+unix:///?socket=$work/b/run/nbd/mpath0.sock"; }
