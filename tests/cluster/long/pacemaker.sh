@@ -10,14 +10,16 @@ start_guest b 12 member 512
 for name in target a b; do
 	check "guest $name boots" guest_reply $name || exit
 done
-guest_send a start_member a
-guest_send b start_member b
-check "node a starts and logs in" guest_reply a
-check "node b starts and logs in" guest_reply b
+awaiting_b() { on a ctl pr status --json | jq '[.reservations[].reason | select(contains("until node 2 has a key"))] | length'; }
+check "node a starts and logs in" on a start_member a
+check "the maps are renamed on node a" on a wait_until 60 eval 'named one data && named two other'
+check "node a makes them cluster disks" on a wait_until 60 eval 'pr join data && pr join other'
 check "node a joins with the IDs from corosync" all_are a joined 2
-check "node b joins with the IDs from corosync" all_are b joined 2
+equals "the reservations wait for the other node in corosync's list" "$(awaiting_b)" 3
+check "node b starts and logs in" on b start_member b
+check "node b joins all LUNs automatically" all_are b joined 2
 held_by "the target reports the registrations of both nodes" a:2 b:2
-check "the map is renamed on node a" on a named one data
+check "the wait for node b ends" wait_until 10 eval '[ "$(awaiting_b)" = 0 ]'
 check "the map is renamed on node b" on b named one data
 check "a file system is created on the map" on a mkfs.ext4 -q /dev/mapper/data
 
