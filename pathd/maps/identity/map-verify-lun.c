@@ -167,9 +167,11 @@ static void read_config(const struct map *map, const struct path *path,
 		.host = manager->node.stored.host_random,
 		.known_path = known ? known->id : 0,
 		.new_path = path->id,
-		.key = map->record->reservation.key ? map->record->reservation.key
-						    : manager->node.key,
+		.key = map->reservation ? map->record->reservation.key
+					: map->record->caller_key.key,
 	};
+	if (out->key == 0)
+		out->key = manager->node.key;
 	if (!known || !known->nexus->initiator.isid)
 		return;
 	snprintf(out->initiator, sizeof(out->initiator), "%s", known->nexus->initiator.name);
