@@ -59,15 +59,13 @@ static int try_again(struct dsm_probe *probe, const struct dsm_probe_event *even
 /* Whether the probe may continue although the LUN did not execute this command. */
 static bool may_skip(const struct dsm_probe *probe, enum probe_status result)
 {
-	if (probe->step == DSM_PROBE_STEP_DRAIN || probe->step == DSM_PROBE_STEP_READY)
-		return result == PROBE_STATUS_CONFLICT || result == PROBE_STATUS_INACTIVE;
 	/*
 	 * A standby port need not report the size. SPC-4, "Standby state". LIO also denies it to
 	 * unregistered nexuses while an exclusive access reservation is held.
 	 */
-	if (probe->step == DSM_PROBE_STEP_CAPACITY_16 || probe->step == DSM_PROBE_STEP_CAPACITY_10)
-		return result == PROBE_STATUS_INACTIVE ||
-		       (result == PROBE_STATUS_CONFLICT && probe->config.register_first);
+	if (probe->step == DSM_PROBE_STEP_DRAIN || probe->step == DSM_PROBE_STEP_READY ||
+	    probe->step == DSM_PROBE_STEP_CAPACITY_16 || probe->step == DSM_PROBE_STEP_CAPACITY_10)
+		return result == PROBE_STATUS_CONFLICT || result == PROBE_STATUS_INACTIVE;
 	return probe_step_optional(probe->step);
 }
 

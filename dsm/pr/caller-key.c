@@ -54,6 +54,17 @@ bool dsm_caller_allows_io(const struct dsm_caller *caller, uint32_t path_id, uin
 	return !caller_is_exclusive(caller->record.type) || path->port == caller->record.holder;
 }
 
+bool dsm_caller_is_standby(const struct dsm_caller *caller, uint32_t path_id, uint32_t login)
+{
+	const struct dsm_caller_path *path = find_path(caller, path_id, login);
+
+	if (!path)
+		return false;
+	return (caller->call.state != DSM_CALLER_IDLE &&
+		caller->call.request.kind != DSM_CALLER_IN) ||
+	       (caller_is_exclusive(caller->record.type) && caller_is_witness(caller, path));
+}
+
 static void on_paths(struct dsm_caller *caller, const struct dsm_caller_event *event)
 {
 	struct dsm_caller_path paths[DSM_CALLER_PATHS_MAX];

@@ -183,6 +183,12 @@ uint32_t dsm_caller_handle(struct dsm_caller *caller, const struct dsm_caller_ev
 /** Returns whether the path may handle I/O on the connection @login. */
 bool dsm_caller_allows_io(const struct dsm_caller *caller, uint32_t path_id, uint32_t login);
 
+/**
+ * Returns whether it is normal that the path handles no I/O: it has yet to follow the caller's
+ * command, or another path holds a reservation that admits only one I_T nexus.
+ */
+bool dsm_caller_is_standby(const struct dsm_caller *caller, uint32_t path_id, uint32_t login);
+
 /** Returns whether a command is in progress, after which more paths may handle I/O. */
 static inline bool dsm_caller_is_busy(const struct dsm_caller *caller)
 {

@@ -38,12 +38,8 @@ struct dsm_probe_config {
 	uint32_t command_timeout_ms; /* per command, at least 1; enforced by the caller */
 	uint32_t ready_timeout_ms;   /* maximum wait for "becoming ready"; default 30000 */
 	bool allow_start;            /* send START STOP UNIT to a stopped LUN */
-	/*
-	 * accept a RESERVATION CONFLICT on READ CAPACITY; the size is read once a key is registered
-	 */
-	bool register_first;
-	bool management_luns; /* accept management LUNs, see dsm_product_is_management() */
-	bool without_limits;  /* skip VPD pages B0h to B2h */
+	bool management_luns;        /* accept management LUNs, see dsm_product_is_management() */
+	bool without_limits;         /* skip VPD pages B0h to B2h */
 };
 
 /** Defaults: command timeout 5000 ms, ready timeout 30000 ms, no START STOP UNIT. */

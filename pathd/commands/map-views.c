@@ -244,6 +244,16 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
 
 /* ---- views for the status report ---- */
 
+static bool is_size_denied(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path_allows(path, PATH_HOLDS_ACCESS) && !path_allows(path, PATH_HOLD_NO_SIZE))
+			return true;
+	return false;
+}
+
 static void visit_map(const struct map *map,
 		      void (*visit)(void *owner, const struct manager_map_view *view), void *owner)
 {
@@ -256,6 +266,7 @@ static void visit_map(const struct map *map,
 		.non_owner_count = map_count_non_owners(map),
 		.load_error = (map->holds & MAP_HOLD_REJECTED) ? map_load_failure(map) : "",
 		.removed = map_is_removed(map),
+		.size_denied = is_size_denied(map),
 	};
 
 	view.denied_reason = reservation_why_denied(map, &view.reservation);
@@ -279,7 +290,8 @@ static bool has_problem(const struct map *map)
 	return (map->holds & MAP_HOLD_REJECTED) || map_is_removed(map) ||
 	       reservation_why_denied(map, &state) ||
 	       (map->status.state == MANAGER_MAP_NEW
-			? map_count_non_owners(map) > 0 || !map_has_no_path(map)
+			? map_count_non_owners(map) > 0 || is_size_denied(map) ||
+				  !map_has_no_path(map)
 			: map->status.state != MANAGER_MAP_OK);
 }
 

@@ -244,7 +244,9 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 	case MANAGER_MAP_NEW:
 		add_map(owner, view, ENETDOWN,
 			view->usable_count > 0 ? "its device has not been created yet"
-					       : "no usable path");
+			: view->size_denied
+				? "the LUN refuses READ CAPACITY; another host may have reserved it"
+				: "no usable path");
 		break;
 	case MANAGER_MAP_DEGRADED:
 		add_degraded_map(owner, view);

@@ -117,7 +117,8 @@ struct manager_map_view {
 	size_t non_owner_count;
 	/* why the data plane could not create the map although it has paths; "": it exists */
 	const char *load_error;
-	bool removed; /* removed by a command: it has paths but cannot be used */
+	bool size_denied; /* an active path does not return the LUN's size */
+	bool removed;     /* removed by a command: it has paths but cannot be used */
 	/* why persistent reservations exclude this node (may be ""); NULL: they do not */
 	const char *denied_reason;
 	enum dsm_reservation_state reservation; /* valid if ->denied_reason is not NULL */

@@ -41,13 +41,6 @@ void map_end_protection(struct map *map)
 	}
 }
 
-void map_record_set_caller_key(struct manager *manager, struct map_record *record,
-			       const struct dsm_caller_record *caller_key)
-{
-	record->caller_key = *caller_key;
-	manager->maps->has_caller_keys |= caller_key->key != 0;
-}
-
 /* Incrementing ->enable_seq makes the data plane clear earlier failures. */
 bool path_set_registered(struct path *path, bool registered)
 {
@@ -57,6 +50,13 @@ bool path_set_registered(struct path *path, bool registered)
 	path->nexus->manager->maps->paths_placed += enabled;
 	path->registered = registered;
 	return enabled;
+}
+
+bool path_is_key_standby(const struct path *path)
+{
+	return (path_holds(path) & PATH_HOLDS_IO) == PATH_HOLD_NO_KEY &&
+	       path->map->protection.caller &&
+	       dsm_caller_is_standby(path->map->protection.caller, path->id, path->nexus->number);
 }
 
 const char *reservation_why_unavailable(const struct map *map)

@@ -10,7 +10,7 @@
 #include "util/timer.h"
 
 /*
- * A standby path counts as healthy, because the target has chosen that state. A new path does not
+ * A standby path counts as healthy, because the target or a reservation has chosen that state. A new path does not
  * degrade the map during its first transfer test.
  */
 static bool is_healthy(const struct path *path)
@@ -21,7 +21,8 @@ static bool is_healthy(const struct path *path)
 
 	if (holds == PATH_HOLD_UNTESTED && path->nexus->transfer.state == TRANSFER_PENDING)
 		return state == MANAGER_MAP_NEW || state == MANAGER_MAP_OK;
-	return (!holds && !failed_test) || path->dsm.state == DSM_PATH_STANDBY;
+	return (!holds && !failed_test) || path->dsm.state == DSM_PATH_STANDBY ||
+	       path_is_key_standby(path);
 }
 
 static bool all_paths_healthy(const struct map *map)

@@ -374,7 +374,7 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 		struct map_record *record = map_record_find(manager, image->caller_keys[i].wwid);
 
 		if (record)
-			map_record_set_caller_key(manager, record, &image->caller_keys[i].record);
+			record->caller_key = image->caller_keys[i].record;
 	}
 	for (size_t i = 0; i < image->lost_path_count; i++) {
 		struct map_record *record = map_record_find(manager, image->lost_paths[i].wwid);

@@ -292,10 +292,10 @@ static inline bool map_checks_keys(const struct map *map)
 }
 /** Clears what the map and its paths know about a reservation or a caller's key. */
 void map_end_protection(struct map *map);
-void map_record_set_caller_key(struct manager *manager, struct map_record *record,
-			       const struct dsm_caller_record *caller_key);
 /** Allows or forbids I/O on @path. Returns whether that has enabled the path. */
 bool path_set_registered(struct path *path, bool registered);
+/** Returns whether only the caller's own use of its key keeps a working path from handling I/O. */
+bool path_is_key_standby(const struct path *path);
 /**
  * Returns why a map that should use reservations cannot (no key, or no support by the LUN), or
  * NULL.

@@ -590,7 +590,6 @@ struct manager_maps {
 	struct list tasks;
 	struct list scsi_passthroughs;      /* outstanding SCSI passthrough commands */
 	struct dsm_path_config path_config; /* for paths that have no map */
-	bool has_caller_keys;               /* some map has had a caller's key */
 	bool needs_revalidation;            /* some nexus needs its LUNs revalidated */
 	unsigned int records_pending;       /* maps whose record is being stored */
 	uint32_t last_session_id;

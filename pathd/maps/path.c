@@ -84,6 +84,8 @@ enum manager_path_state path_state(const struct path *path)
 
 	if (holds == PATH_HOLD_UNTESTED)
 		return MANAGER_PATH_CHECKING;
+	if (path_is_key_standby(path))
+		return MANAGER_PATH_STANDBY;
 	if (holds && !(holds & PATH_HOLDS_ACCESS))
 		return holds & PATH_HOLD_MISMATCH ? MANAGER_PATH_FAILED : MANAGER_PATH_AWAITING_KEY;
 	if (path->dsm.state == DSM_PATH_USABLE && path_is_slow(path))

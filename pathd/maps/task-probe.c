@@ -208,8 +208,6 @@ void task_probe(struct path *path)
 	path->probe = task;
 	task->path = path;
 	nexus->probes.running++;
-	config.register_first = nexus->manager->setup.config->reservation.use ||
-				nexus->manager->maps->has_caller_keys;
 	config.management_luns = nexus->manager->setup.config->claim.management_luns;
 	config.without_limits = nexus->manager->setup.plane_ops->knows_limits;
 	dsm_probe_init(&task->buffer->probe, &config);

@@ -115,7 +115,7 @@ static void store_record(struct caller_key *caller)
 	struct store_change put = { .op = STORE_PUT, .table = &store_caller_keys };
 	struct stored *stored = calloc(1, sizeof(*stored));
 
-	map_record_set_caller_key(map->manager, map->record, &caller->dsm.record);
+	map->record->caller_key = caller->dsm.record;
 	put.caller_key.record = caller->dsm.record;
 	memcpy(put.caller_key.wwid, map->record->stored.wwid, sizeof(put.caller_key.wwid));
 	if (stored) {

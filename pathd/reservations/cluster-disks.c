@@ -64,7 +64,7 @@ struct key_watch {
 	struct map *map;
 	sd_event_source *timer;
 	struct task *task;     /* the outstanding READ KEYS, or NULL */
-	uint32_t path_id; /* of ->task */
+	uint32_t path_id;      /* of ->task */
 	unsigned int failures; /* selects the path */
 };
 

@@ -7,7 +7,9 @@
 . "$kernel_lib/caller-key.sh"
 
 traffic_iops=20
+degradations() { ctl events --past --json | grep -c '"degraded"'; }
 start_two_hosts
+before=$(degradations)
 
 # ---- registering ----
 
@@ -30,6 +32,8 @@ check "the caller preempts its own key" persist -o -P -T 5 -K 3 -S 3
 equals "both paths have the new key" "$(listed_keys)" "0x3 0x3"
 check "the caller changes to a type that admits one nexus" persist -o -P -T 1 -K 3 -S 3
 check "I/O uses only the holder" wait_until 10 has_active "$map" 1
+equals "the other path is in standby" "$(ctl path list --json | jq -r '[.paths[].state] | sort | join(" ")')" "standby up"
+equals "none of these commands has degraded the map" "$(degradations)" "$before"
 holder=$(holder_path)
 fault refuse on "$holder"
 check "the reservation follows the I/O to the other path" wait_until 60 is_holder_path $((3 - holder))
@@ -83,4 +87,14 @@ check "node b registers again" on b persist -o -I -S 2
 check "node b can write again" engine_write
 check "the caller clears all keys" persist -o -C -K 1
 equals "no key is left" "$(listed_keys)" ""
+
+# ---- a login while another host has exclusive access ----
+
+settle
+check "node a logs out" ctl logout "$iqn"
+check "node b takes exclusive access" on b eval 'persist -o -I -S 2 && persist -o -R -T 3 -K 2'
+attach
+check "status explains the missing device" wait_until 5 eval 'ctl status --json | grep "another host may have reserved"'
+check "node b releases the LUN" on b persist -o -L -T 3 -K 2
+check "node a then gets its device" wait_until 6 has_active "$map" 2
 end_node b

@@ -488,21 +488,6 @@ static const struct row rows[] = {
 	  512,
 	  0,
 	  DSM_EVENT_RESV_CHECK },
-	{ "RESERVATION CONFLICT on READ CAPACITY fails the probe",
-	  { .responses = tgt,
-	    .injections = { { SCSI_SERVICE_ACTION_IN_16,
-			      1,
-			      { .status = SCSI_RESERVATION_CONFLICT } },
-			    { SCSI_READ_CAPACITY_10,
-			      1,
-			      { .status = SCSI_RESERVATION_CONFLICT } } } },
-	  -EBADE,
-	  10,
-	  "READ CAPACITY (10): reservation conflict on a path check",
-	  0,
-	  0,
-	  0,
-	  DSM_EVENT_RESV_CHECK },
 	{ "lost connection fails the probe",
 	  { .responses = tgt,
 	    .injections = { { SCSI_MODE_SENSE_6, 1, { .transport = DSM_TRANSPORT_LOST } } } },
@@ -671,7 +656,7 @@ static void stopped_lun_is_started_once(void **state)
 }
 
 /* LIO hides the capacity under an exclusive access reservation until the path is registered. */
-static void reserved_capacity_is_deferred_if_register_first(void **state)
+static void reserved_capacity_is_deferred(void **state)
 {
 	struct dsm_probe_config config = dsm_probe_defaults;
 	struct target target = { .responses = lio,
@@ -684,7 +669,6 @@ static void reserved_capacity_is_deferred_if_register_first(void **state)
 	struct dsm_probe probe;
 	struct run run = { 0 };
 
-	config.register_first = true;
 	dsm_probe_init(&probe, &config);
 	assert_int_equal(run_probe(&probe, &target, &run), DSM_PROBE_DONE);
 	assert_true(probe.lun.identity.wwid[0] != '\0');
@@ -840,7 +824,7 @@ int main(void)
 	const struct CMUnitTest others[] = {
 		cmocka_unit_test(probe_decodes_limits_of_each_target),
 		cmocka_unit_test(stopped_lun_is_started_once),
-		cmocka_unit_test(reserved_capacity_is_deferred_if_register_first),
+		cmocka_unit_test(reserved_capacity_is_deferred),
 		cmocka_unit_test(without_limits_skips_limit_pages),
 		cmocka_unit_test(alternating_errors_stop_at_command_limit),
 		cmocka_unit_test(unexpected_events_are_ignored),
