@@ -327,12 +327,23 @@ struct plane_refusal {
 	struct scsi_sense sense;
 };
 
+/** What another program has done to a map. pathd(8) lists how pathd responds. */
+enum plane_outside_change {
+	PLANE_OUTSIDE_NONE,
+	PLANE_OUTSIDE_STATE,         /* a message; the data plane reverts it */
+	PLANE_OUTSIDE_NAME,          /* reverted */
+	PLANE_OUTSIDE_TABLE,         /* another multipath table; reverted */
+	PLANE_OUTSIDE_QUEUE_STOPPED, /* in an outage; I/O fails until a path returns */
+	PLANE_OUTSIDE_REMOVED,
+};
+
 #define PLANE_DEV_LOSS_MAX_S 2147483647 /* multipath-tools' "infinity" */
 
 /** The options of [map] and [device] in pathd.conf that reach the data plane unchanged. */
 struct plane_map_options {
 	struct dsm_retries retries; /* engine only */
 	bool allow_direct_use;      /* kernel only: the LUN's disks may also be used directly */
+	bool partitions; /* kernel only: udev may create devices for the map's partitions */
 	/* Kernel only: the timeouts of Fibre Channel ports and of sessions that pathd does not own. */
 	uint32_t fast_io_fail_s; /* 0: do not change it */
 	uint32_t dev_loss_s;     /* 0: the default; raised to the time for which I/O is queued */
@@ -517,8 +528,9 @@ struct plane_events {
 	void (*map_remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** map_remove() has completed. */
 	void (*map_removed)(void *owner, uint32_t map_id);
-	/** Another program removed the device-mapper device. The data plane recreates it. */
-	void (*map_removed_externally)(void *owner, uint32_t map_id);
+	/** Another program changed the map's device. If it has removed it, call map_remove(). */
+	void (*map_changed_externally)(void *owner, uint32_t map_id,
+				       enum plane_outside_change change);
 	/**
 	 * The session's unacknowledged writes could not be held, and are resent without a drain.
 	 */

@@ -542,6 +542,7 @@ static void on_table_loaded(struct map *map)
 {
 	map_set_hold(map, MAP_HOLD_REJECTED, false);
 	condition_clear(&map->origin, CONDITION_LOAD_FAILED);
+	condition_clear(&map->origin, CONDITION_TAKEN_OVER);
 	map_touch(map);
 }
 
@@ -557,7 +558,9 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 		     map->manager->setup.plane_ops->host && !*map_device(map, device));
 	map_touch(map);
 	map_note(map, fault->text);
-	condition_raise(&map->origin, CONDITION_LOAD_FAILED, "%s", fault->text);
+	condition_raise(&map->origin,
+			fault->code == -ECANCELED ? CONDITION_TAKEN_OVER : CONDITION_LOAD_FAILED,
+			"%s", fault->text);
 }
 
 void map_on_outside_user(struct map *map, const struct fault *fault)

@@ -356,6 +356,8 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "map", "allow-duplicate-luns", BOOL(map.allow_duplicate_luns), "no",
 	  "treat LUNs of one session that report the same WWID as one logical unit", LIVE },
+	{ "map", "partitions", BOOL(map.plane.partitions), "yes",
+	  "create devices for the partitions of a map; no: for disks of virtual machines", LIVE },
 	{ "map", "allow-second-user", BOOL(map.plane.allow_direct_use), "no",
 	  "create a map even if a disk of the LUN is in use directly; this can corrupt data",
 	  KERNEL },

@@ -38,6 +38,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	/* If the map has no device, the status shows this reason as the state of the map. */
 	[CONDITION_LOAD_FAILED] = ROW(MAP_LOAD_FAILED, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
 		.unlisted = true),
+	[CONDITION_TAKEN_OVER] = ROW(MAP_CHANGED_EXTERNALLY, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
+		.hint = "pathd does not change the map's table meanwhile; see pathd(8)"),
 	/* Our limit: clients that keep retrying cause one event per minute. */
 	[CONDITION_CLIENT_LIMIT] = ROW(MAP_CLIENT_LIMIT, WARNING, .emit = CONDITION_EMIT_ALWAYS,
 		.interval_ms = 60000, .prefix = "rejecting new clients: ", .brief = true,

@@ -204,6 +204,10 @@ static const struct event_row rows[] = {
 	  "The map has no device-mapper device, or its device has an outdated set of paths. "
 	  "Usually one of its disks is already in use; the message gives the reason. pathd "
 	  "loads the table automatically once the disk is free." },
+	{ EVENT_MAP_CHANGED_EXTERNALLY, NULL, NULL, "map-changed-externally",
+	  "d2b4d74940894be5855ce890029b0965", "Another program has changed map @PATHD_OBJECT@",
+	  "A program such as dmsetup has changed the map's device. The message states whether pathd "
+	  "keeps or reverts the change. pathd(8) lists all cases." },
 	{ EVENT_MAP_CLIENT_LIMIT, NULL, NULL, "map-client-limit",
 	  "59a61070de5f4deea6ffad095c7d50d7", "Map @PATHD_OBJECT@ has reached the NBD client limit",
 	  "New clients are rejected. Disconnect unused clients, or raise memory in [nbd] and restart pathd. See pathd.conf(5)." },

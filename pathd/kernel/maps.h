@@ -48,7 +48,7 @@ struct dm_maps_config {
 /*
  * Events that the owner must handle. These functions of struct plane_events are called directly:
  * map_no_path_changed(), map_expired(), map_io_report(), map_clients(), map_shared() and
- * map_removed_externally().
+ * map_changed_externally().
  */
 struct dm_maps_events {
 	/** The kernel has failed the path after a path error. */

@@ -3,9 +3,8 @@
  * Detects other programs that manage disks and were started after pathd. A worker thread checks for
  * them, and each conflict is reported as an event.
  *
- * Such a program can disable queueing on a map without any notification from the kernel. Therefore
- * all maps are reread during each check period, a fraction at a time, and the data plane corrects
- * any difference from the published state.
+ * Such a program can suspend a map, or change its queueing, without any notification from the kernel.
+ * Therefore all maps are reread during each check period, a fraction at a time.
  */
 #include <errno.h>
 #include <stdlib.h>

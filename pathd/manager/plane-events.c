@@ -210,15 +210,28 @@ static void on_map_gone(void *owner, uint32_t map_id)
 	on_map_removal_result(owner, map_id, NULL);
 }
 
-/* A request to disable queueing applied only to the device that has now been removed. */
-static void on_map_vanished(void *owner, uint32_t map_id)
+static void on_map_changed_externally(void *owner, uint32_t map_id,
+				      enum plane_outside_change change)
 {
+	static const char *const texts[] = {
+		[PLANE_OUTSIDE_STATE] =
+			"another program has changed the map's queueing, path states or active group; pathd has restored them; use `pathctl map set` or `pathctl path` instead",
+		[PLANE_OUTSIDE_NAME] =
+			"another program has renamed the map; pathd restores the name; use `pathctl map rename` instead",
+		[PLANE_OUTSIDE_TABLE] =
+			"another program has loaded a multipath table; pathd restores its own",
+		[PLANE_OUTSIDE_QUEUE_STOPPED] =
+			"another program has stopped the queueing; I/O fails until a path returns",
+		[PLANE_OUTSIDE_REMOVED] =
+			"another program has removed the map; `pathctl rescan --all` recreates it",
+	};
 	struct map *map = map_by_id(owner, map_id);
 
-	if (map) {
-		no_path_set_queueing(map, true);
-		map_touch(map);
-	}
+	if (!map || map->life == MAP_REMOVING)
+		return;
+	map_event(map, EVENT_MAP_CHANGED_EXTERNALLY, MANAGER_EVENT_WARNING, "%s", texts[change]);
+	if (change == PLANE_OUTSIDE_REMOVED)
+		map_remove(map, MAP_REMOVAL_COMMAND, NULL, NULL);
 }
 
 const struct plane_events manager_plane_events = {
@@ -237,7 +250,7 @@ const struct plane_events manager_plane_events = {
 	.map_shared = on_map_shared,
 	.map_remove_failed = on_map_removal_result,
 	.map_removed = on_map_gone,
-	.map_removed_externally = on_map_vanished,
+	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,

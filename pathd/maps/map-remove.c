@@ -50,6 +50,7 @@ static void on_removed(struct map *map)
 	map_set_users(map, 0);
 	no_path_set_queueing(map, true);
 	condition_clear(&map->origin, CONDITION_USED_OUTSIDE_MAP);
+	condition_clear(&map->origin, CONDITION_TAKEN_OVER);
 	free(take(map->published));
 	if (map_is_removed(map))
 		map_note(map, "removed by the administrator");

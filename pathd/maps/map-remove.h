@@ -26,7 +26,7 @@ struct map_removal {
 
 /**
  * map_remove - remove @map, which is not MAP_REMOVING, from the data plane.
- * @done: called once with the result; NULL for MAP_REMOVAL_UNUSED
+ * @done: called once with the result; may be NULL
  *
  * The kernel data plane reports the result later, and refuses to remove an open map. If the map is
  * not published, or with the engine, @done is called before this function returns.

@@ -96,9 +96,9 @@ static void on_removed(void *owner, struct dm_map *map)
 	print_line("removed %" PRIu32, map->map_id);
 }
 
-static void on_vanished(void *owner, uint32_t map_id)
+static void on_changed_externally(void *owner, uint32_t map_id, enum plane_outside_change change)
 {
-	print_line("vanished %" PRIu32, map_id);
+	print_line("changed %" PRIu32 " %d", map_id, change);
 }
 
 static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
@@ -114,7 +114,7 @@ static const struct dm_maps_events events = {
 };
 
 static const struct plane_events manager_events = {
-	.map_removed_externally = on_vanished,
+	.map_changed_externally = on_changed_externally,
 	.map_no_path_changed = on_no_path_changed,
 	.map_expired = on_expired,
 	.map_clients = on_open_count_changed,

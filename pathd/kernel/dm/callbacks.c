@@ -62,9 +62,11 @@ static void run_callbacks(struct dm_map *map)
 	const struct plane_events *manager_events = map->maps->manager_events;
 	void *owner = map->maps->owner, *manager = map->maps->manager;
 	struct dm_map_callbacks *callbacks = &map->callbacks;
+	const enum plane_outside_change outside = callbacks->outside;
 
-	if (test_and_clear(&callbacks->vanished))
-		manager_events->map_removed_externally(manager, map->map_id);
+	callbacks->outside = PLANE_OUTSIDE_NONE;
+	if (outside != PLANE_OUTSIDE_NONE)
+		manager_events->map_changed_externally(manager, map->map_id, outside);
 	if (test_and_clear(&callbacks->paths))
 		report_failed_paths(map, events, owner);
 	if (test_and_clear(&callbacks->no_path))

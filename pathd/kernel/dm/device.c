@@ -10,6 +10,7 @@
 
 /* This flag tells the multipath udev rules that the table changed but the content did not. */
 #define UDEV_RELOAD DM_SUBSYSTEM_UDEV_FLAG0
+#define UDEV_SKIP_KPARTX DM_SUBSYSTEM_UDEV_FLAG1
 
 /* ---- ioctls ---- */
 
@@ -73,7 +74,8 @@ int device_create(int control_fd, const char *uuid, const char *name, const stru
 	if (result == 0) {
 		result = load(control_fd, uuid, table, check);
 		if (result == 0)
-			result = resume(control_fd, uuid, true, 0);
+			result = resume(control_fd, uuid, true,
+					table->partitions ? 0 : UDEV_SKIP_KPARTX);
 		if (result < 0)
 			remove_device(control_fd, uuid, false);
 	}
@@ -81,16 +83,6 @@ int device_create(int control_fd, const char *uuid, const char *name, const stru
 		return fault_set(fault, result, "cannot create map %s: %s", name,
 				 strerror(-result));
 	device_update_node(name);
-	return 0;
-}
-
-int device_resume(int control_fd, const char *uuid, struct fault *fault)
-{
-	const int result = resume(control_fd, uuid, false, UDEV_RELOAD);
-
-	if (result < 0)
-		return fault_set(fault, result, "cannot resume the device-mapper device: %s",
-				 strerror(-result));
 	return 0;
 }
 

@@ -39,8 +39,6 @@ int device_create(int control_fd, const char *uuid, const char *name, const stru
  */
 int device_load(int control_fd, const char *uuid, const struct dm_table *table, bool flush,
 		const struct device_check *check, struct fault *fault);
-/** Resume a device that was left suspended. */
-int device_resume(int control_fd, const char *uuid, struct fault *fault);
 /**
  * Remove a device. Returns -EBUSY if it is open.
  * @deferred: if the device is open, let the kernel remove it on the last close

@@ -229,7 +229,6 @@ static int load_once(struct job *job, const struct dm_table *present)
 		return table->path_count > 0 ? load_once(job, present) : no_usable_path_error(job);
 	if (result->fault.code < 0)
 		return result->fault.code;
-	result->created = !result->device.exists;
 	result->device.exists = true;
 	result->loaded = true;
 	return 0;
@@ -410,8 +409,21 @@ static int prepare(struct job *job, struct dm_table **present)
 
 	if (dm_read(job->request.uuid, &result->device, present, &result->fault) < 0)
 		return result->fault.code;
+	if (result->device.suspended)
+		return fault_set(
+			&result->fault, -ECANCELED,
+			"another program has suspended the map, so all I/O waits; `dmsetup resume %s` ends that",
+			job->request.name);
+	if (result->device.other_target)
+		return fault_set(
+			&result->fault, -ECANCELED,
+			"another program has replaced the map's table, so its I/O no longer reaches the LUN; to recreate the map, run `dmsetup remove %s` and `pathctl rescan --all`",
+			job->request.name);
 	if (*present)
 		job->request.table->bio_mode = (*present)->bio_mode;
+	/* Another program may have just stopped the queueing to end a hang. */
+	if (*present && job->request.queues && !dm_table_has_active(job->request.table))
+		job->request.table->queue &= (*present)->queue;
 	if (!result->device.exists || strcmp(result->device.name, job->request.name) != 0)
 		return name_is_free(job);
 	return 0;
@@ -423,12 +435,11 @@ static void run_apply(struct job *job)
 	struct job_result *result = &job->result;
 	struct dm_change change;
 
-	if (prepare(job, &present) < 0)
+	if (prepare(job, &present) < 0 || (job->request.exists && !result->device.exists))
 		goto read;
-	if (result->device.deferred_remove)
+	/* The device is left over from a forced removal of the previous map. */
+	if (result->device.deferred_remove && !job->request.exists)
 		dm_control_message(job->control_fd, job->request.uuid, "@cancel_deferred_remove");
-	if (result->device.suspended)
-		device_resume(job->control_fd, job->request.uuid, NULL);
 	if (result->device.exists && strcmp(result->device.name, job->request.name) != 0 &&
 	    device_rename(result->device.name, job->request.name, &result->fault) < 0)
 		goto read;
@@ -455,8 +466,6 @@ read:
 		read_map(job);
 		result->fault = fault;
 	}
-	if (result->device.suspended)
-		device_resume(job->control_fd, job->request.uuid, NULL);
 }
 
 /* ---- removal ---- */
@@ -531,13 +540,11 @@ static void run_remove(struct job *job)
 	remove_map(job);
 	if (result->fault.code == 0)
 		return;
-	/* The removal failed. Resume the map, and turn queueing back on if it was on before. */
+	/* The removal failed. Turn queueing back on if it was on before. */
 	fault = result->fault;
 	if (result->table && result->table->queue)
 		dm_control_message(job->control_fd, job->request.uuid, "queue_if_no_path");
 	read_map(job);
-	if (result->device.suspended)
-		device_resume(job->control_fd, job->request.uuid, NULL);
 	result->fault = fault;
 }
 

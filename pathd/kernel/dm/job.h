@@ -28,6 +28,8 @@ struct job_request {
 	size_t other_count;
 	uint64_t max_transfer_kib; /* APPLY: limit for disks that are added; 0: none */
 	bool shared;               /* create the map even if such disks are in use */
+	bool exists;               /* APPLY: the device existed when it was last read */
+	bool queues;               /* APPLY: it then had queue_if_no_path */
 	bool force;                /* REMOVE */
 	bool skip_held_first;      /* APPLY: skip disks held by other users before loading */
 	bool with_stats;           /* STATUS: also read the I/O counters */
@@ -42,7 +44,6 @@ struct job_result {
 	struct dm_table *table; /* including its status; NULL if none is readable */
 	uint32_t users;         /* open count, with each partition replaced by its users */
 	bool loaded;            /* APPLY: a table was created or loaded */
-	bool created;           /* APPLY: the device was newly created */
 	size_t skipped_count;   /* APPLY: number of paths skipped as in use or gone */
 	char *skip_reason;      /* APPLY: see dm_job_skip_reason() */
 	char *other_user;       /* describes a user of the LUN that bypasses the map, or NULL */

@@ -101,9 +101,12 @@ int device_target(const char *uuid, bool table, struct device *out, uint64_t *si
 	if (task)
 		dm_task_no_flush(task); /* do not wait for I/O */
 	result = query(task, out, fault);
-	if (!out->exists ||
-	    dm_get_next_target(task, NULL, &start, size_sectors, &type, &parameters) || !type ||
-	    strcmp(type, "multipath") != 0)
+	if (!out->exists)
+		return result;
+	out->other_target = dm_get_next_target(task, NULL, &start, size_sectors, &type,
+					       &parameters) ||
+			    (type && strcmp(type, "multipath") != 0);
+	if (out->other_target || !type)
 		return result;
 	*text = strdup(parameters);
 	return *text ? 0

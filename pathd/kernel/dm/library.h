@@ -25,6 +25,7 @@ struct device {
 	bool suspended;
 	bool read_only;
 	bool deferred_remove;
+	bool other_target; /* set by device_target(): it has a table, but not a multipath table */
 	dev_t device;
 	uint32_t event_nr;
 	uint32_t open_count;

@@ -56,6 +56,56 @@ static void store_stats(struct dm_map *map, const struct job_result *result)
 	map->work.want_stats = false;
 }
 
+/* The kernel itself fails paths and then switches groups, and the alarm stops the queueing. */
+static enum plane_outside_change compare_tables(const struct dm_map *map,
+						const struct job_result *result)
+{
+	const struct dm_table *known = map->kernel.table, *now = result->table;
+	const bool timed_out = map->outage.alarm &&
+			       dm_maps_now_ms(map->maps) >= map->outage.alarm_ms;
+	bool failed = false, switched = false, changed = false;
+	struct dm_change undo;
+
+	if (known->queue && !now->queue && !timed_out && !dm_map_has_path(map))
+		return PLANE_OUTSIDE_QUEUE_STOPPED;
+	if (result->loaded)
+		return PLANE_OUTSIDE_NONE;
+	dm_change_find(known, now, &undo);
+	if (undo.load != DM_LOAD_NONE && known->plain)
+		return PLANE_OUTSIDE_TABLE;
+	for (size_t i = 0; i < undo.message_count; i++) {
+		const enum dm_message_kind kind = undo.messages[i].kind;
+
+		failed |= kind == DM_MESSAGE_REINSTATE;
+		switched |= kind == DM_MESSAGE_SWITCH && known->current != now->current;
+		changed |= kind == DM_MESSAGE_FAIL || kind == DM_MESSAGE_NO_QUEUE ||
+			   (kind == DM_MESSAGE_QUEUE && !timed_out);
+	}
+	return changed || (switched && !failed) ? PLANE_OUTSIDE_STATE : PLANE_OUTSIDE_NONE;
+}
+
+/* @trusted: no message was in flight, so the cached table should equal the kernel's. */
+static void note_outside_change(struct dm_map *map, const struct job_result *result, bool trusted)
+{
+	const struct device *known = &map->kernel.device;
+	enum plane_outside_change change = PLANE_OUTSIDE_NONE;
+
+	if (!known->exists || !dm_map_is_published(map))
+		return;
+	if (!result->device.exists)
+		change = PLANE_OUTSIDE_REMOVED;
+	else if (strcmp(known->name, map->name) == 0 && strcmp(result->device.name, map->name) != 0)
+		change = PLANE_OUTSIDE_NAME;
+	else if (trusted && map->kernel.table && result->table && !dm_map_is_locked(map))
+		change = compare_tables(map, result);
+	if (change == PLANE_OUTSIDE_NONE)
+		return;
+	if (change == PLANE_OUTSIDE_QUEUE_STOPPED)
+		dm_map_note_expired(map);
+	map->callbacks.outside = change;
+	callbacks_schedule(map);
+}
+
 /* Store the result of a job. @before shows which paths were believed active; NULL if unknown. */
 static void store_job_result(struct dm_map *map, struct job *job, const struct dm_table *before)
 {
@@ -69,6 +119,7 @@ static void store_job_result(struct dm_map *map, struct job *job, const struct d
 	}
 	map->kernel.users = result->users;
 	store_stats(map, result);
+	note_outside_change(map, result, trusted);
 	/*
 	 * A newly loaded table replaces the cached one, even if messages were sent in the meantime.
 	 */
@@ -77,10 +128,6 @@ static void store_job_result(struct dm_map *map, struct job *job, const struct d
 	if (trusted || !result->table || !map->kernel.table || result->loaded) {
 		free(map->kernel.table);
 		map->kernel.table = take(result->table);
-	}
-	if (map->kernel.device.exists && (!result->device.exists || result->created)) {
-		map->callbacks.vanished = true;
-		callbacks_schedule(map);
 	}
 	dm_map_set_device(map, &result->device);
 }
@@ -236,7 +283,8 @@ static void on_applied(struct pool_job *pool_job)
 	 * table.
 	 */
 	store_job_result(map, job, job->result.loaded ? job->request.table : map->kernel.table);
-	if (job->result.loaded) {
+	if (job->result.loaded || (map->work.failures > 0 && job->result.fault.code == 0 &&
+				   job->result.skipped_count == 0)) {
 		map->callbacks.loaded = true;
 		callbacks_schedule(map);
 	}
@@ -274,6 +322,8 @@ void dm_map_start_apply(struct dm_map *map)
 	job->request.max_transfer_kib = (uint64_t)map->spec.lun.max_transfer_blocks *
 					map->spec.lun.block_size / 1024;
 	job->request.skip_held_first = map->work.failures > 0;
+	job->request.exists = map->kernel.device.exists;
+	job->request.queues = map->kernel.table && map->kernel.table->queue;
 	if (!map->kernel.device.exists)
 		map->kernel.create_start_ms = dm_maps_now_ms(map->maps);
 	map->work.loading = copy_table(job->request.table);

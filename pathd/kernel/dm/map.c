@@ -87,7 +87,7 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 {
 	const struct dm_map_kernel *kernel = &map->kernel;
 
-	if (dm_map_is_locked(map))
+	if (dm_map_is_locked(map) || map->callbacks.outside == PLANE_OUTSIDE_REMOVED)
 		return false;
 	/* Do not create a map that programs could open before it has a usable path. */
 	if (!kernel->device.exists)
@@ -98,7 +98,9 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 	 */
 	if (map->holds_io && (dm_table_has_active(kernel->table) || !dm_map_has_path(map)))
 		return false;
-	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->name) != 0;
+	/* The job reports a suspended map as an error, and a later one ends that. */
+	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->name) != 0 ||
+	       kernel->device.suspended || map->work.failures > 0;
 }
 
 /* Return true if paths are still being verified that will need another table load. */
@@ -158,10 +160,22 @@ static bool has_other_user(const struct dm_map *map)
 	return map->kernel.other_user && map->kernel.device.exists;
 }
 
+/* An administrator may stop the queueing, which has no event either. */
+static bool blocks_users(const struct dm_map *map)
+{
+	return map->outage.no_path && map->kernel.users > 0 && dm_map_queues(map);
+}
+
+static bool needs_polling(const struct dm_map *map)
+{
+	return waits_for_users(map) || has_other_user(map) || blocks_users(map);
+}
+
 void dm_map_on_timer(struct dm_map *map)
 {
+	map->work.reread |= blocks_users(map);
 	map->work.want_user_check |= has_other_user(map);
-	map->work.stale |= waits_for_users(map) || has_other_user(map);
+	map->work.stale |= needs_polling(map);
 	dm_map_update(map);
 }
 
@@ -185,8 +199,8 @@ static void start_pending_job(struct dm_map *map, const struct dm_change *change
 	if (!work->job && map->kernel.device.exists && (work->stale || work->want_stats) &&
 	    work->messages == work->completions)
 		dm_map_start_status(map);
-	if (!work->job && !loads && (waits_for_users(map) || has_other_user(map)))
-		timer_set(work->timer, dm_maps_now_ms(map->maps) + USERS_POLL_MS);
+	if (!work->job && !loads && needs_polling(map))
+		timer_set_earlier(work->timer, dm_maps_now_ms(map->maps) + USERS_POLL_MS);
 }
 
 void dm_map_update(struct dm_map *map)

@@ -98,7 +98,7 @@ struct dm_map_callbacks {
 	bool load_failed;
 	bool remove_failed;
 	bool removed;
-	bool vanished;
+	enum plane_outside_change outside;
 	struct fault error; /* of the last failed load or removal; cleared by a successful load */
 };
 
@@ -293,6 +293,8 @@ void dm_map_refresh_status(struct dm_map *map);
 bool dm_map_has_path(const struct dm_map *map);
 /** Apply the no-path timeout after a change. This may keep paths failed or release them. */
 void dm_map_update_outage(struct dm_map *map);
+/** Record that the map no longer queues I/O in this outage. */
+void dm_map_note_expired(struct dm_map *map);
 /** Handle the no-path alarm, after it has stopped the queueing. */
 void dm_map_on_expired(struct dm_map *map);
 /**

@@ -162,7 +162,7 @@ static void set_alarm(struct dm_map *map)
 		timer_set_earlier(map->work.timer, dm_maps_now_ms(map->maps) + POLL_MS);
 }
 
-static void note_expired(struct dm_map *map)
+void dm_map_note_expired(struct dm_map *map)
 {
 	map->outage.expired = true;
 	map->callbacks.expired = true;
@@ -193,7 +193,7 @@ void dm_map_update_outage(struct dm_map *map)
 	/* The map no longer queues, so the timeout expired before this daemon started. */
 	if (outage->no_path && !outage->expired && dm_map_is_locked(map) && map->kernel.table &&
 	    !map->kernel.table->queue && map->spec.no_path == PLANE_NO_PATH_TIMEOUT)
-		note_expired(map);
+		dm_map_note_expired(map);
 	set_alarm(map);
 }
 
@@ -201,7 +201,7 @@ void dm_map_on_expired(struct dm_map *map)
 {
 	/* Repeat the message, because the alarm may have overtaken a pending queue_if_no_path. */
 	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_NO_QUEUE });
-	note_expired(map);
+	dm_map_note_expired(map);
 	dm_map_update(map);
 }
 

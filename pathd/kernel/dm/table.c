@@ -58,6 +58,7 @@ struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue)
 	table->size_sectors = config->size_sectors;
 	table->queue = queue;
 	table->read_only = config->spec.lun.read_only;
+	table->partitions = config->spec.options.partitions;
 	table->plain = true;
 	if (config->path_count > 0) {
 		snprintf(table->selector, sizeof(table->selector), "%s",

@@ -38,6 +38,7 @@ struct dm_table {
 	bool queue;            /* queue_if_no_path */
 	bool bio_mode;         /* queue_mode bio; fixed by the map's first table */
 	bool read_only;        /* a flag of the device, not part of the table text */
+	bool partitions;       /* desired: udev may run kpartx when the device is created */
 	bool plain;            /* read: contains only what pathd itself would write */
 	uint32_t group_count;  /* 0 for an empty table, which keeps the map in existence */
 	uint32_t current;      /* current or initial group; 0 if there are no groups */

@@ -198,10 +198,17 @@ void luns_sync_removed(struct nexus *nexus)
 		if (record && record->deleted && !path_at(nexus, disks.luns[i]))
 			lun_record_delete(nexus->manager, record);
 	}
-	list_for_each_safe(path, after, &nexus->paths, node)
-		if (is_left_to_host(path) && !has_lun(&disks, path->lun) &&
-		    scsi_lun_number(path->lun, &number) == 0)
+	list_for_each_safe(path, after, &nexus->paths, node) {
+		if (has_lun(&disks, path->lun) || scsi_lun_number(path->lun, &number) < 0)
+			continue;
+		if (is_left_to_host(path))
 			record_deleted(path);
+		else if (path->map && path->dsm.verified && !(path->map->holds & MAP_HOLD_REMOVED))
+			map_event(
+				path->map, EVENT_MAP_CHANGED_EXTERNALLY, MANAGER_EVENT_WARNING,
+				"another program has deleted the disk of path %u:%u; pathd recreates it; use `pathctl lun detach` instead",
+				nexus->id, number);
+	}
 }
 
 void luns_clear_deleted(const struct nexus *nexus)

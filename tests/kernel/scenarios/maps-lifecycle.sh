@@ -355,7 +355,9 @@ nap 0.3
 dmsetup resume disk
 check "a message to a suspended map is sent again" eventually states_are disk "F A A A"
 dmsetup remove --retry disk
-check "a map removed by another program is recreated with its usable paths" eventually states_are disk "A A A"
+expect_line "a removal by another program is reported" " changed 1 5" 5
+nap 0.3
+check "the map is not recreated" eval '! dmsetup info disk'
 dmsetup create taken --table "0 8 zero"
 send_line "publish 1 taken wwid1 $sectors round-robin queue $all"
 expect_line "a rename to a name that is in use reports the conflict" " map_error 1 -17 .*the name taken is already used by" 5

@@ -63,11 +63,6 @@ wait "$iscsid_pid"
 
 # ---- conflicting services that appear later ----
 
-ctl map set "$map" --no-path queue
-queues() { dmsetup table "$map" | grep -q queue_if_no_path; }
-check "the map has queue_if_no_path" wait_until 10 queues
-dmsetup message "$map" 0 fail_if_no_path # as multipathd does on exit
-check "queue_if_no_path is restored after another program clears it" wait_until 60 queues
 mkdir -p /run/systemd/units
 ln -s none /run/systemd/units/invocation:open-iscsi.service
 check "status reports open-iscsi.service as a conflicting service" wait_until 60 has_problem conflicting-service open-iscsi.service

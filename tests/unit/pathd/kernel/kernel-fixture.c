@@ -730,9 +730,10 @@ static void on_map_expired(void *owner, uint32_t map_id)
 	map_of(map_id)->expired = true;
 }
 
-static void on_map_vanished(void *owner, uint32_t map_id)
+static void on_map_changed_externally(void *owner, uint32_t map_id,
+				      enum plane_outside_change change)
 {
-	map_of(map_id)->vanished = true;
+	map_of(map_id)->vanished = change == PLANE_OUTSIDE_REMOVED;
 }
 
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
@@ -799,7 +800,7 @@ static const struct plane_events manager_events = {
 	.map_shared = on_map_shared,
 	.map_remove_failed = on_map_remove_failed,
 	.map_removed = on_map_gone,
-	.map_removed_externally = on_map_vanished,
+	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,

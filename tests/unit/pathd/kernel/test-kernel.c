@@ -1146,7 +1146,8 @@ static void map_events_and_queries_are_forwarded(void **state)
 	map->kernel.users = 4;
 	map->kernel.other_user = strdup("mounted");
 	map->callbacks.no_path = map->callbacks.expired = map->callbacks.users = true;
-	map->callbacks.shared = map->callbacks.load_failed = map->callbacks.vanished = true;
+	map->callbacks.shared = map->callbacks.load_failed = true;
+	map->callbacks.outside = PLANE_OUTSIDE_REMOVED;
 	map->callbacks.error.code = -EBUSY;
 	callbacks_schedule(map);
 	fixture_turn(&fixture);

@@ -129,11 +129,6 @@ int device_load(int control_fd, const char *uuid, const struct dm_table *table, 
 	return 0;
 }
 
-int device_resume(int control_fd, const char *uuid, struct fault *fault)
-{
-	return 0;
-}
-
 int device_rename(const char *name, const char *new_name, struct fault *fault)
 {
 	return 0;
@@ -359,11 +354,13 @@ static void on_used_outside_map(void *owner, uint32_t map_id, const struct fault
 	snprintf(shared_by, sizeof(shared_by), "%s", fault->text);
 }
 
-static unsigned int vanished; /* number of map_removed_externally() callbacks */
+static enum plane_outside_change outside_change; /* the last that was reported */
 
-static void on_vanished(void *owner, uint32_t map_id)
+static void on_changed_externally(void *owner, uint32_t map_id, enum plane_outside_change change)
 {
-	vanished++;
+	outside_change = change;
+	if (change == PLANE_OUTSIDE_REMOVED)
+		dm_map_remove(dm_map_by_id(maps, map_id), false);
 }
 
 static unsigned int io_reports; /* number of map_io_report() callbacks */
@@ -384,7 +381,7 @@ static const struct dm_maps_events events = {
 };
 
 static const struct plane_events manager_events = {
-	.map_removed_externally = on_vanished,
+	.map_changed_externally = on_changed_externally,
 	.map_no_path_changed = on_no_path,
 	.map_expired = on_ignored_event,
 	.map_clients = on_open_count_changed,
@@ -406,7 +403,7 @@ static int set_up(void **state)
 	retrying_minor = 0;
 	last_failed_path = 0;
 	load_error[0] = '\0';
-	vanished = 0;
+	outside_change = PLANE_OUTSIDE_NONE;
 	shared_by[0] = '\0';
 	no_path = PLANE_NO_PATH_QUEUE;
 	no_path_timeout_ms = 50;
@@ -686,20 +683,33 @@ static void directly_used_disk_is_not_added_to_map(void **state)
 	expect("load abcd; ", "ABCD");
 }
 
-static void externally_removed_map_is_reported_and_recreated(void **state)
+static void load_does_not_recreate_a_map_that_was_just_removed(void **state)
 {
 	publish("A");
 	expect("create a; ", "A");
-	assert_int_equal(vanished, 0);
-	device_remove(-1, kernel.uuid, false, NULL);
-	refresh_users(0);
-	expect("create a; ", "A");
-	assert_int_equal(vanished, 1);
 	device_remove(-1, kernel.uuid, false, NULL);
 	dm_map_by_id(maps, 1)->work.urgent = true; /* the load detects the removal first */
 	publish("AA");
+	expect("", "");
+	assert_int_equal(outside_change, PLANE_OUTSIDE_REMOVED);
+}
+
+static void load_keeps_the_queueing_off_that_was_just_stopped(void **state)
+{
+	no_path = PLANE_NO_PATH_QUEUE;
+	publish("AA");
 	expect("create ab; ", "AB");
-	assert_int_equal(vanished, 2);
+	publish("FF");
+	expect("", "ab");
+	assert_int_equal(outside_change, PLANE_OUTSIDE_NONE);
+	dm_control_message(-1, kernel.uuid, "fail_if_no_path");
+	publish("F");
+	run(QUIET_MS);
+	assert_false(kernel.table->queue);
+	assert_int_equal(outside_change, PLANE_OUTSIDE_QUEUE_STOPPED);
+	publish("A");
+	run(QUIET_MS);
+	assert_true(kernel.table->queue);
 }
 
 static void lun_used_through_non_path_disk_gets_no_map(void **state)
@@ -1222,7 +1232,8 @@ int main(void)
 		TEST(directly_used_lun_gets_no_map),
 		TEST(directly_used_lun_gets_map_if_second_user_is_allowed),
 		TEST(directly_used_disk_is_not_added_to_map),
-		TEST(externally_removed_map_is_reported_and_recreated),
+		TEST(load_does_not_recreate_a_map_that_was_just_removed),
+		TEST(load_keeps_the_queueing_off_that_was_just_stopped),
 		TEST(lun_used_through_non_path_disk_gets_no_map),
 		TEST(foreign_map_on_lun_suggests_adoption),
 		TEST(exclusively_opened_disk_prevents_map),

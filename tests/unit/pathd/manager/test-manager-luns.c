@@ -293,22 +293,27 @@ static void deleting_disks_of_a_map_does_not_detach_the_lun(void **state)
 	assert_true(has_all_paths(fixture));
 }
 
-static void queueing_is_reenabled_when_dm_device_vanishes(void **state)
+static void externally_removed_map_returns_after_a_rescan_and_queues_again(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct manager_map_options disable = { .queueing = &(bool){ false } };
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
 	const struct fixture_map *map;
+	char name[PLANE_NAME_MAX];
 
 	fixture_log_in(fixture, NULL);
 	map = fixture_map(fixture, NULL);
+	strcpy(name, map->name);
 	assert_int_equal(manager_map_set(fixture->manager, map->name, &disable, &reply, NULL), 0);
 	fixture_wait(fixture, &result);
 	assert_int_equal(map->no_path, PLANE_NO_PATH_FAIL);
-	fixture->events->map_removed_externally(fixture->manager, map->id);
+	fixture->events->map_changed_externally(fixture->manager, map->id, PLANE_OUTSIDE_REMOVED);
 	fixture_run(fixture, NULL);
-	assert_int_equal(map->no_path, PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(count_maps(fixture), LUN_COUNT - 1);
+	rescan(fixture);
+	assert_int_equal(count_maps(fixture), LUN_COUNT);
+	assert_int_equal(fixture_map(fixture, name)->no_path, PLANE_NO_PATH_TIMEOUT);
 }
 
 /* ---- attach and detach ---- */
@@ -1198,7 +1203,7 @@ int main(void)
 		KERNEL_TEST(manually_removed_lun_returns_on_relogin),
 		KERNEL_TEST(manually_removed_lun_returns_on_sysfs_scan),
 		KERNEL_TEST(deleting_disks_of_a_map_does_not_detach_the_lun),
-		KERNEL_TEST(queueing_is_reenabled_when_dm_device_vanishes),
+		KERNEL_TEST(externally_removed_map_returns_after_a_rescan_and_queues_again),
 		ENGINE_TEST(single_lun_can_be_attached_and_detached),
 		KERNEL_TEST(single_lun_can_be_attached_and_detached),
 		ENGINE_TEST(lun_stays_detached_after_rescan_and_restart),
