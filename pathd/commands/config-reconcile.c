@@ -89,6 +89,8 @@ static bool add_portals(struct manager *manager, struct command *reload_command)
 			continue;
 		portal = portal_find(manager, &address);
 		if (!portal || strcmp(portal->file, declared->file) != 0 ||
+		    strcmp(portal->from,
+			   declared->login.from_count > 0 ? declared->login.from[0] : "") != 0 ||
 		    portal->options.has_auth != (declared->login.secret_file[0] != '\0') ||
 		    !reconcile_options_match(manager, &portal->options, declared)) {
 			add_portal(manager, declared, reload_command);

@@ -9,12 +9,14 @@
 #include "base/cleanup.h"
 #include "discovery/address-scope.h"
 #include "internal.h"
+#include "login-interfaces.h"
 
 struct oneshot {
 	struct list node; /* in manager->operations->discoveries */
 	struct manager *manager;
 	struct iscsi_address portal;
 	struct store_options options;
+	char from[PLANE_INTERFACE_SIZE];
 	uint32_t number;
 	unsigned int auth_attempt;
 	struct discovery_run *run;
@@ -81,7 +83,8 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 static int start_discovery(struct oneshot *oneshot, struct fault *fault)
 {
 	const struct discovery_params params = { &oneshot->portal, &oneshot->options,
-						 oneshot->number, oneshot->auth_attempt };
+						 oneshot->number, oneshot->auth_attempt,
+						 oneshot->from };
 	struct manager *manager = oneshot->manager;
 	struct login_plan plan;
 	int code = portal_plan(manager, &params, &plan, fault);
@@ -110,6 +113,8 @@ int manager_discover(struct manager *manager, const char *portal,
 	code = iscsi_address_parse(portal, &oneshot->portal, fault);
 	if (code == 0)
 		code = iscsi_address_check(&oneshot->portal, fault);
+	if (code == 0)
+		code = login_interfaces_for_discovery(options, oneshot->from, fault);
 	if (code == 0)
 		code = options_from_login(manager, options, &oneshot->options, fault);
 	if (code == 0)

@@ -26,6 +26,18 @@ int login_interfaces_check(const struct manager_login_options *options, struct f
 	return 0;
 }
 
+int login_interfaces_for_discovery(const struct manager_login_options *options,
+				   char from[PLANE_INTERFACE_SIZE], struct fault *fault)
+{
+	if (!options || options->from_count == 0)
+		return 0;
+	if (options->from_count > 1 || is_all(options->from[0]))
+		return fault_set(fault, -EINVAL,
+				 "a discovery uses one interface; specify its name or address");
+	snprintf(from, PLANE_INTERFACE_SIZE, "%s", options->from[0]);
+	return *from ? interface_check(options->from[0], fault) : 0;
+}
+
 bool login_interfaces_explicit(const struct manager_login_options *options)
 {
 	for (size_t i = 0; options && i < options->from_count; i++)
@@ -82,6 +94,7 @@ static bool is_at(const struct session *session, const struct iscsi_address *add
 static void add_existing(struct login_interfaces *interfaces, const struct target *target,
 			 const struct iscsi_address *address)
 {
+	const struct portal *portal = portal_find(target->manager, address);
 	const struct login_record *record;
 	const struct session *session;
 
@@ -92,7 +105,7 @@ static void add_existing(struct login_interfaces *interfaces, const struct targe
 		if (is_at(session, address))
 			add(interfaces, session->identity.from);
 	if (interfaces->count == 0)
-		add(interfaces, "");
+		add(interfaces, portal ? portal->from : "");
 }
 
 /*

@@ -18,6 +18,14 @@ struct login_interfaces {
 int login_interfaces_check(const struct manager_login_options *options, struct fault *fault);
 
 /**
+ * login_interfaces_for_discovery - copy the interface of @options, which may be NULL, to @from.
+ *
+ * Returns 0, or -EINVAL if they list more than one interface, "all", or an invalid one.
+ */
+int login_interfaces_for_discovery(const struct manager_login_options *options,
+				   char from[PLANE_INTERFACE_SIZE], struct fault *fault);
+
+/**
  * login_interfaces_explicit - return true if an entry other than "all" is given, which makes
  * link-local portals reachable.
  */
@@ -32,7 +40,8 @@ bool login_interfaces_include(const struct manager_login_options *options, const
  * login_interfaces_find - determine which of the requested interfaces to use for @address.
  *
  * "all" selects every interface that has the portal on its link. If no interface is requested,
- * those of the stored logins and existing sessions are used.
+ * those of the stored logins and existing sessions are used, or else that of the discovery portal
+ * with this address.
  */
 void login_interfaces_find(const struct target *target, const struct iscsi_address *address,
 			   const struct manager_login_options *options,

@@ -8,6 +8,7 @@
 
 #include "core/removed.h"
 #include "internal.h"
+#include "login-interfaces.h"
 #include "pathd/isns.h"
 
 static const char *noun(bool isns)
@@ -61,6 +62,7 @@ static void apply_addition(const struct command_change *change)
 	portal->transient = change->transient;
 	if (found && !isns) {
 		portal->options = stored->options;
+		strcpy(portal->from, stored->from);
 		sessions_inherit(change->manager);
 	}
 	portal_rediscover(portal, change->command);
@@ -77,7 +79,10 @@ static void prepare_update(const struct portal *portal, const struct manager_log
 
 	if (!stored->file[0]) {
 		options_keep_omitted(&stored->options, given, &portal->options);
-		changes = !options_same(portal->manager, &stored->options, &portal->options);
+		if (!given || given->from_count == 0)
+			strcpy(stored->from, portal->from);
+		changes = !options_same(portal->manager, &stored->options, &portal->options) ||
+			  strcmp(stored->from, portal->from) != 0;
 		memcpy(stored->file, portal->file, sizeof(portal->file));
 	}
 	stored->address = portal->address;
@@ -112,9 +117,11 @@ int manager_portal_add(struct manager *manager, const char *portal,
 	if (!found && iscsi_address_check(&stored->address, fault) < 0)
 		return -EINVAL;
 	if (found && found->file[0] && options && !options->file &&
-	    (options->has_auth || options->values.given != 0))
+	    (options->has_auth || options->values.given != 0 || options->from_count > 0))
 		return reconcile_check_not_declared(found->file, "the portal", fault);
-	code = options_from_login(manager, options, &stored->options, fault);
+	code = login_interfaces_for_discovery(options, stored->from, fault);
+	if (code == 0)
+		code = options_from_login(manager, options, &stored->options, fault);
 	if (code < 0)
 		return code;
 	if (found)

@@ -30,6 +30,7 @@ static struct json_object *describe_portal(const struct portal *portal)
 		put_number(out, "last_discovery_us", portal->discovered_us);
 	put_number(out, "targets", portal->instance_count);
 	put_flag(out, "volatile", portal->transient);
+	put_text(out, "from", portal->from);
 	put_text(out, "auth", options_auth_name(&portal->options));
 	put_text(out, "chap_user", options_user(&portal->options, portal->manager->node.name));
 	return out;

@@ -311,11 +311,11 @@ static int unknown_option(const struct config_object *declared, const char *key,
 			  struct fault *fault)
 {
 	return fault_set(fault, -EINVAL,
-			 "%s: unknown option in [%s %.60s]; valid options: %suser, "
+			 "%s: unknown option in [%s %.60s]; valid options: %sfrom, user, "
 			 "secret-file, one-way, target-user, target-secret-file, and the "
 			 "login options in pathd.conf(5)",
 			 key, kind_name(declared->kind), declared->name,
-			 declared->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "");
+			 declared->kind == CONFIG_OBJECT_LOGIN ? "portal, sessions, " : "");
 }
 
 static int set_login(struct config_object *declared, const char *key, const char *value,
@@ -345,7 +345,7 @@ static int set_login(struct config_object *declared, const char *key, const char
 		return set_flag(key, value, &login->one_way, fault);
 	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "portal") == 0)
 		return add_portal(login, value, fault);
-	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "from") == 0)
+	if (strcmp(key, "from") == 0)
 		return add_from(login, value, fault);
 	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, sessions.option) == 0) {
 		if (set_value(&count, &sessions, value, fault) < 0)

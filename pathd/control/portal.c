@@ -21,11 +21,14 @@ static void on_add(struct call *call)
 	const char *portal = call_text(call, "portal");
 	const struct manager_reply reply = call_await_parts(call, "discovery", portal, "targets");
 	cleanup(login_options_wipe) struct login_options options = { 0 };
+	const char *from = call_text(call, "from");
 	struct fault fault = { 0 };
 	int result;
 
 	if (!login_options_read(call, &options))
 		return;
+	options.manager.from = &from;
+	options.manager.from_count = from != NULL;
 	options.manager.transient = call_flag(call, "volatile");
 	options.manager.amend = call_flag(call, "amend");
 	result = manager_portal_add(call_manager(call), portal, &options.manager, &reply, &fault);
@@ -59,10 +62,13 @@ static void on_discover(struct call *call)
 	const char *portal = call_text(call, "portal");
 	const struct manager_reply reply = call_await_parts(call, "discovery", portal, "targets");
 	cleanup(login_options_wipe) struct login_options options = { 0 };
+	const char *from = call_text(call, "from");
 	struct fault fault = { 0 };
 
 	if (!login_options_read(call, &options))
 		return;
+	options.manager.from = &from;
+	options.manager.from_count = from != NULL;
 	options.manager.initiator = call_text(call, "initiator");
 	if (manager_discover(call_manager(call), portal, &options.manager, &reply, &fault) < 0)
 		call_fault(call, "portal", portal, &fault);

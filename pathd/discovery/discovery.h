@@ -182,6 +182,7 @@ struct discovery_params {
 	const struct store_options *options;
 	uint32_t number;           /* gives concurrent discoveries different ISIDs */
 	unsigned int auth_attempt; /* number of earlier attempts with other CHAP algorithms */
+	const char *from;          /* outgoing interface; "": any */
 };
 /**
  * Fills @plan for a discovery login. Returns 0 or a negative errno. The caller wipes @plan in both

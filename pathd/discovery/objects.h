@@ -16,6 +16,7 @@ struct portal {
 	uint32_t number; /* unique; determines the ISID of its discovery sessions */
 	struct iscsi_address address;
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface, also for logins to ->address; "": any */
 	struct store_options options; /* for discovery; logins inherit (discovery/options.c) */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	bool transient;

@@ -57,6 +57,7 @@ struct portal *portal_new(struct manager *manager, const struct store_portal *st
 	portal->number = portal_new_number(manager);
 	portal->address = stored->address;
 	portal->options = stored->options;
+	strcpy(portal->from, stored->from);
 	memcpy(portal->file, stored->file, sizeof(portal->file));
 	iscsi_address_format(&portal->address, false, portal->name);
 	list_init(&portal->instances);
@@ -265,6 +266,7 @@ int portal_plan(struct manager *manager, const struct discovery_params *params,
 	if (!chap->required && plan->target_secret.length == 0)
 		plan->auth_methods |= ISCSI_AUTH_NONE;
 	plan->address = *params->address;
+	strcpy(plan->from, params->from);
 	plan->offer.header_digest = ISCSI_DIGEST_OFFER_NONE;
 	plan->offer.data_digest = ISCSI_DIGEST_OFFER_NONE;
 	plan->isid = portal_isid(manager, params->number);
@@ -275,7 +277,7 @@ static void start_send_targets(struct portal *portal)
 {
 	struct manager *manager = portal->manager;
 	const struct discovery_params params = { &portal->address, &portal->options, portal->number,
-						 portal->auth_attempt };
+						 portal->auth_attempt, portal->from };
 	struct login_plan plan;
 	struct fault fault = { 0 };
 	int code = portal_plan(manager, &params, &plan, &fault);

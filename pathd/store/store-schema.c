@@ -51,7 +51,7 @@ static const char schema[] =
 	"	node_id INTEGER NOT NULL DEFAULT 0, machine TEXT NOT NULL DEFAULT '', "
 	"	host TEXT NOT NULL DEFAULT '');"
 	"CREATE TABLE portals (host TEXT NOT NULL, port INTEGER NOT NULL, "
-	"	file TEXT NOT NULL DEFAULT '', "
+	"	file TEXT NOT NULL DEFAULT '', interface TEXT NOT NULL DEFAULT '', "
 	OPTION_COLUMNS
 	"	PRIMARY KEY (host, port));"
 	"CREATE TABLE isns_servers (host TEXT NOT NULL, port INTEGER NOT NULL, "

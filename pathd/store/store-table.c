@@ -54,6 +54,7 @@ const struct store_table store_portals = {
 		KEY_TEXT("host", store_portal, address.host),
 		KEY_NUMBER("port", store_portal, address.port, UINT16_MAX),
 		TEXT("file", store_portal, file),
+		TEXT("interface", store_portal, from),
 		OPTIONS(store_portal),
 		END,
 	},

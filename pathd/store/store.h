@@ -76,8 +76,9 @@ struct store_options {
 
 /** A SendTargets portal, or an iSNS server, which has no options. Key: host and port. */
 struct store_portal {
-	struct iscsi_address address; /* no tag */
-	char file[STORE_FILE_SIZE];   /* declaring file; "": created by a command */
+	struct iscsi_address address;    /* no tag */
+	char file[STORE_FILE_SIZE];      /* declaring file; "": created by a command */
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface as specified; "": any */
 	/* for discovery, and inherited by logins to the targets that it discovers */
 	struct store_options options;
 };

@@ -47,6 +47,8 @@ static enum status run_add(struct context *context, const struct arguments *argu
 		return status;
 	}
 	json_add_text(parameters, "portal", arguments_word(arguments, 0));
+	if (arguments_value(arguments, "from"))
+		json_add_text(parameters, "from", arguments_value(arguments, "from"));
 	json_add_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
 	json_add_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
 	return show_results(context, "AddPortal", parameters, "targets",
@@ -71,6 +73,7 @@ static enum status run_refresh(struct context *context, const struct arguments *
 
 static const struct option_spec add_options[] = {
 	{ "volatile", NULL, "do not store the portal across daemon restarts", false },
+	{ "from", "INTERFACE", "outgoing interface: a name or an address", false },
 	LOGIN_OPTIONS,
 	{ 0 },
 };

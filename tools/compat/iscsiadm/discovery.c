@@ -51,11 +51,12 @@ static void free_result(struct result *result)
 }
 
 /*
- * Uses the initiator name of the first iface, because a target lists only what that initiator may
- * access.
+ * Uses the interface and the initiator name of the iface @index. A target lists only what that
+ * initiator may access.
  */
-static int send_targets(const struct adm *adm, const struct record *source,
-			const struct adm_portal *portal, struct result *result, struct fault *fault)
+static int send_targets_through(const struct adm *adm, size_t index, const struct record *source,
+				const struct adm_portal *portal, struct result *result,
+				struct fault *fault)
 {
 	struct json_object *parameters = json_object_new_object();
 	struct json_object *options = json_object_new_object();
@@ -63,10 +64,13 @@ static int send_targets(const struct adm *adm, const struct record *source,
 	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 	struct adm_binding binding;
 
-	if (adm_iface_binding_by_name(adm, interface_at(adm, 0), &binding, &(struct fault){ 0 }) ==
-		    0 &&
-	    *binding.initiator)
-		json_add_text(parameters, "initiator", binding.initiator);
+	if (adm_iface_binding_by_name(adm, interface_at(adm, index), &binding,
+				      &(struct fault){ 0 }) == 0) {
+		if (*binding.initiator)
+			json_add_text(parameters, "initiator", binding.initiator);
+		if (*binding.interface)
+			json_add_text(parameters, "from", binding.interface);
+	}
 	adm_auth_add(options, source, "discovery.sendtargets.auth");
 	json_add_text(parameters, "portal", adm_portal_format(portal, text));
 	json_object_object_add(parameters, "options", options);
@@ -89,6 +93,20 @@ static int send_targets(const struct adm *adm, const struct record *source,
 	return result->items ? 0
 			     : fault_set(fault, -ENOMEM,
 					 "cannot store the discovery response: out of memory");
+}
+
+/* Not every iface needs to reach the portal. */
+static int send_targets(const struct adm *adm, const struct record *source,
+			const struct adm_portal *portal, struct result *result, struct fault *fault)
+{
+	int code = -1;
+
+	for (size_t i = 0; code < 0 && i < interface_count(adm); i++) {
+		free_result(result);
+		*result = (struct result){ 0 };
+		code = send_targets_through(adm, i, source, portal, result, fault);
+	}
+	return code;
 }
 
 /* ---- node records for the result ---- */

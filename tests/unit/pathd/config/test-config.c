@@ -179,7 +179,7 @@ static const struct row rows[] = {
 	  "[login iqn.2026-01.org.example:a]\ntime2wait = 3601s\n",
 	  "time2wait=3601s: must be 0 to 1h in steps of 1s, test.conf:2" },
 	{ "an inline secret is rejected", "[login iqn.2026-01.org.example:a]\nsecret = abc\n",
-	  "secret: unknown option in [login iqn.2026-01.org.example:a]; valid options: portal, from, sessions, user, "
+	  "secret: unknown option in [login iqn.2026-01.org.example:a]; valid options: portal, sessions, from, user, "
 	  "secret-file, one-way, target-user, target-secret-file, and the login options in "
 	  "pathd.conf(5), test.conf:2" },
 	{ "an invalid IPv4 address is rejected", "[portal 192.0.2.300]\n",
