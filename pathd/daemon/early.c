@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <ftw.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 #include "config/config.h"
 #include "store/inherit.h"
 #include "host/machine.h"
+#include "host/system-maps.h"
 #include "store/store.h"
 #include "config/config-objects.h"
 
@@ -73,6 +75,19 @@ bool early_has_state(const char *run_dir)
 	char dir[EARLY_DIR_SIZE];
 
 	return access(early_dir_path(run_dir, dir), F_OK) == 0;
+}
+
+bool early_is_needed(void)
+{
+	struct system_maps maps = { 0 };
+	glob_t sessions = { 0 };
+	const bool has_session = glob("/sys/class/iscsi_session/*", GLOB_NOSORT, NULL, &sessions) ==
+				 0;
+
+	globfree(&sessions);
+	system_maps_add("", "/", &maps);
+	system_maps_add("", "/usr", &maps);
+	return has_session || maps.count > 0;
 }
 
 static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place)

@@ -26,6 +26,9 @@ int early_open_store(const char *state_dir, struct store **out, struct fault *fa
 /** early_has_state - return whether an early-boot instance has left state to be taken over. */
 bool early_has_state(const char *run_dir);
 
+/** early_is_needed - return whether the system may depend on the kernel data plane. Blocks. */
+bool early_is_needed(void);
+
 /**
  * early_import_state - import the early-boot instance's logins, then delete its state directory.
  * @store, @key: the open state directory that receives the logins

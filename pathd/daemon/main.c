@@ -367,7 +367,7 @@ static int open_directories(struct daemon *daemon, const struct plane_ops *plane
 	const char *run_dir = daemon->config->daemon.run_dir;
 	const bool early = daemon->options.early;
 
-	if (!early && plane == &plane_kernel && early_has_state(run_dir))
+	if (!early && early_has_state(run_dir) && (plane == &plane_kernel || !early_is_needed()))
 		return take_over(daemon, fault);
 	if (lock_run_dir(daemon, early ? RUN_LOCK_EARLY : RUN_LOCK_PLAIN, fault) < 0)
 		return fault->code;
