@@ -15,6 +15,7 @@
 #include "base/list.h"
 #include "pathd/cause.h"
 #include "host/machine.h"
+#include "util/log.h"
 #include "util/pool.h"
 #include "store-records.h"
 #include "store-sql.h"
@@ -202,6 +203,7 @@ static int check_or_repair(sqlite3 *database, struct fault *fault)
 static int set_up(struct store *store, const struct machine *machine, struct fault *fault)
 {
 	sqlite3 *database = store->database;
+	const bool writable = sqlite3_db_readonly(database, "main") == 0;
 	int64_t next_login_id;
 	int version;
 
@@ -212,9 +214,10 @@ static int set_up(struct store *store, const struct machine *machine, struct fau
 	 */
 	if (sql_execute(database,
 			"PRAGMA trusted_schema = OFF; PRAGMA locking_mode = EXCLUSIVE; "
-			"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; "
-			"PRAGMA foreign_keys = ON; BEGIN EXCLUSIVE; COMMIT",
-			fault) < 0)
+			"PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON",
+			fault) < 0 ||
+	    (writable && sql_execute(database, "PRAGMA journal_mode = WAL; BEGIN EXCLUSIVE; COMMIT",
+				     fault) < 0))
 		return fault->code;
 	/* Not even a repair may change a database whose schema is unknown. */
 	version = store_read_version(database, fault);
@@ -222,7 +225,7 @@ static int set_up(struct store *store, const struct machine *machine, struct fau
 	    store_migrate(database, version, machine, fault) < 0 ||
 	    check_machine(store, machine, fault) < 0 ||
 	    /* Update the file header for store_check_version() in another pathd. */
-	    sql_execute(database, "PRAGMA wal_checkpoint", fault) < 0 ||
+	    (writable && sql_execute(database, "PRAGMA wal_checkpoint", fault) < 0) ||
 	    sql_number(database, "SELECT next_login_id FROM node", &next_login_id, fault) < 0)
 		return fault->code;
 	store->next_login_id = (uint64_t)next_login_id;
@@ -232,6 +235,38 @@ static int set_up(struct store *store, const struct machine *machine, struct fau
 static void store_closep(struct store **store)
 {
 	store_close(*store);
+}
+
+/*
+ * Existing sessions need a daemon even if the file system has become read-only. All changes then
+ * fail, as on a full disk. Locks need a writable descriptor, and SQLite cannot create a missing log.
+ */
+static int open_read_only(const char *path, struct store *store, struct fault *fault)
+{
+	char name[PATH_SIZE + 32];
+
+	snprintf(name, sizeof(name), "%s-wal", path);
+	snprintf(name, sizeof(name), "file:%s%s", path,
+		 access(name, F_OK) < 0 ? "?immutable=1" : "");
+	if (sqlite3_open_v2(name, &store->database, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI,
+			    "unix-none") != SQLITE_OK)
+		return sql_fault(store->database, fault);
+	log_line(
+		LOG_LEVEL_ERROR,
+		"%s is on a read-only file system, so no change can be stored; restart pathd when it is writable again",
+		path);
+	return 0;
+}
+
+static int open_read_write(const char *state_dir, const char *path, struct store *store,
+			   struct fault *fault)
+{
+	if (make_file(state_dir, path, fault) < 0)
+		return fault->code;
+	if (sqlite3_open_v2(path, &store->database, SQLITE_OPEN_READWRITE, NULL) == SQLITE_OK)
+		return 0;
+	sql_fault(store->database, fault);
+	return fault_prefix(fault, "%s", path);
 }
 
 static int open_database(const char *state_dir, const struct machine *machine, struct store *store,
@@ -249,12 +284,10 @@ static int open_database(const char *state_dir, const struct machine *machine, s
 				 "empty database, also remove pathd.db.copy",
 				 path);
 	store->keep_old_backup = store_backup_is_stale(state_dir);
-	if (make_file(state_dir, path, fault) < 0)
+	if (access(path, W_OK) < 0 && errno == EROFS
+		    ? open_read_only(path, store, fault) < 0
+		    : open_read_write(state_dir, path, store, fault) < 0)
 		return fault->code;
-	if (sqlite3_open_v2(path, &store->database, SQLITE_OPEN_READWRITE, NULL) != SQLITE_OK) {
-		sql_fault(store->database, fault);
-		return fault_prefix(fault, "%s", path);
-	}
 	if (set_up(store, machine, fault) < 0)
 		return fault_prefix(fault, "%s", path);
 	return 0;
