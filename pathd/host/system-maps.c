@@ -119,6 +119,22 @@ void system_maps_add(const char *root, const char *dir, struct system_maps *maps
 		add_below(device, 0, maps);
 }
 
+/* A line of /proc/swaps is "/dev/dm-1 partition …" or "/srv/swap file …". */
+void system_maps_add_swap(const char *root, struct system_maps *maps)
+{
+	cleanup(fclosep) FILE *file = open_file("%s/proc/swaps", root);
+	char name[256], type[16], device[PATH_MAX];
+
+	while (file && fscanf(file, "%255s %15s%*[^\n]", name, type) == 2) {
+		if (strcmp(type, "file") == 0 && find_device(root, name, device)) {
+			add_below(device, 0, maps);
+		} else if (strcmp(type, "partition") == 0) {
+			device_sysfs_dir(root, &(struct mount){ .source = name }, device);
+			add_below(device, 0, maps);
+		}
+	}
+}
+
 bool system_has_dm_device(const char *name)
 {
 	glob_t files = { 0 };

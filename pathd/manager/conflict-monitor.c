@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Detects other programs that manage disks and were started after pathd. A worker thread checks for
- * them, and each conflict is reported as an event.
+ * them, and each conflict is reported as an event. It also finds the maps that hold swap space.
  *
  * Such a program can suspend a map, or change its queueing, without any notification from the kernel.
  * Therefore all maps are reread during each check period, a fraction at a time.
@@ -25,6 +25,7 @@ struct check_job {
 	bool coexist_with_multipathd;
 	struct conflict_monitor *conflict_monitor; /* NULL: the monitor has been freed */
 	struct fault found[MANAGER_CONFLICTS_MAX];
+	struct system_maps swap;
 };
 
 struct conflict_monitor {
@@ -41,6 +42,7 @@ static void run(struct pool_job *job)
 	struct check_job *check_job = container_of(job, struct check_job, job);
 
 	check_job->check(check_job->coexist_with_multipathd, check_job->found);
+	system_maps_add_swap("", &check_job->swap);
 }
 
 static void apply_result(struct conflict_monitor *conflict_monitor,
@@ -56,6 +58,7 @@ static void apply_result(struct conflict_monitor *conflict_monitor,
 				    found->text);
 		conflict_monitor->found[i] = *found;
 	}
+	no_path_set_swap(conflict_monitor->manager, &check_job->swap);
 }
 
 static void on_done(struct pool_job *job)

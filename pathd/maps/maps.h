@@ -147,6 +147,8 @@ void no_path_restart_timeout(struct map *map);
 void no_path_end_outage(struct map *map);
 /** Disables queueing regardless of the map's settings, or lets the settings apply again. */
 void no_path_set_queueing(struct map *map, bool on);
+/** Sets the maps that hold swap space, which queue like system maps. */
+void no_path_set_swap(struct manager *manager, const struct system_maps *swap);
 /**
  * Passes the no-path policy to the data plane, for a pre-existing map that is not published yet.
  */

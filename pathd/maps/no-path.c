@@ -14,8 +14,11 @@ struct no_path_input no_path_settings(const struct manager *manager,
 	struct store_map own;
 
 	input.no_queueing = record->map && record->map->outage.no_queueing;
-	input.system = map_record_is_system(manager, record);
 	input.reservation_wanted = reservation_wanted(manager, config, record);
+	/* Swap space on a cluster disk must not end its protection, nor delay its failover. */
+	input.system = map_record_is_system(manager, record) ||
+		       (!input.reservation_wanted &&
+			system_maps_have(&manager->maps->swap, record->stored.wwid));
 	map_record_settings(record, &own);
 	if (own.specified & STORE_MAP_NO_PATH)
 		input.configured = (struct map_no_path){ own.no_path, own.no_path_timeout_ms };
@@ -46,6 +49,19 @@ void no_path_set_queueing(struct map *map, bool on)
 	if (map->outage.no_queueing == on)
 		map_touch(map);
 	map->outage.no_queueing = !on;
+}
+
+void no_path_set_swap(struct manager *manager, const struct system_maps *swap)
+{
+	struct map *map;
+
+	list_for_each(map, &manager->maps->all, node) {
+		const char *wwid = map->record->stored.wwid;
+
+		if (system_maps_have(swap, wwid) != system_maps_have(&manager->maps->swap, wwid))
+			map_touch(map);
+	}
+	manager->maps->swap = *swap;
 }
 
 void no_path_end_outage(struct map *map)

@@ -14,6 +14,7 @@
 #include "pathd/dsm-slow.h"
 #include "config/config.h"
 #include "util/hash.h"
+#include "host/system-maps.h"
 #include "store/store.h"
 #include "identity/lun-index.h"
 #include "map-life.h"
@@ -556,6 +557,7 @@ struct manager_maps {
 	struct map_settle settle;
 	struct slow_monitor *slow_monitor; /* see health/health.h; created on first use */
 	unsigned int paths_placed; /* progress counter: paths added to a map or given their key */
+	struct system_maps swap;   /* those that held swap space at the last check */
 	struct list nexuses;
 	struct list absent_nexuses;
 	struct nexus *nexuses_by_id[PLANE_SESSIONS_MAX];

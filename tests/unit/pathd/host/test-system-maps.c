@@ -30,22 +30,27 @@ struct row {
 	const char *name;
 	const char *mounts;
 	const char *wwids;
+	const char *swaps;
 };
 
 static const struct row rows[] = {
-	{ "a plain disk has no map", "1 0 8:0 / / rw - ext4 /dev/sda rw", "" },
-	{ "a map", "1 0 254:0 / / rw - ext4 /dev/mapper/one rw", "3600a " },
-	{ "a partition of a map", "1 0 254:3 / / rw - ext4 /dev/root rw", "3600a " },
+	{ "a plain disk has no map", "1 0 8:0 / / rw - ext4 /dev/sda rw", "", "" },
+	{ "a map", "1 0 254:0 / / rw - ext4 /dev/mapper/one rw", "3600a ", "" },
+	{ "a partition of a map", "1 0 254:3 / / rw - ext4 /dev/root rw", "3600a ", "" },
 	{ "a volume on a partition of a mirror", "1 0 254:4 / / rw - xfs /dev/dm-4 rw",
-	  "3600b 3600c " },
+	  "3600b 3600c ", "" },
 	{ "btrfs is resolved by its source device",
-	  "1 0 0:31 /@ / rw shared:1 - btrfs /dev/mapper/one rw", "3600a " },
+	  "1 0 0:31 /@ / rw shared:1 - btrfs /dev/mapper/one rw", "3600a ", "" },
 	{ "the longest matching mount point is used",
-	  "2 1 254:1 / /var rw - ext4 x rw\n1 0 254:0 / / rw - ext4 x rw", "3600b " },
+	  "2 1 254:1 / /var rw - ext4 x rw\n1 0 254:0 / / rw - ext4 x rw", "3600b ", "" },
 	{ "a later mount hides an earlier one",
-	  "1 0 254:0 / /var rw - ext4 x rw\n2 1 0:9 / /var rw - tmpfs x rw", "" },
+	  "1 0 254:0 / /var rw - ext4 x rw\n2 1 0:9 / /var rw - tmpfs x rw", "", "" },
 	{ "a mount point that is only a string prefix does not match",
-	  "1 0 8:0 / / rw - ext4 x rw\n2 1 254:0 / /va rw - ext4 x rw", "" },
+	  "1 0 8:0 / / rw - ext4 x rw\n2 1 254:0 / /va rw - ext4 x rw", "", "" },
+	{ "a swap device", "1 0 8:0 / / rw - ext4 x rw", "3600a ",
+	  "/dev/mapper/one partition 4 0 -2" },
+	{ "a swap file", "1 0 8:0 / / rw - ext4 x rw\n2 1 254:1 / /srv rw - ext4 x rw", "3600b ",
+	  "/srv/swap file 4 0 -2" },
 };
 
 static void check_row(void **state)
@@ -56,11 +61,14 @@ static void check_row(void **state)
 	char command[1200], found[64] = "";
 
 	assert_non_null(mkdtemp(dir));
-	snprintf(command, sizeof(command), "cd %s && %s && echo '%s' >proc/self/mountinfo", dir,
-		 devices, row->mounts);
+	snprintf(
+		command, sizeof(command),
+		"cd %s && %s && echo '%s' >proc/self/mountinfo && echo 'Filename Type Size\n%s' >proc/swaps",
+		dir, devices, row->mounts, row->swaps);
 	assert_int_equal(system(command), 0);
 	system_maps_add(dir, "/var/lib/pathd", &maps);
 	system_maps_add(dir, "/var/lib", &maps); /* must not add duplicates */
+	system_maps_add_swap(dir, &maps);
 	snprintf(command, sizeof(command), "rm -rf %s", dir);
 	assert_int_equal(system(command), 0);
 	for (size_t i = 0; i < maps.count; i++)
