@@ -358,10 +358,10 @@ static int set_login(struct config_object *declared, const char *key, const char
 
 /* ---- options of maps ---- */
 
-/* Options of [map] that no command can set. Each has a bit in config_object_map.overrides. */
+/* Options of [map] that are inherited unless the section sets them. Each has a bit in config_object_map.overrides. */
 static const char *const override_keys[] = {
-	"verify-interval", "recovery-interval", "retry-count",  "retry-interval",
-	"reservation",     "partitions",        "max-transfer",
+	"verify-interval", "recovery-interval", "retry-count",     "retry-interval",
+	"reservation",     "partitions",        "no-path-timeout", "max-transfer",
 };
 
 void config_object_apply_overrides(const struct config_object_map *map, struct config_map *config)
@@ -413,6 +413,7 @@ static int set_map(struct config_object *declared, const char *key, const char *
 		{ "no-path-timeout", STORE_MAP_NO_PATH },
 	};
 	struct config_object_map *map = &declared->map;
+	bool known = strcmp(key, "reservation-key") == 0;
 
 	if (strcmp(key, "name") == 0) {
 		if (!plane_name_is_valid(value))
@@ -431,18 +432,18 @@ static int set_map(struct config_object *declared, const char *key, const char *
 		map->excluded = !use;
 		return 0;
 	}
-	if (strcmp(key, "reservation-key") == 0)
-		return set_map_option(map, key, value, fault);
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (strcmp(keys[i].key, key) == 0) {
 			map->specified |= keys[i].field;
-			return set_map_option(map, key, value, fault);
+			known = true;
 		}
 	for (size_t i = 0; i < ARRAY_SIZE(override_keys); i++)
 		if (strcmp(override_keys[i], key) == 0) {
 			map->overrides |= 1U << i;
-			return set_map_option(map, key, value, fault);
+			known = true;
 		}
+	if (known)
+		return set_map_option(map, key, value, fault);
 	return fault_set(
 		fault, -EINVAL,
 		"%s: unknown option in [map %s]; valid options: name, use, policy, "

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Supplies a map's settings to no_path_policy(), and tracks the time until queued I/O fails. */
 #include "base/array.h"
+#include "config/config-objects.h"
 #include "util/timer.h"
 #include "maps.h"
 
@@ -22,6 +23,12 @@ struct no_path_input no_path_settings(const struct manager *manager,
 	map_record_settings(record, &own);
 	if (own.specified & STORE_MAP_NO_PATH)
 		input.configured = (struct map_no_path){ own.no_path, own.no_path_timeout_ms };
+	if (record->declared && (record->declared->map.specified & STORE_MAP_NO_PATH)) {
+		struct config_map merged = *config;
+
+		config_object_apply_overrides(&record->declared->map, &merged);
+		input.configured.timeout_ms = merged.no_path_timeout_ms;
+	}
 	return input;
 }
 

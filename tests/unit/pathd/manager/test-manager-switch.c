@@ -101,12 +101,24 @@ static void io_is_queued_longer_than_the_switch_delay(void **state)
 	assert_int_equal(hold_ms(fixture, "[map]\nno-path-timeout = 40s\n"), 40000);
 }
 
+static void map_section_inherits_the_no_path_timeout(void **state)
+{
+	struct fixture *fixture = log_in_with(state, DSM_ALUA_STANDBY);
+	char config[256];
+
+	snprintf(config, sizeof(config),
+		 "[map]\nno-path = fail\nno-path-timeout = 40s\n[map %s]\nno-path = timeout\n",
+		 fixture_map(fixture, NULL)->identity);
+	assert_int_equal(hold_ms(fixture, config), 40000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(switch_is_not_sent_to_a_replaced_lun),
 		ROW(switch_is_sent_to_an_unchanged_lun),
 		ROW(io_is_queued_longer_than_the_switch_delay),
+		ROW(map_section_inherits_the_no_path_timeout),
 	};
 
 	return cmocka_run_group_tests_name("manager switch", tests, NULL, NULL);
