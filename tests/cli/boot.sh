@@ -95,6 +95,15 @@ equals "a portal in another subnet is routed through the gateway" "$(ip_calls 'd
 equals "routes are ignored while their link is down" "$(cat "$work"/root/proc/sys/net/*/conf/*/* | xargs)" "1 1"
 
 rm "$work/root/bin/ip.calls"
+install /bin/true "$work/root/bin/ipconfig"
+block ethernet0 ip-addr=0.0.0.0
+block target0 ip-addr=198.51.100.1
+put run/net-eno1.100.conf "IPV4GATEWAY='192.0.2.253'"
+PATH=$work/root/bin:$PATH "$boot" network 2>&1 | cat
+equals "an iBFT interface that uses DHCP gets a route to its portal" "$(ip_calls 'route append.*eno1\.')" \
+	"-4 route append 198.51.100.1 via 192.0.2.253 dev eno1.100;"
+
+rm "$work/root/bin/ip.calls"
 put proc/sys/net/ipv6/conf/eno1/ignore_routes_with_linkdown 0
 ipv6() { # SPECIFICATION…
 	put proc/cmdline "pathd.login=[2001:db8:1::1],$target ${*/#/ip=}"
