@@ -310,8 +310,10 @@ static bool log_in_next(struct write_drain *drain)
 		other_portal->began_ms = manager_now_ms(manager);
 		plan.login_timeout_ms = login_limit_ms(drain->session, other_portal->began_ms,
 						       route->login_ms);
-		plan.offer.header_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
-		plan.offer.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
+		if (plan.offer.header_digest != ISCSI_DIGEST_OFFER_CRC32C)
+			plan.offer.header_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
+		if (plan.offer.data_digest != ISCSI_DIGEST_OFFER_CRC32C)
+			plan.offer.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		if (code == 0)
 			code = login_driver_start(manager->setup.event, manager->setup.pool, &plan,
 						  on_login, drain, &other_portal->driver, &fault);

@@ -190,6 +190,7 @@ static void on_login(struct fixture_connection *connection)
 	if (has_key(connection, "SessionType=Discovery"))
 		memcpy(portal->discovery_isid, request + 8, 6);
 	portal->digest_requested |= has_key(connection, "DataDigest=CRC32C,None");
+	portal->digest_required |= has_key(connection, "DataDigest=CRC32C");
 	connection->full_feature = (bhs[1] & 0x83) == 0x83;
 	if (connection->full_feature && portal->fixture->reinstates)
 		reinstate(connection);

@@ -52,6 +52,7 @@ struct fixture_portal {
 	unsigned int logins;        /* accepted logins of normal sessions */
 	unsigned int ordered;       /* ORDERED reads on the manager's own connections */
 	bool digest_requested;      /* a login offered DataDigest=CRC32C,None */
+	bool digest_required;       /* a login has offered only CRC32C */
 	const char *user;           /* the only accepted CHAP name; NULL: any */
 	bool open_discovery;        /* discovery sessions need no CHAP */
 	bool only_md5;              /* rejects a CHAP_A list that does not start with MD5 */

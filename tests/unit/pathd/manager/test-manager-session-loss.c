@@ -181,6 +181,23 @@ static void write_drain_of_dead_portal_uses_another_portal(void **state)
 	fixture_run(fixture, has_four_up);
 }
 
+static bool other_portal_requires_digest(struct fixture *fixture)
+{
+	return fixture->portals[1].digest_required;
+}
+
+static void drain_through_another_portal_keeps_a_required_digest(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	assert_false(other_portal_requires_digest(fixture));
+	fixture->config->session.offer.data_digest = ISCSI_DIGEST_OFFER_CRC32C;
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, other_portal_requires_digest);
+}
+
 static uint64_t until_us;
 
 static bool deadline_passed(struct fixture *fixture)
@@ -963,6 +980,7 @@ static void a_known_isid_is_not_written_again(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		ROW(drain_through_another_portal_keeps_a_required_digest),
 		ROW(lost_session_reconnects_with_new_nexus_number),
 		ROW(map_with_a_failed_path_is_degraded),
 		ROW(map_queues_for_15_minutes_by_default),
