@@ -37,6 +37,10 @@ settle
 outage on
 start_reader
 check "both paths fail" wait_until 6 has_active "$map" 0
+for action in add change; do
+	check "udevadm trigger --action=$action does not block udev" timeout 60 udevadm trigger --settle --action=$action "/dev/mapper/$map"
+	check "the mounted map stays ready" eval '! udevadm info "/dev/mapper/$map" | grep SYSTEMD_READY=0'
+done
 equals "pathd's own changes are not reported" "$(reports)" 0
 dmsetup message "$map" 0 fail_if_no_path
 check "fail_if_no_path ends the waiting read" wait_until 3 is_over $reader
