@@ -145,6 +145,7 @@ endif
 # The map rules must follow the device-mapper rules, whose numbers differ between distributions.
 foreach output, input : {
   '59-pathd.rules' : '59-pathd.rules.in',
+  '99-z-pathd.rules' : '99-z-pathd.rules.in',
   '56-dm-pathd.rules' : '56-dm-pathd.rules.in',
   '11-dm-pathd.rules' : '56-dm-pathd.rules.in',
 }

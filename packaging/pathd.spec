@@ -189,6 +189,7 @@ fi
 %{_udevrulesdir}/11-dm-pathd.rules
 %{_udevrulesdir}/56-dm-pathd.rules
 %{_udevrulesdir}/59-pathd.rules
+%{_udevrulesdir}/99-z-pathd.rules
 %{_unitdir}/pathd-early.service
 %{_unitdir}/pathd-metrics.socket
 %{_unitdir}/pathd-metrics@.service

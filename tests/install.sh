@@ -115,7 +115,7 @@ else
 fi
 
 rules=$(find "$root" -name '*-pathd.rules')
-if [ -n "$rules" ] && [ "$(echo "$rules" | xargs grep -l '^# pathd [0-9][0-9.]*$' | wc -l)" -eq 3 ]; then
+if [ -n "$rules" ] && [ "$(echo "$rules" | xargs grep -l '^# pathd [0-9][0-9.]*$' | wc -l)" -eq 4 ]; then
 	echo "ok the rules say of which version they are"
 else
 	echo "not ok the rules say of which version they are: see $rules"
