@@ -259,8 +259,14 @@ static void explain_timeout(const struct lun_attach_op *attach, const struct pro
 static void fail_on_timeout(struct lun_attach_op *attach, const struct progress *progress)
 {
 	struct fault fault = { 0 };
+	struct nexus *nexus;
 
 	explain_timeout(attach, progress, &fault);
+	/* A scan removes the paths to a LUN that the target does not list. */
+	list_for_each(nexus, &attach->wait.manager->maps->nexuses, node)
+		if (fault.cause == CAUSE_LUN_NOT_FOUND && nexus->number != 0 &&
+		    lun_location_is_on(&attach->locations.locations[0], nexus))
+			nexus_scan_later(nexus, 0);
 	if (attach->was_detached && !hand_over(attach, true) &&
 	    !lun_is_detaching(attach->wait.manager, &attach->locations))
 		lun_detach_in_background(attach->wait.manager, &attach->locations);
