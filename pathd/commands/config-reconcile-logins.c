@@ -355,6 +355,11 @@ static bool is_declared(const struct manager *manager, const struct login_record
 	return !*record->from || login_interfaces_include(&interfaces, record->from);
 }
 
+const char *reconcile_declaring_file(const struct login_record *record)
+{
+	return is_declared(record->target->manager, record) ? record->file : "";
+}
+
 /*
  * Removes the addresses that add_declared_portals() added. An instance added by command has options
  * and is kept.

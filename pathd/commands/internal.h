@@ -80,6 +80,11 @@ void reconcile_add_logins(struct manager *manager, struct command *reload_comman
 /** Like reconcile_add_logins(), but a login that a command has logged out stays logged out. */
 void reconcile_add_discovered(struct manager *manager);
 void reconcile_free_steps(struct manager *manager);
+/**
+ * Returns the file of a stored login, or "" if it has none or is no longer declared. Until a reload
+ * removes the latter, a command can delete it or store it as its own. `pathctl import` does that.
+ */
+const char *reconcile_declaring_file(const struct login_record *record);
 /** Returns -EPERM if @what is declared in @file ("": in no file), so that no command may change it. */
 int reconcile_check_not_declared(const char *file, const char *what, struct fault *fault);
 

@@ -71,8 +71,11 @@ static void copy_file(const struct login_change *change, const struct target *ta
 		      char file[STORE_FILE_SIZE])
 {
 	const struct login_record *record = login_record_at(target, slot);
+	const char *owner = change->file;
 
-	memcpy(file, record && !change->file[0] ? record->file : change->file, STORE_FILE_SIZE);
+	if (record && !*owner)
+		owner = change->persistent ? reconcile_declaring_file(record) : record->file;
+	snprintf(file, STORE_FILE_SIZE, "%s", owner);
 }
 
 static bool is_acknowledged(const struct target *target, uint16_t slot)

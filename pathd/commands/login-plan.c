@@ -210,6 +210,16 @@ static int plan_record_update(struct login_change *change, const struct session 
 	return 0;
 }
 
+/* Returns true if @change comes from a file, or takes over a login that is no longer declared. */
+static bool sets_owner(const struct login_change *change, const struct session *session)
+{
+	const struct login_record *record = login_record_at(session->target,
+							    session->identity.slot);
+
+	return change->file[0] || (change->persistent && record && record->file[0] &&
+				   !*reconcile_declaring_file(record));
+}
+
 static int update_existing_session(struct login_change *change, struct session *session,
 				   const char *from, const struct store_options *options)
 {
@@ -238,9 +248,10 @@ static int update_existing_session(struct login_change *change, struct session *
 		code = session_change_options(session, &requested, dropped);
 	if (code == 0 && (binds || rescopes) && session->kept_for_boot)
 		login_keep_for_boot(session);
-	if (code == 0 && (session->nexus.login_id != 0 ? changes || binds || rescopes ||
-								 becomes_awaited || change->file[0]
-						       : change->persistent))
+	if (code == 0 &&
+	    (session->nexus.login_id != 0 ? changes || binds || rescopes || becomes_awaited ||
+						    sets_owner(change, session)
+					  : change->persistent))
 		code = plan_record_update(change, session);
 	if (code == 0 && !change->only_store)
 		join_or_report_login(session, changes || binds, change->command);

@@ -147,6 +147,18 @@ rm "$storage"
 reload "reload logs out of that portal when [login] is removed" "^login $iqn at 127.0.0.1:${tgt_ports[1]}: logged out"
 equals "no target remains after [login] is removed" "$(ctl target list --names)" ""
 
+# A start, unlike a reload, keeps the logins that are no longer declared. `pathctl import` relies on this.
+printf '%s\n' "[login $iqn]" "portal = 127.0.0.1:"{"${tgt_ports[0]}","${tgt_ports[1]}"} "user = alice" "secret-file = $work/new-secret" >"$storage"
+check "reload logs in to two listed portals" ctl reload
+rm "$storage"
+end_pathd
+start_pathd
+check "login --persistent-only takes over an undeclared login" ctl login "$iqn" --portal "127.0.0.1:${tgt_ports[0]}" --persistent-only
+check "logout --persistent-only deletes an undeclared login" ctl logout "$iqn" --portal "127.0.0.1:${tgt_ports[1]}" --persistent-only
+check_json "reload then logs out of neither" 0 '.changes == []' ctl reload
+equals "the login that was taken over keeps its credentials" "$(logins '.chap_user == "alice"')" 1
+check "a command can delete that login" ctl logout "$iqn" --persistent
+
 write_shared_config
 check "reload with two declared portals succeeds" ctl reload
 cp "$storage" "$work/right"

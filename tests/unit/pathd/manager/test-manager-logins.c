@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 #include "manager-fixture-checks.h"
 #include "config/secrets.h"
 
@@ -480,6 +481,7 @@ static void configured_login_keeps_its_file_after_node_rename(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct manager_login_options options = { .persistent = true, .file = "storage.conf" };
+	cleanup(config_freep) struct config *declaring = NULL;
 	struct fault fault = { 0 };
 
 	rename_node(fixture, OLD_NAME);
@@ -491,6 +493,10 @@ static void configured_login_keeps_its_file_after_node_rename(void **state)
 		fixture_run(fixture, has_four_up);
 	}
 	fixture_restart(fixture);
+	assert_int_equal(config_load_text("other.conf", "[login " FIXTURE_TARGET "]\n", &declaring,
+					  NULL),
+			 0);
+	fixture->config->config_objects = take(declaring->config_objects);
 	assert_int_equal(manager_persistent_remove(fixture->manager, FIXTURE_TARGET, NULL, NULL,
 						   NULL, &fault),
 			 -EPERM);
