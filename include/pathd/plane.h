@@ -738,6 +738,10 @@ struct plane_host_ops {
 	 * none.
 	 */
 	bool (*map_found)(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
+	/** Report each map that existed before open() and is neither published nor abandoned. */
+	void (*unpublished_maps)(struct plane *plane,
+				 void (*visit)(void *owner, const char *name, const char *identity),
+				 void *owner);
 	/**
 	 * Get the size and mode from the table of the map with this WWID that existed before
 	 * open(). False if there is no table.

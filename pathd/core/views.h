@@ -229,9 +229,9 @@ struct manager_status {
 
 void manager_status(struct manager *manager, struct manager_status *out);
 
-/** Visits one sentence for each other program that interferes with the maps. */
-void manager_visit_conflicts(const struct manager *manager,
-			     void (*visit)(void *owner, const char *text), void *owner);
+/** Visits one sentence for each program that interferes with the maps, and one for unmanaged maps. */
+void manager_visit_conflicts(struct manager *manager, void (*visit)(void *owner, const char *text),
+			     void *owner);
 
 /** These return static lower-case names for the enums above: "up", "degraded", … */
 const char *manager_portal_state_name(enum manager_portal_state state);

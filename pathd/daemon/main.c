@@ -43,6 +43,7 @@
 #define MMAP_THRESHOLD_BYTES (32 * 1024)
 #define POOL_END_WAIT_MS 2000
 #define EXIT_OUTDATED_CONFIG 3 /* --check-config has failed, but the daemon would start */
+#define EXIT_REFUSED 4         /* RestartPreventExitStatus= of the systemd units */
 
 /** The objects that exist for the daemon's whole lifetime, in creation order. */
 struct daemon {
@@ -471,6 +472,13 @@ static void log_restore_hint(const struct config *config)
 	log_line(LOG_LEVEL_ERROR, "%s", hint);
 }
 
+/* Returns whether every start would fail in the same way until the administrator acts. */
+static bool is_refusal(const struct fault *fault)
+{
+	return fault->cause == CAUSE_BAD_CONFIGURATION || fault->code == -EUCLEAN ||
+	       fault->code == -EOPNOTSUPP;
+}
+
 static int run(const struct options *options)
 {
 	struct daemon daemon = { .options = *options, .lock_fd = -1 };
@@ -480,7 +488,7 @@ static int run(const struct options *options)
 	if (options_load_config(options, &daemon.config, &fault) < 0 &&
 	    options_load_fallback(options, &daemon.config, &daemon.config_error, &fault) < 0) {
 		fprintf(stderr, "pathd: %s\n", fault.text);
-		return EXIT_FAILURE;
+		return EXIT_REFUSED;
 	}
 	log_start((enum log_level)daemon.config->daemon.log_level);
 	log_notices(daemon.config);
@@ -490,7 +498,7 @@ static int run(const struct options *options)
 		if (fault.code == -EUCLEAN && (!daemon.store || daemon.secret_key))
 			log_restore_hint(daemon.config);
 		daemon_cleanup(&daemon);
-		return EXIT_FAILURE;
+		return is_refusal(&fault) ? EXIT_REFUSED : EXIT_FAILURE;
 	}
 	log_line(LOG_LEVEL_INFO, "pathd " PATHD_VERSION " is ready in %s",
 		 daemon.config->daemon.run_dir);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "pathd/cause.h"
 #include "util/text-file.h"
 
 #include "multipath-blacklist.h"
@@ -151,12 +152,12 @@ int conflict_check_start(const struct conflict *conflict, bool coexist, struct f
 {
 	if (conflict->multipathd == CONFLICT_ABSENT || coexist)
 		return 0;
-	return fault_set(fault, -EBUSY,
-			 "multipathd %s and would take over or remove pathd's maps; run `systemctl "
-			 "mask --now multipathd.socket multipathd.service` (its maps are not "
-			 "affected), or set coexist-with-multipathd = yes or plane = engine",
-			 conflict->multipathd == CONFLICT_RUNNING ? "is running"
-								  : "is socket-activated");
+	return fault_set_cause(
+		fault, CAUSE_BAD_CONFIGURATION, -EBUSY,
+		"multipathd %s and would take over or remove pathd's maps; run `pathctl "
+		"import` to migrate its maps to pathd, or set coexist-with-multipathd = yes "
+		"or plane = engine",
+		conflict->multipathd == CONFLICT_RUNNING ? "is running" : "is socket-activated");
 }
 
 const char *conflict_warning(const struct conflict *conflict, bool coexist, bool all_transports)

@@ -329,6 +329,13 @@ bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE
 	return search.found;
 }
 
+void kernel_unpublished_maps(struct plane *plane,
+			     void (*visit)(void *owner, const char *name, const char *identity),
+			     void *owner)
+{
+	dm_maps_visit_unpublished(plane->kernel_maps, visit, owner);
+}
+
 bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
 			    bool *read_only)
 {

@@ -100,6 +100,9 @@ static int check_other_daemons(struct plane *plane, const struct plane_config *c
 				   config->all_transports);
 	if (warning)
 		log_line(LOG_LEVEL_WARNING, "%s", warning);
+	if (plane->skip_foreign)
+		log_line(LOG_LEVEL_INFO, "iscsid is running and keeps its sessions; to migrate its "
+					 "TCP sessions to pathd, run `pathctl import`");
 	return 0;
 }
 
@@ -155,6 +158,7 @@ static const struct plane_host_ops host_ops = {
 	.map_expect = kernel_map_expect,
 	.lun_expect = kernel_lun_expect,
 	.map_found = kernel_map_found,
+	.unpublished_maps = kernel_unpublished_maps,
 	.map_found_table = kernel_map_found_table,
 	.lun_map_wwid = kernel_lun_map_wwid,
 	.lun_stalled = kernel_lun_stalled,

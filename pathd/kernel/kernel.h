@@ -343,6 +343,9 @@ void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_
 		       uint32_t no_path_timeout_ms);
 void kernel_map_abandon(struct plane *plane, const char *identity);
 bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
+void kernel_unpublished_maps(struct plane *plane,
+			     void (*visit)(void *owner, const char *name, const char *identity),
+			     void *owner);
 bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
 			    bool *read_only);
 void kernel_lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,

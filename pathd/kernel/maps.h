@@ -186,6 +186,10 @@ void dm_map_find_user(struct dm_map *map);
 void dm_maps_visit_found(const struct dm_maps *maps,
 			 void (*visit)(void *owner, const char *name, const char *identity),
 			 void *owner);
+/** The same for those that still exist and are neither published nor abandoned. */
+void dm_maps_visit_unpublished(const struct dm_maps *maps,
+			       void (*visit)(void *owner, const char *name, const char *identity),
+			       void *owner);
 /**
  * Returns the WWID of the pre-existing map whose table uses the device, or NULL. The string is
  * valid until the next call.

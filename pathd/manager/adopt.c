@@ -214,7 +214,7 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 		return true;
 	named_event(manager, EVENT_SESSION_NOT_ADOPTED, MANAGER_EVENT_NOTICE, "session", portal,
 		    "ignoring the kernel session to %s, which pathd did not create; to adopt "
-		    "such sessions, stop iscsid and set adopt=all in [daemon] of pathd.conf",
+		    "such sessions, run `pathctl import`, which sets adopt=all",
 		    found->names.target_name);
 	return false;
 }

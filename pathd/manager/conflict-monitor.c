@@ -153,10 +153,44 @@ void conflict_monitor_free(struct conflict_monitor *conflict_monitor)
 	free(conflict_monitor);
 }
 
-void manager_visit_conflicts(const struct manager *manager,
-			     void (*visit)(void *owner, const char *text), void *owner)
+struct unmanaged_maps {
+	struct manager *manager;
+	const char *first;
+	size_t count;
+};
+
+/* A map that waits for its sessions is reported as missing instead. */
+static void count_if_unmanaged(void *owner, const char *name, const char *identity)
 {
-	for (size_t i = 0; manager->life.conflict_monitor && i < MANAGER_CONFLICTS_MAX; i++)
+	struct unmanaged_maps *maps = owner;
+	const struct map_record *record = map_record_find(maps->manager, identity);
+	struct manager_session_loss loss = { 0 };
+
+	if (record)
+		map_record_fill_loss(maps->manager, record, &loss);
+	if (loss.sessions == 0 && !(record && record->map) && maps->count++ == 0)
+		maps->first = name;
+}
+
+void manager_visit_conflicts(struct manager *manager, void (*visit)(void *owner, const char *text),
+			     void *owner)
+{
+	struct unmanaged_maps maps = { .manager = manager };
+	char text[FAULT_TEXT_MAX];
+
+	if (!manager->life.conflict_monitor)
+		return;
+	for (size_t i = 0; i < MANAGER_CONFLICTS_MAX; i++)
 		if (manager->life.conflict_monitor->found[i].code < 0)
 			visit(owner, manager->life.conflict_monitor->found[i].text);
+	if (!manager->adoption.running && !manager->setup.config->daemon.coexist_with_multipathd)
+		manager->setup.plane_ops->host->unpublished_maps(manager->plane, count_if_unmanaged,
+								 &maps);
+	if (maps.count == 0)
+		return;
+	snprintf(text, sizeof(text),
+		 "no daemon manages map %s%s, so failed paths are not reinstated; run `pathctl "
+		 "import` to adopt such maps, or remove them",
+		 maps.first, maps.count > 1 ? " and other maps" : "");
+	visit(owner, text);
 }

@@ -84,6 +84,18 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 			visit(owner, map->kernel.found_name, dm_uuid_wwid(map->uuid));
 }
 
+void dm_maps_visit_unpublished(const struct dm_maps *maps,
+			       void (*visit)(void *owner, const char *name, const char *identity),
+			       void *owner)
+{
+	const struct dm_map *map;
+
+	list_for_each(map, &maps->all, node)
+		if (!dm_map_is_published(map) && map->kernel.device.exists &&
+		    !map->kernel.abandoned && !map->removal.requested)
+			visit(owner, map->kernel.device.name, dm_uuid_wwid(map->uuid));
+}
+
 bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
 			 bool *read_only)
 {

@@ -49,7 +49,7 @@ lio_target "$iqn" 2 one
 
 start_multipathd - <<<""
 refused "pathd refuses to start while multipathd runs" \
-	"systemctl mask --now multipathd.socket multipathd.service" 1 pathd
+	"pathctl import" 4 pathd
 refused "doctor reports the running multipathd" "^problem: multipathd: .*$multipathd_pid" 1 doctor
 end_multipathd
 

@@ -25,7 +25,7 @@ check "engine: the configured data plane is used" log_has second 'engine plane: 
 pathd kernel third nsenter --net=/run/netns/tgt
 check "kernel, in another network namespace: startup fails and logs the reason" log_has third \
 	'plane=kernel: the kernel.s iSCSI transport is available only in the initial network namespace'
-equals "the failed startup exits with 1" $status 1
+equals "the failed startup exits with 4, after which systemd does not restart pathd" $status 4
 pathd auto fourth nsenter --net=/run/netns/tgt
 check "auto, in another network namespace: the engine is selected and the reason is logged" log_has fourth \
 	'engine plane: chosen because the kernel.s iSCSI transport is available only in the initial network namespace'

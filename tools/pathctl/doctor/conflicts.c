@@ -10,7 +10,6 @@
 
 #include "doctor.h"
 
-#define MASK_MULTIPATHD "`systemctl mask --now multipathd.socket multipathd.service`"
 #define MASK_ISCSID "`systemctl mask --now iscsid.socket iscsid.service`"
 
 static void add_map(struct doctor *doctor, const char *path, void *owner)
@@ -54,7 +53,7 @@ static void check_multipathd(struct doctor *doctor)
 				  "; this does not affect the engine data plane");
 	else if (!doctor->config->daemon.coexist_with_multipathd)
 		report_multipathd(doctor, LEVEL_PROBLEM,
-				  MASK_MULTIPATHD ", or set coexist-with-multipathd = yes",
+				  IMPORT_REMEDY ", or set coexist-with-multipathd = yes",
 				  "; it would take over or remove pathd's maps, so the kernel data "
 				  "plane refuses to start");
 	else if (danger)
@@ -165,7 +164,7 @@ static void check_next_boot(struct doctor *doctor)
 	machine_each(doctor, "/etc/systemd/system/*.wants/multipathd.s*", add_unless_masked, names);
 	if (*names && !doctor->conflict.is_replacement && doctor->kernel_plane &&
 	    !doctor->config->daemon.coexist_with_multipathd)
-		add_finding(doctor, LEVEL_WARNING, "next boot", MASK_MULTIPATHD,
+		add_finding(doctor, LEVEL_WARNING, "next boot", IMPORT_REMEDY,
 			    "%s: enabled, which will prevent the kernel data plane from starting",
 			    names);
 }
@@ -189,11 +188,8 @@ static void check_foreign_sessions(struct doctor *doctor)
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session, sessions);
 	if (*sessions)
-		add_finding(
-			doctor, LEVEL_NOTE, "sessions not managed by pathd",
-			"see `iscsiadm -m session`; with adopt = all, pathd adopts them at its next "
-			"start unless iscsid is running",
-			"%s", sessions);
+		add_finding(doctor, LEVEL_NOTE, "sessions not managed by pathd", IMPORT_REMEDY,
+			    "%s", sessions);
 }
 
 const struct check conflict_checks[] = {

@@ -18,18 +18,25 @@
 
 #define SINGLE_PORTALS_MAX 32 /* more portals do not fit into one finding */
 
+static const char *start_remedy(const struct doctor *doctor)
+{
+	if (doctor->context->error == EACCES)
+		return "run pathctl as root, or add yourself to group pathd";
+	if (doctor->config->daemon.plane != CONFIG_PLANE_ENGINE &&
+	    conflict_check_start(&doctor->conflict, doctor->config->daemon.coexist_with_multipathd,
+				 NULL) < 0)
+		return IMPORT_REMEDY;
+	return "run `systemctl start pathd`; if it fails, see `journalctl -u pathd`";
+}
+
 static void check_daemon(struct doctor *doctor)
 {
 	const char *version;
 
 	if (!doctor->status) {
-		add_finding(
-			doctor, LEVEL_PROBLEM, "daemon",
-			doctor->context->error == EACCES
-				? "run pathctl as root, or add yourself to group pathd"
-				: "run `systemctl start pathd`; if it fails, see `journalctl -u pathd`",
-			"cannot reach pathd at %s: %s", doctor->context->socket_path,
-			strerror(doctor->context->error));
+		add_finding(doctor, LEVEL_PROBLEM, "daemon", start_remedy(doctor),
+			    "cannot reach pathd at %s: %s", doctor->context->socket_path,
+			    strerror(doctor->context->error));
 		return;
 	}
 	version = text_of(doctor->status, "version");

@@ -21,6 +21,8 @@
 struct context;
 struct json_object;
 
+#define IMPORT_REMEDY "run `pathctl import` to migrate to pathd"
+
 enum level {
 	LEVEL_OK,
 	LEVEL_NOTE,    /* for information */

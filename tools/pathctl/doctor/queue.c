@@ -78,9 +78,9 @@ static void check_unmanaged_map(struct doctor *doctor, const char *path, void *o
 		return;
 	snprintf(what, sizeof(what), "map %s", name);
 	snprintf(remedy, sizeof(remedy),
-		 "start pathd, or run `dmsetup message %s 0 fail_if_no_path` to fail the "
+		 "%s, or run `dmsetup message %s 0 fail_if_no_path` to fail the "
 		 "queued I/O",
-		 name);
+		 doctor->status ? IMPORT_REMEDY : "start pathd", name);
 	if (!daemon_map(doctor, name) && doctor->conflict.multipathd != CONFLICT_RUNNING)
 		add_finding(doctor, LEVEL_WARNING, what, remedy,
 			    "queue_if_no_path is set, but no daemon manages this map; if all paths "

@@ -125,7 +125,7 @@ static void check_sessions(struct doctor *doctor)
 	if (*mismatches.sessions)
 		add_finding(
 			doctor, LEVEL_WARNING, "recovery_tmo",
-			mismatches.by_multipathd
+			mismatches.by_multipathd && doctor->conflict.multipathd != CONFLICT_ABSENT
 				? "blacklist these disks in multipath.conf, then log out and log in again"
 				: "log out and log in again",
 			"set through sysfs by another program, so pathd no longer controls how long "

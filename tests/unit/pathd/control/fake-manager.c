@@ -721,8 +721,8 @@ void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 	visit(owner, &view);
 }
 
-void manager_visit_conflicts(const struct manager *manager,
-			     void (*visit)(void *owner, const char *text), void *owner)
+void manager_visit_conflicts(struct manager *manager, void (*visit)(void *owner, const char *text),
+			     void *owner)
 {
 }
 

@@ -114,7 +114,7 @@ static void locked_pid_file_means_running(void **state)
 	assert_int_equal(conflict.multipathd_pid, pid);
 	assert_int_equal(conflict_check_start(&conflict, false, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "multipathd is running"));
-	assert_non_null(strstr(fault.text, "systemctl mask --now multipathd.socket"));
+	assert_non_null(strstr(fault.text, "pathctl import"));
 	assert_non_null(strstr(fault.text, "plane = engine")); /* the message is not truncated */
 }
 

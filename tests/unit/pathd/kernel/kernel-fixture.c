@@ -653,6 +653,12 @@ bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
 	return !the_fixture->refuses;
 }
 
+void dm_maps_visit_unpublished(const struct dm_maps *maps,
+			       void (*visit)(void *owner, const char *name, const char *identity),
+			       void *owner)
+{
+}
+
 void dm_maps_visit_found(const struct dm_maps *maps,
 			 void (*visit)(void *owner, const char *name, const char *identity),
 			 void *owner)

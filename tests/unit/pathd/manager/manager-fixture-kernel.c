@@ -500,6 +500,12 @@ static void map_abandon(struct plane *plane, const char *identity)
 {
 }
 
+static void unpublished_maps(struct plane *plane,
+			     void (*visit)(void *owner, const char *name, const char *identity),
+			     void *owner)
+{
+}
+
 static void lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	the_fixture->kernel.lun_releases++;
@@ -538,6 +544,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.map_user = map_user;
 	fixture->host.check_disks = check_disks;
 	fixture->host.map_abandon = map_abandon;
+	fixture->host.unpublished_maps = unpublished_maps;
 	fixture->host.lun_release = lun_release;
 	fixture->host.map_expect = map_expect;
 	fixture->host.lun_expect = lun_expect;

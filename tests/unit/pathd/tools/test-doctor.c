@@ -232,6 +232,9 @@ static void check(const char *root, const char *socket, int expected_status, con
 #define GOOD_HOST                                 \
 	"ok: control-group: group pathd exists\n" \
 	"ok: /var/lib/pathd: the state directory exists\n"
+#define IMPORT "run `pathctl import` to migrate to pathd"
+#define NOT_MIGRATED \
+	"problem: daemon: cannot reach pathd at /nowhere: No such file or directory: " IMPORT "\n"
 #define NO_DAEMON(socket)                                                             \
 	"problem: daemon: cannot reach pathd at " socket                              \
 	": No such file or directory: run `systemctl start pathd`; if it fails, see " \
@@ -547,36 +550,36 @@ static void kernel_without_scsi_selects_engine_plane(void **state)
 	put(*state, "proc/812/comm", "multipathd\n");
 	put(*state, "proc/813/comm", "iscsid\n");
 	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON(
-		      "/nowhere") "ok: plane: plane = auto: pathd will use the engine data plane, because this "
-				  "kernel has no NETLINK_ISCSI\n"
-				  "ok: kernel: Linux 6.1.0-cloud\n"
-				  "note: NETLINK_ISCSI: not available in this kernel: the kernel cannot run "
-				  "iSCSI sessions: run `modprobe scsi_transport_iscsi`, or use another kernel\n"
-				  "note: iscsi_tcp: not available in this kernel: the kernel cannot run iSCSI "
-				  "sessions: run `modprobe iscsi_tcp`, or use another kernel\n"
-				  "note: SCSI disks: not available in this kernel: LUNs do not appear as block "
-				  "devices: run `modprobe sd_mod`, or use another kernel\n"
-				  "note: sg: not available in this kernel: pathd cannot send INQUIRY to "
-				  "identify disks: run `modprobe sg`, or use another kernel\n"
-				  "ok: device-mapper: module dm_mod will be loaded on demand\n"
-				  "note: dm-multipath: not available in this kernel: multipath devices cannot "
-				  "be created: run `modprobe dm_multipath`, or use another kernel\n"
-				  "note: dm-round-robin: not available in this kernel: the policies failover, "
-				  "round-robin and weighted-paths do not work: run `modprobe dm_round_robin`, "
-				  "or use another kernel\n"
-				  "note: dm-queue-length: not available in this kernel: the default policy, "
-				  "least-queue-depth, does not work: run `modprobe dm_queue_length`, or use "
-				  "another kernel\n"
-				  "note: dm-service-time: not available in this kernel: the policy least-blocks "
-				  "does not work: run `modprobe dm_service_time`, or use another kernel\n"
-				  "note: multipathd: running (pid 812); this does not affect the engine data "
-				  "plane\n"
-				  "note: iscsid: running; iscsid and pathd each manage only their own "
-				  "sessions\n"
-				  "ok: control-group: group pathd exists\n"
-				  "note: /var/lib/pathd: the state directory will be created when the daemon "
-				  "starts\n");
+	      NOT_MIGRATED
+	      "ok: plane: plane = auto: pathd will use the engine data plane, because this "
+	      "kernel has no NETLINK_ISCSI\n"
+	      "ok: kernel: Linux 6.1.0-cloud\n"
+	      "note: NETLINK_ISCSI: not available in this kernel: the kernel cannot run "
+	      "iSCSI sessions: run `modprobe scsi_transport_iscsi`, or use another kernel\n"
+	      "note: iscsi_tcp: not available in this kernel: the kernel cannot run iSCSI "
+	      "sessions: run `modprobe iscsi_tcp`, or use another kernel\n"
+	      "note: SCSI disks: not available in this kernel: LUNs do not appear as block "
+	      "devices: run `modprobe sd_mod`, or use another kernel\n"
+	      "note: sg: not available in this kernel: pathd cannot send INQUIRY to "
+	      "identify disks: run `modprobe sg`, or use another kernel\n"
+	      "ok: device-mapper: module dm_mod will be loaded on demand\n"
+	      "note: dm-multipath: not available in this kernel: multipath devices cannot "
+	      "be created: run `modprobe dm_multipath`, or use another kernel\n"
+	      "note: dm-round-robin: not available in this kernel: the policies failover, "
+	      "round-robin and weighted-paths do not work: run `modprobe dm_round_robin`, "
+	      "or use another kernel\n"
+	      "note: dm-queue-length: not available in this kernel: the default policy, "
+	      "least-queue-depth, does not work: run `modprobe dm_queue_length`, or use "
+	      "another kernel\n"
+	      "note: dm-service-time: not available in this kernel: the policy least-blocks "
+	      "does not work: run `modprobe dm_service_time`, or use another kernel\n"
+	      "note: multipathd: running (pid 812); this does not affect the engine data "
+	      "plane\n"
+	      "note: iscsid: running; iscsid and pathd each manage only their own "
+	      "sessions\n"
+	      "ok: control-group: group pathd exists\n"
+	      "note: /var/lib/pathd: the state directory will be created when the daemon "
+	      "starts\n");
 }
 
 static void forced_kernel_plane_reports_missing_modules(void **state)
@@ -617,19 +620,17 @@ static void multipathd_and_iscsid_are_reported(void **state)
 	put_link(*state, "etc/systemd/system/multipathd.socket", "/dev/null");
 	put(*state, "lib/udev/rules.d/60-multipath.rules", "# multipath\n");
 	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
+	      NOT_MIGRATED WOULD_RUN_KERNEL GOOD_KERNEL
 	      "problem: multipathd: running (pid 812); it would take over or remove pathd's "
 	      "maps, so the kernel data plane refuses to start; maps that multipathd would "
-	      "manage: data: `systemctl mask --now multipathd.socket multipathd.service`, "
+	      "manage: data: " IMPORT ", "
 	      "or set coexist-with-multipathd = yes\n"
 	      "note: iscsid: can be started by socket activation; iscsid and pathd each "
 	      "manage only their own sessions\n"
 	      "warning: next boot: multipathd.service: enabled, which will prevent the "
-	      "kernel data plane from starting: `systemctl mask --now multipathd.socket "
-	      "multipathd.service`\n"
-	      "note: sessions not managed by pathd: session1 to iqn.2026-01.org.example:t: "
-	      "see `iscsiadm -m session`; with adopt = all, pathd adopts them at its next "
-	      "start unless iscsid is running\n" GOOD_UDEV
+	      "kernel data plane from starting: " IMPORT "\n"
+	      "note: sessions not managed by pathd: session1 to iqn.2026-01.org.example:t: " IMPORT
+	      "\n" GOOD_UDEV
 	      "note: 60-multipath.rules: these rules run `multipath -u` for every disk "
 	      "uevent, which is slow and may start multipathd: if multipathd is not used, "
 	      "run `ln -s /dev/null /etc/udev/rules.d/60-multipath.rules`\n" GOOD_QUEUES GOOD_HOST);
@@ -718,8 +719,7 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "more\n"
 	      "warning: recovery_tmo: set through sysfs by another program, so pathd no "
 	      "longer controls how long the kernel blocks the I/O of a failed path: "
-	      "session1 5 s (multipathd writes 5 by default): blacklist these disks in "
-	      "multipath.conf, then log out and log in again\n"
+	      "session1 5 s (multipathd writes 5 by default): log out and log in again\n"
 	      "warning: device/timeout: the SCSI command timeout of these disks differs "
 	      "from command-timeout (30s): sdb 180 s: remove the udev rule that sets "
 	      "it (`grep -r timeout /etc/udev/rules.d /lib/udev/rules.d`), or set "
