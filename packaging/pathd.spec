@@ -113,6 +113,7 @@ if [ $1 -eq 0 ]; then
     pathctl logout --all >/dev/null 2>&1 || :
 fi
 %systemd_preun pathd.service pathd-shutdown.service pathd-metrics.socket pathd-volumes.service
+[ $1 -ne 0 ] || %{_libexecdir}/pathd-changeover remove || :
 
 %postun
 %systemd_postun pathd.service

@@ -16,7 +16,7 @@ fi
 
 # ---- the fake host ----
 
-mkdir -p "$work"/{bin,run/pathd,etc/iscsi,etc/pathd/conf.d,class/iscsi_session/session1,class/iscsi_host/host1/device/session1/iscsi_session/session1}
+mkdir -p "$work"/{bin,run/pathd,etc/iscsi,etc/pathd/{conf.d,import},class/iscsi_session/session1,class/iscsi_host/host1/device/session1/iscsi_session/session1}
 echo -1 >"$work/class/iscsi_host/host1/device/session1/iscsi_session/session1/creator"
 program() { { echo '#!/bin/bash'; echo 'cd "${0%/*}"'; cat; } >"$work/bin/$1" && chmod +x "$work/bin/$1"; } # NAME: reads the script from standard input
 program systemctl <<'SCRIPT'
@@ -25,7 +25,9 @@ case "$*" in
 "is-active --quiet multipathd.service") [ ! -e no-multipathd ] ;;
 "is-active --quiet pathd.service") [ -e pathd-runs ] ;;
 "is-active --quiet iscsid.service") [ -e iscsid-runs ] ;;
+"is-active --quiet iscsid.socket") [ -e socket-runs ] ;;
 "is-active "*) exit 3 ;;
+"is-enabled multipathd.socket") [ ! -e socket-runs ] || echo masked ;;
 "restart pathd.service") while [ -e slow ] && [ ! -e go ]; do sleep 0.1; done ;;
 esac
 SCRIPT
@@ -40,11 +42,12 @@ session)
 	port=$([ -e no-iscsi ] && echo fc || echo 192.0.2.1:3260)
 	transport=$([ -e no-iscsi ] && echo fc || echo iscsi)
 	for session in 1 2; do
-		echo "$transport $session iqn.2026-01.org.example:disks $port $([[ $4 == *device ]] && echo host1 || echo up)"
+		echo "$transport $session iqn.2026-01.org.example:disks $port $([[ $4 == *device ]] && echo - host1 || echo up)"
 	done
 	echo "iser 4 iqn.2026-01.org.example:rdma 192.0.2.2:3260 $([[ $4 == *device ]] && echo host8 || echo up)"
 	echo "fc 3 0x5000c50000000001 fc $([[ $4 == *device ]] && echo host9 || echo up)" ;;
 path) echo HEADING ;;
+persistent) echo HEADING; [ -e no-boot-login ] || echo "iqn.2026-01.org.example:disks  192.0.2.1:3260" ;;
 map)
 	echo HEADING
 	[ ! -e no-maps ] || exit 0
@@ -72,7 +75,7 @@ changeover() { # import|leave
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/compat/changeover/pathd-changeover" "$1"
 }
-begin() { rm -f "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
+begin() { rm -f "$work/etc/pathd/import/services" "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
 call_count() { grep -c -- "$1" "$work/bin/calls"; } # PATTERN
 was_called() { [ "$(call_count "$1")" != 0 ]; }
 wait_for() { # COMMAND…
@@ -103,6 +106,43 @@ equals "the rollback restarts multipathd" "$(call_count '^start multipathd')" 1
 begin no-maps no-multipathd
 refused "import rolls back if multipathd was not running" "previous services were restored" 1 changeover import
 equals "the rollback does not start multipathd if it was not running" "$(call_count '^start multipathd')" 0
+services() { sed -n 's/^\(unmask\|start\) /\1:/p' "$work/bin/calls" | xargs; }
+begin no-maps socket-runs
+changeover import 2>/dev/null
+restored="unmask:iscsid.socket unmask:iscsid.service unmask:multipathd.service start:iscsid.socket start:multipathd.service"
+equals "the rollback restores exactly the previous state of each unit" "$(services)" "$restored"
+equals "the rollback leaves no drop-in" "$(ls "$work/etc/systemd/system")" ""
+begin socket-runs
+changeover import >/dev/null
+rm "$work/bin/socket-runs"
+changeover import >/dev/null
+changeover remove >/dev/null
+equals "the removal restores the state before the first import" "$(services)" "$restored"
+begin
+check "the removal succeeds without an import" changeover remove
+equals "the removal without an import changes no service" "$(<"$work/bin/calls")" ""
+
+plan_logins() {
+	printf '%s\n' '[login iqn.a]' 'portal = one' '' '[map]' >"$work/etc/pathd/conf.d/00-import.conf"
+	printf '%s\n' 'iqn.a one manual' 'iqn.a one automatic' 'iqn.a two manual' \
+		'iqn.2026-01.org.example:disks 192.0.2.1:3260 manual' >"$work/etc/pathd/import/logins"
+}
+begin
+plan_logins
+changeover import >/dev/null
+equals "a login is persistent if one of its records is automatic, or if it already was" \
+	"$(sed -nE 's/^pathctl (log[a-z]*) .* --portal (.*) --persistent-only/\1:\2/p' "$work/bin/calls" | xargs)" \
+	"login:one login:one logout:two login:192.0.2.1:3260"
+begin no-login
+plan_logins
+refused "import fails if it cannot store a login" "pathctl import. again" 1 changeover import
+equals "that import does not reload, which would log out" "$(call_count 'pathctl reload')" 0
+begin no-maps
+plan_logins
+changeover import 2>/dev/null
+equals "the rollback leaves no declared login" "$(cat "$work/etc/pathd/conf.d/00-import.conf")" "[map]"
+rm "$work/etc/pathd/conf.d/00-import.conf"
+
 begin other-map
 mkdir "$work/run/pathd/claimed" && touch "$work/run/pathd/claimed/naa.600a"
 refused "import reports the missing map even if pathd has another map" "map one: " 1 changeover import
@@ -171,8 +211,19 @@ equals "the second revert only repeats the logouts" "$(call_count 'logout --sess
 begin no-record
 check "revert succeeds" changeover leave
 equals "revert sets nr_sessions in a new node record" "$(call_count 'nr_sessions -v 2')" 1
+equals "revert makes the record of a persistent login automatic" "$(call_count 'node.startup -v automatic')" 1
+equals "revert deletes pathd's persistent logins" "$(call_count 'logout iqn.* --persistent-only')" 2
 equals "revert enables the other services before it disables pathd" "$(sed -n 's/^\(en\|dis\)able //p' "$work/bin/calls" | xargs)" \
 	"multipathd.service iscsid.service open-iscsi.service --now pathd.service"
+
+begin no-boot-login
+check "revert of a manual login succeeds" changeover leave
+equals "revert does not change the manual record" "$(call_count 'node.startup')" 0
+
+begin no-maps no-maps-at-all no-multipathd
+changeover import >/dev/null
+changeover leave >/dev/null
+equals "revert without maps leaves multipathd stopped and disabled" "$(call_count '^stop multipathd') $(call_count '^enable multipathd')" "1 0"
 
 begin no-maps no-maps-at-all
 printf '%s\n' "InitiatorName = iqn.old" >"$work/etc/iscsi/initiatorname.iscsi"
@@ -193,6 +244,9 @@ node() { # TRANSPORT
 		"node.conn[0].address = 192.0.2.1" >"$work/etc/iscsi/nodes/disks/192.0.2.1,3260"
 }
 logins() { cat "$work"/etc/pathd/conf.d/*import.conf 2>/dev/null | grep -c '^\[login'; }
+printf '%s\n' '[daemon]' 'plane = engine' >"$work/etc/pathd/pathd.conf"
+refused "import changes nothing if the engine data plane is configured" "engine data plane; nothing was changed" 1 import
+rm "$work/etc/pathd/pathd.conf"
 node iser
 refused "import changes nothing if a login cannot be imported" "cannot import a required login" 1 import
 refused "the hint for an iSER login names --files-only and the how-to" "use --files-only.*hardware.md" 1 import
@@ -202,4 +256,9 @@ rm -r "$work/etc/iscsi/nodes"
 refused "import --files-only fails if it would drop an imported login" "would remove logins" 1 import --files-only
 equals "the imported login remains in its file" "$(logins)" 1
 check "import --files-only --force drops the login" eval 'import --files-only --force && [ "$(logins)" = 0 ]'
+node tcp
+echo "iscsid.service active" >"$work/etc/pathd/import/services"
+check "import --files-only does not declare the logins again after a migration" eval 'import --files-only && [ "$(logins)" = 0 ]'
+rm "$work/etc/iscsi/initiatorname.iscsi"
+refused "import --files-only fails if it would drop the initiator name" "would remove logins or their settings" 1 import --files-only
 [ -z "${scenario_failed:-}" ]

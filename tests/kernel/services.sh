@@ -10,6 +10,7 @@ cat >/usr/bin/systemctl <<SCRIPT
 echo "systemctl \$*" >>$work/systemctl.log
 end() { pkill -x "\$1" && while pgrep -x "\$1" >/dev/null; do sleep 0.1; done; return 0; }
 start() { # SERVICE
+	! pgrep -x "\${1%.service}" >/dev/null || return 0
 	case \$1 in
 	iscsid.service) setsid iscsid -f >>$work/iscsid.log 2>&1 </dev/null &
 		until grep -q ISCSIADM_ABSTRACT /proc/net/unix; do sleep 0.1; done ;;
@@ -21,6 +22,7 @@ start() { # SERVICE
 }
 case "\$*" in
 "mask --now "* | "disable --now "*) for unit in "\${@:3}"; do [[ \$unit == *.socket ]] || end "\${unit%.service}"; done ;;
+"stop "*) for unit in "\${@:2}"; do end "\${unit%.service}"; done ;;
 "is-active "*) pgrep -x "\${3%.service}" >/dev/null ;;
 "start "*) start "\$2" ;;
 "restart "*) end "\${2%.service}"; start "\$2" ;;

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 
 #include "changeover.h"
+#include "config/config.h"
 #include "context.h"
 #include "pathctl/import/effective.h"
 #include "pathctl/import/import.h"
@@ -66,6 +67,16 @@ static void report_plan(struct context *context, const struct plan *plan)
 	json_object_put(reply);
 }
 
+/* The engine cannot adopt anything. It would log in again, and store a map for every LUN. */
+static bool is_engine_configured(void)
+{
+	cleanup(config_freep) struct config *config = NULL;
+
+	return config_load(CONFIG_DEFAULT_FILE, false, CONFIG_DEFAULT_DIR "/conf.d", &config,
+			   &(struct fault){ 0 }) == 0 &&
+	       config->daemon.plane == CONFIG_PLANE_ENGINE;
+}
+
 static enum status run_import(struct context *context, const struct arguments *arguments)
 {
 	const char *root = arguments_value(arguments, "root");
@@ -74,20 +85,32 @@ static enum status run_import(struct context *context, const struct arguments *a
 	cleanup(plan_free) struct plan plan = { 0 };
 	struct effective_dump dump = { 0 };
 	struct fault fault = { 0 };
+	bool is_migrated;
 
 	if (!root)
 		root = "";
+	is_migrated = import_logins_are_migrated(root, migrates);
+	plan.skips_manual = !migrates && !is_migrated;
 	if (!*root)
 		dump = effective_query();
 	import_nodes(&plan, root);
 	import_maps(&plan, root, &dump);
 	free(dump.text);
+	if (is_migrated) {
+		plan_drop_logins(&plan);
+		plan_report(&plan, PLAN_NOT_NEEDED, "the logins in the node records",
+			    "pathd has its own logins now; see `pathctl persistent list`");
+	}
 	if (context->json)
 		report_plan(context, &plan);
 	else
 		print(&context->screen, &plan);
 	if (arguments_flag(arguments, "dry-run"))
 		return STATUS_DONE;
+	if (migrates && is_engine_configured())
+		return report_error(
+			context, "remove `plane = engine` from pathd.conf, or use --files-only",
+			"cannot adopt sessions and maps with the engine data plane; nothing was changed");
 	if (!forced && migrates && plan.lacks_login)
 		return report_error(context,
 				    plan.needs_iscsid ? HARDWARE_HINT
@@ -102,9 +125,10 @@ static enum status run_import(struct context *context, const struct arguments *a
 			"cannot import a map with disks that pathd does not manage; nothing "
 			"was changed");
 	if (!forced && import_drops_logins(&plan, root))
-		return report_error(context, "use --force to import anyway",
-				    "the import would remove logins from " IMPORT_FILE
-				    " that open-iscsi no longer has; nothing was changed");
+		return report_error(
+			context, "use --force to import anyway",
+			"the import would remove logins or their settings from " IMPORT_FILE
+			" that open-iscsi no longer has; nothing was changed");
 	if (import_write(&plan, root, &fault) < 0)
 		return report_error(context, NULL, "%s", fault.text);
 	return migrates ? migration_run(context, "import") : STATUS_DONE;
@@ -143,7 +167,7 @@ static const struct verb verbs[] = {
 	  "/etc/pathd/conf.d/00-import.conf, with the secrets in /etc/pathd/import. The "
 	  "original files are not modified. Each setting is reported as imported, not needed "
 	  "or not imported, and defaults that change are listed. pathd then takes over the sessions and maps from iscsid and "
-	  "multipathd without stopping I/O.\n\n"
+	  "multipathd without stopping I/O, and stores the automatic logins as persistent logins.\n\n"
 	  "With --revert, iscsid logs in alongside pathd and multipathd takes over the maps "
 	  "under the same names. pathd then logs out and is stopped. If iscsid cannot log in "
 	  "or multipathd does not accept a map, pathd keeps running.",

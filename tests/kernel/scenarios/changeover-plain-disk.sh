@@ -30,3 +30,5 @@ kill $program
 wait $program
 settle
 check "the revert succeeds once the disk is closed" ctl import --revert
+equals "the login is manual after the revert" "$(iscsiadm -m node -T "$iqn" | sed -n 's/^node.startup = //p')" manual
+check "multipathd has no map to manage, and runs as before the import" runs multipathd

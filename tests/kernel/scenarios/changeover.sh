@@ -80,5 +80,7 @@ equals "the map keeps its name, UUID and device number" "$(dmsetup info -c --noh
 check "both paths are active after the revert" wait_until 30 has_active "$map" 2
 equals "three sessions belong to iscsid after the revert" "$(cat /sys/class/iscsi_session/session*/creator | grep -vcx -- -1)" 3
 equals "no other session is left after the revert" "$(kernel_sessions | wc -w)" 3
+startups() { iscsiadm -m node -T "$1" | sed -n 's/^node.startup = //p' | xargs; }
+equals "each login keeps its startup mode in the revert" "$(startups "$iqn") $(startups "$iqn-plain")" "automatic automatic manual"
 equals "the plain disk is not in the wwids file after the revert" "$(grep -c "^/$(lio_wwid plain)/" /etc/multipath/wwids)" 0
 stop_traffic "no I/O error during the import and the revert"

@@ -66,7 +66,7 @@ static struct json_object *options_of(const struct record *node)
 }
 
 /*
- * A login that pathd.conf declares, for example after `pathctl import`, accepts no options. It is
+ * A login that pathd.conf declares accepts no options. It is
  * already persistent, and logs in with the settings in that file.
  */
 static void warn_declared(const struct adm *adm, const struct record *node,

@@ -28,7 +28,7 @@ int adm_login_unpersist(const struct adm *adm, const struct record *node, struct
 /**
  * adm_login_warn_if_stored - warn if pathd has a persistent login for a record that requests none.
  *
- * `pathctl import` and `pathctl login --persistent` create such logins, and changing or deleting
+ * `pathctl login --persistent` and pathd.conf create such logins, and changing or deleting
  * the record does not affect them. Prints nothing if pathd does not respond.
  */
 void adm_login_warn_if_stored(const struct adm *adm, const struct record *node);

@@ -138,7 +138,16 @@ static void import_rule(struct plan *plan, const struct conf *conf, const struct
 	import_map_options(&scope);
 }
 
-static void import_rules(struct plan *plan, const struct conf *conf)
+static bool is_configured(const struct conf *conf, unsigned int block)
+{
+	for (size_t i = 0; i < conf->count; i++)
+		if (conf->entries[i].block == block && conf->entries[i].file)
+			return true;
+	return false;
+}
+
+/* @present: for each block number, whether it applies to a disk of this host; NULL: no disks */
+static void import_rules(struct plan *plan, const struct conf *conf, const bool *present)
 {
 	cleanup(freep) struct device *devices = list_devices(conf);
 	size_t rules = 0, built_in = 0;
@@ -147,6 +156,8 @@ static void import_rules(struct plan *plan, const struct conf *conf)
 	for (unsigned int block = conf->blocks; block > 0; block--) {
 		const char *why = unusable_reason(&devices[block], rules);
 
+		if (present && !present[block] && !is_configured(conf, block))
+			continue;
 		if (why) {
 			report_block(plan, conf, block, why);
 			continue;
@@ -161,11 +172,17 @@ static void import_rules(struct plan *plan, const struct conf *conf)
 				import_rule(plan, conf, &devices[block]);
 	for (unsigned int block = 1; block <= conf->blocks; block++)
 		free(devices[block].covered_by);
-	if (built_in > 0)
-		plan_report(plan, PLAN_IMPORTED, "the built-in devices of multipath-tools",
-			    "%zu [device] sections; only the products that this host has now were "
-			    "checked for settings that pathd lacks",
-			    built_in);
+	if (present && conf->complete)
+		plan_report(
+			plan, PLAN_CHANGED, "the built-in devices of multipath-tools",
+			"imported only for the products that this host has; after you attach "
+			"another product, run `pathctl import --files-only` and `pathctl reload`");
+	else if (built_in > 0)
+		plan_report(
+			plan, PLAN_IMPORTED, "the built-in devices of multipath-tools",
+			"%zu [device] sections, because this host has no LUNs yet; they were not "
+			"checked for settings that pathd lacks",
+			built_in);
 }
 
 /* ---- the products of this host ---- */
@@ -196,13 +213,37 @@ static void import_product(struct plan *plan, const struct conf *conf, const cha
 	report_built_in_options(&scope);
 }
 
+static bool is_san_disk(const char *disk)
+{
+	return machine_is_iscsi(disk) || disk_is_path(disk);
+}
+
+/* Returns the @present of import_rules(), which the caller frees. */
+static bool *find_present(const struct conf *conf, const glob_t *disks)
+{
+	bool *present = NULL;
+
+	for (size_t i = 0; i < disks->gl_pathc; i++) {
+		cleanup(freep) bool *earlier = NULL;
+
+		if (!is_san_disk(disks->gl_pathv[i]))
+			continue;
+		earlier = present;
+		present = devices_of_disk(conf, disks->gl_pathv[i]);
+		for (unsigned int block = 1; earlier && block <= conf->blocks; block++)
+			present[block] |= earlier[block];
+	}
+	return present;
+}
+
 void import_devices(struct plan *plan, const struct conf *conf, const char *root)
 {
 	glob_t disks = machine_find("%s/sys/block/sd*", root);
+	cleanup(freep) bool *present = find_present(conf, &disks);
 
-	import_rules(plan, conf);
+	import_rules(plan, conf, present);
 	for (size_t i = 0; i < disks.gl_pathc; i++)
-		if (machine_is_iscsi(disks.gl_pathv[i]) || disk_is_path(disks.gl_pathv[i]))
+		if (is_san_disk(disks.gl_pathv[i]))
 			import_product(plan, conf, disks.gl_pathv[i]);
 	globfree(&disks);
 }

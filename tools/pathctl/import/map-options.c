@@ -20,6 +20,7 @@
 #define RECOVERY_MAX_S 600
 #define FAST_IO_FAIL_MAX_S 599
 #define VERIFY_MAX_S 3600
+#define RECONNECT_S 6 /* the sum of the defaults of path-timeout and reconnect-max */
 #define PREFIX_MAX_BYTES 31
 #define WWID_MAX_BYTES 190 /* the space for it in a line of pathd.conf */
 
@@ -173,6 +174,9 @@ static void import_no_path(const struct scope *scope)
 	      total_s > 0 ? "timeout" : "fail");
 	if (total_s > 0)
 		force(scope, sources, "no-path-timeout", timeout.text);
+	/* pathd must try to reconnect before the map fails its I/O. iscsid retries every 2 s. */
+	if (total_s > 0 && total_s < RECONNECT_S)
+		plan_set(scope->plan, "session", "reconnect-max", "2s", NULL);
 	if (total_s > NO_PATH_MAX_S)
 		report(scope, PLAN_NOT_IMPORTED, retry ?: fast_io_fail,
 		       "I/O fails after one day, which is pathd's longest timeout");

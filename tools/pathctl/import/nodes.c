@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Converts the logins that open-iscsi has now, or will make at the next boot, to sections of
- * pathd.conf.
+ * pathd.conf. After the adoption, pathd-changeover replaces the [login] sections with stored logins.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -238,9 +238,39 @@ static bool starts_at_boot(const struct record *record)
 	       strcmp(record_get(record, "node.conn[0].startup"), "manual") != 0;
 }
 
-static bool is_needed(const struct node_binding *binding)
+static bool is_needed(const struct plan *plan, const struct node_binding *binding)
 {
-	return binding->in_use || starts_at_boot(binding->record);
+	return (binding->in_use && !plan->skips_manual) || starts_at_boot(binding->record);
+}
+
+/*
+ * An initramfs logs in regardless of the node record. pathd adopts that session at every boot, and
+ * then needs stored credentials to reconnect it.
+ */
+static void mark_boot_login(const char *root, struct record *record)
+{
+	static const char *const files[] = { "/etc/iscsi/iscsi.initramfs", "/proc/cmdline",
+					     "/sys/firmware/ibft/target0/target-name",
+					     "/sys/firmware/ibft/target1/target-name" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+		cleanup(freep) char *text = machine_text(root, files[i]);
+
+		if (text && strstr(text, record_get(record, "node.name")))
+			record_set(record, "node.startup", "onboot", NULL);
+	}
+}
+
+static void note_startup(struct plan *plan, const struct record *record, const char *portal)
+{
+	const char *target = record_get(record, "node.name");
+	cleanup(freep) char *what = plan_format("startup of %s at %s", target, portal);
+	cleanup(freep) char *earlier = plan->logins;
+
+	plan->logins = plan_format("%s%s %s %s\n", earlier ?: "", target, portal,
+				   starts_at_boot(record) ? "automatic" : "manual");
+	plan_report(plan, PLAN_IMPORTED, what, "[login %s] %s", target,
+		    starts_at_boot(record) ? "is persistent" : "lasts until the next boot");
 }
 
 /* @bound is the result of node_bindings_are_full_mesh(). */
@@ -275,11 +305,12 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 	char name[ISCSI_NAME_SIZE];
 	struct fault fault = { 0 };
 
-	if (!is_needed(binding)) {
+	if (!is_needed(plan, binding)) {
 		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "no session and no automatic startup; to log in later, run `pathctl "
+			    "%s and no automatic startup; to log in later, run `pathctl "
 			    "target add %s %s` and `pathctl login %s`",
-			    target, portal, target);
+			    binding->in_use ? "iscsid's session" : "no session", target, portal,
+			    target);
 		return;
 	}
 	if (!reason &&
@@ -291,6 +322,7 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 			    "for this portal; to use more, run `pathctl login %s --portal %s "
 			    "--persistent` with one --from per interface",
 			    target, portal);
+		note_startup(plan, record, portal);
 		import_chap(plan, record, &node_auth, section, target);
 		return;
 	}
@@ -303,14 +335,7 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 		return;
 	}
 	report_imported_login(plan, what, section, portal, node_binding_name(record), bound);
-	if (!starts_at_boot(record)) {
-		cleanup(freep) char *startup = plan_format("%s: node.startup = manual", target);
-
-		plan_report(plan, PLAN_CHANGED, startup,
-			    "pathd also logs in at boot, because the target has a session now; to "
-			    "prevent that, remove [%s] after the import",
-			    section);
-	}
+	note_startup(plan, record, portal);
 	plan_set(plan, "daemon", "adopt", "all", NULL); /* keep its running session */
 	import_chap(plan, record, &node_auth, section, target);
 	import_node_options(plan, record, section);
@@ -326,7 +351,9 @@ static void import_node_list(struct plan *plan, const char *root, struct record_
 
 	for (size_t i = 0; i < list->count; i++) {
 		node_binding_resolve(root, list->records[i]);
-		if (!unsupported_reason(bindings[i].record, host) && is_needed(&bindings[i]))
+		if (bindings[i].in_use)
+			mark_boot_login(root, list->records[i]);
+		if (!unsupported_reason(bindings[i].record, host) && is_needed(plan, &bindings[i]))
 			selected[count++] = bindings[i];
 	}
 	for (size_t i = 0; i < list->count; i++)

@@ -17,22 +17,31 @@ struct plan_setting {
 	char *value;
 };
 
+static void free_line(struct plan_line *line)
+{
+	free(line->what);
+	free(line->how);
+}
+
+static void free_setting(struct plan_setting *setting)
+{
+	free(setting->section);
+	free(setting->key);
+	free(setting->value);
+}
+
 void plan_free(struct plan *plan)
 {
-	for (size_t i = 0; i < plan->line_count; i++) {
-		free(plan->lines[i].what);
-		free(plan->lines[i].how);
-	}
+	for (size_t i = 0; i < plan->line_count; i++)
+		free_line(&plan->lines[i]);
 	for (size_t i = 0; i < plan->secret_count; i++) {
 		free(plan->secrets[i].path);
 		explicit_bzero(plan->secrets[i].text, strlen(plan->secrets[i].text));
 		free(plan->secrets[i].text);
 	}
-	for (size_t i = 0; i < plan->setting_count; i++) {
-		free(plan->settings[i].section);
-		free(plan->settings[i].key);
-		free(plan->settings[i].value);
-	}
+	for (size_t i = 0; i < plan->setting_count; i++)
+		free_setting(&plan->settings[i]);
+	free(plan->logins);
 	free(plan->built_in);
 	free(plan->lines);
 	free(plan->secrets);
@@ -202,6 +211,26 @@ int plan_add(struct plan *plan, const char *section, const char *key, const char
 	if (!plan_has(plan, section, key, value))
 		append(plan, section, key, value);
 	return 0;
+}
+
+void plan_drop_logins(struct plan *plan)
+{
+	size_t settings = 0, lines = 0;
+
+	for (size_t i = 0; i < plan->setting_count; i++)
+		if (strncmp(plan->settings[i].section, "login ", 6) == 0)
+			free_setting(&plan->settings[i]);
+		else
+			plan->settings[settings++] = plan->settings[i];
+	for (size_t i = 0; i < plan->line_count; i++)
+		if (strstr(plan->lines[i].how, "[login "))
+			free_line(&plan->lines[i]);
+		else
+			plan->lines[lines++] = plan->lines[i];
+	plan->setting_count = settings;
+	plan->line_count = lines;
+	free(take(plan->logins));
+	plan->lacks_login = false;
 }
 
 /*

@@ -42,6 +42,8 @@ struct plan {
 	size_t secret_count;
 	struct plan_setting *settings;
 	size_t setting_count;
+	bool skips_manual; /* input: the import leaves sessions with a manual startup to iscsid */
+	char *logins;      /* "TARGET PORTAL automatic|manual" for each login; NULL: none */
 	char *built_in;    /* the text for PLAN_BUILT_IN; NULL: keep that file */
 	bool lacks_login;  /* a required login or its credentials could not be imported */
 	bool needs_iscsid; /* one such login uses iSER or an offload HBA */
@@ -80,6 +82,9 @@ int plan_set(struct plan *plan, const char *section, const char *key, const char
 /** plan_add - like plan_set(), for an option that may be repeated. */
 int plan_add(struct plan *plan, const char *section, const char *key, const char *value,
 	     struct fault *fault);
+
+/** plan_drop_logins - remove the [login] sections, and the report lines that refer to them. */
+void plan_drop_logins(struct plan *plan);
 
 /** plan_get - return the first value of @key in @section, or in any section if that is NULL. */
 const char *plan_get(const struct plan *plan, const char *section, const char *key);

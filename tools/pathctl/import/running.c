@@ -203,6 +203,8 @@ struct node_binding *running_match(const char *root, struct record_list *list)
 			continue;
 		if (timers)
 			read_timers(session, root, timers);
+		/* Such a session usually comes from an initramfs. */
+		record_set(session, "node.startup", "onboot", NULL);
 		bindings[list->count].in_use = true;
 		list->records[list->count++] = take(session);
 	}

@@ -3,6 +3,8 @@
 
 #include "base/whole-file.h"
 
+#include "conf-entries.h"
+#include "machine.h"
 #include "plan.h"
 
 static int make_directory(const char *root, const char *directory, mode_t mode, struct fault *fault)
@@ -27,16 +29,27 @@ static int write_file(const char *root, const char *file, const char *text, mode
 
 bool import_drops_logins(const struct plan *plan, const char *root)
 {
-	cleanup(freep) char *path = plan_format("%s%s", root, IMPORT_FILE);
 	cleanup(freep) char *text = plan_check_alloc(plan_text(plan));
-	cleanup(fclosep) FILE *file = fopen(path, "re");
-	cleanup(freep) char *line = NULL;
-	size_t size = 0;
+	cleanup(freep) char *earlier = machine_text(root, IMPORT_FILE);
 
-	while (file && getline(&line, &size, file) > 0)
-		if (strncmp(line, "[login ", 7) == 0 && !strstr(text, line))
+	for (char *rest = earlier; rest;) {
+		const char *line = strsep(&rest, "\n");
+
+		if ((strncmp(line, "[login ", 7) == 0 ||
+		     conf_is_one_of(line, "[initiator] [chap]")) &&
+		    !strstr(text, line))
 			return true;
+	}
 	return false;
+}
+
+bool import_logins_are_migrated(const char *root, bool migrates)
+{
+	cleanup(freep) char *earlier = machine_text(root, IMPORT_FILE);
+	cleanup(freep) char *services = machine_text(root, IMPORT_SERVICES);
+
+	return !machine_runs(root, "iscsid") && !(earlier && strstr(earlier, "\n[login ")) &&
+	       (services || (!migrates && machine_runs(root, "pathd")));
 }
 
 int import_write(const struct plan *plan, const char *root, struct fault *fault)
@@ -50,9 +63,12 @@ int import_write(const struct plan *plan, const char *root, struct fault *fault)
 	    make_directory(root, PLAN_SECRETS, 0700, fault) < 0)
 		return fault->code;
 	for (size_t i = 0; i < plan->secret_count; i++)
-		if (write_file(root, plan->secrets[i].path, plan->secrets[i].text, 0600, fault) < 0)
+		if (strstr(text, plan->secrets[i].path) &&
+		    write_file(root, plan->secrets[i].path, plan->secrets[i].text, 0600, fault) < 0)
 			return fault->code;
 	if (plan->built_in && write_file(root, PLAN_BUILT_IN, plan->built_in, 0600, fault) < 0)
+		return fault->code;
+	if (plan->logins && write_file(root, IMPORT_LOGINS, plan->logins, 0600, fault) < 0)
 		return fault->code;
 	return write_file(root, IMPORT_FILE, text, 0644, fault);
 }

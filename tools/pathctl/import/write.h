@@ -9,12 +9,22 @@
 struct plan;
 
 #define IMPORT_FILE "/etc/pathd/conf.d/00-import.conf"
+/* These two files are shared with pathd-changeover, which describes them. */
+#define IMPORT_LOGINS "/etc/pathd/import/logins"
+#define IMPORT_SERVICES "/etc/pathd/import/services"
 
 /**
- * import_drops_logins - return whether the file from an earlier import has a login that @plan
- * lacks.
+ * import_drops_logins - return whether the file from an earlier import has a login, or a
+ * section that stored logins depend on, that @plan lacks.
  */
 bool import_drops_logins(const struct plan *plan, const char *root);
+
+/**
+ * import_logins_are_migrated - return whether pathd's stored logins have replaced the node records.
+ * Importing these again would undo later changes.
+ * @migrates: this import switches the daemons
+ */
+bool import_logins_are_migrated(const char *root, bool migrates);
 
 /**
  * import_write - write the secrets first, then the configuration file that refers to them. Each

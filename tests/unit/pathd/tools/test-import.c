@@ -502,7 +502,11 @@ static void manual_node_is_imported_only_if_logged_in(void **state)
 	put_file(*state, "sys/class/iscsi_connection/connection3:0/persistent_port", "3260\n");
 	text = import(*state, &after);
 	assert_non_null(strstr(text, LOGIN));
-	assert_reported(&after, PLAN_CHANGED, "node.startup = manual", "also logs in at boot");
+	assert_string_equal(after.logins, TARGET " 192.0.2.10:3260 manual\n");
+	plan_free(&after);
+	after.skips_manual = true;
+	free(import(*state, &after));
+	assert_int_equal(plan_count_sections(&after, "login "), 0);
 }
 
 static void mount_that_requires_a_masked_unit_is_reported(void **state)
@@ -562,6 +566,24 @@ static void running_session_supplies_missing_login_and_secret(void **state)
 	assert_login_imported(*state, "a #secret= b");
 	put_node(*state, "192.0.2.10", "");
 	assert_login_imported(*state, "a #secret= b");
+}
+
+static void assert_startup(const char *root, const char *line)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	free(import(root, &plan));
+	assert_string_equal(plan.logins, line);
+}
+
+static void session_from_an_initramfs_becomes_persistent(void **state)
+{
+	put_session(*state, "default\n", "secretsecret\n");
+	assert_startup(*state, TARGET " 192.0.2.10:3260 automatic\n");
+	put_node(*state, "192.0.2.10", "node.startup = manual\n");
+	assert_startup(*state, TARGET " 192.0.2.10:3260 manual\n");
+	put_file(*state, "sys/firmware/ibft/target0/target-name", TARGET "\n");
+	assert_startup(*state, TARGET " 192.0.2.10:3260 automatic\n");
 }
 
 static void put_node_variant(const char *root, int tag, const char *iface, const char *startup,
@@ -825,6 +847,26 @@ static void existing_product_gets_all_blocks_that_overlap(void **state)
 			       &plan);
 	assert_no_path(config, "LIO-ORG", "disk", 80000);
 	assert_reported(&plan, PLAN_NOT_IMPORTED, "prio rdac", "");
+}
+
+static void built_in_devices_of_other_products_are_omitted(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(config_freep) struct config *config = NULL;
+
+	put_disk(state);
+	put_file(*state, "sys/block/sdb/device/model", "disk\n");
+	put_file(*state, "etc/multipath.conf",
+		 "devices {\n" DEVICE("PURE", "Flash", "no_path_retry 1\n") "}");
+	config = import_config(*state, DUMP("", DEVICE("PURE", "Flash", "no_path_retry 1\n")),
+			       &plan);
+	assert_no_path(config, "LIO-ORG", "later disk", 65000);
+	assert_no_path(config, "PURE", "Flash", 10000);
+	assert_no_path(config, "NETAPP", "LUN", 5000);
+	assert_reported(&plan, PLAN_CHANGED, "built-in devices", "import --files-only");
+	/* Otherwise the doctor warns that I/O fails before the next login attempt. */
+	assert_true(config->session.timers.path_timeout_ms + config->session.reconnect_max_ms <=
+		    5000);
 }
 
 static void existing_map_takes_the_recovery_timeout_of_its_session(void **state)
@@ -1092,6 +1134,7 @@ int main(void)
 		TEST(differing_portal_credentials_are_reported),
 		TEST(manual_node_is_imported_only_if_logged_in),
 		TEST(running_session_supplies_missing_login_and_secret),
+		TEST(session_from_an_initramfs_becomes_persistent),
 		TEST(record_of_running_session_takes_precedence),
 		TEST(initiator_name_is_parsed_like_open_iscsi),
 		TEST(a_link_local_portal_keeps_its_interface),
@@ -1106,6 +1149,7 @@ int main(void)
 		TEST(running_multipathd_takes_precedence_over_its_files),
 		TEST(matching_device_blocks_are_combined),
 		TEST(existing_product_gets_all_blocks_that_overlap),
+		TEST(built_in_devices_of_other_products_are_omitted),
 		TEST(existing_map_takes_the_recovery_timeout_of_its_session),
 		TEST(timers_of_an_iscsid_session_replace_those_of_its_record),
 		TEST(every_changed_session_default_is_reported),
