@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Follows a new user: runs the commands from README.md on a minimal Debian under systemd, against a target
-# with two portals. Then tests a reboot, a path failure, an upgrade and the final cleanup.
+# with two portals. Then tests a reboot, a path failure, an upgrade and the final cleanup. Two more
+# boots test the migration from open-iscsi and multipath-tools and back; see first-session/migration.sh.
 # The script runs three times: on the host, to assemble the Debian system; as the guest's process 1, to
 # create the target and network and switch to that system; and as a service in that system.
 # DEBIAN_SUITE selects another Debian release. Set PATHD_TEST_BUILD to give it separate packages.
@@ -32,12 +33,13 @@ if [ -z "${1:-}" ]; then
 	copy_download_settings "$work/root"
 	# The guest cannot reach a mirror.
 	check "apt downloads the package's dependencies" in_debian "$work/root" sh -c \
-		'apt-get update -q && apt-get install -q -y --download-only /root/pathd_*.deb' || exit
+		'apt-get update -q && apt-get install -q -y --download-only /root/pathd_*.deb &&
+		apt-get install -q -y --download-only --no-install-recommends open-iscsi multipath-tools lvm2' || exit
 	next_version "$work/root/root" 9.9 "$build"/package/pathd_*.deb || exit 1
-	truncate -s 64M "$share/vol0.img"
+	truncate -s 64M "$share"/{vol0,lvm,plain,platform}.img
 	truncate -s 1G "$share/top.img" # holds the guest's changes across its reboot
 	mkfs.ext4 -q -E lazy_itable_init=1,lazy_journal_init=1 "$share/top.img" || exit 1
-	for boot in first second; do
+	for boot in first second third fourth; do
 		"$here/../boot" --keep --init --name "$boot-session" --mem 1024 --limit 900 --share "$share" \
 			"$0" init "$work/root" || exit
 	done
@@ -52,13 +54,17 @@ make_target() {
 	ip addr add 198.51.100.1/24 dev i2
 	ip -n tgt addr add 192.0.2.10/24 dev t1
 	ip -n tgt addr add 198.51.100.10/24 dev t2
-	ln -s /share/vol0.img /tmp/
+	ln -s /share/{vol0,lvm,plain,platform}.img /tmp/
 	lio_disk vol0 64
 	lio_target iqn.2026-01.org.example:vol0 2 vol0
 	lio_portal 1 192.0.2.10
 	lio_portal 2 198.51.100.10
 	lio_no_portal 1 10.0.1.2
 	lio_no_portal 2 10.0.2.2
+	for name in lvm:2 plain:1 platform:2; do
+		lio_disk "${name%:*}" 64
+		lio_target "iqn.2026-01.org.example:${name%:*}" "${name#*:}" "${name%:*}"
+	done
 }
 become_debian() { # ROOT
 	local debian=/tmp/debian top=/tmp/top
@@ -169,7 +175,7 @@ second_session() {
 	check "the path recovers when the link comes up" eval 'ip link set i1 up && within 60 pathctl status --check'
 	check "I/O continues across a daemon restart" eval 'systemctl restart pathd && writer_progresses'
 	check "I/O continues across a package upgrade" eval 'dpkg -i /root/pathd.deb && writer_progresses'
-	refused "logout is refused while the volume is mounted" 'in use|clients' 1 pathctl logout --all
+	refused "logout is refused while the volume is mounted" 'mounted at /mnt' 1 pathctl logout --all
 	refused "package removal is refused while the volume is mounted" 'maps are in use' 100 apt remove pathd
 	check "I/O continues after the refused logout and removal" writer_progresses
 	systemctl stop pathd
@@ -183,11 +189,15 @@ second_session() {
 	equals "the purge leaves no session, map or directory" "$(ls -d /sys/class/iscsi_session/* /sys/block/dm-* /etc/pathd /var/lib/pathd /run/pathd 2>/dev/null)" ""
 }
 
-if [ -e /mnt/file ] || grep -q mpath0 /etc/fstab; then
-	second_session
-else
-	first_session
-fi
+# shellcheck source=tests/kernel/long/first-session/migration.sh
+. "$here/first-session/migration.sh"
+echo >>/root/boots
+case $(wc -l </root/boots) in
+1) first_session ;;
+2) second_session && set_up_original_tools && import_under_io ;;
+3) revert_and_purge ;;
+4) purge_without_revert ;;
+esac
 journalctl -b --no-pager >/out/journal
 dmesg >/out/dmesg
 [ -n "${scenario_failed:-}" ]
