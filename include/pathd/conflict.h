@@ -51,6 +51,12 @@ struct conflict {
 void conflict_detect(const char *root, struct conflict *out);
 
 /**
+ * conflict_find_process - return the PID of a process of root that runs the program @name, or 0.
+ * The replacements in pathd-compat do not count.
+ */
+int conflict_find_process(const char *root, const char *name);
+
+/**
  * conflict_check_start - check whether the kernel data plane may start.
  * @coexist: the administrator allows running alongside multipathd
  *

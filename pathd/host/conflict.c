@@ -40,10 +40,13 @@ static const struct signature iscsid = {
 	.socket = "@ISCSIADM_ABSTRACT_NAMESPACE",
 };
 
-/* Returns the PID of the lock holder, 0 if there is none, or -1 if its PID is not visible. */
+/*
+ * Returns the PID that holds a write lock, 0 if there is none, or -1 if its PID is not visible. Any
+ * user can take a read lock.
+ */
 static int lock_holder(const char *root, const char *lock_file)
 {
-	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	struct flock lock = { .l_type = F_RDLCK, .l_whence = SEEK_SET };
 	cleanup(closep) int fd = -1;
 	char path[PATH_MAX];
 
@@ -55,18 +58,36 @@ static int lock_holder(const char *root, const char *lock_file)
 	return lock.l_pid > 0 ? lock.l_pid : -1;
 }
 
-static bool process_is(const char *root, const char *pid, const char *name)
+/* Returns the target of the symlink @name in the directory @at, or "". */
+static const char *read_link(int at, const char *name, char target[PATH_MAX])
 {
-	char path[PATH_MAX];
-	char line[64];
+	const ssize_t length = readlinkat(at, name, target, PATH_MAX - 1);
 
-	snprintf(path, sizeof(path), "%s/proc/%s/comm", root, pid);
-	text_file_line(AT_FDCWD, path, line, sizeof(line));
-	return strcmp(line, name) == 0;
+	target[length > 0 ? length : 0] = '\0';
+	return target;
 }
 
-/* Returns the first PID with this name, or 0. A manually started daemon may hold no lock. */
-static int find_process(const char *root, const char *name)
+/*
+ * Any user can choose the name of a process. With a symlink to a set-user-ID program, that process
+ * even belongs to root, so the executable is checked too if this process may see it.
+ */
+static bool process_is(int proc, const char *pid, const char *name)
+{
+	cleanup(closep) const int process = openat(proc, pid, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct stat owner, root;
+	char program[PATH_MAX];
+	char line[64];
+
+	text_file_line(process, "comm", line, sizeof(line));
+	if (strcmp(line, name) != 0 || fstat(process, &owner) < 0 || fstat(proc, &root) < 0 ||
+	    owner.st_uid != root.st_uid)
+		return false;
+	if (!*read_link(process, "exe", program))
+		return true;
+	return strstr(basename(program), name) && !strstr(program, OWN_DIRECTORY);
+}
+
+int conflict_find_process(const char *root, const char *name)
 {
 	cleanup(closedirp) DIR *directory = NULL;
 	const struct dirent *entry;
@@ -76,9 +97,34 @@ static int find_process(const char *root, const char *name)
 	directory = opendir(path);
 	while (directory && (entry = readdir(directory)))
 		if (isdigit((unsigned char)entry->d_name[0]) &&
-		    process_is(root, entry->d_name, name))
+		    process_is(dirfd(directory), entry->d_name, name))
 			return atoi(entry->d_name);
 	return 0;
+}
+
+/*
+ * Any user can bind an abstract name, but only a socket of systemd starts a service. Returns true
+ * also if that cannot be checked.
+ */
+static bool may_activate(const char *root, unsigned long inode)
+{
+	cleanup(closedirp) DIR *directory = NULL;
+	const struct dirent *entry;
+	char path[PATH_MAX];
+	char wanted[40];
+
+	snprintf(path, sizeof(path), "%s/run/systemd/system", root);
+	if (access(path, F_OK) < 0)
+		return true;
+	snprintf(path, sizeof(path), "%s/proc/1/fd", root);
+	snprintf(wanted, sizeof(wanted), "socket:[%lu]", inode);
+	directory = opendir(path);
+	if (!directory || !*read_link(dirfd(directory), "0", path))
+		return true;
+	while ((entry = readdir(directory)))
+		if (strcmp(read_link(dirfd(directory), entry->d_name, path), wanted) == 0)
+			return true;
+	return false;
 }
 
 /*
@@ -92,13 +138,15 @@ static bool socket_listens(const char *root, const char *name)
 	char path[PATH_MAX];
 	char line[512];
 	char found[256];
+	unsigned long inode;
 
 	snprintf(path, sizeof(path), "%s/proc/net/unix", root);
 	file = fopen(path, "re");
 	while (file && fgets(line, sizeof(line), file))
-		if (sscanf(line, "%*s %*s %*s %*s %*s %*s %*s %255s", found) == 1 &&
+		if (sscanf(line, "%*s %*s %*s %*s %*s %*s %lu %255s", &inode, found) == 2 &&
 		    strncmp(found, name, length) == 0 &&
-		    strspn(found + length, "@") == strlen(found + length))
+		    strspn(found + length, "@") == strlen(found + length) &&
+		    may_activate(root, inode))
 			return true;
 	return false;
 }
@@ -111,14 +159,11 @@ static bool is_replaced(const char *root)
 {
 	char path[PATH_MAX];
 	char target[PATH_MAX];
-	ssize_t length;
 
 	if (lock_holder(root, CONFLICT_OWN_LOCK) != 0)
 		return true;
 	snprintf(path, sizeof(path), "%s%s", root, MULTIPATHD);
-	length = readlink(path, target, sizeof(target) - 1);
-	target[length > 0 ? length : 0] = '\0';
-	return strstr(target, OWN_DIRECTORY) != NULL;
+	return strstr(read_link(AT_FDCWD, path, target), OWN_DIRECTORY) != NULL;
 }
 
 /*
@@ -131,8 +176,8 @@ static enum conflict_peer search_for(const char *root, const struct signature *s
 	*pid = lock_holder(root, signature->lock_file);
 	if (*pid == 0 && replaced)
 		return CONFLICT_ABSENT;
-	if (*pid == 0)
-		*pid = find_process(root, signature->name);
+	if (*pid == 0) /* a manually started daemon may hold no lock */
+		*pid = conflict_find_process(root, signature->name);
 	if (*pid != 0) {
 		*pid = *pid > 0 ? *pid : 0;
 		return CONFLICT_RUNNING;

@@ -92,6 +92,7 @@ begin
 touch "$work/etc/pathd/conf.d/zz-leave.conf"
 check "import succeeds" changeover import
 equals "import removes the configuration file left by a revert" "$(ls "$work/etc/pathd/conf.d")" ""
+equals "only root can lock the migration" "$(stat -c %a "$work/run/pathd-changeover")" 600
 equals "import enables pathd before it masks the other services" "$(grep -m 1 '^enable\|^mask' "$work/bin/calls")" "enable pathd.service"
 
 begin unmade

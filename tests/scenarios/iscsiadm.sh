@@ -28,6 +28,16 @@ adm() {
 	err=$(cat "$work/err")
 	return $status
 }
+
+# Any user can lock a directory that it can read.
+exec {directory}<"$root/etc/iscsi"
+flock $directory
+for operation in new delete; do
+	check "-o $operation succeeds while the record directory is locked" env PATHD_SOCKET="$work/run/pathd.sock" \
+		PATHD_ISCSI_ROOT="$root" timeout 10 "$scenario_build/tools/iscsiadm" -m node -T "$iqn" -p "$a" -o $operation
+done
+exec {directory}<&-
+equals "only root can open the lock file" "$(stat -c %a "$root/etc/iscsi/.pathd.lock")" 600
 # exits NAME STATUS ARGUMENT…: check the exit status. If it is 0, stderr must be empty.
 exits() {
 	local name=$1 wanted=$2 status

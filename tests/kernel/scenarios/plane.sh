@@ -17,7 +17,12 @@ pathd() { # PLANE NAME [PREFIX…]
 }
 log_has() { grep -q "$2" "$work/$1.log" || { cat "$work/$1.log"; return 1; }; } # NAME TEXT
 
+# Any user can run a program with this name.
+cp /bin/sleep /tmp/multipathd
+spawn impostor.log setpriv --reuid 65534 --regid 65534 --clear-groups /tmp/multipathd 300
+check "an unprivileged process is named multipathd" wait_until 10 grep -qx multipathd "/proc/$spawned/comm"
 pathd auto first
+check "that process does not prevent the start" log_has first 'is ready'
 check "auto: the kernel data plane is selected if the kernel supports it" log_has first 'kernel plane: chosen because'
 equals "the daemon exits with 0 on SIGTERM" $status 0
 pathd engine second

@@ -107,7 +107,7 @@ static void on_connection(int listener)
 static int hold_lock(struct fault *fault)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
-	const int fd = open(CONFLICT_OWN_LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+	const int fd = open(CONFLICT_OWN_LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
 	if (fd < 0 || fcntl(fd, F_SETLK, &lock) < 0)
 		return fault_set(fault, -errno, "%s: %s", CONFLICT_OWN_LOCK,

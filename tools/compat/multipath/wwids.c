@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/directory-lock.h"
 #include "base/whole-file.h"
 #include "pathd/wwids-file.h"
 
@@ -44,34 +44,20 @@ bool wwids_has(const char *wwid)
 	return false;
 }
 
-/* Opens the directory and locks it until it is closed, because commands can run concurrently. */
-static int lock_dir(struct fault *fault)
-{
-	const char *dir = wwids_dir();
-	int fd = -1;
-
-	if (mkdir(dir, 0755) == 0 || errno == EEXIST)
-		fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd >= 0 && flock(fd, LOCK_EX) == 0)
-		return fd;
-	fault_set(fault, -errno, "%s: %s", dir, strerror(errno));
-	if (fd >= 0)
-		close(fd);
-	return fault->code;
-}
-
 /* Replaces the file with the output of @print, which may read the old file in @dir. */
 static int rewrite(void (*print)(int dir, const void *what, FILE *out), const void *what,
 		   struct fault *fault)
 {
-	cleanup(closep) const int dir = lock_dir(fault);
+	cleanup(closep) const int lock = directory_lock(wwids_dir());
+	cleanup(closep) const int dir = open(wwids_dir(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	cleanup(freep) char *text = NULL;
 	size_t length;
 	FILE *out;
 	int result;
 
-	if (dir < 0)
-		return dir;
+	result = lock < 0 ? lock : -errno;
+	if (lock < 0 || dir < 0)
+		return fault_set(fault, result, "%s: %s", wwids_dir(), strerror(-result));
 	out = open_memstream(&text, &length);
 	if (!out)
 		return fault_set(fault, -ENOMEM, "out of memory");

@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "base/directory-lock.h"
 
 #include "record-internal.h"
 
@@ -179,14 +179,9 @@ int record_list_read(const char *dir, enum record_kind kind, struct record_list 
 
 int record_lock(const char *dir, struct fault *fault)
 {
-	cleanup(closep) int fd = -1;
+	const int fd = directory_lock(dir);
 
-	if (mkdir(dir, 0755) < 0 && errno != EEXIST)
-		return fault_set(fault, -errno, "%s: %m", dir);
-	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || flock(fd, LOCK_EX) < 0)
-		return fault_set(fault, -errno, "%s: %m", dir);
-	return take_fd(&fd);
+	return fd < 0 ? fault_set(fault, fd, "%s: %s", dir, strerror(-fd)) : fd;
 }
 
 static bool has_entries(const char *root, const char *dir, const char *layout)

@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "pathd/conflict.h"
 #include "pathd/wwids-file.h"
 
 #include "conf-entries.h"
@@ -32,7 +33,7 @@ struct effective_dump effective_query(void)
 	struct effective_dump dump = { 0 };
 
 	/* A query would start a stopped multipathd through multipathd.socket. */
-	if (machine_runs("", "multipathd"))
+	if (conflict_find_process("", "multipathd"))
 		dump.text = run(COMMAND("multipathd show config"));
 	dump.running = dump.text != NULL;
 	if (!dump.text)

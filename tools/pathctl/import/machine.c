@@ -122,21 +122,3 @@ char *machine_wwid(const char *disk)
 		return NULL;
 	return plan_format("%c%s", identity[0] == 'n' ? '3' : '2', identity + 4);
 }
-
-bool machine_runs(const char *root, const char *name)
-{
-	glob_t processes = machine_find("%s/proc/[0-9]*", root);
-	bool found = false;
-
-	for (size_t i = 0; i < processes.gl_pathc && !found; i++) {
-		cleanup(freep) char *comm = machine_line("%s/comm", processes.gl_pathv[i]);
-		cleanup(freep) char *link = plan_format("%s/exe", processes.gl_pathv[i]);
-		char program[256] = "";
-
-		found = strcmp(comm, name) == 0 &&
-			(readlink(link, program, sizeof(program) - 1) < 0 ||
-			 !strstr(program, "/pathd-compat/"));
-	}
-	globfree(&processes);
-	return found;
-}

@@ -47,6 +47,3 @@ char *machine_inquiry(const char *disk, const char *field);
  * Returns NULL unless it is an NAA or EUI-64 identifier.
  */
 char *machine_wwid(const char *disk);
-
-/** machine_runs - return whether there is a process called @name that is not from pathd-compat. */
-bool machine_runs(const char *root, const char *name);

@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "pathd/conflict.h"
 
 #include "host/disk-users.h"
 #include "machine.h"
@@ -189,8 +190,8 @@ struct node_binding *running_match(const char *root, struct record_list *list)
 	const size_t capacity = list->count + connections.gl_pathc + 1;
 	struct node_binding *bindings = plan_check_alloc(calloc(capacity, sizeof(*bindings)));
 	/* After the migration, the sessions have the timers that pathd has set. */
-	const bool has_iscsid = connections.gl_pathc > 0 && machine_runs(root, "iscsid") &&
-				!machine_runs(root, "pathd");
+	const bool has_iscsid = connections.gl_pathc > 0 && conflict_find_process(root, "iscsid") &&
+				!conflict_find_process(root, "pathd");
 
 	list->records =
 		plan_check_alloc(reallocarray(list->records, capacity, sizeof(*list->records)));

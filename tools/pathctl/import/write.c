@@ -2,6 +2,7 @@
 #include "write.h"
 
 #include "base/whole-file.h"
+#include "pathd/conflict.h"
 
 #include "conf-entries.h"
 #include "machine.h"
@@ -48,8 +49,9 @@ bool import_logins_are_migrated(const char *root, bool migrates)
 	cleanup(freep) char *earlier = machine_text(root, IMPORT_FILE);
 	cleanup(freep) char *services = machine_text(root, IMPORT_SERVICES);
 
-	return !machine_runs(root, "iscsid") && !(earlier && strstr(earlier, "\n[login ")) &&
-	       (services || (!migrates && machine_runs(root, "pathd")));
+	return !conflict_find_process(root, "iscsid") &&
+	       !(earlier && strstr(earlier, "\n[login ")) &&
+	       (services || (!migrates && conflict_find_process(root, "pathd")));
 }
 
 int import_write(const struct plan *plan, const char *root, struct fault *fault)

@@ -55,8 +55,8 @@ static void put_file(const char *root, const char *name, const char *text)
 	fclose(file);
 }
 
-/* Forks a process that holds a write lock on @name until it is killed. */
-static pid_t lock_file(const char *root, const char *name)
+/* Forks a process that holds a lock on @name until it is killed. */
+static pid_t lock_file(const char *root, const char *name, short type)
 {
 	char path[256];
 	char done = 0;
@@ -67,8 +67,8 @@ static pid_t lock_file(const char *root, const char *name)
 	assert_int_equal(pipe(ready), 0);
 	pid = fork();
 	if (pid == 0) {
-		struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
-		const int fd = open(path, O_WRONLY);
+		struct flock lock = { .l_type = type, .l_whence = SEEK_SET };
+		const int fd = open(path, O_RDWR);
 
 		if (fcntl(fd, F_SETLK, &lock) == 0 && write(ready[1], "x", 1) == 1)
 			pause();
@@ -107,7 +107,7 @@ static void locked_pid_file_means_running(void **state)
 	put_file(*state, "run/multipathd.pid", "12\n");
 	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT); /* stale, unlocked PID file */
-	pid = lock_file(*state, "run/multipathd.pid");
+	pid = lock_file(*state, "run/multipathd.pid", F_WRLCK);
 	conflict_detect(*state, &conflict);
 	kill_process(pid);
 	assert_int_equal(conflict.multipathd, CONFLICT_RUNNING);
@@ -132,13 +132,13 @@ static void running_replacement_is_not_a_conflict(void **state)
 	conflict_detect(*state, &conflict);
 	/* the replacement's lock is not held */
 	assert_int_equal(conflict.multipathd, CONFLICT_RUNNING);
-	pid = lock_file(*state, CONFLICT_OWN_LOCK + 1);
+	pid = lock_file(*state, CONFLICT_OWN_LOCK + 1, F_WRLCK);
 	conflict_detect(*state, &conflict);
 	kill_process(pid);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
 	assert_true(conflict.is_replacement);
 	put_file(*state, "run/multipathd.pid", "12\n");
-	pid = lock_file(*state, "run/multipathd.pid");
+	pid = lock_file(*state, "run/multipathd.pid", F_WRLCK);
 	conflict_detect(*state, &conflict);
 	kill_process(pid);
 	assert_int_equal(conflict.multipathd, CONFLICT_RUNNING);
@@ -189,6 +189,56 @@ static void listening_socket_means_activatable(void **state)
 	assert_int_equal(conflict.multipathd, CONFLICT_ACTIVATABLE);
 	assert_int_equal(conflict_check_start(&conflict, false, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "socket-activated"));
+}
+
+static void put_link(const char *root, const char *name, const char *target)
+{
+	char path[256];
+
+	put_file(root, name, "");
+	snprintf(path, sizeof(path), "%s/%s", root, name);
+	unlink(path);
+	assert_int_equal(symlink(target, path), 0);
+}
+
+static enum conflict_peer detect_multipathd(const char *root)
+{
+	struct conflict conflict;
+
+	conflict_detect(root, &conflict);
+	return conflict.multipathd;
+}
+
+static void read_lock_is_no_evidence(void **state)
+{
+	enum conflict_peer found;
+	pid_t pid;
+
+	put_file(*state, "run/multipathd.pid", "12\n");
+	pid = lock_file(*state, "run/multipathd.pid", F_RDLCK);
+	found = detect_multipathd(*state);
+	kill_process(pid);
+	assert_int_equal(found, CONFLICT_ABSENT);
+}
+
+static void process_of_another_program_is_no_evidence(void **state)
+{
+	put_file(*state, "proc/812/comm", "multipathd\n");
+	put_link(*state, "proc/812/exe", "/usr/bin/su");
+	assert_int_equal(detect_multipathd(*state), CONFLICT_ABSENT);
+	put_link(*state, "proc/812/exe", "/usr/sbin/multipathd (deleted)");
+	assert_int_equal(detect_multipathd(*state), CONFLICT_RUNNING);
+}
+
+static void socket_that_systemd_does_not_hold_is_no_evidence(void **state)
+{
+	put_file(*state, "proc/net/unix", SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
+	put_file(*state, "run/systemd/system/unit", "");
+	assert_int_equal(detect_multipathd(*state), CONFLICT_ACTIVATABLE); /* unknown */
+	put_link(*state, "proc/1/fd/0", "/dev/null");
+	assert_int_equal(detect_multipathd(*state), CONFLICT_ABSENT);
+	put_link(*state, "proc/1/fd/7", "socket:[12345]");
+	assert_int_equal(detect_multipathd(*state), CONFLICT_ACTIVATABLE);
 }
 
 static void coexist_option_allows_multipathd(void **state)
@@ -325,6 +375,9 @@ int main(void)
 		ROOT_TEST(socket_of_replacement_is_not_a_conflict),
 		ROOT_TEST(matching_process_name_means_running),
 		ROOT_TEST(listening_socket_means_activatable),
+		ROOT_TEST(read_lock_is_no_evidence),
+		ROOT_TEST(process_of_another_program_is_no_evidence),
+		ROOT_TEST(socket_that_systemd_does_not_hold_is_no_evidence),
 		cmocka_unit_test(coexist_option_allows_multipathd),
 		ROOT_TEST(blacklist_in_dropin_applies),
 		ROOT_TEST(config_dir_replaces_the_dropin_directory),

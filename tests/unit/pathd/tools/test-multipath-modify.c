@@ -288,9 +288,13 @@ static int make_sysfs(void **state)
 
 static int remove_sysfs(void **state)
 {
-	static const char *const parts[] = { "wwids",           "class/block/sdf/device",
-					     "class/block/sdf", "class/block/sda",
-					     "class/block",     "class" };
+	static const char *const parts[] = { "wwids",
+					     ".pathd.lock",
+					     "class/block/sdf/device",
+					     "class/block/sdf",
+					     "class/block/sda",
+					     "class/block",
+					     "class" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		if (remove(parts[i]) < 0)
