@@ -12,14 +12,22 @@
 
 #define GROUPS_FIRST 32
 
+static bool is_member(const struct access_peer *peer, gid_t group)
+{
+	for (size_t i = 0; i < peer->group_count; i++)
+		if (peer->groups[i] == group)
+			return true;
+	return peer->gid == group;
+}
+
 enum access_level access_decide(const struct access_rule *rule, const struct access_peer *peer)
 {
-	bool member = rule->has_group && peer->gid == rule->group;
-
-	for (size_t i = 0; rule->has_group && i < peer->group_count; i++)
-		member = member || peer->groups[i] == rule->group;
-	if (peer->uid == 0 || peer->uid == rule->daemon_uid || member)
+	if (peer->uid == 0 || peer->uid == rule->daemon_uid)
 		return ACCESS_ALL;
+	if (rule->has_group && is_member(peer, rule->group))
+		return ACCESS_CONTROL;
+	if (rule->has_read_group && is_member(peer, rule->read_group))
+		return ACCESS_READ;
 	return rule->unprivileged_status ? ACCESS_READ : ACCESS_NONE;
 }
 

@@ -10,7 +10,8 @@
 
 enum access_level {
 	ACCESS_NONE,
-	ACCESS_READ, /* read-only methods */
+	ACCESS_READ,    /* read-only methods */
+	ACCESS_CONTROL, /* all methods except those that are reserved for root */
 	ACCESS_ALL,
 };
 
@@ -19,6 +20,8 @@ struct access_rule {
 	uid_t daemon_uid; /* has full access like root, since it controls the daemon anyway */
 	gid_t group;      /* valid when has_group */
 	bool has_group;
+	gid_t read_group; /* valid when has_read_group */
+	bool has_read_group;
 	bool unprivileged_status;
 };
 
@@ -33,8 +36,8 @@ struct access_peer {
 /**
  * access_decide - return the peer's access level. It has no side effects.
  *
- * Root, the daemon's user and members of the control group have full access. Other users have read
- * access if unprivileged_status is set.
+ * Root and the daemon's user have full access, and members of the control group ACCESS_CONTROL.
+ * Members of the read group have read access, and so have all users if unprivileged_status is set.
  */
 enum access_level access_decide(const struct access_rule *rule, const struct access_peer *peer);
 

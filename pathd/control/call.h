@@ -30,6 +30,7 @@ struct method {
 	const char *name; /* NULL terminates a table */
 	void (*handle)(struct call *call);
 	bool read;   /* read-only: allowed with ACCESS_READ */
+	bool root;   /* needs ACCESS_ALL */
 	bool stream; /* must be called with `more` */
 };
 

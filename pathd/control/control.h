@@ -29,7 +29,10 @@ struct sd_event;
 int control_open(struct sd_event *event, struct manager *manager, const struct config *config,
 		 struct control **out, struct fault *fault);
 
-/** control_set_group - give the members of group @gid full access to the socket. */
+/** control_set_read_group - let the members of group @gid call the read-only methods. */
+void control_set_read_group(struct control *control, uint32_t gid);
+
+/** control_set_group - let the members of group @gid call all methods that do not need root. */
 void control_set_group(struct control *control, uint32_t gid);
 
 /** The result of a configuration reload. Valid only during the callback. */

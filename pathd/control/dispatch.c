@@ -26,13 +26,18 @@ static void reply_service_error(struct call *call, const char *error, const char
 	call_service_error(call, error, parameters);
 }
 
-static void deny(struct call *call, const char *method)
+static void deny(struct call *call, const struct method *method)
 {
 	struct fault fault = { 0 };
 
-	fault_set_cause(&fault, CAUSE_NOT_IN_GROUP, -EPERM,
+	if (method->root)
+		fault_set_cause(&fault, CAUSE_ROOT_REQUIRED, -EPERM,
+				"permission denied: only root may send SCSI commands");
+	else
+		fault_set_cause(
+			&fault, CAUSE_NOT_IN_GROUP, -EPERM,
 			"permission denied: the caller is neither root nor in the control group");
-	call_fault(call, "method", method, &fault);
+	call_fault(call, "method", method->name, &fault);
 }
 
 static bool allowed(const struct client *client, const struct method *method)
@@ -40,6 +45,8 @@ static bool allowed(const struct client *client, const struct method *method)
 	switch (client->access) {
 	case ACCESS_ALL:
 		return true;
+	case ACCESS_CONTROL:
+		return !method->root;
 	case ACCESS_READ:
 		return method->read;
 	case ACCESS_NONE:
@@ -61,7 +68,7 @@ static void dispatch_pathd_method(struct control *control, struct client *client
 		return;
 	}
 	if (!allowed(client, method)) {
-		deny(call, name);
+		deny(call, method);
 		return;
 	}
 	if (idl_check(&description->in, call_parameters(call), &violation) < 0) {

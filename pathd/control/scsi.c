@@ -143,6 +143,6 @@ static void on_adopt_key(struct call *call)
 
 const struct method methods_scsi[] = {
 	{ .name = "AdoptKey", .handle = on_adopt_key },
-	{ .name = "ScsiCommand", .handle = on_command },
+	{ .name = "ScsiCommand", .handle = on_command, .root = true },
 	{ 0 },
 };

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/xattr.h>
 #include <systemd/sd-event.h>
 
 #include "base/cleanup.h"
@@ -38,7 +42,7 @@ static size_t count_unprivileged(const struct control *control)
 
 	for (struct list *node = control->clients.next; node != &control->clients;
 	     node = node->next)
-		if (list_entry(node, struct client, node)->access != ACCESS_ALL)
+		if (list_entry(node, struct client, node)->access < ACCESS_CONTROL)
 			count++;
 	return count;
 }
@@ -118,7 +122,7 @@ static bool admit_client(struct control *control, enum access_level access)
 {
 	const bool full = list_count(&control->clients) >= CONTROL_CLIENTS_MAX;
 
-	if (access != ACCESS_ALL)
+	if (access < ACCESS_CONTROL)
 		return !full && count_unprivileged(control) < CONTROL_UNPRIVILEGED_MAX;
 	return !full || close_idle_client(control);
 }
@@ -187,6 +191,30 @@ void control_set_group(struct control *control, uint32_t gid)
 	if (chown(control->path, (uid_t)-1, gid) < 0)
 		log_line(LOG_LEVEL_NOTICE, "control: cannot change the group of %s to %u: %s",
 			 control->path, gid, strerror(errno));
+}
+
+/* The socket can belong to only one group, so the second one needs an ACL; see acl(5). */
+void control_set_read_group(struct control *control, uint32_t gid)
+{
+	const uint16_t use = htole16(ACL_READ | ACL_WRITE);
+	const struct {
+		struct posix_acl_xattr_header header;
+		struct posix_acl_xattr_entry entries[5];
+	} acl = { { htole32(POSIX_ACL_XATTR_VERSION) },
+		  { { htole16(ACL_USER_OBJ), use, 0 },
+		    { htole16(ACL_GROUP_OBJ), use, 0 },
+		    { htole16(ACL_GROUP), use, htole32(gid) },
+		    { htole16(ACL_MASK), use, 0 },
+		    { htole16(ACL_OTHER), 0, 0 } } };
+
+	control->rule.read_group = gid;
+	control->rule.has_read_group = true;
+	if (!control->rule.unprivileged_status &&
+	    setxattr(control->path, "system.posix_acl_access", &acl, sizeof(acl), 0) < 0)
+		log_line(LOG_LEVEL_WARNING,
+			 "control: cannot set the ACL of %s: %s; the metrics exporter needs "
+			 "allow-unprivileged-status = yes",
+			 control->path, strerror(errno));
 }
 
 static int listen_on_path(struct control *control, const struct config_daemon *config,

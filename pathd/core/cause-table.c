@@ -256,8 +256,10 @@ static const struct cause_row rows[] = {
 	{ CAUSE_DAEMON_TIMEOUT, 0, "daemon-timeout", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "run `pathctl doctor` to diagnose the daemon" },
 	{ CAUSE_NOT_IN_GROUP, 0, "not-in-group", "PermissionDenied", CAUSE_STATUS_FAILED,
-	  "run the command as root, or add the user to group pathd; allow-unprivileged-status "
-	  "= yes in pathd.conf gives all users read-only access" },
+	  "run the command as root, or add the user to group pathd, whose members can remove "
+	  "any map; allow-unprivileged-status = yes in pathd.conf gives all users read-only access" },
+	{ CAUSE_ROOT_REQUIRED, 0, "root-required", "PermissionDenied", CAUSE_STATUS_FAILED,
+	  "run the command as root" },
 	{ CAUSE_TOO_MANY_CONNECTIONS, 0, "too-many-connections", "LimitReached",
 	  CAUSE_STATUS_FAILED, "stop some of the programs that are connected to pathd" },
 	{ CAUSE_TOO_MANY_SUBSCRIBERS, 0, "too-many-subscribers", "LimitReached",

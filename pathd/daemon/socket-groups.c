@@ -12,7 +12,8 @@
 #include "config/config.h"
 #include "host/group.h"
 
-#define WAIT_MS 1000 /* our limit: a healthy name service responds within this time */
+#define WAIT_MS 1000               /* our limit: a healthy name service responds within this time */
+#define READ_GROUP "pathd-metrics" /* see packaging/sysusers.conf */
 
 static void set_control_group(void *owner, const char *name, int code, uint32_t gid)
 {
@@ -31,6 +32,14 @@ static void set_control_group(void *owner, const char *name, int code, uint32_t 
 			 "control: cannot look up group %s: %s; only root can use the "
 			 "control socket",
 			 name, strerror(-code));
+}
+
+static void set_read_group(void *owner, const char *name, int code, uint32_t gid)
+{
+	const struct socket_groups *groups = owner;
+
+	if (groups->manager && code == 0)
+		control_set_read_group(groups->control, gid);
 }
 
 static int set_nbd_group(const struct socket_groups *groups, const char *name, int code,
@@ -74,6 +83,11 @@ int socket_groups_apply(struct socket_groups *groups, struct pool *pool,
 		log_slow_lookup("control-group", name);
 	else if (name[0])
 		set_control_group(groups, name, code, gid);
+	/* A name service that hangs must not occupy all threads of the pool. */
+	if (code != -EINPROGRESS || !config->nbd.socket_group[0]) {
+		code = group_find(pool, READ_GROUP, WAIT_MS, &gid, set_read_group, groups);
+		set_read_group(groups, READ_GROUP, code, gid);
+	}
 	name = config->nbd.socket_group;
 	if (!name[0])
 		return 0;

@@ -16,6 +16,7 @@ make_machine() {
 	# Copies, because the service cannot see a build below /tmp or /home.
 	install "$build/pathd/pathd" /usr/sbin/
 	install "$build/tools/pathctl" /usr/bin/
+	install "$build/tools/pathd-metrics" /usr/sbin/
 	install "$PATHD_SOURCE/tools/shutdown/pathd-shutdown" /usr/libexec/
 	cp "$build"/pathd{,-early,-shutdown,-volumes}.service /etc/systemd/system/
 	cp "$build/engine.conf" /usr/share/pathd/

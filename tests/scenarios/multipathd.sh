@@ -68,8 +68,11 @@ iscsiadm() { PATHD_ISCSI_ROOT=$work/root "$scenario_build/tools/iscsiadm" "$@"; 
 equals "iscsiadm -R (vdsm) succeeds with a failed path" "$(iscsiadm -m session -R 2>&1 >/dev/null; echo $?)" 0
 equals "multipath -r succeeds with a failed path" "$(multipath -r 2>&1; echo $?)" 0
 chmod a+x "$work"
-check "reconfigure requires root" eval \
-	'[ "$(setpriv --reuid 65534 --clear-groups "$scenario_build/tools/multipathd" reconfigure)" = "permission deny: need to be root" ]'
+unprivileged() { setpriv --reuid 65534 --clear-groups "$scenario_build/tools/multipathd" "$@"; }
+equals "a query requires root by default" "$(unprivileged show maps raw format %n)" "permission deny: need to be root"
+chmod 666 "$work/run/pathd.sock" # as with allow-unprivileged-status = yes
+check "any user can query if pathd allows it" unprivileged show maps raw format %n
+equals "reconfigure requires root" "$(unprivileged reconfigure)" "permission deny: need to be root"
 # A client that holds hundreds of idle connections until it is killed.
 cat >"$work/bad-clients.py" <<'PYTHON'
 import os, socket, sys, time

@@ -5,7 +5,7 @@ import { button, count, fault, h, row, table, update } from "./dom.js";
 import { Failure, call, change } from "./varlink.js";
 
 export const PERMISSION_HINT = "Select “Limited access” in the top bar to turn on administrative access, or ask an " +
-	"administrator to add you to the group pathd and log in again.";
+	"administrator to add you to the group pathd and log in again. Its members can remove any map.";
 
 const changed = () => window.dispatchEvent(new Event("pathd-changed"));
 

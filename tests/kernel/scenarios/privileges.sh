@@ -48,6 +48,17 @@ check_no_permission_errors() {
 }
 writes() { dd if=/dev/urandom of="/dev/mapper/$map" bs=64k count=4 oflag=direct status=none; }
 has_key() { ctl pr status | grep -q aabbccccbbaa0001; }
+check_exporter() {
+	local exporter=(setpriv --reuid pathd-metrics --regid pathd-metrics --init-groups)
+	cp "$scenario_build/pathd-metrics@.service" "$PATHD_SOURCE/packaging/pathd-metrics.socket" /etc/systemd/system/
+	systemctl daemon-reload
+	systemctl start pathd-metrics.socket
+	exec {scraper}<>/dev/tcp/127.0.0.1/10326
+	printf 'GET /metrics HTTP/1.0\r\n\r\n' >&$scraper
+	check "the exporter's service reads the maps" grep -q "^pathd_map_info.*$map" <&$scraper
+	exec {scraper}<&-
+	refused "the exporter's user cannot make changes" "permission denied" 1 "${exporter[@]}" pathctl rescan --all
+}
 
 kernel_plane() {
 	check "kernel data plane: the service starts" systemctl start pathd || return
@@ -58,6 +69,7 @@ kernel_plane() {
 	check "a map with two paths is created" wait_map 2 30 || return
 	check "the reservation key is registered" wait_until 20 has_key
 	check "a write to the map succeeds" writes
+	check_exporter
 	equals "the daemon uses SCHED_RR" "$(chrt -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 1
 	at_least "the daemon's memory is locked (KiB)" "$(status_of VmLck)" 1000
 	fault carrier on 1

@@ -148,7 +148,7 @@ static void run(const struct words *words, bool privileged, struct command_call 
 		return;
 	}
 	if (call->command->modifies && !privileged) {
-		fputs("fail\npermission deny: need to be root\n", call->out);
+		fputs(COMMAND_DENIED, call->out);
 		return;
 	}
 	result = multipath_view_read(call->socket, &view, &fault);

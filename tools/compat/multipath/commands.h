@@ -37,6 +37,8 @@ extern const struct command command_show_table[];
 extern const struct command command_modify_table[];
 extern const struct command command_key_table[];
 
+#define COMMAND_DENIED "fail\npermission deny: need to be root\n"
+
 /**
  * command_reply - execute one command line and return the complete reply.
  * @privileged: the client is root

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
@@ -47,6 +48,14 @@ static bool is_root(int connection)
 	       peer.uid == 0;
 }
 
+/* pathd's socket is open to all users exactly if allow-unprivileged-status is set. */
+static bool allows_unprivileged_status(void)
+{
+	struct stat status;
+
+	return stat(pathd_socket(), &status) == 0 && (status.st_mode & S_IWOTH);
+}
+
 static void *connection_thread(void *owner)
 {
 	const int connection = (int)(intptr_t)owner;
@@ -54,7 +63,9 @@ static void *connection_thread(void *owner)
 	char *line;
 
 	while (wire_receive(connection, WIRE_COMMAND_MAX, &line) == 0) {
-		char *reply = command_reply(line, root, pathd_socket());
+		char *reply = root || allows_unprivileged_status()
+				      ? command_reply(line, root, pathd_socket())
+				      : strdup(COMMAND_DENIED);
 		const int result = reply ? wire_send(connection, reply) : -ENOMEM;
 
 		free(line);

@@ -21,7 +21,7 @@
 static const char *start_remedy(const struct doctor *doctor)
 {
 	if (doctor->context->error == EACCES)
-		return "run pathctl as root, or add yourself to group pathd";
+		return "run pathctl as root, or add yourself to group pathd, whose members can remove any map";
 	if (doctor->config->daemon.plane != CONFIG_PLANE_ENGINE &&
 	    conflict_check_start(&doctor->conflict, doctor->config->daemon.coexist_with_multipathd,
 				 NULL) < 0)

@@ -581,31 +581,55 @@ static void unprivileged_user_is_denied_by_default(void **state)
 	close(fd);
 }
 
-static void unprivileged_user_can_only_read_if_allowed(void **state)
+enum caller { ROOT, CONTROL_GROUP, READ_GROUP, ANY_USER, OTHER_USER };
+
+/* ANY_USER is OTHER_USER with allow-unprivileged-status. */
+static const struct {
+	bool reads, changes, sends_scsi;
+} permissions[] = {
+	[ROOT] = { true, true, true },          [CONTROL_GROUP] = { true, true, false },
+	[READ_GROUP] = { true, false, false },  [ANY_USER] = { true, false, false },
+	[OTHER_USER] = { false, false, false },
+};
+
+/* The access check precedes the validation, so an unknown parameter keeps the method from running. */
+static void check_caller(struct fixture *fixture, enum caller caller)
 {
-	struct fixture *fixture = *state;
 	const struct method *method;
-	struct json_object *reply;
 	int fd;
 
-	if (geteuid() != 0)
-		skip();
 	control_close(fixture->control);
-	fixture->config->daemon.unprivileged_status = true;
+	fixture->config->daemon.unprivileged_status = caller == ANY_USER;
 	assert_int_equal(control_open(fixture->event, &fixture->manager, fixture->config,
 				      &fixture->control, NULL),
 			 0);
-	fd = connect_unprivileged(fixture);
+	control_set_group(fixture->control, caller == CONTROL_GROUP ? 65534 : 65533);
+	control_set_read_group(fixture->control, caller == READ_GROUP ? 65534 : 65532);
+	fd = caller == ROOT ? fixture_connect(fixture) : connect_unprivileged(fixture);
 	for (size_t i = 0; (method = method_at(i)); i++) {
-		const char *denied = method->read ? "" : "org.pathd.PermissionDenied";
+		struct json_object *reply = fixture_request(fixture, fd, method->name,
+							    "{\"unknown\":1}");
+		const bool is_scsi = strcmp(method->name, "ScsiCommand") == 0;
+		const bool allowed = is_scsi        ? permissions[caller].sends_scsi
+				     : method->read ? permissions[caller].reads
+						    : permissions[caller].changes;
 
-		reply = fixture_request(fixture, fd, method->name, NULL);
-		if ((strcmp(reply_text(reply, "/error"), "org.pathd.PermissionDenied") == 0) !=
-		    (*denied != '\0'))
-			fail_msg("%s: %s", method->name, reply_text(reply, "/error"));
+		if (strcmp(reply_text(reply, "/error"),
+			   allowed ? "org.varlink.service.InvalidParameter"
+				   : "org.pathd.PermissionDenied") != 0)
+			fail_msg("caller %u, %s: %s", caller, method->name,
+				 reply_text(reply, "/error"));
 		json_object_put(reply);
 	}
 	close(fd);
+}
+
+static void each_caller_can_use_only_its_methods(void **state)
+{
+	if (geteuid() != 0)
+		skip();
+	for (enum caller caller = ROOT; caller <= OTHER_USER; caller++)
+		check_caller(*state, caller);
 }
 
 static void unprivileged_connections_are_limited(void **state)
@@ -695,7 +719,7 @@ int main(void)
 		WITH_SERVER(client_is_rejected_when_out_of_descriptors),
 		WITH_SERVER(socket_mode_follows_access_option),
 		WITH_SERVER(unprivileged_user_is_denied_by_default),
-		WITH_SERVER(unprivileged_user_can_only_read_if_allowed),
+		WITH_SERVER(each_caller_can_use_only_its_methods),
 		WITH_SERVER(unprivileged_connections_are_limited),
 		WITH_SERVER(second_server_fails_with_eaddrinuse),
 		WITH_SERVER(stale_socket_is_replaced),
