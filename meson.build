@@ -86,6 +86,7 @@ libexec_dir = get_option('prefix') / get_option('libexecdir')
 foreach unit : [
   'pathd.service',
   'pathd-early.service',
+  'pathd-modules.service',
   'pathd-metrics@.service',
   'pathd-pr-helper@.service',
   'pathd-shutdown.service',

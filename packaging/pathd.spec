@@ -192,6 +192,7 @@ fi
 %{_udevrulesdir}/59-pathd.rules
 %{_udevrulesdir}/99-z-pathd.rules
 %{_unitdir}/pathd-early.service
+%{_unitdir}/pathd-modules.service
 %{_unitdir}/pathd-metrics.socket
 %{_unitdir}/pathd-metrics@.service
 %{_unitdir}/pathd-shutdown.service

@@ -18,7 +18,7 @@ make_machine() {
 	install "$build/tools/pathctl" /usr/bin/
 	install "$build/tools/pathd-metrics" /usr/sbin/
 	install "$PATHD_SOURCE/tools/shutdown/pathd-shutdown" /usr/libexec/
-	cp "$build"/pathd{,-early,-shutdown,-volumes}.service /etc/systemd/system/
+	cp "$build"/pathd{,-early,-modules,-shutdown,-volumes}.service /etc/systemd/system/
 	cp "$build/engine.conf" /usr/share/pathd/
 	for name in 11-dm-pathd 56-dm-pathd 59-pathd 99-z-pathd; do
 		cp "$build/$name.rules" /etc/udev/rules.d/

@@ -40,8 +40,8 @@ mkdir -p "$PATHD_GUEST_WORK"
 # shellcheck source=tests/kernel/lib.sh
 . "$here/../lib.sh"
 
-status_of() { awk -v what="$1:" '$1 == what { print $2; exit }' "/proc/$(systemctl show -P MainPID pathd)/status"; }
-journal_matches() { journalctl -b -u pathd -o cat --no-pager | grep -E "$1"; }
+status_of() { awk -v what="$1:" '$1 == what { print $2; exit }' "/proc/$(systemctl show -P MainPID "${2:-pathd}")/status"; } # FIELD [UNIT]
+journal_matches() { journalctl -b -u pathd -u pathd-early -o cat --no-pager | grep -E "$1"; }
 check_no_permission_errors() {
 	check "the journal contains the startup message" journal_matches 'pathd .* is ready'
 	equals "the journal contains no permission or resource limit error" "$(journal_matches 'Operation not permitted|Permission denied|Cannot allocate memory|Resource temporarily unavailable')" "" # strerror(3)
@@ -59,11 +59,24 @@ check_exporter() {
 	exec {scraper}<&-
 	refused "the exporter's user cannot make changes" "permission denied" 1 "${exporter[@]}" pathctl rescan --all
 }
+early_instance() {
+	local restrictions
+	restrictions="$(status_of Seccomp) $(status_of CapBnd)"
+	systemctl stop pathd
+	rm /run/pathd/has-run
+	mkdir -p /run/pathd/early
+	check "the early-boot instance starts" systemctl start pathd-early
+	equals "it has the same restrictions" "$(status_of Seccomp pathd-early) $(status_of CapBnd pathd-early)" "$restrictions"
+	check "it adopts the map" wait_until 60 usable 2
+	check "the service takes over from it" eval 'systemctl start pathd && wait_until 60 usable 2'
+}
 
 kernel_plane() {
+	equals "no module of pathd is loaded yet" "$(grep -E '^(iscsi_tcp|dm_multipath|dm_queue_length) ' /proc/modules)" ""
 	check "kernel data plane: the service starts" systemctl start pathd || return
 	equals "status reports the kernel data plane" "$(ctl status --json | jq -r .plane)" kernel
 	equals "seccomp and NoNewPrivileges are active" "$(status_of Seccomp) $(status_of NoNewPrivs)" "2 1"
+	equals "the daemon lacks CAP_SYS_MODULE" $((0x$(status_of CapBnd) >> 16 & 1)) 0
 	check "discovery and a CHAP login succeed" eval 'ctl portal add 10.0.1.2 && ctl portal add 10.0.2.2 &&
 		ctl login "$iqn" --user bob --secret-file /etc/pathd/ours --persistent' || return
 	check "a map with two paths is created" wait_map 2 30 || return
@@ -86,6 +99,7 @@ kernel_plane() {
 	check "the service reloads its configuration" systemctl reload pathd
 	rm "$work/writing"
 	check "no write fails during the restart and reload" wait $writer
+	early_instance
 	check_no_permission_errors
 	check "logout succeeds" ctl logout "$iqn"
 	check "the service stops" systemctl stop pathd
