@@ -20,6 +20,8 @@
 #define RECOVERY_MAX_S 600
 #define FAST_IO_FAIL_MAX_S 599
 #define VERIFY_MAX_S 3600
+#define TRANSFER_MIN_KIB 16
+#define TRANSFER_MAX_KIB 4096
 #define RECONNECT_S 6 /* the sum of the defaults of path-timeout and reconnect-max */
 #define PREFIX_MAX_BYTES 31
 #define WWID_MAX_BYTES 190 /* the space for it in a line of pathd.conf */
@@ -268,6 +270,26 @@ static void import_failback(const struct scope *scope)
 	       "pathd supports only immediate and manual; using immediate");
 }
 
+/* ---- the block device ---- */
+
+static void import_device_options(const struct scope *scope)
+{
+	const struct conf_entry *skip = scope_get(scope, "skip_kpartx");
+	const struct conf_entry *limit = check_number(scope, scope_get(scope, "max_sectors_kb"),
+						      "off");
+
+	if (skip)
+		set(scope, FROM(skip), "partitions",
+		    conf_is_one_of(skip->value, "yes on 1") ? "no" : "yes");
+	if (number_of(limit) > 0 &&
+	    (number_of(limit) < TRANSFER_MIN_KIB || number_of(limit) > TRANSFER_MAX_KIB))
+		report(scope, PLAN_NOT_IMPORTED, limit, "max-transfer must be 16KiB to 4MiB");
+	else if (limit)
+		set(scope, FROM(limit), "max-transfer",
+		    number_of(limit) > 0 ? quantity_format(number_of(limit), QUANTITY_KIB).text
+					 : "auto");
+}
+
 /* ---- options that [map WWID] does not have ---- */
 
 static void import_checker(const struct scope *scope)
@@ -322,6 +344,7 @@ void import_map_options(const struct scope *scope)
 	import_policy(scope);
 	import_no_path(scope);
 	import_failback(scope);
+	import_device_options(scope);
 	if (scope->level && strcmp(scope->level, "multipaths") == 0)
 		return;
 	import_port_timeouts(scope);

@@ -18,7 +18,7 @@
 #define CONVERTED                                                                                  \
 	"path_grouping_policy path_selector no_path_retry fast_io_fail_tmo failback path_checker " \
 	"polling_interval max_polling_interval user_friendly_names alias_prefix find_multipaths "  \
-	"product_blacklist dev_loss_tmo reservation_key"
+	"product_blacklist dev_loss_tmo reservation_key skip_kpartx max_sectors_kb"
 #define SELECTORS "vendor product revision wwid type"
 
 struct row {
@@ -54,9 +54,7 @@ static const struct row rows[] = {
 	{ "all_tg_pt", OFF, "pathd registers its key on each path" },
 	{ "rr_min_io", ANY, "applies only to kernels before 2.6.31" },
 	{ "rr_min_io_rq rr_weight", ANY, "current kernels ignore repeat counts" },
-	{ "skip_kpartx", OFF, "the kpartx udev rules create the partition devices of maps" },
 	{ "partition_delimiter", "", "the kpartx udev rules name the partition devices of maps" },
-	{ "max_sectors_kb", OFF, "set max-transfer in a [device] section of pathd.conf" },
 	{ "uid gid mode", "", "use a udev rule to set the owner and mode of the map" },
 	{ "delay_watch_checks delay_wait_checks san_path_err_threshold san_path_err_forget_rate "
 	  "san_path_err_recovery_time marginal_path_err_sample_time "
