@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "base/array.h"
@@ -437,6 +438,7 @@ void import_nodes(struct plan *plan, const char *root)
 {
 	cleanup(freep) char *directory = record_directory(root);
 
+	prctl(PR_SET_DUMPABLE, 0); /* the records contain CHAP secrets */
 	import_initiator_value(plan, root, "InitiatorName", "name");
 	import_initiator_value(plan, root, "InitiatorAlias", "alias");
 	report_boot(plan, root);

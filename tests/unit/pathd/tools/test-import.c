@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -1121,9 +1122,19 @@ static void empty_root_gives_empty_plan(void **state)
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, make_root, remove_root)
 
+static void secrets_are_read_without_core_dumps(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	prctl(PR_SET_DUMPABLE, 1);
+	import_nodes(&plan, "/nonexistent");
+	assert_int_equal(prctl(PR_GET_DUMPABLE), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(secrets_are_read_without_core_dumps),
 		TEST(node_options_are_converted),
 		TEST(multipath_conf_options_are_converted),
 		TEST(fast_io_fail_tmo_of_queueing_maps_is_only_reported_as_imported),
