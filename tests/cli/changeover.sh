@@ -47,6 +47,7 @@ session)
 	echo "iser 4 iqn.2026-01.org.example:rdma 192.0.2.2:3260 $([[ $4 == *device ]] && echo host8 || echo up)"
 	echo "fc 3 0x5000c50000000001 fc $([[ $4 == *device ]] && echo host9 || echo up)" ;;
 path) echo HEADING ;;
+pr) echo HEADING; echo "one  aabbccccbbaa0002  node 2"; [ ! -e own-key ] || echo "one  aabbccccbbaa0001  this node" ;;
 persistent) echo HEADING; [ -e no-boot-login ] || echo "iqn.2026-01.org.example:disks  192.0.2.1:3260" ;;
 map)
 	echo HEADING
@@ -75,7 +76,7 @@ changeover() { # import|leave
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/compat/changeover/pathd-changeover" "$1"
 }
-begin() { rm -f "$work/etc/pathd/import/services" "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
+begin() { rm -f "$work/etc/pathd/import/services" "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,own-key,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
 call_count() { grep -c -- "$1" "$work/bin/calls"; } # PATTERN
 was_called() { [ "$(call_count "$1")" != 0 ]; }
 wait_for() { # COMMAND…
@@ -190,7 +191,8 @@ touch "$work/run/pathd/boot.log"
 refused "revert fails on a host that boots with pathd" "in the initramfs" 1 changeover leave
 rm "$work/run/pathd/boot.log"
 
-for case in "engine:engine data plane" "ipsec:require IPsec" "beside:created with coexist-with-multipathd" "mounted:sdb is mounted at /mnt"; do
+for case in "engine:engine data plane" "ipsec:require IPsec" "own-key:has reservation keys" \
+	"beside:created with coexist-with-multipathd" "mounted:sdb is mounted at /mnt"; do
 	begin "${case%:*}"
 	refused "${case%:*}: revert rejects a setup that open-iscsi and multipathd cannot adopt" "${case#*:}" 1 changeover leave
 	equals "${case%:*}: the rejected revert changes nothing" "$(call_count 'logout\|^restart\|mask')" 0
