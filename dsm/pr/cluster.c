@@ -309,6 +309,20 @@ void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_li
 	cluster_touch_all(cluster);
 }
 
+uint16_t dsm_cluster_find_absent_node(const struct dsm_cluster *cluster)
+{
+	struct dsm_reservation_view arbiter;
+
+	if (!cluster->arbiter || !cluster->arbiter->pr)
+		return 0;
+	dsm_reservation_view(cluster->arbiter->pr, &arbiter);
+	for (size_t i = 0; arbiter.record->reserves && i < cluster->awaited.count; i++)
+		if (cluster->awaited.nodes[i] != reservation_key_node(cluster->key) &&
+		    !snapshot_has_peer(arbiter.snapshot, cluster->awaited.nodes[i]))
+			return cluster->awaited.nodes[i];
+	return 0;
+}
+
 void dsm_cluster_set_arbiter(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
 {
 	struct dsm_cluster_lun *each;

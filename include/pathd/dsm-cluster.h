@@ -167,6 +167,12 @@ void dsm_cluster_configure(struct dsm_cluster *cluster, bool has_arbiter,
 /** Set the list of all nodes of the cluster. It is empty at first. */
 void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_list *nodes);
 
+/**
+ * Return a node that a new cluster disk would wait for with its I/O held, or 0. That is a listed
+ * node that has no key on the reserved arbiter, and is not known to be fenced.
+ */
+uint16_t dsm_cluster_find_absent_node(const struct dsm_cluster *cluster);
+
 /** Add @lun, which must be zeroed except for its inputs. */
 void dsm_cluster_add(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);
 /** Remove @lun. Commands that have not finished on it fail with -ENOENT. */

@@ -55,7 +55,7 @@ static const struct cause_row rows[] = {
 
 	/* Reservation errors, each identified by a dedicated errno. */
 	{ CAUSE_FROM_ERRNO, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
-	  "another node preempted this node's key; once it is safe for this node to write "
+	  "this node is or may have been fenced; once it is safe for this node to write "
 	  "again, run `pathctl pr unfence --all`" },
 	{ CAUSE_FROM_ERRNO, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
 	  "list the keys with `pathctl pr status`; register with `pathctl pr join MAP`, or with "

@@ -53,7 +53,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-static bool is_new(const struct map *map)
+bool map_is_new(const struct map *map)
 {
 	return !map->plan.published_usable &&
 	       !map_is_preexisting(map->manager, map->record->stored.wwid);
@@ -73,7 +73,7 @@ static bool should_wait(const struct map *map)
 
 	return map->settling.state != SETTLING_TIMED_OUT &&
 	       (probe_burst || map->protection.undecided || reservation_is_joining(map)) &&
-	       is_new(map);
+	       map_is_new(map);
 }
 
 bool map_settle_delays(struct map *map)

@@ -118,6 +118,8 @@ void map_settle_begin(struct manager *manager);
  * Returns whether publishing @map must be delayed. If so, the map is touched when the delay ends.
  */
 bool map_settle_delays(struct map *map);
+/** Returns whether no program can have used the map yet. */
+bool map_is_new(const struct map *map);
 /** Stops delaying @map, if it is delayed. */
 void map_settle_end(struct map *map);
 void map_settle_check(struct manager *manager);

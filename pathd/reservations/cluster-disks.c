@@ -4,6 +4,7 @@
  * LUN on one node, in a command or in the configuration, and the other nodes find that node's key.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,6 +69,15 @@ struct key_watch {
 	unsigned int failures; /* selects the path */
 };
 
+/* A map that may be in use must not stop its I/O for an arbiter that is missing or mistyped. */
+static bool may_join_now(const struct map *map)
+{
+	const struct dsm_cluster *cluster = &map->manager->cluster->dsm;
+
+	return !cluster->has_arbiter || (cluster->arbiter && cluster->arbiter->reachable) ||
+	       map_is_new(map);
+}
+
 static void on_keys(struct key_watch *watch, const uint8_t *data, const struct scsi_pr_keys *keys)
 {
 	struct manager *manager = watch->map->manager;
@@ -82,7 +92,8 @@ static void on_keys(struct key_watch *watch, const uint8_t *data, const struct s
 		else if (!reservation_key_is_probe(key))
 			foreign = true;
 	}
-	if (record->disk_mode == STORE_DISK_PLAIN && of_cluster && !foreign) {
+	if (record->disk_mode == STORE_DISK_PLAIN && of_cluster && !foreign &&
+	    may_join_now(watch->map)) {
 		set_mode(manager, record, STORE_DISK_CLUSTER, NULL);
 	} else if (record->disk_mode == STORE_DISK_RETIRED && !of_cluster) {
 		/* All nodes have left, so this node follows if one makes it a cluster disk again. */
@@ -205,13 +216,34 @@ void key_watch_update(struct map *map)
 
 /* ---- commands ---- */
 
-bool disk_declare(struct map *map, struct command *command)
+/* The map may be in use, so a join that would stop its I/O must not begin. */
+static int check_declare(const struct map *map, struct fault *fault)
+{
+	const uint16_t absent = dsm_cluster_find_absent_node(&map->manager->cluster->dsm);
+
+	if (map->record->caller_key.key != 0)
+		return fault_set_cause(
+			fault, CAUSE_NEEDS_FORCE, -EBUSY,
+			"a program on this host has registered the key 0x%" PRIx64
+			"; unregister it with pathd-mpathpersist, or use --force to replace it",
+			map->record->caller_key.key);
+	if (absent != 0 && !map->record->reservation.reserves)
+		return fault_set_cause(
+			fault, CAUSE_NEEDS_FORCE, -EBUSY,
+			"node %u is in the node list, but has no key on the arbiter, so I/O would wait for it; let it join, or remove it from the list",
+			absent);
+	return 0;
+}
+
+int disk_declare(struct map *map, bool force, struct command *command, struct fault *fault)
 {
 	if (!may_be_cluster_disk(map) || map->record->disk_mode == STORE_DISK_CLUSTER)
-		return false;
+		return 0;
+	if (!force && check_declare(map, fault) < 0)
+		return -EBUSY;
 	set_mode(map->manager, map->record, STORE_DISK_CLUSTER, command);
 	reservation_reconcile(map);
-	return true;
+	return 1;
 }
 
 void disk_undo_declare(struct map *map, enum store_disk_mode previous)

@@ -160,13 +160,17 @@ static int choose_one(struct manager *manager, const struct manager_reservation_
 {
 	struct map *map = map_find(manager, request->map);
 	const char *missing;
+	int declared = 0;
 
 	if (!map)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       request->map);
 	run->previous_mode = map->record->disk_mode;
-	if (request->request.op == DSM_RESERVATION_JOIN && disk_declare(map, run->command))
-		run->declared_map_id = map->id;
+	if (request->request.op == DSM_RESERVATION_JOIN)
+		declared = disk_declare(map, request->request.force, run->command, fault);
+	if (declared < 0)
+		return declared;
+	run->declared_map_id = declared ? map->id : 0;
 	missing = reservation_why_unavailable(map);
 	if (!accepts_request(map, &request->request))
 		return fault_set_cause(fault, CAUSE_RESERVATIONS_UNAVAILABLE, -EOPNOTSUPP,

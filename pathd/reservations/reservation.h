@@ -135,8 +135,11 @@ int disk_submit(struct manager *manager, const struct map_record *record, store_
 		void *owner);
 /** Like disk_submit(). @command waits for the result, and may be NULL. */
 void disk_store(struct manager *manager, const struct map_record *record, struct command *command);
-/** Makes @map a cluster disk. Returns false if it already is one, or cannot be one. */
-bool disk_declare(struct map *map, struct command *command);
+/**
+ * Makes @map a cluster disk, and returns 1. Returns 0 if it already is one or cannot be one, and
+ * -EBUSY if that needs @force.
+ */
+int disk_declare(struct map *map, bool force, struct command *command, struct fault *fault);
 /** Reverts disk_declare() after a failed join, unless this node has begun to register. */
 void disk_undo_declare(struct map *map, enum store_disk_mode previous);
 /** Starts or stops reading the keys of a map that has no reservation, as configured. */

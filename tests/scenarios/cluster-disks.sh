@@ -54,7 +54,10 @@ check "doctor warns that the arbiter lacks APTPL" doctor_finds APTPL
 
 node_log_in a two
 check "node a sees the snapshots" reaches a off 21 22 23
-exits "node a makes one of them a cluster disk" 0 on a pr join "$(map_of a 22)"
+persist() { PATHD_SOCKET=$work/a/run/pathd.sock "$scenario_build/tools/pathd-mpathpersist" "$@" "$(map_of a 21)"; }
+check "a program registers its own key on one of them" persist -o -G -S 77
+refused "pr join does not replace that key" "registered the key 0x77" 1 on a pr join "$(map_of a 21)"
+exits "node a makes a second one a cluster disk" 0 on a pr join "$(map_of a 22)"
 exits "a forced reservation does not wait for node b" 0 on a pr reserve "$(map_of a 22)" --force
 check "that LUN is reserved" is_reserved a 22
 tgt_control=$control_two

@@ -614,6 +614,38 @@ static void refused_join_leaves_a_plain_map_usable(void **state)
 	assert_int_equal(paths_of(2), 4);
 }
 
+static void join_is_refused_if_its_io_would_wait_for_an_absent_node(void **state)
+{
+	struct manager_reservation_request join = { .request.op = DSM_RESERVATION_JOIN };
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	log_in_with_only_the_arbiter_named();
+	reserve->fixture->config->reservation.nodes = (struct dsm_node_list){ .count = 2,
+									      .nodes = { 1, 3 } };
+	reservations_configure(reserve->fixture->manager);
+	join.map = wwid_of(1);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, &reply, NULL),
+			 -EBUSY);
+	run_event_loop_ms(100);
+	assert_int_equal(registrations(1, 1), 0);
+	assert_int_equal(paths_of(1), 4);
+}
+
+static void map_in_use_is_not_joined_while_the_arbiter_is_unreachable(void **state)
+{
+	log_in_with_only_the_arbiter_named();
+	set_reachable(0, false);
+	fixture_peer(reserve, 1, fixture_node_key(2));
+	run_event_loop_ms(5000);
+	assert_string_equal(state_of(1), "off");
+	assert_int_equal(paths_of(1), 4);
+	set_reachable(0, true);
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	run_event_loop_ms(5000);
+	assert_string_equal(state_of(1), "joined");
+}
+
 static void cluster_disk_stays_one_when_the_configuration_no_longer_names_it(void **state)
 {
 	uint32_t peers[3];
@@ -773,6 +805,8 @@ int main(void)
 		ROW(renamed_node_gives_up_its_keys_only_after_a_reboot),
 		ROW(node_joins_only_luns_with_keys_of_its_cluster_alone),
 		ROW(refused_join_leaves_a_plain_map_usable),
+		ROW(join_is_refused_if_its_io_would_wait_for_an_absent_node),
+		ROW(map_in_use_is_not_joined_while_the_arbiter_is_unreachable),
 		ROW(cluster_disk_stays_one_when_the_configuration_no_longer_names_it),
 		ROW(first_reservation_waits_for_corosync_and_its_nodes),
 		ROW(member_registers_again_after_a_clear_but_not_after_a_preempt),
