@@ -540,7 +540,7 @@ int manager_map_set(struct manager *manager, const char *map,
 
 static void on_table_loaded(struct map *map)
 {
-	map_set_hold(map, MAP_HOLD_REJECTED, false);
+	map_set_hold(map, MAP_HOLD_REJECTED | MAP_HOLD_WIPED, false);
 	condition_clear(&map->origin, CONDITION_LOAD_FAILED);
 	condition_clear(&map->origin, CONDITION_TAKEN_OVER);
 	map_touch(map);
@@ -556,10 +556,13 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 	}
 	map_set_hold(map, MAP_HOLD_REJECTED,
 		     map->manager->setup.plane_ops->host && !*map_device(map, device));
+	map_set_hold(map, MAP_HOLD_WIPED, fault->code == -ECANCELED);
 	map_touch(map);
 	map_note(map, fault->text);
 	condition_raise(&map->origin,
-			fault->code == -ECANCELED ? CONDITION_TAKEN_OVER : CONDITION_LOAD_FAILED,
+			fault->code == -ECANCELED || fault->code == -EINPROGRESS
+				? CONDITION_TAKEN_OVER
+				: CONDITION_LOAD_FAILED,
 			"%s", fault->text);
 }
 

@@ -14,7 +14,8 @@ bool map_can_be_opened(const struct map *map)
 {
 	const struct plane_host_ops *host = map->manager->setup.plane_ops->host;
 
-	return map->published && !(map->holds & (MAP_HOLD_REMOVED | MAP_HOLD_REJECTED)) &&
+	return map->published &&
+	       !(map->holds & (MAP_HOLD_REMOVED | MAP_HOLD_REJECTED | MAP_HOLD_WIPED)) &&
 	       map_count_usable(map, NULL) > 0 &&
 	       (!host || host->map_ready(map->manager->plane, map->id));
 }

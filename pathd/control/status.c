@@ -256,7 +256,8 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 		add_map(owner, view, ENETDOWN, reason);
 		break;
 	case MANAGER_MAP_FAILING:
-		add_map(owner, view, EIO, "no usable path; I/O fails");
+		add_map(owner, view, EIO,
+			view->usable_count > 0 ? "I/O fails" : "no usable path; I/O fails");
 		break;
 	}
 }

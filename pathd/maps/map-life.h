@@ -39,6 +39,8 @@ enum map_hold {
 	MAP_HOLD_REQUEUED_WRITES = 1 << 5,
 	/* map_on_load_error(): the kernel has rejected its first table, so it has no device */
 	MAP_HOLD_REJECTED = 1 << 6,
+	/* map_on_load_error(): another program has loaded a table that does not reach the LUN */
+	MAP_HOLD_WIPED = 1 << 7,
 };
 
 /** Returns the state that follows @life, or MAP_LIFE_INVALID if @event cannot occur in it. */

@@ -48,6 +48,8 @@ static enum manager_map_state compute_state(const struct map *map, size_t usable
 	if ((map->holds & MAP_HOLD_REJECTED) || !has_device(map) ||
 	    (usable == 0 && !map->status.ever_usable))
 		return MANAGER_MAP_NEW;
+	if (map->holds & MAP_HOLD_WIPED)
+		return MANAGER_MAP_FAILING;
 	/* I/O waits for the write drain even after the no-path timeout; see fill_no_path(). */
 	if ((map->holds & MAP_HOLD_REQUEUED_WRITES) &&
 	    map->published->spec.no_path == PLANE_NO_PATH_QUEUE && !map->published->spec.blocked)

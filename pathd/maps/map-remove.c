@@ -51,6 +51,7 @@ static void on_removed(struct map *map)
 	no_path_set_queueing(map, true);
 	condition_clear(&map->origin, CONDITION_USED_OUTSIDE_MAP);
 	condition_clear(&map->origin, CONDITION_TAKEN_OVER);
+	map_set_hold(map, MAP_HOLD_WIPED, false);
 	free(take(map->published));
 	if (map_is_removed(map))
 		map_note(map, "removed by the administrator");

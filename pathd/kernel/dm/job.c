@@ -411,7 +411,7 @@ static int prepare(struct job *job, struct dm_table **present)
 		return result->fault.code;
 	if (result->device.suspended)
 		return fault_set(
-			&result->fault, -ECANCELED,
+			&result->fault, -EINPROGRESS,
 			"another program has suspended the map, so all I/O waits; `dmsetup resume %s` ends that",
 			job->request.name);
 	if (result->device.other_target)

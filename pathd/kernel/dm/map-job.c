@@ -88,6 +88,8 @@ static enum plane_outside_change compare_tables(const struct dm_map *map,
 static void note_outside_change(struct dm_map *map, const struct job_result *result, bool trusted)
 {
 	const struct device *known = &map->kernel.device;
+	/* The kernel turns the queueing off while a map is suspended. */
+	const bool suspended = known->suspended || result->device.suspended;
 	enum plane_outside_change change = PLANE_OUTSIDE_NONE;
 
 	if (!known->exists || !dm_map_is_published(map))
@@ -96,7 +98,8 @@ static void note_outside_change(struct dm_map *map, const struct job_result *res
 		change = PLANE_OUTSIDE_REMOVED;
 	else if (strcmp(known->name, map->name) == 0 && strcmp(result->device.name, map->name) != 0)
 		change = PLANE_OUTSIDE_NAME;
-	else if (trusted && map->kernel.table && result->table && !dm_map_is_locked(map))
+	else if (trusted && !suspended && map->kernel.table && result->table &&
+		 !dm_map_is_locked(map))
 		change = compare_tables(map, result);
 	if (change == PLANE_OUTSIDE_NONE)
 		return;
@@ -283,8 +286,8 @@ static void on_applied(struct pool_job *pool_job)
 	 * table.
 	 */
 	store_job_result(map, job, job->result.loaded ? job->request.table : map->kernel.table);
-	if (job->result.loaded || (map->work.failures > 0 && job->result.fault.code == 0 &&
-				   job->result.skipped_count == 0)) {
+	if (job->result.loaded ||
+	    (map->callbacks.error.code == -EINPROGRESS && job->result.fault.code == 0)) {
 		map->callbacks.loaded = true;
 		callbacks_schedule(map);
 	}

@@ -100,7 +100,7 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 		return false;
 	/* The job reports a suspended map as an error, and a later one ends that. */
 	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->name) != 0 ||
-	       kernel->device.suspended || map->work.failures > 0;
+	       kernel->device.suspended || map->callbacks.error.code == -EINPROGRESS;
 }
 
 /* Return true if paths are still being verified that will need another table load. */

@@ -75,7 +75,8 @@ check "a rename is reverted" wait_until 3 exists
 check "that is reported" reported "renamed"
 
 settle
-dmsetup suspend --noflush "$map"
+before=$(event_count map-changed-externally restored)
+dmsetup suspend "$map"
 check "status reports a suspended map" wait_until 6 has_problem map-changed-externally suspended
 check "a policy that needs another table is accepted" ctl policy set "$map" failover
 nap 1
@@ -83,6 +84,8 @@ check "the map stays suspended" is_suspended
 dmsetup resume "$map"
 check "the table is loaded after the resume" wait_until 3 eval '[ "$(table)" != "$original" ]'
 check "the problem ends" wait_until 3 ctl status
+equals "no other change is reported" "$(event_count map-changed-externally restored)" "$before"
+check "the map still queues" queues
 
 # ---- disks and sysfs ----
 
@@ -111,6 +114,7 @@ kill_pathd
 start_pathd
 check "the next daemon reports it too" wait_until 6 has_problem map-changed-externally "replaced"
 equals "the table stays wiped although the paths work" "$(table | xargs)" "0 131072 error"
+equals "the wiped map is failing" "$(map_field "$map" state)" failing
 kill $user
 wait $user
 check "the device can be removed" dmsetup remove --retry "$map"
