@@ -108,7 +108,7 @@ equals "the rollback restarts multipathd" "$(call_count '^start multipathd')" 1
 begin no-maps no-multipathd
 refused "import rolls back if multipathd was not running" "previous services were restored" 1 changeover import
 equals "the rollback does not start multipathd if it was not running" "$(call_count '^start multipathd')" 0
-services() { sed -n 's/^\(unmask\|start\) /\1:/p' "$work/bin/calls" | xargs; }
+services() { sed -n 's/ --no-reload//; s/^\(unmask\|start\) /\1:/p' "$work/bin/calls" | xargs; }
 begin no-maps socket-runs
 changeover import 2>/dev/null
 restored="unmask:iscsid.socket unmask:iscsid.service unmask:multipathd.service start:iscsid.socket start:multipathd.service"
@@ -127,7 +127,7 @@ equals "the removal without an import changes no service" "$(<"$work/bin/calls")
 plan_logins() {
 	printf '%s\n' '[login iqn.a]' 'portal = one' '' '[map]' >"$work/etc/pathd/conf.d/00-import.conf"
 	printf '%s\n' 'iqn.a one manual' 'iqn.a one automatic' 'iqn.a two manual' \
-		'iqn.2026-01.org.example:disks 192.0.2.1:3260 manual' >"$work/etc/pathd/import/logins"
+		'iqn.2026-01.org.example:DISKS 192.0.2.1:3260 manual' >"$work/etc/pathd/import/logins"
 }
 begin
 plan_logins

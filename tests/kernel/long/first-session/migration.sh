@@ -16,11 +16,13 @@ attach_volume() { iscsiadm -m node -T $prefix:platform --login && within 15 has_
 has_file_systems() { [ "$(cat /srv/{lvm,plain}/name | xargs)" = "lvm plain" ]; }
 
 # Print what pathd must leave as it was: the state of the units, and the files of systemd and the original tools.
+# multipathd keeps a binding and a commented WWID for the map that a plain disk has briefly during the revert.
 original_state() {
 	systemctl is-enabled "${units[@]}"
 	systemctl is-active "${units[@]}"
 	find /etc/systemd/system | sort
-	find /etc/iscsi /etc/multipath* -type f -exec md5sum {} + | sort
+	find /etc/iscsi /etc/multipath* -type f ! -name bindings ! -name wwids -exec md5sum {} + | sort
+	sed -n 's,^/\(.*\)/$,\1,p' /etc/multipath/wwids | grep -Ff - /etc/multipath/{wwids,bindings}
 }
 has_original_state() { original_state | diff /root/original-state -; }
 
@@ -35,7 +37,7 @@ start_verifying() { # FILE…: writes a new block to each file and reads it back
 				dd if="$file" bs=64k count=1 iflag=direct status=none | cmp - $work/block || exit 1
 		done
 		tenths >>$work/rounds
-		sleep 0.5
+		sleep 2 # leave time on the guest's only CPU
 	done &
 	writer=$!
 }
