@@ -134,7 +134,15 @@ bool dm_map_path_is_active(const struct kernel_path *path)
 
 bool dm_map_queues(const struct dm_map *map)
 {
-	return map->spec.no_path != PLANE_NO_PATH_FAIL && !map->outage.expired;
+	switch (map->spec.no_path) {
+	case PLANE_NO_PATH_FAIL:
+		return false;
+	case PLANE_NO_PATH_TIMEOUT:
+		return !map->outage.expired;
+	case PLANE_NO_PATH_QUEUE:
+		return !map->outage.stopped;
+	}
+	return true;
 }
 
 /*

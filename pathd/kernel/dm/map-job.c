@@ -94,8 +94,8 @@ static void note_outside_change(struct dm_map *map, const struct job_result *res
 
 	if (!known->exists || !dm_map_is_published(map))
 		return;
-	if (!result->device.exists)
-		change = PLANE_OUTSIDE_REMOVED;
+	if (!result->device.exists) /* a job that has failed may not have read the device */
+		change = result->fault.code == 0 ? PLANE_OUTSIDE_REMOVED : PLANE_OUTSIDE_NONE;
 	else if (strcmp(known->name, map->name) == 0 && strcmp(result->device.name, map->name) != 0)
 		change = PLANE_OUTSIDE_NAME;
 	else if (trusted && !suspended && map->kernel.table && result->table &&
@@ -103,8 +103,10 @@ static void note_outside_change(struct dm_map *map, const struct job_result *res
 		change = compare_tables(map, result);
 	if (change == PLANE_OUTSIDE_NONE)
 		return;
-	if (change == PLANE_OUTSIDE_QUEUE_STOPPED)
+	if (change == PLANE_OUTSIDE_QUEUE_STOPPED) {
+		map->outage.stopped = true;
 		dm_map_note_expired(map);
+	}
 	map->callbacks.outside = change;
 	callbacks_schedule(map);
 }

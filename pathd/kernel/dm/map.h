@@ -68,6 +68,7 @@ struct dm_outage_mark {
 struct dm_map_outage {
 	bool no_path;
 	bool expired;
+	bool stopped; /* by another program; implies ->expired, and applies without a timeout too */
 	bool all_failed;              /* every path has failed during the wait of the marks below */
 	uint64_t since_ms;            /* since then; the no-path timeout runs from this time */
 	uint64_t busy_ms;             /* when a path last failed or a request was seen in flight */

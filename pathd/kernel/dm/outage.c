@@ -186,7 +186,7 @@ void dm_map_update_outage(struct dm_map *map)
 		map->paths[i].history.was_active = dm_map_path_is_active(&map->paths[i]);
 	if (is_starved(map) != outage->no_path) {
 		outage->no_path = !outage->no_path;
-		outage->expired = false;
+		outage->expired = outage->stopped = false;
 		map->callbacks.no_path = true;
 		callbacks_schedule(map);
 	}

@@ -712,6 +712,22 @@ static void load_keeps_the_queueing_off_that_was_just_stopped(void **state)
 	assert_true(kernel.table->queue);
 }
 
+static void expired_map_queues_again_when_its_policy_becomes_queue(void **state)
+{
+	no_path = PLANE_NO_PATH_TIMEOUT;
+	no_path_timeout_ms = 10;
+	publish("A");
+	expect("create a; ", "A");
+	publish("F");
+	run(QUIET_MS);
+	assert_false(kernel.table->queue);
+	no_path = PLANE_NO_PATH_QUEUE;
+	publish("F");
+	run(QUIET_MS);
+	assert_true(kernel.table->queue);
+	assert_int_equal(outside_change, PLANE_OUTSIDE_NONE);
+}
+
 static void lun_used_through_non_path_disk_gets_no_map(void **state)
 {
 	set_used_disk(3);
@@ -1234,6 +1250,7 @@ int main(void)
 		TEST(directly_used_disk_is_not_added_to_map),
 		TEST(load_does_not_recreate_a_map_that_was_just_removed),
 		TEST(load_keeps_the_queueing_off_that_was_just_stopped),
+		TEST(expired_map_queues_again_when_its_policy_becomes_queue),
 		TEST(lun_used_through_non_path_disk_gets_no_map),
 		TEST(foreign_map_on_lun_suggests_adoption),
 		TEST(exclusively_opened_disk_prevents_map),
