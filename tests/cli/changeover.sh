@@ -76,7 +76,7 @@ changeover() { # import|leave
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/compat/changeover/pathd-changeover" "$1"
 }
-begin() { rm -f "$work/etc/pathd/import/services" "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,own-key,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
+begin() { rm -f "$work/etc/pathd/import"/{services,automatic} "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,own-key,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
 call_count() { grep -c -- "$1" "$work/bin/calls"; } # PATTERN
 was_called() { [ "$(call_count "$1")" != 0 ]; }
 wait_for() { # COMMAND…
@@ -135,6 +135,9 @@ changeover import >/dev/null
 equals "a login is persistent if one of its records is automatic, or if it already was" \
 	"$(sed -nE 's/^pathctl (log[a-z]*) .* --portal (.*) --persistent-only/\1:\2/p' "$work/bin/calls" | xargs)" \
 	"login:one login:one logout:two login:192.0.2.1:3260"
+changeover leave >/dev/null
+equals "a revert makes the record of a deleted login manual" \
+	"$(sed -nE 's/^iscsiadm -m node -T (.*) -p (.*) -o update -n node.startup -v manual.*/\1 \2/p' "$work/bin/calls")" "iqn.a one"
 begin no-login
 plan_logins
 refused "import fails if it cannot store a login" "pathctl import. again" 1 changeover import
