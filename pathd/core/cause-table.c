@@ -247,7 +247,7 @@ static const struct cause_row rows[] = {
 	 * Errors of the control socket (connection, permissions, limits) and of the state database.
 	 */
 	{ CAUSE_NO_DAEMON, 0, "no-daemon", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "start it with `systemctl start pathd`, or run `pathd` in the foreground; if it "
+	  "start it with `systemctl start pathd`, or run `pathctl import` if this host uses iscsid or multipathd; if it "
 	  "listens on another socket, specify that socket (--socket)" },
 	{ CAUSE_EARLY_BOOT_INSTANCE, 0, "early-boot-instance", "Busy", CAUSE_STATUS_UNKNOWN,
 	  "run `systemctl start pathd` to replace the early-boot instance; see pathd-boot(7)" },

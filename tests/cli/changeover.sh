@@ -253,6 +253,8 @@ logins() { cat "$work"/etc/pathd/conf.d/*import.conf 2>/dev/null | grep -c '^\[l
 printf '%s\n' '[daemon]' 'plane = engine' >"$work/etc/pathd/pathd.conf"
 refused "import changes nothing if the engine data plane is configured" "engine data plane; nothing was changed" 1 import
 rm "$work/etc/pathd/pathd.conf"
+install -D "$build/tools/pathctl" "$work/pathctl" && chmod 755 "$work"
+refused "import needs root" "as root" 1 setpriv --reuid=65534 --regid=65534 --clear-groups "$work/pathctl" import --dry-run
 node iser
 refused "import changes nothing if a login cannot be imported" "cannot import a required login" 1 import
 refused "the hint for an iSER login names --files-only and the how-to" "use --files-only.*hardware.md" 1 import

@@ -2,6 +2,7 @@
 /* `pathctl import`: migration from open-iscsi and multipath-tools. */
 #include <json-c/json.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
@@ -147,6 +148,10 @@ static enum status run_revert(struct context *context, const struct arguments *a
 
 static enum status run(struct context *context, const struct arguments *arguments)
 {
+	if (geteuid() != 0 && !arguments_flag(arguments, "root"))
+		return report_error(
+			context, "run the command as root",
+			"cannot read the configuration of open-iscsi and multipath-tools: permission denied");
 	if (arguments_flag(arguments, "revert"))
 		return run_revert(context, arguments);
 	return run_import(context, arguments);
