@@ -138,9 +138,9 @@ bool dm_map_queues(const struct dm_map *map)
 	case PLANE_NO_PATH_FAIL:
 		return false;
 	case PLANE_NO_PATH_TIMEOUT:
-		return !map->outage.expired;
+		return map->outage.wait == DM_WAIT_RUNNING;
 	case PLANE_NO_PATH_QUEUE:
-		return !map->outage.stopped;
+		return map->outage.wait != DM_WAIT_STOPPED;
 	}
 	return true;
 }

@@ -103,10 +103,8 @@ static void note_outside_change(struct dm_map *map, const struct job_result *res
 		change = compare_tables(map, result);
 	if (change == PLANE_OUTSIDE_NONE)
 		return;
-	if (change == PLANE_OUTSIDE_QUEUE_STOPPED) {
-		map->outage.stopped = true;
-		dm_map_note_expired(map);
-	}
+	if (change == PLANE_OUTSIDE_QUEUE_STOPPED)
+		dm_map_stop_waiting(map, DM_WAIT_STOPPED);
 	map->callbacks.outside = change;
 	callbacks_schedule(map);
 }

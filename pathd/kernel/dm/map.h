@@ -64,11 +64,17 @@ struct dm_outage_mark {
 	uint64_t completed; /* number of completed requests */
 };
 
+/** Whether requests still wait for a path in this outage. */
+enum dm_outage_wait {
+	DM_WAIT_RUNNING,
+	DM_WAIT_EXPIRED, /* the no-path timeout has passed; this does not apply to no-path = queue */
+	DM_WAIT_STOPPED, /* another program has sent fail_if_no_path */
+};
+
 /** State of a period without a usable path. */
 struct dm_map_outage {
 	bool no_path;
-	bool expired;
-	bool stopped; /* by another program; implies ->expired, and applies without a timeout too */
+	enum dm_outage_wait wait;
 	bool all_failed;              /* every path has failed during the wait of the marks below */
 	uint64_t since_ms;            /* since then; the no-path timeout runs from this time */
 	uint64_t busy_ms;             /* when a path last failed or a request was seen in flight */
@@ -295,7 +301,7 @@ bool dm_map_has_path(const struct dm_map *map);
 /** Apply the no-path timeout after a change. This may keep paths failed or release them. */
 void dm_map_update_outage(struct dm_map *map);
 /** Record that the map no longer queues I/O in this outage. */
-void dm_map_note_expired(struct dm_map *map);
+void dm_map_stop_waiting(struct dm_map *map, enum dm_outage_wait why);
 /** Handle the no-path alarm, after it has stopped the queueing. */
 void dm_map_on_expired(struct dm_map *map);
 /**

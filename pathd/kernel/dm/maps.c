@@ -213,7 +213,7 @@ int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *faul
 	/* Report the no-path state that the map already has. */
 	if (first) {
 		map->callbacks.no_path = map->outage.no_path;
-		map->callbacks.expired = map->outage.expired;
+		map->callbacks.expired = map->outage.wait != DM_WAIT_RUNNING;
 		callbacks_schedule(map);
 	}
 	map->work.switched_to = 0;

@@ -156,15 +156,15 @@ static void set_alarm(struct dm_map *map)
 		timed = true;
 		at_ms += map->spec.no_path_timeout_ms;
 	}
-	if (!timed || !outage->no_path || outage->expired)
+	if (!timed || !outage->no_path || outage->wait != DM_WAIT_RUNNING)
 		dm_map_stop_alarm(map);
 	else if (!dm_map_set_alarm(map, at_ms))
 		timer_set_earlier(map->work.timer, dm_maps_now_ms(map->maps) + POLL_MS);
 }
 
-void dm_map_note_expired(struct dm_map *map)
+void dm_map_stop_waiting(struct dm_map *map, enum dm_outage_wait why)
 {
-	map->outage.expired = true;
+	map->outage.wait = why;
 	map->callbacks.expired = true;
 	callbacks_schedule(map);
 }
@@ -186,14 +186,15 @@ void dm_map_update_outage(struct dm_map *map)
 		map->paths[i].history.was_active = dm_map_path_is_active(&map->paths[i]);
 	if (is_starved(map) != outage->no_path) {
 		outage->no_path = !outage->no_path;
-		outage->expired = outage->stopped = false;
+		outage->wait = DM_WAIT_RUNNING;
 		map->callbacks.no_path = true;
 		callbacks_schedule(map);
 	}
 	/* The map no longer queues, so the timeout expired before this daemon started. */
-	if (outage->no_path && !outage->expired && dm_map_is_locked(map) && map->kernel.table &&
-	    !map->kernel.table->queue && map->spec.no_path == PLANE_NO_PATH_TIMEOUT)
-		dm_map_note_expired(map);
+	if (outage->no_path && outage->wait == DM_WAIT_RUNNING && dm_map_is_locked(map) &&
+	    map->kernel.table && !map->kernel.table->queue &&
+	    map->spec.no_path == PLANE_NO_PATH_TIMEOUT)
+		dm_map_stop_waiting(map, DM_WAIT_EXPIRED);
 	set_alarm(map);
 }
 
@@ -201,15 +202,15 @@ void dm_map_on_expired(struct dm_map *map)
 {
 	/* Repeat the message, because the alarm may have overtaken a pending queue_if_no_path. */
 	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_NO_QUEUE });
-	dm_map_note_expired(map);
+	dm_map_stop_waiting(map, DM_WAIT_EXPIRED);
 	dm_map_update(map);
 }
 
 void dm_map_queue_again(struct dm_map *map)
 {
-	if (!map->outage.expired || !map->kernel.table)
+	if (map->outage.wait == DM_WAIT_RUNNING || !map->kernel.table)
 		return;
-	map->outage.expired = false;
+	map->outage.wait = DM_WAIT_RUNNING;
 	map->outage.since_ms = dm_maps_now_ms(map->maps);
 	dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_QUEUE });
 }
