@@ -7,6 +7,7 @@
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -16,7 +17,8 @@
 
 #include "mounts.h"
 
-#define MAP_TEXT_SIZE 256 /* device-mapper names and UUIDs have at most 129 bytes */
+#define MAP_TEXT_SIZE 256     /* device-mapper names and UUIDs have at most 129 bytes */
+#define USE_PREFIX "\n%u:%u " /* starts each entry of disk_uses.list */
 
 static bool read_attribute(const char *dir, const char *name, char *text, size_t size)
 {
@@ -41,42 +43,36 @@ bool disk_read_number(const char *dir, dev_t *device)
 /* ---- mounts, swap space and loop devices ---- */
 
 /* Only call stat() on paths in /dev. Any other path may be on an unresponsive disk. */
-static bool is_node(const char *root, const char *node, dev_t device)
+static dev_t node_device(const char *root, const char *node)
 {
 	char path[PATH_MAX];
 	struct stat status;
 
 	snprintf(path, sizeof(path), "%s%s", root, node);
-	return strncmp(node, "/dev/", 5) == 0 && stat(path, &status) == 0 &&
-	       S_ISBLK(status.st_mode) && status.st_rdev == device;
+	if (strncmp(node, "/dev/", 5) != 0 || stat(path, &status) < 0 || !S_ISBLK(status.st_mode))
+		return 0;
+	return status.st_rdev;
 }
 
-static glob_t find_all(const char *root, const char *pattern)
+static void add_use(FILE *list, dev_t device, const char *use, const char *object)
 {
-	char path[PATH_MAX];
-	glob_t all = { 0 };
-
-	snprintf(path, sizeof(path), "%s%s", root, pattern);
-	glob(path, 0, NULL, &all);
-	return all;
+	if (device != 0)
+		fprintf(list, USE_PREFIX "%s%s", major(device), minor(device), use, object);
 }
 
-static bool find_mount(const char *root, dev_t device, char *text, size_t size)
+static void add_mounts(FILE *list, const char *root)
 {
 	cleanup(mounts_close) struct mounts mounts = mounts_open(root);
 	struct mount mount;
 
 	while (mounts_next(&mounts, &mount))
-		if (major(mount.device) != 0 ? mount.device == device
-					     : is_node(root, mount.source, device)) {
-			snprintf(text, size, "mounted at %s", mount.point);
-			return true;
-		}
-	return false;
+		add_use(list,
+			major(mount.device) != 0 ? mount.device : node_device(root, mount.source),
+			"mounted at ", mount.point);
 }
 
 /* A line of /proc/swaps is "/dev/sdb1 partition …". */
-static bool find_swap(const char *root, dev_t device, char *text, size_t size)
+static void add_swap(FILE *list, const char *root)
 {
 	cleanup(fclosep) FILE *file = NULL;
 	char path[PATH_MAX], node[256];
@@ -84,46 +80,76 @@ static bool find_swap(const char *root, dev_t device, char *text, size_t size)
 	snprintf(path, sizeof(path), "%s/proc/swaps", root);
 	file = fopen(path, "re");
 	while (file && fscanf(file, "%255s%*[^\n]", node) == 1)
-		if (is_node(root, node, device)) {
-			snprintf(text, size, "used as swap space");
-			return true;
-		}
-	return false;
+		add_use(list, node_device(root, node), "used as swap space", "");
 }
 
 /* A btrfs file system can have many devices, but mountinfo lists only one of them. */
-static bool find_btrfs(const char *root, dev_t device, char *text, size_t size)
+static void add_btrfs(FILE *list, const char *root)
 {
-	cleanup(globfree) glob_t all = find_all(root, "/sys/fs/btrfs/*/devices/*");
+	cleanup(globfree) glob_t all = { 0 };
+	char pattern[PATH_MAX];
 	dev_t member;
 
+	snprintf(pattern, sizeof(pattern), "%s/sys/fs/btrfs/*/devices/*", root);
+	glob(pattern, 0, NULL, &all);
 	for (size_t i = 0; i < all.gl_pathc; i++)
-		if (disk_read_number(all.gl_pathv[i], &member) && member == device) {
-			snprintf(text, size, "part of a mounted btrfs file system");
-			return true;
-		}
-	return false;
+		if (disk_read_number(all.gl_pathv[i], &member))
+			add_use(list, member, "part of a mounted btrfs file system", "");
 }
 
 /* A loop device does not open its backing device exclusively, so the kernel allows other users. */
-static bool find_loop(const char *root, dev_t device, char *text, size_t size)
+static void add_loops(FILE *list, const char *root)
 {
-	cleanup(globfree) glob_t all = find_all(root, "/sys/block/loop*");
-	char node[256];
+	cleanup(closedirp) DIR *entries = NULL;
+	char dir[PATH_MAX], file[NAME_MAX + 32], node[256];
+	const struct dirent *entry;
 
-	for (size_t i = 0; i < all.gl_pathc; i++)
-		if (read_attribute(all.gl_pathv[i], "loop/backing_file", node, sizeof(node)) &&
-		    is_node(root, node, device)) {
-			snprintf(text, size, "used by %s", basename(all.gl_pathv[i]));
-			return true;
-		}
-	return false;
+	snprintf(dir, sizeof(dir), "%s/sys/block", root);
+	entries = opendir(dir);
+	while (entries && (entry = readdir(entries))) {
+		snprintf(file, sizeof(file), "%s/loop/backing_file", entry->d_name);
+		if (strncmp(file, "loop", 4) == 0 && read_attribute(dir, file, node, sizeof(node)))
+			add_use(list, node_device(root, node), "used by ", entry->d_name);
+	}
 }
 
-bool disk_find_mount(const char *root, dev_t device, char *text, size_t size)
+static bool read_uses(struct disk_uses *uses)
 {
-	return find_mount(root, device, text, size) || find_swap(root, device, text, size) ||
-	       find_btrfs(root, device, text, size) || find_loop(root, device, text, size);
+	const char *root = uses->root ?: "";
+	size_t length;
+	FILE *list = open_memstream(&uses->list, &length);
+
+	if (!list)
+		return false;
+	add_mounts(list, root);
+	add_swap(list, root);
+	add_btrfs(list, root);
+	add_loops(list, root);
+	if (ferror(list) | fclose(list))
+		disk_uses_clear(uses);
+	return uses->list;
+}
+
+void disk_uses_clear(struct disk_uses *uses)
+{
+	free(take(uses->list));
+}
+
+bool disk_find_mount(struct disk_uses *uses, dev_t device, char *text, size_t size)
+{
+	char prefix[32];
+	const int length = snprintf(prefix, sizeof(prefix), USE_PREFIX, major(device),
+				    minor(device));
+	const char *use;
+
+	if (!uses->list && !read_uses(uses)) {
+		snprintf(text, size, "possibly in use; the check ran out of memory");
+		return true;
+	}
+	use = strstr(uses->list, prefix);
+	if (use)
+		snprintf(text, size, "%.*s", (int)strcspn(use + length, "\n"), use + length);
+	return use;
 }
 
 /* ---- holders ---- */
@@ -191,7 +217,7 @@ void disk_describe_holder(const char *dir, const char *holder, char *text, size_
 		snprintf(text, size, "%s is used by %s (%s)", name, holder, map);
 }
 
-static bool is_held(const char *root, const char *dir, char *text, size_t size)
+static bool is_held(struct disk_uses *uses, const char *dir, char *text, size_t size)
 {
 	cleanup(closedirp) DIR *holders = open_holders(dir);
 	const char *holder = next_holder(holders);
@@ -202,14 +228,14 @@ static bool is_held(const char *root, const char *dir, char *text, size_t size)
 		disk_describe_holder(dir, holder, text, size);
 		return true;
 	}
-	if (!disk_read_number(dir, &device) || !disk_find_mount(root, device, use, sizeof(use)))
+	if (!disk_read_number(dir, &device) || !disk_find_mount(uses, device, use, sizeof(use)))
 		return false;
 	snprintf(text, size, "%s is %s", basename(dir), use);
 	return true;
 }
 
 /* Each partition is a subdirectory of the disk in sysfs, named after the disk plus a number. */
-static bool is_partition_held(const char *root, const char *dir, char *text, size_t size)
+static bool is_partition_held(struct disk_uses *uses, const char *dir, char *text, size_t size)
 {
 	cleanup(closedirp) DIR *entries = opendir(dir);
 	const char *disk = basename(dir);
@@ -220,14 +246,14 @@ static bool is_partition_held(const char *root, const char *dir, char *text, siz
 		if (strncmp(entry->d_name, disk, strlen(disk)) == 0 &&
 		    snprintf(partition, sizeof(partition), "%s/%s", dir, entry->d_name) <
 			    PATH_MAX &&
-		    is_held(root, partition, text, size))
+		    is_held(uses, partition, text, size))
 			return true;
 	return false;
 }
 
-bool disk_find_user(const char *root, const char *dir, char *text, size_t size)
+bool disk_find_user(struct disk_uses *uses, const char *dir, char *text, size_t size)
 {
-	return is_held(root, dir, text, size) || is_partition_held(root, dir, text, size);
+	return is_held(uses, dir, text, size) || is_partition_held(uses, dir, text, size);
 }
 
 /* ---- exclusive opens ---- */

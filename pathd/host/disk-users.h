@@ -12,6 +12,18 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+/**
+ * The host's mounts, swap areas, btrfs members and loop devices. The first query reads them, and later
+ * queries reuse the result, so one pass over many disks should share one object.
+ */
+struct disk_uses {
+	const char *root; /* may be NULL */
+	char *list;       /* NULL until it is read; one line for each use */
+};
+
+/** disk_uses_clear - free the result, so that the next query reads again. Usable with cleanup(). */
+void disk_uses_clear(struct disk_uses *uses);
+
 /** disk_read_number - get the device number. Returns false if the device does not exist. */
 bool disk_read_number(const char *dir, dev_t *device);
 
@@ -19,14 +31,14 @@ bool disk_read_number(const char *dir, dev_t *device);
  * disk_find_user - find a holder, mount or other visible use of a disk or one of its partitions.
  * @text: receives the use: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)"
  */
-bool disk_find_user(const char *root, const char *dir, char *text, size_t size);
+bool disk_find_user(struct disk_uses *uses, const char *dir, char *text, size_t size);
 
 /**
  * disk_find_mount - find a user of a block device other than device-mapper or md.
  * @text: receives the use: "mounted at /mnt", "part of a mounted btrfs file system",
  *   "used as swap space", "used by loop0"
  */
-bool disk_find_mount(const char *root, dev_t device, char *text, size_t size);
+bool disk_find_mount(struct disk_uses *uses, dev_t device, char *text, size_t size);
 
 /** disk_describe_holder - write "sdb is used by dm-0 (vg-root)" to @text. @holder is "dm-0". */
 void disk_describe_holder(const char *dir, const char *holder, char *text, size_t size);

@@ -153,7 +153,7 @@ static bool is_used(void *owner, dev_t device)
 {
 	char holder[FAULT_TEXT_MAX];
 
-	return holder_find(device, holder, sizeof(holder));
+	return holder_find(device, NULL, holder, sizeof(holder));
 }
 
 /*

@@ -125,7 +125,7 @@ bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
 		     bool (*is_down)(void *owner, dev_t device), void *owner);
 
 /** Returns whether the device is used directly: mounted, as swap, or by LVM. Reads /proc. */
-bool dm_maps_device_held(const struct dm_maps *maps, dev_t device);
+bool dm_maps_device_held(struct dm_maps *maps, dev_t device);
 
 /**
  * dm_maps_check_device - check whether the device is used other than through a published map. Reads

@@ -44,12 +44,13 @@ static bool find_directory(dev_t device, char dir[PATH_MAX])
 	return true;
 }
 
-bool holder_find(dev_t device, char *text, size_t size)
+bool holder_find(dev_t device, struct disk_uses *uses, char *text, size_t size)
 {
+	cleanup(disk_uses_clear) struct disk_uses current = { 0 };
 	char dir[PATH_MAX];
 
 	if (find_directory(device, dir))
-		return disk_find_user("", dir, text, size);
+		return disk_find_user(uses ?: &current, dir, text, size);
 	snprintf(text, size, "device %u:%u no longer exists", major(device), minor(device));
 	return true;
 }
@@ -129,9 +130,10 @@ bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid
 
 static void describe_opener(const struct device *device, uint64_t since_ms, char *text, size_t size)
 {
+	cleanup(disk_uses_clear) struct disk_uses uses = { 0 };
 	char user[300];
 
-	if (disk_find_mount("", device->device, user, sizeof(user)))
+	if (disk_find_mount(&uses, device->device, user, sizeof(user)))
 		snprintf(text, size, "%s is %s", device->name, user);
 	else if (opener_find("", device->device, false, since_ms, user))
 		snprintf(text, size, "%s is open in %s", device->name, user);

@@ -8,15 +8,17 @@
 #include <sys/types.h>
 
 struct device;
+struct disk_uses;
 
 /**
  * holder_find - find the reason why device-mapper cannot claim or release a device.
+ * @uses: shared by a pass over many disks; NULL for a single disk
  * @text: receives the reason: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)",
  *   "device 8:16 no longer exists"
  *
  * Returns false if no user is visible in /sys or /proc.
  */
-bool holder_find(dev_t device, char *text, size_t size);
+bool holder_find(dev_t device, struct disk_uses *uses, char *text, size_t size);
 
 /**
  * holder_is_exclusive - test with O_EXCL whether the disk is opened exclusively.

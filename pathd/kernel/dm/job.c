@@ -115,7 +115,8 @@ static void skip_unverified_paths(struct dm_table *table)
 
 static bool is_held(const struct dm_table_path *path, char *why, size_t size)
 {
-	return holder_find(path->device, why, size) || holder_is_exclusive(path->device, why, size);
+	return holder_find(path->device, NULL, why, size) ||
+	       holder_is_exclusive(path->device, why, size);
 }
 
 static bool is_gone(const struct dm_table_path *path, char *why, size_t size)
@@ -201,7 +202,7 @@ static void limit_new_disks(const struct job *job, const struct dm_table *presen
 
 		if (!table_has_device(present, path->device) &&
 		    !holder_is_other_disk(path->device, path->sequence) &&
-		    !holder_find(path->device, why, sizeof(why)))
+		    !holder_find(path->device, NULL, why, sizeof(why)))
 			transfer_limit_apply(path->device, map->exists ? map->device : 0,
 					     job->request.max_transfer_kib);
 	}
@@ -310,7 +311,7 @@ static int skip_held_paths(struct job *job, const struct dm_table *present)
 static bool is_used(const struct job *job, dev_t device, char *why, size_t size)
 {
 	return !holder_is_gone(device) &&
-	       (holder_find(device, why, size) ||
+	       (holder_find(device, NULL, why, size) ||
 		((job->kind == JOB_APPLY || job->request.had_other_user) &&
 		 holder_is_exclusive(device, why, size)));
 }

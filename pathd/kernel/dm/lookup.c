@@ -251,5 +251,6 @@ void dm_maps_free(struct dm_maps *maps)
 	hash_clear(&maps->paths_by_lun);
 	sd_event_source_disable_unref(maps->callback_source);
 	sd_event_source_disable_unref(maps->sampler.timer);
+	disk_uses_clear(&maps->uses);
 	free(maps);
 }

@@ -13,6 +13,7 @@
 #include <systemd/sd-event.h>
 
 #include "base/list.h"
+#include "host/disk-users.h"
 #include "kernel/kernel-table.h"
 
 #include "job.h"
@@ -212,6 +213,8 @@ struct dm_maps {
 	struct dm_watch *watch;
 	struct dm_sampler sampler;
 	struct dm_counters counters;
+	struct disk_uses uses; /* valid for one event loop iteration */
+	uint64_t uses_us;      /* the time of that iteration */
 };
 
 /** A pre-existing map gets only urgent changes until it is published and the hold is released. */

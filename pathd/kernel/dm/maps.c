@@ -396,12 +396,15 @@ static bool is_device(void *owner, dev_t device)
 	return *(const dev_t *)owner == device;
 }
 
-bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
+bool dm_maps_device_held(struct dm_maps *maps, dev_t device)
 {
 	char why[256];
 
+	if (maps->uses_us != loop_now_us(maps->event))
+		disk_uses_clear(&maps->uses);
+	maps->uses_us = loop_now_us(maps->event);
 	/* Call holder_find() first: few disks are held, and there are many maps to search. */
-	return holder_find(device, why, sizeof(why)) &&
+	return holder_find(device, &maps->uses, why, sizeof(why)) &&
 	       !dm_maps_any_device(maps, is_device, &device);
 }
 
@@ -454,8 +457,8 @@ int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, 
 	 * The holder may be one of our maps that is being loaded right now. A retry will recognize
 	 * it.
 	 */
-	return holder_find(device, why, sizeof(why)) ? fault_set(fault, -EBUSY, "%s", why)
-						     : -ENOENT;
+	return holder_find(device, NULL, why, sizeof(why)) ? fault_set(fault, -EBUSY, "%s", why)
+							   : -ENOENT;
 }
 
 void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32])

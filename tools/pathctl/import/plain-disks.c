@@ -32,12 +32,13 @@ enum disk_use {
 /* @since_ms: as for opener_find() */
 static enum disk_use disk_use(const char *root, const char *disk, uint64_t since_ms)
 {
+	cleanup(disk_uses_clear) struct disk_uses uses = { .root = root };
 	char user[OPENER_TEXT_SIZE];
 	dev_t device;
 
 	if (disk_is_path(disk))
 		return DISK_PATH;
-	if (disk_find_user(root, disk, user, sizeof(user)) || disk_is_exclusive(root, disk))
+	if (disk_find_user(&uses, disk, user, sizeof(user)) || disk_is_exclusive(root, disk))
 		return DISK_EXCLUSIVE;
 	if (disk_read_number(disk, &device) && opener_find(root, device, false, since_ms, user))
 		return DISK_OPEN;

@@ -335,7 +335,7 @@ bool disks_claim_marker(struct disks *disks, const char *mark)
 	return true;
 }
 
-bool holder_find(dev_t device, char *text, size_t size)
+bool holder_find(dev_t device, struct disk_uses *uses, char *text, size_t size)
 {
 	return the_fixture->other_is_used;
 }
@@ -572,7 +572,7 @@ bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
 	return the_fixture->disks[device - 1].stalled;
 }
 
-bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
+bool dm_maps_device_held(struct dm_maps *maps, dev_t device)
 {
 	return the_fixture->disks[device - 1].held;
 }
@@ -593,7 +593,7 @@ bool dm_map_has_device(const struct dm_map *map, dev_t device)
 {
 	for (size_t i = 0; i < the_fixture->given[map->map_id].path_count; i++)
 		if (the_fixture->given_paths[map->map_id][i].device == device)
-			return !dm_maps_device_held(map->maps, device);
+			return !the_fixture->disks[device - 1].held;
 	return false;
 }
 
@@ -604,7 +604,7 @@ bool dm_maps_any_device(const struct dm_maps *maps, bool (*fits)(void *owner, de
 		for (size_t i = 0; i < the_fixture->given[map].path_count; i++) {
 			const dev_t device = the_fixture->given_paths[map][i].device;
 
-			if (!dm_maps_device_held(maps, device) && fits(owner, device))
+			if (!the_fixture->disks[device - 1].held && fits(owner, device))
 				return true;
 		}
 	return false;

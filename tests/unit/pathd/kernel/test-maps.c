@@ -241,7 +241,7 @@ uint32_t block_stats_writes_inflight(dev_t device)
 /* minor of a disk that LVM holds; the kernel still lets a map use it */
 static atomic_uint lvm_minor;
 
-bool holder_find(dev_t device, char *text, size_t size)
+bool holder_find(dev_t device, struct disk_uses *uses, char *text, size_t size)
 {
 	bool used;
 
