@@ -97,14 +97,14 @@ lio_target() { # IQN TPGS DISK…
 	lio_iqn=$1 lio_tpgs=$2
 	shift 2
 	for k in $(seq "$lio_tpgs"); do
-		lun=0
+		lun=0 tpg=$(lio_tpg "$k")
 		for disk in "$@"; do
-			directories+=("$(lio_tpg "$k")/lun/lun_$lun")
-			links+=("$lio"/core/*_0/"$disk" "$(lio_tpg "$k")/lun/lun_$lun/disk")
+			directories+=("$tpg/lun/lun_$lun")
+			links+=("$lio"/core/*_0/"$disk" "$tpg/lun/lun_$lun/disk")
 			lun=$((lun + 1))
 		done
-		[ $# -gt 0 ] || directories+=("$(lio_tpg "$k")")
-		portals+=("$(lio_tpg "$k")/np/10.0.$k.2:3260")
+		[ $# -gt 0 ] || directories+=("$tpg")
+		portals+=("$tpg/np/10.0.$k.2:3260")
 	done
 	mkdir -p "${directories[@]}"
 	# Create all links in one process, which is faster.
