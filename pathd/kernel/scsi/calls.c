@@ -14,6 +14,7 @@
 /* The kernel aborts a command at its timeout, but reports that slightly later. */
 #define GRACE_MS 200
 #define OVERDUE_US 1000000 /* our own limit: interval between overdue() callbacks */
+#define STALL_US 500000    /* a timer this late shows that the event loop was delayed */
 
 void disk_call_free(struct disk_call *call)
 {
@@ -134,6 +135,12 @@ static int on_deadline(sd_event_source *source, uint64_t usec, void *userdata)
 	const bool expired = at_us >= deadline_us(call);
 	const bool watched = is_watched(call);
 
+	/* pathd's own delay must not count against the target: the response may be waiting. */
+	if (at_us > usec + STALL_US) {
+		call->begun_us += at_us - usec;
+		arm_timer(call, at_us + GRACE_MS * 1000ULL);
+		return 0;
+	}
 	if (expired && call->stage == CALL_WAITING) {
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
 		return 0;

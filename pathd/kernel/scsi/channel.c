@@ -204,6 +204,8 @@ static void collect_sent_call(struct sg_channel *channel, struct disk_call *call
 	channel->abandoned += !call->command;
 	if (call->responded)
 		on_response(channel, call);
+	else if (call->command) /* the wait for a worker was pathd's own delay */
+		disk_call_restart_timeout(call);
 }
 
 static void on_sent(struct pool_job *pool_job)
@@ -298,6 +300,15 @@ static void unpark(struct disks *disks)
 	}
 }
 
+static bool has_no_side_effects(const struct sg_send_job *job)
+{
+	for (size_t i = 0; i < job->count; i++)
+		if (job->calls[i]->copy.cdb[0] != SCSI_TEST_UNIT_READY &&
+		    job->calls[i]->copy.cdb[0] != SCSI_INQUIRY)
+			return false;
+	return true;
+}
+
 static void send_waiting(struct sg_channel *channel)
 {
 	struct disks *disks = channel->disks;
@@ -331,12 +342,8 @@ static void send_waiting(struct sg_channel *channel)
 	}
 	if (!job)
 		return; /* out of memory; the commands will time out */
-	/*
-	 * TEST UNIT READY has no side effects, so it can safely wait in the kernel if the device
-	 * has become blocked. Skip the state check for it.
-	 */
-	job->check = job->opens && job->count == 1 &&
-		     job->calls[0]->copy.cdb[0] == SCSI_TEST_UNIT_READY;
+	/* Skip the state check for a path check, which can safely wait if the device is blocked. */
+	job->check = job->opens && has_no_side_effects(job);
 	job->known_running |= job->check && job->state == DISK_RUNNING;
 	channel->job = job;
 	channel->used_us = now_us(disks);

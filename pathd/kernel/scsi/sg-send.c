@@ -79,22 +79,25 @@ enum disk_state sg_await_running(const struct disk_address *address, bool iscsi)
 }
 
 /*
- * Wait briefly for the response to a path check. Path checks are most of the work of an idle
- * daemon. If the response arrives quickly, the event loop need not poll the descriptor, and it can
+ * Wait briefly for the responses to a path check. Path checks are most of the work of an idle
+ * daemon. If the responses arrive quickly, the event loop need not poll the descriptor, and it can
  * be closed.
  */
 static void finish_check(struct sg_send_job *job)
 {
-	struct disk_call *call = job->calls[0];
 	struct pollfd response = { .fd = job->fd, .events = POLLIN };
-	struct sg_io_hdr header = { .interface_id = 'S' };
 
-	if (call->error != 0)
-		return;
-	if (poll(&response, 1, CHECK_WAIT_MS) <= 0 || read(job->fd, &header, sizeof(header)) < 0)
-		return;
-	call->header = header;
-	call->responded = true;
+	for (size_t i = 0; i < job->count; i++) {
+		struct sg_io_hdr header = { .interface_id = 'S' };
+		struct disk_call *call;
+
+		if (job->calls[i]->error != 0 || poll(&response, 1, CHECK_WAIT_MS) <= 0 ||
+		    read(job->fd, &header, sizeof(header)) < 0)
+			return;
+		call = header.usr_ptr;
+		call->header = header;
+		call->responded = true;
+	}
 	close(job->fd);
 	job->fd = -1;
 }

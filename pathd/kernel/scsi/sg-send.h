@@ -20,7 +20,7 @@ struct sg_send_job {
 	bool iscsi;
 	bool known_running;    /* the device is known to be running; skip the state check */
 	bool opens;            /* opens the descriptor; already counted in open_channels */
-	bool check;            /* a lone TEST UNIT READY; a fast response finishes it in the job */
+	bool check;            /* only TEST UNIT READY and INQUIRY; the job reads fast responses */
 	int fd;                /* -1 if not open, or closed again */
 	enum disk_state state; /* the device state that the job found */
 	size_t count;
@@ -38,6 +38,6 @@ enum disk_state sg_await_running(const struct disk_address *address, bool iscsi)
 int sg_open(const struct disk_address *address, unsigned int sg_minor, const char *run_dir);
 /**
  * Send the commands of an sg_send_job. Sets ->state and ->fd of the job and ->error of each call.
- * Also sets ->responded of the call if a ->check job has read the response.
+ * Also sets ->responded of each call whose response a ->check job has read.
  */
 void sg_send_run(struct pool_job *job);

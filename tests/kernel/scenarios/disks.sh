@@ -82,6 +82,23 @@ check "a queue depth above the host's limit still raises queue_depth" wait_until
 
 send_line "execute $h:0:0 ready 2 $ready 0 5000"
 await_line '^done ready' 5
+# The responses arrive while the process is stopped, and their timeouts expire before it continues.
+echo 0 >$debug/delay
+echo 900000000 >$debug/ndelay
+for lun in 0 1 2 3; do
+	send_line "execute $h:0:0 stalled$lun $lun $read_block 512 2000"
+done
+is_outstanding() { [ "$(cat "$(device "$h:0:0:3")/device_busy")" = 1 ]; }
+check "the reads are outstanding" wait_until 5 is_outstanding
+kill -STOP "$drive_pid"
+nap 3
+kill -CONT "$drive_pid"
+for lun in 0 1 2 3; do
+	await_line "^done stalled$lun " 5
+	check "a delay of the event loop causes no timeout" grep -q ' completed ' <<<"$last_line"
+done
+echo 0 >$debug/ndelay
+echo 1 >$debug/delay
 echo 1 >$debug/every_nth
 echo 4 >$debug/opts
 send_line "execute $h:0:0 silent 2 $inquiry 36 1000"
