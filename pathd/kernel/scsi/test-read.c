@@ -4,7 +4,7 @@
  * the same route that the I/O of a map takes, including sd and its queue, and not only the SCSI
  * device. A read that fails is repeated through sg to get its sense data.
  *
- * open() and io_submit() can block, so a worker job does both. A hung read keeps its memory until
+ * open(), io_submit() and close() can block, so a worker job calls them. A hung read keeps its memory until
  * it completes, and further test reads of that device are refused until then.
  */
 #include <errno.h>
@@ -47,7 +47,6 @@ struct test_read {
 	char run_dir[128];
 	io_context_t context; /* this and notify_fd are copies: a job may outlive the module */
 	int notify_fd;
-	int fd;
 	struct iocb iocb;
 	void *buffer;
 	uint64_t offset;
@@ -131,6 +130,7 @@ static void submit(struct pool_job *job)
 {
 	struct test_read *test_read = container_of(job, struct test_read, job);
 	struct iocb *list[] = { &test_read->iocb };
+	cleanup(closep) int fd = -1; /* the kernel keeps the device open until the read completes */
 	int result;
 
 	test_read->state = sg_await_running(&test_read->address, test_read->iscsi);
@@ -138,13 +138,13 @@ static void submit(struct pool_job *job)
 		test_read->error = -EHOSTDOWN;
 		return;
 	}
-	test_read->fd = open_block(test_read);
-	if (test_read->fd < 0) {
-		test_read->error = test_read->fd;
+	fd = open_block(test_read);
+	if (fd < 0) {
+		test_read->error = fd;
 		return;
 	}
-	io_prep_pread(&test_read->iocb, test_read->fd, test_read->buffer,
-		      test_read->call->copy.data_length, (long long)test_read->offset);
+	io_prep_pread(&test_read->iocb, fd, test_read->buffer, test_read->call->copy.data_length,
+		      (long long)test_read->offset);
 	io_set_eventfd(&test_read->iocb, test_read->notify_fd);
 	test_read->iocb.data = test_read;
 	result = io_submit(test_read->context, 1, list);
@@ -156,43 +156,8 @@ static void submit(struct pool_job *job)
 
 static void free_test_read(struct test_read *test_read)
 {
-	if (test_read->fd >= 0)
-		close(test_read->fd);
 	free(test_read->buffer);
 	free(test_read);
-}
-
-static void close_block(struct pool_job *job)
-{
-	struct test_read *test_read = container_of(job, struct test_read, job);
-
-	closep(&test_read->fd);
-	test_read->fd = -1;
-}
-
-static void on_closed(struct pool_job *job)
-{
-	struct test_read *test_read = container_of(job, struct test_read, job);
-
-	if (job->cancelled)
-		test_read->fd = -1; /* process exit closes it */
-	free_test_read(test_read);
-}
-
-/*
- * Close the block device in a worker thread. close() needs the disk's lock, which a partition scan
- * may hold while it waits for the disk.
- */
-static void release_test_read(struct disks *disks, struct test_read *test_read)
-{
-	if (test_read->fd < 0) {
-		free_test_read(test_read);
-		return;
-	}
-	test_read->job.run = close_block;
-	test_read->job.done = on_closed;
-	test_read->job.queue = POOL_QUEUE_ANY; /* close() must not wait for another disk */
-	pool_submit(disks->worker_pool, &test_read->job);
 }
 
 static void test_read_freep(struct test_read **test_read)
@@ -221,7 +186,7 @@ static void finish_test_read(struct test_read *test_read, long result)
 	}
 	if (result == (long)length)
 		memcpy(call->copy.data, test_read->buffer, length);
-	release_test_read(disks, test_read);
+	free_test_read(test_read);
 	if (!call->command) {
 		disk_call_free(call);
 	} else if (result == (long)length) {
@@ -304,7 +269,6 @@ static struct test_read *new_test_read(struct disks *disks, const struct sdev *s
 
 	if (!test_read)
 		return NULL;
-	test_read->fd = -1;
 	if (!decode_read(&call->copy, &extent) ||
 	    posix_memalign(&test_read->buffer, ALIGNMENT, call->copy.data_length) != 0)
 		return NULL;
