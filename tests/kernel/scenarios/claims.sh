@@ -26,6 +26,10 @@ end_pathd
 
 # ---- claimed ----
 
+# With the read-only descriptor of addpart, udev does not reread the partition table.
+check "a disk has a partition" addpart "/dev/$(disk 1 0)" 1 2048 2048
+settle
+check "udev keeps the partition" test -e "/sys/class/block/$(disk 1 0)1"
 start_pathd - <<CONF
 [claim]
 same-array = scsi_debug
@@ -41,6 +45,9 @@ for name in $(maps); do
 done
 check "claimed: udev marks the disk as a multipath path" wait_until 20 eval \
 	'udevadm info --query=property "/dev/$(disk 0 0)" | grep -qx DM_MULTIPATH_DEVICE_PATH=1'
+check "claimed: the partition of a path is removed" wait_until 20 test ! -e "/sys/class/block/$(disk 1 0)1"
+equals "claimed: udev runs no partx for a path without partitions" \
+	"$(udevadm info --query=property "/dev/$(disk 0 0)" | grep -c ^DM_DEL_PART_NODES=)" 0
 
 # ---- a path is set offline and then removed during I/O ----
 
