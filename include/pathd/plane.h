@@ -485,6 +485,7 @@ struct plane_events {
 	 * or to a command that is not part of a probe. None of its paths handles I/O until it is
 	 * published with a ->revalidation_seq of at least @revalidation_seq. Notifications for the
 	 * sessions of one target arrive in any order; the highest @revalidation_seq applies.
+	 * With 0, the report probably repeats a known change, and needs only the second check.
 	 */
 	void (*session_luns_suspect)(void *owner, uint32_t session_id, uint64_t revalidation_seq);
 	/**

@@ -93,7 +93,7 @@ static bool is_wwid_confirmed(const struct lun_attach_op *attach, struct path *p
 {
 	if (path->wwid_check_seq >= attach->number)
 		return true;
-	path_check_now(path);
+	path_check_wwid(path);
 	return false;
 }
 

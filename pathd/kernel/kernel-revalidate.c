@@ -20,6 +20,17 @@
  */
 #define REVALIDATE_INTERVAL_MS 2000
 
+static uint64_t now_ms(const struct plane *plane)
+{
+	return loop_now_ms(sd_event_source_get_event(plane->deferred_work));
+}
+
+static bool was_revalidated_recently(const struct plane *plane,
+				     const struct kernel_session *session)
+{
+	return now_ms(plane) < session->next_revalidate_ms;
+}
+
 static bool is_same_target(const struct kernel_session *a, const struct kernel_session *b)
 {
 	return a == b || (a->target != 0 && a->target == b->target);
@@ -27,10 +38,9 @@ static bool is_same_target(const struct kernel_session *a, const struct kernel_s
 
 static void start_revalidation(struct plane *plane, struct kernel_session *reporter)
 {
-	const uint64_t now_ms = loop_now_ms(sd_event_source_get_event(plane->deferred_work));
 	struct kernel_session *session;
 
-	if (now_ms < reporter->next_revalidate_ms) {
+	if (was_revalidated_recently(plane, reporter)) {
 		reporter->revalidate_due = true;
 		timer_set_earlier(plane->delay_timer, reporter->next_revalidate_ms);
 		return;
@@ -38,7 +48,7 @@ static void start_revalidation(struct plane *plane, struct kernel_session *repor
 	list_for_each(session, &plane->session_list, node) {
 		if (!is_same_target(reporter, session))
 			continue;
-		session->next_revalidate_ms = now_ms + REVALIDATE_INTERVAL_MS;
+		session->next_revalidate_ms = now_ms(plane) + REVALIDATE_INTERVAL_MS;
 		session->revalidate_due = false;
 	}
 	plane->events->session_luns_suspect(plane->owner, reporter->session_id,
@@ -62,9 +72,15 @@ static bool is_relevant(struct plane *plane, const struct kernel_session *sessio
 void kernel_on_unit_attention(struct plane *plane, struct kernel_session *session, uint64_t lun,
 			      uint8_t asc, uint8_t ascq)
 {
-	const struct dsm_rule *rule = dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, asc, ascq);
+	const uint32_t events = dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, asc, ascq)->events &
+				DSM_EVENTS_REVALIDATE;
 
-	if ((rule->events & DSM_EVENTS_REVALIDATE) && is_relevant(plane, session, lun))
+	if (events == 0 || !is_relevant(plane, session, lun))
+		return;
+	/* This probably repeats the known change, so the manager's second check is sufficient. */
+	if (events == DSM_EVENT_LUNS && was_revalidated_recently(plane, session))
+		plane->events->session_luns_suspect(plane->owner, session->session_id, 0);
+	else
 		start_revalidation(plane, session);
 }
 

@@ -256,6 +256,8 @@ void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_ru
 		   enum check_finding finding);
 /** Checks the path now, if it is in service. */
 void path_check_now(struct path *path);
+/** Rereads the WWID as soon as the path is in service. A check that is already running does not count. */
+void path_check_wwid(struct path *path);
 /** Recomputes the path's timer after its configuration has changed. */
 void path_update_timer(struct path *path);
 /**

@@ -306,6 +306,8 @@ struct path {
 	uint32_t enable_seq; /* incremented when the path is enabled again; see struct plane_path */
 	uint64_t revalidation_seq; /* the revalidation generation for which its WWID was confirmed */
 	uint64_t wwid_check_seq; /* the value of manager->maps->wwid_check_seq for which its WWID was confirmed */
+	uint64_t wwid_due_ms; /* from this time on, a check also reads the WWID */
+	bool wwid_requested;  /* see path_check_wwid(); the commands have not been sent yet */
 	uint64_t duplicate_check_seq; /* manager->maps->wwid_check_seq when it first looked like a duplicate LUN, or 0 */
 	uint32_t same_lu_map_id; /* duplicate LUN: it was verified to be this map's logical unit; or 0 */
 	bool registered; /* the map's reservation allows I/O on it; false without a reservation */

@@ -210,16 +210,22 @@ void path_check_now(struct path *path)
 	handle(path, &event);
 }
 
+void path_check_wwid(struct path *path)
+{
+	path->wwid_requested = true;
+	path_check_now(path);
+}
+
 bool path_event(struct path *path, struct dsm_path_event *event)
 {
 	if (!handle(path, event))
 		return false;
 	/*
-	 * The path entered service during a revalidation. The data plane holds its I/O until it is
-	 * checked.
+	 * The WWID was requested while the path was out of service or had a check running. During a
+	 * revalidation, the data plane holds the path's I/O until it is checked.
 	 */
-	if (path->revalidation_seq < path->nexus->revalidation_seq && !path->check &&
-	    dsm_path_in_service(&path->dsm))
+	if ((path->wwid_requested || path->revalidation_seq < path->nexus->revalidation_seq) &&
+	    !path->check && dsm_path_in_service(&path->dsm))
 		path_check_now(path);
 	return true;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The path check. It tests that the LUN is ready, optionally that it can be read, and that its WWID
- * is unchanged: a target can reuse a LUN number without notice. The commands of one check are sent
- * as a batch, because I/O waits for the result after a LUN change.
+ * The path check. It tests that the LUN is ready, and optionally that it can be read. Every second
+ * periodic check also tests that its WWID is unchanged: a target can reuse a LUN number without notice.
+ * The commands of one check are sent as a batch, because I/O waits for the result after a LUN change.
  *
  * Each nexus limits its concurrent checks. Otherwise a command could time out before it is sent,
  * queued behind those of a thousand other LUNs.
@@ -36,9 +36,11 @@ struct check_commands {
 	struct check_command page_83, page_80; /* sent only if the LUN provided them before */
 	size_t outstanding;                    /* outstanding commands */
 	bool is_recheck;                       /* queued in nexus->rechecks, not ->checks */
-	bool is_test;                          /* the read is a transfer test */
+	bool reads_wwid;
+	bool is_test; /* the read is a transfer test */
 	uint64_t sent_us;
-	uint64_t completions; /* count_completions() when the commands were sent */
+	uint64_t responses; /* of the nexus's checks, when the commands were sent */
+	uint64_t ios;       /* count_completed_ios() when the check was last late */
 	uint8_t data_83[DSM_PROBE_PAGE_83_MAX];
 	uint8_t data_80[SERIAL_BYTES];
 };
@@ -53,6 +55,14 @@ static uint64_t took_us(const struct task *task)
 	return loop_now_us(task->manager->setup.event) - task->check_commands->sent_us;
 }
 
+static const struct check_command *first_command(const struct check_commands *check_commands)
+{
+	if (check_commands->ready.requested)
+		return &check_commands->ready;
+	return check_commands->page_83.requested ? &check_commands->page_83
+						 : &check_commands->page_80;
+}
+
 static void on_completed(struct plane_command *command, const struct plane_result *result)
 {
 	struct check_command *check_command = container_of(command, struct check_command, command);
@@ -62,12 +72,14 @@ static void on_completed(struct plane_command *command, const struct plane_resul
 	check_command->transferred = result->transferred;
 	check_command->due = result->outcome == PLANE_OUTCOME_RESPONSE &&
 			     result->status == SCSI_TASK_SET_FULL;
-	if (!task->orphan && check_command == &task->check_commands->ready &&
+	if (!task->orphan && check_command == first_command(task->check_commands) &&
 	    result->outcome == PLANE_OUTCOME_RESPONSE)
 		latency_add(&task->path->latency.check, took_us(task) * 1000);
 	task->busy = --task->check_commands->outstanding > 0;
 	if (task->busy)
 		return;
+	if (task->timer)
+		timer_stop(task->timer);
 	release_slot(task);
 	if (task->orphan)
 		task_free(task);
@@ -115,27 +127,61 @@ static bool needs_revalidation(const struct task *task)
 	return task->path->revalidation_seq < task->revalidation_seq;
 }
 
-/* Returns a number that changes when the nexus completes a check, or the path completes I/O. */
-static uint64_t count_completions(const struct task *task)
+static uint64_t count_completed_ios(const struct path *path)
 {
-	const struct manager *manager = task->manager;
-	const struct path *path = task->path;
+	const struct manager *manager = path->nexus->manager;
+	const struct plane_ops *ops = manager->setup.plane_ops;
 	struct plane_path_stats stats = { 0 };
 
-	if (path->map && path->map->published)
-		manager->setup.plane_ops->path_stats(manager->plane, path->map->id, path->id,
-						     &stats);
-	return task->nexus->checks.responses + stats.reads + stats.writes;
+	if (!path->map || !path->map->published)
+		return 0;
+	if (ops->host)
+		ops->host->read_counters(manager->plane, path->map->id);
+	ops->path_stats(manager->plane, path->map->id, path->id, &stats);
+	return stats.reads + stats.writes;
+}
+
+static bool checks_with_read(const struct map *map)
+{
+	if (map->config->verify_with != CONFIG_VERIFY_AUTO)
+		return map->config->verify_with == CONFIG_VERIFY_READ;
+	return dsm_lun_quirks(&map->lun)->check_with_read;
+}
+
+static size_t count_due(const struct check_commands *check_commands)
+{
+	return (size_t)check_commands->ready.due + check_commands->page_83.due +
+	       check_commands->page_80.due;
 }
 
 static void prepare_commands(struct task *task)
 {
-	const struct dsm_identity *known = &task->path->dsm.lun.identity;
+	struct path *path = task->path;
+	const struct dsm_identity *known = &path->dsm.lun.identity;
 	struct check_commands *check_commands = task->check_commands;
+	/* Only a path that works gets fewer than all commands. */
+	const bool complete = path->revalidation_seq < task->nexus->revalidation_seq ||
+			      !path->map || !dsm_path_in_service(&path->dsm) ||
+			      path->dsm.needs_test;
+	const bool only_wwid = path->wwid_requested;
 
 	task->revalidation_seq = task->nexus->revalidation_seq;
 	task->wwid_check_seq = task->manager->maps->wwid_check_seq;
-	check_commands->page_83 = check_commands->page_80 = (struct check_command){ 0 };
+	path->wwid_requested = false;
+	check_commands->reads_wwid |= complete || only_wwid ||
+				      manager_now_ms(task->manager) >= path->wwid_due_ms;
+	check_commands->ready = check_commands->page_83 = check_commands->page_80 =
+		(struct check_command){ 0 };
+	if (check_commands->reads_wwid && known->count > 0)
+		prepare_page(task, &check_commands->page_83, 0x83, check_commands->data_83,
+			     sizeof(check_commands->data_83));
+	if (check_commands->reads_wwid && known->serial[0])
+		prepare_page(task, &check_commands->page_80, 0x80, check_commands->data_80,
+			     sizeof(check_commands->data_80));
+	/* A read shows that the LUN is ready as well. */
+	if (count_due(check_commands) > 0 && !complete && path->dsm.state == DSM_PATH_USABLE &&
+	    (only_wwid || checks_with_read(path->map)))
+		return;
 	prepare(task, &check_commands->ready, NULL, 0);
 	/*
 	 * During a revalidation, each LUN repeats the same unit attention. That must not start a
@@ -144,18 +190,6 @@ static void prepare_commands(struct task *task)
 	check_commands->ready.command.is_probe = needs_revalidation(task);
 	check_commands->ready.command.cdb_length =
 		(uint8_t)scsi_cdb_test_unit_ready(check_commands->ready.command.cdb);
-	if (known->count > 0)
-		prepare_page(task, &check_commands->page_83, 0x83, check_commands->data_83,
-			     sizeof(check_commands->data_83));
-	if (known->serial[0])
-		prepare_page(task, &check_commands->page_80, 0x80, check_commands->data_80,
-			     sizeof(check_commands->data_80));
-}
-
-static size_t count_due(const struct check_commands *check_commands)
-{
-	return (size_t)check_commands->ready.due + check_commands->page_83.due +
-	       check_commands->page_80.due;
 }
 
 /* The LUN's queue may never have room for the whole batch, so repeat only what it has rejected. */
@@ -168,8 +202,9 @@ static void send_commands(struct task *task)
 		prepare_commands(task);
 	task->busy = true;
 	check_commands->outstanding = count_due(check_commands);
-	check_commands->completions = count_completions(task);
+	check_commands->responses = task->nexus->checks.responses;
 	check_commands->sent_us = loop_now_us(task->manager->setup.event);
+	task_sleep_until(task, (check_commands->sent_us + LATE_US) / 1000);
 	submit(task, &check_commands->ready, count_due(check_commands) > 1);
 	submit(task, &check_commands->page_83, count_due(check_commands) > 1);
 	submit(task, &check_commands->page_80, false);
@@ -247,7 +282,7 @@ static void release_slot(const struct task *task)
 	queue = queue_of(nexus, task);
 	queue->outstanding--;
 	queue->responses += !any_lost(task->check_commands);
-	if (task->check_commands->ready.outcome.transport == DSM_TRANSPORT_TIMEOUT)
+	if (first_command(task->check_commands)->outcome.transport == DSM_TRANSPORT_TIMEOUT)
 		queue->timeouts++;
 	else
 		adapt_limit(queue, took_us(task) > LATE_US);
@@ -262,9 +297,15 @@ static void release_slot(const struct task *task)
  */
 static bool was_overtaken(const struct task *task, const struct dsm_rule *rule)
 {
-	return rule && rule->transport == DSM_TRANSPORT_TIMEOUT && any_lost(task->check_commands) &&
-	       dsm_path_in_service(&task->path->dsm) && !needs_revalidation(task) &&
-	       count_completions(task) != task->check_commands->completions;
+	struct check_commands *check_commands = task->check_commands;
+	const uint64_t ios = check_commands->ios;
+
+	if (!rule || rule->transport != DSM_TRANSPORT_TIMEOUT || !any_lost(check_commands) ||
+	    !dsm_path_in_service(&task->path->dsm) || needs_revalidation(task))
+		return false;
+	check_commands->ios = count_completed_ios(task->path);
+	return check_commands->ios != ios ||
+	       task->nexus->checks.responses != check_commands->responses;
 }
 
 static void finish_check(struct task *task, const struct dsm_rule *rule, enum check_finding finding)
@@ -288,7 +329,7 @@ static bool is_same_lun(const struct task *task)
 	const struct check_command *page_83 = &check_commands->page_83;
 	const struct check_command *page_80 = &check_commands->page_80;
 
-	if (!page_83->requested && !page_80->requested) /* the LUN has no identifiers */
+	if (!page_83->requested && !page_80->requested) /* nothing to compare */
 		return true;
 	if ((page_83->requested && page_83->outcome.status != SCSI_GOOD) ||
 	    (page_80->requested && page_80->outcome.status != SCSI_GOOD))
@@ -297,6 +338,12 @@ static bool is_same_lun(const struct task *task)
 			       page_83->requested ? page_83->transferred : 0,
 			       check_commands->data_80,
 			       page_80->requested ? page_80->transferred : 0);
+}
+
+static void confirm_wwid(const struct task *task)
+{
+	if (task->check_commands->reads_wwid)
+		path_confirm_wwid(task->path, task->revalidation_seq, task->wwid_check_seq);
 }
 
 /* A LUN that responds can confirm its WWID, even if it accepts no I/O at the moment. */
@@ -317,7 +364,7 @@ static void evaluate_check(struct task *task, const struct dsm_rule *rule)
 		   ++task->rounds < ROUNDS_MAX) {
 		enqueue_check(task);
 	} else {
-		path_confirm_wwid(task->path, task->revalidation_seq, task->wwid_check_seq);
+		confirm_wwid(task);
 		finish_check(task, rule, CHECK_SAME_LUN);
 	}
 }
@@ -332,10 +379,9 @@ static bool is_read_configured(struct path *path)
 {
 	const struct map *map = path->map;
 
-	if (map->config->verify_with != CONFIG_VERIFY_AUTO)
-		return map->config->verify_with == CONFIG_VERIFY_READ;
-	return dsm_lun_quirks(&map->lun)->check_with_read &&
-	       dsm_path_schedule_read(&path->dsm, manager_now_ms(map->manager));
+	return checks_with_read(map) &&
+	       (map->config->verify_with == CONFIG_VERIFY_READ ||
+		dsm_path_schedule_read(&path->dsm, manager_now_ms(map->manager)));
 }
 
 /* A READ needs a block that fits the buffer, and normally an active ALUA state. */
@@ -439,7 +485,7 @@ static const struct dsm_outcome *decisive_outcome(const struct check_commands *c
 	if (was_busy(&check_commands->page_83))
 		return &check_commands->page_83.outcome;
 	return was_busy(&check_commands->page_80) ? &check_commands->page_80.outcome
-						  : &check_commands->ready.outcome;
+						  : &first_command(check_commands)->outcome;
 }
 
 static void on_all_completed(struct task *task)
@@ -456,7 +502,7 @@ static void on_all_completed(struct task *task)
 		}
 		/* I/O waits only for the WWID, so resume it before the possibly slow READ. */
 		if (is_same_lun(task))
-			path_confirm_wwid(task->path, task->revalidation_seq, task->wwid_check_seq);
+			confirm_wwid(task);
 		send_read(task);
 		return;
 	}
@@ -478,7 +524,16 @@ static void on_all_completed(struct task *task)
 		finish_check(task, rule, CHECK_SAME_LUN);
 }
 
-static const struct task_ops check_ops = { .step = on_read, .tick = enqueue_check };
+/* Reading the I/O counters is costly, so a check does that only once it is late. */
+static void on_timer(struct task *task)
+{
+	if (!task->busy)
+		enqueue_check(task);
+	else if (!task->orphan)
+		task->check_commands->ios = count_completed_ios(task->path);
+}
+
+static const struct task_ops check_ops = { .step = on_read, .tick = on_timer };
 
 void task_check(struct path *path)
 {
@@ -487,6 +542,7 @@ void task_check(struct path *path)
 	if (path->check || path->nexus->number == 0)
 		return;
 	if (path->membership == PATH_UNMANAGED) { /* a local disk of the host: do not wake it up */
+		path->wwid_requested = false;
 		path_confirm_wwid(path, path->nexus->revalidation_seq,
 				  path->nexus->manager->maps->wwid_check_seq);
 		path_on_check(path, path->nexus->number, NULL, CHECK_SAME_LUN);

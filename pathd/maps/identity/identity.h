@@ -173,7 +173,7 @@ void map_remember_target(struct map *map, struct nexus *nexus);
 /**
  * Starts revalidating the LUNs of the session's target. Call when the data plane reports a LUN
  * change.
- * @revalidation_seq: the data plane's new revalidation generation; see plane.h
+ * @revalidation_seq: the data plane's new revalidation generation, or 0; see plane.h
  */
 void lun_revalidate_begin(struct nexus *nexus, uint64_t revalidation_seq);
 /**

@@ -65,6 +65,10 @@ void lun_revalidate_begin(struct nexus *reporter, uint64_t revalidation_seq)
 
 void path_confirm_wwid(struct path *path, uint64_t revalidation_seq, uint64_t wwid_check_seq)
 {
+	const uint32_t period_ms = path->dsm.config->verify_period_ms;
+
+	/* Every second periodic check reads the WWID, even if its timer is a little early or late. */
+	path->wwid_due_ms = manager_now_ms(path->nexus->manager) + period_ms * 3ULL / 2;
 	path->wwid_check_seq = wwid_check_seq;
 	if (path->revalidation_seq == revalidation_seq)
 		return;
@@ -166,7 +170,7 @@ static void check_all_paths(struct nexus *nexus)
 
 	nexus->watch.recheck_due = false;
 	list_for_each_safe(path, after, &nexus->paths, node)
-		path_check_now(path);
+		path_check_wwid(path);
 }
 
 void lun_revalidate_poll(struct nexus *nexus)
@@ -190,11 +194,9 @@ static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct nexus *nexus = owner;
 
 	lun_revalidate_arm_poll(nexus);
-	if (nexus->manager->setup.config->map.verify_interval_ms == 0)
-		return 0;
 	if (nexus->watch.recheck_due)
 		check_all_paths(nexus);
-	else
+	else if (nexus->manager->setup.config->map.verify_interval_ms > 0)
 		lun_revalidate_poll(nexus);
 	return 0;
 }

@@ -255,7 +255,7 @@ static bool confirm_original(struct path *original, struct path *path)
 	if (original->dsm.verified && original->wwid_check_seq >= path->duplicate_check_seq)
 		return true;
 	if (original->membership != PATH_UNMANAGED)
-		path_check_now(original);
+		path_check_wwid(original);
 	return false;
 }
 

@@ -148,7 +148,7 @@ void lun_flush_try(struct lun_flush *flush)
 	}
 	if (is_attempt_pending(flush, map)) {
 		if (path_to_verify)
-			path_check_now(path_to_verify);
+			path_check_wwid(path_to_verify);
 		flush->attempt_done(flush, true);
 		return;
 	}

@@ -714,7 +714,9 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 
 static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t revalidation_seq)
 {
-	session_of(session_id)->revalidation_seq = revalidation_seq;
+	the_fixture->lun_change_reports++;
+	if (revalidation_seq != 0)
+		session_of(session_id)->revalidation_seq = revalidation_seq;
 }
 
 static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,

@@ -117,6 +117,7 @@ struct fixture {
 	uint32_t publications;               /* calls of dm_map_publish() */
 	const struct plane_command *sent[4]; /* in the order of disks_execute() */
 	size_t sent_count;
+	unsigned int lun_change_reports;
 	uint64_t seq_at_attention; /* the session's ->revalidation_seq at the last unit attention */
 	size_t checked_others;     /* ->other_count at the last dm_map_refresh_users() */
 	struct fixture_disk disks[FIXTURE_DISKS];

@@ -843,16 +843,31 @@ static void unit_attention_is_reported_while_session_is_up(void **state)
 }
 
 /* Both sessions belong to the same target. */
-static void repeated_lun_change_is_reported_once_after_delay(void **state)
+static void repeated_lun_change_starts_no_new_revalidation(void **state)
 {
 	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x0e);
-	expect_session(2)->revalidation_seq = 1;
-	expect_lun(2, 5)->attention = 0x3f0e;
-	assert_state();
-	assert_int_equal(fixture.seq_at_attention, 1);
+	fixture_accept_state(&fixture);
 	fixture.disks_events->attention(fixture.owner, &fixture.disks[0].disk, 0x3f, 0x0e);
+	assert_int_equal(fixture.lun_change_reports, 2);
+	fixture_run(&fixture, 2500);
 	fixture_turn(&fixture);
 	expect_lun(1, 5)->attention = 0x3f0e;
+	assert_state();
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[0].disk, 0x3f, 0x0e);
+	expect_session(1)->revalidation_seq = 2;
+	assert_state();
+}
+
+static void repeated_identity_change_is_reported_once_after_delay(void **state)
+{
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x03);
+	expect_session(2)->revalidation_seq = 1;
+	expect_lun(2, 5)->attention = 0x3f03;
+	assert_state();
+	assert_int_equal(fixture.seq_at_attention, 1);
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[0].disk, 0x3f, 0x03);
+	fixture_turn(&fixture);
+	expect_lun(1, 5)->attention = 0x3f03;
 	assert_state();
 	fixture_run(&fixture, 2500);
 	fixture_turn(&fixture);
@@ -869,11 +884,11 @@ static void lun_change_delay_is_per_target(void **state)
 
 	fixture_up(&fixture, 3, 3);
 	fixture_disk(&fixture, 2, 3, 0, SECTORS);
-	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x0e);
-	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x0e);
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x03);
+	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x3f, 0x03);
 	fixture_run(&fixture, 1500);
-	fixture.disks_events->attention(fixture.owner, other, 0x3f, 0x0e);
-	fixture.disks_events->attention(fixture.owner, other, 0x3f, 0x0e);
+	fixture.disks_events->attention(fixture.owner, other, 0x3f, 0x03);
+	fixture.disks_events->attention(fixture.owner, other, 0x3f, 0x03);
 	fixture_accept_state(&fixture);
 	fixture_run(&fixture, 1000);
 	expect_session(2)->revalidation_seq = 3;
@@ -2032,7 +2047,8 @@ int main(void)
 		TEST_WITH_MAP(path_failure_after_session_loss_is_not_reported),
 		TEST_WITH_MAP(an_offline_device_fails_its_path),
 		TEST_WITH_MAP(unit_attention_is_reported_while_session_is_up),
-		TEST_WITH_MAP(repeated_lun_change_is_reported_once_after_delay),
+		TEST_WITH_MAP(repeated_lun_change_starts_no_new_revalidation),
+		TEST_WITH_MAP(repeated_identity_change_is_reported_once_after_delay),
 		TEST_WITH_MAP(lun_change_delay_is_per_target),
 		TEST_WITH_MAP(new_luns_are_reported_for_their_session),
 		TEST_WITH_MAP(final_logout_waits_until_maps_release_disks),

@@ -247,6 +247,7 @@ static void run_command(struct fixture *fixture, struct plane_command *command,
 		result->outcome = PLANE_OUTCOME_NOT_SENT;
 		return;
 	}
+	fixture->ready_tests += command->cdb[0] == SCSI_TEST_UNIT_READY;
 	fixture->inquiries += command->cdb[0] == SCSI_INQUIRY;
 	if (command->cdb[0] == SCSI_REPORT_LUNS && fixture->lists_lost > 0) {
 		fixture->lists_lost--;

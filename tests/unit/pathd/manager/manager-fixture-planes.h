@@ -32,6 +32,14 @@ static inline int set_up_kernel(void **state)
 		}                                                                 \
 	} while (0)
 
+/** Runs the event loop for @ms, which must be less than 30 s. */
+static inline void run_ms(struct fixture *fixture, uint64_t ms)
+{
+	const uint64_t until_us = now_us(fixture) + ms * 1000;
+
+	RUN_UNTIL(fixture, now_us(fixture) >= until_us);
+}
+
 /** Runs `pathctl rescan` on one session, or on all if @session_id is 0. */
 static inline void rescan(struct fixture *fixture, uint32_t session_id)
 {

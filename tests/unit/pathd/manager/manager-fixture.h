@@ -241,8 +241,9 @@ struct fixture {
 	bool commands_hang;              /* a logout drops the connection instead */
 	/* connection losses leave no unacknowledged write; if false, one to LUN 0 */
 	bool no_unacked_writes;
-	bool all_luns_unacked;  /* they leave an unacknowledged write to every LUN */
-	unsigned int inquiries; /* INQUIRY commands executed */
+	bool all_luns_unacked;    /* they leave an unacknowledged write to every LUN */
+	unsigned int ready_tests; /* TEST UNIT READY commands executed */
+	unsigned int inquiries;   /* INQUIRY commands executed */
 	/* block the loop this long in the next TEST UNIT READY with ->bring_up set */
 	unsigned int stall_ms;
 	unsigned int flushes;      /* SYNCHRONIZE CACHE commands executed */

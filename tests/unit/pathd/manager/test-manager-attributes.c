@@ -381,17 +381,19 @@ static void every_path_is_polled_eventually(void **state)
 static void polling_costs_two_commands_per_map_and_interval(void **state)
 {
 	struct fixture *fixture = *state;
-	unsigned int commands, inquiries, lists;
+	unsigned int commands, ready_tests, inquiries, lists;
 	uint64_t end_us;
 
 	log_in_with_short_interval(fixture);
 	commands = fixture->commands;
+	ready_tests = fixture->ready_tests;
 	inquiries = fixture->inquiries;
 	lists = fixture->lists;
 	end_us = now_us(fixture) + 21000000;
 	RUN_UNTIL(fixture, now_us(fixture) >= end_us);
-	/* A path check consists of TEST UNIT READY and two INQUIRY commands. */
-	commands += (fixture->inquiries - inquiries) / 2 * 3 + fixture->lists - lists;
+	/* A path check consists of TEST UNIT READY and INQUIRY commands. */
+	commands += fixture->ready_tests - ready_tests + fixture->inquiries - inquiries +
+		    fixture->lists - lists;
 	assert_in_range(fixture->commands - commands, 2 * 8, 2 * 12);
 }
 

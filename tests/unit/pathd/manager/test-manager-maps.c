@@ -258,7 +258,7 @@ static void a_path_is_tested_with_a_read(void **state)
 static bool has_repeated_checks(struct fixture *fixture)
 {
 	assert_true(has_four_live_paths(fixture));
-	return fixture->inquiries > 100;
+	return fixture->commands > 100;
 }
 
 static void check_timeout_fails_no_path_that_completes_io(void **state)
@@ -267,7 +267,7 @@ static void check_timeout_fails_no_path_that_completes_io(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture->path_reads = 1;
-	fixture->inquiries = 0;
+	fixture->commands = 0;
 	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
 		fixture->sessions[id].deaf = true;
 	reconfigure(fixture, "[map]\nverify-interval = 20ms\n");

@@ -13,6 +13,7 @@
 
 #include "base/array.h"
 #include "manager-fixture-checks.h"
+#include "manager-fixture-planes.h"
 
 #define OLD_NAA 2 /* last NAA byte of LUN 1 */
 #define NEW_NAA 9
@@ -232,6 +233,31 @@ static void periodic_path_check_detects_replaced_lun(void **state)
 	fixture_run(fixture, old_map_was_replaced);
 }
 
+/* The kernel data plane reports a change in this way if it follows another one closely. */
+static void repeated_report_detects_replaced_lun_without_periodic_checks(void **state)
+{
+	struct fixture *fixture = log_in_to_two(state);
+
+	fixture->config->map.verify_interval_ms = 0;
+	replace_lun_silently(fixture);
+	fixture->events->session_luns_suspect(fixture->manager, 1, 0);
+	run_ms(fixture, 2500);
+	assert_true(old_map_was_replaced(fixture));
+}
+
+static void default_checks_detect_replaced_lun_within_a_minute(void **state)
+{
+	struct fixture *fixture = log_in_to_two(state);
+
+	fixture->inquiries = 0;
+	run_ms(fixture, 22000);
+	run_ms(fixture, 22000);
+	assert_int_equal(fixture->inquiries, 0);
+	replace_lun_silently(fixture);
+	run_ms(fixture, 19000);
+	assert_true(old_map_was_replaced(fixture));
+}
+
 static void without_lun_0_polling_detects_replaced_lun(void **state)
 {
 	struct fixture *fixture = *state;
@@ -405,6 +431,8 @@ int main(void)
 		ROW(unit_attention_of_new_lun_revalidates_all_luns),
 		ROW(controller_lun_causes_no_second_revalidation),
 		ROW(periodic_path_check_detects_replaced_lun),
+		ROW(repeated_report_detects_replaced_lun_without_periodic_checks),
+		ROW(default_checks_detect_replaced_lun_within_a_minute),
 		ROW(without_lun_0_polling_detects_replaced_lun),
 		ROW(unit_attention_at_login_causes_no_revalidation),
 		ROW(concurrent_checks_per_session_are_limited),

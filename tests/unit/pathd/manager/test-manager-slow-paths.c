@@ -19,7 +19,7 @@ static struct {
 	bool slow_reads; /* its test reads are delayed */
 	bool is_idle;
 	unsigned int test_reads;
-	int samples; /* reads of the counters, except the one that each path check makes */
+	int samples; /* reads of the counters */
 	sd_event_source *delay;
 	struct plane *plane;
 	struct {
@@ -60,20 +60,12 @@ static void execute(struct plane *plane, struct plane_command *command)
 {
 	model.plane = plane;
 	model.test_reads += command->through_sg;
-	model.samples -= command->cdb[0] == 0x00; /* TEST UNIT READY */
 	if (command->through_sg && command->session_id == 2 && model.slow_reads)
 		assert_true(sd_event_add_time_relative(model.fixture->event, &model.delay,
 						       CLOCK_MONOTONIC, DELAY_US, 1, on_delay,
 						       command) >= 0);
 	else
 		model.execute(plane, command);
-}
-
-static void run_ms(struct fixture *fixture, uint64_t ms)
-{
-	const uint64_t until_us = now_us(fixture) + ms * 1000;
-
-	RUN_UNTIL(fixture, now_us(fixture) >= until_us);
 }
 
 static void report_io(struct fixture *fixture)
@@ -195,7 +187,7 @@ static void non_optimized_path_is_not_compared(void **state)
 
 static void idle_map_is_not_sampled_until_it_reports_io(void **state)
 {
-	struct fixture *fixture = begin(state, "[map]\nverify-interval = 0\n");
+	struct fixture *fixture = begin(state, "[map]\nverify-interval = 5s\n");
 
 	model.is_idle = true;
 	run_ms(fixture, 10000);
