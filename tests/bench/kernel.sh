@@ -26,21 +26,26 @@ guest() {
 }
 # A guest charges a whole tick to the process that runs when the tick ends, so it cannot measure a daemon
 # that mostly sleeps. These functions measure the guest's CPU time on the host instead. If $measures_idle is
-# "yes", each line "sample rest of=WHAT seconds=S" from the guest adds a line "sample rested WHAT=MS".
-guest_cpu_ms() { # BOOT
-	sed 's/.*) //' "/proc/$(pgrep -P "$1" -x qemu-system-x86)/stat" | awk '{ print ($12 + $13) * 10 }'
+# "yes", each line "sample rest of=WHAT seconds=S" from the guest adds a line "sample rested WHAT=MS", which
+# gives the CPU time per minute.
+guest_cpu_ms() { # BOOT: User-Mode Linux has a host process for each guest process, all in one session
+	local guest pid
+	guest=$(pgrep -P "$1" -x 'qemu-system-x86|linux.uml')
+	for pid in $(pgrep -s "$guest"); do
+		cat "/proc/$pid"/task/*/schedstat
+	done | awk '{ sum += $1 } END { printf "%d\n", sum / 1e6 }'
 }
 measure_idle_periods() { # BOOT
 	local seen=0 before what seconds
 	while kill -0 "$1" 2>/dev/null; do
-		sleep 1
+		sleep 0.5
 		what=$(samples rest of | sed -n $((seen + 1))p)
 		[ -n "$what" ] || continue
 		seen=$((seen + 1))
 		seconds=$(samples rest seconds | sed -n ${seen}p)
 		before=$(guest_cpu_ms "$1")
 		sleep "$seconds"
-		idle_line+="sample rested $what=$(($(guest_cpu_ms "$1") - before))"$'\n'
+		idle_line+="sample rested $what=$((($(guest_cpu_ms "$1") - before) * 60 / seconds))"$'\n'
 	done
 }
 # Prints the values of KEY in the samples of NAME, one per line. "-" is a sample without a value.

@@ -1,23 +1,22 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 """Wait for kernel state on behalf of scale.sh, polling by ioctl and sysfs without forking.
 
-  reloads                      prints "listening"; on SIGTERM, prints the table reloads per map
   maps LUNS [PATHS]            prints "listening", then the epoch time in ms when all maps have their paths
-  sessions COUNT               the same, when COUNT sessions are logged in
-  offline PID LUNS [SOCKET]    sets the first host's disks offline while all maps are being read, then
-                               restores them: sample offline ms=… status_ms=… back_ms=…
+  volume WWID                  prints "listening", then the name and the disks of that map when it has four paths
+  reads                        sends four reads to every map: sample reads ms=… (until all have completed)
+  offline LUNS                 sets the first host's disks offline while all maps are being read, prints the
+                               time in ms until all maps have failed them, and restores them
   detach SOCKET TARGET LUNS    makes pathd detach the LUNs from 0 on, concurrently; prints the start time
-  process PID                  sample process cpu_ms=… memory_kib=…
-status_ms is the longest response time of pathd's SOCKET during the test, or "-" without SOCKET.
+  process PID…                 sample process cpu_ms=… memory_kib=…, for all the processes together
 """
 
+import ctypes
 import fcntl
 import glob
 import json
 import mmap
 import os
 import resource
-import signal
 import socket
 import struct
 import sys
@@ -27,7 +26,8 @@ import time
 DM_HEADER = 312  # struct dm_ioctl
 DM_LIST_DEVICES = 0xC138FD02
 DM_TABLE_STATUS = 0xC138FD0C
-TIMEOUT_S = 900
+IO_SETUP, IO_GETEVENTS, IO_SUBMIT = 206, 208, 209  # system calls of x86-64
+TIMEOUT_S = 3600
 CALLERS = 50
 PORTION = 16  # batch size for work that blocks other processes; they run between batches
 
@@ -114,27 +114,6 @@ class AllMapsInState:
 
 # ---- measurements ----
 
-def reloads():
-    events = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, 15)  # the kernel's uevents
-    events.setsockopt(socket.SOL_SOCKET, 33, 64 << 20)  # SO_RCVBUFFORCE
-    events.bind((0, 1))
-    print("listening", flush=True)
-    resumed, ended = {}, []
-    signal.signal(signal.SIGTERM, lambda *_: ended.append(True))
-    events.settimeout(0.2)
-    while not ended:
-        try:
-            words = events.recv(16384).decode(errors="replace").split("\0")
-        except TimeoutError:
-            continue
-        values = dict(word.split("=", 1) for word in words if "=" in word)
-        # Count only resumes after a table load. Path events have DM_ACTION, synthetic events SYNTH_UUID.
-        if values.get("ACTION") == "change" and values.get("DEVNAME", "").startswith("dm-") and \
-                "DM_ACTION" not in values and "SYNTH_UUID" not in values:
-            resumed[values["DEVNAME"]] = resumed.get(values["DEVNAME"], 0) + 1
-    print(f"{sum(resumed.values()) / max(len(resumed), 1) - 1:.2f}")
-
-
 def set_realtime_priority():
     """Switch to real-time priority, so that this process waits only for the daemon."""
     os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(3))
@@ -149,6 +128,36 @@ def print_time_when(condition):
 
 def maps(lun_count, paths=4):
     print_time_when(AllMapsInState(Dm(), int(lun_count), "A", int(paths)))
+
+
+def volume(wwid):
+    link = f"/dev/disk/by-id/dm-uuid-mpath-{wwid}"
+
+    def disks():
+        return glob.glob(f"/sys/block/{os.path.basename(os.path.realpath(link))}/slaves/*")
+
+    print("listening", flush=True)
+    if wait_for(lambda: len(disks()) == 4, 0.05):
+        with open(os.path.dirname(disks()[0]) + "/../dm/name") as file:
+            print(file.read().strip(), *map(os.path.basename, disks()))
+
+
+def reads():
+    """The path selectors of both daemons spread four concurrent reads over the four paths."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (65536, 65536))
+    files = [os.open(device, os.O_RDONLY | os.O_DIRECT) for device in glob.glob("/dev/dm-*")]
+    buffer, count, context = mmap.mmap(-1, 4096), 4 * len(files), ctypes.c_ulong()
+    address = ctypes.addressof(ctypes.c_char.from_buffer(buffer))
+    requests = [ctypes.create_string_buffer(struct.pack("=16xHhIQQq16x", 0, 0, file, address, 4096, index << 20))
+                for file in files for index in range(4)]  # struct iocb
+    pointers = (ctypes.c_void_p * count)(*map(ctypes.addressof, requests))
+    events = (ctypes.c_int64 * (4 * count))()  # struct io_event
+    syscall, number = ctypes.CDLL(None).syscall, ctypes.c_long(count)
+    syscall(IO_SETUP, number, ctypes.byref(context))
+    began = now_ms()
+    worked = (syscall(IO_SUBMIT, context, number, pointers) == count and
+              syscall(IO_GETEVENTS, context, number, number, events, None) == count and set(events[2::4]) == {4096})
+    sample("reads", ms=now_ms() - began if worked else "-")
 
 
 def detach(path, target, lun_count):
@@ -170,8 +179,8 @@ def detach(path, target, lun_count):
                 sys.exit(f"pathd replied {replies[-300:]}")
 
 
-def process(pid):
-    sample("process", cpu_ms=cpu_ms(pid), memory_kib=memory_kib(pid))
+def process(*pids):
+    sample("process", cpu_ms=sum(map(cpu_ms, pids)), memory_kib=sum(map(memory_kib, pids)))
 
 
 def read_all(names, stop):
@@ -182,49 +191,6 @@ def read_all(names, stop):
             os.preadv(file, [buffer], 0)
 
 
-def poll_status(path, slowest, stop):
-    client = socket.socket(socket.AF_UNIX)
-    client.connect(path)
-    call = json.dumps({"method": "org.pathd.GetStatus"}).encode() + b"\0"
-    while not stop.is_set():
-        sent_at = time.monotonic()
-        client.sendall(call)
-        reply = b""
-        while not reply.endswith(b"\0"):
-            more = client.recv(65536)
-            if not more:
-                raise ConnectionError(f"pathd closed the connection after {len(slowest)} replies; received {reply}")
-            reply += more
-        if b'"error"' in reply:
-            raise ConnectionError(f"pathd replied {reply}")
-        slowest.append((time.monotonic() - sent_at) * 1000)
-        time.sleep(0.02)
-
-
-def in_child(function, *arguments):
-    """Run the function in a child process. Return a function that stops it and returns its largest result."""
-    reader, writer = os.pipe()
-    child = os.fork()
-    if child == 0:
-        set_realtime_priority()
-        stop, results = threading.Event(), []
-        signal.signal(signal.SIGTERM, lambda *_: stop.set())
-        try:
-            function(*arguments, results, stop)
-            os.write(writer, f"{max(results):.1f}".encode())
-        except (OSError, ValueError) as error:
-            print(f"cannot query the status: {error}", file=sys.stderr, flush=True)
-            os.write(writer, b"-")
-        os._exit(0)
-    os.close(writer)
-
-    def end():
-        os.kill(child, signal.SIGTERM)
-        os.waitpid(child, 0)
-        return os.read(reader, 64).decode()
-    return end
-
-
 def set_state(files, state):
     """Set the state of all disks together, as when a SCSI host fails. Return the start time."""
     began = now_ms()
@@ -233,7 +199,7 @@ def set_state(files, state):
     return began
 
 
-def offline(pid, lun_count, path=""):
+def offline(lun_count):
     resource.setrlimit(resource.RLIMIT_NOFILE, (65536, 65536))  # each map is open
     dm, lun_count, stop = Dm(), int(lun_count), threading.Event()
     hosts = {}
@@ -243,39 +209,19 @@ def offline(pid, lun_count, path=""):
     states = [os.open(f"{disk}/device/state", os.O_WRONLY) for disk in hosts[min(hosts)]]
     reader = threading.Thread(target=read_all, args=(dm.names(), stop), daemon=True)
     reader.start()
-    stop_polling = in_child(poll_status, path) if path else None
     time.sleep(2)
     set_realtime_priority()
     began = set_state(states, b"offline\n")
     failed = wait_for(AllMapsInState(dm, lun_count, "F", 1, PORTION), 0.002)
     took = now_ms() - began
-    time.sleep(1)
-    status = stop_polling() if stop_polling else "-"
-    time.sleep(4)
-    began = set_state(states, b"running\n")
-    back = wait_for(AllMapsInState(dm, lun_count, "A", 4), 0.05)
-    sample("offline", ms=took if failed else "-", status_ms=status,
-           back_ms=now_ms() - began if back else "-")
+    time.sleep(5)
+    set_state(states, b"running\n")
+    wait_for(AllMapsInState(dm, lun_count, "A", 4), 0.05)
+    print(round(took) if failed else "-")
     stop.set()
     reader.join()
 
 
-def sessions(count):
-    directory, done = "/sys/class/iscsi_session/", set()
-
-    def are_logged_in():  # skips sessions that were already seen logged in
-        for name in set(os.listdir(directory)) - done:
-            try:
-                with open(f"{directory}{name}/state") as file:
-                    if file.read().strip() == "LOGGED_IN":
-                        done.add(name)
-            except OSError:
-                pass
-        return len(done) >= int(count)
-
-    print_time_when(are_logged_in)
-
-
 if __name__ == "__main__":
-    {"reloads": reloads, "maps": maps, "process": process, "offline": offline,
-     "sessions": sessions, "detach": detach}[sys.argv[1]](*sys.argv[2:])
+    {"maps": maps, "volume": volume, "reads": reads, "process": process, "offline": offline,
+     "detach": detach}[sys.argv[1]](*sys.argv[2:])

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Guest side of tests/bench/scale, tests/bench/detach and tests/bench/top. Prints lines
 # "sample NAME KEY=VALUE…"; see scale.py.
-#   scale.sh paths N IDLE-SECONDS    N scsi_debug disks: four hosts that present the same N / 4 LUNs
-#   scale.sh top N SECONDS ROUNDS    the same disks, with pathctl top; see ../top.sh
-#   scale.sh sessions N              N / 4 LIO targets, each with four portals and one LUN
+#   scale.sh host SHAPE N IDLE-SECONDS  N paths over LIO sessions to four portals, with default settings.
+#                                    SHAPE is "luns" (up to 64 LUNs on each target) or "targets" (one LUN on each)
+#   scale.sh calls SHAPE N IDLE-SECONDS  the same host; counts pathd's system calls with strace
+#   scale.sh top N SECONDS ROUNDS    N scsi_debug disks on four hosts, with pathctl top; see ../top.sh
 #   scale.sh detach N                one LIO target with two portals and N LUNs, which are all detached
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 scale_py=$PATHD_SOURCE/tests/bench/kernel/scale.py
@@ -32,7 +33,7 @@ report_observed() { # WHAT SINCE: prints "sample WHAT ms=…"; fails if not all 
 }
 measure() { python3 "$scale_py" "$@"; }
 
-# ---- paths ----
+# ---- scsi_debug disks ----
 
 # Disables the udev rules that run programs for a disk; the WWID comes from sysfs instead. That work is the
 # same for all initiators and completes before the measurement.
@@ -47,11 +48,6 @@ few_udev_rules() {
 		'ENV{ID_SERIAL}="$attr{device/wwid}", ENV{ID_WWN}="$attr{device/wwid}",' \
 		'ENV{DM_MULTIPATH_DEVICE_PATH}="1"' \
 		>/etc/udev/rules.d/60-scale.rules
-}
-rest() { # WHAT SECONDS: stays idle while the CPU time is measured
-	nap 10
-	echo "sample rest of=$1 seconds=$2"
-	nap $(($2 + 3))
 }
 disks() {
 	local found=(/sys/block/sd*)
@@ -72,33 +68,6 @@ create_disks() { # N
 	wait_until 900 disks "$n" || { not_ok "disks" "fewer than $n disks appeared"; exit 1; }
 	settle 900
 }
-paths() { # N IDLE-SECONDS
-	local lun_count=$(($1 / 4)) from
-	create_disks "$1"
-	rest without_ms "$2"
-	start_observer reloads
-	local reloads_pid=$observer_pid
-	start_observer maps "$lun_count"
-	from=$(epoch_ms)
-	if [ "$PEER" = pathd ]; then
-		printf '%s\n' "[claim]" "transports = auto" "same-array = scsi_debug" >"$work/pathd.conf"
-		without_waiting start_pathd
-		pid=$pathd_pid
-	else
-		without_waiting start_multipathd
-		pid=$multipathd_pid
-	fi
-	report_observed maps "$from" || exit 1
-	settle 300
-	nap 3
-	kill -TERM $reloads_pid
-	wait $reloads_pid
-	echo "sample reloads per_map=$(tail -n 1 "$work/reloads")"
-	rest with_ms "$2"
-	measure process "$pid"
-	measure offline "$pid" "$lun_count" "$([ "$PEER" = pathd ] && echo "$pathd_run/pathd.sock")"
-}
-
 # ---- pathctl top ----
 
 set_disk_state() { echo "$1" >/sys/block/sda/device/state; }
@@ -108,7 +77,7 @@ fail_path() {
 	dd if="/dev/${maps[0]##*/}" of=/dev/null bs=4k count=64 iflag=direct status=none
 }
 restore_path() { set_disk_state running; }
-failover_ms() { measure offline "$pathd_pid" $((path_count / 4)) | sed 's/.* ms=\([^ ]*\).*/\1/'; }
+failover_ms() { measure offline $((path_count / 4)); }
 top() { # N SECONDS ROUNDS
 	path_count=$1
 	create_disks "$1"
@@ -122,58 +91,209 @@ top() { # N SECONDS ROUNDS
 	measure_top "$scenario_build/tools/pathctl" "$pathd_run/pathd.sock" "$@"
 }
 
-# ---- sessions ----
+# ---- a host with many iSCSI paths ----
 
-sessions() { # N
-	local n=$1 k disk targets=$(($1 / 4)) from
-	network 4
-	start_udev
-	load_modules sd_mod sg iscsi_tcp
-	for k in $(seq "$targets"); do
-		disk=disk$((1000 + k)) # LIO uses only the hexadecimal digits for the WWID
-		lio_disk "$disk" 1
-		lio_target "$iqn$k" 4 "$disk"
+# Creates the backstores in batches. A process for each step of each LUN would take minutes.
+create_backstores() { # N MIB: sets the array $backstores
+	local i directory
+	backstores=()
+	for ((i = 0; i < $1; i++)); do
+		backstores+=("disk$((10000 + i))")
 	done
+	start_lio
+	mkdir -p "${backstores[@]/#/$lio/core/fileio_0/}"
+	for i in "${backstores[@]}"; do
+		directory=$lio/core/fileio_0/$i
+		echo "fd_dev_name=/tmp/$i.img,fd_dev_size=$(($2 << 20))" >"$directory/control"
+		echo 1 >"$directory/enable"
+		echo "serial-$i" >"$directory/wwn/vpd_unit_serial"
+	done
+}
+# The array has three more backstores than the host has LUNs, for the volumes that are attached later.
+create_array() { # SHAPE N
+	local first
+	shape=$1 lun_count=$(($2 / 4)) luns_per_target=1
+	[ "$shape" = targets ] || luns_per_target=$((lun_count < 64 ? lun_count : 64))
+	network 4
+	# The rules of sg3-utils-udev start 18 processes for each path, which would hide everything else. Debian
+	# installs them with multipath-tools only, and the peer works without them.
+	mkdir -p /etc/udev/rules.d
+	touch /etc/udev/rules.d/{55-scsi-sg3_id,58-scsi-sg3_symlink}.rules
+	start_udev
+	load_modules sd_mod sg iscsi_tcp dm-multipath dm-round-robin dm-service-time dm-queue-length
+	create_backstores $((lun_count + 3)) 16
+	for ((first = 0; first < lun_count; first += luns_per_target)); do
+		lio_target "$iqn$first" 4 "${backstores[@]:first:luns_per_target}"
+	done
+	settle 300
+}
+discover() {
 	if [ "$PEER" = pathd ]; then
-		start_pathd
-		check "portal" ctl portal add 10.0.1.2 || exit 1
-		for k in $(seq "$targets"); do
-			ctl login "$iqn$k" --persistent-only || not_ok "record" "$k"
-		done
-		end_pathd
-		start_observer sessions "$n"
-		from=$(epoch_ms)
-		without_waiting start_pathd
-		pid=$pathd_pid
+		ctl portal add 10.0.1.2 || ctl portal refresh 10.0.1.2:3260
 	else
-		start_iscsid
-		check "discovery" iscsiadm -m discovery -t st -p 10.0.1.2 || exit 1
-		start_observer sessions "$n"
-		from=$(epoch_ms)
-		iscsiadm -m node -L all >"$work/login.log" 2>&1 &
-		pid=$iscsid_pid
+		iscsiadm -m discovery -t st -p 10.0.1.2 -o new
+	fi >/dev/null
+}
+# Both initiators log in as they do at boot: pathd when it starts, and iscsid at the request of iscsiadm.
+store_logins() {
+	local first
+	start_initiator
+	check "discovery" discover || exit 1
+	[ "$PEER" = pathd ] || return 0
+	for ((first = 0; first < lun_count; first += luns_per_target)); do
+		ctl login "$iqn$first" --persistent-only >/dev/null || { not_ok "the login is stored" "$iqn$first"; exit 1; }
+	done
+	end_pathd
+}
+log_in_to_all() {
+	if [ "$PEER" = pathd ]; then
+		without_waiting start_pathd
+	else
+		iscsiadm -m node -L all >"$work/login.log" 2>&1
 	fi
-	report_observed sessions "$from" && measure process "$pid"
+}
+await_maps() { # SINCE: prints "sample login ms=…" when all maps have four paths and udev is idle
+	report_observed maps "$1" || exit 1
+	settle 3600
+	echo "sample login ms=$(($(epoch_ms) - $1))"
+}
+rest() { # WHAT SECONDS: stays idle while the host measures the guest's CPU time
+	echo "sample rest of=$1 seconds=$2"
+	nap $(($2 + 2))
+}
+count_commands() { # sets $commands to the number of SCSI commands since the last call, on the first disks
+	local file value sum=0
+	for file in "${command_counters[@]}"; do
+		read -r value <"$file"
+		sum=$((sum + value))
+	done
+	commands=$((sum - ${commands_before:-0})) commands_before=$sum
+}
+daemons() { echo ${pathd_pid:-$iscsid_pid $multipathd_pid}; }
+
+# The peer's commands are those of a CSI driver.
+attach_volume() {
+	if [ "$PEER" = pathd ] && [ "$shape" = luns ]; then
+		ctl lun attach "$lio_iqn" "$new_lun" --timeout 10min
+	elif [ "$PEER" = pathd ]; then
+		ctl login "$lio_iqn" --timeout 10min
+	elif [ "$shape" = luns ]; then
+		tee "${target_hosts[@]/%//scan}" <<<"0 0 $new_lun"
+	else
+		iscsiadm -m node -T "$lio_iqn" -l
+	fi
+}
+detach_volume() { # MAP DISK…
+	local disks=("${@:2}")
+	disks=("${disks[@]/#//sys/block/}")
+	if [ "$PEER" = pathd ] && [ "$shape" = luns ]; then
+		ctl lun detach "$lio_iqn" "$new_lun" --timeout 10min
+	elif [ "$PEER" = pathd ]; then
+		ctl logout "$lio_iqn"
+	elif [ "$shape" = luns ]; then
+		multipath -f "$1" && tee "${disks[@]/%//device/delete}" <<<1
+	else
+		multipath -f "$1" && iscsiadm -m node -T "$lio_iqn" -u
+	fi
+}
+present_volume() { # sets $target_hosts to the SCSI hosts of the volume's target
+	local k session name
+	if [ "$shape" = targets ]; then
+		lio_target "${iqn}new$new_lun" 4 "$backstore"
+		discover
+		return
+	fi
+	target_hosts=()
+	for session in /sys/class/iscsi_session/session*; do
+		read -r name <"$session/targetname"
+		[ "$name" != "$lio_iqn" ] || target_hosts+=("$session"/device/../scsi_host/host*)
+	done
+	for k in 1 2 3 4; do
+		lio_lun "$k" "$new_lun" "$backstore"
+	done
+}
+attach_and_detach() { # INDEX: of the spare backstore
+	local backstore=${backstores[lun_count + $1]} new_lun=$((luns_per_target + $1)) from attached_ms volume
+	present_volume
+	start_observer volume "$(lio_wwid "$backstore")"
+	from=$(epoch_ms)
+	check "attach" attach_volume
+	wait $observer_pid
+	settle 300
+	attached_ms=$(($(epoch_ms) - from))
+	read -ra volume < <(tail -n 1 "$work/volume")
+	from=$(epoch_ms)
+	check "detach" detach_volume "${volume[@]}"
+	settle 300
+	from=$(($(epoch_ms) - from))
+	check "the volume is gone" test ! -e "/sys/block/${volume[1]}" &&
+		echo "sample volume ms=$((attached_ms + from)) attach_ms=$attached_ms"
+}
+throughput() { # prints the median of three runs of each block size, in microseconds for each read
+	local size _ iops
+	for size in 4k 1m; do
+		iops=$(for _ in 1 2 3; do
+			fio --name=read --filename=/dev/dm-0 --direct=1 --ioengine=libaio --iodepth=16 --rw=randread 				--bs=$size --time_based --runtime=2 --minimal | cut -d';' -f8
+		done | sort -n | sed -n 2p)
+		echo "sample read_$size us=$((1000000 / iops))"
+	done
+}
+host() { # SHAPE N IDLE-SECONDS
+	local from index
+	create_array "$1" "$2"
+	rest without $(($3 / 4 + 1))
+	store_logins
+	start_observer maps "$lun_count"
+	from=$(epoch_ms)
+	log_in_to_all
+	await_maps "$from"
+	command_counters=(/sys/class/scsi_device/*/device/iorequest_cnt)
+	nap $(($3 / 6)) # the daemons repeat some checks soon after a login
+	count_commands
+	rest with "$3"
+	count_commands
+	echo "sample idle commands=$((commands * 60 / ($3 + 2)))"
+	measure process $(daemons)
+	for index in 0 1 2; do
+		attach_and_detach $index
+		nap $(($3 / 10))
+	done
+	settle 300
+	throughput
+	echo "sample errors connections=$(dmesg | grep -c 'detected conn error')"
+	fault black on 1
+	fault black on 3
+	measure reads
+}
+count_calls() { # NAME COMMAND…: prints the number of pathd's system calls while COMMAND runs, except clock reads
+	local tracer
+	# pathd waits for strace at each call, so strace must not wait for udev.
+	chrt --rr 3 strace -f -c -U calls,name -e 'trace=!clock_gettime,gettimeofday' -o "$work/calls-$1.log" -p "$pathd_pid" \
+		2>"$work/strace-$1" &
+	tracer=$!
+	wait_until 10 grep -q attached "$work/strace-$1"
+	kill -CONT "$pathd_pid"
+	"${@:2}"
+	kill -INT $tracer
+	wait $tracer
+	echo "sample calls $1=$(awk '$2 == "total" { print $1 }' "$work/calls-$1.log")"
+}
+calls() { # SHAPE N IDLE-SECONDS
+	create_array "$1" "$2"
+	store_logins
+	start_observer maps "$lun_count"
+	# The daemon would run ahead of this shell, because it has real-time priority.
+	spawn pathd.log bash -c 'kill -STOP $$ && exec "$@"' - "$scenario_build/pathd/pathd" "${pathd_options[@]}" \
+		--config "$work/pathd.conf" --run-dir "$pathd_run" --state-dir "$pathd_state"
+	pathd_pid=$spawned
+	wait_until 10 grep -q '^State:.T' "/proc/$pathd_pid/status"
+	count_calls login await_maps "$(epoch_ms)"
+	nap $(($3 / 4))
+	count_calls idle nap "$3"
 }
 
 # ---- detaching LUNs ----
 
-# Creates the LUNs in batches. A process for each step of each LUN would take minutes.
-create_luns() { # N
-	local i names=() directory
-	for ((i = 0; i < $1; i++)); do
-		names+=("disk$((10000 + i))")
-	done
-	start_lio
-	mkdir -p "${names[@]/#/$lio/core/fileio_0/}"
-	for i in "${names[@]}"; do
-		directory=$lio/core/fileio_0/$i
-		echo "fd_dev_name=/tmp/$i.img,fd_dev_size=$((1 << 20))" >"$directory/control"
-		echo 1 >"$directory/enable"
-		echo "$i" >"$directory/wwn/vpd_unit_serial"
-	done
-	lio_target "$iqn" 2 "${names[@]}"
-}
 daemon_cpu_ms() { measure process "$pid" | sed 's/.*cpu_ms=\([0-9]*\).*/\1/'; }
 detach() { # N
 	local from cpu_ms
@@ -185,7 +305,8 @@ detach() { # N
 	start_udev
 	load_modules sd_mod sg iscsi_tcp dm-multipath dm-round-robin dm-service-time dm-queue-length
 	echo 64 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
-	create_luns "$1"
+	create_backstores "$1" 1
+	lio_target "$iqn" 2 "${backstores[@]}"
 	printf '%s\n' "[session]" "path-timeout = 1min" >"$work/pathd.conf" # target and initiator share one CPU
 	start_initiator
 	pid=${pathd_pid:-$multipathd_pid}
