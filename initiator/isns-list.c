@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
+#include "base/fnv.h"
 
 #include "pathd/iscsi-text.h"
 
@@ -143,14 +144,9 @@ int isns_list_add_portals(struct isns_list *list, const char *name,
 	return code < 0 ? code : listed;
 }
 
-/* FNV-1a */
 uint64_t isns_list_fingerprint(const struct isns_list *list)
 {
-	uint64_t hash = 0xcbf29ce484222325;
-
-	for (size_t i = 0; i < list->text.length; i++)
-		hash = (hash ^ list->text.bytes[i]) * 0x100000001b3;
-	return hash + list->dropped;
+	return fnv64(FNV64_BASIS, list->text.bytes, list->text.length) + list->dropped;
 }
 
 int isns_list_finish(struct isns_list *list, struct iscsi_discovery **out, struct fault *fault)

@@ -10,6 +10,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/cleanup.h"
+#include "base/fnv.h"
 #include "util/timer.h"
 #include "pathd/cause.h"
 #include "vici.h"
@@ -88,11 +89,7 @@ static const char *host_text(const union resolve_address *address, char text[INE
  */
 static uint32_t request_id(const char *name)
 {
-	uint32_t hash = 2166136261;
-
-	for (; *name; name++)
-		hash = (hash ^ (uint8_t)*name) * 16777619;
-	return 0x40000000 | hash >> 2;
+	return 0x40000000 | fnv32(FNV32_BASIS, name, strlen(name)) >> 2;
 }
 
 static void put_side(struct vici_packet *request, const char *side, const char *host)

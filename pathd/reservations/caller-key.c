@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "base/fnv.h"
 #include "pathd/cause.h"
 #include "pathd/dsm-quirks.h"
 
@@ -237,32 +238,24 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* FNV-1a. The result is stored, so the function must not change. */
-static uint32_t mix(uint32_t hash, const void *bytes, size_t length)
-{
-	for (size_t i = 0; i < length; i++)
-		hash = (hash ^ ((const uint8_t *)bytes)[i]) * 16777619;
-	return hash;
-}
-
 /* Identifies the I_T nexus to which the LUN binds a registration. */
 static uint32_t port_of(const struct caller_key *caller, const struct path *path)
 {
 	const struct nexus *nexus = path->nexus;
 	const struct dsm_port *port = &path->dsm.lun.port;
-	uint32_t hash = mix(2166136261, nexus->target, strlen(nexus->target));
+	uint32_t hash = fnv32(FNV32_BASIS, nexus->target, strlen(nexus->target));
 
-	hash = mix(hash, &path->lun, sizeof(path->lun));
+	hash = fnv32(hash, &path->lun, sizeof(path->lun));
 	if (port->has_relative)
-		hash = mix(hash, &port->relative_id, sizeof(port->relative_id));
+		hash = fnv32(hash, &port->relative_id, sizeof(port->relative_id));
 	if (nexus->initiator.isid)
-		hash = mix(hash, nexus->initiator.isid->bytes,
-			   sizeof(nexus->initiator.isid->bytes));
+		hash = fnv32(hash, nexus->initiator.isid->bytes,
+			     sizeof(nexus->initiator.isid->bytes));
 	else
-		hash = mix(hash, &nexus->id, sizeof(nexus->id));
+		hash = fnv32(hash, &nexus->id, sizeof(nexus->id));
 	if (dsm_lun_quirks(&caller->map->lun)->key_per_login) {
-		hash = mix(hash, &caller->created_us, sizeof(caller->created_us));
-		hash = mix(hash, &nexus->number, sizeof(nexus->number));
+		hash = fnv32(hash, &caller->created_us, sizeof(caller->created_us));
+		hash = fnv32(hash, &nexus->number, sizeof(nexus->number));
 	}
 	return hash % (DSM_CALLER_SOME_PORT - 1) + 1;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/fnv.h"
 #include "caller-key.h"
 #include "core/conditions.h"
 #include "pathd/dsm-quirks.h"
@@ -410,14 +411,11 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 
 uint32_t reservation_gateway(const struct nexus *nexus)
 {
-	uint32_t hash =
-		2166136261; /* FNV-1a; the result is stored, so the function must not change */
+	/* The terminating NUL separates the name from the portal. */
+	uint32_t hash = fnv32(FNV32_BASIS, nexus->target, strlen(nexus->target) + 1);
 
-	for (const char *at = nexus->target; *at; at++)
-		hash = (hash ^ (uint8_t)*at) * 16777619;
-	hash *= 16777619;
-	for (const char *at = nexus->kind == NEXUS_ISCSI ? nexus->portal : ""; *at; at++)
-		hash = (hash ^ (uint8_t)*at) * 16777619;
+	if (nexus->kind == NEXUS_ISCSI)
+		hash = fnv32(hash, nexus->portal, strlen(nexus->portal));
 	return hash != 0 ? hash : 1;
 }
 

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fnv.h"
+
 void hash_init(struct hash *hash)
 {
 	memset(hash, 0, sizeof(*hash));
@@ -98,12 +100,7 @@ struct hash_node *hash_next(const struct hash_node *node)
  */
 uint64_t hash_bytes(const void *bytes, size_t length)
 {
-	const uint8_t *at = bytes;
-	uint64_t value = 0xcbf29ce484222325U;
-
-	for (size_t i = 0; i < length; i++)
-		value = (value ^ at[i]) * 0x100000001b3U;
-	return hash_number(value);
+	return hash_number(fnv64(FNV64_BASIS, bytes, length));
 }
 
 uint64_t hash_text(const char *text)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/cleanup.h"
+#include "base/fnv.h"
 
 #include "wwids.h"
 
@@ -26,7 +27,7 @@ static glob_t find_files(void)
 	return files;
 }
 
-/* FNV-1a. Programs rewrite the file with the same text, so its time stamp is not enough. */
+/* Programs rewrite the file with the same text, so its time stamp is not enough. */
 static uint64_t hash_files(void)
 {
 	glob_t files = find_files();
@@ -36,7 +37,7 @@ static uint64_t hash_files(void)
 		cleanup(fclosep) FILE *file = fopen(files.gl_pathv[i], "re");
 
 		for (int byte; file && (byte = getc(file)) != EOF;)
-			hash = (hash ^ (uint64_t)byte) * 0x100000001b3;
+			hash = fnv64(hash, &(uint8_t){ (uint8_t)byte }, 1);
 	}
 	globfree(&files);
 	return hash;
