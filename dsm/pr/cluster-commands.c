@@ -293,14 +293,10 @@ static bool refuse_missing(struct dsm_cluster *cluster, struct dsm_cluster_comma
 		      action);
 }
 
-/* Whatever used a map before the fence has stale data, and must never write again. */
-static bool unfence(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
-		    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
+/* Start the request if the map has no user. A user that is about to exit gets some time for that. */
+static bool start_if_unused(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+			    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
 {
-	/* Give the data plane time to fail the I/O from before the fence. */
-	if (cluster->membership == DSM_MEMBERSHIP_FENCED &&
-	    !cluster_has_reached(cluster, cluster->fenced_ms + DSM_CLUSTER_FENCED_MS))
-		return false;
 	if (lun->user_ms != cluster->now_ms) {
 		lun->user_ms = cluster->now_ms;
 		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_FIND_USER,
@@ -310,12 +306,24 @@ static bool unfence(struct dsm_cluster *cluster, struct dsm_cluster_command *com
 	}
 	if (!lun->stale_user) {
 		lun->user_ms = UINT64_MAX; /* this request may be the one that detects the fence */
-		cluster->unfencing |= lun == cluster->arbiter;
+		cluster->unfencing |= is_op(command, DSM_RESERVATION_UNFENCE) &&
+				      lun == cluster->arbiter;
 		return start(cluster, command, lun, action);
 	}
 	if (cluster->now_ms >= MAX_OF(command->phase_ms, cluster->fenced_ms) + DSM_CLUSTER_USERS_MS)
 		return finish(command, lun, DSM_CLUSTER_REFUSED, -ETXTBSY, lun->stale_user, action);
 	return cluster_has_reached(cluster, cluster->now_ms + USERS_POLL_MS);
+}
+
+/* Whatever used a map before the fence has stale data, and must never write again. */
+static bool unfence(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+		    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
+{
+	/* Give the data plane time to fail the I/O from before the fence. */
+	if (cluster->membership == DSM_MEMBERSHIP_FENCED &&
+	    !cluster_has_reached(cluster, cluster->fenced_ms + DSM_CLUSTER_FENCED_MS))
+		return false;
+	return start_if_unused(cluster, command, lun, action);
 }
 
 static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
@@ -348,6 +356,8 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 		       finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, view.reason, action);
 	if (is_op(command, DSM_RESERVATION_UNFENCE))
 		return unfence(cluster, command, lun, action);
+	if (command->only_if_unused && view.record->intent == DSM_RESERVATION_REGISTERED)
+		return start_if_unused(cluster, command, lun, action);
 	return start(cluster, command, lun, action);
 }
 

@@ -26,7 +26,7 @@
 #define DSM_CLUSTER_WAIT_MS 10000   /* how long a command waits for a LUN to appear or open */
 #define DSM_CLUSTER_MISSING_MS 500  /* how long a fence waits for an optional LUN that fails */
 #define DSM_CLUSTER_FENCED_MS 1000  /* how long a fenced node fails I/O before it is unfenced */
-#define DSM_CLUSTER_USERS_MS 3000   /* how long an unfence waits for the users of a map to exit */
+#define DSM_CLUSTER_USERS_MS 3000   /* how long a command waits for the users of a map to exit */
 
 /** What this node knows about another node. The values are stored. */
 enum dsm_node_state {
@@ -81,6 +81,7 @@ struct dsm_cluster_command {
 	/* Inputs. */
 	struct dsm_reservation_request request;
 	struct dsm_cluster_lun *lun; /* NULL: all LUNs */
+	bool only_if_unused;         /* LEAVE: refuse a registered LUN whose map is in use */
 
 	size_t slot;       /* index in dsm_cluster.commands */
 	uint64_t sequence; /* order of submission */
@@ -126,7 +127,7 @@ enum dsm_cluster_action_kind {
 	DSM_CLUSTER_FEED,      /* pass ->event to the state machine of ->lun */
 	DSM_CLUSTER_CONFIGURE, /* apply dsm_cluster_fill_config() to ->lun, and send it CONFIG */
 	DSM_CLUSTER_STORE,     /* write the roster to disk; nothing waits for that */
-	DSM_CLUSTER_FIND_USER, /* set ->lun->stale_user if ->command would unfence a map in use */
+	DSM_CLUSTER_FIND_USER, /* set ->lun->stale_user if a map in use prevents ->command */
 	DSM_CLUSTER_RESULT,    /* ->lun->request has finished with ->result */
 	DSM_CLUSTER_REFUSED,   /* ->command fails on ->lun with ->result */
 	DSM_CLUSTER_SKIPPED,   /* ->command does not apply to ->lun */

@@ -241,8 +241,7 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 		store_roster(cluster);
 		break;
 	case DSM_CLUSTER_FIND_USER:
-		cluster_find_stale_user(cluster, cluster_lun_of(action->lun),
-					action->command->phase_ms);
+		cluster_find_stale_user(cluster, cluster_lun_of(action->lun), action->command);
 		break;
 	case DSM_CLUSTER_UNFENCING:
 		on_unfencing(cluster);

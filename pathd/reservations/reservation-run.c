@@ -80,10 +80,11 @@ static void describe_result(const struct dsm_cluster_action *action, char text[F
 		 dsm_reservation_state_name(view.state), *view.reason ? ", " : "", view.reason);
 }
 
-static enum cause cause_of(int result)
+static enum cause cause_of(enum dsm_reservation_op op, int result)
 {
+	if (result == -ETXTBSY)
+		return op == DSM_RESERVATION_LEAVE ? CAUSE_MAP_IN_USE : CAUSE_FENCED_MAP_IN_USE;
 	return result == -EBUSY        ? CAUSE_NEEDS_FORCE
-	       : result == -ETXTBSY    ? CAUSE_FENCED_MAP_IN_USE
 	       : result == -EOPNOTSUPP ? CAUSE_RESERVATIONS_UNAVAILABLE
 				       : CAUSE_FROM_ERRNO;
 }
@@ -115,7 +116,8 @@ void reservation_report(struct manager *manager, const struct dsm_cluster_action
 	}
 	audit(manager, event, map, request, requester, failed, text);
 	if (failed)
-		fault_set_cause(&fault, cause_of(action->result), action->result, "%s", text);
+		fault_set_cause(&fault, cause_of(request->op, action->result), action->result, "%s",
+				text);
 	if (run)
 		command_part(run->command, map, failed ? NULL : text, failed ? &fault : NULL);
 }
@@ -236,6 +238,8 @@ int manager_reservation_change(struct manager *manager,
 	if (command_new(manager, reply, &run->command, fault) < 0)
 		return fault->code;
 	run->dsm.request = request->request;
+	run->dsm.only_if_unused = request->request.op == DSM_RESERVATION_LEAVE &&
+				  !request->request.force && !request->ignore_users;
 	run->requested_us = wall_clock_us();
 	snprintf(run->requester, sizeof(run->requester), "%s",
 		 request->requester ? request->requester : "an unknown user");

@@ -155,9 +155,9 @@ void reservation_update_conditions(const struct reservation *reservation);
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault);
 
 /* stale-users.c */
-/** Sets @lun->dsm.stale_user. Searches for users that began before @since_ms are not trusted. */
+/** Sets @lun->dsm.stale_user for @command, which is an unfence or a leave. */
 void cluster_find_stale_user(const struct cluster *cluster, struct cluster_lun *lun,
-			     uint64_t since_ms);
+			     const struct dsm_cluster_command *command);
 
 /* reservation-fences.c */
 /**

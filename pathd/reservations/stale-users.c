@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Finds the users of fenced maps. The kernel does not record when a device was opened, but a fenced
- * map fails all I/O, so a user that stays is assumed to date from before the fence.
+ * Finds the users that prevent an unfence or a leave. The kernel does not record when a device was
+ * opened, but a fenced map fails all I/O, so a user that stays is assumed to date from before the
+ * fence.
  */
 #include <errno.h>
 #include <string.h>
@@ -54,13 +55,31 @@ static void check_map(const struct cluster *cluster, const struct map_record *re
 			record->stored.name);
 }
 
-void cluster_find_stale_user(const struct cluster *cluster, struct cluster_lun *lun,
-			     uint64_t since_ms)
+static void check_leave(const struct map *map, uint64_t since_ms, struct fault *fault)
 {
+	const struct plane_map_user user = map_find_user(map->manager, map->record);
+
+	if (user.checked_ms < since_ms)
+		fault_set(
+			fault, -ETXTBSY,
+			"cannot leave: the search for users of map %s has not finished; retry the command",
+			map->record->stored.name);
+	else if (user.active)
+		fault_set(fault, -ETXTBSY,
+			  "cannot leave: map %s is in use (%s), and would lose access to its LUN",
+			  map->record->stored.name, user.text);
+}
+
+void cluster_find_stale_user(const struct cluster *cluster, struct cluster_lun *lun,
+			     const struct dsm_cluster_command *command)
+{
+	const uint64_t since_ms = command->phase_ms; /* earlier searches are out of date */
 	const struct map_record *record;
 
 	lun->stale_user.code = 0;
-	if (&lun->dsm == cluster->dsm.arbiter) { /* a member opens all its LUNs again */
+	if (command->request.op == DSM_RESERVATION_LEAVE) {
+		check_leave(lun->reservation->map, since_ms, &lun->stale_user);
+	} else if (&lun->dsm == cluster->dsm.arbiter) { /* a member opens all its LUNs again */
 		list_for_each(record, &cluster->manager->maps->records, node)
 			check_map(cluster, record, since_ms, &lun->stale_user);
 	} else {

@@ -27,6 +27,7 @@ static struct json_object *change_parameters(const struct reservation_change *ch
 	}
 	json_add_text(parameters, "type", change->type);
 	json_add_flag(parameters, "force", change->force);
+	json_add_flag(parameters, "ignore_users", change->ignore_users);
 	return parameters;
 }
 

@@ -22,6 +22,7 @@ struct reservation_change {
 	uint64_t key;       /* 0 if unused */
 	const char *type;   /* NULL if unused */
 	bool force;
+	bool ignore_users;
 };
 
 /**

@@ -24,6 +24,7 @@ static int plan_register(const struct pr_out *out, uint64_t own, struct reservat
 	 * Never use "unfence" here, or a fenced node could restore its own access by registering.
 	 */
 	change->action = out->service_key ? "join" : "leave";
+	change->ignore_users = !out->service_key; /* SCSI lets the user of a disk unregister */
 	return 0;
 }
 

@@ -47,6 +47,15 @@ check "a dropped session logs in again" wait_until 60 eval '[ "$(logins)" -gt "$
 check "both paths are active again" wait_until 60 has_active "$map" 2
 equals "the registrations are unchanged" "$(listed)" "$before"
 
+exec {user}<"/dev/mapper/$map"
+fails_with "pr leave is refused while the map is open" "map-in-use:is in use" ctl pr leave "$map"
+equals "the refused leave removes no registration" "$(listed)" "$before"
+exits "pr leave --force succeeds while the map is open" 0 pr leave "$map" --force
+exits "pr join succeeds after the forced leave" 0 pr join "$map"
+check "mpathpersist unregisters while the map is open" "$scenario_build/tools/pathd-mpathpersist" --out --register \
+	--param-rk=aabbccccbbaa0001 --param-sark=0 "/dev/mapper/$map"
+exits "pr join succeeds after mpathpersist" 0 pr join "$map"
+exec {user}<&-
 exits "pr leave succeeds on node a" 0 pr leave "$map"
 equals "node a has no registration after pr leave" "$(registrations a)" 0
 second=/dev/$(disks_of 2)

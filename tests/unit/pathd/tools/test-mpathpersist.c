@@ -110,7 +110,7 @@ static const struct row rows[] = {
 	  { NODE, DONE },
 	  PERSIST_DONE,
 	  "",
-	  "{\"action\":\"leave\",\"map\":\"data\"}" },
+	  "{\"action\":\"leave\",\"map\":\"data\",\"ignore_users\":true}" },
 	{ "LVM preempts a host's key",
 	  "--out --preempt-abort --param-sark=0xaabbccccbbaa0002 --param-rk=0x" OWN
 	  " --prout-type=7 data",
