@@ -235,6 +235,9 @@ void config_visit_changes(const struct config *old, const struct config *new,
 	}
 	if (!same_devices(old, new))
 		visit(owner, "device");
+	if (memcmp(&old->reservation.nodes, &new->reservation.nodes,
+		   sizeof(new->reservation.nodes)) != 0)
+		visit(owner, "nodes");
 }
 
 /* Return the only data plane that uses @option, or NULL if both do. */

@@ -374,7 +374,8 @@ const char *config_keep_fixed(const struct config *old, struct config *new);
 /**
  * config_visit_changes - call @visit for each option ("section.key") that differs.
  *
- * Any change in the [device] sections is reported once, as "device".
+ * Any change in the [device] sections is reported once, as "device", and a change of the IDs in
+ * the node list as "nodes".
  */
 void config_visit_changes(const struct config *old, const struct config *new,
 			  void (*visit)(void *owner, const char *option), void *owner);

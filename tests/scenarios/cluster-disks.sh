@@ -25,6 +25,10 @@ pid_b=$pathd_pid
 node_log_in b one
 start_node a 1
 node_log_in a one
+echo '3 c' >>"$work/a/nodes"
+equals "a reload reports a change of the node list" "$(on a ctl reload)" "nodes: changed"
+sed -i '$d' "$work/a/nodes"
+on a ctl reload >/dev/null
 check "a login makes no cluster disk" reaches a off 11 12 13
 check "node b still writes" writes b 11
 arbiter=$(tgt_wwid 11)
