@@ -93,8 +93,9 @@ static const struct dsm_reservation_nexus *find(const struct dsm_reservation_vie
 	return NULL;
 }
 
+/* @preempted: another node has removed the key, so what this node registered is out of date. */
 static struct json_object *describe_path(const struct path *path,
-					 const struct dsm_reservation_nexus *nexus)
+					 const struct dsm_reservation_nexus *nexus, bool preempted)
 {
 	struct json_object *out = json_object_new_object();
 	char name[32];
@@ -103,7 +104,9 @@ static struct json_object *describe_path(const struct path *path,
 	put_text(out, "path", name);
 	put_text(out, "portal", path->nexus->portal);
 	put_text(out, "registration",
-		 registration_name(nexus ? nexus->registration : DSM_REGISTRATION_UNKNOWN));
+		 registration_name(preempted ? DSM_REGISTRATION_NO
+				   : nexus   ? nexus->registration
+					     : DSM_REGISTRATION_UNKNOWN));
 	put_flag(out, "admitted", path->registered);
 	/* "down" is part of the API. */
 	put_text(out, "reason", !nexus || nexus->path.nexus == 0 ? "down" : nexus->reason);
@@ -161,15 +164,18 @@ static void put_lists(struct json_object *out, const struct map *map,
 	const uint64_t own = view->record->key != 0 ? view->record->key : map->manager->node.key;
 	struct json_object *keys = json_object_new_array();
 	struct json_object *paths = json_object_new_array();
+	bool preempted = view->state == DSM_RESERVATION_STATE_FENCED && view->keys_known;
 	const struct path *path;
 
-	for (size_t i = 0; i < reservation->key_count; i++)
+	for (size_t i = 0; i < reservation->key_count; i++) {
+		preempted &= reservation->keys[i].key != own;
 		json_object_array_add(keys,
 				      reservation_describe_key(reservation->keys[i].key,
 							       reservation->keys[i].registrations,
 							       own));
+	}
 	list_for_each(path, &map->paths, in_map)
-		json_object_array_add(paths, describe_path(path, find(view, path->id)));
+		json_object_array_add(paths, describe_path(path, find(view, path->id), preempted));
 	put(out, "keys", keys);
 	put(out, "paths", paths);
 }

@@ -46,6 +46,7 @@ check "reconnect: node a is still joined" on a is_state joined
 exits "a node cannot fence itself" 1 on b pr fence 2 --all
 exits "node b fences node a" 0 on b pr fence 1 --all
 check "node a detects that it is fenced" on a wait_until 5 is_state fenced
+check "the fenced node reports no path as registered" on a has_registered 0
 fatal_on_success refused "writes fail on the fenced node" "not permitted|ermission|failed" 1 on a write 51
 fatal_on_success refused "write zeroes fails on the fenced node, although tgt would allow it" "not permitted|ermission|failed" 1 on a zero
 exits "pr verify exits with status 3 on the fenced node" 3 on a pr verify --all
