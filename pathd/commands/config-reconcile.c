@@ -295,10 +295,11 @@ int manager_apply_config(struct manager *manager, const struct manager_reply *re
 	return 0;
 }
 
-int reconcile_check_not_declared(const char *file, const char *what, struct fault *fault)
+int reconcile_check_not_declared(const char *file, const char *kind, const char *name,
+				 struct fault *fault)
 {
 	if (!file[0])
 		return 0;
-	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM, "%s is set in %s", what,
-			       file);
+	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+			       "a command cannot change section [%s %s] of %s", kind, name, file);
 }

@@ -85,8 +85,9 @@ void reconcile_free_steps(struct manager *manager);
  * removes the latter, a command can delete it or store it as its own. `pathctl import` does that.
  */
 const char *reconcile_declaring_file(const struct login_record *record);
-/** Returns -EPERM if @what is declared in @file ("": in no file), so that no command may change it. */
-int reconcile_check_not_declared(const char *file, const char *what, struct fault *fault);
+/** Returns -EPERM if @file ("": no file) has the section [@kind @name], which no command may change. */
+int reconcile_check_not_declared(const char *file, const char *kind, const char *name,
+				 struct fault *fault);
 
 /* node-corosync.c */
 /**

@@ -230,7 +230,7 @@ static int check_files(const struct login_change *change, const struct target *t
 		return 0;
 	list_for_each(record, &target->login_records, of_target)
 		if (is_portal_selected(change, &record->address) &&
-		    reconcile_check_not_declared(record->file, "the login", fault) < 0)
+		    reconcile_check_not_declared(record->file, "login", target->name, fault) < 0)
 			return -EPERM;
 	return 0;
 }

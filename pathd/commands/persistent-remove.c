@@ -133,8 +133,8 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 	list_for_each(record, &manager->sessions->login_records, node) {
 		if (!matches(&removal, record))
 			continue;
-		if (reconcile_check_not_declared(reconcile_declaring_file(record), "the login",
-						 fault) < 0)
+		if (reconcile_check_not_declared(reconcile_declaring_file(record), "login",
+						 record->target->name, fault) < 0)
 			return -EPERM;
 		count++;
 	}

@@ -118,7 +118,7 @@ int manager_portal_add(struct manager *manager, const char *portal,
 		return -EINVAL;
 	if (found && found->file[0] && options && !options->file &&
 	    (options->has_auth || options->values.given != 0 || options->from_count > 0))
-		return reconcile_check_not_declared(found->file, "the portal", fault);
+		return reconcile_check_not_declared(found->file, "portal", found->name, fault);
 	code = login_interfaces_for_discovery(options, stored->from, fault);
 	if (code == 0)
 		code = options_from_login(manager, options, &stored->options, fault);
@@ -200,8 +200,8 @@ static int remove_by_name(struct manager *manager, const char *text, bool isns,
 		return -EINVAL;
 	portal = portal_find(manager, &address);
 	if (is_kind(portal, isns))
-		return reconcile_check_not_declared(portal->file,
-						    isns ? "the iSNS server" : "the portal", fault)
+		return reconcile_check_not_declared(portal->file, isns ? "isns" : "portal",
+						    portal->name, fault)
 			       ?: portal_remove(portal, reply, fault);
 	list_for_each(portal, &manager->discovery->portals, node)
 		if (is_kind(portal, isns))

@@ -222,7 +222,7 @@ static const struct cause_row rows[] = {
 	  "them)" },
 	{ CAUSE_SET_BY_CONFIGURATION, 0, "set-by-configuration", "PermissionDenied",
 	  CAUSE_STATUS_FAILED,
-	  "change the setting in the configuration file, then run `pathctl reload`" },
+	  "edit that configuration file in /etc/pathd, then run `pathctl reload`" },
 	{ CAUSE_CREDENTIALS_NOT_GLOBAL, 0, "credentials-not-global", "NotSupported",
 	  CAUSE_STATUS_UNSUPPORTED,
 	  "pass the initiator's credentials (--user, --secret-file) to `pathctl portal add`, "
