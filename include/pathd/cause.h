@@ -48,7 +48,7 @@ enum cause {
 
 	CAUSE_BAD_CONFIGURATION, /* error in the configuration files */
 
-	/* Discovery failed. The portal record is not deleted. */
+	/* Discovery failed. */
 	CAUSE_DISCOVERY_REFUSED,
 	CAUSE_DISCOVERY_FAILED,
 	CAUSE_ISNS_FAILED,

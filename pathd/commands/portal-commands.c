@@ -60,6 +60,7 @@ static void apply_addition(const struct command_change *change)
 	}
 	memcpy(portal->file, stored->file, sizeof(portal->file));
 	portal->transient = change->transient;
+	portal->tentative = !stored->file[0] && (!found || found->tentative);
 	if (found && !isns) {
 		portal->options = stored->options;
 		strcpy(portal->from, stored->from);

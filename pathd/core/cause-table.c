@@ -138,15 +138,11 @@ static const struct cause_row rows[] = {
 	{ CAUSE_DISCOVERY_REFUSED, 0, "discovery-refused", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
 	  "check that the portal allows this host's initiator name (`pathctl node show`); if it "
-	  "requires CHAP, remove the portal (`pathctl portal remove`), then add it again with "
-	  "a user name and secret (--user, --secret-file)" },
+	  "requires CHAP, add the portal with a user name and secret (--user, --secret-file)" },
 	{ CAUSE_DISCOVERY_FAILED, 0, "discovery-failed", "Failed", CAUSE_STATUS_FAILED,
-	  "check the address. The portal remains configured: refresh it to retry (`pathctl "
-	  "portal refresh`), or remove it (`pathctl portal remove`)" },
+	  "check the address, and that this host can reach it (`pathctl ping`)" },
 	{ CAUSE_ISNS_FAILED, 0, "isns-failed", "Failed", CAUSE_STATUS_FAILED,
-	  "check the address, and that the server allows this host (`pathctl node show`). The "
-	  "server remains configured: refresh it to retry (`pathctl isns refresh`), or remove "
-	  "it (`pathctl isns remove`)" },
+	  "check the address, and that the server allows this host (`pathctl node show`)" },
 
 	{ CAUSE_DIGEST_NEGOTIATION_FAILED, 0, "digest-negotiation-failed", "Failed",
 	  CAUSE_STATUS_FAILED,

@@ -56,8 +56,8 @@ static const struct event_row rows[] = {
 	{ EVENT_STATE_CHANGE, "portal", "failed", "portal-failed",
 	  "deb0b3f4a7b2411db3a0217c607fe13d", "Discovery on portal @PATHD_OBJECT@ failed",
 	  "Existing sessions are not affected, but new targets are not discovered. pathd "
-	  "retries the discovery. If the address is wrong, run `pathctl portal remove "
-	  "@PATHD_OBJECT@`." },
+	  "retries the discovery, unless `pathctl portal add` has failed with this error. If "
+	  "the address is out of date, run `pathctl portal remove @PATHD_OBJECT@`." },
 	{ EVENT_STATE_CHANGE, "isns", "failed", "isns-failed", "ec9922394a6a4682ab838a10590bf21c",
 	  "Discovery through iSNS server @PATHD_OBJECT@ failed",
 	  "Existing sessions and known targets are not affected, but new targets are not "

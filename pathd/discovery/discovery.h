@@ -168,7 +168,7 @@ void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms);
 void portals_recheck(const struct target *target, uint64_t outage_ms);
 /** Retries a failed discovery at @address soon, because a session has just logged in there. */
 void portal_on_login(struct manager *manager, const struct iscsi_address *address);
-/** Records a failed discovery, fails the waiting commands and schedules a retry. */
+/** Records a failed discovery and fails the waiting commands. Frees a tentative portal, or retries. */
 void portal_fail(struct portal *portal, const struct fault *fault);
 /** Finds a SendTargets portal or an iSNS server. An address cannot be both. */
 struct portal *portal_find(struct manager *manager, const struct iscsi_address *address);

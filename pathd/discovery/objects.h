@@ -20,6 +20,7 @@ struct portal {
 	struct store_options options; /* for discovery; logins inherit (discovery/options.c) */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	bool transient;
+	bool tentative; /* a command is adding it; removed if its first discovery fails */
 	enum manager_portal_state state;
 	struct fault last_fault; /* code 0: none */
 	uint64_t discovered_us;

@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "pathd/cause.h"
+#include "core/removed.h"
 #include "discovery.h"
 #include "util/timer.h"
 
@@ -120,6 +121,7 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 		return;
 	}
 	portal->state = MANAGER_PORTAL_OK;
+	portal->tentative = false;
 	portal->last_fault.code = 0;
 	portal->pause_ms = 0;
 	if (portal->discovery_timer)
@@ -168,6 +170,21 @@ static void schedule_retry(struct portal *portal)
 	portal_schedule_discovery(portal, portal->pause_ms);
 }
 
+/* A mistyped address must not remain as a portal that fails indefinitely. Frees @portal. */
+static void undo_addition(struct portal *portal, struct fault fault)
+{
+	const struct store_change removal = { .op = STORE_DELETE,
+					      .table = portal->isns ? &store_isns_servers
+								    : &store_portals,
+					      .portal.address = portal->address };
+
+	fault_prefix(&fault, "nothing was added");
+	commands_fail(&portal->commands, &fault);
+	manager_store(portal->manager, &removal, 1, NULL, NULL, NULL);
+	removed_note(portal->manager, portal->isns ? "iSNS server" : "portal", portal->name);
+	portal_free(portal);
+}
+
 void portal_fail(struct portal *portal, const struct fault *fault)
 {
 	const bool reported = portal->last_fault.code == fault->code &&
@@ -179,6 +196,10 @@ void portal_fail(struct portal *portal, const struct fault *fault)
 	portal->state = MANAGER_PORTAL_FAILED;
 	if (!reported)
 		emit(portal, MANAGER_PORTAL_DISCOVERING, fault->text);
+	if (portal->tentative) {
+		undo_addition(portal, *fault);
+		return;
+	}
 	commands_fail(&portal->commands, fault);
 	end_discovery(portal);
 	schedule_retry(portal);

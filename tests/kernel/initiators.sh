@@ -27,7 +27,7 @@ log_in() { # N [OPTION…]
 	shift
 	for k in $(seq "$n"); do
 		if [ "$PEER" = pathd ]; then
-			ctl portal add "10.0.$k.2" || ctl portal refresh "10.0.$k.2:3260" || return
+			ctl portal add "10.0.$k.2" || ctl portal add "10.0.$k.2" || return
 		else
 			iscsiadm -m discovery -t st -p "10.0.$k.2" >/dev/null || return
 		fi

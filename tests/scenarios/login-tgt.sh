@@ -103,3 +103,8 @@ check "allow-none: session show reports the unused secret" eval 'ctl session sho
 refused "login to an unknown target fails with its name" "iqn.2026-01.org.example:nobody" 1 ctl login iqn.2026-01.org.example:nobody
 refused "portal add rejects an invalid port" "." 1 ctl portal add 127.0.0.1:99999
 refused "portal add fails if the connection is refused" "127.0.0.1:9" 1 ctl portal add 127.0.0.1:9
+has_refusing_portal() { ctl portal list --names | grep -x 127.0.0.1:9; }
+equals "the portal that refused is not added" "$(has_refusing_portal)" ""
+end_pathd
+start_pathd
+equals "the portal that refused is not stored" "$(has_refusing_portal)" ""

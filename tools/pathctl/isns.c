@@ -81,7 +81,7 @@ static const struct option_spec add_options[] = {
 static const struct verb verbs[] = {
 	{ "list", "", 0, 0, "List iSNS servers", NULL, list_options, run_list },
 	{ "add", "ADDRESS[:PORT]", 1, 1, "Register with an iSNS server and query targets",
-	  "The server is added even if it does not respond. pathd repeats the query at "
+	  "A new server is added only if the query succeeds. pathd repeats the query at "
 	  "startup, after a state change notification, and at least every 5 minutes. The "
 	  "default port is 3205. Write an IPv6 address as [ADDRESS]:PORT.",
 	  add_options, run_add },

@@ -81,8 +81,8 @@ static const struct option_spec add_options[] = {
 static const struct verb verbs[] = {
 	{ "list", "", 0, 0, "List discovery portals", NULL, list_options, run_list },
 	{ "add", "ADDRESS[:PORT]", 1, 1, "Add a portal and discover its targets",
-	  "If the portal does not respond, it is still added, and pathd retries until it "
-	  "responds. Discovery is repeated at startup and by `pathctl portal refresh`. The "
+	  "A new portal is added only if the discovery succeeds. "
+	  "Discovery is repeated at startup and by `pathctl portal refresh`. The "
 	  "default port is 3260. Write an IPv6 address as [ADDRESS]:PORT. Login options also "
 	  "apply to logins to the targets that this portal reports.",
 	  add_options, run_add },

@@ -162,7 +162,7 @@ static void a_logout_from_a_mistyped_target_is_an_error(void **state)
 	assert_null(strstr(fault.text, FIXTURE_TARGET));
 }
 
-static void portal_is_stored_although_discovery_fails(void **state)
+static void new_portal_is_not_added_if_discovery_fails(void **state)
 {
 	struct fixture *fixture = *state;
 	struct fixture_command_result result;
@@ -176,9 +176,8 @@ static void portal_is_stored_although_discovery_fails(void **state)
 	fixture_wait(fixture, &result);
 	assert_true(result.code < 0);
 	assert_non_null(strstr(result.text, text));
-	/* A user who mistyped the address must learn that the portal was stored anyway. */
 	assert_int_equal(result.cause, CAUSE_DISCOVERY_FAILED);
-	assert_int_equal(status_of(fixture).portals, 1);
+	assert_int_equal(status_of(fixture).portals, 0);
 }
 
 static bool target_is_known(struct fixture *fixture)
@@ -194,7 +193,8 @@ static void discover_late(struct fixture *fixture, enum fixture_portal_behavior 
 
 	fixture->portals[0].behavior = behavior;
 	assert_int_equal(manager_portal_add(fixture->manager, fixture_portal_name(fixture, 0, text),
-					    NULL, &reply, NULL),
+					    &(struct manager_login_options){ .file = "pathd.conf" },
+					    &reply, NULL),
 			 0);
 	fixture_wait(fixture, &result);
 	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
@@ -1137,7 +1137,7 @@ int main(void)
 		ROW(adding_a_portal_again_succeeds),
 		ROW(repeated_removal_succeeds_but_unknown_name_fails),
 		ROW(a_logout_from_a_mistyped_target_is_an_error),
-		ROW(portal_is_stored_although_discovery_fails),
+		ROW(new_portal_is_not_added_if_discovery_fails),
 		ROW(discovery_is_retried_after_connection_failure),
 		ROW(discovery_is_retried_after_login_rejection),
 		ROW(discovery_uses_a_different_isid_per_portal),
