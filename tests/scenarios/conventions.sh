@@ -39,12 +39,16 @@ equals "ping --count prints one document on each line" "$(ctl ping 127.0.0.1 --c
 
 refused "a time without a unit is refused, with the right form" "300s" 2 ctl map set "$map" --no-path 300
 equals "the refused command has changed nothing" "$(map_field "$map" no_path_timeout_ms)" 900000
-check "a time with a unit is accepted" ctl map set "$map" --no-path 300s
+refused "a time with a unit is accepted, and the result is printed" "without a path: queue for 5min" 0 ctl map set "$map" --no-path 300s
 refused "map show prints the time with its unit" "queue for 5min" 0 ctl map show "$map"
 equals "a map can be named by its NBD socket" "$(map_field "$(map_field "$map" socket)" name)" "$map"
 
 refused "settings that could fail separately cannot be combined" "alias" 2 ctl map set "$map" --alias db --no-path fail
-check "the map gets an alias" ctl map set "$map" --alias db
+refused "the map gets an alias, which is printed" "alias +db" 0 ctl map set "$map" --alias db
+path=$(ctl path list "$map" --names | head -n 1)
+refused "policy set prints the settings of the paths" "$path .* weight 7" 0 ctl policy set "$map" weighted-paths --weight "$path=7"
+refused "policy set prints the policy that default selects" "policy +[a-z-]+ .built in" 0 ctl policy set "$map" default
+refused "node set prints the state of the secret" "default target secret: not set" 0 ctl node set --no-target-secret
 equals "--output prints the name without the alias" "$(ctl map list -o map | tail -1)" "$map"
 check "the path is disabled" ctl path fail 1:0 --force
 equals "--output prints the state without its reason" "$(ctl path list -o state | tail -1)" admin-failed

@@ -237,6 +237,28 @@ void map_print_tree(const struct screen *screen, struct json_object *reply)
 	}
 }
 
+void map_print_settings(const struct screen *screen, struct json_object *reply)
+{
+	struct json_object *map = member_of(reply, "map");
+	const size_t count = length_of(reply, "paths");
+	cleanup(freep) char *rows = path_rows(screen, reply, TREE_INDENT);
+	bool has_path_settings = false;
+
+	print_safe(screen->out, text_of(map, "name"), screen->utf8);
+	fputc('\n', screen->out);
+	if (*text_of(map, "alias"))
+		tree_note(screen, "", "alias", text_of(map, "alias"));
+	print_policy_note(screen, map);
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *path = element_of(reply, "paths", i);
+
+		has_path_settings |= flag_of(path, "preferred") || number_of(path, "weight") > 0 ||
+				     strcmp(text_of(path, "role"), "unset") != 0;
+	}
+	if (has_path_settings)
+		tree_rows(screen, "", rows, count);
+}
+
 static void format_map_name(struct cell *cell)
 {
 	const char *alias = cell->screen->columns ? "" : text_of(cell->row, "alias");

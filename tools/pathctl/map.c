@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 
 #include "context.h"
+#include "lib/call.h"
 #include "lib/json.h"
 #include "list.h"
 #include "map.h"
@@ -75,12 +76,29 @@ static enum status run_show(struct context *context, const struct arguments *arg
 	return show(context, "GetMap", map_parameters(arguments), map_print_tree);
 }
 
+enum status map_change(struct context *context, const char *method, struct json_object *parameters,
+		       const char *map)
+{
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+	const enum status status = show(context, method, parameters, NULL);
+
+	if (status != STATUS_DONE || context->json)
+		return status;
+	parameters = json_object_new_object();
+	json_add_text(parameters, "map", map);
+	/* The change has succeeded even if this fails, as it does for a map that awaits adoption. */
+	if (pathd_call_on(&call, &context->client, context->socket_path, "GetMap", parameters,
+			  (int)context->timeout_s * 1000) == 0)
+		map_print_settings(&context->screen, call.reply);
+	return STATUS_DONE;
+}
+
 static enum status run_rename(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = map_parameters(arguments);
 
 	json_add_text(parameters, "name", arguments_word(arguments, 1));
-	return show(context, "RenameMap", parameters, NULL);
+	return map_change(context, "RenameMap", parameters, arguments_word(arguments, 1));
 }
 
 static enum status run_switch(struct context *context, const struct arguments *arguments)
@@ -119,7 +137,8 @@ static enum status set_alias(struct context *context, const struct arguments *ar
 	struct json_object *parameters = map_parameters(arguments);
 
 	json_add_text(parameters, "alias", *alias ? alias : NULL);
-	return show(context, "SetMapAlias", parameters, NULL);
+	return map_change(context, "SetMapAlias", parameters,
+			  *alias ? alias : arguments_word(arguments, 0));
 }
 
 static enum status run_set(struct context *context, const struct arguments *arguments)
@@ -140,7 +159,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	if (no_path && add_no_path(context, no_path, parameters) != STATUS_DONE)
 		return STATUS_USAGE;
 	json_add_text(parameters, "failback", failback);
-	return show(context, "SetMap", take(parameters), NULL);
+	return map_change(context, "SetMap", take(parameters), arguments_word(arguments, 0));
 }
 
 static enum status run_accept(struct context *context, const struct arguments *arguments)

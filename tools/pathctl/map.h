@@ -1,12 +1,25 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #pragma once
 
+#include "context.h"
+
 struct json_object;
 struct screen;
 struct table;
 
 /** map_print_tree - print a GetMap reply as a tree of the map, its path groups and their paths. */
 void map_print_tree(const struct screen *screen, struct json_object *reply);
+
+/** map_print_settings - print the name and the settings that commands can change, from a GetMap reply. */
+void map_print_settings(const struct screen *screen, struct json_object *reply);
+
+/**
+ * map_change - call @method, and print the resulting settings of the map.
+ * @parameters: consumed
+ * @map: identifies the map after the change
+ */
+enum status map_change(struct context *context, const char *method, struct json_object *parameters,
+		       const char *map);
 
 /** map_policy_source - describe where a policy was set: "built in", "pathd.conf", … */
 const char *map_policy_source(const char *source);

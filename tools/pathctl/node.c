@@ -83,17 +83,24 @@ static enum status set_name(struct context *context, const char *name)
 	return show(context, "SetNodeName", parameters, print_name);
 }
 
+/* Deletes the secret if @file is NULL. */
 static enum status set_target_secret(struct context *context, const char *file)
 {
 	struct json_object *secret = NULL;
-	struct json_object *parameters;
-	const enum status status = secret_load(context, file, &secret);
+	struct json_object *parameters = NULL;
+	enum status status = file ? secret_load(context, file, &secret) : STATUS_DONE;
 
 	if (status != STATUS_DONE)
 		return status;
-	parameters = json_object_new_object();
-	json_object_object_add(parameters, "secret", secret);
-	return show(context, "SetTargetSecret", parameters, NULL);
+	if (secret) {
+		parameters = json_object_new_object();
+		json_object_object_add(parameters, "secret", secret);
+	}
+	status = show(context, "SetTargetSecret", parameters, NULL);
+	if (status == STATUS_DONE && !context->json)
+		fprintf(context->screen.out, "default target secret: %s\n",
+			file ? "set" : "not set");
+	return status;
 }
 
 /* Makes one call, so that a command that fails has changed nothing. */
@@ -113,10 +120,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 		return set_name(context, name);
 	if (default_name)
 		return show(context, "ResetNodeName", NULL, print_name);
-	if (file)
-		return set_target_secret(context, file);
-	return no_secret ? show(context, "SetTargetSecret", NULL, NULL)
-			 : set_ids(context, arguments);
+	return ids ? set_ids(context, arguments) : set_target_secret(context, file);
 }
 
 static const struct option_spec set_options[] = {

@@ -8,6 +8,7 @@
 #include "context.h"
 #include "lib/json.h"
 #include "list.h"
+#include "map.h"
 #include "table.h"
 
 #define WEIGHT_MAX 4294967295LL
@@ -104,7 +105,7 @@ static enum status set(struct context *context, const struct arguments *argument
 	}
 	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	json_add_text(parameters, "policy", arguments_word(arguments, 1));
-	return show(context, "SetPolicy", parameters, NULL);
+	return map_change(context, "SetPolicy", parameters, arguments_word(arguments, 0));
 }
 
 static enum status run_set(struct context *context, const struct arguments *arguments)
@@ -121,7 +122,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 					   option->name);
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", arguments_word(arguments, 0));
-	return show(context, "ResetPolicy", parameters, NULL);
+	return map_change(context, "ResetPolicy", parameters, arguments_word(arguments, 0));
 }
 
 static const struct option_spec set_options[] = {
