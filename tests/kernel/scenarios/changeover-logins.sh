@@ -46,8 +46,8 @@ equals "only the automatic logins are persistent" "$(targets_of persistent)" "$a
 equals "the configuration has device sections only for LIO and its one product" "$(grep -c '^\[device' /etc/pathd/conf.d/00-import.conf)" 2
 equals "no copy of the CHAP secret is left" "$(grep -rl initiator-secret /etc/pathd)" ""
 ctl doctor >"$work/doctor.log"
-equals "doctor has no complaint about the configuration" \
-	"$(grep -E '^(warning|problem): (configuration|no-path-timeout|command-timeout)' "$work/doctor.log")" ""
+equals "doctor has no complaint about the configuration or the adopted sessions" \
+	"$(grep -E '^(warning|problem): (configuration|no-path-timeout|command-timeout|recovery_tmo)' "$work/doctor.log")" ""
 equals "doctor gives no advice about the stopped multipathd" "$(grep -c 'blacklist these disks' "$work/doctor.log")" 0
 check "a second import of the files succeeds" ctl import --files-only
 equals "a reload changes nothing after it" "$(ctl reload)" "nothing changed"

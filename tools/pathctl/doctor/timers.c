@@ -18,6 +18,7 @@
 /* Unexpected timeout settings, collected over all sessions of pathd. */
 struct mismatches {
 	char sessions[300]; /* sessions with an unexpected recovery_tmo */
+	char adopted[300];  /* sessions with a recovery_tmo from before the migration */
 	char timeouts[300]; /* disks with an unexpected command timeout */
 	char hosts[300];    /* SCSI hosts without an eh_deadline */
 	bool by_multipathd;
@@ -85,6 +86,11 @@ static void check_recovery_tmo(struct doctor *doctor, const char *session,
 	    strcmp(state, "LOGGED_IN") != 0)
 		return;
 	snprintf(text, sizeof(text), "%s %lld s", last_component(session), (long long)recovery_s);
+	if (doctor->conflict.multipathd == CONFLICT_ABSENT &&
+	    machine_number(doctor, -1, "%s/creator", session) != -1) { /* the PID of iscsid */
+		list_add(mismatches->adopted, sizeof(mismatches->adopted), text);
+		return;
+	}
 	list_add(mismatches->sessions, sizeof(mismatches->sessions), text);
 	mismatches->by_multipathd = mismatches->by_multipathd ||
 				    recovery_s == MULTIPATHD_RECOVERY_TMO_S;
@@ -132,6 +138,13 @@ static void check_sessions(struct doctor *doctor)
 			"the kernel blocks the I/O of a failed path: %s%s",
 			mismatches.sessions,
 			mismatches.by_multipathd ? " (multipathd writes 5 by default)" : "");
+	if (*mismatches.adopted)
+		add_finding(
+			doctor, LEVEL_NOTE, "recovery_tmo", NULL,
+			"these sessions from iscsid keep the value that multipathd set until their "
+			"logout or the next boot; as before the import, the kernel blocks the I/O of a "
+			"failed path for this long, even if a write drain is shorter or longer: %s",
+			mismatches.adopted);
 	if (*mismatches.timeouts)
 		add_finding(
 			doctor, LEVEL_WARNING, "device/timeout",
