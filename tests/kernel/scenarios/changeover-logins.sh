@@ -57,6 +57,8 @@ session=$(ctl session list "$manual" --names | head -n 1)
 ctl session drop "$session" >/dev/null
 has_reconnected() { [ "$(ctl session list --json | jq -r ".sessions[] | select(.id == $session) | [.logins, .state] | join(\" \")")" = "1 up" ]; }
 check "a manual session reconnects with its CHAP credentials" wait_until 30 has_reconnected
+check "the manual login is logged out" ctl logout "$manual"
+check "a new login uses the CHAP credentials of the node record" ctl login "$manual"
 
 # ---- a platform changes the logins ----
 
