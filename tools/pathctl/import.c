@@ -95,6 +95,7 @@ static enum status run_import(struct context *context, const struct arguments *a
 	if (!*root)
 		dump = effective_query();
 	import_nodes(&plan, root);
+	import_keep_chap_options(&plan, root);
 	import_maps(&plan, root, &dump);
 	free(dump.text);
 	if (is_migrated) {

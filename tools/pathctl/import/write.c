@@ -4,7 +4,6 @@
 #include "base/whole-file.h"
 #include "pathd/conflict.h"
 
-#include "conf-entries.h"
 #include "machine.h"
 #include "plan.h"
 
@@ -36,12 +35,24 @@ bool import_drops_logins(const struct plan *plan, const char *root)
 	for (char *rest = earlier; rest;) {
 		const char *line = strsep(&rest, "\n");
 
-		if ((strncmp(line, "[login ", 7) == 0 ||
-		     conf_is_one_of(line, "[initiator] [chap]")) &&
+		if ((strncmp(line, "[login ", 7) == 0 || strcmp(line, "[initiator]") == 0) &&
 		    !strstr(text, line))
 			return true;
 	}
 	return false;
+}
+
+void import_keep_chap_options(struct plan *plan, const char *root)
+{
+	cleanup(freep) char *earlier = machine_text(root, IMPORT_FILE);
+	char *rest = earlier ? strstr(earlier, "\n[chap]\n") : NULL;
+	char key[64], value[200];
+
+	while (rest && strncmp(rest, "\n\n", 2) != 0) {
+		if (sscanf(rest, "\n%63[a-z-] = %199[^\n]", key, value) == 2)
+			plan_set(plan, "chap", key, value, NULL);
+		rest = strchr(rest + 1, '\n');
+	}
 }
 
 bool import_logins_are_migrated(const char *root, bool migrates)

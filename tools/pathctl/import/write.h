@@ -14,10 +14,16 @@ struct plan;
 #define IMPORT_SERVICES "/etc/pathd/import/services"
 
 /**
- * import_drops_logins - return whether the file from an earlier import has a login, or a
- * section that stored logins depend on, that @plan lacks.
+ * import_drops_logins - return whether the file from an earlier import has a login or an
+ * initiator name that @plan lacks.
  */
 bool import_drops_logins(const struct plan *plan, const char *root);
+
+/**
+ * import_keep_chap_options - add the [chap] options of an earlier import to @plan. Stored secrets
+ * still need them when their node records have no session or no longer exist.
+ */
+void import_keep_chap_options(struct plan *plan, const char *root);
 
 /**
  * import_logins_are_migrated - return whether pathd's stored logins have replaced the node records.
