@@ -71,12 +71,12 @@ program iscsiadm <<<'echo "iscsiadm $*" >>calls; [ ! -e no-record ] || [ $# != 6
 program multipathd <<<'[ "$1" != show ] || [ -e blacklisted ] || echo 3600a one'
 for name in pathd iscsid udevadm; do program $name </dev/null; done
 
-changeover() { # import|leave
+changeover() { # prepare|import|leave|remove
 	PATH=$work/bin:$PATH PATHD_CHANGEOVER_TIMEOUT=1 unshare --mount bash -c '
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/compat/changeover/pathd-changeover" "$1"
 }
-begin() { rm -f "$work/etc/pathd/import"/{services,automatic} "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,own-key,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
+begin() { mkdir -p "$work/etc/pathd/import"; rm -f "$work/etc/pathd/import"/{services,automatic} "$work/bin"/{calls,go,slow,no-*,*-runs,other-map,own-key,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/calls" "${@/#/$work/bin/}"; } # FILE…
 call_count() { grep -c -- "$1" "$work/bin/calls"; } # PATTERN
 was_called() { [ "$(call_count "$1")" != 0 ]; }
 wait_for() { # COMMAND…
@@ -142,11 +142,22 @@ begin no-login
 plan_logins
 refused "import fails if it cannot store a login" "pathctl import. again" 1 changeover import
 equals "that import does not reload, which would log out" "$(call_count 'pathctl reload')" 0
+imported_files() { (cd "$work/etc/pathd" && grep -rs '' conf.d import | sort | xargs); }
 begin no-maps
+rm -f "$work/etc/pathd"/{conf.d,import}/*
+changeover prepare
 plan_logins
 changeover import 2>/dev/null
-equals "the rollback leaves no declared login" "$(cat "$work/etc/pathd/conf.d/00-import.conf")" "[map]"
-rm "$work/etc/pathd/conf.d/00-import.conf"
+equals "the rollback of a first import leaves no file" "$(imported_files)" ""
+begin no-maps
+echo earlier | tee "$work/etc/pathd/conf.d/00-import.conf" >"$work/etc/pathd/import/a.secret"
+changeover prepare
+plan_logins
+echo later | tee "$work/etc/pathd/import/a.secret" >"$work/etc/pathd/import/b.secret"
+changeover import 2>/dev/null
+equals "the rollback restores the files of an earlier import" "$(imported_files)" "conf.d/00-import.conf:earlier import/a.secret:earlier"
+check "no copy of the secrets is left" [ ! -e "$work/run/pathd-import-backup" ]
+rm "$work/etc/pathd"/{conf.d,import}/*
 
 begin other-map
 mkdir "$work/run/pathd/claimed" && touch "$work/run/pathd/claimed/naa.600a"

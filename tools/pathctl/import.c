@@ -131,6 +131,8 @@ static enum status run_import(struct context *context, const struct arguments *a
 			context, "use --force to import anyway",
 			"the import would remove logins or their settings from " IMPORT_FILE
 			" that open-iscsi no longer has; nothing was changed");
+	if (migrates && migration_run(context, "prepare") != STATUS_DONE)
+		return STATUS_FAILED;
 	if (import_write(&plan, root, &fault) < 0)
 		return report_error(context, NULL, "%s", fault.text);
 	return migrates ? migration_run(context, "import") : STATUS_DONE;

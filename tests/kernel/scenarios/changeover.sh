@@ -37,6 +37,7 @@ echo nonsense >/etc/pathd/conf.d/mine.conf
 refused "import fails if pathd's configuration has a syntax error" "mine.conf:1" 1 ctl import
 check "iscsid and multipathd still run after the failed import" eval 'runs iscsid && runs multipathd'
 rm /etc/pathd/conf.d/mine.conf
+equals "the failed import leaves no file" "$(find /etc/pathd -type f)" ""
 check "import succeeds" ctl import
 equals "the CHAP secret is in neither the import output nor conf.d" "$(cat "$work/import.log" /etc/pathd/conf.d/* | grep -c initiator-secret)" 0
 check "import stops iscsid and multipathd" eval '! runs iscsid && ! runs multipathd'
