@@ -115,6 +115,7 @@ pathctl_lib = static_library(
     'pathctl/doctor/conflicts.c',
     'pathctl/doctor/daemon.c',
     'pathctl/doctor/doctor.c',
+    'pathctl/doctor/fstab.c',
     'pathctl/doctor/host.c',
     'pathctl/doctor/kernel.c',
     'pathctl/doctor/machine.c',

@@ -36,6 +36,14 @@ doctor_reports "doctor reports the device-mapper version" "^ok: device-mapper: v
 doctor_reports "doctor reports the daemon's open file limit" "^ok: open files: .*[0-9]"
 check_json "doctor reports no warning for a correct setup" 0 '.worst == "ok" or .worst == "note"' ctl doctor
 
+mkfs.ext4 -q -L data "/dev/mapper/$map"
+udevadm trigger --settle --action=change "/dev/mapper/$map"
+printf '%s\n' "LABEL=data /a ext4 defaults 0 2" "/dev/$(disks_of 1) /b ext4 _netdev 0 2" >/etc/fstab
+doctor
+doctor_reports "doctor adds _netdev to an fstab line" "^problem: /etc/fstab:1: .*LABEL=data /a ext4 defaults,_netdev 0 2"
+doctor_reports "doctor replaces a path with its map" "^problem: /etc/fstab:2: .*/dev/mapper/$map /b ext4 _netdev 0 2"
+: >/etc/fstab
+
 for session in /sys/class/iscsi_session/session*; do
 	echo 5 >"$session/recovery_tmo"
 done

@@ -28,8 +28,8 @@ static const char *const level_names[] = {
 };
 
 static const struct check *const check_groups[] = {
-	daemon_checks, kernel_checks, conflict_checks, udev_checks,
-	queue_checks,  timer_checks,  network_checks,  host_checks,
+	daemon_checks, kernel_checks,  conflict_checks, udev_checks, queue_checks,
+	timer_checks,  network_checks, fstab_checks,    host_checks,
 };
 
 void add_finding(struct doctor *doctor, enum level level, const char *what, const char *hint,
@@ -152,7 +152,7 @@ static const struct verb verbs[] = {
 	{ "", "", 0, 0, "Check this host for configuration problems",
 	  "Checks the daemon, kernel features, conflicts with iscsid and multipathd, udev "
 	  "rules, I/O "
-	  "queueing, timeouts, the network, resource limits, permissions and directories. "
+	  "queueing, timeouts, the network, /etc/fstab, resource limits, permissions and directories. "
 	  "Each line has "
 	  "the form LEVEL: SUBJECT: FINDING: HINT, where LEVEL is `ok`, `note`, `warning` or "
 	  "`problem`. "

@@ -57,6 +57,7 @@ extern const struct check udev_checks[];     /* udev and its rules */
 extern const struct check queue_checks[];    /* queueing of I/O without a path; data digests */
 extern const struct check timer_checks[];    /* conflicting timeouts */
 extern const struct check network_checks[];  /* the interfaces that sessions use */
+extern const struct check fstab_checks[];    /* lines that would break the boot */
 extern const struct check host_checks[];     /* limits, permissions, directories, clock */
 
 /**

@@ -785,6 +785,113 @@ static const char *finding(const char *root, const char *prefix)
 	return "";
 }
 
+/* Creates a block device in the sysfs directory @parent. @uuid is NULL unless it is a dm device. */
+static void put_block(const char *root, const char *parent, const char *name, const char *uuid,
+		      const char *alias, const char *slave)
+{
+	char path[256], target[256];
+
+	snprintf(path, sizeof(path), "%s/%s/", parent, name);
+	put(root, path, "");
+	snprintf(path, sizeof(path), "sys/class/block/%s", name);
+	snprintf(target, sizeof(target), "../../../%s/%s", parent, name);
+	put_link(root, path, target);
+	snprintf(path, sizeof(path), "dev/%s", name);
+	put(root, path, "");
+	if (!uuid)
+		return;
+	snprintf(path, sizeof(path), "%s/%s/dm/uuid", parent, name);
+	put(root, path, uuid);
+	snprintf(path, sizeof(path), "%s/%s/dm/name", parent, name);
+	put(root, path, alias);
+	snprintf(path, sizeof(path), "%s/%s/slaves/%s", parent, name, slave);
+	put(root, path, "");
+	snprintf(path, sizeof(path), "dev/mapper/%s", alias);
+	snprintf(target, sizeof(target), "../%s", name);
+	put_link(root, path, target);
+	snprintf(path, sizeof(path), "sys/class/block/%s/holders/%s", slave, name);
+	snprintf(target, sizeof(target), "%s/%s/%s", root, parent, name);
+	put_link(root, path, target);
+}
+
+/* sda is local, sdb is a path of an iSCSI map, sdd a plain iSCSI disk and sde a Fibre Channel path. */
+static void put_block_devices(const char *root)
+{
+	static const char virtual[] = "sys/devices/virtual/block";
+
+	put_session(root, "pathd:80a1b2c30000:0:0001\n");
+	put_block(root, "sys/devices/ata/block", "sda", NULL, NULL, NULL);
+	put_block(root, SESSION "/target3:0:0/3:0:0:1/block", "sdb", NULL, NULL, NULL);
+	put_block(root, SESSION "/target3:0:0/3:0:0:2/block", "sdd", NULL, NULL, NULL);
+	put_block(root, SESSION "/target3:0:0/3:0:0:2/block/sdd", "sdd1", NULL, NULL, NULL);
+	put_block(root, "sys/devices/fc/block", "sde", NULL, NULL, NULL);
+	put_block(root, virtual, "dm-3", "mpath-36001405", "data", "sdb");
+	put_block(root, virtual, "dm-4", "part1-mpath-36001405", "data-part1", "dm-3");
+	put_block(root, virtual, "dm-5", "LVM-a", "vg-lv", "dm-4");
+	put_block(root, virtual, "dm-6", "LVM-b", "local-lv", "sda");
+	put_block(root, virtual, "dm-7", "mpath-36005076", "fc", "sde");
+	put_link(root, "dev/disk/by-uuid/11-aa", "../../dm-5");
+	put_link(root, "dev/disk/by-uuid/22-bb", "../../sdd1");
+	put_link(root, "dev/disk/by-label/logs", "../../dm-4");
+	put_link(root, "dev/disk/by-path/ip-lun-1", "../../sdb");
+}
+
+/* Returns the line that the report recommends instead of @line, or "". */
+static const char *corrected(const char *root, const char *line)
+{
+	static char out[256];
+	const char *hint;
+
+	snprintf(out, sizeof(out), "# a comment\n%s\n", line);
+	put(root, "etc/fstab", out);
+	hint = strchr(finding(root, "problem: /etc/fstab:2: "), '`');
+	*out = '\0';
+	if (hint)
+		sscanf(hint, "`%255[^`]", out);
+	return out;
+}
+
+static void fstab_lines_that_break_the_boot_are_corrected(void **state)
+{
+	static const char *const rows[][2] = {
+		{ "/dev/mapper/data /a ext4 noatime 0 2",
+		  "/dev/mapper/data /a ext4 noatime,_netdev 0 2" },
+		{ "UUID=11-aa /a\\040b xfs", "UUID=11-aa /a\\040b xfs defaults,_netdev" },
+		{ "LABEL=\"logs\" /a xfs ro", "LABEL=\"logs\" /a xfs ro,_netdev" },
+		{ "/dev/mapper/vg-lv none swap sw", "/dev/mapper/vg-lv none swap sw,nofail" },
+		{ "/dev/dm-5 /a xfs _netdev", "/dev/mapper/vg-lv /a xfs _netdev" },
+		{ "/dev/sdb /a xfs ro", "/dev/mapper/data /a xfs ro,_netdev" },
+		{ "/dev/sdb1 /a xfs nofail", "/dev/mapper/data-part1 /a xfs nofail" },
+		{ "/dev/disk/by-path/ip-lun-1 /a xfs _netdev", "/dev/mapper/data /a xfs _netdev" },
+		{ "/dev/sdd1 /a xfs _netdev", "UUID=22-bb /a xfs _netdev" },
+		{ "/dev/sde /a xfs ro", "/dev/mapper/fc /a xfs ro" },
+		{ "/dev/mapper/fc /a xfs ro", "" },
+		{ "UUID=11-aa /a xfs ro,_netdev", "" },
+		{ "UUID=11-aa /a xfs noauto", "" },
+		{ "UUID=11-aa /a xfs nofail", "" },
+		{ "UUID=11-aa /a gfs2 defaults", "" },
+		{ "UUID=absent /a xfs defaults", "" },
+		{ "#/dev/sdb /a xfs defaults", "" },
+		{ "/dev/sda /a xfs defaults", "" },
+		{ "/dev/dm-6 /a xfs defaults", "" },
+		{ "server:/dev/sdb /a nfs defaults", "" },
+	};
+
+	put_block_devices(*state);
+	put(*state, "proc/self/mountinfo", "22 1 254:6 / / rw - xfs /dev/mapper/local-lv rw\n");
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		assert_string_equal(corrected(*state, rows[i][0]), rows[i][1]);
+}
+
+static void luns_of_the_boot_target_need_no_netdev(void **state)
+{
+	put_block_devices(*state);
+	put(*state, "proc/self/mountinfo", "22 1 254:5 / / rw - xfs /dev/mapper/vg-lv rw\n");
+	assert_string_equal(corrected(*state, "UUID=11-aa / xfs defaults 0 1"), "");
+	assert_string_equal(corrected(*state, "UUID=22-bb /home xfs defaults 0 2"), "");
+	assert_string_equal(corrected(*state, "/dev/dm-5 / xfs ro"), "/dev/mapper/vg-lv / xfs ro");
+}
+
 static void invalid_option_is_a_problem(void **state)
 {
 	put(*state, "etc/pathd/pathd.conf", "[map]\nno_path = queue\n");
@@ -955,6 +1062,8 @@ int main(void)
 		ROOT_TEST(no_path_of_every_section_is_checked),
 		ROOT_TEST(portals_are_pinged_concurrently),
 		ROOT_TEST(connection_is_not_reused_after_a_timeout),
+		ROOT_TEST(fstab_lines_that_break_the_boot_are_corrected),
+		ROOT_TEST(luns_of_the_boot_target_need_no_netdev),
 		ROOT_TEST(invalid_option_is_a_problem),
 		ROOT_TEST(outdated_lines_are_reported),
 		ROOT_TEST(state_directory_on_a_volume_on_a_map_is_reported),

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Checks the lines of /etc/fstab whose devices are on maps or on pathd's sessions, through any layers
+ * of partitions, volumes or encryption. A device that does not exist now cannot be checked.
+ * Source: fstab(5), systemd.mount(5).
+ */
+#include <ctype.h>
+#include <json-c/json.h>
+#include <limits.h>
+#include <mntent.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+
+#include "doctor.h"
+#include "host/mounts.h"
+#include "lib/json.h"
+#include "pathctl/import/conf-entries.h"
+#include "pathctl/import/machine.h"
+
+/* The fields of a line, which keep their octal escapes. */
+struct entry {
+	char what[32]; /* "/etc/fstab:7" */
+	char source[256], point[256], type[32], options[1024], rest[32];
+};
+
+/* What a block device depends on. */
+struct storage {
+	bool has_map;
+	struct json_object *targets; /* a set: the names of the iSCSI targets */
+};
+
+/* Finds the kernel's name, such as "dm-3", for a device node or a tag such as UUID=. */
+static bool resolve(const struct doctor *doctor, const char *source, char name[NAME_MAX + 1])
+{
+	char tag[16], value[256], path[PATH_MAX];
+	cleanup(freep) char *node = NULL;
+
+	if (sscanf(source, "%15[A-Z]=\"%255[^\"]", tag, value) == 2 ||
+	    sscanf(source, "%15[A-Z]=%255s", tag, value) == 2) {
+		for (char *letter = tag; *letter; letter++)
+			*letter = (char)tolower(*letter);
+		machine_path(doctor, path, sizeof(path), "/dev/disk/by-%s/%s", tag, value);
+	} else if (strncmp(source, "/dev/", 5) == 0) {
+		machine_path(doctor, path, sizeof(path), "%s", source);
+	} else {
+		return false;
+	}
+	node = realpath(path, NULL);
+	/* The partitions of a path are deleted, so /dev/sdb1 may have no node. */
+	snprintf(name, NAME_MAX + 1, "%s", last_component(node ?: source));
+	return node || strncmp(source, "/dev/sd", 7) == 0;
+}
+
+/* Adds the maps and targets at or below the block device that the last component of @path names. */
+static void add_below(struct doctor *doctor, const char *path, void *owner)
+{
+	struct storage *storage = owner;
+	char text[PATH_MAX], target[256];
+	cleanup(freep) char *device = NULL;
+	const char *session;
+
+	machine_path(doctor, text, sizeof(text), "/sys/class/block/%s", last_component(path));
+	device = realpath(text, NULL);
+	if (!device)
+		return;
+	storage->has_map |= machine_is_map(device);
+	session = strstr(device, "/session");
+	if (session) {
+		snprintf(text, sizeof(text), "/sys/class/iscsi_session/session%d",
+			 atoi(session + strlen("/session")));
+		if (is_pathd_session(doctor, text) &&
+		    machine_read(doctor, target, sizeof(target), "%s/targetname", text))
+			json_add_flag(storage->targets, target, true);
+	}
+	/* The slaves of a partition of an MD device are listed in the parent directory. */
+	snprintf(text, sizeof(text), "/sys/class/block/%s%s/slaves/*", last_component(path),
+		 machine_has(doctor, "/sys/class/block/%s/partition", last_component(path)) ? "/.."
+											    : "");
+	machine_each(doctor, text, add_below, storage);
+}
+
+/* Replaces @name with its holder whose device-mapper UUID has one of @prefixes, if any. */
+static bool find_holder(const struct doctor *doctor, char name[NAME_MAX + 1], const char *prefixes)
+{
+	glob_t holders = machine_find("%s/sys/class/block/%s/holders/*", doctor->root, name);
+	bool found = false;
+
+	for (size_t i = 0; i < holders.gl_pathc && !found; i++) {
+		cleanup(freep) char *uuid = machine_line("%s/dm/uuid", holders.gl_pathv[i]);
+
+		uuid[strcspn(uuid, "-")] = '\0';
+		found = conf_is_one_of(uuid, prefixes);
+		if (found)
+			snprintf(name, NAME_MAX + 1, "%s", last_component(holders.gl_pathv[i]));
+	}
+	globfree(&holders);
+	return found;
+}
+
+/* If @name is a path of a map or a partition of one, replaces it with the map or its partition. */
+static bool replace_path(const struct doctor *doctor, char name[NAME_MAX + 1])
+{
+	const size_t letters = strcspn(name, "0123456789");
+	char device[NAME_MAX + 1], partition[32];
+
+	snprintf(device, sizeof(device), "%.*s", (int)letters, name);
+	snprintf(partition, sizeof(partition), "part%.8s", name + letters);
+	if (!find_holder(doctor, device, "mpath pathd") ||
+	    (name[letters] && !find_holder(doctor, device, partition)))
+		return false;
+	strcpy(name, device);
+	return true;
+}
+
+static void set_stable_source(const struct doctor *doctor, const char *name, struct entry *entry)
+{
+	glob_t links = machine_find("%s/dev/disk/by-uuid/*", doctor->root);
+	char other[NAME_MAX + 1];
+
+	strcpy(entry->source, "UUID=..."); /* it has no file system yet */
+	for (size_t i = 0; i < links.gl_pathc; i++)
+		if (resolve(doctor, links.gl_pathv[i] + strlen(doctor->root), other) &&
+		    strcmp(other, name) == 0)
+			snprintf(entry->source, sizeof(entry->source), "UUID=%s",
+				 last_component(links.gl_pathv[i]));
+	globfree(&links);
+	if (machine_read(doctor, other, sizeof(other), "/sys/class/block/%s/dm/name", name))
+		snprintf(entry->source, sizeof(entry->source), "/dev/mapper/%.200s", other);
+}
+
+/* Whether systemd waits for the device before it starts the network. */
+static bool is_awaited_early(struct entry *entry)
+{
+	const struct mntent mount = { .mnt_opts = entry->options };
+
+	return !conf_is_one_of(entry->type, "gfs2 ocfs2") && !hasmntopt(&mount, "_netdev") &&
+	       !hasmntopt(&mount, "nofail") && !hasmntopt(&mount, "noauto") &&
+	       !hasmntopt(&mount, "x-systemd.automount") && !hasmntopt(&mount, "x-initrd.mount");
+}
+
+static void check_entry(struct doctor *doctor, struct entry *entry,
+			struct json_object *boot_targets)
+{
+	cleanup(json_putp) struct json_object *targets = json_object_new_object();
+	struct storage storage = { .targets = targets };
+	char name[NAME_MAX + 1], hint[2048];
+	bool is_unstable, is_late = false;
+
+	if (!resolve(doctor, entry->source, name))
+		return;
+	is_unstable = (replace_path(doctor, name) && entry->source[0] == '/') ||
+		      strncmp(entry->source, "/dev/sd", 7) == 0 ||
+		      strncmp(entry->source, "/dev/dm-", 8) == 0;
+	add_below(doctor, name, &storage);
+	json_object_object_foreach(targets, target, unused)
+		is_late |= !has(boot_targets, target) && is_awaited_early(entry);
+	if (!is_late &&
+	    !(is_unstable && (storage.has_map || json_object_object_length(targets) > 0)))
+		return;
+	if (is_unstable)
+		set_stable_source(doctor, name, entry);
+	/* systemd ignores _netdev for swap space. */
+	snprintf(hint, sizeof(hint), "write `%s %s %s %s%s%s`", entry->source, entry->point,
+		 entry->type, entry->options,
+		 !is_late                           ? ""
+		 : strcmp(entry->type, "swap") == 0 ? ",nofail"
+						    : ",_netdev",
+		 entry->rest);
+	add_finding(
+		doctor, LEVEL_PROBLEM, entry->what, hint, "%s%s%s",
+		is_unstable
+			? "the name refers to a single path, or may refer to another device after a reboot"
+			: "",
+		is_unstable && is_late ? "; " : "",
+		is_late ? "the device is on iSCSI, but the boot waits for it before the network is up"
+			: "");
+}
+
+static void check_fstab(struct doctor *doctor)
+{
+	cleanup(json_putp) struct json_object *boot_targets = json_object_new_object();
+	cleanup(mounts_close) struct mounts mounts = mounts_open(doctor->root);
+	cleanup(freep) char *text = machine_text(doctor->root, "/etc/fstab");
+	char name[NAME_MAX + 1];
+	struct mount mount;
+	char *rest = text;
+
+	/* The initramfs has logged in to these targets, so all their LUNs are available early. */
+	while (mounts_next(&mounts, &mount))
+		if (conf_is_one_of(mount.point, "/ /usr /var") &&
+		    resolve(doctor, mount.source, name))
+			add_below(doctor, name, &(struct storage){ .targets = boot_targets });
+	for (unsigned int number = 1; rest; number++) {
+		struct entry entry = { .options = "defaults" };
+
+		snprintf(entry.what, sizeof(entry.what), "/etc/fstab:%u", number);
+		if (sscanf(strsep(&rest, "\n"), "%255s %255s %31s %1023s%31[^#]", entry.source,
+			   entry.point, entry.type, entry.options, entry.rest) >= 3)
+			check_entry(doctor, &entry, boot_targets);
+	}
+}
+
+const struct check fstab_checks[] = { { check_fstab }, { 0 } };
