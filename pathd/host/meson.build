@@ -14,6 +14,7 @@ host_lib = static_library(
     'interface.c',
     'known-hosts.c',
     'link-monitor.c',
+    'loopback.c',
     'machine.c',
     'mounts.c',
     'multipath-blacklist.c',

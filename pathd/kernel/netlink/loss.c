@@ -284,8 +284,16 @@ static bool is_unresponsive(const struct netlink_session *session)
 static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
 {
 	const struct netlink_session *session = owner;
+	const struct netlink_sessions *all = session->all;
+	const uint64_t stalled_ms = all->loopback.stalled_ms;
+	struct iscsi_liveness_usage usage = all->events->usage(all->owner, session->session_id,
+							       since_ms);
 
-	return session->all->events->usage(session->all->owner, session->session_id, since_ms);
+	/* While this host receives no packets at all, the other paths do not work either. */
+	if (stalled_ms != 0 &&
+	    session->watch.liveness.sampled_ms < stalled_ms + session->timers.path_timeout_ms)
+		usage.has_other_path = false;
+	return usage;
 }
 
 static const struct watch_queries queries = { .has_commands = has_commands, .usage = get_usage };
@@ -327,6 +335,8 @@ void netlink_session_check(struct netlink_session *session)
 		return;
 	}
 	watch_add_sample(&session->watch, &tcp, now_ms);
+	if (session->watch.ping != WATCH_PING_NONE)
+		loopback_test_poll(&session->all->loopback, now_ms);
 	action = watch_next_action(&session->watch, &queries, session, &next_ms, &fault);
 	if (action == WATCH_DEAD) {
 		netlink_session_lost(session, PLANE_DOWN_TIMEOUT, &fault);

@@ -11,6 +11,7 @@
 #include "base/list.h"
 #include "command.h"
 #include "host/link-monitor.h"
+#include "host/loopback.h"
 #include "kernel/sessions.h"
 #include "parameters.h"
 #include "util/pool.h"
@@ -139,6 +140,7 @@ struct netlink_sessions {
 	int event_fd;
 	sd_event_source *event_source;
 	struct link_monitor link_monitor;
+	struct loopback_test loopback;
 	sd_event_source *resync_timer;
 	bool resyncing;
 	bool resync_again; /* more events were lost during the resync */

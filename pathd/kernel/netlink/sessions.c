@@ -73,6 +73,7 @@ int netlink_sessions_open(const struct plane_config *config,
 	sessions->owner = owner;
 	sessions->event_fd = -1;
 	hash_init(&sessions->by_sid);
+	loopback_test_open(&sessions->loopback);
 	result = open_all(sessions, fault);
 	if (result < 0) {
 		netlink_sessions_close(sessions);
@@ -89,6 +90,7 @@ void netlink_sessions_close(struct netlink_sessions *sessions)
 	sessions->closing = true;
 	listen_close(sessions);
 	carrier_close(sessions);
+	closep(&sessions->loopback.fd);
 	sd_event_source_disable_unref(sessions->resync_timer);
 	if (sessions->executor)
 		pool_free(sessions->executor, EXECUTOR_WAIT_MS);
