@@ -115,17 +115,11 @@ create_array() { # SHAPE N
 	shape=$1 lun_count=$(($2 / 4)) luns_per_target=1
 	[ "$shape" = targets ] || luns_per_target=$((lun_count < 64 ? lun_count : 64))
 	network 4
-	# The rules of sg3-utils-udev start 18 processes for each path, which would hide everything else. Debian
-	# installs them with multipath-tools only, and the peer works without them.
-	mkdir -p /etc/udev/rules.d
-	touch /etc/udev/rules.d/{55-scsi-sg3_id,58-scsi-sg3_symlink}.rules
-	start_udev
 	load_modules sd_mod sg iscsi_tcp dm-multipath dm-round-robin dm-service-time dm-queue-length
 	create_backstores $((lun_count + 3)) 16
 	for ((first = 0; first < lun_count; first += luns_per_target)); do
 		lio_target "$iqn$first" 4 "${backstores[@]:first:luns_per_target}"
 	done
-	settle 300
 }
 discover() {
 	if [ "$PEER" = pathd ]; then
@@ -151,11 +145,6 @@ log_in_to_all() {
 	else
 		iscsiadm -m node -L all >"$work/login.log" 2>&1
 	fi
-}
-await_maps() { # SINCE: prints "sample login ms=…" when all maps have four paths and udev is idle
-	report_observed maps "$1" || exit 1
-	settle 3600
-	echo "sample login ms=$(($(epoch_ms) - $1))"
 }
 rest() { # WHAT SECONDS: stays idle while the host measures the guest's CPU time
 	echo "sample rest of=$1 seconds=$2"
@@ -240,13 +229,21 @@ throughput() { # prints the median of three runs of each block size, in microsec
 }
 host() { # SHAPE N IDLE-SECONDS
 	local from index
+	# The rules of sg3-utils-udev start 18 processes for each path, which would hide everything else. Debian
+	# installs them with multipath-tools only, and the peer works without them.
+	mkdir -p /etc/udev/rules.d
+	touch /etc/udev/rules.d/{55-scsi-sg3_id,58-scsi-sg3_symlink}.rules
+	start_udev
 	create_array "$1" "$2"
+	settle 300
 	rest without $(($3 / 4 + 1))
 	store_logins
 	start_observer maps "$lun_count"
 	from=$(epoch_ms)
 	log_in_to_all
-	await_maps "$from"
+	report_observed maps "$from" || exit 1
+	settle 3600
+	echo "sample login ms=$(($(epoch_ms) - from))"
 	command_counters=(/sys/class/scsi_device/*/device/iorequest_cnt)
 	nap $(($3 / 6)) # the daemons repeat some checks soon after a login
 	count_commands
@@ -267,8 +264,7 @@ host() { # SHAPE N IDLE-SECONDS
 }
 count_calls() { # NAME COMMAND…: prints the number of pathd's system calls while COMMAND runs, except clock reads
 	local tracer
-	# pathd waits for strace at each call, so strace must not wait for udev.
-	chrt --rr 3 strace -f -c -U calls,name -e 'trace=!clock_gettime,gettimeofday' -o "$work/calls-$1.log" -p "$pathd_pid" \
+	strace -f -c -U calls,name -e 'trace=!clock_gettime,gettimeofday' -o "$work/calls-$1.log" -p "$pathd_pid" \
 		2>"$work/strace-$1" &
 	tracer=$!
 	wait_until 10 grep -q attached "$work/strace-$1"
@@ -278,6 +274,7 @@ count_calls() { # NAME COMMAND…: prints the number of pathd's system calls whi
 	wait $tracer
 	echo "sample calls $1=$(awk '$2 == "total" { print $1 }' "$work/calls-$1.log")"
 }
+# pathd waits for strace at each call, so this runs without udev, which would compete with strace.
 calls() { # SHAPE N IDLE-SECONDS
 	create_array "$1" "$2"
 	store_logins
@@ -287,7 +284,7 @@ calls() { # SHAPE N IDLE-SECONDS
 		--config "$work/pathd.conf" --run-dir "$pathd_run" --state-dir "$pathd_state"
 	pathd_pid=$spawned
 	wait_until 10 grep -q '^State:.T' "/proc/$pathd_pid/status"
-	count_calls login await_maps "$(epoch_ms)"
+	count_calls login report_observed maps "$(epoch_ms)"
 	nap $(($3 / 4))
 	count_calls idle nap "$3"
 }
