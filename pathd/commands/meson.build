@@ -9,6 +9,7 @@ commands_lib = static_library(
     'config-reconcile-logins.c',
     'config-reconcile-steps.c',
     'config-reconcile.c',
+    'conflict-monitor.c',
     'discovery-oneshot.c',
     'follow-portals.c',
     'ipsec-commands.c',

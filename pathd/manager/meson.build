@@ -2,7 +2,7 @@
 # Startup, adoption, and the dispatch of data plane events.
 manager_lib = static_library(
   'manager',
-  files('adopt.c', 'conflict-monitor.c', 'manager.c', 'plane-events.c'),
+  files('adopt.c', 'manager.c', 'plane-events.c'),
   include_directories : daemon_includes,
   dependencies : manager_needs,
   gnu_symbol_visibility : 'hidden',
