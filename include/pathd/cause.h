@@ -46,6 +46,18 @@ enum cause {
 	CAUSE_IPSEC_UNAVAILABLE,
 	CAUSE_IPSEC_REDIRECT,
 
+	/* Problems that only the status reports. */
+	CAUSE_INTERFACE_DOWN,
+	CAUSE_NO_CARRIER,
+	CAUSE_ADDRESS_REMOVED,
+	CAUSE_ROUTE_CHANGED,
+	CAUSE_PORT_GROUP_UNAVAILABLE,
+	CAUSE_LUN_UNMAPPED,
+	CAUSE_PATH_FAILED,
+	CAUSE_PATH_MARGINAL,
+	CAUSE_PATH_DISABLED,
+	CAUSE_PATH_NOT_READY,
+
 	CAUSE_BAD_CONFIGURATION, /* error in the configuration files */
 
 	/* Discovery failed. */
@@ -124,7 +136,7 @@ struct cause_row {
 	const char *hint; /* hint: what the user can do */
 };
 
-#define CAUSE_ROWS_MAX 96 /* bound on the table size, for arrays indexed by entry */
+#define CAUSE_ROWS_MAX 112 /* bound on the table size, for arrays indexed by entry */
 
 /** cause_row - return the table entry for @fault; never NULL. */
 const struct cause_row *cause_row(const struct fault *fault);

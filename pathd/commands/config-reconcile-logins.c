@@ -12,6 +12,7 @@
 #include "host/interface.h"
 #include "pathd/cause.h"
 #include "config-reconcile-steps.h"
+#include "problems.h"
 
 void reconcile_report_unknown(struct manager *manager, struct command *reload_command)
 {
@@ -58,44 +59,49 @@ static bool is_logged_out(const struct login_record *record)
 	       target_address(record->target, &record->address);
 }
 
-static void visit_logged_out(const struct target *target, struct manager_missing_login_view view,
-			     void (*visit)(void *owner,
-					   const struct manager_missing_login_view *view),
-			     void *owner)
+/* @portal is the missing portal if others have sessions; otherwise "". */
+static void add_missing_login(struct problem_list *list, const struct config_object *declared,
+			      const char *portal, bool known)
 {
-	const struct login_record *record;
-	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	const struct problem_report report = {
+		"login",
+		declared->name,
+		.hint = known ? "run `pathctl reload` to log in"
+			      : "check the name against `pathctl target list`; run `pathctl portal "
+				"refresh` to repeat discovery",
+		.code = ENOTCONN,
+	};
 
-	list_for_each(record, &target->login_records, of_target)
-		if (is_logged_out(record)) {
-			view.portal = iscsi_address_format(&record->address, false, portal);
-			visit(owner, &view);
-		}
+	problem_add(list, &report, "%s:%u declares this login%s%s, but %s", declared->file,
+		    declared->line, *portal ? " at " : "", portal,
+		    known ? "there is no session" : "the target has not been discovered");
 }
 
-void manager_visit_missing_logins(struct manager *manager,
-				  void (*visit)(void *owner,
-						const struct manager_missing_login_view *view),
-				  void *owner)
+void missing_logins_add(struct manager *manager, struct problem_list *list)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 
 	for (size_t i = 0; config_objects && i < config_objects->count; i++) {
 		const struct config_object *declared = &config_objects->all[i];
-		const struct target *target = declared->kind == CONFIG_OBJECT_LOGIN
-						      ? target_find(manager, declared->name)
-						      : NULL;
-		const struct manager_missing_login_view view = {
-			.target = declared->name,
-			.file = declared->file,
-			.line = declared->line,
-			.known = target && !list_empty(&target->instances),
-		};
+		const struct login_record *record;
+		const struct target *target;
+		bool known;
 
-		if (target && !list_empty(&target->sessions))
-			visit_logged_out(target, view, visit, owner);
-		else if (declared->kind == CONFIG_OBJECT_LOGIN)
-			visit(owner, &view);
+		if (declared->kind != CONFIG_OBJECT_LOGIN)
+			continue;
+		target = target_find(manager, declared->name);
+		known = target && !list_empty(&target->instances);
+		if (!target || list_empty(&target->sessions)) {
+			add_missing_login(list, declared, "", known);
+			continue;
+		}
+		list_for_each(record, &target->login_records, of_target)
+			if (is_logged_out(record))
+				add_missing_login(list, declared,
+						  iscsi_address_format(&record->address, false,
+								       portal),
+						  known);
 	}
 }
 

@@ -159,16 +159,14 @@ struct unmanaged_maps {
 	size_t count;
 };
 
-/* A map that waits for its sessions is reported as missing instead. */
+/* A map that waits for its sessions is reported with them instead. */
 static void count_if_unmanaged(void *owner, const char *name, const char *identity)
 {
 	struct unmanaged_maps *maps = owner;
 	const struct map_record *record = map_record_find(maps->manager, identity);
-	struct manager_session_loss loss = { 0 };
 
-	if (record)
-		map_record_fill_loss(maps->manager, record, &loss);
-	if (loss.sessions == 0 && !(record && record->map) && maps->count++ == 0)
+	if (!(record && (record->map || map_record_lacks_sessions(maps->manager, record))) &&
+	    maps->count++ == 0)
 		maps->first = name;
 }
 

@@ -324,18 +324,3 @@ struct json_object *manager_describe_ipsec(struct manager *manager)
 	}
 	return portals;
 }
-
-size_t manager_visit_ipsec(struct manager *manager,
-			   void (*visit)(void *owner, const char *portal,
-					 const struct fault *fault),
-			   void *owner)
-{
-	const struct ipsec_portal *portal;
-	size_t count = 0;
-
-	list_for_each(portal, &manager->ipsec->portals, node) {
-		visit(owner, portal->name, portal->state == IPSEC_FAILED ? &portal->fault : NULL);
-		count++;
-	}
-	return count;
-}

@@ -31,12 +31,3 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
 
 /** manager_describe_ipsec - return a new JSON array of IpsecPortal. Keys are never included. */
 struct json_object *manager_describe_ipsec(struct manager *manager);
-
-/**
- * manager_visit_ipsec - call @visit for each IPsec portal, and return their number. The @fault
- * argument is the reason why the portal is currently blocked, or NULL if it is not.
- */
-size_t manager_visit_ipsec(struct manager *manager,
-			   void (*visit)(void *owner, const char *portal,
-					 const struct fault *fault),
-			   void *owner);

@@ -244,72 +244,12 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
 
 /* ---- views for the status report ---- */
 
-static bool is_size_denied(const struct map *map)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (path_allows(path, PATH_HOLDS_ACCESS) && !path_allows(path, PATH_HOLD_NO_SIZE))
-			return true;
-	return false;
-}
-
-static void visit_map(const struct map *map,
-		      void (*visit)(void *owner, const struct manager_map_view *view), void *owner)
-{
-	struct manager_map_view view = {
-		.name = map->record->stored.name,
-		.state = state_of(map),
-		.queue_until_us = no_path_until_us(map),
-		.path_count = map->members.count + map->status.absent_count,
-		.usable_count = map_count_usable(map, NULL),
-		.non_owner_count = map_count_non_owners(map),
-		.load_error = (map->holds & MAP_HOLD_REJECTED) ? map_load_failure(map) : "",
-		.removed = map_is_removed(map),
-		.size_denied = is_size_denied(map),
-	};
-
-	view.denied_reason = reservation_why_denied(map, &view.reservation);
-	map_fill_loss(map, &view.loss);
-	lost_paths_count(map, &view.lun_missing_at);
-	visit(owner, &view);
-}
-
 bool map_has_no_path(const struct map *map)
 {
 	return (map->status.state == MANAGER_MAP_NEW && !(map->holds & MAP_HOLD_REJECTED) &&
 		map_count_usable(map, NULL) == 0) ||
 	       map->status.state == MANAGER_MAP_QUEUEING ||
 	       map->status.state == MANAGER_MAP_FAILING;
-}
-
-static bool has_problem(const struct map *map)
-{
-	enum dsm_reservation_state state;
-
-	return (map->holds & MAP_HOLD_REJECTED) || map_is_removed(map) ||
-	       reservation_why_denied(map, &state) ||
-	       (map->status.state == MANAGER_MAP_NEW
-			? map_count_non_owners(map) > 0 || is_size_denied(map) ||
-				  !map_has_no_path(map)
-			: map->status.state != MANAGER_MAP_OK);
-}
-
-void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
-				  void (*visit)(void *owner, const struct manager_map_view *view),
-				  void *owner)
-{
-	size_t count = 0;
-
-	for (int pass = 0; pass < 2; pass++) {
-		const bool without_path = pass == 0;
-		const struct map *map;
-
-		list_for_each(map, &manager->maps->all, node)
-			if (map_has_no_path(map) == without_path && has_problem(map) &&
-			    count++ < max)
-				visit_map(map, visit, owner);
-	}
 }
 
 struct json_object *manager_describe_unconfirmed_writes(struct manager *manager)

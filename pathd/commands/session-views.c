@@ -256,7 +256,7 @@ static struct json_object *describe_session(struct nexus *nexus)
 	put_text(out, "portal", nexus->portal);
 	put_device(out, nexus);
 	put_text(out, "address", session->link.address);
-	put_text(out, "local", session->link.local);
+	put_text(out, "local", nexus->number != 0 ? session->link.local : "");
 	put_text(out, "interface", nexus->interface);
 	put_names(out, session);
 	put_number(out, "tag", address->has_tag ? address->tag : 0);
@@ -324,61 +324,4 @@ struct json_object *manager_describe_slow_failover(struct manager *manager)
 struct json_object *manager_describe_session_stats(struct manager *manager)
 {
 	return list(manager, NULL, -1, describe_stats);
-}
-
-/* ---- status views ---- */
-
-static bool has_session_up(const struct target *target)
-{
-	const struct session *session;
-
-	list_for_each(session, &target->sessions, of_target)
-		if (session->nexus.number != 0)
-			return true;
-	return false;
-}
-
-/* The LUNs of a port that failed before pathd started cannot be identified until it recovers. */
-static bool may_back_a_map(const struct nexus *nexus)
-{
-	const struct path *path;
-
-	list_for_each(path, &nexus->paths, node)
-		if (path->membership == PATH_MEMBER || path->membership == PATH_UNDECIDED)
-			return true;
-	return false;
-}
-
-static bool is_expected(struct nexus *nexus)
-{
-	const struct target *target = session_of(nexus)->target;
-
-	if (nexus->kind == NEXUS_SCSI)
-		return may_back_a_map(nexus);
-	return target &&
-	       ((nexus->expected && !nexus->presence.acknowledged) || !has_session_up(target));
-}
-
-void manager_visit_sessions(struct manager *manager,
-			    void (*visit)(void *owner, const struct manager_session_view *view),
-			    void *owner)
-{
-	struct nexus *nexus;
-
-	list_for_each(nexus, &manager->maps->nexuses, node) {
-		const struct session *session = session_of(nexus);
-		const struct manager_session_view view = {
-			.id = nexus->id,
-			.target = nexus_shown_target(nexus),
-			.portal = nexus->portal,
-			.from = session->identity.from,
-			.state = state_of(nexus),
-			.expected = is_expected(nexus),
-			.never_responded = session->target && login_needs_acknowledgement(session),
-			.last_error = last_error(session),
-			.last_fault = session->retry.fault.code < 0 ? &session->retry.fault : NULL,
-		};
-
-		visit(owner, &view);
-	}
 }

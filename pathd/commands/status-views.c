@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The overall status of the manager: its data plane and the number of objects of each kind. */
 #include "adapters.h"
+#include "connect/ipsec.h"
 #include "maps/identity/identity.h"
 
 static void count_sessions(const struct manager *manager, struct manager_status *out)
@@ -12,6 +13,17 @@ static void count_sessions(const struct manager *manager, struct manager_status 
 		out->sessions_up += nexus->number != 0 && !nexus_port_has_failed(nexus);
 		out->paths += nexus->paths_by_lun.count;
 	}
+}
+
+static size_t count_absent_maps(const struct manager *manager)
+{
+	const struct map_record *record;
+	size_t count = 0;
+
+	list_for_each(record, &manager->maps->records, node)
+		count += !record->map &&
+			 (record->required || map_record_lacks_sessions(manager, record));
+	return count;
 }
 
 /* Does not iterate over paths, because the status may be requested while thousands of them fail. */
@@ -32,7 +44,6 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 			out->maps_fenced++;
 			if (out->fenced_by && *out->fenced_by)
 				continue; /* prefer a map that has evidence of the fence */
-			out->fenced_map = map->record->stored.name;
 			out->fenced_by = fence ? fence->requester : "";
 			out->fenced_us = fence ? fence->requested_us : 0;
 		}
@@ -69,6 +80,8 @@ void manager_status(struct manager *manager, struct manager_status *out)
 		.node_name = manager->node.name,
 		.started_us = manager->life.started_us,
 		.portals = count_portals(manager),
+		.ipsec_portals = list_count(&manager->ipsec->portals),
+		.maps_absent = count_absent_maps(manager),
 		.targets = count_targets(manager),
 		.persistents = list_count(&manager->sessions->login_records),
 		.write_drain_timeouts = events_count(manager->events, EVENT_WRITE_DRAIN_TIMEOUT),

@@ -47,26 +47,6 @@ struct json_object *manager_describe_portals(struct manager *manager)
 	return portals;
 }
 
-void manager_visit_portals(struct manager *manager,
-			   void (*visit)(void *owner, const struct manager_portal_view *view),
-			   void *owner)
-{
-	const struct portal *portal;
-
-	list_for_each(portal, &manager->discovery->portals, node) {
-		const struct manager_portal_view view = {
-			.name = portal->name,
-			.state = portal->state,
-			.never_responded = portal->discovered_us == 0 &&
-					   list_empty(&portal->instances),
-			.isns = portal->isns != NULL,
-			.last_error = last_error(portal),
-		};
-
-		visit(owner, &view);
-	}
-}
-
 /* ---- targets ---- */
 
 /* A target that pathd knows, that other initiators know, or both. */

@@ -39,7 +39,8 @@ static const struct cause_row rows[] = {
 	{ CAUSE_FROM_ERRNO, ELOOP, "redirect-loop", "Failed", CAUSE_STATUS_FAILED,
 	  "the portals redirect the login in a loop; check the array's redirection settings" },
 	{ CAUSE_FROM_ERRNO, ECONNRESET, "connection-lost", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "the peer closed the connection; check its log" },
+	  "the peer closed the connection; check its log. During a login, this can mean that it "
+	  "requires CHAP" },
 	{ CAUSE_FROM_ERRNO, EPIPE, "connection-closed", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "see `pathctl events` and `journalctl -u pathd` for details" },
 	{ CAUSE_FROM_ERRNO, EPROTO, "protocol-error", "Failed", CAUSE_STATUS_UNKNOWN,
@@ -167,6 +168,30 @@ static const struct cause_row rows[] = {
 	  "run `pathctl ipsec add` for each address that the array redirects logins to" },
 	{ CAUSE_BAD_CONFIGURATION, 0, "bad-configuration", "InvalidValue", CAUSE_STATUS_FAILED,
 	  "nothing was changed; see pathd.conf(5) for the valid options" },
+
+	/* Problems that only the status reports. */
+	{ CAUSE_INTERFACE_DOWN, 0, "interface-down", "Failed", CAUSE_STATUS_FAILED,
+	  "bring the interface up, with the host's network manager or `ip link set`" },
+	{ CAUSE_NO_CARRIER, 0, "no-carrier", "Failed", CAUSE_STATUS_FAILED,
+	  "check the cable and the switch port" },
+	{ CAUSE_ADDRESS_REMOVED, 0, "address-removed", "Failed", CAUSE_STATUS_FAILED,
+	  "check `ip address`, the host's network configuration and its DHCP lease" },
+	{ CAUSE_ROUTE_CHANGED, 0, "route-changed", "Failed", CAUSE_STATUS_FAILED,
+	  "check `ip route`; if two interfaces are in one subnet, bind the logins to them (--from)" },
+	{ CAUSE_PORT_GROUP_UNAVAILABLE, 0, "port-group-unavailable", "Failed", CAUSE_STATUS_FAILED,
+	  "check the controller on the array; this is normal during a takeover or an upgrade" },
+	{ CAUSE_LUN_UNMAPPED, 0, "lun-unmapped", "Failed", CAUSE_STATUS_FAILED,
+	  "restore the LUN mapping on the array; if it was removed on purpose, run `pathctl "
+	  "acknowledge MAP`" },
+	{ CAUSE_PATH_FAILED, 0, "path-failed", "Failed", CAUSE_STATUS_FAILED,
+	  "the session works, so check the state of the LUN and the log on the array" },
+	{ CAUSE_PATH_MARGINAL, 0, "path-marginal", "Failed", CAUSE_STATUS_FAILED,
+	  "check the network for an intermittent fault; pathd uses the paths again once they "
+	  "stay healthy" },
+	{ CAUSE_PATH_DISABLED, 0, "path-disabled", "Failed", CAUSE_STATUS_FAILED,
+	  "find the path with `pathctl path list`, and enable it with `pathctl path reinstate`" },
+	{ CAUSE_PATH_NOT_READY, 0, "path-not-ready", "Failed", CAUSE_STATUS_FAILED,
+	  "if this persists, see what the paths wait for (`pathctl path list`)" },
 
 	/* The specified object does not exist. */
 	{ CAUSE_PORTAL_NOT_FOUND, 0, "portal-not-found", "NotFound", CAUSE_STATUS_FAILED,

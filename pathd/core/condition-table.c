@@ -80,7 +80,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_PATH_MISMATCH] = ROW(PATH_MISMATCH, WARNING, .noted = true,
 		.hint = "correct the LUN's settings on that portal; if the whole LUN has changed "
 			"and its other portals are down, log out of those"),
-	[CONDITION_PATH_SLOW] = ROW(PATH_SLOW, WARNING,
+	/* The status reports this and CONDITION_TRANSFER_BLOCKED as symptoms of sessions. */
+	[CONDITION_PATH_SLOW] = ROW(PATH_SLOW, WARNING, .unlisted = true,
 		.hint = "check the network of this path for packet loss and congestion, and the "
 			"load on its controller; pathd uses the path again when it recovers"),
 	[CONDITION_WWID_MISMATCH] = ROW(WWID_MISMATCH, WARNING, .unlisted = true),
@@ -91,7 +92,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_PREVIOUS_NAME] = ROW(PREVIOUS_LOGIN_SETTINGS_USED, WARNING,
 		.emit = CONDITION_EMIT_NEVER, .unlisted = true,
 		.variant_of = CONDITION_PREVIOUS_SETTINGS),
-	[CONDITION_TRANSFER_BLOCKED] = ROW(LARGE_TRANSFERS_FAIL, WARNING,
+	[CONDITION_TRANSFER_BLOCKED] = ROW(LARGE_TRANSFERS_FAIL, WARNING, .unlisted = true,
 		.hint = "check that the MTU is the same on this host, the target and every switch "
 			"port between them; `pathctl ping` tests this"),
 

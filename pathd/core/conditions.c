@@ -116,6 +116,11 @@ const char *condition_reason(const struct event_origin *origin, enum condition_k
 	return condition ? condition->reason : "";
 }
 
+uint64_t condition_since_us(const struct event_origin *origin, enum condition_kind kind)
+{
+	return find(origin, kind)->since_us;
+}
+
 void conditions_free(struct event_origin *origin)
 {
 	origin_flush_events(origin);
@@ -133,25 +138,22 @@ void conditions_count(const struct manager *manager, size_t counts[EVENT_COUNT])
 		counts[condition_rows[condition->kind].event]++;
 }
 
-void manager_visit_problems(struct manager *manager, size_t max,
-			    void (*visit)(void *owner, const struct manager_problem_view *view),
-			    void *owner)
+void manager_visit_conditions(struct manager *manager,
+			      void (*visit)(void *owner, const struct manager_condition_view *view),
+			      void *owner)
 {
 	const struct condition *condition;
 
 	list_for_each(condition, &manager->core.conditions, node) {
 		const struct condition_row *row = &condition_rows[condition->kind];
 		struct origin_name name = { 0 };
-		char object[ISCSI_NAME_SIZE + 16];
 
 		if (row->unlisted)
 			continue;
-		if (max-- == 0)
-			break;
 		condition->origin->identify(condition->origin, &name);
-		snprintf(object, sizeof(object), "%s %s", name.noun, name.object);
-		visit(owner,
-		      &(struct manager_problem_view){ object, condition->reason, condition->hint,
-						      condition->since_us, row->event });
+		visit(owner, &(struct manager_condition_view){
+				     condition->origin, name.noun, name.object, condition->kind,
+				     row->event, condition->reason, condition->hint,
+				     condition->since_us });
 	}
 }

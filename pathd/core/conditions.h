@@ -96,6 +96,24 @@ void condition_clear(struct event_origin *origin, enum condition_kind kind);
 const char *condition_reason(const struct event_origin *origin, enum condition_kind kind);
 #define condition_is_active(origin, kind) (*condition_reason(origin, kind) != '\0')
 
+/** Returns the CLOCK_REALTIME at which an active condition was first raised. */
+uint64_t condition_since_us(const struct event_origin *origin, enum condition_kind kind);
+
+struct manager_condition_view {
+	const struct event_origin *origin;
+	const char *noun, *object; /* see struct origin_name */
+	enum condition_kind kind;
+	enum event event;
+	const char *reason;
+	const char *hint;
+	uint64_t since_us; /* CLOCK_REALTIME */
+};
+
+/** Visits the active conditions that are not ->unlisted, the oldest first. */
+void manager_visit_conditions(struct manager *manager,
+			      void (*visit)(void *owner, const struct manager_condition_view *view),
+			      void *owner);
+
 /** Adds the number of active conditions to @counts, indexed by event. */
 void conditions_count(const struct manager *manager, size_t counts[EVENT_COUNT]);
 

@@ -11,6 +11,11 @@
 
 struct json_object;
 struct manager;
+struct manager_status;
+
+/** Returns an array of Problem. @status is the current result of manager_status(). */
+struct json_object *manager_describe_problems(struct manager *manager,
+					      const struct manager_status *status);
 
 /** Returns an array of Portal. */
 struct json_object *manager_describe_portals(struct manager *manager);

@@ -24,14 +24,6 @@ enum manager_portal_state {
 	MANAGER_PORTAL_FAILED, /* see last_error */
 };
 
-struct manager_portal_view {
-	const char *name; /* as stored, with port */
-	enum manager_portal_state state;
-	bool never_responded; /* it has not responded, and no target of it is known from earlier */
-	bool isns;            /* it is an iSNS server */
-	const char *last_error; /* "" when none */
-};
-
 enum manager_session_state {
 	MANAGER_SESSION_CONNECTING, /* resolving, connecting, logging in */
 	MANAGER_SESSION_PROBING,    /* full-feature phase; its paths are being verified */
@@ -39,21 +31,6 @@ enum manager_session_state {
 	MANAGER_SESSION_RECONNECTING, /* connection lost; waiting for the next attempt */
 	MANAGER_SESSION_LOGGING_OUT,
 	MANAGER_SESSION_FAILED, /* rejected permanently (authentication, …); retried rarely */
-};
-
-/** A session that exists or is expected to. */
-struct manager_session_view {
-	uint32_t id;
-	const char *target; /* for other transports: the port name */
-	const char *portal; /* as requested; "" for other transports */
-	const char *from;   /* the bound interface as specified; "": unbound */
-	enum manager_session_state state;
-	/* false: the portal was never reached, and the target has other sessions up */
-	bool expected;
-	/* The portal of a persistent login was never reached, and the user has not acknowledged that. */
-	bool never_responded;
-	const char *last_error;         /* "" when none */
-	const struct fault *last_fault; /* the same error as a struct; NULL: none */
 };
 
 enum manager_path_state {
@@ -104,32 +81,6 @@ struct manager_session_loss {
 	uint64_t since_us;   /* CLOCK_REALTIME */
 };
 
-struct manager_map_view {
-	const char *name;
-	enum manager_map_state state;
-	/* when queued I/O will fail; 0: not queueing, or queueing indefinitely */
-	uint64_t queue_until_us;
-	size_t path_count; /* includes paths whose sessions have not logged in since startup */
-	size_t usable_count;
-	struct manager_session_loss loss;
-	const char *lun_missing_at; /* a portal or port that no longer presents the LUN, or NULL */
-	/* paths to controllers that reject I/O because another one owns the LUN */
-	size_t non_owner_count;
-	/* why the data plane could not create the map although it has paths; "": it exists */
-	const char *load_error;
-	bool size_denied; /* an active path does not return the LUN's size */
-	bool removed;     /* removed by a command: it has paths but cannot be used */
-	/* why persistent reservations exclude this node (may be ""); NULL: they do not */
-	const char *denied_reason;
-	enum dsm_reservation_state reservation; /* valid if ->denied_reason is not NULL */
-};
-
-void manager_visit_portals(struct manager *manager,
-			   void (*visit)(void *owner, const struct manager_portal_view *view),
-			   void *owner);
-void manager_visit_sessions(struct manager *manager,
-			    void (*visit)(void *owner, const struct manager_session_view *view),
-			    void *owner);
 /**
  * Visits paths, ordered by map and path group. @map (name, alias or WWID) selects one map; NULL
  * selects all.
@@ -137,62 +88,6 @@ void manager_visit_sessions(struct manager *manager,
 void manager_visit_paths(struct manager *manager, const char *map,
 			 void (*visit)(void *owner, const struct manager_path_view *view),
 			 void *owner);
-/**
- * Visits up to @max maps that are degraded, queueing or failing, could not be created, were removed
- * by a command, are denied to this node by a reservation, or are new and have paths to controllers
- * that do not own the LUN. Maps without a path come first. The views contain no I/O counters.
- */
-void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
-				  void (*visit)(void *owner, const struct manager_map_view *view),
-				  void *owner);
-/** An active condition, such as a path that was not allowed to join a map. */
-struct manager_problem_view {
-	const char *object; /* "path 3:1", "map mpath0" */
-	const char *reason;
-	const char *hint;  /* suggested fix */
-	uint64_t since_us; /* CLOCK_REALTIME */
-	enum event event;  /* identifies the condition */
-};
-
-/**
- * A stored map that is expected but absent: either no session to its targets has logged in since
- * startup, or the map is required (`pathctl require`).
- */
-struct manager_absent_map_view {
-	const char *name;
-	const char *wwid;
-	struct manager_session_loss loss;
-	bool required;
-};
-
-/** Visits up to @max absent maps and returns their total number. */
-size_t manager_visit_absent_maps(struct manager *manager, size_t max,
-				 void (*visit)(void *owner,
-					       const struct manager_absent_map_view *view),
-				 void *owner);
-
-/**
- * A login that a configuration file declares, but for which no session exists, not even a failing
- * one.
- */
-struct manager_missing_login_view {
-	const char *target;
-	/* the missing portal if others have sessions; NULL: no session at all */
-	const char *portal;
-	const char *file; /* as shown in error messages */
-	unsigned int line;
-	bool known; /* the target has been discovered or added */
-};
-
-void manager_visit_missing_logins(struct manager *manager,
-				  void (*visit)(void *owner,
-						const struct manager_missing_login_view *view),
-				  void *owner);
-
-/** Visits up to @max unresolved problems. */
-void manager_visit_problems(struct manager *manager, size_t max,
-			    void (*visit)(void *owner, const struct manager_problem_view *view),
-			    void *owner);
 /** manager_find_map - look up a map's ID. Returns 0 and sets *@map_id, or -ENOENT in @fault. */
 int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 		     struct fault *fault);
@@ -207,6 +102,7 @@ struct manager_status {
 	const char *node_name;
 	uint64_t started_us; /* CLOCK_REALTIME */
 	size_t portals;
+	size_t ipsec_portals;
 	size_t targets;
 	size_t sessions;
 	size_t sessions_up;
@@ -215,11 +111,11 @@ struct manager_status {
 	size_t maps;
 	size_t maps_ok;      /* all paths usable */
 	size_t maps_no_path; /* none usable */
+	size_t maps_absent;  /* stored, and either required or waiting for their first login */
 	size_t maps_fenced;  /* another node has preempted this node's keys */
-	/* One of the fenced maps. Valid if ->maps_fenced is not 0, until the next event: */
-	const char *fenced_map; /* its name */
-	const char *fenced_by;  /* "node 2 or node 3"; "": unknown */
-	uint64_t fenced_us;     /* 0: unknown */
+	/* Valid if ->maps_fenced is not 0, until the next event: */
+	const char *fenced_by; /* "node 2 or node 3"; "": unknown */
+	uint64_t fenced_us;    /* 0: unknown */
 	size_t clients;
 	size_t persistents;
 	uint64_t write_drain_timeouts;  /* events of that name since the daemon started */

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
@@ -140,6 +141,30 @@ int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault
 		       ? fault_set(fault, -errno, "cannot determine the interface of %s: %s", from,
 				   strerror(errno))
 		       : 0;
+}
+
+/* Unlike SIOCGIFADDR, SIOCGIFFLAGS does not wait for the RTNL lock. */
+int interface_inspect(const char *from, const char *address, struct fault *fault)
+{
+	cleanup(closep) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct ifreq request = { 0 };
+	union resolve_address local;
+	struct fault error = { 0 };
+
+	if (interface_find(from, request.ifr_name, &error) == -ENODEV)
+		return fault_set_cause(fault, CAUSE_INTERFACE_NOT_FOUND, -ENODEV, "not found");
+	if (error.code < 0 || ioctl(fd, SIOCGIFFLAGS, &request) < 0)
+		return 0;
+	if (!(request.ifr_flags & IFF_UP))
+		return fault_set_cause(fault, CAUSE_INTERFACE_DOWN, -ENETDOWN,
+				       "administratively down");
+	if (!(request.ifr_flags & IFF_RUNNING))
+		return fault_set_cause(fault, CAUSE_NO_CARRIER, -ENETDOWN, "no carrier");
+	if (resolve_numeric(address, 0, &local) == 0 &&
+	    find_owner(address, &local, request.ifr_name, NULL) < 0)
+		return fault_set_cause(fault, CAUSE_ADDRESS_REMOVED, -EADDRNOTAVAIL,
+				       "no longer has the address %s", address);
+	return 0;
 }
 
 bool interface_same(const char *a, const char *b)

@@ -43,6 +43,15 @@ int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault
  */
 int interface_bind(int fd, const char *from, struct fault *fault);
 
+/**
+ * interface_inspect - check that interface @from can carry traffic.
+ * @address: a numeric address that this host is expected to have; "": none
+ *
+ * Returns 0 if nothing is known to be wrong. Otherwise it returns an error with a cause, whose text
+ * omits the interface's name.
+ */
+int interface_inspect(const char *from, const char *address, struct fault *fault);
+
 /** interface_bound - return the index of the interface that a socket is bound to, or 0. */
 int interface_bound(int fd);
 

@@ -88,18 +88,6 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 	return session_new(manager, &request, out, fault);
 }
 
-static void find_interface(struct session *session, const struct plane_found *found)
-{
-	char *name = session->link.interface;
-	union resolve_address to;
-	struct fault fault;
-
-	if (*found->names.interface)
-		interface_find(found->names.interface, name, &fault);
-	else if (resolve_numeric(found->peer_address, found->names.address.port, &to) == 0)
-		interface_to(&to, name);
-}
-
 /*
  * Returns whether the session's socket is tied to IPsec. This cannot be read from the socket, so it
  * is inferred. Only pathd ties sockets, and if the drop policy was missing at startup, the previous
@@ -150,7 +138,7 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	resolve_numeric(found->peer_address, found->peer_port, &link->peer);
 	link->ipsec = is_tied_to_ipsec(session, found);
 	iscsi_address_format(&session->identity.address, false, link->address);
-	find_interface(session, found);
+	session_find_interface(session, &link->peer);
 	portal_checks_on_login(session);
 	nexus_bring_up(&session->nexus);
 }

@@ -13,7 +13,7 @@
  * A standby path counts as healthy, because the target or a reservation has chosen that state. A new path does not
  * degrade the map during its first transfer test.
  */
-static bool is_healthy(const struct path *path)
+bool path_is_healthy(const struct path *path)
 {
 	const enum manager_map_state state = path->map->status.state;
 	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
@@ -30,7 +30,7 @@ static bool all_paths_healthy(const struct map *map)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (!is_healthy(path))
+		if (!path_is_healthy(path))
 			return false;
 	return true;
 }

@@ -93,6 +93,10 @@ void map_fill_loss(const struct map *map, struct manager_session_loss *loss);
  */
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,
 			  struct manager_session_loss *loss);
+/** Returns whether @nexus is down, and may present the LUN of a map that does not exist. */
+bool map_record_awaits_login(const struct map_record *record, const struct nexus *nexus);
+/** Returns whether a map does not exist because none of its sessions has logged in yet. */
+bool map_record_lacks_sessions(const struct manager *manager, const struct map_record *record);
 
 /* lost-paths.c */
 /** Records the loss of @path, whose LUN has vanished, unless that was intended. Call it first. */
@@ -362,6 +366,8 @@ void map_refresh(struct map *map);
  * changes bounds the repetitions.
  */
 void map_apply(struct map *map);
+/** Returns false if @path makes its map degraded. */
+bool path_is_healthy(const struct path *path);
 
 /* map-remove.c */
 /** Lets a map that was removed by a command be published again. */

@@ -177,41 +177,31 @@ static bool was_unmapped(const struct manager *manager, const struct map_record 
 	return false;
 }
 
+/* An adopted session becomes NEXUS_KNOWN without a path if its portal does not respond to the scan. */
+bool map_record_awaits_login(const struct map_record *record, const struct nexus *nexus)
+{
+	return nexus->presence.lost_us != 0 &&
+	       (nexus->presence.state == NEXUS_ABSENT || list_empty(&nexus->paths)) &&
+	       nexus_should_provide_path(nexus, record);
+}
+
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,
 			  struct manager_session_loss *loss)
 {
 	const struct nexus *nexus;
 
 	*loss = (struct manager_session_loss){ .portal = "" };
-	list_for_each(nexus, &manager->maps->absent_nexuses, presence.node)
-		if (nexus_should_provide_path(nexus, record))
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (map_record_awaits_login(record, nexus))
 			add_loss(loss, nexus);
 	if (loss->sessions > 0 && was_unmapped(manager, record))
 		*loss = (struct manager_session_loss){ .portal = "" };
 }
 
-size_t manager_visit_absent_maps(struct manager *manager, size_t max,
-				 void (*visit)(void *owner,
-					       const struct manager_absent_map_view *view),
-				 void *owner)
+bool map_record_lacks_sessions(const struct manager *manager, const struct map_record *record)
 {
-	const struct map_record *record;
-	size_t count = 0;
+	struct manager_session_loss loss;
 
-	list_for_each(record, &manager->maps->records, node) {
-		struct manager_absent_map_view view = {
-			.name = record->stored.name,
-			.wwid = record->stored.wwid,
-			.required = record->required,
-		};
-
-		if (record->map)
-			continue;
-		map_record_fill_loss(manager, record, &view.loss);
-		if (view.loss.sessions == 0 && !record->required)
-			continue;
-		if (count++ < max)
-			visit(owner, &view);
-	}
-	return count;
+	map_record_fill_loss(manager, record, &loss);
+	return loss.sessions > 0;
 }

@@ -33,7 +33,7 @@ struct session_link {
 	char address[ISCSI_ADDRESS_TEXT_SIZE];
 	union resolve_address peer; /* valid while logged in; zeroed: unknown */
 	char local[LOGIN_LOCAL_SIZE];
-	char interface[IF_NAMESIZE]; /* outgoing interface; "" if down or unknown */
+	char interface[IF_NAMESIZE]; /* outgoing interface; "" if unknown */
 	bool redirected;
 	bool ipsec;
 	/* permanent redirect; owned; NULL: use the configured portal */

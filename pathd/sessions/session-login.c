@@ -12,8 +12,10 @@
 #include "base/cleanup.h"
 #include "connect/ipsec.h"
 #include "discovery/address-scope.h"
+#include "host/interface.h"
 #include "maps/health/health.h"
 #include "maps/luns/luns.h"
+#include "pathd/cause.h"
 #include "sessions.h"
 #include "util/timer.h"
 #include "write-drain.h"
@@ -388,6 +390,16 @@ static void reject_unencrypted(struct session *session, const struct login_resul
 	session_on_failure(session, &fault, ISCSI_LOGIN_RETRY_SOON);
 }
 
+void session_find_interface(struct session *session, const union resolve_address *peer)
+{
+	struct fault fault;
+
+	if (*session->identity.from)
+		interface_find(session->identity.from, session->link.interface, &fault);
+	else if (peer->any.sa_family != AF_UNSPEC)
+		interface_to(peer, session->link.interface);
+}
+
 static void on_login(void *owner, const struct login_result *result)
 {
 	struct session *session = owner;
@@ -397,6 +409,8 @@ static void on_login(void *owner, const struct login_result *result)
 	session->retry.no_response = result->no_response;
 	if (!result->no_response)
 		login_mark_reachable(session);
+	if (result->fault && !session->link.interface[0])
+		session_find_interface(session, &result->peer);
 	if (result->fault)
 		write_drain_on_login_failure(session, result);
 	if (result->fault)

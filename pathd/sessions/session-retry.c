@@ -269,8 +269,6 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	timer_stop(session->retry.timer);
 	session->nexus.number = 0;
 	session->link.address[0] = '\0';
-	session->link.local[0] = '\0';
-	session->link.interface[0] = '\0';
 	/* Even a logout may have interrupted slow writes. */
 	write_drain_begin(session, nexus, describe_loss(session, reason, fault));
 	transfer_test_on_down(&session->nexus, reason);

@@ -114,6 +114,8 @@ void login_failure_count(struct manager *manager, const struct fault *fault);
 /** Handles a login that failed or could not be started. May free the session. */
 void session_on_failure(struct session *session, const struct fault *fault,
 			enum iscsi_login_retry retry);
+/** Sets the outgoing interface of a session from its binding, or from the route to @peer. */
+void session_find_interface(struct session *session, const union resolve_address *peer);
 /** Logs in as soon as the ISID is stored and login throttling allows it. */
 void session_connect(struct session *session, bool urgent);
 void session_cancel_login(struct session *session);

@@ -93,8 +93,8 @@ pull 0
 check "i0 disconnected: its sessions fail" wait_until 20 has_from i0 up 0
 equals "i0 disconnected: the sessions on i1 stay up" "$(from i1 up)" 2
 check "i0 disconnected: I/O continues" io_completes
-check "i0 disconnected: status reports the portal and interface" wait_until 20 json_matches 0 \
-	'any(.problems[]; (.what | startswith("session ")) and (.reason | test("10.9.0.10:3260.* i0")))' ctl status
+check "i0 disconnected: status reports the interface once" wait_until 20 json_matches 0 \
+	'[.problems[] | [.what, .io, (.sessions | length)]] == [["interface i0", "continues", 2]]' ctl status
 plug 0
 check "i0 reconnected: its sessions recover on i0" wait_until 30 has_from i0 up 2
 stop_traffic "no I/O error while i0 fails and recovers"

@@ -15,7 +15,7 @@ recreate_lun() { # TID SERIAL
 	kill -CONT "$pathd_pid"
 	return $status
 }
-refusals() { [ "$(ctl status --json | jq '[.problems[] | select(.hint | test("map accept"))] | length')" -ge 2 ]; }
+refusals() { [ "$(ctl status --json | jq '[.problems[] | select(.hint | test("map accept")) | .sessions[]] | length')" -ge 2 ]; }
 has_no_paths() { [ "$(ctl path list --json | jq '.paths | length')" = 0 ]; }
 
 truncate -s 128M "$work/disk" "$work/other"

@@ -8,7 +8,7 @@ needs tgtd tgtadm jq
 truncate -s 64M "$work/disk.img"
 start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_proxy "${tgt_ports[@]}" || exit 1
-down_pattern="127.0.0.1:${proxy_ports[1]} .*[0-2][0-9]:[0-5][0-9]"
+down_pattern="portal 127.0.0.1:${proxy_ports[1]}: .*[0-2][0-9]:[0-5][0-9].*map .* 1 of 2 paths \|"
 is_state() { [ "$(ctl status --json | jq -r .state)" = "$1" ]; }
 
 start_pathd - <<CONF
@@ -68,19 +68,21 @@ check "status is ok after the rescan" ctl status --check
 
 proxy p1 down >/dev/null
 check "one portal down: status is degraded" wait_until 5 is_state degraded
-refused "one portal down: status reports the portal" "^pathd degraded: map $map: .*1 of 2 .*$down_pattern" 1 ctl status --check
+refused "one portal down: status reports the portal" "^pathd degraded: $down_pattern" 1 ctl status --check
 end_pathd
 start_pathd
 check "restart with one portal down: one path is usable" wait_until 5 has_usable "$map" 1
 check "restart with one portal down: status is degraded" wait_until 20 is_state degraded
-refused "restart with one portal down: status reports the portal" "^pathd degraded: map $map: .*1 of 2 .*$down_pattern" 1 ctl status --check
+refused "restart with one portal down: status reports the portal" "^pathd degraded: $down_pattern" 1 ctl status --check
 refused "restart with one portal down: map list shows 1/2 paths" "degraded +64.0 MiB +1/2" 0 ctl map list
 
 proxy p0 down >/dev/null
 end_pathd
 start_pathd
 check "restart with all portals down: status is failed" wait_until 20 is_state failed
-refused "restart with all portals down: status reports the map" "^pathd failed: map $map: .*127.0.0.1:" 2 ctl status --check
+wait_until 20 json_matches 0 '.problems[0].sessions | length == 2' ctl status
+refused "restart with all portals down: status reports the map" "^pathd failed: target $iqn: .*map $map has no" 2 ctl status --check
+check_json "restart with all portals down: the outage is the only problem" 0 '[.problems[].cause] == ["connection-refused"]' ctl status
 
 proxy all pass >/dev/null
 check "status is ok after the portals recover" wait_until 20 ctl status --check
@@ -89,7 +91,7 @@ equals "both paths are usable after the portals recover" "$(usable_paths "$map")
 is_retried() { ctl session list --json | jq -e 'any(.sessions[]; .state == "connecting" and .last_error != "")'; }
 proxy p1 drop >/dev/null
 check "login to a portal that drops all packets is retried" wait_until 30 is_retried
-refused "status reports the session while it reconnects" "session [0-9]+: .*$iqn.* 127.0.0.1:${proxy_ports[1]}" 0 ctl status
+refused "status reports the session while it reconnects" "^portal 127.0.0.1:${proxy_ports[1]}: " 0 ctl status
 proxy p1 pass >/dev/null
 end_pathd
 refused "status --check prints unknown without a daemon" "^pathd unknown: .*pathd.sock" 3 ctl status --check
@@ -105,13 +107,13 @@ CONF
 reports_degraded() { ctl status --check | grep "^pathd degraded: $1"; } # PATTERN
 spawn first.log "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" \
 	login "$iqn" --no-discovery --portal "127.0.0.1:${proxy_ports[1]}"
-check "status reports a first login that has no response yet" wait_until 20 reports_degraded "session [0-9]*: .*$iqn.* [0-9.:]* |"
+check "status reports a first login that has no response yet" wait_until 20 reports_degraded "portal [0-9.:]*: no response; .*$iqn.* |"
 end_spawned "$spawned"
 kill_pathd
 rm -r "$work/state"
 start_pathd
 spawn first.log "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" portal add "127.0.0.1:${proxy_ports[1]}"
-check "status reports a first discovery that has no response yet" wait_until 20 reports_degraded "portal [0-9.:]*: has not responded yet"
+check "status reports a first discovery that has no response yet" wait_until 20 reports_degraded "discovery [0-9.:]*: has not responded yet"
 end_spawned "$spawned"
 
 # ---- the copy of the state database ----

@@ -159,7 +159,7 @@ static const struct metric metrics[] = {
 	STATE("pathd_portal_state", PORTALS,
 	      "Discovery state of the portal, always 1: new, discovering, ok or failed."),
 	GAUGE("pathd_problems", STATUS, "/problems",
-	      "Number of problems that pathctl status reports, at most 32 of each kind."),
+	      "Number of problems that pathctl status reports, at most 32."),
 	STATE("pathd_reservation_state", RESERVATIONS,
 	      "Persistent reservation state of the map, always 1; see pathd-cluster(7)."),
 	COUNTER("pathd_session_aborts_total", SESSIONS, "/stats/aborts",

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The subcommands status and reload. */
-#include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
 
@@ -34,14 +33,15 @@ static void print_counts(const struct screen *screen, struct json_object *counts
 		(long long)number_of(counts, "maps_ok"),
 		maps - (long long)number_of(counts, "maps_ok") - no_path, no_path);
 	if (number_of(counts, "maps_absent") > 0)
-		fprintf(screen->out, "; %lld missing", (long long)number_of(counts, "maps_absent"));
+		fprintf(screen->out, "; %lld unavailable",
+			(long long)number_of(counts, "maps_absent"));
 	fputc('\n', screen->out);
 	fprintf(screen->out, "clients   %lld\n", (long long)number_of(counts, "clients"));
 }
 
-/* Prints @before and the time at which the problem began, if that is known. */
+/* Prints @before, the time at which the problem began, and @after, if that time is known. */
 static void print_since(const struct screen *screen, struct json_object *problem,
-			const char *before)
+			const char *before, const char *after)
 {
 	const int64_t since_us = number_of(problem, "since_us");
 	const bool today = (int64_t)screen->now_us - since_us < 12 * 3600 * 1000000LL;
@@ -50,32 +50,46 @@ static void print_since(const struct screen *screen, struct json_object *problem
 	if (since_us == 0)
 		return;
 	format_time(since_us, when, sizeof(when)); /* 2026-11-23 05:44:01.123 */
-	fprintf(screen->out, "%s%.*s", before, today ? 5 : 16, today ? when + 11 : when);
+	fprintf(screen->out, "%s%.*s%s", before, today ? 8 : 16, today ? when + 11 : when, after);
 }
 
-static bool is_fence(struct json_object *problem)
+/* Prints @before and a text member of @problem, unless that is empty. */
+static void print_member(const struct screen *screen, const char *before,
+			 struct json_object *problem, const char *member)
 {
-	return number_of(problem, "code") == EKEYREVOKED;
-}
-
-/* If this node is fenced, print that first: it explains why nothing works. */
-static void print_fence(const struct screen *screen, struct json_object *problem)
-{
-	if (!is_fence(problem))
+	if (!*text_of(problem, member))
 		return;
-	fputs("this node is ", screen->out);
-	print_safe(screen->out, text_of(problem, "reason"), screen->utf8);
-	print_since(screen, problem, ", ");
-	fputc('\n', screen->out);
+	fputs(before, screen->out);
+	print_safe(screen->out, text_of(problem, member), screen->utf8);
 }
 
-static void print_problem(const struct screen *screen, struct json_object *problem)
+static void print_problem(const struct screen *screen, struct json_object *problem,
+			  const char *before_impact)
 {
-	print_safe(screen->out, text_of(problem, "what"), screen->utf8);
-	fputs(": ", screen->out);
-	print_safe(screen->out, text_of(problem, "reason"), screen->utf8);
-	if (!is_fence(problem))
-		print_since(screen, problem, " since ");
+	print_member(screen, "", problem, "what");
+	print_member(screen, ": ", problem, "reason");
+	print_since(screen, problem, " (since ", ")");
+	print_member(screen, before_impact, problem, "impact");
+}
+
+static void print_problems(const struct screen *screen, struct json_object *reply, bool manual)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < length_of(reply, "problems"); i++) {
+		struct json_object *problem = element_of(reply, "problems", i);
+
+		if (flag_of(problem, "manual") != manual)
+			continue;
+		if (manual && !any)
+			fputs("waiting for an administrator:\n", screen->out);
+		any = true;
+		print_problem(screen, problem, "\n  ");
+		print_member(screen, "\n  hint: ", problem, "hint");
+		fputc('\n', screen->out);
+	}
+	if (any)
+		fputc('\n', screen->out);
 }
 
 static void print_slow_failover(const struct screen *screen, struct json_object *reply)
@@ -113,7 +127,7 @@ static void print_unconfirmed_writes(const struct screen *screen, struct json_ob
 		struct json_object *entry = element_of(reply, "unconfirmed_writes", i);
 
 		fprintf(screen->out, "  map %s: writes were resent", text_of(entry, "map"));
-		print_since(screen, entry, " at ");
+		print_since(screen, entry, " at ", "");
 		fputs("; the originals may have overwritten newer data\n", screen->out);
 	}
 	fputs("    hint: if the target logged stalled commands at that time, verify the data; then "
@@ -123,9 +137,11 @@ static void print_unconfirmed_writes(const struct screen *screen, struct json_ob
 
 void status_print(const struct screen *screen, struct json_object *reply)
 {
+	const bool manual_first = flag_of(element_of(reply, "problems", 0), "manual");
 	char uptime[32];
 
-	print_fence(screen, element_of(reply, "problems", 0));
+	print_problems(screen, reply, manual_first);
+	print_problems(screen, reply, !manual_first);
 	format_duration((int64_t)screen->now_us - number_of(reply, "started_us"), uptime,
 			sizeof(uptime));
 	fprintf(screen->out, "pathd %s  %s\n", text_of(reply, "version"), text_of(reply, "state"));
@@ -140,36 +156,9 @@ void status_print(const struct screen *screen, struct json_object *reply)
 	print_counts(screen, member_of(reply, "counts"));
 	print_slow_failover(screen, reply);
 	print_unconfirmed_writes(screen, reply);
-	if (length_of(reply, "problems") > 0)
-		fputs("problems\n", screen->out);
-	for (size_t i = 0; i < length_of(reply, "problems"); i++) {
-		struct json_object *problem = element_of(reply, "problems", i);
-
-		fputs("  ", screen->out);
-		print_problem(screen, problem);
-		fputs("\n    hint: ", screen->out);
-		print_safe(screen->out, text_of(problem, "hint"), screen->utf8);
-		fputc('\n', screen->out);
-	}
 }
 
 /* ---- for monitoring ---- */
-
-/*
- * Returns the problem for a one-line summary. The daemon lists failed connections before maps, but
- * the worst map determines the state, and its problem also names the portal.
- */
-static struct json_object *main_problem(struct json_object *reply)
-{
-	struct json_object *problem;
-	size_t i = 0;
-
-	do
-		problem = element_of(reply, "problems", i++);
-	while (number_of(problem, "code") == ENOTCONN);
-	return strncmp(text_of(problem, "what"), "map ", 4) == 0 ? problem
-								 : element_of(reply, "problems", 0);
-}
 
 /*
  * Monitoring systems expect performance data after a '|', so replace any '|' in the text, which may
@@ -184,7 +173,7 @@ static void print_main_problem(const struct screen *screen, struct json_object *
 	line.out = open_memstream(&text, &size);
 	if (!line.out)
 		return;
-	print_problem(&line, main_problem(reply));
+	print_problem(&line, element_of(reply, "problems", 0), "; ");
 	fclose(line.out);
 	for (size_t i = 0; i < size; i++)
 		fputc(text[i] == '|' ? '/' : text[i], screen->out);

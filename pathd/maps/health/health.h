@@ -78,3 +78,5 @@ void stall_on_report(struct map *map, const struct plane_io_report *report);
 void stall_reset_longest(struct map *map);
 /** Returns the name of @cause in the API. */
 const char *stall_cause_name(enum stall_cause cause);
+/** Returns a text that completes "waiting for". */
+const char *stall_cause_text(enum stall_cause cause);

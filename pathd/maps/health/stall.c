@@ -37,6 +37,11 @@ const char *stall_cause_name(enum stall_cause cause)
 	return causes[cause].name;
 }
 
+const char *stall_cause_text(enum stall_cause cause)
+{
+	return causes[cause].awaited;
+}
+
 /* Explains a map without a usable path by the hold reasons of the path that is closest to use. */
 static enum stall_cause cause_from_holds(const struct map *map)
 {

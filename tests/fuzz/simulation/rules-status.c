@@ -150,7 +150,8 @@ static void check_problem(struct rules *rules, uint32_t lun, bool stalled)
 	if (strcmp(text_of(reply, "state"), "ok") == 0)
 		rules_violated(rules, RULE_STATUS, "the status is ok while I/O of LUN %u %s", lun,
 			       stalled ? "is stalled" : "fails");
-	else if (stalled && !*text_of(find_entry(reply, "problems", "event", "io-stalled"), "hint"))
+	else if (stalled && !*text_of(find_entry(reply, "problems", "io", "stalled"), "hint") &&
+		 !*text_of(find_entry(reply, "problems", "io", "fails"), "hint"))
 		rules_violated(rules, RULE_STATUS,
 			       "the status does not explain the stall of LUN %u", lun);
 	json_object_put(reply);

@@ -13,7 +13,7 @@ sessions() { ctl session list --json | jq -c "[.sessions[] | $1] | sort"; } # FI
 status_is() { # STATE SESSIONS-UP [FAILED-PORTAL]
 	local found
 	found=$(ctl status --json | jq -r '[.state, .counts.sessions_up,
-		(.problems[] | select(.what | startswith("session")) | .reason | sub(".* at "; ""))] | join(" ")')
+		(.problems[] | select(.kind == "portal") | .object)] | join(" ")')
 	[ "$found" = "$*" ] || { echo "$found"; return 1; }
 }
 configure() { # FAST-IO-FAIL-TMO

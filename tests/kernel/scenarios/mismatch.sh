@@ -4,7 +4,7 @@
 # the dm-multipath table. `pathctl status` agrees with the table.
 . "$(dirname "$0")/../lib.sh" "$@"
 
-problem_paths() { ctl status --json | jq -r '[.problems[].what | select(startswith("path "))] | length'; }
+problem_paths() { ctl status --json | jq -r '[.problems[] | select(.kind == "path") | .sessions[]] | length'; }
 has_problems() { [ "$(problem_paths)" = "$1" ]; }
 has_table() { [ "$(path_states "$map")" = "$1" ]; }
 is_read_only() { [ "$(blockdev --getro "/dev/mapper/$map")" = "$1" ]; }

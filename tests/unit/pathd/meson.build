@@ -257,7 +257,7 @@ test(
   ),
   suite : ['unit', 'manager'],
 )
-foreach name : ['admission', 'events', 'hash', 'reconnect-backoff', 'lun-alerts', 'map-life']
+foreach name : ['admission', 'diagnosis', 'events', 'hash', 'reconnect-backoff', 'lun-alerts', 'map-life']
   test(
     name,
     executable(

@@ -497,24 +497,9 @@ int manager_describe_members(struct manager *manager, struct json_object **out, 
 	return 0;
 }
 
-void manager_visit_deleted_luns(struct manager *manager,
-				void (*visit)(void *owner, const char *map), void *owner)
-{
-	if (manager->deleted_map)
-		visit(owner, manager->deleted_map);
-}
-
 struct json_object *manager_describe_ipsec(struct manager *manager)
 {
 	return example_list(manager->idl, "ListIpsec", "[{\"name\":\"10.0.0.1:3260\"}]");
-}
-
-size_t manager_visit_ipsec(struct manager *manager,
-			   void (*visit)(void *owner, const char *portal,
-					 const struct fault *fault),
-			   void *owner)
-{
-	return 0;
 }
 
 struct json_object *manager_describe_isns_servers(struct manager *manager)
@@ -522,48 +507,12 @@ struct json_object *manager_describe_isns_servers(struct manager *manager)
 	return example_list(manager->idl, "ListIsnsServers", "[{\"name\":\"10.0.0.1:3205\"}]");
 }
 
-void manager_visit_portals(struct manager *manager,
-			   void (*visit)(void *owner, const struct manager_portal_view *view),
-			   void *owner)
+struct json_object *manager_describe_problems(struct manager *manager,
+					      const struct manager_status *status)
 {
-	static const struct manager_portal_view views[] = {
-		{ .name = "127.0.0.1:3260", .state = MANAGER_PORTAL_OK, .last_error = "" },
-		{ .name = "127.0.0.2:3260",
-		  .state = MANAGER_PORTAL_FAILED,
-		  .last_error = "connection refused" },
-	};
-
-	for (size_t i = 0; i < manager->portals && i < ARRAY_SIZE(views); i++)
-		visit(owner, &views[i]);
-}
-
-size_t manager_visit_absent_maps(struct manager *manager, size_t max,
-				 void (*visit)(void *owner,
-					       const struct manager_absent_map_view *view),
-				 void *owner)
-{
-	const struct manager_absent_map_view view = {
-		"mpath7", "naa.7", { 1, "127.0.0.7:3260", true, 1700000000000000 }, false
-	};
-
-	if (manager->maps_absent)
-		visit(owner, &view);
-	return manager->maps_absent;
-}
-
-void manager_visit_missing_logins(struct manager *manager,
-				  void (*visit)(void *owner,
-						const struct manager_missing_login_view *view),
-				  void *owner)
-{
-}
-
-void manager_visit_problems(struct manager *manager, size_t max,
-			    void (*visit)(void *owner, const struct manager_problem_view *view),
-			    void *owner)
-{
-	visit(owner, &(struct manager_problem_view){ "path 0:2", "another unit", "look at it", 1234,
-						     EVENT_LUN_SKIPPED });
+	return json_tokener_parse(
+		"[{\"what\":\"map data\",\"kind\":\"map\",\"object\":\"data\",\"reason\":\"so\","
+		"\"sessions\":[],\"maps\":[],\"map_count\":0,\"manual\":false,\"code\":5}]");
 }
 
 struct json_object *manager_describe_portals(struct manager *manager)
@@ -581,29 +530,6 @@ struct json_object *manager_describe_targets(struct manager *manager, const char
 struct json_object *manager_describe_persistents(struct manager *manager)
 {
 	return example_list(manager->idl, "ListPersistent", "[{\"target\":\"" TARGET "\"}]");
-}
-
-void manager_visit_sessions(struct manager *manager,
-			    void (*visit)(void *owner, const struct manager_session_view *view),
-			    void *owner)
-{
-	static const struct fault refused = { .code = -ECONNREFUSED };
-	struct manager_session_view view = {
-		.target = TARGET,
-		.portal = "127.0.0.1:3260",
-		.from = "10.0.0.1",
-		.expected = true,
-		.state = MANAGER_SESSION_UP,
-		.last_error = "",
-	};
-
-	for (size_t i = 0; i < manager->sessions; i++) {
-		view.id = (uint32_t)i;
-		visit(owner, &view);
-		view.state = MANAGER_SESSION_RECONNECTING;
-		view.last_error = "connection refused";
-		view.last_fault = &refused;
-	}
 }
 
 /* List two objects if @session is -1, otherwise the object of that session if it exists. */
@@ -704,28 +630,6 @@ void manager_visit_paths(struct manager *manager, const char *map,
 		visit(owner, &views[i]);
 }
 
-void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
-				  void (*visit)(void *owner, const struct manager_map_view *view),
-				  void *owner)
-{
-	const struct manager_map_view view = {
-		.name = "data",
-		.state = MANAGER_MAP_DEGRADED,
-		.path_count = 2,
-		.usable_count = 1,
-		.loss = { 1, "127.0.0.2:3260", false, 1700000000000000 },
-		.denied_reason = manager->obstacle,
-		.reservation = manager->reservation,
-	};
-
-	visit(owner, &view);
-}
-
-void manager_visit_conflicts(struct manager *manager, void (*visit)(void *owner, const char *text),
-			     void *owner)
-{
-}
-
 int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 		     struct fault *fault)
 {
@@ -748,10 +652,7 @@ void manager_status(struct manager *manager, struct manager_status *out)
 					.portals = manager->portals,
 					.targets = 1,
 					.sessions = manager->sessions,
-					.maps_fenced = manager->fenced,
-					.fenced_map = "data",
-					.fenced_by = "node 2",
-					.fenced_us = 1700000000000000,
+					.maps_absent = manager->maps_absent,
 					.maps = 1 };
 }
 

@@ -19,13 +19,9 @@ struct manager {
 	struct manager_subscription *subscriptions[8];
 	size_t portals; /* number of fixed portals to report */
 	size_t sessions;
-	size_t fenced; /* number of fenced maps */
 	size_t maps_absent;
-	const char *deleted_map; /* the map whose LUN was deleted, or NULL */
-	const char *obstacle;    /* why the first map's LUN denies this node access, or NULL */
-	enum dsm_reservation_state reservation; /* valid if ->obstacle is set */
-	char requester[64];                     /* requester of the last reservation request */
-	bool kernel_plane;                      /* false: the engine data plane */
+	char requester[64]; /* requester of the last reservation request */
+	bool kernel_plane;  /* false: the engine data plane */
 	struct manager_node_ids ids;
 };
 

@@ -58,22 +58,9 @@ struct query {
 
 static const struct query queries[] = {
 	{ "GetStatus", NULL, "/parameters/state", "degraded" },
-	{ "GetStatus", NULL, "/parameters/problems/1/what", "map data" },
-	{ "GetStatus", NULL, "/parameters/problems/1/reason",
-	  "1 of 2 paths are usable: portal 127.0.0.2:3260 is not responding" },
-	{ "GetStatus", NULL, "/parameters/problems/1/since_us", "1700000000000000" },
-	{ "GetStatus", NULL, "/parameters/problems/0/hint",
-	  "check the address and port, and that the target is running" },
-	{ "GetStatus", NULL, "/parameters/problems/2/hint",
-	  "refresh it to retry (`pathctl portal refresh`), or remove it (`pathctl portal remove "
-	  "127.0.0.2:3260`)" },
+	{ "GetStatus", NULL, "/parameters/problems/0/what", "map data" },
 	{ "GetStatus", NULL, "/parameters/conditions/0/event", "lun-skipped" },
 	{ "GetStatus", NULL, "/parameters/conditions/0/count", "1" },
-	{ "GetStatus", NULL, "/parameters/problems/3/what", "path 0:2" },
-	{ "GetStatus", NULL, "/parameters/problems/3/event", "lun-skipped" },
-	{ "GetStatus", NULL, "/parameters/problems/0/cause", "connection-refused" },
-	{ "GetStatus", NULL, "/parameters/problems/3/hint", "look at it" },
-	{ "GetStatus", NULL, "/parameters/problems/3/since_us", "1234" },
 	{ "GetStatus", NULL, "/parameters/counts/control_clients", "1" },
 	{ "GetStatus", NULL, "/parameters/plane_reason", "asked for" },
 	{ "GetStatus", NULL, "/parameters/ignored_options", "adopt" },
@@ -444,38 +431,6 @@ static void failback_is_set_only_after_policy_succeeds(void **state)
 	close(fd);
 }
 
-static void status_lists_fenced_node_first(void **state)
-{
-	struct fixture *fixture = *state;
-	const int fd = fixture_connect(fixture);
-	struct json_object *reply;
-
-	fixture->manager.fenced = 3;
-	reply = fixture_request(fixture, fd, "GetStatus", NULL);
-	assert_string_equal(reply_text(reply, "/parameters/problems/0/what"), "this node");
-	assert_string_equal(reply_text(reply, "/parameters/problems/0/reason"), "fenced by node 2");
-	assert_string_equal(reply_text(reply, "/parameters/problems/0/since_us"),
-			    "1700000000000000");
-	assert_non_null(strstr(reply_text(reply, "/parameters/problems/0/hint"),
-			       "all I/O fails on map data and 2 more"));
-	json_object_put(reply);
-	close(fd);
-}
-
-static void status_lists_maps_after_any_number_of_sessions(void **state)
-{
-	struct fixture *fixture = *state;
-	const int fd = fixture_connect(fixture);
-	struct json_object *reply;
-
-	fixture->manager.sessions = 100;
-	reply = fixture_request(fixture, fd, "GetStatus", NULL);
-	assert_string_equal(reply_text(reply, "/parameters/problems/0/what"), "session 1");
-	assert_string_equal(reply_text(reply, "/parameters/problems/32/what"), "map data");
-	json_object_put(reply);
-	close(fd);
-}
-
 static void missing_map_sets_status_to_failed(void **state)
 {
 	struct fixture *fixture = *state;
@@ -486,55 +441,6 @@ static void missing_map_sets_status_to_failed(void **state)
 	reply = fixture_request(fixture, fd, "GetStatus", NULL);
 	assert_string_equal(reply_text(reply, "/parameters/state"), "failed");
 	assert_string_equal(reply_text(reply, "/parameters/counts/maps_absent"), "1");
-	assert_string_equal(reply_text(reply, "/parameters/problems/1/what"), "map mpath7");
-	assert_string_equal(reply_text(reply, "/parameters/problems/1/reason"),
-			    "missing: portal 127.0.0.7:3260 rejects the login");
-	assert_string_equal(reply_text(reply, "/parameters/problems/1/since_us"),
-			    "1700000000000000");
-	json_object_put(reply);
-	close(fd);
-}
-
-static void status_hints_how_to_rejoin_reservation(void **state)
-{
-	static const struct {
-		enum dsm_reservation_state state;
-		const char *hint;
-	} cases[] = {
-		{ DSM_RESERVATION_STATE_LOST, "`pathctl pr unfence --all`" },
-		{ DSM_RESERVATION_STATE_UNREGISTERED, "`pathctl pr unfence --all`" },
-		{ DSM_RESERVATION_STATE_DUPLICATE_ID, "`pathctl pr unfence --all --force`" },
-		{ DSM_RESERVATION_STATE_SPLIT, "`pathctl pr leave MAP` on all nodes" },
-	};
-	struct fixture *fixture = *state;
-	const int fd = fixture_connect(fixture);
-
-	fixture->manager.obstacle = "so it is";
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct json_object *reply;
-
-		fixture->manager.reservation = cases[i].state;
-		reply = fixture_request(fixture, fd, "GetStatus", NULL);
-		assert_string_equal(reply_text(reply, "/parameters/problems/1/what"), "map data");
-		assert_string_equal(reply_text(reply, "/parameters/problems/1/reason"), "so it is");
-		assert_non_null(
-			strstr(reply_text(reply, "/parameters/problems/1/hint"), cases[i].hint));
-		json_object_put(reply);
-	}
-	close(fd);
-}
-
-static void status_names_the_purge_of_a_deleted_lun(void **state)
-{
-	struct fixture *fixture = *state;
-	const int fd = fixture_connect(fixture);
-	struct json_object *reply;
-
-	fixture->manager.deleted_map = "old";
-	reply = fixture_request(fixture, fd, "GetStatus", NULL);
-	assert_string_equal(reply_text(reply, "/parameters/problems/2/what"), "map old");
-	assert_non_null(strstr(reply_text(reply, "/parameters/problems/2/hint"),
-			       "`pathctl pr retire old --force`"));
 	json_object_put(reply);
 	close(fd);
 }
@@ -763,11 +669,7 @@ int main(void)
 		WITH_SERVER(commands_reach_the_manager),
 		WITH_SERVER(scsi_reply_has_status_data_and_sense),
 		WITH_SERVER(failback_is_set_only_after_policy_succeeds),
-		WITH_SERVER(status_lists_fenced_node_first),
-		WITH_SERVER(status_lists_maps_after_any_number_of_sessions),
 		WITH_SERVER(missing_map_sets_status_to_failed),
-		WITH_SERVER(status_hints_how_to_rejoin_reservation),
-		WITH_SERVER(status_names_the_purge_of_a_deleted_lun),
 		WITH_SERVER(list_members_fails_without_an_arbiter),
 		WITH_SERVER(reservation_change_records_caller),
 		WITH_SERVER(kernel_plane_rejects_map_alias),

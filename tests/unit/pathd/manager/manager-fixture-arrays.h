@@ -99,12 +99,12 @@ struct refusals {
 	char hint[FAULT_TEXT_MAX];
 };
 
-static inline void record_refusal(void *owner, const struct manager_problem_view *view)
+static inline void record_refusal(void *owner, const struct manager_condition_view *view)
 {
 	struct refusals *refusals = owner;
 
 	refusals->count++;
-	strcpy(refusals->object, view->object);
+	snprintf(refusals->object, sizeof(refusals->object), "%s %s", view->noun, view->object);
 	strcpy(refusals->reason, view->reason);
 	strcpy(refusals->hint, view->hint);
 }
@@ -113,6 +113,6 @@ static inline struct refusals refusals_of(struct fixture *fixture)
 {
 	struct refusals refusals = { 0 };
 
-	manager_visit_problems(fixture->manager, 32, record_refusal, &refusals);
+	manager_visit_conditions(fixture->manager, record_refusal, &refusals);
 	return refusals;
 }

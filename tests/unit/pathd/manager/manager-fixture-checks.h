@@ -6,6 +6,7 @@
 
 #include "manager-events.h"
 #include "manager-fixture.h"
+#include "manager-problems.h"
 
 static inline uint64_t now_us(const struct fixture *fixture)
 {

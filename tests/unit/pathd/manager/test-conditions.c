@@ -16,8 +16,8 @@ static struct {
 	struct manager_subscription *subscription;
 	const char *name;
 	uint64_t now_ms;
-	struct manager_event event;       /* the newest one */
-	struct manager_problem_view line; /* the last one that count_lines() visited */
+	struct manager_event event;         /* the newest one */
+	struct manager_condition_view line; /* the last one that count_lines() visited */
 	char object[64];
 } test;
 
@@ -39,18 +39,18 @@ static void on_event(void *owner, const struct manager_event *event)
 	test.event = *event;
 }
 
-static void on_line(void *owner, const struct manager_problem_view *view)
+static void on_line(void *owner, const struct manager_condition_view *view)
 {
 	++*(size_t *)owner;
 	test.line = *view;
 	strcpy(test.object, view->object);
 }
 
-static size_t count_lines(size_t max)
+static size_t count_lines(void)
 {
 	size_t count = 0;
 
-	manager_visit_problems(&test.manager, max, on_line, &count);
+	manager_visit_conditions(&test.manager, on_line, &count);
 	return count;
 }
 
@@ -100,18 +100,18 @@ static void condition_is_listed_until_cleared_and_emits_once(void **state)
 	assert_int_equal(test.event.level, MANAGER_EVENT_ERROR);
 	assert_non_null(strstr(test.event.text, condition_rows[CONDITION_OUT_OF_SPACE].hint));
 	assert_string_equal(test.origin.last_event, "A1");
-	assert_int_equal(count_lines(9), 1);
+	assert_int_equal(count_lines(), 1);
 	since_us = test.line.since_us;
 
 	assert_false(condition_raise(&test.origin, CONDITION_OUT_OF_SPACE, "B"));
 	assert_int_equal(test.event.sequence, 1);
-	assert_int_equal(count_lines(9), 1);
+	assert_int_equal(count_lines(), 1);
 	assert_string_equal(test.line.reason, "B");
 	assert_int_equal(test.line.since_us, since_us);
 
 	condition_clear(&test.origin, CONDITION_OUT_OF_SPACE);
 	assert_false(condition_is_active(&test.origin, CONDITION_OUT_OF_SPACE));
-	assert_int_equal(count_lines(9), 0);
+	assert_int_equal(count_lines(), 0);
 	assert_true(emits(CONDITION_OUT_OF_SPACE, "B"));
 }
 
@@ -119,8 +119,8 @@ static void status_shows_the_current_name(void **state)
 {
 	emits(CONDITION_SPACE_LOW, "A");
 	test.name = "logs";
-	assert_int_equal(count_lines(9), 1);
-	assert_string_equal(test.object, "map logs");
+	assert_int_equal(count_lines(), 1);
+	assert_string_equal(test.object, "logs");
 }
 
 static void hint_of_the_caller_is_copied(void **state)
@@ -130,7 +130,7 @@ static void hint_of_the_caller_is_copied(void **state)
 	condition_raise_with_hint(&test.origin, CONDITION_SPACE_LOW, hint, "A");
 	hint[1] = '2';
 	assert_string_equal(test.event.text, "A; H1");
-	assert_int_equal(count_lines(9), 1);
+	assert_int_equal(count_lines(), 1);
 	assert_string_equal(test.line.hint, "H1");
 }
 
@@ -141,7 +141,7 @@ static void rate_limit_outlasts_clearing(void **state)
 	condition_clear(&test.origin, CONDITION_CLIENT_LIMIT);
 	test.now_ms = 59999;
 	assert_false(emits(CONDITION_CLIENT_LIMIT, "A"));
-	assert_int_equal(count_lines(9), 1);
+	assert_int_equal(count_lines(), 1);
 	test.now_ms = 60000;
 	assert_true(emits(CONDITION_CLIENT_LIMIT, "A"));
 }
@@ -162,20 +162,19 @@ static void variant_replaces_its_condition_and_is_cleared_with_it(void **state)
 {
 	assert_true(emits(CONDITION_USED_OUTSIDE_MAP, "A"));
 	assert_false(emits(CONDITION_DISK_IN_USE, "B"));
-	assert_int_equal(count_lines(9), 1);
+	assert_int_equal(count_lines(), 1);
 	assert_int_equal(test.line.event, EVENT_MAP_LOAD_FAILED);
 	condition_clear(&test.origin, CONDITION_USED_OUTSIDE_MAP);
-	assert_int_equal(count_lines(9), 0);
+	assert_int_equal(count_lines(), 0);
 }
 
-static void status_lists_the_oldest_and_omits_unlisted_conditions(void **state)
+static void status_lists_the_newest_last_and_omits_unlisted_conditions(void **state)
 {
 	emits(CONDITION_LOAD_FAILED, "A");
 	emits(CONDITION_SPACE_LOW, "B");
 	emits(CONDITION_MEDIUM_ERROR, "C");
-	assert_int_equal(count_lines(9), 2);
-	assert_int_equal(count_lines(1), 1);
-	assert_int_equal(test.line.event, EVENT_LUN_SPACE_LOW);
+	assert_int_equal(count_lines(), 2);
+	assert_int_equal(test.line.event, EVENT_LUN_MEDIUM_ERROR);
 }
 
 static void active_conditions_are_counted_by_event(void **state)
@@ -202,7 +201,7 @@ int main(void)
 		TEST(rate_limit_outlasts_clearing),
 		TEST(event_is_repeated_as_the_row_specifies),
 		TEST(variant_replaces_its_condition_and_is_cleared_with_it),
-		TEST(status_lists_the_oldest_and_omits_unlisted_conditions),
+		TEST(status_lists_the_newest_last_and_omits_unlisted_conditions),
 		TEST(active_conditions_are_counted_by_event),
 	};
 

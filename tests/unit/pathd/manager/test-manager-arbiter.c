@@ -8,6 +8,7 @@
 
 #include "manager-fixture-interface.h"
 #include "manager-reserve-steps.h"
+#include "manager-problems.h"
 #include "reservations/scsi.h"
 
 #define FOREIGN_KEY 0x1122334455660001
@@ -28,7 +29,7 @@ struct problem {
 	char hint[FAULT_TEXT_MAX];
 };
 
-static void note_problem(void *owner, const struct manager_problem_view *view)
+static void note_problem(void *owner, const struct manager_condition_view *view)
 {
 	struct problem *problem = owner;
 
@@ -42,7 +43,7 @@ static struct problem problem_of(enum event event)
 {
 	struct problem problem = { .event = event };
 
-	manager_visit_problems(reserve->fixture->manager, 32, note_problem, &problem);
+	manager_visit_conditions(reserve->fixture->manager, note_problem, &problem);
 	return problem;
 }
 
@@ -342,6 +343,8 @@ static void lose_keys_of_the_arbiter(void)
 	drop_registrations(0);
 	run_event_loop_ms(1000);
 	assert_string_equal(members_field("/membership"), "lost");
+	assert_non_null(
+		strstr(problem_field(reserve->fixture, 0, "hint"), "`pathctl pr unfence --all`"));
 	assert_int_equal(paths_of(1) + paths_of(2), 8);
 }
 
@@ -567,6 +570,8 @@ static void renamed_node_gives_up_its_keys_only_after_a_reboot(void **state)
 	run_event_loop_ms(30000);
 	assert_int_equal(sessions_up(), 4);
 	assert_string_equal(state_of(0), "duplicate-id");
+	assert_non_null(strstr(problem_field(reserve->fixture, 0, "hint"),
+			       "`pathctl pr unfence --all --force`"));
 	run_reservation_request(&unfence, &result);
 	assert_int_equal(result.code, 0);
 	fixture_run(fixture, all_are_joined);

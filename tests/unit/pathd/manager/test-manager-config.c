@@ -249,16 +249,12 @@ static void busy_map_with_use_no_is_managed_until_removed(void **state)
 	assert_null(fixture_map(fixture, NULL));
 }
 
-static void count_bound(void *owner, const struct manager_session_view *view)
-{
-	*(size_t *)owner += strcmp(view->from, "lo") == 0;
-}
-
 static size_t bound_sessions(struct fixture *fixture)
 {
 	size_t count = 0;
 
-	manager_visit_sessions(fixture->manager, count_bound, &count);
+	for (uint32_t id = 0; id < FIXTURE_SESSIONS; id++)
+		count += strcmp(fixture_session_field(fixture, id, "from"), "lo") == 0;
 	return count;
 }
 

@@ -5,6 +5,7 @@
 #include "pathd/cause.h"
 
 #include "manager-reserve-steps.h"
+#include "manager-problems.h"
 #include "maps/maps.h"
 #include "manager-fixture-interface.h"
 
@@ -558,6 +559,7 @@ static void deleted_lun_fails_fences_until_it_is_purged(void **state)
 	deleted = deleted_luns();
 	assert_int_equal(deleted.count, 1);
 	assert_string_equal(deleted.map, name);
+	assert_non_null(strstr(problem_field(reserve->fixture, 0, "hint"), "pathctl pr retire"));
 	reply = fixture_reply(&result);
 	assert_int_equal(manager_map_purge(reserve->fixture->manager, name, true, &reply, NULL), 0);
 	fixture_wait(reserve->fixture, &result);

@@ -674,21 +674,16 @@ static void map_load_error_is_reported_once_per_table(void **state)
 	assert_int_equal(events_about(fixture, "map", fault.text), 2);
 }
 
-static void note_refusal(void *owner, const struct manager_map_view *view)
-{
-	snprintf(owner, 160, "%s: %s", manager_map_state_name(view->state), view->load_error);
-}
-
 static void map_is_not_ok_until_it_has_a_device(void **state)
 {
 	struct fixture *fixture = *state;
-	char reported[160] = "";
 
 	fixture->kernel.has_no_maps = true;
 	fixture_log_in(fixture, NULL);
 	fixture_run(fixture, has_four_up);
-	manager_visit_unhealthy_maps(fixture->manager, 9, note_refusal, reported);
-	assert_string_equal(reported, "new: ");
+	assert_string_equal(fixture_map_field(fixture, "state"), "new");
+	assert_string_equal(problem_field(fixture, 0, "reason"),
+			    "the device has not been created yet");
 	assert_int_equal(status_of(fixture).maps_ok, 0);
 	fixture->kernel.has_no_maps = false;
 	fixture->events->map_load_error(fixture->manager, fixture_map(fixture, NULL)->id,
@@ -702,14 +697,13 @@ static void map_that_fails_to_load_is_not_ok(void **state)
 	const struct fault busy = { .code = -EBUSY,
 				    .text = "sdb is mounted at /mnt, and shows the same unit" };
 	struct fixture *fixture = *state;
-	char reported[160] = "";
 
 	fixture->kernel.has_no_maps = true;
 	fixture_log_in(fixture, NULL);
 	fixture->events->map_load_error(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
 	fixture_run(fixture, NULL);
-	manager_visit_unhealthy_maps(fixture->manager, 9, note_refusal, reported);
-	assert_string_equal(reported, "new: sdb is mounted at /mnt, and shows the same unit");
+	assert_string_equal(fixture_map_field(fixture, "state"), "new");
+	assert_string_equal(problem_field(fixture, 0, "reason"), busy.text);
 	assert_int_equal(status_of(fixture).maps_ok, 0);
 	fixture->kernel.has_no_maps = false;
 	fixture->events->map_load_error(fixture->manager, fixture_map(fixture, NULL)->id,
@@ -718,7 +712,7 @@ static void map_that_fails_to_load_is_not_ok(void **state)
 	assert_int_equal(status_of(fixture).maps_ok, 1);
 }
 
-static void note_reason(void *owner, const struct manager_problem_view *view)
+static void note_reason(void *owner, const struct manager_condition_view *view)
 {
 	snprintf(owner, 160, "%s", view->reason);
 }
@@ -731,7 +725,7 @@ static void status_reports_second_user_while_it_exists(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
-	manager_visit_problems(fixture->manager, 9, note_reason, reported);
+	manager_visit_conditions(fixture->manager, note_reason, reported);
 	assert_string_equal(reported,
 			    "the LUN is also in use outside the map, which can corrupt data: "
 			    "sdb is mounted at /mnt");
@@ -739,7 +733,7 @@ static void status_reports_second_user_while_it_exists(void **state)
 	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id,
 				    &(struct fault){ 0 });
 	reported[0] = '\0';
-	manager_visit_problems(fixture->manager, 9, note_reason, reported);
+	manager_visit_conditions(fixture->manager, note_reason, reported);
 	assert_string_equal(reported, "");
 }
 
@@ -752,7 +746,7 @@ static void allowed_second_user_is_reported_as_unusable_path(void **state)
 	fixture->config->map.plane.allow_direct_use = true;
 	fixture_log_in(fixture, NULL);
 	fixture->events->map_shared(fixture->manager, fixture_map(fixture, NULL)->id, &busy);
-	manager_visit_problems(fixture->manager, 9, note_reason, reported);
+	manager_visit_conditions(fixture->manager, note_reason, reported);
 	assert_string_equal(reported,
 			    "one path is unavailable for failover: sdb is mounted at /mnt");
 }

@@ -629,17 +629,11 @@ static void paths_to_non_owning_controller_are_standby(void **state)
 	fixture_run(fixture, first_two_are_active);
 }
 
-static void find_disowned(void *owner, const struct manager_map_view *view)
-{
-	*(size_t *)owner = view->non_owner_count;
-}
-
 static bool all_are_refused(struct fixture *fixture)
 {
-	size_t disowned = 0;
-
-	manager_visit_unhealthy_maps(fixture->manager, 1, find_disowned, &disowned);
-	return disowned == 4 && status_of(fixture).maps_no_path == 1;
+	return strcmp(problem_field(fixture, 0, "reason"),
+		      "no reachable controller owns the LUN") == 0 &&
+	       status_of(fixture).maps_no_path == 1;
 }
 
 /* The owning controller has failed, and the array moves the LUN only on request. */
@@ -678,12 +672,12 @@ static void path_failure_without_cause_triggers_test_read(void **state)
 	assert_true(last_two_are_active(fixture));
 }
 
-static void join_reasons(void *owner, const struct manager_problem_view *view)
+static void join_reasons(void *owner, const struct manager_condition_view *view)
 {
 	char *reported = owner;
 
-	snprintf(reported + strlen(reported), 500 - strlen(reported), "%s: %s\n", view->object,
-		 view->reason);
+	snprintf(reported + strlen(reported), 500 - strlen(reported), "%s %s: %s\n", view->noun,
+		 view->object, view->reason);
 }
 
 /* Thousands of writes on every path may return the same sense data. */
@@ -699,7 +693,7 @@ static void each_lun_alert_is_reported_once(void **state)
 	}
 	assert_int_equal(count_events_of(fixture, EVENT_LUN_OUT_OF_SPACE), 1);
 	assert_int_equal(count_events_of(fixture, EVENT_LUN_MEDIUM_ERROR), 1);
-	manager_visit_problems(fixture->manager, 9, join_reasons, reported);
+	manager_visit_conditions(fixture->manager, join_reasons, reported);
 	assert_string_equal(
 		reported,
 		"map mpath0: writes fail because the LUN is out of space\n"
@@ -858,14 +852,6 @@ static void map_removed_during_rename_returns_with_new_name(void **state)
 	assert_string_equal(fixture_map(fixture, NULL)->name, "vol0");
 }
 
-static void ignore_session(void *owner, const struct manager_session_view *view)
-{
-}
-
-static void ignore_map(void *owner, const struct manager_map_view *view)
-{
-}
-
 /* The data plane may have to query the kernel for each of thousands of objects. */
 static void counters_are_read_only_on_request(void **state)
 {
@@ -875,8 +861,7 @@ static void counters_are_read_only_on_request(void **state)
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 	fixture_run(fixture, map_has_three_paths);
 	fixture->stats_read = 0;
-	manager_visit_unhealthy_maps(fixture->manager, 1, ignore_map, NULL);
-	manager_visit_sessions(fixture->manager, ignore_session, NULL);
+	assert_int_equal(problem_count(fixture), 1);
 	assert_int_equal(fixture->stats_read, 0);
 	assert_string_equal(fixture_map_field(fixture, "stats/clients"), "0");
 	assert_string_equal(fixture_session_field(fixture, 2, "stats/inflight"), "0");

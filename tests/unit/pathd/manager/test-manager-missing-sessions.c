@@ -14,34 +14,18 @@
 #include "pathd/cause.h"
 #include "commands/required-maps.h"
 
-struct seen {
-	struct manager_map_view map;
-	char portal[64];
-};
-
-static void record_map(void *owner, const struct manager_map_view *view)
-{
-	struct seen *seen = owner;
-
-	seen->map = *view;
-	snprintf(seen->portal, sizeof(seen->portal), "%s", view->loss.portal);
-}
-
-/* Return the view of the map if the status lists it as unhealthy, otherwise zeroes. */
-static struct seen unhealthy_map(struct fixture *fixture)
-{
-	struct seen seen = { 0 };
-
-	manager_visit_unhealthy_maps(fixture->manager, 1, record_map, &seen);
-	return seen;
-}
-
 static bool one_path_is_missing(struct fixture *fixture)
 {
-	const struct seen seen = unhealthy_map(fixture);
+	return strcmp(fixture_map_field(fixture, "state"), "degraded") == 0 &&
+	       strcmp(fixture_map_field(fixture, "paths_usable"), "3") == 0 &&
+	       strcmp(fixture_map_field(fixture, "paths"), "4") == 0;
+}
 
-	return seen.map.state == MANAGER_MAP_DEGRADED && seen.map.usable_count == 3 &&
-	       seen.map.path_count == 4;
+static void assert_only_problem(struct fixture *fixture, const char *kind, const char *cause)
+{
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "kind"), kind);
+	assert_string_equal(problem_field(fixture, 0, "cause"), cause);
 }
 
 static bool is_ok_with_paths(struct fixture *fixture, const char *paths)
@@ -67,21 +51,23 @@ static void portal_down_at_start_is_reported_as_missing_path(void **state)
 {
 	struct fixture *fixture = *state;
 	char portal[32];
-	uint64_t since_us;
+	char since_us[32];
 
 	log_in_persistently(fixture);
 	fixture->portals[2].behavior = FIXTURE_REFUSES;
 	fixture_restart(fixture);
 	fixture_run(fixture, one_path_is_missing);
-	assert_int_equal(unhealthy_map(fixture).map.loss.sessions, 1);
-	assert_string_equal(unhealthy_map(fixture).portal, fixture_portal_name(fixture, 2, portal));
-	assert_false(unhealthy_map(fixture).map.loss.login_rejected);
-	since_us = unhealthy_map(fixture).map.loss.since_us;
+	assert_only_problem(fixture, "portal", "connection-lost");
+	assert_string_equal(problem_field(fixture, 0, "object"),
+			    fixture_portal_name(fixture, 2, portal));
+	assert_string_equal(problem_field(fixture, 0, "maps/0"), "mpath0");
+	strcpy(since_us, problem_field(fixture, 0, "since_us"));
+	assert_string_not_equal(since_us, "");
 	fixture->portals[2].refusals = 0;
 	while (fixture->portals[2].refusals < 3)
 		fixture_run(fixture, NULL);
-	assert_int_equal(unhealthy_map(fixture).map.loss.since_us,
-			 since_us); /* not reset by each attempt */
+	assert_string_equal(problem_field(fixture, 0, "since_us"),
+			    since_us); /* not reset by each attempt */
 	fixture->portals[2].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, has_all_paths);
 }
@@ -104,6 +90,7 @@ static void failed_discovery_is_retried_when_its_portal_accepts_a_login(void **s
 	for (begin_us = now_us(fixture); now_us(fixture) - begin_us < 130000000;)
 		assert_true(sd_event_run(fixture->event, 1000000) >= 0);
 	assert_false(discovery_is_ok(fixture));
+	assert_only_problem(fixture, "portal", "connection-lost");
 	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, has_all_paths);
 	begin_us = now_us(fixture);
@@ -119,7 +106,7 @@ static void denied_login_is_reported_as_refused(void **state)
 	fixture->portals[1].behavior = FIXTURE_DENIES;
 	fixture_restart(fixture);
 	fixture_run(fixture, one_path_is_missing);
-	assert_true(unhealthy_map(fixture).map.loss.login_rejected);
+	assert_only_problem(fixture, "portal", "login-not-allowed");
 }
 
 static void service_unavailable_is_reported_as_refused(void **state)
@@ -130,7 +117,7 @@ static void service_unavailable_is_reported_as_refused(void **state)
 	fixture->portals[1].behavior = FIXTURE_FAILS;
 	fixture_restart(fixture);
 	fixture_run(fixture, one_path_is_missing);
-	assert_true(unhealthy_map(fixture).map.loss.login_rejected);
+	assert_only_problem(fixture, "portal", "login-unavailable");
 }
 
 static bool has_three_of_three(struct fixture *fixture)
@@ -167,24 +154,15 @@ static void lost_path_is_reported_with_its_portal(void **state)
 		if (memcmp(fixture->sessions[id].isid, fixture->portals[0].last_isid, 6) == 0)
 			fixture_lose(fixture, id, PLANE_DOWN_RESET);
 	fixture_run(fixture, one_path_is_missing);
-	assert_string_equal(unhealthy_map(fixture).portal, fixture_portal_name(fixture, 0, portal));
+	assert_string_equal(problem_field(fixture, 0, "object"),
+			    fixture_portal_name(fixture, 0, portal));
 }
 
 /* ---- maps ---- */
 
-static void count_absent(void *owner, const struct manager_absent_map_view *view)
-{
-	assert_true(view->loss.sessions > 0);
-	(*(size_t *)owner)++;
-}
-
 static size_t absent_maps(struct fixture *fixture)
 {
-	size_t visited = 0;
-	const size_t count = manager_visit_absent_maps(fixture->manager, 1, count_absent, &visited);
-
-	assert_int_equal(visited, MIN_OF(count, (size_t)1));
-	return count;
+	return status_of(fixture).maps_absent;
 }
 
 static bool lacks_both_maps(struct fixture *fixture)
@@ -203,6 +181,11 @@ static void maps_are_missing_while_all_portals_are_down(void **state)
 		fixture->portals[i].behavior = FIXTURE_REFUSES;
 	fixture_restart(fixture);
 	fixture_run(fixture, lacks_both_maps);
+	fixture_run(fixture, NULL);
+	/* The outage is the only problem: neither the maps nor the discovery are blamed. */
+	assert_only_problem(fixture, "target", "connection-lost");
+	assert_string_equal(problem_field(fixture, 0, "map_count"), "2");
+	assert_string_equal(problem_field(fixture, 0, "io"), "stalled");
 	/* One reachable portal is enough to show that the second LUN no longer exists. */
 	fixture->luns[1].present = false;
 	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
@@ -267,7 +250,8 @@ static struct fixture *lose_lun_on_session_2(void **state)
 	fixture_run(fixture, has_all_paths);
 	present_lun(fixture, 2, false);
 	fixture_run(fixture, lun_is_missing_on_one_path);
-	assert_string_equal(unhealthy_map(fixture).map.lun_missing_at,
+	assert_only_problem(fixture, "map", "lun-unmapped");
+	assert_string_equal(fixture_map_field(fixture, "lun_missing_at"),
 			    fixture_portal_name(fixture, 1, portal));
 	return fixture;
 }

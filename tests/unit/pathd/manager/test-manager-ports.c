@@ -507,19 +507,6 @@ static void logins_and_logouts_through_adapters_name_the_iscsiadm_command(void *
 	assert_non_null(strstr(fault.text, "-T " OFFLOADED " -p 192.0.2.11:3260 --logout"));
 }
 
-static void count_reported(void *owner, const struct manager_session_view *view)
-{
-	*(size_t *)owner += view->expected && view->state == MANAGER_SESSION_RECONNECTING;
-}
-
-static size_t reported_sessions(struct fixture *fixture)
-{
-	size_t count = 0;
-
-	manager_visit_sessions(fixture->manager, count_reported, &count);
-	return count;
-}
-
 static void status_reports_a_failed_session_of_a_map(void **state)
 {
 	struct fixture *fixture = *state;

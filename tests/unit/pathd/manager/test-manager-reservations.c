@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "manager-reserve-steps.h"
 #include "manager-fixture-interface.h"
+#include "manager-problems.h"
 #include "reservations/scsi.h"
 #include "reservations/reservation.h"
 
@@ -189,6 +190,10 @@ static void fenced_node_stays_blocked_after_reconnect(void **state)
 	manager_status(fixture->manager, &status);
 	assert_int_equal(status.maps_fenced, 1);
 	assert_string_equal(status.fenced_by, "node 2");
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "reason"), "fenced by node 2");
+	assert_string_equal(problem_field(fixture, 0, "manual"), "true");
+	assert_string_equal(problem_field(fixture, 0, "io"), "fails");
 	assert_true(has_event_text("key was preempted by node 2"));
 	assert_int_equal(path_count(), 0);
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
@@ -220,7 +225,7 @@ static void fenced_node_stays_blocked_after_restart(void **state)
 
 /* ---- maps that cannot use reservations ---- */
 
-static void count_refusal(void *owner, const struct manager_problem_view *view)
+static void count_refusal(void *owner, const struct manager_condition_view *view)
 {
 	++*(unsigned int *)owner;
 }
@@ -236,7 +241,7 @@ static void without_a_key_one_path_is_used_at_a_time(void **state)
 	assert_true(has_event_text(
 		"policy restricted to failover: persistent reservations are configured, but this node has "
 		"no key: set cluster-id and node-id; if the map needs no reservations, set reservation = no in [map]"));
-	manager_visit_problems(reserve->fixture->manager, 1, count_refusal, &warnings);
+	manager_visit_conditions(reserve->fixture->manager, count_refusal, &warnings);
 	assert_int_equal(warnings, 1);
 	assert_int_equal(reserve->changes, 0);
 }

@@ -73,29 +73,29 @@ struct bound_count {
 	char error[FAULT_TEXT_MAX];
 };
 
-static void count_bound(void *owner, const struct manager_session_view *view)
+static void count_bound(struct bound_count *count, uint32_t id)
 {
-	struct bound_count *count = owner;
+	struct fixture *fixture = count->fixture;
 
-	if (strcmp(view->from, count->from) != 0)
+	if (!*fixture_session_field(fixture, id, "id") ||
+	    strcmp(fixture_session_field(fixture, id, "from"), count->from) != 0)
 		return;
 	count->sessions++;
-	count->up += view->state == MANAGER_SESSION_UP;
-	strcpy(count->isid, fixture_session_field(count->fixture, view->id, "isid"));
-	snprintf(count->error, sizeof(count->error), "%s", view->last_error);
-	if (view->state == MANAGER_SESSION_UP)
-		assert_string_equal(fixture_session_field(count->fixture, view->id, "interface"),
-				    "lo");
-	if (view->state == MANAGER_SESSION_RECONNECTING)
-		assert_string_equal(fixture_session_field(count->fixture, view->id, "interface"),
-				    "");
+	strcpy(count->isid, fixture_session_field(fixture, id, "isid"));
+	snprintf(count->error, sizeof(count->error), "%s",
+		 fixture_session_field(fixture, id, "last_error"));
+	if (strcmp(fixture_session_field(fixture, id, "state"), "up") != 0)
+		return;
+	count->up++;
+	assert_string_equal(fixture_session_field(fixture, id, "interface"), "lo");
 }
 
 static struct bound_count bound_to(struct fixture *fixture, const char *from)
 {
 	struct bound_count count = { .fixture = fixture, .from = from };
 
-	manager_visit_sessions(fixture->manager, count_bound, &count);
+	for (uint32_t id = 0; id < FIXTURE_SESSIONS; id++)
+		count_bound(&count, id);
 	return count;
 }
 
@@ -304,22 +304,6 @@ static void link_local_portal_without_zone_is_skipped(void **state)
 	assert_int_equal(status_of(fixture).persistents, 1);
 }
 
-static void count_missed(void *owner, const struct manager_session_view *view)
-{
-	size_t *missed = owner;
-
-	*missed += view->expected && view->state != MANAGER_SESSION_UP &&
-		   view->state != MANAGER_SESSION_PROBING;
-}
-
-static size_t missed_sessions(struct fixture *fixture)
-{
-	size_t missed = 0;
-
-	manager_visit_sessions(fixture->manager, count_missed, &missed);
-	return missed;
-}
-
 static void never_reached_portal_is_not_reported_as_missing(void **state)
 {
 	struct fixture *fixture = *state;
@@ -330,18 +314,18 @@ static void never_reached_portal_is_not_reported_as_missing(void **state)
 	assert_int_equal(result.code, 0);
 	assert_int_equal(result.parts, 2);
 	assert_int_equal(status_of(fixture).sessions, 2); /* it keeps retrying */
-	assert_int_equal(missed_sessions(fixture), 0);
+	assert_int_equal(reported_sessions(fixture), 0);
 	fixture_run(fixture, NULL);
 	assert_int_equal(status_of(fixture).maps_ok, 1); /* no path is reported as missing */
 	fixture_restart(fixture);
 	fixture_run(fixture, has_one_up);
 	assert_int_equal(status_of(fixture).sessions, 2);
-	assert_int_equal(missed_sessions(fixture), 0);
+	assert_int_equal(reported_sessions(fixture), 0);
 	/* The first portal was reachable before, so its failure is reported. */
 	fixture->portals[0].behavior = FIXTURE_REFUSES;
 	fixture_restart(fixture);
 	fixture_run(fixture, NULL);
-	assert_int_equal(missed_sessions(fixture), 2);
+	assert_int_equal(reported_sessions(fixture), 2);
 }
 
 static void explicitly_given_portal_is_reported_as_missing(void **state)
@@ -360,7 +344,7 @@ static void explicitly_given_portal_is_reported_as_missing(void **state)
 			 0);
 	fixture_wait(fixture, &result);
 	assert_int_equal(result.code, -ENETUNREACH);
-	assert_int_equal(missed_sessions(fixture), 1);
+	assert_int_equal(reported_sessions(fixture), 1);
 }
 
 static void login_fails_if_no_portal_accepts_it(void **state)

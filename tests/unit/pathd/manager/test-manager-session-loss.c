@@ -53,37 +53,23 @@ static void lost_session_reconnects_with_new_nexus_number(void **state)
 			 fixture->sessions[1].nexus);
 }
 
-static void count_degraded(void *owner, const struct manager_map_view *view)
-{
-	size_t *count = owner;
-
-	assert_int_equal(view->state, MANAGER_MAP_DEGRADED);
-	assert_int_equal(view->usable_count, 3);
-	(*count)++;
-}
-
-static size_t degraded_maps(struct fixture *fixture, size_t max)
-{
-	size_t count = 0;
-
-	manager_visit_unhealthy_maps(fixture->manager, max, count_degraded, &count);
-	return count;
-}
-
 static void map_with_a_failed_path_is_degraded(void **state)
 {
 	struct fixture *fixture = *state;
 
 	fixture_log_in(fixture, NULL);
 	fixture_run(fixture, has_four_up);
-	assert_int_equal(degraded_maps(fixture, 8), 0);
+	assert_int_equal(problem_count(fixture), 0);
 	assert_int_equal(status_of(fixture).paths_usable, 4);
 	assert_string_equal(fixture_map_field(fixture, "stats/failovers"), "0");
 	fixture->portals[0].behavior = FIXTURE_REFUSES;
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 	fixture_run(fixture, map_has_three_paths);
-	assert_int_equal(degraded_maps(fixture, 8), 1);
-	assert_int_equal(degraded_maps(fixture, 0), 0);
+	assert_string_equal(fixture_map_field(fixture, "state"), "degraded");
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "impact"),
+			    "I/O continues; 1 session is down; map mpath0 has 3 of 4 paths");
+	assert_string_equal(fixture_session_field(fixture, 1, "interface"), "lo");
 	assert_int_equal(status_of(fixture).paths_usable, 3);
 	assert_int_equal(status_of(fixture).maps_no_path, 0);
 	assert_string_equal(fixture_map_field(fixture, "stats/failovers"), "1");
@@ -489,20 +475,9 @@ static bool second_portal_has_two_logins(struct fixture *fixture)
 	return fixture->portals[1].logins >= 2;
 }
 
-static void view_state(void *owner, const struct manager_session_view *view)
+static const char *session_one_state(struct fixture *fixture)
 {
-	enum manager_session_state *state = owner;
-
-	if (view->id == 1)
-		*state = view->state;
-}
-
-static enum manager_session_state session_one_state(struct fixture *fixture)
-{
-	enum manager_session_state state = MANAGER_SESSION_UP;
-
-	manager_visit_sessions(fixture->manager, view_state, &state);
-	return state;
+	return fixture_session_field(fixture, 1, "state");
 }
 
 static void log_out_one(struct fixture *fixture, bool force, struct fixture_command_result *result)
@@ -549,7 +524,7 @@ static void logout_of_lost_session_waits_for_write_drain_unless_forced(void **st
 	until_us = now_us(fixture) + 500000;
 	fixture_run(fixture, deadline_passed);
 	assert_false(first.done);
-	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_LOGGING_OUT);
+	assert_string_equal(session_one_state(fixture), "logging-out");
 	log_out_one(fixture, true, &second);
 	fixture_wait(fixture, &second);
 	assert_true(first.done);
@@ -703,7 +678,7 @@ static void async_logout_request_causes_logout_and_relogin(void **state)
 
 static bool session_one_waits(struct fixture *fixture)
 {
-	return session_one_state(fixture) == MANAGER_SESSION_RECONNECTING;
+	return strcmp(session_one_state(fixture), "reconnecting") == 0;
 }
 
 static void time2wait_in_logout_response_delays_relogin(void **state)
@@ -758,11 +733,11 @@ static void flapping_session_backs_off(void **state)
 	fixture_log_in(fixture, NULL);
 	for (unsigned int i = 0; i < 3; i++) {
 		fixture_lose(fixture, 1, PLANE_DOWN_PROTOCOL);
-		assert_int_equal(session_one_state(fixture), MANAGER_SESSION_CONNECTING);
+		assert_string_equal(session_one_state(fixture), "connecting");
 		fixture_run(fixture, has_four_up);
 	}
 	fixture_lose(fixture, 1, PLANE_DOWN_PROTOCOL);
-	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_RECONNECTING);
+	assert_string_equal(session_one_state(fixture), "reconnecting");
 	fixture_run(fixture, has_four_up);
 	assert_int_equal(count_events_of(fixture, EVENT_SESSION_FLAPPING), 1);
 	assert_int_equal(count_events_of(fixture, EVENT_INITIATOR_NAME_CONFLICT), 0);
@@ -770,7 +745,7 @@ static void flapping_session_backs_off(void **state)
 
 static bool session_one_is_up(struct fixture *fixture)
 {
-	return session_one_state(fixture) == MANAGER_SESSION_UP;
+	return strcmp(session_one_state(fixture), "up") == 0;
 }
 
 static void last_session_of_a_map_has_short_backoff(void **state)
@@ -817,7 +792,7 @@ static void configured_time2wait_delays_relogin(void **state)
 
 	fixture_log_in(fixture, &options);
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
-	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_RECONNECTING);
+	assert_string_equal(session_one_state(fixture), "reconnecting");
 	fixture_run(fixture, has_four_up);
 }
 
@@ -829,7 +804,7 @@ static void time2wait_in_async_message_delays_relogin(void **state)
 	fixture_log_in(fixture, NULL);
 	fixture->events->session_async(fixture->manager, 1, fixture->sessions[1].nexus, &async);
 	fixture_lose(fixture, 1, PLANE_DOWN_TARGET);
-	assert_int_equal(session_one_state(fixture), MANAGER_SESSION_RECONNECTING);
+	assert_string_equal(session_one_state(fixture), "reconnecting");
 	fixture_run(fixture, has_four_up);
 }
 

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "manager-fixture-planes.h"
+#include "manager-problems.h"
 #include "maps/maps.h"
 #include "pathd/scsi-cdb.h"
 
@@ -134,12 +135,12 @@ static void slow_path_is_marginal_until_it_recovers(void **state)
 	assert_true(second_has(fixture, "/0/reason", "slow"));
 	assert_int_equal(events_named(fixture, "path-slow"), 1);
 	assert_int_equal(events_named(fixture, "path-marginal"), 1);
-	assert_int_equal(refusals_of(fixture).count, 1);
+	assert_int_equal(problem_count(fixture), 1);
 	model.slow_io = model.slow_reads = false;
 	run_ms(fixture, 3000);
 	assert_true(second_has(fixture, "/0/state", "up"));
 	assert_int_equal(second_group(fixture), 0);
-	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(problem_count(fixture), 0);
 	model.test_reads = 0;
 	run_ms(fixture, 10000);
 	assert_int_equal(model.test_reads, 0);
@@ -222,7 +223,7 @@ static void reinstate_returns_a_slow_path(void **state)
 	assert_int_equal(manager_path_reinstate(fixture->manager, id, NULL), 0);
 	fixture_run(fixture, NULL);
 	assert_int_equal(second_group(fixture), 0);
-	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(problem_count(fixture), 0);
 	end(fixture);
 }
 
@@ -234,7 +235,7 @@ static void slow_path_that_fails_during_a_test_read_is_no_longer_slow(void **sta
 	RUN_UNTIL(fixture, model.delay);
 	take_down(fixture, 2);
 	end(fixture);
-	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(status_of(fixture).conditions[EVENT_PATH_SLOW], 0);
 	model.slow_io = model.slow_reads = false;
 	bring_up(fixture, 2);
 	RUN_UNTIL(fixture, second_has(fixture, "/0/state", "up"));

@@ -427,9 +427,15 @@ static void add_sessions(struct fixture *fixture, uint32_t count)
 	assert_int_equal(status_of(fixture).sessions_up, FIXTURE_PORTALS * count);
 }
 
-static void note_ids(void *owner, const struct manager_session_view *view)
+/* Returns a bitmask. */
+static unsigned int session_ids(struct fixture *fixture)
 {
-	*(unsigned int *)owner |= 1U << view->id;
+	unsigned int ids = 0;
+
+	for (uint32_t id = 0; id < 32; id++)
+		if (*fixture_session_field(fixture, id, "id"))
+			ids |= 1U << id;
+	return ids;
 }
 
 static bool has_three_sessions(struct fixture *fixture)
@@ -455,10 +461,10 @@ static void session_ids_survive_a_reboot(void **state)
 						   &reply, NULL),
 			 0);
 	fixture_wait(fixture, &result);
-	manager_visit_sessions(fixture->manager, note_ids, &before);
+	before = session_ids(fixture);
 	reboot(fixture);
 	fixture_run(fixture, has_three_sessions);
-	manager_visit_sessions(fixture->manager, note_ids, &after);
+	after = session_ids(fixture);
 	assert_int_equal(before, 0x1e);
 	assert_int_equal(after, 0x1c);
 }
@@ -489,7 +495,7 @@ static void rejected_logins_do_not_consume_session_ids(void **state)
 	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
 		fixture->portals[i].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_log_in(fixture, &options);
-	manager_visit_sessions(fixture->manager, note_ids, &ids);
+	ids = session_ids(fixture);
 	assert_int_equal(ids, 0x1e);
 }
 
@@ -511,10 +517,10 @@ static void session_ids_of_a_second_login_survive_a_reboot(void **state)
 				       NULL),
 			 0);
 	fixture_wait(fixture, &result);
-	manager_visit_sessions(fixture->manager, note_ids, &before);
+	before = session_ids(fixture);
 	reboot(fixture);
 	fixture_run(fixture, has_four_up);
-	manager_visit_sessions(fixture->manager, note_ids, &after);
+	after = session_ids(fixture);
 	assert_int_equal(before, 0x1e0);
 	assert_int_equal(after, before);
 }

@@ -241,9 +241,19 @@ static void status_lists_problems_with_hints(void **state)
 	      "\"started_us\":1700000000000000,\"state\":\"degraded\",\"counts\":{\"portals\":1,"
 	      "\"targets\":1,\"sessions\":4,\"sessions_up\":3,\"paths\":8,\"paths_usable\":6,"
 	      "\"maps\":2,\"maps_ok\":1,\"maps_no_path\":0,\"clients\":1},\"problems\":[{"
-	      "\"what\":\"map data\",\"reason\":\"3 of 4 paths\",\"hint\":\"look\","
-	      "\"since_us\":1700000000000000}]}",
+	      "\"what\":\"interface eth2\",\"reason\":\"no carrier\",\"hint\":\"look\","
+	      "\"impact\":\"I/O continues\",\"since_us\":1700000000000000},"
+	      "{\"what\":\"map a\",\"reason\":\"removed\",\"manual\":true},"
+	      "{\"what\":\"map b\",\"reason\":\"full\"}]}",
 	      true,
+	      "interface eth2: no carrier (since 22:13:20)\n"
+	      "  I/O continues\n"
+	      "  hint: look\n"
+	      "map b: full\n"
+	      "\n"
+	      "waiting for an administrator:\n"
+	      "map a: removed\n"
+	      "\n"
 	      "pathd 0.1.0  degraded\n"
 	      "daemon    engine data plane (asked for), pid 7, up 1min 40s\n"
 	      "node      iqn.a\n"
@@ -252,10 +262,7 @@ static void status_lists_problems_with_hints(void **state)
 	      "sessions  4, 3 up\n"
 	      "paths     8, 6 usable\n"
 	      "maps      2, 1 ok, 1 degraded, 0 without a path\n"
-	      "clients   1\n"
-	      "problems\n"
-	      "  map data: 3 of 4 paths since 22:13\n"
-	      "    hint: look\n");
+	      "clients   1\n");
 }
 
 static void status_lists_sessions_with_slow_failover(void **state)
@@ -289,10 +296,13 @@ static void status_of_fenced_node_starts_with_fence(void **state)
 	check(status_print,
 	      "{\"version\":\"0.1.0\",\"plane\":\"engine\",\"node\":\"iqn.a\",\"pid\":7,"
 	      "\"started_us\":1700000000000000,\"state\":\"failed\",\"counts\":{},\"problems\":[{"
-	      "\"what\":\"this node\",\"reason\":\"fenced by node 2\",\"hint\":\"look\",\"code\":128,"
+	      "\"what\":\"this node\",\"reason\":\"fenced by node 2\",\"hint\":\"look\",\"manual\":true,"
 	      "\"since_us\":1700000000000000}]}",
 	      true,
-	      "this node is fenced by node 2, 22:13\n"
+	      "waiting for an administrator:\n"
+	      "this node: fenced by node 2 (since 22:13:20)\n"
+	      "  hint: look\n"
+	      "\n"
 	      "pathd 0.1.0  failed\n"
 	      "daemon    engine data plane, pid 7, up 1min 40s\n"
 	      "node      iqn.a\n"
@@ -301,10 +311,7 @@ static void status_of_fenced_node_starts_with_fence(void **state)
 	      "sessions  0, 0 up\n"
 	      "paths     0, 0 usable\n"
 	      "maps      0, 0 ok, 0 degraded, 0 without a path\n"
-	      "clients   0\n"
-	      "problems\n"
-	      "  this node: fenced by node 2\n"
-	      "    hint: look\n");
+	      "clients   0\n");
 }
 
 /* Selects the paths of session 1 as the ones that would fail. */

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Attributes the symptom of each session to an interface, portal, controller or target.
+ *
+ * An object explains a symptom if no session through it gets further. A session that fails earlier,
+ * for example because its interface has no carrier, is no evidence for or against the object. Of
+ * the objects that explain a session's symptom, the one that explains the most sessions is chosen.
+ */
+#pragma once
+
+#include <stddef.h>
+
+/** How far a session gets, in ascending order. */
+enum symptom {
+	SYMPTOM_INTERFACE, /* its interface is down, or has lost its carrier, address or route */
+	SYMPTOM_NO_ROUTE,
+	SYMPTOM_NO_RESPONSE,
+	SYMPTOM_REFUSED,     /* the TCP connection is refused */
+	SYMPTOM_LOGIN_FAILS, /* for any other reason, such as CHAP or the access list */
+	SYMPTOM_LARGE_TRANSFERS_FAIL,
+	SYMPTOM_SLOW,
+	SYMPTOM_NONE,
+};
+
+/** Of two objects that explain the same number of sessions, the earlier one is chosen. */
+enum scope {
+	SCOPE_SESSION, /* no other object explains the symptom */
+	SCOPE_PORTAL,
+	SCOPE_TARGET,
+	SCOPE_CONTROLLER,
+	SCOPE_INTERFACE,
+	SCOPE_COUNT,
+};
+
+struct diagnosis {
+	const char *objects[SCOPE_COUNT]; /* that the session uses; "": unknown; [0] is ignored */
+	enum symptom symptom;
+	/* The result. The caller zeroes it. */
+	enum scope scope;
+	size_t explained; /* sessions with this symptom that use the object */
+};
+
+/** diagnose - set the result for all @sessions, including the healthy ones. Reorders the array. */
+void diagnose(struct diagnosis **sessions, size_t count);

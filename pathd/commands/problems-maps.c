@@ -1,0 +1,385 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The problems of maps. A map whose paths are down is an effect of its sessions' problems. It has
+ * a separate problem only if they do not explain its state.
+ */
+#include <errno.h>
+#include <inttypes.h>
+
+#include "maps/health/health.h"
+#include "pathd/cause.h"
+#include "problems.h"
+#include "util/timer.h"
+
+#define HINT_SIZE (PLANE_NAME_MAX + 120)
+
+/* What is known about the map that is being examined. */
+struct map_case {
+	struct problem_list *list;
+	const struct session_findings *findings;
+	const struct map *map;
+	struct problem_effect effect;
+	bool explained; /* some problem includes it */
+};
+
+/* ---- effects ---- */
+
+static bool has_own_problem(const struct map *map)
+{
+	enum dsm_reservation_state state;
+
+	return (map->holds & MAP_HOLD_REJECTED) || map_is_removed(map) ||
+	       reservation_why_denied(map, &state);
+}
+
+/* Retries and marginal paths then follow from the errors of the LUN, and are no separate problems. */
+static bool retries_failed_commands(const struct map *map)
+{
+	const struct path *path;
+
+	if (map->status.stall.now.cause == STALL_RETRY || map->status.stall.now.cause == STALL_PATH)
+		list_for_each(path, &map->paths, in_map)
+			if (path->dsm.state == DSM_PATH_FAILED ||
+			    path->dsm.state == DSM_PATH_MARGINAL)
+				return true;
+	return false;
+}
+
+bool map_stall_is_explained(const struct map *map)
+{
+	const enum stall_cause cause = map->status.stall.now.cause;
+
+	return map->status.state == MANAGER_MAP_QUEUEING ||
+	       (map->status.state == MANAGER_MAP_DEGRADED &&
+		(cause == STALL_PATH || cause == STALL_WRITE_DRAIN ||
+		 retries_failed_commands(map)));
+}
+
+static const char *common_interface(const struct map *map)
+{
+	const char *interface = NULL;
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (!path_allows(path, PATH_HOLDS_IO))
+			continue;
+		if (interface && strcmp(interface, path->nexus->interface) != 0)
+			return NULL;
+		interface = path->nexus->interface;
+	}
+	return interface && *interface ? interface : NULL;
+}
+
+struct problem_effect map_effect(const struct map *map)
+{
+	struct problem_effect effect = {
+		.map = map->record->stored.name,
+		.usable_paths = map_count_usable(map, NULL),
+		.paths = map->members.count + map->status.absent_count,
+		.io = PROBLEM_IO_STALLED,
+	};
+	const uint64_t until_us = no_path_until_us(map), now_us = wall_clock_us();
+	char *text = effect.io_text;
+
+	if (map->status.state == MANAGER_MAP_FAILING) {
+		effect.io = PROBLEM_IO_FAILS;
+		strcpy(text, "I/O fails");
+	} else if (map->status.state == MANAGER_MAP_NEW || map_is_removed(map)) {
+		effect.io = map_has_no_path(map) ? PROBLEM_IO_STALLED : PROBLEM_IO_UNKNOWN;
+		strcpy(text, map_has_no_path(map) ? "no I/O is possible" : "");
+	} else if (!map_stall_is_explained(map)) {
+		effect.io = PROBLEM_IO_CONTINUES;
+		effect.interface = common_interface(map);
+		strcpy(text, "I/O continues");
+	} else if (effect.usable_paths > 0) {
+		snprintf(text, sizeof(effect.io_text), "I/O waits for %s",
+			 stall_cause_text(map->status.stall.now.cause));
+	} else if (until_us == 0) {
+		strcpy(text, "I/O is queued indefinitely");
+	} else {
+		snprintf(text, sizeof(effect.io_text),
+			 "I/O is queued and will fail in %" PRIu64 " s",
+			 until_us > now_us ? (until_us - now_us) / 1000000 : 0);
+	}
+	return effect;
+}
+
+static void include_map(struct map_case *map_case, struct problem *problem)
+{
+	problem_add_map(problem, &map_case->effect);
+	map_case->explained |= problem != NULL;
+}
+
+static void add_map_problem(struct map_case *map_case, struct problem_report report,
+			    const char *reason)
+{
+	report.kind = "map";
+	report.object = map_case->effect.map;
+	report.since_us = map_case->map->status.since_us;
+	include_map(map_case, problem_add(map_case->list, &report, "%s", reason));
+}
+
+/* ---- maps that cannot be used, whatever the state of their paths ---- */
+
+/* Usually the LUN is in use outside the map. */
+static void add_load_failure(struct map_case *map_case)
+{
+	const char *reason = map_load_failure(map_case->map);
+	char hint[HINT_SIZE];
+	const int length = snprintf(hint, sizeof(hint), "map %s ", map_case->effect.map);
+
+	if (strncmp(reason, hint, (size_t)length - 1) == 0)
+		reason += length;
+	snprintf(hint, sizeof(hint),
+		 "the map is created automatically once this is resolved; then use /dev/mapper/%s",
+		 map_case->effect.map);
+	add_map_problem(map_case,
+			(struct problem_report){
+				.hint = hint,
+				.code = EBUSY,
+				.event = event_row(EVENT_MAP_LOAD_FAILED, NULL, NULL)->name },
+			reason);
+}
+
+static void add_reservation_problem(struct map_case *map_case)
+{
+	static const char *const hints[] = {
+		[DSM_RESERVATION_STATE_UNREGISTERED] =
+			"run `pathctl pr unfence --all` if this node was fenced; otherwise register it with `pathctl pr join MAP`",
+		[DSM_RESERVATION_STATE_JOINING] =
+			"run `pathctl pr keys` to compare the nodes on this LUN with those on the arbiter",
+		[DSM_RESERVATION_STATE_FOREIGN] =
+			"compare cluster-id in pathd.conf with the keys in `pathctl pr keys`; if their owner no longer uses the LUN, run `pathctl pr join MAP --force`",
+		[DSM_RESERVATION_STATE_DUPLICATE_ID] =
+			"change the ID of one of the two nodes with `pathctl node set --node-id`, then "
+			"run `pathctl pr join --all`; if the key is this node's own, for example from a previous initiator name, run `pathctl pr unfence --all --force`",
+		[DSM_RESERVATION_STATE_LOST] =
+			"make sure that no fenced node is running, then run `pathctl pr "
+			"unfence --all` on each remaining node",
+		[DSM_RESERVATION_STATE_BLOCKED] =
+			"run `pathctl pr status` to see the reservation; see pathd-cluster(7)",
+		[DSM_RESERVATION_STATE_SPLIT] =
+			"stop using the map, run `pathctl pr leave MAP` on all nodes, then "
+			"`pathctl pr join MAP`; see pathd-cluster(7)",
+	};
+	enum dsm_reservation_state state;
+	const char *reason = reservation_why_denied(map_case->map, &state);
+
+	if (state == DSM_RESERVATION_STATE_FENCED)
+		return; /* problems.c reports this once for all maps */
+	add_map_problem(map_case,
+			(struct problem_report){
+				.hint = hints[state] ?: "", .code = ENOKEY, .manual = true },
+			*reason ? reason : "this node is not registered on the LUN");
+}
+
+static void add_own_problem(struct map_case *map_case)
+{
+	static const struct problem_report removed = {
+		.hint = "run `pathctl rescan --all` to recreate it, or set `use = no` in its "
+			"section of pathd.conf if the LUN should have no map",
+		.code = ENODEV,
+		.manual = true,
+	};
+
+	if (map_case->map->holds & MAP_HOLD_REJECTED)
+		add_load_failure(map_case);
+	else if (map_is_removed(map_case->map))
+		add_map_problem(map_case, removed, "removed by an administrator");
+	else
+		add_reservation_problem(map_case);
+}
+
+/* ---- paths that fail although their session works ---- */
+
+/* Returns the cause, or 0 if the path is healthy or another problem explains its state. */
+static int observe_path(const struct map_case *map_case, const struct path *path, struct fault *out)
+{
+	const struct dsm_path *dsm = &path->dsm;
+	const enum manager_path_state state = path_state(path);
+
+	if (path_is_healthy(path) || !path_allows(path, PATH_HOLD_MISMATCH) ||
+	    (session_problem(map_case->findings, path->nexus) &&
+	     state != MANAGER_PATH_ADMIN_FAILED))
+		return 0;
+	if (state == MANAGER_PATH_ADMIN_FAILED)
+		fault_set_cause(out, CAUSE_PATH_DISABLED, -ENOLINK, "disabled by an administrator");
+	else if (state == MANAGER_PATH_MARGINAL && !retries_failed_commands(path->map))
+		fault_set_cause(out, CAUSE_PATH_MARGINAL, -ENOLINK,
+				"avoided after repeated errors");
+	else if (state != MANAGER_PATH_FAILED && !retries_failed_commands(path->map))
+		fault_set_cause(out, CAUSE_PATH_NOT_READY, -ENOLINK, "paths are not ready yet");
+	else if (dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE ||
+		 dsm->reason == DSM_PATH_REASON_GROUP_TRANSITION)
+		fault_set_cause(out, CAUSE_PORT_GROUP_UNAVAILABLE, -ENOLINK, "the %s",
+				dsm_path_reason_text(dsm->reason));
+	else
+		fault_set_cause(out, CAUSE_PATH_FAILED, -ENOLINK, "%s%s%s",
+				dsm_path_reason_text(dsm->reason), dsm->rule ? ": " : "",
+				dsm->rule ? dsm->rule->name : "");
+	return out->cause;
+}
+
+/* Reports @path at the narrowest object that has all of its map's paths with the same cause. */
+static void add_path_problem(struct map_case *map_case, const struct path *path,
+			     const struct fault *fault)
+{
+	const struct dsm_port *port = &path->dsm.lun.port;
+	bool one_portal = *path->nexus->portal, one_group = port->has_group, all = true;
+	struct problem_report report = problem_report_of("map", map_case->effect.map, fault);
+	const struct path *other;
+	struct problem *problem;
+	struct fault its_fault;
+	char group[12];
+
+	list_for_each(other, &path->map->paths, in_map) {
+		if (observe_path(map_case, other, &its_fault) != fault->cause) {
+			all = false;
+			continue;
+		}
+		one_portal &= strcmp(other->nexus->portal, path->nexus->portal) == 0;
+		one_group &= other->dsm.lun.port.group_id == port->group_id;
+	}
+	snprintf(group, sizeof(group), "%u", port->group_id);
+	if (!all && (one_portal || one_group))
+		report = one_portal ? problem_report_of("portal", path->nexus->portal, fault)
+				    : problem_report_of("controller", group, fault);
+	report.since_us = path->since_us;
+	report.manual = fault->cause == CAUSE_PATH_DISABLED;
+	report.any_reason = report.of_paths = true;
+	problem = problem_add(map_case->list, &report, "%s", fault->text);
+	problem_add_nexus(problem, path->nexus);
+	include_map(map_case, problem);
+}
+
+static void add_lost_paths(struct map_case *map_case)
+{
+	static const struct fault fault = { .code = -ENOLINK, .cause = CAUSE_LUN_UNMAPPED };
+	const struct map *map = map_case->map;
+	struct problem_report report = problem_report_of("map", map_case->effect.map, &fault);
+	const char *where = NULL;
+
+	if (lost_paths_count(map, &where) == 0)
+		return;
+	report.since_us = map->status.since_us;
+	if (map->members.count == 0)
+		add_map_problem(map_case, report, "the target no longer presents the LUN");
+	else
+		include_map(map_case,
+			    problem_add(map_case->list, &report, "%s%s no longer present%s the LUN",
+					where,
+					map->record->lost_path_count > 1 ? " and others" : "",
+					map->record->lost_path_count > 1 ? "" : "s"));
+}
+
+/* ---- maps ---- */
+
+static bool is_size_denied(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path_allows(path, PATH_HOLDS_ACCESS) && !path_allows(path, PATH_HOLD_NO_SIZE))
+			return true;
+	return false;
+}
+
+static void add_remaining_problem(struct map_case *map_case)
+{
+	const struct map *map = map_case->map;
+	const bool is_new = map->status.state == MANAGER_MAP_NEW;
+	const bool usable = map_case->effect.usable_paths > 0;
+	struct problem_report report = {
+		.hint = "check the state of the paths (`pathctl map show`)", .code = ENETDOWN
+	};
+
+	if (!usable && map_count_non_owners(map) > 0) {
+		report.hint = "if this persists, move the LUN to a reachable controller with the "
+			      "array's tools, or enable ALUA or AVT for this host so that the "
+			      "array moves it automatically";
+		add_map_problem(map_case, report, "no reachable controller owns the LUN");
+	} else if (is_new && usable) {
+		add_map_problem(map_case, report, "the device has not been created yet");
+	} else if (is_new && is_size_denied(map)) {
+		add_map_problem(map_case, report,
+				"the LUN refuses READ CAPACITY; another host may have reserved it");
+	} else if (!is_new && !map_case->explained &&
+		   !condition_is_active(&map->origin, CONDITION_FAILOVER_FAILED) &&
+		   !condition_is_active(&map->origin, CONDITION_TAKEN_OVER)) {
+		add_map_problem(map_case, report,
+				usable ? "not all paths are usable" : "no path is active");
+	}
+}
+
+static void examine_map(struct map_case *map_case)
+{
+	const struct map *map = map_case->map;
+	const bool unusable = has_own_problem(map);
+	const bool degraded = !unusable && map->status.state != MANAGER_MAP_OK;
+	const struct nexus *nexus;
+	const struct path *path;
+	struct fault fault;
+
+	if (!unusable && !degraded && !map_case->findings)
+		return;
+	map_case->effect = map_effect(map);
+	if (unusable)
+		add_own_problem(map_case);
+	list_for_each(path, &map->paths, in_map) {
+		include_map(map_case, session_problem(map_case->findings, path->nexus));
+		map_case->explained |= condition_is_active(&path->origin, CONDITION_PATH_MISMATCH);
+		if (degraded && map->status.state != MANAGER_MAP_NEW &&
+		    observe_path(map_case, path, &fault) != 0)
+			add_path_problem(map_case, path, &fault);
+	}
+	if (map->status.absent_count > 0)
+		list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
+			if (map_awaits_first_login(map, nexus))
+				include_map(map_case, session_problem(map_case->findings, nexus));
+	if (degraded) {
+		add_lost_paths(map_case);
+		add_remaining_problem(map_case);
+	}
+}
+
+/* The kernel may still have such a map and queue its I/O, so its LUN must not be called gone. */
+static void examine_absent_map(struct map_case *map_case, const struct manager *manager,
+			       const struct map_record *record)
+{
+	struct problem_report report = { "map", record->stored.name, .code = ENETDOWN };
+	const struct nexus *nexus;
+	char hint[HINT_SIZE];
+
+	map_case->effect = (struct problem_effect){ .map = record->stored.name,
+						    .io = PROBLEM_IO_STALLED,
+						    .io_text = "no I/O is possible" };
+	if (map_record_lacks_sessions(manager, record)) {
+		list_for_each(nexus, &manager->maps->nexuses, node)
+			if (map_record_awaits_login(record, nexus))
+				include_map(map_case, session_problem(map_case->findings, nexus));
+		report.hint = "check the sessions of its target (`pathctl session list`)";
+		if (!map_case->explained)
+			include_map(map_case,
+				    problem_add(map_case->list, &report, "waiting for a login"));
+	} else if (record->required) {
+		snprintf(hint, sizeof(hint),
+			 "if it is no longer needed, run `pathctl require remove %s`",
+			 report.object);
+		report.hint = hint;
+		include_map(map_case, problem_add(map_case->list, &report, "required but missing"));
+	}
+}
+
+void map_problems_add(struct manager *manager, struct problem_list *list,
+		      const struct session_findings *findings)
+{
+	const struct map_record *record;
+	const struct map *map;
+
+	list_for_each(map, &manager->maps->all, node)
+		examine_map(&(struct map_case){ .list = list, .findings = findings, .map = map });
+	list_for_each(record, &manager->maps->records, node)
+		if (!record->map)
+			examine_absent_map(&(struct map_case){ .list = list, .findings = findings },
+					   manager, record);
+}

@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Observes the symptom of each session, and reports it at the object that diagnose() selects. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "adapters.h"
+#include "base/cleanup.h"
+#include "diagnosis.h"
+#include "host/interface.h"
+#include "maps/health/health.h"
+#include "pathd/cause.h"
+#include "problems.h"
+
+struct finding {
+	struct diagnosis diagnosis;
+	struct nexus *nexus;
+	struct fault fault; /* the observation */
+	uint64_t since_us;
+	char controller[24]; /* "PORT-GROUP MAP-ID" */
+};
+
+struct session_findings {
+	struct problem *by_id[PLANE_SESSIONS_MAX];
+};
+
+void problem_add_nexus(struct problem *problem, const struct nexus *nexus)
+{
+	const char *target = nexus_shown_target(nexus);
+
+	problem_add_session(problem,
+			    &(struct problem_session){
+				    nexus->id, target, *nexus->portal ? nexus->portal : target,
+				    nexus->number == 0 || nexus_port_has_failed(nexus) });
+}
+
+struct problem *session_problem(const struct session_findings *findings, const struct nexus *nexus)
+{
+	return findings ? findings->by_id[nexus->id] : NULL;
+}
+
+/* ---- which sessions should be up ---- */
+
+/*
+ * CONNECTING is included because, if packets are dropped, a session is in that state nearly all the
+ * time, and at first has no error.
+ */
+static bool is_down(const struct nexus *nexus)
+{
+	return nexus_port_has_failed(nexus) ||
+	       (nexus->wanted && (nexus->state == MANAGER_SESSION_RECONNECTING ||
+				  nexus->state == MANAGER_SESSION_FAILED ||
+				  nexus->state == MANAGER_SESSION_CONNECTING));
+}
+
+static bool has_session_up(const struct target *target)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (session->nexus.number != 0)
+			return true;
+	return false;
+}
+
+/* The LUNs of a port that failed before pathd started cannot be identified until it recovers. */
+static bool may_back_a_map(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (path->membership == PATH_MEMBER || path->membership == PATH_UNDECIDED)
+			return true;
+	return false;
+}
+
+static bool is_expected(struct nexus *nexus)
+{
+	const struct session *session = nexus_session(nexus);
+
+	if (!session)
+		return may_back_a_map(nexus);
+	return (nexus->expected && !nexus->presence.acknowledged) ||
+	       !has_session_up(session->target);
+}
+
+static void add_never_responded(struct problem_list *list, const struct session *session)
+{
+	char hint[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 100];
+	struct problem_report report = problem_report_of("portal", session->nexus.portal,
+							 &session->retry.fault);
+
+	snprintf(hint, sizeof(hint),
+		 "if this host is not meant to reach it, run `pathctl acknowledge %s --portal %s`",
+		 session->target->name, session->nexus.portal);
+	report.hint = hint;
+	report.manual = true;
+	problem_add_nexus(problem_add(list, &report, "has never responded"), &session->nexus);
+}
+
+/* ---- observations ---- */
+
+/*
+ * Retries alternate between errors, for example as ARP entries expire. Errors that mean the same
+ * give the same observation, so that the problem does not change with each retry.
+ */
+static enum symptom observe_login(const struct fault *last, struct fault *out)
+{
+	const bool has_cause = last->code < 0 && last->cause != CAUSE_FROM_ERRNO &&
+			       last->cause != CAUSE_INTERFACE_NOT_FOUND;
+
+	switch (has_cause ? EPROTO : -last->code) {
+	case ENETUNREACH:
+		fault_set(out, -ENETUNREACH, "no route from this host");
+		return SYMPTOM_NO_ROUTE;
+	case 0: /* the first attempt has not ended yet */
+	case ETIMEDOUT:
+	case EHOSTUNREACH:
+	case ENETDOWN:
+	case ENODEV:
+		fault_set(out, -ETIMEDOUT, "no response");
+		return SYMPTOM_NO_RESPONSE;
+	case ECONNREFUSED:
+		fault_set(out, -ECONNREFUSED, "connection refused");
+		return SYMPTOM_REFUSED;
+	case ECONNRESET:
+	case EPIPE:
+		fault_set(out, -ECONNRESET, "closes the connection during the login");
+		return SYMPTOM_LOGIN_FAILS;
+	default:
+		*out = *last;
+		fault_prefix(out, "cannot log in");
+		return SYMPTOM_LOGIN_FAILS;
+	}
+}
+
+static int inspect_interface(const struct session *session, const char *name, struct fault *out)
+{
+	const char *from = session->nexus.from;
+	struct iscsi_address local = { 0 };
+	char routed[IF_NAMESIZE] = "";
+
+	iscsi_address_parse(session->link.local, &local, NULL);
+	if (interface_inspect(*from ? from : name, local.host, out) < 0)
+		return out->code;
+	if (!*from && session->link.peer.any.sa_family != AF_UNSPEC)
+		interface_to(&session->link.peer, routed);
+	if (*routed && strcmp(routed, name) != 0)
+		return fault_set_cause(out, CAUSE_ROUTE_CHANGED, -ENETUNREACH,
+				       "the route to its portals now uses %s", routed);
+	return 0;
+}
+
+/* The kernel is queried once for each interface. @earlier is the start of @finding's array. */
+static void observe_interface(struct finding *finding, const struct finding *earlier)
+{
+	const char *name = finding->diagnosis.objects[SCOPE_INTERFACE];
+
+	for (; earlier < finding; earlier++)
+		if (earlier->diagnosis.symptom <= SYMPTOM_NO_RESPONSE &&
+		    strcmp(earlier->diagnosis.objects[SCOPE_INTERFACE], name) == 0)
+			break;
+	if (earlier == finding) {
+		if (inspect_interface(nexus_session(finding->nexus), name, &finding->fault) < 0)
+			finding->diagnosis.symptom = SYMPTOM_INTERFACE;
+	} else if (earlier->diagnosis.symptom == SYMPTOM_INTERFACE) {
+		finding->diagnosis.symptom = SYMPTOM_INTERFACE;
+		finding->fault = earlier->fault;
+	}
+}
+
+static void observe_outage(struct finding *finding, const struct finding *earlier)
+{
+	const struct session *session = nexus_session(finding->nexus);
+	struct diagnosis *diagnosis = &finding->diagnosis;
+
+	finding->since_us = finding->nexus->presence.lost_us;
+	if (!session) {
+		fault_set(&finding->fault, -ENOTCONN,
+			  "the kernel reports that the port has failed");
+		diagnosis->symptom = SYMPTOM_NO_RESPONSE;
+		return;
+	}
+	diagnosis->symptom = observe_login(&session->retry.fault, &finding->fault);
+	if (diagnosis->symptom <= SYMPTOM_NO_RESPONSE && *diagnosis->objects[SCOPE_INTERFACE])
+		observe_interface(finding, earlier);
+}
+
+static void observe_condition(struct finding *finding, const struct event_origin *origin,
+			      enum condition_kind kind, enum symptom symptom)
+{
+	if (finding->diagnosis.symptom <= symptom || !condition_is_active(origin, kind))
+		return;
+	finding->diagnosis.symptom = symptom;
+	finding->since_us = condition_since_us(origin, kind);
+	fault_set(&finding->fault, -EUCLEAN, "%s", condition_reason(origin, kind));
+}
+
+static void observe(struct finding *finding, const struct finding *earlier, bool any_slow_path)
+{
+	const struct nexus *nexus = finding->nexus;
+	const struct session *session = nexus_session(finding->nexus);
+	const struct path *path;
+
+	finding->diagnosis = (struct diagnosis){
+		.objects[SCOPE_PORTAL] = nexus->portal,
+		.objects[SCOPE_TARGET] = nexus_shown_target(nexus),
+		.objects[SCOPE_CONTROLLER] = finding->controller,
+		.objects[SCOPE_INTERFACE] = !session            ? ""
+					    : *nexus->interface ? nexus->interface
+								: nexus->from,
+		.symptom = SYMPTOM_NONE,
+	};
+	observe_condition(finding, &nexus->origin, CONDITION_TRANSFER_BLOCKED,
+			  SYMPTOM_LARGE_TRANSFERS_FAIL);
+	if (is_down(nexus)) {
+		const struct finding blocked = *finding;
+
+		observe_outage(finding, earlier);
+		/* Each large transfer breaks the connection, but the logins succeed. */
+		if (blocked.diagnosis.symptom != SYMPTOM_NONE && session &&
+		    session->retry.fault.code == 0 &&
+		    finding->diagnosis.symptom != SYMPTOM_INTERFACE)
+			*finding = blocked;
+	} else if (any_slow_path) {
+		list_for_each(path, &nexus->paths, node)
+			observe_condition(finding, &path->origin, CONDITION_PATH_SLOW,
+					  SYMPTOM_SLOW);
+	}
+}
+
+/* Port group numbers are unique only within a LUN, so the first map identifies the array. */
+static void find_controller(struct finding *finding)
+{
+	const struct path *path, *first = NULL;
+
+	list_for_each(path, &finding->nexus->paths, node)
+		if (path->map && path->dsm.lun.port.has_group &&
+		    (!first || path->map->id < first->map->id))
+			first = path;
+	if (first)
+		snprintf(finding->controller, sizeof(finding->controller), "%u %u",
+			 first->dsm.lun.port.group_id, first->map->id);
+}
+
+/* ---- reports ---- */
+
+static struct problem *add_finding(struct problem_list *list, const struct finding *finding)
+{
+	static const char *const kinds[SCOPE_COUNT] = { "session", "portal", "target", "controller",
+							"interface" };
+	const enum symptom symptom = finding->diagnosis.symptom;
+	const enum scope scope = finding->diagnosis.scope;
+	const char *reason = finding->fault.text;
+	char object[ISCSI_NAME_SIZE] = "";
+	struct problem_report report = problem_report_of(kinds[scope], object, &finding->fault);
+
+	if (scope == SCOPE_SESSION)
+		snprintf(object, sizeof(object), "%u", finding->nexus->id);
+	else
+		snprintf(object, sizeof(object), "%.*s",
+			 (int)strcspn(finding->diagnosis.objects[scope], " "),
+			 finding->diagnosis.objects[scope]);
+	report.since_us = finding->since_us;
+	report.any_reason = true;
+	if (symptom >= SYMPTOM_LARGE_TRANSFERS_FAIL) {
+		const struct condition_row *row =
+			&condition_rows[symptom == SYMPTOM_SLOW ? CONDITION_PATH_SLOW
+								: CONDITION_TRANSFER_BLOCKED];
+
+		report.cause = NULL;
+		report.code = EUCLEAN;
+		report.event = event_row(row->event, NULL, NULL)->name;
+		report.hint = row->hint;
+	} else if (scope == SCOPE_INTERFACE && symptom == SYMPTOM_NO_ROUTE) {
+		reason = "no route to the portals";
+	} else if (scope == SCOPE_INTERFACE && symptom == SYMPTOM_NO_RESPONSE) {
+		reason = "has a carrier, but no portal responds through it";
+		report.hint =
+			"check its switch, VLAN and firewall rules; if another interface is in "
+			"the same subnet, run `pathctl doctor`";
+	}
+	return problem_add(list, &report, "%s", reason);
+}
+
+static struct session_findings *add_findings(struct problem_list *list, struct finding *all,
+					     size_t count)
+{
+	cleanup(freep) struct diagnosis **sorted = calloc(count, sizeof(*sorted));
+	struct session_findings *findings = sorted ? calloc(1, sizeof(*findings)) : NULL;
+
+	if (!findings)
+		return NULL;
+	for (size_t i = 0; i < count; i++) {
+		find_controller(&all[i]);
+		sorted[i] = &all[i].diagnosis;
+	}
+	diagnose(sorted, count);
+	for (size_t i = 0; i < count; i++)
+		if (all[i].diagnosis.symptom != SYMPTOM_NONE) {
+			findings->by_id[all[i].nexus->id] = add_finding(list, &all[i]);
+			problem_add_nexus(findings->by_id[all[i].nexus->id], all[i].nexus);
+		}
+	return findings;
+}
+
+struct session_findings *session_problems_add(struct manager *manager, struct problem_list *list,
+					      bool any_slow_path)
+{
+	cleanup(freep) struct finding *all = calloc(list_count(&manager->maps->nexuses) + 1,
+						    sizeof(*all));
+	bool any_symptom = false;
+	struct nexus *nexus;
+	size_t count = 0;
+
+	if (!all)
+		return NULL;
+	list_for_each(nexus, &manager->maps->nexuses, node) {
+		const struct session *session = nexus_session(nexus);
+
+		if (!is_down(nexus) || is_expected(nexus)) {
+			all[count].nexus = nexus;
+			observe(&all[count], all, any_slow_path);
+			any_symptom |= all[count++].diagnosis.symptom != SYMPTOM_NONE;
+		} else if (session && login_needs_acknowledgement(session)) {
+			add_never_responded(list, session);
+		}
+	}
+	return any_symptom ? add_findings(list, all, count) : NULL;
+}

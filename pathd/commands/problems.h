@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Collects the problems of the manager's objects, grouped by source file. Nothing here blocks. */
+#pragma once
+
+#include "internal.h"
+#include "problem-list.h"
+
+struct session_findings;
+
+/* problems.c */
+/** Returns a report with the cause and the hint of @fault. */
+struct problem_report problem_report_of(const char *kind, const char *object,
+					const struct fault *fault);
+
+/* problems-sessions.c */
+/** Adds the problems of all sessions. Returns NULL if there are none. The caller frees the result. */
+struct session_findings *session_problems_add(struct manager *manager, struct problem_list *list,
+					      bool any_slow_path);
+/** Returns the problem that includes this session, or NULL. @findings may be NULL. */
+struct problem *session_problem(const struct session_findings *findings, const struct nexus *nexus);
+void problem_add_nexus(struct problem *problem, const struct nexus *nexus);
+
+/* problems-maps.c */
+/** Adds each map to the problems that affect it, and the problems that no session explains. */
+void map_problems_add(struct manager *manager, struct problem_list *list,
+		      const struct session_findings *findings);
+/** Returns the state of a map's paths, and what that means for its I/O. */
+struct problem_effect map_effect(const struct map *map);
+/** Returns whether the stall of @map follows from a problem that map_problems_add() reports. */
+bool map_stall_is_explained(const struct map *map);
+
+/* config-reconcile-logins.c */
+/** Adds the logins that a configuration file declares, but that have no session at all. */
+void missing_logins_add(struct manager *manager, struct problem_list *list);

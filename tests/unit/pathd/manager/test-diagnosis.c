@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests which object is blamed for a symptom, and how the list merges and orders problems. */
+#include <json-c/json.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "commands/diagnosis.h"
+#include "commands/problem-list.h"
+
+#define SESSIONS_MAX 8
+
+/* Each session is four letters: its portal, target, controller and interface; '-': unknown. */
+#define TWO_FABRICS "1TAx 2TBx 3TAy 4TBy"
+#define ONE_SUBNET "1TAx 2TBx 1TAy 2TBy"
+#define TWO_TARGETS "1TAx 2TBy 1UCx 2UDy"
+
+/* One letter for each enum symptom and enum scope. */
+static const char symptom_letters[] = "irnclms.";
+static const char scope_letters[] = "SPTCI";
+
+static const struct row {
+	const char *name, *sessions, *symptoms, *scopes;
+} rows[] = {
+	{ "a lost carrier is reported at the interface", TWO_FABRICS, "..ii", "..II" },
+	{ "even if only one of its sessions has noticed", TWO_FABRICS, "..i.", "..I." },
+	{ "one silent portal", TWO_FABRICS, ".n..", ".P.." },
+	{ "one portal refuses connections", TWO_FABRICS, "c...", "P..." },
+	{ "no portal responds through an interface", TWO_FABRICS, "nn..", "II.." },
+	{ "no route through an interface", TWO_FABRICS, "..rr", "..II" },
+	{ "a wrong MTU on one fabric", TWO_FABRICS, "mm..", "II.." },
+	{ "a wrong MTU on one port", TWO_FABRICS, "m...", "P..." },
+	{ "one slow fabric", TWO_FABRICS, "..ss", "..II" },
+	{ "refusals are not blamed on the interface", TWO_FABRICS, "cc..", "PP.." },
+	{ "rejected logins are not blamed on the interface", TWO_FABRICS, "..ll", "..PP" },
+	{ "a controller is down", TWO_FABRICS, "n.n.", "C.C." },
+	{ "the whole target is silent", TWO_FABRICS, "nnnn", "TTTT" },
+	{ "the whole target rejects the login", TWO_FABRICS, "llll", "TTTT" },
+	{ "a cable and a portal are two faults", TWO_FABRICS, "c.ii", "P.II" },
+	{ "two unrelated portals are two faults", TWO_FABRICS, "n..n", "P..P" },
+	{ "a dead portal does not hide a wrong secret", TWO_FABRICS, "llnl", "TTPT" },
+	{ "a portal that is silent on both interfaces", ONE_SUBNET, "n.n.", "P.P." },
+	{ "the second interface of a subnet gets no replies", ONE_SUBNET, "..nn", "..II" },
+	{ "one session, if its portal and interface work", ONE_SUBNET, "n...", "S..." },
+	{ "a cable does not hide a dead portal", ONE_SUBNET, "n.ii", "P.II" },
+	{ "a portal that fails for all targets", TWO_TARGETS, "n.n.", "P.P." },
+	{ "a target that fails on working portals", TWO_TARGETS, "ll..", "TT.." },
+	{ "one port group for all portals is no controller", "1TAx 2TAy", "nn", "TT" },
+	{ "unknown objects explain nothing", "1T-- 2T-- 3T--", "nn.", "PP." },
+	{ "a Fibre Channel port has no portal", "-TA- -UB-", "n.", "T." },
+	{ "the only session", "1TAx", "n", "P" },
+};
+
+static void check_row(void **state)
+{
+	const struct row *row = *state;
+	const size_t count = strlen(row->symptoms);
+	struct diagnosis all[SESSIONS_MAX] = { 0 }, *sorted[SESSIONS_MAX];
+	char names[SESSIONS_MAX][SCOPE_COUNT][2] = { 0 }, scopes[SESSIONS_MAX + 1] = "";
+
+	for (size_t i = 0; i < count; i++) {
+		for (size_t scope = SCOPE_PORTAL; scope < SCOPE_COUNT; scope++) {
+			const char letter = row->sessions[5 * i + scope - SCOPE_PORTAL];
+
+			names[i][scope][0] = letter == '-' ? '\0' : letter;
+			all[i].objects[scope] = names[i][scope];
+		}
+		all[i].symptom = strchr(symptom_letters, row->symptoms[i]) - symptom_letters;
+		sorted[i] = &all[i];
+	}
+	diagnose(sorted, count);
+	for (size_t i = 0; i < count; i++)
+		scopes[i] = all[i].symptom == SYMPTOM_NONE ? '.' : scope_letters[all[i].scope];
+	assert_string_equal(scopes, row->scopes);
+}
+
+/* ---- the list ---- */
+
+static const char *field(struct json_object *problems, const char *path)
+{
+	struct json_object *value;
+
+	return json_pointer_get(problems, path, &value) == 0 ? json_object_get_string(value) : "";
+}
+
+static struct problem *add(struct problem_list *list, const char *kind, const char *object,
+			   const char *reason, uint64_t since_us)
+{
+	return problem_add(list,
+			   &(struct problem_report){ kind, object, .hint = "",
+						     .since_us = since_us },
+			   "%s", reason);
+}
+
+static void one_cause_is_one_problem_with_all_its_effects(void **state)
+{
+	static const char *const maps[] = { "a", "b", "c" };
+	struct problem_list list;
+	struct json_object *out;
+
+	problem_list_init(&list);
+	for (uint32_t id = 3; id <= 4; id++) {
+		struct problem *problem = add(&list, "interface", "eth2", "no carrier", 10 - id);
+
+		problem_add_session(problem, &(struct problem_session){ id, "T", "P", true });
+		for (size_t i = 0; i < ARRAY_SIZE(maps); i++)
+			problem_add_map(problem, &(struct problem_effect){
+							 maps[i], 2, 4, PROBLEM_IO_CONTINUES,
+							 "I/O continues", "eth1" });
+	}
+	out = problem_list_finish(&list);
+	assert_int_equal(json_object_array_length(out), 1);
+	assert_string_equal(field(out, "/0/what"), "interface eth2");
+	assert_string_equal(field(out, "/0/since_us"), "6");
+	assert_string_equal(field(out, "/0/io"), "continues");
+	assert_string_equal(
+		field(out, "/0/impact"),
+		"I/O continues through eth1; 2 sessions are down; 3 maps have 2 of 4 paths");
+	assert_string_equal(field(out, "/0/sessions"), "[ 3, 4 ]");
+	assert_string_equal(field(out, "/0/map_count"), "3");
+	json_object_put(out);
+}
+
+static void maps_are_merged_only_if_the_reason_is_the_same(void **state)
+{
+	struct problem_list list;
+	struct json_object *out;
+
+	problem_list_init(&list);
+	add(&list, "map", "a", "out of space", 0);
+	add(&list, "map", "b", "medium error", 0);
+	add(&list, "map", "c", "out of space", 0);
+	out = problem_list_finish(&list);
+	assert_int_equal(json_object_array_length(out), 2);
+	assert_string_equal(field(out, "/0/what"), "2 maps");
+	assert_string_equal(field(out, "/0/object"), "");
+	assert_string_equal(field(out, "/1/what"), "map b");
+	json_object_put(out);
+}
+
+static void stalled_io_comes_first_after_any_number_of_problems(void **state)
+{
+	struct problem_list list;
+	struct json_object *out;
+	struct problem *last = NULL;
+	char name[8];
+
+	problem_list_init(&list);
+	for (int i = 0; i < 100; i++) {
+		snprintf(name, sizeof(name), "%d", i);
+		last = add(&list, "portal", name, "no response", 0);
+		problem_add_map(last, &(struct problem_effect){ "a", 1, 2, PROBLEM_IO_CONTINUES,
+								"I/O continues", NULL });
+	}
+	problem_add_map(last, &(struct problem_effect){ "b", 0, 2, PROBLEM_IO_STALLED, "I/O waits",
+							NULL });
+	out = problem_list_finish(&list);
+	assert_int_equal(json_object_array_length(out), PROBLEMS_MAX);
+	assert_string_equal(field(out, "/0/what"), "portal 99");
+	assert_string_equal(field(out, "/0/impact"),
+			    "I/O waits; 2 maps have as few as 0 of 2 paths");
+	assert_string_equal(field(out, "/1/what"), "portal 0");
+	json_object_put(out);
+}
+
+int main(void)
+{
+	struct CMUnitTest tests[3 + ARRAY_SIZE(rows)] = {
+		cmocka_unit_test(one_cause_is_one_problem_with_all_its_effects),
+		cmocka_unit_test(maps_are_merged_only_if_the_reason_is_the_same),
+		cmocka_unit_test(stalled_io_comes_first_after_any_number_of_problems),
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		tests[3 + i] = (struct CMUnitTest){ .name = rows[i].name,
+						    .test_func = check_row,
+						    .initial_state = (void *)&rows[i] };
+	return cmocka_run_group_tests_name("diagnosis", tests, NULL, NULL);
+}
