@@ -336,7 +336,8 @@ void session_on_failure(struct session *session, const struct fault *fault,
 			enum iscsi_login_retry retry)
 {
 	const bool awaited = !list_empty(&session->login_commands);
-	struct fault prefixed = *fault;
+	const bool is_fallback = session->previous.fallback_mask != 0;
+	struct fault prefixed;
 
 	if (retry == ISCSI_LOGIN_RETRY_AUTH && algorithms_left(session)) {
 		session->retry.auth_attempt++;
@@ -344,6 +345,10 @@ void session_on_failure(struct session *session, const struct fault *fault,
 		return;
 	}
 	session->retry.auth_attempt = 0;
+	/* If the previous settings are rejected too, the user needs the error of the current ones. */
+	if (!is_fallback || retry == ISCSI_LOGIN_RETRY_SOON || session->retry.fault.code == 0 ||
+	    session->retry.fault.cause == CAUSE_FROM_ERRNO)
+		session->retry.fault = *fault;
 	if (previous_credentials_try_next(session, retry, fault)) {
 		session_connect(session, true);
 		return;
@@ -351,7 +356,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 	free(take(session->link.moved_to)); /* the original portal may have a newer redirect */
 	session->retry.attempts++;
 	login_failure_count(session->nexus.manager, fault);
-	session->retry.fault = *fault;
+	prefixed = session->retry.fault;
 	fault_prefix(&prefixed, "cannot log in to %s at %s", session->target->name,
 		     session->identity.name);
 	session_reply_to_logins(session, NULL, &prefixed);

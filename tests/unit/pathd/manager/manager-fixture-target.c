@@ -97,6 +97,8 @@ static bool is_unauthorized(const struct fixture_connection *connection)
 {
 	return (connection->portal->only_md5 && has_key(connection, "CHAP_A=") &&
 		!has_key(connection, "CHAP_A=5")) ||
+	       (connection->portal->user && has_key(connection, "AuthMethod=None") &&
+		has_key(connection, "SessionType=Normal")) ||
 	       has_other_value(connection, "CHAP_N=", connection->portal->user) ||
 	       has_other_value(connection, "InitiatorName=", connection->portal->initiator);
 }

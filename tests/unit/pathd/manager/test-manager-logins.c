@@ -302,6 +302,22 @@ static void a_secret_may_change_at_the_initiator_first(void **state)
 	assert_int_equal(status_of(fixture).sessions_up, 3);
 }
 
+static void error_of_the_fallback_does_not_replace_that_of_the_new_secret(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct manager_login_options mistyped = as_user("mistyped");
+
+	fixture_log_in(fixture, NULL);
+	log_in(fixture, &mistyped);
+	set_accepted_user(fixture, "right");
+	drop_first_session(fixture);
+	fixture_run(fixture, login_was_rejected);
+	fixture_run(fixture, NULL);
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "cause"), "login-unauthenticated");
+	assert_null(strstr(problem_field(fixture, 0, "reason"), "no secret"));
+}
+
 static void closed_connection_falls_back_to_previous_secret(void **state)
 {
 	struct fixture *fixture = *state;
@@ -703,6 +719,7 @@ int main(void)
 		ROW(a_secret_may_change_at_the_target_first),
 		ROW(a_secret_may_change_at_the_initiator_first),
 		ROW(closed_connection_falls_back_to_previous_secret),
+		ROW(error_of_the_fallback_does_not_replace_that_of_the_new_secret),
 		ROW(login_uses_the_stored_lun_names_of_the_static_target),
 		ROW(stored_lun_names_of_a_login_take_precedence),
 		ROW(lun_name_that_is_in_use_causes_a_warning),
