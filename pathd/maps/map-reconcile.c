@@ -123,8 +123,11 @@ static void update_state(struct map *map)
 
 void map_on_no_path_expired(struct map *map)
 {
-	/* The state of the map does not show this case. */
-	if (map_count_usable(map, NULL) > 0)
+	/*
+	 * The state of the map does not show this case. No request waits in an adopted map whose
+	 * queueing had already been stopped.
+	 */
+	if (map_count_usable(map, NULL) > 0 && map->status.stall.now.requests > 0)
 		map_event(map, EVENT_IO_FAILED, MANAGER_EVENT_ERROR,
 			  "failing the waiting requests: no path has completed them within "
 			  "no-path-timeout, although paths keep returning; check the MTU with "

@@ -84,8 +84,18 @@ static void deadline_that_passes_with_usable_paths_is_reported(void **state)
 {
 	struct fixture *fixture = logged_in(state);
 
+	report_stall(fixture, PLANE_WAIT_RETRY);
 	fixture->events->map_expired(fixture->manager, fixture_map(fixture, NULL)->id);
 	assert_int_equal(count_events_of(fixture, EVENT_IO_FAILED), 1);
+}
+
+/* The kernel data plane reports this for a map that does not queue when it is adopted. */
+static void deadline_without_waiting_requests_is_not_reported(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->events->map_expired(fixture->manager, fixture_map(fixture, NULL)->id);
+	assert_int_equal(count_events_of(fixture, EVENT_IO_FAILED), 0);
 }
 
 static void failed_requests_are_a_condition(void **state)
@@ -204,6 +214,7 @@ int main(void)
 		ROW(hold_reasons_explain_a_wait_for_a_path),
 		ROW(held_write_without_any_path_waits_for_a_path),
 		ROW(deadline_that_passes_with_usable_paths_is_reported),
+		ROW(deadline_without_waiting_requests_is_not_reported),
 		ROW(failed_requests_are_a_condition),
 		ROW(events_beyond_the_burst_are_merged_and_delayed),
 		ROW(flapping_path_has_a_bounded_event_rate),
