@@ -85,8 +85,18 @@ press q
 check "the key q exits with status 0" shows '^status=0'
 check "exiting restores the terminal" is_restored
 type_line "pathctl top"
-check "a cut path shows why it is down" eventually line_after ":${proxy_ports[1]} +down " '^    .*[Cc]onnection refused'
+check "a cut portal is one problem" shows "^! portal 127.0.0.1:${proxy_ports[1]}: connection refused"
+check "the problem states its effect" shows '^  I/O continues; 1 session is down; 3 maps have 1 of 2 paths'
+equals "its paths do not repeat the error" "$(screen | grep -ci 'connection refused')" 1
 screen >&2
+press v
+check "the key v shows the sessions of each target" eventually line_after '^iqn.* degraded +[1-9]' "^ [0-9]+ 127.0.0.1:${proxy_ports[1]} .*failed"
+equals "each session has one line" "$(screen | grep -cE '^ [0-9]+ 127')" 2
+screen >&2
+press v
+check "then it shows the sessions of each interface" eventually line_after '^lo +degraded +[1-9]' "^ [0-9]+ 127.0.0.1:${proxy_ports[1]} +failed"
+screen >&2
+press v
 
 pathctl top --count 2 --sort iops >"$work/plain.txt"
 equals "a pipe gets each sample with a line for each map and path" "$(grep -cE '^(mpath|a-name)' "$work/plain.txt")" 18

@@ -10,6 +10,7 @@
 #include "lib/json.h"
 #include "pathctl/path-table.h"
 #include "pathctl/table.h"
+#include "pathd/plane.h"
 #include "sample.h"
 
 const char *const top_sort_names[TOP_SORT_COUNT] = {
@@ -131,12 +132,35 @@ static struct top_row row_of(struct json_object *object, const char *failed, con
 static bool has_problem(struct json_object *status, const struct top_row *map)
 {
 	for (size_t i = 0; i < length_of(status, "problems"); i++) {
-		const char *what = text_of(element_of(status, "problems", i), "what");
+		struct json_object *problem = element_of(status, "problems", i);
 
-		if (strncmp(what, "map ", 4) == 0 && strcmp(what + 4, map->name) == 0)
-			return true;
+		for (size_t j = 0; j < length_of(problem, "maps"); j++)
+			if (strcmp(json_object_get_string(element_of(problem, "maps", j)),
+				   map->name) == 0)
+				return true;
 	}
 	return number_of(member_of(map->object, "stats"), "stalled") > 0;
+}
+
+static size_t session_of(const struct top_row *path)
+{
+	return (size_t)number_of(path->object, "session") % PLANE_SESSIONS_MAX;
+}
+
+static void mark_explained_paths(struct top_sample *sample)
+{
+	bool explained[PLANE_SESSIONS_MAX] = { 0 };
+
+	for (size_t i = 0; i < length_of(sample->status, "problems"); i++) {
+		struct json_object *problem = element_of(sample->status, "problems", i);
+
+		for (size_t j = 0; j < length_of(problem, "sessions"); j++)
+			explained[json_object_get_uint64(element_of(problem, "sessions", j)) %
+				  PLANE_SESSIONS_MAX] = true;
+	}
+	for (size_t i = 0; i < sample->path_count; i++)
+		sample->paths[i].explained = sample->paths[i].health != TOP_HEALTHY &&
+					     explained[session_of(&sample->paths[i])];
 }
 
 static const char *map_name_of(const struct top_row *path)
@@ -186,6 +210,7 @@ void top_sample_build(struct top_sample *sample, const struct top_sample *previo
 		sample->paths[i] = row_of(element_of(sample->path_list, "paths", i),
 					  PATH_STATES_FAILED, PATH_STATES_DEGRADED);
 	measure_paths(sample, previous);
+	mark_explained_paths(sample);
 
 	sample->map_count = length_of(sample->map_list, "maps");
 	sample->maps = new_rows(sample->map_count + sample->path_count);
@@ -200,6 +225,72 @@ void top_sample_build(struct top_sample *sample, const struct top_sample *previo
 	assign_paths(sample);
 }
 
+/* ---- sessions and their groups ---- */
+
+static void add_row(struct top_row *sum, const struct top_row *row)
+{
+	static const char *const states[] = { "up", "degraded", "failed" };
+
+	sum->health = !sum->state || sum->health == row->health ? row->health : TOP_DEGRADED;
+	sum->state = states[sum->health];
+	sum->inflight += row->inflight;
+	sum->errors += row->errors;
+	add_io(sum, row);
+}
+
+static size_t add_up_sessions(struct top_sample *sample)
+{
+	struct top_row *by_id[PLANE_SESSIONS_MAX] = { 0 };
+	size_t count = 0;
+
+	for (size_t i = 0; i < sample->path_count; i++) {
+		const struct top_row *path = &sample->paths[i];
+		struct top_row **session = &by_id[session_of(path)];
+
+		if (!*session) {
+			*session = &sample->sessions[count++];
+			(*session)->object = path->object;
+			(*session)->name =
+				json_object_get_string(member_of(path->object, "session"));
+		}
+		add_row(*session, path);
+	}
+	return count;
+}
+
+static int compare_members(const void *a, const void *b, void *member)
+{
+	return strcmp(text_of(((const struct top_row *)a)->object, member),
+		      text_of(((const struct top_row *)b)->object, member));
+}
+
+void top_sample_group(struct top_sample *sample, const char *member)
+{
+	struct top_row *group = NULL;
+	size_t count;
+
+	free(sample->sessions);
+	free(sample->groups);
+	sample->sessions = new_rows(sample->path_count);
+	count = add_up_sessions(sample);
+	qsort_r(sample->sessions, count, sizeof(*sample->sessions), compare_members,
+		(void *)member);
+	sample->groups = new_rows(count);
+	sample->group_count = 0;
+	for (struct top_row *session = sample->sessions; count-- > 0; session++) {
+		const char *name = *text_of(session->object, member)
+					   ? text_of(session->object, member)
+					   : "(none)";
+
+		if (!group || strcmp(group->name, name) != 0) {
+			group = &sample->groups[sample->group_count++];
+			*group = (struct top_row){ .name = name, .paths = session };
+		}
+		group->path_count++;
+		add_row(group, session);
+	}
+}
+
 void top_sample_free(struct top_sample *sample)
 {
 	json_object_put(sample->status);
@@ -207,6 +298,8 @@ void top_sample_free(struct top_sample *sample)
 	json_object_put(sample->path_list);
 	free(sample->maps);
 	free(sample->paths);
+	free(sample->groups);
+	free(sample->sessions);
 	*sample = (struct top_sample){ 0 };
 }
 
@@ -278,15 +371,18 @@ static int compare_rows(const void *first, const void *second, void *owner)
 	return order->reverse ? -result : result;
 }
 
+static void sort_rows(struct top_row *rows, size_t count, struct order *order)
+{
+	if (count > 0)
+		qsort_r(rows, count, sizeof(*rows), compare_rows, order);
+	for (size_t i = 0; i < count; i++)
+		sort_rows(rows[i].paths, rows[i].path_count, order);
+}
+
 void top_sample_sort(struct top_sample *sample, enum top_sort sort, bool reverse)
 {
 	struct order order = { sort, reverse };
 
-	if (!sample->status)
-		return;
-	qsort_r(sample->maps, sample->map_count, sizeof(*sample->maps), compare_rows, &order);
-	for (size_t i = 0; i < sample->map_count; i++)
-		if (sample->maps[i].paths)
-			qsort_r(sample->maps[i].paths, sample->maps[i].path_count,
-				sizeof(*sample->paths), compare_rows, &order);
+	sort_rows(sample->maps, sample->map_count, &order);
+	sort_rows(sample->groups, sample->group_count, &order);
 }

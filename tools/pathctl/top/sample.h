@@ -33,18 +33,20 @@ struct top_io {
 	int64_t waited_us;
 };
 
-/** A map or a path. The strings belong to the replies in the sample. */
+/** A map, path, session, target or interface. The strings belong to the replies in the sample. */
 struct top_row {
-	struct json_object *object; /* the Map or Path; NULL for the paths that are in no map */
+	/* the Map or Path, or a Path of the session; NULL for the paths that are in no map */
+	struct json_object *object;
 	const char *name;
 	const char *state;
 	enum top_health health;
+	bool explained;   /* a problem includes the session of this path */
 	bool measured;    /* false if there are no earlier counters to compare with */
 	struct top_io io; /* since the previous sample; of a map, the sum of its paths */
 	int64_t inflight;
 	int64_t held;          /* only maps hold requests */
 	int64_t errors;        /* since the object was created */
-	struct top_row *paths; /* of a map */
+	struct top_row *paths; /* of a map; for a target or interface, its sessions */
 	size_t path_count;
 };
 
@@ -59,6 +61,10 @@ struct top_sample {
 	size_t map_count;
 	struct top_row *paths;
 	size_t path_count;
+	/* Set by top_sample_group(): */
+	struct top_row *groups;
+	size_t group_count;
+	struct top_row *sessions;
 };
 
 /**
@@ -67,10 +73,16 @@ struct top_sample {
  */
 void top_sample_build(struct top_sample *sample, const struct top_sample *previous);
 
+/**
+ * top_sample_group - add up the paths of each session, and the sessions of each group.
+ * @member: the member of Path that the sessions of a group share
+ */
+void top_sample_group(struct top_sample *sample, const char *member);
+
 /** top_sample_free - release the rows and the replies, and zero @sample. */
 void top_sample_free(struct top_sample *sample);
 
-/** top_sample_sort - sort the maps, and the paths of each. Problems always come first. */
+/** top_sample_sort - sort the maps and groups, and the rows of each. Problems always come first. */
 void top_sample_sort(struct top_sample *sample, enum top_sort sort, bool reverse);
 
 /** top_rate - convert a member of struct top_io to a rate per second. */

@@ -195,7 +195,6 @@ static bool draw(struct top *top)
 	if (!screen.out)
 		abort();
 	terminal_get_size(&top->view.width, &top->view.height);
-	top_sample_sort(&top->sample, top->view.sort, top->view.reverse);
 	if (top->shows_help)
 		top_view_draw_text(&top->view, &screen, top_view_help, "Press any key to return");
 	else if (top->sample.status)
@@ -294,7 +293,7 @@ static const struct option_spec options[] = {
 
 static const struct verb verbs[] = {
 	{ "", "[MAP]", 0, 1, "Watch the state and I/O of maps and paths",
-	  "Problems come first, and each path that is not usable shows the reason. Press ? for "
+	  "Problems come first. Press v to view the I/O by map, session or interface, ? for "
 	  "the keys and the meaning of the columns, and q to quit. If the output is not a "
 	  "terminal, each sample is printed as a table, or with --json as one line.",
 	  options, run },

@@ -28,6 +28,16 @@ static const char *const health_styles[] = {
 	[TOP_FAILED] = "31",
 };
 
+static const struct {
+	const char *name;
+	const char *heading;
+	const char *member; /* of Path, for top_sample_group() */
+} views[TOP_BY_COUNT] = {
+	[TOP_BY_MAP] = { "map", "MAP/PATH", NULL },
+	[TOP_BY_SESSION] = { "session", "TARGET/SESSION", "target" },
+	[TOP_BY_INTERFACE] = { "interface", "INTERFACE/SESSION", "interface" },
+};
+
 /* Counts lines, and prints those from ->first to before ->end. With ->end 0, it only counts. */
 struct area {
 	const struct screen *screen;
@@ -149,15 +159,22 @@ static void format_map_label(const struct top_row *map, char *out, size_t size)
 	snprintf(out, size, "%s", *map->name ? map->name : "(no map)");
 }
 
-/* The first column. */
+/* The rows of the selected view, and the layout of their first column. */
 struct labels {
+	enum top_by by;
+	const struct top_row *rows;
+	size_t count;
 	size_t width;
 	size_t details; /* number of path_details that are shown */
 };
 
-static const char *const path_details[] = { "device", "interface" };
+/* For each view; NULL: none. */
+static const char *const path_details[][2] = { { "device", "interface" },
+					       { "interface" },
+					       { NULL } };
 
-static void format_path_label(const struct top_row *path, size_t details, char *out, size_t size)
+static void format_path_label(const struct top_row *path, const struct labels *labels, char *out,
+			      size_t size)
 {
 	const char *portal = text_of(path->object, "portal");
 	const char *port = strrchr(portal, ':');
@@ -166,36 +183,43 @@ static void format_path_label(const struct top_row *path, size_t details, char *
 
 	snprintf(out, size, " %s%s%.*s", path->name, *portal ? " " : "", (int)length, portal);
 	/* On other transports than iSCSI, only the disk identifies the path. */
-	for (size_t i = 0; i < MAX_OF(details, (size_t) !*portal); i++) {
-		const char *detail = text_of(path->object, path_details[i]);
+	for (size_t i = 0;
+	     i < MAX_OF(labels->details, (size_t) !*portal) && path_details[labels->by][i]; i++) {
+		const char *detail = text_of(path->object, path_details[labels->by][i]);
 
 		if (*detail)
 			snprintf(out + strlen(out), size - strlen(out), " %s", detail);
 	}
 }
 
-static size_t widest_path_label(const struct top_sample *sample, size_t details)
+static size_t widest_path_label(const struct top_sample *sample, const struct labels *labels)
 {
 	size_t width = 0;
 	char label[256];
 
 	for (size_t i = 0; i < sample->path_count; i++) {
-		format_path_label(&sample->paths[i], details, label, sizeof(label));
+		format_path_label(&sample->paths[i], labels, label, sizeof(label));
 		width = MAX_OF(width, text_width(label));
 	}
 	return width;
 }
 
-static struct labels choose_labels(const struct top_sample *sample, size_t screen_width)
+static struct labels choose_labels(struct top_sample *sample, const struct top_view *view)
 {
-	const size_t most = MAX_OF(screen_width, VALUES_WIDTH + LABEL_WIDTH_MIN) - VALUES_WIDTH;
-	struct labels labels = { .details = ARRAY_SIZE(path_details) };
+	const size_t most = MAX_OF((size_t)view->width, VALUES_WIDTH + LABEL_WIDTH_MIN) -
+			    VALUES_WIDTH;
+	struct labels labels = { view->by, sample->maps, sample->map_count,
+				 .details = ARRAY_SIZE(*path_details) };
 
-	while ((labels.width = widest_path_label(sample, labels.details)) > most &&
-	       labels.details > 0)
+	if (view->by != TOP_BY_MAP) {
+		top_sample_group(sample, views[view->by].member);
+		labels.rows = sample->groups;
+		labels.count = sample->group_count;
+	}
+	while ((labels.width = widest_path_label(sample, &labels)) > most && labels.details > 0)
 		labels.details--;
-	for (size_t i = 0; i < sample->map_count; i++)
-		labels.width = MAX_OF(labels.width, text_width(sample->maps[i].name));
+	for (size_t i = 0; i < labels.count; i++)
+		labels.width = MAX_OF(labels.width, text_width(labels.rows[i].name));
 	labels.width = MAX_OF(labels.width, 80U - VALUES_WIDTH);
 	labels.width = MIN_OF(labels.width, most);
 	return labels;
@@ -228,7 +252,7 @@ static void put_row(struct area *area, const struct top_sample *sample, const st
 	if (is_map)
 		format_map_label(row, label, sizeof(label));
 	else
-		format_path_label(row, labels->details, label, sizeof(label));
+		format_path_label(row, labels, label, sizeof(label));
 	fit_label(label, labels->width, fitted, sizeof(fitted));
 	if (row->measured) {
 		iops = format_count(top_rate(sample, row->io.ios));
@@ -239,7 +263,7 @@ static void put_row(struct area *area, const struct top_sample *sample, const st
 		 is_map && row->health == TOP_HEALTHY ? STYLE_BOLD : health_styles[row->health],
 		 "%s" VALUES_FORMAT, fitted, row->state, iops.text, read.text, written.text,
 		 format_latency(row).text, format_count((double)row->inflight).text,
-		 is_map ? format_count((double)row->held).text : "",
+		 is_map && labels->by == TOP_BY_MAP ? format_count((double)row->held).text : "",
 		 format_count((double)row->errors).text);
 }
 
@@ -252,8 +276,8 @@ static void put_list(struct area *area, const struct top_view *view,
 		put_wrapped(
 			area, STYLE_PLAIN, 0, 0,
 			"No maps. Run `pathctl portal add ADDRESS`, then `pathctl login TARGET`.");
-	for (size_t i = 0; i < sample->map_count; i++) {
-		const struct top_row *map = &sample->maps[i];
+	for (size_t i = 0; i < labels->count; i++) {
+		const struct top_row *map = &labels->rows[i];
 
 		put_row(area, sample, map, true, labels);
 		for (size_t j = 0; j < map->path_count; j++) {
@@ -262,6 +286,8 @@ static void put_list(struct area *area, const struct top_view *view,
 			if (view->maps_only && path->health == TOP_HEALTHY)
 				continue;
 			put_row(area, sample, path, false, labels);
+			if (path->explained || view->by != TOP_BY_MAP)
+				continue;
 			top_path_reason(path, reason, sizeof(reason));
 			put_wrapped(area, health_styles[path->health], REASON_INDENT, REASON_INDENT,
 				    reason);
@@ -307,6 +333,8 @@ static void put_problems(struct area *area, struct json_object *status, size_t c
 		snprintf(text, sizeof(text), "! %s: %s", text_of(problem, "what"),
 			 text_of(problem, "reason"));
 		put_wrapped(area, health_styles[TOP_DEGRADED], 0, 2, text);
+		if (with_hints)
+			put_wrapped(area, STYLE_PLAIN, 2, 2, text_of(problem, "impact"));
 		snprintf(text, sizeof(text), "hint: %s", text_of(problem, "hint"));
 		if (with_hints && *text_of(problem, "hint"))
 			put_wrapped(area, STYLE_PLAIN, 2, 2, text);
@@ -315,7 +343,7 @@ static void put_problems(struct area *area, struct json_object *status, size_t c
 		put_line(area, STYLE_PLAIN, "  There are more problems; run `pathctl status`.");
 }
 
-/* Omits the hints and then the last problems, until the rest fits into @lines. */
+/* Omits the impacts and hints, and then the last problems, until the rest fits into @lines. */
 static void put_fitting_problems(struct area *area, struct json_object *status, size_t lines)
 {
 	size_t count = length_of(status, "problems");
@@ -349,18 +377,18 @@ static void put_footer(const struct top_view *view, const struct screen *screen,
 	put_line(&area, STYLE_BAR, "%s", text);
 }
 
-void top_view_draw(struct top_view *view, const struct screen *screen,
-		   const struct top_sample *sample)
+void top_view_draw(struct top_view *view, const struct screen *screen, struct top_sample *sample)
 {
-	const struct labels labels = choose_labels(sample, view->width);
+	const struct labels labels = choose_labels(sample, view);
 	struct area head = whole_screen(view, screen);
 	struct area list = { .screen = screen, .width = view->width };
 	char footer[160], position[64] = "";
 
+	top_sample_sort(sample, view->sort, view->reverse);
 	put_summary(&head, sample);
 	put_fitting_problems(&head, sample->status, view->height / 3);
-	put_line(&head, STYLE_BAR, "%-*s" VALUES_FORMAT, (int)labels.width, "MAP/PATH", "STATE",
-		 "IOPS", "READ", "WRITE", "LATENCY", "FLIGHT", "HELD", "ERRORS");
+	put_line(&head, STYLE_BAR, "%-*s" VALUES_FORMAT, (int)labels.width, views[view->by].heading,
+		 "STATE", "IOPS", "READ", "WRITE", "LATENCY", "FLIGHT", "HELD", "ERRORS");
 	view->page = head.end - MIN_OF(head.count, head.end);
 
 	put_list(&list, view, sample, &labels);
@@ -375,9 +403,9 @@ void top_view_draw(struct top_view *view, const struct screen *screen,
 	put_list(&list, view, sample, &labels);
 	fill(&list);
 
-	snprintf(footer, sizeof(footer), "q quit  ? keys  sorted by %s%s%s%s",
-		 top_sort_names[view->sort], view->reverse ? ", reversed" : "",
-		 view->maps_only ? "  maps only" : "", position);
+	snprintf(footer, sizeof(footer), "q quit  ? keys  v by %s  sorted by %s%s%s%s",
+		 views[view->by].name, top_sort_names[view->sort],
+		 view->reverse ? ", reversed" : "", view->maps_only ? "  brief" : "", position);
 	put_footer(view, screen, footer);
 }
 
@@ -400,9 +428,10 @@ void top_view_draw_text(const struct top_view *view, const struct screen *screen
 
 const char top_view_help[] =
 	"Keys\n"
+	"  v            view by map, by session or by interface\n"
 	"  n i t l f e  sort by name, IOPS, throughput, latency, in flight or errors\n"
 	"  r            reverse the order; problems always come first\n"
-	"  m            show only maps, and the paths that have a problem\n"
+	"  m            hide the paths and sessions that have no problem\n"
 	"  Up Down      scroll; also j, k, Page Up, Page Down, Space, Home and End\n"
 	"  q            quit\n"
 	"\n"
@@ -424,7 +453,8 @@ void top_view_on_key(struct top_view *view, int key)
 		view->sort = (enum top_sort)(sort - top_sort_keys);
 	view->reverse = key == 'r' ? !view->reverse : view->reverse && !sort;
 	view->maps_only ^= key == 'm';
-	if (sort || key == 'r' || key == 'm' || key == TERMINAL_HOME)
+	view->by = (view->by + (key == 'v')) % TOP_BY_COUNT;
+	if (sort || key == 'r' || key == 'm' || key == 'v' || key == TERMINAL_HOME)
 		view->first = 0;
 	else if (key == TERMINAL_END)
 		view->first = SIZE_MAX / 2;

@@ -6,20 +6,22 @@
 
 struct screen;
 
+enum top_by { TOP_BY_MAP, TOP_BY_SESSION, TOP_BY_INTERFACE, TOP_BY_COUNT };
+
 /** What the user has selected with keys, and the size of the terminal. */
 struct top_view {
+	enum top_by by;
 	enum top_sort sort;
 	bool reverse;
-	bool maps_only; /* hide the paths that have no problem */
+	bool maps_only; /* hide the paths and sessions that have no problem */
 	size_t first;   /* index of the first line of the list that is on the screen */
 	size_t page;    /* number of lines of the list that fit; set by top_view_draw() */
 	unsigned int width;
 	unsigned int height;
 };
 
-/** top_view_draw - draw the whole screen for a sorted @sample, and limit ->first to the list. */
-void top_view_draw(struct top_view *view, const struct screen *screen,
-		   const struct top_sample *sample);
+/** top_view_draw - sort @sample, draw the whole screen, and limit ->first to the list. */
+void top_view_draw(struct top_view *view, const struct screen *screen, struct top_sample *sample);
 
 /** top_view_draw_text - draw a screen that has only the lines of @text and a @footer. */
 void top_view_draw_text(const struct top_view *view, const struct screen *screen, const char *text,
