@@ -1,0 +1,223 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Each fault gives exactly one problem, at the narrowest object, for as long as it lasts. The host has
+# default settings, two interfaces and 12 LUNs. Each of two controllers has a portal on each interface.
+# Usage: causes.sh kernel|engine [FAULT…]
+kernel_virtual_time=yes
+. "$(dirname "$0")/../lib.sh" "$@"
+. "$kernel_lib/injection.sh"
+needs jq qemu-io
+plane=$1
+shift
+selected=" $* "
+portals=('' 10.0.1.2 10.0.2.2 10.0.2.3 10.0.1.3) # by portal group; the odd ones are port group 17
+disks=(a{0..9} b0 b1)
+credentials=(--user bob --secret-file -)
+pathd_options=(--plane "$plane")
+
+# ---- the faults: fault_NAME on|off ----
+
+either() { if [ "$1" = on ]; then echo "$2"; else echo "$3"; fi; } # on|off WORD WORD
+filter() { in_target iptables-legacy "$(either "$1" -I -D)" INPUT "${@:2}"; } # on|off RULE…
+# A new setting of the target affects only new logins.
+reconnect() { # on|off [ADDRESS-PREFIX]
+	local id
+	[ "$1" = on ] || return 0
+	for id in $(ctl session list --json | jq ".sessions[] | select(.portal | startswith(\"${2:-}\")) | .id"); do
+		ctl session drop "$id"
+	done
+}
+device_of() { # MAP
+	if [ "$plane" = kernel ]; then
+		echo "/dev/$(map_field "$1" device)"
+	else
+		echo "nbd+unix:///?socket=$pathd_run/nbd/$1.sock"
+	fi
+}
+io() { qemu-io -t none -f raw -c "$2" "$(device_of "$1")"; } # MAP COMMAND
+map_of() { ctl path list --json | jq -r "first(.paths[] | select(.lun == $1)).map"; } # LUN
+
+fault_carrier() { fault carrier "$1" 2; }
+fault_interface_down() { fault cable "$1" 2; }
+fault_address() { ip address "$(either "$1" del add)" 10.0.2.1/24 dev i2; }
+fault_route() { ip route "$(either "$1" del add)" 10.0.2.0/24 dev i2; }
+fault_default_route() { ip route "$(either "$1" add del)" default via 10.0.9.2 && fault_route "$1"; }
+fault_same_subnet() { # the kernel uses the first of two equal routes
+	ip address "$(either "$1" add del)" 10.0.2.9/24 dev spare noprefixroute &&
+		ip route "$(either "$1" prepend del)" 10.0.2.0/24 dev spare
+}
+fault_mtu() { drop_packets "$1" 2 "INPUT OUTPUT" -m length --length 1401:65535 && reconnect "$1" 10.0.2.; }
+fault_switch() { fault black "$1" 2; }
+fault_firewall_drop() { filter "$1" -d 10.0.1.3 -j DROP; }
+fault_firewall_reject() { filter "$1" -d 10.0.1.3 -p tcp -j REJECT --reject-with tcp-reset; }
+fault_portal_address() { in_target ip address "$(either "$1" del add)" 10.0.2.3/24 dev t2; }
+fault_portal_stopped() { "$(either "$1" lio_no_portal lio_portal)" 3 10.0.2.3 && reconnect "$1" 10.0.2.3; }
+fault_portal_disabled() { fault disabled "$1" 2; }
+set_secret() { # on|off PORTAL-GROUP…
+	local k
+	for k in "${@:2}"; do lio_chap "$k" bob "$(either "$1" another-secret first-secret)"; done
+}
+fault_chap_portal() { set_secret "$1" 1 && reconnect "$1" 10.0.1.2; }
+fault_chap() { set_secret "$1" 1 2 3 4 && reconnect "$1"; }
+fault_access_list() {
+	local k
+	for k in 1 2 3 4; do
+		lio_set $k attrib/generate_node_acls "$(either "$1" 0 1)"
+		lio_set $k attrib/cache_dynamic_acls "$(either "$1" 0 1)"
+		fault disabled on $k && fault disabled off $k # this deletes the generated entry
+	done
+}
+fault_takeover() {
+	local disk
+	for disk in "${disks[@]}"; do
+		either "$1" 3 0 >"$(echo "$lio"/core/*_0/"$disk")/alua/g1/alua_access_state"
+	done
+}
+fault_controller() { filter "$1" -d 10.0.1.2,10.0.2.3 -j DROP; }
+fault_array() { fault black "$1" 1 && fault black "$1" 2; }
+fault_array_and_restart() { fault_array "$1" && { [ "$1" = off ] || { end_pathd && start_pathd; }; }; }
+fault_unmapped() {
+	if [ "$1" = on ]; then lio_no_lun 2 5; else lio_lun 2 5 a5 && ctl rescan --all; fi
+}
+fault_disk_error() {
+	load_backing $(either "$1" error "linear $backing_loop 0")
+	[ "$1" = off ] || { io "$(map_of 11)" "read 0 4k" & }
+}
+fault_disk_hung() {
+	dmsetup --noudevsync "$(either "$1" suspend resume)" backing
+	[ "$1" = off ] || { io "$(map_of 11)" "read 0 4k" & }
+}
+fault_slow() {
+	[ "$1" = on ] || { in_target tc qdisc del dev t2 root; return; }
+	load_modules sch_prio cls_u32
+	in_target tc -batch - <<-RULES
+	qdisc add dev t2 root handle 1: prio bands 4
+	qdisc add dev t2 parent 1:4 netem delay 100ms
+	filter add dev t2 parent 1: protocol ip u32 match ip src 10.0.2.3 flowid 1:4
+	RULES
+	printf 'read 0 4k\nsleep 100\n%.0s' {1..1000} | qemu-io -t none -f raw "$(device_of mpath0)" >/dev/null &
+}
+fault_path_disabled() { ctl path "$(either "$1" fail reinstate)" 1:3; }
+fault_two() { fault_carrier "$1" && fault_firewall_reject "$1"; }
+fault_pool() {
+	local lun
+	for lun in {0..11}; do
+		scripted $(either "$1" "fault $lun any -1 02 7 27 07 128 135" "heal $lun")
+		io "$(map_of "$lun")" "write 64k 4k"
+	done
+	return 0
+}
+fault_fence() { if [ "$1" = on ]; then on b ctl pr fence 1 --all; else ctl pr unfence --all; fi; }
+
+# ---- the check ----
+
+problems() {
+	ctl status --json | jq -r '[.problems[] |
+		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code) \(.io) \(.map_count)" +
+		if .manual then " manual" else "" end] | sort | join(", ")'
+}
+are_problems() { found=$(problems) && [ "$found" = "$1" ] || { echo "found: $found"; return 1; }; } # EXPECTED
+# Polls slowly, because virtual time advances only while the guest is idle.
+become() { # EXPECTED
+	for _ in {1..20}; do
+		nap 10
+		are_problems "$1" >/dev/null && return
+	done
+	are_problems "$1"
+}
+remain() { # EXPECTED: for longer than two login timeouts
+	for _ in 1 2 3; do
+		nap 11
+		are_problems "$1" || return
+	done
+}
+is_selected() { [[ $selected = '  ' || $selected == *" $1 "* ]]; } # FAULT
+row() { # FAULT EXPECTED: the kind, object, cause, effect on I/O and number of maps of each problem
+	is_selected "$1" || return 0
+	"fault_$1" on >&2
+	check "$1: the status reports $2" become "$2" && check "$1: that does not change" remain "$2"
+	ctl status | tee "$work/status" >&2
+	equals "$1: no hint removes anything" "$(grep -cE 'purge|remove |--force' "$work/status")" 0
+	"fault_$1" off >&2
+	check "$1: the problem ends with the fault" become "" || exit
+}
+log_in_to_all() {
+	local k
+	for k in 1 2 3 4; do ctl portal add "${portals[k]}" || return; done
+	ctl login "$iqn" --persistent "${credentials[@]}" <<<first-secret && become "" && json_matches 0 '.counts.paths_usable == 48' ctl status
+}
+reset_host() { ctl logout --all --force >&2 && end_pathd && dmsetup remove_all && rm -r "$pathd_state"; }
+
+# ---- LIO ----
+
+network 2
+in_target ip address add 10.0.1.3/24 dev t1
+in_target ip address add 10.0.2.3/24 dev t2
+ip link add spare type veth peer name spare-peer
+ip address add 10.0.9.1/24 dev spare
+ip link set spare up && ip link set spare-peer up
+create_backing 16 # without udev, whose work on 60 devices would take most of the time
+load_modules sd_mod && dmsetup mknodes
+for disk in "${disks[@]::11}"; do lio_disk "$disk" 16; done
+lio_block_disk b1 /dev/mapper/backing
+lio_target "$iqn" 4 "${disks[@]}"
+for k in 3 4; do lio_no_portal $k "10.0.$k.2" && lio_portal $k "${portals[k]}"; done
+for lun in "${!disks[@]}"; do lio_port_groups "${disks[lun]}" "$lun"; done
+set_secret off 1 2 3 4
+start_pathd
+check "12 maps have 4 paths each" log_in_to_all || exit
+
+row carrier "interface i2 no-carrier continues 12"
+row interface_down "interface i2 interface-down continues 12"
+row address "interface i2 address-removed continues 12"
+row route "interface i2 no-network continues 12"
+row default_route "interface i2 route-changed continues 12"
+row same_subnet "interface i2 route-changed continues 12"
+row mtu "interface i2 large-transfers-fail continues 12"
+row switch "interface i2 timed-out continues 12"
+row firewall_drop "portal 10.0.1.3 timed-out continues 12"
+row firewall_reject "portal 10.0.1.3 connection-refused continues 12"
+row portal_address "portal 10.0.2.3 timed-out continues 12"
+row portal_stopped "portal 10.0.2.3 connection-refused continues 12"
+row portal_disabled "portal 10.0.2.2 login-unavailable continues 12"
+row chap_portal "portal 10.0.1.2 login-unauthenticated continues 12"
+row chap "target $iqn login-unauthenticated stalled 12"
+row access_list "target $iqn login-not-allowed stalled 12"
+row takeover "controller 17 port-group-unavailable continues 12"
+row controller "controller 17 timed-out continues 12"
+row array "target $iqn timed-out stalled 12"
+row array_and_restart "target $iqn timed-out stalled 12"
+row unmapped "map $(map_of 5) lun-unmapped continues 1"
+row disk_error "map $(map_of 11) path-failed stalled 1"
+# The engine times out and logs in again, which LIO blocks for the whole target.
+[ "$plane" = engine ] || row disk_hung "map $(map_of 11) io-stalled stalled 1"
+row slow "portal 10.0.2.3 path-slow continues 12"
+row path_disabled "map $(map_of 3) path-disabled continues 1 manual"
+row two "interface i2 no-carrier continues 12, portal 10.0.1.3 connection-refused continues 12"
+
+# ---- a fence needs a cluster ----
+
+if is_selected fence; then
+	. "$kernel_lib/reservations.sh"
+	arbiter=a0
+	reset_host && start_a && start_node b 2
+	check "both nodes log in" eval 'log_in_to_all && on b log_in_to_all' || exit
+	check "node a joins" become ""
+	row fence "node  128 fails 12 manual"
+	end_node b
+fi
+
+# ---- a full pool ----
+
+# LIO cannot report this. The kernel returns ENOSPC to the application without notifying pathd.
+if [ "$plane" = engine ] && is_selected pool; then
+	scripted() { "$PATHD_SOURCE/tests/targets/scripted/scripted-target" --send "$work/scripted" "$@"; }
+	reset_host && lio_end
+	credentials=()
+	spawn scripted.log nsenter --net=/run/netns/tgt "$PATHD_SOURCE/tests/targets/scripted/scripted-target" \
+		--control "$work/scripted" --name "$iqn" $(printf -- '--port %s:3260 ' "${portals[@]:1}") \
+		$(for lun in {0..11}; do echo "--lun $lun=thin$lun,1048576"; done)
+	wait_until 10 test -S "$work/scripted" && start_pathd - </dev/null
+	check "12 thin LUNs have 4 paths each" log_in_to_all || exit
+	row pool "map  lun-out-of-space fails 12"
+fi
