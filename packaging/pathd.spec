@@ -234,6 +234,7 @@ fi
 
 %files -n cockpit-pathd
 %dir %{_datadir}/cockpit/pathd
+%{_datadir}/cockpit/pathd/diagram.js
 %{_datadir}/cockpit/pathd/dialogs.js
 %{_datadir}/cockpit/pathd/dom.js
 %{_datadir}/cockpit/pathd/index.html
@@ -242,6 +243,8 @@ fi
 %{_datadir}/cockpit/pathd/manifest.json
 %{_datadir}/cockpit/pathd/overview.js
 %{_datadir}/cockpit/pathd/pathd.css
+%{_datadir}/cockpit/pathd/table.js
+%{_datadir}/cockpit/pathd/traffic.js
 %{_datadir}/cockpit/pathd/varlink.js
 
 %changelog

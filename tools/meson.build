@@ -314,6 +314,7 @@ install_data(
 
 # The Cockpit page. It is installed as written, without a build step.
 install_data(
+  'cockpit/diagram.js',
   'cockpit/dialogs.js',
   'cockpit/dom.js',
   'cockpit/index.html',
@@ -322,6 +323,8 @@ install_data(
   'cockpit/manifest.json',
   'cockpit/overview.js',
   'cockpit/pathd.css',
+  'cockpit/table.js',
+  'cockpit/traffic.js',
   'cockpit/varlink.js',
   install_dir : get_option('datadir') / 'cockpit' / 'pathd',
 )

@@ -11,24 +11,28 @@ mkdir $pathd_run && mkfifo "$work/input" && exec {input}<>"$work/input" || exit 
 spawn guest.log sh -c 'exec "$@" <"$0"' "$work/input" "$(dirname "$0")/../kernel/boot" --tap tap0 --input "$(dirname "$0")/kernel-guest"
 spawn relay.log socat UNIX-LISTEN:$pathd_run/pathd.sock,fork,backlog=64 TCP:192.0.2.2:9000
 in_guest() { echo "$1" >&$input && wait_until 20 grep -qxF "done $1" "$work/guest.log"; } # COMMAND
-in_guest true && start_browser && start_cockpit || exit 1
+mkdir "$work/bin" && printf '#!/bin/sh\necho "$@" | socat -t 60 - TCP:192.0.2.2:9001\n' >"$work/bin/lsblk" && chmod +x "$work/bin/lsblk" || exit 1
+in_guest true && start_browser && PATH=$work/bin:$PATH start_cockpit || exit 1
 
 step "a portal and a login lead to a device" 'see header "kernel data plane" && press "Add portal" && fill Address "10.0.1.2$key_enter" &&
-	dialog_closes && press "Log in" && see dialog && press "Log in" && dialog_closes && see .map "2 of 2 paths.*/dev/mapper/mpath0"'
+	dialog_closes && press "Log in" && see dialog && press "Log in" && dialog_closes && see "[data-map]" "2 of 2" && see dd /dev/mapper/mpath0'
+target=$(query ".targets[0].name" target list)
 read -r first second < <(query '[.paths | sort_by(.portal)[].name] | join(" ")' path list)
-step "each path shows its interface and disk" 'path_in $first up "^i1path $first sd" && path_in $second up "^i2path $second sd"'
-step "a policy is set" 'press "Change policy: mpath0" && fill Policy round-robin-subset && press Save && dialog_closes && see .map round-robin-subset'
+step "each path shows its interface and disk" 'path_in $first up "^$first sd[a-z]i1" && path_in $second up "^$second sd[a-z]i2"'
+step "a policy is set" 'choose mpath0 "Change policy" && fill Policy round-robin-subset && press Save && dialog_closes && see dd round-robin-subset'
+step "a mounted map shows its mount point" 'in_guest "mkfs.ext4 -qF /dev/mapper/mpath0 && mount -m /dev/mapper/mpath0 /run/data" &&
+	see "[data-map]" /run/data && in_guest "umount /run/data"'
 step "a device that has just been opened is not described as unused" 'press Targets && see td "logged in" &&
-	in_guest "wait_map 2 20 && traffic_iops=10 start_traffic 600" && press "Log out" && see "dialog li" "^mpath0( .in use.)? loses" && press Cancel'
-step "each path shows its throughput and latency" 'press Overview && path_in $first up "iB/s.*IOPS.* ms" && path_in $second up "iB/s.*IOPS.* ms"'
-step "a path of a map in use is failed" 'press "Fail: $first" && see dialog "mpath0 .in use." && press "Fail path" && path_in $first admin-failed'
-step "the path is reinstated" 'press "Reinstate: $first" && path_in $first up'
+	in_guest "wait_map 2 20 && traffic_iops=10 start_traffic 600" && choose $target "Log out" && see "dialog li" "^mpath0( .in use.)? loses" && press Cancel'
+step "each path shows its throughput and latency" 'press Overview && path_in $first up "iB/s.* ms" && path_in $second up "iB/s.* ms"'
+step "a path of a map in use is failed" 'choose $first "Fail path" && see dialog "mpath0 .in use." && press "Fail path" && path_in $first admin-failed'
+step "the path is reinstated" 'choose $first "Reinstate path" && path_in $first up'
 step "a cut path is shown with its cause" 'in_guest "fault refuse on 2" && path_in $second down refused && see ".alert:first-child" "10.0.2.2.*refused"'
 step "a map without a path is shown as queueing, not as idle" 'in_guest "fault refuse on 1" &&
-	see ".map[data-state=queueing]" && see .alert "I/O is queued" && ! shows .map " 0 in flight"'
-step "the paths recover" 'in_guest "fault refuse off 1; fault refuse off 2" && see ".map[data-state=ok]"'
+	see "[data-map][data-state=queueing]" && see .alert "I/O is queued" && ! shows dd "^0 in flight"'
+step "the paths recover" 'in_guest "fault refuse off 1; fault refuse off 2" && see "[data-map][data-state=ok]"'
 step "the events include the cut" 'press Events && see tr "path $second"'
-step "a logout fails while the device is open" 'press Targets && press "Log out" && see "dialog li" "mpath0 .in use." && press "Log out" &&
+step "a logout fails while the device is open" 'press Targets && choose $target "Log out" && see "dialog li" "mpath0 .in use." && press "Log out" &&
 	see "dialog .alert" "Hint: unmount[^-]*$"'
 intact check "I/O had no errors" in_guest "stop_traffic traffic && settle"
 step "a logout removes the unused map" 'press "Log out" && dialog_closes && press Overview && see .empty "Log in to a target"'

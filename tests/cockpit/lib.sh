@@ -8,13 +8,14 @@
 #   js SCRIPT [ARGUMENT…]         run a function body in the page, and print its result
 #   shows SELECTOR [REGEX]        succeed if an element matches, and its text matches REGEX
 #   press LABEL                   click a button or link, in the dialog if one is open
+#   choose OBJECT LABEL           click an item in the menu of a table row
 #   fill LABEL TEXT               type into a field, or choose an option
 #   screenshot FILE
 
 cockpit_page=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../tools/cockpit" && pwd)
 cockpit_programs=(chromium chromedriver cockpit-bridge /usr/lib/cockpit/cockpit-ws curl jq)
 pathd_run=/run/pathd
-key_tab=$'\xee\x80\x84' key_enter=$'\xee\x80\x87' key_escape=$'\xee\x80\x8c'
+key_tab=$'\xee\x80\x84' key_enter=$'\xee\x80\x87' key_escape=$'\xee\x80\x8c' key_up=$'\xee\x80\x93' key_down=$'\xee\x80\x95'
 
 webdriver() { # PATH [JSON]: POST the JSON, or GET; print the value of the reply
 	curl -sS --noproxy '*' --max-time 120 ${2:+--data-binary "$2"} "$webdriver_url$1" |
@@ -76,6 +77,7 @@ press() { # LABEL
 	wait_until 5 on_element click '{}' 'return [...scope.querySelectorAll("button, a, summary, label.choice")]
 		.find(e => e.ariaLabel === arguments[0] || e.textContent === arguments[0])' "$1"
 }
+choose() { press "Actions: $1" && press "$2"; } # OBJECT LABEL
 fill() { # LABEL TEXT
 	wait_until 5 on_element value "$(jq -nc --arg text "$2" '{$text}')" 'const control = [...scope.querySelectorAll("input, select")]
 		.find(e => (e.ariaLabel ?? e.labels[0]?.firstChild.textContent) === arguments[0]); control?.select?.(); return control' "$1"
@@ -92,6 +94,30 @@ set_theme() { # light|dark: as the menu of Cockpit's shell does it
 screenshot() { webdriver /screenshot | base64 -d >"$1"; } # FILE
 # Prints the page's uncaught exceptions and violations of the content security policy.
 page_errors() { webdriver /se/log '{"type": "browser"}' | jq -r '.[].message | select(test("^[^ ]*/pathd/"))'; }
+
+# ---- an array on two networks ----
+
+in_array() { nsenter -t "$array_pid" -n "$@"; } # COMMAND…
+# Starts tgt with two portals behind each of eth1 and eth2, and logs in to it. It has its own network namespace, so
+# that each path has a host interface.
+start_array() { # GIB…: the size of each LUN
+	local size lun=0 link name network
+	iqn=iqn.2026-01.org.example:array1
+	ln -s $pathd_run "$work/run" && reserve_tgt_control || return
+	spawn tgtd.log unshare --net tgtd -f -C "$tgt_control" --iscsi portal=0.0.0.0:3260
+	array_pid=$spawned
+	wait_until 10 tgt --op show --mode sys && tgt_target 1 $iqn || return
+	for size; do
+		truncate -s "${size}G" "$work/$((++lun)).img" && tgt_lun 1 $lun "$work/$lun.img" 512 "a1b2c3d4$((lun + 10))" || return
+	done
+	for link in eth1:192.0.2 eth2:198.51.100; do
+		name=${link%:*} network=${link#*:}
+		ip link add "$name" up type veth peer name "$name" netns "$array_pid" && ip address add "$network.1/24" dev "$name" &&
+			in_array sh -c "ip address add $network.10/24 dev $name && ip address add $network.11/24 dev $name && ip link set $name up" &&
+			ctl portal add "$network.10" >/dev/null && ctl portal add "$network.11" >/dev/null || return
+	done
+	ctl login $iqn >/dev/null
+}
 
 # ---- for tests ----
 

@@ -47,6 +47,6 @@ step "administrative access takes effect on the open page" 'gain_access && see .
 step "an administrator creates a map" 'press "Add portal" && fill Address "127.0.0.1:${null_ports[0]}$key_enter" && dialog_closes &&
 	press "Log in" && see dialog && press "Log in" && dialog_closes && see "[data-map=mpath0][data-state=ok]"'
 step "limiting the access again removes the data" 'limit_access && see "#denied" && lacks .card'
-step "a member of the group pathd needs no administrative access" 'log_in test-pathd && press "Change policy: mpath0" &&
+step "a member of the group pathd needs no administrative access" 'log_in test-pathd && choose mpath0 "Change policy" &&
 	fill Policy weighted-paths && press Save && dialog_closes && is "$(map_field mpath0 policy)" weighted-paths'
 equals "the page raised no exception and broke no content security rule" "$(page_errors)" ""

@@ -36,50 +36,52 @@ step "the initiator name is changed" 'fill "Initiator name" "$initiator$key_ente
 	see .card $initiator && is "$(query .name node show)" $initiator'
 step "a portal is added with the keyboard alone" 'js "document.querySelector(\"nav a\").focus()" && type_keys "$key_enter" &&
 	see .empty && type_keys "$key_tab$key_tab$key_tab$key_tab$key_enter" && see dialog &&
-	type_keys "127.0.0.1:${proxy_ports[0]}$key_enter" && dialog_closes && see td "$iqn"'
+	type_keys "127.0.0.1:${proxy_ports[0]}$key_enter" && dialog_closes && see th "$iqn"'
 step "a mistyped portal is replaced by the corrected one" 'press "Add portal" && fill Address 127.0.0.1:1 && press Add &&
 	see "dialog .alert" refused && fill Address "127.0.0.1:${proxy_ports[1]}" && press Add && dialog_closes &&
-	see tr "$iqn.*${proxy_ports[1]}" && is "$(query ".portals | length" portal list)" 2'
+	see .targets "$iqn.*${proxy_ports[1]}" && is "$(query ".portals | length" portal list)" 2'
 step "an unreachable iSNS server shows the error" 'press "Add iSNS server" && fill Address 127.0.0.1:1 && press Add &&
 	see "dialog .alert" refused && type_keys "$key_escape" && see tr "iSNS server.*failed"'
-step "the iSNS server is removed" 'press "Remove: 127.0.0.1:1" && press Remove && dialog_closes && is "$(query .servers isns list)" "[]"'
+step "the iSNS server is removed" 'choose 127.0.0.1:1 "Remove" && press Remove && dialog_closes && is "$(query .servers isns list)" "[]"'
 step "a wrong CHAP secret shows the daemon's error, and its hint without pathctl's options" 'press "Log in: $iqn" && fill Authentication CHAP &&
 	fill "User name" alice && press "Persistent: log in again after a reboot" &&
 	fill Secret wrong-secret-1 && press "Log in" && see "dialog .alert" "authentication.*Hint: [^-]*secret[^-]*$"'
 step "the right secret leads to a map with two paths" 'fill Secret $secret && press "Log in" && dialog_closes &&
-	see "[data-map=mpath0][data-state=ok]" "2 of 2 paths" && is "$(query "[.sessions[].auth]" session list)" "[\"chap\",\"chap\"]"'
+	see "[data-map=mpath0][data-state=ok]" "2 of 2" && is "$(query "[.sessions[].auth]" session list)" "[\"chap\",\"chap\"]"'
 map=mpath0
 read -r first second < <(query '[.paths | sort_by(.portal != "127.0.0.1:'"${proxy_ports[0]}"'")[].name] | join(" ")' path list)
 step "the login is made persistent with its credentials" 'is "$(query .records persistent list)" "[]" && press Targets &&
-	press "Make persistent: $iqn" && see td ^persistent && wait_until 5 eval "is \"\$(query \"[.records[].chap_user] | join(\\\" \\\")\" persistent list)\" \"alice alice\""'
+	choose $iqn "Make persistent" && see td ^persistent && wait_until 5 eval "is \"\$(query \"[.records[].chap_user] | join(\\\" \\\")\" persistent list)\" \"alice alice\""'
 step "the secret is in no URL, element, browser storage or log" '! js "return [top.location.href, location.href,
 	document.documentElement.outerHTML, JSON.stringify([localStorage, sessionStorage])]" | grep $secret - "$work"/{pathd,cockpit}.log'
 
 # ---- paths ----
 
-step "a path setting that the policy lacks shows the daemon's error" 'press Overview && press "Change policy: $map" &&
+step "a path setting that the policy lacks shows the daemon's error" 'press Overview && choose $map "Change policy" &&
 	press "Path settings" && fill "Weight of path $first" 5 && press Save && see "dialog .alert" "does not support weights"'
 step "a policy is set with a weight" 'fill Policy weighted-paths && fill "Weight of path $first" 7 && press Save && dialog_closes &&
-	see .map weighted-paths && is "$(query "[.paths[].weight] | sort" path list)" "[0,7]"'
-step "another policy resets the weight" 'press "Change policy: $map" && fill Policy round-robin && press Save && dialog_closes &&
-	see .map round-robin && is "$(map_field $map policy)" round-robin'
+	see dd weighted-paths && is "$(query "[.paths[].weight] | sort" path list)" "[0,7]"'
+step "another policy resets the weight" 'choose $map "Change policy" && fill Policy round-robin && press Save && dialog_closes &&
+	see dd round-robin && is "$(map_field $map policy)" round-robin'
 start_traffic 3600 || exit 1
-step "each path shows its throughput and latency" 'path_in $first up "iB/s.*IOPS.* ms" && path_in $second up "iB/s.*IOPS.* ms"'
-step "Enter cancels the confirmation that names the affected map" 'press "Fail: $first" &&
+step "each path shows its throughput and latency" 'path_in $first up "iB/s.* ms" && path_in $second up "iB/s.* ms"'
+step "Enter cancels the confirmation that names the affected map" 'choose $first "Fail path" &&
 	see dialog "$map .in use. will have 1 usable path" && type_keys "$key_enter" && dialog_closes && has_usable $map 2'
-step "a path is failed, and its button keeps the focus" 'press "Fail: $first" && see dialog && press "Fail path" && path_in $first admin-failed &&
-	is "$(js "return document.activeElement.ariaLabel")" "Reinstate: $first"'
-step "the last path of a map in use cannot be failed" 'press "Fail: $second" && see dialog "no usable path" && press "Fail path" &&
+step "a path is failed, and its menu button keeps the focus" 'choose $first "Fail path" && see dialog && press "Fail path" && path_in $first admin-failed &&
+	is "$(js "return document.activeElement.ariaLabel")" "Actions: $first"'
+step "the failed path is listed as waiting for an administrator" 'see .problems "^Waiting for an administrator.*$map.*disabled"'
+step "the last path of a map in use cannot be failed" 'choose $second "Fail path" && see dialog "no usable path" && press "Fail path" &&
 	see "dialog .alert" "Hint: [^-]*$" && has_usable $map 1'
-step "a path is reinstated" 'press Cancel && press "Reinstate: $first" && path_in $first up'
+step "a path is reinstated" 'press Cancel && choose $first "Reinstate path" && path_in $first up'
 proxy p1 down >/dev/null
-step "a cut path is shown with its cause, and its session is the first problem" 'path_in $second down refused &&
-	see "main > .problems:first-child > :first-child" "${proxy_ports[1]}.*refused.*Hint" && path_in $first up'
+step "a cut path is shown with its cause, and its portal is marked" 'path_in $second down refused &&
+	see "main > .problems:first-child > :first-child" "${proxy_ports[1]}.*refused.*Hint" && path_in $first up &&
+	see .box.danger "${proxy_ports[1]}"'
 step "the page follows Cockpit's dark theme" 'lacks html.dark && set_theme dark && see html.dark'
 step "the events include the cut" 'press Events && see tr "path $second"'
 proxy p1 pass >/dev/null
 step "the path recovers and the problems disappear" 'press Overview && path_in $second up && wait_until 5 lacks .alert'
-step "a logout lists the affected map, and fails while it is in use" 'press Targets && press "Log out: $iqn" &&
+step "a logout lists the affected map, and fails while it is in use" 'press Targets && choose $iqn "Log out" &&
 	see "dialog li" "$map .in use. loses 2 of 2 paths" && press "Log out" && see "dialog .alert" "Hint: [^-]*$" && has_usable $map 2'
 press Cancel
 intact stop_traffic "I/O had no errors"
@@ -111,13 +113,13 @@ sed -i "s/TargetAlias .*/TargetAlias \"$markup"$'\xe2\x80\xae'"x\"\n  UnitInquir
 start_istgt_again && attach_target=$istgt_iqn attach "${istgt_ports[0]}" || exit 1
 step "a hostile alias is shown as text, without its direction override" 'press Targets && see .alias &&
 	is "$(js "return document.querySelector(\".alias\").textContent")" "$markup???x" && lacks img'
-step "a hostile vendor and product are shown as text" 'press Overview && see .lun "<b>v <img src=x>" && lacks "img, b"'
-step "a map with a problem moves to the top" 'see ".problems + [data-map=mpath0]" &&
-	ctl path fail "$(query ".paths[0].name" path list mpath1)" && see ".problems + [data-map=mpath1]"'
+step "a hostile vendor and product are shown as text" 'press Overview && press "Details: mpath1" && see dd "<b>v <img src=x>" && lacks "img, b"'
+step "a map with a problem moves to the top" 'see "[data-map=mpath0]:first-child" &&
+	ctl path fail "$(query ".paths[0].name" path list mpath1)" && see "[data-map=mpath1]:first-child"'
 
-step "a new secret for existing sessions is reported as untested" 'press Targets && press "Log in: $iqn" && fill Authentication CHAP &&
+step "a new secret for existing sessions is reported as untested" 'press Targets && choose $iqn "Log in" && fill Authentication CHAP &&
 	fill "User name" alice && fill Secret another-secret-1 && press "Log in" && see dialog "not been tested" && press Close'
-step "a logout removes the map and the persistent login" 'press Targets && press "Log out: $iqn" &&
+step "a logout removes the map and the persistent login" 'press Targets && choose $iqn "Log out" &&
 	press "Also remove the persistent login, which pathd restores at its next start" && press "Log out" && dialog_closes &&
 	is "$(query "[.sessions[].target]" session list)$(query .records persistent list)" "[\"$istgt_iqn\"][]"'
 equals "the page raised no exception and broke no content security rule" "$(page_errors)" ""
@@ -125,7 +127,7 @@ equals "the page raised no exception and broke no content security rule" "$(page
 # ---- a user outside the group pathd ----
 
 start_cockpit nobody || exit 1
-step "with read access, a change is refused with the next step" 'press "Change policy: mpath1" && press Save &&
+step "with read access, a change is refused with the next step" 'choose mpath1 "Change policy" && press Save &&
 	see "dialog .alert" "administrative access" && press Cancel'
 end_pathd
 start_pathd - </dev/null

@@ -249,6 +249,28 @@ export const logOut = reporting(async target => {
 
 // ---- maps and paths ----
 
+const ENOTCONN = 107;
+
+// A session that is not logged in is no error here: it is listed as a problem, and scans when it logs in.
+export const rescan = reporting(async ({ currentTarget: control }) => {
+	const listMaps = async () => (await call("ListMaps")).maps.filter(map => map.state !== "new").map(map => map.name);
+
+	if (control.ariaBusy === "true")
+		return;
+	control.ariaBusy = "true";
+	try {
+		const before = new Set(await listMaps());
+		const { results } = await call("Rescan", { everything: true });
+		const added = (await listMaps()).filter(name => !before.has(name));
+		const faults = results.filter(result => !result.ok && result.fault.code !== ENOTCONN).map(result => fault(result.fault));
+
+		inform("Rescan finished", [h("p", `pathd scanned ${results.filter(result => result.ok).length} of ${count(results.length, "session")}. `,
+			added.length > 0 ? `New maps: ${added.join(", ")}.` : "There are no new maps."), faults]);
+	} finally {
+		control.ariaBusy = "false";
+	}
+});
+
 export const setPolicy = reporting(async name => {
 	const [{ policies }, { map, paths }] = await Promise.all([call("ListPolicies"), call("GetMap", { map: name })]);
 	const policy = select([...policies.map(entry => [entry.name]), ["", "The default from pathd.conf"]], map.policy);

@@ -2,17 +2,21 @@
 // Builds and updates elements. Targets choose many of the names on the page, so a string only ever becomes a
 // text node, never markup.
 
-// h("td.number", { colspan: 2 }, child, …) creates an element. The attributes are optional, and `onclick`
-// takes a function. `key` identifies the element for update(). Children that are false or absent are omitted.
+const PROPERTIES = ["onclick", "oninput", "onmousedown", "key"];
+const USER_ATTRIBUTES = ["open", "aria-expanded", "aria-busy"]; // a click sets these, so update() does not remove them
+const SVG_TAGS = ["svg", "path"];
+
+// h("td.number", { colspan: 2 }, child, …) creates an element. The attributes are optional, and those for events
+// take a function. `key` identifies the element for update(). Children that are false or absent are omitted.
 export function h(selector, ...children) {
 	const [tag, ...classes] = selector.split(".");
-	const element = document.createElement(tag);
+	const element = SVG_TAGS.includes(tag) ? document.createElementNS("http://www.w3.org/2000/svg", tag) : document.createElement(tag);
 
 	if (classes.length > 0)
-		element.className = classes.join(" ");
+		element.setAttribute("class", classes.join(" "));
 	if (children[0]?.constructor === Object) {
 		for (const [name, value] of Object.entries(children.shift())) {
-			if (name === "onclick" || name === "key")
+			if (PROPERTIES.includes(name))
 				element[name] = value;
 			else if (value !== false && value !== undefined)
 				element.setAttribute(name, value === true ? "" : value);
@@ -31,12 +35,14 @@ function updateNode(node, wanted) {
 		return;
 	}
 	for (const name of node.getAttributeNames())
-		if (name !== "open" && !wanted.hasAttribute(name)) // the user opens a <details>
+		if (!USER_ATTRIBUTES.includes(name) && !wanted.hasAttribute(name))
 			node.removeAttribute(name);
 	for (const name of wanted.getAttributeNames())
 		if (node.getAttribute(name) !== wanted.getAttribute(name))
 			node.setAttribute(name, wanted.getAttribute(name));
-	node.onclick = wanted.onclick;
+	for (const name of [...PROPERTIES, "value"])
+		if (node[name] !== wanted[name])
+			node[name] = wanted[name];
 	updateChildren(node, [...wanted.childNodes]);
 }
 
@@ -74,6 +80,9 @@ export function update(parent, ...children) {
 		focused.focus({ preventScroll: true });
 }
 
+// Renders the current tab again from the data that it has loaded.
+export const redraw = () => window.dispatchEvent(new Event("pathd-redraw"));
+
 // ---- components ----
 
 // `object` completes the label for screen readers, because a table has many buttons with the same label.
@@ -98,16 +107,21 @@ export const prose = text => text.split("`").map((part, i) => i % 2 ? h("code", 
 // The parts of a hint that are only for users of pathctl; see Fault in org.pathd.varlink.
 const PATHCTL_USAGE = / \((--|`pathctl )[^)]*\)/g;
 
-// Shows a Fault of org.pathd.varlink.
-export const fault = ({ what, reason, hint, since_us }, level = "danger") => h(`div.alert.${level}`,
+// Shows a Fault or a Problem of org.pathd.varlink.
+export const fault = ({ what, reason, impact, hint, since_us }, level = "danger") => h(`div.alert.${level}`,
 	badge(level, h("strong", what && !reason.includes(what) && `${what}: `, prose(reason)),
 		since_us && [" ", h("span.muted.nowrap", `since ${formatTime(since_us)}`)]),
+	impact && h("p", impact),
 	hint && h("p", "Hint: ", prose(hint.replace(PATHCTL_USAGE, ""))));
 
 // ---- text ----
 
+const collator = new Intl.Collator(undefined, { numeric: true }); // mpath2 precedes mpath10
+
+export const compare = (a, b) => typeof a === "string" ? collator.compare(a, b) : a - b;
 export const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
 export const formatBytes = bytes => cockpit.format_bytes(bytes, 1024);
+export const formatSpeed = bytes => `${formatBytes(Math.round(bytes))}/s`;
 export const formatLatency = us => `${(us / 1000).toFixed(us < 10000 ? 2 : 0)} ms`;
 
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: "medium" });

@@ -2,35 +2,41 @@
 // The tabs for targets, reservations and events.
 import * as dialogs from "./dialogs.js";
 import { badge, button, card, count, formatTime, h, prose, row, table } from "./dom.js";
+import { Table, menu } from "./table.js";
 import { call, eventsAfter } from "./varlink.js";
 
 const EVENTS_SHOWN = 200;
-
-const lines = items => items.map(item => h("div", [item]));
-const link = (label, action, object) => button(label, () => action(object), { style: "link", object: object.name });
 
 // ---- targets ----
 
 const sourceRow = source => row(`${source.isns} ${source.name}`, source.name, source.isns ? "iSNS server" : "Portal",
 	[badge({ ok: "ok", failed: "danger" }[source.state] ?? "idle", source.state === "ok" ? count(source.targets, "target") : source.state),
 		source.last_error && h("div.muted", source.last_error)],
-	h("div.actions", link("Refresh", dialogs.refreshSource, source), link("Remove", dialogs.removeSource, source)));
+	h("div.actions", menu(source.name, ["Refresh", () => dialogs.refreshSource(source)], ["Remove", () => dialogs.removeSource(source)])));
 
-function targetRow(target) {
-	const portals = target.portals.map(({ portal, logged_in, unusable_reason }) =>
-		badge(logged_in ? "ok" : "idle", portal, h("span.muted", logged_in ? " logged in" : ` ${unusable_reason || "not logged in"}`)));
+const loggedIn = target => target.portals.filter(portal => portal.logged_in).length;
+const loginOf = target => target.persistent ? "persistent" : target.sessions > 0 ? "not persistent" : "none";
 
-	return row(target.name,
-		[target.name, target.alias && h("div.muted.alias", target.alias)],
-		lines(portals),
-		lines([target.persistent ? "persistent" : target.sessions > 0 ? "not persistent" : "none",
-			target.chap_user && h("span.muted", `CHAP user ${target.chap_user}`)]),
-		h("div.actions",
-			button("Log in", () => dialogs.logIn(target), { style: target.sessions === 0 ? "primary" : "link", object: target.name }),
-			target.persistent ? link("Remove persistent login", dialogs.removePersistent, target)
-				: target.sessions > 0 && link("Make persistent", dialogs.makePersistent, target),
-			target.sessions > 0 && link("Log out", dialogs.logOut, target)));
-}
+const targetTable = new Table({
+	noun: "target",
+	columns: [
+		{ title: "Name", value: target => target.name, cell: target => [target.name, " ", target.alias && h("span.muted.alias", target.alias)] },
+		{ title: "Portals", value: loggedIn,
+			cell: target => badge(loggedIn(target) > 0 ? "ok" : "idle", `${loggedIn(target)} of ${target.portals.length} logged in`) },
+		{ title: "Login", value: loginOf,
+			cell: target => [loginOf(target), target.chap_user && h("span.muted", ` · CHAP user ${target.chap_user}`)] },
+	],
+	sortBy: "Name",
+	words: target => [target.name, target.alias, target.chap_user, target.portals.map(({ portal }) => portal)],
+	actions: target => h("div.actions",
+		target.sessions === 0 && button("Log in", () => dialogs.logIn(target), { object: target.name }),
+		menu(target.name, ["Log in", () => dialogs.logIn(target)],
+			target.persistent ? ["Remove persistent login", () => dialogs.removePersistent(target)]
+				: target.sessions > 0 && ["Make persistent", () => dialogs.makePersistent(target)],
+			target.sessions > 0 && ["Log out", () => dialogs.logOut(target)])),
+	details: target => target.portals.map(({ portal, logged_in, unusable_reason }) =>
+		h("div", badge(logged_in ? "ok" : "idle", portal, h("span.muted", logged_in ? " logged in" : ` ${unusable_reason || "not logged in"}`)))),
+});
 
 export const targets = {
 	name: "targets",
@@ -41,8 +47,8 @@ export const targets = {
 		card("Discovery", [button("Add portal", dialogs.addPortal), button("Add iSNS server", dialogs.addIsnsServer)],
 			table(["Address", "Type", "Last discovery", ""], [...portals, ...servers.map(server => ({ ...server, isns: true }))].map(sourceRow),
 				"Add a portal or an iSNS server to discover targets.")),
-		card("Targets", [], table(["Name", "Portals", "Login", ""], targets.map(targetRow),
-			"No target has been discovered. Check that the initiator name is in the target's access list.")),
+		targets.length > 0 ? targetTable.render("Targets", targets)
+			: card("Targets", [], h("p.muted", "No target has been discovered. Check that the initiator name is in the target's access list.")),
 	],
 };
 
@@ -50,23 +56,31 @@ export const targets = {
 
 const RESERVATION_LEVELS = { joined: "ok", unregistered: "idle", joining: "warning", leaving: "warning", unknown: "warning" };
 
-function reservationCard({ map, state, reason, type, holder, keys }) {
-	const reserved = type && type !== "none";
-
-	return card(map, badge(RESERVATION_LEVELS[state] ?? "danger", state),
-		h("p.muted", `Reservation: ${type || "unknown"}`, reason && [" · ", prose(reason)]),
-		table(["Key", "Node ID", "Owner", "Registrations", "Holds the reservation"], keys.map(key =>
-			row(key.key, h("code", key.key), key.node ?? "—", key.owner_text, key.registrations,
-				reserved && (!holder || holder === key.key) ? "yes" : "no")),
-		"No keys."));
-}
+const reservationTable = new Table({
+	noun: "reservation",
+	columns: [
+		{ title: "Map", value: entry => entry.name, cell: entry => entry.name },
+		{ title: "State", value: entry => entry.state, cell: ({ state, reason }) =>
+			badge(RESERVATION_LEVELS[state] ?? "danger", state, reason && h("span.muted", " · ", prose(reason))) },
+		{ title: "Type", value: entry => entry.type ?? "", cell: entry => entry.type || "unknown" },
+		{ title: "Keys", number: true, value: entry => entry.keys.length, cell: entry => entry.keys.length },
+	],
+	sortBy: "Map",
+	words: entry => [entry.name, entry.state, entry.keys.map(({ key }) => key)],
+	details: ({ type, holder, keys }) => table(["Key", "Node ID", "Owner", "Registrations", "Holds the reservation"], keys.map(key =>
+		row(key.key, h("code", key.key), key.node ?? "—", key.owner_text, key.registrations,
+			type && type !== "none" && (!holder || holder === key.key) ? "yes" : "no")),
+	"No keys."),
+});
 
 export const reservations = {
 	name: "reservations",
 	label: "Reservations",
-	load: async () => (await call("ListReservations")).reservations.filter(entry => entry.state !== "off"),
-	render: (_, entries) => entries.length > 0 ? entries.map(reservationCard) : h("section.empty", h("h2", "No map uses persistent reservations"),
-		h("p", "To share LUNs between the nodes of a cluster, see ", h("code", "man pathd-cluster"), ".")),
+	load: async () => (await call("ListReservations")).reservations.filter(entry => entry.state !== "off")
+		.map(entry => ({ ...entry, name: entry.map })),
+	render: (_, entries) => entries.length > 0 ? reservationTable.render("Reservations", entries)
+		: h("section.empty", h("h2", "No map uses persistent reservations"),
+			h("p", "To share LUNs between the nodes of a cluster, see ", h("code", "man pathd-cluster"), ".")),
 };
 
 // ---- events ----
@@ -79,5 +93,6 @@ export const events = {
 	name: "events",
 	label: "Events",
 	load: status => eventsAfter(Math.max(0, status.last_event - EVENTS_SHOWN)),
-	render: (_, entries) => card("Recent events", [], table(["Time", "Level", "Object", "New state", "Event"], entries.map(eventRow), "No events since pathd started.")),
+	render: (_, entries) => card("Recent events", [],
+		table(["Time", "Level", "Object", "New state", "Event"], entries.map(eventRow), "No events since pathd started.")),
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 // Polls the daemon and shows the current tab. A tab has load(), which reads its objects, render(), and
-// optionally sample(), which updates its counters.
+// optionally sample(), which reads its counters if they are due and returns whether it has.
 //
 // GetStatus is cheap at any size, so it is polled, and the lists are read when its counts change. Reading them
 // at each event instead would occupy the daemon at the very moment of a failover.
@@ -41,20 +41,25 @@ function unavailable(error) {
 		h("p", "This page keeps trying. If the error persists, see ", h("code", "journalctl -u pathd"), "."));
 }
 
-let loaded = null; // { tab, summary, time, data }
+let loaded = null; // { tab, summary, time, status, data }
+
+const draw = () => loaded && show(loaded.status, loaded.tab.render(loaded.status, loaded.data));
 
 async function poll() {
 	const tab = currentTab();
 	const status = await call("GetStatus");
 	const { control_clients, subscribers, clients, ...counts } = status.counts;
-	const summary = JSON.stringify([status.started_us, status.state, status.problems.length, counts]);
+	const summary = JSON.stringify([status.started_us, status.state, status.problems.map(({ what }) => what), counts]);
 	const maxAge = Math.max(RELOAD_MS, RELOAD_MS_PER_PATH * counts.paths);
 
 	if (loaded?.tab !== tab || loaded.summary !== summary || performance.now() - loaded.time > maxAge) {
-		loaded = { tab, summary, data: await tab.load(status), time: performance.now() };
-		show(status, tab.render(status, loaded.data));
+		loaded = { tab, summary, status, data: await tab.load(status), time: performance.now() };
+		draw();
 	}
-	await tab.sample?.(loaded.data);
+	if (await tab.sample?.(loaded.data) && loaded) {
+		loaded.status = status;
+		draw();
+	}
 }
 
 // A daemon that hangs must not leave its last state on the screen as if it were current.
@@ -73,6 +78,7 @@ async function run() {
 			[loaded, stale] = [null, false];
 		if (!cockpit.hidden) {
 			const timer = setTimeout(() => {
+				loaded = null;
 				show(null, unavailable(new Error(`pathd has not replied for ${UNRESPONSIVE_MS / 1000} s`)));
 				stale = true;
 			}, UNRESPONSIVE_MS);
@@ -100,6 +106,7 @@ function applyTheme() {
 prefersDark.addEventListener("change", applyTheme);
 window.addEventListener("storage", applyTheme);
 window.addEventListener("pathd-changed", reload);
+window.addEventListener("pathd-redraw", draw);
 cockpit.addEventListener("locationchanged", reload);
 cockpit.addEventListener("visibilitychange", reload);
 applyTheme();

@@ -1,150 +1,172 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-// The overview: the daemon's problems, then a diagram of each map's paths.
-import { addPortal, failPath, reinstatePath, setPolicy } from "./dialogs.js";
-import { badge, button, count, fault, formatBytes, formatLatency, formatTime, h, update } from "./dom.js";
+// The overview: the daemon's problems, the diagram and the charts, and the table of maps.
+import { diagram } from "./diagram.js";
+import { addPortal, failPath, reinstatePath, rescan, setPolicy } from "./dialogs.js";
+import { badge, button, count, fault, formatBytes, formatLatency, formatSpeed, formatTime, h, redraw } from "./dom.js";
+import { Table, menu } from "./table.js";
+import { charts, latencyOf, mapRates, mapStats, pathRates, pathStats, sample } from "./traffic.js";
 import { call } from "./varlink.js";
 
-const PROBLEMS_SHOWN = 4; // more would push the diagrams off the screen
-const SAMPLE_MS = 1900;
-const LEVELS = ["danger", "warning", "ok"];
+const PROBLEMS_SHOWN = 3; // more would push the diagram off the screen
+const USERS_MS = 10000;
+const MAP_STATES = ["failing", "queueing", "degraded", "new", "ok"]; // the worst first
 const MAP_LEVELS = { ok: "ok", degraded: "warning", new: "warning" };
 const PATH_LEVELS = { up: "ok", standby: "idle", checking: "warning", marginal: "warning", "awaiting-key": "warning" };
 
-const mapLevel = map => MAP_LEVELS[map.state] ?? "danger";
 const pathLevel = path => path.state === "up" && !path.in_use ? "idle" : PATH_LEVELS[path.state] ?? "danger";
 
-async function load() {
-	const [{ maps }, { paths }] = await Promise.all([call("ListMaps"), call("ListPaths")]);
-	const pathsOf = new Map(maps.map(map => [map.name, []]));
+// ---- what uses a map ----
 
-	for (const path of paths.sort((a, b) => a.session - b.session))
-		pathsOf.get(path.map)?.push(path);
-	maps.sort((a, b) => LEVELS.indexOf(mapLevel(a)) - LEVELS.indexOf(mapLevel(b)));
-	return { maps, pathsOf };
-}
+let users = { time: -Infinity, byMap: new Map() };
 
-// ---- counters ----
+// Returns the mount points on a device of lsblk, and the names of the topmost volumes that are not mounted.
+const usersOf = ({ children = [], mountpoint, name, type }) => mountpoint ? [mountpoint.replace("[SWAP]", "swap")]
+	: children.length > 0 ? children.flatMap(usersOf) : ["mpath", "part"].includes(type) ? [] : [name];
 
-let samples = new Map(); // by map name: { time, stats, paths: Map of PathStats with their rates }
-let sessions = new Map(); // by number: the sessions of the paths that are down
-let sampledAt = -Infinity;
+// The daemon only counts the users of a map. For these columns, lsblk reads /sys and /proc and opens no disk.
+async function findUsers(maps) {
+	const devices = maps.filter(map => map.device).map(map => `/dev/${map.device}`);
 
-function withRates(now, before, seconds) {
-	const delta = (...names) => names.reduce((sum, name) => sum + now[name] - before[name], 0);
-
-	if (!before || delta("reads", "writes") < 0) // the path is new
-		return now;
-	const ios = delta("reads", "writes");
-
-	return { ...now, iops: ios / seconds, speed: delta("bytes_read", "bytes_written") / seconds, latency: ios && delta("waited_us") / ios };
-}
-
-async function sampleMap(name) {
-	const { maps: [stats], paths } = await call("GetStats", { map: name });
-	const time = performance.now();
-	const last = samples.get(name);
-
-	return { time, stats, paths: new Map(paths.map(now => [now.path, withRates(now, last?.paths.get(now.path), (time - last?.time) / 1000)])) };
-}
-
-// Reads and shows counters and login errors, but only for the maps on the screen, so that the cost does not
-// grow with the number of maps.
-async function sample({ maps, pathsOf }) {
-	const [newSamples, newSessions] = [new Map(), new Map()];
-
-	if (performance.now() - sampledAt < SAMPLE_MS)
+	if (devices.length === 0 || performance.now() - users.time < USERS_MS)
 		return;
-	sampledAt = performance.now();
-	const visible = [...document.querySelectorAll("section.map")].filter(element => {
-		const { top, bottom } = element.getBoundingClientRect();
+	users.time = performance.now();
+	try {
+		const { blockdevices } = JSON.parse(await cockpit.spawn(["lsblk", "--json", "--output", "NAME,TYPE,MOUNTPOINT", ...devices],
+			{ err: "ignore" }));
 
-		return bottom > 0 && top < window.innerHeight;
-	});
-	const down = new Set(visible.flatMap(({ key }) => pathsOf.get(key)).filter(path => path.state === "down").map(path => path.session));
-
-	// A failed call is ignored, because its object may have been removed since it was listed.
-	await Promise.allSettled([
-		...visible.map(async ({ key }) => newSamples.set(key, await sampleMap(key))),
-		...[...down].map(async session => newSessions.set(session, (await call("GetSession", { session })).session)),
-	]);
-	[samples, sessions] = [newSamples, newSessions];
-	for (const element of visible)
-		update(element, ...mapCard(maps.find(map => map.name === element.key), pathsOf.get(element.key)).childNodes);
+		users.byMap = new Map(blockdevices.map(device => [device.name, [...new Set(usersOf(device))].join(", ")]));
+	} catch {
+		users.byMap = new Map(); // a map may have been removed since it was listed
+	}
+	redraw();
 }
 
-// ---- the diagram ----
+function usedBy(map) {
+	const { clients } = mapStats(map);
 
-function traffic(path) {
-	const { iops, speed, latency, errors } = samples.get(path.map)?.paths.get(path.name) ?? path.stats;
-	const parts = iops > 0 ? [`${formatBytes(Math.round(speed))}/s`, `${Math.ceil(iops)} IOPS`, formatLatency(latency)]
-		: [iops === 0 ? "no I/O" : "…"];
-
-	return [...parts, ...errors > 0 ? [count(errors, "error")] : []].join(" · ");
+	return users.byMap.get(map.name) || (clients === 0 ? "" : map.socket ? count(clients, "NBD client") : "in use");
 }
 
-function explanation(path) {
+// ---- the paths of a map ----
+
+const ifAny = (value, format) => value > 0 ? format(value) : h("span.muted", "–");
+const RATES = [
+	{ title: "Throughput", of: rates => rates.speed, format: formatSpeed },
+	{ title: "IOPS", of: rates => rates.iops, format: iops => Math.ceil(iops).toLocaleString() },
+	{ title: "Latency", of: latencyOf, format: formatLatency },
+];
+
+function pathState(path) {
 	const holds = path.holds.filter(hold => hold !== "out_of_service" && hold !== "no_session");
+	const cause = path.state === "down" && path.problem && `${path.problem.what}: ${path.problem.reason}`;
+	const notes = path.usable ? [path.alua && path.access_name, !path.in_use && "not in use"]
+		: [`since ${formatTime(path.since_us)}`, cause || path.session_error || path.reason || path.last_event,
+			holds.length > 0 && `held: ${holds.join(", ")}`];
 
-	return [sessions.get(path.session)?.last_error || path.session_error || path.reason || path.last_event,
-		holds.length > 0 && ` (held: ${holds.join(", ")})`];
+	return badge(pathLevel(path), path.state, h("span.muted", notes.filter(Boolean).map(note => ` · ${note}`)));
 }
 
-const box = (title, ...details) => h("div.box", h("div", title), details.map(text => text && h("small", text)));
-const wire = (above, below) => h("td.wire", h("div", h("div", [above]), h("hr", { "aria-hidden": "true" }), h("div.detail", [below])));
+const pathRow = path => h("tr", { key: path.name, "data-path": path.name, "data-state": path.state },
+	h("th.nowrap", { scope: "row" }, path.name, path.device && h("span.muted", ` ${path.device}`)),
+	h("td", path.interface || path.adapter), h("td.nowrap", path.portal || path.target), h("td.wide", pathState(path)),
+	RATES.map(({ of, format }) => h("td.number", ifAny(of(pathRates(path)), format))),
+	h("td.number", ifAny(pathStats(path).errors, String)),
+	h("td.control", menu(path.name, path.state !== "admin-failed" && ["Fail path", () => failPath(path)],
+		["admin-failed", "marginal"].includes(path.state) && ["Reinstate path", () => reinstatePath(path)])));
 
-function pathRow(path, index, paths, map) {
-	const level = pathLevel(path);
-	const since = !path.usable && h("span.muted.nowrap", ` since ${formatTime(path.since_us)}`);
-	const reinstate = path.state === "admin-failed" || path.state === "marginal";
+function mapDetails(map) {
+	const { inflight, queued } = mapStats(map);
+	const facts = {
+		[map.socket ? "NBD socket" : "Device"]: [h("code", map.node || map.socket), map.read_only && " (read-only)"],
+		"WWID": h("code", map.wwid),
+		"LUN": [...new Set(map.members.map(path => `${path.lun} of ${path.target}`))].join(", "),
+		"Product": `${map.vendor} ${map.product}`,
+		"Policy": map.policy,
+		// Before Linux 6.10, the kernel does not count the requests that a map has queued.
+		"Requests": map.state === "queueing" && inflight === 0 ? "unknown" : [`${inflight} in flight`, queued > 0 && `, ${queued} queued`],
+		...usedBy(map) && { "Used by": usedBy(map) },
+	};
+	const heading = (selector, text) => h(selector, { scope: "col" }, text);
 
-	return h(`tr.path.${level}`, { key: path.name, "data-path": path.name, "data-state": path.state },
-		h("td.node", box(path.interface || sessions.get(path.session)?.from || "—", `path ${path.name} ${path.device}`)),
-		wire(badge(level, path.state, since), path.usable ? traffic(path) : explanation(path)),
-		h("td.node", box(path.portal || path.target, path.alua && path.access_name)),
-		wire(),
-		h("td.lun", { rowspan: paths.length, hidden: index > 0 }, index === 0 && lunBox(map, paths)),
-		h("td.end", reinstate ? button("Reinstate", () => reinstatePath(path), { style: "link", object: path.name })
-			: button("Fail", () => failPath(path), { style: "link", object: path.name })));
+	return [h("dl", Object.entries(facts).map(([term, text]) => [h("dt", term), h("dd", [text])])),
+		map.members.length > 0 && h("table.list", { "aria-label": `Paths of ${map.name}` },
+			h("thead", h("tr", ["Path", "Interface", "Portal", "State"].map(text => heading("th", text)),
+				[...RATES.map(({ title }) => title), "Errors"].map(text => heading("th.number", text)), heading("th", h("span.unseen", "Actions")))),
+			h("tbody", map.members.map(pathRow)))];
 }
 
-const lunBox = (map, paths) => box(`${map.vendor} ${map.product}, ${formatBytes(map.size_bytes)}`,
-	...new Set(paths.map(path => `LUN ${path.lun} of ${path.target}`)));
+// ---- the table of maps ----
 
-function mapCard(map, paths) {
-	const stats = samples.get(map.name)?.stats ?? map.stats;
-	const heading = (text, hidden) => h("th", { scope: "col" }, h(hidden ? "span.unseen" : "span", text));
-
-	return h("section.card.map", { key: map.name, "data-map": map.name, "data-state": map.state },
-		h("div.title", h("h2", map.name, map.alias && ` (${map.alias})`),
-			badge(mapLevel(map), `${map.state}, ${map.paths_usable} of ${count(map.paths, "path")} usable`),
-			h("div.actions", button("Change policy", () => setPolicy(map.name), { object: map.name }))),
-		h("p.muted", h("code", map.node || map.socket), ` · WWID ${map.wwid} · ${map.policy}`, map.read_only && " · read-only",
-			// Before Linux 6.10, the kernel does not count the requests that a map has queued.
-			(map.state !== "queueing" || stats.inflight > 0) && ` · ${stats.inflight} in flight`,
-			stats.queued > 0 && ` · ${stats.queued} queued`),
-		paths.length > 0 && h("div.scroll", h("table.diagram",
-			h("thead", h("tr", heading("Host interface"), heading("Path"), heading("Portal"), h("td"), heading("LUN"), heading("Action", true))),
-			h("tbody", paths.map((path, index) => pathRow(path, index, paths, map))))));
-}
+const table = new Table({
+	noun: "map",
+	columns: [
+		{ title: "Name", value: map => map.name, cell: map => [map.name, map.alias && h("span.muted", ` ${map.alias}`)] },
+		{ title: "State", value: map => MAP_STATES.indexOf(map.state), cell: map => badge(MAP_LEVELS[map.state] ?? "danger", map.state) },
+		{ title: "Paths", value: map => map.paths_usable, cell: map => `${map.paths_usable} of ${map.paths}` },
+		{ title: "Used by", value: usedBy, cell: map => h("span", { title: usedBy(map) }, usedBy(map) || h("span.muted", "–")) },
+		{ title: "Size", number: true, value: map => map.size_bytes, cell: map => formatBytes(map.size_bytes) },
+		...RATES.map(({ title, of, format }) =>
+			({ title, number: true, value: map => of(mapRates(map)), cell: map => ifAny(of(mapRates(map)), format) })),
+	],
+	sortBy: "State",
+	words: map => [map.name, map.alias, map.state, map.wwid, map.device, map.vendor, map.product, usedBy(map),
+		map.members.map(path => [path.target, path.portal || path.transport, path.interface || path.adapter, path.device])],
+	attributes: map => ({ "data-map": map.name, "data-state": map.state }),
+	actions: map => menu(map.name, ["Change policy", () => setPolicy(map.name)]),
+	details: mapDetails,
+});
 
 // ---- the page ----
 
-function problemList({ problems, state }) {
-	const alerts = problems.map(problem => fault(problem, state === "failed" ? "danger" : "warning"));
+async function load() {
+	const [{ maps }, { paths }, { sessions }] = await Promise.all(["ListMaps", "ListPaths", "ListSessions"].map(method => call(method)));
+	const byName = new Map(maps.map(map => [map.name, Object.assign(map, { members: [] })]));
+
+	for (const path of paths.sort((a, b) => a.session - b.session))
+		byName.get(path.map)?.members.push(path);
+	findUsers(maps); // not awaited, so that it cannot delay the display of a failure
+	return { maps, paths, sessions };
+}
+
+// Returns the problems that need a command from an administrator, or the others.
+function problemList(problems, manual) {
+	const label = manual ? "Waiting for an administrator" : "Problems";
+	const alerts = problems.filter(problem => problem.manual === manual)
+		.map(problem => fault(problem, ["stalled", "fails"].includes(problem.io) ? "danger" : "warning"));
 	const more = alerts.splice(PROBLEMS_SHOWN);
 
-	return h("section.problems", { key: "/problems", "aria-label": "Problems", hidden: problems.length === 0 }, alerts,
+	return h("section.problems", { key: label, "aria-label": label }, manual && h("h3", label), alerts,
 		more.length > 0 && h("details", h("summary", count(more.length, "more problem")), more));
 }
+
+const rescanButton = () => button("Rescan", rescan);
 
 const noMaps = ({ counts, node }) => h("section.empty", h("h2", "No maps yet"), counts.targets === 0
 	? [h("p", "Add this host's initiator name to the access list of your target, then add the target's portals."),
 		h("p", h("code", node)), button("Add portal", addPortal, { style: "primary" })]
-	: [h("p", counts.sessions_up === 0 ? "Log in to a target to get a map for each of its LUNs."
-		: "This host is logged in, but has no map. Check that the target presents a LUN to this initiator."),
-		button("Show targets", () => cockpit.location.go("/targets"), { style: "primary" })]);
+	: counts.sessions_up === 0
+		? [h("p", "Log in to a target to get a map for each of its LUNs."),
+			button("Show targets", () => cockpit.location.go("/targets"), { style: "primary" })]
+		: [h("p", "This host is logged in, but has no map. Check that the target presents a LUN to this initiator."), rescanButton()]);
 
-const render = (status, { maps, pathsOf }) =>
-	[problemList(status), maps.length === 0 ? noMaps(status) : maps.map(map => mapCard(map, pathsOf.get(map.name)))];
+function render(status, { maps, paths, sessions }) {
+	const matching = table.matching(maps);
+	const problemOf = new Map(status.problems.flatMap(problem => problem.sessions.map(id => [id, problem])).reverse());
+	const speeds = new Map();
+	const select = name => table.search(name === table.text ? "" : name);
 
-export const overview = { name: "", label: "Overview", load, sample, render };
+	for (const path of paths) {
+		path.problem = problemOf.get(path.session);
+		speeds.set(path.session, (speeds.get(path.session) ?? 0) + pathRates(path).speed);
+	}
+	return [
+		// The list that has the daemon's most urgent problem comes first.
+		[...new Set(status.problems.map(problem => problem.manual))].map(manual => problemList(status.problems, manual)),
+		sessions.length > 0 && h("div.summary", { key: "summary" },
+			diagram(sessions, status.problems, { problemOf, speedOf: id => speeds.get(id) ?? 0, select }),
+			charts(matching, matching.length === 1 ? matching[0].name : count(matching.length, "map"))),
+		maps.length === 0 ? noMaps(status) : table.render("Maps", maps, rescanButton()),
+	];
+}
+
+export const overview = { name: "", label: "Overview", load, sample: ({ paths }) => sample(paths.length), render };
