@@ -130,8 +130,6 @@ export function setName(status) {
 export function addPortal() {
 	const address = input({ required: true, placeholder: "192.0.2.10" });
 	const [fields, options] = authentication();
-	const listPortals = async () => (await call("ListPortals")).portals.map(({ name }) => name);
-	let failed = []; // portals that the previous attempt in this dialog has added
 
 	dialog({
 		title: "Add a portal",
@@ -139,17 +137,8 @@ export function addPortal() {
 			h("p.muted", "Add every portal of the target: some targets report only the portal that is queried.")],
 		action: "Add",
 		async submit() {
-			cockpit.location.go("/targets"); // a portal is added even if its discovery fails
-			for (const name of failed.splice(0))
-				await change("RemovePortal", { portal: name });
-			const [portal, before] = [address.value.trim(), await listPortals()];
-
-			try {
-				await change("AddPortal", { portal, options: options() });
-			} catch (error) {
-				failed = (await listPortals()).filter(name => name.includes(portal) && !before.includes(name));
-				throw error;
-			}
+			cockpit.location.go("/targets");
+			await change("AddPortal", { portal: address.value.trim(), options: options() });
 		},
 	});
 }
