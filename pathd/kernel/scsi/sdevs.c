@@ -259,7 +259,9 @@ void sdev_apply(struct disks *disks, const struct sysfs_device *found, bool udev
 	sdev->has_sg = found->has_sg;
 	sdev->sg_minor = found->sg_minor;
 	if (found->block == 0) {
-		drop_block(disks, sdev);
+		/* sd adds the block device later, so its uevent can overtake a worker's result. */
+		if (sdev->block != 0 && !sysfs_exists(&found->address, "block/", sdev->block_name))
+			drop_block(disks, sdev);
 		sdev_set_state(disks, sdev, found->state);
 		return;
 	}
