@@ -38,10 +38,10 @@
 	    "TIME", "minimum delay before reconnecting: 0 to 1h")                                    \
 	ROW(TIME2RETAIN, 4, "time2retain", "time2retain_s",                                          \
 	    "time2retain_s", 0, 3600, S, NULL,                                                       \
-	    "TIME", "how long the target keeps tasks after a connection fails: 0 to 1h")             \
+	    "TIME", "DefaultTime2Retain to offer at login: 0 to 1h")                                 \
 	ROW(PATH_TIMEOUT, 9, "path-timeout", "path_timeout_ms",                                      \
 	    "path_timeout_ms", 100, 600000, MS, NULL,                                                \
-	    "TIME", "fail a connection after this long without a response: 100ms to 10min")          \
+	    "TIME", "fail over if TCP data is unacknowledged for this long: 100ms to 10min")         \
 	ROW(SCAN, 8, "scan", "scan",                                                                 \
 	    "scan", 0, 1, NONE, login_scans,                                                         \
 	    "WHICH", "all: create a map for every LUN; manual: only after `pathctl lun attach`")     \
@@ -53,7 +53,7 @@
 	    "N", "maximum outstanding commands per path in the kernel data plane: 1 to 4096")        \
 	ROW(NOP_TIMEOUT, 11, "nop-timeout", "nop_timeout_ms",                                        \
 	    "nop_timeout_ms", 100, 600000, MS, NULL,                                                 \
-	    "TIME", "close a connection whose target is silent for this long: 100ms to 10min")       \
+	    "TIME", "how long a reachable target may fail to respond: 100ms to 10min")               \
 	ROW(NOP_INTERVAL, 12, "nop-interval", "nop_interval_ms",                                     \
 	    "nop_interval_ms", 100, 600000, MS, NULL,                                                \
 	    "TIME", "idle time before a NOP-Out ping: 100ms to 10min")                               \
@@ -77,7 +77,7 @@
 	    "SIZE", "FirstBurstLength: 512B to 16777215B")                                           \
 	ROW(MAX_OUTSTANDING_R2T, 19, "max-outstanding-r2t", "max_outstanding_r2t",                   \
 	    "max_outstanding_r2t", 1, 65535, NONE, NULL,                                             \
-	    "N", "MaxOutstandingR2T: 1 to 65535")                                                    \
+	    "N", "MaxOutstandingR2T: 1 to 65535; pathd offers at most 256")                          \
 	ROW(INITIAL_R2T, 20, "initial-r2t", "initial_r2t",                                           \
 	    "initial_r2t", 0, 1, NONE, login_booleans,                                               \
 	    "WHICH", "InitialR2T: yes or no")                                                        \

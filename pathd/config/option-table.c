@@ -213,12 +213,13 @@ const struct option option_table[] = {
 
 	{ "session", "path-timeout",
 	  NUMBER(session.timers.path_timeout_ms, 100, 600000, QUANTITY_MS), "1s",
-	  "fail over if TCP data is unacknowledged for this long; avoid a path on which the target "
-	  "does not respond",
+	  "if another path works, close a connection whose TCP data is unacknowledged for this "
+	  "long; if only the target's response is this late, send new I/O over other paths",
 	  LIVE },
 	{ "session", "nop-timeout", NUMBER(session.timers.nop_timeout_ms, 100, 600000, QUANTITY_MS),
 	  "10s",
-	  "fail over if TCP works, but the target does not respond for this long, even to a NOP-Out",
+	  "if another path works, close a connection on which TCP works but the target does not "
+	  "respond for this long, even to a NOP-Out",
 	  LIVE },
 	{ "session", "nop-interval",
 	  NUMBER(session.timers.nop_interval_ms, 100, 600000, QUANTITY_MS), "5s",
@@ -234,8 +235,8 @@ const struct option option_table[] = {
 	  "if an abort fails, reset the LUN before closing the connection", LIVE },
 	{ "session", "reinstate-timeout",
 	  NUMBER(session.reinstate_timeout_ms, 0, 600000, QUANTITY_MS), "5s",
-	  "how long unacknowledged writes are delayed if the portal refuses the login; "
-	  "an unreachable portal also gets nop-timeout",
+	  "how long the writes of a failed connection wait to be resent if the portal refuses the "
+	  "login; nop-timeout is added if it is unreachable; 0: resend at once, which is unsafe",
 	  LIVE },
 	{ "session", "drain-login-timeout",
 	  NUMBER(session.drain_login_timeout_ms, 0, 600000, QUANTITY_MS), "25s",
@@ -243,7 +244,9 @@ const struct option option_table[] = {
 	  "not respond",
 	  LIVE },
 	{ "session", "shared-portals", WORD(session.shared_portals, shared_portals), "verify",
-	  "whether another portal with the same portal group tag can confirm a write drain", LIVE },
+	  "whether another portal with the same portal group tag can confirm that the writes of a "
+	  "failed connection have finished",
+	  LIVE },
 	{ "session", "login-timeout", NUMBER(session.login_timeout_ms, 100, 600000, QUANTITY_MS),
 	  "15s", "time limit for connecting and logging in, and for each response of a discovery",
 	  LIVE },
@@ -252,7 +255,7 @@ const struct option option_table[] = {
 	{ "session", "logout-drain", NUMBER(session.logout_drain_ms, 0, 600000, QUANTITY_MS), "5s",
 	  "how long a logout waits for commands in flight", LIVE },
 	{ "session", "scan-interval", NUMBER(session.scan_interval_ms, 0, 86400000, QUANTITY_MS),
-	  "30s", "how often to scan each target for new LUNs (REPORT LUNS); 0: never", LIVE },
+	  "30s", "how often to scan each session for new LUNs (REPORT LUNS); 0: never", LIVE },
 	{ "session", "scan", WORD(session.scan, scans), "all",
 	  "LUNs of a target for which maps are created; manual: only attached LUNs", LIVE },
 	{ "session", "queue-depth", NUMBER(session.queue_depth, 1, 4096, QUANTITY_NONE), "128",
@@ -317,8 +320,8 @@ const struct option option_table[] = {
 	  "what happens to I/O while a map has no usable path", LIVE },
 	{ "map", "no-path-timeout", OPTION_NUMBER, FIELD(map.no_path_timeout_ms), 1, 86400000,
 	  QUANTITY_MS, no_path_timeouts, "auto",
-	  "how long no-path=timeout queues I/O; auto: 15min, or 20s with persistent "
-	  "reservations",
+	  "how long no-path=timeout queues I/O; auto: 15min, 20s with persistent reservations, "
+	  "and unlimited for the disks of the operating system",
 	  LIVE },
 	{ "map", "fast-io-fail-tmo", OPTION_NUMBER, FIELD(map.plane.fast_io_fail_s), 1, 599,
 	  QUANTITY_S, fast_io_fails, "5s",
@@ -345,7 +348,9 @@ const struct option option_table[] = {
 	  "delay before each retry; auto: depends on the error", ENGINE },
 	{ "map", "marginal-failures",
 	  NUMBER(map.marginal.failures, 0, DSM_PATH_FAILURES_MAX, QUANTITY_NONE), "5",
-	  "number of failures within a minute that mark a path as marginal; 0: never", LIVE },
+	  "number of failures within a minute that mark a path as marginal; "
+	  "0: no path becomes marginal, not even a slow one",
+	  LIVE },
 	{ "map", "marginal-hold", NUMBER(map.marginal.hold_ms, 1000, 86400000, QUANTITY_MS), "1min",
 	  "how long a marginal path is used only if no other path is usable", LIVE },
 	{ "map", "allow-weak-id", BOOL(map.allow_weak_id), "no",
@@ -398,7 +403,7 @@ const struct option option_table[] = {
 	  "also create maps for array management LUNs", LIVE },
 
 	{ "reservation", "use", BOOL(reservation.use), "no",
-	  "enable persistent reservations on maps, so that only registered nodes can write",
+	  "enable persistent reservations on cluster disks, so that only registered nodes can write",
 	  FIXED },
 	{ "reservation", "cluster-id", OPTION_CLUSTER_ID, FIELD(reservation.cluster_id), 0, 0, 0,
 	  NULL, "",

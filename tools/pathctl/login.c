@@ -114,7 +114,7 @@ static const struct option_spec login_options[] = {
 	{ "lun-name", "LUN=NAME", "name for the new map of this LUN", true },
 	{ "persistent", NULL, "store the login and restore it at every boot", false },
 	{ "persistent-only", NULL, "store the login, but do not log in now", false },
-	{ "sessions", "N", "sessions per portal, 1 to 1024", false },
+	{ "sessions", "N", "sessions per portal and interface, 1 to 1024", false },
 	LOGIN_OPTIONS,
 	{ 0 },
 };
