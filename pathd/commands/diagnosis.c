@@ -38,6 +38,9 @@ static void consider_object(struct diagnosis **sessions, size_t count, enum scop
 		return;
 	while (explained < count && sessions[explained]->symptom == sessions[0]->symptom)
 		explained++;
+	/* One of several sessions shows nothing about their target, controller or interface. */
+	if (explained == 1 && count > 1 && scope != SCOPE_PORTAL)
+		return;
 	for (size_t i = 0; i < explained; i++)
 		if (explained > sessions[i]->explained) {
 			sessions[i]->explained = explained;
