@@ -181,8 +181,8 @@ static const struct cause_row rows[] = {
 	{ CAUSE_PORT_GROUP_UNAVAILABLE, 0, "port-group-unavailable", "Failed", CAUSE_STATUS_FAILED,
 	  "check the controller on the array; this is normal during a takeover or an upgrade" },
 	{ CAUSE_LUN_UNMAPPED, 0, "lun-unmapped", "Failed", CAUSE_STATUS_FAILED,
-	  "restore the LUN mapping on the array; if it was removed on purpose, run `pathctl "
-	  "acknowledge MAP`" },
+	  "restore the LUN mapping on the array; if it was removed or replaced on purpose, stop "
+	  "the map's users and run `pathctl acknowledge MAP`" },
 	{ CAUSE_PATH_FAILED, 0, "path-failed", "Failed", CAUSE_STATUS_FAILED,
 	  "the session works, so check the state of the LUN and the log on the array" },
 	{ CAUSE_PATH_MARGINAL, 0, "path-marginal", "Failed", CAUSE_STATUS_FAILED,
