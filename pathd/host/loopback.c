@@ -33,7 +33,6 @@ void loopback_test_poll(struct loopback_test *test, uint64_t now_ms)
 	while (recv(test->fd, NULL, 0, 0) == 0)
 		received = true;
 	test->works |= received;
-	if (test->works && !received && test->sent_ms != 0)
-		test->stalled_ms = now_ms;
+	test->stalled = test->works && !received && test->sent_ms != 0;
 	test->sent_ms = send(test->fd, "", 0, 0) == 0 ? now_ms : 0;
 }

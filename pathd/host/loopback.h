@@ -10,14 +10,14 @@
 #include <stdint.h>
 
 struct loopback_test {
-	int fd;              /* -1 if the test is unavailable */
-	bool works;          /* a datagram has arrived at some time */
-	uint64_t sent_ms;    /* when the last datagram was sent; 0 if that failed */
-	uint64_t stalled_ms; /* when a datagram was last found overdue; 0: never */
+	int fd;           /* -1 if the test is unavailable */
+	bool works;       /* a datagram has arrived at some time */
+	bool stalled;     /* the last poll found its datagram overdue */
+	uint64_t sent_ms; /* when the last datagram was sent; 0 if that failed */
 };
 
 /** loopback_test_open - set up the test. If that fails, it never reports a stall. Close ->fd later. */
 void loopback_test_open(struct loopback_test *test);
 
-/** loopback_test_poll - update ->stalled_ms and send the next datagram. Rate-limited; never blocks. */
+/** loopback_test_poll - update ->stalled and send the next datagram. Rate-limited; never blocks. */
 void loopback_test_poll(struct loopback_test *test, uint64_t now_ms);

@@ -285,14 +285,11 @@ static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
 {
 	const struct netlink_session *session = owner;
 	const struct netlink_sessions *all = session->all;
-	const uint64_t stalled_ms = all->loopback.stalled_ms;
 	struct iscsi_liveness_usage usage = all->events->usage(all->owner, session->session_id,
 							       since_ms);
 
 	/* While this host receives no packets at all, the other paths do not work either. */
-	if (stalled_ms != 0 &&
-	    session->watch.liveness.sampled_ms < stalled_ms + session->timers.path_timeout_ms)
-		usage.has_other_path = false;
+	usage.has_other_path &= !all->loopback.stalled;
 	return usage;
 }
 
