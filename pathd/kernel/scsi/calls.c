@@ -135,10 +135,14 @@ static int on_deadline(sd_event_source *source, uint64_t usec, void *userdata)
 	const bool expired = at_us >= deadline_us(call);
 	const bool watched = is_watched(call);
 
-	/* pathd's own delay must not count against the target: the response may be waiting. */
+	/*
+	 * pathd's own delay must not count against the target: the response may be waiting. Back off,
+	 * so that these timers do not add to the overload.
+	 */
 	if (at_us > usec + STALL_US) {
 		call->begun_us += at_us - usec;
-		arm_timer(call, at_us + GRACE_MS * 1000ULL);
+		arm_timer(call,
+			  at_us + MIN_OF(at_us - usec, call->copy.timeout_ms * UINT64_C(1000)));
 		return 0;
 	}
 	if (expired && call->stage == CALL_WAITING) {
