@@ -16,7 +16,8 @@ install_data(
   '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md',
   'top.svg',
   'compatibility.md',
-  'comparison.svg', 'limits.md', 'microsoft.md', 'performance.md', 'testing.md', 'tutorial.md',
+  'comparison.svg', 'limits.md', 'microsoft.md', 'performance.md', 'scale.svg',
+  'testing.md', 'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )
 install_data('cockpit.png', install_dir : get_option('datadir') / 'doc' / 'pathd')

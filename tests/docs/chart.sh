@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Checks that the chart in README.md shows the recorded measurements.
+# Checks that the charts in README.md and docs/performance.md show the recorded measurements.
 set -u
 source=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d) || exit 1
@@ -12,6 +12,8 @@ chart() { "$source/tests/bench/chart"; }
 
 equals "comparison.svg is drawn from comparison.txt" \
 	"$(chart <"$source/docs/comparison.txt" | cmp - "$source/docs/comparison.svg" 2>&1)" ""
+equals "scale.svg is drawn from scale.txt" \
+	"$("$source/tests/bench/plot-scale" <"$source/docs/scale.txt" | cmp - "$source/docs/scale.svg" 2>&1)" ""
 refused "a missing figure is an error" kernel-black-median 1 chart </dev/null
 
 cp "$source/tests/bench/compare" "$work"
