@@ -53,6 +53,7 @@ check "the mounted partition is not hidden from systemd" eval '! is_hidden_from_
 check "the file system is unmounted" umount "$work/plain"
 check "the disk becomes a path after it is unmounted" wait_until 60 eval 'test -b "$node" && is_hidden_from_systemd "$disk"'
 settle
+udevadm trigger --action=change --settle "/dev/$disk" # an event for a path whose partitions are already removed
 exclude
 ctl reload >/dev/null
 check "excluding the LUN again restores the by-label link to the disk" wait_until 60 is_named
