@@ -48,7 +48,7 @@ static const struct row {
 	{ "a cable does not hide a dead portal", ONE_SUBNET, "n.ii", "P.II" },
 	{ "a portal that fails for all targets", TWO_TARGETS, "n.n.", "P.P." },
 	{ "a target that fails on working portals", TWO_TARGETS, "ll..", "TT.." },
-	{ "one rejected session says nothing about its target", TWO_TARGETS, "li.i", "SI.I" },
+	{ "one rejected session is not blamed on its target", "1T-x 2T-y 1U-x 2U-y", "li.i", "SI.I" },
 	{ "one port group for all portals is no controller", "1TAx 2TAy", "nn", "TT" },
 	{ "unknown objects explain nothing", "1T-- 2T-- 3T--", "nn.", "PP." },
 	{ "a Fibre Channel port has no portal", "-TA- -UB-", "n.", "T." },
