@@ -76,7 +76,7 @@ shows() { # OUTPUT
 		output=${output#*"$line"}
 	done
 }
-plain() { tr -s ' ' | sed -E 's/[0-9]{2}:[0-9]{2}$/14:02/'; }
+plain() { tr -s ' ' | sed -E 's/[0-9]{2}:[0-9]{2}$/14:02/; s/since [0-9:]{8}/since 14:02:11/'; }
 
 start_guest target 2 one-disk
 declare -A guest_of=() boots=()
