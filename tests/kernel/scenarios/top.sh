@@ -28,7 +28,7 @@ check "the map shows IOPS, throughput and latency" shows "^$map +ok +[1-9][0-9]*
 check "a path shows its portal and disk" shows "^ [0-9]+:0 10.0.2.2 $(disks_of 2) .*up "
 fault refuse on 2
 check "the cut path is shown as down" shows '^ [0-9]+:0 10.0.2.2 .* down '
-check "the reason is shown" shows '^    .*[Cc]onnection refused'
+check "the cause is shown" shows '^! portal 10.0.2.2:3260: connection refused'
 screen >&2
 fault refuse off 2
 terminal_stop
