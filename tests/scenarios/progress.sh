@@ -32,7 +32,10 @@ check "BUSY: the path returns when reads work" wait_until 10 has_usable "$map" 2
 scripted fault 0 8a -1 02 2 08 00 >/dev/null
 write_block >"$work/write.out" 2>&1 &
 writer=$!
-check "NOT READY on all paths: the stall is reported" wait_until 10 has_problem io-stalled
+reports_stall() {
+	json_matches 0 'any(.problems[]; .cause == "path-failed" and .io == "stalled" and (.impact | test("retry")))' ctl status
+}
+check "NOT READY on all paths: the stall is reported with its cause" wait_until 10 reports_stall
 scripted heal 0 >/dev/null
 check "NOT READY on all paths: the write completes afterwards" wait "$writer"
 
