@@ -214,6 +214,8 @@ int map_rename(struct map *map, const char *name, const struct manager_reply *re
 	code = change_begin(map->manager, map->record, "renamed", &change, fault);
 	if (code < 0)
 		return code;
+	if (!change.stored.first_name[0] && strcmp(change.stored.name, name) != 0)
+		strcpy(change.stored.first_name, map->record->stored.name);
 	snprintf(change.stored.name, sizeof(change.stored.name), "%s", name);
 	return submit(&change, reply, fault);
 }

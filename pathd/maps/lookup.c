@@ -239,6 +239,7 @@ void maps_init(struct manager_maps *maps)
 	hash_init(&maps->records_by_wwid);
 	hash_init(&maps->records_by_name);
 	hash_init(&maps->records_by_alias);
+	hash_init(&maps->records_by_first_name);
 	hash_init(&maps->records_by_reported_wwid);
 	hash_init(&maps->boot_maps_by_wwid);
 	hash_init(&maps->lun_records_by_lun);

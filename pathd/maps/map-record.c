@@ -73,6 +73,9 @@ static void index_names(struct manager *manager, struct map_record *record)
 	if (stored->alias[0])
 		hash_put(&manager->maps->records_by_alias, &record->by_alias,
 			 hash_text(stored->alias));
+	if (stored->first_name[0])
+		hash_put(&manager->maps->records_by_first_name, &record->by_first_name,
+			 hash_text(stored->first_name));
 }
 
 void map_record_register(struct manager *manager, struct map_record *record)
@@ -88,6 +91,8 @@ static void unindex_names(struct manager *manager, struct map_record *record)
 	hash_remove(&manager->maps->records_by_name, &record->by_name);
 	if (record->stored.alias[0])
 		hash_remove(&manager->maps->records_by_alias, &record->by_alias);
+	if (record->stored.first_name[0])
+		hash_remove(&manager->maps->records_by_first_name, &record->by_first_name);
 	manager->maps->numbers.next = 0; /* a lower number may be free again */
 }
 
@@ -203,9 +208,11 @@ static void choose_name(struct manager *manager, struct map_record *record,
 	if (strcmp(numbers->prefix, prefix) != 0)
 		*numbers = (struct map_numbers){ 0 };
 	snprintf(numbers->prefix, sizeof(numbers->prefix), "%s", prefix);
+	/* An outdated /etc/fstab must not find another volume under the name of a renamed map. */
 	do
 		snprintf(name, PLANE_NAME_MAX, "%s%u", prefix, numbers->next++);
 	while (map_name_taken(manager, name, record) ||
+	       hash_first(&manager->maps->records_by_first_name, hash_text(name)) ||
 	       (config_objects && config_objects_has_map_name(config_objects, name)));
 }
 
@@ -430,6 +437,7 @@ void map_records_free(struct manager *manager)
 	hash_clear(&manager->maps->records_by_wwid);
 	hash_clear(&manager->maps->records_by_name);
 	hash_clear(&manager->maps->records_by_alias);
+	hash_clear(&manager->maps->records_by_first_name);
 	hash_clear(&manager->maps->records_by_reported_wwid);
 }
 

@@ -349,6 +349,7 @@ struct map_record {
 	struct hash_node by_wwid;
 	struct hash_node by_name;
 	struct hash_node by_alias;         /* hashed only if it has an alias */
+	struct hash_node by_first_name;    /* hashed only if it has been renamed */
 	struct hash_node by_reported_wwid; /* hashed only if that differs; see map-array.c */
 	struct store_map stored;
 	struct store_path *paths; /* owned */
@@ -580,6 +581,7 @@ struct manager_maps {
 	struct hash records_by_wwid;
 	struct hash records_by_name;
 	struct hash records_by_alias;
+	struct hash records_by_first_name;
 	struct hash records_by_reported_wwid;
 	struct map_numbers numbers;
 	struct list boot_maps; /* maps that are created at boot; see maps/boot-maps.c */

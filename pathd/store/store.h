@@ -160,6 +160,8 @@ struct store_map {
 	char wwid[STORE_WWID_SIZE];
 	char name[PLANE_NAME_MAX];  /* such as "mpath0"; changed only by a rename */
 	char alias[PLANE_NAME_MAX]; /* set by the administrator; "": none */
+	/* its name before the first rename, which files may still contain; "": never renamed */
+	char first_name[PLANE_NAME_MAX];
 	/* the WWID before it was reduced to the alphabet of pathd/wwid.h; "": ->wwid */
 	char original_wwid[STORE_WWID_SIZE];
 	/* the original WWID that its LUN reports since `pathctl map accept`; "": unchanged */

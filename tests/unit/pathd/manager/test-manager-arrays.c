@@ -110,6 +110,31 @@ static void status_warning_uses_the_new_map_name(void **state)
 	assert_string_equal(refusals_of(fixture).object, "map data");
 }
 
+static void new_map_does_not_get_the_first_name_of_a_renamed_map(void **state)
+{
+	static const char *const names[] = { "data", "archive" };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	struct search first;
+
+	fixture->luns[0].unregistered = true;
+	log_in(fixture, ALPHA, 0, &persistent);
+	first = search(fixture, ALPHA);
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		const struct manager_reply reply = fixture_reply(&result);
+
+		assert_int_equal(manager_map_rename(fixture->manager, search(fixture, ALPHA).map,
+						    names[i], &reply, NULL),
+				 0);
+		fixture_wait(fixture, &result);
+	}
+	fixture_restart(fixture);
+	fixture_run(fixture, has_one_up);
+	log_in(fixture, BETA, 1, NULL);
+	assert_int_equal(search(fixture, BETA).maps, 2);
+	assert_string_not_equal(search(fixture, BETA).map, first.map);
+}
+
 /* The map was named before the database recorded which target a map belongs to. */
 static void map_without_recorded_target_keeps_its_name(void **state)
 {
@@ -526,6 +551,7 @@ int main(void)
 		ROW(lun_without_identifier_is_reported_in_status),
 		ROW(two_arrays_with_same_local_wwid_get_two_maps),
 		ROW(status_warning_uses_the_new_map_name),
+		ROW(new_map_does_not_get_the_first_name_of_a_renamed_map),
 		ROW(map_without_recorded_target_keeps_its_name),
 		ROW(targets_configured_as_one_array_share_a_map),
 		ROW(targets_with_globally_unique_wwid_share_a_map),
