@@ -88,17 +88,22 @@ static bool needs_ping(struct connection_watch *watch, const struct watch_querie
 	return true;
 }
 
-/* Return the time of the next sample for a connection that awaits no response. */
+/*
+ * Return the time of the next sample for a connection that awaits no response. Idle connections are
+ * sampled at multiples of their period, so that all of them share one wake-up.
+ */
 static uint64_t next_idle_sample_ms(const struct connection_watch *watch)
 {
 	const uint64_t now_ms = watch->liveness.sampled_ms;
 	const uint64_t quarter_at_ms = since_ms(watch) + quarter_ms(watch);
+	const uint64_t period_ms = MAX_OF(3 * quarter_ms(watch), UINT64_C(1));
 
 	if (watch->active)
 		return now_ms + iscsi_liveness_interval_ms(&watch->timers);
 	if (now_ms < quarter_at_ms)
 		return quarter_at_ms;
-	return MIN_OF(now_ms + 3 * quarter_ms(watch), watch->received_ms + watch->nop_interval_ms);
+	return MIN_OF((now_ms / period_ms + 1) * period_ms,
+		      watch->received_ms + watch->nop_interval_ms);
 }
 
 /*

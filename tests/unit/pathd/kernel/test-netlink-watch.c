@@ -299,9 +299,32 @@ static void check_scenario(void **state)
 	assert_in_range(conn.pings, 0, conn.scenario->pings_max);
 }
 
+static uint64_t next_sample_of_idle_connection(uint64_t start_ms, uint64_t now_ms)
+{
+	const struct plane_session_timers timers = { .path_timeout_ms = 1000,
+						     .nop_interval_ms = 5000 };
+	static struct conn conn;
+	struct connection_watch watch;
+	struct fault fault;
+	uint64_t next_ms;
+
+	watch_start(&watch, &timers, &conn.sample, start_ms);
+	watch_add_sample(&watch, &conn.sample, now_ms);
+	assert_int_equal(watch_next_action(&watch, &queries, &conn, &next_ms, &fault), WATCH_ALIVE);
+	return next_ms;
+}
+
+static void idle_connections_are_sampled_together(void **state)
+{
+	assert_int_equal(next_sample_of_idle_connection(BEGIN_MS, BEGIN_MS + 610),
+			 next_sample_of_idle_connection(BEGIN_MS + 123, BEGIN_MS + 987));
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(scenarios)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(scenarios) + 1] = {
+		[ARRAY_SIZE(scenarios)] = cmocka_unit_test(idle_connections_are_sampled_together),
+	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(scenarios); i++) {
 		tests[i].name = scenarios[i].name;
