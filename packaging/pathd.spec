@@ -5,7 +5,7 @@
 %global dracut_modules %{_exec_prefix}/lib/dracut/modules.d
 
 Name:           pathd
-Version:        0.1.0
+Version:        0.2.0
 Release:        1%{?dist}
 Summary:        iSCSI initiator and multipath manager
 License:        LGPL-2.1-or-later
@@ -249,5 +249,5 @@ fi
 %{_datadir}/cockpit/pathd/varlink.js
 
 %changelog
-* Mon Dec 21 2026 pathd maintainers <maintainers@pathd.invalid> - 0.1.0-1
+* Tue Dec 29 2026 pathd maintainers <maintainers@pathd.invalid> - 0.2.0-1
 - Initial release
