@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Checks the lines of /etc/fstab whose devices are on maps or on pathd's sessions, through any layers
- * of partitions, volumes or encryption. A device that does not exist now cannot be checked.
+ * of partitions, volumes or encryption. Of the missing devices, only those in /dev/mapper are reported.
  * Source: fstab(5), systemd.mount(5).
  */
 #include <ctype.h>
@@ -140,6 +140,19 @@ static bool is_awaited_early(struct entry *entry)
 	       !hasmntopt(&mount, "x-systemd.automount") && !hasmntopt(&mount, "x-initrd.mount");
 }
 
+/* After a map has been renamed or its LUN removed, the next boot would wait for the old name. */
+static void check_missing_device(struct doctor *doctor, struct entry *entry)
+{
+	const struct mntent mount = { .mnt_opts = entry->options };
+
+	if (strncmp(entry->source, "/dev/mapper/", 12) == 0 && machine_has(doctor, "/dev/mapper") &&
+	    !hasmntopt(&mount, "nofail") && !hasmntopt(&mount, "noauto"))
+		add_finding(
+			doctor, LEVEL_WARNING, entry->what,
+			"if the map was renamed or removed, correct the line; see `pathctl map list`",
+			"%s does not exist, and the next boot will wait for it", entry->source);
+}
+
 static void check_entry(struct doctor *doctor, struct entry *entry,
 			struct json_object *boot_targets)
 {
@@ -148,8 +161,10 @@ static void check_entry(struct doctor *doctor, struct entry *entry,
 	char name[NAME_MAX + 1], hint[2048];
 	bool is_unstable, is_late = false;
 
-	if (!resolve(doctor, entry->source, name))
+	if (!resolve(doctor, entry->source, name)) {
+		check_missing_device(doctor, entry);
 		return;
+	}
 	is_unstable = (replace_path(doctor, name) && entry->source[0] == '/') ||
 		      strncmp(entry->source, "/dev/sd", 7) == 0 ||
 		      strncmp(entry->source, "/dev/dm-", 8) == 0;

@@ -883,6 +883,17 @@ static void fstab_lines_that_break_the_boot_are_corrected(void **state)
 		assert_string_equal(corrected(*state, rows[i][0]), rows[i][1]);
 }
 
+static void missing_map_in_fstab_is_reported(void **state)
+{
+	put_block_devices(*state);
+	put(*state, "etc/fstab",
+	    "/dev/mapper/old /a xfs _netdev\n/dev/mapper/old /b xfs nofail\n"
+	    "/dev/mapper/data /c xfs _netdev\n");
+	assert_non_null(strstr(finding(*state, "warning: /etc/fstab:1: "), "/dev/mapper/old"));
+	assert_string_equal(finding(*state, "warning: /etc/fstab:2: "), "");
+	assert_string_equal(finding(*state, "warning: /etc/fstab:3: "), "");
+}
+
 static void luns_of_the_boot_target_need_no_netdev(void **state)
 {
 	put_block_devices(*state);
@@ -1063,6 +1074,7 @@ int main(void)
 		ROOT_TEST(portals_are_pinged_concurrently),
 		ROOT_TEST(connection_is_not_reused_after_a_timeout),
 		ROOT_TEST(fstab_lines_that_break_the_boot_are_corrected),
+		ROOT_TEST(missing_map_in_fstab_is_reported),
 		ROOT_TEST(luns_of_the_boot_target_need_no_netdev),
 		ROOT_TEST(invalid_option_is_a_problem),
 		ROOT_TEST(outdated_lines_are_reported),
