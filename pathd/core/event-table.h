@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The journal catalog entries for events. This module depends only on libc, because event-texts.c
+ * The journal catalog entries for events. This module depends only on libc, because doc-texts.c
  * also uses it at build time.
  */
 #pragma once

@@ -27,9 +27,9 @@ core_lib = static_library(
 )
 
 # Generates the documentation of events and causes from the daemon's tables.
-event_texts = executable(
-  'event-texts',
-  files('cause-table.c', 'event-table.c', 'event-texts.c'),
+doc_texts = executable(
+  'doc-texts',
+  files('cause-table.c', 'event-table.c', 'doc-texts.c'),
   include_directories : include_dir,
   native : true,
 )
@@ -40,7 +40,7 @@ foreach name, target : {
   custom_target(
     name,
     output : name,
-    command : [event_texts, target[0]],
+    command : [doc_texts, target[0]],
     capture : true,
     install : true,
     install_dir : target[1],

@@ -3,7 +3,7 @@
  * Build-time tool that prints the tables of events and causes as the journal catalog or as
  * pathd-events(7).
  *
- * Usage: event-texts catalog|manual
+ * Usage: doc-texts catalog|manual
  */
 #include <stdbool.h>
 #include <stdio.h>
