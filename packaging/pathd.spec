@@ -157,9 +157,14 @@ fi
 %{_docdir}/pathd/howto/api.md
 %{_docdir}/pathd/howto/cluster.md
 %{_docdir}/pathd/howto/cockpit.md
+%{_docdir}/pathd/howto/grow-lun.md
 %{_docdir}/pathd/howto/hardware.md
+%{_docdir}/pathd/howto/hung-map.md
 %{_docdir}/pathd/howto/open-iscsi.md
 %{_docdir}/pathd/howto/platforms.md
+%{_docdir}/pathd/howto/remove-lun.md
+%{_docdir}/pathd/howto/troubleshooting.md
+%{_docdir}/pathd/howto/upgrade-array.md
 %{_docdir}/pathd/howto/virtual-machines.md
 %{_docdir}/pathd/howto/windows.md
 %{_docdir}/pathd/index.md
