@@ -22,7 +22,8 @@ static const struct event_row rows[] = {
 	  "Map @PATHD_OBJECT@ has no usable path: I/O is queued",
 	  "I/O is queued for as long as the map's `no-path` setting allows, and applications "
 	  "that use the map block. `pathctl map show @PATHD_OBJECT@` shows the state of each "
-	  "path. If a path recovers in time, the queued I/O completes without errors." },
+	  "path. If a path recovers in time, the queued I/O completes without errors. To "
+	  "make it fail now, run `pathctl map set @PATHD_OBJECT@ --no-path fail`." },
 	{ EVENT_STATE_CHANGE, "map", "failing", "map-failing", "a9389977d24441199c6992e9300e4d5a",
 	  "Map @PATHD_OBJECT@ has no usable path: I/O fails",
 	  "Queueing has timed out or is disabled, so applications and file systems get I/O "
@@ -39,8 +40,7 @@ static const struct event_row rows[] = {
 	  "Path @PATHD_OBJECT@ is marginal: it has failed repeatedly or is slow",
 	  "A flapping or slow path slows down the whole map, so pathd uses it only if no other path "
 	  "is usable. Check for a bad cable, port or transceiver. `pathctl path reinstate "
-	  "@PATHD_OBJECT@` returns the path to service immediately. marginal-failures in "
-	  "pathd.conf(5) sets the threshold." },
+	  "@PATHD_OBJECT@` returns the path to service immediately." },
 	{ EVENT_STATE_CHANGE, "session", "reconnecting", "session-lost",
 	  "f3f671b6308a4093ba88ae967f30f408", "Session @PATHD_OBJECT@ is reconnecting",
 	  "The connection to the target was lost, or a login failed. pathd retries the login "
@@ -101,7 +101,7 @@ static const struct event_row rows[] = {
 	  "The LUN is thin-provisioned and its storage pool is full. Writes to unallocated "
 	  "blocks fail with \"No space left on device\", even if the file system has free "
 	  "space. Add or free space on the array. `fstrim` releases blocks that file systems "
-	  "no longer use. pathd logs lun-writable when writes succeed again." },
+	  "no longer use." },
 	{ EVENT_LUN_SPACE_LOW, NULL, NULL, "lun-space-low", "8919289b5ed348c79fd4ae15decebe70",
 	  "The LUN of map @PATHD_OBJECT@ is low on space",
 	  "The LUN is thin-provisioned and has reached its soft threshold. Writes will fail "
@@ -168,21 +168,19 @@ static const struct event_row rows[] = {
 	{ EVENT_IO_STALLED, NULL, NULL, "io-stalled", "0817ae4ec9c648b79e17f73f0df83fd0",
 	  "I/O on map @PATHD_OBJECT@ was stalled",
 	  "At least one request took longer than 1 second. pathd logs this event once, when the "
-	  "stall has ended. The message gives the longest wait and its main cause. While a stall "
-	  "lasts, `pathctl status` shows it and suggests a fix." },
+	  "stall has ended. While a stall lasts, `pathctl status` shows it and "
+	  "suggests a fix." },
 	{ EVENT_COMMAND_REJECTED, NULL, NULL, "command-rejected",
 	  "c7e2905b1d684fa3b0476e8a5d3f21c9",
 	  "The LUN of map @PATHD_OBJECT@ has rejected a command",
 	  "The message has the sense data and states what pathd does instead, until the map is "
-	  "removed or pathd restarts. Each kind of command is logged once. To avoid the command "
-	  "from the start, set write-cache, discard, write-same or max-transfer in a [device] "
-	  "section of pathd.conf(5)." },
+	  "removed or pathd restarts. To avoid the command from the start, set write-cache, "
+	  "discard, write-same or max-transfer in a [device] section of pathd.conf(5)." },
 	{ EVENT_IO_FAILED, NULL, NULL, "io-failed", "cb5186ece9184e689c767ad987578795",
 	  "I/O on map @PATHD_OBJECT@ fails although a path is usable",
 	  "The target has rejected a read, a write or a flush with an error that a retry does not "
-	  "fix. Check the state and the write protection of the LUN on the array. Only the engine "
-	  "data plane reports such errors; the kernel logs its own. Both report requests that no "
-	  "path has completed within no-path-timeout." },
+	  "fix. Check the state and the write protection of the LUN on the array. The event also "
+	  "reports requests that no path has completed within no-path-timeout." },
 	{ EVENT_PATH_SLOW, NULL, NULL, "path-slow", "6dfdc4de847740ecbb07a5a0f75f6989",
 	  "Path @PATHD_OBJECT@ is much slower than the other paths of its map",
 	  "For several seconds, reads on this path took more than three times as long as on the "
@@ -193,12 +191,12 @@ static const struct event_row rows[] = {
 	  "214259e86a9e4a9bb6a1f041db8ae4c4",
 	  "Unacknowledged writes of @PATHD_OBJECT@ may overwrite newer data",
 	  "Writes were in flight when a connection failed or pathd crashed, and the target did not "
-	  "confirm in time that they have finished. pathd has resumed writing without that "
-	  "confirmation. If the target still executes one of the original writes, it overwrites "
-	  "newer data. Check the target's log for stalled commands, and verify the data if there "
-	  "were any. To make this less likely, give each portal group more than one portal "
-	  "(`pathctl doctor` lists those with only one), or raise the option that the event "
-	  "names; see pathd.conf(5)." },
+	  "confirm in time that they have finished (the write drain). pathd has resumed writing "
+	  "without that confirmation. If the target still executes one of the original writes, "
+	  "it overwrites newer data. Check the target's log for stalled commands, and verify the "
+	  "data if there were any. To make this less likely, give each portal group more than "
+	  "one portal (`pathctl doctor` lists those with only one), or raise the option that the "
+	  "event names; see pathd.conf(5)." },
 	{ EVENT_MAP_LOAD_FAILED, NULL, NULL, "map-load-failed", "fe35f12bec80430996560b216af56630",
 	  "The table of map @PATHD_OBJECT@ cannot be loaded into the kernel",
 	  "The map has no device-mapper device, or its device has an outdated set of paths. "
@@ -288,8 +286,8 @@ static const struct event_row rows[] = {
 	{ EVENT_PROTOCOL_DEVIATION, NULL, NULL, "protocol-deviation",
 	  "a41f6c0d92b7483e8d15e7c3b06f59a2",
 	  "The target of session @PATHD_OBJECT@ deviates from the iSCSI standard",
-	  "The deviation cannot corrupt data, so pathd accepts it. Each kind is logged once per "
-	  "session. No action is needed, but the vendor of the target may want to know." },
+	  "The deviation cannot corrupt data, so pathd accepts it. No action is needed, but the "
+	  "vendor of the target may want to know." },
 	{ EVENT_LARGE_TRANSFERS_FAIL, NULL, NULL, "large-transfers-fail",
 	  "5d0c7be1a3f64e0b9c28d4f7716a90e3",
 	  "Session @PATHD_OBJECT@ completes small commands, but no large transfers",
@@ -357,10 +355,9 @@ static const struct event_row rows[] = {
 	  "doctor` identifies the service and suggests a fix." },
 	{ EVENT_CONFIGURATION_INVALID, NULL, NULL, "configuration-invalid",
 	  "884030d4b326461cbfc99076beb40be7", "A configuration file of pathd is invalid",
-	  "The message identifies the file and the error. None of the changes are applied: "
-	  "after a reload, the previous configuration stays in effect; at startup, pathd uses "
-	  "the last valid version of each file in conf.d. Correct the file, then run `pathctl "
-	  "reload`. See pathd.conf(5)." },
+	  "None of the changes are applied: after a reload, the previous configuration stays in "
+	  "effect; at startup, pathd uses the last valid version of each file in conf.d. Correct "
+	  "the file, then run `pathctl reload`. See pathd.conf(5)." },
 };
 
 const struct event_row *event_row(enum event event, const char *noun, const char *to)
