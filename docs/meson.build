@@ -10,7 +10,6 @@ install_man(
   'man/pathd-multipath.8',
   'man/pathd-pr-helper.8',
   'man/pathd.8',
-  'man/pathd.conf.5',
 )
 install_data(
   '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md',

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Queries on a loaded configuration, and the help output. */
+/* Queries on a loaded configuration. */
 #include <fnmatch.h>
 #include <string.h>
 
@@ -240,14 +240,6 @@ void config_visit_changes(const struct config *old, const struct config *new,
 		visit(owner, "nodes");
 }
 
-/* Return the only data plane that uses @option, or NULL if both do. */
-static const char *plane_of(const struct option *option)
-{
-	if (option->flags & OPTION_ENGINE_ONLY)
-		return "engine";
-	return option->flags & OPTION_KERNEL_ONLY ? "kernel" : NULL;
-}
-
 void config_ignored_options(const struct config *config, const char *plane, char *text, size_t size)
 {
 	cleanup(config_freep) struct config *defaults = config_new();
@@ -257,50 +249,11 @@ void config_ignored_options(const struct config *config, const char *plane, char
 	for (size_t i = 0; defaults && i < option_count && length < size; i++) {
 		const struct option *option = &option_table[i];
 
-		if (!plane_of(option) || strcmp(plane_of(option), plane) == 0 ||
+		if (!option_plane(option) || strcmp(option_plane(option), plane) == 0 ||
 		    memcmp((const char *)config + option->offset,
 			   (const char *)defaults + option->offset, option->size) == 0)
 			continue;
 		length += (size_t)snprintf(text + length, size - length, "%s%s",
 					   length > 0 ? ", " : "", option->key);
-	}
-}
-
-bool config_option_at(size_t index, struct config_option_info *out)
-{
-	const struct option *option;
-
-	if (index >= option_count)
-		return false;
-	option = &option_table[index];
-	*out = (struct config_option_info){
-		.section = option->section,
-		.key = option->key,
-		.help = option->help,
-		.live = !(option->flags & OPTION_FIXED),
-		.plane = plane_of(option),
-	};
-	option_values(option, out->values, sizeof(out->values));
-	snprintf(out->default_value, sizeof(out->default_value), "%s", option->default_value);
-	return true;
-}
-
-void config_print_help(FILE *out)
-{
-	struct config_option_info info;
-	const char *section = "";
-
-	fprintf(out, "# All options of pathd.conf with their defaults. See pathd.conf(5).\n"
-		     "# [device \"VENDOR/PRODUCT\"] overrides options of [map] for matching LUNs.\n"
-		     "# [portal ADDRESS], [isns ADDRESS], [login TARGET], [map WWID] and\n"
-		     "# [lun TARGET LUN] declare portals, logins and per-map settings.\n");
-	for (size_t i = 0; config_option_at(i, &info); i++) {
-		if (strcmp(section, info.section) != 0)
-			fprintf(out, "\n[%s]\n", info.section);
-		section = info.section;
-		fprintf(out, "# %s\n# %s%s%s%s%s\n#%s =%s%s\n", info.help, info.values,
-			info.live ? "" : "; at start only", info.plane ? "; " : "",
-			info.plane ? info.plane : "", info.plane ? " plane only" : "", info.key,
-			info.default_value[0] ? " " : "", info.default_value);
 	}
 }

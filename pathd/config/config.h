@@ -2,7 +2,7 @@
 /*
  * The daemon's configuration: pathd.conf and the .conf files in conf.d/ (INI format). All files are
  * read and validated together, and the result is immutable. One option table drives the parser,
- * `pathd --help-config` and the test that compares the options with pathd.conf(5).
+ * `pathd --help-config` and the reference of options in pathd.conf(5).
  */
 #pragma once
 
@@ -411,13 +411,13 @@ bool config_same_array(const struct config *config, const char *target, const ch
  */
 bool config_optional_for_fence(const struct config *config, const char *name);
 
-/** Description of one option, for help output and tests. */
+/** Description of one option, for the help output and pathd.conf(5). */
 struct config_option_info {
 	const char *section;
 	const char *key;
 	char values[192]; /* "100ms to 10min", "yes or no", "none, crc32c, …" */
 	char default_value[CONFIG_TEXT_MAX]; /* as it would be written in the file */
-	const char *help;                    /* one line */
+	const char *help;                    /* full sentences, not wrapped */
 	bool live;                           /* applied by a reload */
 	const char *plane; /* "engine" or "kernel" if only that data plane uses it, else NULL */
 };

@@ -10,6 +10,7 @@ config_lib = static_library(
     'config-use.c',
     'config.c',
     'no-path-policy.c',
+    'option-help.c',
     'option-table.c',
     'option.c',
     'secrets.c',

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The option table. A new option also needs a paragraph in pathd.conf(5); a test compares the two.
+ * The option table. `pathd --help-config` and the options in pathd.conf(5) are generated from it.
+ * Write a description as full sentences, with `names` and `values` in backquotes.
  */
 #include "option.h"
 
@@ -187,264 +188,437 @@ static const struct option_word aborts[] = {
 };
 
 const struct option option_table[] = {
-	{ "daemon", "plane", WORD(daemon.plane, planes), "auto", "data plane that handles I/O",
+	{ "daemon", "plane", WORD(daemon.plane, planes), "auto",
+	  "The data plane; see pathd(8). `auto` selects the kernel data plane if the kernel "
+	  "supports it and pathd has the necessary privileges.",
 	  FIXED },
 	{ "daemon", "adopt", WORD(daemon.adopt, adoptions), "ours",
-	  "existing kernel sessions to adopt at startup; ours: only those that pathd created",
+	  "Selects the existing kernel sessions that pathd adopts at startup, without interrupting "
+	  "their I/O. `ours` adopts those that pathd created, and a map of multipathd only if its "
+	  "WWID is globally unique. `all` also adopts those of iscsid, which must be stopped "
+	  "first.",
 	  FIXED | KERNEL },
 	{ "daemon", "coexist-with-multipathd", BOOL(daemon.coexist_with_multipathd), "no",
-	  "allow the kernel plane while multipathd is running", FIXED | KERNEL },
+	  "Allows the kernel data plane while multipathd is running. You must also blacklist "
+	  "pathd's disks in multipath.conf; see pathd(8).",
+	  FIXED | KERNEL },
 	{ "daemon", "run-dir", OPTION_PATH, FIELD(daemon.run_dir), 1, 0, 0, NULL, "/run/pathd",
-	  "directory for the control socket and the NBD sockets", FIXED },
+	  "The directory for the control socket and the NBD sockets.", FIXED },
 	{ "daemon", "state-dir", OPTION_PATH, FIELD(daemon.state_dir), 1, 0, 0, NULL,
-	  "/var/lib/pathd", "directory for the state database and its encryption key", FIXED },
+	  "/var/lib/pathd",
+	  "The directory for the state database and the key that encrypts its secrets.", FIXED },
 	{ "daemon", "log-level", WORD(daemon.log_level, log_levels), "info",
-	  "lowest severity that is logged", LIVE },
+	  "The lowest severity that is logged.", LIVE },
 	{ "daemon", "control-group", OPTION_GROUP, FIELD(daemon.control_group), 0, 0, 0, NULL,
-	  "pathd", "group whose members may use the control socket, in addition to root", FIXED },
+	  "pathd",
+	  "The group whose members may use pathctl, in addition to root and the daemon's user. "
+	  "They can even fence a node, but cannot send SCSI commands. The group `pathd-metrics` "
+	  "has read-only access.",
+	  FIXED },
 	{ "daemon", "allow-unprivileged-status", BOOL(daemon.unprivileged_status), "no",
-	  "allow all local users to query the status, but not to change anything", FIXED },
+	  "Allows all local users to query the status and follow events.", FIXED },
 
 	{ "initiator", "name", OPTION_NODE_NAME, FIELD(initiator.name), 0, 0, 0, NULL, "",
-	  "iSCSI initiator name; empty: the name set with pathctl or chosen at the first start",
+	  "The iSCSI initiator name. If it is empty, pathd uses the name set with `pathctl node "
+	  "set`, or else the one that it chose at its first start: the name in "
+	  "/etc/iscsi/initiatorname.iscsi, or a generated one.",
 	  FIXED },
 	{ "initiator", "alias", OPTION_TEXT, FIELD(initiator.alias), 0, 0, 0, NULL, "",
-	  "descriptive name that targets can display (InitiatorAlias); empty: not sent", LIVE },
+	  "A descriptive name for this host, which targets can display (InitiatorAlias).", LIVE },
 
 	{ "session", "path-timeout",
 	  NUMBER(session.timers.path_timeout_ms, 100, 600000, QUANTITY_MS), "1s",
-	  "if another path works, close a connection whose TCP data is unacknowledged for this "
-	  "long; if only the target's response is this late, send new I/O over other paths",
+	  "How long TCP data can stay unacknowledged before pathd closes the connection and fails "
+	  "over. If no other path works, `nop-timeout` applies instead. If TCP works but the "
+	  "target does not respond for this long, pathd keeps the connection and sends new I/O "
+	  "over other paths.",
 	  LIVE },
 	{ "session", "nop-timeout", NUMBER(session.timers.nop_timeout_ms, 100, 600000, QUANTITY_MS),
 	  "10s",
-	  "if another path works, close a connection on which TCP works but the target does not "
-	  "respond for this long, even to a NOP-Out",
+	  "How long pathd waits for a target that acknowledges TCP data but does not even reply to "
+	  "a NOP-Out ping, before it closes the connection. If no other path works, "
+	  "`command-timeout` applies instead. The effective value is at most `command-timeout` and "
+	  "at least `path-timeout`.",
 	  LIVE },
 	{ "session", "nop-interval",
 	  NUMBER(session.timers.nop_interval_ms, 100, 600000, QUANTITY_MS), "5s",
-	  "idle time after which a session sends a NOP-Out ping", LIVE },
+	  "How long a session can be idle before pathd sends a NOP-Out ping.", LIVE },
 	{ "session", "command-timeout",
 	  NUMBER(session.timers.command_timeout_ms, 1000, 600000, QUANTITY_MS), "30s",
-	  "time after which a read or write without a response is aborted and retried", LIVE },
+	  "How long a read or write can take on a responsive connection before it is aborted and "
+	  "retried. Path checks get the same time, but at least 5 s.",
+	  LIVE },
 	{ "session", "abort-timeout",
 	  NUMBER(session.timers.abort_timeout_ms, 100, 600000, QUANTITY_MS), "5s",
-	  "time to wait for the response to an abort or LUN reset before closing the connection",
+	  "How long pathd waits for the response to an abort or a LUN reset before it closes the "
+	  "connection.",
 	  LIVE },
 	{ "session", "lun-reset", BOOL(session.lun_reset), "no",
-	  "if an abort fails, reset the LUN before closing the connection", LIVE },
+	  "If a command cannot be aborted, resets the LUN before closing the connection. A reset "
+	  "aborts the commands of all hosts. The kernel data plane can reset the LUN or the target "
+	  "with either value; there, `yes` only doubles the time limit for error handling.",
+	  LIVE },
 	{ "session", "reinstate-timeout",
 	  NUMBER(session.reinstate_timeout_ms, 0, 600000, QUANTITY_MS), "5s",
-	  "how long the writes of a failed connection wait to be resent if the portal refuses the "
-	  "login; nop-timeout is added if it is unreachable; 0: resend at once, which is unsafe",
+	  "How long pathd waits for the target to confirm that the writes of a failed connection "
+	  "have finished (the write drain), if the portal refuses the login. If the portal is "
+	  "unreachable, `nop-timeout` is added, and the time runs from the last response. pathd "
+	  "then resends the writes, and an original write can still overwrite newer data. A longer "
+	  "time is safer, but stalls writes for longer. 0 disables the write drain.",
 	  LIVE },
 	{ "session", "drain-login-timeout",
 	  NUMBER(session.drain_login_timeout_ms, 0, 600000, QUANTITY_MS), "25s",
-	  "how long unacknowledged writes are delayed if the portal accepts connections but does "
-	  "not respond",
+	  "How long pathd waits for a write drain if the portal accepts connections but does not "
+	  "respond to the login. The time runs from the last response. It is at least "
+	  "`reinstate-timeout`, and at most 230 s in the kernel data plane. LIO delays the login "
+	  "until the old writes have finished. If its disks can take longer, raise this option; "
+	  "otherwise such a write can overwrite newer data.",
 	  LIVE },
 	{ "session", "shared-portals", WORD(session.shared_portals, shared_portals), "verify",
-	  "whether another portal with the same portal group tag can confirm that the writes of a "
-	  "failed connection have finished",
+	  "Whether a portal can confirm the write drain for another portal with the same target "
+	  "name and portal group tag. That is safe only if the two share their sessions, which "
+	  "independent gateways do not. `verify` tests this after each login, with three short "
+	  "additional sessions. `yes` trusts the tag.",
 	  LIVE },
 	{ "session", "login-timeout", NUMBER(session.login_timeout_ms, 100, 600000, QUANTITY_MS),
-	  "15s", "time limit for connecting and logging in, and for each response of a discovery",
+	  "15s",
+	  "The time limit for connecting and logging in, and for each response during a discovery.",
 	  LIVE },
 	{ "session", "reconnect-max", NUMBER(session.reconnect_max_ms, 10, 600000, QUANTITY_MS),
-	  "5s", "maximum delay between login attempts", LIVE },
+	  "5s",
+	  "The maximum delay between login attempts, before a random variation of 30%. The delay "
+	  "grows by one second for each minute of an outage. After a permanent rejection, such as "
+	  "a wrong secret, it grows to 60 s instead.",
+	  LIVE },
 	{ "session", "logout-drain", NUMBER(session.logout_drain_ms, 0, 600000, QUANTITY_MS), "5s",
-	  "how long a logout waits for commands in flight", LIVE },
+	  "How long a logout waits for commands in flight. If commands remain, pathd drops the "
+	  "connection and waits for a write drain.",
+	  LIVE },
 	{ "session", "scan-interval", NUMBER(session.scan_interval_ms, 0, 86400000, QUANTITY_MS),
-	  "30s", "how often to scan each session for new LUNs (REPORT LUNS); 0: never", LIVE },
+	  "30s",
+	  "How often pathd sends REPORT LUNS on each session, to find new LUNs that the target "
+	  "does not announce. 0 disables this scan.",
+	  LIVE },
 	{ "session", "scan", WORD(session.scan, scans), "all",
-	  "LUNs of a target for which maps are created; manual: only attached LUNs", LIVE },
+	  "Selects the LUNs of a target that get a map. `all` selects every LUN that has not been "
+	  "detached. `manual` selects only LUNs that were attached with `pathctl lun attach` or by "
+	  "a scan through sysfs.",
+	  LIVE },
 	{ "session", "queue-depth", NUMBER(session.queue_depth, 1, 4096, QUANTITY_NONE), "128",
-	  "maximum number of outstanding commands per session", LIVE },
+	  "The maximum number of outstanding commands per session. The kernel data plane rounds it "
+	  "up to a power of two minus 15, such as 241 for the default.",
+	  LIVE },
 	{ "session", "lun-queue-depth", NUMBER(session.lun_queue_depth, 1, 4096, QUANTITY_NONE),
-	  "32", "maximum number of outstanding commands for each LUN of a session", KERNEL },
+	  "32",
+	  "The maximum number of outstanding commands for each LUN of a session, up to "
+	  "`queue-depth`. A higher value lets a busy LUN delay the other LUNs.",
+	  KERNEL },
 	{ "session", "header-digest", WORD(session.offer.header_digest, digests), "prefer-none",
-	  "CRC32C checksum of PDU headers (HeaderDigest)", LIVE },
+	  "The CRC32C checksum of PDU headers (HeaderDigest). `none` disables it, `crc32c` "
+	  "requires it, and the other values let the target choose.",
+	  LIVE },
 	{ "session", "data-digest", WORD(session.offer.data_digest, data_digests), "prefer-none",
-	  "CRC32C checksum of PDU data (DataDigest)", LIVE },
+	  "The CRC32C checksum of PDU data (DataDigest); `auto` means `prefer-none`. In the kernel "
+	  "data plane, the digest prevents a rare corruption after a write drain has timed out; "
+	  "see explanation/data-loss.md. Do not enable it there for virtual machines, because a "
+	  "buffer that changes during a write makes the target close the connection.",
+	  LIVE },
 	{ "session", "max-recv-segment",
 	  NUMBER(session.offer.max_recv_data_segment_length, 512, 16777215, QUANTITY_BYTES),
-	  "256KiB", "maximum data that this host accepts in one PDU (MaxRecvDataSegmentLength)",
+	  "256KiB", "The most data that this host accepts in one PDU (MaxRecvDataSegmentLength).",
 	  LIVE },
 	{ "session", "max-burst",
 	  NUMBER(session.offer.max_burst_length, 512, 16777215, QUANTITY_BYTES), "16383KiB",
-	  "maximum data in one Data-In or solicited Data-Out sequence (MaxBurstLength)", LIVE },
+	  "The most data in one Data-In or solicited Data-Out sequence (MaxBurstLength).", LIVE },
 	{ "session", "first-burst",
 	  NUMBER(session.offer.first_burst_length, 512, 16777215, QUANTITY_BYTES), "256KiB",
-	  "maximum unsolicited data per write (FirstBurstLength); at most max-burst", LIVE },
+	  "The most unsolicited data for one write (FirstBurstLength). It must not exceed "
+	  "`max-burst`.",
+	  LIVE },
 	{ "session", "initial-r2t", BOOL(session.offer.initial_r2t), "no",
-	  "wait for an R2T before sending any Data-Out PDU (InitialR2T)", LIVE },
+	  "Waits for an R2T before sending any Data-Out PDU (InitialR2T).", LIVE },
 	{ "session", "immediate-data", BOOL(session.offer.immediate_data), "yes",
-	  "send write data in the SCSI Command PDU (ImmediateData)", LIVE },
+	  "Sends write data in the SCSI Command PDU (ImmediateData).", LIVE },
 	{ "session", "coalesce", OPTION_NUMBER, FIELD(session.coalesce_us), 50, 10000, QUANTITY_US,
 	  coalescings, "no",
-	  "under load, wait this long for more responses, which saves CPU time; yes: 500us",
+	  "How long the I/O thread may wait for more responses under load. This saves CPU time and "
+	  "increases latency. `yes` means 500us.",
 	  ENGINE },
 
 	{ "chap", "required", BOOL(chap.required), "no",
-	  "require CHAP for every session, even if the target does not", LIVE },
+	  "Requires CHAP for every new login, including discovery.", LIVE },
 	{ "chap", "algorithms", OPTION_WORDS, FIELD(chap.algorithms), 0, 0, 0, algorithms,
 	  "md5, sha1, sha256, sha3-256",
-	  "hash algorithms that may be offered; the order does not matter", LIVE },
+	  "The hash algorithms that pathd may offer, in any order. It never offers a weaker one "
+	  "than the target has accepted before.",
+	  LIVE },
 	{ "chap", "allow-short-secret", OPTION_EXCEPTION, FIELD(chap.exceptions),
 	  ISCSI_CHAP_ALLOW_SHORT_SECRET, 0, 0, NULL, "no",
-	  "accept secrets of 1 to 11 bytes, which are vulnerable to brute-force attacks", LIVE },
+	  "Accepts secrets of 1 to 11 bytes, which are vulnerable to brute-force attacks.", LIVE },
 	{ "chap", "allow-long-secret", OPTION_EXCEPTION, FIELD(chap.exceptions),
 	  ISCSI_CHAP_ALLOW_LONG_SECRET, 0, 0, NULL, "no",
-	  "accept secrets of 17 to 255 bytes, which some targets truncate", LIVE },
+	  "Accepts secrets of 17 to 255 bytes, which some targets truncate.", LIVE },
 	{ "chap", "allow-none", BOOL(chap.allow_none), "no",
-	  "let a one-way CHAP login succeed if the target does not require authentication", LIVE },
+	  "Lets a login with one-way CHAP succeed if the target does not require authentication, "
+	  "as discovery always does. `required` overrides this. `join` in [map] treats such a "
+	  "session as authenticated.",
+	  LIVE },
 	{ "chap", "discovery-user", OPTION_TEXT, FIELD(chap.discovery_user), 0, 0, 0, NULL, "",
-	  "CHAP user name for discovery on portals without credentials; empty: no CHAP", LIVE },
+	  "The CHAP user name for discovery on portals that have no credentials. It takes effect "
+	  "only together with `discovery-secret-file`.",
+	  LIVE },
 	{ "chap", "discovery-secret-file", OPTION_PATH, FIELD(chap.discovery_secret_file), 0, 0, 0,
-	  NULL, "", "file that contains the secret for discovery-user", LIVE },
+	  NULL, "", "The file that contains the secret for `discovery-user`.", LIVE },
 	{ "chap", "target-secret-file", OPTION_PATH, FIELD(chap.target_secret_file), 0, 0, 0, NULL,
-	  "", "file that contains the default target secret for mutual CHAP", LIVE },
+	  "",
+	  "The file that contains the default secret with which targets authenticate to this host "
+	  "(mutual CHAP). A target secret that is set with pathctl or for a login takes "
+	  "precedence. Discovery and existing one-way logins do not use it.",
+	  LIVE },
 
 	{ "map", "policy", OPTION_POLICY, FIELD(map.policy), 0, 0, 0, NULL, "default",
-	  "load balancing policy; default: least-queue-depth", LIVE },
+	  "The load balancing policy; `default` means `least-queue-depth`. With ALUA, a policy "
+	  "uses only the paths with the best access state, except with `failback = manual` or for "
+	  "the preferred path of `failover`.",
+	  LIVE },
 	{ "map", "failback", WORD(map.failback, failbacks), "immediate",
-	  "when I/O returns to a preferred or primary path that has recovered", LIVE },
+	  "Determines when I/O returns to a better path that has recovered. With `manual`, it "
+	  "stays on the current paths until they fail or you switch paths.",
+	  LIVE },
 	{ "map", "alua-switch", BOOL(map.alua_switch), "yes",
-	  "on LUNs with explicit ALUA, activate a standby port group if no active path is usable",
+	  "Allows pathd to activate a standby port group of a LUN with explicit ALUA if no active "
+	  "path is usable. This affects all hosts that use the LUN, and can queue I/O for longer "
+	  "than `no-path` specifies. See explanation/failover.md.",
 	  LIVE },
 	{ "map", "alua-delay", NUMBER(map.alua_delay_ms, 100, 30000, QUANTITY_MS), "2s",
-	  "time without an active path before an ALUA failover; a failback waits five times "
-	  "as long",
+	  "How long a map must be without an active path before `alua-switch` starts a failover. "
+	  "The delay is doubled if the LUN also supports implicit ALUA. A failback waits five "
+	  "times this value. With persistent reservations, keep it below a quarter of "
+	  "`no-path-timeout`.",
 	  LIVE },
 	{ "map", "no-path", WORD(map.no_path, no_paths), "timeout",
-	  "what happens to I/O while a map has no usable path", LIVE },
+	  "Determines what happens to I/O while a map has no usable path. `fail` fails it, "
+	  "`timeout` queues it for `no-path-timeout`, and `queue` queues it indefinitely. A write "
+	  "drain can queue I/O for longer. I/O always fails if all sessions were logged out with "
+	  "pathctl, or if this node is fenced.",
+	  LIVE },
 	{ "map", "no-path-timeout", OPTION_NUMBER, FIELD(map.no_path_timeout_ms), 1, 86400000,
 	  QUANTITY_MS, no_path_timeouts, "auto",
-	  "how long no-path=timeout queues I/O; auto: 15min, 20s with persistent reservations, "
-	  "and unlimited for the disks of the operating system",
+	  "How long `no-path = timeout` queues I/O. `auto` means 15 minutes, 20 seconds for maps "
+	  "with persistent reservations, and no limit for maps that hold the operating system or "
+	  "swap space. If the target has unmapped the LUN, a limit is cut to one minute.",
 	  LIVE },
 	{ "map", "fast-io-fail-tmo", OPTION_NUMBER, FIELD(map.plane.fast_io_fail_s), 1, 599,
 	  QUANTITY_S, fast_io_fails, "5s",
-	  "how long a failed Fibre Channel, iSER or offload path holds I/O; off: do not change it",
+	  "How long the kernel holds the I/O of a failed Fibre Channel, iSER or offload path "
+	  "before it is resent on another path, without a write drain. `off` leaves the kernel's "
+	  "setting unchanged. See howto/hardware.md.",
 	  KERNEL },
 	{ "map", "dev-loss-tmo", OPTION_NUMBER, FIELD(map.plane.dev_loss_s), 1,
 	  PLANE_DEV_LOSS_MAX_S, QUANTITY_S, dev_losses, "auto",
-	  "minimum time for which the disks of a failed Fibre Channel port remain; auto: 10min",
+	  "The minimum time for which the kernel keeps the disks of a failed Fibre Channel port; "
+	  "`auto` means 600 s. pathd raises it to the time for which the maps queue I/O. With "
+	  "`fast-io-fail-tmo = off`, it is not raised, and `auto` leaves the port unchanged.",
 	  KERNEL },
 	{ "map", "verify-interval", NUMBER(map.verify_interval_ms, 0, 3600000, QUANTITY_MS), "30s",
-	  "how often each path is checked; 0: never", LIVE },
+	  "How often pathd checks each path. Every second check also verifies the WWID. 0 disables "
+	  "these checks, and in [map] itself also the polling of idle sessions for LUN changes.",
+	  LIVE },
 	{ "map", "verify-with", WORD(map.verify_with, verifications), "auto",
-	  "path checker; tur: TEST UNIT READY; read: also read the first block; auto: read on LIO",
+	  "The path checker. `tur` sends TEST UNIT READY, `read` also reads the first block, and "
+	  "`auto` reads it only on LIO targets, including Ceph gateways.",
 	  LIVE },
 	{ "map", "recovery-interval", NUMBER(map.recovery_interval_ms, 250, 600000, QUANTITY_MS),
-	  "5s", "maximum interval between checks of a failed path whose session is still logged in",
+	  "5s",
+	  "The maximum interval between checks of a failed path whose session is still logged in. "
+	  "Keep it well below `no-path-timeout`.",
 	  LIVE },
 	{ "map", "retry-count", OPTION_NUMBER, FIELD(map.plane.retries.count), 1, DSM_RETRIES_MAX,
 	  QUANTITY_NONE, retries, "auto",
-	  "number of retries after a possibly transient I/O error; auto: depends on the error",
+	  "How often pathd retries I/O after a possibly transient error, such as ABORTED COMMAND. "
+	  "With `auto`, this depends on the error. pathd then returns a medium or hardware error "
+	  "to the application, and fails the path after any other error.",
 	  ENGINE },
 	{ "map", "retry-interval", OPTION_NUMBER, FIELD(map.plane.retries.interval_ms), 1,
 	  DSM_RETRY_INTERVAL_MAX_MS, QUANTITY_MS, retries, "auto",
-	  "delay before each retry; auto: depends on the error", ENGINE },
+	  "The delay before each of the retries of `retry-count`. With `auto`, it depends on the "
+	  "error.",
+	  ENGINE },
 	{ "map", "marginal-failures",
 	  NUMBER(map.marginal.failures, 0, DSM_PATH_FAILURES_MAX, QUANTITY_NONE), "5",
-	  "number of failures within a minute that mark a path as marginal; "
-	  "0: no path becomes marginal, not even a slow one",
+	  "The number of failures within a minute after which a path is marginal, and is used only "
+	  "if no other path is usable. A path also becomes marginal if it is slow, or after 50 "
+	  "path errors within a minute. With 0, no path becomes marginal.",
 	  LIVE },
 	{ "map", "marginal-hold", NUMBER(map.marginal.hold_ms, 1000, 86400000, QUANTITY_MS), "1min",
-	  "how long a marginal path is used only if no other path is usable", LIVE },
+	  "How long a path that has failed repeatedly remains marginal. A slow path remains "
+	  "marginal until it has recovered, and at least this long if it relapses within a minute.",
+	  LIVE },
 	{ "map", "allow-weak-id", BOOL(map.allow_weak_id), "no",
-	  "combine paths to a LUN that has only a weak identifier, such as a serial number", LIVE },
+	  "Combines paths into a map even if the LUN has only a weak identifier, such as a serial "
+	  "number, a locally assigned NAA or a vendor-specific designator. Such identifiers may "
+	  "not be unique, and combining paths to different LUNs corrupts data. Paths from "
+	  "different targets also need `same-array`.",
+	  LIVE },
 	{ "map", "join", WORD(map.join, joins), "authenticated",
-	  "targets that may add paths to a map; authenticated: those with the same "
-	  "authentication; verified: also test that the LUN is the same",
+	  "Controls which targets may add paths to an existing map, because a target that reports "
+	  "a false WWID would receive some of its writes. `authenticated` requires at least the "
+	  "authentication of the map's other targets, and does not mix targets with and without "
+	  "CHAP. `verified` also detects clones with a temporary reservation key, except among the "
+	  "targets of `same-array`. `any` disables both checks. See explanation/lun-identity.md.",
 	  LIVE },
 	{ "map", "allow-duplicate-luns", BOOL(map.allow_duplicate_luns), "no",
-	  "treat LUNs of one session that report the same WWID as one logical unit", LIVE },
+	  "Treats all LUNs of a target that report the same WWID as paths to one logical unit. If "
+	  "one of them is a clone or snapshot, writes are split between the volumes and corrupt "
+	  "both. `join = verified` is safer. A change to `no` removes no path.",
+	  LIVE },
 	{ "map", "partitions", BOOL(map.plane.partitions), "yes",
-	  "create devices for the partitions of a map; no: for disks of virtual machines", LIVE },
+	  "Whether udev creates devices for the partitions of a map when the map is created. Use "
+	  "`no` for the disks of virtual machines, so that the host does not activate their "
+	  "volumes.",
+	  KERNEL },
 	{ "map", "allow-second-user", BOOL(map.plane.allow_direct_use), "no",
-	  "create a map even if a disk of the LUN is in use directly; this can corrupt data",
+	  "Creates a map even if one of the LUN's /dev/sdX disks is mounted or otherwise in use "
+	  "directly. Two independent users of a LUN can corrupt its data, so use `yes` only if "
+	  "they are read-only or coordinate their access.",
 	  KERNEL },
 	{ "map", "name-prefix", OPTION_TEXT, FIELD(map.name_prefix), 0, 0, 0, NULL, "mpath",
-	  "prefix for the names of new maps, followed by a number; empty: use the WWID", LIVE },
-	{ "map", "read-only", BOOL(map.read_only), "no", "make maps read-only", LIVE },
+	  "The prefix for the names of new maps, as in mpath0. If it is empty, the WWID is the "
+	  "name.",
+	  LIVE },
+	{ "map", "read-only", BOOL(map.read_only), "no", "Makes maps read-only.", LIVE },
 	{ "map", "write-cache", WORD(map.commands.write_cache, write_caches), "auto",
-	  "whether the LUN has a volatile write cache that must be flushed", ENGINE },
+	  "Whether the LUN has a volatile write cache that must be flushed. With `auto`, pathd "
+	  "sends SYNCHRONIZE CACHE unless every path reports that the cache is disabled. `no` "
+	  "ignores the flushes of clients; if the LUN does have a volatile cache, a power failure "
+	  "then loses data.",
+	  ENGINE },
 	{ "map", "discard", BOOL(map.commands.discard), "yes",
-	  "unmap blocks that a client trims or zeroes, if the LUN supports it", ENGINE },
+	  "Unmaps blocks that a client trims or zeroes, if the LUN supports it. With `no`, a trim "
+	  "has no effect.",
+	  ENGINE },
 	{ "map", "write-same", BOOL(map.commands.write_same), "yes",
-	  "zero blocks with WRITE SAME, if the LUN supports it", ENGINE },
+	  "Zeroes blocks with WRITE SAME instead of plain writes, if the LUN supports it.",
+	  ENGINE },
 	{ "map", "max-transfer", OPTION_NUMBER, FIELD(map.commands.max_transfer_kib), 16, 4096,
-	  QUANTITY_KIB, transfer_limits, "auto", "maximum size of one read or write command",
+	  QUANTITY_KIB, transfer_limits, "auto",
+	  "The maximum size of one read or write command, unless the LUN has a lower limit. In the "
+	  "kernel data plane, a change applies to an existing map only after you detach and attach "
+	  "the LUN.",
 	  LIVE },
 	{ "map", "reservation", WORD(map.reservation, reservation_modes), "auto",
-	  "make the LUN a cluster disk if [reservation] use=yes; auto: once a node has joined it; "
-	  "scsi2: emulate RESERVE and RELEASE",
+	  "Selects whether a map is a cluster disk if `use = yes` is set in [reservation]; see "
+	  "pathd-cluster(7). With `auto`, it becomes one when a node joins it, or as the "
+	  "`arbiter`. Use `yes` only in [map WWID], because elsewhere it also reserves snapshots "
+	  "and private volumes. `scsi2` translates RESERVE and RELEASE into persistent "
+	  "reservations. Use the same value on all nodes, and change it only while the LUN is not "
+	  "in use.",
 	  LIVE },
 	{ "map", "reservation-key", OPTION_KEY, FIELD(map.reservation_key), 0, 0, 0, NULL, "",
-	  "key that another program has already registered, and that new paths also get", LIVE },
+	  "A reservation key that another program has already registered. If the LUN lists it and "
+	  "is not a cluster disk, pathd adopts it once, and maintains it as pathd-mpathpersist(8) "
+	  "describes.",
+	  LIVE },
 
 	{ "claim", "transports", WORD(claim.transports, transports), "auto",
-	  "transports whose LUNs are eligible for maps", FIXED },
+	  "Selects the transports whose LUNs can get maps. `iscsi` selects other transports only "
+	  "through an `include` pattern that names the transport or WWID. `auto` selects all "
+	  "except `ata` and `usb`, but means `iscsi` with `coexist-with-multipathd`. `none` "
+	  "creates no maps.",
+	  FIXED },
 	{ "claim", "find-multipaths", WORD(claim.find_multipaths, find_modes), "no",
-	  "yes: a LUN with one path remains a plain disk; strict: so does a LUN that is not in the "
-	  "wwids file",
+	  "Selects the LUNs that get a map; the others remain plain disks. `strict` selects those "
+	  "in /etc/multipath/wwids, which pathd never writes. `yes` adds those with two paths. "
+	  "`no` selects every iSCSI LUN, and other LUNs with two paths.",
 	  KERNEL },
 	{ "claim", "include", OPTION_PATTERN, FIELD(claim.include), 0, 0, 0, NULL, "",
-	  "create maps only for matching LUNs; empty: all LUNs", LIVE },
+	  "Creates maps only for LUNs that match this pattern, such as `fc:NETAPP/*`. Without a "
+	  "pattern, all LUNs match.",
+	  LIVE },
 	{ "claim", "exclude", OPTION_PATTERN, FIELD(claim.exclude), 0, 0, 0, NULL, "",
-	  "do not create maps for matching LUNs; takes precedence over include", LIVE },
+	  "Creates no maps for LUNs that match this pattern, even if they match `include`.", LIVE },
 	{ "claim", "except", OPTION_PATTERN, FIELD(claim.except), 0, 0, 0, NULL, "",
-	  "exempt matching LUNs from the exclude patterns that have the same prefix", LIVE },
+	  "Exempts matching LUNs from the `exclude` patterns that have the same prefix: the same "
+	  "transport, `wwid:`, or none.",
+	  LIVE },
 	{ "claim", "same-array", OPTION_TARGET_LIST, FIELD(claim.same_arrays), 0, 0, 0, NULL, "",
-	  "targets that belong to one array, so that equal identifiers mean the same LUN", LIVE },
+	  "Declares that several targets belong to one array. Otherwise, pathd combines their "
+	  "paths only if the LUN has a globally unique identifier. Listing unrelated targets "
+	  "together can combine different LUNs into one map and corrupt their data. For other "
+	  "transports, use the port names in `pathctl session list`. If a target already has a "
+	  "separate map, log out of it and log in again.",
+	  LIVE },
 	{ "claim", "management-luns", BOOL(claim.management_luns), "no",
-	  "also create maps for array management LUNs", LIVE },
+	  "Also creates maps for array management LUNs, such as Universal Xport and LUNZ.", LIVE },
 
 	{ "reservation", "use", BOOL(reservation.use), "no",
-	  "enable persistent reservations on cluster disks, so that only registered nodes can write",
+	  "Enables persistent reservations on cluster disks. Without a cluster ID and a node ID, "
+	  "or without support by the LUN, such a map does not block other hosts and uses one path "
+	  "at a time.",
 	  FIXED },
 	{ "reservation", "cluster-id", OPTION_CLUSTER_ID, FIELD(reservation.cluster_id), 0, 0, 0,
 	  NULL, "",
-	  "first 6 bytes of the reservation key; must be the same on all nodes of a cluster",
+	  "The first 6 bytes of the reservation key. Use the same value on all nodes, and a "
+	  "different one for each cluster.",
 	  LIVE },
 	{ "reservation", "node-id", OPTION_NODE_ID, FIELD(reservation.node_id), 0, 0, 0, NULL, "",
-	  "last 2 bytes of the reservation key; must be unique within the cluster", LIVE },
+	  "The last 2 bytes of the reservation key. It must be unique within the cluster.", LIVE },
 	{ "reservation", "ids-from", WORD(reservation.ids_from, ids_sources), "config",
-	  "source of the cluster ID and node ID if they are not set in this section", FIXED },
+	  "The source of the IDs that this section does not set. `config` uses those stored with "
+	  "`pathctl node set`. `corosync` uses the corosync node ID, and derives the cluster ID "
+	  "from the cluster's UUID or name.",
+	  FIXED },
 	{ "reservation", "type", WORD(reservation.type, reservation_types), "auto",
-	  "reservation type; auto: a write-exclusive type that the LUN supports", LIVE },
+	  "The reservation type. Unregistered hosts can read only with the `write-exclusive` "
+	  "types. `auto` selects `write-exclusive-all-registrants`, or "
+	  "`write-exclusive-registrants` on tgt and on LUNs that do not support the former.",
+	  LIVE },
 	{ "reservation", "reserve", BOOL(reservation.reserve), "yes",
-	  "create and maintain a reservation; no: only register keys, which blocks no host", LIVE },
+	  "Creates and maintains a reservation. With `no`, pathd only registers keys, which does "
+	  "not block any host; use this if other software creates the reservation.",
+	  LIVE },
 	{ "reservation", "join", BOOL(reservation.join), "yes",
-	  "register this node's key on a new cluster disk; no: wait for `pathctl pr join`", LIVE },
+	  "Registers this node's key automatically when a LUN becomes a cluster disk. With `no`, "
+	  "I/O to the LUN fails until you run `pathctl pr join`.",
+	  LIVE },
 	{ "reservation", "aptpl", BOOL(reservation.aptpl), "no",
-	  "request that LUNs preserve registrations and the reservation across a power loss; "
-	  "always requested for the arbiter",
+	  "Requests that LUNs preserve registrations and the reservation across a power loss. "
+	  "pathd always requests this for the `arbiter`.",
 	  LIVE },
 	{ "reservation", "abort", WORD(reservation.abort, aborts), "reset",
-	  "how to fence on a LUN without PREEMPT AND ABORT: reset the LUN, refuse (require), "
-	  "or abort nothing",
+	  "Determines how a fence stops the node's outstanding commands on a LUN without PREEMPT "
+	  "AND ABORT. `reset` resets the LUN, which also aborts the commands of other nodes. "
+	  "`require` refuses to fence. With `none`, the node's writes may still be executed after "
+	  "the fence. On LIO, pathd always waits for a cache flush instead.",
 	  LIVE },
 	{ "reservation", "arbiter", OPTION_TEXT, FIELD(reservation.arbiter), 0, 0, 0, NULL, "",
-	  "WWID of the LUN whose keys define the members of the cluster; required for fencing",
+	  "The WWID of the LUN whose keys define the members of the cluster. Fencing requires it. "
+	  "Use the same value on all nodes. The LUN must not hold the operating system, or have "
+	  "`reservation = no` or `scsi2`. Unless exactly one LUN matches, this node cannot start "
+	  "to use any cluster disk.",
 	  LIVE },
 	{ "reservation", "optional-for-fencing", OPTION_TARGET_LIST,
 	  FIELD(reservation.fence_optional), 0, 0, 0, NULL, "",
-	  "targets that may be unreachable during fencing; the fenced node's key is removed there "
-	  "when they recover",
+	  "Lets a fence succeed while these targets or WWIDs are unreachable, for example one side "
+	  "of a mirror. List all targets of a map, on all nodes. A fence never skips the "
+	  "`arbiter`. The fenced node may still write to a skipped LUN until a member reaches it "
+	  "again, so resynchronize that side of the mirror from the other side.",
 	  LIVE },
 	{ "reservation", "check-interval",
 	  NUMBER(reservation.check_interval_ms, 1000, 60000, QUANTITY_MS), "4s",
-	  "how often the reservation keys of each LUN are read", LIVE },
+	  "How often pathd reads the keys of each LUN that is or may become a cluster disk. Within "
+	  "this time, an idle node detects that it has been fenced.",
+	  LIVE },
 
 	{ "nbd", "socket-mode", OPTION_OCTAL, FIELD(nbd.socket_mode), 0600, 0777, 0, NULL, "0660",
-	  "file permissions of the NBD sockets", FIXED | ENGINE },
+	  "The file permissions of the NBD sockets.", FIXED | ENGINE },
 	{ "nbd", "socket-group", OPTION_GROUP, FIELD(nbd.socket_group), 0, 0, 0, NULL, "",
-	  "group that owns the NBD sockets; empty: the daemon's group", FIXED | ENGINE },
+	  "The group that owns the NBD sockets. If it is empty, the daemon's group is used.",
+	  FIXED | ENGINE },
 	{ "nbd", "memory", NUMBER(nbd.memory_mib, 128, 1048576, QUANTITY_MIB), "256MiB",
-	  "total buffer memory for all connections to all maps", FIXED | ENGINE },
+	  "The total buffer memory for all NBD clients. It also limits their connections to 16 per "
+	  "MiB.",
+	  FIXED | ENGINE },
 };
 
 const size_t option_count = ARRAY_SIZE(option_table);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Parses option values by type, and describes the allowed values for help and error messages. */
+/* Looks up options, and parses their values by type. */
 #include "option.h"
 
 #include <errno.h>
@@ -41,96 +41,6 @@ const char *option_suggest(const char *section, const char *key)
 	return best;
 }
 
-static void append(char *text, size_t size, const char *more)
-{
-	const size_t used = strlen(text);
-
-	snprintf(text + used, size - used, "%s", more);
-}
-
-static void list_words(const struct option_word *words, const char *last, char *text, size_t size)
-{
-	for (size_t i = 0; words[i].text; i++) {
-		if (i > 0)
-			append(text, size, words[i + 1].text ? ", " : last);
-		append(text, size, words[i].text);
-	}
-}
-
-static struct quantity_range range_of(const struct option *option)
-{
-	return (struct quantity_range){ option->unit, option->low, option->high };
-}
-
-/* @rejected: the value that the user wrote, or NULL */
-static void describe_values(const struct option *option, const char *rejected, char *text,
-			    size_t size)
-{
-	const char *empty = option->low == 0 ? " or empty" : "";
-
-	text[0] = '\0';
-	switch (option->type) {
-	case OPTION_BOOL:
-	case OPTION_EXCEPTION:
-		snprintf(text, size, "yes or no");
-		break;
-	case OPTION_NUMBER:
-		if (option->words) {
-			list_words(option->words, ", ", text, size);
-			append(text, size, " or ");
-		}
-		append(text, size, quantity_expected(rejected ?: "0", range_of(option)).text);
-		break;
-	case OPTION_OCTAL:
-		snprintf(text, size, "octal, %04o to %04o", option->low, option->high);
-		break;
-	case OPTION_WORD:
-		list_words(option->words, " or ", text, size);
-		break;
-	case OPTION_WORDS:
-		append(text, size, "a comma-separated list of ");
-		list_words(option->words, ", ", text, size);
-		break;
-	case OPTION_TEXT:
-		snprintf(text, size, "text of at most %zu bytes", option->size - 1);
-		break;
-	case OPTION_PATH:
-		snprintf(text, size, "an absolute path of at most %zu bytes%s", option->size - 1,
-			 empty);
-		break;
-	case OPTION_GROUP:
-		snprintf(text, size, "a group name%s", empty);
-		break;
-	case OPTION_NODE_NAME:
-		snprintf(text, size, "an iSCSI name (iqn., eui. or naa.)%s", empty);
-		break;
-	case OPTION_POLICY:
-		snprintf(text, size, "default, %s", policy_names(0).text);
-		break;
-	case OPTION_CLUSTER_ID:
-		snprintf(text, size, "12 hexadecimal digits, not all 0, or empty");
-		break;
-	case OPTION_KEY:
-		snprintf(text, size, "1 to 16 hexadecimal digits and an optional :aptpl, or empty");
-		break;
-	case OPTION_NODE_ID:
-		snprintf(text, size, "1 to 65535 or empty");
-		break;
-	case OPTION_PATTERN:
-		snprintf(text, size,
-			 "[TRANSPORT:]VENDOR/PRODUCT or wwid:WWID, with * and ? or as ~REGEX");
-		break;
-	case OPTION_TARGET_LIST:
-		snprintf(text, size, "space-separated target names, with * and ?");
-		break;
-	}
-}
-
-void option_values(const struct option *option, char *text, size_t size)
-{
-	describe_values(option, NULL, text, size);
-}
-
 static bool parse_bool(const char *value, bool *out)
 {
 	if (strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
@@ -167,7 +77,7 @@ static bool set_number(const struct option *option, uint32_t *field, const char 
 
 	if (word)
 		number = word->value;
-	else if (!quantity_parse(value, range_of(option), &number))
+	else if (!quantity_parse(value, option_range(option), &number))
 		return false;
 	*field = (uint32_t)number;
 	return true;
@@ -362,7 +272,7 @@ int option_set(const struct option *option, void *base, const char *value, struc
 
 	if (set_field(option, (char *)base + option->offset, value, &detail))
 		return 0;
-	describe_values(option, value, values, sizeof(values));
+	option_values(option, value, values, sizeof(values));
 	if (detail.code < 0)
 		return fault_set(fault, -EINVAL, "%s=%.60s: %s", option->key, value, detail.text);
 	return fault_set(fault, -EINVAL, "%s=%.60s: must be %s", option->key, value, values);

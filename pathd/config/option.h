@@ -66,8 +66,19 @@ extern const size_t option_count;
  */
 int option_set(const struct option *option, void *base, const char *value, struct fault *fault);
 
-/** option_values - describe the allowed values in @text: "yes or no", "100ms to 10min", … */
-void option_values(const struct option *option, char *text, size_t size);
+static inline struct quantity_range option_range(const struct option *option)
+{
+	return (struct quantity_range){ option->unit, option->low, option->high };
+}
+
+/**
+ * option_values - describe the allowed values in @text: "yes or no", "100ms to 10min", …
+ * @rejected: the value that the user wrote, or NULL
+ */
+void option_values(const struct option *option, const char *rejected, char *text, size_t size);
+
+/** option_plane - return the only data plane that uses @option, or NULL if both do. */
+const char *option_plane(const struct option *option);
 
 /** option_find - look up an option by its name. NULL: not found. */
 const struct option *option_find(const char *section, const char *key);

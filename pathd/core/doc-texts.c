@@ -1,39 +1,24 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Build-time tool that prints the tables of events and causes as the journal catalog or as
- * pathd-events(7).
+ * pathd-events(7), and the option table as pathd.conf(5).
  *
- * Usage: doc-texts catalog|manual
+ * Usage: doc-texts catalog|events|options
+ *
+ * "options" copies a template from standard input, and replaces each line "@OPTIONS section@" with
+ * the options of that section, and "@POLICIES@" with the list of policies.
  */
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/wrap.h"
 #include "pathd/cause.h"
 
+#include "config/config.h"
 #include "event-table.h"
 
 #define OBJECT "@PATHD_OBJECT@"
-#define LINE_COLUMNS 78
-
-/* Wraps at spaces, because journalctl prints catalog lines unchanged. */
-static void print_wrapped(const char *text)
-{
-	size_t column = 0;
-
-	while (*text) {
-		const size_t length = strcspn(text, " ");
-
-		if (column > 0 && column + 1 + length > LINE_COLUMNS) {
-			putchar('\n');
-			column = 0;
-		}
-		column += (size_t)printf("%s%.*s", column > 0 ? " " : "", (int)length, text);
-		text += length;
-		text += strspn(text, " ");
-	}
-	putchar('\n');
-}
 
 static void print_catalog(void)
 {
@@ -44,13 +29,13 @@ static void print_catalog(void)
 		printf("\n-- %s\nSubject: %s\nDefined-By: pathd\n"
 		       "Documentation: man:pathd-events(7)\n\n",
 		       row->id, row->subject);
-		print_wrapped(row->help);
+		wrap_print(stdout, "", row->help); /* journalctl prints the lines unchanged */
 	}
 }
 
 /*
- * Prints `commands` in bold and the object placeholder in italics. Hyphens are escaped so that they
- * can be copied and pasted.
+ * Prints `commands` in bold and the object placeholder in italics. Hyphens and tildes are escaped
+ * so that they can be copied and pasted.
  */
 static void print_roff(const char *text)
 {
@@ -65,6 +50,8 @@ static void print_roff(const char *text)
 			printf("\\f%c", command ? 'B' : 'R');
 		} else if (*text == '-') {
 			printf("\\-");
+		} else if (*text == '~') {
+			printf("\\(ti");
 		} else {
 			putchar(*text);
 		}
@@ -91,13 +78,12 @@ static void print_causes(void)
 	const struct cause_row *row;
 
 	for (size_t i = 0; (row = cause_row_at(i)); i++) {
-		printf(".TP\n.B ");
+		printf("\\%%"); /* do not hyphenate */
 		print_roff(row->name);
-		print_roff(row->hint);
 	}
 }
 
-static void print_manual(void)
+static void print_events_page(void)
 {
 	printf(".\\\" SPDX-License-Identifier: LGPL-2.1-or-later\n"
 	       ".TH PATHD-EVENTS 7 \"\" \"pathd\" \"Miscellaneous\"\n"
@@ -118,22 +104,77 @@ static void print_manual(void)
 	       ".SH EVENTS\n");
 	print_events();
 	printf(".SH ERROR CAUSES\n"
-	       "A command that fails prints one of the hints below. Scripts can read the name of "
-	       "the cause from the field\n"
-	       ".B cause\n"
-	       "in the output of\n"
-	       ".BR \"pathctl \\-\\-json\" .\n");
+	       "With\n.BR \\-\\-json ,\na command that fails reports one of these names in the field\n"
+	       ".BR cause ,\ntogether with a message and a hint:\n.PP\n.ad l\n");
 	print_causes();
 	printf(".SH SEE ALSO\n.BR journalctl (1),\n.BR pathctl (1),\n.BR pathd (8)\n");
 }
 
+static void print_policies(void)
+{
+	for (size_t i = 0; policy_table[i]; i++) {
+		printf(".IP \\(bu 2\n.B ");
+		print_roff(policy_table[i]->name);
+		printf("(%u): %s\n", policy_table[i]->number, policy_table[i]->help);
+	}
+}
+
+/* Returns the number of options in @section. */
+static size_t print_options(const char *section)
+{
+	struct config_option_info info;
+	size_t count = 0;
+	char line[512];
+
+	for (size_t i = 0; config_option_at(i, &info); i++) {
+		if (strcmp(info.section, section) != 0)
+			continue;
+		count++;
+		snprintf(line, sizeof(line), ".TP\n`%s` = %s", info.key, info.default_value);
+		print_roff(line);
+		print_roff(info.help);
+		snprintf(line, sizeof(line), ".br\nValues: %s.", info.values);
+		print_roff(line);
+		if (!info.live)
+			printf("At start only.\n");
+		if (info.plane)
+			printf("Only in the %s data plane.\n", info.plane);
+	}
+	return count;
+}
+
+/* Returns false if the template omits or repeats a section. */
+static bool print_options_page(void)
+{
+	struct config_option_info info;
+	char line[512], section[32];
+	size_t count = 0;
+
+	while (fgets(line, sizeof(line), stdin)) {
+		if (sscanf(line, "@OPTIONS %31[a-z]@", section) == 1)
+			count += print_options(section);
+		else if (strcmp(line, "@POLICIES@\n") == 0)
+			print_policies();
+		else
+			fputs(line, stdout);
+	}
+	return config_option_at(count - 1, &info) && !config_option_at(count, &info);
+}
+
 int main(int count, char **arguments)
 {
-	if (count == 2 && strcmp(arguments[1], "catalog") == 0)
+	const char *text = count == 2 ? arguments[1] : "";
+
+	if (strcmp(text, "catalog") == 0) {
 		print_catalog();
-	else if (count == 2 && strcmp(arguments[1], "manual") == 0)
-		print_manual();
-	else
+	} else if (strcmp(text, "events") == 0) {
+		print_events_page();
+	} else if (strcmp(text, "options") != 0) {
 		return 2;
+	} else if (!print_options_page()) {
+		fprintf(stderr,
+			"the template needs one @OPTIONS line for each section of the option table\n");
+		return 1;
+	}
 	return ferror(stdout) || fflush(stdout) != 0;
 }

@@ -26,16 +26,18 @@ core_lib = static_library(
   gnu_symbol_visibility : 'hidden',
 )
 
-# Generates the documentation of events and causes from the daemon's tables.
+# Generates the documentation of events, causes and options from the daemon's tables.
 doc_texts = executable(
   'doc-texts',
-  files('cause-table.c', 'event-table.c', 'doc-texts.c'),
-  include_directories : include_dir,
+  files('cause-table.c', 'doc-texts.c', 'event-table.c', '../config/option-help.c', '../config/option-table.c'),
+  policies_sources,
+  c_args : ['-D_GNU_SOURCE', '-Wno-unused-parameter'], # the project's arguments apply only to the host
+  include_directories : daemon_includes,
   native : true,
 )
 foreach name, target : {
   'pathd.catalog' : ['catalog', get_option('prefix') / 'lib' / 'systemd' / 'catalog'],
-  'pathd-events.7' : ['manual', get_option('mandir') / 'man7'],
+  'pathd-events.7' : ['events', get_option('mandir') / 'man7'],
 }
   custom_target(
     name,
@@ -46,3 +48,13 @@ foreach name, target : {
     install_dir : target[1],
   )
 endforeach
+custom_target(
+  'pathd.conf.5',
+  input : '../../docs/man/pathd.conf.5.in',
+  output : 'pathd.conf.5',
+  command : [doc_texts, 'options'],
+  feed : true,
+  capture : true,
+  install : true,
+  install_dir : get_option('mandir') / 'man5',
+)

@@ -67,7 +67,7 @@ pathd_tests = {
   },
   'config' : {
     'config' : [config_dep],
-    'config-man' : [config_dep],
+    'config-example' : [config_dep],
     'no-path-policy' : [config_dep],
     'secrets' : [config_dep],
   },

@@ -764,13 +764,13 @@ static void options_of_other_plane_are_listed_as_ignored(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
 		"[session]\ncoalesce = yes\n[map]\nretry-count = 7\n"
-		"allow-second-user = yes\nfailback = manual\n");
+		"partitions = no\nallow-second-user = yes\nfailback = manual\n");
 	char text[100];
 
 	config_ignored_options(config, "kernel", text, sizeof(text));
 	assert_string_equal(text, "coalesce, retry-count");
 	config_ignored_options(config, "engine", text, sizeof(text));
-	assert_string_equal(text, "allow-second-user");
+	assert_string_equal(text, "partitions, allow-second-user");
 	config_ignored_options(config, "kernel", text, 12); /* truncated to fit the buffer */
 	assert_string_equal(text, "coalesce, r");
 }
