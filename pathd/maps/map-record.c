@@ -12,45 +12,25 @@
 
 struct map_record *map_record_find(struct manager *manager, const char *wwid)
 {
-	struct hash_node *node = hash_first(&manager->maps->records_by_wwid, hash_text(wwid));
+	struct map_record *record;
 
-	for (; node; node = hash_next(node)) {
-		struct map_record *record = container_of(node, struct map_record, by_wwid);
-
+	hash_for_each(record, &manager->maps->records_by_wwid, hash_text(wwid), by_wwid)
 		if (strcmp(record->stored.wwid, wwid) == 0)
 			return record;
-	}
 	return NULL;
 }
 
-static bool is_name(const struct manager *manager, const char *name,
-		    const struct map_record *except)
+static bool is_name_or_alias(const struct manager *manager, const char *name,
+			     const struct map_record *except)
 {
-	const struct hash_node *node = hash_first(&manager->maps->records_by_name, hash_text(name));
+	const struct map_record *record;
 
-	for (; node; node = hash_next(node)) {
-		const struct map_record *record = container_of(node, const struct map_record,
-							       by_name);
-
+	hash_for_each(record, &manager->maps->records_by_name, hash_text(name), by_name)
 		if (record != except && strcmp(record->stored.name, name) == 0)
 			return true;
-	}
-	return false;
-}
-
-static bool is_alias(const struct manager *manager, const char *name,
-		     const struct map_record *except)
-{
-	const struct hash_node *node = hash_first(&manager->maps->records_by_alias,
-						  hash_text(name));
-
-	for (; node; node = hash_next(node)) {
-		const struct map_record *record = container_of(node, const struct map_record,
-							       by_alias);
-
+	hash_for_each(record, &manager->maps->records_by_alias, hash_text(name), by_alias)
 		if (record != except && strcmp(record->stored.alias, name) == 0)
 			return true;
-	}
 	return false;
 }
 
@@ -61,8 +41,7 @@ bool map_name_taken(struct manager *manager, const char *name, const struct map_
 	/* /dev/mapper/control is the control device of device-mapper. */
 	if (manager->setup.plane_ops->host && strcmp(name, "control") == 0)
 		return true;
-	return (named && named != except) || is_name(manager, name, except) ||
-	       is_alias(manager, name, except);
+	return (named && named != except) || is_name_or_alias(manager, name, except);
 }
 
 static void index_names(struct manager *manager, struct map_record *record)
