@@ -41,7 +41,8 @@ static int send_command(struct dsm_barrier *barrier, struct fault *fault)
 	struct dsm_probe_command *command = &barrier->command;
 
 	if (barrier->series.commands == COMMANDS_MAX)
-		return fault_set(fault, -ELOOP, "%s: giving up after %d commands",
+		return fault_set(fault, -ELOOP,
+				 "%s: giving up after %d commands without a usable response",
 				 step_names[barrier->step], COMMANDS_MAX);
 	memset(command, 0, sizeof(*command));
 	command->data_in_length = barrier->step == SYNCHRONIZE ? 0 : barrier->block_bytes;

@@ -311,11 +311,13 @@ void dsm_identity_describe_refusal(const struct dsm_identity *map, const struct 
 	case DSM_IDENTITY_REASON_NONE:
 		break;
 	case DSM_IDENTITY_REASON_WEAK:
-		append(text, size, "the LUN's identifier matches, but may not be unique: %s",
+		append(text, size,
+		       "the LUN's identifier matches the map's, but may not be unique: %s",
 		       dsm_identity_weakness_text(path->weakness));
 		break;
 	case DSM_IDENTITY_REASON_DESIGNATOR:
-		append(text, size, "only some designators (VPD 83h) match");
+		append(text, size,
+		       "only some of the LUN's designators (VPD 83h) match those of the map");
 		append_differences(text, size, map, path);
 		break;
 	case DSM_IDENTITY_REASON_SERIAL:

@@ -158,7 +158,8 @@ static int accept_inquiry(struct dsm_probe *probe, const uint8_t *data, size_t l
 		return fault_set(fault, -ENOTSUP, "INQUIRY: device type %02xh is not a disk",
 				 inquiry.product.device_type);
 	if (dsm_product_is_management(&inquiry.product) && !probe->config.management_luns)
-		return fault_set(fault, -ENOTSUP, "INQUIRY: %s is an array management LUN",
+		return fault_set(fault, -ENOTSUP,
+				 "INQUIRY: %s is an array management LUN, not a disk",
 				 inquiry.product.product);
 	return PROBE_STEP_ACCEPTED;
 }

@@ -31,7 +31,8 @@ void dsm_probe_init(struct dsm_probe *probe, const struct dsm_probe_config *conf
 static int send_command(struct dsm_probe *probe, struct fault *fault)
 {
 	if (probe->series.commands == DSM_PROBE_COMMANDS_MAX)
-		return fault_set(fault, -ELOOP, "%s: giving up after %u commands",
+		return fault_set(fault, -ELOOP,
+				 "%s: giving up after %u commands without a usable response",
 				 dsm_probe_step_name(probe->step), DSM_PROBE_COMMANDS_MAX);
 	probe_step_build(probe->step, &probe->command);
 	probe->command.timeout_ms = probe->config.command_timeout_ms;

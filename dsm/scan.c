@@ -26,7 +26,9 @@ static int send_command(struct dsm_scan *scan, struct fault *fault)
 	const uint32_t bytes = DSM_SCAN_BYTES((uint32_t)scan->capacity);
 
 	if (scan->series.commands == SCAN_COMMANDS_MAX)
-		return fault_set(fault, -ELOOP, "REPORT LUNS: giving up after %u commands",
+		return fault_set(fault, -ELOOP,
+				 "REPORT LUNS: giving up after %u commands without a usable "
+				 "response",
 				 SCAN_COMMANDS_MAX);
 	scan->command.cdb_length = (uint8_t)scsi_cdb_report_luns(scan->command.cdb, bytes);
 	scan->command.data_in_length = bytes;

@@ -37,7 +37,7 @@ static int read_host(const char *text, size_t length, bool ipv6, char host[ISCSI
 	bool zone = false; /* the zone keeps its case: enP1p1s0 is not enp1p1s0 */
 
 	if (length == 0)
-		return fault_set(fault, -EINVAL, "the host is missing");
+		return fault_set(fault, -EINVAL, "the address is incomplete: the host is missing");
 	if (length >= ISCSI_HOST_SIZE)
 		return fault_set(fault, -EINVAL, "the host name is longer than %d bytes",
 				 ISCSI_HOST_SIZE - 1);

@@ -140,7 +140,8 @@ static int check_incoming(const struct iscsi_auth *auth, struct fault *fault)
 		return result;
 	if (auth->methods & ISCSI_AUTH_NONE)
 		return fault_set(fault, -EINVAL,
-				 "mutual CHAP cannot be combined with AuthMethod=None");
+				 "mutual CHAP cannot be combined with a login that also offers "
+				 "AuthMethod=None");
 	/*
 	 * With identical secrets, an attacker could authenticate by making us compute the response
 	 * to our own challenge. RFC 7143, 9.2.1.

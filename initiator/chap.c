@@ -76,7 +76,7 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
 				       "target accepts none of the offered CHAP algorithms");
 	if (!read_octet(text, &algorithm))
-		return fault_set(fault, -EPROTO, "CHAP_A=%s is not a number",
+		return fault_set(fault, -EPROTO, "target sent CHAP_A=%s, which is not a number",
 				 iscsi_text_sanitize(text, strlen(text), shown));
 	for (size_t i = 0; i < count; i++) {
 		if (algorithms[i] == algorithm) {
@@ -143,7 +143,7 @@ int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
 	int result;
 
 	if (!algorithm_text)
-		return fault_set(fault, -EPROTO, "target sent no CHAP_A");
+		return fault_set(fault, -EPROTO, "target sent no CHAP algorithm (CHAP_A)");
 	result = choose_algorithm(chap, algorithm_text, fault);
 	if (result < 0)
 		return result;
@@ -151,15 +151,18 @@ int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
 		return fault_set(fault, -EPROTO, "target sent no %s",
 				 identifier_text ? "CHAP_C" : "CHAP_I");
 	if (!read_octet(identifier_text, &identifier))
-		return fault_set(fault, -EPROTO, "CHAP_I is not a number from 0 to 255");
+		return fault_set(fault, -EPROTO,
+				 "target sent a CHAP_I that is not a number from 0 to 255");
 	if (binary_value_parse(challenge_text, challenge, sizeof(challenge), &length) < 0)
 		return fault_set(fault, -EPROTO,
-				 "CHAP_C is not a hexadecimal or base64 value of 1 to %d bytes",
+				 "target sent a CHAP_C that is not a hexadecimal or base64 value "
+				 "of 1 to %d bytes",
 				 ISCSI_CHAP_CHALLENGE_MAX);
 	chap->our_challenge_length = (uint8_t)iscsi_chap_digest_length(chap->algorithm);
 	if (is_reflected(chap, challenge, length))
 		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
-				       "target reflected the initiator's CHAP challenge");
+				       "target reflected the initiator's own CHAP challenge, which "
+				       "may be an attack");
 	result = iscsi_chap_response(chap->algorithm, identifier, &auth->outgoing, challenge,
 				     length, response, fault);
 	if (result == 0)

@@ -46,7 +46,7 @@ int isns_list_add_name(struct isns_list *list, const char *name, struct fault *f
 	struct fault why = { 0 };
 
 	if (list->count++ == ISNS_TARGETS_MAX)
-		return fault_set(fault, -EFBIG, "server lists more than %d targets",
+		return fault_set(fault, -EFBIG, "the iSNS server lists more than %d targets",
 				 ISNS_TARGETS_MAX);
 	if (iscsi_target_normalize(name, folded, &why) == 0)
 		return isns_buffer_add(&list->names, name, strlen(name) + 1, fault);
@@ -60,7 +60,8 @@ static int add_key(struct isns_list *list, const char *key, const char *value, s
 	const size_t length = (size_t)snprintf(pair, sizeof(pair), "%s=%s", key, value) + 1;
 
 	if (length > ISCSI_DISCOVERY_TEXT_MAX - list->text.length)
-		return fault_set(fault, -EFBIG, "server's target list is larger than %u bytes",
+		return fault_set(fault, -EFBIG,
+				 "the iSNS server's target list is larger than %u bytes",
 				 ISCSI_DISCOVERY_TEXT_MAX);
 	return isns_buffer_add(&list->text, pair, length, fault);
 }

@@ -175,7 +175,7 @@ static int status_error(const struct isns_query *query, uint32_t status, struct 
 			 access_denied                   ? -EACCES
 			 : status == ISNS_STATUS_VERSION ? -EPROTONOSUPPORT
 							 : -EREMOTEIO,
-			 "server returned %s%s%s", isns_status_format(status, text),
+			 "iSNS server returned %s%s%s", isns_status_format(status, text),
 			 query->summary.register_error[0] ? "; " : "",
 			 query->summary.register_error);
 }
@@ -262,9 +262,11 @@ static int on_next_node(struct isns_query *query, const struct response *respons
 	if (!isns_attribute_find(response->keys, ISNS_TAG_NAME, &name) ||
 	    strcmp((const char *)name.value, query->last_node) == 0)
 		return fault_set(fault, -EPROTO,
-				 "server's DevGetNext response contains no new node");
+				 "the iSNS server's list of nodes does not advance: its DevGetNext "
+				 "response contains no new node");
 	if (query->node_count++ == ISNS_NODES_MAX)
-		return fault_set(fault, -EFBIG, "server lists more than %d nodes", ISNS_NODES_MAX);
+		return fault_set(fault, -EFBIG, "the iSNS server lists more than %d nodes",
+				 ISNS_NODES_MAX);
 	memcpy(query->last_node, name.value, name.length);
 	if (isns_attribute_find(response->operating, ISNS_TAG_NODE_TYPE, &type) &&
 	    get_be32(type.value) & NODE_TARGET)
@@ -346,8 +348,8 @@ int isns_query_receive(struct isns_query *query, const uint8_t *bytes, size_t le
 	if (message->function != (query->function | ISNS_RESPONSE) ||
 	    message->transaction != query->transaction)
 		return fault_set(fault, -EPROTO,
-				 "server responded to function %u, transaction %u; expected "
-				 "function %u, transaction %u",
+				 "the iSNS server responded to function %u, transaction %u; "
+				 "expected function %u, transaction %u",
 				 message->function & ~ISNS_RESPONSE, message->transaction,
 				 query->function, query->transaction);
 	response.status = get_be32(message->payload.bytes);

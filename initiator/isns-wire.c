@@ -203,7 +203,8 @@ int isns_response_decode(const struct isns_wire *wire, struct isns_attributes *k
 		if (attribute.length % 4 != 0 ||
 		    (attribute.length > 0 && !is_valid_for_tag(&attribute)))
 			return fault_set(fault, -EPROTO,
-					 "server sent a malformed attribute %u of %u bytes",
+					 "the iSNS server sent a malformed attribute %u of %u "
+					 "bytes",
 					 attribute.tag, attribute.length);
 		if (attribute.tag == ISNS_TAG_DELIMITER && !delimited) {
 			delimited = true;
@@ -212,7 +213,8 @@ int isns_response_decode(const struct isns_wire *wire, struct isns_attributes *k
 		}
 	}
 	if (left.length > 0)
-		return fault_set(fault, -EPROTO, "server's response has a truncated attribute");
+		return fault_set(fault, -EPROTO,
+				 "the iSNS server's response has a truncated attribute");
 	return 0;
 }
 
@@ -237,12 +239,12 @@ static int on_header(struct isns_wire *wire, struct fault *fault)
 
 	if (get_be16(wire->header) != VERSION)
 		return fault_set(fault, -EPROTONOSUPPORT,
-				 "server uses iSNS version %u; only version %d is supported",
+				 "the iSNS server uses version %u; only version %d is supported",
 				 get_be16(wire->header), VERSION);
 	if (get_be16(wire->header + 6) & FLAG_AUTHENTICATION)
 		return fault_set(fault, -EPROTO,
-				 "server sent an authenticated iSNS message, which pathd "
-				 "does not support");
+				 "the iSNS server sent an authenticated message, which pathd does "
+				 "not support");
 	if (message->pdus == 0) {
 		message->function = function;
 		message->transaction = transaction;
@@ -251,11 +253,12 @@ static int on_header(struct isns_wire *wire, struct fault *fault)
 	if (function != message->function || transaction != message->transaction ||
 	    sequence != message->pdus)
 		return fault_set(fault, -EPROTO,
-				 "server sent PDU %u of transaction %u; expected PDU %u of "
-				 "transaction %u",
+				 "the iSNS server sent PDU %u of transaction %u; expected PDU %u "
+				 "of transaction %u",
 				 sequence, transaction, message->pdus, message->transaction);
 	if (message->pdus++ == ISNS_PDUS_MAX || length > wire->limit - message->payload.length)
-		return fault_set(fault, -EFBIG, "server's message exceeds %zu bytes or %d PDUs",
+		return fault_set(fault, -EFBIG,
+				 "the iSNS server's message exceeds %zu bytes or %d PDUs",
 				 wire->limit, ISNS_PDUS_MAX);
 	wire->payload_left = length;
 	return 0;
@@ -273,7 +276,7 @@ static int reply_to_request(struct isns_wire *wire, struct fault *fault)
 	struct isns_attribute first;
 
 	if (wire->server_requests++ == ISNS_SERVER_REQUESTS_MAX)
-		return fault_set(fault, -EFBIG, "server sent more than %d requests",
+		return fault_set(fault, -EFBIG, "the iSNS server sent more than %d requests",
 				 ISNS_SERVER_REQUESTS_MAX);
 	isns_encode_begin(wire, message->function | ISNS_RESPONSE, 0, message->transaction);
 	append_number(wire, known ? ISNS_STATUS_GOOD : ISNS_STATUS_NOT_SUPPORTED);
@@ -312,7 +315,7 @@ int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t lengt
 	if (!(wire->message.function & ISNS_RESPONSE))
 		return reply_to_request(wire, fault);
 	if (wire->message.payload.length < 4)
-		return fault_set(fault, -EPROTO, "server's response has no status");
+		return fault_set(fault, -EPROTO, "the iSNS server's response has no status");
 	return 1;
 }
 
@@ -347,5 +350,6 @@ int isns_listener_receive(struct isns_wire *wire, const uint8_t *bytes, size_t l
 {
 	const int code = isns_wire_receive(wire, bytes, length, fault);
 
-	return code > 0 ? fault_set(fault, -EPROTO, "server sent an unsolicited response") : code;
+	return code > 0 ? fault_set(fault, -EPROTO, "the iSNS server sent an unsolicited response")
+			: code;
 }

@@ -97,7 +97,7 @@ static int check_duplicate(struct iscsi_login *login, struct received_keys *rece
 		return fault_set(fault, -EPROTO, "target sent %s twice, with different values",
 				 key->name);
 	if (++received_keys->repeated > REPEATED_KEYS_MAX)
-		return fault_set(fault, -EPROTO, "target repeated more than %d keys",
+		return fault_set(fault, -EPROTO, "target repeated more than %d login keys",
 				 REPEATED_KEYS_MAX);
 	login->negotiated.deviations |= ISCSI_DEVIATION_REPEATED_KEY;
 	return 1;
@@ -109,7 +109,7 @@ static int handle_unknown_key(struct iscsi_login *login, struct received_keys *r
 	char key[ISCSI_KEY_MAX + 1];
 
 	if (++received_keys->unknown > UNKNOWN_KEYS_MAX)
-		return fault_set(fault, -EPROTO, "target sent more than %d unknown keys",
+		return fault_set(fault, -EPROTO, "target sent more than %d unknown login keys",
 				 UNKNOWN_KEYS_MAX);
 	if (iscsi_key_response_kind(pair->value) != ISCSI_KEY_RESPONSE_VALUE)
 		return 0;
@@ -190,7 +190,10 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 	}
 	/* The target might apply this parameter, although it has not been negotiated. */
 	if (!(key->uses & stage))
-		return fault_set(fault, -EPROTO, "target sent %s in the security stage", key->name);
+		return fault_set(fault, -EPROTO,
+				 "target sent %s in the security stage of the login, where it is "
+				 "not allowed",
+				 key->name);
 	result = handle_text_key(login, received_keys, pair, fault);
 	if (result != 0)
 		return result < 0 ? result : 0;
@@ -297,7 +300,9 @@ static int check_step(const struct iscsi_login *login, const struct received_key
 		stray = "a CHAP challenge";
 	else if ((received_keys->chap_n || received_keys->chap_r) && step != LOGIN_AUTH_RESPONSE)
 		stray = "a CHAP response";
-	return stray ? fault_set(fault, -EPROTO, "target sent %s out of order", stray) : 0;
+	return stray ? fault_set(fault, -EPROTO, "target sent %s out of order during the login",
+				 stray)
+		     : 0;
 }
 
 static int on_security(struct iscsi_login *login, const struct received_keys *received_keys,
@@ -358,7 +363,8 @@ static int finish(struct iscsi_login *login, const struct iscsi_login_response *
 	negotiated->deviations |= login->negotiation.deviations;
 	if (login->config.tsih != 0 && response->tsih != login->config.tsih)
 		return fault_set(fault, -EPROTO,
-				 "target responded with TSIH 0x%04x instead of 0x%04x",
+				 "target responded with the session handle (TSIH) 0x%04x instead "
+				 "of 0x%04x",
 				 response->tsih, login->config.tsih);
 	negotiated->tsih = response->tsih;
 	negotiated->chap_algorithm = login->chap.algorithm;

@@ -194,7 +194,8 @@ static int on_header(struct iscsi_login *login, struct fault *fault)
 		return fault_set(fault, -EPROTO, "target sent a %s during the login",
 				 iscsi_opcode_name(frame.opcode));
 	if (frame.data_bytes > sizeof(login->text) - login->text_length)
-		return fault_set(fault, -EPROTO, "target sent more than %d bytes of text",
+		return fault_set(fault, -EPROTO,
+				 "target sent more than %d bytes of login parameters",
 				 ISCSI_LOGIN_TEXT_MAX);
 	return (int)intake_expect(&login->intake, &frame,
 				  (uint8_t *)login->text + login->text_length);

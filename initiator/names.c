@@ -192,7 +192,10 @@ int iscsi_name_of_host(const char *host, unsigned int year, unsigned int month,
 	}
 	domain = strchr(folded, '.');
 	if (!domain || is_private_domain(domain + 1))
-		return fault_set(fault, -ENOENT, "host '%.64s' has no public domain name", host);
+		return fault_set(fault, -ENOENT,
+				 "cannot generate an initiator name: host '%.64s' has no public "
+				 "domain name",
+				 host);
 	*domain++ = '\0';
 	length = (size_t)snprintf(name, sizeof(name), "iqn.%04u-%02u.", year, month);
 	length += put_reversed(domain, name + length);

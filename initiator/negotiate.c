@@ -266,7 +266,8 @@ int negotiation_finish(const struct negotiation *negotiation, struct iscsi_param
 	if (!(negotiation->header_digests & 1U << result[ISCSI_KEY_HEADER_DIGEST]) ||
 	    !(negotiation->data_digests & 1U << result[ISCSI_KEY_DATA_DIGEST]))
 		return fault_set_cause(fault, CAUSE_DIGEST_NEGOTIATION_FAILED, -EPROTO,
-				       "target did not accept the required digests");
+				       "target did not accept the required digests (header-digest "
+				       "or data-digest)");
 	*out = (struct iscsi_parameters){
 		.header_digest = result[ISCSI_KEY_HEADER_DIGEST] == DIGEST_CRC32C,
 		.data_digest = result[ISCSI_KEY_DATA_DIGEST] == DIGEST_CRC32C,

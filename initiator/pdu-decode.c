@@ -309,7 +309,8 @@ int iscsi_reject_decode(struct iscsi_reject *pdu, const uint8_t *bhs, struct fau
 		return result;
 	if (data_bytes < ISCSI_BHS_BYTES)
 		return fault_set(fault, -EPROTO,
-				 "target sent a Reject with only %u bytes of the rejected header",
+				 "target sent a Reject PDU with only %u bytes of the rejected "
+				 "header",
 				 data_bytes);
 	pdu->reason = bhs[2];
 	pdu->stat_sn = get_be32(bhs + 24);

@@ -419,7 +419,7 @@ int session_on_pdu(struct iscsi_session *session, struct iscsi_event *event, str
 	case ISCSI_OPCODE_REJECT:
 		return on_reject(session, event, fault);
 	default:
-		return fault_set(fault, -EPROTO, "target sent a %s in full-feature phase",
+		return fault_set(fault, -EPROTO, "target sent a %s after the login had completed",
 				 iscsi_opcode_name(opcode));
 	}
 }

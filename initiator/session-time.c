@@ -89,7 +89,7 @@ static uint64_t inactivity_deadline_ms(const struct iscsi_session *session)
 static int check_inactivity(struct iscsi_session *session, uint64_t now_ms, struct fault *fault)
 {
 	if (now_ms >= inactivity_deadline_ms(session))
-		return fault_set(fault, -ETIMEDOUT, "nothing received for %u ms",
+		return fault_set(fault, -ETIMEDOUT, "nothing received from the target for %u ms",
 				 session->timers.inactivity_timeout_ms);
 	if (now_ms >= ping_due_ms(session) && session->state == SESSION_ACTIVE)
 		iscsi_session_ping(session);

@@ -13,10 +13,12 @@ static int check_config(const struct iscsi_session_config *config,
 			const struct iscsi_parameters *parameters, struct fault *fault)
 {
 	if (config->slots < 1 || config->slots > ISCSI_SESSION_SLOTS_MAX)
-		return fault_set(fault, -EINVAL, "%u slots: must be 1 to %u", config->slots,
-				 ISCSI_SESSION_SLOTS_MAX);
+		return fault_set(fault, -EINVAL,
+				 "a session cannot have %u command slots: must be 1 to %u",
+				 config->slots, ISCSI_SESSION_SLOTS_MAX);
 	if (config->cdb_bytes_max < 16 || config->cdb_bytes_max > ISCSI_CDB_BYTES_MAX)
-		return fault_set(fault, -EINVAL, "CDBs of %u bytes: must be 16 to %u",
+		return fault_set(fault, -EINVAL,
+				 "a session cannot have CDBs of %u bytes: must be 16 to %u",
 				 config->cdb_bytes_max, ISCSI_CDB_BYTES_MAX);
 	if (config->timers.path_timeout_ms < 1 || config->timers.nop_interval_ms < 1 ||
 	    config->timers.management_timeout_ms < 1)

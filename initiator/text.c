@@ -32,7 +32,7 @@ static int split(const char *string, size_t length, struct iscsi_text_pair *pair
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
 
 	if (!equals)
-		return fault_set(fault, -EPROTO, "text '%s' has no '='",
+		return fault_set(fault, -EPROTO, "iSCSI parameter '%s' has no '='",
 				 iscsi_text_sanitize(string, length, shown));
 	*pair = (struct iscsi_text_pair){
 		.key = string,
@@ -41,7 +41,8 @@ static int split(const char *string, size_t length, struct iscsi_text_pair *pair
 		.value_length = length - (size_t)(equals - string) - 1,
 	};
 	if (pair->key_length == 0 || pair->key_length > ISCSI_KEY_MAX)
-		return fault_set(fault, -EPROTO, "a text key has %zu bytes; must be 1 to %d",
+		return fault_set(fault, -EPROTO,
+				 "the name of an iSCSI parameter has %zu bytes; must be 1 to %d",
 				 pair->key_length, ISCSI_KEY_MAX);
 	return 0;
 }
@@ -52,12 +53,14 @@ static int check_characters(const struct iscsi_text_pair *pair, struct fault *fa
 
 	for (size_t i = 0; i < pair->key_length; i++)
 		if (!is_printable(pair->key[i]))
-			return fault_set(fault, -EPROTO, "text key '%s' has an illegal character",
+			return fault_set(fault, -EPROTO,
+					 "iSCSI parameter name '%s' has an illegal character",
 					 iscsi_text_sanitize(pair->key, pair->key_length, shown));
 	/* Allow bytes above 0x7f, because aliases are UTF-8. */
 	for (size_t i = 0; i < pair->value_length; i++)
 		if ((unsigned char)pair->value[i] < ' ' || pair->value[i] == 0x7f)
-			return fault_set(fault, -EPROTO, "%s has a value with control characters",
+			return fault_set(fault, -EPROTO,
+					 "iSCSI parameter %s has a value with control characters",
 					 iscsi_text_sanitize(pair->key, pair->key_length, shown));
 	return 0;
 }
@@ -77,7 +80,7 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	string = reader->bytes + reader->offset;
 	length = strnlen(string, reader->length - reader->offset);
 	if (length == reader->length - reader->offset)
-		return fault_set(fault, -EPROTO, "text '%s' is not NUL-terminated",
+		return fault_set(fault, -EPROTO, "iSCSI parameter '%s' is not NUL-terminated",
 				 iscsi_text_sanitize(string, length, shown));
 	if (split(string, length, pair, fault) < 0)
 		return -EPROTO;
@@ -86,7 +89,8 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	pair->known = iscsi_key_find(pair->key, pair->key_length);
 	limit = pair->known ? pair->known->value_max : ISCSI_VALUE_MAX;
 	if (pair->value_length > limit)
-		return fault_set(fault, -EPROTO, "%s has a value of %zu bytes; the limit is %zu",
+		return fault_set(fault, -EPROTO,
+				 "iSCSI parameter %s has a value of %zu bytes; the limit is %zu",
 				 iscsi_text_sanitize(pair->key, pair->key_length, shown),
 				 pair->value_length, limit);
 	reader->offset += length + 1;
@@ -103,14 +107,20 @@ int iscsi_text_write(struct iscsi_text_writer *writer, struct fault *fault, cons
 	int length;
 
 	if (begin >= room)
-		return fault_set(fault, -EMSGSIZE, "text key %s does not fit in the buffer", key);
+		return fault_set(fault, -EMSGSIZE,
+				 "iSCSI parameter %s does not fit in the "
+				 "request",
+				 key);
 	memcpy(to, key, begin - 1);
 	to[begin - 1] = '=';
 	va_start(arguments, format);
 	length = vsnprintf(to + begin, room - begin, format, arguments);
 	va_end(arguments);
 	if (length < 0 || (size_t)length >= room - begin)
-		return fault_set(fault, -EMSGSIZE, "text key %s does not fit in the buffer", key);
+		return fault_set(fault, -EMSGSIZE,
+				 "iSCSI parameter %s does not fit in the "
+				 "request",
+				 key);
 	writer->length += begin + (size_t)length + 1;
 	return 0;
 }

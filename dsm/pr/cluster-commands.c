@@ -94,12 +94,13 @@ static bool may_have_foreign_key(const struct dsm_cluster *cluster,
 }
 
 static const char foreign_key_text[] =
-	"the node was never seen with a key of this cluster, and may own a foreign key on this LUN; "
-	"see `pathctl pr keys`, or use --force if the node is powered off";
+	"the node to fence was never seen with a key of this cluster, and may own one of the other "
+	"keys on this LUN; see `pathctl pr keys`, or use --force if the node is powered off";
 
 static const char hidden_key_text[] =
-	"the arbiter may hide the key of a former member, so its fence would fail; if that node is "
-	"powered off, run `pathctl pr fence NODE --all --force`";
+	"a former cluster member cannot be fenced, because the arbiter LUN may hide its key while "
+	"it is disconnected; if that node is powered off, run `pathctl pr fence NODE --all "
+	"--force`";
 
 static bool finish(struct dsm_cluster_command *command, struct dsm_cluster_lun *lun,
 		   enum dsm_cluster_action_kind kind, int result, const char *text,
@@ -209,19 +210,21 @@ static int check_start(const struct dsm_cluster *cluster, const struct dsm_clust
 
 	if (force && !command->lun && has(command, FORCE_IS_RISKY) &&
 	    (view->foreign_key != 0 || !view->keys_known)) {
-		*text = "the LUN has or may have foreign keys; to force the request, specify this "
-			"map by name";
+		*text = "the LUN has or may have keys from outside this cluster; to force the "
+			"request, specify this map by name instead of --all";
 		return -EBUSY;
 	}
 	if (is_op(command, DSM_RESERVATION_PREEMPT) && !force && command->lun &&
 	    lun != cluster->arbiter && roster_is_member(cluster, command->request.key)) {
-		*text = "that node is a member, and would register again; use `pathctl pr fence`";
+		*text = "the key belongs to a cluster member, which would register it again; use "
+			"`pathctl pr fence`";
 		return -EBUSY;
 	}
 	if (lun != cluster->arbiter)
 		return 0;
 	if (is_op(command, DSM_RESERVATION_JOIN) && has_lost_key(view)) {
-		*text = "this node has lost its membership; run `pathctl pr unfence --all`";
+		*text = "this node is no longer a cluster member, because its key on the arbiter "
+			"LUN is gone; run `pathctl pr unfence --all`";
 		return view->record->intent == DSM_RESERVATION_FENCED ? -EKEYREVOKED : -ENOKEY;
 	}
 	/* The fence would fail on that LUN, and leave both nodes without access. */
@@ -231,8 +234,9 @@ static int check_start(const struct dsm_cluster *cluster, const struct dsm_clust
 		return -EKEYREVOKED;
 	}
 	if (is_op(command, DSM_RESERVATION_LEAVE) && !force && uses_other_luns(cluster)) {
-		*text = "this is the arbiter, and other nodes would remove this node's keys from all "
-			"LUNs; run `pathctl pr leave --all`";
+		*text = "this is the arbiter LUN, which defines the cluster's members: other nodes "
+			"would remove this node's keys from all LUNs; run `pathctl pr leave "
+			"--all`";
 		return -EBUSY;
 	}
 	return 0;
@@ -274,8 +278,9 @@ static bool skip_missing(struct dsm_cluster *cluster, struct dsm_cluster_command
 	if (view.may_open && is_op(command, DSM_RESERVATION_FENCE))
 		return cluster_feed(action, lun, DSM_RESERVATION_CLOSE);
 	return finish(command, lun, DSM_CLUSTER_MISSING, 0,
-		      lun->optional ? "optional LUN is missing: skipped"
-				    : "the target no longer presents the LUN: skipped",
+		      lun->optional ? "skipped: the LUN is missing, and is listed in "
+				      "optional-for-fencing"
+				    : "skipped: the target no longer presents the LUN",
 		      action);
 }
 
@@ -407,7 +412,8 @@ static void repeat_fence(const struct dsm_cluster *cluster, struct dsm_cluster_c
 		return;
 	}
 	command->result = -ENODATA;
-	command->text = "the node keeps registering on the arbiter again";
+	command->text = "the fence does not last: the fenced node keeps registering its key on the "
+			"arbiter LUN again";
 }
 
 /* Turn a success into an error if the request has not reached the goal of the command. */
@@ -551,7 +557,8 @@ bool commands_advance(struct dsm_cluster *cluster, struct dsm_cluster_action *ac
 			continue;
 		if (!command->applied && command->result == 0) {
 			command->result = -EKEYREJECTED;
-			command->text = "nothing was changed: this node uses none of the LUNs";
+			command->text = "nothing was changed: this node is not registered on any "
+					"of the LUNs";
 		}
 		cluster->slots &= ~bit_of(command);
 		if (is_op(command, DSM_RESERVATION_FENCE))

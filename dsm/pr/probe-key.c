@@ -184,8 +184,8 @@ static int on_initial_keys(struct dsm_probe_key *probe, const struct keys *keys,
 		return go_to(probe, STATUS_KNOWN);
 	if (keys->own || keys->others)
 		return fault_set(fault, -EBUSY,
-				 "cannot register a probe key: the LUN already has "
-				 "reservation keys");
+				 "cannot register a temporary key to compare the paths: the LUN "
+				 "already has reservation keys");
 	if (probe->step == KEYS_KNOWN)
 		return go_to(probe, KEYS_NEW);
 	probe->key = choose_key(probe);
@@ -218,12 +218,14 @@ static int on_full_status(struct dsm_probe_key *probe, const struct dsm_probe_ev
 	}
 	if (probe->step == STATUS_NEW)
 		return fault_set(fault, -EXDEV,
-				 "the new path does not report the reservation key of the "
-				 "map's existing path");
+				 "the new path does not report the reservation key of the map's "
+				 "existing path, so it may lead to another LUN");
 	return nameless ? fault_set(fault, -EOPNOTSUPP,
-				    "the LUN does not report which I_T nexus registered a key")
+				    "cannot compare the paths: the LUN does not report which "
+				    "session registered a reservation key")
 			: fault_set(fault, -EAGAIN,
-				    "the map's existing path has no reservation key yet");
+				    "cannot compare the paths yet: the map's existing path has no "
+				    "reservation key");
 }
 
 /* Preempt stale probe keys now, because PREEMPT requires a registration. */
@@ -239,8 +241,8 @@ static int on_search(struct dsm_probe_key *probe, const struct keys *keys, uint6
 		return series_sleep(&probe->series, now_ms + SEARCH_DELAY_MS);
 	if (!keys->has_probe_key)
 		fault_set(&probe->result, -EXDEV,
-			  "a probe key registered on the new path is not visible on the map's "
-			  "existing path");
+			  "a temporary key registered on the new path is not visible on the map's "
+			  "existing path, so they may lead to different LUNs");
 	return go_to(probe, REMOVE);
 }
 
@@ -261,9 +263,11 @@ static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *ev
 		return probe->step == SEARCH ? go_to(probe, REMOVE) : -EPROTO;
 	switch (probe->step) {
 	case CONFIRM:
-		return keys.has_probe_key ? sweep(probe, 0)
-					  : fault_set(fault, -EOPNOTSUPP,
-						      "the LUN did not accept the probe key");
+		return keys.has_probe_key
+			       ? sweep(probe, 0)
+			       : fault_set(fault, -EOPNOTSUPP,
+					   "the LUN did not accept the temporary reservation key "
+					   "that pathd uses to compare paths");
 	case SEARCH:
 		return on_search(probe, &keys, event->now_ms);
 	case CHECK:
@@ -271,9 +275,9 @@ static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *ev
 			return finish(probe, fault);
 		return ++probe->removals < REMOVALS_MAX
 			       ? go_to(probe, REMOVE)
-			       : fault_set(
-					 fault, -EIO,
-					 "cannot unregister the probe key: the LUN still reports it");
+			       : fault_set(fault, -EIO,
+					   "cannot unregister the temporary key that pathd used to "
+					   "compare paths: the LUN still reports it");
 	default:
 		return on_initial_keys(probe, &keys, fault);
 	}
@@ -309,12 +313,15 @@ static int on_read_failed(struct dsm_probe_key *probe, const struct probe_comman
 		return go_to(probe, REMOVE);
 	}
 	if (result->result == PROBE_STATUS_CONFLICT)
-		return fault_set(fault, -EBUSY, "the LUN is reserved by another initiator");
+		return fault_set(fault, -EBUSY,
+				 "cannot compare the paths: the LUN is reserved by another "
+				 "initiator");
 	if (result->result != PROBE_STATUS_REFUSED)
 		return probe_fault(result, &event->outcome, reading, fault);
 	return fault_set(fault, -EOPNOTSUPP, "%s",
 			 is_full_status_step(probe)
-				 ? "the LUN does not support READ FULL STATUS"
+				 ? "cannot compare the paths: the LUN does not support READ FULL "
+				   "STATUS"
 				 : "the LUN does not support persistent reservations");
 }
 

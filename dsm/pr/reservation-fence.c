@@ -25,7 +25,8 @@ static bool ensure_commands_finished(struct dsm_reservation *pr,
 	if (request->failed_aborts >= ABORT_ATTEMPTS_MAX)
 		reservation_request_finish(
 			pr, -EIO,
-			"the key was removed, but the node's commands may still be running: %s",
+			"the fenced node's key was removed, but its commands may still be running: "
+			"%s",
 			config->checks_at_execution ? "SYNCHRONIZE CACHE failed"
 						    : "the LUN reset failed");
 	else
@@ -47,15 +48,15 @@ static void refuse_without_abort(struct dsm_reservation *pr)
 {
 	reservation_request_finish(
 		pr, -EOPNOTSUPP,
-		"the LUN does not support PREEMPT AND ABORT, which abort=require demands");
+		"the LUN does not support PREEMPT AND ABORT, but pathd.conf has abort = require");
 }
 
 static void refuse_unverified_gateway(struct dsm_reservation *pr)
 {
 	reservation_request_finish(
 		pr, -ENODATA,
-		"a portal of the LUN is unreachable, and was never seen to share "
-		"its keys with the others; restore that portal or log out of it");
+		"a portal of the LUN is unreachable, and may keep its own list of reservation "
+		"keys; restore that portal or log out of it");
 }
 
 static void send_preempt(struct dsm_reservation *pr, struct dsm_reservation_nexus *through)
@@ -182,7 +183,9 @@ bool reservation_preempt_unregistered(struct dsm_reservation *pr)
 {
 	if (pr->cur_request.params.op == DSM_RESERVATION_CHECK_FENCE ||
 	    pr->observed.peer_key_count == 0) {
-		reservation_request_finish(pr, 0, "not used by this node; no key to remove");
+		reservation_request_finish(pr, 0,
+					   "this node does not use the LUN, and there is no key to "
+					   "remove");
 		return false;
 	}
 	pr->cur_request.as_new = true;

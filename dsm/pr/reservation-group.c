@@ -266,7 +266,7 @@ void reservation_drop_unlisted(struct dsm_reservation *pr)
 		    !nexus->group_has_own_key)
 			reservation_backoff(
 				pr, nexus,
-				"the key is not visible in this path's target port group");
+				"this node's key is not visible in this path's target port group");
 	}
 }
 

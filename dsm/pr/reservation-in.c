@@ -195,7 +195,8 @@ static bool on_joined(struct dsm_reservation *pr)
 		return reservation_on_stable(pr);
 	}
 	if (confirmed == 0) {
-		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "no path is registered yet");
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING,
+				  "this node's key is not registered on any path yet");
 		return reservation_on_stable(pr);
 	}
 	if (remove_old_key(pr, &again) || maintain_reservation(pr, &again))
@@ -207,7 +208,8 @@ static bool on_joined(struct dsm_reservation *pr)
 	reservation_awaits_nodes(pr, why);
 	if (reservation->type != SCSI_PR_TYPE_NONE && !scsi_pr_type_shared(reservation->type))
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
-				  "reserved as %s by key %016llx: only one path can write",
+				  "the LUN is reserved as %s by key %016llx: only one path can "
+				  "write",
 				  scsi_pr_type_name(reservation->type),
 				  (unsigned long long)reservation->key);
 	else if (pr->reserve_refused)

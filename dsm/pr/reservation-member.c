@@ -83,7 +83,8 @@ bool reservation_awaits_nodes(const struct dsm_reservation *pr, char why[REASON_
 	else if (!awaited->unknown)
 		return false;
 	snprintf(why, REASON_SIZE,
-		 "not reserved until %s; `pathctl pr reserve --force` does not wait", what);
+		 "the LUN is not reserved until %s; `pathctl pr reserve --force` does not wait",
+		 what);
 	return true;
 }
 
@@ -149,24 +150,27 @@ void reservation_enter_waiting(struct dsm_reservation *pr)
 	else if (pr->membership == DSM_MEMBERSHIP_FENCED ||
 		 (pr->membership == DSM_MEMBERSHIP_LOST && removed))
 		reservation_enter(pr, DSM_RESERVATION_STATE_FENCED,
-				  "this node's key on the arbiter was removed or lost");
+				  "this node's key on the arbiter LUN was removed or lost");
 	else if (reservation_is_preempted(pr))
 		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
 				  "this node's key was preempted before this boot; run `pathctl pr "
 				  "unfence --all`");
 	else if (pr->membership == DSM_MEMBERSHIP_LOST)
 		reservation_enter(pr, DSM_RESERVATION_STATE_LOST,
-				  "the arbiter has lost all registrations");
+				  "the arbiter LUN, which defines the cluster's members, has lost "
+				  "all registrations");
 	else if (pr->membership == DSM_MEMBERSHIP_OUT)
 		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
-				  "this node is not registered on the arbiter; run `pathctl pr "
+				  "this node is not registered on the arbiter LUN; run `pathctl pr "
 				  "unfence --all`");
 	else if (pr->record.intent == DSM_RESERVATION_LOST)
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING,
-				  "the LUN has lost all registrations; waiting for the arbiter");
+				  "the LUN has lost all registrations; waiting for the arbiter LUN "
+				  "to confirm that this node is a cluster member");
 	else
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING,
-				  "not used until the arbiter shows that this node is a member");
+				  "not used until the arbiter LUN confirms that this node is a "
+				  "cluster member");
 }
 
 static bool has_io(const struct dsm_reservation *pr)
@@ -221,11 +225,12 @@ bool reservation_on_nonmember(struct dsm_reservation *pr)
 static const char *find_obstacle(const struct dsm_reservation *pr)
 {
 	if (pr->record.use == DSM_USE_FENCE_ONLY)
-		return "registered temporarily for a fence";
+		return "this node's key is registered only temporarily, to fence another node";
 	if (pr->record.key != pr->config->key)
 		return "not used because this node's key has changed; run `pathctl pr rekey --all`";
 	if (reservation_is_missing(pr))
-		return "not used because the LUN cannot be reserved; see type in pathd.conf(5)";
+		return "not used because the LUN cannot be reserved; see type in [reservation] of "
+		       "pathd.conf";
 	return NULL;
 }
 
@@ -233,7 +238,8 @@ bool reservation_on_closed(struct dsm_reservation *pr)
 {
 	const char *obstacle = find_obstacle(pr);
 	char why[REASON_SIZE] =
-		"not used until the arbiter shows that all registered nodes are members";
+		"not used until the arbiter LUN confirms that all nodes registered on this LUN are "
+		"cluster members";
 
 	if (!obstacle && pr->granted == DSM_NEED_OPEN &&
 	    pr->observed.digest == pr->snapshot.digest) {

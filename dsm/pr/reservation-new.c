@@ -26,7 +26,8 @@ static bool on_foreign(struct dsm_reservation *pr)
 
 	reservation_key_describe(pr->observed.foreign_key, pr->config->key, owner, sizeof(owner));
 	reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN,
-			  "the LUN has the foreign key %016llx (%s)",
+			  "the LUN has the key %016llx (%s), which does not belong to this "
+			  "cluster",
 			  (unsigned long long)pr->observed.foreign_key, owner);
 	return exclude_lun(pr, DSM_RESERVATION_FOREIGN);
 }
@@ -53,7 +54,7 @@ bool reservation_too_many_keys(struct dsm_reservation *pr)
 	if (!pr->observed.truncated || pr->any_lun)
 		return false;
 	reservation_enter(pr, DSM_RESERVATION_STATE_BLOCKED,
-			  "the LUN has too many keys to read; if none is foreign, run "
+			  "the LUN has too many keys to read; if all belong to this cluster, run "
 			  "`pathctl pr join --force`");
 	return true;
 }
@@ -116,10 +117,12 @@ bool reservation_on_new(struct dsm_reservation *pr)
 	    !reservation_has_arbiter(pr)) {
 		reservation_enter(
 			pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
-			"key %016llx is already registered%s", (unsigned long long)config->key,
+			"this node's key %016llx is already registered%s",
+			(unsigned long long)config->key,
 			pr->observed.duplicate_id
 				? " by another node"
-				: "; if it is this node's own, join or unfence with --force");
+				: "; if this host registered it, run `pathctl pr unfence --all "
+				  "--force`");
 		return exclude_lun(pr, DSM_RESERVATION_DUPLICATE_ID);
 	}
 	if (reservation_request_leaves(pr)) {
@@ -128,7 +131,8 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		return true;
 	}
 	if (!config->join && !reservation_request_joins(pr) && !reservation_must_rejoin(pr)) {
-		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED, "not joined yet");
+		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
+				  "this node has not registered its key yet");
 		return reservation_on_stable(pr);
 	}
 	if (reservation_has_arbiter(pr) && pr->granted != DSM_NEED_ADMIT) {
@@ -173,13 +177,13 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 				  "fixed, run `pathctl pr join`");
 	else if (!duplicate_id && pr->observed.foreign_key == 0)
 		reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN,
-				  "the LUN had foreign keys; if their owner no longer uses "
-				  "it, run `pathctl pr join`");
+				  "the LUN had keys from outside this cluster; if their owner no "
+				  "longer uses it, run `pathctl pr join`");
 	else if (!duplicate_id)
 		return on_foreign(pr);
 	else if (pr->state != DSM_RESERVATION_STATE_DUPLICATE_ID)
 		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
-				  "key %016llx is already registered",
+				  "this node's key %016llx is already registered",
 				  (unsigned long long)pr->record.key);
 	return reservation_on_stable(pr);
 }

@@ -60,7 +60,7 @@ bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 		return reservation_on_stable(pr);
 	}
 	reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
-			  "%u registrations remain on paths that are down",
+			  "%u registrations of this node remain on paths that are down",
 			  pr->observed.own + reservation_count_abandoned(pr));
 	return reservation_on_stable(pr);
 }

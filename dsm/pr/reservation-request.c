@@ -71,7 +71,8 @@ void reservation_send_change(struct dsm_reservation *pr, enum reservation_step s
 	if (++pr->cur_request.tries > TRIES_MAX)
 		reservation_request_finish(
 			pr, -ENODATA,
-			"the request had no effect after repeated attempts; see `pathctl pr status`");
+			"the reservation request had no effect after repeated attempts; see "
+			"`pathctl pr status`");
 	else
 		reservation_send(pr, step, through);
 }
@@ -310,7 +311,8 @@ static bool release(struct dsm_reservation *pr)
 	if (pr->cur_request.released > 0 && present->type != SCSI_PR_TYPE_NONE &&
 	    present->key != pr->record.key) {
 		reservation_request_finish(pr, 0,
-					   "released; another node has since reserved the LUN");
+					   "the reservation was released, but another node has "
+					   "since reserved the LUN");
 		return false;
 	}
 	if (present->type != SCSI_PR_TYPE_NONE && scsi_pr_type_all_hold(present->type) &&
@@ -378,8 +380,9 @@ static bool clear(struct dsm_reservation *pr)
 
 	if ((facts->peers > 0 || facts->foreign_key != 0) && !pr->cur_request.params.force)
 		reservation_request_finish(pr, -EBUSY,
-					   "this would also remove %u registrations of other nodes; "
-					   "use --force to clear anyway",
+					   "clearing the LUN's keys would also remove %u "
+					   "registrations of other nodes; use --force to clear "
+					   "anyway",
 					   facts->total - facts->own);
 	else if (through)
 		reservation_send_change(pr, STEP_CLEAR, through);
@@ -413,8 +416,8 @@ static bool rekey(struct dsm_reservation *pr)
 	if (!all_registered(pr) && !pr->cur_request.params.force) {
 		reservation_request_finish(
 			pr, -EBUSY,
-			"a path that is down would keep the old key; use --force to "
-			"rekey anyway");
+			"a path that is down would keep the old key; use --force to change the key "
+			"anyway");
 		return false;
 	}
 	pr->record.old_key = pr->record.key;

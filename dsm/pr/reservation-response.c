@@ -140,7 +140,8 @@ static void on_register(struct dsm_reservation *pr, struct dsm_reservation_nexus
 		register_refused(pr, nexus);
 		break;
 	case PR_STATUS_FULL:
-		reservation_backoff(pr, nexus, "the LUN has insufficient registration resources");
+		reservation_backoff(pr, nexus,
+				    "the LUN has no resources left for more registrations");
 		break;
 	case PR_STATUS_ATTENTION:
 		reservation_invalidate(pr);

@@ -33,8 +33,8 @@ void reconcile_report_unknown(struct manager *manager, struct command *reload_co
 		    (target && (target_is_reported(target) || !list_empty(&target->sessions))))
 			continue;
 		fault_set_cause(&fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
-				"no portal has reported this target, %s:%u", declared->file,
-				declared->line);
+				"no portal has reported this target; check its name in %s:%u",
+				declared->file, declared->line);
 		command_part(reload_command, declared->name, NULL, &fault);
 	}
 }

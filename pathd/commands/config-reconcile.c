@@ -301,5 +301,6 @@ int reconcile_check_not_declared(const char *file, const char *kind, const char 
 	if (!file[0])
 		return 0;
 	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-			       "a command cannot change section [%s %s] of %s", kind, name, file);
+			       "section [%s %s] of %s defines this, so a command cannot change it",
+			       kind, name, file);
 }

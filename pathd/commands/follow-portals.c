@@ -169,7 +169,8 @@ static void fall_back_if_unreachable(const struct session *model,
 	if (!address || known_portal_origin(target, address) != STORE_PORTAL_NEW ||
 	    !known_portal_set(target, address, STORE_PORTAL_FALLBACK))
 		return;
-	report_added(target, address, "no address that the target reports has ever responded");
+	report_added(target, address,
+		     "none of the addresses that the target reports has ever responded");
 	log_in(model, address);
 }
 

@@ -403,7 +403,9 @@ static int read_target(struct login_change *change, const char *target, struct f
 	if (scsi_port_find(change->manager, target))
 		return fault_set_cause(
 			fault, CAUSE_NON_ISCSI_TRANSPORT, -EOPNOTSUPP,
-			"%s is not an iSCSI target but a port that the kernel manages", target);
+			"%s is not an iSCSI target, but a port of another transport, such as Fibre "
+			"Channel, which needs no login",
+			target);
 	if (iscsi_target_normalize(target, change->target_name, fault) < 0)
 		return fault ? fault->code : -EINVAL;
 	snprintf(change->spelling, sizeof(change->spelling), "%s", target);

@@ -158,7 +158,8 @@ static int check_unscanned_sessions(const struct manager *manager,
 			if (!record->map && map_record_has_target(record, nexus_array_name(nexus)))
 				return fault_set_cause(
 					fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-					"map %s may be in use and may recover through this session",
+					"map %s may be in use, and may need this session to get a "
+					"path back",
 					record->stored.name);
 	}
 	return 0;

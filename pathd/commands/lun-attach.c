@@ -76,7 +76,9 @@ bool lun_attach_is_storing(const struct manager *manager, const struct lun_locat
 
 void lun_attach_cancel(struct manager *manager, const struct lun_locations *locations, bool begun)
 {
-	const struct fault fault = { .code = -ECANCELED, .text = "the LUN is being detached" };
+	const struct fault fault = { .code = -ECANCELED,
+				     .text = "the attach was cancelled because the LUN is being "
+					     "detached" };
 	const enum attach_stage stage = begun ? ATTACH_PROBING : ATTACH_WAITING;
 	struct lun_attach_op *attach;
 	struct lun_attach_op *after;
@@ -295,7 +297,8 @@ static void fail_blocked(struct lun_attach_op *attach, const struct map *map)
 
 	hand_over(attach, false);
 	fault_set(&fault, -ENOKEY,
-		  "map %s is attached, but fails all I/O because this node is not registered on it",
+		  "map %s is attached, but fails all I/O because this node is not registered on "
+		  "it; see `pathctl pr status`",
 		  map->record->stored.name);
 	finish(attach, &fault);
 }
@@ -383,7 +386,7 @@ static int store(struct lun_attach_op *attach, struct fault *fault)
 	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
 
 	if (!changes)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot attach the LUN: out of memory");
 	for (size_t i = 0; i < count; i++) {
 		struct store_lun *location = &attach->locations.locations[i];
 
@@ -452,7 +455,7 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
 	    command_wait_begin(&attach->wait, manager, &manager->operations->lun_attaches,
 			       within_ms, on_poll, NULL) < 0) {
 		free(attach);
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot attach the LUN: out of memory");
 	}
 	attach->number = wwid_check_new_seq(manager);
 	attach->paths_wanted = paths;

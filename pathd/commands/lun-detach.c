@@ -606,7 +606,7 @@ static struct lun_detach_op *new_detach(struct manager *manager, struct lun_loca
 	    command_wait_begin(&detach->wait, manager, &manager->operations->lun_detaches,
 			       within_ms, on_poll, NULL) < 0) {
 		free(detach);
-		fault_set(fault, -ENOMEM, "out of memory");
+		fault_set(fault, -ENOMEM, "cannot detach the LUN: out of memory");
 		return NULL;
 	}
 	detach->locations = *locations;

@@ -64,10 +64,11 @@ static int find_candidate(struct manager *manager, const struct map_record *reco
 			previous = nexus;
 			if (*out && dsm_group_join(&(*out)->dsm.lun, &path->dsm.lun, true,
 						   &unused) != DSM_JOIN_MEMBER)
-				return fault_set(fault, -EUCLEAN,
-						 "sessions %u and %u present different LUNs; log "
-						 "out of the wrong one",
-						 (*out)->nexus->id, nexus->id);
+				return fault_set(
+					fault, -EUCLEAN,
+					"sessions %u and %u present different LUNs for this map; "
+					"log out of the wrong one",
+					(*out)->nexus->id, nexus->id);
 			if (!*out || path->map)
 				*out = path;
 		}
@@ -127,8 +128,8 @@ static int check_new_wwid(const struct acceptance *acceptance, const struct map_
 	    (record->map && record->map->reservation) ||
 	    map_record_is_system(acceptance->manager, record))
 		return fault_set(fault, -EOPNOTSUPP,
-				 "the WWID of a map with reservations or of a system map must not "
-				 "change; restore it on the array");
+				 "the WWID cannot change, because the map uses reservations or "
+				 "holds the operating system; restore the WWID on the array");
 	if (other && other->record->stored.accepted_wwid[0])
 		return fault_set(fault, -EEXIST, "the LUN was already accepted for map %s",
 				 other->record->stored.name);
@@ -241,7 +242,8 @@ static void proceed(struct acceptance *acceptance)
 	struct path *path = NULL;
 
 	if (!record) {
-		fault_set_cause(&fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "the map has been purged");
+		fault_set_cause(&fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
+				"the map was deleted with `pathctl map purge`");
 	} else if (find_lun(acceptance, record, &path, &fault) < 0) {
 		/* @fault has the reason */
 	} else if (!path && record->map && map_has_verified_path(record->map)) {

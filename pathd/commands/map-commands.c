@@ -131,7 +131,7 @@ static int store(struct map_change *change, const struct manager_reply *reply, s
 					       .undo = undo };
 
 	if (!changes)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot change the map: out of memory");
 	changes[0].op = STORE_PUT;
 	changes[0].table = &store_maps;
 	changes[0].map = change->stored;
@@ -283,12 +283,15 @@ int manager_map_acknowledge(struct manager *manager, const char *map, struct fau
 			continue;
 		if (lost_paths_clear(manager, record))
 			named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
-				    record->stored.name, "loss of paths acknowledged");
+				    record->stored.name,
+				    "the administrator has acknowledged the loss of paths");
 		if (record->drain_timeout_us == 0)
 			continue;
 		map_record_set_drain_timeout(manager, record, 0);
 		named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
-			    record->stored.name, "write drain timeout acknowledged");
+			    record->stored.name,
+			    "the administrator has acknowledged that writes were resent without "
+			    "confirmation");
 	}
 	return 0;
 }
@@ -379,7 +382,7 @@ static int copy_path_settings(struct map_change *change, const struct map *map,
 		return 0;
 	change->paths = calloc(count, sizeof(*change->paths));
 	if (!change->paths)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot remove the map: out of memory");
 	for (size_t i = 0; i < count; i++) {
 		const struct path *path = map_path(map, settings[i].path_id);
 		struct store_path *kept = &change->paths[change->path_count];
@@ -471,7 +474,8 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
 	named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map", name,
-		    "queueing %s by the administrator", on ? "restored" : "disabled");
+		    "queueing of I/O without a path was %s by the administrator",
+		    on ? "restored" : "disabled");
 	if (!awaited) {
 		no_path_set_queueing(record->map, on);
 	} else if (on) {

@@ -349,7 +349,7 @@ int manager_node_set_chap(struct manager *manager, const struct manager_chap_def
 	if (chap->target)
 		return fault_set_cause(
 			fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
-			"set the credentials for a specific target with `pathctl target "
+			"cannot set the CHAP credentials of one target here; use `pathctl target "
 			"add` or `pathctl login`");
 	if (!chap->incoming)
 		return fault_set_cause(fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
@@ -366,10 +366,12 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 
 	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				       "the ID is set in pathd.conf; change it there");
+				       "the cluster ID or node ID is set in pathd.conf; change it "
+				       "there");
 	if (manager->node_settings.corosync)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-				       "the ID comes from corosync; see ids-from in pathd.conf");
+				       "the cluster and node IDs come from corosync; see ids-from "
+				       "in pathd.conf");
 	if (cluster_id)
 		node.cluster_id = cluster_id;
 	if (node_id)

@@ -209,9 +209,9 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
 			changes[count++].login.id = record->id;
 		}
 	if (count == 0)
-		return command_reply_unchanged(manager, reply, selection.target_name,
-					       "already acknowledged, or the login has succeeded",
-					       fault);
+		return command_reply_unchanged(
+			manager, reply, selection.target_name,
+			"the login was already acknowledged, or has succeeded", fault);
 	return command_store(manager, reply,
 			     &(struct command_change){ .records = changes,
 						       .count = count,

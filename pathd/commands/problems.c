@@ -93,7 +93,7 @@ static void add_deleted_lun(void *list, const char *map)
 	snprintf(hint, sizeof(hint), "if the LUN was deleted, run `pathctl pr retire %s --force`",
 		 map);
 	problem_add(list, &(struct problem_report){ "map", map, .hint = hint, .code = ENODEV },
-		    "the target no longer presents this LUN, so fences fail");
+		    "the target no longer presents this shared LUN, so fencing a node fails");
 }
 
 /* ---- portals ---- */

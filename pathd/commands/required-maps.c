@@ -223,7 +223,7 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 					       fault);
 	records = calloc(count + 1, sizeof(*records));
 	if (!records)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot change the required maps: out of memory");
 	list_for_each(record, &manager->maps->records, node) {
 		if (!changes(record, named, bound))
 			continue;

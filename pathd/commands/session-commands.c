@@ -61,8 +61,8 @@ static void rescan(struct nexus *nexus, struct command *command)
 		return;
 	}
 	if (nexus->rescan_command) /* the scan restarts and serves both commands */
-		command_part_session(command, name, "scan restarted by another command", nexus->id,
-				     NULL);
+		command_part_session(command, name, "another command has restarted the LUN scan",
+				     nexus->id, NULL);
 	else
 		nexus->rescan_command = command_hold(command);
 	list_for_each_safe(path, after, &nexus->paths, node) {

@@ -23,8 +23,8 @@ static int fill_addresses(struct target_change *change, const char *const *porta
 	if (change->stored.hidden && count > 0)
 		return fault_set_cause(
 			fault, CAUSE_BAD_TARGET, -EINVAL,
-			"a hidden target cannot have portals: it only stores options, and "
-			"its portals come from discovery");
+			"a target added with --hidden cannot have portals: it only stores options, "
+			"and its portals come from discovery");
 	if (change->stored.hidden)
 		return 0;
 	if (count == 0 || count > INSTANCE_PORTALS_MAX)

@@ -56,7 +56,7 @@ static int read_text(const char *path, bool must_exist, struct config_file *out,
 		return fault_set(fault, -errno, "cannot open %s: %s", path, strerror(errno));
 	text = malloc(FILE_BYTES_MAX + 1);
 	if (!text)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot read the configuration: out of memory");
 	length = fread(text, 1, FILE_BYTES_MAX + 1, file);
 	if (ferror(file))
 		return fault_set(fault, -EIO, "cannot read %s: %s", path, strerror(errno));
@@ -121,7 +121,7 @@ static int read_dropins(const char *directory, struct files *files, struct fault
 
 		snprintf(path, sizeof(path), "%s/%s", directory, entries[i]->d_name);
 		if (!file)
-			fault_set(&own, -ENOMEM, "out of memory");
+			fault_set(&own, -ENOMEM, "cannot read the configuration: out of memory");
 		else
 			read_text(path, true, file, &own);
 		if (own.code < 0 && code == 0) {

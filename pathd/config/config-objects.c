@@ -138,7 +138,8 @@ static int parse_lun_name(const char *text, char out[CONFIG_OBJECT_NAME_SIZE], s
 	char spelling[CONFIG_OBJECT_NAME_SIZE], target[ISCSI_NAME_SIZE];
 
 	if (!*digits || digits[strspn(digits, "0123456789")] || lun > SCSI_LUN_NUMBER_MAX)
-		return fault_set(fault, -EINVAL, "must be a target name and a LUN from 0 to %d",
+		return fault_set(fault, -EINVAL,
+				 "the section name must be a target name and a LUN from 0 to %d",
 				 SCSI_LUN_NUMBER_MAX);
 	snprintf(spelling, sizeof(spelling), "%.*s", (int)length, text);
 	if (iscsi_target_normalize(spelling, target, fault) < 0)
@@ -176,7 +177,8 @@ static int parse_name(struct config_object *declared, const char *text, struct f
 	case CONFIG_OBJECT_MAP:
 		if (strlen(text) >= STORE_WWID_SIZE || text[strcspn(text, " \t\"")])
 			return fault_set(fault, -EINVAL,
-					 "must be a WWID, as shown by `pathctl map show`");
+					 "the section name must be a WWID, as shown by `pathctl "
+					 "map show`");
 		strcpy(declared->name, text);
 		if (is_hex_wwid(text))
 			for (char *c = declared->name; *c; c++)
@@ -195,7 +197,9 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 	size_t i = 0;
 
 	if (config_objects->count == CONFIG_OBJECTS_MAX)
-		return fault_set(fault, -EINVAL, "more than %d portals, logins and maps",
+		return fault_set(fault, -EINVAL,
+				 "the configuration declares more than %d portals, logins and "
+				 "maps",
 				 CONFIG_OBJECTS_MAX);
 	grown = reallocarray(config_objects->all, config_objects->count + 1, sizeof(*grown));
 	if (!grown)
@@ -495,7 +499,8 @@ int config_objects_check(const struct config_objects *config_objects, struct fau
 
 		if (!login->secret_file[0] &&
 		    (login->user[0] || login->target_user[0] || login->target_secret_file[0])) {
-			fault_set(fault, -EINVAL, "secret-file is missing");
+			fault_set(fault, -EINVAL,
+				  "the CHAP options require secret-file, which is missing");
 			return fail(declared, fault);
 		}
 		if (login->one_way && (login->target_user[0] || login->target_secret_file[0])) {

@@ -205,8 +205,8 @@ static int load_key(int fd, const char *path, struct secret_key *key, struct fau
 	if (read_all(fd, (char *)key->bytes, KEY_BYTES) != KEY_BYTES ||
 	    read_all(fd, (char *)&surplus, 1) != 0)
 		return fault_set(fault, -EUCLEAN,
-				 "%s: must contain exactly %u bytes; restore it, or remove "
-				 "it and set the secrets again",
+				 "%s: this key for the stored secrets must contain exactly %u "
+				 "bytes; restore it, or remove it and set the secrets again",
 				 path, KEY_BYTES);
 	return 0;
 }

@@ -347,7 +347,9 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 
 	if (!barrier) {
 		close(fd);
-		return fault_set(fault, -ENOMEM, "cannot start the write drain: out of memory");
+		return fault_set(fault, -ENOMEM,
+				 "cannot ask the target whether unacknowledged writes have "
+				 "finished: out of memory");
 	}
 	barrier->fd = fd;
 	barrier->events = events;
@@ -356,7 +358,9 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 	if (code == 0)
 		code = iscsi_session_new(&config, negotiated, &barrier->session, fault);
 	if (code == 0 && sd_event_add_io(event, &barrier->io, fd, EPOLLIN, on_io, barrier) < 0)
-		code = fault_set(fault, -ENOMEM, "cannot start the write drain: out of memory");
+		code = fault_set(fault, -ENOMEM,
+				 "cannot ask the target whether unacknowledged writes have "
+				 "finished: out of memory");
 	if (code < 0) {
 		barrier_cancel(barrier);
 		return code;

@@ -250,7 +250,7 @@ int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_
 	const struct iscsi_address *server = &plan->server;
 
 	if (!run)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot start the iSNS query: out of memory");
 	run->event = event;
 	run->plan = *plan;
 	run->end_ms = loop_now_ms(event) + QUERY_MAX_MS;

@@ -175,7 +175,9 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct fault fault = { 0 };
 
 	if (check->logins > 0 && !is_open(newest(check))) {
-		fault_set(&fault, -ECONNRESET, "the target closed an additional session");
+		fault_set(&fault, -ECONNRESET,
+			  "the target closed the additional session that pathd opened for this "
+			  "check");
 		finish(check, false, &fault);
 		return 0;
 	}

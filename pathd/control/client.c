@@ -119,7 +119,8 @@ int client_new(struct control *control, int fd, enum access_level access, struct
 
 	if (!client) {
 		close(fd);
-		return fault_set(fault, -ENOMEM, "cannot accept a client: out of memory");
+		return fault_set(fault, -ENOMEM,
+				 "cannot accept a client on the control socket: out of memory");
 	}
 	client->control = control;
 	client->access = access;
@@ -130,7 +131,8 @@ int client_new(struct control *control, int fd, enum access_level access, struct
 	result = sd_event_add_io(control->event, &client->io, fd, EPOLLIN, on_io, client);
 	if (result < 0) {
 		client_free(client);
-		return fault_set(fault, result, "cannot add a client to the event loop: %s",
+		return fault_set(fault, result,
+				 "cannot add a client of the control socket to the event loop: %s",
 				 strerror(-result));
 	}
 	sd_event_source_set_priority(client->io, SD_EVENT_PRIORITY_NORMAL - 1);

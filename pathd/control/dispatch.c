@@ -36,7 +36,8 @@ static void deny(struct call *call, const struct method *method)
 	else
 		fault_set_cause(
 			&fault, CAUSE_NOT_IN_GROUP, -EPERM,
-			"permission denied: the caller is neither root nor in the control group");
+			"permission denied: the caller is neither root nor in the group that may "
+			"control pathd");
 	call_fault(call, "method", method->name, &fault);
 }
 

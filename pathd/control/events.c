@@ -142,8 +142,7 @@ static int start_subscription(struct subscriber *subscriber, uint64_t after, str
 	if (result >= 0)
 		result = sd_event_source_set_enabled(subscriber->unsubscribe_source, SD_EVENT_OFF);
 	if (result < 0)
-		return fault_set(fault, result,
-				 "cannot create an event source for the subscription: %s",
+		return fault_set(fault, result, "cannot subscribe to events: %s",
 				 strerror(-result));
 	result = manager_subscribe(call_manager(call), after, on_event, subscriber,
 				   &subscriber->subscription, fault);

@@ -68,8 +68,8 @@ static void on_alias(struct call *call)
 	manager_status(call_manager(call), &status);
 	if (alias && strcmp(status.plane, "kernel") == 0)
 		fault_set_cause(&fault, CAUSE_ENGINE_ONLY, -EOPNOTSUPP,
-				"aliases are NBD export names and require the engine data "
-				"plane; use `pathctl map rename` to rename the device");
+				"aliases are NBD export names and require plane = engine; use "
+				"`pathctl map rename` to rename the device");
 	else
 		manager_map_alias(call_manager(call), map, alias, &reply, &fault);
 	if (fault.code < 0)

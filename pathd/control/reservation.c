@@ -162,7 +162,8 @@ static int check_force_required(const struct manager_node_ids *ids,
 		return 0;
 	if (request->op == DSM_RESERVATION_CLEAR)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-				       "clear removes the reservation and the keys of all nodes");
+				       "`pathctl pr clear` removes the reservation and the keys of "
+				       "all nodes");
 	if (request->op != DSM_RESERVATION_PREEMPT ||
 	    reservation_key_owner(request->key, manager_ids_key(ids)) == RESERVATION_KEY_PEER)
 		return 0;

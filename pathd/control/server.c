@@ -91,7 +91,7 @@ static void send_limit_error(int fd)
 	bytes = varlink_reply_format(parameters, CONTROL_INTERFACE ".LimitReached", false, &length);
 	if (bytes && send(fd, bytes, length, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
 		log_line(LOG_LEVEL_DEBUG,
-			 "control: cannot send the error reply to a rejected client");
+			 "control socket: cannot send the error reply to a rejected client");
 	free(bytes);
 }
 
@@ -140,7 +140,7 @@ static void accept_without_descriptors(struct control *control, int listener)
 	if (fd >= 0)
 		reject_connection(fd);
 	control->spare_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	log_line(LOG_LEVEL_WARNING, "control: rejected a client: out of file descriptors");
+	log_line(LOG_LEVEL_WARNING, "control socket: rejected a client: out of file descriptors");
 }
 
 static int on_connection(sd_event_source *source, int listener, uint32_t revents, void *owner)
@@ -189,8 +189,9 @@ void control_set_group(struct control *control, uint32_t gid)
 	control->rule.group = gid;
 	control->rule.has_group = true;
 	if (chown(control->path, (uid_t)-1, gid) < 0)
-		log_line(LOG_LEVEL_NOTICE, "control: cannot change the group of %s to %u: %s",
-			 control->path, gid, strerror(errno));
+		log_line(LOG_LEVEL_NOTICE,
+			 "control socket: cannot change the group of %s to %u: %s", control->path,
+			 gid, strerror(errno));
 }
 
 /* The socket can belong to only one group, so the second one needs an ACL; see acl(5). */
@@ -212,7 +213,7 @@ void control_set_read_group(struct control *control, uint32_t gid)
 	if (!control->rule.unprivileged_status &&
 	    setxattr(control->path, "system.posix_acl_access", &acl, sizeof(acl), 0) < 0)
 		log_line(LOG_LEVEL_WARNING,
-			 "control: cannot set the ACL of %s: %s; the metrics exporter needs "
+			 "control socket: cannot set the ACL of %s: %s; the metrics exporter needs "
 			 "allow-unprivileged-status = yes",
 			 control->path, strerror(errno));
 }

@@ -41,7 +41,8 @@ char *varlink_input_space(struct varlink_input *input, size_t *space, struct fau
 		input->start = 0;
 	}
 	if (input->length == VARLINK_MESSAGE_MAX) {
-		fault_set(fault, -EMSGSIZE, "message longer than %d bytes", VARLINK_MESSAGE_MAX);
+		fault_set(fault, -EMSGSIZE, "Varlink message longer than %d bytes",
+			  VARLINK_MESSAGE_MAX);
 		return NULL;
 	}
 	if (input->length == input->capacity && grow(input) < 0) {
@@ -141,7 +142,7 @@ static struct json_object *parse_json(const char *text, size_t length, struct fa
 	error = json_tokener_get_error(tokener);
 	if (error != json_tokener_success) {
 		json_object_put(object);
-		fault_set(fault, -EBADMSG, "message is not JSON: %s at byte %zu",
+		fault_set(fault, -EBADMSG, "Varlink message is not JSON: %s at byte %zu",
 			  error == json_tokener_continue ? "unexpected end of input"
 							 : json_tokener_error_desc(error),
 			  json_tokener_get_parse_end(tokener));
@@ -151,7 +152,7 @@ static struct json_object *parse_json(const char *text, size_t length, struct fa
 		json_c_visit(object, 0, wipe_on_free, NULL);
 	if (!json_object_is_type(object, json_type_object)) {
 		json_object_put(object);
-		fault_set(fault, -EBADMSG, "message is not a JSON object");
+		fault_set(fault, -EBADMSG, "Varlink message is not a JSON object");
 		return NULL;
 	}
 	return object;
@@ -175,7 +176,8 @@ static bool method_name_ok(const char *method, size_t *interface_length)
 static int read_flag(struct json_object *value, const char *name, bool *flag, struct fault *fault)
 {
 	if (!json_object_is_type(value, json_type_boolean))
-		return fault_set(fault, -EBADMSG, "member \"%s\" is not true or false", name);
+		return fault_set(fault, -EBADMSG,
+				 "invalid Varlink call: member \"%s\" is not true or false", name);
 	*flag = json_object_get_boolean(value);
 	return 0;
 }
@@ -191,7 +193,9 @@ static int read_member(struct varlink_call *call, const char *name, struct json_
 		return read_flag(value, name, &call->upgrade, fault);
 	if (strcmp(name, "parameters") == 0) {
 		if (!json_object_is_type(value, json_type_object) && value)
-			return fault_set(fault, -EBADMSG, "member \"parameters\" is not an object");
+			return fault_set(fault, -EBADMSG,
+					 "invalid Varlink call: member \"parameters\" is not an "
+					 "object");
 		call->parameters = value;
 		return 0;
 	}
@@ -201,11 +205,12 @@ static int read_member(struct varlink_call *call, const char *name, struct json_
 			    (size_t)json_object_get_string_len(value) ||
 		    !method_name_ok(json_object_get_string(value), &call->interface_length))
 			return fault_set(fault, -EBADMSG,
-					 "member \"method\" is not INTERFACE.Method");
+					 "invalid Varlink call: member \"method\" is not "
+					 "INTERFACE.Method");
 		call->method = json_object_get_string(value);
 		return 0;
 	}
-	return fault_set(fault, -EBADMSG, "unknown member \"%.64s\"", name);
+	return fault_set(fault, -EBADMSG, "invalid Varlink call: unknown member \"%.64s\"", name);
 }
 
 int varlink_call_parse(const char *message, size_t length, struct varlink_call *out,
@@ -215,7 +220,7 @@ int varlink_call_parse(const char *message, size_t length, struct varlink_call *
 	struct varlink_call call = { 0 };
 
 	if (length >= VARLINK_MESSAGE_MAX)
-		return fault_set(fault, -EBADMSG, "message longer than %d bytes",
+		return fault_set(fault, -EBADMSG, "Varlink message longer than %d bytes",
 				 VARLINK_MESSAGE_MAX);
 	object = parse_json(message, length, fault);
 	if (!object)
@@ -227,9 +232,12 @@ int varlink_call_parse(const char *message, size_t length, struct varlink_call *
 			return result;
 	}
 	if (!call.method)
-		return fault_set(fault, -EBADMSG, "member \"method\" is missing");
+		return fault_set(fault, -EBADMSG,
+				 "invalid Varlink call: member \"method\" is missing");
 	if (call.more && call.oneway)
-		return fault_set(fault, -EBADMSG, "\"more\" and \"oneway\" are mutually exclusive");
+		return fault_set(fault, -EBADMSG,
+				 "invalid Varlink call: \"more\" and \"oneway\" are mutually "
+				 "exclusive");
 	call.message = take(object);
 	*out = call;
 	return 0;

@@ -12,19 +12,19 @@
 static const struct cause_row rows[] = {
 	/* Errors that have only an errno. */
 	{ CAUSE_FROM_ERRNO, ENOENT, "not-found", "NotFound", CAUSE_STATUS_FAILED,
-	  "check the name" },
+	  "check the spelling of the name" },
 	{ CAUSE_FROM_ERRNO, EEXIST, "exists", "Exists", CAUSE_STATUS_FAILED,
 	  "choose another name, or remove the existing object first" },
 	{ CAUSE_FROM_ERRNO, EBUSY, "busy", "Busy", CAUSE_STATUS_FAILED,
-	  "wait until it is no longer in use (--force proceeds anyway)" },
+	  "retry when it is no longer in use (--force, if the command has it, proceeds anyway)" },
 	{ CAUSE_FROM_ERRNO, EALREADY, "in-progress", "Busy", CAUSE_STATUS_FAILED,
-	  "the same operation is already in progress; wait for it to finish" },
+	  "wait for the operation in progress to finish, then retry" },
 	{ CAUSE_FROM_ERRNO, EINVAL, "invalid", "InvalidValue", CAUSE_STATUS_FAILED,
 	  "correct the value and retry (--help lists the valid arguments)" },
 	{ CAUSE_FROM_ERRNO, ERANGE, "out-of-range", "InvalidValue", CAUSE_STATUS_FAILED,
 	  "correct the value and retry (--help lists the valid arguments)" },
 	{ CAUSE_FROM_ERRNO, EPERM, "not-permitted", "PermissionDenied", CAUSE_STATUS_FAILED,
-	  "only root and members of the control group may do this" },
+	  "only root and members of the group pathd (see control-group in pathd.conf) may do this" },
 	{ CAUSE_FROM_ERRNO, EACCES, "access-denied", "AuthenticationFailed", CAUSE_STATUS_FAILED,
 	  "check that the target allows this host's initiator name (`pathctl node show`) and "
 	  "has the same CHAP credentials (--user, --secret-file)" },
@@ -37,7 +37,8 @@ static const struct cause_row rows[] = {
 	{ CAUSE_FROM_ERRNO, ENETUNREACH, "no-network", "Failed", CAUSE_STATUS_FAILED,
 	  "there is no route to that address; check the network configuration" },
 	{ CAUSE_FROM_ERRNO, ELOOP, "redirect-loop", "Failed", CAUSE_STATUS_FAILED,
-	  "the portals redirect the login in a loop; check the array's redirection settings" },
+	  "the target keeps redirecting the login or asking for retries; check the array's log and "
+	  "its redirection settings" },
 	{ CAUSE_FROM_ERRNO, ECONNRESET, "connection-lost", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "the peer closed the connection; check its log. During a login, this can mean that it "
 	  "requires CHAP" },
@@ -49,10 +50,11 @@ static const struct cause_row rows[] = {
 	{ CAUSE_FROM_ERRNO, ENOMEM, "out-of-memory", "Failed", CAUSE_STATUS_FAILED,
 	  "check the host's free memory with `free -h`, and pathd's usage with `pathctl support`" },
 	{ CAUSE_FROM_ERRNO, ENOSPC, "limit-reached", "LimitReached", CAUSE_STATUS_FAILED,
-	  "free disk space if a file system is full; otherwise remove pathd objects that are "
-	  "no longer needed" },
+	  "free disk space if a file system is full; otherwise remove sessions, portals or maps "
+	  "that are no longer needed" },
 	{ CAUSE_FROM_ERRNO, EOPNOTSUPP, "not-supported", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "this daemon does not support the operation; `pathctl status` shows its version" },
+	  "pathd or the target does not support this operation; `pathctl status` shows the version "
+	  "of pathd" },
 
 	/* Reservation errors, each identified by a dedicated errno. */
 	{ CAUSE_FROM_ERRNO, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
@@ -215,20 +217,21 @@ static const struct cause_row rows[] = {
 
 	/* The request would disrupt users of a map or disk. */
 	{ CAUSE_MAP_IN_USE, 0, "map-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "disconnect its clients first (--force proceeds anyway)" },
+	  "unmount the map or stop the programs that use it first (--force, if the command has it, "
+	  "proceeds anyway)" },
 	{ CAUSE_DISK_IN_USE, 0, "disk-in-use", "Busy", CAUSE_STATUS_FAILED,
 	  "unmount the disk or stop the process that uses it (--force lets a logout or detach "
 	  "proceed anyway and fails its I/O)" },
 	{ CAUSE_LAST_SESSION, 0, "last-session", "Busy", CAUSE_STATUS_FAILED,
 	  "unmount the map or stop the programs that use it first (--force proceeds anyway)" },
 	{ CAUSE_LOGIN_IN_USE, 0, "login-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "the login is kept in case its file is missing by mistake; to remove it, run "
-	  "`pathctl logout`, then `pathctl reload`" },
+	  "pathd keeps the login in case its configuration file is missing by mistake; to remove "
+	  "it, run `pathctl logout`, then `pathctl reload`" },
 	{ CAUSE_LAST_PATH, 0, "last-path", "Busy", CAUSE_STATUS_FAILED,
 	  "restore another path of the map first (--force proceeds anyway)" },
 	{ CAUSE_FENCED_MAP_IN_USE, 0, "fenced-map-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "a user from before the fence would overwrite newer data; reboot this node, or stop "
-	  "every user of its shared maps, and unfence it again" },
+	  "a program or mount from before the fence could overwrite newer data; reboot this node, "
+	  "or stop every user of its shared maps, and unfence it again" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
 	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,
@@ -249,27 +252,29 @@ static const struct cause_row rows[] = {
 	  "pass the initiator's credentials (--user, --secret-file) to `pathctl portal add`, "
 	  "`target add` or `login`" },
 	{ CAUSE_ENGINE_ONLY, 0, "engine-only", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "run `pathctl status` to see which data plane is in use, and why" },
+	  "this requires plane = engine in pathd.conf; `pathctl status` shows which data plane is "
+	  "in use, and why" },
 	{ CAUSE_NON_ISCSI_TRANSPORT, 0, "non-iscsi-transport", "NotSupported",
 	  CAUSE_STATUS_UNSUPPORTED,
 	  "the fabric or the HBA controls non-iSCSI connections; `pathctl path list` shows "
 	  "the paths that use them" },
 	{ CAUSE_ADAPTER_LOGIN, 0, "adapter-login", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "open-iscsi's iscsiadm logs iSER and offload sessions in and out, and pathd creates "
-	  "their maps; `iscsiadm -m iface` lists the values for IFACE" },
+	  "use open-iscsi's iscsiadm to log iSER and offload sessions in and out; pathd only "
+	  "creates their maps. `iscsiadm -m iface` lists the values for IFACE" },
 	{ CAUSE_RESERVATIONS_UNAVAILABLE, 0, "reservations-unavailable", "NotSupported",
 	  CAUSE_STATUS_UNSUPPORTED,
 	  "run `pathctl pr status` to see what the LUN supports; see [reservation] in "
 	  "pathd.conf(5)" },
 	{ CAUSE_ARBITER_REQUIRED, 0, "arbiter-required", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "then run `pathctl reload` on every node; see pathd-cluster(7)" },
+	  "after you set arbiter in pathd.conf, run `pathctl reload` on every node; see "
+	  "pathd-cluster(7)" },
 
 	/*
 	 * Errors of the control socket (connection, permissions, limits) and of the state database.
 	 */
 	{ CAUSE_NO_DAEMON, 0, "no-daemon", "Failed", CAUSE_STATUS_UNKNOWN,
-	  "start it with `systemctl start pathd`, or run `pathctl import` if this host uses iscsid or multipathd; if it "
-	  "listens on another socket, specify that socket (--socket)" },
+	  "start pathd with `systemctl start pathd`, or run `pathctl import` if this host uses "
+	  "iscsid or multipathd; if it listens on another socket, specify that socket (--socket)" },
 	{ CAUSE_EARLY_BOOT_INSTANCE, 0, "early-boot-instance", "Busy", CAUSE_STATUS_UNKNOWN,
 	  "run `systemctl start pathd` to replace the early-boot instance; see pathd-boot(7)" },
 	{ CAUSE_BAD_SOCKET, 0, "bad-socket", "Failed", CAUSE_STATUS_UNKNOWN,
@@ -286,7 +291,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_TOO_MANY_SUBSCRIBERS, 0, "too-many-subscribers", "LimitReached",
 	  CAUSE_STATUS_FAILED, "stop some of the programs that subscribe to events" },
 	{ CAUSE_SLOW_SUBSCRIBER, 0, "slow-subscriber", "SlowSubscriber", CAUSE_STATUS_FAILED,
-	  "subscribe again with `after` set to the last event read" },
+	  "subscribe again, with `after` set to the sequence number of the last event read" },
 	{ CAUSE_DATABASE_FULL, 0, "database-full", "LimitReached", CAUSE_STATUS_FAILED,
 	  "nothing was changed; free space in the file system of the state directory "
 	  "(/var/lib/pathd)" },

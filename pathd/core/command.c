@@ -14,7 +14,7 @@ int command_new(struct manager *manager, const struct manager_reply *reply, stru
 	struct command *command = calloc(1, sizeof(*command));
 
 	if (!command)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot start the command: out of memory");
 	command->manager = manager;
 	if (reply)
 		command->reply = *reply;

@@ -18,8 +18,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_OUT_OF_SPACE] = ROW(LUN_OUT_OF_SPACE, ERROR, .noted = true,
 		.hint = "add or free space on the array"),
 	[CONDITION_RESERVATION_CONFLICT] = ROW(LUN_RESERVATION_CONFLICT, ERROR, .noted = true,
-		.hint = "the holder must release the reservation; `pathctl pr keys` lists the "
-			"registered keys"),
+		.hint = "the host that holds the reservation must release it; `pathctl pr keys` "
+			"lists the registered keys"),
 	[CONDITION_SPACE_LOW] = ROW(LUN_SPACE_LOW, WARNING, .noted = true,
 		.hint = "add space on the array, or run `fstrim` to release unused blocks"),
 	[CONDITION_FAILURE_PREDICTED] = ROW(LUN_FAILURE_PREDICTED, WARNING, .noted = true,
@@ -29,7 +29,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_DUPLICATE_WWID] = ROW(LUN_DUPLICATE_WWID, WARNING, .hint = duplicate_wwid_hint),
 	[CONDITION_USED_OUTSIDE_MAP] = ROW(LUN_USED_OUTSIDE_MAP, ERROR,
 		.emit = CONDITION_EMIT_ALWAYS,
-		.hint = "use the map instead of the disk; to disable this check, set "
+		.hint = "use the map instead of its SCSI disk; to disable this check, set "
 			"allow-second-user = yes in [map] of pathd.conf"),
 	/* CONDITION_LOAD_FAILED emits the event. */
 	[CONDITION_DISK_IN_USE] = ROW(MAP_LOAD_FAILED, ERROR, .emit = CONDITION_EMIT_NEVER,
@@ -39,19 +39,21 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_LOAD_FAILED] = ROW(MAP_LOAD_FAILED, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
 		.unlisted = true),
 	[CONDITION_TAKEN_OVER] = ROW(MAP_CHANGED_EXTERNALLY, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
-		.hint = "pathd does not change the map's table meanwhile; see pathd(8)"),
+		.hint = "pathd leaves the map's device-mapper table alone until then; see "
+			"pathd(8)"),
 	/* Our limit: clients that keep retrying cause one event per minute. */
 	[CONDITION_CLIENT_LIMIT] = ROW(MAP_CLIENT_LIMIT, WARNING, .emit = CONDITION_EMIT_ALWAYS,
 		.interval_ms = 60000, .prefix = "rejecting new clients: ", .brief = true,
-		.hint = "disconnect unused clients, or raise that limit and restart pathd"),
+		.hint = "disconnect unused NBD clients; if memory in [nbd] is the limit, raise it "
+			"and restart pathd"),
 	[CONDITION_UNPROTECTED] = ROW(MAP_UNPROTECTED, WARNING,
 		.hint = "if the map needs no reservations, set reservation = no in [map] of "
 			"pathd.conf"),
 	[CONDITION_FOREIGN_KEY] = ROW(FOREIGN_KEY, WARNING, .emit = CONDITION_EMIT_ON_CHANGE,
-		.hint = "present the LUN only to this cluster, then remove the key with `pathctl pr "
-			"preempt --force`"),
+		.hint = "present the LUN only to this cluster, then remove the other host's key "
+			"with `pathctl pr preempt --force`"),
 	[CONDITION_PREEMPT_REMOVES_ALL] = ROW(PREEMPT_REMOVES_ALL_KEYS, WARNING,
-		.hint = "use another target for clusters with more than two nodes"),
+		.hint = "for a cluster with more than two nodes, use different target software"),
 	[CONDITION_ALUA_REQUIRED] = ROW(ALUA_REQUIRED, WARNING,
 		.hint = "switch this host's type or failover mode on the array to ALUA; if the "
 			"array moves LUNs automatically, set alua-switch = no in pathd.conf"),
@@ -61,8 +63,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.hint = "pathd will retry; restore a path to the active port group, or move the "
 			"LUN with the array's own tools"),
 	[CONDITION_PORT_GROUP_CONTENDED] = ROW(PORT_GROUP_CONTENDED, ERROR, .brief = true,
-		.hint = "give all hosts paths to the same port groups; `pathctl map switch` "
-			"switches the LUN anyway"),
+		.hint = "give all hosts paths to the same target port groups; `pathctl map switch` "
+			"moves the LUN anyway"),
 	/* stall.c emits the event when the stall has ended. */
 	[CONDITION_IO_STALLED] = ROW(IO_STALLED, WARNING, .emit = CONDITION_EMIT_NEVER),
 	[CONDITION_IO_FAILED] = ROW(IO_FAILED, ERROR, .interval_ms = 60000,
@@ -97,8 +99,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 			"port between them; `pathctl ping` tests this"),
 
 	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,
-		.hint = "restore a path to that LUN, run `pathctl lun attach` if it is detached, "
-			"or set arbiter in pathd.conf to its WWID"),
+		.hint = "restore a path to the arbiter LUN, run `pathctl lun attach` if it is "
+			"detached, or correct its WWID in the option arbiter of pathd.conf"),
 	[CONDITION_FORMER_MEMBER] = ROW(FORMER_MEMBER, WARNING, .emit = CONDITION_EMIT_ON_CHANGE),
 };
 /* clang-format on */

@@ -112,7 +112,8 @@ static const struct plane_ops *choose_plane(struct daemon *daemon, struct fault 
 	missing = plane_kernel_missing();
 	if (plane == CONFIG_PLANE_KERNEL && missing) {
 		fault_set(fault, -EOPNOTSUPP,
-			  "cannot use plane=kernel: %s; plane=engine does not require this",
+			  "cannot use plane=kernel: %s; plane=engine works without it, but exports "
+			  "maps over NBD",
 			  missing);
 		return NULL;
 	}

@@ -25,13 +25,11 @@ static void set_control_group(void *owner, const char *name, int code, uint32_t 
 		control_set_group(groups->control, gid);
 	else if (code == -ENOENT)
 		log_line(LOG_LEVEL_NOTICE,
-			 "control: group %s does not exist; only root can use the control socket",
-			 name);
+			 "group %s does not exist; only root can use the control socket", name);
 	else
 		log_line(LOG_LEVEL_WARNING,
-			 "control: cannot look up group %s: %s; only root can use the "
-			 "control socket",
-			 name, strerror(-code));
+			 "cannot look up group %s: %s; only root can use the control socket", name,
+			 strerror(-code));
 }
 
 static void set_read_group(void *owner, const char *name, int code, uint32_t gid)

@@ -175,7 +175,8 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 	    strcmp(summary->register_error, server->last.register_error) != 0)
 		named_event(portal->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING, "isns",
 			    portal->name,
-			    "no change notifications, so changes are detected only by polling: %s",
+			    "the server sends no change notifications, so pathd detects changes "
+			    "only by polling: %s",
 			    summary->register_error);
 	server->last = *summary;
 	server->registered = summary->registered;

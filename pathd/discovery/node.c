@@ -87,10 +87,10 @@ const struct secret_sealed *node_target_secret(const struct manager *manager)
 static void warn_state_copied(struct manager *manager)
 {
 	origin_event(&manager->node.origin, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING,
-		     "the state directory was copied from another host, or /etc/machine-id "
-		     "changed (see NOTES in pathd(8)); using new ISIDs. If another host has the "
-		     "same initiator name, change this host's name (`pathctl node set --name`) and "
-		     "node ID, then log in again");
+		     "the state directory was copied from another host, or /etc/machine-id changed "
+		     "(see NOTES in pathd(8)); using new iSCSI session IDs (ISIDs). If another "
+		     "host has the same initiator name, change this host's name (`pathctl node set "
+		     "--name`) and node ID, then log in again");
 }
 
 int node_load(struct manager *manager, const struct store_image *image, struct fault *fault)

@@ -91,7 +91,7 @@ int link_new(const struct plane_session_config *config, const struct iscsi_negot
 
 	if (!link) {
 		close(fd);
-		return fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
+		return fault_set(fault, -ENOMEM, "cannot start the session: out of memory");
 	}
 	link->watch.fd = fd;
 	link->watch.ready = link_on_ready;
@@ -235,7 +235,9 @@ void link_check_window(struct worker *worker, struct link *link)
 	} else if (worker->clock.now_ms < until_ms) {
 		timer_arm_sooner(&worker->timers, &link->timer, until_ms * NS_PER_MS);
 	} else {
-		fault_set(&fault, -ETIMEDOUT, "the target's command window stayed closed for %u ms",
+		fault_set(&fault, -ETIMEDOUT,
+			  "the target accepted no new commands: its command window stayed closed "
+			  "for %u ms",
 			  link->timers.command_timeout_ms);
 		link_down(worker, link, PLANE_DOWN_RECOVERY, &fault);
 	}
@@ -350,7 +352,7 @@ void links_stop(struct worker *worker)
 {
 	struct fault fault = { 0 };
 
-	fault_set(&fault, -ESHUTDOWN, "the engine is shutting down");
+	fault_set(&fault, -ESHUTDOWN, "pathd is shutting down");
 	for (size_t i = 0; i < PLANE_SESSIONS_MAX; i++) {
 		if (worker->links[i])
 			link_down(worker, worker->links[i], PLANE_DOWN_DROPPED, &fault);

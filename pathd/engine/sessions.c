@@ -71,9 +71,10 @@ int engine_session_attach(struct plane *plane, const struct plane_session_config
 	entry = entry_of(plane, config->session_id);
 	if (!entry || entry->attached) {
 		link_free(link);
-		return entry ? fault_set(fault, -EBUSY, "session %u is already attached",
+		return entry ? fault_set(fault, -EBUSY,
+					 "cannot start session %u: it is already running",
 					 config->session_id)
-			     : fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
+			     : fault_set(fault, -ENOMEM, "cannot start the session: out of memory");
 	}
 	entry->attached = true;
 	entry->interface = interface_index_of(fd);

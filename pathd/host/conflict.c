@@ -247,7 +247,7 @@ void conflict_check_services(const char *root, bool coexist, struct fault found[
 	if (is_started(root, "open-iscsi.service") && !is_harmless(root))
 		fault_set(&found[1], -EBUSY,
 			  "open-iscsi.service is active; stopping it would unmount and remove "
-			  "pathd's maps; write `[Service]` and `ExecStop=` to %s, then run "
-			  "`systemctl daemon-reload`",
+			  "pathd's maps; to prevent that, write the lines `[Service]` and "
+			  "`ExecStop=` to %s, then run `systemctl daemon-reload`",
 			  OPEN_ISCSI_DROPIN);
 }

@@ -169,14 +169,15 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 	int result;
 
 	if (key == 0 || key > plane->found_count)
-		return fault_set(fault, -ENOENT, "cannot adopt I_T nexus %u: not found", key);
+		return fault_set(fault, -ENOENT,
+				 "cannot adopt session or port %u: it no longer exists", key);
 	found = &plane->found[key - 1];
 	session = kernel_session_get(plane, config->session_id);
 	if (!session)
 		return fault_set(fault, -ENOMEM, "cannot adopt session %u: out of memory",
 				 config->session_id);
 	if (session->state != KERNEL_SESSION_DOWN)
-		return fault_set(fault, -EBUSY, "session %u is already attached",
+		return fault_set(fault, -EBUSY, "cannot adopt session %u: it is already running",
 				 config->session_id);
 	session->nexus = config->nexus;
 	session->target = config->target;

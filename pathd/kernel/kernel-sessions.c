@@ -238,12 +238,12 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 
 	if (!session) {
 		close(fd);
-		return fault_set(fault, -ENOMEM, "cannot attach session %u: out of memory",
+		return fault_set(fault, -ENOMEM, "cannot start session %u: out of memory",
 				 config->session_id);
 	}
 	if (session->state != KERNEL_SESSION_DOWN) {
 		close(fd);
-		return fault_set(fault, -EBUSY, "session %u is already attached",
+		return fault_set(fault, -EBUSY, "cannot start session %u: it is already running",
 				 config->session_id);
 	}
 	result = netlink_sessions_attach(plane->kernel_sessions, config, negotiated, fd, fault);

@@ -201,8 +201,8 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 	if (found->owned || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
 		return true;
 	named_event(manager, EVENT_SESSION_NOT_ADOPTED, MANAGER_EVENT_NOTICE, "session", portal,
-		    "ignoring the kernel session to %s, which pathd did not create; to adopt "
-		    "such sessions, run `pathctl import`, which sets adopt=all",
+		    "ignoring the kernel session to %s, which pathd did not create; to let pathd "
+		    "manage such sessions, run `pathctl import`, which sets adopt=all",
 		    found->names.target_name);
 	return false;
 }
@@ -242,8 +242,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	}
 	if (manager->maps->adopting > 0)
 		log_line(LOG_LEVEL_WARNING,
-			 "timed out waiting for %u adopted sessions; setting up maps without "
-			 "them",
+			 "timed out waiting for the LUNs of %u sessions that existed before pathd "
+			 "started; setting up maps without them",
 			 manager->maps->adopting);
 	adoption->timed_out = true;
 	manager_settle_soon(manager);

@@ -215,13 +215,17 @@ static void on_map_changed_externally(void *owner, uint32_t map_id,
 {
 	static const char *const texts[] = {
 		[PLANE_OUTSIDE_STATE] =
-			"another program has changed the map's queueing, path states or active group; pathd has restored them; use `pathctl map set` or `pathctl path` instead",
+			"another program has changed the map's queueing, path states or active "
+			"group; pathd has restored them; use `pathctl map set`, `pathctl path "
+			"fail` or `pathctl path reinstate` instead",
 		[PLANE_OUTSIDE_NAME] =
 			"another program has renamed the map; pathd restores the name; use `pathctl map rename` instead",
 		[PLANE_OUTSIDE_TABLE] =
-			"another program has loaded a multipath table; pathd restores its own",
+			"another program has loaded a device-mapper table into the map; pathd "
+			"restores its own table",
 		[PLANE_OUTSIDE_QUEUE_STOPPED] =
-			"another program has stopped the queueing; I/O fails until a path returns",
+			"another program has disabled queue_if_no_path; I/O fails until a path "
+			"returns",
 		[PLANE_OUTSIDE_REMOVED] =
 			"another program has removed the map; `pathctl rescan --all` recreates it",
 	};

@@ -33,10 +33,10 @@ static void restrict_to_failover(struct map *map)
 		return;
 	}
 	map->plan.policy = policy_single_path();
-	condition_raise(
-		&map->origin, CONDITION_UNPROTECTED,
-		"policy restricted to failover: persistent reservations are configured, but %s",
-		missing);
+	condition_raise(&map->origin, CONDITION_UNPROTECTED,
+			"policy restricted to failover, and this node cannot be fenced: persistent "
+			"reservations are configured, but %s",
+			missing);
 }
 
 void map_choose_policy(struct map *map)

@@ -335,14 +335,15 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 
 		if (record && !add_target(record, &image->map_targets[i]))
 			return fault_set(fault, -ENOMEM,
-					 "cannot load the targets of maps: out of memory");
+					 "cannot load the stored targets of the maps: out of "
+					 "memory");
 	}
 	for (size_t i = 0; i < image->map_lun_count; i++) {
 		struct map_record *record = map_record_find(manager, image->map_luns[i].wwid);
 
 		if (record && !map_record_add_lun(record, &image->map_luns[i]))
 			return fault_set(fault, -ENOMEM,
-					 "cannot load the LUNs of maps: out of memory");
+					 "cannot load the stored LUNs of the maps: out of memory");
 	}
 	for (size_t i = 0; i < image->binding_count; i++) {
 		struct map_record *record = map_record_find(manager, image->bindings[i].wwid);

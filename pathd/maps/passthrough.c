@@ -140,7 +140,7 @@ int passthrough_send(const struct nexus *nexus, uint64_t lun,
 	struct scsi_passthrough *pass = calloc(1, sizeof(*pass) + length);
 
 	if (!pass)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot send the SCSI command: out of memory");
 	pass->manager = manager;
 	pass->number = nexus->number;
 	pass->is_query = !from->map;
@@ -189,7 +189,9 @@ int passthrough_check(const struct manager_scsi_command *command, struct fault *
 				 "match the operation code");
 	if (command->data_out_length > MANAGER_SCSI_DATA_MAX ||
 	    command->data_in_length > MANAGER_SCSI_DATA_MAX)
-		return fault_set(fault, -EINVAL, "the data length exceeds the limit of %d bytes",
+		return fault_set(fault, -EINVAL,
+				 "the data length of the SCSI command exceeds the limit of %d "
+				 "bytes",
 				 MANAGER_SCSI_DATA_MAX);
 	return 0;
 }
@@ -227,8 +229,8 @@ int passthrough_query(struct manager *manager, const struct manager_scsi_command
 		return code;
 	if (!is_harmless_query(command))
 		return fault_set(fault, -EINVAL,
-				 "only ready, inquiry, capacity and luns can be sent to a "
-				 "LUN of a session; send other commands to its map");
+				 "SESSION:LUN accepts only the commands ready, inquiry, capacity "
+				 "and luns; send other commands to the LUN's map");
 	if (nexus->number == 0)
 		return fault_set(fault, -ENOTCONN, "session %u is not logged in", nexus->id);
 	luns_sync_disks(nexus); /* disks that exist before this query count as attached */

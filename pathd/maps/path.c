@@ -337,7 +337,8 @@ static void compare_identity(struct path *path)
 		condition_clear(&path->origin, CONDITION_WWID_MISMATCH);
 	else
 		condition_raise(&path->origin, CONDITION_WWID_MISMATCH,
-				"the LUN reports WWID %s, but the kernel has %s", wwid, text);
+				"the LUN reports WWID %s, but the kernel's SCSI device has %s",
+				wwid, text);
 }
 
 void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lun *lun,

@@ -53,8 +53,8 @@ static void report_abandoned(struct map *map)
 	struct fault fault = { 0 };
 
 	fault_set(&fault, -EAGAIN,
-		  "cannot switch to port group %u: its paths were lost, or for one minute the "
-		  "LUN was in transition, had unacknowledged writes or did not respond",
+		  "cannot switch to port group %u: its paths were lost, or the LUN was not ready "
+		  "for one minute (in transition, not responding, or with unacknowledged writes)",
 		  map->port_switch->machine.requested_group);
 	complete_request(map->port_switch, &fault);
 }

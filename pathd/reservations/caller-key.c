@@ -150,10 +150,12 @@ static void complete(struct caller_request *request, int code)
 		fault_set(&fault, code, "%s",
 			  code == -ENODATA
 				  ? "no response: the command may or may not have been executed"
-			  : code == -ENOENT ? "the map was removed, or has become a cluster disk"
+			  : code == -ENOENT ? "the map was removed, or pathd now manages its "
+					      "reservations (`pathctl pr join`)"
 			  : code == -ENOTCONN
 				  ? "the map has no usable path"
-				  : "the command was not sent: the LUN or the state database fails");
+				  : "the command was not sent because of an error of the LUN or "
+				    "the state database");
 	request->done(request->owner, code < 0 ? NULL : &request->response,
 		      code < 0 ? &fault : NULL);
 	free(request);
@@ -401,7 +403,7 @@ int manager_adopt_key(struct manager *manager, const char *name, uint64_t key, b
 				       name);
 	if (map->reservation)
 		return fault_set(fault, -EINVAL,
-				 "cannot adopt the key: the map is a cluster disk, on which pathd "
-				 "registers this node's key");
+				 "cannot use this key: pathd manages the map's reservations, and "
+				 "registers this node's own key");
 	return submit(map, &request, done, owner, fault);
 }

@@ -59,8 +59,8 @@ static uint64_t check_arbiter(struct cluster *cluster)
 	if (now_ms < cluster->arbiter_down_ms + DSM_CLUSTER_WAIT_MS)
 		return cluster->arbiter_down_ms + DSM_CLUSTER_WAIT_MS;
 	condition_raise(node, CONDITION_ARBITER_UNAVAILABLE,
-			"the arbiter %.128s is unreachable or cannot be joined, so this "
-			"node cannot fence other nodes or start to use LUNs",
+			"the arbiter LUN %.128s is unreachable or this node cannot register on it, "
+			"so this node cannot fence other nodes or start to use shared LUNs",
 			cluster->arbiter);
 	return UINT64_MAX;
 }
@@ -88,8 +88,8 @@ static void check_former_members(struct cluster *cluster)
 		 first, first);
 	condition_raise_with_hint(
 		node, CONDITION_FORMER_MEMBER, hint,
-		"node %u%s has no key on the arbiter but is not known to be "
-		"fenced, so this node does not start to use LUNs that have its key",
+		"node %u%s has no key on the arbiter LUN but is not known to be fenced, and may "
+		"still be writing; this node does not start to use LUNs that have its key",
 		first, more);
 }
 
@@ -114,7 +114,8 @@ void reservation_update_conditions(const struct reservation *reservation)
 					 sizeof(owner_text));
 		condition_raise(
 			&map->origin, CONDITION_FOREIGN_KEY,
-			"the foreign key %016llx (%s) is registered, and its owner can write",
+			"the key %016llx (%s) from outside this cluster is registered, and its "
+			"owner can write",
 			(unsigned long long)view.foreign_key, owner_text);
 	} else {
 		condition_clear(&map->origin, CONDITION_FOREIGN_KEY);

@@ -230,7 +230,9 @@ static int check_declare(const struct map *map, struct fault *fault)
 	if (absent != 0 && !map->record->reservation.reserves)
 		return fault_set_cause(
 			fault, CAUSE_NEEDS_FORCE, -EBUSY,
-			"node %u is in the node list, but has no key on the arbiter, so I/O would wait for it; let it join, or remove it from the list",
+			"node %u is in the cluster's node list, but has no key on the arbiter LUN, "
+			"so I/O would wait for it; run `pathctl pr join` on that node, or remove "
+			"it from the list",
 			absent);
 	return 0;
 }
@@ -266,13 +268,14 @@ static int check_retire(struct manager *manager, const struct map_record *record
 	if (config && reservation_is_configured(manager, config, record))
 		return fault_set_cause(
 			fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-			"arbiter or reservation in pathd.conf makes map %s a cluster disk",
+			"cannot retire map %s: the option arbiter or reservation in pathd.conf "
+			"makes it a cluster disk",
 			record->stored.name);
 	if (!force && state->key != 0 && state->intent != DSM_RESERVATION_FOREIGN &&
 	    state->intent != DSM_RESERVATION_DUPLICATE_ID)
 		return fault_set_cause(
 			fault, CAUSE_NEEDS_FORCE, -EBUSY,
-			"this node has not left map %s; run `pathctl pr leave`, or use "
+			"this node may still have a key on map %s; run `pathctl pr leave`, or use "
 			"--force if the LUN was deleted",
 			record->stored.name);
 	return 0;
@@ -295,8 +298,10 @@ int manager_reservation_retire(struct manager *manager, const char *map, bool fo
 		    &(struct event_subject){ .level = MANAGER_EVENT_NOTICE,
 					     .noun = "reservation",
 					     .object = record->stored.name },
-		    "retired: it is no longer a cluster disk on this node");
-	command_part(command, record->stored.name, "no longer a cluster disk on this node", NULL);
+		    "retired: this node no longer manages reservations on the LUN");
+	command_part(command, record->stored.name,
+		     "no longer a cluster disk: this node does not manage reservations on the LUN",
+		     NULL);
 	command_release(command);
 	return 0;
 }

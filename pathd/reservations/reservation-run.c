@@ -180,8 +180,8 @@ static int choose_one(struct manager *manager, const struct manager_reservation_
 				       missing ? ": " : "", missing ? missing : "");
 	if (request->request.op == DSM_RESERVATION_REKEY && manager->cluster->dsm.has_arbiter)
 		return fault_set(fault, -EINVAL,
-				 "cannot rekey a single map: all LUNs must have the same key as "
-				 "the arbiter; use --all");
+				 "cannot change the key of a single map: all LUNs must have the "
+				 "same key as the arbiter LUN; use --all");
 	run->dsm.lun = &map->reservation->lun->dsm;
 	return 0;
 }
@@ -200,7 +200,8 @@ static int check_all(struct manager *manager, const struct dsm_reservation_reque
 	if (manager->setup.config->reservation.use)
 		return fault_set(
 			fault, -ENOENT,
-			"no map uses persistent reservations; `pathctl pr join MAP` makes one a cluster disk");
+			"no map uses persistent reservations; enable them with `pathctl pr join "
+			"MAP`");
 	return cluster_require_arbiter(manager->cluster, fault);
 }
 

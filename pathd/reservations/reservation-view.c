@@ -121,13 +121,13 @@ static const char *why_not_protected(const struct map *map)
 		return "reservations are disabled, but this node's key is still registered; run "
 		       "`pathctl pr leave`";
 	if (!map->manager->setup.config->reservation.use)
-		return "use = no in [reservation]";
+		return "disabled by use = no in [reservation]";
 	if (map->config->reservation == CONFIG_RESERVATION_NO)
-		return "reservation = no in [map]";
+		return "disabled by reservation = no in [map]";
 	if (map_record_is_system(map->manager, map->record))
 		return "the map holds the operating system";
 	if (!reservation_wanted(map->manager, map->config, map->record))
-		return "not a cluster disk; `pathctl pr join` makes it one";
+		return "not a cluster disk (shared between nodes); `pathctl pr join` makes it one";
 	return missing ? missing : "out of memory";
 }
 

@@ -62,11 +62,13 @@ static void check_leave(const struct map *map, uint64_t since_ms, struct fault *
 	if (user.checked_ms < since_ms)
 		fault_set(
 			fault, -ETXTBSY,
-			"cannot leave: the search for users of map %s has not finished; retry the command",
+			"cannot unregister this node's key: the search for users of map %s has not "
+			"finished; retry the command",
 			map->record->stored.name);
 	else if (user.active)
 		fault_set(fault, -ETXTBSY,
-			  "cannot leave: map %s is in use (%s), and would lose access to its LUN",
+			  "cannot unregister this node's key: map %s is in use (%s), and would "
+			  "lose access to its LUN",
 			  map->record->stored.name, user.text);
 }
 

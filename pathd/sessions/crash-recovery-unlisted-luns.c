@@ -126,8 +126,9 @@ void unlisted_luns_on_map_open(struct manager *manager, struct map_record *recor
 		named_event(
 			manager, EVENT_WRITE_DRAIN_TIMEOUT, MANAGER_EVENT_WARNING, "map",
 			record->stored.name,
-			"opening the map although writes of the previous daemon may not have finished: "
-			"a session to its target did not list the LUN (reinstate-timeout)");
+			"starting to use the map although writes from before pathd restarted may "
+			"not have finished: a session to its target did not list the LUN within "
+			"reinstate-timeout");
 		map_record_set_drain_timeout(manager, record, wall_clock_us());
 	}
 	record->crash_recovery = MAP_RECOVERY_NONE;

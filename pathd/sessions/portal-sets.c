@@ -156,7 +156,8 @@ static void on_checked(void *owner, bool shared, const struct fault *fault)
 	} else if (entry->set == 0 || entry->set == checks->compared) {
 		log_line(LOG_LEVEL_INFO,
 			 "target %s: portals %s and %s have the same portal group tag but separate "
-			 "sessions, so neither can confirm a write drain for the other",
+			 "sessions, so if one fails, the other cannot confirm that its writes have "
+			 "finished",
 			 target->name, entry->portal, other->identity.portal);
 		assign(target, entry, 0);
 	}

@@ -66,7 +66,8 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 	/* A full local disk must not prevent the login. The session then has no crash recovery. */
 	if (code < 0 && session->identity.isid_stored)
 		log_line(LOG_LEVEL_WARNING,
-			 "session %u: cannot record the session for crash recovery: %s",
+			 "session %u: cannot store the session in the state database for recovery "
+			 "after a crash of pathd: %s",
 			 session->nexus.id, fault->text);
 	session->identity.open = code == 0 || session->identity.isid_stored;
 	session->identity.isid_stored |= code == 0;

@@ -273,7 +273,8 @@ static void warn_unconfirmed(const struct write_drain *drain, const struct uncon
 		snprintf(more, sizeof(more), " and %zu more maps", maps->unnamed);
 	snprintf(text, sizeof(text), "resuming writes%s%s%s although %s may not have finished: %s",
 		 maps->names[0] ? " to " : "", maps->names, more,
-		 drain->crash_recovery ? "writes of the previous daemon" : "unacknowledged writes",
+		 drain->crash_recovery ? "writes from before pathd restarted"
+				       : "unacknowledged writes",
 		 why);
 	emit(drain, EVENT_WRITE_DRAIN_TIMEOUT, text);
 }
@@ -288,7 +289,7 @@ static void warn_timed_out(const struct write_drain *drain, const struct dsm_dra
 	if (lun->wait == DSM_DRAIN_FOR_LOGIN)
 		why = "the target does not respond to the login (drain-login-timeout)";
 	else if (lun->wait == DSM_DRAIN_FOR_BARRIER)
-		why = "the target has not confirmed it in time (drain-timeout)";
+		why = "the target has not confirmed it in time";
 	snprintf(text, sizeof(text), "after %llu ms, %s",
 		 (unsigned long long)(manager_now_ms(drain->manager) - lun->since_ms), why);
 	warn_unconfirmed(drain, maps, text);
@@ -303,7 +304,8 @@ static void warn_slow(struct write_drain *drain)
 		 "delaying %s: the target has not yet confirmed that %s have finished; a forced "
 		 "logout of this session cancels the wait",
 		 drain->crash_recovery ? "maps" : "writes",
-		 drain->crash_recovery ? "writes of the previous daemon" : "unacknowledged writes");
+		 drain->crash_recovery ? "writes from before pathd restarted"
+				       : "unacknowledged writes");
 	emit(drain, EVENT_STATE_CHANGE, text);
 }
 
@@ -619,8 +621,8 @@ void write_drain_begin(struct session *session, uint32_t nexus, struct write_dra
 	session->drain->nexus = nexus;
 	if (add_unacked_luns(session->drain, luns, count) < 0)
 		log_line(LOG_LEVEL_ERROR,
-			 "session %u: cannot drain unacknowledged writes on all LUNs: out of "
-			 "memory",
+			 "session %u: cannot confirm on all LUNs that unacknowledged writes have "
+			 "finished: out of memory",
 			 session->nexus.id);
 	on_connection_lost(session->drain, loss);
 }

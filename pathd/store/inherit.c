@@ -208,7 +208,8 @@ int inherit_logins(const struct inherit_side *early, const struct inherit_side *
 				  sizeof(*transfer.changes));
 	if (!transfer.changes)
 		return fault_set(fault, -ENOMEM,
-				 "cannot adopt the early-boot logins: out of memory");
+				 "cannot take over the logins of the early-boot instance of pathd: "
+				 "out of memory");
 	for (size_t i = 0; i < early_image->login_count; i++)
 		if (inherit_login(&transfer, &early_image->logins[i], fault) < 0)
 			return fault->code;

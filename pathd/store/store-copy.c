@@ -193,7 +193,8 @@ static int restore(const struct names *names, struct fault *fault)
 	cleanup(close_database) sqlite3 *temp = NULL;
 
 	if (access(names->backup, F_OK) < 0)
-		return fault_set(fault, -ENOENT, "no backup found (%s)", strerror(errno));
+		return fault_set(fault, -ENOENT, "no backup of the state database found (%s)",
+				 strerror(errno));
 	if (sqlite3_open_v2(names->backup, &backup, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK)
 		return sql_fault(backup, fault);
 	if (store_read_version(backup, fault) < 0 || write_temp(backup, names, fault) < 0 ||

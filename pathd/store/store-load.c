@@ -40,7 +40,9 @@ static int read_node(sqlite3 *database, struct store_node *node, struct fault *f
 		return fault->code;
 	code = sqlite3_step(sql.statement);
 	if (code == SQLITE_DONE)
-		return fault_set(fault, -EUCLEAN, "state database: the node record is missing");
+		return fault_set(fault, -EUCLEAN,
+				 "state database: the record with this host's initiator name and "
+				 "IDs is missing");
 	if (code != SQLITE_ROW)
 		return sql_fault(database, fault);
 	sql_get_text(&sql, node->name, sizeof(node->name));
@@ -109,7 +111,7 @@ static int read_table(sqlite3 *database, const struct table_load *table_load, st
 		void *record = next_record(table_load, &capacity);
 
 		if (!record)
-			return fault_set(fault, -ENOMEM, "out of memory");
+			return fault_set(fault, -ENOMEM, "state database: out of memory");
 		sql.index = 0;
 		store_table_get(&sql, table_load->table, record);
 		if (sql.failed && table_load->table->cache)

@@ -118,7 +118,8 @@ static int discard_sessions(sqlite3 *database, const struct machine *here, struc
 
 	if (machine_isid_random(here, &host_random) < 0)
 		return fault_set(fault, -EIO,
-				 "state database: no random data available for new ISIDs");
+				 "state database: no random data available for new session IDs "
+				 "(ISIDs)");
 	snprintf(text, sizeof(text),
 		 "DELETE FROM isids; DELETE FROM open_nexuses; DELETE FROM session_numbers; "
 		 "UPDATE node SET host_random = %u",
@@ -300,7 +301,7 @@ int store_open_on(const char *state_dir, const struct machine *machine, struct s
 	struct fault ignored;
 
 	if (!store)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot open the state database: out of memory");
 	list_init(&store->waiting);
 	list_init(&store->batch);
 	if (open_database(state_dir, machine, store, fault ? fault : &ignored) < 0)

@@ -322,7 +322,7 @@ int pool_new(struct sd_event *event, unsigned int threads, unsigned int flags, s
 
 	assert(threads >= 1 && !((flags & POOL_WITH_STORE) && (flags & POOL_ON_DEMAND)));
 	if (!pool)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot create a worker pool: out of memory");
 	pool->flags = flags;
 	pool->shared.limit = threads;
 	pool->store.limit = flags & POOL_WITH_STORE ? 1 : 0;

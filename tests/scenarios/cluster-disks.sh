@@ -49,9 +49,9 @@ for lun in 11 12; do
 done
 check "the sbd disk is left alone" has_state b off 13
 equals "pr status reports that a fence would not cover it" "$(uncovered b)" 13
-check "pr status lists it" eval "on b pr status | grep -x 'a fence would not cover: $(map_of b 13)'"
+check "pr status lists it" eval "on b pr status | grep -x 'fencing a node would not stop its writes to these maps: $(map_of b 13)'"
 doctor_finds() { on a ctl doctor --json | grep -q "$1"; }
-check "doctor lists it" doctor_finds "would not cover: $(map_of a 13)"
+check "doctor lists it" doctor_finds "its writes to these maps: $(map_of a 13)"
 check "doctor warns that the arbiter lacks APTPL" doctor_finds APTPL
 
 # ---- LUNs that disappear ----

@@ -20,11 +20,11 @@ node_log_in c two
 check "node c registers a foreign key on another array" reaches c joined 21
 node_log_in a two
 check "node a finds that key" reaches a foreign 21
-refused "the fence fails for a foreign key on a LUN that node a does not use" "foreign key" 1 agent a off c
+refused "the fence fails for a foreign key on a LUN that node a does not use" "never seen with a key of this cluster" 1 agent a off c
 check "node a joins that LUN by force" on a pr join "$(map_of a 21)" --force
-refused "the fence fails for a foreign key on a LUN that node a uses" "foreign key" 1 agent a off c
-refused "the status of node c is not OFF" "foreign key" 1 agent a status c
-refused "the monitor reports that the fence would fail" "foreign key" 1 agent a monitor
+refused "the fence fails for a foreign key on a LUN that node a uses" "never seen with a key of this cluster" 1 agent a off c
+refused "the status of node c is not OFF" "never seen with a key of this cluster" 1 agent a status c
+refused "the monitor reports that the fence would fail" "never seen with a key of this cluster" 1 agent a monitor
 check "a member can still be fenced" agent a off b
 check "that fence can be repeated" agent a off b
 check "node b is unfenced" agent b on b

@@ -20,7 +20,7 @@ check "the first target creates the map" wait_until 5 has_usable "$map" 1
 check "log in to the second target" ctl login "$null:1" --persistent
 check "a second target with the same LUN adds a path" wait_until 5 has_usable "$map" 2
 attach_target=$iqn attach "${null_ports[0]}" --persistent
-check "a clone with the same WWID is skipped, and status reports why" wait_until 5 has_problem lun-skipped "$map.*probe key.*same-array"
+check "a clone with the same WWID is skipped, and status reports why" wait_until 5 has_problem lun-skipped "$map.*temporary key.*same-array"
 equals "the map has no path to the clone" "$(paths_to "$iqn")" 0
 check "a write succeeds" timeout 30 qemu-io -f raw -c "write -P 17 1M 64k" "$(uri "$map")"
 check "reads on any path return the written data" timeout 30 qemu-io -f raw \

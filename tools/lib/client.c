@@ -144,8 +144,8 @@ int own_key(const char *socket, int timeout_ms, uint64_t *key, struct fault *fau
 		return fault->code;
 	if (!*text_of(reply, "key"))
 		return fault_set(fault, -ENOKEY,
-				 "this node has no reservation key; set its cluster ID and "
-				 "node ID with `pathctl node`");
+				 "this node has no reservation key; set its cluster ID and node ID "
+				 "with `pathctl node set`");
 	return reservation_key_parse(text_of(reply, "key"), key, fault);
 }
 

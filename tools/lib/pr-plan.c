@@ -13,12 +13,14 @@ static int plan_register(const struct pr_out *out, uint64_t own, struct reservat
 
 	if (out->service_key && out->service_key != own)
 		return fault_set(fault, -EINVAL,
-				 "0x%" PRIx64 " is not this node's key, which is 0x%" PRIx64
-				 "; the key is derived from the cluster ID and node ID (see "
-				 "`pathctl node`)",
+				 "0x%" PRIx64 " is not this node's key, which is 0x%" PRIx64 "; "
+				 "the key is derived from the cluster ID and node ID (see `pathctl "
+				 "node show`)",
 				 out->service_key, own);
 	if (out->action == SCSI_PR_REGISTER && wrong)
-		return fault_set(fault, -EBADE, "0x%" PRIx64 " is not the registered key",
+		return fault_set(fault, -EBADE,
+				 "0x%" PRIx64 " is not the reservation key that this node has "
+				 "registered",
 				 out->key);
 	/*
 	 * Never use "unfence" here, or a fenced node could restore its own access by registering.
@@ -47,7 +49,8 @@ static int plan_preempt(const struct pr_out *out, uint64_t own, struct reservati
 			struct fault *fault)
 {
 	if (!out->service_key || out->service_key == own)
-		return fault_set(fault, -EINVAL, "0x%" PRIx64 " is not the key of another node",
+		return fault_set(fault, -EINVAL,
+				 "cannot preempt 0x%" PRIx64 ": it is not the key of another node",
 				 out->service_key);
 	change->action = out->action == SCSI_PR_PREEMPT ? "preempt" : "fence";
 	change->key = out->service_key;
@@ -86,5 +89,7 @@ int reservation_plan(const struct pr_out *out, uint64_t own, struct reservation_
 	case SCSI_PR_REGISTER_AND_IGNORE:
 		break;
 	}
-	return fault_set(fault, -EINVAL, "service action 0x%02x is not supported", out->action);
+	return fault_set(fault, -EINVAL,
+			 "PERSISTENT RESERVE OUT service action 0x%02x is not supported",
+			 out->action);
 }

@@ -36,7 +36,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct verb verbs[] = {
-	{ "", "MAP|TARGET|--all", 0, 1, "Stop reporting a condition that you have checked",
+	{ "", "MAP|TARGET|--all", 0, 1, "Stop reporting a problem that you have checked",
 	  "`pathctl status` lists a map if a portal no longer presents its LUN, or if pathd has "
 	  "resent writes that the target might still have been executing. Acknowledge the map after "
 	  "you have checked the target or the data.\n\n"
@@ -46,4 +46,4 @@ static const struct verb verbs[] = {
 	{ 0 },
 };
 
-const struct noun noun_acknowledge = { "acknowledge", "Acknowledge a condition", verbs };
+const struct noun noun_acknowledge = { "acknowledge", "Acknowledge a problem", verbs };

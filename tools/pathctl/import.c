@@ -112,7 +112,8 @@ static enum status run_import(struct context *context, const struct arguments *a
 	if (migrates && is_engine_configured())
 		return report_error(
 			context, "remove `plane = engine` from pathd.conf, or use --files-only",
-			"cannot adopt sessions and maps with the engine data plane; nothing was changed");
+			"cannot take over sessions and maps with the engine data plane; nothing "
+			"was changed");
 	if (!forced && migrates && plan.lacks_login)
 		return report_error(context,
 				    plan.needs_iscsid ? HARDWARE_HINT

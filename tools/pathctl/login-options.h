@@ -17,10 +17,10 @@ struct json_object;
 	{ "secret-file", "FILE", "file with the CHAP secret, or - for standard input", false },    \
 	{ "target-user", "NAME", "user name that the target must send (mutual CHAP)", false },     \
 	{ "target-secret-file", "FILE", "file with the target's secret (mutual CHAP)", false },    \
-	{ "mutual", NULL, "require mutual CHAP, with the secret of `pathctl node set`", false },   \
-	{ "one-way", NULL, "disable mutual CHAP, despite `pathctl node set`", false },             \
+	{ "mutual", NULL, "require mutual CHAP, with the default target secret", false },          \
+	{ "one-way", NULL, "use one-way CHAP, despite a default target secret", false },           \
 	LOGIN_OPTION_ROWS(LOGIN_OPTION_SPEC)                                                       \
-	{ "no-auth", NULL, "remove the credentials; inherited ones still apply", false }
+	{ "no-auth", NULL, "remove the CHAP credentials; inherited ones still apply", false }
 /* clang-format on */
 
 /**

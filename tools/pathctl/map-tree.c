@@ -99,7 +99,8 @@ static void print_key_note(const struct screen *screen, struct json_object *map)
 	char text[80];
 
 	if (strcmp(mode, "caller") == 0)
-		snprintf(text, sizeof(text), "the caller's key, %s", text_of(map, "caller_key"));
+		snprintf(text, sizeof(text), "registered by another program, %s",
+			 text_of(map, "caller_key"));
 	else
 		snprintf(text, sizeof(text), "%s",
 			 strcmp(mode, "cluster") == 0 ? "cluster disk" : mode);

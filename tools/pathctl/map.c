@@ -152,7 +152,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 		return usage_error(context, "specify --failback, --no-path or --alias",
 				   "no setting specified");
 	if (alias && (no_path || failback))
-		return usage_error(context, "run two commands",
+		return usage_error(context, "set the alias with a separate command",
 				   "--alias cannot be combined with other settings");
 	if (alias)
 		return set_alias(context, arguments, alias);
@@ -193,7 +193,8 @@ static const struct option_spec purge_options[] = {
 
 static const struct option_spec set_options[] = {
 	{ "alias", "NAME", "second NBD export name; an empty value removes it", false },
-	{ "failback", "WHEN", "immediate or manual", false },
+	{ "failback", "WHEN", "when I/O returns to a recovered preferred path: immediate or manual",
+	  false },
 	{ "no-path", "WHAT",
 	  "what I/O does while no path is usable: fail, queue, a time to wait such as 30s, or auto (as in pathd.conf)",
 	  false },

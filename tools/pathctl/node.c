@@ -115,7 +115,8 @@ static enum status run_set(struct context *context, const struct arguments *argu
 
 	if ((name != NULL) + (file != NULL) + default_name + no_secret + ids != 1)
 		return usage_error(context, "see `pathctl node set --help`",
-				   "specify exactly one of the name, the IDs and the target secret");
+				   "specify exactly one setting: the initiator name, the cluster "
+				   "and node IDs, or the target secret");
 	if (name)
 		return set_name(context, name);
 	if (default_name)
@@ -130,7 +131,8 @@ static const struct option_spec set_options[] = {
 	{ "cluster-id", "HEX", "12 hexadecimal digits, the same on all nodes of a cluster", false },
 	{ "node-id", "N", "1 to 65535, unique in the cluster", false },
 	{ "target-secret-file", "FILE",
-	  "file with the default secret with which targets authenticate (mutual CHAP), or - for standard input",
+	  "file with the default secret that targets must prove (mutual CHAP), or - for standard "
+	  "input",
 	  false },
 	{ "no-target-secret", NULL, "delete the default target secret", false },
 	{ 0 },

@@ -128,7 +128,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 static const struct option_spec set_options[] = {
 	{ "preferred", "PATH", "path that the failover policy fails back to", false },
 	{ "primary", "PATH", "use these paths first (comma-separated)", true },
-	{ "standby", "PATH", "use these paths if no primary path is usable", true },
+	{ "standby", "PATH", "use these paths only if no primary path is usable", true },
 	{ "weight", "PATH=N",
 	  "weight for weighted-paths, which uses the lowest; 4294967295 excludes the path", true },
 	{ 0 },

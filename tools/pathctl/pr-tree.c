@@ -178,7 +178,7 @@ void pr_print_trees(const struct screen *screen, struct json_object *reply)
 		any_used |= strcmp(text_of(reservation, "state"), "off") != 0;
 	}
 	if (any_used && pr_list_uncovered(reply, maps, sizeof(maps))) {
-		fputs("a fence would not cover: ", screen->out);
+		fputs("fencing a node would not stop its writes to these maps: ", screen->out);
 		print_safe(screen->out, maps, screen->utf8);
 		fputc('\n', screen->out);
 	}

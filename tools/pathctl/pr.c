@@ -251,17 +251,20 @@ static const struct verb verbs[] = {
 	  "after, and how the fenced node's commands were aborted. Includes LUNs that are now "
 	  "missing.",
 	  NULL, run_fences },
-	{ "join", "MAP|--all", 0, 1, "Register this node's key",
-	  "Naming a map makes it a cluster disk, which the other nodes then join. With an arbiter, this node registers there first. Fails if this node was fenced, or if the arbiter has lost its keys; use `pr unfence` then.",
+	{ "join", "MAP|--all", 0, 1, "Register this node's reservation key",
+	  "Naming a map makes it a cluster disk: a shared LUN on which the other nodes then "
+	  "register too. With an arbiter LUN, this node registers there first. Fails if this node "
+	  "was fenced, or if the arbiter LUN has lost its keys; use `pr unfence` then.",
 	  change_options, run_change },
 	{ "leave", "MAP|--all", 0, 1, "Unregister this node's key, giving up write access",
 	  "Without --force, the command fails for a map that is in use.", change_options,
 	  run_change },
-	{ "retire", "MAP", 1, 1, "Stop treating a LUN as a cluster disk",
+	{ "retire", "MAP", 1, 1, "Stop managing the reservations of a LUN on this node",
 	  "Run `pr leave` first, or use --force if the LUN was deleted.", retire_options,
 	  run_retire },
 	{ "reserve", "MAP|--all", 0, 1, "Reserve the LUN for all registered nodes",
-	  "Without --force, the first reservation waits until all listed nodes have a key.",
+	  "Without --force, the first reservation waits until every node in the cluster's node "
+	  "list has a key.",
 	  reserve_options, run_with_type },
 	{ "release", "MAP|--all", 0, 1, "Release the reservation; keys stay registered", NULL,
 	  release_options, run_with_type },
@@ -273,16 +276,17 @@ static const struct verb verbs[] = {
 	{ "fence", "NODE MAP|--all", 1, 2,
 	  "Fence another node: remove its key and abort its commands",
 	  "NODE is a node ID. The command succeeds only after rereading the keys confirms the "
-	  "removal. With an arbiter, the key is removed there first, and the node loses access to "
-	  "all LUNs. If this node is fenced first, the command exits with status 3 or 4 and "
-	  "changes no other map. --all requires an arbiter.",
+	  "removal. With an arbiter LUN, which defines the cluster's members, the key is removed "
+	  "there first, and the node loses access to all LUNs. If this node is fenced first, the "
+	  "command exits with status 3 or 4 and changes no other map. --all requires an arbiter "
+	  "LUN.",
 	  change_options, run_fence },
 	{ "unfence", "MAP|--all", 0, 1,
 	  "Restore this node's access after a fence or a loss of keys", NULL, change_options,
 	  run_change },
 	{ "clear", "MAP|--all", 0, 1, "Remove all keys and the reservation",
-	  "Requires --force, because the other nodes lose access. With an arbiter, members register "
-	  "again automatically, unless the LUN is the arbiter.",
+	  "Requires --force, because the other nodes lose access. With an arbiter LUN, cluster "
+	  "members register again automatically, unless you clear the arbiter LUN itself.",
 	  change_options, run_change },
 	{ "rekey", "MAP|--all", 0, 1,
 	  "Replace the registered key after a change of cluster ID or node ID", NULL,

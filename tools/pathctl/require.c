@@ -55,12 +55,12 @@ static enum status run_remove(struct context *context, const struct arguments *a
 }
 
 static const struct option_spec add_options[] = {
-	{ "all", NULL, "mark all current maps", false },
+	{ "all", NULL, "mark all current maps as required", false },
 	{ 0 },
 };
 
 static const struct option_spec remove_options[] = {
-	{ "all", NULL, "remove the mark from all required maps", false },
+	{ "all", NULL, "stop requiring all maps", false },
 	{ 0 },
 };
 

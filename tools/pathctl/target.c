@@ -145,8 +145,8 @@ static const struct option_spec add_options[] = {
 	{ "hidden", NULL, "store only login options, for a target that will be discovered later",
 	  false },
 	{ "volatile", NULL, "do not store the target across daemon restarts", false },
-	{ "lun-name", "LUN=NAME", "name for the new map of this LUN, unless the login has names",
-	  true },
+	{ "lun-name", "LUN=NAME",
+	  "name for the new map of this LUN, unless the login has its own --lun-name", true },
 	LOGIN_OPTIONS,
 	{ 0 },
 };

@@ -250,7 +250,8 @@ static const char *second_user_hint(dev_t device)
 	char why[256];
 
 	return holder_find_map(device, is_map, NULL, why, sizeof(why))
-		       ? "set adopt = all in [daemon] to adopt that map and its sessions"
+		       ? "set adopt = all in [daemon] to let pathd take over that map and its "
+			 "sessions"
 		       : "allow-second-user = yes in [map] disables this check";
 }
 
@@ -413,7 +414,8 @@ static int prepare(struct job *job, struct dm_table **present)
 	if (result->device.suspended)
 		return fault_set(
 			&result->fault, -EINPROGRESS,
-			"another program has suspended the map, so all I/O waits; `dmsetup resume %s` ends that",
+			"another program has suspended the map, so all I/O waits; run `dmsetup "
+			"resume %s` to resume it",
 			job->request.name);
 	if (result->device.other_target)
 		return fault_set(

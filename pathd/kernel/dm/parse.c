@@ -310,7 +310,9 @@ int dm_status_apply(struct dm_table *table, const char *text, struct fault *faul
 		parse_group_status(&words, draft, i, &path);
 	if (words.invalid || path != draft->path_count || !at_end(&words))
 		return fault_set(fault, -EINVAL,
-				 "multipath status does not match the table: %.200s", text);
+				 "the kernel's status of a multipath device does not match its "
+				 "table: %.200s",
+				 text);
 	draft->current = current ? (uint32_t)current - 1 : 0;
 	memcpy(table, draft, bytes);
 	return 0;

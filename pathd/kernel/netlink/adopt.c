@@ -217,7 +217,8 @@ static void on_adopted(struct netlink_session *session, struct netlink_session_j
 		netlink_session_up(session);
 		return;
 	}
-	fault_set(&fault, -ECONNRESET, "the connection failed before it was adopted");
+	fault_set(&fault, -ECONNRESET,
+		  "the connection failed before pathd could adopt the session");
 	connection_close(session);
 	session->state = NETLINK_SESSION_WAITING;
 	if (session->destroy_pending)

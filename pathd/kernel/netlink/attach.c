@@ -96,7 +96,7 @@ static void run_create(struct netlink_session_job *job)
 
 	if (!batch) {
 		job->result = fault_set(&job->fault, -ENOMEM,
-					"cannot attach a session: out of memory");
+					"cannot start the session: out of memory");
 		return;
 	}
 	job->result = create(job, batch, &reply);
@@ -222,7 +222,7 @@ static void on_created(struct netlink_session *session, struct netlink_session_j
 static int check_config(const struct plane_session_config *config, struct fault *fault)
 {
 	if (config->session_id >= PLANE_SESSIONS_MAX || config->nexus == 0 || !config->names)
-		return fault_set(fault, -EINVAL, "cannot attach session %u: invalid parameters",
+		return fault_set(fault, -EINVAL, "cannot start session %u: invalid parameters",
 				 config->session_id);
 	if (config->slots < 1 || config->slots > 4096)
 		return fault_set(fault, -EINVAL, "session %u: queue depth %u must be 1 to 4096",
@@ -241,7 +241,7 @@ static int attach_first(struct netlink_sessions *all, const struct plane_session
 	job = job_new(all, session, on_created);
 	if (!job) {
 		netlink_session_release(session);
-		return fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
+		return fault_set(fault, -ENOMEM, "cannot start the session: out of memory");
 	}
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
@@ -269,7 +269,7 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 	struct netlink_session_job *job = job_new(session->all, session, on_started);
 
 	if (!job)
-		return fault_set(fault, -ENOMEM, "cannot attach a session: out of memory");
+		return fault_set(fault, -ENOMEM, "cannot start the session: out of memory");
 	login_discard(session);
 	session->loss.happened = false; /* that was the previous connection */
 	session->state = NETLINK_SESSION_STARTING;
@@ -304,7 +304,7 @@ int netlink_sessions_attach(struct netlink_sessions *sessions,
 	if (session->state != NETLINK_SESSION_LOGIN)
 		return fault_set(
 			fault, -EBUSY,
-			"cannot attach session %u: its kernel session is not in the login phase",
+			"cannot start session %u: its kernel session is not in the login phase",
 			config->session_id);
 	return attach_again(session, config, negotiated, &owned, fault);
 }

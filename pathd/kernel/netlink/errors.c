@@ -17,7 +17,7 @@
 static const struct netlink_error errors[] = {
 	PROTOCOL(1001, "the target sent data out of sequence"),
 	PROTOCOL(1002, "the target sent data with an invalid offset"),
-	PROTOCOL(1003, "the target's command window is exhausted"),
+	PROTOCOL(1003, "the target accepts no new commands (its command window is exhausted)"),
 	PROTOCOL(1004, "the target sent an invalid ExpCmdSN or MaxCmdSN"),
 	PROTOCOL(1005, "the target sent an unknown opcode"),
 	PROTOCOL(1006, "the target sent an invalid data length"),
@@ -40,7 +40,7 @@ static const struct netlink_error errors[] = {
 		.text = "data digest error",
 		.digest = true,
 	},
-	PROTOCOL(1016, "iSCSI parameter not found"),
+	PROTOCOL(1016, "the kernel does not know an iSCSI parameter"),
 	PROTOCOL(1017, "the target responded to a command that is not outstanding"),
 	{
 		.number = NETLINK_ERROR_INVALID_HOST,

@@ -109,7 +109,9 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 	int copy;
 
 	if (!session)
-		return fault_set(fault, -ENOENT, "session %u has no kernel session", session_id);
+		return fault_set(fault, -ENOENT,
+				 "cannot log in: session %u does not exist in the kernel",
+				 session_id);
 	if (session->state != NETLINK_SESSION_WAITING || session->destroy_pending)
 		return fault_set(fault, -EBUSY,
 				 "cannot log in: the kernel session of session %u is %s",

@@ -270,7 +270,9 @@ static bool check_window(struct netlink_session *session, uint64_t now_ms)
 	session->window_closed_ms = now_ms;
 	if (waited_ms < session->timers.command_timeout_ms)
 		return false;
-	fault_set(&fault, -ETIMEDOUT, "the target's command window stayed closed for %u ms",
+	fault_set(&fault, -ETIMEDOUT,
+		  "the target accepted no new commands: its command window stayed closed for %u "
+		  "ms",
 		  waited_ms);
 	netlink_session_lost(session, PLANE_DOWN_RECOVERY, &fault);
 	return true;

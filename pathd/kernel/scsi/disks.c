@@ -97,7 +97,7 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	int result;
 
 	if (!disks)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot monitor SCSI disks: out of memory");
 	disk_table_open(&disks->table);
 	list_init(&disks->refused);
 	list_init(&disks->channels);

@@ -260,7 +260,7 @@ int disks_listen_open(struct disks *disks, struct fault *fault)
 
 	disks->listen = calloc(1, sizeof(*disks->listen));
 	if (!disks->listen)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot listen to kernel uevents: out of memory");
 	disks->listen->kernel_fd = -1;
 	/* Start listening before reading sysfs, so that no event is missed. */
 	result = open_kernel(disks, fault);

@@ -323,9 +323,9 @@ bool disks_test_reads_limited(const struct disks *disks, struct fault *fault)
 	if (test_reads->error == 0)
 		return false;
 	fault_set(fault, test_reads->error,
-		  "only %d of %d concurrent asynchronous reads are available (%s); further "
-		  "paths are tested without reading their block devices; raise fs.aio-max-nr "
-		  "and restart pathd",
+		  "the kernel allows only %d of %d concurrent test reads (%s), so further paths "
+		  "are checked without reading their block devices; raise fs.aio-max-nr and "
+		  "restart pathd",
 		  test_reads->reads_max, READS_MAX, strerror(-test_reads->error));
 	return true;
 }
@@ -336,7 +336,7 @@ int test_reads_open(struct disks *disks, struct fault *fault)
 	int result;
 
 	if (!test_reads)
-		return fault_set(fault, -ENOMEM, "out of memory");
+		return fault_set(fault, -ENOMEM, "cannot set up test reads: out of memory");
 	disks->test_reads = test_reads;
 	test_reads->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (test_reads->fd < 0)

@@ -27,7 +27,8 @@ static const struct {
 				 "the LUN mapping on the array" },
 	[STALL_RESERVATION] = { "reservation", "the check of this node's reservation key",
 				"run `pathctl pr status` to see the reservation" },
-	[STALL_WRITE_DRAIN] = { "write_drain", "the write drain of a failed session",
+	[STALL_WRITE_DRAIN] = { "write_drain",
+				"confirmation that the writes of a failed session have finished",
 				"restore the failed portal, or wait; see reinstate-timeout in "
 				"pathd.conf(5)" },
 };

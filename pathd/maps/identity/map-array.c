@@ -292,7 +292,8 @@ int map_record_check_kernel_map(const struct map_record *record, const struct pa
 		return 0;
 	return fault_set(
 		fault, -EEXIST,
-		"the LUN belongs to map %.64s, but its disk is in the kernel's map with WWID %.110s",
+		"the LUN belongs to map %.64s, but its disk is part of an existing multipath "
+		"device with WWID %.110s",
 		record->stored.name, holder);
 }
 

@@ -74,7 +74,9 @@ bool map_update_identity(struct map *map, const struct path *path)
 	dsm_identity_describe_refusal(&map->lun.identity, identity, DSM_IDENTITY_REASON_DESIGNATOR,
 				      why, sizeof(why));
 	map_event(map, EVENT_LUN_IDENTITY_ACCEPTED, MANAGER_EVENT_NOTICE,
-		  "accepted the change of a weak designator: %s", why);
+		  "continuing to use the LUN, although one of its vendor specific or locally "
+		  "assigned identifiers has changed: %s",
+		  why);
 	map_set_identity(map, identity);
 	return true;
 }
@@ -152,7 +154,8 @@ static void leave_plain(struct path *path, enum dsm_join another, const struct m
 		: another == DSM_JOIN_DUPLICATE_WWID
 			? "not claimed: another disk has the same WWID, which is not globally "
 			  "unique; see same-array in pathd.conf(5)"
-			: "not claimed: the LUN has only one path";
+			: "not claimed: the LUN has only one path; see find-multipaths in "
+			  "pathd.conf(5)";
 
 	lun_index_put(&manager->maps->waiting_by_lun, &path->waiting, &path->dsm.lun.identity,
 		      path);
@@ -251,8 +254,8 @@ static const char *refusal_hint(int code)
 	case -ENOMEM:
 		return "free some memory, then log out of the target and log in again";
 	case -EDQUOT:
-		return "delete the maps of LUNs that are gone with `pathctl map purge`, or raise "
-		       "that limit; then run `pathctl reload`";
+		return "delete the maps of LUNs that are gone with `pathctl map purge`, then run "
+		       "`pathctl reload`";
 	case -EXDEV:
 		return verify_lun_hint;
 	case -EACCES:
@@ -351,7 +354,8 @@ static int check_new_map(struct path *path, struct fault *fault)
 	lun_index_put(&path->nexus->manager->maps->waiting_by_lun, &path->waiting,
 		      &path->dsm.lun.identity, path);
 	return fault_set(fault, -EXDEV,
-			 "target %.100s is new to map %s, which has no path to verify it against",
+			 "cannot verify that target %.100s, which is new to map %s, presents the "
+			 "same LUN: the map has no working path to compare it with",
 			 path->nexus->target, record->stored.name);
 }
 
@@ -449,7 +453,8 @@ static bool is_being_removed(const struct path *path)
 void map_place_path(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
-	const char *not_claimed = "not claimed: see [claim] and [map WWID] in pathd.conf";
+	const char *not_claimed = "not claimed: pathd.conf excludes this LUN; see [claim] and [map "
+				  "WWID] in pathd.conf(5)";
 	enum config_claim_result claim_result = claim(path);
 	enum dsm_join another = DSM_JOIN_OTHER;
 	struct map_match found;
@@ -477,8 +482,8 @@ void map_place_path(struct path *path)
 		release(path);
 	} else if (!path_address_is_trusted(path)) {
 		map_refuse_path(path,
-				"discovery has added this portal, and the LUN's identifiers could "
-				"belong to another volume",
+				"discovery has added this portal, and the LUN's identifiers are "
+				"not unique enough to prove that it is the same volume",
 				"if the portal leads to the same storage, confirm it with `pathctl "
 				"login TARGET`");
 	} else if ((found.fault.code == 0 || found.fault.code == -EFBIG) &&

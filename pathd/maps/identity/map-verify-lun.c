@@ -20,7 +20,8 @@ const char verify_lun_hint[] =
 	"if it is the same LUN, list both targets in same-array in [claim] of pathd.conf; "
 	"otherwise give it a different WWID on the array";
 
-static const char retry_hint[] = "pathd will retry the verification";
+static const char retry_hint[] = "pathd will retry the check that both targets present the same "
+				 "LUN";
 
 struct lun_verification {
 	struct path *path;

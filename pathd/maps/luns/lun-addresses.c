@@ -203,7 +203,7 @@ int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
 			code = add_records(manager, record, lun->map, out);
 	}
 	if (code < 0)
-		return fault_set(fault, code, "out of memory");
+		return fault_set(fault, code, "cannot look up the LUN: out of memory");
 	if (out->count == 0 && !record)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
 				       "map or WWID %s not found", lun->map);

@@ -26,7 +26,7 @@ equals "no probe key is registered for the first target" "$(generation one)" 0x0
 check "login to the second target succeeds" ctl login "$iqn-b" --persistent
 check "the second target exports the same LUN and adds a path" wait_until 30 has_active "$map" 2
 check "login to the clone's target succeeds" ctl login "$iqn-c" --persistent
-check "the clone is skipped, and status reports the reason" wait_until 30 has_problem lun-skipped "$map.*probe key.*same-array"
+check "the clone is skipped, and status reports the reason" wait_until 30 has_problem lun-skipped "$map.*temporary key.*same-array"
 equals "the map still has two paths" "$(path_states "$map")" "A A"
 equals "no probe key is left on the LUN" "$(keys one)" 0
 equals "no probe key is left on the clone" "$(keys clone)" 0

@@ -127,7 +127,7 @@ send_line "login 1 1"
 expect_line "a login succeeds after a failed login" ' attached 1' 10
 check "the disk is readable after the new login" reads "$disk"
 send_line "login 7 1"
-expect_line "login on an unknown session is rejected" ' login 7 refused: session 7 has no kernel session' 5
+expect_line "login on an unknown session is rejected" ' login 7 refused: cannot log in: session 7 does not exist in the kernel' 5
 
 # ---- digests ----
 

@@ -44,7 +44,7 @@ done
 equals "pathd's own changes are not reported" "$(reports)" 0
 dmsetup message "$map" 0 fail_if_no_path
 check "fail_if_no_path ends the waiting read" wait_until 3 is_over $reader
-check "it is reported" wait_until 3 reported "stopped the queueing"
+check "it is reported" wait_until 3 reported "disabled queue_if_no_path"
 equals "the map is failing" "$(map_field "$map" state)" failing
 check "the file system can be unmounted" timeout 60 umount /mnt
 check "the map still does not queue" eval '! queues'
@@ -69,7 +69,7 @@ check "that is reported as a failed path" eval 'ctl events --past | grep "up -> 
 dmsetup reload "$map" --table "0 131072 multipath 0 0 1 1 round-robin 0 1 1 $number 1"
 dmsetup resume "$map"
 check "a multipath table is reverted" wait_until 3 eval '[ "$(table)" = "$original" ]'
-check "that is reported" reported "loaded a multipath table"
+check "that is reported" reported "loaded a device-mapper table"
 dmsetup rename "$map" other
 check "a rename is reverted" wait_until 3 exists
 check "that is reported" reported "renamed"

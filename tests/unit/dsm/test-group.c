@@ -104,8 +104,9 @@ static void weak_identifier_joins_only_if_allowed(void **state)
 
 	assert_int_equal(dsm_group_join(&map, &map, false, &fault), DSM_JOIN_REFUSED);
 	assert_int_equal(fault.code, -EUCLEAN);
-	assert_string_equal(fault.text, "the LUN's identifier matches, but may not be unique: "
-					"it has only a serial number (VPD 80h)");
+	assert_string_equal(fault.text,
+			    "the LUN's identifier matches the map's, but may not be unique: "
+			    "it has only a serial number (VPD 80h)");
 	assert_int_equal(dsm_group_join(&map, &map, true, &fault), DSM_JOIN_MEMBER);
 	assert_int_equal(dsm_group_check_new_map(&map, &fault), 0);
 	dsm_identity_decode(NULL, 0, NULL, 0, "", "", &none.identity);

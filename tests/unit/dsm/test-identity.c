@@ -621,7 +621,7 @@ static void assert_refusal(struct page of_map, struct page of_path, const char *
 }
 
 #define WITH_NAA_5(designators) ((struct page){ PAGE(NAA_5 designators) })
-#define SOME_MATCH "only some designators (VPD 83h) match: "
+#define SOME_MATCH "only some of the LUN's designators (VPD 83h) match those of the map: "
 #define X16 "xxxxxxxxxxxxxxxx"
 
 static void refusal_shows_the_values_that_differ(void **state)

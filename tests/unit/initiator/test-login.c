@@ -235,7 +235,7 @@ static const struct row {
 	  second_connection,
 	  { { .flags = 0x87, .text = "", .damage = 15 } },
 	  -EPROTO,
-	  "TSIH 0x0088",
+	  "(TSIH) 0x0088",
 	  ISCSI_LOGIN_RETRY_LATER },
 
 	/* ---- text ---- */

@@ -229,13 +229,15 @@ static int check_node_list(struct agent *agent, uint16_t victim, uint16_t own, s
 		if (survey.has_foreign_key)
 			return fault_set(
 				fault, -ENODATA,
-				"node %u has never been seen on the arbiter, and may own a foreign key; see `pathctl pr keys`",
+				"node %u was never seen with a key of this cluster on the arbiter "
+				"LUN, and may own a key from outside the cluster; see `pathctl pr "
+				"keys`",
 				id);
 		if (survey.node != 0)
 			return fault_set(
 				fault, -ENODATA,
-				"node %u has never been seen on the arbiter, whereas node %u is "
-				"registered but not in the node list; correct the list",
+				"node %u has never been seen on the arbiter LUN, whereas node %u "
+				"is registered there but not in the node list; correct the list",
 				id, survey.node);
 	}
 	if (survey.node == 0)
@@ -320,7 +322,9 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 	/* Without a reservation, every initiator can write, whether it is registered or not. */
 	else if (strcmp(type, "none") == 0)
 		fault_set(&survey->uncertainty, -ENODATA,
-			  "map %s: not reserved, so a node without a key can write", map);
+			  "map %s: not reserved, so a node without a key can write; run `pathctl "
+			  "pr reserve`",
+			  map);
 	return 0;
 }
 

@@ -117,7 +117,9 @@ static int execute_pr_in(const struct request *request, const char *map, struct 
 		return length < 0 ? length : 0;
 	}
 	if (action != SCSI_PR_READ_KEYS && action != SCSI_PR_READ_RESERVATION)
-		return fault_set(fault, -EINVAL, "service action 0x%02x is not supported", action);
+		return fault_set(fault, -EINVAL,
+				 "persistent reservation service action 0x%02x is not supported",
+				 action);
 	if (reservation_read(pathd_socket(), map, TIMEOUT_MS, &reservation, fault) < 0)
 		return fault->code;
 	if (action == SCSI_PR_READ_KEYS)
@@ -142,8 +144,8 @@ static int check_no_arbiter(const struct pr_out *out, struct fault *fault)
 		       &members, fault) < 0)
 		return fault->code == -EOPNOTSUPP ? 0 : fault->code;
 	return fault_set(fault, -EINVAL,
-			 "a guest cannot remove the keys of other hosts while an arbiter is set in "
-			 "pathd.conf");
+			 "a guest cannot remove the keys of other hosts while pathd.conf sets an "
+			 "arbiter LUN, because pathd then manages the cluster's members");
 }
 
 static int execute_pr_out(const struct request *request, const char *map, struct pr_reply *reply,

@@ -37,7 +37,8 @@ int adm_fault_read(struct json_object *object, struct fault *fault)
 		return fault_set(fault, -EINVAL, "%s %s", parameter, reason);
 	return fault_set_cause(fault, row ? (int)row->cause : CAUSE_FROM_ERRNO,
 			       code > 0 && code < 4096 ? (int)-code : -known, "%s",
-			       *reason ? reason : "pathd reported no reason");
+			       *reason ? reason
+				       : "the request failed, and pathd reported no reason");
 }
 
 int adm_call_end(struct pathd_call *call, int timeout_ms)

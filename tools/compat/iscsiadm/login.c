@@ -206,9 +206,8 @@ static enum adm_status check_plane(const struct adm *adm)
 	    strcmp(text_of(call.reply, "plane"), "engine") == 0 &&
 	    !adm_is_enabled(adm, "pathd.engine_logins"))
 		return adm_error(adm, ADM_NO_DRIVER,
-				 "pathd uses the engine data plane, so a login would create "
-				 "no block device. To log in anyway, set "
-				 "`pathd.engine_logins = Yes` in %s",
+				 "pathd runs with plane = engine, so a login would create no block "
+				 "device. To log in anyway, set `pathd.engine_logins = Yes` in %s",
 				 adm->settings);
 	return ADM_DONE;
 }

@@ -284,8 +284,8 @@ static enum status run(struct context *context, const struct arguments *argument
 
 static const struct option_spec options[] = {
 	{ "lun", "N", "check LUN N (default: the lowest attached LUN)", false },
-	{ "scratch-lun", "N", "check the empty LUN N, and also test failover and fencing on it",
-	  false },
+	{ "scratch-lun", "N",
+	  "check the empty LUN N, and also test failover and fencing by writing to it", false },
 	{ "report", "FILE", "write a JSON report for a bug report to FILE", false },
 	{ 0 },
 };

@@ -79,8 +79,9 @@ void check_identity(struct target_check *check)
 		return;
 	}
 	if (identity->weakness != DSM_IDENTITY_STRONG)
-		conclude(check, VERDICT_WARNING, "weak", hint, "the WWID %s is weak: %s",
-			 identity->wwid, dsm_identity_weakness_text(identity->weakness));
+		conclude(check, VERDICT_WARNING, "weak", hint,
+			 "the WWID %s may not identify the LUN reliably: %s", identity->wwid,
+			 dsm_identity_weakness_text(identity->weakness));
 	else if (!identity->worldwide)
 		conclude(check, VERDICT_NOTE, "not-unique", hint,
 			 "a LUN on another array can have the same WWID, %s", identity->wwid);
@@ -256,7 +257,8 @@ static void check_lba_status(struct target_check *check, struct json_object *pat
 		conclude_error(check, "read the provisioning status");
 	else if (command.status != SCSI_GOOD || !check->lun.limits.unmap_reads_zero)
 		conclude(check, VERDICT_NOTE, "discard-only", NULL,
-			 "the LUN supports discards, but a copy must read all of it: %s",
+			 "the LUN supports discards, but a program that copies it cannot skip "
+			 "unused blocks: %s",
 			 command.status != SCSI_GOOD ? "it rejects GET LBA STATUS"
 						     : "deallocated blocks need not be zeroes");
 	else if (scsi_lba_status_decode(command.data, command.length, 0,
@@ -288,7 +290,7 @@ void check_thin_provisioning(struct target_check *check)
 		conclude(check, VERDICT_OK, "thick", NULL, "the LUN is fully provisioned");
 	else if (!(limits->unmap && limits->max_unmap_blocks) && !limits->unmap_write_same)
 		conclude(check, VERDICT_NOTE, "no-discard", NULL,
-			 "the LUN is thin, but announces no command that frees blocks");
+			 "the LUN is thin-provisioned, but supports no command that frees blocks");
 	else
 		check_lba_status(check, path);
 }

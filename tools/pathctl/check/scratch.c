@@ -268,12 +268,14 @@ void check_failover(struct target_check *check)
 		conclude(check, VERDICT_PROBLEM, "failed", NULL, "%s", check->error);
 	else if (visited < 2)
 		conclude(check, VERDICT_SKIPPED, "single-path", NULL,
-			 "the test requires two paths that are active or can be activated");
+			 "the failover test requires two paths that are active or can be "
+			 "activated");
 	else
 		conclude(check, reconnects == total ? VERDICT_OK : VERDICT_NOTE,
 			 reconnects == total ? "passed" : "partly-tested",
-			 reconnects < visited ? "only sessions without other LUNs are disconnected"
-					      : NULL,
+			 reconnects < visited
+				 ? "the test disconnects only sessions that have no other LUNs"
+				 : NULL,
 			 "%zu of %zu paths return the data written through another path, and %zu "
 			 "have recovered from a disconnect",
 			 visited, total, reconnects);
@@ -329,7 +331,7 @@ static void fence(struct target_check *check, struct json_object *survivor,
 		   !write_pattern(check, victim, 1, &command) ||
 		   !preempt(check, survivor, &aborted)) {
 		conclude(check, VERDICT_PROBLEM, "failed", NULL,
-			 "a command of the fence has failed: %s", check->error);
+			 "a command of the fencing test has failed: %s", check->error);
 	} else if (write_pattern(check, victim, 2, &command)) {
 		conclude(check, VERDICT_PROBLEM, "not-fenced",
 			 "do not rely on this target to fence cluster nodes",
@@ -337,7 +339,7 @@ static void fence(struct target_check *check, struct json_object *survivor,
 			 text_of(victim, "name"));
 	} else if (command.status != SCSI_RESERVATION_CONFLICT ||
 		   !has_pattern(check, survivor, 1)) {
-		conclude(check, VERDICT_PROBLEM, "failed", NULL, "after the fence: %s",
+		conclude(check, VERDICT_PROBLEM, "failed", NULL, "after the fencing test: %s",
 			 check->error);
 	} else {
 		conclude(check, VERDICT_OK, aborted ? "preempt-and-abort" : "preempt", NULL,
@@ -374,7 +376,7 @@ void check_fencing(struct target_check *check)
 			paths[count++] = path;
 	if (count < 2) {
 		conclude(check, VERDICT_SKIPPED, "single-path", "log in with `--sessions 2`",
-			 "the test requires two active paths");
+			 "the fencing test requires two active paths");
 		return;
 	}
 	/* Paths that lead to different copies of the LUN must not get their data overwritten. */

@@ -78,21 +78,24 @@ void check_portal_groups(struct target_check *check)
 				 portal);
 		else if (has_peer(check, session, "tag"))
 			conclude(check, VERDICT_NOTE, "not-shared",
-				 "after a recent login, repeat the check; see shared-portals in "
-				 "pathd.conf(5)",
+				 "if the login was recent, repeat the check later; see "
+				 "shared-portals in pathd.conf(5)",
 				 "%s is not known to share its sessions with the other portals of "
-				 "its group, so they cannot confirm a write drain for it",
+				 "its group, so if it fails, they cannot confirm that its writes "
+				 "have finished",
 				 portal);
 		else
 			conclude(check, VERDICT_NOTE, "separate",
 				 "if the target allows it, use two portals in each portal group",
-				 "%s is the only portal in use in portal group %lld, so no other "
-				 "portal can confirm a write drain for it",
+				 "%s is the only portal in use in portal group %lld, so if it "
+				 "fails, no other portal can confirm that its writes have "
+				 "finished",
 				 portal, (long long)number_of(session, "tag"));
 		return;
 	}
 	conclude(check, VERDICT_OK, "shared", NULL,
-		 "each portal has another portal that can confirm its write drain");
+		 "if a portal fails, another portal of its group can confirm that its writes have "
+		 "finished");
 }
 
 /* Tests the direction to the target. Returns false after a conclusion. */
@@ -142,7 +145,8 @@ void check_large_pdus(struct target_check *check)
 		if (is_untested(path)) {
 			conclude(check, VERDICT_PROBLEM, "transfer-test-failed",
 				 "compare the MTU of this host and of the target",
-				 "path %s has not passed the transfer test", text_of(path, "name"));
+				 "path %s has not completed a large test read",
+				 text_of(path, "name"));
 			return;
 		}
 		if (!path_is_active(path) || block_bytes == 0 || block_bytes > CHECK_DATA_BYTES)
@@ -155,7 +159,8 @@ void check_large_pdus(struct target_check *check)
 	}
 	if (reads == 0)
 		conclude(check, VERDICT_SKIPPED, "no-read", NULL,
-			 "no MTU mismatch was found towards the target, but no read was possible");
+			 "no MTU mismatch was found towards the target, but no path could be read "
+			 "to test the other direction");
 	else
 		conclude(check, VERDICT_OK, "passed", NULL,
 			 "no MTU mismatch was found, and each active path returns a read of %d KiB",

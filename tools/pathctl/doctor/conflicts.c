@@ -46,7 +46,8 @@ static void check_multipathd(struct doctor *doctor)
 
 	if (conflict->multipathd == CONFLICT_ABSENT)
 		add_finding(doctor, LEVEL_OK, "multipathd", NULL,
-			    conflict->is_replacement ? "replaced by pathd's multipathd front end"
+			    conflict->is_replacement ? "replaced by pathd's own multipathd "
+						       "command"
 						     : "not running");
 	else if (!doctor->kernel_plane)
 		report_multipathd(doctor, LEVEL_NOTE, NULL,
@@ -165,7 +166,8 @@ static void check_next_boot(struct doctor *doctor)
 	if (*names && !doctor->conflict.is_replacement && doctor->kernel_plane &&
 	    !doctor->config->daemon.coexist_with_multipathd)
 		add_finding(doctor, LEVEL_WARNING, "next boot", IMPORT_REMEDY,
-			    "%s: enabled, which will prevent the kernel data plane from starting",
+			    "%s: enabled, which will prevent pathd from starting with the kernel "
+			    "data plane",
 			    names);
 }
 

@@ -97,15 +97,17 @@ static void check_fencing(struct doctor *doctor)
 	if (has(reply, "aptpl") && !flag_of(reply, "aptpl"))
 		add_finding(
 			doctor, LEVEL_WARNING, "arbiter",
-			"prefer an arbiter on an array that supports APTPL",
-			"the arbiter loses its keys when its array restarts; every node then needs "
-			"`pathctl pr unfence --all`");
+			"choose an arbiter LUN on an array that keeps its keys through a restart "
+			"(APTPL)",
+			"the arbiter LUN loses its keys when its array restarts; every node then "
+			"needs `pathctl pr unfence --all`");
 	pathd_call_on(&reservations, &context->client, context->socket_path, "ListReservations",
 		      NULL, timeout_ms);
 	if (pr_list_uncovered(member_of(reservations.message, "parameters"), maps, sizeof(maps)))
 		add_finding(doctor, LEVEL_NOTE, "fencing",
-			    "if the nodes share one of them, see `pathctl pr status MAP`",
-			    "a fence would not cover: %s", maps);
+			    "if the cluster's nodes share one of these maps, see `pathctl pr "
+			    "status MAP`",
+			    "fencing a node would not stop its writes to these maps: %s", maps);
 }
 
 static bool same(struct json_object *a, struct json_object *b, const char *member)

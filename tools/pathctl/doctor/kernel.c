@@ -122,12 +122,13 @@ static void check_data_plane(struct doctor *doctor)
 			       (configured == CONFIG_PLANE_AUTO && !missing);
 	if (configured == CONFIG_PLANE_KERNEL && missing)
 		add_finding(doctor, LEVEL_PROBLEM, "plane",
-			    "set plane = auto to fall back to the engine data plane",
+			    "set plane = auto to fall back to the engine data plane, which exports "
+			    "maps over NBD",
 			    "plane = kernel, but this kernel has no %s", missing);
 	else if (configured == CONFIG_PLANE_AUTO && missing)
 		add_finding(doctor, LEVEL_OK, "plane", NULL,
-			    "plane = auto: pathd will use the engine data plane, because this "
-			    "kernel has no %s",
+			    "plane = auto: pathd will use the engine data plane (NBD exports "
+			    "instead of block devices), because this kernel has no %s",
 			    missing);
 	else
 		add_finding(doctor, LEVEL_OK, "plane", NULL,

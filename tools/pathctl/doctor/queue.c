@@ -136,7 +136,7 @@ static void check_kernel_timer(struct doctor *doctor)
 			    (long long)timeout_s, queue.section);
 	else
 		add_finding(doctor, LEVEL_OK, "queue_if_no_path_timeout_secs", NULL,
-			    "%lld s, which does not expire before pathd's no-path-timeout",
+			    "%lld s, which is not shorter than pathd's no-path-timeout",
 			    (long long)timeout_s);
 }
 

@@ -142,8 +142,9 @@ static void check_sessions(struct doctor *doctor)
 		add_finding(
 			doctor, LEVEL_NOTE, "recovery_tmo", NULL,
 			"these sessions from iscsid keep the value that multipathd set until their "
-			"logout or the next boot; as before the import, the kernel blocks the I/O of a "
-			"failed path for this long, even if a write drain is shorter or longer: %s",
+			"logout or the next boot; as before the import, the kernel blocks the I/O "
+			"of a failed path for exactly this long, not until the target confirms "
+			"that its writes have finished: %s",
 			mismatches.adopted);
 	if (*mismatches.timeouts)
 		add_finding(

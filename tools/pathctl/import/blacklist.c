@@ -246,7 +246,7 @@ static bool matches_a_path(const struct conf *conf, const struct conf_entry *ent
 
 /* ---- entries ---- */
 
-#define MATCHES_A_PATH "it matches a LUN that has a map; " ONLY_EXISTING
+#define MATCHES_A_PATH "the entry matches a LUN that has a map; " ONLY_EXISTING
 
 static void import_rule(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			const char *root, const char *what)
@@ -256,9 +256,10 @@ static void import_rule(struct plan *plan, const struct conf *conf, const struct
 	if (!conflict && add_rule(plan, conf, entry))
 		return;
 	exclude_matching_luns(plan, conf, entry, root, what);
-	plan_report(plan, PLAN_NOT_IMPORTED, what, "%s",
-		    conflict ? MATCHES_A_PATH
-			     : "it or its exceptions do not fit in pathd.conf; " ONLY_EXISTING);
+	plan_report(
+		plan, PLAN_NOT_IMPORTED, what, "%s",
+		conflict ? MATCHES_A_PATH
+			 : "the entry or its exceptions do not fit in pathd.conf; " ONLY_EXISTING);
 }
 
 /* Whole WWIDs get sections, because their number has no limit. */
@@ -294,7 +295,8 @@ static void import_protocol(struct plan *plan, const struct conf *conf,
 			continue;
 		any = true;
 		if (i == 0 && matches_a_path(conf, entry, root))
-			plan_report(plan, PLAN_NOT_IMPORTED, what, "iSCSI LUNs have maps");
+			plan_report(plan, PLAN_NOT_IMPORTED, what,
+				    "the entry matches iSCSI LUNs that have maps");
 		else if (rows[i].exclude &&
 			 plan_add(plan, "claim", "exclude", rows[i].exclude, NULL) == 0)
 			plan_report(plan, PLAN_IMPORTED, what, "[claim] exclude = %s",
@@ -384,7 +386,7 @@ static void import_line(struct plan *plan, const struct conf *conf, const struct
 		plan_report(plan, entry->file ? PLAN_NOT_IMPORTED : PLAN_CHANGED, what,
 			    "pathd does not select disks by udev properties");
 	else if (!is_known(entry))
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "the keyword is not known");
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this keyword");
 	else if (!report_invalid_regex(plan, entry, what) && !conf_is_in(entry, EXCEPTIONS))
 		import_entry(plan, conf, entry, root, entry->file ? what : NULL);
 }
@@ -401,6 +403,7 @@ void import_blacklist(struct plan *plan, const struct conf *conf, const char *ro
 		if (conf_is_in(&conf->entries[i], EXCEPTIONS) && conf->entries[i].file &&
 		    !plan_mentions(plan, what))
 			plan_report(plan, PLAN_IMPORTED, what,
-				    "applied to the blacklist entries of its kind");
+				    "applied as an exception to the blacklist entries with the "
+				    "same keyword");
 	}
 }

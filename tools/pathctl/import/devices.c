@@ -123,7 +123,8 @@ static const char *unusable_reason(const struct device *device, size_t rules)
 		return "pathd does not match revisions; this applies only to products that the "
 		       "host has now";
 	if (rules == RULES_MAX)
-		return "too many devices; this applies only to products that the host has now";
+		return "too many device sections; this one applies only to products that the host "
+		       "has now";
 	return pattern ? NULL : EXPRESSION_UNUSABLE;
 }
 

@@ -102,9 +102,9 @@ static void locate(struct plan *plan, struct conf *conf, size_t dumped, bool run
 			plan, strcmp(other->value, "0") == 0 ? PLAN_IMPORTED : PLAN_NOT_IMPORTED,
 			what,
 			"queue_if_no_path counts as no_path_retry queue unless that option is set; "
-			"pathd takes no other feature");
+			"pathd imports no other feature");
 	else if (strcmp(line->key, "config_dir") == 0)
-		plan_report(plan, PLAN_IMPORTED, what, "its files were read");
+		plan_report(plan, PLAN_IMPORTED, what, "the files in this directory were read");
 	else
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			    "not in effect: `%s` reports %s%s; the line is invalid or obsolete%s",

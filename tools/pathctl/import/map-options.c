@@ -226,7 +226,8 @@ static const char *policy_of(const struct scope *scope, const struct conf_entry 
 	for (size_t i = 0; selector && i < ARRAY_SIZE(selectors); i++)
 		if (strncmp(selector->value, selectors[i][0], strlen(selectors[i][0])) == 0)
 			return selectors[i][1];
-	report(scope, PLAN_NOT_IMPORTED, selector, "pathd has no such policy; using least-blocks");
+	report(scope, PLAN_NOT_IMPORTED, selector,
+	       "pathd has no such path selector; using the policy least-blocks");
 	return NULL;
 }
 
@@ -252,7 +253,8 @@ static void import_policy(const struct scope *scope)
 		       "I/O stays on one controller");
 	}
 	if (selector && selector->file)
-		report(scope, PLAN_NOT_NEEDED, selector, "for maps that use one path at a time");
+		report(scope, PLAN_NOT_NEEDED, selector,
+		       "has no effect on maps that use one path at a time");
 }
 
 static void import_failback(const struct scope *scope)
@@ -267,7 +269,7 @@ static void import_failback(const struct scope *scope)
 	}
 	force(scope, FROM(NULL), "failback", "immediate");
 	report(scope, PLAN_NOT_IMPORTED, entry,
-	       "pathd supports only immediate and manual; using immediate");
+	       "pathd supports only failback immediate and manual; using immediate");
 }
 
 /* ---- the block device ---- */
@@ -333,7 +335,7 @@ static void import_prefix(const struct scope *scope)
 		if (!scope->level || is_own(scope, FROM(friendly)))
 			force(scope, FROM(friendly), "name-prefix", "");
 	} else if (prefix && strlen(prefix->value) > PREFIX_MAX_BYTES) {
-		report(scope, PLAN_NOT_IMPORTED, prefix, "the prefix is too long");
+		report(scope, PLAN_NOT_IMPORTED, prefix, "the prefix for map names is too long");
 	} else {
 		set(scope, FROM(friendly, prefix), "name-prefix", prefix ? prefix->value : "mpath");
 	}

@@ -37,7 +37,7 @@ static void name_map(struct plan *plan, const char *what, const char *wwid, cons
 	else if (plan_set(plan, section, "name", name, &fault) == 0)
 		plan_report(plan, PLAN_IMPORTED, what, "[%s] name = %s", section, name);
 	else if (fault.code == -EEXIST)
-		plan_report(plan, PLAN_NOT_NEEDED, what, "the map has an alias");
+		plan_report(plan, PLAN_NOT_NEEDED, what, "the map is named by its alias instead");
 	else
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 }
@@ -191,7 +191,8 @@ static void import_bindings(struct plan *plan, const struct conf *conf, const ch
 		if (sscanf(line, "%255s %255s", name, wwid) != 2 || name[0] == '#')
 			continue;
 		if (is_stale(conf, running, name, wwid))
-			plan_report(plan, PLAN_NOT_NEEDED, what, "the map has another name");
+			plan_report(plan, PLAN_NOT_NEEDED, what,
+				    "the entry is outdated: the map has another name");
 		else
 			name_map(plan, what, wwid, name);
 	}

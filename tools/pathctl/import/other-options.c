@@ -38,11 +38,12 @@ static const struct row rows[] = {
 	{ "hardware_handler", "0 alua",
 	  "pathd activates paths only through ALUA, and requests no other device handler" },
 	{ "retain_attached_hw_handler", ON, "pathd never detaches a device handler" },
-	{ "features", "0 queue_if_no_path", "pathd takes only queue_if_no_path from the features" },
+	{ "features", "0 queue_if_no_path",
+	  "pathd imports only queue_if_no_path from the features" },
 	{ "eh_deadline", "off", "use a udev rule to set eh_deadline of the SCSI hosts" },
 	{ "checker_timeout", "", "pathd has its own timeout for path checks" },
 	{ "flush_on_last_del", ON " always",
-	  "a map stops queueing I/O when its last path is logged out" },
+	  "pathd stops queueing a map's I/O when its last path is logged out" },
 	{ "queue_without_daemon", ON, "maps keep queueing I/O while pathd is not running" },
 	{ "deferred_remove", OFF, "pathd does not use deferred removal" },
 	{ "remove_retries", OFF, "pathctl does not retry the removal of a map that is in use" },
@@ -67,7 +68,7 @@ static const struct row rows[] = {
 	{ "reassign_maps", OFF, "pathd does not change the tables of other device-mapper devices" },
 	{ "allow_usb_devices", OFF,
 	  "pathd ignores USB disks unless include in [claim] names them" },
-	{ "auto_resize", "", "pathd resizes maps by its own rules; see pathd(8)" },
+	{ "auto_resize", "", "pathd decides itself when to resize a map; see pathd(8)" },
 	{ "find_multipaths_timeout", "-10", "pathd does not wait for a second path" },
 	{ "wwids_file", "/etc/multipath/wwids", "pathd reads only /etc/multipath/wwids" },
 	{ "bindings_file config_dir prkeys_file", ANY, "the import has read these files" },
@@ -128,7 +129,7 @@ static void report_line(struct plan *plan, const struct conf *conf, const struct
 	const bool general = entry->block == 0 || conf_is_in(entry, "devices");
 
 	if (!is_in_known_place(entry))
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "the section is not known");
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this section");
 	else if (replaced)
 		plan_report(plan, PLAN_NOT_NEEDED, what, "overridden by a later line");
 	else if (row)
@@ -139,7 +140,8 @@ static void report_line(struct plan *plan, const struct conf *conf, const struct
 	else if (!conf_is_one_of(entry->key, CONVERTED))
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this option");
 	else if (general)
-		plan_report(plan, PLAN_NOT_NEEDED, what, "other settings override it");
+		plan_report(plan, PLAN_NOT_NEEDED, what,
+			    "other settings in multipath.conf override it");
 	else
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			    "pathd cannot set this for one map or protocol");

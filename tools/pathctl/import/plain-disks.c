@@ -187,5 +187,5 @@ void import_find_multipaths(struct plan *plan, const struct conf *conf)
 			set_find_multipaths(plan, what, modes[i][1]);
 			return;
 		}
-	plan_report(plan, PLAN_NOT_IMPORTED, what, "the value is not known");
+	plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this value");
 }

@@ -440,8 +440,8 @@ const char top_view_help[] =
 	"  IOPS         completed reads and writes per second\n"
 	"  READ, WRITE  bytes per second\n"
 	"  LATENCY      mean time of these reads and writes\n"
-	"  FLIGHT       requests in flight; of a map, including those that are held\n"
-	"  HELD         requests that wait for a path or for a write drain\n"
+	"  FLIGHT       requests in flight; for a map, including the HELD ones\n"
+	"  HELD         requests that wait for a path, or for older writes to finish\n"
 	"  ERRORS       errors since the map or path was created\n";
 
 void top_view_on_key(struct top_view *view, int key)

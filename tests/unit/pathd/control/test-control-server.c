@@ -117,7 +117,7 @@ static void oversized_message_closes_connection(void **state)
 	assert_int_equal(send(fd, bytes, 1, MSG_NOSIGNAL), 1);
 	reply = fixture_read(fixture, fd);
 	assert_string_equal(reply_text(reply, "/parameters/reason"),
-			    "message longer than 65536 bytes");
+			    "Varlink message longer than 65536 bytes");
 	json_object_put(reply);
 	assert_true(fixture_closed(fixture, fd));
 	close(fd);

@@ -750,7 +750,8 @@ static void foreign_map_on_lun_suggests_adoption(void **state)
 	expect("", "");
 	assert_string_equal(load_error,
 			    "map disk was not created: used, and is a path to the same LUN "
-			    "(set adopt = all in [daemon] to adopt that map and its sessions)");
+			    "(set adopt = all in [daemon] to let pathd take over that map and its "
+			    "sessions)");
 	set_used_disk(0);
 }
 

@@ -304,8 +304,9 @@ static void undiscovered_target_is_reported(void **state)
 	for (size_t i = 0; i < 2; i++) { /* first with a new portal, then with a known one */
 		result = reload(fixture, text);
 		assert_int_equal(result.failed_parts, 1);
-		assert_string_equal(result.text,
-				    "no portal has reported this target, storage.conf:3");
+		assert_string_equal(
+			result.text,
+			"no portal has reported this target; check its name in storage.conf:3");
 	}
 	assert_int_equal(status_of(fixture).sessions_up, 4);
 }

@@ -417,7 +417,7 @@ static void forced_request_for_all_maps_skips_other_clusters(void **state)
 					&result);
 		assert_int_equal(result.code, -EBUSY);
 		assert_true(has_event_text(
-			"by the test: failed: the LUN has or may have foreign keys"));
+			"by the test: failed: the LUN has or may have keys from outside this cluster"));
 		assert_int_equal(result.failed_parts, 1);
 		/* A clear would end on the arbiter. */
 		assert_int_equal(result.parts, verbs[i] == DSM_RESERVATION_CLEAR ? 3 : 4);

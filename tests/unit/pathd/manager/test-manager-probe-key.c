@@ -97,7 +97,7 @@ static void new_target_waits_for_a_verified_path(void **state)
 	log_in(fixture, BETA, 1, &persistent);
 	fixture_run(fixture, one_is_refused);
 	assert_null(fixture_map(fixture, NULL));
-	assert_non_null(strstr(refusals_of(fixture).reason, "no path to verify it against"));
+	assert_non_null(strstr(refusals_of(fixture).reason, "no working path to compare it with"));
 	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, map_has_two_paths);
 	assert_int_equal(refusals_of(fixture).count, 0);

@@ -161,7 +161,7 @@ static void lun_with_foreign_key_is_not_joined(void **state)
 	run_event_loop_ms(200);
 	assert_int_equal(path_count(), 0);
 	assert_int_equal(reserve->changes, 0);
-	assert_true(has_event_text("has the foreign key 1122334455660001"));
+	assert_true(has_event_text("has the key 1122334455660001"));
 	assert_true(has_event_text("reservation = no in [map]"));
 }
 
@@ -239,7 +239,8 @@ static void without_a_key_one_path_is_used_at_a_time(void **state)
 	fixture_log_in(reserve->fixture, NULL);
 	assert_string_equal(fixture_map(reserve->fixture, NULL)->policy, "failover");
 	assert_true(has_event_text(
-		"policy restricted to failover: persistent reservations are configured, but this node has "
+		"policy restricted to failover, and this node cannot be fenced: persistent "
+		"reservations are configured, but this node has "
 		"no key: set cluster-id and node-id; if the map needs no reservations, set reservation = no in [map]"));
 	manager_visit_conditions(reserve->fixture->manager, count_refusal, &warnings);
 	assert_int_equal(warnings, 1);
@@ -253,8 +254,8 @@ static void without_reservations_one_path_is_used_at_a_time(void **state)
 	fixture_run(reserve->fixture, has_four_paths);
 	assert_string_equal(fixture_map(reserve->fixture, NULL)->policy, "failover");
 	assert_true(has_event_text(
-		"policy restricted to failover: persistent reservations are configured, but the LUN "
-		"does not support persistent reservations"));
+		"policy restricted to failover, and this node cannot be fenced: persistent "
+		"reservations are configured, but the LUN does not support persistent reservations"));
 }
 
 static void reason_for_not_using_reservations_is_reported(void **state)
@@ -267,9 +268,11 @@ static void reason_for_not_using_reservations_is_reported(void **state)
 	assert_string_equal(reservation_field(NULL, "/0/reason"),
 			    "this node has no key: set cluster-id and node-id");
 	config->map.reservation = CONFIG_RESERVATION_NO;
-	assert_string_equal(reservation_field(NULL, "/0/reason"), "reservation = no in [map]");
+	assert_string_equal(reservation_field(NULL, "/0/reason"),
+			    "disabled by reservation = no in [map]");
 	config->reservation.use = false;
-	assert_string_equal(reservation_field(NULL, "/0/reason"), "use = no in [reservation]");
+	assert_string_equal(reservation_field(NULL, "/0/reason"),
+			    "disabled by use = no in [reservation]");
 }
 
 static void keys_are_reported_with_their_owners(void **state)
@@ -339,7 +342,8 @@ static void leave_works_after_reservations_are_disabled(void **state)
 	assert_int_equal(path_count(), 4);
 	assert_int_equal(reserve->tables, 0); /* I/O was not interrupted */
 	assert_string_equal(reservation_field(NULL, "/0/state"), "off");
-	assert_string_equal(reservation_field(NULL, "/0/reason"), "use = no in [reservation]");
+	assert_string_equal(reservation_field(NULL, "/0/reason"),
+			    "disabled by use = no in [reservation]");
 	assert_int_equal(registrations(0, 1), 0);
 }
 

@@ -551,8 +551,8 @@ static void kernel_without_scsi_selects_engine_plane(void **state)
 	put(*state, "proc/813/comm", "iscsid\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NOT_MIGRATED
-	      "ok: plane: plane = auto: pathd will use the engine data plane, because this "
-	      "kernel has no NETLINK_ISCSI\n"
+	      "ok: plane: plane = auto: pathd will use the engine data plane (NBD exports instead of "
+	      "block devices), because this kernel has no NETLINK_ISCSI\n"
 	      "ok: kernel: Linux 6.1.0-cloud\n"
 	      "note: NETLINK_ISCSI: not available in this kernel: the kernel cannot run "
 	      "iSCSI sessions: run `modprobe scsi_transport_iscsi`, or use another kernel\n"
@@ -595,9 +595,10 @@ static void forced_kernel_plane_reports_missing_modules(void **state)
 	put(*state, "etc/pathd/pathd.conf", "[daemon]\nplane = kernel\n");
 	assert_int_equal(pathctl_main((int)ARRAY_SIZE(words), words, file, file), STATUS_FAILED);
 	fclose(file);
-	snprintf(line, sizeof(line),
-		 "problem: plane: plane = kernel, but this kernel has no NETLINK_ISCSI: set "
-		 "plane = auto to fall back to the engine data plane\n");
+	snprintf(
+		line, sizeof(line),
+		"problem: plane: plane = kernel, but this kernel has no NETLINK_ISCSI: set "
+		"plane = auto to fall back to the engine data plane, which exports maps over NBD\n");
 	assert_non_null(strstr(out, line));
 	assert_non_null(strstr(out, "problem: sg: "));
 	assert_non_null(strstr(out, "warning: dm-service-time: "));
@@ -627,8 +628,8 @@ static void multipathd_and_iscsid_are_reported(void **state)
 	      "or set coexist-with-multipathd = yes\n"
 	      "note: iscsid: can be started by socket activation; iscsid and pathd each "
 	      "manage only their own sessions\n"
-	      "warning: next boot: multipathd.service: enabled, which will prevent the "
-	      "kernel data plane from starting: " IMPORT "\n"
+	      "warning: next boot: multipathd.service: enabled, which will prevent pathd from "
+	      "starting with the kernel data plane: " IMPORT "\n"
 	      "note: sessions not managed by pathd: session1 to iqn.2026-01.org.example:t: " IMPORT
 	      "\n" GOOD_UDEV
 	      "note: 60-multipath.rules: these rules run `multipath -u` for every disk "
@@ -719,8 +720,8 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "more\n"
 	      "note: recovery_tmo: these sessions from iscsid keep the value that multipathd set "
 	      "until their logout or the next boot; as before the import, the kernel blocks the "
-	      "I/O of a failed path for this long, even if a write drain is shorter or longer: "
-	      "session1 5 s\n"
+	      "I/O of a failed path for exactly this long, not until the target confirms that "
+	      "its writes have finished: session1 5 s\n"
 	      "warning: device/timeout: the SCSI command timeout of these disks differs "
 	      "from command-timeout (30s): sdb 180 s: remove the udev rule that sets "
 	      "it (`grep -r timeout /etc/udev/rules.d /lib/udev/rules.d`), or set "

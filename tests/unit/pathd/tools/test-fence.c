@@ -54,7 +54,7 @@
 	"fence_pathd: warning: node 7 is registered but not in the node list, so it cannot be fenced\n"
 #define WRONG_ID(node) \
 	"node " node   \
-	" has never been seen on the arbiter, whereas node 7 is registered but not in the node list; correct the list\n"
+	" has never been seen on the arbiter LUN, whereas node 7 is registered there but not in the node list; correct the list\n"
 
 struct row {
 	const char *name;
@@ -153,7 +153,7 @@ static const struct row rows[] = {
 	  { { "GetNode", "{\"parameters\":{\"key\":\"\"}}" } },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: this node has no reservation key; set its cluster ID and node ID with `pathctl node`\n",
+	  "fence_pathd: this node has no reservation key; set its cluster ID and node ID with `pathctl node set`\n",
 	  "GetNode" },
 	{ "on registers this node, reserves and verifies",
 	  "action=on\nplug=node-a\n",
@@ -212,7 +212,7 @@ static const struct row rows[] = {
 	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "none", KEY("1"))) } },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: map data: not reserved, so a node without a key can write\n",
+	  "fence_pathd: map data: not reserved, so a node without a key can write; run `pathctl pr reserve`\n",
 	  "verify" },
 	{ "status fails if a LUN cannot be read",
 	  "action=status\nplug=2\n",

@@ -501,7 +501,7 @@ static void no_daemon_is_status_3(void **state)
 
 	assert_int_equal(run.status, STATUS_NO_DAEMON);
 	assert_non_null(strstr(run.errors, "cannot connect to pathd at /tmp/pathctl-test-nobody"));
-	assert_non_null(strstr(run.errors, "hint: start it"));
+	assert_non_null(strstr(run.errors, "hint: start pathd"));
 	run_free(&run);
 	/* For the pr subcommands, exit status 3 means that the node is fenced. */
 	run = run_line("pr verify --quick", "/tmp/pathctl-test-nobody/pathd.sock");
