@@ -2,6 +2,7 @@
 #include "loopback.h"
 
 #include <netinet/in.h>
+#include <stdbool.h>
 #include <sys/socket.h>
 
 #include "base/cleanup.h"
@@ -32,7 +33,9 @@ void loopback_test_poll(struct loopback_test *test, uint64_t now_ms)
 		return;
 	while (recv(test->fd, NULL, 0, 0) == 0)
 		received = true;
-	test->works |= received;
-	test->stalled = test->works && !received && test->sent_ms != 0;
+	if (received)
+		test->state = LOOPBACK_WORKING;
+	else if (test->state != LOOPBACK_UNTESTED)
+		test->state = test->sent_ms != 0 ? LOOPBACK_STALLED : LOOPBACK_WORKING;
 	test->sent_ms = send(test->fd, "", 0, 0) == 0 ? now_ms : 0;
 }

@@ -291,7 +291,7 @@ static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
 							       since_ms);
 
 	/* While this host receives no packets at all, the other paths do not work either. */
-	usage.has_other_path &= !all->loopback.stalled;
+	usage.has_other_path &= all->loopback.state != LOOPBACK_STALLED;
 	return usage;
 }
 
