@@ -165,6 +165,35 @@ static void lun_with_foreign_key_is_not_joined(void **state)
 	assert_true(has_event_text("reservation = no in [map]"));
 }
 
+/* ---- hints in the status ---- */
+
+static void status_hints_how_to_register(void **state)
+{
+	log_in_without_joining();
+	assert_string_equal(reservation_field(NULL, "/0/state"), "unregistered");
+	assert_int_equal(problem_count(reserve->fixture), 1);
+	assert_string_equal(problem_field(reserve->fixture, 0, "hint"),
+			    "run `pathctl pr unfence --all` if this node was fenced; otherwise "
+			    "register it with `pathctl pr join MAP`");
+}
+
+static bool is_split(struct fixture *fixture)
+{
+	return strcmp(reservation_field(NULL, "/0/state"), "split") == 0;
+}
+
+static void status_hints_how_to_repair_split_keys(void **state)
+{
+	reserve->luns[0].quirks = SIM_SPLIT_CONTROLLERS;
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, is_split);
+	assert_int_equal(problem_count(reserve->fixture), 1);
+	assert_string_equal(problem_field(reserve->fixture, 0, "hint"),
+			    "stop using the map, run `pathctl pr leave MAP` on all nodes, then "
+			    "`pathctl pr join MAP`; see pathd-cluster(7)");
+}
+
 /* ---- fenced ---- */
 
 static void get_fenced_by_peer(void)
@@ -642,6 +671,8 @@ int main(void)
 		ROW(reconnected_path_waits_for_its_key),
 		ROW(a_reinstated_path_waits_for_its_key),
 		ROW(lun_with_foreign_key_is_not_joined),
+		ROW(status_hints_how_to_register),
+		ROW(status_hints_how_to_repair_split_keys),
 		ROW(fenced_node_stays_blocked_after_reconnect),
 		ROW(fenced_node_stays_blocked_after_restart),
 		ROW(without_a_key_one_path_is_used_at_a_time),
