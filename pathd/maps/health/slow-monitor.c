@@ -18,8 +18,9 @@
 #include "maps/task.h"
 #include "health.h"
 
-#define BUSY_MS 5000           /* a map counts as busy for this long after its last I/O */
-#define ROUND_GAP_MS 100       /* mean pause between rounds while a path is undecided */
+#define BUSY_MS 5000      /* a map counts as busy for this long after its last I/O */
+#define SAMPLE_MAX_MS 800 /* below the period of the kernel, whose samples are never extended */
+#define ROUND_GAP_MS 100  /* mean pause between rounds while a path is undecided */
 #define ROUND_GAP_SLOW_MS 1000 /* otherwise */
 #define ROUND_SHARE_MS 10      /* all tests together start one round in this time at most */
 
@@ -288,6 +289,30 @@ static bool is_busy(const struct map *map, uint64_t now_ms)
 	return false;
 }
 
+/*
+ * Only paths that have I/O in the same sample can be compared. Under a light load, a short sample has
+ * I/O on one path at most, so it is extended.
+ */
+static bool extends_sample(const struct map *map, uint64_t now_ms)
+{
+	const struct manager *manager = map->manager;
+	const struct path *path;
+	size_t paths_with_io = 0;
+
+	if (!is_monitored(map) || needs_test(map))
+		return false;
+	list_for_each(path, &map->paths, in_map) {
+		const struct dsm_slow *slow = &path->latency.slow;
+		struct plane_path_stats stats = { 0 };
+
+		if (now_ms >= slow->sampled_ms + SAMPLE_MAX_MS)
+			return false;
+		manager->setup.plane_ops->path_stats(manager->plane, map->id, path->id, &stats);
+		paths_with_io += stats.reads + stats.writes != slow->totals.ios;
+	}
+	return paths_with_io == 1;
+}
+
 static void sample_map(struct slow_monitor *monitor, struct map *map, uint64_t now_ms)
 {
 	struct manager *manager = monitor->manager;
@@ -340,7 +365,8 @@ static void sample_maps(struct slow_monitor *monitor, uint64_t now_ms)
 		if (!is_busy(map, now_ms))
 			continue;
 		monitor->busy_maps++;
-		if (all || (monitor->ticks + map->id) % turns == 0)
+		if (all ||
+		    ((monitor->ticks + map->id) % turns == 0 && !extends_sample(map, now_ms)))
 			sample_map(monitor, map, now_ms);
 	}
 }

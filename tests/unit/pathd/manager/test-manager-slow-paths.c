@@ -19,6 +19,7 @@ static struct {
 	bool slow_io;    /* the counters of session 2 show the delay */
 	bool slow_reads; /* its test reads are delayed */
 	bool is_idle;
+	uint64_t gap_us; /* between the reads of one path */
 	unsigned int test_reads;
 	int samples; /* reads of the counters */
 	sd_event_source *delay;
@@ -29,20 +30,19 @@ static struct {
 	} counters[3];
 } model;
 
-/* Each path completes one read per 10 ms. */
 static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out)
 {
 	const struct plane_path *second = fixture_map_path(fixture_map(model.fixture, NULL), 2);
 	const bool is_second = second && second->path_id == path_id;
 	typeof(model.counters[0]) *counters = &model.counters[is_second];
-	const uint64_t reads = (now_us(model.fixture) - counters->at_us) / 10000;
+	const uint64_t reads = (now_us(model.fixture) - counters->at_us) / model.gap_us;
 
 	model.samples++;
 	*out = counters->stats;
 	if (model.is_idle)
 		return true;
-	counters->at_us += reads * 10000;
+	counters->at_us += reads * model.gap_us;
 	counters->stats.reads += reads;
 	counters->stats.bytes_read += reads * 4096;
 	counters->stats.waited_us += reads * (is_second && model.slow_io ? DELAY_US : 200);
@@ -80,7 +80,9 @@ static struct fixture *begin(void **state, const char *settings)
 	struct fixture *fixture = *state;
 	struct config *config = NULL;
 
-	model = (typeof(model)){ .fixture = fixture, .execute = fixture->ops.execute };
+	model = (typeof(model)){ .fixture = fixture,
+				 .gap_us = 10000,
+				 .execute = fixture->ops.execute };
 	assert_int_equal(config_load_text("test.conf", settings, &config, NULL), 0);
 	manager_reconfigure(fixture->manager, config);
 	config_free(fixture->config);
@@ -156,6 +158,19 @@ static void load_aware_policy_skips_an_outlier_in_the_engine(void **state)
 	run_ms(fixture, 10000);
 	assert_int_equal(second_group(fixture), 0);
 	assert_int_equal(events_named(fixture, "path-marginal"), 0);
+}
+
+static void slow_path_is_found_under_a_light_load(void **state)
+{
+	struct fixture *fixture = begin(state, "[map]\npolicy = round-robin\n");
+
+	/* The paths take turns, with one read in 200 ms. */
+	model.gap_us = 400000;
+	model.counters[0].at_us = now_us(fixture);
+	model.counters[1].at_us = now_us(fixture) - model.gap_us / 2;
+	run_ms(fixture, 15000);
+	assert_int_equal(events_named(fixture, "path-slow"), 1);
+	end(fixture);
 }
 
 static void slow_io_without_slow_test_reads_changes_nothing(void **state)
@@ -259,6 +274,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(slow_path_is_marginal_until_it_recovers),
 		BOTH_PLANES(load_aware_policy_skips_an_outlier_in_the_engine),
+		BOTH_PLANES(slow_path_is_found_under_a_light_load),
 		BOTH_PLANES(slow_io_without_slow_test_reads_changes_nothing),
 		BOTH_PLANES(standby_path_gets_no_test_reads),
 		BOTH_PLANES(non_optimized_path_is_not_compared),
