@@ -133,7 +133,8 @@ static const struct dsm_rule rules[] = {
 	/* 2 not ready. */
 	{ "not ready, cause not reportable", CODE(0x2, 0x04, 0x00),
 	  SAME(3, SECOND, FAIL_PATH, EIO) },
-	{ "becoming ready", CODE(0x2, 0x04, 0x01), WAIT(30 * SECOND, SECOND, FAIL_PATH, EIO) },
+	{ "LUN is still becoming ready", CODE(0x2, 0x04, 0x01),
+	  WAIT(30 * SECOND, SECOND, FAIL_PATH, EIO) },
 	{ "LUN is stopped", CODE(0x2, 0x04, 0x02), .action = DSM_ACTION_START_UNIT,
 	  .then = DSM_ACTION_FAIL_PATH, .error = EIO },
 	/* A CLARiiON reports this on the non-owning controller, and during an update. */
@@ -155,7 +156,7 @@ static const struct dsm_rule rules[] = {
 	  WAIT(BUSY_WINDOW, SECOND, CALLER, ENOSPC), .events = DSM_EVENT_SPACE },
 	{ "start, stop or sanitize in progress", CODES(0x2, 0x04, 0x1a, 0x1b),
 	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
-	{ "configuration in progress", CODE(0x2, 0x04, 0x1d),
+	{ "the array is configuring the LUN", CODE(0x2, 0x04, 0x1d),
 	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
 	{ "depopulation", CODES(0x2, 0x04, 0x24, 0x25), CALLER(EIO) },
 	/* LIO can return this for a PERSISTENT RESERVE OUT that it has executed. */

@@ -184,7 +184,7 @@ static int on_initial_keys(struct dsm_probe_key *probe, const struct keys *keys,
 		return go_to(probe, STATUS_KNOWN);
 	if (keys->own || keys->others)
 		return fault_set(fault, -EBUSY,
-				 "cannot register a temporary key to compare the paths: the LUN "
+				 "cannot register a temporary key to verify the new path: the LUN "
 				 "already has reservation keys");
 	if (probe->step == KEYS_KNOWN)
 		return go_to(probe, KEYS_NEW);
@@ -220,12 +220,14 @@ static int on_full_status(struct dsm_probe_key *probe, const struct dsm_probe_ev
 		return fault_set(fault, -EXDEV,
 				 "the new path does not report the reservation key of the map's "
 				 "existing path, so it may lead to another LUN");
-	return nameless ? fault_set(fault, -EOPNOTSUPP,
-				    "cannot compare the paths: the LUN does not report which "
-				    "session registered a reservation key")
-			: fault_set(fault, -EAGAIN,
-				    "cannot compare the paths yet: the map's existing path has no "
-				    "reservation key");
+	return nameless
+		       ? fault_set(
+				 fault, -EOPNOTSUPP,
+				 "cannot verify that it is the same LUN: the LUN does not report which "
+				 "session registered a reservation key")
+		       : fault_set(fault, -EAGAIN,
+				   "cannot verify the new path yet: the map's existing path has no "
+				   "reservation key");
 }
 
 /* Preempt stale probe keys now, because PREEMPT requires a registration. */
@@ -313,16 +315,18 @@ static int on_read_failed(struct dsm_probe_key *probe, const struct probe_comman
 		return go_to(probe, REMOVE);
 	}
 	if (result->result == PROBE_STATUS_CONFLICT)
-		return fault_set(fault, -EBUSY,
-				 "cannot compare the paths: the LUN is reserved by another "
-				 "initiator");
+		return fault_set(
+			fault, -EBUSY,
+			"cannot verify that it is the same LUN: the LUN is reserved by another "
+			"initiator");
 	if (result->result != PROBE_STATUS_REFUSED)
 		return probe_fault(result, &event->outcome, reading, fault);
-	return fault_set(fault, -EOPNOTSUPP, "%s",
-			 is_full_status_step(probe)
-				 ? "cannot compare the paths: the LUN does not support READ FULL "
-				   "STATUS"
-				 : "the LUN does not support persistent reservations");
+	return fault_set(
+		fault, -EOPNOTSUPP, "%s",
+		is_full_status_step(probe)
+			? "cannot verify that it is the same LUN: the LUN does not support READ FULL "
+			  "STATUS"
+			: "the LUN does not support persistent reservations");
 }
 
 static int on_result(struct dsm_probe_key *probe, const struct dsm_probe_event *event,

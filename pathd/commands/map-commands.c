@@ -629,7 +629,7 @@ static int check_switch(const struct map *map, struct fault *fault)
 		return fault_set(fault, -EALREADY,
 				 "a port group switch of map %s is already in progress", name);
 	if (obstacle)
-		return fault_set(fault, -EACCES, "this node is not allowed to switch map %s: %s",
+		return fault_set(fault, -ENOKEY, "this node is not allowed to switch map %s: %s",
 				 name, obstacle);
 	return 0;
 }

@@ -115,7 +115,7 @@ static bool is_unmanaged(struct target_check *check)
 	struct json_object *reservation = element_of(reply, "reservations", 0);
 
 	if (reservation && strcmp(text_of(reservation, "state"), "off") != 0)
-		return check_fail(check, "pathd manages its reservations");
+		return check_fail(check, "pathd manages the reservations of this LUN");
 	return reply != NULL;
 }
 
