@@ -15,6 +15,7 @@
 #include "base/fault.h"
 
 #include "pathd/iscsi-chap.h"
+#include "pathd/nettle-digest.h"
 
 static const struct digest {
 	uint8_t algorithm;
@@ -48,21 +49,19 @@ int iscsi_chap_response(uint8_t algorithm, uint8_t identifier,
 			struct fault *fault)
 {
 	const struct digest *digest = find_digest(algorithm);
-	union {
-		struct md5_ctx md5;
-		struct sha1_ctx sha1;
-		struct sha256_ctx sha256;
-		struct sha3_256_ctx sha3_256;
-	} state;
 
 	if (!digest)
 		return fault_set(fault, -EINVAL, "CHAP algorithm %u is unknown", algorithm);
-	digest->hash->init(&state);
-	digest->hash->update(&state, 1, &identifier);
-	digest->hash->update(&state, credential->secret_length, credential->secret);
-	digest->hash->update(&state, challenge_length, challenge);
-	digest->hash->digest(&state, digest->length, out);
-	explicit_bzero(&state, sizeof(state));
+
+	/* The names of the context types differ between the versions of Nettle. */
+	max_align_t state[digest->hash->context_size / sizeof(max_align_t) + 1];
+
+	digest->hash->init(state);
+	digest->hash->update(state, 1, &identifier);
+	digest->hash->update(state, credential->secret_length, credential->secret);
+	digest->hash->update(state, challenge_length, challenge);
+	FULL_DIGEST(digest->hash->digest, state, digest->length, out);
+	explicit_bzero(state, sizeof(state));
 	return 0;
 }
 

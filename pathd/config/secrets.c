@@ -14,6 +14,7 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "base/hex.h"
+#include "pathd/nettle-digest.h"
 
 #define INPUT_MAX (2 + 2 * SECRET_MAX + 2) /* 0x, hex, CRLF */
 #define KEY_BYTES 32
@@ -286,7 +287,7 @@ int secret_seal(const struct secret_key *key, const struct secret *secret,
 				 "cannot encrypt the secret: no random data available");
 	start_cipher(&cipher, key, &sealed);
 	gcm_aes256_encrypt(&cipher, secret->length, sealed.bytes, secret->bytes);
-	gcm_aes256_digest(&cipher, sizeof(sealed.tag), sealed.tag);
+	FULL_DIGEST(gcm_aes256_digest, &cipher, sizeof(sealed.tag), sealed.tag);
 	explicit_bzero(&cipher, sizeof(cipher));
 	*out = sealed;
 	return 0;
@@ -303,7 +304,7 @@ int secret_unseal(const struct secret_key *key, const struct secret_sealed *seal
 		return 0;
 	start_cipher(&cipher, key, sealed);
 	gcm_aes256_decrypt(&cipher, sealed->length, out->bytes, sealed->bytes);
-	gcm_aes256_digest(&cipher, sizeof(tag), tag);
+	FULL_DIGEST(gcm_aes256_digest, &cipher, sizeof(tag), tag);
 	explicit_bzero(&cipher, sizeof(cipher));
 	if (!memeql_sec(tag, sealed->tag, sizeof(tag))) {
 		secret_wipe(out);

@@ -9,8 +9,9 @@
 
 #include "base/bytes.h"
 #include "base/cleanup.h"
-#include "pathd/dsm-reservation.h"
 #include "base/fault.h"
+#include "pathd/dsm-reservation.h"
+#include "pathd/nettle-digest.h"
 
 int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uint16_t *node_id,
 		 struct fault *fault)
@@ -31,7 +32,7 @@ int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uin
 				 values->node_id);
 	sha256_init(&state);
 	sha256_update(&state, strlen(name), (const uint8_t *)name);
-	sha256_digest(&state, sizeof(digest), digest);
+	FULL_DIGEST(sha256_digest, &state, sizeof(digest), digest);
 	/* A cluster ID of 0 means "not set", so use 1 in that unlikely case. */
 	*cluster_id = get_be64(digest) >> 16 ?: 1;
 	*node_id = (uint16_t)values->node_id;

@@ -12,6 +12,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/cleanup.h"
+#include "pathd/nettle-digest.h"
 
 #define VALUE_SIZE 128
 
@@ -70,7 +71,7 @@ static void add(struct sha256_ctx *digest, const char *value)
  */
 static void read_host(const char *root, const char *state_dir, char text[MACHINE_TEXT_SIZE])
 {
-	uint8_t bytes[(MACHINE_TEXT_SIZE - 1) / 2];
+	uint8_t bytes[SHA256_DIGEST_SIZE];
 	struct sha256_ctx digest;
 	char value[VALUE_SIZE];
 	bool known = false;
@@ -87,8 +88,8 @@ static void read_host(const char *root, const char *state_dir, char text[MACHINE
 		return;
 	add(&digest, value);
 	add(&digest, state_dir);
-	sha256_digest(&digest, sizeof(bytes), bytes);
-	for (size_t i = 0; i < sizeof(bytes); i++)
+	FULL_DIGEST(sha256_digest, &digest, sizeof(bytes), bytes);
+	for (size_t i = 0; i < (MACHINE_TEXT_SIZE - 1) / 2; i++)
 		snprintf(text + 2 * i, 3, "%02x", bytes[i]);
 }
 
