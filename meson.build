@@ -43,7 +43,10 @@ include_dir = include_directories('include')
 
 threads_dep = dependency('threads')
 nettle_dep = dependency('nettle')
-isal_dep = dependency('libisal')
+isal_dep = dependency('libisal', required : get_option('isal'))
+if isal_dep.found()
+  isal_dep = declare_dependency(dependencies : isal_dep, compile_args : '-DHAVE_ISAL')
+endif
 urcu_dep = dependency('liburcu-memb')
 systemd_dep = dependency('libsystemd')
 json_dep = dependency('json-c')

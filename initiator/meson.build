@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The iSCSI core: takes bytes and events, returns actions. It deliberately depends only on libc, nettle
-# (digests) and isa-l (CRC); tests/layering.sh fails if it uses a socket or a clock.
+# (digests) and optionally isa-l (CRC); tests/layering.sh fails if it uses a socket or a clock.
 initiator_lib = static_library(
   'initiator',
   files(

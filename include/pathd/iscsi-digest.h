@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * iSCSI header and data digests: CRC32C (polynomial 0x1EDC6F41, reflected), computed by isa-l.
+ * iSCSI header and data digests: CRC32C (polynomial 0x1EDC6F41, reflected).
  * Source: RFC 7143, 13.1 (digests), 7.8 (digest errors), and its Appendix A (test vectors).
  */
 #pragma once

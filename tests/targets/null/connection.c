@@ -4,7 +4,6 @@
  * is copied to its destination as it arrives.
  */
 #include <errno.h>
-#include <isa-l/crc.h>
 #include <netinet/tcp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "crc.h"
 #include "target.h"
 
 /* from this size on, unneeded write data is dropped with MSG_TRUNC */

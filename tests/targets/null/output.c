@@ -4,7 +4,6 @@
  * them, because the output of one connection is flushed before the next connection is read.
  */
 #include <errno.h>
-#include <isa-l/crc.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -12,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "crc.h"
 #include "target.h"
 
 /* This only reserves address space. Only the pages that a pass writes become resident. */

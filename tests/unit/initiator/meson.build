@@ -20,3 +20,15 @@ foreach name : [
     suite : ['unit', 'initiator'],
   )
 endforeach
+
+# The same vectors for the code that replaces isa-l.
+test(
+  'test-digest-portable',
+  executable(
+    'test-digest-portable',
+    files('../../../initiator/digest.c', 'test-digest.c'),
+    include_directories : include_dir,
+    dependencies : cmocka_dep,
+  ),
+  suite : ['unit', 'initiator'],
+)

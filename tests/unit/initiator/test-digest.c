@@ -53,9 +53,21 @@ static void padding_is_zero_bytes(void **state)
 				 iscsi_digest_extend(ISCSI_DIGEST_BEGIN, bytes, 5 + count));
 }
 
+static void every_byte_has_the_remainder_of_the_polynomial(void **state)
+{
+	for (uint32_t value = 0; value < 256; value++) {
+		const uint8_t byte = (uint8_t)value;
+		uint32_t remainder = value;
+
+		for (int bit = 0; bit < 8; bit++)
+			remainder = remainder >> 1 ^ (remainder & 1 ? 0x82f63b78 : 0);
+		assert_int_equal(iscsi_digest_extend(0, &byte, 1), remainder);
+	}
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = { 0 };
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		tests[i].name = rows[i].name;
@@ -63,5 +75,7 @@ int main(void)
 		tests[i].initial_state = (void *)&rows[i];
 	}
 	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(padding_is_zero_bytes);
+	tests[ARRAY_SIZE(rows) + 1] =
+		(struct CMUnitTest)cmocka_unit_test(every_byte_has_the_remainder_of_the_polynomial);
 	return cmocka_run_group_tests_name("iscsi digest", tests, NULL, NULL);
 }
