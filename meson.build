@@ -4,7 +4,7 @@ project(
   'c',
   version : '0.2.0',
   license : 'LGPL-2.1-or-later',
-  meson_version : '>= 1.0',
+  meson_version : '>= 0.56',
   default_options : ['c_std=gnu17', 'warning_level=2', 'buildtype=debugoptimized', 'prefix=/usr'],
 )
 
@@ -47,7 +47,11 @@ isal_dep = dependency('libisal', required : get_option('isal'))
 if isal_dep.found()
   isal_dep = declare_dependency(dependencies : isal_dep, compile_args : '-DHAVE_ISAL')
 endif
-urcu_dep = dependency('liburcu-memb')
+urcu_dep = dependency('liburcu-memb', required : false)
+if not urcu_dep.found()
+  # liburcu 0.12 has the same flavor of RCU, but no pkg-config file of that name.
+  urcu_dep = dependency('liburcu')
+endif
 systemd_dep = dependency('libsystemd')
 json_dep = dependency('json-c')
 smartcols_dep = dependency('smartcols')
@@ -83,7 +87,7 @@ subdir('docs')
 systemd_unit_dir = get_option('systemdunitdir')
 if systemd_unit_dir == ''
   systemd_unit_dir = dependency('systemd', required : false).get_variable(
-    'systemdsystemunitdir', default_value : '/lib/systemd/system')
+    pkgconfig : 'systemdsystemunitdir', default_value : '/lib/systemd/system')
 endif
 libexec_dir = get_option('prefix') / get_option('libexecdir')
 foreach unit : [
@@ -144,7 +148,7 @@ configure_file(
 udev_rules_dir = get_option('udevrulesdir')
 if udev_rules_dir == ''
   udev_rules_dir = dependency('udev', required : false).get_variable(
-    'udevdir', default_value : '/lib/udev') / 'rules.d'
+    pkgconfig : 'udevdir', default_value : '/lib/udev') / 'rules.d'
 endif
 # The map rules must follow the device-mapper rules, whose numbers differ between distributions.
 foreach output, input : {

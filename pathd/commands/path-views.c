@@ -207,7 +207,7 @@ static struct json_object *format_path(const struct path *path)
 static struct json_object *describe_latency(const struct latency *latency)
 {
 	struct json_object *out = json_object_new_object();
-	struct json_object *counts = json_object_new_array_ext(LATENCY_BUCKETS);
+	struct json_object *counts = json_object_new_array();
 
 	for (size_t i = 0; i < LATENCY_BUCKETS; i++)
 		json_object_array_add(counts, json_object_new_int64((int64_t)latency->counts[i]));

@@ -60,7 +60,7 @@ executable(
         'simulation/scenario.c', 'simulation/tcp.c') + daemon_simulation,
   include_directories : include_dir,
   dependencies : [control_dep, manager_dep, engine_dep],
-  link_args : simulation_links + '-Wl,--wrap=close,--wrap=connect,--wrap=getsockopt,--wrap=send,--wrap=sendmsg',
+  link_args : simulation_links + ['-Wl,--wrap=close,--wrap=connect,--wrap=getsockopt,--wrap=send,--wrap=sendmsg'],
 )
 
 if not get_option('fuzzers') and not get_option('unit-tests')
