@@ -22,6 +22,11 @@ size_t buffer_size(size_t bytes)
 	return size_of(class_of(bytes));
 }
 
+size_t buffers_limit(uint32_t mib)
+{
+	return (size_t)MIN_OF((uint64_t)mib << 20, (uint64_t)SIZE_MAX);
+}
+
 size_t buffers_left(const struct buffers *buffers)
 {
 	return buffers->bytes_max - MIN_OF(buffers->used_bytes, buffers->bytes_max);

@@ -26,6 +26,9 @@ struct buffers {
 /** Return the size actually allocated for a buffer of @bytes (1 .. BUFFER_BYTES_MAX). */
 size_t buffer_size(size_t bytes);
 
+/** Return @mib in bytes, or SIZE_MAX if that exceeds the address space of a 32-bit machine. */
+size_t buffers_limit(uint32_t mib);
+
 size_t buffers_left(const struct buffers *buffers);
 
 /** Get a 4096-aligned buffer of at least @bytes (1 .. BUFFER_BYTES_MAX). NULL: out of memory. */

@@ -115,7 +115,7 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	/* Ignore an error: path-timeout also detects a loss of carrier. */
 	plane->link_monitor.lost = engine_on_carrier_loss;
 	link_monitor_open(&plane->link_monitor, config->event, NULL);
-	result = worker_start(&plane->worker, &plane->inbox, (size_t)plane->nbd.memory_mib << 20);
+	result = worker_start(&plane->worker, &plane->inbox, buffers_limit(plane->nbd.memory_mib));
 	if (result < 0)
 		return fault_set(fault, result, "cannot start an I/O thread: %s",
 				 strerror(-result));

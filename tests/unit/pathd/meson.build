@@ -45,6 +45,7 @@ pathd_tests = {
     'varlink' : [varlink_dep],
   },
   'engine' : {
+    'buffers' : [engine_dep],
     'deadline' : [engine_dep],
     'nbd-protocol' : [nbd_protocol_dep],
     'order' : [engine_dep],
