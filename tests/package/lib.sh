@@ -9,6 +9,20 @@ readme_commands() {
 		inside' "$source/README.md" | sed -E 's/ +#.*//; /^$/d'
 }
 
+# make_tarball DIRECTORY: run "meson dist" and leave pathd-VERSION.tar.xz in DIRECTORY. meson packs only the last
+# commit, so it runs in a temporary repository that has the uncommitted changes too.
+make_tarball() (
+	copy=$(mktemp -d) || exit
+	trap 'rm -rf "$copy"' EXIT
+	git -C "$source" ls-files -z | tar c -C "$source" --null --ignore-failed-read -T - | tar x -C "$copy"
+	# shellcheck disable=SC2046 # a Git hook sets variables that name the real repository
+	unset $(git rev-parse --local-env-vars)
+	git -C "$copy" init -q && git -C "$copy" add --force . &&
+		git -C "$copy" -c user.name=test -c user.email=test@pathd.invalid -c commit.gpgsign=false commit -qm copy &&
+		meson setup "$copy/build" "$copy" -Dtests=false && meson dist -C "$copy/build" --no-tests &&
+		mv "$copy"/build/meson-dist/pathd-*.tar.xz "$1"
+)
+
 # in_debian DIRECTORY [--net] COMMAND…: run COMMAND with DIRECTORY as its root; with --net, in a new network
 # namespace. Any processes that it leaves running are killed.
 in_debian() {
