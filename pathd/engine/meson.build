@@ -23,6 +23,7 @@ engine_lib = static_library(
     'deadline.c',
     'depth.c',
     'engine.c',
+    'epoll-wait.c',
     'fallback.c',
     'io-scsi.c',
     'io.c',

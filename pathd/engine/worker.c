@@ -12,6 +12,7 @@
 #include <urcu/urcu-memb.h>
 
 #include "engine.h"
+#include "epoll-wait.h"
 #include "io.h"
 #include "link.h"
 #include "map.h"
@@ -74,17 +75,12 @@ static int wait_for(struct worker *worker, struct epoll_event *events, uint64_t 
 	const uint64_t now_ns = worker->clock.now_ns;
 	const uint64_t wait_ns = wake_ns > now_ns ? wake_ns - now_ns : 0;
 	const struct timespec timeout = to_timespec(wait_ns);
-	int count;
 
 	if (wake_ns == UINT64_MAX || (wait_ns >= ALARM_NS_MIN && set_alarm(worker, wake_ns)))
 		return epoll_wait(worker->epoll_fd, events, EVENTS_MAX, -1);
 	if (wait_ns == 0)
 		return epoll_wait(worker->epoll_fd, events, EVENTS_MAX, 0);
-	count = epoll_pwait2(worker->epoll_fd, events, EVENTS_MAX, &timeout, NULL);
-	if (count < 0 && errno == ENOSYS) /* Linux < 5.11 */
-		count = epoll_wait(worker->epoll_fd, events, EVENTS_MAX,
-				   (int)MIN_OF(wait_ns / NS_PER_MS + 1, (uint64_t)60000));
-	return count;
+	return epoll_wait_precise(worker->epoll_fd, events, EVENTS_MAX, &timeout);
 }
 
 /** Wait for events. Does not sleep if work is due. */

@@ -39,7 +39,7 @@ simulation = files(
 simulation_links = []
 foreach name : [
   'clock_gettime',
-  'epoll_pwait2',
+  'epoll_wait_precise',
   'epoll_wait',
   'getrandom',
   'pthread_create',

@@ -122,10 +122,10 @@ int __wrap_epoll_wait(int fd, struct epoll_event *events, int max, int timeout_m
 					 : virtual_state.now_ns + (uint64_t)timeout_ms * NS_PER_MS);
 }
 
-int __wrap_epoll_pwait2(int fd, struct epoll_event *events, int max, const struct timespec *timeout,
-			const sigset_t *mask);
-int __wrap_epoll_pwait2(int fd, struct epoll_event *events, int max, const struct timespec *timeout,
-			const sigset_t *mask)
+int __wrap_epoll_wait_precise(int fd, struct epoll_event *events, int max,
+			      const struct timespec *timeout);
+int __wrap_epoll_wait_precise(int fd, struct epoll_event *events, int max,
+			      const struct timespec *timeout)
 {
 	return wait_until(fd, events, max,
 			  virtual_state.now_ns + (uint64_t)timeout->tv_sec * 1000000000 +

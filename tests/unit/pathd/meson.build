@@ -47,6 +47,7 @@ pathd_tests = {
   'engine' : {
     'buffers' : [engine_dep],
     'deadline' : [engine_dep],
+    'epoll-wait' : [engine_dep],
     'nbd-protocol' : [nbd_protocol_dep],
     'order' : [engine_dep],
     'worker' : [engine_dep],
