@@ -136,7 +136,7 @@ int fence_options_read(FILE *in, struct fence_options *out, struct fault *fault)
 	set_defaults(out);
 	while (getline(&line, &capacity, in) >= 0) {
 		const char *name = trim(line);
-		char *value = strchr(name, '=');
+		char *value = strchr(line, '=');
 		const struct parameter *parameter;
 
 		if (*name == '#' || !value)
