@@ -347,7 +347,8 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 	scols_table_set_column_separator(lines, SEPARATOR);
 	scols_table_set_termforce(lines, headings && max_width ? SCOLS_TERMFORCE_ALWAYS
 							       : SCOLS_TERMFORCE_NEVER);
-	scols_table_set_termwidth(lines, max_width);
+	/* Old versions of libsmartcols fail unless the width exceeds that of the separators. */
+	scols_table_set_termwidth(lines, MAX_OF(max_width, choice->count * strlen(SEPARATOR) + 1));
 	return lines;
 }
 
