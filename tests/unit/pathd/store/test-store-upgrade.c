@@ -254,6 +254,8 @@ static void columns_that_version_15_lacked_at_first_get_defaults(void **state)
 	struct fixture *fixture = *state;
 	const struct store_image *image;
 
+	if (sqlite3_libversion_number() < 3035000)
+		skip(); /* the test needs DROP COLUMN; pathd does not */
 	execute(fixture,
 		"DROP TABLE rosters; DROP TABLE units; DROP TABLE bindings;"
 		"ALTER TABLE reservations DROP use; ALTER TABLE reservations DROP gateways;"

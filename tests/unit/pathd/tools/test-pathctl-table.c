@@ -93,11 +93,14 @@ static void terminal_output_lists_failed_rows_first(void **state)
 static void failed_rows_are_red(void **state)
 {
 	char *output = print(rows_text, (struct screen){ .width = 80, .colour = true });
-	const char *red = strstr(output, "\x1b[31m3   c");
+	/* Old versions of libsmartcols colour each cell separately. */
+	const char *red = strstr(output, "\x1b[31m3   c")
+				  ?: strstr(output, "\x1b[31m3\x1b[0m   \x1b[31mc");
 
 	assert_non_null(red);
-	assert_non_null(strstr(output, "\x1b[1;33m2   b"));
-	assert_null(strstr(red + 1, "\x1b[31m"));
+	assert_non_null(strstr(output, "\x1b[1;33m2   b")
+				?: strstr(output, "\x1b[1;33m2\x1b[0m   \x1b[1;33mb"));
+	assert_null(strstr(strchr(red, '\n'), "\x1b[31m"));
 	assert_non_null(strstr(output, "\n1   a"));
 	free(output);
 }

@@ -575,7 +575,11 @@ static void terminal_width_and_no_color_are_honoured(void **state)
 		daemon_stop(&daemon);
 		assert_non_null(strstr(output, "MAP  DEVICE  STATE    SIZE  PATHS"));
 		assert_null(strstr(output, "WWID"));
-		assert_non_null(strstr(output, i == 0 ? "\x1b[31mb " : "\nb "));
+		if (i == 0) /* old versions of libsmartcols colour each cell separately */
+			assert_non_null(strstr(output, "\x1b[31mb ")
+						?: strstr(output, "\x1b[31mb\x1b[0m "));
+		else
+			assert_non_null(strstr(output, "\nb "));
 	}
 	unsetenv("NO_COLOR");
 }
