@@ -1,5 +1,14 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# For Fedora and derivatives. tests/package/rpm.sh compares the file lists with what meson installs.
+# For Fedora, RHEL 9 and derivatives. Build it from the tarball of "meson dist": rpmbuild -tb pathd-VERSION.tar.xz
+# tests/package/rpm.sh compares the file lists with what meson installs, and tests/portability/rpm.sh builds it.
+
+# RHEL has isa-l only in EPEL. To use that, build --with isal.
+%if 0%{?rhel}
+%bcond_with isal
+%else
+%bcond_without isal
+%endif
+
 # Optimize like a release build; the last -O option takes effect.
 %global optflags %{optflags} -O3
 %global dracut_modules %{_exec_prefix}/lib/dracut/modules.d
@@ -9,17 +18,19 @@ Version:        0.2.0
 Release:        1%{?dist}
 Summary:        iSCSI initiator and multipath manager
 License:        LGPL-2.1-or-later
-Source0:        %{name}-%{version}.tar.gz
+Source0:        %{name}-%{version}.tar.xz
 
 BuildRequires:  corosynclib-devel
 BuildRequires:  device-mapper-devel
 BuildRequires:  gcc
 BuildRequires:  inih-devel
+%if %{with isal}
 BuildRequires:  isa-l-devel
+%endif
 BuildRequires:  json-c-devel
 BuildRequires:  libaio-devel
 BuildRequires:  libsmartcols-devel
-BuildRequires:  meson >= 1.0
+BuildRequires:  meson >= 0.56
 BuildRequires:  nettle-devel
 BuildRequires:  sqlite-devel
 BuildRequires:  systemd-devel
@@ -27,7 +38,6 @@ BuildRequires:  systemd-rpm-macros
 BuildRequires:  systemtap-sdt-devel
 BuildRequires:  userspace-rcu-devel
 %{?systemd_requires}
-%{?sysusers_requires_compat}
 Recommends:     kpartx
 Suggests:       strongswan
 
@@ -76,17 +86,21 @@ problems, maps and paths of pathd, and manages portals, logins and policies.
 %autosetup
 
 %build
-%meson --buildtype=release -Dtests=false
+%meson --buildtype=release -Dtests=false -Disal=%{?with_isal:enabled}%{!?with_isal:disabled} \
+    -Dsystemdunitdir=%{_unitdir} -Dudevrulesdir=%{_udevrulesdir}
 %meson_build
 
 %install
 %meson_install
-
-%pre
-%sysusers_create_compat packaging/sysusers.conf
+# These files of pathd-compat change the behaviour of the daemon, so meson does not install them.
+install -Dpm 644 packaging/00-compat.conf %{buildroot}%{_sysconfdir}/pathd/conf.d/00-compat.conf
+install -Dpm 644 packaging/compat.conf %{buildroot}%{_sysconfdir}/pathd/conf.d/compat.conf
+install -Dpm 644 packaging/iscsiadm-sync.conf %{buildroot}%{_unitdir}/pathd.service.d/iscsiadm-sync.conf
 
 # These scriptlets mirror debian/pathd.postinst and debian/pathd.prerm, which explain them.
 %post
+# No file belongs to these users, so they need not exist before the files are installed.
+systemd-sysusers %{_sysusersdir}/pathd.conf || :
 %systemd_post pathd.service pathd-metrics.socket pathd-volumes.service
 if [ $1 -gt 1 ] && pathctl status --json 2>/dev/null | grep -q '"plane": *"kernel"'; then
     systemctl daemon-reload
@@ -129,6 +143,10 @@ fi
 
 %files
 %license LICENSE
+%dir %{_datadir}/pathd
+%dir %{_datadir}/pathd/metrics
+%dir %{_datadir}/pathd/trace
+%dir %{_docdir}/pathd
 %dir %{_sysconfdir}/pathd
 %config(noreplace) %{_sysconfdir}/pathd/pathd.conf
 %{_bindir}/pathctl
@@ -218,6 +236,12 @@ fi
 %{_unitdir}/pathd-pr-helper@.service
 
 %files compat
+%dir %{_libexecdir}/pathd-compat
+%dir %{_sysconfdir}/pathd/conf.d
+%dir %{_unitdir}/pathd.service.d
+%config(noreplace) %{_sysconfdir}/pathd/conf.d/00-compat.conf
+%config(noreplace) %{_sysconfdir}/pathd/conf.d/compat.conf
+%{_unitdir}/pathd.service.d/iscsiadm-sync.conf
 %{_datadir}/pathd/multipathd.service
 %{_libexecdir}/pathd-compat/iscsiadm
 %{_libexecdir}/pathd-compat/multipath

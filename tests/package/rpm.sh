@@ -11,18 +11,16 @@ trap 'rm -rf "$work"' EXIT
 # shellcheck source=tests/lib/checks.sh
 . "$source/tests/lib/checks.sh"
 
-# Fedora's systemd-rpm-macros.
-directories=(--define '_unitdir /usr/lib/systemd/system' --define '_udevrulesdir /usr/lib/udev/rules.d'
-	--define '_sysusersdir /usr/lib/sysusers.d'
-	--define '_journalcatalogdir /usr/lib/systemd/catalog')
-check "rpmspec parses the spec file" eval 'rpmspec "${directories[@]}" -P "$spec" >"$work/spec"' || exit
+check "rpmspec parses the spec file" eval 'rpmspec --load "$source/tests/package/fedora.macros" --define "buildroot $work/root" \
+	-P "$spec" >"$work/spec"' || exit
 equals "the spec version matches meson.build" "$(sed -nE 's/^Version: +//p' "$work/spec")" \
 	"$(meson introspect "$build" --projectinfo | jq -r .version)"
 # Ignore two warnings: the source has no download URL, and the BuildRoot tag is obsolete.
 equals "rpmlint reports no issues" \
 	"$(rpmlint "$spec" | grep -E ' [EW]: ' | grep -vE 'invalid-url Source0|no-buildroot-tag')" ""
 check "meson install" env DESTDIR="$work/root" meson install -C "$build" --no-rebuild
-equals "%files matches the files that meson installs" \
+check "the spec file installs its additional files" env -C "$source" sh -ec "$(grep '^install ' "$work/spec")"
+equals "%files matches the installed files" \
 	"$(diff <(sed -nE '/^%files/,$s/^(%config\(noreplace\) |%exclude )?(\/[^*]*).*/\2/p' "$work/spec" | sort) \
 		<(find "$work/root" -type f -printf '/%P\n' | sed 's,^/lib/,/usr/lib/,' | sort))" ""
 refusals() { # FILE: print the code that refuses to remove the package, including its messages
