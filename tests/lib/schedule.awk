@@ -17,7 +17,7 @@
 		name = "long/" substr($1, 6) "/" name
 	}
 	sub(/\.sh$/, "", name)
-	if ($(script + 1) ~ /^[a-z]+$/)
+	if ($(script + 1) ~ /^[a-z][a-z0-9]*$/)
 		name = name "-" $(script + 1)
 	$1 = $1
 	print name, $0
