@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The scripts of tests/schedule. They need root and the builds that tests/run creates.
 run_one = find_program('run-one')
-import('fs').read('../schedule') # reconfigure when it changes
+# meson reconfigures when a file in the arguments changes.
 schedule = run_command('awk', '-f', files('schedule.awk', '../schedule'), check : true)
 foreach line : schedule.stdout().strip().split('\n')
   row = line.split()
   command = []
-  foreach i : range(4, row.length())
-    command += row[i]
+  column = 0
+  foreach word : row
+    if column >= 4
+      command += word
+    endif
+    column += 1
   endforeach
   timeout = 400 + 10 * row[3].to_int()
   test(
