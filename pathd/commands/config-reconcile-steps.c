@@ -114,6 +114,7 @@ int reconcile_options_read(const struct manager *manager, const struct config_ob
 {
 	const struct secret_key *key = manager->setup.secret_key;
 	const struct config_object_login *login = &declared->login;
+	int code;
 
 	out->options = reconcile_interfaces(login, out->from);
 	out->options.values = login->values;
@@ -130,8 +131,9 @@ int reconcile_options_read(const struct manager *manager, const struct config_ob
 	out->options.secret = &out->secret;
 	out->options.target_user = login->target_user[0] ? login->target_user : NULL;
 	out->options.target_secret = &out->target_secret;
-	if (secret_unseal(key, &login->secret, &out->secret, fault) < 0)
-		return fault->code;
+	code = secret_unseal(key, &login->secret, &out->secret, fault);
+	if (code < 0)
+		return code;
 	return secret_unseal(key, &login->target_secret, &out->target_secret, fault);
 }
 
