@@ -157,6 +157,7 @@ static void run(const struct words *words, bool privileged, struct command_call 
 		result = call->command->run(call, &fault);
 	else if (result == -ENOENT) /* pathd's socket is missing, not the device */
 		result = -ECONNREFUSED;
+	call->view = NULL;
 	multipath_view_free(&view);
 	if (result < 0)
 		write_failure(call->out, result, &fault);
