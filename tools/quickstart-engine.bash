@@ -1,19 +1,20 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Quickstart for the engine data plane on loopback: tgtd with a fault-injecting proxy in front of each portal.
 # Sourced by quickstart.
+# shellcheck disable=SC2034,SC2154 # shares variables with quickstart and the test libraries
 
-# shellcheck source=tests/targets/targets.sh
+# shellcheck source=/dev/null
 . "$source/tests/targets/targets.sh" "$build"
 targets_begin
 
 finish() {
 	local status=$?
 	trap - EXIT
-	if [ $keep = yes ]; then
+	if [ "$keep" = yes ]; then
 		export PATHD_TEST_KEEP=yes
 	fi
 	targets_end
-	if [ $status -ne 0 ] && [ $failed = no ]; then
+	if [ $status -ne 0 ] && [ "$failed" = no ]; then
 		echo "quickstart: failed: exited with status $status"
 	fi
 	exit $status
@@ -21,11 +22,12 @@ finish() {
 trap finish EXIT
 
 ctl() { "$build/tools/pathctl" --socket "$work/run/pathd.sock" "$@"; }
-proxy_command() { proxy "$@" || fail "the fault proxy did not respond"; }
+nap() { sleep "$1"; }
+proxy_command() { proxy_reply=$(proxy "$@") || fail "the fault proxy did not respond"; }
 
-begin() {
+start_target() {
 	local lun
-	heading "a target: tgtd with two LUNs on four portals"
+	heading "pathd logs in to a local tgt target through four portals"
 	iqn=iqn.2026-01.org.example:quickstart
 	start_tgtd 4 && tgt_target 1 $iqn || fail "tgtd did not start: $(tail -1 "$work/tgtd.log")"
 	for lun in 1 2; do
@@ -33,7 +35,6 @@ begin() {
 		tgt_lun 1 $lun "$work/disk$lun.img" || fail "tgtd refused a LUN"
 	done
 	start_proxy "${tgt_ports[@]}" || fail "the fault proxy did not start: $(tail -1 "$work/proxy.log")"
-	echo "$iqn on 127.0.0.1, ports ${proxy_ports[*]}"
 	portals=("${proxy_ports[@]/#/127.0.0.1:}")
 }
 start_daemon() {
@@ -73,24 +74,23 @@ begin_traffic() {
 	JOBS
 	(cd "$work" && exec fio --output-format=json --output="$work/fio.json" traffic.fio) >"$work/fio.log" 2>&1 &
 	fio_pid=$!
-	targets_pids+=($fio_pid)
+	targets_pids+=("$fio_pid")
 }
-traffic_is_running() { kill -0 $fio_pid 2>/dev/null; }
-end_fio() {
-	kill -TERM $fio_pid
-	wait $fio_pid
-	fio_status=$?
-	back=$(awk -v from="$healed" '/^io p2 at / { split($0, part, " at "); if (part[2] + 0 >= from) {
-		printf "%.0f", part[2] - from; exit } }' "$proxy_log")
+read_counters() {
+	mapfile -t counters < <(ctl path list "$map" --json | jq '$ARGS.positional[] as $name |
+		.paths[] | select(.name == $name) | .stats.reads + .stats.writes' --args "${paths[@]}")
 }
 
 reset_path() { proxy_command "p$1" reset; }
 drop_packets() { proxy_command "p$1" drop; }
 hang_path() { proxy_command "p$1" blackhole; }
 resume_path() { proxy_command "p$1" pass; }
+# Restores a path, waits until it handles I/O again, and sets $back to the ms that this took.
 heal_path() {
-	local line
-	line=$(proxy_command "p$1" pass)
-	echo "$line"
-	healed=$(echo "$line" | sed -E 's/.* at ([0-9]+)(\.[0-9]+)?.*/\1/')
+	proxy_command "p$1" pass
+	wait_until 1 find_first_io "$1" "${proxy_reply##* at }"
+}
+find_first_io() { # PATH SINCE-MS: the proxy logs "io pN at MS" for the first I/O of a connection
+	back=$(awk -v path="p$1" -v since="$2" '$1 == "io" && $2 == path && $4 >= since { printf "%.0f", $4 - since; exit }' "$proxy_log")
+	[ -n "$back" ]
 }

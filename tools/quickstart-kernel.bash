@@ -1,40 +1,39 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Quickstart for the kernel data plane: quickstart runs again as root in a guest kernel (tests/kernel/boot),
 # with LIO as the target. Sourced by quickstart.
+# shellcheck disable=SC2034,SC2154 # shares variables with quickstart and the test libraries
 
 if [ "${PATHD_GUEST:-}" != yes ]; then
 	# The guest expects the binaries in a directory named release.
 	mkdir -p "$build/guest"
 	ln -sfn .. "$build/guest/release"
 	options=()
-	[ $keep = no ] || options+=(--keep)
-	heading "booting a guest kernel"
-	KERNEL=qemu PATHD_TEST_BUILD=$build/guest exec "$source/tests/kernel/boot" "${options[@]}" --limit 240 "$0" --kernel
+	[ "$keep" = no ] || options+=(--keep)
+	echo "booting a Linux guest in QEMU"
+	KERNEL=qemu PATHD_TEST_BUILD=$build/guest exec "$source/tests/kernel/boot" "${options[@]}" --limit 600 "$0" --kernel
 fi
-# shellcheck source=tests/kernel/lib.sh
+# shellcheck source=/dev/null
 . "$source/tests/kernel/lib.sh"
 
 finish() {
 	local status=$?
 	trap - EXIT
-	if [ $status -ne 0 ] && [ $failed = no ]; then
+	if [ $status -ne 0 ] && [ "$failed" = no ]; then
 		echo "quickstart: failed: exited with status $status"
 	fi
 	exit $status
 }
 trap finish EXIT # everything else stops with the guest
 
-begin() {
-	uname -sr
+start_target() {
+	heading "pathd logs in to a LIO target through four portals, on $(uname -sr)"
 	start_udev
-	heading "a target: LIO with two LUNs on four portals"
 	network 4
 	lio_disk one 64
 	lio_disk two 64
 	iqn=iqn.2026-01.org.example:quickstart
 	lio_target $iqn 4 one two
-	portals=(10.0.1.2 10.0.2.2 10.0.3.2 10.0.4.2)
-	echo "$iqn on ${portals[*]}"
+	portals=(10.0.{1..4}.2:3260)
 }
 start_daemon() { start_pathd; }
 wait_for_maps() { wait_until 10 maps_have_all_paths "$1"; }
@@ -46,36 +45,35 @@ maps_have_all_paths() { # N
 	done
 }
 
-begin_traffic() {
-	printf '\n$ dmsetup table %s\n' "$map"
-	dmsetup table "$map"
-	start_traffic 600 || fail "fio: $(tail -1 "$work/fio.log")"
-}
-traffic_is_running() { kill -0 "$fio_pid" 2>/dev/null; }
-end_fio() {
-	kill -TERM "$fio_pid"
-	wait "$fio_pid"
-	fio_status=$?
+begin_traffic() { traffic_iops=20 start_traffic 600 || fail "fio: $(tail -1 "$work/fio.log")"; }
+# Reads the kernel's counters without forking, which would take CPU time from the traffic.
+read_counters() {
+	local disk stat
+	counters=()
+	for disk in "${disks[@]}"; do
+		read -ra stat <"/sys/block/$disk/stat"
+		counters+=($((stat[0] + stat[4])))
+	done
 }
 
-reset_path() { fault reset on "$1"; }
-drop_packets() { fault black on "$1"; }
-# Restore a path and wait until its disk does I/O again. Poll without forking, which would cost more than the check.
+# The networks are numbered from 1.
+reset_path() { fault reset on $(($1 + 1)); }
+drop_packets() {
+	fault black on $(($1 + 1))
+	echo "No other portal is in its portal group, so writes in flight on it wait for up to 15 s. New I/O uses the other paths."
+}
+# Restores a path, waits until its disk does I/O again, and sets $back to the ms that this took.
 heal_path() {
-	local disks disk stat before healed now
-	disks=$(ctl path list "$map" --json |
-		jq -r --arg portal "10.0.$1.2:3260" '.paths[] | select(.portal == $portal) | .device')
-	disk=${disks%%$'\n'*}
-	read -ra stat <"/sys/block/$disk/stat"
-	before=$((stat[0] + stat[4]))
-	healed=${EPOCHREALTIME/[.,]/}
-	fault black off "$1"
-	while :; do
-		read -ra stat <"/sys/block/$disk/stat"
-		now=${EPOCHREALTIME/[.,]/}
-		[ $((stat[0] + stat[4])) = $before ] || break
-		[ $((now - healed)) -lt 10000000 ] || return
+	local before healed
+	read_counters
+	set_now
+	before=${counters[$1]} healed=$now
+	fault black off $(($1 + 1))
+	while [ "${counters[$1]}" = "$before" ]; do
+		[ $((now - healed)) -lt 10000 ] || return
 		nap 0.01
+		read_counters
+		set_now
 	done
-	back=$(((now - healed) / 1000))
+	back=$((now - healed))
 }
