@@ -73,6 +73,7 @@ bench_build() {
 
 bench_end() { [ $missed -eq 0 ]; }
 
+# shellcheck disable=SC2053 # a pattern
 is_selected() { [ -z "$only" ] || [[ $1 == $only ]]; }
 
 figure() { # NAME VALUE UNIT GOAL: passes if VALUE is at most GOAL; "-" only requires a value

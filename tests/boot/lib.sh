@@ -28,7 +28,8 @@ reply_timeout_s=600
 macs=(52:54:00:00:01:01 52:54:00:00:02:01)
 
 keep_logs() {
-	local logs=${PATHD_KERNEL_LOGS:-${TMPDIR:-/tmp}}/boot-$(basename "$0" .sh)
+	local logs
+	logs=${PATHD_KERNEL_LOGS:-${TMPDIR:-/tmp}}/boot-$(basename "$0" .sh)
 	mkdir -p "$logs" && cp "$work"/*.log "$logs" && tail -n 30 "$work/console.log" >&2
 	echo "logs in $logs" >&2
 }

@@ -69,7 +69,7 @@ equals "ip=ibft uses only the iBFT interfaces" "$(plan login ip=ibft)$(plan init
 
 # A fake ip command with one directly connected subnet and a router for all other addresses.
 put bin/ip '#!/bin/sh' 'case $* in' '*"match 192.0.2."*) echo 192.0.2.0/24 ;;' '*match*) echo default via 192.0.2.254 ;;' \
-	'*) echo "$*" >>"$0.calls" ;;' esac
+	'*) echo "$*" >>"$0.calls" ;;' 'esac'
 chmod +x "$work/root/bin/ip"
 card() { # NAME NUMBER
 	put "sys/class/net/$1/address" "52:54:00:00:00:0$2"

@@ -17,6 +17,7 @@ equals "an optional argument is completed" "$(candidates top '')" mpath0
 equals "a second argument is completed" "$(candidates map switch mpath0 '')" "$(ctl path list --names)"
 equals "an option's value is not counted as an argument" "$(candidates top --interval 2s '')" mpath0
 equals "there is no candidate after the last argument" "$(candidates top mpath0 '')" ''
+# shellcheck disable=SC2097,SC2098 # --socket gets the original value
 equals "names come from the daemon that --socket selects" \
 	"$(PATHD_SOCKET=/nowhere candidates --socket="$PATHD_SOCKET" map show '')" mpath0
 equals "without a daemon, nothing is printed" "$(PATHD_SOCKET=/nowhere pathctl help --complete map show '' 2>&1)" ''

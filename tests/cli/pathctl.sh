@@ -17,6 +17,7 @@ compare() { # NAME WHAT-IS-MISSING
 	if [ -z "$2" ]; then
 		echo "ok $1"
 	else
+		# shellcheck disable=SC2116 # joins the lines
 		echo "not ok $1: missing: $(echo $2)"
 	fi
 }

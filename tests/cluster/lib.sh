@@ -72,6 +72,7 @@ start_guest() { # NAME NUMBER ROLE [MIB]
 		"$cluster_lib/$role" <"$work/$name.in" >"$work/$name.out" 2>"$work/$name.boot" &
 	guest_pid[$name]=$!
 	exec {in}>"$work/$name.in" {out}<"$work/$name.out"
+	# shellcheck disable=SC2004 # the arrays are associative
 	guest_in[$name]=$in guest_out[$name]=$out
 }
 release_guest() { # NAME

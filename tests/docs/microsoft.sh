@@ -78,8 +78,10 @@ unknown() { # event|cause TABLE
 }
 wrong_settings() {
 	grep '^|' "$page" | grep -oP '`\K\[[^`]*\] [^`]*' | sed "s/TARGET/$iqn/; s/] /]\n/" >"$work/all.conf"
+	# shellcheck disable=SC2069 # prints only the errors
 	"$build/pathd/pathd" --config "$work/all.conf" --check-config 2>&1 >/dev/null || echo refused
 }
+# shellcheck disable=SC2059 # the argument is a format
 not_once() { diff <(printf "$1\n" $(seq "$2") | sort) <(sort) | grep '^[<>]'; } # FORMAT LAST <FOUND
 
 read_page

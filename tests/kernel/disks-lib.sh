@@ -16,6 +16,7 @@ end_drive() {
 }
 close_drive() {
 	lines=()
+	# shellcheck disable=SC1083,SC2093 # closes a descriptor that is in an array
 	exec {drive_in}>&- {drive[1]}>&-
 	await_line '^closed$' 20 || not_ok "the test program shuts down" "$last_line"
 }

@@ -14,7 +14,7 @@ compile_directories() { # NAME PATTERN: only the programs of the matching direct
 }
 
 # -g1 is enough for a sanitizer's stack trace, and compiles faster than full debug information.
-sanitizers=(-Db_sanitize=address,undefined -Db_lundef=false -Dc_args=-g1)
+sanitizers=("-Db_sanitize=address,undefined" -Db_lundef=false -Dc_args=-g1)
 
 # Unit tests, engine tests and the replay of the fuzzers' inputs.
 build_dev() { configure dev -Doptimization=0 "${sanitizers[@]}" && compile dev; }

@@ -2,7 +2,7 @@
 # Functions that query the reservation state of $map from the pathd that ctl connects to.
 
 on() { # NAME COMMAND…: run COMMAND against the daemon of the node in $work/NAME
-	local work=$work/$1 pathd_run=$work/$1/run
+	local pathd_run=$work/$1/run work=$work/$1
 	shift
 	"$@"
 }

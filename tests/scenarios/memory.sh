@@ -34,6 +34,7 @@ hoard() {
 	}
 	read -r -t 60 _ <&"${hoarders[0]}"
 }
+# shellcheck disable=SC1083,SC2093 # closes a descriptor that is in an array
 release() { exec {hoarders[1]}>&-; wait "$hoarders_PID" 2>/dev/null; }
 memory_mib() { awk -v what="$1" '$1 == what ":" { print int($2 / 1024) }' "/proc/$pathd_pid/status"; }
 reads() { timeout 30 qemu-io -r -f raw -c "read 0 4k" "$(uri "$map")" | grep -q '^read 4096'; }

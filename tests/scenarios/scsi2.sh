@@ -7,7 +7,7 @@ needs jq qemu-io
 
 # Each node has its own directory. `on b COMMAND…` runs a command against the daemon of node b.
 on() {
-	local work=$work/$1 pathd_run=$work/$1/run
+	local pathd_run=$work/$1/run work=$work/$1
 	shift
 	"$@"
 }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # dracut module that adds pathd to the initramfs.
+# shellcheck disable=SC2154 # dracut sets initdir, moddir and udevdir
 
 check() { require_binaries pathd pathctl kpartx; }
 depends() { echo rootfs-block dm network; }

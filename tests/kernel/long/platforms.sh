@@ -60,6 +60,7 @@ find_holder() {
 	dm=''
 	for disk in "${disks[@]}"; do
 		holder=("/sys/block/$disk/holders/"*)
+		# shellcheck disable=SC2128 # the first holder
 		[ -e "$holder" ] && is "the holder of $disk" "${holder##*/}" "${dm:=${holder##*/}}" || return
 	done
 }

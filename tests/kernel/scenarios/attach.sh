@@ -215,7 +215,7 @@ volume() { # LUN ROUND: on failure, $step names the failed step
 	step=attach && retry_ctl "$1" ctl lun attach "$iqn" "$1" --wait 2min && node=$ctl_output &&
 		step=mkfs && test -b "$node" && retry_ctl "$1" mkfs.ext4 -q -F -E nodiscard -O ^has_journal -N 16 "$node" 256k &&
 		step=mount && retry_ctl "$1" mount -t ext4 "$node" "$work/m$1" &&
-		step=write && echo "round $2." >"$work/m$1/data" &&
+		step='write' && echo "round $2." >"$work/m$1/data" &&
 		step=umount && retry_ctl "$1" umount "$work/m$1" &&
 		step=detach && retry_ctl "$1" ctl lun detach "$iqn" "$1" --wait 2min &&
 		step="a disk is left" && none_at "$1" &&

@@ -202,6 +202,7 @@ expect_line "a logout that keeps the kernel session is reported" ' down 1 nexus 
 expect_line "the session is removed after the logout" ' gone 1' 10
 equals "logout removes the kernel session" "$(kernel_sessions 1)" ""
 check "logout removes the disk" eval '[ ! -e /sys/block/$disk ]'
+# shellcheck disable=SC2002 # the file may be missing
 equals "the target has no session after the logout" "$(cat "$(lio_tpg 1)"/dynamic_sessions 2>/dev/null | tr -d '\0')" ""
 send_line "destroy 2"
 expect_line "a session without a connection can be destroyed" ' gone 2' 10

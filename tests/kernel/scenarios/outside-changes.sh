@@ -101,6 +101,7 @@ check "the disk is recreated" wait_until 6 eval 'has_active "$map" 2 && [ -n "$(
 # ---- the escapes from a hung map ----
 
 settle
+# shellcheck disable=SC2217 # keeps the map open
 sleep 600 <"/dev/mapper/$map" &
 user=$!
 outage on

@@ -37,6 +37,7 @@ check "the paths are active again" wait_until 10 has_active "$map" 2
 # ---- a fence while the daemon is not running ----
 
 check "a snapshot is created" dmsetup create snapshot --table "0 32768 snapshot /dev/mapper/files /dev/mapper/stripes N 8"
+# shellcheck disable=SC2217 # keeps the map open
 sleep 900 <"/dev/mapper/$map" &
 program=$!
 settle

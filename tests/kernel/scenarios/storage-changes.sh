@@ -11,7 +11,8 @@ protect() { tgt --op update --mode logicalunit --tid 1 --lun 1 --params "readonl
 has_no_paths() { [ "$(ctl path list --json | jq '.paths | length')" = 0 ]; }
 has_other_map() { other=$(maps | grep -vx "$map") && has_active "$other" 1; }
 transfer_limits() { # of the map and its disks
-	local device=/sys/block/$(basename "$(realpath "/dev/mapper/$map")")
+	local device
+	device=/sys/block/$(basename "$(realpath "/dev/mapper/$map")")
 	cat "$device"/{.,slaves/*}/queue/max_sectors_kb | xargs
 }
 
