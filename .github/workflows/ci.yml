@@ -28,6 +28,8 @@ jobs:
             command: tools/quickstart
           - name: lint
             command: tests/run --long lint
+          - name: portability
+            command: tests/run --long portability
     container:
       image: debian:12
       # The tests create namespaces and mounts, and User-Mode Linux executes its memory from /dev/shm.
