@@ -32,8 +32,7 @@ const char *dsm_path_reason_text(enum dsm_path_reason reason)
 		[DSM_PATH_REASON_GROUP_UNAVAILABLE] = "target port group is unavailable",
 		[DSM_PATH_REASON_GROUP_TRANSITION] = "target port group is in transition",
 		[DSM_PATH_REASON_NOT_OWNER] = "another controller owns the LUN",
-		[DSM_PATH_REASON_FLAPPING] = "failed too often within a minute "
-					     "(marginal-failures)",
+		[DSM_PATH_REASON_FLAPPING] = "failed too often within a minute (marginal-failures)",
 		[DSM_PATH_REASON_ERROR_RATE] = "too many I/O errors within a minute",
 		[DSM_PATH_REASON_ADMIN] = "requested by the administrator",
 		[DSM_PATH_REASON_IDENTITY_CHANGED] = "the LUN's WWID changed",
