@@ -35,16 +35,16 @@ static const struct effect {
 	[FAULT_REJECT] = { BREAKS, 0, 0, 5000 },
 	[FAULT_HANG] = { BREAKS, 10000, 30000, 15000 },
 	[FAULT_RESTART] = { BREAKS, 0, 0, 5000 },
-	[FAULT_SLOW_LOGIN] = { WORKS }, /* see slowness_ms() */
-	[FAULT_SLOW] = { WORKS },
-	[FAULT_QUEUE_LIMIT] = { WORKS, 1000, 1000 },
+	[FAULT_SLOW_LOGIN] = { WORKS, 0, 0, 0 }, /* see slowness_ms() */
+	[FAULT_SLOW] = { WORKS, 0, 0, 0 },
+	[FAULT_QUEUE_LIMIT] = { WORKS, 1000, 1000, 0 },
 	[FAULT_BUSY] = { BREAKS, 10000, 10000, 5000 },
 	[FAULT_TASK_SET_FULL] = { BREAKS, 10000, 10000, 5000 },
 	[FAULT_NOT_READY] = { BREAKS, 10000, 10000, 5000 },
 	[FAULT_TRANSITION] = { BREAKS, 10000, 10000, 5000 },
 	[FAULT_FAILING] = { BREAKS, 10000, 10000, 5000 },
 	[FAULT_STUCK] = { BREAKS, 35000, 35000, 25000 }, /* command-timeout and abort-timeout */
-	[FAULT_MEDIUM_ERROR] = { WORKS },
+	[FAULT_MEDIUM_ERROR] = { WORKS, 0, 0, 0 },
 };
 
 void rules_violated(struct rules *rules, enum rule rule, const char *format, ...)
