@@ -40,9 +40,11 @@ step "a portal is added with the keyboard alone" 'js "document.querySelector(\"n
 step "a mistyped portal is replaced by the corrected one" 'press "Add portal" && fill Address 127.0.0.1:1 && press Add &&
 	see "dialog .alert" refused && fill Address "127.0.0.1:${proxy_ports[1]}" && press Add && dialog_closes &&
 	see .targets "$iqn.*${proxy_ports[1]}" && is "$(query ".portals | length" portal list)" 2'
-step "an unreachable iSNS server shows the error" 'press "Add iSNS server" && fill Address 127.0.0.1:1 && press Add &&
-	see "dialog .alert" refused && type_keys "$key_escape" && see tr "iSNS server.*failed"'
-step "the iSNS server is removed" 'choose 127.0.0.1:1 "Remove" && press Remove && dialog_closes && is "$(query .servers isns list)" "[]"'
+step "an unreachable iSNS server shows the error, and is not kept" 'press "Add iSNS server" && fill Address 127.0.0.1:1 && press Add &&
+	see "dialog .alert" refused && type_keys "$key_escape" && dialog_closes && is "$(query .servers isns list)" "[]"'
+step "a portal is removed" 'choose "127.0.0.1:${proxy_ports[1]}" "Remove" && press Remove && dialog_closes &&
+	is "$(query ".portals | length" portal list)" 1'
+step "the page shows a portal that pathctl adds" 'ctl portal add "127.0.0.1:${proxy_ports[1]}" && see .targets "$iqn.*${proxy_ports[1]}"'
 step "a wrong CHAP secret shows the daemon's error, and its hint without pathctl's options" 'press "Log in: $iqn" && fill Authentication CHAP &&
 	fill "User name" alice && press "Persistent: log in again after a reboot" &&
 	fill Secret wrong-secret-1 && press "Log in" && see "dialog .alert" "authentication.*Hint: [^-]*secret[^-]*$"'
