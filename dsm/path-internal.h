@@ -41,7 +41,8 @@ void path_set_marginal(struct dsm_path *path, enum dsm_path_reason reason, uint6
 /** Enter FAILED and schedule the next check. */
 void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
 /** Like path_fail(), for the I/O result in @event. The path then needs a transfer test. */
-void path_fail_under_io(struct dsm_path *path, const struct dsm_path_event *event);
+void path_fail_under_io(struct dsm_path *path, enum dsm_path_reason reason,
+			const struct dsm_path_event *event);
 /** Keep the path out of service, unless it is the last one and is due for a retry with I/O. */
 void path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *event);
 /** Set the state of a verified, responding path from the ALUA state of its port group. */

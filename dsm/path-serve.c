@@ -56,18 +56,18 @@ void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_
 	path_timer_retry(path, now_ms);
 }
 
-void path_fail_under_io(struct dsm_path *path, const struct dsm_path_event *event)
+void path_fail_under_io(struct dsm_path *path, enum dsm_path_reason reason,
+			const struct dsm_path_event *event)
 {
 	const struct dsm_path_config *config = path->config;
-	const bool gone = event->rule->action == DSM_ACTION_LUN_GONE;
 
 	/* The test does not detect every fault, so a path that keeps failing returns later each time. */
 	if (event->other_usable > 0)
 		path->retry_ms = MIN_OF(config->retry_first_ms
 						<< path_flap_count(path, event->now_ms),
 					config->retry_max_ms);
-	path->needs_test = !gone && path->state != DSM_PATH_STANDBY;
-	path_fail(path, gone ? DSM_PATH_REASON_LUN_GONE : DSM_PATH_REASON_IO_FAILED, event->now_ms);
+	path->needs_test = reason != DSM_PATH_REASON_LUN_GONE && path->state != DSM_PATH_STANDBY;
+	path_fail(path, reason, event->now_ms);
 	path->rule = event->rule;
 }
 

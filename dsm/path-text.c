@@ -25,6 +25,7 @@ const char *dsm_path_reason_text(enum dsm_path_reason reason)
 		[DSM_PATH_REASON_IDENTITY_CHECK] = "target reported that the LUN may have changed",
 		[DSM_PATH_REASON_PROBE_FAILED] = "cannot read the LUN's identifiers and state",
 		[DSM_PATH_REASON_IO_FAILED] = "I/O failed",
+		[DSM_PATH_REASON_STUCK] = "completed no I/O while another path worked",
 		[DSM_PATH_REASON_CHECK_FAILED] = "path check failed",
 		[DSM_PATH_REASON_TEST_FAILED] = "test read failed",
 		[DSM_PATH_REASON_LUN_GONE] = "target no longer presents the LUN",

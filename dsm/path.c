@@ -206,7 +206,11 @@ static uint32_t on_io_result(struct dsm_path *path, const struct dsm_path_event 
 	if (rule->events & DSM_EVENT_NOT_OWNER) {
 		path_set_not_owner(path, event->now_ms);
 	} else if (path_io_result_fails(event) && dsm_path_in_service(path)) {
-		path_fail_under_io(path, event);
+		const bool gone = rule->action == DSM_ACTION_LUN_GONE;
+
+		path_fail_under_io(path,
+				   gone ? DSM_PATH_REASON_LUN_GONE : DSM_PATH_REASON_IO_FAILED,
+				   event);
 	}
 	if ((rule->events & DSM_EVENT_PATH_ERROR) && path_flap_error(path, event->now_ms) &&
 	    path->state == DSM_PATH_USABLE)
@@ -311,15 +315,29 @@ static uint32_t on_hint(struct dsm_path *path, const struct dsm_path_event *even
 	return request_background_probe(path, event->now_ms);
 }
 
-/* The owning controller may have failed. Check whether this one owns the LUN now. */
+static uint32_t on_stuck(struct dsm_path *path, const struct dsm_path_event *event)
+{
+	if (dsm_path_in_service(path))
+		path_fail_under_io(path, DSM_PATH_REASON_STUCK, event);
+	return 0;
+}
+
 static uint32_t on_other_paths_changed(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const uint64_t soon_ms = event->now_ms + path->config->transition_poll_ms;
 
-	if (!path->not_owner || path->state != DSM_PATH_STANDBY || event->other_usable > 0 ||
-	    path->verify_at_ms <= soon_ms)
+	if (event->other_usable > 0)
 		return 0;
-	return request_check(path);
+	/* A stuck path may only be slow. It was failed in favour of a path that is now gone. */
+	if (path->reason == DSM_PATH_REASON_STUCK &&
+	    (path->state == DSM_PATH_FAILED || path->state == DSM_PATH_VERIFYING)) {
+		path_set_marginal(path, DSM_PATH_REASON_STUCK, event->now_ms);
+		return request_check(path);
+	}
+	/* The owning controller may have failed. Check whether this one owns the LUN now. */
+	if (path->not_owner && path->state == DSM_PATH_STANDBY && path->verify_at_ms > soon_ms)
+		return request_check(path);
+	return 0;
 }
 
 static uint32_t on_admin_fail(struct dsm_path *path, uint64_t now_ms)
@@ -410,6 +428,7 @@ static bool is_stale(const struct dsm_path *path, const struct dsm_path_event *e
 	case DSM_PATH_NEXUS_DOWN:
 		return !path->nexus_up;
 	case DSM_PATH_NEXUS_UP:
+	case DSM_PATH_STUCK:
 	case DSM_PATH_ALUA:
 	case DSM_PATH_IDENTITY_HINT:
 	case DSM_PATH_CHECK_NOW:
@@ -440,6 +459,8 @@ static uint32_t on_event(struct dsm_path *path, const struct dsm_path_event *eve
 		return on_check_result(path, event);
 	case DSM_PATH_IO_RESULT:
 		return on_io_result(path, event);
+	case DSM_PATH_STUCK:
+		return on_stuck(path, event);
 	case DSM_PATH_ALUA:
 		return on_alua(path, event);
 	case DSM_PATH_IDENTITY_HINT:

@@ -36,6 +36,7 @@ enum dsm_path_reason {
 	DSM_PATH_REASON_IDENTITY_CHECK, /* the target reported that the LUN may have changed */
 	DSM_PATH_REASON_PROBE_FAILED,   /* see ->error */
 	DSM_PATH_REASON_IO_FAILED,      /* an I/O command failed, see ->rule */
+	DSM_PATH_REASON_STUCK,          /* it completed nothing while another path worked */
 	DSM_PATH_REASON_CHECK_FAILED,   /* periodic or recovery check failed, see ->rule */
 	DSM_PATH_REASON_TEST_FAILED,    /* the transfer test failed, see ->rule */
 	DSM_PATH_REASON_LUN_GONE,       /* the LUN is no longer mapped on this path */
@@ -110,6 +111,7 @@ enum dsm_path_event_kind {
 	/* ->rule (NULL: GOOD) for DSM_COMMAND_PROBE, ->other_lun, ->test_failed, ->nexus */
 	DSM_PATH_CHECK_RESULT,
 	DSM_PATH_IO_RESULT,     /* a command completed: ->rule, ->path_failed, ->nexus */
+	DSM_PATH_STUCK,         /* it completes nothing, although another path works */
 	DSM_PATH_ALUA,          /* new RTPG data: ->port */
 	DSM_PATH_IDENTITY_HINT, /* reread the WWID; ->before_io stops I/O meanwhile */
 	DSM_PATH_CHECK_NOW,     /* check the path now if it is in service */

@@ -137,8 +137,8 @@ void map_on_no_path_expired(struct map *map)
 }
 
 /*
- * Notifies the paths whose state depends on the others. A marginal path is used only while no other
- * path is usable. A path to a non-owning controller checks whether the LUN has moved to it.
+ * Notifies the paths whose state depends on the others. A marginal or stuck path is used only while
+ * no other path is usable. A path to a non-owning controller checks whether the LUN has moved to it.
  */
 static void notify_dependent_paths(struct map *map)
 {
@@ -151,7 +151,8 @@ static void notify_dependent_paths(struct map *map)
 			.nexus = path->nexus->number,
 		};
 
-		if (path->dsm.state == DSM_PATH_MARGINAL || path->dsm.not_owner)
+		if (path->dsm.state == DSM_PATH_MARGINAL ||
+		    path->dsm.reason == DSM_PATH_REASON_STUCK || path->dsm.not_owner)
 			path_event(path, &event);
 	}
 }

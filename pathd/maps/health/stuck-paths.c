@@ -48,11 +48,9 @@ static void start_waiting(struct path *path, uint64_t now_ms)
 	path->latency.progress.completed_io = count_completed_io(path);
 }
 
-/* Like any path that has failed under I/O, it returns when it passes the transfer test. */
+/* The path returns when it passes the transfer test, or when no other path is left. */
 static void fail(struct path *path, const struct path *working, uint64_t now_ms)
 {
-	const struct dsm_outcome timeout = { .command = DSM_COMMAND_READ,
-					     .transport = DSM_TRANSPORT_TIMEOUT };
 	char stuck_name[32], working_name[32];
 
 	path_name(path, stuck_name);
@@ -62,7 +60,7 @@ static void fail(struct path *path, const struct path *working, uint64_t now_ms)
 		  stuck_name, (double)(now_ms - path->latency.progress.waiting_ms) / 1000,
 		  working_name);
 	path->latency.progress.waiting_ms = 0;
-	path_on_rule(path, path->nexus->number, dsm_classify(&timeout), true);
+	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_STUCK });
 }
 
 static void on_overtaken(struct path *path, const struct path *working)
