@@ -97,7 +97,7 @@ static const char *format_path(const struct map *map, uint32_t path_id, char tex
 	if (!path)
 		return "";
 	path_name(path, name);
-	snprintf(text, 160, " (last sent on path %s through %.80s)", name,
+	snprintf(text, 160, " (sent on path %s through %.80s)", name,
 		 path->nexus->portal[0] ? path->nexus->portal : path->nexus->target);
 	return text;
 }
@@ -151,7 +151,8 @@ void stall_on_report(struct map *map, const struct plane_io_report *report)
 	struct map_stall *stall = &map->status.stall;
 
 	stall->longest_ms = MAX_OF(stall->longest_ms, report->longest_ms);
-	if (report->path_id != 0)
+	/* Later reports can name the healthy path on which a request was resent. */
+	if (stall->now.path_id == 0 && report->stalled > 0)
 		stall->now.path_id = report->path_id;
 	if (report->stalled > 0)
 		on_stalled(map, report);

@@ -52,6 +52,32 @@ static void stall_is_a_condition_and_ends_with_one_event(void **state)
 	assert_string_equal(fixture_map_field(fixture, "stats/longest_ms"), "0");
 }
 
+static void keep_text(void *owner, const struct manager_event *event)
+{
+	if (strstr(event->text, "I/O was stalled"))
+		snprintf(owner, FAULT_TEXT_MAX, "%s", event->text);
+}
+
+static void stall_event_names_the_path_on_which_it_began(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	struct plane_io_report stall = { .stalled = 1, .wait = PLANE_WAIT_RESPONSE };
+	struct manager_subscription *subscription;
+	char text[FAULT_TEXT_MAX] = "";
+
+	for (uint32_t session_id = 2; session_id <= 3; session_id++) {
+		stall.path_id = fixture_map_path(fixture_map(fixture, NULL), session_id)->path_id;
+		stall.longest_ms += 1500;
+		report(fixture, stall);
+	}
+	report(fixture, (struct plane_io_report){ .longest_ms = 3100 });
+	assert_int_equal(manager_subscribe(fixture->manager, 0, keep_text, text, &subscription,
+					   NULL),
+			 0);
+	manager_unsubscribe(subscription);
+	assert_non_null(strstr(text, "sent on path 2:"));
+}
+
 static void hold_reasons_explain_a_wait_for_a_path(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -173,6 +199,28 @@ static void stuck_path_fails_while_another_works_and_returns_later(void **state)
 	fixture_run(fixture, has_four_up);
 }
 
+static bool uses_the_stuck_path(struct fixture *fixture)
+{
+	const struct plane_path *path = fixture_map_path(fixture_map(fixture, NULL), 2);
+
+	return path && path->usable;
+}
+
+static void stuck_path_returns_at_once_when_no_other_is_left(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->views[2].read_status = SCSI_BUSY;
+	for (unsigned int turn = 0; turn < 1000 && uses_the_stuck_path(fixture); turn++)
+		stall_for(fixture, 1);
+	assert_true(map_has_three_paths(fixture));
+	fixture->reads_wait = true; /* its transfer test gets no result */
+	for (uint32_t session_id = 1; session_id <= 4; session_id++)
+		if (session_id != 2)
+			fixture_lose(fixture, session_id, PLANE_DOWN_RESET);
+	fixture_run(fixture, uses_the_stuck_path);
+}
+
 static void expect_no_failed_path(struct fixture *fixture)
 {
 	const unsigned int publications = fixture_map(fixture, NULL)->publications;
@@ -211,6 +259,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(stall_is_a_condition_and_ends_with_one_event),
+		ROW(stall_event_names_the_path_on_which_it_began),
 		ROW(hold_reasons_explain_a_wait_for_a_path),
 		ROW(held_write_without_any_path_waits_for_a_path),
 		ROW(deadline_that_passes_with_usable_paths_is_reported),
@@ -219,6 +268,7 @@ int main(void)
 		ROW(events_beyond_the_burst_are_merged_and_delayed),
 		ROW(flapping_path_has_a_bounded_event_rate),
 		ROW(stuck_path_fails_while_another_works_and_returns_later),
+		ROW(stuck_path_returns_at_once_when_no_other_is_left),
 		ROW(lun_that_is_slow_on_all_paths_loses_none),
 		ROW(path_that_completes_other_io_is_not_stuck),
 		ROW(path_of_an_unresponsive_session_is_left_to_the_data_plane),
