@@ -114,8 +114,9 @@ fi || :
 
 %preun
 if [ $1 -eq 0 ]; then
-    clients=$(pathctl status --json 2>/dev/null | sed -n 's/.*"clients": *\([0-9]*\).*/\1/p')
-    if [ -n "$clients" ] && { ! pathctl logout --all --dry-run >&2 || [ "$clients" != 0 ]; }; then
+    count_clients() { pathctl status --json 2>/dev/null | sed -n 's/.*"clients": *\([0-9]*\).*/\1/p'; }
+    clients=$(count_clients)
+    if [ -n "$clients" ] && { ! pathctl logout --all --dry-run >&2 || [ "$(count_clients)" != 0 ]; }; then
         echo "Cannot remove pathd: its disks or maps are in use. Unmount them, or stop the programs that use them." >&2
         exit 1
     fi

@@ -71,3 +71,10 @@ hold "/dev/$(disks_of)"
 refused "a writer of a map's path is a user" "process $holder" 1 ctl logout "$iqn"
 release
 check "logout succeeds without users" ctl logout "$iqn"
+
+check "the fourth login succeeds" log_in 1
+check "the map returns" wait_map 1 20 || exit
+hold "/dev/mapper/$map"
+refused "the removal of the package finds the user of the map" "in use" 1 remove_package
+release
+check "the removal succeeds as soon as that user has gone" remove_package
