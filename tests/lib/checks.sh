@@ -32,7 +32,7 @@ check() {
 	if "$@" >"$work/check.out" 2>&1; then
 		ok "$name"
 	else
-		not_ok "$name" "$(tr '\n' ' ' <"$work/check.out" | cut -c1-300)"
+		not_ok "$name" "$(tr '\n' ' ' <"$work/check.out" | sed -E 's/^(.{200}).+(.{400})$/\1 ... \2/')"
 		report_wrong_data "$work/check.out"
 		return 1
 	fi
