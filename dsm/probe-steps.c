@@ -180,8 +180,10 @@ static int accept_capacity(struct dsm_probe *probe, const uint8_t *data, size_t 
 	if (result == -EPROTO)
 		return fault_set(fault, -EPROTO, "%s: invalid response of %zu bytes",
 				 names[probe->step], length);
-	return fault_set(fault, -ENOTSUP, "%s: unsupported block size or capacity",
-			 names[probe->step]);
+	return fault_set(
+		fault, -ENOTSUP,
+		"%s: the block size must be a power of 2 from 512 to 65536 bytes, and the capacity less than 8 EiB",
+		names[probe->step]);
 }
 
 static int accept_mode(struct dsm_probe *probe, const uint8_t *data, size_t length)

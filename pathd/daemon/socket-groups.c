@@ -67,8 +67,8 @@ static void on_late_nbd_group(void *owner, const char *name, int code, uint32_t 
 static void log_slow_lookup(const char *option, const char *name)
 {
 	log_line(LOG_LEVEL_WARNING,
-		 "%s=%s: the group lookup has not finished; until it does, only root can use "
-		 "these sockets",
+		 "%s=%s: the group lookup has not finished; until it does, the members of that group "
+		 "have no additional access",
 		 option, name);
 }
 

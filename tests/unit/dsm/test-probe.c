@@ -536,7 +536,7 @@ static const struct row rows[] = {
 			    { 0 } } },
 	  -ENOTSUP,
 	  6,
-	  "READ CAPACITY (16): unsupported block size or capacity",
+	  "READ CAPACITY (16): the block size must be a power of 2 from 512 to 65536 bytes, and the capacity less than 8 EiB",
 	  0,
 	  0,
 	  0,

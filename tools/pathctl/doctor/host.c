@@ -121,7 +121,8 @@ static void check_group(struct doctor *doctor)
 		add_finding(doctor, LEVEL_OK, "control-group", NULL, "group %s exists", name);
 	else
 		add_finding(doctor, LEVEL_NOTE, "control-group", "`systemd-sysusers`",
-			    "group %s does not exist, so only root can use pathctl", name);
+			    "group %s does not exist, so it cannot give users access to pathctl",
+			    name);
 }
 
 /* Write access to this file or directory gives control over what runs as root. */

@@ -759,7 +759,7 @@ static void wrong_permissions_and_udev_rules_are_reported(void **state)
 	      "note: partitions: 60-kpartx.rules is not installed, so no devices are "
 	      "created for partitions of maps: install the kpartx package if any map has "
 	      "partitions\n" GOOD_QUEUES
-	      "note: control-group: group storage does not exist, so only root can use "
+	      "note: control-group: group storage does not exist, so it cannot give users access to "
 	      "pathctl: `systemd-sysusers`\n"
 	      "ok: /var/lib/pathd: the state directory exists\n"
 	      "warning: /var/lib/pathd: the state directory is on a multipath device; if "
