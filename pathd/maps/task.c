@@ -300,7 +300,13 @@ static void start_port_groups(struct map *map, const struct path *through)
 	send_port_groups(task, through->lun);
 }
 
-/* Prefers a path that is in service. Returns NULL if no path accepts commands. */
+/* A connection whose transfer test is still open may be blocked, even if its path is in service. */
+static unsigned int preference(const struct path *path)
+{
+	return path->nexus->transfer.task ? 0 : 1 + dsm_path_in_service(&path->dsm);
+}
+
+/* Returns NULL if no path accepts commands. */
 static struct path *choose_path(struct map *map, bool only_responsive)
 {
 	struct path *chosen = NULL;
@@ -308,7 +314,7 @@ static struct path *choose_path(struct map *map, bool only_responsive)
 
 	list_for_each(path, &map->paths, in_map)
 		if (path_allows(path, PATH_HOLDS_COMMAND) &&
-		    (!chosen || dsm_path_in_service(&path->dsm)) &&
+		    (!chosen || preference(path) >= preference(chosen)) &&
 		    (!only_responsive || is_responsive(map->manager, path->nexus->id)))
 			chosen = path;
 	return chosen;
