@@ -127,11 +127,11 @@ const char *dsm_identity_weakness_text(enum dsm_identity_weakness weakness)
 	case DSM_IDENTITY_NONE:
 		return "it reports neither a designator (VPD 83h) nor a serial number (VPD 80h)";
 	case DSM_IDENTITY_LOCAL_NAA:
-		return "its only designator is locally assigned (NAA 3)";
+		return "its best designator is only locally assigned (NAA 3)";
 	case DSM_IDENTITY_VENDOR_ONLY:
-		return "its only designator is vendor specific";
+		return "it has only vendor specific designators";
 	case DSM_IDENTITY_SHORT_T10:
-		return "its only designator is a T10 vendor ID with just the vendor name";
+		return "its best designator is a T10 vendor ID with just the vendor name";
 	case DSM_IDENTITY_BLANK:
 		return "its designators are blank";
 	case DSM_IDENTITY_SERIAL_ONLY:

@@ -23,7 +23,7 @@ const char *dsm_path_reason_text(enum dsm_path_reason reason)
 		[DSM_PATH_REASON_NEXUS_LOST] = "connection lost",
 		[DSM_PATH_REASON_CONNECTED] = "connected",
 		[DSM_PATH_REASON_IDENTITY_CHECK] = "target reported that the LUN may have changed",
-		[DSM_PATH_REASON_PROBE_FAILED] = "cannot read the LUN's identifiers and state",
+		[DSM_PATH_REASON_PROBE_FAILED] = "cannot read the LUN's WWID, size or ALUA state",
 		[DSM_PATH_REASON_IO_FAILED] = "I/O failed",
 		[DSM_PATH_REASON_STUCK] = "completed no I/O while another path worked",
 		[DSM_PATH_REASON_CHECK_FAILED] = "path check failed",

@@ -86,9 +86,9 @@ static const struct dsm_rule rules[] = {
 	{ "rejected by the target", TRANSPORT(DSM_TRANSPORT_REJECTED, ANY), FAIL_PATH(EIO) },
 	{ "the path was taken out of use as marginal", TRANSPORT(DSM_TRANSPORT_MARGINAL, ANY),
 	  OTHER(0, FAIL_PATH, EIO) },
-	{ "failed by the kernel, outcome unknown", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, STATE),
-	  READ_BACK(EIO) },
-	{ "failed by the kernel", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, ANY), FAIL_PATH(EIO) },
+	{ "the kernel failed the path, outcome unknown",
+	  TRANSPORT(DSM_TRANSPORT_PATH_FAILED, STATE), READ_BACK(EIO) },
+	{ "the kernel failed the path", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, ANY), FAIL_PATH(EIO) },
 	{ "data corrupted, outcome unknown", TRANSPORT(DSM_TRANSPORT_CORRUPT, STATE),
 	  READ_BACK(EIO) },
 	{ "data corrupted in transit", TRANSPORT(DSM_TRANSPORT_CORRUPT, ANY),
@@ -114,14 +114,15 @@ static const struct dsm_rule rules[] = {
 	/* CHECK CONDITION without sense data, or with a deferred error. */
 	{ "check condition without sense, outcome unknown", STATUS(SCSI_CHECK_CONDITION, STATE),
 	  .sense = DSM_RULE_NO_SENSE, READ_BACK(EIO) },
-	{ "check condition without sense", STATUS(SCSI_CHECK_CONDITION, ANY),
+	{ "check condition without sense data", STATUS(SCSI_CHECK_CONDITION, ANY),
 	  .sense = DSM_RULE_NO_SENSE, FAIL_PATH(EIO) },
 	{ "deferred error of an earlier command", STATUS(SCSI_CHECK_CONDITION, ANY),
 	  .sense = DSM_RULE_DEFERRED, SAME(1, 0, RETRY_OTHER, EIO), .events = DSM_EVENT_HEALTH },
 
 	/* 0 no sense, 1 recovered error, F completed: the data is good. */
 	{ "no sense, outcome unknown", SENSE(0x0, 0x00, 0x00, 0x00, 0x00, STATE), READ_BACK(EIO) },
-	{ "no sense", CODE(0x0, 0x00, 0x00), OTHER(3, FAIL_PATH, EIO) },
+	{ "check condition with sense key NO SENSE", CODE(0x0, 0x00, 0x00),
+	  OTHER(3, FAIL_PATH, EIO) },
 	{ "no sense: failure predicted", ASC(0x0, 0x5d), OK, .events = DSM_EVENT_HEALTH },
 	{ "no sense: warning", ASC(0x0, 0x0b), OK, .events = DSM_EVENT_HEALTH },
 	{ "no sense, informational", KEY(0x0), OK },
@@ -148,7 +149,7 @@ static const struct dsm_rule rules[] = {
 	  .events = DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
 	{ "target port group is unavailable", CODE(0x2, 0x04, 0x0c), REFRESH,
 	  .events = DSM_EVENT_PG_REFRESH | DSM_EVENT_UNAVAILABLE },
-	{ "enable spinup required", CODE(0x2, 0x04, 0x11),
+	{ "LUN is waiting for permission to spin up", CODE(0x2, 0x04, 0x11),
 	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
 	{ "LUN is offline", CODE(0x2, 0x04, 0x12), FAIL_PATH(EIO),
 	  .events = DSM_EVENT_PG_REFRESH | DSM_EVENT_UNAVAILABLE },
@@ -158,7 +159,7 @@ static const struct dsm_rule rules[] = {
 	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
 	{ "the array is configuring the LUN", CODE(0x2, 0x04, 0x1d),
 	  WAIT(BUSY_WINDOW, SECOND, FAIL_PATH, EIO) },
-	{ "depopulation", CODES(0x2, 0x04, 0x24, 0x25), CALLER(EIO) },
+	{ "LUN depopulation in progress", CODES(0x2, 0x04, 0x24, 0x25), CALLER(EIO) },
 	/* LIO can return this for a PERSISTENT RESERVE OUT that it has executed. */
 	{ "logical unit communication failure, outcome unknown",
 	  SENSE(0x2, 0x08, 0x08, 0x00, 0xff, STATE), READ_BACK(EIO) },
@@ -176,7 +177,8 @@ static const struct dsm_rule rules[] = {
 	/* 4 hardware error. */
 	{ "set target port groups failed", CODE(0x4, 0x67, 0x0a), CALLER(EREMOTEIO),
 	  .events = DSM_EVENT_PG_REFRESH },
-	{ "failure predicted", ASC(0x4, 0x5d), CALLER(EREMOTEIO), .events = DSM_EVENT_HEALTH },
+	{ "hardware error: the LUN predicts its own failure", ASC(0x4, 0x5d), CALLER(EREMOTEIO),
+	  .events = DSM_EVENT_HEALTH },
 	{ "hardware error, outcome unknown", SENSE(0x4, 0x00, 0xff, 0x00, 0xff, STATE),
 	  READ_BACK(EREMOTEIO) },
 	{ "timeout on logical unit", CODE(0x4, 0x3e, 0x02), OTHER(3, CALLER, EREMOTEIO),
@@ -197,7 +199,7 @@ static const struct dsm_rule rules[] = {
 	{ "write protected", ASC(0x5, 0x27), CALLER(EROFS), .events = DSM_EVENT_READ_ONLY },
 	{ "command sequence error", ASC(0x5, 0x2c), SAME(1, 0, CALLER, EREMOTEIO) },
 	{ "insufficient registration resources", CODE(0x5, 0x55, 0x04), CALLER(ENOSPC) },
-	{ "security", ASC(0x5, 0x74), CALLER(EACCES) },
+	{ "target reported a security error", ASC(0x5, 0x74), CALLER(EACCES) },
 	/* LSI arrays: the non-owning controller executes everything except reads and writes. */
 	{ "another controller owns the LUN", CODE(0x5, 0x94, 0x01), FAIL_PATH(EIO),
 	  .events = DSM_EVENT_NOT_OWNER },
@@ -229,7 +231,7 @@ static const struct dsm_rule rules[] = {
 	  .error = EIO, .events = LOGGED | DSM_EVENT_RESV_CHECK },
 	{ "unit attention: asymmetric access state changed", CODE(0x6, 0x2a, 0x06), UNIT_ATTENTION,
 	  .events = LOGGED | DSM_EVENT_PG_REFRESH },
-	{ "unit attention: implicit transition failed", CODE(0x6, 0x2a, 0x07),
+	{ "unit attention: implicit ALUA transition failed", CODE(0x6, 0x2a, 0x07),
 	  OTHER(0, FAIL_PATH, EIO), .events = LOGGED | DSM_EVENT_PG_REFRESH },
 	{ "unit attention: capacity changed", CODE(0x6, 0x2a, 0x09), UNIT_ATTENTION,
 	  .events = LOGGED | DSM_EVENT_CAPACITY },
@@ -249,18 +251,19 @@ static const struct dsm_rule rules[] = {
 	/* Existing LUNs report this, often about another LUN: see DSM_EVENTS_REVALIDATE. */
 	{ "unit attention: reported LUNs changed", CODE(0x6, 0x3f, 0x0e), UNIT_ATTENTION,
 	  .events = LOGGED | DSM_EVENT_LUNS },
-	{ "attention", KEY(0x6), UNIT_ATTENTION, .events = LOGGED },
+	{ "unit attention", KEY(0x6), UNIT_ATTENTION, .events = LOGGED },
 
 	/* 7 and above. */
 	{ "protection information (T10 PI) error", ASC(0x7, 0x10), CALLER(EILSEQ) },
 	{ "no space left for the write", CODE(0x7, 0x27, 0x07), CALLER(ENOSPC),
 	  .events = DSM_EVENT_SPACE },
 	{ "write protected", ASC(0x7, 0x27), CALLER(EROFS), .events = DSM_EVENT_READ_ONLY },
-	{ "data protected", KEY(0x7), CALLER(EACCES) },
+	{ "target denied access (DATA PROTECT)", KEY(0x7), CALLER(EACCES) },
 	{ "blank check", KEY(0x8), CALLER(EREMOTEIO) },
 	{ "vendor specific, outcome unknown", SENSE(0x9, 0x00, 0xff, 0x00, 0xff, STATE),
 	  READ_BACK(EREMOTEIO) },
-	{ "vendor specific", KEY(0x9), OTHER(1, CALLER, EREMOTEIO), .events = PATH_ERROR },
+	{ "vendor specific sense key", KEY(0x9), OTHER(1, CALLER, EREMOTEIO),
+	  .events = PATH_ERROR },
 	{ "copy aborted", KEY(0xa), CALLER(EREMOTEIO) },
 	{ "protection information (T10 PI) error", ASC(0xb, 0x10), CALLER(EILSEQ) },
 	{ "aborted command, outcome unknown", SENSE(0xb, 0x00, 0xff, 0x00, 0xff, STATE),
@@ -273,7 +276,8 @@ static const struct dsm_rule rules[] = {
 };
 
 /* The catch-all rule: a non-standard status, or an outcome that no rule covers. */
-static const struct dsm_rule unknown = { "unknown status", .commands = ANY, FAIL_PATH(EIO) };
+static const struct dsm_rule unknown = { "target returned an unknown SCSI status", .commands = ANY,
+					 FAIL_PATH(EIO) };
 
 _Static_assert(ARRAY_SIZE(rules) < 255, "dsm_attempts.rule is 8 bits wide");
 

@@ -11,9 +11,10 @@ const char *iscsi_deviation_text(enum iscsi_deviation deviation)
 	case ISCSI_DEVIATION_REPEATED_KEY:
 		return "a login key twice";
 	case ISCSI_DEVIATION_MISPLACED_KEY:
-		return "an initiator's login key, or an authentication key after the security stage";
+		return "a login key that only initiators may send, or an authentication key after "
+		       "the security stage";
 	case ISCSI_DEVIATION_KEY_RESULT:
-		return "a login parameter that the offer does not allow";
+		return "a login parameter value that is not a valid response to pathd's offer";
 	case ISCSI_DEVIATION_STAT_SN:
 		return "a StatSN out of sequence";
 	case ISCSI_DEVIATION_DATA_SN:

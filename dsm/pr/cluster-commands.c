@@ -98,8 +98,8 @@ static const char foreign_key_text[] =
 	"keys on this LUN; see `pathctl pr keys`, or use --force if the node is powered off";
 
 static const char hidden_key_text[] =
-	"a former cluster member cannot be fenced, because the arbiter LUN may hide its key while "
-	"it is disconnected; if that node is powered off, run `pathctl pr fence NODE --all "
+	"a former cluster member cannot be fenced, because the arbiter LUN may not list the keys "
+	"of disconnected nodes; if that node is powered off, run `pathctl pr fence NODE --all "
 	"--force`";
 
 static bool finish(struct dsm_cluster_command *command, struct dsm_cluster_lun *lun,
@@ -278,7 +278,7 @@ static bool skip_missing(struct dsm_cluster *cluster, struct dsm_cluster_command
 	if (view.may_open && is_op(command, DSM_RESERVATION_FENCE))
 		return cluster_feed(action, lun, DSM_RESERVATION_CLOSE);
 	return finish(command, lun, DSM_CLUSTER_MISSING, 0,
-		      lun->optional ? "skipped: the LUN is missing, and is listed in "
+		      lun->optional ? "skipped: the LUN is unreachable, and is listed in "
 				      "optional-for-fencing"
 				    : "skipped: the target no longer presents the LUN",
 		      action);
@@ -412,7 +412,7 @@ static void repeat_fence(const struct dsm_cluster *cluster, struct dsm_cluster_c
 		return;
 	}
 	command->result = -ENODATA;
-	command->text = "the fence does not last: the fenced node keeps registering its key on the "
+	command->text = "fencing failed: the fenced node keeps registering its key on the "
 			"arbiter LUN again";
 }
 

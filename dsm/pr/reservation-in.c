@@ -191,7 +191,8 @@ static bool on_joined(struct dsm_reservation *pr)
 	if (pr->split) {
 		reservation_enter(
 			pr, DSM_RESERVATION_STATE_SPLIT,
-			"the paths to the LUN report different keys, so fencing is not reliable");
+			"the paths to the LUN report different keys or reservations, so fencing is "
+			"not reliable");
 		return reservation_on_stable(pr);
 	}
 	if (confirmed == 0) {
@@ -218,7 +219,8 @@ static bool on_joined(struct dsm_reservation *pr)
 				  scsi_pr_type_name(pr->record.type));
 	else if (pr->record.key != pr->config->key)
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
-				  "this node's key has changed; run `pathctl pr rekey --all`");
+				  "this node's configured key differs from its registered key; run "
+				  "`pathctl pr rekey --all`");
 	else
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED, "%s", why);
 	return reservation_on_stable(pr);

@@ -70,7 +70,7 @@ static bool has_key(const struct dsm_reservation *pr, uint16_t node)
 bool reservation_awaits_nodes(const struct dsm_reservation *pr, char why[REASON_SIZE])
 {
 	const struct dsm_node_list *awaited = pr->config->awaited;
-	char what[32] = "the node list is known";
+	char what[32] = "the node list can be read";
 	size_t i = 0;
 
 	if (!awaited || pr->record.reserves || pr->record.type == SCSI_PR_TYPE_NONE ||
@@ -83,7 +83,7 @@ bool reservation_awaits_nodes(const struct dsm_reservation *pr, char why[REASON_
 	else if (!awaited->unknown)
 		return false;
 	snprintf(why, REASON_SIZE,
-		 "the LUN is not reserved until %s; `pathctl pr reserve --force` does not wait",
+		 "the LUN is not reserved until %s; `pathctl pr reserve --force` reserves it now",
 		 what);
 	return true;
 }
@@ -227,7 +227,8 @@ static const char *find_obstacle(const struct dsm_reservation *pr)
 	if (pr->record.use == DSM_USE_FENCE_ONLY)
 		return "this node's key is registered only temporarily, to fence another node";
 	if (pr->record.key != pr->config->key)
-		return "not used because this node's key has changed; run `pathctl pr rekey --all`";
+		return "not used because this node's configured key differs from its registered "
+		       "key; run `pathctl pr rekey --all`";
 	if (reservation_is_missing(pr))
 		return "not used because the LUN cannot be reserved; see type in [reservation] of "
 		       "pathd.conf";

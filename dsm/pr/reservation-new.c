@@ -173,8 +173,8 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 	}
 	if (duplicate_id && pr->observed.own == 0)
 		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
-				  "another node was using this node's key; once that is "
-				  "fixed, run `pathctl pr join`");
+				  "another node may have used this node's key; make sure that "
+				  "node IDs are unique, then run `pathctl pr join`");
 	else if (!duplicate_id && pr->observed.foreign_key == 0)
 		reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN,
 				  "the LUN had keys from outside this cluster; if their owner no "

@@ -187,7 +187,7 @@ static bool on_lost(struct dsm_reservation *pr)
 	const bool none = pr->observed.own + pr->observed.old == 0 && !pr->observed.truncated;
 
 	reservation_enter(pr, DSM_RESERVATION_STATE_LOST, "the LUN has lost all registrations%s",
-			  none ? "" : ", and another node has registered this node's key");
+			  none ? "" : ", and another node may have registered this node's key");
 	return reservation_on_stable(pr);
 }
 

@@ -139,7 +139,7 @@ bool reservation_register_next(struct dsm_reservation *pr)
 		if (step == STEP_NONE) {
 			reservation_backoff(
 				pr, nexus,
-				"path has another key; `pathctl pr unfence` replaces it");
+				"registered with another key; `pathctl pr unfence` replaces it");
 			continue;
 		}
 		if (!reservation_step_registers(step) || !reservation_note_unconfirmed(pr, nexus))

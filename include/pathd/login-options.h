@@ -53,7 +53,7 @@
 	    "N", "maximum outstanding commands per path in the kernel data plane: 1 to 4096")        \
 	ROW(NOP_TIMEOUT, 11, "nop-timeout", "nop_timeout_ms",                                        \
 	    "nop_timeout_ms", 100, 600000, MS, NULL,                                                 \
-	    "TIME", "how long a reachable target may fail to respond: 100ms to 10min")               \
+	    "TIME", "fail over if the target does not respond for this long: 100ms to 10min")        \
 	ROW(NOP_INTERVAL, 12, "nop-interval", "nop_interval_ms",                                     \
 	    "nop_interval_ms", 100, 600000, MS, NULL,                                                \
 	    "TIME", "idle time before a NOP-Out ping: 100ms to 10min")                               \

@@ -49,6 +49,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.event }}"
           description: A fence may not have the intended effect. Run `pathctl status` for the cause and a suggested fix.
+      # The kernel does not count the failed requests of a map. In its data plane, rely on PathdMapWithoutPath.
       - alert: PathdIoErrors
         expr: increase(pathd_map_errors_total[5m]) > 0
         labels: {severity: critical}

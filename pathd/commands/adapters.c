@@ -167,11 +167,10 @@ int adapter_check_login(struct manager *manager, const char *target, const char 
 		return 0;
 	visit_flash(manager, match_flash_target, &search);
 	if (search.found)
-		return fault_set_cause(
-			fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,
-			"cannot log in through adapter host%u, which stores this target; run "
-			"`iscsiadm -m host -H %u -C flashnode -x %u -o login`",
-			search.host, search.host, search.entry);
+		return fault_set_cause(fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,
+				       "pathd cannot log in to a flash node of adapter host%u; run "
+				       "`iscsiadm -m host -H %u -C flashnode -x %u -o login`",
+				       search.host, search.host, search.entry);
 	if (!adapter)
 		return check_hardware_sessions(manager, target, fault);
 	/* open-iscsi names an HBA port by an interface record, not by its SCSI host. */

@@ -221,7 +221,7 @@ static void exclude_map(struct manager *manager, const struct map_record *record
 			struct command *reload_command)
 {
 	struct reconcile_step *step = map_step(manager, record->stored.name, reload_command,
-					       "removed: disabled in the configuration");
+					       "removed: the configuration excludes this map");
 	const struct manager_reply reply = step ? reconcile_step_reply(step)
 						: (struct manager_reply){ 0 };
 	struct fault fault = { 0 };
@@ -301,6 +301,6 @@ int reconcile_check_not_declared(const char *file, const char *kind, const char 
 	if (!file[0])
 		return 0;
 	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-			       "section [%s %s] of %s defines this, so a command cannot change it",
-			       kind, name, file);
+			       "[%s %s] is declared in %s, so a command cannot change it", kind,
+			       name, file);
 }

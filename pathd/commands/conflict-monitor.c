@@ -187,7 +187,7 @@ void manager_visit_conflicts(struct manager *manager, void (*visit)(void *owner,
 	if (maps.count == 0)
 		return;
 	snprintf(text, sizeof(text),
-		 "no daemon manages map %s%s, so failed paths are not reinstated; run `pathctl "
+		 "pathd does not manage map %s%s, so failed paths may stay failed; run `pathctl "
 		 "import` to adopt such maps, or remove them",
 		 maps.first, maps.count > 1 ? " and other maps" : "");
 	visit(owner, text);

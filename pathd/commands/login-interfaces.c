@@ -33,7 +33,8 @@ int login_interfaces_for_discovery(const struct manager_login_options *options,
 		return 0;
 	if (options->from_count > 1 || is_all(options->from[0]))
 		return fault_set(fault, -EINVAL,
-				 "a discovery uses one interface; specify its name or address");
+				 "discovery can use only one interface; specify its name or "
+				 "address");
 	snprintf(from, PLANE_INTERFACE_SIZE, "%s", options->from[0]);
 	return *from ? interface_check(options->from[0], fault) : 0;
 }

@@ -425,7 +425,7 @@ static int plan_listed_portals(struct login_change *change, struct target *targe
 			known = &change->portals[i];
 		if (!known)
 			return fault_set_cause(fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
-					       "%s is not a portal of %s",
+					       "%s is not a known portal of %s",
 					       iscsi_address_format(&change->portals[i], false,
 								    portal),
 					       target->name);

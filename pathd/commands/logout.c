@@ -158,8 +158,8 @@ static int check_unscanned_sessions(const struct manager *manager,
 			if (!record->map && map_record_has_target(record, nexus_array_name(nexus)))
 				return fault_set_cause(
 					fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-					"map %s may be in use, and may need this session to get a "
-					"path back",
+					"map %s may be in use, and may depend on this session, "
+					"whose LUNs have not been scanned yet",
 					record->stored.name);
 	}
 	return 0;
@@ -509,7 +509,7 @@ static int check_name(struct manager *manager, const char *name, struct fault *f
 		return 0;
 	near = closest_target_name(manager, folded);
 	return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
-			       "this host has never logged in to %s%s%s", folded,
+			       "pathd has no record of target %s%s%s", folded,
 			       near ? "; did you mean " : "", near ? near : "");
 }
 
@@ -559,7 +559,7 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 		return fault->code;
 	if (code == -ENOENT && which->has_session && !nexus_id_is_known(manager, which->session_id))
 		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
-				       "this host has never had a session %u", which->session_id);
+				       "session %u not found", which->session_id);
 	if (code == -ENOENT && which->portal)
 		return reply_no_portal_session(manager, which, reply, fault);
 	if (code == -ENOENT)

@@ -429,7 +429,7 @@ static int check_sessions(const struct manager *manager, const struct lun_locati
 	if (locations->count == 0)
 		return fault_set_cause(
 			fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
-			"no known iSCSI target presents this logical unit; specify the "
+			"cannot determine which iSCSI target presents the LUN; specify the "
 			"target and LUN");
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		for (size_t i = 0; i < locations->count; i++)

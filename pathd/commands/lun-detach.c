@@ -705,7 +705,7 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 		if (!command_wait_expired(&detach->wait) || detach->locations.count == 0)
 			return wait_or_fail(
 				detach, -ETIMEDOUT,
-				"cannot determine the LUN because no session to its target "
+				"cannot find the map's LUN number: no session to its target "
 				"is logged in; specify the target and LUN",
 				fault);
 		detach->flush.has_cache = true;
@@ -763,7 +763,7 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, b
 	    !map_awaits_adoption(manager, wwid))
 		return fault_set_cause(
 			fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN,
-			"cannot determine the LUN of %s: not logged in to its target; "
+			"cannot determine the LUN number of %s: not logged in to its target; "
 			"specify the target and LUN",
 			named->stored.name);
 	lun_attach_cancel(manager, &locations, false);

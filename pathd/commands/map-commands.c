@@ -291,7 +291,7 @@ int manager_map_acknowledge(struct manager *manager, const char *map, struct fau
 		named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
 			    record->stored.name,
 			    "the administrator has acknowledged that writes were resent without "
-			    "confirmation");
+			    "confirmation that the original writes had finished");
 	}
 	return 0;
 }
@@ -474,7 +474,7 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
 	named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map", name,
-		    "queueing of I/O without a path was %s by the administrator",
+		    "queueing of I/O while no path is usable was %s by the administrator",
 		    on ? "restored" : "disabled");
 	if (!awaited) {
 		no_path_set_queueing(record->map, on);
@@ -629,8 +629,9 @@ static int check_switch(const struct map *map, struct fault *fault)
 		return fault_set(fault, -EALREADY,
 				 "a port group switch of map %s is already in progress", name);
 	if (obstacle)
-		return fault_set(fault, -ENOKEY, "this node is not allowed to switch map %s: %s",
-				 name, obstacle);
+		return fault_set(fault, -ENOKEY,
+				 "this node may not switch port groups of map %s: %s", name,
+				 obstacle);
 	return 0;
 }
 
@@ -651,7 +652,7 @@ int manager_map_switch(struct manager *manager, const char *name, const uint32_t
 	path = choose_switch_path(map, paths, port_switch_paths(map, paths), path_id);
 	if (!path)
 		return fault_set(fault, -EINVAL,
-				 path_id ? "map %s has no such path in a port group"
+				 path_id ? "the path is not in any port group of map %s"
 					 : "map %s has no preferred port group; specify a path",
 				 name);
 	if (path->readiness != DSM_SWITCH_READY)

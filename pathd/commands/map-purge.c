@@ -87,7 +87,8 @@ static int check(const struct map_record *record, bool force, struct fault *faul
 
 	if (record->map)
 		return fault_set_cause(fault, CAUSE_LUN_STILL_PRESENT, -EBUSY,
-				       "the LUN of map %s is still present", record->stored.name);
+				       "cannot purge map %s: its LUN is still present",
+				       record->stored.name);
 	if (record->changing)
 		return fault_set(fault, -EALREADY, "another change to map %s is in progress",
 				 record->stored.name);

@@ -85,7 +85,8 @@ int node_settings_load(struct manager *manager, const struct store_image *image,
 		return code;
 	manager->node_settings.target_secret = image->node.file_secret;
 	if (code < 0) {
-		manager_on_config(manager, fault, "using the previous target secret");
+		manager_on_config(manager, fault,
+				  "using the previous target secret for mutual CHAP");
 		return 0;
 	}
 	if (manager->node.stored.target_secret.length == 0)
@@ -349,7 +350,7 @@ int manager_node_set_chap(struct manager *manager, const struct manager_chap_def
 	if (chap->target)
 		return fault_set_cause(
 			fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
-			"cannot set the CHAP credentials of one target here; use `pathctl target "
+			"per-target CHAP credentials are not a node setting; use `pathctl target "
 			"add` or `pathctl login`");
 	if (!chap->incoming)
 		return fault_set_cause(fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,

@@ -148,7 +148,8 @@ static void add_reservation_problem(struct map_case *map_case)
 			"run `pathctl pr unfence --all` if this node was fenced; otherwise register it with `pathctl pr join MAP`",
 		[DSM_RESERVATION_STATE_JOINING] =
 			"run `pathctl pr keys`, and compare the nodes that are registered on this "
-			"LUN with those on the arbiter LUN",
+			"LUN with those on the arbiter LUN, whose keys define the cluster's "
+			"members",
 		[DSM_RESERVATION_STATE_FOREIGN] =
 			"compare cluster-id in pathd.conf with the keys in `pathctl pr keys`; if their owner no longer uses the LUN, run `pathctl pr join MAP --force`",
 		[DSM_RESERVATION_STATE_DUPLICATE_ID] =

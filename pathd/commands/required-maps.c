@@ -44,7 +44,7 @@ static const char *missing_reason(const struct manager *manager, const struct ma
 	if (map && (map->holds & MAP_HOLD_REMOVED))
 		return "removed by the administrator";
 	if (obstacle)
-		return *obstacle ? obstacle : "this node has unregistered from the LUN";
+		return *obstacle ? obstacle : "this node is not registered on the LUN";
 	if (map && map_count_usable(map, NULL) > 0)
 		return "the device is not ready yet";
 	if (map)

@@ -61,7 +61,9 @@ static void rescan(struct nexus *nexus, struct command *command)
 		return;
 	}
 	if (nexus->rescan_command) /* the scan restarts and serves both commands */
-		command_part_session(command, name, "another command has restarted the LUN scan",
+		command_part_session(command, name,
+				     "restarted the LUN scan of another command; "
+				     "not waiting for it to finish",
 				     nexus->id, NULL);
 	else
 		nexus->rescan_command = command_hold(command);

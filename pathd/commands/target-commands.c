@@ -184,7 +184,9 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 	merge_existing(manager, &change, options);
 	if (is_unchanged(manager, &change))
 		return command_reply_unchanged(manager, reply, change.stored.name,
-					       "already exists; nothing changed", fault);
+					       "the target already exists with these "
+					       "settings",
+					       fault);
 	return store_static_target(manager, &change, reply, fault);
 }
 
@@ -209,7 +211,7 @@ static int reply_not_found(struct manager *manager, const char *name,
 
 	if (target && !target_is_hidden(target) && !was_removed_earlier(manager, "target", name))
 		return fault_set_cause(fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
-				       "%s was discovered, not added manually; remove its portal "
+				       "%s was not added manually; log out, or remove its portal "
 				       "or iSNS server instead",
 				       name);
 	list_for_each(target, &manager->discovery->targets, node)

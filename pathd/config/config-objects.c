@@ -198,8 +198,8 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 
 	if (config_objects->count == CONFIG_OBJECTS_MAX)
 		return fault_set(fault, -EINVAL,
-				 "the configuration declares more than %d portals, logins and "
-				 "maps",
+				 "more than %d [portal], [isns], [login], [lun] and [map WWID] "
+				 "sections in total",
 				 CONFIG_OBJECTS_MAX);
 	grown = reallocarray(config_objects->all, config_objects->count + 1, sizeof(*grown));
 	if (!grown)

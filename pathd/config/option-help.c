@@ -82,7 +82,7 @@ void option_values(const struct option *option, const char *rejected, char *text
 			 "[TRANSPORT:]VENDOR/PRODUCT or wwid:WWID, with * and ? or as ~REGEX");
 		break;
 	case OPTION_TARGET_LIST:
-		snprintf(text, size, "space-separated target names, with * and ?");
+		snprintf(text, size, "space-separated target names, with wildcards * and ?");
 		break;
 	}
 }

@@ -68,7 +68,7 @@ int access_of_socket(const struct access_rule *rule, int fd, enum access_level *
 	socklen_t length = sizeof(credentials);
 
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) < 0)
-		return fault_set(fault, -errno, "cannot read the peer's credentials: %s",
+		return fault_set(fault, -errno, "cannot read a control client's credentials: %s",
 				 strerror(errno));
 	groups = read_groups(fd, &peer.group_count);
 	peer.uid = credentials.uid;

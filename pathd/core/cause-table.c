@@ -33,7 +33,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_FROM_ERRNO, ECONNREFUSED, "connection-refused", "Failed", CAUSE_STATUS_FAILED,
 	  "check the address and port, and that the target is running" },
 	{ CAUSE_FROM_ERRNO, EHOSTUNREACH, "no-route", "Failed", CAUSE_STATUS_FAILED,
-	  "there is no route to that address; check the network configuration" },
+	  "check that the host with that address is up, and check the network configuration" },
 	{ CAUSE_FROM_ERRNO, ENETUNREACH, "no-network", "Failed", CAUSE_STATUS_FAILED,
 	  "there is no route to that address; check the network configuration" },
 	{ CAUSE_FROM_ERRNO, ELOOP, "redirect-loop", "Failed", CAUSE_STATUS_FAILED,
@@ -91,8 +91,8 @@ static const struct cause_row rows[] = {
 	{ CAUSE_LOGIN_VERSION, 0, "login-version", "Failed", CAUSE_STATUS_FAILED,
 	  "the target does not support the iSCSI version of RFC 7143; update the array's software" },
 	{ CAUSE_LOGIN_TOO_MANY, 0, "login-too-many", "Failed", CAUSE_STATUS_FAILED,
-	  "the target has reached its session limit; raise the limit, or log out sessions of "
-	  "other hosts" },
+	  "the target has reached its connection or session limit; raise the limit, or log out "
+	  "sessions of other hosts" },
 	{ CAUSE_LOGIN_PARAMETER, 0, "login-parameter", "Failed", CAUSE_STATUS_FAILED,
 	  "the target requires different login parameters; check its log" },
 	{ CAUSE_LOGIN_NO_SESSION, 0, "login-no-session", "Failed", CAUSE_STATUS_FAILED,
@@ -107,7 +107,7 @@ static const struct cause_row rows[] = {
 
 	/* Errors that pathd detects before or during a login. */
 	{ CAUSE_SECRET_MISSING, 0, "secret-missing", "AuthenticationFailed", CAUSE_STATUS_FAILED,
-	  "specify a CHAP user name and secret (--user, --secret-file), or see `required` in "
+	  "specify a CHAP user name and secret (--user, --secret-file), or set required = no in "
 	  "[chap] of pathd.conf" },
 	{ CAUSE_TARGET_SECRET_MISSING, 0, "target-secret-missing", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
@@ -225,13 +225,13 @@ static const struct cause_row rows[] = {
 	{ CAUSE_LAST_SESSION, 0, "last-session", "Busy", CAUSE_STATUS_FAILED,
 	  "unmount the map or stop the programs that use it first (--force proceeds anyway)" },
 	{ CAUSE_LOGIN_IN_USE, 0, "login-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "pathd keeps the login in case its configuration file is missing by mistake; to remove "
-	  "it, run `pathctl logout`, then `pathctl reload`" },
+	  "the login is no longer in the configuration, but pathd keeps it while it may be in use; "
+	  "to remove it, run `pathctl logout`, then `pathctl reload`" },
 	{ CAUSE_LAST_PATH, 0, "last-path", "Busy", CAUSE_STATUS_FAILED,
 	  "restore another path of the map first (--force proceeds anyway)" },
 	{ CAUSE_FENCED_MAP_IN_USE, 0, "fenced-map-in-use", "Busy", CAUSE_STATUS_FAILED,
 	  "a program or mount from before the fence could overwrite newer data; reboot this node, "
-	  "or stop every user of its shared maps, and unfence it again" },
+	  "or stop all programs and mounts that use its shared maps, then retry the unfence" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
 	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,
@@ -260,7 +260,7 @@ static const struct cause_row rows[] = {
 	  "the paths that use them" },
 	{ CAUSE_ADAPTER_LOGIN, 0, "adapter-login", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
 	  "use open-iscsi's iscsiadm to log iSER and offload sessions in and out; pathd only "
-	  "creates their maps. `iscsiadm -m iface` lists the values for IFACE" },
+	  "creates their maps. If the command has IFACE, use a name from `iscsiadm -m iface`" },
 	{ CAUSE_RESERVATIONS_UNAVAILABLE, 0, "reservations-unavailable", "NotSupported",
 	  CAUSE_STATUS_UNSUPPORTED,
 	  "run `pathctl pr status` to see what the LUN supports; see [reservation] in "
@@ -274,7 +274,7 @@ static const struct cause_row rows[] = {
 	 */
 	{ CAUSE_NO_DAEMON, 0, "no-daemon", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "start pathd with `systemctl start pathd`, or run `pathctl import` if this host uses "
-	  "iscsid or multipathd; if it listens on another socket, specify that socket (--socket)" },
+	  "iscsid or multipathd; if pathd uses another socket, specify that socket (--socket)" },
 	{ CAUSE_EARLY_BOOT_INSTANCE, 0, "early-boot-instance", "Busy", CAUSE_STATUS_UNKNOWN,
 	  "run `systemctl start pathd` to replace the early-boot instance; see pathd-boot(7)" },
 	{ CAUSE_BAD_SOCKET, 0, "bad-socket", "Failed", CAUSE_STATUS_UNKNOWN,

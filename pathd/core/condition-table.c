@@ -29,8 +29,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_DUPLICATE_WWID] = ROW(LUN_DUPLICATE_WWID, WARNING, .hint = duplicate_wwid_hint),
 	[CONDITION_USED_OUTSIDE_MAP] = ROW(LUN_USED_OUTSIDE_MAP, ERROR,
 		.emit = CONDITION_EMIT_ALWAYS,
-		.hint = "use the map instead of its SCSI disk; to disable this check, set "
-			"allow-second-user = yes in [map] of pathd.conf"),
+		.hint = "use the map instead of its SCSI disk; allow-second-user = yes in [map] "
+			"of pathd.conf accepts the risk, but a disk in use is not added as a path"),
 	/* CONDITION_LOAD_FAILED emits the event. */
 	[CONDITION_DISK_IN_USE] = ROW(MAP_LOAD_FAILED, ERROR, .emit = CONDITION_EMIT_NEVER,
 		.variant_of = CONDITION_USED_OUTSIDE_MAP,
@@ -39,8 +39,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_LOAD_FAILED] = ROW(MAP_LOAD_FAILED, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
 		.unlisted = true),
 	[CONDITION_TAKEN_OVER] = ROW(MAP_CHANGED_EXTERNALLY, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
-		.hint = "pathd leaves the map's device-mapper table alone until then; see "
-			"pathd(8)"),
+		.hint = "pathd does not update the map's device-mapper table while this problem "
+			"lasts; see pathd(8)"),
 	/* Our limit: clients that keep retrying cause one event per minute. */
 	[CONDITION_CLIENT_LIMIT] = ROW(MAP_CLIENT_LIMIT, WARNING, .emit = CONDITION_EMIT_ALWAYS,
 		.interval_ms = 60000, .prefix = "rejecting new clients: ", .brief = true,
@@ -80,8 +80,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.emit = CONDITION_EMIT_NEVER, .variant_of = CONDITION_PATH_SKIPPED,
 		.hint = duplicate_wwid_hint),
 	[CONDITION_PATH_MISMATCH] = ROW(PATH_MISMATCH, WARNING, .noted = true,
-		.hint = "correct the LUN's settings on that portal; if the whole LUN has changed "
-			"and its other portals are down, log out of those"),
+		.hint = "correct the LUN's settings on this path's portal; if the LUN itself has "
+			"changed and its other portals are down, log out of those portals"),
 	/* The status reports this and CONDITION_TRANSFER_BLOCKED as symptoms of sessions. */
 	[CONDITION_PATH_SLOW] = ROW(PATH_SLOW, WARNING, .unlisted = true,
 		.hint = "check the network of this path for packet loss and congestion, and the "

@@ -34,7 +34,7 @@ int early_configure(struct config *config, struct fault *fault)
 	char dir[EARLY_DIR_SIZE];
 
 	if (strlen(early_dir_path(daemon->run_dir, dir)) >= sizeof(daemon->state_dir))
-		return fault_set(fault, -ENAMETOOLONG, "path %s is too long", dir);
+		return fault_set(fault, -ENAMETOOLONG, "directory name %s is too long", dir);
 	strcpy(daemon->state_dir, dir);
 	daemon->plane = CONFIG_PLANE_KERNEL;
 	daemon->adopt = CONFIG_ADOPT_OWNED;

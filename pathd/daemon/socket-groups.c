@@ -24,15 +24,15 @@ static void set_control_group(void *owner, const char *name, int code, uint32_t 
 	if (code == 0)
 		control_set_group(groups->control, gid);
 	else if (code == -ENOENT)
-		log_line(
-			LOG_LEVEL_NOTICE,
-			"group %s does not exist, so only root and the daemon's user can make changes",
-			name);
+		log_line(LOG_LEVEL_NOTICE,
+			 "control-group %s does not exist, so only root and the daemon's user can "
+			 "administer pathd",
+			 name);
 	else
-		log_line(
-			LOG_LEVEL_WARNING,
-			"cannot look up group %s: %s; only root and the daemon's user can make changes",
-			name, strerror(-code));
+		log_line(LOG_LEVEL_WARNING,
+			 "cannot look up control-group %s: %s; only root and the daemon's user can "
+			 "administer pathd",
+			 name, strerror(-code));
 }
 
 static void set_read_group(void *owner, const char *name, int code, uint32_t gid)

@@ -347,7 +347,7 @@ static int plan_auth(struct manager *manager, const struct store_options *option
 						 auth_attempt, plan->algorithms);
 	if (plan->algorithm_count == 0)
 		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
-				       "the target rejected all allowed CHAP algorithms");
+				       "the target rejected all offered CHAP algorithms");
 	code = unseal(manager, &options->credentials, plan, fault);
 	if (code < 0)
 		login_plan_wipe(plan);

@@ -210,8 +210,8 @@ void disk_describe_holder(const char *dir, const char *holder, char *text, size_
 	else if (strncmp(name, "dm-", 3) != 0 && read_dm_attribute(dir, holder, "uuid", uuid) &&
 		 strncmp(uuid, "LVM-", 4) == 0)
 		snprintf(text, size,
-			 "%s is used by %s (%s); deactivate it with `vgchange -an --devices "
-			 "/dev/%s`",
+			 "%s is used by %s (%s); deactivate the volume group with `vgchange -an "
+			 "--devices /dev/%s`",
 			 name, holder, map, name);
 	else
 		snprintf(text, size, "%s is used by %s (%s)", name, holder, map);

@@ -52,8 +52,8 @@ static int reject_member(const char *name, struct fault *fault)
 		if (readlink(path, whole, sizeof(whole) - 1) < 0)
 			return 0;
 		return fault_set_cause(fault, CAUSE_INTERFACE_IS_MEMBER, -ENOTUNIQ,
-				       "interface %s is a member of %s, which has the IP addresses",
-				       name, strrchr(whole, '/') ? strrchr(whole, '/') + 1 : whole);
+				       "interface %s is a member of the bond or bridge %s", name,
+				       strrchr(whole, '/') ? strrchr(whole, '/') + 1 : whole);
 	}
 	return 0;
 }

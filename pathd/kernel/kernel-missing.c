@@ -98,7 +98,7 @@ static const char *mapper_missing(void)
 	if (fd < 0 && (errno == EACCES || errno == EPERM))
 		return "access to device-mapper is denied (CAP_SYS_ADMIN is required)";
 	if (fd < 0)
-		return "the kernel has no device-mapper (/dev/mapper/control, module dm_mod)";
+		return "/dev/mapper/control cannot be opened (device-mapper, module dm_mod)";
 	module_load("dm_multipath", NULL);
 	if (ioctl(fd, DM_LIST_VERSIONS, &buffer) < 0)
 		return "device-mapper rejects commands (CAP_SYS_ADMIN is required)";

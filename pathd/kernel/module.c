@@ -44,8 +44,8 @@ int module_load(const char *name, struct fault *fault)
 		;
 	if (status != 0)
 		return fault_set(fault, -ENOENT,
-				 "cannot load kernel module %s: it is not installed, or is "
-				 "blacklisted",
+				 "cannot load kernel module %s: modprobe failed; the module may be "
+				 "missing or blacklisted",
 				 name);
 	return 0;
 }

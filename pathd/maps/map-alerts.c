@@ -23,9 +23,11 @@ static const struct {
 	[LUN_ALERT_RESERVED] = { CONDITION_RESERVATION_CONFLICT,
 				 "I/O fails because another initiator has reserved the LUN" },
 	[LUN_ALERT_SPACE_LOW] = { CONDITION_SPACE_LOW, "the thin-provisioned LUN is low on space" },
-	[LUN_ALERT_HEALTH] = { CONDITION_FAILURE_PREDICTED, "the LUN reports a predicted failure" },
+	[LUN_ALERT_HEALTH] = { CONDITION_FAILURE_PREDICTED,
+			       "the LUN reports a predicted failure or a health warning" },
 	[LUN_ALERT_MEDIUM] = { CONDITION_MEDIUM_ERROR,
-			       "the LUN reports a medium error: some blocks cannot be read or written" },
+			       "the LUN reports a medium error or a deferred error: some blocks "
+			       "could not be read or written" },
 };
 
 /*

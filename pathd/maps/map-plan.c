@@ -377,7 +377,7 @@ bool map_publish(struct map *map)
 	if (publish_table(map, table, &fault) < 0) {
 		map_note(map, fault.text);
 		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_ERROR,
-			  "cannot create the map's device or export: %s", fault.text);
+			  "cannot create or update the map's device or export: %s", fault.text);
 		return false;
 	}
 	if (!map->published || !map->plan.published_usable || map->plan.renamed ||

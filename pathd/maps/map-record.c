@@ -258,7 +258,8 @@ static int check_record_limit(const struct nexus *nexus, struct fault *fault)
 		return 0;
 	return fault_set(
 		fault, -EDQUOT,
-		"the target already has %u stored maps; delete absent ones with `pathctl map purge`",
+		"pathd already stores %u maps for this target and can store no more; delete the "
+		"maps of absent LUNs with `pathctl map purge`",
 		count);
 }
 

@@ -70,8 +70,9 @@ void port_switch_report(struct map *map, uint32_t actions)
 		condition_clear(&map->origin, CONDITION_FAILOVER_FAILED);
 	if (needs_failover && machine->yields)
 		condition_raise(&map->origin, CONDITION_PORT_GROUP_CONTENDED,
-				"stopped switching port groups: another host repeatedly moves the "
-				"LUN to a port group to which this host has no path");
+				"stopped switching port groups: the LUN repeatedly moves to a port "
+				"group to which this host has no usable path, probably because "
+				"another host switches it");
 	else
 		condition_clear(&map->origin, CONDITION_PORT_GROUP_CONTENDED);
 	if (actions & DSM_SWITCH_DO_SWITCHED)

@@ -59,8 +59,9 @@ static uint64_t check_arbiter(struct cluster *cluster)
 	if (now_ms < cluster->arbiter_down_ms + DSM_CLUSTER_WAIT_MS)
 		return cluster->arbiter_down_ms + DSM_CLUSTER_WAIT_MS;
 	condition_raise(node, CONDITION_ARBITER_UNAVAILABLE,
-			"the arbiter LUN %.128s is unreachable or this node cannot register on it, "
-			"so this node cannot fence other nodes or start to use shared LUNs",
+			"the arbiter LUN %.128s, which records the cluster's members, is "
+			"unreachable or this node cannot register on it, so this node cannot fence "
+			"other nodes or start to use shared LUNs",
 			cluster->arbiter);
 	return UINT64_MAX;
 }
@@ -89,7 +90,7 @@ static void check_former_members(struct cluster *cluster)
 	condition_raise_with_hint(
 		node, CONDITION_FORMER_MEMBER, hint,
 		"node %u%s has no key on the arbiter LUN but is not known to be fenced, and may "
-		"still be writing; this node does not start to use LUNs that have its key",
+		"still be writing; this node does not start to use LUNs with that node's key",
 		first, more);
 }
 

@@ -231,8 +231,8 @@ static int check_declare(const struct map *map, struct fault *fault)
 		return fault_set_cause(
 			fault, CAUSE_NEEDS_FORCE, -EBUSY,
 			"node %u is in the cluster's node list, but has no key on the arbiter LUN, "
-			"so I/O would wait for it; run `pathctl pr join` on that node, or remove "
-			"it from the list",
+			"so I/O to the map would wait until that node joins; run `pathctl pr "
+			"join` on that node, or remove it from the list",
 			absent);
 	return 0;
 }
@@ -268,7 +268,7 @@ static int check_retire(struct manager *manager, const struct map_record *record
 	if (config && reservation_is_configured(manager, config, record))
 		return fault_set_cause(
 			fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-			"cannot retire map %s: the option arbiter or reservation in pathd.conf "
+			"cannot retire map %s: the option `arbiter` or `reservation` in pathd.conf "
 			"makes it a cluster disk",
 			record->stored.name);
 	if (!force && state->key != 0 && state->intent != DSM_RESERVATION_FOREIGN &&

@@ -125,7 +125,7 @@ static const char *why_not_protected(const struct map *map)
 	if (map->config->reservation == CONFIG_RESERVATION_NO)
 		return "disabled by reservation = no in [map]";
 	if (map_record_is_system(map->manager, map->record))
-		return "the map holds the operating system";
+		return "disabled because the map holds the operating system";
 	if (!reservation_wanted(map->manager, map->config, map->record))
 		return "not a cluster disk (shared between nodes); `pathctl pr join` makes it one";
 	return missing ? missing : "out of memory";
@@ -150,7 +150,7 @@ static void put_reason(struct json_object *out, const struct map *map,
 	const char *reason = view->reason;
 
 	if (!*reason && all_are_down(map, view))
-		reason = "last known state: all paths are down";
+		reason = "all paths are down, so this is the last known state";
 	put_text(out, "reason", reason);
 }
 

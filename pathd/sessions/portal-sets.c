@@ -125,7 +125,7 @@ static int plan_login(void *owner, unsigned int portal, struct login_plan *plan,
 	int code;
 
 	if (!session)
-		return fault_set(fault, -ENOTCONN, "a session has failed");
+		return fault_set(fault, -ENOTCONN, "a session was lost during the check");
 	code = session_plan(session, plan, fault);
 	plan->carrier = (struct login_carrier){ 0 };
 	plan->connect_timeout_ms = plan->reach_timeout_ms = 0;
@@ -146,7 +146,8 @@ static void on_checked(void *owner, bool shared, const struct fault *fault)
 		log_line(entry->retry_ms == 0 ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG,
 			 "target %s: cannot check whether portal %s shares its sessions with "
 			 "another portal: %s",
-			 target->name, entry->portal, fault ? fault->text : "a session has failed");
+			 target->name, entry->portal,
+			 fault ? fault->text : "a session was lost during the check");
 		end_subject(checks, entry->retry_ms == 0
 					    ? RECHECK_MS
 					    : MIN_OF(4 * entry->retry_ms, RETRY_MAX_MS));
@@ -156,8 +157,8 @@ static void on_checked(void *owner, bool shared, const struct fault *fault)
 	} else if (entry->set == 0 || entry->set == checks->compared) {
 		log_line(LOG_LEVEL_INFO,
 			 "target %s: portals %s and %s have the same portal group tag but separate "
-			 "sessions, so if one fails, the other cannot confirm that its writes have "
-			 "finished",
+			 "sessions, so if one portal fails, pathd cannot confirm through the other "
+			 "that the writes sent to the failed portal have finished",
 			 target->name, entry->portal, other->identity.portal);
 		assign(target, entry, 0);
 	}

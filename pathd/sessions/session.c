@@ -362,7 +362,7 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 	struct path *after;
 
 	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-			session->nexus.wanted ? "requested by the target" : "logging out");
+			session->nexus.wanted ? "logout requested by the target" : "logging out");
 	list_for_each_safe(path, after, &session->nexus.paths, node) {
 		struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_DOWN };
 

@@ -179,8 +179,8 @@ static void on_barrier(void *owner, const struct fault *fault)
 		return;
 	}
 	nexus_event(&session->nexus, EVENT_SESSION_REINSTATED_ELSEWHERE, MANAGER_EVENT_INFO,
-		    "%s closed the failed connection (nexus %u) after session reinstatement "
-		    "through %s",
+		    "target %s closed the failed connection (number %u) after pathd reinstated "
+		    "the session through portal %s",
 		    session->target->name, drain->nexus, portal_name(drain));
 	session->retry.other_portal_done = true;
 	write_drain_check_done(drain);

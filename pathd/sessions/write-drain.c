@@ -282,14 +282,14 @@ static void warn_unconfirmed(const struct write_drain *drain, const struct uncon
 static void warn_timed_out(const struct write_drain *drain, const struct dsm_drain_lun *lun,
 			   const struct unconfirmed_maps *maps)
 {
-	const char *why = "the portal group is unreachable or refuses to confirm it "
-			  "(reinstate-timeout)";
+	const char *why = "the portal group is unreachable, or rejects the login or command that "
+			  "would confirm their completion (reinstate-timeout)";
 	char text[320];
 
 	if (lun->wait == DSM_DRAIN_FOR_LOGIN)
 		why = "the target does not respond to the login (drain-login-timeout)";
 	else if (lun->wait == DSM_DRAIN_FOR_BARRIER)
-		why = "the target has not confirmed it in time";
+		why = "the target has not confirmed their completion";
 	snprintf(text, sizeof(text), "after %llu ms, %s",
 		 (unsigned long long)(manager_now_ms(drain->manager) - lun->since_ms), why);
 	warn_unconfirmed(drain, maps, text);
@@ -303,7 +303,7 @@ static void warn_slow(struct write_drain *drain)
 	snprintf(text, sizeof(text),
 		 "delaying %s: the target has not yet confirmed that %s have finished; a forced "
 		 "logout of this session cancels the wait",
-		 drain->crash_recovery ? "maps" : "writes",
+		 drain->crash_recovery ? "the use of maps" : "writes",
 		 drain->crash_recovery ? "writes from before pathd restarted"
 				       : "unacknowledged writes");
 	emit(drain, EVENT_STATE_CHANGE, text);

@@ -46,8 +46,8 @@ static int check_same_isid(sqlite3 *database, const struct store_isid *isid, str
 	if (sqlite3_step(sql.statement) == SQLITE_ROW)
 		return 0;
 	return fault_set(fault, -EEXIST,
-			 "state database: cannot change a session ID (ISID): entry %u of target "
-			 "%.100s has a different ISID, or another entry uses this one",
+			 "state database: cannot store a session ID (ISID): session slot %u of "
+			 "target %.100s already has a different ISID, or another slot has this one",
 			 isid->slot, isid->target_name);
 }
 

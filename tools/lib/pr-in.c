@@ -51,7 +51,8 @@ int send_pr_in(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *faul
 				fault, -EOPNOTSUPP,
 				"the LUN does not support this service action (ILLEGAL REQUEST)");
 		if (decoded.key != SCSI_KEY_UNIT_ATTENTION || attempt == ATTEMPTS)
-			return fault_set(fault, -EIO, "sense key 0x%x", decoded.key);
+			return fault_set(fault, -EIO, "CHECK CONDITION with sense key 0x%x",
+					 decoded.key);
 	}
 }
 

@@ -19,8 +19,8 @@ static int plan_register(const struct pr_out *out, uint64_t own, struct reservat
 				 out->service_key, own);
 	if (out->action == SCSI_PR_REGISTER && wrong)
 		return fault_set(fault, -EBADE,
-				 "0x%" PRIx64 " is not the reservation key that this node has "
-				 "registered",
+				 "0x%" PRIx64 " is not this node's reservation key; see "
+				 "`pathctl node show`",
 				 out->key);
 	/*
 	 * Never use "unfence" here, or a fenced node could restore its own access by registering.

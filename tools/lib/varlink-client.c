@@ -139,14 +139,15 @@ static int read_some(struct client *client, int timeout_ms, struct fault *fault)
 	int ready;
 
 	if (client->capacity - client->length < READ_STEP) {
-		char *bytes = realloc(client->bytes, client->capacity * 2 + READ_STEP);
+		char *bytes;
 
-		if (!bytes || client->capacity > REPLY_BYTES_MAX) {
-			free(bytes);
-			client->bytes = NULL;
+		if (client->capacity > REPLY_BYTES_MAX)
 			return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ENOMEM,
 					       "the reply from pathd is too large");
-		}
+		bytes = realloc(client->bytes, client->capacity * 2 + READ_STEP);
+		if (!bytes)
+			return fault_set(fault, -ENOMEM,
+					 "cannot read the reply from pathd: out of memory");
 		client->bytes = bytes;
 		client->capacity = client->capacity * 2 + READ_STEP;
 	}

@@ -101,7 +101,8 @@ static enum status run_import(struct context *context, const struct arguments *a
 	if (is_migrated) {
 		plan_drop_logins(&plan);
 		plan_report(&plan, PLAN_NOT_NEEDED, "the logins in the node records",
-			    "pathd has its own logins now; see `pathctl persistent list`");
+			    "pathd's persistent logins have already replaced them; see "
+			    "`pathctl persistent list`");
 	}
 	if (context->json)
 		report_plan(context, &plan);
@@ -131,7 +132,8 @@ static enum status run_import(struct context *context, const struct arguments *a
 		return report_error(
 			context, "use --force to import anyway",
 			"the import would remove logins or their settings from " IMPORT_FILE
-			" that open-iscsi no longer has; nothing was changed");
+			", because they are no longer in the configuration of open-iscsi; nothing "
+			"was changed");
 	if (migrates && migration_run(context, "prepare") != STATUS_DONE)
 		return STATUS_FAILED;
 	if (import_write(&plan, root, &fault) < 0)

@@ -121,7 +121,7 @@ static enum status add_auth(struct context *context, const struct arguments *arg
 				context,
 				"specify the file that contains the CHAP secret, or - for "
 				"standard input",
-				"these CHAP options require --secret-file");
+				"CHAP options other than --no-auth require --secret-file");
 		return STATUS_DONE;
 	}
 	if (target_secret && strcmp(secret, "-") == 0 && strcmp(target_secret, "-") == 0)

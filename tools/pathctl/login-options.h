@@ -18,9 +18,10 @@ struct json_object;
 	{ "target-user", "NAME", "user name that the target must send (mutual CHAP)", false },     \
 	{ "target-secret-file", "FILE", "file with the target's secret (mutual CHAP)", false },    \
 	{ "mutual", NULL, "require mutual CHAP, with the default target secret", false },          \
-	{ "one-way", NULL, "use one-way CHAP, despite a default target secret", false },           \
+	{ "one-way", NULL, "use one-way CHAP even if a default target secret is set", false },     \
 	LOGIN_OPTION_ROWS(LOGIN_OPTION_SPEC)                                                       \
-	{ "no-auth", NULL, "remove the CHAP credentials; inherited ones still apply", false }
+	{ "no-auth", NULL, "remove the CHAP credentials; those inherited from a target or "        \
+			   "discovery portal still apply", false }
 /* clang-format on */
 
 /**

@@ -111,7 +111,9 @@ static const struct option_spec login_options[] = {
 	  "accept a target and portals that have not been discovered (use with --portal)", false },
 	{ "from", "INTERFACE", "outgoing interface: a name, an address, or all", true },
 	{ "adapter", "NAME",
-	  "sw0 (software iSCSI); for iser or an HBA, only show the iscsiadm command", false },
+	  "pathd logs in only through sw0 (software iSCSI); for iser or an HBA, it prints the "
+	  "iscsiadm command to use",
+	  false },
 	{ "lun-name", "LUN=NAME", "name for the new map of this LUN", true },
 	{ "persistent", NULL, "store the login and restore it at every boot", false },
 	{ "persistent-only", NULL, "store the login, but do not log in now", false },

@@ -139,7 +139,7 @@ static const struct option_spec attach_options[] = {
 
 static const struct option_spec detach_options[] = {
 	{ "map-only", NULL,
-	  "remove only the map, until the next login or rescan, like multipath -f", false },
+	  "remove only the map, like multipath -f; the next login or rescan recreates it", false },
 	{ "force", NULL, "detach even if the LUN is in use; its I/O fails", false },
 	{ "wait", "TIME", "time limit, such as 500ms or 2min (default: 30s)", false },
 	{ 0 },
@@ -147,7 +147,7 @@ static const struct option_spec detach_options[] = {
 
 static const struct verb verbs[] = {
 	{ "attach", "TARGET LUN | WWID", 1, 2, "Attach a LUN and print its device or NBD socket",
-	  "Log in to the target first. You can use WWID for a LUN that has a map or was "
+	  "You must already be logged in. You can use WWID for a LUN that has a map or was "
 	  "detached earlier. If the map is not ready in time, the command fails, and a LUN "
 	  "that was detached before is detached again.",
 	  attach_options, run_attach },

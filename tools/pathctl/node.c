@@ -131,8 +131,8 @@ static const struct option_spec set_options[] = {
 	{ "cluster-id", "HEX", "12 hexadecimal digits, the same on all nodes of a cluster", false },
 	{ "node-id", "N", "1 to 65535, unique in the cluster", false },
 	{ "target-secret-file", "FILE",
-	  "file with the default secret that targets must prove (mutual CHAP), or - for standard "
-	  "input",
+	  "file with the default secret that targets authenticate with (mutual CHAP), or - for "
+	  "standard input",
 	  false },
 	{ "no-target-secret", NULL, "delete the default target secret", false },
 	{ 0 },
@@ -142,7 +142,7 @@ static const struct verb node_verbs[] = {
 	{ "show", "", 0, 0, "Show the initiator name and the reservation key", NULL, NULL,
 	  run_show },
 	{ "set", "", 0, 0, "Change the initiator name, reservation IDs or target secret",
-	  "Existing sessions stay connected and use a new name at their next login. If a "
+	  "Existing sessions stay connected and use a new initiator name at their next login. If a "
 	  "target rejects it, pathd falls back to the old name, so you can update the "
 	  "target's ACLs later. Sessions to a target on which this node has a reservation key "
 	  "keep the old name until you run `pathctl pr leave`, or the target rejects it after a "

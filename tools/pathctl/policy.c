@@ -118,7 +118,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	for (const struct option_spec *option = arguments->verb->options; option->name; option++)
 		if (arguments_flag(arguments, option->name))
 			return usage_error(context, NULL,
-					   "the policy default cannot be combined with --%s",
+					   "policy `default` cannot be combined with --%s",
 					   option->name);
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", arguments_word(arguments, 0));
@@ -130,14 +130,20 @@ static const struct option_spec set_options[] = {
 	{ "primary", "PATH", "use these paths first (comma-separated)", true },
 	{ "standby", "PATH", "use these paths only if no primary path is usable", true },
 	{ "weight", "PATH=N",
-	  "weight for weighted-paths, which uses the lowest; 4294967295 excludes the path", true },
+	  "path weight; the weighted-paths policy uses the path with the lowest weight, and "
+	  "4294967295 excludes the path",
+	  true },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
 	{ "list", "", 0, 0, "List the path selection policies", NULL, list_options, run_list },
 	{ "set", "MAP [POLICY]", 1, 2, "Change the policy or path settings of a map",
-	  "The change is stored, and does not interrupt I/O. POLICY is the name or the number of a policy, or `default` for the policy in pathd.conf. multipath.conf's queue-length and service-time select least-queue-depth and least-blocks. If you omit it, the policy stays the same. Paths that you do not specify are reset to no role and weight 0. `pathctl map show` shows the settings.",
+	  "The change is stored, and does not interrupt I/O. POLICY is the name or the number of "
+	  "a policy, or `default` for the policy in pathd.conf. Without POLICY, the policy stays "
+	  "the same. multipath.conf's queue-length and service-time select least-queue-depth and "
+	  "least-blocks. Paths that you do not specify are reset to no role and weight 0. "
+	  "`pathctl map show` shows the settings.",
 	  set_options, run_set },
 	{ 0 },
 };

@@ -253,8 +253,9 @@ static const struct verb verbs[] = {
 	  NULL, run_fences },
 	{ "join", "MAP|--all", 0, 1, "Register this node's reservation key",
 	  "Naming a map makes it a cluster disk: a shared LUN on which the other nodes then "
-	  "register too. With an arbiter LUN, this node registers there first. Fails if this node "
-	  "was fenced, or if the arbiter LUN has lost its keys; use `pr unfence` then.",
+	  "register too. With an arbiter LUN, whose keys define the cluster's members, this node "
+	  "registers there first. Fails if this node was fenced, or if the arbiter LUN has lost "
+	  "its keys; use `pr unfence` then.",
 	  change_options, run_change },
 	{ "leave", "MAP|--all", 0, 1, "Unregister this node's key, giving up write access",
 	  "Without --force, the command fails for a map that is in use.", change_options,
@@ -263,8 +264,8 @@ static const struct verb verbs[] = {
 	  "Run `pr leave` first, or use --force if the LUN was deleted.", retire_options,
 	  run_retire },
 	{ "reserve", "MAP|--all", 0, 1, "Reserve the LUN for all registered nodes",
-	  "Without --force, the first reservation waits until every node in the cluster's node "
-	  "list has a key.",
+	  "Without --force, the first reservation of a LUN fails until every node in the cluster's "
+	  "node list has registered a key or is fenced.",
 	  reserve_options, run_with_type },
 	{ "release", "MAP|--all", 0, 1, "Release the reservation; keys stay registered", NULL,
 	  release_options, run_with_type },
@@ -285,8 +286,9 @@ static const struct verb verbs[] = {
 	  "Restore this node's access after a fence or a loss of keys", NULL, change_options,
 	  run_change },
 	{ "clear", "MAP|--all", 0, 1, "Remove all keys and the reservation",
-	  "Requires --force, because the other nodes lose access. With an arbiter LUN, cluster "
-	  "members register again automatically, unless you clear the arbiter LUN itself.",
+	  "Requires --force, because the other nodes lose access. Nodes that have a key on the "
+	  "arbiter LUN, which defines the cluster's members, register again automatically, unless "
+	  "you clear the arbiter LUN itself.",
 	  change_options, run_change },
 	{ "rekey", "MAP|--all", 0, 1,
 	  "Replace the registered key after a change of cluster ID or node ID", NULL,

@@ -28,7 +28,8 @@ static enum status add_by_device(struct context *context, const char *device,
 	if (count == 1)
 		return STATUS_DONE;
 	return report_error(context, "specify a session number from `pathctl session list`",
-			    "%zu sessions have the SCSI host %s", count, device);
+			    "found %zu sessions on SCSI host %s, expected exactly one", count,
+			    device);
 }
 
 enum status session_selector_add_id(struct context *context, const char *text,

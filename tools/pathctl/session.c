@@ -91,14 +91,15 @@ static void print_negotiated(const struct screen *screen, struct json_object *ag
 		 flag_of(agreed, "header_digest") ? "CRC32C" : "none",
 		 flag_of(agreed, "data_digest") ? "CRC32C" : "none");
 	tree_note(screen, "", "digests", text);
-	snprintf(text, sizeof(text), "burst %s, first burst %s, segments in %s out %s",
+	snprintf(text, sizeof(text), "max burst %s, first burst %s, max segment %s in, %s out",
 		 quantity_of(agreed, "max_burst_bytes", QUANTITY_BYTES).text,
 		 quantity_of(agreed, "first_burst_bytes", QUANTITY_BYTES).text,
 		 quantity_of(agreed, "max_recv_segment_bytes", QUANTITY_BYTES).text,
 		 quantity_of(agreed, "max_xmit_segment_bytes", QUANTITY_BYTES).text);
 	tree_note(screen, "", "data", text);
 	snprintf(text, sizeof(text),
-		 "initial R2T %s, immediate data %s, R2Ts %lld, time2wait %s, time2retain %s",
+		 "initial R2T %s, immediate data %s, max outstanding R2Ts %lld, time2wait %s, "
+		 "time2retain %s",
 		 yes(flag_of(agreed, "initial_r2t")), yes(flag_of(agreed, "immediate_data")),
 		 (long long)number_of(agreed, "max_outstanding_r2t"),
 		 quantity_of(agreed, "time2wait_s", QUANTITY_S).text,
@@ -185,7 +186,9 @@ static void print_login(const struct screen *screen, struct json_object *session
 		 *text_of(session, "from") ? ", bound to " : "", text_of(session, "from"),
 		 *text_of(session, "from") ? "" : ", selected by the routing table");
 	tree_note(screen, "", "interface", text);
-	snprintf(text, sizeof(text), "ISID %s, TSIH %lld, nexus %lld, %lld logins, %lld drops",
+	snprintf(text, sizeof(text),
+		 "ISID %s, TSIH %lld, nexus %lld (changes with each login), %lld logins, "
+		 "%lld connection drops",
 		 text_of(session, "isid"), (long long)number_of(session, "tsih"),
 		 (long long)number_of(session, "nexus"), (long long)number_of(session, "logins"),
 		 (long long)number_of(session, "drops"));

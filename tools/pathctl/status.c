@@ -122,7 +122,8 @@ static void print_unconfirmed_writes(const struct screen *screen, struct json_ob
 
 	if (count == 0)
 		return;
-	fputs("unconfirmed writes (write-drain-timeout)\n", screen->out);
+	fputs("unconfirmed writes (in flight on a failed session; write-drain-timeout expired)\n",
+	      screen->out);
 	for (size_t i = 0; i < count; i++) {
 		struct json_object *entry = element_of(reply, "unconfirmed_writes", i);
 

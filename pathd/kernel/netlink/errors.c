@@ -53,7 +53,7 @@ static const struct netlink_error errors[] = {
 	{
 		.number = 1021,
 		.reason = PLANE_DOWN_RECOVERY,
-		.text = "SCSI error recovery reset the session: abort and LUN reset failed",
+		.text = "SCSI error recovery reset the session after a failed abort or reset",
 		.recovery = true,
 	},
 	{

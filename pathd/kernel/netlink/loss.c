@@ -151,7 +151,7 @@ static void on_dropped(struct netlink_session *session, struct netlink_session_j
 {
 	struct fault fault;
 
-	fault_set(&fault, -ECONNABORTED, "dropped");
+	fault_set(&fault, -ECONNABORTED, "dropped by pathd");
 	netlink_session_report_down(session, PLANE_DOWN_DROPPED, &fault);
 }
 
@@ -162,7 +162,7 @@ void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_i
 
 	if (!session)
 		return;
-	fault_set(&fault, -ECONNABORTED, "dropped");
+	fault_set(&fault, -ECONNABORTED, "dropped by pathd");
 	switch (session->state) {
 	case NETLINK_SESSION_UP:
 	case NETLINK_SESSION_DRAINING:

@@ -45,7 +45,7 @@ static int load_sg(struct fault *fault)
 		module_load("sg", NULL);
 	if (access("/sys/class/scsi_generic", F_OK) != 0)
 		return fault_set(fault, -ENOTSUP,
-				 "this kernel has no SCSI generic driver (module sg)");
+				 "cannot load the SCSI generic driver (module sg)");
 	return 0;
 }
 

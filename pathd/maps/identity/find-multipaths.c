@@ -52,7 +52,7 @@ static void on_read(struct pool_job *job)
 	if (!manager)
 		return;
 	if (reader->error != 0) {
-		log_line(LOG_LEVEL_WARNING, "cannot read %s: %s; its LUNs may not get maps",
+		log_line(LOG_LEVEL_WARNING, "cannot read %s: %s; LUNs listed there may get no maps",
 			 reader->path, strerror(reader->error));
 	} else {
 		free(manager->maps->wwids.text);

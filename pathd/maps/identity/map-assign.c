@@ -264,7 +264,8 @@ static const char *refusal_hint(int code)
 	default:
 		return "give each LUN a unique WWID on the array; see also allow-weak-id in "
 		       "pathd.conf(5); if the LUN has kept its data, run `pathctl map "
-		       "accept MAP`, and add the WWID if its number has changed";
+		       "accept MAP`, followed by its current WWID if the WWID or the LUN number "
+		       "has changed";
 	}
 }
 

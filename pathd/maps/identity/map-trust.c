@@ -135,7 +135,7 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
 	nexus->shared_luns_logged = true;
 	named_event(map->manager, EVENT_TARGET_SHARES_LUNS, MANAGER_EVENT_INFO, "target",
 		    nexus->target,
-		    "presents the same LUNs as another target, including that of map %s",
+		    "presents at least one LUN that another target also presents (map %s)",
 		    map->record->stored.name);
 }
 

@@ -160,7 +160,7 @@ void lun_flush_try(struct lun_flush *flush)
 		flush->attempt_done(flush, false);
 	} else if (map->protection.pr && dsm_reservation_blocked(map->protection.pr)) {
 		/* The LUN would return RESERVATION CONFLICT until the deadline. */
-		note(flush, "this node is not registered on it");
+		note(flush, "this node is fenced or has no reservation key on the LUN");
 		flush->attempt_done(flush, false);
 	} else if (flush->path_id != 0 && is_late(flush)) {
 		flush->attempt_done(flush, false);

@@ -178,8 +178,8 @@ bool lun_may_keep_path(const struct path *path)
 		return record->stored.attached;
 	}
 	origin_event(&path->origin, EVENT_LUN_REASSIGNED, MANAGER_EVENT_NOTICE,
-		     "LUN %u of %s is a different logical unit than when it was %s, so that "
-		     "command no longer applies",
+		     "LUN %u of %s is a different logical unit than when it was %s, so the earlier "
+		     "`pathctl lun attach` or `pathctl lun detach` no longer applies",
 		     record->stored.lun, path->nexus->target,
 		     record->stored.attached ? "attached" : "detached");
 	lun_record_delete(manager, record);

@@ -414,7 +414,8 @@ static int validate(struct agent *agent, struct fault *fault)
 		return fault->code;
 	if (agent->nodes.count == 0)
 		return fault_set(fault, -ENOENT,
-				 "no nodes to fence: neither %s nor corosync lists any",
+				 "no nodes to fence: %s lists none, or it does not exist and "
+				 "corosync lists none",
 				 agent->options.nodes);
 	for (size_t i = 0; i < agent->nodes.count; i++) {
 		const struct node *each = &agent->nodes.list[i];

@@ -169,7 +169,7 @@ int nodes_find(const struct nodes *nodes, const char *text, uint16_t *id, struct
 			return 0;
 		}
 	return fault_set(fault, -ENOENT,
-			 "unknown node %s: no such name or ID in /etc/pathd/nodes or in "
-			 "corosync's node list",
+			 "unknown node %s: no such name or ID in the nodes file (default: "
+			 "/etc/pathd/nodes) or, without that file, in corosync's node list",
 			 text);
 }

@@ -36,7 +36,8 @@ static const struct parameter parameters[] = {
 	  FIELD(plug) },
 	{ "port", 0, NULL, "string", NULL, "Deprecated name for plug", FIELD(plug) },
 	{ "luns", 'd', "MAP,...", "string", NULL,
-	  "Maps (name, alias or WWID) besides the arbiter LUN; default: all that use reservations",
+	  "Maps (name, alias or WWID) in addition to the arbiter LUN; default: all that use "
+	  "reservations",
 	  FIELD(luns) },
 	{ "nodes", 'f', "FILE", "string", "/etc/pathd/nodes",
 	  "File with ID NAME lines; if it does not exist, corosync's node list is used",

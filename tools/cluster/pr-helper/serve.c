@@ -172,7 +172,9 @@ static int execute_on_map(const struct request *request, const char *map, struct
 	int cluster;
 
 	if (out && (fcntl(request->device, F_GETFL) & O_ACCMODE) == O_RDONLY)
-		return fault_set(fault, -EINVAL, "the device was opened read-only");
+		return fault_set(fault, -EINVAL,
+				 "cannot change reservations: QEMU opened the "
+				 "device read-only");
 	cluster = map_is_cluster_disk(map, TIMEOUT_MS, fault);
 	if (cluster < 0)
 		return cluster;

@@ -96,7 +96,7 @@ static int read_setting(int letter, const char *text, struct adm_options *out, s
 
 	if (!last || (last->name && last->value)) {
 		if (out->setting_count == ADM_SETTINGS_MAX)
-			return fault_set(fault, -EINVAL, "more than %d --name options",
+			return fault_set(fault, -EINVAL, "at most %d --name options are allowed",
 					 ADM_SETTINGS_MAX);
 		last = &out->settings[out->setting_count++];
 	}
@@ -115,7 +115,8 @@ static int read_interface(const char *text, struct adm_options *out, struct faul
 		return fault_set(fault, -EINVAL,
 				 "Invalid iface name %s. Must be from 1 to 64 characters.", text);
 	if (out->interface_count == ADM_INTERFACES_MAX)
-		return fault_set(fault, -EINVAL, "more than %d interfaces", ADM_INTERFACES_MAX);
+		return fault_set(fault, -EINVAL, "at most %d --interface options are allowed",
+				 ADM_INTERFACES_MAX);
 	out->interfaces[out->interface_count++] = text;
 	return 0;
 }

@@ -188,7 +188,8 @@ static int set_status(const struct command_call *call, struct fault *fault)
 		return code;
 	find_key(&source, &configured);
 	if (!*configured.key)
-		return fault_set(fault, -ENOKEY, "multipath.conf has no reservation_key for map %s",
+		return fault_set(fault, -ENOKEY,
+				 "map %s has no reservation key in multipath.conf or prkeys",
 				 call->arguments[0]);
 	return adopt_key(call, configured.key, fault);
 }

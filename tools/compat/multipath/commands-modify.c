@@ -119,8 +119,9 @@ static int switch_group(const struct command_call *call, struct fault *fault)
 		return fault_set(fault, -EINVAL, "map %s has no path group %s", call->arguments[0],
 				 call->arguments[1]);
 	return fault_set(fault, -EOPNOTSUPP,
-			 "cannot switch the path group of map %s: pathd selects it; use `pathctl "
-			 "policy set` or `pathctl map switch`",
+			 "cannot switch the path group of map %s: pathd follows the policy and the "
+			 "ALUA states; to change them, use `pathctl policy set` or, with explicit "
+			 "ALUA, `pathctl map switch`",
 			 call->arguments[0]);
 }
 

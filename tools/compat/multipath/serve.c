@@ -122,7 +122,7 @@ static int hold_lock(struct fault *fault)
 
 	if (fd < 0 || fcntl(fd, F_SETLK, &lock) < 0)
 		return fault_set(fault, -errno, "%s: %s", CONFLICT_OWN_LOCK,
-				 errno == EAGAIN || errno == EACCES
+				 fd >= 0 && (errno == EAGAIN || errno == EACCES)
 					 ? "another instance of multipathd is running"
 					 : strerror(errno));
 	return 0;

@@ -25,7 +25,7 @@ static const char *name_of(const struct record *record, const char *key, struct 
 
 	if (name[0] != '\0' && name[0] != '.' && !strchr(name, '/') && strlen(name) <= NAME_MAX)
 		return name;
-	fault_set(fault, -EINVAL, "%s = %s: must be a name without '/'", key,
+	fault_set(fault, -EINVAL, "%s = %s: must be a file name without '/' or a leading '.'", key,
 		  name[0] ? name : "<empty>");
 	return NULL;
 }

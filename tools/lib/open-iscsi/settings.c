@@ -57,7 +57,7 @@ static const struct row rows[] = {
 	       "a login command reports its first failure, and a persistent login is retried indefinitely") },
 	{ "node.session.reopen_max", "0", ONLY("0", "pathd retries until the login succeeds") },
 	{ "node.session.xmit_thread_priority", "-20 0",
-	  ONLY("-20", "pathd does not change the priority of the kernel's transmit work") },
+	  ONLY("-20", "pathd does not change the priority of the kernel's transmit thread") },
 	{ "node.session.auth.chap_algs", "MD5",
 	  ONLY("SHA3-256,SHA256,SHA1,MD5",
 	       "the option algorithms in [chap] of pathd.conf selects the CHAP algorithms for all "

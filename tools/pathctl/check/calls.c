@@ -60,7 +60,7 @@ struct json_object *check_call(struct target_check *check, const char *method,
 
 	if (left_ms == 0) {
 		json_object_put(parameters);
-		check_fail(check, "the time limit has expired");
+		check_fail(check, "the time limit of the check has expired");
 	} else if (pathd_call_on(&call, &context->client, context->socket_path, method, parameters,
 				 (int)MIN_OF(left_ms, (uint64_t)check->call_timeout_ms)) < 0) {
 		check_fail(check, "%s", call.fault.text);
@@ -218,7 +218,7 @@ bool check_read(struct target_check *check, struct json_object *path, uint64_t l
 		return false;
 	if (blocks > 0 && command->length == command->in_bytes)
 		return true;
-	return check_fail(check, "the read has returned %zu bytes", command->length);
+	return check_fail(check, "a test read has returned only %zu bytes", command->length);
 }
 
 bool check_pr_in(struct target_check *check, enum scsi_pr_in action, struct check_command *command)

@@ -201,13 +201,16 @@ static void check_capabilities(struct target_check *check)
 	else if (dsm_quirks(&check->lun.identity, check->lun.product.vendor)
 			 ->preempt_removes_all_keys)
 		conclude(check, VERDICT_WARNING, "preempts-all", "use at most two nodes",
-			 "this target is known to remove the keys of all other nodes in a fence");
+			 "fencing one cluster node on this type of target also removes the "
+			 "reservation keys of the other nodes");
 	else if (!capabilities.aptpl_capable)
 		conclude(check, VERDICT_NOTE, "no-aptpl", NULL,
-			 "reservations are supported, but a restart of the target may remove them");
+			 "reservations are supported, but the LUN does not report APTPL, so a "
+			 "restart of the target may remove them");
 	else if (!full_status)
 		conclude(check, VERDICT_NOTE, "no-full-status", NULL,
-			 "without READ FULL STATUS, a duplicate node ID can go undetected");
+			 "the LUN rejects READ FULL STATUS, so pathd may not detect two cluster "
+			 "nodes that use the same node ID");
 	else
 		conclude(check, VERDICT_OK, "supported", NULL,
 			 "reservations are supported, with APTPL and READ FULL STATUS");
@@ -259,7 +262,7 @@ static void check_lba_status(struct target_check *check, struct json_object *pat
 		conclude(check, VERDICT_NOTE, "discard-only", NULL,
 			 "the LUN supports discards, but a program that copies it cannot skip "
 			 "unused blocks: %s",
-			 command.status != SCSI_GOOD ? "it rejects GET LBA STATUS"
+			 command.status != SCSI_GOOD ? "the LUN rejects GET LBA STATUS"
 						     : "deallocated blocks need not be zeroes");
 	else if (scsi_lba_status_decode(command.data, command.length, 0,
 					check->lun.geometry.capacity_blocks, &extent) < 0)

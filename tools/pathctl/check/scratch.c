@@ -339,8 +339,8 @@ static void fence(struct target_check *check, struct json_object *survivor,
 			 text_of(victim, "name"));
 	} else if (command.status != SCSI_RESERVATION_CONFLICT ||
 		   !has_pattern(check, survivor, 1)) {
-		conclude(check, VERDICT_PROBLEM, "failed", NULL, "after the fencing test: %s",
-			 check->error);
+		conclude(check, VERDICT_PROBLEM, "failed", NULL,
+			 "unexpected result of I/O after the preemption: %s", check->error);
 	} else {
 		conclude(check, VERDICT_OK, aborted ? "preempt-and-abort" : "preempt", NULL,
 			 "after %s, the LUN rejects the writes of the preempted path",

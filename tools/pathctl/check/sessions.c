@@ -80,22 +80,22 @@ void check_portal_groups(struct target_check *check)
 			conclude(check, VERDICT_NOTE, "not-shared",
 				 "if the login was recent, repeat the check later; see "
 				 "shared-portals in pathd.conf(5)",
-				 "%s is not known to share its sessions with the other portals of "
-				 "its group, so if it fails, they cannot confirm that its writes "
-				 "have finished",
+				 "%s is not known to share session state with the other portals "
+				 "of its group, so if it fails, they cannot confirm that the "
+				 "writes sent through it have finished",
 				 portal);
 		else
 			conclude(check, VERDICT_NOTE, "separate",
 				 "if the target allows it, use two portals in each portal group",
 				 "%s is the only portal in use in portal group %lld, so if it "
-				 "fails, no other portal can confirm that its writes have "
-				 "finished",
+				 "fails, no other portal can confirm that the writes sent through "
+				 "it have finished",
 				 portal, (long long)number_of(session, "tag"));
 		return;
 	}
 	conclude(check, VERDICT_OK, "shared", NULL,
-		 "if a portal fails, another portal of its group can confirm that its writes have "
-		 "finished");
+		 "if a portal fails, another portal of its group can confirm that the writes sent "
+		 "through the failed portal have finished");
 }
 
 /* Tests the direction to the target. Returns false after a conclusion. */

@@ -99,8 +99,9 @@ static void check_fencing(struct doctor *doctor)
 			doctor, LEVEL_WARNING, "arbiter",
 			"choose an arbiter LUN on an array that keeps its keys through a restart "
 			"(APTPL)",
-			"the arbiter LUN loses its keys when its array restarts; every node then "
-			"needs `pathctl pr unfence --all`");
+			"the arbiter (the LUN that records cluster membership) may lose its "
+			"reservation keys when its array restarts; you must then run "
+			"`pathctl pr unfence --all` on every node");
 	pathd_call_on(&reservations, &context->client, context->socket_path, "ListReservations",
 		      NULL, timeout_ms);
 	if (pr_list_uncovered(member_of(reservations.message, "parameters"), maps, sizeof(maps)))
@@ -176,9 +177,9 @@ static void check_portal_groups(struct doctor *doctor)
 			doctor, LEVEL_NOTE, "portal groups",
 			"log in to a second portal of the group, or put the target's ports into one "
 			"portal group; otherwise, increase reinstate-timeout",
-			"only one portal of the group is in use; if it fails, unacknowledged writes "
-			"are resent after reinstate-timeout, and the originals may still overwrite "
-			"newer data: %s",
+			"if one of these portals fails, no other portal can confirm that its "
+			"writes have finished; pathd resends them after reinstate-timeout, and "
+			"the original writes may still overwrite newer data: %s",
 			portals);
 }
 

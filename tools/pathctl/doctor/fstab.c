@@ -185,9 +185,9 @@ static void check_entry(struct doctor *doctor, struct entry *entry,
 		 entry->rest);
 	add_finding(
 		doctor, LEVEL_PROBLEM, entry->what, hint, "%s%s%s",
-		is_unstable
-			? "the name refers to a single path, or may refer to another device after a reboot"
-			: "",
+		is_unstable ? "the device name bypasses the multipath map, or may refer to another "
+			      "device after a reboot"
+			    : "",
 		is_unstable && is_late ? "; " : "",
 		is_late ? "the device is on iSCSI, but the boot waits for it before the network is up"
 			: "");

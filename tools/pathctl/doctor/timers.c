@@ -141,10 +141,9 @@ static void check_sessions(struct doctor *doctor)
 	if (*mismatches.adopted)
 		add_finding(
 			doctor, LEVEL_NOTE, "recovery_tmo", NULL,
-			"these sessions from iscsid keep the value that multipathd set until their "
-			"logout or the next boot; as before the import, the kernel blocks the I/O "
-			"of a failed path for exactly this long, not until the target confirms "
-			"that its writes have finished: %s",
+			"these sessions, taken over from iscsid, keep their old value until logout "
+			"or reboot; when it expires, the kernel fails over I/O even if the target "
+			"may still execute writes of the failed path: %s",
 			mismatches.adopted);
 	if (*mismatches.timeouts)
 		add_finding(

@@ -26,9 +26,9 @@
 #define WWID_SHORT 17 /* characters in the WWID for an 8-byte and a 16-byte identifier */
 #define WWID_LONG 33
 #define EXCEPTIONS "blacklist_exceptions"
-#define OTHER_TRANSPORTS                                                                   \
-	"add `exclude = TRANSPORT:*/*` to [claim], with the transport name from `pathctl " \
-	"session list`"
+#define OTHER_TRANSPORTS                                                              \
+	"to exclude these disks, add `exclude = TRANSPORT:*/*` to [claim], with the " \
+	"transport name from `pathctl session list`"
 
 /** The attributes of a disk that entries are matched against. */
 struct disk {

@@ -285,7 +285,8 @@ static void import_device_options(const struct scope *scope)
 		    conf_is_one_of(skip->value, "yes on 1") ? "no" : "yes");
 	if (number_of(limit) > 0 &&
 	    (number_of(limit) < TRANSFER_MIN_KIB || number_of(limit) > TRANSFER_MAX_KIB))
-		report(scope, PLAN_NOT_IMPORTED, limit, "max-transfer must be 16KiB to 4MiB");
+		report(scope, PLAN_NOT_IMPORTED, limit,
+		       "pathd's equivalent, max-transfer, must be 16KiB to 4MiB");
 	else if (limit)
 		set(scope, FROM(limit), "max-transfer",
 		    number_of(limit) > 0 ? quantity_format(number_of(limit), QUANTITY_KIB).text

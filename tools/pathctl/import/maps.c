@@ -31,7 +31,8 @@ static void name_map(struct plan *plan, const char *what, const char *wwid, cons
 
 	if (!section || !plane_name_is_valid(name))
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "a map name may contain only letters, digits and . _ -");
+			    "unusable WWID or map name; a name may contain only letters, digits "
+			    "and . _ -");
 	else if (plan_uses(plan, "name", name, section))
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "another map has this name");
 	else if (plan_set(plan, section, "name", name, &fault) == 0)
@@ -52,7 +53,8 @@ static void import_defaults(struct plan *plan, const struct conf *conf)
 	report_built_in_options(&scope);
 	if (!plan_get(plan, "map", "no-path"))
 		plan_report(plan, PLAN_CHANGED, "no_path_retry fail",
-			    "pathd queues I/O for 15 minutes; see no-path in [map]");
+			    "without a path, pathd queues I/O for 15 minutes; see no-path in "
+			    "[map]");
 	if (!conf->complete)
 		plan_report(plan, PLAN_CHANGED, "map options that multipath.conf does not set",
 			    "pathd's defaults apply; see [map] in pathd.conf(5)");
@@ -192,7 +194,8 @@ static void import_bindings(struct plan *plan, const struct conf *conf, const ch
 			continue;
 		if (is_stale(conf, running, name, wwid))
 			plan_report(plan, PLAN_NOT_NEEDED, what,
-				    "the entry is outdated: the map has another name");
+				    "the entry is unused: the map has another name, or "
+				    "user_friendly_names is off");
 		else
 			name_map(plan, what, wwid, name);
 	}

@@ -310,8 +310,8 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 		plan_report(plan, PLAN_NOT_NEEDED, what,
 			    "%s and no automatic startup; to log in later, run `pathctl "
 			    "target add %s %s` and `pathctl login %s`",
-			    binding->in_use ? "iscsid's session" : "no session", target, portal,
-			    target);
+			    binding->in_use ? "a session that stays with iscsid," : "no session",
+			    target, portal, target);
 		return;
 	}
 	if (!reason &&
@@ -319,9 +319,9 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 		reason = fault.text;
 	if (!reason && !bound && !duplicate && plan_has(plan, section, "portal", portal)) {
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "not every interface is bound to every portal, so only one is used "
-			    "for this portal; to use more, run `pathctl login %s --portal %s "
-			    "--persistent` with one --from per interface",
+			    "pathd.conf cannot express this target's interface bindings, so this "
+			    "portal gets only one session; for more, run `pathctl login %s "
+			    "--portal %s --persistent` with one --from per interface",
 			    target, portal);
 		note_startup(plan, record, portal);
 		import_chap(plan, record, &node_auth, section, target);

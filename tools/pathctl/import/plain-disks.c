@@ -106,7 +106,7 @@ static void keep_plain(struct plan *plan, const char *root, const char *disk)
 		plan_report(
 			plan, PLAN_NOT_IMPORTED, what,
 			"its target has several sessions, so the LUN gets a map once the disk is "
-			"unused, and the disk can no longer be mounted; mount it by UUID, or set "
+			"unused; after that, only the map can be mounted: mount by UUID, or set "
 			"use = no in [map WWID]");
 }
 
@@ -161,7 +161,8 @@ static void set_find_multipaths(struct plan *plan, const char *what, const char 
 	plan_report(plan, PLAN_IMPORTED, what, "[claim] find-multipaths = %s%s", mode,
 		    strcmp(mode, "no") == 0
 			    ? ""
-			    : "; a LUN also gets a map if its target has two persistent logins");
+			    : "; a LUN also gets a map if its target has two or more persistent "
+			      "logins");
 }
 
 void import_find_multipaths(struct plan *plan, const struct conf *conf)

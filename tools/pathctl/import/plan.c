@@ -257,16 +257,17 @@ int plan_set_secret(struct plan *plan, const char *section, const char *key, con
 	cleanup(freep) char *path = plan_format("%s/%s", PLAN_SECRETS, name);
 
 	if (strchr(name, '/') || name[0] == '.')
-		return fault_set(fault, -EINVAL, "not usable as a file name for the secret");
+		return fault_set(fault, -EINVAL,
+				 "the target or portal name is not a valid secret file name");
 	if (plan_set(plan, section, key, path, fault) < 0)
 		return fault ? fault->code : -EINVAL;
 	for (size_t i = 0; i < plan->secret_count; i++)
 		if (strcmp(plan->secrets[i].path, path) == 0)
 			return strcmp(plan->secrets[i].text, text) == 0
 				       ? 0
-				       : fault_set(
-						 fault, -EEXIST,
-						 "differs from a secret that was already imported");
+				       : fault_set(fault, -EEXIST,
+						   "the secret differs from that of an earlier "
+						   "record for the same target or portal");
 	plan->secrets = grow(plan->secrets, plan->secret_count, sizeof(*plan->secrets));
 	plan->secrets[plan->secret_count++] = (struct plan_secret){ .path = take(path),
 								    .text = take(text) };

@@ -697,7 +697,8 @@ static void each_lun_alert_is_reported_once(void **state)
 	assert_string_equal(
 		reported,
 		"map mpath0: writes fail because the LUN is out of space\n"
-		"map mpath0: the LUN reports a medium error: some blocks cannot be read or written\n");
+		"map mpath0: the LUN reports a medium error or a deferred error: some blocks "
+		"could not be read or written\n");
 	assert_int_equal(live_paths(fixture), 4);
 }
 

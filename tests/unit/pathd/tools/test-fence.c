@@ -132,14 +132,16 @@ static const struct row rows[] = {
 	  { NODE_1 },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: unknown node node-x: no such name or ID in /etc/pathd/nodes or in corosync's node list\n",
+	  "fence_pathd: unknown node node-x: no such name or ID in the nodes file (default: "
+	  "/etc/pathd/nodes) or, without that file, in corosync's node list\n",
 	  "GetNode" },
 	{ "off fails for an unknown node ID although no LUN has its key",
 	  "action=off\nplug=9\n",
 	  { NODE_1, { "ChangeReservation", DONE } },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: unknown node 9: no such name or ID in /etc/pathd/nodes or in corosync's node list\n",
+	  "fence_pathd: unknown node 9: no such name or ID in the nodes file (default: "
+	  "/etc/pathd/nodes) or, without that file, in corosync's node list\n",
 	  "GetNode" },
 	{ "off fails if the daemon closes the connection",
 	  "action=off\nplug=2\n",

@@ -294,10 +294,12 @@ static void name_cannot_escape_record_directory(void **state)
 
 	record_set(record, "node.name", "../../x", NULL);
 	assert_int_equal(record_save(*state, record, &fault), -EINVAL);
-	assert_string_equal(fault.text, "node.name = ../../x: must be a name without '/'");
+	assert_string_equal(fault.text, "node.name = ../../x: must be a file name without '/' "
+					"or a leading '.'");
 	record_set(record, "node.name", "", NULL);
 	assert_int_equal(record_save(*state, record, &fault), -EINVAL);
-	assert_string_equal(fault.text, "node.name = <empty>: must be a name without '/'");
+	assert_string_equal(fault.text, "node.name = <empty>: must be a file name without '/' "
+					"or a leading '.'");
 }
 
 static void directory_with_records_is_selected(void **state)
