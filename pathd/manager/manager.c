@@ -322,8 +322,10 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 	reservations_configure(manager);
 	list_for_each(session, &manager->sessions->all, node) {
 		session_apply_timers(session);
-		if (session->nexus.number != 0)
+		if (session->nexus.number != 0) {
 			lun_revalidate_arm_poll(&session->nexus);
+			nexus_schedule_periodic_scan(&session->nexus);
+		}
 	}
 	list_for_each(map, &manager->maps->all, node) {
 		map_read_config(map);

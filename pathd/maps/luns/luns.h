@@ -291,6 +291,8 @@ void path_found(struct nexus *nexus, uint64_t lun);
 void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
 /** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
 void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
+/** Likewise after scan-interval, if that is set. */
+void nexus_schedule_periodic_scan(struct nexus *nexus);
 /** Scans for LUNs now, or after the running scan. */
 void task_scan(struct nexus *nexus);
 /** Discards the scan state of the previous connection. */

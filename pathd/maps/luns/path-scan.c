@@ -134,7 +134,7 @@ void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms)
  * Not all targets announce new LUNs. Staggers scan-interval by session ID, so that sessions that
  * log in together do not always scan together.
  */
-static void schedule_periodic_scan(struct nexus *nexus)
+void nexus_schedule_periodic_scan(struct nexus *nexus)
 {
 	const uint32_t interval_ms = nexus->manager->setup.config->session.scan_interval_ms;
 
@@ -180,7 +180,7 @@ static void finish_scan(struct task *task, const struct fault *fault)
 		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->capacity) - scan->capacity,
 					scan->unknown);
 		path_on_scan(nexus, scan->luns, scan->count);
-		schedule_periodic_scan(nexus);
+		nexus_schedule_periodic_scan(nexus);
 	}
 	task_free(task);
 	if (again)
@@ -252,7 +252,7 @@ void task_scan(struct nexus *nexus)
 	if (!luns_can_be_listed(nexus)) {
 		luns_probe_attached(nexus);
 		set_unlisted(nexus);
-		schedule_periodic_scan(nexus);
+		nexus_schedule_periodic_scan(nexus);
 		nexus_settle(nexus);
 		return;
 	}

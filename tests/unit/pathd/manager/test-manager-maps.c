@@ -430,6 +430,17 @@ static void periodic_scan_finds_new_luns(void **state)
 	fixture_run(fixture, has_two_maps);
 }
 
+static void reload_starts_periodic_scans(void **state)
+{
+	struct fixture *fixture = *state;
+
+	reconfigure(fixture, "[session]\nscan-interval = 0\n");
+	fixture_log_in(fixture, NULL);
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	reconfigure(fixture, "[session]\nscan-interval = 100ms\n");
+	fixture_run(fixture, has_two_maps);
+}
+
 static bool has_no_map(struct fixture *fixture)
 {
 	return status_of(fixture).maps == 0 && status_of(fixture).paths == 0;
@@ -888,6 +899,7 @@ int main(void)
 		ROW(capacity_unit_attention_resizes_the_map),
 		ROW(luns_changed_unit_attention_finds_new_luns),
 		ROW(periodic_scan_finds_new_luns),
+		ROW(reload_starts_periodic_scans),
 		ROW(empty_lun_0_is_removed_although_still_listed),
 		ROW(long_lun_list_is_read_completely),
 		ROW(non_disk_luns_are_skipped),
