@@ -193,10 +193,9 @@ const struct option option_table[] = {
 	  "supports it and pathd has the necessary privileges.",
 	  FIXED },
 	{ "daemon", "adopt", WORD(daemon.adopt, adoptions), "ours",
-	  "Selects the existing kernel sessions that pathd adopts at startup, without interrupting "
-	  "their I/O. `ours` adopts those that pathd created, and a map of multipathd only if its "
-	  "WWID is globally unique. `all` also adopts those of iscsid, which must be stopped "
-	  "first.",
+	  "The kernel sessions that pathd adopts at startup, without interrupting their I/O. "
+	  "`ours` adopts those that pathd created. `all` also adopts those of iscsid, which must "
+	  "be stopped first.",
 	  FIXED | KERNEL },
 	{ "daemon", "coexist-with-multipathd", BOOL(daemon.coexist_with_multipathd), "no",
 	  "Allows the kernel data plane while multipathd is running. You must also blacklist "
@@ -349,8 +348,8 @@ const struct option option_table[] = {
 	  "Requires CHAP for every new login, including discovery.", LIVE },
 	{ "chap", "algorithms", OPTION_WORDS, FIELD(chap.algorithms), 0, 0, 0, algorithms,
 	  "md5, sha1, sha256, sha3-256",
-	  "The hash algorithms that pathd may offer, in any order. It never offers a weaker one "
-	  "than the target has accepted before.",
+	  "The permitted hash algorithms, in any order. Except during discovery, pathd offers none "
+	  "weaker than the strongest that the target has accepted, if still listed.",
 	  LIVE },
 	{ "chap", "allow-short-secret", OPTION_EXCEPTION, FIELD(chap.exceptions),
 	  ISCSI_CHAP_ALLOW_SHORT_SECRET, 0, 0, NULL, "no",
@@ -404,9 +403,9 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "map", "no-path-timeout", OPTION_NUMBER, FIELD(map.no_path_timeout_ms), 1, 86400000,
 	  QUANTITY_MS, no_path_timeouts, "auto",
-	  "How long `no-path = timeout` queues I/O. `auto` means 15 minutes, 20 seconds for maps "
-	  "with persistent reservations, and no limit for maps that hold the operating system or "
-	  "swap space. If the target has unmapped the LUN, a limit is cut to one minute.",
+	  "How long `no-path = timeout` queues I/O. `auto` means 15 minutes, 20 seconds for "
+	  "cluster disks, and no limit for other maps that hold the operating system or swap "
+	  "space. If the target unmaps the LUN, a limit is cut to one minute.",
 	  LIVE },
 	{ "map", "fast-io-fail-tmo", OPTION_NUMBER, FIELD(map.plane.fast_io_fail_s), 1, 599,
 	  QUANTITY_S, fast_io_fails, "5s",
@@ -437,7 +436,7 @@ const struct option option_table[] = {
 	  QUANTITY_NONE, retries, "auto",
 	  "How often pathd retries I/O after a possibly transient error, such as ABORTED COMMAND. "
 	  "With `auto`, this depends on the error. pathd then returns a medium or hardware error "
-	  "to the application, and fails the path after any other error.",
+	  "to the application, and fails the path after most other errors.",
 	  ENGINE },
 	{ "map", "retry-interval", OPTION_NUMBER, FIELD(map.plane.retries.interval_ms), 1,
 	  DSM_RETRY_INTERVAL_MAX_MS, QUANTITY_MS, retries, "auto",
@@ -446,9 +445,9 @@ const struct option option_table[] = {
 	  ENGINE },
 	{ "map", "marginal-failures",
 	  NUMBER(map.marginal.failures, 0, DSM_PATH_FAILURES_MAX, QUANTITY_NONE), "5",
-	  "The number of failures within a minute after which a path is marginal, and is used only "
-	  "if no other path is usable. A path also becomes marginal if it is slow, or after 50 "
-	  "path errors within a minute. With 0, no path becomes marginal.",
+	  "A path that fails this often within a minute becomes marginal: it is used only as a "
+	  "last resort. Slowness, or 50 path errors within a minute, also makes a path marginal. 0 "
+	  "disables these rules.",
 	  LIVE },
 	{ "map", "marginal-hold", NUMBER(map.marginal.hold_ms, 1000, 86400000, QUANTITY_MS), "1min",
 	  "How long a path that has failed repeatedly remains marginal. A slow path remains "
@@ -488,14 +487,13 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "map", "read-only", BOOL(map.read_only), "no", "Makes maps read-only.", LIVE },
 	{ "map", "write-cache", WORD(map.commands.write_cache, write_caches), "auto",
-	  "Whether the LUN has a volatile write cache that must be flushed. With `auto`, pathd "
-	  "sends SYNCHRONIZE CACHE unless every path reports that the cache is disabled. `no` "
-	  "ignores the flushes of clients; if the LUN does have a volatile cache, a power failure "
-	  "then loses data.",
+	  "Whether the LUN has a volatile write cache. With `auto`, pathd sends SYNCHRONIZE CACHE "
+	  "unless every path reports a disabled cache. `no` ignores the flushes of clients; if the "
+	  "LUN does have a volatile cache, a power failure then loses data.",
 	  ENGINE },
 	{ "map", "discard", BOOL(map.commands.discard), "yes",
-	  "Unmaps blocks that a client trims or zeroes, if the LUN supports it. With `no`, a trim "
-	  "has no effect.",
+	  "Unmaps blocks that a client trims or, with `write-same`, zeroes, if the LUN supports "
+	  "it. `no` ignores trims.",
 	  ENGINE },
 	{ "map", "write-same", BOOL(map.commands.write_same), "yes",
 	  "Zeroes blocks with WRITE SAME instead of plain writes, if the LUN supports it.",
@@ -521,10 +519,10 @@ const struct option option_table[] = {
 	  LIVE },
 
 	{ "claim", "transports", WORD(claim.transports, transports), "auto",
-	  "Selects the transports whose LUNs can get maps. `iscsi` selects other transports only "
-	  "through an `include` pattern that names the transport or WWID. `auto` selects all "
-	  "except `ata` and `usb`, but means `iscsi` with `coexist-with-multipathd`. `none` "
-	  "creates no maps.",
+	  "The transports whose LUNs can get maps. `auto` selects all except `ata` and `usb`, but "
+	  "means `iscsi` with `coexist-with-multipathd`. `none` creates no maps. An `include` "
+	  "pattern that names a transport or WWID overrides `auto` and `iscsi`. With `iscsi`, "
+	  "adding one can require a restart.",
 	  FIXED },
 	{ "claim", "find-multipaths", WORD(claim.find_multipaths, find_modes), "no",
 	  "Selects the LUNs that get a map; the others remain plain disks. `strict` selects those "
@@ -571,15 +569,16 @@ const struct option option_table[] = {
 	{ "reservation", "type", WORD(reservation.type, reservation_types), "auto",
 	  "The reservation type. Unregistered hosts can read only with the `write-exclusive` "
 	  "types. `auto` selects `write-exclusive-all-registrants`, or "
-	  "`write-exclusive-registrants` on tgt and on LUNs that do not support the former.",
+	  "`write-exclusive-registrants` on tgt and on LUNs without the former.",
 	  LIVE },
 	{ "reservation", "reserve", BOOL(reservation.reserve), "yes",
-	  "Creates and maintains a reservation. With `no`, pathd only registers keys, which does "
-	  "not block any host; use this if other software creates the reservation.",
+	  "Creates and maintains a reservation. With `no`, pathd only registers keys, which blocks "
+	  "no host; use this if other software creates the reservation. Changing this or `type` "
+	  "does not affect joined LUNs.",
 	  LIVE },
 	{ "reservation", "join", BOOL(reservation.join), "yes",
-	  "Registers this node's key automatically when a LUN becomes a cluster disk. With `no`, "
-	  "I/O to the LUN fails until you run `pathctl pr join`.",
+	  "Registers this node's key when a LUN becomes a cluster disk. With `no`, I/O fails until "
+	  "you run `pathctl pr join`, unless `reserve` is `no` and the LUN is unreserved.",
 	  LIVE },
 	{ "reservation", "aptpl", BOOL(reservation.aptpl), "no",
 	  "Requests that LUNs preserve registrations and the reservation across a power loss. "
