@@ -260,7 +260,7 @@ static const struct dsm_rule rules[] = {
 	{ "write protected", ASC(0x7, 0x27), CALLER(EROFS), .events = DSM_EVENT_READ_ONLY },
 	{ "target denied access (DATA PROTECT)", KEY(0x7), CALLER(EACCES) },
 	{ "blank check", KEY(0x8), CALLER(EREMOTEIO) },
-	{ "vendor specific, outcome unknown", SENSE(0x9, 0x00, 0xff, 0x00, 0xff, STATE),
+	{ "vendor specific sense key, outcome unknown", SENSE(0x9, 0x00, 0xff, 0x00, 0xff, STATE),
 	  READ_BACK(EREMOTEIO) },
 	{ "vendor specific sense key", KEY(0x9), OTHER(1, CALLER, EREMOTEIO),
 	  .events = PATH_ERROR },

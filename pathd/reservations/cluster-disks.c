@@ -268,7 +268,7 @@ static int check_retire(struct manager *manager, const struct map_record *record
 	if (config && reservation_is_configured(manager, config, record))
 		return fault_set_cause(
 			fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
-			"cannot retire map %s: the option `arbiter` or `reservation` in pathd.conf "
+			"cannot stop managing the reservations of map %s: the option `arbiter` or `reservation` in pathd.conf "
 			"makes it a cluster disk",
 			record->stored.name);
 	if (!force && state->key != 0 && state->intent != DSM_RESERVATION_FOREIGN &&
