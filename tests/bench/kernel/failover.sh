@@ -24,8 +24,7 @@ while [ $# -gt 0 ]; do
 	shift
 done
 
-# Use the defaults, but disable marginal path detection, which so many consecutive faults would trigger.
-printf '[session]\npath-timeout = %s\n[map]\nmarginal-failures = 0\n' "$path_timeout" >"$work/pathd.conf"
+printf '[session]\npath-timeout = %s\n' "$path_timeout" >"$work/pathd.conf"
 
 # Each job has one outstanding I/O. With more, fio waits for all of them before it checks its rate again.
 start_fio() {
@@ -116,6 +115,10 @@ for item in "$@"; do
 	(cd "$work" && python3 "$PATHD_SOURCE/tests/bench/kernel/failover.py" report)
 	cp "$work/watch.log" "$work/watch-$name.log"
 	cp "$work/faults.log" "$work/faults-$name.log"
+	# Clear the failure history, or the next kind of fault would make the paths marginal.
+	[ "$PEER" != pathd ] || for k in $(seq $paths); do
+		check "path $k is reinstated" ctl path reinstate "$k:0"
+	done
 done
 # With boot --keep, the times of these events and those in faults-*.log show where a stall was spent.
 [ "$PEER" != pathd ] || ctl events --past --json >"$work/events.log"
