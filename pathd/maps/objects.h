@@ -262,7 +262,7 @@ struct path_progress {
 	struct task *read;     /* the outstanding test read, or NULL */
 	uint64_t sent_ms;      /* of the last one */
 	uint64_t waiting_ms;   /* nothing has completed since this time; 0: no test read waits */
-	uint64_t completed_io; /* the path's reads and writes at ->waiting_ms */
+	uint64_t transferred;  /* the bytes that the path had read and written at ->waiting_ms */
 	uint64_t overtaken_ms; /* when a later test read on another path completed; 0: none has */
 };
 

@@ -17,7 +17,8 @@
 #define READ_GAP_MS 1000  /* between the test reads of a path */
 #define OVERTAKEN_MS 2000 /* our limit: how long other paths may overtake a test read */
 
-static uint64_t count_completed_io(const struct path *path)
+/* The kernel counts each command of a path check as a read, so compare bytes instead of requests. */
+static uint64_t count_transferred(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
@@ -26,7 +27,7 @@ static uint64_t count_completed_io(const struct path *path)
 	if (ops->host)
 		ops->host->read_counters(manager->plane, path->map->id);
 	ops->path_stats(manager->plane, path->map->id, path->id, &stats);
-	return stats.reads + stats.writes;
+	return stats.bytes_read + stats.bytes_written;
 }
 
 /* The data plane avoids an unresponsive session itself, and decides when to drop it. */
@@ -45,7 +46,7 @@ static void start_waiting(struct path *path, uint64_t now_ms)
 {
 	path->latency.progress.waiting_ms = now_ms;
 	path->latency.progress.overtaken_ms = 0;
-	path->latency.progress.completed_io = count_completed_io(path);
+	path->latency.progress.transferred = count_transferred(path);
 }
 
 /* The path returns when it passes the transfer test, or when no other path is left. */
@@ -68,7 +69,7 @@ static void on_overtaken(struct path *path, const struct path *working)
 	const uint64_t now_ms = manager_now_ms(path->nexus->manager);
 	struct path_progress *progress = &path->latency.progress;
 
-	if (!is_candidate(path) || count_completed_io(path) != progress->completed_io)
+	if (!is_candidate(path) || count_transferred(path) != progress->transferred)
 		start_waiting(path, now_ms);
 	else if (progress->overtaken_ms == 0)
 		progress->overtaken_ms = now_ms;

@@ -630,6 +630,7 @@ static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 	if (plane->fixture->path_reads == 0)
 		return false;
 	*out = (struct plane_path_stats){ .reads = plane->fixture->path_reads++ };
+	out->bytes_read = out->reads * plane->fixture->path_read_bytes;
 	return true;
 }
 

@@ -260,12 +260,13 @@ struct fixture {
 	bool alua; /* each session is a port group whose number is the session id */
 	uint8_t alua_states[FIXTURE_SESSIONS];
 	bool alua_explicit;
-	unsigned int switches; /* SET TARGET PORT GROUPS commands, to any LUN */
-	unsigned int reads;    /* test reads of the first block */
-	uint64_t path_reads;   /* if not 0, path_stats() reports it and increments it */
-	bool reads_hang;       /* reads time out, as if large packets were dropped */
-	bool reads_wait;       /* reads never complete, as on a slow disk */
-	unsigned int foreign;  /* bitmask of sessions whose controller does not own the LUNs */
+	unsigned int switches;    /* SET TARGET PORT GROUPS commands, to any LUN */
+	unsigned int reads;       /* test reads of the first block */
+	uint64_t path_reads;      /* if not 0, path_stats() reports it and increments it */
+	uint32_t path_read_bytes; /* the size of each of those reads */
+	bool reads_hang;          /* reads time out, as if large packets were dropped */
+	bool reads_wait;          /* reads never complete, as on a slow disk */
+	unsigned int foreign;     /* bitmask of sessions whose controller does not own the LUNs */
 	/* bitmask of sessions on which all LUNs map to the last logical unit */
 	unsigned int other_lun;
 	bool reads_fail;         /* reads return MEDIUM ERROR */

@@ -243,7 +243,18 @@ static void path_that_completes_other_io_is_not_stuck(void **state)
 
 	fixture->views[2].read_status = SCSI_BUSY;
 	fixture->path_reads = 1;
+	fixture->path_read_bytes = 512;
 	expect_no_failed_path(fixture);
+}
+
+static void path_that_completes_only_path_checks_is_stuck(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->views[2].read_status = SCSI_BUSY;
+	fixture->path_reads = 1;
+	stall_for(fixture, 4500);
+	assert_true(map_has_three_paths(fixture));
 }
 
 static void path_of_an_unresponsive_session_is_left_to_the_data_plane(void **state)
@@ -271,6 +282,7 @@ int main(void)
 		ROW(stuck_path_returns_at_once_when_no_other_is_left),
 		ROW(lun_that_is_slow_on_all_paths_loses_none),
 		ROW(path_that_completes_other_io_is_not_stuck),
+		ROW(path_that_completes_only_path_checks_is_stuck),
 		ROW(path_of_an_unresponsive_session_is_left_to_the_data_plane),
 	};
 
