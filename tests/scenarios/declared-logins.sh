@@ -38,7 +38,7 @@ map=$(maps | head -1)
 wwid=$(map_field "$map" wwid)
 
 fails_with "portal remove fails for a declared portal, and names its section" \
-	"set-by-configuration:.portal 127.0.0.1:${tgt_ports[0]}. of conf.d/storage.conf" ctl portal remove "127.0.0.1:${tgt_ports[0]}"
+	"set-by-configuration:.portal 127.0.0.1:${tgt_ports[0]}. is declared in conf.d/storage.conf" ctl portal remove "127.0.0.1:${tgt_ports[0]}"
 fails_with "logout --persistent-only fails for a declared login" set-by-configuration:conf.d/storage.conf ctl logout --persistent-only "$iqn"
 check "logout from one portal of a declared login succeeds" ctl logout "$iqn" --portal "127.0.0.1:${tgt_ports[1]}"
 refused "status reports the portal without a session" "login $iqn: .*conf.d/storage.conf:3.* 127.0.0.1:${tgt_ports[1]}" 0 ctl status
