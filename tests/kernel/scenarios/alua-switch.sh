@@ -84,7 +84,7 @@ check "node a reports that it is fenced" wait_until 60 is_state fenced
 set_standby 1
 set_standby 2
 check "fenced: the active path changes to standby" wait_until 30 path_is 1 standby
-fails_with "fenced: map switch is refused" "access-denied:$map" ctl map switch "$map"
+fails_with "fenced: map switch is refused" "not-registered:$map" ctl map switch "$map"
 nap 2 # five times the delay before a switch
 equals "fenced: no automatic switch is attempted" "$(state_of 1) $(state_of 2) $(event_count port-group-switch-failed)" "2 2 0"
 check "map switch succeeds on the registered node" on b ctl map switch "$map"
