@@ -19,4 +19,5 @@ persist() { PATHD_SOCKET=$pathd_run/pathd.sock "$scenario_build/tools/pathd-mpat
 listed_keys() { persist -i -k | awk '/^ +0x/ { print $1 }' | sort | xargs; }
 holder_path() { grep -oP 'Portal Group Tag: \K\d+' "$lio/core/fileio_0/one/pr/res_pr_holder_tg_port"; }
 is_holder_path() { [ "$(holder_path)" = "$1" ]; } # K
-engine_write() { timeout 30 qemu-io -f raw -c "write -P 34 2M 4k" "nbd+unix:///?socket=$work/b/run/nbd/mpath0.sock"; }
+# engine_write [BYTE]: writes outside the ranges of start_traffic.
+engine_write() { timeout 30 qemu-io -f raw -c "write -P ${1:-34} 24M 4k" "nbd+unix:///?socket=$work/b/run/nbd/mpath0.sock"; }

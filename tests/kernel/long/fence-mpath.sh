@@ -56,7 +56,9 @@ fault refuse off 2
 check "node a has both paths again" wait_until 10 has_active "$map" 2
 check "node b has both paths again" on b wait_until 10 has_usable "$map_b" 2
 intact equals "only node a is registered" "$(listed_keys)" "0x1 0x1"
-fatal_on_success refused "node b cannot write" "failed" 1 engine_write
+fatal_on_success refused "node b cannot write" "failed" 1 engine_write 35
+intact equals "the refused write has not reached the LUN" \
+	"$(dd "if=/dev/mapper/$map" bs=4k skip=6144 count=1 iflag=direct status=none | od -An -tu1 -N1 | tr -d ' ')" 34
 for k in 1 2; do fault reset on $k; done
 check "both sessions log in again after a reset" wait_until 10 eval '[ "$(ctl session list --json | jq "[.sessions[].logins] | add")" -ge 3 ]'
 check "I/O continues" io_completes
