@@ -13,7 +13,7 @@
  */
 #define CONTROL_ENTRIES_USED_MAX (CONTROL_ENTRIES - PING_REPLIES_MAX - 2)
 
-static uint32_t next_itt(struct iscsi_session *session, uint32_t low)
+uint32_t session_next_itt(struct iscsi_session *session, uint32_t low)
 {
 	return low | (++session->control_generation & 0xffff) << 16;
 }
@@ -35,7 +35,7 @@ void iscsi_session_ping(struct iscsi_session *session)
 void session_send_ping(struct iscsi_session *session)
 {
 	session->ping_wanted = false;
-	session->ping = (struct control_pdu_request){ .itt = next_itt(session, ITT_PING),
+	session->ping = (struct control_pdu_request){ .itt = session_next_itt(session, ITT_PING),
 						      .outstanding = true };
 	iscsi_nop_out_encode(append_control(session), &(struct iscsi_nop_out){
 							      .immediate = true,
@@ -157,7 +157,7 @@ void session_start_management(struct iscsi_session *session)
 
 	now->cmd_sn = session->numbers.cmd_sn;
 	managements->request = (struct control_pdu_request){
-		.itt = next_itt(session, ITT_MANAGEMENT), .outstanding = true
+		.itt = session_next_itt(session, ITT_MANAGEMENT), .outstanding = true
 	};
 	iscsi_task_request_encode(append_control(session), &(struct iscsi_task_request){
 								   .immediate = true,
@@ -230,8 +230,9 @@ int iscsi_session_logout(struct iscsi_session *session, enum iscsi_logout_reason
 	if (session->state == SESSION_LOGOUT)
 		return -EALREADY;
 	session->state = SESSION_LOGOUT;
-	session->logout = (struct control_pdu_request){ .itt = next_itt(session, ITT_LOGOUT),
-							.outstanding = true };
+	session->logout = (struct control_pdu_request){
+		.itt = session_next_itt(session, ITT_LOGOUT), .outstanding = true
+	};
 	iscsi_logout_request_encode(append_control(session),
 				    &(struct iscsi_logout_request){
 					    .immediate = true,

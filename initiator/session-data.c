@@ -148,10 +148,16 @@ static void append_data_out(struct iscsi_session *session, struct burst *burst)
 	burst->left_bytes -= bytes;
 }
 
-/* RFC 7143, 11.18. If the ring is full of Data-Out PDUs, those serve the same purpose. */
+/*
+ * RFC 7143, 11.18. If the ring is full of Data-Out PDUs, those serve the same purpose. The NOP-Outs
+ * request a reply, because after one that does not, tgt can withhold its responses until the next
+ * request arrives.
+ */
 __attribute__((cold, noinline)) void session_send_ping_data(struct iscsi_session *session,
 							    struct slot *slot)
 {
+	const uint32_t max_bytes = MIN_OF(session->negotiated_params.max_send_bytes,
+					  session->negotiated_params.max_recv_bytes);
 	struct ring *ring = &session->ring;
 	struct cursor cursor = { 0 };
 	uint32_t left = slot->transfer.expected_bytes;
@@ -161,10 +167,10 @@ __attribute__((cold, noinline)) void session_send_ping_data(struct iscsi_session
 						  ISCSI_BHS_BYTES);
 		const struct iscsi_nop_out pdu = {
 			.immediate = true,
-			.itt = ISCSI_TAG_NONE,
+			.itt = session_next_itt(session, ITT_PING_DATA),
 			.ttt = ISCSI_TAG_NONE,
 			.cmd_sn = slot->cmd_sn,
-			.data_bytes = MIN_OF(left, session->negotiated_params.max_send_bytes),
+			.data_bytes = MIN_OF(left, max_bytes),
 		};
 
 		iscsi_nop_out_encode(entry->header, &pdu);

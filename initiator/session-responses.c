@@ -240,6 +240,8 @@ static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event, s
 		return result;
 	if (pdu.itt == ISCSI_TAG_NONE)
 		return pdu.ttt == ISCSI_TAG_NONE ? 0 : session_reply_to_ping(session, &pdu, fault);
+	if ((pdu.itt & 0xffff) == ITT_PING_DATA)
+		return 0;
 	if (!session->ping.outstanding || pdu.itt != session->ping.itt) {
 		tolerate(session, ISCSI_DEVIATION_NOP_IN);
 		return 0;

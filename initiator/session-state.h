@@ -33,6 +33,7 @@
 #define ITT_PING 0xfff0U
 #define ITT_MANAGEMENT 0xfff1U
 #define ITT_LOGOUT 0xfff2U
+#define ITT_PING_DATA 0xfff3U
 
 #define SENSE_BYTES_MAX 252 /* SPC-4, "Sense data": additional length 244 at most, plus 8 */
 #define SAVED_BYTES_MAX 264 /* bytes saved from a non-Data-In segment; fits the sense data */
@@ -454,6 +455,9 @@ void burst_append(struct iscsi_session *session, struct slot *slot, uint32_t ttt
 
 /** Discard the task's write data that is not yet in the ring. */
 void bursts_cancel(struct iscsi_session *session, struct slot *slot);
+
+/** Return an unused ITT for a control request. @low is one of the ITT_ constants. */
+uint32_t session_next_itt(struct iscsi_session *session, uint32_t low);
 
 /** Queue the NOP-Outs of iscsi_command.ping_data. Call before the command is queued. */
 void session_send_ping_data(struct iscsi_session *session, struct slot *slot);

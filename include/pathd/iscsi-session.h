@@ -123,7 +123,7 @@ struct iscsi_command {
 	uint64_t deadline_ms;
 	uint8_t timeout_class; /* 0 .. ISCSI_TIMEOUT_CLASSES - 1 */
 	/**
-	 * For a read: first send the content of its buffers in NOP-Outs that request no response. TCP
+	 * For a read: first send the content of its buffers in NOP-Outs, whose replies are ignored. TCP
 	 * delivers in order, so any response to the command shows that they have arrived.
 	 */
 	bool ping_data;

@@ -363,7 +363,7 @@ static void ahs_from_target_is_skipped(void **state)
 		}
 }
 
-static void ping_data_precedes_read_in_immediate_nop_outs(void **state)
+static void ping_data_precedes_read_in_nop_outs_that_request_a_reply(void **state)
 {
 	struct peer *peer = peer_with(true, true);
 	const uint32_t bytes = peer_negotiated().parameters.max_send_data_segment_length + 512;
@@ -385,13 +385,16 @@ static void ping_data_precedes_read_in_immediate_nop_outs(void **state)
 	assert_int_equal(peer->pdus[0].data_bytes + peer->pdus[1].data_bytes, bytes);
 	for (size_t i = 0; i < 2; i++) {
 		assert_int_equal(peer->pdus[i].bhs[0], 0x40 | ISCSI_OPCODE_NOP_OUT);
-		assert_int_equal(get_be32(peer->pdus[i].bhs + 16), ISCSI_TAG_NONE);
+		assert_int_not_equal(get_be32(peer->pdus[i].bhs + 16), ISCSI_TAG_NONE);
+		assert_memory_not_equal(peer->pdus[i].bhs + 16, peer->pdus[i + 1].bhs + 16, 4);
 		assert_memory_equal(peer->pdus[i].bhs + 24, peer->pdus[2].bhs + 24, 4); /* CmdSN */
+		peer_nop_in(peer, get_be32(peer->pdus[i].bhs + 16), ISCSI_TAG_NONE);
 	}
 	peer_response(peer, (struct peer_response){
 				    .itt = task, .status = 8, .flags = 2, .residual = bytes });
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(iscsi_session_outstanding(peer->session), 0);
+	assert_int_equal(peer->event_count, 1);
 	peer_free(peer);
 }
 
@@ -407,7 +410,7 @@ int main(void)
 		cmocka_unit_test(long_sense_is_truncated),
 		cmocka_unit_test(target_failure_has_separate_outcome),
 		cmocka_unit_test(ahs_from_target_is_skipped),
-		cmocka_unit_test(ping_data_precedes_read_in_immediate_nop_outs),
+		cmocka_unit_test(ping_data_precedes_read_in_nop_outs_that_request_a_reply),
 	};
 	size_t count = 10;
 
