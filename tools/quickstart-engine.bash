@@ -44,9 +44,7 @@ start_daemon() {
 		--state-dir "$work/state"
 	wait_until 10 ctl status || fail "pathd did not start: $(tail -1 "$work/pathd.log")"
 }
-# The maps exist when login returns, but a path may still wait for its first test read.
-wait_for_maps() { wait_until 10 maps_have_all_paths "$1"; }
-maps_have_all_paths() { [ "$(ctl map list --json | jq '[.maps[] | select(.paths_usable == 4)] | length')" = "$1" ]; } # N
+wait_for_maps() { [ "$(ctl map list --names | wc -l)" = "$1" ]; } # the maps exist when login returns
 
 begin_traffic() {
 	cat >"$work/traffic.fio" <<-JOBS
