@@ -199,5 +199,5 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device);
 bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
 			 bool *read_only);
 
-/** Check all maps for stalled requests, because a session has commands outstanding. */
-void dm_maps_sample_soon(struct dm_maps *maps);
+/** Check the maps of a session for stalled requests, because it has commands outstanding. */
+void dm_maps_sample_soon(struct dm_maps *maps, uint32_t session_id);

@@ -48,7 +48,7 @@ struct netlink_sessions_events {
 	/** The kernel session and its SCSI host have been destroyed; see above. */
 	void (*gone)(void *owner, uint32_t session_id);
 	/** Optional. Called repeatedly while a session has SCSI commands outstanding. */
-	void (*busy)(void *owner);
+	void (*busy)(void *owner, uint32_t session_id);
 	/** netlink_sessions_hold_now() has failed, so the previous timeout still applies. */
 	void (*hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** The connection has become unresponsive, or responds again. down() also ends that state. */

@@ -178,7 +178,8 @@ struct dm_sampler {
 	struct list round; /* the maps that the current round has yet to sample */
 	uint32_t devices;  /* number of devices that it has read */
 	uint64_t next_ms;  /* earliest time for the next round */
-	bool all_due;
+	/* Indexed by session ID modulo the size. A collision causes only an unnecessary sample. */
+	bool busy_sessions[1024];
 };
 
 /** Only counters.c uses this. */

@@ -2,10 +2,12 @@
 /*
  * Finds maps whose requests do not complete, from the counters of each map and of its disks.
  *
- * Idle maps cost nothing. Sampling starts when a session has commands outstanding or a map changes,
- * and continues only for maps that have requests open or may be requeueing them.
+ * Idle maps cost nothing. Sampling starts when a map changes or one of its sessions has commands
+ * outstanding, and continues only while the map has requests open or may be requeueing them.
  */
 #include "map.h"
+
+#include <string.h>
 
 #include "util/time-slice.h"
 #include "util/timer.h"
@@ -148,6 +150,19 @@ static void sample_map(struct dm_map *map, uint64_t now_ms)
 	report(map, &round, is_idle);
 }
 
+static bool *session_is_busy(struct dm_sampler *sampler, uint32_t session_id)
+{
+	return &sampler->busy_sessions[session_id % ARRAY_SIZE(sampler->busy_sessions)];
+}
+
+static bool is_due(const struct dm_map *map)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (*session_is_busy(&map->maps->sampler, map->paths[i].path.session_id))
+			return true;
+	return map->stall.due;
+}
+
 /* Starts a round with the maps that are due. */
 static void fill_round(struct dm_maps *maps)
 {
@@ -156,9 +171,9 @@ static void fill_round(struct dm_maps *maps)
 
 	sampler->devices = 0;
 	list_for_each(map, &maps->all, node)
-		if (map->stall.due || sampler->all_due)
+		if (is_due(map))
 			list_append(&sampler->round, &map->stall.node);
-	sampler->all_due = false;
+	memset(sampler->busy_sessions, 0, sizeof(sampler->busy_sessions));
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -185,7 +200,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	sampler->next_ms = now_ms + MAX_OF(INTERVAL_MS, sampler->devices * PAUSE_PER_DEVICE_MS);
 	timer_stop(source);
 	list_for_each(each, &maps->all, node)
-		if (each->stall.due || sampler->all_due) {
+		if (is_due(each)) {
 			timer_set(source, sampler->next_ms);
 			break;
 		}
@@ -204,9 +219,9 @@ void dm_map_sample_soon(struct dm_map *map)
 	schedule(&map->maps->sampler);
 }
 
-void dm_maps_sample_soon(struct dm_maps *maps)
+void dm_maps_sample_soon(struct dm_maps *maps, uint32_t session_id)
 {
-	maps->sampler.all_due = true;
+	*session_is_busy(&maps->sampler, session_id) = true;
 	schedule(&maps->sampler);
 }
 

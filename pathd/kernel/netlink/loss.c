@@ -313,7 +313,7 @@ static void report_if_busy(struct netlink_session *session)
 	session->active_samples = session->watch.active ? session->active_samples + 1 : 0;
 	has_traffic = session->active_samples % TRAFFIC_SAMPLES == TRAFFIC_SAMPLES - 1;
 	if (((was_busy && session->was_busy) || has_traffic) && all->events->busy)
-		all->events->busy(all->owner);
+		all->events->busy(all->owner, session->session_id);
 }
 
 void netlink_session_check(struct netlink_session *session)

@@ -525,7 +525,7 @@ void fixture_remove_failed(struct fixture *fixture, uint32_t map_id, const struc
 	fixture->maps_events->remove_failed(fixture->owner, map_id, fault);
 }
 
-void dm_maps_sample_soon(struct dm_maps *maps)
+void dm_maps_sample_soon(struct dm_maps *maps, uint32_t session_id)
 {
 }
 

@@ -1113,7 +1113,7 @@ static void retried_command_is_a_stall_although_other_requests_complete(void **s
 	expect("create ab; ", "AB");
 	retrying_minor = 2;
 	counters.inflight = 1;
-	dm_maps_sample_soon(maps);
+	dm_maps_sample_soon(maps, 1);
 	for (int i = 0; i < 20; i++) {
 		counters.reads++;
 		run(100);
@@ -1160,7 +1160,7 @@ static void map_reports_io_only_if_it_has_completed_requests(void **state)
 	io_reports = 0;
 	for (unsigned int i = 0; i < 6; i++) {
 		counters.reads += i == 3;
-		dm_maps_sample_soon(maps);
+		dm_maps_sample_soon(maps, 1);
 		assert_true(dm_maps_path_stats(maps, 1, 1, &stats));
 		run(1000);
 		assert_int_equal(io_reports, i >= 3);
@@ -1219,7 +1219,7 @@ static void polling_reads_the_status_of_a_few_maps_at_a_time(void **state)
 	assert_int_equal(query_all_maps(20, 60000), 20);
 }
 
-static void new_map_without_requests_does_not_read_disk_counters(void **state)
+static void map_is_sampled_only_after_a_change_or_for_its_own_sessions(void **state)
 {
 	disk_counter_reads = 0;
 	publish("AA");
@@ -1227,7 +1227,10 @@ static void new_map_without_requests_does_not_read_disk_counters(void **state)
 	run(1000);
 	assert_int_equal(disk_counter_reads, 0);
 	counters.inflight = 1;
-	dm_maps_sample_soon(maps);
+	dm_maps_sample_soon(maps, 3);
+	run(1000);
+	assert_int_equal(disk_counter_reads, 0);
+	dm_maps_sample_soon(maps, 2);
 	run(1000);
 	assert_true(disk_counter_reads > 0);
 }
@@ -1285,7 +1288,7 @@ int main(void)
 		TEST(map_reports_io_only_if_it_has_completed_requests),
 		TEST(query_returns_current_counters),
 		TEST(polling_reads_the_status_of_a_few_maps_at_a_time),
-		TEST(new_map_without_requests_does_not_read_disk_counters),
+		TEST(map_is_sampled_only_after_a_change_or_for_its_own_sessions),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
 
