@@ -203,6 +203,9 @@ const char *config_keep_fixed(const struct config *old, struct config *new)
 			snprintf(name, sizeof(name), "%s.%s", option->section, option->key);
 		differs = name;
 	}
+	/* The data plane chooses at startup whether it watches the disks of other transports. */
+	if (!differs && config_claims_non_iscsi(new) && !config_claims_non_iscsi(old))
+		return "claim.include";
 	return differs;
 }
 

@@ -583,6 +583,16 @@ static void reload_reports_changed_start_only_option(void **state)
 	assert_string_equal(config_keep_fixed(old, fixed), "daemon.adopt");
 }
 
+static void reload_reports_first_include_of_another_transport(void **state)
+{
+	cleanup(config_freep) struct config *old = load("[claim]\ntransports = iscsi\n");
+	cleanup(config_freep) struct config *new =
+		load("[claim]\ntransports = iscsi\ninclude = fc:*/*\n");
+
+	assert_string_equal(config_keep_fixed(old, new), "claim.include");
+	assert_null(config_keep_fixed(new, old));
+}
+
 /* An administrator who revokes access must be warned that it remains until a restart. */
 static void reload_reports_changed_access_options(void **state)
 {
@@ -797,6 +807,7 @@ int main(void)
 		cmocka_unit_test(claim_follows_transports_option),
 		cmocka_unit_test(options_of_other_plane_are_listed_as_ignored),
 		cmocka_unit_test(reload_reports_changed_start_only_option),
+		cmocka_unit_test(reload_reports_first_include_of_another_transport),
 		cmocka_unit_test(reload_reports_changed_access_options),
 		cmocka_unit_test(reload_keeps_start_only_options),
 		cmocka_unit_test(pattern_has_no_bytes_of_previous_pattern),
