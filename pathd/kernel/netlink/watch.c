@@ -66,6 +66,7 @@ void watch_add_sample(struct connection_watch *watch, const struct tcp_status *t
 	if (sent && watch->wait_start_ms == 0)
 		watch->wait_start_ms = find_wait_start(watch, tcp, now_ms);
 	watch->active = received || sent;
+	watch->drained &= !watch->active;
 	iscsi_liveness_sample(&watch->liveness, &tcp->send, since_ms(watch), now_ms);
 }
 
@@ -75,12 +76,13 @@ static bool needs_ping(struct connection_watch *watch, const struct watch_querie
 {
 	const uint64_t now_ms = watch->liveness.sampled_ms;
 
-	if (now_ms >= since_ms(watch) + quarter_ms(watch)) {
+	if (!watch->drained && now_ms >= since_ms(watch) + quarter_ms(watch)) {
 		if (watch->liveness.tcp.sending || queries->has_commands(owner)) {
 			watch->wait_start_ms = watch->wait_start_ms ?: now_ms - quarter_ms(watch);
 			return true;
 		}
 		watch->wait_start_ms = 0;
+		watch->drained = true;
 	}
 	if (now_ms < watch->received_ms + watch->nop_interval_ms)
 		return false;

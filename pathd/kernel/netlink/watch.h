@@ -30,6 +30,7 @@ struct connection_watch {
 	uint64_t ping_ms;        /* when the ping was sent; valid in WATCH_PING_SENT */
 	enum watch_ping ping;
 	bool active;       /* data moved between the last two samples, or is in flight */
+	bool drained;      /* no command was outstanding, and no data has moved since */
 	bool unresponsive; /* ISCSI_LIVENESS_UNRESPONSIVE */
 };
 

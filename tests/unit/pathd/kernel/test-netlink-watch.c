@@ -48,7 +48,7 @@ struct conn {
 	uint64_t responses[4096]; /* due times of the responses */
 	size_t response_first, response_count;
 	uint64_t ping_due_ms, ping_response_ms;
-	uint64_t checks, pings;
+	uint64_t checks, pings, command_queries;
 	uint64_t unresponsive_ms; /* when it first became unresponsive; 0: never */
 };
 
@@ -140,8 +140,9 @@ static const struct tcp_status *sample(struct conn *conn)
 
 static bool has_commands(void *owner)
 {
-	const struct conn *conn = owner;
+	struct conn *conn = owner;
 
+	conn->command_queries++;
 	return conn->response_first < conn->response_count;
 }
 
@@ -297,6 +298,8 @@ static void check_scenario(void **state)
 		assert_in_range(conn.unresponsive_ms, 4990, 5130);
 	assert_in_range(conn.checks, 0, conn.scenario->checks_max);
 	assert_in_range(conn.pings, 0, conn.scenario->pings_max);
+	/* A connection without traffic needs no further query for outstanding commands. */
+	assert_in_range(conn.command_queries, 0, 1 + conn.pings + conn.response_count);
 }
 
 static uint64_t next_sample_of_idle_connection(uint64_t start_ms, uint64_t now_ms)
