@@ -4,6 +4,7 @@
   maps LUNS [PATHS]            prints "listening", then the epoch time in ms when all maps have their paths
   volume WWID                  prints "listening", then the name and the disks of that map when it has four paths
   reads                        sends four reads to every map: sample reads ms=… (until all have completed)
+  command                      sends TEST UNIT READY to one disk after another: sample command us=… (for each)
   offline LUNS                 sets the first host's disks offline while all maps are being read, prints the
                                time in ms until all maps have failed them, and restores them
   detach SOCKET TARGET LUNS    makes pathd detach the LUNs from 0 on, concurrently; prints the start time
@@ -26,6 +27,7 @@ import time
 DM_HEADER = 312  # struct dm_ioctl
 DM_LIST_DEVICES = 0xC138FD02
 DM_TABLE_STATUS = 0xC138FD0C
+SG_IO = 0x2285
 IO_SETUP, IO_GETEVENTS, IO_SUBMIT = 206, 208, 209  # system calls of x86-64
 TIMEOUT_S = 3600
 CALLERS = 50
@@ -160,6 +162,17 @@ def reads():
     sample("reads", ms=now_ms() - began if worked else "-")
 
 
+def command():
+    """One system call sends a command, so this is the least that a path check can cost."""
+    files = [os.open(disk, os.O_RDONLY) for disk in glob.glob("/dev/sd*")[:256]]
+    cdb, count = ctypes.create_string_buffer(6), 4096
+    header = struct.pack("=2iB15xQ8xI44x", ord("S"), -1, len(cdb), ctypes.addressof(cdb), 30000)  # sg_io_hdr
+    began = now_ms()
+    for index in range(count):
+        fcntl.ioctl(files[index % len(files)], SG_IO, header)
+    sample("command", us=(now_ms() - began) * 1000 / count)
+
+
 def detach(path, target, lun_count):
     """Send all calls of each connection at once; pathd replies to them in sequence."""
     print(round(now_ms()))
@@ -224,4 +237,4 @@ def offline(lun_count):
 
 if __name__ == "__main__":
     {"maps": maps, "volume": volume, "reads": reads, "process": process, "offline": offline,
-     "detach": detach}[sys.argv[1]](*sys.argv[2:])
+     "command": command, "detach": detach}[sys.argv[1]](*sys.argv[2:])

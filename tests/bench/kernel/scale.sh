@@ -251,6 +251,7 @@ host() { # SHAPE N IDLE-SECONDS
 	count_commands
 	echo "sample idle commands=$((commands * 60 / ($3 + 2)))"
 	measure process $(daemons)
+	measure command
 	for index in 0 1 2; do
 		attach_and_detach $index
 		nap $(($3 / 10))
