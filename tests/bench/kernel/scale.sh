@@ -4,7 +4,7 @@
 # "sample NAME KEY=VALUE…"; see scale.py.
 #   scale.sh host SHAPE N IDLE-SECONDS  N paths over LIO sessions to four portals, with default settings.
 #                                    SHAPE is "luns" (up to 64 LUNs on each target) or "targets" (one LUN on each)
-#   scale.sh calls SHAPE N IDLE-SECONDS  the same host; counts pathd's system calls with strace
+#   scale.sh calls SHAPE N IDLE-SECONDS  the same host; counts pathd's system calls
 #   scale.sh top N SECONDS ROUNDS    N scsi_debug disks on four hosts, with pathctl top; see ../top.sh
 #   scale.sh detach N                one LIO target with two portals and N LUNs, which are all detached
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
@@ -263,19 +263,15 @@ host() { # SHAPE N IDLE-SECONDS
 	fault black on 3
 	measure reads
 }
-count_calls() { # NAME COMMAND…: prints the number of pathd's system calls while COMMAND runs, except clock reads
-	local tracer
-	strace -f -c -U calls,name -e 'trace=!clock_gettime,gettimeofday' -o "$work/calls-$1.log" -p "$pathd_pid" \
-		2>"$work/strace-$1" &
-	tracer=$!
-	wait_until 10 grep -q attached "$work/strace-$1"
+tracing=/sys/kernel/tracing
+count_calls() { # NAME COMMAND…: prints the number of pathd's system calls while COMMAND runs
+	: >$tracing/trace
 	kill -CONT "$pathd_pid"
 	"${@:2}"
-	kill -INT $tracer
-	wait $tracer
-	echo "sample calls $1=$(awk '$2 == "total" { print $1 }' "$work/calls-$1.log")"
+	echo "sample calls $1=$(awk '/^(entries|overrun):/ { sum += $2 } END { print sum }' $tracing/per_cpu/cpu*/stats)"
 }
-# pathd waits for strace at each call, so this runs without udev, which would compete with strace.
+# The kernel's tracer counts the calls, so this needs QEMU. strace would slow pathd down until its commands time
+# out. udev does not run, because it would only prolong the login.
 calls() { # SHAPE N IDLE-SECONDS
 	create_array "$1" "$2"
 	store_logins
@@ -285,6 +281,11 @@ calls() { # SHAPE N IDLE-SECONDS
 		--config "$work/pathd.conf" --run-dir "$pathd_run" --state-dir "$pathd_state"
 	pathd_pid=$spawned
 	wait_until 10 grep -q '^State:.T' "/proc/$pathd_pid/status"
+	check "tracefs is mounted" mount -t tracefs tracefs $tracing || exit 1
+	echo "$pathd_pid" >$tracing/set_event_pid
+	# These clock reads are system calls only if the guest has no suitable clock source.
+	echo 'id != 96 && id != 228' >$tracing/events/raw_syscalls/sys_enter/filter
+	echo 1 | tee $tracing/options/event-fork >$tracing/events/raw_syscalls/sys_enter/enable
 	count_calls login report_observed maps "$(epoch_ms)"
 	nap $(($3 / 4))
 	count_calls idle nap "$3"
