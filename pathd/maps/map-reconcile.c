@@ -102,6 +102,9 @@ static void update_state(struct map *map)
 	}
 	map->status.since_us = wall_clock_us();
 	count_paths(map, usable, count);
+	/* The removal has its own event. */
+	if (map->status.state == MANAGER_MAP_NEW && (map->holds & MAP_HOLD_DETACH))
+		return;
 	if (map->holds & MAP_HOLD_REJECTED)
 		snprintf(text, sizeof(text), "%s", map_load_failure(map));
 	else if (usable == 0 && map_count_non_owners(map) > 0)

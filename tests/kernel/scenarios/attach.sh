@@ -67,6 +67,7 @@ umount "$work/mount"
 check "lun detach succeeds" ctl lun detach "${node##*/}"
 equals "lun detach removes the map and its partition" "$(maps)" 0
 check "lun detach removes the disks" none_at 4
+equals "lun detach causes no warning about the map's state" "$(ctl events --past | grep -c -- '-> new')" 0
 check "rescan succeeds after the detach" ctl rescan "$iqn"
 nap 1
 equals "no disk exists" "$(disks_of)" ""
