@@ -52,16 +52,6 @@ static bool is_down(const struct nexus *nexus)
 				  nexus->state == MANAGER_SESSION_CONNECTING));
 }
 
-static bool has_session_up(const struct target *target)
-{
-	const struct session *session;
-
-	list_for_each(session, &target->sessions, of_target)
-		if (session->nexus.number != 0)
-			return true;
-	return false;
-}
-
 /* The LUNs of a port that failed before pathd started cannot be identified until it recovers. */
 static bool may_back_a_map(const struct nexus *nexus)
 {
@@ -80,7 +70,7 @@ static bool is_expected(struct nexus *nexus)
 	if (!session)
 		return may_back_a_map(nexus);
 	return (nexus->expected && !nexus->presence.acknowledged) ||
-	       !has_session_up(session->target);
+	       !target_has_session_up(session->target);
 }
 
 static void add_never_responded(struct problem_list *list, const struct session *session)

@@ -321,15 +321,33 @@ static void rediscover_if_due(const struct session *session)
 {
 	const uint64_t outage_ms = manager_now_ms(session->nexus.manager) -
 				   session->retry.down_since_ms;
-	const struct session *other;
 
 	if (!session->identity.all_portals || !session->nexus.wanted || outage_ms < REDISCOVER_MS)
 		return;
-	if (!session->nexus.expected)
-		list_for_each(other, &session->target->sessions, of_target)
-			if (other->nexus.number != 0)
-				return;
-	portals_recheck(session->target, outage_ms);
+	if (session->nexus.expected || !target_has_session_up(session->target))
+		portals_recheck(session->target, outage_ms);
+}
+
+/*
+ * Returns whether a login that has succeeded through other portals has met an outage of this one.
+ * Another session must show that the portal is normally reachable from this host.
+ */
+static bool has_met_outage(const struct session *session)
+{
+	struct nexus *nexus;
+
+	if (session->nexus.expected || !session->retry.no_response ||
+	    !target_has_session_up(session->target))
+		return false;
+	list_for_each(nexus, &session->nexus.manager->maps->nexuses, node) {
+		const struct session *other = nexus_session(nexus);
+
+		if (other && nexus->ever_connected &&
+		    strcmp(other->identity.portal, session->identity.portal) == 0 &&
+		    strcmp(other->identity.from, session->identity.from) == 0)
+			return true;
+	}
+	return false;
 }
 
 void session_on_failure(struct session *session, const struct fault *fault,
@@ -360,8 +378,11 @@ void session_on_failure(struct session *session, const struct fault *fault,
 	fault_prefix(&prefixed, "cannot log in to %s at %s", session->target->name,
 		     session->identity.name);
 	session_reply_to_logins(session, NULL, &prefixed);
-	if (awaited && !session->nexus.ever_connected && session->nexus.login_id == 0 &&
-	    !session->kept_for_boot) {
+	if (awaited && has_met_outage(session)) {
+		login_mark_reachable(session);
+		login_keep_for_boot(session);
+	} else if (awaited && !session->nexus.ever_connected && session->nexus.login_id == 0 &&
+		   !session->kept_for_boot) {
 		nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, session->retry.fault.text);
 		session_free(session);
 		return;

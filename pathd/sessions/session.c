@@ -25,6 +25,16 @@ struct session *session_by_id(struct manager *manager, uint32_t session_id)
 	return nexus_session(nexus_by_id(manager, session_id));
 }
 
+bool target_has_session_up(const struct target *target)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (session->nexus.number != 0)
+			return true;
+	return false;
+}
+
 struct session *session_at_slot(const struct target *target, uint16_t slot)
 {
 	struct session *session;

@@ -70,6 +70,7 @@ int session_store_isid(struct session *session, struct fault *fault);
 /** Returns NULL if @nexus is not an iSCSI session. */
 struct session *nexus_session(struct nexus *nexus);
 struct session *session_by_id(struct manager *manager, uint32_t session_id);
+bool target_has_session_up(const struct target *target);
 struct session *session_at_slot(const struct target *target, uint16_t slot);
 /** Reports the result to the commands that wait for the session's login, and releases them. */
 void session_reply_to_logins(struct session *session, const char *detail,

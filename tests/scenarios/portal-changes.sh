@@ -131,3 +131,18 @@ check "one-way CHAP: the path is used" wait_until 30 has_usable "$map" 2
 start_afresh
 check "mutual CHAP: pathd logs in at the new address" find_second_address --target-secret-file "$work/target-secret"
 check "mutual CHAP: the path is used" wait_until 30 has_usable "$map" 2
+
+# ---- a login during the outage of a portal that other sessions use ----
+
+start_afresh
+for tid in 2 3; do
+	truncate -s 16M "$work/disk$tid"
+	tgt_target $tid "$iqn-$tid" && tgt_lun $tid 1 "$work/disk$tid" || exit 1
+	ctl target add "$iqn-$tid" 198.51.100.3:3260 198.51.100.2:3260 >/dev/null
+done
+check "outage: the first target is used through both portals" ctl login "$iqn-2"
+ip address delete 198.51.100.2/32 dev lo
+check "outage: the login to the second target succeeds" ctl login "$iqn-3"
+check "outage: its map is degraded" wait_until 10 eval 'ctl map show mpath1 --json | jq -e ".map.state == \"degraded\""'
+ip address add 198.51.100.2/32 dev lo
+check "outage: the map gets its second path afterwards" wait_until 60 has_usable mpath1 2
