@@ -132,8 +132,8 @@ static int on_deadline(sd_event_source *source, uint64_t usec, void *userdata)
 	struct disks *disks = call->disks;
 	const struct disk_port port = call->port;
 	const uint64_t at_us = now_us(disks);
-	const bool expired = at_us >= deadline_us(call);
 	const bool watched = is_watched(call);
+	bool expired;
 
 	/*
 	 * pathd's own delay must not count against the target: the response may be waiting. Back off,
@@ -145,7 +145,11 @@ static int on_deadline(sd_event_source *source, uint64_t usec, void *userdata)
 			  at_us + MIN_OF(at_us - usec, call->copy.timeout_ms * UINT64_C(1000)));
 		return 0;
 	}
-	if (expired && call->stage == CALL_WAITING) {
+	/* The scans of all ports compete for the CPU, so wait while any of them creates disks. */
+	if (call->stage == CALL_SCANNING)
+		call->begun_us = MAX_OF(call->begun_us, disks->scanned_us);
+	expired = at_us >= deadline_us(call);
+	if (expired && (call->stage == CALL_WAITING || call->stage == CALL_SCANNING)) {
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
 		return 0;
 	}

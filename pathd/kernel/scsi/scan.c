@@ -186,11 +186,14 @@ static void on_scanned(struct pool_job *pool_job)
 		sdev_apply(job->disks, &found[i], false);
 	if (scan->cancelled && scan_is_cancelled(job->port, job->lun))
 		disks_delete(job->disks, &job->address, job->lun);
+	if (job->found_count > 0)
+		sd_event_now(job->disks->event, CLOCK_MONOTONIC, &job->disks->scanned_us);
 	restart_timeouts(job->port);
 	list_init(&waiting);
 	list_splice(&waiting, &scan->waiting);
 	free_scan(scan);
 	for (struct disk_call *call; (call = list_pop(&waiting, struct disk_call, node));) {
+		call->stage = CALL_WAITING;
 		call->copy.more = !list_empty(&waiting);
 		send_after_scan(job->disks, job->port, call, job->port_was_up);
 	}
@@ -242,6 +245,7 @@ void scan_for(struct disks *disks, struct port *port, struct disk_call *call)
 		disk_call_refuse(call);
 		return;
 	}
+	call->stage = CALL_SCANNING;
 	list_append(&scan->waiting, &call->node);
 }
 

@@ -178,6 +178,28 @@ send_line "claim $g:0:0 yes"
 check "the target is claimed again" wait_until 5 test -e "/run/pathd/claimed/target$g:0:0"
 settle
 
+# ---- scans that wait for each other ----
+
+# A slow rescan delays the scans of one host for longer than the timeout of the commands that need them.
+udevadm control --stop-exec-queue # its reads would prevent the end of the delay
+echo 10 >$debug/max_luns
+echo 0 >$debug/delay
+echo 600000000 >$debug/ndelay
+send_line "rescan $g:0:0 0"
+send_line "execute $g:0:0 alone 4 $inquiry 36 500"
+expect_line "a command times out while no scan makes progress" '^done alone not-sent' 5
+send_line "execute $g:0:0 crowded 5 $inquiry 36 1500"
+for lun in {6..9}; do
+	echo "execute $h:0:0 other $lun $inquiry 36 5000" >&"$drive_in"
+	nap 0.5
+done
+await_line '^done crowded ' 5
+waited_ms=${last_line#* ms }
+at_least "a command waits for its scan while other hosts create disks (ms)" "${waited_ms%% *}" 2500
+check "the delay ends" wait_until 5 eval 'echo 0 >$debug/ndelay'
+udevadm control --start-exec-queue
+settle
+
 # ---- removal of a SCSI host ----
 
 lines=()
