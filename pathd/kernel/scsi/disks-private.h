@@ -61,7 +61,7 @@ struct disks {
 	struct list resets;                   /* struct disk_call; resets submitted to a worker */
 	size_t open_channels;
 	uint32_t last_report_id; /* REPORT LUNS commands so far; used as their ID */
-	uint64_t scanned_us; /* when a scan last found a device */
+	uint64_t scanned_us;     /* when a scan last found a device */
 
 	sd_event_source *deferred_work; /* runs deferred completions and callbacks */
 	sd_event_source *idle_timer;    /* closes idle channels */
@@ -116,10 +116,10 @@ void disks_free_stale_ports(struct disks *disks);
 /* ---- calls.c ---- */
 
 enum call_stage {
-	CALL_WAITING, /* queued; not sent yet */
+	CALL_WAITING,  /* queued; not sent yet */
 	CALL_SCANNING, /* waiting for the scan that creates its device */
-	CALL_SENDING, /* owned by a worker job */
-	CALL_SENT,    /* submitted to the kernel */
+	CALL_SENDING,  /* owned by a worker job */
+	CALL_SENT,     /* submitted to the kernel */
 };
 
 /**
