@@ -461,7 +461,8 @@ static void publish_as(uint32_t map_id, const char *identity, const char *text)
 			others[other_count++] = makedev(8, i + 1);
 		if (text[i] == 'o' || text[i] == '-')
 			continue;
-		paths[config.path_count] = (struct plane_path){ .path_id = i + 1 };
+		paths[config.path_count] = (struct plane_path){ .path_id = i + 1,
+								.session_id = i + 1 };
 		entries[config.path_count++] = (struct dm_maps_path){
 			.device = makedev(8, i + 1),
 			.usable = text[i] == 'A',
