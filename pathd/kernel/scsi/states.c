@@ -8,7 +8,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "util/time-slice.h"
 
 #include "disks-private.h"
@@ -17,11 +16,7 @@
 #define SWEEP_US 1000  /* delay between the batches of a sweep */
 /* Minimum batch size, because the time slice ends too early on a busy host. */
 #define SWEEP_BATCH_MIN 32
-/*
- * Poll iSCSI ports only every 8th time, because session events cover most of their failures. With
- * more ports than that, the pause for running devices grows with the number of ports, because a
- * host can have a session for each path.
- */
+/* Poll iSCSI ports only every 8th time, because session events cover most of their failures. */
 #define ISCSI_POLL_DIVISOR 8
 
 static void poll_state(struct disks *disks, struct sdev *sdev)
@@ -56,20 +51,12 @@ static size_t sweep(struct disks *disks, struct port *port, size_t polled)
 	return polled;
 }
 
-static bool is_due(const struct disks *disks, const struct port *port)
-{
-	const struct sdev *next = list_first(&port->sdevs, struct sdev, node);
-
-	return !port->iscsi || disks->poll_count == 0 ||
-	       (next->disk.state != DISK_RUNNING && disks->poll_count % ISCSI_POLL_DIVISOR == 0);
-}
-
 static void sample(struct disks *disks, struct port *port)
 {
 	if (port->sweep_left > 0 || list_empty(&port->sdevs))
 		return;
 	port_timeouts_retry(disks, port);
-	if (!port->sweep_again && is_due(disks, port))
+	if (!port->sweep_again && (!port->iscsi || disks->poll_count == 0))
 		poll_state(disks, next_sdev(port));
 	if (port->sweep_again)
 		port->sweep_left = port->sdev_count;
@@ -79,21 +66,17 @@ static void sample(struct disks *disks, struct port *port)
 static int on_poll(sd_event_source *source, uint64_t now, void *userdata)
 {
 	struct disks *disks = userdata;
-	size_t polled = 0, iscsi_ports = 0;
+	size_t polled = 0;
 	bool sweeping = false, has_non_iscsi = false;
 	struct port *port;
 
 	list_for_each(port, &disks->table.ports, node) {
 		sweeping |= port->sweep_left > 0;
 		has_non_iscsi |= port->managed && !port->iscsi;
-		iscsi_ports += port->iscsi;
 	}
 	if (!sweeping) {
-		disks->poll_count += has_non_iscsi ? 1
-						   : ISCSI_POLL_DIVISOR -
-							     disks->poll_count % ISCSI_POLL_DIVISOR;
-		if (disks->poll_count >= MAX_OF(iscsi_ports, (size_t)ISCSI_POLL_DIVISOR))
-			disks->poll_count = 0;
+		disks->poll_count = has_non_iscsi ? (disks->poll_count + 1) % ISCSI_POLL_DIVISOR
+						  : 0;
 		list_for_each(port, &disks->table.ports, node)
 			sample(disks, port);
 	}

@@ -77,21 +77,3 @@ for lun in $luns $((luns + 1)); do
 	at_least "each path is checked twice after a LUN is added (SCSI commands)" $((commands / paths)) 5
 	at_most "each path gets few SCSI commands when a LUN is added" $((commands / paths)) 5
 done
-
-# With one LUN on each target, each path has a session.
-targets=8
-for ((n = 200; n < 200 + targets; n++)); do
-	lio_disk "d$n" 1
-	lio_target "$iqn-$n" 2 "d$n"
-done
-check "discovery of more targets" ctl portal refresh 10.0.1.2:3260
-for ((n = 200; n < 200 + targets; n++)); do
-	ctl login "$iqn-$n" >/dev/null || not_ok "login to more targets" "$iqn-$n"
-done
-nap 5
-start_trace
-nap 30
-end_trace
-# Each poll for LUN changes reads the state too. Without turns, each session would add 30 reads.
-at_most "many sessions take turns at polling the states of their disks (reads in a minute)" \
-	$(($(grep -cE '/[0-9]{1,2}:0:0:0/state"' "$work/trace.log") * 2 / (2 * targets + 2))) 35
