@@ -306,11 +306,12 @@ static void report_if_busy(struct netlink_session *session)
 {
 	const struct netlink_sessions *all = session->all;
 	const bool was_busy = session->was_busy;
+	const bool is_active = session->watch.traffic == WATCH_TRAFFIC_ACTIVE;
 	bool has_traffic;
 
-	session->was_busy = (session->watch.active || session->watch.ping != WATCH_PING_NONE) &&
+	session->was_busy = (is_active || session->watch.ping != WATCH_PING_NONE) &&
 			    has_commands(session);
-	session->active_samples = session->watch.active ? session->active_samples + 1 : 0;
+	session->active_samples = is_active ? session->active_samples + 1 : 0;
 	has_traffic = session->active_samples % TRAFFIC_SAMPLES == TRAFFIC_SAMPLES - 1;
 	if (((was_busy && session->was_busy) || has_traffic) && all->events->busy)
 		all->events->busy(all->owner, session->session_id);

@@ -10,7 +10,7 @@ void watch_start(struct connection_watch *watch, const struct plane_session_time
 		.liveness = { .tcp = tcp->send, .sampled_ms = now_ms, .planned_ms = now_ms },
 		.received_bytes = tcp->received_bytes,
 		.received_ms = now_ms,
-		.active = true,
+		.traffic = WATCH_TRAFFIC_ACTIVE,
 	};
 	watch_set_timeouts(watch, timers);
 }
@@ -65,8 +65,10 @@ void watch_add_sample(struct connection_watch *watch, const struct tcp_status *t
 	}
 	if (sent && watch->wait_start_ms == 0)
 		watch->wait_start_ms = find_wait_start(watch, tcp, now_ms);
-	watch->active = received || sent;
-	watch->drained &= !watch->active;
+	if (received || sent)
+		watch->traffic = WATCH_TRAFFIC_ACTIVE;
+	else if (watch->traffic == WATCH_TRAFFIC_ACTIVE)
+		watch->traffic = WATCH_TRAFFIC_QUIET;
 	iscsi_liveness_sample(&watch->liveness, &tcp->send, since_ms(watch), now_ms);
 }
 
@@ -76,13 +78,14 @@ static bool needs_ping(struct connection_watch *watch, const struct watch_querie
 {
 	const uint64_t now_ms = watch->liveness.sampled_ms;
 
-	if (!watch->drained && now_ms >= since_ms(watch) + quarter_ms(watch)) {
+	if (watch->traffic != WATCH_TRAFFIC_IDLE && now_ms >= since_ms(watch) + quarter_ms(watch)) {
 		if (watch->liveness.tcp.sending || queries->has_commands(owner)) {
 			watch->wait_start_ms = watch->wait_start_ms ?: now_ms - quarter_ms(watch);
 			return true;
 		}
 		watch->wait_start_ms = 0;
-		watch->drained = true;
+		if (watch->traffic == WATCH_TRAFFIC_QUIET)
+			watch->traffic = WATCH_TRAFFIC_IDLE;
 	}
 	if (now_ms < watch->received_ms + watch->nop_interval_ms)
 		return false;
@@ -100,7 +103,7 @@ static uint64_t next_idle_sample_ms(const struct connection_watch *watch)
 	const uint64_t quarter_at_ms = since_ms(watch) + quarter_ms(watch);
 	const uint64_t period_ms = MAX_OF(3 * quarter_ms(watch), UINT64_C(1));
 
-	if (watch->active)
+	if (watch->traffic == WATCH_TRAFFIC_ACTIVE)
 		return now_ms + iscsi_liveness_interval_ms(&watch->timers);
 	if (now_ms < quarter_at_ms)
 		return quarter_at_ms;

@@ -20,6 +20,12 @@ enum watch_ping {
 	WATCH_PING_SENT,      /* waiting for the response */
 };
 
+enum watch_traffic {
+	WATCH_TRAFFIC_ACTIVE, /* data moved between the last two samples, or is in flight */
+	WATCH_TRAFFIC_QUIET,  /* no data moved, but a command may be outstanding */
+	WATCH_TRAFFIC_IDLE,   /* no command was outstanding, and no data has moved since */
+};
+
 struct connection_watch {
 	struct iscsi_liveness liveness;
 	struct iscsi_liveness_timers timers;
@@ -29,8 +35,7 @@ struct connection_watch {
 	uint64_t wait_start_ms;  /* when the wait for a response began; 0: none is awaited */
 	uint64_t ping_ms;        /* when the ping was sent; valid in WATCH_PING_SENT */
 	enum watch_ping ping;
-	bool active;       /* data moved between the last two samples, or is in flight */
-	bool drained;      /* no command was outstanding, and no data has moved since */
+	enum watch_traffic traffic;
 	bool unresponsive; /* ISCSI_LIVENESS_UNRESPONSIVE */
 };
 
