@@ -22,6 +22,7 @@
 #pragma once
 
 #include <errno.h>
+#include <errno.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -78,10 +79,11 @@ struct plane_session_names {
 
 #define PLANE_RECOVERY_TIMEOUT_S 120 /* the kernel's default for recovery_tmo */
 /*
- * The recovery_tmo of a session whose disks are all in maps. Our limit: the I/O stall after a
- * failure while the daemon is not running.
+ * The shortest recovery_tmo of a session whose disks are all in maps. Our limit: the I/O stall
+ * after a failure while the daemon is not running.
  */
 #define PLANE_RECOVERY_MAPPED_S 6
+#define PLANE_RECOVERY_MAX_S 86400U /* the limit of the option recovery-timeout */
 
 /** Timeouts of a session. */
 struct plane_session_timers {
@@ -137,6 +139,12 @@ enum plane_down {
 	PLANE_DOWN_RECOVERY, /* no response to an abort or reset */
 };
 
+/** Returns true if a connection failed by a timeout or a loss of carrier. @fault may be NULL. */
+static inline bool plane_down_is_silent(enum plane_down reason, const struct fault *fault)
+{
+	return reason == PLANE_DOWN_TIMEOUT || (fault && fault->code == -ENETDOWN);
+}
+
 /** An Async Message from the target. RFC 7143, 11.9. */
 struct plane_async {
 	uint8_t event; /* 1: log out within parameter3 seconds; 4: renegotiate; 0: SCSI event */
@@ -164,6 +172,8 @@ struct plane_session_stats {
 	/* Kernel data plane: a disk in use without a map on a session with maps; "": none. */
 	char plain_disk[32];
 	uint32_t recovery_timeout_s; /* valid with plain_disk; UINT32_MAX: no timeout */
+	/* The recovery_tmo that another program had set when the connection failed; 0: none. */
+	uint32_t foreign_recovery_s;
 };
 
 /* ---- existing sessions and SCSI ports ---- */
@@ -338,16 +348,30 @@ enum plane_outside_change {
 };
 
 #define PLANE_DEV_LOSS_MAX_S 2147483647 /* multipath-tools' "infinity" */
+#define PLANE_FAST_IO_FAIL_OFF UINT32_MAX
 
 /** The options of [map] and [device] in pathd.conf that reach the data plane unchanged. */
 struct plane_map_options {
 	struct dsm_retries retries; /* engine only */
 	bool allow_direct_use;      /* kernel only: the LUN's disks may also be used directly */
-	bool partitions; /* kernel only: udev may create devices for the map's partitions */
-	/* Kernel only: the timeouts of Fibre Channel ports and of sessions that pathd does not own. */
-	uint32_t fast_io_fail_s; /* 0: do not change it */
-	uint32_t dev_loss_s;     /* 0: the default; raised to the time for which I/O is queued */
+	bool partitions;         /* kernel only: udev may create devices for the map's partitions */
+	uint32_t fast_io_fail_s; /* see fast-io-fail-tmo; 0: auto; or PLANE_FAST_IO_FAIL_OFF */
+	/* Kernel only. 0: the default; raised to the time for which I/O is queued. */
+	uint32_t dev_loss_s;
 };
+
+/**
+ * Returns the seconds for which a map with @options holds the unconfirmed writes of a failed
+ * session at least, or 0 if the map sets no minimum. As under multipathd, fast-io-fail-tmo
+ * overrides the session's recovery timeout unless it is off.
+ */
+static inline uint32_t plane_resend_delay_s(const struct plane_map_options *options,
+					    const struct plane_session_timers *timers)
+{
+	if (options->fast_io_fail_s == PLANE_FAST_IO_FAIL_OFF)
+		return timers->recovery_timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
+	return options->fast_io_fail_s;
+}
 
 /**
  * The map specification: all settings of a map. It owns no memory, so the manager and the data

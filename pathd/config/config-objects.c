@@ -364,8 +364,8 @@ static int set_login(struct config_object *declared, const char *key, const char
 
 /* Options of [map] that are inherited unless the section sets them. Each has a bit in config_object_map.overrides. */
 static const char *const override_keys[] = {
-	"verify-interval", "recovery-interval", "retry-count",     "retry-interval",
-	"reservation",     "partitions",        "no-path-timeout", "max-transfer",
+	"verify-interval", "recovery-interval", "retry-count",  "retry-interval",   "reservation",
+	"partitions",      "no-path-timeout",   "max-transfer", "fast-io-fail-tmo",
 };
 
 void config_object_apply_overrides(const struct config_object_map *map, struct config_map *config)
@@ -448,12 +448,9 @@ static int set_map(struct config_object *declared, const char *key, const char *
 		}
 	if (known)
 		return set_map_option(map, key, value, fault);
-	return fault_set(
-		fault, -EINVAL,
-		"%s: unknown option in [map %s]; valid options: name, use, policy, "
-		"failback, no-path, no-path-timeout, verify-interval, recovery-interval, "
-		"retry-count, retry-interval, partitions, max-transfer, reservation, reservation-key",
-		key, declared->name);
+	return fault_set(fault, -EINVAL,
+			 "%s: unknown option in [map %s]; see [map WWID] in pathd.conf(5)", key,
+			 declared->name);
 }
 
 int config_objects_set(struct config_objects *config_objects, const char *key, const char *value,

@@ -76,11 +76,13 @@ enum config_shared_portals {
 	CONFIG_SHARED_PORTALS_NO,
 };
 
+#define CONFIG_DRAIN_LOGIN_AUTO UINT32_MAX
+
 /** [session]: defaults for all sessions. Options of a portal, target or login take precedence. */
 struct config_session {
 	struct plane_session_timers timers;
-	uint32_t reinstate_timeout_ms; /* limits of a write drain; see dsm-drain.h */
-	uint32_t drain_login_timeout_ms;
+	uint32_t reinstate_timeout_ms;   /* limits of a write drain; see dsm-drain.h */
+	uint32_t drain_login_timeout_ms; /* or CONFIG_DRAIN_LOGIN_AUTO */
 	enum config_shared_portals shared_portals;
 	struct iscsi_offer offer;
 	uint32_t login_timeout_ms; /* for connect() plus the whole login */

@@ -122,8 +122,14 @@ static const struct option_word no_path_timeouts[] = {
 	{ NULL, 0 },
 };
 
+static const struct option_word drain_login_timeouts[] = {
+	{ "auto", CONFIG_DRAIN_LOGIN_AUTO },
+	{ NULL, 0 },
+};
+
 static const struct option_word fast_io_fails[] = {
-	{ "off", 0 },
+	{ "auto", 0 },
+	{ "off", PLANE_FAST_IO_FAIL_OFF },
 	{ NULL, 0 },
 };
 
@@ -265,10 +271,11 @@ const struct option option_table[] = {
 	  "then resends the writes, and an original write can still overwrite newer data. A longer "
 	  "time is safer, but stalls writes for longer. 0 disables the write drain.",
 	  LIVE },
-	{ "session", "drain-login-timeout",
-	  NUMBER(session.drain_login_timeout_ms, 0, 600000, QUANTITY_MS), "25s",
+	{ "session", "drain-login-timeout", OPTION_NUMBER, FIELD(session.drain_login_timeout_ms), 0,
+	  600000, QUANTITY_MS, drain_login_timeouts, "auto",
 	  "How long pathd waits for a write drain if the portal accepts connections but does not "
-	  "respond to the login. The time runs from the last response. It is at least "
+	  "respond to the login. The time runs from the last response. `auto` means 25 s, or the "
+	  "wait for an unreachable portal if that is longer. A number limits both. It is at least "
 	  "`reinstate-timeout`, and at most 230 s in the kernel data plane. LIO delays the login "
 	  "until the old writes have finished. If its disks can take longer, raise this option; "
 	  "otherwise such a write can overwrite newer data.",
@@ -408,11 +415,12 @@ const struct option option_table[] = {
 	  "space. If the target unmaps the LUN, a limit is cut to one minute.",
 	  LIVE },
 	{ "map", "fast-io-fail-tmo", OPTION_NUMBER, FIELD(map.plane.fast_io_fail_s), 1, 599,
-	  QUANTITY_S, fast_io_fails, "5s",
-	  "How long the kernel holds the I/O of a failed Fibre Channel, iSER or offload path "
-	  "before it is resent on another path, without a write drain. `off` leaves the kernel's "
-	  "setting unchanged. See howto/hardware.md.",
-	  KERNEL },
+	  QUANTITY_S, fast_io_fails, "auto",
+	  "How long the I/O of a failed path is held before it is resent without a write drain. "
+	  "On pathd's sessions, it raises `reinstate-timeout`, and `off` means the login's "
+	  "`recovery-timeout`. On Fibre Channel, iSER and offload paths, `auto` means 5 s, and "
+	  "`off` leaves the kernel's setting unchanged; see howto/hardware.md.",
+	  LIVE },
 	{ "map", "dev-loss-tmo", OPTION_NUMBER, FIELD(map.plane.dev_loss_s), 1,
 	  PLANE_DEV_LOSS_MAX_S, QUANTITY_S, dev_losses, "auto",
 	  "The minimum time for which the kernel keeps the disks of a failed Fibre Channel port; "

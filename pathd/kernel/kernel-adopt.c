@@ -134,7 +134,7 @@ static int adopt_iscsi(struct plane *plane, const struct plane_session_config *c
 	kernel_session_update_hold(plane, session, false);
 	if (!found->running) {
 		/* it is unknown how long the I/O has been held */
-		kernel_hold_begin(plane, session, 0);
+		kernel_hold_begin(plane, session, 0, true);
 		return 0;
 	}
 	session->state = KERNEL_SESSION_STARTING;

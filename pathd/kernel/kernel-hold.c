@@ -22,12 +22,10 @@
 #include "util/timer.h"
 
 /*
- * Our limits for the extensions: the first one, which doubles each time, and the longest. If the
- * daemon exits, I/O waits little longer than it already has. The kernel's five retries last for 4
- * minutes in total.
+ * Our limit: extensions last until 16, 48, 112 and 240 s after the failure. If the daemon exits, I/O
+ * waits little longer than it already has, and the kernel's five retries last for 4 minutes.
  */
-#define HOLD_EXTEND_S 16
-#define HOLD_EXTEND_MAX_S 128
+#define HOLD_EXTEND_S 16U
 #define HOLD_MARGIN_MS 1500U   /* extend this early, so that a busy daemon is still in time */
 #define THROTTLE_AFTER_MS 1000 /* our limit: throttle a LUN if its barrier takes longer */
 
@@ -36,16 +34,34 @@ static uint64_t now_ms(const struct plane *plane)
 	return loop_now_ms(sd_event_source_get_event(plane->hold_timer));
 }
 
+/* Returns the recovery_tmo with which no map resends a write too early while no daemon runs. */
+static uint32_t timeout_for_maps(struct plane *plane, const struct kernel_session *session)
+{
+	uint32_t timeout_s = PLANE_RECOVERY_MAPPED_S;
+	const struct disk *disk;
+
+	disks_for_each(disk, plane->disks, &session->port) {
+		const struct kernel_path *path =
+			dm_path_of_lun(plane->kernel_maps, session->session_id, disk->lun, NULL);
+
+		if (path)
+			timeout_s = MAX_OF(timeout_s, plane_resend_delay_s(&path->map->spec.options,
+									   &session->timers));
+	}
+	return timeout_s;
+}
+
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
 {
-	const uint32_t plain_s = session->recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
-	const uint32_t mapped_s = session->plain.disk[0]
-					  ? MAX_OF(plain_s, (uint32_t)PLANE_RECOVERY_MAPPED_S)
-					  : PLANE_RECOVERY_MAPPED_S;
+	const uint32_t maps_s = session->mapped ? timeout_for_maps(plane, session) : 0;
+	uint32_t plain_s = 0;
 
+	if (session->plain.timeout_s == maps_s) /* the adopted value was meant for the maps */
+		session->plain.timeout_s = 0;
+	if (!session->mapped || session->plain.disk[0])
+		plain_s = session->timers.recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
 	session->manages_timeout = true;
-	netlink_sessions_hold(plane->kernel_sessions, session->session_id,
-			      session->mapped ? mapped_s : plain_s);
+	netlink_sessions_hold(plane->kernel_sessions, session->session_id, MAX_OF(maps_s, plain_s));
 }
 
 uint32_t kernel_hold_timeout(const struct plane *plane, const struct kernel_session *session)
@@ -258,18 +274,33 @@ void kernel_hold_failed(struct plane *plane, const struct kernel_session *sessio
 		plane->events->session_hold_failed(plane->owner, session->session_id, fault);
 }
 
+/* The first extension covers the whole wait of iscsid, in case the daemon exits during the drain. */
+static uint32_t next_extension_s(struct plane *plane, const struct kernel_session *session,
+				 uint64_t now)
+{
+	const uint32_t elapsed_s = (uint32_t)((now - session->hold.since_ms) / 1000);
+	const uint32_t foreign_s = netlink_sessions_foreign_timeout(plane->kernel_sessions,
+								    session->session_id);
+	const uint32_t least_s = session->timers.nop_timeout_ms / 1000 +
+				 MAX_OF(timeout_for_maps(plane, session), foreign_s);
+	uint32_t end_s = HOLD_EXTEND_S;
+
+	while (end_s < least_s || end_s < elapsed_s + PLANE_RECOVERY_MAPPED_S)
+		end_s = 2 * end_s + HOLD_EXTEND_S;
+	return end_s - elapsed_s;
+}
+
 /*
  * Extends the hold only for a mapped session. Disks that are used directly keep their own timeout,
  * but the session is checked again because it may still get a map.
  */
 static void extend_hold(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
-	const uint32_t more_s = session->mapped ? session->hold.extend_s : PLANE_RECOVERY_MAPPED_S;
+	const uint32_t more_s = session->mapped ? next_extension_s(plane, session, now)
+						: PLANE_RECOVERY_MAPPED_S;
 
-	if (session->mapped) {
+	if (session->mapped)
 		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, more_s);
-		session->hold.extend_s = MIN_OF(2 * more_s, (uint32_t)HOLD_EXTEND_MAX_S);
-	}
 	session->hold.drain_until_ms = now + more_s * 1000ULL;
 }
 
@@ -339,8 +370,12 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session *session,
 				      uint32_t kernel_s)
 {
+	const uint32_t foreign_s = netlink_sessions_foreign_timeout(plane->kernel_sessions,
+								    session->session_id);
 	uint32_t hold_s;
 
+	if (foreign_s > 0)
+		kernel_s = MIN_OF(kernel_s, foreign_s);
 	session->hold.reasons &= ~IO_HOLD_PLAIN_DISK;
 	kernel_plain_disks_check(plane, session);
 	kernel_hold_update_timeout(plane, session);
@@ -353,7 +388,8 @@ static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session
 	return hold_s;
 }
 
-void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s)
+void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s,
+		       bool silent)
 {
 	const bool adopted = kernel_s == 0;
 	const uint64_t now = now_ms(plane);
@@ -368,9 +404,10 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 		kernel_hold_end_drain(plane, session);
 		return;
 	}
-	session->hold.extend_s = HOLD_EXTEND_S;
+	session->hold.since_ms = now;
 	session->hold.drain_until_ms = now + kernel_s * 1000ULL;
-	if (kernel_s == 0)
+	/* pathd detects a silent failure before the kernel would, so the timer has started early. */
+	if (kernel_s == 0 || (silent && session->mapped && !session->plain.disk[0]))
 		extend_hold(plane, session, now);
 	timer_set_earlier(plane->hold_timer, session->hold.drain_until_ms - HOLD_MARGIN_MS);
 }

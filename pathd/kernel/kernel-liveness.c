@@ -97,7 +97,7 @@ void kernel_liveness_on_release(struct plane *plane, struct kernel_session *sess
 	if (session->resends_until_ms == UINT64_MAX)
 		session->resends_until_ms =
 			loop_now_ms(sd_event_source_get_event(plane->hold_timer)) +
-			session->command_s * 1000ULL;
+			session->timers.command_timeout_ms;
 }
 
 /*

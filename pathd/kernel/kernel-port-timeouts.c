@@ -12,8 +12,9 @@
 
 #include "base/array.h"
 
-#define DEV_LOSS_DEFAULT_S 600U /* as in multipath.conf(5) */
-#define DEV_LOSS_MARGIN_S 5     /* our limit: the no-path timer must expire first */
+#define FAST_IO_FAIL_DEFAULT_S 5 /* as in multipath.conf(5) */
+#define DEV_LOSS_DEFAULT_S 600U  /* likewise */
+#define DEV_LOSS_MARGIN_S 5      /* our limit: the no-path timer must expire first */
 
 /* As under multipathd, the disks of a lost port remain at least as long as the map queues I/O. */
 static uint32_t dev_loss_of(const struct plane_map_spec *spec)
@@ -21,7 +22,8 @@ static uint32_t dev_loss_of(const struct plane_map_spec *spec)
 	const struct plane_map_options *options = &spec->options;
 	const uint32_t least_s = options->dev_loss_s ?: DEV_LOSS_DEFAULT_S;
 
-	if (options->fast_io_fail_s == 0) /* then dev_loss_tmo is what delays the failover */
+	/* Without fast_io_fail_tmo, dev_loss_tmo is what delays the failover. */
+	if (options->fast_io_fail_s == PLANE_FAST_IO_FAIL_OFF)
 		return options->dev_loss_s;
 	switch (spec->no_path) {
 	case PLANE_NO_PATH_QUEUE:
@@ -53,12 +55,13 @@ static bool combine_maps(const struct plane *plane, uint32_t session_id,
 	bool listed = false;
 
 	list_for_each(map, &plane->kernel_maps->all, node) {
-		const uint32_t fast_s = map->spec.options.fast_io_fail_s;
+		const uint32_t fast_s = map->spec.options.fast_io_fail_s ?: FAST_IO_FAIL_DEFAULT_S;
 
 		if (!lists_session(map, session_id))
 			continue;
 		listed = true;
-		if (fast_s != 0 && (out->fast_io_fail_s == 0 || fast_s < out->fast_io_fail_s))
+		if (fast_s != PLANE_FAST_IO_FAIL_OFF &&
+		    (out->fast_io_fail_s == 0 || fast_s < out->fast_io_fail_s))
 			out->fast_io_fail_s = fast_s;
 		out->dev_loss_s = MAX_OF(out->dev_loss_s, dev_loss_of(&map->spec));
 	}

@@ -107,22 +107,25 @@ static uint32_t whole_seconds(uint64_t ms)
 	return (uint32_t)((ms + 999) / 1000);
 }
 
-/* Error handling gets time for an abort and, if allowed, for a LUN reset. */
 void kernel_session_set_timeouts(struct kernel_session *session,
 				 const struct plane_session_timers *timers, bool lun_reset)
 {
 	session->lun_reset = lun_reset;
-	session->recovery_timeout_s = timers->recovery_timeout_s;
-	session->command_s = whole_seconds(timers->command_timeout_ms);
-	session->recover_s = whole_seconds((uint64_t)timers->abort_timeout_ms * (1 + lun_reset));
+	session->timers = *timers;
 }
 
 static void apply_timeouts(struct plane *plane, struct kernel_session *session)
 {
+	const struct plane_session_timers *timers = &session->timers;
+	/* Error handling gets time for an abort and, if allowed, for a LUN reset. */
+	const uint64_t recover_ms = (uint64_t)timers->abort_timeout_ms * (1 + session->lun_reset);
+
 	if (session->kind == PLANE_FOUND_ISCSI && session->has_port)
-		disks_timeouts(plane->disks, &session->port, session->command_s,
-			       session->recover_s);
-	if (session->manages_timeout)
+		disks_timeouts(plane->disks, &session->port,
+			       whole_seconds(timers->command_timeout_ms),
+			       whole_seconds(recover_ms));
+	/* A lower value would restart the kernel's timer, so it waits for the next login. */
+	if (session->manages_timeout && !kernel_session_is_draining(session))
 		kernel_hold_update_timeout(plane, session);
 }
 
@@ -148,7 +151,8 @@ void kernel_session_down(struct plane *plane, struct kernel_session *session,
 	list_remove(&session->burst_node);
 	kernel_maps_fail_session(plane, session_id);
 	kernel_liveness_on_down(plane, session, reason);
-	kernel_hold_begin(plane, session, kernel_hold_timeout(plane, session));
+	kernel_hold_begin(plane, session, kernel_hold_timeout(plane, session),
+			  plane_down_is_silent(reason, fault));
 	kernel_commands_release(plane, session);
 	kernel_teardown_on_down(plane, session_id);
 	plane->events->session_down(plane->owner, session_id, session->nexus, reason, fault);

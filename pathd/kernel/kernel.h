@@ -59,7 +59,7 @@ enum kernel_hold_reason {
 struct kernel_hold {
 	unsigned int reasons; /* enum kernel_hold_reason */
 	uint64_t drain_until_ms; /* WRITE_DRAIN: when the kernel's timer expires unless it is extended */
-	uint32_t extend_s;       /* WRITE_DRAIN: length of the next extension */
+	uint64_t since_ms;       /* WRITE_DRAIN: when it began */
 	uint64_t plain_until_ms; /* PLAIN_DISK: when the recovery timeout ends */
 };
 
@@ -81,11 +81,9 @@ struct kernel_session {
 	bool logging_in;       /* login PDUs are passing through the kernel */
 	struct disk_port port; /* valid with has_port */
 	bool lun_reset;        /* as configured */
-	uint32_t command_s;    /* command timeout of its disks */
-	uint32_t recover_s;    /* time limit for the kernel's error handling after a timeout */
 	bool mapped;           /* a loaded table uses one of its disks */
 	bool manages_timeout;  /* pathd has chosen its recovery_tmo, and keeps it up to date */
-	uint32_t recovery_timeout_s; /* see struct plane_session_timers */
+	struct plane_session_timers timers;
 	struct kernel_plain_disks plain;
 	bool unresponsive; /* see kernel-liveness.c */
 	/* after a timeout: until when its I/O may be resent; UINT64_MAX while the I/O is held */
@@ -225,9 +223,10 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session);
 /**
  * Starts holding the I/O of a failed session. @kernel_s is how long the kernel holds it without an
- * extension, or 0 if that is unknown.
+ * extension, or 0 if that is unknown. @silent: see plane_down_is_silent().
  */
-void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s);
+void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s,
+		       bool silent);
 /** Clears IO_HOLD_WRITE_DRAIN. Without another reason, that releases the I/O to the maps. */
 void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session);
 /** Clears IO_HOLD_PLAIN_DISK without a release, because the kernel resends the I/O after a login. */

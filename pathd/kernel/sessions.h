@@ -143,6 +143,12 @@ void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_i
 uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
 					   uint32_t session_id);
 /**
+ * Returns the recovery_tmo that the kernel used at the last failure, if another program had set it
+ * through sysfs, and otherwise 0. The result is at most PLANE_RECOVERY_MAX_S.
+ */
+uint32_t netlink_sessions_foreign_timeout(const struct netlink_sessions *sessions,
+					  uint32_t session_id);
+/**
  * Sets the hold time for the I/O of a session that has already failed. It expires @hold_s from now,
  * regardless of earlier values, and 0 fails the I/O immediately. Each call uses up one of the
  * kernel's five retries for that I/O.

@@ -251,11 +251,12 @@ static struct write_drain_loss describe_loss(const struct session *session, enum
 	const struct manager *manager = session->nexus.manager;
 	struct plane_session_stats stats = { 0 };
 
-	if (reason != PLANE_DOWN_TIMEOUT)
-		return (struct write_drain_loss){ .portal_reachable = !fault ||
-								      fault->code != -ENETDOWN };
 	manager->setup.plane_ops->session_stats(manager->plane, session->nexus.id, &stats);
-	return (struct write_drain_loss){ .unresponsive_ms = stats.unresponsive_ms };
+	return (struct write_drain_loss){
+		.foreign_recovery_s = stats.foreign_recovery_s,
+		.portal_reachable = !plane_down_is_silent(reason, fault),
+		.unresponsive_ms = reason == PLANE_DOWN_TIMEOUT ? stats.unresponsive_ms : 0,
+	};
 }
 
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,

@@ -156,8 +156,9 @@ struct write_drain_status {
 struct write_drain_status write_drain_status(const struct map *map);
 /** How a connection has failed. All zero if that is not known. */
 struct write_drain_loss {
-	uint32_t unresponsive_ms; /* how long it had awaited a response before it timed out */
-	bool portal_reachable;    /* it did not time out or lose its carrier */
+	uint32_t foreign_recovery_s; /* see struct plane_session_stats */
+	uint32_t unresponsive_ms;    /* how long it had awaited a response before it timed out */
+	bool portal_reachable;       /* it did not time out or lose its carrier */
 };
 /** Starts or extends the write drain after @nexus has failed, if it had unacknowledged writes. */
 void write_drain_begin(struct session *session, uint32_t nexus, struct write_drain_loss loss);

@@ -19,6 +19,7 @@
 #include "util/log.h"
 #include "util/timer.h"
 
+#define DRAIN_LOGIN_MS 25000U /* our limit: below the 30 s disk timeout of a virtual machine */
 #define DRAIN_TOTAL_MS 240000 /* our limit: it applies even if the target responds */
 #define WARN_AFTER_MS 10000   /* our limit: a longer drain causes a warning */
 
@@ -26,18 +27,41 @@ _Static_assert(STORE_GROUP_UNKNOWN == DSM_DRAIN_GROUP_UNKNOWN &&
 		       STORE_GROUP_SEVERAL == DSM_DRAIN_GROUP_SEVERAL,
 	       "open-nexus records store dsm_drain.portal_group");
 
+/*
+ * An unconfirmed write is resent no earlier than under iscsid and multipathd. They wait for the
+ * recovery timeout, and on a silent connection first for a NOP-Out to time out.
+ */
 static struct dsm_drain_limits limits_of(const struct write_drain *drain)
 {
 	const struct config_session *config = &drain->manager->setup.config->session;
-
-	return (struct dsm_drain_limits){
-		.reinstate_ms = config->reinstate_timeout_ms,
+	const uint32_t delay_ms = drain->resend_delay_s * 1000;
+	struct dsm_drain_limits limits = {
+		.reinstate_ms = MAX_OF(config->reinstate_timeout_ms, delay_ms),
 		.login_ms = config->drain_login_timeout_ms,
 		.total_ms = DRAIN_TOTAL_MS,
 		.hold_ms = drain->released ? 0 : drain->manager->setup.plane_ops->holds_unacked_ms,
-		/* iscsid also waits for a NOP-Out to time out, and then for its recovery timeout. */
-		.unreachable_ms = config->timers.nop_timeout_ms + config->reinstate_timeout_ms,
 	};
+
+	limits.unreachable_ms = drain->timers.nop_timeout_ms + limits.reinstate_ms;
+	if (limits.login_ms == CONFIG_DRAIN_LOGIN_AUTO)
+		limits.login_ms = MAX_OF(DRAIN_LOGIN_MS, limits.unreachable_ms);
+	if (limits.hold_ms > 0 && delay_ms > 0)
+		limits.hold_ms = MAX_OF(limits.hold_ms, drain->timers.nop_timeout_ms + delay_ms);
+	return limits;
+}
+
+/* After a restart of pathd, a map can appear later than the drain of its LUN. */
+static void update_limits(struct write_drain *drain)
+{
+	if (drain->session)
+		drain->timers = session_timers(drain->session);
+	for (size_t i = 0; i < drain->count; i++) {
+		const struct map *map = drain_map(drain, &drain->luns[i]);
+		const uint32_t delay_s =
+			map ? plane_resend_delay_s(&map->config->plane, &drain->timers) : 0;
+
+		drain->resend_delay_s = MAX_OF(drain->resend_delay_s, delay_s);
+	}
 }
 
 uint32_t session_portal_group(const struct session *session)
@@ -282,16 +306,22 @@ static void warn_unconfirmed(const struct write_drain *drain, const struct uncon
 static void warn_timed_out(const struct write_drain *drain, const struct dsm_drain_lun *lun,
 			   const struct unconfirmed_maps *maps)
 {
+	const bool is_raised = limits_of(drain).reinstate_ms >
+			       drain->manager->setup.config->session.reinstate_timeout_ms;
 	const char *why = "the portal group is unreachable, or rejects the login or command that "
-			  "would confirm their completion (reinstate-timeout)";
+			  "would confirm their completion";
+	const char *option = is_raised ? " (fast-io-fail-tmo)" : " (reinstate-timeout)";
 	char text[320];
 
-	if (lun->wait == DSM_DRAIN_FOR_LOGIN)
-		why = "the target does not respond to the login (drain-login-timeout)";
-	else if (lun->wait == DSM_DRAIN_FOR_BARRIER)
+	if (lun->wait == DSM_DRAIN_FOR_LOGIN) {
+		why = "the target does not respond to the login";
+		option = " (drain-login-timeout)";
+	} else if (lun->wait == DSM_DRAIN_FOR_BARRIER) {
 		why = "the target has not confirmed their completion";
-	snprintf(text, sizeof(text), "after %llu ms, %s",
-		 (unsigned long long)(manager_now_ms(drain->manager) - lun->since_ms), why);
+		option = "";
+	}
+	snprintf(text, sizeof(text), "after %llu ms, %s%s",
+		 (unsigned long long)(manager_now_ms(drain->manager) - lun->since_ms), why, option);
 	warn_unconfirmed(drain, maps, text);
 }
 
@@ -384,6 +414,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	const bool waits = session && (write_drain_login_running(drain) || !session->nexus.wanted);
 	struct tick tick = { .wake_ms = UINT64_MAX };
 
+	update_limits(drain);
 	drain_release(drain);
 	tick_luns(drain, &tick);
 	if (tick.expired)
@@ -548,6 +579,7 @@ static struct write_drain *drain_new(struct manager *manager, uint32_t portal_gr
 		return NULL;
 	}
 	drain->manager = manager;
+	drain->timers = manager->setup.config->session.timers;
 	drain->machine.portal_group = portal_group;
 	list_append(&manager->sessions->write_drains, &drain->node);
 	start_wait(drain, &drain->lun_list);
@@ -590,6 +622,8 @@ static void on_connection_lost(struct write_drain *drain, struct write_drain_los
 		.unresponsive_ms = loss.unresponsive_ms,
 	};
 
+	drain->resend_delay_s = MAX_OF(drain->resend_delay_s, loss.foreign_recovery_s);
+	update_limits(drain);
 	drain->portal_reachable = loss.portal_reachable;
 	drain->portal_responded = false;
 	drain->other_portal.count = 0;

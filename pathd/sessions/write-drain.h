@@ -58,8 +58,11 @@ struct write_drain {
 	uint32_t session_id;
 	uint32_t nexus; /* failed nexus, including all earlier ones; 0: only a previous daemon's */
 	struct dsm_drain machine;
-	bool portal_reachable; /* see struct write_drain_loss */
-	bool portal_responded; /* its own portal has accepted or refused a connection since */
+	/* Inputs of the time limits. They remain when the session or a map is removed. */
+	struct plane_session_timers timers;
+	uint32_t resend_delay_s; /* the longest of the maps and the kernel session; 0: none */
+	bool portal_reachable;   /* see struct write_drain_loss */
+	bool portal_responded;   /* its own portal has accepted or refused a connection since */
 	bool logged_in; /* the last login at its own portal succeeded, to send the barriers only */
 	bool released;  /* kernel data plane: the held I/O was returned to the blocked maps */
 	bool reported;  /* the warning about a long drain was emitted */

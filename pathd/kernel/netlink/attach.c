@@ -24,7 +24,7 @@ void connection_prepare(int fd, const struct plane_session_timers *timers)
 	const int on = 1, probes = KEEPALIVE_PROBES;
 	const int path_s = (int)MAX_OF(timers->path_timeout_ms / 1000, 1U);
 	const int idle_s = (int)MAX_OF(timers->nop_interval_ms / 1000, 1U);
-	const unsigned int user_timeout_ms = parameters_kernel_timeout_ms(timers);
+	const unsigned int user_timeout_ms = parameters_silence_ms(timers);
 
 	/*
 	 * The options stay in effect when the kernel takes the socket. None is essential: ignore
@@ -126,6 +126,7 @@ static void run_start(struct netlink_session_job *job)
 
 	job_run_batch(job);
 	if (job->result == 0) {
+		hold_restore(job);
 		record_socket(job);
 		return;
 	}
@@ -277,6 +278,8 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 	session->names = *config->names;
 	session->timers = config->timers;
 	job->run = run_start;
+	job->hold_s = session->hold_s;
+	job->foreign_hold_s = session->foreign_hold_s;
 	job->sid = session->sid;
 	job->fd = take_fd(fd);
 	parameters_add_names(&job->batch, session->sid, config->names, negotiated);

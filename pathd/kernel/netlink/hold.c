@@ -4,6 +4,10 @@
  * value only when the connection fails; a running timer does not change. To apply a new value to a
  * failed session, pathd therefore starts the connection and immediately stops it again. An
  * unconnected socket is enough for that, so it works without a network.
+ *
+ * Once a program such as multipathd has written recovery_tmo in sysfs, the kernel ignores values
+ * from netlink. pathd then writes sysfs between the start and the stop, and restores that program's
+ * value after the next login.
  */
 #include "session.h"
 
@@ -12,23 +16,100 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
+
+/* Returns true if the kernel has ignored the value that @job has just set through netlink. */
+static bool is_overridden(const struct netlink_session_job *job)
+{
+	return sysfs_read_recovery_timeout(job->sid) != job->hold_s;
+}
+
+/*
+ * The kernel sends the held I/O as soon as the connection starts. On an unconnected socket that
+ * fails the session again, and sysfs rejects the write. So connect @fd to a loopback socket that
+ * nothing reads. Returns that socket, or -1.
+ */
+static int connect_to_sink(int fd)
+{
+	struct sockaddr_in address = { .sin_family = AF_INET,
+				       .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	cleanup(closep) int sink = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	socklen_t length = sizeof(address);
+
+	if (sink < 0 || bind(sink, (struct sockaddr *)&address, length) < 0 ||
+	    listen(sink, 1) < 0 || getsockname(sink, (struct sockaddr *)&address, &length) < 0 ||
+	    (connect(fd, (struct sockaddr *)&address, length) < 0 && errno != EINPROGRESS))
+		return -1;
+	return take_fd(&sink);
+}
+
+static void flush_batch(struct netlink_session_job *job)
+{
+	job_run_batch(job);
+	job->batch.length = 0;
+	job->batch.count = 0;
+}
+
+static void restart_through_sysfs(struct netlink_session_job *job, int fd)
+{
+	int sink = connect_to_sink(fd);
+	int result;
+
+	netlink_bind(&job->batch, job->sid, fd);
+	netlink_start(&job->batch, job->sid);
+	flush_batch(job);
+	result = job->result ?: sysfs_write_recovery_timeout(job->sid, job->hold_s);
+	netlink_stop(&job->batch, job->sid, NETLINK_STOP_RECOVER);
+	flush_batch(job);
+	closep(&sink);
+	if (result < 0)
+		job->result = fault_set(&job->fault, result,
+					"cannot set recovery_tmo of kernel session %u: %s",
+					job->sid, strerror(-result));
+}
 
 static void run_restart_timer(struct netlink_session_job *job)
 {
-	cleanup(closep) int unconnected = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	cleanup(closep) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-	if (unconnected < 0) {
+	if (fd < 0) {
 		job->result = fault_set(&job->fault, -errno, "cannot create a socket: %s",
 					strerror(errno));
 		return;
 	}
 	netlink_stop(&job->batch, job->sid, NETLINK_STOP_RECOVER);
 	netlink_set_number(&job->batch, job->sid, NETLINK_RECOVERY_TIMEOUT, job->hold_s);
-	netlink_bind(&job->batch, job->sid, unconnected);
+	flush_batch(job);
+	if (is_overridden(job)) {
+		restart_through_sysfs(job, fd);
+		return;
+	}
+	netlink_bind(&job->batch, job->sid, fd);
 	netlink_start(&job->batch, job->sid);
 	netlink_stop(&job->batch, job->sid, NETLINK_STOP_RECOVER);
-	job_run_batch(job);
+	flush_batch(job);
+}
+
+void hold_restore(const struct netlink_session_job *job)
+{
+	if (is_overridden(job))
+		sysfs_write_recovery_timeout(job->sid, job->foreign_hold_s ?: job->hold_s);
+}
+
+void hold_read_foreign(struct netlink_session *session)
+{
+	const uint32_t found_s = sysfs_read_recovery_timeout(session->sid);
+
+	session->foreign_hold_s = found_s == session->hold_s ? 0 : found_s;
+}
+
+uint32_t netlink_sessions_foreign_timeout(const struct netlink_sessions *sessions,
+					  uint32_t session_id)
+{
+	const struct netlink_session *session = netlink_session_find(sessions, session_id);
+
+	return session ? MIN_OF(session->foreign_hold_s, PLANE_RECOVERY_MAX_S) : 0;
 }
 
 static void on_timer_restarted(struct netlink_session *session, struct netlink_session_job *job)

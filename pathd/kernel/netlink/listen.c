@@ -72,6 +72,10 @@ static void on_error(struct netlink_session *session, uint32_t number)
 	session->counters.digest_errors += error->digest;
 	session->counters.aborts += error->recovery;
 	session->destroy_pending |= error->fatal;
+	/* Without the socket, only the kernel's ping timeout shows how long the target was silent. */
+	if (error->reason == PLANE_DOWN_TIMEOUT && session->state == NETLINK_SESSION_UP &&
+	    session->fd < 0)
+		session->watch.liveness.dead_after_ms = parameters_silence_ms(&session->timers);
 	fault_set(&fault, code, "%s", error->text);
 	netlink_session_lost(session, error->reason, &fault);
 }

@@ -53,6 +53,7 @@ void connection_close(struct netlink_session *session)
 	const struct sockaddr unspecified = { .sa_family = AF_UNSPEC };
 
 	netlink_session_stop_timer(session);
+	hold_read_foreign(session);
 	if (session->fd < 0)
 		return;
 	save_counters(session);

@@ -94,7 +94,7 @@ void parameters_add_timers(struct netlink_batch *batch, uint32_t sid,
 	netlink_set_number(batch, sid, NETLINK_LUN_RESET_TIMEOUT, abort_s);
 	netlink_set_number(batch, sid, NETLINK_TARGET_RESET_TIMEOUT, abort_s);
 	netlink_set_number(batch, sid, NETLINK_PING_TIMEOUT,
-			   whole_seconds(parameters_kernel_timeout_ms(timers)));
+			   whole_seconds(parameters_silence_ms(timers) - timers->nop_interval_ms));
 	netlink_set_number(batch, sid, NETLINK_RECEIVE_TIMEOUT,
 			   whole_seconds(timers->nop_interval_ms));
 }

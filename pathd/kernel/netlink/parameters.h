@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/array.h"
 #include "message.h"
 #include "pathd/plane.h"
 
@@ -67,10 +68,12 @@ void parameters_add_negotiated(struct netlink_batch *batch, uint32_t sid,
 bool parameters_optional(const struct netlink_batch *batch, size_t index, int result);
 
 /**
- * Return the timeout for the kernel's own pings and for TCP. They detect a failure while the daemon
- * is not running, so they expire later than path-timeout: by default after 5 s, as under iscsid.
+ * Return how long a connection can be silent before the kernel's own pings or TCP fail it. They
+ * detect a failure while the daemon is not running, so they expire later than path-timeout: by
+ * default after 10 s, as under iscsid. An earlier failure would cause an earlier resend of writes.
  */
-static inline uint32_t parameters_kernel_timeout_ms(const struct plane_session_timers *timers)
+static inline uint32_t parameters_silence_ms(const struct plane_session_timers *timers)
 {
-	return timers->path_timeout_ms + 4000;
+	return MAX_OF(timers->nop_interval_ms + timers->path_timeout_ms + 4000,
+		      timers->nop_timeout_ms);
 }

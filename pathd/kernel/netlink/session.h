@@ -61,6 +61,7 @@ struct netlink_session {
 	struct plane_session_names names;
 	struct plane_session_timers timers;
 	uint32_t hold_s;
+	uint32_t foreign_hold_s;          /* see netlink_sessions_foreign_timeout() */
 	uint64_t releasing_ms;            /* when a release of held I/O was last seen in progress */
 	struct netlink_session_loss loss; /* failure during STARTING */
 	struct netlink_session_login login;
@@ -103,6 +104,7 @@ struct netlink_session_job {
 	uint32_t sid;
 	uint32_t host;
 	uint32_t hold_s;
+	uint32_t foreign_hold_s;
 	int fd; /* owned by the job; -1 if none */
 	unsigned int interface;
 	enum sysfs_session state;
@@ -185,6 +187,10 @@ void netlink_session_stop_timer(struct netlink_session *session);
  * @shorter: the value decreased, so apply it also to the I/O that the kernel is holding now
  */
 void hold_apply(struct netlink_session *session, bool shorter);
+/** Record whether the kernel's recovery_tmo differs from ->hold_s. Call it when a connection fails. */
+void hold_read_foreign(struct netlink_session *session);
+/** After START_CONN, undo what an outage wrote to recovery_tmo in sysfs. Executor thread only. */
+void hold_restore(const struct netlink_session_job *job);
 
 /* ---- attach.c ---- */
 

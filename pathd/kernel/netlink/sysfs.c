@@ -225,13 +225,22 @@ static void read_negotiated(uint32_t sid, struct iscsi_negotiated *negotiated,
 	negotiated->portal_group = address->tag;
 }
 
-static uint32_t read_recovery_timeout(uint32_t sid)
+uint32_t sysfs_read_recovery_timeout(uint32_t sid)
 {
 	char text[32];
 
 	if (read_session(sid, "recovery_tmo", text, sizeof(text)) < 0)
 		return 0;
 	return strcmp(text, "off") == 0 ? UINT32_MAX : (uint32_t)strtoul(text, NULL, 10);
+}
+
+int sysfs_write_recovery_timeout(uint32_t sid, uint32_t timeout_s)
+{
+	char path[PATH_SIZE], text[16];
+
+	snprintf(path, sizeof(path), SESSIONS "/session%u/recovery_tmo", sid);
+	snprintf(text, sizeof(text), "%u", timeout_s);
+	return text_file_write(path, timeout_s == UINT32_MAX ? "off" : text);
 }
 
 int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details *out)
@@ -246,7 +255,7 @@ int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details 
 	};
 	if (!find_host(sid, &out->host) || !is_software(out->host))
 		return -ENOENT;
-	out->hold_s = read_recovery_timeout(sid);
+	out->hold_s = sysfs_read_recovery_timeout(sid);
 	out->local_port = (uint16_t)connection_number(sid, "local_port");
 	read_connection(sid, "address", out->peer, sizeof(out->peer));
 	snprintf(out->found.peer_address, sizeof(out->found.peer_address), "%s", out->peer);

@@ -23,6 +23,15 @@ enum sysfs_session {
 
 enum sysfs_session sysfs_session_state(uint32_t sid);
 
+/** Return recovery_tmo in seconds: UINT32_MAX if it is off, 0 if it cannot be read. Never blocks. */
+uint32_t sysfs_read_recovery_timeout(uint32_t sid);
+
+/**
+ * Write recovery_tmo. The kernel then ignores values from netlink for the rest of the session's
+ * life. Returns 0 or a negative errno, which is -EBUSY unless the connection is started.
+ */
+int sysfs_write_recovery_timeout(uint32_t sid, uint32_t timeout_s);
+
 /** Return whether a stopped session has a recovery_tmo of 0, but has not failed its I/O yet. */
 bool sysfs_release_is_pending(uint32_t sid);
 

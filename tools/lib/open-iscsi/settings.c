@@ -15,9 +15,16 @@ struct row {
 	const char *option;   /* NULL if pathd has none */
 	uint32_t factor;      /* for a number; 1000 converts seconds to milliseconds */
 	uint32_t lead;        /* subtracted from the number, but not below 1 */
+	bool is_silence;      /* the option gets silence_s(), which depends on other keys too */
 	const char *same; /* without an option: the values that match pathd's behaviour, or ANY */
 	const char *reason;
 };
+
+#define ABORT_TIMEOUT "node.session.err_timeo.abort_timeout"
+#define NOOP_INTERVAL "node.conn[0].timeo.noop_out_interval"
+#define NOOP_TIMEOUT "node.conn[0].timeo.noop_out_timeout"
+#define DEFAULT_SILENCE_S 10
+#define SCSI_TIMEOUT_S 30 /* the kernel's default for a disk */
 
 #define ANY "*"
 #define WORD(name) .option = (name)
@@ -34,12 +41,12 @@ static const struct row rows[] = {
 	{ "node.session.queue_depth", "32", NUMBER("lun-queue-depth") },
 	{ "node.session.scan", "auto", WORD("scan") },
 	{ "node.session.timeo.replacement_timeout", "120", NUMBER("recovery-timeout") },
-	{ "node.session.err_timeo.abort_timeout", "15", SECONDS("abort-timeout") },
+	{ ABORT_TIMEOUT, "15", SECONDS("abort-timeout") },
 	{ "node.conn[0].timeo.login_timeout", "15 30", SECONDS("login-timeout") },
-	{ "node.conn[0].timeo.noop_out_interval", "5", SECONDS("nop-interval") },
-	{ "node.conn[0].timeo.noop_out_timeout", "5", SECONDS("nop-timeout") },
+	{ NOOP_INTERVAL, "5", SECONDS("nop-interval") },
 	/* iscsid makes this value the kernel's ping timeout, which is path-timeout plus 4 s. */
-	{ "node.conn[0].timeo.noop_out_timeout", "5", SECONDS("path-timeout"), .lead = 4 },
+	{ NOOP_TIMEOUT, "5", SECONDS("path-timeout"), .lead = 4 },
+	{ NOOP_TIMEOUT, "5", SECONDS("nop-timeout"), .is_silence = true },
 	{ "node.session.iscsi.DefaultTime2Wait", "2", NUMBER("time2wait") },
 	{ "node.session.iscsi.DefaultTime2Retain", "0", NUMBER("time2retain") },
 	{ "node.session.iscsi.InitialR2T", "No", WORD("initial-r2t") },
@@ -145,6 +152,13 @@ static enum setting_effect translate_word(struct setting *setting)
 	return SETTING_INVALID;
 }
 
+static void set_number(struct setting *setting, uint32_t number)
+{
+	setting->number = number;
+	snprintf(setting->text, sizeof(setting->text), "%.20s",
+		 quantity_format(number, setting->option->unit).text);
+}
+
 static enum setting_effect translate_number(const struct row *row, struct setting *setting)
 {
 	const uint32_t min = (setting->option->min + row->factor - 1) / row->factor;
@@ -161,9 +175,7 @@ static enum setting_effect translate_number(const struct row *row, struct settin
 	}
 	if (row->lead > 0)
 		number = number > row->lead ? number - row->lead : 1;
-	setting->number = (uint32_t)number * row->factor;
-	snprintf(setting->text, sizeof(setting->text), "%.20s",
-		 quantity_format(setting->number, setting->option->unit).text);
+	set_number(setting, (uint32_t)number * row->factor);
 	return SETTING_OPTION;
 }
 
@@ -179,6 +191,34 @@ static enum setting_effect translate(const struct row *row, struct setting *sett
 	return setting->option->words ? translate_word(setting) : translate_number(row, setting);
 }
 
+static uint64_t seconds_of(const struct record *record, const char *key)
+{
+	return (uint32_t)strtoul(record_get(record, key), NULL, 10);
+}
+
+/*
+ * Returns how long iscsid lets a connection be silent. Without pings, the connection fails only when
+ * a command and then its abort have timed out.
+ */
+static uint64_t silence_s(const struct record *record)
+{
+	const uint64_t interval_s = seconds_of(record, NOOP_INTERVAL);
+	const uint64_t timeout_s = seconds_of(record, NOOP_TIMEOUT);
+
+	if (interval_s == 0 || timeout_s == 0)
+		return SCSI_TIMEOUT_S + seconds_of(record, ABORT_TIMEOUT);
+	return interval_s + timeout_s;
+}
+
+static void translate_silence(const struct record *record, struct setting *setting)
+{
+	const uint64_t seconds = silence_s(record);
+
+	setting->effect = SETTING_OPTION;
+	setting->is_default &= seconds == DEFAULT_SILENCE_S;
+	set_number(setting, (uint32_t)MIN_OF(seconds * 1000, (uint64_t)setting->option->max));
+}
+
 bool setting_next(const struct record *record, size_t *position, struct setting *out)
 {
 	while (*position < ARRAY_SIZE(rows)) {
@@ -190,6 +230,8 @@ bool setting_next(const struct record *record, size_t *position, struct setting 
 		out->is_default = is_listed(row->defaults, out->value) &&
 				  !record_is_explicit(record, row->key);
 		out->effect = translate(row, out);
+		if (row->is_silence && out->effect != SETTING_INVALID)
+			translate_silence(record, out);
 		return true;
 	}
 	return false;

@@ -112,6 +112,8 @@ struct queue_times {
 
 /** settings_queue_times - apply the no-path policy to [map], each [device] and each [map WWID]. */
 struct queue_times settings_queue_times(const struct config *config);
+/** Returns true if a section of @config can give the session of a map this recovery_tmo. */
+bool settings_may_set_recovery(const struct config *config, int64_t recovery_s);
 
 /** last_component - return the part of @path after the last '/'. */
 const char *last_component(const char *path);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 
+#include "base/array.h"
 #include "base/fault.h"
 
 #include "config/config-objects.h"
@@ -98,4 +99,27 @@ struct queue_times settings_queue_times(const struct config *config)
 		add_time(&times, &time);
 	}
 	return times;
+}
+
+/* ---- the recovery timeout ---- */
+
+/* With `off`, the value is an option of the login, so any value is possible. */
+static bool may_set_recovery(const struct config_map *map, int64_t recovery_s)
+{
+	const uint32_t option_s = map->plane.fast_io_fail_s;
+
+	return option_s == PLANE_FAST_IO_FAIL_OFF ||
+	       recovery_s == MAX_OF(option_s, (uint32_t)PLANE_RECOVERY_MAPPED_S);
+}
+
+bool settings_may_set_recovery(const struct config *config, int64_t recovery_s)
+{
+	const struct config_objects *objects = config->config_objects;
+	bool found = may_set_recovery(&config->map, recovery_s);
+
+	for (size_t i = 0; i < config->device_count; i++)
+		found |= may_set_recovery(&config->devices[i].map, recovery_s);
+	for (size_t i = 0; objects && i < objects->count; i++)
+		found |= may_set_recovery(&objects->all[i].map.config, recovery_s);
+	return found;
 }

@@ -18,7 +18,6 @@
 /* Unexpected timeout settings, collected over all sessions of pathd. */
 struct mismatches {
 	char sessions[300]; /* sessions with an unexpected recovery_tmo */
-	char adopted[300];  /* sessions with a recovery_tmo from before the migration */
 	char timeouts[300]; /* disks with an unexpected command timeout */
 	char hosts[300];    /* SCSI hosts without an eh_deadline */
 	bool by_multipathd;
@@ -63,11 +62,7 @@ static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, in
 	return false;
 }
 
-/*
- * The kernel blocks the I/O of a failed session until pathd releases it or recovery_tmo expires,
- * and pathd changes recovery_tmo while the session is down. Once any process has written the sysfs
- * file, the kernel ignores the values that pathd sets.
- */
+/* A value that another program wrote to sysfs overrides that of pathd while the session is up. */
 static void check_recovery_tmo(struct doctor *doctor, const char *session,
 			       struct mismatches *mismatches)
 {
@@ -80,17 +75,15 @@ static void check_recovery_tmo(struct doctor *doctor, const char *session,
 	mismatches->shared = false;
 	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*/holders/dm-*", session);
 	machine_each(doctor, pattern, check_holder, mismatches);
-	if (recovery_s == PLANE_RECOVERY_MAPPED_S || !mismatches->shared ||
+	if (settings_may_set_recovery(doctor->config, recovery_s) || !mismatches->shared ||
 	    is_set_for_plain_disk(doctor, session, recovery_s) ||
 	    !machine_read(doctor, state, sizeof(state), "%s/state", session) ||
 	    strcmp(state, "LOGGED_IN") != 0)
 		return;
 	snprintf(text, sizeof(text), "%s %lld s", last_component(session), (long long)recovery_s);
 	if (doctor->conflict.multipathd == CONFLICT_ABSENT &&
-	    machine_number(doctor, -1, "%s/creator", session) != -1) { /* the PID of iscsid */
-		list_add(mismatches->adopted, sizeof(mismatches->adopted), text);
+	    machine_number(doctor, -1, "%s/creator", session) != -1) /* the PID of iscsid */
 		return;
-	}
 	list_add(mismatches->sessions, sizeof(mismatches->sessions), text);
 	mismatches->by_multipathd = mismatches->by_multipathd ||
 				    recovery_s == MULTIPATHD_RECOVERY_TMO_S;
@@ -134,17 +127,10 @@ static void check_sessions(struct doctor *doctor)
 			mismatches.by_multipathd && doctor->conflict.multipathd != CONFLICT_ABSENT
 				? "blacklist these disks in multipath.conf, then log out and log in again"
 				: "log out and log in again",
-			"set through sysfs by another program, so pathd no longer controls how long "
-			"the kernel blocks the I/O of a failed path: %s%s",
+			"set through sysfs by another program, so unconfirmed writes wait at least "
+			"this long, and only this long while pathd is stopped: %s%s",
 			mismatches.sessions,
 			mismatches.by_multipathd ? " (multipathd writes 5 by default)" : "");
-	if (*mismatches.adopted)
-		add_finding(
-			doctor, LEVEL_NOTE, "recovery_tmo", NULL,
-			"these sessions, taken over from iscsid, keep their old value until logout "
-			"or reboot; when it expires, the kernel fails over I/O even if the target "
-			"may still execute writes of the failed path: %s",
-			mismatches.adopted);
 	if (*mismatches.timeouts)
 		add_finding(
 			doctor, LEVEL_WARNING, "device/timeout",

@@ -189,7 +189,7 @@ static void import_no_path(const struct scope *scope)
 			    timeout.text, scope->hold_s);
 }
 
-/* ---- timeouts of Fibre Channel ports, and of iSER and offload sessions ---- */
+/* ---- timeouts of sessions and Fibre Channel ports ---- */
 
 static void set_seconds(const struct scope *scope, const struct conf_entry *entry,
 			const char *option, uint64_t max_s)
@@ -206,8 +206,19 @@ static void import_port_timeouts(const struct scope *scope)
 		check_number(scope, scope_get(scope, "fast_io_fail_tmo"), "off");
 	const struct conf_entry *dev_loss = check_number(scope, scope_get(scope, "dev_loss_tmo"),
 							 "infinity 2147483647 4294967295");
+	const bool is_zero = fast_io_fail && strcmp(fast_io_fail->value, "0") == 0;
 
-	if (fast_io_fail)
+	/* The sessions of a map may really use a longer timer, for example that of another LUN. */
+	if (scope->has_hold && scope->hold_s > configured_hold_s(scope, fast_io_fail))
+		force(scope, FROM(NULL), "fast-io-fail-tmo",
+		      quantity_format(MIN_OF(scope->hold_s, (uint32_t)FAST_IO_FAIL_MAX_S),
+				      QUANTITY_S)
+			      .text);
+	else if (is_zero && scope->fibre_channel)
+		force(scope, FROM(fast_io_fail), "fast-io-fail-tmo", "1s");
+	else if (is_zero) /* see configured_hold_s() */
+		set(scope, FROM(fast_io_fail), "fast-io-fail-tmo", "off");
+	else if (fast_io_fail)
 		set_seconds(scope, fast_io_fail, "fast-io-fail-tmo", FAST_IO_FAIL_MAX_S);
 	if (dev_loss)
 		set_seconds(scope, dev_loss, "dev-loss-tmo", PLANE_DEV_LOSS_MAX_S);
@@ -348,9 +359,9 @@ void import_map_options(const struct scope *scope)
 	import_no_path(scope);
 	import_failback(scope);
 	import_device_options(scope);
+	import_port_timeouts(scope);
 	if (scope->level && strcmp(scope->level, "multipaths") == 0)
 		return;
-	import_port_timeouts(scope);
 	import_checker(scope);
 	import_prefix(scope);
 	if (!scope->level)

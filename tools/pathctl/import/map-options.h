@@ -22,6 +22,7 @@ struct scope {
 	const bool *devices;    /* for each block number, whether that `device` applies; or NULL */
 	unsigned int map_block; /* the `multipath` block that applies, or 0 */
 	bool quiet;             /* write the options, but report nothing */
+	bool fibre_channel;     /* an existing map has such a path */
 	bool has_hold;
 	uint32_t hold_s; /* with ->has_hold: how long the map's iSCSI sessions now hold I/O */
 };

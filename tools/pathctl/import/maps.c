@@ -107,14 +107,14 @@ static void import_existing_map(struct plan *plan, const struct conf *conf, cons
 						      : NULL;
 	struct scope scope = { plan,         conf,    section,
 			       "multipaths", devices, .map_block = find_map_block(conf, wwid) };
-	bool iscsi = false, fibre_channel = false;
+	bool iscsi = false;
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
 		iscsi |= machine_is_iscsi(disks.gl_pathv[i]);
-		fibre_channel |= is_fibre_channel(disks.gl_pathv[i]);
+		scope.fibre_channel |= is_fibre_channel(disks.gl_pathv[i]);
 		scope.hold_s = MAX_OF(scope.hold_s, recovery_timeout_s(root, disks.gl_pathv[i]));
 	}
-	scope.has_hold = conf->complete && disks.gl_pathc > 0 && !fibre_channel &&
+	scope.has_hold = conf->complete && disks.gl_pathc > 0 && !scope.fibre_channel &&
 			 (!iscsi || conf->running);
 	if (section)
 		import_map_options(&scope);

@@ -12,8 +12,7 @@
 
 /* The defaults of login options that can differ from open-iscsi's. */
 static const char *const pathd_defaults[][2] = {
-	{ "abort-timeout", "5s" },          { "login-timeout", "15s" },
-	{ "nop-timeout", "10s" },           { "time2wait", "0" },
+	{ "abort-timeout", "5s" },          { "login-timeout", "15s" },       { "time2wait", "0" },
 	{ "header-digest", "prefer-none" }, { "data-digest", "prefer-none" },
 };
 

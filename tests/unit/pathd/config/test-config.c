@@ -197,8 +197,7 @@ static const struct row rows[] = {
 	  "policy=fastest: must be default, failover, round-robin, round-robin-subset, "
 	  "least-queue-depth, weighted-paths, least-blocks, test.conf:2" },
 	{ "a global option in a section for one map is rejected", "[map 36]\nread-only = yes\n",
-	  "read-only: unknown option in [map 36]; valid options: name, use, policy, failback, no-path, "
-	  "no-path-timeout, verify-interval, recovery-interval, retry-count, retry-interval, partitions, max-transfer, reservation, reservation-key, test.conf:2" },
+	  "read-only: unknown option in [map 36]; see [map WWID] in pathd.conf(5), test.conf:2" },
 	{ "a map section can make a cluster disk", "[map 36]\nreservation = yes\n", NULL },
 	{ "a lun section without a LUN is rejected", "[lun iqn.2026-01.org.example:a]\nname = a\n",
 	  "[lun iqn.2026-01.org.example:a]: the section name must be a target name and a LUN from 0 to 16383, test.conf:1" },

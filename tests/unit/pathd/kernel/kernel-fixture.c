@@ -192,6 +192,12 @@ uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessio
 	return session_of(session_id)->recovery_timeout_s;
 }
 
+uint32_t netlink_sessions_foreign_timeout(const struct netlink_sessions *sessions,
+					  uint32_t session_id)
+{
+	return 0;
+}
+
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
 			       uint32_t hold_s)
 {

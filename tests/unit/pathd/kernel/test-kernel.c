@@ -508,10 +508,10 @@ static void io_hold_is_extended_before_it_expires(void **state)
 	fixture_run(&fixture, 4499);
 	assert_state();
 	fixture_run(&fixture, 1);
-	expect_held(1, 16); /* limited, because the daemon may exit */
+	expect_held(1, 16 - 4); /* limited, because the daemon may exit */
 	assert_state();
-	fixture_run(&fixture, 14500);
-	expect_held(1, 32);
+	fixture_run(&fixture, 10500);
+	expect_held(1, 48 - 15);
 	assert_state();
 }
 
@@ -1011,7 +1011,7 @@ static void a_session_is_not_destroyed_while_its_io_is_held(void **state)
 	lose_writes();
 	plane_kernel.host->session_discard(fixture.plane, 1);
 	fixture_run(&fixture, 5200);
-	expect_held(1, 16);
+	expect_held(1, 16 - 4);
 	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	fixture_run(&fixture, 20);
@@ -1669,14 +1669,14 @@ static void port_timeouts_combine_its_maps_until_the_last_is_removed(void **stat
 
 static void dev_loss_timeout_covers_the_queueing_time(void **state)
 {
-	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 30);
+	load_port_map(1, PLANE_NO_PATH_FAIL, 0, 30);
 	assert_port_timeouts(5, 30);
 	load_port_map(1, PLANE_NO_PATH_TIMEOUT, 5, 30);
 	assert_port_timeouts(5, 905);
 	load_port_map(1, PLANE_NO_PATH_QUEUE, 5, 30);
 	assert_port_timeouts(5, PLANE_DEV_LOSS_MAX_S);
 	/* Without fast_io_fail_tmo, a longer dev_loss_tmo would delay the failover. */
-	load_port_map(1, PLANE_NO_PATH_QUEUE, 0, 30);
+	load_port_map(1, PLANE_NO_PATH_QUEUE, PLANE_FAST_IO_FAIL_OFF, 30);
 	assert_port_timeouts(0, 30);
 }
 
@@ -1876,7 +1876,7 @@ static void long_timeout_does_not_release_io_during_a_write_drain(void **state)
 	fixture_down(&fixture, 1, 1);
 	fixture_run(&fixture, 7100);
 	expect_lost(1, 1);
-	expect_held(1, 16);
+	expect_held(1, 16 - 5);
 	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	expect_released(1);
@@ -1908,7 +1908,7 @@ static void hold_is_extended_if_an_adopted_session_gets_a_map_during_the_drain(v
 	publish(1, 1);
 	fixture_accept_state(&fixture);
 	fixture_run(&fixture, 4500);
-	expect_held(1, 16);
+	expect_held(1, 16 - 4);
 	assert_state();
 }
 

@@ -36,6 +36,7 @@ static struct {
 	enum sysfs_session state;
 	bool fails_after_read; /* the session fails right after its state is read */
 	unsigned int hold_s;   /* recovery_tmo */
+	bool overridden;       /* it was written through sysfs */
 	uint32_t busy;         /* number of commands that never complete */
 	unsigned int sent;     /* number of PDUs sent */
 	bool release_pending;
@@ -69,7 +70,7 @@ static void handle_set_param(const uint8_t *message)
 	uint32_t parameter;
 
 	memcpy(&parameter, message + 40, sizeof(parameter));
-	if (parameter == NETLINK_RECOVERY_TIMEOUT)
+	if (parameter == NETLINK_RECOVERY_TIMEOUT && !kernel.overridden)
 		kernel.hold_s = (unsigned int)strtoul((const char *)message + 72, NULL, 10);
 }
 
@@ -104,6 +105,18 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 		kernel.state = SYSFS_SESSION_WAITING;
 	pthread_mutex_unlock(&kernel.lock);
 	return state;
+}
+
+uint32_t sysfs_read_recovery_timeout(uint32_t sid)
+{
+	return kernel.hold_s;
+}
+
+int sysfs_write_recovery_timeout(uint32_t sid, uint32_t timeout_s)
+{
+	kernel.overridden = true;
+	kernel.hold_s = timeout_s;
+	return 0;
 }
 
 bool sysfs_release_is_pending(uint32_t sid)
@@ -260,6 +273,7 @@ static int set_up(void **state)
 	kernel.state = SYSFS_SESSION_LOGGED_IN;
 	kernel.fails_after_read = false;
 	kernel.hold_s = 120;
+	kernel.overridden = false;
 	kernel.busy = 0;
 	kernel.sent = 0;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, kernel.events), 0);
@@ -446,6 +460,26 @@ static void hold_now_applies_only_to_current_outage(void **state)
 	attach(2);
 	expect("attached 2; ");
 	assert_int_equal(kernel.hold_s, 5);
+	assert_false(kernel.overridden);
+}
+
+static void foreign_recovery_timeout_is_changed_only_during_an_outage(void **state)
+{
+	attach(1);
+	expect("attached 1; ");
+	sysfs_write_recovery_timeout(SID, 25);
+	netlink_sessions_hold(sessions, 1, 6);
+	send_conn_error();
+	expect("down 1; ");
+	assert_int_equal(netlink_sessions_foreign_timeout(sessions, 1), 25);
+	netlink_sessions_hold_now(sessions, 1, 0);
+	run_until_idle();
+	assert_int_equal(kernel.hold_s, 0);
+	open_login();
+	run_for(100);
+	attach(2);
+	expect("attached 2; ");
+	assert_int_equal(kernel.hold_s, 25);
 }
 
 static void log_in_during_release(bool pending)
@@ -556,6 +590,7 @@ int main(void)
 		TEST(events_lost_during_resync_trigger_another_resync),
 		TEST(adopted_session_keeps_recovery_timeout),
 		TEST(hold_now_applies_only_to_current_outage),
+		TEST(foreign_recovery_timeout_is_changed_only_during_an_outage),
 		TEST(login_waits_for_requeued_commands_after_a_release),
 		TEST(login_waits_for_a_slow_release),
 		TEST(login_waits_at_most_five_seconds_for_a_release),

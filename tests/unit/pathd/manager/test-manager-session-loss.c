@@ -370,6 +370,22 @@ static void hung_controller_delays_writes_for_drain_login_timeout(void **state)
 	assert_int_equal(drain_timeouts(fixture, "session"), 1);
 }
 
+static void fast_io_fail_tmo_extends_the_wait_for_a_hung_controller(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t lost_us;
+
+	fixture->config->map.plane.fast_io_fail_s = 25;
+	fixture->portals[0].tag = 9;
+	fixture_log_in(fixture, NULL);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	lost_us = now_us(fixture);
+	fixture->sessions[1].unresponsive_ms = 5000;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	fixture_run(fixture, session_one_is_drained);
+	assert_elapsed_ms(fixture, lost_us, 35000 - 5000);
+}
+
 static void write_drain_of_stuck_lun_ends_at_the_hold_limit(void **state)
 {
 	struct fixture *fixture = *state;
@@ -971,6 +987,7 @@ int main(void)
 		ROW(refusal_does_not_shorten_the_wait_for_a_silent_connection),
 		ROW(target_error_delays_writes_only_for_reinstate_timeout),
 		ROW(hung_controller_delays_writes_for_drain_login_timeout),
+		ROW(fast_io_fail_tmo_extends_the_wait_for_a_hung_controller),
 		ROW(connected_login_is_not_abandoned_before_login_timeout),
 		ROW(write_drain_of_stuck_lun_ends_at_the_hold_limit),
 		ROW(write_drain_waits_for_alua_transition),

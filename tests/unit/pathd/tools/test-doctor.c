@@ -384,7 +384,7 @@ static int count_recovery_warnings(const char *root, const char *recovery_tmo)
 	return count;
 }
 
-static void long_recovery_timeout_for_a_plain_disk_causes_no_warning(void **state)
+static void long_recovery_timeout_set_by_pathd_causes_no_warning(void **state)
 {
 	put_healthy_host(*state);
 	put_good_daemon(*state);
@@ -394,6 +394,9 @@ static void long_recovery_timeout_for_a_plain_disk_causes_no_warning(void **stat
 	put(*state, SESSION "/target3:0:0/3:0:0:2/block/sdd/device/timeout", "30\n");
 	assert_int_equal(count_recovery_warnings(*state, "120\n"), 0);
 	assert_int_equal(count_recovery_warnings(*state, "5\n"), 1);
+	assert_int_equal(count_recovery_warnings(*state, "25\n"), 1);
+	put(*state, "etc/pathd/pathd.conf", "[device \"A/*\"]\nfast-io-fail-tmo = 25s\n");
+	assert_int_equal(count_recovery_warnings(*state, "25\n"), 0);
 }
 
 #define PATH(map, interface) "{\"map\":\"" map "\",\"interface\":\"" interface "\"}"
@@ -718,9 +721,6 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "note: path-timeout: 200ms: TCP waits at least 200 ms before it retransmits, "
 	      "so a single lost segment can fail the path: set path-timeout to 250ms or "
 	      "more\n"
-	      "note: recovery_tmo: these sessions, taken over from iscsid, keep their old value "
-	      "until logout or reboot; when it expires, the kernel fails over I/O even if the "
-	      "target may still execute writes of the failed path: session1 5 s\n"
 	      "warning: device/timeout: the SCSI command timeout of these disks differs "
 	      "from command-timeout (30s): sdb 180 s: remove the udev rule that sets "
 	      "it (`grep -r timeout /etc/udev/rules.d /lib/udev/rules.d`), or set "
@@ -1055,7 +1055,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROOT_TEST(healthy_host_reports_only_missing_daemon),
 		ROOT_TEST(healthy_daemon_passes_all_checks),
-		ROOT_TEST(long_recovery_timeout_for_a_plain_disk_causes_no_warning),
+		ROOT_TEST(long_recovery_timeout_set_by_pathd_causes_no_warning),
 		ROOT_TEST(missing_arbiter_is_reported_with_the_line_from_the_daemon),
 		ROOT_TEST(missing_arbiter_is_reported_without_the_daemon),
 		ROOT_TEST(single_portal_is_reported),

@@ -130,7 +130,8 @@ static const struct row node_rows[] = {
 	  "header-digest = prefer-none" },
 	{ "node.conn[0].iscsi.DataDigest = CRC32C,None", PLAN_IMPORTED,
 	  "data-digest = prefer-crc32c" },
-	{ "node.conn[0].timeo.noop_out_timeout = 10", PLAN_IMPORTED, "nop-timeout = 10s" },
+	{ "node.conn[0].timeo.noop_out_timeout = 10", PLAN_IMPORTED, "nop-timeout = 15s" },
+	{ "node.conn[0].timeo.noop_out_timeout = 0", PLAN_IMPORTED, "nop-timeout = 45s" },
 	{ "node.conn[0].timeo.noop_out_timeout = 11", PLAN_IMPORTED, "path-timeout = 7s" },
 	{ "node.conn[0].timeo.noop_out_timeout = 2", PLAN_IMPORTED, "path-timeout = 1s" },
 	{ "node.conn[0].timeo.noop_out_interval = 10", PLAN_IMPORTED, "nop-interval = 10s" },
@@ -210,6 +211,7 @@ static const struct row conf_rows[] = {
 	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "no-path-timeout = 2min\n" },
 	{ "overrides {\nprotocol {\ntype scsi:iscsi\nfast_io_fail_tmo 9\n}\nfast_io_fail_tmo 7\n}",
 	  PLAN_IMPORTED, "no-path-timeout = 9s\n" },
+	{ "defaults {\nfast_io_fail_tmo 0\n}", PLAN_IMPORTED, "fast-io-fail-tmo = off\n" },
 	{ "defaults {\nfast_io_fail_tmo 15\n}", PLAN_IMPORTED, "fast-io-fail-tmo = 15s\n" },
 	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "fast-io-fail-tmo = off\n" },
 	{ "defaults {\ndev_loss_tmo 90\n}", PLAN_IMPORTED, "dev-loss-tmo = 90s\n" },
@@ -884,6 +886,7 @@ static void existing_map_takes_the_recovery_timeout_of_its_session(void **state)
 	put_file(*state, "sys/class/iscsi_session/session1/recovery_tmo", "30\n");
 	free(import_dump(*state, DUMP("", ""), &plan));
 	assert_true(plan_has(&plan, "map " WWID, "no-path-timeout", "90s"));
+	assert_true(plan_has(&plan, "map " WWID, "fast-io-fail-tmo", "30s"));
 }
 
 static void timers_of_an_iscsid_session_replace_those_of_its_record(void **state)
@@ -895,6 +898,7 @@ static void timers_of_an_iscsid_session_replace_those_of_its_record(void **state
 	assert_has(*state, "nop-interval", false);
 	put_file(*state, "proc/7/comm", "iscsid\n");
 	assert_has(*state, "nop-interval = 9s\n", true);
+	assert_has(*state, "nop-timeout = 14s\n", true);
 	assert_has(*state, "recovery-timeout", false);
 	put_file(*state,
 		 "sys/class/iscsi_session/session3/device/target3:0:0/3:0:0:0/block/sdb/dev", "");

@@ -363,8 +363,8 @@ static const struct row rows[] = {
 	  0,
 	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
-	  "\"options\":{\"recovery_timeout_s\":600,\"nop_timeout_ms\":20000,"
-	  "\"path_timeout_ms\":16000,\"initial_r2t\":\"yes\"}" },
+	  "\"options\":{\"recovery_timeout_s\":600,\"path_timeout_ms\":16000,"
+	  "\"nop_timeout_ms\":25000,\"initial_r2t\":\"yes\"}" },
 	{ "login passes a default value only if it was set explicitly",
 	  NEW KEY "err_timeo.abort_timeout -v 15;",
 	  "-m node -l",
