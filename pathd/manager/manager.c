@@ -39,12 +39,9 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	notify_sessions(manager);
 	lun_revalidate_run(manager);
 	map_settle_check(manager);
-	for (struct map *map; (map = maps_next_touched(manager));) {
-		transfer_test_start(map);
-		write_drains_reconcile_map(map);
+	while (sessions_reconcile_next_map(manager))
 		if (time_slice_expired(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
-	}
 	lun_deletions_run(manager); /* no table refers to them any more */
 	adoption_check(manager);
 	/*

@@ -379,8 +379,8 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 		path_event(path, &event);
 	}
 	/* Publish tables without this session's paths before the data plane stops sending on it. */
-	for (struct map *map; (map = maps_next_touched(manager));)
-		write_drains_reconcile_map(map);
+	while (sessions_reconcile_next_map(manager))
+		;
 	if (!session->nexus.wanted)
 		discard_in_plane(session);
 	manager->setup.plane_ops->session_logout(manager->plane, session->nexus.id, drain_ms);

@@ -184,8 +184,12 @@ void write_drain_detach_session(struct session *session);
 void write_drains_free(struct manager *manager);
 
 /* write-drain-outage.c */
-/** Updates the hold reasons that the drains own, and calls map_reconcile(). May free @map. */
-void write_drains_reconcile_map(struct map *map);
+/**
+ * Takes one map from the list of touched maps, and does all work that was deferred for it: starts
+ * its transfer tests, updates the hold reasons that the drains own, and calls map_reconcile(), which
+ * may free it. No other function may empty that list. Returns false if no map was touched.
+ */
+bool sessions_reconcile_next_map(struct manager *manager);
 /** Blocks the maps that may have queued writes of a session that was down when it was adopted. */
 void drain_on_adoption(struct session *session);
 

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "util/timer.h"
+#include "maps/health/health.h"
 #include "maps/port-switch.h"
 
 #include "write-drain.h"
@@ -239,10 +240,15 @@ static bool has_undrained_writes(const struct map *map)
 	return false;
 }
 
-void write_drains_reconcile_map(struct map *map)
+bool sessions_reconcile_next_map(struct manager *manager)
 {
-	struct map_record *record = map->record;
+	struct map *map = maps_next_touched(manager);
+	struct map_record *record;
 
+	if (!map)
+		return false;
+	record = map->record;
+	transfer_test_start(map);
 	crash_recovery_set_hold(map);
 	map_set_hold(map, MAP_HOLD_UNACKED_WRITES, map->port_switch && has_undrained_writes(map));
 	map_set_hold(map, MAP_HOLD_REQUEUED_WRITES, has_requeued_writes(map));
@@ -251,5 +257,6 @@ void write_drains_reconcile_map(struct map *map)
 	if (map && map->status.state == MANAGER_MAP_FAILING)
 		release_map(map);
 	if (map && map->published)
-		unlisted_luns_on_map_open(map->manager, record);
+		unlisted_luns_on_map_open(manager, record);
+	return true;
 }

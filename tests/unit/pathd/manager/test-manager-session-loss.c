@@ -386,6 +386,42 @@ static void fast_io_fail_tmo_extends_the_wait_for_a_hung_controller(void **state
 	assert_elapsed_ms(fixture, lost_us, 35000 - 5000);
 }
 
+static bool session_one_is_up(struct fixture *fixture)
+{
+	return strcmp(fixture_session_field(fixture, 1, "state"), "up") == 0;
+}
+
+/* Sessions 1 and 4 have different LUNs. Each round logs out one loop iteration later. */
+static void logout_at_any_moment_does_not_strand_the_login_of_another_session(void **state)
+{
+	const struct manager_session_selector fourth = { .has_session = true, .session_id = 4 };
+	bool was_up = false;
+
+	for (unsigned int iterations = 0; !was_up; iterations++) {
+		struct fixture *fixture = fixture_new();
+		struct fixture_command_result result;
+		const struct manager_reply reply = fixture_reply(&result);
+
+		assert_in_range(iterations, 0, 200);
+		fixture->no_unacked_writes = true;
+		fixture->luns[1] = fixture->luns[0];
+		fixture->luns[1].naa++;
+		fixture->views[1].hidden_luns = ~1U;
+		fixture->views[4].hidden_luns = 1;
+		fixture_log_in(fixture, NULL);
+		fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+		for (unsigned int i = 0; i < iterations; i++)
+			sd_event_run(fixture->event, 1000000);
+		was_up = session_one_is_up(fixture);
+		assert_int_equal(manager_logout(fixture->manager, &fourth, false, &reply, NULL), 0);
+		fixture_wait(fixture, &result);
+		until_us = now_us(fixture) + 2000000;
+		fixture_run(fixture, session_one_is_up);
+		assert_false(deadline_passed(fixture));
+		fixture_free(fixture);
+	}
+}
+
 static void write_drain_of_stuck_lun_ends_at_the_hold_limit(void **state)
 {
 	struct fixture *fixture = *state;
@@ -759,11 +795,6 @@ static void flapping_session_backs_off(void **state)
 	assert_int_equal(count_events_of(fixture, EVENT_INITIATOR_NAME_CONFLICT), 0);
 }
 
-static bool session_one_is_up(struct fixture *fixture)
-{
-	return strcmp(session_one_state(fixture), "up") == 0;
-}
-
 static void last_session_of_a_map_has_short_backoff(void **state)
 {
 	struct fixture *fixture = *state;
@@ -986,6 +1017,7 @@ int main(void)
 		ROW(write_drain_waits_for_slow_login_response),
 		ROW(refusal_does_not_shorten_the_wait_for_a_silent_connection),
 		ROW(target_error_delays_writes_only_for_reinstate_timeout),
+		cmocka_unit_test(logout_at_any_moment_does_not_strand_the_login_of_another_session),
 		ROW(hung_controller_delays_writes_for_drain_login_timeout),
 		ROW(fast_io_fail_tmo_extends_the_wait_for_a_hung_controller),
 		ROW(connected_login_is_not_abandoned_before_login_timeout),
