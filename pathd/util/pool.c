@@ -15,8 +15,10 @@
 #include "base/fault.h"
 
 #include "time-slice.h"
+#include "timer.h"
 
 #define IDLE_MS 10000            /* POOL_ON_DEMAND: an idle thread exits after this time */
+#define GROW_RETRY_MS 1000       /* POOL_ON_DEMAND: delay after a thread could not be created */
 #define STACK_BYTES (128 * 1024) /* POOL_ON_DEMAND: enough for system calls with small buffers */
 
 /** Jobs that share a limit on the number of threads. */
@@ -45,6 +47,7 @@ struct pool {
 	unsigned int pending;
 	unsigned int pending_store; /* the part of ->pending in the STORE queue */
 	sd_event_source *source;
+	sd_event_source *grow_timer;
 };
 
 static uint64_t now_ms(void)
@@ -184,15 +187,19 @@ static void run_job(struct pool *pool, struct pool_job *job)
 	pthread_mutex_lock(&pool->lock);
 }
 
-/* Wait until @job is due or another one is scheduled. Returns false if the thread must exit. */
+/*
+ * Wait until @job is due or another one is scheduled. Returns false if the thread must exit. The
+ * last thread stays, because the host may be unable to create one when a path needs it.
+ */
 static bool await_work(struct pool *pool, const struct pool_job *job)
 {
 	if (job)
 		wait_until(pool, &pool->work, job->not_before_ms);
 	else if (pool->stopping)
 		return false;
-	else if (pool->flags & POOL_ON_DEMAND)
-		return wait_until(pool, &pool->work, now_ms() + IDLE_MS) || pool->shared.count > 0;
+	else if ((pool->flags & POOL_ON_DEMAND) && pool->threads > 1)
+		return wait_until(pool, &pool->work, now_ms() + IDLE_MS) ||
+		       pool->shared.count > 0 || pool->threads == 1;
 	else
 		pthread_cond_wait(&pool->work, &pool->lock);
 	return true;
@@ -285,6 +292,30 @@ static int on_finished(sd_event_source *source, int fd, uint32_t events, void *u
 	return 0;
 }
 
+/* The existing threads may hang in their jobs, so a failure is retried. The caller holds the lock. */
+static void grow(struct pool *pool)
+{
+	const struct job_class *shared = &pool->shared;
+
+	while (!pool->stopping &&
+	       pool->threads < MIN_OF(shared->count + shared->running, shared->limit)) {
+		if (add_thread(pool) < 0) {
+			timer_set_earlier(pool->grow_timer, now_ms() + GROW_RETRY_MS);
+			return;
+		}
+	}
+}
+
+static int on_grow_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct pool *pool = owner;
+
+	pthread_mutex_lock(&pool->lock);
+	grow(pool);
+	pthread_mutex_unlock(&pool->lock);
+	return 0;
+}
+
 static void pool_freep(struct pool **pool)
 {
 	pool_free(*pool, 0);
@@ -303,6 +334,9 @@ static int start(struct pool *pool, struct sd_event *event, struct fault *fault)
 	if (result < 0)
 		return fault_set(fault, result, "cannot add the worker pool to the event loop: %s",
 				 strerror(-result));
+	result = timer_new(event, on_grow_timer, pool, &pool->grow_timer, fault);
+	if (result < 0)
+		return result;
 	pthread_mutex_lock(&pool->lock);
 	while (result >= 0 && pool->threads < threads)
 		result = add_thread(pool);
@@ -345,7 +379,6 @@ int pool_new(struct sd_event *event, unsigned int threads, unsigned int flags, s
 
 void pool_submit_at(struct pool *pool, struct pool_job *job, uint64_t at_ms)
 {
-	const struct job_class *shared = &pool->shared;
 	struct pool_job *head;
 
 	assert(job->queue != POOL_QUEUE_STORE || (pool->store.limit > 0 && at_ms == 0));
@@ -367,10 +400,7 @@ void pool_submit_at(struct pool *pool, struct pool_job *job, uint64_t at_ms)
 	} else {
 		start_queue(pool, job);
 	}
-	/* If no thread can be created, an existing thread runs the job later. */
-	if (!pool->stopping &&
-	    pool->threads < MIN_OF(shared->count + shared->running, shared->limit))
-		add_thread(pool);
+	grow(pool);
 	pthread_mutex_unlock(&pool->lock);
 	if (!head)
 		pthread_cond_signal(&pool->work);
@@ -448,6 +478,7 @@ void pool_free(struct pool *pool, uint32_t wait_ms)
 	while (deliver(pool))
 		;
 	sd_event_source_disable_unref(pool->source);
+	sd_event_source_disable_unref(pool->grow_timer);
 	pthread_mutex_lock(&pool->lock);
 	pool->abandoned = true;
 	release(pool);

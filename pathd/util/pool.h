@@ -30,8 +30,8 @@ enum pool_queue {
 
 enum pool_flags {
 	POOL_WITH_STORE = 1 << 0, /* allow STORE jobs, and add a thread so that they never wait */
-	POOL_ON_DEMAND =
-		1 << 1,       /* threads start when needed, exit when idle and have small stacks */
+	/* all threads but one start when needed and exit when idle; they have small stacks */
+	POOL_ON_DEMAND = 1 << 1,
 	POOL_URGENT = 1 << 2, /* threads keep the real-time priority of the main loop */
 };
 

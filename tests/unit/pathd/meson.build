@@ -91,7 +91,7 @@ pathd_tests = {
   'util' : {
     'notify' : [util_dep],
     'pool' : [host_dep],
-    'pool-queues' : [util_dep],
+    'pool-queues' : [util_dep, declare_dependency(link_args : '-Wl,--wrap=pthread_create')],
     'quantity' : [],
   },
   'tools' : {

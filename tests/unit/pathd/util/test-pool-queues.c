@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdlib.h>
@@ -36,6 +37,16 @@ struct job {
 	bool stuck;
 	unsigned int retries;
 };
+
+static bool threads_are_short;
+
+typeof(pthread_create) __real_pthread_create, __wrap_pthread_create;
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes,
+			  void *(*start)(void *), void *argument)
+{
+	return threads_are_short ? EAGAIN
+				 : __real_pthread_create(thread, attributes, start, argument);
+}
 
 static void run(struct pool_job *pool_job)
 {
@@ -146,6 +157,19 @@ static void stuck_queue_does_not_block_other_queues(void **state)
 	assert_true(fixture->max_running <= 40);
 }
 
+static void waiting_job_gets_a_thread_after_a_shortage(void **state)
+{
+	struct fixture *fixture = *state;
+
+	threads_are_short = true;
+	submit(fixture, 0, 0, true);
+	submit(fixture, 1, 1, false);
+	threads_are_short = false;
+	await(fixture, 1);
+	sem_post(&fixture->gate);
+	await(fixture, 2);
+}
+
 static void free_cancels_all_pending_jobs(void **state)
 {
 	struct fixture *fixture = *state;
@@ -219,6 +243,8 @@ int main(void)
 		  jobs_of_one_queue_run_serially_in_order, set_up, tear_down, NULL },
 		{ "a stuck queue does not block other queues",
 		  stuck_queue_does_not_block_other_queues, set_up, tear_down, NULL },
+		{ "a waiting job gets a thread after a shortage",
+		  waiting_job_gets_a_thread_after_a_shortage, set_up, tear_down, NULL },
 		{ "freeing the pool cancels all pending jobs", free_cancels_all_pending_jobs,
 		  set_up, tear_down, NULL },
 		{ "a retry delays only its own queue", retry_delays_only_its_own_queue, set_up,
