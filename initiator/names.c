@@ -137,76 +137,15 @@ int iscsi_target_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct f
 	return fold_name(text, TARGET, out, fault);
 }
 
-/* Return true if @domain is not globally unique, so that two hosts in it can have the same name. */
-static bool is_private_domain(const char *domain)
+void iscsi_name_of_host(const char *host, uint64_t random, char out[ISCSI_NAME_SIZE])
 {
-	static const char *const names[] = { "localdomain", "local", "internal", "intranet",
-					     "lan",         "home",  "corp",     "private",
-					     "arpa",        "test",  "example",  "invalid",
-					     "localhost" };
-	const char *top = strrchr(domain, '.');
+	char label[65] = ""; /* HOST_NAME_MAX of Linux, and the NUL */
 
-	if (!top || strchr("0123456789", top[1]))
-		return true;
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (strcmp(top + 1, names[i]) == 0)
-			return true;
-	return false;
-}
-
-/* Write the labels of @domain in reverse order: "example.com" becomes "com.example:". */
-static size_t put_reversed(const char *domain, char *out)
-{
-	const char *end = domain + strlen(domain);
-	char *next = out;
-
-	while (end > domain) {
-		const char *label = end;
-
-		while (label > domain && label[-1] != '.')
-			label--;
-		memcpy(next, label, (size_t)(end - label));
-		next += end - label;
-		end = label > domain ? label - 1 : domain;
-		*next++ = end > domain ? '.' : ':';
-	}
-	return (size_t)(next - out);
-}
-
-int iscsi_name_of_host(const char *host, unsigned int year, unsigned int month,
-		       char out[ISCSI_NAME_SIZE], struct fault *fault)
-{
-	char folded[ISCSI_HOST_SIZE] = "";
-	char name[2 * ISCSI_HOST_SIZE];
-	char *domain;
-	size_t length;
-	int code;
-
-	for (size_t i = 0; host[i]; i++) {
+	for (size_t i = 0; host[i] && i < sizeof(label) - 1; i++) {
 		const char c = fold(host[i]);
 
-		if (!is_name_character(c) || c == ':' || i == sizeof(folded) - 1 ||
-		    (c == '.' && (i == 0 || host[i - 1] == '.' || !host[i + 1])))
-			return fault_set(fault, -EINVAL, "'%.64s' is not a host name", host);
-		folded[i] = c;
+		label[i] = is_name_character(c) && c != ':' ? c : '-';
 	}
-	domain = strchr(folded, '.');
-	if (!domain || is_private_domain(domain + 1))
-		return fault_set(fault, -ENOENT,
-				 "cannot generate an initiator name: host '%.64s' has no public "
-				 "domain name",
-				 host);
-	*domain++ = '\0';
-	length = (size_t)snprintf(name, sizeof(name), "iqn.%04u-%02u.", year, month);
-	length += put_reversed(domain, name + length);
-	snprintf(name + length, sizeof(name) - length, "%s", folded);
-	code = iscsi_name_check(name, fault);
-	if (code == 0)
-		strcpy(out, name);
-	return code;
-}
-
-void iscsi_name_local(uint64_t random, char out[ISCSI_NAME_SIZE])
-{
-	snprintf(out, ISCSI_NAME_SIZE, "naa.3%015" PRIx64, random & 0xfffffffffffffff);
+	snprintf(out, ISCSI_NAME_SIZE, "iqn.2026-12.org.pathd:%s:%012" PRIx64,
+		 label[0] ? label : "host", random & 0xffffffffffff);
 }

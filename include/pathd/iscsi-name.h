@@ -48,26 +48,13 @@ int iscsi_target_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct f
 int iscsi_name_check(const char *text, struct fault *fault);
 
 /**
- * iscsi_name_of_host - build an initiator name such as iqn.2026-12.org.example:node1.
- * @host: fully qualified host name, such as node1.example.org
- * @year, @month: the current date, on which the domain is known to be owned; @month is 1 .. 12
- * @out: ISCSI_NAME_SIZE bytes; unchanged on failure
+ * iscsi_name_of_host - build an initiator name such as iqn.2026-12.org.pathd:node1:5f3a09c2e41b.
+ * @host: any text; the first 64 bytes are used, with '-' for each invalid one
+ * @random: the low 48 bits are used, because two hosts can have the same name
  *
- * Returns 0, or a negative errno with the reason in @fault:
- *   -EINVAL  @host is not a host name or is too long
- *   -ENOENT  @host has no domain, or a private one such as localdomain or lan, so that another host
- *       could have the same name
+ * Source: RFC 7143, 4.2.7.4.
  */
-int iscsi_name_of_host(const char *host, unsigned int year, unsigned int month,
-		       char out[ISCSI_NAME_SIZE], struct fault *fault);
-
-/**
- * iscsi_name_local - build a random, locally assigned name: "naa.3" and 15 hex digits.
- * @random: the low 60 bits are used
- *
- * Source: T10 SPC-6, NAA designator format; RFC 3980.
- */
-void iscsi_name_local(uint64_t random, char out[ISCSI_NAME_SIZE]);
+void iscsi_name_of_host(const char *host, uint64_t random, char out[ISCSI_NAME_SIZE]);
 
 #define ISCSI_PORT_DEFAULT 3260
 #define ISCSI_HOST_SIZE 256 /* a DNS name (253) or an address text, and the NUL */

@@ -159,19 +159,8 @@ void node_reload_secrets(struct manager *manager)
 	pool_submit(manager->setup.pool, &reading->job);
 }
 
-/** Generates the default initiator name in a thread, because that reads /etc/hosts. */
-struct name_job {
-	struct pool_job job;
-	struct manager *manager; /* NULL: the result is no longer needed */
-	struct command *command;
-	char name[ISCSI_NAME_SIZE];
-	struct fault fault;
-};
-
 void node_settings_free(struct manager *manager)
 {
-	if (manager->node_settings.naming)
-		manager->node_settings.naming->manager = NULL;
 	abandon_secrets_job(&manager->node_settings);
 	corosync_watch_free(manager->node_settings.corosync);
 }
@@ -253,65 +242,6 @@ static int node_set(struct manager *manager, const struct store_node *node,
 	return node_store(manager, node, reply, fault);
 }
 
-static void run_name_job(struct pool_job *job)
-{
-	struct name_job *naming = container_of(job, struct name_job, job);
-
-	host_name_generate(naming->name, &naming->fault);
-}
-
-static void forward_part(void *command, const struct manager_part *part)
-{
-	if (part->unchanged)
-		command_part_unchanged(command, part->object, part->detail);
-	else
-		command_part(command, part->object, part->detail, part->fault);
-}
-
-static void finish_reset(void *command, const struct fault *fault)
-{
-	if (fault && fault->code < 0)
-		command_fail(command, fault);
-	command_release(command);
-}
-
-static void on_name_generated(struct pool_job *job)
-{
-	cleanup(freep) struct name_job *naming = container_of(job, struct name_job, job);
-	const struct manager_reply reply = { forward_part, finish_reset, naming->command };
-	struct manager *manager = naming->manager;
-
-	if (!manager)
-		return;
-	manager->node_settings.naming = NULL;
-	if (naming->fault.code < 0 ||
-	    manager_node_set_name(manager, naming->name, &reply, &naming->fault) < 0)
-		finish_reset(naming->command, &naming->fault);
-}
-
-static int reset_name(struct manager *manager, const struct manager_reply *reply,
-		      struct fault *fault)
-{
-	struct name_job *naming;
-
-	if (manager->node_settings.naming)
-		return fault_set(fault, -EBUSY, "the initiator name is already being reset");
-	naming = calloc(1, sizeof(*naming));
-	if (!naming || command_new(manager, reply, &naming->command, NULL) < 0) {
-		free(naming);
-		return fault_set(fault, -ENOMEM, "cannot reset the initiator name: out of memory");
-	}
-	manager->node_settings.naming = naming;
-	naming->manager = manager;
-	naming->job = (struct pool_job){
-		.run = run_name_job,
-		.done = on_name_generated,
-		.queue = POOL_QUEUE_FILES,
-	};
-	pool_submit(manager->setup.pool, &naming->job);
-	return 0;
-}
-
 int manager_node_set_name(struct manager *manager, const char *name,
 			  const struct manager_reply *reply, struct fault *fault)
 {
@@ -321,9 +251,8 @@ int manager_node_set_name(struct manager *manager, const char *name,
 	if (manager->node.source == MANAGER_NAME_CONFIGURED)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				       "the initiator name is set in pathd.conf; change it there");
-	if (!name)
-		return reset_name(manager, reply, fault);
-	code = iscsi_name_normalize(name, node.name, fault);
+	code = name ? iscsi_name_normalize(name, node.name, fault)
+		    : host_name_generate(node.name, fault);
 	if (code < 0)
 		return code;
 	return node_set(manager, &node, reply, fault);

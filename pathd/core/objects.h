@@ -35,7 +35,6 @@ struct node_settings {
 	struct secret_sealed target_secret;    /* from pathd.conf; length 0: none */
 	/* ->target_secret of the previous run; set only during startup */
 	struct secret_sealed previous_target_secret;
-	struct name_job *naming;     /* a reset of the initiator name; NULL: none */
 	struct secrets_job *reading; /* rereads both secrets after a reload; or NULL */
 };
 

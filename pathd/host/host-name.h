@@ -19,9 +19,9 @@ struct fault;
 int host_name_read(const char *path, char out[ISCSI_NAME_SIZE], struct fault *fault);
 
 /**
- * host_name_generate - generate an initiator name from the host's domain, or else a random one.
+ * host_name_generate - generate an initiator name from the host name and a random suffix.
  *
- * The result can differ between calls, so the caller must store it. Returns 0, or a negative errno
- * in @fault if getrandom() fails. Blocks, because it reads /etc/hosts.
+ * The result differs between calls, so the caller must store it. Returns 0, or a negative errno
+ * in @fault if getrandom() fails. Blocks only early in the boot, until the kernel has entropy.
  */
 int host_name_generate(char out[ISCSI_NAME_SIZE], struct fault *fault);

@@ -58,8 +58,8 @@ static void check_names(const char *value)
 	}
 	if (iscsi_name_normalize(value, name, NULL) == 0)
 		MUST(iscsi_name_check(name, NULL) == 0 && strlen(name) == strlen(value));
-	if (iscsi_name_of_host(value, 2026, 12, name, NULL) == 0)
-		MUST(iscsi_name_check(name, NULL) == 0);
+	iscsi_name_of_host(value, 1, name);
+	MUST(iscsi_name_check(name, NULL) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

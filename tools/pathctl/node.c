@@ -126,8 +126,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 
 static const struct option_spec set_options[] = {
 	{ "name", "NAME", "the initiator name", false },
-	{ "default-name", NULL, "generate an initiator name from the host's name and domain",
-	  false },
+	{ "default-name", NULL, "generate a new initiator name from the host name", false },
 	{ "cluster-id", "HEX", "12 hexadecimal digits, the same on all nodes of a cluster", false },
 	{ "node-id", "N", "1 to 65535, unique in the cluster", false },
 	{ "target-secret-file", "FILE",

@@ -48,23 +48,39 @@ fi
 
 # ---- as process 1 ----
 
+readme_target=iqn.2026-01.org.example:vol0
+allow_initiator() { # [COMMAND...]: runs targetcli through COMMAND
+	local k
+	for k in 1 2; do
+		"$@" targetcli "/iscsi/$readme_target/tpg$k/acls" create "$(</share/initiator)" || return
+	done
+}
+
 make_target() {
 	network 2
 	ip addr add 192.0.2.1/24 dev i1
 	ip addr add 198.51.100.1/24 dev i2
 	ip -n tgt addr add 192.0.2.10/24 dev t1
 	ip -n tgt addr add 198.51.100.10/24 dev t2
-	ln -s /share/{vol0,lvm,plain,platform}.img /tmp/
-	lio_disk vol0 64
-	lio_target iqn.2026-01.org.example:vol0 2 vol0
-	lio_portal 1 192.0.2.10
-	lio_portal 2 198.51.100.10
-	lio_no_portal 1 10.0.1.2
-	lio_no_portal 2 10.0.2.2
+	ln -s /share/{lvm,plain,platform}.img /tmp/
+	start_lio
+	in_target targetcli <<-TEXT
+		set global auto_add_default_portal=false auto_save_on_exit=false
+		/backstores/fileio create vol0 /share/vol0.img wwn=4f6b1c2a-7d35-4e80-9a11-5c0de2b3f701
+		/iscsi create $readme_target
+		cd /iscsi/$readme_target
+		create 2
+		tpg1/luns create /backstores/fileio/vol0
+		tpg2/luns create /backstores/fileio/vol0
+		tpg1/portals create 192.0.2.10
+		tpg2/portals create 198.51.100.10
+		exit
+	TEXT
 	for name in lvm:2 plain:1 platform:2; do
 		lio_disk "${name%:*}" 64
 		lio_target "iqn.2026-01.org.example:${name%:*}" "${name#*:}" "${name%:*}"
 	done
+	[ ! -e /share/initiator ] || allow_initiator
 }
 become_debian() { # ROOT
 	local debian=/tmp/debian top=/tmp/top
@@ -76,6 +92,9 @@ become_debian() { # ROOT
 	mkdir -p $debian/{lib/modules,out,share,root/pathd,etc/systemd/system.conf.d}
 	mount --bind /lib/modules $debian/lib/modules
 	mount --bind "$source" $debian/root/pathd
+	# The minimal system has no targetcli, so it runs the host's.
+	mkdir -p $debian/array
+	mount --bind / $debian/array
 	mount --move /out $debian/out
 	mount --move /share $debian/share
 	echo 'APT::Get::Assume-Yes "true";' >$debian/etc/apt/apt.conf.d/90yes
@@ -116,6 +135,13 @@ mkdir -p $work
 # shellcheck source=tests/lib/checks.sh
 . "$source/tests/lib/checks.sh"
 
+on_array() { # COMMAND...
+	unshare --mount sh -c 'for name in sys proc dev run; do mount --rbind /$name /array/$name; done; exec chroot /array "$@"' sh "$@"
+}
+add_to_access_list() { # uses the output of the last check
+	grep -oE -m1 '(iqn|naa|eui)\.[^ ]+' $work/check.out >/share/initiator
+	check "targetcli accepts the initiator name" allow_initiator on_array
+}
 run_readme_section() { # HEADING [PATTERN]: runs the README.md commands below HEADING, or those that match PATTERN
 	local line began
 	while read -r line <&3; do
@@ -123,6 +149,7 @@ run_readme_section() { # HEADING [PATTERN]: runs the README.md commands below HE
 		check "$line" eval "$line" || break
 		echo "# took $(in_seconds $(($(tenths) - began))): $line" >&2
 		sed "s/^/# /" $work/check.out >&2
+		[[ $line != "pathctl node show"* ]] || add_to_access_list || break
 	done 3< <(readme_commands "$1" | grep -E "${2:-.}")
 	[ -z "${scenario_failed:-}" ]
 }

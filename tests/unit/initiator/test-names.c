@@ -92,61 +92,28 @@ static void target_names_may_contain_underscores(void **state)
 	assert_int_equal(iscsi_target_normalize("iqn.2001-04.com.example:a/b", out, NULL), -EINVAL);
 }
 
+#define GENERATED(host) "iqn.2026-12.org.pathd:" host ":00000000000a"
+
 static const struct host_row {
 	const char *name;
 	const char *host;
-	const char *expected; /* NULL: rejected */
+	const char *expected;
 } host_rows[] = {
-	{ "the IQN is derived from the host name and domain", "node1.example.org",
-	  "iqn.2026-12.org.example:node1" },
-	{ "the labels of the domain are reversed", "n.b.a.example.org",
-	  "iqn.2026-12.org.example.a.b:n" },
-	{ "the host name is lowercased", "NODE1.Example.org", "iqn.2026-12.org.example:node1" },
-	{ "a host name without a domain is refused", "node1", NULL },
-	{ "localdomain is refused", "localhost.localdomain", NULL },
-	{ "a private cloud domain is refused", "ip-10-0-0-1.eu.compute.internal", NULL },
-	{ "a single-label domain is refused", "node1.org", NULL },
-	{ "an IP address as host name is refused", "10.0.0.7", NULL },
-	{ "a host name with an underscore is refused", "my_node.example.org", NULL },
-	{ "an empty label is refused", "node1..org", NULL },
-	{ "a dot at the end is refused", "node1.example.org.", NULL },
-	{ "an empty host name is refused", "", NULL },
+	{ "a generated name contains the host name", "node1", GENERATED("node1") },
+	{ "the host name is lowercased", "NODE1.Example.org", GENERATED("node1.example.org") },
+	{ "invalid characters are replaced", "a_b c:\xc3\xa4", GENERATED("a-b-c---") },
+	{ "an empty host name is replaced", "", GENERATED("host") },
+	{ "a long host name is truncated", TEN TEN TEN TEN TEN TEN "abcde" HUNDRED HUNDRED,
+	  GENERATED(TEN TEN TEN TEN TEN TEN "abcd") },
 };
 
 static void check_host(void **state)
 {
 	const struct host_row *row = *state;
-	char out[ISCSI_NAME_SIZE] = "as it was";
-
-	assert_int_equal(iscsi_name_of_host(row->host, 2026, 12, out, NULL) == 0, !!row->expected);
-	assert_string_equal(out, row->expected ?: "as it was");
-}
-
-static void a_long_host_name_is_refused(void **state)
-{
-	/* The resulting name, with date and reversed domain, has exactly 223 bytes. */
-	static const char longest[] = HUNDRED TEN TEN TEN TEN TEN TEN TEN TEN TEN
-		"123456789.example.org";
-	char longer[sizeof(longest) + 1] = "x";
 	char out[ISCSI_NAME_SIZE];
 
-	(void)state;
-	strcpy(longer + 1, longest);
-	assert_int_equal(iscsi_name_of_host(longest, 2026, 12, out, NULL), 0);
-	assert_int_equal(strlen(out), ISCSI_NAME_MAX);
-	assert_int_equal(iscsi_name_of_host(longer, 2026, 12, out, NULL), -EINVAL);
-	assert_int_equal(iscsi_name_of_host(HUNDRED HUNDRED HUNDRED ".example.org", 2026, 12, out,
-					    NULL),
-			 -EINVAL);
-}
-
-static void local_name_is_naa_3_from_random_bits(void **state)
-{
-	char out[ISCSI_NAME_SIZE];
-
-	(void)state;
-	iscsi_name_local(0xf00000000000000a, out);
-	assert_string_equal(out, "naa.300000000000000a");
+	iscsi_name_of_host(row->host, 0xf00000000000000a, out);
+	assert_string_equal(out, row->expected);
 	assert_int_equal(iscsi_name_check(out, NULL), 0);
 }
 
@@ -300,8 +267,6 @@ int main(void)
 	static const struct CMUnitTest single[] = {
 		cmocka_unit_test(wire_names_are_not_folded),
 		cmocka_unit_test(target_names_may_contain_underscores),
-		cmocka_unit_test(a_long_host_name_is_refused),
-		cmocka_unit_test(local_name_is_naa_3_from_random_bits),
 		cmocka_unit_test(equal_addresses_ignore_the_tag),
 		cmocka_unit_test(ipv6_addresses_are_compared_by_value),
 		cmocka_unit_test(malformed_ip_address_is_not_a_host_name),

@@ -165,12 +165,10 @@ static void generated_names_are_unique(void **state)
 	struct fault fault = { 0 };
 
 	(void)state;
-	if (iscsi_name_of_host("localhost.localdomain", 2026, 12, names[0], NULL) == 0)
-		fail_msg("the generated initiator name is not unique");
 	for (size_t i = 0; i < 2; i++)
 		assert_int_equal(host_name_generate(names[i], &fault), 0);
-	if (strncmp(names[0], "naa.", 4) == 0)
-		assert_string_not_equal(names[0], names[1]);
+	assert_memory_equal(names[0], "iqn.", 4);
+	assert_string_not_equal(names[0], names[1]);
 }
 
 int main(void)
