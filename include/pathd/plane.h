@@ -97,6 +97,7 @@ struct plane_session_timers {
 	 * session was adopted, or PLANE_RECOVERY_TIMEOUT_S.
 	 */
 	uint32_t recovery_timeout_s;
+	bool sets_disk_timeout; /* kernel: write command_timeout_ms to the disks */
 };
 
 static inline struct iscsi_liveness_timers plane_liveness_timers(

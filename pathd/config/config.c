@@ -319,6 +319,9 @@ static int set_value(struct parser *parser, const char *section, const char *tab
 		return unknown_key(parser, table_section, section, line->key);
 	if (strcmp(section, table_section) != 0)
 		return defer_device_value(parser, option, line->value);
+	/* The default must not replace a timeout that a udev rule or a program has given a disk. */
+	if (option->offset == offsetof(struct config, session.timers.command_timeout_ms))
+		parser->config->session.timers.sets_disk_timeout = true;
 	return option_set(option, parser->config, line->value, parser->fault);
 }
 

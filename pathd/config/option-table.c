@@ -251,7 +251,8 @@ const struct option option_table[] = {
 	{ "session", "command-timeout",
 	  NUMBER(session.timers.command_timeout_ms, 1000, 600000, QUANTITY_MS), "30s",
 	  "How long a read or write can take on a responsive connection before it is aborted and "
-	  "retried. Path checks get the same time, but at least 5 s.",
+	  "retried. Path checks get the same time, but at least 5 s. The kernel data plane "
+	  "changes the timeout of its disks only if this option is set.",
 	  LIVE },
 	{ "session", "abort-timeout",
 	  NUMBER(session.timers.abort_timeout_ms, 100, 600000, QUANTITY_MS), "5s",

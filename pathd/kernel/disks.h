@@ -160,7 +160,7 @@ void disks_restore_schedulers(struct disks *disks, const struct disk_port *port)
 void disks_set_online(struct disks *disks, const struct disk_port *port);
 /**
  * disks_timeouts - set the kernel's timeouts for all current and future disks of the port.
- * @command_s: the command timeout (device/timeout), 1 .. 600 seconds
+ * @command_s: the command timeout (device/timeout), 1 .. 600 seconds; 0 leaves it unchanged
  * @recover_s: the time for error handling before a host reset (eh_deadline), 1 .. 600 seconds
  */
 void disks_timeouts(struct disks *disks, const struct disk_port *port, uint32_t command_s,

@@ -122,7 +122,8 @@ static void apply_timeouts(struct plane *plane, struct kernel_session *session)
 
 	if (session->kind == PLANE_FOUND_ISCSI && session->has_port)
 		disks_timeouts(plane->disks, &session->port,
-			       whole_seconds(timers->command_timeout_ms),
+			       timers->sets_disk_timeout ? whole_seconds(timers->command_timeout_ms)
+							 : 0,
 			       whole_seconds(recover_ms));
 	/* A lower value would restart the kernel's timer, so it waits for the next login. */
 	if (session->manages_timeout && !kernel_session_is_draining(session))

@@ -44,7 +44,8 @@ static void set_timeouts(const struct action_job *job, const struct disk_address
 	char text[16];
 
 	snprintf(text, sizeof(text), "%" PRIu32, job->command_s);
-	sysfs_write_attribute(address, "timeout", text);
+	if (job->command_s > 0)
+		sysfs_write_attribute(address, "timeout", text);
 	snprintf(text, sizeof(text), "%" PRIu32, job->recover_s);
 	sysfs_write_host(address->port.host, "eh_deadline", text);
 }
@@ -242,6 +243,6 @@ void disks_depth(struct disks *disks, const struct disk_port *address, const uin
 
 void actions_on_new(struct disks *disks, struct sdev *sdev)
 {
-	if (sdev->port->command_s > 0)
+	if (sdev->port->recover_s > 0)
 		act_on(disks, sdev, ACTION_TIMEOUTS);
 }

@@ -117,7 +117,7 @@ static bool is_watched(const struct disk_call *call)
 	const struct disk_address address = { .port = call->port, .lun = call->copy.lun };
 	const struct sdev *sdev = disk_table_find(&call->disks->table, &address);
 
-	return sdev && sdev->port->command_s != 0 && !call->copy.reset;
+	return sdev && sdev->port->recover_s != 0 && !call->copy.reset;
 }
 
 static void arm_timer(struct disk_call *call, uint64_t at_us)

@@ -13,6 +13,8 @@ doctor_reports() { # NAME PATTERN
 }
 
 network 2
+mkdir -p /etc/udev/rules.d
+echo 'ACTION=="add", SUBSYSTEM=="block", KERNEL=="sd*", ATTR{device/timeout}="90"' >/etc/udev/rules.d/90-array.rules
 start_udev
 version=$("$scenario_build/tools/pathctl" --version)
 sed -i "s/@version@/${version#pathctl }/" /etc/udev/rules.d/*pathd*.rules # as meson installs them
@@ -35,6 +37,17 @@ check "doctor reports no problem for a correct setup" doctor
 doctor_reports "doctor reports the device-mapper version" "^ok: device-mapper: version 4\."
 doctor_reports "doctor reports the daemon's open file limit" "^ok: open files: .*[0-9]"
 check_json "doctor reports no warning for a correct setup" 0 '.worst == "ok" or .worst == "note"' ctl doctor
+
+disk_timeouts() { cat /sys/block/sd?/device/timeout | xargs; }
+equals "the disks keep the timeout from a udev rule" "$(disk_timeouts)" "90 90"
+echo 60 >/sys/block/sda/device/timeout
+end_pathd
+start_pathd
+check "the restarted daemon adopts the map" wait_until 10 ctl status --check
+equals "a disk keeps the timeout that a program has set" "$(disk_timeouts)" "60 90"
+printf '[session]\ncommand-timeout = 30s\n' >>"$work/pathd.conf"
+ctl reload >&2
+check "a configured command-timeout is applied" wait_until 5 eval '[ "$(disk_timeouts)" = "30 30" ]'
 
 mkfs.ext4 -q -L data "/dev/mapper/$map"
 udevadm trigger --settle --action=change "/dev/mapper/$map"

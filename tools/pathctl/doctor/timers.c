@@ -41,7 +41,7 @@ static void check_disk_timeout(struct doctor *doctor, const char *path, void *ow
 	char text[80];
 
 	snprintf(text, sizeof(text), "%s %lld s", last_component(path), (long long)timeout_s);
-	if (timeout_s != expected_s)
+	if (timeout_s != expected_s && doctor->config->session.timers.sets_disk_timeout)
 		list_add(mismatches->timeouts, sizeof(mismatches->timeouts), text);
 }
 
@@ -135,7 +135,7 @@ static void check_sessions(struct doctor *doctor)
 		add_finding(
 			doctor, LEVEL_WARNING, "device/timeout",
 			"remove the udev rule that sets it (`grep -r timeout /etc/udev/rules.d "
-			"/lib/udev/rules.d`), or set command-timeout",
+			"/lib/udev/rules.d`), or remove command-timeout",
 			"the SCSI command timeout of these disks differs from command-timeout (%s): %s",
 			quantity_format(doctor->config->session.timers.command_timeout_ms,
 					QUANTITY_MS)

@@ -766,6 +766,8 @@ static void help_text_parses_to_defaults(void **state)
 			at[1] = ' ';
 	if (config_load_text("help", text, &from_help, &fault) < 0)
 		fail_msg("%s", fault.text);
+	assert_false(none->session.timers.sets_disk_timeout);
+	none->session.timers.sets_disk_timeout = true; /* the text names command-timeout */
 	assert_memory_equal(from_help, none, offsetof(struct config, devices));
 }
 

@@ -239,7 +239,7 @@ void disks_execute(struct disks *disks, const struct disk_port *port, struct pla
 
 	/* A command can create a disk, which must get the timeouts. */
 	if (session->phase != PHASE_NONE)
-		assert_true(session->online && session->command_s > 0);
+		assert_true(session->online && session->recover_s > 0);
 	assert_in_range(the_fixture->sent_count, 0, ARRAY_SIZE(the_fixture->sent) - 1);
 	the_fixture->sent[the_fixture->sent_count++] = command;
 	lun_of(port, command->lun)->commands++;

@@ -58,7 +58,6 @@ static void expect_up(uint32_t id)
 {
 	expect_session(id)->phase = PHASE_ATTACHED;
 	expect_session(id)->online = true;
-	expect_session(id)->command_s = 30;
 	expect_session(id)->recover_s = 5;
 }
 
@@ -1205,6 +1204,7 @@ static void map_events_and_queries_are_forwarded(void **state)
 static void new_timeouts_are_applied_to_disks(void **state)
 {
 	const struct plane_session_timers timers = { .command_timeout_ms = 12001,
+						     .sets_disk_timeout = true,
 						     .abort_timeout_ms = 1000 };
 
 	plane_kernel.session_retime(fixture.plane, 1, &timers);

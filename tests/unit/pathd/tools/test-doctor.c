@@ -697,7 +697,8 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	put(*state, "proc/sys/kernel/hung_task_panic", "1\n");
 	put(*state, "proc/sys/kernel/hung_task_timeout_secs", "4\n");
 	put(*state, "etc/pathd/pathd.conf",
-	    "[session]\npath-timeout = 200ms\n[map]\nno-path-timeout = 4s\n[nbd]\nmemory = 1GiB\n");
+	    "[session]\ncommand-timeout = 30s\npath-timeout = 200ms\n"
+	    "[map]\nno-path-timeout = 4s\n[nbd]\nmemory = 1GiB\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL
 	      "note: configuration: the kernel data plane ignores these options: memory\n" GOOD_KERNEL
@@ -723,7 +724,7 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "more\n"
 	      "warning: device/timeout: the SCSI command timeout of these disks differs "
 	      "from command-timeout (30s): sdb 180 s: remove the udev rule that sets "
-	      "it (`grep -r timeout /etc/udev/rules.d /lib/udev/rules.d`), or set "
+	      "it (`grep -r timeout /etc/udev/rules.d /lib/udev/rules.d`), or remove "
 	      "command-timeout\n"
 	      "note: eh_deadline: off: if a LUN stops responding while its connection stays "
 	      "up, SCSI error handling may block its SCSI host for minutes: host3: set a "
