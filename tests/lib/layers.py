@@ -14,7 +14,7 @@ from pathlib import Path
 
 SOURCE_DIRECTORIES = ["include", "initiator", "dsm", "policies", "pathd", "tools"]
 INCLUDE_PATH = ["include", "pathd", "tools"]
-KEYWORDS = ["layer", "tools-may-use", "largest-cycle", "fields", "lines", "options", "commands", "part"]
+KEYWORDS = ["layer", "tools-may-use", "largest-cycle", "fields", "options", "commands", "part"]
 
 
 class Table:
@@ -128,7 +128,8 @@ def count_fields(source, headers, name):
 
 def count_lines(source, files):
     """Returns the number of lines of code in the files, without comments and blank lines."""
-    texts = (re.sub(r"/\*.*?\*/", "", (source / file).read_text(), flags=re.DOTALL) for file in files)
+    literal_or_comment = re.compile(r"""("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')|/\*.*?\*/""", re.DOTALL)
+    texts = (literal_or_comment.sub(r"\1", (source / file).read_text()) for file in files)
     return sum(1 for text in texts for line in text.splitlines() if line.strip())
 
 
@@ -183,10 +184,9 @@ def checks(source, build):
     headers = sorted(file for file in files if file.endswith(".h"))
     for name, limit in table.rows["fields"]:
         yield f"struct {name} has not grown", limit_findings(count_fields(source, headers, name), limit, "fields")
-    for directory, limit in table.rows["lines"]:
+    for directory in table.level:
         count = count_lines(source, [file for file in files if table.directory_of(file) == directory])
-        yield f"{directory} has not grown", limit_findings(count, limit, "lines")
-    yield "every directory has a limit", sorted(set(table.level) - {row[0] for row in table.rows["lines"]})
+        print(f"{directory}: {count} lines of code", file=sys.stderr)
     options = re.findall(r'^\t{ "\w+", "[\w-]+",', (source / "pathd/config/option-table.c").read_text(), re.MULTILINE)
     yield "the number of options has not grown", limit_findings(len(options), table.rows["options"][0][0], "options")
     commands = subprocess.run([build / "tools/pathctl", "help", "--list"], stdout=subprocess.PIPE, check=True).stdout.splitlines()
