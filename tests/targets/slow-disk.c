@@ -2,7 +2,8 @@
 /*
  * LD_PRELOAD library that simulates a slow disk for a file-backed target. A write whose data begins
  * with "slow MS;" is delayed by MS milliseconds. Only the first attempt is delayed: a resent write
- * with the same offset and the same first bytes runs at normal speed.
+ * with the same offset and the same first bytes runs at normal speed. While the file that
+ * SLOW_DISK_HOLD names exists, the delay does not begin.
  */
 #undef _FILE_OFFSET_BITS /* it would make pwrite() an alias of pwrite64() */
 #include <dlfcn.h>
@@ -10,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/types.h>
 #include <time.h>
@@ -36,6 +38,15 @@ static void sleep_ms(unsigned int ms)
 	nanosleep(&pause, NULL);
 }
 
+static void delay_write(unsigned int ms)
+{
+	const char *hold = getenv("SLOW_DISK_HOLD");
+
+	while (hold && access(hold, F_OK) == 0)
+		sleep_ms(50);
+	sleep_ms(ms);
+}
+
 /*
  * The data is not copied before the delay: the buffer belongs to the target, which may modify it in
  * the meantime.
@@ -52,7 +63,7 @@ ssize_t pwrite64(int fd, const void *data, size_t length, off64_t at)
 		memcpy(prefix, data, PREFIX_BYTES);
 	if (sscanf(prefix, "slow %5u;", &ms) == 1 &&
 	    !atomic_exchange(&seen[hash_write(prefix, at)], true))
-		sleep_ms(ms);
+		delay_write(ms);
 	return real(fd, data, length, at);
 }
 

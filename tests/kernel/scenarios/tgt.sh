@@ -9,6 +9,7 @@ network 2
 start_udev
 echo -n "the first block" >/tmp/disk.img
 truncate -s 64M /tmp/disk.img
+export SLOW_DISK_HOLD=$work/hold
 serve() { LD_PRELOAD=$scenario_build/tests/targets/slow-disk.so start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/disk.img tgt-one && tgt_open 1; }
 check "tgtd starts" serve
 start_pathd - <<TEXT
@@ -45,23 +46,26 @@ writes_inflight() { # N
 device=$(basename "$(readlink -e "/dev/mapper/$map")")
 block=1000
 # Writes each of six blocks twice, and fails a path while the target still holds the first writes.
+# The blocks are not adjacent, so that the kernel cannot merge the writes.
 overtake() { # NAME COMMAND…
 	local name=$1 k writers=() stale=0 severity=intact
 	shift
-	for k in 1 2 3 4 5 6; do
+	: >"$SLOW_DISK_HOLD"
+	for k in 0 2 4 6 8 10; do
 		{ write_block "$work/old" $((block + k)) && write_block "$work/new" $((block + k)); } \
 			2>>"$work/writers.log" &
 		writers+=($!)
 	done
 	check "$name: the writes are in flight" wait_until 10 writes_inflight 6
 	"$@"
+	rm "$SLOW_DISK_HOLD"
 	check "$name: all writes succeed" wait "${writers[@]}" || severity=''
 	nap 3
-	for k in 1 2 3 4 5 6; do
+	for k in 0 2 4 6 8 10; do
 		cmp -s -n 4096 -i $(((block + k) * 4096)):0 /tmp/disk.img "$work/new" || stale=$((stale + 1))
 	done
 	$severity equals "$name: no stale write overwrites newer data" $stale 0
-	block=$((block + 10))
+	block=$((block + 20))
 }
 overtake "dropped" ctl session drop 1
 check "dropped: both paths recover" wait_until 20 has_active "$map" 2
