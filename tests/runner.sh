@@ -34,6 +34,9 @@ fails_once flaky 'echo "not ok late: timeout"'
 fails_once wrong-data 'echo "not ok read: differs"; echo "fatal: wrong data"'
 fails_once sanitizer 'echo "ERROR: AddressSanitizer: heap-use-after-free" >&2; exit 1'
 fails_once killed 'kill -SEGV $$'
+with_checks='work=$PATHD_TEST_LOGS; . tests/lib/checks.sh; ok start'
+script all open-fault "$with_checks; expected_failure 'known bug' equals sum 1 2; [ -z \"\$scenario_failed\" ]"
+script all fixed-fault "$with_checks; expected_failure 'known bug' equals sum 2 2"
 script long-broken crashes 'kill -KILL $$'
 
 run() { # ARGUMENT...: prints the exit status and the last line
@@ -55,6 +58,11 @@ check "the log of its first run is kept" grep '^not ok late' "$tree/build-test/l
 equals "wrong data, a sanitizer report and a crash are failures" "$(run wrong-data sanitizer killed)" \
 	"1 3 passed, 3 failed, 0 skipped"
 equals "and are not retried" "$(attempts wrong-data) $(attempts sanitizer) $(attempts killed)" "1 1 1"
+equals "an expected failure does not fail the tests" "$(in_ci=true run open-fault)" "0 1 passed, 0 failed, 0 skipped"
+equals "it is listed above the last line" "$(tail -n 2 "$work/output" | head -n 1)" \
+	"expected failure: open-fault: sum: found '1', expected '2' (known bug)"
+equals "an expected failure that passes is a failure" "$(run fixed-fault)" "1 1 passed, 1 failed, 0 skipped"
+equals "and is not retried" "$(attempts fixed-fault)" 1
 equals "a part of the long tier that crashes is a failure" "$(run --long broken)" "1 0 passed, 1 failed, 0 skipped"
 [ "$(id -u)" != 0 ] || equals "a script has its own namespaces" "$(run isolated)" "0 1 passed, 0 failed, 0 skipped"
 echo 'error(' >>"$tree/meson.build"

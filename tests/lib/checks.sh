@@ -25,6 +25,19 @@ fatal_on_success() {
 	"$@"
 	[ "$checked_status" != 0 ] || fatal "I/O that must fail was acknowledged: $2"
 }
+# expected_failure FAULT CHECK...: runs one check such as "equals ..." that fails because of the open fault
+# which FAULT describes, and prints "xfail NAME: reason (FAULT)". A check that passes is a failure.
+expected_failure() {
+	local earlier=${scenario_failed:-} failure
+	"${@:2}" >"$work/expected.out"
+	scenario_failed=$earlier
+	if failure=$(grep -am1 '^not ok ' "$work/expected.out"); then
+		echo "xfail ${failure#not ok } ($1)"
+	else
+		not_ok "$1" "the check did not fail; remove expected_failure if the fault is fixed"
+		fatal "unexpected pass: $1"
+	fi
+}
 # check NAME COMMAND…: COMMAND must succeed. If it fails, its output is reported as the reason.
 check() {
 	local name=$1

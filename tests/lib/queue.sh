@@ -2,7 +2,7 @@
 # Runs tests through `meson test` and adds up their results, for tests/run, which sets $source, $build and $logs.
 # tests/lib/run-one describes the result lines that this file reads.
 
-passed=0 failed=0 skipped=0 flaky=() rounds=0
+passed=0 failed=0 skipped=0 flaky=() expected=() rounds=0
 guest_jobs=${PATHD_TEST_GUESTS:-$(nproc)}
 host_jobs=${PATHD_TEST_JOBS:-$(($(nproc) + 1))} # host scenarios spend most of their time waiting
 
@@ -103,6 +103,8 @@ run_round() {
 		failed) show_failure "$name"; retry "$name" ;;
 		*) show_failure "$name" ;;
 		esac
+		[ "$result" = missing ] ||
+			mapfile -t -O ${#expected[@]} expected < <(sed -n "s|^xfail |$name: |p" "$PATHD_TEST_LOGS/$name/checks")
 		passed=$((passed + counts[0])) failed=$((failed + counts[1])) skipped=$((skipped + counts[2]))
 	done
 }
@@ -120,6 +122,7 @@ summarize() {
 		status=1
 	fi
 	echo "took $SECONDS s; logs in $logs"
+	[ ${#expected[@]} = 0 ] || printf 'expected failure: %s\n' "${expected[@]}" | sort -u
 	echo "$passed passed, $failed failed, $skipped skipped"
 	return $status
 }
