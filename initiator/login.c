@@ -12,6 +12,7 @@
 
 /* A fixed ITT is enough, because the login is the only task on its connection. */
 #define LOGIN_TASK_TAG 1
+#define DATA_LENGTH_AT 5 /* RFC 7143, 11.2.1 */
 #define TIMEOUT_MAX_MS 600000
 
 struct iscsi_login *iscsi_login_new(void)
@@ -80,6 +81,9 @@ static int send_request(struct iscsi_login *login, uint64_t now_ms, struct fault
 	memcpy(login->output + ISCSI_BHS_BYTES, login->response + login->written, length);
 	memset(login->output + ISCSI_BHS_BYTES + length, 0, pad4((uint32_t)length));
 	login->written += length;
+	if (config->observe)
+		config->observe(config->owner, login->output, login->response,
+				length > 0 ? login->written : 0);
 	login->output_length = ISCSI_BHS_BYTES + length + pad4((uint32_t)length);
 	login->output_sent = 0;
 	progress->response_deadline_ms = now_ms + config->response_timeout_ms;
@@ -235,6 +239,10 @@ static int on_pdu(struct iscsi_login *login, uint64_t now_ms, struct fault *faul
 	struct iscsi_login_response response;
 	int action;
 
+	if (login->config.observe)
+		login->config.observe(login->config.owner, login->intake.bhs, login->text,
+				      login->text_length +
+					      get_be24(login->intake.bhs + DATA_LENGTH_AT));
 	if (iscsi_login_response_decode(&response, login->intake.bhs, fault) < 0)
 		return -EPROTO;
 	if (response.status_class != 0)

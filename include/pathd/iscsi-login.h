@@ -82,6 +82,12 @@ struct iscsi_login_config {
 	struct iscsi_offer offer;
 	uint32_t response_timeout_ms; /* for each response; 1 .. 600000 */
 	uint32_t login_timeout_ms;    /* for the whole login; 1 .. 600000 */
+	/**
+	 * Optional. Shows each Login Request and Login Response before it is sent or validated.
+	 * @text: the key=value pairs of the C-bit sequence up to this PDU, including CHAP values
+	 */
+	void (*observe)(void *owner, const uint8_t *bhs, const char *text, size_t length);
+	void *owner;
 };
 
 /** The operational parameters in effect after the login. */

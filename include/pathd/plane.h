@@ -257,6 +257,11 @@ struct plane_command {
 	uint32_t timeout_ms;  /* 100 .. 600000 */
 	void (*done)(struct plane_command *command, const struct plane_result *result);
 	void *owner;
+	struct {
+		const char *purpose;
+		uint64_t sent_us;
+		void (*done)(struct plane_command *command, const struct plane_result *result);
+	} log;                      /* used by the manager's debug log until done() */
 	struct plane_command *next; /* used by the data plane until done() */
 };
 

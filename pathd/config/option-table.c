@@ -213,7 +213,7 @@ const struct option option_table[] = {
 	  "/var/lib/pathd",
 	  "The directory for the state database and the key that encrypts its secrets.", FIXED },
 	{ "daemon", "log-level", WORD(daemon.log_level, log_levels), "info",
-	  "The lowest severity that is logged.", LIVE },
+	  "The lowest severity that is logged. For `debug`, see howto/troubleshooting.md.", LIVE },
 	{ "daemon", "control-group", OPTION_GROUP, FIELD(daemon.control_group), 0, 0, 0, NULL,
 	  "pathd",
 	  "The group whose members may use pathctl, in addition to root and the daemon's user. "

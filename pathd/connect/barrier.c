@@ -16,6 +16,7 @@
 #include "base/cleanup.h"
 #include "pathd/dsm-barrier.h"
 #include "pathd/iscsi-session.h"
+#include "core/debug-log.h"
 #include "util/timer.h"
 
 #define SLOTS_MAX 32 /* our limit: LUNs with an outstanding command */
@@ -29,12 +30,14 @@ struct lun_job {
 	uint64_t lun;
 	enum lun_state lun_state;
 	struct dsm_barrier machine;
+	struct plane_command logged; /* describes the outstanding command for the debug log */
 	uint8_t page[DSM_BARRIER_PAGE_BYTES]; /* INQUIRY data that identifies the LUN */
 };
 
 struct barrier {
 	const struct barrier_events *events;
 	void *owner;
+	uint32_t session_id; /* for the debug log */
 	int fd;
 	sd_event_source *io;
 	sd_event_source *timer;
@@ -109,6 +112,37 @@ static bool reads_block(const struct lun_job *lun_job)
 	return lun_job->machine.command.data_in_length > sizeof(lun_job->page);
 }
 
+static void log_sent(const struct barrier *barrier, struct lun_job *lun_job, void *data)
+{
+	const struct dsm_probe_command *from = &lun_job->machine.command;
+
+	lun_job->logged = (struct plane_command){
+		.session_id = barrier->session_id,
+		.lun = lun_job->lun,
+		.cdb_length = from->cdb_length,
+		.ordered = lun_job->machine.ordered,
+		.data = data,
+		.data_length = from->data_in_length,
+	};
+	memcpy(lun_job->logged.cdb, from->cdb, from->cdb_length);
+	debug_command_sent(&lun_job->logged, "write drain");
+}
+
+static void log_response(const struct iscsi_task_result *from, bool responded)
+{
+	const struct lun_job *lun_job = from->cookie;
+	struct plane_result result = {
+		.outcome = responded ? PLANE_OUTCOME_RESPONSE : PLANE_OUTCOME_LOST,
+		.status = from->status,
+		.transferred = from->transferred_bytes,
+		.sense_length = MIN_OF((uint32_t)from->sense_bytes, (uint32_t)PLANE_SENSE_MAX),
+	};
+
+	if (result.sense_length > 0)
+		memcpy(result.sense, from->sense, result.sense_length);
+	debug_command_done(&lun_job->logged, &result);
+}
+
 static void send_command(struct barrier *barrier, struct lun_job *lun_job)
 {
 	const struct dsm_probe_command *from = &lun_job->machine.command;
@@ -129,6 +163,7 @@ static void send_command(struct barrier *barrier, struct lun_job *lun_job)
 
 	if (iscsi_session_submit(barrier->session, &command, NULL) < 0)
 		return;
+	log_sent(barrier, lun_job, data.iov_base);
 	lun_job->lun_state = LUN_OUTSTANDING;
 	barrier->events->outstanding(barrier->owner, lun_job->lun, true);
 }
@@ -173,6 +208,7 @@ static void on_response(struct barrier *barrier, const struct iscsi_task_result 
 		.data_length = MIN_OF(result->transferred_bytes, (uint32_t)sizeof(lun_job->page)),
 	};
 
+	log_response(result, responded);
 	scsi_sense_decode(result->sense, result->sense_bytes, &event.outcome.sense);
 	step(barrier, lun_job, &event);
 }
@@ -327,10 +363,10 @@ static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *lun
 	barrier->left = count;
 }
 
-int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated *negotiated,
-		  const struct barrier_lun *luns, size_t count, uint32_t timeout_ms,
-		  const struct barrier_events *events, void *owner, struct barrier **out,
-		  struct fault *fault)
+int barrier_start(struct sd_event *event, uint32_t session_id, int fd,
+		  const struct iscsi_negotiated *negotiated, const struct barrier_lun *luns,
+		  size_t count, uint32_t timeout_ms, const struct barrier_events *events,
+		  void *owner, struct barrier **out, struct fault *fault)
 {
 	const struct iscsi_session_config config = {
 		.slots = SLOTS_MAX,
@@ -351,6 +387,7 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 				 "cannot ask the target whether unacknowledged writes have "
 				 "finished: out of memory");
 	}
+	barrier->session_id = session_id;
 	barrier->fd = fd;
 	barrier->events = events;
 	barrier->owner = owner;

@@ -54,10 +54,10 @@ struct barrier_events {
  * Returns 0 and *out, which is valid until ->done() is called, or a negative errno in @fault. No
  * callback runs before this function returns.
  */
-int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated *negotiated,
-		  const struct barrier_lun *luns, size_t count, uint32_t timeout_ms,
-		  const struct barrier_events *events, void *owner, struct barrier **out,
-		  struct fault *fault);
+int barrier_start(struct sd_event *event, uint32_t session_id, int fd,
+		  const struct iscsi_negotiated *negotiated, const struct barrier_lun *luns,
+		  size_t count, uint32_t timeout_ms, const struct barrier_events *events,
+		  void *owner, struct barrier **out, struct fault *fault);
 
 /** barrier_is_running - return whether @lun is one of the LUNs, and has not been reported yet. */
 bool barrier_is_running(const struct barrier *barrier, uint64_t lun);

@@ -62,6 +62,7 @@ void login_driver_cancel(struct login_driver *driver)
 void login_end(struct login_driver *driver, enum iscsi_login_retry retry)
 {
 	assert(driver->fault.code < 0);
+	login_log(driver, "failed", driver->fault.text);
 	close_link(driver);
 	driver->retry = retry;
 	driver->phase = LOGIN_PHASE_ENDED;
@@ -259,6 +260,8 @@ static void begin_login(struct login_driver *driver)
 		.offer = plan->offer,
 		.response_timeout_ms = plan->login_timeout_ms,
 		.login_timeout_ms = plan->login_timeout_ms,
+		.observe = login_log_pdu,
+		.owner = driver,
 	};
 
 	fill_auth(driver, &config.auth);

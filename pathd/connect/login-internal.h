@@ -74,6 +74,12 @@ void login_finish(struct login_driver *driver);
 void login_follow_redirect(struct login_driver *driver);
 void login_arm_timer(struct login_driver *driver);
 
+/* login-log.c */
+/** Logs a debug line about this login. */
+void login_log(const struct login_driver *driver, const char *what, const char *detail);
+/** Implements iscsi_login_config.observe. @owner is the driver. */
+void login_log_pdu(void *owner, const uint8_t *bhs, const char *text, size_t length);
+
 /* login-pdus.c */
 /**
  * Starts sending the first Login Request. This and login_pdus_transfer() may finish and free the

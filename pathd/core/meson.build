@@ -16,6 +16,8 @@ core_lib = static_library(
     'command.c',
     'condition-table.c',
     'conditions.c',
+    'debug-machines.c',
+    'debug-scsi.c',
     'events.c',
     'names.c',
     'removed.c',

@@ -333,7 +333,11 @@ static void on_poll(struct task *task, const struct plane_result *result)
 		send_poll(task, lun);
 }
 
-static const struct task_ops poll_ops = { .data_bytes = MODE_BYTES, .step = on_poll };
+static const struct task_ops poll_ops = {
+	.purpose = "poll of attributes",
+	.data_bytes = MODE_BYTES,
+	.step = on_poll,
+};
 
 /* Polls one path of the map in each verify-interval: the one that was read longest ago. */
 static void poll_if_due(struct map *map)

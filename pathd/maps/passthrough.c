@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-vpd.h"
+#include "core/debug-log.h"
 #include "identity/identity.h"
 #include "luns/luns.h"
 #include "task.h"
@@ -165,10 +166,12 @@ int passthrough_send(const struct nexus *nexus, uint64_t lun,
 	if (from->data_out_length > 0)
 		memcpy(pass->data, from->data_out, length);
 	list_append(&manager->maps->scsi_passthroughs, &pass->node);
-	if (pass->is_query)
+	if (pass->is_query) {
+		debug_watch_command(&pass->command, "query");
 		manager->setup.plane_ops->execute(manager->plane, &pass->command);
-	else
-		lun_send_command(manager, &pass->command);
+	} else {
+		lun_send_command(manager, &pass->command, "pass-through");
+	}
 	return 0;
 }
 

@@ -10,6 +10,8 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
+#include "util/log.h"
+#include "core/debug-log.h"
 #include "health/health.h"
 #include "identity/identity.h"
 #include "luns/luns.h"
@@ -198,6 +200,12 @@ static bool handle(struct path *path, struct dsm_path_event *event)
 	event->now_ms = manager_now_ms(path->nexus->manager);
 	event->other_usable = path_count_tested_siblings(path);
 	actions = dsm_path_handle(&path->dsm, event);
+	if (log_is_enabled(LOG_LEVEL_DEBUG)) {
+		char name[32];
+
+		path_name(path, name);
+		debug_path_event(name, event, before, &path->dsm, actions);
+	}
 	if (path->map)
 		path->map->in_service += (size_t)dsm_path_in_service(&path->dsm) - was_in_service;
 	return perform(path, actions, before);

@@ -200,7 +200,11 @@ static void on_response(struct task *task, const struct plane_result *result)
 		path_on_rule(path, nexus_number, dsm_classify(&outcome), false);
 }
 
-static const struct task_ops switch_ops = { .data_bytes = SCSI_STPG_BYTES, .step = on_response };
+static const struct task_ops switch_ops = {
+	.purpose = "ALUA switch",
+	.data_bytes = SCSI_STPG_BYTES,
+	.step = on_response,
+};
 
 static void send_command(struct map *map)
 {

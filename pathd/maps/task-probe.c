@@ -77,7 +77,8 @@ static void send_batch(struct task *task)
 	task->busy = true;
 	for (size_t i = 0; i < probe_batch->count; i++) {
 		probe_batch->batch_entries[i].command.more = i + 1 < probe_batch->count;
-		lun_send_command(task->manager, &probe_batch->batch_entries[i].command);
+		lun_send_command(task->manager, &probe_batch->batch_entries[i].command,
+				 task->ops->purpose);
 	}
 }
 
@@ -180,7 +181,11 @@ static void on_tick(struct task *task)
 	step(task, &tick);
 }
 
-static const struct task_ops probe_ops = { .data_bytes = DSM_PROBE_DATA_MAX, .tick = on_tick };
+static const struct task_ops probe_ops = {
+	.purpose = "probe",
+	.data_bytes = DSM_PROBE_DATA_MAX,
+	.tick = on_tick,
+};
 
 void task_probe(struct path *path)
 {

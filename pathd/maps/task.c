@@ -131,7 +131,7 @@ void task_execute_command(struct task *task)
 {
 	assert(!task->busy);
 	task->busy = true;
-	lun_send_command(task->manager, &task->command);
+	lun_send_command(task->manager, &task->command, task->ops->purpose);
 }
 
 void task_read_outcome(const struct plane_result *result, struct dsm_outcome *outcome)
@@ -285,6 +285,7 @@ static void step_port_groups(struct task *task, const struct plane_result *resul
 }
 
 static const struct task_ops port_groups_ops = {
+	.purpose = "ALUA report",
 	.data_bytes = GROUPS_BYTES,
 	.step = step_port_groups,
 };

@@ -14,7 +14,8 @@ struct task;
 
 /** The callbacks of one kind of task. */
 struct task_ops {
-	size_t data_bytes; /* size of ->buffer->data; 0: none, or the task allocates it itself */
+	const char *purpose; /* for the debug log */
+	size_t data_bytes;   /* size of ->buffer->data; 0: none, or the task allocates it itself */
 	/**
 	 * Called when the command of task_execute() completes. NULL if the task has its own
 	 * callbacks.

@@ -72,7 +72,11 @@ static void on_response(struct task *task, const struct plane_result *result)
 	task_free(task);
 }
 
-static const struct task_ops caller_ops = { .data_bytes = SCSI_PR_IN_MAX, .step = on_response };
+static const struct task_ops caller_ops = {
+	.purpose = "caller's key",
+	.data_bytes = SCSI_PR_IN_MAX,
+	.step = on_response,
+};
 
 static void send_command(struct caller_key *caller)
 {

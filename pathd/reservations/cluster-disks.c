@@ -132,7 +132,11 @@ static void on_response(struct task *task, const struct plane_result *result)
 	timer_set(watch->timer, manager_now_ms(map->manager) + delay_ms);
 }
 
-static const struct task_ops watch_ops = { .data_bytes = SCSI_PR_IN_MAX, .step = on_response };
+static const struct task_ops watch_ops = {
+	.purpose = "search for cluster keys",
+	.data_bytes = SCSI_PR_IN_MAX,
+	.step = on_response,
+};
 
 /* Returns the first path that accepts commands, after skipping one path for each failure. */
 static struct path *choose_path(const struct key_watch *watch)

@@ -31,6 +31,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 }
 
 static const struct task_ops reservation_ops = {
+	.purpose = "reservation",
 	.data_bytes = SCSI_PR_IN_MAX,
 	.step = on_command,
 };

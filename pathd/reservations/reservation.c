@@ -16,6 +16,7 @@
 #include "pathd/dsm-quirks.h"
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
+#include "core/debug-log.h"
 #include "maps/task.h"
 #include "util/timer.h"
 
@@ -219,11 +220,15 @@ static void cache_keys(struct reservation *reservation, const uint8_t *data, siz
 
 static void handle(struct reservation *reservation, struct dsm_reservation_event *event)
 {
+	struct dsm_reservation_view before;
 	uint64_t wake_ms;
 	uint32_t actions;
 
 	event->now_ms = manager_now_ms(reservation->map->manager);
+	dsm_reservation_view(reservation->pr, &before);
 	actions = dsm_reservation_handle(reservation->pr, event);
+	debug_reservation_event(reservation->map->record->stored.name, event, before.state,
+				reservation->pr, actions);
 	if (actions & DSM_RESERVATION_DO_SAVE_KEYS)
 		cache_keys(reservation, event->data, event->data_length);
 	if (actions & DSM_RESERVATION_DO_LOG)

@@ -105,6 +105,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 }
 
 static const struct task_ops barrier_ops = {
+	.purpose = "write drain",
 	.data_bytes = DSM_BARRIER_DATA_MAX,
 	.step = on_command,
 	.tick = tick,

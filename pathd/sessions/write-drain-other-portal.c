@@ -216,8 +216,8 @@ static int start_barriers(struct write_drain *drain, int fd,
 			luns[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes,
 							      entry->quirks };
 	}
-	return barrier_start(drain->manager->setup.event, fd, negotiated, luns, count,
-			     MAX_OF(timers.path_timeout_ms, timers.command_timeout_ms),
+	return barrier_start(drain->manager->setup.event, drain->session_id, fd, negotiated, luns,
+			     count, MAX_OF(timers.path_timeout_ms, timers.command_timeout_ms),
 			     &barrier_events, drain, &drain->other_portal.barrier, &fault);
 }
 

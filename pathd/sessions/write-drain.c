@@ -15,6 +15,7 @@
 #include "base/cleanup.h"
 #include "connect/barrier.h"
 #include "pathd/dsm-quirks.h"
+#include "core/debug-log.h"
 #include "maps/health/health.h"
 #include "util/log.h"
 #include "util/timer.h"
@@ -87,9 +88,12 @@ static unsigned int lun_event(struct write_drain *drain, struct write_drain_lun 
 {
 	const struct manager *manager = drain->manager;
 	const struct dsm_drain_limits limits = limits_of(drain);
+	const struct dsm_drain_lun before = entry->machine;
 	const unsigned int actions = dsm_drain_lun_handle(&entry->machine, &drain->machine, &limits,
 							  event);
 
+	debug_drain_lun_event(drain->session_id, entry->lun, event->kind, &before, &entry->machine,
+			      actions);
 	if (drain->nexus != 0 && (actions & (DSM_DRAIN_DO_PAUSE_IO | DSM_DRAIN_DO_RESUME_IO)))
 		manager->setup.plane_ops->session_barrier(manager->plane, drain->session_id,
 							  entry->lun,
@@ -117,6 +121,7 @@ void write_drain_event(struct write_drain *drain, const struct dsm_drain_event *
 	const struct dsm_drain_limits limits = limits_of(drain);
 
 	dsm_drain_handle(&drain->machine, &limits, event);
+	debug_drain_event(drain->session_id, event, &drain->machine);
 }
 
 void write_drain_login_failed(struct write_drain *drain, const struct login_result *result,

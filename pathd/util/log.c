@@ -205,9 +205,16 @@ bool log_is_enabled(enum log_level level)
 
 static int format_prefix(char line[LINE_MAX_BYTES], enum log_level level)
 {
+	struct timespec now;
+
 	if (atomic_load_explicit(&output.journal, memory_order_relaxed))
 		return snprintf(line, LINE_MAX_BYTES, "<%d>", (int)level);
-	return snprintf(line, LINE_MAX_BYTES, "pathd: ");
+	if (level != LOG_LEVEL_DEBUG)
+		return snprintf(line, LINE_MAX_BYTES, "pathd: ");
+	/* The kernel's log has the same clock. */
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return snprintf(line, LINE_MAX_BYTES, "pathd: [%lld.%03ld] ", (long long)now.tv_sec,
+			now.tv_nsec / 1000000);
 }
 
 /* Report the number of dropped lines, if any. Returns false if the output is still blocked. */

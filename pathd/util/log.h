@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Logging to standard error. Lines have a `<priority>` prefix if the journal reads them, and are
- * plain text otherwise. Log state changes rather than polls, and never log a secret.
+ * plain text otherwise. Above the debug level, log state changes rather than polls. Never log a
+ * secret or the contents of a volume.
  *
  * Any thread may log, and none blocks on a slow reader. Lines that do not fit in the buffer are
  * dropped and counted, and the count is logged before the next line that fits.
@@ -10,6 +11,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 /** The values of syslog(3). enum config_log_level uses the same numbers. */
 enum log_level {
@@ -50,3 +52,13 @@ void log_fields(enum log_level level, const struct log_field *fields, size_t cou
 
 /** log_line - log one line, given without a newline. Truncates at about 1 KiB; preserves errno. */
 __attribute__((format(printf, 2, 3))) void log_line(enum log_level level, const char *format, ...);
+
+/** log_debug - log a debug line. The arguments are evaluated only if that level is enabled. */
+#define log_debug(...) \
+	(log_is_enabled(LOG_LEVEL_DEBUG) ? log_line(LOG_LEVEL_DEBUG, __VA_ARGS__) : (void)0)
+
+/** Return "ok" or the text of a negative errno, for the result in a debug line. */
+static inline const char *log_result(int result)
+{
+	return result < 0 ? strerror(-result) : "ok";
+}

@@ -10,6 +10,8 @@
 
 #include "base/cleanup.h"
 
+#include "log.h"
+
 /** For `cleanup(closedirp) DIR *directory`. */
 static inline void closedirp(DIR *const *directory)
 {
@@ -49,9 +51,10 @@ static inline int text_file_line(int at, const char *path, char *out, size_t siz
 /** text_file_write - write @value to an existing file. May block. Returns 0 or a negative errno. */
 static inline int text_file_write(const char *path, const char *value)
 {
-	cleanup(closep) int fd = open(path, O_WRONLY | O_CLOEXEC);
+	cleanup(closep) int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+	const int result = fd < 0 || write(fd, value, strlen(value)) < 0 ? -errno : 0;
 
-	if (fd < 0)
-		return -errno;
-	return write(fd, value, strlen(value)) < 0 ? -errno : 0;
+	log_debug("sysfs: write '%.*s' to %s: %s", (int)strcspn(value, "\n"), value, path,
+		  log_result(result));
+	return result;
 }

@@ -39,16 +39,21 @@ static inline uint64_t wall_clock_us(void)
 
 /**
  * timer_new - create a stopped timer. Returns 0 and sets *@out, or a negative errno such as -ENOMEM
- * in @fault.
+ * in @fault. The source file and @handler name the timer in sd-event's messages and in a core dump.
  */
-static inline int timer_new(struct sd_event *event, sd_event_time_handler_t handler, void *owner,
-			    sd_event_source **out, struct fault *fault)
+#define timer_new(event, handler, ...) \
+	timer_new_named(__FILE__ ":" #handler, event, handler, __VA_ARGS__)
+
+static inline int timer_new_named(const char *name, struct sd_event *event,
+				  sd_event_time_handler_t handler, void *owner,
+				  sd_event_source **out, struct fault *fault)
 {
 	int result = sd_event_add_time(event, out, CLOCK_MONOTONIC, 0, TIMER_ACCURACY_US, handler,
 				       owner);
 
 	if (result < 0)
 		return fault_set(fault, result, "cannot create a timer: %s", strerror(-result));
+	sd_event_source_set_description(*out, name);
 	sd_event_source_set_enabled(*out, SD_EVENT_OFF);
 	return 0;
 }

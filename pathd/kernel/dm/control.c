@@ -8,8 +8,11 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
+#include "util/log.h"
+
 #define CONTROL "/dev/mapper/control"
 #define MESSAGE_MAX 128
+#define LOGGED_TABLE_BYTES 700 /* for each line of the log */
 
 _Static_assert(offsetof(struct dm_target_msg, message) == sizeof(uint64_t),
 	       "the message text follows the sector field");
@@ -35,9 +38,45 @@ void dm_control_prepare(struct dm_ioctl *request, size_t size, const char *uuid)
 		snprintf(request->uuid, sizeof(request->uuid), "%s", uuid);
 }
 
+/* The kernel overwrites only the header of these requests, so their text is still there. */
+static void log_request(unsigned long command, const struct dm_ioctl *request, const char *map,
+			int result)
+{
+	const char *payload = (const char *)(request + 1);
+	const struct dm_target_spec *target = (const void *)payload;
+	const char *outcome = log_result(result);
+
+	switch (command) {
+	case DM_TABLE_LOAD:
+		log_debug("dm %s: load a %s table of %llu sectors: %s", map, target->target_type,
+			  (unsigned long long)target->length, outcome);
+		for (payload += sizeof(*target); *payload;
+		     payload += strnlen(payload, LOGGED_TABLE_BYTES))
+			log_debug("dm %s: table: %.*s", map, LOGGED_TABLE_BYTES, payload);
+		break;
+	case DM_TARGET_MSG:
+		log_debug("dm %s: message '%s': %s", map, payload + sizeof(uint64_t), outcome);
+		break;
+	case DM_TABLE_CLEAR:
+		log_debug("dm %s: clear the inactive table: %s", map, outcome);
+		break;
+	case DM_DEV_SUSPEND:
+		log_debug("dm %s: resume: %s", map, outcome);
+		break;
+	case DM_DEV_REMOVE:
+		log_debug("dm %s: remove: %s", map, outcome);
+		break;
+	default: /* it changes nothing */
+		break;
+	}
+}
+
 int dm_control_run(int fd, unsigned long command, struct dm_ioctl *request)
 {
-	return ioctl(fd, command, request) < 0 ? -errno : 0;
+	const int result = ioctl(fd, command, request) < 0 ? -errno : 0;
+
+	log_request(command, request, request->name[0] ? request->name : request->uuid, result);
+	return result;
 }
 
 int dm_control_message(int fd, const char *uuid, const char *text)

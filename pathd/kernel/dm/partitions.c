@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "util/text-file.h"
 
 #include "device.h"
 #include "holder.h"
@@ -80,11 +81,8 @@ int partitions_remove(const struct partitions *partitions, int control_fd, bool 
 void partitions_restore(const struct device *device)
 {
 	char path[64];
-	cleanup(closep) int fd = -1;
 
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/uevent", major(device->device),
 		 minor(device->device));
-	fd = open(path, O_WRONLY | O_CLOEXEC);
-	if (fd >= 0 && write(fd, "add", 3) < 0)
-		return; /* the map is gone */
+	text_file_write(path, "add"); /* fails only if the map is gone */
 }

@@ -16,6 +16,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "errors.h"
+#include "util/log.h"
 
 #define KEEPALIVE_PROBES 3
 
@@ -154,6 +155,8 @@ void netlink_session_up(struct netlink_session *session)
 	struct netlink_sessions *all = session->all;
 	const bool ending = session->destroy_pending;
 
+	log_debug("netlink: session %u is kernel session %u on host%u", session->session_id,
+		  session->sid, session->host);
 	session->state = NETLINK_SESSION_UP;
 	session->up_ms = netlink_session_now_ms(all);
 	session->overdue_ms = 0;

@@ -10,6 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/fault.h"
+#include "util/log.h"
 #include "util/text-file.h"
 
 #define REPLY_BUFFER_BYTES (4 << 20) /* for one batch; each reply takes 768 bytes */
@@ -113,6 +114,19 @@ static ssize_t receive(const struct command_socket *command, uint8_t *bytes, siz
 	return got;
 }
 
+static void log_batch(const struct netlink_batch *batch, const struct netlink_reply *replies,
+		      int result)
+{
+	char text[400];
+
+	for (size_t i = 0, at = 0; i < batch->count; i++) {
+		netlink_command_format(batch->bytes + at, text, sizeof(text));
+		log_debug("netlink: %s: %s", text,
+			  log_result(result < 0 ? result : replies[i].result));
+		at += netlink_message_step(batch->bytes + at, batch->length - at);
+	}
+}
+
 /* The replies are already queued when sendto() returns, so there is no need to wait. */
 int command_run(struct command_socket *command, struct netlink_batch *batch,
 		struct netlink_reply *replies, struct fault *fault)
@@ -135,5 +149,7 @@ int command_run(struct command_socket *command, struct netlink_batch *batch,
 			result = netlink_reply_decode(bytes, (size_t)got, batch->commands[i],
 						      &replies[i], fault);
 	}
+	if (log_is_enabled(LOG_LEVEL_DEBUG))
+		log_batch(batch, replies, result);
 	return result;
 }

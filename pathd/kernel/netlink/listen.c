@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "errors.h"
+#include "util/log.h"
 #include "pathd/iscsi-pdu.h"
 
 #define EVENT_GROUP 1
@@ -69,6 +70,8 @@ static void on_error(struct netlink_session *session, uint32_t number)
 							      : -ETIMEDOUT;
 	struct fault fault;
 
+	log_debug("netlink: kernel session %u: connection error %u: %s", session->sid, number,
+		  error->text);
 	session->counters.digest_errors += error->digest;
 	session->counters.aborts += error->recovery;
 	session->destroy_pending |= error->fatal;

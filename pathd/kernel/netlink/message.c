@@ -301,3 +301,47 @@ size_t netlink_message_step(const uint8_t *bytes, size_t length)
 	step = align4(get_u32(bytes + AT_LENGTH));
 	return step < HEADER_BYTES || step > length ? length : step;
 }
+
+/* ---- text for the debug log ---- */
+
+#define NAME(name) [NETLINK_##name] = #name
+static const char *const command_names[] = {
+	NAME(CREATE_SESSION),
+	NAME(CREATE_CONNECTION),
+	NAME(DESTROY_CONNECTION),
+	NAME(BIND),
+	NAME(SET_PARAMETER),
+	NAME(START),
+	NAME(STOP),
+	NAME(SEND_PDU),
+	NAME(UNBIND_SESSION),
+	NAME(DESTROY_SESSION),
+};
+static const char *const parameter_names[] = {
+	NAME(MAX_RECV_LENGTH),    NAME(MAX_SEND_LENGTH),      NAME(HEADER_DIGEST),
+	NAME(DATA_DIGEST),        NAME(INITIAL_R2T),          NAME(MAX_R2T),
+	NAME(IMMEDIATE_DATA),     NAME(FIRST_BURST),          NAME(MAX_BURST),
+	NAME(PDU_IN_ORDER),       NAME(SEQUENCE_IN_ORDER),    NAME(RECOVERY_LEVEL),
+	NAME(EXP_STAT_SN),        NAME(TARGET_NAME),          NAME(PORTAL_GROUP),
+	NAME(PERSISTENT_ADDRESS), NAME(PERSISTENT_PORT),      NAME(RECOVERY_TIMEOUT),
+	NAME(FAST_ABORT),         NAME(ABORT_TIMEOUT),        NAME(LUN_RESET_TIMEOUT),
+	NAME(PING_TIMEOUT),       NAME(RECEIVE_TIMEOUT),      NAME(INTERFACE_NAME),
+	NAME(INITIATOR_NAME),     NAME(TARGET_RESET_TIMEOUT),
+};
+
+void netlink_command_format(const uint8_t *message, char *text, size_t size)
+{
+	const uint32_t command = get_u32(message + AT_EVENT);
+	const uint32_t sid = get_u32(message + AT_REQUEST);
+
+	if (command == NETLINK_CREATE_SESSION)
+		snprintf(text, size, "%s", command_names[command]);
+	else if (command == NETLINK_SET_PARAMETER)
+		snprintf(text, size, "kernel session %u: set %s=%s", sid,
+			 parameter_names[get_u32(message + AT_REQUEST + 8)], message + AT_PAYLOAD);
+	else if (command == NETLINK_SEND_PDU)
+		snprintf(text, size, "kernel session %u: send a PDU with opcode 0x%02x", sid,
+			 message[AT_PAYLOAD] & 0x3f);
+	else
+		snprintf(text, size, "kernel session %u: %s", sid, command_names[command]);
+}

@@ -105,6 +105,9 @@ void netlink_batch_set_transport(struct netlink_batch *batch, uint64_t transport
  */
 void netlink_batch_set_sid(struct netlink_batch *batch, uint32_t sid);
 
+/** Describe one @message of a batch in @text, without the data of a PDU, which can be secret. */
+void netlink_command_format(const uint8_t *message, char *text, size_t size);
+
 /** The reply to one command. */
 struct netlink_reply {
 	int result;    /* 0, or the kernel's negative errno */

@@ -150,13 +150,11 @@ void remote_port_read_status(const char *root, const char *name, struct disk_por
 static int write_seconds(const char *root, const char *name, const char *attribute, uint32_t value)
 {
 	char path[PATH_SIZE], text[16] = "off";
-	cleanup(closep) int fd = -1;
 
 	if (value != OFF || strcmp(attribute, "dev_loss_tmo") == 0)
 		snprintf(text, sizeof(text), "%" PRIu32, value);
 	attribute_path(root, name, attribute, path);
-	fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
-	return fd < 0 || write(fd, text, strlen(text)) < 0 ? -errno : 0;
+	return text_file_write(path, text);
 }
 
 /*

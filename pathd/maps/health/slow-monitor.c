@@ -206,7 +206,7 @@ static void send_read(struct slow_test *test, struct test_read *read, const stru
 		},
 	};
 	read->command.cdb_length = (uint8_t)scsi_cdb_read_16(read->command.cdb, 0, 1, false);
-	lun_send_command(manager, &read->command);
+	lun_send_command(manager, &read->command, "latency test");
 }
 
 /* The order rotates, because a LUN that executes one command at a time is slowest for the last. */

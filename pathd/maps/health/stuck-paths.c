@@ -100,7 +100,11 @@ static void on_read(struct task *task, const struct plane_result *result)
 	}
 }
 
-static const struct task_ops read_ops = { .data_bytes = TRANSFER_BUFFER_BYTES, .step = on_read };
+static const struct task_ops read_ops = {
+	.purpose = "progress test",
+	.data_bytes = TRANSFER_BUFFER_BYTES,
+	.step = on_read,
+};
 
 static void send_read(struct path *path, uint64_t now_ms)
 {

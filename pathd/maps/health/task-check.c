@@ -119,7 +119,7 @@ static void submit(struct task *task, struct check_command *check_command, bool 
 		return;
 	check_command->due = false;
 	check_command->command.more = more;
-	lun_send_command(task->manager, &check_command->command);
+	lun_send_command(task->manager, &check_command->command, task->ops->purpose);
 }
 
 static bool needs_revalidation(const struct task *task)
@@ -533,7 +533,11 @@ static void on_timer(struct task *task)
 		task->check_commands->ios = count_completed_ios(task->path);
 }
 
-static const struct task_ops check_ops = { .step = on_read, .tick = on_timer };
+static const struct task_ops check_ops = {
+	.purpose = "path check",
+	.step = on_read,
+	.tick = on_timer,
+};
 
 void task_check(struct path *path)
 {

@@ -143,6 +143,7 @@ static void on_tick(struct task *task)
 }
 
 static const struct task_ops test_ops = {
+	.purpose = "transfer test",
 	.data_bytes = TRANSFER_BUFFER_BYTES,
 	.step = on_result,
 	.tick = on_tick,

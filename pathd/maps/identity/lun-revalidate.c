@@ -88,7 +88,10 @@ static void on_poll_done(struct task *task, const struct plane_result *result)
 	task_free(task);
 }
 
-static const struct task_ops poll_ops = { .step = on_poll_done };
+static const struct task_ops poll_ops = {
+	.purpose = "poll for LUN changes",
+	.step = on_poll_done,
+};
 
 /* Do not poll an unwanted LUN 0: the command would make the kernel create a disk for it. */
 static bool may_poll_lun_zero(const struct nexus *nexus)

@@ -151,6 +151,7 @@ static void on_tick(struct task *task)
 }
 
 static const struct task_ops verification_ops = {
+	.purpose = "identity verification",
 	.data_bytes = SCSI_PR_IN_MAX,
 	.step = on_command,
 	.tick = on_tick,

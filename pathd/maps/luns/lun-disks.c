@@ -10,6 +10,7 @@
 
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
+#include "core/debug-log.h"
 #include "luns.h"
 
 struct disk_list {
@@ -76,7 +77,7 @@ static void remove_deleted_paths(struct nexus *nexus, const struct disk_list *di
 	}
 }
 
-void lun_send_command(struct manager *manager, struct plane_command *command)
+void lun_send_command(struct manager *manager, struct plane_command *command, const char *purpose)
 {
 	struct nexus *nexus = nexus_by_id(manager, command->session_id);
 	const bool manual_scan = nexus && nexus->manual_scan;
@@ -85,6 +86,7 @@ void lun_send_command(struct manager *manager, struct plane_command *command)
 	/* Until the first probe of a path succeeds, its disk may still be being created. */
 	command->no_new_disk = (manual_scan && command->cdb[0] == SCSI_REPORT_LUNS) ||
 			       (path && path->has_disk && path->dsm.has_lun);
+	debug_watch_command(command, purpose);
 	manager->setup.plane_ops->execute(manager->plane, command);
 }
 

@@ -78,7 +78,10 @@ static void on_flushed(struct task *task, const struct plane_result *result)
 		fail(flush, "SYNCHRONIZE CACHE failed");
 }
 
-static const struct task_ops flush_ops = { .step = on_flushed };
+static const struct task_ops flush_ops = {
+	.purpose = "flush",
+	.step = on_flushed,
+};
 
 /*
  * Returns the next working path after @last_id. Skips paths that await revalidation: they may reach

@@ -255,9 +255,9 @@ void luns_sync_removed(struct nexus *nexus);
 void luns_clear_deleted(const struct nexus *nexus);
 /**
  * Sends a command through the data plane. In manual scan mode, prevents the kernel from creating
- * disks for REPORT LUNS, and from recreating a deleted disk.
+ * disks for REPORT LUNS, and from recreating a deleted disk. @purpose is for the debug log.
  */
-void lun_send_command(struct manager *manager, struct plane_command *command);
+void lun_send_command(struct manager *manager, struct plane_command *command, const char *purpose);
 /** Returns whether REPORT LUNS can be sent without making the kernel create unwanted disks. */
 bool luns_can_be_listed(const struct nexus *nexus);
 /** Deletes the SCSI disk of a LUN that has no path, unless the disk is in use. */

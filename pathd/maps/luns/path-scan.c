@@ -231,7 +231,11 @@ static void tick_scan(struct task *task)
 	step_scan(task, &tick);
 }
 
-static const struct task_ops scan_ops = { .step = on_scan_command, .tick = tick_scan };
+static const struct task_ops scan_ops = {
+	.purpose = "scan",
+	.step = on_scan_command,
+	.tick = tick_scan,
+};
 
 void task_scan(struct nexus *nexus)
 {

@@ -133,8 +133,11 @@ static void on_inquiry_done(struct task *task, const struct plane_result *result
 	nexus_settle(nexus);
 }
 
-static const struct task_ops inquiry_ops = { .data_bytes = SCSI_INQUIRY_BYTES,
-					     .step = on_inquiry_done };
+static const struct task_ops inquiry_ops = {
+	.purpose = "check of a skipped LUN",
+	.data_bytes = SCSI_INQUIRY_BYTES,
+	.step = on_inquiry_done,
+};
 
 bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun)
 {
