@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "pathd/scsi-cdb.h"
+#include "pathd/scsi-sense.h"
 
 /* Host bytes. Linux include/scsi/scsi_status.h. */
 enum {
@@ -52,6 +54,17 @@ static enum plane_outcome outcome_of(const struct sg_io_hdr *header)
 	return PLANE_OUTCOME_LOST;
 }
 
+static bool has_succeeded(const struct plane_result *result)
+{
+	struct scsi_sense sense;
+
+	if (result->status != SCSI_CHECK_CONDITION)
+		return result->status == SCSI_GOOD;
+	return scsi_sense_decode(result->sense, result->sense_length, &sense) &&
+	       (sense.key == SCSI_KEY_NO_SENSE || sense.key == SCSI_KEY_RECOVERED_ERROR ||
+		sense.key == SCSI_KEY_COMPLETED);
+}
+
 void sg_command_decode(const struct sg_io_hdr *header, const uint8_t *sense,
 		       struct plane_result *out)
 {
@@ -62,7 +75,9 @@ void sg_command_decode(const struct sg_io_hdr *header, const uint8_t *sense,
 	if (out->outcome != PLANE_OUTCOME_RESPONSE)
 		return;
 	out->status = header->status;
-	out->transferred = header->dxfer_len - residual;
 	out->sense_length = MIN_OF((uint32_t)header->sb_len_wr, (uint32_t)SG_SENSE_MAX);
 	memcpy(out->sense, sense, out->sense_length);
+	/* A failed command may report no residual, while the sg buffer still has older data. */
+	if (has_succeeded(out))
+		out->transferred = header->dxfer_len - residual;
 }

@@ -117,16 +117,34 @@ static void check_row(void **state)
 	assert_memory_equal(result.sense, sense, result.sense_length);
 }
 
+static void failed_command_transfers_no_data(void **state)
+{
+	struct sg_io_hdr header = { .status = 2, .sb_len_wr = 18, .dxfer_len = 512 };
+	uint8_t sense[SG_SENSE_MAX] = { 0x70, [7] = 10 };
+	struct plane_result result;
+
+	for (uint8_t key = 0; key <= 0xf; key++) {
+		sense[2] = key;
+		sg_command_decode(&header, sense, &result);
+		/* NO SENSE, RECOVERED ERROR and COMPLETED are not failures. */
+		assert_int_equal(result.transferred, key <= 1 || key == 0xf ? 512 : 0);
+	}
+	header.status = 0x18;
+	sg_command_decode(&header, sense, &result);
+	assert_int_equal(result.transferred, 0);
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
+		cmocka_unit_test(failed_command_transfers_no_data),
 		{ .name = "commands are encoded for SG_IO", .test_func = test_encode },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		tests[i + 1].name = rows[i].name;
-		tests[i + 1].test_func = check_row;
-		tests[i + 1].initial_state = (void *)&rows[i];
+		tests[i + 2].name = rows[i].name;
+		tests[i + 2].test_func = check_row;
+		tests[i + 2].initial_state = (void *)&rows[i];
 	}
 	return cmocka_run_group_tests_name("disks: commands through sg", tests, NULL, NULL);
 }
