@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/hex.h"
+#include "pathd/scsi-cdb.h"
 
 #include "call.h"
 #include "json.h"
@@ -52,6 +53,7 @@ int pr_command(const char *map, const uint8_t *cdb, const uint8_t *parameters, s
 	    hex_parse(text_of(response, "sense"), reply->sense, sizeof(reply->sense)) < 0)
 		return fault_set(fault, -EPROTO, "pathd returned a malformed SCSI response");
 	reply->status = (uint8_t)number_of(response, "status");
-	reply->length = (uint32_t)received;
+	/* QEMU's helper protocol allows a payload only with GOOD. */
+	reply->length = reply->status == SCSI_GOOD ? (uint32_t)received : 0;
 	return 0;
 }

@@ -315,6 +315,16 @@ static const struct end_to_end_row end_to_end_rows[] = {
 	  0,
 	  "0000000000123abc",
 	  0 },
+	{ "a failed read returns no data",
+	  { MAPS("loop0"),
+	    MODE("none"),
+	    { "ScsiCommand", "{\"parameters\":{\"status\":2,\"data\":\"0123\"}}" } },
+	  { 0x5e, 0, [8] = 24 },
+	  0,
+	  SCSI_CHECK_CONDITION,
+	  0,
+	  "ScsiCommand",
+	  0 },
 	{ "a guest registers the host's key",
 	  { CLUSTER_DISK, NODE, DONE },
 	  { 0x5f, 0, [8] = 24 },
@@ -408,8 +418,9 @@ static void check_end_to_end(void **state)
 	assert_int_equal(get_be32(response), row->status);
 	assert_int_equal(get_be32(response + 4), row->length);
 	assert_non_null(strstr(calls, row->calls));
-	/* The helper logs a reason for each rejected command. */
-	assert_int_equal(*server.errors == '\0', row->status == SCSI_GOOD);
+	/* The helper logs a reason for each command that it rejects itself. */
+	assert_int_equal(*server.errors == '\0',
+			 row->status == SCSI_GOOD || strstr(calls, "ScsiCommand"));
 	free(server.errors);
 	free(calls);
 	close(ends[0]);
