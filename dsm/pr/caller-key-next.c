@@ -27,6 +27,11 @@ static bool is_any(const struct dsm_caller *caller, const struct dsm_caller_path
 	return true;
 }
 
+static bool may_read(const struct dsm_caller *caller, const struct dsm_caller_path *path)
+{
+	return !path->read_retry_ms;
+}
+
 static bool is_changing(const struct dsm_caller *caller, const struct dsm_caller_path *path)
 {
 	return path->port == caller->record.changing;
@@ -218,16 +223,19 @@ static bool plan_holder(struct dsm_caller *caller)
 
 static void plan_request(struct dsm_caller *caller)
 {
-	const struct dsm_caller_path *path = find(caller, is_holder);
+	const struct dsm_caller_path *path = NULL;
 
+	if (caller->call.request.kind == DSM_CALLER_IN) {
+		plan(caller, DSM_CALLER_STEP_REQUEST, find(caller, may_read), caller->call.request);
+		return;
+	}
+	if (request_needs_holder(caller))
+		path = find(caller, is_holder);
 	if (!path)
 		path = find(caller, caller_is_witness);
 	if (!path)
 		path = find(caller, is_any);
-	if (caller->call.request.kind == DSM_CALLER_IN)
-		plan(caller, DSM_CALLER_STEP_REQUEST, path, caller->call.request);
-	else
-		plan_change(caller, DSM_CALLER_STEP_REQUEST, path, caller->call.request);
+	plan_change(caller, DSM_CALLER_STEP_REQUEST, path, caller->call.request);
 }
 
 static void adopt_keys(struct dsm_caller *caller)

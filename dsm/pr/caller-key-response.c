@@ -13,8 +13,8 @@ enum result {
 	RESULT_CONFLICT,
 	RESULT_ILLEGAL, /* ILLEGAL REQUEST, which a retry does not change */
 	RESULT_ATTENTION,
-	RESULT_NOT_SENT,
-	RESULT_UNKNOWN, /* possibly executed */
+	RESULT_NOT_EXECUTED, /* not sent, or refused by a port that is not ready */
+	RESULT_UNKNOWN,      /* possibly executed */
 };
 
 static enum result classify(const struct dsm_caller *caller, const struct dsm_outcome *outcome)
@@ -23,15 +23,21 @@ static enum result classify(const struct dsm_caller *caller, const struct dsm_ou
 
 	if (outcome->transport == DSM_TRANSPORT_NO_CONNECTION ||
 	    outcome->transport == DSM_TRANSPORT_NO_MEMORY)
-		return RESULT_NOT_SENT;
+		return RESULT_NOT_EXECUTED;
 	if (outcome->transport != DSM_TRANSPORT_DELIVERED)
 		return RESULT_UNKNOWN;
 	if (outcome->status == SCSI_GOOD)
 		return RESULT_GOOD;
 	if (outcome->status == SCSI_RESERVATION_CONFLICT)
 		return RESULT_CONFLICT;
+	if (outcome->status == SCSI_BUSY)
+		return RESULT_NOT_EXECUTED;
 	if (outcome->status != SCSI_CHECK_CONDITION || !sense->valid)
 		return RESULT_UNKNOWN;
+	/* ASC 04h includes all ALUA states. Some arrays report a transition as a unit attention. */
+	if (sense->asc == 0x04 &&
+	    (sense->key == SCSI_KEY_NOT_READY || sense->key == SCSI_KEY_UNIT_ATTENTION))
+		return RESULT_NOT_EXECUTED;
 	if (sense->key == SCSI_KEY_UNIT_ATTENTION)
 		return RESULT_ATTENTION;
 	if (sense->key == SCSI_KEY_ILLEGAL_REQUEST)
@@ -75,8 +81,10 @@ static void on_key_valid(struct dsm_caller *caller)
 			continue;
 		}
 		caller_mark(caller, path->port, DSM_CALLER_ESTABLISHED);
-		if (caller->record.holder == path->port) /* it may have a new registration */
+		if (caller->record.holder == path->port) { /* it may have a new registration */
 			caller->record.holder = DSM_CALLER_SOME_PORT;
+			caller->lun.current = false;
+		}
 	}
 }
 
@@ -221,6 +229,16 @@ static void on_change(struct dsm_caller *caller, struct dsm_caller_path *path, e
 	caller->lun.current = false;
 }
 
+/* Returns whether to repeat the caller's failed read. The path stays in service for I/O. */
+static bool retry_read(struct dsm_caller *caller, struct dsm_caller_path *path, enum result result)
+{
+	path->read_retry_ms = caller->now_ms + CALLER_RETRY_MS;
+	caller_for_each_path(other, caller)
+		if (!other->retry_ms && !other->read_retry_ms)
+			return true;
+	return result == RESULT_NOT_EXECUTED;
+}
+
 static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, enum result result,
 		       const struct dsm_outcome *outcome)
 {
@@ -229,7 +247,9 @@ static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, 
 
 	if (changes)
 		on_change(caller, path, result);
-	if (!delivered && (!changes || result != RESULT_UNKNOWN)) {
+	else if (delivered && result > RESULT_ILLEGAL && retry_read(caller, path, result))
+		return;
+	if (result == RESULT_NOT_EXECUTED || (!delivered && !changes)) {
 		retry_later(caller, path); /* the request is repeated on another path */
 		return;
 	}

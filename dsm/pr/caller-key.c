@@ -230,6 +230,28 @@ static void wake_at(struct dsm_caller *caller, uint64_t at_ms)
 		caller->wake_ms = MIN_OF(caller->wake_ms, at_ms);
 }
 
+/*
+ * Failed paths wait until the other paths have finished, because ports that fail slowly would
+ * otherwise alternate indefinitely. They do not wait for a registration that waits for the store.
+ */
+static bool may_retry(const struct dsm_caller *caller)
+{
+	return !dsm_caller_is_busy(caller) ||
+	       (caller->next.step == DSM_CALLER_STEP_REGISTER && !caller->next.sent);
+}
+
+static void expire_retry(const struct dsm_caller *caller, uint64_t *retry_ms)
+{
+	if (*retry_ms <= caller->now_ms && may_retry(caller))
+		*retry_ms = 0;
+}
+
+static void wake_for_retry(struct dsm_caller *caller, uint64_t retry_ms)
+{
+	if (retry_ms && may_retry(caller))
+		wake_at(caller, MAX_OF(retry_ms, caller->now_ms + 1));
+}
+
 static void set_wake(struct dsm_caller *caller)
 {
 	caller->wake_ms = UINT64_MAX;
@@ -237,17 +259,20 @@ static void set_wake(struct dsm_caller *caller)
 	wake_at(caller, caller->next.send_ms);
 	if (caller->call.state != DSM_CALLER_IDLE)
 		wake_at(caller, caller->call.deadline_ms);
-	caller_for_each_path(path, caller)
-		wake_at(caller, path->retry_ms);
+	caller_for_each_path(path, caller) {
+		wake_for_retry(caller, path->retry_ms);
+		wake_for_retry(caller, path->read_retry_ms);
+	}
 }
 
 uint32_t dsm_caller_handle(struct dsm_caller *caller, const struct dsm_caller_event *event)
 {
 	caller->now_ms = event->now_ms;
 	caller->todo = 0;
-	caller_for_each_path(path, caller)
-		if (path->retry_ms <= caller->now_ms)
-			path->retry_ms = 0;
+	caller_for_each_path(path, caller) {
+		expire_retry(caller, &path->retry_ms);
+		expire_retry(caller, &path->read_retry_ms);
+	}
 	switch (event->kind) {
 	case DSM_CALLER_PATHS:
 		on_paths(caller, event);

@@ -49,12 +49,12 @@ struct dsm_caller_config {
 	bool registers_despite_error; /* see struct dsm_quirks */
 };
 
-/** A path that accepts commands. */
+/** A path that is logged in and verified. Its target port can be in any ALUA state. */
 struct dsm_caller_path {
 	uint32_t id;
 	uint32_t login; /* changes with each connection */
 	uint32_t port; /* identifies the I_T nexus across restarts; not 0 or DSM_CALLER_SOME_PORT */
-	bool active;   /* the target accepts reads and writes on it */
+	bool active;   /* the target accepts reads and writes on it; may be out of date */
 	/* private */
 	enum dsm_caller_path_key {
 		DSM_CALLER_KEY_UNKNOWN,
@@ -63,8 +63,9 @@ struct dsm_caller_path {
 		DSM_CALLER_KEY_APPROVED, /* absent, and about to be registered */
 		DSM_CALLER_KEY_DECLINED, /* the path is to be used unregistered */
 	} key;
-	bool recheck;      /* test ->key again; I/O continues */
-	uint64_t retry_ms; /* a command has failed: send none before this time; 0: none has */
+	bool recheck;           /* test ->key again; I/O continues */
+	uint64_t retry_ms;      /* a command has failed: send none before this time; 0: none has */
+	uint64_t read_retry_ms; /* the same, only for the caller's PERSISTENT RESERVE IN */
 };
 
 struct dsm_caller_request {
@@ -79,7 +80,7 @@ struct dsm_caller_request {
 
 struct dsm_caller_event {
 	enum {
-		DSM_CALLER_PATHS,    /* ->paths, ->path_count: all paths that accept commands now */
+		DSM_CALLER_PATHS,    /* ->paths, ->path_count: all current paths */
 		DSM_CALLER_REQUEST,  /* ->request; only after the previous one is done */
 		DSM_CALLER_RESPONSE, /* ->outcome, ->data, ->data_length */
 		DSM_CALLER_STORED,   /* ->error */
@@ -122,7 +123,7 @@ struct dsm_caller {
 	struct dsm_caller_config config; /* the caller may change it before any event */
 	struct dsm_caller_record record;
 	struct dsm_reservation_command command;
-	/* 0, -ENOTCONN (no path), -ETIMEDOUT (not sent) or -ENODATA (the outcome is unknown) */
+	/* 0, -ENOTCONN (no path), -ETIMEDOUT (not executed) or -ENODATA (unknown outcome) */
 	int result;
 	uint64_t wake_ms; /* UINT64_MAX: no timer */
 	uint32_t checks;  /* incremented when the check after DSM_CALLER_SUSPECT has finished */

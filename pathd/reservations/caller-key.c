@@ -158,8 +158,8 @@ static void complete(struct caller_request *request, int code)
 					      "reservations (`pathctl pr join`)"
 			  : code == -ENOTCONN
 				  ? "the map has no usable path"
-				  : "the command was not sent because of an error of the LUN or "
-				    "the state database");
+				  : "the command was not executed: the LUN is not ready on any "
+				    "path, or the state database cannot be written");
 	request->done(request->owner, code < 0 ? NULL : &request->response,
 		      code < 0 ? &fault : NULL);
 	free(request);

@@ -8,9 +8,13 @@
  * - At every step, a path that may handle I/O has exactly the key that the reference has.
  * - When all is quiet, both LUNs have the same keys and reservation, and give the same access.
  *
+ * Each seed runs a second time with ports that change their ALUA state, which a host may not know.
+ *
  * After a command of unknown outcome, the reference no longer applies. These rules always do:
  * - No path handles I/O with a key that another host has preempted, until the caller registers.
  * - When all paths are back, the paths of each host have the same key.
+ * - A command does not time out while a port accepts it, and changes the LUN at most once.
+ * - A host reads the reservation before each attempt to move it.
  *
  * usage: test-dsm-caller-key-model [SCHEDULES [FIRST-SEED]] | seed NUMBER
  */
@@ -30,6 +34,27 @@
 #define ROUNDS 12
 #define STEPS_MAX 3000
 
+enum port_state {
+	ACTIVE,
+	STANDBY,
+	STANDBY_REFUSING, /* this state and the following ones refuse PERSISTENT RESERVE commands */
+	UNAVAILABLE,
+	OFFLINE,
+	TRANSITIONING,
+	TRANSITIONING_ATTENTION,
+	TRANSITIONING_BUSY,
+	PORT_STATES,
+};
+
+static const struct sim_response refusals[PORT_STATES] = {
+	[STANDBY_REFUSING] = { SCSI_CHECK_CONDITION, 2, .code = 0x040b },
+	[UNAVAILABLE] = { SCSI_CHECK_CONDITION, 2, .code = 0x040c },
+	[OFFLINE] = { SCSI_CHECK_CONDITION, 2, .code = 0x0412 },
+	[TRANSITIONING] = { SCSI_CHECK_CONDITION, 2, .code = 0x040a },
+	[TRANSITIONING_ATTENTION] = { SCSI_CHECK_CONDITION, 6, .code = 0x040a },
+	[TRANSITIONING_BUSY] = { .status = SCSI_BUSY },
+};
+
 struct host {
 	struct dsm_caller caller;
 	struct dsm_caller_record disk, writing;
@@ -39,6 +64,9 @@ struct host {
 	struct dsm_reservation_command late[PATHS]; /* its REGISTER, which may still be executed */
 	bool preempted[2];                          /* for each of its keys */
 	uint32_t reference;                         /* its login to the reference LUN */
+	enum port_state ports[PATHS], known_ports[PATHS];
+	bool may_move; /* it has read the reservation since its last move */
+	uint64_t disturbed_ms;
 	enum { WIRE_IDLE, WIRE_SENT, WIRE_EXECUTED } wire;
 	uint32_t wire_login;
 	struct sim_response response;
@@ -54,13 +82,14 @@ static struct host hosts[HOSTS];
 static struct sim_lun lun, reference;
 static uint64_t seed, random_state, now_ms;
 static unsigned int path_count;
-static bool verbose;
+static bool verbose, with_alua;
+static unsigned int refusal_ms; /* how long a port takes to refuse a command */
 /* A command of unknown outcome has been executed: only safety holds until all paths are back. */
 static bool uncertain;
 /* Host 0 was preempted by host 1, which has the same key. */
 static bool migrated;
 static struct {
-	uint64_t compared, preempted, withdrawn, moved, uncertain, migrations;
+	uint64_t compared, preempted, withdrawn, moved, uncertain, migrations, refused;
 } totals;
 
 #define TRACE(...) (verbose ? (void)printf(__VA_ARGS__) : (void)0)
@@ -141,11 +170,19 @@ static uint64_t holder_key(const struct sim_lun *on)
 
 /* ---- one host ---- */
 
+static bool accepts_commands(const struct host *host, uint32_t path)
+{
+	return host->logins[path] && host->ports[path] < STANDBY_REFUSING;
+}
+
 static void on_done(struct host *host)
 {
 	TRACE("host %d: done %d, status %x, expected %x\n", number(host), host->caller.result,
 	      host->saved, host->expected);
 	host->calling = false;
+	if (host->caller.result == -ETIMEDOUT && now_ms > host->disturbed_ms + 10000)
+		for (uint32_t i = 0; i < path_count; i++)
+			CHECK(!accepts_commands(host, i));
 	if (host->caller.result < 0)
 		uncertain |= host->executed || host->caller.result == -ENODATA;
 	else if (!uncertain)
@@ -192,7 +229,7 @@ static void report_paths(struct host *host)
 				.id = i,
 				.login = host->logins[i],
 				.port = lun.quirks & SIM_KEY_PER_LOGIN ? host->logins[i] : i + 1,
-				.active = true,
+				.active = host->known_ports[i] == ACTIVE,
 			};
 	feed(host,
 	     (struct dsm_caller_event){ DSM_CALLER_PATHS, .paths = paths, .path_count = count });
@@ -213,6 +250,7 @@ static void execute_on_reference(struct host *host, const struct sim_command *co
 {
 	const struct dsm_caller_request *request = &host->request;
 
+	CHECK(!host->executed || request->kind == DSM_CALLER_IN);
 	host->executed = true;
 	host->expected = run(&reference, host->reference, command);
 	if (request->kind != DSM_CALLER_OUT)
@@ -250,14 +288,26 @@ static void execute(struct host *host)
 					     host->data };
 	const enum dsm_caller_step step = host->caller.next.step;
 	const uint64_t key_before = sim_lun_key(&lun, host->wire_login);
+	const bool refused = !accepts_commands(host, sent->path_id);
 
-	CHECK(sim_lun_execute(&lun, host->wire_login, &command, &host->response));
+	if (refused)
+		host->response = refusals[host->ports[sent->path_id]];
+	else
+		CHECK(sim_lun_execute(&lun, host->wire_login, &command, &host->response));
 	host->wire = WIRE_EXECUTED;
 	TRACE("host %d path %u: step %d, %02x/%d type %d, keys %" PRIx64 " %" PRIx64 ": %x\n",
 	      number(host), sent->path_id, step, sent->cdb[0], sent->cdb[1], sent->cdb[2],
 	      get_be64(sent->data_out), get_be64(sent->data_out + 8), code_of(&host->response));
+	if (refused) {
+		totals.refused++;
+		now_ms += refusal_ms;
+		return;
+	}
 	if (host->response.status == SCSI_CHECK_CONDITION && host->response.key == 6)
 		return;
+	CHECK(step != DSM_CALLER_STEP_MOVE || host->may_move);
+	if (step == DSM_CALLER_STEP_MOVE || step == DSM_CALLER_STEP_READ_RESERVATION)
+		host->may_move = step != DSM_CALLER_STEP_MOVE;
 	totals.moved += step == DSM_CALLER_STEP_MOVE;
 	totals.withdrawn += step == DSM_CALLER_STEP_UNREGISTER && key_before != 0;
 	if (step != DSM_CALLER_STEP_REQUEST)
@@ -400,33 +450,52 @@ static void check_safety(const struct host *host)
 
 static void check_quiet(struct host *host)
 {
-	bool up = false, allowed = false;
+	bool up = false, allowed = false, active = false, active_allowed = false;
 
 	for (uint32_t i = 0; i < path_count; i++) {
-		up |= host->logins[i] != 0;
+		up |= accepts_commands(host, i);
+		active |= accepts_commands(host, i) && host->known_ports[i] == ACTIVE;
 		if (!allows_io(host, i))
 			continue;
 		allowed = true;
+		active_allowed |= host->known_ports[i] == ACTIVE;
 		if (has_unconfirmed_port(host) && sim_lun_key(&lun, host->logins[i]) == 0)
 			continue;
 		CHECK(may_write(&lun, host->logins[i]) == may_write(&reference, host->reference));
 	}
-	CHECK(allowed == up && !host->calling);
+	CHECK((allowed || !up) && (active_allowed || !active) && !host->calling);
 	for (uint32_t i = 0; i < path_count; i++) {
 		const uint64_t key = host->logins[i] ? sim_lun_key(&lun, host->logins[i]) : 0;
 
-		CHECK(!host->logins[i] || key == reference_key(host) ||
-		      (key == 0 && has_unconfirmed_port(host)));
-		CHECK(!host->logins[i] || allows_io(host, i) || host->caller.record.holder != 0);
+		if (!accepts_commands(host, i))
+			continue;
+		CHECK(key == reference_key(host) || (key == 0 && has_unconfirmed_port(host)));
+		CHECK(allows_io(host, i) || host->caller.record.holder != 0);
 	}
 	CHECK(!is_leftover(reference_key(host)));
 }
 
 /* ---- schedules ---- */
 
+/* A host retries a refusing port indefinitely, so a schedule cannot wait for that timer. */
+static bool only_polls(const struct host *host)
+{
+	const struct dsm_caller *caller = &host->caller;
+	bool polls = false;
+
+	for (size_t i = 0; i < caller->path_count; i++) {
+		if (caller->paths[i].retry_ms && accepts_commands(host, caller->paths[i].id))
+			return false;
+		polls |= caller->paths[i].retry_ms != 0;
+	}
+	return polls && !host->calling && !dsm_caller_is_busy(caller) &&
+	       caller->store.state == DSM_CALLER_STORE_DONE;
+}
+
 static bool is_working(const struct host *host)
 {
-	return host->wire != WIRE_IDLE || host->storing || host->caller.wake_ms != UINT64_MAX;
+	return host->wire != WIRE_IDLE || host->storing ||
+	       (host->caller.wake_ms != UINT64_MAX && !only_polls(host));
 }
 
 static void advance(struct host *host)
@@ -448,12 +517,38 @@ static void advance(struct host *host)
 	}
 }
 
+/* The LUN has executed the command, but reports LOGICAL UNIT COMMUNICATION FAILURE. */
+static void fail_response(struct host *host)
+{
+	TRACE("host %d: unknown outcome\n", number(host));
+	host->response = (struct sim_response){ SCSI_CHECK_CONDITION, 2, .code = 0x0800 };
+	uncertain |= host->caller.next.step == DSM_CALLER_STEP_REQUEST;
+	respond(host);
+}
+
+static void disturb_port(struct host *host, uint32_t path)
+{
+	if (host->wire == WIRE_EXECUTED && !choose(4))
+		fail_response(host);
+	if (choose(4))
+		host->ports[path] = choose(3) ? choose(PORT_STATES) : ACTIVE;
+	if (choose(2))
+		host->known_ports[path] = host->ports[path];
+	TRACE("host %d path %u: port state %d, known as %d\n", number(host), path,
+	      host->ports[path], host->known_ports[path]);
+	now_ms += choose(1000);
+	report_paths(host);
+}
+
 static void disturb(struct host *host)
 {
 	const uint32_t path = choose(path_count);
 	const uint32_t kind = choose(8);
 
-	if (kind == 0) {
+	host->disturbed_ms = now_ms;
+	if (with_alua && choose(3)) {
+		disturb_port(host, path);
+	} else if (kind == 0) {
 		restart(host);
 	} else if (kind == 1) {
 		feed(host, (struct dsm_caller_event){ .kind = DSM_CALLER_SUSPECT });
@@ -502,9 +597,11 @@ static void settle(unsigned int faults, bool request)
 static void restore_paths(void)
 {
 	for (struct host *host = hosts; host < hosts + HOSTS; host++) {
-		for (uint32_t i = 0; i < path_count; i++)
+		for (uint32_t i = 0; i < path_count; i++) {
+			host->ports[i] = host->known_ports[i] = ACTIVE;
 			if (!host->logins[i])
 				log_in(host, i);
+		}
 		report_paths(host);
 		feed(host, (struct dsm_caller_event){ .kind = DSM_CALLER_SUSPECT });
 	}
@@ -574,8 +671,9 @@ static void start_schedule(void)
 	restore_paths();
 }
 
-static void run_schedule(void)
+static void run_schedule(bool alua)
 {
+	with_alua = alua;
 	random_state = seed;
 	start_schedule();
 	if (migrated)
@@ -607,19 +705,115 @@ static void check_refused_key(void)
 		CHECK(allows_io(&hosts[0], i));
 }
 
+/* Host 0 holds a reservation on path 0 of 3, and host 1 is registered. */
+static void start_as_holder(void)
+{
+	do
+		start_schedule();
+	while (path_count != PATHS);
+	call(&hosts[0], SCSI_PR_REGISTER, 0, 0x77);
+	call(&hosts[0], SCSI_PR_RESERVE, 0x77, 0);
+	call(&hosts[1], SCSI_PR_REGISTER, 0, 0x88);
+}
+
+static void start_read(struct host *host)
+{
+	start_request(host, (struct dsm_caller_request){ DSM_CALLER_IN, .allocation_bytes = 256 });
+}
+
+/* A read or a preempt avoids a port that is known to be inactive, and moves no reservation. */
+static void check_inactive_holder(void)
+{
+	const uint64_t before = totals.refused + totals.moved;
+
+	start_as_holder();
+	hosts[0].ports[0] = hosts[0].known_ports[0] = UNAVAILABLE;
+	report_paths(&hosts[0]);
+	start_read(&hosts[0]);
+	settle(0, false);
+	call(&hosts[0], SCSI_PR_PREEMPT, 0x77, 0x88);
+	CHECK(sim_lun_count(&lun, 0x88) == 0 && totals.refused + totals.moved == before);
+}
+
+/* A read waits for the end of a transition, and takes no path out of service. */
+static void check_read_during_transition(void)
+{
+	struct host *host = &hosts[0];
+
+	start_as_holder();
+	host->ports[0] = host->ports[1] = host->ports[2] = TRANSITIONING;
+	start_read(host);
+	for (unsigned int i = 0; i < 30; i++) {
+		advance(host);
+		CHECK(host->calling && allows_io(host, i % PATHS));
+	}
+	host->ports[2] = ACTIVE;
+	settle(0, false);
+	CHECK(host->caller.result == 0);
+}
+
+/* After any other error, a read tries each path once and then returns the error. */
+static void check_failing_read(void)
+{
+	struct host *host = &hosts[0];
+
+	start_as_holder();
+	start_read(host);
+	for (uint32_t i = 0; i < PATHS; i++) {
+		CHECK(host->calling && host->caller.command.path_id == i);
+		fail_response(host);
+	}
+	CHECK(!host->calling && host->saved == 0x020800);
+}
+
+/* Two ports that take longer than the retry delay to refuse must not starve the third. */
+static void check_slow_refusals(void)
+{
+	start_as_holder();
+	refusal_ms = 1500;
+	hosts[0].ports[0] = hosts[0].ports[1] = UNAVAILABLE;
+	start_read(&hosts[0]);
+	settle(0, false);
+	call(&hosts[0], SCSI_PR_RELEASE, 0x77, 0);
+	CHECK(lun.type == SCSI_PR_TYPE_NONE);
+	refusal_ms = 0;
+}
+
+/* Schedules beyond the default count that have found a bug. */
+static const uint64_t known_seeds[] = {
+	99220, /* the holder unregisters with an unknown outcome, and its port then refuses */
+};
+
+static void check_fixed_schedules(void)
+{
+	check_refused_key();
+	check_inactive_holder();
+	check_read_during_transition();
+	check_failing_read();
+	check_slow_refusals();
+	for (size_t i = 0; i < ARRAY_SIZE(known_seeds); i++) {
+		seed = known_seeds[i];
+		run_schedule(true);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	uint64_t first = argc > 2 ? strtoull(argv[2], NULL, 0) : 1;
 	uint64_t count = argc > 1 ? strtoull(argv[1], NULL, 0) : 20000;
 
 	verbose = argc > 2 && strcmp(argv[1], "seed") == 0;
-	check_refused_key();
-	for (seed = first; seed < first + (verbose ? 1 : count); seed++)
-		run_schedule();
+	if (!verbose)
+		check_fixed_schedules();
+	for (seed = first; seed < first + (verbose ? 1 : count); seed++) {
+		run_schedule(false);
+		run_schedule(true);
+	}
 	printf("ok 1 - %" PRIu64 " schedules: %" PRIu64 " commands compared, %" PRIu64
 	       " keys lost, %" PRIu64 " registrations removed, %" PRIu64
-	       " reservations moved, %" PRIu64 " migrations, %" PRIu64 " ended uncertain\n",
+	       " reservations moved, %" PRIu64 " migrations, %" PRIu64 " commands refused, %" PRIu64
+	       " ended uncertain\n",
 	       seed - first, totals.compared, totals.preempted, totals.withdrawn, totals.moved,
-	       totals.migrations, totals.uncertain);
+	       totals.migrations, totals.refused, totals.uncertain);
 	return 0;
 }
