@@ -3,11 +3,12 @@
 # reservations.sh. Node a uses the kernel data plane and sets $map; node b uses the engine.
 
 node_conf() { printf '%s\n' '[initiator]' "name = iqn.2026-01.org.example:$1" '[map]' 'policy = round-robin' "${settings:-}"; }
-start_two_hosts() {
+start_two_hosts() { # [alua]: with a target port group for each path
 	network 2
 	start_udev
 	lio_disk one 64
 	lio_target "$iqn" 2 one
+	[ -z "${1:-}" ] || lio_port_groups one 0
 	start_a
 	attach
 	check "a map with two paths is created" wait_map 2 60 || exit

@@ -8,7 +8,8 @@
 
 traffic_iops=20
 degradations() { ctl events --past --json | grep -c '"degraded"'; }
-start_two_hosts
+alua() { echo "$2" >"$lio/core/fileio_0/one/alua/g$(($1 % 2))/alua_access_state"; } # PATH STATE
+start_two_hosts alua
 before=$(degradations)
 
 # ---- registering ----
@@ -87,6 +88,27 @@ check "node b registers again" on b persist -o -I -S 2
 check "node b can write again" engine_write
 check "the caller clears all keys" persist -o -C -K 1
 equals "no key is left" "$(listed_keys)" ""
+
+# ---- a controller failover: the holder's port stays logged in, but is unavailable ----
+
+on_node() { if [ "$1" = a ]; then "${@:2}"; else on "$@"; fi; } # NODE COMMAND…
+fence_after_failover() { # NODE VICTIM
+	check "node $1 reserves the LUN before a failover" on_node "$1" eval 'persist -o -I -S 1 && persist -o -R -T 5 -K 1'
+	holder=$(holder_path)
+	alua "$holder" 3
+	check "node $2 reads the keys without a registration" on_node "$2" persist -i -k
+	check "node $2 registers on the remaining port" on_node "$2" persist -o -I -S 2
+	equals "node $1 reads the keys after the failover" "$(on_node "$1" listed_keys)" "0x1 0x1 0x2"
+	check "node $1 preempts node $2 after the failover" on_node "$1" persist -o -P -T 5 -K 1 -S 2
+	intact check "node $2 is fenced" has_registrations "$2" 0
+	check "node $1 repeats its RESERVE" on_node "$1" persist -o -R -T 5 -K 1
+	check "the reservation of node $1 has moved" is_holder_path $((3 - holder))
+	alua "$holder" 0
+	check "the recovered port gets the key of node $1" wait_until 60 has_registrations "$1" 2
+	check "node $1 clears the keys" on_node "$1" persist -o -C -K 1
+}
+fence_after_failover a b
+fence_after_failover b a
 
 # ---- a login while another host has exclusive access ----
 
