@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "pathd/dsm-caller-key.h"
 #include "pathd/dsm-drain.h"
 #include "pathd/dsm-path.h"
 #include "pathd/dsm-reservation.h"
@@ -32,3 +33,5 @@ void debug_drain_lun_event(uint32_t session_id, uint64_t lun, enum dsm_drain_lun
 void debug_reservation_event(const char *map, const struct dsm_reservation_event *event,
 			     enum dsm_reservation_state before, const struct dsm_reservation *pr,
 			     uint32_t actions);
+void debug_caller_event(const char *map, const struct dsm_caller_event *event, uint64_t key_before,
+			const struct dsm_caller *caller, uint32_t actions);

@@ -189,3 +189,41 @@ void debug_reservation_event(const char *map, const struct dsm_reservation_event
 		  dsm_reservation_state_name(before), dsm_reservation_state_name(view.state),
 		  format_actions(reservation_actions, actions).text);
 }
+
+/* ---- the caller's key ---- */
+
+static const struct name caller_events[] = {
+	NAME(DSM_CALLER, PATHS),
+	NAME(DSM_CALLER, REQUEST),
+	NAME(DSM_CALLER, RESPONSE),
+	NAME(DSM_CALLER, STORED),
+	NAME(DSM_CALLER, SUSPECT),
+	NAME(DSM_CALLER, TICK),
+	{ 0 },
+};
+static const struct name caller_actions[] = {
+	NAME(DSM_CALLER_DO, SAVE), NAME(DSM_CALLER_DO, SEND), NAME(DSM_CALLER_DO, STORE),
+	NAME(DSM_CALLER_DO, DONE), NAME(DSM_CALLER_DO, LOST), { 0 },
+};
+static const struct name caller_steps[] = {
+	NAME(DSM_CALLER_STEP, NONE),
+	NAME(DSM_CALLER_STEP, RESOLVE),
+	NAME(DSM_CALLER_STEP, PROBE),
+	NAME(DSM_CALLER_STEP, WITNESS),
+	NAME(DSM_CALLER_STEP, READ_KEYS),
+	NAME(DSM_CALLER_STEP, REGISTER),
+	NAME(DSM_CALLER_STEP, UNREGISTER),
+	NAME(DSM_CALLER_STEP, READ_RESERVATION),
+	NAME(DSM_CALLER_STEP, MOVE),
+	NAME(DSM_CALLER_STEP, REQUEST),
+	{ 0 },
+};
+
+void debug_caller_event(const char *map, const struct dsm_caller_event *event, uint64_t key_before,
+			const struct dsm_caller *caller, uint32_t actions)
+{
+	log_debug("reservation %s: caller's key: %s: %#llx -> %#llx (next step: %s); %s", map,
+		  name_of(caller_events, event->kind), (unsigned long long)key_before,
+		  (unsigned long long)caller->record.key, name_of(caller_steps, caller->next.step),
+		  format_actions(caller_actions, actions).text);
+}

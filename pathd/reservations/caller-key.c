@@ -13,6 +13,7 @@
 #include "pathd/dsm-quirks.h"
 
 #include "config/config-objects.h"
+#include "core/debug-log.h"
 #include "maps/task.h"
 #include "reservation.h"
 #include "util/log.h"
@@ -207,6 +208,7 @@ static void feed(struct caller_key *caller, struct dsm_caller_event *event,
 
 	event->now_ms = manager_now_ms(map->manager);
 	todo = dsm_caller_handle(&caller->dsm, event);
+	debug_caller_event(map->record->stored.name, event, key, &caller->dsm, todo);
 	update_path_access(caller);
 	/* These two come from the reconciliation, which a touch would repeat. */
 	if (event->kind != DSM_CALLER_PATHS && event->kind != DSM_CALLER_SUSPECT)

@@ -58,6 +58,8 @@ check "the write succeeds" wait $!
 logs "the command of a write drain" 'scsi [12]:0: write drain: READ.*GOOD'
 logs "the step of a write drain" 'drain [12]:0: BARRIER_DONE: BARRIER_SENT -> CONFIRMED .*RELEASE'
 check "both paths recover" wait_until 20 has_active "$map" 2
+check "a program reads the keys" "$scenario_build/tools/pathd-mpathpersist" --in --read-keys "/dev/mapper/$map"
+logs "the step of a caller's key" "reservation $map: caller's key: RESPONSE: .*DONE"
 check "the node registers its key" ctl pr join "$map"
 logs "the step of a reservation" "reservation $map: RESPONSE: joining -> joined"
 
