@@ -49,7 +49,7 @@ void path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *eve
 void path_apply_alua_state(struct dsm_path *path, uint64_t now_ms);
 /** Another controller owns the LUN: put the path in STANDBY until a read succeeds. */
 void path_set_not_owner(struct dsm_path *path, uint64_t now_ms);
-/** Schedule the next check of LUN ownership; sooner if no other path is usable. */
+/** Schedule the next check whether a standby path has taken over; sooner if no other is usable. */
 void path_poll_ownership(struct dsm_path *path, const struct dsm_path_event *event);
 /** Whether the path's current state is determined by its port group. */
 bool path_follows_group(const struct dsm_path *path);

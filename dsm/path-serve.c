@@ -163,7 +163,8 @@ void path_poll_ownership(struct dsm_path *path, const struct dsm_path_event *eve
 						: config->verify ? config->verify_period_ms
 								 : config->retry_max_ms);
 
-	if (!path->not_owner || path->state != DSM_PATH_STANDBY || path->check_outstanding)
+	if (path->state != DSM_PATH_STANDBY || path->check_outstanding ||
+	    (!path->not_owner && event->other_usable > 0))
 		return;
 	if (!(path->timers & PATH_TIMER_VERIFY) || path->verify_at_ms > at_ms)
 		path_timer_set(path, PATH_TIMER_VERIFY, at_ms);

@@ -230,7 +230,8 @@ static uint32_t on_good_check(struct dsm_path *path, uint64_t now_ms)
 	if (!path->lun.port.alua)
 		path->lun.port.state = DSM_ALUA_OPTIMIZED;
 	path_apply_alua_state(path, now_ms);
-	return 0;
+	/* The port may be active now. Any command can have consumed the unit attention for that. */
+	return path->state == DSM_PATH_STANDBY ? DSM_PATH_DO_PG_REFRESH : 0;
 }
 
 /* The LUN responds, but the port group accepts no I/O. With ALUA, RTPG determines the state. */

@@ -155,7 +155,8 @@ static void notify_dependent_paths(struct map *map)
 		};
 
 		if (path->dsm.state == DSM_PATH_MARGINAL ||
-		    path->dsm.reason == DSM_PATH_REASON_STUCK || path->dsm.not_owner)
+		    path->dsm.reason == DSM_PATH_REASON_STUCK ||
+		    path->dsm.state == DSM_PATH_STANDBY || path->dsm.not_owner)
 			path_event(path, &event);
 	}
 }

@@ -22,10 +22,35 @@
 #define GROUPS_MAX 64
 #define GROUPS_BYTES 2048
 
+/*
+ * A target reports a unit attention only once. The reservation state machines handle those about
+ * keys. Returns the rule of any other one that such a command has consumed, or NULL.
+ */
+static const struct dsm_rule *attention_for_path(const struct plane_command *command,
+						 const struct plane_result *result)
+{
+	const struct dsm_rule *rule;
+	struct dsm_outcome outcome;
+
+	if (command->cdb[0] != SCSI_PERSISTENT_RESERVE_IN &&
+	    command->cdb[0] != SCSI_PERSISTENT_RESERVE_OUT)
+		return NULL;
+	task_read_outcome(result, &outcome);
+	rule = dsm_classify(&outcome);
+	return (rule->events & DSM_EVENT_ATTENTION) && !(rule->events & DSM_EVENT_RESV_CHECK)
+		       ? rule
+		       : NULL;
+}
+
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
 	struct task *task = command->owner;
+	const struct dsm_rule *attention = attention_for_path(command, result);
+	struct nexus *nexus = attention ? nexus_by_id(task->manager, command->session_id) : NULL;
+	struct path *path = nexus ? path_at(nexus, command->lun) : NULL;
 
+	if (path)
+		path_on_rule(path, task->number, attention, false);
 	task->busy = false;
 	if (task->orphan)
 		task_free(task);

@@ -588,6 +588,32 @@ static void map_with_standby_ports_is_ok(void **state)
 	fixture_run(fixture, no_map_is_ok);
 }
 
+static bool fourth_path_is_usable(struct fixture *fixture)
+{
+	const struct plane_path *path = fixture_map_path(fixture_map(fixture, NULL), 4);
+
+	return path && !path->standby;
+}
+
+static void takeover_without_a_unit_attention_is_found_quickly(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t since_us;
+
+	fixture->alua = true;
+	memset(fixture->alua_states + 2, DSM_ALUA_STANDBY, 3);
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, map_is_ok);
+	assert_false(fourth_path_is_usable(fixture));
+	fixture->no_unacked_writes = true;
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	since_us = now_us(fixture);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture->alua_states[4] = DSM_ALUA_OPTIMIZED;
+	fixture_run(fixture, fourth_path_is_usable);
+	assert_in_range(now_us(fixture) - since_us, 0, 3000000); /* with the timer's slack */
+}
+
 static bool has_only_paths(struct fixture *fixture, uint32_t first, uint32_t second)
 {
 	const struct fixture_map *map = fixture_map(fixture, NULL);
@@ -905,6 +931,7 @@ int main(void)
 		ROW(non_disk_luns_are_skipped),
 		ROW(alua_states_determine_path_groups),
 		ROW(map_with_standby_ports_is_ok),
+		ROW(takeover_without_a_unit_attention_is_found_quickly),
 		ROW(paths_to_non_owning_controller_are_standby),
 		ROW(lun_without_owning_controller_is_reported),
 		ROW(path_failure_without_cause_triggers_test_read),

@@ -54,6 +54,22 @@ static void a_path_is_published_when_its_key_is_confirmed(void **state)
 	assert_false(reserve->stored_late);
 }
 
+static void unit_attention_of_a_reservation_command_reaches_the_path(void **state)
+{
+	struct fixture *fixture = reserve->fixture;
+	struct sim_lun *lun = &reserve->luns[0];
+
+	fixture->alua = true;
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_four_paths);
+	fixture->alua_states[4] = DSM_ALUA_UNAVAILABLE;
+	for (size_t i = 0; i < ARRAY_SIZE(lun->nexuses); i++) {
+		lun->nexuses[i].attentions[0] = 0x2a06; /* asymmetric access state changed */
+		lun->nexuses[i].attention_count = 1;
+	}
+	fixture_run(fixture, has_three_paths);
+}
+
 /* Another node has reserved the LUN, so no path may be used without a registration. */
 static void log_in_without_joining(void)
 {
@@ -664,6 +680,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(a_path_is_published_when_its_key_is_confirmed),
+		ROW(unit_attention_of_a_reservation_command_reaches_the_path),
 		ROW(join_publishes_all_paths_in_one_table),
 		ROW(a_new_map_does_not_wait_for_a_path_that_hangs),
 		ROW(detach_reports_the_remaining_registration),
