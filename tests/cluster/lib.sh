@@ -60,16 +60,19 @@ wait_until() { # SECONDS COMMAND…: true when the command succeeded within that
 	done
 }
 start_guest() { # NAME NUMBER ROLE [MIB]
-	local name=$1 number=$2 role=$3 in out
+	local name=$1 number=$2 role=$3
 	ip tuntap add "tap$number" mode tap
 	ip link set "tap$number" master hub up
 	guest_tap[$name]=tap$number
+	start_process "$name" "$kernel_tests_dir/boot" --name "$name" --mem "${4:-384}" --tap "tap$number" --input \
+		--share "$work/$name" --limit "${cluster_limit:-500}" "$cluster_lib/guest" "$number" "$cluster_lib/$role"
+}
+start_process() { # NAME COMMAND...: COMMAND must read and answer commands as a guest does
+	local name=$1 in out
 	mkdir -p "$work/$name"
 	rm -f "$work/$name.in" "$work/$name.out"
 	mkfifo "$work/$name.in" "$work/$name.out"
-	"$kernel_tests_dir/boot" --name "$name" --mem "${4:-384}" --tap "tap$number" --input \
-		--share "$work/$name" --limit "${cluster_limit:-500}" "$cluster_lib/guest" "$number" \
-		"$cluster_lib/$role" <"$work/$name.in" >"$work/$name.out" 2>"$work/$name.boot" &
+	"${@:2}" <"$work/$name.in" >"$work/$name.out" 2>"$work/$name.boot" &
 	guest_pid[$name]=$!
 	exec {in}>"$work/$name.in" {out}<"$work/$name.out"
 	# shellcheck disable=SC2004 # the arrays are associative
