@@ -130,7 +130,7 @@ static size_t count_seen(const struct dsm_reservation *pr, bool shared)
 static void note_shared_gateways(struct dsm_reservation *pr)
 {
 	const size_t seen = count_seen(pr, false);
-	const bool is_first = !pr->record.confirmed && pr->joined_without_key;
+	const bool is_first = !pr->record.confirmed && pr->join == JOIN_WITHOUT_KEY;
 
 	if (pr->record.intent != DSM_RESERVATION_REGISTERED || seen < 2 ||
 	    pr->observed.own < (is_first ? 1 : seen) || seen == count_seen(pr, true))

@@ -67,7 +67,7 @@ static bool has_duplicate_node(const struct dsm_reservation *pr)
 	if (pr->support.status != SUPPORT_NO)
 		return pr->observed.duplicate_id &&
 		       (!pr->record.confirmed || pr->observed.local_entries == 0);
-	return pr->record.confirmed ? !reservation_uses_aptpl(pr) : pr->joined_without_key;
+	return pr->record.confirmed ? !reservation_uses_aptpl(pr) : pr->join == JOIN_WITHOUT_KEY;
 }
 
 /*
@@ -244,28 +244,33 @@ static bool check_fenced_in_join(struct dsm_reservation *pr, bool *again)
 	 */
 	const bool may_have_missed_ua = offset_changed && pr->support.status == SUPPORT_NO &&
 					reservation_count_registered(pr) == 0;
+	const bool count_is_ambiguous = had && present > 0 &&
+					(pr->preempt_reported || reservation_register_pending(pr) ||
+					 present < reservation_count_seen(pr));
+	const bool can_read_status = !pr->observed.status_fresh && pr->support.status != SUPPORT_NO;
+	const bool some_are_gone = present < pr->new_registrations ||
+				   reservation_seen_key_missing(pr) ||
+				   reservation_new_key_missing(pr);
+	const bool rest_may_follow_fence = (preempt_reported || may_have_missed_ua) && had &&
+					   reservation_only_pending_keys(pr);
+	const bool all_are_gone = present == 0 && (had || (preempt_reported &&
+							   reservation_count_unconfirmed(pr) > 0));
+	const bool gone_from_status = ((pr->preempt_reported && had) ||
+				       pr->new_registrations > 0) &&
+				      reservation_status_lacks_key(pr);
 
 	*again = false;
-	if ((pr->preempt_reported || reservation_register_pending(pr) ||
-	     present < reservation_count_seen(pr)) &&
-	    had && present > 0 && !pr->observed.status_fresh && pr->support.status != SUPPORT_NO) {
+	if (count_is_ambiguous && can_read_status) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return true;
 	}
-	if (present < pr->new_registrations || reservation_seen_key_missing(pr) ||
-	    reservation_new_key_missing(pr) ||
-	    ((preempt_reported || may_have_missed_ua) && had &&
-	     reservation_only_pending_keys(pr)) ||
-	    (present == 0 &&
-	     (had || (preempt_reported && reservation_count_unconfirmed(pr) > 0))) ||
-	    (((pr->preempt_reported && had) || pr->new_registrations > 0) &&
-	     reservation_status_lacks_key(pr))) {
+	if (some_are_gone || rest_may_follow_fence || all_are_gone || gone_from_status) {
 		reservation_fenced(pr);
 		*again = true;
 		return true;
 	}
 	/* otherwise the surplus could only be another host's */
-	if (!pr->joined_without_key && !pr->replaces_node)
+	if (pr->join != JOIN_WITHOUT_KEY && !pr->replaces_node)
 		pr->new_registrations = present;
 	return false;
 }

@@ -85,6 +85,13 @@ enum reservation_support {
 	SUPPORT_NO,
 };
 
+/** What is known about this node's last join. */
+enum reservation_join {
+	JOIN_OVER_KEY,    /* our key was registered before, or a previous daemon has joined */
+	JOIN_WITHOUT_KEY, /* our key was not registered when it started */
+	JOIN_OPENED,      /* the LUN was open afterwards, so the join has not followed a fence */
+};
+
 /** What was observed since our key was last verified, and may explain its loss. As bits. */
 enum reservation_sign {
 	SIGN_PREEMPT = 1 << 0,  /* REGISTRATIONS PREEMPTED */
@@ -172,14 +179,14 @@ struct dsm_reservation {
 	uint32_t reads; /* READ KEYS commands sent */
 	struct reservation_observed observed;
 	struct reservation_lun_support support;
-	bool unsupported;         /* READ KEYS was rejected */
-	bool reserve_refused;     /* the LUN does not support the reservation type */
-	bool any_key;             /* UNFENCE or forced JOIN: replace any key on a nexus */
-	bool any_lun;             /* forced JOIN: ignore foreign keys and duplicate node IDs */
-	bool replaces_node;       /* forced JOIN: preempt another host that uses our key */
-	bool keys_reread;         /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
-	bool own_key_verified;    /* the key found at startup or reconnect belongs to this node */
-	bool joined_without_key;  /* our key was not registered when the join started */
+	bool unsupported;      /* READ KEYS was rejected */
+	bool reserve_refused;  /* the LUN does not support the reservation type */
+	bool any_key;          /* UNFENCE or forced JOIN: replace any key on a nexus */
+	bool any_lun;          /* forced JOIN: ignore foreign keys and duplicate node IDs */
+	bool replaces_node;    /* forced JOIN: preempt another host that uses our key */
+	bool keys_reread;      /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
+	bool own_key_verified; /* the key found at startup or reconnect belongs to this node */
+	enum reservation_join join;
 	bool restarted;           /* PRGENERATION decreased: the target restarted */
 	bool split;               /* the port groups persistently report different state */
 	bool differs;             /* a port group differed since the keys were read */
@@ -344,8 +351,10 @@ bool reservation_is_barred(const struct dsm_reservation *pr);
 bool reservation_on_nonmember(struct dsm_reservation *pr);
 /** Take the next step on a closed LUN on which this node is registered. */
 bool reservation_on_closed(struct dsm_reservation *pr);
-/** Unregister again if this node registered only for a fence. */
+/** Leave the LUN again if this node registered only for a fence. */
 void reservation_end_temporary(struct dsm_reservation *pr);
+/** Stop treating our key as one that exists only for a fence. */
+void reservation_end_fence_only(struct dsm_reservation *pr);
 
 /* reservation-nexus.c: registrations of individual nexuses */
 struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *pr, uint32_t path_id);

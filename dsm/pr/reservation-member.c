@@ -113,6 +113,13 @@ bool reservation_is_barred(const struct dsm_reservation *pr)
 	       (pr->record.intent != DSM_RESERVATION_REGISTERED || pr->record.use != DSM_USE_OPEN);
 }
 
+static void open_lun(struct dsm_reservation *pr)
+{
+	pr->join = JOIN_OPENED;
+	pr->record.use = DSM_USE_OPEN;
+	pr->record_dirty = true;
+}
+
 void reservation_close(struct dsm_reservation *pr)
 {
 	pr->granted = DSM_NEED_NOTHING;
@@ -123,16 +130,26 @@ void reservation_close(struct dsm_reservation *pr)
 	pr->record_dirty = true;
 }
 
-void reservation_end_temporary(struct dsm_reservation *pr)
+void reservation_end_fence_only(struct dsm_reservation *pr)
 {
-	const bool preempted = pr->record.intent == DSM_RESERVATION_FENCED;
-
 	if (pr->record.use != DSM_USE_FENCE_ONLY)
 		return;
 	pr->record.use = DSM_USE_CLOSED;
 	pr->record_dirty = true;
-	if (pr->record.intent == DSM_RESERVATION_FOREIGN)
+}
+
+void reservation_end_temporary(struct dsm_reservation *pr)
+{
+	const bool preempted = pr->record.intent == DSM_RESERVATION_FENCED;
+
+	if (pr->record.use != DSM_USE_FENCE_ONLY ||
+	    pr->record.intent == DSM_RESERVATION_UNREGISTERED)
 		return;
+	if (pr->record.intent == DSM_RESERVATION_FOREIGN) {
+		reservation_end_fence_only(pr);
+		return;
+	}
+	pr->record_dirty = true;
 	pr->record.intent = DSM_RESERVATION_UNREGISTERED;
 	reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING, "%s", "");
 	if (preempted) /* otherwise a join would resume the registration that was removed */
@@ -190,16 +207,28 @@ void reservation_apply_membership(struct dsm_reservation *pr)
 		pr->granted = DSM_NEED_NOTHING;
 	pr->membership = pr->config->membership;
 	/* Configuring an arbiter does not interrupt I/O. */
-	if (!had_arbiter && reservation_has_arbiter(pr) && has_io(pr)) {
-		pr->record.use = DSM_USE_OPEN;
-		pr->record_dirty = true;
-	}
+	if (!had_arbiter && reservation_has_arbiter(pr) && has_io(pr))
+		open_lun(pr);
 	if (pr->membership == DSM_MEMBERSHIP_FENCED &&
 	    pr->record.intent == DSM_RESERVATION_REGISTERED)
 		reservation_fenced(pr);
 	if (reservation_must_rejoin(pr) ||
 	    (reservation_has_arbiter(pr) && pr->state == DSM_RESERVATION_STATE_FENCED))
 		reservation_enter_waiting(pr);
+}
+
+/*
+ * An all-registrants reservation ends with its last key, and a fenced node could then write. The
+ * keys of other nodes do not prevent that, because those nodes may be withdrawing them too.
+ */
+static bool must_keep_keys(const struct dsm_reservation *pr)
+{
+	const bool may_follow_fence = pr->join == JOIN_WITHOUT_KEY;
+	/* Another node may create the reservation at any moment. */
+	const enum scsi_pr_type type = pr->observed.reservation.type ?: pr->record.type;
+
+	return scsi_pr_type_all_hold(type) &&
+	       (!may_follow_fence || pr->record.use == DSM_USE_FENCE_ONLY);
 }
 
 bool reservation_on_nonmember(struct dsm_reservation *pr)
@@ -211,7 +240,8 @@ bool reservation_on_nonmember(struct dsm_reservation *pr)
 		reservation_fenced(pr);
 		return true;
 	}
-	if (withdraws) /* treat all registrations as unconfirmed, so that all are removed */
+	/* Treat all registrations as unconfirmed, so that all are removed. */
+	if (withdraws && !must_keep_keys(pr))
 		pr->inherited = MAX_OF(pr->inherited, 1U);
 	if (pr->record.intent == DSM_RESERVATION_FENCED && reservation_withdraw(pr))
 		return false;
@@ -225,7 +255,7 @@ bool reservation_on_nonmember(struct dsm_reservation *pr)
 static const char *find_obstacle(const struct dsm_reservation *pr)
 {
 	if (pr->record.use == DSM_USE_FENCE_ONLY)
-		return "this node's key is registered only temporarily, to fence another node";
+		return "this node's key is registered only to fence another node";
 	if (pr->record.key != pr->config->key)
 		return "not used because this node's configured key differs from its registered "
 		       "key; run `pathctl pr rekey --all`";
@@ -244,8 +274,7 @@ bool reservation_on_closed(struct dsm_reservation *pr)
 
 	if (!obstacle && pr->granted == DSM_NEED_OPEN &&
 	    pr->observed.digest == pr->snapshot.digest) {
-		pr->record.use = DSM_USE_OPEN;
-		pr->record_dirty = true;
+		open_lun(pr);
 		return true;
 	}
 	if (!obstacle)

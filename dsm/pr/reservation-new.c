@@ -62,8 +62,8 @@ bool reservation_too_many_keys(struct dsm_reservation *pr)
 static void start_joining(struct dsm_reservation *pr, uint64_t old_key)
 {
 	const struct dsm_reservation_config *config = pr->config;
-	const bool for_fence = pr->record.use == DSM_USE_FENCE_ONLY ||
-			       (pr->cur_request.as_new && pr->cur_request.params.may_register);
+	const bool for_fence = pr->cur_request.as_new ? pr->cur_request.params.may_register
+						      : pr->record.use == DSM_USE_FENCE_ONLY;
 	struct dsm_reservation_record record = {
 		.intent = DSM_RESERVATION_REGISTERED,
 		.key = config->key,
@@ -86,12 +86,12 @@ static void start_joining(struct dsm_reservation *pr, uint64_t old_key)
 	pr->new_registrations = 0;
 	pr->inherited = 0;
 	pr->confirmed_offset = reservation_gen_offset(pr);
-	pr->joined_without_key = pr->observed.own == 0;
-	if (pr->joined_without_key)
+	pr->join = pr->observed.own == 0 ? JOIN_WITHOUT_KEY : JOIN_OVER_KEY;
+	if (pr->join == JOIN_WITHOUT_KEY)
 		reservation_confirm_all(pr);
 	reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
 	reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", "");
-	if (!pr->joined_without_key) /* the key may belong to a node that has since left */
+	if (pr->join == JOIN_OVER_KEY) /* the key may belong to a node that has since left */
 		reservation_invalidate(pr);
 	reservation_change_record(pr);
 }

@@ -2,6 +2,13 @@
 /* Intent UNREGISTERED: unregister this node, one path at a time. */
 #include "reservation-internal.h"
 
+/* Whether the reservation that keeps a fenced node out could end with our key. */
+static bool upholds_fence(const struct dsm_reservation *pr)
+{
+	return pr->record.use == DSM_USE_FENCE_ONLY && pr->observed.own > 0 &&
+	       (scsi_pr_type_all_hold(pr->observed.reservation.type) || reservation_is_held(pr));
+}
+
 bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 {
 	if (pr->record.key == 0) {
@@ -38,6 +45,12 @@ bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 		reservation_change_record(pr);
 		return true;
 	}
+	if (upholds_fence(pr)) {
+		reservation_enter(
+			pr, DSM_RESERVATION_STATE_UNREGISTERED,
+			"this node keeps a key only so that a fenced node cannot write; `pathctl pr leave` removes it");
+		return reservation_on_stable(pr);
+	}
 	if (pr->observed.own == 0 && reservation_abandon_next(pr)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING, "%s", "");
 		return false;
@@ -45,6 +58,7 @@ bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 	if (pr->observed.own + reservation_count_abandoned(pr) == 0 &&
 	    (!pr->observed.truncated || (pr->swept && !reservation_has_registered(pr)))) {
 		pr->record.key = 0;
+		reservation_end_fence_only(pr);
 		reservation_reset_nexuses(pr, DSM_REGISTRATION_NO);
 		reservation_change_record(pr);
 		return true;

@@ -105,7 +105,8 @@ static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_
 		pr->record.intent = DSM_RESERVATION_REGISTERED;
 		pr->record_dirty = true;
 		in = true;
-		pr->joined_without_key = false; /* keys that it could not remove are its own */
+		reservation_end_fence_only(pr);
+		pr->join = JOIN_OVER_KEY; /* keys that it could not remove are its own */
 		/* The outstanding command may remove one registration, or all. */
 		reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
 	}
@@ -129,6 +130,7 @@ static void begin_leave(struct dsm_reservation *pr)
 	    pr->record.intent != DSM_RESERVATION_UNREGISTERED &&
 	    pr->record.intent != DSM_RESERVATION_LOST && !reservation_must_rejoin(pr))
 		return;
+	reservation_end_fence_only(pr);
 	reservation_close(pr);
 	pr->record.intent = DSM_RESERVATION_UNREGISTERED;
 	pr->record_dirty = true;

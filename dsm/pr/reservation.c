@@ -28,7 +28,9 @@ void dsm_reservation_init(struct dsm_reservation *pr, const struct dsm_reservati
 		pr->record = *record;
 		pr->inherited = record->unconfirmed;
 		pr->confirmed_offset = record->confirmed_offset;
-		pr->joined_without_key = !record->confirmed;
+		pr->join = !record->confirmed            ? JOIN_WITHOUT_KEY
+			   : record->use == DSM_USE_OPEN ? JOIN_OPENED
+							 : JOIN_OVER_KEY;
 	}
 	reservation_end_temporary(pr);
 	reservation_apply_membership(pr);

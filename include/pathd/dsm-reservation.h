@@ -137,7 +137,7 @@ enum dsm_reservation_intent {
 enum dsm_reservation_use {
 	DSM_USE_CLOSED,     /* no I/O until the arbiter has been checked */
 	DSM_USE_OPEN,       /* the arbiter was checked, and a path has been up ever since */
-	DSM_USE_FENCE_ONLY, /* no I/O; unregister when the running fence ends */
+	DSM_USE_FENCE_ONLY, /* no I/O; after the fence, the key stays if the reservation needs it */
 	DSM_USE_PREEMPTED,  /* there is evidence of a preempt: do not register before an unfence */
 	DSM_USE_UNFENCED,   /* closed; evidence of a preempt may predate the last unfence */
 };

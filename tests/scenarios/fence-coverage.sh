@@ -42,8 +42,8 @@ unfence_b detached
 check "left: node a leaves the data LUN" on a pr leave "$data"
 kill -STOP "$pid_b"
 check "left: the fence succeeds" agent a off b
-check "left: node a is registered there only during the fence" reaches a unregistered 12
-equals "left: the fence has removed the key of node b" "$(lun_query a 12 '[.keys[].node] | length')" 0
+check "left: node a still does not use the LUN" reaches a unregistered 12
+equals "left: the key of node a keeps the LUN reserved" "$(nodes_on a 12)" 1
 check "left: node a joins the data LUN again" on a pr join "$data"
 check "left: node a can write" writes a 12
 equals "left: only node a is registered" "$(nodes_on a 12)" 1

@@ -688,6 +688,7 @@ void array_restart(struct world *world, size_t array)
 			oracle_on_arbiter_restart(world);
 		for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
 			sim_lun_power_cycle(&world->tables[lun][gateway]);
+		world->protected[lun] &= world_table(world, lun, 0)->type != SCSI_PR_TYPE_NONE;
 	}
 	for (size_t node = 0; node < NODES; node++)
 		schedule_logins(world, node);

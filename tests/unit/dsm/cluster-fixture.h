@@ -68,6 +68,9 @@ struct host_lun {
 	bool arbiter_was_unreserved; /* when it opened the LUN */
 	bool about_to_reserve;       /* it has just stopped waiting for the first reservation */
 	bool must_stay_out;          /* it has evidence of another tool's preempt */
+	bool may_release; /* the administrator has made it leave, and it has not joined since */
+	bool unverified;  /* it has not completed its last join */
+	bool barred;      /* a successful fence has covered the LUN, and no unfence has followed */
 };
 
 struct host_command {
@@ -118,6 +121,7 @@ struct world {
 	uint64_t arbiter_restart_ms;
 	bool may_skip_wait; /* a node may have been fenced, or a reservation forced */
 	bool was_reserved[LUNS];
+	bool protected[LUNS]; /* it was reserved, and nothing excuses the end of that reservation */
 	bool trace;
 	struct sim_lun tables[LUNS][GATEWAYS];
 	struct host hosts[NODES];

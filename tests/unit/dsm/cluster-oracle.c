@@ -112,6 +112,8 @@ static void track_membership(struct world *world, size_t node)
 	if (host->joining_ms == world->now_ms) {
 		host->fenced_ms = 0;
 		memset(host->fenced_by, 0, sizeof(host->fenced_by));
+		for (size_t lun = 0; lun < LUNS; lun++)
+			host->luns[lun].barred = false;
 	}
 	host->intent = record->intent;
 	host->knows_fenced_ms = fenced ? MIN_OF(host->knows_fenced_ms, world->now_ms) : NEVER;
@@ -160,6 +162,27 @@ static void check_victim(struct world *world, size_t victim, size_t lun)
 			oracle_fail(world, victim,
 				    "1: a fenced node can write to a LUN that was opened later");
 	}
+}
+
+/* This applies whether or not another node uses the LUN now. */
+static void check_target(struct world *world, size_t node, size_t lun)
+{
+	const struct host_lun *own = &world->hosts[node].luns[lun];
+
+	if (own->barred && world->protected[lun] && oracle_uses_lun(world, node, lun))
+		oracle_fail(world, node, "1: the target executes a write of a fenced node");
+}
+
+/* A registration that may have followed a fence is withdrawn even if it is the last one. */
+static void track_reservation(struct world *world, size_t node, size_t lun)
+{
+	const struct host_lun *own = &world->hosts[node].luns[lun];
+	const bool reserved = world_table(world, lun, 0)->type != SCSI_PR_TYPE_NONE;
+
+	if (world->protected[lun] && !reserved && !own->may_release && !own->unverified &&
+	    own->disk.unconfirmed == 0)
+		oracle_fail(world, node, "1: a node ends a reservation on its own");
+	world->protected[lun] = reserved && !has_separate_keys(world, lun);
 }
 
 /* ---- other tools, and forced fences ---- */
@@ -222,8 +245,10 @@ void oracle_check(struct world *world)
 		const struct host *host = &world->hosts[node];
 
 		track_membership(world, node);
-		for (size_t lun = 0; lun < LUNS; lun++)
+		for (size_t lun = 0; lun < LUNS; lun++) {
 			check_evidence(world, node, lun);
+			check_target(world, node, lun);
+		}
 		if (host->forced_out)
 			check_forced_out(world, node);
 		for (size_t lun = 0; lun < LUNS && host->fenced_ms != 0; lun++)
@@ -378,6 +403,7 @@ void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool
 		own->registered_ms = world->now_ms;
 		own->had_key = true;
 	}
+	track_reservation(world, node, lun);
 	if (is_pr_out(command, SCSI_PR_RESERVE))
 		check_first_reservation(world, node, lun);
 	for (size_t other = 0; other < NODES; other++) {
@@ -474,6 +500,8 @@ static void on_fenced(struct world *world, size_t node, const struct host_comman
 	if (world->hosts[node].fenced_by[victim] != 0)
 		oracle_fail(world, node, "2: two nodes have fenced each other");
 	fenced->fenced_by[node] = world->now_ms;
+	for (size_t lun = 0; lun < LUNS; lun++)
+		fenced->luns[lun].barred |= command->must_cover[lun];
 	if (fenced->fenced_ms == 0)
 		fenced->fenced_ms = world->now_ms;
 }
@@ -497,6 +525,13 @@ void oracle_on_store(struct world *world, size_t node, size_t lun)
 
 	own->about_to_reserve |= own->storing.reserves && !own->disk.reserves &&
 				 own->disk.confirmed;
+	if (own->storing.intent == DSM_RESERVATION_REGISTERED) {
+		own->may_release &= own->disk.intent != DSM_RESERVATION_REGISTERED;
+		own->unverified |= !own->storing.confirmed;
+		if (own->storing.confirmed && (lun == ARBITER || own->storing.use == DSM_USE_OPEN ||
+					       own->storing.use == DSM_USE_FENCE_ONLY))
+			own->unverified = false;
+	}
 	if (lun == ARBITER || own->storing.intent == own->disk.intent)
 		return;
 	if (own->storing.intent == DSM_RESERVATION_FENCED)
@@ -530,6 +565,7 @@ static void on_request(struct world *world, size_t node, size_t lun)
 			? container_of(own->dsm.command, struct host_command, dsm)->started_ms
 			: arbiter_read_ms(host);
 	own->must_stay_out &= own->dsm.request.op != DSM_RESERVATION_UNFENCE;
+	own->may_release |= own->dsm.request.op == DSM_RESERVATION_LEAVE;
 	if (lun == ARBITER && own->dsm.request.op == DSM_RESERVATION_FENCE &&
 	    own->dsm.command->phase == DSM_CLUSTER_ARBITER_FIRST)
 		check_may_fence(world, node);

@@ -84,6 +84,7 @@ enum event {
 	REPAIR,
 	CRASH,
 	REBOOT,
+	POWER_OFF,
 	START,
 	WRITE,
 	MASK,
@@ -144,6 +145,9 @@ static void run_event(struct world *world, enum event event)
 	case REBOOT:
 		host_power_off(world, node);
 		host_start(world, node);
+		break;
+	case POWER_OFF:
+		host_power_off(world, node);
 		break;
 	case START:
 		host_start(world, node);
@@ -276,6 +280,19 @@ static void drill_fence(struct world *world, size_t node, size_t victim)
 	oracle_check_open_luns(world);
 }
 
+static void drill_survivors_reboot(struct world *world, size_t node, size_t victim)
+{
+	host_crash(world, victim);
+	finishes(world, fence(world, node, victim, ALL_LUNS));
+	for (size_t each = 0; each < NODES; each++) {
+		if (each == victim)
+			continue;
+		host_power_off(world, each);
+		host_start(world, each);
+	}
+	world_run(world, CHECK_MS);
+}
+
 static void drill_race(struct world *world, size_t node, size_t victim)
 {
 	const struct host_command *first = fence(world, node, victim, ALL_LUNS);
@@ -346,8 +363,13 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 {
 	static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_ABORT, SIM_NO_FULL_STATUS };
 	static void (*const drills[])(struct world * world, size_t node, size_t other) = {
-		drill_fence,           drill_race,          drill_arbiter_down,
-		drill_arbiter_restart, drill_array_restart, drill_power_failure,
+		drill_fence,
+		drill_race,
+		drill_arbiter_down,
+		drill_arbiter_restart,
+		drill_array_restart,
+		drill_power_failure,
+		drill_survivors_reboot,
 	};
 	size_t node;
 

@@ -231,7 +231,9 @@ static void fenced_node_blocks_all_maps_until_it_is_unfenced(void **state)
 	submit(DSM_RESERVATION_UNFENCE, NULL, &result);
 	run_event_loop_ms(DSM_CLUSTER_FENCED_MS - 50);
 	assert_true(all_are_blocked(reserve->fixture));
-	assert_int_equal(registrations(0, 1) + registrations(1, 1), 0);
+	assert_int_equal(registrations(0, 1), 0);
+	assert_int_equal(registrations(1, 1), 4); /* the reservation may depend on them */
+	assert_int_equal(paths_of(1), 0);
 	assert_string_equal(members_field("/membership"), "fenced");
 	manager_status(reserve->fixture->manager, &status);
 	assert_int_equal(status.maps_fenced, 3);
@@ -267,7 +269,8 @@ static void fenced_node_needs_an_unfence_after_a_reboot(void **state)
 	uint32_t peers[3];
 
 	start_cluster(peers);
-	peer_preempts(0, peers[0], 1);
+	for (unsigned int lun = 0; lun < 3; lun++)
+		peer_preempts(lun, peers[lun], 1);
 	fixture_run(reserve->fixture, all_are_blocked);
 	reserve->fixture->luns[3] =
 		(struct fixture_lun){ .present = true, .naa = 4, .blocks = 2048 };

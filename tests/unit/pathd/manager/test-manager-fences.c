@@ -298,10 +298,11 @@ static void fence_record_survives_a_restart(void **state)
 static bool has_left_lun_2(struct fixture *fixture)
 {
 	assert_int_equal(paths_of(2), 0);
-	return registrations(2, 1) == 0 && strcmp(state_of(2), "unregistered") == 0;
+	assert_int_not_equal(reserve->luns[2].type, SCSI_PR_TYPE_NONE);
+	return strcmp(state_of(2), "unregistered") == 0;
 }
 
-static void fence_registers_temporarily_on_lun_that_this_node_left(void **state)
+static void fence_keeps_the_reservation_of_a_lun_that_this_node_left(void **state)
 {
 	struct fixture_command_result result;
 	uint32_t peers[3];
@@ -320,6 +321,8 @@ static void fence_registers_temporarily_on_lun_that_this_node_left(void **state)
 	fixture_run(reserve->fixture, has_left_lun_2);
 	run_event_loop_ms(500);
 	assert_true(has_left_lun_2(reserve->fixture));
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(2)), 0);
+	assert_int_equal(registrations(2, 1), 0);
 }
 
 static bool is_registered_on_lun_2(struct fixture *fixture)
@@ -327,7 +330,7 @@ static bool is_registered_on_lun_2(struct fixture *fixture)
 	return registrations(2, 1) > 0;
 }
 
-static void temporary_registration_is_removed_after_a_restart(void **state)
+static void registration_for_a_fence_allows_no_io_after_a_restart(void **state)
 {
 	struct fixture_command_result result;
 	uint32_t peers[3];
@@ -339,6 +342,8 @@ static void temporary_registration_is_removed_after_a_restart(void **state)
 	fixture_restart(reserve->fixture);
 	log_in_again();
 	fixture_run(reserve->fixture, has_left_lun_2);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(2)), 0);
+	assert_int_equal(registrations(2, 1), 0);
 }
 
 static void fence_skips_lun_of_another_cluster(void **state)
@@ -776,8 +781,8 @@ int main(void)
 		ROW(lun_failing_during_fence_does_not_block_other_luns),
 		ROW(many_dead_luns_do_not_block_fence_on_other_luns),
 		ROW(fence_record_survives_a_restart),
-		ROW(fence_registers_temporarily_on_lun_that_this_node_left),
-		ROW(temporary_registration_is_removed_after_a_restart),
+		ROW(fence_keeps_the_reservation_of_a_lun_that_this_node_left),
+		ROW(registration_for_a_fence_allows_no_io_after_a_restart),
 		ROW(fence_skips_lun_of_another_cluster),
 		ROW(fence_reserves_a_lun_that_lost_all_keys),
 		ROW(fence_covers_a_lun_on_which_only_the_peer_is_registered),

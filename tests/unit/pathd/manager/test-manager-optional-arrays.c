@@ -244,10 +244,10 @@ static void key_of_peer_fenced_during_a_reboot_is_removed(void **state)
 	check_key_is_removed_before_use();
 }
 
-static bool has_withdrawn_from_lun_2(struct fixture *fixture)
+static bool is_fenced_on_lun_2(struct fixture *fixture)
 {
 	assert_int_equal(paths_of(2), 0);
-	return registrations(2, 1) == 0;
+	return strcmp(state_of(2), "fenced") == 0;
 }
 
 /* This node was fenced on the other LUNs while it could not reach LUN 2. */
@@ -259,8 +259,11 @@ static void fenced_node_does_not_use_a_returning_lun(void **state)
 	for (unsigned int lun = 0; lun < 2; lun++)
 		peer_preempts(lun, peers[lun], 1);
 	make_lun_2_reachable();
-	fixture_run(reserve->fixture, has_withdrawn_from_lun_2);
-	assert_string_equal(state_of(2), "fenced");
+	fixture_run(reserve->fixture, is_fenced_on_lun_2);
+	for (int i = 0; i < 200; i++) {
+		run_event_loop_ms(10);
+		assert_true(is_fenced_on_lun_2(reserve->fixture));
+	}
 	assert_int_equal(registrations(2, 2), 1);
 }
 
