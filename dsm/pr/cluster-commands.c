@@ -302,6 +302,13 @@ static bool refuse_missing(struct dsm_cluster *cluster, struct dsm_cluster_comma
 static bool start_if_unused(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
 			    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
 {
+	struct dsm_cluster_lun *each;
+
+	if (lun == cluster->arbiter && dsm_cluster_may_be_fenced(cluster))
+		list_for_each(each, &cluster->luns, node)
+			if (each->pr && each != lun &&
+			    cluster_reread(cluster, each, command->phase_ms, action))
+				return true;
 	if (lun->user_ms != cluster->now_ms) {
 		lun->user_ms = cluster->now_ms;
 		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_FIND_USER,
@@ -361,7 +368,9 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 		       finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, view.reason, action);
 	if (is_op(command, DSM_RESERVATION_UNFENCE))
 		return unfence(cluster, command, lun, action);
-	if (command->only_if_unused && view.record->intent == DSM_RESERVATION_REGISTERED)
+	/* Otherwise a leave and a join would readmit the users that an unfence refuses. */
+	if (command->only_if_unused && (view.record->intent == DSM_RESERVATION_REGISTERED ||
+					(cluster->has_arbiter && has_lost_key(&view))))
 		return start_if_unused(cluster, command, lun, action);
 	return start(cluster, command, lun, action);
 }

@@ -39,6 +39,20 @@ static inline bool cluster_feed(struct dsm_cluster_action *action, struct dsm_cl
 	return true;
 }
 
+/** Read the keys of @lun again, unless that was already requested at @since_ms or later. */
+static inline bool cluster_reread(const struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
+				  uint64_t since_ms, struct dsm_cluster_action *action)
+{
+	struct dsm_reservation_view view;
+
+	if (lun->fresh_read != 0 && lun->reread_ms >= since_ms)
+		return false;
+	dsm_reservation_view(lun->pr, &view);
+	lun->reread_ms = cluster->now_ms;
+	lun->fresh_read = view.reads + 1;
+	return cluster_feed(action, lun, DSM_RESERVATION_REREAD);
+}
+
 /** Whether a request can start. The SCSI-2 translation also sends requests. */
 static inline bool cluster_is_idle(const struct dsm_cluster_lun *lun)
 {

@@ -323,6 +323,28 @@ uint16_t dsm_cluster_find_absent_node(const struct dsm_cluster *cluster)
 	return 0;
 }
 
+bool dsm_cluster_may_be_fenced(const struct dsm_cluster *cluster)
+{
+	struct dsm_reservation_view arbiter;
+
+	if (!cluster->arbiter || !cluster->arbiter->pr)
+		return false;
+	dsm_reservation_view(cluster->arbiter->pr, &arbiter);
+	return (arbiter.record->intent == DSM_RESERVATION_LOST ||
+		arbiter.record->intent == DSM_RESERVATION_DUPLICATE_ID) &&
+	       arbiter.record->confirmed && strcmp(arbiter.record->boot_id, cluster->boot_id) == 0;
+}
+
+bool dsm_cluster_has_kept_key(const struct dsm_cluster_lun *lun)
+{
+	struct dsm_reservation_view view;
+
+	if (!lun->pr)
+		return false;
+	dsm_reservation_view(lun->pr, &view);
+	return view.snapshot->read >= lun->fresh_read && view.kept_key;
+}
+
 void dsm_cluster_set_arbiter(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
 {
 	struct dsm_cluster_lun *each;

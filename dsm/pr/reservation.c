@@ -326,6 +326,12 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 
 /* ---- status queries ---- */
 
+static bool has_kept_key(const struct dsm_reservation *pr)
+{
+	return pr->join == JOIN_OPENED && pr->record.intent == DSM_RESERVATION_REGISTERED &&
+	       !pr->split && pr->observed.own > reservation_count_unconfirmed(pr);
+}
+
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out)
 {
 	*out = (struct dsm_reservation_view){
@@ -347,6 +353,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.reads = pr->reads,
 		.awaits_open = reservation_is_closed(pr) && reservation_is_registered(pr),
 		.may_open = pr->record.use == DSM_USE_OPEN || pr->granted == DSM_NEED_OPEN,
+		.kept_key = has_kept_key(pr),
 		.aptpl = reservation_uses_aptpl(pr),
 		.snapshot = &pr->snapshot,
 	};

@@ -10,6 +10,7 @@
  *   arbiter. It removes the keys of nodes that are not members, also from LUNs that are open.
  * - A LUN is first reserved when all listed nodes that are not fenced have a key there.
  * - If the arbiter loses its keys, the former members are not treated as fenced.
+ *   But none of them can exclude its own fence, so each readmits only users whose LUN kept its key.
  *
  * After each event of a LUN's state machine, and after changing a LUN's inputs, call
  * dsm_cluster_touch(). Then, and at ->wake_ms, execute the actions of dsm_cluster_next() until it
@@ -66,6 +67,8 @@ struct dsm_cluster_lun {
 	uint32_t config_version; /* dsm_cluster.config_version at its last CONFIGURE action */
 	uint32_t epoch;          /* of its snapshot when ->needed_read was set */
 	uint32_t needed_read;    /* the first read of the arbiter that began after that snapshot */
+	uint64_t reread_ms;      /* when a command last requested a new read of its keys */
+	uint32_t fresh_read;     /* the number of that read */
 	uint64_t user_ms;        /* time of its last DSM_CLUSTER_FIND_USER action */
 	uint64_t retry_ms;       /* remove no non-member's key before this time */
 };
@@ -82,6 +85,7 @@ struct dsm_cluster_command {
 	struct dsm_reservation_request request;
 	struct dsm_cluster_lun *lun; /* NULL: all LUNs */
 	bool only_if_unused;         /* LEAVE: refuse a registered LUN whose map is in use */
+	bool keeps_users; /* UNFENCE: the administrator excludes a fence that left no trace */
 
 	size_t slot;       /* index in dsm_cluster.commands */
 	uint64_t sequence; /* order of submission */
@@ -173,6 +177,17 @@ void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_li
  * node that has no key on the reserved arbiter, and is not known to be fenced.
  */
 uint16_t dsm_cluster_find_absent_node(const struct dsm_cluster *cluster);
+
+/**
+ * Whether this node was a member during this boot, and the arbiter has lost its key. A fence then
+ * leaves no trace there.
+ */
+bool dsm_cluster_may_be_fenced(const struct dsm_cluster *cluster);
+/**
+ * For DSM_CLUSTER_FIND_USER: whether a read during the command has shown this node's old key on
+ * @lun. No fence has then covered that LUN.
+ */
+bool dsm_cluster_has_kept_key(const struct dsm_cluster_lun *lun);
 
 /** Add @lun, which must be zeroed except for its inputs. */
 void dsm_cluster_add(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);

@@ -412,7 +412,8 @@ struct dsm_reservation_view {
 	uint32_t reads;            /* number of READ KEYS commands sent */
 	bool awaits_open;          /* registered, but the arbiter has not allowed I/O yet */
 	bool may_open;             /* open, or about to open without another OPEN event */
-	bool aptpl; /* the LUN preserves its keys across a restart, if ->keys_known */
+	bool kept_key; /* the last read shows a registration from when the LUN was open */
+	bool aptpl;    /* the LUN preserves its keys across a restart, if ->keys_known */
 	const struct dsm_reservation_snapshot *snapshot;
 };
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out);

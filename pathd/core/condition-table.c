@@ -52,6 +52,9 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_FOREIGN_KEY] = ROW(FOREIGN_KEY, WARNING, .emit = CONDITION_EMIT_ON_CHANGE,
 		.hint = "present the LUN only to this cluster, then remove the other host's key "
 			"with `pathctl pr preempt --force`"),
+	[CONDITION_POSSIBLY_FENCED] = ROW(POSSIBLY_FENCED, ERROR,
+		.hint = "stop the users of the map or reboot, then run `pathctl pr unfence --all`; "
+			"if no other node has taken over, --keep-users lets them continue"),
 	[CONDITION_PREEMPT_REMOVES_ALL] = ROW(PREEMPT_REMOVES_ALL_KEYS, WARNING,
 		.hint = "for a cluster with more than two nodes, use different target software"),
 	[CONDITION_ALUA_REQUIRED] = ROW(ALUA_REQUIRED, WARNING,

@@ -339,6 +339,9 @@ static const struct event_row rows[] = {
 	  "Usually the arbiter has lost all keys. The node may still be writing, so pathd "
 	  "neither removes its keys nor starts to use a LUN that has one. Run `pathctl pr "
 	  "unfence --all` on that node, or fence it from this node." },
+	{ EVENT_POSSIBLY_FENCED, NULL, NULL, "possibly-fenced", "c1d5a7e09b3f4c62a8e47d1f60b92e35",
+	  "Map @PATHD_OBJECT@ is in use on a node that may have been fenced",
+	  "The arbiter and this LUN have lost this node's key, so another node may have taken over. Stop the users of the map or reboot, then run `pathctl pr unfence --all`." },
 	{ EVENT_FOREIGN_KEY, NULL, NULL, "foreign-key-registered",
 	  "0f7f3bb26ac84fc9bf7c7d8e2297f838",
 	  "A host outside this cluster is registered on map @PATHD_OBJECT@",

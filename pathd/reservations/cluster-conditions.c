@@ -8,6 +8,8 @@
 #include "core/conditions.h"
 #include "reservation.h"
 
+#define USERS_CHECK_MS 1000 /* our limit: a search can read all of /proc */
+
 /* ---- this node ---- */
 
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault)
@@ -94,10 +96,28 @@ static void check_former_members(struct cluster *cluster)
 		first, more);
 }
 
+static uint64_t check_users(struct cluster *cluster)
+{
+	const uint64_t now_ms = manager_now_ms(cluster->manager);
+	const bool may_be_fenced = dsm_cluster_may_be_fenced(&cluster->dsm);
+	struct cluster_lun *lun;
+
+	if (may_be_fenced ? now_ms >= cluster->users_check_ms : cluster->users_check_ms != 0) {
+		list_for_each(lun, &cluster->dsm.luns, dsm.node)
+			if (lun->reservation)
+				reservation_check_users(lun->reservation);
+		cluster->users_check_ms = may_be_fenced ? now_ms + USERS_CHECK_MS : 0;
+	}
+	return cluster->users_check_ms ?: UINT64_MAX;
+}
+
 uint64_t cluster_update_conditions(struct cluster *cluster)
 {
+	const uint64_t users_ms = check_users(cluster);
+	const uint64_t arbiter_ms = check_arbiter(cluster);
+
 	check_former_members(cluster);
-	return check_arbiter(cluster);
+	return MIN_OF(users_ms, arbiter_ms);
 }
 
 /* ---- maps ---- */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/json-members.h"
+#include "core/conditions.h"
 #include "core/describe.h"
 #include "caller-key.h"
 #include "reservation.h"
@@ -224,6 +225,8 @@ static void put_protected(struct json_object *out, const struct map *map)
 		put_number(out, "generation", view.generation);
 	put_flag(out, "missing", is_skipped_as_missing(map));
 	put_flag(out, "covered", is_covered(map, &view));
+	if (condition_is_active(&map->origin, CONDITION_POSSIBLY_FENCED))
+		put_flag(out, "possibly_fenced", true);
 	put_lists(out, map, &view);
 }
 

@@ -34,7 +34,8 @@ struct cluster {
 	char arbiter[CONFIG_TEXT_MAX];       /* the option that ->dsm was configured with */
 	struct dsm_node_list corosync_nodes; /* as last read; empty until then */
 	uint64_t arbiter_down_ms; /* since when it has been unreachable; 0: it is reachable */
-	sd_event_source *timer;   /* runs the actions of ->dsm */
+	uint64_t users_check_ms; /* when to search for users again; 0: this node can exclude a fence */
+	sd_event_source *timer; /* runs the actions of ->dsm */
 };
 
 /** A LUN of the coordinator. One without a map exists only while requests are running. */
@@ -71,6 +72,7 @@ struct reservation {
 	struct store_keys keys_before; /* the keys when the last request began */
 	bool keys_before_valid;        /* ->keys_before is valid for that request */
 	enum dsm_reservation_state logged_state;
+	uint64_t key_lost_ms; /* since when it and the arbiter lack our key; 0: they do not */
 	struct reservation_scsi2_state translation;
 	bool writes_allowed; /* reservation_allows_writes(), as last applied to the paths */
 	bool settled;        /* it is known whether the paths may be used */
@@ -155,6 +157,8 @@ void reservation_update_conditions(const struct reservation *reservation);
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault);
 
 /* stale-users.c */
+/** Raises CONDITION_POSSIBLY_FENCED while the map has users, and it and the arbiter lack our key. */
+void reservation_check_users(struct reservation *reservation);
 /** Sets @lun->dsm.stale_user for @command, which is an unfence or a leave. */
 void cluster_find_stale_user(const struct cluster *cluster, struct cluster_lun *lun,
 			     const struct dsm_cluster_command *command);

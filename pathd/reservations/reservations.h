@@ -33,7 +33,7 @@ struct manager_reservation_request {
 	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
 	struct dsm_reservation_request request;
 	const char *requester; /* the requester, for the log; NULL: unknown */
-	bool ignore_users;     /* leave a map that is in use, without the other effects of force */
+	bool ignore_users;     /* leave a map that is in use, or unfence it after a loss of keys */
 };
 
 /**

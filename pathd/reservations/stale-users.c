@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/conditions.h"
 #include "host/system-maps.h"
 #include "maps/in-use.h"
 #include "reservation.h"
@@ -30,29 +31,66 @@ static bool is_fenced(const struct cluster *cluster, const struct map_record *re
 	       strcmp(view.record->boot_id, cluster->dsm.boot_id) == 0;
 }
 
-static void check_map(const struct cluster *cluster, const struct map_record *record,
-		      uint64_t since_ms, struct fault *fault)
+/* After a loss of the arbiter's keys, only our old key on a LUN shows that no fence covered it. */
+static bool may_be_fenced(const struct cluster *cluster, const struct map_record *record)
 {
-	struct plane_map_user user;
+	const struct reservation *reservation = record->map ? record->map->reservation : NULL;
 
-	if (!is_fenced(cluster, record))
-		return;
-	user = map_find_user(cluster->manager, record);
+	if (!dsm_cluster_may_be_fenced(&cluster->dsm))
+		return false;
+	if (!reservation)
+		return !record->map && record->disk_mode == STORE_DISK_CLUSTER;
+	return !reservation->leaving && !dsm_cluster_has_kept_key(&reservation->lun->dsm);
+}
+
+static bool holds_io(const struct map *map)
+{
+	struct plane_map_stats stats;
+
+	return map && map->published &&
+	       map->manager->setup.plane_ops->map_stats(map->manager->plane, map->id, false,
+							&stats) &&
+	       stats.queued > 0;
+}
+
+static struct plane_map_user find_user(const struct cluster *cluster,
+				       const struct map_record *record)
+{
+	struct plane_map_user user = map_find_user(cluster->manager, record);
+
+	if (!user.active && holds_io(record->map)) {
+		user.active = true;
+		strcpy(user.text, "I/O is waiting for a path");
+	}
 	/* After a forced removal the device exists until its last close, and a new map would reuse it. */
 	if (cluster->manager->setup.plane_ops->host && user.checked_ms == UINT64_MAX &&
 	    system_has_dm_device(record->stored.name)) {
 		user.active = true;
 		strcpy(user.text, "it was removed, but its device is still open; see `lsblk`");
 	}
-	if (user.checked_ms >= since_ms && user.active)
+	return user;
+}
+
+static void check_map(const struct cluster *cluster, const struct map_record *record,
+		      const struct dsm_cluster_command *command, struct fault *fault)
+{
+	const char *verb = command->request.op == DSM_RESERVATION_LEAVE ? "leave" : "unfence";
+	const bool fenced = is_fenced(cluster, record);
+	struct plane_map_user user;
+
+	if (!fenced && (command->keeps_users || !may_be_fenced(cluster, record)))
+		return;
+	user = find_user(cluster, record);
+	if (user.checked_ms >= command->phase_ms && user.active)
 		fault_set(fault, -ETXTBSY,
-			  "cannot unfence: map %s is still in use (%s); reboot this node",
-			  record->stored.name, user.text);
-	else if (user.checked_ms < since_ms && fault->code == 0)
+			  "cannot %s: %smap %s is still in use (%s); reboot this node", verb,
+			  fenced ? "" : "this node may have been fenced, and ", record->stored.name,
+			  user.text);
+	else if (user.checked_ms < command->phase_ms && fault->code == 0)
 		fault_set(
 			fault, -ETXTBSY,
-			"cannot unfence: the search for users of map %s has not finished; retry the command",
-			record->stored.name);
+			"cannot %s: the search for users of map %s has not finished; retry the command",
+			verb, record->stored.name);
 }
 
 static void check_leave(const struct map *map, uint64_t since_ms, struct fault *fault)
@@ -75,17 +113,47 @@ static void check_leave(const struct map *map, uint64_t since_ms, struct fault *
 void cluster_find_stale_user(const struct cluster *cluster, struct cluster_lun *lun,
 			     const struct dsm_cluster_command *command)
 {
-	const uint64_t since_ms = command->phase_ms; /* earlier searches are out of date */
+	const struct map *map = lun->reservation->map;
 	const struct map_record *record;
 
 	lun->stale_user.code = 0;
-	if (command->request.op == DSM_RESERVATION_LEAVE) {
-		check_leave(lun->reservation->map, since_ms, &lun->stale_user);
-	} else if (&lun->dsm == cluster->dsm.arbiter) { /* a member opens all its LUNs again */
+	if (&lun->dsm == cluster->dsm.arbiter) /* a member opens all its LUNs again */
 		list_for_each(record, &cluster->manager->maps->records, node)
-			check_map(cluster, record, since_ms, &lun->stale_user);
-	} else {
-		check_map(cluster, lun->reservation->map->record, since_ms, &lun->stale_user);
-	}
+			check_map(cluster, record, command, &lun->stale_user);
+	else
+		check_map(cluster, map->record, command, &lun->stale_user);
+	if (command->request.op == DSM_RESERVATION_LEAVE)
+		check_leave(map, command->phase_ms, &lun->stale_user);
 	lun->dsm.stale_user = lun->stale_user.code < 0 ? lun->stale_user.text : NULL;
+}
+
+/* An unreadable LUN does not count here, because a reboot would not help it. */
+static bool has_lost_key(const struct reservation *reservation)
+{
+	struct dsm_reservation_view view;
+
+	dsm_reservation_view(reservation->pr, &view);
+	return dsm_cluster_may_be_fenced(&reservation->map->manager->cluster->dsm) &&
+	       !reservation->leaving && view.record->confirmed && view.keys_known &&
+	       view.own_registrations == 0;
+}
+
+void reservation_check_users(struct reservation *reservation)
+{
+	struct map *map = reservation->map;
+	struct plane_map_user user = { 0 };
+
+	if (has_lost_key(reservation)) {
+		reservation->key_lost_ms = reservation->key_lost_ms ?: manager_now_ms(map->manager);
+		user = find_user(map->manager->cluster, map->record);
+	} else {
+		reservation->key_lost_ms = 0;
+	}
+	if (user.active && user.checked_ms >= reservation->key_lost_ms)
+		condition_raise(
+			&map->origin, CONDITION_POSSIBLY_FENCED,
+			"this node has lost its key and may have been fenced, but the map is still in use (%s)",
+			user.text);
+	else
+		condition_clear(&map->origin, CONDITION_POSSIBLY_FENCED);
 }

@@ -71,6 +71,8 @@ enum status pr_status_of_states(struct json_object *reply, bool named)
 		struct json_object *reservation = element_of(reply, "reservations", i);
 
 		status = worse(status, pr_status_of_state(text_of(reservation, "state"), named));
+		if (flag_of(reservation, "possibly_fenced"))
+			status = STATUS_FENCED;
 	}
 	return status;
 }

@@ -118,6 +118,7 @@ static enum status change(struct context *context, const struct arguments *argum
 	}
 	json_add_text(parameters, "action", arguments->verb->name);
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "ignore_users", arguments_flag(arguments, "keep-users"));
 	status = call_daemon(context, "ChangeReservation", parameters, &reply);
 	if (status == STATUS_DONE) {
 		report_results(context, reply, "results", NULL);
@@ -214,6 +215,14 @@ static const struct option_spec keys_options[] = {
 
 static const struct option_spec change_options[] = { ALL, FORCE, { 0 } };
 static const struct option_spec retire_options[] = { FORCE, { 0 } };
+static const struct option_spec unfence_options[] = {
+	{ "keep-users", NULL,
+	  "after a loss of keys, accept maps in use; corrupts data if another node took over",
+	  false },
+	ALL,
+	FORCE,
+	{ 0 },
+};
 static const struct option_spec reserve_options[] = {
 	{ "type", "TYPE",
 	  "use this reservation type instead of the configured one; see pathd.conf(5)", false },
@@ -236,7 +245,7 @@ static const struct option_spec verify_options[] = {
 
 static const struct verb verbs[] = {
 	{ "status", "[MAP]", 0, 1, "Show the reservation, keys and registered paths of maps",
-	  "Exit status: 0 registered, 3 this node is fenced, 4 not registered or the keys "
+	  "Exit status: 0 registered, 3 this node is or may be fenced, 4 not registered or the keys "
 	  "were lost, "
 	  "5 unknown, 6 the LUN belongs to another cluster, 7 unsupported, 8 conflict. With "
 	  "several maps, "
@@ -283,7 +292,7 @@ static const struct verb verbs[] = {
 	  "LUN.",
 	  change_options, run_fence },
 	{ "unfence", "MAP|--all", 0, 1,
-	  "Restore this node's access after a fence or a loss of keys", NULL, change_options,
+	  "Restore this node's access after a fence or a loss of keys", NULL, unfence_options,
 	  run_change },
 	{ "clear", "MAP|--all", 0, 1, "Remove all keys and the reservation",
 	  "Requires --force, because the other nodes lose access. Nodes that have a key on the "

@@ -433,6 +433,28 @@ static void update_absent_luns(struct host *host)
 	}
 }
 
+static bool may_be_fenced(const struct host *host, const struct host_lun *own)
+{
+	struct dsm_reservation_view view = { 0 };
+
+	if (own->dsm.pr)
+		dsm_reservation_view(own->dsm.pr, &view);
+	return host->cluster.membership == DSM_MEMBERSHIP_FENCED ||
+	       view.state == DSM_RESERVATION_STATE_FENCED ||
+	       (dsm_cluster_may_be_fenced(&host->cluster) && !dsm_cluster_has_kept_key(&own->dsm));
+}
+
+static void find_user(struct host *host, size_t lun, const struct dsm_cluster_command *command)
+{
+	const bool leaves = command->request.op == DSM_RESERVATION_LEAVE;
+
+	host->luns[lun].dsm.stale_user = NULL;
+	for (size_t each = 0; each < LUNS; each++)
+		if ((each == lun || lun == ARBITER) && host->luns[each].user != USER_NONE &&
+		    ((leaves && each == lun) || may_be_fenced(host, &host->luns[each])))
+			host->luns[lun].dsm.stale_user = "in use";
+}
+
 static void run_cluster(struct world *world, size_t node)
 {
 	struct host *host = &world->hosts[node];
@@ -463,6 +485,8 @@ static void run_cluster(struct world *world, size_t node)
 			update_config(world, node, lun);
 		else if (action.kind == DSM_CLUSTER_STORE)
 			host->roster = host->cluster.roster;
+		else if (action.kind == DSM_CLUSTER_FIND_USER)
+			find_user(host, lun, action.command);
 		else if (action.kind == DSM_CLUSTER_UNFENCING)
 			on_unfencing(world, node);
 		else if (action.kind == DSM_CLUSTER_MISSING)
@@ -486,6 +510,7 @@ struct host_command *host_submit(struct world *world, size_t node,
 		return NULL;
 	*command = (struct host_command){
 		.dsm = { .request = *request,
+			 .only_if_unused = request->op == DSM_RESERVATION_LEAVE,
 			 .lun = lun == ALL_LUNS ? NULL : &host->luns[lun].dsm },
 		.running = true,
 		.started_ms = world->now_ms,
@@ -569,6 +594,8 @@ void host_power_off(struct world *world, size_t node)
 	world_trace(world, node, "is off");
 	host->off_ms = MIN_OF(host->off_ms, world->now_ms);
 	for (size_t lun = 0; lun < LUNS; lun++)
+		host->luns[lun].user = USER_NONE;
+	for (size_t lun = 0; lun < LUNS; lun++)
 		for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
 			log_out(world, node, lun, gateway);
 	snprintf(host->boot_id, sizeof(host->boot_id), "boot at %" PRIu64, world->now_ms);
@@ -607,6 +634,7 @@ void host_set_attached(struct world *world, size_t node, size_t lun, bool attach
 	world_trace(world, node, "%s LUN %zu", attached ? "attaches" : "detaches", lun);
 	own->attached = attached;
 	if (!attached) {
+		own->user = USER_NONE;
 		if (own->added) {
 			dsm_cluster_remove(&host->cluster, &own->dsm);
 			host->run_ms = world->now_ms;
@@ -630,6 +658,16 @@ void host_set_masked(struct world *world, size_t node, size_t lun, bool masked)
 	for (size_t gateway = 0; gateway < GATEWAYS && masked; gateway++)
 		log_out(world, node, lun, gateway);
 	schedule_logins(world, node);
+}
+
+void host_set_mounted(struct world *world, size_t node, size_t lun, bool mounted)
+{
+	struct host_lun *own = &world->hosts[node].luns[lun];
+
+	if (mounted == (own->user != USER_NONE) || (mounted && !oracle_uses_lun(world, node, lun)))
+		return;
+	world_trace(world, node, "%s LUN %zu", mounted ? "mounts" : "unmounts", lun);
+	own->user = mounted ? USER_CURRENT : USER_NONE;
 }
 
 static void tool_send(struct sim_lun *table, uint32_t login, enum scsi_pr_out action, uint64_t key,

@@ -43,6 +43,13 @@ struct flight {
 	size_t data_length;
 };
 
+/** A mounted file system, which caches data of the LUN. */
+enum user {
+	USER_NONE,
+	USER_CURRENT,
+	USER_STALE, /* it existed before a successful fence that covered the LUN */
+};
+
 /** One LUN, as one node sees it. */
 struct host_lun {
 	struct dsm_cluster_lun dsm;
@@ -58,6 +65,7 @@ struct host_lun {
 	uint64_t stored_ms; /* when ->storing reaches ->disk; or NEVER */
 	struct dsm_reservation_record storing, disk;
 	struct flight flight;
+	enum user user;
 	/* For the oracle. */
 	uint64_t closed_ms; /* the last time at which the node had certainly not opened the LUN */
 	uint64_t basis_ms;  /* the running request may rely on the arbiter's keys since this time */
@@ -152,6 +160,8 @@ void host_set_link(struct world *world, size_t node, size_t array, size_t gatewa
 void host_set_stalled(struct world *world, size_t node, size_t array, bool stalled);
 void host_set_attached(struct world *world, size_t node, size_t lun, bool attached);
 void host_set_masked(struct world *world, size_t node, size_t lun, bool masked);
+/** Mount @lun if the node can use it, or unmount it. */
+void host_set_mounted(struct world *world, size_t node, size_t lun, bool mounted);
 /** Preempt the key of @node on @lun, as a fence tool does that does not know the arbiter. */
 void tool_preempt(struct world *world, size_t node, size_t lun);
 /** Submit a command for @lun or ALL_LUNS. Returns NULL if that is not possible now. */

@@ -171,6 +171,8 @@ static void check_target(struct world *world, size_t node, size_t lun)
 
 	if (own->barred && world->protected[lun] && oracle_uses_lun(world, node, lun))
 		oracle_fail(world, node, "1: the target executes a write of a fenced node");
+	if (own->user == USER_STALE && relies_on_lun(world, node, lun))
+		oracle_fail(world, node, "1: a user from before a fence writes again");
 }
 
 /* A registration that may have followed a fence is withdrawn even if it is the last one. */
@@ -500,8 +502,13 @@ static void on_fenced(struct world *world, size_t node, const struct host_comman
 	if (world->hosts[node].fenced_by[victim] != 0)
 		oracle_fail(world, node, "2: two nodes have fenced each other");
 	fenced->fenced_by[node] = world->now_ms;
-	for (size_t lun = 0; lun < LUNS; lun++)
-		fenced->luns[lun].barred |= command->must_cover[lun];
+	for (size_t lun = 0; lun < LUNS; lun++) {
+		if (!command->must_cover[lun])
+			continue;
+		fenced->luns[lun].barred = true;
+		if (fenced->luns[lun].user == USER_CURRENT)
+			fenced->luns[lun].user = USER_STALE;
+	}
 	if (fenced->fenced_ms == 0)
 		fenced->fenced_ms = world->now_ms;
 }

@@ -87,6 +87,8 @@ enum event {
 	POWER_OFF,
 	START,
 	WRITE,
+	MOUNT,
+	UNMOUNT,
 	MASK,
 	TOOL_PREEMPT,
 	EVENT_COUNT,
@@ -155,6 +157,10 @@ static void run_event(struct world *world, enum event event)
 	case WRITE:
 		host_write(world, node);
 		break;
+	case MOUNT:
+	case UNMOUNT:
+		host_set_mounted(world, node, lun, event == MOUNT);
+		break;
 	case MASK:
 		host_set_masked(world, node, lun, lun != ARBITER);
 		break;
@@ -175,6 +181,8 @@ static void run_faults(struct world *world)
 
 	for (int kind = 0; kind < EVENT_COUNT; kind++)
 		kinds |= (uint32_t)(world_choose(world, 5) < 2) << kind;
+	for (size_t i = 0; i < NODES * LUNS && kinds >> MOUNT & 1; i++)
+		host_set_mounted(world, i / LUNS, i % LUNS, world_choose(world, 2));
 	world->slow = true;
 	world->faulty = world_choose(world, 4) == 0;
 	for (int count = 0; count < EVENTS && !world->broken;) {
@@ -232,6 +240,8 @@ static void recover(struct world *world)
 {
 	for (size_t node = 0; node < NODES; node++) {
 		host_start(world, node);
+		for (size_t lun = 0; lun < LUNS; lun++)
+			host_set_mounted(world, node, lun, false);
 		for (size_t lun = MIRROR; lun < LUNS && world->separate_keys; lun++)
 			host_set_attached(world, node, lun, false);
 	}
@@ -317,14 +327,26 @@ static void drill_arbiter_down(struct world *world, size_t node, size_t victim)
 
 static void drill_arbiter_restart(struct world *world, size_t node, size_t other)
 {
+	host_set_mounted(world, node, MIRROR, true);
 	host_crash(world, other);
 	array_restart(world, 0);
 	world_run(world, CHECK_MS);
-	finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ARBITER));
+	expect(world, node, finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ARBITER)),
+	       "4: a user of a LUN that has kept its keys prevents an unfence");
 	world_run(world, CHECK_MS);
 	expect(world, node,
 	       uses_all_paths(world, node, MIRROR) && uses_all_paths(world, other, MIRROR),
 	       "4: a restart of the arbiter stops an open LUN");
+}
+
+static void drill_fence_after_restart(struct world *world, size_t node, size_t victim)
+{
+	host_set_mounted(world, victim, world_choose(world, LUNS), true);
+	array_restart(world, 0);
+	world_run(world, 1000);
+	finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ARBITER));
+	finishes(world, fence(world, node, victim, ALL_LUNS));
+	finishes(world, submit(world, victim, DSM_RESERVATION_UNFENCE, ALL_LUNS));
 }
 
 static void drill_array_restart(struct world *world, size_t node, size_t other)
@@ -370,6 +392,7 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 		drill_array_restart,
 		drill_power_failure,
 		drill_survivors_reboot,
+		drill_fence_after_restart,
 	};
 	size_t node;
 
