@@ -25,13 +25,32 @@ enum dsm_node_state dsm_roster_state(const struct dsm_roster *roster, uint16_t n
 	return i < DSM_RESERVATION_NODES_MAX ? roster->states[i] : DSM_NODE_UNKNOWN;
 }
 
+static bool is_arbiter_reserved(const struct dsm_cluster *cluster)
+{
+	struct dsm_reservation_view view;
+
+	if (!cluster->arbiter || !cluster->arbiter->pr || !cluster->roster.known)
+		return false;
+	dsm_reservation_view(cluster->arbiter->pr, &view);
+	return view.record->reserves;
+}
+
+/* A node that never came to the reserved arbiter has no storage, or is already locked out. */
 void roster_update_awaited(struct dsm_cluster *cluster)
 {
-	cluster->awaited = (struct dsm_node_list){ .unknown = cluster->listed.unknown };
-	for (size_t i = 0; i < cluster->listed.count; i++)
-		if (dsm_roster_state(&cluster->roster, cluster->listed.nodes[i]) !=
-		    DSM_NODE_REMOVED)
-			dsm_node_list_add(&cluster->awaited, cluster->listed.nodes[i]);
+	const bool reserved = is_arbiter_reserved(cluster);
+	const bool from_roster = reserved && cluster->listed.unknown;
+	const uint16_t *nodes = from_roster ? cluster->roster.nodes : cluster->listed.nodes;
+	const size_t count = from_roster ? DSM_RESERVATION_NODES_MAX : cluster->listed.count;
+
+	cluster->awaited = (struct dsm_node_list){ .unknown = cluster->listed.unknown &&
+							      !reserved };
+	for (size_t i = 0; i < count; i++) {
+		const enum dsm_node_state state = dsm_roster_state(&cluster->roster, nodes[i]);
+
+		if (state != DSM_NODE_REMOVED && (state != DSM_NODE_UNKNOWN || !reserved))
+			dsm_node_list_add(&cluster->awaited, nodes[i]);
+	}
 }
 
 /* In a full roster, a new node replaces one that was removed. */

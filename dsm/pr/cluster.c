@@ -74,6 +74,7 @@ static void follow_arbiter(struct dsm_cluster *cluster)
 	cluster->processed_state = keys->state;
 	if (keys->complete)
 		roster_update(cluster, keys, lost);
+	roster_update_awaited(cluster);
 	cluster_touch_all(cluster);
 }
 
@@ -142,22 +143,6 @@ static bool remove_nonmember(struct dsm_cluster *cluster, struct dsm_cluster_lun
 }
 
 /*
- * Whether a listed node may have been fenced; every fence reserves the arbiter. That node could
- * write to a LUN that still waits for its first reservation.
- */
-static bool may_have_fenced_node(const struct dsm_cluster *cluster,
-				 const struct dsm_reservation_view *arbiter)
-{
-	const struct dsm_node_list *listed = &cluster->listed;
-	bool found = listed->unknown;
-
-	for (size_t i = 0; i < listed->count; i++)
-		found |= listed->nodes[i] != reservation_key_node(cluster->key) &&
-			 !snapshot_has_peer(arbiter->snapshot, listed->nodes[i]);
-	return found && arbiter->record->reserves;
-}
-
-/*
  * A node registers on the arbiter before any other LUN. So a key that is on @lun, and is missing in
  * a later read of the arbiter, belongs to a node that is no longer a member.
  */
@@ -200,8 +185,6 @@ static bool check_members(struct dsm_cluster *cluster, struct dsm_cluster_lun *l
 			nonmembers = find_nonmembers(cluster, keys, arbiter.snapshot);
 	if (nonmembers.to_remove != 0)
 		return remove_nonmember(cluster, lun, nonmembers.to_remove, action);
-	if (!view.record->reserves && may_have_fenced_node(cluster, &arbiter))
-		return false;
 	return nonmembers.count == 0 && cluster_feed(action, lun, DSM_RESERVATION_OPEN);
 }
 
@@ -307,20 +290,6 @@ void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_li
 	cluster->listed = *nodes;
 	roster_update_awaited(cluster);
 	cluster_touch_all(cluster);
-}
-
-uint16_t dsm_cluster_find_absent_node(const struct dsm_cluster *cluster)
-{
-	struct dsm_reservation_view arbiter;
-
-	if (!cluster->arbiter || !cluster->arbiter->pr)
-		return 0;
-	dsm_reservation_view(cluster->arbiter->pr, &arbiter);
-	for (size_t i = 0; arbiter.record->reserves && i < cluster->awaited.count; i++)
-		if (cluster->awaited.nodes[i] != reservation_key_node(cluster->key) &&
-		    !snapshot_has_peer(arbiter.snapshot, cluster->awaited.nodes[i]))
-			return cluster->awaited.nodes[i];
-	return 0;
 }
 
 bool dsm_cluster_may_be_fenced(const struct dsm_cluster *cluster)

@@ -145,6 +145,9 @@ static bool maintain_reservation(struct dsm_reservation *pr, bool *again)
 			 request_needs_reservation(&pr->cur_request);
 		pr->record.reserves = *again;
 		pr->record_dirty |= *again;
+		/* The keys were read before the reservation, and may lack the last node to join. */
+		if (*again && pr->config->role == DSM_ROLE_ARBITER)
+			reservation_invalidate(pr);
 		return *again;
 	}
 	if (through && reservation_is_vacant(pr)) {

@@ -70,16 +70,24 @@ static bool has_key(const struct dsm_reservation *pr, uint16_t node)
 bool reservation_awaits_nodes(const struct dsm_reservation *pr, char why[REASON_SIZE])
 {
 	const struct dsm_node_list *awaited = pr->config->awaited;
-	char what[32] = "the node list can be read";
-	size_t i = 0;
+	char nodes[32] = "", what[50] = "the node list can be read";
+	size_t count = 0, length = 0;
 
 	if (!awaited || pr->record.reserves || pr->record.type == SCSI_PR_TYPE_NONE ||
 	    pr->observed.reservation.type != SCSI_PR_TYPE_NONE)
 		return false;
-	while (i < awaited->count && has_key(pr, awaited->nodes[i]))
-		i++;
-	if (i < awaited->count)
-		snprintf(what, sizeof(what), "node %u has a key", awaited->nodes[i]);
+	for (size_t i = 0; i < awaited->count; i++) {
+		if (has_key(pr, awaited->nodes[i]))
+			continue;
+		if (length + sizeof(", 65535, ...") <= sizeof(nodes))
+			length += (size_t)snprintf(nodes + length, sizeof(nodes) - length, "%s%u",
+						   count++ ? ", " : "", awaited->nodes[i]);
+		else
+			snprintf(nodes + length, sizeof(nodes) - length, ", ...");
+	}
+	if (count > 0)
+		snprintf(what, sizeof(what),
+			 count == 1 ? "node %s has a key" : "nodes %s have a key", nodes);
 	else if (!awaited->unknown)
 		return false;
 	snprintf(why, REASON_SIZE,
@@ -268,7 +276,7 @@ static const char *find_obstacle(const struct dsm_reservation *pr)
 bool reservation_on_closed(struct dsm_reservation *pr)
 {
 	const char *obstacle = find_obstacle(pr);
-	char why[REASON_SIZE] =
+	const char *why =
 		"not used until the arbiter LUN confirms that all nodes registered on this LUN are "
 		"cluster members";
 
@@ -279,7 +287,6 @@ bool reservation_on_closed(struct dsm_reservation *pr)
 	}
 	if (!obstacle)
 		pr->need = DSM_NEED_OPEN;
-	reservation_awaits_nodes(pr, why);
 	reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", obstacle ? obstacle : why);
 	return reservation_on_stable(pr);
 }

@@ -232,12 +232,15 @@ static bool finish_if_impossible(struct dsm_reservation *pr)
 static void finish_joined(struct dsm_reservation *pr)
 {
 	size_t confirmed = 0, attached = 0;
+	char why[REASON_SIZE] = "";
+	const bool waits = reservation_awaits_nodes(pr, why);
 
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		confirmed += pr->nexuses[i].confirmed;
 		attached += pr->nexuses[i].path.nexus != 0;
 	}
-	reservation_request_finish(pr, 0, "registered on %zu of %zu paths", confirmed, attached);
+	reservation_request_finish(pr, 0, "registered on %zu of %zu paths%s%s", confirmed, attached,
+				   waits ? "; warning: " : "", why);
 }
 
 static bool reserve(struct dsm_reservation *pr)

@@ -8,7 +8,8 @@
  * - A fence preempts the key on the arbiter first, which decides any race, then on the other LUNs.
  * - Before a node registers on another LUN, and again before it sends I/O there, it reads the
  *   arbiter. It removes the keys of nodes that are not members, also from LUNs that are open.
- * - A LUN is first reserved when all listed nodes that are not fenced have a key there.
+ * - A LUN is first reserved when all listed nodes that are not fenced have a key there. Once the
+ *   arbiter is reserved, only members and former members are awaited.
  * - If the arbiter loses its keys, the former members are not treated as fenced.
  *   But none of them can exclude its own fence, so each readmits only users whose LUN kept its key.
  *
@@ -112,7 +113,7 @@ struct dsm_cluster {
 	struct dsm_roster roster;
 	bool roster_dirty;
 	struct dsm_node_list listed;  /* all nodes of the cluster */
-	struct dsm_node_list awaited; /* those of them that were not removed from the arbiter */
+	struct dsm_node_list awaited; /* those that a first reservation waits for */
 	bool unfencing;               /* DSM_CLUSTER_UNFENCING is due */
 	uint32_t processed_read;      /* the arbiter's snapshot that the roster reflects */
 	enum dsm_reservation_state processed_state;
@@ -171,12 +172,6 @@ void dsm_cluster_configure(struct dsm_cluster *cluster, bool has_arbiter,
 
 /** Set the list of all nodes of the cluster. It is empty at first. */
 void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_list *nodes);
-
-/**
- * Return a node that a new cluster disk would wait for with its I/O held, or 0. That is a listed
- * node that has no key on the reserved arbiter, and is not known to be fenced.
- */
-uint16_t dsm_cluster_find_absent_node(const struct dsm_cluster *cluster);
 
 /**
  * Whether this node was a member during this boot, and the arbiter has lost its key. A fence then

@@ -55,6 +55,9 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_POSSIBLY_FENCED] = ROW(POSSIBLY_FENCED, ERROR,
 		.hint = "stop the users of the map or reboot, then run `pathctl pr unfence --all`; "
 			"if no other node has taken over, --keep-users lets them continue"),
+	[CONDITION_NOT_RESERVED] = ROW(NOT_RESERVED, WARNING,
+		.hint = "present the LUN to those nodes; if they do not use it, run `pathctl pr "
+			"reserve MAP --force`"),
 	[CONDITION_PREEMPT_REMOVES_ALL] = ROW(PREEMPT_REMOVES_ALL_KEYS, WARNING,
 		.hint = "for a cluster with more than two nodes, use different target software"),
 	[CONDITION_ALUA_REQUIRED] = ROW(ALUA_REQUIRED, WARNING,

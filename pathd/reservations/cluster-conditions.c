@@ -141,6 +141,11 @@ void reservation_update_conditions(const struct reservation *reservation)
 	} else {
 		condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
 	}
+	if (view.state == DSM_RESERVATION_STATE_JOINED && !view.record->reserves)
+		condition_raise(&map->origin, CONDITION_NOT_RESERVED, "any host can write: %s",
+				view.reason);
+	else
+		condition_clear(&map->origin, CONDITION_NOT_RESERVED);
 	if (view.snapshot->peer_count > 1 &&
 	    dsm_quirks(&map->lun.identity, map->lun.product.vendor)->preempt_removes_all_keys)
 		condition_raise(&map->origin, CONDITION_PREEMPT_REMOVES_ALL,

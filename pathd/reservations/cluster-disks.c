@@ -69,13 +69,14 @@ struct key_watch {
 	unsigned int failures; /* selects the path */
 };
 
-/* A map that may be in use must not stop its I/O for an arbiter that is missing or mistyped. */
+/* A map that may be in use must not stop its I/O for an arbiter that is missing or has no keys. */
 static bool may_join_now(const struct map *map)
 {
 	const struct dsm_cluster *cluster = &map->manager->cluster->dsm;
 
-	return !cluster->has_arbiter || (cluster->arbiter && cluster->arbiter->reachable) ||
-	       map_is_new(map);
+	return !cluster->has_arbiter || map_is_new(map) ||
+	       (cluster->arbiter && cluster->arbiter->reachable &&
+		cluster->membership != DSM_MEMBERSHIP_LOST);
 }
 
 static void on_keys(struct key_watch *watch, const uint8_t *data, const struct scsi_pr_keys *keys)
@@ -221,23 +222,22 @@ void key_watch_update(struct map *map)
 /* ---- commands ---- */
 
 /* The map may be in use, so a join that would stop its I/O must not begin. */
-static int check_declare(const struct map *map, struct fault *fault)
+static int check_declare(const struct map *map, bool force, struct fault *fault)
 {
-	const uint16_t absent = dsm_cluster_find_absent_node(&map->manager->cluster->dsm);
+	const struct dsm_cluster *cluster = &map->manager->cluster->dsm;
 
-	if (map->record->caller_key.key != 0)
+	if (!force && map->record->caller_key.key != 0)
 		return fault_set_cause(
 			fault, CAUSE_NEEDS_FORCE, -EBUSY,
 			"a program on this host has registered the key 0x%" PRIx64
 			"; unregister it with pathd-mpathpersist, or use --force to replace it",
 			map->record->caller_key.key);
-	if (absent != 0 && !map->record->reservation.reserves)
-		return fault_set_cause(
-			fault, CAUSE_NEEDS_FORCE, -EBUSY,
-			"node %u is in the cluster's node list, but has no key on the arbiter LUN, "
-			"so I/O to the map would wait until that node joins; run `pathctl pr "
-			"join` on that node, or remove it from the list",
-			absent);
+	if (!may_join_now(map) || cluster->membership == DSM_MEMBERSHIP_OUT ||
+	    cluster->membership == DSM_MEMBERSHIP_FENCED)
+		return fault_set(
+			fault, -ENOKEY,
+			"cannot make map %s a cluster disk: this node is not registered on the arbiter LUN or cannot reach it; see `pathctl status`",
+			map->record->stored.name);
 	return 0;
 }
 
@@ -245,19 +245,40 @@ int disk_declare(struct map *map, bool force, struct command *command, struct fa
 {
 	if (!may_be_cluster_disk(map) || map->record->disk_mode == STORE_DISK_CLUSTER)
 		return 0;
-	if (!force && check_declare(map, fault) < 0)
-		return -EBUSY;
+	if (check_declare(map, force, fault) < 0)
+		return fault->code;
 	set_mode(map->manager, map->record, STORE_DISK_CLUSTER, command);
 	reservation_reconcile(map);
 	return 1;
+}
+
+/* If other nodes have joined the LUN, their reservation would lock out a plain map. */
+static void undo_registration(struct map *map)
+{
+	struct dsm_reservation_view view;
+
+	if (!map->reservation)
+		return;
+	dsm_reservation_view(map->reservation->pr, &view);
+	if (view.snapshot->peer_count > 0)
+		return;
+	map->record->disk_mode = STORE_DISK_RETIRED; /* until our key is gone */
+	reservation_reconcile(map);
+	if (map->reservation) /* the configuration names it */
+		return;
+	map->record->reservation.intent = DSM_RESERVATION_UNREGISTERED;
+	disk_store(map->manager, map->record, NULL);
+	reservation_create_for_leave(map);
 }
 
 void disk_undo_declare(struct map *map, enum store_disk_mode previous)
 {
 	struct map_record *record = map->record;
 
-	if (record->reservation.intent == DSM_RESERVATION_REGISTERED)
+	if (record->reservation.intent == DSM_RESERVATION_REGISTERED) {
+		undo_registration(map);
 		return;
+	}
 	if (record->reservation.intent == DSM_RESERVATION_FOREIGN)
 		record->reservation = (struct dsm_reservation_record){ 0 };
 	set_mode(map->manager, record, previous, NULL);

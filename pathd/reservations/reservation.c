@@ -475,6 +475,7 @@ static void unprotect(struct map *map)
 	map_end_protection(map);
 	reservation_free(take(map->reservation));
 	condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
+	condition_clear(&map->origin, CONDITION_NOT_RESERVED);
 	condition_clear(&map->origin, CONDITION_POSSIBLY_FENCED);
 	condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
 }

@@ -139,10 +139,10 @@ int disk_submit(struct manager *manager, const struct map_record *record, store_
 void disk_store(struct manager *manager, const struct map_record *record, struct command *command);
 /**
  * Makes @map a cluster disk, and returns 1. Returns 0 if it already is one or cannot be one, and
- * -EBUSY if that needs @force.
+ * an error if that needs @force or would stop the map's I/O.
  */
 int disk_declare(struct map *map, bool force, struct command *command, struct fault *fault);
-/** Reverts disk_declare() after a failed join, unless this node has begun to register. */
+/** Reverts disk_declare() after a failed join, unless this node and another one have keys there. */
 void disk_undo_declare(struct map *map, enum store_disk_mode previous);
 /** Starts or stops reading the keys of a map that has no reservation, as configured. */
 void key_watch_update(struct map *map);

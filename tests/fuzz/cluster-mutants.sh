@@ -85,8 +85,8 @@ mutant "the first reservation does not wait for the listed nodes" cluster \
 	'config->awaited = &cluster->awaited;' ''
 mutant "a fence does not create the first reservation" reservation-in \
 	'request->params.op == DSM_RESERVATION_FENCE' 'false'
-mutant "an unreserved LUN is opened while a node is fenced" cluster \
-	'!view.record->reserves &&' 'false &&'
+mutant "a first reservation waits for a node without storage" cluster-roster \
+	'state != DSM_NODE_UNKNOWN || !reserved' 'true'
 mutant "a fence skips an absent LUN that its victim has used" cluster-commands \
 	'!may_be_shared(command, lun)' 'true'
 mutant "a node undoes the fence of another tool" reservation-next \

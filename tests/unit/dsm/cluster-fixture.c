@@ -537,8 +537,8 @@ void host_start(struct world *world, size_t node)
 	dsm_cluster_init(&host->cluster, host->boot_id);
 	if (world->listed)
 		dsm_cluster_set_nodes(&host->cluster,
-				      &(struct dsm_node_list){ .count = NODES,
-							       .nodes = { 1, 2, 3 } });
+				      &(struct dsm_node_list){ .count = NODES + world->diskless,
+							       .nodes = { 1, 2, 3, 4 } });
 	dsm_cluster_configure(&host->cluster, true, &host->roster, &host->luns[ARBITER].disk,
 			      world->now_ms);
 	for (size_t lun = 0; lun < LUNS; lun++) {

@@ -70,12 +70,11 @@ struct host_lun {
 	uint64_t closed_ms; /* the last time at which the node had certainly not opened the LUN */
 	uint64_t basis_ms;  /* the running request may rely on the arbiter's keys since this time */
 	uint64_t lost_ms;   /* when it last found its key missing */
-	uint64_t registered_ms;      /* its last new registration */
-	bool had_key, lost_key;      /* it has ever had a key there, or lost it to a preempt */
-	bool saw_key[NODES];         /* it has seen the key of that node there */
-	bool arbiter_was_unreserved; /* when it opened the LUN */
-	bool about_to_reserve;       /* it has just stopped waiting for the first reservation */
-	bool must_stay_out;          /* it has evidence of another tool's preempt */
+	uint64_t registered_ms; /* its last new registration */
+	bool had_key, lost_key; /* it has ever had a key there, or lost it to a preempt */
+	bool saw_key[NODES];    /* it has seen the key of that node there */
+	bool about_to_reserve;  /* it has just stopped waiting for the first reservation */
+	bool must_stay_out;     /* it has evidence of another tool's preempt */
 	bool may_release; /* the administrator has made it leave, and it has not joined since */
 	bool unverified;  /* it has not completed its last join */
 	bool barred;      /* a successful fence has covered the LUN, and no unfence has followed */
@@ -123,6 +122,7 @@ struct world {
 	bool separate_keys; /* each gateway of the second array has its own keys */
 	bool optional;      /* the second array is optional for fencing */
 	bool listed;        /* the nodes have a node list, so first reservations wait */
+	bool diskless;      /* that list has a fourth node, which has no storage */
 	bool slow;          /* commands and logins take random times */
 	bool faulty;        /* commands and responses get lost */
 	bool arbiter_restarted;

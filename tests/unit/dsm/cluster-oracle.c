@@ -153,9 +153,8 @@ static void check_victim(struct world *world, size_t victim, size_t lun)
 		if (closed_ms < fenced->fenced_by[node])
 			oracle_fail(world, victim,
 				    "1: a fenced node can write to a LUN of the fencing node");
-		/* A new node cannot know of a fence if the arbiter has lost its reservation. */
-		if (awaits_first_reservation(world, node, lun) &&
-		    (lun == ARBITER || world->hosts[node].luns[lun].arbiter_was_unreserved))
+		/* Protection begins with the first reservation; check_target() judges from then on. */
+		if (awaits_first_reservation(world, node, lun))
 			continue;
 		/* A node that opens a LUN cannot check the gateways that it does not reach. */
 		if (closed_ms > fenced->fenced_ms && !has_separate_keys(world, lun))
@@ -589,7 +588,6 @@ static void on_open(const struct host *host, struct host_lun *own)
 	struct dsm_reservation_view view;
 
 	own->closed_ms = MAX_OF(own->closed_ms, arbiter_read_ms(host));
-	own->arbiter_was_unreserved = !host_record(host, ARBITER)->reserves;
 	dsm_reservation_view(own->dsm.pr, &view);
 	for (size_t i = 0; i < view.snapshot->peer_count; i++)
 		own->saw_key[view.snapshot->peers[i] - 1] = true;

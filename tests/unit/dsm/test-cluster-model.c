@@ -235,6 +235,16 @@ static void check_reserved(struct world *world, size_t lun)
 	       "1: a LUN is not reserved although all nodes have joined");
 }
 
+/* The first reservation of the arbiter waits for all listed nodes, even those without storage. */
+static void reserve_arbiter(struct world *world)
+{
+	const struct dsm_reservation_request request = { .op = DSM_RESERVATION_RESERVE,
+							 .force = true };
+
+	finishes(world, host_submit(world, 0, &request, ARBITER));
+	world_run(world, 2 * CHECK_MS);
+}
+
 /* Run the commands that `pathctl status` names. A node may have to wait for a former member. */
 static void recover(struct world *world)
 {
@@ -256,6 +266,8 @@ static void recover(struct world *world)
 
 		expect(world, node, done || turn < NODES, "4: an unfence fails after the faults");
 	}
+	if (world->diskless)
+		reserve_arbiter(world);
 	world_run(world, 2000);
 	for (size_t node = 0; node < NODES; node++)
 		host_write(world, node);
@@ -301,6 +313,18 @@ static void drill_survivors_reboot(struct world *world, size_t node, size_t vict
 		host_start(world, each);
 	}
 	world_run(world, CHECK_MS);
+}
+
+static void drill_attach_while_fenced(struct world *world, size_t node, size_t victim)
+{
+	host_power_off(world, victim);
+	finishes(world, fence(world, node, victim, ALL_LUNS));
+	host_set_attached(world, node, ARBITER + 1, true);
+	finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ALL_LUNS));
+	world_run(world, 1000);
+	finishes(world, submit(world, node, DSM_RESERVATION_JOIN, ARBITER + 1));
+	expect(world, node, uses_all_paths(world, node, ARBITER + 1),
+	       "4: a fenced node keeps a new cluster disk closed");
 }
 
 static void drill_race(struct world *world, size_t node, size_t victim)
@@ -393,6 +417,7 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 		drill_power_failure,
 		drill_survivors_reboot,
 		drill_fence_after_restart,
+		drill_attach_while_fenced,
 	};
 	size_t node;
 
@@ -403,6 +428,7 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 	world->separate_keys = world_choose(world, 6) == 0;
 	world->optional = world_choose(world, 2);
 	world->listed = world_choose(world, 2);
+	world->diskless = world->listed && world_choose(world, 4) == 0;
 	world_create_luns(world);
 	world_trace(world, 0, "quirks %#x and %#x, separate keys %d, optional %d, listed %d",
 		    world->quirks[0], world->quirks[1], world->separate_keys, world->optional,

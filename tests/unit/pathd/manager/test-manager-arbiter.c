@@ -622,22 +622,21 @@ static void refused_join_leaves_a_plain_map_usable(void **state)
 	assert_int_equal(paths_of(2), 4);
 }
 
-static void join_is_refused_if_its_io_would_wait_for_an_absent_node(void **state)
+static void first_reservation_waits_only_for_members_and_stops_no_io(void **state)
 {
-	struct manager_reservation_request join = { .request.op = DSM_RESERVATION_JOIN };
-	struct fixture_command_result result;
-	const struct manager_reply reply = fixture_reply(&result);
-
 	log_in_with_only_the_arbiter_named();
-	reserve->fixture->config->reservation.nodes = (struct dsm_node_list){ .count = 2,
-									      .nodes = { 1, 3 } };
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	reserve->fixture->config->reservation.nodes =
+		(struct dsm_node_list){ .count = 3, .nodes = { 1, 2, 3 } };
 	reservations_configure(reserve->fixture->manager);
-	join.map = wwid_of(1);
-	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, &reply, NULL),
-			 -EBUSY);
-	run_event_loop_ms(100);
-	assert_int_equal(registrations(1, 1), 0);
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(1)), 0);
+	run_event_loop_ms(200);
 	assert_int_equal(paths_of(1), 4);
+	assert_true(problem_of(EVENT_NOT_RESERVED).active);
+	fixture_peer(reserve, 1, fixture_node_key(2));
+	run_event_loop_ms(200);
+	assert_int_not_equal(reserve->luns[1].type, SCSI_PR_TYPE_NONE);
+	assert_false(problem_of(EVENT_NOT_RESERVED).active);
 }
 
 static void map_in_use_is_not_joined_while_the_arbiter_is_unreachable(void **state)
@@ -732,6 +731,34 @@ static void node_names_no_fencing_node_without_evidence(void **state)
 	assert_string_equal(status.fenced_by, "");
 }
 
+static void map_stays_plain_while_the_arbiter_has_lost_its_keys(void **state)
+{
+	struct manager_reservation_request join = { .request.op = DSM_RESERVATION_JOIN };
+	struct fault fault = { 0 };
+
+	log_in_with_only_the_arbiter_named();
+	drop_registrations(0);
+	run_event_loop_ms(1000);
+	join.map = wwid_of(1);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &join, NULL, &fault),
+			 -ENOKEY);
+	fixture_peer(reserve, 1, fixture_node_key(2));
+	run_event_loop_ms(1000);
+	assert_int_equal(paths_of(1), 4);
+}
+
+static void join_that_fails_after_registering_leaves_a_plain_map(void **state)
+{
+	log_in_with_only_the_arbiter_named();
+	reserve->fixture->config->reservation.type =
+		(enum scsi_pr_type)2; /* obsolete, so the LUN rejects it */
+	assert_int_not_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(1)), 0);
+	run_event_loop_ms(2000);
+	assert_string_equal(state_of(1), "off");
+	assert_int_equal(registrations(1, 1), 0);
+	assert_int_equal(paths_of(1), 4);
+}
+
 /* ---- reservation = scsi2 ---- */
 
 #define RESERVE_6 0x16
@@ -813,13 +840,15 @@ int main(void)
 		ROW(renamed_node_gives_up_its_keys_only_after_a_reboot),
 		ROW(node_joins_only_luns_with_keys_of_its_cluster_alone),
 		ROW(refused_join_leaves_a_plain_map_usable),
-		ROW(join_is_refused_if_its_io_would_wait_for_an_absent_node),
+		ROW(first_reservation_waits_only_for_members_and_stops_no_io),
 		ROW(map_in_use_is_not_joined_while_the_arbiter_is_unreachable),
 		ROW(cluster_disk_stays_one_when_the_configuration_no_longer_names_it),
 		ROW(first_reservation_waits_for_corosync_and_its_nodes),
 		ROW(member_registers_again_after_a_clear_but_not_after_a_preempt),
 		ROW(unfence_succeeds_if_it_is_the_first_to_detect_a_preempt),
 		ROW(node_names_no_fencing_node_without_evidence),
+		ROW(map_stays_plain_while_the_arbiter_has_lost_its_keys),
+		ROW(join_that_fails_after_registering_leaves_a_plain_map),
 		ROW(scsi2_reservations_work_but_provide_no_arbiter),
 	};
 
