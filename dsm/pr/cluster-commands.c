@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The administrator's commands. A command has up to three phases: on the arbiter, on the other LUNs
- * concurrently, and on the arbiter again. A phase begins only if the previous one has succeeded.
+ * concurrently, and on the arbiter again. A failure usually ends the command after its phase.
  */
 #include <errno.h>
 
@@ -143,6 +143,17 @@ static bool is_missing(const struct dsm_cluster_command *command, const struct d
 	       (lun->optional || (lun->absent && !may_be_shared(command, lun)));
 }
 
+/* Whether @nodes include the victim of a fence or, for the check of a fence, any victim. */
+static bool has_victim(const struct dsm_cluster_command *command, const uint16_t *nodes,
+		       size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (is_op(command, DSM_RESERVATION_CHECK_FENCE) ||
+		    nodes[i] == reservation_key_node(command->request.key))
+			return true;
+	return false;
+}
+
 /* Whether the command does not apply to a LUN of other hosts, or to one that this node has left. */
 static bool is_exempt(const struct dsm_cluster_command *command, const struct dsm_cluster_lun *lun,
 		      const struct dsm_reservation_view *view)
@@ -153,6 +164,9 @@ static bool is_exempt(const struct dsm_cluster_command *command, const struct ds
 			   view->state == DSM_RESERVATION_STATE_UNREGISTERED);
 
 	if (!may_skip(command) || is_op(command, DSM_RESERVATION_VERIFY))
+		return false;
+	if (has(command, FENCES) &&
+	    has_victim(command, view->snapshot->peers, view->snapshot->peer_count))
 		return false;
 	if (intent == DSM_RESERVATION_DUPLICATE_ID) /* a forced join replaces the other host */
 		return !(has(command, JOINS) && command->request.force);
@@ -298,6 +312,62 @@ static bool refuse_missing(struct dsm_cluster *cluster, struct dsm_cluster_comma
 		      action);
 }
 
+static bool has_read_expired(struct dsm_cluster *cluster, const struct dsm_cluster_command *command)
+{
+	return cluster_has_reached(cluster, command->phase_ms + DSM_CLUSTER_READ_MS);
+}
+
+static const char unreadable_text[] =
+	"cannot read the keys of the LUN, which had keys of this cluster; restore its paths or, if it was deleted, run `pathctl pr retire MAP --force`";
+
+/* This node may not have noticed yet that another node has made the LUN a cluster disk. */
+static bool fence_plain_lun(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+			    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
+{
+	const struct dsm_plain_lun *plain = &lun->plain;
+	const bool fresh = plain->read_ms >= command->phase_ms;
+	const bool found = fresh && has_victim(command, plain->nodes.nodes, plain->nodes.count);
+
+	if (lun->reread_ms < command->phase_ms) {
+		lun->reread_ms = cluster->now_ms;
+		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_READ_KEYS, .lun = lun };
+		return true;
+	}
+	if (!fresh && !has_read_expired(cluster, command))
+		return false;
+	if (!fresh && plain->nodes.count > 0 && !lun->optional)
+		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, unreadable_text, action);
+	if (found && (plain->mode == DSM_PLAIN_MAY_NOT_JOIN || lun->repeated & bit_of(command)))
+		return finish(
+			command, lun, DSM_CLUSTER_REFUSED, -ENODATA,
+			"another node has a key on the LUN, but this node cannot register there to remove it; see `pathctl pr status MAP`",
+			action);
+	if (found && is_op(command, DSM_RESERVATION_FENCE)) {
+		lun->repeated |= bit_of(command);
+		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_DECLARE, .lun = lun };
+		return true;
+	}
+	unqueue(command, lun);
+	return false;
+}
+
+/* A fence skips a LUN only after it has tried to read the keys again. */
+static bool skip_exempt(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+			struct dsm_cluster_lun *lun, const struct dsm_reservation_view *view,
+			struct dsm_cluster_action *action)
+{
+	if (has(command, FENCES) && lun->reachable) {
+		if (cluster_reread(cluster, lun, command->phase_ms, action))
+			return true;
+		if (view->snapshot->read < lun->fresh_read && !has_read_expired(cluster, command))
+			return false;
+	}
+	if (may_have_foreign_key(cluster, command, view))
+		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, foreign_key_text,
+			      action);
+	return finish(command, lun, DSM_CLUSTER_SKIPPED, 0, view->reason, action);
+}
+
 /* Start the request if the map has no user. A user that is about to exit gets some time for that. */
 static bool start_if_unused(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
 			    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
@@ -345,6 +415,8 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 	const char *text;
 	int code;
 
+	if (!lun->pr && lun->plain.mode != DSM_PLAIN_NO)
+		return fence_plain_lun(cluster, command, lun, action);
 	/* Right after it starts, a node may have no path yet. It must still try to join. */
 	if (is_missing(command, lun) && !has(command, JOINS))
 		return skip_missing(cluster, command, lun, action);
@@ -353,11 +425,8 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 	if (!cluster_is_idle(lun))
 		return false;
 	dsm_reservation_view(lun->pr, &view);
-	if (is_exempt(command, lun, &view) && may_have_foreign_key(cluster, command, &view))
-		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, foreign_key_text,
-			      action);
 	if (is_exempt(command, lun, &view))
-		return finish(command, lun, DSM_CLUSTER_SKIPPED, 0, view.reason, action);
+		return skip_exempt(cluster, command, lun, &view, action);
 	if (lun->absent && has(command, FENCES))
 		return refuse_missing(cluster, command, lun, action);
 	code = check_start(cluster, command, lun, &view, &text);
@@ -449,6 +518,8 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 	dsm_reservation_view(lun->pr, &view);
 	check_goal(command, &view, action);
 	command->removed_key |= dsm_reservation_removed_key(lun->pr);
+	if (on_arbiter && is_op(command, DSM_RESERVATION_FENCE))
+		command->won = view.peer_key_absent && view.state == DSM_RESERVATION_STATE_JOINED;
 	if (action->result == 0 && may_have_foreign_key(cluster, command, &view))
 		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, foreign_key_text, action);
 	if (action->result == 0 && on_arbiter && is_op(command, DSM_RESERVATION_CHECK_FENCE) &&
@@ -538,14 +609,20 @@ static bool start_phase(struct dsm_cluster *cluster, struct dsm_cluster_command 
 	return true;
 }
 
+/* A failed fence still removes what keys it can, unless it may have lost a race. */
+static bool continues_after_failure(const struct dsm_cluster_command *command)
+{
+	if (is_op(command, DSM_RESERVATION_LEAVE))
+		return command->request.force;
+	return command->won && command->phase != DSM_CLUSTER_ARBITER_LAST;
+}
+
 /* Returns true if the command has finished. */
 static bool advance(struct dsm_cluster *cluster, struct dsm_cluster_command *command)
 {
-	const bool leaves_anyway = is_op(command, DSM_RESERVATION_LEAVE) && command->request.force;
-
 	while (command->pending == 0) {
 		if (command->phase == DSM_CLUSTER_FINISHED || command->result < 0 ||
-		    (command->failed && !leaves_anyway))
+		    (command->failed && !continues_after_failure(command)))
 			return true;
 		if (command->started)
 			enter_phase(cluster, command, command->phase + 1);

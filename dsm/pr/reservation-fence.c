@@ -113,7 +113,7 @@ static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 			pr, -ENODATA,
 			"%s has no key, but a key with its node ID and a different "
 			"cluster ID is registered; run `pathctl pr rekey --all` on "
-			"every node",
+			"every node, or remove that key",
 			peer);
 	else if (!certain && !request->params.never_hidden &&
 		 dsm_reservation_may_hide(pr, request->params.key))
@@ -132,6 +132,10 @@ static void finish_check(struct dsm_reservation *pr)
 {
 	if (preempt_step(pr) == STEP_NONE)
 		refuse_without_abort(pr);
+	else if (pr->observed.peer_in_other_cluster)
+		reservation_request_finish(
+			pr, -ENODATA,
+			"a key from outside this cluster ends with the ID of a node, so a fence of that node would fail; remove it with `pathctl pr preempt --force`");
 	else if (!reservation_gateways_verified(pr))
 		refuse_unverified_gateway(pr);
 	else

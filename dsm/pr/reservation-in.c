@@ -89,12 +89,12 @@ static bool withdraw_on_collision(struct dsm_reservation *pr, bool *again)
 	*again = false;
 	if (pr->any_lun || (record->confirmed && !reservation_lun_lost_keys(pr)))
 		return false;
-	if ((record->confirmed || pr->observed.foreign_key == 0) && more &&
+	if ((record->confirmed || !reservation_is_foreign(pr)) && more &&
 	    !pr->observed.status_fresh && pr->support.status != SUPPORT_NO) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return true;
 	}
-	if (pr->observed.foreign_key != 0 && !record->confirmed)
+	if (reservation_is_foreign(pr) && !record->confirmed)
 		record->intent = DSM_RESERVATION_FOREIGN;
 	else if (more && has_duplicate_node(pr))
 		record->intent = DSM_RESERVATION_DUPLICATE_ID;

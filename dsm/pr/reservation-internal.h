@@ -315,6 +315,8 @@ void reservation_note_evidence(struct dsm_reservation *pr);
 /* reservation-new.c */
 bool reservation_on_new(struct dsm_reservation *pr);
 bool reservation_on_excluded(struct dsm_reservation *pr);
+/** Whether keys from outside this cluster forbid a join. */
+bool reservation_is_foreign(const struct dsm_reservation *pr);
 /** If the key list is truncated and the join is not forced, enter BLOCKED and return true. */
 bool reservation_too_many_keys(struct dsm_reservation *pr);
 /* reservation-out.c */

@@ -20,6 +20,27 @@ static bool exclude_lun(struct dsm_reservation *pr, enum dsm_reservation_intent 
 	return true;
 }
 
+/*
+ * If the cluster already uses the LUN, an administrator has accepted the foreign key. A node that
+ * stayed away could not fence there. A reservation that a foreign key holds is never accepted.
+ */
+bool reservation_is_foreign(const struct dsm_reservation *pr)
+{
+	const struct reservation_observed *facts = &pr->observed;
+	const uint64_t holder = facts->reservation.type != SCSI_PR_TYPE_NONE
+					? facts->reservation.key
+					: 0;
+	const bool foreign_holder = holder != 0 && reservation_key_cluster(holder) !=
+							   reservation_key_cluster(pr->config->key);
+	const bool own_key_is_new = pr->record.intent == DSM_RESERVATION_FOREIGN ||
+				    (pr->join == JOIN_WITHOUT_KEY && !pr->record.confirmed);
+	const bool used_by_cluster = facts->peers + facts->vacant > 0 ||
+				     (facts->own > 0 && !own_key_is_new);
+
+	return facts->foreign_key != 0 &&
+	       (!reservation_has_arbiter(pr) || !used_by_cluster || foreign_holder);
+}
+
 static bool on_foreign(struct dsm_reservation *pr)
 {
 	char owner[32];
@@ -104,7 +125,7 @@ bool reservation_on_new(struct dsm_reservation *pr)
 										: 0;
 	const bool key_is_expected = left == config->key || pr->observed.own == 0;
 
-	if (!pr->any_lun && pr->observed.foreign_key != 0)
+	if (!pr->any_lun && reservation_is_foreign(pr))
 		return on_foreign(pr);
 	if (reservation_too_many_keys(pr))
 		return reservation_on_stable(pr);
@@ -148,6 +169,8 @@ bool reservation_on_new(struct dsm_reservation *pr)
 bool reservation_on_excluded(struct dsm_reservation *pr)
 {
 	const bool duplicate_id = pr->record.intent == DSM_RESERVATION_DUPLICATE_ID;
+	const bool peer_has_joined = !duplicate_id && reservation_has_arbiter(pr) &&
+				     pr->observed.peers > 0 && !reservation_is_foreign(pr);
 
 	/* Remove the registrations made before the collision was detected. */
 	if (reservation_withdraw(pr))
@@ -160,10 +183,11 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 	}
 	/*
 	 * After an ID change, evaluate the LUN as a new node, unless the old key is still
-	 * registered.
+	 * registered. Do the same if another node has made it a cluster disk.
 	 */
-	if (pr->record.key != pr->config->key &&
-	    (duplicate_id || (pr->observed.own == 0 && !pr->observed.truncated))) {
+	if (peer_has_joined ||
+	    (pr->record.key != pr->config->key &&
+	     (duplicate_id || (pr->observed.own == 0 && !pr->observed.truncated)))) {
 		pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_NEW,
 							      .seen_nodes = pr->record.seen_nodes };
 		pr->new_registrations = 0;

@@ -86,12 +86,24 @@ static void count_key(struct dsm_reservation *pr, uint64_t key)
 		add_spare_key(facts, key);
 	if (key != own)
 		record_seen_key(pr, key);
-	if (!pr->cur_request.running || key == own)
+	if (!pr->cur_request.running || pr->cur_request.params.key == 0 || key == own)
 		return;
 	if (key == pr->cur_request.params.key)
 		facts->peer_key_count++;
 	else if (reservation_key_node(key) == reservation_key_node(pr->cur_request.params.key))
 		facts->peer_in_other_cluster = true;
+}
+
+/* The check of a fence has no peer key, so it considers each node that has a key. */
+static void check_foreign_node_id(struct dsm_reservation *pr, uint64_t key)
+{
+	struct reservation_observed *facts = &pr->observed;
+
+	if (!pr->cur_request.running || pr->cur_request.params.op != DSM_RESERVATION_CHECK_FENCE ||
+	    reservation_key_cluster(key) == reservation_key_cluster(own_key(pr)))
+		return;
+	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
+		facts->peer_in_other_cluster |= facts->peer_nodes[i] == reservation_key_node(key);
 }
 
 static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader,
@@ -125,6 +137,8 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		pr->seen_count = 0;
 	for (uint32_t i = 0; i < keys.count; i++)
 		count_key(pr, scsi_pr_key_at(data, i));
+	for (uint32_t i = 0; i < keys.count && facts->foreign_key != 0; i++)
+		check_foreign_node_id(pr, scsi_pr_key_at(data, i));
 	if (facts->own > 0) /* our key has survived that reset */
 		pr->signs &= ~SIGN_RESET;
 	pr->cur_request.peer_key_absent &= facts->peer_key_count == 0;

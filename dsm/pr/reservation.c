@@ -353,6 +353,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.reads = pr->reads,
 		.awaits_open = reservation_is_closed(pr) && reservation_is_registered(pr),
 		.may_open = pr->record.use == DSM_USE_OPEN || pr->granted == DSM_NEED_OPEN,
+		.peer_key_absent = pr->cur_request.peer_key_absent,
 		.kept_key = has_kept_key(pr),
 		.aptpl = reservation_uses_aptpl(pr),
 		.snapshot = &pr->snapshot,

@@ -6,6 +6,7 @@
  * The arbiter is a LUN that all nodes share. A node is a member exactly while its key is registered
  * there. docs/explanation/reservations.md explains the rules:
  * - A fence preempts the key on the arbiter first, which decides any race, then on the other LUNs.
+ *   That includes every LUN that shows the key, even if it is no cluster disk of this node.
  * - Before a node registers on another LUN, and again before it sends I/O there, it reads the
  *   arbiter. It removes the keys of nodes that are not members, also from LUNs that are open.
  * - A LUN is first reserved when all listed nodes that are not fenced have a key there. Once the
@@ -28,6 +29,7 @@
 #define DSM_CLUSTER_WAIT_MS 10000   /* how long a command waits for a LUN to appear or open */
 #define DSM_CLUSTER_MISSING_MS 500  /* how long a fence waits for an optional LUN that fails */
 #define DSM_CLUSTER_FENCED_MS 1000  /* how long a fenced node fails I/O before it is unfenced */
+#define DSM_CLUSTER_READ_MS 2000    /* how long a fence waits for the keys of an unlisted LUN */
 #define DSM_CLUSTER_USERS_MS 3000   /* how long a command waits for the users of a map to exit */
 
 /** What this node knows about another node. The values are stored. */
@@ -46,11 +48,25 @@ struct dsm_roster {
 	uint8_t states[DSM_RESERVATION_NODES_MAX]; /* enum dsm_node_state */
 };
 
+enum dsm_plain_mode {
+	DSM_PLAIN_NO, /* the LUN is a cluster disk */
+	DSM_PLAIN_MAY_JOIN,
+	DSM_PLAIN_MAY_NOT_JOIN, /* this node must not register there, so it cannot fence there */
+};
+
+/** What a fence must know about a LUN that is not a cluster disk of this node. */
+struct dsm_plain_lun {
+	enum dsm_plain_mode mode;
+	struct dsm_node_list nodes; /* the other nodes whose keys it has last shown */
+	uint64_t read_ms; /* when the last READ KEYS that it completed or rejected was sent */
+};
+
 struct dsm_cluster_command;
 
 struct dsm_cluster_lun {
 	/* Inputs. */
-	struct dsm_reservation *pr; /* NULL: a LUN that is expected, but has not appeared yet */
+	struct dsm_reservation *pr; /* NULL: a plain LUN, or one that has not appeared yet */
+	struct dsm_plain_lun plain; /* used if ->pr is NULL */
 	bool reachable;             /* a path is in service */
 	bool optional;              /* commands for all LUNs may skip it while it is unreachable */
 	bool absent;                /* every target that presented it reports that it is gone */
@@ -96,6 +112,7 @@ struct dsm_cluster_command {
 	size_t pending;    /* LUNs on which the phase has not finished */
 	unsigned int repeats;
 	bool failed;      /* on at least one LUN */
+	bool won;         /* a fence has found its own key on the arbiter, but not the victim's */
 	bool removed_key; /* it has found and removed the key of its request */
 	bool applied;     /* to at least one LUN that was not skipped */
 	int result;       /* an error of the command as a whole, which ->text describes; or 0 */
@@ -146,7 +163,9 @@ enum dsm_cluster_action_kind {
 	 * records of all other LUNs.
 	 */
 	DSM_CLUSTER_UNFENCING,
-	DSM_CLUSTER_DONE, /* ->command has finished, and the caller may free it */
+	DSM_CLUSTER_READ_KEYS, /* read the keys of ->lun now, and then update ->lun->plain */
+	DSM_CLUSTER_DECLARE,   /* make the plain ->lun a cluster disk, and set ->lun->pr */
+	DSM_CLUSTER_DONE,      /* ->command has finished, and the caller may free it */
 };
 
 struct dsm_cluster_action {

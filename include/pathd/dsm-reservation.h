@@ -412,6 +412,7 @@ struct dsm_reservation_view {
 	uint32_t reads;            /* number of READ KEYS commands sent */
 	bool awaits_open;          /* registered, but the arbiter has not allowed I/O yet */
 	bool may_open;             /* open, or about to open without another OPEN event */
+	bool peer_key_absent;      /* the LUN has confirmed that it lacks the last request's key */
 	bool kept_key; /* the last read shows a registration from when the LUN was open */
 	bool aptpl;    /* the LUN preserves its keys across a restart, if ->keys_known */
 	const struct dsm_reservation_snapshot *snapshot;

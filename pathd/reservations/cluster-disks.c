@@ -16,7 +16,8 @@
 #include "maps/task.h"
 #include "reservation.h"
 
-#define ATTENTION_RETRY_MS 50 /* our limit: delay after a unit attention */
+#define ATTENTION_RETRY_MS 50                   /* our limit: delay after a unit attention */
+#define OTHER_PATH_MS (DSM_CLUSTER_READ_MS / 2) /* a fence then tries another path */
 #define UNSUPPORTED_CHECKS 15 /* multiplies the check interval if the LUN rejects READ KEYS */
 
 /* ---- the stored mode ---- */
@@ -64,10 +65,34 @@ static void set_mode(struct manager *manager, struct map_record *record, enum st
 struct key_watch {
 	struct map *map;
 	sd_event_source *timer;
-	struct task *task;     /* the outstanding READ KEYS, or NULL */
-	uint32_t path_id;      /* of ->task */
-	unsigned int failures; /* selects the path */
+	struct task *task;        /* the outstanding READ KEYS, or NULL */
+	uint32_t path_id;         /* of ->task */
+	unsigned int failures;    /* selects the path */
+	uint64_t sent_ms;         /* of ->task */
+	uint64_t urgent_until_ms; /* a fence waits for the keys until then */
+	bool periodic; /* the map may become a cluster disk; otherwise only fences read its keys */
+	struct dsm_plain_lun seen;
 };
+
+static bool may_be_cluster_disk(const struct map *map)
+{
+	return map->manager->node.key != 0 &&
+	       reservation_allowed(map->manager, map->config, map->record);
+}
+
+/* Only a forced join replaces the key of a program on this host. */
+static bool may_follow_peers(const struct map *map)
+{
+	return may_be_cluster_disk(map) && map->record->caller_key.key == 0;
+}
+
+static void add_node(struct dsm_node_list *list, uint16_t node)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->nodes[i] == node)
+			return;
+	dsm_node_list_add(list, node);
+}
 
 /* A map that may be in use must not stop its I/O for an arbiter that is missing or has no keys. */
 static bool may_join_now(const struct map *map)
@@ -85,15 +110,19 @@ static void on_keys(struct key_watch *watch, const uint8_t *data, const struct s
 	struct map_record *record = watch->map->record;
 	bool of_cluster = false, foreign = false;
 
+	watch->seen = (struct dsm_plain_lun){ .read_ms = watch->sent_ms };
 	for (uint32_t i = 0; i < keys->count; i++) {
 		const uint64_t key = scsi_pr_key_at(data, i);
 
+		if (reservation_key_owner(key, manager->node.key) == RESERVATION_KEY_PEER)
+			add_node(&watch->seen.nodes, reservation_key_node(key));
 		if (reservation_key_cluster(key) == reservation_key_cluster(manager->node.key))
 			of_cluster = true;
 		else if (!reservation_key_is_probe(key))
 			foreign = true;
 	}
-	if (record->disk_mode == STORE_DISK_PLAIN && of_cluster && !foreign &&
+	if (record->disk_mode == STORE_DISK_PLAIN && of_cluster &&
+	    (!foreign || manager->cluster->dsm.has_arbiter) && may_follow_peers(watch->map) &&
 	    may_join_now(watch->map)) {
 		set_mode(manager, record, STORE_DISK_CLUSTER, NULL);
 	} else if (record->disk_mode == STORE_DISK_RETIRED && !of_cluster) {
@@ -101,6 +130,30 @@ static void on_keys(struct key_watch *watch, const uint8_t *data, const struct s
 		record->reservation = (struct dsm_reservation_record){ 0 };
 		set_mode(manager, record, STORE_DISK_PLAIN, NULL);
 	}
+}
+
+/* Returns the number of check intervals until the next read. */
+static unsigned int on_rejected(struct key_watch *watch, const struct scsi_sense *sense)
+{
+	/* LOGICAL UNIT NOT SUPPORTED applies only to this path. */
+	if (sense->asc == 0x25 || watch->seen.nodes.count > 0) {
+		watch->failures++;
+		return 1;
+	}
+	watch->seen.read_ms = watch->sent_ms;
+	return UNSUPPORTED_CHECKS;
+}
+
+static void schedule_read(struct key_watch *watch, uint64_t delay_ms)
+{
+	const uint64_t now_ms = manager_now_ms(watch->map->manager);
+
+	if (now_ms < watch->urgent_until_ms)
+		timer_set(watch->timer, now_ms + ATTENTION_RETRY_MS);
+	else if (watch->periodic)
+		timer_set(watch->timer, now_ms + delay_ms);
+	else
+		timer_stop(watch->timer);
 }
 
 static void on_response(struct task *task, const struct plane_result *result)
@@ -121,7 +174,7 @@ static void on_response(struct task *task, const struct plane_result *result)
 	else if (outcome.sense.valid && outcome.sense.key == SCSI_KEY_UNIT_ATTENTION)
 		delay_ms = ATTENTION_RETRY_MS;
 	else if (outcome.sense.valid && outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST)
-		delay_ms *= UNSUPPORTED_CHECKS;
+		delay_ms *= on_rejected(watch, &outcome.sense);
 	else
 		watch->failures++;
 	if (map->protection.undecided &&
@@ -130,7 +183,11 @@ static void on_response(struct task *task, const struct plane_result *result)
 		map_touch(map);
 	}
 	task_free(take(watch->task));
-	timer_set(watch->timer, manager_now_ms(map->manager) + delay_ms);
+	if (watch->urgent_until_ms != 0 && watch->seen.read_ms == watch->sent_ms) {
+		watch->urgent_until_ms = 0;
+		cluster_wake(map->manager->cluster, NULL);
+	}
+	schedule_read(watch, delay_ms);
 }
 
 static const struct task_ops watch_ops = {
@@ -158,18 +215,25 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct key_watch *watch = owner;
 	struct manager *manager = watch->map->manager;
-	const struct path *path = choose_path(watch);
+	const struct path *path;
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const uint8_t length = (uint8_t)scsi_cdb_pr_in(cdb, SCSI_PR_READ_KEYS, SCSI_PR_IN_MAX);
 
+	if (watch->task) { /* a fence cannot wait for a path that hangs */
+		task_orphan(take(watch->task));
+		watch->failures++;
+	}
+	path = choose_path(watch);
 	watch->task = path ? task_new(path->nexus, &watch_ops) : NULL;
 	if (!watch->task) {
-		timer_set(source, manager_now_ms(manager) +
-					  manager->setup.config->reservation.check_interval_ms);
+		schedule_read(watch, manager->setup.config->reservation.check_interval_ms);
 		return 0;
 	}
 	watch->task->owner = watch;
 	watch->path_id = path->id;
+	watch->sent_ms = manager_now_ms(manager);
+	if (watch->sent_ms + OTHER_PATH_MS < watch->urgent_until_ms && watch->map->in_service > 1)
+		timer_set(source, watch->sent_ms + OTHER_PATH_MS);
 	task_execute(watch->task, path->lun, cdb, length, SCSI_PR_IN_MAX,
 		     task_timeout_ms(watch->task));
 	return 0;
@@ -183,7 +247,6 @@ static struct key_watch *key_watch_new(struct map *map)
 	    timer_new(map->manager->setup.event, on_timer, watch, &watch->timer, NULL) < 0)
 		return NULL;
 	watch->map = map;
-	map->protection.undecided = true;
 	return take(watch);
 }
 
@@ -198,25 +261,47 @@ void key_watch_stop(struct map *map)
 	sd_event_source_disable_unref(watch->timer);
 }
 
-static bool may_be_cluster_disk(const struct map *map)
-{
-	return map->manager->node.key != 0 &&
-	       reservation_allowed(map->manager, map->config, map->record);
-}
-
 void key_watch_update(struct map *map)
 {
 	struct map_protection *protection = &map->protection;
+	struct key_watch *watch;
 
-	if (!may_be_cluster_disk(map)) {
+	if (map->manager->node.key == 0 || !map->manager->setup.config->reservation.use)
 		key_watch_stop(map);
-		protection->undecided = false;
-		return;
-	}
-	if (!protection->watch)
+	else if (!protection->watch)
 		protection->watch = key_watch_new(map);
-	if (protection->undecided && !protection->watch->task)
-		timer_set(protection->watch->timer, 0);
+	watch = protection->watch;
+	protection->undecided = watch && may_be_cluster_disk(map) &&
+				(protection->undecided || !watch->periodic);
+	if (watch)
+		watch->periodic = may_be_cluster_disk(map);
+	if (protection->undecided && !watch->task)
+		timer_set(watch->timer, 0);
+}
+
+void key_watch_read_now(struct map *map)
+{
+	struct key_watch *watch = map->protection.watch;
+
+	if (!watch)
+		return;
+	watch->urgent_until_ms = manager_now_ms(map->manager) + DSM_CLUSTER_READ_MS;
+	if (watch->task) { /* its response could predate the fence */
+		task_orphan(take(watch->task));
+		watch->failures++;
+	}
+	timer_set(watch->timer, 0);
+}
+
+void key_watch_describe(const struct map *map, struct dsm_plain_lun *out)
+{
+	*out = map->protection.watch->seen;
+	out->mode = may_follow_peers(map) ? DSM_PLAIN_MAY_JOIN : DSM_PLAIN_MAY_NOT_JOIN;
+}
+
+bool key_watch_has_peers(const struct map *map)
+{
+	return map->protection.watch && map->protection.watch->seen.nodes.count > 0;
 }
 
 /* ---- commands ---- */
@@ -250,6 +335,12 @@ int disk_declare(struct map *map, bool force, struct command *command, struct fa
 	set_mode(map->manager, map->record, STORE_DISK_CLUSTER, command);
 	reservation_reconcile(map);
 	return 1;
+}
+
+void disk_declare_for_fence(struct map *map)
+{
+	set_mode(map->manager, map->record, STORE_DISK_CLUSTER, NULL);
+	reservation_reconcile(map);
 }
 
 /* If other nodes have joined the LUN, their reservation would lock out a plain map. */
@@ -318,6 +409,8 @@ int manager_reservation_retire(struct manager *manager, const char *map, bool fo
 	if (check_retire(manager, record, force, fault) < 0 ||
 	    command_new(manager, reply, &command, fault) < 0)
 		return fault->code;
+	if (record->map && record->map->protection.watch)
+		record->map->protection.watch->seen.nodes.count = 0;
 	set_mode(manager, record, STORE_DISK_RETIRED, command);
 	events_emit(manager->events,
 		    &(struct event_subject){ .level = MANAGER_EVENT_NOTICE,

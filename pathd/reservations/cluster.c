@@ -100,8 +100,13 @@ static void free_lun(struct cluster *cluster, struct cluster_lun *lun)
 	free(lun);
 }
 
-/* Frees the entries without a map that no fence needs any more. */
-static void prune_absent_luns(struct cluster *cluster)
+static bool is_plain(const struct map_record *record)
+{
+	return record && record->map && record->map->protection.watch;
+}
+
+/* Frees the entries without a reservation that no fence needs any more. */
+static void prune_other_luns(struct cluster *cluster)
 {
 	struct cluster_lun *lun, *after;
 
@@ -112,19 +117,20 @@ static void prune_absent_luns(struct cluster *cluster)
 			continue;
 		record = map_record_find(cluster->manager, lun->wwid);
 		if (!record || cluster->dsm.slots == 0 ||
-		    (lun->dsm.queued == 0 && !cluster_expects(cluster->manager, record)))
+		    (lun->dsm.queued == 0 && !is_plain(record) &&
+		     !cluster_expects(cluster->manager, record)))
 			free_lun(cluster, lun);
 	}
 }
 
-int cluster_add_absent_luns(struct cluster *cluster)
+int cluster_add_other_luns(struct cluster *cluster)
 {
 	const struct map_record *record;
 
-	prune_absent_luns(cluster);
+	prune_other_luns(cluster);
 	list_for_each(record, &cluster->manager->maps->records, node)
-		if (cluster_expects(cluster->manager, record) && !is_arbiter(cluster, record) &&
-		    !get_lun(cluster, record))
+		if ((is_plain(record) || cluster_expects(cluster->manager, record)) &&
+		    !is_arbiter(cluster, record) && !get_lun(cluster, record))
 			return -ENOMEM;
 	return 0;
 }
@@ -228,6 +234,19 @@ static void on_unfencing(struct cluster *cluster)
 	}
 }
 
+static void on_plain_lun(struct cluster *cluster, const struct dsm_cluster_action *action)
+{
+	const struct map_record *record = map_record_find(cluster->manager,
+							  cluster_lun_of(action->lun)->wwid);
+
+	if (!is_plain(record))
+		return;
+	if (action->kind == DSM_CLUSTER_READ_KEYS)
+		key_watch_read_now(record->map);
+	else
+		disk_declare_for_fence(record->map);
+}
+
 static void execute(struct cluster *cluster, const struct dsm_cluster_action *action)
 {
 	switch (action->kind) {
@@ -243,6 +262,10 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 	case DSM_CLUSTER_FIND_USER:
 		cluster_find_stale_user(cluster, cluster_lun_of(action->lun), action->command);
 		break;
+	case DSM_CLUSTER_READ_KEYS:
+	case DSM_CLUSTER_DECLARE:
+		on_plain_lun(cluster, action);
+		break;
 	case DSM_CLUSTER_UNFENCING:
 		on_unfencing(cluster);
 		break;
@@ -254,13 +277,13 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 		break;
 	case DSM_CLUSTER_DONE:
 		reservation_complete(cluster->manager, action->command);
-		prune_absent_luns(cluster);
+		prune_other_luns(cluster);
 		break;
 	}
 }
 
 /* Only running commands use these inputs. */
-static void update_absent_luns(struct cluster *cluster)
+static void update_other_luns(struct cluster *cluster)
 {
 	struct cluster_lun *lun;
 
@@ -269,7 +292,9 @@ static void update_absent_luns(struct cluster *cluster)
 			lun->dsm.reachable ? NULL : map_record_find(cluster->manager, lun->wwid);
 		const bool absent = record && map_record_is_gone(cluster->manager, record);
 
-		if (absent != lun->dsm.absent)
+		if (is_plain(record))
+			key_watch_describe(record->map, &lun->dsm.plain);
+		if (absent != lun->dsm.absent || (is_plain(record) && lun->dsm.queued != 0))
 			dsm_cluster_touch(&cluster->dsm, &lun->dsm);
 		lun->dsm.absent = absent;
 		lun->dsm.seen_nodes = absent ? record->reservation.seen_nodes : 0;
@@ -283,7 +308,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	uint64_t wake_ms;
 
 	if (cluster->dsm.slots != 0)
-		update_absent_luns(cluster);
+		update_other_luns(cluster);
 	while (dsm_cluster_next(&cluster->dsm, manager_now_ms(cluster->manager), &action))
 		execute(cluster, &action);
 	wake_ms = cluster_update_conditions(cluster);

@@ -217,7 +217,7 @@ static int submit(struct cluster *cluster, struct reservation_run *run, struct f
 		return fault_set(fault, code,
 				 "too many reservation requests are queued; retry later");
 	if (!run->dsm.lun && (op == DSM_RESERVATION_FENCE || op == DSM_RESERVATION_CHECK_FENCE) &&
-	    cluster_add_absent_luns(cluster) < 0)
+	    cluster_add_other_luns(cluster) < 0)
 		command_fail(run->command,
 			     &(struct fault){ .code = -ENOMEM,
 					      .text = "cannot list all LUNs: out of memory" });

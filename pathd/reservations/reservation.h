@@ -38,10 +38,10 @@ struct cluster {
 	sd_event_source *timer; /* runs the actions of ->dsm */
 };
 
-/** A LUN of the coordinator. One without a map exists only while requests are running. */
+/** A LUN of the coordinator. One without a reservation exists only while requests are running. */
 struct cluster_lun {
 	struct dsm_cluster_lun dsm;
-	struct reservation *reservation; /* NULL: the state database lists it, but it has no map */
+	struct reservation *reservation; /* NULL: it has no map, or is no cluster disk */
 	char wwid[STORE_WWID_SIZE];      /* of its map record */
 	struct fault stale_user;         /* holds the text of ->dsm.stale_user */
 };
@@ -121,8 +121,8 @@ void cluster_detach(struct reservation *reservation);
 void cluster_update(struct reservation *reservation);
 /** Runs the coordinator in the next event loop iteration. @lun has changed, or is NULL. */
 void cluster_wake(struct cluster *cluster, struct cluster_lun *lun);
-/** Adds the LUNs for which cluster_expects() is true, for a fence. Returns 0 or -ENOMEM. */
-int cluster_add_absent_luns(struct cluster *cluster);
+/** For a fence, adds the plain LUNs and those of cluster_expects(). Returns 0 or -ENOMEM. */
+int cluster_add_other_luns(struct cluster *cluster);
 /** Returns whether a fence must cover the LUN of @record, which has no map. */
 bool cluster_expects(const struct manager *manager, const struct map_record *record);
 /** Returns whether the LUN, or all its targets, are configured as optional for fencing. */
@@ -147,6 +147,14 @@ void disk_undo_declare(struct map *map, enum store_disk_mode previous);
 /** Starts or stops reading the keys of a map that has no reservation, as configured. */
 void key_watch_update(struct map *map);
 void key_watch_stop(struct map *map);
+/** Reads the keys for a fence, and wakes the coordinator when it has them. */
+void key_watch_read_now(struct map *map);
+/** Returns what the last read has shown. @map must have a watch. */
+void key_watch_describe(const struct map *map, struct dsm_plain_lun *out);
+/** Returns whether the last read has shown a key of another node of this cluster. */
+bool key_watch_has_peers(const struct map *map);
+/** Makes @map a cluster disk, even if it was retired, because the node to fence has a key there. */
+void disk_declare_for_fence(struct map *map);
 
 /* cluster-conditions.c */
 /** Raises or clears the conditions of this node. Returns when to call it again, or UINT64_MAX. */

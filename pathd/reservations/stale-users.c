@@ -39,7 +39,8 @@ static bool may_be_fenced(const struct cluster *cluster, const struct map_record
 	if (!dsm_cluster_may_be_fenced(&cluster->dsm))
 		return false;
 	if (!reservation)
-		return !record->map && record->disk_mode == STORE_DISK_CLUSTER;
+		return record->map ? key_watch_has_peers(record->map)
+				   : record->disk_mode == STORE_DISK_CLUSTER;
 	return !reservation->leaving && !dsm_cluster_has_kept_key(&reservation->lun->dsm);
 }
 

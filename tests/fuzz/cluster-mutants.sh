@@ -38,7 +38,7 @@ mutant() { # NAME FILE TEXT REPLACEMENT
 mutant "a fence does not start on the arbiter" cluster-commands \
 	'FENCE] = ARBITER_FIRST | ARBITER_LAST |' 'FENCE] ='
 mutant "the loser of a race continues" cluster-commands \
-	'(command->failed && !leaves_anyway)' 'false'
+	'(command->failed && !continues_after_failure(command))' 'false'
 mutant "a fence does not read the arbiter again" cluster-commands \
 	'FENCE] = ARBITER_FIRST | ARBITER_LAST |' 'FENCE] = ARBITER_FIRST |'
 mutant "a fence skips LUNs that have not appeared yet" cluster-commands \
@@ -99,4 +99,12 @@ mutant "a rebooted node ignores a forced fence" reservation-duplicate-id \
 	'&& may_have_missed_fence(pr)' '&& false'
 mutant "the check of a fence ignores hidden keys" cluster-commands \
 	'roster_may_have_hidden_node(cluster)' 'false'
+mutant "a fence skips a plain LUN that has its victim's key" cluster-commands \
+	'!fresh && !has_read_expired(cluster, command)' 'false'
+mutant "a node that waits for an unfence withdraws the last keys" reservation-member \
+	'!must_keep_keys(pr)' 'true'
+mutant "the reservation ends with the fence on a LUN that the node has left" reservation-out \
+	'if (upholds_fence(pr))' 'if (false)'
+mutant "an unfence readmits users without a new read of the keys" cluster \
+	'view.snapshot->read >= lun->fresh_read && ' ''
 exit $failed

@@ -318,6 +318,12 @@ static void report_path(struct world *world, size_t node, size_t lun, size_t gat
 			  .adopted = adopted },
 	};
 
+	if (own->plain) {
+		add_lun(world, node, lun);
+		own->dsm.plain.mode = DSM_PLAIN_MAY_JOIN;
+		own->tick_ms = choose_due_ms(world);
+		return;
+	}
 	if (!own->dsm.pr)
 		create_machine(world, node, lun);
 	own->enabled[gateway] = false;
@@ -368,6 +374,43 @@ static void schedule_logins(struct world *world, size_t node)
 			    host->luns[lun].logins[gateway] == 0 &&
 			    host->luns[lun].login_ms[gateway] == NEVER)
 				host->luns[lun].login_ms[gateway] = choose_due_ms(world);
+}
+
+/* ---- LUNs that are not cluster disks ---- */
+
+void host_declare(struct world *world, size_t node, size_t lun)
+{
+	struct host_lun *own = &world->hosts[node].luns[lun];
+
+	if (!own->plain || !world->hosts[node].running || (own->logins[0] | own->logins[1]) == 0)
+		return;
+	world_trace(world, node, "LUN %zu becomes a cluster disk", lun);
+	own->plain = false;
+	own->closed_ms = world->now_ms;
+	for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
+		if (own->logins[gateway] != 0)
+			report_path(world, node, lun, gateway, false);
+}
+
+static void read_plain_keys(struct world *world, size_t node, size_t lun)
+{
+	struct host *host = &world->hosts[node];
+	struct host_lun *own = &host->luns[lun];
+	struct dsm_node_list nodes = { 0 };
+
+	own->tick_ms = world->now_ms + CHECK_MS;
+	if ((own->logins[0] | own->logins[1]) == 0 || host->stalled[array_of(lun)])
+		return;
+	for (size_t other = 0; other < NODES; other++)
+		if (oracle_has_key(world, other, lun))
+			dsm_node_list_add(&nodes, (uint16_t)(other + 1));
+	own->dsm.plain.nodes = nodes;
+	own->dsm.plain.read_ms = world->now_ms;
+	if (own->added)
+		dsm_cluster_touch(&host->cluster, &own->dsm);
+	host->run_ms = world->now_ms;
+	if (nodes.count > 0 && host->cluster.membership != DSM_MEMBERSHIP_LOST)
+		host_declare(world, node, lun);
 }
 
 /* ---- the coordinator ---- */
@@ -485,6 +528,10 @@ static void run_cluster(struct world *world, size_t node)
 			update_config(world, node, lun);
 		else if (action.kind == DSM_CLUSTER_STORE)
 			host->roster = host->cluster.roster;
+		else if (action.kind == DSM_CLUSTER_READ_KEYS)
+			host->luns[lun].tick_ms = choose_due_ms(world);
+		else if (action.kind == DSM_CLUSTER_DECLARE)
+			host_declare(world, node, lun);
 		else if (action.kind == DSM_CLUSTER_FIND_USER)
 			find_user(host, lun, action.command);
 		else if (action.kind == DSM_CLUSTER_UNFENCING)
@@ -680,6 +727,16 @@ static void tool_send(struct sim_lun *table, uint32_t login, enum scsi_pr_out ac
 		continue;
 }
 
+void tool_register(struct world *world, size_t lun)
+{
+	const struct sim_port port = { "iqn.2026-01.org.example:previous", 1, 1 };
+	struct sim_lun *table = world_table(world, lun, 0);
+	const uint32_t login = sim_lun_login(table, &port);
+
+	tool_send(table, login, SCSI_PR_REGISTER, 0, 0x14080000);
+	sim_lun_logout(table, login);
+}
+
 static bool is_only_holder(const struct sim_lun *table, uint64_t key)
 {
 	for (size_t i = 0; i < table->registration_count; i++)
@@ -796,6 +853,8 @@ static void run_lun(struct world *world, size_t node, size_t lun)
 		own->stored_ms = NEVER;
 		own->disk = own->storing;
 		feed_kind(world, node, lun, DSM_RESERVATION_STORED);
+	} else if (own->tick_ms <= world->now_ms && own->plain) {
+		read_plain_keys(world, node, lun);
 	} else if (own->tick_ms <= world->now_ms) {
 		feed_kind(world, node, lun, DSM_RESERVATION_TICK);
 	} else {

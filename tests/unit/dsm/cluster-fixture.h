@@ -16,6 +16,7 @@
 #define GATEWAYS 2
 #define LUNS 4
 #define ARBITER 0 /* index of the LUN */
+#define SPARE 3   /* index of the LUN that is added and retired */
 #define COMMANDS 4
 #define ALL_LUNS LUNS
 #define CHECK_MS 8000
@@ -56,6 +57,7 @@ struct host_lun {
 	struct dsm_reservation *machine; /* the memory for ->dsm.pr */
 	struct dsm_reservation_config config;
 	bool attached;               /* the node is configured to use the LUN */
+	bool plain;                  /* not a cluster disk: the node only reads its keys */
 	bool masked;                 /* the array does not present it to this node */
 	bool added;                  /* to the coordinator */
 	uint32_t logins[GATEWAYS];   /* 0: the path is down */
@@ -123,6 +125,7 @@ struct world {
 	bool optional;      /* the second array is optional for fencing */
 	bool listed;        /* the nodes have a node list, so first reservations wait */
 	bool diskless;      /* that list has a fourth node, which has no storage */
+	bool stray_key;     /* SPARE had a key of another fence agent at first */
 	bool slow;          /* commands and logins take random times */
 	bool faulty;        /* commands and responses get lost */
 	bool arbiter_restarted;
@@ -164,6 +167,10 @@ void host_set_masked(struct world *world, size_t node, size_t lun, bool masked);
 void host_set_mounted(struct world *world, size_t node, size_t lun, bool mounted);
 /** Preempt the key of @node on @lun, as a fence tool does that does not know the arbiter. */
 void tool_preempt(struct world *world, size_t node, size_t lun);
+/** Leave a key of another fence agent on @lun. */
+void tool_register(struct world *world, size_t lun);
+/** Make @lun a cluster disk on this node, if it is plain and has a path. */
+void host_declare(struct world *world, size_t node, size_t lun);
 /** Submit a command for @lun or ALL_LUNS. Returns NULL if that is not possible now. */
 struct host_command *host_submit(struct world *world, size_t node,
 				 const struct dsm_reservation_request *request, size_t lun);

@@ -240,12 +240,24 @@ static void check_forced_out(struct world *world, size_t node)
 			oracle_fail(world, node, "1: a node writes after a forced fence");
 }
 
+/* A fence skips a LUN that does not respond, unless it is a cluster disk of the fencing node. */
+static void track_plain_lun(struct host *host)
+{
+	const struct host_lun *own = &host->luns[SPARE];
+
+	if ((own->plain || own->disk.intent == DSM_RESERVATION_FOREIGN) &&
+	    ((own->logins[0] | own->logins[1]) == 0 || host->stalled[array_of(SPARE)]))
+		for (size_t i = 0; i < COMMANDS; i++)
+			host->commands[i].must_cover[SPARE] = false;
+}
+
 void oracle_check(struct world *world)
 {
 	for (size_t node = 0; node < NODES; node++) {
 		const struct host *host = &world->hosts[node];
 
 		track_membership(world, node);
+		track_plain_lun(&world->hosts[node]);
 		for (size_t lun = 0; lun < LUNS; lun++) {
 			check_evidence(world, node, lun);
 			check_target(world, node, lun);
@@ -459,8 +471,11 @@ void oracle_on_submit(struct world *world, size_t node, struct host_command *com
 		return;
 	host->spares[victim_of(&command->dsm.request)] = false;
 	for (size_t lun = 0; lun < LUNS; lun++)
-		command->must_cover[lun] = host->luns[lun].added && !host->luns[lun].dsm.optional &&
-					   host_record(host, lun)->intent != DSM_RESERVATION_NEW;
+		command->must_cover[lun] =
+			host->luns[lun].plain
+				? oracle_has_key(world, victim_of(&command->dsm.request), lun)
+				: host->luns[lun].added && !host->luns[lun].dsm.optional &&
+					  host_record(host, lun)->intent != DSM_RESERVATION_NEW;
 }
 
 /*
@@ -605,7 +620,6 @@ static void on_absent_skipped(struct world *world, size_t node, size_t lun,
 {
 	const struct host_lun *own = &world->hosts[node].luns[lun];
 
-	command->must_cover[lun] = false;
 	if (command->dsm.request.op == DSM_RESERVATION_FENCE &&
 	    (!own->masked || own->saw_key[victim_of(&command->dsm.request)]))
 		oracle_fail(world, node, "3: a fence skips a LUN that its victim has used");
@@ -627,6 +641,8 @@ void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster
 		on_unfencing(host);
 	if (action->kind == DSM_CLUSTER_MISSING && !own->dsm.optional)
 		on_absent_skipped(world, node, lun, command);
+	if (action->kind == DSM_CLUSTER_MISSING)
+		command->must_cover[lun] = false;
 	if (action->kind == DSM_CLUSTER_SKIPPED) /* it has left the LUN, and cannot reach it */
 		command->must_cover[lun] &= own->dsm.reachable;
 	/* The first phase of a fence decides, although a later restart may reveal a hidden key. */

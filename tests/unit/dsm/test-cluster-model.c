@@ -47,6 +47,15 @@ static struct host_command *force(struct world *world, size_t node, enum dsm_res
 	return host_submit(world, node, &request, ALL_LUNS);
 }
 
+static struct host_command *add_disk(struct world *world, size_t node)
+{
+	const struct dsm_reservation_request join = { .op = DSM_RESERVATION_JOIN,
+						      .force = world->stray_key };
+
+	host_declare(world, node, SPARE);
+	return host_submit(world, node, &join, SPARE);
+}
+
 static void set_links(struct world *world, size_t node, size_t array, bool up)
 {
 	for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
@@ -89,6 +98,7 @@ enum event {
 	WRITE,
 	MOUNT,
 	UNMOUNT,
+	ADD_DISK,
 	MASK,
 	TOOL_PREEMPT,
 	EVENT_COUNT,
@@ -160,6 +170,10 @@ static void run_event(struct world *world, enum event event)
 	case MOUNT:
 	case UNMOUNT:
 		host_set_mounted(world, node, lun, event == MOUNT);
+		break;
+	case ADD_DISK:
+		if (world->hosts[node].luns[SPARE].plain)
+			add_disk(world, node);
 		break;
 	case MASK:
 		host_set_masked(world, node, lun, lun != ARBITER);
@@ -262,10 +276,22 @@ static void recover(struct world *world)
 			.op = DSM_RESERVATION_UNFENCE,
 			.force = is_taken_for_duplicate(&world->hosts[node]),
 		};
-		const bool done = finishes(world, host_submit(world, node, &unfence, ALL_LUNS));
+		/* A forced request for all LUNs fails on one with a foreign key. */
+		const bool done =
+			unfence.force && world->stray_key
+				? finishes(world, host_submit(world, node, &unfence, ARBITER)) &&
+					  finishes(world, submit(world, node,
+								 DSM_RESERVATION_UNFENCE, ALL_LUNS))
+				: finishes(world, host_submit(world, node, &unfence, ALL_LUNS));
 
+		if (unfence.force) /* its next check preempts old keys, and the others must see that */
+			world_run(world, 3 * CHECK_MS);
 		expect(world, node, done || turn < NODES, "4: an unfence fails after the faults");
 	}
+	for (size_t node = 0; node < NODES; node++)
+		if (world->hosts[node].luns[SPARE].plain ||
+		    (world->stray_key && !uses_all_paths(world, node, SPARE)))
+			finishes(world, add_disk(world, node));
 	if (world->diskless)
 		reserve_arbiter(world);
 	world_run(world, 2000);
@@ -430,6 +456,13 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 	world->listed = world_choose(world, 2);
 	world->diskless = world->listed && world_choose(world, 4) == 0;
 	world_create_luns(world);
+	if (!world->separate_keys && world_choose(world, 3) == 0) {
+		for (node = 0; node < NODES; node++)
+			world->hosts[node].luns[SPARE].plain = true;
+		world->stray_key = world_choose(world, 2);
+		if (world->stray_key)
+			tool_register(world, SPARE);
+	}
 	world_trace(world, 0, "quirks %#x and %#x, separate keys %d, optional %d, listed %d",
 		    world->quirks[0], world->quirks[1], world->separate_keys, world->optional,
 		    world->listed);

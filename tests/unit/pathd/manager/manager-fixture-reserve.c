@@ -147,6 +147,8 @@ static int on_turn(sd_event_source *source, void *owner)
 	list_for_each_safe(sent, after, &reserve->commands, node) {
 		struct plane_result result = { .outcome = PLANE_OUTCOME_RESPONSE };
 
+		if (reserve->hangs[sent->command->lun >> 48])
+			continue;
 		if (reserve->hold && is_pr_out(sent->command)) {
 			if (reserve->passes == 0)
 				continue;

@@ -28,11 +28,12 @@ struct fixture_reserve {
 		uint32_t confirmed; /* last nexus that was registered during a READ KEYS */
 	} nexuses[FIXTURE_LUNS][FIXTURE_SESSIONS];
 	char initiator[ISCSI_NAME_SIZE];
-	bool one_logical_unit; /* all LUNs share the reservations of LUN 0 */
-	bool hold;             /* hold PERSISTENT RESERVE OUT until fixture_reserve_resume() */
-	unsigned int held;     /* number of such commands waiting */
-	unsigned int passes;   /* number of commands to execute despite ->hold */
-	unsigned int changes;  /* PERSISTENT RESERVE OUT commands executed */
+	bool one_logical_unit;    /* all LUNs share the reservations of LUN 0 */
+	bool hold;                /* hold PERSISTENT RESERVE OUT until fixture_reserve_resume() */
+	bool hangs[FIXTURE_LUNS]; /* hold all reservation commands for that LUN */
+	unsigned int held;        /* number of such commands waiting */
+	unsigned int passes;      /* number of commands to execute despite ->hold */
+	unsigned int changes;     /* PERSISTENT RESERVE OUT commands executed */
 	unsigned int preempted[2 * FIXTURE_LUNS]; /* LUNs, in the order of the PREEMPTs */
 	size_t preempt_count;
 	unsigned int tables;  /* tables published to the data plane */

@@ -759,6 +759,87 @@ static void join_that_fails_after_registering_leaves_a_plain_map(void **state)
 	assert_int_equal(paths_of(1), 4);
 }
 
+/* Node 2 registers on LUN 1, and this node does not read the keys there again for a minute. */
+static void let_peer_join_unnoticed(void)
+{
+	reserve->fixture->config->reservation.check_interval_ms = 60000;
+	log_in_with_only_the_arbiter_named();
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	fixture_peer(reserve, 1, fixture_node_key(2));
+}
+
+static void fence_covers_a_plain_lun_with_a_stray_key(void **state)
+{
+	let_peer_join_unnoticed();
+	register_third_host(1, FOREIGN_KEY);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_int_equal(registrations(1, 2), 0);
+	assert_int_not_equal(reserve->luns[1].type, SCSI_PR_TYPE_NONE);
+	assert_int_equal(sim_lun_count(&reserve->luns[1], FOREIGN_KEY), 1);
+	assert_string_equal(state_of(2), "off");
+}
+
+static void fence_fails_if_its_victim_has_a_key_under_a_foreign_reservation(void **state)
+{
+	let_peer_join_unnoticed();
+	register_third_host(1, FOREIGN_KEY);
+	reserve->luns[1].type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
+	reserve->luns[1].registrations[1].holder = true;
+	assert_int_not_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_int_not_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), 0);
+	assert_int_equal(registrations(0, 2) + registrations(1, 1), 0);
+}
+
+static void check_fails_for_a_stray_key_with_a_members_id(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	register_third_host(1, FOREIGN_KEY + 2);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), 0);
+	register_third_host(1, FOREIGN_KEY + 1);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
+}
+
+static void fence_waits_2_s_for_a_plain_lun(void **state)
+{
+	struct fixture_command_result result;
+
+	let_peer_join_unnoticed();
+	reserve->hangs[2] = true;
+	submit(DSM_RESERVATION_FENCE, NULL, &result);
+	run_event_loop_ms(DSM_CLUSTER_READ_MS - 100);
+	assert_false(result.done);
+	assert_int_equal(registrations(1, 2), 0);
+	run_event_loop_ms(300);
+	assert_true(result.done);
+	assert_int_equal(result.code, 0);
+}
+
+static void retired_lun_with_the_victims_key_is_fenced_or_fails_the_fence(void **state)
+{
+	let_peer_join_unnoticed();
+	assert_int_equal(manager_reservation_retire(reserve->fixture->manager, wwid_of(1), false,
+						    NULL, NULL),
+			 0);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), 0);
+	assert_int_equal(registrations(1, 1), 0);
+	reserve->hangs[1] = true;
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	reserve->hangs[1] = false;
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_int_equal(registrations(1, 2), 0);
+}
+
+static void fence_that_fails_on_the_arbiter_still_removes_other_keys(void **state)
+{
+	lose_keys_of_the_arbiter();
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	register_third_host(0, FOREIGN_KEY + 1); /* it has the ID of node 2 */
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	assert_int_equal(registrations(1, 2) + registrations(2, 2), 0);
+}
+
 /* ---- reservation = scsi2 ---- */
 
 #define RESERVE_6 0x16
@@ -849,6 +930,12 @@ int main(void)
 		ROW(node_names_no_fencing_node_without_evidence),
 		ROW(map_stays_plain_while_the_arbiter_has_lost_its_keys),
 		ROW(join_that_fails_after_registering_leaves_a_plain_map),
+		ROW(fence_covers_a_plain_lun_with_a_stray_key),
+		ROW(fence_fails_if_its_victim_has_a_key_under_a_foreign_reservation),
+		ROW(check_fails_for_a_stray_key_with_a_members_id),
+		ROW(fence_waits_2_s_for_a_plain_lun),
+		ROW(retired_lun_with_the_victims_key_is_fenced_or_fails_the_fence),
+		ROW(fence_that_fails_on_the_arbiter_still_removes_other_keys),
 		ROW(scsi2_reservations_work_but_provide_no_arbiter),
 	};
 
