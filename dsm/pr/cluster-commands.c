@@ -11,6 +11,7 @@
 
 #define REPEATS_MAX 2 /* how often a command starts again because of a concurrent change */
 #define USERS_POLL_MS 100
+#define PEER_JOIN_MS 1000 /* estimate: a member registers on its LUNs this soon after the arbiter */
 
 enum {
 	ARBITER_FIRST = 1 << 0,
@@ -168,6 +169,9 @@ static bool is_exempt(const struct dsm_cluster_command *command, const struct ds
 	if (has(command, FENCES) &&
 	    has_victim(command, view->snapshot->peers, view->snapshot->peer_count))
 		return false;
+	if (view->seems_retired)
+		return !is_op(command, DSM_RESERVATION_LEAVE) &&
+		       !(has(command, FENCES) && lun->reachable);
 	if (intent == DSM_RESERVATION_DUPLICATE_ID) /* a forced join replaces the other host */
 		return !(has(command, JOINS) && command->request.force);
 	if (intent == DSM_RESERVATION_FOREIGN || (left && view->foreign_key != 0))
@@ -265,6 +269,7 @@ static bool start(const struct dsm_cluster *cluster, struct dsm_cluster_command 
 	lun->busy = true;
 	lun->command = command;
 	*request = command->request;
+	request->revives = command->lun == lun && is_op(command, DSM_RESERVATION_JOIN);
 	if (command->lun && command->lun != lun && has(command, JOINS))
 		request->force = false; /* it applies only to the named LUN */
 	if (cluster->has_arbiter && has(command, FENCES)) {
@@ -351,13 +356,18 @@ static bool fence_plain_lun(struct dsm_cluster *cluster, struct dsm_cluster_comm
 	return false;
 }
 
-/* A fence skips a LUN only after it has tried to read the keys again. */
+/* Try to read the keys again before a fence skips a LUN, or a join one that seems retired. */
 static bool skip_exempt(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
 			struct dsm_cluster_lun *lun, const struct dsm_reservation_view *view,
 			struct dsm_cluster_action *action)
 {
-	if (has(command, FENCES) && lun->reachable) {
-		if (cluster_reread(cluster, lun, command->phase_ms, action))
+	const bool awaits_peer = has(command, JOINS) && view->seems_retired;
+	const uint64_t read_ms = command->phase_ms + (awaits_peer ? PEER_JOIN_MS : 0);
+
+	if ((has(command, FENCES) || awaits_peer) && lun->reachable) {
+		if (!cluster_has_reached(cluster, read_ms))
+			return false;
+		if (cluster_reread(cluster, lun, read_ms, action))
 			return true;
 		if (view->snapshot->read < lun->fresh_read && !has_read_expired(cluster, command))
 			return false;
@@ -388,8 +398,8 @@ static bool start_if_unused(struct dsm_cluster *cluster, struct dsm_cluster_comm
 	}
 	if (!lun->stale_user) {
 		lun->user_ms = UINT64_MAX; /* this request may be the one that detects the fence */
-		cluster->unfencing |= is_op(command, DSM_RESERVATION_UNFENCE) &&
-				      lun == cluster->arbiter;
+		if (is_op(command, DSM_RESERVATION_UNFENCE) && lun == cluster->arbiter)
+			cluster->broadcasts |= 1U << DSM_RESERVATION_UNFENCING;
 		return start(cluster, command, lun, action);
 	}
 	if (cluster->now_ms >= MAX_OF(command->phase_ms, cluster->fenced_ms) + DSM_CLUSTER_USERS_MS)

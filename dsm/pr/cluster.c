@@ -55,6 +55,21 @@ static void apply_record(struct dsm_cluster *cluster, const struct dsm_reservati
 		       record->intent == DSM_RESERVATION_REGISTERED ? record->key : 0);
 }
 
+/*
+ * Whether this node has just begun to register on an arbiter that lists only other nodes. That is
+ * never true for the first node there, so nodes that start together do not wait for each other.
+ */
+static bool is_returning(const struct dsm_cluster *cluster,
+			 const struct dsm_reservation_view *arbiter)
+{
+	const struct dsm_cluster_command *command = cluster->arbiter->command;
+
+	return cluster->membership != DSM_MEMBERSHIP_UNKNOWN &&
+	       membership_of(cluster, arbiter->record) == DSM_MEMBERSHIP_UNKNOWN && command &&
+	       !command->keeps_users && arbiter->own_registrations == 0 &&
+	       arbiter->peer_registrations > 0;
+}
+
 static void follow_arbiter(struct dsm_cluster *cluster)
 {
 	const struct dsm_reservation_snapshot *keys;
@@ -65,6 +80,8 @@ static void follow_arbiter(struct dsm_cluster *cluster)
 		return;
 	dsm_reservation_view(cluster->arbiter->pr, &view);
 	keys = view.snapshot;
+	if (is_returning(cluster, &view))
+		cluster->broadcasts |= 1U << DSM_RESERVATION_RETURNING;
 	apply_record(cluster, view.record);
 	if (keys->read == cluster->processed_read && keys->state == cluster->processed_state)
 		return;
@@ -236,9 +253,11 @@ bool dsm_cluster_next(struct dsm_cluster *cluster, uint64_t now_ms,
 		cluster_touch_all(cluster);
 	}
 	follow_arbiter(cluster);
-	if (cluster->unfencing) {
-		cluster->unfencing = false;
-		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_UNFENCING };
+	if (cluster->broadcasts != 0) {
+		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_BROADCAST,
+						       .event.kind =
+							       __builtin_ctz(cluster->broadcasts) };
+		cluster->broadcasts &= cluster->broadcasts - 1;
 		return true;
 	}
 	do {

@@ -333,6 +333,10 @@ bool reservation_is_closed(const struct dsm_reservation *pr);
 bool reservation_is_preempted(const struct dsm_reservation *pr);
 /** Discard the evidence of earlier preempts, because this node is being unfenced. */
 void reservation_on_unfencing(struct dsm_reservation *pr);
+/** Whether this member has returned to a LUN on which its cluster has no key any more. */
+bool reservation_seems_retired(const struct dsm_reservation *pr);
+/** Record if the cluster's keys were removed while this node was off. True if the record changed. */
+bool reservation_note_abandoned(struct dsm_reservation *pr);
 /** Add the nodes that have a key to the record. Returns true if it changed. */
 bool reservation_note_peers(struct dsm_reservation *pr);
 /** Whether the first reservation must wait for another node. If so, @why describes that. */

@@ -40,6 +40,44 @@ void reservation_on_unfencing(struct dsm_reservation *pr)
 		reservation_enter_waiting(pr);
 }
 
+bool dsm_reservation_update_record(struct dsm_reservation_record *record,
+				   enum dsm_reservation_event_kind kind)
+{
+	const bool returns = kind == DSM_RESERVATION_RETURNING;
+
+	if (record->intent == DSM_RESERVATION_NEW || record->use == DSM_USE_FENCE_ONLY ||
+	    record->use == DSM_USE_RETURNING || (returns && record->use == DSM_USE_PREEMPTED))
+		return false;
+	record->use = returns ? DSM_USE_RETURNING : DSM_USE_UNFENCED;
+	return true;
+}
+
+static bool lacks_cluster_keys(const struct dsm_reservation *pr)
+{
+	const struct reservation_observed *facts = &pr->observed;
+
+	return facts->keys_known && !facts->truncated &&
+	       facts->own + facts->old + facts->peers + facts->vacant == 0;
+}
+
+bool reservation_seems_retired(const struct dsm_reservation *pr)
+{
+	return pr->membership == DSM_MEMBERSHIP_MEMBER && pr->record.use == DSM_USE_RETURNING &&
+	       !pr->config->permanent && lacks_cluster_keys(pr);
+}
+
+/* A LUN that has lost its keys starts again at PRGENERATION 0. */
+bool reservation_note_abandoned(struct dsm_reservation *pr)
+{
+	if (pr->record.intent != DSM_RESERVATION_REGISTERED || !pr->record.confirmed ||
+	    !reservation_has_arbiter(pr) || !lacks_cluster_keys(pr) ||
+	    reservation_is_this_boot(pr) ||
+	    !reservation_is_before(pr->record.generation, pr->observed.generation))
+		return false;
+	pr->record_dirty |= dsm_reservation_update_record(&pr->record, DSM_RESERVATION_RETURNING);
+	return pr->record_dirty;
+}
+
 bool reservation_note_peers(struct dsm_reservation *pr)
 {
 	const struct reservation_observed *facts = &pr->observed;

@@ -151,6 +151,13 @@ bool reservation_on_new(struct dsm_reservation *pr)
 		reservation_change_record(pr);
 		return true;
 	}
+	if (reservation_seems_retired(pr) &&
+	    !(reservation_request_joins(pr) && pr->cur_request.params.revives)) {
+		reservation_enter(
+			pr, DSM_RESERVATION_STATE_UNREGISTERED,
+			"no node has a key on the LUN, so it may have been retired while this node was away");
+		return reservation_on_stable(pr);
+	}
 	if (!config->join && !reservation_request_joins(pr) && !reservation_must_rejoin(pr)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
 				  "this node has not registered its key yet");

@@ -261,7 +261,8 @@ static bool iterate(struct dsm_reservation *pr)
 		pr->pause_until_ms = pr->now_ms + BURST_DELAY_MS;
 		return false;
 	}
-	return read_next(pr) && (pr->record_dirty || reservation_note_peers(pr) || evaluate(pr));
+	return read_next(pr) && (pr->record_dirty || reservation_note_peers(pr) ||
+				 reservation_note_abandoned(pr) || evaluate(pr));
 }
 
 void reservation_next(struct dsm_reservation *pr)

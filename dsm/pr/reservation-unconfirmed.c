@@ -358,7 +358,7 @@ void reservation_set_baseline(struct dsm_reservation *pr)
 	pr->preempt_reported = false;
 	pr->restarted = false;
 	pr->signs = 0;
-	if (pr->record.use != DSM_USE_UNFENCED)
+	if (pr->record.use != DSM_USE_UNFENCED && pr->record.use != DSM_USE_RETURNING)
 		return;
 	pr->record.use = DSM_USE_CLOSED;
 	pr->record_dirty = true;

@@ -309,6 +309,10 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 			reservation_close(pr);
 		reservation_on_unfencing(pr);
 		break;
+	case DSM_RESERVATION_RETURNING:
+		if (reservation_has_arbiter(pr) && pr->record.use != DSM_USE_OPEN)
+			pr->record_dirty |= dsm_reservation_update_record(&pr->record, event->kind);
+		break;
 	case DSM_RESERVATION_CONFIG:
 		reservation_apply_membership(pr);
 		reservation_invalidate(pr);
@@ -342,6 +346,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.generation = pr->observed.generation,
 		.registrations = pr->observed.total,
 		.own_registrations = pr->observed.own,
+		.peer_registrations = pr->observed.peers,
 		.reservation_known = pr->observed.reservation_known,
 		.reservation = pr->observed.reservation,
 		.nexuses = pr->nexuses,
@@ -354,6 +359,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.awaits_open = reservation_is_closed(pr) && reservation_is_registered(pr),
 		.may_open = pr->record.use == DSM_USE_OPEN || pr->granted == DSM_NEED_OPEN,
 		.peer_key_absent = pr->cur_request.peer_key_absent,
+		.seems_retired = reservation_seems_retired(pr),
 		.kept_key = has_kept_key(pr),
 		.aptpl = reservation_uses_aptpl(pr),
 		.snapshot = &pr->snapshot,

@@ -131,7 +131,7 @@ struct dsm_cluster {
 	bool roster_dirty;
 	struct dsm_node_list listed;  /* all nodes of the cluster */
 	struct dsm_node_list awaited; /* those that a first reservation waits for */
-	bool unfencing;               /* DSM_CLUSTER_UNFENCING is due */
+	uint32_t broadcasts;          /* bit i: the event of kind i is due for all LUNs */
 	uint32_t processed_read;      /* the arbiter's snapshot that the roster reflects */
 	enum dsm_reservation_state processed_state;
 	uint32_t wanted_read;    /* the highest ->needed_read that a LUN waits for */
@@ -158,11 +158,8 @@ enum dsm_cluster_action_kind {
 	 * that the LUN is not open before you report the success.
 	 */
 	DSM_CLUSTER_MISSING,
-	/*
-	 * Send DSM_RESERVATION_UNFENCING to all state machines, and set DSM_USE_UNFENCED in the stored
-	 * records of all other LUNs.
-	 */
-	DSM_CLUSTER_UNFENCING,
+	/* Send ->event to all state machines, and dsm_reservation_update_record() all other LUNs. */
+	DSM_CLUSTER_BROADCAST,
 	DSM_CLUSTER_READ_KEYS, /* read the keys of ->lun now, and then update ->lun->plain */
 	DSM_CLUSTER_DECLARE,   /* make the plain ->lun a cluster disk, and set ->lun->pr */
 	DSM_CLUSTER_DONE,      /* ->command has finished, and the caller may free it */

@@ -95,8 +95,9 @@ struct dsm_reservation_config {
 	bool reserve;
 	/* The first reservation waits until these nodes have a key; may be NULL. Not owned. */
 	const struct dsm_node_list *awaited;
-	bool join;  /* register on a new LUN; false: wait for a JOIN request */
-	bool aptpl; /* set APTPL if supported, so that keys survive a power loss */
+	bool join;      /* register on a new LUN; false: wait for a JOIN request */
+	bool permanent; /* the configuration makes it a cluster disk, so it cannot be retired */
+	bool aptpl;     /* set APTPL if supported, so that keys survive a power loss */
 	enum dsm_reservation_abort abort;
 	enum dsm_membership membership;
 	enum dsm_reservation_role role;
@@ -140,6 +141,7 @@ enum dsm_reservation_use {
 	DSM_USE_FENCE_ONLY, /* no I/O; after the fence, the key stays if the reservation needs it */
 	DSM_USE_PREEMPTED,  /* there is evidence of a preempt: do not register before an unfence */
 	DSM_USE_UNFENCED,   /* closed; evidence of a preempt may predate the last unfence */
+	DSM_USE_RETURNING,  /* like UNFENCED, and the other nodes may have retired the LUN */
 };
 
 /** Return the bit of @node in dsm_reservation_record.seen_nodes. Several nodes share one bit. */
@@ -257,7 +259,8 @@ struct dsm_reservation_request {
 	uint64_t key;           /* for PREEMPT and FENCE; never this node's key */
 	enum scsi_pr_type type; /* RESERVE: type to use; RELEASE: required type, NONE: any */
 	bool force;             /* override a refusal; its message describes the risk */
-	/* The remaining members apply to FENCE, and are set by dsm-cluster.h. */
+	/* The remaining members are set by dsm-cluster.h. All but the first apply to FENCE. */
+	bool revives;        /* JOIN: register even if the LUN seems retired */
 	bool may_register;   /* register temporarily if this node has left the LUN */
 	bool only_if_listed; /* do nothing unless READ KEYS lists ->key */
 	bool never_hidden;   /* the LUN cannot be hiding ->key; see ->hides_aptpl_keys */
@@ -281,6 +284,7 @@ enum dsm_reservation_event_kind {
 	DSM_RESERVATION_OPEN,      /* the reply to DSM_NEED_OPEN */
 	DSM_RESERVATION_CLOSE,     /* stop I/O until the arbiter has been checked again */
 	DSM_RESERVATION_UNFENCING, /* this node is being unfenced, on all LUNs */
+	DSM_RESERVATION_RETURNING, /* it joins a cluster that has been running without it */
 	DSM_RESERVATION_CONFIG,    /* the configuration was changed in place */
 	DSM_RESERVATION_TICK,      /* the time from dsm_reservation_wake() was reached */
 };
@@ -357,6 +361,10 @@ void dsm_reservation_init(struct dsm_reservation *pr, const struct dsm_reservati
 uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 				const struct dsm_reservation_event *event);
 
+/** Apply UNFENCING or RETURNING to a LUN without a state machine. True if @record changed. */
+bool dsm_reservation_update_record(struct dsm_reservation_record *record,
+				   enum dsm_reservation_event_kind kind);
+
 /** Whether the reservation state allows I/O on this path and nexus. */
 bool dsm_reservation_allows_io(const struct dsm_reservation *pr, uint32_t path_id, uint32_t nexus);
 
@@ -397,10 +405,11 @@ struct dsm_reservation_view {
 	enum dsm_reservation_state state;
 	const char *reason; /* one phrase, or "" */
 	const struct dsm_reservation_record *record;
-	bool keys_known; /* the next three fields hold the last values read */
+	bool keys_known; /* the next four fields hold the last values read */
 	uint32_t generation;
 	uint32_t registrations; /* of all nodes */
 	uint32_t own_registrations;
+	uint32_t peer_registrations; /* of the other nodes of this cluster */
 	bool reservation_known;
 	struct scsi_pr_reservation reservation;
 	const struct dsm_reservation_nexus *nexuses;
@@ -413,6 +422,7 @@ struct dsm_reservation_view {
 	bool awaits_open;          /* registered, but the arbiter has not allowed I/O yet */
 	bool may_open;             /* open, or about to open without another OPEN event */
 	bool peer_key_absent;      /* the LUN has confirmed that it lacks the last request's key */
+	bool seems_retired;        /* it stays unregistered until a key of this cluster appears */
 	bool kept_key; /* the last read shows a registration from when the LUN was open */
 	bool aptpl;    /* the LUN preserves its keys across a restart, if ->keys_known */
 	const struct dsm_reservation_snapshot *snapshot;

@@ -166,12 +166,16 @@ static void add_reservation_problem(struct map_case *map_case)
 	};
 	enum dsm_reservation_state state;
 	const char *reason = reservation_why_denied(map_case->map, &state);
+	const char *hint =
+		map_seems_retired(map_case->map)
+			? "run `pathctl pr join MAP` if the cluster still uses the LUN; otherwise run `pathctl pr retire MAP`"
+			: hints[state];
 
 	if (state == DSM_RESERVATION_STATE_FENCED)
 		return; /* problems.c reports this once for all maps */
 	add_map_problem(map_case,
 			(struct problem_report){
-				.hint = hints[state] ?: "", .code = ENOKEY, .manual = true },
+				.hint = hint ?: "", .code = ENOKEY, .manual = true },
 			*reason ? reason : "this node is not registered on the LUN");
 }
 

@@ -387,7 +387,8 @@ static int check_retire(struct manager *manager, const struct map_record *record
 			"cannot stop managing the reservations of map %s: the option `arbiter` or `reservation` in pathd.conf "
 			"makes it a cluster disk",
 			record->stored.name);
-	if (!force && state->key != 0 && state->intent != DSM_RESERVATION_FOREIGN &&
+	if (!force && state->key != 0 && !map_seems_retired(record->map) &&
+	    state->intent != DSM_RESERVATION_FOREIGN &&
 	    state->intent != DSM_RESERVATION_DUPLICATE_ID)
 		return fault_set_cause(
 			fault, CAUSE_NEEDS_FORCE, -EBUSY,

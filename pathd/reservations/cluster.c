@@ -218,19 +218,15 @@ static void store_roster(struct cluster *cluster)
 	manager_store(cluster->manager, &put, 1, NULL, NULL, NULL);
 }
 
-static void on_unfencing(struct cluster *cluster)
+static void broadcast(struct cluster *cluster, const struct dsm_reservation_event *event)
 {
 	struct map_record *record;
 
 	list_for_each(record, &cluster->manager->maps->records, node) {
-		if (record->map && record->map->reservation) {
-			feed(record->map->reservation,
-			     &(struct dsm_reservation_event){ .kind = DSM_RESERVATION_UNFENCING });
-		} else if (record->reservation.intent != DSM_RESERVATION_NEW &&
-			   record->reservation.use != DSM_USE_FENCE_ONLY) {
-			record->reservation.use = DSM_USE_UNFENCED;
+		if (record->map && record->map->reservation)
+			feed(record->map->reservation, event);
+		else if (dsm_reservation_update_record(&record->reservation, event->kind))
 			disk_store(cluster->manager, record, NULL);
-		}
 	}
 }
 
@@ -266,8 +262,8 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 	case DSM_CLUSTER_DECLARE:
 		on_plain_lun(cluster, action);
 		break;
-	case DSM_CLUSTER_UNFENCING:
-		on_unfencing(cluster);
+	case DSM_CLUSTER_BROADCAST:
+		broadcast(cluster, &action->event);
 		break;
 	case DSM_CLUSTER_RESULT:
 	case DSM_CLUSTER_REFUSED:

@@ -21,6 +21,15 @@ bool reservation_is_fenced(const struct reservation *reservation)
 	return view.state == DSM_RESERVATION_STATE_FENCED;
 }
 
+bool map_seems_retired(const struct map *map)
+{
+	struct dsm_reservation_view view = { 0 };
+
+	if (map && map->reservation)
+		dsm_reservation_view(map->reservation->pr, &view);
+	return view.seems_retired;
+}
+
 const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state)
 {
 	struct dsm_reservation_view view;

@@ -88,6 +88,8 @@ void map_destroy(struct map *map);
 bool reservation_is_fenced(const struct reservation *reservation);
 /** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
 const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state);
+/** Returns whether the other nodes may have retired @map while this node was absent. NULL: false */
+bool map_seems_retired(const struct map *map);
 /** Returns whether any map has yet to determine if its reservation allows I/O. */
 bool reservations_pending(const struct manager *manager);
 /** Returns the record of the fence that a peer has applied to this node, or NULL. */

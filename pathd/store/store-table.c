@@ -353,7 +353,7 @@ const struct store_table store_reservations = {
 		NUMBER("unconfirmed", store_reservation, record.unconfirmed, UINT32_MAX),
 		NUMBER("confirmed_offset", store_reservation, record.confirmed_offset, UINT32_MAX),
 		OF(STORE_KEY, "earlier_port", store_reservation, record.earlier_port),
-		NUMBER("use", store_reservation, record.use, DSM_USE_UNFENCED),
+		NUMBER("use", store_reservation, record.use, DSM_USE_RETURNING),
 		OF(STORE_BYTES, "gateways", store_reservation, record.gateways),
 		NUMBER("mode", store_reservation, mode, STORE_DISK_RETIRED),
 		FLAG("reserves", store_reservation, record.reserves),

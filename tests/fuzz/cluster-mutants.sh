@@ -107,4 +107,8 @@ mutant "the reservation ends with the fence on a LUN that the node has left" res
 	'if (upholds_fence(pr))' 'if (false)'
 mutant "an unfence readmits users without a new read of the keys" cluster \
 	'view.snapshot->read >= lun->fresh_read && ' ''
+mutant "a returning node revives a retired LUN" cluster \
+	'if (is_returning(cluster, &view))' 'if (false)'
+mutant "nodes that start together wait for each other" cluster \
+	'arbiter->peer_registrations > 0' 'true'
 exit $failed

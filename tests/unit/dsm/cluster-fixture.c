@@ -439,16 +439,15 @@ static void update_config(struct world *world, size_t node, size_t lun)
 	feed_kind(world, node, lun, DSM_RESERVATION_CONFIG);
 }
 
-static void on_unfencing(struct world *world, size_t node)
+static void broadcast(struct world *world, size_t node, enum dsm_reservation_event_kind kind)
 {
 	for (size_t lun = 0; lun < LUNS; lun++) {
 		struct host_lun *own = &world->hosts[node].luns[lun];
 
 		if (own->dsm.pr)
-			feed_kind(world, node, lun, DSM_RESERVATION_UNFENCING);
-		else if (own->disk.intent != DSM_RESERVATION_NEW &&
-			 own->disk.use != DSM_USE_FENCE_ONLY)
-			own->disk.use = DSM_USE_UNFENCED;
+			feed_kind(world, node, lun, kind);
+		else
+			dsm_reservation_update_record(&own->disk, kind);
 	}
 }
 
@@ -534,8 +533,8 @@ static void run_cluster(struct world *world, size_t node)
 			host_declare(world, node, lun);
 		else if (action.kind == DSM_CLUSTER_FIND_USER)
 			find_user(host, lun, action.command);
-		else if (action.kind == DSM_CLUSTER_UNFENCING)
-			on_unfencing(world, node);
+		else if (action.kind == DSM_CLUSTER_BROADCAST)
+			broadcast(world, node, action.event.kind);
 		else if (action.kind == DSM_CLUSTER_MISSING)
 			on_missing(&host->luns[lun], action.command);
 		else if (action.kind == DSM_CLUSTER_DONE)

@@ -637,7 +637,8 @@ void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster
 		on_request(world, node, lun);
 	if (action->kind == DSM_CLUSTER_FEED && action->event.kind == DSM_RESERVATION_OPEN)
 		on_open(host, own);
-	if (action->kind == DSM_CLUSTER_UNFENCING)
+	if (action->kind == DSM_CLUSTER_BROADCAST &&
+	    action->event.kind == DSM_RESERVATION_UNFENCING)
 		on_unfencing(host);
 	if (action->kind == DSM_CLUSTER_MISSING && !own->dsm.optional)
 		on_absent_skipped(world, node, lun, command);

@@ -292,6 +292,9 @@ static void recover(struct world *world)
 		if (world->hosts[node].luns[SPARE].plain ||
 		    (world->stray_key && !uses_all_paths(world, node, SPARE)))
 			finishes(world, add_disk(world, node));
+	for (size_t i = 0; i < NODES * LUNS; i++)
+		if (host_record(&world->hosts[i / LUNS], i % LUNS)->use == DSM_USE_RETURNING)
+			finishes(world, submit(world, i / LUNS, DSM_RESERVATION_JOIN, i % LUNS));
 	if (world->diskless)
 		reserve_arbiter(world);
 	world_run(world, 2000);
@@ -351,6 +354,52 @@ static void drill_attach_while_fenced(struct world *world, size_t node, size_t v
 	finishes(world, submit(world, node, DSM_RESERVATION_JOIN, ARBITER + 1));
 	expect(world, node, uses_all_paths(world, node, ARBITER + 1),
 	       "4: a fenced node keeps a new cluster disk closed");
+}
+
+static void drill_retired_lun(struct world *world, size_t node, size_t victim)
+{
+	const struct sim_lun *table = world_table(world, SPARE, 0);
+
+	host_power_off(world, victim);
+	finishes(world, fence(world, node, victim, ALL_LUNS));
+	for (size_t each = 0; each < NODES; each++)
+		finishes(world, submit(world, each, DSM_RESERVATION_LEAVE, SPARE));
+	if (world_choose(world, 2))
+		array_restart(world, array_of(SPARE));
+	if (table->registration_count > 0)
+		return;
+	for (int boots = 0; boots < 2; boots++) {
+		host_start(world, victim);
+		world_run(world, 1U << world_choose(world, 12));
+		expect(world, victim,
+		       finishes(world, submit(world, victim, DSM_RESERVATION_UNFENCE, ALL_LUNS)),
+		       "4: a retired LUN fails an unfence");
+		world_run(world, 1000);
+		expect(world, victim, table->registration_count == 0,
+		       "4: a returning node revives a retired LUN");
+		host_power_off(world, victim);
+	}
+}
+
+/* All nodes return at about the same time after a power failure. */
+static void drill_cold_start(struct world *world, size_t node, size_t other)
+{
+	bool shared = true;
+
+	for (size_t each = 0; each < NODES; each++) {
+		host_power_off(world, each);
+		shared &= world->hosts[each].luns[MIRROR].attached;
+	}
+	for (size_t array = 0; array < ARRAYS; array++)
+		array_restart(world, array);
+	for (size_t each = 0; each < NODES; each++) {
+		host_start(world, each);
+		submit(world, each, DSM_RESERVATION_UNFENCE, ALL_LUNS);
+		world_run(world, world_choose(world, 30));
+	}
+	world_run(world, 3000);
+	expect(world, node, !shared || uses_all_paths(world, node, MIRROR),
+	       "4: nodes that start together wait for each other");
 }
 
 static void drill_race(struct world *world, size_t node, size_t victim)
@@ -444,6 +493,8 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 		drill_survivors_reboot,
 		drill_fence_after_restart,
 		drill_attach_while_fenced,
+		drill_retired_lun,
+		drill_cold_start,
 	};
 	size_t node;
 

@@ -840,6 +840,23 @@ static void fence_that_fails_on_the_arbiter_still_removes_other_keys(void **stat
 	assert_int_equal(registrations(1, 2) + registrations(2, 2), 0);
 }
 
+static void rebooted_member_stays_off_a_cleared_lun_until_a_key_appears(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_AUTO;
+	assert_int_equal(sim_lun_pr_out(&reserve->luns[1], peers[1], SCSI_PR_CLEAR,
+					SCSI_PR_TYPE_NONE, fixture_node_key(2), 0),
+			 0);
+	fixture_restart_changed(reserve->fixture, REBOOT);
+	log_in_again();
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	assert_int_equal(registrations(1, 1) + paths_of(1), 0);
+	fixture_peer(reserve, 1, fixture_node_key(2));
+	fixture_run(reserve->fixture, all_are_joined);
+}
+
 /* ---- reservation = scsi2 ---- */
 
 #define RESERVE_6 0x16
@@ -936,6 +953,7 @@ int main(void)
 		ROW(fence_waits_2_s_for_a_plain_lun),
 		ROW(retired_lun_with_the_victims_key_is_fenced_or_fails_the_fence),
 		ROW(fence_that_fails_on_the_arbiter_still_removes_other_keys),
+		ROW(rebooted_member_stays_off_a_cleared_lun_until_a_key_appears),
 		ROW(scsi2_reservations_work_but_provide_no_arbiter),
 	};
 
