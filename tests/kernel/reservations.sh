@@ -7,10 +7,11 @@
 #   attach [LOGIN-OPTION…]      logs in persistently to all portals of the target
 #   on NAME COMMAND…            runs COMMAND against that node's daemon; node a is the default
 #   find_map_of DISK PATHS      sets $map to the map of DISK, and checks its number of active paths
+#   join_disk DISK              makes DISK a cluster disk
 #   generation [DISK]           prints PRGENERATION, as reported by the target
 #   registrations NAME [DISK]   prints the number of a node's registrations, as reported by the target
 # If $arbiter is set, it is the name of the disk that the nodes use as their arbiter.
-# Every LUN is a cluster disk, unless $reservation is "auto".
+# With reservation=yes, every LUN is a cluster disk.
 
 . "$PATHD_SOURCE/tests/lib/reservations.sh"
 load_modules sg
@@ -23,7 +24,7 @@ node_conf() { # NAME ID [LINE…]
 	name = iqn.2026-01.org.example:$node
 	[map]
 	policy = round-robin
-	reservation = ${reservation:-yes}
+	${reservation:+reservation = $reservation}
 	[claim]
 	transports = iscsi
 	[reservation]
@@ -61,6 +62,7 @@ find_map_of() { # DISK PATHS: sets $map, and succeeds if it has that many active
 	map=$(ctl map list --json | jq -r ".maps[] | select(.serial == \"serial-$1\") | .name")
 	has_active "$map" "$2" && [ -b "/dev/mapper/$map" ]
 }
+join_disk() { check "$1 becomes a cluster disk" wait_until 20 pr join "$(lio_wwid "$1")" || exit; } # DISK
 generation() { # [DISK]
 	local value
 	read -r value <"$lio/core/fileio_0/${1:-one}/pr/res_pr_generation"

@@ -58,6 +58,14 @@ reaches() { # NODE STATE LUN…: waits for that state
 	on "$1" ctl pr status --json | jq -r '.reservations[] | "\(.wwid[-2:]): \(.state) (\(.reason))"'
 	return 1
 }
+has_map() { [ -n "$(map_of "$1" "$2")" ]; } # NODE LUN
+join_luns() { # NODE LUN…: makes them cluster disks
+	local lun
+	for lun in "${@:2}"; do
+		wait_until 3 has_map "$1" "$lun"
+		check "LUN $lun becomes a cluster disk" on "$1" pr join "$(map_of "$1" "$lun")" || exit
+	done
+}
 # Prints the IDs of the nodes that are registered on a reserved LUN, as NODE has last read them.
 nodes_on() { lun_query "$1" "$2" 'select(.type | test("exclusive")) | [.keys[].node] | sort | join(" ")'; } # NODE LUN
 has_nodes() { [ "$(nodes_on "$1" "$2")" = "$3" ]; } # NODE LUN IDS

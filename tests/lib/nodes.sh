@@ -3,7 +3,7 @@
 # Needs daemon.sh, targets.sh and reservations.sh.
 
 # LINEs go into [reservation]. $cluster overrides the cluster ID, and $arbiter is the WWID of the arbiter.
-# Every LUN is a cluster disk, unless $reservation is "auto".
+# With reservation=yes, every LUN is a cluster disk.
 start_node() { # NAME ID [LINE…]
 	local node=$1 id=$2
 	shift 2
@@ -12,7 +12,7 @@ start_node() { # NAME ID [LINE…]
 	[initiator]
 	name = iqn.2026-01.org.example:$node
 	[map]
-	reservation = ${reservation:-yes}
+	${reservation:+reservation = $reservation}
 	[reservation]
 	use = yes
 	cluster-id = ${cluster:-aabbccccbbaa}

@@ -3,6 +3,7 @@
 # The arbiter becomes unreachable or loses its keys. That fences no node, and readmits no fenced node.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/fencing.sh"
+reservation=yes # a new LUN must wait for the arbiter
 
 start_array one 2 1
 start_array two 1 2

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/reservations.sh"
 . "$(dirname "$0")/../lib/nodes.sh"
+reservation=yes # each node tries to join at its login
 needs tgtd tgtadm jq python3 qemu-io
 
 writes() { timeout 60 qemu-io -f raw -c "write 0 4k" "$(uri "$map")"; }

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/fencing.sh"
 needs_reboots
-reservation=auto
 
 is_reserved() { lun_query "$1" "$2" .type | grep -q exclusive; } # NODE LUN
 uncovered() { on "$1" pr status --json | jq -r '[.reservations[] | select(.covered | not) | .wwid[-2:]] | sort | join(" ")'; }

@@ -17,6 +17,7 @@ node_log_in a two "${proxy_ports[0]}"
 node_log_in b one
 node_log_in b two "${proxy_ports[1]}"
 luns=(11 12 21)
+join_luns a 12 21
 for node in a b; do
 	check "node $node joins" reaches $node joined "${luns[@]}" || exit
 done
@@ -58,6 +59,7 @@ kill -STOP "$pid_a" "$pid_b" # the nodes must not see the LUN before its serial 
 tgt_lun 1 3 "$work/one-3" 512 13
 kill -CONT "$pid_a" "$pid_b"
 luns+=(13)
+join_luns a 13
 check "new LUN: node a joins it" reaches a joined 13
 check "new LUN: node b is fenced on it" reaches b fenced 13
 cannot_write "new LUN: node b cannot write" b 13

@@ -4,6 +4,7 @@
 # because a second gateway has its own keys. It succeeds once the cause is removed.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/fencing.sh"
+reservation=yes # the nodes cannot see each other's keys
 
 # ---- the node list gives node b the ID 2, but it registers as node 4 ----
 

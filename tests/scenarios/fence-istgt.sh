@@ -13,6 +13,7 @@ is_joined() { ctl pr status --json | jq -e '.reservations[0].state == "joined"';
 for node in a b; do
 	check "node $node discovers the target" on $node ctl portal add "127.0.0.1:${istgt_ports[0]}"
 	check "node $node logs in" on $node ctl login "$istgt_iqn"
+	[ $node != a ] || check "the LUN becomes a cluster disk" on a pr join "$(on a maps)"
 	check "node $node joins" on $node wait_until 10 is_joined
 done
 map=$(on a maps)

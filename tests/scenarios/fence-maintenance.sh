@@ -15,6 +15,7 @@ start_node a 1
 start_node c 3
 for node in b a c; do
 	if [ $node = a ]; then node_log_in a one "${proxy_ports[0]}"; else node_log_in $node one; fi
+	[ $node != b ] || join_luns b 12 13 14
 	check "node $node joins" reaches $node joined "${luns[@]}" || exit
 done
 # Prints the registered nodes, once for all LUNs that agree.

@@ -4,6 +4,7 @@
 # spare host may have taken over a node ID. The target is tgt, which has no READ FULL STATUS.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/fencing.sh"
+reservation=yes # the nodes also try to join another cluster's LUN
 needs_reboots
 
 # ---- a node that has another cluster's key ----

@@ -19,6 +19,7 @@ node_log_in a one
 node_log_in a two "${proxy_ports[0]}"
 node_log_in b two
 node_log_in b one "${proxy_ports[1]}"
+join_luns a 11 21
 for node in a b; do
 	check "node $node joins" reaches $node joined 11 21 || exit
 done

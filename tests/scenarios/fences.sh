@@ -4,6 +4,7 @@
 # LUN loses its registrations after the fence.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/fencing.sh"
+reservation=yes # the nodes also try to join another cluster's LUN
 
 start_array gone 1 1
 start_array used 1 2

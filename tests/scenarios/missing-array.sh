@@ -14,6 +14,7 @@ for node in a b c; do
 	start_node $node $((++id)) 'optional-for-fencing = iqn.2026-01.org.example:mirror'
 	on $node log_in_to required
 	on $node log_in_to mirror
+	[ $node != a ] || join_luns a f2 11
 	check "node $node joins all LUNs" reaches $node joined f1 f2 11
 done
 

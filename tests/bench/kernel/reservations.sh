@@ -4,6 +4,7 @@
 # Usage: reservations.sh LUNS     the number of LIO LUNs; each has four paths and is reserved by another node
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 . "$kernel_lib/reservations.sh"
+reservation=yes # the nodes join at their login
 lun_count=$1 paths=$(($1 * 4))
 key=aabbccccbbaa0001 fenced_key=aabbccccbbaa0002
 

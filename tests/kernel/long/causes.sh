@@ -199,7 +199,7 @@ row two "interface i2 no-carrier continues 12, portal 10.0.1.3 connection-refuse
 
 if is_selected fence; then
 	. "$kernel_lib/reservations.sh"
-	arbiter=a0
+	arbiter=a0 reservation=yes
 	reset_host && start_a && start_node b 2
 	check "both nodes log in" eval 'log_in_to_all && on b log_in_to_all' || exit
 	check "node a joins" become ""

@@ -4,6 +4,7 @@
 # with the same number belong to one test case.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
+reservation=yes # the nodes join at their login
 
 traffic_iops=20
 network 2

@@ -18,6 +18,7 @@ start_a '[map]' 'no-path = queue' 'marginal-failures = 0'
 log_in_at "$iqn-quorum" 1
 log_in_at "$iqn" 2
 log_in_at "$iqn" 3
+join_disk one
 check "the data LUN has a map with two paths" wait_until 10 find_map_of one 2 || exit
 equals "APTPL is active on the arbiter" \
 	"$(<"$lio/core/fileio_0/quorum/pr/res_aptpl_active")" "APTPL Bit Status: Activated"

@@ -12,6 +12,7 @@ lio_disk one 64
 lio_target "$iqn" 2 one
 start_a
 attach
+join_disk one
 check "a map with two paths is created" wait_map 2 60 || exit
 start_node b 2 'reserve = no'
 on b attach

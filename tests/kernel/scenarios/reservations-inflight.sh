@@ -4,6 +4,7 @@
 # has completed. The LUN is backed by a device that can be suspended.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
+reservation=yes # the nodes join at their login
 
 network 2
 start_udev

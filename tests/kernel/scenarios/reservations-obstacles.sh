@@ -5,6 +5,7 @@
 # Checks with the same number belong to one test case.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
+reservation=yes # the nodes join at their login
 
 network 2
 start_udev

@@ -23,7 +23,6 @@ other_pr() { # DISK OPTION…
 	sg_persist -n --out "${@:2}" "${other[$1]}"
 }
 key_a=0xaabbccccbbaa0001 key_b=0xaabbccccbbaa0002
-reservation=auto
 
 network 2
 start_udev

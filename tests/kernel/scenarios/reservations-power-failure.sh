@@ -59,6 +59,7 @@ start_node b 2
 start_node c 3
 for node in b c; do
 	on $node attach
+	[ $node != b ] || on b join_disk one
 	check "node $node joins" on $node wait_until 20 has_states joined joined || exit
 done
 check "monitor succeeds" on b agent monitor

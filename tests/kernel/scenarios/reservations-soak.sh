@@ -21,6 +21,7 @@ lio_target "$iqn" 2 one quorum
 medium=$(cat "$work/one.loop")
 start_a
 attach
+join_disk one
 check "the data LUN has a map with two paths" wait_until 60 find_map_of one 2 || exit
 start_node b 2
 on b attach

@@ -16,6 +16,7 @@ has_states() { ctl pr status --json | jq -e "[.reservations[].state] == [\"$1\",
 is_refused() { fails_with "the unfence is refused for $1" "fenced-map-in-use:$2.*reboot" pr unfence --all "${@:3}"; }
 start_a
 attach
+join_disk one
 check "node a has its map" wait_until 20 find_map_of one 2 || exit
 start_node b 2
 on b attach
