@@ -52,6 +52,16 @@ start_node() { # NAME ID [LINE…]
 	eval "pid_$node=\$spawned"
 	on "$node" wait_until 60 ctl status || not_ok "node $node starts" "$(tail -1 "$work/$node.log")"
 }
+boot_node() { # NODE: starts a stopped engine node as after a reboot
+	local directory=$work/$1
+	rm -rf "$directory/run"
+	cat /proc/sys/kernel/random/uuid >"$directory/boot_id"
+	spawn "$1.log" unshare --mount sh -c 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"' \
+		"$directory/boot_id" "$scenario_build/pathd/pathd" --plane engine --config "$directory/pathd.conf" \
+		--run-dir "$directory/run" --state-dir "$directory/state"
+	printf -v "pid_$1" %s "$spawned"
+	check "node $1 boots" on "$1" wait_until 60 ctl status || exit
+}
 end_node() { # NAME [SIGNAL]
 	local pid="pid_$1"
 	kill "-${2:-TERM}" "${!pid}"

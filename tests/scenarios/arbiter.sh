@@ -80,6 +80,51 @@ check "keys lost: node a reopens the LUN" reaches a joined 11 12 21
 equals "keys lost: the former member has returned" "$(on a problem_count former-member)" 0
 equals "keys lost: no node was fenced" "$(on a event_count node-fenced) $(on b event_count node-fenced)" "0 0"
 
+# ---- the arbiter loses its keys while maps are in use ----
+
+has_client() { [ "$(on "$1" map_field "$(map_of "$1" "$2")" stats.clients)" -gt 0 ]; } # NODE LUN
+start_user() { # NODE LUN: sets $spawned
+	spawn user.log qemu-io -f raw -c "sleep 600000" "$(on "$1" uri "$(map_of "$1" "$2")")"
+	wait_until 3 has_client "$@"
+}
+watchdog() { # NODE
+	PATHD_SOCKET=$work/$1/run/pathd.sock PATH=$scenario_build/tools:$PATH sh "$(dirname "$0")/../../tools/cluster/watchdog/pathd_check"
+}
+start_user a 21
+user_a=$spawned
+start_user b 12
+user_b=$spawned
+restart_array one 2 1
+check "in use: node a detects the lost keys" reaches a lost 11 12
+check "in use: status on node b names the remedy" on b wait_until 3 has_problem possibly-fenced "reboot.*pr unfence"
+exits "in use: the watchdog restarts node b" 128 watchdog b
+exits "in use: it spares node a, whose LUN has kept its key" 0 watchdog a
+proxy p2 down >/dev/null
+proxy p3 down >/dev/null
+fails_with "in use: an unreadable LUN prevents the unfence" fenced-map-in-use on a pr unfence --all
+proxy all pass >/dev/null
+wait_until 3 has_sessions a 4
+check "in use: node a is unfenced when the LUN shows its key" on a pr unfence "$(map_of a 11)"
+check "in use: node b is unfenced with --keep-users" on b pr unfence --all --keep-users
+exits "in use: the watchdog then spares node b" 0 watchdog b
+check "in use: node a joins all LUNs" reaches a joined 11 12 21
+end_spawned "$user_a" KILL
+
+restart_array one 2 1
+for node in a b; do
+	check "takeover: node $node detects the lost keys" reaches $node lost 11 12
+done
+spawn held.log qemu-io -f raw -c "write -P 255 8k 4k" "$(on b uri "$(map_of b 12)")"
+check "takeover: node b holds a write" wait_until 3 eval '[ "$(on b map_field "$(map_of b 12)" stats.queued)" -gt 0 ]'
+end_spawned "$spawned" KILL
+check "takeover: node a is unfenced" agent a on a
+check "takeover: node a fences node b" agent a off b
+refused "takeover: the agent does not readmit the old user" "still in use" 1 agent b on b
+equals "takeover: only node a is registered" "$(reread_nodes_on a 12)" 1
+end_spawned "$user_b" KILL
+check "takeover: node b is unfenced without that user" wait_until 6 agent b on b
+intact check "takeover: the held write has not reached the LUN" lun_io b 12 "read -P 0 8k 4k"
+
 # ---- the arbiter loses its keys before a fenced node has detected the fence ----
 
 proxy p1 down >/dev/null

@@ -35,6 +35,8 @@ set_arbiter a "$arbiter"
 check "naming the arbiter makes it a cluster disk" reaches a joined 11
 exits "pr join makes a LUN a cluster disk" 0 on a pr join "$(map_of a 12)"
 check "the agent unfences node a" agent a on a
+check "status names the awaited node" on a has_problem reservation-pending "node 2"
+refused "pr join warns about it" "warning: .*node 2" 0 on a pr join "$(map_of a 12)"
 exits "pr reserve waits for node b" 1 on a pr reserve "$(map_of a 12)"
 for lun in 11 12; do
 	check "node a writes to LUN $lun" writes a $lun
@@ -103,4 +105,36 @@ check "node a removes the map of the data LUN" wait_until 10 lacks_map a 12
 refused "a missing LUN that node b has used fails its fence" "pathctl pr retire" 1 agent a off b
 check "node a retires the missing LUN" on a pr retire "$data" --force
 check "the fence then succeeds" agent a off b
-end_nodes a b
+
+# ---- a disk is added while node b is fenced, member c lacks the LUN, and node d has no storage ----
+
+printf '3 c\n4 d\n' >>"$work/a/nodes"
+on a ctl reload >/dev/null
+start_array three 1 3
+start_node c 3
+node_log_in c one
+check "added: node c is a member" reaches c joined 11
+node_log_in a three
+join_luns a 31
+check "added: node a keeps writing" writes a 31
+check "added: only node c is awaited" on a has_problem reservation-pending "node 3 has"
+node_log_in c three
+check "added: the LUN is reserved when node c has joined" wait_until 3 has_nodes a 31 "1 3"
+
+# ---- that disk is retired while node c is away ----
+
+end_node c KILL
+check "retired: node c is fenced" agent a off c
+data=$(map_of a 31)
+check "retired: node a leaves the LUN" on a pr leave "$data"
+check "retired: node a retires it" on a pr retire "$data"
+boot_node c
+check "retired: node c waits for an unfence" reaches c unregistered 11 31
+check "retired: the unfence succeeds" agent c on c
+check "retired: monitor succeeds" agent c monitor
+equals "retired: node c has not registered" "$(lun_query c 31 '.keys | length')" 0
+check "retired: a host without a key writes" writes a 31
+cannot_write "retired: node c keeps the LUN closed" c 31
+check_json "retired: status names both commands" 0 'any(.problems[]; .hint | test("pr join.*pr retire"))' on c ctl status
+check "retired: node c retires it too" on c pr retire "$(map_of c 31)"
+end_nodes a b c

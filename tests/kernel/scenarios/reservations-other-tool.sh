@@ -28,9 +28,10 @@ network 2
 start_udev
 lio_disk quorum 4
 lio_disk one 64
-lio_target "$iqn" 2 quorum one
+lio_disk added 8
+lio_target "$iqn" 2 quorum one added
 arbiter=quorum
-check "node b reaches the LUNs" other_host quorum one || exit
+check "node b reaches the LUNs" other_host quorum one added || exit
 for disk in quorum one; do
 	check "node b registers on $disk" other_pr $disk -I -S $key_b
 	check "node b reserves $disk" other_pr $disk -R -K $key_b -T 5
@@ -59,3 +60,30 @@ settle
 exits "an unfence succeeds" 0 pr unfence --all
 check "both paths are active again" wait_until 10 has_active "$map" 2
 check "node a writes again" write
+
+# ---- a new cluster disk still has a key of a previous fence agent ----
+
+check "a stray key is registered" other_pr added -I -S 0x14080002
+start_node c 3 'check-interval = 1min'
+on c attach
+check "node c joins the data LUN" wait_until 20 has_registrations c 2
+check "the new LUN has a map" wait_until 20 find_map_of added 2 || exit
+exits "the stray key prevents a join" 6 pr join "$map"
+check "node a joins by force" pr join "$map" --force
+check "node a writes to the new disk" write
+kill -STOP "$pathd_pid"
+check "node c fences node a" on c pr fence 1 --all
+fatal_on_success refused "the fence covers the new disk" "rror|exchange" 1 write
+
+# ---- the survivor reboots while node a still hangs ----
+
+check "the stray key is removed" other_pr added -I -S 0
+end_node c
+boot_node c
+is_waiting() { pr status --json | jq -e '[.reservations[].state] == ["unregistered", "unregistered", "unregistered"]'; }
+check "node c waits for an unfence" on c wait_until 20 is_waiting
+on c pr verify --all >/dev/null 2>&1
+equals "node c has kept the last keys" "$(registrations c added)" 2
+fatal_on_success refused "node a still cannot write" "rror|exchange" 1 write
+kill -CONT "$pathd_pid"
+end_node c

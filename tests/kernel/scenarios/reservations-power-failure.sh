@@ -41,16 +41,6 @@ array_stop() {
 	done
 	lio_end
 }
-boot_node() { # NODE: starts a stopped engine node as after a reboot
-	local directory=$work/$1
-	rm -rf "$directory/run"
-	cat /proc/sys/kernel/random/uuid >"$directory/boot_id"
-	spawn "$1.log" unshare --mount sh -c 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"' \
-		"$directory/boot_id" "$scenario_build/pathd/pathd" --plane engine --config "$directory/pathd.conf" \
-		--run-dir "$directory/run" --state-dir "$directory/state"
-	printf -v "pid_$1" %s "$spawned"
-	check "node $1 boots" on "$1" wait_until 60 ctl status || exit
-}
 
 network 2
 array_start quorum one

@@ -29,7 +29,7 @@ check "a volume is mounted" eval 'mkfs.ext4 -q /dev/mapper/files && mount /dev/m
 check "an unfence without a fence succeeds" pr unfence --all
 check "node a is fenced" on b pr fence 1 --all
 is_refused "a mounted volume" "files is mounted at /mnt/data"
-is_refused "a mounted volume, with --force" /mnt/data --force
+is_refused "a mounted volume, with --force and --keep-users" /mnt/data --force --keep-users
 equals "node a has no key" "$(registrations a quorum) $(registrations a)" "0 0"
 umount /mnt/data
 check "unopened linear and striped volumes allow the unfence" pr unfence --all
