@@ -274,7 +274,7 @@ static const struct verb verbs[] = {
 	  run_retire },
 	{ "reserve", "MAP|--all", 0, 1, "Reserve the LUN for all registered nodes",
 	  "Without --force, the first reservation of a LUN fails until every node in the cluster's "
-	  "node list has registered a key or is fenced.",
+	  "node list has registered a key or is fenced. Once the arbiter LUN is reserved, nodes that were never members are ignored.",
 	  reserve_options, run_with_type },
 	{ "release", "MAP|--all", 0, 1, "Release the reservation; keys stay registered", NULL,
 	  release_options, run_with_type },
