@@ -145,6 +145,11 @@ uint32_t dsm_drain_lun_remaining_ms(const struct dsm_drain_lun *lun,
 					  : left_of(remaining_ms, now_ms - lun->tick_ms);
 }
 
+uint64_t dsm_drain_lun_waited_ms(const struct dsm_drain_lun *lun, uint64_t now_ms)
+{
+	return MAX_OF(now_ms - lun->since_ms, now_ms - lun->lost_ms + lun->silent_ms);
+}
+
 uint64_t dsm_drain_lun_wake_ms(const struct dsm_drain_lun *lun,
 			       const struct dsm_drain_limits *limits)
 {

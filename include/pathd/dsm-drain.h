@@ -169,3 +169,6 @@ uint32_t dsm_drain_lun_remaining_ms(const struct dsm_drain_lun *lun,
 /** Returns when the next DSM_DRAIN_TICK is due. An earlier one does no harm. */
 uint64_t dsm_drain_lun_wake_ms(const struct dsm_drain_lun *lun,
 			       const struct dsm_drain_limits *limits);
+
+/** Returns how long the writes have waited at @now_ms, including the silence before the failure. */
+uint64_t dsm_drain_lun_waited_ms(const struct dsm_drain_lun *lun, uint64_t now_ms);

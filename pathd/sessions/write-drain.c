@@ -326,7 +326,8 @@ static void warn_timed_out(const struct write_drain *drain, const struct dsm_dra
 		option = "";
 	}
 	snprintf(text, sizeof(text), "after %llu ms, %s%s",
-		 (unsigned long long)(manager_now_ms(drain->manager) - lun->since_ms), why, option);
+		 (unsigned long long)dsm_drain_lun_waited_ms(lun, manager_now_ms(drain->manager)),
+		 why, option);
 	warn_unconfirmed(drain, maps, text);
 }
 

@@ -243,6 +243,9 @@ static int adopt_running(struct netlink_session *session, struct netlink_session
 	if (job->fd >= 0)
 		connection_prepare(job->fd, &config->timers);
 	parameters_add_timers(&job->batch, session->sid, &config->timers);
+	session->lacks_pings = found->details.lacks_pings;
+	if (!session->lacks_pings)
+		parameters_add_pings(&job->batch, session->sid, &config->timers);
 	job_submit(job);
 	return 0;
 }

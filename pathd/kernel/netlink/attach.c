@@ -52,6 +52,8 @@ void netlink_session_set_kernel_timers(struct netlink_session *session)
 	if (!job)
 		return;
 	parameters_add_timers(&job->batch, session->sid, &timers);
+	if (!session->lacks_pings)
+		parameters_add_pings(&job->batch, session->sid, &timers);
 	job_submit(job);
 }
 
@@ -185,6 +187,10 @@ static void on_started(struct netlink_session *session, struct netlink_session_j
 		netlink_session_report_down(session, PLANE_DOWN_RESET, &job->fault);
 		return;
 	}
+	session->lacks_pings = false;
+	session->hold_in_sysfs = job->hold_in_sysfs;
+	if (session->hold_s != job->hold_s)
+		hold_apply(session, false);
 	closep(&session->fd);
 	session->fd = take_fd(&job->fd);
 	session->interface = job->interface;
@@ -260,6 +266,7 @@ static int attach_first(struct netlink_sessions *all, const struct plane_session
 	parameters_add_names(&job->batch, 0, config->names, negotiated);
 	netlink_set_number(&job->batch, 0, NETLINK_RECOVERY_TIMEOUT, 0);
 	parameters_add_timers(&job->batch, 0, &config->timers);
+	parameters_add_pings(&job->batch, 0, &config->timers);
 	parameters_add_negotiated(&job->batch, 0, negotiated);
 	netlink_start(&job->batch, 0);
 	job_submit(job);
@@ -288,6 +295,7 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 	parameters_add_names(&job->batch, session->sid, config->names, negotiated);
 	netlink_set_number(&job->batch, session->sid, NETLINK_RECOVERY_TIMEOUT, session->hold_s);
 	parameters_add_timers(&job->batch, session->sid, &config->timers);
+	parameters_add_pings(&job->batch, session->sid, &config->timers);
 	parameters_add_negotiated(&job->batch, session->sid, negotiated);
 	netlink_start(&job->batch, session->sid);
 	job_submit(job);

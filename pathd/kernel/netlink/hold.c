@@ -91,10 +91,12 @@ static void run_restart_timer(struct netlink_session_job *job)
 	flush_batch(job);
 }
 
-void hold_restore(const struct netlink_session_job *job)
+void hold_restore(struct netlink_session_job *job)
 {
-	if (is_overridden(job))
-		sysfs_write_recovery_timeout(job->sid, job->foreign_hold_s ?: job->hold_s);
+	if (!is_overridden(job))
+		return;
+	job->hold_in_sysfs = job->foreign_hold_s == 0;
+	sysfs_write_recovery_timeout(job->sid, job->foreign_hold_s ?: job->hold_s);
 }
 
 void hold_read_foreign(struct netlink_session *session)
@@ -133,6 +135,8 @@ static void set_recovery_timeout(struct netlink_session *session, uint32_t hold_
 	if (now) {
 		job->run = run_restart_timer;
 		job->done = on_timer_restarted;
+	} else if (session->hold_in_sysfs) {
+		job->run = hold_restore;
 	} else {
 		netlink_set_number(&job->batch, session->sid, NETLINK_RECOVERY_TIMEOUT, hold_s);
 	}

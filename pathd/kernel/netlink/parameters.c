@@ -93,6 +93,11 @@ void parameters_add_timers(struct netlink_batch *batch, uint32_t sid,
 	netlink_set_number(batch, sid, NETLINK_ABORT_TIMEOUT, abort_s);
 	netlink_set_number(batch, sid, NETLINK_LUN_RESET_TIMEOUT, abort_s);
 	netlink_set_number(batch, sid, NETLINK_TARGET_RESET_TIMEOUT, abort_s);
+}
+
+void parameters_add_pings(struct netlink_batch *batch, uint32_t sid,
+			  const struct plane_session_timers *timers)
+{
 	netlink_set_number(batch, sid, NETLINK_PING_TIMEOUT,
 			   whole_seconds(parameters_silence_ms(timers) - timers->nop_interval_ms));
 	netlink_set_number(batch, sid, NETLINK_RECEIVE_TIMEOUT,

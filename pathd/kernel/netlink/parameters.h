@@ -60,6 +60,13 @@ void parameters_add_names(struct netlink_batch *batch, uint32_t sid,
 void parameters_add_timers(struct netlink_batch *batch, uint32_t sid,
 			   const struct plane_session_timers *timers);
 
+/**
+ * Append the timers of the kernel's pings. Do not set them on a connection that was started without
+ * them: its ping timer never runs, but commands that time out would wait for it indefinitely.
+ */
+void parameters_add_pings(struct netlink_batch *batch, uint32_t sid,
+			  const struct plane_session_timers *timers);
+
 /** Append the parameters that were negotiated at login. */
 void parameters_add_negotiated(struct netlink_batch *batch, uint32_t sid,
 			       const struct iscsi_negotiated *negotiated);

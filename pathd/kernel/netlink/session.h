@@ -61,8 +61,10 @@ struct netlink_session {
 	struct plane_session_names names;
 	struct plane_session_timers timers;
 	uint32_t hold_s;
-	uint32_t foreign_hold_s;          /* see netlink_sessions_foreign_timeout() */
-	uint64_t releasing_ms;            /* when a release of held I/O was last seen in progress */
+	uint32_t foreign_hold_s; /* see netlink_sessions_foreign_timeout() */
+	bool hold_in_sysfs;      /* the value in sysfs is pathd's own, and must follow ->hold_s */
+	bool lacks_pings;        /* see parameters_add_pings() */
+	uint64_t releasing_ms;   /* when a release of held I/O was last seen in progress */
 	struct netlink_session_loss loss; /* failure during STARTING */
 	struct netlink_session_login login;
 	int fd;                 /* our duplicate of the kernel's socket; -1 if adopted without it */
@@ -105,6 +107,7 @@ struct netlink_session_job {
 	uint32_t host;
 	uint32_t hold_s;
 	uint32_t foreign_hold_s;
+	bool hold_in_sysfs;
 	int fd; /* owned by the job; -1 if none */
 	unsigned int interface;
 	enum sysfs_session state;
@@ -190,7 +193,7 @@ void hold_apply(struct netlink_session *session, bool shorter);
 /** Record whether the kernel's recovery_tmo differs from ->hold_s. Call it when a connection fails. */
 void hold_read_foreign(struct netlink_session *session);
 /** After START_CONN, undo what an outage wrote to recovery_tmo in sysfs. Executor thread only. */
-void hold_restore(const struct netlink_session_job *job);
+void hold_restore(struct netlink_session_job *job);
 
 /* ---- attach.c ---- */
 

@@ -255,6 +255,8 @@ int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details 
 	};
 	if (!find_host(sid, &out->host) || !is_software(out->host))
 		return -ENOENT;
+	out->lacks_pings = !connection_number(sid, "recv_tmo") ||
+			   !connection_number(sid, "ping_tmo");
 	out->hold_s = sysfs_read_recovery_timeout(sid);
 	out->local_port = (uint16_t)connection_number(sid, "local_port");
 	read_connection(sid, "address", out->peer, sizeof(out->peer));

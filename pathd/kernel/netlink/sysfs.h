@@ -42,6 +42,7 @@ void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner)
 struct sysfs_details {
 	uint32_t host;
 	uint16_t local_port;        /* 0 if not reported */
+	bool lacks_pings;           /* recv_tmo or ping_tmo is 0 */
 	uint32_t hold_s;            /* recovery_tmo; UINT32_MAX: no timeout */
 	bool orphan;                /* the process that created it has exited */
 	char peer[SYSFS_PEER_SIZE]; /* numeric address of the peer, or "" */

@@ -30,3 +30,9 @@ check "the queued write succeeds" wait $!
 fault black off 1
 check "the other paths recover" wait_until 60 all_have_active 2
 check "status reports no problem" wait_until 60 ctl status --check
+lio_disk a4 16
+lio_lun 1 3 a4
+lio_lun 2 3 a4
+check "a rescan completes" ctl rescan --all
+check "the new LUN gets a map" wait_until 60 has_active mpath3 2
+check "a reload completes" ctl reload

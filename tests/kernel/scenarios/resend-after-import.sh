@@ -3,7 +3,7 @@
 # A migrated host resends an unconfirmed write as late as it did under iscsid and multipathd: on
 # adopted and on new sessions, and while pathd is stopped. The first of two gateways holds a write,
 # fails, and executes the write shortly before that time. The application then overwrites the block.
-# Usage: resend-after-import.sh default|ceph|tuned|off
+# Usage: resend-after-import.sh default|ceph|tuned|off|no-pings
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/services.sh"
@@ -14,8 +14,9 @@ default) fast_io_fail='' recovery_s=5 ;;
 ceph) fast_io_fail=25 recovery_s=25 ;;
 tuned) fast_io_fail=2 recovery_s=2 nop_interval=10 nop_timeout=20 ;;
 off) fast_io_fail=off recovery_s=120 ;;
+no-pings) fast_io_fail='' recovery_s=5 nop_interval=0 nop_timeout=0 silent_s=45 ;; # a command and its abort time out
 esac
-silent_s=$((nop_interval + nop_timeout + recovery_s))
+: "${silent_s:=$((nop_interval + nop_timeout + recovery_s))}"
 
 network 2
 start_udev
@@ -76,11 +77,17 @@ check_wait() { # NAME FAULT SECONDS [COMMAND]: COMMAND runs during the wait
 	fault "$2" off 1
 	check "$1: the path recovers" recover || exit
 }
-check_sessions() { # NAME
-	check_wait "$1, dropped packets" black $silent_s
-	check_wait "$1, no carrier" carrier $silent_s
+check_reported_wait() { # NAME
+	local reported_ms
 	reported_ms=$(sed -n 's/.*may not have finished: after \([0-9]*\) ms.*/\1/p' "$work/pathd.log" | tail -n 1)
 	at_most "$1: the event reports the real wait (squared difference in s)" $(((reported_ms / 1000 - waited_s) ** 2)) 4
+}
+kill_and_start_daemon() { kill_daemon; sleep 1; systemctl start pathd.service; }
+check_sessions() { # NAME
+	check_wait "$1, dropped packets" black $silent_s
+	check_reported_wait "$1, dropped packets"
+	check_wait "$1, no carrier" carrier $silent_s
+	check_reported_wait "$1, no carrier"
 	check_wait "$1, refused logins" refuse $recovery_s
 
 	check "$1, confirmed drain: the first gateway holds a write" hold_write || exit
@@ -90,6 +97,8 @@ check_sessions() { # NAME
 	at_most "$1: a confirmed drain waits for no timer (s)" $waited_s 3
 	check "$1, confirmed drain: the path recovers" recover || exit
 
+	check_wait "$1, pathd restarted during the drain" carrier $silent_s kill_and_start_daemon
+	nap 10
 	systemctl stop pathd.service
 	check_wait "$1, pathd stopped" black $silent_s
 	check_wait "$1, pathd killed during the drain" carrier $silent_s kill_daemon
@@ -120,6 +129,10 @@ check_wait "iscsid and multipathd" black $silent_s
 
 check "the import succeeds" ctl import || exit
 nap 10
+if [ $nop_interval = 0 ]; then # until its next login, only a command timeout can fail the session
+	check_wait "the first fault without pings" black $silent_s true
+	at_most "the first fault without pings: the write fails over (s)" $waited_s $((2 * (silent_s + recovery_s)))
+fi
 check_sessions "adopted sessions"
 
 settle

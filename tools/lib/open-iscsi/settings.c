@@ -23,8 +23,7 @@ struct row {
 #define ABORT_TIMEOUT "node.session.err_timeo.abort_timeout"
 #define NOOP_INTERVAL "node.conn[0].timeo.noop_out_interval"
 #define NOOP_TIMEOUT "node.conn[0].timeo.noop_out_timeout"
-#define DEFAULT_SILENCE_S 10
-#define SCSI_TIMEOUT_S 30 /* the kernel's default for a disk */
+#define SCSI_TIMEOUT_S 30U /* the kernel's default for a disk */
 
 #define ANY "*"
 #define WORD(name) .option = (name)
@@ -200,22 +199,24 @@ static uint64_t seconds_of(const struct record *record, const char *key)
  * Returns how long iscsid lets a connection be silent. Without pings, the connection fails only when
  * a command and then its abort have timed out.
  */
-static uint64_t silence_s(const struct record *record)
+static uint64_t silence_s(const struct record *record, uint32_t disk_timeout_s)
 {
 	const uint64_t interval_s = seconds_of(record, NOOP_INTERVAL);
 	const uint64_t timeout_s = seconds_of(record, NOOP_TIMEOUT);
 
 	if (interval_s == 0 || timeout_s == 0)
-		return SCSI_TIMEOUT_S + seconds_of(record, ABORT_TIMEOUT);
+		return MAX_OF(disk_timeout_s, SCSI_TIMEOUT_S) + seconds_of(record, ABORT_TIMEOUT);
 	return interval_s + timeout_s;
 }
 
-static void translate_silence(const struct record *record, struct setting *setting)
+void setting_set_silence(const struct record *record, uint32_t disk_timeout_s,
+			 struct setting *setting)
 {
-	const uint64_t seconds = silence_s(record);
+	const uint64_t seconds = silence_s(record, disk_timeout_s);
 
 	setting->effect = SETTING_OPTION;
-	setting->is_default &= seconds == DEFAULT_SILENCE_S;
+	setting->option = find_option("nop-timeout");
+	setting->is_default &= seconds == SETTING_DEFAULT_SILENCE_S;
 	set_number(setting, (uint32_t)MIN_OF(seconds * 1000, (uint64_t)setting->option->max));
 }
 
@@ -231,7 +232,7 @@ bool setting_next(const struct record *record, size_t *position, struct setting 
 				  !record_is_explicit(record, row->key);
 		out->effect = translate(row, out);
 		if (row->is_silence && out->effect != SETTING_INVALID)
-			translate_silence(record, out);
+			setting_set_silence(record, 0, out);
 		return true;
 	}
 	return false;

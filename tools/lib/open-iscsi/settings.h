@@ -12,6 +12,9 @@
 
 #include "pathd/login-options.h"
 
+#define SETTING_DEFAULT_SILENCE_S \
+	10 /* the default of nop-timeout, and the sum of iscsid's NOP timers */
+
 struct record;
 
 enum setting_effect {
@@ -40,3 +43,11 @@ struct setting {
  * A key that needs two options is returned twice. Returns false after the last setting.
  */
 bool setting_next(const struct record *record, size_t *position, struct setting *out);
+
+/**
+ * setting_set_silence - make @setting the nop-timeout that matches the timers of @record.
+ * @disk_timeout_s: the SCSI timeout of the disks, or 0 if it is unknown, as in setting_next(). It
+ *   matters only if the record disables pings.
+ */
+void setting_set_silence(const struct record *record, uint32_t disk_timeout_s,
+			 struct setting *setting);

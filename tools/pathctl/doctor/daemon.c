@@ -178,7 +178,7 @@ static void check_portal_groups(struct doctor *doctor)
 			"log in to a second portal of the group, or put the target's ports into one "
 			"portal group; otherwise, increase reinstate-timeout",
 			"if one of these portals fails, no other portal can confirm that its "
-			"writes have finished; pathd resends them after reinstate-timeout, and "
+			"writes have finished; pathd resends them when the write drain times out, and "
 			"the original writes may still overwrite newer data: %s",
 			portals);
 }

@@ -7,14 +7,16 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct record;
 
 /** A node record and its relation to the running sessions. */
 struct node_binding {
 	const struct record *record;
-	bool in_use;        /* it is the best match for a kernel session to its portal */
-	bool iface_matches; /* that session also uses the record's iface */
+	uint32_t disk_timeout_s; /* the longest SCSI timeout of the host's iSCSI disks; 0: it has none */
+	bool in_use;             /* it is the best match for a kernel session to its portal */
+	bool iface_matches;      /* that session also uses the record's iface */
 };
 
 /**

@@ -47,13 +47,18 @@ static void import_setting(struct plan *plan, const struct record *record,
 			    setting->option->option, setting->text);
 }
 
-void import_node_options(struct plan *plan, const struct record *record, const char *section)
+void import_node_options(struct plan *plan, const struct record *record, const char *section,
+			 uint32_t disk_timeout_s)
 {
 	struct setting setting;
 
-	for (size_t position = 0; setting_next(record, &position, &setting);)
+	for (size_t position = 0; setting_next(record, &position, &setting);) {
+		if (setting.effect == SETTING_OPTION &&
+		    strcmp(setting.option->option, "nop-timeout") == 0)
+			setting_set_silence(record, disk_timeout_s, &setting);
 		if (setting.is_default)
 			report_default(plan, &setting);
 		else
 			import_setting(plan, record, &setting, section);
+	}
 }

@@ -23,6 +23,7 @@
 #include "node-interfaces.h"
 #include "plan.h"
 #include "lib/open-iscsi/record.h"
+#include "lib/open-iscsi/settings.h"
 #include "running.h"
 
 /* ---- this host ---- */
@@ -339,7 +340,35 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 	note_startup(plan, record, portal);
 	plan_set(plan, "daemon", "adopt", "all", NULL); /* keep its running session */
 	import_chap(plan, record, &node_auth, section, target);
-	import_node_options(plan, record, section);
+	import_node_options(plan, record, section, binding->disk_timeout_s);
+}
+
+/*
+ * pathd stores options only for automatic logins. Any other login that `pathctl login` makes later
+ * must not resend an unconfirmed write earlier than iscsid would have.
+ */
+static void import_default_silence(struct plan *plan, const char *root,
+				   const struct node_binding *bindings, size_t count)
+{
+	cleanup(record_freep) struct record *defaults = plan_check_alloc(record_new(RECORD_NODE));
+	cleanup(freep) char *path = plan_format("%s/etc/iscsi/iscsid.conf", root);
+	const uint32_t disk_timeout_s = count > 0 ? bindings[0].disk_timeout_s : 0;
+	struct setting longest = { 0 }, other = { 0 };
+	struct fault fault;
+
+	if (record_read_defaults(defaults, path, &fault) < 0)
+		plan_report(plan, PLAN_NOT_IMPORTED, path, "%s", fault.text);
+	setting_set_silence(defaults, disk_timeout_s, &longest);
+	for (size_t i = 0; i < count; i++) {
+		setting_set_silence(bindings[i].record, disk_timeout_s, &other);
+		if (!starts_at_boot(bindings[i].record) && other.number > longest.number)
+			longest = other;
+	}
+	if (longest.number > SETTING_DEFAULT_SILENCE_S * 1000 &&
+	    plan_set(plan, "session", "nop-timeout", longest.text, NULL) == 0)
+		plan_report(plan, PLAN_IMPORTED,
+			    "the longest NOP timers of iscsid.conf and the manual logins",
+			    "[session] nop-timeout = %s", longest.text);
 }
 
 static void import_node_list(struct plan *plan, const char *root, struct record_list *list)
@@ -363,6 +392,7 @@ static void import_node_list(struct plan *plan, const char *root, struct record_
 							record_get(bindings[i].record,
 								   "node.name")),
 			    node_binding_is_duplicate(selected, count, bindings[i].record));
+	import_default_silence(plan, root, bindings, list->count);
 }
 
 /* ---- entry point ---- */

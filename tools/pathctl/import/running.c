@@ -184,9 +184,24 @@ static bool needs_record(const struct record *session)
 	       record_get(session, "node.name")[0];
 }
 
+static uint32_t longest_disk_timeout_s(const char *root)
+{
+	glob_t files = machine_find("%s/sys/class/iscsi_session/*/device/target*/*/timeout", root);
+	uint32_t longest_s = 0;
+
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		cleanup(freep) char *text = machine_line("%s", files.gl_pathv[i]);
+
+		longest_s = MAX_OF(longest_s, (uint32_t)atoi(text));
+	}
+	globfree(&files);
+	return longest_s;
+}
+
 struct node_binding *running_match(const char *root, struct record_list *list)
 {
 	glob_t connections = machine_find("%s/sys/class/iscsi_connection/connection*", root);
+	const uint32_t disk_timeout_s = longest_disk_timeout_s(root);
 	const size_t capacity = list->count + connections.gl_pathc + 1;
 	struct node_binding *bindings = plan_check_alloc(calloc(capacity, sizeof(*bindings)));
 	/* After the migration, the sessions have the timers that pathd has set. */
@@ -209,8 +224,10 @@ struct node_binding *running_match(const char *root, struct record_list *list)
 		bindings[list->count].in_use = true;
 		list->records[list->count++] = take(session);
 	}
-	for (size_t i = 0; i < list->count; i++)
+	for (size_t i = 0; i < list->count; i++) {
 		bindings[i].record = list->records[i];
+		bindings[i].disk_timeout_s = disk_timeout_s;
+	}
 	globfree(&connections);
 	return bindings;
 }

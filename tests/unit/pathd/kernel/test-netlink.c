@@ -212,6 +212,7 @@ static void complete_handover_fits_in_one_batch(void **state)
 	parameters_add_names(&batch, 7, &names, &negotiated);
 	netlink_set_number(&batch, 7, NETLINK_RECOVERY_TIMEOUT, 0);
 	parameters_add_timers(&batch, 7, &timers);
+	parameters_add_pings(&batch, 7, &timers);
 	parameters_add_negotiated(&batch, 7, &negotiated);
 	netlink_start(&batch, 7);
 	for (size_t i = 0; i < batch.count; i++) {

@@ -527,7 +527,7 @@ static void missing_capabilities_and_low_limits_are_reported(void **state)
 	      "programs\n"
 	      "problem: map data: 3 of 4 paths can be used: look\n"
 	      "note: portal groups: if one of these portals fails, no other portal can confirm "
-	      "that its writes have finished; pathd resends them after reinstate-timeout, and the "
+	      "that its writes have finished; pathd resends them when the write drain times out, and the "
 	      "original writes may still overwrite newer data: a, b: log in to a second "
 	      "portal of the group, or put the target's ports into one portal group; otherwise, "
 	      "increase reinstate-timeout\n"

@@ -903,6 +903,21 @@ static void timers_of_an_iscsid_session_replace_those_of_its_record(void **state
 	put_file(*state,
 		 "sys/class/iscsi_session/session3/device/target3:0:0/3:0:0:0/block/sdb/dev", "");
 	assert_has(*state, "recovery-timeout = 30s\n", true);
+	put_file(*state, "sys/class/iscsi_connection/connection3:0/recv_tmo", "0\n");
+	put_file(*state, "sys/class/iscsi_session/session3/device/target3:0:0/3:0:0:0/timeout",
+		 "120\n");
+	assert_has(*state, "nop-timeout = 135s\n", true);
+}
+
+static void long_nop_timers_apply_to_later_logins(void **state)
+{
+	put_node(*state, "192.0.2.10", "");
+	assert_has(*state, "nop-timeout", false);
+	put_file(*state, "etc/iscsi/iscsid.conf", "node.conn[0].timeo.noop_out_timeout = 20\n");
+	assert_has(*state, "[session]\nnop-timeout = 25s\n", true);
+	put_node(*state, "192.0.2.11",
+		 "node.startup = manual\nnode.conn[0].timeo.noop_out_interval = 30\n");
+	assert_has(*state, "[session]\nnop-timeout = 35s\n", true);
 }
 
 /* Also checks the import's copy of pathd's defaults. */
@@ -1169,6 +1184,7 @@ int main(void)
 		TEST(built_in_devices_of_other_products_are_omitted),
 		TEST(existing_map_takes_the_recovery_timeout_of_its_session),
 		TEST(timers_of_an_iscsid_session_replace_those_of_its_record),
+		TEST(long_nop_timers_apply_to_later_logins),
 		TEST(every_changed_session_default_is_reported),
 		TEST(blacklisted_devnode_is_excluded_by_wwid),
 		TEST(blacklisted_non_iscsi_lun_with_two_paths_is_excluded),
