@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Random events in the life of three nodes on LIO, with default settings. Node a is a guest with the kernel
-# data plane; b and c use the engine. Every user writes to a block of its own, and the checks read the
+# data plane; b and c use the engine. Every user writes to a separate block, and the checks read the
 # array's files. After each event:
 #   - the block of a user that existed when its node was fenced has not changed since that fence
 #   - every member writes to every cluster disk
