@@ -39,7 +39,8 @@ static bool is_arbiter_reserved(const struct dsm_cluster *cluster)
 void roster_update_awaited(struct dsm_cluster *cluster)
 {
 	const bool reserved = is_arbiter_reserved(cluster);
-	const bool from_roster = reserved && cluster->listed.unknown;
+	const bool from_roster = reserved &&
+				 (cluster->listed.unknown || cluster->listed.count == 0);
 	const uint16_t *nodes = from_roster ? cluster->roster.nodes : cluster->listed.nodes;
 	const size_t count = from_roster ? DSM_RESERVATION_NODES_MAX : cluster->listed.count;
 

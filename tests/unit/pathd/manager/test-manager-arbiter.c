@@ -639,6 +639,19 @@ static void first_reservation_waits_only_for_members_and_stops_no_io(void **stat
 	assert_false(problem_of(EVENT_NOT_RESERVED).active);
 }
 
+static void new_disk_waits_for_the_members_without_a_node_list(void **state)
+{
+	log_in_with_only_the_arbiter_named();
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	run_event_loop_ms(5000);
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(1)), 0);
+	run_event_loop_ms(200);
+	assert_int_equal(reserve->luns[1].type, SCSI_PR_TYPE_NONE);
+	fixture_peer(reserve, 1, fixture_node_key(2));
+	run_event_loop_ms(200);
+	assert_int_not_equal(reserve->luns[1].type, SCSI_PR_TYPE_NONE);
+}
+
 static void map_in_use_is_not_joined_while_the_arbiter_is_unreachable(void **state)
 {
 	log_in_with_only_the_arbiter_named();
@@ -939,6 +952,7 @@ int main(void)
 		ROW(node_joins_only_luns_with_keys_of_its_cluster_alone),
 		ROW(refused_join_leaves_a_plain_map_usable),
 		ROW(first_reservation_waits_only_for_members_and_stops_no_io),
+		ROW(new_disk_waits_for_the_members_without_a_node_list),
 		ROW(map_in_use_is_not_joined_while_the_arbiter_is_unreachable),
 		ROW(cluster_disk_stays_one_when_the_configuration_no_longer_names_it),
 		ROW(first_reservation_waits_for_corosync_and_its_nodes),
