@@ -398,11 +398,30 @@ static int check_retire(struct manager *manager, const struct map_record *record
 	return 0;
 }
 
+/* The keys of other nodes keep the LUN reserved, and a fence of such a node makes it a cluster disk. */
+static void describe_retirement(const struct map *map, char *text, size_t size)
+{
+	const int length = snprintf(
+		text, size,
+		"no longer a cluster disk: this node does not manage reservations on the LUN");
+	struct dsm_reservation_view view;
+
+	if (!map || !map->reservation)
+		return;
+	dsm_reservation_view(map->reservation->pr, &view);
+	if (view.snapshot->peer_count > 0)
+		snprintf(text + length, size - (size_t)length,
+			 "; warning: node %u still has a key, so do not reuse the LUN until every "
+			 "node has left and retired it",
+			 view.snapshot->peers[0]);
+}
+
 int manager_reservation_retire(struct manager *manager, const char *map, bool force,
 			       const struct manager_reply *reply, struct fault *fault)
 {
 	struct map_record *record = map_record_find_by_name(manager, map);
 	struct command *command;
+	char detail[200];
 
 	if (!record)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
@@ -410,6 +429,7 @@ int manager_reservation_retire(struct manager *manager, const char *map, bool fo
 	if (check_retire(manager, record, force, fault) < 0 ||
 	    command_new(manager, reply, &command, fault) < 0)
 		return fault->code;
+	describe_retirement(record->map, detail, sizeof(detail));
 	if (record->map && record->map->protection.watch)
 		record->map->protection.watch->seen.nodes.count = 0;
 	set_mode(manager, record, STORE_DISK_RETIRED, command);
@@ -418,9 +438,7 @@ int manager_reservation_retire(struct manager *manager, const char *map, bool fo
 					     .noun = "reservation",
 					     .object = record->stored.name },
 		    "retired: this node no longer manages reservations on the LUN");
-	command_part(command, record->stored.name,
-		     "no longer a cluster disk: this node does not manage reservations on the LUN",
-		     NULL);
+	command_part(command, record->stored.name, detail, NULL);
 	command_release(command);
 	return 0;
 }

@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# A fence after node b has missed a change of the cluster disks. LUN 11 is the arbiter, 12 is retired, and 13 is added.
+. "$(dirname "$0")/lib.sh" "$1"
+. "$(dirname "$0")/../lib/fencing.sh"
+needs_reboots
+
+arbiter=$(tgt_wwid 11)
+start_array one 3 1
+start_node a 1
+start_node b 2
+for node in a b; do
+	node_log_in $node one
+	check "node $node is a member" reaches $node joined 11 || exit
+done
+join_luns a 12
+check "both nodes use LUN 12" wait_until 3 has_nodes a 12 "1 2" || exit
+
+end_nodes b
+check "node a leaves LUN 12" on a pr leave "$(map_of a 12)"
+check "node a retires it" on a pr retire "$(map_of a 12)"
+check "node a fences node b" agent a off b
+expected_failure "a fence of an absent member undoes a retirement" \
+	equals "LUN 12 stays retired" "$(lun_query a 12 .state)" off
+
+join_luns a 13
+check "LUN 13 is reserved" wait_until 3 has_nodes a 13 1
+restart_array one 3 1
+check "node a reports the loss of the keys" reaches a lost 11 13
+boot_node b
+check "node b does not know that LUN 13 is a cluster disk" reaches b off 13
+check "node b is unfenced first" agent b on b
+check "node a is unfenced" agent a on a
+fence_holds_or_fails() { ! agent a off b || ! writes b 13; }
+expected_failure "a fence skips a keyless disk that seems retired" \
+	check "a successful fence stops the writes to LUN 13" fence_holds_or_fails
+end_nodes a b
