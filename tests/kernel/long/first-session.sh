@@ -49,10 +49,12 @@ fi
 # ---- as process 1 ----
 
 readme_target=iqn.2026-01.org.example:vol0
+# targetcli fails without a system bus, on which it looks for tcmu-runner.
+targetcli=(dbus-run-session -- sh -c 'DBUS_SYSTEM_BUS_ADDRESS=$DBUS_SESSION_BUS_ADDRESS exec targetcli "$@"' sh)
 allow_initiator() { # [COMMAND...]: runs targetcli through COMMAND
 	local k
 	for k in 1 2; do
-		"$@" targetcli "/iscsi/$readme_target/tpg$k/acls" create "$(</share/initiator)" || return
+		"$@" "${targetcli[@]}" "/iscsi/$readme_target/tpg$k/acls" create "$(</share/initiator)" || return
 	done
 }
 
@@ -64,7 +66,7 @@ make_target() {
 	ip -n tgt addr add 198.51.100.10/24 dev t2
 	ln -s /share/{lvm,plain,platform}.img /tmp/
 	start_lio
-	in_target targetcli <<-TEXT
+	in_target "${targetcli[@]}" <<-TEXT
 		set global auto_add_default_portal=false auto_save_on_exit=false
 		/backstores/fileio create vol0 /share/vol0.img wwn=4f6b1c2a-7d35-4e80-9a11-5c0de2b3f701
 		/iscsi create $readme_target
