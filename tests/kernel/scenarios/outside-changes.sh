@@ -93,7 +93,7 @@ echo 77 >"/sys/block/$disk/device/timeout"
 reread
 nap 1
 equals "a sysfs setting is kept" "$(<"/sys/block/$disk/device/timeout")" 77
-check "doctor reports it" eval 'ctl doctor | grep "$disk 77 s"'
+equals "doctor accepts it, because command-timeout is not set" "$(ctl doctor | grep -c device/timeout)" 0
 echo 1 >"/sys/block/$disk/device/delete"
 check "a deleted disk is reported" wait_until 3 reported "deleted the disk"
 check "the disk is recreated" wait_until 6 eval 'has_active "$map" 2 && [ -n "$(disks_of 1)" ]'
