@@ -186,6 +186,11 @@ int sd_event_source_get_time(sd_event_source *source, uint64_t *at_us)
 	return 0;
 }
 
+int sd_event_source_set_description(sd_event_source *source, const char *description)
+{
+	return 0;
+}
+
 int sd_event_source_set_time_accuracy(sd_event_source *source, uint64_t accuracy_us)
 {
 	return 0;
