@@ -30,7 +30,9 @@ check "node a reports the loss of the keys" reaches a lost 11 13
 boot_node b
 check "node b does not know that LUN 13 is a cluster disk" reaches b off 13
 check "node b is unfenced first" agent b on b
+check "node a sees the key of node b" wait_until 3 eval '[ "$(lun_query a 11 ".keys[].node")" = 2 ]'
 check "node a is unfenced" agent a on a
+check "node a keeps LUN 13 closed" reaches a unregistered 13 || exit
 fence_holds_or_fails() { ! agent a off b || ! writes b 13; }
 expected_failure "a fence skips a keyless disk that seems retired" \
 	check "a successful fence stops the writes to LUN 13" fence_holds_or_fails
