@@ -39,7 +39,7 @@ check "the standby path is not active in device-mapper" wait_until 30 has_active
 
 # ---- failover and failback ----
 
-check "background I/O starts" start_traffic 600
+check "background I/O starts" start_traffic 600 offset=4M # the function write zeroes a block at 1 MiB
 fault refuse on 1
 check "failover: pathd switches the port group" wait_until 60 has_event port-group-switched "port group 18"
 equals "failover: LIO reports an explicit transition to active/optimized" "$(state_of 2) $(<"${groups[2]}/alua_access_status")" \
