@@ -88,7 +88,7 @@ check_sessions() { # NAME
 	check_reported_wait "$1, dropped packets"
 	check_wait "$1, no carrier" carrier $silent_s
 	check_reported_wait "$1, no carrier"
-	check_wait "$1, refused logins" refuse $recovery_s
+	check_wait "$1, refused logins" refuse $((recovery_s > 5 ? recovery_s : 5)) # reinstate-timeout is the minimum
 
 	check "$1, confirmed drain: the first gateway holds a write" hold_write || exit
 	fault reset on 1
