@@ -170,8 +170,7 @@ static bool is_exempt(const struct dsm_cluster_command *command, const struct ds
 	    has_victim(command, view->snapshot->peers, view->snapshot->peer_count))
 		return false;
 	if (view->seems_retired)
-		return !is_op(command, DSM_RESERVATION_LEAVE) &&
-		       !(has(command, FENCES) && lun->reachable);
+		return !is_op(command, DSM_RESERVATION_LEAVE) && !has(command, FENCES);
 	if (intent == DSM_RESERVATION_DUPLICATE_ID) /* a forced join replaces the other host */
 		return !(has(command, JOINS) && command->request.force);
 	if (intent == DSM_RESERVATION_FOREIGN || (left && view->foreign_key != 0))

@@ -185,6 +185,13 @@ bool reservation_preempt(struct dsm_reservation *pr)
 
 bool reservation_preempt_unregistered(struct dsm_reservation *pr)
 {
+	/* Only a reservation stops a node without a key, but it would lock out a new owner. */
+	if (reservation_seems_retired(pr)) {
+		reservation_request_finish(
+			pr, -EBADE,
+			"cannot fence: the LUN has no keys; run `pathctl pr join MAP` if the cluster still uses it, otherwise `pathctl pr retire MAP`");
+		return false;
+	}
 	if (pr->cur_request.params.op == DSM_RESERVATION_CHECK_FENCE ||
 	    pr->observed.peer_key_count == 0) {
 		reservation_request_finish(pr, 0,

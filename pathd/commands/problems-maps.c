@@ -168,7 +168,7 @@ static void add_reservation_problem(struct map_case *map_case)
 	const char *reason = reservation_why_denied(map_case->map, &state);
 	const char *hint =
 		map_seems_retired(map_case->map)
-			? "run `pathctl pr join MAP` if the cluster still uses the LUN; otherwise run `pathctl pr retire MAP`"
+			? "run `pathctl pr join MAP` if the cluster still uses the LUN; otherwise run `pathctl pr retire MAP`; until then, fences fail"
 			: hints[state];
 
 	if (state == DSM_RESERVATION_STATE_FENCED)

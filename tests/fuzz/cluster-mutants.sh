@@ -109,6 +109,10 @@ mutant "an unfence readmits users without a new read of the keys" cluster \
 	'view.snapshot->read >= lun->fresh_read && ' ''
 mutant "a returning node revives a retired LUN" cluster \
 	'if (is_returning(cluster, &view))' 'if (false)'
+mutant "a fence skips a LUN that seems retired" reservation-fence \
+	'if (reservation_seems_retired(pr))' 'if (false)'
+mutant "a fence skips an unreachable LUN that seems retired" cluster-commands \
+	'&& !has(command, FENCES);' '&& !(has(command, FENCES) && lun->reachable);'
 mutant "nodes that start together wait for each other" cluster \
 	'arbiter->peer_registrations > 0' 'true'
 exit $failed

@@ -33,7 +33,11 @@ check "node b is unfenced first" agent b on b
 check "node a sees the key of node b" wait_until 3 eval '[ "$(lun_query a 11 ".keys[].node")" = 2 ]'
 check "node a is unfenced" agent a on a
 check "node a keeps LUN 13 closed" reaches a unregistered 13 || exit
-fence_holds_or_fails() { ! agent a off b || ! writes b 13; }
-expected_failure "a fence skips a keyless disk that seems retired" \
-	check "a successful fence stops the writes to LUN 13" fence_holds_or_fails
+check "node b writes to it without a key" writes b 13
+refused "monitor fails and names both remedies" "pr join.*pr retire" 1 agent a monitor
+refused "the fence fails too" "pr join.*pr retire" 1 agent a off b
+equals "the fence has not revived LUN 13" "$(lun_query a 13 '.keys | length')" 0
+join_luns a 13
+check "the fence then succeeds" agent a off b
+cannot_write "it stops the writes to LUN 13" b 13
 end_nodes a b

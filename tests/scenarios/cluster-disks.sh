@@ -131,10 +131,11 @@ check "retired: node a retires it" on a pr retire "$data"
 boot_node c
 check "retired: node c waits for an unfence" reaches c unregistered 11 31
 check "retired: the unfence succeeds" agent c on c
-check "retired: monitor succeeds" agent c monitor
+refused "retired: monitor fails" "pr join.*pr retire" 1 agent c monitor
 equals "retired: node c has not registered" "$(lun_query c 31 '.keys | length')" 0
 check "retired: a host without a key writes" writes a 31
 cannot_write "retired: node c keeps the LUN closed" c 31
 check_json "retired: status names both commands" 0 'any(.problems[]; .hint | test("pr join.*pr retire"))' on c ctl status
 check "retired: node c retires it too" on c pr retire "$(map_of c 31)"
+check "retired: monitor then succeeds" agent c monitor
 end_nodes a b c

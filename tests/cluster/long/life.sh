@@ -19,6 +19,7 @@ declare -A state=()  # member; or, after a fence: running, hung or off
 declare -A users=()  # "NODE LUN": the tag of the current user
 declare -A fenced=() # "LUN TAG": the number in that block after the fence
 declare -A wwids=()
+declare -A missed # by node: the LUNs that were retired in its absence
 disks=() retired=() last_tag=0 step=setup # LUN 0 is the arbiter
 
 finish() {
@@ -111,7 +112,11 @@ admit() { # NODE: it has no users
 	local lun
 	must "node $1 finds the arbiter" wait_until 9 sees_lun "$1" 0
 	must "node $1 is unfenced" on "$1" agent on "$1"
-	state[$1]=member
+	for lun in ${missed[$1]:-}; do
+		must "node $1 finds the retired LUN $lun" wait_until 9 sees_lun "$1" "$lun"
+		must "node $1 retires LUN $lun too" wait_until 9 on "$1" pr retire "${wwids[$lun]}"
+	done
+	state[$1]=member missed[$1]=
 	for lun in "${disks[@]}"; do start_user "$1" "$lun"; done
 }
 fence() { # VICTIM [--force]
@@ -236,6 +241,7 @@ event_retire() {
 		must "node $node leaves LUN $lun" on "$node" pr leave "${wwids[$lun]}"
 		must "node $node retires LUN $lun" on "$node" pr retire "${wwids[$lun]}"
 	done
+	for node in $(nodes_in off); do missed[$node]+=" $lun"; done
 	retired+=("$lun") disks=(0 "${disks[@]:2}")
 }
 

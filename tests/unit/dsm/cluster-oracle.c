@@ -625,6 +625,16 @@ static void on_absent_skipped(struct world *world, size_t node, size_t lun,
 		oracle_fail(world, node, "3: a fence skips a LUN that its victim has used");
 }
 
+/* A victim that does not know the LUN as a cluster disk writes to it without a key. */
+static void check_fenced_lun(struct world *world, size_t node, size_t lun)
+{
+	const enum dsm_reservation_intent intent = host_record(&world->hosts[node], lun)->intent;
+
+	if ((intent == DSM_RESERVATION_FENCED || intent == DSM_RESERVATION_LOST) &&
+	    world_table(world, lun, 0)->type == SCSI_PR_TYPE_NONE)
+		oracle_fail(world, node, "3: a fence leaves a closed cluster disk unreserved");
+}
+
 void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster_action *action)
 {
 	struct host *host = &world->hosts[node];
@@ -644,6 +654,9 @@ void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster
 		on_absent_skipped(world, node, lun, command);
 	if (action->kind == DSM_CLUSTER_MISSING)
 		command->must_cover[lun] = false;
+	if ((action->kind == DSM_CLUSTER_RESULT || action->kind == DSM_CLUSTER_SKIPPED) &&
+	    action->result == 0 && command && command->dsm.request.op == DSM_RESERVATION_FENCE)
+		check_fenced_lun(world, node, lun);
 	if (action->kind == DSM_CLUSTER_SKIPPED) /* it has left the LUN, and cannot reach it */
 		command->must_cover[lun] &= own->dsm.reachable;
 	/* The first phase of a fence decides, although a later restart may reveal a hidden key. */

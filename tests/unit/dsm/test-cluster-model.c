@@ -359,6 +359,7 @@ static void drill_attach_while_fenced(struct world *world, size_t node, size_t v
 static void drill_retired_lun(struct world *world, size_t node, size_t victim)
 {
 	const struct sim_lun *table = world_table(world, SPARE, 0);
+	bool ready;
 
 	host_power_off(world, victim);
 	finishes(world, fence(world, node, victim, ALL_LUNS));
@@ -369,6 +370,7 @@ static void drill_retired_lun(struct world *world, size_t node, size_t victim)
 	if (table->registration_count > 0)
 		return;
 	for (int boots = 0; boots < 2; boots++) {
+		host_power_off(world, victim);
 		host_start(world, victim);
 		world_run(world, 1U << world_choose(world, 12));
 		expect(world, victim,
@@ -377,8 +379,12 @@ static void drill_retired_lun(struct world *world, size_t node, size_t victim)
 		world_run(world, 1000);
 		expect(world, victim, table->registration_count == 0,
 		       "4: a returning node revives a retired LUN");
-		host_power_off(world, victim);
 	}
+	set_links(world, victim, array_of(SPARE), world_choose(world, 2));
+	ready = finishes(world, submit(world, victim, DSM_RESERVATION_CHECK_FENCE, ALL_LUNS));
+	expect(world, victim, finishes(world, fence(world, victim, node, ALL_LUNS)) == ready,
+	       "5: a fence and its check disagree");
+	expect(world, victim, table->registration_count == 0, "4: a fence revives a retired LUN");
 }
 
 /* All nodes return at about the same time after a power failure. */
