@@ -375,8 +375,8 @@ void disk_undo_declare(struct map *map, enum store_disk_mode previous)
 	set_mode(map->manager, record, previous, NULL);
 }
 
-static int check_retire(struct manager *manager, const struct map_record *record, bool force,
-			struct fault *fault)
+int disk_check_retire(struct manager *manager, const struct map_record *record, bool force,
+		      struct fault *fault)
 {
 	const struct dsm_reservation_record *state = &record->reservation;
 	const struct config_map *config = record->map ? record->map->config : NULL;
@@ -398,38 +398,43 @@ static int check_retire(struct manager *manager, const struct map_record *record
 	return 0;
 }
 
-/* The keys of other nodes keep the LUN reserved, and a fence of such a node makes it a cluster disk. */
-static void describe_retirement(const struct map *map, char *text, size_t size)
+uint16_t disk_registered_peer(const struct map *map)
 {
-	const int length = snprintf(
-		text, size,
-		"no longer a cluster disk: this node does not manage reservations on the LUN");
 	struct dsm_reservation_view view;
 
 	if (!map || !map->reservation)
-		return;
+		return 0;
 	dsm_reservation_view(map->reservation->pr, &view);
-	if (view.snapshot->peer_count > 0)
-		snprintf(text + length, size - (size_t)length,
-			 "; warning: node %u still has a key, so do not reuse the LUN until every "
-			 "node has left and retired it",
-			 view.snapshot->peers[0]);
+	return view.snapshot->peer_count > 0 ? view.snapshot->peers[0] : 0;
 }
 
-int manager_reservation_retire(struct manager *manager, const char *map, bool force,
-			       const struct manager_reply *reply, struct fault *fault)
+/* Another node's key keeps the LUN reserved, and a fence of that node would undo the retirement. */
+static int check_peers(const struct map_record *record, struct fault *fault)
 {
-	struct map_record *record = map_record_find_by_name(manager, map);
-	struct command *command;
-	char detail[200];
+	const uint16_t peer = disk_registered_peer(record->map);
 
-	if (!record)
-		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
-				       map);
-	if (check_retire(manager, record, force, fault) < 0 ||
-	    command_new(manager, reply, &command, fault) < 0)
-		return fault->code;
-	describe_retirement(record->map, detail, sizeof(detail));
+	if (peer == 0)
+		return 0;
+	return fault_set_cause(
+		fault, CAUSE_NEEDS_FORCE, -EBUSY,
+		"cannot retire map %s: node %u still has a key; run `pathctl pr leave` on that node or, if it is absent, fence it and run `pathctl pr leave` here again",
+		record->stored.name, peer);
+}
+
+void disk_retire(struct manager *manager, struct map_record *record, bool force,
+		 struct command *command)
+{
+	const char *detail =
+		disk_registered_peer(record->map) != 0
+			? "no longer a cluster disk; warning: another node still has a key, and a fence of that node undoes the retirement"
+			: "no longer a cluster disk: this node does not manage reservations on the LUN";
+	struct fault fault = { 0 };
+
+	if (disk_check_retire(manager, record, force, &fault) < 0 ||
+	    (!force && check_peers(record, &fault) < 0)) {
+		command_fail(command, &fault);
+		return;
+	}
 	if (record->map && record->map->protection.watch)
 		record->map->protection.watch->seen.nodes.count = 0;
 	set_mode(manager, record, STORE_DISK_RETIRED, command);
@@ -439,6 +444,4 @@ int manager_reservation_retire(struct manager *manager, const char *map, bool fo
 					     .object = record->stored.name },
 		    "retired: this node no longer manages reservations on the LUN");
 	command_part(command, record->stored.name, detail, NULL);
-	command_release(command);
-	return 0;
 }

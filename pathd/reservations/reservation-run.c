@@ -18,6 +18,7 @@ struct reservation_run {
 	char requester[64];
 	uint32_t declared_map_id; /* the map that this request has made a cluster disk; 0: none */
 	enum store_disk_mode previous_mode;
+	uint32_t retiring_map_id; /* the request only rereads the keys to retire this map; 0: none */
 };
 
 static bool removes_key(const struct dsm_reservation_request *request)
@@ -118,8 +119,16 @@ void reservation_report(struct manager *manager, const struct dsm_cluster_action
 	if (failed)
 		fault_set_cause(&fault, cause_of(request->op, action->result), action->result, "%s",
 				text);
-	if (run)
+	if (run && run->retiring_map_id == 0)
 		command_part(run->command, map, failed ? NULL : text, failed ? &fault : NULL);
+}
+
+static void finish_retire(struct manager *manager, const struct reservation_run *run)
+{
+	const struct map *map = map_by_id(manager, run->retiring_map_id);
+
+	if (map)
+		disk_retire(manager, map->record, false, run->command);
 }
 
 void reservation_complete(struct manager *manager, struct dsm_cluster_command *command)
@@ -134,6 +143,8 @@ void reservation_complete(struct manager *manager, struct dsm_cluster_command *c
 	if (command->result < 0) {
 		fault_set(&fault, command->result, "%s", command->text);
 		command_fail(run->command, &fault);
+	} else if (run->retiring_map_id != 0) {
+		finish_retire(manager, run);
 	}
 	/* Otherwise a refused join would leave a map that was in use without access. */
 	map = run->declared_map_id != 0 ? map_by_id(manager, run->declared_map_id) : NULL;
@@ -255,4 +266,47 @@ int manager_reservation_change(struct manager *manager,
 	else
 		take(run);
 	return code;
+}
+
+/* The other nodes may have left since the last periodic read. */
+static void retire_after_read(const struct map *map, struct command *command)
+{
+	cleanup(freep) struct reservation_run *run = calloc(1, sizeof(*run));
+	struct fault fault = { 0 };
+
+	if (!run) {
+		fault_set(&fault, -ENOMEM, "cannot read the keys: out of memory");
+		command_fail(command, &fault);
+		return;
+	}
+	run->dsm.request.op = DSM_RESERVATION_VERIFY;
+	run->dsm.lun = &map->reservation->lun->dsm;
+	run->retiring_map_id = map->id;
+	run->command = command;
+	if (submit(map->manager->cluster, run, &fault) < 0) {
+		command_fail(command, &fault);
+		return;
+	}
+	command_hold(command);
+	take(run);
+}
+
+int manager_reservation_retire(struct manager *manager, const char *map, bool force,
+			       const struct manager_reply *reply, struct fault *fault)
+{
+	struct map_record *record = map_record_find_by_name(manager, map);
+	struct command *command;
+
+	if (!record)
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
+				       map);
+	if (disk_check_retire(manager, record, force, fault) < 0 ||
+	    command_new(manager, reply, &command, fault) < 0)
+		return fault->code;
+	if (!force && disk_registered_peer(record->map) != 0)
+		retire_after_read(record->map, command);
+	else
+		disk_retire(manager, record, force, command);
+	command_release(command);
+	return 0;
 }

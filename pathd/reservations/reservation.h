@@ -144,6 +144,14 @@ void disk_store(struct manager *manager, const struct map_record *record, struct
 int disk_declare(struct map *map, bool force, struct command *command, struct fault *fault);
 /** Reverts disk_declare() after a failed join, unless this node and another one have keys there. */
 void disk_undo_declare(struct map *map, enum store_disk_mode previous);
+/** Returns an error if the configuration or this node's own key prevents a retirement. */
+int disk_check_retire(struct manager *manager, const struct map_record *record, bool force,
+		      struct fault *fault);
+/** Returns another node whose key the cluster disk @map has last shown, or 0. @map may be NULL. */
+uint16_t disk_registered_peer(const struct map *map);
+/** Stops treating the LUN as a cluster disk, or fails @command. */
+void disk_retire(struct manager *manager, struct map_record *record, bool force,
+		 struct command *command);
 /** Starts or stops reading the keys of a map that has no reservation, as configured. */
 void key_watch_update(struct map *map);
 void key_watch_stop(struct map *map);

@@ -59,7 +59,7 @@ int manager_reservation_change(struct manager *manager,
  * manager_reservation_retire - stop treating a LUN as a cluster disk. The map may be absent.
  *
  * Returns -ENOENT, -EPERM if the configuration names the LUN, -EBUSY if this node has not left it
- * and @force is false, or -ENOMEM.
+ * and @force is false, or -ENOMEM. Without @force, the reply is -EBUSY if another node has a key.
  */
 int manager_reservation_retire(struct manager *manager, const char *map, bool force,
 			       const struct manager_reply *reply, struct fault *fault);

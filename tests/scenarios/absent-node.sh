@@ -18,10 +18,13 @@ check "both nodes use LUN 12" wait_until 3 has_nodes a 12 "1 2" || exit
 
 end_nodes b
 check "node a leaves LUN 12" on a pr leave "$(map_of a 12)"
-check "node a retires it" on a pr retire "$(map_of a 12)"
+refused "the key of node b prevents the retirement" "node 2 still has a key.*fence it" 1 on a pr retire "$(map_of a 12)"
 check "node a fences node b" agent a off b
-expected_failure "a fence of an absent member undoes a retirement" \
-	equals "LUN 12 stays retired" "$(lun_query a 12 .state)" off
+check "node a leaves LUN 12 again" on a pr leave "$(map_of a 12)"
+check "node a retires it" on a pr retire "$(map_of a 12)"
+check "node a repeats the fence" agent a off b
+equals "LUN 12 stays retired" "$(lun_query a 12 .state)" off
+check "a host without a key writes to it" writes a 12
 
 join_luns a 13
 check "LUN 13 is reserved" wait_until 3 has_nodes a 13 1

@@ -92,7 +92,7 @@ data=$(map_of a 12)
 exits "the arbiter cannot be retired" 1 on a pr retire "$(map_of a 11)" --force
 exits "a LUN that this node has not left needs --force" 1 on a pr retire "$data"
 check "node a leaves the data LUN" on a pr leave "$data"
-refused "node a retires it, with a warning about node b" "warning: node 2" 0 on a pr retire "$data"
+refused "node a retires it by force, with a warning" "warning: another node" 0 on a pr retire "$data" --force
 end_node a KILL
 boot_node a
 check "it stays retired, although node b has a key" reaches a off 12

@@ -270,8 +270,8 @@ static const struct verb verbs[] = {
 	  "Without --force, the command fails for a map that is in use.", change_options,
 	  run_change },
 	{ "retire", "MAP", 1, 1, "Stop managing the reservations of a LUN on this node",
-	  "Run `pr leave` first, or use --force if the LUN was deleted.", retire_options,
-	  run_retire },
+	  "Run `pr leave` on all nodes first, or use --force if the LUN was deleted.",
+	  retire_options, run_retire },
 	{ "reserve", "MAP|--all", 0, 1, "Reserve the LUN for all registered nodes",
 	  "Without --force, the first reservation of a LUN fails until every node in the cluster's "
 	  "node list has registered a key or is fenced. Once the arbiter LUN is reserved, nodes that were never members are ignored.",

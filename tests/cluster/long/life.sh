@@ -239,6 +239,8 @@ event_retire() {
 	for node in $(nodes_in member); do
 		on "$node" stop_writers "$lun"
 		must "node $node leaves LUN $lun" on "$node" pr leave "${wwids[$lun]}"
+	done
+	for node in $(nodes_in member); do
 		must "node $node retires LUN $lun" on "$node" pr retire "${wwids[$lun]}"
 	done
 	for node in $(nodes_in off); do missed[$node]+=" $lun"; done
