@@ -193,6 +193,7 @@ static void on_change(struct call *call)
 		.request = { .op = verb_of(call_text(call, "action")),
 			     .force = call_flag(call, "force") },
 		.ignore_users = call_flag(call, "ignore_users"),
+		.keep_users = call_flag(call, "keep_users"),
 	};
 	struct manager_reply reply;
 	struct manager_node_ids ids;

@@ -253,7 +253,7 @@ int manager_reservation_change(struct manager *manager,
 	run->dsm.only_if_unused = request->request.op == DSM_RESERVATION_LEAVE &&
 				  !request->request.force && !request->ignore_users;
 	run->dsm.keeps_users = request->request.op == DSM_RESERVATION_UNFENCE &&
-			       request->ignore_users;
+			       request->keep_users;
 	run->requested_us = wall_clock_us();
 	snprintf(run->requester, sizeof(run->requester), "%s",
 		 request->requester ? request->requester : "an unknown user");

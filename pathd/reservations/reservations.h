@@ -33,7 +33,8 @@ struct manager_reservation_request {
 	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
 	struct dsm_reservation_request request;
 	const char *requester; /* the requester, for the log; NULL: unknown */
-	bool ignore_users;     /* leave a map that is in use, or unfence it after a loss of keys */
+	bool ignore_users;     /* leave a map that is in use */
+	bool keep_users;       /* unfence a map that is in use after a loss of the arbiter's keys */
 };
 
 /**

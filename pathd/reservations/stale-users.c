@@ -83,10 +83,13 @@ static void check_map(const struct cluster *cluster, const struct map_record *re
 		return;
 	user = find_user(cluster, record);
 	if (user.checked_ms >= command->phase_ms && user.active)
-		fault_set(fault, -ETXTBSY,
-			  "cannot %s: %smap %s is still in use (%s); reboot this node", verb,
-			  fenced ? "" : "this node may have been fenced, and ", record->stored.name,
-			  user.text);
+		fault_set(
+			fault, -ETXTBSY,
+			"cannot %s: %smap %s is still in use (%s); reboot this node%s", verb,
+			fenced ? "" : "this node may have been fenced, and ", record->stored.name,
+			user.text,
+			fenced ? ""
+			       : " or, if no other node has taken over, unfence with --keep-users");
 	else if (user.checked_ms < command->phase_ms && fault->code == 0)
 		fault_set(
 			fault, -ETXTBSY,

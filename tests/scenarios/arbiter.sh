@@ -105,6 +105,7 @@ fails_with "in use: an unreadable LUN prevents the unfence" fenced-map-in-use on
 proxy all pass >/dev/null
 wait_until 3 has_sessions a 4
 check "in use: node a is unfenced when the LUN shows its key" on a pr unfence "$(map_of a 11)"
+refused "in use: the refusal names the override" "with --keep-users" 1 on b pr unfence --all
 check "in use: node b is unfenced with --keep-users" on b pr unfence --all --keep-users
 exits "in use: the watchdog then spares node b" 0 watchdog b
 check "in use: node a joins all LUNs" reaches a joined 11 12 21

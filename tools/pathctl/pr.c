@@ -118,7 +118,7 @@ static enum status change(struct context *context, const struct arguments *argum
 	}
 	json_add_text(parameters, "action", arguments->verb->name);
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
-	json_add_flag(parameters, "ignore_users", arguments_flag(arguments, "keep-users"));
+	json_add_flag(parameters, "keep_users", arguments_flag(arguments, "keep-users"));
 	status = call_daemon(context, "ChangeReservation", parameters, &reply);
 	if (status == STATUS_DONE) {
 		report_results(context, reply, "results", NULL);
