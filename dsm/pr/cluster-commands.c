@@ -447,6 +447,9 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 	if (is_op(command, DSM_RESERVATION_UNFENCE))
 		return unfence(cluster, command, lun, action);
 	/* Otherwise a leave and a join would readmit the users that an unfence refuses. */
+	if (is_op(command, DSM_RESERVATION_LEAVE) && lun == cluster->arbiter &&
+	    dsm_cluster_may_be_fenced(cluster))
+		return start_if_unused(cluster, command, lun, action);
 	if (command->only_if_unused && (view.record->intent == DSM_RESERVATION_REGISTERED ||
 					(cluster->has_arbiter && has_lost_key(&view))))
 		return start_if_unused(cluster, command, lun, action);

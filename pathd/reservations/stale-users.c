@@ -126,7 +126,7 @@ void cluster_find_stale_user(const struct cluster *cluster, struct cluster_lun *
 			check_map(cluster, record, command, &lun->stale_user);
 	else
 		check_map(cluster, map->record, command, &lun->stale_user);
-	if (command->request.op == DSM_RESERVATION_LEAVE)
+	if (command->only_if_unused)
 		check_leave(map, command->phase_ms, &lun->stale_user);
 	lun->dsm.stale_user = lun->stale_user.code < 0 ? lun->stale_user.text : NULL;
 }

@@ -121,6 +121,7 @@ end_spawned "$spawned" KILL
 check "takeover: node a is unfenced" agent a on a
 check "takeover: node a fences node b" agent a off b
 refused "takeover: the agent does not readmit the old user" "still in use" 1 agent b on b
+refused "takeover: a forced leave does not bypass that check" "still in use" 1 on b pr leave "$(map_of b 11)" --force
 equals "takeover: only node a is registered" "$(reread_nodes_on a 12)" 1
 end_spawned "$user_b" KILL
 check "takeover: node b is unfenced without that user" wait_until 6 agent b on b
