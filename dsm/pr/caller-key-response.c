@@ -244,6 +244,9 @@ static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, 
 {
 	const bool delivered = outcome->transport == DSM_TRANSPORT_DELIVERED;
 	const bool changes = caller->next.request.kind == DSM_CALLER_OUT;
+	const bool releases_unknown_key = changes &&
+					  caller->next.request.action == SCSI_PR_RELEASE &&
+					  caller->next.request.key != caller->record.key;
 
 	if (changes)
 		on_change(caller, path, result);
@@ -253,6 +256,9 @@ static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, 
 		retry_later(caller, path); /* the request is repeated on another path */
 		return;
 	}
+	/* A path that is not the holder also returns GOOD. Repeat it now that the key is known. */
+	if (result == RESULT_GOOD && releases_unknown_key)
+		return;
 	caller->call.state = DSM_CALLER_EXECUTED;
 	caller->result = delivered ? 0 : -ENODATA;
 	caller->todo |= DSM_CALLER_DO_SAVE;

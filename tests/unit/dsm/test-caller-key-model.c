@@ -255,6 +255,10 @@ static void execute_on_reference(struct host *host, const struct sim_command *co
 	host->expected = run(&reference, host->reference, command);
 	if (request->kind != DSM_CALLER_OUT)
 		return;
+	/* This RELEASE only reveals the key. Both LUNs get it again, and release at most once. */
+	if (request->action == SCSI_PR_RELEASE && request->key != host->caller.record.key &&
+	    host->response.status == SCSI_GOOD)
+		host->executed = false;
 	/* SPC gives a path that is down no way to follow, so the difference is visible to others. */
 	if (host->expected != code_of(&host->response) && request->service_key != 0 &&
 	    (request->action == SCSI_PR_PREEMPT || request->action == SCSI_PR_PREEMPT_AND_ABORT) &&
@@ -779,6 +783,25 @@ static void check_slow_refusals(void)
 	refusal_ms = 0;
 }
 
+/* Another program has registered the key on all paths, and has reserved through path @holder. */
+static void check_release_of_unknown_key(uint32_t holder)
+{
+	struct host *host = &hosts[0];
+
+	do
+		start_schedule();
+	while (path_count != PATHS);
+	uncertain = true;
+	for (uint32_t i = 0; i < PATHS; i++)
+		while (sim_lun_pr_out(&lun, host->logins[i], SCSI_PR_REGISTER, 0, 0, 0x77) >> 16 ==
+		       6)
+			continue;
+	CHECK(sim_lun_pr_out(&lun, host->logins[holder], SCSI_PR_RESERVE, 5, 0x77, 0) == SCSI_GOOD);
+	call(host, SCSI_PR_RELEASE, 0x77, 0);
+	CHECK(host->caller.result == 0 && host->saved == SCSI_GOOD);
+	CHECK(lun.type == SCSI_PR_TYPE_NONE && sim_lun_count(&lun, 0x77) == PATHS);
+}
+
 /* Schedules beyond the default count that have found a bug. */
 static const uint64_t known_seeds[] = {
 	99220, /* the holder unregisters with an unknown outcome, and its port then refuses */
@@ -791,6 +814,8 @@ static void check_fixed_schedules(void)
 	check_read_during_transition();
 	check_failing_read();
 	check_slow_refusals();
+	for (uint32_t i = 0; i < 10 * PATHS; i++) /* the target is random */
+		check_release_of_unknown_key(i % PATHS);
 	for (size_t i = 0; i < ARRAY_SIZE(known_seeds); i++) {
 		seed = known_seeds[i];
 		run_schedule(true);
