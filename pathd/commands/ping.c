@@ -8,12 +8,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/cleanup.h"
 #include "connect/mtu-probe.h"
 #include "host/interface.h"
 #include "internal.h"
+#include "util/timer.h"
 
 struct ping {
 	struct list node; /* in manager->operations->pings */
@@ -33,14 +33,6 @@ struct ping {
 };
 
 /* Reads the clock directly, because the event loop's time is that of the start of the iteration. */
-static uint64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 void pings_free(struct manager *manager)
 {
 	struct ping *ping;
@@ -91,7 +83,7 @@ static void on_login(void *owner, const struct login_result *result)
 	struct ping *ping = owner;
 
 	ping->driver = NULL;
-	ping->time_us = now_us() - ping->begun_us;
+	ping->time_us = monotonic_clock_us() - ping->begun_us;
 	if (result->fd >= 0)
 		close(result->fd);
 	if (result->fault && !is_refusal(result->fault)) {
@@ -145,7 +137,7 @@ int manager_ping(struct manager *manager, const char *portal, const char *from,
 		return fault_set(fault, -ENOMEM, "cannot start the ping: out of memory");
 	*ping = (struct ping){
 		.event = manager->setup.event,
-		.begun_us = now_us(),
+		.begun_us = monotonic_clock_us(),
 		.done = done,
 		.owner = owner,
 	};

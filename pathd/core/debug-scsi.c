@@ -73,18 +73,10 @@ static uint32_t data_bytes(const struct plane_command *command, const struct pla
 	return MIN_OF(result->transferred, command->data_length);
 }
 
-static uint64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 void debug_command_sent(struct plane_command *command, const char *purpose)
 {
 	command->log.purpose = purpose;
-	command->log.sent_us = now_us();
+	command->log.sent_us = monotonic_clock_us();
 }
 
 void debug_command_done(const struct plane_command *command, const struct plane_result *result)
@@ -104,7 +96,7 @@ void debug_command_done(const struct plane_command *command, const struct plane_
 	format_result(result, outcome, sizeof(outcome));
 	log_debug("scsi %u:%u: %s: %s%s [%s]: %s after %.1f ms, %u bytes%s%s", command->session_id,
 		  lun, command->log.purpose, command->ordered ? "ORDERED " : "", opcode.name, cdb,
-		  outcome, (double)(now_us() - command->log.sent_us) / 1000, bytes,
+		  outcome, (double)(monotonic_clock_us() - command->log.sent_us) / 1000, bytes,
 		  shown > 0 ? ": " : "", hex);
 }
 

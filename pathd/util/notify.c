@@ -10,9 +10,10 @@
 #include <sys/time.h>
 #include <sys/un.h>
 #include <systemd/sd-daemon.h>
-#include <time.h>
 
 #include "base/cleanup.h"
+
+#include "timer.h"
 
 #define RETRY_US 100000 /* our limit: delay before a state is resent */
 
@@ -57,14 +58,6 @@ int notify_send(const char *text, int fd, unsigned int timeout_ms)
 	return 0;
 }
 
-static uint64_t now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 void notify_start(struct notify *notify)
 {
 	uint64_t limit_us = 0;
@@ -84,7 +77,7 @@ void notify_state(struct notify *notify, const char *state)
 
 uint64_t notify_tick(struct notify *notify)
 {
-	const uint64_t now = now_us();
+	const uint64_t now = monotonic_clock_us();
 
 	if (notify->state)
 		notify_state(notify, notify->state);

@@ -26,6 +26,15 @@ static inline uint64_t loop_now_ms(struct sd_event *event)
 	return loop_now_us(event) / 1000;
 }
 
+/** Reads CLOCK_MONOTONIC, which advances within an iteration of the event loop too. */
+static inline uint64_t monotonic_clock_us(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
 /** Returns microseconds since 1970, for display. */
 static inline uint64_t wall_clock_us(void)
 {
