@@ -188,7 +188,7 @@ static void on_started(struct netlink_session *session, struct netlink_session_j
 		return;
 	}
 	session->lacks_pings = false;
-	session->hold_in_sysfs = job->hold_in_sysfs;
+	session->hold_source = job->hold_source;
 	if (session->hold_s != job->hold_s)
 		hold_apply(session, false);
 	closep(&session->fd);
@@ -289,7 +289,7 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 	session->timers = config->timers;
 	job->run = run_start;
 	job->hold_s = session->hold_s;
-	job->foreign_hold_s = session->foreign_hold_s;
+	job->hold_source = session->hold_source;
 	job->sid = session->sid;
 	job->fd = take_fd(fd);
 	parameters_add_names(&job->batch, session->sid, config->names, negotiated);

@@ -95,15 +95,20 @@ void hold_restore(struct netlink_session_job *job)
 {
 	if (!is_overridden(job))
 		return;
-	job->hold_in_sysfs = job->foreign_hold_s == 0;
-	sysfs_write_recovery_timeout(job->sid, job->foreign_hold_s ?: job->hold_s);
+	if (job->hold_source.kind == HOLD_FROM_NETLINK)
+		job->hold_source.kind = HOLD_FROM_SYSFS;
+	sysfs_write_recovery_timeout(job->sid, job->hold_source.foreign_s ?: job->hold_s);
 }
 
 void hold_read_foreign(struct netlink_session *session)
 {
 	const uint32_t found_s = sysfs_read_recovery_timeout(session->sid);
 
-	session->foreign_hold_s = found_s == session->hold_s ? 0 : found_s;
+	if (found_s != 0 && found_s != session->hold_s)
+		session->hold_source = (struct netlink_hold_source){ HOLD_FROM_OTHER_PROGRAM,
+								     found_s };
+	else
+		session->hold_source = (struct netlink_hold_source){ .kind = HOLD_FROM_NETLINK };
 }
 
 uint32_t netlink_sessions_foreign_timeout(const struct netlink_sessions *sessions,
@@ -111,7 +116,7 @@ uint32_t netlink_sessions_foreign_timeout(const struct netlink_sessions *session
 {
 	const struct netlink_session *session = netlink_session_find(sessions, session_id);
 
-	return session ? MIN_OF(session->foreign_hold_s, PLANE_RECOVERY_MAX_S) : 0;
+	return session ? MIN_OF(session->hold_source.foreign_s, PLANE_RECOVERY_MAX_S) : 0;
 }
 
 static void on_timer_restarted(struct netlink_session *session, struct netlink_session_job *job)
@@ -135,7 +140,7 @@ static void set_recovery_timeout(struct netlink_session *session, uint32_t hold_
 	if (now) {
 		job->run = run_restart_timer;
 		job->done = on_timer_restarted;
-	} else if (session->hold_in_sysfs) {
+	} else if (session->hold_source.kind == HOLD_FROM_SYSFS) {
 		job->run = hold_restore;
 	} else {
 		netlink_set_number(&job->batch, session->sid, NETLINK_RECOVERY_TIMEOUT, hold_s);

@@ -45,6 +45,16 @@ struct netlink_session_login {
 	struct list requests; /* struct netlink_session_job; PDUs queued until the bind */
 };
 
+/** Where the kernel's recovery_tmo comes from; see hold.c. */
+struct netlink_hold_source {
+	enum {
+		HOLD_FROM_NETLINK,
+		HOLD_FROM_SYSFS, /* pathd's own value, which the kernel accepts only through sysfs */
+		HOLD_FROM_OTHER_PROGRAM,
+	} kind;
+	uint32_t foreign_s; /* the other program's value; 0 for the other kinds */
+};
+
 struct netlink_session {
 	struct netlink_sessions *all;
 	struct hash_node by_sid;
@@ -61,10 +71,9 @@ struct netlink_session {
 	struct plane_session_names names;
 	struct plane_session_timers timers;
 	uint32_t hold_s;
-	uint32_t foreign_hold_s; /* see netlink_sessions_foreign_timeout() */
-	bool hold_in_sysfs;      /* the value in sysfs is pathd's own, and must follow ->hold_s */
-	bool lacks_pings;        /* see parameters_add_pings() */
-	uint64_t releasing_ms;   /* when a release of held I/O was last seen in progress */
+	struct netlink_hold_source hold_source;
+	bool lacks_pings;                 /* see parameters_add_pings() */
+	uint64_t releasing_ms;            /* when a release of held I/O was last seen in progress */
 	struct netlink_session_loss loss; /* failure during STARTING */
 	struct netlink_session_login login;
 	int fd;                 /* our duplicate of the kernel's socket; -1 if adopted without it */
@@ -106,8 +115,7 @@ struct netlink_session_job {
 	uint32_t sid;
 	uint32_t host;
 	uint32_t hold_s;
-	uint32_t foreign_hold_s;
-	bool hold_in_sysfs;
+	struct netlink_hold_source hold_source;
 	int fd; /* owned by the job; -1 if none */
 	unsigned int interface;
 	enum sysfs_session state;
