@@ -299,9 +299,19 @@ void key_watch_describe(const struct map *map, struct dsm_plain_lun *out)
 	out->mode = may_follow_peers(map) ? DSM_PLAIN_MAY_JOIN : DSM_PLAIN_MAY_NOT_JOIN;
 }
 
-bool key_watch_has_peers(const struct map *map)
+bool key_watch_may_have_peers(struct map *map, uint64_t since_ms)
 {
-	return map->protection.watch && map->protection.watch->seen.nodes.count > 0;
+	const struct key_watch *watch = map->protection.watch;
+	const uint64_t now_ms = manager_now_ms(map->manager);
+
+	if (!watch)
+		return false;
+	if (!watch->periodic || watch->seen.read_ms >= since_ms ||
+	    now_ms >= since_ms + DSM_CLUSTER_READ_MS)
+		return watch->seen.nodes.count > 0;
+	if (now_ms >= watch->urgent_until_ms)
+		key_watch_read_now(map);
+	return true;
 }
 
 /* ---- commands ---- */

@@ -159,8 +159,11 @@ void key_watch_stop(struct map *map);
 void key_watch_read_now(struct map *map);
 /** Returns what the last read has shown. @map must have a watch. */
 void key_watch_describe(const struct map *map, struct dsm_plain_lun *out);
-/** Returns whether the last read has shown a key of another node of this cluster. */
-bool key_watch_has_peers(const struct map *map);
+/**
+ * Returns whether the last read has shown a key of another node of this cluster. If that read
+ * predates @since_ms, starts a new one, and returns true for up to DSM_CLUSTER_READ_MS meanwhile.
+ */
+bool key_watch_may_have_peers(struct map *map, uint64_t since_ms);
 /** Makes @map a cluster disk, even if it was retired, because the node to fence has a key there. */
 void disk_declare_for_fence(struct map *map);
 

@@ -13,13 +13,18 @@
 #include "reservation.h"
 
 /* This is false after a reboot, and if the LUN has merely lost its keys. */
-static bool is_fenced(const struct cluster *cluster, const struct map_record *record)
+static bool is_fenced(const struct cluster *cluster, const struct map_record *record,
+		      uint64_t since_ms)
 {
 	const struct reservation *reservation = record->map ? record->map->reservation : NULL;
 	struct dsm_reservation_view view;
 
+	/* This node may not have noticed yet that the LUN has become a cluster disk. */
+	if (!reservation && record->map)
+		return cluster->dsm.membership == DSM_MEMBERSHIP_FENCED &&
+		       key_watch_may_have_peers(record->map, since_ms);
 	if (!reservation) /* a map from before the daemon started may not be adopted yet */
-		return !record->map && record->reservation.intent != DSM_RESERVATION_NEW &&
+		return record->reservation.intent != DSM_RESERVATION_NEW &&
 		       cluster->dsm.membership == DSM_MEMBERSHIP_FENCED;
 	if (reservation->leaving)
 		return false;
@@ -32,14 +37,15 @@ static bool is_fenced(const struct cluster *cluster, const struct map_record *re
 }
 
 /* After a loss of the arbiter's keys, only our old key on a LUN shows that no fence covered it. */
-static bool may_be_fenced(const struct cluster *cluster, const struct map_record *record)
+static bool may_be_fenced(const struct cluster *cluster, const struct map_record *record,
+			  uint64_t since_ms)
 {
 	const struct reservation *reservation = record->map ? record->map->reservation : NULL;
 
 	if (!dsm_cluster_may_be_fenced(&cluster->dsm))
 		return false;
 	if (!reservation)
-		return record->map ? key_watch_has_peers(record->map)
+		return record->map ? key_watch_may_have_peers(record->map, since_ms)
 				   : record->disk_mode == STORE_DISK_CLUSTER;
 	return !reservation->leaving && !dsm_cluster_has_kept_key(&reservation->lun->dsm);
 }
@@ -76,10 +82,11 @@ static void check_map(const struct cluster *cluster, const struct map_record *re
 		      const struct dsm_cluster_command *command, struct fault *fault)
 {
 	const char *verb = command->request.op == DSM_RESERVATION_LEAVE ? "leave" : "unfence";
-	const bool fenced = is_fenced(cluster, record);
+	const uint64_t since_ms = MAX_OF(command->phase_ms, cluster->dsm.fenced_ms);
+	const bool fenced = is_fenced(cluster, record, since_ms);
 	struct plane_map_user user;
 
-	if (!fenced && (command->keeps_users || !may_be_fenced(cluster, record)))
+	if (!fenced && (command->keeps_users || !may_be_fenced(cluster, record, since_ms)))
 		return;
 	user = find_user(cluster, record);
 	if (user.checked_ms >= command->phase_ms && user.active)

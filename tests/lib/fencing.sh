@@ -80,3 +80,8 @@ has_sessions() { [ "$(on "$1" sessions_up)" = "$2" ]; } # NODE COUNT
 lun_io() { timeout 60 qemu-io -f raw -c "$3" "$(on "$1" uri "$(map_of "$1" "$2")")"; } # NODE LUN QEMU-IO-COMMAND
 writes() { lun_io "$1" "$2" "write -P ${3:-17} 0 4k"; }                                # NODE LUN [PATTERN]
 cannot_write() { fatal_on_success refused "$1" "not permitted|ermission|failed" 1 writes "$2" "$3" 255; } # NAME NODE LUN
+has_client() { [ "$(on "$1" map_field "$(map_of "$1" "$2")" stats.clients)" -gt 0 ]; } # NODE LUN
+start_user() { # NODE LUN: sets $spawned
+	spawn user.log qemu-io -f raw -c "sleep 600000" "$(on "$1" uri "$(map_of "$1" "$2")")"
+	wait_until 3 has_client "$@"
+}

@@ -30,6 +30,7 @@ join_luns a 13
 check "LUN 13 is reserved" wait_until 3 has_nodes a 13 1
 restart_array one 3 1
 check "node a reports the loss of the keys" reaches a lost 11 13
+sed -i 's/^check-interval.*/check-interval = 60s/' "$work/b/pathd.conf" # only commands read the keys
 boot_node b
 check "node b does not know that LUN 13 is a cluster disk" reaches b off 13
 check "node b is unfenced first" agent b on b
@@ -37,10 +38,21 @@ check "node a sees the key of node b" wait_until 3 eval '[ "$(lun_query a 11 ".k
 check "node a is unfenced" agent a on a
 check "node a keeps LUN 13 closed" reaches a unregistered 13 || exit
 check "node b writes to it without a key" writes b 13
+start_user b 13
+user=$spawned
 refused "monitor fails and names both remedies" "pr join.*pr retire" 1 agent a monitor
 refused "the fence fails too" "pr join.*pr retire" 1 agent a off b
 equals "the fence has not revived LUN 13" "$(lun_query a 13 '.keys | length')" 0
 join_luns a 13
 check "the fence then succeeds" agent a off b
 cannot_write "it stops the writes to LUN 13" b 13
+check "node b has not noticed the new cluster disk" has_state b off 13
+refused "its old user there prevents the unfence" "still in use" 1 agent b on b
+end_spawned "$user" KILL
+check "node b is unfenced without that user" agent b on b
+check "node b joins LUN 13" reaches b joined 13
+
+check "node b leaves LUN 13" on b pr leave "$(map_of b 13)"
+check "node a leaves it afterwards" on a pr leave "$(map_of a 13)"
+check "node b can retire it immediately" on b pr retire "$(map_of b 13)"
 end_nodes a b

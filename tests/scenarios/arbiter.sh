@@ -82,11 +82,6 @@ equals "keys lost: no node was fenced" "$(on a event_count node-fenced) $(on b e
 
 # ---- the arbiter loses its keys while maps are in use ----
 
-has_client() { [ "$(on "$1" map_field "$(map_of "$1" "$2")" stats.clients)" -gt 0 ]; } # NODE LUN
-start_user() { # NODE LUN: sets $spawned
-	spawn user.log qemu-io -f raw -c "sleep 600000" "$(on "$1" uri "$(map_of "$1" "$2")")"
-	wait_until 3 has_client "$@"
-}
 watchdog() { # NODE
 	PATHD_SOCKET=$work/$1/run/pathd.sock PATH=$scenario_build/tools:$PATH sh "$(dirname "$0")/../../tools/cluster/watchdog/pathd_check"
 }
