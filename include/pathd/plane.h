@@ -173,6 +173,7 @@ struct plane_session_stats {
 	/* Kernel data plane: a disk in use without a map on a session with maps; "": none. */
 	char plain_disk[32];
 	uint32_t recovery_timeout_s; /* valid with plain_disk; UINT32_MAX: no timeout */
+	uint32_t detection_ms; /* how long an outage can last before that timeout starts; 0: unknown */
 	/* The recovery_tmo that another program had set when the connection failed; 0: none. */
 	uint32_t foreign_recovery_s;
 };

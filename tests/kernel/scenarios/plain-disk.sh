@@ -11,7 +11,10 @@ timeout_is() { # SECONDS
 	[ "$seconds" = "$1" ]
 }
 slow_disks() { ctl status --json | jq -r '[.slow_failover[].disk] | join(" ")'; }
-is_slow() { [ "$(slow_disks)" = "$plain" ] && timeout_is 120; }
+is_slow() { [ "$(slow_disks)" = "$plain" ] && timeout_is 120 && reports_wait; }
+reports_wait() { # the detection of an outage takes up to 10 s
+	ctl status --json | jq -e '.slow_failover[0] | .timeout_s == 130 and .recovery_timeout_s == 120'
+}
 is_fast() { timeout_is 6 && [ -z "$(slow_disks)" ]; }
 state_is() { local state; read -r state <"/sys/block/$plain/device/state" && [ "$state" = "$1" ]; }
 is_down() { ctl session list --json | jq -e '.sessions[0].state | . == "reconnecting" or . == "connecting"'; }

@@ -56,8 +56,8 @@ static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, in
 		snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/%s", session,
 			 text_of(entry, "disk"));
 		if (machine_each(doctor, pattern, NULL, NULL) > 0)
-			return !has(entry, "timeout_s") ||
-			       number_of(entry, "timeout_s") == recovery_s;
+			return !has(entry, "recovery_timeout_s") ||
+			       number_of(entry, "recovery_timeout_s") == recovery_s;
 	}
 	return false;
 }
