@@ -909,6 +909,18 @@ static void timers_of_an_iscsid_session_replace_those_of_its_record(void **state
 	assert_has(*state, "nop-timeout = 135s\n", true);
 }
 
+static void disabled_ping_timeout_is_only_reported_as_imported(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_node(*state, "192.0.2.10", "node.conn[0].timeo.noop_out_timeout = 0\n");
+	free(import(*state, &plan));
+	assert_reported(&plan, PLAN_IMPORTED, "noop_out_timeout", "nop-timeout");
+	for (size_t i = 0; i < plan.line_count; i++)
+		if (strstr(plan.lines[i].what, "noop_out_timeout"))
+			assert_int_equal(plan.lines[i].outcome, PLAN_IMPORTED);
+}
+
 static void long_nop_timers_apply_to_later_logins(void **state)
 {
 	put_node(*state, "192.0.2.10", "");
@@ -1184,6 +1196,7 @@ int main(void)
 		TEST(built_in_devices_of_other_products_are_omitted),
 		TEST(existing_map_takes_the_recovery_timeout_of_its_session),
 		TEST(timers_of_an_iscsid_session_replace_those_of_its_record),
+		TEST(disabled_ping_timeout_is_only_reported_as_imported),
 		TEST(long_nop_timers_apply_to_later_logins),
 		TEST(every_changed_session_default_is_reported),
 		TEST(blacklisted_devnode_is_excluded_by_wwid),
