@@ -5,7 +5,11 @@
 /* Whether the reservation that keeps a fenced node out could end with our key. */
 static bool upholds_fence(const struct dsm_reservation *pr)
 {
-	return pr->record.use == DSM_USE_FENCE_ONLY && pr->observed.own > 0 &&
+	if (pr->record.use != DSM_USE_FENCE_ONLY)
+		return false;
+	if (reservation_is_vacant(pr)) /* this node was fenced too, and has begun a handover */
+		return true;
+	return pr->observed.own > 0 &&
 	       (scsi_pr_type_all_hold(pr->observed.reservation.type) || reservation_is_held(pr));
 }
 
@@ -24,7 +28,7 @@ bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 		reservation_change_record(pr);
 		return true;
 	}
-	if (reservation_awaits_holder(pr)) {
+	if (!upholds_fence(pr) && reservation_awaits_holder(pr)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING,
 				  "waiting for another node to take over the reservation");
 		return reservation_poll_holder(pr) || reservation_on_stable(pr);

@@ -545,6 +545,20 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 								other_node(world, node));
 }
 
+/* Schedules beyond the default count that have found a bug. */
+static const uint64_t known_seeds[] = {
+	5080360, /* a node is fenced while it holds a reservation only for its own fence */
+};
+
+static bool passes(struct world *world, uint64_t seed, bool trace)
+{
+	run_schedule(world, seed, trace);
+	if (world->broken)
+		printf("seed %" PRIu64 ", %" PRIu64 " ms: guarantee %s\n", seed, world->now_ms,
+		       world->broken);
+	return !world->broken;
+}
+
 int main(int argc, char **argv)
 {
 	const bool one = argc == 3 && strcmp(argv[1], "seed") == 0;
@@ -552,16 +566,13 @@ int main(int argc, char **argv)
 	const uint64_t first = seed ? strtoull(seed, NULL, 0) : 0;
 	const uint64_t schedules = one ? 1 : argc > 1 ? strtoull(argv[1], NULL, 0) : SCHEDULES;
 	struct world *world = world_new();
-	const char *broken = NULL;
+	bool broken = false;
 	uint64_t count = 0;
 
-	for (; count < schedules && !broken; count++) {
-		run_schedule(world, first + count, one);
-		broken = world->broken;
-	}
-	if (broken)
-		printf("seed %" PRIu64 ", %" PRIu64 " ms: guarantee %s\n", first + count - 1,
-		       world->now_ms, broken);
+	for (size_t i = 0; i < ARRAY_SIZE(known_seeds) && !one && !broken; i++)
+		broken = !passes(world, known_seeds[i], false);
+	for (; count < schedules && !broken; count++)
+		broken = !passes(world, first + count, one);
 	world_free(world);
 	printf("%s 1 - cluster with an arbiter: %" PRIu64 " schedules from seed %" PRIu64 "\n",
 	       broken ? "not ok" : "ok", count, first);
