@@ -65,7 +65,7 @@ static bool is_returning(const struct dsm_cluster *cluster,
 	const struct dsm_cluster_command *command = cluster->arbiter->command;
 
 	return cluster->membership != DSM_MEMBERSHIP_UNKNOWN &&
-	       membership_of(cluster, arbiter->record) == DSM_MEMBERSHIP_UNKNOWN && command &&
+	       membership_of(cluster, arbiter->record) == DSM_MEMBERSHIP_UNKNOWN &&
 	       !command->keeps_users && arbiter->own_registrations == 0 &&
 	       arbiter->peer_registrations > 0;
 }
@@ -80,8 +80,6 @@ static void follow_arbiter(struct dsm_cluster *cluster)
 		return;
 	dsm_reservation_view(cluster->arbiter->pr, &view);
 	keys = view.snapshot;
-	if (is_returning(cluster, &view))
-		cluster->broadcasts |= 1U << DSM_RESERVATION_RETURNING;
 	apply_record(cluster, view.record);
 	if (keys->read == cluster->processed_read && keys->state == cluster->processed_state)
 		return;
@@ -365,7 +363,15 @@ void dsm_cluster_remove(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 
 void dsm_cluster_touch(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
 {
+	struct dsm_reservation_view view;
+
 	cluster_touch(cluster, lun);
+	if (lun != cluster->arbiter || !lun->pr || !lun->command)
+		return;
+	/* The registration can complete before the next dsm_cluster_next(). */
+	dsm_reservation_view(lun->pr, &view);
+	if (is_returning(cluster, &view))
+		cluster->broadcasts |= 1U << DSM_RESERVATION_RETURNING;
 }
 
 void dsm_cluster_fill_config(const struct dsm_cluster *cluster, const struct dsm_cluster_lun *lun,

@@ -167,7 +167,7 @@ static void feed(struct world *world, size_t node, size_t lun, struct dsm_reserv
 	own->dsm.reachable = (own->logins[0] | own->logins[1]) != 0 &&
 			     !host->stalled[array_of(lun)];
 	dsm_cluster_touch(&host->cluster, &own->dsm);
-	host->run_ms = world->now_ms;
+	host->run_ms = MIN_OF(host->run_ms, world->now_ms + world->lag_ms);
 }
 
 static void feed_kind(struct world *world, size_t node, size_t lun,

@@ -128,6 +128,7 @@ struct world {
 	bool stray_key;     /* SPARE had a key of another fence agent at first */
 	bool slow;          /* commands and logins take random times */
 	bool faulty;        /* commands and responses get lost */
+	uint32_t lag_ms;    /* the coordinator runs this long after an event of a state machine */
 	bool arbiter_restarted;
 	uint64_t arbiter_restart_ms;
 	bool may_skip_wait; /* a node may have been fenced, or a reservation forced */

@@ -373,9 +373,12 @@ static void drill_retired_lun(struct world *world, size_t node, size_t victim)
 		host_power_off(world, victim);
 		host_start(world, victim);
 		world_run(world, 1U << world_choose(world, 12));
+		if (world->hosts[victim].cluster.membership == DSM_MEMBERSHIP_OUT)
+			world->lag_ms = world_choose(world, 2) * 20;
 		expect(world, victim,
 		       finishes(world, submit(world, victim, DSM_RESERVATION_UNFENCE, ALL_LUNS)),
 		       "4: a retired LUN fails an unfence");
+		world->lag_ms = 0;
 		world_run(world, 1000);
 		expect(world, victim, table->registration_count == 0,
 		       "4: a returning node revives a retired LUN");
