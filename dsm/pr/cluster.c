@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Derives the membership from the arbiter, opens the other LUNs, and removes non-members' keys. */
+#include <errno.h>
 #include <string.h>
 
 #include "pathd/reservation-key.h"
@@ -216,7 +217,8 @@ static bool on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
 	if (lun->command)
 		return commands_on_result(cluster, lun, action);
 	lun->needed_read = 0;
-	if (action->result < 0 && roster_is_member(cluster, lun->request.key))
+	if (action->result == -EAGAIN ||
+	    (action->result < 0 && roster_is_member(cluster, lun->request.key)))
 		return false;
 	lun->retry_ms = action->result < 0 ? cluster->now_ms + RETRY_MS : 0;
 	return action->result < 0 || dsm_reservation_removed_key(lun->pr);

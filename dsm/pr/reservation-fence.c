@@ -142,6 +142,17 @@ static void finish_check(struct dsm_reservation *pr)
 		reservation_request_finish(pr, 0, "ready for fencing");
 }
 
+/* A non-member's key is back after the flush or reset, so its node may have been unfenced. */
+static bool may_be_member_again(const struct dsm_reservation *pr)
+{
+	const struct reservation_request_state *request = &pr->cur_request;
+
+	return request->params.only_if_listed && reservation_has_arbiter(pr) &&
+	       pr->observed.peer_key_count > 0 &&
+	       (request->abort_method == DSM_ABORT_METHOD_FLUSH ||
+		request->abort_method == DSM_ABORT_METHOD_RESET);
+}
+
 bool reservation_preempt(struct dsm_reservation *pr)
 {
 	const struct dsm_reservation_request *params = &pr->cur_request.params;
@@ -176,7 +187,9 @@ bool reservation_preempt(struct dsm_reservation *pr)
 		return false;
 	}
 	pr->cur_request.peer_key_found |= pr->observed.peer_key_count > 0;
-	if (pr->observed.peer_key_count > 0)
+	if (may_be_member_again(pr))
+		reservation_request_finish(pr, -EAGAIN, "%s has registered again", peer);
+	else if (pr->observed.peer_key_count > 0)
 		send_preempt(pr, through);
 	else if (ensure_key_removed(pr, through) && ensure_commands_finished(pr, through))
 		finish_preempt(pr, peer);

@@ -260,10 +260,11 @@ struct dsm_reservation_request {
 	enum scsi_pr_type type; /* RESERVE: type to use; RELEASE: required type, NONE: any */
 	bool force;             /* override a refusal; its message describes the risk */
 	/* The remaining members are set by dsm-cluster.h. All but the first apply to FENCE. */
-	bool revives;        /* JOIN: register even if the LUN seems retired */
-	bool may_register;   /* register temporarily if this node has left the LUN */
-	bool only_if_listed; /* do nothing unless READ KEYS lists ->key */
-	bool never_hidden;   /* the LUN cannot be hiding ->key; see ->hides_aptpl_keys */
+	bool revives;      /* JOIN: register even if the LUN seems retired */
+	bool may_register; /* register temporarily if this node has left the LUN */
+	/* Do nothing unless READ KEYS lists ->key. -EAGAIN: it is back, so reread the arbiter. */
+	bool only_if_listed;
+	bool never_hidden; /* the LUN cannot be hiding ->key; see ->hides_aptpl_keys */
 };
 
 enum dsm_reservation_event_kind {
