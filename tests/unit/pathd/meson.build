@@ -93,6 +93,7 @@ pathd_tests = {
     'pool' : [host_dep],
     'pool-queues' : [util_dep, declare_dependency(link_args : '-Wl,--wrap=pthread_create')],
     'quantity' : [],
+    'wheel' : [util_dep, virtual_time_dep],
   },
   'tools' : {
     'import' : [import_dep, store_dep],
