@@ -231,6 +231,7 @@ struct plane_result {
 	enum plane_outcome outcome;
 	uint8_t status;       /* SCSI status; valid for PLANE_OUTCOME_RESPONSE */
 	uint32_t transferred; /* bytes */
+	uint32_t took_us;     /* response time without any wait inside pathd; 0: not measured */
 	uint32_t sense_length;
 	uint8_t sense[PLANE_SENSE_MAX];
 };
@@ -249,6 +250,7 @@ struct plane_command {
 	bool data_out;      /* direction of the data if data_length > 0 */
 	bool more;          /* another command for this LUN follows; they may be batched */
 	bool is_probe;      /* part of a probe: a LUN change report starts no revalidation */
+	bool routine;       /* periodic and without side effects: it can wait for other commands */
 	bool no_new_disk;   /* kernel: do not send it if that requires creating the disk */
 	bool through_sg;    /* kernel: send even a READ through sg, not through the block device */
 	bool ping_data;     /* engine: precede this read with NOP-Outs that carry as much data */

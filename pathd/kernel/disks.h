@@ -236,3 +236,6 @@ bool disks_claim_marker(struct disks *disks, const char *marker);
 void disks_release_identity(struct disks *disks, const char *marker);
 /** Makes udev apply its rules to the disk again. */
 void disks_retrigger_udev(struct disks *disks, dev_t device);
+
+/** Return true if routine commands wait for a worker. Those of a hung port do not count. */
+bool disks_have_backlog(const struct disks *disks);

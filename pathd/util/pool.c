@@ -40,6 +40,7 @@ struct pool {
 	struct hash queues;   /* the first job of each serial queue that is not idle */
 	struct list finished; /* jobs whose done() is still to be called */
 	unsigned int threads;
+	uint64_t started_ms; /* when a thread last began a job */
 	bool stopping;
 	bool abandoned; /* pool_free() has returned; the last thread frees the pool */
 
@@ -52,10 +53,7 @@ struct pool {
 
 static uint64_t now_ms(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+	return monotonic_clock_us() / 1000;
 }
 
 /* ---- scheduling; the caller of these functions holds the lock ---- */
@@ -159,13 +157,15 @@ static void release(struct pool *pool)
 }
 
 /* The caller holds the lock, which is released while the job runs. */
-static void run_job(struct pool *pool, struct pool_job *job)
+static void run_job(struct pool *pool, struct pool_job *job, uint64_t now)
 {
 	struct job_class *class = class_of(pool, job);
 	bool wake;
 
 	unschedule(pool, job);
 	job->not_before_ms = 0;
+	job->started_ms = job->started_ms ?: now;
+	pool->started_ms = now;
 	class->running++;
 	pthread_mutex_unlock(&pool->lock);
 	job->run(job);
@@ -179,6 +179,8 @@ static void run_job(struct pool *pool, struct pool_job *job)
 	}
 	wake = list_empty(&pool->finished);
 	finish(pool, job);
+	if (pool->flags & POOL_BATCH)
+		wake = class->count == 0;
 	if (!wake)
 		return;
 	/* Signal without the lock, because the woken main loop takes it immediately. */
@@ -228,7 +230,7 @@ static void *work(void *argument)
 			pthread_mutex_lock(&pool->lock);
 			began_ms = now_ms();
 		} else {
-			run_job(pool, job);
+			run_job(pool, job, now);
 		}
 	}
 	pool->threads--;
@@ -275,7 +277,8 @@ static bool deliver(struct pool *pool)
 	pthread_mutex_unlock(&pool->lock);
 	if (!job)
 		return false;
-	pool->pending--;
+	if (--pool->pending == 0)
+		timer_stop(pool->grow_timer);
 	pool->pending_store -= job->queue == POOL_QUEUE_STORE;
 	job->done(job); /* may free the job and submit others */
 	return true;
@@ -306,12 +309,34 @@ static void grow(struct pool *pool)
 	}
 }
 
+/* Wakes or adds one thread if the others make no progress. The caller holds the lock. */
+static void supervise_batch(struct pool *pool)
+{
+	const struct job_class *shared = &pool->shared;
+	const uint64_t now = now_ms();
+
+	if (!list_empty(&pool->finished))
+		eventfd_write(pool->fd, 1);
+	if (shared->count > 0 &&
+	    (shared->running == 0 || now >= pool->started_ms + POOL_BATCH_MS)) {
+		if (pool->threads > shared->running)
+			pthread_cond_signal(&pool->work);
+		else if (pool->threads < shared->limit)
+			add_thread(pool);
+	}
+	if (pool->pending > 0)
+		timer_set(pool->grow_timer, now + POOL_BATCH_MS);
+}
+
 static int on_grow_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct pool *pool = owner;
 
 	pthread_mutex_lock(&pool->lock);
-	grow(pool);
+	if (pool->flags & POOL_BATCH)
+		supervise_batch(pool);
+	else
+		grow(pool);
 	pthread_mutex_unlock(&pool->lock);
 	return 0;
 }
@@ -379,12 +404,14 @@ int pool_new(struct sd_event *event, unsigned int threads, unsigned int flags, s
 
 void pool_submit_at(struct pool *pool, struct pool_job *job, uint64_t at_ms)
 {
+	const bool is_batch = pool->flags & POOL_BATCH;
 	struct pool_job *head;
 
 	assert(job->queue != POOL_QUEUE_STORE || (pool->store.limit > 0 && at_ms == 0));
 	job->cancelled = false;
 	job->scheduled = false;
 	job->not_before_ms = at_ms;
+	job->started_ms = 0;
 	list_init(&job->followers);
 	pool->pending++;
 	pool->pending_store += job->queue == POOL_QUEUE_STORE;
@@ -400,9 +427,13 @@ void pool_submit_at(struct pool *pool, struct pool_job *job, uint64_t at_ms)
 	} else {
 		start_queue(pool, job);
 	}
-	grow(pool);
+	if (!is_batch)
+		grow(pool);
 	pthread_mutex_unlock(&pool->lock);
-	if (!head)
+	/* A batch starts after this loop iteration, which may submit more jobs. */
+	if (is_batch)
+		timer_set_earlier(pool->grow_timer, 0);
+	else if (!head)
 		pthread_cond_signal(&pool->work);
 }
 
@@ -432,6 +463,28 @@ bool pool_queue_is_idle(struct pool *pool, uint64_t queue)
 	idle = !queue_head(pool, queue);
 	pthread_mutex_unlock(&pool->lock);
 	return idle;
+}
+
+uint64_t pool_queue_started_ms(struct pool *pool, uint64_t queue)
+{
+	const struct pool_job *head;
+	uint64_t started_ms;
+
+	pthread_mutex_lock(&pool->lock);
+	head = queue_head(pool, queue);
+	started_ms = head ? head->started_ms : 0;
+	pthread_mutex_unlock(&pool->lock);
+	return started_ms;
+}
+
+bool pool_has_backlog(struct pool *pool)
+{
+	bool has_backlog;
+
+	pthread_mutex_lock(&pool->lock);
+	has_backlog = pool->shared.count > 0;
+	pthread_mutex_unlock(&pool->lock);
+	return has_backlog;
 }
 
 unsigned int pool_pending(const struct pool *pool)

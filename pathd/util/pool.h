@@ -33,7 +33,14 @@ enum pool_flags {
 	/* all threads but one start when needed and exit when idle; they have small stacks */
 	POOL_ON_DEMAND = 1 << 1,
 	POOL_URGENT = 1 << 2, /* threads keep the real-time priority of the main loop */
+	/*
+	 * With POOL_ON_DEMAND, for short jobs that can wait. One thread runs them, and the main loop
+	 * gets their completions in batches. Another thread starts after POOL_BATCH_MS without progress.
+	 */
+	POOL_BATCH = 1 << 3,
 };
+
+#define POOL_BATCH_MS 50
 
 /**
  * One job. The caller embeds it and sets ->run, ->done and ->queue. The caller must not touch it
@@ -48,6 +55,7 @@ struct pool_job {
 	/* private */
 	bool scheduled;         /* ->node is in a list of jobs that wait for a thread */
 	uint64_t not_before_ms; /* CLOCK_MONOTONIC; 0: immediately */
+	uint64_t started_ms;    /* when run() was first called; 0: not yet */
 	struct list node;
 	struct hash_node head; /* for the first job of a serial queue: in the table of queues */
 	struct list followers; /* for that job: the rest of the queue */
@@ -87,6 +95,15 @@ void pool_cancel(struct pool *pool, struct pool_job *job);
 
 /** Return true if the serial @queue has no running or waiting job. */
 bool pool_queue_is_idle(struct pool *pool, uint64_t queue);
+
+/**
+ * Return when a thread began the current job of the serial @queue (CLOCK_MONOTONIC), or 0 if the
+ * queue is idle or waits for a thread.
+ */
+uint64_t pool_queue_started_ms(struct pool *pool, uint64_t queue);
+
+/** Return true if a job waits for a thread. Jobs behind a running one in its queue do not count. */
+bool pool_has_backlog(struct pool *pool);
 
 /** Return the number of submitted jobs whose done() has not been called yet. */
 unsigned int pool_pending(const struct pool *pool);

@@ -8,6 +8,7 @@
 
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
+#include "util/timer.h"
 
 #include "disks-private.h"
 
@@ -19,9 +20,15 @@
 void disk_call_free(struct disk_call *call)
 {
 	list_remove(&call->node);
-	sd_event_source_disable_unref(call->deadline);
+	wheel_timer_stop(&call->deadline);
 	free(call->copy.data);
 	free(call);
+}
+
+void disk_calls_free(struct list *calls)
+{
+	while (!list_empty(calls))
+		disk_call_free(list_first(calls, struct disk_call, node));
 }
 
 /*
@@ -95,14 +102,6 @@ bool disk_call_is_report_luns(const struct disk_call *call)
 	return call->copy.cdb[0] == SCSI_REPORT_LUNS && call->copy.lun == 0;
 }
 
-static uint64_t now_us(const struct disks *disks)
-{
-	uint64_t now = 0;
-
-	sd_event_now(disks->event, CLOCK_MONOTONIC, &now);
-	return now;
-}
-
 static uint64_t deadline_us(const struct disk_call *call)
 {
 	return call->begun_us + (call->copy.timeout_ms + GRACE_MS) * 1000ULL;
@@ -122,58 +121,92 @@ static bool is_watched(const struct disk_call *call)
 
 static void arm_timer(struct disk_call *call, uint64_t at_us)
 {
-	sd_event_source_set_time(call->deadline, at_us);
-	sd_event_source_set_enabled(call->deadline, SD_EVENT_ONESHOT);
+	wheel_set(&call->disks->deadlines, &call->deadline, (at_us + 999) / 1000);
 }
 
-static int on_deadline(sd_event_source *source, uint64_t usec, void *userdata)
+/*
+ * Time inside pathd is no evidence against a path. An unsent command therefore ages only while one
+ * job of its own port is blocked in the kernel.
+ */
+static void exclude_own_delay(struct disk_call *call, uint64_t now_us)
 {
-	struct disk_call *call = userdata;
-	struct disks *disks = call->disks;
-	const struct disk_port port = call->port;
-	const uint64_t at_us = now_us(disks);
-	const bool watched = is_watched(call);
-	bool expired;
+	const uint64_t started_us = pool_queue_started_ms(call->pool, call->queue) * 1000;
 
-	/*
-	 * pathd's own delay must not count against the target: the response may be waiting. Back off,
-	 * so that these timers do not add to the overload.
-	 */
-	if (at_us > usec + STALL_US) {
-		call->begun_us += at_us - usec;
-		arm_timer(call,
-			  at_us + MIN_OF(at_us - usec, call->copy.timeout_ms * UINT64_C(1000)));
-		return 0;
-	}
+	call->begun_us = MAX_OF(call->begun_us, started_us ?: now_us);
 	/* The scans of all ports compete for the CPU, so wait while any of them creates disks. */
 	if (call->stage == CALL_SCANNING)
-		call->begun_us = MAX_OF(call->begun_us, disks->scanned_us);
-	expired = at_us >= deadline_us(call);
-	if (expired && (call->stage == CALL_WAITING || call->stage == CALL_SCANNING)) {
-		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
-		return 0;
-	}
-	if (!expired)
-		arm_timer(call, MIN_OF(deadline_us(call), at_us + OVERDUE_US));
-	else if (watched)
-		arm_timer(call, at_us + OVERDUE_US);
-	/*
-	 * This may free the call. A command that a worker still holds has not reached the kernel
-	 * yet.
-	 */
-	if (expired && call->command)
-		channel_abandon(call);
-	else if (watched && call->stage == CALL_SENT)
-		disks->events->overdue(disks->owner, &port,
-				       (uint32_t)((at_us - call->begun_us) / 1000));
-	return 0;
+		call->begun_us = MAX_OF(call->begun_us, call->disks->scanned_us);
 }
 
-void disk_call_restart_timeout(struct disk_call *call)
+/* Completes the command while the kernel or a worker still holds @call. This may free @call. */
+static void abandon(struct disk_call *call)
 {
-	call->begun_us = now_us(call->disks);
-	sd_event_source_set_time(call->deadline,
-				 MIN_OF(deadline_us(call), call->begun_us + OVERDUE_US));
+	struct plane_command *command = take(call->command);
+
+	call->abandoned = true;
+	command->done(command, &(struct plane_result){ .outcome = PLANE_OUTCOME_TIMEOUT });
+}
+
+static void check_unsent(struct disk_call *call, uint64_t now_us)
+{
+	if (call->stage != CALL_WAITING)
+		exclude_own_delay(call, now_us);
+	if (now_us < deadline_us(call))
+		arm_timer(call, deadline_us(call));
+	else if (call->stage == CALL_SENDING)
+		abandon(call);
+	else
+		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
+}
+
+static void check_sent(struct disk_call *call, uint64_t now_us)
+{
+	const struct disks *disks = call->disks;
+	const struct disk_port port = call->port;
+	const bool expired = now_us >= deadline_us(call);
+	const bool watched = is_watched(call);
+
+	if (!expired)
+		arm_timer(call, MIN_OF(deadline_us(call), now_us + OVERDUE_US));
+	else if (watched)
+		arm_timer(call, now_us + OVERDUE_US);
+	if (expired && call->command)
+		abandon(call);
+	else if (watched)
+		disks->events->overdue(disks->owner, &port,
+				       (uint32_t)((now_us - call->begun_us) / 1000));
+}
+
+static void on_deadline(struct wheel_timer *timer)
+{
+	struct disk_call *call = container_of(timer, struct disk_call, deadline);
+	const uint64_t now_us = loop_now_us(call->disks->event);
+	const uint64_t late_us = now_us - timer->at_ms * 1000;
+
+	/* The response may be waiting. Back off, so that these timers do not add to the overload. */
+	if (late_us > STALL_US) {
+		call->begun_us += late_us;
+		arm_timer(call, now_us + MIN_OF(late_us, call->copy.timeout_ms * UINT64_C(1000)));
+	} else if (call->stage == CALL_SENT) {
+		check_sent(call, now_us);
+	} else {
+		check_unsent(call, now_us);
+	}
+}
+
+void disk_call_set_queued(struct disk_call *call, enum call_stage stage, struct pool *pool,
+			  uint64_t queue)
+{
+	call->stage = stage;
+	call->pool = pool;
+	call->queue = queue;
+}
+
+void disk_call_set_sent(struct disk_call *call)
+{
+	call->stage = CALL_SENT;
+	call->begun_us = loop_now_us(call->disks->event);
+	arm_timer(call, MIN_OF(deadline_us(call), call->begun_us + OVERDUE_US));
 }
 
 static void disk_call_freep(struct disk_call **call)
@@ -187,14 +220,14 @@ static struct disk_call *new_call(struct disks *disks, const struct disk_port *p
 				  struct plane_command *command)
 {
 	cleanup(disk_call_freep) struct disk_call *call = calloc(1, sizeof(*call));
-	uint64_t wait_us;
 
 	if (!call)
 		return NULL;
 	list_init(&call->node);
+	wheel_timer_init(&call->deadline, on_deadline);
 	call->disks = disks;
 	call->port = *port;
-	call->begun_us = now_us(disks);
+	call->begun_us = loop_now_us(disks->event);
 	call->command = command;
 	call->copy = *command;
 	call->copy.data = NULL;
@@ -205,10 +238,7 @@ static struct disk_call *new_call(struct disks *disks, const struct disk_port *p
 	}
 	if (command->data_out && command->data_length > 0)
 		memcpy(call->copy.data, command->data, command->data_length);
-	wait_us = MIN_OF(deadline_us(call) - call->begun_us, (uint64_t)OVERDUE_US);
-	if (sd_event_add_time_relative(disks->event, &call->deadline, CLOCK_MONOTONIC, wait_us,
-				       wait_us / 4, on_deadline, call) < 0)
-		return NULL;
+	arm_timer(call, deadline_us(call));
 	return take(call);
 }
 

@@ -21,10 +21,12 @@
  */
 #pragma once
 
+#include <stdatomic.h>
 #include <systemd/sd-event.h>
 
 #include "util/hash.h"
 #include "util/pool.h"
+#include "util/wheel.h"
 
 #include "sg-command.h"
 #include "sysfs.h"
@@ -33,8 +35,6 @@
 struct listen;
 struct test_reads;
 struct uevent;
-
-#define DISKS_CHANNELS_MAX 256 /* open sg descriptors; each has a 32 KiB kernel buffer */
 
 struct disks {
 	struct sd_event *event;
@@ -46,6 +46,8 @@ struct disks {
 
 	struct disk_table table;
 	struct pool *worker_pool;
+	struct pool *routine_pool; /* sends routine commands, so that no other work waits for them */
+	struct wheel deadlines;    /* of the commands */
 	struct listen *listen;
 	struct test_reads *test_reads;
 
@@ -56,15 +58,12 @@ struct disks {
 
 	struct list refused;                  /* struct disk_call; to be completed as NOT_SENT */
 	struct plane_command *nomem_commands; /* commands whose disk_call could not be allocated */
-	struct list channels;                 /* struct sg_channel, least recently used first */
-	struct list parked;                   /* struct sg_channel; waiting for a descriptor */
+	struct list channels;                 /* struct sg_channel */
 	struct list resets;                   /* struct disk_call; resets submitted to a worker */
-	size_t open_channels;
-	uint32_t last_report_id; /* REPORT LUNS commands so far; used as their ID */
-	uint64_t scanned_us;     /* when a scan last found a device */
+	uint32_t last_report_id;              /* REPORT LUNS commands so far; used as their ID */
+	uint64_t scanned_us;                  /* when a scan last found a device */
 
 	sd_event_source *deferred_work; /* runs deferred completions and callbacks */
-	sd_event_source *idle_timer;    /* closes idle channels */
 	sd_event_source *poll_timer;    /* polls device states */
 	sd_event_source *claim_timer;   /* writes the pending claim markers */
 	uint64_t claim_deadline_ms;     /* deadline for ->claim_timer */
@@ -116,7 +115,7 @@ void disks_free_stale_ports(struct disks *disks);
 /* ---- calls.c ---- */
 
 enum call_stage {
-	CALL_WAITING,  /* queued; not sent yet */
+	CALL_WAITING,  /* waiting for the rest of its batch */
 	CALL_SCANNING, /* waiting for the scan that creates its device */
 	CALL_SENDING,  /* owned by a worker job */
 	CALL_SENT,     /* submitted to the kernel */
@@ -130,17 +129,19 @@ struct disk_call {
 	struct list node;
 	struct disks *disks;
 	struct plane_command *command; /* NULL if already completed as timed out */
-	struct sg_channel *channel;    /* set while SENDING or SENT through sg */
+	atomic_bool abandoned;         /* it has timed out, so a worker must not send it any more */
 	enum call_stage stage;
-	struct plane_command copy; /* passed to the kernel; owns its ->data */
-	sd_event_source *deadline; /* the caller's timeout, then the port's command timeout */
+	struct pool *pool; /* SCANNING, SENDING: where its job is queued */
+	uint64_t queue;
+	struct plane_command copy;   /* passed to the kernel; owns its ->data */
+	struct wheel_timer deadline; /* the caller's timeout, then the port's command timeout */
 	uint64_t begun_us;
 	struct disk_port port;
 	struct sg_io_hdr header;
 	uint8_t sense[SG_SENSE_MAX];
 	bool is_read_retry; /* repeats a read that failed on the block device */
 	uint32_t report_id; /* ID of a REPORT LUNS (see sdev->rejected_report_id), else 0 */
-	bool responded;     /* SENDING: the response arrived before the job completed */
+	uint32_t took_us;   /* response time, if the worker has read the response; otherwise 0 */
 	int error;          /* result of sending: 0 or a negative errno */
 };
 
@@ -149,11 +150,14 @@ void disk_call_finish(struct disk_call *call, const struct plane_result *result)
 void disk_call_end(struct disk_call *call, enum plane_outcome outcome);
 /** Complete the command as NOT_SENT, after the current call has returned. */
 void disk_call_refuse(struct disk_call *call);
-/**
- * Restart the timeout of a CALL_WAITING command, to exclude the time spent waiting for other scans.
- */
-void disk_call_restart_timeout(struct disk_call *call);
+/** Record that the command waits for a job in @queue of @pool. */
+void disk_call_set_queued(struct disk_call *call, enum call_stage stage, struct pool *pool,
+			  uint64_t queue);
+/** Record that the kernel has the command. Its timeout starts now. */
+void disk_call_set_sent(struct disk_call *call);
 void disk_call_free(struct disk_call *call);
+/** Free a list of commands without completing them. */
+void disk_calls_free(struct list *calls);
 void disk_calls_complete_refused(struct disks *disks);
 void disk_calls_complete_nomem(struct disks *disks);
 bool disk_call_is_report_luns(const struct disk_call *call);
@@ -162,10 +166,8 @@ bool disk_call_is_report_luns(const struct disk_call *call);
 
 /** Send a command through sg. The device must exist and have an sg node. */
 void channel_send(struct disks *disks, struct sdev *sdev, struct disk_call *call);
-/** Complete a command as timed out while the kernel or a worker job still holds it. */
-void channel_abandon(struct disk_call *call);
-/** Detach the channel from its device, which has been removed. */
-void channel_detach(struct sg_channel *channel);
+/** Detach the channels from @sdev, which is about to be freed. Their commands fail later. */
+void channels_detach(struct sdev *sdev);
 void channels_close(struct disks *disks);
 
 /* ---- exclusive-open.c ---- */

@@ -58,9 +58,11 @@ static int set_up(struct disks *disks, struct fault *fault)
 	result = loop_add_work(disks->event, &disks->deferred_work, on_deferred, disks);
 	if (result < 0)
 		return fault_set(fault, result, "cannot monitor SCSI disks: %s", strerror(-result));
-	result = pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND, &disks->worker_pool, fault);
-	if (result < 0)
-		return result;
+	if (wheel_open(&disks->deadlines, disks->event, WHEEL_EXACT, fault) < 0 ||
+	    pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND, &disks->worker_pool, fault) < 0 ||
+	    pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND | POOL_BATCH, &disks->routine_pool,
+		     fault) < 0)
+		return fault->code;
 	result = realloc_requests_open(disks, fault);
 	if (result < 0)
 		return result;
@@ -101,7 +103,6 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	disk_table_open(&disks->table);
 	list_init(&disks->refused);
 	list_init(&disks->channels);
-	list_init(&disks->parked);
 	list_init(&disks->resets);
 	hash_init(&disks->wwid_index);
 	hash_init(&disks->wwids_by_device);
@@ -122,12 +123,6 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	return 0;
 }
 
-static void drop_refused(struct disks *disks)
-{
-	while (!list_empty(&disks->refused))
-		disk_call_free(list_first(&disks->refused, struct disk_call, node));
-}
-
 static void drop_table(struct disks *disks)
 {
 	while (!list_empty(&disks->table.ports)) {
@@ -137,6 +132,7 @@ static void drop_table(struct disks *disks)
 			struct sdev *sdev = list_first(&port->sdevs, struct sdev, node);
 
 			sd_event_source_disable_unref(sdev->settle);
+			disk_calls_free(&sdev->batch);
 			disk_table_remove(&disks->table, sdev);
 		}
 		disk_table_remove_port(port);
@@ -151,20 +147,27 @@ void disks_close(struct disks *disks)
 	states_close(disks);
 	claims_close(disks);
 	pool_free(disks->worker_pool, CLOSE_WAIT_MS);
+	pool_free(disks->routine_pool, CLOSE_WAIT_MS);
 	realloc_requests_close(disks);
 	disks_listen_close(disks);
 	channels_close(disks);
 	test_reads_close(disks);
 	resets_close(disks);
 	scans_close(disks);
-	drop_refused(disks);
+	disk_calls_free(&disks->refused);
 	drop_table(disks);
 	same_lun_free(disks);
+	wheel_close(&disks->deadlines);
 	sd_event_source_disable_unref(disks->deferred_work);
 	free(disks);
 }
 
 /* ---- queries ---- */
+
+bool disks_have_backlog(const struct disks *disks)
+{
+	return pool_has_backlog(disks->routine_pool);
+}
 
 bool disks_find(const struct disks *disks, const struct disk_port *port, uint64_t lun,
 		struct disk *out)

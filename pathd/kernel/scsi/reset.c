@@ -71,13 +71,13 @@ void reset_send(struct disks *disks, struct sdev *sdev, struct disk_call *call)
 	job->address = sdev_address(sdev);
 	job->sg_minor = sdev->sg_minor;
 	memcpy(job->run_dir, disks->run_dir, sizeof(job->run_dir));
-	call->stage = CALL_SENDING;
+	disk_call_set_queued(call, CALL_SENDING, disks->worker_pool,
+			     port_queue(sdev->port, PORT_QUEUE_WORK));
 	list_append(&disks->resets, &call->node);
 	port_submit(disks, sdev->port, PORT_QUEUE_WORK, &job->job);
 }
 
 void resets_close(struct disks *disks)
 {
-	while (!list_empty(&disks->resets))
-		disk_call_free(list_first(&disks->resets, struct disk_call, node));
+	disk_calls_free(&disks->resets);
 }

@@ -143,8 +143,7 @@ static void send_after_scan(struct disks *disks, struct port *port, struct disk_
 
 static void free_scan(struct scan *scan)
 {
-	while (!list_empty(&scan->waiting))
-		disk_call_free(list_first(&scan->waiting, struct disk_call, node));
+	disk_calls_free(&scan->waiting);
 	list_remove(&scan->node);
 	free(scan);
 }
@@ -157,20 +156,6 @@ static struct scan *find_scan(const struct port *port, uint64_t lun, bool all_lu
 		if (scan->lun == lun && scan->all_luns == all_luns && scan->cancelled == cancelled)
 			return scan;
 	return NULL;
-}
-
-/*
- * Restart the timeouts of all commands that wait for a scan of this port. Scans run one at a time,
- * so the wait does not indicate a failure as long as they make progress.
- */
-static void restart_timeouts(const struct port *port)
-{
-	struct disk_call *call;
-	struct scan *scan;
-
-	list_for_each(scan, &port->scans, node)
-		list_for_each(call, &scan->waiting, node)
-			disk_call_restart_timeout(call);
 }
 
 static void on_scanned(struct pool_job *pool_job)
@@ -188,12 +173,10 @@ static void on_scanned(struct pool_job *pool_job)
 		disks_delete(job->disks, &job->address, job->lun);
 	if (job->found_count > 0)
 		sd_event_now(job->disks->event, CLOCK_MONOTONIC, &job->disks->scanned_us);
-	restart_timeouts(job->port);
 	list_init(&waiting);
 	list_splice(&waiting, &scan->waiting);
 	free_scan(scan);
 	for (struct disk_call *call; (call = list_pop(&waiting, struct disk_call, node));) {
-		call->stage = CALL_WAITING;
 		call->copy.more = !list_empty(&waiting);
 		send_after_scan(job->disks, job->port, call, job->port_was_up);
 	}
@@ -245,7 +228,8 @@ void scan_for(struct disks *disks, struct port *port, struct disk_call *call)
 		disk_call_refuse(call);
 		return;
 	}
-	call->stage = CALL_SCANNING;
+	disk_call_set_queued(call, CALL_SCANNING, disks->worker_pool,
+			     port_queue(port, PORT_QUEUE_WORK));
 	list_append(&scan->waiting, &call->node);
 }
 

@@ -84,6 +84,7 @@ void disks_free_stale_ports(struct disks *disks)
 	list_for_each_safe(port, after, &disks->table.ports, node)
 		if (port->gone && port->sdev_count == 0 && list_empty(&port->scans) &&
 		    !port->luns_changed &&
+		    pool_queue_is_idle(disks->routine_pool, port_queue(port, PORT_QUEUE_SEND)) &&
 		    pool_queue_is_idle(disks->worker_pool, port_queue(port, PORT_QUEUE_SEND)) &&
 		    pool_queue_is_idle(disks->worker_pool, port_queue(port, PORT_QUEUE_WORK)) &&
 		    pool_queue_is_idle(disks->worker_pool, port_queue(port, PORT_QUEUE_OPEN)))
@@ -122,15 +123,12 @@ void sdev_remove(struct disks *disks, struct sdev *sdev)
 {
 	struct port *port = sdev->port;
 	const bool expected = sdev->deleting;
-	struct sg_channel *channel;
 
 	claims_sdev_removed(disks, sdev);
 	drop_block(disks, sdev);
-	channel = sdev->channel; /* read it only now: the callback may have sent a command */
+	channels_detach(sdev); /* only now: the callback may have sent a command */
 	disk_table_remove(&disks->table, sdev);
 	note_luns(disks, port, expected);
-	if (channel)
-		channel_detach(channel);
 }
 
 void sdev_set_state(struct disks *disks, struct sdev *sdev, enum disk_state state)

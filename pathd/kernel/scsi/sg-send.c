@@ -11,10 +11,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "util/timer.h"
+
 #define SG_MAJOR 21         /* SCSI_GENERIC_MAJOR */
 #define BLOCKED_WAIT_MS 250 /* a logged-in session unblocks its devices within this time */
 #define BLOCKED_STEP_MS 5
-#define CHECK_WAIT_MS 2 /* kept short, because it delays the port's next command */
 
 /* Create a temporary device node, for systems without devtmpfs. */
 static int open_temporary_node(const char *run_dir, unsigned int sg_minor)
@@ -79,11 +80,10 @@ enum disk_state sg_await_running(const struct disk_address *address, bool iscsi)
 }
 
 /*
- * Wait briefly for the responses to a path check. Path checks are most of the work of an idle
- * daemon. If the responses arrive quickly, the event loop need not poll the descriptor, and it can
- * be closed.
+ * Wait briefly for the responses to routine commands, which are most of the work of an idle daemon.
+ * If the responses arrive quickly, the event loop need not poll the descriptor.
  */
-static void finish_check(struct sg_send_job *job)
+static void read_fast_responses(struct sg_send_job *job, uint64_t sent_us)
 {
 	struct pollfd response = { .fd = job->fd, .events = POLLIN };
 
@@ -91,20 +91,19 @@ static void finish_check(struct sg_send_job *job)
 		struct sg_io_hdr header = { .interface_id = 'S' };
 		struct disk_call *call;
 
-		if (job->calls[i]->error != 0 || poll(&response, 1, CHECK_WAIT_MS) <= 0 ||
+		if (job->calls[i]->error != 0 || poll(&response, 1, SG_RESPONSE_WAIT_MS) <= 0 ||
 		    read(job->fd, &header, sizeof(header)) < 0)
 			return;
 		call = header.usr_ptr;
 		call->header = header;
-		call->responded = true;
+		call->took_us = (uint32_t)(monotonic_clock_us() - sent_us) ?: 1;
 	}
-	close(job->fd);
-	job->fd = -1;
 }
 
 void sg_send_run(struct pool_job *pool_job)
 {
 	struct sg_send_job *job = container_of(pool_job, struct sg_send_job, job);
+	uint64_t sent_us;
 	int error = 0;
 
 	if (!job->known_running)
@@ -115,13 +114,14 @@ void sg_send_run(struct pool_job *pool_job)
 		job->fd = sg_open(&job->address, job->sg_minor, job->run_dir);
 	if (error == 0 && job->fd < 0)
 		error = job->fd;
+	sent_us = monotonic_clock_us();
 	for (size_t i = 0; i < job->count; i++) {
 		struct disk_call *call = job->calls[i];
 
-		call->error = error;
-		if (error == 0 && write(job->fd, &call->header, sizeof(call->header)) < 0)
+		call->error = call->abandoned ? -ETIMEDOUT : error;
+		if (call->error == 0 && write(job->fd, &call->header, sizeof(call->header)) < 0)
 			call->error = -errno;
 	}
-	if (job->check)
-		finish_check(job);
+	if (job->routine)
+		read_fast_responses(job, sent_us);
 }

@@ -9,19 +9,18 @@
 
 #include "disks-private.h"
 
-#define SG_SENT_MAX 16 /* SG_MAX_QUEUE: sg's limit of commands per descriptor */
+#define SG_SENT_MAX 16         /* SG_MAX_QUEUE: sg's limit of commands per descriptor */
+#define SG_RESPONSE_WAIT_MS 2U /* a routine job waits this long, which delays the next one */
 
 struct sg_send_job {
 	struct pool_job job;
-	struct sg_channel *channel; /* loop thread only */
 	struct disk_address address;
 	unsigned int sg_minor;
 	char run_dir[128];
 	bool iscsi;
 	bool known_running;    /* the device is known to be running; skip the state check */
-	bool opens;            /* opens the descriptor; already counted in open_channels */
-	bool check;            /* only TEST UNIT READY and INQUIRY; the job reads fast responses */
-	int fd;                /* -1 if not open, or closed again */
+	bool routine;          /* so are all its commands; the job reads fast responses itself */
+	int fd;                /* -1 if not open */
 	enum disk_state state; /* the device state that the job found */
 	size_t count;
 	struct disk_call *calls[SG_SENT_MAX];
@@ -38,6 +37,6 @@ enum disk_state sg_await_running(const struct disk_address *address, bool iscsi)
 int sg_open(const struct disk_address *address, unsigned int sg_minor, const char *run_dir);
 /**
  * Send the commands of an sg_send_job. Sets ->state and ->fd of the job and ->error of each call.
- * Also sets ->responded of each call whose response a ->check job has read.
+ * Also sets ->took_us of each call whose response a ->routine job has read.
  */
 void sg_send_run(struct pool_job *job);

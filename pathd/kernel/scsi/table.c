@@ -95,6 +95,8 @@ struct sdev *disk_table_add(struct disk_table *table, struct port *port, uint64_
 	if (!sdev)
 		return NULL;
 	sdev->port = port;
+	list_init(&sdev->batch);
+	list_init(&sdev->channels);
 	sdev->disk.port = port->address;
 	sdev->disk.lun = lun;
 	hash_put(&table->addresses, &sdev->in_address, hash_of(&port->address, lun));

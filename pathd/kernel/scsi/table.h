@@ -15,7 +15,6 @@
 
 struct disks;
 struct sd_event_source;
-struct sg_channel;
 
 enum port_timeouts_state {
 	PORT_TIMEOUTS_UNKNOWN,   /* none were requested for this remote port */
@@ -74,7 +73,9 @@ struct sdev {
 	dev_t block;
 	char block_name[32];
 	struct sd_event_source *settle; /* timeout while waiting for udev */
-	struct sg_channel *channel;     /* NULL if no command was sent recently */
+	struct list batch;    /* struct disk_call; waiting for the last command of their batch */
+	struct list channels; /* struct sg_channel */
+	uint64_t running_us;  /* when the target last responded through it */
 };
 
 struct disk_table {

@@ -201,7 +201,6 @@ static void finish_test_read(struct test_read *test_read, long result)
 		 * only lacked AIO capacity, the sg result is better than none.
 		 */
 		call->is_read_retry = result != -EAGAIN;
-		call->stage = CALL_WAITING;
 		channel_send(disks, sdev, call);
 	} else {
 		disk_call_end(call, PLANE_OUTCOME_LOST);
@@ -217,15 +216,13 @@ static void on_submitted(struct pool_job *job)
 		 * If the read was submitted, leak its buffer, because the kernel may still write to
 		 * it.
 		 */
-		sd_event_source_disable_unref(test_read->call->deadline);
 		if (test_read->error == 0)
 			return;
-		test_read->call->deadline = NULL;
 		disk_call_free(test_read->call);
 		free_test_read(test_read);
 		return;
 	}
-	test_read->call->stage = CALL_SENT;
+	disk_call_set_sent(test_read->call);
 	test_read->submitted = true;
 	if (test_read->error != 0)
 		finish_test_read(test_read, test_read->error);
@@ -297,7 +294,8 @@ void test_read_send(struct disks *disks, struct sdev *sdev, struct disk_call *ca
 		return;
 	}
 	sdev->test_read_busy = true;
-	call->stage = CALL_SENDING;
+	disk_call_set_queued(call, CALL_SENDING, disks->worker_pool,
+			     port_queue(sdev->port, PORT_QUEUE_SEND));
 	port_submit(disks, sdev->port, PORT_QUEUE_SEND, &test_read->job);
 }
 

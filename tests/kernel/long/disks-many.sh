@@ -36,10 +36,8 @@ done
 for k in 0 1 2 3; do
 	expect_line "512 commands to 128 LUNs of SCSI host $k succeed" "^ran $(host $k):0:0 512 good 512 " 120
 done
-at_most "number of open sg descriptors" "$(find "/proc/$drive_pid/fd" -lname '/dev/sg*' | wc -l)" 256
 at_most "number of threads" "$(find "/proc/$drive_pid/task" -mindepth 1 -maxdepth 1 | wc -l)" 12
 at_most "resident memory (KiB)" "$(awk '/^VmRSS/ { print $2 }' "/proc/$drive_pid/status")" 12000
-nap 7
 equals "idle sg descriptors are closed" "$(find "/proc/$drive_pid/fd" -lname '/dev/sg*' | wc -l)" 0
 ticks() { local f; read -r -a f <"/proc/$drive_pid/stat"; echo $((f[13] + f[14])); }
 before=$(ticks)

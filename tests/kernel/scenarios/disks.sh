@@ -44,12 +44,12 @@ holds() { # LUN: true if its sg node is open
 	local node=("$(device "$h:0:0:$1")"/scsi_generic/sg*)
 	find "/proc/$drive_pid/fd" -lname "/dev/${node##*/}" | grep -q .
 }
-check "the sg descriptor stays open for the next command" holds 1
+check "no sg descriptor stays open after a command" wait_until 1 eval '! holds 1'
 echo 0 >$debug/delay
 send_line "execute $h:0:0 check 3 $ready 0 5000"
 expect_line "TEST UNIT READY succeeds" '^done check completed 00' 5
 echo 1 >$debug/delay
-check "no sg descriptor stays open after a path check" eval '! holds 3'
+check "no sg descriptor stays open after a path check" wait_until 1 eval '! holds 3'
 send_line "execute $h:0:0 none 9 $inquiry 36 5000"
 expect_line "a command to a nonexistent LUN is not sent" '^done none not-sent' 5
 send_line "execute 77:0:0 none 0 $inquiry 36 5000"

@@ -78,6 +78,7 @@ static void timeout_excludes_wait_for_earlier_scans(void **state)
 	list_init(&disks.table.ports);
 	disk_table_open(&disks.table);
 	assert_int_equal(pool_new(event, 2, POOL_ON_DEMAND, &disks.worker_pool, &fault), 0);
+	assert_int_equal(wheel_open(&disks.deadlines, event, WHEEL_EXACT, &fault), 0);
 	port = disk_table_port(&disks.table, &address);
 	port->managed = true;
 
@@ -97,6 +98,7 @@ static void timeout_excludes_wait_for_earlier_scans(void **state)
 	pool_free(disks.worker_pool, TIMEOUT_US / 1000);
 	disk_table_remove_port(port);
 	disk_table_close(&disks.table);
+	wheel_close(&disks.deadlines);
 	sd_event_unref(event);
 }
 

@@ -97,7 +97,7 @@ static void await(struct fixture *fixture, unsigned int count)
 	assert_int_equal(fixture->done, count);
 }
 
-static int set_up(void **state)
+static int set_up_with(void **state, unsigned int flags)
 {
 	struct fixture *fixture = calloc(1, sizeof(*fixture));
 	struct fault fault;
@@ -106,9 +106,19 @@ static int set_up(void **state)
 	sem_init(&fixture->gate, 0, 0);
 	pthread_mutex_init(&fixture->lock, NULL);
 	assert_true(sd_event_new(&fixture->event) >= 0);
-	assert_int_equal(pool_new(fixture->event, 40, POOL_ON_DEMAND, &fixture->pool, &fault), 0);
+	assert_int_equal(pool_new(fixture->event, 40, flags, &fixture->pool, &fault), 0);
 	*state = fixture;
 	return 0;
+}
+
+static int set_up(void **state)
+{
+	return set_up_with(state, POOL_ON_DEMAND);
+}
+
+static int set_up_batch(void **state)
+{
+	return set_up_with(state, POOL_ON_DEMAND | POOL_BATCH);
 }
 
 static int tear_down(void **state)
@@ -168,6 +178,27 @@ static void waiting_job_gets_a_thread_after_a_shortage(void **state)
 	await(fixture, 1);
 	sem_post(&fixture->gate);
 	await(fixture, 2);
+}
+
+static void backlog_counts_only_jobs_that_wait_for_a_thread(void **state)
+{
+	struct fixture *fixture = *state;
+
+	threads_are_short = true;
+	submit(fixture, 0, 0, false);
+	submit(fixture, 0, 1, true);
+	submit(fixture, 0, 2, false);
+	await(fixture, 1); /* although its batch has not ended */
+	while (pool_queue_started_ms(fixture->pool, QUEUE(0)) == 0)
+		assert_true(sd_event_run(fixture->event, TIMEOUT_US) > 0);
+	assert_false(pool_has_backlog(fixture->pool));
+	submit(fixture, 1, 3, false);
+	assert_true(pool_has_backlog(fixture->pool));
+	assert_int_equal(pool_queue_started_ms(fixture->pool, QUEUE(1)), 0);
+	threads_are_short = false;
+	await(fixture, 2);
+	sem_post(&fixture->gate);
+	await(fixture, 4);
 }
 
 static void free_cancels_all_pending_jobs(void **state)
@@ -245,6 +276,10 @@ int main(void)
 		  stuck_queue_does_not_block_other_queues, set_up, tear_down, NULL },
 		{ "a waiting job gets a thread after a shortage",
 		  waiting_job_gets_a_thread_after_a_shortage, set_up, tear_down, NULL },
+		{ "a stuck queue does not block the rest of a batch",
+		  stuck_queue_does_not_block_other_queues, set_up_batch, tear_down, NULL },
+		{ "the backlog counts only jobs that wait for a thread",
+		  backlog_counts_only_jobs_that_wait_for_a_thread, set_up_batch, tear_down, NULL },
 		{ "freeing the pool cancels all pending jobs", free_cancels_all_pending_jobs,
 		  set_up, tear_down, NULL },
 		{ "a retry delays only its own queue", retry_delays_only_its_own_queue, set_up,
