@@ -477,7 +477,8 @@ struct plane_map_user {
 
 #define PLANE_ALL_MAPS UINT32_MAX /* in place of a map ID */
 
-#define PLANE_STALL_MS 1000 /* a request that has been open for longer is stalled */
+#define PLANE_SAMPLE_MS 1000 /* kernel: counters are sampled at the multiples of this time */
+#define PLANE_STALL_MS 1000  /* a request that has been open for longer is stalled */
 
 /** Where a stalled request is. */
 enum plane_wait {
@@ -857,7 +858,8 @@ struct plane_host_ops {
 	void (*map_device)(struct plane *plane, uint32_t map_id, char name[32]);
 	/**
 	 * Read the I/O counters of a map, or of PLANE_ALL_MAPS, without waiting for storage.
-	 * Otherwise path_stats() and map_stats() return values from the time of the previous call.
+	 * Otherwise path_stats() and map_stats() return the latest periodic sample, which is
+	 * about a second old while the map has I/O.
 	 */
 	void (*read_counters)(struct plane *plane, uint32_t map_id);
 };

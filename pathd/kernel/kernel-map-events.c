@@ -171,10 +171,18 @@ static void on_removed(void *owner, struct dm_map *map)
 	plane->events->map_removed(plane->owner, map->map_id);
 }
 
+static bool session_is_idle(void *owner, uint32_t session_id)
+{
+	const struct plane *plane = owner;
+
+	return netlink_sessions_is_idle(plane->kernel_sessions, session_id);
+}
+
 const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
 	.loaded = on_loaded,
 	.load_failed = on_load_error,
 	.remove_failed = on_remove_failed,
 	.removed = on_removed,
+	.session_is_idle = session_is_idle,
 };

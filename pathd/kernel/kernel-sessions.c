@@ -216,18 +216,10 @@ static void on_hold_failed(void *owner, uint32_t session_id, const struct fault 
 		kernel_hold_failed(owner, session, fault);
 }
 
-static void on_busy(void *owner, uint32_t session_id)
-{
-	struct plane *plane = owner;
-
-	dm_maps_sample_soon(plane->kernel_maps, session_id);
-}
-
 const struct netlink_sessions_events kernel_sessions_events = {
 	.attached = on_attached,
 	.down = on_down,
 	.gone = on_gone,
-	.busy = on_busy,
 	.hold_failed = on_hold_failed,
 	.unresponsive = kernel_session_on_unresponsive,
 	.usage = kernel_session_usage,

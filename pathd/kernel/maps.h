@@ -60,6 +60,8 @@ struct dm_maps_events {
 	void (*loaded)(void *owner, uint32_t map_id);
 	/** The map no longer exists in the kernel. @map is freed after the call. */
 	void (*removed)(void *owner, struct dm_map *map);
+	/** Optional. Returns true only if the session is known to have no I/O. Must be cheap. */
+	bool (*session_is_idle)(void *owner, uint32_t session_id);
 };
 
 /**
@@ -198,6 +200,3 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device);
 /** Reads the size and mode of an unpublished pre-existing map. Returns false if it has no table. */
 bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
 			 bool *read_only);
-
-/** Check the maps of a session for stalled requests, because it has commands outstanding. */
-void dm_maps_sample_soon(struct dm_maps *maps, uint32_t session_id);

@@ -47,8 +47,6 @@ struct netlink_sessions_events {
 		     const struct fault *fault);
 	/** The kernel session and its SCSI host have been destroyed; see above. */
 	void (*gone)(void *owner, uint32_t session_id);
-	/** Optional. Called repeatedly while a session has SCSI commands outstanding. */
-	void (*busy)(void *owner, uint32_t session_id);
 	/** netlink_sessions_hold_now() has failed, so the previous timeout still applies. */
 	void (*hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** The connection has become unresponsive, or responds again. down() also ends that state. */
@@ -155,3 +153,9 @@ uint32_t netlink_sessions_foreign_timeout(const struct netlink_sessions *session
  */
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
 			       uint32_t hold_s);
+
+/**
+ * Returns true if one of the last two samples of the session's socket showed no outstanding command.
+ * Returns false if pathd does not have that socket. Makes no system call.
+ */
+bool netlink_sessions_is_idle(const struct netlink_sessions *sessions, uint32_t session_id);

@@ -34,13 +34,61 @@ static struct block_stats parse(char *text)
 	};
 }
 
+struct block_stats_file {
+	dev_t device;
+	int fd; /* -1: not open */
+};
+
+static void read_file(struct block_stats_file *file, dev_t device, struct block_stats *out)
+{
+	char text[LINE_SIZE];
+	ssize_t length = -1;
+
+	/* If another device has reused the number, the old descriptor fails with ENODEV. */
+	if (file->fd >= 0 && file->device == device)
+		length = pread(file->fd, text, sizeof(text) - 1, 0);
+	if (length < 0) {
+		closep(&file->fd);
+		snprintf(text, sizeof(text), "/sys/dev/block/%u:%u/stat", major(device),
+			 minor(device));
+		*file = (struct block_stats_file){ device, open(text, O_RDONLY | O_CLOEXEC) };
+		length = file->fd < 0 ? 0 : pread(file->fd, text, sizeof(text) - 1, 0);
+	}
+	text[MAX_OF(length, 0)] = '\0';
+	*out = parse(text);
+}
+
 void block_stats_read(dev_t device, struct block_stats *out)
 {
-	char path[64], text[LINE_SIZE];
+	struct block_stats_file file = { .fd = -1 };
 
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/stat", major(device), minor(device));
-	text_file_read(AT_FDCWD, path, text, sizeof(text));
-	*out = parse(text);
+	read_file(&file, device, out);
+	closep(&file.fd);
+}
+
+void block_stats_reread(struct block_stats_files *files, size_t index, dev_t device,
+			struct block_stats *out)
+{
+	if (index >= files->count) {
+		struct block_stats_file *all = reallocarray(files->all, index + 1, sizeof(*all));
+
+		if (!all) {
+			block_stats_read(device, out);
+			return;
+		}
+		files->all = all;
+		while (files->count <= index)
+			all[files->count++] = (struct block_stats_file){ .fd = -1 };
+	}
+	read_file(&files->all[index], device, out);
+}
+
+void block_stats_files_truncate(struct block_stats_files *files, size_t count)
+{
+	while (files->count > count)
+		closep(&files->all[--files->count].fd);
+	if (count == 0)
+		free(take(files->all));
 }
 
 /* A line of /proc/diskstats has the major and minor number and the name before the fields. */

@@ -23,6 +23,19 @@ struct block_stats {
 /** Read the counters of @device. Sets all of them to zero if the device no longer exists. */
 void block_stats_read(dev_t device, struct block_stats *out);
 
+/** Descriptors that stay open, because open() costs twice as much as the read. Zeroed: none. */
+struct block_stats_files {
+	struct block_stats_file *all;
+	size_t count;
+};
+
+/** Like block_stats_read(), but keep the descriptor at @index of @files for the next call. */
+void block_stats_reread(struct block_stats_files *files, size_t index, dev_t device,
+			struct block_stats *out);
+
+/** Close all descriptors except the first @count. With 0, also free the memory. */
+void block_stats_files_truncate(struct block_stats_files *files, size_t count);
+
 struct block_stats_row {
 	dev_t device;
 	struct block_stats stats;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The counters of maps and paths. The block layer's counters are cheap to read. The open count of a
- * map needs a status job with several ioctls, so a query returns the last known value and starts
- * the job for the next query.
+ * The counters of maps and paths. Queries return the latest sample of stall.c or of
+ * dm_maps_read_counters(). The open count of a map needs a status job with several ioctls, so a query
+ * returns the last known value and starts the job for the next query.
  */
 #include "map.h"
 
@@ -17,10 +17,10 @@
 
 static void request_status(struct dm_map *map)
 {
-	if (!map->kernel.device.exists || map->work.want_stats ||
-	    dm_maps_now_ms(map->maps) < map->kernel.stats_at_ms + STATS_AGE_MS)
+	if (!map->kernel.device.exists || map->work.want_users ||
+	    dm_maps_now_ms(map->maps) < map->kernel.users_ms + STATS_AGE_MS)
 		return;
-	map->work.want_stats = true;
+	map->work.want_users = true;
 	dm_map_update(map);
 }
 
@@ -68,9 +68,6 @@ static void read_map(struct dm_map *map, const struct block_stats_row *rows, siz
 		if (map->paths[i].listed)
 			read_device(rows, count, map->paths[i].device,
 				    &map->paths[i].history.stats);
-	/* Transports other than iSCSI do not report that commands are outstanding. */
-	if (map->kernel.stats.inflight > 0)
-		dm_map_sample_soon(map);
 }
 
 static void read_all(struct dm_maps *maps)
@@ -139,7 +136,6 @@ bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t pa
 
 	if (!map)
 		return false;
-	refresh(map);
 	path = dm_map_path(map, path_id);
 	if (!path || !path->listed)
 		return false;

@@ -37,7 +37,6 @@ void dm_job_free(struct job *job)
 	free(job->result.skip_reason);
 	free(job->result.other_user);
 	free(job->result.list);
-	free(job->result.path_stats);
 	free(job);
 }
 
@@ -54,16 +53,6 @@ static void set_text(char **text, const char *value)
 }
 
 /* ---- reading ---- */
-
-static void read_stats(struct job_result *result)
-{
-	const size_t count = result->table ? result->table->path_count : 0;
-
-	block_stats_read(result->device.device, &result->stats);
-	result->path_stats = calloc(count + 1, sizeof(result->path_stats[0]));
-	for (size_t i = 0; result->path_stats && i < count; i++)
-		block_stats_read(result->table->paths[i].device, &result->path_stats[i]);
-}
 
 static int read_map(struct job *job)
 {
@@ -352,8 +341,6 @@ static void run_status(struct job *job)
 	result->table = take(job->request.table);
 	if (read_map(job) < 0 || !result->device.exists)
 		return;
-	if (job->request.with_stats)
-		read_stats(result);
 	if (job->request.check_other_users)
 		find_other_users(job, result->table);
 }

@@ -8,7 +8,6 @@
 
 #include "util/pool.h"
 
-#include "block-stats.h"
 #include "change.h"
 #include "control.h"
 
@@ -32,7 +31,7 @@ struct job_request {
 	bool queues;               /* APPLY: it then had queue_if_no_path */
 	bool force;                /* REMOVE */
 	bool skip_held_first;      /* APPLY: skip disks held by other users before loading */
-	bool with_stats;           /* STATUS: also read the I/O counters */
+	bool for_users;            /* STATUS: its open count was requested */
 	bool check_other_users;    /* STATUS: also check for users that bypass the map */
 	bool had_other_user;       /* STATUS: the previous check found such a user */
 };
@@ -50,9 +49,6 @@ struct job_result {
 	bool users_checked;     /* ->other_user is valid */
 	struct device *list;    /* LIST */
 	size_t list_count;
-	/* Set with with_stats: the counters of the map, and of each path of ->table. */
-	struct block_stats stats;
-	struct block_stats *path_stats;
 };
 
 struct job {

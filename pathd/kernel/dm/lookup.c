@@ -143,7 +143,7 @@ struct dm_map *dm_map_new(struct dm_maps *maps)
 	map->spec.no_path = PLANE_NO_PATH_QUEUE;
 	list_init(&map->dirty);
 	list_init(&map->callbacks.node);
-	list_init(&map->stall.node);
+	wheel_timer_init(&map->stall.timer, NULL); /* see dm_map_sample_soon() */
 	list_append(&maps->all, &map->node);
 	return map;
 }
@@ -182,7 +182,8 @@ void dm_map_set_device(struct dm_map *map, const struct device *device)
 
 void dm_map_unlist(struct dm_map *map)
 {
-	list_remove(&map->stall.node);
+	wheel_timer_stop(&map->stall.timer);
+	block_stats_files_truncate(&map->stall.files, 0);
 	list_remove(&map->node);
 	list_remove(&map->dirty);
 	unindex_paths(map);
@@ -228,7 +229,6 @@ struct dm_maps *dm_maps_new(const struct plane_config *config, const struct dm_m
 	maps->control_fd = -1;
 	list_init(&maps->all);
 	list_init(&maps->callbacks);
-	list_init(&maps->sampler.round);
 	hash_init(&maps->by_handle);
 	hash_init(&maps->by_id);
 	hash_init(&maps->by_uuid);
@@ -250,7 +250,7 @@ void dm_maps_free(struct dm_maps *maps)
 	hash_clear(&maps->by_device);
 	hash_clear(&maps->paths_by_lun);
 	sd_event_source_disable_unref(maps->callback_source);
-	sd_event_source_disable_unref(maps->sampler.timer);
+	wheel_close(&maps->observer);
 	disk_uses_clear(&maps->uses);
 	free(maps);
 }

@@ -36,24 +36,14 @@ static void note_failures(struct dm_map *map, const struct dm_table *before,
 	}
 }
 
-static void store_stats(struct dm_map *map, const struct job_result *result)
+static void store_fail_counts(struct dm_map *map, const struct dm_table *table)
 {
-	const struct dm_table *table = result->table;
-
 	for (size_t i = 0; table && i < table->path_count; i++) {
 		struct kernel_path *path = dm_map_listed_path(map, table->paths[i].device);
 
-		if (!path)
-			continue;
-		path->history.fail_count = table->paths[i].fail_count;
-		if (result->path_stats)
-			path->history.stats = result->path_stats[i];
+		if (path)
+			path->history.fail_count = table->paths[i].fail_count;
 	}
-	if (!result->path_stats)
-		return;
-	map->kernel.stats = result->stats;
-	map->kernel.stats_at_ms = dm_maps_now_ms(map->maps);
-	map->work.want_stats = false;
 }
 
 /* The kernel itself fails paths and then switches groups, and the alarm stops the queueing. */
@@ -121,7 +111,11 @@ static void store_job_result(struct dm_map *map, struct job *job, const struct d
 		callbacks_schedule(map);
 	}
 	map->kernel.users = result->users;
-	store_stats(map, result);
+	store_fail_counts(map, result->table);
+	if (job->request.for_users) {
+		map->kernel.users_ms = dm_maps_now_ms(map->maps);
+		map->work.want_users = false;
+	}
 	note_outside_change(map, result, trusted);
 	/*
 	 * A newly loaded table replaces the cached one, even if messages were sent in the meantime.
@@ -245,7 +239,7 @@ void dm_map_start_status(struct dm_map *map)
 	if (map->kernel.table && !map->work.reread)
 		job->request.table = copy_table(map->kernel.table);
 	map->work.reread = false;
-	job->request.with_stats = map->work.want_stats;
+	job->request.for_users = map->work.want_users;
 	job->reports_users = map->work.report_users;
 	map->work.report_users = false;
 	map->work.stale = false;

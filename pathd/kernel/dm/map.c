@@ -196,7 +196,7 @@ static void start_pending_job(struct dm_map *map, const struct dm_change *change
 		start_load(map);
 	else
 		work->first_ms = 0;
-	if (!work->job && map->kernel.device.exists && (work->stale || work->want_stats) &&
+	if (!work->job && map->kernel.device.exists && (work->stale || work->want_users) &&
 	    work->messages == work->completions)
 		dm_map_start_status(map);
 	if (!work->job && !loads && needs_polling(map))

@@ -15,6 +15,7 @@
 #include "base/list.h"
 #include "host/disk-users.h"
 #include "kernel/kernel-table.h"
+#include "util/wheel.h"
 
 #include "job.h"
 
@@ -29,12 +30,12 @@ struct dm_map_kernel {
 	uint32_t users;
 	struct plane_map_user user; /* see dm_map_find_user() */
 	char *other_user;           /* describes a user of the LUN that bypasses the map, or NULL */
-	bool locked;      /* pre-existing: no table changes while dm_maps_hold() applies */
-	bool abandoned;   /* its sessions were logged out before it was published */
-	char *found_name; /* name at startup; NULL if this daemon created it */
-	bool listed;      /* present in the latest list of all devices */
-	struct block_stats stats;
-	uint64_t stats_at_ms;
+	bool locked;              /* pre-existing: no table changes while dm_maps_hold() applies */
+	bool abandoned;           /* its sessions were logged out before it was published */
+	char *found_name;         /* name at startup; NULL if this daemon created it */
+	bool listed;              /* present in the latest list of all devices */
+	struct block_stats stats; /* the latest sample */
+	uint64_t users_ms;        /* when ->users was last read on request */
 };
 
 /** Operations that are in flight or pending. */
@@ -55,7 +56,7 @@ struct dm_map_work {
 	bool reread;       /* the table must be read again as well */
 	bool finding_user; /* the job of dm_map_find_user() is in flight */
 	bool report_users; /* call map_clients() after the next status read */
-	bool want_stats;
+	bool want_users;   /* read the open count again */
 	bool want_user_check; /* check for users of the LUN that bypass the map */
 };
 
@@ -119,8 +120,9 @@ struct dm_map_claim {
 
 /** Only stall.c uses this. */
 struct dm_map_stall {
-	struct list node; /* in maps->sampler.round, or unlinked */
-	bool due;         /* sample it in the next round */
+	struct wheel_timer timer;
+	uint64_t rests_until_ms; /* while its sessions are idle, it needs no sample before this time */
+	struct block_stats_files files; /* of the map, then of its paths while it has I/O */
 	struct progress all, writes;
 	uint64_t requeues_until_ms;
 	uint32_t stalled, longest_ms; /* as last reported; 0: there is no stall */
@@ -172,16 +174,6 @@ static inline bool dm_map_is_published(const struct dm_map *map)
 
 struct dm_watch;
 
-/** Only stall.c uses this. */
-struct dm_sampler {
-	sd_event_source *timer;
-	struct list round; /* the maps that the current round has yet to sample */
-	uint32_t devices;  /* number of devices that it has read */
-	uint64_t next_ms;  /* earliest time for the next round */
-	/* Indexed by session ID modulo the size. A collision causes only an unnecessary sample. */
-	bool busy_sessions[1024];
-};
-
 /** Only counters.c uses this. */
 struct dm_counters {
 	uint64_t read_ms;   /* when the counters of all maps were last read */
@@ -212,7 +204,7 @@ struct dm_maps {
 	struct pool *alarms;   /* sends fail_if_no_path at the no-path timeout */
 	int control_fd;        /* shared by all pools */
 	struct dm_watch *watch;
-	struct dm_sampler sampler;
+	struct wheel observer; /* see stall.c */
 	struct dm_counters counters;
 	struct disk_uses uses; /* valid for one event loop iteration */
 	uint64_t uses_us;      /* the time of that iteration */
@@ -336,8 +328,7 @@ void callbacks_schedule(struct dm_map *map);
 void dm_map_retire(struct dm_map *map);
 
 /* stall.c */
-int sampler_open(struct dm_maps *maps, struct fault *fault);
-/** Check the map for stalled requests, and keep doing so for as long as it has open ones. */
+/** Sample the map soon, because it has changed. The first call starts its periodic samples. */
 void dm_map_sample_soon(struct dm_map *map);
 
 /* watch.c */

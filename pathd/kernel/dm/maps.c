@@ -146,7 +146,7 @@ int dm_maps_open(const struct plane_config *config, const char *prefix,
 		return maps->control_fd;
 	/* Start watching before reading the maps, so that no event is missed. */
 	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
-	    sampler_open(maps, fault) < 0 ||
+	    wheel_open(&maps->observer, maps->event, WHEEL_ROUTINE, fault) < 0 ||
 	    pool_new(maps->event, CHANGES_MAX, 0, &maps->executor, fault) < 0 ||
 	    pool_new(maps->event, 1, 0, &maps->reader, fault) < 0 ||
 	    pool_new(maps->event, 1, POOL_URGENT, &maps->messages, fault) < 0 ||
@@ -431,11 +431,11 @@ static bool is_user(void *owner, const char *uuid)
 	search->mapped = true;
 	if (dm_map_is_published(map))
 		return false;
-	known = map->kernel.stats_at_ms >= search->since_ms;
+	known = map->kernel.users_ms >= search->since_ms;
 	if (known && map->kernel.users == 0)
 		return false;
 	search->unknown = !known;
-	map->work.want_stats = true;
+	map->work.want_users = true;
 	dm_map_update(map);
 	return true;
 }

@@ -18,13 +18,9 @@
 #include "errors.h"
 #include "util/log.h"
 
-#define KEEPALIVE_PROBES 3
-
 void connection_prepare(int fd, const struct plane_session_timers *timers)
 {
-	const int on = 1, probes = KEEPALIVE_PROBES;
-	const int path_s = (int)MAX_OF(timers->path_timeout_ms / 1000, 1U);
-	const int idle_s = (int)MAX_OF(timers->nop_interval_ms / 1000, 1U);
+	const int on = 1;
 	const unsigned int user_timeout_ms = parameters_silence_ms(timers);
 
 	/*
@@ -33,10 +29,6 @@ void connection_prepare(int fd, const struct plane_session_timers *timers)
 	 */
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof(user_timeout_ms));
-	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &path_s, sizeof(path_s));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof(probes));
 }
 
 /* While the connection is unresponsive, the kernel must not drop it before pathd decides to. */

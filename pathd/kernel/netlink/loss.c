@@ -16,8 +16,9 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "pathd/iscsi-pdu.h"
+#include "util/timer.h"
 
-#define TRAFFIC_SAMPLES 10    /* about 1 s; see report_if_busy() */
+#define RETRYING_MS 400       /* traffic for this long shows that the command window is open */
 #define WINDOW_REPORT_MS 3000 /* without a further overdue command, the window has opened */
 
 /* ---- closing a connection ---- */
@@ -241,7 +242,7 @@ void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t s
 		return;
 	session->overdue_ms = MAX_OF(session->overdue_ms, waited_ms);
 	/* Wait for the next sample, if there is one. An early one would show a gap in the traffic. */
-	if (sd_event_source_get_enabled(session->timer, NULL) <= 0)
+	if (!wheel_timer_is_set(&session->timer))
 		netlink_session_set_timer(session, now_ms);
 }
 
@@ -266,7 +267,7 @@ static bool check_window(struct netlink_session *session, uint64_t now_ms)
 	if (now_ms > session->window_closed_ms + WINDOW_REPORT_MS)
 		session->window_closed_ms = 0;
 	if (waited_ms == 0 || session->busy_fd < 0 || has_commands(session) ||
-	    session->active_samples >= TRAFFIC_SAMPLES / 2)
+	    watch_busy_ms(&session->watch) >= RETRYING_MS)
 		return false;
 	session->window_closed_ms = now_ms;
 	if (waited_ms < session->timers.command_timeout_ms)
@@ -298,29 +299,10 @@ static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
 
 static const struct watch_queries queries = { .has_commands = has_commands, .usage = get_usage };
 
-/*
- * A command that waits causes pings, so an idle connection needs no query. A single busy sample is
- * ignored, because path checks cause those on idle sessions too. A command that the kernel keeps
- * retrying is rarely outstanding, so uninterrupted traffic counts as well.
- */
-static void report_if_busy(struct netlink_session *session)
-{
-	const struct netlink_sessions *all = session->all;
-	const bool was_busy = session->was_busy;
-	const bool is_active = session->watch.traffic == WATCH_TRAFFIC_ACTIVE;
-	bool has_traffic;
-
-	session->was_busy = (is_active || session->watch.ping != WATCH_PING_NONE) &&
-			    has_commands(session);
-	session->active_samples = is_active ? session->active_samples + 1 : 0;
-	has_traffic = session->active_samples % TRAFFIC_SAMPLES == TRAFFIC_SAMPLES - 1;
-	if (((was_busy && session->was_busy) || has_traffic) && all->events->busy)
-		all->events->busy(all->owner, session->session_id);
-}
-
 void netlink_session_check(struct netlink_session *session)
 {
-	const uint64_t now_ms = netlink_session_now_ms(session->all);
+	/* The kernel reports ages, and the loop's cached time is too old late in a batch. */
+	const uint64_t now_ms = monotonic_clock_us() / 1000;
 	const bool was_silent = session->watch.unresponsive;
 	const bool was_unresponsive = is_unresponsive(session);
 	enum watch_action action;
@@ -346,7 +328,6 @@ void netlink_session_check(struct netlink_session *session)
 	netlink_session_set_timer(session, next_ms);
 	if (action == WATCH_PING)
 		send_ping(session);
-	report_if_busy(session);
 	if (session->watch.unresponsive != was_silent)
 		netlink_session_set_kernel_timers(session);
 	if (is_unresponsive(session) != was_unresponsive)

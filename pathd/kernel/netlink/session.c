@@ -8,10 +8,11 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "util/timer.h"
 
-static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+static void on_timer(struct wheel_timer *timer)
 {
-	struct netlink_session *session = owner;
+	struct netlink_session *session = container_of(timer, struct netlink_session, timer);
 
 	switch (session->state) {
 	case NETLINK_SESSION_UP:
@@ -31,26 +32,21 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	case NETLINK_SESSION_LOGIN:
 		break;
 	}
-	return 0;
 }
 
 uint64_t netlink_session_now_ms(const struct netlink_sessions *all)
 {
-	uint64_t now_us = 0;
-
-	sd_event_now(all->event, CLOCK_MONOTONIC, &now_us);
-	return now_us / 1000;
+	return loop_now_ms(all->event);
 }
 
 void netlink_session_set_timer(struct netlink_session *session, uint64_t at_ms)
 {
-	sd_event_source_set_time(session->timer, at_ms * 1000);
-	sd_event_source_set_enabled(session->timer, SD_EVENT_ONESHOT);
+	wheel_set(&session->all->timers, &session->timer, at_ms);
 }
 
 void netlink_session_stop_timer(struct netlink_session *session)
 {
-	sd_event_source_set_enabled(session->timer, SD_EVENT_OFF);
+	wheel_timer_stop(&session->timer);
 }
 
 /* ---- session table ---- */
@@ -58,7 +54,6 @@ void netlink_session_stop_timer(struct netlink_session *session)
 struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id,
 					    struct fault *fault)
 {
-	const uint64_t accuracy_us = 1000;
 	struct netlink_session *session = calloc(1, sizeof(*session));
 
 	if (!session) {
@@ -70,13 +65,7 @@ struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32
 	session->fd = -1;
 	session->busy_fd = -1;
 	list_init(&session->login.requests);
-	if (sd_event_add_time(all->event, &session->timer, CLOCK_MONOTONIC, 0, accuracy_us,
-			      on_timer, session) < 0) {
-		fault_set(fault, -ENOMEM, "cannot create a session timer");
-		free(session);
-		return NULL;
-	}
-	netlink_session_stop_timer(session);
+	wheel_timer_init(&session->timer, on_timer);
 	all->by_id[session_id] = session;
 	return session;
 }
@@ -113,7 +102,7 @@ void netlink_session_free(struct netlink_session *session)
 	closep(&session->fd);
 	closep(&session->busy_fd);
 	hash_remove(&session->all->by_sid, &session->by_sid);
-	sd_event_source_disable_unref(session->timer);
+	netlink_session_stop_timer(session);
 	free(session);
 }
 

@@ -15,6 +15,7 @@
 #include "kernel/sessions.h"
 #include "parameters.h"
 #include "util/pool.h"
+#include "util/wheel.h"
 #include "sysfs.h"
 #include "watch.h"
 
@@ -80,12 +81,10 @@ struct netlink_session {
 	int busy_fd;            /* sysfs host_busy (commands outstanding), or -1 */
 	unsigned int interface; /* index of the local interface; 0 if unknown */
 	struct connection_watch watch;
-	bool was_busy;             /* commands were outstanding at the last sample */
-	uint32_t active_samples;   /* consecutive samples that have shown traffic */
 	uint64_t up_ms;            /* when ->state became UP */
 	uint32_t overdue_ms;       /* wait time of an overdue command to check; 0 if none */
 	uint64_t window_closed_ms; /* when the command window was last found closed; 0: it is open */
-	sd_event_source *timer;    /* its purpose depends on ->state */
+	struct wheel_timer timer;  /* its purpose depends on ->state */
 	uint64_t deadline_ms;      /* OPENING, DRAINING: when to stop waiting */
 	struct {
 		uint64_t bytes_in; /* totals of closed connections */
@@ -154,6 +153,7 @@ struct netlink_sessions {
 	sd_event_source *event_source;
 	struct link_monitor link_monitor;
 	struct loopback_test loopback;
+	struct wheel timers; /* of the sessions */
 	sd_event_source *resync_timer;
 	bool resyncing;
 	bool resync_again; /* more events were lost during the resync */

@@ -43,6 +43,8 @@ static int open_all(struct netlink_sessions *sessions, struct fault *fault)
 	int result = open_command(sessions, fault);
 
 	if (result == 0)
+		result = wheel_open(&sessions->timers, sessions->event, WHEEL_EXACT, fault);
+	if (result == 0)
 		result = adopt_open(sessions, fault);
 	if (result == 0)
 		result = carrier_open(sessions, fault);
@@ -99,6 +101,7 @@ void netlink_sessions_close(struct netlink_sessions *sessions)
 			netlink_session_free(sessions->by_id[i]);
 	}
 	hash_clear(&sessions->by_sid);
+	wheel_close(&sessions->timers);
 	adopt_close(sessions);
 	/* A command that still hangs in the kernel uses the socket and @sessions, so leak both. */
 	if (sessions->jobs > 0)
@@ -126,6 +129,14 @@ void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session
 		netlink_session_set_timer(session, netlink_session_now_ms(sessions));
 	}
 	netlink_session_set_kernel_timers(session);
+}
+
+bool netlink_sessions_is_idle(const struct netlink_sessions *sessions, uint32_t session_id)
+{
+	const struct netlink_session *session = netlink_session_find(sessions, session_id);
+
+	return session && session->state == NETLINK_SESSION_UP && session->fd >= 0 &&
+	       watch_busy_ms(&session->watch) == 0;
 }
 
 bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t session_id,

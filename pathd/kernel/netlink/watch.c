@@ -2,6 +2,10 @@
 #include "watch.h"
 
 #include "base/array.h"
+#include "util/wheel.h"
+
+#define STEP_MAX_MS UINT64_C(250)
+#define IDLE_STEPS 3 /* leaves a quarter of path_timeout for the ping */
 
 void watch_start(struct connection_watch *watch, const struct plane_session_timers *timers,
 		 const struct tcp_status *tcp, uint64_t now_ms)
@@ -10,7 +14,7 @@ void watch_start(struct connection_watch *watch, const struct plane_session_time
 		.liveness = { .tcp = tcp->send, .sampled_ms = now_ms, .planned_ms = now_ms },
 		.received_bytes = tcp->received_bytes,
 		.received_ms = now_ms,
-		.traffic = WATCH_TRAFFIC_ACTIVE,
+		.busy_since_ms = now_ms,
 	};
 	watch_set_timeouts(watch, timers);
 }
@@ -29,6 +33,12 @@ static uint64_t ago(uint64_t now_ms, uint64_t ms)
 static uint64_t quarter_ms(const struct connection_watch *watch)
 {
 	return watch->timers.path_timeout_ms / 4;
+}
+
+/* The time between two samples of a busy connection. */
+static uint64_t step_ms(const struct connection_watch *watch)
+{
+	return MIN_OF(quarter_ms(watch) ?: 1, STEP_MAX_MS);
 }
 
 static uint64_t since_ms(const struct connection_watch *watch)
@@ -65,11 +75,19 @@ void watch_add_sample(struct connection_watch *watch, const struct tcp_status *t
 	}
 	if (sent && watch->wait_start_ms == 0)
 		watch->wait_start_ms = find_wait_start(watch, tcp, now_ms);
-	if (received || sent)
-		watch->traffic = WATCH_TRAFFIC_ACTIVE;
-	else if (watch->traffic == WATCH_TRAFFIC_ACTIVE)
-		watch->traffic = WATCH_TRAFFIC_QUIET;
+	if ((received || sent) && watch->busy_since_ms == 0)
+		watch->busy_since_ms = now_ms;
 	iscsi_liveness_sample(&watch->liveness, &tcp->send, since_ms(watch), now_ms);
+}
+
+/* Data that was sent after a whole interval of silence is probably the kernel's own NOP-Out. */
+static bool awaits_response(const struct connection_watch *watch,
+			    const struct watch_queries *queries, void *owner)
+{
+	return watch->liveness.tcp.sending ||
+	       watch->wait_start_ms + step_ms(watch) >=
+		       watch->received_ms + watch->nop_interval_ms ||
+	       queries->has_commands(owner);
 }
 
 /* Return whether a ping is due, and update ->wait_start_ms. No ping may be outstanding. */
@@ -78,37 +96,26 @@ static bool needs_ping(struct connection_watch *watch, const struct watch_querie
 {
 	const uint64_t now_ms = watch->liveness.sampled_ms;
 
-	if (watch->traffic != WATCH_TRAFFIC_IDLE && now_ms >= since_ms(watch) + quarter_ms(watch)) {
-		if (watch->liveness.tcp.sending || queries->has_commands(owner)) {
+	if (watch->busy_since_ms != 0 && now_ms >= since_ms(watch) + step_ms(watch)) {
+		if (!awaits_response(watch, queries, owner)) {
+			watch->wait_start_ms = watch->busy_since_ms = 0;
+		} else if (now_ms >= since_ms(watch) + quarter_ms(watch)) {
 			watch->wait_start_ms = watch->wait_start_ms ?: now_ms - quarter_ms(watch);
 			return true;
 		}
-		watch->wait_start_ms = 0;
-		if (watch->traffic == WATCH_TRAFFIC_QUIET)
-			watch->traffic = WATCH_TRAFFIC_IDLE;
 	}
-	if (now_ms < watch->received_ms + watch->nop_interval_ms)
+	/* The kernel normally pings an idle connection itself. Its timer can be late by an eighth. */
+	if (now_ms < watch->received_ms + watch->nop_interval_ms + watch->nop_interval_ms / 7)
 		return false;
 	watch->wait_start_ms = watch->wait_start_ms ?: now_ms;
 	return true;
 }
 
-/*
- * Return the time of the next sample for a connection that awaits no response. Idle connections are
- * sampled at multiples of their period, so that all of them share one wake-up.
- */
+/* All connections that await no ping are sampled at the same times, so they share one wake-up. */
 static uint64_t next_idle_sample_ms(const struct connection_watch *watch)
 {
-	const uint64_t now_ms = watch->liveness.sampled_ms;
-	const uint64_t quarter_at_ms = since_ms(watch) + quarter_ms(watch);
-	const uint64_t period_ms = MAX_OF(3 * quarter_ms(watch), UINT64_C(1));
-
-	if (watch->traffic == WATCH_TRAFFIC_ACTIVE)
-		return now_ms + iscsi_liveness_interval_ms(&watch->timers);
-	if (now_ms < quarter_at_ms)
-		return quarter_at_ms;
-	return MIN_OF((now_ms / period_ms + 1) * period_ms,
-		      watch->received_ms + watch->nop_interval_ms);
+	return next_multiple(watch->liveness.sampled_ms,
+			     step_ms(watch) * (watch->busy_since_ms ? 1 : IDLE_STEPS));
 }
 
 /*

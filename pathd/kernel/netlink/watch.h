@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Applies the rules of iscsi-liveness.h to a connection that the kernel drives, of which pathd sees
- * only the TCP counters. While data is moving, there are ten or more samples per path_timeout; on
- * an idle connection, about one. If a response has been awaited for a quarter of path_timeout, a
+ * only the TCP counters. While data is moving, there is a sample every 250 ms, and on an
+ * idle connection every 750 ms. Deadlines stay exact, because the kernel reports the age of the
+ * last packets. If a response has been awaited for a quarter of path_timeout, a
  * ping (NOP-Out) is sent. This module does no I/O: it takes times and counters and returns an
  * action.
  */
@@ -20,12 +21,6 @@ enum watch_ping {
 	WATCH_PING_SENT,      /* waiting for the response */
 };
 
-enum watch_traffic {
-	WATCH_TRAFFIC_ACTIVE, /* data moved between the last two samples, or is in flight */
-	WATCH_TRAFFIC_QUIET,  /* no data moved, but a command may be outstanding */
-	WATCH_TRAFFIC_IDLE,   /* no command was outstanding, and no data has moved since */
-};
-
 struct connection_watch {
 	struct iscsi_liveness liveness;
 	struct iscsi_liveness_timers timers;
@@ -34,8 +29,8 @@ struct connection_watch {
 	uint64_t received_ms;    /* when data was last received */
 	uint64_t wait_start_ms;  /* when the wait for a response began; 0: none is awaited */
 	uint64_t ping_ms;        /* when the ping was sent; valid in WATCH_PING_SENT */
+	uint64_t busy_since_ms;  /* first sample with traffic; 0: no command is outstanding */
 	enum watch_ping ping;
-	enum watch_traffic traffic;
 	bool unresponsive; /* ISCSI_LIVENESS_UNRESPONSIVE */
 };
 
@@ -70,6 +65,12 @@ void watch_add_sample(struct connection_watch *watch, const struct tcp_status *t
 enum watch_action watch_next_action(struct connection_watch *watch,
 				    const struct watch_queries *queries, void *owner,
 				    uint64_t *next_ms, struct fault *fault);
+
+/** Return for how long, in ms, the samples have shown traffic or outstanding commands. */
+static inline uint64_t watch_busy_ms(const struct connection_watch *watch)
+{
+	return watch->busy_since_ms ? watch->liveness.sampled_ms - watch->busy_since_ms : 0;
+}
 
 /** Report that the requested ping was sent or, if @sent is false, that it could not be sent. */
 void watch_pinged(struct connection_watch *watch, uint64_t now_ms, bool sent);

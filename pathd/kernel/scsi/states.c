@@ -5,6 +5,8 @@
  * Only if its state has changed, a sweep reads all devices of that port, spread over several event
  * loop iterations. The state is also updated whenever a command is sent or refused, and after a
  * rescan.
+ *
+ * Running iSCSI disks are not polled. Their session, their map or their next check reports a failure.
  */
 #include <string.h>
 
@@ -56,8 +58,12 @@ static void sample(struct disks *disks, struct port *port)
 	if (port->sweep_left > 0 || list_empty(&port->sdevs))
 		return;
 	port_timeouts_retry(disks, port);
-	if (!port->sweep_again && (!port->iscsi || disks->poll_count == 0))
-		poll_state(disks, next_sdev(port));
+	if (!port->sweep_again && (!port->iscsi || disks->poll_count == 0)) {
+		struct sdev *sdev = next_sdev(port);
+
+		if (!port->iscsi || sdev->disk.state != DISK_RUNNING)
+			poll_state(disks, sdev);
+	}
 	if (port->sweep_again)
 		port->sweep_left = port->sdev_count;
 	port->sweep_again = false;

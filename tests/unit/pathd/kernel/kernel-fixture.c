@@ -531,8 +531,14 @@ void fixture_remove_failed(struct fixture *fixture, uint32_t map_id, const struc
 	fixture->maps_events->remove_failed(fixture->owner, map_id, fault);
 }
 
-void dm_maps_sample_soon(struct dm_maps *maps, uint32_t session_id)
+bool netlink_sessions_is_idle(const struct netlink_sessions *sessions, uint32_t session_id)
 {
+	return false;
+}
+
+bool disks_have_backlog(const struct disks *disks)
+{
+	return false;
 }
 
 /* Fails the withdrawn paths in the table. */

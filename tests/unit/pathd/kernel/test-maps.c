@@ -200,17 +200,28 @@ int dm_read(const char *uuid, struct device *out, struct dm_table **table, struc
 }
 
 static struct block_stats counters; /* of every device */
-static unsigned int disk_counter_reads;
+static unsigned int disk_counter_reads, map_counter_reads;
 static unsigned int retrying_minor; /* of a disk whose command is retried indefinitely, or 0 */
 
 void block_stats_read(dev_t device, struct block_stats *out)
 {
 	disk_counter_reads += major(device) == 8;
+	map_counter_reads += major(device) != 8;
 	*out = counters;
 	if (major(device) == 8 && retrying_minor != 0)
 		*out = minor(device) == retrying_minor
 			       ? (struct block_stats){ 0 }
 			       : (struct block_stats){ .reads = counters.reads };
+}
+
+void block_stats_reread(struct block_stats_files *files, size_t index, dev_t device,
+			struct block_stats *out)
+{
+	block_stats_read(device, out);
+}
+
+void block_stats_files_truncate(struct block_stats_files *files, size_t count)
+{
 }
 
 /* Lists only 8:1, with one more read than block_stats_read() reports. */
@@ -372,7 +383,15 @@ static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_rep
 	last_report = *report;
 }
 
+static uint32_t busy_session; /* 0: none */
+
+static bool session_is_idle(void *owner, uint32_t session_id)
+{
+	return session_id != busy_session;
+}
+
 static const struct dm_maps_events events = {
+	.session_is_idle = session_is_idle,
 	.path_failed = on_path_failed,
 	.loaded = on_ignored_event,
 	.load_failed = on_fault,
@@ -418,6 +437,7 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
+	busy_session = 0;
 	kernel.busy = false; /* a failed test may have left it set */
 	dm_maps_close(maps);
 	sd_event_unref(event);
@@ -1114,8 +1134,8 @@ static void retried_command_is_a_stall_although_other_requests_complete(void **s
 	expect("create ab; ", "AB");
 	retrying_minor = 2;
 	counters.inflight = 1;
-	dm_maps_sample_soon(maps, 1);
-	for (int i = 0; i < 20; i++) {
+	busy_session = 1;
+	for (int i = 0; i < 25; i++) {
 		counters.reads++;
 		run(100);
 	}
@@ -1161,7 +1181,7 @@ static void map_reports_io_only_if_it_has_completed_requests(void **state)
 	io_reports = 0;
 	for (unsigned int i = 0; i < 6; i++) {
 		counters.reads += i == 3;
-		dm_maps_sample_soon(maps, 1);
+		busy_session = 1;
 		assert_true(dm_maps_path_stats(maps, 1, 1, &stats));
 		run(1000);
 		assert_int_equal(io_reports, i >= 3);
@@ -1220,20 +1240,54 @@ static void polling_reads_the_status_of_a_few_maps_at_a_time(void **state)
 	assert_int_equal(query_all_maps(20, 60000), 20);
 }
 
-static void map_is_sampled_only_after_a_change_or_for_its_own_sessions(void **state)
+static unsigned int samples_in_ten_seconds(void)
 {
-	disk_counter_reads = 0;
+	run(5000);
+	map_counter_reads = disk_counter_reads = 0;
+	run(10000);
+	return map_counter_reads;
+}
+
+static void sampling_period_follows_the_suspicion(void **state)
+{
 	publish("AA");
 	expect("create ab; ", "AB");
-	run(1000);
+	busy_session = 3; /* of another map */
+	assert_int_equal(samples_in_ten_seconds(), 2);
+	busy_session = 2;
+	assert_int_equal(samples_in_ten_seconds(), 10);
 	assert_int_equal(disk_counter_reads, 0);
-	counters.inflight = 1;
-	dm_maps_sample_soon(maps, 3);
+	busy_session = 0;
+	counters.inflight = 1; /* without any traffic */
+	assert_int_equal(samples_in_ten_seconds(), 50);
+	assert_int_equal(last_report.stalled, 1);
+}
+
+static void path_stats_return_the_last_sample_without_a_job(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	busy_session = 1;
 	run(1000);
-	assert_int_equal(disk_counter_reads, 0);
-	dm_maps_sample_soon(maps, 2);
+	counters.reads = 10;
+	kernel.reads = 0;
+	assert_int_not_equal(reads_of_path(1), 10);
 	run(1000);
-	assert_true(disk_counter_reads > 0);
+	assert_int_equal(reads_of_path(1), 10);
+	assert_int_equal(kernel.reads, 0);
+}
+
+static void rejected_checks_are_no_stall_if_the_map_has_no_open_request(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	retrying_minor = 2;
+	busy_session = 1;
+	for (int i = 0; i < 10; i++) {
+		counters.reads++;
+		run(1000);
+		assert_int_equal(last_report.longest_ms, 0);
+	}
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -1289,7 +1343,9 @@ int main(void)
 		TEST(map_reports_io_only_if_it_has_completed_requests),
 		TEST(query_returns_current_counters),
 		TEST(polling_reads_the_status_of_a_few_maps_at_a_time),
-		TEST(map_is_sampled_only_after_a_change_or_for_its_own_sessions),
+		TEST(sampling_period_follows_the_suspicion),
+		TEST(path_stats_return_the_last_sample_without_a_job),
+		TEST(rejected_checks_are_no_stall_if_the_map_has_no_open_request),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
 

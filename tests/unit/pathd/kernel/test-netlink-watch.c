@@ -15,6 +15,8 @@
 
 #define BEGIN_MS 100000
 #define NEVER UINT64_MAX
+/* TCP shows only the last of the commands that a hung target has acknowledged between two samples. */
+#define SAMPLE_MS 250
 
 /** The behaviour of the target and the network. Times are relative to the start. */
 struct scenario {
@@ -29,6 +31,7 @@ struct scenario {
 	uint32_t ping_delay_ms;  /* delay until the kernel sends a ping; 0 means 1 */
 	uint64_t stall_from_ms, stall_until_ms; /* the local host and its network are frozen */
 	bool last_path;
+	bool no_kernel_pings;
 	bool slow_command;         /* a command was interrupted before */
 	bool few_retries;          /* the I/O of a disk without a map was interrupted before */
 	uint64_t window_closed_ms; /* from this time, the window is zero; 0: never */
@@ -48,7 +51,7 @@ struct conn {
 	uint64_t responses[4096]; /* due times of the responses */
 	size_t response_first, response_count;
 	uint64_t ping_due_ms, ping_response_ms;
-	uint64_t checks, pings, command_queries;
+	uint64_t checks, pings, nop_outs, command_queries;
 	uint64_t unresponsive_ms; /* when it first became unresponsive; 0: never */
 };
 
@@ -108,7 +111,9 @@ static void pass_millisecond(struct conn *conn)
 		conn->responses[conn->response_count++ % ARRAY_SIZE(conn->responses)] =
 			at + scenario->response_ms;
 	}
-	if (at == conn->ping_due_ms) {
+	if (at == conn->ping_due_ms ||
+	    (!scenario->no_kernel_pings && at == conn->last_rx_ms + scenario->nop_interval_ms)) {
+		conn->nop_outs++;
 		send_bytes(conn);
 		conn->ping_response_ms = at + 1;
 	}
@@ -214,11 +219,11 @@ static uint64_t run_scenario(struct conn *conn)
 
 static const struct scenario scenarios[] = {
 	{ "a busy connection stays up", TIMES(1000, 5000), COMMANDS(0, 9000, 3, 1), NO_BLACKHOLE,
-	  LIVES(10000), COST(120, 3) },
+	  LIVES(10000), COST(42, 0) },
 	{ "an idle connection stays up with few polls", TIMES(1000, 5000), COMMANDS(0, 10, 3, 1),
-	  NO_BLACKHOLE, LIVES(60000), COST(130, 12) },
+	  NO_BLACKHOLE, LIVES(60000), COST(90, 0) },
 	{ "an idle connection stays up with a 250 ms timeout", TIMES(250, 5000),
-	  COMMANDS(0, 10, 3, 1), NO_BLACKHOLE, LIVES(60000), COST(400, 12) },
+	  COMMANDS(0, 10, 3, 1), NO_BLACKHOLE, LIVES(60000), COST(350, 0) },
 	{ "a black hole during I/O is detected", TIMES(1000, 5000), COMMANDS(0, 9000, 3, 1),
 	  BLACKHOLE(4321), DIES(5300, 5330), COST(100, 2) },
 	{ "a black hole during I/O is detected with a 250 ms timeout", TIMES(250, 5000),
@@ -234,6 +239,11 @@ static const struct scenario scenarios[] = {
 	  COST(60, 3) },
 	{ "a black hole on an idle connection is detected by the ping", TIMES(1000, 5000),
 	  COMMANDS(0, 10, 3, 1), BLACKHOLE(2000), DIES(6000, 6120), COST(60, 2) },
+	{ "pathd pings an idle connection if the kernel does not", TIMES(1000, 5000),
+	  COMMANDS(0, 10, 3, 1), BLACKHOLE(2000), .no_kernel_pings = true, DIES(6700, 7500),
+	  COST(60, 1) },
+	{ "an idle hung target is timed from the kernel's ping", TIMES(1000, 5000),
+	  COMMANDS(0, 10, 3, 1), HANG(2000), DIES(15000, 15030), COST(120, 1) },
 	{ "a slow disk is not a dead target", TIMES(1000, 5000), COMMANDS(0, 1, 1, 8000),
 	  NO_BLACKHOLE, LIVES(10000), COST(200, 45) },
 	{ "a black hole on the last path is detected after nop-timeout", TIMES(1000, 5000),
@@ -243,19 +253,19 @@ static const struct scenario scenarios[] = {
 	  COMMANDS(0, 9000, 3, 1), BLACKHOLE(4321), .slow_command = true, DIES(5300, 5330),
 	  COST(100, 2) },
 	{ "a hung target that acknowledges commands is dropped after nop-timeout",
-	  TIMES(1000, 5000), COMMANDS(0, 60000, 30, 1), HANG(4000), DIES(13990, 14130),
+	  TIMES(1000, 5000), COMMANDS(0, 60000, 30, 1), HANG(4000), DIES(13990, 14000 + SAMPLE_MS),
 	  COST(200, 2) },
 	{ "a hung target on the last path gets command-timeout", TIMES(1000, 5000),
-	  COMMANDS(0, 9000, 30, 1), HANG(4000), .last_path = true, DIES(33990, 34130),
+	  COMMANDS(0, 9000, 30, 1), HANG(4000), .last_path = true, DIES(33990, 34000 + SAMPLE_MS),
 	  COST(400, 2) },
 	{ "a command that was interrupted before gets command-timeout", TIMES(1000, 5000),
-	  COMMANDS(0, 9000, 30, 1), HANG(4000), .slow_command = true, DIES(33990, 34130),
-	  COST(400, 2) },
+	  COMMANDS(0, 9000, 30, 1), HANG(4000), .slow_command = true,
+	  DIES(33990, 34000 + SAMPLE_MS), COST(400, 2) },
 	{ "a black hole gets command-timeout if the I/O has few retries", TIMES(1000, 5000),
 	  COMMANDS(0, 9000, 3, 1), BLACKHOLE(4321), .few_retries = true, DIES(34300, 34330),
 	  COST(400, 2) },
 	{ "a hung target gets command-timeout if the I/O has few retries", TIMES(1000, 5000),
-	  COMMANDS(0, 9000, 30, 1), HANG(4000), .few_retries = true, DIES(33990, 34130),
+	  COMMANDS(0, 9000, 30, 1), HANG(4000), .few_retries = true, DIES(33990, 34000 + SAMPLE_MS),
 	  COST(400, 2) },
 	{ "a zero window with acknowledged probes is working TCP", TIMES(1000, 5000),
 	  COMMANDS(0, 9000, 30, 1), HANG(4000), .window_closed_ms = 4000, DIES(13990, 14130),
@@ -267,7 +277,8 @@ static const struct scenario scenarios[] = {
 	  COMMANDS(0, 1, 1, 1), HANG(0), .upload_until_ms = 20000, DIES(29900, 30000),
 	  COST(400, 2) },
 	{ "a ping that is sent late does not fail the connection", TIMES(1000, 2000),
-	  COMMANDS(0, 10, 3, 1), NO_BLACKHOLE, .ping_delay_ms = 3000, LIVES(20000), COST(300, 6) },
+	  COMMANDS(0, 10, 3, 1), NO_BLACKHOLE, .no_kernel_pings = true, .ping_delay_ms = 3000,
+	  LIVES(20000), COST(300, 6) },
 	{ "a daemon stall does not fail a healthy connection", TIMES(250, 5000),
 	  COMMANDS(0, 9000, 3, 1), NO_BLACKHOLE, .stall_from_ms = 3000, .stall_until_ms = 4000,
 	  LIVES(10000), COST(450, 6) },
@@ -295,11 +306,11 @@ static void check_scenario(void **state)
 		assert_in_range(dead_ms, conn.scenario->dead_from_ms, conn.scenario->dead_until_ms);
 	}
 	if (conn.scenario->target_hang_ms == 4000)
-		assert_in_range(conn.unresponsive_ms, 4990, 5130);
+		assert_in_range(conn.unresponsive_ms, 4990, 5000 + SAMPLE_MS);
 	assert_in_range(conn.checks, 0, conn.scenario->checks_max);
 	assert_in_range(conn.pings, 0, conn.scenario->pings_max);
 	/* A connection without traffic needs no further query for outstanding commands. */
-	assert_in_range(conn.command_queries, 0, 1 + conn.pings + conn.response_count);
+	assert_in_range(conn.command_queries, 0, 1 + conn.nop_outs + conn.response_count);
 }
 
 static uint64_t next_sample_of_idle_connection(uint64_t start_ms, uint64_t now_ms)
