@@ -55,7 +55,8 @@ void path_timer_arm(struct dsm_path *path)
 			path->wake_ms = MIN_OF(path->wake_ms,
 					       *timer_expiry(path, (enum path_timer)timer));
 	}
-	path->slack_ms = path->timers == PATH_TIMER_VERIFY
+	/* I/O may be waiting for a check that shows a recovery. */
+	path->slack_ms = path->timers == PATH_TIMER_VERIFY && !path->not_owner && !path->needs_test
 				 ? path->config->verify_period_ms / VERIFY_SLACK
 				 : 0;
 }

@@ -7,6 +7,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
+
 #include "path-internal.h"
 
 #define PROBE_INTERVAL_MS 1000 /* minimum interval between background probes */
@@ -403,9 +405,13 @@ static uint32_t on_tick(struct dsm_path *path, uint64_t now_ms)
 		path_enter_service(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
 	}
 	if (due & PATH_TIMER_VERIFY) {
+		/* A delay within the slack must not lengthen the period. */
+		const uint64_t late_ms = MIN_OF(now_ms - path->verify_at_ms,
+						(uint64_t)path->slack_ms);
+
 		if (path->config->verify)
 			path_timer_set(path, PATH_TIMER_VERIFY,
-				       now_ms + path->config->verify_period_ms);
+				       now_ms - late_ms + path->config->verify_period_ms);
 		todo |= request_check(path);
 	}
 	if (due & PATH_TIMER_RETRY)

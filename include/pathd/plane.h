@@ -862,6 +862,8 @@ struct plane_host_ops {
 	 * about a second old while the map has I/O.
 	 */
 	void (*read_counters)(struct plane *plane, uint32_t map_id);
+	/** Return true if routine commands wait inside the data plane, so that no more should start. */
+	bool (*has_backlog)(struct plane *plane);
 };
 
 extern const struct plane_ops plane_engine;

@@ -303,8 +303,8 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "session", "scan-interval", NUMBER(session.scan_interval_ms, 0, 86400000, QUANTITY_MS),
 	  "30s",
-	  "How often pathd sends REPORT LUNS on each session, to find new LUNs that the target "
-	  "does not announce. 0 disables this scan.",
+	  "How often pathd sends REPORT LUNS to each target, to find new LUNs that the target "
+	  "does not announce. Its sessions alternate if they show the same LUNs. 0 disables this scan.",
 	  LIVE },
 	{ "session", "scan", WORD(session.scan, scans), "all",
 	  "Selects the LUNs of a target that get a map. `all` selects every LUN that has not been "

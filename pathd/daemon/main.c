@@ -43,6 +43,7 @@
 
 #define POOL_THREADS 3
 #define MMAP_THRESHOLD_BYTES (32 * 1024)
+#define TRIM_THRESHOLD_BYTES (1024 * 1024) /* keeps the memory of one batch of path checks */
 #define POOL_END_WAIT_MS 2000
 #define EXIT_OUTDATED_CONFIG 3 /* --check-config has failed, but the daemon would start */
 #define EXIT_REFUSED 4         /* RestartPreventExitStatus= of the systemd units */
@@ -576,6 +577,7 @@ int main(int argc, char **argv)
 	 * heap.
 	 */
 	mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
+	mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD_BYTES);
 	if (options_parse(argc, argv, &options, &fault) < 0) {
 		fprintf(stderr,
 			"pathd: %s\n"

@@ -151,6 +151,11 @@ static int ignore_socket_group(struct plane *plane, uint32_t gid, struct fault *
 	return 0;
 }
 
+static bool has_backlog(struct plane *plane)
+{
+	return disks_have_backlog(plane->disks);
+}
+
 static const struct plane_host_ops host_ops = {
 	.map_ready_ms = 10000,
 	.session_discard = kernel_session_discard,
@@ -182,6 +187,7 @@ static const struct plane_host_ops host_ops = {
 	.lun_udev_serial = kernel_lun_udev_serial,
 	.map_device = kernel_map_device,
 	.read_counters = kernel_read_counters,
+	.has_backlog = has_backlog,
 	.map_ready = kernel_map_ready,
 };
 

@@ -15,6 +15,7 @@
 #include "maps/health/health.h"
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
+#include "maps/routine.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
 
@@ -210,6 +211,8 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	code = core_open(manager, on_settle, fault);
 	if (code == 0 && !manager->events)
 		code = fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
+	if (code == 0)
+		code = maps_open_wheels(manager, fault);
 	if (code == 0)
 		code = open_plane(manager, fault);
 	if (code == 0)

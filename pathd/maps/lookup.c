@@ -251,6 +251,8 @@ void maps_clear(struct manager_maps *maps)
 	hash_clear(&maps->by_lun);
 	hash_clear(&maps->waiting_by_lun);
 	sd_event_source_disable_unref(maps->settle.timer);
+	wheel_close(&maps->timers);
+	wheel_close(&maps->routine);
 }
 
 uint32_t nexus_new_number(struct manager *manager)

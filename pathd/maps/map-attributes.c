@@ -361,6 +361,7 @@ static void poll_if_due(struct map *map)
 	if (!task)
 		return;
 	oldest->attributes.read_ms = now_ms;
+	task->command.routine = true;
 	send_poll(task, oldest->lun);
 }
 

@@ -28,6 +28,7 @@ maps_lib = static_library(
     'path.c',
     'port-switch-report.c',
     'port-switch.c',
+    'routine.c',
     'scsi-port.c',
     'task-probe.c',
     'task.c',

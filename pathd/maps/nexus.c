@@ -94,6 +94,8 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	list_init(&nexus->settled);
 	list_init(&nexus->skipped_luns.luns);
 	hash_init(&nexus->paths_by_lun);
+	lun_scan_init(nexus);
+	lun_revalidate_init(nexus);
 	if (choose_id(manager, wanted_id, &nexus->id, fault) < 0)
 		return -ENOSPC;
 	set_id_bit(manager->maps->ids_used, nexus->id, true);

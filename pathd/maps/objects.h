@@ -17,6 +17,7 @@
 #include "host/system-maps.h"
 #include "store/store.h"
 #include "identity/lun-index.h"
+#include "util/wheel.h"
 #include "map-life.h"
 #include "map-remove.h"
 #include "path-holds.h"
@@ -124,16 +125,18 @@ struct lun_scan {
 	struct task *task;  /* the running scan, or NULL */
 	uint16_t capacity;  /* of the REPORT LUNS buffer, in LUNs; grows as needed */
 	uint32_t search_ms; /* delay of the next scan for a vanished LUN; 0: none has vanished */
-	sd_event_source *timer; /* created on first use */
+	uint64_t list_hash; /* of the LUNs that the target last listed */
+	struct wheel_timer requested; /* see nexus_scan_later() */
+	struct wheel_timer periodic;
 };
 
 /** How a nexus watches for LUN changes. Only lun-revalidate.c changes this. */
 struct lun_watch {
-	bool pending;           /* revalidate its paths at the end of this loop iteration */
-	bool recheck_due;       /* check all its paths again when ->timer fires */
-	bool lun0_unsupported;  /* LUN 0 returned ILLEGAL REQUEST, so it is not polled */
-	uint32_t polled_path;   /* ID of the path that was last polled instead of LUN 0 */
-	sd_event_source *timer; /* created on first use */
+	bool pending;          /* revalidate its paths at the end of this loop iteration */
+	bool recheck_due;      /* check all its paths again when ->timer fires */
+	bool lun0_unsupported; /* LUN 0 returned ILLEGAL REQUEST, so it is not polled */
+	uint32_t polled_path;  /* ID of the path that was last polled instead of LUN 0 */
+	struct wheel_timer timer;
 };
 
 enum nexus_presence_state {
@@ -316,7 +319,7 @@ struct path {
 	struct dsm_path dsm;
 	struct path_setting setting;
 	struct path_attributes attributes;
-	sd_event_source *timer;
+	struct wheel_timer timer;
 	struct task *probe; /* the running probe, or NULL */
 	struct task *check;
 	bool on_target; /* the last REPORT LUNS listed it */
@@ -557,6 +560,8 @@ struct wwids_file {
 /** The part of struct manager that maps/ writes. */
 struct manager_maps {
 	unsigned int adopting; /* adopted nexuses that have not settled yet */
+	struct wheel timers;   /* of paths and nexuses, for work that must be on time */
+	struct wheel routine;  /* for their periodic work; see routine.h */
 	struct map_settle settle;
 	struct slow_monitor *slow_monitor; /* see health/health.h; created on first use */
 	unsigned int paths_placed; /* progress counter: paths added to a map or given their key */

@@ -136,10 +136,16 @@ static void log_change(struct path *path, enum dsm_path_state before)
 
 static void arm_timer(struct path *path)
 {
-	if (path->dsm.has_wake)
-		timer_set_with_slack(path->timer, path->dsm.wake_ms, path->dsm.slack_ms);
+	struct manager_maps *maps = path->nexus->manager->maps;
+	const struct dsm_path *dsm = &path->dsm;
+
+	if (!dsm->has_wake)
+		wheel_timer_stop(&path->timer);
+	else if (dsm->slack_ms > 0)
+		wheel_set(&maps->routine, &path->timer,
+			  next_multiple(dsm->wake_ms - 1, dsm->slack_ms));
 	else
-		timer_stop(path->timer);
+		wheel_set(&maps->timers, &path->timer, dsm->wake_ms);
 }
 
 void path_update_timer(struct path *path)
@@ -238,29 +244,10 @@ bool path_event(struct path *path, struct dsm_path_event *event)
 	return true;
 }
 
-/*
- * Runs the other due timers of the nexus that have slack, so that their checks are sent together.
- */
-static void tick_due_paths(struct path *path)
+static void on_timer(struct wheel_timer *timer)
 {
-	const uint64_t now_ms = manager_now_ms(path->nexus->manager);
-	struct path *other, *after;
-
-	list_for_each_safe(other, after, &path->nexus->paths, node) {
-		if (other != path && other->dsm.has_wake && other->dsm.slack_ms > 0 &&
-		    other->dsm.wake_ms <= now_ms)
-			path_event(other, &(struct dsm_path_event){ .kind = DSM_PATH_TICK });
-	}
-}
-
-static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
-{
-	struct path *path = owner;
-
-	if (path->dsm.slack_ms > 0)
-		tick_due_paths(path);
-	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_TICK });
-	return 0;
+	path_event(container_of(timer, struct path, timer),
+		   &(struct dsm_path_event){ .kind = DSM_PATH_TICK });
 }
 
 /* ---- creation and destruction ---- */
@@ -270,8 +257,7 @@ struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 	struct manager *manager = nexus->manager;
 	struct path *path = calloc(1, sizeof(*path));
 
-	if (!path || timer_new(manager->setup.event, on_timer, path, &path->timer, fault) < 0) {
-		free(path);
+	if (!path) {
 		fault_set(fault, -ENOMEM, "cannot create a path: out of memory");
 		return NULL;
 	}
@@ -281,6 +267,7 @@ struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 	path->id = ++manager->maps->last_path_id;
 	path->group = POLICY_GROUP_NONE;
 	path->since_us = wall_clock_us();
+	wheel_timer_init(&path->timer, on_timer);
 	list_init(&path->in_map);
 	list_init(&path->in_probe_queue);
 	list_init(&path->skipped);
@@ -303,7 +290,7 @@ void path_free(struct path *path)
 	conditions_free(&path->origin);
 	lun_index_remove(&path->nexus->manager->maps->waiting_by_lun, &path->waiting);
 	map_verify_lun_end(path);
-	sd_event_source_disable_unref(path->timer);
+	wheel_timer_stop(&path->timer);
 	hash_remove(&path->nexus->paths_by_lun, &path->by_lun);
 	list_remove(&path->in_probe_queue);
 	list_remove(&path->skipped);

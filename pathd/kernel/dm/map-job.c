@@ -112,7 +112,7 @@ static void store_job_result(struct dm_map *map, struct job *job, const struct d
 	}
 	map->kernel.users = result->users;
 	store_fail_counts(map, result->table);
-	if (job->request.for_users) {
+	if (job->request.for_users && result->device.exists) {
 		map->kernel.users_ms = dm_maps_now_ms(map->maps);
 		map->work.want_users = false;
 	}

@@ -15,6 +15,7 @@
 
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
+#include "maps/routine.h"
 #include "maps/task.h"
 #include "health.h"
 
@@ -74,7 +75,7 @@ static void on_completed(struct plane_command *command, const struct plane_resul
 			     result->status == SCSI_TASK_SET_FULL;
 	if (!task->orphan && check_command == first_command(task->check_commands) &&
 	    result->outcome == PLANE_OUTCOME_RESPONSE)
-		latency_add(&task->path->latency.check, took_us(task) * 1000);
+		latency_add(&task->path->latency.check, (result->took_us ?: took_us(task)) * 1000);
 	task->busy = --task->check_commands->outstanding > 0;
 	if (task->busy)
 		return;
@@ -96,6 +97,7 @@ static void prepare(struct task *task, struct check_command *check_command, void
 		.command = {
 			.session_id = task->command.session_id,
 			.lun = task->path->lun,
+			.routine = task->command.routine,
 			.data = data,
 			.data_length = data_length,
 			.timeout_ms = task_timeout_ms(task),
@@ -168,6 +170,7 @@ static void prepare_commands(struct task *task)
 	task->revalidation_seq = task->nexus->revalidation_seq;
 	task->wwid_check_seq = task->manager->maps->wwid_check_seq;
 	path->wwid_requested = false;
+	task->command.routine &= !complete && !only_wwid;
 	check_commands->reads_wwid |= complete || only_wwid ||
 				      manager_now_ms(task->manager) >= path->wwid_due_ms;
 	check_commands->ready = check_commands->page_83 = check_commands->page_80 =
@@ -237,11 +240,17 @@ static void enqueue_check(struct task *task)
 {
 	const struct dsm_rule *failed_by = task->path->dsm.rule;
 	struct check_queue *queue;
+	struct list *before;
 
 	task->check_commands->is_recheck = !dsm_path_in_service(&task->path->dsm) && failed_by &&
 					   failed_by->transport == DSM_TRANSPORT_TIMEOUT;
 	queue = queue_of(task->nexus, task);
-	list_append(&queue->waiting, &task->in_check_queue);
+	/* A routine check lets all others pass. */
+	before = queue->waiting.prev;
+	while (!task->command.routine && before != &queue->waiting &&
+	       list_entry(before, struct task, in_check_queue)->command.routine)
+		before = before->prev;
+	list_insert_between(&task->in_check_queue, before, before->next);
 	start_queued_checks(queue);
 }
 
@@ -419,6 +428,7 @@ static void send_read(struct task *task)
 	    task_sleep_until(task, manager_now_ms(task->manager) + DEFER_MS))
 		return;
 	task->check_commands->is_test = task->path->dsm.needs_test;
+	task->command.through_sg = !task->path->dsm.needs_test;
 	free(task->buffer);
 	task->buffer = task_buffer_new(task->check_commands->is_test ? TRANSFER_BUFFER_BYTES
 								     : DSM_PROBE_DATA_MAX);
@@ -562,5 +572,6 @@ void task_check(struct path *path)
 	}
 	path->check = task;
 	task->path = path;
+	task->command.routine = routine_is_running(task->manager);
 	enqueue_check(task);
 }

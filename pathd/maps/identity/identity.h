@@ -198,3 +198,5 @@ void lun_revalidate_repeat(struct nexus *nexus);
 void lun_revalidate_arm_poll(struct nexus *nexus);
 /** Stops polling. Call when the connection is lost. */
 void lun_revalidate_stop(struct nexus *nexus);
+/** Sets up the poll timer of a new nexus. */
+void lun_revalidate_init(struct nexus *nexus);

@@ -4,7 +4,7 @@
  * all of them. The engine data plane pauses their I/O meanwhile. No path fails for this, and a path
  * resumes if its WWID is unchanged.
  *
- * An idle session would not receive the unit attention, so this file also polls each session for
+ * An idle session would not receive the unit attention, so this file also polls each target for
  * it.
  */
 #include "base/array.h"
@@ -12,36 +12,27 @@
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
 #include "maps/luns/luns.h"
+#include "maps/routine.h"
 #include "maps/task.h"
 #include "identity.h"
 
-#define POLL_SLACK_DIVISOR 10 /* timer slack is 1/10 of the interval, to poll sessions together */
-#define SCAN_PAUSE_MS 100     /* the WWID checks go first; see lun_revalidate_poll() */
-#define RECHECK_MS 2000 /* our limit: from the last trigger until all LUNs are checked again */
+#define SCAN_PAUSE_MS 100 /* the WWID checks go first; see lun_revalidate_poll() */
+#define RECHECK_MS 2000   /* our limit: from the last trigger until all LUNs are checked again */
 
-static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner);
-
-static void schedule_poll(struct nexus *nexus, uint32_t pause_ms)
+static uint32_t poll_period_ms(const struct nexus *nexus)
 {
-	struct manager *manager = nexus->manager;
-	const uint32_t slack_ms = pause_ms / POLL_SLACK_DIVISOR;
-
-	if (nexus->kind != NEXUS_ISCSI)
-		return;
-	if (!nexus->watch.timer &&
-	    timer_new(manager->setup.event, on_poll_timer, nexus, &nexus->watch.timer, NULL) < 0)
-		return;
-	timer_set_with_slack(nexus->watch.timer, manager_now_ms(manager) + pause_ms - slack_ms,
-			     slack_ms);
+	return nexus->manager->setup.config->session.timers.nop_interval_ms;
 }
 
 void lun_revalidate_repeat(struct nexus *nexus)
 {
-	const uint32_t pause_ms = nexus->manager->setup.config->session.timers.nop_interval_ms;
+	struct manager *manager = nexus->manager;
+	const uint32_t pause_ms = MIN_OF(poll_period_ms(nexus), (uint32_t)RECHECK_MS);
 
 	nexus->watch.recheck_due = true;
-	if (nexus->state == MANAGER_SESSION_UP)
-		schedule_poll(nexus, MIN_OF(pause_ms, (uint32_t)RECHECK_MS));
+	if (nexus->kind == NEXUS_ISCSI && nexus->state == MANAGER_SESSION_UP)
+		wheel_set(&manager->maps->timers, &nexus->watch.timer,
+			  manager_now_ms(manager) + pause_ms);
 }
 
 void lun_revalidate_begin(struct nexus *reporter, uint64_t revalidation_seq)
@@ -109,6 +100,7 @@ static void poll_lun_zero(struct nexus *nexus, bool again)
 	if (!task)
 		return;
 	task->command.is_probe = again;
+	task->command.routine = routine_is_running(nexus->manager);
 	task_execute(task, 0, cdb, (uint8_t)length, 0, task_timeout_ms(task));
 }
 
@@ -192,25 +184,33 @@ void lun_revalidate_poll(struct nexus *nexus)
 	path_check_now(path);
 }
 
-static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
+static void on_poll_timer(struct wheel_timer *timer)
 {
-	struct nexus *nexus = owner;
+	struct nexus *nexus = container_of(timer, struct nexus, watch.timer);
+	const bool has_turn = routine_has_turn(nexus, timer, poll_period_ms(nexus));
 
-	lun_revalidate_arm_poll(nexus);
+	routine_schedule(nexus->manager, timer, poll_period_ms(nexus));
 	if (nexus->watch.recheck_due)
 		check_all_paths(nexus);
-	else if (nexus->manager->setup.config->map.verify_interval_ms > 0)
+	else if (has_turn && nexus->manager->setup.config->map.verify_interval_ms > 0)
 		lun_revalidate_poll(nexus);
-	return 0;
+}
+
+void lun_revalidate_init(struct nexus *nexus)
+{
+	wheel_timer_init(&nexus->watch.timer, on_poll_timer);
 }
 
 void lun_revalidate_arm_poll(struct nexus *nexus)
 {
-	schedule_poll(nexus, nexus->manager->setup.config->session.timers.nop_interval_ms);
+	if (nexus->watch.recheck_due)
+		lun_revalidate_repeat(nexus);
+	else if (nexus->kind == NEXUS_ISCSI)
+		routine_schedule(nexus->manager, &nexus->watch.timer, poll_period_ms(nexus));
 }
 
 void lun_revalidate_stop(struct nexus *nexus)
 {
 	nexus->watch.lun0_unsupported = false;
-	sd_event_source_disable_unref(take(nexus->watch.timer));
+	wheel_timer_stop(&nexus->watch.timer);
 }

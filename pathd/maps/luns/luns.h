@@ -299,3 +299,5 @@ void task_scan(struct nexus *nexus);
 void lun_scan_reset(struct nexus *nexus);
 /** Cancels the running and the scheduled scan. */
 void lun_scan_stop(struct nexus *nexus);
+/** Sets up the scan timers of a new nexus. */
+void lun_scan_init(struct nexus *nexus);

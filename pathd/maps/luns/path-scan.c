@@ -9,6 +9,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "maps/identity/identity.h"
+#include "maps/routine.h"
 #include "maps/task.h"
 #include "util/log.h"
 #include "luns.h"
@@ -104,9 +105,9 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 
 /* ---- rescans ---- */
 
-static int on_rescan_timer(sd_event_source *source, uint64_t usec, void *owner)
+static void on_requested_scan(struct wheel_timer *timer)
 {
-	struct nexus *nexus = owner;
+	struct nexus *nexus = container_of(timer, struct nexus, scan.requested);
 
 	switch (nexus->kind) {
 	case NEXUS_ISCSI:
@@ -116,30 +117,57 @@ static int on_rescan_timer(sd_event_source *source, uint64_t usec, void *owner)
 		scsi_port_list(container_of(nexus, struct scsi_port, nexus));
 		break;
 	}
-	return 0;
 }
 
 void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms)
 {
 	struct manager *manager = nexus->manager;
-	const uint64_t at_ms = manager_now_ms(manager) + pause_ms;
 
-	if (!nexus->scan.timer &&
-	    timer_new(manager->setup.event, on_rescan_timer, nexus, &nexus->scan.timer, NULL) < 0)
-		return;
-	timer_set_earlier(nexus->scan.timer, at_ms);
+	wheel_set_earlier(&manager->maps->timers, &nexus->scan.requested,
+			  manager_now_ms(manager) + pause_ms);
 }
 
-/*
- * Not all targets announce new LUNs. Staggers scan-interval by session ID, so that sessions that
- * log in together do not always scan together.
- */
+static uint32_t scan_period_ms(const struct nexus *nexus)
+{
+	return nexus->manager->setup.config->session.scan_interval_ms;
+}
+
+/* Not all targets announce new LUNs. */
 void nexus_schedule_periodic_scan(struct nexus *nexus)
 {
-	const uint32_t interval_ms = nexus->manager->setup.config->session.scan_interval_ms;
+	if (scan_period_ms(nexus) > 0 && nexus->kind == NEXUS_ISCSI)
+		routine_schedule(nexus->manager, &nexus->scan.periodic, scan_period_ms(nexus));
+	else
+		wheel_timer_stop(&nexus->scan.periodic);
+}
 
-	if (interval_ms > 0 && nexus->kind == NEXUS_ISCSI)
-		nexus_scan_later(nexus, interval_ms - interval_ms / 64 * (nexus->id % 16));
+static void on_periodic_scan(struct wheel_timer *timer)
+{
+	struct nexus *nexus = container_of(timer, struct nexus, scan.periodic);
+	const bool has_turn = routine_has_turn(nexus, timer, scan_period_ms(nexus));
+
+	nexus_schedule_periodic_scan(nexus);
+	if (has_turn && !nexus->scan.task)
+		task_scan(nexus);
+}
+
+/* A routine scan runs for all sessions of its target, so they must follow if it finds a change. */
+static void record_list(struct nexus *nexus, const struct dsm_scan *scan, bool is_routine)
+{
+	struct nexus *other;
+	uint64_t hash = 0;
+
+	for (size_t i = 0; i < scan->count; i++)
+		hash += hash_number(~scan->luns[i]);
+	if (hash == nexus->scan.list_hash)
+		return;
+	nexus->scan.list_hash = hash;
+	if (!is_routine)
+		return;
+	list_for_each(other, &nexus->manager->maps->nexuses, node)
+		if (other->target == nexus->target && other->state == MANAGER_SESSION_UP &&
+		    other->scan.list_hash != hash)
+			nexus_scan_later(other, 0);
 }
 
 /* ---- REPORT LUNS ---- */
@@ -179,6 +207,7 @@ static void finish_scan(struct task *task, const struct fault *fault)
 	} else if (!grows) { /* a truncated list would remove the paths that it omits */
 		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->capacity) - scan->capacity,
 					scan->unknown);
+		record_list(nexus, scan, task->command.routine);
 		path_on_scan(nexus, scan->luns, scan->count);
 		nexus_schedule_periodic_scan(nexus);
 	}
@@ -271,6 +300,7 @@ void task_scan(struct nexus *nexus)
 		return;
 	}
 	task->command.is_probe = nexus->scan.state == SCAN_NOT_DONE;
+	task->command.routine = routine_is_running(nexus->manager);
 	if (nexus->state == MANAGER_SESSION_UP && !nexus->watch.pending)
 		lun_revalidate_poll(nexus);
 	nexus->scan.task = task;
@@ -282,6 +312,12 @@ void task_scan(struct nexus *nexus)
 	step_scan(task, &event);
 }
 
+void lun_scan_init(struct nexus *nexus)
+{
+	wheel_timer_init(&nexus->scan.requested, on_requested_scan);
+	wheel_timer_init(&nexus->scan.periodic, on_periodic_scan);
+}
+
 void lun_scan_reset(struct nexus *nexus)
 {
 	nexus->scan.state = SCAN_NOT_DONE;
@@ -291,5 +327,6 @@ void lun_scan_stop(struct nexus *nexus)
 {
 	if (nexus->scan.task)
 		task_orphan(take(nexus->scan.task));
-	sd_event_source_disable_unref(take(nexus->scan.timer));
+	wheel_timer_stop(&nexus->scan.requested);
+	wheel_timer_stop(&nexus->scan.periodic);
 }

@@ -321,6 +321,11 @@ static void lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t l
 	snprintf(text, 264, "%s", the_fixture->kernel.udev_identity);
 }
 
+static bool has_backlog(struct plane *plane)
+{
+	return the_fixture->kernel.has_backlog;
+}
+
 static void read_counters(struct plane *plane, uint32_t map_id)
 {
 }
@@ -536,6 +541,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.lun_device_name = lun_device_name;
 	fixture->host.lun_udev_serial = lun_udev_serial;
 	fixture->host.map_device = map_device;
+	fixture->host.has_backlog = has_backlog;
 	fixture->host.read_counters = read_counters;
 	fixture->host.map_ready = map_ready;
 	fixture->host.map_ready_ms = 4000;

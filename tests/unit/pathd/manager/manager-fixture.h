@@ -160,6 +160,7 @@ struct fixture_kernel {
 	/* map removals are not reported until on_turn() runs with this cleared */
 	bool removals_hang;
 	bool has_no_maps;          /* no map gets a dm device */
+	bool has_backlog;          /* routine commands wait for a worker */
 	bool has_no_nodes;         /* maps have no device node yet */
 	uint32_t has_node;         /* id of a map that is exempt from ->has_no_nodes */
 	unsigned int nodes_missed; /* map_ready() calls that returned false */

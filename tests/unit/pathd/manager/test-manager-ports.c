@@ -94,8 +94,8 @@ static void disks_with_non_unique_wwid_get_no_map_and_a_hint(void **state)
 	*state = fixture;
 	fixture_run(fixture, is_adopted);
 	assert_int_equal(status_of(fixture).maps, 0);
-	assert_true(mentions_same_array_option(fixture, "/0/last_event") ||
-		    mentions_same_array_option(fixture, "/1/last_event"));
+	assert_true(mentions_same_array_option(fixture,
+					       "/2/last_event")); /* LUN 0 of the second port */
 }
 
 static bool has_one_path(struct fixture *fixture)

@@ -418,6 +418,68 @@ static void hung_luns_do_not_delay_checks_of_healthy_luns(void **state)
 	assert_true(hung_luns_are_failed(fixture));
 }
 
+static void run_seconds(struct fixture *fixture, unsigned int seconds)
+{
+	while (seconds-- > 0)
+		run_ms(fixture, 1000);
+}
+
+static unsigned int scans_in_two_minutes(struct fixture *fixture)
+{
+	const unsigned int before = fixture->lists;
+
+	run_seconds(fixture, 120);
+	return fixture->lists - before;
+}
+
+static void sessions_of_a_target_share_one_scan_in_each_interval(void **state)
+{
+	struct fixture *fixture = log_in_to_two(state);
+
+	assert_int_equal(scans_in_two_minutes(fixture), 4);
+	take_down(fixture, 2);
+	assert_int_equal(scans_in_two_minutes(fixture), 4);
+}
+
+static void sessions_that_show_different_luns_all_scan(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = OLD_NAA, .blocks = 4096 };
+	fixture->views[3].hidden_luns = 1 << 1;
+	fixture_log_in(fixture, NULL);
+	run_seconds(fixture, 1);
+	assert_int_equal(scans_in_two_minutes(fixture), 16);
+}
+
+static void lun_that_one_scan_finds_gets_all_its_paths(void **state)
+{
+	struct fixture *fixture = log_in_to_two(state);
+
+	fixture->luns[2] = (struct fixture_lun){ .present = true, .naa = NEW_NAA, .blocks = 4096 };
+	run_seconds(fixture, 31);
+	assert_int_equal(status_of(fixture).paths_usable, 12);
+}
+
+static void backlog_delays_routine_work_but_no_revalidation(void **state)
+{
+	struct fixture *fixture = log_in_to_two(state);
+	unsigned int commands;
+
+	fixture->kernel.has_backlog = true;
+	run_seconds(fixture, 5);
+	commands = fixture->commands;
+	run_seconds(fixture, 60);
+	assert_int_equal(fixture->commands, commands);
+	fixture_report_lun_change(fixture, 1);
+	run_seconds(fixture, 5);
+	assert_true(both_luns_revalidated(fixture));
+	commands = fixture->commands;
+	fixture->kernel.has_backlog = false;
+	run_seconds(fixture, 1);
+	assert_true(fixture->commands >= commands + 8);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -440,6 +502,10 @@ int main(void)
 		ROW(connection_loss_releases_check_slots),
 		ROW(slow_responses_temporarily_reduce_check_slots),
 		ROW(hung_luns_do_not_delay_checks_of_healthy_luns),
+		BOTH_PLANES(sessions_of_a_target_share_one_scan_in_each_interval),
+		BOTH_PLANES(sessions_that_show_different_luns_all_scan),
+		BOTH_PLANES(lun_that_one_scan_finds_gets_all_its_paths),
+		KERNEL_ROW(backlog_delays_routine_work_but_no_revalidation),
 	};
 
 	return cmocka_run_group_tests_name("manager LUN revalidation", tests, NULL, NULL);

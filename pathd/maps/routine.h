@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Routine work: the periodic checks, polls and scans of healthy paths and sessions. It runs in
+ * batches on the wheel manager->maps->routine, which pauses while the data plane has a backlog. So
+ * overload lengthens the period of this work, and builds no queue in front of other commands.
+ */
+#pragma once
+
+#include "maps.h"
+
+/** Sets up both wheels of manager->maps. Returns 0, or a negative errno such as -ENOMEM in @fault. */
+int maps_open_wheels(struct manager *manager, struct fault *fault);
+
+/** Returns whether a routine timer is running, so that the commands which it starts can wait. */
+static inline bool routine_is_running(const struct manager *manager)
+{
+	return manager->maps->routine.is_firing;
+}
+
+/** Sets @timer to the start of the next period, which is the same for all objects. */
+void routine_schedule(struct manager *manager, struct wheel_timer *timer, uint32_t period_ms);
+
+/**
+ * routine_has_turn - return whether @nexus must query its target in the period that @timer began.
+ *
+ * The working sessions of a target alternate if they all show the same LUNs. Each one still has a
+ * turn in every fourth period.
+ */
+bool routine_has_turn(const struct nexus *nexus, const struct wheel_timer *timer,
+		      uint32_t period_ms);
