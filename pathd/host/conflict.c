@@ -130,8 +130,9 @@ static bool may_activate(const char *root, unsigned long inode)
 /*
  * Fields of /proc/net/unix: Num RefCount Protocol Flags Type St Inode Path; see proc(5). An
  * abstract name may be padded with NUL bytes, which are shown as '@'.
+ * @activating: accept only a socket that can start a service
  */
-static bool socket_listens(const char *root, const char *name)
+static bool find_socket(const char *root, const char *name, bool activating)
 {
 	cleanup(fclosep) FILE *file = NULL;
 	const size_t length = strlen(name);
@@ -146,7 +147,7 @@ static bool socket_listens(const char *root, const char *name)
 		if (sscanf(line, "%*s %*s %*s %*s %*s %*s %lu %255s", &inode, found) == 2 &&
 		    strncmp(found, name, length) == 0 &&
 		    strspn(found + length, "@") == strlen(found + length) &&
-		    may_activate(root, inode))
+		    (!activating || may_activate(root, inode)))
 			return true;
 	return false;
 }
@@ -182,7 +183,7 @@ static enum conflict_peer search_for(const char *root, const struct signature *s
 		*pid = *pid > 0 ? *pid : 0;
 		return CONFLICT_RUNNING;
 	}
-	return socket_listens(root, signature->socket) ? CONFLICT_ACTIVATABLE : CONFLICT_ABSENT;
+	return find_socket(root, signature->socket, true) ? CONFLICT_ACTIVATABLE : CONFLICT_ABSENT;
 }
 
 void conflict_detect(const char *root, struct conflict *out)
@@ -239,10 +240,14 @@ static bool is_harmless(const char *root)
 
 void conflict_check_services(const char *root, bool coexist, struct fault found[CONFLICT_SERVICES])
 {
-	struct conflict conflict;
+	struct conflict conflict = { .multipathd = CONFLICT_ABSENT };
 
 	memset(found, 0, CONFLICT_SERVICES * sizeof(found[0]));
-	conflict_detect(root, &conflict);
+	/* This check is periodic, so it reads the names of all processes only with a reason. */
+	if (lock_holder(root, multipathd.lock_file) != 0 ||
+	    find_socket(root, multipathd.socket, false))
+		conflict.multipathd = search_for(root, &multipathd, is_replaced(root),
+						 &conflict.multipathd_pid);
 	conflict_check_start(&conflict, coexist, &found[0]);
 	if (is_started(root, "open-iscsi.service") && !is_harmless(root))
 		fault_set(&found[1], -EBUSY,

@@ -354,6 +354,10 @@ static void service_started_later_is_reported_with_hint(void **state)
 	assert_int_equal(found[0].code, 0);
 	assert_int_equal(found[1].code, 0);
 	put_file(*state, "proc/812/comm", "multipathd\n");
+	conflict_check_services(*state, false, found);
+	assert_int_equal(found[0].code, 0); /* the processes are not read without its socket */
+	put_file(*state, "proc/net/unix",
+		 "0: 2 0 10000 1 01 17 @/org/kernel/linux/storage/multipathd\n");
 	put_file(*state, "run/systemd/units/invocation:open-iscsi.service", "");
 	conflict_check_services(*state, false, found);
 	assert_int_equal(found[0].code, -EBUSY);
