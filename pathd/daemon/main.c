@@ -2,7 +2,6 @@
 /* pathd's main program: startup, main event loop, configuration reload and shutdown. */
 #include <errno.h>
 #include <malloc.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,7 +33,6 @@
 #include "host/corosync.h"
 #include "host/host-name.h"
 #include "util/pool.h"
-#include "util/time-slice.h"
 #include "util/timer.h"
 #include "config/secrets.h"
 #include "store/store.h"
@@ -458,18 +456,10 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 /* Run the main event loop until SIGTERM or SIGINT. */
 static int run_loop(struct daemon *daemon)
 {
-	uint64_t yielded_ms = 0;
 	int result = 0;
 
-	while (result >= 0 && sd_event_get_state(daemon->event) != SD_EVENT_FINISHED) {
+	while (result >= 0 && sd_event_get_state(daemon->event) != SD_EVENT_FINISHED)
 		result = sd_event_run(daemon->event, notify_tick(&daemon->notify));
-		realtime_restore();
-		if (loop_now_ms(daemon->event) < yielded_ms + TIME_SLICE_MS &&
-		    !time_slice_expired(daemon->event))
-			continue;
-		yielded_ms = loop_now_ms(daemon->event);
-		sched_yield(); /* let other real-time threads of the same priority run */
-	}
 	return result;
 }
 

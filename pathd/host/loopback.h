@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Detects that this host has stopped processing received packets. Under load, the kernel leaves that
- * work to ksoftirqd, which has normal priority and can be starved, also by pathd's real-time threads.
+ * work to ksoftirqd, which has normal priority and can be starved, also by pathd's own threads.
  * All connections then look dead. A datagram through the loopback interface waits just as they do.
  */
 #pragma once

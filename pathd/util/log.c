@@ -62,14 +62,6 @@ static bool try_write(int fd, const char *text, size_t length)
 	return write(fd, text, length) >= 0 || errno != EAGAIN;
 }
 
-void log_signal(const char *text)
-{
-	const int saved_errno = errno;
-
-	try_write(atomic_load(&output.fd), text, strlen(text));
-	errno = saved_errno;
-}
-
 /*
  * A pipe can fill up between poll() and write(), because other threads log too. O_NONBLOCK would
  * affect every process that shares the open file description, so reopen standard error to get a

@@ -34,9 +34,6 @@ void log_start(enum log_level level);
 /** log_stop - before exit, wait briefly for the writer thread to flush its remaining lines. */
 void log_stop(void);
 
-/** log_signal - write @text, a complete line with its newline, from a signal handler. */
-void log_signal(const char *text);
-
 /** Return whether @level is logged. For callers whose arguments are expensive to compute. */
 bool log_is_enabled(enum log_level level);
 

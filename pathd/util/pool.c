@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
-#include <sched.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <systemd/sd-event.h>
@@ -210,28 +209,17 @@ static bool await_work(struct pool *pool, const struct pool_job *job)
 static void *work(void *argument)
 {
 	struct pool *pool = argument;
-	uint64_t began_ms = now_ms();
 
-	if (!(pool->flags & POOL_URGENT))
-		thread_set_background();
+	thread_set_priority(pool->flags & POOL_URGENT);
 	pthread_mutex_lock(&pool->lock);
 	for (;;) {
 		struct pool_job *job = next_job(&pool->store) ?: next_job(&pool->shared);
 		const uint64_t now = now_ms();
 
-		if (!job || job->not_before_ms > now) {
-			if (!await_work(pool, job))
-				break;
-			began_ms = now_ms();
-		} else if ((pool->flags & POOL_URGENT) && now >= began_ms + TIME_SLICE_MS) {
-			/* The main loop has the same priority, so it runs only if this thread yields. */
-			pthread_mutex_unlock(&pool->lock);
-			sched_yield();
-			pthread_mutex_lock(&pool->lock);
-			began_ms = now_ms();
-		} else {
+		if (job && job->not_before_ms <= now)
 			run_job(pool, job, now);
-		}
+		else if (!await_work(pool, job))
+			break;
 	}
 	pool->threads--;
 	pthread_cond_broadcast(&pool->progress);

@@ -32,7 +32,7 @@ enum pool_flags {
 	POOL_WITH_STORE = 1 << 0, /* allow STORE jobs, and add a thread so that they never wait */
 	/* all threads but one start when needed and exit when idle; they have small stacks */
 	POOL_ON_DEMAND = 1 << 1,
-	POOL_URGENT = 1 << 2, /* threads keep the real-time priority of the main loop */
+	POOL_URGENT = 1 << 2, /* for short jobs that must be on time; see thread_set_priority() */
 	/*
 	 * With POOL_ON_DEMAND, for short jobs that can wait. One thread runs them, and the main loop
 	 * gets their completions in batches. Another thread starts after POOL_BATCH_MS without progress.

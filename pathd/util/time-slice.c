@@ -6,15 +6,21 @@
 #include <sched.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 
 #include "base/cleanup.h"
 
-void thread_set_background(void)
+void thread_set_priority(bool urgent)
 {
-	const struct sched_param background = { .sched_priority = BACKGROUND_PRIORITY };
+	const struct sched_param lowest = { .sched_priority = 1 };
 
-	if (sched_getscheduler(0) == SCHED_RR)
-		pthread_setschedparam(pthread_self(), SCHED_RR, &background);
+	/* On Linux, the nice value belongs to the thread. */
+	if (getpriority(PRIO_PROCESS, 0) != LOOP_NICE)
+		return;
+	if (urgent)
+		pthread_setschedparam(pthread_self(), SCHED_RR, &lowest);
+	else
+		setpriority(PRIO_PROCESS, 0, WORKER_NICE);
 }
 
 int loop_add_work(struct sd_event *event, struct sd_event_source **out,

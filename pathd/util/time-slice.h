@@ -26,11 +26,15 @@ static inline bool time_slice_expired(struct sd_event *event)
 	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000 > began_us + slice_us;
 }
 
-#define LOOP_PRIORITY 2       /* SCHED_RR: the main loop and threads that must not be delayed */
-#define BACKGROUND_PRIORITY 1 /* SCHED_RR: threads whose work can wait until the main loop sleeps */
+#define LOOP_NICE (-20)   /* the main loop, with the kernel data plane */
+#define WORKER_NICE (-10) /* many workers together must not starve the main loop */
 
-/** thread_set_background - lower the calling thread to BACKGROUND_PRIORITY if it uses SCHED_RR. */
-void thread_set_background(void);
+/**
+ * thread_set_priority - set the priority of a new worker thread, if its creator has LOOP_NICE.
+ * @urgent: use SCHED_RR. Other threads must not, because they would starve the kernel threads that
+ *   send and receive the traffic for which pathd waits.
+ */
+void thread_set_priority(bool urgent);
 
 /**
  * loop_add_work - add an event source for work that can span many event loop iterations.

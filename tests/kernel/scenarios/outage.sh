@@ -22,13 +22,7 @@ read_fails() { read_one; [ $? = 1 ]; } # a read that hangs ends with 124
 # ---- preconditions for surviving an outage ----
 
 # Recovery must work on a busy host, and when the daemon's own files are on the unavailable disk.
-in_real_time() { # every thread: policy 2 is SCHED_RR
-	local task policies=()
-	for task in "/proc/$pathd_pid/task"/*/stat; do
-		policies+=("$(cut -d' ' -f41 "$task")")
-	done
-	[ ${#policies[@]} -gt 1 ] && [ -z "$(printf '%s' "${policies[@]}" | tr -d 2)" ]
-}
+count_real_time_threads() { cut -d' ' -f41 "/proc/$pathd_pid/task"/*/stat | grep -cx 2; } # policy 2 is SCHED_RR
 # Checks that all code is resident and locked, except for unused libraries and those that NSS loads for a
 # name lookup.
 code_is_resident() {
@@ -40,7 +34,8 @@ code_is_resident() {
 		code && $1 == "VmFlags:" && (rss != size || !/ lo /) { print name, rss, "of", size; not_resident = 1 }
 		END { exit !files || not_resident }' "/proc/$pathd_pid/smaps"
 }
-check "all threads use SCHED_RR" in_real_time
+equals "only the message thread and the no-path timer use SCHED_RR" "$(count_real_time_threads)" 2
+equals "the main loop has the highest normal priority" "$(cut -d' ' -f19 "/proc/$pathd_pid/stat")" -20
 check "the daemon's code is locked in memory" code_is_resident
 
 # ---- queue ----

@@ -83,7 +83,7 @@ kernel_plane() {
 	check "the reservation key is registered" wait_until 20 has_key
 	check "a write to the map succeeds" writes
 	check_exporter
-	equals "the daemon uses SCHED_RR" "$(chrt -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 1
+	equals "two threads of the daemon use SCHED_RR" "$(chrt -a -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 2
 	at_least "the daemon's memory is locked (KiB)" "$(status_of VmLck)" 1000
 	fault carrier on 1
 	check "a path fails on carrier loss" wait_until 30 has_active "$map" 1

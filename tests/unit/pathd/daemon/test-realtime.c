@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tests real-time scheduling, and the demotion of a thread that never sleeps. */
+/* Tests the scheduling priorities of the threads. */
 #include <pthread.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -7,86 +7,52 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/resource.h>
-#include <time.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "daemon/realtime.h"
 #include "util/time-slice.h"
 
-#define SPIN_MS 5000 /* upper limit for the busy loop */
-
-static uint64_t thread_cpu_ms(void)
+static void *read_worker_nice(void *nice)
 {
-	struct timespec time;
-
-	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-	return (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / 1000000;
-}
-
-static void spinning_thread_loses_realtime_until_it_sleeps(void **state)
-{
-	struct rlimit limit;
-
-	realtime_enable();
-	if (sched_getscheduler(0) != SCHED_RR) {
-		print_message("real-time scheduling is not permitted here\n");
-		skip();
-	}
-	assert_int_equal(getrlimit(RLIMIT_RTTIME, &limit), 0);
-	assert_in_range(limit.rlim_cur, 1000000, 10000000);
-	limit.rlim_cur = 50000; /* shortened for the test */
-	assert_int_equal(setrlimit(RLIMIT_RTTIME, &limit), 0);
-	while (sched_getscheduler(0) == SCHED_RR && thread_cpu_ms() < SPIN_MS)
-		;
-	realtime_restore();
-	assert_int_equal(sched_getscheduler(0), SCHED_OTHER);
-	usleep(1000);
-	realtime_restore();
-	assert_int_equal(sched_getscheduler(0), SCHED_RR);
-	assert_int_equal(getrlimit(RLIMIT_RTTIME, &limit), 0);
-	assert_in_range(limit.rlim_cur, 1000000, 10000000);
-}
-
-static int priority(void)
-{
-	struct sched_param param = { 0 };
-
-	sched_getparam(0, &param);
-	return param.sched_priority;
-}
-
-static void *work_in_background(void *argument)
-{
-	int *rank = argument;
-
-	thread_set_background();
-	*rank = sched_getscheduler(0) == SCHED_RR ? priority() : 0;
+	thread_set_priority(false);
+	*(int *)nice = getpriority(PRIO_PROCESS, 0);
 	return NULL;
 }
 
-static void background_thread_has_lower_priority_than_loop(void **state)
+static int worker_nice(void)
 {
 	pthread_t thread;
-	int rank = 0;
+	int nice;
 
+	assert_int_equal(pthread_create(&thread, NULL, read_worker_nice, &nice), 0);
+	pthread_join(thread, NULL);
+	return nice;
+}
+
+static void worker_of_an_ordinary_process_keeps_its_priority(void **state)
+{
+	assert_int_equal(worker_nice(), getpriority(PRIO_PROCESS, 0));
+}
+
+static void worker_has_lower_priority_than_loop(void **state)
+{
 	realtime_enable();
-	if (sched_getscheduler(0) != SCHED_RR) {
-		print_message("real-time scheduling is not permitted here\n");
+	if (getpriority(PRIO_PROCESS, 0) != LOOP_NICE) {
+		print_message("raising the priority is not permitted here\n");
 		skip();
 	}
-	assert_int_equal(pthread_create(&thread, NULL, work_in_background, &rank), 0);
-	pthread_join(thread, NULL);
-	assert_in_range(rank, 1, priority() - 1);
+	assert_int_equal(sched_getscheduler(0), SCHED_OTHER);
+	assert_int_equal(worker_nice(), WORKER_NICE);
+	assert_int_equal(getpriority(PRIO_PROCESS, 0), LOOP_NICE);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(background_thread_has_lower_priority_than_loop),
-		cmocka_unit_test(spinning_thread_loses_realtime_until_it_sleeps),
+		cmocka_unit_test(worker_of_an_ordinary_process_keeps_its_priority),
+		cmocka_unit_test(worker_has_lower_priority_than_loop),
 	};
 
-	return cmocka_run_group_tests_name("stand", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("priorities", tests, NULL, NULL);
 }
