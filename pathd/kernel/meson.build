@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The kernel data plane.
-kernel_module_lib = static_library(
-  'kernel-module',
-  files('module.c'),
+kernel_common_lib = static_library(
+  'kernel-common',
+  files('module.c', 'uevent.c'),
   include_directories : daemon_includes,
   gnu_symbol_visibility : 'hidden',
 )
-kernel_module_dep = declare_dependency(link_with : kernel_module_lib)
+kernel_common_dep = declare_dependency(link_with : kernel_common_lib)
 subdir('netlink')
 subdir('scsi')
 subdir('dm')
 
 # The code that connects sessions, disks and maps. Its tests replace those three with stubs.
 kernel_glue_needs = [
-  threads_dep, util_dep, kernel_module_dep, dsm_dep, host_dep,
+  threads_dep, util_dep, kernel_common_dep, dsm_dep, host_dep,
 ]
 kernel_glue_lib = static_library(
   'kernel-glue',

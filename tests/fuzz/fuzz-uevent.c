@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "kernel/scsi/address.h"
-#include "kernel/scsi/uevent.h"
+#include "kernel/uevent.h"
 
 static void check_inside(const char *bytes, size_t size, const char *text)
 {

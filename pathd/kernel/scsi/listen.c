@@ -16,7 +16,7 @@
 #include "util/time-slice.h"
 
 #include "disks-private.h"
-#include "uevent.h"
+#include "kernel/uevent.h"
 
 #define KERNEL_GROUP 1           /* NETLINK_KOBJECT_UEVENT group of the kernel */
 #define BUFFER_BYTES (128 << 20) /* same as udevd; memory is allocated on demand */

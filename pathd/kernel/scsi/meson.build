@@ -24,16 +24,15 @@ disks_lib = static_library(
     'sysfs.c',
     'table.c',
     'targets.c',
-    'uevent.c',
     'sdevs.c',
     'usage.c',
   ),
   include_directories : daemon_includes,
-  dependencies : [threads_dep, host_dep, udev_dep, kernel_module_dep, aio_dep, dsm_dep],
+  dependencies : [threads_dep, host_dep, udev_dep, kernel_common_dep, aio_dep, dsm_dep],
   gnu_symbol_visibility : 'hidden',
 )
 disks_dep = declare_dependency(
   link_with : disks_lib,
   include_directories : daemon_includes,
-  dependencies : [threads_dep, host_dep, udev_dep, kernel_module_dep, aio_dep, dsm_dep],
+  dependencies : [threads_dep, host_dep, udev_dep, kernel_common_dep, aio_dep, dsm_dep],
 )

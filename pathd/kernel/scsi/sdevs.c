@@ -7,7 +7,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "uevent.h"
+#include "kernel/uevent.h"
 
 #define UDEV_WAIT_US 2000000 /* our own limit; udev is faster except in an event storm */
 

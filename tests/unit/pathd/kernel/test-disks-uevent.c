@@ -12,7 +12,7 @@
 #include <sys/sysmacros.h>
 
 #include "base/array.h"
-#include "kernel/scsi/uevent.h"
+#include "kernel/uevent.h"
 
 #define PATH "/devices/platform/host2/session1/target2:0:0/2:0:0:0"
 
