@@ -183,7 +183,7 @@ bool interface_same_or_unset(const char *a, const char *b)
 	return strcmp(a, b) == 0 || (*a && *b && interface_same(a, b));
 }
 
-static unsigned int index_to(const union resolve_address *to)
+unsigned int interface_index_to(const union resolve_address *to)
 {
 	const struct route_host host = route_host_of(to);
 	cleanup(closep) int fd = route_open();
@@ -194,7 +194,7 @@ static unsigned int index_to(const union resolve_address *to)
 
 void interface_to(const union resolve_address *to, char name[IF_NAMESIZE])
 {
-	if (!if_indextoname(index_to(to), name))
+	if (!if_indextoname(interface_index_to(to), name))
 		name[0] = '\0';
 }
 
@@ -223,7 +223,7 @@ unsigned int interface_index_of(int fd)
 
 	if (bound > 0)
 		return (unsigned int)bound;
-	return read_peer(fd, &peer) ? index_to(&peer) : 0;
+	return read_peer(fd, &peer) ? interface_index_to(&peer) : 0;
 }
 
 /* ---- on-link routes ---- */

@@ -64,6 +64,9 @@ bool interface_same_or_unset(const char *a, const char *b);
 /** interface_to - get the interface through which the kernel routes to @to; "" if no route. */
 void interface_to(const union resolve_address *to, char name[IF_NAMESIZE]);
 
+/** interface_index_to - like interface_to(), but return the index of the interface, or 0. */
+unsigned int interface_index_to(const union resolve_address *to);
+
 /** interface_of - get the outgoing interface of a connected socket; "" if unknown. */
 void interface_of(int fd, char name[IF_NAMESIZE]);
 

@@ -2,7 +2,8 @@
 # The kernel data plane.
 kernel_common_lib = static_library(
   'kernel-common',
-  files('module.c', 'uevent.c'),
+  files('module.c', 'uevent.c', 'uevent-socket.c'),
+  dependencies : systemd_dep,
   include_directories : daemon_includes,
   gnu_symbol_visibility : 'hidden',
 )

@@ -13,6 +13,7 @@ struct properties {
 	const char *devtype;
 	const char *modalias;
 	const char *attention;
+	const char *dm_action;
 	const char *major;
 	const char *minor;
 	const char *synth_uuid; /* SYNTH_UUID; set only in synthetic uevents */
@@ -64,7 +65,7 @@ static void read_property(const char *property, struct properties *out)
 		{ "SUBSYSTEM=", &out->subsystem },   { "DEVTYPE=", &out->devtype },
 		{ "MODALIAS=", &out->modalias },     { "SDEV_UA=", &out->attention },
 		{ "MAJOR=", &out->major },           { "MINOR=", &out->minor },
-		{ "SYNTH_UUID=", &out->synth_uuid },
+		{ "SYNTH_UUID=", &out->synth_uuid }, { "DM_ACTION=", &out->dm_action },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
@@ -85,7 +86,7 @@ static dev_t parse_device(const struct properties *properties)
 
 int uevent_decode(const char *bytes, size_t length, struct uevent *out)
 {
-	struct properties properties = { "", "", "", "", "", "", "" };
+	struct properties properties = { "", "", "", "", "", "", "", "" };
 	const char *at, *slash;
 	enum uevent_action action;
 
@@ -108,6 +109,7 @@ int uevent_decode(const char *bytes, size_t length, struct uevent *out)
 		.path = at + 1,
 		.name = slash + 1,
 		.attention = properties.attention,
+		.dm_action = properties.dm_action,
 		.is_disk_type = strcmp(properties.modalias, "scsi:t-0x00") == 0,
 		.device = parse_device(&properties),
 	};

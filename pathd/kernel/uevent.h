@@ -35,6 +35,7 @@ struct uevent {
 	const char *path;      /* sysfs path without the leading /sys */
 	const char *name;      /* last component of the path, such as "sdb" */
 	const char *attention; /* SDEV_UA */
+	const char *dm_action; /* DM_ACTION */
 	bool is_disk_type;     /* SCSI_DEVICE: MODALIAS has peripheral device type 0 */
 	dev_t device;          /* 0 if none */
 };

@@ -25,7 +25,7 @@ dm_library_dep = declare_dependency(
 )
 
 # Map management, which uses threads, file descriptors and libdevmapper.
-maps_needs = [dm_library_dep, host_dep, threads_dep, systemd_dep, policies_dep]
+maps_needs = [dm_library_dep, host_dep, kernel_common_dep, threads_dep, systemd_dep, policies_dep]
 dm_maps_lib = static_library(
   'dm-maps',
   files(

@@ -8,26 +8,20 @@
 #include "map.h"
 
 #include <errno.h>
-#include <linux/netlink.h>
 #include <stdlib.h>
-#include <sys/socket.h>
-#include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
+#include "kernel/uevent-socket.h"
 #include "util/timer.h"
 #include "util/time-slice.h"
 
 #define LIST_INTERVAL_MS 100 /* minimum time between lists; urgent changes have a uevent */
-#define UEVENT_GROUP_KERNEL 1
-#define UEVENT_BUFFER_BYTES (4 * 1024 * 1024)
-#define UEVENT_MAX_BYTES 8192
 
 struct dm_watch {
 	struct dm_maps *maps;
 	sd_event_source *events;
-	sd_event_source *uevents;
+	struct uevent_socket uevents;
 	int control_fd;
-	int uevent_fd;
 	struct job *job;               /* the list job in flight */
 	sd_event_source *check_source; /* enabled while maps must be checked after a list */
 	size_t maps_left;              /* number of maps to check, from the head of maps->all */
@@ -106,8 +100,10 @@ static void on_listed(struct pool_job *pool_job)
 }
 
 /* Schedule a list. It runs immediately after an idle period; a burst of events shares one list. */
-static void list_maps(struct dm_watch *watch)
+static void list_maps(void *owner)
 {
+	struct dm_watch *watch = owner;
+
 	timer_set(watch->timer, watch->next_ms);
 }
 
@@ -140,90 +136,17 @@ static int on_event(sd_event_source *source, int fd, uint32_t revents, void *use
 
 /* ---- uevents ---- */
 
-/* Find the value of "NAME=…" in a sequence of strings. All of them must be NUL-terminated. */
-static const char *find_value(const char *texts, size_t length, const char *name)
-{
-	const size_t name_length = strlen(name);
-
-	for (size_t at = 0; at < length; at += strlen(texts + at) + 1)
-		if (strncmp(texts + at, name, name_length) == 0 && texts[at + name_length] == '=')
-			return texts + at + name_length + 1;
-	return NULL;
-}
-
-static struct dm_map *map_of_node(const struct dm_maps *maps, const char *texts, size_t length)
-{
-	const char *high = find_value(texts, length, "MAJOR");
-	const char *low = find_value(texts, length, "MINOR");
-
-	if (!high || !low)
-		return NULL;
-	return dm_map_by_device(maps, makedev(strtoul(high, NULL, 10), strtoul(low, NULL, 10)));
-}
-
 /* A resume with a new table raises no device-mapper event. Only the "change" uevent reveals it. */
-static void handle_uevent(struct dm_maps *maps, const char *texts, size_t length)
+static void on_uevent(void *owner, const struct uevent *uevent)
 {
-	const char *node = find_value(texts, length, "DEVNAME");
-	const char *action = find_value(texts, length, "ACTION");
-	const char *path_action = find_value(texts, length, "DM_ACTION");
-	struct dm_map *map;
+	const struct dm_watch *watch = owner;
+	struct dm_map *map = dm_map_by_device(watch->maps, uevent->device);
 
-	if (!node || strncmp(node, "dm-", 3) != 0 || !action || strcmp(action, "change") != 0)
+	if (!map || uevent->subject != UEVENT_DISK || uevent->action != UEVENT_CHANGE)
 		return;
-	map = map_of_node(maps, texts, length);
-	if (!map)
-		return;
-	map->work.reread = map->work.reread || !path_action;
-	if (!path_action || strcmp(path_action, "PATH_FAILED") == 0)
+	map->work.reread |= !uevent->dm_action[0];
+	if (!uevent->dm_action[0] || strcmp(uevent->dm_action, "PATH_FAILED") == 0)
 		dm_map_refresh_status(map);
-}
-
-static int on_uevent(sd_event_source *source, int fd, uint32_t revents, void *userdata)
-{
-	struct dm_watch *watch = userdata;
-	char buffer[UEVENT_MAX_BYTES + 1];
-	struct sockaddr_nl from = { 0 };
-	socklen_t from_length;
-	ssize_t length;
-
-	/* If the time slice ends first, the remaining uevents trigger this handler again. */
-	do {
-		from_length = sizeof(from);
-		length = recvfrom(fd, buffer, UEVENT_MAX_BYTES, MSG_DONTWAIT,
-				  (struct sockaddr *)&from, &from_length);
-		if (length < 0 && errno == ENOBUFS) {
-			list_maps(watch);
-			continue;
-		}
-		if (length < 0)
-			return 0;
-		/* Accept messages only from the kernel, not from a process. */
-		if (from.nl_pid != 0)
-			continue;
-		buffer[length] = '\0';
-		handle_uevent(watch->maps, buffer, (size_t)length);
-	} while (!time_slice_expired(watch->maps->event));
-	return 0;
-}
-
-static int open_uevents(struct dm_watch *watch, struct fault *fault)
-{
-	const struct sockaddr_nl address = {
-		.nl_family = AF_NETLINK,
-		.nl_groups = UEVENT_GROUP_KERNEL,
-	};
-	const int size = UEVENT_BUFFER_BYTES;
-
-	watch->uevent_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
-				  NETLINK_KOBJECT_UEVENT);
-	if (watch->uevent_fd < 0 ||
-	    bind(watch->uevent_fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-		return fault_set(fault, -errno, "cannot listen to the kernel's uevents: %s",
-				 strerror(errno));
-	/* A smaller buffer also works, because listing the maps makes up for lost uevents. */
-	setsockopt(watch->uevent_fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
-	return 0;
 }
 
 /* ---- open and close ---- */
@@ -233,11 +156,10 @@ void watch_close(struct dm_watch *watch)
 	if (!watch)
 		return;
 	sd_event_source_disable_unref(watch->events);
-	sd_event_source_disable_unref(watch->uevents);
+	sd_event_source_disable_unref(watch->uevents.source);
 	sd_event_source_disable_unref(watch->timer);
 	sd_event_source_disable_unref(watch->check_source);
 	closep(&watch->control_fd);
-	closep(&watch->uevent_fd);
 	free(watch);
 }
 
@@ -255,11 +177,13 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 		return fault_set(fault, -ENOMEM,
 				 "cannot monitor device-mapper events: out of memory");
 	watch->maps = maps;
-	watch->uevent_fd = -1;
+	watch->uevents = (struct uevent_socket){ .received = on_uevent,
+						 .overflowed = list_maps,
+						 .owner = watch };
 	watch->control_fd = dm_control_open(fault);
 	if (watch->control_fd < 0)
 		return watch->control_fd;
-	if (open_uevents(watch, fault) < 0)
+	if (uevent_socket_open(&watch->uevents, maps->event, fault) < 0)
 		return fault->code;
 	result = dm_control_arm(watch->control_fd);
 	if (result < 0)
@@ -268,9 +192,6 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 				 strerror(-result));
 	result = sd_event_add_io(maps->event, &watch->events, watch->control_fd, EPOLLIN, on_event,
 				 watch);
-	if (result >= 0)
-		result = sd_event_add_io(maps->event, &watch->uevents, watch->uevent_fd, EPOLLIN,
-					 on_uevent, watch);
 	if (result >= 0)
 		result = loop_add_work(maps->event, &watch->check_source, on_check_maps, watch);
 	if (result < 0)

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "host/interface.h"
 
 #define EVENTS_NAME "iscsi-events"
 #define KERNEL_SESSIONS_MAX 65536 /* our own limit */
@@ -197,9 +198,13 @@ void netlink_sessions_found(struct netlink_sessions *sessions,
 
 static void run_adopt(struct netlink_session_job *job)
 {
+	union resolve_address peer;
+
 	job_run_batch(job);
-	job->interface = job->fd >= 0 ? carrier_interface(job->fd)
-				      : carrier_interface_to(job->peer);
+	if (job->fd >= 0)
+		job->interface = interface_index_of(job->fd);
+	else if (resolve_numeric(job->peer, 0, &peer) == 0)
+		job->interface = interface_index_to(&peer);
 	job->state = sysfs_session_state(job->sid);
 }
 

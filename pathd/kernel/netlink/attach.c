@@ -16,6 +16,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "errors.h"
+#include "host/interface.h"
 #include "util/log.h"
 
 void connection_prepare(int fd, const struct plane_session_timers *timers)
@@ -58,7 +59,7 @@ static void record_socket(struct netlink_session_job *job)
 
 	store_name(job->sid, name);
 	store_put(job->all, name, job->fd);
-	job->interface = carrier_interface(job->fd);
+	job->interface = interface_index_of(job->fd);
 }
 
 /* Destroy a session whose setup failed. */

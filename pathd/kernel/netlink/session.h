@@ -265,13 +265,6 @@ void listen_resync(struct netlink_sessions *all);
 
 int carrier_open(struct netlink_sessions *all, struct fault *fault);
 void carrier_close(struct netlink_sessions *all);
-/**
- * Return the index of the local interface of a socket, or 0. May be called from the executor
- * thread.
- */
-unsigned int carrier_interface(int fd);
-/** Like carrier_interface(), for a connection of which only the numeric peer address is known. */
-unsigned int carrier_interface_to(const char *peer);
 
 /* ---- store.c: the service manager's file descriptor store, which survives a restart ---- */
 

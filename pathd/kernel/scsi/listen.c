@@ -6,24 +6,17 @@
  */
 #include <errno.h>
 #include <libudev.h>
-#include <linux/netlink.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/cleanup.h"
 #include "util/time-slice.h"
 
 #include "disks-private.h"
-#include "kernel/uevent.h"
-
-#define KERNEL_GROUP 1           /* NETLINK_KOBJECT_UEVENT group of the kernel */
-#define BUFFER_BYTES (128 << 20) /* same as udevd; memory is allocated on demand */
+#include "kernel/uevent-socket.h"
 
 struct listen {
-	int kernel_fd;
-	sd_event_source *kernel_source;
+	struct uevent_socket kernel;
 	struct udev *udev;
 	struct udev_monitor *monitor;
 	sd_event_source *udev_source;
@@ -41,7 +34,7 @@ struct resync_job {
 	size_t max;
 };
 
-static void resync(struct disks *disks);
+static void resync(void *owner);
 
 static void note_device(void *owner, const struct disk_address *address)
 {
@@ -105,8 +98,9 @@ static void on_resynced(struct pool_job *pool_job)
 		resync(disks);
 }
 
-static void resync(struct disks *disks)
+static void resync(void *owner)
 {
+	struct disks *disks = owner;
 	struct listen *listen = disks->listen;
 	struct resync_job *job;
 
@@ -126,64 +120,9 @@ static void resync(struct disks *disks)
 
 /* ---- kernel uevents ---- */
 
-/* Receive and process one uevent. Returns false if there are no more. */
-static bool receive_uevent(struct disks *disks)
+static void on_uevent(void *disks, const struct uevent *uevent)
 {
-	char bytes[UEVENT_SIZE_MAX];
-	struct sockaddr_nl from = { 0 };
-	struct iovec vector = { .iov_base = bytes, .iov_len = sizeof(bytes) };
-	struct msghdr message = {
-		.msg_name = &from, .msg_namelen = sizeof(from), .msg_iov = &vector, .msg_iovlen = 1
-	};
-	const ssize_t length = recvmsg(disks->listen->kernel_fd, &message,
-				       MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-	struct uevent uevent;
-
-	if (length < 0) {
-		if (errno == ENOBUFS)
-			resync(disks);
-		return errno == ENOBUFS || errno == EINTR;
-	}
-	/* Any process can send to this socket. Only port ID 0 is the kernel. */
-	if (from.nl_pid == 0 && !(message.msg_flags & MSG_TRUNC) &&
-	    uevent_decode(bytes, (size_t)length, &uevent) == 0)
-		sdev_on_uevent(disks, &uevent);
-	return true;
-}
-
-static int on_kernel_uevent(sd_event_source *source, int fd, uint32_t events, void *userdata)
-{
-	struct disks *disks = userdata;
-
-	while (receive_uevent(disks) && !time_slice_expired(disks->event))
-		;
-	return 0;
-}
-
-static int open_kernel(struct disks *disks, struct fault *fault)
-{
-	struct listen *listen = disks->listen;
-	const struct sockaddr_nl address = { .nl_family = AF_NETLINK, .nl_groups = KERNEL_GROUP };
-	const int buffer = BUFFER_BYTES;
-	int result;
-
-	listen->kernel_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
-				   NETLINK_KOBJECT_UEVENT);
-	if (listen->kernel_fd < 0)
-		return fault_set(fault, -errno, "cannot create a uevent socket: %s",
-				 strerror(errno));
-	if (setsockopt(listen->kernel_fd, SOL_SOCKET, SO_RCVBUFFORCE, &buffer, sizeof(buffer)) < 0)
-		setsockopt(listen->kernel_fd, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof(buffer));
-	if (bind(listen->kernel_fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-		return fault_set(fault, -errno, "cannot listen to kernel uevents: %s",
-				 strerror(errno));
-	result = sd_event_add_io(disks->event, &listen->kernel_source, listen->kernel_fd, EPOLLIN,
-				 on_kernel_uevent, disks);
-	if (result < 0)
-		return fault_set(fault, result,
-				 "cannot add the uevent socket to the event loop: %s",
-				 strerror(-result));
-	return 0;
+	sdev_on_uevent(disks, uevent);
 }
 
 /* ---- udev ---- */
@@ -215,7 +154,7 @@ static int on_udev(sd_event_source *source, int fd, uint32_t events, void *userd
 	struct disks *disks = userdata;
 
 	/* Process the kernel's event for a device before udev's. */
-	while ((receive_uevent(disks) || receive_udev_event(disks)) &&
+	while ((uevent_socket_receive(&disks->listen->kernel) || receive_udev_event(disks)) &&
 	       !time_slice_expired(disks->event))
 		;
 	return 0;
@@ -231,7 +170,7 @@ static int open_udev(struct disks *disks, struct fault *fault)
 		listen->monitor = udev_monitor_new_from_netlink(listen->udev, "udev");
 	if (!listen->monitor)
 		return fault_set(fault, -ENOMEM, "cannot listen to udev");
-	udev_monitor_set_receive_buffer_size(listen->monitor, BUFFER_BYTES);
+	udev_monitor_set_receive_buffer_size(listen->monitor, UEVENT_BUFFER_BYTES);
 	result = udev_monitor_filter_add_match_subsystem_devtype(listen->monitor, "block", "disk");
 	if (result >= 0)
 		result = udev_monitor_enable_receiving(listen->monitor);
@@ -261,9 +200,11 @@ int disks_listen_open(struct disks *disks, struct fault *fault)
 	disks->listen = calloc(1, sizeof(*disks->listen));
 	if (!disks->listen)
 		return fault_set(fault, -ENOMEM, "cannot listen to kernel uevents: out of memory");
-	disks->listen->kernel_fd = -1;
+	disks->listen->kernel = (struct uevent_socket){ .received = on_uevent,
+							.overflowed = resync,
+							.owner = disks };
 	/* Start listening before reading sysfs, so that no event is missed. */
-	result = open_kernel(disks, fault);
+	result = uevent_socket_open(&disks->listen->kernel, disks->event, fault);
 	if (result == 0)
 		result = open_udev(disks, fault);
 	if (result == 0)
@@ -277,10 +218,8 @@ void disks_listen_close(struct disks *disks)
 
 	if (!listen)
 		return;
-	sd_event_source_disable_unref(listen->kernel_source);
+	sd_event_source_disable_unref(listen->kernel.source);
 	sd_event_source_disable_unref(listen->udev_source);
-	if (listen->kernel_fd >= 0)
-		close(listen->kernel_fd);
 	udev_monitor_unref(listen->monitor);
 	udev_unref(listen->udev);
 	free(listen);

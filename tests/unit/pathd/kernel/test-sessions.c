@@ -176,16 +176,6 @@ void carrier_close(struct netlink_sessions *all)
 {
 }
 
-unsigned int carrier_interface(int fd)
-{
-	return 0;
-}
-
-unsigned int carrier_interface_to(const char *peer)
-{
-	return 0;
-}
-
 /* Sends a kernel event of type @event with the first three words of its reply union. */
 static void send_event(uint32_t event, uint32_t first, uint32_t second, uint32_t third)
 {
