@@ -11,12 +11,12 @@ kernel_begin() { # NAME: prints the reason and returns 1 if guests cannot run
 	ln -sfn .. "$bench_build_dir/kernel/release" # the same layout as in tests/run
 }
 # guest PEER SECONDS MIB SCENARIO ARGUMENT…: runs the scenario in a guest. Its result lines go to
-# $work/guest.out, all other output to standard error.
+# $work/guest.out, all other output to standard error. $guest_clock may hold a clock option of boot.
 guest() {
 	local peer=$1 limit=$2 memory=$3 idle_line=''
 	shift 3
 	KERNEL=${KERNEL:-qemu} PATHD_TEST_BUILD=$bench_build_dir/kernel PEER=$peer "$bench_source/tests/kernel/boot" \
-		--limit "$limit" --mem "$memory" "$bench_source/tests/bench/kernel/$1" "${@:2}" \
+		--limit "$limit" --mem "$memory" ${guest_clock:+"$guest_clock"} "$bench_source/tests/bench/kernel/$1" "${@:2}" \
 		>"$work/guest.out" &
 	[ "${measures_idle:-no}" = no ] || measure_idle_periods $!
 	wait $!

@@ -53,9 +53,9 @@ bench_begin() { # ARGUMENT…
 	bench_bin=$bench_build_dir/tests/bench
 }
 
-bench_programs() { # the installed programs, the load generators and the test targets
+bench_programs() { # the installed programs, the virtual clock, the load generators and the test targets
 	meson introspect "$bench_build_dir" --targets | jq -r --arg prefix "$bench_build_dir/" '.[] |
-		select(.installed or (.defined_in | test("/tests/(bench|targets)/"))) | .filename[0] | ltrimstr($prefix)'
+		select(.installed or .name == "uml-clock" or (.defined_in | test("/tests/(bench|targets)/"))) | .filename[0] | ltrimstr($prefix)'
 }
 bench_build() {
 	mkdir -p "$bench_build_dir"

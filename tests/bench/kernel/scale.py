@@ -4,6 +4,12 @@
   maps LUNS [PATHS]            prints "listening", then the epoch time in ms when all maps have their paths
   volume WWID                  prints "listening", then the name and the disks of that map when it has four paths
   reads                        sends four reads to every map: sample reads ms=… (until all have completed)
+  busy NAME SECONDS PID…       sleeps: sample NAME guest_us=… daemons_us=… (CPU time for each minute)
+  saturate SECONDS             reads one map, 16 requests at a time: sample saturated ns=… (for each read)
+  paced NAME SECONDS GAP MAPS DEPTH
+                               sends DEPTH reads to each of MAPS maps, with GAP seconds between the rounds:
+                               sample NAME ms=… (the longest round)
+  period SECONDS               sample period s=… (the longest time in which a disk got no command)
   command                      sends TEST UNIT READY to one disk after another: sample command us=… (for each)
   offline LUNS                 sets the first host's disks offline while all maps are being read, prints the
                                time in ms until all maps have failed them, and restores them
@@ -144,22 +150,85 @@ def volume(wwid):
             print(file.read().strip(), *map(os.path.basename, disks()))
 
 
+class Reads:
+    """A round of @depth concurrent reads of 4 KiB on each of the first @map_count maps."""
+
+    def __init__(self, map_count, depth):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (65536, 65536))
+        files = [os.open(device, os.O_RDONLY | os.O_DIRECT) for device in sorted(glob.glob("/dev/dm-*"))[:map_count]]
+        self.buffer, self.count, self.context = mmap.mmap(-1, 4096), depth * len(files), ctypes.c_ulong()
+        address = ctypes.addressof(ctypes.c_char.from_buffer(self.buffer))
+        self.requests = [
+            ctypes.create_string_buffer(struct.pack("=16xHhIQQq16x", 0, 0, file, address, 4096, index << 20))
+            for file in files for index in range(depth)]  # struct iocb
+        self.pointers = (ctypes.c_void_p * self.count)(*map(ctypes.addressof, self.requests))
+        self.events = (ctypes.c_int64 * (4 * self.count))()  # struct io_event
+        self.syscall = ctypes.CDLL(None).syscall
+        self.syscall(IO_SETUP, ctypes.c_long(self.count), ctypes.byref(self.context))
+
+    def run(self):
+        """Return the duration in ms. Exit if a read fails."""
+        began, number = now_ms(), ctypes.c_long(self.count)
+        if (self.syscall(IO_SUBMIT, self.context, number, self.pointers) != self.count or
+                self.syscall(IO_GETEVENTS, self.context, number, number, self.events, None) != self.count or
+                set(self.events[2::4]) != {4096}):
+            sys.exit("a read has failed")
+        return now_ms() - began
+
+    def repeat(self, seconds, gap):
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            yield self.run()
+            if gap:
+                time.sleep(gap)
+
+
 def reads():
     """The path selectors of both daemons spread four concurrent reads over the four paths."""
-    resource.setrlimit(resource.RLIMIT_NOFILE, (65536, 65536))
-    files = [os.open(device, os.O_RDONLY | os.O_DIRECT) for device in glob.glob("/dev/dm-*")]
-    buffer, count, context = mmap.mmap(-1, 4096), 4 * len(files), ctypes.c_ulong()
-    address = ctypes.addressof(ctypes.c_char.from_buffer(buffer))
-    requests = [ctypes.create_string_buffer(struct.pack("=16xHhIQQq16x", 0, 0, file, address, 4096, index << 20))
-                for file in files for index in range(4)]  # struct iocb
-    pointers = (ctypes.c_void_p * count)(*map(ctypes.addressof, requests))
-    events = (ctypes.c_int64 * (4 * count))()  # struct io_event
-    syscall, number = ctypes.CDLL(None).syscall, ctypes.c_long(count)
-    syscall(IO_SETUP, number, ctypes.byref(context))
-    began = now_ms()
-    worked = (syscall(IO_SUBMIT, context, number, pointers) == count and
-              syscall(IO_GETEVENTS, context, number, number, events, None) == count and set(events[2::4]) == {4096})
-    sample("reads", ms=now_ms() - began if worked else "-")
+    sample("reads", ms=Reads(None, 4).run())
+
+
+def paced(name, seconds, gap, map_count, depth):
+    sample(name, ms=max(Reads(int(map_count), int(depth)).repeat(float(seconds), float(gap))))
+
+
+def guest_busy_ns():
+    with open("/proc/timer_list") as file:
+        text = file.read()
+    now, idle, iowait = (int(text.split(key, 1)[1].replace(":", " ", 1).split()[0])
+                         for key in ("now at", ".idle_sleeptime", ".iowait_sleeptime"))
+    return now - idle - iowait
+
+
+def busy(name, seconds, *pids):
+    minutes = int(seconds) / 60
+    daemons_ms, guest_ns = sum(map(cpu_ms, pids)), guest_busy_ns()
+    time.sleep(int(seconds))
+    sample(name, guest_us=(guest_busy_ns() - guest_ns) / 1000 / minutes,
+           daemons_us=(sum(map(cpu_ms, pids)) - daemons_ms) * 1000 / minutes)
+
+
+def saturate(seconds):
+    load = Reads(1, 16)
+    before_ns = guest_busy_ns()
+    rounds = sum(1 for _ in load.repeat(float(seconds), 0))
+    sample("saturated", ns=(guest_busy_ns() - before_ns) / rounds / load.count)
+
+
+def period(seconds):
+    """Read the command counters of about 64 disks, spread over all, once per second."""
+    names = sorted(glob.glob("/sys/class/scsi_device/*"))
+    files = [os.open(name + "/device/iorequest_cnt", os.O_RDONLY) for name in names[::len(names) // 64 + 1]]
+    counts, changed, longest = {}, {}, 0
+    for _ in range(int(seconds)):
+        now = time.monotonic()
+        for file in files:
+            count = os.pread(file, 32, 0)
+            longest = max(longest, now - changed.get(file, now))
+            if counts.get(file) != count:
+                counts[file], changed[file] = count, now
+        time.sleep(1)
+    sample("period", s=longest)
 
 
 def command():
@@ -237,4 +306,5 @@ def offline(lun_count):
 
 if __name__ == "__main__":
     {"maps": maps, "volume": volume, "reads": reads, "process": process, "offline": offline,
-     "command": command, "detach": detach}[sys.argv[1]](*sys.argv[2:])
+     "command": command, "detach": detach, "busy": busy, "saturate": saturate, "paced": paced,
+     "period": period}[sys.argv[1]](*sys.argv[2:])

@@ -4,7 +4,10 @@
 # "sample NAME KEY=VALUE…"; see scale.py.
 #   scale.sh host SHAPE N IDLE-SECONDS  N paths over LIO sessions to four portals, with default settings.
 #                                    SHAPE is "luns" (up to 64 LUNs on each target) or "targets" (one LUN on each)
-#   scale.sh calls SHAPE N IDLE-SECONDS  the same host; counts pathd's system calls
+#   scale.sh calls SHAPE N           the same host; counts pathd's system calls during the login
+#   scale.sh instructions SHAPE N IDLE-SECONDS  the cost of monitoring; needs boot --count-instructions
+#   scale.sh longest_read SHAPE N    reads one map while one portal after another drops all packets
+#   scale.sh survival SHAPE N IDLE-SECONDS  login, idle time, and the loss and return of one network
 #   scale.sh top N SECONDS ROUNDS    N scsi_debug disks on four hosts, with pathctl top; see ../top.sh
 #   scale.sh detach N                one LIO target with two portals and N LUNs, which are all detached
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
@@ -264,6 +267,13 @@ host() { # SHAPE N IDLE-SECONDS
 	measure reads
 }
 tracing=/sys/kernel/tracing
+trace_calls() {
+	check "tracefs is mounted" mount -t tracefs tracefs $tracing || exit 1
+	ls "/proc/$pathd_pid/task" >$tracing/set_event_pid
+	# These clock reads are system calls only if the guest has no suitable clock source.
+	echo 'id != 96 && id != 228' >$tracing/events/raw_syscalls/sys_enter/filter
+	echo 1 | tee $tracing/options/event-fork >$tracing/events/raw_syscalls/sys_enter/enable
+}
 count_calls() { # NAME COMMAND…: prints the number of pathd's system calls while COMMAND runs
 	: >$tracing/trace
 	kill -CONT "$pathd_pid"
@@ -272,23 +282,81 @@ count_calls() { # NAME COMMAND…: prints the number of pathd's system calls whi
 }
 # The kernel's tracer counts the calls, so this needs QEMU. strace would slow pathd down until its commands time
 # out. udev does not run, because it would only prolong the login.
-calls() { # SHAPE N IDLE-SECONDS
+calls() { # SHAPE N
 	create_array "$1" "$2"
 	store_logins
 	start_observer maps "$lun_count"
-	# The daemon would run ahead of this shell, because it has real-time priority.
+	# The daemon would run ahead of this shell, because it has a higher priority.
 	spawn pathd.log bash -c 'kill -STOP $$ && exec "$@"' - "$scenario_build/pathd/pathd" "${pathd_options[@]}" \
 		--config "$work/pathd.conf" --run-dir "$pathd_run" --state-dir "$pathd_state"
 	pathd_pid=$spawned
 	wait_until 10 grep -q '^State:.T' "/proc/$pathd_pid/status"
-	check "tracefs is mounted" mount -t tracefs tracefs $tracing || exit 1
-	echo "$pathd_pid" >$tracing/set_event_pid
-	# These clock reads are system calls only if the guest has no suitable clock source.
-	echo 'id != 96 && id != 228' >$tracing/events/raw_syscalls/sys_enter/filter
-	echo 1 | tee $tracing/options/event-fork >$tracing/events/raw_syscalls/sys_enter/enable
+	trace_calls
 	count_calls login report_observed maps "$(epoch_ms)"
-	nap $(($3 / 4))
+}
+
+# Only the peer needs udev, and only its own rules.
+build_minimal_host() { # SHAPE N
+	create_array "$1" "$2"
+	if [ "$PEER" != pathd ]; then
+		few_udev_rules
+		touch /etc/udev/rules.d/{56-dm-mpath,56-dm-parts,60-kpartx,60-persistent-storage-dm,68-del-part-nodes}.rules \
+			/etc/udev/rules.d/{80-drivers,99-systemd}.rules
+		start_udev
+	fi
+	store_logins
+	start_observer maps "$lun_count"
+	log_in_to_all
+	report_observed maps "$(epoch_ms)" || exit 1
+	nap 40
+}
+# With a gap of 3 s, the reads find an idle session.
+read_during_fault() { # PORTAL GAP
+	measure paced failover 6 "$2" 1 4 &
+	nap "2.$(($1 * 190))"
+	fault black on "$1"
+	wait $!
+	fault black off "$1"
+	nap 20
+}
+instructions() { # SHAPE N IDLE-SECONDS
+	build_minimal_host "$1" "$2"
+	measure busy idle $((2 * $3)) $(daemons)
+	measure saturate "$(awk -v idle="$3" 'BEGIN { print idle / 30 }')"
+	[ "$PEER" = pathd ] || return 0
+	nap 10
+	trace_calls
 	count_calls idle nap "$3"
+	measure paced light $(($3 / 2 + 4)) 0.02 4 1 &
+	nap 3
+	count_calls light nap $(($3 / 2))
+	wait $!
+}
+longest_read() { # SHAPE N
+	local portal
+	build_minimal_host "$1" "$2"
+	for portal in 1 2 3 4; do
+		read_during_fault $portal 0.01
+		read_during_fault $portal 3
+	done
+}
+# Counts the sessions and paths that have failed, except for those of the portal at ADDRESS.
+count_failures() { grep -E -- '-> (failed|down|reconnecting|marginal)' "$work/pathd.log" | grep -cvF "$1:"; } # ADDRESS
+survival() { # SHAPE N IDLE-SECONDS
+	build_minimal_host "$1" "$2"
+	measure period $((10 * $3))
+	measure process "$pathd_pid"
+	echo "sample failures idle=$(count_failures none)"
+	fault black on 1
+	measure reads
+	nap "$3"
+	start_observer maps "$lun_count"
+	fault black off 1
+	report_observed maps "$(epoch_ms)"
+	nap "$3"
+	echo "sample failures outage=$(count_failures 10.0.1.2)"
+	kill -KILL "$pathd_pid"
+	pathd_pid=''
 }
 
 # ---- detaching LUNs ----
