@@ -14,3 +14,9 @@ shared_module(
   link_args : '-Wl,-z,now',
   override_options : ['b_sanitize=none', 'b_coverage=false'],
 )
+shared_module(
+  'slow-send',
+  files('slow-send.c'),
+  name_prefix : '',
+  override_options : ['b_sanitize=none', 'b_coverage=false'],
+)

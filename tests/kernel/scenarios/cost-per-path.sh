@@ -53,7 +53,7 @@ nap 120
 end_trace
 count_commands
 # In a minute, a path on LIO gets TEST UNIT READY, two VPD pages and two reads. Each map also gets four
-# commands for its size and write protection, and each session twelve polls for LUN changes.
+# commands for its size and write protection, and each target twelve polls for LUN changes.
 at_least "an idle path is checked (SCSI commands in two minutes)" $((commands / paths)) 10
 at_most "an idle path gets few SCSI commands in two minutes" $((commands / paths)) 15
 equals "path checks read no I/O counters" "$(grep -cE '"/sys/dev/block/(8|6[5-7]):[0-9]+/stat"' "$work/trace.log")" 0
