@@ -92,6 +92,17 @@ static DIR *open_holders(dev_t device)
 	return opendir(path);
 }
 
+size_t holder_count(dev_t device)
+{
+	cleanup(closedirp) DIR *holders = open_holders(device);
+	const struct dirent *entry;
+	size_t count = 0;
+
+	while (holders && (entry = readdir(holders)))
+		count += entry->d_name[0] != '.';
+	return count;
+}
+
 /* Return the name of the next dm holder ("dm-0"), valid until the next call, or NULL at the end. */
 static const char *next_map(DIR *holders, char uuid[MAP_TEXT_SIZE])
 {

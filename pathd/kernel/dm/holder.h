@@ -61,3 +61,6 @@ bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid
  * then names one of those. May block like opener_find().
  */
 bool holder_find_user(const struct device *device, uint64_t since_ms, char *text, size_t size);
+
+/** Return the number of devices that sysfs lists as holders of @device; 0 if it is gone. */
+size_t holder_count(dev_t device);

@@ -327,7 +327,8 @@ static int find_other_users(struct job *job, const struct dm_table *present)
 		set_text(&result->other_user, why);
 	}
 	for (size_t i = 0; present && !job->request.shared && i < present->path_count; i++)
-		if (holder_find_map(present->paths[i].device, is_foreign_holder, NULL, why,
+		if (holder_count(present->paths[i].device) > 1 &&
+		    holder_find_map(present->paths[i].device, is_foreign_holder, NULL, why,
 				    sizeof(why)))
 			set_text(&result->other_user, why);
 	result->users_checked = true;

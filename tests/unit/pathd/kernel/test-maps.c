@@ -252,6 +252,11 @@ uint32_t block_stats_writes_inflight(dev_t device)
 /* minor of a disk that LVM holds; the kernel still lets a map use it */
 static atomic_uint lvm_minor;
 
+size_t holder_count(dev_t device)
+{
+	return 1 + (minor(device) == lvm_minor);
+}
+
 bool holder_find(dev_t device, struct disk_uses *uses, char *text, size_t size)
 {
 	bool used;
