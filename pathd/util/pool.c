@@ -90,6 +90,7 @@ static void schedule(struct pool *pool, struct pool_job *job)
 		before = before->prev;
 	list_insert_between(&job->node, before, before->next);
 	job->scheduled = true;
+	job->started_ms = 0;
 	class->count++;
 }
 
@@ -163,8 +164,7 @@ static void run_job(struct pool *pool, struct pool_job *job, uint64_t now)
 
 	unschedule(pool, job);
 	job->not_before_ms = 0;
-	job->started_ms = job->started_ms ?: now;
-	pool->started_ms = now;
+	job->started_ms = pool->started_ms = now;
 	class->running++;
 	pthread_mutex_unlock(&pool->lock);
 	job->run(job);
@@ -399,7 +399,6 @@ void pool_submit_at(struct pool *pool, struct pool_job *job, uint64_t at_ms)
 	job->cancelled = false;
 	job->scheduled = false;
 	job->not_before_ms = at_ms;
-	job->started_ms = 0;
 	list_init(&job->followers);
 	pool->pending++;
 	pool->pending_store += job->queue == POOL_QUEUE_STORE;

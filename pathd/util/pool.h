@@ -55,7 +55,7 @@ struct pool_job {
 	/* private */
 	bool scheduled;         /* ->node is in a list of jobs that wait for a thread */
 	uint64_t not_before_ms; /* CLOCK_MONOTONIC; 0: immediately */
-	uint64_t started_ms;    /* when run() was first called; 0: not yet */
+	uint64_t started_ms;    /* when run() was called; 0 while the job is scheduled */
 	struct list node;
 	struct hash_node head; /* for the first job of a serial queue: in the table of queues */
 	struct list followers; /* for that job: the rest of the queue */

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/sysmacros.h>
 
 #include "base/array.h"
@@ -39,6 +40,14 @@ struct block_stats_file {
 	int fd; /* -1: not open */
 };
 
+/* Descriptors get the lowest free number. Leave most of them to sessions and commands. */
+static bool may_keep(int fd)
+{
+	struct rlimit limit;
+
+	return getrlimit(RLIMIT_NOFILE, &limit) == 0 && (rlim_t)fd < limit.rlim_cur / 4;
+}
+
 static void read_file(struct block_stats_file *file, dev_t device, struct block_stats *out)
 {
 	char text[LINE_SIZE];
@@ -53,6 +62,10 @@ static void read_file(struct block_stats_file *file, dev_t device, struct block_
 			 minor(device));
 		*file = (struct block_stats_file){ device, open(text, O_RDONLY | O_CLOEXEC) };
 		length = file->fd < 0 ? 0 : pread(file->fd, text, sizeof(text) - 1, 0);
+		if (!may_keep(file->fd)) {
+			closep(&file->fd);
+			file->fd = -1;
+		}
 	}
 	text[MAX_OF(length, 0)] = '\0';
 	*out = parse(text);

@@ -16,6 +16,7 @@
 #define SG_MAJOR 21         /* SCSI_GENERIC_MAJOR */
 #define BLOCKED_WAIT_MS 250 /* a logged-in session unblocks its devices within this time */
 #define BLOCKED_STEP_MS 5
+#define SHORTAGE_RETRY_MS 100
 
 /* Create a temporary device node, for systems without devtmpfs. */
 static int open_temporary_node(const char *run_dir, unsigned int sg_minor)
@@ -106,13 +107,18 @@ void sg_send_run(struct pool_job *pool_job)
 	uint64_t sent_us;
 	int error = 0;
 
+	if (job->fd < 0)
+		job->fd = sg_open(&job->address, job->sg_minor, job->run_dir);
+	/* A shortage on this host is no fault of the path. */
+	if (job->fd == -EMFILE || job->fd == -ENFILE || job->fd == -ENOMEM) {
+		pool_retry(pool_job, SHORTAGE_RETRY_MS);
+		return;
+	}
 	if (!job->known_running)
 		job->state = sg_await_running(&job->address, job->iscsi);
 	if (job->state != DISK_RUNNING)
 		error = -EHOSTDOWN;
 	else if (job->fd < 0)
-		job->fd = sg_open(&job->address, job->sg_minor, job->run_dir);
-	if (error == 0 && job->fd < 0)
 		error = job->fd;
 	sent_us = monotonic_clock_us();
 	for (size_t i = 0; i < job->count; i++) {

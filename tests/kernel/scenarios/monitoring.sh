@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests the monitoring of healthy paths, with default settings.
 #   monitoring.sh idle       its cost if each path is a session
-#   monitoring.sh overload   workers that fall behind delay the checks, but no other command, and fail no path
+#   monitoring.sh overload   slow workers and a lack of descriptors delay the checks, and fail no path
 kernel_virtual_time=yes kernel_memory=1024
 . "$(dirname "$0")/../lib.sh" "$@"
 needs strace
@@ -78,6 +78,13 @@ overload() {
 	at_least "the workers are slow (s)" $longest 1
 	at_most "READ KEYS does not wait behind the checks (s)" $longest 4
 	nap 20
+	prlimit --pid "$pathd_pid" --nofile=8:
+	commands=$(count_commands)
+	nap 70
+	equals "no check is sent without a free descriptor" "$(count_commands)" "$commands"
+	prlimit --pid "$pathd_pid" --nofile=4096:
+	nap 5
+	at_least "the checks resume after the shortage (SCSI commands)" $(($(count_commands) - commands)) "$paths"
 	equals "no path has failed" "$(dmesg | grep -c 'Failing path')" 0
 	equals "no connection was dropped" "$(ctl session list --json | jq '[.sessions[].drops] | add')" 0
 }
