@@ -8,6 +8,7 @@ reservations_lib = static_library(
     'cluster-disks.c',
     'cluster.c',
     'fence-views.c',
+    'reconcile.c',
     'reservation-command.c',
     'reservation-fences.c',
     'reservation-run.c',

@@ -268,8 +268,7 @@ static void remove_left_path(struct map *map)
 	map->protection.path_left = false;
 }
 
-/* Passes the results that the map has recorded to the state machine; see struct map_protection. */
-static void catch_up(struct map *map)
+void reservation_catch_up(struct map *map)
 {
 	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_SUSPECT };
 	struct path *path;
@@ -299,7 +298,7 @@ static void catch_up(struct map *map)
 
 void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event)
 {
-	catch_up(reservation->map); /* keeps the events in order */
+	reservation_catch_up(reservation->map); /* keeps the events in order */
 	handle(reservation, event);
 }
 
@@ -529,7 +528,7 @@ static bool is_still_leaving(const struct map *map)
 
 void reservation_reconcile(struct map *map)
 {
-	catch_up(map);
+	reservation_catch_up(map);
 	if (map->reservation && map->reservation->leaving) {
 		if (is_still_leaving(map)) {
 			sync_paths(map->reservation);
@@ -559,21 +558,4 @@ void map_destroy(struct map *map)
 	unprotect(map);
 	caller_key_free(map);
 	map_free(map);
-}
-
-void map_reconcile(struct map *map)
-{
-	catch_up(map);
-	if (map->members.count > 0 || map->users.count > 0 || map->life == MAP_REMOVAL_REFUSED) {
-		map_refresh(map);
-		reservation_reconcile(map);
-		if (!map->reservation)
-			caller_key_reconcile(map);
-		map_apply(map);
-	} else if (map->life != MAP_REMOVING) {
-		if (map->published && map->manager->setup.plane_ops->host)
-			map_remove(map, MAP_REMOVAL_UNUSED, NULL, NULL);
-		else
-			map_destroy(map);
-	}
 }

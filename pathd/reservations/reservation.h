@@ -85,6 +85,8 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 
 /** Creates or frees the reservation as the map's mode requires, and updates its list of paths. */
 void reservation_reconcile(struct map *map);
+/** Passes the results that the map has recorded to the state machine; see struct map_protection. */
+void reservation_catch_up(struct map *map);
 /** Passes changes of the configuration and of the membership to the state machine. */
 void reservation_update_config(struct reservation *reservation);
 /** Returns the ID of the gateway that @nexus connects to; see struct dsm_reservation_path. */
