@@ -314,7 +314,7 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 {
 	const struct map *map = reservation->map;
 	const struct config_reservation *config = &map->manager->setup.config->reservation;
-	const struct dsm_quirks *quirks = dsm_quirks(&map->lun.identity, map->lun.product.vendor);
+	const struct dsm_quirks *quirks = dsm_lun_quirks(&map->lun);
 
 	memset(out, 0, sizeof(*out));
 	out->key = map->manager->node.key;

@@ -198,8 +198,7 @@ static void check_capabilities(struct target_check *check)
 	full_status = command.status >= 0 && check_pr_in(check, SCSI_PR_READ_FULL_STATUS, &command);
 	if (command.status < 0)
 		conclude_error(check, "read the reservation capabilities");
-	else if (dsm_quirks(&check->lun.identity, check->lun.product.vendor)
-			 ->preempt_removes_all_keys)
+	else if (dsm_lun_quirks(&check->lun)->preempt_removes_all_keys)
 		conclude(check, VERDICT_WARNING, "preempts-all", "use at most two nodes",
 			 "fencing one cluster node on this type of target also removes the "
 			 "reservation keys of the other nodes");
