@@ -167,7 +167,6 @@ struct plane_session_stats {
 	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
 	/* After PLANE_DOWN_TIMEOUT: how long the connection had made no progress; 0: unknown. */
 	uint32_t unresponsive_ms;
-	bool unresponsive;    /* still connected, but see iscsi-liveness.h */
 	bool port_failed;     /* the kernel reports that an adopted SCSI port has failed */
 	uint16_t time2wait_s; /* reconnect delay from the last Logout Response; 0: none */
 	/* Kernel data plane: a disk in use without a map on a session with maps; "": none. */
@@ -710,6 +709,9 @@ struct plane_ops {
 	 * checks map_stats() first and refuses to remove a map that has users.
 	 */
 	void (*map_remove)(struct plane *plane, uint32_t map_id, bool force);
+
+	/** Returns whether the session is unresponsive (iscsi-liveness.h). Makes no system call. */
+	bool (*session_is_unresponsive)(struct plane *plane, uint32_t session_id);
 
 	/* Read counters without blocking. Each returns false if the object does not exist. */
 	bool (*session_stats)(struct plane *plane, uint32_t session_id,

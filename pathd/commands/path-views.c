@@ -131,6 +131,7 @@ static struct json_object *describe_holds(const struct path *path)
 		{ PATH_HOLD_REVALIDATION, "revalidation" },
 		{ PATH_HOLD_WRITE_DRAIN, "write_drain" },
 		{ PATH_HOLD_UNTESTED, "untested" },
+		{ PATH_HOLD_UNRESPONSIVE, "unresponsive" },
 	};
 	struct json_object *out = json_object_new_array();
 	unsigned int holds = path_holds(path);

@@ -155,6 +155,7 @@ const struct plane_ops plane_engine = {
 	.execute = engine_execute,
 	.map_publish = engine_map_publish,
 	.map_remove = engine_map_remove,
+	.session_is_unresponsive = engine_session_is_unresponsive,
 	.session_stats = engine_session_stats,
 	.path_stats = engine_path_stats,
 	.map_stats = engine_map_stats,

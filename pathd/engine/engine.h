@@ -98,6 +98,7 @@ void engine_session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
 size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
 				   size_t max);
 void engine_session_revalidate(struct plane *plane, uint32_t session_id);
+bool engine_session_is_unresponsive(struct plane *plane, uint32_t session_id);
 bool engine_session_stats(struct plane *plane, uint32_t session_id,
 			  struct plane_session_stats *out);
 

@@ -278,8 +278,13 @@ bool engine_session_stats(struct plane *plane, uint32_t session_id, struct plane
 		.digest_errors = counter_get(counters->digest_errors),
 		.unacked_lun_count = counter_get(counters->unacked_lun_count),
 		.unresponsive_ms = counter_get(counters->unresponsive_ms),
-		.unresponsive = counter_get(counters->unresponsive),
 		.time2wait_s = counter_get(counters->time2wait_s),
 	};
 	return true;
+}
+
+bool engine_session_is_unresponsive(struct plane *plane, uint32_t session_id)
+{
+	return session_id < PLANE_SESSIONS_MAX && plane->sessions[session_id] &&
+	       counter_get(plane->sessions[session_id]->counters.unresponsive);
 }

@@ -11,6 +11,13 @@ static bool is_responsive(struct plane *plane, const struct kernel_path *path)
 	return session && !session->unresponsive;
 }
 
+bool kernel_session_is_unresponsive(struct plane *plane, uint32_t session_id)
+{
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+
+	return session && session->unresponsive;
+}
+
 static bool uses_session(const struct dm_map *map, uint32_t session_id)
 {
 	for (size_t i = 0; i < map->path_count; i++)

@@ -297,7 +297,6 @@ bool kernel_session_stats(struct plane *plane, uint32_t session_id, struct plane
 	if (session->kind == PLANE_FOUND_ISCSI)
 		netlink_sessions_stats(plane->kernel_sessions, session_id, out);
 	out->nexus = session->state == KERNEL_SESSION_DOWN ? 0 : session->nexus;
-	out->unresponsive = session->unresponsive;
 	if (session->plain.disk[0]) {
 		memcpy(out->plain_disk, session->plain.disk, sizeof(out->plain_disk));
 		out->recovery_timeout_s = status.hold_s;

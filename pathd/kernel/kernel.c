@@ -211,6 +211,7 @@ const struct plane_ops plane_kernel = {
 	.execute = kernel_execute,
 	.map_publish = kernel_map_publish,
 	.map_remove = kernel_map_remove,
+	.session_is_unresponsive = kernel_session_is_unresponsive,
 	.session_stats = kernel_session_stats,
 	.path_stats = kernel_path_stats,
 	.map_stats = kernel_map_stats,

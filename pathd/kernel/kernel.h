@@ -170,6 +170,7 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 void kernel_session_retime(struct plane *plane, uint32_t session_id,
 			   const struct plane_session_timers *timers);
 void kernel_session_drop(struct plane *plane, uint32_t session_id);
+bool kernel_session_is_unresponsive(struct plane *plane, uint32_t session_id);
 bool kernel_session_stats(struct plane *plane, uint32_t session_id,
 			  struct plane_session_stats *out);
 void kernel_session_device(struct plane *plane, uint32_t session_id, char name[32]);

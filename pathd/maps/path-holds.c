@@ -65,11 +65,20 @@ unsigned int path_count_tested_siblings(const struct path *path)
 	return count;
 }
 
+static bool is_unresponsive(const struct nexus *nexus)
+{
+	const struct manager *manager = nexus->manager;
+
+	return !manager->life.closing &&
+	       manager->setup.plane_ops->session_is_unresponsive(manager->plane, nexus->id);
+}
+
 unsigned int path_holds(const struct path *path)
 {
 	const enum transfer_state state = path->nexus->transfer.state;
 	const bool untested = state != TRANSFER_PASSED && path_is_testable(path) &&
 			      (state == TRANSFER_PENDING || path_count_tested_siblings(path) > 0);
 
-	return own_holds(path) | (untested ? PATH_HOLD_UNTESTED : 0);
+	return own_holds(path) | (untested ? PATH_HOLD_UNTESTED : 0) |
+	       (is_unresponsive(path->nexus) ? PATH_HOLD_UNRESPONSIVE : 0);
 }

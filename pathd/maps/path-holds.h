@@ -21,6 +21,8 @@ enum path_hold {
 	PATH_HOLD_REVALIDATION = 1 << 10, /* the data plane enforces this one; see plane.h */
 	PATH_HOLD_WRITE_DRAIN = 1 << 11,
 	PATH_HOLD_UNTESTED = 1 << 12, /* see enum transfer_state */
+	/* The data plane avoids such a session itself. No event reports a change of this reason. */
+	PATH_HOLD_UNRESPONSIVE = 1 << 13,
 
 	/* Any command, such as a pass-through command or a reservation command. */
 	PATH_HOLDS_COMMAND = PATH_HOLD_NO_SESSION | PATH_HOLD_UNVERIFIED,

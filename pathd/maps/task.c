@@ -250,14 +250,6 @@ static void apply_port_groups(struct map *map, const struct scsi_port_group *gro
 	}
 }
 
-static bool is_responsive(const struct manager *manager, uint32_t session_id)
-{
-	struct plane_session_stats stats = { 0 };
-
-	manager->setup.plane_ops->session_stats(manager->plane, session_id, &stats);
-	return !stats.unresponsive;
-}
-
 static void start_port_groups(struct map *map, const struct path *through);
 
 /* Each call continues after the path that the previous one chose, so the attempts are finite. */
@@ -268,8 +260,7 @@ static void try_next_path(struct map *map, uint32_t failed_session_id, unsigned 
 
 	list_for_each(path, &map->paths, in_map) {
 		if (++position <= skipped || path->nexus->id == failed_session_id ||
-		    !path_allows(path, PATH_HOLDS_COMMAND) ||
-		    !is_responsive(map->manager, path->nexus->id))
+		    !path_allows(path, PATH_HOLDS_COMMAND | PATH_HOLD_UNRESPONSIVE))
 			continue;
 		start_port_groups(map, path);
 		if (map->port_groups)
@@ -332,16 +323,14 @@ static unsigned int preference(const struct path *path)
 	return path->nexus->transfer.task ? 0 : 1 + dsm_path_in_service(&path->dsm);
 }
 
-/* Returns NULL if no path accepts commands. */
-static struct path *choose_path(struct map *map, bool only_responsive)
+/* Returns NULL if every path has one of the reasons in @holds. */
+static struct path *choose_path(struct map *map, unsigned int holds)
 {
 	struct path *chosen = NULL;
 	struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path_allows(path, PATH_HOLDS_COMMAND) &&
-		    (!chosen || preference(path) >= preference(chosen)) &&
-		    (!only_responsive || is_responsive(map->manager, path->nexus->id)))
+		if (path_allows(path, holds) && (!chosen || preference(path) >= preference(chosen)))
 			chosen = path;
 	return chosen;
 }
@@ -349,17 +338,18 @@ static struct path *choose_path(struct map *map, bool only_responsive)
 /* An inactive path returns only through this report, so a blocked connection must not delay it. */
 void task_port_groups(struct map *map)
 {
-	struct path *through = choose_path(map, true);
+	struct path *through = choose_path(map, PATH_HOLDS_COMMAND | PATH_HOLD_UNRESPONSIVE);
 	struct task *task = map->port_groups;
 
-	if (task && (!through || is_responsive(map->manager, task->command.session_id))) {
+	if (task && (!through || !map->manager->setup.plane_ops->session_is_unresponsive(
+					 map->manager->plane, task->command.session_id))) {
 		task->again = true;
 		return;
 	}
 	if (task)
 		task_orphan(take(map->port_groups));
 	if (!through)
-		through = choose_path(map, false);
+		through = choose_path(map, PATH_HOLDS_COMMAND);
 	if (through)
 		start_port_groups(map, through);
 }

@@ -50,18 +50,11 @@ struct map *drain_map(const struct write_drain *drain, const struct write_drain_
 /* The last path of a map stays connected for a while although the target does not respond on it. */
 static bool has_responsive_path(const struct map *map, unsigned int holds)
 {
-	const struct manager *manager = map->manager;
 	const struct path *path;
 
-	list_for_each(path, &map->paths, in_map) {
-		struct plane_session_stats stats = { 0 };
-
-		if (!path_allows(path, holds))
-			continue;
-		manager->setup.plane_ops->session_stats(manager->plane, path->nexus->id, &stats);
-		if (!stats.unresponsive)
+	list_for_each(path, &map->paths, in_map)
+		if (path_allows(path, holds | PATH_HOLD_UNRESPONSIVE))
 			return true;
-	}
 	return false;
 }
 

@@ -33,13 +33,8 @@ static uint64_t count_transferred(const struct path *path)
 /* The data plane avoids an unresponsive session itself, and decides when to drop it. */
 static bool is_candidate(const struct path *path)
 {
-	const struct manager *manager = path->nexus->manager;
-	struct plane_session_stats stats = { 0 };
-
-	if (!path_allows(path, PATH_HOLDS_IO | PATH_HOLDS_COMMAND | PATH_HOLD_REVALIDATION))
-		return false;
-	manager->setup.plane_ops->session_stats(manager->plane, path->nexus->id, &stats);
-	return !stats.unresponsive;
+	return path_allows(path, PATH_HOLDS_IO | PATH_HOLDS_COMMAND | PATH_HOLD_REVALIDATION |
+					 PATH_HOLD_UNRESPONSIVE);
 }
 
 static void start_waiting(struct path *path, uint64_t now_ms)

@@ -82,7 +82,7 @@ direction=INPUT
 drop_large -A $direction 2
 ctl session drop "$(ctl session list --json | jq '.sessions[] | select(.portal | startswith("10.0.2.")) | .id')" >&2
 check "one path: the status names the cause" wait_until 30 has_problem large-transfers-fail 10.0.2.2
-check "one path: the session logs in again" wait_until 30 json_matches 0 'any(.paths[]; .holds == ["untested"])' ctl path list
+check "one path: the session logs in again" wait_until 30 json_matches 0 'any(.paths[]; .holds - ["unresponsive"] == ["untested"])' ctl path list
 check "one path: a write succeeds" io "write 0 1M"
 drop_large -D $direction 2
 check "one path: it returns when large frames arrive" wait_until 40 has_usable "$map" 2

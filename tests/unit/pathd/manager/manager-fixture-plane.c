@@ -600,6 +600,11 @@ static void map_remove(struct plane *plane, uint32_t map_id, bool force)
 			plane->fixture->maps[i].present = false;
 }
 
+static bool session_is_unresponsive(struct plane *plane, uint32_t session_id)
+{
+	return plane->fixture->sessions[session_id].unresponsive;
+}
+
 static bool session_stats(struct plane *plane, uint32_t session_id, struct plane_session_stats *out)
 {
 	plane->fixture->stats_read++;
@@ -607,7 +612,6 @@ static bool session_stats(struct plane *plane, uint32_t session_id, struct plane
 	out->nexus = plane->fixture->sessions[session_id].nexus;
 	out->unacked_lun_count = plane->fixture->has_writes_in_flight;
 	out->time2wait_s = plane->fixture->sessions[session_id].time2wait_s;
-	out->unresponsive = plane->fixture->sessions[session_id].unresponsive;
 	out->port_failed = plane->fixture->sessions[session_id].port_failed;
 	out->unresponsive_ms = plane->fixture->sessions[session_id].unresponsive_ms;
 	return true;
@@ -662,6 +666,7 @@ const struct plane_ops fixture_plane = {
 	.execute = execute,
 	.map_publish = map_publish,
 	.map_remove = map_remove,
+	.session_is_unresponsive = session_is_unresponsive,
 	.session_stats = session_stats,
 	.path_stats = path_stats,
 	.map_stats = map_stats,
