@@ -145,6 +145,13 @@ static struct json_object *describe_holds(const struct path *path)
 	return out;
 }
 
+static const char *const rank_names[] = {
+	[RANK_NONE] = "none",
+	[RANK_STANDBY] = "standby",
+	[RANK_LAST_RESORT] = "last_resort",
+	[RANK_ACTIVE] = "active",
+};
+
 static const char *reason_of(const struct path *path)
 {
 	if (path->dsm.reason != DSM_PATH_REASON_NONE)
@@ -184,6 +191,7 @@ static struct json_object *put_path(struct json_object *out, const struct path *
 	put_session_error(out, path);
 	put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));
 	put_flag(out, "in_use", path->in_use);
+	put_text(out, "rank", rank_names[path_rank(path)]);
 	put(out, "holds", describe_holds(path));
 	put_selection(out, path);
 	put_number(out, "failures", path->failures);

@@ -127,16 +127,6 @@ bool map_has_target(const struct map *map, const char *target_name)
 	return false;
 }
 
-size_t map_count_usable(const struct map *map, const struct path *except)
-{
-	const struct path *path;
-	size_t usable = 0;
-
-	list_for_each(path, &map->paths, in_map)
-		usable += path != except && path_allows(path, PATH_HOLDS_IO);
-	return usable;
-}
-
 size_t map_in_service(const struct map *map)
 {
 	const struct path *path;

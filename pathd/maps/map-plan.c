@@ -181,27 +181,6 @@ static bool is_usable(const struct path *path)
 					  : !(holds & PATH_HOLD_NO_SIZE);
 }
 
-static bool is_standby(const struct path *path)
-{
-	return path_allows(path, PATH_HOLDS_SERVICE | PATH_HOLD_NO_SESSION | PATH_HOLD_LOGOUT) &&
-	       !path_allows(path, PATH_HOLD_INACTIVE | PATH_HOLD_NOT_OWNER);
-}
-
-/* A marginal or untested path is enabled only after the data plane has lost the other paths. */
-static bool is_reserve(const struct path *path)
-{
-	const unsigned int reserve_holds = PATH_HOLD_OUT_OF_SERVICE | PATH_HOLD_UNTESTED;
-	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
-
-	return holds != 0 && !(holds & ~reserve_holds) && path_is_testable(path) &&
-	       path->nexus->transfer.state != TRANSFER_PENDING;
-}
-
-static bool is_tested(const struct path *path)
-{
-	return !path->dsm.needs_test && path->nexus->transfer.state == TRANSFER_PASSED;
-}
-
 /*
  * Paths that are down stay in the table, so that only their flags change. Logged-out paths do not.
  * Unavailable paths form the last group: their sessions may still have I/O that must fail over.
@@ -217,9 +196,10 @@ static void fill_paths(const struct map *map, struct map_table *table)
 	list_for_each(path, &map->paths, in_map) {
 		const bool available = path->group != POLICY_GROUP_NONE;
 		const bool usable = available && is_usable(path);
+		const enum path_rank rank = path_rank(path);
 
-		table->spec.has_standby |= is_standby(path);
-		table->spec.has_reserve |= is_tested(path) && is_reserve(path);
+		table->spec.has_standby |= rank == RANK_STANDBY;
+		table->spec.has_reserve |= path_is_tested(path) && rank == RANK_LAST_RESORT;
 		if (!path->nexus->wanted)
 			continue;
 		table->paths[table->path_count++] = (struct plane_path){
@@ -227,8 +207,8 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.session_id = path->nexus->id,
 			.usable = usable,
 			.mismatched = path->attributes.mismatch != PATH_MISMATCH_NONE,
-			.standby = is_standby(path),
-			.untested = usable && !is_tested(path),
+			.standby = rank == RANK_STANDBY,
+			.untested = usable && !path_is_tested(path),
 			.nexus = usable ? path->dsm.nexus : 0,
 			.reinstate_seq = path->enable_seq,
 			.revalidation_seq = usable ? path->revalidation_seq : 0,
@@ -237,16 +217,6 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.weight = path->setting.weight,
 		};
 	}
-}
-
-static bool has_reserve(const struct map *map)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (is_reserve(path))
-			return true;
-	return false;
 }
 
 /*
@@ -295,7 +265,9 @@ static void fill_no_path(const struct map *map, struct plane_map_spec *spec)
 	input.unmapped = map->members.count == 0 && map->members.last_unmapped;
 	input.may_switch = port_switch_may_provide_path(map);
 	input.has_reservation = map->reservation != NULL;
-	input.revalidating = awaits_revalidation(map) || has_reserve(map);
+	input.revalidating = awaits_revalidation(map) ||
+			     map_count_paths(map, RANK_LAST_RESORT, NULL) >
+				     map_count_usable(map, NULL);
 	input.extra_ms = map->outage.extra_ms;
 	no_path = no_path_policy(&input);
 	spec->no_path = no_path.action;

@@ -37,7 +37,6 @@ const char *map_socket(const struct map *map, char path[MAP_SOCKET_SIZE]);
 struct path *map_path(const struct map *map, uint32_t path_id);
 /** Returns whether the map has a path to this target. */
 bool map_has_target(const struct map *map, const char *target_name);
-size_t map_count_usable(const struct map *map, const struct path *except);
 /** Counts the paths that have none of the reasons in PATH_HOLDS_SERVICE. */
 size_t map_in_service(const struct map *map);
 /** Counts the paths to controllers that are connected, but do not own the LUN. */

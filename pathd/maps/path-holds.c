@@ -82,3 +82,35 @@ unsigned int path_holds(const struct path *path)
 	return own_holds(path) | (untested ? PATH_HOLD_UNTESTED : 0) |
 	       (is_unresponsive(path->nexus) ? PATH_HOLD_UNRESPONSIVE : 0);
 }
+
+bool path_is_tested(const struct path *path)
+{
+	return !path->dsm.needs_test && path->nexus->transfer.state == TRANSFER_PASSED;
+}
+
+enum path_rank path_rank(const struct path *path)
+{
+	const unsigned int last_resort_holds = PATH_HOLD_OUT_OF_SERVICE | PATH_HOLD_UNTESTED;
+	const unsigned int holds = path_holds(path);
+
+	if (holds & PATH_HOLD_NO_MAP)
+		return RANK_NONE;
+	if (!(holds & PATH_HOLDS_IO))
+		return RANK_ACTIVE;
+	if (!(holds & PATH_HOLDS_IO & ~last_resort_holds) && path_is_testable(path) &&
+	    path->nexus->transfer.state != TRANSFER_PENDING)
+		return RANK_LAST_RESORT;
+	if (holds & (PATH_HOLDS_SERVICE | PATH_HOLD_NO_SESSION | PATH_HOLD_LOGOUT))
+		return RANK_NONE;
+	return holds & (PATH_HOLD_INACTIVE | PATH_HOLD_NOT_OWNER) ? RANK_STANDBY : RANK_NONE;
+}
+
+size_t map_count_paths(const struct map *map, enum path_rank at_least, const struct path *except)
+{
+	const struct path *path;
+	size_t count = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		count += path != except && path_rank(path) >= at_least;
+	return count;
+}

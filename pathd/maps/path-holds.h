@@ -3,7 +3,11 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 
+#include "pathd/dsm-health.h"
+
+struct map;
 struct path;
 
 /** The type Path in org.pathd.varlink describes these reasons for users. */
@@ -44,6 +48,20 @@ enum path_hold {
 
 /** Returns the mask of all reasons why @path handles no I/O. They are computed, never stored. */
 unsigned int path_holds(const struct path *path);
+
+/** Returns the rank that follows from path_holds(). PATH_HOLD_UNRESPONSIVE does not lower it. */
+enum path_rank path_rank(const struct path *path);
+
+/** Counts the paths of @map that have at least this rank. @except: a path to omit, or NULL */
+size_t map_count_paths(const struct map *map, enum path_rank at_least, const struct path *except);
+
+static inline size_t map_count_usable(const struct map *map, const struct path *except)
+{
+	return map_count_paths(map, RANK_ACTIVE, except);
+}
+
+/** Returns whether @path has passed the transfer test since its last login and its last failure. */
+bool path_is_tested(const struct path *path);
 
 /** Returns whether a transfer test can use @path: it is in a map and should accept reads. */
 bool path_is_testable(const struct path *path);

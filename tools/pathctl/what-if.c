@@ -23,7 +23,10 @@
 /* A standby path is included, because it becomes usable when its controller takes over. */
 static bool can_handle_io(struct json_object *path)
 {
-	return flag_of(path, "usable") || strcmp(text_of(path, "state"), "standby") == 0;
+	const char *rank = text_of(path, "rank");
+
+	return strcmp(rank, "active") == 0 || strcmp(rank, "last_resort") == 0 ||
+	       strcmp(text_of(path, "state"), "standby") == 0;
 }
 
 /* Returns the portal or, for transports other than iSCSI, the name of the target port. */

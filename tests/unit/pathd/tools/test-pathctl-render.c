@@ -330,12 +330,13 @@ static void print_what_if(const struct screen *screen, struct json_object *paths
 
 #define PATH(map, session, portal, more) \
 	"{\"map\":\"" map "\",\"session\":" session ",\"portal\":\"" portal "\"," more "}"
-#define USABLE "\"usable\":true"
+#define USABLE "\"rank\":\"active\""
+#define MARGINAL "\"rank\":\"last_resort\""
 
 static void what_if_lists_affected_maps(void **state)
 {
 	check(print_what_if,
-	      "{\"paths\":[" PATH("all", "1", "a", USABLE) "," PATH("all", "2", "b", "\"usable\":false") "," PATH("two", "1", "a", USABLE) "," PATH("two", "2", "b", USABLE) "," PATH(
+	      "{\"paths\":[" PATH("all", "1", "a", USABLE) "," PATH("all", "2", "b", "\"rank\":\"none\"") "," PATH("two", "1", "a", USABLE) "," PATH("two", "2", "b", MARGINAL) "," PATH(
 		      "one-portal", "1", "a",
 		      USABLE) "," PATH("one-portal", "2", "b",
 				       USABLE) "," PATH("one-portal", "3", "b",
