@@ -298,19 +298,14 @@ static int compare_poll(const struct task *task, size_t length, const struct pat
 static enum poll_step evaluate_poll(const struct task *task, const struct plane_result *result,
 				    struct path *path)
 {
-	const struct dsm_rule *rule;
 	struct dsm_outcome outcome;
 	int changed;
 
 	task_read_outcome(result, &outcome);
 	if (outcome.transport != DSM_TRANSPORT_DELIVERED)
 		return POLL_DONE;
-	if (outcome.status != SCSI_GOOD) {
-		rule = dsm_classify(&outcome);
-		if (rule->events & DSM_EVENT_ATTENTION) /* the target reports it only once */
-			path_on_rule(path, task->number, rule, false);
+	if (outcome.status != SCSI_GOOD)
 		return outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST ? task->rounds + 1 : POLL_DONE;
-	}
 	changed = compare_poll(task, result->transferred, path);
 	if (changed < 0)
 		return task->rounds + 1;

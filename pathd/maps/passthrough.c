@@ -69,14 +69,7 @@ static void finish_query(const struct scsi_passthrough *pass, const struct plane
 	luns_delete_queried(nexus, pass->all_luns ? NULL : &pass->command.lun);
 }
 
-void path_on_unit_attention(struct path *path, uint32_t nexus_number,
-			    const struct dsm_outcome *outcome)
-{
-	if (outcome->status == SCSI_CHECK_CONDITION && outcome->sense.valid &&
-	    outcome->sense.key == SCSI_KEY_UNIT_ATTENTION)
-		path_on_rule(path, nexus_number, dsm_classify(outcome), false);
-}
-
+/* A LUN reports a unit attention only once, to any command, so the path must process each one. */
 static void forward_unit_attention(const struct scsi_passthrough *pass,
 				   const struct plane_result *result)
 {
@@ -85,8 +78,9 @@ static void forward_unit_attention(const struct scsi_passthrough *pass,
 	struct dsm_outcome outcome;
 
 	task_read_outcome(result, &outcome);
-	if (path)
-		path_on_unit_attention(path, pass->number, &outcome);
+	if (path && outcome.status == SCSI_CHECK_CONDITION && outcome.sense.valid &&
+	    outcome.sense.key == SCSI_KEY_UNIT_ATTENTION)
+		path_on_rule(path, pass->number, dsm_classify(&outcome), false);
 }
 
 static void on_done(struct plane_command *command, const struct plane_result *result)

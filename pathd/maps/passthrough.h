@@ -38,10 +38,6 @@ struct manager_scsi_response {
 typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_response *response,
 				const struct fault *fault);
 
-/** A LUN reports a unit attention only once, to any command, so the path must process each one. */
-void path_on_unit_attention(struct path *path, uint32_t nexus_number,
-			    const struct dsm_outcome *outcome);
-
 /** Checks the lengths in @command. Returns 0 or -EINVAL. */
 int passthrough_check(const struct manager_scsi_command *command, struct fault *fault);
 /** Sends a command that has been checked. Returns 0 or -ENOMEM. */

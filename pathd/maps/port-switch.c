@@ -178,8 +178,6 @@ static void on_response(struct task *task, const struct plane_result *result)
 {
 	struct map *map = task->owner;
 	struct port_switch *port_switch = map->port_switch;
-	struct path *path = map_path(map, port_switch->machine.attempt.path_id);
-	const uint32_t nexus_number = task->number;
 	enum dsm_switch_result switch_result;
 	struct dsm_outcome outcome;
 
@@ -195,9 +193,6 @@ static void on_response(struct task *task, const struct plane_result *result)
 	if (result->outcome == PLANE_OUTCOME_RESPONSE &&
 	    result->status == SCSI_RESERVATION_CONFLICT)
 		map_suspect_keys(map);
-	else if (switch_result == DSM_SWITCH_RESULT_ATTENTION &&
-		 path) /* it is reported only once */
-		path_on_rule(path, nexus_number, dsm_classify(&outcome), false);
 }
 
 static const struct task_ops switch_ops = {

@@ -22,35 +22,33 @@
 #define GROUPS_MAX 64
 #define GROUPS_BYTES 2048
 
-/*
- * A target reports a unit attention only once. The reservation state machines handle those about
- * keys. Returns the rule of any other one that such a command has consumed, or NULL.
- */
-static const struct dsm_rule *attention_for_path(const struct plane_command *command,
-						 const struct plane_result *result)
+struct path *task_find_path(const struct task *task)
 {
+	struct nexus *nexus = nexus_by_id(task->manager, task->command.session_id);
+
+	return nexus ? path_at(nexus, task->command.lun) : NULL;
+}
+
+/* A target reports a unit attention or a warning only once, to any command. */
+static void forward_attention(const struct task *task, const struct plane_result *result)
+{
+	struct path *path = result->status == SCSI_CHECK_CONDITION ? task_find_path(task) : NULL;
 	const struct dsm_rule *rule;
 	struct dsm_outcome outcome;
 
-	if (command->cdb[0] != SCSI_PERSISTENT_RESERVE_IN &&
-	    command->cdb[0] != SCSI_PERSISTENT_RESERVE_OUT)
-		return NULL;
+	if (!path)
+		return;
 	task_read_outcome(result, &outcome);
 	rule = dsm_classify(&outcome);
-	return (rule->events & DSM_EVENT_ATTENTION) && !(rule->events & DSM_EVENT_RESV_CHECK)
-		       ? rule
-		       : NULL;
+	if ((rule->events & TASK_FORWARDED_EVENTS) && !(rule->events & task->ops->own_events))
+		path_on_rule(path, task->number, rule, false);
 }
 
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
 	struct task *task = command->owner;
-	const struct dsm_rule *attention = attention_for_path(command, result);
-	struct nexus *nexus = attention ? nexus_by_id(task->manager, command->session_id) : NULL;
-	struct path *path = nexus ? path_at(nexus, command->lun) : NULL;
 
-	if (path)
-		path_on_rule(path, task->number, attention, false);
+	forward_attention(task, result); /* this can orphan the task */
 	task->busy = false;
 	if (task->orphan)
 		task_free(task);
@@ -279,10 +277,13 @@ static void step_port_groups(struct task *task, const struct plane_result *resul
 	int count = -EIO;
 	bool again;
 
-	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_CHECK_CONDITION &&
-	    task->attempts.same++ < 3) {
-		send_port_groups(task, task->command.lun); /* probably a unit attention */
-		return;
+	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_CHECK_CONDITION) {
+		/* A unit attention requests another report. The retries provide it, and are finite. */
+		task->again = false;
+		if (task->attempts.same++ < 3) {
+			send_port_groups(task, task->command.lun);
+			return;
+		}
 	}
 	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)
 		count = scsi_rtpg_decode(task->buffer->data, result->transferred, groups,

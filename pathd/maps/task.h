@@ -12,10 +12,14 @@
 
 struct task;
 
+/** A result with one of these events is passed to its path before task_ops.step is called. */
+#define TASK_FORWARDED_EVENTS (DSM_EVENT_ATTENTION | DSM_EVENT_HEALTH)
+
 /** The callbacks of one kind of task. */
 struct task_ops {
 	const char *purpose; /* for the debug log */
 	size_t data_bytes;   /* size of ->buffer->data; 0: none, or the task allocates it itself */
+	uint32_t own_events; /* a result with one of these DSM_EVENT_* is not passed to the path */
 	/**
 	 * Called when the command of task_execute() completes. NULL if the task has its own
 	 * callbacks.
@@ -92,6 +96,8 @@ struct task_buffer *task_buffer_new(size_t data_bytes);
  */
 struct task *task_new(struct nexus *nexus, const struct task_ops *ops);
 void task_free(struct task *task);
+/** Returns the path of task->command, or NULL. Its session may have been freed or reconnected. */
+struct path *task_find_path(const struct task *task);
 
 /** Sends a command. task_ops.step receives the result. */
 void task_execute(struct task *task, uint64_t lun, const uint8_t *cdb, uint8_t cdb_length,

@@ -58,7 +58,6 @@ static void feed(struct caller_key *caller, struct dsm_caller_event *event,
 static void on_response(struct task *task, const struct plane_result *result)
 {
 	struct caller_key *caller = task->owner;
-	struct path *path = map_path(caller->map, caller->dsm.command.path_id);
 	struct dsm_caller_event event = {
 		.kind = DSM_CALLER_RESPONSE,
 		.data = task->buffer->data,
@@ -67,8 +66,6 @@ static void on_response(struct task *task, const struct plane_result *result)
 
 	task_read_outcome(result, &event.outcome);
 	caller->task = NULL;
-	if (path)
-		path_on_unit_attention(path, task->number, &event.outcome);
 	feed(caller, &event, result);
 	task_free(task);
 }

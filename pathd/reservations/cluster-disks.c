@@ -161,13 +161,10 @@ static void on_response(struct task *task, const struct plane_result *result)
 	struct key_watch *watch = task->owner;
 	struct map *map = watch->map;
 	uint64_t delay_ms = map->manager->setup.config->reservation.check_interval_ms;
-	struct path *path = map_path(map, watch->path_id);
 	struct dsm_outcome outcome;
 	struct scsi_pr_keys keys;
 
 	task_read_outcome(result, &outcome);
-	if (path)
-		path_on_unit_attention(path, task->number, &outcome);
 	if (outcome.transport == DSM_TRANSPORT_DELIVERED && outcome.status == SCSI_GOOD &&
 	    scsi_pr_keys_decode(task->buffer->data, result->transferred, &keys) == 0)
 		on_keys(watch, task->buffer->data, &keys);

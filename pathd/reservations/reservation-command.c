@@ -33,6 +33,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 static const struct task_ops reservation_ops = {
 	.purpose = "reservation",
 	.data_bytes = SCSI_PR_IN_MAX,
+	.own_events = DSM_EVENT_RESV_CHECK,
 	.step = on_command,
 };
 

@@ -18,23 +18,6 @@ static struct write_drain_lun *lun_of_task(const struct task *task)
 	return NULL;
 }
 
-/*
- * Forwards a unit attention that the barrier received to the path, which may be removed as a
- * result.
- */
-static void forward_unit_attention(const struct plane_result *result, struct manager *manager,
-				   uint32_t path_id, uint32_t nexus_number)
-{
-	struct path *path = path_find(manager, path_id);
-	const struct dsm_rule *rule;
-	struct dsm_outcome outcome;
-
-	task_read_outcome(result, &outcome);
-	rule = dsm_classify(&outcome);
-	if (path && (rule->events & DSM_EVENT_ATTENTION))
-		path_on_rule(path, nexus_number, rule, false);
-}
-
 static void finish_barrier(struct task *task, const struct fault *fault)
 {
 	struct write_drain *drain = task->owner;
@@ -89,19 +72,15 @@ static void tick(struct task *task)
 
 static void on_command(struct task *task, const struct plane_result *result)
 {
-	struct manager *manager = task->manager;
-	const uint32_t path_id = lun_of_task(task)->path_id;
-	const uint32_t nexus_number = task->number;
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
-		.now_ms = manager_now_ms(manager),
+		.now_ms = manager_now_ms(task->manager),
 		.data = task->buffer->data,
 		.data_length = result->transferred,
 	};
 
 	task_read_outcome(result, &event.outcome);
 	step(task, &event);
-	forward_unit_attention(result, manager, path_id, nexus_number);
 }
 
 static const struct task_ops barrier_ops = {

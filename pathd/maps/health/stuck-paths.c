@@ -75,7 +75,6 @@ static void on_overtaken(struct path *path, const struct path *working)
 static void on_read(struct task *task, const struct plane_result *result)
 {
 	struct path *path = task->path;
-	const uint32_t nexus_number = task->number;
 	const struct dsm_rule *rule;
 	struct dsm_outcome outcome;
 	struct path *other, *after;
@@ -83,10 +82,7 @@ static void on_read(struct task *task, const struct plane_result *result)
 	task_read_outcome(result, &outcome);
 	rule = dsm_classify(&outcome);
 	task_free(take(path->latency.progress.read));
-	/* The target reports a unit attention only once, so it must not get lost in a test read. */
-	if (rule->events & (DSM_EVENT_ATTENTION | DSM_EVENT_HEALTH)) {
-		path_on_rule(path, nexus_number, rule, false);
-	} else if (rule->action == DSM_ACTION_OK) {
+	if (rule->action == DSM_ACTION_OK) {
 		path->latency.progress.waiting_ms = 0;
 		list_for_each_safe(other, after, &path->map->paths, in_map)
 			if (other->in_use && other->latency.progress.waiting_ms != 0 &&

@@ -462,8 +462,6 @@ static void on_test(struct task *task, const struct dsm_rule *rule)
 {
 	if (rule->action == DSM_ACTION_OK || rule->then == DSM_ACTION_CALLER)
 		evaluate_check(task, NULL);
-	else if ((rule->events & DSM_EVENT_ATTENTION) && apply_rule(task, rule))
-		return;
 	else
 		finish_check(task, rule, CHECK_TEST_FAILED);
 }

@@ -145,6 +145,7 @@ static void on_tick(struct task *task)
 static const struct task_ops test_ops = {
 	.purpose = "transfer test",
 	.data_bytes = TRANSFER_BUFFER_BYTES,
+	.own_events = PATH_EVENTS, /* on_result() also decides whether they fail the path */
 	.step = on_result,
 	.tick = on_tick,
 };

@@ -81,6 +81,7 @@ static void on_poll_done(struct task *task, const struct plane_result *result)
 
 static const struct task_ops poll_ops = {
 	.purpose = "poll for LUN changes",
+	.own_events = DSM_EVENT_LUNS,
 	.step = on_poll_done,
 };
 

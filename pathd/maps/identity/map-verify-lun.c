@@ -153,6 +153,7 @@ static void on_tick(struct task *task)
 static const struct task_ops verification_ops = {
 	.purpose = "identity verification",
 	.data_bytes = SCSI_PR_IN_MAX,
+	.own_events = DSM_EVENT_RESV_CHECK,
 	.step = on_command,
 	.tick = on_tick,
 };

@@ -262,6 +262,7 @@ static void tick_scan(struct task *task)
 
 static const struct task_ops scan_ops = {
 	.purpose = "scan",
+	.own_events = DSM_EVENT_LUNS,
 	.step = on_scan_command,
 	.tick = tick_scan,
 };
