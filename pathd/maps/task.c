@@ -19,7 +19,6 @@
 #include "util/timer.h"
 
 #define TIMEOUT_MIN_MS 5000
-#define GROUPS_MAX 64
 #define GROUPS_BYTES 2048
 
 struct path *task_find_path(const struct task *task)
@@ -250,32 +249,64 @@ static void apply_port_groups(struct map *map, const struct scsi_port_group *gro
 
 static void start_port_groups(struct map *map, const struct path *through);
 
-/* Each call continues after the path that the previous one chose, so the attempts are finite. */
-static void try_next_path(struct map *map, uint32_t failed_session_id, unsigned int skipped)
+/* Some arrays consist of independent servers, each of which reports only its own group. */
+static bool is_omitted(const struct path *path, const struct port_groups *reported)
 {
+	struct dsm_port port = path->dsm.lun.port;
+
+	/* A path that has failed for another reason could hang, and delay the next refresh. */
+	if (path_rank(path) == RANK_NONE && path_allows(path, PATH_HOLD_INACTIVE))
+		return false;
+	return port.alua && !scsi_rtpg_apply(reported->groups, reported->count, 0, &port);
+}
+
+/*
+ * Returns the next path whose state is still unknown, or NULL. Each call continues after the path
+ * that the previous one chose, so the attempts are finite.
+ */
+static const struct path *next_path(const struct map *map, struct task *task)
+{
+	const struct port_groups *reported = &task->buffer->reported;
 	const struct path *path;
 	unsigned int position = 0;
 
 	list_for_each(path, &map->paths, in_map) {
-		if (++position <= skipped || path->nexus->id == failed_session_id ||
-		    !path_allows(path, PATH_HOLDS_COMMAND | PATH_HOLD_UNRESPONSIVE))
+		if (++position <= task->rounds || path->nexus->id == task->command.session_id ||
+		    !path_allows(path, PATH_HOLDS_COMMAND | PATH_HOLD_UNRESPONSIVE) ||
+		    (reported->count > 0 && !is_omitted(path, reported)))
 			continue;
-		start_port_groups(map, path);
-		if (map->port_groups)
-			map->port_groups->rounds = position;
-		return;
+		task->rounds = position;
+		return path;
 	}
+	return NULL;
+}
+
+/* Continues the refresh on another path or finishes it, and frees @task. */
+static void continue_port_groups(struct map *map, struct task *task)
+{
+	const struct port_groups *reported = &task->buffer->reported;
+	const struct path *next = map->port_groups ? NULL : next_path(map, task);
+
+	if (next)
+		start_port_groups(map, next);
+	if (next && map->port_groups) {
+		map->port_groups->rounds = task->rounds;
+		map->port_groups->buffer->reported = *reported;
+	} else if (reported->count > 0) {
+		port_switch_on_groups(map, reported->groups, reported->count);
+	}
+	if (task->again)
+		task_port_groups(map);
+	task_free(task);
 }
 
 static void step_port_groups(struct task *task, const struct plane_result *result)
 {
-	struct scsi_port_group groups[GROUPS_MAX];
+	struct port_groups *reported = &task->buffer->reported;
+	struct scsi_port_group *groups = reported->groups + reported->count;
 	struct map *map = task->owner;
-	const uint32_t session_id = task->command.session_id;
-	const unsigned int skipped = task->rounds;
 	uint32_t transition_ms = 0;
 	int count = -EIO;
-	bool again;
 
 	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_CHECK_CONDITION) {
 		/* A unit attention requests another report. The retries provide it, and are finite. */
@@ -287,18 +318,13 @@ static void step_port_groups(struct task *task, const struct plane_result *resul
 	}
 	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)
 		count = scsi_rtpg_decode(task->buffer->data, result->transferred, groups,
-					 GROUPS_MAX, &transition_ms);
-	again = task->again;
+					 PORT_GROUPS_MAX - reported->count, &transition_ms);
 	map->port_groups = NULL;
-	task_free(task);
 	if (count > 0) {
+		reported->count += (size_t)count;
 		apply_port_groups(map, groups, (size_t)count, transition_ms);
-		port_switch_on_groups(map, groups, (size_t)count);
-	} else {
-		try_next_path(map, session_id, skipped);
 	}
-	if (again)
-		task_port_groups(map);
+	continue_port_groups(map, task);
 }
 
 static const struct task_ops port_groups_ops = {

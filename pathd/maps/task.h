@@ -8,6 +8,7 @@
 #include "maps.h"
 #include "pathd/dsm-barrier.h"
 #include "pathd/dsm-probe.h"
+#include "pathd/scsi-vpd.h"
 #include "util/timer.h"
 
 struct task;
@@ -48,11 +49,20 @@ struct probe_batch {
 	} batch_entries[PROBE_BATCH_MAX];
 };
 
+#define PORT_GROUPS_MAX 64 /* our limit */
+
+/** The target port groups that the paths of a map have reported so far in one refresh. */
+struct port_groups {
+	size_t count;
+	struct scsi_port_group groups[PORT_GROUPS_MAX];
+};
+
 /** A task's DSM state machine and data buffer. A path check needs it only if it sends a READ. */
 struct task_buffer {
 	union {
 		struct dsm_scan scan;
 		struct dsm_barrier barrier;
+		struct port_groups reported;
 		struct {
 			struct dsm_probe probe;
 			struct probe_batch probe_batch;
