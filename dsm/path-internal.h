@@ -44,7 +44,13 @@ void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_
 void path_fail_under_io(struct dsm_path *path, enum dsm_path_reason reason,
 			const struct dsm_path_event *event);
 /** Keep the path out of service, unless it is the last one and is due for a retry with I/O. */
-void path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *event);
+uint32_t path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *event);
+/**
+ * Fails the path after a check. A path that has already failed keeps its reason. Returns
+ * DSM_PATH_DO_LOG if the target's response explains that reason for the first time.
+ */
+uint32_t path_fail_check(struct dsm_path *path, enum dsm_path_reason reason,
+			 const struct dsm_path_event *event);
 /** Set the state of a verified, responding path from the ALUA state of its port group. */
 void path_apply_alua_state(struct dsm_path *path, uint64_t now_ms);
 /** Another controller owns the LUN: put the path in STANDBY until a read succeeds. */

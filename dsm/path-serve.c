@@ -4,6 +4,13 @@
 
 #include "path-internal.h"
 
+/* Returns whether @reason is a verdict on commands, which ->rule can describe further. */
+static bool is_verdict(enum dsm_path_reason reason)
+{
+	return reason == DSM_PATH_REASON_IO_FAILED || reason == DSM_PATH_REASON_STUCK ||
+	       reason == DSM_PATH_REASON_CHECK_FAILED || reason == DSM_PATH_REASON_TEST_FAILED;
+}
+
 void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
 		uint64_t now_ms)
 {
@@ -13,8 +20,7 @@ void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_
 	path->reason = reason;
 	if (reason != DSM_PATH_REASON_PROBE_FAILED && reason != DSM_PATH_REASON_LUN_GONE)
 		path->error = 0;
-	if (reason != DSM_PATH_REASON_IO_FAILED && reason != DSM_PATH_REASON_CHECK_FAILED &&
-	    reason != DSM_PATH_REASON_TEST_FAILED)
+	if (!is_verdict(reason))
 		path->rule = NULL;
 	if (state != DSM_PATH_USABLE && state != DSM_PATH_STANDBY && state != DSM_PATH_MARGINAL)
 		path_timer_clear(path, PATH_TIMER_VERIFY);
@@ -71,21 +77,34 @@ void path_fail_under_io(struct dsm_path *path, enum dsm_path_reason reason,
 	path->rule = event->rule;
 }
 
+uint32_t path_fail_check(struct dsm_path *path, enum dsm_path_reason reason,
+			 const struct dsm_path_event *event)
+{
+	const bool had_response = path->rule && path->rule->transport == DSM_TRANSPORT_DELIVERED;
+	const bool has_response = event->rule->transport == DSM_TRANSPORT_DELIVERED;
+	const bool stays = dsm_path_has_failed(path) && is_verdict(path->reason) &&
+			   is_verdict(reason);
+
+	path_fail(path, stays ? path->reason : reason, event->now_ms);
+	if (!stays || has_response || event->rule->transport == DSM_TRANSPORT_TIMEOUT)
+		path->rule = event->rule;
+	return stays && has_response && !had_response ? DSM_PATH_DO_LOG : 0;
+}
+
 /* The test can fail while other I/O works: LIO reports an unreadable block as NOT READY. */
-void path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *event)
+uint32_t path_on_failed_test(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const bool due = path->failure_count == 0 ||
 			 event->now_ms - path->failures_ms[path->failure_count - 1] >=
 				 DSM_FAILOVER_MS;
 
-	if (event->other_usable == 0 && due) {
-		path_set_marginal(path, DSM_PATH_REASON_TEST_FAILED, event->now_ms);
-		/* Without I/O, only another test shows that the path has recovered. */
-		path_timer_set(path, PATH_TIMER_VERIFY, event->now_ms + path->config->retry_max_ms);
-	} else {
-		path_fail(path, DSM_PATH_REASON_TEST_FAILED, event->now_ms);
-	}
+	if (event->other_usable > 0 || !due)
+		return path_fail_check(path, DSM_PATH_REASON_TEST_FAILED, event);
+	path_set_marginal(path, DSM_PATH_REASON_TEST_FAILED, event->now_ms);
+	/* Without I/O, only another test shows that the path has recovered. */
+	path_timer_set(path, PATH_TIMER_VERIFY, event->now_ms + path->config->retry_max_ms);
 	path->rule = event->rule;
+	return 0;
 }
 
 static void enable_path(struct dsm_path *path, uint64_t now_ms)
@@ -93,7 +112,9 @@ static void enable_path(struct dsm_path *path, uint64_t now_ms)
 	if (path->state == DSM_PATH_USABLE || path->state == DSM_PATH_MARGINAL)
 		return;
 	if (path->needs_test)
-		path_enter(path, DSM_PATH_VERIFYING, DSM_PATH_REASON_IO_FAILED, now_ms);
+		path_enter(path, DSM_PATH_VERIFYING,
+			   is_verdict(path->reason) ? path->reason : DSM_PATH_REASON_IO_FAILED,
+			   now_ms);
 	else if (path_flap_exceeded(path, now_ms))
 		path_set_marginal(path, DSM_PATH_REASON_FLAPPING, now_ms);
 	else

@@ -44,6 +44,12 @@ bool dsm_path_in_service(const struct dsm_path *path)
 	       (path->state == DSM_PATH_MARGINAL && path->last_resort);
 }
 
+bool dsm_path_has_failed(const struct dsm_path *path)
+{
+	return path->state == DSM_PATH_FAILED || path->state == DSM_PATH_VERIFYING ||
+	       (path->state == DSM_PATH_PROBING && path->reason == DSM_PATH_REASON_PROBE_FAILED);
+}
+
 bool dsm_path_probe_pending(const struct dsm_path *path)
 {
 	return path->probe_outstanding || (path->timers & PATH_TIMER_PROBE);
@@ -251,6 +257,7 @@ static uint32_t on_group_check(struct dsm_path *path, const struct dsm_rule *rul
 static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const struct dsm_rule *rule = event->rule;
+	uint32_t todo;
 
 	path->check_outstanding = false;
 	if (path->admin_failed || !path->verified)
@@ -266,8 +273,8 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 	}
 	if (event->test_failed && rule->action != DSM_ACTION_PG_REFRESH &&
 	    rule->action != DSM_ACTION_LUN_GONE) {
-		path_on_failed_test(path, event);
-		return on_flags(path, rule->events, event->now_ms);
+		todo = path_on_failed_test(path, event);
+		return todo | on_flags(path, rule->events, event->now_ms);
 	}
 	if ((rule->events & DSM_EVENT_ATTENTION) &&
 	    !path->needs_test) /* reported only once; the LUN is reachable */
@@ -282,12 +289,11 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 		}
 		return 0;
 	}
-	path_fail(path,
-		  rule->action == DSM_ACTION_LUN_GONE ? DSM_PATH_REASON_LUN_GONE
-						      : DSM_PATH_REASON_CHECK_FAILED,
-		  event->now_ms);
-	path->rule = rule;
-	return on_flags(path, rule->events, event->now_ms);
+	todo = path_fail_check(path,
+			       rule->action == DSM_ACTION_LUN_GONE ? DSM_PATH_REASON_LUN_GONE
+								   : DSM_PATH_REASON_CHECK_FAILED,
+			       event);
+	return todo | on_flags(path, rule->events, event->now_ms);
 }
 
 static uint32_t on_alua(struct dsm_path *path, const struct dsm_path_event *event)
@@ -332,8 +338,7 @@ static uint32_t on_other_paths_changed(struct dsm_path *path, const struct dsm_p
 	if (event->other_usable > 0)
 		return 0;
 	/* A stuck path may only be slow. It was failed in favour of a path that is now gone. */
-	if (path->reason == DSM_PATH_REASON_STUCK &&
-	    (path->state == DSM_PATH_FAILED || path->state == DSM_PATH_VERIFYING)) {
+	if (path->reason == DSM_PATH_REASON_STUCK && path->verified && dsm_path_has_failed(path)) {
 		path_set_marginal(path, DSM_PATH_REASON_STUCK, event->now_ms);
 		return request_check(path);
 	}

@@ -177,6 +177,9 @@ void dsm_path_retime(struct dsm_path *path, uint64_t now_ms);
 /** Whether @path may be in the published table: USABLE, STANDBY, or MARGINAL as last resort. */
 bool dsm_path_in_service(const struct dsm_path *path);
 
+/** Returns whether the path has failed and not recovered, even if it is being checked again. */
+bool dsm_path_has_failed(const struct dsm_path *path);
+
 /** Returns whether a probe is running or scheduled, so that ->lun may be about to change. */
 bool dsm_path_probe_pending(const struct dsm_path *path);
 

@@ -92,7 +92,7 @@ enum manager_path_state path_state(const struct path *path)
 		return holds & PATH_HOLD_MISMATCH ? MANAGER_PATH_FAILED : MANAGER_PATH_AWAITING_KEY;
 	if (path->dsm.state == DSM_PATH_USABLE && path_is_slow(path))
 		return MANAGER_PATH_MARGINAL;
-	return state_of(path->dsm.state);
+	return dsm_path_has_failed(&path->dsm) ? MANAGER_PATH_FAILED : state_of(path->dsm.state);
 }
 
 /* ---- executing the state machine's actions ---- */
