@@ -196,6 +196,7 @@ static bool is_about_nexus(const struct dsm_rule *rule)
 {
 	switch ((enum dsm_transport)rule->transport) {
 	case DSM_TRANSPORT_NO_CONNECTION:
+	case DSM_TRANSPORT_BLOCKED:
 	case DSM_TRANSPORT_LOGIN_REFUSED:
 	case DSM_TRANSPORT_TARGET_MOVED:
 	case DSM_TRANSPORT_LOST:

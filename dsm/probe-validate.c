@@ -43,6 +43,7 @@ static int transport_error(enum dsm_transport transport)
 		return -EREMOTEIO;
 	case DSM_TRANSPORT_DELIVERED:
 	case DSM_TRANSPORT_NO_CONNECTION:
+	case DSM_TRANSPORT_BLOCKED:
 	case DSM_TRANSPORT_LOGIN_REFUSED:
 	case DSM_TRANSPORT_TARGET_MOVED:
 	case DSM_TRANSPORT_LOST:

@@ -93,6 +93,8 @@ static const struct dsm_rule rules[] = {
 	  READ_BACK(EIO) },
 	{ "data corrupted in transit", TRANSPORT(DSM_TRANSPORT_CORRUPT, ANY),
 	  SAME(1, 0, RETRY_OTHER, EIO), .events = PATH_ERROR },
+	{ "an earlier command is still outstanding", TRANSPORT(DSM_TRANSPORT_BLOCKED, ANY),
+	  FAIL_PATH(EIO) },
 	{ "initiator out of memory", TRANSPORT(DSM_TRANSPORT_NO_MEMORY, ANY), BUSY },
 
 	/* Status. */

@@ -22,6 +22,7 @@ static enum result classify(const struct dsm_caller *caller, const struct dsm_ou
 	const struct scsi_sense *sense = &outcome->sense;
 
 	if (outcome->transport == DSM_TRANSPORT_NO_CONNECTION ||
+	    outcome->transport == DSM_TRANSPORT_BLOCKED ||
 	    outcome->transport == DSM_TRANSPORT_NO_MEMORY)
 		return RESULT_NOT_EXECUTED;
 	if (outcome->transport != DSM_TRANSPORT_DELIVERED)

@@ -40,6 +40,7 @@ static enum reservation_status read_outcome(const struct dsm_outcome *outcome)
 	case DSM_TRANSPORT_DELIVERED:
 		break;
 	case DSM_TRANSPORT_NO_CONNECTION:
+	case DSM_TRANSPORT_BLOCKED:
 	case DSM_TRANSPORT_LOGIN_REFUSED:
 	case DSM_TRANSPORT_TARGET_MOVED:
 	case DSM_TRANSPORT_NO_MEMORY:

@@ -45,6 +45,7 @@ enum dsm_transport {
 	DSM_TRANSPORT_PATH_FAILED,   /* a lower layer failed the path, without details */
 	DSM_TRANSPORT_CORRUPT,       /* data digest error or short transfer */
 	DSM_TRANSPORT_NO_MEMORY,     /* local resource shortage, not a path error */
+	DSM_TRANSPORT_BLOCKED,       /* never sent: an earlier command is still outstanding */
 };
 
 struct dsm_outcome {

@@ -224,6 +224,7 @@ enum plane_outcome {
 	PLANE_OUTCOME_LOST,     /* the connection failed first: it may have been executed */
 	PLANE_OUTCOME_TIMEOUT,  /* aborted after timeout_ms: it may have been executed */
 	PLANE_OUTCOME_DIGEST,   /* the received data had a digest error */
+	PLANE_OUTCOME_BLOCKED,  /* never sent: the kernel still has a command that has timed out */
 };
 
 struct plane_result {

@@ -48,9 +48,12 @@ static struct opcode opcode_of(const struct plane_command *command)
 static void format_result(const struct plane_result *result, char *text, size_t size)
 {
 	static const char *const outcomes[] = {
-		[PLANE_OUTCOME_RESPONSE] = "GOOD",        [PLANE_OUTCOME_NOT_SENT] = "not sent",
-		[PLANE_OUTCOME_LOST] = "transport error", [PLANE_OUTCOME_TIMEOUT] = "timeout",
+		[PLANE_OUTCOME_RESPONSE] = "GOOD",
+		[PLANE_OUTCOME_NOT_SENT] = "not sent",
+		[PLANE_OUTCOME_LOST] = "transport error",
+		[PLANE_OUTCOME_TIMEOUT] = "timeout",
 		[PLANE_OUTCOME_DIGEST] = "digest error",
+		[PLANE_OUTCOME_BLOCKED] = "not sent: an earlier command is still outstanding",
 	};
 	struct scsi_sense sense;
 	char sense_text[120] = "none";

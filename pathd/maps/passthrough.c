@@ -106,6 +106,9 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 				"was lost");
 	else if (result->outcome == PLANE_OUTCOME_NOT_SENT)
 		fault_set(&fault, -ENOTCONN, "the path was lost before the command was sent");
+	else if (result->outcome == PLANE_OUTCOME_BLOCKED)
+		fault_set(&fault, -ENOTCONN,
+			  "the command was not sent: an earlier command is still outstanding");
 	else if (result->outcome != PLANE_OUTCOME_RESPONSE)
 		fault_set(&fault, -ENODATA,
 			  "no response: the command may or may not have been executed");

@@ -146,7 +146,7 @@ void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups
 static enum dsm_switch_result classify_result(const struct plane_result *result,
 					      const struct dsm_outcome *outcome)
 {
-	if (result->outcome == PLANE_OUTCOME_NOT_SENT)
+	if (result->outcome == PLANE_OUTCOME_NOT_SENT || result->outcome == PLANE_OUTCOME_BLOCKED)
 		return DSM_SWITCH_RESULT_REFUSED;
 	if (result->outcome != PLANE_OUTCOME_RESPONSE)
 		return DSM_SWITCH_RESULT_UNKNOWN;

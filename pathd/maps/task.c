@@ -164,6 +164,7 @@ void task_read_outcome(const struct plane_result *result, struct dsm_outcome *ou
 		[PLANE_OUTCOME_LOST] = DSM_TRANSPORT_LOST,
 		[PLANE_OUTCOME_TIMEOUT] = DSM_TRANSPORT_TIMEOUT,
 		[PLANE_OUTCOME_DIGEST] = DSM_TRANSPORT_CORRUPT,
+		[PLANE_OUTCOME_BLOCKED] = DSM_TRANSPORT_BLOCKED,
 	};
 
 	memset(outcome, 0, sizeof(*outcome));

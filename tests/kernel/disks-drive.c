@@ -152,8 +152,8 @@ static void finish_run(struct run *run)
 
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
-	static const char *const outcomes[] = { "completed", "not-sent", "lost", "timeout",
-						"digest" };
+	static const char *const outcomes[] = { "completed", "not-sent", "lost",
+						"timeout",   "digest",   "blocked" };
 	struct request *request = container_of(command, struct request, command);
 	struct run *run = request->run;
 

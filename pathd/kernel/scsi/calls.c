@@ -83,8 +83,11 @@ void disk_calls_complete_refused(struct disks *disks)
 	 */
 	list_init(&refused);
 	list_splice(&refused, &disks->refused);
-	while (!list_empty(&refused))
-		disk_call_end(list_first(&refused, struct disk_call, node), PLANE_OUTCOME_NOT_SENT);
+	while (!list_empty(&refused)) {
+		struct disk_call *call = list_first(&refused, struct disk_call, node);
+
+		disk_call_end(call, call->blocked ? PLANE_OUTCOME_BLOCKED : PLANE_OUTCOME_NOT_SENT);
+	}
 }
 
 void disk_calls_complete_nomem(struct disks *disks)

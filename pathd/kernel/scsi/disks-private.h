@@ -139,6 +139,7 @@ struct disk_call {
 	struct disk_port port;
 	struct sg_io_hdr header;
 	uint8_t sense[SG_SENSE_MAX];
+	bool blocked;       /* if it is refused, the outcome is BLOCKED */
 	bool is_read_retry; /* repeats a read that failed on the block device */
 	uint32_t report_id; /* ID of a REPORT LUNS (see sdev->rejected_report_id), else 0 */
 	uint32_t took_us;   /* response time, if the worker has read the response; otherwise 0 */

@@ -290,6 +290,7 @@ void test_read_send(struct disks *disks, struct sdev *sdev, struct disk_call *ca
 							   : new_test_read(disks, sdev, call);
 
 	if (!test_read) {
+		call->blocked = sdev->test_read_busy && sdev->disk.state == DISK_RUNNING;
 		disk_call_refuse(call);
 		return;
 	}

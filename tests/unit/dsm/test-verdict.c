@@ -92,6 +92,7 @@ static const struct row rows[] = {
 	{ "path failed by the kernel", TRANSPORT(W, PATH_FAILED), FAIL_PATH(EIO), 0 },
 	{ "corrupted data, state-changing: read back", TRANSPORT(S, CORRUPT), READ_BACK(EIO), 0 },
 	{ "corrupted data", TRANSPORT(R, CORRUPT), SAME(1, 0, RETRY_OTHER, EIO), PATH_ERROR },
+	{ "blocked, state-changing: not sent", TRANSPORT(S, BLOCKED), FAIL_PATH(EIO), 0 },
 	{ "local out of memory is not a path failure", TRANSPORT(R, NO_MEMORY), BUSY, 0 },
 
 	/* SCSI status. */
