@@ -174,34 +174,6 @@ void task_read_outcome(const struct plane_result *result, struct dsm_outcome *ou
 	scsi_sense_decode(result->sense, result->sense_length, &outcome->sense);
 }
 
-void task_send_transfer_test(struct task *task, const struct path *path)
-{
-	const struct dsm_lun *lun = &path->dsm.lun;
-	const uint32_t block_bytes = MIN_OF(lun->geometry.block_bytes,
-					    (uint32_t)TRANSFER_BUFFER_BYTES);
-	const enum ping_data ping_data = path->nexus->transfer.ping_data;
-	uint32_t blocks = (TRANSFER_BYTES + block_bytes - 1) / block_bytes;
-	uint8_t cdb[SCSI_CDB_SIZE];
-
-	blocks = (uint32_t)MIN_OF((uint64_t)blocks, lun->geometry.capacity_blocks);
-	if (lun->limits.max_transfer_blocks > 0)
-		blocks = MIN_OF(blocks, lun->limits.max_transfer_blocks);
-	task->command.ping_data = ping_data == PING_DATA_ON || ping_data == PING_DATA_RETRIED;
-	/* A slow disk gets as much time as it would for other I/O. */
-	task_execute(task, path->lun, cdb, (uint8_t)scsi_cdb_read_16(cdb, 0, blocks, false),
-		     blocks * block_bytes,
-		     task->manager->setup.config->session.timers.command_timeout_ms);
-}
-
-void task_read_transfer_outcome(const struct task *task, const struct plane_result *result,
-				struct dsm_outcome *outcome)
-{
-	task_read_outcome(result, outcome);
-	if (outcome->transport == DSM_TRANSPORT_DELIVERED && result->status == SCSI_GOOD &&
-	    result->transferred < task->command.data_length)
-		outcome->transport = DSM_TRANSPORT_CORRUPT;
-}
-
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct task *task = owner;

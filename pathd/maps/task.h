@@ -94,6 +94,7 @@ struct task {
 	struct check_commands *check_commands; /* for a check: its commands */
 	struct list in_check_queue; /* for a check: in a check_queue of its nexus, or unlinked */
 	struct plane_command command;
+	uint64_t sent_us; /* for a test read */
 	struct task_buffer *buffer;
 	uint64_t *luns; /* for a scan: the LUNs that it finds */
 };
@@ -120,18 +121,6 @@ void task_execute_command(struct task *task);
 void task_fill_reservation(struct task *task, uint64_t lun,
 			   const struct dsm_reservation_command *from);
 void task_read_outcome(const struct plane_result *result, struct dsm_outcome *outcome);
-
-#define TRANSFER_BYTES 16384u       /* more than a jumbo frame */
-#define TRANSFER_BUFFER_BYTES 65536 /* the largest block */
-
-/**
- * Sends a transfer test on @path, whose size must be known: a large read, preceded by as much data
- * in NOP-Outs if possible. The task's buffer must have TRANSFER_BUFFER_BYTES of data.
- */
-void task_send_transfer_test(struct task *task, const struct path *path);
-/** Like task_read_outcome(), for a read. A short transfer counts as corrupt. */
-void task_read_transfer_outcome(const struct task *task, const struct plane_result *result,
-				struct dsm_outcome *outcome);
 
 /** Schedules task_ops.tick for @at_ms. Returns false if the timer cannot be allocated. */
 bool task_sleep_until(struct task *task, uint64_t at_ms);

@@ -12,9 +12,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "pathd/scsi-cdb.h"
 
-#include "maps/luns/luns.h"
 #include "maps/task.h"
 #include "health.h"
 
@@ -47,10 +45,9 @@ struct slow_monitor {
 	size_t test_count;
 };
 
-struct test_read {
-	struct plane_command command;
+struct timed_read {
+	struct slow_test *test;
 	uint32_t path_id;
-	uint32_t nexus_number;
 	uint64_t took_us; /* or DSM_SLOW_READ_FAILED */
 };
 
@@ -62,7 +59,7 @@ struct slow_test {
 	uint32_t rounds;
 	sd_event_source *timer; /* starts the next round */
 	uint64_t sent_us;
-	struct test_read *reads; /* of the current round, followed by their buffers; or NULL */
+	struct timed_read reads[POLICY_PATHS_MAX]; /* of the current round */
 	size_t count;
 	size_t outstanding;
 };
@@ -105,7 +102,6 @@ static void free_test(struct slow_test *test)
 	test->monitor->test_count--;
 	list_remove(&test->node);
 	sd_event_source_disable_unref(test->timer);
-	free(test->reads);
 	free(test);
 }
 
@@ -151,84 +147,55 @@ static void finish_round(struct slow_test *test)
 
 	if (map)
 		apply_round(test, map);
-	free(take(test->reads));
 	if (map && needs_test(map))
 		schedule_round(test, map, loop_now_us(manager->setup.event) - test->sent_us);
 	else
 		free_test(test);
 }
 
-/* The target reports a unit attention only once, so it must not get lost in a test read. */
-static void forward_attention(struct slow_test *test, const struct test_read *read,
-			      const struct dsm_outcome *outcome)
+static void on_read(struct task *task, const struct plane_result *result)
 {
-	const struct map *map = map_by_id(test->monitor->manager, test->map_id);
-	struct path *path = map ? map_path(map, read->path_id) : NULL;
-	const struct dsm_rule *rule = dsm_classify(outcome);
+	struct timed_read *read = task->owner;
 
-	if (path && (rule->events & (DSM_EVENT_ATTENTION | DSM_EVENT_HEALTH)))
-		path_on_rule(path, read->nexus_number, rule, false);
+	if (path_test_read_finish(task, result, DSM_COMMAND_READ)->action == DSM_ACTION_OK)
+		read->took_us = loop_now_us(task->manager->setup.event) - task->sent_us;
+	task_free(task);
+	if (--read->test->outstanding == 0)
+		finish_round(read->test);
 }
 
-static void on_read(struct plane_command *command, const struct plane_result *result)
+static const struct task_ops read_ops = {
+	.purpose = "latency test",
+	.data_bytes = TRANSFER_BUFFER_BYTES,
+	.step = on_read,
+};
+
+static void send_read(struct slow_test *test, struct timed_read *read, const struct path *path)
 {
-	struct test_read *read = container_of(command, struct test_read, command);
-	struct slow_test *test = command->owner;
-	struct dsm_outcome outcome;
+	struct task *task = task_new(path->nexus, &read_ops);
 
-	task_read_outcome(result, &outcome);
-	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)
-		read->took_us = loop_now_us(test->monitor->manager->setup.event) - test->sent_us;
-	else
-		forward_attention(test, read, &outcome);
-	if (--test->outstanding == 0)
-		finish_round(test);
-}
-
-static void send_read(struct slow_test *test, struct test_read *read, const struct path *path,
-		      void *buffer)
-{
-	struct manager *manager = test->monitor->manager;
-
-	*read = (struct test_read){
-		.path_id = path->id,
-		.nexus_number = path->nexus->number,
-		.took_us = DSM_SLOW_READ_FAILED,
-		.command = {
-			.session_id = path->nexus->id,
-			.lun = path->lun,
-			.through_sg = true,
-			.data = buffer,
-			.data_length = path->map->lun.geometry.block_bytes,
-			.timeout_ms = manager->setup.config->session.timers.command_timeout_ms,
-			.done = on_read,
-			.owner = test,
-		},
-	};
-	read->command.cdb_length = (uint8_t)scsi_cdb_read_16(read->command.cdb, 0, 1, false);
-	lun_send_command(manager, &read->command, "latency test");
+	*read = (struct timed_read){ test, path->id, DSM_SLOW_READ_FAILED };
+	if (!task)
+		return;
+	task->owner = read;
+	test->outstanding++;
+	path_test_read(task, path, TEST_READ_BLOCK);
 }
 
 /* The order rotates, because a LUN that executes one command at a time is slowest for the last. */
 static bool start_round(struct slow_test *test, const struct map *map)
 {
-	const size_t block_bytes = map->lun.geometry.block_bytes;
 	struct path *peers[POLICY_PATHS_MAX];
 	const size_t count = list_peers(map, peers);
-	uint8_t *buffers;
 
 	test->rounds++;
-	test->reads = count > 1 ? malloc(count * (sizeof(*test->reads) + block_bytes)) : NULL;
-	if (!test->reads)
+	if (count < 2)
 		return false;
-	buffers = (uint8_t *)(test->reads + count);
 	test->count = count;
-	test->outstanding = count;
 	test->sent_us = loop_now_us(map->manager->setup.event);
 	for (size_t i = 0; i < count; i++)
-		send_read(test, &test->reads[i], peers[(i + test->rounds) % count],
-			  buffers + i * block_bytes);
-	return true;
+		send_read(test, &test->reads[i], peers[(i + test->rounds) % count]);
+	return test->outstanding > 0;
 }
 
 static int on_round_timer(sd_event_source *source, uint64_t usec, void *owner)

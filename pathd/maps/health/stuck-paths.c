@@ -75,12 +75,9 @@ static void on_overtaken(struct path *path, const struct path *working)
 static void on_read(struct task *task, const struct plane_result *result)
 {
 	struct path *path = task->path;
-	const struct dsm_rule *rule;
-	struct dsm_outcome outcome;
+	const struct dsm_rule *rule = path_test_read_finish(task, result, DSM_COMMAND_PROBE);
 	struct path *other, *after;
 
-	task_read_outcome(result, &outcome);
-	rule = dsm_classify(&outcome);
 	task_free(take(path->latency.progress.read));
 	if (rule->action == DSM_ACTION_OK) {
 		path->latency.progress.waiting_ms = 0;
@@ -100,17 +97,13 @@ static const struct task_ops read_ops = {
 static void send_read(struct path *path, uint64_t now_ms)
 {
 	struct task *task = task_new(path->nexus, &read_ops);
-	uint8_t cdb[SCSI_CDB_SIZE];
-	const unsigned int length = scsi_cdb_read_16(cdb, 0, 1, false);
 
 	if (!task)
 		return;
 	task->path = path;
-	task->command.through_sg = true;
 	path->latency.progress.read = task;
 	path->latency.progress.sent_ms = now_ms;
-	task_execute(task, path->lun, cdb, (uint8_t)length, path->map->lun.geometry.block_bytes,
-		     task_timeout_ms(task));
+	path_test_read(task, path, TEST_READ_BLOCK);
 }
 
 static bool has_overdue_read(const struct map *map, uint64_t now_ms)

@@ -420,10 +420,6 @@ static bool must_defer_test(const struct path *path)
 
 static void send_read(struct task *task)
 {
-	const struct dsm_geometry *geometry = &task->path->dsm.lun.geometry;
-	uint8_t cdb[SCSI_CDB_SIZE];
-	const unsigned int length = scsi_cdb_read_16(cdb, 0, 1, false);
-
 	if (must_defer_test(task->path) &&
 	    task_sleep_until(task, manager_now_ms(task->manager) + DEFER_MS))
 		return;
@@ -436,22 +432,17 @@ static void send_read(struct task *task)
 		evaluate_check(task, NULL);
 		return;
 	}
-	if (task->check_commands->is_test) {
-		task_send_transfer_test(task, task->path);
-		return;
-	}
-	task->command.ping_data = false;
-	task_execute(task, task->path->lun, cdb, (uint8_t)length, geometry->block_bytes,
-		     task_timeout_ms(task));
+	path_test_read(task, task->path,
+		       task->check_commands->is_test ? TEST_READ_RECOVERY : TEST_READ_BLOCK);
 }
 
 /*
  * Returns whether the result is a response of the LUN itself, which does not count as a path
  * failure.
  */
-static bool is_lun_response(const struct dsm_outcome *outcome, const struct dsm_rule *rule)
+static bool is_lun_response(const struct dsm_rule *rule)
 {
-	if (outcome->transport != DSM_TRANSPORT_DELIVERED || (rule->events & DSM_EVENT_ATTENTION))
+	if (rule->transport != DSM_TRANSPORT_DELIVERED || (rule->events & DSM_EVENT_ATTENTION))
 		return false;
 	return rule->action == DSM_ACTION_CALLER || rule->action == DSM_ACTION_RETRY_SAME ||
 	       rule->action == DSM_ACTION_RETRY_OTHER;
@@ -468,15 +459,12 @@ static void on_test(struct task *task, const struct dsm_rule *rule)
 
 static void on_read(struct task *task, const struct plane_result *result)
 {
-	const struct dsm_rule *rule;
-	struct dsm_outcome outcome;
+	const struct dsm_rule *rule = path_test_read_finish(task, result, DSM_COMMAND_PROBE);
 
-	task_read_transfer_outcome(task, result, &outcome);
-	rule = dsm_classify(&outcome);
 	if (task->check_commands->is_test)
 		on_test(task, rule);
 	else
-		evaluate_check(task, is_lun_response(&outcome, rule) ? NULL : rule);
+		evaluate_check(task, is_lun_response(rule) ? NULL : rule);
 }
 
 /* A status such as BUSY or TASK SET FULL neither confirms nor contradicts the WWID. */

@@ -71,7 +71,7 @@ static void send_read(struct task *task)
 		dsm_attempts_restart(&task->attempts);
 	transfer->path_id = path->id;
 	transfer->unanswered = true;
-	task_send_transfer_test(task, path);
+	path_test_read(task, path, TEST_READ_LOGIN);
 }
 
 static void send_at(struct task *task, uint64_t at_ms)
@@ -101,15 +101,10 @@ static void on_result(struct task *task, const struct plane_result *result)
 	};
 	struct nexus *nexus = task->nexus;
 	struct path *path = path_at(nexus, task->command.lun);
-	const struct dsm_rule *rule;
-	struct dsm_outcome outcome;
-	struct dsm_step step;
+	const struct dsm_rule *rule = path_test_read_finish(task, result, DSM_COMMAND_READ);
+	const struct dsm_step step = dsm_decide(rule, DSM_COMMAND_READ, &task->attempts, &context);
 	bool fails_path;
 
-	task_read_transfer_outcome(task, result, &outcome);
-	outcome.command = DSM_COMMAND_READ;
-	rule = dsm_classify(&outcome);
-	step = dsm_decide(rule, DSM_COMMAND_READ, &task->attempts, &context);
 	nexus->transfer.unanswered = result->outcome == PLANE_OUTCOME_LOST ||
 				     result->outcome == PLANE_OUTCOME_TIMEOUT;
 	fails_path = path && step.kind == DSM_STEP_FAIL_PATH &&
@@ -160,7 +155,6 @@ static void start(struct nexus *nexus)
 		set_state(nexus, TRANSFER_UNPROVEN);
 		return;
 	}
-	transfer->task->command.through_sg = true;
 	/* The disk may be slow. */
 	transfer->task->command.interrupted = transfer_test_has_timed_out(nexus);
 	if (transfer->state == TRANSFER_PENDING &&
