@@ -7,6 +7,7 @@ dsm_sources = files(
   'decide.c',
   'drain.c',
   'group.c',
+  'health.c',
   'identity-compare.c',
   'identity.c',
   'lun.c',

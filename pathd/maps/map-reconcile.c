@@ -145,20 +145,17 @@ void map_on_no_path_expired(struct map *map)
  */
 static void notify_dependent_paths(struct map *map)
 {
+	struct dsm_path_event event = { .kind = DSM_PATH_OTHER_PATHS_CHANGED };
 	struct path *path;
-	struct path *after;
 
-	list_for_each_safe(path, after, &map->paths, in_map) {
-		struct dsm_path_event event = {
-			.kind = DSM_PATH_OTHER_PATHS_CHANGED,
-			.nexus = path->nexus->number,
-		};
-
-		if (path->dsm.state == DSM_PATH_MARGINAL ||
-		    path->dsm.reason == DSM_PATH_REASON_STUCK ||
+	/* A marginal path works, so it must be enabled before a stuck path finds no other one. */
+	list_for_each(path, &map->paths, in_map)
+		if (path->dsm.state == DSM_PATH_MARGINAL)
+			path_event(path, &event);
+	list_for_each(path, &map->paths, in_map)
+		if (path->dsm.reason == DSM_PATH_REASON_STUCK ||
 		    path->dsm.state == DSM_PATH_STANDBY || path->dsm.not_owner)
 			path_event(path, &event);
-	}
 }
 
 void map_refresh(struct map *map)

@@ -169,8 +169,8 @@ void map_remove_path(struct path *path)
 	path->map = NULL;
 	path->attributes.mismatch = PATH_MISMATCH_NONE;
 	condition_clear(&path->origin, CONDITION_PATH_MISMATCH);
-	if (path->latency.progress.read)
-		task_orphan(take(path->latency.progress.read));
+	if (path->latency.stall_read)
+		task_orphan(take(path->latency.stall_read));
 	slow_path_remove(path);
 	map->members.count--;
 	map->in_service -= dsm_path_in_service(&path->dsm);

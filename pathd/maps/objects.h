@@ -260,22 +260,14 @@ struct path_attributes {
 	uint64_t read_ms;   /* when its size and write protection were last probed or polled */
 };
 
-/** The test reads of a path while its map is stalled. See stuck-paths.c. */
-struct path_progress {
-	struct task *read;     /* the outstanding test read, or NULL */
-	uint64_t sent_ms;      /* of the last one */
-	uint64_t waiting_ms;   /* nothing has completed since this time; 0: no test read waits */
-	uint64_t transferred;  /* the bytes that the path had read and written at ->waiting_ms */
-	uint64_t overtaken_ms; /* when a later test read on another path completed; 0: none has */
-};
-
 /** Measurements of a path. Except for ->check, only the files in health/ change them. */
 struct path_latency {
 	struct latency check; /* of the TEST UNIT READY commands of its checks */
 	struct dsm_slow slow;
-	struct path_progress progress;
-	bool is_peer;           /* usable, and planned for the active group with other paths */
-	uint64_t busy_until_ms; /* until then, it counts as having I/O */
+	struct dsm_health health;
+	struct task *stall_read; /* the outstanding read of DSM_HEALTH_READ, or NULL */
+	bool is_peer;            /* usable, and planned for the active group with other paths */
+	uint64_t busy_until_ms;  /* until then, it counts as having I/O */
 };
 
 /** Whether a path is in a map. Only map-assign.c changes it. The last event has the reason. */

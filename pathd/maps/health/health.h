@@ -21,7 +21,7 @@ enum test_read {
  */
 void path_test_read(struct task *task, const struct path *path, enum test_read kind);
 
-/** Classifies the result of a test read as @command. A short transfer counts as corrupt. */
+/** Classifies the result as @command, and records it in the path. A short transfer is corrupt. */
 const struct dsm_rule *path_test_read_finish(const struct task *task,
 					     const struct plane_result *result,
 					     enum dsm_command_class command);
@@ -88,6 +88,11 @@ void slow_monitor_free(struct manager *manager);
 /* stuck-paths.c */
 /** Tests the paths of @map while @report shows a stall, and fails those that complete nothing. */
 void stuck_paths_on_report(struct map *map, const struct plane_io_report *report);
+/** Call if the read of a check has got an error that would fail the path under I/O. */
+void stuck_paths_on_rejected_read(struct path *path, const struct dsm_rule *rule);
+/** Returns the verdict on a check that is late or has timed out. The caller executes it. */
+enum dsm_health_verdict stuck_paths_on_check(struct path *path, enum dsm_health_event_kind kind,
+					     bool other_lun_responded);
 
 /* stall.c */
 

@@ -21,7 +21,7 @@
 
 #define SERIAL_BYTES 252
 #define LATE_US 1000000 /* our limit: a slower response means that the target is overloaded */
-#define DEFER_MS 1000   /* the check is repeated after this time while its test is deferred */
+#define DEFER_MS 1000   /* the check is repeated after this time while it is deferred or blocked */
 #define ROUNDS_MAX 8    /* our limit: repetitions of a check due to further LUN changes */
 
 struct check_command {
@@ -40,8 +40,8 @@ struct check_commands {
 	bool reads_wwid;
 	bool is_test; /* the read is a transfer test */
 	uint64_t sent_us;
-	uint64_t responses; /* of the nexus's checks, when the commands were sent */
-	uint64_t ios;       /* count_completed_ios() when the check was last late */
+	uint64_t responses;        /* of the nexus's checks, when the commands were sent */
+	uint64_t blocked_until_ms; /* see waits_for_earlier_command(); 0: it does not wait */
 	uint8_t data_83[DSM_PROBE_PAGE_83_MAX];
 	uint8_t data_80[SERIAL_BYTES];
 };
@@ -129,20 +129,6 @@ static bool needs_revalidation(const struct task *task)
 	return task->path->revalidation_seq < task->revalidation_seq;
 }
 
-static uint64_t count_completed_ios(const struct path *path)
-{
-	const struct manager *manager = path->nexus->manager;
-	const struct plane_ops *ops = manager->setup.plane_ops;
-	struct plane_path_stats stats = { 0 };
-
-	if (!path->map || !path->map->published)
-		return 0;
-	if (ops->host)
-		ops->host->read_counters(manager->plane, path->map->id);
-	ops->path_stats(manager->plane, path->map->id, path->id, &stats);
-	return stats.reads + stats.writes;
-}
-
 static bool checks_with_read(const struct map *map)
 {
 	if (map->config->verify_with != CONFIG_VERIFY_AUTO)
@@ -205,7 +191,8 @@ static void send_commands(struct task *task)
 		prepare_commands(task);
 	task->busy = true;
 	check_commands->outstanding = count_due(check_commands);
-	check_commands->responses = task->nexus->checks.responses;
+	if (check_commands->blocked_until_ms == 0)
+		check_commands->responses = task->nexus->checks.responses;
 	check_commands->sent_us = loop_now_us(task->manager->setup.event);
 	task_sleep_until(task, (check_commands->sent_us + LATE_US) / 1000);
 	submit(task, &check_commands->ready, count_due(check_commands) > 1);
@@ -301,20 +288,39 @@ static void release_slot(const struct task *task)
 /* ---- evaluating the responses ---- */
 
 /*
- * An overloaded target lets newer commands overtake a check. That is no reason to fail a path: if its
- * LUN really hangs, its I/O times out as well.
+ * The kernel aborts a command long after its timeout, and further commands are refused until then.
+ * Retry them for as long as a response may take, so that both data planes reach the same verdict.
  */
-static bool was_overtaken(const struct task *task, const struct dsm_rule *rule)
+static bool waits_for_earlier_command(struct task *task)
+{
+	const uint64_t now_ms = manager_now_ms(task->manager);
+	uint64_t *until_ms = &task->check_commands->blocked_until_ms;
+
+	if (*until_ms == 0) {
+		*until_ms = now_ms + task_timeout_ms(task);
+		stuck_paths_on_check(task->path, DSM_HEALTH_CHECK_LATE, false);
+	}
+	return now_ms < *until_ms && task_sleep_until(task, now_ms + DEFER_MS);
+}
+
+/* Returns true if the check has got no response, and is sent again. */
+static bool repeat_if_late(struct task *task, const struct dsm_rule *rule)
 {
 	struct check_commands *check_commands = task->check_commands;
-	const uint64_t ios = check_commands->ios;
+	const bool other_lun_responded = task->nexus->checks.responses != check_commands->responses;
 
-	if (!rule || rule->transport != DSM_TRANSPORT_TIMEOUT || !any_lost(check_commands) ||
-	    !dsm_path_in_service(&task->path->dsm) || needs_revalidation(task))
+	if (!rule || !any_lost(check_commands) || !dsm_path_in_service(&task->path->dsm) ||
+	    needs_revalidation(task) ||
+	    (rule->transport != DSM_TRANSPORT_TIMEOUT && rule->transport != DSM_TRANSPORT_BLOCKED))
 		return false;
-	check_commands->ios = count_completed_ios(task->path);
-	return check_commands->ios != ios ||
-	       task->nexus->checks.responses != check_commands->responses;
+	if (rule->transport == DSM_TRANSPORT_BLOCKED && waits_for_earlier_command(task))
+		return true;
+	check_commands->blocked_until_ms = 0;
+	if (stuck_paths_on_check(task->path, DSM_HEALTH_CHECK_TIMEOUT, other_lun_responded) !=
+	    DSM_HEALTH_REPEAT)
+		return false;
+	enqueue_check(task);
+	return true;
 }
 
 static void finish_check(struct task *task, const struct dsm_rule *rule, enum check_finding finding)
@@ -322,10 +328,9 @@ static void finish_check(struct task *task, const struct dsm_rule *rule, enum ch
 	struct path *path = task->path;
 	const uint32_t nexus_number = task->number;
 
-	if (was_overtaken(task, rule)) {
-		enqueue_check(task);
+	if (repeat_if_late(task, rule))
 		return;
-	}
+	dsm_health_end_check(&path->latency.health);
 	path->check = NULL;
 	task_free(task);
 	path_on_check(path, nexus_number, rule, finding);
@@ -424,7 +429,6 @@ static void send_read(struct task *task)
 	    task_sleep_until(task, manager_now_ms(task->manager) + DEFER_MS))
 		return;
 	task->check_commands->is_test = task->path->dsm.needs_test;
-	task->command.through_sg = !task->path->dsm.needs_test;
 	free(task->buffer);
 	task->buffer = task_buffer_new(task->check_commands->is_test ? TRANSFER_BUFFER_BYTES
 								     : DSM_PROBE_DATA_MAX);
@@ -437,8 +441,8 @@ static void send_read(struct task *task)
 }
 
 /*
- * Returns whether the result is a response of the LUN itself, which does not count as a path
- * failure.
+ * Returns whether the result is a response of the LUN itself, which does not fail the
+ * check.
  */
 static bool is_lun_response(const struct dsm_rule *rule)
 {
@@ -461,10 +465,13 @@ static void on_read(struct task *task, const struct plane_result *result)
 {
 	const struct dsm_rule *rule = path_test_read_finish(task, result, DSM_COMMAND_PROBE);
 
-	if (task->check_commands->is_test)
+	if (task->check_commands->is_test) {
 		on_test(task, rule);
-	else
-		evaluate_check(task, is_lun_response(rule) ? NULL : rule);
+		return;
+	}
+	if (is_lun_response(rule) && rule->then == DSM_ACTION_FAIL_PATH)
+		stuck_paths_on_rejected_read(task->path, rule);
+	evaluate_check(task, is_lun_response(rule) ? NULL : rule);
 }
 
 /* A status such as BUSY or TASK SET FULL neither confirms nor contradicts the WWID. */
@@ -526,7 +533,7 @@ static void on_timer(struct task *task)
 	if (!task->busy)
 		enqueue_check(task);
 	else if (!task->orphan)
-		task->check_commands->ios = count_completed_ios(task->path);
+		stuck_paths_on_check(task->path, DSM_HEALTH_CHECK_LATE, false);
 }
 
 static const struct task_ops check_ops = {

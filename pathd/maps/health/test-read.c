@@ -34,6 +34,8 @@ const struct dsm_rule *path_test_read_finish(const struct task *task,
 					     const struct plane_result *result,
 					     enum dsm_command_class command)
 {
+	struct path *path = task_find_path(task);
+	const struct dsm_rule *rule;
 	struct dsm_outcome outcome;
 
 	task_read_outcome(result, &outcome);
@@ -41,5 +43,8 @@ const struct dsm_rule *path_test_read_finish(const struct task *task,
 	if (outcome.transport == DSM_TRANSPORT_DELIVERED && result->status == SCSI_GOOD &&
 	    result->transferred < task->command.data_length)
 		outcome.transport = DSM_TRANSPORT_CORRUPT;
-	return dsm_classify(&outcome);
+	rule = dsm_classify(&outcome);
+	if (path && rule->action == DSM_ACTION_OK)
+		dsm_health_on_good_read(&path->latency.health, task->sent_us / 1000);
+	return rule;
 }

@@ -5,6 +5,7 @@ foreach name : [
   'decide',
   'drain',
   'group',
+  'health',
   'identity',
   'path',
   'probe',

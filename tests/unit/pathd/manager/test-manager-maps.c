@@ -267,6 +267,7 @@ static void check_timeout_fails_no_path_that_completes_io(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture->path_reads = 1;
+	fixture->path_read_bytes = 512;
 	fixture->commands = 0;
 	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
 		fixture->sessions[id].deaf = true;
