@@ -38,6 +38,35 @@ static bool has_requeued_request(const struct dm_map *map)
 	return false;
 }
 
+/*
+ * A requeued write is not in flight. But a disk counts each failed attempt, while the map counts the
+ * write only when it completes. Returns whether a disk that the kernel has failed shows such an
+ * attempt since the previous call.
+ */
+static bool note_write_attempts(struct dm_map *map, const struct block_stats *stats)
+{
+	const bool unchanged = stats->writes + stats->others == map->outage.writes.completed;
+	const bool requeued = has_requeued_request(map);
+	bool attempted = false;
+
+	for (size_t i = 0; i < map->path_count; i++) {
+		struct path_history *history = &map->paths[i].history;
+		struct block_stats disk;
+
+		/* The loss of a session must not cost a system call for each of its maps' disks. */
+		if (!requeued || !map->paths[i].listed) {
+			history->has_write_count &= unchanged;
+			continue;
+		}
+		block_stats_read(map->paths[i].device, &disk);
+		attempted |= history->report_failure && history->has_write_count &&
+			     disk.writes + disk.others > history->write_count;
+		history->write_count = disk.writes + disk.others;
+		history->has_write_count = true;
+	}
+	return attempted && unchanged;
+}
+
 static bool is_unchanged(const struct dm_outage_mark *mark, uint64_t completed)
 {
 	return mark->open && mark->completed == completed;
@@ -112,10 +141,13 @@ static void on_path_failure(struct dm_map *map)
 {
 	struct dm_map_outage *outage = &map->outage;
 	struct block_stats stats;
+	bool requeued_write;
 
 	block_stats_read(map->kernel.device.device, &stats);
+	requeued_write = note_write_attempts(map, &stats);
 	if (!still_waits(outage, &stats))
 		start_wait(map, &stats);
+	outage->writes.open |= requeued_write;
 	outage->busy_ms = dm_maps_now_ms(map->maps);
 	for (size_t i = 0; i < map->path_count; i++)
 		if (has_just_failed(&map->paths[i]))
