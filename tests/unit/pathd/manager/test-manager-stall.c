@@ -10,7 +10,7 @@
 
 #include "manager-events.h"
 #include "manager-fixture-checks.h"
-#include "maps/maps.h"
+#include "maps/task.h"
 #include "pathd/scsi-cdb.h"
 
 static void report(struct fixture *fixture, struct plane_io_report report)
@@ -174,6 +174,11 @@ static void flapping_path_has_a_bounded_event_rate(void **state)
 
 /* ---- paths that complete nothing ---- */
 
+static struct path *path_of(struct fixture *fixture, uint32_t session_id)
+{
+	return list_first(&nexus_by_id(fixture->manager, session_id)->paths, struct path, node);
+}
+
 static void stall_for(struct fixture *fixture, uint32_t ms)
 {
 	const uint64_t end_us = now_us(fixture) + ms * 1000ULL;
@@ -195,6 +200,11 @@ static void stuck_path_fails_while_another_works_and_returns_later(void **state)
 	assert_true(map_has_three_paths(fixture));
 	assert_null(fixture_map_path(fixture_map(fixture, NULL), 2));
 	assert_int_equal(status_of(fixture).sessions_up, 4);
+	for (int i = 0; i < 20; i++) {
+		stall_for(fixture, 500);
+		assert_int_equal(path_state(path_of(fixture, 2)), MANAGER_PATH_FAILED);
+		assert_int_equal(path_of(fixture, 2)->dsm.reason, DSM_PATH_REASON_STUCK);
+	}
 	fixture->views[2].read_status = SCSI_GOOD;
 	fixture_run(fixture, has_four_up);
 }
@@ -263,7 +273,54 @@ static void path_of_an_unresponsive_session_is_left_to_the_data_plane(void **sta
 
 	fixture->views[2].read_status = SCSI_BUSY;
 	fixture->sessions[2].unresponsive = true;
+	assert_int_equal(path_holds(path_of(fixture, 2)), PATH_HOLD_UNRESPONSIVE);
 	expect_no_failed_path(fixture);
+}
+
+/* ---- pathd's own commands ---- */
+
+static void unit_attention_of_an_alua_report_reaches_the_path(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->alua = true;
+	logged_in(state);
+	fixture_run(fixture, NULL);
+	fixture->luns[0].blocks *= 2;
+	fixture->luns[0].attention_asc = 0x2a; /* CAPACITY DATA HAS CHANGED */
+	fixture->luns[0].attention_ascq = 0x09;
+	task_port_groups(path_of(fixture, 1)->map);
+	fixture->sessions[path_of(fixture, 1)->map->port_groups->nexus->id].attention_due = true;
+	stall_for(fixture, 3000);
+	assert_int_equal(fixture_map(fixture, NULL)->blocks, fixture->luns[0].blocks);
+}
+
+static void (*fixture_execute)(struct plane *plane, struct plane_command *command);
+static unsigned int block_device_reads;
+
+static void count_block_device_reads(struct plane *plane, struct plane_command *command)
+{
+	block_device_reads += command->cdb[0] == SCSI_READ_16 && !command->through_sg;
+	fixture_execute(plane, command);
+}
+
+static bool has_read(struct fixture *fixture)
+{
+	return fixture->reads > 0;
+}
+
+static void only_the_test_after_a_failure_reads_the_block_device(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->luns[0].vendor = "LIO-ORG ";
+	fixture_execute = fixture->ops.execute;
+	fixture->ops.execute = count_block_device_reads;
+	fixture_run(logged_in(state), has_read);
+	assert_int_equal(block_device_reads, 0);
+	path_event(path_of(fixture, 2), &(struct dsm_path_event){ .kind = DSM_PATH_STUCK });
+	stall_for(fixture, 2000);
+	assert_int_equal(block_device_reads, 1);
 }
 
 int main(void)
@@ -284,6 +341,8 @@ int main(void)
 		ROW(path_that_completes_other_io_is_not_stuck),
 		ROW(path_that_completes_only_path_checks_is_stuck),
 		ROW(path_of_an_unresponsive_session_is_left_to_the_data_plane),
+		ROW(unit_attention_of_an_alua_report_reaches_the_path),
+		ROW(only_the_test_after_a_failure_reads_the_block_device),
 	};
 
 	return cmocka_run_group_tests_name("manager stalls", tests, NULL, NULL);
