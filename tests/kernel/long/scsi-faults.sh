@@ -1,0 +1,245 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# One table of SCSI faults, with the same expectations for both data planes. Two gateways present two LUNs.
+# The faults affect LUN 1 on gateway 1, whose path is the active one. Each row gets a new daemon with default timers.
+# Usage: scsi-faults.sh kernel|engine [ROW…]
+kernel_virtual_time=yes
+. "$(dirname "$0")/../lib.sh" "$@"
+needs jq qemu-io
+checks_timeout_factor=1
+plane=$1
+shift
+selected=" $* " unknown=" $* "
+pathd_options=(--plane "$plane")
+scripted=$PATHD_SOURCE/tests/targets/scripted/scripted-target
+
+gateway() { # "K…" COMMAND…; Perl starts much faster than `scripted-target --send`
+	perl -e '($work, $gateways) = splice @ARGV, 0, 2;
+		for $k (split " ", $gateways) { for (@ARGV) {
+			socket(S, 1, 1, 0) && connect(S, pack "S Z108", 1, "$work/gateway$k") or die $!;
+			syswrite S, "$_\n";
+			<S> =~ /^ok/ or die "$_ failed";
+			close S;
+		} }' "$work" "$@" || exit
+}
+set_alua() { gateway "$1" "set alua {\"$1\": $2}" "set tpgs 1"; } # K STATE: a gateway reports only its own group
+
+# ---- the faults ----
+
+fault_none() { :; }
+fault_late() { gateway 1 "fault 1 00 1 hang"; }
+fault_hung() { gateway 1 "fault 1 "{00,28,2a,88,8a}" -1 hang"; }
+fault_busy() { gateway 1 "fault 1 "{28,2a,88,8a}" -1 08"; }
+fault_not_ready() { gateway 1 "fault 1 "{00,28,2a,88,8a}" -1 02 02 04 00"; }
+fault_no_backend() { gateway 1 "fault 1 "{28,88}" -1 02 02 08 00"; }
+fault_bad_block_0() { gateway "1 2" "fault 1 "{28,88}" -1 02 02 08 00 0 0"; }
+fault_window() { gateway 1 "set window 0"; }
+fault_unavailable() { set_alua 1 3; }
+fault_read_error() { gateway "1 2" "fault 1 "{28,88}" -1 02 03 11 00 64 8191"; }
+fault_full() { gateway "1 2" "fault 1 "{2a,8a}" -1 02 07 27 07"; }
+fault_write_error() { gateway "1 2" "fault 1 "{2a,8a}" -1 02 03 0c 00"; }
+fault_write_not_ready() { gateway "1 2" "fault 1 "{2a,8a}" -1 02 02 08 00"; }
+end_fault() {
+	gateway "1 2" "heal 1" "set window 32"
+	! has alua || set_alua 1 0
+}
+
+# ---- the situations ----
+#   idle, reads, writes   the load: a new request every second, even if earlier ones are outstanding
+#   marginal, standby     the state of the other path; standby needs alua
+#   alua                  each gateway is a target port group
+#   adopted               pathd has restarted without the sessions' sockets; there are nine LUNs
+#   lio                   the vendor is LIO, so path checks include a read
+#   deadline              no-path-timeout is 30 s
+
+more_luns=()
+for lun in {2..8}; do more_luns+=("add $lun unit-$lun 1048576"); done
+
+has() { [[ ,$situation, == *,$1,* ]]; } # SITUATION
+path_field() { # K EXPRESSION
+	ctl path list --json | jq -r ".paths[] | select(.portal == \"10.0.$1.2:3260\" and .lun == 1) | $2"
+}
+make_marginal() {
+	for _ in {1..10}; do
+		fault carrier on 2 && nap 2
+		fault carrier off 2 && nap 6
+		[ "$(path_field 2 .state)" != marginal ] || return 0
+	done
+	return 1
+}
+start_load() { # read|write
+	printf "aio_$1 %dk 4k\nsleep 1000\n" {64..4088..8} >"$work/load"
+	qemu-io -t none -i native -f raw "$device" <"$work/load" >"$work/load.log" 2>&1 &
+	load_pid=$!
+}
+set_up() {
+	local vendor=EXAMPLE path
+	! has lio || vendor=LIO-ORG
+	gateway "1 2" "vendor 1 $vendor" "unset tpgs" "unset alua"
+	! has adopted || gateway "1 2" "${more_luns[@]}"
+	! has alua || { set_alua 1 0 && set_alua 2 1; }
+	{
+		printf '[map]\npolicy = failover\n'
+		! has deadline || echo "no-path-timeout = 30s"
+	} >"$work/pathd.conf"
+	start_pathd
+	log_in 2 --persistent || return
+	! has adopted || { nap 20; end_pathd; start_pathd; }
+	nap 15
+	read -r map path <<<"$(path_field 2 '"\(.map) \(.name)"')"
+	device="nbd+unix:///?socket=$pathd_run/nbd/$map.sock"
+	[ "$plane" = engine ] || device=/dev/$(map_field "$map" device)
+	ctl path fail "$path" && ctl path reinstate "$path" || return
+	! has marginal || make_marginal || return
+	! has standby || set_alua 2 2
+	! has reads || start_load read
+	! has writes || start_load write
+	nap 5
+	[ "$(path_field 1 .in_use)" = true ]
+}
+begin_row() { # NAME FAULT SITUATION
+	name=$1 situation=$3 load_pid=''
+	[[ $selected = '  ' || $selected == *" $name "* ]] || return
+	unknown=${unknown/ $name / }
+	check "$name: the map uses gateway 1" set_up || exit
+	"fault_$2"
+}
+end_row() {
+	ctl status >&2
+	end_fault
+	check "$name: everything recovers" recovers
+	[ -z "$load_pid" ] || { kill "$load_pid" && wait "$load_pid"; }
+	ctl logout --all --force >&2 && end_pathd && dmsetup remove_all && rm -r "$pathd_state" || exit
+	! has adopted || gateway "1 2" "remove "{2..8}
+}
+
+# ---- the checks ----
+
+# Prints the causes in the status, except those that follow from the situation or from requests on the old path.
+causes() {
+	ctl status --json | jq -r '[.problems[] | .cause // .event] - ["path-marginal", "io-stalled"] | unique | .[0] //= "none" | join(",")'
+}
+verdict() { echo "$(path_field 1 '"\(.state) (\(.reason))"') $(causes)"; }
+recovers() {
+	for _ in {1..12}; do
+		nap 10
+		case $(verdict) in
+		"up () none" | "up () lun-medium-error") return 0 ;; # that alert outlasts the errors
+		esac
+	done
+	verdict
+	return 1
+}
+remains() { # VERDICT [INTERVAL]: for longer than two command timeouts
+	local found seconds interval=${2:-13}
+	for ((seconds = 0; seconds < 65; seconds += interval)); do
+		nap "$interval"
+		found=$(verdict)
+		[ "$found" = "$1" ] || { echo "\"$1\" became \"$found\""; return 1; }
+	done
+}
+completed() { grep -c 'bytes at offset' "$work/load.log"; }
+
+pass_time() { # SECONDS: requests complete at the end of this time
+	local before
+	nap $(($1 - 3))
+	has idle || before=$(completed)
+	nap 3
+	has idle || at_least "$name: requests complete after $1 s" $(($(completed) - before)) 1
+}
+
+# The path has STATE, and the status has CAUSE, SECONDS after the fault began.
+path_row() { # NAME FAULT SITUATION STATE SECONDS CAUSE
+	local found
+	begin_row "$@" || return 0
+	pass_time "$5"
+	found=$(verdict)
+	equals "$name: the state and the cause after $5 s" "${found/ (*)/}" "$4 $6"
+	if [ "$4" = up ]; then
+		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
+		equals "$name: no stall is reported" "$(map_field "$map" stats.stalls)" 0
+	else
+		check "$name: the state, its reason and the cause remain" remains "$found"
+	fi
+	has idle || equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
+	end_row
+}
+
+# The fault affects the whole session, which pathd keeps dropping and logging in again.
+session_row() { # NAME FAULT SITUATION SECONDS
+	begin_row "$@" || return 0
+	pass_time "$4"
+	nap 60
+	equals "$name: the path is out of use" "$(path_field 1 .rank)" none
+	expected_failure "a new login replaces the reason of a failed path" \
+		check "$name: the state, its reason and the cause remain" remains "$(verdict)" 2
+	equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
+	end_row
+}
+
+fails_between() { # read|write MIN-SECONDS MAX-SECONDS
+	local seconds
+	: >"$work/result"
+	{ qemu-io -t none -f raw -c "$1 32k 4k" "$device"; echo $? >"$work/result"; } &
+	for ((seconds = 0; seconds < $3; seconds++)); do
+		[ ! -s "$work/result" ] || break
+		nap 1
+	done
+	echo "waited for $seconds s"
+	[ "$(<"$work/result")" = 1 ] && [ "$seconds" -ge "$2" ]
+}
+
+# A request that no path can complete fails in the given time. So does the next one: queueing has resumed.
+request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE]
+	local open=()
+	begin_row "$@" || return 0
+	check "$name: a $4 fails after $5 to $6 s" fails_between "${@:4:3}" && {
+		nap 10
+		check "$name: so does the next one" fails_between "${@:4:3}"
+	}
+	if [ $# = 7 ]; then
+		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
+		[ "$plane" = engine ] || open=(expected_failure "the kernel data plane does not report I/O errors")
+		"${open[@]}" check "$name: the status reports $7" grep "$7" <<<"$(causes)"
+	fi
+	end_fault
+	check "$name: a $4 succeeds after the fault" wait_until 20 qemu-io -t none -f raw -c "$4 32k 4k" "$device"
+	end_row
+}
+
+# ---- the table ----
+
+network 2
+load_modules sd_mod dm-mod
+for k in 1 2; do
+	spawn "gateway$k.log" nsenter --net=/run/netns/tgt "$scripted" --name "$iqn" --control "$work/gateway$k" \
+		--port "10.0.$k.2:3260" --tag $k --set window=32 --lun 0=unit-0,4194304 --lun 1=unit-1,4194304
+	check "gateway $k starts" wait_until 60 test -S "$work/gateway$k" || exit
+done
+
+path_row standby            none        writes,alua,standby up     100 none
+path_row late-idle          late        idle                up     150 none
+path_row late               late        reads               up     150 none
+path_row late-standby       late        reads,alua,standby  up     150 none
+path_row hung-idle          hung        idle                failed 180 path-failed
+path_row hung               hung        reads               failed  15 path-failed
+path_row hung-marginal      hung        reads,marginal      failed  15 path-failed
+path_row busy               busy        reads               failed  15 path-failed
+path_row busy-marginal      busy        reads,marginal      failed  15 path-failed
+path_row busy-adopted       busy        reads,adopted       failed  15 path-failed
+path_row not-ready-idle     not_ready   idle                failed  40 path-failed
+path_row not-ready          not_ready   writes              failed  15 path-failed
+path_row no-backend-idle    no_backend  idle,lio            failed 100 path-failed
+path_row no-backend         no_backend  reads               failed  15 path-failed
+path_row bad-block-0        bad_block_0 idle,lio            up     150 none
+path_row local-port-groups  unavailable idle,alua           failed  40 port-group-unavailable
+
+# The first 32 commands still fit into the window.
+session_row window          window      reads                       47
+
+request_row read-error      read_error      idle           read   0   5 lun-medium-error
+request_row full            full            idle           write  0   5 lun-out-of-space
+request_row write-error     write_error     reads,deadline write  0 120
+request_row write-not-ready write_not_ready reads,deadline write 25 120
+
+equals "all selected rows exist" "${unknown// /}" ""
