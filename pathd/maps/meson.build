@@ -37,7 +37,6 @@ maps_lib = static_library(
     'health/stall.c',
     'health/stuck-paths.c',
     'health/task-check.c',
-    'health/test-read.c',
     'health/transfer-test.c',
     'identity/find-multipaths.c',
     'identity/lun-index.c',

@@ -122,5 +122,25 @@ void task_fill_reservation(struct task *task, uint64_t lun,
 			   const struct dsm_reservation_command *from);
 void task_read_outcome(const struct plane_result *result, struct dsm_outcome *outcome);
 
+#define TRANSFER_BYTES 16384u       /* more than a jumbo frame */
+#define TRANSFER_BUFFER_BYTES 65536 /* the largest block */
+
+enum test_read {
+	TEST_READ_BLOCK,    /* one block */
+	TEST_READ_LOGIN,    /* TRANSFER_BYTES, preceded by as much data in NOP-Outs if possible */
+	TEST_READ_RECOVERY, /* likewise, but through the kernel's block device, like the map's I/O */
+};
+
+/**
+ * Reads from block 0 of @path, whose size must be known. The task's buffer must have room for one
+ * block, or TRANSFER_BUFFER_BYTES for the larger reads. task_ops.step must call path_test_read_finish().
+ */
+void path_test_read(struct task *task, const struct path *path, enum test_read kind);
+
+/** Classifies the result as @command, and records it in the path. A short transfer is corrupt. */
+const struct dsm_rule *path_test_read_finish(const struct task *task,
+					     const struct plane_result *result,
+					     enum dsm_command_class command);
+
 /** Schedules task_ops.tick for @at_ms. Returns false if the timer cannot be allocated. */
 bool task_sleep_until(struct task *task, uint64_t at_ms);

@@ -4,28 +4,6 @@
 
 #include "maps/maps.h"
 
-/* test-read.c */
-
-#define TRANSFER_BYTES 16384u       /* more than a jumbo frame */
-#define TRANSFER_BUFFER_BYTES 65536 /* the largest block */
-
-enum test_read {
-	TEST_READ_BLOCK,    /* one block */
-	TEST_READ_LOGIN,    /* TRANSFER_BYTES, preceded by as much data in NOP-Outs if possible */
-	TEST_READ_RECOVERY, /* likewise, but through the kernel's block device, like the map's I/O */
-};
-
-/**
- * Reads from block 0 of @path, whose size must be known. The task's buffer must have room for one
- * block, or TRANSFER_BUFFER_BYTES for the larger reads. task_ops.step must call path_test_read_finish().
- */
-void path_test_read(struct task *task, const struct path *path, enum test_read kind);
-
-/** Classifies the result as @command, and records it in the path. A short transfer is corrupt. */
-const struct dsm_rule *path_test_read_finish(const struct task *task,
-					     const struct plane_result *result,
-					     enum dsm_command_class command);
-
 /* transfer-test.c */
 
 /*
