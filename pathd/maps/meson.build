@@ -38,6 +38,7 @@ maps_lib = static_library(
     'health/stuck-paths.c',
     'health/task-check.c',
     'health/transfer-test.c',
+    'health/verdict.c',
     'identity/find-multipaths.c',
     'identity/lun-index.c',
     'identity/lun-revalidate.c',

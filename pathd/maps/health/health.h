@@ -66,11 +66,14 @@ void slow_monitor_free(struct manager *manager);
 /* stuck-paths.c */
 /** Tests the paths of @map while @report shows a stall, and fails those that complete nothing. */
 void stuck_paths_on_report(struct map *map, const struct plane_io_report *report);
-/** Call if the read of a check has got an error that would fail the path under I/O. */
-void stuck_paths_on_rejected_read(struct path *path, const struct dsm_rule *rule);
-/** Returns the verdict on a check that is late or has timed out. The caller executes it. */
-enum dsm_health_verdict stuck_paths_on_check(struct path *path, enum dsm_health_event_kind kind,
-					     bool other_lun_responded);
+
+/* verdict.c */
+/** Passes @event to dsm_health_decide(). @out gets one record for each path, in the map's order. */
+void map_decide_health(struct map *map, struct dsm_health_event event,
+		       struct dsm_health_path out[POLICY_PATHS_MAX]);
+/** Returns the verdict on @path for an event of its check. */
+enum dsm_health_verdict path_decide_health(struct path *path, enum dsm_health_event_kind kind,
+					   bool other_lun_responded);
 
 /* stall.c */
 

@@ -298,7 +298,7 @@ static bool waits_for_earlier_command(struct task *task)
 
 	if (*until_ms == 0) {
 		*until_ms = now_ms + task_timeout_ms(task);
-		stuck_paths_on_check(task->path, DSM_HEALTH_CHECK_LATE, false);
+		path_decide_health(task->path, DSM_HEALTH_CHECK_LATE, false);
 	}
 	return now_ms < *until_ms && task_sleep_until(task, now_ms + DEFER_MS);
 }
@@ -316,7 +316,7 @@ static bool repeat_if_late(struct task *task, const struct dsm_rule *rule)
 	if (rule->transport == DSM_TRANSPORT_BLOCKED && waits_for_earlier_command(task))
 		return true;
 	check_commands->blocked_until_ms = 0;
-	if (stuck_paths_on_check(task->path, DSM_HEALTH_CHECK_TIMEOUT, other_lun_responded) !=
+	if (path_decide_health(task->path, DSM_HEALTH_CHECK_TIMEOUT, other_lun_responded) !=
 	    DSM_HEALTH_REPEAT)
 		return false;
 	enqueue_check(task);
@@ -469,8 +469,10 @@ static void on_read(struct task *task, const struct plane_result *result)
 		on_test(task, rule);
 		return;
 	}
-	if (is_lun_response(rule) && rule->then == DSM_ACTION_FAIL_PATH)
-		stuck_paths_on_rejected_read(task->path, rule);
+	if (is_lun_response(rule) && rule->then == DSM_ACTION_FAIL_PATH &&
+	    path_decide_health(task->path, DSM_HEALTH_READ_REJECTED, false) == DSM_HEALTH_STUCK)
+		path_event(task->path,
+			   &(struct dsm_path_event){ .kind = DSM_PATH_STUCK, .rule = rule });
 	evaluate_check(task, is_lun_response(rule) ? NULL : rule);
 }
 
@@ -533,7 +535,7 @@ static void on_timer(struct task *task)
 	if (!task->busy)
 		enqueue_check(task);
 	else if (!task->orphan)
-		stuck_paths_on_check(task->path, DSM_HEALTH_CHECK_LATE, false);
+		path_decide_health(task->path, DSM_HEALTH_CHECK_LATE, false);
 }
 
 static const struct task_ops check_ops = {
