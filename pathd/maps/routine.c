@@ -33,7 +33,8 @@ void routine_schedule(struct manager *manager, struct wheel_timer *timer, uint32
 static bool is_working(const struct path *path)
 {
 	return path->nexus->state == MANAGER_SESSION_UP && path->nexus->scan.state == SCAN_LISTED &&
-	       path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_COMMAND | PATH_HOLDS_SERVICE);
+	       path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_COMMAND | PATH_HOLDS_SERVICE |
+					 PATH_HOLD_UNRESPONSIVE);
 }
 
 static bool shows_same_luns(const struct nexus *a, const struct nexus *b)
