@@ -24,15 +24,8 @@
 
 _Static_assert(POLICY_PATHS_MAX <= DSM_SLOW_PEERS_MAX, "all paths of a map can be peers");
 
-/* How often the counters are sampled. Maps beyond this number take turns. */
-struct sampling {
-	uint32_t period_ms; /* while a map is busy */
-	size_t busy_maps;   /* sampled in one period */
-};
-
-/* The engine's counters are in memory. Those of the kernel cost a job with several system calls. */
-static const struct sampling engine_sampling = { 100, 256 };
-static const struct sampling kernel_sampling = { 1000, 32 };
+#define ENGINE_SAMPLE_MS 100
+#define MAPS_PER_SAMPLE 256 /* further busy maps alternate */
 
 struct slow_monitor {
 	struct manager *manager;
@@ -233,9 +226,13 @@ static void ensure_test(struct slow_monitor *monitor, const struct map *map)
 
 /* ---- sampling the counters ---- */
 
-static const struct sampling *sampling_of(const struct manager *manager)
+/* Halfway between two samples of the kernel data plane, so that each of those is read once. */
+static uint64_t next_sample_ms(struct manager *manager)
 {
-	return manager->setup.plane_ops->host ? &kernel_sampling : &engine_sampling;
+	const uint32_t period_ms = manager->setup.plane_ops->host ? PLANE_SAMPLE_MS
+								  : ENGINE_SAMPLE_MS;
+
+	return next_multiple(manager_now_ms(manager) + period_ms / 2, period_ms) - period_ms / 2;
 }
 
 static bool is_monitored(const struct map *map)
@@ -321,8 +318,7 @@ static bool needs_all_samples(const struct slow_monitor *monitor)
 
 static void sample_maps(struct slow_monitor *monitor, uint64_t now_ms)
 {
-	const size_t turns = monitor->busy_maps / (sampling_of(monitor->manager)->busy_maps + 1) +
-			     1;
+	const size_t turns = monitor->busy_maps / (MAPS_PER_SAMPLE + 1) + 1;
 	const bool all = needs_all_samples(monitor);
 	struct map *map;
 
@@ -408,7 +404,6 @@ static int on_sample_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct slow_monitor *monitor = owner;
 	struct manager *manager = monitor->manager;
 	const uint64_t now_ms = manager_now_ms(manager);
-	const uint32_t period_ms = sampling_of(manager)->period_ms;
 	struct map *map;
 
 	if (!needs_samples(manager, now_ms))
@@ -418,7 +413,7 @@ static int on_sample_timer(sd_event_source *source, uint64_t usec, void *owner)
 		list_for_each(map, &manager->maps->all, node)
 			if (is_monitored(map))
 				compare_paths(monitor, map, now_ms);
-	timer_set_with_slack(source, now_ms + period_ms, period_ms / 10);
+	timer_set(source, next_sample_ms(manager));
 	return 0;
 }
 
@@ -450,8 +445,7 @@ void slow_monitor_on_io(struct map *map)
 	if (!manager->maps->slow_monitor)
 		manager->maps->slow_monitor = monitor_new(manager);
 	if (manager->maps->slow_monitor)
-		timer_set_earlier(manager->maps->slow_monitor->timer,
-				  now_ms + sampling_of(manager)->period_ms);
+		timer_set_earlier(manager->maps->slow_monitor->timer, next_sample_ms(manager));
 }
 
 void slow_monitor_free(struct manager *manager)
