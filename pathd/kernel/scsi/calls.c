@@ -129,7 +129,7 @@ static void arm_timer(struct disk_call *call, uint64_t at_us)
 
 /*
  * Time inside pathd is no evidence against a path. An unsent command therefore ages only while one
- * job of its own port is blocked in the kernel.
+ * job of the same port is blocked in the kernel.
  */
 static void exclude_own_delay(struct disk_call *call, uint64_t now_us)
 {
