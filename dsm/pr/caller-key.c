@@ -49,8 +49,11 @@ bool dsm_caller_allows_io(const struct dsm_caller *caller, uint32_t path_id, uin
 		return mark == DSM_CALLER_UNMARKED && all_declined(caller);
 	if (path->key != DSM_CALLER_KEY_PRESENT || mark == DSM_CALLER_UNCONFIRMED)
 		return false;
+	/* An exclusive reservation stays with its old holder until the command has completed. */
 	if (dsm_caller_is_busy(caller) && caller->next.alone)
-		return path->port == caller->next.path.port;
+		return path->port == caller->next.path.port &&
+		       (!caller_is_exclusive(caller->next.type) ||
+			path->port == caller->next.holder);
 	return !caller_is_exclusive(caller->record.type) || path->port == caller->record.holder;
 }
 

@@ -446,6 +446,11 @@ static void check_safety(const struct host *host)
 		if (!allows_io(host, i))
 			continue;
 		actual = sim_lun_key(&lun, host->logins[i]);
+		/* The path to which a reservation moves gets no I/O before it may write. */
+		if (dsm_caller_is_busy(&host->caller) &&
+		    host->caller.next.step == DSM_CALLER_STEP_MOVE &&
+		    may_write(&reference, host->reference))
+			CHECK(uncertain || may_write(&lun, host->logins[i]));
 		CHECK(actual != key_of(host, actual & 1) || !host->preempted[actual & 1]);
 		CHECK(uncertain || in_flight || actual == key ||
 		      (actual == 0 && has_unconfirmed_port(host)));
