@@ -9,6 +9,8 @@ needs jq python3 qemu-io
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 || exit 1
 start_pathd - <<CONF
+[daemon]
+log-level = debug
 [map]
 policy = failover
 no-path = queue
@@ -18,12 +20,12 @@ check "login creates a map" attach "${scripted_ports[0]}"
 check "two paths are usable" has_usable "$map" 2
 write_block() { timeout 60 qemu-io -f raw -c "write 0 4k" "$(uri "$map")"; }
 write_fails() { write_block; [ $? = 1 ]; } # a write that hangs ends with 124
-test_has_failed() { ctl events --past --json | grep -F "127.0.0.1:$1" | grep -c '"to":"failed"' | grep -qv '^[01]$'; } # PORT
+test_has_failed() { grep -E 'path check: READ.*: status 0x08' "$work/pathd.log"; }
 
 busy=$(ctl path list --json | jq -r '.paths[] | select(.in_use) | .portal | split(":")[1]')
 scripted portal "$busy" io_result 08 >/dev/null
 check "BUSY: the write completes on the other path" write_block
-check "BUSY: the transfer test fails" wait_until 10 test_has_failed "$busy"
+check "BUSY: the transfer test fails" wait_until 10 test_has_failed
 equals "BUSY: the path stays out of use" "$(usable_paths "$map")" 1
 scripted portal "$busy" io_result null >/dev/null
 check "BUSY: the path returns when reads work" wait_until 10 has_usable "$map" 2
