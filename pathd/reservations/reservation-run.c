@@ -126,9 +126,16 @@ void reservation_report(struct manager *manager, const struct dsm_cluster_action
 static void finish_retire(struct manager *manager, const struct reservation_run *run)
 {
 	const struct map *map = map_by_id(manager, run->retiring_map_id);
+	struct fault fault = { 0 };
 
-	if (map)
+	if (map) {
 		disk_retire(manager, map->record, false, run->command);
+		return;
+	}
+	fault_set(
+		&fault, -ENODEV,
+		"cannot retire the map: it was removed while its keys were being read; repeat the command");
+	command_fail(run->command, &fault);
 }
 
 void reservation_complete(struct manager *manager, struct dsm_cluster_command *command)
