@@ -40,7 +40,7 @@ struct path_history {
 	bool report_failure; /* the path_failed() callback is pending */
 	bool was_active;     /* at the last dm_map_update_outage() */
 	enum path_trial trial;
-	bool has_write_count;
+	bool has_write_count; /* ->write_count is valid */
 	uint64_t write_count; /* of its disk, at the last path failure of the map; see dm/outage.c */
 	uint64_t fail_count;
 	uint32_t scsi_errors; /* at the last sample; see dm/stall.c */

@@ -19,7 +19,7 @@ struct sg_send_job {
 	char run_dir[128];
 	bool iscsi;
 	bool known_running;    /* the device is known to be running; skip the state check */
-	bool routine;          /* so are all its commands; the job reads fast responses itself */
+	bool routine;          /* all its commands are routine, so the job reads fast responses */
 	int fd;                /* -1 if not open */
 	enum disk_state state; /* the device state that the job found */
 	size_t count;
