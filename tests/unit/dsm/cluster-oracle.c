@@ -268,7 +268,8 @@ void oracle_check(struct world *world)
 			if (oracle_uses_lun(world, node, lun))
 				check_victim(world, node, lun);
 		for (size_t lun = 0; lun < LUNS && host->knows_fenced_ms < world->now_ms; lun++)
-			if (host->luns[lun].dsm.pr &&
+			if (world->now_ms - host->knows_fenced_ms > world->lag_ms &&
+			    host->luns[lun].dsm.pr &&
 			    !dsm_reservation_blocked(host->luns[lun].dsm.pr))
 				oracle_fail(world, node, "1: a fenced node does not fail its I/O");
 	}
@@ -331,6 +332,12 @@ static bool registers(const struct dsm_reservation_command *command, size_t node
 	       get_be64(command->data_out) == 0 && get_be64(command->data_out + 8) == key_of(node);
 }
 
+/* The other LUNs learn the arbiter's state through the coordinator. check_target() still applies. */
+static bool is_coordinator_late(const struct world *world, const struct host *host)
+{
+	return world->lag_ms > 0 && host->run_ms <= world->now_ms + world->lag_ms;
+}
+
 void oracle_on_send(struct world *world, size_t node, size_t lun)
 {
 	struct host *host = &world->hosts[node];
@@ -338,7 +345,7 @@ void oracle_on_send(struct world *world, size_t node, size_t lun)
 
 	host->luns[lun].flight.basis_ms = host->luns[lun].basis_ms;
 	/* An open LUN keeps recovering its paths unless the node is fenced. */
-	if (lun != ARBITER && registers(command, node) &&
+	if (lun != ARBITER && registers(command, node) && !is_coordinator_late(world, host) &&
 	    host->intent != DSM_RESERVATION_REGISTERED &&
 	    host_record(host, ARBITER)->intent != DSM_RESERVATION_REGISTERED &&
 	    (host->intent == DSM_RESERVATION_FENCED || host_record(host, lun)->use != DSM_USE_OPEN))

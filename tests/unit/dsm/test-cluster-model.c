@@ -373,12 +373,9 @@ static void drill_retired_lun(struct world *world, size_t node, size_t victim)
 		host_power_off(world, victim);
 		host_start(world, victim);
 		world_run(world, 1U << world_choose(world, 12));
-		if (world->hosts[victim].cluster.membership == DSM_MEMBERSHIP_OUT)
-			world->lag_ms = world_choose(world, 2) * 20;
 		expect(world, victim,
 		       finishes(world, submit(world, victim, DSM_RESERVATION_UNFENCE, ALL_LUNS)),
 		       "4: a retired LUN fails an unfence");
-		world->lag_ms = 0;
 		world_run(world, 1000);
 		expect(world, victim, table->registration_count == 0,
 		       "4: a returning node revives a retired LUN");
@@ -509,6 +506,7 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 
 	world_reset(world, seed);
 	world->trace = trace;
+	world->lag_ms = seed % 4 == 3 ? 20 : 0;
 	for (size_t array = 0; array < ARRAYS; array++)
 		world->quirks[array] = targets[world_choose(world, ARRAY_SIZE(targets))];
 	world->separate_keys = world_choose(world, 6) == 0;
