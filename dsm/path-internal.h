@@ -30,6 +30,8 @@ bool path_flap_exceeded(const struct dsm_path *path, uint64_t now_ms);
 bool path_flap_error(struct dsm_path *path, uint64_t now_ms);
 void path_flap_reset(struct dsm_path *path);
 
+/** Return whether @reason is a verdict on commands, which ->rule can describe further. */
+bool path_is_verdict(enum dsm_path_reason reason);
 /** Change the state and stop the timers that do not apply to the new one. */
 void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
 		uint64_t now_ms);

@@ -4,8 +4,7 @@
 
 #include "path-internal.h"
 
-/* Returns whether @reason is a verdict on commands, which ->rule can describe further. */
-static bool is_verdict(enum dsm_path_reason reason)
+bool path_is_verdict(enum dsm_path_reason reason)
 {
 	return reason == DSM_PATH_REASON_IO_FAILED || reason == DSM_PATH_REASON_STUCK ||
 	       reason == DSM_PATH_REASON_CHECK_FAILED || reason == DSM_PATH_REASON_TEST_FAILED;
@@ -20,7 +19,7 @@ void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_
 	path->reason = reason;
 	if (reason != DSM_PATH_REASON_PROBE_FAILED && reason != DSM_PATH_REASON_LUN_GONE)
 		path->error = 0;
-	if (!is_verdict(reason))
+	if (!path_is_verdict(reason))
 		path->rule = NULL;
 	if (state != DSM_PATH_USABLE && state != DSM_PATH_STANDBY && state != DSM_PATH_MARGINAL)
 		path_timer_clear(path, PATH_TIMER_VERIFY);
@@ -82,8 +81,8 @@ uint32_t path_fail_check(struct dsm_path *path, enum dsm_path_reason reason,
 {
 	const bool had_response = path->rule && path->rule->transport == DSM_TRANSPORT_DELIVERED;
 	const bool has_response = event->rule->transport == DSM_TRANSPORT_DELIVERED;
-	const bool stays = dsm_path_has_failed(path) && is_verdict(path->reason) &&
-			   is_verdict(reason);
+	const bool stays = dsm_path_has_failed(path) && path_is_verdict(path->reason) &&
+			   path_is_verdict(reason);
 
 	path_fail(path, stays ? path->reason : reason, event->now_ms);
 	if (!stays || has_response || event->rule->transport == DSM_TRANSPORT_TIMEOUT)
@@ -113,7 +112,7 @@ static void enable_path(struct dsm_path *path, uint64_t now_ms)
 		return;
 	if (path->needs_test)
 		path_enter(path, DSM_PATH_VERIFYING,
-			   is_verdict(path->reason) ? path->reason : DSM_PATH_REASON_IO_FAILED,
+			   path_is_verdict(path->reason) ? path->reason : DSM_PATH_REASON_IO_FAILED,
 			   now_ms);
 	else if (path_flap_exceeded(path, now_ms))
 		path_set_marginal(path, DSM_PATH_REASON_FLAPPING, now_ms);

@@ -44,10 +44,15 @@ bool dsm_path_in_service(const struct dsm_path *path)
 	       (path->state == DSM_PATH_MARGINAL && path->last_resort);
 }
 
+static bool commands_have_failed(const struct dsm_path *path)
+{
+	return path_is_verdict(path->reason) || path->reason == DSM_PATH_REASON_PROBE_FAILED;
+}
+
 bool dsm_path_has_failed(const struct dsm_path *path)
 {
 	return path->state == DSM_PATH_FAILED || path->state == DSM_PATH_VERIFYING ||
-	       (path->state == DSM_PATH_PROBING && path->reason == DSM_PATH_REASON_PROBE_FAILED);
+	       (path->state == DSM_PATH_PROBING && commands_have_failed(path));
 }
 
 bool dsm_path_probe_pending(const struct dsm_path *path)
@@ -106,7 +111,9 @@ static uint32_t on_nexus_up(struct dsm_path *path, const struct dsm_path_event *
 	 * Probe an admin-failed path too: it may have unacknowledged writes that only it can drain.
 	 */
 	if (!path->admin_failed)
-		path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_CONNECTED, event->now_ms);
+		path_enter(path, DSM_PATH_PROBING, path->verdict ?: DSM_PATH_REASON_CONNECTED,
+			   event->now_ms);
+	path->verdict = DSM_PATH_REASON_NONE;
 	return request_probe(path, event->now_ms);
 }
 
@@ -114,6 +121,8 @@ static uint32_t on_nexus_down(struct dsm_path *path, uint64_t now_ms)
 {
 	if (dsm_path_in_service(path))
 		path_flap_record(path, now_ms);
+	else if (commands_have_failed(path)) /* a login does not show that they work again */
+		path->verdict = path->reason;
 	path->nexus_up = false;
 	path->verified = false;
 	path->probe_outstanding = false;

@@ -90,7 +90,8 @@ struct dsm_path {
 	bool needs_test;   /* failed under I/O, and has not passed a transfer test since */
 	bool last_resort;  /* MARGINAL, but in service as no other path is usable */
 	uint32_t retry_ms; /* backoff before the next check */
-	enum dsm_path_state logged_state;   /* private: as of the last DO_LOG */
+	enum dsm_path_reason verdict;     /* private: why it had failed before it lost its nexus */
+	enum dsm_path_state logged_state; /* private: as of the last DO_LOG */
 	enum dsm_path_reason logged_reason; /* private */
 	uint64_t probed_ms;                 /* private: when the last probe was requested */
 	uint64_t read_at_ms;                /* private: see dsm_path_schedule_read() */
