@@ -86,7 +86,7 @@ void disk_calls_complete_refused(struct disks *disks)
 	while (!list_empty(&refused)) {
 		struct disk_call *call = list_first(&refused, struct disk_call, node);
 
-		disk_call_end(call, call->blocked ? PLANE_OUTCOME_BLOCKED : PLANE_OUTCOME_NOT_SENT);
+		disk_call_end(call, call->refusal);
 	}
 }
 
@@ -120,6 +120,18 @@ static bool is_watched(const struct disk_call *call)
 	const struct sdev *sdev = disk_table_find(&call->disks->table, &address);
 
 	return sdev && sdev->port->recover_s != 0 && !call->copy.reset;
+}
+
+/* The kernel retries a command after BUSY, and counts each response. So it can send commands. */
+static bool disk_has_responded(struct disk_call *call)
+{
+	const struct disk_address address = { .port = call->port, .lun = call->copy.lun };
+	const uint32_t before = call->completions;
+	char text[16];
+
+	if (sysfs_read_attribute(&address, "iodone_cnt", text, sizeof(text)))
+		call->completions = (uint32_t)strtoul(text, NULL, 0);
+	return before != 0 && before != call->completions;
 }
 
 static void arm_timer(struct disk_call *call, uint64_t at_us)
@@ -175,7 +187,7 @@ static void check_sent(struct disk_call *call, uint64_t now_us)
 		arm_timer(call, now_us + OVERDUE_US);
 	if (expired && call->command)
 		abandon(call);
-	else if (watched)
+	else if (watched && !disk_has_responded(call))
 		disks->events->overdue(disks->owner, &port,
 				       (uint32_t)((now_us - call->begun_us) / 1000));
 }
@@ -232,6 +244,7 @@ static struct disk_call *new_call(struct disks *disks, const struct disk_port *p
 	call->port = *port;
 	call->begun_us = loop_now_us(disks->event);
 	call->command = command;
+	call->refusal = PLANE_OUTCOME_NOT_SENT;
 	call->copy = *command;
 	call->copy.data = NULL;
 	if (command->data_length > 0) {

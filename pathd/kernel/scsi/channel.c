@@ -253,7 +253,8 @@ void channel_send(struct disks *disks, struct sdev *sdev, struct disk_call *call
 	call->stage = CALL_WAITING;
 	/* Commands must not accumulate while the device holds one that has timed out. */
 	if (has_abandoned_call(sdev)) {
-		call->blocked = sdev->disk.state == DISK_RUNNING;
+		if (sdev->disk.state == DISK_RUNNING)
+			call->refusal = PLANE_OUTCOME_BLOCKED;
 		disk_call_refuse(call);
 		return;
 	}

@@ -139,17 +139,18 @@ struct disk_call {
 	struct disk_port port;
 	struct sg_io_hdr header;
 	uint8_t sense[SG_SENSE_MAX];
-	bool blocked;       /* if it is refused, the outcome is BLOCKED */
-	bool is_read_retry; /* repeats a read that failed on the block device */
-	uint32_t report_id; /* ID of a REPORT LUNS (see sdev->rejected_report_id), else 0 */
-	uint32_t took_us;   /* response time, if the worker has read the response; otherwise 0 */
-	int error;          /* result of sending: 0 or a negative errno */
+	enum plane_outcome refusal; /* the outcome, while it is in disks->refused */
+	uint32_t completions; /* iodone_cnt of the disk when it was last overdue; 0: not read */
+	bool is_read_retry;   /* repeats a read that failed on the block device */
+	uint32_t report_id;   /* ID of a REPORT LUNS (see sdev->rejected_report_id), else 0 */
+	uint32_t took_us;     /* response time, if the worker has read the response; otherwise 0 */
+	int error;            /* result of sending: 0 or a negative errno */
 };
 
 /** Complete the command and free @call. The completion callback may submit further commands. */
 void disk_call_finish(struct disk_call *call, const struct plane_result *result);
 void disk_call_end(struct disk_call *call, enum plane_outcome outcome);
-/** Complete the command as NOT_SENT, after the current call has returned. */
+/** Complete the command with its ->refusal, normally NOT_SENT, after the current call has returned. */
 void disk_call_refuse(struct disk_call *call);
 /** Record that the command waits for a job in @queue of @pool. */
 void disk_call_set_queued(struct disk_call *call, enum call_stage stage, struct pool *pool,

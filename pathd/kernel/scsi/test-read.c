@@ -290,7 +290,8 @@ void test_read_send(struct disks *disks, struct sdev *sdev, struct disk_call *ca
 							   : new_test_read(disks, sdev, call);
 
 	if (!test_read) {
-		call->blocked = sdev->test_read_busy && sdev->disk.state == DISK_RUNNING;
+		if (sdev->test_read_busy && sdev->disk.state == DISK_RUNNING)
+			call->refusal = PLANE_OUTCOME_BLOCKED;
 		disk_call_refuse(call);
 		return;
 	}

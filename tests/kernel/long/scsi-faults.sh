@@ -150,7 +150,7 @@ pass_time() { # SECONDS: requests complete at the end of this time
 
 # The path has STATE, and the status has CAUSE, SECONDS after the fault began.
 path_row() { # NAME FAULT SITUATION STATE SECONDS CAUSE
-	local found open=()
+	local found
 	begin_row "$@" || return 0
 	pass_time "$5"
 	found=$(verdict)
@@ -159,9 +159,8 @@ path_row() { # NAME FAULT SITUATION STATE SECONDS CAUSE
 		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
 		equals "$name: no stall is reported" "$(map_field "$map" stats.stalls)" 0
 	else
-		[ "$plane" = engine ] || ! has adopted ||
-			open=(expected_failure "pathd drops a busy session whose socket it lacks, and the login replaces the reason")
-		"${open[@]}" check "$name: the state, its reason and the cause remain" remains "$found"
+		check "$name: the state, its reason and the cause remain" remains "$found"
+		! has adopted || equals "$name: no connection was dropped" "$(ctl session list --json | jq '[.sessions[].drops] | add')" 0
 	fi
 	has idle || equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
 	end_row
@@ -173,8 +172,7 @@ session_row() { # NAME FAULT SITUATION SECONDS
 	pass_time "$4"
 	nap 60
 	equals "$name: the path is out of use" "$(path_field 1 .rank)" none
-	expected_failure "a new login replaces the reason of a failed path" \
-		check "$name: the state, its reason and the cause remain" remains "$(verdict)" 2
+	check "$name: the state, its reason and the cause remain" remains "$(verdict)" 2
 	equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
 	end_row
 }
