@@ -20,8 +20,7 @@ check "both maps have two paths" has_all_paths || exit
 
 check "the backing storage hangs" dmsetup suspend backend
 nap 180
-expected_failure "LIO cannot abort the read of a path check, so the kernel resets the session" \
-	equals "no connection was dropped" "$(ctl session list --json | jq '[.sessions[].drops] | add')" 0
+equals "no connection was dropped" "$(ctl session list --json | jq '[.sessions[].drops] | add')" 0
 dmsetup resume backend
 nap 60
 check "all paths return" has_all_paths
