@@ -728,6 +728,8 @@ struct plane_ops {
  * and survive close(). All are required.
  */
 struct plane_host_ops {
+	/** The device in which the kernel logs failed requests; see host/kernel-log.h. May be NULL. */
+	const char *error_log;
 	/** Maximum time a login waits for map_ready(). */
 	uint32_t map_ready_ms;
 

@@ -140,7 +140,7 @@ static struct json_object *put_stats(struct json_object *out, const struct map *
 		   MAX_OF(stats.queued,
 			  stall->now.cause == STALL_RESPONSE ? 0 : stall->now.requests));
 	put_number(out, "ios", stats.ios);
-	put_number(out, "errors", stats.errors);
+	put_number(out, "errors", stats.errors + map->status.logged_errors);
 	put_number(out, "retries", stats.retries);
 	put_number(out, "failovers", map->plan.failovers);
 	put_number(out, "longest_ms", MAX_OF(stats.longest_ms, stall->longest_ms));

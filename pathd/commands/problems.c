@@ -159,14 +159,15 @@ static bool explains_errors(const struct map *map)
 	return condition_is_active(&map->origin, CONDITION_OUT_OF_SPACE) ||
 	       condition_is_active(&map->origin, CONDITION_RESERVATION_CONFLICT) ||
 	       condition_is_active(&map->origin, CONDITION_MEDIUM_ERROR) ||
-	       reservation_is_fenced(map->reservation);
+	       condition_is_active(&map->origin, CONDITION_WRITE_PROTECTED) ||
+	       map->status.state == MANAGER_MAP_FAILING || reservation_is_fenced(map->reservation);
 }
 
 /* Returns true if another problem has the cause of this condition. */
 static bool is_symptom(enum condition_kind kind, const struct map *map)
 {
 	return (kind == CONDITION_IO_STALLED && map_stall_is_explained(map)) ||
-	       (kind == CONDITION_IO_FAILED && explains_errors(map));
+	       (kind == CONDITION_IO_FAILED && map && explains_errors(map));
 }
 
 static struct problem_effect effect_of(enum condition_kind kind, const struct map *map)
@@ -180,6 +181,8 @@ static struct problem_effect effect_of(enum condition_kind kind, const struct ma
 	case CONDITION_OUT_OF_SPACE:
 	case CONDITION_RESERVATION_CONFLICT:
 	case CONDITION_IO_FAILED:
+	case CONDITION_WRITE_PROTECTED:
+	case CONDITION_FILE_SYSTEM_STOPPED:
 		effect.io = PROBLEM_IO_FAILS;
 		break;
 	case CONDITION_IO_STALLED:

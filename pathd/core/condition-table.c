@@ -75,6 +75,15 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_IO_STALLED] = ROW(IO_STALLED, WARNING, .emit = CONDITION_EMIT_NEVER),
 	[CONDITION_IO_FAILED] = ROW(IO_FAILED, ERROR, .interval_ms = 60000,
 		.hint = "check the state and the write protection of the LUN on the array"),
+	[CONDITION_WRITE_PROTECTED] = ROW(LUN_WRITE_PROTECTED, WARNING,
+		.hint = "remove the write protection on the array; if it is intended, stop the "
+			"users of the map, and let them open it again for reading"),
+	/* It is not yet known whether the map has users. */
+	[CONDITION_NEWLY_READ_ONLY] = ROW(LUN_WRITE_PROTECTED, WARNING, .unlisted = true,
+		.variant_of = CONDITION_WRITE_PROTECTED),
+	[CONDITION_FILE_SYSTEM_STOPPED] = ROW(FILE_SYSTEM_STOPPED, ERROR,
+		.hint = "when the storage works again, unmount the file system, check it, and "
+			"mount it again"),
 
 	[CONDITION_PATH_SKIPPED] = ROW(LUN_SKIPPED, WARNING, .emit = CONDITION_EMIT_UNLESS_LAST,
 		.prefix = "not added to a map: ", .noted = true),

@@ -181,6 +181,11 @@ static const struct event_row rows[] = {
 	  "The target has rejected a read, a write or a flush with an error that a retry does not "
 	  "fix. Check the state and the write protection of the LUN on the array. The event also "
 	  "reports requests that no path has completed within no-path-timeout." },
+	{ EVENT_FILE_SYSTEM_STOPPED, NULL, NULL, "file-system-stopped",
+	  "a00f1704128f4f38997cf28dce7f24a0",
+	  "A file system on @PATHD_OBJECT@ has stopped after an error",
+	  "The kernel has made it read-only or shut it down. It does not recover when the storage "
+	  "does. Unmount it, check it, and mount it again." },
 	{ EVENT_PATH_SLOW, NULL, NULL, "path-slow", "6dfdc4de847740ecbb07a5a0f75f6989",
 	  "Path @PATHD_OBJECT@ is much slower than the other paths of its map",
 	  "For several seconds, reads on this path took more than three times as long as on the "

@@ -6,6 +6,7 @@ host_lib = static_library(
   'host',
   files(
     'adapter-flash.c',
+    'block-stack.c',
     'conflict.c',
     'corosync.c',
     'disk-users.c',
@@ -13,6 +14,7 @@ host_lib = static_library(
     'host-name.c',
     'interface.c',
     'known-hosts.c',
+    'kernel-log.c',
     'link-monitor.c',
     'loopback.c',
     'machine.c',

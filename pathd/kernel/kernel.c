@@ -157,6 +157,7 @@ static bool has_backlog(struct plane *plane)
 }
 
 static const struct plane_host_ops host_ops = {
+	.error_log = "/dev/kmsg",
 	.map_ready_ms = 10000,
 	.session_discard = kernel_session_discard,
 	.found = kernel_found,

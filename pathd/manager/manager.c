@@ -216,6 +216,8 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	if (code == 0)
 		code = open_plane(manager, fault);
 	if (code == 0)
+		code = io_errors_open(manager, fault);
+	if (code == 0)
 		code = load(manager, fault);
 	if (code == 0)
 		code = conflict_monitor_new(manager, &manager->life.conflict_monitor, fault);
@@ -295,6 +297,7 @@ void manager_close(struct manager *manager)
 	logouts_free(manager);
 	tasks_free(manager);
 	slow_monitor_free(manager);
+	io_errors_close(manager);
 	scsi_passthroughs_free(manager);
 	commands_free(manager);
 	reconcile_free_steps(manager);

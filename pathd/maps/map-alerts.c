@@ -110,6 +110,24 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 	timer_set_earlier(map->alerts->timer, lun_alert_next_check_ms(alert_state, alert, now_ms));
 }
 
+static enum lun_alert alert_of(enum condition_kind kind)
+{
+	for (size_t i = LUN_ALERT_NONE + 1; i < LUN_ALERT_COUNT; i++)
+		if (alert_conditions[i].kind == kind)
+			return i;
+	return LUN_ALERT_NONE;
+}
+
+const char *map_alert_reason(enum condition_kind kind)
+{
+	return alert_conditions[alert_of(kind)].reason;
+}
+
+bool map_has_alert(const struct map *map, enum condition_kind kind)
+{
+	return map->alerts && map->alerts->states[alert_of(kind)].last_report_ms != 0;
+}
+
 void map_alerts_free(struct map *map)
 {
 	if (!map->alerts)

@@ -10,6 +10,7 @@
 #include "base/array.h"
 #include "pathd/scsi-vpd.h"
 #include "identity/identity.h"
+#include "in-use.h"
 #include "task.h"
 
 #define MODE_BYTES 192
@@ -151,12 +152,21 @@ static bool choose_read_only(const struct map *map)
 	return failed_writable ? map->lun.read_only : read_only;
 }
 
-/* This is not a condition, because many LUNs are meant to be read-only. */
+/* Many LUNs are meant to be read-only, so only a change under the map's users is a problem. */
 static void set_read_only(struct map *map, bool read_only)
 {
-	if (map->published && read_only && !map->lun.read_only)
-		map_event(map, EVENT_LUN_WRITE_PROTECTED, MANAGER_EVENT_WARNING,
-			  "the LUN is write-protected, so the map is now read-only");
+	if (map->published && read_only && !map->lun.read_only) {
+		condition_raise(&map->origin, CONDITION_NEWLY_READ_ONLY,
+				"the LUN is write-protected, so the map is now read-only");
+		if (map->manager->setup.plane_ops->host)
+			map_refresh_users(map);
+	}
+	if (!read_only || !map_may_be_in_use(map))
+		condition_clear(&map->origin, CONDITION_WRITE_PROTECTED);
+	else if (!map->users.refreshing &&
+		 condition_is_active(&map->origin, CONDITION_WRITE_PROTECTED))
+		condition_raise(&map->origin, CONDITION_WRITE_PROTECTED,
+				"writes fail because the LUN has become write-protected");
 	if (map->published && !read_only && map->lun.read_only)
 		map_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
 			  "the LUN is no longer write-protected");

@@ -32,6 +32,7 @@ maps_lib = static_library(
     'scsi-port.c',
     'task-probe.c',
     'task.c',
+    'health/io-errors.c',
     'health/slow-monitor.c',
     'health/slow-paths.c',
     'health/stall.c',

@@ -452,6 +452,7 @@ struct map_status {
 	size_t absent_count;    /* expected paths that it lacks; see map_count_missing_paths() */
 	size_t reported_usable; /* number of usable paths, as last reported */
 	size_t reported_paths;  /* number of all paths, as last reported */
+	uint64_t logged_errors; /* failed requests in the kernel's log */
 	struct map_stall stall;
 };
 
@@ -555,6 +556,7 @@ struct manager_maps {
 	struct wheel timers;   /* of paths and nexuses, for work that must be on time */
 	struct wheel routine;  /* for their periodic work; see routine.h */
 	struct map_settle settle;
+	struct io_errors *io_errors;       /* see health/health.h; NULL in the engine */
 	struct slow_monitor *slow_monitor; /* see health/health.h; created on first use */
 	unsigned int paths_placed; /* progress counter: paths added to a map or given their key */
 	struct system_maps swap;   /* those that held swap space at the last check */

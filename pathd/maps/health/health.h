@@ -63,6 +63,14 @@ void slow_monitor_on_io(struct map *map);
 /** Call after the data plane has closed. */
 void slow_monitor_free(struct manager *manager);
 
+/* io-errors.c */
+/**
+ * Starts to report the errors in the data plane's error_log, if it has one. A log that cannot be read
+ * only causes a warning. Returns 0, or -ENOMEM with @fault. Call io_errors_close() in either case.
+ */
+int io_errors_open(struct manager *manager, struct fault *fault);
+void io_errors_close(struct manager *manager);
+
 /* stuck-paths.c */
 /** Tests the paths of @map while @report shows a stall, and fails those that complete nothing. */
 void stuck_paths_on_report(struct map *map, const struct plane_io_report *report);

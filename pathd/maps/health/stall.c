@@ -162,7 +162,7 @@ void stall_on_report(struct map *map, const struct plane_io_report *report)
 		condition_raise(&map->origin, CONDITION_IO_FAILED,
 				"requests fail although a path is usable: %s",
 				strerror(report->error));
-	else
+	else if (!map->manager->maps->io_errors) /* which clears the condition itself */
 		condition_clear(&map->origin, CONDITION_IO_FAILED);
 }
 

@@ -191,7 +191,6 @@ fails_between() { # read|write MIN-SECONDS MAX-SECONDS
 
 # A request that no path can complete fails in the given time. So does the next one: queueing has resumed.
 request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE]
-	local open=()
 	begin_row "$@" || return 0
 	check "$name: a $4 fails after $5 to $6 s" fails_between "${@:4:3}" && {
 		nap 10
@@ -199,8 +198,7 @@ request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE
 	}
 	if [ $# = 7 ]; then
 		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
-		[ "$plane" = engine ] || open=(expected_failure "the kernel data plane does not report I/O errors")
-		"${open[@]}" check "$name: the status reports $7" grep "$7" <<<"$(causes)"
+		check "$name: the status reports $7" grep "$7" <<<"$(causes)"
 	fi
 	end_fault
 	check "$name: a $4 succeeds after the fault" wait_until 20 qemu-io -t none -f raw -c "$4 32k 4k" "$device"

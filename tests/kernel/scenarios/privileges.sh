@@ -82,6 +82,7 @@ kernel_plane() {
 	check "a map with two paths is created" wait_map 2 30 || return
 	check "the reservation key is registered" wait_until 20 has_key
 	check "a write to the map succeeds" writes
+	check "the daemon reads the kernel's log" eval 'ls -l "/proc/$(systemctl show -P MainPID pathd)/fd" | grep /dev/kmsg'
 	check_exporter
 	equals "two threads of the daemon use SCHED_RR" "$(chrt -a -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 2
 	at_least "the daemon's memory is locked (KiB)" "$(status_of VmLck)" 1000

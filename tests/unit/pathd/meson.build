@@ -64,6 +64,7 @@ pathd_tests = {
     'disks-table' : [disks_dep],
     'disks-uevent' : [disks_dep],
     'disks-usage' : [disks_dep],
+    'kernel-log' : [host_dep],
     'netlink' : [netlink_codec_dep],
     'netlink-watch' : [netlink_codec_dep],
   },
