@@ -94,6 +94,7 @@ pathctl_lib = static_library(
     'pathctl/policy.c',
     'pathctl/portal.c',
     'pathctl/pr-status.c',
+    'pathctl/pr-read.c',
     'pathctl/pr-tree.c',
     'pathctl/pr.c',
     'pathctl/scsi.c',

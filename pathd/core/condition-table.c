@@ -18,7 +18,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_OUT_OF_SPACE] = ROW(LUN_OUT_OF_SPACE, ERROR, .noted = true,
 		.hint = "add or free space on the array"),
 	[CONDITION_RESERVATION_CONFLICT] = ROW(LUN_RESERVATION_CONFLICT, ERROR, .noted = true,
-		.hint = "the host that holds the reservation must release it; `pathctl pr keys` "
+		.hint = "the host that holds the reservation must release it; `pathctl pr keys MAP` "
 			"lists the registered keys"),
 	[CONDITION_SPACE_LOW] = ROW(LUN_SPACE_LOW, WARNING, .noted = true,
 		.hint = "add space on the array, or run `fstrim` to release unused blocks"),

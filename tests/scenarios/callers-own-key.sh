@@ -30,6 +30,7 @@ done
 check "host a registers" on a persist -o -G -S a
 check "host a reserves the LUN" on a persist -o -R -T 5 -K a
 check "map show prints the mode" eval "on a ctl map show $map | grep \"registered by another program, 000000000000000a\""
+check "pr keys on the other host lists the key and its reservation" eval "on b ctl pr keys $map | grep '000000000000000a .* 2 .*[a-z]'"
 fatal_on_success refused "an unregistered host cannot write" "failed" 1 on b write
 check "host a has two paths after a crash" crash_a
 check "its new sessions have the key" on a write

@@ -231,13 +231,20 @@ const struct table pr_key_table = {
 
 void pr_print_keys(const struct screen *screen, struct json_object *reply)
 {
+	struct table table = pr_key_table;
 	struct json_object *keys = json_object_new_object();
 	struct json_object *rows = json_object_new_array();
 
-	for (size_t i = 0; i < length_of(reply, "reservations"); i++)
-		add_keys(rows, element_of(reply, "reservations", i));
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
+		struct json_object *reservation = element_of(reply, "reservations", i);
+
+		add_keys(rows, reservation);
+		if (!has(reservation, "generation"))
+			table.empty =
+				"no keys on cluster disks; for another map, run `pathctl pr keys MAP`";
+	}
 	json_object_object_add(keys, "keys", rows);
-	table_print(&pr_key_table, screen, keys);
+	table_print(&table, screen, keys);
 	json_object_put(keys);
 }
 

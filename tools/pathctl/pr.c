@@ -36,6 +36,11 @@ static enum status show_reservations(struct context *context, const char *map, b
 
 	json_add_text(parameters, "map", map);
 	status = call_daemon(context, "ListReservations", parameters, &reply);
+	if (status == STATUS_DONE && named && print == pr_print_keys &&
+	    strcmp(text_of(element_of(reply, "reservations", 0), "state"), "off") == 0) {
+		status = pr_read_keys(context, element_of(reply, "reservations", 0));
+		named = false; /* it need not be a cluster disk */
+	}
 	if (status == STATUS_DONE) {
 		if (context->json)
 			report_json(context, reply);

@@ -12,6 +12,13 @@ struct json_object;
 struct screen;
 struct table;
 
+/**
+ * pr_read_keys - add the LUN's keys and reservation to an entry of ListReservations in state "off".
+ *
+ * Blocks until the LUN has responded. Returns STATUS_DONE, or another status after printing the error.
+ */
+enum status pr_read_keys(struct context *context, struct json_object *reservation);
+
 /* ---- exit statuses; with several maps, the worst one applies ---- */
 
 /** Exit status for a positive errno, from the daemon's reply or from the connection to it. */

@@ -81,6 +81,10 @@ equals "the key is marked as unregistered" "$(map_field "$map" key_mode)" none
 fatal_on_success refused "the application gets the conflict" "Invalid exchange" 1 write
 check "the caller registers again" persist -o -G -S 1
 check "node a can write again" write 50
+check "node b preempts the running node a" on b persist -o -P -T 5 -K 2 -S 1
+intact check "a write of node a fails" eval '! write 1'
+check "node a no longer shows its key as registered" wait_until 40 eval '[ "$(map_field "$map" key_mode)" = none ]'
+check "the caller registers once more" persist -o -G -S 1
 check "node b can write" engine_write
 check "node a preempts node b" persist -o -P -T 5 -K 1 -S 2
 fatal_on_success refused "the engine passes the conflict on" "failed" 1 engine_write

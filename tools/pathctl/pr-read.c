@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Reads the keys of a map that is not a cluster disk. The daemon does not monitor those. */
+#include <json-c/json.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/hex.h"
+
+#include "pathd/reservation-key.h"
+#include "pathd/scsi-reserve.h"
+
+#include "context.h"
+#include "lib/json.h"
+#include "pr.h"
+
+/* Returns the length of @data, which is 0 if the LUN has rejected the command; or -1 after an error message. */
+static ssize_t read_data(struct context *context, const char *map, enum scsi_pr_in action,
+			 uint8_t data[SCSI_PR_IN_MAX])
+{
+	cleanup(json_putp) struct json_object *reply = NULL;
+	struct json_object *call = json_object_new_object();
+	char text[2 * SCSI_CDB_SIZE + 1];
+	uint8_t cdb[SCSI_CDB_SIZE];
+	ssize_t length;
+
+	hex_format(cdb, scsi_cdb_pr_in(cdb, action, SCSI_PR_IN_MAX), text);
+	json_add_text(call, "map", map);
+	json_add_text(call, "cdb", text);
+	if (call_method(context, "ScsiCommand", call, &reply) != STATUS_DONE)
+		return -1;
+	length = hex_parse(text_of(reply, "data"), data, SCSI_PR_IN_MAX);
+	return number_of(reply, "status") == SCSI_GOOD && length > 0 ? length : 0;
+}
+
+/* READ KEYS lists a key once for each of its registrations. */
+static void add_registration(struct json_object *reservation, uint64_t key)
+{
+	char text[RESERVATION_KEY_TEXT_SIZE];
+	struct json_object *entry = NULL;
+
+	reservation_key_format(key, text);
+	for (size_t i = 0; i < length_of(reservation, "keys"); i++)
+		if (strcmp(text_of(element_of(reservation, "keys", i), "key"), text) == 0)
+			entry = element_of(reservation, "keys", i);
+	if (!entry) {
+		entry = json_object_new_object();
+		json_add_text(entry, "key", text);
+		json_add_text(entry, "owner", "unknown");
+		json_add_text(entry, "owner_text", "unknown");
+		json_object_array_add(member_of(reservation, "keys"), entry);
+	}
+	json_add_number(entry, "registrations", number_of(entry, "registrations") + 1);
+}
+
+static enum status report_failure(struct context *context, const char *map, ssize_t length)
+{
+	if (length < 0)
+		return STATUS_UNKNOWN;
+	report_error(context, "check that the array supports persistent reservations",
+		     "cannot read the keys of map %s: PERSISTENT RESERVE IN has failed", map);
+	return STATUS_UNSUPPORTED;
+}
+
+enum status pr_read_keys(struct context *context, struct json_object *reservation)
+{
+	const char *map = text_of(reservation, "map");
+	char holder[RESERVATION_KEY_TEXT_SIZE] = "";
+	struct scsi_pr_reservation held;
+	uint8_t data[SCSI_PR_IN_MAX];
+	struct scsi_pr_keys keys;
+	ssize_t length = read_data(context, map, SCSI_PR_READ_KEYS, data);
+
+	if (length < 0 || scsi_pr_keys_decode(data, (size_t)length, &keys) < 0)
+		return report_failure(context, map, length);
+	json_add_number(reservation, "generation", keys.generation);
+	for (uint32_t i = 0; i < keys.count; i++)
+		add_registration(reservation, scsi_pr_key_at(data, i));
+	length = read_data(context, map, SCSI_PR_READ_RESERVATION, data);
+	if (length < 0 || scsi_pr_reservation_decode(data, (size_t)length, &held) < 0)
+		return report_failure(context, map, length);
+	if (held.key != 0)
+		reservation_key_format(held.key, holder);
+	json_add_text(reservation, "type", scsi_pr_type_name(held.type));
+	json_add_text(reservation, "holder", holder);
+	return STATUS_DONE;
+}
