@@ -26,6 +26,7 @@ disks_lib = static_library(
     'targets.c',
     'sdevs.c',
     'usage.c',
+    'waiter.c',
   ),
   include_directories : daemon_includes,
   dependencies : [threads_dep, host_dep, udev_dep, kernel_common_dep, aio_dep, dsm_dep],

@@ -26,6 +26,8 @@
 /* Disks processed in parallel: enough to finish 10,000 before their requests are too old. */
 #define THREADS_MAX 16
 #define CLOSE_WAIT_MS 500
+#define SAMPLE_MS 20
+#define SAMPLES_MAX 25
 
 struct realloc_job {
 	struct pool_job job;
@@ -37,6 +39,7 @@ struct realloc_job {
 	char depth_file[64]; /* nr_requests, which a scheduler change resets */
 	char name[32];       /* name of the block device */
 	bool temp_scheduler; /* copy of the device's flag */
+	bool postponed;
 };
 
 /*
@@ -66,6 +69,51 @@ static void replace_scheduler(const struct realloc_job *realloc_job, const char 
 		sysfs_write_attribute(&realloc_job->address, realloc_job->depth_file, depth);
 }
 
+struct activity {
+	unsigned long long reads, writes; /* completed */
+	char sent[24];                    /* commands, including retries */
+	char busy[16];                    /* outstanding commands */
+	char blocked[16];                 /* not 0 while the kernel delays a retry after BUSY */
+};
+
+static bool read_activity(const struct realloc_job *realloc_job, struct activity *out)
+{
+	const struct disk_address *address = &realloc_job->address;
+	char file[64], text[256];
+
+	snprintf(file, sizeof(file), "block/%s/queue/iostats", realloc_job->name);
+	if (!sysfs_read_attribute(address, file, text, sizeof(text)) || text[0] != '1')
+		return false;
+	snprintf(file, sizeof(file), "block/%s/stat", realloc_job->name);
+	return sysfs_read_attribute(address, file, text, sizeof(text)) &&
+	       sscanf(text, "%llu %*u %*u %*u %llu", &out->reads, &out->writes) == 2 &&
+	       sysfs_read_attribute(address, "iorequest_cnt", out->sent, sizeof(out->sent)) &&
+	       sysfs_read_attribute(address, "device_blocked", out->blocked,
+				    sizeof(out->blocked)) &&
+	       sysfs_read_attribute(address, "device_busy", out->busy, sizeof(out->busy));
+}
+
+/*
+ * Returns true if the disk has commands, but completes no I/O. A scheduler change would wait for
+ * them, and meanwhile block every thread that sends a command to the disk.
+ */
+static bool is_stuck(const struct realloc_job *realloc_job)
+{
+	struct activity before, now;
+
+	if (!read_activity(realloc_job, &before))
+		return false;
+	for (unsigned int i = 0; i < SAMPLES_MAX; i++, before = now) {
+		nanosleep(&(struct timespec){ .tv_nsec = SAMPLE_MS * 1000000L }, NULL);
+		if (!read_activity(realloc_job, &now) || now.reads != before.reads ||
+		    now.writes != before.writes ||
+		    (now.busy[0] == '0' && now.blocked[0] == '0' &&
+		     strcmp(now.sent, before.sent) == 0))
+			return false;
+	}
+	return true;
+}
+
 /*
  * A disk without a scheduler uses the requests of its SCSI host, which last as long as the session.
  * Such a disk therefore gets a temporary scheduler while it is in a map. The map bypasses the
@@ -78,11 +126,12 @@ static void run_realloc(struct pool_job *job)
 	bool mapped, has_none;
 
 	clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &realloc_job->due, NULL);
+	realloc_job->postponed = is_stuck(realloc_job);
 	/*
 	 * Removing a scheduler waits uninterruptibly for all commands, so skip a blocked disk. Its
 	 * session has failed again, and that failure schedules another reallocation.
 	 */
-	if (sysfs_read_state(&realloc_job->address) == DISK_BLOCKED ||
+	if (realloc_job->postponed || sysfs_read_state(&realloc_job->address) == DISK_BLOCKED ||
 	    !read_scheduler(realloc_job, name))
 		return;
 	mapped = sysfs_is_mapped(&realloc_job->address, realloc_job->name);
@@ -126,7 +175,7 @@ static void on_realloc_done(struct pool_job *job)
 	if (sdev && !job->cancelled) {
 		sdev->reallocating = false;
 		sdev->temp_scheduler = realloc_job->temp_scheduler;
-		if (sdev->realloc_again)
+		if (sdev->realloc_again || realloc_job->postponed)
 			schedule_realloc(disks, sdev);
 	}
 	if (!job->cancelled)

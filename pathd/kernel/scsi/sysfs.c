@@ -12,9 +12,11 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 #include "host/disk-users.h"
 #include "util/text-file.h"
+#include "waiter.h"
 
 #define PATH_SIZE 256
 
@@ -217,12 +219,23 @@ bool sysfs_session_logged_in(const char *session)
 	       strcmp(state, "LOGGED_IN") == 0;
 }
 
+static int write_file(const char *path, const char *value)
+{
+	static const char *const wait_for_commands[] = { "/delete", "/nr_requests", "/rescan",
+							 "/scan", "/scheduler" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(wait_for_commands); i++)
+		if (strcmp(strrchr(path, '/'), wait_for_commands[i]) == 0)
+			return waiter_write(path, value);
+	return text_file_write(path, value);
+}
+
 int sysfs_write_attribute(const struct disk_address *address, const char *file, const char *value)
 {
 	char path[PATH_SIZE];
 
 	device_path(address, file, path);
-	return text_file_write(path, value);
+	return write_file(path, value);
 }
 
 int sysfs_write_host(uint32_t host, const char *file, const char *value)
@@ -230,7 +243,7 @@ int sysfs_write_host(uint32_t host, const char *file, const char *value)
 	char path[PATH_SIZE];
 
 	snprintf(path, sizeof(path), "/sys/class/scsi_host/host%" PRIu32 "/%s", host, file);
-	return text_file_write(path, value);
+	return write_file(path, value);
 }
 
 int sysfs_scan(const struct disk_port *port, const uint64_t *lun)

@@ -21,20 +21,25 @@
 #include "base/bytes.h"
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
+#include "util/timer.h"
 
 #include "disks-private.h"
 #include "sg-send.h"
+#include "waiter.h"
 
-#define READS_MAX 256  /* concurrent reads; the kernel reserves memory for each */
-#define ALIGNMENT 4096 /* suffices for any block size in use */
+#define READS_MAX 256       /* concurrent reads; the kernel reserves memory for each */
+#define ALIGNMENT 4096      /* suffices for any block size in use */
+#define HOLDER_AFTER_MS 200 /* our limit: reads that are outstanding for longer may be stuck */
 
 struct test_reads {
 	io_context_t context;
 	int fd; /* eventfd; signals completed reads */
 	sd_event_source *source;
-	size_t outstanding;
-	int reads_max; /* 0 if AIO is unavailable */
-	int error;     /* why reads_max is below READS_MAX */
+	size_t outstanding; /* including those whose job is pending */
+	sd_event_source *holder_timer;
+	struct memory_holder *holder; /* lets a killed daemon exit despite a stuck read; or NULL */
+	int reads_max;                /* 0 if AIO is unavailable */
+	int error;                    /* why reads_max is below READS_MAX */
 };
 
 struct test_read {
@@ -171,6 +176,15 @@ static struct sdev *sdev_of(const struct test_read *test_read)
 	return disk_table_find(&test_read->disks->table, &test_read->address);
 }
 
+static int on_holder_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct test_reads *test_reads = owner;
+
+	if (!test_reads->holder)
+		test_reads->holder = memory_holder_start();
+	return 0;
+}
+
 /* Finish a read that has completed or could not be submitted. */
 static void finish_test_read(struct test_read *test_read, long result)
 {
@@ -180,6 +194,10 @@ static void finish_test_read(struct test_read *test_read, long result)
 	const enum disk_state state = test_read->state;
 	struct sdev *sdev = sdev_of(test_read);
 
+	if (--disks->test_reads->outstanding == 0) {
+		timer_stop(disks->test_reads->holder_timer);
+		memory_holder_stop(take(disks->test_reads->holder));
+	}
 	if (sdev) {
 		sdev->test_read_busy = false;
 		sdev_set_state(disks, sdev, state);
@@ -228,8 +246,6 @@ static void on_submitted(struct pool_job *job)
 		finish_test_read(test_read, test_read->error);
 	else if (test_read->ended)
 		finish_test_read(test_read, test_read->result);
-	else
-		test_read->disks->test_reads->outstanding++;
 }
 
 static int on_reads_completed(sd_event_source *source, int fd, uint32_t revents, void *userdata)
@@ -251,7 +267,6 @@ static int on_reads_completed(sd_event_source *source, int fd, uint32_t revents,
 			test_read->result = (long)events[i].res;
 			if (!test_read->submitted)
 				continue; /* the read completed before the submit job did */
-			test_reads->outstanding--;
 			finish_test_read(test_read, test_read->result);
 		}
 	} while (count == (int)ARRAY_SIZE(events));
@@ -296,6 +311,9 @@ void test_read_send(struct disks *disks, struct sdev *sdev, struct disk_call *ca
 		return;
 	}
 	sdev->test_read_busy = true;
+	disks->test_reads->outstanding++;
+	timer_set_earlier(disks->test_reads->holder_timer,
+			  loop_now_ms(disks->event) + HOLDER_AFTER_MS);
 	disk_call_set_queued(call, CALL_SENDING, disks->worker_pool,
 			     port_queue(sdev->port, PORT_QUEUE_SEND));
 	port_submit(disks, sdev->port, PORT_QUEUE_SEND, &test_read->job);
@@ -348,7 +366,8 @@ int test_reads_open(struct disks *disks, struct fault *fault)
 		return fault_set(fault, result,
 				 "cannot add test read completions to the event loop: %s",
 				 strerror(-result));
-	return 0;
+	return timer_new(disks->event, on_holder_timer, test_reads, &test_reads->holder_timer,
+			 fault);
 }
 
 void test_reads_close(struct disks *disks)
@@ -358,6 +377,9 @@ void test_reads_close(struct disks *disks)
 	if (!test_reads)
 		return;
 	sd_event_source_disable_unref(test_reads->source);
+	sd_event_source_disable_unref(test_reads->holder_timer);
+	if (test_reads->outstanding > 0 && !test_reads->holder)
+		test_reads->holder = memory_holder_start();
 	/* io_destroy() would wait for a hung read. Skip it in that case and leak the memory. */
 	if (test_reads->outstanding == 0 && test_reads->context)
 		io_destroy(test_reads->context);

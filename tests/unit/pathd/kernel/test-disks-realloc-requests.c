@@ -5,6 +5,7 @@
  */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -30,7 +31,8 @@ struct fake_disk {
 	char depth[16];
 	bool mapped;
 	bool blocked;
-	unsigned int renewed;
+	atomic_uint renewed;
+	atomic_bool retries; /* the kernel keeps retrying a command */
 };
 
 static struct {
@@ -72,6 +74,10 @@ bool sysfs_read_attribute(const struct disk_address *address, const char *file, 
 
 	if (strstr(file, "nr_requests"))
 		snprintf(out, size, "%s", disk->depth);
+	else if (strstr(file, "iostats") || strstr(file, "device_blocked"))
+		snprintf(out, size, "%d", disk->retries);
+	else if (!strstr(file, "scheduler"))
+		snprintf(out, size, "0 0 0 0 0");
 	else if (strcmp(disk->scheduler, "none") == 0)
 		snprintf(out, size, "[none] mq-deadline kyber");
 	else
@@ -144,8 +150,8 @@ static int set_up(void **state)
 			assert_non_null(sdev);
 			sdev->block = host * LUNS + lun + 1;
 			strcpy(sdev->block_name, "sdb");
-			fake_sysfs.disks[host][lun] = (struct fake_disk){ "mq-deadline", "64", true,
-									  false, 0 };
+			fake_sysfs.disks[host][lun] =
+				(struct fake_disk){ "mq-deadline", "64", true, false, 0, false };
 		}
 	}
 	*state = disks;
@@ -239,6 +245,21 @@ static void blocked_disk_is_skipped(void **state)
 	assert_int_equal(fake_sysfs.disks[0][2].renewed, 1);
 }
 
+static void stuck_disk_is_postponed(void **state)
+{
+	struct disks *disks = *state;
+
+	fake_sysfs.disks[0][1].retries = true;
+	renew_host(disks, 0);
+	renew_host(disks, 1);
+	while (fake_sysfs.disks[1][0].renewed == 0)
+		assert_true(sd_event_run(disks->event, TIMEOUT_US) > 0);
+	assert_int_equal(fake_sysfs.disks[0][1].renewed, 0);
+	fake_sysfs.disks[0][1].retries = false;
+	wait_until_idle(disks);
+	assert_int_equal(fake_sysfs.disks[0][1].renewed, 1);
+}
+
 static void session_loss_during_reallocation_repeats_it_once(void **state)
 {
 	renew_host(*state, 0);
@@ -274,6 +295,7 @@ int main(void)
 		ROW(mapped_disk_without_scheduler_gets_one_until_unmapped),
 		ROW(unmapped_disk_stays_without_scheduler),
 		ROW(blocked_disk_is_skipped),
+		ROW(stuck_disk_is_postponed),
 		ROW(session_loss_during_reallocation_repeats_it_once),
 		ROW(only_disks_of_one_session_are_switched_concurrently),
 	};
