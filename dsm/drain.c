@@ -173,6 +173,27 @@ void dsm_drain_lun_start(struct dsm_drain_lun *lun, const struct dsm_drain *drai
 	};
 }
 
+/* No process has requested a confirmation in between, so at most one tick of that time counts. */
+void dsm_drain_lun_resume(struct dsm_drain_lun *lun, const struct dsm_drain_lun *saved)
+{
+	if (!saved) {
+		lun->state = DSM_DRAIN_CONFIRMED;
+		return;
+	}
+	if (saved->tick_ms > lun->tick_ms || saved->lost_ms > saved->tick_ms ||
+	    saved->total_ms > saved->tick_ms)
+		return;
+	lun->tick_ms -= MIN_OF(lun->tick_ms - saved->tick_ms, (uint64_t)TICK_MAX_MS);
+	lun->since_ms = lun->tick_ms - saved->total_ms;
+	lun->total_ms = saved->total_ms;
+	lun->lost_ms = saved->lost_ms;
+	lun->silent_ms = saved->silent_ms;
+	lun->refused_ms = saved->refused_ms;
+	lun->no_session_ms = saved->no_session_ms;
+	lun->credit_ms = saved->credit_ms;
+	lun->usable_ms = saved->usable_ms;
+}
+
 static unsigned int resume_io(struct dsm_drain_lun *lun)
 {
 	const bool was_paused = lun->pause_ends_ms != 0;

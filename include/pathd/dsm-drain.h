@@ -98,7 +98,7 @@ struct dsm_drain_lun {
 	enum dsm_drain_wait wait; /* as of the last tick */
 	uint64_t since_ms;        /* start of the wait */
 	uint32_t total_ms;        /* counted time since then */
-	/* The rest is private. */
+	/* The rest is private, except to save it for dsm_drain_lun_resume(). */
 	uint64_t tick_ms;       /* time of the last tick */
 	uint64_t pause_ends_ms; /* 0: the LUN's I/O is not paused */
 	uint64_t lost_ms;       /* when the connection last failed */
@@ -148,6 +148,12 @@ enum dsm_drain_action {
 
 /** Starts the wait of a LUN. */
 void dsm_drain_lun_start(struct dsm_drain_lun *lun, const struct dsm_drain *drain, uint64_t now_ms);
+
+/**
+ * dsm_drain_lun_resume - continue the wait of another process in a LUN that has just been started.
+ * @saved: a copy of its times, on the same clock; NULL: it had no writes left to wait for
+ */
+void dsm_drain_lun_resume(struct dsm_drain_lun *lun, const struct dsm_drain_lun *saved);
 
 /** Processes one event. Returns a mask of dsm_drain_action. A finished LUN ignores all events. */
 unsigned int dsm_drain_lun_handle(struct dsm_drain_lun *lun, const struct dsm_drain *drain,

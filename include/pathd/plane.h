@@ -592,6 +592,7 @@ struct plane_nbd {
 struct plane_config {
 	struct sd_event *event;
 	const char *run_dir;          /* NBD sockets are created in RUN_DIR/nbd/ */
+	struct run_state *run_state;  /* notes for the next daemon; or NULL */
 	const struct plane_nbd *nbd;  /* copied; NULL: the defaults of pathd.conf(5) */
 	bool coexist_with_multipathd; /* kernel: start even if multipathd is running */
 	bool all_transports;          /* kernel: also manage SCSI disks of non-iSCSI transports */
@@ -853,6 +854,11 @@ struct plane_host_ops {
 	void (*session_device)(struct plane *plane, uint32_t session_id, char name[32]);
 	/** Get the session's number in /sys/class/iscsi_session. False if it has none. */
 	bool (*session_sid)(struct plane *plane, uint32_t session_id, uint32_t *sid);
+	/**
+	 * Get a number that identifies the failed connection of a session, also for the next daemon.
+	 * It changes when the session is used again. False if there is none.
+	 */
+	bool (*session_outage_id)(struct plane *plane, uint32_t session_id, uint64_t *id);
 	/** Get the path's device name, such as "sdb"; "" if there is none. */
 	void (*lun_device_name)(struct plane *plane, uint32_t session_id, uint64_t lun,
 				char name[32]);

@@ -146,7 +146,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 
 /**
  * manager_logout - log out of sessions. Their persistent records are kept, but are not used again
- * until the next start.
+ * until the next boot.
  * @force: proceed even if a map that is in use loses its last usable path or, if none is
  *   usable, its last path
  *

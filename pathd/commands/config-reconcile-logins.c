@@ -259,6 +259,18 @@ static bool was_logged_out(const struct target *target, const struct iscsi_addre
 	return false;
 }
 
+/* Only a reload reverts a logout. */
+static bool stays_logged_out(const struct target *target, const struct iscsi_address *address)
+{
+	const struct login_record *record;
+
+	list_for_each(record, &target->login_records, of_target)
+		if (iscsi_address_equal(&record->address, address) && record->file[0] &&
+		    login_is_logged_out(record))
+			return true;
+	return false;
+}
+
 /* A new portal is used only if follow_portals() has accepted it, or if the login is new. */
 static bool may_add_discovered(const struct target *target, const struct iscsi_address *address,
 			       bool had_logins)
@@ -297,6 +309,7 @@ static void log_in_all_portals(struct manager *manager, const struct config_obje
 			    is_portal_selected(&declared->login, address) &&
 			    is_usable_portal(target, &declared->login, address) &&
 			    (!after_discovery || may_add_discovered(target, address, had_logins)) &&
+			    (reload_command || !stays_logged_out(target, address)) &&
 			    !has_pending_step(manager, declared->name, portal, 0) &&
 			    !has_logins(manager, target, address, declared))
 				log_in(manager, declared, address, reload_command);

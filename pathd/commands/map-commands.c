@@ -281,7 +281,7 @@ int manager_map_acknowledge(struct manager *manager, const char *map, struct fau
 	list_for_each(record, &manager->maps->records, node) {
 		if (named && record != named)
 			continue;
-		if (lost_paths_clear(manager, record))
+		if (record->map && lost_paths_acknowledge(record->map))
 			named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
 				    record->stored.name,
 				    "the administrator has acknowledged the loss of paths");
@@ -456,8 +456,17 @@ int manager_policy_reset(struct manager *manager, const char *map,
 	return submit(&change, reply, fault);
 }
 
+static void restore_queueing(struct manager *manager, struct map_record *record)
+{
+	if (record->map)
+		no_path_set_queueing(record->map, true);
+	else
+		notes_set_map(manager, record, NOTE_NO_QUEUEING, false);
+	no_path_set_preexisting(manager, record);
+}
+
 /*
- * Programs disable queueing before they remove a map. The setting is not stored, so that it does
+ * Programs disable queueing before they remove a map. The setting ends with it, so that it does
  * not affect the next user of the LUN. pathd is not notified when a map is removed before its
  * adoption, so for such a map the setting lasts only until a path to the LUN is found.
  */
@@ -479,7 +488,7 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	if (!awaited) {
 		no_path_set_queueing(record->map, on);
 	} else if (on) {
-		no_path_set_preexisting(manager, record);
+		restore_queueing(manager, record);
 	} else {
 		manager->setup.plane_ops->host->map_expect(manager->plane, record->stored.wwid,
 							   PLANE_NO_PATH_FAIL, 0);
@@ -528,8 +537,8 @@ int manager_map_set(struct manager *manager, const char *map,
 	code = change_begin(manager, record, "settings changed", &change, fault);
 	if (code < 0)
 		return code;
-	if (record->map && (options->no_path || options->no_path_auto))
-		no_path_set_queueing(record->map, true);
+	if (options->no_path || options->no_path_auto)
+		restore_queueing(manager, record);
 	if (options->failback) {
 		change.stored.specified |= STORE_MAP_FAILBACK;
 		change.stored.failback = *options->failback;

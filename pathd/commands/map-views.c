@@ -101,7 +101,7 @@ static void put_timers(struct json_object *out, const struct map *map)
 static void put_paths(struct json_object *out, const struct map *map)
 {
 	struct manager_session_loss loss;
-	const char *lun_missing_at;
+	const char *lun_missing_at = lost_paths_of(map).unmapped_at;
 
 	map_fill_loss(map, &loss);
 	put_number(out, "paths", map->members.count + map->status.absent_count);
@@ -110,7 +110,7 @@ static void put_paths(struct json_object *out, const struct map *map)
 		put_text(out, "lost_portal", loss.portal);
 		put_number(out, "lost_us", loss.since_us);
 	}
-	if (lost_paths_count(map, &lun_missing_at) > 0)
+	if (lun_missing_at)
 		put_text(out, "lun_missing_at", lun_missing_at);
 }
 

@@ -263,9 +263,14 @@ static void add_lost_paths(struct map_case *map_case)
 	static const struct fault fault = { .code = -ENOLINK, .cause = CAUSE_LUN_UNMAPPED };
 	const struct map *map = map_case->map;
 	struct problem_report report = problem_report_of("map", map_case->effect.map, &fault);
-	const char *where = NULL;
+	const struct lost_paths lost = lost_paths_of(map);
+	const struct nexus *nexus;
 
-	if (lost_paths_count(map, &where) == 0)
+	if (lost.count > 0)
+		list_for_each(nexus, &map->manager->maps->nexuses, node)
+			if (map_expects_path_of(map, nexus) && !map_has_path_of(map, nexus))
+				include_map(map_case, session_problem(map_case->findings, nexus));
+	if (!lost.unmapped_at)
 		return;
 	report.since_us = map->status.since_us;
 	if (map->members.count == 0)
@@ -273,9 +278,9 @@ static void add_lost_paths(struct map_case *map_case)
 	else
 		include_map(map_case,
 			    problem_add(map_case->list, &report, "%s%s no longer present%s the LUN",
-					where,
-					map->record->lost_path_count > 1 ? " and others" : "",
-					map->record->lost_path_count > 1 ? "" : "s"));
+					lost.unmapped_at,
+					lost.unmapped_portals > 1 ? " and others" : "",
+					lost.unmapped_portals > 1 ? "" : "s"));
 }
 
 /* ---- maps ---- */

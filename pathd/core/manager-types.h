@@ -47,6 +47,7 @@ struct manager_setup {
 	const struct secret_key *secret_key;
 	struct store *store;
 	struct pool *pool;
+	struct run_state *run_state; /* notes for the next daemon; or NULL */
 	/* source of the initiator name on first start; NULL: generate one */
 	const char *initiator_name_file;
 	const char *boot_maps_file;            /* file that lists the boot maps; NULL: none */

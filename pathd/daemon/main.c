@@ -32,7 +32,9 @@
 #include "config/config.h"
 #include "host/corosync.h"
 #include "host/host-name.h"
+#include "host/machine.h"
 #include "util/pool.h"
+#include "util/run-state.h"
 #include "util/timer.h"
 #include "config/secrets.h"
 #include "store/store.h"
@@ -59,6 +61,7 @@ struct daemon {
 	struct pool *pool;
 	struct store *store;
 	struct secret_key *secret_key;
+	struct run_state *run_state;
 	struct manager *manager;
 	struct control *control;
 	struct socket_groups socket_groups;
@@ -72,6 +75,7 @@ static void daemon_cleanup(struct daemon *daemon)
 	daemon->socket_groups.manager = NULL;
 	control_close(take(daemon->control));
 	manager_close(daemon->manager);
+	run_state_close(daemon->run_state);
 	pool_free(daemon->pool, POOL_END_WAIT_MS);
 	if (daemon->clean_shutdown && !daemon->options.early)
 		store_backup_at_exit(daemon->store);
@@ -377,6 +381,19 @@ static int open_directories(struct daemon *daemon, const struct plane_ops *plane
 	return open_state(daemon, fault);
 }
 
+/* The logouts that precede a change of the data plane must not outlast it. */
+static int open_run_state(struct daemon *daemon, const struct plane_ops *plane, struct fault *fault)
+{
+	char boot_id[DSM_RESERVATION_BOOT_SIZE] = "", scope[80];
+
+	if (daemon->options.early) /* its sessions and logins have other numbers */
+		return 0;
+	machine_read_boot(boot_id, sizeof(boot_id));
+	snprintf(scope, sizeof(scope), "%s %s", boot_id, plane->name);
+	return run_state_open(daemon->event, daemon->config->daemon.run_dir, scope,
+			      &daemon->run_state, fault);
+}
+
 static void find_system_maps(struct daemon *daemon)
 {
 	const char *const dirs[] = { "/", "/usr", daemon->config->daemon.state_dir };
@@ -419,7 +436,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 				 strerror(-result));
 	if (watch_signals(daemon, fault) < 0 ||
 	    pool_new(daemon->event, POOL_THREADS, POOL_WITH_STORE, &daemon->pool, fault) < 0 ||
-	    open_directories(daemon, plane, fault) < 0)
+	    open_directories(daemon, plane, fault) < 0 || open_run_state(daemon, plane, fault) < 0)
 		return fault->code;
 	store_attach(daemon->store, daemon->pool);
 	read_declared_secrets(daemon);
@@ -432,6 +449,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.store = daemon->store,
 		.secret_key = daemon->secret_key,
 		.pool = daemon->pool,
+		.run_state = daemon->run_state,
 		.initiator_name_file = HOST_NAME_FILE,
 		.sysfs_root = "",
 		.wwids_file = WWIDS_FILE_DIR "/" WWIDS_FILE_NAME,

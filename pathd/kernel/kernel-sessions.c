@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "util/text-file.h"
 
 /* ---- session table ---- */
 
@@ -319,6 +320,21 @@ bool kernel_session_sid(struct plane *plane, uint32_t session_id, uint32_t *sid)
 
 	return session && session->kind == PLANE_FOUND_ISCSI &&
 	       netlink_sessions_sid(plane->kernel_sessions, session_id, sid);
+}
+
+/* Each login sets ExpStatSN, and each response advances it, including those to a path's probe. */
+bool kernel_session_outage_id(struct plane *plane, uint32_t session_id, uint64_t *id)
+{
+	char path[96], text[16];
+	uint32_t sid;
+
+	if (!kernel_session_sid(plane, session_id, &sid))
+		return false;
+	snprintf(path, sizeof(path), "/sys/class/iscsi_connection/connection%u:0/exp_statsn", sid);
+	if (text_file_line(AT_FDCWD, path, text, sizeof(text)) <= 0)
+		return false;
+	*id = (uint64_t)sid << 32 | (uint32_t)strtoul(text, NULL, 10);
+	return true;
 }
 
 /* ---- logins through the kernel ---- */

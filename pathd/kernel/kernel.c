@@ -184,6 +184,7 @@ static const struct plane_host_ops host_ops = {
 	.lun_is_gone = kernel_lun_is_gone,
 	.session_device = kernel_session_device,
 	.session_sid = kernel_session_sid,
+	.session_outage_id = kernel_session_outage_id,
 	.lun_device_name = kernel_lun_device_name,
 	.lun_udev_serial = kernel_lun_udev_serial,
 	.map_device = kernel_map_device,

@@ -175,6 +175,7 @@ bool kernel_session_stats(struct plane *plane, uint32_t session_id,
 			  struct plane_session_stats *out);
 void kernel_session_device(struct plane *plane, uint32_t session_id, char name[32]);
 bool kernel_session_sid(struct plane *plane, uint32_t session_id, uint32_t *sid);
+bool kernel_session_outage_id(struct plane *plane, uint32_t session_id, uint64_t *id);
 int kernel_login_open(struct plane *plane, uint32_t session_id, int fd,
 		      const struct plane_login_events *events, void *owner, struct fault *fault);
 int kernel_login_send(struct plane *plane, uint32_t session_id, const uint8_t *pdu, size_t length);

@@ -128,6 +128,7 @@ static void resume_session(struct session *session, const struct plane_found *fo
 		session->identity.login_isid = found->negotiated.isid;
 	if (!found->running) {
 		write_drain_begin(session, number, (struct write_drain_loss){ 0 });
+		write_drain_restore(session);
 		drain_on_adoption(session);
 		session_connect(session, true);
 		return;

@@ -18,6 +18,7 @@
 #include "maps/routine.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
+#include "util/run-state.h"
 
 /* ---- end of an event loop iteration ---- */
 
@@ -80,6 +81,7 @@ static int open_plane(struct manager *manager, struct fault *fault)
 	const struct plane_config config = {
 		.event = manager->setup.event,
 		.run_dir = daemon->run_dir,
+		.run_state = manager->setup.run_state,
 		.coexist_with_multipathd = daemon->coexist_with_multipathd,
 		.all_transports = config_claims_non_iscsi(manager->setup.config),
 		.nbd = &nbd,
@@ -166,6 +168,9 @@ static int load(struct manager *manager, struct fault *fault)
 	list_for_each(portal, &manager->discovery->portals, node)
 		portal_discover(portal, NULL);
 	reconcile_at_startup(manager);
+	/* Their sessions and maps have disappeared while no daemon was running. */
+	run_state_clear_unused(manager->setup.run_state, run_key("drain "));
+	run_state_clear_unused(manager->setup.run_state, run_key("outage "));
 	return 0;
 }
 
@@ -277,6 +282,7 @@ void manager_close(struct manager *manager)
 	if (!manager)
 		return;
 	manager->life.closing = true;
+	run_state_stop(manager->setup.run_state);
 	if (manager->events && manager->plane)
 		crash_recovery_shutdown(manager);
 	if (manager->events)

@@ -1,113 +1,241 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Remembers the paths that a map has lost because their LUN vanished. No path object is left to
- * show the loss, but the map has less redundancy than the administrator has set up. The records
- * are stored, so that a restart of the daemon does not hide the loss.
+ * Remembers the paths that each map should have, and counts those that it has lost. If a LUN
+ * vanishes, no path object is left to show the loss, but the map has less redundancy than the
+ * administrator has set up.
+ *
+ * A path is expected from the moment it joins its map until it is removed on purpose or its loss is
+ * acknowledged. The table store_lost_paths has all expected paths, because the next daemon must
+ * regard each as lost until it has found it.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "identity/identity.h"
 #include "maps.h"
 #include "util/log.h"
+#include "util/run-state.h"
+
+/** The paths of a map through one portal or port. */
+struct expected_path {
+	struct expected_path *next;
+	bool missing;       /* a session may lack the path; otherwise none needs to be examined */
+	const char *portal; /* follows ->target; "" for other transports */
+	char target[];
+};
 
 static const char *portal_of(const struct nexus *nexus)
 {
 	return nexus->kind == NEXUS_ISCSI ? nexus->portal : "";
 }
 
-static struct store_lost_path *find(const struct map_record *record, const struct nexus *nexus)
+static bool is_through(const struct expected_path *expected, const struct nexus *nexus)
 {
-	for (size_t i = 0; i < record->lost_path_count; i++)
-		if (strcmp(record->lost_paths[i].target_name, nexus->target) == 0 &&
-		    strcmp(record->lost_paths[i].portal, portal_of(nexus)) == 0)
-			return &record->lost_paths[i];
-	return NULL;
+	return strcmp(expected->portal, portal_of(nexus)) == 0 &&
+	       strcmp(expected->target, nexus->target) == 0;
 }
 
-static void save(struct manager *manager, const struct map_record *record)
+static struct expected_path *find(const struct map_record *record, const struct nexus *nexus)
 {
-	const size_t count = 1 + record->lost_path_count;
-	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
+	struct expected_path *expected = record->expected_paths;
 
-	if (!changes) {
-		log_line(LOG_LEVEL_ERROR, "cannot store the lost paths of map %s: out of memory",
+	while (expected && !is_through(expected, nexus))
+		expected = expected->next;
+	return expected;
+}
+
+/* ---- records ---- */
+
+static struct expected_path *add(struct map_record *record, const char *target, const char *portal)
+{
+	struct expected_path *expected =
+		calloc(1, sizeof(*expected) + strlen(target) + strlen(portal) + 2);
+
+	if (!expected)
+		return NULL;
+	expected->portal = strcpy(stpcpy(expected->target, target) + 1, portal);
+	expected->next = record->expected_paths;
+	record->expected_paths = expected;
+	return expected;
+}
+
+static void store(struct manager *manager, const struct map_record *record,
+		  const struct expected_path *expected, enum store_op op)
+{
+	struct store_change change = { .op = op, .table = &store_lost_paths };
+	struct store_lost_path *row = &change.lost_path;
+
+	strcpy(row->wwid, record->stored.wwid);
+	snprintf(row->target_name, sizeof(row->target_name), "%s", expected->target);
+	snprintf(row->portal, sizeof(row->portal), "%s", expected->portal);
+	manager_store(manager, &change, 1, NULL, NULL, NULL);
+}
+
+static void stop_expecting(struct manager *manager, struct map_record *record,
+			   struct expected_path *expected)
+{
+	struct expected_path **link = &record->expected_paths;
+
+	if (!manager->life.closing && !run_state_host_is_stopping(manager->setup.run_state))
+		store(manager, record, expected, STORE_DELETE);
+	while (*link != expected)
+		link = &(*link)->next;
+	*link = expected->next;
+	free(expected);
+}
+
+/* A port without a stable name could never be seen to return. */
+static struct expected_path *expect(const struct path *path)
+{
+	const struct nexus *nexus = path->nexus;
+	struct map_record *record = path->map->record;
+	struct expected_path *expected = find(record, nexus);
+
+	if (expected || nexus_array_name(nexus) != nexus->target)
+		return expected;
+	expected = add(record, nexus->target, portal_of(nexus));
+	if (expected)
+		store(nexus->manager, record, expected, STORE_PUT);
+	else
+		log_line(LOG_LEVEL_ERROR, "cannot store a path of map %s: out of memory",
 			 record->stored.name);
-		return;
-	}
-	changes[0].op = STORE_CLEAR;
-	changes[0].table = &store_lost_paths;
-	strcpy(changes[0].lost_path.wwid, record->stored.wwid);
-	for (size_t i = 1; i < count; i++) {
-		changes[i].op = STORE_PUT;
-		changes[i].table = &store_lost_paths;
-		changes[i].lost_path = record->lost_paths[i - 1];
-	}
-	manager_store(manager, changes, count, NULL, NULL, NULL);
+	return expected;
 }
 
 bool map_record_add_lost_path(struct map_record *record, const struct store_lost_path *lost)
 {
-	struct store_lost_path *grown = reallocarray(record->lost_paths,
-						     record->lost_path_count + 1, sizeof(*grown));
+	struct expected_path *expected = add(record, lost->target_name, lost->portal);
 
-	if (!grown)
-		return false;
-	grown[record->lost_path_count++] = *lost;
-	record->lost_paths = grown;
-	return true;
+	if (expected)
+		expected->missing = true;
+	return expected;
+}
+
+void lost_paths_free(struct map_record *record)
+{
+	for (struct expected_path *expected; (expected = record->expected_paths); free(expected))
+		record->expected_paths = expected->next;
+}
+
+void lost_paths_clear(struct manager *manager, struct map_record *record)
+{
+	while (record->expected_paths)
+		stop_expecting(manager, record, record->expected_paths);
+}
+
+/* ---- counting ---- */
+
+bool map_expects_path_of(const struct map *map, const struct nexus *nexus)
+{
+	return nexus->wanted && find(map->record, nexus);
+}
+
+static bool lacks_path(const struct map *map, const struct expected_path *expected,
+		       const struct nexus *nexus)
+{
+	return nexus->wanted && is_through(expected, nexus) && !map_has_path_of(map, nexus);
+}
+
+/* Returns whether the nexus has listed and identified all of its LUNs. */
+static bool has_complete_list(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (!path->dsm.has_lun && path->dsm.reason != DSM_PATH_REASON_LUN_GONE)
+			return false;
+	return nexus->number != 0 && nexus->scan.state == SCAN_LISTED;
 }
 
 /*
+ * A portal can have several sessions. missing-sessions.c counts those that have not logged in yet.
+ * A port of another transport disappears with its last disk.
+ */
+static void add_losses(const struct map *map, const struct expected_path *expected,
+		       struct lost_paths *out)
+{
+	bool is_port_gone = !expected->portal[0], is_unmapped = false;
+	const struct nexus *nexus;
+
+	if (!expected->missing)
+		return;
+	list_for_each(nexus, &map->manager->maps->nexuses, node) {
+		if (!lacks_path(map, expected, nexus))
+			continue;
+		is_port_gone = false;
+		if (nexus->presence.state != NEXUS_KNOWN)
+			continue;
+		out->count++;
+		is_unmapped |= !expected->portal[0] || has_complete_list(nexus);
+	}
+	out->count += is_port_gone;
+	if (is_unmapped || is_port_gone) {
+		out->unmapped_portals++;
+		out->unmapped_at = expected->portal[0] ? expected->portal : expected->target;
+	}
+}
+
+struct lost_paths lost_paths_of(const struct map *map)
+{
+	struct lost_paths lost = { 0 };
+
+	for (const struct expected_path *each = map->record->expected_paths; each;
+	     each = each->next)
+		add_losses(map, each, &lost);
+	return lost;
+}
+
+/* ---- events ---- */
+
+/*
  * On other transports, pathd sees only that the disk is gone. If the path still worked, an
- * administrator has deleted the disk. A port without a stable name could never be seen to return.
+ * administrator has deleted the disk.
  */
 static bool is_loss(const struct path *path)
 {
-	const struct nexus *nexus = path->nexus;
-
-	if (!path->map || !nexus->wanted || (path->map->holds & MAP_HOLD_REMOVED))
+	if (!path->map || !path->nexus->wanted || (path->map->holds & MAP_HOLD_REMOVED))
 		return false;
-	return nexus->kind == NEXUS_ISCSI ||
-	       (!dsm_path_in_service(&path->dsm) && !path->dsm.admin_failed &&
-		nexus_array_name(nexus) == nexus->target);
+	return path->nexus->kind == NEXUS_ISCSI ||
+	       (!dsm_path_in_service(&path->dsm) && !path->dsm.admin_failed);
 }
 
 void lost_paths_add(const struct path *path)
 {
-	struct store_lost_path lost = { 0 };
+	struct expected_path *expected = is_loss(path) ? expect(path) : NULL;
 
-	if (!is_loss(path) || find(path->map->record, path->nexus))
-		return;
-	strcpy(lost.wwid, path->map->record->stored.wwid);
-	snprintf(lost.target_name, sizeof(lost.target_name), "%s", path->nexus->target);
-	snprintf(lost.portal, sizeof(lost.portal), "%s", portal_of(path->nexus));
-	if (map_record_add_lost_path(path->map->record, &lost))
-		save(path->nexus->manager, path->map->record);
-}
-
-/* A portal can have several sessions. Those that are logged out no longer count. */
-static size_t count_lacking_sessions(const struct map *map, const struct store_lost_path *lost)
-{
-	const struct nexus *nexus;
-	size_t count = 0;
-
-	list_for_each(nexus, &map->manager->maps->nexuses, node)
-		count += nexus->wanted && find(map->record, nexus) == lost &&
-			 !map_has_path_of(map, nexus) && !map_awaits_first_login(map, nexus);
-	return count;
+	if (expected)
+		expected->missing = true;
 }
 
 void lost_paths_on_join(const struct path *path)
 {
-	struct map_record *record = path->map->record;
-	struct store_lost_path *lost = find(record, path->nexus);
+	struct expected_path *expected = expect(path);
+	const struct nexus *nexus;
 
-	if (!lost || count_lacking_sessions(path->map, lost) > 0)
+	if (!expected || !expected->missing)
 		return;
-	*lost = record->lost_paths[--record->lost_path_count];
-	save(path->nexus->manager, record);
+	list_for_each(nexus, &path->map->manager->maps->nexuses, node)
+		if (nexus != path->nexus && lacks_path(path->map, expected, nexus))
+			return;
+	expected->missing = false;
+}
+
+static bool has_path_through(const struct map *map, const struct expected_path *expected)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (is_through(expected, path->nexus))
+			return true;
+	return false;
+}
+
+void lost_paths_on_leave(struct map *map, const struct nexus *nexus)
+{
+	struct expected_path *expected = find(map->record, nexus);
+
+	if (expected && !expected->missing && !has_path_through(map, expected))
+		stop_expecting(map->manager, map->record, expected);
 }
 
 void lost_paths_on_session(const struct nexus *nexus)
@@ -115,31 +243,45 @@ void lost_paths_on_session(const struct nexus *nexus)
 	struct map *map;
 
 	list_for_each(map, &nexus->manager->maps->all, node)
-		if (find(map->record, nexus))
-			map_touch(map);
+		for (const struct expected_path *each = map->record->expected_paths; each;
+		     each = each->next)
+			if (each->missing && is_through(each, nexus))
+				map_touch(map);
 }
 
-bool lost_paths_clear(struct manager *manager, struct map_record *record)
+void lost_paths_on_logout(const struct nexus *nexus)
 {
-	if (record->lost_path_count == 0)
-		return false;
-	record->lost_path_count = 0;
-	save(manager, record);
-	map_touch(record->map);
-	return true;
-}
+	struct manager *manager = nexus->manager;
+	struct map_record *record;
+	const struct nexus *other;
 
-size_t lost_paths_count(const struct map *map, const char **where)
-{
-	size_t total = 0;
+	list_for_each(other, &manager->maps->nexuses, node)
+		if (other != nexus && other->target == nexus->target &&
+		    strcmp(other->portal, nexus->portal) == 0)
+			return;
+	list_for_each(record, &manager->maps->records, node) {
+		struct expected_path *expected = find(record, nexus);
 
-	for (size_t i = 0; i < map->record->lost_path_count; i++) {
-		const struct store_lost_path *lost = &map->record->lost_paths[i];
-		const size_t count = lost->portal[0] ? count_lacking_sessions(map, lost) : 1;
-
-		if (where && count > 0)
-			*where = lost->portal[0] ? lost->portal : lost->target_name;
-		total += count;
+		if (expected)
+			stop_expecting(manager, record, expected);
 	}
-	return total;
+}
+
+/* A session that has not logged in yet may still return without the LUN, so its path stays. */
+bool lost_paths_acknowledge(struct map *map)
+{
+	bool any = false;
+
+	for (struct expected_path *each = map->record->expected_paths, *next; each; each = next) {
+		struct lost_paths lost = { 0 };
+
+		next = each->next;
+		add_losses(map, each, &lost);
+		if (lost.count == 0)
+			continue;
+		stop_expecting(map->manager, map->record, each);
+		map_touch(map);
+		any = true;
+	}
+	return any;
 }

@@ -395,7 +395,7 @@ void map_record_free(struct map_record *record)
 	free(record->paths);
 	free(record->targets);
 	free(record->luns);
-	free(record->lost_paths);
+	lost_paths_free(record);
 	free(record->fences);
 	free(record);
 }
@@ -403,6 +403,7 @@ void map_record_free(struct map_record *record)
 void map_record_unregister(struct manager *manager, struct map_record *record)
 {
 	list_remove(&record->node);
+	notes_clear_map(manager, record);
 	unindex_names(manager, record);
 	map_record_unindex_reported(manager, record);
 	hash_remove(&manager->maps->records_by_wwid, &record->by_wwid);

@@ -24,6 +24,7 @@ void map_free(struct map *map)
 		manager->setup.plane_ops->map_remove(manager->plane, map->id, true);
 	if (!manager->life.closing) {
 		lost_paths_clear(manager, map->record);
+		notes_clear_map(manager, map->record);
 		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "removed: no paths remain");
 	}
 	list_remove(&map->links.dirty);
@@ -40,6 +41,7 @@ void map_unhide(struct map *map)
 {
 	if (!(map->holds & MAP_HOLD_REMOVED) || (map->holds & MAP_HOLD_DETACH))
 		return;
+	notes_set_map(map->manager, map->record, NOTE_REMOVED, false);
 	map_set_hold(map, MAP_HOLD_REMOVED, false);
 	map_touch(map);
 }
@@ -57,6 +59,8 @@ static void on_removed(struct map *map)
 		map_note(map, "removed by the administrator");
 	if (map_record_excluded(map->record))
 		map_release_paths(map);
+	else if (map_is_removed(map) && !(map->holds & MAP_HOLD_DETACH))
+		notes_set_map(map->manager, map->record, NOTE_REMOVED, true);
 }
 
 void map_on_removal_result(struct map *map, const struct fault *refusal)

@@ -139,6 +139,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 		return NULL;
 	}
 	map->record->map = map;
+	no_path_restore_queueing(map);
 	map_read_config(map); /* again, now with the map's own configuration section */
 	list_append(&manager->maps->all, &map->node);
 	hash_put(&manager->maps->by_id, &map->links.by_id, hash_number(map->id));
@@ -165,7 +166,9 @@ void map_remove_path(struct path *path)
 	map->protection.path_left |= path->key.known;
 	path->key = (struct path_key){ 0 };
 	path->registered = false;
+	notes_set_path(path, NULL);
 	list_remove(&path->in_map);
+	lost_paths_on_leave(map, path->nexus);
 	path->map = NULL;
 	path->attributes.mismatch = PATH_MISMATCH_NONE;
 	condition_clear(&path->origin, CONDITION_PATH_MISMATCH);

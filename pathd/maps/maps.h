@@ -100,19 +100,55 @@ bool map_record_lacks_sessions(const struct manager *manager, const struct map_r
 /* lost-paths.c */
 /** Records the loss of @path, whose LUN has vanished, unless that was intended. Call it first. */
 void lost_paths_add(const struct path *path);
-/** Deletes the record of a path that has returned. */
+/** Expects @path from now on. */
 void lost_paths_on_join(const struct path *path);
 /** Touches the maps that have lost a path of @nexus. Call it when the session comes or goes. */
 void lost_paths_on_session(const struct nexus *nexus);
-/** Deletes all lost paths of @record. Returns whether there were any. */
-bool lost_paths_clear(struct manager *manager, struct map_record *record);
-/**
- * Returns the number of lost paths that could return.
- * @where: NULL, or set to the portal or port of one of them; valid until the map's paths change
- */
-size_t lost_paths_count(const struct map *map, const char **where);
+/** Stops expecting the path of @nexus that has just left @map, unless it was lost. */
+void lost_paths_on_leave(struct map *map, const struct nexus *nexus);
+/** Stops expecting paths through the portal of @nexus, if it was the last session there. */
+void lost_paths_on_logout(const struct nexus *nexus);
+/** Stops expecting the paths that @map has lost. Returns whether there were any. */
+bool lost_paths_acknowledge(struct map *map);
+/** Stops expecting any path. */
+void lost_paths_clear(struct manager *manager, struct map_record *record);
+void lost_paths_free(struct map_record *record);
+/** Returns whether @map has or should have a path through the portal or port of @nexus. */
+bool map_expects_path_of(const struct map *map, const struct nexus *nexus);
+
+struct lost_paths {
+	size_t count;
+	size_t unmapped_portals; /* portals and ports that are known not to present the LUN */
+	const char *unmapped_at; /* one of them, or NULL; valid until the map's paths change */
+};
+
+/** Describes the lost paths of @map that could return. */
+struct lost_paths lost_paths_of(const struct map *map);
 /** Adds a stored lost path to @record. Returns false if out of memory. */
 bool map_record_add_lost_path(struct map_record *record, const struct store_lost_path *lost);
+
+/* notes.c */
+enum map_note {
+	NOTE_NO_QUEUEING, /* see no_path_set_queueing() */
+	NOTE_REMOVED,     /* a command or another program has removed the map */
+};
+
+void notes_set_map(struct manager *manager, const struct map_record *record, enum map_note note,
+		   bool is_set);
+bool notes_have_map(const struct manager *manager, const struct map_record *record,
+		    enum map_note note);
+void notes_clear_map(struct manager *manager, const struct map_record *record);
+/** Returns why @path must stay out of service after a restart, as a static text, or NULL. */
+const char *notes_path_state(const struct path *path);
+/** Notes a result of notes_path_state(). Ignores a path without a map. */
+void notes_set_path(const struct path *path, const char *state);
+/** Fills in the event that restores the noted state of @path. Returns false if none is needed. */
+bool notes_path_event(const struct path *path, struct dsm_path_event *out);
+/** Notes since when @nexus is down (CLOCK_REALTIME); 0: it is up. */
+void notes_set_lost_us(const struct nexus *nexus, uint64_t lost_us);
+uint64_t notes_lost_us(const struct nexus *nexus);
+/** Deletes the notes of @nexus and its paths. */
+void notes_clear_nexus(const struct nexus *nexus);
 
 /* map-settle.c */
 /** Starts delaying new maps, because more paths are about to be probed. */
@@ -152,6 +188,8 @@ void no_path_restart_timeout(struct map *map);
 void no_path_end_outage(struct map *map);
 /** Disables queueing regardless of the map's settings, or lets the settings apply again. */
 void no_path_set_queueing(struct map *map, bool on);
+/** Repeats the previous daemon's no_path_set_queueing() for a new map object. */
+void no_path_restore_queueing(struct map *map);
 /** Sets the maps that hold swap space, which queue like system maps. */
 void no_path_set_swap(struct manager *manager, const struct system_maps *swap);
 /**

@@ -23,6 +23,7 @@ maps_lib = static_library(
     'missing-sessions.c',
     'nexus.c',
     'no-path.c',
+    'notes.c',
     'passthrough.c',
     'path-holds.c',
     'path.c',

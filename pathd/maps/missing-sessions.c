@@ -88,12 +88,14 @@ void nexus_update_missing(struct nexus *nexus)
 	case MANAGER_SESSION_RECONNECTING:
 	case MANAGER_SESSION_FAILED:
 		if (nexus->presence.lost_us == 0)
-			nexus->presence.lost_us = nexus->since_us;
+			nexus->presence.lost_us = notes_lost_us(nexus) ?: nexus->since_us;
+		notes_set_lost_us(nexus, nexus->presence.lost_us);
 		if (nexus->presence.state == NEXUS_UNKNOWN)
 			set_presence(nexus, NEXUS_ABSENT);
 		break;
 	case MANAGER_SESSION_UP:
 		nexus->presence.lost_us = 0;
+		notes_set_lost_us(nexus, 0);
 		if (nexus->presence.state != NEXUS_KNOWN)
 			set_presence(nexus, NEXUS_KNOWN);
 		break;
@@ -132,7 +134,7 @@ bool map_awaits_first_login(const struct map *map, const struct nexus *nexus)
 size_t map_count_missing_paths(const struct map *map)
 {
 	const struct nexus *nexus;
-	size_t count = lost_paths_count(map, NULL);
+	size_t count = lost_paths_of(map).count;
 
 	list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
 		count += lacks_path_of(map, nexus);

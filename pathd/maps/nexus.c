@@ -147,6 +147,10 @@ void nexus_clear(struct nexus *nexus)
 	skipped_luns_free(nexus);
 	stop_transfer_test(nexus);
 	free_paths(nexus);
+	if (nexus->kind == NEXUS_ISCSI && !nexus->wanted) {
+		lost_paths_on_logout(nexus);
+		notes_clear_nexus(nexus);
+	}
 	lun_scan_stop(nexus);
 	lun_records_delete_transient(nexus);
 	hash_clear(&nexus->paths_by_lun);
@@ -208,7 +212,8 @@ void nexus_bring_up(struct nexus *nexus)
 
 		path_event(path, &event);
 	}
-	luns_clear_deleted(nexus);
+	if (nexus->number != nexus->adoption.number)
+		luns_clear_deleted(nexus);
 	task_scan(nexus);
 }
 

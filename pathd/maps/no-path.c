@@ -14,7 +14,8 @@ struct no_path_input no_path_settings(const struct manager *manager,
 	struct no_path_input input = no_path_configured(manager->setup.config, config);
 	struct store_map own;
 
-	input.no_queueing = record->map && record->map->outage.no_queueing;
+	input.no_queueing = record->map ? record->map->outage.no_queueing
+					: notes_have_map(manager, record, NOTE_NO_QUEUEING);
 	input.reservation_wanted = reservation_wanted(manager, config, record);
 	/* Swap space on a cluster disk must not end its protection, nor delay its failover. */
 	input.system = map_record_is_system(manager, record) ||
@@ -56,6 +57,18 @@ void no_path_set_queueing(struct map *map, bool on)
 	if (map->outage.no_queueing == on)
 		map_touch(map);
 	map->outage.no_queueing = !on;
+	notes_set_map(map->manager, map->record, NOTE_NO_QUEUEING, !on);
+}
+
+/* The setting must not affect a new device, if the old one was removed while no daemon ran. */
+void no_path_restore_queueing(struct map *map)
+{
+	struct manager *manager = map->manager;
+
+	map->outage.no_queueing = notes_have_map(manager, map->record, NOTE_NO_QUEUEING) &&
+				  (!manager->setup.plane_ops->host ||
+				   map_is_preexisting(manager, map->record->stored.wwid));
+	notes_set_map(manager, map->record, NOTE_NO_QUEUEING, map->outage.no_queueing);
 }
 
 void no_path_set_swap(struct manager *manager, const struct system_maps *swap)

@@ -353,8 +353,7 @@ struct map_record {
 	size_t target_count;
 	struct store_map_lun *luns; /* at most one for each target; owned */
 	size_t lun_count;
-	struct store_lost_path *lost_paths; /* owned */
-	size_t lost_path_count;
+	struct expected_path *expected_paths; /* a list; see lost-paths.c */
 	struct map *map;                      /* the map that uses it now, or NULL */
 	const struct config_object *declared; /* its configuration section, not owned; or NULL */
 	bool config_changed; /* a reload has changed its settings, and this is not reported yet */

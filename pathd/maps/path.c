@@ -201,6 +201,7 @@ static bool handle(struct path *path, struct dsm_path_event *event)
 {
 	const enum dsm_path_state before = path->dsm.state;
 	const bool was_in_service = dsm_path_in_service(&path->dsm);
+	const char *noted = notes_path_state(path);
 	uint32_t actions;
 
 	event->now_ms = manager_now_ms(path->nexus->manager);
@@ -214,6 +215,8 @@ static bool handle(struct path *path, struct dsm_path_event *event)
 	}
 	if (path->map)
 		path->map->in_service += (size_t)dsm_path_in_service(&path->dsm) - was_in_service;
+	if (noted || notes_path_state(path))
+		notes_set_path(path, notes_path_state(path));
 	return perform(path, actions, before);
 }
 

@@ -16,6 +16,7 @@ sessions_lib = static_library(
     'session-retry.c',
     'session.c',
     'task-barrier.c',
+    'write-drain-note.c',
     'write-drain-other-portal.c',
     'write-drain-outage.c',
     'write-drain.c',

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Stored logins. A persistent login is restored at every start until it is removed by command.
+ * Stored logins. A persistent login is restored at every start until it is removed by command,
+ * unless it was logged out since the host booted.
+ *
  * Other logins are stored too, but only until the host reboots or their session is removed, so that
  * a daemon that was upgraded or killed restores all sessions.
  */
@@ -11,6 +13,23 @@
 #include "base/cleanup.h"
 #include "util/log.h"
 #include "sessions.h"
+#include "util/run-state.h"
+
+static struct run_key logout_key(const struct login_record *record)
+{
+	return run_key("logged-out %llu %s", (unsigned long long)record->id, record->target->name);
+}
+
+static void set_logged_out(const struct login_record *record, bool logged_out)
+{
+	run_state_set(record->target->manager->setup.run_state, logout_key(record),
+		      logged_out ? "" : NULL);
+}
+
+bool login_is_logged_out(const struct login_record *record)
+{
+	return run_state_get(record->target->manager->setup.run_state, logout_key(record));
+}
 
 struct login_record *login_record_at(const struct target *target, uint16_t slot)
 {
@@ -44,6 +63,7 @@ int login_record_add(struct manager *manager, const struct login_record *from)
 
 void login_record_free(struct login_record *record)
 {
+	set_logged_out(record, false);
 	options_unshare(record->options);
 	list_remove(&record->node);
 	list_remove(&record->of_target);
@@ -56,6 +76,15 @@ static struct login_record *record_of(const struct session *session)
 	struct login_record *record = login_record_at(session->target, session->identity.slot);
 
 	return record && record->id == session->nexus.login_id ? record : NULL;
+}
+
+void login_set_logged_out(const struct session *session, bool logged_out)
+{
+	const struct login_record *record = login_record_at(session->target,
+							    session->identity.slot);
+
+	if (record)
+		set_logged_out(record, logged_out);
 }
 
 bool logins_use_fallback(const struct target *target)
@@ -340,7 +369,8 @@ int logins_start(struct manager *manager, const struct store_image *image, struc
 		 * Skip a slot that is in use, by an adopted session or a duplicate record. Two
 		 * sessions with the same ISID would terminate each other.
 		 */
-		if (has_record(target, stored) && !session_at_slot(target, stored->slot))
+		if (has_record(target, stored) && !session_at_slot(target, stored->slot) &&
+		    !login_is_logged_out(login_record_at(target, stored->slot)))
 			code = start(manager, stored, fault);
 		if (code == -ENOMEM)
 			return code;

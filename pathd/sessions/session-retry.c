@@ -272,6 +272,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	session->link.address[0] = '\0';
 	/* Even a logout may have interrupted slow writes. */
 	write_drain_begin(session, nexus, describe_loss(session, reason, fault));
+	write_drain_save(session);
 	transfer_test_on_down(&session->nexus, reason);
 	nexus_take_down(&session->nexus);
 	/*

@@ -282,6 +282,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	store_session_id(session);
 	session_note_auth(session);
 	login_claim_records(session);
+	login_set_logged_out(session, false);
 	previous_secret_restore(session);
 	crash_recovery_attach_session(session);
 	*out = session;
@@ -342,6 +343,7 @@ void session_free(struct session *session)
 	if (!manager->life.closing) {
 		login_drop_for_boot(session);
 		discard_in_plane(session);
+		write_drain_delete_note(session);
 		session_close_nexus(session);
 	}
 	commands_release(&session->login_commands);
@@ -391,7 +393,7 @@ static void report_logged_out(struct session *session)
 {
 	command_part_session(session->logout_command, session->identity.name,
 			     session->nexus.login_id
-				     ? "logged out until pathd restarts (persistent login)"
+				     ? "logged out until the next boot (persistent login)"
 				     : "logged out",
 			     session->nexus.id, NULL);
 	session_reply_to_logins(session, NULL,
@@ -413,6 +415,7 @@ void session_remove(struct session *session)
 	write_drain_detach_session(session);
 	session_cancel_login(session);
 	timer_stop(session->retry.timer);
+	login_set_logged_out(session, session->nexus.login_id != 0);
 	report_logged_out(session);
 	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT, "ended");
 	session_free(session);

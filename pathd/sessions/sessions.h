@@ -193,6 +193,13 @@ bool sessions_reconcile_next_map(struct manager *manager);
 /** Blocks the maps that may have queued writes of a session that was down when it was adopted. */
 void drain_on_adoption(struct session *session);
 
+/* write-drain-note.c */
+/** Notes the progress of the drain for the next daemon. Ignores a connected session. */
+void write_drain_save(const struct session *session);
+void write_drain_delete_note(const struct session *session);
+/** Continues the previous daemon's drain. Call it after write_drain_begin() of an adopted session. */
+void write_drain_restore(struct session *session);
+
 /* crash-recovery.c */
 /**
  * Returns true if the session's writes can be executed after this daemon has exited. Such a session
@@ -295,6 +302,9 @@ int logins_load(struct manager *manager, const struct store_image *image, struct
 void login_keep_for_boot(struct session *session);
 /** Deletes the record written by login_keep_for_boot(). */
 void login_drop_for_boot(struct session *session);
+/** Sets whether the next daemon skips the persistent login of @session, until the host reboots. */
+void login_set_logged_out(const struct session *session, bool logged_out);
+bool login_is_logged_out(const struct login_record *record);
 /**
  * Gives a new session the boot-scoped record and previous credentials that an earlier daemon stored
  * for its slot.

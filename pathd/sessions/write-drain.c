@@ -175,6 +175,8 @@ void write_drains_free(struct manager *manager)
 
 bool write_drain_check_done(struct write_drain *drain)
 {
+	const struct session *session = drain->session;
+
 	for (size_t i = 0; i < drain->count; i++)
 		if (!write_drain_lun_is_finished(&drain->luns[i]))
 			return true;
@@ -185,6 +187,8 @@ bool write_drain_check_done(struct write_drain *drain)
 	if (drain->session)
 		transfer_test_on_drained(&drain->session->nexus);
 	free_drain(drain);
+	if (session)
+		write_drain_save(session);
 	return false;
 }
 
@@ -431,6 +435,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		return 0;
 	}
 	timer_set(source, tick.wake_ms);
+	if (session)
+		write_drain_save(session);
 	if (tick.to_check)
 		drain_check_paths(drain, tick.to_check);
 	if (!drain->reported && tick.longest_ms >= WARN_AFTER_MS)
@@ -707,6 +713,7 @@ void write_drain_on_login(struct session *session)
 	const struct dsm_drain_event event = { .kind = DSM_DRAIN_SESSION_LOGIN,
 					       .portal_group = session_portal_group(session) };
 
+	write_drain_delete_note(session);
 	if (!session->drain)
 		return;
 	cancel_barriers(session->drain);

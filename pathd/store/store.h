@@ -218,7 +218,7 @@ struct store_caller_key {
 	struct dsm_caller_record record;
 };
 
-/** A path whose LUN has vanished, until it returns or is acknowledged. Key: all fields. */
+/** A path that a map should have, and has lost unless pathd finds it. Key: all fields. */
 struct store_lost_path {
 	char wwid[STORE_WWID_SIZE];
 	char target_name[ISCSI_NAME_SIZE];    /* for other transports: the port name */

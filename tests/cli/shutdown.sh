@@ -17,7 +17,7 @@ fi
 
 # ---- the fake host ----
 
-mkdir "$work/bin"
+mkdir -p "$work/bin" "$work/run/pathd"
 for map in 6:other 7:busy 8:lost 9:root; do
 	device=dm-${map%:*}
 	mkdir -p "$work"/{block/$device/{dm,slaves},class/$device}
@@ -67,11 +67,12 @@ writer=$!
 unwritten 500000
 PATH=$work/bin:$PATH setsid unshare --mount bash -c '
 	mount --bind "$1/block" /sys/block && mount --bind "$1/class" /sys/class/block &&
-		mount --bind "$1/meminfo" /proc/meminfo && exec bash "$2" 1
+		mount --bind "$1/meminfo" /proc/meminfo && mount -n --bind "$1/run" /run && exec bash "$2" 1
 ' - "$work" "$source/tools/shutdown/pathd-shutdown" >&2 &
 script=$!
 sleep 9
 check "pathd-shutdown waits while there is much dirty data" kill -0 $script
+check "it has announced the shutdown to the daemon" test -e "$work/run/pathd/shutdown"
 unwritten 100
 for ((i = 0; i < 60; i++)); do
 	kill -0 $script 2>/dev/null || break

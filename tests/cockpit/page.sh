@@ -122,7 +122,7 @@ step "a map with a problem moves to the top" 'see "[data-map=mpath0]:first-child
 step "a new secret for existing sessions is reported as untested" 'press Targets && choose $iqn "Log in" && fill Authentication CHAP &&
 	fill "User name" alice && fill Secret another-secret-1 && press "Log in" && see dialog "not been tested" && press Close'
 step "a logout removes the map and the persistent login" 'press Targets && choose $iqn "Log out" &&
-	press "Also remove the persistent login, which pathd restores at its next start" && press "Log out" && dialog_closes &&
+	press "Also remove the persistent login, which pathd restores at the next boot" && press "Log out" && dialog_closes &&
 	is "$(query "[.sessions[].target]" session list)$(query .records persistent list)" "[\"$istgt_iqn\"][]"'
 equals "the page raised no exception and broke no content security rule" "$(page_errors)" ""
 

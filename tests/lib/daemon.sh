@@ -13,7 +13,7 @@ start_pathd() {
 		: >"$work/pathd.conf"
 	fi
 	mkdir -p "$state"
-	spawn "${pathd_log:-pathd.log}" "$scenario_build/pathd/pathd" "${pathd_options[@]}" \
+	spawn "${pathd_log:-pathd.log}" "${pathd_supervisor[@]}" "$scenario_build/pathd/pathd" "${pathd_options[@]}" \
 		--config "$work/pathd.conf" --run-dir "${pathd_run:-$work/run}" --state-dir "$state"
 	pathd_pid=$spawned
 	if ! wait_until 60 ctl status; then
@@ -36,6 +36,8 @@ end_pathd() {
 	report_crash $status
 	pathd_pid=''
 }
+# Call it while no daemon runs. The next one then restores the persistent logins that were logged out.
+clear_run_state() { rm -f "${pathd_run:-$work/run}/run-state"; }
 kill_pathd() { # -9
 	kill -9 "$pathd_pid"
 	wait "$pathd_pid" 2>/dev/null

@@ -34,8 +34,9 @@ done
 check "logout of a persistent login succeeds" ctl logout "$iqn"
 equals "logout keeps the persistent record" "$(ctl persistent list --json | jq '.records | length > 0')" true
 end_pathd
+clear_run_state
 start_pathd
-check "the persistent login is restored at the next start" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
+check "the persistent login is restored at the next boot" wait_until 8 eval '[ "$(sessions_up)" = 4 ]'
 check "logout --persistent-only succeeds" ctl logout --persistent-only "$iqn"
 end_pathd
 start_pathd

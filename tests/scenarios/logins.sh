@@ -109,7 +109,7 @@ equals "concurrent logins create one session per portal" "$(ctl session list --j
 
 rotate() { ctl login "$iqn" --secret-file "$work/$1" "${@:2}"; } # SECRET [OPTION…]
 auths() { ctl session list --json | jq -r '[.sessions[].auth] | unique | join(" ")'; }
-log_in_afresh() { ctl logout "$iqn" && end_pathd && start_pathd && wait_until 20 has_usable "$map" 2; } # log in again without any previous session or in-memory state
+log_in_afresh() { ctl logout "$iqn" && end_pathd && clear_run_state && start_pathd && wait_until 20 has_usable "$map" 2; } # log in again without any previous session or in-memory state
 printf its-first-secret >"$work/theirs"
 tgt --op bind --mode account --tid 1 --user target --outgoing
 check "login with a per-login target secret succeeds" rotate third-secret --user host --target-user target --target-secret-file "$work/theirs"

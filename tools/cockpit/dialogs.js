@@ -225,7 +225,7 @@ export const logOut = reporting(async target => {
 		title: `Log out of ${target.name}?`,
 		body: [h("p", `This closes ${count(target.sessions, "session")}.`),
 			h("ul", affected.map(map => h("li", h("strong", map.name), `${usage(map)} loses ${lost(map)} of ${count(map.paths, "path")}.`))),
-			target.persistent && choice(remove, "Also remove the persistent login, which pathd restores at its next start")],
+			target.persistent && choice(remove, "Also remove the persistent login, which pathd restores at the next boot")],
 		action: "Log out",
 		danger: true,
 		async submit() {

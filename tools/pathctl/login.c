@@ -153,7 +153,7 @@ static const struct verb login_verbs[] = {
 static const struct verb logout_verbs[] = {
 	{ "", "[TARGET]", 0, 1, "Log out of the selected sessions",
 	  "The logout is refused if a map that is in use would lose its last usable path. "
-	  "Persistent logins are restored when pathd next starts, unless you specify --persistent.",
+	  "Persistent logins are restored at the next boot, unless you specify --persistent.",
 	  logout_options, run_logout },
 	{ 0 },
 };

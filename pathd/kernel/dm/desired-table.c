@@ -87,6 +87,7 @@ struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_con
 		if (has_path_id(config, map->paths[i].path.path_id))
 			continue;
 		map->work.changed |= map->paths[i].listed;
+		map->kernel.locked = dm_map_is_locked(map); /* see keep_unknown_disks() */
 		if (dropped)
 			dropped(maps->owner, &map->paths[i]);
 	}

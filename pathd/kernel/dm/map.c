@@ -15,6 +15,7 @@
  * Poll interval for a map that is kept only for its users, or whose LUN has users that bypass it.
  */
 #define USERS_POLL_MS 2000
+#define UNKNOWN_DISKS_MS 240000 /* longer than the kernel retries or holds a request by default */
 
 uint64_t dm_maps_now_ms(const struct dm_maps *maps)
 {
@@ -79,6 +80,74 @@ void dm_map_refresh_status(struct dm_map *map)
 {
 	map->work.stale = true;
 	dm_map_update(map);
+}
+
+/* ---- disks of an adopted table that have not become paths ---- */
+
+static bool is_known_disk(const struct dm_map *map, dev_t device)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].device == device)
+			return true;
+	return false;
+}
+
+/* The remaining groups keep their numbers, for switch_group. Returns NULL if out of memory. */
+static struct dm_table *without_unknown_disks(const struct dm_map *map)
+{
+	const struct dm_table *table = map->kernel.table;
+	struct dm_table *known =
+		malloc(sizeof(*table) + table->path_count * sizeof(table->paths[0]));
+
+	if (!known)
+		return NULL;
+	*known = *table;
+	known->path_count = known->group_count = 0;
+	for (size_t i = 0; i < table->path_count; i++) {
+		if (!is_known_disk(map, table->paths[i].device))
+			continue;
+		known->group_count += known->path_count == 0 ||
+				      known->paths[known->path_count - 1].group !=
+					      table->paths[i].group;
+		known->paths[known->path_count++] = table->paths[i];
+	}
+	return known;
+}
+
+/*
+ * A disk that has not responded to the new daemon may hold requests. A table load would wait for
+ * them and block all other I/O. So while the map has requests in flight, such a disk is only failed.
+ * Returns true if it has filled in @change accordingly.
+ */
+static bool keep_unknown_disks(struct dm_map *map, const struct dm_table *want,
+			       struct dm_change *change)
+{
+	const uint64_t now_ms = dm_maps_now_ms(map->maps);
+	cleanup(freep) struct dm_table *known = NULL;
+	struct block_stats stats;
+
+	if (!map->kernel.locked || dm_map_is_locked(map) || !map->kernel.table ||
+	    map->work.urgent || now_ms > map->maps->opened_ms + UNKNOWN_DISKS_MS)
+		return false;
+	known = without_unknown_disks(map);
+	if (!known || known->path_count == map->kernel.table->path_count)
+		return false;
+	block_stats_read(map->kernel.device.device, &stats);
+	if (stats.inflight == 0)
+		return false;
+	dm_change_find(want, known, change);
+	timer_set_earlier(map->work.timer, now_ms + USERS_POLL_MS);
+	return true;
+}
+
+static void fail_unknown_disks(struct dm_map *map)
+{
+	const struct dm_table *table = map->kernel.table;
+
+	for (size_t i = 0; i < table->path_count; i++)
+		if (table->paths[i].active && !is_known_disk(map, table->paths[i].device))
+			dm_map_send(map, &(struct dm_message){ .kind = DM_MESSAGE_FAIL,
+							       .device = table->paths[i].device });
 }
 
 /* ---- scheduling jobs ---- */
@@ -207,6 +276,7 @@ void dm_map_update(struct dm_map *map)
 {
 	cleanup(freep) struct dm_table *want = NULL;
 	struct dm_change change;
+	bool keeps_unknown;
 
 	if (!map->uuid[0])
 		return; /* only configured */
@@ -215,11 +285,17 @@ void dm_map_update(struct dm_map *map)
 		block_io(map);
 	if (!map->removal.requested)
 		dm_map_update_outage(map);
+	else
+		dm_map_delete_outage_note(map);
 	want = dm_map_desired_table(map);
 	if (!want)
 		return; /* out of memory; the next event retries */
-	dm_change_find(want, map->kernel.table, &change);
+	keeps_unknown = !map->removal.requested && keep_unknown_disks(map, want, &change);
+	if (!keeps_unknown)
+		dm_change_find(want, map->kernel.table, &change);
 	if (map->kernel.table && !map->removal.requested)
 		send_messages(map, &change);
+	if (keeps_unknown)
+		fail_unknown_disks(map);
 	start_pending_job(map, &change);
 }

@@ -186,6 +186,8 @@ struct dm_maps {
 	const struct plane_events *manager_events;
 	void *manager;
 	struct sd_event *event;
+	struct run_state *run_state;
+	uint64_t opened_ms;
 	char prefix[16];
 	bool held;
 	bool closing;
@@ -296,6 +298,10 @@ void dm_map_refresh_status(struct dm_map *map);
 bool dm_map_has_path(const struct dm_map *map);
 /** Apply the no-path timeout after a change. This may keep paths failed or release them. */
 void dm_map_update_outage(struct dm_map *map);
+/** Continue the previous daemon's timeout, once a pre-existing map has its no-path policy. */
+void dm_map_restore_outage(struct dm_map *map);
+/** Delete the note from which dm_map_restore_outage() would do that. */
+void dm_map_delete_outage_note(const struct dm_map *map);
 /** Record that the map no longer queues I/O in this outage. */
 void dm_map_stop_waiting(struct dm_map *map, enum dm_outage_wait why);
 /** Handle the no-path alarm, after it has stopped the queueing. */

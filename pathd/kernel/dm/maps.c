@@ -140,6 +140,8 @@ int dm_maps_open(const struct plane_config *config, const char *prefix,
 		return fault_set(fault, -ENOMEM,
 				 "cannot set up device-mapper support: out of memory");
 	snprintf(maps->prefix, sizeof(maps->prefix), "%s", prefix);
+	maps->run_state = config->run_state;
+	maps->opened_ms = dm_maps_now_ms(maps);
 	device_start();
 	maps->control_fd = dm_control_open(fault);
 	if (maps->control_fd < 0)
@@ -234,6 +236,7 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 		dm_map_queue_again(map);
 	map->spec.no_path = no_path;
 	map->spec.no_path_timeout_ms = timeout_ms;
+	dm_map_restore_outage(map);
 	dm_map_update(map);
 }
 

@@ -11,10 +11,16 @@
  */
 #include "map.h"
 
+#include <inttypes.h>
+
+#include "util/run-state.h"
 #include "util/timer.h"
 
 #define POLL_MS 50   /* the end of a request has no event */
 #define IDLE_MS 1000 /* a requeued request is in flight again, or has failed, within this time */
+#define RECHECK_MS 20000U /* our limit: time for a new daemon to log in and check the paths */
+/* since_ms, the timeout, and the marks of all requests and of the writes */
+#define NOTE_FORMAT "%" PRIu64 " %u %d %" PRIu64 " %d %" PRIu64
 
 /* The paths of a locked map are not verified yet, so use the path states from the kernel. */
 bool dm_map_has_path(const struct dm_map *map)
@@ -175,6 +181,59 @@ static void release_kept_paths(struct dm_map *map)
 		end_wait(map);
 }
 
+/* ---- restarts of the daemon ---- */
+
+static struct run_key note_key(const struct dm_map *map)
+{
+	return run_key("outage %s", map->uuid);
+}
+
+void dm_map_delete_outage_note(const struct dm_map *map)
+{
+	run_state_set(map->maps->run_state, note_key(map), NULL);
+}
+
+static void save_outage(const struct dm_map *map)
+{
+	const struct dm_map_outage *outage = &map->outage;
+	char text[96];
+
+	if (!outage->all_failed || map->spec.no_path != PLANE_NO_PATH_TIMEOUT ||
+	    !(outage->no_path || outage->all.open || outage->writes.open)) {
+		dm_map_delete_outage_note(map);
+		return;
+	}
+	snprintf(text, sizeof(text), NOTE_FORMAT, outage->since_ms, map->spec.no_path_timeout_ms,
+		 outage->all.open, outage->all.completed, outage->writes.open,
+		 outage->writes.completed);
+	run_state_set(map->maps->run_state, note_key(map), text);
+}
+
+/* The note belongs to an earlier outage if the map has completed requests since. */
+void dm_map_restore_outage(struct dm_map *map)
+{
+	const char *text = run_state_get(map->maps->run_state, note_key(map));
+	struct dm_map_outage saved = { .all_failed = true, .no_path = !dm_map_has_path(map) };
+	int all_open, writes_open;
+	struct block_stats stats;
+	uint32_t timeout_ms;
+
+	if (!text || map->outage.all_failed || map->outage.no_path ||
+	    sscanf(text, NOTE_FORMAT, &saved.since_ms, &timeout_ms, &all_open, &saved.all.completed,
+		   &writes_open, &saved.writes.completed) != 6)
+		return;
+	saved.all.open = all_open || saved.no_path;
+	saved.writes.open = writes_open;
+	/* A shorter timeout does not advance the deadline; it may lack a [device] section's value. */
+	if (timeout_ms > map->spec.no_path_timeout_ms)
+		saved.since_ms += timeout_ms - map->spec.no_path_timeout_ms;
+	block_stats_read(map->kernel.device.device, &stats);
+	if (saved.since_ms >= map->maps->opened_ms || !still_waits(&saved, &stats))
+		return;
+	saved.all.open = all_open;
+	map->outage = saved;
+}
+
 /* ---- the timeout ---- */
 
 static void set_alarm(struct dm_map *map)
@@ -187,6 +246,14 @@ static void set_alarm(struct dm_map *map)
 	if (map->spec.no_path == PLANE_NO_PATH_TIMEOUT) {
 		timed = true;
 		at_ms += map->spec.no_path_timeout_ms;
+		/* A path may have recovered while no daemon was running. */
+		if (outage->since_ms < map->maps->opened_ms) {
+			const uint32_t recheck_ms = MIN_OF(map->spec.no_path_timeout_ms,
+							   RECHECK_MS);
+
+			timed = !map->maps->held;
+			at_ms = MAX_OF(at_ms, map->maps->opened_ms + recheck_ms);
+		}
 	}
 	if (!timed || !outage->no_path || outage->wait != DM_WAIT_RUNNING)
 		dm_map_stop_alarm(map);
@@ -228,6 +295,7 @@ void dm_map_update_outage(struct dm_map *map)
 	    map->spec.no_path == PLANE_NO_PATH_TIMEOUT)
 		dm_map_stop_waiting(map, DM_WAIT_EXPIRED);
 	set_alarm(map);
+	save_outage(map);
 }
 
 void dm_map_on_expired(struct dm_map *map)

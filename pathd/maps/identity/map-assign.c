@@ -81,6 +81,27 @@ bool map_update_identity(struct map *map, const struct path *path)
 	return true;
 }
 
+/* A new path recreates a removed map. A path that the previous daemon had is not new. */
+static void update_removal(struct map *map, const struct nexus *nexus)
+{
+	const bool stays = notes_have_map(map->manager, map->record, NOTE_REMOVED) &&
+			   nexus->presence.state != NEXUS_KNOWN &&
+			   map_expects_path_of(map, nexus) &&
+			   !map_is_preexisting(map->manager, map->record->stored.wwid);
+
+	notes_set_map(map->manager, map->record, NOTE_REMOVED, stays);
+	map_set_hold(map, MAP_HOLD_REMOVED, stays || (map->holds & MAP_HOLD_DETACH));
+}
+
+static void restore_state(struct path *path)
+{
+	struct dsm_path_event event;
+
+	if (notes_path_event(path, &event))
+		path_event(path, &event);
+	notes_set_path(path, notes_path_state(path));
+}
+
 static void join(struct map *map, struct path *path)
 {
 	map_update_identity(map, path);
@@ -93,12 +114,13 @@ static void join(struct map *map, struct path *path)
 	path->dsm.config = &map->options.path;
 	path_update_timer(path);
 	map_add_path(map, path);
+	update_removal(map, path->nexus);
 	lost_paths_on_join(path);
 	map->manager->maps->paths_placed++;
-	map_set_hold(map, MAP_HOLD_REMOVED, map->holds & MAP_HOLD_DETACH);
 	map_remember_target(map, path->nexus);
 	map_store_luns(map);
 	read_setting(path);
+	restore_state(path);
 	map_attributes_on_join(path);
 	map_touch(map);
 }

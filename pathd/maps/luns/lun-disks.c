@@ -172,8 +172,12 @@ static void record_deleted(struct path *path)
 	if (record && record->stored.attached)
 		lun_record_delete(manager, take(record));
 	snprintf(unwanted.target_name, sizeof(unwanted.target_name), "%s", path->nexus->target);
+	snprintf(unwanted.wwid, sizeof(unwanted.wwid), "%.*s", STORE_WWID_SIZE - 1,
+		 path->dsm.lun.identity.original_wwid);
 	if (!record && lun_record_set(manager, &unwanted, false) == 0)
-		lun_record_find(manager, unwanted.target_name, unwanted.lun)->deleted = true;
+		lun_record_set_deleted(manager,
+				       lun_record_find(manager, unwanted.target_name, unwanted.lun),
+				       true);
 	lun_record_learn_wwid(path);
 	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
 }

@@ -12,6 +12,7 @@
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
 #include "luns.h"
+#include "util/run-state.h"
 
 static uint64_t hash_lun(const char *target, uint32_t lun)
 {
@@ -32,6 +33,16 @@ struct lun_record *lun_record_find(struct manager *manager, const char *target, 
 	return NULL;
 }
 
+void lun_record_set_deleted(struct manager *manager, struct lun_record *record, bool deleted)
+{
+	if (deleted || record->deleted)
+		run_state_set(manager->setup.run_state,
+			      run_key("deleted %u %s", record->stored.lun,
+				      record->stored.target_name),
+			      deleted ? record->stored.wwid : NULL);
+	record->deleted = deleted;
+}
+
 int lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored)
 {
 	struct lun_record *record = lun_record_find(manager, stored->target_name, stored->lun);
@@ -48,7 +59,7 @@ int lun_record_set(struct manager *manager, const struct store_lun *stored, bool
 	record->is_stored = is_stored;
 	record->suspect = false;
 	record->vacant = false;
-	record->deleted = false;
+	lun_record_set_deleted(manager, record, false);
 	return 0;
 }
 
@@ -67,6 +78,7 @@ void lun_record_delete(struct manager *manager, struct lun_record *record)
 
 	if (record->is_stored)
 		manager_store(manager, &removal, 1, NULL, NULL, NULL);
+	lun_record_set_deleted(manager, record, false);
 	free_record(manager, record);
 }
 
@@ -96,12 +108,25 @@ void lun_records_purge(struct manager *manager, const struct map_record *map)
 		lun_record_delete(manager, record);
 }
 
+static void restore_deleted(void *manager, const char *key, const char *wwid)
+{
+	char *target;
+	struct store_lun lun = { .lun = (uint32_t)strtoul(key, &target, 10) };
+
+	snprintf(lun.target_name, sizeof(lun.target_name), "%s", target + strspn(target, " "));
+	snprintf(lun.wwid, sizeof(lun.wwid), "%s", wwid);
+	if (!lun_record_find(manager, lun.target_name, lun.lun) &&
+	    lun_record_set(manager, &lun, false) == 0)
+		lun_record_find(manager, lun.target_name, lun.lun)->deleted = true;
+}
+
 int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault)
 {
 	for (size_t i = 0; i < image->lun_count; i++)
 		if (lun_record_set(manager, &image->luns[i], true) < 0)
 			return fault_set(fault, -ENOMEM,
 					 "cannot load the stored LUNs: out of memory");
+	run_state_visit(manager->setup.run_state, run_key("deleted "), restore_deleted, manager);
 	return 0;
 }
 

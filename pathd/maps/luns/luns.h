@@ -208,6 +208,8 @@ bool map_record_is_detached(const struct manager *manager, const struct map_reco
 void lun_records_purge(struct manager *manager, const struct map_record *map);
 /** Deletes a record from memory and from the state database. */
 void lun_record_delete(struct manager *manager, struct lun_record *record);
+/** Sets ->deleted, also for the next daemon. */
+void lun_record_set_deleted(struct manager *manager, struct lun_record *record, bool deleted);
 /** Returns whether a LUN that the target reports should get a path. */
 bool lun_should_have_path(const struct nexus *nexus, uint64_t lun);
 /**

@@ -94,6 +94,7 @@ pathd_tests = {
     'pool' : [host_dep],
     'pool-queues' : [util_dep, declare_dependency(link_args : '-Wl,--wrap=pthread_create')],
     'quantity' : [],
+    'run-state' : [util_dep, virtual_time_dep],
     'wheel' : [util_dep, virtual_time_dep],
   },
   'tools' : {
@@ -197,6 +198,7 @@ foreach name : [
   'manager-switch',
   'manager-transfer',
   'manager-luns',
+  'manager-restart',
   'manager-routes',
   'manager-config',
 ]

@@ -28,6 +28,7 @@
 #include "kernel/dm/holder.h"
 #include "kernel/dm/map.h"
 #include "kernel/dm/read.h"
+#include "util/run-state.h"
 
 #include "../../../kernel/publish-map.h"
 
@@ -48,6 +49,7 @@ static struct {
 	unsigned int hidden;           /* minor with an unidentifiable exclusive user, or 0 */
 	unsigned int mapped;           /* minor that another program's map holds, or 0 */
 	bool any_uuid;                 /* every map exists, and has ->table */
+	bool lists_map;                /* dm_maps_open() finds the map */
 	unsigned int reads;            /* number of dm_read() calls */
 	atomic_bool busy;              /* loads and removals block while this is set */
 	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
@@ -169,14 +171,19 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 
 int device_status(const char *uuid, const char *name, struct device *out, struct fault *fault)
 {
+	if (kernel.lists_map) {
+		*out = (struct device){ .exists = true };
+		strcpy(out->uuid, kernel.uuid);
+		return 0;
+	}
 	*out = (struct device){ 0 };
 	return 0;
 }
 
 int device_list(struct device **out, size_t *count, struct fault *fault)
 {
-	*out = NULL;
-	*count = 0;
+	*out = calloc(1, sizeof(**out));
+	*count = kernel.lists_map;
 	return 0;
 }
 
@@ -1295,6 +1302,77 @@ static void rejected_checks_are_no_stall_if_the_map_has_no_open_request(void **s
 	}
 }
 
+/* ---- restarts ---- */
+
+static void restart(struct run_state *notes)
+{
+	const struct plane_config config = { .event = event,
+					     .events = &manager_events,
+					     .run_state = notes };
+	struct fault fault = { 0 };
+
+	dm_maps_close(maps);
+	kernel.lists_map = kernel.table != NULL;
+	assert_int_equal(dm_maps_open(&config, "mpath-", &events, NULL, &maps, &fault), 0);
+	kernel.lists_map = false;
+	dm_maps_expect(maps, "wwid", no_path, no_path_timeout_ms);
+}
+
+static void unknown_disk_is_only_failed_while_requests_are_in_flight(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	restart(NULL);
+	counters.inflight = 1;
+	publish("-A");
+	dm_maps_hold(maps, false);
+	expect("", "aB");
+	counters.inflight = 0;
+	run(2000);
+	expect("load b; ", "B");
+}
+
+/* Each row restarts the daemon in an outage with a timeout of 100 s. */
+static void restart_keeps_the_deadline_of_the_same_outage(void **state)
+{
+	static const struct {
+		uint32_t after_s, completed, new_timeout_s, adoption_s, fails_after_s;
+	} rows[] = {
+		{ 40, 0, 100, 0, 60 },  { 95, 0, 100, 0, 20 }, /* the paths are checked first */
+		{ 95, 0, 100, 30, 30 },                        /* however long that takes */
+		{ 40, 1, 100, 0, 100 }, /* the note is from an earlier outage */
+		{ 40, 0, 70, 0, 60 },   /* a shorter timeout does not advance the deadline */
+	};
+	char directory[] = "/tmp/test-maps-XXXXXX";
+	struct run_state *notes;
+	struct fault fault;
+
+	assert_int_equal(run_state_open(event, mkdtemp(directory), "", &notes, &fault), 0);
+	run_state_stop(notes); /* keeps them in memory only */
+	assert_int_equal(rmdir(directory), 0);
+	no_path = PLANE_NO_PATH_TIMEOUT;
+	restart(notes);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		no_path_timeout_ms = 100000;
+		counters.reads++;
+		publish("A");
+		run(QUIET_MS);
+		publish("f");
+		run(rows[i].after_s * 1000);
+		counters.reads += rows[i].completed;
+		no_path_timeout_ms = rows[i].new_timeout_s * 1000;
+		restart(notes);
+		dm_maps_hold(maps, rows[i].adoption_s > 0);
+		run(rows[i].fails_after_s * 1000 - 50);
+		assert_true(is_queueing());
+		dm_maps_hold(maps, false);
+		run(100);
+		assert_false(is_queueing());
+	}
+	restart(NULL);
+	run_state_close(notes);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -1351,6 +1429,8 @@ int main(void)
 		TEST(sampling_period_follows_the_suspicion),
 		TEST(path_stats_return_the_last_sample_without_a_job),
 		TEST(rejected_checks_are_no_stall_if_the_map_has_no_open_request),
+		TEST(unknown_disk_is_only_failed_while_requests_are_in_flight),
+		TEST(restart_keeps_the_deadline_of_the_same_outage),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
 

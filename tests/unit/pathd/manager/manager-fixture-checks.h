@@ -58,6 +58,7 @@ static inline bool has_four_up(struct fixture *fixture)
 /** Restart the manager as if the host had rebooted: only persistent logins are restored. */
 static inline void reboot(struct fixture *fixture)
 {
+	fixture->boot_id[0] = fixture->boot_id[0] ? (char)(fixture->boot_id[0] + 1) : 'a';
 	fixture_restart_changed(fixture,
 				"UPDATE logins SET boot = 'the one before' WHERE boot != ''");
 }

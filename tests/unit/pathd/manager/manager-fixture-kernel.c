@@ -311,6 +311,12 @@ static bool session_sid(struct plane *plane, uint32_t session_id, uint32_t *sid)
 	return true;
 }
 
+static bool session_outage_id(struct plane *plane, uint32_t session_id, uint64_t *id)
+{
+	*id = the_fixture->kernel.outage_id;
+	return *id != 0;
+}
+
 static void lun_device_name(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32])
 {
 	snprintf(name, 32, "sd%c%u", (char)('a' + session_id % 26), (unsigned int)(lun >> 48));
@@ -438,7 +444,8 @@ static bool lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 static void map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
 		       uint32_t no_path_timeout_ms)
 {
-	assert_int_equal(no_path, system_maps_have(&the_fixture->system_maps, identity)
+	assert_int_equal(no_path, the_fixture->kernel.expects_no_queueing ? PLANE_NO_PATH_FAIL
+				  : system_maps_have(&the_fixture->system_maps, identity)
 					  ? PLANE_NO_PATH_QUEUE
 					  : PLANE_NO_PATH_TIMEOUT);
 	the_fixture->kernel.expected_maps++;
@@ -538,6 +545,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.lun_is_gone = lun_is_gone;
 	fixture->host.session_device = session_device;
 	fixture->host.session_sid = session_sid;
+	fixture->host.session_outage_id = session_outage_id;
 	fixture->host.lun_device_name = lun_device_name;
 	fixture->host.lun_udev_serial = lun_udev_serial;
 	fixture->host.map_device = map_device;

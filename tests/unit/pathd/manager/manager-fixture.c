@@ -20,6 +20,7 @@
 #include "util/log.h"
 #include "util/pool.h"
 #include "store/store.h"
+#include "util/run-state.h"
 
 #define RUN_LIMIT_S 60
 
@@ -34,7 +35,11 @@ static void open_all(struct fixture *fixture)
 	store_attach(fixture->store, fixture->pool);
 	if (secret_key_open(fixture->state_dir, &fixture->key, &fault) < 0)
 		fail_msg("%s", fault.text);
+	assert_int_equal(run_state_open(fixture->event, fixture->state_dir, fixture->boot_id,
+					&fixture->run_state, &fault),
+			 0);
 	setup = (struct manager_setup){
+		.run_state = fixture->run_state,
 		.event = fixture->event,
 		.plane_ops = &fixture->ops,
 		.config = fixture->config,
@@ -59,6 +64,7 @@ static void close_all(struct fixture *fixture)
 {
 	pool_drain(fixture->pool);
 	manager_close(fixture->manager);
+	run_state_close(fixture->run_state);
 	pool_free(fixture->pool, 1000);
 	store_close(fixture->store);
 	secret_key_free(fixture->key);

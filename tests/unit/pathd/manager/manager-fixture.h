@@ -151,6 +151,8 @@ struct fixture_kernel {
 	struct fixture_found found[FIXTURE_FOUND_MAX];
 	size_t found_count;
 	unsigned int adoption_ends;
+	uint64_t outage_id;       /* of every session; 0: none */
+	bool expects_no_queueing; /* map_expect() must get PLANE_NO_PATH_FAIL */
 	unsigned int lun_deletes;
 	unsigned int lun_releases;
 	/* bitmask of LUNs whose disks are no longer listed but still exist */
@@ -211,6 +213,8 @@ struct fixture {
 	struct pool *pool;
 	struct store *store;
 	struct secret_key *key;
+	struct run_state *run_state;
+	char boot_id[2]; /* of the run state */
 	struct config *config;
 	struct manager *manager;
 	struct plane_ops ops;

@@ -878,7 +878,7 @@ static void a_login_is_stored_once(void **state)
 	reply = fixture_reply(&result);
 	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
 	fixture_wait(fixture, &result);
-	assert_non_null(strstr(result.last_detail, "until pathd restarts"));
+	assert_non_null(strstr(result.last_detail, "until the next boot"));
 	log_in_again(fixture, &only_store);
 	log_in_again(fixture, &only_store);
 	log_in_again(fixture, &persistent);
