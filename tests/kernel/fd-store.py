@@ -5,6 +5,8 @@
 Runs the program and stores the descriptors that it sends with FDSTORE=1. If the program is killed,
 restarts it with those descriptors; if it exits, exits too. The file LIST has one line for each
 stored descriptor, with its name and the number of the socket.
+
+SIGTERM stops the program. SIGHUP stops it and, if it exits with status 0, starts it again.
 """
 
 import array
@@ -61,19 +63,24 @@ def main():
     wake_read, wake_write = os.pipe()
     os.set_blocking(wake_write, False)
     signal.set_wakeup_fd(wake_write)
-    signal.signal(signal.SIGCHLD, lambda *_: None)
-    child = start(store)
+    for number in signal.SIGCHLD, signal.SIGHUP, signal.SIGTERM:
+        signal.signal(number, lambda *_: None)
+    child, request = start(store), None
     while True:
         ready, _, _ = select.select([notify, wake_read], [], [])
         if notify in ready:
             receive_notification(notify, store)
             continue
-        os.read(wake_read, 64)
+        for number in set(os.read(wake_read, 64)) - {signal.SIGCHLD}:
+            request = number
+            os.kill(child, signal.SIGTERM)
         ended, status = os.waitpid(child, os.WNOHANG)
-        if ended and not os.WIFSIGNALED(status):
-            sys.exit(os.waitstatus_to_exitcode(status))
-        if ended:
-            child = start(store)
+        if not ended:
+            continue
+        code = os.waitstatus_to_exitcode(status)
+        if (request, code) not in [(None, -signal.SIGKILL), (signal.SIGHUP, 0)]:
+            sys.exit(code if code >= 0 else 128 - code)
+        child, request = start(store), None
 
 
 main()

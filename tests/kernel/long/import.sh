@@ -124,6 +124,7 @@ check "a second import succeeds" ctl import --files-only
 for name in ontap pure mirror plain; do
 	check "the logout from $name succeeds" ctl logout "$iqn-$name"
 done
+touch /run/pathd/shutdown # the next start then acts like one after a reboot
 systemctl restart pathd.service
 check "the devices exist after new logins" wait_until 60 has_devices
 check "fstab works after new logins" mount_all || { log_on_failure; exit 1; }

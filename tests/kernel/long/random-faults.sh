@@ -111,6 +111,7 @@ start_daemons() { # multipathd uses all paths and queues for 15 minutes, like pa
 	if is_pathd; then
 		[ "$has_plain_disk" = no ] || printf '[claim]\nfind-multipaths = yes\n' >"$work/pathd.conf"
 		[ "$no_path_s" = 900 ] || printf '[map]\nno-path-timeout = %d000\n' "$no_path_s" >>"$work/pathd.conf"
+		pathd_supervisor=(python3 -BS "$kernel_lib/fd-store.py" "$work/descriptors") # as systemd does
 		start_pathd
 		return
 	fi
@@ -136,9 +137,18 @@ find_plain_disk() { plain=$(readlink -e /dev/disk/by-path/*"$plain_iqn"-lun-[01]
 rescan() { if is_pathd; then ctl rescan --all; else iscsiadm -m session --rescan; fi >&2 & }
 trigger_udev() { udevadm trigger --subsystem-match=block; }
 raise_request_size() { echo 64 | tee /sys/block/{sd,dm-}*/queue/max_sectors_kb >&2; }
+is_replaced() { ! kill -0 "$1" 2>/dev/null && ctl status; } # PID
 restart() { # crash|clean
-	if is_pathd && [ "$1" = clean ]; then end_pathd; else kill_daemons; fi
-	restart_daemons
+	local daemon since=$SECONDS
+	if ! is_pathd; then
+		kill_daemons
+		restart_daemons
+		return
+	fi
+	daemon=$(pgrep -P "$pathd_pid")
+	if [ "$1" = clean ]; then kill -HUP "$pathd_pid"; else kill -KILL "$daemon"; fi
+	expect "pathd restarts" wait_until 60 is_replaced "$daemon"
+	at_most "round $round, $at s: the restart is quick (s)" $((SECONDS - since)) 5
 }
 
 # ---- the checks that the plan calls; those of the status apply only to pathd ----

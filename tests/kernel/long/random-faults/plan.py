@@ -147,11 +147,6 @@ EPISODES = {
 }
 
 
-# A daemon cannot exit while the kernel holds one of its commands, which would delay the later events.
-# And pathd does not miss a path that it has not seen since it started; see docs/explanation/failover.md.
-WITHOUT_RESTART = [slow_lun, stuck_gateway, controller_without_lun]
-
-
 def busy_gateway(rng, paths):
     yield from stuck_gateway(rng, paths, "busy")
     yield 220, "expect_no_drop"
@@ -159,6 +154,15 @@ def busy_gateway(rng, paths):
 
 def closed_window(rng, paths):
     return stuck_gateway(rng, paths, "window")
+
+
+def restarts_with_stuck_gateway(rng, paths):
+    for start, kind in [(5, "busy"), (125, "window")]:
+        yield from fault(kind, 1, start, 70)
+        yield start + 11, "restart clean"
+        yield start + 20, "rescan"
+        yield start + 27, "restart crash"
+        yield start + 60, "expect_degraded"
 
 
 # Known faults: the topology, the number of paths and the episodes, without other work.
@@ -170,6 +174,7 @@ CASES = {
     "frames": ("separate", 2, [large_frames_lost]),
     "plain": ("separate", 2, [plain_disk_loses_large_frames]),
     "gateway": ("gateways", 2, [busy_gateway, closed_window]),
+    "restarts": ("gateways", 2, [restarts_with_stuck_gateway]),
     "slow": ("shared", 2, [slow_lun]),
 }
 
@@ -192,8 +197,6 @@ def print_plan(seed, rounds=5):
         events = list(episode(rng, range(1, paths + 1)))
         if is_random:
             events += [(rng.randrange(50), work) for work in rng.sample(WORK, rng.randint(0, 2))]
-        if episode in WITHOUT_RESTART:
-            events = [event for event in events if not event[1].startswith("restart")]
         events.sort(key=lambda event: event[0])
         print(now, "begin_round", number, episode.__name__)
         for at, command in events:

@@ -14,7 +14,6 @@ PLAIN_NO_PATH = 120  # the default recovery_tmo of a disk without a map
 COMMAND = 30  # the default command-timeout
 DRAIN = 25  # the default drain-login-timeout
 RECOVERY = 20  # login-timeout and reconnect-max: a repaired path need not work before that
-ADOPTED = 5  # until the kernel notices a dead connection whose socket no service manager has kept
 LEAVE_PATH = 10  # until new I/O avoids a path that completes nothing
 KERNEL_RETRIES = 6 * COMMAND + 10  # of a request that was dispatched before that
 HANG = 60  # for the comparison with the peer: a longer wait with a working path is a hang
@@ -48,7 +47,7 @@ class Run:
         self.topology, paths, _, no_path = rows("plan")[0]
         self.paths, self.no_path = range(1, int(paths) + 1), int(no_path)
         self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
-        self.faults, self.rounds, self.restarts, self.begun = [], [], [], {}
+        self.faults, self.rounds, self.begun = [], [], {}
         for at, command, *words in rows("faults"):
             self.add_event(float(at), command, words)
 
@@ -59,8 +58,6 @@ class Run:
         elif command == "alua":
             for path in self.paths:
                 self.switch(at, "inactive", path, int(words[path % 2]) >= STANDBY)
-        elif command == "restart":
-            self.restarts.append(at)
         elif command == "begin_round":
             self.rounds.append(Round(at, None, *words, True))
         elif command == "end_round":
@@ -100,11 +97,6 @@ class Run:
         unconfirmed = self.topology not in ("tgt", "shared")
         faults = self.faults_between(request.start, request.end)
         limit = sum(DELAYS[each.kind][unconfirmed] for each in faults if each.kind in DELAYS)
-        if limit:
-            # A new daemon repeats the drain, and cannot know that the target saw the connection close.
-            restarts = sum(request.start - DRAIN < at < request.end for at in self.restarts)
-            limit += restarts * max(limit, DELAYS["black"][unconfirmed])
-            limit += (ADOPTED - DELAYS["black"][0]) * any(at < request.start for at in self.restarts)
         limit += KERNEL_RETRIES * self.is_retried_by_kernel(request)
         return request.result == "open" or self.waited(request) > limit + SLACK
 
@@ -113,9 +105,7 @@ class Run:
         return request.result == "error" and self.time_with_path(request, request.end - timeout, request.end) > SLACK
 
     def fails_late(self, request):
-        """The timeout starts again with the daemon."""
-        start = max([request.start] + [at for at in self.restarts if at < request.end])
-        return request.end - start > self.no_path + COMMAND * len(self.paths) + DRAIN
+        return request.end - request.start > self.no_path + COMMAND * len(self.paths) + DRAIN
 
     def hangs(self, request):
         return request.result == "open" or self.waited(request) > HANG or self.fails_late(request)
