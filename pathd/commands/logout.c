@@ -17,6 +17,7 @@
 #include "base/cleanup.h"
 #include "base/near.h"
 #include "pathd/cause.h"
+#include "sessions/stale-records.h"
 #include "internal.h"
 #include "core/removed.h"
 #include "maps/identity/identity.h"
@@ -505,7 +506,7 @@ static int check_name(struct manager *manager, const char *name, struct fault *f
 
 	if (iscsi_target_normalize(name, folded, fault) < 0)
 		return fault->code;
-	if (target_find(manager, folded) || isids_has_target(manager->isids, folded))
+	if (target_find(manager, folded) || target_had_session(manager, folded))
 		return 0;
 	near = closest_target_name(manager, folded);
 	return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Lists and purges the records of maps that do not exist. pathd keeps a map's name and settings
- * indefinitely, because only an administrator knows that its LUN will never return.
- */
+/* Lists and purges the records of maps that do not exist. maps/expiry.h deletes some automatically. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
@@ -12,8 +9,8 @@
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "internal.h"
-#include "maps/luns/luns.h"
-#include "maps/maps.h"
+#include "maps/expiry.h"
+#include "sessions/stale-records.h"
 
 static struct json_object *describe(const struct map_record *record)
 {
@@ -42,11 +39,8 @@ static void apply(const struct command_change *change)
 {
 	struct map_record *record = *(struct map_record *const *)change->data;
 
-	removed_note(change->manager, "map", record->stored.name);
-	removed_note(change->manager, "map", record->stored.wwid);
-	boot_maps_remove(change->manager, record->stored.wwid);
-	lun_records_purge(change->manager, record);
-	map_record_free(record);
+	map_record_on_deleted(change->manager, record);
+	stale_records_purge(change->manager, record);
 }
 
 static void undo(const struct command_change *change)

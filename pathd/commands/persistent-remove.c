@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "core/removed.h"
 #include "host/interface.h"
+#include "sessions/stale-records.h"
 #include "internal.h"
 
 /* Selects the stored logins to remove or acknowledge. */
@@ -64,8 +65,10 @@ static void apply(const struct command_change *change)
 		login_record_free(record);
 	}
 	target = target_find(manager, removal->target_name);
-	if (target)
+	if (target) {
+		stale_records_on_logout(target);
 		target_free_if_unused(target);
+	}
 }
 
 static int submit(struct manager *manager, const struct removal *removal, size_t count,
@@ -106,7 +109,7 @@ static int reply_not_found(struct manager *manager, const struct removal *remova
 	snprintf(name, sizeof(name), "%s%s%s", removal->target_name, *portal ? " at " : "", portal);
 	/* It is not an error if a known target or portal has no stored login. */
 	if (removal->has_address ? target && target_address(target, &removal->address)
-				 : target || isids_has_target(manager->isids, removal->target_name))
+				 : target || target_had_session(manager, removal->target_name))
 		return command_reply_unchanged(manager, reply, name, "no stored login", fault);
 	list_for_each(record, &manager->sessions->login_records, node) {
 		iscsi_address_format(&record->address, false, portal);

@@ -238,6 +238,11 @@ bool target_is_reported(const struct target *target);
 bool target_is_hidden(const struct target *target);
 /** Frees @target if it has no instance, no session and no stored login. */
 void target_free_if_unused(struct target *target);
+/**
+ * Deletes what pathd has learned about a target that has no session and no login. Returns false if
+ * the target is still discovered or was added manually; it then loses only its portal sets.
+ */
+bool target_purge(struct manager *manager, const char *name);
 /** Returns the entry of @portal, or NULL. */
 struct target_portal_set *target_find_portal_set(const struct target *target, const char *portal);
 /** Like target_find_portal_set(), but adds a missing entry, which moves the others in memory. */

@@ -91,7 +91,7 @@ struct target {
 	struct list known_portals;   /* struct known_portal; only grows */
 	unsigned int logins_running; /* for login throttling (admission.h) */
 	size_t session_count;
-	struct target_portal_set *portal_sets; /* only grows */
+	struct target_portal_set *portal_sets; /* only grows while it has sessions */
 	size_t portal_set_count;
 	struct portal_checks *portal_checks; /* NULL: none is due; only while it has sessions */
 	uint8_t best_chap_algorithm;         /* strongest CHAP algorithm it accepted; 0: none */

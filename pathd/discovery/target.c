@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "maps/expiry.h"
 #include "address-scope.h"
 
 struct target *target_find(struct manager *manager, const char *name)
@@ -131,11 +132,47 @@ bool target_is_hidden(const struct target *target)
 	       list_empty(&target->login_records);
 }
 
+/* Most discovered targets are never used, and have none. */
+static bool has_records(const struct target *target)
+{
+	return target->spelling || target->best_chap_algorithm ||
+	       !list_empty(&target->known_portals) ||
+	       isids_has_target(target->manager->isids, target->name);
+}
+
 void target_free_if_unused(struct target *target)
 {
-	if (list_empty(&target->instances) && target->session_count == 0 &&
-	    list_empty(&target->login_records))
+	if (target->session_count > 0 || !list_empty(&target->login_records))
+		return;
+	if (has_records(target))
+		expiry_add_target(target->manager, target->name);
+	if (list_empty(&target->instances))
 		target_free(target);
+}
+
+bool target_purge(struct manager *manager, const char *name)
+{
+	struct target *target = target_find(manager, name);
+	const bool is_gone = !target || list_empty(&target->instances);
+	struct store_change changes[] = {
+		{ .op = STORE_CLEAR, .table = &store_portal_sets },
+		{ .op = STORE_CLEAR, .table = &store_known_portals },
+		{ .op = STORE_DELETE, .table = &store_chap_memory },
+		{ .op = STORE_DELETE, .table = &store_spellings },
+	};
+
+	strcpy(changes[0].portal_set.target_name, name);
+	strcpy(changes[1].known_portal.target_name, name);
+	strcpy(changes[2].chap_memory.target_name, name);
+	strcpy(changes[3].spelling.target_name, name);
+	manager_store(manager, changes, is_gone ? ARRAY_SIZE(changes) : 1, NULL, NULL, NULL);
+	if (target && is_gone) {
+		target_free(target);
+	} else if (target) {
+		free(take(target->portal_sets));
+		target->portal_set_count = 0;
+	}
+	return is_gone;
 }
 
 void target_instance_free(struct target_instance *instance)

@@ -12,10 +12,12 @@
 #include "connect/ipsec.h"
 #include "connect/isns-sockets.h"
 #include "commands/internal.h"
+#include "maps/expiry.h"
 #include "maps/health/health.h"
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
 #include "maps/routine.h"
+#include "sessions/stale-records.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
 #include "util/run-state.h"
@@ -46,6 +48,7 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 	lun_deletions_run(manager); /* no table refers to them any more */
 	adoption_check(manager);
+	stale_records_expire(manager);
 	/*
 	 * A client expects the maps to exist when its login completes, so delay replies while new
 	 * maps wait for the wwids file, for their records or for more paths.
@@ -153,6 +156,7 @@ static int load(struct manager *manager, struct fault *fault)
 	if (code == 0)
 		code = targets_load_known_portals(manager, &image, fault);
 	if (code == 0) {
+		expiry_load(manager, &image);
 		targets_load_spellings(manager, &image);
 		targets_load_portal_sets(manager, &image);
 		crash_recovery_start(manager, &image);
@@ -308,6 +312,7 @@ void manager_close(struct manager *manager)
 	commands_free(manager);
 	reconcile_free_steps(manager);
 	map_devices_stop(manager);
+	expiry_free(manager);
 	maps_clear(manager->maps);
 	isids_free(manager->isids);
 	known_hosts_clear(&manager->hosts);

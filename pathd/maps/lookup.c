@@ -217,6 +217,9 @@ void maps_init(struct manager_maps *maps)
 	list_init(&maps->awaited);
 	list_init(&maps->settle.maps);
 	list_init(&maps->records);
+	list_init(&maps->expiry.records);
+	list_init(&maps->expiry.targets);
+	hash_init(&maps->expiry.targets_by_name);
 	list_init(&maps->boot_maps);
 	list_init(&maps->lun_records);
 	list_init(&maps->lun_removals);

@@ -6,9 +6,9 @@
 
 #include "base/cleanup.h"
 #include "identity/identity.h"
+#include "map-name.h"
 #include "maps.h"
 #include "host/system-maps.h"
-#include "config/config-objects.h"
 
 struct map_record *map_record_find(struct manager *manager, const char *wwid)
 {
@@ -72,7 +72,6 @@ static void unindex_names(struct manager *manager, struct map_record *record)
 		hash_remove(&manager->maps->records_by_alias, &record->by_alias);
 	if (record->stored.first_name[0])
 		hash_remove(&manager->maps->records_by_first_name, &record->by_first_name);
-	manager->maps->numbers.next = 0; /* a lower number may be free again */
 }
 
 void map_record_set_drain_timeout(struct manager *manager, struct map_record *record,
@@ -133,66 +132,6 @@ struct map_record *map_record_find_by_name(const struct manager *manager, const 
 bool map_record_is_system(const struct manager *manager, const struct map_record *record)
 {
 	return system_maps_have(manager->setup.system_maps, record->stored.wwid);
-}
-
-/* Derives a map name from the WWID by replacing the characters that a name must not contain. */
-static void name_of_wwid(const char *wwid, char name[PLANE_NAME_MAX])
-{
-	size_t i;
-
-	for (i = 0; wwid[i] && i < PLANE_NAME_MAX - 1; i++) {
-		const char c = wwid[i];
-		const bool legal = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-				   (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-';
-
-		name[i] = legal ? c : '-';
-	}
-	name[i] = '\0';
-	if (name[0] == '.')
-		name[0] = '-';
-}
-
-/* A pre-existing map keeps its name, because configuration files may refer to it. */
-static bool keep_name(struct manager *manager, struct map_record *record)
-{
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-	char name[PLANE_NAME_MAX];
-
-	if (!host || !host->map_found(manager->plane, record->stored.wwid, name) ||
-	    !plane_name_is_valid(name) || map_name_taken(manager, name, record))
-		return false;
-	memcpy(record->stored.name, name, sizeof(name));
-	return true;
-}
-
-static void choose_name(struct manager *manager, struct map_record *record,
-			const struct config_map *config)
-{
-	const char *known = boot_maps_find_name(manager, record->stored.wwid);
-	const struct config_objects *config_objects = manager->setup.config->config_objects;
-	const char *prefix = config->name_prefix[0] ? config->name_prefix : "map";
-	struct map_numbers *numbers = &manager->maps->numbers;
-	char *name = record->stored.name;
-
-	if (known && *known && !map_name_taken(manager, known, record)) {
-		strcpy(name, known);
-		return;
-	}
-	/* The early-boot instance does not know which numbers other maps have. */
-	if (config->name_prefix[0] == '\0' || manager->setup.early) {
-		name_of_wwid(record->stored.wwid, name);
-		if (!map_name_taken(manager, name, record))
-			return;
-	}
-	if (strcmp(numbers->prefix, prefix) != 0)
-		*numbers = (struct map_numbers){ 0 };
-	snprintf(numbers->prefix, sizeof(numbers->prefix), "%s", prefix);
-	/* An outdated /etc/fstab must not find another volume under the name of a renamed map. */
-	do
-		snprintf(name, PLANE_NAME_MAX, "%s%u", prefix, numbers->next++);
-	while (map_name_taken(manager, name, record) ||
-	       hash_first(&manager->maps->records_by_first_name, hash_text(name)) ||
-	       (config_objects && config_objects_has_map_name(config_objects, name)));
 }
 
 struct store_map_target *map_record_target(const struct map_record *record, const char *name)
@@ -281,8 +220,13 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 		return NULL;
 	}
 	map_record_link_config(manager, record);
-	if (!keep_name(manager, record) && !map_record_use_config_name(path, record))
-		choose_name(manager, record, config);
+	if (map_name_choose(path, record, config) < 0) {
+		free(record->targets);
+		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
+		return NULL;
+	}
+	list_init(&record->removed);
+	manager->maps->expiry.generation++;
 	map_record_register(manager, record);
 	return take(record);
 }
@@ -322,6 +266,7 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 			return fault_set(fault, -ENOMEM,
 					 "cannot load the stored maps: out of memory");
 		record->stored = image->maps[i];
+		list_init(&record->removed);
 		map_record_register(manager, record);
 	}
 	for (size_t i = 0; i < image->path_count; i++) {
@@ -386,12 +331,13 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 			return fault_set(fault, -ENOMEM,
 					 "cannot load the stored fences: out of memory");
 	}
-	return 0;
+	return map_names_load(manager, image, fault);
 }
 
 void map_record_free(struct map_record *record)
 {
 	list_remove(&record->node);
+	list_remove(&record->removed);
 	free(record->paths);
 	free(record->targets);
 	free(record->luns);
@@ -416,6 +362,7 @@ void map_records_free(struct manager *manager)
 
 	list_for_each_safe(record, after, &manager->maps->records, node)
 		map_record_free(record);
+	free(manager->maps->name_counters);
 	hash_clear(&manager->maps->records_by_wwid);
 	hash_clear(&manager->maps->records_by_name);
 	hash_clear(&manager->maps->records_by_alias);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+#include "expiry.h"
 #include "identity/identity.h"
 #include "in-use.h"
 #include "port-switch.h"
@@ -25,6 +26,8 @@ void map_free(struct map *map)
 	if (!manager->life.closing) {
 		lost_paths_clear(manager, map->record);
 		notes_clear_map(manager, map->record);
+		if ((map->holds & MAP_HOLD_REMOVED) || map->members.last_unmapped)
+			expiry_add_record(manager, map->record);
 		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_INFO, "removed: no paths remain");
 	}
 	list_remove(&map->links.dirty);

@@ -7,7 +7,8 @@
 #include "base/cleanup.h"
 #include "health/health.h"
 #include "identity/identity.h"
-#include "maps.h"
+#include "expiry.h"
+#include "map-name.h"
 #include "util/log.h"
 #include "config/config-objects.h"
 #include "util/timer.h"
@@ -82,11 +83,14 @@ static void on_recorded(void *owner, int code, const struct fault *fault)
 
 static void record_map(struct map *map)
 {
-	const struct store_change puts[] = {
+	const struct store_name_counter *counter = map_name_counter(map->manager,
+								    map->record->stored.name);
+	struct store_change puts[] = {
 		{ .op = STORE_PUT, .table = &store_maps, .map = map->record->stored },
 		{ .op = STORE_PUT,
 		  .table = &store_map_targets,
 		  .map_target = map->record->targets[0] },
+		{ .op = STORE_PUT, .table = &store_name_counters },
 	};
 	struct record_change *change = calloc(1, sizeof(*change));
 
@@ -94,7 +98,9 @@ static void record_map(struct map *map)
 		return;
 	change->manager = map->manager;
 	change->map_id = map->id;
-	if (manager_store(map->manager, puts, ARRAY_SIZE(puts), on_recorded, change, NULL) < 0) {
+	if (counter)
+		puts[2].name_counter = *counter;
+	if (manager_store(map->manager, puts, counter ? 3 : 2, on_recorded, change, NULL) < 0) {
 		free(change);
 		return;
 	}
@@ -127,6 +133,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map->record = map_record_for(manager, path);
 	if (!map->record) {
 		is_new = true;
+		expiry_release_wwid(path);
 		map->record = map_record_new(path, map->config, fault);
 	}
 	if (map->record &&
@@ -152,6 +159,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 
 void map_add_path(struct map *map, struct path *path)
 {
+	expiry_cancel(map->manager, map->record);
 	list_append(&map->paths, &path->in_map);
 	map->members.count++;
 	map->in_service += dsm_path_in_service(&path->dsm);

@@ -4,6 +4,7 @@ maps_lib = static_library(
   'maps',
   files(
     'boot-maps.c',
+    'expiry.c',
     'in-use.c',
     'lookup.c',
     'lost-paths.c',
@@ -12,6 +13,7 @@ maps_lib = static_library(
     'map-attributes.c',
     'map-config.c',
     'map-life.c',
+    'map-name.c',
     'map-plan.c',
     'map-protection.c',
     'map-quirks.c',

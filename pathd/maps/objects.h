@@ -346,6 +346,8 @@ struct map_record {
 	struct hash_node by_alias;         /* hashed only if it has an alias */
 	struct hash_node by_first_name;    /* hashed only if it has been renamed */
 	struct hash_node by_reported_wwid; /* hashed only if that differs; see map-array.c */
+	struct list removed; /* in map_expiry.records if its map was removed on purpose */
+	uint64_t removed_generation;
 	struct store_map stored;
 	struct store_path *paths; /* owned */
 	size_t path_count;
@@ -378,6 +380,7 @@ struct lun_record {
 	bool is_stored; /* false: in memory only, and lost when the daemon exits */
 	bool suspect;   /* the LUN number may have been reused: check its WWID at the next scan */
 	bool vacant;    /* the target did not present the LUN, and its WWID is unknown */
+	bool unlisted;  /* detached, and not in the last REPORT LUNS response */
 	bool deleted;   /* detached only until the next rescan; see luns_sync_removed() */
 	/* its last detach could not flush, and no successful reply has reported it */
 	bool unflushed;
@@ -537,10 +540,12 @@ struct map_settle {
 	sd_event_source *timer;
 };
 
-/** Map names are a prefix plus the lowest free number. All numbers below ->next are in use. */
-struct map_numbers {
-	char prefix[32];
-	unsigned int next;
+/** The records that may expire; see expiry.h. */
+struct map_expiry {
+	uint64_t generation; /* counts new map records */
+	struct list records; /* of removed maps, the oldest removal first */
+	struct list targets; /* names of unused targets, the oldest first */
+	struct hash targets_by_name;
 };
 
 /** The wwids file as it was last read. Only find-multipaths.c uses this. */
@@ -581,7 +586,9 @@ struct manager_maps {
 	struct hash records_by_alias;
 	struct hash records_by_first_name;
 	struct hash records_by_reported_wwid;
-	struct map_numbers numbers;
+	struct store_name_counter *name_counters; /* owned */
+	size_t name_counter_count;
+	struct map_expiry expiry;
 	struct list boot_maps; /* maps that are created at boot; see maps/boot-maps.c */
 	struct hash boot_maps_by_wwid;
 	struct boot_maps_writer *boot_maps_writer; /* NULL: the boot maps file is not being written */

@@ -15,6 +15,7 @@ sessions_lib = static_library(
     'session-options.c',
     'session-retry.c',
     'session.c',
+    'stale-records.c',
     'task-barrier.c',
     'write-drain-note.c',
     'write-drain-other-portal.c',

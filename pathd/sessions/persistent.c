@@ -12,7 +12,7 @@
 
 #include "base/cleanup.h"
 #include "util/log.h"
-#include "sessions.h"
+#include "stale-records.h"
 #include "util/run-state.h"
 
 static struct run_key logout_key(const struct login_record *record)
@@ -145,6 +145,7 @@ void login_record_delete(struct manager *manager, struct login_record *record)
 
 	login_remove_record(manager, record->id);
 	login_record_free(record);
+	stale_records_on_logout(target);
 	target_free_if_unused(target);
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "maps/identity/identity.h"
+#include "stale-records.h"
 #include "util/log.h"
 #include "util/timer.h"
 
@@ -101,9 +102,17 @@ static void fill_isid_record(const struct session *session, const struct iscsi_i
 	out->isid = *isid;
 }
 
+static void fill_number_record(const struct session *session, struct store_session_number *out)
+{
+	strcpy(out->target_name, session->target->name);
+	out->slot = session->identity.slot;
+	out->number = (uint16_t)session->nexus.id;
+}
+
 int session_store_isid(struct session *session, struct fault *fault)
 {
 	struct store_change puts[] = { { .op = STORE_PUT, .table = &store_isids },
+				       { .op = STORE_PUT, .table = &store_session_numbers },
 				       { .op = STORE_PUT, .table = &store_open_nexuses } };
 	cleanup(freep) struct isid_change *change = NULL;
 	int code;
@@ -117,9 +126,10 @@ int session_store_isid(struct session *session, struct fault *fault)
 	change->session_id = session->nexus.id;
 	fill_isid_record(session, &session->identity.isid, &change->isid);
 	puts[0].isid = change->isid;
-	session_open_nexus(session, &puts[1].open_nexus);
+	fill_number_record(session, &puts[1].session_number);
+	session_open_nexus(session, &puts[2].open_nexus);
 	code = manager_store(session->nexus.manager, puts,
-			     session_needs_crash_recovery(session) ? 2 : 1, on_isid_stored, change,
+			     session_needs_crash_recovery(session) ? 3 : 2, on_isid_stored, change,
 			     fault);
 	if (code < 0)
 		return code;
@@ -170,10 +180,8 @@ static void store_session_id(const struct session *session)
 	struct manager *manager = session->nexus.manager;
 	struct store_change put = { .op = STORE_PUT, .table = &store_session_numbers };
 
-	strcpy(put.session_number.target_name, session->target->name);
-	put.session_number.slot = session->identity.slot;
-	put.session_number.number = (uint16_t)session->nexus.id;
-	if (isids_renumber(manager->isids, &put.session_number))
+	fill_number_record(session, &put.session_number);
+	if (isids_renumber(manager->isids, &put.session_number) && !session->identity.isid_pending)
 		manager_store(manager, &put, 1, NULL, NULL, NULL);
 }
 
@@ -334,6 +342,7 @@ void session_free(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
 	struct target *target = session->target;
+	const bool logged_out = !session->nexus.wanted && !manager->life.closing;
 
 	write_drain_detach_session(session);
 	session_cancel_login(session);
@@ -360,6 +369,8 @@ void session_free(struct session *session)
 	free(session);
 	if (--target->session_count == 0)
 		portal_checks_stop(target);
+	if (logged_out)
+		stale_records_on_logout(target);
 	if (!manager->life.closing)
 		target_free_if_unused(target);
 }

@@ -26,6 +26,7 @@ struct isids {
 	void *used;
 	/* tree of the first entry of each target and slot, for any initiator name */
 	void *numbered;
+	void *irreplaceable; /* tree of one entry for each target that isids_release() skips */
 };
 
 static int compare_names(const struct slot *a, const struct slot *b)
@@ -53,6 +54,14 @@ static int compare_numbered(const void *a, const void *b)
 	return target ? target : (int)first->slot - (int)second->slot;
 }
 
+static int compare_targets(const void *a, const void *b)
+{
+	const struct slot *first = a;
+	const struct slot *second = b;
+
+	return strcmp(first->target_name, second->target_name);
+}
+
 static int compare_isids(const void *a, const void *b)
 {
 	const struct slot *first = a;
@@ -74,6 +83,7 @@ static int number(struct isids *isids, struct slot *entry)
 
 static int add_slot(struct isids *isids, const struct store_isid *stored, bool is_stored)
 {
+	const struct iscsi_isid usual = iscsi_isid_make(isids->host_random, stored->slot);
 	struct slot *entry = calloc(1, sizeof(*entry));
 
 	if (!entry)
@@ -92,6 +102,9 @@ static int add_slot(struct isids *isids, const struct store_isid *stored, bool i
 		free(entry);
 		return -ENOMEM;
 	}
+	if (!iscsi_isid_equal(&entry->isid, &usual) &&
+	    !tsearch(entry, &isids->irreplaceable, compare_targets))
+		return -ENOMEM;
 	return number(isids, entry);
 }
 
@@ -121,16 +134,9 @@ void isids_free(struct isids *isids)
 		return;
 	tdestroy(isids->used, no_free);
 	tdestroy(isids->numbered, no_free);
+	tdestroy(isids->irreplaceable, no_free);
 	tdestroy(isids->slots, free);
 	free(isids);
-}
-
-static int compare_targets(const void *a, const void *b)
-{
-	const struct slot *first = a;
-	const struct slot *second = b;
-
-	return strcmp(first->target_name, second->target_name);
 }
 
 bool isids_has_target(const struct isids *isids, const char *target_name)
@@ -175,6 +181,8 @@ bool isids_renumber(struct isids *isids, const struct store_session_number *give
 	if (!found || (*found)->number == given->number)
 		return false;
 	(*found)->number = given->number;
+	if (given->number > isids->count)
+		isids->count = given->number;
 	return true;
 }
 
@@ -241,4 +249,27 @@ void isids_stored(struct isids *isids, const struct store_isid *stored)
 	found = tfind(&key, &isids->slots, compare_slots);
 	if (found)
 		(*found)->stored = true;
+}
+
+void isids_release(struct isids *isids, const char *target_name,
+		   void (*released)(void *owner, const struct store_isid *isid), void *owner)
+{
+	struct slot key = { 0 };
+	struct slot *const *found;
+
+	snprintf(key.target_name, sizeof(key.target_name), "%s", target_name);
+	if (tfind(&key, &isids->irreplaceable, compare_targets))
+		return;
+	while ((found = tfind(&key, &isids->slots, compare_targets))) {
+		struct slot *entry = *found;
+		struct store_isid isid = { .slot = entry->slot, .isid = entry->isid };
+
+		strcpy(isid.initiator_name, entry->initiator_name);
+		strcpy(isid.target_name, entry->target_name);
+		tdelete(entry, &isids->numbered, compare_numbered);
+		tdelete(entry, &isids->used, compare_isids);
+		tdelete(entry, &isids->slots, compare_slots);
+		free(entry);
+		released(owner, &isid);
+	}
 }

@@ -36,7 +36,7 @@ int isids_choose(struct isids *isids, const char *initiator_name, const char *ta
 bool isids_find_slot(const struct isids *isids, const char *initiator_name, const char *target_name,
 		     const struct iscsi_isid *isid, uint16_t *slot);
 
-/** isids_has_target - return whether this host has ever allocated an ISID for the target. */
+/** isids_has_target - return whether this host has an ISID for the target. */
 bool isids_has_target(const struct isids *isids, const char *target_name);
 
 /**
@@ -66,3 +66,13 @@ int isids_adopt(struct isids *isids, const struct store_isid *existing, bool *is
 
 /** isids_stored - record that @stored is now on disk. */
 void isids_stored(struct isids *isids, const struct store_isid *stored);
+
+/**
+ * isids_release - remove the ISIDs of a target that has no session.
+ * @released: called for each, so that the caller deletes it from store_isids
+ *
+ * Does nothing unless isids_choose() would choose all of them again. The target may have
+ * registrations that pathd does not know, so an ISID from another source is never released.
+ */
+void isids_release(struct isids *isids, const char *target_name,
+		   void (*released)(void *owner, const struct store_isid *isid), void *owner);

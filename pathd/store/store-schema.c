@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The database schema, and the upgrade from the previous version. Any change of the schema needs a
- * new version, except for a new login option.
+ * The database schema, and the upgrades from earlier versions. Any change of the schema needs a new
+ * entry in steps[], except for a new login option.
  */
 #include <assert.h>
 #include <errno.h>
@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
@@ -18,7 +19,8 @@
 #include "store-table.h"
 
 #define APPLICATION_ID 0x70617468 /* "path" */
-#define VERSION 16
+#define BASE_VERSION 16           /* of schema[] */
+#define VERSION (BASE_VERSION + (int)ARRAY_SIZE(steps))
 #define OLDEST_VERSION 15
 
 /* ---- the schema ---- */
@@ -149,6 +151,18 @@ static const char schema[] =
 	"	known INTEGER NOT NULL, generation INTEGER NOT NULL, nodes BLOB NOT NULL, "
 	"	states BLOB NOT NULL);"
 	DISCOVERED_TABLE;
+
+/* Each step leads to the next version. A new database also runs them. */
+static const char *const steps[] = {
+	/* 17. Session numbers no longer follow from the order of the ISIDs, which can now expire. */
+	"CREATE TABLE removed_maps ("
+	MAP_COLUMN
+	"	generation INTEGER NOT NULL, PRIMARY KEY (wwid));"
+	"CREATE TABLE name_counters (prefix TEXT NOT NULL PRIMARY KEY, next INTEGER NOT NULL);"
+	"INSERT OR IGNORE INTO session_numbers "
+	"	SELECT target_name, slot, min(row_number() OVER (ORDER BY min(rowid)), 65535) "
+	"	FROM isids GROUP BY target_name, slot;",
+};
 /* clang-format on */
 
 static int make_node(sqlite3 *database, const struct machine *machine, struct fault *fault)
@@ -357,20 +371,17 @@ static int write_schema(sqlite3 *database, int version, const struct machine *ma
 		return fault->code;
 	if (version == OLDEST_VERSION && upgrade(database, fault) < 0)
 		return fault->code;
+	for (int from = MAX_OF(version, BASE_VERSION); from < VERSION; from++)
+		if (sql_execute(database, steps[from - BASE_VERSION], fault) < 0)
+			return fault_prefix(fault, "cannot upgrade from schema version %d", from);
 	snprintf(pragmas, sizeof(pragmas), "PRAGMA application_id = %d; PRAGMA user_version = %d",
 		 APPLICATION_ID, VERSION);
 	return sql_execute(database, pragmas, fault);
 }
 
-int store_migrate(sqlite3 *database, int version, const struct machine *machine,
-		  struct fault *fault)
+static int change_version(sqlite3 *database, int version, const struct machine *machine,
+			  struct fault *fault)
 {
-	if (version == VERSION) {
-		if (add_option_columns(database, "portals", fault) < 0 ||
-		    add_option_columns(database, "targets", fault) < 0)
-			return fault->code;
-		return add_option_columns(database, "logins", fault);
-	}
 	if (sql_execute(database, "BEGIN IMMEDIATE", fault) < 0)
 		return fault->code;
 	if (write_schema(database, version, machine, fault) < 0) {
@@ -378,4 +389,14 @@ int store_migrate(sqlite3 *database, int version, const struct machine *machine,
 		return fault->code;
 	}
 	return sql_execute(database, "COMMIT", fault);
+}
+
+int store_migrate(sqlite3 *database, int version, const struct machine *machine,
+		  struct fault *fault)
+{
+	if ((version != VERSION && change_version(database, version, machine, fault) < 0) ||
+	    add_option_columns(database, "portals", fault) < 0 ||
+	    add_option_columns(database, "targets", fault) < 0)
+		return fault->code;
+	return add_option_columns(database, "logins", fault);
 }

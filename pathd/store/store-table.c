@@ -226,6 +226,25 @@ const struct store_table store_map_luns = {
 	},
 };
 
+const struct store_table store_removed_maps = {
+	TABLE("removed_maps", store_removed_map, removed_maps, removed_map_count),
+	.conflict = STORE_APPEND,
+	.columns = {
+		KEY_TEXT("wwid", store_removed_map, wwid),
+		NUMBER("generation", store_removed_map, generation, INT64_MAX),
+		END,
+	},
+};
+
+const struct store_table store_name_counters = {
+	TABLE("name_counters", store_name_counter, name_counters, name_counter_count),
+	.columns = {
+		KEY_TEXT("prefix", store_name_counter, prefix),
+		NUMBER("next", store_name_counter, next, UINT32_MAX),
+		END,
+	},
+};
+
 const struct store_table store_drain_timeouts = {
 	TABLE("drain_timeouts", store_drain_timeout, drain_timeouts, drain_timeout_count),
 	.conflict = STORE_APPEND,
@@ -299,6 +318,7 @@ const struct store_table store_chap_memory = {
 
 const struct store_table store_portal_sets = {
 	TABLE("portal_sets", store_portal_set, portal_sets, portal_set_count),
+	.owner_keys = 1,
 	.cache = true,
 	.columns = {
 		KEY_TEXT("target_name", store_portal_set, target_name),
@@ -310,6 +330,7 @@ const struct store_table store_portal_sets = {
 
 const struct store_table store_known_portals = {
 	TABLE("known_portals", store_known_portal, known_portals, known_portal_count),
+	.owner_keys = 1,
 	.columns = {
 		KEY_TEXT("target_name", store_known_portal, target_name),
 		KEY_TEXT("portal", store_known_portal, portal),
@@ -408,6 +429,8 @@ const struct store_table *const store_tables[] = {
 	&store_paths,
 	&store_map_targets,
 	&store_map_luns,
+	&store_removed_maps,
+	&store_name_counters,
 	&store_drain_timeouts,
 	&store_caller_keys,
 	&store_lost_paths,

@@ -135,7 +135,7 @@ struct store_login {
 	bool is_previous;
 };
 
-/** A permanently allocated ISID. Key: initiator name, target name, slot. */
+/** An allocated ISID. Key: initiator name, target name, slot. */
 struct store_isid {
 	char initiator_name[ISCSI_NAME_SIZE];
 	char target_name[ISCSI_NAME_SIZE];
@@ -201,6 +201,18 @@ struct store_map_lun {
 	bool duplicated; /* the target also presents another LUN with this WWID */
 };
 
+/** A map that was removed on purpose, so that its record can expire. Key: wwid. */
+struct store_removed_map {
+	char wwid[STORE_WWID_SIZE];
+	uint64_t generation; /* the number of map records that had been created by then */
+};
+
+/** The number of the next generated map name. Key: prefix. */
+struct store_name_counter {
+	char prefix[32];
+	uint32_t next;
+};
+
 /** A map that services depend on (`pathctl require`). Key: wwid. */
 struct store_binding {
 	char wwid[STORE_WWID_SIZE];
@@ -264,7 +276,7 @@ struct store_known_portal {
 	enum store_portal_origin origin;
 };
 
-/** A session number that overrides the default of isids_number(). Key: target name, slot. */
+/** The session number of a slot; see isids_number(). Key: target name, slot. */
 struct store_session_number {
 	char target_name[ISCSI_NAME_SIZE];
 	uint16_t slot;
@@ -433,6 +445,10 @@ struct store_image {
 	size_t map_target_count;
 	struct store_map_lun *map_luns;
 	size_t map_lun_count;
+	struct store_removed_map *removed_maps;
+	size_t removed_map_count;
+	struct store_name_counter *name_counters;
+	size_t name_counter_count;
 	struct store_binding *bindings;
 	size_t binding_count;
 	struct store_drain_timeout *drain_timeouts;
@@ -488,14 +504,16 @@ extern const struct store_table store_maps;
 extern const struct store_table store_paths; /* STORE_CLEAR: by ->wwid */
 extern const struct store_table store_map_targets;
 extern const struct store_table store_map_luns;
+extern const struct store_table store_removed_maps;
+extern const struct store_table store_name_counters;
 extern const struct store_table store_bindings;
 extern const struct store_table store_drain_timeouts;
 extern const struct store_table store_caller_keys;
 extern const struct store_table store_lost_paths; /* STORE_CLEAR: by ->wwid */
 extern const struct store_table store_luns;
 extern const struct store_table store_chap_memory;
-extern const struct store_table store_portal_sets;
-extern const struct store_table store_known_portals;
+extern const struct store_table store_portal_sets;   /* STORE_CLEAR: by ->target_name */
+extern const struct store_table store_known_portals; /* STORE_CLEAR: by ->target_name */
 extern const struct store_table store_session_numbers;
 extern const struct store_table store_spellings;
 extern const struct store_table store_reservations; /* independent of the map's record */
@@ -533,6 +551,8 @@ struct store_change {
 		struct store_path path;
 		struct store_map_target map_target;
 		struct store_map_lun map_lun;
+		struct store_removed_map removed_map;
+		struct store_name_counter name_counter;
 		struct store_binding binding;
 		struct store_drain_timeout drain_timeout;
 		struct store_caller_key caller_key;

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
 #include "core/debug-log.h"
+#include "maps/expiry.h"
 #include "luns.h"
 
 struct disk_list {
@@ -73,6 +74,8 @@ static void remove_deleted_paths(struct nexus *nexus, const struct disk_list *di
 		record = record_at(nexus, path->lun, &number);
 		if (record)
 			lun_record_delete(nexus->manager, record);
+		if (path->map && path->map->members.count == 1)
+			expiry_add_record(nexus->manager, path->map->record);
 		path_event(path, &gone);
 	}
 }

@@ -60,6 +60,7 @@ int lun_record_set(struct manager *manager, const struct store_lun *stored, bool
 	record->suspect = false;
 	record->vacant = false;
 	lun_record_set_deleted(manager, record, false);
+	record->unlisted = false;
 	return 0;
 }
 
@@ -245,9 +246,13 @@ void lun_records_set_missing(const struct nexus *nexus, const uint64_t *luns, si
 {
 	struct lun_record *record;
 
-	list_for_each(record, &nexus->manager->maps->lun_records, node)
-		if (is_detached_at(record, nexus) && !is_listed(record, luns, count))
+	list_for_each(record, &nexus->manager->maps->lun_records, node) {
+		if (!is_detached_at(record, nexus))
+			continue;
+		record->unlisted = !is_listed(record, luns, count);
+		if (record->unlisted)
 			lun_record_set_missing(record);
+	}
 }
 
 void luns_probe_attached(struct nexus *nexus)

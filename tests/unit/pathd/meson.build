@@ -194,6 +194,7 @@ foreach name : [
   'manager-ports',
   'manager-arrays',
   'manager-wwids',
+  'manager-expiry',
   'manager-slow-paths',
   'manager-switch',
   'manager-transfer',

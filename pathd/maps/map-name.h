@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The names of new maps. A generated name is a prefix and a number from a stored counter, so an
+ * outdated /etc/fstab never finds another volume under it.
+ */
+#pragma once
+
+#include "maps.h"
+
+/** Loads the counters. Call it after the map records have been loaded. */
+int map_names_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+/** Sets the name of a new record. Returns 0 or -ENOMEM. */
+int map_name_choose(const struct path *path, struct map_record *record,
+		    const struct config_map *config);
+/** Returns the counter that has generated @name, or NULL. */
+const struct store_name_counter *map_name_counter(const struct manager *manager, const char *name);
+/** Returns whether the record's name is generated or is derived from its WWID. */
+bool map_name_is_automatic(const struct manager *manager, const struct map_record *record);
