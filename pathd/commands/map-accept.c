@@ -21,8 +21,10 @@
 struct acceptance {
 	struct manager *manager;
 	struct command *command;
-	char map[STORE_WWID_SIZE];  /* the WWID of the record, which a rename does not change */
-	char wwid[STORE_WWID_SIZE]; /* the LUN's new WWID as the administrator gave it, or "" */
+	char map[STORE_WWID_SIZE];    /* the WWID of the record, which a rename does not change */
+	char wwid[STORE_WWID_SIZE];   /* the LUN's new WWID as the administrator gave it, or "" */
+	char stored[STORE_WWID_SIZE]; /* a WWID that is in the database but not applied yet, or "" */
+	uint32_t other_map_id; /* the map of the new WWID that this command has removed, or 0 */
 };
 
 static bool has_wwid(const struct path *path, const char *wwid)
@@ -176,31 +178,17 @@ static void replace_lun(struct map *map, const struct dsm_lun *lun)
 	map_read_config(map);
 }
 
-static void on_stored(void *owner, int code, const struct fault *fault)
-{
-	if (code < 0)
-		command_fail(owner, fault);
-	command_release(owner);
-}
-
-static int apply(const struct acceptance *acceptance, struct map_record *record,
-		 const struct path *path, struct fault *fault)
+static void apply(struct acceptance *acceptance, struct map_record *record, const struct path *path)
 {
 	struct manager *manager = acceptance->manager;
-	struct store_change put = { .op = STORE_PUT, .table = &store_maps, .map = record->stored };
-	const char *wwid = path->dsm.lun.identity.original_wwid;
 	struct map *other = path->map;
-	char known[STORE_WWID_SIZE];
 
-	map_record_reported_wwid(record, known);
-	if (strcmp(known, wwid) != 0)
-		snprintf(put.map.accepted_wwid, STORE_WWID_SIZE, "%.*s", STORE_WWID_SIZE - 1, wwid);
-	if (manager_store(manager, &put, 1, on_stored, acceptance->command, fault) < 0)
-		return fault->code;
-	command_hold(acceptance->command);
-	map_record_unindex_reported(manager, record);
-	record->stored = put.map;
-	map_record_index_reported(manager, record);
+	if (strcmp(acceptance->stored, path->dsm.lun.identity.original_wwid) == 0) {
+		map_record_unindex_reported(manager, record);
+		strcpy(record->stored.accepted_wwid, acceptance->stored);
+		map_record_index_reported(manager, record);
+		acceptance->stored[0] = '\0';
+	}
 	if (other) {
 		map_unplace_paths(other);
 		map_destroy(other);
@@ -213,11 +201,23 @@ static int apply(const struct acceptance *acceptance, struct map_record *record,
 	map_place_again(manager);
 	if (record->map)
 		command_await_map(acceptance->command, record->map->id);
-	return 0;
 }
 
 static void finish(struct acceptance *acceptance, const struct fault *fault)
 {
+	struct manager *manager = acceptance->manager;
+	const struct map_record *record = map_record_find(manager, acceptance->map);
+	struct map *other = map_by_id(manager, acceptance->other_map_id);
+
+	if (record && *acceptance->stored) { /* the LUN has changed again during the write */
+		const struct store_change undo = { .op = STORE_PUT,
+						   .table = &store_maps,
+						   .map = record->stored };
+
+		manager_store(manager, &undo, 1, NULL, NULL, NULL);
+	}
+	if (other)
+		map_unhide(other);
 	if (fault->code < 0)
 		command_fail(acceptance->command, fault);
 	command_release(acceptance->command);
@@ -234,7 +234,41 @@ static void on_other_removed(void *owner, const struct fault *refusal)
 		proceed(owner);
 }
 
-/* Runs again after the other map has been removed, because anything may have changed by then. */
+static void on_stored(void *owner, int code, const struct fault *fault)
+{
+	struct acceptance *acceptance = owner;
+
+	map_record_find(acceptance->manager, acceptance->map)->changing = false;
+	if (code == 0) {
+		proceed(acceptance);
+		return;
+	}
+	acceptance->stored[0] = '\0';
+	finish(acceptance, fault);
+}
+
+/* Returns 1 if on_stored() continues, 0 if the database needs no change, or a negative errno. */
+static int store_wwid(struct acceptance *acceptance, struct map_record *record,
+		      const struct path *path, struct fault *fault)
+{
+	struct store_change put = { .op = STORE_PUT, .table = &store_maps, .map = record->stored };
+	const char *wwid = path->dsm.lun.identity.original_wwid;
+	char known[STORE_WWID_SIZE];
+
+	map_record_reported_wwid(record, known);
+	if (strcmp(known, wwid) == 0 || strcmp(acceptance->stored, wwid) == 0)
+		return 0;
+	if (*acceptance->stored)
+		return fault_set(fault, -EAGAIN, "the LUN's WWID has changed again");
+	snprintf(put.map.accepted_wwid, STORE_WWID_SIZE, "%.*s", STORE_WWID_SIZE - 1, wwid);
+	if (manager_store(acceptance->manager, &put, 1, on_stored, acceptance, fault) < 0)
+		return fault->code;
+	strcpy(acceptance->stored, put.map.accepted_wwid);
+	record->changing = true;
+	return 1;
+}
+
+/* Runs again after the other map's removal and after the write: anything may have changed by then. */
 static void proceed(struct acceptance *acceptance)
 {
 	struct map_record *record = map_record_find(acceptance->manager, acceptance->map);
@@ -261,10 +295,14 @@ static void proceed(struct acceptance *acceptance)
 				"to the command");
 	} else if (check(acceptance, record, path, &fault) == 0) {
 		if (path->map && path->map->published) {
+			acceptance->other_map_id = path->map->id;
 			map_remove(path->map, MAP_REMOVAL_COMMAND, on_other_removed, acceptance);
 			return;
 		}
-		apply(acceptance, record, path, &fault);
+		if (store_wwid(acceptance, record, path, &fault) > 0)
+			return;
+		if (fault.code == 0)
+			apply(acceptance, record, path);
 	}
 	if (fault.code < 0 && record)
 		fault_prefix(&fault, "cannot accept the LUN of map %s", record->stored.name);

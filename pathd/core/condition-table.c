@@ -113,6 +113,9 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.hint = "check that the MTU is the same on this host, the target and every switch "
 			"port between them; `pathctl ping` tests this"),
 
+	[CONDITION_STATE_NOT_STORED] = ROW(STATE_NOT_STORED, ERROR,
+		.hint = "free space in the file system of the state directory (/var/lib/pathd), or "
+			"repair it; pathd keeps retrying"),
 	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,
 		.hint = "restore a path to the arbiter LUN, run `pathctl lun attach` if it is "
 			"detached, or correct its WWID in the option arbiter of pathd.conf"),

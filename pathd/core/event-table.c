@@ -339,6 +339,11 @@ static const struct event_row rows[] = {
 	  "555582accd794fc89ba784c0ee1e8152", "The arbiter LUN is unavailable",
 	  "LUNs that are in use keep working. Until the arbiter returns, this node cannot fence "
 	  "other nodes, and cannot use a LUN that is new or has lost all its paths." },
+	{ EVENT_STATE_NOT_STORED, NULL, NULL, "state-not-stored",
+	  "02399cc98fe1442ba9b3a27583225dc5", "pathd cannot write to its state database",
+	  "I/O continues, and pathd retries the writes. Commands that must store a change fail, "
+	  "and new maps are named by their WWID. Free space in the state directory before you "
+	  "restart pathd." },
 	{ EVENT_FORMER_MEMBER, NULL, NULL, "former-member", "b22d841a83f04e2fa441224ef1c9d448",
 	  "A node has lost its key on the arbiter without being fenced",
 	  "Usually the arbiter has lost all keys. The node may still be writing, so pathd "

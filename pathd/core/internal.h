@@ -17,7 +17,7 @@ uint64_t manager_now_ms(struct manager *manager);
 void manager_schedule_trim(struct manager *manager);
 /** Schedules a backup of the state database. The timer is not run if the daemon exits first. */
 void manager_schedule_backup(struct manager *manager);
-/** Submits changes to the state database. If @done is NULL, a failure is only logged. */
+/** Submits changes to the state database. If @done is NULL, a failed write is retried. */
 int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
 		  store_done_fn done, void *owner, struct fault *fault);
 

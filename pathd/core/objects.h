@@ -60,6 +60,7 @@ struct manager_core {
 	sd_event_source *trim_timer;   /* timer for malloc_trim() */
 	unsigned int inits_since_trim; /* session initializations since the last trim */
 	sd_event_source *backup_timer; /* timer for the state database backup */
+	sd_event_source *store_timer;  /* retries failed writes to the state database */
 	struct list commands;
 	struct list conditions; /* the active ones, oldest first */
 	/* An error in the configuration files, and its consequence; "": none. */

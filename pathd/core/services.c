@@ -18,6 +18,7 @@
 #define TRIM_QUIET_MS 1000  /* delay after the last of them */
 /* Our limit. The delay keeps a change that crashes the daemon at every start out of the backup. */
 #define BACKUP_DELAY_MS 600000
+#define STORE_RETRY_MS 5000 /* our limit */
 
 uint64_t manager_now_ms(struct manager *manager)
 {
@@ -59,18 +60,38 @@ void manager_schedule_backup(struct manager *manager)
 	timer_set_earlier(manager->core.backup_timer, manager_now_ms(manager) + BACKUP_DELAY_MS);
 }
 
-static void log_store_error(void *owner, int code, const struct fault *fault)
+static void on_store_written(void *owner, int code, const struct fault *fault)
 {
-	if (code < 0)
-		log_line(LOG_LEVEL_ERROR, "cannot update the state database: %s", fault->text);
+	struct manager *manager = owner;
+	struct event_origin *node = &manager->node.origin;
+
+	if (code < 0) {
+		condition_raise(node, CONDITION_STATE_NOT_STORED,
+				"cannot store changes, so a restart of pathd would lose them: %s",
+				fault->text);
+		timer_set(manager->core.store_timer, manager_now_ms(manager) + STORE_RETRY_MS);
+	} else if (condition_is_active(node, CONDITION_STATE_NOT_STORED)) {
+		condition_clear(node, CONDITION_STATE_NOT_STORED);
+		origin_event(node, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
+			     "all pending changes are now in the state database");
+		timer_stop(manager->core.store_timer);
+		manager_schedule_backup(manager);
+	}
+}
+
+static int on_store_timer(sd_event_source *source, uint64_t usec, void *store)
+{
+	store_retry(store);
+	return 0;
 }
 
 int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
 		  store_done_fn done, void *owner, struct fault *fault)
 {
-	int code = store_submit(manager->setup.store, changes, count, done ? done : log_store_error,
-				owner);
+	int code = store_submit(manager->setup.store, changes, count, done, owner);
 
+	if (code < 0 && !done)
+		log_line(LOG_LEVEL_ERROR, "cannot update the state database: out of memory");
 	if (code < 0)
 		return fault_set(fault, code, "cannot update the state database: out of memory");
 	manager_schedule_backup(manager);
@@ -108,12 +129,19 @@ int core_open(struct manager *manager, sd_event_io_handler_t on_settle, struct f
 	if (code < 0)
 		return fault_set(fault, code, "cannot add an event source: %s", strerror(-code));
 	code = timer_new(event, on_trim, manager, &core->trim_timer, fault);
+	if (code == 0)
+		code = timer_new(event, on_store_timer, manager->setup.store, &core->store_timer,
+				 fault);
+	store_watch(manager->setup.store, on_store_written, manager);
 	return code < 0 ? code
 			: timer_new(event, on_backup_timer, manager, &core->backup_timer, fault);
 }
 
 void core_close(struct manager *manager)
 {
+	store_watch(manager->setup.store, NULL, NULL);
+	store_retry(manager->setup.store); /* pool_free() waits for it */
+	sd_event_source_disable_unref(manager->core.store_timer);
 	removed_free(manager);
 	sd_event_source_disable_unref(manager->core.settle);
 	sd_event_source_disable_unref(manager->core.trim_timer);

@@ -36,8 +36,8 @@ static struct store_name_counter *add_counter(struct manager_maps *maps,
 }
 
 /* A new counter starts above the stored names, which an older pathd may have generated. */
-static struct store_name_counter *get_counter(struct manager *manager,
-					      const struct config_map *config)
+struct store_name_counter *map_name_counter(struct manager *manager,
+					    const struct config_map *config)
 {
 	const char *prefix = config->name_prefix[0] ? config->name_prefix : "map";
 	struct store_change put = { .op = STORE_PUT, .table = &store_name_counters };
@@ -65,21 +65,21 @@ int map_names_load(struct manager *manager, const struct store_image *image, str
 
 	for (size_t i = 0; loaded && i < image->name_counter_count; i++)
 		loaded = add_counter(manager->maps, &image->name_counters[i]) != NULL;
-	if (!loaded || !get_counter(manager, &manager->setup.config->map))
+	if (!loaded || !map_name_counter(manager, &manager->setup.config->map))
 		return fault_set(fault, -ENOMEM, "cannot load the map names: out of memory");
 	return 0;
 }
 
-const struct store_name_counter *map_name_counter(const struct manager *manager, const char *name)
+static bool is_generated(const struct manager *manager, const char *name)
 {
 	for (size_t i = 0; i < manager->maps->name_counter_count; i++) {
 		const struct store_name_counter *counter = &manager->maps->name_counters[i];
 		const uint32_t after = number_after(name, counter->prefix);
 
 		if (after > 0 && after <= counter->next)
-			return counter;
+			return true;
 	}
-	return NULL;
+	return false;
 }
 
 /* ---- choosing a name ---- */
@@ -106,8 +106,7 @@ bool map_name_is_automatic(const struct manager *manager, const struct map_recor
 	char name[PLANE_NAME_MAX];
 
 	name_of_wwid(record->stored.wwid, name);
-	return strcmp(name, record->stored.name) == 0 ||
-	       map_name_counter(manager, record->stored.name);
+	return strcmp(name, record->stored.name) == 0 || is_generated(manager, record->stored.name);
 }
 
 /* A pre-existing map keeps its name, because configuration files may refer to it. */
@@ -127,7 +126,7 @@ static int generate(struct manager *manager, struct map_record *record,
 		    const struct config_map *config)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
-	struct store_name_counter *counter = get_counter(manager, config);
+	struct store_name_counter *counter = map_name_counter(manager, config);
 	char *name = record->stored.name;
 
 	if (!counter)
@@ -137,6 +136,7 @@ static int generate(struct manager *manager, struct map_record *record,
 	while (map_name_taken(manager, name, record) ||
 	       hash_first(&manager->maps->records_by_first_name, hash_text(name)) ||
 	       (config_objects && config_objects_has_map_name(config_objects, name)));
+	record->name_pending = true;
 	return 0;
 }
 
@@ -160,4 +160,14 @@ int map_name_choose(const struct path *path, struct map_record *record,
 			return 0;
 	}
 	return generate(manager, record, config);
+}
+
+void map_name_fallback(struct manager *manager, const struct map_record *record,
+		       char name[PLANE_NAME_MAX])
+{
+	uint64_t number = hash_text(record->stored.wwid);
+
+	name_of_wwid(record->stored.wwid, name);
+	while (map_name_taken(manager, name, record))
+		snprintf(name, PLANE_NAME_MAX, "wwid-%016llx", (unsigned long long)number++);
 }

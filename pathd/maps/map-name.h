@@ -12,7 +12,11 @@ int map_names_load(struct manager *manager, const struct store_image *image, str
 /** Sets the name of a new record. Returns 0 or -ENOMEM. */
 int map_name_choose(const struct path *path, struct map_record *record,
 		    const struct config_map *config);
-/** Returns the counter that has generated @name, or NULL. */
-const struct store_name_counter *map_name_counter(const struct manager *manager, const char *name);
+/** Returns the counter of the configured prefix. NULL: it is new, and memory is exhausted. */
+struct store_name_counter *map_name_counter(struct manager *manager,
+					    const struct config_map *config);
 /** Returns whether the record's name is generated or is derived from its WWID. */
 bool map_name_is_automatic(const struct manager *manager, const struct map_record *record);
+/** Writes the name that a new record gets if its generated name cannot be stored. */
+void map_name_fallback(struct manager *manager, const struct map_record *record,
+		       char name[PLANE_NAME_MAX]);

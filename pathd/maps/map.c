@@ -9,7 +9,6 @@
 #include "identity/identity.h"
 #include "expiry.h"
 #include "map-name.h"
-#include "util/log.h"
 #include "config/config-objects.h"
 #include "util/timer.h"
 
@@ -58,54 +57,78 @@ void map_read_config(struct map *map)
 		path_update_timer(path);
 }
 
-/* Context for storing a new record. The map may be freed before the write completes. */
+/* Context for storing a new record. The map may be freed meanwhile, but the record is ->changing. */
 struct record_change {
 	struct manager *manager;
-	uint32_t map_id;
+	struct map_record *record;
+	struct store_map fallback;
 };
+
+/* The map keeps its fallback name, because a later rename would break the paths that callers have. */
+static void finish_recording(const struct record_change *change, const struct fault *error)
+{
+	struct map_record *record = change->record;
+
+	if (error && record->name_pending) {
+		map_record_change(change->manager, record, &change->fallback);
+		named_event(change->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING, "map",
+			    record->stored.name,
+			    "named by its WWID, because a generated name cannot be stored: %s",
+			    error->text);
+	}
+	record->name_pending = false;
+	record->changing = false;
+	if (record->map)
+		map_set_hold(record->map, MAP_HOLD_NOT_STORED, false);
+	map_touch(record->map);
+}
 
 static void on_recorded(void *owner, int code, const struct fault *fault)
 {
 	cleanup(freep) struct record_change *change = owner;
-	struct map *map = map_by_id(change->manager, change->map_id);
 
 	assert(change->manager->maps->records_pending > 0);
 	change->manager->maps->records_pending--;
 	manager_settle_soon(change->manager);
-	if (!map)
-		return;
-	if (code < 0) /* publish anyway: a name that may change is better than no map */
-		log_line(LOG_LEVEL_ERROR, "cannot store the name of map %s: %s",
-			 map->record->stored.name, fault->text);
-	map_set_hold(map, MAP_HOLD_NOT_STORED, false);
-	map_touch(map);
+	finish_recording(change, code < 0 ? fault : NULL);
 }
 
-static void record_map(struct map *map)
+/*
+ * Stores a new record under its fallback name, and replaces that name in the same transaction. If
+ * the write fails, only the first part stays pending.
+ */
+static void record_map(struct map *map, const struct config_map *config)
 {
-	const struct store_name_counter *counter = map_name_counter(map->manager,
-								    map->record->stored.name);
+	struct manager *manager = map->manager;
+	struct map_record *record = map->record;
+	struct record_change change = { manager, record, record->stored };
 	struct store_change puts[] = {
-		{ .op = STORE_PUT, .table = &store_maps, .map = map->record->stored },
+		{ .op = STORE_PUT, .table = &store_maps, .retry = true },
 		{ .op = STORE_PUT,
 		  .table = &store_map_targets,
-		  .map_target = map->record->targets[0] },
-		{ .op = STORE_PUT, .table = &store_name_counters },
+		  .retry = true,
+		  .map_target = record->targets[0] },
+		{ .op = STORE_PUT, .table = &store_maps, .map = record->stored },
+		{ .op = STORE_PUT, .table = &store_name_counters, .retry = true },
 	};
-	struct record_change *change = calloc(1, sizeof(*change));
+	struct record_change *owner = malloc(sizeof(*owner));
 
-	if (!change)
-		return;
-	change->manager = map->manager;
-	change->map_id = map->id;
-	if (counter)
-		puts[2].name_counter = *counter;
-	if (manager_store(map->manager, puts, counter ? 3 : 2, on_recorded, change, NULL) < 0) {
-		free(change);
+	if (record->name_pending) {
+		map_name_fallback(manager, record, change.fallback.name);
+		puts[3].name_counter = *map_name_counter(manager, config);
+	}
+	puts[0].map = change.fallback;
+	if (!owner || manager_store(manager, puts, record->name_pending ? 4 : 2, on_recorded, owner,
+				    NULL) < 0) {
+		free(owner);
+		manager_store(manager, puts, 2, NULL, NULL, NULL);
+		finish_recording(&change, &(struct fault){ .text = "out of memory" });
 		return;
 	}
+	*owner = change;
+	record->changing = true;
 	map_set_hold(map, MAP_HOLD_NOT_STORED, true);
-	map->manager->maps->records_pending++;
+	manager->maps->records_pending++;
 }
 
 struct map *map_new(const struct path *path, struct fault *fault)
@@ -114,6 +137,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	const struct dsm_lun *lun = &path->dsm.lun;
 	struct map *map = calloc(1, sizeof(*map));
 	bool is_new = false;
+	const struct config_map *product_config;
 
 	if (!map) {
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
@@ -130,15 +154,20 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	list_init(&map->links.awaited);
 	list_init(&map->paths);
 	map_read_config(map);
+	product_config = map->config;
 	map->record = map_record_for(manager, path);
 	if (!map->record) {
 		is_new = true;
 		expiry_release_wwid(path);
-		map->record = map_record_new(path, map->config, fault);
+		map->record = map_record_new(path, product_config, fault);
 	}
 	if (map->record &&
 	    !lun_index_put(&manager->maps->by_lun, &map->links.keys, &lun->identity, map)) {
 		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
+		if (is_new) {
+			map_record_unregister(manager, map->record);
+			map_record_free(map->record);
+		}
 		map->record = NULL;
 	}
 	if (!map->record) {
@@ -150,8 +179,9 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map_read_config(map); /* again, now with the map's own configuration section */
 	list_append(&manager->maps->all, &map->node);
 	hash_put(&manager->maps->by_id, &map->links.by_id, hash_number(map->id));
+	map_set_hold(map, MAP_HOLD_NOT_STORED, map->record->name_pending);
 	if (is_new)
-		record_map(map);
+		record_map(map, product_config);
 	return map;
 }
 

@@ -363,8 +363,9 @@ struct map_record {
 	struct dsm_reservation_record reservation; /* intent NEW: none is stored */
 	struct store_fence *fences;                /* one for each fenced key; owned */
 	size_t fence_count;
-	bool changing; /* new settings are being written to the state database */
-	bool required; /* required by services: awaited at boot, and reported if missing */
+	bool name_pending; /* its name is generated, and is not in the state database yet */
+	bool changing;     /* new settings are being written to the state database */
+	bool required;     /* required by services: awaited at boot, and reported if missing */
 	struct dsm_caller_record caller_key;
 	uint64_t drain_timeout_us; /* see struct store_drain_timeout */
 	enum map_crash_recovery crash_recovery;

@@ -115,7 +115,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 static void store_record(struct caller_key *caller)
 {
 	struct map *map = caller->map;
-	struct store_change put = { .op = STORE_PUT, .table = &store_caller_keys };
+	struct store_change put = { .op = STORE_PUT, .table = &store_caller_keys, .retry = true };
 	struct stored *stored = calloc(1, sizeof(*stored));
 
 	map->record->caller_key = caller->dsm.record;

@@ -25,7 +25,7 @@
 int disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
 		void *owner)
 {
-	struct store_change put = { .op = STORE_PUT, .table = &store_reservations };
+	struct store_change put = { .op = STORE_PUT, .table = &store_reservations, .retry = true };
 
 	memcpy(put.reservation.wwid, record->stored.wwid, sizeof(put.reservation.wwid));
 	put.reservation.mode = record->disk_mode;
@@ -382,6 +382,42 @@ void disk_undo_declare(struct map *map, enum store_disk_mode previous)
 	set_mode(map->manager, record, previous, NULL);
 }
 
+struct retirement {
+	struct manager *manager;
+	struct command *command;
+	enum store_disk_mode previous;
+	char wwid[STORE_WWID_SIZE];
+};
+
+static void on_retirement_stored(void *owner, int code, const struct fault *fault)
+{
+	cleanup(freep) struct retirement *retirement = owner;
+	struct map_record *record = map_record_find(retirement->manager, retirement->wwid);
+
+	if (code < 0 && record && record->disk_mode == STORE_DISK_RETIRED)
+		set_mode(retirement->manager, record, retirement->previous, NULL);
+	on_stored(retirement->command, code, fault);
+}
+
+/* Like set_mode(), but restores the previous mode if the write fails. */
+static int store_retirement(struct manager *manager, struct map_record *record,
+			    struct command *command)
+{
+	struct retirement *retirement = malloc(sizeof(*retirement));
+
+	if (!retirement)
+		return -ENOMEM;
+	*retirement = (struct retirement){ .manager = manager,
+					   .command = command_hold(command),
+					   .previous = record->disk_mode };
+	strcpy(retirement->wwid, record->stored.wwid);
+	record->disk_mode = STORE_DISK_RETIRED;
+	map_touch(record->map);
+	if (disk_submit(manager, record, on_retirement_stored, retirement) < 0)
+		on_retirement_stored(retirement, -ENOMEM, NULL);
+	return 0;
+}
+
 int disk_check_retire(struct manager *manager, const struct map_record *record, bool force,
 		      struct fault *fault)
 {
@@ -444,7 +480,12 @@ void disk_retire(struct manager *manager, struct map_record *record, bool force,
 	}
 	if (record->map && record->map->protection.watch)
 		record->map->protection.watch->seen.nodes.count = 0;
-	set_mode(manager, record, STORE_DISK_RETIRED, command);
+	if (store_retirement(manager, record, command) < 0) {
+		command_fail(command,
+			     &(struct fault){ .code = -ENOMEM,
+					      .text = "cannot retire the LUN: out of memory" });
+		return;
+	}
 	events_emit(manager->events,
 		    &(struct event_subject){ .level = MANAGER_EVENT_NOTICE,
 					     .noun = "reservation",

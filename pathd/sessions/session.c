@@ -74,7 +74,7 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 	if (!session || !iscsi_isid_equal(&session->identity.isid, &change->isid.isid))
 		return; /* the session was removed or changed its ISID meanwhile */
 	session->identity.isid_pending = false;
-	/* A full local disk must not prevent the login. The session then has no crash recovery. */
+	/* A full local disk must not prevent the login. Crash recovery lacks the session meanwhile. */
 	if (code < 0 && session->identity.isid_stored)
 		log_line(LOG_LEVEL_WARNING,
 			 "session %u: cannot store the session in the state database for recovery "
@@ -83,8 +83,15 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 	session->identity.open = code == 0 || session->identity.isid_stored;
 	session->identity.isid_stored |= code == 0;
 	code = session->identity.isid_stored ? 0 : code;
-	if (session->nexus.state != MANAGER_SESSION_CONNECTING)
-		return; /* an adopted session; its next login handles a failure */
+	if (session->nexus.state != MANAGER_SESSION_CONNECTING) { /* an adopted session */
+		const struct store_change put = { .op = STORE_PUT,
+						  .table = &store_isids,
+						  .isid = change->isid };
+
+		if (code < 0)
+			manager_store(change->manager, &put, 1, NULL, NULL, NULL);
+		return;
+	}
 	if (code < 0) {
 		struct fault prefixed = *fault;
 
@@ -128,6 +135,8 @@ int session_store_isid(struct session *session, struct fault *fault)
 	puts[0].isid = change->isid;
 	fill_number_record(session, &puts[1].session_number);
 	session_open_nexus(session, &puts[2].open_nexus);
+	/* With a stored ISID, the login proceeds even if this write fails. */
+	puts[2].retry = session->identity.isid_stored;
 	code = manager_store(session->nexus.manager, puts,
 			     session_needs_crash_recovery(session) ? 3 : 2, on_isid_stored, change,
 			     fault);

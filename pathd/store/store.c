@@ -17,6 +17,7 @@
 #include "host/machine.h"
 #include "util/log.h"
 #include "util/pool.h"
+#include "store-pending.h"
 #include "store-records.h"
 #include "store-sql.h"
 
@@ -41,7 +42,7 @@ struct store {
 	bool was_copied;
 	bool keep_old_backup; /* the backup was stale at startup; no store_backup() since */
 
-	/* Main loop thread only, except that the pool owns ->batch while the job runs. */
+	/* Main loop thread only, except that the job owns ->batch and ->fault and reads ->pending. */
 	struct pool *pool;
 	struct pool_job backup_job;
 	bool backup_running;
@@ -49,6 +50,10 @@ struct store {
 	bool job_running;
 	struct list waiting; /* submissions for the next job */
 	struct list batch;   /* submissions that the current job commits together */
+	struct fault fault;  /* of the current job as a whole */
+	struct store_pending pending;
+	store_done_fn watch;
+	void *watch_owner;
 };
 
 /* ---- opening ---- */
@@ -304,6 +309,7 @@ int store_open_on(const char *state_dir, const struct machine *machine, struct s
 		return fault_set(fault, -ENOMEM, "cannot open the state database: out of memory");
 	list_init(&store->waiting);
 	list_init(&store->batch);
+	store_pending_init(&store->pending);
 	if (open_database(state_dir, machine, store, fault ? fault : &ignored) < 0)
 		return fault ? fault->code : ignored.code;
 	*out = take(store);
@@ -334,6 +340,10 @@ void store_close(struct store *store)
 		return;
 	assert(!store->job_running && !store->backup_running);
 	free_submissions(&store->waiting);
+	if (store_pending_count(store) > 0)
+		log_line(LOG_LEVEL_ERROR, "discarding %zu changes that could not be stored: %s",
+			 store_pending_count(store), store->fault.text);
+	store_pending_clear(&store->pending);
 	sqlite3_close(store->database);
 	free(store);
 }
@@ -427,44 +437,77 @@ static void change_submission(sqlite3 *database, struct submission *submission)
 	sql_execute(database, "RELEASE submission", NULL);
 }
 
-static void fail_batch(struct store *store, const struct fault *fault)
+/* Returns whether the error concerns only one change, which would fail again in a retry. */
+static bool is_rejection(int code)
 {
+	return code == -EEXIST || code == -ENOENT || code == -EUCLEAN;
+}
+
+/* Any other error fails the whole batch, so that no change overtakes one that will be retried. */
+static int check_batch(sqlite3 *database, const struct fault *result, struct fault *fault)
+{
+	if (result->code < 0 && !is_rejection(result->code)) {
+		*fault = *result;
+		return fault->code;
+	}
+	/* If SQLite has rolled back the transaction, each later change would commit on its own. */
+	if (sqlite3_get_autocommit(database))
+		return fault_set_cause(fault, CAUSE_DATABASE_ERROR, -EIO,
+				       "state database: disk full or I/O error");
+	return 0;
+}
+
+/* @rejection: receives the error of a pending change that the database has rejected */
+static int change_batch(struct store *store, struct fault *rejection, struct fault *fault)
+{
+	const struct pending_write *write;
 	struct submission *submission;
 
+	list_for_each(write, &store->pending.writes, node)
+		if (store_change_record(store->database, &write->change, rejection) < 0 &&
+		    check_batch(store->database, rejection, fault) < 0)
+			return fault->code;
 	list_for_each(submission, &store->batch, node) {
-		if (submission->code < 0)
-			continue;
-		submission->code = fault->code;
-		submission->fault = *fault;
+		change_submission(store->database, submission);
+		if (check_batch(store->database, &submission->fault, fault) < 0)
+			return fault->code;
 	}
+	return 0;
+}
+
+static void log_dropped(const char *why)
+{
+	log_line(LOG_LEVEL_ERROR, "cannot update the state database: %s", why);
 }
 
 /* Runs in a pool thread. */
 static void run_batch(struct pool_job *job)
 {
 	struct store *store = container_of(job, struct store, job);
-	struct fault fault = { 0 };
-	struct submission *submission;
+	struct fault rejection = { 0 };
 
-	if (sql_execute(store->database, "BEGIN IMMEDIATE", &fault) < 0) {
-		fail_batch(store, &fault);
+	store->fault = (struct fault){ 0 };
+	if (sql_execute(store->database, "BEGIN IMMEDIATE", &store->fault) < 0)
 		return;
-	}
-	list_for_each(submission, &store->batch, node) {
-		change_submission(store->database, submission);
-		/*
-		 * After a full disk or an I/O error, SQLite may have rolled back the whole
-		 * transaction. Stop, because each later submission would commit on its own.
-		 */
-		if (sqlite3_get_autocommit(store->database)) {
-			fault_set_cause(&fault, CAUSE_DATABASE_ERROR, -EIO,
-					"state database: disk full or I/O error");
-			fail_batch(store, &fault);
-			return;
-		}
-	}
-	if (commit(store->database, &fault) < 0)
-		fail_batch(store, &fault);
+	if (change_batch(store, &rejection, &store->fault) < 0)
+		sql_execute(store->database, "ROLLBACK", NULL);
+	else if (commit(store->database, &store->fault) == 0 && rejection.code < 0)
+		log_dropped(rejection.text);
+}
+
+static void complete(struct store *store, const struct submission *submission)
+{
+	const struct fault *fault = submission->code < 0 ? &submission->fault : &store->fault;
+	const bool may_retry = fault->code < 0 && !is_rejection(submission->code);
+
+	for (size_t i = 0; may_retry && i < submission->count; i++)
+		if ((!submission->done || submission->changes[i].retry) &&
+		    store_pending_add(&store->pending, &submission->changes[i]) < 0)
+			log_dropped("out of memory");
+	if (submission->done)
+		submission->done(submission->owner, fault->code, fault);
+	else if (is_rejection(submission->code))
+		log_dropped(fault->text);
 }
 
 static void start_batch(struct store *store)
@@ -481,12 +524,16 @@ static void on_batch_done(struct pool_job *job)
 
 	list_init(&batch);
 	list_splice(&batch, &store->batch);
+	if (store->fault.code == 0)
+		store_pending_clear(&store->pending);
 	for (struct submission *submission;
 	     (submission = list_pop(&batch, struct submission, node));) {
-		if (submission->done)
-			submission->done(submission->owner, submission->code, &submission->fault);
+		complete(store, submission);
 		free(submission);
 	}
+	if (store->watch)
+		store->watch(store->watch_owner,
+			     store_pending_count(store) > 0 ? store->fault.code : 0, &store->fault);
 	store->job_running = false;
 	if (!list_empty(&store->waiting))
 		start_batch(store);
@@ -564,4 +611,21 @@ int store_submit(struct store *store, const struct store_change *changes, size_t
 	if (!store->job_running)
 		start_batch(store);
 	return 0;
+}
+
+void store_watch(struct store *store, store_done_fn watch, void *owner)
+{
+	store->watch = watch;
+	store->watch_owner = owner;
+}
+
+void store_retry(struct store *store)
+{
+	if (!store->job_running && store_pending_count(store) > 0)
+		start_batch(store);
+}
+
+size_t store_pending_count(const struct store *store)
+{
+	return store->pending.by_owner.count;
 }

@@ -538,6 +538,7 @@ enum store_op {
 struct store_change {
 	enum store_op op;
 	const struct store_table *table;
+	bool retry; /* stays pending after a failure, although its submission has a callback */
 	union {
 		struct store_portal portal;
 		struct store_ipsec ipsec;
@@ -593,8 +594,21 @@ typedef void (*store_done_fn)(void *owner, int code, const struct fault *fault);
 /**
  * store_submit - like store_apply(), but asynchronously in the pool, in submission order.
  *
- * Submissions that are queued together share one disk write. @changes is copied. @done may be NULL.
+ * Submissions that are queued together share one disk write. @changes is copied.
+ *
+ * If the write fails, @done reports the error and nothing remains. If @done is NULL, the changes
+ * stay pending instead, with one value for each record, and precede every later submission. A change
+ * that can never succeed, such as one that violates a constraint, is logged and dropped.
+ *
  * Returns 0, or -ENOMEM, in which case @done is not called.
  */
 int store_submit(struct store *store, const struct store_change *changes, size_t count,
 		 store_done_fn done, void *owner);
+
+/** store_watch - call @watch after each write, with its error if changes are pending, or with 0. */
+void store_watch(struct store *store, store_done_fn watch, void *owner);
+
+/** store_retry - write the pending changes, unless there are none or a write is running. */
+void store_retry(struct store *store);
+
+size_t store_pending_count(const struct store *store);

@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <json-c/json.h>
 
+#include "../store/full-disk.h"
+#include "maps/maps.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
 
@@ -844,6 +846,22 @@ static void retired_lun_with_the_victims_key_is_fenced_or_fails_the_fence(void *
 	assert_int_equal(registrations(1, 2), 0);
 }
 
+static void retirement_that_cannot_be_stored_is_undone(void **state)
+{
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	let_peer_join_unnoticed();
+	set_disk_full(true);
+	manager_reservation_retire(reserve->fixture->manager, wwid_of(1), true, &reply, NULL);
+	fixture_wait(reserve->fixture, &result);
+	set_disk_full(false);
+	assert_int_equal(result.code, -EIO);
+	fixture_restart(reserve->fixture);
+	assert_int_not_equal(map_record_find(reserve->fixture->manager, wwid_of(1))->disk_mode,
+			     STORE_DISK_RETIRED);
+}
+
 static void fence_that_fails_on_the_arbiter_still_removes_other_keys(void **state)
 {
 	lose_keys_of_the_arbiter();
@@ -966,6 +984,7 @@ int main(void)
 		ROW(check_fails_for_a_stray_key_with_a_members_id),
 		ROW(fence_waits_2_s_for_a_plain_lun),
 		ROW(retired_lun_with_the_victims_key_is_fenced_or_fails_the_fence),
+		ROW(retirement_that_cannot_be_stored_is_undone),
 		ROW(fence_that_fails_on_the_arbiter_still_removes_other_keys),
 		ROW(rebooted_member_stays_off_a_cleared_lun_until_a_key_appears),
 		ROW(scsi2_reservations_work_but_provide_no_arbiter),

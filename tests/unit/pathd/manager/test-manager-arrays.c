@@ -139,18 +139,16 @@ static void new_map_does_not_get_the_first_name_of_a_renamed_map(void **state)
 static void map_without_recorded_target_keeps_its_name(void **state)
 {
 	struct fixture *fixture = *state;
-	char name[128];
 
 	fixture->luns[0].unregistered = true;
 	log_in(fixture, ALPHA, 0, &persistent);
-	strcpy(name, search(fixture, ALPHA).map);
 	fixture_restart_changed(fixture, "UPDATE maps SET name = 'old'; DELETE FROM map_targets");
 	fixture_run(fixture, has_one_up);
 	fixture_run(fixture, NULL);
 	assert_string_equal(search(fixture, ALPHA).map, "old");
 	log_in(fixture, BETA, 1, NULL);
 	assert_string_equal(search(fixture, ALPHA).map, "old");
-	assert_string_equal(search(fixture, BETA).map, name);
+	assert_string_equal(search(fixture, BETA).map, "mpath1");
 }
 
 static void targets_configured_as_one_array_share_a_map(void **state)

@@ -106,6 +106,7 @@ static void upgrade_from_version_16_keeps_names_and_session_numbers(void **state
 	fixture_restart(fixture);
 	fixture_run(fixture, has_one_up);
 	assert_string_equal(fixture_session_field(fixture, 2, "target"), ALPHA);
+	fixture_run(fixture, NULL);
 	assert_string_equal(search(fixture, ALPHA).map, "mpath8");
 }
 

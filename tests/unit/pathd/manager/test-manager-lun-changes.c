@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "../store/full-disk.h"
 #include "manager-fixture-planes.h"
 
 #define FULL 2048 /* blocks of the fixture's LUN */
@@ -303,6 +304,22 @@ static void new_wwid_can_be_accepted_permanently(void **state)
 	assert_null(fixture_map(fixture, "mpath1"));
 }
 
+static void new_wwid_is_not_accepted_unless_it_is_stored(void **state)
+{
+	struct fixture *fixture = *state;
+	int code;
+
+	log_in_and_open(fixture);
+	change_wwid(fixture);
+	set_disk_full(true);
+	code = accept_lun(fixture, NEW_WWID);
+	set_disk_full(false);
+	assert_int_equal(code, -EIO);
+	RUN_UNTIL(fixture, fixture_map(fixture, "mpath1"));
+	assert_int_equal(usable(fixture), 0);
+	assert_int_equal(events_named(fixture, "state-not-stored"), 0);
+}
+
 static void replace_lun(struct fixture *fixture, uint64_t naa)
 {
 	fixture->luns[0].present = false;
@@ -330,7 +347,7 @@ static void number_of_stored_maps_of_a_target_is_limited(void **state)
 	assert_int_equal(manager_map_purge(fixture->manager, "mpath1", false, &reply, NULL), 0);
 	fixture_wait(fixture, &result);
 	replace_lun(fixture, 3);
-	RUN_UNTIL(fixture, fixture_map(fixture, "mpath1"));
+	RUN_UNTIL(fixture, fixture_map(fixture, "mpath2"));
 }
 
 static void lun_whose_new_map_is_in_use_is_not_accepted(void **state)
@@ -422,6 +439,7 @@ int main(void)
 		BOTH_PLANES(changed_serial_number_is_refused),
 		BOTH_PLANES(new_serial_number_and_size_can_be_accepted),
 		BOTH_PLANES(new_wwid_can_be_accepted_permanently),
+		BOTH_PLANES(new_wwid_is_not_accepted_unless_it_is_stored),
 		BOTH_PLANES(number_of_stored_maps_of_a_target_is_limited),
 		BOTH_PLANES(lun_whose_new_map_is_in_use_is_not_accepted),
 		BOTH_PLANES(smaller_or_missing_lun_is_not_accepted),

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "../store/full-disk.h"
 #include "base/array.h"
 #include "manager-fixture-checks.h"
 #include "pathd/dsm-lun.h"
@@ -157,6 +158,50 @@ static void map_record_remains_if_database_delete_fails(void **state)
 	reply = fixture_reply(&result); /* the record can still be found */
 	assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault), 0);
 	fixture_wait(fixture, &result);
+}
+
+static void log_in_to_new_lun_on_full_disk(struct fixture *fixture)
+{
+	fixture->luns[0].present = false;
+	fixture_log_in(fixture, NULL);
+	fixture->luns[0].present = true;
+	fixture_restart(fixture);
+	set_disk_full(true);
+	fixture_run(fixture, has_four_up);
+	fixture_run(fixture, NULL);
+	set_disk_full(false);
+	assert_string_equal(problem_field(fixture, 0, "event"), "state-not-stored");
+}
+
+static void check_name_is_wwid_after_restart(struct fixture *fixture)
+{
+	assert_string_equal(fixture_map(fixture, NULL)->name, fixture_map(fixture, NULL)->identity);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_four_up);
+	assert_string_equal(fixture_map(fixture, NULL)->name, fixture_map(fixture, NULL)->identity);
+}
+
+static bool has_no_problem(struct fixture *fixture)
+{
+	return problem_count(fixture) == 0;
+}
+
+static void failed_writes_are_reported_until_a_retry_succeeds(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t since_us;
+
+	log_in_to_new_lun_on_full_disk(fixture);
+	since_us = now_us(fixture);
+	fixture_run(fixture, has_no_problem);
+	assert_in_range(now_us(fixture) - since_us, 4000000, 5000000);
+	check_name_is_wwid_after_restart(fixture);
+}
+
+static void failed_writes_are_retried_at_shutdown(void **state)
+{
+	log_in_to_new_lun_on_full_disk(*state);
+	check_name_is_wwid_after_restart(*state);
 }
 
 /* The precedence is: the map's own setting, [device] section, [map] section, built-in default. */
@@ -914,6 +959,8 @@ int main(void)
 		ROW(map_can_be_purged_only_when_its_lun_is_absent),
 		ROW(purging_map_with_keys_needs_force),
 		ROW(map_record_remains_if_database_delete_fails),
+		ROW(failed_writes_are_reported_until_a_retry_succeeds),
+		ROW(failed_writes_are_retried_at_shutdown),
 		ROW(most_specific_policy_takes_precedence),
 		ROW(path_settings_do_not_override_the_policy),
 		ROW(a_path_is_tested_with_a_read),

@@ -20,6 +20,7 @@
 
 #include <cmocka.h>
 
+#include "full-disk.h"
 #include "base/array.h"
 #include "base/fault.h"
 #include "host/machine.h"
@@ -1067,6 +1068,90 @@ static void writes_fail_on_full_disk_and_succeed_afterwards(void **state)
 	store_image_free(&image);
 }
 
+/* Returns a change of one of a few related records. The maps in the mask @maps exist. */
+static struct store_change random_change(unsigned int *seed, unsigned int *maps)
+{
+	const unsigned int key = (unsigned int)rand_r(seed) % 2;
+	const unsigned int value = (unsigned int)rand_r(seed) % 1000;
+	struct store_change change;
+
+	memset(&change, 0, sizeof(change));
+	change.op = rand_r(seed) % 4 ? STORE_PUT : STORE_DELETE;
+	switch (*maps >> key & 1 ? rand_r(seed) % 5 : 0) {
+	case 0:
+		change.table = &store_maps;
+		change.map.wwid[0] = change.map.name[0] = (char)('a' + key);
+		change.map.no_path_timeout_ms = value;
+		*maps = change.op == STORE_PUT ? *maps | 1U << key : *maps & ~(1U << key);
+		break;
+	case 1:
+	case 2:
+		change.op = value % 5 ? change.op : STORE_CLEAR;
+		change.table = &store_paths;
+		change.path.wwid[0] = (char)('a' + key);
+		change.path.address.port = value % 2;
+		change.path.weight = value;
+		break;
+	default:
+		change.op = value % 3 ? change.op : STORE_UPDATE;
+		change.table = value % 3 ? &store_logins : &store_login_expected;
+		change.login.id = 1 + key;
+		change.login.expected = value % 2;
+	}
+	return change;
+}
+
+#define assert_same_records(a, b, records, count)                              \
+	do {                                                                   \
+		assert_int_equal((a).count, (b).count);                        \
+		if ((a).count > 0)                                             \
+			assert_memory_equal((a).records, (b).records,          \
+					    (a).count * sizeof(*(a).records)); \
+	} while (0)
+
+static void pending_changes_are_merged_and_give_the_same_result(void **state)
+{
+	struct fixture *fixture = *state;
+	struct store_change series[60];
+	unsigned int seed = 1, maps = 0;
+	struct store *reference;
+	char directory[128];
+	sd_event *event;
+	struct pool *pool;
+
+	snprintf(directory, sizeof(directory), "%s/reference", fixture->dir);
+	assert_int_equal(store_open(directory, &reference, NULL), 0);
+	assert_true(sd_event_new(&event) >= 0);
+	assert_int_equal(pool_new(event, 1, POOL_WITH_STORE, &pool, NULL), 0);
+	store_attach(fixture->store, pool);
+	for (size_t count = 2; count <= ARRAY_SIZE(series); count += 2) {
+		struct store_image image, expected = { 0 };
+
+		for (size_t i = 0; i < count; i++)
+			series[i] = random_change(&seed, &maps);
+		set_disk_full(true);
+		for (size_t i = 0; i < count - 1; i++)
+			store_submit(fixture->store, &series[i], 1, NULL, NULL);
+		pool_drain(pool);
+		set_disk_full(false);
+		assert_true(store_pending_count(fixture->store) <= 20);
+		store_submit(fixture->store, &series[count - 1], 1, NULL, NULL);
+		pool_drain(pool);
+		assert_int_equal(store_pending_count(fixture->store), 0);
+		assert_int_equal(store_apply(reference, series, count, NULL), 0);
+		assert_int_equal(store_load(reference, &expected, NULL), 0);
+		image = load(fixture);
+		assert_same_records(image, expected, maps, map_count);
+		assert_same_records(image, expected, paths, path_count);
+		assert_same_records(image, expected, logins, login_count);
+		store_image_free(&image);
+		store_image_free(&expected);
+	}
+	pool_free(pool, 0);
+	sd_event_unref(event);
+	store_close(reference);
+}
+
 /* The trigger rolls back the whole transaction, as SQLite does after an I/O error. */
 static void rolled_back_batch_stores_nothing(void **state)
 {
@@ -1176,6 +1261,7 @@ int main(void)
 		WITH_STORE(submissions_fail_independently_and_keep_order),
 		WITH_STORE(shutdown_completes_pending_submissions),
 		WITH_STORE(writes_fail_on_full_disk_and_succeed_afterwards),
+		WITH_STORE(pending_changes_are_merged_and_give_the_same_result),
 		WITH_STORE(rolled_back_batch_stores_nothing),
 	};
 
