@@ -663,6 +663,9 @@ struct plane_ops {
 	/** Close the connection immediately. session_down(PLANE_DOWN_DROPPED) follows. */
 	void (*session_drop)(struct plane *plane, uint32_t session_id);
 
+	/** Optional. Free the statistics of a session that is down and will not be attached again. */
+	void (*session_release)(struct plane *plane, uint32_t session_id);
+
 	/**
 	 * Release the held writes of this nexus and all earlier ones: the target can no longer
 	 * execute the originals, or the manager has stopped waiting for that.

@@ -148,6 +148,7 @@ const struct plane_ops plane_engine = {
 	.session_retime = engine_session_retime,
 	.session_logout = engine_session_logout,
 	.session_drop = engine_session_drop,
+	.session_release = engine_session_release,
 	.session_drained = engine_session_drained,
 	.session_unacked_luns = engine_session_unacked_luns,
 	.session_barrier = engine_session_barrier,

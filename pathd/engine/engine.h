@@ -91,6 +91,7 @@ int engine_session_attach(struct plane *plane, const struct plane_session_config
 void engine_session_retime(struct plane *plane, uint32_t session_id,
 			   const struct plane_session_timers *timers);
 void engine_session_logout(struct plane *plane, uint32_t session_id, uint32_t drain_ms);
+void engine_session_release(struct plane *plane, uint32_t session_id);
 void engine_session_drop(struct plane *plane, uint32_t session_id);
 void engine_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			    const uint64_t *lun);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 #include "host/interface.h"
 
 #include "engine.h"
@@ -90,6 +91,13 @@ void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexu
 	plane->sessions[session_id]->attached = false;
 	plane->sessions[session_id]->unacked = end->lost;
 	plane->events->session_down(plane->owner, session_id, nexus, end->reason, &end->fault);
+}
+
+void engine_session_release(struct plane *plane, uint32_t session_id)
+{
+	/* The I/O thread writes the counters until it has reported the session as down. */
+	if (plane->sessions[session_id] && !plane->sessions[session_id]->attached)
+		free(take(plane->sessions[session_id]));
 }
 
 static void run_retime(void *context, struct message *message)

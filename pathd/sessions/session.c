@@ -363,6 +363,9 @@ void session_free(struct session *session)
 		discard_in_plane(session);
 		write_drain_delete_note(session);
 		session_close_nexus(session);
+		if (manager->setup.plane_ops->session_release)
+			manager->setup.plane_ops->session_release(manager->plane,
+								  session->nexus.id);
 	}
 	commands_release(&session->login_commands);
 	command_release(session->logout_command);

@@ -130,6 +130,8 @@ static void logout_closes_session_with_reason_logout(void **state)
 	assert_int_equal(fixture.seen.last_reason, PLANE_DOWN_LOGOUT);
 	assert_true(plane_engine.session_stats(fixture.plane, 0, &stats));
 	assert_int_equal(stats.nexus, 0);
+	plane_engine.session_release(fixture.plane, 0);
+	assert_false(plane_engine.session_stats(fixture.plane, 0, &stats));
 }
 
 static void drop_closes_session_immediately(void **state)
