@@ -80,7 +80,7 @@ equals "require remove persists across a restart" "$(ctl require list --names)" 
 check "map purge succeeds on a required map" eval 'ctl wait data && ctl wait logs && ctl lun detach logs && ctl map purge logs'
 end_pathd
 start_pathd
-check "the LUN of a purged map gets a new map, with the name that the purge has freed" ctl wait mpath1
+check "the LUN of a purged map gets a new map, with a new name" ctl wait mpath2
 equals "the new map is not required" "$(ctl require list --names)" ""
 ctl require add --all >/dev/null
 check "require remove --all succeeds" ctl require remove --all
