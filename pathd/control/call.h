@@ -31,6 +31,7 @@ struct method {
 	void (*handle)(struct call *call);
 	bool read;   /* read-only: allowed with ACCESS_READ */
 	bool root;   /* needs ACCESS_ALL */
+	bool urgent; /* root may use CONTROL_RESERVED_CALLS for it */
 	bool stream; /* must be called with `more` */
 };
 

@@ -56,6 +56,38 @@ static bool allowed(const struct client *client, const struct method *method)
 	return false;
 }
 
+static size_t count_other_commands(const struct client *caller)
+{
+	const struct control *control = caller->control;
+	struct client *client;
+	size_t count = 0;
+
+	list_for_each(client, &control->clients, node)
+		count += client != caller && client->call;
+	return count - list_count(&control->subscribers);
+}
+
+/* Returns -ENOSPC if the call would occupy a connection that is kept for other calls. */
+static int check_limits(const struct client *client, const struct method *method,
+			struct fault *fault)
+{
+	const struct control *control = client->control;
+	const bool root = client->access == ACCESS_ALL;
+	const size_t subscribers_max = CONTROL_SUBSCRIBERS_MAX / (root ? 1 : 2);
+	const size_t commands_max = control->commands_max +
+				    (root && method->urgent ? CONTROL_RESERVED_CALLS : 0);
+
+	if (method->stream && list_count(&control->subscribers) >= subscribers_max)
+		return fault_set_cause(fault, CAUSE_TOO_MANY_SUBSCRIBERS, -ENOSPC,
+				       "limit of %zu event subscribers reached", subscribers_max);
+	if (!method->read && count_other_commands(client) >= commands_max)
+		return fault_set_cause(
+			fault, CAUSE_TOO_MANY_CONNECTIONS, -ENOSPC,
+			"cannot start the command: %zu other commands are in progress",
+			commands_max);
+	return 0;
+}
+
 static void dispatch_pathd_method(struct control *control, struct client *client, struct call *call,
 				  const struct varlink_call *request)
 {
@@ -63,6 +95,7 @@ static void dispatch_pathd_method(struct control *control, struct client *client
 	const struct idl_method *description = idl_method_find(control->idl, name);
 	const struct method *method = method_find(name);
 	struct idl_violation violation;
+	struct fault fault = { 0 };
 
 	if (!description || !method) {
 		reply_service_error(call, "MethodNotFound", "method", request->method);
@@ -79,6 +112,11 @@ static void dispatch_pathd_method(struct control *control, struct client *client
 	}
 	if (method->stream && !request->more) {
 		call_service_error(call, "ExpectedMore", NULL);
+		return;
+	}
+	/* A oneway call occupies no connection, and its client would not notice a refusal. */
+	if (!request->oneway && check_limits(client, method, &fault) < 0) {
+		call_fault(call, "daemon", "pathd", &fault);
 		return;
 	}
 	method->handle(call);

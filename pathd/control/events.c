@@ -6,7 +6,6 @@
 #include <systemd/sd-event.h>
 
 #include "base/cleanup.h"
-#include "pathd/cause.h"
 
 #include "core/views.h"
 
@@ -163,12 +162,6 @@ static void on_subscribe(struct call *call)
 
 	if (!call_number(call, "after", 0, INT64_MAX, &after))
 		return;
-	if (list_count(&control->subscribers) >= CONTROL_SUBSCRIBERS_MAX) {
-		fault_set_cause(&fault, CAUSE_TOO_MANY_SUBSCRIBERS, -ENOSPC,
-				"limit of %d event subscribers reached", CONTROL_SUBSCRIBERS_MAX);
-		call_fault(call, "events", "subscription", &fault);
-		return;
-	}
 	subscriber = calloc(1, sizeof(*subscriber));
 	if (!subscriber) {
 		fault_set(&fault, -ENOMEM, "cannot subscribe to events: out of memory");

@@ -215,7 +215,7 @@ const struct method methods_reservation[] = {
 	{ .name = "ListReservations", .handle = on_list, .read = true },
 	{ .name = "ListFences", .handle = on_list_fences, .read = true },
 	{ .name = "ListMembers", .handle = on_list_members, .read = true },
-	{ .name = "ChangeReservation", .handle = on_change },
+	{ .name = "ChangeReservation", .handle = on_change, .urgent = true },
 	{ .name = "RetireClusterDisk", .handle = on_retire },
 	{ 0 },
 };

@@ -6,6 +6,7 @@
 #include <linux/posix_acl_xattr.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -28,7 +29,7 @@
 #include "server.h"
 #include "varlink-idl.h"
 
-#define BACKLOG 64
+#define BACKLOG CONTROL_COMMANDS_MAX /* a non-blocking connect() fails if the backlog is full */
 #define CONNECTIONS_PER_SECOND 2000
 
 void control_reconfigure(struct control *control, const struct config *config)
@@ -101,15 +102,26 @@ static void reject_connection(int fd)
 	close(fd);
 }
 
-/* Close the connection that has been without a call for longest. Returns false if none is idle. */
-static bool close_idle_client(struct control *control)
+/* Root need not wait until a client is idle, but does not discard a reply to another root client. */
+static bool is_replaceable(const struct client *client, enum access_level by)
+{
+	if (client->call)
+		return false;
+	if (by == ACCESS_ALL && (client->unsent == 0 || client->access < ACCESS_ALL))
+		return true;
+	return client->active_ms + CONTROL_IDLE_MS <= loop_now_ms(client->control->event);
+}
+
+/* Close the replaceable connection that has been unused for longest. Returns false if none is. */
+static bool close_idle_client(struct control *control, enum access_level by)
 {
 	struct client *client, *oldest = NULL;
 
 	list_for_each(client, &control->clients, node)
-		if (!client->call && (!oldest || client->active_ms < oldest->active_ms))
+		if ((!oldest || client->active_ms < oldest->active_ms) &&
+		    is_replaceable(client, by))
 			oldest = client;
-	if (!oldest || oldest->active_ms + CONTROL_IDLE_MS > loop_now_ms(control->event))
+	if (!oldest)
 		return false;
 	if (oldest->unsent == 0)
 		send_limit_error(oldest->fd);
@@ -120,11 +132,12 @@ static bool close_idle_client(struct control *control)
 /* An unprivileged user must not be able to disconnect other clients. */
 static bool admit_client(struct control *control, enum access_level access)
 {
-	const bool full = list_count(&control->clients) >= CONTROL_CLIENTS_MAX;
+	const bool full = list_count(&control->clients) >=
+			  control->commands_max + CONTROL_EXTRA_CLIENTS;
 
 	if (access < ACCESS_CONTROL)
 		return !full && count_unprivileged(control) < CONTROL_UNPRIVILEGED_MAX;
-	return !full || close_idle_client(control);
+	return !full || close_idle_client(control, access);
 }
 
 /*
@@ -282,6 +295,16 @@ static int start(struct control *control, const struct config *config, struct fa
 	return 0;
 }
 
+/* Waiting callers must leave most descriptors to the sessions. */
+static size_t commands_limit(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur / 8 < CONTROL_COMMANDS_MAX)
+		return (size_t)limit.rlim_cur / 8;
+	return CONTROL_COMMANDS_MAX;
+}
+
 int control_open(struct sd_event *event, struct manager *manager, const struct config *config,
 		 struct control **out, struct fault *fault)
 {
@@ -293,6 +316,7 @@ int control_open(struct sd_event *event, struct manager *manager, const struct c
 	control->event = sd_event_ref(event);
 	control->manager = manager;
 	control->fd = -1;
+	control->commands_max = commands_limit();
 	control->spare_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	list_init(&control->clients);
 	list_init(&control->calls);

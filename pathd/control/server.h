@@ -24,9 +24,19 @@ struct manager;
 struct method;
 struct subscriber;
 
-#define CONTROL_CLIENTS_MAX 128     /* our limit: connections */
-#define CONTROL_UNPRIVILEGED_MAX 32 /* of these, connections without full access */
-#define CONTROL_SUBSCRIBERS_MAX 32
+/*
+ * Our limits. A call in progress occupies its connection, so each kind of lasting call has a limit,
+ * and their sum is below the limit for connections. The server always accepts, because a fence
+ * could not pass other callers in the listen backlog. It refuses a call over a limit before
+ * executing it, and the client repeats the call.
+ */
+#define CONTROL_COMMANDS_MAX 1024   /* calls in progress, other than subscriptions */
+#define CONTROL_RESERVED_CALLS 128  /* further calls, for root's reservation requests */
+#define CONTROL_SUBSCRIBERS_MAX 128 /* the second half is for root */
+#define CONTROL_QUERY_CLIENTS 128   /* connections that no lasting call can occupy */
+#define CONTROL_EXTRA_CLIENTS \
+	(CONTROL_RESERVED_CALLS + CONTROL_SUBSCRIBERS_MAX + CONTROL_QUERY_CLIENTS)
+#define CONTROL_UNPRIVILEGED_MAX 32   /* connections without full access */
 #define CONTROL_IDLE_MS 2000          /* our limit: longer than a client needs between two calls */
 #define CONTROL_UNSENT_MAX (1U << 20) /* unsent bytes at which a client is too slow */
 #define CONTROL_CALLS_PER_WAKEUP 16   /* per client, so that other work is not starved */
@@ -43,6 +53,7 @@ struct control {
 	sd_event_source *listener;
 	sd_event_source *round; /* runs client_round() for each client, after pending sources */
 	unsigned int secret_exceptions; /* see secret_parse() */
+	size_t commands_max;            /* CONTROL_COMMANDS_MAX, or fewer if RLIMIT_NOFILE is low */
 	struct list clients;
 	struct list calls;
 	struct list subscribers;

@@ -7,7 +7,9 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
+#include <time.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
@@ -17,8 +19,13 @@
 #define REPLY_BYTES_MAX (256U << 20)
 #define READ_STEP 65536
 #define DEPTH_MAX 32
+#define RETRY_FIRST_MS 20
+#define RETRY_MAX_MS 1000
+#define REFUSAL_MS 1000 /* long enough for the daemon to refuse a repeated call */
 
 struct client {
+	struct sockaddr_un address;
+	struct json_object *call; /* kept until its first reply, in case the daemon refuses it */
 	int fd;
 	int timeout_ms; /* send timeout */
 	char *bytes;
@@ -57,31 +64,49 @@ static void set_send_timeout(int fd, int timeout_ms)
 		setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
 }
 
+/* Replaces the client's connection, if it has one. */
+static int connect_client(struct client *client, struct fault *fault)
+{
+	cleanup(closep) int fd = -1;
+
+	closep(&client->fd);
+	client->fd = -1;
+	client->length = client->scanned = 0;
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd >= 0)
+		set_send_timeout(fd, client->timeout_ms);
+	if (fd < 0 ||
+	    connect(fd, (const struct sockaddr *)&client->address, sizeof(client->address)) < 0) {
+		if (errno == EAGAIN)
+			return timeout_error(client->timeout_ms, fault);
+		return fault_set_cause(fault, cause_of(errno), -errno,
+				       "cannot connect to pathd at %s: %s",
+				       client->address.sun_path, strerror(errno));
+	}
+	client->fd = take_fd(&fd);
+	return 0;
+}
+
 int client_open(const char *path, int timeout_ms, struct client **out, struct fault *fault)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
-	cleanup(closep) int fd = -1;
 	struct client *client;
+	int result;
 
 	if (strlen(path) >= sizeof(address.sun_path))
 		return fault_set_cause(fault, CAUSE_BAD_SOCKET, -ENAMETOOLONG,
 				       "socket path %s is longer than %zu bytes", path,
 				       sizeof(address.sun_path) - 1);
 	strcpy(address.sun_path, path);
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd >= 0)
-		set_send_timeout(fd, timeout_ms);
-	if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
-		if (errno == EAGAIN)
-			return timeout_error(timeout_ms, fault);
-		return fault_set_cause(fault, cause_of(errno), -errno,
-				       "cannot connect to pathd at %s: %s", path, strerror(errno));
-	}
 	client = calloc(1, sizeof(*client));
 	if (!client)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	client->fd = take_fd(&fd);
-	client->timeout_ms = timeout_ms;
+	*client = (struct client){ .address = address, .fd = -1, .timeout_ms = timeout_ms };
+	result = connect_client(client, fault);
+	if (result < 0) {
+		free(client);
+		return result;
+	}
 	*out = client;
 	return 0;
 }
@@ -90,25 +115,18 @@ void client_close(struct client *client)
 {
 	if (!client)
 		return;
-	close(client->fd);
+	closep(&client->fd);
+	json_object_put(client->call);
 	free(client->bytes);
 	free(client);
 }
 
-int client_send(struct client *client, const char *method, struct json_object *parameters,
-		bool more, struct fault *fault)
+static int send_call(struct client *client, struct fault *fault)
 {
-	cleanup(json_putp) struct json_object *call = json_object_new_object();
-	const char *text;
-	size_t length;
-	size_t sent = 0;
+	size_t length, sent = 0;
+	const char *text = json_object_to_json_string_length(client->call, JSON_C_TO_STRING_PLAIN,
+							     &length);
 
-	json_object_object_add(call, "method", json_object_new_string(method));
-	if (parameters)
-		json_object_object_add(call, "parameters", parameters);
-	if (more)
-		json_object_object_add(call, "more", json_object_new_boolean(true));
-	text = json_object_to_json_string_length(call, JSON_C_TO_STRING_PLAIN, &length);
 	while (text && sent < length + 1) {
 		const ssize_t count = send(client->fd, text + sent, length + 1 - sent,
 					   MSG_NOSIGNAL);
@@ -119,7 +137,7 @@ int client_send(struct client *client, const char *method, struct json_object *p
 		 * A daemon that rejects the connection sends an error before closing it. Let the
 		 * caller read that.
 		 */
-		if (count < 0 && errno == EPIPE)
+		if (count < 0 && (errno == EPIPE || errno == ECONNRESET))
 			break;
 		if (count < 0 && errno == EAGAIN)
 			return timeout_error(client->timeout_ms, fault);
@@ -130,6 +148,21 @@ int client_send(struct client *client, const char *method, struct json_object *p
 		sent += (size_t)count;
 	}
 	return 0;
+}
+
+int client_send(struct client *client, const char *method, struct json_object *parameters,
+		bool more, struct fault *fault)
+{
+	struct json_object *call = json_object_new_object();
+
+	json_object_object_add(call, "method", json_object_new_string(method));
+	if (parameters)
+		json_object_object_add(call, "parameters", parameters);
+	if (more)
+		json_object_object_add(call, "more", json_object_new_boolean(true));
+	json_object_put(client->call);
+	client->call = call;
+	return send_call(client, fault);
 }
 
 static int read_some(struct client *client, int timeout_ms, struct fault *fault)
@@ -185,8 +218,8 @@ static struct json_object *parse(const char *text, size_t length)
 	return object;
 }
 
-int client_receive(struct client *client, int timeout_ms, struct json_object **reply,
-		   struct fault *fault)
+static int receive_reply(struct client *client, int timeout_ms, struct json_object **reply,
+			 struct fault *fault)
 {
 	char *end;
 	size_t length;
@@ -208,4 +241,51 @@ int client_receive(struct client *client, int timeout_ms, struct json_object **r
 		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -EPROTO,
 				       "the reply from pathd is not a valid Varlink message");
 	return 0;
+}
+
+/* The daemon reports these causes only for a call that it has not executed. */
+static bool is_refusal(struct json_object *reply)
+{
+	const char *cause = text_of(member_of(reply, "parameters"), "cause");
+
+	return has(reply, "error") && (strcmp(cause, "too-many-connections") == 0 ||
+				       strcmp(cause, "too-many-subscribers") == 0);
+}
+
+static int64_t now_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+int client_receive(struct client *client, int timeout_ms, struct json_object **reply,
+		   struct fault *fault)
+{
+	const int retry_ms = MAX_OF(timeout_ms, client->timeout_ms);
+	const int64_t begun_ms = now_ms();
+	int delay_ms = RETRY_FIRST_MS, left_ms = timeout_ms;
+
+	while (receive_reply(client, left_ms, reply, fault) == 0) {
+		const int64_t elapsed_ms = now_ms() + delay_ms - begun_ms;
+
+		if (!client->call || !is_refusal(*reply) ||
+		    (retry_ms >= 0 && elapsed_ms > retry_ms)) {
+			json_object_put(take(client->call));
+			return 0;
+		}
+		json_object_put(take(*reply));
+		poll(NULL, 0, delay_ms);
+		delay_ms = MIN_OF(delay_ms * 2, RETRY_MAX_MS);
+		if (timeout_ms >= 0)
+			left_ms = (int)MAX_OF(timeout_ms - elapsed_ms, (int64_t)REFUSAL_MS);
+		if (connect_client(client, fault) < 0 || send_call(client, fault) < 0) {
+			/* A caller could take -ETIMEDOUT to mean that the daemon has the call. */
+			if (fault->code == -ETIMEDOUT)
+				fault->code = -EAGAIN;
+			break;
+		}
+	}
+	return fault->code;
 }

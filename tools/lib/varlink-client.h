@@ -33,6 +33,10 @@ int client_send(struct client *client, const char *method, struct json_object *p
  * client_receive - wait for the next reply, an object with "parameters", "error" and "continues".
  * @timeout_ms: -1 waits indefinitely
  *
+ * If the daemon refuses the call at one of its limits, this function repeats the call on a new
+ * connection. It returns the refusal after @timeout_ms or the timeout of client_open(), whichever is
+ * longer.
+ *
  * Returns 0 and sets *reply, which the caller releases with json_object_put(). Otherwise returns a
  * negative errno in @fault, including -ETIMEDOUT, -ECONNRESET (the daemon closed the connection)
  * and -EPROTO (the reply is not valid Varlink).

@@ -8,6 +8,9 @@
 
 #include "lib/call.h"
 
+/* Our limit for concurrent calls. Each needs a descriptor, and RLIMIT_NOFILE is usually 1024. */
+#define ADM_CALLS_MAX 256
+
 /**
  * adm_call_begin - connect and send a call. adm_call_end() returns any error.
  * @parameters: consumed; may be NULL

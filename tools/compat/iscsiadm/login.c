@@ -187,6 +187,7 @@ struct attempt {
 	size_t present; /* sessions that the node had before */
 	size_t wanted;
 	bool begun;
+	int64_t sent_ms;
 	enum adm_status status;
 };
 
@@ -231,6 +232,14 @@ static size_t count_sessions(const struct adm_sessions *sessions, const struct a
 	return count;
 }
 
+static int64_t now_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
 /* As in open-iscsi, a session from `-m session -o new` is not restored after a reboot. */
 static void send_login(const struct adm *adm, struct attempt *attempt, bool with_settings)
 {
@@ -245,7 +254,10 @@ static void send_login(const struct adm *adm, struct attempt *attempt, bool with
 	json_add_flag(parameters, "persistent",
 		      adm_login_is_persistent(attempt->node) && !adm->options->add_session);
 	json_object_object_add(parameters, "options", options);
-	adm_call_begin(&attempt->call, "Login", parameters);
+	attempt->call = (struct pathd_call){ 0 };
+	pathd_call_start(&attempt->call, pathd_socket(), "Login", parameters,
+			 ADM_TARGET_TIMEOUT_MS);
+	attempt->sent_ms = now_ms();
 }
 
 static void start_login(const struct adm *adm, const struct adm_sessions *sessions,
@@ -303,45 +315,37 @@ static void report_login(const struct adm *adm, const struct attempt *attempt)
 		adm_error(adm, status, "%s", attempt->call.fault.text);
 }
 
-static int64_t now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /*
  * Waits for the reply. Returns true if the login can be reported as successful without it, because
- * the session is logged in or -W was given. All logins started at @begun_ms.
+ * the session is logged in or -W was given.
  */
-static bool succeeds_before_reply(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
+static bool succeeds_before_reply(const struct adm *adm, struct attempt *attempt)
 {
 	const bool no_wait = adm->options->no_wait;
-	const int64_t settled_ms = begun_ms + (no_wait ? NO_WAIT_MS : SETTLE_MS);
+	const int64_t settled_ms = attempt->sent_ms + (no_wait ? NO_WAIT_MS : SETTLE_MS);
+	const int poll_ms = no_wait ? 0 : POLL_MS;
 	int64_t now;
 
 	do {
 		now = now_ms();
 		if (pathd_call_wait(&attempt->call,
-				    now < settled_ms ? (int)(settled_ms - now) : POLL_MS))
+				    now < settled_ms ? (int)(settled_ms - now) : poll_ms))
 			return false;
 		if (no_wait || is_logged_in(attempt))
 			return true;
-	} while (now < begun_ms + ADM_TARGET_TIMEOUT_MS);
+	} while (now < attempt->sent_ms + ADM_TARGET_TIMEOUT_MS);
 	return false;
 }
 
 /* The reply has one result per session. The first failure determines the status. */
-static enum adm_status wait_for_login(const struct adm *adm, struct attempt *attempt,
-				      int64_t begun_ms)
+static enum adm_status wait_for_login(const struct adm *adm, struct attempt *attempt)
 {
 	struct pathd_call *call = &attempt->call;
 	struct json_object *failure = NULL;
 	size_t unchanged = 0;
 
 	/* Disconnecting before the reply does not cancel the login; pathd continues with it. */
-	if (succeeds_before_reply(adm, attempt, begun_ms))
+	if (succeeds_before_reply(adm, attempt))
 		return ADM_DONE;
 	adm_call_end(call, POLL_MS);
 	for (size_t i = 0; i < length_of(call->reply, "results"); i++) {
@@ -356,16 +360,16 @@ static enum adm_status wait_for_login(const struct adm *adm, struct attempt *att
 	return unchanged >= attempt->wanted ? ADM_SESSION_EXISTS : adm_status_of(&call->fault);
 }
 
-static void finish_login(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
+static void finish_login(const struct adm *adm, struct attempt *attempt)
 {
 	if (!attempt->begun)
 		return;
-	attempt->status = wait_for_login(adm, attempt, begun_ms);
+	attempt->status = wait_for_login(adm, attempt);
 	if (attempt->call.fault.cause == CAUSE_SET_BY_CONFIGURATION) {
 		warn_declared(adm, attempt->node, &attempt->call.fault);
 		pathd_call_free(&attempt->call);
 		send_login(adm, attempt, false);
-		attempt->status = wait_for_login(adm, attempt, now_ms());
+		attempt->status = wait_for_login(adm, attempt);
 	}
 	report_login(adm, attempt);
 	pathd_call_free(&attempt->call);
@@ -377,21 +381,19 @@ enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, si
 	cleanup(freep) struct attempt *attempts = calloc(count + 1, sizeof(*attempts));
 	enum adm_status first = check_plane(adm);
 	struct fault fault = { 0 };
-	int64_t begun_ms;
 
 	if (first != ADM_DONE || !attempts)
 		return attempts ? first : ADM_NO_MEMORY;
 	if (adm_sessions_read(&sessions, &fault) < 0)
 		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	prctl(PR_SET_DUMPABLE, 0); /* the JSON library leaves copies of secrets in memory */
-	for (size_t i = 0; i < count; i++) {
-		attempts[i].node = nodes[i];
-		start_login(adm, &sessions, &attempts[i]);
-	}
-	fflush(adm->out);
-	begun_ms = now_ms();
-	for (size_t i = 0; i < count; i++) {
-		finish_login(adm, &attempts[i], begun_ms);
+	for (size_t i = 0, next = 0; i < count; i++) {
+		for (; next < count && next < i + ADM_CALLS_MAX; next++) {
+			attempts[next].node = nodes[next];
+			start_login(adm, &sessions, &attempts[next]);
+		}
+		fflush(adm->out);
+		finish_login(adm, &attempts[i]);
 		first = first == ADM_DONE ? attempts[i].status : first;
 	}
 	if (first != ADM_DONE)

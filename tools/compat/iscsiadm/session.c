@@ -32,32 +32,42 @@ static int finish_call(struct pathd_call *call)
 	return failure ? adm_fault_read(failure, &call->fault) : 0;
 }
 
-/*
- * Starts the calls for all sessions concurrently, because callers have short timeouts. Returns NULL
- * if out of memory.
- */
-static struct pathd_call *start_calls(const struct adm_sessions *sessions, const char *method,
-				      bool ignore_users)
+static void start_call(struct pathd_call *call, const struct adm_session_item *item,
+		       const char *method, bool ignore_users)
 {
-	struct pathd_call *calls = calloc(sessions->count + 1, sizeof(*calls));
+	struct json_object *parameters = json_object_new_object();
 
-	for (size_t i = 0; calls && i < sessions->count; i++) {
-		struct json_object *parameters;
+	json_add_number(parameters, "session", number_of(item->json, "id"));
+	json_add_flag(parameters, "ignore_users", ignore_users);
+	adm_call_begin(call, method, parameters);
+}
 
-		calls[i].fault = sessions->unavailable;
-		if (calls[i].fault.code < 0)
+/*
+ * Calls @method for each session, concurrently because callers have short timeouts. Returns the
+ * results, or NULL if out of memory.
+ */
+static struct fault *call_for_each(const struct adm_sessions *sessions, const char *method,
+				   bool ignore_users)
+{
+	cleanup(freep) struct pathd_call *calls = calloc(sessions->count, sizeof(*calls));
+	struct fault *results = calls ? calloc(sessions->count, sizeof(*results)) : NULL;
+
+	for (size_t i = 0, next = 0; results && i < sessions->count; i++) {
+		results[i] = sessions->unavailable;
+		if (results[i].code < 0)
 			continue;
-		parameters = json_object_new_object();
-		json_add_number(parameters, "session", number_of(sessions->items[i].json, "id"));
-		json_add_flag(parameters, "ignore_users", ignore_users);
-		adm_call_begin(&calls[i], method, parameters);
+		for (; next < sessions->count && next < i + ADM_CALLS_MAX; next++)
+			start_call(&calls[next], &sessions->items[next], method, ignore_users);
+		finish_call(&calls[i]);
+		results[i] = calls[i].fault;
+		pathd_call_free(&calls[i]);
 	}
-	return calls;
+	return results;
 }
 
 enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_sessions *sessions)
 {
-	cleanup(freep) struct pathd_call *calls = NULL;
+	cleanup(freep) struct fault *results = NULL;
 	enum adm_status first = ADM_DONE;
 
 	if (sessions->count == 0)
@@ -66,13 +76,11 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 		fprintf(adm->out, "Logging out of session " SESSION_FORMAT "\n",
 			SESSION_ARGS(&sessions->items[i]));
 	fflush(adm->out);
-	calls = start_calls(sessions, "Logout", !adm_is_enabled(adm, "iscsid.safe_logout"));
-	for (size_t i = 0; calls && i < sessions->count; i++) {
+	results = call_for_each(sessions, "Logout", !adm_is_enabled(adm, "iscsid.safe_logout"));
+	for (size_t i = 0; results && i < sessions->count; i++) {
 		const struct adm_session_item *item = &sessions->items[i];
-		enum adm_status status;
+		enum adm_status status = adm_status_of(&results[i]);
 
-		finish_call(&calls[i]);
-		status = adm_status_of(&calls[i].fault);
 		if (status == ADM_NOTHING_FOUND) /* already gone, which is the desired result */
 			status = ADM_DONE;
 		if (status == ADM_DONE) {
@@ -83,14 +91,13 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 				  SESSION_ARGS(item));
 			adm_error(adm, status, "initiator reported error (%d - %s)", status,
 				  adm_status_text(status));
-			adm_error(adm, status, "%s", calls[i].fault.text);
+			adm_error(adm, status, "%s", results[i].text);
 		}
 		first = first == ADM_DONE ? status : first;
-		pathd_call_free(&calls[i]);
 	}
 	if (first != ADM_DONE)
 		adm_error(adm, first, "Could not logout of all requested sessions");
-	return calls ? first : ADM_NO_MEMORY;
+	return results ? first : ADM_NO_MEMORY;
 }
 
 /*
@@ -150,7 +157,7 @@ static void read_sizes(const struct adm_session_item *item)
 
 enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sessions *sessions)
 {
-	cleanup(freep) struct pathd_call *calls = NULL;
+	cleanup(freep) struct fault *results = NULL;
 	enum adm_status first = ADM_DONE;
 
 	if (sessions->count == 0)
@@ -161,24 +168,23 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 	fflush(adm->out);
 	for (size_t i = 0; i < sessions->count; i++)
 		scan_host(&sessions->items[i]);
-	calls = start_calls(sessions, "Rescan", false);
-	for (size_t i = 0; calls && i < sessions->count; i++) {
+	results = call_for_each(sessions, "Rescan", false);
+	for (size_t i = 0; results && i < sessions->count; i++) {
 		/*
 		 * A session that is down rescans when it recovers, so report success: vdsm and
 		 * libvirt abort on any failure.
 		 */
-		const bool is_down = finish_call(&calls[i]) == -ENOTCONN;
-		const enum adm_status status = is_down ? ADM_DONE : adm_status_of(&calls[i].fault);
+		const bool is_down = results[i].code == -ENOTCONN;
+		const enum adm_status status = is_down ? ADM_DONE : adm_status_of(&results[i]);
 
 		if (status == ADM_DONE && !is_down)
 			read_sizes(&sessions->items[i]);
 		if (status != ADM_DONE)
 			adm_error(adm, status, "Could not rescan session sid %lld: %s",
-				  (long long)sessions->items[i].sid, calls[i].fault.text);
+				  (long long)sessions->items[i].sid, results[i].text);
 		first = first == ADM_DONE ? status : first;
-		pathd_call_free(&calls[i]);
 	}
-	return calls ? first : ADM_NO_MEMORY;
+	return results ? first : ADM_NO_MEMORY;
 }
 
 /* With -r, an operation applies to the session's node record, and `-o new` adds a session. */

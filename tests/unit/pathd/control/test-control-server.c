@@ -312,28 +312,42 @@ static void set_idle_since(struct fixture *fixture, uint64_t at_ms)
 		client->active_ms = at_ms;
 }
 
-static void client_over_limit_is_rejected(void **state)
+/* Calls @method on a new connection, and checks the cause of the reply; NULL means no reply yet. */
+static int expect_cause(struct fixture *fixture, const char *method, const char *parameters,
+			const char *cause)
 {
-	struct fixture *fixture = *state;
-	int fds[CONTROL_CLIENTS_MAX + 1];
+	const int fd = fixture_connect(fixture);
 	struct json_object *reply;
 
-	for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
-		set_idle_since(fixture, UINT64_MAX / 2);
-		fds[i] = fixture_connect(fixture);
-		fixture_run_loop(fixture);
-	}
-	json_object_put(fixture_request(fixture, fds[CONTROL_CLIENTS_MAX - 1], "GetNode", NULL));
-	reply = fixture_read(fixture, fds[CONTROL_CLIENTS_MAX]);
-	assert_string_equal(reply_text(reply, "/error"), "org.pathd.LimitReached");
-	assert_string_equal(reply_text(reply, "/parameters/cause"), "too-many-connections");
+	fixture_call(fixture, fd, method, parameters);
+	reply = fixture_read(fixture, fd);
+	assert_int_equal(reply != NULL, cause != NULL);
+	if (cause)
+		assert_string_equal(reply_text(reply, "/parameters/cause"), cause);
 	json_object_put(reply);
+	return fd;
+}
+
+static void command_over_limit_is_refused_but_fence_and_query_pass(void **state)
+{
+	static const char target[] = "{\"target\":\"iqn.a\"}";
+	static const char fence[] = "{\"action\":\"fence\",\"node\":2}";
+	struct fixture *fixture = *state;
+	int fds[1 + CONTROL_RESERVED_CALLS];
+
+	fixture->control->commands_max = 1;
+	fds[0] = expect_cause(fixture, "RemoveTarget", target, NULL);
+	fixture->manager.requested[0] = '\0';
+	close(expect_cause(fixture, "RemoveTarget", target, "too-many-connections"));
+	assert_string_equal(fixture->manager.requested, "");
+	for (size_t i = 1; i < ARRAY_SIZE(fds); i++)
+		fds[i] = expect_cause(fixture, "ChangeReservation", fence, NULL);
+	close(expect_cause(fixture, "ChangeReservation", fence, "too-many-connections"));
+	close(expect_cause(fixture, "GetStatus", NULL, ""));
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
 		close(fds[i]);
 	fixture_run_loop(fixture);
-	fds[0] = fixture_connect(fixture);
-	json_object_put(fixture_request(fixture, fds[0], "GetNode", NULL));
-	close(fds[0]);
+	close(expect_cause(fixture, "RemoveTarget", target, NULL));
 }
 
 /* ---- events ---- */
@@ -353,26 +367,6 @@ static int subscribe(struct fixture *fixture, const char *parameters)
 	assert_string_equal(reply_text(reply, "/parameters/event"), "");
 	json_object_put(reply);
 	return fd;
-}
-
-static void idle_client_is_closed_for_a_new_one(void **state)
-{
-	struct fixture *fixture = *state;
-	int fds[CONTROL_CLIENTS_MAX + 1] = { subscribe(fixture, "{}") };
-	struct json_object *reply;
-
-	for (size_t i = 1; i < ARRAY_SIZE(fds); i++) {
-		set_idle_since(fixture, 0);
-		fds[i] = fixture_connect(fixture);
-		fixture_run_loop(fixture);
-	}
-	reply = fixture_request(fixture, fds[CONTROL_CLIENTS_MAX], "GetNode", NULL);
-	assert_false(json_object_object_get_ex(reply, "error", NULL));
-	json_object_put(reply);
-	assert_int_equal(list_count(&fixture->control->clients), CONTROL_CLIENTS_MAX);
-	assert_int_equal(list_count(&fixture->control->subscribers), 1);
-	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
-		close(fds[i]);
 }
 
 static void events_reach_matching_subscribers(void **state)
@@ -655,6 +649,44 @@ static void unprivileged_connections_are_limited(void **state)
 		close(fds[i]);
 }
 
+/* A client of the control group replaces only an idle client, and root any without a call. */
+static void client_over_limit_replaces_one_without_a_call(void **state)
+{
+	struct fixture *fixture = *state;
+	int fd, fds[1 + CONTROL_EXTRA_CLIENTS];
+	struct json_object *reply;
+
+	if (geteuid() != 0)
+		skip();
+	fixture->control->commands_max = 1;
+	control_set_group(fixture->control, 65534);
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+		fds[i] = i == 0 ? subscribe(fixture, "{}")
+				: expect_cause(fixture, "GetNode", NULL, "");
+	set_idle_since(fixture, UINT64_MAX / 2);
+	fd = connect_unprivileged(fixture);
+	fixture_run_loop(fixture);
+	reply = fixture_read(fixture, fd);
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.LimitReached");
+	assert_string_equal(reply_text(reply, "/parameters/cause"), "too-many-connections");
+	json_object_put(reply);
+	close(fd);
+
+	set_idle_since(fixture, 0);
+	fd = connect_unprivileged(fixture);
+	reply = fixture_request(fixture, fd, "GetNode", NULL);
+	assert_string_equal(reply_text(reply, "/error"), "");
+	json_object_put(reply);
+
+	set_idle_since(fixture, UINT64_MAX / 2);
+	close(expect_cause(fixture, "GetNode", NULL, ""));
+	assert_int_equal(list_count(&fixture->control->clients), ARRAY_SIZE(fds));
+	assert_int_equal(list_count(&fixture->control->subscribers), 1);
+	close(fd);
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+		close(fds[i]);
+}
+
 static void second_server_fails_with_eaddrinuse(void **state)
 {
 	struct fixture *fixture = *state;
@@ -696,7 +728,7 @@ static void stale_socket_is_replaced(void **state)
 
 int main(void)
 {
-	const struct rlimit limit = { 512, 512 }; /* for the test that uses up all descriptors */
+	const struct rlimit limit = { 1024, 1024 }; /* for the test that uses up all descriptors */
 	const struct CMUnitTest tests[] = {
 		WITH_SERVER(service_info_describes_org_pathd),
 		WITH_SERVER(unknown_method_or_parameter_returns_error),
@@ -710,8 +742,8 @@ int main(void)
 		WITH_SERVER(half_closed_client_gets_reply),
 		WITH_SERVER(disconnect_during_call_is_harmless),
 		WITH_SERVER(server_close_cancels_pending_reply),
-		WITH_SERVER(client_over_limit_is_rejected),
-		WITH_SERVER(idle_client_is_closed_for_a_new_one),
+		WITH_SERVER(command_over_limit_is_refused_but_fence_and_query_pass),
+		WITH_SERVER(client_over_limit_replaces_one_without_a_call),
 		WITH_SERVER(events_reach_matching_subscribers),
 		WITH_SERVER(oversized_event_filter_is_rejected),
 		WITH_SERVER(slow_subscriber_is_dropped),
