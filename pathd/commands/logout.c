@@ -380,6 +380,12 @@ static void mark_skipped_needed(const struct logout_op *logout, struct command *
 	}
 }
 
+/* Only the kernel can refuse to remove a map. The engine's maps are removed with their paths. */
+static bool removes_maps_first(const struct logout_op *logout)
+{
+	return logout->wait.manager->setup.plane_ops->host && !logout->which.dry_run;
+}
+
 static void continue_logout(struct logout_op *logout)
 {
 	const struct map *map;
@@ -392,7 +398,7 @@ static void continue_logout(struct logout_op *logout)
 		return;
 	}
 	mark_skipped_needed(logout, logout->wait.command);
-	find_needed(logout->wait.manager, &logout->which, !logout->which.dry_run,
+	find_needed(logout->wait.manager, &logout->which, removes_maps_first(logout),
 		    logout->wait.command);
 	log_out(logout->wait.manager, &logout->which, false, take(logout->wait.command));
 	finish(logout, NULL);
@@ -444,9 +450,19 @@ static void on_poll(struct command_wait *wait)
 	} else if (code < 0 && !logout->which.ignore_users &&
 		   (!logout->which.all || skip_busy_sessions(logout, &fault) < 0)) {
 		finish(logout, &fault);
-	} else if (logout->which.dry_run || !remove_maps(logout)) {
+	} else if (!removes_maps_first(logout) || !remove_maps(logout)) {
 		continue_logout(logout);
 	}
+}
+
+/* The engine's count of users can still include an NBD client that has just disconnected. */
+static bool must_wait_for_users(struct manager *manager,
+				const struct manager_session_selector *which)
+{
+	if (!manager->setup.plane_ops->host)
+		return !which->ignore_users && check_users(manager, which, NULL) < 0;
+	return poll_open_counts(manager, which, false) ||
+	       check_disks(manager, which, manager_now_ms(manager), NULL) < 0;
 }
 
 static int wait_for_users(struct manager *manager, const struct manager_session_selector *which,
@@ -548,7 +564,6 @@ static int reply_no_portal_session(struct manager *manager,
 int manager_logout(struct manager *manager, const struct manager_session_selector *which,
 		   bool force, const struct manager_reply *reply, struct fault *fault)
 {
-	const bool must_poll = !force && manager->setup.plane_ops->host;
 	struct command *command;
 	struct fault own = { 0 };
 	int code;
@@ -570,14 +585,10 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 		code = check_unscanned_sessions(manager, which, fault);
 	if (code < 0)
 		return code;
-	if (!force && !must_poll && !which->all && !which->ignore_users &&
-	    check_users(manager, which, fault) < 0)
-		return fault->code;
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;
-	if (must_poll && (poll_open_counts(manager, which, false) ||
-			  check_disks(manager, which, manager_now_ms(manager), NULL) < 0)) {
+	if (!force && must_wait_for_users(manager, which)) {
 		code = wait_for_users(manager, which, command, fault);
 		if (code < 0)
 			command_discard(command);

@@ -26,6 +26,8 @@
 #define BUSY_MS 5000    /* our limit: udev and others briefly open devices that have changed */
 #define BUSY_DIVISOR 6  /* or 1/6 of the timeout if that is longer, for slow hosts */
 #define REMOVAL_MS 5000 /* our limit: grace period for data plane requests at the deadline */
+#define DISCONNECT_MS \
+	1000 /* our limit for the engine to report that an NBD client has disconnected */
 
 enum detach_stage {
 	DETACH_WAITING,  /* for earlier attaches and detaches of the LUN */
@@ -672,6 +674,15 @@ static int wait_for_disks(struct lun_detach_op *detach, const struct map *map,
 	return 0;
 }
 
+static bool awaits_disconnect(const struct lun_detach_op *detach, const struct map *map)
+{
+	struct manager *manager = detach->wait.manager;
+
+	return !manager->setup.plane_ops->host && !detach->force && map->users.count > 0 &&
+	       manager_now_ms(manager) <
+		       MIN_OF(detach->busy_ms, detach->wait.begun_ms + DISCONNECT_MS);
+}
+
 /* If this returns 0, on_removed() or the timer continues the detach. */
 static int try_start(struct lun_detach_op *detach, struct fault *fault)
 {
@@ -699,6 +710,10 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	if (!detach->force &&
 	    lun_removal_check(manager, &detach->locations, map, detach->wait.begun_ms, &why) < 0)
 		return wait_for_disks(detach, map, &why, fault);
+	if (map && awaits_disconnect(detach, map)) {
+		command_wait_again(&detach->wait);
+		return 0;
+	}
 	lun_attach_cancel(manager, &detach->locations, true);
 	if (!map && detach->wait.command &&
 	    is_presence_unknown(manager, &detach->locations, detach->wwid)) {

@@ -127,12 +127,51 @@ static void repeated_logout_of_a_session_that_never_logged_in_succeeds(void **st
 	assert_int_equal(log_out(fixture, session(2), false, &cause), 0);
 }
 
+static void set_users(struct fixture *fixture, uint32_t users)
+{
+	fixture->events->map_clients(fixture->manager, fixture_map(fixture, NULL)->id, users);
+}
+
+static void logout_succeeds_if_a_disconnect_is_reported_late(void **state)
+{
+	const struct manager_session_selector target = { .target = FIXTURE_TARGET };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	fixture_log_in(fixture, NULL);
+	set_users(fixture, 1);
+	assert_int_equal(manager_logout(fixture->manager, &target, false, &reply, NULL), 0);
+	set_users(fixture, 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(status_of(fixture).sessions, 0);
+}
+
+static void detach_succeeds_if_a_disconnect_is_reported_late(void **state)
+{
+	const struct manager_lun lun = { .map = "mpath0" };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	fixture_log_in(fixture, NULL);
+	set_users(fixture, 1);
+	assert_int_equal(manager_lun_detach(fixture->manager, &lun, false, 30000, &reply, NULL), 0);
+	set_users(fixture, 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(status_of(fixture).maps, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(logout_of_a_used_map_during_an_outage_needs_force),
 		BOTH_PLANES(only_the_last_session_needs_force_during_an_outage),
 		BOTH_PLANES(logout_of_an_unused_map_during_an_outage_succeeds),
+		ENGINE_ROW(logout_succeeds_if_a_disconnect_is_reported_late),
+		ENGINE_ROW(detach_succeeds_if_a_disconnect_is_reported_late),
 		ENGINE_ROW(logout_of_a_session_that_never_existed_fails),
 		ENGINE_ROW(repeated_logout_succeeds_even_after_a_restart),
 		ENGINE_ROW(repeated_logout_of_a_session_that_never_logged_in_succeeds),

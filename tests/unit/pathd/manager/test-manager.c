@@ -1001,7 +1001,10 @@ static void logout_of_the_last_path_needs_force(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture->events->map_clients(fixture->manager, fixture_map(fixture, NULL)->id, 1);
-	assert_int_equal(manager_logout(fixture->manager, &three, false, NULL, &fault), -EBUSY);
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &three, false, &reply, &fault), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, -EBUSY);
 	assert_int_equal(status_of(fixture).sessions_up, 4);
 	reply = fixture_reply(&result);
 	assert_int_equal(manager_logout(fixture->manager, &one, false, &reply, &fault), 0);
