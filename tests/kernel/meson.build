@@ -7,6 +7,7 @@ executable(
   dependencies : [kernel_sessions_dep, systemd_dep],
 )
 executable('maps-drive', files('maps-drive.c'), dependencies : [dm_maps_dep, systemd_dep])
+shared_module('heap-log', 'heap-log.c', name_prefix: '', dependencies: dependency('threads'))
 shared_module(
   'uml-clock',
   files('uml-clock.c'),

@@ -21,6 +21,7 @@
 #                                    These apply to the last one started: tgt_target TID IQN,
 #                                    tgt_lun TID LUN FILE [SERIAL], tgt_open TID, end_tgtd
 #   start_t10_target K IQN TEXT      starts the scripted target on path K; its LUN has only this T10 vendor ID
+#   start_null LOG ARGUMENT…         starts the null target
 #   scsi_debug ARGUMENT…             creates local disks
 #   fault KIND on|off K              injects or clears a fault; see the function
 
@@ -176,6 +177,10 @@ start_t10_target() { # K IQN TEXT
 		--control "$work/scripted-$1" --port "10.0.$1.2:3260" --name "$2" --lun "0=lun-$1,16777216" \
 		--set "pages={\"83\": \"$page\"}"
 	wait_until 60 test -S "$work/scripted-$1"
+}
+start_null() { # LOG ARGUMENT…
+	spawn "$1" nsenter --net=/run/netns/tgt "$scenario_build/tests/targets/null-target" "${@:2}"
+	wait_until 10 grep -q ^listening "$work/$1"
 }
 start_tgtd() { # [K]
 	local address=0.0.0.0

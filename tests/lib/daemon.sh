@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Functions that start and stop the pathd in $scenario_build, and finish fio's I/O on a map ($fio_pid, in $work).
 # The caller provides spawn, wait_until and nap. $pathd_run and $pathd_state default to directories in $work,
-# $pathd_log is relative to $work, and $pathd_options is an array.
+# $pathd_log is relative to $work, and $pathd_options is an array. The array $pathd_wrapper can hold a
+# command that executes the daemon.
 #
 # start_pathd [-]: start the daemon with $work/pathd.conf. With "-", read that file from standard input first.
 
@@ -13,7 +14,7 @@ start_pathd() {
 		: >"$work/pathd.conf"
 	fi
 	mkdir -p "$state"
-	spawn "${pathd_log:-pathd.log}" "${pathd_supervisor[@]}" "$scenario_build/pathd/pathd" "${pathd_options[@]}" \
+	spawn "${pathd_log:-pathd.log}" "${pathd_wrapper[@]}" "$scenario_build/pathd/pathd" "${pathd_options[@]}" \
 		--config "$work/pathd.conf" --run-dir "${pathd_run:-$work/run}" --state-dir "$state"
 	pathd_pid=$spawned
 	if ! wait_until 60 ctl status; then

@@ -111,7 +111,7 @@ start_daemons() { # multipathd uses all paths and queues for 15 minutes, like pa
 	if is_pathd; then
 		[ "$has_plain_disk" = no ] || printf '[claim]\nfind-multipaths = yes\n' >"$work/pathd.conf"
 		[ "$no_path_s" = 900 ] || printf '[map]\nno-path-timeout = %d000\n' "$no_path_s" >>"$work/pathd.conf"
-		pathd_supervisor=(python3 -BS "$kernel_lib/fd-store.py" "$work/descriptors") # as systemd does
+		pathd_wrapper=(python3 -BS "$kernel_lib/fd-store.py" "$work/descriptors") # as systemd does
 		start_pathd
 		return
 	fi
