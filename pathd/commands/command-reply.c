@@ -81,7 +81,8 @@ void commands_flush(struct manager *manager, bool may_finish)
 
 	list_for_each_safe(command, after, &manager->core.commands, node) {
 		deliver_parts(command);
-		if (command->refs > 0 || !may_finish || waits_for_device(command))
+		if (command->refs > 0 || !(may_finish || command->urgent) ||
+		    waits_for_device(command))
 			continue;
 		if (!command->session_succeeded && command->fault.code == 0) {
 			if (command->unreachable_fault.code < 0 && command->fallback &&

@@ -37,6 +37,12 @@ void command_await_map(struct command *command, uint32_t map_id)
 		command->map_id = map_id;
 }
 
+void command_set_urgent(struct command *command)
+{
+	if (command)
+		command->urgent = true;
+}
+
 struct command *command_hold(struct command *command)
 {
 	if (command)

@@ -223,17 +223,23 @@ static int check_all(struct manager *manager, const struct dsm_reservation_reque
 	return cluster_require_arbiter(manager->cluster, fault);
 }
 
+#define FENCE_SLOTS 16 /* of DSM_CLUSTER_COMMANDS_MAX: other requests must not keep a fence out */
+
 static int submit(struct cluster *cluster, struct reservation_run *run, struct fault *fault)
 {
 	const enum dsm_reservation_op op = run->dsm.request.op;
-	const int code = dsm_cluster_submit(&cluster->dsm, &run->dsm,
-					    manager_now_ms(cluster->manager));
+	const int limit = DSM_CLUSTER_COMMANDS_MAX -
+			  (removes_key(&run->dsm.request) ? 0 : FENCE_SLOTS);
+	int code = -EALREADY;
 
+	if (__builtin_popcountll(cluster->dsm.slots) < limit)
+		code = dsm_cluster_submit(&cluster->dsm, &run->dsm,
+					  manager_now_ms(cluster->manager));
 	if (code == -EOPNOTSUPP)
 		return cluster_require_arbiter(cluster, fault);
-	if (code < 0)
-		return fault_set(fault, code,
-				 "too many reservation requests are queued; retry later");
+	if (code < 0) /* with this cause, the client repeats the request */
+		return fault_set_cause(fault, CAUSE_TOO_MANY_CONNECTIONS, code,
+				       "too many reservation requests are queued; retry later");
 	if (!run->dsm.lun && (op == DSM_RESERVATION_FENCE || op == DSM_RESERVATION_CHECK_FENCE) &&
 	    cluster_add_other_luns(cluster) < 0)
 		command_fail(run->command,
@@ -256,6 +262,9 @@ int manager_reservation_change(struct manager *manager,
 		return fault_set(fault, -EINVAL, "cannot fence or preempt this node's own key");
 	if (command_new(manager, reply, &run->command, fault) < 0)
 		return fault->code;
+	if (removes_key(&request->request) || request->request.op == DSM_RESERVATION_VERIFY ||
+	    request->request.op == DSM_RESERVATION_CHECK_FENCE)
+		command_set_urgent(run->command);
 	run->dsm.request = request->request;
 	run->dsm.only_if_unused = request->request.op == DSM_RESERVATION_LEAVE &&
 				  !request->request.force && !request->ignore_users;

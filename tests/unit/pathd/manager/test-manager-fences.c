@@ -55,6 +55,25 @@ static void fence_preempts_on_the_arbiter_first(void **state)
 	assert_true(has_event_text("fence of node 2 by the test: node 2 has no key any more"));
 }
 
+static void fence_succeeds_despite_queued_requests_and_new_maps(void **state)
+{
+	const struct manager_reservation_request verify = { .request.op = DSM_RESERVATION_VERIFY };
+	struct fixture_command_result result;
+	struct fault fault = { 0 };
+	struct manager *manager;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	manager = reserve->fixture->manager;
+	while (manager_reservation_change(manager, &verify, NULL, &fault) == 0)
+		continue;
+	assert_int_equal(fault.cause, CAUSE_TOO_MANY_CONNECTIONS);
+	manager->maps->records_pending++; /* as during a stream of logins */
+	fence_node_two(&result);
+	manager->maps->records_pending--;
+	assert_int_equal(result.code, 0);
+}
+
 static void fence_of_one_map_preempts_on_the_arbiter_first(void **state)
 {
 	uint32_t peers[3];
@@ -702,7 +721,7 @@ static void fence_overtakes_queued_requests(void **state)
 
 static void full_queue_rejects_a_request(void **state)
 {
-	static struct fixture_command_result results[DSM_CLUSTER_COMMANDS_MAX];
+	static struct fixture_command_result results[DSM_CLUSTER_COMMANDS_MAX - 16]; /* FENCE_SLOTS */
 	const struct manager_reservation_request verify = { .request.op = DSM_RESERVATION_VERIFY };
 	uint32_t peers[3];
 
@@ -774,6 +793,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(fence_of_all_maps_requires_an_arbiter),
 		ROW(fence_preempts_on_the_arbiter_first),
+		ROW(fence_succeeds_despite_queued_requests_and_new_maps),
 		ROW(fence_of_one_map_preempts_on_the_arbiter_first),
 		ROW(fence_check_changes_nothing_and_needs_every_lun),
 		ROW(fence_runs_concurrently_after_winning_arbiter),
