@@ -24,7 +24,10 @@ void admission_request_init(struct admission_request *request, unsigned int *tar
 static bool is_within_limits(const struct admission *admission,
 			     const struct admission_request *request)
 {
-	return admission->running < admission->limit &&
+	const bool has_few = admission->portal_running[request->portal_hash] <
+			     ADMISSION_LOGINS_PER_PORTAL;
+
+	return admission->running < admission->limit - (has_few ? 0 : admission->limit / 4) &&
 	       (!request->target_running || *request->target_running < admission->target_limit);
 }
 
@@ -56,6 +59,7 @@ static void grant_requests(struct admission *admission)
 		list_remove(&request->node);
 		request->state = ADMISSION_GRANTED;
 		admission->running++;
+		admission->portal_running[request->portal_hash]++;
 		if (request->target_running)
 			(*request->target_running)++;
 		request->granted(request);
@@ -82,6 +86,7 @@ void admission_release(struct admission *admission, struct admission_request *re
 	case ADMISSION_GRANTED:
 		assert(admission->running > 0);
 		admission->running--;
+		admission->portal_running[request->portal_hash]--;
 		if (request->target_running)
 			(*request->target_running)--;
 		break;

@@ -6,17 +6,24 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/list.h"
 
 /* Our limits for concurrent logins. */
 #define ADMISSION_LOGINS 64
 #define ADMISSION_LOGINS_PER_TARGET 16
+/*
+ * A login to a dead portal runs until its timeout. So that such logins do not delay those to other
+ * portals, the last quarter of the limit is for portals with fewer logins than this.
+ */
+#define ADMISSION_LOGINS_PER_PORTAL 4
 
 struct admission {
 	unsigned int limit;        /* concurrent logins in total; >= 1 */
 	unsigned int target_limit; /* concurrent logins per target; >= 1 */
 	unsigned int running;
+	unsigned int portal_running[UINT8_MAX + 1]; /* indexed by portal_hash */
 	bool granting;
 	struct list urgent; /* served before ->waiting */
 	struct list waiting;
@@ -27,6 +34,7 @@ enum admission_state { ADMISSION_IDLE, ADMISSION_WAITING, ADMISSION_GRANTED };
 struct admission_request {
 	struct list node;
 	enum admission_state state;
+	uint8_t portal_hash;          /* the owner may set it while the request is idle */
 	unsigned int *target_running; /* counter shared by a target's requests; NULL: no target */
 	void (*granted)(struct admission_request *request);
 };

@@ -507,6 +507,7 @@ void session_connect(struct session *session, bool urgent)
 		if (session_store_isid(session, &fault) < 0)
 			fail_later(session, &fault);
 	} else if (session->admission.state == ADMISSION_IDLE) {
+		session->admission.portal_hash = (uint8_t)hash_text(session->identity.portal);
 		admission_acquire(session->nexus.manager->admission, &session->admission, urgent);
 	}
 }

@@ -69,6 +69,24 @@ static void target_limit_does_not_block_other_logins(void **state)
 	assert_int_equal(grants[2], 7);
 }
 
+static void dead_portal_does_not_block_logins_to_other_portals(void **state)
+{
+	struct numbered dead[REQUESTS], other[REQUESTS];
+	struct admission admission;
+
+	admission_init(&admission, REQUESTS, REQUESTS);
+	prepare(dead, NULL);
+	prepare(other, NULL);
+	for (unsigned int i = 0; i < REQUESTS; i++)
+		admission_acquire(&admission, &dead[i].request, false);
+	other[0].request.portal_hash = 1;
+	admission_acquire(&admission, &other[0].request, false);
+	assert_int_equal(other[0].request.state, ADMISSION_GRANTED);
+	admission_release(&admission, &other[0].request);
+	assert_int_equal(admission.portal_running[1], 0);
+	assert_int_equal(admission.running, REQUESTS * 3 / 4);
+}
+
 static void urgent_request_skips_the_queue(void **state)
 {
 	struct numbered requests[REQUESTS];
@@ -106,6 +124,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(concurrent_logins_are_limited),
 		cmocka_unit_test(target_limit_does_not_block_other_logins),
+		cmocka_unit_test(dead_portal_does_not_block_logins_to_other_portals),
 		cmocka_unit_test(urgent_request_skips_the_queue),
 		cmocka_unit_test(cancelled_request_is_never_granted),
 	};
