@@ -34,9 +34,10 @@ static void free_changep(struct login_change **change)
 static void start_sessions(struct login_change *change)
 {
 	struct manager *manager = change->manager;
-	struct target *target = target_get(manager, change->target_name);
 
 	for (size_t i = 0; i < change->count; i++) {
+		/* If session_new() fails, it frees a target that has no other user. */
+		struct target *target = target_get(manager, change->target_name);
 		const struct planned_session *wanted = &change->planned[i];
 		const struct session_request request = {
 			.target = target,

@@ -191,8 +191,13 @@ void command_join(struct list *waiting, struct command *command)
 {
 	struct waiting_command *joined = command ? calloc(1, sizeof(*joined)) : NULL;
 
-	if (!joined)
-		return; /* out of memory: the command replies too early */
+	if (!joined) {
+		command_fail(command,
+			     &(struct fault){
+				     .code = -ENOMEM,
+				     .text = "cannot wait for the result: out of memory" });
+		return;
+	}
 	joined->command = command_hold(command);
 	list_append(waiting, &joined->node);
 }
