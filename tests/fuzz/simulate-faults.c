@@ -32,6 +32,7 @@
 #define SETUP_MS 1000     /* for the first logins */
 #define STEP_MAX_MS 500   /* while a request is open: the resolution of the checks */
 #define FINISH_MS 600000  /* after this time without faults, the simulation ends in any case */
+#define RECOVERY_MS 60000 /* the longest retry delay, that of a transfer test */
 #define ROUNDS_MAX 10000  /* more rounds at one instant mean a busy loop */
 #define OPEN_REQUESTS 6   /* of one LUN, at most */
 #define PAUSE_MIN_MS 400U /* between two bursts of requests, on average */
@@ -280,6 +281,40 @@ static void close_harness(struct harness *harness)
 	tcp_close();
 }
 
+static void count_path_up(void *count, const struct manager_path_view *view)
+{
+	/* A marginal path works, and is avoided on purpose. */
+	*(uint32_t *)count += view->state == MANAGER_PATH_UP ||
+			      view->state == MANAGER_PATH_MARGINAL;
+}
+
+static bool has_recovered(const struct harness *harness)
+{
+	const struct scenario *scenario = &harness->scenario;
+	struct manager_status status;
+	uint32_t paths = 0;
+
+	manager_status(harness->daemon.manager, &status);
+	manager_visit_paths(harness->daemon.manager, NULL, count_path_up, &paths);
+	return status.sessions_up == scenario->portals &&
+	       paths == scenario->portals * scenario->luns;
+}
+
+/* No client sends I/O meanwhile, so only the daemon's own timers can end a wait. */
+static void check_recovery(struct harness *harness)
+{
+	const uint64_t end_ms = virtual_now_ms() + RECOVERY_MS;
+
+	while (!has_recovered(harness)) {
+		if (virtual_now_ms() >= end_ms) {
+			rules_violated(&harness->rules, RULE_RECOVERY,
+				       "a session or path still waits");
+			return;
+		}
+		advance(harness, end_ms);
+	}
+}
+
 static void simulate(struct harness *harness)
 {
 	const uint64_t end_ms = rules_settled_ms(&harness->rules);
@@ -304,6 +339,7 @@ static void simulate(struct harness *harness)
 	run_until(harness, virtual_now_ms() + 2000);
 	status_check(&harness->rules);
 	status_finish(&harness->rules);
+	check_recovery(harness);
 	for (uint32_t lun = 0; lun < simulation->lun_count; lun++)
 		users_check_disk(&simulation->users[lun], simulation->target.disks[lun]);
 }
@@ -316,8 +352,8 @@ static void on_crash(int number)
 
 int main(int argc, char **argv)
 {
-	static const char *const names[RULE_COUNT] = { "progress", "deadline", "drain", "status",
-						       "integrity" };
+	static const char *const names[RULE_COUNT] = { "progress", "deadline",  "drain",
+						       "status",   "integrity", "recovery" };
 	static struct harness harness;
 	const uint64_t first = argc > 1 ? strtoull(argv[1], NULL, 10) : 0;
 	const uint64_t count = argc > 2 ? strtoull(argv[2], NULL, 10) : 1;

@@ -27,6 +27,8 @@ enum rule {
 	RULE_STATUS,
 	/* A write overwrites a newer one only after the full write drain and its warning. */
 	RULE_INTEGRITY,
+	/* After the last fault, every wait of a session or path ends without a command. */
+	RULE_RECOVERY,
 	RULE_COUNT,
 };
 
