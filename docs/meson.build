@@ -12,7 +12,7 @@ install_man(
   'man/pathd.8',
 )
 install_data(
-  '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md',
+  '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md', 'waits.md',
   'top.svg',
   'compatibility.md',
   'comparison.svg', 'limits.md', 'microsoft.md', 'performance.md', 'scale.svg',

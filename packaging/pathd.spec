@@ -172,6 +172,7 @@ fi
 %{_docdir}/pathd/explanation/sessions.md
 %{_docdir}/pathd/glossary.md
 %{_docdir}/pathd/hacking.md
+%{_docdir}/pathd/waits.md
 %dir %{_docdir}/pathd/howto
 %{_docdir}/pathd/howto/api.md
 %{_docdir}/pathd/howto/cluster.md

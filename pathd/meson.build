@@ -19,6 +19,20 @@ subdir('commands')
 subdir('manager')
 subdir('control')
 
+# The sanitizers replace malloc() themselves.
+allocator_dep = declare_dependency()
+if get_option('b_sanitize') == 'none'
+  allocator_dep = declare_dependency(
+    link_whole : static_library(
+      'allocator',
+      files('daemon/allocator.c'),
+      include_directories : daemon_includes,
+      c_args : ['-fno-builtin', '-fno-lto'],
+    ),
+    dependencies : meson.get_compiler('c').find_library('dl', required : false),
+  )
+endif
+
 executable(
   'pathd',
   files(
@@ -29,7 +43,7 @@ executable(
     'daemon/run-lock.c',
     'daemon/socket-groups.c',
   ),
-  dependencies : [manager_dep, control_dep, engine_dep, kernel_dep, lto_dep],
+  dependencies : [allocator_dep, manager_dep, control_dep, engine_dep, kernel_dep, lto_dep],
   install : true,
   install_dir : get_option('sbindir'),
 )

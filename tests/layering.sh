@@ -32,8 +32,8 @@ done
 
 python3 "$source/tests/lib/layers.py" "$source" "$build" || failed=1
 
-# Find duplicate function names: the linker silently uses the first definition.
-symbols=$(find "$build/pathd" -name 'lib*.a' -exec nm --extern-only --defined-only {} + 2>/dev/null |
+# Find duplicate function names: the linker silently uses the first definition. allocator.c relies on that.
+symbols=$(find "$build/pathd" -name 'lib*.a' ! -name liballocator.a -exec nm --extern-only --defined-only {} + 2>/dev/null |
 	awk '$2 ~ /^[TDBR]$/ && $3 !~ /^__/ {print $3}')
 [ -n "$symbols" ] || symbols=$(printf 'nm_read_no_symbols\n%.0s' 1 2)
 result "one meaning for each name in the daemon" "$(echo "$symbols" | sort | uniq -d)"

@@ -253,7 +253,11 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 	report.since_us = path->since_us;
 	report.manual = fault->cause == CAUSE_PATH_DISABLED;
 	report.any_reason = report.of_paths = true;
-	problem = problem_add(map_case->list, &report, "%s", fault->text);
+	if (fault->cause == CAUSE_PATH_NOT_READY &&
+	    condition_is_active(&path->map->manager->node.origin, CONDITION_LOCAL_SHORTAGE))
+		problem = problem_add_shortage(path->map->manager, map_case->list, "");
+	else
+		problem = problem_add(map_case->list, &report, "%s", fault->text);
 	problem_add_nexus(problem, path->nexus);
 	include_map(map_case, problem);
 }

@@ -9,6 +9,7 @@
 #include "host/interface.h"
 #include "maps/health/health.h"
 #include "pathd/cause.h"
+#include "util/shortage.h"
 #include "problems.h"
 
 struct finding {
@@ -244,6 +245,8 @@ static struct problem *add_finding(struct problem_list *list, const struct findi
 	char object[ISCSI_NAME_SIZE] = "";
 	struct problem_report report = problem_report_of(kinds[scope], object, &finding->fault);
 
+	if (fault_is_shortage(&finding->fault))
+		return problem_add_shortage(finding->nexus->manager, list, reason);
 	if (scope == SCOPE_SESSION)
 		snprintf(object, sizeof(object), "%u", finding->nexus->id);
 	else
@@ -311,6 +314,8 @@ struct session_findings *session_problems_add(struct manager *manager, struct pr
 			all[count].nexus = nexus;
 			observe(&all[count], all, any_slow_path);
 			any_symptom |= all[count++].diagnosis.symptom != SYMPTOM_NONE;
+		} else if (session && fault_is_shortage(&session->retry.fault)) {
+			problem_add_shortage(manager, list, session->retry.fault.text);
 		} else if (session && login_needs_acknowledgement(session)) {
 			add_never_responded(list, session);
 		}

@@ -8,6 +8,7 @@
 #include "connect/ipsec.h"
 #include "core/describe.h"
 #include "pathd/cause.h"
+#include "util/shortage.h"
 #include "reservations/reservations.h"
 
 struct problem_report problem_report_of(const char *kind, const char *object,
@@ -70,6 +71,27 @@ static void add_configuration_error(struct problem_list *list, const char *text)
 	};
 
 	problem_add(list, &report, "%s", text);
+}
+
+struct problem *problem_add_shortage(const struct manager *manager, struct problem_list *list,
+				     const char *reason)
+{
+	const struct event_origin *node = &manager->node.origin;
+	struct problem_report report = {
+		"node",
+		"",
+		"this node",
+		.event = event_name(EVENT_LOCAL_SHORTAGE),
+		.hint = condition_rows[CONDITION_LOCAL_SHORTAGE].hint,
+		.code = EAGAIN,
+		.any_reason = true,
+	};
+
+	if (condition_is_active(node, CONDITION_LOCAL_SHORTAGE)) {
+		reason = condition_reason(node, CONDITION_LOCAL_SHORTAGE);
+		report.since_us = condition_since_us(node, CONDITION_LOCAL_SHORTAGE);
+	}
+	return problem_add(list, &report, "%s", reason);
 }
 
 static void add_conflict(void *list, const char *text)
@@ -146,9 +168,12 @@ static void add_discovery_problems(const struct manager *manager, struct problem
 	const struct portal *portal;
 
 	list_for_each(portal, &manager->discovery->portals, node)
-		if ((portal->state == MANAGER_PORTAL_FAILED ||
-		     (portal->discovered_us == 0 && list_empty(&portal->instances))) &&
-		    !has_failed_session(manager, findings, portal->name))
+		if (portal->state == MANAGER_PORTAL_FAILED &&
+		    fault_is_shortage(&portal->last_fault))
+			problem_add_shortage(manager, list, portal->last_fault.text);
+		else if ((portal->state == MANAGER_PORTAL_FAILED ||
+			  (portal->discovered_us == 0 && list_empty(&portal->instances))) &&
+			 !has_failed_session(manager, findings, portal->name))
 			add_discovery_problem(list, portal);
 }
 
@@ -239,6 +264,8 @@ struct json_object *manager_describe_problems(struct manager *manager,
 		add_fence(manager, &list, status);
 	if (status->config_error_text && *status->config_error_text)
 		add_configuration_error(&list, status->config_error_text);
+	if (condition_is_active(&manager->node.origin, CONDITION_LOCAL_SHORTAGE))
+		problem_add_shortage(manager, &list, "");
 	add_ipsec_problems(manager, &list);
 	findings = session_problems_add(manager, &list, status->conditions[EVENT_PATH_SLOW] > 0);
 	map_problems_add(manager, &list, findings);

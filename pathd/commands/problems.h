@@ -32,3 +32,7 @@ bool map_stall_is_explained(const struct map *map);
 /* config-reconcile-logins.c */
 /** Adds the logins that a configuration file declares, but that have no session at all. */
 void missing_logins_add(struct manager *manager, struct problem_list *list);
+
+/** Returns the one problem for local shortages. @reason applies if the shortage has ended. */
+struct problem *problem_add_shortage(const struct manager *manager, struct problem_list *list,
+				     const char *reason);

@@ -15,6 +15,7 @@
 #include "base/fault.h"
 #include "base/hex.h"
 #include "pathd/nettle-digest.h"
+#include "util/shortage.h"
 
 #define INPUT_MAX (2 + 2 * SECRET_MAX + 2) /* 0x, hex, CRLF */
 #define KEY_BYTES 32
@@ -164,7 +165,8 @@ int secret_read_file(const char *path, unsigned int exceptions, struct secret *o
 
 void *secret_memory_new(size_t size)
 {
-	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	void *memory = SHORTAGE_RETRY(MAP_FAILED, mmap(NULL, size, PROT_READ | PROT_WRITE,
+						       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
 
 	if (memory == MAP_FAILED)
 		return NULL;

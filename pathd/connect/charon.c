@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/cleanup.h"
 #include "base/fnv.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 #include "pathd/cause.h"
 #include "vici.h"
@@ -343,7 +344,8 @@ static int connect_socket(struct sd_event *event, struct charon_exchange *exchan
 {
 	const struct sockaddr_un address = { .sun_family = AF_UNIX, .sun_path = CHARON_SOCKET };
 
-	exchange->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	exchange->fd =
+		SHORTAGE_RETRY(-1, socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 	if (exchange->fd < 0 ||
 	    connect(exchange->fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
 		return exchange->key.length == 0 && is_absence(errno)

@@ -14,6 +14,7 @@
 #include "ipsec.h"
 #include "host/interface.h"
 #include "util/pool.h"
+#include "util/shortage.h"
 #include "maps/maps.h"
 
 /*
@@ -43,7 +44,8 @@ struct ipsec_check {
 /* Connecting a datagram socket sends nothing. It only performs the route lookup. */
 static int find_source(struct ipsec_check *check)
 {
-	cleanup(closep) int fd = socket(check->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	cleanup(closep) int fd = SHORTAGE_RETRY(-1, socket(check->address.any.sa_family,
+							   SOCK_DGRAM | SOCK_CLOEXEC, 0));
 	socklen_t length = sizeof(check->source);
 
 	if (fd >= 0 && *check->from && interface_bind(fd, check->from, &check->fault) < 0)

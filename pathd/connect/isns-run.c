@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "isns-sockets.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 
 /* our limit, for a server that responds just before each request times out */
@@ -138,8 +139,9 @@ static int start_connect(struct isns_run *run, union resolve_address *address)
 {
 	const bool ipv6 = address->any.sa_family == AF_INET6;
 	const char *zone = strchr(run->plan.server.host, '%');
-	cleanup(closep) int fd = socket(address->any.sa_family,
-					SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	cleanup(closep) int fd =
+		SHORTAGE_RETRY(-1, socket(address->any.sa_family,
+					  SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 	int code;
 
 	if (fd < 0)

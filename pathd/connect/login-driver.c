@@ -17,6 +17,7 @@
 #include "pathd/cause.h"
 #include "host/interface.h"
 #include "host/neighbour.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 
 void login_plan_wipe(struct login_plan *plan)
@@ -353,8 +354,8 @@ static int start_connect(struct login_driver *driver, const union resolve_addres
 	const int on = 1;
 	int result;
 
-	driver->link.fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
-				 0);
+	driver->link.fd = SHORTAGE_RETRY(-1, socket(address->any.sa_family,
+						    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 	if (driver->link.fd < 0)
 		return errno;
 	setsockopt(driver->link.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));

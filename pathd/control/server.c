@@ -18,6 +18,7 @@
 
 #include "util/log.h"
 #include "config/config.h"
+#include "util/shortage.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
 
@@ -163,7 +164,8 @@ static int on_connection(sd_event_source *source, int listener, uint32_t revents
 	struct fault fault = { 0 };
 	struct client *client;
 	uid_t uid;
-	const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	const int fd = SHORTAGE_RETRY(-1,
+				      accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK));
 
 	if (fd < 0) {
 		if (errno == EMFILE)

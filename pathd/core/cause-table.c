@@ -49,6 +49,8 @@ static const struct cause_row rows[] = {
 	  "support` to its vendor" },
 	{ CAUSE_FROM_ERRNO, ENOMEM, "out-of-memory", "Failed", CAUSE_STATUS_FAILED,
 	  "check the host's free memory with `free -h`, and pathd's usage with `pathctl support`" },
+	{ CAUSE_FROM_ERRNO, EMFILE, "out-of-descriptors", "Failed", CAUSE_STATUS_FAILED,
+	  "raise LimitNOFILE of pathd.service, or remove unused sessions and clients" },
 	{ CAUSE_FROM_ERRNO, ENOSPC, "limit-reached", "LimitReached", CAUSE_STATUS_FAILED,
 	  "free disk space if a file system is full; otherwise remove sessions, portals or maps "
 	  "that are no longer needed" },

@@ -116,6 +116,11 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_STATE_NOT_STORED] = ROW(STATE_NOT_STORED, ERROR,
 		.hint = "free space in the file system of the state directory (/var/lib/pathd), or "
 			"repair it; pathd keeps retrying"),
+	/* The status merges this with the problems that it causes; see problem_add_shortage(). */
+	[CONDITION_LOCAL_SHORTAGE] = ROW(LOCAL_SHORTAGE, WARNING, .emit = CONDITION_EMIT_ON_CHANGE,
+		.interval_ms = 60000, .unlisted = true,
+		.hint = "check this host's free memory, and LimitNOFILE and TasksMax of "
+			"pathd.service; pathd retries automatically"),
 	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,
 		.hint = "restore a path to the arbiter LUN, run `pathctl lun attach` if it is "
 			"detached, or correct its WWID in the option arbiter of pathd.conf"),

@@ -365,6 +365,10 @@ static const struct event_row rows[] = {
 	  "A fence on map @PATHD_OBJECT@ also removes the keys of other nodes",
 	  "The target is istgt, which removes all keys except the sender's on a PREEMPT. If the "
 	  "LUN is the arbiter, fencing one node fences all other nodes too." },
+	{ EVENT_LOCAL_SHORTAGE, NULL, NULL, "local-shortage", "5f2e159d59f64489b483d80ebb3c01c7",
+	  "pathd is short of memory, file descriptors or threads",
+	  "The cause is on this host. Working paths stay in use, but path checks and recovery may "
+	  "be delayed, and new logins may fail. pathd retries automatically." },
 	{ EVENT_CONFLICTING_SERVICE, NULL, NULL, "conflicting-service",
 	  "29022e08ad5e42b7bcfc80710bbddf24", "Another service manages the same disks as pathd",
 	  "Two services that manage the same disks undo each other's changes. `pathctl "

@@ -11,6 +11,10 @@
 /** Initializes manager->core. core_close() must follow even after a failure. */
 int core_open(struct manager *manager, sd_event_io_handler_t on_settle, struct fault *fault);
 void core_close(struct manager *manager);
+
+/** Starts to report local shortages. Returns 0, or a negative errno in @fault. */
+int shortage_monitor_open(struct manager *manager, struct fault *fault);
+void shortage_monitor_close(struct manager *manager);
 void manager_settle_soon(struct manager *manager);
 uint64_t manager_now_ms(struct manager *manager);
 /** Counts a session initialization. After many, free heap memory is returned to the system. */

@@ -22,6 +22,7 @@ core_lib = static_library(
     'names.c',
     'removed.c',
     'services.c',
+    'shortage-monitor.c',
   ),
   include_directories : daemon_includes,
   dependencies : manager_needs,

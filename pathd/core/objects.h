@@ -62,7 +62,8 @@ struct manager_core {
 	sd_event_source *backup_timer; /* timer for the state database backup */
 	sd_event_source *store_timer;  /* retries failed writes to the state database */
 	struct list commands;
-	struct list conditions; /* the active ones, oldest first */
+	sd_event_source *shortage, *shortage_timer; /* see shortage-monitor.c */
+	struct list conditions;                     /* the active ones, oldest first */
 	/* An error in the configuration files, and its consequence; "": none. */
 	char config_error_text[FAULT_TEXT_MAX + 64];
 	struct list removed; /* recently removed names; see removed.h */

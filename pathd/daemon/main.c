@@ -35,6 +35,7 @@
 #include "host/machine.h"
 #include "util/pool.h"
 #include "util/run-state.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 #include "config/secrets.h"
 #include "store/store.h"
@@ -426,6 +427,8 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 	if (!plane)
 		return fault->code;
 	raise_descriptor_limit();
+	if (shortage_open(fault) < 0)
+		return fault->code;
 	if (plane == &plane_kernel) {
 		realtime_enable();
 		find_system_maps(daemon);

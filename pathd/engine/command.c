@@ -290,7 +290,7 @@ static void run_execute(void *context, struct message *message)
 
 void engine_execute(struct plane *plane, struct plane_command *command)
 {
-	struct call *call = engine_alloc_message(plane, sizeof(*call));
+	struct call *call = engine_alloc_message(sizeof(*call));
 
 	list_init(&call->node);
 	call->command = command;

@@ -13,18 +13,10 @@
 
 #include "base/cleanup.h"
 
-#define RESERVE_BYTES (4 << 20) /* the C library requests memory in 1 MiB steps */
-
-void *engine_alloc_message(struct plane *plane, size_t bytes)
+void *engine_alloc_message(size_t bytes)
 {
 	void *message = calloc(1, bytes);
 
-	if (!message) {
-		free(take(plane->reserve));
-		message = calloc(1, bytes);
-	} else if (!plane->reserve) {
-		plane->reserve = malloc(RESERVE_BYTES);
-	}
 	assert(message);
 	return message;
 }
@@ -48,7 +40,6 @@ static void free_plane(struct plane *plane)
 	for (size_t i = 0; plane->sessions && i < PLANE_SESSIONS_MAX; i++)
 		free(plane->sessions[i]);
 	free(plane->sessions);
-	free(plane->reserve);
 	free(plane->socket_dir);
 	free(plane);
 }
@@ -92,8 +83,7 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	list_init(&plane->maps);
 	hash_init(&plane->maps_by_id);
 	plane->sessions = calloc(PLANE_SESSIONS_MAX, sizeof(struct session_entry *));
-	plane->reserve = malloc(RESERVE_BYTES);
-	if (!plane->sessions || !plane->reserve)
+	if (!plane->sessions)
 		return fault_set(fault, -ENOMEM,
 				 "cannot start the engine data plane: out of memory");
 	result = make_socket_dir(plane, config->run_dir, fault);

@@ -47,7 +47,6 @@ struct plane {
 	struct list maps;      /* struct engine_map, linked by ->loop_node */
 	struct hash maps_by_id;
 	struct session_entry **sessions; /* indexed by session ID; allocated at the first attach */
-	void *reserve;                   /* see engine_alloc_message() */
 	bool halted;                     /* the I/O thread has exited */
 	struct worker worker;
 };
@@ -55,10 +54,10 @@ struct plane {
 /**
  * Allocate zeroed memory for a message to the I/O thread; release it with free().
  *
- * Must not fail, because unacknowledged writes may be waiting for the message. If clients or other
- * users have exhausted memory, it frees a reserve and retries.
+ * Must not fail, because unacknowledged writes may be waiting for the message. The daemon's
+ * allocator ensures that; see daemon/allocator.c.
  */
-void *engine_alloc_message(struct plane *plane, size_t bytes);
+void *engine_alloc_message(size_t bytes);
 
 /*
  * notice.c: notifications from the I/O thread to the main loop. A notification is dropped if it

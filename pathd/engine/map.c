@@ -10,6 +10,7 @@
 #include <sys/un.h>
 
 #include "base/cleanup.h"
+#include "util/shortage.h"
 
 #include "engine.h"
 #include "io.h"
@@ -52,8 +53,7 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 				      struct engine_map *map)
 {
 	cleanup(free_tablep) struct engine_table *table =
-		engine_alloc_message(plane,
-				     sizeof(*table) + config->path_count * sizeof(table->paths[0]));
+		engine_alloc_message(sizeof(*table) + config->path_count * sizeof(table->paths[0]));
 
 	table->spec = config->spec;
 	for (size_t i = 0; i < config->path_count; i++) {
@@ -127,7 +127,7 @@ static int open_socket(const struct plane *plane, const char *path, struct fault
 		return fault_set(fault, -ENAMETOOLONG, "socket path %s is longer than %zu bytes",
 				 path, sizeof(address.sun_path) - 1);
 	strcpy(address.sun_path, path);
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	fd = SHORTAGE_RETRY(-1, socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 	if (fd < 0)
 		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
 	/* Remove a stale socket that a killed daemon has left behind. */
@@ -254,7 +254,7 @@ static void run_remove(void *context, struct message *message)
 static void post_message(struct plane *plane, struct engine_map *map,
 			 void (*run)(void *context, struct message *message))
 {
-	struct map_message *request = engine_alloc_message(plane, sizeof(*request));
+	struct map_message *request = engine_alloc_message(sizeof(*request));
 
 	request->message = (struct message){ .run = run, .discard = discard_message };
 	request->map = map;

@@ -35,7 +35,7 @@ static void discard_operation(struct message *message)
 static void post_operation(struct plane *plane, const struct operation *operation,
 			   void (*run)(void *context, struct message *message))
 {
-	struct operation *copy = engine_alloc_message(plane, sizeof(*copy));
+	struct operation *copy = engine_alloc_message(sizeof(*copy));
 
 	*copy = *operation;
 	copy->message = (struct message){ .run = run, .discard = discard_operation };

@@ -17,6 +17,7 @@
 #include "link.h"
 #include "map.h"
 #include "engine/nbd/server.h"
+#include "util/shortage.h"
 
 #define EVENTS_MAX 256
 #define EVENT_ROUNDS (PLANE_SESSIONS_MAX / EVENTS_MAX) /* per pass: enough to serve every session */
@@ -144,6 +145,8 @@ static void *run(void *argument)
 {
 	struct worker *worker = argument;
 
+	/* Only this thread can free the I/O buffers, so it must not wait for memory. */
+	shortage_set_waits(0);
 	urcu_memb_register_thread();
 	read_clock(worker);
 	while (!worker->stop)

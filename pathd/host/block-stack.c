@@ -20,7 +20,7 @@ static int64_t inode_of(const char *dir, const char *name)
 
 static int64_t btrfs_id(const char *name)
 {
-	cleanup(closedirp) DIR *all = opendir("/sys/fs/btrfs");
+	cleanup(closedirp) DIR *all = SHORTAGE_RETRY(NULL, opendir("/sys/fs/btrfs"));
 	int64_t id = all ? -ENOENT : -errno;
 	const struct dirent *entry;
 	char dir[NAME_MAX + 16];
@@ -50,7 +50,7 @@ void block_visit_lower(const char *name, void (*visit)(void *owner, const char *
 
 	visit(owner, name);
 	snprintf(path, sizeof(path), "/sys/class/block/%s/slaves", name);
-	lower = opendir(path);
+	lower = SHORTAGE_RETRY(NULL, opendir(path));
 	while (lower && (entry = readdir(lower)))
 		if (entry->d_name[0] != '.')
 			block_visit_lower(entry->d_name, visit, owner);

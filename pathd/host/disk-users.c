@@ -13,6 +13,7 @@
 #include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
+#include "util/shortage.h"
 #include "util/text-file.h"
 
 #include "mounts.h"
@@ -78,7 +79,7 @@ static void add_swap(FILE *list, const char *root)
 	char path[PATH_MAX], node[256];
 
 	snprintf(path, sizeof(path), "%s/proc/swaps", root);
-	file = fopen(path, "re");
+	file = SHORTAGE_RETRY(NULL, fopen(path, "re"));
 	while (file && fscanf(file, "%255s%*[^\n]", node) == 1)
 		add_use(list, node_device(root, node), "used as swap space", "");
 }
@@ -105,7 +106,7 @@ static void add_loops(FILE *list, const char *root)
 	const struct dirent *entry;
 
 	snprintf(dir, sizeof(dir), "%s/sys/block", root);
-	entries = opendir(dir);
+	entries = SHORTAGE_RETRY(NULL, opendir(dir));
 	while (entries && (entry = readdir(entries))) {
 		snprintf(file, sizeof(file), "%s/loop/backing_file", entry->d_name);
 		if (strncmp(file, "loop", 4) == 0 && read_attribute(dir, file, node, sizeof(node)))
@@ -158,7 +159,9 @@ static DIR *open_holders(const char *dir)
 {
 	char path[PATH_MAX];
 
-	return snprintf(path, sizeof(path), "%s/holders", dir) < PATH_MAX ? opendir(path) : NULL;
+	return snprintf(path, sizeof(path), "%s/holders", dir) < PATH_MAX
+		       ? SHORTAGE_RETRY(NULL, opendir(path))
+		       : NULL;
 }
 
 /* Returns the name of the next holder, valid until the next call, or NULL at the end. */
@@ -237,7 +240,7 @@ static bool is_held(struct disk_uses *uses, const char *dir, char *text, size_t 
 /* Each partition is a subdirectory of the disk in sysfs, named after the disk plus a number. */
 static bool is_partition_held(struct disk_uses *uses, const char *dir, char *text, size_t size)
 {
-	cleanup(closedirp) DIR *entries = opendir(dir);
+	cleanup(closedirp) DIR *entries = SHORTAGE_RETRY(NULL, opendir(dir));
 	const char *disk = basename(dir);
 	const struct dirent *entry;
 	char partition[PATH_MAX];
@@ -264,7 +267,7 @@ bool disk_node_is_exclusive(const char *root, const char *name)
 	char node[PATH_MAX];
 
 	snprintf(node, sizeof(node), "%s/dev/%s", root, name);
-	fd = open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+	fd = SHORTAGE_RETRY(-1, open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC));
 	return fd < 0 && errno == EBUSY;
 }
 

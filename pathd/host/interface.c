@@ -12,6 +12,7 @@
 #include "base/fault.h"
 #include "pathd/cause.h"
 #include "pathd/plane.h"
+#include "util/shortage.h"
 #include "route.h"
 
 #define ROUTE_UP 0x1 /* RTF_UP and RTF_GATEWAY from linux/route.h, which conflicts with net/if.h */
@@ -131,7 +132,7 @@ int interface_bound(int fd)
 
 int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault)
 {
-	cleanup(closep) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	cleanup(closep) int fd = SHORTAGE_RETRY(-1, socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
 
 	if (fd < 0)
 		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
@@ -146,7 +147,7 @@ int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault
 /* Unlike SIOCGIFADDR, SIOCGIFFLAGS does not wait for the RTNL lock. */
 int interface_inspect(const char *from, const char *address, struct fault *fault)
 {
-	cleanup(closep) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	cleanup(closep) int fd = SHORTAGE_RETRY(-1, socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
 	struct ifreq request = { 0 };
 	union resolve_address local;
 	struct fault error = { 0 };

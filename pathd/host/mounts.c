@@ -7,13 +7,14 @@
 #include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
+#include "util/shortage.h"
 
 struct mounts mounts_open(const char *root)
 {
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/proc/self/mountinfo", root);
-	return (struct mounts){ .file = fopen(path, "re") };
+	return (struct mounts){ .file = SHORTAGE_RETRY(NULL, fopen(path, "re")) };
 }
 
 void mounts_close(struct mounts *mounts)

@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "util/shortage.h"
 #include "util/text-file.h"
 
 struct opener {
@@ -67,7 +68,7 @@ static void scan_process(const char *root, pid_t pid)
 	DIR *files;
 
 	snprintf(path, sizeof(path), "%s/proc/%d/fd", root, pid);
-	files = opendir(path);
+	files = SHORTAGE_RETRY(NULL, opendir(path));
 	if (!files)
 		return;
 	while ((entry = readdir(files)))
@@ -88,7 +89,7 @@ static void scan_processes(const char *root)
 	scan.began_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 	scan.count = 0;
 	snprintf(path, sizeof(path), "%s/proc", root);
-	processes = opendir(path);
+	processes = SHORTAGE_RETRY(NULL, opendir(path));
 	while (processes && (entry = readdir(processes))) {
 		const pid_t pid = atoi(entry->d_name);
 

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "util/shortage.h"
+
 struct route_host route_host_of(const union resolve_address *address)
 {
 	struct route_host host = { .family = (unsigned char)address->any.sa_family };
@@ -21,7 +23,7 @@ struct route_host route_host_of(const union resolve_address *address)
 
 int route_open(void)
 {
-	return socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	return SHORTAGE_RETRY(-1, socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE));
 }
 
 static void add_attribute(struct route_message *message, unsigned short type, const void *data,

@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "pathd/cause.h"
+#include "util/shortage.h"
 
 #define REPLY_BYTES 32768 /* the kernel sends no larger part of a dump */
 
@@ -121,7 +122,8 @@ static int receive(int fd, policy_fn visit, void *owner)
 /* Send a request. If @visit is not NULL, it is a dump request and @visit gets each policy. */
 static int transact(uint16_t type, const void *body, size_t size, policy_fn visit, void *owner)
 {
-	cleanup(closep) int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_XFRM);
+	cleanup(closep) int fd =
+		SHORTAGE_RETRY(-1, socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_XFRM));
 	const struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
 	struct {
 		struct nlmsghdr header;

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "util/shortage.h"
 #include "util/timer.h"
 
 #define POLL_MS 5000 /* our limit: how long recovery_tmo and the status may be out of date */
@@ -38,15 +39,16 @@ static bool is_in_use(struct plane *plane, const struct kernel_session *session,
 
 static void find_plain_disk(struct plane *plane, struct kernel_session *session, bool probe)
 {
-	const struct disk *disk;
+	const unsigned int failures = shortage_failures();
+	const struct disk *disk, *found = NULL;
 
-	session->plain.disk[0] = '\0';
 	/* Visit every disk, because each check also samples the disk's write counter. */
 	disks_for_each(disk, plane->disks, &session->port)
-		if (disk->device != 0 && is_in_use(plane, session, disk, probe) &&
-		    !session->plain.disk[0])
-			snprintf(session->plain.disk, sizeof(session->plain.disk), "%s",
-				 disk->name);
+		if (disk->device != 0 && is_in_use(plane, session, disk, probe) && !found)
+			found = disk;
+	if (shortage_failures() == failures)
+		snprintf(session->plain.disk, sizeof(session->plain.disk), "%s",
+			 found ? found->name : "");
 }
 
 void kernel_plain_disks_check(struct plane *plane, struct kernel_session *session)

@@ -7,9 +7,12 @@
 
 #include <errno.h>
 
+#include "util/shortage.h"
+
 static int check_disk(struct plane *plane, const struct kernel_session *session, uint64_t lun,
 		      uint64_t since_ms, struct fault *fault)
 {
+	const unsigned int failures = shortage_failures();
 	const char *writer = NULL;
 	struct disk disk;
 	int code;
@@ -17,6 +20,11 @@ static int check_disk(struct plane *plane, const struct kernel_session *session,
 	if (!disks_find(plane->disks, &session->port, lun, &disk) || disk.device == 0)
 		return 0;
 	code = dm_maps_check_device(plane->kernel_maps, disk.device, since_ms, fault);
+	if (shortage_failures() != failures)
+		return fault_set(fault, -EAGAIN,
+				 "cannot determine whether %s is in use: pathd is short of "
+				 "file descriptors",
+				 disk.name);
 	if (code < 0 && code != -ENOENT)
 		return code;
 	code = disks_check_free(plane->disks, disk.device, code == 0, since_ms, &writer);

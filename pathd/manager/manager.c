@@ -221,6 +221,8 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	if (code == 0 && !manager->events)
 		code = fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
 	if (code == 0)
+		code = shortage_monitor_open(manager, fault);
+	if (code == 0)
 		code = maps_open_wheels(manager, fault);
 	if (code == 0)
 		code = open_plane(manager, fault);
@@ -318,6 +320,7 @@ void manager_close(struct manager *manager)
 	known_hosts_clear(&manager->hosts);
 	node_settings_free(manager);
 	discovery_clear(manager);
+	shortage_monitor_close(manager);
 	core_close(manager);
 	events_free(manager->events);
 	free(container_of(manager, struct manager_memory, manager));

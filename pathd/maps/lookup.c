@@ -206,8 +206,19 @@ const struct map *map_without_device(struct manager *manager,
 	return NULL;
 }
 
+static void on_republish(struct wheel_timer *timer)
+{
+	struct manager_maps *maps = container_of(timer, struct manager_maps, republish);
+	struct map *map;
+
+	list_for_each(map, &maps->all, node)
+		if (condition_is_active(&map->origin, CONDITION_LOAD_FAILED))
+			map_touch(map);
+}
+
 void maps_init(struct manager_maps *maps)
 {
+	wheel_timer_init(&maps->republish, on_republish);
 	list_init(&maps->nexuses);
 	list_init(&maps->absent_nexuses);
 	list_init(&maps->probed_paths);

@@ -14,6 +14,8 @@
 #include "pathd/dsm-quirks.h"
 #include "port-switch.h"
 
+#define REPUBLISH_MS 1000 /* retry delay after the data plane has refused a table */
+
 /* The replacement is silent, as in Microsoft MPIO. */
 static const struct policy_ops *adapt_to_alua(const struct policy_ops *policy, bool asymmetric)
 {
@@ -348,8 +350,11 @@ bool map_publish(struct map *map)
 		return false;
 	if (publish_table(map, table, &fault) < 0) {
 		map_note(map, fault.text);
-		map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_ERROR,
-			  "cannot create or update the map's device or export: %s", fault.text);
+		condition_raise(&map->origin, CONDITION_LOAD_FAILED,
+				"cannot create or update the map's device or export: %s",
+				fault.text);
+		wheel_set_earlier(&map->manager->maps->timers, &map->manager->maps->republish,
+				  manager_now_ms(map->manager) + REPUBLISH_MS);
 		return false;
 	}
 	if (!map->published || !map->plan.published_usable || map->plan.renamed ||

@@ -557,9 +557,10 @@ struct wwids_file {
 
 /** The part of struct manager that maps/ writes. */
 struct manager_maps {
-	unsigned int adopting; /* adopted nexuses that have not settled yet */
-	struct wheel timers;   /* of paths and nexuses, for work that must be on time */
-	struct wheel routine;  /* for their periodic work; see routine.h */
+	unsigned int adopting;        /* adopted nexuses that have not settled yet */
+	struct wheel timers;          /* of paths and nexuses, for work that must be on time */
+	struct wheel routine;         /* for their periodic work; see routine.h */
+	struct wheel_timer republish; /* set after the data plane has refused a table */
 	struct map_settle settle;
 	struct io_errors *io_errors;       /* see health/health.h; NULL in the engine */
 	struct slow_monitor *slow_monitor; /* see health/health.h; created on first use */

@@ -17,6 +17,7 @@
 #include "maps/luns/luns.h"
 #include "pathd/cause.h"
 #include "sessions.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 #include "write-drain.h"
 
@@ -433,7 +434,7 @@ static void on_login(void *owner, const struct login_result *result)
 	session->link.driver = NULL;
 	admission_release(session->nexus.manager->admission, &session->admission);
 	session->retry.no_response = result->no_response;
-	if (!result->no_response)
+	if (!result->no_response && !fault_is_shortage(result->fault))
 		login_mark_reachable(session);
 	if (result->fault && !session->link.interface[0])
 		session_find_interface(session, &result->peer);
@@ -455,6 +456,10 @@ static int start_login(struct session *session, struct fault *fault)
 
 	session->link.drain_only = session->drain && session_kept_by_plane(session);
 	session->link.began_ms = manager_now_ms(manager);
+	/* The reserve is for the recovery of existing sessions. */
+	if (code == 0 && (shortages() & SHORTAGE_DESCRIPTORS) && !session->nexus.ever_connected &&
+	    !session->drain)
+		code = fault_set(fault, -EMFILE, "pathd is short of file descriptors");
 	if (code == 0)
 		code = login_driver_start(manager->setup.event, manager->setup.pool, &plan,
 					  on_login, session, &session->link.driver, fault);

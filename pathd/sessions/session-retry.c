@@ -14,6 +14,7 @@
 #include "maps/health/health.h"
 #include "maps/luns/luns.h"
 #include "sessions.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 
 /* our limit for the flapping delay while I/O waits for the session */
@@ -117,7 +118,9 @@ int session_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 			break;
 		}
 		fault = session->retry.fault;
-		session_on_failure(session, &fault, ISCSI_LOGIN_RETRY_NEVER);
+		session_on_failure(session, &fault,
+				   fault_is_shortage(&fault) ? ISCSI_LOGIN_RETRY_SOON
+							     : ISCSI_LOGIN_RETRY_NEVER);
 		break;
 	case MANAGER_SESSION_CONNECTING:
 		write_drain_watch_login(session);

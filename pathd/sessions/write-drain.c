@@ -18,6 +18,7 @@
 #include "core/debug-log.h"
 #include "maps/health/health.h"
 #include "util/log.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 
 #define DRAIN_LOGIN_MS 25000U /* our limit: below the 30 s disk timeout of a virtual machine */
@@ -245,7 +246,8 @@ static enum dsm_drain_activity activity_of(const struct write_drain *drain,
 	    (session->nexus.state == MANAGER_SESSION_RECONNECTING ||
 	     session->admission.state == ADMISSION_WAITING))
 		return DSM_DRAIN_DELAYED;
-	return DSM_DRAIN_IDLE;
+	/* A login that could not start does not show that the portal is down. */
+	return fault_is_shortage(&session->retry.fault) ? DSM_DRAIN_DELAYED : DSM_DRAIN_IDLE;
 }
 
 static void emit(const struct write_drain *drain, enum event event, const char *text)

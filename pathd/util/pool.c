@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 
+#include "shortage.h"
 #include "time-slice.h"
 #include "timer.h"
 
@@ -211,6 +212,8 @@ static void *work(void *argument)
 	struct pool *pool = argument;
 
 	thread_set_priority(pool->flags & POOL_URGENT);
+	if (pool->flags & POOL_AWAITS_DESCRIPTORS)
+		shortage_set_waits(SHORTAGE_MEMORY | SHORTAGE_DESCRIPTORS);
 	pthread_mutex_lock(&pool->lock);
 	for (;;) {
 		struct pool_job *job = next_job(&pool->store) ?: next_job(&pool->shared);
@@ -241,6 +244,8 @@ static int add_thread(struct pool *pool)
 	error = pthread_create(&thread, &attributes, work, pool);
 	pthread_attr_destroy(&attributes);
 	pool->threads += error == 0;
+	if (error != 0)
+		shortage_note(SHORTAGE_THREADS);
 	return -error;
 }
 

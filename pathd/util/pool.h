@@ -38,6 +38,7 @@ enum pool_flags {
 	 * gets their completions in batches. Another thread starts after POOL_BATCH_MS without progress.
 	 */
 	POOL_BATCH = 1 << 3,
+	POOL_AWAITS_DESCRIPTORS = 1 << 4, /* see shortage_set_waits() */
 };
 
 #define POOL_BATCH_MS 50

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 
 #include "log.h"
+#include "shortage.h"
 
 /** For `cleanup(closedirp) DIR *directory`. */
 static inline void closedirp(DIR *const *directory)
@@ -28,7 +29,7 @@ static inline void closedirp(DIR *const *directory)
  */
 static inline int text_file_read(int at, const char *path, char *out, size_t size)
 {
-	cleanup(closep) int fd = openat(at, path, O_RDONLY | O_CLOEXEC);
+	cleanup(closep) int fd = SHORTAGE_RETRY(-1, openat(at, path, O_RDONLY | O_CLOEXEC));
 	ssize_t length = -1;
 
 	if (fd >= 0)
@@ -51,7 +52,7 @@ static inline int text_file_line(int at, const char *path, char *out, size_t siz
 /** text_file_write - write @value to an existing file. May block. Returns 0 or a negative errno. */
 static inline int text_file_write(const char *path, const char *value)
 {
-	cleanup(closep) int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+	cleanup(closep) int fd = SHORTAGE_RETRY(-1, open(path, O_WRONLY | O_TRUNC | O_CLOEXEC));
 	const int result = fd < 0 || write(fd, value, strlen(value)) < 0 ? -errno : 0;
 
 	log_debug("sysfs: write '%.*s' to %s: %s", (int)strcspn(value, "\n"), value, path,

@@ -21,3 +21,9 @@ shared_module(
   name_prefix : '',
   override_options : ['b_sanitize=none', 'b_coverage=false'],
 )
+shared_module(
+  'fail-malloc',
+  files('fail-malloc.c'),
+  name_prefix : '',
+  override_options : ['b_sanitize=none', 'b_coverage=false'],
+)

@@ -73,7 +73,7 @@ def read_calls(source, build, files):
         read.add(file)
         if kind == "U":
             uses.append((file, symbol))
-        else:
+        elif file != "pathd/daemon/allocator.c":  # it wraps the C library's functions
             definitions[symbol].append(file)
     calls = collections.defaultdict(set)
     for file, symbol in uses:

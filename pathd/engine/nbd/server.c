@@ -9,6 +9,7 @@
 
 #include "engine/engine.h"
 #include "engine/map.h"
+#include "util/shortage.h"
 
 /* Our limit, so that the clients of one map do not lock out those of the others. */
 #define CLIENTS_PER_MAP 1024
@@ -218,8 +219,15 @@ static void on_listener(struct worker *worker, struct watch *watch, uint32_t eve
 	if (map->removed) /* removed earlier in this pass; the event is stale */
 		return;
 	for (int round = 0; round < ACCEPT_ROUNDS; round++) {
-		const int fd = accept4(watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+		int fd;
 
+		/* The reserve is for the recovery of paths. */
+		if (shortages() & SHORTAGE_DESCRIPTORS) {
+			pause_listener(worker, map);
+			return;
+		}
+		fd = SHORTAGE_RETRY(-1,
+				    accept4(watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK));
 		if (fd < 0) {
 			if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED)
 				pause_listener(worker, map);

@@ -9,6 +9,7 @@
 #include <sys/sysmacros.h>
 
 #include "base/array.h"
+#include "util/shortage.h"
 #include "util/text-file.h"
 
 #define LINE_SIZE 512 /* a name and 19 numbers */
@@ -45,7 +46,8 @@ static bool may_keep(int fd)
 {
 	struct rlimit limit;
 
-	return getrlimit(RLIMIT_NOFILE, &limit) == 0 && (rlim_t)fd < limit.rlim_cur / 4;
+	return !(shortages() & SHORTAGE_DESCRIPTORS) && getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
+	       (rlim_t)fd < limit.rlim_cur / 4;
 }
 
 static void read_file(struct block_stats_file *file, dev_t device, struct block_stats *out)
@@ -60,7 +62,9 @@ static void read_file(struct block_stats_file *file, dev_t device, struct block_
 		closep(&file->fd);
 		snprintf(text, sizeof(text), "/sys/dev/block/%u:%u/stat", major(device),
 			 minor(device));
-		*file = (struct block_stats_file){ device, open(text, O_RDONLY | O_CLOEXEC) };
+		*file = (struct block_stats_file){
+			device, SHORTAGE_RETRY(-1, open(text, O_RDONLY | O_CLOEXEC))
+		};
 		length = file->fd < 0 ? 0 : pread(file->fd, text, sizeof(text) - 1, 0);
 		if (!may_keep(file->fd)) {
 			closep(&file->fd);
@@ -118,7 +122,7 @@ static struct block_stats_row parse_row(char *text)
 struct block_stats_row *block_stats_read_all(size_t *count)
 {
 	char buffer[BUFSIZ]; /* stdio would read this file in pieces of 1 KiB */
-	FILE *file = fopen("/proc/diskstats", "re");
+	FILE *file = SHORTAGE_RETRY(NULL, fopen("/proc/diskstats", "re"));
 	struct block_stats_row *rows = NULL;
 	size_t capacity = 0;
 	char line[LINE_SIZE];

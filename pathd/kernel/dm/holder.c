@@ -14,6 +14,7 @@
 #include "base/cleanup.h"
 #include "host/disk-users.h"
 #include "host/openers.h"
+#include "util/shortage.h"
 #include "util/text-file.h"
 
 #include "library.h"
@@ -89,7 +90,7 @@ static DIR *open_holders(dev_t device)
 	char path[64];
 
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/holders", major(device), minor(device));
-	return opendir(path);
+	return SHORTAGE_RETRY(NULL, opendir(path));
 }
 
 size_t holder_count(dev_t device)

@@ -196,6 +196,8 @@ static void on_status(struct pool_job *pool_job)
 	if (job->result.fault.code == 0) {
 		store_job_result(map, job, map->kernel.table);
 		note_other_user(map, &job->result);
+	} else {
+		map->work.reread = true;
 	}
 	if (job->reports_users) {
 		map->callbacks.users = true;

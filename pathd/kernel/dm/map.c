@@ -237,7 +237,9 @@ static bool blocks_users(const struct dm_map *map)
 
 static bool needs_polling(const struct dm_map *map)
 {
-	return waits_for_users(map) || has_other_user(map) || blocks_users(map);
+	/* ->reread is also set after a failed read, which may have missed a path failure. */
+	return waits_for_users(map) || has_other_user(map) || blocks_users(map) ||
+	       (map->work.reread && map->kernel.device.exists);
 }
 
 void dm_map_on_timer(struct dm_map *map)

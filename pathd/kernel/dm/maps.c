@@ -149,7 +149,8 @@ int dm_maps_open(const struct plane_config *config, const char *prefix,
 	/* Start watching before reading the maps, so that no event is missed. */
 	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
 	    wheel_open(&maps->observer, maps->event, WHEEL_ROUTINE, fault) < 0 ||
-	    pool_new(maps->event, CHANGES_MAX, 0, &maps->executor, fault) < 0 ||
+	    pool_new(maps->event, CHANGES_MAX, POOL_AWAITS_DESCRIPTORS, &maps->executor, fault) <
+		    0 ||
 	    pool_new(maps->event, 1, 0, &maps->reader, fault) < 0 ||
 	    pool_new(maps->event, 1, POOL_URGENT, &maps->messages, fault) < 0 ||
 	    pool_new(maps->event, 1, POOL_URGENT, &maps->alarms, fault) < 0 ||

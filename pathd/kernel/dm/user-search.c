@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "util/pool.h"
+#include "util/shortage.h"
 
 #include "holder.h"
 #include "map.h"
@@ -31,7 +32,7 @@ static void drop_cache(dev_t device)
 	char node[32];
 
 	snprintf(node, sizeof(node), "/dev/dm-%u", minor(device));
-	fd = open(node, O_RDONLY | O_CLOEXEC);
+	fd = SHORTAGE_RETRY(-1, open(node, O_RDONLY | O_CLOEXEC));
 	if (fd >= 0)
 		ioctl(fd, BLKFLSBUF, 0);
 }

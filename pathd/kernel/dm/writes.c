@@ -8,6 +8,7 @@
 #include <sys/sysmacros.h>
 
 #include "kernel/maps.h"
+#include "util/shortage.h"
 #include "util/text-file.h"
 
 /* The kernel counts I/O in flight only if queue/iostats is on. Assume writes if it is off. */
@@ -32,7 +33,7 @@ bool dm_maps_may_write(const char *root, dev_t device)
 
 	snprintf(path, sizeof(path), "%s/sys/dev/block/%u:%u/holders", root, major(device),
 		 minor(device));
-	directory = opendir(path);
+	directory = SHORTAGE_RETRY(NULL, opendir(path));
 	if (!directory)
 		return true;
 	while ((entry = readdir(directory)))

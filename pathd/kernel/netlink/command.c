@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "util/log.h"
+#include "util/shortage.h"
 #include "util/text-file.h"
 
 #define REPLY_BUFFER_BYTES (4 << 20) /* for one batch; each reply takes 768 bytes */
@@ -91,8 +92,8 @@ static int send_batch(const struct command_socket *command, const struct netlink
 	ssize_t sent;
 
 	do
-		sent = sendto(command->fd, batch->bytes, batch->length, 0,
-			      (const struct sockaddr *)&kernel, sizeof(kernel));
+		sent = SHORTAGE_RETRY(-1, sendto(command->fd, batch->bytes, batch->length, 0,
+						 (const struct sockaddr *)&kernel, sizeof(kernel)));
 	while (sent < 0 && errno == EINTR);
 	if (sent < 0)
 		return fault_set(fault, -errno, "cannot send iSCSI commands to the kernel: %s",

@@ -18,6 +18,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "util/shortage.h"
 
 /* Returns true if the kernel has ignored the value that @job has just set through netlink. */
 static bool is_overridden(const struct netlink_session_job *job)
@@ -34,7 +35,8 @@ static int connect_to_sink(int fd)
 {
 	struct sockaddr_in address = { .sin_family = AF_INET,
 				       .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-	cleanup(closep) int sink = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	cleanup(closep) int sink = SHORTAGE_RETRY(-1,
+						  socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
 	socklen_t length = sizeof(address);
 
 	if (sink < 0 || bind(sink, (struct sockaddr *)&address, length) < 0 ||
@@ -71,7 +73,8 @@ static void restart_through_sysfs(struct netlink_session_job *job, int fd)
 
 static void run_restart_timer(struct netlink_session_job *job)
 {
-	cleanup(closep) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	cleanup(closep) int fd =
+		SHORTAGE_RETRY(-1, socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
 
 	if (fd < 0) {
 		job->result = fault_set(&job->fault, -errno, "cannot create a socket: %s",
@@ -102,8 +105,11 @@ void hold_restore(struct netlink_session_job *job)
 
 void hold_read_foreign(struct netlink_session *session)
 {
+	const unsigned int failures = shortage_failures();
 	const uint32_t found_s = sysfs_read_recovery_timeout(session->sid);
 
+	if (shortage_failures() != failures)
+		return;
 	if (found_s != 0 && found_s != session->hold_s)
 		session->hold_source = (struct netlink_hold_source){ HOLD_FROM_OTHER_PROGRAM,
 								     found_s };

@@ -223,7 +223,8 @@ static void apply(struct netlink_sessions *all, const struct resync_entry *entry
 	struct netlink_session *session = netlink_session_by_sid(all, entry->sid);
 	struct fault fault;
 
-	if (!session)
+	/* If the state is unknown, the socket or the next login shows a failure. */
+	if (!session || entry->state == SYSFS_SESSION_UNKNOWN)
 		return;
 	if (entry->state == SYSFS_SESSION_NONE) {
 		netlink_session_gone(session);

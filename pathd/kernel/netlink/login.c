@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/cleanup.h"
 #include "pathd/iscsi-pdu.h"
+#include "util/shortage.h"
 
 #define TASK_TAG_AT 16 /* RFC 7143, 11.2.1.8 */
 /*
@@ -121,7 +122,7 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 					 ? "being removed"
 					 : "in use");
 	job = job_new(sessions, session, on_opened);
-	copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	copy = SHORTAGE_RETRY(-1, fcntl(fd, F_DUPFD_CLOEXEC, 0));
 	if (!job || copy < 0) {
 		const int error = job ? errno : ENOMEM;
 

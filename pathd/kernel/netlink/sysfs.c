@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "util/shortage.h"
 #include "util/text-file.h"
 #include "parameters.h"
 
@@ -51,7 +52,7 @@ static uint32_t connection_number(uint32_t sid, const char *name)
 		       : (uint32_t)strtoul(text, NULL, 10);
 }
 
-enum sysfs_session sysfs_session_state(uint32_t sid)
+static enum sysfs_session read_state(uint32_t sid)
 {
 	char session[32], connection[32], target[32];
 
@@ -71,18 +72,29 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 	return SYSFS_SESSION_WAITING;
 }
 
+enum sysfs_session sysfs_session_state(uint32_t sid)
+{
+	const unsigned int failures = shortage_failures();
+	const enum sysfs_session state = read_state(sid);
+
+	return shortage_failures() != failures ? SYSFS_SESSION_UNKNOWN : state;
+}
+
 bool sysfs_release_is_pending(uint32_t sid)
 {
+	const unsigned int failures = shortage_failures();
 	char timeout[32], state[32];
 
-	return read_session(sid, "recovery_tmo", timeout, sizeof(timeout)) >= 0 &&
-	       strcmp(timeout, "0") == 0 && read_session(sid, "state", state, sizeof(state)) >= 0 &&
-	       strcmp(state, "FREE") != 0;
+	return (read_session(sid, "recovery_tmo", timeout, sizeof(timeout)) >= 0 &&
+		strcmp(timeout, "0") == 0 &&
+		read_session(sid, "state", state, sizeof(state)) >= 0 &&
+		strcmp(state, "FREE") != 0) ||
+	       shortage_failures() != failures;
 }
 
 void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner)
 {
-	DIR *directory = opendir(SESSIONS);
+	DIR *directory = SHORTAGE_RETRY(NULL, opendir(SESSIONS));
 	const struct dirent *entry;
 
 	while (directory && (entry = readdir(directory))) {
@@ -273,7 +285,7 @@ int sysfs_open_busy(uint32_t host)
 	char path[PATH_SIZE];
 
 	snprintf(path, sizeof(path), "/sys/class/scsi_host/host%u/host_busy", host);
-	return open(path, O_RDONLY | O_CLOEXEC);
+	return SHORTAGE_RETRY(-1, open(path, O_RDONLY | O_CLOEXEC));
 }
 
 uint32_t sysfs_read_busy(int fd)

@@ -19,6 +19,7 @@ enum sysfs_session {
 	SYSFS_SESSION_WAITING,       /* FAILED or FREE, or its connection is not up */
 	SYSFS_SESSION_NO_CONNECTION, /* it has no connection object */
 	SYSFS_SESSION_UNBINDING,     /* its SCSI target is being removed, or has been */
+	SYSFS_SESSION_UNKNOWN,       /* a local shortage has prevented the read */
 };
 
 enum sysfs_session sysfs_session_state(uint32_t sid);

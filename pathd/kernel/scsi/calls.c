@@ -8,6 +8,7 @@
 
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 
 #include "disks-private.h"
@@ -148,6 +149,8 @@ static void exclude_own_delay(struct disk_call *call, uint64_t now_us)
 	const uint64_t started_us = pool_queue_started_ms(call->pool, call->queue) * 1000;
 
 	call->begun_us = MAX_OF(call->begun_us, started_us ?: now_us);
+	/* The job may be waiting for a descriptor or for memory instead. */
+	call->begun_us = MAX_OF(call->begun_us, shortage_waited_us());
 	/* The scans of all ports compete for the CPU, so wait while any of them creates disks. */
 	if (call->stage == CALL_SCANNING)
 		call->begun_us = MAX_OF(call->begun_us, call->disks->scanned_us);

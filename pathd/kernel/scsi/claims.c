@@ -178,15 +178,8 @@ static void trigger(struct disks *disks, struct port *port, const struct sdev *o
 /* Create or remove a marker file. Returns true if that changed anything. */
 static bool set_marker(const char *path, bool present)
 {
-	int fd;
-
-	if (!present)
-		return unlink(path) == 0;
-	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-	if (fd < 0)
-		return false;
-	close(fd);
-	return true;
+	/* Unlike open(), mknod() needs no free descriptor. */
+	return (present ? mknod(path, S_IFREG | 0644, 0) : unlink(path)) == 0;
 }
 
 void disks_claim(struct disks *disks, const struct disk_port *address, bool claimed)

@@ -263,4 +263,6 @@ void same_lun_free(struct disks *disks);
 /* ---- listen.c ---- */
 
 int disks_listen_open(struct disks *disks, struct fault *fault);
+/** Reread all devices if a local shortage may have made the event loop miss a change. */
+void disks_resync_after_shortage(struct disks *disks);
 void disks_listen_close(struct disks *disks);

@@ -59,7 +59,8 @@ static int set_up(struct disks *disks, struct fault *fault)
 	if (result < 0)
 		return fault_set(fault, result, "cannot monitor SCSI disks: %s", strerror(-result));
 	if (wheel_open(&disks->deadlines, disks->event, WHEEL_EXACT, fault) < 0 ||
-	    pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND, &disks->worker_pool, fault) < 0 ||
+	    pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND | POOL_AWAITS_DESCRIPTORS,
+		     &disks->worker_pool, fault) < 0 ||
 	    pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND | POOL_BATCH, &disks->routine_pool,
 		     fault) < 0)
 		return fault->code;

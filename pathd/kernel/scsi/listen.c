@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "util/shortage.h"
 #include "util/time-slice.h"
 
 #include "disks-private.h"
@@ -22,6 +23,7 @@ struct listen {
 	sd_event_source *udev_source;
 	bool resyncing;
 	bool resync_again;
+	unsigned int failures; /* shortage_failures() at the last resync for that reason */
 };
 
 /* ---- resync from sysfs ---- */
@@ -116,6 +118,14 @@ static void resync(void *owner)
 	listen->resyncing = true;
 	job->job.queue = (uintptr_t)listen;
 	pool_submit(disks->worker_pool, &job->job);
+}
+
+void disks_resync_after_shortage(struct disks *disks)
+{
+	if (disks->listen->failures == shortage_failures())
+		return;
+	disks->listen->failures = shortage_failures();
+	resync(disks);
 }
 
 /* ---- kernel uevents ---- */

@@ -238,7 +238,8 @@ void disks_restore_schedulers(struct disks *disks, const struct disk_port *addre
 int realloc_requests_open(struct disks *disks, struct fault *fault)
 {
 	list_init(&disks->reallocs);
-	return pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND, &disks->realloc_pool, fault);
+	return pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND | POOL_AWAITS_DESCRIPTORS,
+			&disks->realloc_pool, fault);
 }
 
 void realloc_requests_close(struct disks *disks)

@@ -7,10 +7,12 @@
  * Disks are indexed by the WWID that they had when they appeared, and a lookup reads it again.
  * Adding a disk costs one sysfs read, and so does a lookup for a LUN that has no other disks.
  */
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -181,11 +183,9 @@ bool disks_find_marker(const char *wwid, char mark[DISK_MARKER_SIZE])
 bool disks_claim_marker(struct disks *disks, const char *mark)
 {
 	char path[MARK_PATH_SIZE];
-	cleanup(closep) int fd = -1;
 
 	mark_path(disks, mark, path);
-	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-	return fd >= 0;
+	return mknod(path, S_IFREG | 0644, 0) == 0 || errno == EEXIST;
 }
 
 void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARKER_SIZE])

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "kernel/uevent.h"
+#include "util/shortage.h"
 
 #define UDEV_WAIT_US 2000000 /* our own limit; udev is faster except in an event storm */
 
@@ -142,6 +143,7 @@ void sdev_set_state(struct disks *disks, struct sdev *sdev, enum disk_state stat
 void sdev_refresh(struct disks *disks, struct sdev *sdev)
 {
 	const struct disk_address address = sdev_address(sdev);
+	const unsigned int failures = shortage_failures();
 	const enum disk_state state = sysfs_read_state(&address);
 	uint64_t size_sectors = sdev->disk.size_sectors;
 	uint64_t sequence = sdev->disk.sequence;
@@ -154,6 +156,8 @@ void sdev_refresh(struct disks *disks, struct sdev *sdev)
 		size_sectors = sysfs_read_size(sdev->disk.name);
 		sequence = sysfs_read_sequence(&address, sdev->disk.name);
 	}
+	if (shortage_failures() != failures)
+		return; /* see disks_resync_after_shortage() */
 	if (state == sdev->disk.state && size_sectors == sdev->disk.size_sectors &&
 	    sequence == sdev->disk.sequence)
 		return;
@@ -182,13 +186,17 @@ static void publish_block(struct disks *disks, struct sdev *sdev, const struct s
 static void publish_block_now(struct disks *disks, struct sdev *sdev)
 {
 	const struct disk_address address = sdev_address(sdev);
+	const unsigned int failures = shortage_failures();
 	const struct sysfs_device found = {
 		.state = sysfs_read_state(&address),
 		.size_sectors = sysfs_read_size(sdev->block_name),
 		.sequence = sysfs_read_sequence(&address, sdev->block_name),
 	};
 
-	publish_block(disks, sdev, &found);
+	if (shortage_failures() != failures)
+		drop_block(disks, sdev); /* see disks_resync_after_shortage() */
+	else
+		publish_block(disks, sdev, &found);
 }
 
 static int on_udev_timeout(sd_event_source *source, uint64_t now, void *userdata)

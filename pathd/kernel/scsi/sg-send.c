@@ -11,12 +11,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
+#include "util/shortage.h"
 #include "util/timer.h"
 
 #define SG_MAJOR 21         /* SCSI_GENERIC_MAJOR */
 #define BLOCKED_WAIT_MS 250 /* a logged-in session unblocks its devices within this time */
 #define BLOCKED_STEP_MS 5
-#define SHORTAGE_RETRY_MS 100
+#define SMALL_BYTES 65536 /* sg may refuse a larger transfer with ENOMEM permanently */
 
 /* Create a temporary device node, for systems without devtmpfs. */
 static int open_temporary_node(const char *run_dir, unsigned int sg_minor)
@@ -27,7 +29,7 @@ static int open_temporary_node(const char *run_dir, unsigned int sg_minor)
 	snprintf(path, sizeof(path), "%s/sg%u", run_dir, sg_minor);
 	if (mknod(path, S_IFCHR | 0600, makedev(SG_MAJOR, sg_minor)) < 0 && errno != EEXIST)
 		return -errno;
-	fd = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+	fd = SHORTAGE_RETRY(-1, open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC));
 	if (fd < 0)
 		fd = -errno;
 	unlink(path);
@@ -51,7 +53,7 @@ int sg_open(const struct disk_address *address, unsigned int sg_minor, const cha
 	int fd;
 
 	snprintf(path, sizeof(path), "/dev/sg%u", sg_minor);
-	fd = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+	fd = SHORTAGE_RETRY(-1, open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC));
 	if (fd < 0 && errno == ENOENT)
 		fd = open_temporary_node(run_dir, sg_minor);
 	else if (fd < 0)
@@ -101,21 +103,45 @@ static void read_fast_responses(struct sg_send_job *job, uint64_t sent_us)
 	}
 }
 
+/*
+ * Opens the device and reads its state. Returns false after a local shortage, which is no fault of
+ * the path. The job then keeps no descriptor, so that the jobs of many ports cannot block each other.
+ */
+static bool prepare(struct sg_send_job *job)
+{
+	const unsigned int failures = shortage_failures();
+	const unsigned int waits = shortage_set_waits(0);
+
+	if (job->fd < 0)
+		job->fd = sg_open(&job->address, job->sg_minor, job->run_dir);
+	if (!job->known_running)
+		job->state = sg_await_running(&job->address, job->iscsi);
+	shortage_set_waits(waits);
+	if (shortage_failures() == failures)
+		return true;
+	closep(&job->fd);
+	job->fd = -1;
+	job->known_running = false;
+	return false;
+}
+
+static ssize_t write_command(int fd, const struct sg_io_hdr *header)
+{
+	if (header->dxfer_len > SMALL_BYTES)
+		return write(fd, header, sizeof(*header));
+	return SHORTAGE_RETRY(-1, write(fd, header, sizeof(*header)));
+}
+
 void sg_send_run(struct pool_job *pool_job)
 {
 	struct sg_send_job *job = container_of(pool_job, struct sg_send_job, job);
 	uint64_t sent_us;
 	int error = 0;
 
-	if (job->fd < 0)
-		job->fd = sg_open(&job->address, job->sg_minor, job->run_dir);
-	/* A shortage on this host is no fault of the path. */
-	if (job->fd == -EMFILE || job->fd == -ENFILE || job->fd == -ENOMEM) {
+	if (!prepare(job)) {
 		pool_retry(pool_job, SHORTAGE_RETRY_MS);
 		return;
 	}
-	if (!job->known_running)
-		job->state = sg_await_running(&job->address, job->iscsi);
 	if (job->state != DISK_RUNNING)
 		error = -EHOSTDOWN;
 	else if (job->fd < 0)
@@ -125,7 +151,7 @@ void sg_send_run(struct pool_job *pool_job)
 		struct disk_call *call = job->calls[i];
 
 		call->error = call->abandoned ? -ETIMEDOUT : error;
-		if (call->error == 0 && write(job->fd, &call->header, sizeof(call->header)) < 0)
+		if (call->error == 0 && write_command(job->fd, &call->header) < 0)
 			call->error = -errno;
 	}
 	if (job->routine)

@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "util/shortage.h"
 #include "util/time-slice.h"
 
 #include "disks-private.h"
@@ -24,9 +25,10 @@
 static void poll_state(struct disks *disks, struct sdev *sdev)
 {
 	const struct disk_address address = sdev_address(sdev);
+	const unsigned int failures = shortage_failures();
 	const enum disk_state state = sysfs_read_state(&address);
 
-	if (state == sdev->disk.state)
+	if (state == sdev->disk.state || shortage_failures() != failures)
 		return;
 	sdev->port->sweep_again = true;
 	sdev_set_state(disks, sdev, state);
@@ -76,6 +78,7 @@ static int on_poll(sd_event_source *source, uint64_t now, void *userdata)
 	bool sweeping = false, has_non_iscsi = false;
 	struct port *port;
 
+	disks_resync_after_shortage(disks);
 	list_for_each(port, &disks->table.ports, node) {
 		sweeping |= port->sweep_left > 0;
 		has_non_iscsi |= port->managed && !port->iscsi;

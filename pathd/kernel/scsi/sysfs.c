@@ -15,6 +15,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "host/disk-users.h"
+#include "util/shortage.h"
 #include "util/text-file.h"
 #include "waiter.h"
 
@@ -25,7 +26,8 @@
  */
 static bool find_entry(int at, const char *path, const char *prefix, char *out, size_t size)
 {
-	cleanup(closep) int fd = openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	cleanup(closep) int fd =
+		SHORTAGE_RETRY(-1, openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 	_Alignas(struct dirent64) char buffer[2048];
 	const struct dirent64 *entry;
 	ssize_t filled;
@@ -169,24 +171,25 @@ static void read_block(int at, struct sysfs_device *out)
 
 int sysfs_read_device(const struct disk_address *address, struct sysfs_device *out)
 {
+	const unsigned int failures = shortage_failures();
 	cleanup(closep) int at = -1;
 	char path[PATH_SIZE], word[32];
 
 	device_path(address, "", path);
-	at = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	at = SHORTAGE_RETRY(-1, open(path, O_PATH | O_DIRECTORY | O_CLOEXEC));
 	if (at < 0 || text_file_line(at, "type", word, sizeof(word)) <= 0)
-		return -ENOENT;
+		return shortage_failures() != failures ? -EAGAIN : -ENOENT;
 	*out = (struct sysfs_device){ .address = *address, .is_disk = strcmp(word, "0") == 0 };
 	out->state = text_file_line(at, "state", word, sizeof(word)) > 0 ? disk_state_parse(word)
 									 : DISK_OFFLINE;
 	read_sg(at, out);
 	read_block(at, out);
-	return 0;
+	return shortage_failures() != failures ? -EAGAIN : 0;
 }
 
 int sysfs_visit_devices(void (*visit)(void *owner, const struct disk_address *address), void *owner)
 {
-	cleanup(closedirp) DIR *directory = opendir("/sys/class/scsi_device");
+	cleanup(closedirp) DIR *directory = SHORTAGE_RETRY(NULL, opendir("/sys/class/scsi_device"));
 	const struct dirent *entry;
 	struct disk_address address;
 

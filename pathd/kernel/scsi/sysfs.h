@@ -2,6 +2,7 @@
 /*
  * Read and write the sysfs attributes of SCSI devices. This module does not use the device table.
  * Reads only access kernel memory and return immediately. Writes and listing all devices can block.
+ * In a local shortage, attributes seem to be missing, unless the thread waits; see shortage_failures().
  * Source: Linux Documentation/ABI/testing/sysfs-bus-scsi, sysfs-class-scsi_host.
  */
 #pragma once
@@ -25,7 +26,7 @@ struct sysfs_device {
 	uint64_t sequence; /* diskseq; see sysfs_read_sequence() */
 };
 
-/** Read the attributes of a device. Returns 0, or -ENOENT if it does not exist. */
+/** Read the attributes of a device. Returns 0, -ENOENT, or -EAGAIN in a local shortage. */
 int sysfs_read_device(const struct disk_address *address, struct sysfs_device *out);
 
 /**

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libaio.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,7 @@
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
 #include "util/timer.h"
+#include "util/shortage.h"
 
 #include "disks-private.h"
 #include "sg-send.h"
@@ -112,12 +114,12 @@ static int open_block(const struct test_read *test_read)
 	int fd;
 
 	snprintf(path, sizeof(path), "/dev/%s", test_read->name);
-	fd = open(path, flags);
+	fd = SHORTAGE_RETRY(-1, open(path, flags));
 	if (fd < 0 && errno == ENOENT) {
 		snprintf(path, sizeof(path), "%s/%s", test_read->run_dir, test_read->name);
 		if (mknod(path, S_IFBLK | 0600, test_read->device) < 0 && errno != EEXIST)
 			return -errno;
-		fd = open(path, flags);
+		fd = SHORTAGE_RETRY(-1, open(path, flags));
 		unlink(path);
 	}
 	if (fd < 0)
@@ -282,7 +284,8 @@ static struct test_read *new_test_read(struct disks *disks, const struct sdev *s
 	if (!test_read)
 		return NULL;
 	if (!decode_read(&call->copy, &extent) ||
-	    posix_memalign(&test_read->buffer, ALIGNMENT, call->copy.data_length) != 0)
+	    !(test_read->buffer = SHORTAGE_RETRY(NULL,
+						 memalign(ALIGNMENT, call->copy.data_length))))
 		return NULL;
 	test_read->job.run = submit;
 	test_read->job.done = on_submitted;

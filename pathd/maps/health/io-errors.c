@@ -244,7 +244,7 @@ static void on_stopped_file_system(struct io_errors *errors, const char *device)
 /* Returns whether a file system may still be stopped. */
 static bool renew_stopped(struct io_errors *errors)
 {
-	cleanup(closedirp) DIR *links = opendir(errors->stopped_dir);
+	cleanup(closedirp) DIR *links = SHORTAGE_RETRY(NULL, opendir(errors->stopped_dir));
 	bool remains = !links && errno != ENOENT;
 	const struct dirent *link;
 

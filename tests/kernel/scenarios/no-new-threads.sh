@@ -7,7 +7,8 @@ checks_timeout_factor=1
 
 network 2
 start_udev
-for name in a1 a2 a3; do lio_disk $name 16; done
+for name in a1 a2 a3 b1; do lio_disk $name 16; done
+lio_target "$iqn-b" 2 b1
 lio_target "$iqn" 2 a1 a2 a3
 start_pathd
 check "login succeeds" log_in 2
@@ -35,4 +36,7 @@ lio_lun 1 3 a4
 lio_lun 2 3 a4
 check "a rescan completes" ctl rescan --all
 check "the new LUN gets a map" wait_until 60 has_active mpath3 2
+check "a login completes" ctl login "$iqn-b"
+check "its map has two paths" wait_until 60 has_active mpath4 2
+check "an event has reported the shortage" has_event local-shortage threads
 check "a reload completes" ctl reload

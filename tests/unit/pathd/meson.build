@@ -165,9 +165,10 @@ test(
 )
 
 # The manager with a fake target and a fake data plane, in one event loop.
+manager_fixture_sources = files('manager/manager-fixture-kernel.c', 'manager/manager-fixture-plane.c', 'manager/manager-fixture-target.c', 'manager/manager-fixture.c')
 manager_fixture = static_library(
   'manager-fixture',
-  files('manager/manager-fixture-kernel.c', 'manager/manager-fixture-plane.c', 'manager/manager-fixture-target.c', 'manager/manager-fixture.c'),
+  manager_fixture_sources,
   include_directories : include_dir,
   dependencies : [manager_dep, cmocka_dep],
 ).extract_all_objects(recursive : false)
@@ -216,6 +217,19 @@ foreach name : [
     timeout : 120,
   )
 endforeach
+# This copy of the fixture is exempt from the injected allocation failures.
+test(
+  'manager-shortage',
+  executable(
+    'test-manager-shortage',
+    files('manager/test-manager-shortage.c') + manager_fixture_sources,
+    dependencies : [manager_dep, virtual_time_dep, cmocka_dep],
+    c_args : '-Dcalloc=__real_calloc',
+    link_args : '-Wl,--wrap=malloc,--wrap=calloc,--wrap=reallocarray,--wrap=strdup,--wrap=socket,--wrap=store_load',
+  ),
+  suite : ['unit', 'manager'],
+  timeout : 120,
+)
 manager_fixture_interface = static_library(
   'manager-fixture-interface',
   files('manager/manager-fixture-interface.c'),
