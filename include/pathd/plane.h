@@ -734,11 +734,13 @@ struct plane_ops {
 struct plane_host_ops {
 	/** The device in which the kernel logs failed requests; see host/kernel-log.h. May be NULL. */
 	const char *error_log;
-	/** Maximum time a login waits for map_ready(). */
+	/** Maximum time a login waits for map_ready(), unless map_awaits_udev(). */
 	uint32_t map_ready_ms;
 
 	/** Whether the map has its paths and can be opened by name. */
 	bool (*map_ready)(struct plane *plane, uint32_t map_id);
+	/** Whether the map exists, but has no device node yet, and udev is still processing events. */
+	bool (*map_awaits_udev)(struct plane *plane, uint32_t map_id);
 	/**
 	 * Delete the kernel's session and its disks. If the session is attached, that happens in
 	 * the session_logout() that follows; otherwise immediately. Without this call, a logout

@@ -5,10 +5,13 @@
  */
 #include "core/command-internal.h"
 
-#include <stdio.h>
+#include <errno.h>
 
 #include "base/cleanup.h"
 #include "internal.h"
+#include "pathd/cause.h"
+
+#define BUSY_UDEV_MS 80000 /* our limit, in addition to map_ready_ms: pathctl waits for 2 minutes */
 
 static void deliver_parts(struct command *command)
 {
@@ -53,19 +56,24 @@ static bool waits_for_device(struct command *command)
 	const bool any = command->awaits_maps || command->map_id != 0;
 	const struct map *map = any ? map_without_device(manager, awaits_map, command) : NULL;
 	const uint64_t now_ms = manager_now_ms(manager);
-	char text[PLANE_NAME_MAX + 128];
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	struct fault fault;
+	bool required;
 
 	if (!map)
 		return false;
 	if (command->deadline_ms == 0)
-		command->deadline_ms = now_ms + manager->setup.plane_ops->host->map_ready_ms;
-	if (now_ms < command->deadline_ms && map_devices_poll_later(manager))
+		command->deadline_ms = now_ms + host->map_ready_ms;
+	required = command->awaits_maps == COMMAND_MAPS_REQUIRED &&
+		   now_ms >= command->deadline_ms && host->map_awaits_udev(manager->plane, map->id);
+	if (now_ms < command->deadline_ms + (required ? BUSY_UDEV_MS : 0) &&
+	    map_devices_poll_later(manager))
 		return true;
-	snprintf(text, sizeof(text),
-		 "/dev/mapper/%s does not exist yet or lacks a path; run `udevadm settle` to "
-		 "wait for udev",
-		 map->record->stored.name);
-	command_part(command, map->record->stored.name, text, NULL);
+	fault_set_cause(&fault, CAUSE_DEVICE_NOT_READY, -ETIMEDOUT,
+			"/dev/mapper/%s does not exist yet%s", map->record->stored.name,
+			required ? "" : " or lacks a path; run `udevadm settle` to wait for udev");
+	command_part(command, map->record->stored.name, required ? NULL : fault.text,
+		     required ? &fault : NULL);
 	deliver_parts(command);
 	return false;
 }

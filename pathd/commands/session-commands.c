@@ -96,7 +96,7 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;
-	command_await_maps(command);
+	command_await_maps(command, COMMAND_MAPS_AWAITED);
 	wwids_file_read(manager);
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus_selected(nexus, which))

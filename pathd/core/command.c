@@ -25,10 +25,10 @@ int command_new(struct manager *manager, const struct manager_reply *reply, stru
 	return 0;
 }
 
-void command_await_maps(struct command *command)
+void command_await_maps(struct command *command, enum command_maps how)
 {
 	if (command)
-		command->awaits_maps = true;
+		command->awaits_maps = how;
 }
 
 void command_await_map(struct command *command, uint32_t map_id)

@@ -24,11 +24,17 @@ struct command;
 int command_new(struct manager *manager, const struct manager_reply *reply, struct command **out,
 		struct fault *fault);
 
+enum command_maps {
+	COMMAND_MAPS_IGNORED,
+	COMMAND_MAPS_AWAITED,
+	COMMAND_MAPS_REQUIRED, /* also wait for a busy udev, and fail if that takes too long */
+};
+
 /**
  * command_await_maps - delay the reply until the maps of the sessions in the command's parts can be
  * opened, or until the data plane's map_ready_ms has expired.
  */
-void command_await_maps(struct command *command);
+void command_await_maps(struct command *command, enum command_maps how);
 
 /** Like command_await_maps(), for one map. It is given by ID because its name may change. */
 void command_await_map(struct command *command, uint32_t map_id);

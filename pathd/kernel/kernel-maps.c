@@ -5,6 +5,7 @@
 #include "kernel.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "util/time-slice.h"
 
@@ -437,4 +438,15 @@ bool kernel_map_ready(struct plane *plane, uint32_t map_id)
 		if (awaits_disk(&map->paths[i]))
 			return false;
 	return dm_maps_ready(plane->kernel_maps, map_id);
+}
+
+bool kernel_map_awaits_udev(struct plane *plane, uint32_t map_id)
+{
+	const struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
+	char node[DM_NAME_MAX + 16];
+
+	if (!map || !map->kernel.device.exists)
+		return false;
+	snprintf(node, sizeof(node), "/dev/mapper/%s", map->name);
+	return access("/run/udev/queue", F_OK) == 0 && access(node, F_OK) < 0;
 }

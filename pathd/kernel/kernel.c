@@ -191,6 +191,7 @@ static const struct plane_host_ops host_ops = {
 	.read_counters = kernel_read_counters,
 	.has_backlog = has_backlog,
 	.map_ready = kernel_map_ready,
+	.map_awaits_udev = kernel_map_awaits_udev,
 };
 
 const struct plane_ops plane_kernel = {

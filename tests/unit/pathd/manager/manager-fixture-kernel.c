@@ -352,6 +352,11 @@ static bool map_ready(struct plane *plane, uint32_t map_id)
 	return !missing;
 }
 
+static bool map_awaits_udev(struct plane *plane, uint32_t map_id)
+{
+	return false;
+}
+
 static bool is_used(uint32_t map_id)
 {
 	return the_fixture->kernel.used_map == 0 || the_fixture->kernel.used_map == map_id;
@@ -552,6 +557,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.has_backlog = has_backlog;
 	fixture->host.read_counters = read_counters;
 	fixture->host.map_ready = map_ready;
+	fixture->host.map_awaits_udev = map_awaits_udev;
 	fixture->host.map_ready_ms = 4000;
 	fixture->ops.map_remove = kernel_map_remove;
 	fixture->host.map_refresh_clients = map_refresh_clients;

@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# udev is far behind, as on a host that attaches many volumes. A login succeeds only if its device exists.
+kernel_virtual_time=yes
+. "$(dirname "$0")/../lib.sh" "$@"
+
+login=(ctl login "$iqn" --no-discovery --portal 10.0.1.2 --portal 10.0.2.2)
+
+network 2
+load_modules sd_mod dm-mod
+start_udev
+lio_disk a1 16
+lio_target "$iqn" 2 a1
+start_pathd
+
+udevadm control --stop-exec-queue
+{ sleep 30; udevadm control --start-exec-queue; } &
+check "a login waits 30 s for udev" "${login[@]}"
+check "its device exists" test -b /dev/mapper/mpath0
+settle
+check "logout succeeds" ctl logout "$iqn"
+settle
+
+udevadm control --stop-exec-queue
+fails_with "a login fails if udev does not catch up" device-not-ready "${login[@]}"
+udevadm control --start-exec-queue
+check "the device appears later" wait_until 30 test -b /dev/mapper/mpath0
