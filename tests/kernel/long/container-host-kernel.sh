@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # A container host with the kernel data plane; see tests/lib/container-host.sh.
-# Usage: container-host.sh VOLUMES VOLUMES-UNDER-FAULTS [FAULT...]
+# Usage: container-host-kernel.sh VOLUMES VOLUMES-UNDER-FAULTS [FAULT...]
 kernel_memory=1024
 [ "${kernel_cpus:-1}" != 1 ] || kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
