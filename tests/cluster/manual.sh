@@ -104,6 +104,7 @@ finish_reboot() { # NODE: finishes its reboot and starts pathd, as if the servic
 	unset "boots[$1]"
 	on "$1" set_host_name "$1"
 	on "$1" systemctl
+	check "$1 restores both sessions" on "$1" wait_until 60 has_both_sessions
 }
 run_examples "FENCING A FAILED NODE"
 
