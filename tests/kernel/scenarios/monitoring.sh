@@ -78,7 +78,7 @@ overload() {
 	at_least "the workers are slow (s)" $longest 1
 	at_most "READ KEYS does not wait behind the checks (s)" $longest 4
 	nap 20
-	prlimit --pid "$pathd_pid" --nofile=8:
+	prlimit --pid "$pathd_pid" --nofile=3: # below the descriptors that pathd keeps in reserve
 	commands=$(count_commands)
 	nap 70
 	equals "no check is sent without a free descriptor" "$(count_commands)" "$commands"

@@ -47,12 +47,18 @@ recover "missing LUN"
 
 # ---- the write drain ----
 
+# The adopted session has no socket, so its drain would begin only after the crash.
+fault refuse on 1
+nap 7
+fault refuse off 1
+recover "new connection"
 path=$(ctl path list --json | jq -r '.paths[] | select(.portal == "10.0.1.2:3260") | .name')
 check "the first controller is preferred" ctl policy set "$map" failover --preferred "$path"
 nap 2
 fault black on 1
 start_write
 nap 8
+check "the drain is running" grep -q " lun=" "${pathd_run:-$work/run}/run-state"
 crash
 check_write drain 0 14 18
 fault black off 1
