@@ -434,7 +434,7 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "map", "verify-with", WORD(map.verify_with, verifications), "auto",
 	  "The path checker. `tur` sends TEST UNIT READY, `read` also reads the first block, and "
-	  "`auto` reads it only on LIO targets with several port groups, such as Ceph gateways.",
+	  "`auto` reads it only on LIO targets, including Ceph gateways, while the map has I/O.",
 	  LIVE },
 	{ "map", "recovery-interval", NUMBER(map.recovery_interval_ms, 250, 600000, QUANTITY_MS),
 	  "5s",

@@ -60,6 +60,8 @@ void slow_path_remove(struct path *path);
 /* slow-monitor.c */
 /** Samples the counters of @map until it is idle. Call when it reports I/O. */
 void slow_monitor_on_io(struct map *map);
+/** Returns whether @map has had I/O in the last 5 s before @now_ms. */
+bool map_is_busy(const struct map *map, uint64_t now_ms);
 /** Call after the data plane has closed. */
 void slow_monitor_free(struct manager *manager);
 

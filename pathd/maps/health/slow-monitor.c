@@ -243,7 +243,7 @@ static bool is_monitored(const struct map *map)
 	       (map->options.path.marginal || map_skips_outliers(map));
 }
 
-static bool is_busy(const struct map *map, uint64_t now_ms)
+bool map_is_busy(const struct map *map, uint64_t now_ms)
 {
 	const struct path *path;
 
@@ -325,7 +325,7 @@ static void sample_maps(struct slow_monitor *monitor, uint64_t now_ms)
 	monitor->ticks++;
 	monitor->busy_maps = 0;
 	list_for_each(map, &monitor->manager->maps->all, node) {
-		if (!is_busy(map, now_ms))
+		if (!map_is_busy(map, now_ms))
 			continue;
 		monitor->busy_maps++;
 		if (all ||
@@ -394,7 +394,7 @@ static bool needs_samples(const struct manager *manager, uint64_t now_ms)
 	const struct map *map;
 
 	list_for_each(map, &manager->maps->all, node)
-		if (is_busy(map, now_ms) && is_monitored(map))
+		if (map_is_busy(map, now_ms) && is_monitored(map))
 			return true;
 	return false;
 }

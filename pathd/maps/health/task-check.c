@@ -129,27 +129,16 @@ static bool needs_revalidation(const struct task *task)
 	return task->path->revalidation_seq < task->revalidation_seq;
 }
 
-static bool has_one_port_group(const struct map *map)
-{
-	const struct path *first = list_first(&map->paths, struct path, in_map);
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (!path->dsm.lun.port.has_group ||
-		    path->dsm.lun.port.group_id != first->dsm.lun.port.group_id)
-			return false;
-	return true;
-}
-
 /*
- * The read finds a gateway that has lost its backend. A single server has no better path to offer,
- * and cannot abort the read if its backend hangs, which would cost all its LUNs their sessions.
+ * The read finds a gateway that has lost its backend. But LIO cannot abort it if the backend hangs,
+ * which costs all LUNs their session. So only a map that has I/O, and that risk anyway, gets the read.
  */
 static bool checks_with_read(const struct map *map)
 {
 	if (map->config->verify_with != CONFIG_VERIFY_AUTO)
 		return map->config->verify_with == CONFIG_VERIFY_READ;
-	return dsm_lun_quirks(&map->lun)->check_with_read && !has_one_port_group(map);
+	return dsm_lun_quirks(&map->lun)->check_with_read &&
+	       map_is_busy(map, manager_now_ms(map->manager));
 }
 
 static size_t count_due(const struct check_commands *check_commands)

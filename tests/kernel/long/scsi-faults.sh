@@ -49,7 +49,9 @@ end_fault() {
 #   marginal, standby     the state of the other path; standby needs alua
 #   alua                  each gateway is a target port group
 #   adopted               pathd has restarted without the sessions' sockets; there are nine LUNs
-#   lio                   the vendor is LIO, so path checks include a read
+#   unused                the load uses the other path
+#   lio                   the vendor is LIO, so path checks include a read while there is a load
+#   check-reads           verify-with = read
 #   deadline              no-path-timeout is 30 s
 
 more_luns=()
@@ -81,6 +83,7 @@ set_up() {
 	{
 		printf '[map]\npolicy = failover\n'
 		! has deadline || echo "no-path-timeout = 30s"
+		! has check-reads || echo "verify-with = read"
 	} >"$work/pathd.conf"
 	start_pathd
 	log_in 2 --persistent || return
@@ -90,18 +93,19 @@ set_up() {
 	device="nbd+unix:///?socket=$pathd_run/nbd/$map.sock"
 	[ "$plane" = engine ] || device=/dev/$(map_field "$map" device)
 	ctl path fail "$path" && ctl path reinstate "$path" || return
+	! has unused || ctl policy set "$map" failover --preferred "$path" || return
 	! has marginal || make_marginal || return
 	! has standby || set_alua 2 2
 	! has reads || start_load read
 	! has writes || start_load write
 	nap 5
-	[ "$(path_field 1 .in_use)" = true ]
+	if has unused; then [ "$(path_field 2 .in_use)" = true ]; else [ "$(path_field 1 .in_use)" = true ]; fi
 }
 begin_row() { # NAME FAULT SITUATION
 	name=$1 situation=$3 load_pid=''
 	[[ $selected = '  ' || $selected == *" $name "* ]] || return
 	unknown=${unknown/ $name / }
-	check "$name: the map uses gateway 1" set_up || exit
+	check "$name: the map uses the expected gateway" set_up || exit
 	"fault_$2"
 }
 end_row() {
@@ -227,9 +231,10 @@ path_row busy-marginal      busy        reads,marginal      failed  15 path-fail
 path_row busy-adopted       busy        reads,adopted       failed  15 path-failed
 path_row not-ready-idle     not_ready   idle                failed  40 path-failed
 path_row not-ready          not_ready   writes              failed  15 path-failed
-path_row no-backend-idle    no_backend  idle,lio            failed 100 path-failed
+path_row no-backend-idle    no_backend  idle,check-reads    failed 100 path-failed
+path_row no-backend-unused  no_backend  reads,unused,lio    failed 100 path-failed
 path_row no-backend         no_backend  reads               failed  15 path-failed
-path_row bad-block-0        bad_block_0 idle,lio            up     150 none
+path_row bad-block-0        bad_block_0 idle,check-reads    up     150 none
 path_row local-port-groups  unavailable idle,alua           failed  40 port-group-unavailable
 
 # The first 32 commands still fit into the window.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The backing storage of one idle LUN of LIO hangs. The sessions must keep serving the other LUN.
+# Each portal is a target port group, as on a pair of gateways.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 
@@ -12,6 +13,7 @@ dmsetup create backend --table "0 32768 linear $(losetup -f --show /tmp/backend.
 lio_disk a1 16
 lio_block_disk a2 /dev/mapper/backend
 lio_target "$iqn" 2 a1 a2
+lio_port_groups a2 1
 start_pathd
 has_all_paths() { [ "$(ctl path list --json | jq '[.paths[] | select(.usable)] | length')" = 4 ]; }
 check "login succeeds" log_in 2

@@ -304,9 +304,23 @@ static void count_block_device_reads(struct plane *plane, struct plane_command *
 	fixture_execute(plane, command);
 }
 
-static bool has_read(struct fixture *fixture)
+static bool has_read_under_io(struct fixture *fixture)
 {
+	report(fixture, (struct plane_io_report){ 0 });
 	return fixture->reads > 0;
+}
+
+static void checks_on_lio_read_only_while_the_map_has_io(void **state)
+{
+	struct fixture *fixture = *state;
+	uint64_t end_us;
+
+	fixture->luns[0].vendor = "LIO-ORG ";
+	end_us = now_us(logged_in(state)) + 120000000;
+	while (now_us(fixture) < end_us)
+		assert_true(sd_event_run(fixture->event, 1000000) >= 0);
+	assert_int_equal(fixture->reads, 0);
+	fixture_run(fixture, has_read_under_io);
 }
 
 static void only_the_test_after_a_failure_reads_the_block_device(void **state)
@@ -316,7 +330,7 @@ static void only_the_test_after_a_failure_reads_the_block_device(void **state)
 	fixture->luns[0].vendor = "LIO-ORG ";
 	fixture_execute = fixture->ops.execute;
 	fixture->ops.execute = count_block_device_reads;
-	fixture_run(logged_in(state), has_read);
+	fixture_run(logged_in(state), has_read_under_io);
 	assert_int_equal(block_device_reads, 0);
 	path_event(path_of(fixture, 2), &(struct dsm_path_event){ .kind = DSM_PATH_STUCK });
 	stall_for(fixture, 2000);
@@ -342,6 +356,7 @@ int main(void)
 		ROW(path_that_completes_only_path_checks_is_stuck),
 		ROW(path_of_an_unresponsive_session_is_left_to_the_data_plane),
 		ROW(unit_attention_of_an_alua_report_reaches_the_path),
+		ROW(checks_on_lio_read_only_while_the_map_has_io),
 		ROW(only_the_test_after_a_failure_reads_the_block_device),
 	};
 
