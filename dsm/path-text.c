@@ -29,6 +29,7 @@ const char *dsm_path_reason_text(enum dsm_path_reason reason)
 		[DSM_PATH_REASON_CHECK_FAILED] = "path check failed",
 		[DSM_PATH_REASON_TEST_FAILED] = "test read failed",
 		[DSM_PATH_REASON_LUN_GONE] = "target no longer presents the LUN",
+		[DSM_PATH_REASON_DISK_DELETED] = "another program has deleted the disk",
 		[DSM_PATH_REASON_GROUP_STANDBY] = "target port group is standby",
 		[DSM_PATH_REASON_GROUP_UNAVAILABLE] = "target port group is unavailable",
 		[DSM_PATH_REASON_GROUP_TRANSITION] = "target port group is in transition",

@@ -340,6 +340,14 @@ static uint32_t on_stuck(struct dsm_path *path, const struct dsm_path_event *eve
 	return 0;
 }
 
+static uint32_t on_disk_deleted(struct dsm_path *path, uint64_t now_ms)
+{
+	path->verified = false;
+	if (path->nexus_up && !path->admin_failed)
+		path_fail(path, DSM_PATH_REASON_DISK_DELETED, now_ms);
+	return 0;
+}
+
 static uint32_t on_other_paths_changed(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const uint64_t soon_ms = event->now_ms + path->config->transition_poll_ms;
@@ -450,6 +458,7 @@ static bool is_stale(const struct dsm_path *path, const struct dsm_path_event *e
 		return !path->nexus_up;
 	case DSM_PATH_NEXUS_UP:
 	case DSM_PATH_STUCK:
+	case DSM_PATH_DISK_DELETED:
 	case DSM_PATH_ALUA:
 	case DSM_PATH_IDENTITY_HINT:
 	case DSM_PATH_CHECK_NOW:
@@ -482,6 +491,8 @@ static uint32_t on_event(struct dsm_path *path, const struct dsm_path_event *eve
 		return on_io_result(path, event);
 	case DSM_PATH_STUCK:
 		return on_stuck(path, event);
+	case DSM_PATH_DISK_DELETED:
+		return on_disk_deleted(path, event->now_ms);
 	case DSM_PATH_ALUA:
 		return on_alua(path, event);
 	case DSM_PATH_IDENTITY_HINT:

@@ -40,6 +40,7 @@ enum dsm_path_reason {
 	DSM_PATH_REASON_CHECK_FAILED,   /* periodic or recovery check failed, see ->rule */
 	DSM_PATH_REASON_TEST_FAILED,    /* the transfer test failed, see ->rule */
 	DSM_PATH_REASON_LUN_GONE,       /* the LUN is no longer mapped on this path */
+	DSM_PATH_REASON_DISK_DELETED,   /* another program has deleted its SCSI device */
 	DSM_PATH_REASON_GROUP_STANDBY,
 	DSM_PATH_REASON_GROUP_UNAVAILABLE, /* ALUA unavailable or offline */
 	DSM_PATH_REASON_GROUP_TRANSITION,
@@ -113,6 +114,7 @@ enum dsm_path_event_kind {
 	DSM_PATH_CHECK_RESULT,
 	DSM_PATH_IO_RESULT,     /* a command completed: ->rule, ->path_failed, ->nexus */
 	DSM_PATH_STUCK,         /* it completes nothing, although another path works */
+	DSM_PATH_DISK_DELETED,  /* its SCSI device is gone; the next probe creates a new one */
 	DSM_PATH_ALUA,          /* new RTPG data: ->port */
 	DSM_PATH_IDENTITY_HINT, /* reread the WWID; ->before_io stops I/O meanwhile */
 	DSM_PATH_CHECK_NOW,     /* check the path now if it is in service */

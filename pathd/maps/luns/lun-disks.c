@@ -192,6 +192,15 @@ static bool is_left_to_host(const struct path *path)
 	return map_is_removed(path->map) && !(path->map->holds & MAP_HOLD_DETACH);
 }
 
+static void fail_deleted_path(struct path *path, uint32_t number)
+{
+	map_event(path->map, EVENT_MAP_CHANGED_EXTERNALLY, MANAGER_EVENT_WARNING,
+		  "another program has deleted the disk of path %u:%u; pathd recreates it; use "
+		  "`pathctl lun detach` instead",
+		  path->nexus->id, number);
+	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_DISK_DELETED });
+}
+
 void luns_sync_removed(struct nexus *nexus)
 {
 	cleanup(clear_list) struct disk_list disks = { 0 };
@@ -213,10 +222,7 @@ void luns_sync_removed(struct nexus *nexus)
 		if (is_left_to_host(path))
 			record_deleted(path);
 		else if (path->map && path->dsm.verified && !(path->map->holds & MAP_HOLD_REMOVED))
-			map_event(
-				path->map, EVENT_MAP_CHANGED_EXTERNALLY, MANAGER_EVENT_WARNING,
-				"another program has deleted the disk of path %u:%u; pathd recreates it; use `pathctl lun detach` instead",
-				nexus->id, number);
+			fail_deleted_path(path, number);
 	}
 }
 

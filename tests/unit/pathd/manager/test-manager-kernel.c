@@ -854,6 +854,18 @@ static void disks_of_unmapped_lun_are_deleted(void **state)
 	assert_int_equal(status_of(fixture).paths, 4);
 }
 
+static void path_with_a_deleted_disk_fails_until_it_has_a_new_one(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	fixture->sessions[1].luns = 0;
+	fixture->events->nexus_luns(fixture->manager, 1);
+	assert_int_equal(status_of(fixture).paths_usable, 3);
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(status_of(fixture).paths_usable, 4);
+}
+
 static bool lun_1_has_no_path(struct fixture *fixture)
 {
 	const struct fixture_map *map = fixture_map(fixture, "mpath1");
@@ -1206,6 +1218,7 @@ int main(void)
 		KERNEL_ROW(unit_attention_from_kernel_updates_capacity),
 		KERNEL_ROW(unit_attention_on_any_lun_finds_new_luns),
 		KERNEL_ROW(disks_of_unmapped_lun_are_deleted),
+		KERNEL_ROW(path_with_a_deleted_disk_fails_until_it_has_a_new_one),
 		KERNEL_ROW(unmapped_lun_gets_short_no_path_timeout),
 		KERNEL_ROW(lun_missing_after_relogin_keeps_no_path_timeout),
 		KERNEL_ROW(replaced_lun_gets_new_disks_and_map),
