@@ -148,7 +148,7 @@ static bool has_complete_list(const struct nexus *nexus)
 }
 
 /*
- * A portal can have several sessions. missing-sessions.c counts those that have not logged in yet.
+ * A portal can have several sessions. missing-sessions.c counts those whose first login has failed.
  * A port of another transport disappears with its last disk.
  */
 static void add_losses(const struct map *map, const struct expected_path *expected,
@@ -163,10 +163,11 @@ static void add_losses(const struct map *map, const struct expected_path *expect
 		if (!lacks_path(map, expected, nexus))
 			continue;
 		is_port_gone = false;
-		if (nexus->presence.state != NEXUS_KNOWN)
+		if (nexus->presence.state == NEXUS_ABSENT)
 			continue;
 		out->count++;
-		is_unmapped |= !expected->portal[0] || has_complete_list(nexus);
+		is_unmapped |= nexus->presence.state == NEXUS_KNOWN &&
+			       (!expected->portal[0] || has_complete_list(nexus));
 	}
 	out->count += is_port_gone;
 	if (is_unmapped || is_port_gone) {

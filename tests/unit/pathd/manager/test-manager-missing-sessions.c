@@ -72,6 +72,23 @@ static void portal_down_at_start_is_reported_as_missing_path(void **state)
 	fixture_run(fixture, has_all_paths);
 }
 
+static bool has_map_with_three_paths(struct fixture *fixture)
+{
+	return fixture_map(fixture, NULL) && status_of(fixture).paths_usable == 3;
+}
+
+static void map_is_not_ok_while_a_silent_portal_delays_its_first_login(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_persistently(fixture);
+	fixture->portals[2].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_restart(fixture);
+	fixture_run(fixture, has_map_with_three_paths);
+	assert_true(one_path_is_missing(fixture));
+	assert_int_equal(problem_count(fixture), 1);
+}
+
 static bool discovery_is_ok(struct fixture *fixture)
 {
 	return strcmp(fixture_json_field(manager_describe_portals(fixture->manager), "/0/state"),
@@ -302,6 +319,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(portal_down_at_start_is_reported_as_missing_path),
+		ROW(map_is_not_ok_while_a_silent_portal_delays_its_first_login),
 		ROW(failed_discovery_is_retried_when_its_portal_accepts_a_login),
 		ROW(denied_login_is_reported_as_refused),
 		ROW(service_unavailable_is_reported_as_refused),
