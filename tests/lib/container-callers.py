@@ -130,9 +130,6 @@ class IscsiadmVolume(ApiVolume):
         if plane == "kernel" and self.has_device():
             run("multipath", "-f", self.wwid)
         self.node("--logout")
-        # The engine's sessions end with the daemon, so iscsiadm finds none until they are restored.
-        if plane == "engine" and mode == "retry" and self.has_session():
-            raise CallFailed("iscsiadm: the sessions were restored after the logout")
         self.node("-o", "delete")
 
 

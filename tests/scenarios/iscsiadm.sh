@@ -211,7 +211,13 @@ check "declared: a manual record is deleted" adm "${node[@]}" -o delete
 check "declared: the deletion warns about the persistent login" grep -q "keeps a persistent login" <<<"$err"
 
 # ---- the target is unavailable ----
+check "restart: login" adm -m node -T "$iqn" -p "$a" -l
+end_pathd
 end_spawned "$tgtd_pid"
+exits "restart: logout without a daemon: exit status 20" 20 -m node -T "$iqn" -p "$a" -u
+start_pathd
+exits "restart: logout of the session that is being restored" 0 -m node -T "$iqn" -p "$a" -u
+equals "restart: the session is not restored later" "$(ctl session list --json | jq --arg a "$a" '[.sessions[] | select(.portal == $a)] | length')" 0
 exits "login with connection refused: exit status 4" 4 -m node -T "$iqn" -p "$a" -l
 exits "discovery with connection refused: exit status 4" 4 -m discovery -t st -p "$a"
 if grep -rqE 'one-way-secret|another-secret' "$work/pathd.log" "$work/state" "$work/run" 2>/dev/null; then

@@ -187,7 +187,7 @@ static enum adm_status log_out_all(const struct adm *adm, const struct record_li
 	struct fault fault = { 0 };
 	size_t kept = 0;
 
-	if (adm_sessions_read(&sessions, &fault) < 0)
+	if (adm_sessions_read_for_logout(adm, &sessions, &fault) < 0)
 		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	for (size_t i = 0; i < sessions.count; i++)
 		if (adm_node_of_session(&sessions.items[i], nodes))

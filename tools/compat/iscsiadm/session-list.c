@@ -17,15 +17,15 @@
  * Hides sessions that are logging out or have never been logged in, not even before this daemon
  * started. A caller that saw such a session would skip its login.
  */
-static bool is_visible_session(struct json_object *session)
+static bool is_visible_session(struct json_object *session, bool with_new)
 {
 	return strcmp(text_of(session, "transport"), "iscsi") == 0 &&
 	       strcmp(text_of(session, "state"), "logging-out") != 0 &&
-	       (number_of(session, "nexus") > 0 || number_of(session, "logins") > 0 ||
+	       (with_new || number_of(session, "nexus") > 0 || number_of(session, "logins") > 0 ||
 		has(session, "sid"));
 }
 
-static void add_item(struct adm_sessions *sessions, struct json_object *json)
+static void add_item(struct adm_sessions *sessions, struct json_object *json, bool with_new)
 {
 	struct adm_session_item *item = &sessions->items[sessions->count];
 
@@ -34,14 +34,14 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json)
 		.sid = number_of(json, has(json, "sid") ? "sid" : "id"),
 		.target = text_of(json, has(json, "reported_name") ? "reported_name" : "target"),
 	};
-	if (!is_visible_session(json) ||
+	if (!is_visible_session(json, with_new) ||
 	    adm_portal_parse(text_of(json, "portal"), &item->portal, NULL) < 0)
 		return;
 	item->portal.tag = (int)number_of(json, "tag");
 	sessions->count++;
 }
 
-int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
+static int read_sessions(struct adm_sessions *out, bool with_new, struct fault *fault)
 {
 	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
@@ -60,7 +60,26 @@ int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
 	if (!out->items)
 		return fault_set(fault, -ENOMEM, "cannot list the sessions: out of memory");
 	for (size_t i = 0; i < length_of(call.reply, "sessions"); i++)
-		add_item(out, element_of(call.reply, "sessions", i));
+		add_item(out, element_of(call.reply, "sessions", i), with_new);
+	return 0;
+}
+
+int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
+{
+	return read_sessions(out, false, fault);
+}
+
+int adm_sessions_read_for_logout(const struct adm *adm, struct adm_sessions *out,
+				 struct fault *fault)
+{
+	const bool is_engine = adm_is_enabled(adm, "pathd.engine_logins");
+
+	if (read_sessions(out, is_engine, fault) < 0)
+		return fault->code;
+	if (is_engine && out->count == 0 && out->unavailable.code < 0) {
+		*fault = out->unavailable;
+		return fault->code;
+	}
 	return 0;
 }
 
@@ -119,7 +138,8 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 	size_t kept = 0;
 	bool any = false;
 
-	if (adm_sessions_read(sessions, &fault) < 0)
+	if (options->logout ? adm_sessions_read_for_logout(adm, sessions, &fault) < 0
+			    : adm_sessions_read(sessions, &fault) < 0)
 		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	if (options->session) {
 		selection.sid = read_sid(options->session);

@@ -32,6 +32,16 @@ struct adm_sessions {
  * Returns 0, or a negative errno in @fault.
  */
 int adm_sessions_read(struct adm_sessions *out, struct fault *fault);
+
+/**
+ * adm_sessions_read_for_logout - like adm_sessions_read(), but list all that a logout must end.
+ *
+ * The engine's sessions end with the daemon, and the next one restores them. With
+ * pathd.engine_logins, this call therefore includes sessions that are still logging in, and fails
+ * while no daemon runs.
+ */
+int adm_sessions_read_for_logout(const struct adm *adm, struct adm_sessions *out,
+				 struct fault *fault);
 void adm_sessions_free(struct adm_sessions *sessions); /* also usable with cleanup() */
 
 /**
