@@ -56,11 +56,6 @@ static void on_batch_stored(void *owner, int code, const struct fault *fault)
 	struct portal_result_writer *kept = owner;
 	struct portal *portal = portal_find(kept->manager, &kept->portal);
 
-	if (code < 0)
-		log_line(LOG_LEVEL_ERROR,
-			 "cannot store the discovered targets, so some will be unknown after a "
-			 "restart: %s",
-			 fault->text);
 	if (!portal || portal->result_writer != kept) /* portal removed, or a newer result exists */
 		free_writer(kept);
 	else
@@ -74,6 +69,7 @@ static size_t fill(struct portal_result_writer *kept, struct store_change *chang
 
 	if (kept->cursor == 0 && !kept->append) {
 		changes[count].op = STORE_CLEAR;
+		changes[count].retry = true;
 		changes[count].table = &store_discovered;
 		changes[count++].discovered.portal = kept->portal;
 	}
@@ -81,6 +77,7 @@ static size_t fill(struct portal_result_writer *kept, struct store_change *chang
 		struct store_change *change = &changes[count++];
 
 		change->op = STORE_PUT;
+		change->retry = true;
 		change->table = &store_discovered;
 		change->discovered.portal = kept->portal;
 		change->discovered.address = record.address;
