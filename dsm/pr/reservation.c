@@ -154,7 +154,9 @@ static void on_stored(struct dsm_reservation *pr, int error)
 	pr->record_dirty = true;
 	pr->pause_until_ms = pr->now_ms + STORE_PAUSE_MS;
 	if (pr->cur_request.running)
-		reservation_request_finish(pr, -EIO, "cannot write to the state database");
+		reservation_request_finish(
+			pr, -EIO,
+			"cannot write to the state database; the request may be partly applied");
 }
 
 static void on_granted(struct dsm_reservation *pr, enum dsm_reservation_need need)
