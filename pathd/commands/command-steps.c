@@ -128,5 +128,6 @@ void operations_init(struct manager_operations *operations)
 	list_init(&operations->lun_attaches);
 	list_init(&operations->lun_detaches);
 	list_init(&operations->logouts);
+	list_init(&operations->map_removals);
 	list_init(&operations->config_steps);
 }

@@ -31,6 +31,8 @@ int command_store(struct manager *manager, const struct manager_reply *reply,
 		  const struct command_change *change, struct fault *fault);
 
 #define COMMAND_POLL_MIN_MS 20
+/* Our limit for the engine to report that an NBD client has disconnected. */
+#define COMMAND_DISCONNECT_MS 1000
 
 /** An operation that polls a condition until it holds or a deadline passes. Embedded in its owner. */
 struct command_wait {

@@ -202,8 +202,8 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
  * manager_map_remove - remove a map. It is created again when a login or rescan probes one of its
  * paths.
  *
- * Fails with -EBUSY while the map is in use, unless @force is set. A data plane that can reject the
- * removal replies later, and then the map is unchanged.
+ * Replies with -EBUSY if the map stays in use for a second, unless @force is set. The map is then
+ * unchanged.
  */
 int manager_map_remove(struct manager *manager, const char *map, bool force,
 		       const struct manager_reply *reply, struct fault *fault);

@@ -18,6 +18,7 @@ struct manager_operations {
 	struct list lun_attaches; /* attach commands in progress */
 	struct list lun_detaches; /* detach commands in progress */
 	struct list logouts;      /* logouts that wait for maps to be closed */
+	struct list map_removals; /* removals that wait for an NBD client to disconnect */
 	struct list config_steps; /* commands that apply the configuration files */
 };
 
@@ -144,6 +145,7 @@ int nexus_error_not_found(struct fault *fault);
 int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault);
 
 /* map-commands.c */
+void map_removals_free(struct manager *manager);
 /** Like manager_map_rename(), but also if a configuration file sets the name. */
 int map_rename(struct map *map, const char *name, const struct manager_reply *reply,
 	       struct fault *fault);

@@ -26,8 +26,6 @@
 #define BUSY_MS 5000    /* our limit: udev and others briefly open devices that have changed */
 #define BUSY_DIVISOR 6  /* or 1/6 of the timeout if that is longer, for slow hosts */
 #define REMOVAL_MS 5000 /* our limit: grace period for data plane requests at the deadline */
-#define DISCONNECT_MS \
-	1000 /* our limit for the engine to report that an NBD client has disconnected */
 
 enum detach_stage {
 	DETACH_WAITING,  /* for earlier attaches and detaches of the LUN */
@@ -680,7 +678,7 @@ static bool awaits_disconnect(const struct lun_detach_op *detach, const struct m
 
 	return !manager->setup.plane_ops->host && !detach->force && map->users.count > 0 &&
 	       manager_now_ms(manager) <
-		       MIN_OF(detach->busy_ms, detach->wait.begun_ms + DISCONNECT_MS);
+		       MIN_OF(detach->busy_ms, detach->wait.begun_ms + COMMAND_DISCONNECT_MS);
 }
 
 /* If this returns 0, on_removed() or the timer continues the detach. */

@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "pathd/cause.h"
+#include "command-steps.h"
 #include "core/removed.h"
 #include "host/system-maps.h"
 #include "internal.h"
@@ -306,6 +307,62 @@ static void on_removed(void *owner, const struct fault *refusal)
 	command_release(owner);
 }
 
+/* The engine's count of users can still include an NBD client that has just disconnected. */
+struct removal_wait {
+	struct command_wait wait;
+	uint32_t map_id;
+};
+
+static void end_removal_wait(struct removal_wait *removal, const struct fault *fault)
+{
+	command_wait_end(&removal->wait, fault);
+	free(removal);
+}
+
+static void poll_removal(struct command_wait *wait)
+{
+	struct removal_wait *removal = container_of(wait, struct removal_wait, wait);
+	struct map *map = map_by_id(wait->manager, removal->map_id);
+	struct fault fault = { 0 };
+
+	if (map && map->users.count > 0 && !command_wait_expired(wait)) {
+		command_wait_again(wait);
+		return;
+	}
+	if (map && map->users.count > 0)
+		map_error_in_use(map, CAUSE_MAP_IN_USE, NULL, &fault);
+	else if (map && !(map->holds & MAP_HOLD_REMOVED))
+		map_remove(map, MAP_REMOVAL_COMMAND, NULL, NULL);
+	end_removal_wait(removal, fault.code < 0 ? &fault : NULL);
+}
+
+static int remove_when_unused(struct map *map, struct command *command, struct fault *fault)
+{
+	struct manager *manager = map->manager;
+	cleanup(freep) struct removal_wait *removal = calloc(1, sizeof(*removal));
+
+	if (!removal ||
+	    command_wait_begin(&removal->wait, manager, &manager->operations->map_removals,
+			       COMMAND_DISCONNECT_MS, poll_removal, fault) < 0) {
+		command_discard(command);
+		return map_error_in_use(map, CAUSE_MAP_IN_USE, NULL, fault);
+	}
+	removal->wait.command = command;
+	removal->map_id = map->id;
+	command_wait_again(&take(removal)->wait);
+	return 0;
+}
+
+void map_removals_free(struct manager *manager)
+{
+	struct list *removals = &manager->operations->map_removals;
+
+	while (!list_empty(removals))
+		end_removal_wait(list_first(removals, struct removal_wait, wait.node),
+				 &(struct fault){ .code = -ESHUTDOWN,
+						  .text = "pathd is stopping" });
+}
+
 /* Replies to the removal of a map that does not exist. Its LUN may be gone. */
 static int reply_to_missing_map(struct manager *manager, const char *name,
 				const struct manager_reply *reply, struct fault *fault)
@@ -346,11 +403,11 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 				 "cannot remove map %s: it existed before pathd started and has not "
 				 "been adopted yet; retry the command",
 				 found->record->stored.name);
-	/* A data plane that can refuse a removal has more recent information about users. */
-	if (found->users.count > 0 && !force && !manager->setup.plane_ops->host)
-		return map_error_in_use(found, CAUSE_MAP_IN_USE, NULL, fault);
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
+	/* A data plane that can refuse a removal has more recent information about users. */
+	if (found->users.count > 0 && !force && !manager->setup.plane_ops->host)
+		return remove_when_unused(found, command, fault);
 	map_remove(found, force ? MAP_REMOVAL_FORCED : MAP_REMOVAL_COMMAND, on_removed, command);
 	return 0;
 }

@@ -307,6 +307,7 @@ void manager_close(struct manager *manager)
 	lun_attaches_free(manager);
 	lun_detaches_free(manager);
 	logouts_free(manager);
+	map_removals_free(manager);
 	tasks_free(manager);
 	slow_monitor_free(manager);
 	io_errors_close(manager);

@@ -164,6 +164,21 @@ static void detach_succeeds_if_a_disconnect_is_reported_late(void **state)
 	assert_int_equal(status_of(fixture).maps, 0);
 }
 
+static void map_removal_succeeds_if_a_disconnect_is_reported_late(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	fixture_log_in(fixture, NULL);
+	set_users(fixture, 1);
+	assert_int_equal(manager_map_remove(fixture->manager, "mpath0", false, &reply, NULL), 0);
+	set_users(fixture, 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_null(fixture_map(fixture, NULL));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -172,6 +187,7 @@ int main(void)
 		BOTH_PLANES(logout_of_an_unused_map_during_an_outage_succeeds),
 		ENGINE_ROW(logout_succeeds_if_a_disconnect_is_reported_late),
 		ENGINE_ROW(detach_succeeds_if_a_disconnect_is_reported_late),
+		ENGINE_ROW(map_removal_succeeds_if_a_disconnect_is_reported_late),
 		ENGINE_ROW(logout_of_a_session_that_never_existed_fails),
 		ENGINE_ROW(repeated_logout_succeeds_even_after_a_restart),
 		ENGINE_ROW(repeated_logout_of_a_session_that_never_logged_in_succeeds),
