@@ -618,6 +618,15 @@ static void on_table_loaded(struct map *map)
 	map_touch(map);
 }
 
+static enum condition_kind load_condition(const struct map *map, int code)
+{
+	if (code == -ECANCELED || code == -EINPROGRESS)
+		return CONDITION_TAKEN_OVER;
+	/* The status lists a map without a device anyway. */
+	return code == -ETIME && !(map->holds & MAP_HOLD_REJECTED) ? CONDITION_LOAD_HUNG
+								   : CONDITION_LOAD_FAILED;
+}
+
 void map_on_load_error(struct map *map, const struct fault *fault)
 {
 	char device[32];
@@ -631,11 +640,7 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 	map_set_hold(map, MAP_HOLD_WIPED, fault->code == -ECANCELED);
 	map_touch(map);
 	map_note(map, fault->text);
-	condition_raise(&map->origin,
-			fault->code == -ECANCELED || fault->code == -EINPROGRESS
-				? CONDITION_TAKEN_OVER
-				: CONDITION_LOAD_FAILED,
-			"%s", fault->text);
+	condition_raise(&map->origin, load_condition(map, fault->code), "%s", fault->text);
 }
 
 void map_on_outside_user(struct map *map, const struct fault *fault)

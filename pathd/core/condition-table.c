@@ -38,6 +38,9 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	/* If the map has no device, the status shows this reason as the state of the map. */
 	[CONDITION_LOAD_FAILED] = ROW(MAP_LOAD_FAILED, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
 		.unlisted = true),
+	[CONDITION_LOAD_HUNG] = ROW(MAP_LOAD_FAILED, ERROR, .variant_of = CONDITION_LOAD_FAILED,
+		.hint = "one of the map's disks may hang; see `dmesg`; pathd cannot add or remove "
+			"paths until the call returns"),
 	[CONDITION_TAKEN_OVER] = ROW(MAP_CHANGED_EXTERNALLY, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
 		.hint = "pathd does not update the map's device-mapper table while this problem "
 			"lasts; see pathd(8)"),

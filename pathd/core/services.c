@@ -11,6 +11,7 @@
 
 #include "removed.h"
 #include "util/log.h"
+#include "util/pool.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
 
@@ -19,6 +20,7 @@
 /* Our limit. The delay keeps a change that crashes the daemon at every start out of the backup. */
 #define BACKUP_DELAY_MS 600000
 #define STORE_RETRY_MS 5000 /* our limit */
+#define STORE_HUNG_MS 30000 /* our limit: a write that takes longer is reported */
 
 uint64_t manager_now_ms(struct manager *manager)
 {
@@ -74,14 +76,30 @@ static void on_store_written(void *owner, int code, const struct fault *fault)
 		condition_clear(node, CONDITION_STATE_NOT_STORED);
 		origin_event(node, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
 			     "all pending changes are now in the state database");
-		timer_stop(manager->core.store_timer);
 		manager_schedule_backup(manager);
 	}
 }
 
-static int on_store_timer(sd_event_source *source, uint64_t usec, void *store)
+/* Runs for as long as a write is outstanding or pending. */
+static int on_store_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
-	store_retry(store);
+	struct manager *manager = owner;
+	struct pool *pool = manager->setup.pool;
+	const uint64_t started_ms = pool_queue_started_ms(pool, POOL_QUEUE_STORE);
+	const uint64_t now_ms = manager_now_ms(manager);
+
+	if (started_ms != 0 && now_ms >= started_ms + STORE_HUNG_MS)
+		condition_raise_with_hint(
+			&manager->node.origin, CONDITION_STATE_NOT_STORED,
+			"check the disk of the state directory (/var/lib/pathd)",
+			"a write to the state database has not completed within %d s; new logins, "
+			"new maps and changes of settings wait for it",
+			STORE_HUNG_MS / 1000);
+	store_retry(manager->setup.store);
+	if (!pool_queue_is_idle(pool, POOL_QUEUE_STORE))
+		timer_set(source, now_ms + STORE_RETRY_MS);
+	else /* the job that hung may have been the backup, which has no callback */
+		on_store_written(manager, 0, NULL);
 	return 0;
 }
 
@@ -94,6 +112,7 @@ int manager_store(struct manager *manager, const struct store_change *changes, s
 		log_line(LOG_LEVEL_ERROR, "cannot update the state database: out of memory");
 	if (code < 0)
 		return fault_set(fault, code, "cannot update the state database: out of memory");
+	timer_set_earlier(manager->core.store_timer, manager_now_ms(manager) + STORE_RETRY_MS);
 	manager_schedule_backup(manager);
 	return 0;
 }
@@ -130,8 +149,7 @@ int core_open(struct manager *manager, sd_event_io_handler_t on_settle, struct f
 		return fault_set(fault, code, "cannot add an event source: %s", strerror(-code));
 	code = timer_new(event, on_trim, manager, &core->trim_timer, fault);
 	if (code == 0)
-		code = timer_new(event, on_store_timer, manager->setup.store, &core->store_timer,
-				 fault);
+		code = timer_new(event, on_store_timer, manager, &core->store_timer, fault);
 	store_watch(manager->setup.store, on_store_written, manager);
 	return code < 0 ? code
 			: timer_new(event, on_backup_timer, manager, &core->backup_timer, fault);

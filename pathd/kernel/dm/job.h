@@ -58,6 +58,7 @@ struct job {
 	bool reports_users;
 	uint32_t messages;  /* messages sent to the map when the job was created */
 	bool messages_done; /* all of those messages had completed by then */
+	uint64_t hung_ms;   /* APPLY: when it is reported if it has not completed */
 	enum job_kind kind;
 	int control_fd;
 	struct job_request request;

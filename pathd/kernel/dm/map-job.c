@@ -11,6 +11,8 @@
 #define RETRY_FIRST_MS 100
 /* Our own limit: how often to recheck a disk that another user holds. */
 #define RETRY_MAX_MS UINT64_C(10000)
+#define QUIET_RETRIES 3    /* for a new disk, which appears in sysfs before it can be opened */
+#define LOAD_HUNG_MS 30000 /* our limit: a load that takes longer is reported */
 
 #define REMOVE_RETRY_MS 50 /* retry of a removal: udev briefly opens new devices */
 #define REMOVE_TIMEOUT_MS 1000
@@ -255,6 +257,15 @@ void dm_map_start_status(struct dm_map *map)
 
 /* ---- create, load, rename ---- */
 
+static void report_load_error(struct dm_map *map, const struct fault *fault)
+{
+	if (map->callbacks.remove_failed || strcmp(map->callbacks.error.text, fault->text) == 0)
+		return;
+	map->callbacks.load_failed = true;
+	map->callbacks.error = *fault;
+	callbacks_schedule(map);
+}
+
 static void note_load_error(struct dm_map *map, const struct fault *fault)
 {
 	const unsigned int shift = MIN_OF(map->work.failures, 8U);
@@ -262,11 +273,34 @@ static void note_load_error(struct dm_map *map, const struct fault *fault)
 
 	map->work.failures++;
 	map->work.retry_ms = dm_maps_now_ms(map->maps) + pause;
-	if (map->callbacks.remove_failed || strcmp(map->callbacks.error.text, fault->text) == 0)
+	if (fault->code != -ENXIO || map->work.failures > QUIET_RETRIES)
+		report_load_error(map, fault);
+}
+
+/* A load waits for the requests in flight. If those are stalled, stall.c reports that instead. */
+void dm_map_watch_load(struct dm_map *map)
+{
+	const uint64_t now_ms = dm_maps_now_ms(map->maps);
+	struct job *job = map->work.job;
+	struct fault fault;
+
+	if (job->kind != JOB_APPLY)
 		return;
-	map->callbacks.load_failed = true;
-	map->callbacks.error = *fault;
-	callbacks_schedule(map);
+	if (job->hung_ms == 0 || map->stall.stalled > 0)
+		job->hung_ms = now_ms + LOAD_HUNG_MS;
+	if (now_ms < job->hung_ms) {
+		timer_set_earlier(map->work.timer, job->hung_ms);
+		return;
+	}
+	fault_set(&fault, -ETIME, "the kernel has not loaded the table of map %s within %d s",
+		  map->name, LOAD_HUNG_MS / 1000);
+	report_load_error(map, &fault);
+}
+
+/* Such an error ends with any successful job, even if that had nothing to load. */
+static bool has_lasting_error(const struct dm_map *map)
+{
+	return map->callbacks.error.code == -EINPROGRESS || map->callbacks.error.code == -ETIME;
 }
 
 static void on_applied(struct pool_job *pool_job)
@@ -277,13 +311,13 @@ static void on_applied(struct pool_job *pool_job)
 	if (!map)
 		return;
 	free(take(map->work.loading));
+	timer_stop(map->work.timer); /* dm_map_update() sets it again if it has another use */
 	/*
 	 * After a load, compare with the path states that were loaded; otherwise with the cached
 	 * table.
 	 */
 	store_job_result(map, job, job->result.loaded ? job->request.table : map->kernel.table);
-	if (job->result.loaded ||
-	    (map->callbacks.error.code == -EINPROGRESS && job->result.fault.code == 0)) {
+	if (job->result.loaded || (has_lasting_error(map) && job->result.fault.code == 0)) {
 		map->callbacks.loaded = true;
 		callbacks_schedule(map);
 	}
@@ -328,6 +362,7 @@ void dm_map_start_apply(struct dm_map *map)
 	map->work.loading = copy_table(job->request.table);
 	map->work.stale = false;
 	start(map, map->maps->executor, job);
+	dm_map_watch_load(map);
 }
 
 /* ---- removal ---- */

@@ -255,8 +255,10 @@ static void start_pending_job(struct dm_map *map, const struct dm_change *change
 	struct dm_map_work *work = &map->work;
 	const bool loads = must_load(map, change);
 
-	if (work->job)
+	if (work->job) {
+		dm_map_watch_load(map);
 		return;
+	}
 	if (map->removal.requested) {
 		dm_map_start_removal(map);
 		return;

@@ -325,6 +325,8 @@ void dm_map_stop_alarm(struct dm_map *map);
 void dm_map_start_apply(struct dm_map *map);
 void dm_map_start_status(struct dm_map *map);
 void dm_map_start_removal(struct dm_map *map);
+/** Report the running job of @map if it is a load that hangs, or set the timer for that. */
+void dm_map_watch_load(struct dm_map *map);
 
 /* callbacks.c */
 int callbacks_open(struct dm_maps *maps, struct fault *fault);

@@ -68,6 +68,22 @@ void pool_submit(struct pool *pool, struct pool_job *job)
 	sd_event_source_set_enabled(pool->defer, SD_EVENT_ONESHOT);
 }
 
+bool pool_queue_is_idle(struct pool *pool, uint64_t queue)
+{
+	const struct pool_job *job;
+
+	list_for_each(job, &pool->jobs, node)
+		if (job->queue == queue)
+			return false;
+	return true;
+}
+
+/* The event loop never sees a job running. */
+uint64_t pool_queue_started_ms(struct pool *pool, uint64_t queue)
+{
+	return 0;
+}
+
 unsigned int pool_pending(const struct pool *pool)
 {
 	return pool->pending;

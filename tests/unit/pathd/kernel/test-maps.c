@@ -48,6 +48,7 @@ static struct {
 	unsigned int used;             /* minor that is used directly, bypassing the map, or 0 */
 	unsigned int hidden;           /* minor with an unidentifiable exclusive user, or 0 */
 	unsigned int mapped;           /* minor that another program's map holds, or 0 */
+	unsigned int unregistered; /* number of further loads in which a disk cannot be opened */
 	bool any_uuid;                 /* every map exists, and has ->table */
 	bool lists_map;                /* dm_maps_open() finds the map */
 	unsigned int reads;            /* number of dm_read() calls */
@@ -86,6 +87,10 @@ static int check_table(const struct dm_table *table, const struct device_check *
 {
 	bool used;
 
+	if (kernel.unregistered > 0) {
+		kernel.unregistered--;
+		return fault_set(fault, -ENXIO, "no such device");
+	}
 	pthread_mutex_lock(&kernel.lock);
 	used = kernel.used != 0 && dm_table_find(table, makedev(8, kernel.used));
 	kernel.disks[kernel.replaced]++;
@@ -908,6 +913,39 @@ static void hung_load_does_not_block_other_maps(void **state)
 	kernel.busy = false;
 }
 
+static void hung_load_is_reported_until_it_completes(void **state)
+{
+	publish("A");
+	expect("create a; ", "A");
+	kernel.busy = true;
+	publish("AA");
+	run(29000);
+	assert_string_equal(load_error, "");
+	run(2000);
+	assert_non_null(strstr(load_error, "within 30 s"));
+	kernel.busy = false;
+	expect("load ab; ", "AB");
+	assert_int_equal(dm_map_by_id(maps, 1)->callbacks.error.code, 0);
+}
+
+static void disk_that_cannot_be_opened_yet_is_no_error(void **state)
+{
+	kernel.unregistered = 3;
+	publish("A");
+	run(1000);
+	expect("create a; ", "A");
+	assert_string_equal(load_error, "");
+}
+
+static void disk_that_can_never_be_opened_is_reported(void **state)
+{
+	kernel.unregistered = 100;
+	publish("A");
+	run(1000);
+	assert_string_equal(load_error, "no such device");
+	kernel.unregistered = 0;
+}
+
 static void returning_lun_waits_for_removal_of_old_map(void **state)
 {
 	publish("A");
@@ -1406,6 +1444,9 @@ int main(void)
 		TEST(replacement_of_only_disk_is_reported),
 		TEST(path_that_fails_during_load_stays_failed),
 		TEST(hung_load_does_not_block_other_maps),
+		TEST(hung_load_is_reported_until_it_completes),
+		TEST(disk_that_cannot_be_opened_yet_is_no_error),
+		TEST(disk_that_can_never_be_opened_is_reported),
 		TEST(returning_lun_waits_for_removal_of_old_map),
 		TEST(queueing_stops_exactly_at_no_path_timeout),
 		TEST(returning_path_does_not_restart_timeout),

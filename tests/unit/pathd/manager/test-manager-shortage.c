@@ -4,11 +4,13 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "manager-fixture-checks.h"
 #include "store/store.h"
+#include "util/pool.h"
 
 static _Thread_local unsigned int countdown; /* the allocation that reaches 0 fails */
 static bool lacks_descriptors;
@@ -144,6 +146,49 @@ static void refused_table_is_published_again(void **state)
 	assert_true(has_four_up(fixture));
 }
 
+static void hang(struct pool_job *job)
+{
+	usleep(60000000);
+}
+
+static void on_hang_done(struct pool_job *job)
+{
+}
+
+static void hung_database_write_is_reported_until_it_completes(void **state)
+{
+	static struct pool_job job = { .run = hang,
+				       .done = on_hang_done,
+				       .queue = POOL_QUEUE_STORE };
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	pool_submit(fixture->pool, &job);
+	assert_int_equal(manager_map_rename(fixture->manager, "mpath0", "data", NULL, NULL), 0);
+	run_for_ms(fixture, 29000);
+	assert_int_equal(problem_count(fixture), 0);
+	run_for_ms(fixture, 7000);
+	assert_string_equal(problem_field(fixture, 0, "event"), "state-not-stored");
+	run_for_ms(fixture, 25000);
+	assert_int_equal(problem_count(fixture), 0);
+	assert_non_null(fixture_map(fixture, "data"));
+}
+
+static void hung_table_load_is_reported_until_it_completes(void **state)
+{
+	struct fixture *fixture = *state;
+	uint32_t id;
+
+	fixture_log_in(fixture, NULL);
+	id = fixture_map(fixture, NULL)->id;
+	fixture->events->map_load_error(fixture->manager, id,
+					&(struct fault){ .code = -ETIME, .text = "it hangs" });
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "event"), "map-load-failed");
+	fixture->events->map_load_error(fixture->manager, id, &(struct fault){ 0 });
+	assert_int_equal(problem_count(fixture), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -151,6 +196,8 @@ int main(void)
 			failed_allocation_at_any_point_of_a_login_and_logout_does_not_crash),
 		ROW(reconnect_without_descriptors_blames_no_portal_and_releases_no_write),
 		ROW(refused_table_is_published_again),
+		ROW(hung_database_write_is_reported_until_it_completes),
+		ROW(hung_table_load_is_reported_until_it_completes),
 	};
 
 	return cmocka_run_group_tests_name("manager shortage", tests, NULL, NULL);
