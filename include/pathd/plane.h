@@ -734,13 +734,16 @@ struct plane_ops {
 struct plane_host_ops {
 	/** The device in which the kernel logs failed requests; see host/kernel-log.h. May be NULL. */
 	const char *error_log;
-	/** Maximum time a login waits for map_ready(), unless map_awaits_udev(). */
+	/** Maximum time a command waits for map_ready(). */
 	uint32_t map_ready_ms;
 
 	/** Whether the map has its paths and can be opened by name. */
 	bool (*map_ready)(struct plane *plane, uint32_t map_id);
-	/** Whether the map exists, but has no device node yet, and udev is still processing events. */
-	bool (*map_awaits_udev)(struct plane *plane, uint32_t map_id);
+	/** Whether the map can be opened by name, even if it lacks a path. */
+	bool (*map_has_node)(struct plane *plane, uint32_t map_id);
+	/** Get the size that the kernel's device has now; 0 if there is none. */
+	uint64_t (*map_size_bytes)(struct plane *plane, uint32_t map_id);
+	uint64_t (*lun_size_bytes)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/**
 	 * Delete the kernel's session and its disks. If the session is attached, that happens in
 	 * the session_logout() that follows; otherwise immediately. Without this call, a logout

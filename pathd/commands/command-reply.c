@@ -5,13 +5,10 @@
  */
 #include "core/command-internal.h"
 
-#include <errno.h>
+#include <stdio.h>
 
 #include "base/cleanup.h"
 #include "internal.h"
-#include "pathd/cause.h"
-
-#define BUSY_UDEV_MS 80000 /* our limit, in addition to map_ready_ms: pathctl waits for 2 minutes */
 
 static void deliver_parts(struct command *command)
 {
@@ -44,8 +41,7 @@ static bool awaits_map(const void *owner, const struct map *map)
 	if (map->id == command->map_id)
 		return true;
 	list_for_each(path, &map->paths, in_map)
-		if (command->awaits_maps &&
-		    command->sessions[path->nexus->id / 8] & 1U << path->nexus->id % 8)
+		if (command->awaits_maps && command_has_session(command, path->nexus->id))
 			return true;
 	return false;
 }
@@ -56,24 +52,23 @@ static bool waits_for_device(struct command *command)
 	const bool any = command->awaits_maps || command->map_id != 0;
 	const struct map *map = any ? map_without_device(manager, awaits_map, command) : NULL;
 	const uint64_t now_ms = manager_now_ms(manager);
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-	struct fault fault;
-	bool required;
+	char text[PLANE_NAME_MAX + 128];
 
-	if (!map)
-		return false;
-	if (command->deadline_ms == 0)
-		command->deadline_ms = now_ms + host->map_ready_ms;
-	required = command->awaits_maps == COMMAND_MAPS_REQUIRED &&
-		   now_ms >= command->deadline_ms && host->map_awaits_udev(manager->plane, map->id);
-	if (now_ms < command->deadline_ms + (required ? BUSY_UDEV_MS : 0) &&
+	if (command->waiting_since_ms == 0)
+		command->waiting_since_ms = now_ms;
+	if (map &&
+	    now_ms < command->waiting_since_ms + manager->setup.plane_ops->host->map_ready_ms &&
 	    map_devices_poll_later(manager))
 		return true;
-	fault_set_cause(&fault, CAUSE_DEVICE_NOT_READY, -ETIMEDOUT,
-			"/dev/mapper/%s does not exist yet%s", map->record->stored.name,
-			required ? "" : " or lacks a path; run `udevadm settle` to wait for udev");
-	command_part(command, map->record->stored.name, required ? NULL : fault.text,
-		     required ? &fault : NULL);
+	if (command->reply.device)
+		return command_devices_pending(command) && map_devices_poll_later(manager);
+	if (!map)
+		return false;
+	snprintf(text, sizeof(text),
+		 "/dev/mapper/%s does not exist yet or lacks a path; run `udevadm settle` to "
+		 "wait for udev",
+		 map->record->stored.name);
+	command_part(command, map->record->stored.name, text, NULL);
 	deliver_parts(command);
 	return false;
 }
@@ -94,10 +89,14 @@ void commands_flush(struct manager *manager, bool may_finish)
 			continue;
 		if (!command->session_succeeded && command->fault.code == 0) {
 			if (command->unreachable_fault.code < 0 && command->fallback &&
-			    login_fall_back(take(command->fallback)))
+			    login_fall_back(take(command->fallback))) {
+				command->waiting_since_ms = 0;
 				continue;
+			}
 			command->fault = command->unreachable_fault;
 		}
+		if (command->reply.device)
+			command_devices_report(command);
 		if (command->reply.done)
 			command->reply.done(command->reply.owner,
 					    command->fault.code < 0 ? &command->fault : NULL);

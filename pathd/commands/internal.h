@@ -150,6 +150,12 @@ void map_removals_free(struct manager *manager);
 int map_rename(struct map *map, const char *name, const struct manager_reply *reply,
 	       struct fault *fault);
 
+/* command-devices.c: for a command that has manager_reply.device */
+/** Returns whether the command should wait longer for a device. */
+bool command_devices_pending(struct command *command);
+/** Reports each device, and fails the command if one is missing. */
+void command_devices_report(struct command *command);
+
 /* map-device.c */
 /** Returns whether the map can be opened by its name and has a usable path. */
 bool map_can_be_opened(const struct map *map);

@@ -542,7 +542,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 		code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
 		return code;
-	command_await_maps(change->command, COMMAND_MAPS_REQUIRED);
+	command_await_maps(change->command, COMMAND_MAPS_AWAITED);
 	if (portal_count == 0)
 		prepare_fallback(change);
 	if (first_change(manager, change->target_name) == change)

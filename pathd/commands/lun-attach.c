@@ -100,19 +100,6 @@ static bool is_wwid_confirmed(const struct lun_attach_op *attach, struct path *p
 }
 
 /*
- * If the target reports no logical unit, the kernel creates no disk, and the probe cannot be sent.
- */
-static bool has_no_logical_unit(const struct path *path)
-{
-	const struct manager *manager = path->nexus->manager;
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-
-	return path->nexus->number != 0 && !path->dsm.has_lun && path->dsm.error != 0 &&
-	       path->dsm.error != ETIMEDOUT && host &&
-	       host->lun_is_gone(manager->plane, path->nexus->id, path->lun);
-}
-
-/*
  * Returns whether the session has reported that it does not have the LUN. The last report counts
  * while the probe is repeated. A path that probe_missing_paths() has created is freed in that case.
  */
@@ -124,7 +111,8 @@ static bool is_absent(struct lun_attach_op *attach, const struct nexus *nexus,
 
 	if (nexus->state != MANAGER_SESSION_UP || (path && path->dsm.verified))
 		*byte &= (uint8_t)~bit;
-	else if (!path || has_no_logical_unit(path) || path->dsm.reason == DSM_PATH_REASON_LUN_GONE)
+	else if (!path || path_has_no_logical_unit(path) ||
+		 path->dsm.reason == DSM_PATH_REASON_LUN_GONE)
 		*byte |= bit;
 	return *byte & bit;
 }
@@ -233,7 +221,7 @@ static void explain_timeout(const struct lun_attach_op *attach, const struct pro
 	if (progress->sessions == 0)
 		fault_set(fault, -ETIMEDOUT, "no session to %.100s is logged in",
 			  location->target_name);
-	else if (!progress->path || (!map && has_no_logical_unit(progress->path)))
+	else if (!progress->path || (!map && path_has_no_logical_unit(progress->path)))
 		fault_set_cause(fault, CAUSE_LUN_NOT_FOUND, -ENOENT,
 				"target %.100s does not present LUN %u", location->target_name,
 				location->lun);

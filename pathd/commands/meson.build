@@ -4,6 +4,7 @@ commands_lib = static_library(
   'commands',
   files(
     'adapters.c',
+    'command-devices.c',
     'command-reply.c',
     'command-steps.c',
     'config-reconcile-logins.c',

@@ -344,6 +344,36 @@ struct manager_reply call_await_parts(struct call *call, const char *kind, const
 	return (struct manager_reply){ .part = on_partial_result, .done = on_done, .owner = call };
 }
 
+static void on_device(void *owner, const struct manager_device *device)
+{
+	struct call *call = owner;
+	struct json_object *out = json_object_new_object();
+	struct json_object *devices;
+
+	put_text(out, "target", device->target);
+	if (device->has_lun)
+		put_number(out, "lun", device->lun);
+	put_text_if(out, "node", device->node);
+	if (*device->node)
+		put_number(out, "size_bytes", device->size_bytes);
+	put_text_if(out, "detail", device->detail);
+	if (json_object_object_get_ex(call->extra_members, "devices", &devices) && devices)
+		json_object_array_add(devices, take(out));
+	json_object_put(out);
+}
+
+struct manager_reply call_await_devices(struct call *call, const char *kind, const char *what)
+{
+	struct manager_reply reply = call_await_parts(call, kind, what, "results");
+
+	if (call_flag(call, "ignore_devices"))
+		return reply;
+	call->extra_members = json_object_new_object();
+	put(call->extra_members, "devices", json_object_new_array());
+	reply.device = on_device;
+	return reply;
+}
+
 struct manager_reply call_await_then(struct call *call, const char *kind, const char *what,
 				     void (*then)(struct call *call))
 {

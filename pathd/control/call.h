@@ -134,6 +134,9 @@ struct manager_reply call_await(struct call *call, const char *kind, const char 
 struct manager_reply call_await_parts(struct call *call, const char *kind, const char *what,
 				      const char *list);
 
+/** Like call_await_parts(), with `results` and, unless the call has ignore_devices, `devices`. */
+struct manager_reply call_await_devices(struct call *call, const char *kind, const char *what);
+
 /**
  * call_add_text - add a string member to the reply of an awaited command.
  * @name: a static string

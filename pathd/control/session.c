@@ -59,7 +59,7 @@ static void on_get(struct call *call)
 static void on_login(struct call *call)
 {
 	const char *target = call_text(call, "target");
-	const struct manager_reply reply = call_await_parts(call, "target", target, "results");
+	const struct manager_reply reply = call_await_devices(call, "target", target);
 	cleanup(login_options_wipe) struct login_options options = { 0 };
 	const char *portals[CALL_TEXTS_MAX];
 	const char *from[CALL_TEXTS_MAX];

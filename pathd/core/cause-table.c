@@ -215,7 +215,8 @@ static const struct cause_row rows[] = {
 	  "check that the array presents this LUN to this host's initiator name (`pathctl "
 	  "node show`)" },
 	{ CAUSE_DEVICE_NOT_READY, 0, "device-not-ready", "TimedOut", CAUSE_STATUS_UNKNOWN,
-	  "the paths exist, so udev may still be busy; run `udevadm settle`, then retry" },
+	  "the sessions remain; check `pathctl status` and, if udev is busy, run `udevadm settle`, "
+	  "then retry" },
 
 	/* The request would disrupt users of a map or disk. */
 	{ CAUSE_MAP_IN_USE, 0, "map-in-use", "Busy", CAUSE_STATUS_FAILED,

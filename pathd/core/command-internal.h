@@ -28,14 +28,19 @@ struct command {
 	bool urgent;                   /* see command_set_urgent() */
 	enum command_maps awaits_maps; /* wait for the maps of the sessions in this bitmap: */
 	uint8_t sessions[PLANE_SESSIONS_MAX / 8];
-	uint32_t map_id;      /* also wait for this map; 0: none */
-	uint64_t deadline_ms; /* deadline for the map devices; 0: not waiting yet */
+	uint32_t map_id;           /* also wait for this map; 0: none */
+	uint64_t waiting_since_ms; /* for devices; 0: not waiting yet */
 	struct list parts;
 	struct fault fault;             /* the first error; code 0: none */
 	bool session_succeeded;         /* a session part has succeeded */
 	struct fault unreachable_fault; /* becomes the error if no session part succeeded */
 	void *fallback;                 /* see command_set_fallback(); owned */
 };
+
+static inline bool command_has_session(const struct command *command, uint32_t session_id)
+{
+	return command->sessions[session_id / 8] & 1U << session_id % 8;
+}
 
 /** Both functions also remove the object from its list. */
 void command_free_part(struct pending_part *part);

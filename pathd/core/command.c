@@ -126,10 +126,12 @@ static void add_session_part(struct command *command, const struct manager_part 
 	if (!command)
 		return;
 	add_part(command, part);
-	command->sessions[part->session_id / 8] |= (uint8_t)(1U << part->session_id % 8);
-	command->session_succeeded |= !part->fault;
-	if (part->fault)
+	if (part->fault) {
 		command_fail(command, part->fault);
+		return;
+	}
+	command->sessions[part->session_id / 8] |= (uint8_t)(1U << part->session_id % 8);
+	command->session_succeeded = true;
 }
 
 void command_part_session(struct command *command, const char *object, const char *detail,

@@ -27,12 +27,11 @@ int command_new(struct manager *manager, const struct manager_reply *reply, stru
 enum command_maps {
 	COMMAND_MAPS_IGNORED,
 	COMMAND_MAPS_AWAITED,
-	COMMAND_MAPS_REQUIRED, /* also wait for a busy udev, and fail if that takes too long */
 };
 
 /**
  * command_await_maps - delay the reply until the maps of the sessions in the command's parts can be
- * opened, or until the data plane's map_ready_ms has expired.
+ * opened, or until the data plane's map_ready_ms has expired. See also manager_reply.device.
  */
 void command_await_maps(struct command *command, enum command_maps how);
 

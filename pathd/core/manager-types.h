@@ -73,6 +73,16 @@ struct manager_part {
 	const struct fault *fault; /* NULL: success */
 };
 
+/** A device that a login or rescan provides, or the reason why a LUN or a target has none. */
+struct manager_device {
+	const char *target;
+	bool has_lun;
+	uint32_t lun;        /* valid if has_lun */
+	const char *node;    /* block device or NBD socket; "": none */
+	uint64_t size_bytes; /* of ->node */
+	const char *detail;  /* human-readable; may be "" */
+};
+
 /**
  * The callbacks for the reply to a command, which copies this struct. ->part(), which may be NULL,
  * is called as each object completes. Then ->done() is called exactly once, with NULL on success or
@@ -85,6 +95,8 @@ struct manager_reply {
 	void (*part)(void *owner, const struct manager_part *part);
 	void (*done)(void *owner, const struct fault *fault);
 	void *owner;
+	/* Optional. A login or rescan then requires its devices, and reports each before ->done(). */
+	void (*device)(void *owner, const struct manager_device *device);
 };
 
 /**

@@ -5,7 +5,6 @@
 #include "kernel.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "util/time-slice.h"
 
@@ -440,13 +439,24 @@ bool kernel_map_ready(struct plane *plane, uint32_t map_id)
 	return dm_maps_ready(plane->kernel_maps, map_id);
 }
 
-bool kernel_map_awaits_udev(struct plane *plane, uint32_t map_id)
+bool kernel_map_has_node(struct plane *plane, uint32_t map_id)
 {
-	const struct dm_map *map = dm_map_by_id(plane->kernel_maps, map_id);
-	char node[DM_NAME_MAX + 16];
+	return dm_maps_has_node(plane->kernel_maps, map_id);
+}
 
-	if (!map || !map->kernel.device.exists)
-		return false;
-	snprintf(node, sizeof(node), "/dev/mapper/%s", map->name);
-	return access("/run/udev/queue", F_OK) == 0 && access(node, F_OK) < 0;
+uint64_t kernel_map_size_bytes(struct plane *plane, uint32_t map_id)
+{
+	const struct dm_map *map = dm_map_published(plane->kernel_maps, map_id);
+
+	return map && map->kernel.table ? map->kernel.table->size_sectors * SECTOR_BYTES : 0;
+}
+
+uint64_t kernel_lun_size_bytes(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+	struct disk disk;
+
+	if (!session || !session->has_port || !disks_find(plane->disks, &session->port, lun, &disk))
+		return 0;
+	return disk.size_sectors * SECTOR_BYTES;
 }

@@ -191,7 +191,9 @@ static const struct plane_host_ops host_ops = {
 	.read_counters = kernel_read_counters,
 	.has_backlog = has_backlog,
 	.map_ready = kernel_map_ready,
-	.map_awaits_udev = kernel_map_awaits_udev,
+	.map_has_node = kernel_map_has_node,
+	.map_size_bytes = kernel_map_size_bytes,
+	.lun_size_bytes = kernel_lun_size_bytes,
 };
 
 const struct plane_ops plane_kernel = {

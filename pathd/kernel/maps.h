@@ -163,10 +163,9 @@ bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t pa
 void dm_maps_read_counters(struct dm_maps *maps, uint32_t map_id);
 /** Gets the map's device name, such as "dm-3", or "" while it has none. */
 void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32]);
-/**
- * Returns whether the map's device node exists under the right name, and its table has all usable
- * paths.
- */
+/** Returns whether the map's device node exists under the right name. */
+bool dm_maps_has_node(const struct dm_maps *maps, uint32_t map_id);
+/** Like dm_maps_has_node(), but the map's table must also have all usable paths. */
 bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id);
 
 /**

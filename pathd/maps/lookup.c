@@ -182,6 +182,29 @@ void map_touch(struct map *map)
 	manager_settle_soon(map->manager);
 }
 
+/*
+ * If the target reports no logical unit, the kernel creates no disk, and the probe cannot be sent.
+ */
+bool path_has_no_logical_unit(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+
+	return path->nexus->number != 0 && !path->dsm.has_lun && path->dsm.error != 0 &&
+	       path->dsm.error != ETIMEDOUT && host &&
+	       host->lun_is_gone(manager->plane, path->nexus->id, path->lun);
+}
+
+bool path_is_plain_disk(const struct path *path)
+{
+	return path->membership == PATH_RELEASED && path->nexus->manager->setup.plane_ops->host;
+}
+
+bool map_is_awaited(const struct map *map)
+{
+	return !list_empty(&map->links.awaited);
+}
+
 /* A map that has no path, is blocked or failed to load will not get a device soon. */
 static bool expects_device(const struct map *map)
 {

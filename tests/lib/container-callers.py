@@ -159,9 +159,6 @@ def device_of(found):
 def attach_and_verify(volume):
     found = volume.attach()
     assert found["wwid"] == volume.wwid, f"wrong data: the map has the WWID {found['wwid']}"
-    # A login succeeds without a device if all paths fail directly after it.
-    if not os.path.exists(device_of(found)):
-        raise CallFailed(f"map {found['name']} has no device")
     with contextlib.closing(open_volume(device_of(found))) as device:
         replace_block(device, 0, ZEROES, stamp(volume.wwid))
 

@@ -531,13 +531,13 @@ static bool awaits_path(const struct dm_map *map)
 	return false;
 }
 
-bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
+bool dm_maps_has_node(const struct dm_maps *maps, uint32_t map_id)
 {
 	const struct dm_map *map = dm_map_published(maps, map_id);
 	char path[DM_NAME_MAX + 16];
 	struct stat node;
 
-	if (!map || !map->kernel.device.exists || awaits_path(map))
+	if (!map || !map->kernel.device.exists)
 		return false;
 	snprintf(path, sizeof(path), "/dev/mapper/%s", map->name);
 	/*
@@ -546,4 +546,11 @@ bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
 	 */
 	return !node_is_stale(map, path) && stat(path, &node) == 0 && S_ISBLK(node.st_mode) &&
 	       node.st_rdev == map->kernel.device.device;
+}
+
+bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
+{
+	const struct dm_map *map = dm_map_published(maps, map_id);
+
+	return map && !awaits_path(map) && dm_maps_has_node(maps, map_id);
 }

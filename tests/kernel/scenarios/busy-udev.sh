@@ -25,3 +25,14 @@ udevadm control --stop-exec-queue
 fails_with "a login fails if udev does not catch up" device-not-ready "${login[@]}"
 udevadm control --start-exec-queue
 check "the device appears later" wait_until 30 test -b /dev/mapper/mpath0
+settle
+check "the second logout succeeds" ctl logout "$iqn"
+settle
+
+udevadm control --stop-exec-queue
+{ sleep 5; fault refuse on 1; fault refuse on 2; fault reset on 1; fault reset on 2; } &
+fails_with "a login fails if all paths fail before the device exists" "device-not-ready:none of its paths" "${login[@]}"
+for k in 1 2; do fault refuse off $k; fault reset off $k; done
+udevadm control --start-exec-queue
+check "the login succeeds when it is repeated after the outage" wait_until 60 "${login[@]}"
+check "the device then exists" test -b /dev/mapper/mpath0

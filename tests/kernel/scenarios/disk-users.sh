@@ -37,7 +37,7 @@ equals "the refused logout leaves both sessions" "$(sessions)" 2
 fails_with "logout --all fails for the session whose disk is in use" "disk-in-use:$user" ctl logout --all
 check "logout --all logs out of the other session" wait_until 30 eval '[ "$(disks_of)" = "$disk" ]'
 check "the LVM volume is still readable" reads /dev/group/files
-check "a second login succeeds" ctl login "$iqn"
+fails_with "a second login reports that LVM prevents the map" "device-not-ready:$disk" ctl login "$iqn"
 check "the second disk reappears" wait_until 30 eval '[ -n "$(disks_of 2)" ]'
 settle
 check "the suggested vgchange command succeeds" vgchange -an --devices "/dev/$disk"

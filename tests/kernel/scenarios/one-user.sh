@@ -28,7 +28,7 @@ mkdir -p "$work/raw"
 check "iscsid's disk is mounted directly" mount "/dev/$disk" "$work/raw"
 start_pathd
 ctl portal add 10.0.2.2 >/dev/null
-check "pathd logs in to the same target" ctl login "$iqn" --portal 10.0.2.2
+fails_with "a login to the same target reports the mount" "device-not-ready:$work/raw" ctl login "$iqn" --portal 10.0.2.2
 check "status reports the mount that prevents a map" wait_until 20 has_problem map-load-failed "$disk.*$work/raw"
 equals "no map is created while the disk is mounted" "$(in_kernel)" 0
 check "the mounted file system is still writable" eval 'echo word >"$work/raw/word" && sync -f "$work/raw/word"'

@@ -177,6 +177,7 @@ foreach name : [
   'manager-missing-sessions',
   'manager-attributes',
   'manager-crash',
+  'manager-devices',
   'manager-revalidation',
   'manager-duplicates',
   'manager-lun-changes',

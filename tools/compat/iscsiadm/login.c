@@ -254,6 +254,8 @@ static void send_login(const struct adm *adm, struct attempt *attempt, bool with
 	json_add_flag(parameters, "persistent",
 		      adm_login_is_persistent(attempt->node) && !adm->options->add_session);
 	json_object_object_add(parameters, "options", options);
+	/* The original succeeds once the session is up, and its callers poll for the disks. */
+	json_add_flag(parameters, "ignore_devices", true);
 	attempt->call = (struct pathd_call){ 0 };
 	pathd_call_start(&attempt->call, pathd_socket(), "Login", parameters,
 			 ADM_TARGET_TIMEOUT_MS);

@@ -660,6 +660,11 @@ void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32])
 	snprintf(name, 32, the_fixture->refuses ? "" : "dm-%u", map_id);
 }
 
+bool dm_maps_has_node(const struct dm_maps *maps, uint32_t map_id)
+{
+	return !the_fixture->refuses;
+}
+
 bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
 {
 	return !the_fixture->refuses;

@@ -352,9 +352,16 @@ static bool map_ready(struct plane *plane, uint32_t map_id)
 	return !missing;
 }
 
-static bool map_awaits_udev(struct plane *plane, uint32_t map_id)
+static uint64_t map_size_bytes(struct plane *plane, uint32_t map_id)
 {
-	return false;
+	const struct fixture_map *map = fixture_map_by_id(the_fixture, map_id);
+
+	return map->blocks * map->lun.block_size;
+}
+
+static uint64_t lun_size_bytes(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	return 1 << 20;
 }
 
 static bool is_used(uint32_t map_id)
@@ -557,7 +564,9 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.has_backlog = has_backlog;
 	fixture->host.read_counters = read_counters;
 	fixture->host.map_ready = map_ready;
-	fixture->host.map_awaits_udev = map_awaits_udev;
+	fixture->host.map_has_node = map_ready;
+	fixture->host.map_size_bytes = map_size_bytes;
+	fixture->host.lun_size_bytes = lun_size_bytes;
 	fixture->host.map_ready_ms = 4000;
 	fixture->ops.map_remove = kernel_map_remove;
 	fixture->host.map_refresh_clients = map_refresh_clients;
