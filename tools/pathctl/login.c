@@ -7,8 +7,43 @@
 
 #include "context.h"
 #include "lib/json.h"
+#include "lib/text.h"
 #include "login-options.h"
 #include "session-selector.h"
+
+static void print_device(const struct screen *screen, struct json_object *device)
+{
+	char size[32];
+
+	if (has(device, "node")) {
+		print_safe(screen->out, text_of(device, "node"), screen->utf8);
+		format_bytes(number_of(device, "size_bytes"), size, sizeof(size));
+		fprintf(screen->out, ": %s, ", size);
+	}
+	if (has(device, "lun"))
+		fprintf(screen->out, "LUN %lld of ", (long long)number_of(device, "lun"));
+	print_safe(screen->out, text_of(device, "target"), screen->utf8);
+	if (has(device, "detail")) {
+		fputs(": ", screen->out);
+		print_safe(screen->out, text_of(device, "detail"), screen->utf8);
+	}
+	fputc('\n', screen->out);
+}
+
+/* Like show_results(), for a reply that also lists devices. */
+static enum status show_devices(struct context *context, const char *method,
+				struct json_object *parameters, const char *empty)
+{
+	cleanup(json_putp) struct json_object *reply = NULL;
+	enum status status = call_method(context, method, parameters, &reply);
+
+	if (status != STATUS_DONE)
+		return status;
+	status = report_results(context, reply, "results", empty);
+	for (size_t i = 0; !context->json && i < length_of(reply, "devices"); i++)
+		print_device(&context->screen, element_of(reply, "devices", i));
+	return status;
+}
 
 static enum status run_login(struct context *context, const struct arguments *arguments)
 {
@@ -28,7 +63,7 @@ static enum status run_login(struct context *context, const struct arguments *ar
 	json_add_flag(parameters, "persistent", arguments_flag(arguments, "persistent"));
 	json_add_flag(parameters, "persistent_only", arguments_flag(arguments, "persistent-only"));
 	json_add_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
-	return show_results(context, "Login", parameters, "results", NULL);
+	return show_devices(context, "Login", parameters, NULL);
 }
 
 static enum status log_out(struct context *context, const struct arguments *arguments)

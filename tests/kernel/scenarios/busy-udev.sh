@@ -36,3 +36,7 @@ for k in 1 2; do fault refuse off $k; fault reset off $k; done
 udevadm control --start-exec-queue
 check "the login succeeds when it is repeated after the outage" wait_until 60 "${login[@]}"
 check "the device then exists" test -b /dev/mapper/mpath0
+check "a login prints its device" grep -x "/dev/mapper/mpath0: 16.0 MiB, LUN 0 of $iqn" <("${login[@]}")
+
+lio_target "$iqn-empty" 1
+refused "a login reports a target without LUNs" "presents no LUN" 0 ctl login "$iqn-empty" --no-discovery --portal 10.0.1.2
