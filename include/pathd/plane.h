@@ -744,6 +744,8 @@ struct plane_host_ops {
 	/** Get the size that the kernel's device has now; 0 if there is none. */
 	uint64_t (*map_size_bytes)(struct plane *plane, uint32_t map_id);
 	uint64_t (*lun_size_bytes)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	/** Have the kernel reread the size of a disk. For the paths of a map, that is automatic. */
+	void (*lun_rescan)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/**
 	 * Delete the kernel's session and its disks. If the session is attached, that happens in
 	 * the session_logout() that follows; otherwise immediately. Without this call, a logout

@@ -7,6 +7,7 @@
 #include "core/command-internal.h"
 
 #include <errno.h>
+#include <inttypes.h>
 
 #include "internal.h"
 #include "maps/luns/luns.h"
@@ -37,6 +38,58 @@ static void miss(struct finding *finding, uint32_t wait_ms, const char *why)
 	fault_set_cause(&finding->fault, CAUSE_DEVICE_NOT_READY, -ETIMEDOUT,
 			"LUN %u of %s has no device: %s", finding->device.lun,
 			finding->device.target, why);
+}
+
+/* ---- sizes ---- */
+
+static uint64_t bytes_of(const struct dsm_lun *lun)
+{
+	return lun->geometry.capacity_blocks * lun->geometry.block_bytes;
+}
+
+/* The probe that a rescan requests is deferred if the path was probed shortly before. */
+static bool awaits_probe(const struct path *path)
+{
+	return dsm_path_in_service(&path->dsm) && dsm_path_probe_pending(&path->dsm);
+}
+
+static void require_size(struct finding *finding, uint64_t bytes, uint32_t wait_ms)
+{
+	if (bytes == 0 || bytes == finding->device.size_bytes)
+		return;
+	snprintf(finding->detail, sizeof(finding->detail),
+		 "the kernel has not applied the LUN's size of %" PRIu64 " bytes", bytes);
+	finding->wait_ms = wait_ms;
+	fault_set_cause(&finding->fault, CAUSE_DEVICE_NOT_READY, -ETIMEDOUT, "cannot resize %s: %s",
+			finding->node, finding->detail);
+}
+
+/* map-attributes.c lets a map grow only when all of its working paths have grown. */
+static void examine_map_size(struct finding *finding, const struct map *map)
+{
+	const bool can_load = map_count_usable(map, NULL) > 0 && !*map_load_failure(map);
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (awaits_probe(path))
+			finding->wait_ms = RECOVERY_MS;
+		if (path_allows(path, PATH_HOLDS_IO) &&
+		    bytes_of(&path->dsm.lun) > bytes_of(&map->lun))
+			snprintf(finding->detail, sizeof(finding->detail),
+				 "not resized, because only some paths report a larger size");
+	}
+	require_size(finding, bytes_of(&map->lun), can_load ? CREATION_MS : RECOVERY_MS);
+}
+
+static void examine_size(struct finding *finding, const struct path *path)
+{
+	if (path->map) {
+		examine_map_size(finding, path->map);
+		return;
+	}
+	if (awaits_probe(path))
+		finding->wait_ms = RECOVERY_MS;
+	require_size(finding, bytes_of(&path->dsm.lun), RECOVERY_MS);
 }
 
 /* ---- maps ---- */
@@ -152,6 +205,8 @@ static bool examine_path(const struct command *command, const struct path *path,
 		     *path->origin.last_event ? path->origin.last_event : "it does not respond");
 	else
 		withhold(finding, path->origin.last_event);
+	if (*finding->node && command->awaits_maps == COMMAND_MAPS_RESIZED)
+		examine_size(finding, path);
 	return true;
 }
 

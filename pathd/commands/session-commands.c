@@ -72,6 +72,9 @@ static void rescan(struct nexus *nexus, struct command *command)
 
 		if (path->map)
 			map_unhide(path->map);
+		if (path_is_plain_disk(path))
+			nexus->manager->setup.plane_ops->host->lun_rescan(nexus->manager->plane,
+									  nexus->id, path->lun);
 		path_event(path, &event);
 	}
 	luns_clear_deleted(nexus);
@@ -96,7 +99,7 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;
-	command_await_maps(command, COMMAND_MAPS_AWAITED);
+	command_await_maps(command, COMMAND_MAPS_RESIZED);
 	wwids_file_read(manager);
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (nexus_selected(nexus, which))

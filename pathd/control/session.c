@@ -149,7 +149,7 @@ static void on_rescan(struct call *call)
 		return;
 
 	const char *what = selector_name(&selector);
-	const struct manager_reply reply = call_await_parts(call, "session", what, "results");
+	const struct manager_reply reply = call_await_devices(call, "session", what);
 
 	if (manager_rescan(call_manager(call), &selector, &reply, &fault) < 0)
 		call_fault(call, "session", what, &fault);

@@ -27,6 +27,7 @@ int command_new(struct manager *manager, const struct manager_reply *reply, stru
 enum command_maps {
 	COMMAND_MAPS_IGNORED,
 	COMMAND_MAPS_AWAITED,
+	COMMAND_MAPS_RESIZED, /* the devices must also have the current sizes of their LUNs */
 };
 
 /**

@@ -460,3 +460,11 @@ uint64_t kernel_lun_size_bytes(struct plane *plane, uint32_t session_id, uint64_
 		return 0;
 	return disk.size_sectors * SECTOR_BYTES;
 }
+
+void kernel_lun_rescan(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+
+	if (session && session->has_port)
+		disks_rescan(plane->disks, &session->port, lun);
+}

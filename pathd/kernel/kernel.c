@@ -194,6 +194,7 @@ static const struct plane_host_ops host_ops = {
 	.map_has_node = kernel_map_has_node,
 	.map_size_bytes = kernel_map_size_bytes,
 	.lun_size_bytes = kernel_lun_size_bytes,
+	.lun_rescan = kernel_lun_rescan,
 };
 
 const struct plane_ops plane_kernel = {

@@ -249,7 +249,7 @@ export const rescan = reporting(async ({ currentTarget: control }) => {
 	control.ariaBusy = "true";
 	try {
 		const before = new Set(await listMaps());
-		const { results } = await call("Rescan", { everything: true });
+		const { results } = await call("Rescan", { everything: true, ignore_devices: true });
 		const added = (await listMaps()).filter(name => !before.has(name));
 		const faults = results.filter(result => !result.ok && result.fault.code !== ENOTCONN).map(result => fault(result.fault));
 

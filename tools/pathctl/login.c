@@ -137,7 +137,7 @@ static enum status run_rescan(struct context *context, const struct arguments *a
 		json_object_put(parameters);
 		return status;
 	}
-	return show_results(context, "Rescan", parameters, "results", "no sessions");
+	return show_devices(context, "Rescan", parameters, "no sessions");
 }
 
 static const struct option_spec login_options[] = {
@@ -194,8 +194,8 @@ static const struct verb logout_verbs[] = {
 };
 
 static const struct verb rescan_verbs[] = {
-	{ "", "[TARGET]", 0, 1, "Scan for new LUNs and recheck known LUNs", NULL, rescan_options,
-	  run_rescan },
+	{ "", "[TARGET]", 0, 1, "Scan for new LUNs and sizes, and print the devices", NULL,
+	  rescan_options, run_rescan },
 	{ 0 },
 };
 

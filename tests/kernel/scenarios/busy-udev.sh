@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # udev is far behind, as on a host that attaches many volumes. A login succeeds only if its device exists.
+# The same host then tests a target without LUNs, the rescan of a plain disk, and disabling an interface.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 
@@ -11,7 +12,7 @@ load_modules sd_mod dm-mod
 start_udev
 lio_disk a1 16
 lio_target "$iqn" 2 a1
-start_pathd
+start_pathd - <<<$'[claim]\nfind-multipaths = yes'
 
 udevadm control --stop-exec-queue
 { sleep 30; udevadm control --start-exec-queue; } &
@@ -40,3 +41,11 @@ check "a login prints its device" grep -x "/dev/mapper/mpath0: 16.0 MiB, LUN 0 o
 
 lio_target "$iqn-empty" 1
 refused "a login reports a target without LUNs" "presents no LUN" 0 ctl login "$iqn-empty" --no-discovery --portal 10.0.1.2
+
+lio_disk plain 16 loop
+lio_lun 1 0 plain
+refused "a rescan prints a new plain disk" "^/dev/sd.: 16.0 MiB" 0 ctl rescan "$iqn-empty"
+plain=$(ctl rescan "$iqn-empty" --json | jq -r '.devices[0].node')
+lio_resize plain 24
+check "a rescan of the resized plain disk succeeds" ctl rescan "$iqn-empty"
+equals "the plain disk has its new size when the rescan returns" "$(blockdev --getsize64 "$plain")" $((24 << 20))

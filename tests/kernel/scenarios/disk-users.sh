@@ -98,7 +98,7 @@ container=$spawned
 check "a container mounts a disk" wait_until 30 test -e "$work/mounted"
 fails_with "logout is refused while a disk is in use" "disk-in-use:$disk.*mount namespace" ctl logout "$iqn"
 fails_with "lun detach is refused while a disk is in use" "disk-in-use:$disk" ctl lun detach "$iqn" 0 --wait 2s
-check "rescan succeeds" ctl rescan "$iqn"
+fails_with "a rescan reports the disk that prevents the map" "device-not-ready:$disk" ctl rescan "$iqn"
 check "status reports the disk that prevents a map" wait_until 60 has_problem map-load-failed "$disk"
 check "the container's disk is still readable" reads "/dev/$disk"
 check "lun detach --force succeeds" ctl lun detach "$iqn" 0 --force --wait 120s

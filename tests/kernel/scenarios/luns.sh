@@ -68,8 +68,8 @@ equals "the map has the LUN's initial size" "$(blockdev --getsize64 "/dev/mapper
 map=$one
 check "background I/O starts" start_traffic 600
 lio_resize one 48
-check "resized: rescan succeeds" ctl rescan "$iqn"
-check "resized: the map grows" wait_until 10 eval '[ "$(blockdev --getsize64 "/dev/mapper/$one")" = $((48 << 20)) ]'
+refused "resized: rescan prints the new size" "/dev/mapper/$one: 48.0 MiB" 0 ctl rescan "$iqn"
+equals "resized: the map has grown when rescan returns" "$(blockdev --getsize64 "/dev/mapper/$one")" $((48 << 20))
 check "resized: both paths stay active" has_active "$one" 2
 check "resized: the added space is writable" dd if=/dev/urandom of="/dev/mapper/$one" bs=1M count=1 \
 	seek=47 oflag=direct

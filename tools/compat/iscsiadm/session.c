@@ -39,6 +39,7 @@ static void start_call(struct pathd_call *call, const struct adm_session_item *i
 
 	json_add_number(parameters, "session", number_of(item->json, "id"));
 	json_add_flag(parameters, "ignore_users", ignore_users);
+	json_add_flag(parameters, "ignore_devices", strcmp(method, "Rescan") == 0);
 	adm_call_begin(call, method, parameters);
 }
 

@@ -41,6 +41,13 @@ static int call_daemon(const char *socket, const char *method, struct json_objec
 	return failure ? fault->code : 0;
 }
 
+/* The original commands do not fail because of another LUN of the session. */
+static int call_rescan(const char *socket, struct json_object *parameters, struct fault *fault)
+{
+	json_add_flag(parameters, "ignore_devices", true);
+	return call_daemon(socket, "Rescan", parameters, fault);
+}
+
 /* ---- maps ---- */
 
 static int no_map(const char *name, struct fault *fault)
@@ -117,7 +124,7 @@ static void rescan_map_sessions(const char *socket, const struct multipath_map *
 		struct fault ignored = { 0 };
 
 		json_add_number(parameters, "session", number_of(map->paths[i].path, "session"));
-		call_daemon(socket, "Rescan", parameters, &ignored);
+		call_rescan(socket, parameters, &ignored);
 	}
 }
 
@@ -184,7 +191,7 @@ int action_rescan(const char *socket, const struct multipath_view *view, struct 
 		return 0;
 	parameters = json_object_new_object();
 	json_add_flag(parameters, "everything", true);
-	result = call_daemon(socket, "Rescan", parameters, fault);
+	result = call_rescan(socket, parameters, fault);
 	/* a session that is down rescans when it recovers */
 	return result == -ENOTCONN ? 0 : result;
 }
@@ -283,7 +290,7 @@ int action_add_path(const char *socket, const struct multipath_view *view, const
 	/* Only iSCSI LUNs can be attached. A rescan makes pathd reread the wwids file. */
 	if (strcmp(text_of(session, "transport"), "iscsi") != 0) {
 		json_add_number(parameters, "session", number_of(session, "id"));
-		return call_daemon(socket, "Rescan", parameters, fault);
+		return call_rescan(socket, parameters, fault);
 	}
 	json_add_text(parameters, "target", text_of(session, "target"));
 	/* The top two bits of the kernel's 16-bit LUN are the address method. */
@@ -330,7 +337,7 @@ int action_add_listed(const char *socket, const struct multipath_view *view, str
 		/* A rescan of any session makes pathd reread the file for all LUNs. */
 		parameters = json_object_new_object();
 		json_add_number(parameters, "session", number_of(path, "session"));
-		if (call_daemon(socket, "Rescan", parameters, fault) != -ENOTCONN)
+		if (call_rescan(socket, parameters, fault) != -ENOTCONN)
 			return fault->code;
 		*fault = (struct fault){ 0 };
 	}

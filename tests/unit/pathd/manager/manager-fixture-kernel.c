@@ -364,6 +364,10 @@ static uint64_t lun_size_bytes(struct plane *plane, uint32_t session_id, uint64_
 	return 1 << 20;
 }
 
+static void lun_rescan(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+}
+
 static bool is_used(uint32_t map_id)
 {
 	return the_fixture->kernel.used_map == 0 || the_fixture->kernel.used_map == map_id;
@@ -567,6 +571,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.map_has_node = map_ready;
 	fixture->host.map_size_bytes = map_size_bytes;
 	fixture->host.lun_size_bytes = lun_size_bytes;
+	fixture->host.lun_rescan = lun_rescan;
 	fixture->host.map_ready_ms = 4000;
 	fixture->ops.map_remove = kernel_map_remove;
 	fixture->host.map_refresh_clients = map_refresh_clients;

@@ -141,6 +141,44 @@ static void login_to_standby_ports_succeeds_without_a_device(void **state)
 	assert_non_null(strstr(devices.detail, "standby"));
 }
 
+static void begin_rescan_after_growth(struct fixture *fixture)
+{
+	const struct manager_session_selector one = { .has_session = true, .session_id = 1 };
+	struct manager_reply reply;
+
+	begin_login(fixture, true);
+	expect(fixture, 0, 1);
+	fixture->luns[0].blocks *= 2;
+	reply = reply_with_devices();
+	assert_int_equal(manager_rescan(fixture->manager, &one, &reply, NULL), 0);
+}
+
+/* Directly after the login, the probes are deferred. */
+static void rescan_waits_for_the_new_size(void **state)
+{
+	struct fixture *fixture = *state;
+
+	begin_rescan_after_growth(fixture);
+	expect(fixture, 0, 1);
+	assert_int_equal(devices.size_bytes, fixture->luns[0].blocks * 512);
+}
+
+static uint64_t outdated_size(struct plane *plane, uint32_t map_id)
+{
+	return 512;
+}
+
+static void rescan_fails_if_the_kernel_keeps_the_old_size(void **state)
+{
+	struct fixture *fixture = *state;
+
+	begin_rescan_after_growth(fixture);
+	fixture->host.map_size_bytes = outdated_size;
+	for (unsigned int i = 0; i < 100 && !result.done; i++)
+		run_ms(fixture, 1000);
+	assert_int_equal(result.cause, CAUSE_DEVICE_NOT_READY);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -152,6 +190,8 @@ int main(void)
 		ENGINE_ROW(login_waits_for_a_repeated_probe),
 		ENGINE_ROW(login_fails_if_no_scan_succeeds),
 		ENGINE_ROW(login_to_standby_ports_succeeds_without_a_device),
+		ENGINE_ROW(rescan_waits_for_the_new_size),
+		KERNEL_ROW(rescan_fails_if_the_kernel_keeps_the_old_size),
 	};
 
 	return cmocka_run_group_tests_name("manager devices", tests, NULL, NULL);

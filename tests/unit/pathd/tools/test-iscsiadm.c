@@ -185,7 +185,7 @@ static const struct row rows[] = {
 	  0,
 	  "Rescanning session [sid: 3, target: " T ", portal: 192.0.2.10,3260]\n",
 	  "",
-	  "{\"session\":0}" },
+	  "{\"session\":0,\"ignore_devices\":true}" },
 
 	{ "no record", "", "-m node", {}, 21, "", "iscsiadm: No records found\n", "" },
 	{ "records, one line each",
