@@ -81,6 +81,7 @@ enum cause {
 	CAUSE_LAST_SESSION,
 	CAUSE_LOGIN_IN_USE, /* the login is in use, but no longer in any configuration file */
 	CAUSE_LAST_PATH,
+	CAUSE_FLUSH_FAILED,
 	CAUSE_FENCED_MAP_IN_USE,
 	CAUSE_NEEDS_FORCE,
 	CAUSE_LUN_STILL_PRESENT,

@@ -265,10 +265,11 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
 /**
  * manager_lun_detach - flush a LUN's cache, remove its map, paths and disks, and ignore the LUN
  * until it is attached again.
- * @force: proceed even if the LUN is in use, which fails its I/O
+ * @force: proceed even if the LUN is in use, which fails its I/O, or if the flush fails
  *
  * Reports one part, whose detail describes any flush error. Errors:
  * - -EBUSY: the LUN is in use, and nothing was changed
+ * - -EIO: the flush has failed, and the LUN stays attached
  * - -ETIMEDOUT: the LUN is being detached, but the kernel has not removed its map or disks yet
  * - -ENOTCONN: the target is not logged in, and the LUN is not known
  */

@@ -2,8 +2,9 @@
 /*
  * Detaches a LUN in these steps:
  * - Wait until no process uses its disks directly.
+ * - Without force, flush the LUN's cache, so that a LUN that cannot be flushed keeps its map.
  * - Remove its map. The data plane refuses this while the map is in use.
- * - Flush the LUN's cache, now that it has no more writers.
+ * - Flush the LUN's cache, now that it has no more writers. Without force, an error restores the map.
  * - Store the LUN as detached.
  * - Remove its paths, and with them its disks.
  *
@@ -29,6 +30,7 @@
 
 enum detach_stage {
 	DETACH_WAITING,  /* for earlier attaches and detaches of the LUN */
+	DETACH_TESTING,  /* flushing its cache before anything is changed */
 	DETACH_REMOVING, /* removing its map */
 	DETACH_FLUSHING, /* flushing its cache, then storing the records */
 	DETACH_DELETING, /* its paths are removed; waiting for the disks to go */
@@ -42,6 +44,11 @@ struct lun_detach_op {
 	struct lun_locations locations;
 	struct lun_removal removal;
 	bool force;
+	enum {
+		FLUSH_OPTIONAL,
+		FLUSH_UNTESTED,
+		FLUSH_TESTED
+	} flush_rule; /* the last two: required */
 	enum detach_stage stage;
 	bool removing;    /* the map's removal is pending in the data plane */
 	uint64_t busy_ms; /* wait for users of the map or disks until then; 0: not started */
@@ -89,51 +96,11 @@ static void report_remaining_key(const struct lun_detach_op *detach, struct comm
 		    detach->name, "%s", text);
 }
 
-/* Queued detaches of the LUN will find no map, and must not assume that its cache was flushed. */
-static void propagate_unflushed(const struct lun_detach_op *detach)
-{
-	struct lun_detach_op *other;
-
-	list_for_each(other, &detach->wait.manager->operations->lun_detaches, wait.node)
-		if (other->stage == DETACH_WAITING &&
-		    lun_locations_overlap(&other->locations, &detach->locations))
-			other->flush.has_cache = true;
-}
-
-/*
- * A client retries after an error and trusts the reply that succeeds, so that must report the
- * failed flush.
- */
-static void remember_unflushed(const struct lun_detach_op *detach, bool unreported)
-{
-	for (size_t i = 0; i < detach->locations.count; i++) {
-		const struct store_lun *location = &detach->locations.locations[i];
-		struct lun_record *record = lun_record_find(detach->wait.manager,
-							    location->target_name, location->lun);
-
-		if (record)
-			record->unflushed = unreported;
-	}
-}
-
-static bool was_left_unflushed(struct manager *manager, const struct lun_locations *locations)
-{
-	for (size_t i = 0; i < locations->count; i++) {
-		const struct store_lun *location = &locations->locations[i];
-		const struct lun_record *record = lun_record_find(manager, location->target_name,
-								  location->lun);
-
-		if (record && record->unflushed)
-			return true;
-	}
-	return false;
-}
-
 /* Completes and frees @detach. @fault: NULL on success */
 static void finish(struct lun_detach_op *detach, const struct fault *fault)
 {
 	struct manager *manager = detach->wait.manager;
-	struct map *map = detach->stage != DETACH_WAITING ? map_of(detach) : NULL;
+	struct map *map = detach->stage > DETACH_TESTING ? map_of(detach) : NULL;
 	const char *unflushed = detach->flush.error;
 	const bool ended = detach->stage == DETACH_DELETING;
 
@@ -142,13 +109,9 @@ static void finish(struct lun_detach_op *detach, const struct fault *fault)
 	if (map && !ended)
 		map_unhide(map);
 	command_part(detach->wait.command, detach->name, unflushed[0] ? unflushed : NULL, fault);
-	if (ended && unflushed[0]) { /* the client may have disconnected */
+	if (ended && unflushed[0]) /* the client may have disconnected */
 		named_event(manager, EVENT_CACHE_NOT_FLUSHED, MANAGER_EVENT_WARNING, "map",
 			    detach->name, "detached; %s", unflushed);
-		propagate_unflushed(detach);
-	}
-	if (ended)
-		remember_unflushed(detach, unflushed[0] && (fault || !detach->wait.command));
 	if (ended) /* a later detach will not know the key */
 		report_remaining_key(detach, fault ? NULL : detach->wait.command);
 	free_detach(detach);
@@ -312,6 +275,17 @@ static void store(struct lun_detach_op *detach)
 
 /* ---- flushing the cache ---- */
 
+static void fail_unflushed(struct lun_detach_op *detach)
+{
+	struct fault fault;
+
+	fault_set_cause(&fault, CAUSE_FLUSH_FAILED, -EIO, "cannot detach %s: %s", detach->name,
+			detach->flush.error);
+	if (!detach->wait.command)
+		log_line(LOG_LEVEL_WARNING, "%s", fault.text);
+	finish(detach, &fault);
+}
+
 static void on_flush_tried(struct lun_flush *flush, bool again)
 {
 	struct lun_detach_op *detach = container_of(flush, struct lun_detach_op, flush);
@@ -321,7 +295,16 @@ static void on_flush_tried(struct lun_flush *flush, bool again)
 		return;
 	}
 	timer_stop(detach->wait.timer);
-	store(detach);
+	if (detach->flush.error[0] && detach->flush_rule != FLUSH_OPTIONAL) {
+		fail_unflushed(detach);
+	} else if (detach->stage == DETACH_TESTING) {
+		detach->flush = (struct lun_flush){ 0 };
+		detach->flush_rule = FLUSH_TESTED;
+		detach->stage = DETACH_WAITING;
+		command_wait_for(&detach->wait, 0);
+	} else {
+		store(detach);
+	}
 }
 
 static void enter_flushing(struct lun_detach_op *detach)
@@ -374,6 +357,7 @@ static void on_poll(struct command_wait *wait)
 		else
 			retry_removal(detach);
 		break;
+	case DETACH_TESTING:
 	case DETACH_FLUSHING:
 		flush(detach);
 		break;
@@ -681,6 +665,13 @@ static bool awaits_disconnect(const struct lun_detach_op *detach, const struct m
 		       MIN_OF(detach->busy_ms, detach->wait.begun_ms + COMMAND_DISCONNECT_MS);
 }
 
+/* The engine's refusal of a map that is in use is immediate, and takes precedence. */
+static bool needs_flush_test(const struct lun_detach_op *detach, const struct map *map)
+{
+	return detach->flush_rule == FLUSH_UNTESTED && lun_has_write_cache(map) &&
+	       (map->manager->setup.plane_ops->host || map->users.count == 0);
+}
+
 /* If this returns 0, on_removed() or the timer continues the detach. */
 static int try_start(struct lun_detach_op *detach, struct fault *fault)
 {
@@ -712,6 +703,12 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 		command_wait_again(&detach->wait);
 		return 0;
 	}
+	if (map && needs_flush_test(detach, map)) {
+		detach->stage = DETACH_TESTING;
+		detach->flush.has_cache = true;
+		command_wait_for(&detach->wait, 0);
+		return add_map(detach, map, fault);
+	}
 	lun_attach_cancel(manager, &detach->locations, true);
 	if (!map && detach->wait.command &&
 	    is_presence_unknown(manager, &detach->locations, detach->wwid)) {
@@ -725,7 +722,6 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 	}
 	if (!map) {
 		enter_flushing(detach);
-		detach->flush.has_cache |= was_left_unflushed(manager, &detach->locations);
 		command_wait_again(&detach->wait);
 		return 0;
 	}
@@ -782,14 +778,14 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, b
 	lun_attach_cancel(manager, &locations, false);
 	if (!map && !needs_detach(manager, &locations) && !lun_is_detaching(manager, &locations) &&
 	    !lun_attach_is_storing(manager, &locations) && !map_awaits_adoption(manager, wwid) &&
-	    !is_presence_unknown(manager, &locations, wwid) &&
-	    !was_left_unflushed(manager, &locations))
+	    !is_presence_unknown(manager, &locations, wwid))
 		return command_reply_unchanged(manager, reply, lun->map ? lun->map : lun->target,
 					       "the LUN is already detached", fault);
 	detach = new_detach(manager, &locations, within_ms, fault);
 	if (!detach)
 		return fault->code;
 	detach->force = force;
+	detach->flush_rule = force ? FLUSH_OPTIONAL : FLUSH_UNTESTED;
 	snprintf(detach->wwid, sizeof(detach->wwid), "%s", wwid);
 	detach->map_id = map ? map->id : 0;
 	code = command_new(manager, reply, &detach->wait.command, fault);

@@ -383,8 +383,6 @@ struct lun_record {
 	bool vacant;    /* the target did not present the LUN, and its WWID is unknown */
 	bool unlisted;  /* detached, and not in the last REPORT LUNS response */
 	bool deleted;   /* detached only until the next rescan; see luns_sync_removed() */
-	/* its last detach could not flush, and no successful reply has reported it */
-	bool unflushed;
 };
 
 /** The table that was last published to the data plane. */

@@ -144,9 +144,7 @@ class SharedTargetVolume(ApiVolume):
         return call("AttachLun", target=self.target, lun=self.lun)["map"]
 
     def detach(self):
-        reply = call("DetachLun", target=self.target, lun=self.lun)
-        if "flush_error" in reply:
-            raise CallFailed(f"DetachLun: {reply['flush_error']}")
+        call("DetachLun", target=self.target, lun=self.lun)
 
 
 KINDS = (ApiVolume, PathctlVolume, IscsiadmVolume, SharedTargetVolume)

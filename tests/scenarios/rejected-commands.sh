@@ -82,7 +82,7 @@ equals "write-cache = no: the detach ignores the rejected flush" "$(event_count 
 # Prints the number of failed flushes so far.
 attach_and_detach() {
 	{ ctl lun attach "$attach_target" 0 && map=$(maps) && wait_until 20 has_usable "$map" 2; } >&2 || return
-	ctl lun detach "$map" --wait 1s >&2
+	ctl lun detach "$map" --wait 1s --force >&2
 	event_count cache-not-flushed
 }
 configure

@@ -173,9 +173,11 @@ node=$(ctl lun attach "$iqn" 4)
 settle
 for k in 1 2; do fault black on $k; done
 check "all paths of the map fail" wait_until 20 has_active "${node##*/}" 0
-ctl lun detach "${node##*/}" --wait 10s >"$work/out" 2>&1
-check "lun detach without a path reports the failed flush" grep -q flush "$work/out"
-equals "lun detach without a path removes the map" "$(maps)" 0
+fails_with "lun detach without a path fails" flush-failed ctl lun detach "${node##*/}" --wait 1s
+check "the failed detach keeps the map" test -b "$node"
+ctl lun detach "${node##*/}" --force --wait 10s >"$work/out" 2>&1
+check "lun detach --force without a path reports the failed flush" grep -q flush "$work/out"
+equals "lun detach --force without a path removes the map" "$(maps)" 0
 for k in 1 2; do fault black off $k; done
 check "the sessions recover" wait_until 60 eval '[ "$(session_states)" = "LOGGED_IN LOGGED_IN" ]'
 check "the LUN's disks are removed" wait_until 20 none_at 4

@@ -331,17 +331,24 @@ static struct fixture_command_result attach(struct fixture *fixture, const struc
 	return result;
 }
 
-static struct fixture_command_result detach(struct fixture *fixture, const struct manager_lun *lun,
-					    uint32_t within_ms)
+static struct fixture_command_result run_detach(struct fixture *fixture,
+						const struct manager_lun *lun, bool force,
+						uint32_t within_ms)
 {
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
-	if (manager_lun_detach(fixture->manager, lun, false, within_ms, &reply, &fault) < 0)
+	if (manager_lun_detach(fixture->manager, lun, force, within_ms, &reply, &fault) < 0)
 		fail_msg("%s", fault.text);
 	fixture_wait(fixture, &result);
 	return result;
+}
+
+static struct fixture_command_result detach(struct fixture *fixture, const struct manager_lun *lun,
+					    uint32_t within_ms)
+{
+	return run_detach(fixture, lun, false, within_ms);
 }
 
 static const struct manager_lun lun_1 = { .target = FIXTURE_TARGET, .lun = 1 };
@@ -781,7 +788,8 @@ static void lun_without_paths_is_detached_within_the_timeout(void **state)
 		fixture->portals[i].behavior = FIXTURE_REFUSES;
 	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
 		fixture_lose(fixture, id, PLANE_DOWN_RESET);
-	result = detach(fixture, &lun_1, 300);
+	assert_int_equal(detach(fixture, &lun_1, 300).cause, CAUSE_FLUSH_FAILED);
+	result = run_detach(fixture, &lun_1, true, 300);
 	assert_int_equal(result.code, 0);
 	assert_non_null(strstr(result.last_detail, "no usable path"));
 	for (unsigned int i = 0; i < FIXTURE_PORTALS; i++)
@@ -866,7 +874,7 @@ static void detach_after_restart_waits_for_scan_and_flushes(void **state)
 	remove_maps(fixture);
 	fixture_restart(fixture);
 	assert_int_equal(detach(fixture, &by_name, 60000).unneeded, 0);
-	assert_int_equal(fixture->flushes, 1);
+	assert_int_equal(fixture->flushes, 2);
 	fixture_run(fixture, has_all_sessions);
 	rescan(fixture);
 	assert_int_equal(count_maps(fixture), LUN_COUNT - 1);
@@ -887,7 +895,8 @@ static void lun_unseen_since_start_is_reported_as_unflushed(void **state)
 	fixture_restart(fixture);
 	/* its LUN number is unknown */
 	assert_int_equal(detach(fixture, &by_name, 100).code, -ETIMEDOUT);
-	result = detach(fixture, &lun_1, 100);
+	assert_int_equal(detach(fixture, &lun_1, 100).cause, CAUSE_FLUSH_FAILED);
+	result = run_detach(fixture, &lun_1, true, 100);
 	assert_int_equal(result.code, 0);
 	assert_non_null(strstr(result.last_detail, "no usable path"));
 }
@@ -900,7 +909,7 @@ static void lun_hung_since_start_is_reported_as_unflushed(void **state)
 	fixture->luns[1].timed_out = true;
 	fixture_restart(fixture);
 	fixture_run(fixture, has_all_sessions);
-	assert_non_null(strstr(detach(fixture, &lun_1, 100).last_detail, "not flushed"));
+	assert_non_null(strstr(detach(fixture, &lun_1, 100).text, "not flushed"));
 }
 
 /* ---- concurrent commands ---- */
@@ -1071,7 +1080,7 @@ static void flush_is_retried_on_the_owning_controller(void **state)
 
 		fixture->foreign = ALL_SESSIONS & ~(1U << owner);
 		assert_string_equal(detach(fixture, &lun, 60000).last_detail, "");
-		assert_int_equal(fixture->flushes, owner);
+		assert_int_equal(fixture->flushes, 2 * owner);
 	}
 }
 
@@ -1081,11 +1090,45 @@ static void flush_error_is_reported_to_caller_and_as_event(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture->foreign = ALL_SESSIONS;
-	assert_non_null(strstr(detach(fixture, &lun_1, 100).last_detail, "not flushed"));
+	assert_non_null(strstr(run_detach(fixture, &lun_1, true, 100).last_detail, "not flushed"));
 	assert_int_equal(count_events_of(fixture, EVENT_CACHE_NOT_FLUSHED), 1);
 }
 
-static void flush_error_is_reported_to_a_concurrent_detach(void **state)
+static void failed_flush_removes_nothing(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	fixture->foreign = ALL_SESSIONS;
+	assert_int_equal(detach(fixture, &lun_1, 100).cause, CAUSE_FLUSH_FAILED);
+	assert_int_equal(count_maps(fixture), LUN_COUNT);
+	assert_int_equal(count_events_of(fixture, EVENT_CACHE_NOT_FLUSHED), 0);
+	fixture->foreign = 0;
+	assert_int_equal(detach(fixture, &lun_1, 60000).code, 0);
+	assert_int_equal(count_maps(fixture), LUN_COUNT - 1);
+}
+
+static bool has_flushed(struct fixture *fixture)
+{
+	return fixture->flushes > 0;
+}
+
+static void flush_that_fails_after_the_removal_restores_the_map(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+
+	fixture_log_in(fixture, NULL);
+	begin_detach(fixture, &result);
+	fixture_run(fixture, has_flushed);
+	fixture->flushes_hang = ALL_SESSIONS;
+	for (int i = 0; i < 10000 && !result.done; i++)
+		assert_true(sd_event_run(fixture->event, 100000) >= 0);
+	assert_int_equal(result.cause, CAUSE_FLUSH_FAILED);
+	fixture_run(fixture, has_all_maps);
+}
+
+static void flush_error_also_fails_a_concurrent_detach(void **state)
 {
 	struct fixture *fixture = *state;
 	struct fixture_command_result first;
@@ -1094,30 +1137,8 @@ static void flush_error_is_reported_to_a_concurrent_detach(void **state)
 	fixture_log_in(fixture, NULL);
 	fixture->foreign = ALL_SESSIONS;
 	assert_int_equal(manager_lun_detach(fixture->manager, &lun_1, false, 100, &reply, NULL), 0);
-	assert_non_null(strstr(detach(fixture, &lun_1, 60000).last_detail, "not flushed"));
-}
-
-static bool never_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
-{
-	return false;
-}
-
-static void flush_error_is_reported_to_a_retried_detach(void **state)
-{
-	struct fixture *fixture = *state;
-	const struct plane_host_ops host = fixture->host;
-	struct fixture_command_result result;
-
-	fixture_log_in(fixture, NULL);
-	fixture->foreign = ALL_SESSIONS;
-	fixture->host.lun_is_gone = never_gone;
-	assert_int_equal(detach(fixture, &lun_1, 100).code, -ETIMEDOUT);
-	fixture->host = host;
-	result = detach(fixture, &lun_1, 60000);
-	assert_int_equal(result.code, 0);
-	assert_int_equal(result.unneeded, 0);
-	assert_non_null(strstr(result.last_detail, "not flushed"));
-	assert_int_equal(detach(fixture, &lun_1, 60000).unneeded, 1);
+	assert_int_equal(detach(fixture, &lun_1, 1000).cause, CAUSE_FLUSH_FAILED);
+	assert_int_equal(first.cause, CAUSE_FLUSH_FAILED);
 }
 
 static bool a_flush_hangs(struct fixture *fixture)
@@ -1139,7 +1160,7 @@ static void hanging_flush_fails_over_when_its_path_fails(void **state)
 	fixture_report_lun_change(fixture, 1);
 	wait_if_pending(fixture, &result);
 	assert_string_equal(result.last_detail, "");
-	assert_int_equal(fixture->flushes, 1);
+	assert_int_equal(fixture->flushes, 2);
 }
 
 static void hanging_flush_times_out(void **state)
@@ -1148,7 +1169,7 @@ static void hanging_flush_times_out(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture->flushes_hang = ALL_SESSIONS;
-	assert_non_null(strstr(detach(fixture, &lun_1, 100).last_detail, "no response"));
+	assert_non_null(strstr(detach(fixture, &lun_1, 100).text, "no response"));
 }
 
 static void replaced_lun_is_not_flushed(void **state)
@@ -1158,7 +1179,7 @@ static void replaced_lun_is_not_flushed(void **state)
 	fixture_log_in(fixture, NULL);
 	fixture->luns[1].naa = 9;
 	fixture_report_lun_change(fixture, 1);
-	assert_non_null(strstr(detach(fixture, &lun_1, 60000).last_detail, "not flushed"));
+	assert_non_null(strstr(detach(fixture, &lun_1, 60000).text, "not flushed"));
 	assert_int_equal(fixture->flushes, 0);
 }
 
@@ -1168,7 +1189,7 @@ static void silently_replaced_lun_is_reported_as_unflushed(void **state)
 
 	fixture_log_in(fixture, NULL);
 	fixture->luns[1].naa = 9;
-	assert_non_null(strstr(detach(fixture, &lun_1, 60000).last_detail, "not flushed"));
+	assert_non_null(strstr(detach(fixture, &lun_1, 60000).text, "not flushed"));
 }
 
 static bool lun_1_has_no_disk(struct fixture *fixture)
@@ -1186,7 +1207,7 @@ static void detach_blocked_by_kernel_times_out_and_continues(void **state)
 	fixture->kernel.removals_hang = false;
 	sd_event_source_set_enabled(fixture->kernel.turn, SD_EVENT_ONESHOT);
 	fixture_run(fixture, lun_1_has_no_disk);
-	assert_int_equal(fixture->flushes, 1);
+	assert_int_equal(fixture->flushes, 2);
 }
 
 int main(void)
@@ -1248,8 +1269,10 @@ int main(void)
 		ENGINE_TEST(lun_hung_since_start_is_reported_as_unflushed),
 		ENGINE_TEST(flush_is_retried_on_the_owning_controller),
 		ENGINE_TEST(flush_error_is_reported_to_caller_and_as_event),
-		ENGINE_TEST(flush_error_is_reported_to_a_concurrent_detach),
-		KERNEL_TEST(flush_error_is_reported_to_a_retried_detach),
+		ENGINE_TEST(failed_flush_removes_nothing),
+		KERNEL_TEST(failed_flush_removes_nothing),
+		KERNEL_TEST(flush_that_fails_after_the_removal_restores_the_map),
+		ENGINE_TEST(flush_error_also_fails_a_concurrent_detach),
 		ENGINE_TEST(hanging_flush_fails_over_when_its_path_fails),
 		ENGINE_TEST(attach_does_not_wait_for_portals_without_the_lun),
 		KERNEL_TEST(attach_does_not_wait_for_portals_without_the_lun),
