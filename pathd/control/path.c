@@ -105,7 +105,41 @@ static void reply_unchanged(struct call *call, const char *why)
 	call_reply_with(call, "unchanged", json_object_new_string(why));
 }
 
-static void on_fail(struct call *call)
+static void change_sessions(struct call *call, bool fail)
+{
+	struct json_object *list = call_object(call, "sessions");
+	bool sessions[PLANE_SESSIONS_MAX] = { 0 };
+	struct fault fault = { 0 };
+	int count;
+
+	if (!list || call_text(call, "path")) {
+		call_invalid_parameter(call, "path",
+				       list ? "cannot be combined with sessions" : "is missing",
+				       "");
+		return;
+	}
+	for (size_t i = 0; i < json_object_array_length(list); i++) {
+		const int64_t id = json_object_get_int64(json_object_array_get_idx(list, i));
+
+		if (id < 0 || id >= PLANE_SESSIONS_MAX) {
+			call_invalid_parameter(call, "sessions", "has an invalid session ID", "");
+			return;
+		}
+		sessions[id] = true;
+	}
+	count = fail ? manager_paths_fail(call_manager(call), sessions, call_flag(call, "force"),
+					  &fault)
+		     : manager_paths_reinstate(call_manager(call), sessions, &fault);
+	if (count < 0)
+		call_fault(call, "session", "paths", &fault);
+	else if (count == 0)
+		reply_unchanged(call, fail ? "no path of a map is left to disable"
+					   : "no path is disabled");
+	else
+		call_reply_with(call, "changed", json_object_new_int(count));
+}
+
+static void fail_one(struct call *call)
 {
 	struct manager *manager = call_manager(call);
 	struct lookup path = { .name = call_text(call, "path") };
@@ -121,7 +155,7 @@ static void on_fail(struct call *call)
 		call_reply(call, NULL);
 }
 
-static void on_reinstate(struct call *call)
+static void reinstate_one(struct call *call)
 {
 	struct manager *manager = call_manager(call);
 	struct lookup path = { .name = call_text(call, "path") };
@@ -134,6 +168,22 @@ static void on_reinstate(struct call *call)
 		reply_unchanged(call, "the path is already usable");
 	else
 		call_reply(call, NULL);
+}
+
+static void on_fail(struct call *call)
+{
+	if (call_text(call, "path") && !call_object(call, "sessions"))
+		fail_one(call);
+	else
+		change_sessions(call, true);
+}
+
+static void on_reinstate(struct call *call)
+{
+	if (call_text(call, "path") && !call_object(call, "sessions"))
+		reinstate_one(call);
+	else
+		change_sessions(call, false);
 }
 
 const struct method methods_path[] = {

@@ -231,7 +231,7 @@ static const struct cause_row rows[] = {
 	  "the login is no longer in the configuration, but pathd keeps it while it may be in use; "
 	  "to remove it, run `pathctl logout`, then `pathctl reload`" },
 	{ CAUSE_LAST_PATH, 0, "last-path", "Busy", CAUSE_STATUS_FAILED,
-	  "restore another path of the map first (--force proceeds anyway)" },
+	  "restore another path first (--force proceeds anyway)" },
 	{ CAUSE_FLUSH_FAILED, 0, "flush-failed", "Failed", CAUSE_STATUS_FAILED,
 	  "restore access to the LUN and retry (--force proceeds anyway, and may lose recent writes)" },
 	{ CAUSE_FENCED_MAP_IN_USE, 0, "fenced-map-in-use", "Busy", CAUSE_STATUS_FAILED,

@@ -155,6 +155,7 @@ void notes_set_lost_us(const struct nexus *nexus, uint64_t lost_us);
 uint64_t notes_lost_us(const struct nexus *nexus);
 /** Deletes the notes of @nexus and its paths. */
 void notes_clear_nexus(const struct nexus *nexus);
+void notes_clear_paths(const struct nexus *nexus);
 
 /* map-settle.c */
 /** Starts delaying new maps, because more paths are about to be probed. */

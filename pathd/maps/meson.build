@@ -27,6 +27,7 @@ maps_lib = static_library(
     'no-path.c',
     'notes.c',
     'passthrough.c',
+    'path-control.c',
     'path-holds.c',
     'path.c',
     'port-switch-report.c',

@@ -98,6 +98,11 @@ uint64_t notes_lost_us(const struct nexus *nexus)
 	return text ? strtoull(text, NULL, 10) : 0;
 }
 
+void notes_clear_paths(const struct nexus *nexus)
+{
+	run_state_clear(nexus->manager->setup.run_state, nexus_key(nexus, "path ", ""));
+}
+
 void notes_clear_nexus(const struct nexus *nexus)
 {
 	run_state_clear(nexus->manager->setup.run_state, nexus_key(nexus, "", ""));

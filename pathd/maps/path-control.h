@@ -16,3 +16,17 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
  * before it is used.
  */
 int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fault *fault);
+
+/**
+ * manager_paths_fail - disable those paths of some sessions that are in a map.
+ * @sessions: PLANE_SESSIONS_MAX flags, indexed by session ID
+ * @force: proceed even if a map or a plain disk, in use or not, loses its last usable path. Without
+ *   it, this fails with -EBUSY and changes nothing.
+ *
+ * Returns the number of paths that it has changed, or a negative errno.
+ */
+int manager_paths_fail(struct manager *manager, const bool *sessions, bool force,
+		       struct fault *fault);
+
+/** Like manager_path_reinstate(). @sessions and the result are those of manager_paths_fail(). */
+int manager_paths_reinstate(struct manager *manager, const bool *sessions, struct fault *fault);

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
 #include "util/log.h"
 #include "core/debug-log.h"
@@ -451,41 +450,4 @@ bool path_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rul
 	if (path->map)
 		map_alerts_on_rule(path->map, rule);
 	return path_event(path, &event);
-}
-
-/* ---- commands ---- */
-
-int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, struct fault *fault)
-{
-	struct path *path = path_find(manager, path_id);
-	struct dsm_path_event event = { .kind = DSM_PATH_ADMIN_FAIL };
-	const struct map *map;
-
-	if (!path)
-		return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT, "path %u not found",
-				       path_id);
-	map = path->map;
-	/* If the data plane reports users only asynchronously, assume that there are some. */
-	if (!force && map && map_count_usable(map, path) == 0 &&
-	    (map->users.count > 0 || (map->published && manager->setup.plane_ops->host)))
-		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
-				       "this is the last usable path of map %s, which %s in use",
-				       map->record->stored.name,
-				       map->users.count > 0 ? "is" : "may be");
-	path_event(path, &event);
-	return 0;
-}
-
-int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fault *fault)
-{
-	struct path *path = path_find(manager, path_id);
-	struct dsm_path_event event = { .kind = DSM_PATH_ADMIN_REINSTATE };
-
-	if (!path)
-		return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT, "path %u not found",
-				       path_id);
-	slow_path_clear(path);
-	map_touch(path->map);
-	path_event(path, &event);
-	return 0;
 }

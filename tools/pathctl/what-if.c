@@ -173,6 +173,11 @@ static bool matches_host(struct json_object *session, const char *name)
 	       strcmp(name, text_of(session, "adapter")) == 0;
 }
 
+bool what_if_affects(struct json_object *session, const char *name)
+{
+	return matches_host(session, name) || matches_nic(session, name);
+}
+
 struct lost_sessions {
 	size_t count;
 	bool sessions[SESSIONS_MAX]; /* indexed by session ID */
@@ -192,8 +197,7 @@ static void choose(struct json_object *reply, const char *name, struct lost_sess
 		struct json_object *session = element_of(reply, "sessions", i);
 		const int64_t id = number_of(session, "id");
 
-		if (id < 0 || id >= SESSIONS_MAX ||
-		    !(matches_host(session, name) || matches_nic(session, name)))
+		if (id < 0 || id >= SESSIONS_MAX || !what_if_affects(session, name))
 			continue;
 		out->sessions[id] = true;
 		out->count++;

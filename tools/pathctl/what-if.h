@@ -20,3 +20,6 @@ struct json_object *what_if_evaluate(struct json_object *paths,
 				     const void *owner);
 
 void what_if_print(const struct screen *screen, struct json_object *reply);
+
+/** Returns whether a Session depends on @name: an interface, portal, address, target or adapter. */
+bool what_if_affects(struct json_object *session, const char *name);

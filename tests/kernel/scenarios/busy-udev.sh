@@ -49,3 +49,22 @@ plain=$(ctl rescan "$iqn-empty" --json | jq -r '.devices[0].node')
 lio_resize plain 24
 check "a rescan of the resized plain disk succeeds" ctl rescan "$iqn-empty"
 equals "the plain disk has its new size when the rescan returns" "$(blockdev --getsize64 "$plain")" $((24 << 20))
+
+# ---- maintenance of a switch ----
+
+fails_with "a plain disk prevents disabling its interface" "last-path:$plain" ctl path fail i1
+check "the refusal changes nothing" has_active mpath0 2
+check "the other interface can be disabled" ctl path fail i2
+check "the map has one active path" wait_until 10 has_active mpath0 1
+check "the status reports the disabled path" has_problem path-disabled
+check "the plain disk is logged out" ctl logout "$iqn-empty"
+fails_with "the last portal of the map cannot be disabled" last-path:mpath0 ctl path fail 10.0.1.2
+end_pathd
+start_pathd
+check "the path stays disabled after a restart" wait_until 30 has_problem path-disabled
+check "the portal is reinstated" ctl path reinstate 10.0.2.2:3260
+check "both paths are active again" wait_until 10 has_active mpath0 2
+check "--force disables the paths of the whole target" ctl path fail "$iqn" --force
+check "no path is active" wait_until 10 has_active mpath0 0
+check "the interfaces are reinstated" eval 'ctl path reinstate i1 && ctl path reinstate i2'
+check "all paths return" wait_until 10 has_active mpath0 2

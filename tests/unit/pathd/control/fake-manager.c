@@ -267,6 +267,19 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 	return immediate_result(manager, fault);
 }
 
+int manager_paths_fail(struct manager *manager, const bool *sessions, bool force,
+		       struct fault *fault)
+{
+	note(manager, "paths_fail %d%d%d force=%d", sessions[0], sessions[1], sessions[2], force);
+	return immediate_result(manager, fault);
+}
+
+int manager_paths_reinstate(struct manager *manager, const bool *sessions, struct fault *fault)
+{
+	note(manager, "paths_reinstate %d%d%d", sessions[0], sessions[1], sessions[2]);
+	return immediate_result(manager, fault);
+}
+
 int manager_map_rename(struct manager *manager, const char *map, const char *name,
 		       const struct manager_reply *reply, struct fault *fault)
 {
