@@ -66,6 +66,10 @@ kill "$client"
 wait_until 10 eval '[ "$(map_field "$map" stats.clients)" = 0 ]' || exit 1
 equals "logout --persistent reports the deletion and a final logout" \
 	"$(ctl logout "$iqn" --persistent --json | jq -c '[.results[].detail]')" '["removed","logged out"]'
+for words in "" nonsense map "map nonsense" "map show --nonsense" login "status surplus"; do
+	read -ra arguments <<<"$words"
+	check_json "the usage error of '$words' is printed as JSON" 2 '.error and .parameters.reason != ""' ctl "${arguments[@]}"
+done
 equals "it leaves neither a session nor a persistent login" "$(ctl session list --names)$(ctl persistent list --names)" ""
 check "login creates the map again" attach 3260 || exit 1
 equals "with a daemon, every command prints one JSON document" "$(commands_without_one_document "$map")" ""

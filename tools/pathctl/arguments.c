@@ -84,13 +84,14 @@ static const struct option_spec *find_in(const struct option_spec *options, cons
 	return NULL;
 }
 
-static enum status reject_argument(const struct noun *noun, const struct verb *verb, FILE *errors,
-				   const char *subject, const char *reason)
+static enum status reject_argument(const struct noun *noun, const struct verb *verb,
+				   struct context *context, const char *subject, const char *reason)
 {
-	fprintf(errors, "pathctl: %s: %s\n", subject, reason);
-	fprintf(errors, "hint: see `pathctl %s%s%s --help`\n", noun->name, *verb->name ? " " : "",
-		verb->name);
-	return STATUS_USAGE;
+	char hint[100];
+
+	snprintf(hint, sizeof(hint), "see `pathctl %s%s%s --help`", noun->name,
+		 *verb->name ? " " : "", verb->name);
+	return usage_error(context, hint, "%s: %s", subject, reason);
 }
 
 /* Returns the long name of -h or -o, the only short options, or NULL for any other argument. */
@@ -104,7 +105,7 @@ static const char *long_name(const char *text)
 /* Parses --name, --name=value or --name value. */
 static enum status read_option(const struct noun *noun, const struct verb *verb,
 			       const char *const *given, size_t count, size_t *at,
-			       struct arguments *out, FILE *errors)
+			       struct arguments *out, struct context *context)
 {
 	const char *text = given[*at];
 	const char *name = text[1] == '-' ? text + 2 : long_name(text);
@@ -115,18 +116,20 @@ static enum status read_option(const struct noun *noun, const struct verb *verb,
 	if (!spec)
 		spec = find_in(global_options, name, length);
 	if (!spec)
-		return reject_argument(noun, verb, errors, text, "unknown option");
+		return reject_argument(noun, verb, context, text, "unknown option");
 	if (spec->value && !value) {
 		if (*at + 1 == count)
-			return reject_argument(noun, verb, errors, text, "option requires a value");
+			return reject_argument(noun, verb, context, text,
+					       "option requires a value");
 		value = given[++*at];
 	} else if (!spec->value && value) {
-		return reject_argument(noun, verb, errors, text, "option does not take a value");
+		return reject_argument(noun, verb, context, text, "option does not take a value");
 	}
 	if (!spec->repeatable && arguments_flag(out, spec->name))
-		return reject_argument(noun, verb, errors, text, "option specified more than once");
+		return reject_argument(noun, verb, context, text,
+				       "option specified more than once");
 	if (out->option_count == OPTIONS_MAX)
-		return reject_argument(noun, verb, errors, text, "too many options");
+		return reject_argument(noun, verb, context, text, "too many options");
 	out->options[out->option_count].spec = spec;
 	out->options[out->option_count++].value = value ? value : "";
 	return STATUS_DONE;
@@ -134,7 +137,7 @@ static enum status read_option(const struct noun *noun, const struct verb *verb,
 
 enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 			    const char *const *given, size_t count, const char **words,
-			    struct arguments *out, FILE *errors)
+			    struct arguments *out, struct context *context)
 {
 	bool options_ended = false;
 
@@ -144,7 +147,7 @@ enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 			options_ended = true;
 		} else if (!options_ended &&
 			   (strncmp(given[i], "--", 2) == 0 || long_name(given[i]))) {
-			if (read_option(noun, verb, given, count, &i, out, errors) != STATUS_DONE)
+			if (read_option(noun, verb, given, count, &i, out, context) != STATUS_DONE)
 				return STATUS_USAGE;
 		} else {
 			words[out->word_count++] = given[i];
@@ -153,9 +156,9 @@ enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 	if (arguments_flag(out, "help"))
 		return STATUS_DONE;
 	if (out->word_count < verb->min_args)
-		return reject_argument(noun, verb, errors, verb->words, "missing argument");
+		return reject_argument(noun, verb, context, verb->words, "missing argument");
 	if (out->word_count > verb->max_args)
-		return reject_argument(noun, verb, errors, words[verb->max_args],
+		return reject_argument(noun, verb, context, words[verb->max_args],
 				       "unexpected argument");
 	return STATUS_DONE;
 }

@@ -146,12 +146,12 @@ bool arguments_flag(const struct arguments *arguments, const char *option);
  * arguments_parse - parse the positional arguments and options that follow the subcommand.
  * @words: space for @count pointers
  *
- * Options may appear anywhere before `--`. Returns STATUS_DONE, or STATUS_USAGE after printing the
- * reason to @errors.
+ * Options may appear anywhere before `--`. Returns STATUS_DONE, or STATUS_USAGE after reporting the
+ * reason.
  */
 enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 			    const char *const *given, size_t count, const char **words,
-			    struct arguments *out, FILE *errors);
+			    struct arguments *out, struct context *context);
 
 /* ---- help ---- */
 

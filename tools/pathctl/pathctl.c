@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 
 #include "context.h"
+#include "lib/text.h"
 #include "lib/varlink-client.h"
 
 #define SOCKET_DEFAULT "/run/pathd/pathd.sock"
@@ -18,37 +19,51 @@
 #define TIMEOUT_MAX_S 86400
 #define WIDTH_DEFAULT 80 /* for a terminal that reports no size, such as a serial line */
 
-static enum status unknown_noun(FILE *errors, const char *name)
+static enum status unknown_noun(struct context *context, const char *name)
 {
+	const char *hint = "`pathctl help` lists the commands";
 	const struct noun *similar = noun_suggest(name);
 
-	fprintf(errors, "pathctl: unknown command '%s'", name);
 	if (similar)
-		fprintf(errors, "; did you mean '%s'?", similar->name);
-	fputs("\nhint: `pathctl help` lists the commands\n", errors);
-	return STATUS_USAGE;
+		return usage_error(context, hint, "unknown command '%s'; did you mean '%s'?", name,
+				   similar->name);
+	return usage_error(context, hint, "unknown command '%s'", name);
 }
 
-static enum status unknown_verb(FILE *errors, const struct noun *noun, const char *name)
+static enum status unknown_verb(struct context *context, const struct noun *noun, const char *name)
 {
 	const struct verb *similar = verb_suggest(noun, name);
+	char verbs[300] = "";
+	char hint[400];
 
-	fprintf(errors, "pathctl: unknown command '%s %s'", noun->name, name);
-	if (similar)
-		fprintf(errors, "; did you mean '%s %s'?", noun->name, similar->name);
-	if (!*noun->verbs->name) {
-		fprintf(errors, "\nhint: %s has no subcommands\n", noun->name);
-		return STATUS_USAGE;
-	}
-	fprintf(errors, "\nhint: the subcommands of %s are", noun->name);
 	for (const struct verb *verb = noun->verbs; verb->run; verb++)
-		fprintf(errors, "%s %s", verb == noun->verbs ? "" : ",", verb->name);
-	fputc('\n', errors);
+		list_add(verbs, sizeof(verbs), verb->name);
+	if (*noun->verbs->name)
+		snprintf(hint, sizeof(hint), "the subcommands of %s are %s", noun->name, verbs);
+	else
+		snprintf(hint, sizeof(hint), "%s has no subcommands", noun->name);
+	if (similar)
+		return usage_error(context, hint, "unknown command '%s %s'; did you mean '%s %s'?",
+				   noun->name, name, noun->name, similar->name);
+	return usage_error(context, hint, "unknown command '%s %s'", noun->name, name);
+}
+
+/* Without --json, the help text is the error message. @noun: NULL if that is missing too */
+static enum status missing_command(struct context *context, const struct noun *noun)
+{
+	if (context->json)
+		return usage_error(context, "`pathctl help` lists the commands", "missing %s",
+				   noun ? "subcommand" : "command");
+	if (noun)
+		help_noun(context->errors, noun);
+	else
+		help_overview(context->errors);
 	return STATUS_USAGE;
 }
 
-static enum status run_help(int argc, const char *const *argv, FILE *out, FILE *errors)
+static enum status run_help(struct context *context, int argc, const char *const *argv)
 {
+	FILE *out = context->screen.out;
 	const struct noun *noun;
 	const struct verb *verb;
 
@@ -70,14 +85,14 @@ static enum status run_help(int argc, const char *const *argv, FILE *out, FILE *
 	}
 	noun = noun_find(argv[0]);
 	if (!noun)
-		return unknown_noun(errors, argv[0]);
+		return unknown_noun(context, argv[0]);
 	if (argc == 1 || strcmp(argv[1], "--help") == 0) {
 		help_noun(out, noun);
 		return STATUS_DONE;
 	}
 	verb = verb_find(noun, argv[1]);
 	if (!verb)
-		return unknown_verb(errors, noun, argv[1]);
+		return unknown_verb(context, noun, argv[1]);
 	help_verb(out, noun, verb);
 	return STATUS_DONE;
 }
@@ -122,28 +137,27 @@ static enum status set_up(struct context *context, const struct arguments *argum
 	return STATUS_DONE;
 }
 
-static enum status run_verb(const struct noun *noun, const struct verb *verb,
-			    const char *const *given, size_t count, FILE *out, FILE *errors)
+static enum status run_verb(struct context *context, const struct noun *noun,
+			    const struct verb *verb, const char *const *given, size_t count)
 {
-	struct context context = { .screen = { .out = out }, .errors = errors };
 	cleanup(freep) const char **words = calloc(count + 1, sizeof(*words));
 	struct arguments arguments;
 	enum status status;
 
 	if (!words)
 		return STATUS_FAILED;
-	status = arguments_parse(noun, verb, given, count, words, &arguments, errors);
+	status = arguments_parse(noun, verb, given, count, words, &arguments, context);
 	if (status != STATUS_DONE)
 		return status;
 	if (arguments_flag(&arguments, "help")) {
-		help_verb(out, noun, verb);
+		help_verb(context->screen.out, noun, verb);
 		return STATUS_DONE;
 	}
-	status = set_up(&context, &arguments);
+	status = set_up(context, &arguments);
 	if (status == STATUS_DONE)
-		status = verb->run(&context, &arguments);
-	finish_json(&context, status);
-	client_close(context.client);
+		status = verb->run(context, &arguments);
+	finish_json(context, status);
+	client_close(context->client);
 	return status;
 }
 
@@ -166,8 +180,9 @@ static size_t leading_options(int argc, const char *const *argv)
 	return (size_t)(i < argc ? i : argc);
 }
 
-static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *errors)
+static enum status run_command(struct context *context, int argc, const char *const *argv)
 {
+	FILE *out = context->screen.out;
 	const size_t leading = leading_options(argc, argv);
 	const char *const *rest = argv + leading;
 	const size_t rest_count = (size_t)argc - leading;
@@ -176,42 +191,37 @@ static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *
 	const struct verb *verb;
 	size_t used = 1;
 
-	if (rest_count == 0) {
-		help_overview(errors);
-		return STATUS_USAGE;
-	}
+	if (rest_count == 0)
+		return missing_command(context, NULL);
 	if (strcmp(rest[0], "help") == 0 || strcmp(rest[0], "--help") == 0 ||
 	    strcmp(rest[0], "-h") == 0)
-		return run_help((int)rest_count - 1, rest + 1, out, errors);
+		return run_help(context, (int)rest_count - 1, rest + 1);
 	if (strcmp(rest[0], "--version") == 0) {
 		fprintf(out, "pathctl " PATHD_VERSION "\n");
 		return STATUS_DONE;
 	}
 	noun = noun_find(rest[0]);
 	if (!noun)
-		return unknown_noun(errors, rest[0]);
+		return unknown_noun(context, rest[0]);
 	verb = verb_find(noun, NULL);
 	if (!verb) {
-		if (rest_count == 1 || strcmp(rest[1], "--help") == 0 ||
-		    strcmp(rest[1], "-h") == 0) {
-			help_noun(rest_count == 1 ? errors : out, noun);
-			return rest_count == 1 ? STATUS_USAGE : STATUS_DONE;
+		if (rest_count == 1 || strcmp(rest[1], "--json") == 0)
+			return missing_command(context, noun);
+		if (strcmp(rest[1], "--help") == 0 || strcmp(rest[1], "-h") == 0) {
+			help_noun(out, noun);
+			return STATUS_DONE;
 		}
 		verb = verb_find(noun, rest[1]);
 		if (!verb)
-			return unknown_verb(errors, noun, rest[1]);
+			return unknown_verb(context, noun, rest[1]);
 		used = 2;
 	}
 	if (!given)
 		return STATUS_FAILED;
 	memcpy(given, argv, leading * sizeof(*given));
 	memcpy(given + leading, rest + used, (rest_count - used) * sizeof(*given));
-	return run_verb(noun, verb, given, leading + rest_count - used, out, errors);
+	return run_verb(context, noun, verb, given, leading + rest_count - used);
 }
-
-/* ---- status --check ---- */
-
-#define CHECK_UNKNOWN 3
 
 static bool has_word(int argc, const char *const *argv, const char *word)
 {
@@ -220,6 +230,25 @@ static bool has_word(int argc, const char *const *argv, const char *word)
 			return true;
 	return false;
 }
+
+/* A command line that cannot be parsed still selects JSON for its error. */
+static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *errors)
+{
+	struct context context = {
+		.screen = { .out = out },
+		.errors = errors,
+		.json = has_word(argc, argv, "--json"),
+	};
+	const enum status status = run_command(&context, argc, argv);
+
+	if (context.first_error) /* no subcommand has run */
+		finish_json(&context, status);
+	return status;
+}
+
+/* ---- status --check ---- */
+
+#define CHECK_UNKNOWN 3
 
 /* Detects `status --check` even if the rest of the command line is invalid. */
 static bool is_check(int argc, const char *const *argv)
