@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <errno.h>
+#include <json-c/json.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -10,20 +11,36 @@
 #include "core/views.h"
 
 #include "methods.h"
+#include "reply.h"
 
 /* ---- queries ---- */
+
+static void add_deleted(void *reply, const char *map)
+{
+	struct json_object *list = NULL;
+
+	if (!json_object_object_get_ex(reply, "deleted", NULL))
+		put(reply, "deleted", json_object_new_array());
+	if (json_object_object_get_ex(reply, "deleted", &list) && list)
+		json_object_array_add(list, json_object_new_string(map));
+}
 
 static void on_list(struct call *call)
 {
 	const char *map = call_text(call, "map");
 	struct fault fault = { 0 };
+	struct json_object *reply;
 	uint32_t map_id;
 
-	if (map && manager_find_map(call_manager(call), map, &map_id, &fault) < 0)
+	if (map && manager_find_map(call_manager(call), map, &map_id, &fault) < 0) {
 		call_fault(call, "map", map, &fault);
-	else
-		call_reply_with(call, "reservations",
-				manager_describe_reservations(call_manager(call), map));
+		return;
+	}
+	reply = json_object_new_object();
+	put(reply, "reservations", manager_describe_reservations(call_manager(call), map));
+	if (!map)
+		manager_visit_deleted_luns(call_manager(call), add_deleted, reply);
+	call_reply(call, reply);
 }
 
 static void on_list_fences(struct call *call)

@@ -103,7 +103,9 @@ tgt --op delete --mode logicalunit --tid 1 --lun 2
 on a ctl rescan --all >/dev/null
 check "node a removes the map of the data LUN" wait_until 10 lacks_map a 12
 refused "a missing LUN that node b has used fails its fence" "pathctl pr retire" 1 agent a off b
+refused "pr status fails and names the missing LUN" "cluster disk $data" 1 on a pr status
 check "node a retires the missing LUN" on a pr retire "$data" --force
+check "pr status then succeeds" on a pr status
 check "the fence then succeeds" agent a off b
 
 # ---- a disk is added while node b is fenced, member c lacks the LUN, and node d has no storage ----

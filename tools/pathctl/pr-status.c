@@ -74,7 +74,7 @@ enum status pr_status_of_states(struct json_object *reply, bool named)
 		if (flag_of(reservation, "possibly_fenced"))
 			status = STATUS_FENCED;
 	}
-	return status;
+	return length_of(reply, "deleted") > 0 ? worse(status, STATUS_FAILED) : status;
 }
 
 enum status pr_status_of_results(struct json_object *reply)

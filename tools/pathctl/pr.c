@@ -26,6 +26,14 @@ static enum status call_daemon(struct context *context, const char *method,
 
 /* ---- showing the state ---- */
 
+static void report_deleted(struct context *context, struct json_object *reply)
+{
+	for (size_t i = 0; i < length_of(reply, "deleted"); i++)
+		report_error(context, "if the LUN was deleted, run `pathctl pr retire MAP --force`",
+			     "fences fail because no target presents the cluster disk %s",
+			     json_object_get_string(element_of(reply, "deleted", i)));
+}
+
 static enum status show_reservations(struct context *context, const char *map, bool named,
 				     void (*print)(const struct screen *screen,
 						   struct json_object *reply))
@@ -46,6 +54,7 @@ static enum status show_reservations(struct context *context, const char *map, b
 			report_json(context, reply);
 		else
 			print(&context->screen, reply);
+		report_deleted(context, reply);
 		status = pr_status_of_states(reply, named);
 	}
 	json_object_put(reply);

@@ -715,3 +715,8 @@ void fake_event(struct manager *manager, uint64_t sequence, const char *text)
 			manager->subscriptions[i]->on_event(manager->subscriptions[i]->owner,
 							    &event);
 }
+
+void manager_visit_deleted_luns(struct manager *manager,
+				void (*visit)(void *owner, const char *map), void *owner)
+{
+}
