@@ -872,6 +872,17 @@ struct plane_host_ops {
 	/** Get the path's device name, such as "sdb"; "" if there is none. */
 	void (*lun_device_name)(struct plane *plane, uint32_t session_id, uint64_t lun,
 				char name[32]);
+	/** Read the block layer's counters of the LUN's disk. False if it has no disk. */
+	bool (*lun_stats)(struct plane *plane, uint32_t session_id, uint64_t lun,
+			  struct plane_path_stats *out);
+	/** Whether the kernel rejects all I/O to the LUN's disk, instead of queueing it. Reads sysfs. */
+	bool (*lun_is_offline)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	/**
+	 * Return how many seconds I/O to a plain disk of the session waits for a new login; 0: unknown.
+	 * @until_ms: while the session is down, the event loop time at which the wait ends; 0: unknown
+	 */
+	uint32_t (*session_plain_timeout)(struct plane *plane, uint32_t session_id,
+					  uint64_t *until_ms);
 	/** Get udev's ID_SERIAL for the LUN; "" while it is unknown. */
 	void (*lun_udev_serial)(struct plane *plane, uint32_t session_id, uint64_t lun,
 				char text[264]);

@@ -164,3 +164,10 @@ bool map_can_be_opened(const struct map *map);
  */
 bool map_devices_poll_later(struct manager *manager);
 void map_devices_stop(struct manager *manager);
+
+/* map-views.c */
+struct json_object;
+/** Returns the state for users. A map that a command has removed cannot be used, so it is new. */
+enum manager_map_state map_shown_state(const struct map *map);
+/** Adds the members of Volume that describe the map's device, size, paths, timeout and errors. */
+void map_put_volume(struct json_object *out, const struct map *map);

@@ -20,6 +20,7 @@
 #include "util/timer.h"
 #include "pathd/cause.h"
 #include "pathd/iscsi-name.h"
+#include "pathd/scsi-cdb.h"
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
 #include "internal.h"
@@ -745,9 +746,21 @@ void lun_detach_in_background(struct manager *manager, struct lun_locations *loc
 			 fault.text);
 }
 
-int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, bool force,
+/* Returns @lun, or its target and LUN number if it specifies a plain disk. */
+static struct manager_lun resolve_plain_disk(struct manager *manager, const struct manager_lun *lun)
+{
+	const struct path *path = lun->map && !map_record_find_by_name(manager, lun->map)
+					  ? plain_disk_find(manager, lun->map)
+					  : NULL;
+	struct manager_lun location = { .target = path ? path->nexus->target : NULL };
+
+	return path && scsi_lun_number(path->lun, &location.lun) == 0 ? location : *lun;
+}
+
+int manager_lun_detach(struct manager *manager, const struct manager_lun *given, bool force,
 		       uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
+	const struct manager_lun resolved = resolve_plain_disk(manager, given), *lun = &resolved;
 	cleanup(lun_locations_clear) struct lun_locations locations = { 0 };
 	const struct map_record *named = lun->map ? map_record_find_by_name(manager, lun->map)
 						  : NULL;

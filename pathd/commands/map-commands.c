@@ -36,7 +36,11 @@ static struct map *find(struct manager *manager, const char *name, struct fault 
 {
 	struct map *map = map_find(manager, name);
 
-	if (!map)
+	if (!map && plain_disk_find(manager, name))
+		fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
+				"%s is a plain disk and has no map; `pathctl lun list` shows it",
+				name);
+	else if (!map)
 		fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found", name);
 	return map;
 }

@@ -10,8 +10,7 @@
 #include "pathd/reservation-key.h"
 #include "maps/health/health.h"
 
-/* A map that was removed by a command cannot be used, so it is reported as new. */
-static enum manager_map_state state_of(const struct map *map)
+enum manager_map_state map_shown_state(const struct map *map)
 {
 	return map_is_removed(map) ? MANAGER_MAP_NEW : map->status.state;
 }
@@ -46,12 +45,19 @@ static void put_endpoints(struct json_object *out, const struct map *map)
 	put_text(out, "node", node);
 }
 
-static void put_lun(struct json_object *out, const struct map *map)
+static struct plane_lun put_size(struct json_object *out, const struct map *map)
 {
 	struct plane_lun lun = { 0 };
 
 	map_fill_lun(map, &lun);
 	put_number(out, "size_bytes", lun.capacity_blocks * lun.block_size);
+	return lun;
+}
+
+static void put_lun(struct json_object *out, const struct map *map)
+{
+	const struct plane_lun lun = put_size(out, map);
+
 	put_number(out, "block_size_bytes", lun.block_size);
 	put_flag(out, "read_only", lun.read_only);
 }
@@ -67,20 +73,26 @@ static void put_key_mode(struct json_object *out, const struct map *map)
 		put_text(out, "caller_key", text);
 }
 
-static void put_settings(struct json_object *out, const struct map *map)
+static void put_no_path_times(struct json_object *out, const struct map *map)
 {
 	const struct map_no_path no_path = no_path_of(map->manager, map->config, map->record);
 	const uint64_t held_until_us = no_path_until_us(map);
 
-	put_text(out, "policy", map->plan.policy ? map->plan.policy->name : "");
-	put_enum(out, "policy_source", manager_policy_source_name(map->plan.policy_source));
-	put_text(out, "failback",
-		 map_failback(map) == POLICY_FAILBACK_IMMEDIATE ? "immediate" : "manual");
-	put_text(out, "no_path", no_path_name(no_path.action));
 	if (no_path.action == PLANE_NO_PATH_TIMEOUT)
 		put_number(out, "no_path_timeout_ms", no_path.timeout_ms);
 	if (held_until_us > 0)
 		put_number(out, "held_until_us", held_until_us);
+}
+
+static void put_settings(struct json_object *out, const struct map *map)
+{
+	put_text(out, "policy", map->plan.policy ? map->plan.policy->name : "");
+	put_enum(out, "policy_source", manager_policy_source_name(map->plan.policy_source));
+	put_text(out, "failback",
+		 map_failback(map) == POLICY_FAILBACK_IMMEDIATE ? "immediate" : "manual");
+	put_text(out, "no_path",
+		 no_path_name(no_path_of(map->manager, map->config, map->record).action));
+	put_no_path_times(out, map);
 	put_key_mode(out, map);
 }
 
@@ -98,20 +110,56 @@ static void put_timers(struct json_object *out, const struct map *map)
 		put_number(out, "retry_interval_ms", config->plane.retries.interval_ms);
 }
 
+static void put_path_counts(struct json_object *out, const struct map *map)
+{
+	put_number(out, "paths", map->members.count + map->status.absent_count);
+	put_number(out, "paths_usable", map_count_usable(map, NULL));
+}
+
 static void put_paths(struct json_object *out, const struct map *map)
 {
 	struct manager_session_loss loss;
 	const char *lun_missing_at = lost_paths_of(map).unmapped_at;
 
 	map_fill_loss(map, &loss);
-	put_number(out, "paths", map->members.count + map->status.absent_count);
-	put_number(out, "paths_usable", map_count_usable(map, NULL));
+	put_path_counts(out, map);
 	if (loss.sessions > 0) {
 		put_text(out, "lost_portal", loss.portal);
 		put_number(out, "lost_us", loss.since_us);
 	}
 	if (lun_missing_at)
 		put_text(out, "lun_missing_at", lun_missing_at);
+}
+
+static struct plane_map_stats read_stats(const struct map *map)
+{
+	const struct manager *manager = map->manager;
+	struct plane_map_stats stats = { 0 };
+
+	if (map->published)
+		manager->setup.plane_ops->map_stats(manager->plane, map->id, false, &stats);
+	return stats;
+}
+
+static void put_errors(struct json_object *out, const struct map *map,
+		       const struct plane_map_stats *stats)
+{
+	if (io_errors_are_counted(map->manager))
+		put_number(out, "errors", stats->errors + map->status.logged_errors);
+}
+
+/* Only the engine counts errors itself. A query of the kernel's counters would start a job. */
+void map_put_volume(struct json_object *out, const struct map *map)
+{
+	const struct plane_map_stats stats = map->manager->setup.plane_ops->host
+						     ? (struct plane_map_stats){ 0 }
+						     : read_stats(map);
+
+	put_endpoints(out, map);
+	put_size(out, map);
+	put_path_counts(out, map);
+	put_no_path_times(out, map);
+	put_errors(out, map, &stats);
 }
 
 /* ---- lists ---- */
@@ -127,12 +175,9 @@ void maps_read_counters(struct manager *manager, const char *name)
 
 static struct json_object *put_stats(struct json_object *out, const struct map *map)
 {
-	const struct manager *manager = map->manager;
 	const struct map_stall *stall = &map->status.stall;
-	struct plane_map_stats stats = { 0 };
+	const struct plane_map_stats stats = read_stats(map);
 
-	if (map->published)
-		manager->setup.plane_ops->map_stats(manager->plane, map->id, false, &stats);
 	put_text(out, "map", map->record->stored.name);
 	put_number(out, "clients", stats.clients);
 	put_number(out, "inflight", MAX_OF(stats.inflight, stall->now.requests));
@@ -140,7 +185,7 @@ static struct json_object *put_stats(struct json_object *out, const struct map *
 		   MAX_OF(stats.queued,
 			  stall->now.cause == STALL_RESPONSE ? 0 : stall->now.requests));
 	put_number(out, "ios", stats.ios);
-	put_number(out, "errors", stats.errors + map->status.logged_errors);
+	put_errors(out, map, &stats);
 	put_number(out, "retries", stats.retries);
 	put_number(out, "failovers", map->plan.failovers);
 	put_number(out, "longest_ms", MAX_OF(stats.longest_ms, stall->longest_ms));
@@ -173,7 +218,7 @@ static struct json_object *put_map(struct json_object *out, const struct map *ma
 	if (dsm_lun_quirks(&map->lun)->name)
 		put_text(out, "quirks", dsm_lun_quirks(&map->lun)->name);
 	put_endpoints(out, map);
-	put_enum(out, "state", manager_map_state_name(state_of(map)));
+	put_enum(out, "state", manager_map_state_name(map_shown_state(map)));
 	put_lun(out, map);
 	put_flag(out, "alua", map_asymmetric(map));
 	put_settings(out, map);

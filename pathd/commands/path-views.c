@@ -8,6 +8,7 @@
 #include "core/describe.h"
 #include "adapters.h"
 #include "pathd/scsi-cdb.h"
+#include "plain-disks.h"
 
 static const char *map_of(const struct path *path)
 {
@@ -82,6 +83,9 @@ static struct plane_path_stats read_stats(const struct path *path)
 	if (path->map && path->map->published)
 		manager->setup.plane_ops->path_stats(manager->plane, path->map->id, path->id,
 						     &stats);
+	else if (!path->map && manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->lun_stats(manager->plane, path->nexus->id,
+							  path->lun, &stats);
 	return stats;
 }
 
@@ -102,8 +106,12 @@ static struct json_object *put_stats(struct json_object *out, const struct path 
 	put_number(out, "bytes_read", stats.bytes_read);
 	put_number(out, "bytes_written", stats.bytes_written);
 	put_number(out, "waited_us", stats.waited_us);
-	put_number(out, "errors", stats.errors);
-	put_number(out, "retries", stats.retries);
+	if (path->map || !path->nexus->manager->setup.plane_ops->host) {
+		put_number(out, "errors", stats.errors);
+		put_number(out, "retries", stats.retries);
+	} else if (path_is_plain_disk(path) && io_errors_are_counted(path->nexus->manager)) {
+		put_number(out, "errors", path->logged_errors);
+	}
 	return out;
 }
 
@@ -168,6 +176,18 @@ static void put_session_error(struct json_object *out, const struct path *path)
 		put_text(out, "session_error", session->retry.fault.text);
 }
 
+static void put_usable(struct json_object *out, const struct path *path)
+{
+	if (path_is_plain_disk(path)) {
+		const enum manager_map_state state = plain_disk_state(path);
+
+		put_enum(out, "disk_state", manager_map_state_name(state));
+		put_flag(out, "usable", state == MANAGER_MAP_OK);
+	} else {
+		put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));
+	}
+}
+
 static struct json_object *put_path(struct json_object *out, const struct path *path)
 {
 	char name[32];
@@ -189,7 +209,7 @@ static struct json_object *put_path(struct json_object *out, const struct path *
 	put_text(out, "state", manager_path_state_name(path_state(path)));
 	put_text(out, "reason", reason_of(path));
 	put_session_error(out, path);
-	put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));
+	put_usable(out, path);
 	put_flag(out, "in_use", path->in_use);
 	put_text(out, "rank", rank_names[path_rank(path)]);
 	put(out, "holds", describe_holds(path));
@@ -263,9 +283,7 @@ static void visit_map_paths(const struct map *map,
 	}
 }
 
-/*
- * Visits the paths of maps, then those without a map. @map: name, alias or WWID; NULL for all paths
- */
+/* Visits the paths of maps, then those without a map. @map: a map or plain disk; NULL for all */
 static void visit_paths(struct manager *manager, const char *map,
 			void (*visit)(void *owner, const struct path *path), void *owner)
 {
@@ -277,6 +295,8 @@ static void visit_paths(struct manager *manager, const char *map,
 	if (map) {
 		if (only)
 			visit_map_paths(only, visit, owner);
+		else if ((path = plain_disk_find(manager, map)))
+			visit(owner, path);
 		return;
 	}
 	list_for_each(each, &manager->maps->all, node)

@@ -31,6 +31,12 @@ struct affected_maps {
 	struct problem_effect worst;
 };
 
+struct affected_disks {
+	char names[MAPS_NAMED_MAX][32];
+	size_t count;
+	struct problem_disk worst;
+};
+
 struct problem {
 	struct list node;
 	struct hash_node by_key;
@@ -41,6 +47,7 @@ struct problem {
 	size_t objects; /* the number of maps or paths that were merged */
 	struct affected_sessions sessions;
 	struct affected_maps maps;
+	struct affected_disks disks;
 };
 
 void problem_list_init(struct problem_list *list)
@@ -58,7 +65,8 @@ static bool is_kind(const struct problem_report *report, const char *kind)
 
 static uint64_t key_of(const struct problem_report *report, const char *reason)
 {
-	const bool merges_objects = is_kind(report, "map") || is_kind(report, "path");
+	const bool merges_objects = is_kind(report, "map") || is_kind(report, "path") ||
+				    is_kind(report, "disk");
 	char key[2 * TEXT_SIZE];
 
 	snprintf(key, sizeof(key), "%s\n%s\n%s\n%s\n%s", report->kind, report->cause ?: "",
@@ -162,7 +170,25 @@ void problem_add_map(struct problem *problem, const struct problem_effect *effec
 	maps->count++;
 }
 
+void problem_add_disk(struct problem *problem, const struct problem_disk *disk)
+{
+	struct affected_disks *disks = problem ? &problem->disks : NULL;
+
+	if (!disks)
+		return;
+	if (disks->count == 0 || disk->io > disks->worst.io)
+		disks->worst = *disk;
+	if (disks->count < MAPS_NAMED_MAX)
+		memcpy(disks->names[disks->count], disk->name, sizeof(disk->name));
+	disks->count++;
+}
+
 /* ---- output ---- */
+
+static enum problem_io worst_io(const struct problem *problem)
+{
+	return MAX_OF(problem->maps.worst.io, problem->disks.worst.io);
+}
 
 /* Appends to @text, after @separator unless @text is empty. */
 __attribute__((format(printf, 3, 4))) static void append(char text[TEXT_SIZE],
@@ -231,6 +257,14 @@ static void append_maps(char text[TEXT_SIZE], const struct affected_maps *maps)
 		       maps->alike ? "" : "as few as ", worst->usable_paths, worst->paths);
 }
 
+static void append_disks(char text[TEXT_SIZE], const struct affected_disks *disks)
+{
+	append(text, "; ", "on plain disk %s", disks->worst.name);
+	if (disks->count > 1)
+		append(text, " ", "and %zu more", disks->count - 1);
+	append(text, ", ", "%s", disks->worst.io_text);
+}
+
 static void put_impact(struct problem *problem)
 {
 	static const char *const io_names[] = { "", "continues", "stalled", "fails" };
@@ -238,7 +272,10 @@ static void put_impact(struct problem *problem)
 	const size_t down = problem->sessions.down;
 	char text[TEXT_SIZE] = "";
 
-	append(text, "", "%s", worst->io_text);
+	if (*problem->disks.worst.io_text)
+		append_disks(text, &problem->disks);
+	if (*worst->io_text)
+		append(text, "; on maps, ", "%s", worst->io_text);
 	if (worst->interface && is_kind(&problem->report, "interface") &&
 	    strcmp(worst->interface, problem->object) != 0)
 		append(text, " ", "through %s", worst->interface);
@@ -248,13 +285,14 @@ static void put_impact(struct problem *problem)
 		append(text, "; ", "%zu %s down", down, down == 1 ? "session is" : "sessions are");
 	if (problem->maps.count > 0 && worst->io != PROBLEM_IO_UNKNOWN && *worst->io_text)
 		append_maps(text, &problem->maps);
-	put_text_if(problem->json, "io", io_names[worst->io]);
+	put_text_if(problem->json, "io", io_names[worst_io(problem)]);
 	put_text_if(problem->json, "impact", text);
 }
 
 static struct json_object *describe(struct problem *problem)
 {
 	struct json_object *sessions = json_object_new_array(), *maps = json_object_new_array();
+	struct json_object *disks = json_object_new_array();
 
 	put_subject(problem);
 	put_impact(problem);
@@ -265,9 +303,13 @@ static struct json_object *describe(struct problem *problem)
 			json_object_array_add(sessions, json_object_new_int64(id));
 	for (size_t i = 0; i < problem->maps.count && i < MAPS_NAMED_MAX; i++)
 		json_object_array_add(maps, json_object_new_string(problem->maps.names[i]));
+	for (size_t i = 0; i < problem->disks.count && i < MAPS_NAMED_MAX; i++)
+		json_object_array_add(disks, json_object_new_string(problem->disks.names[i]));
 	put(problem->json, "sessions", sessions);
 	put(problem->json, "maps", maps);
 	put_number(problem->json, "map_count", problem->maps.count);
+	put(problem->json, "disks", disks);
+	put_number(problem->json, "disk_count", problem->disks.count);
 	return json_object_get(problem->json);
 }
 
@@ -278,7 +320,7 @@ struct json_object *problem_list_finish(struct problem_list *list)
 
 	for (int pass = 0; pass < 2; pass++)
 		list_for_each(problem, &list->all, node)
-			if ((problem->maps.worst.io >= PROBLEM_IO_STALLED) == (pass == 0) &&
+			if ((worst_io(problem) >= PROBLEM_IO_STALLED) == (pass == 0) &&
 			    json_object_array_length(out) < PROBLEMS_MAX)
 				json_object_array_add(out, describe(problem));
 	hash_clear(&list->by_key);

@@ -51,6 +51,13 @@ struct problem_effect {
 	const char *interface; /* of all usable paths; NULL: they have no common one */
 };
 
+/** The effect of a problem on a plain disk. */
+struct problem_disk {
+	char name[32];
+	enum problem_io io;
+	char io_text[80]; /* "": the reason already states it */
+};
+
 /** A session that a problem affects. */
 struct problem_session {
 	uint32_t id;
@@ -72,6 +79,7 @@ __attribute__((format(printf, 3, 4))) struct problem *problem_add(
 /* These ignore repetitions. The strings must stay valid until problem_list_finish(). */
 void problem_add_session(struct problem *problem, const struct problem_session *session);
 void problem_add_map(struct problem *problem, const struct problem_effect *effect);
+void problem_add_disk(struct problem *problem, const struct problem_disk *disk);
 
 /** problem_list_finish - free the list, and return it as an array. Stopped I/O comes first. */
 struct json_object *problem_list_finish(struct problem_list *list);

@@ -8,6 +8,7 @@
 #include "connect/ipsec.h"
 #include "core/describe.h"
 #include "pathd/cause.h"
+#include "plain-disks.h"
 #include "util/shortage.h"
 #include "reservations/reservations.h"
 
@@ -189,27 +190,31 @@ static bool explains_errors(const struct map *map)
 }
 
 /* Returns true if another problem has the cause of this condition. */
-static bool is_symptom(enum condition_kind kind, const struct map *map)
+static bool is_symptom(enum condition_kind kind, const struct map *map, const struct path *disk)
 {
+	if (disk)
+		return kind == CONDITION_IO_FAILED && plain_disk_state(disk) == MANAGER_MAP_FAILING;
 	return (kind == CONDITION_IO_STALLED && map_stall_is_explained(map)) ||
 	       (kind == CONDITION_IO_FAILED && map && explains_errors(map));
 }
 
+static bool fails_io(enum condition_kind kind)
+{
+	return kind == CONDITION_OUT_OF_SPACE || kind == CONDITION_RESERVATION_CONFLICT ||
+	       kind == CONDITION_IO_FAILED || kind == CONDITION_WRITE_PROTECTED ||
+	       kind == CONDITION_FILE_SYSTEM_STOPPED;
+}
+
 static struct problem_effect effect_of(enum condition_kind kind, const struct map *map)
 {
-	struct problem_effect effect = { .map = map->record->stored.name };
+	struct problem_effect effect = { .map = map->record->stored.name,
+					 .io = fails_io(kind) ? PROBLEM_IO_FAILS
+							      : PROBLEM_IO_UNKNOWN };
 
 	switch (kind) {
 	case CONDITION_PATH_MISMATCH:
 	case CONDITION_FAILOVER_FAILED:
 		return map_effect(map);
-	case CONDITION_OUT_OF_SPACE:
-	case CONDITION_RESERVATION_CONFLICT:
-	case CONDITION_IO_FAILED:
-	case CONDITION_WRITE_PROTECTED:
-	case CONDITION_FILE_SYSTEM_STOPPED:
-		effect.io = PROBLEM_IO_FAILS;
-		break;
 	case CONDITION_IO_STALLED:
 	case CONDITION_TAKEN_OVER:
 		effect.io = map->status.state == MANAGER_MAP_FAILING ? PROBLEM_IO_FAILS
@@ -239,9 +244,10 @@ static void add_condition(void *list, const struct manager_condition_view *view)
 		.since_us = view->since_us,
 		.any_reason = view->kind == CONDITION_IO_STALLED,
 	};
+	const struct path *disk = path && path_is_plain_disk(path) ? path : NULL;
 	struct problem *problem;
 
-	if (is_symptom(view->kind, map))
+	if (is_symptom(view->kind, map, disk))
 		return;
 	problem = problem_add(list, &report, "%s", view->reason);
 	if (path)
@@ -250,6 +256,12 @@ static void add_condition(void *list, const struct manager_condition_view *view)
 		const struct problem_effect effect = effect_of(view->kind, map);
 
 		problem_add_map(problem, &effect);
+	} else if (disk) {
+		struct problem_disk effect = { .io = fails_io(view->kind) ? PROBLEM_IO_FAILS
+									  : PROBLEM_IO_UNKNOWN };
+
+		path_device(disk, effect.name);
+		problem_add_disk(problem, &effect);
 	}
 }
 
@@ -269,6 +281,8 @@ struct json_object *manager_describe_problems(struct manager *manager,
 	add_ipsec_problems(manager, &list);
 	findings = session_problems_add(manager, &list, status->conditions[EVENT_PATH_SLOW] > 0);
 	map_problems_add(manager, &list, findings);
+	if (status->disks_ok < status->disks)
+		disk_problems_add(manager, &list, findings);
 	manager_visit_deleted_luns(manager, add_deleted_lun, &list);
 	add_discovery_problems(manager, &list, findings);
 	missing_logins_add(manager, &list);

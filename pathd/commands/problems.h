@@ -29,6 +29,11 @@ struct problem_effect map_effect(const struct map *map);
 /** Returns whether the stall of @map follows from a problem that map_problems_add() reports. */
 bool map_stall_is_explained(const struct map *map);
 
+/* problems-disks.c */
+/** Like map_problems_add(), for the plain disks. */
+void disk_problems_add(struct manager *manager, struct problem_list *list,
+		       const struct session_findings *findings);
+
 /* config-reconcile-logins.c */
 /** Adds the logins that a configuration file declares, but that have no session at all. */
 void missing_logins_add(struct manager *manager, struct problem_list *list);

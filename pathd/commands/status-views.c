@@ -3,6 +3,7 @@
 #include "adapters.h"
 #include "connect/ipsec.h"
 #include "maps/identity/identity.h"
+#include "plain-disks.h"
 
 static void count_sessions(const struct manager *manager, struct manager_status *out)
 {
@@ -48,6 +49,20 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 			out->fenced_us = fence ? fence->requested_us : 0;
 		}
 	}
+}
+
+static void count_plain_disk(void *owner, const struct path *path)
+{
+	struct manager_status *out = owner;
+	const enum manager_map_state state = plain_disk_state(path);
+	const uint32_t timeout_s = plain_disk_wait(path).timeout_s;
+
+	out->disks++;
+	out->disks_ok += state == MANAGER_MAP_OK;
+	out->paths_usable += state == MANAGER_MAP_OK;
+	out->disks_no_path += state == MANAGER_MAP_QUEUEING || state == MANAGER_MAP_FAILING;
+	if (timeout_s > 0)
+		out->disk_timeout_s = MIN_OF(out->disk_timeout_s ?: UINT32_MAX, timeout_s);
 }
 
 static size_t count_portals(const struct manager *manager)
@@ -96,5 +111,6 @@ void manager_status(struct manager *manager, struct manager_status *out)
 			       sizeof(out->ignored_options));
 	count_sessions(manager, out);
 	count_maps(manager, out);
+	plain_disks_visit(manager, count_plain_disk, out);
 	conditions_count(manager, out->conditions);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Varlink methods that attach and detach a single LUN. */
+/* Varlink methods that list the volumes, and attach and detach a single LUN. */
 #include <errno.h>
 #include <json-c/json.h>
 
@@ -7,6 +7,8 @@
 #include "pathd/scsi-cdb.h"
 
 #include "commands/commands.h"
+#include "core/describe.h"
+#include "core/views.h"
 
 #include "reply.h"
 #include "map-reply.h"
@@ -120,7 +122,20 @@ static void on_detach(struct call *call)
 		call_fault(call, "lun", name_of(&lun_spec), &fault);
 }
 
+static void on_list(struct call *call)
+{
+	const char *name = call_text(call, "volume");
+	struct fault fault = { 0 };
+
+	if (name && manager_find_volume(call_manager(call), name, &fault) < 0)
+		call_fault(call, "map", name, &fault);
+	else
+		call_reply_with(call, "volumes",
+				manager_describe_volumes(call_manager(call), name));
+}
+
 const struct method methods_lun[] = {
+	{ .name = "ListVolumes", .handle = on_list, .read = true },
 	{ .name = "AttachLun", .handle = on_attach },
 	{ .name = "DetachLun", .handle = on_detach },
 	{ 0 },

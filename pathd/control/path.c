@@ -86,11 +86,10 @@ static void on_list(struct call *call)
 	const char *map = call_text(call, "map");
 	struct fault fault = { 0 };
 	int64_t session = -1;
-	uint32_t map_id;
 
 	if (!call_number(call, "session", 0, PLANE_SESSIONS_MAX - 1, &session))
 		return;
-	if (map && manager_find_map(call_manager(call), map, &map_id, &fault) < 0) {
+	if (map && manager_find_volume(call_manager(call), map, &fault) < 0) {
 		call_fault(call, "map", map, &fault);
 		return;
 	}

@@ -14,9 +14,8 @@ static void on_stats(struct call *call)
 	const char *map = call_text(call, "map");
 	struct json_object *parameters;
 	struct fault fault = { 0 };
-	uint32_t map_id;
 
-	if (map && manager_find_map(manager, map, &map_id, &fault) < 0) {
+	if (map && manager_find_volume(manager, map, &fault) < 0) {
 		call_fault(call, "map", map, &fault);
 		return;
 	}

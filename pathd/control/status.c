@@ -30,6 +30,9 @@ static struct json_object *counts_json(struct call *call, const struct manager_s
 	put_number(counts, "maps_ok", status->maps_ok);
 	put_number(counts, "maps_no_path", status->maps_no_path);
 	put_number(counts, "maps_absent", status->maps_absent);
+	put_number(counts, "disks", status->disks);
+	put_number(counts, "disks_ok", status->disks_ok);
+	put_number(counts, "disks_no_path", status->disks_no_path);
 	put_number(counts, "clients", status->clients);
 	put_number(counts, "control_clients", list_count(&call_control(call)->clients));
 	put_number(counts, "subscribers", list_count(&call_control(call)->subscribers));
@@ -38,7 +41,7 @@ static struct json_object *counts_json(struct call *call, const struct manager_s
 
 static const char *overall_state(const struct manager_status *status, struct json_object *problems)
 {
-	if (status->maps_no_path > 0 || status->maps_absent > 0)
+	if (status->maps_no_path > 0 || status->maps_absent > 0 || status->disks_no_path > 0)
 		return "failed";
 	return json_object_array_length(problems) > 0 ? "degraded" : "ok";
 }
@@ -82,6 +85,8 @@ static void on_status(struct call *call)
 	put_number(parameters, "write_drain_timeouts", status.write_drain_timeouts);
 	put(parameters, "unconfirmed_writes", manager_describe_unconfirmed_writes(manager));
 	put(parameters, "slow_failover", manager_describe_slow_failover(manager));
+	if (status.disk_timeout_s > 0)
+		put_number(parameters, "disk_timeout_s", status.disk_timeout_s);
 	put_number(parameters, "last_event", status.last_event);
 	put(parameters, "problems", problems);
 	put(parameters, "conditions", conditions_json(&status));

@@ -67,6 +67,9 @@ struct json_object *manager_describe_unconfirmed_writes(struct manager *manager)
 /** Returns an array of MapStats. */
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map);
 
+/** Returns an array of Volume. @name is a map or a plain disk; NULL selects all. Reads /proc. */
+struct json_object *manager_describe_volumes(struct manager *manager, const char *name);
+
 /** Returns an array of AbsentMap: the stored maps whose LUNs are absent. */
 struct json_object *manager_describe_absent_maps(struct manager *manager);
 

@@ -91,6 +91,8 @@ void manager_visit_paths(struct manager *manager, const char *map,
 /** manager_find_map - look up a map's ID. Returns 0 and sets *@map_id, or -ENOENT in @fault. */
 int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 		     struct fault *fault);
+/** manager_find_volume - like manager_find_map(), but also accept a plain disk. */
+int manager_find_volume(struct manager *manager, const char *name, struct fault *fault);
 
 struct manager_status {
 	const char *plane;             /* "engine" or "kernel" */
@@ -116,6 +118,10 @@ struct manager_status {
 	/* Valid if ->maps_fenced is not 0, until the next event: */
 	const char *fenced_by; /* "node 2 or node 3"; "": unknown */
 	uint64_t fenced_us;    /* 0: unknown */
+	size_t disks;          /* plain disks */
+	size_t disks_ok;
+	size_t disks_no_path;
+	uint32_t disk_timeout_s; /* the shortest recovery timeout of a plain disk; 0: none is known */
 	size_t clients;
 	size_t persistents;
 	uint64_t write_drain_timeouts;  /* events of that name since the daemon started */

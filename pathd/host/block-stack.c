@@ -5,8 +5,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #include "util/text-file.h"
+
+bool block_name_of(dev_t device, char name[32])
+{
+	char link[48], target[PATH_MAX];
+	ssize_t length;
+
+	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(device), minor(device));
+	length = device == 0 ? -1 : readlink(link, target, sizeof(target) - 1);
+	if (length < 0)
+		return false;
+	target[length] = '\0';
+	return snprintf(name, 32, "%s", basename(target)) < 32;
+}
 
 /* sysfs gives each new directory or link a new inode number. */
 static int64_t inode_of(const char *dir, const char *name)

@@ -5,7 +5,12 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
+
+/** block_name_of - get the name of a block device. Returns false if there is no such device. */
+bool block_name_of(dev_t device, char name[32]);
 
 /**
  * block_file_system_id - identify the ext4, XFS or btrfs instance on a device, in any mount namespace.

@@ -55,6 +55,11 @@ static dev_t node_device(const char *root, const char *node)
 	return status.st_rdev;
 }
 
+dev_t disk_of_mount(const char *root, const struct mount *mount)
+{
+	return major(mount->device) != 0 ? mount->device : node_device(root, mount->source);
+}
+
 static void add_use(FILE *list, dev_t device, const char *use, const char *object)
 {
 	if (device != 0)
@@ -67,9 +72,7 @@ static void add_mounts(FILE *list, const char *root)
 	struct mount mount;
 
 	while (mounts_next(&mounts, &mount))
-		add_use(list,
-			major(mount.device) != 0 ? mount.device : node_device(root, mount.source),
-			"mounted at ", mount.point);
+		add_use(list, disk_of_mount(root, &mount), "mounted at ", mount.point);
 }
 
 /* A line of /proc/swaps is "/dev/sdb1 partition …". */
@@ -185,6 +188,19 @@ static bool read_dm_attribute(const char *dir, const char *holder, const char *a
 	return read_attribute(dir, name, text, MAP_TEXT_SIZE);
 }
 
+static bool is_map_uuid(const char *uuid)
+{
+	return strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0;
+}
+
+bool disk_read_map_name(const char *dir, char *name, size_t size)
+{
+	char uuid[MAP_TEXT_SIZE];
+
+	return read_attribute(dir, "dm/uuid", uuid, sizeof(uuid)) && is_map_uuid(uuid) &&
+	       read_attribute(dir, "dm/name", name, size);
+}
+
 /* Several device-mapper devices can hold the same disk. */
 bool disk_is_path(const char *dir)
 {
@@ -193,8 +209,7 @@ bool disk_is_path(const char *dir)
 	const char *holder;
 
 	while ((holder = next_holder(holders)))
-		if (read_dm_attribute(dir, holder, "uuid", uuid) &&
-		    (strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0))
+		if (read_dm_attribute(dir, holder, "uuid", uuid) && is_map_uuid(uuid))
 			return true;
 	return false;
 }

@@ -12,6 +12,8 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+struct mount;
+
 /**
  * The host's mounts, swap areas, btrfs members and loop devices. The first query reads them, and later
  * queries reuse the result, so one pass over many disks should share one object.
@@ -26,6 +28,9 @@ void disk_uses_clear(struct disk_uses *uses);
 
 /** disk_read_number - get the device number. Returns false if the device does not exist. */
 bool disk_read_number(const char *dir, dev_t *device);
+
+/** disk_of_mount - return the block device of a mount, or 0. Never accesses the mount point. */
+dev_t disk_of_mount(const char *root, const struct mount *mount);
 
 /**
  * disk_find_user - find a holder, mount or other visible use of a disk or one of its partitions.
@@ -42,6 +47,9 @@ bool disk_find_mount(struct disk_uses *uses, dev_t device, char *text, size_t si
 
 /** disk_describe_holder - write "sdb is used by dm-0 (vg-root)" to @text. @holder is "dm-0". */
 void disk_describe_holder(const char *dir, const char *holder, char *text, size_t size);
+
+/** disk_read_map_name - get the name of a map of pathd or multipathd. False for other devices. */
+bool disk_read_map_name(const char *dir, char *name, size_t size);
 
 /** disk_is_path - return whether the disk is a path of a map of pathd or multipathd. */
 bool disk_is_path(const char *dir);

@@ -17,6 +17,13 @@ struct mounts mounts_open(const char *root)
 	return (struct mounts){ .file = SHORTAGE_RETRY(NULL, fopen(path, "re")) };
 }
 
+struct mounts mounts_open_host(void)
+{
+	FILE *file = SHORTAGE_RETRY(NULL, fopen("/proc/1/mountinfo", "re"));
+
+	return file ? (struct mounts){ .file = file } : mounts_open("");
+}
+
 void mounts_close(struct mounts *mounts)
 {
 	fclosep(&mounts->file);
@@ -48,4 +55,20 @@ bool mounts_next(struct mounts *mounts, struct mount *out)
 		if (parse_line(mounts->line, out))
 			return true;
 	return false;
+}
+
+const char *mount_point_decode(const struct mount *mount, char out[PATH_MAX])
+{
+	size_t length = 0;
+
+	for (const char *in = mount->point; *in && length < PATH_MAX - 1; length++)
+		if (*in == '\\' && strspn(in + 1, "01234567") >= 3) {
+			out[length] = (char)((in[1] - '0') << 6 | (in[2] - '0') << 3 |
+					     (in[3] - '0'));
+			in += 4;
+		} else {
+			out[length] = *in++;
+		}
+	out[length] = '\0';
+	return out;
 }

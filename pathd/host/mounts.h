@@ -2,6 +2,7 @@
 /* An iterator over /proc/self/mountinfo. Source: proc_pid_mountinfo(5). */
 #pragma once
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
@@ -25,7 +26,12 @@ struct mounts {
  * @root: "" or an alternative root directory
  */
 struct mounts mounts_open(const char *root);
+/** mounts_open_host - like mounts_open(), but read the table of PID 1, which no sandbox changes. */
+struct mounts mounts_open_host(void);
 void mounts_close(struct mounts *mounts); /* also usable with cleanup() */
 
 /** mounts_next - read the next mount. Returns false after the last. May block briefly. */
 bool mounts_next(struct mounts *mounts, struct mount *out);
+
+/** mount_point_decode - copy the mount point to @out without the octal escapes, and return @out. */
+const char *mount_point_decode(const struct mount *mount, char out[PATH_MAX]);

@@ -4,6 +4,9 @@
 
 #include <string.h>
 
+#include "dm/block-stats.h"
+#include "util/text-file.h"
+
 static void on_changed(void *owner, const struct disk *disk)
 {
 	struct plane *plane = owner;
@@ -99,14 +102,44 @@ size_t kernel_nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *lun
 	return left;
 }
 
-void kernel_lun_device_name(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32])
+static bool find_disk(struct plane *plane, uint32_t session_id, uint64_t lun, struct disk *out)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
+
+	return session && session->has_port && disks_find(plane->disks, &session->port, lun, out);
+}
+
+void kernel_lun_device_name(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32])
+{
 	struct disk disk;
 
-	name[0] = '\0';
-	if (session && session->has_port && disks_find(plane->disks, &session->port, lun, &disk))
-		snprintf(name, 32, "%s", disk.name);
+	snprintf(name, 32, "%s", find_disk(plane, session_id, lun, &disk) ? disk.name : "");
+}
+
+bool kernel_lun_stats(struct plane *plane, uint32_t session_id, uint64_t lun,
+		      struct plane_path_stats *out)
+{
+	struct block_stats stats;
+	struct disk disk;
+
+	if (!find_disk(plane, session_id, lun, &disk) || disk.device == 0)
+		return false;
+	block_stats_read(disk.device, &stats);
+	*out = block_stats_of_path(&stats);
+	return true;
+}
+
+/* The state in struct disk is not polled for running iSCSI disks, so it may be out of date. */
+bool kernel_lun_is_offline(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	char path[64], state[32];
+	struct disk disk;
+
+	if (!find_disk(plane, session_id, lun, &disk))
+		return false;
+	snprintf(path, sizeof(path), "/sys/block/%s/device/state", disk.name);
+	return text_file_line(AT_FDCWD, path, state, sizeof(state)) >= 0 &&
+	       strstr(state, "offline");
 }
 
 void kernel_lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264])

@@ -51,6 +51,11 @@ static uint32_t timeout_for_maps(struct plane *plane, const struct kernel_sessio
 	return timeout_s;
 }
 
+static uint32_t timeout_for_plain_disks(const struct kernel_session *session)
+{
+	return session->timers.recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
+}
+
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
 {
 	const uint32_t maps_s = session->mapped ? timeout_for_maps(plane, session) : 0;
@@ -59,7 +64,7 @@ void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *sess
 	if (session->plain.timeout_s == maps_s) /* the adopted value was meant for the maps */
 		session->plain.timeout_s = 0;
 	if (!session->mapped || session->plain.disk[0])
-		plain_s = session->timers.recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
+		plain_s = timeout_for_plain_disks(session);
 	session->manages_timeout = true;
 	netlink_sessions_hold(plane->kernel_sessions, session->session_id, MAX_OF(maps_s, plain_s));
 }
@@ -424,12 +429,35 @@ void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session)
 	kernel_teardown_schedule(plane);
 }
 
+void kernel_hold_on_down(struct plane *plane, struct kernel_session *session)
+{
+	const struct netlink_sessions *all = plane->kernel_sessions;
+	const uint32_t timeout_s =
+		netlink_sessions_foreign_timeout(all, session->session_id)
+			?: netlink_sessions_recovery_timeout(all, session->session_id);
+
+	if (session->state == KERNEL_SESSION_UP && !session->mapped)
+		session->hold.plain_until_ms = now_ms(plane) + timeout_s * 1000ULL;
+}
+
 void kernel_hold_on_up(struct kernel_session *session)
 {
+	session->hold.plain_until_ms = 0;
 	session->hold.reasons &= ~IO_HOLD_PLAIN_DISK;
 }
 
 /* ---- plane_ops ---- */
+
+/* A session with maps gets the long timeout as soon as one of its plain disks is in use. */
+uint32_t kernel_session_plain_timeout(struct plane *plane, uint32_t session_id, uint64_t *until_ms)
+{
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+
+	*until_ms = session ? session->hold.plain_until_ms : 0;
+	if (session && session->mapped && !session->plain.disk[0])
+		return timeout_for_plain_disks(session);
+	return netlink_sessions_recovery_timeout(plane->kernel_sessions, session_id);
+}
 
 size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
 				   size_t max)

@@ -149,6 +149,7 @@ void kernel_session_down(struct plane *plane, struct kernel_session *session,
 {
 	const uint32_t session_id = session->session_id;
 
+	kernel_hold_on_down(plane, session);
 	session->state = KERNEL_SESSION_DOWN;
 	list_remove(&session->burst_node);
 	kernel_maps_fail_session(plane, session_id);
@@ -268,6 +269,10 @@ void kernel_session_retime(struct plane *plane, uint32_t session_id,
 
 	if (!session || session->kind != PLANE_FOUND_ISCSI)
 		return;
+	/* An adopted session without maps has kept the recovery_tmo that it was found with. */
+	if (timers->recovery_timeout_s != session->timers.recovery_timeout_s && session->has_port &&
+	    netlink_sessions_recovery_timeout(plane->kernel_sessions, session_id) != 0)
+		session->manages_timeout = true;
 	kernel_session_set_timeouts(session, timers, session->lun_reset);
 	apply_timeouts(plane, session);
 	netlink_sessions_retime(plane->kernel_sessions, session_id, timers);

@@ -60,7 +60,7 @@ struct kernel_hold {
 	unsigned int reasons; /* enum kernel_hold_reason */
 	uint64_t drain_until_ms; /* WRITE_DRAIN: when the kernel's timer expires unless it is extended */
 	uint64_t since_ms;       /* WRITE_DRAIN: when it began */
-	uint64_t plain_until_ms; /* PLAIN_DISK: when the recovery timeout ends */
+	uint64_t plain_until_ms; /* PLAIN_DISK, or no maps: when the recovery timeout ends; or 0 */
 };
 
 struct kernel_session {
@@ -219,6 +219,7 @@ void kernel_session_update_hold(struct plane *plane, struct kernel_session *sess
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session);
 /** Returns the recovery_tmo that pathd has chosen for the session, or 0 if it has chosen none. */
 uint32_t kernel_hold_timeout(const struct plane *plane, const struct kernel_session *session);
+uint32_t kernel_session_plain_timeout(struct plane *plane, uint32_t session_id, uint64_t *until_ms);
 /** Remember the recovery timeout of an adopted session. @running: it is logged in */
 void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool running);
 /** A LUN is excluded from maps: make sure that the session has a recovery timeout. */
@@ -233,6 +234,8 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session);
 /** Clears IO_HOLD_PLAIN_DISK without a release, because the kernel resends the I/O after a login. */
 void kernel_hold_on_up(struct kernel_session *session);
+/** Records when the I/O of a session without maps will fail. Call before its state changes. */
+void kernel_hold_on_down(struct plane *plane, struct kernel_session *session);
 size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns,
 				   size_t max);
 void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
@@ -281,6 +284,9 @@ void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *tar
 extern const struct disks_events kernel_disks_events;
 size_t kernel_nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
 void kernel_lun_device_name(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32]);
+bool kernel_lun_stats(struct plane *plane, uint32_t session_id, uint64_t lun,
+		      struct plane_path_stats *out);
+bool kernel_lun_is_offline(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264]);
 
 /* kernel-map-events.c */

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "pathd/scsi-cdb.h"
 #include "maps.h"
 
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id)
@@ -71,14 +72,50 @@ const char *map_socket(const struct map *map, char path[MAP_SOCKET_SIZE])
 	return path;
 }
 
+void path_name(const struct path *path, char text[32])
+{
+	uint32_t number;
+
+	if (scsi_lun_number(path->lun, &number) == 0)
+		snprintf(text, 32, "%u:%u", path->nexus->id, number);
+	else
+		snprintf(text, 32, "%u:0x%016llx", path->nexus->id, (unsigned long long)path->lun);
+}
+
+static bool names_path(const char *name, const struct path *path)
+{
+	char text[32];
+
+	if (!strchr(name, ':'))
+		return names_device(name, path_device(path, text));
+	path_name(path, text);
+	return strcmp(name, text) == 0;
+}
+
 struct path *map_path_by_device(const struct map *map, const char *name)
 {
 	struct path *path;
-	char device[32];
 
 	list_for_each(path, &map->paths, in_map)
-		if (names_device(name, path_device(path, device)))
+		if (names_path(name, path))
 			return path;
+	return NULL;
+}
+
+bool path_is_plain_disk(const struct path *path)
+{
+	return path->membership == PATH_RELEASED && *path_device(path, (char[32]){ 0 });
+}
+
+struct path *plain_disk_find(const struct manager *manager, const char *name)
+{
+	struct nexus *nexus;
+	struct path *path;
+
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		list_for_each(path, &nexus->paths, node)
+			if (path_is_plain_disk(path) && names_path(name, path))
+				return path;
 	return NULL;
 }
 
@@ -98,7 +135,8 @@ struct map *map_find_by_device(const struct manager *manager, const char *name)
 	struct map *map;
 
 	/* Most names that are not found are WWIDs, for which the search would only cost time. */
-	if (name[0] != '/' && strncmp(name, "sd", 2) != 0 && strncmp(name, "dm-", 3) != 0)
+	if (name[0] != '/' && strncmp(name, "sd", 2) != 0 && strncmp(name, "dm-", 3) != 0 &&
+	    !strchr(name, ':'))
 		return NULL;
 	list_for_each(map, &manager->maps->all, node)
 		if (names_device(name, map_device(map, device)) || map_path_by_device(map, name) ||

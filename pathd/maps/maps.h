@@ -24,12 +24,18 @@ struct path *path_find(struct manager *manager, uint32_t path_id);
 struct path *path_at(struct nexus *nexus, uint64_t lun);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);
 struct map *map_find(struct manager *manager, const char *name);
-/** Returns the map that has this kernel device, NBD socket or disk of a path, or NULL. */
+/** Returns the map that has this kernel device or NBD socket, or this path or its disk; or NULL. */
 struct map *map_find_by_device(const struct manager *manager, const char *name);
-/** Returns the map's path whose disk is @name, such as sdb or /dev/sdb, or NULL. */
+/** Writes SESSION:LUN to @text. */
+void path_name(const struct path *path, char text[32]);
+/** Returns the map's path that @name specifies, such as 2:1, sdb or /dev/sdb, or NULL. */
 struct path *map_path_by_device(const struct map *map, const char *name);
 /** Writes the name of the path's disk to @name and returns it; "" if the path has no disk. */
 const char *path_device(const struct path *path, char name[32]);
+/** Returns whether the path's LUN has no map, and its disk was released to the host. */
+bool path_is_plain_disk(const struct path *path);
+/** Returns the path of the plain disk that @name specifies, as in map_path_by_device(), or NULL. */
+struct path *plain_disk_find(const struct manager *manager, const char *name);
 #define MAP_SOCKET_SIZE (CONFIG_PATH_MAX + PLANE_NAME_MAX + 16)
 /** Writes the map's NBD socket to @path and returns it; "" if the map has no socket. */
 const char *map_socket(const struct map *map, char path[MAP_SOCKET_SIZE]);
@@ -314,7 +320,6 @@ void path_update_timer(struct path *path);
  */
 bool path_on_rule(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule,
 		  bool failed);
-void path_name(const struct path *path, char text[32]);
 enum manager_path_state path_state(const struct path *path);
 enum policy_access path_access(const struct path *path);
 #define path_note(path, text) origin_note(&(path)->origin, text)

@@ -325,6 +325,7 @@ struct path {
 		lun_verification; /* running or failed verification, see map-verify-lun.c; or NULL */
 	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
+	uint32_t logged_errors; /* failed requests of its plain disk in the kernel's log */
 	struct path_latency latency;
 	uint64_t since_us;
 };

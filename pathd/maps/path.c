@@ -16,16 +16,6 @@
 #include "luns/luns.h"
 #include "util/timer.h"
 
-void path_name(const struct path *path, char text[32])
-{
-	uint32_t number;
-
-	if (scsi_lun_number(path->lun, &number) == 0)
-		snprintf(text, 32, "%u:%u", path->nexus->id, number);
-	else
-		snprintf(text, 32, "%u:0x%016llx", path->nexus->id, (unsigned long long)path->lun);
-}
-
 static void identify(const struct event_origin *origin, struct origin_name *name)
 {
 	const struct path *path = container_of(origin, struct path, origin);

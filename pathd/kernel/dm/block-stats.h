@@ -8,6 +8,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "pathd/plane.h"
+
 /** Counters of a block device since it was created. */
 struct block_stats {
 	uint64_t reads;
@@ -19,6 +21,20 @@ struct block_stats {
 	uint64_t write_ms; /* total time of all writes */
 	uint32_t inflight;
 };
+
+/** Convert the counters of a disk. The block layer counts neither errors nor retries. */
+static inline struct plane_path_stats block_stats_of_path(const struct block_stats *stats)
+{
+	return (struct plane_path_stats){
+		.inflight = stats->inflight,
+		.reads = stats->reads,
+		.writes = stats->writes,
+		.other_commands = stats->others,
+		.bytes_read = stats->sectors_read * 512,
+		.bytes_written = stats->sectors_written * 512,
+		.waited_us = (stats->read_ms + stats->write_ms) * 1000,
+	};
+}
 
 /** Read the counters of @device. Sets all of them to zero if the device no longer exists. */
 void block_stats_read(dev_t device, struct block_stats *out);

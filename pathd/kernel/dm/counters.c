@@ -132,24 +132,13 @@ bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t pa
 {
 	struct dm_map *map = dm_map_published(maps, map_id);
 	const struct kernel_path *path;
-	const struct block_stats *stats;
 
 	if (!map)
 		return false;
 	path = dm_map_path(map, path_id);
 	if (!path || !path->listed)
 		return false;
-	stats = &path->history.stats;
-	*out = (struct plane_path_stats){
-		.inflight = stats->inflight,
-		.reads = stats->reads,
-		.writes = stats->writes,
-		.other_commands = stats->others,
-		.bytes_read = stats->sectors_read * 512,
-		.bytes_written = stats->sectors_written * 512,
-		.waited_us = (stats->read_ms + stats->write_ms) * 1000,
-		.errors = path->history.fail_count,
-		.retries = path->history.fail_count,
-	};
+	*out = block_stats_of_path(&path->history.stats);
+	out->errors = out->retries = path->history.fail_count;
 	return true;
 }

@@ -71,6 +71,8 @@ void slow_monitor_free(struct manager *manager);
  * only causes a warning. Returns 0, or -ENOMEM with @fault. Call io_errors_close() in either case.
  */
 int io_errors_open(struct manager *manager, struct fault *fault);
+/** Returns false if the failed requests of volumes are unknown, because the log cannot be read. */
+bool io_errors_are_counted(const struct manager *manager);
 void io_errors_close(struct manager *manager);
 
 /* stuck-paths.c */

@@ -167,14 +167,17 @@ static void on_failed_request(struct io_errors *errors, enum kernel_log_kind kin
 		.until_ms = manager_now_ms(errors->manager) + QUIET_MS,
 	};
 	struct map *map = map_by_id(errors->manager, report.volume.map_id);
+	struct path *path = map ? NULL : path_find(errors->manager, report.volume.path_id);
 	const bool conflict = logged->error == EBADE;
 
-	if (!map && report.volume.path_id == 0)
+	if (!map && !path)
 		return;
 	/* On a passive cluster node, udev and LVM read the LUNs that the active node has reserved. */
 	if (conflict && kind == KERNEL_LOG_READ && !find_use(logged->device, (char[100]){ 0 }))
 		return;
-	if (map) {
+	if (path) {
+		path->logged_errors++;
+	} else {
 		map->status.logged_errors++;
 		if (conflict)
 			map_suspect_keys(map);
@@ -354,6 +357,11 @@ int io_errors_open(struct manager *manager, struct fault *fault)
 	if (code == 0)
 		timer_set(errors->timer, 0);
 	return code;
+}
+
+bool io_errors_are_counted(const struct manager *manager)
+{
+	return !manager->maps->io_errors || manager->maps->io_errors->source;
 }
 
 void io_errors_close(struct manager *manager)

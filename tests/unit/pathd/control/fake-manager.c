@@ -525,7 +525,8 @@ struct json_object *manager_describe_problems(struct manager *manager,
 {
 	return json_tokener_parse(
 		"[{\"what\":\"map data\",\"kind\":\"map\",\"object\":\"data\",\"reason\":\"so\","
-		"\"sessions\":[],\"maps\":[],\"map_count\":0,\"manual\":false,\"code\":5}]");
+		"\"sessions\":[],\"maps\":[],\"map_count\":0,\"disks\":[],\"disk_count\":0,"
+		"\"manual\":false,\"code\":5}]");
 }
 
 struct json_object *manager_describe_portals(struct manager *manager)
@@ -614,6 +615,16 @@ struct json_object *manager_describe_path_stats(struct manager *manager, const c
 struct json_object *manager_describe_maps(struct manager *manager, const char *map)
 {
 	return example_list(manager->idl, "ListMaps", "[{\"name\":\"data\"}]");
+}
+
+int manager_find_volume(struct manager *manager, const char *name, struct fault *fault)
+{
+	return manager_find_map(manager, name, &(uint32_t){ 0 }, fault);
+}
+
+struct json_object *manager_describe_volumes(struct manager *manager, const char *name)
+{
+	return example_list(manager->idl, "ListVolumes", "[{\"name\":\"data\"}]");
 }
 
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map)

@@ -322,6 +322,24 @@ static void lun_device_name(struct plane *plane, uint32_t session_id, uint64_t l
 	snprintf(name, 32, "sd%c%u", (char)('a' + session_id % 26), (unsigned int)(lun >> 48));
 }
 
+static bool lun_stats(struct plane *plane, uint32_t session_id, uint64_t lun,
+		      struct plane_path_stats *out)
+{
+	*out = (struct plane_path_stats){ .writes = the_fixture->kernel.disk_writes };
+	return true;
+}
+
+static bool lun_is_offline(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	return the_fixture->kernel.disks_offline;
+}
+
+static uint32_t session_plain_timeout(struct plane *plane, uint32_t session_id, uint64_t *until_ms)
+{
+	*until_ms = 0;
+	return PLANE_RECOVERY_TIMEOUT_S;
+}
+
 static void lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264])
 {
 	snprintf(text, 264, "%s", the_fixture->kernel.udev_identity);
@@ -563,6 +581,9 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.session_sid = session_sid;
 	fixture->host.session_outage_id = session_outage_id;
 	fixture->host.lun_device_name = lun_device_name;
+	fixture->host.lun_stats = lun_stats;
+	fixture->host.lun_is_offline = lun_is_offline;
+	fixture->host.session_plain_timeout = session_plain_timeout;
 	fixture->host.lun_udev_serial = lun_udev_serial;
 	fixture->host.map_device = map_device;
 	fixture->host.has_backlog = has_backlog;

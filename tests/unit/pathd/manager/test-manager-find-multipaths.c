@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "manager-fixture-planes.h"
+#include "manager-problems.h"
 
 #define YES "[claim]\nfind-multipaths = yes\n"
 #define STRICT "[claim]\nfind-multipaths = strict\n"
@@ -174,6 +175,60 @@ static void deleted_plain_disk_returns_only_on_rescan(void **state)
 	assert_int_equal(status_of(fixture).paths, 1);
 }
 
+/* ---- plain disks as volumes ---- */
+
+static const char *volume_field(struct fixture *fixture, const char *name, const char *path)
+{
+	return fixture_json_field(manager_describe_volumes(fixture->manager, name), path);
+}
+
+static void plain_disk_is_a_volume(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, STRICT);
+	assert_string_equal(volume_field(fixture, "1:0", "/0/name"), "sdb0");
+	assert_string_equal(volume_field(fixture, "/dev/sdb0", "/0/target"), ALPHA);
+	assert_int_equal(status_of(fixture).disks_ok, 1);
+	assert_int_equal(status_of(fixture).paths_usable, 1);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
+static void plain_disk_without_its_session_queues_and_then_fails(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, STRICT);
+	take_down(fixture, 1);
+	assert_int_equal(status_of(fixture).disks_no_path, 1);
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "disks/0"), "sdb0");
+	assert_string_equal(problem_field(fixture, 0, "io"), "stalled");
+	fixture->kernel.disks_offline = true;
+	assert_string_equal(problem_field(fixture, 0, "io"), "fails");
+}
+
+static void second_disk_of_a_lun_is_critical_only_if_it_is_used(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, STRICT);
+	log_in(fixture, ALPHA, 1, NULL);
+	take_down(fixture, 1);
+	assert_string_equal(volume_field(fixture, "1:0", "/0/state"), "degraded");
+	assert_string_equal(problem_field(fixture, 0, "io"), "");
+	assert_int_equal(status_of(fixture).disks_no_path, 0);
+	fixture->kernel.disk_writes = 1;
+	assert_int_equal(status_of(fixture).disks_no_path, 1);
+}
+
+static void path_name_selects_its_map(void **state)
+{
+	log_in(*state, ALPHA, 0, NULL);
+	assert_string_equal(volume_field(*state, "1:0", "/0/map"), "mpath0");
+	assert_string_equal(volume_field(*state, "1:1", "/0/map"), "");
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up_with_wwids, tear_down_with_wwids)
 
@@ -191,6 +246,10 @@ int main(void)
 		TEST(lun_with_reservations_gets_a_map),
 		TEST(two_persistent_logins_create_the_map_with_one_path),
 		TEST(deleted_plain_disk_returns_only_on_rescan),
+		TEST(plain_disk_is_a_volume),
+		TEST(plain_disk_without_its_session_queues_and_then_fails),
+		TEST(second_disk_of_a_lun_is_critical_only_if_it_is_used),
+		TEST(path_name_selects_its_map),
 	};
 
 	return cmocka_run_group_tests_name("manager: find-multipaths", tests, NULL, NULL);

@@ -14,6 +14,7 @@
 #include "base/array.h"
 #include "manager-fixture-checks.h"
 #include "manager-fixture-interface.h"
+#include "manager-fixture-planes.h"
 #include "pathd/latency.h"
 #include "commands/required-maps.h"
 #include "util/json-members.h"
@@ -50,6 +51,11 @@ static struct json_object *describe_maps(struct manager *manager)
 	return manager_describe_maps(manager, NULL);
 }
 
+static struct json_object *describe_volumes(struct manager *manager)
+{
+	return manager_describe_volumes(manager, NULL);
+}
+
 static struct json_object *describe_map_stats(struct manager *manager)
 {
 	return manager_describe_map_stats(manager, NULL);
@@ -77,6 +83,7 @@ static const struct {
 	{ "ListPaths", 0, describe_paths },
 	{ "ListPaths", 0, describe_timed_paths },
 	{ "ListMaps", 0, describe_maps },
+	{ "ListVolumes", 0, describe_volumes },
 	{ "ListAbsentMaps", 0, manager_describe_absent_maps },
 	{ "ListRequiredMaps", 0, describe_volume },
 	{ "ListReservations", 0, describe_reservations },
@@ -92,6 +99,19 @@ static void check_lists(struct fixture *fixture, bool seen[ARRAY_SIZE(lists)])
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
 		seen[i] |= fixture_check_interface(lists[i].method, lists[i].field,
 						   lists[i].describe(fixture->manager)) > 0;
+}
+
+static void plain_disks_have_the_members_of_the_interface(void **state)
+{
+	bool seen[ARRAY_SIZE(lists)] = { false };
+	struct fixture *fixture = *state;
+
+	configure(fixture, "[claim]\nexclude = */*\n");
+	log_in(fixture, ALPHA, 0, NULL);
+	assert_int_equal(status_of(fixture).disks, 1);
+	check_lists(fixture, seen);
+	take_down(fixture, 1);
+	check_lists(fixture, seen);
 }
 
 static bool a_login_has_failed(struct fixture *fixture)
@@ -340,6 +360,8 @@ static void target_lookup_is_case_insensitive(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(plain_disks_have_the_members_of_the_interface,
+						set_up_kernel, tear_down),
 		ROW(objects_have_the_members_of_the_interface),
 		ROW(failed_logins_are_counted_by_cause),
 		ROW(path_reports_why_it_handles_no_io),

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "plain-disks.h"
+
+#include "base/cleanup.h"
+#include "host/disk-users.h"
+#include "util/timer.h"
+
+static void visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
+			   void (*visit)(void *owner, const struct path *path), void *owner)
+{
+	cleanup(freep) uint64_t *luns = NULL;
+	const ssize_t count = nexus_read_luns(nexus, &luns);
+
+	for (ssize_t i = 0; i < count; i++) {
+		const struct path path = { .nexus = nexus, .lun = luns[i] };
+		char device[32], dir[48], use[200];
+
+		snprintf(dir, sizeof(dir), "/sys/block/%s", path_device(&path, device));
+		if (*device && !disk_is_path(dir) && disk_find_user(uses, dir, use, sizeof(use)))
+			visit(owner, &path);
+	}
+}
+
+void plain_disks_visit(const struct manager *manager,
+		       void (*visit)(void *owner, const struct path *path), void *owner)
+{
+	cleanup(disk_uses_clear) struct disk_uses uses = { 0 };
+	const struct path *path;
+	struct nexus *nexus;
+
+	if (!manager->setup.plane_ops->host)
+		return;
+	list_for_each(nexus, &manager->maps->nexuses, node) {
+		list_for_each(path, &nexus->paths, node)
+			if (path_is_plain_disk(path))
+				visit(owner, path);
+		if (nexus->presence.state == NEXUS_ABSENT && nexus->number == 0 &&
+		    list_empty(&nexus->paths))
+			visit_unprobed(nexus, &uses, visit, owner);
+	}
+}
+
+static bool works(const struct path *path)
+{
+	return path->nexus->number != 0 && path_state(path) != MANAGER_PATH_FAILED;
+}
+
+static bool lun_has_working_disk(const struct path *path)
+{
+	struct nexus *nexus;
+
+	list_for_each(nexus, &path->nexus->manager->maps->nexuses, node) {
+		const struct path *other = nexus->number != 0 ? path_at(nexus, path->lun) : NULL;
+
+		if (other &&
+		    strcmp(other->dsm.lun.identity.wwid, path->dsm.lun.identity.wwid) == 0 &&
+		    works(other))
+			return true;
+	}
+	return false;
+}
+
+/* A LUN has one plain disk for each session, and the host normally uses only one of them. */
+static bool is_unused_duplicate(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	struct plane_path_stats stats;
+
+	return lun_has_working_disk(path) &&
+	       !condition_is_active(&path->origin, CONDITION_IO_FAILED) &&
+	       manager->setup.plane_ops->host->lun_stats(manager->plane, path->nexus->id, path->lun,
+							 &stats) &&
+	       stats.writes == 0 && stats.inflight == 0;
+}
+
+/* A failed path check does not stop the I/O of a plain disk, so it does not mean that I/O fails. */
+enum manager_map_state plain_disk_state(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+
+	if (works(path) || !path->nexus->wanted) /* a logout is no failure */
+		return MANAGER_MAP_OK;
+	if (is_unused_duplicate(path))
+		return MANAGER_MAP_DEGRADED;
+	if (manager->setup.plane_ops->host->lun_is_offline(manager->plane, path->nexus->id,
+							   path->lun))
+		return MANAGER_MAP_FAILING;
+	if (path->nexus->number == 0)
+		return MANAGER_MAP_QUEUEING;
+	return condition_is_active(&path->origin, CONDITION_IO_FAILED) ? MANAGER_MAP_FAILING
+								       : MANAGER_MAP_DEGRADED;
+}
+
+struct plain_disk_wait plain_disk_wait(const struct path *path)
+{
+	struct manager *manager = path->nexus->manager;
+	const uint64_t now_ms = manager_now_ms(manager);
+	struct plain_disk_wait wait = { 0 };
+	uint64_t until_ms, left_ms;
+
+	wait.timeout_s = manager->setup.plane_ops->host->session_plain_timeout(manager->plane,
+									       path->nexus->id,
+									       &until_ms);
+	left_ms = MAX_OF(until_ms, now_ms) - now_ms;
+	/* A shorter timeout takes effect during an outage, but a longer one does not. */
+	if (until_ms != 0)
+		wait.until_us = wall_clock_us() +
+				1000 * MIN_OF(left_ms, wait.timeout_s * (uint64_t)1000);
+	return wait;
+}
