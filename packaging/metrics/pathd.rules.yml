@@ -16,6 +16,12 @@ groups:
         annotations:
           summary: No usable path to {{ $labels.map }} on {{ $labels.instance }}
           description: I/O {{ if eq $labels.state "failing" }}is failing{{ else }}is queued until a path recovers or no-path-timeout expires{{ end }}. Run `pathctl map show {{ $labels.map }}` to see the paths.
+      - alert: PathdDiskWithoutPath
+        expr: pathd_volume_state{map="",state=~"queueing|failing"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: No usable path to LUN {{ $labels.lun }} of {{ $labels.target }} on {{ $labels.instance }}
+          description: I/O to its plain disk {{ if eq $labels.state "failing" }}is failing{{ else }}is queued until the session recovers or recovery-timeout expires{{ end }}. Run `pathctl status` to see the cause.
       - alert: PathdIoStalled
         expr: pathd_map_stall_seconds > 30
         labels: {severity: critical}
@@ -49,13 +55,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.event }}"
           description: A fence may not have the intended effect. Run `pathctl status` for the cause and a suggested fix.
-      # The kernel does not count the failed requests of a map. In its data plane, rely on PathdMapWithoutPath.
       - alert: PathdIoErrors
         expr: increase(pathd_map_errors_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: I/O errors on map {{ $labels.map }} on {{ $labels.instance }}
           description: Check the applications that use the map. A file system may have been remounted read-only.
+      - alert: PathdDiskIoErrors
+        expr: increase(pathd_volume_errors_total{map=""}[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: I/O errors on LUN {{ $labels.lun }} of {{ $labels.target }} on {{ $labels.instance }}
+          description: Check the applications that use its plain disk. A file system may have been remounted read-only.
       - alert: PathdWriteDrainTimeout
         expr: increase(pathd_write_drain_timeouts_total[1h]) > 0
         labels: {severity: warning}

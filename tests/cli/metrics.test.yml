@@ -6,6 +6,12 @@ evaluation_interval: 1m
 tests:
   - interval: 1m
     input_series:
+      - series: pathd_volume_state{instance="a", target="t", lun="1", state="failing"}
+        values: 1x5
+      - series: pathd_volume_state{instance="a", map="data", target="t", lun="0", state="failing"}
+        values: 1x5
+      - series: pathd_volume_errors_total{instance="a", target="t", lun="1"}
+        values: 0 0 3
       - {series: 'pathd_up{instance="a"}', values: '1 0x10'}
       - {series: 'pathd_map_state{instance="a",map="data",state="degraded"}', values: '1x6 _x10'}
       - {series: 'pathd_map_state{instance="a",map="data",state="queueing"}', values: '_x6 1x10'}
@@ -61,6 +67,20 @@ tests:
             exp_annotations:
               summary: No usable path to data on a
               description: I/O is queued until a path recovers or no-path-timeout expires. Run `pathctl map show data` to see the paths.
+      - eval_time: 2m
+        alertname: PathdDiskWithoutPath
+        exp_alerts:
+          - exp_labels: {instance: a, target: t, lun: "1", state: failing, severity: critical}
+            exp_annotations:
+              summary: No usable path to LUN 1 of t on a
+              description: I/O to its plain disk is failing. Run `pathctl status` to see the cause.
+      - eval_time: 2m
+        alertname: PathdDiskIoErrors
+        exp_alerts:
+          - exp_labels: {instance: a, target: t, lun: "1", severity: critical}
+            exp_annotations:
+              summary: I/O errors on LUN 1 of t on a
+              description: Check the applications that use its plain disk. A file system may have been remounted read-only.
       - {eval_time: 8m, alertname: PathdIoErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: PathdIoErrors

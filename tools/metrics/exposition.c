@@ -36,6 +36,21 @@ static struct json_object *member_at(struct json_object *object, const char *poi
 	return json_pointer_get(object, pointer, &found) == 0 ? found : NULL;
 }
 
+/* The elements of an array are separated by commas. */
+static void print_label_value(FILE *out, struct json_object *value)
+{
+	if (!json_object_is_type(value, json_type_array)) {
+		print_escaped(out, json_object_get_string(value) ?: "", true);
+		return;
+	}
+	for (size_t i = 0; i < json_object_array_length(value); i++) {
+		fputs(i > 0 ? "," : "", out);
+		print_escaped(out,
+			      json_object_get_string(json_object_array_get_idx(value, i)) ?: "",
+			      true);
+	}
+}
+
 /* @first is true if no other labels precede these. */
 static void print_labels(FILE *out, const struct metric_label labels[METRIC_LABELS_MAX],
 			 struct json_object *object, bool first)
@@ -44,7 +59,7 @@ static void print_labels(FILE *out, const struct metric_label labels[METRIC_LABE
 		struct json_object *value = member_at(object, labels[i].member);
 
 		fprintf(out, "%s%s=\"", first && i == 0 ? "" : ",", labels[i].name);
-		print_escaped(out, value ? json_object_get_string(value) : "", true);
+		print_label_value(out, value);
 		fputc('"', out);
 	}
 }
