@@ -36,4 +36,9 @@ step "a logout fails while the device is open" 'press Targets && choose $target 
 	see "dialog .alert" "Hint: unmount[^-]*$"'
 intact check "I/O had no errors" in_guest "stop_traffic traffic && settle"
 step "a logout removes the unused map" 'press "Log out" && dialog_closes && press Overview && see .empty "Log in to a target"'
+step "a LUN without a map is shown as a plain disk" 'in_guest use_plain_disks && ctl login "$target" --portal 10.0.1.2 >&2 &&
+	see header "1 plain disk" && see "[data-map][data-state=ok]" "sd[a-z] plain disk" && see dd "I/O fails after 120 s"'
+step "a plain disk shows its mount point" 'in_guest mount_plain_disk && see "[data-map]" /run/data'
+step "a plain disk without a path is shown as queueing" 'in_guest "fault refuse on 1" && see "[data-map][data-state=queueing]" &&
+	see .alert.danger "plain disk sd[a-z], I/O is queued and will fail in" && in_guest "fault refuse off 1" && see "[data-map][data-state=ok]"'
 equals "the page raised no exception and broke no content security rule" "$(page_errors)" ""

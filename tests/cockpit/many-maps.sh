@@ -26,17 +26,17 @@ step "one diagram has each interface, portal and target once" 'is "$(line_count 
 	has_texts ".box.ok .badge" "eth1 eth2 192.0.2.10:3260 192.0.2.11:3260 198.51.100.10:3260 198.51.100.11:3260 array1"'
 step "a column sorts by value, and a second click reverses the order" 'press Size && first_row_is $largest &&
 	see "[aria-sort=descending]" Size && press Size && see "[data-map=$largest]:last-child" && press Name && rows_are mpath{0..11}'
-step "a search finds a part of a WWID, and expands a single map" 'fill "Search maps" "$(map_field mpath7 wwid | cut -c 3-)" &&
+step "a search finds a part of a WWID, and expands a single map" 'fill "Search volumes" "$(map_field mpath7 wwid | cut -c 3-)" &&
 	rows_are mpath7 && see "[data-path]"'
-step "a search for a complete name finds only that map" 'fill "Search maps" MPATH1 && rows_are mpath1'
-step "a search without a match shows a message" 'fill "Search maps" "mpath1 eth3" && see .none && type_keys "$key_escape" && rows_are mpath{0..11}'
+step "a search for a complete name finds only that map" 'fill "Search volumes" MPATH1 && rows_are mpath1'
+step "a search without a match shows a message" 'fill "Search volumes" "mpath1 eth3" && see .none && type_keys "$key_escape" && rows_are mpath{0..11}'
 
 map=mpath5
 start_traffic 3600 || exit 1
 step "the busy map sorts first, with its throughput and its user" 'press Throughput && first_row_is $map &&
 	see "[data-map=$map]" "NBD client.*iB/s.* ms"'
 step "the charts show the I/O of the maps that the search finds" 'see "[data-plot=Throughput] strong" iB/s &&
-	see "[data-plot=\"Mean latency\"] strong" " ms" && see .curve && fill "Search maps" mpath6 &&
+	see "[data-plot=\"Mean latency\"] strong" " ms" && see .curve && fill "Search volumes" mpath6 &&
 	see "[data-plot=Throughput] strong" "no I/O" && type_keys "$key_escape" && press State'
 
 path=$(query '.paths | map(select(.interface == "eth2"))[0].name' path list mpath3)
@@ -50,7 +50,7 @@ step "a menu is used with the keyboard alone" 'press Targets && press "Actions: 
 	focus_is "Log out" && type_keys "$key_down$key_enter" && see dialog "Log in to" && type_keys "$key_escape" && dialog_closes &&
 	focus_is "Actions: $iqn" && press Overview'
 step "Rescan finds a LUN whose map was removed" 'remove_map mpath11 && see "[data-map=mpath11][data-state=new]" && press Rescan &&
-	see dialog "4 of 4 sessions.*New maps: mpath11" && press Close && see "[data-map=mpath11][data-state=ok]"'
+	see dialog "4 of 4 sessions.*New volumes: mpath11" && press Close && see "[data-map=mpath11][data-state=ok]"'
 
 in_array ip link set eth2 down
 step "a pulled cable is one problem, and only its interface is marked" 'see header "24 of 48" && see .box.danger "eth2.*carrier" &&

@@ -219,12 +219,14 @@ export const logOut = reporting(async target => {
 	const [{ maps }, { paths }] = await Promise.all([call("ListMaps"), call("ListPaths")]);
 	const lost = map => paths.filter(path => path.map === map.name && path.target === target.name).length;
 	const affected = maps.filter(lost);
+	const disks = paths.filter(path => path.disk_state && path.target === target.name);
 	const remove = checkbox(false);
 
 	dialog({
 		title: `Log out of ${target.name}?`,
 		body: [h("p", `This closes ${count(target.sessions, "session")}.`),
-			h("ul", affected.map(map => h("li", h("strong", map.name), `${usage(map)} loses ${lost(map)} of ${count(map.paths, "path")}.`))),
+			h("ul", affected.map(map => h("li", h("strong", map.name), `${usage(map)} loses ${lost(map)} of ${count(map.paths, "path")}.`)),
+				disks.map(({ device }) => h("li", h("strong", device), " is a plain disk and will be removed."))),
 			target.persistent && choice(remove, "Also remove the persistent login, which pathd restores at the next boot")],
 		action: "Log out",
 		danger: true,
@@ -242,19 +244,19 @@ const ENOTCONN = 107;
 
 // A session that is not logged in is no error here: it is listed as a problem, and scans when it logs in.
 export const rescan = reporting(async ({ currentTarget: control }) => {
-	const listMaps = async () => (await call("ListMaps")).maps.filter(map => map.state !== "new").map(map => map.name);
+	const listVolumes = async () => (await call("ListVolumes")).volumes.filter(({ state }) => state !== "new").map(({ name }) => name);
 
 	if (control.ariaBusy === "true")
 		return;
 	control.ariaBusy = "true";
 	try {
-		const before = new Set(await listMaps());
+		const before = new Set(await listVolumes());
 		const { results } = await call("Rescan", { everything: true, ignore_devices: true });
-		const added = (await listMaps()).filter(name => !before.has(name));
+		const added = (await listVolumes()).filter(name => !before.has(name));
 		const faults = results.filter(result => !result.ok && result.fault.code !== ENOTCONN).map(result => fault(result.fault));
 
 		inform("Rescan finished", [h("p", `pathd scanned ${results.filter(result => result.ok).length} of ${count(results.length, "session")}. `,
-			added.length > 0 ? `New maps: ${added.join(", ")}.` : "There are no new maps."), faults]);
+			added.length > 0 ? `New volumes: ${added.join(", ")}.` : "There are no new volumes."), faults]);
 	} finally {
 		control.ariaBusy = "false";
 	}

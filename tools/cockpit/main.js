@@ -18,13 +18,13 @@ const RELOAD_MS_PER_PATH = 15; // keeps the daemon's CPU use independent of the 
 const currentTab = () => TABS.find(tab => tab.name === cockpit.location.path[0]) ?? overview;
 
 function show(status, content) {
-	const { maps, paths, paths_usable } = status?.counts ?? {};
+	const { maps, disks, paths, paths_usable } = status?.counts ?? {};
 
 	update(document.querySelector("header"), status && [
 		h("nav", { "aria-label": "Storage paths" }, TABS.map(tab =>
 			h("a", { href: `#/${tab.name}`, "aria-current": tab === currentTab() && "page" }, tab.label))),
 		h("div", { role: "status" }, badge({ ok: "ok", degraded: "warning" }[status.state] ?? "danger", h("strong", status.state),
-			` · ${count(maps, "map")} · ${paths_usable} of ${count(paths, "path")} usable · ${status.plane} data plane`)),
+			` · ${count(maps, "map")}${disks > 0 ? ` · ${count(disks, "plain disk")}` : ""} · ${paths_usable} of ${count(paths, "path")} usable · ${status.plane} data plane`)),
 	]);
 	update(document.querySelector("main"), content);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-// The overview: the daemon's problems, the diagram and the charts, and the table of maps.
+// The overview: the daemon's problems, the diagram and the charts, and the table of volumes.
+// The code calls every volume a map. That of a plain disk has `plain` set, and the fields of a Volume.
 import { diagram } from "./diagram.js";
 import { addPortal, failPath, reinstatePath, rescan, setPolicy } from "./dialogs.js";
 import { badge, button, count, fault, formatBytes, formatLatency, formatSpeed, formatTime, h, redraw } from "./dom.js";
@@ -13,7 +14,8 @@ const MAP_STATES = ["failing", "queueing", "degraded", "new", "ok"]; // the wors
 const MAP_LEVELS = { ok: "ok", degraded: "warning", new: "warning" };
 const PATH_LEVELS = { up: "ok", standby: "idle", checking: "warning", marginal: "warning", "awaiting-key": "warning" };
 
-const pathLevel = path => path.state === "up" && !path.in_use ? "idle" : PATH_LEVELS[path.state] ?? "danger";
+const isInUse = path => path.in_use || path.disk_state !== undefined;
+const pathLevel = path => path.state === "up" && !isInUse(path) ? "idle" : PATH_LEVELS[path.state] ?? "danger";
 
 // ---- what uses a map ----
 
@@ -21,7 +23,7 @@ let users = { time: -Infinity, byMap: new Map() };
 
 // Returns the mount points on a device of lsblk, and the names of the topmost volumes that are not mounted.
 const usersOf = ({ children = [], mountpoint, name, type }) => mountpoint ? [mountpoint.replace("[SWAP]", "swap")]
-	: children.length > 0 ? children.flatMap(usersOf) : ["mpath", "part"].includes(type) ? [] : [name];
+	: children.length > 0 ? children.flatMap(usersOf) : ["mpath", "disk", "part"].includes(type) ? [] : [name];
 
 // The daemon only counts the users of a map. For these columns, lsblk reads /sys and /proc and opens no disk.
 async function findUsers(maps) {
@@ -42,7 +44,7 @@ async function findUsers(maps) {
 }
 
 function usedBy(map) {
-	const { clients } = mapStats(map);
+	const clients = map.plain ? 0 : mapStats(map).clients;
 
 	return users.byMap.get(map.name) || (clients === 0 ? "" : map.socket ? count(clients, "NBD client") : "in use");
 }
@@ -57,9 +59,9 @@ const RATES = [
 ];
 
 function pathState(path) {
-	const holds = path.holds.filter(hold => hold !== "out_of_service" && hold !== "no_session");
+	const holds = path.holds.filter(hold => !["out_of_service", "no_session", "no_map"].includes(hold));
 	const cause = path.state === "down" && path.problem && `${path.problem.what}: ${path.problem.reason}`;
-	const notes = path.usable ? [path.alua && path.access_name, !path.in_use && "not in use"]
+	const notes = path.usable ? [path.alua && path.access_name, !isInUse(path) && "not in use"]
 		: [`since ${formatTime(path.since_us)}`, cause || path.session_error || path.reason || path.last_event,
 			holds.length > 0 && `held: ${holds.join(", ")}`];
 
@@ -71,17 +73,18 @@ const pathRow = path => h("tr", { key: path.name, "data-path": path.name, "data-
 	h("td", path.interface || path.adapter), h("td.nowrap", path.portal || path.target), h("td.wide", pathState(path)),
 	RATES.map(({ of, format }) => h("td.number", ifAny(of(pathRates(path)), format))),
 	h("td.number", ifAny(pathStats(path).errors, String)),
-	h("td.control", menu(path.name, path.state !== "admin-failed" && ["Fail path", () => failPath(path)],
+	h("td.control", path.map && menu(path.name, path.state !== "admin-failed" && ["Fail path", () => failPath(path)],
 		["admin-failed", "marginal"].includes(path.state) && ["Reinstate path", () => reinstatePath(path)])));
 
 function mapDetails(map) {
-	const { inflight, queued } = mapStats(map);
+	const { inflight, queued } = map.plain ? pathStats(map.members[0]) : mapStats(map);
 	const facts = {
 		[map.socket ? "NBD socket" : "Device"]: [h("code", map.node || map.socket), map.read_only && " (read-only)"],
 		"WWID": h("code", map.wwid),
 		"LUN": [...new Set(map.members.map(path => `${path.lun} of ${path.target}`))].join(", "),
 		"Product": `${map.vendor} ${map.product}`,
-		"Policy": map.policy,
+		...map.policy && { "Policy": map.policy },
+		...map.plain && map.no_path_timeout_ms && { "Without a path": `I/O fails after ${map.no_path_timeout_ms / 1000} s` },
 		// Before Linux 6.10, the kernel does not count the requests that a map has queued.
 		"Requests": map.state === "queueing" && inflight === 0 ? "unknown" : [`${inflight} in flight`, queued > 0 && `, ${queued} queued`],
 		...usedBy(map) && { "Used by": usedBy(map) },
@@ -89,22 +92,23 @@ function mapDetails(map) {
 	const heading = (selector, text) => h(selector, { scope: "col" }, text);
 
 	return [h("dl", Object.entries(facts).map(([term, text]) => [h("dt", term), h("dd", [text])])),
+		map.plain && h("p.muted", "To wait longer in future outages, run ", h("code", `pathctl login ${map.target} --recovery-timeout TIME`)),
 		map.members.length > 0 && h("table.list", { "aria-label": `Paths of ${map.name}` },
 			h("thead", h("tr", ["Path", "Interface", "Portal", "State"].map(text => heading("th", text)),
 				[...RATES.map(({ title }) => title), "Errors"].map(text => heading("th.number", text)), heading("th", h("span.unseen", "Actions")))),
 			h("tbody", map.members.map(pathRow)))];
 }
 
-// ---- the table of maps ----
+// ---- the table of volumes ----
 
 const table = new Table({
-	noun: "map",
+	noun: "volume",
 	columns: [
-		{ title: "Name", value: map => map.name, cell: map => [map.name, map.alias && h("span.muted", ` ${map.alias}`)] },
+		{ title: "Name", value: map => map.name, cell: map => [map.name, (map.alias || map.plain) && h("span.muted", ` ${map.alias || "plain disk"}`)] },
 		{ title: "State", value: map => MAP_STATES.indexOf(map.state), cell: map => badge(MAP_LEVELS[map.state] ?? "danger", map.state) },
 		{ title: "Paths", value: map => map.paths_usable, cell: map => `${map.paths_usable} of ${map.paths}` },
 		{ title: "Used by", value: usedBy, cell: map => h("span", { title: usedBy(map) }, usedBy(map) || h("span.muted", "–")) },
-		{ title: "Size", number: true, value: map => map.size_bytes, cell: map => formatBytes(map.size_bytes) },
+		{ title: "Size", number: true, value: map => map.size_bytes, cell: map => ifAny(map.size_bytes, formatBytes) },
 		...RATES.map(({ title, of, format }) =>
 			({ title, number: true, value: map => of(mapRates(map)), cell: map => ifAny(of(mapRates(map)), format) })),
 	],
@@ -112,11 +116,20 @@ const table = new Table({
 	words: map => [map.name, map.alias, map.state, map.wwid, map.device, map.vendor, map.product, usedBy(map),
 		map.members.map(path => [path.target, path.portal || path.transport, path.interface || path.adapter, path.device])],
 	attributes: map => ({ "data-map": map.name, "data-state": map.state }),
-	actions: map => menu(map.name, ["Change policy", () => setPolicy(map.name)]),
+	actions: map => !map.plain && menu(map.name, ["Change policy", () => setPolicy(map.name)]),
 	details: mapDetails,
 });
 
 // ---- the page ----
+
+// A disk may have appeared or gone between the calls, so each is matched with its path.
+async function loadPlainDisks(paths) {
+	const pathOf = new Map(paths.filter(path => path.disk_state).map(path => [path.device, path]));
+	const { volumes } = pathOf.size > 0 ? await call("ListVolumes") : { volumes: [] };
+
+	return volumes.filter(volume => !volume.map && pathOf.has(volume.device))
+		.map(disk => ({ size_bytes: 0, ...disk, plain: true, alias: "", members: [pathOf.get(disk.device)] }));
+}
 
 async function load() {
 	const [{ maps }, { paths }, { sessions }] = await Promise.all(["ListMaps", "ListPaths", "ListSessions"].map(method => call(method)));
@@ -124,6 +137,7 @@ async function load() {
 
 	for (const path of paths.sort((a, b) => a.session - b.session))
 		byName.get(path.map)?.members.push(path);
+	maps.push(...await loadPlainDisks(paths));
 	findUsers(maps); // not awaited, so that it cannot delay the display of a failure
 	return { maps, paths, sessions };
 }
@@ -141,13 +155,13 @@ function problemList(problems, manual) {
 
 const rescanButton = () => button("Rescan", rescan);
 
-const noMaps = ({ counts, node }) => h("section.empty", h("h2", "No maps yet"), counts.targets === 0
+const noMaps = ({ counts, node }) => h("section.empty", h("h2", "No volumes yet"), counts.targets === 0
 	? [h("p", "Add this host's initiator name to the access list of your target, then add the target's portals."),
 		h("p", h("code", node)), button("Add portal", addPortal, { style: "primary" })]
 	: counts.sessions_up === 0
-		? [h("p", "Log in to a target to get a map for each of its LUNs."),
+		? [h("p", "Log in to a target to get a volume for each of its LUNs."),
 			button("Show targets", () => cockpit.location.go("/targets"), { style: "primary" })]
-		: [h("p", "This host is logged in, but has no map. Check that the target presents a LUN to this initiator."), rescanButton()]);
+		: [h("p", "This host is logged in, but has no volume. Check that the target presents a LUN to this initiator."), rescanButton()]);
 
 function render(status, { maps, paths, sessions }) {
 	const matching = table.matching(maps);
@@ -164,8 +178,8 @@ function render(status, { maps, paths, sessions }) {
 		[...new Set(status.problems.map(problem => problem.manual))].map(manual => problemList(status.problems, manual)),
 		sessions.length > 0 && h("div.summary", { key: "summary" },
 			diagram(sessions, status.problems, { problemOf, speedOf: id => speeds.get(id) ?? 0, select }),
-			charts(matching, matching.length === 1 ? matching[0].name : count(matching.length, "map"))),
-		maps.length === 0 ? noMaps(status) : table.render("Maps", maps, rescanButton()),
+			charts(matching, matching.length === 1 ? matching[0].name : count(matching.length, "volume"))),
+		maps.length === 0 ? noMaps(status) : table.render("Volumes", maps, rescanButton()),
 	];
 }
 

@@ -14,11 +14,14 @@ const add = (a = IDLE, b = IDLE) => ({ iops: a.iops + b.iops, speed: a.speed + b
 export const latencyOf = ({ iops, waited }) => iops && waited / iops;
 
 let last = { time: -Infinity, maps: new Map(), paths: new Map() }; // by name: MapStats, and PathStats with `rates`
-let history = []; // { time, maps: Map of rates by name }
+let history = []; // { time, maps: Map of rates by keyOf() }
+
+// A plain disk has no map, and is identified by its path.
+const keyOf = volume => volume.plain ? volume.members[0]?.name : volume.name;
 
 export const mapStats = map => last.maps.get(map.name) ?? map.stats;
 export const pathStats = path => last.paths.get(path.name) ?? path.stats;
-export const mapRates = map => history.at(-1)?.maps.get(map.name) ?? IDLE;
+export const mapRates = map => history.at(-1)?.maps.get(keyOf(map)) ?? IDLE;
 export const pathRates = path => pathStats(path).rates ?? IDLE;
 
 function ratesOf(now, before, seconds) {
@@ -45,7 +48,7 @@ export async function sample(pathCount) {
 	} else {
 		for (const path of paths) {
 			path.rates = ratesOf(path, last.paths.get(path.path), (time - last.time) / 1000);
-			totals.set(path.map, add(totals.get(path.map), path.rates));
+			totals.set(path.map || path.path, add(totals.get(path.map), path.rates));
 		}
 		history = [...history.filter(entry => time - entry.time <= HISTORY_MS), { time, maps: totals }];
 	}
@@ -73,7 +76,7 @@ function plot(title, points, format, base, least) {
 // Draws the sum of `maps`, which `scope` describes.
 export function charts(maps, scope) {
 	const sums = history.map(entry => [100 - 100 * (last.time - entry.time) / HISTORY_MS,
-		maps.reduce((sum, map) => add(sum, entry.maps.get(map.name)), IDLE)]);
+		maps.reduce((sum, map) => add(sum, entry.maps.get(keyOf(map))), IDLE)]);
 
 	return h("section.card.charts", { "aria-label": `I/O of ${scope}` },
 		plot("Throughput", sums.map(([x, rates]) => [x, rates.speed]), formatSpeed, 1024, 2 ** 20),
