@@ -106,6 +106,7 @@ pathctl_lib = static_library(
     'pathctl/table.c',
     'pathctl/target.c',
     'pathctl/tree.c',
+    'pathctl/volume-names.c',
     'pathctl/wait.c',
     'pathctl/what-if.c',
     'pathctl/check/calls.c',

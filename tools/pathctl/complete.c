@@ -31,6 +31,7 @@ static const struct source {
 #define PORTALS "@portal list --names"
 #define SESSIONS "@session list --names"
 #define TARGETS "@target list --names"
+#define VOLUMES "@lun list --names"
 #define DIGESTS "none,crc32c,prefer-none,prefer-crc32c"
 	{ "ping - 1", PORTALS },
 	{ "ipsec add 1", PORTALS },
@@ -40,13 +41,14 @@ static const struct source {
 	{ "acknowledge - 1", MAPS ",@persistent list --names" },
 	{ "require remove 1", "@require list --names" },
 	{ "map purge 1", "@map list --absent --names" },
-	{ "lun detach 1", MAPS "," TARGETS },
+	{ "lun detach 1", VOLUMES "," TARGETS },
 	{ "lun detach 2", "" },
 	{ "scsi - 1", MAPS "," PATHS },
 	{ "scsi - 2", "ready,inquiry,capacity,luns,reserve,release,reset,cdb" },
 
 	/* All other positional arguments, by their name in the help. */
 	{ "MAP", MAPS },
+	{ "VOLUME", VOLUMES },
 	{ "PATH", PATHS },
 	{ "PORTAL", PORTALS },
 	{ "SESSION", SESSIONS },

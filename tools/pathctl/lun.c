@@ -6,11 +6,42 @@
 #include "context.h"
 #include "lib/json.h"
 #include "lib/text.h"
+#include "list.h"
+#include "map.h"
+#include "table.h"
 
 #define LUN_MAX 16383
 #define PATHS_MAX 64
 #define WAIT_DEFAULT_MS 30000
 #define LUN_WAIT_MAX_MS 600000
+
+static const struct table volume_table = {
+	.list = "volumes",
+	.type = "Volume",
+	.name = "name",
+	.empty = "no volumes; log in to a target with `pathctl login TARGET`",
+	.failed = "queueing failing",
+	.degraded = "new degraded",
+	.columns = {
+		{ "VOLUME", "name", NULL, COLUMN_WRAPPED },
+		{ "STATE", "state", NULL, COLUMN_REQUIRED },
+		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
+		{ "LUN", "lun", cell_number, COLUMN_REQUIRED },
+		{ "MOUNT POINTS", "mount_points", cell_list, COLUMN_WRAPPED },
+		{ "SIZE", "size_bytes", cell_bytes, COLUMN_OPTIONAL },
+		{ "PATHS", "paths", cell_usable_paths, COLUMN_OPTIONAL },
+		{ "DEVICE", "node", NULL, COLUMN_OPTIONAL },
+		{ "WWID", "wwid", NULL, COLUMN_OPTIONAL },
+	},
+};
+
+static enum status run_list(struct context *context, const struct arguments *arguments)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_text(parameters, "volume", arguments_word(arguments, 0));
+	return show_list(context, arguments, "ListVolumes", parameters, &volume_table);
+}
 
 static enum status add_wait_time(struct context *context, const struct arguments *arguments,
 				 struct json_object *parameters)
@@ -146,16 +177,20 @@ static const struct option_spec detach_options[] = {
 };
 
 static const struct verb verbs[] = {
+	{ "list", "[VOLUME]", 0, 1, "List maps and plain disks with their targets and mount points",
+	  "A volume is an attached LUN: a map, or a plain disk if the LUN has no map. VOLUME is "
+	  "its name, a mount point, a device or a link to it, or a path.",
+	  list_options, run_list },
 	{ "attach", "TARGET LUN | WWID", 1, 2, "Attach a LUN and print its device or NBD socket",
 	  "You must already be logged in. You can use WWID for a LUN that has a map or was "
 	  "detached earlier. If the map is not ready in time, the command fails, and a LUN "
 	  "that was detached before is detached again.",
 	  attach_options, run_attach },
-	{ "detach", "MAP | WWID | TARGET LUN", 1, 2, "Flush a LUN and remove its map and disks",
+	{ "detach", "VOLUME | WWID | TARGET LUN", 1, 2, "Flush a LUN and remove its map and disks",
 	  "The LUN stays detached across scans, logins and restarts, until you run `pathctl "
 	  "lun attach` or the target assigns its number to another volume.",
 	  detach_options, run_detach },
 	{ 0 },
 };
 
-const struct noun noun_lun = { "lun", "Attach and detach individual LUNs", verbs };
+const struct noun noun_lun = { "lun", "List, attach and detach LUNs", verbs };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <json-c/json.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -131,10 +132,46 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 	print_key_note(screen, map);
 }
 
+static bool is_same_lun(struct json_object *path, struct json_object *other)
+{
+	return strcmp(text_of(path, "target"), text_of(other, "target")) == 0 &&
+	       number_of(path, "lun") == number_of(other, "lun");
+}
+
+static void print_target_note(const struct screen *screen, struct json_object *object)
+{
+	char text[300];
+
+	snprintf(text, sizeof(text), "%s, LUN %lld", text_of(object, "target"),
+		 (long long)number_of(object, "lun"));
+	if (has(object, "lun"))
+		tree_note(screen, "", "target", text);
+}
+
+static void print_volume_notes(const struct screen *screen, struct json_object *reply)
+{
+	struct json_object *volume = member_of(reply, "volume");
+
+	for (size_t i = 0; i < length_of(reply, "paths"); i++) {
+		struct json_object *path = element_of(reply, "paths", i);
+		size_t first = 0;
+
+		while (!is_same_lun(path, element_of(reply, "paths", first)))
+			first++;
+		if (first == i)
+			print_target_note(screen, path);
+	}
+	if (length_of(reply, "paths") == 0)
+		print_target_note(screen, volume);
+	for (size_t i = 0; i < length_of(volume, "mount_points"); i++)
+		tree_note(screen, "", "mounted",
+			  json_object_get_string(element_of(volume, "mount_points", i)));
+}
+
 static void print_traffic_note(const struct screen *screen, struct json_object *map)
 {
 	struct json_object *stats = member_of(map, "stats");
-	char text[300];
+	char text[300], errors[32] = "errors unknown";
 
 	if (*text_of(map, "device")) {
 		snprintf(text, sizeof(text), "%s (%s)", text_of(map, "node"),
@@ -143,10 +180,13 @@ static void print_traffic_note(const struct screen *screen, struct json_object *
 	}
 	if (*text_of(map, "socket"))
 		tree_note(screen, "", "socket", text_of(map, "socket"));
+	if (has(stats, "errors"))
+		snprintf(errors, sizeof(errors), "%lld errors",
+			 (long long)number_of(stats, "errors"));
 	snprintf(text, sizeof(text),
-		 "%lld clients, %lld in flight, %lld waiting for a path, %lld errors, %lld retries",
+		 "%lld clients, %lld in flight, %lld waiting for a path, %s, %lld retries",
 		 (long long)number_of(stats, "clients"), (long long)number_of(stats, "inflight"),
-		 (long long)number_of(stats, "queued"), (long long)number_of(stats, "errors"),
+		 (long long)number_of(stats, "queued"), errors,
 		 (long long)number_of(stats, "retries"));
 	tree_note(screen, "", "traffic", text);
 }
@@ -220,6 +260,7 @@ void map_print_tree(const struct screen *screen, struct json_object *reply)
 	print_safe(screen->out, text_of(map, "name"), screen->utf8);
 	fprintf(screen->out, "  %s, %lld of %lld paths usable\n", text_of(map, "state"),
 		(long long)number_of(map, "paths_usable"), (long long)number_of(map, "paths"));
+	print_volume_notes(screen, reply);
 	print_lun_notes(screen, map);
 	print_policy_note(screen, map);
 	print_timers_note(screen, map);
@@ -268,7 +309,7 @@ static void format_map_name(struct cell *cell)
 		 *alias ? " (" : "", alias, *alias ? ")" : "");
 }
 
-static void format_paths(struct cell *cell)
+void cell_usable_paths(struct cell *cell)
 {
 	snprintf(cell->text, sizeof(cell->text), "%lld/%lld",
 		 (long long)number_of(cell->row, "paths_usable"),
@@ -293,7 +334,7 @@ const struct table map_table = {
 		{ "DEVICE", "device", NULL, COLUMN_REQUIRED },
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "SIZE", "size_bytes", cell_bytes, COLUMN_REQUIRED },
-		{ "PATHS", "paths", format_paths, COLUMN_REQUIRED },
+		{ "PATHS", "paths", cell_usable_paths, COLUMN_REQUIRED },
 		{ "POLICY", "policy", NULL, COLUMN_OPTIONAL },
 		{ "CLIENTS", "stats.clients", cell_number, COLUMN_OPTIONAL },
 		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_OPTIONAL },

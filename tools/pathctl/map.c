@@ -32,6 +32,33 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	return show_list(context, arguments, "ListMaps", NULL, &map_table);
 }
 
+/*
+ * Returns the reply of ListVolumes, or NULL. GetMap omits the mount points, because most of its
+ * callers do not need them and the mount table can be long.
+ */
+static struct json_object *query_volumes(struct context *context, const char *map)
+{
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_text(parameters, "volume", map);
+	pathd_call_on(&call, &context->client, context->socket_path, "ListVolumes", parameters,
+		      (int)context->timeout_s * 1000);
+	return take(call.reply);
+}
+
+static void print_map(struct context *context, struct json_object *reply,
+		      struct json_object *volumes)
+{
+	for (size_t i = 0; i < length_of(volumes, "volumes"); i++) {
+		struct json_object *volume = element_of(volumes, "volumes", i);
+
+		if (strcmp(text_of(volume, "map"), text_of(member_of(reply, "map"), "name")) == 0)
+			json_object_object_add(reply, "volume", json_object_get(volume));
+	}
+	map_print_tree(&context->screen, reply);
+}
+
 /* Prints every map in turn, for `map show` without a name. */
 static enum status show_all(struct context *context)
 {
@@ -39,6 +66,8 @@ static enum status show_all(struct context *context)
 	cleanup(json_putp) struct json_object *maps = NULL;
 	struct json_object *replies = json_object_new_array();
 	enum status status = call_method(context, "ListMaps", NULL, &maps);
+	cleanup(json_putp) struct json_object *volumes =
+		length_of(maps, "maps") > 0 && !context->json ? query_volumes(context, NULL) : NULL;
 
 	json_object_object_add(document, "maps", replies);
 	if (status == STATUS_DONE && length_of(maps, "maps") == 0 && !context->json)
@@ -54,7 +83,7 @@ static enum status show_all(struct context *context)
 			continue;
 		if (i > 0)
 			fputc('\n', context->screen.out);
-		map_print_tree(&context->screen, reply);
+		print_map(context, reply, volumes);
 	}
 	if (status == STATUS_DONE)
 		report_json(context, document);
@@ -71,9 +100,20 @@ static struct json_object *map_parameters(const struct arguments *arguments)
 
 static enum status run_show(struct context *context, const struct arguments *arguments)
 {
+	cleanup(json_putp) struct json_object *reply = NULL;
+	cleanup(json_putp) struct json_object *volumes = NULL;
+	enum status status;
+
 	if (arguments->word_count == 0)
 		return show_all(context);
-	return show(context, "GetMap", map_parameters(arguments), map_print_tree);
+	if (context->json)
+		return show(context, "GetMap", map_parameters(arguments), NULL);
+	status = call_method(context, "GetMap", map_parameters(arguments), &reply);
+	if (status != STATUS_DONE)
+		return status;
+	volumes = query_volumes(context, arguments_word(arguments, 0));
+	print_map(context, reply, volumes);
+	return STATUS_DONE;
 }
 
 enum status map_change(struct context *context, const char *method, struct json_object *parameters,
@@ -207,7 +247,7 @@ static const struct verb verbs[] = {
 	  "name and settings, and uses them again if the LUN returns.",
 	  map_list_options, run_list },
 	{ "show", "[MAP]", 0, 1, "Show the path groups and paths of a map",
-	  "MAP is a name, alias, WWID or device, or the disk of a path. Without MAP, all maps are shown.",
+	  "MAP is a name, alias, WWID, device, mount point or path. Without MAP, all maps are shown.",
 	  NULL, run_show },
 	{ "set", "MAP", 1, 1, "Change the settings of a map", NULL, set_options, run_set },
 	{ "switch", "MAP [PATH]", 1, 2, "Activate the target port group of a path (ALUA)",

@@ -3,6 +3,7 @@
 
 #include "context.h"
 
+struct cell;
 struct json_object;
 struct screen;
 struct table;
@@ -26,3 +27,6 @@ const char *map_policy_source(const char *source);
 
 /** The table for a ListMaps reply. */
 extern const struct table map_table;
+
+/** cell_usable_paths - format the usable and the expected paths of a Map or Volume, as in "1/2". */
+void cell_usable_paths(struct cell *cell);

@@ -79,8 +79,9 @@ static void format_in_flight(struct cell *cell)
 
 static void format_errors(struct cell *cell)
 {
-	snprintf(cell->text, sizeof(cell->text), "errors %lld",
-		 (long long)number_of(member_of(cell->row, "stats"), "errors"));
+	if (has(member_of(cell->row, "stats"), "errors"))
+		snprintf(cell->text, sizeof(cell->text), "errors %lld",
+			 (long long)number_of(member_of(cell->row, "stats"), "errors"));
 }
 
 static void format_flags(struct cell *cell)

@@ -13,6 +13,7 @@
 #include "context.h"
 #include "lib/text.h"
 #include "lib/varlink-client.h"
+#include "volume-names.h"
 
 #define SOCKET_DEFAULT "/run/pathd/pathd.sock"
 #define TIMEOUT_DEFAULT_S 120
@@ -141,6 +142,7 @@ static enum status run_verb(struct context *context, const struct noun *noun,
 			    const struct verb *verb, const char *const *given, size_t count)
 {
 	cleanup(freep) const char **words = calloc(count + 1, sizeof(*words));
+	char volume_names[VOLUME_WORDS_MAX][VOLUME_NAME_SIZE];
 	struct arguments arguments;
 	enum status status;
 
@@ -154,6 +156,8 @@ static enum status run_verb(struct context *context, const struct noun *noun,
 		return STATUS_DONE;
 	}
 	status = set_up(context, &arguments);
+	if (status == STATUS_DONE)
+		status = volume_names_resolve(context, &arguments, words, volume_names);
 	if (status == STATUS_DONE)
 		status = verb->run(context, &arguments);
 	finish_json(context, status);

@@ -12,8 +12,26 @@
 
 #define CHECK_TIMEOUT_S 10
 
-static void print_counts(const struct screen *screen, struct json_object *counts)
+static void print_disks(const struct screen *screen, struct json_object *reply)
 {
+	struct json_object *counts = member_of(reply, "counts");
+	const long long disks = number_of(counts, "disks"), ok = number_of(counts, "disks_ok");
+	const long long no_path = number_of(counts, "disks_no_path");
+
+	if (disks > 0)
+		fprintf(screen->out,
+			"disks     %lld without a map, %lld ok, %lld degraded, %lld without a path\n",
+			disks, ok, disks - ok - no_path, no_path);
+	if (has(reply, "disk_timeout_s"))
+		fprintf(screen->out,
+			"          their I/O fails after %lld s without a path; to wait longer in future outages, run\n"
+			"          `pathctl login TARGET --recovery-timeout TIME`\n",
+			(long long)number_of(reply, "disk_timeout_s"));
+}
+
+static void print_counts(const struct screen *screen, struct json_object *reply)
+{
+	struct json_object *counts = member_of(reply, "counts");
 	const long long maps = number_of(counts, "maps");
 	const long long no_path = number_of(counts, "maps_no_path");
 
@@ -36,6 +54,7 @@ static void print_counts(const struct screen *screen, struct json_object *counts
 		fprintf(screen->out, "; %lld unavailable",
 			(long long)number_of(counts, "maps_absent"));
 	fputc('\n', screen->out);
+	print_disks(screen, reply);
 	fprintf(screen->out, "clients   %lld\n", (long long)number_of(counts, "clients"));
 }
 
@@ -154,7 +173,7 @@ void status_print(const struct screen *screen, struct json_object *reply)
 	}
 	fprintf(screen->out, ", pid %lld, up %s\n", (long long)number_of(reply, "pid"), uptime);
 	fprintf(screen->out, "node      %s\n", text_of(reply, "node"));
-	print_counts(screen, member_of(reply, "counts"));
+	print_counts(screen, reply);
 	print_slow_failover(screen, reply);
 	print_unconfirmed_writes(screen, reply);
 }
@@ -185,16 +204,20 @@ static void print_check(const struct screen *screen, struct json_object *reply)
 	struct json_object *counts = member_of(reply, "counts");
 	const long long maps = number_of(counts, "maps");
 	const long long maps_absent = number_of(counts, "maps_absent");
+	const long long disks = number_of(counts, "disks");
 	const long long paths = number_of(counts, "paths");
 	const long long paths_usable = number_of(counts, "paths_usable");
 	const size_t problems = length_of(reply, "problems");
 
 	fprintf(screen->out, "pathd %s: ", text_of(reply, "state"));
-	if (problems == 0)
-		fprintf(screen->out, "%lld maps, %lld of %lld paths usable", maps, paths_usable,
-			paths);
-	else
+	if (problems == 0) {
+		fprintf(screen->out, "%lld maps, ", maps);
+		if (disks > 0)
+			fprintf(screen->out, "%lld plain disks, ", disks);
+		fprintf(screen->out, "%lld of %lld paths usable", paths_usable, paths);
+	} else {
 		print_main_problem(screen, reply);
+	}
 	if (problems > 1)
 		fprintf(screen->out, "; %zu more", problems - 1);
 	fprintf(screen->out, " | maps_ok=%lld;;;0;%lld paths_usable=%lld;;;0;%lld\n",

@@ -49,6 +49,7 @@ static const char *const commands[] = {
 	"pathctl persistent list",
 	"pathctl require list",
 	"pathctl session list --json",
+	"pathctl lun list",
 	"pathctl map list --json",
 	"pathctl path list --json",
 	"pathctl pr status",

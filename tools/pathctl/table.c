@@ -189,7 +189,16 @@ void cell_length(struct cell *cell)
 
 void cell_bytes(struct cell *cell)
 {
-	format_bytes(json_object_get_int64(value_of(cell)), cell->text, sizeof(cell->text));
+	if (value_of(cell))
+		format_bytes(json_object_get_int64(value_of(cell)), cell->text, sizeof(cell->text));
+}
+
+void cell_list(struct cell *cell)
+{
+	for (size_t i = 0; i < length_of(cell->row, cell->member); i++)
+		snprintf(cell->text + strlen(cell->text), sizeof(cell->text) - strlen(cell->text),
+			 "%s%s", i > 0 ? "," : "",
+			 json_object_get_string(element_of(cell->row, cell->member, i)));
 }
 
 void cell_ago(struct cell *cell)

@@ -88,5 +88,6 @@ bool is_among(const char *words, const char *word);
 void cell_number(struct cell *cell); /* right-aligned */
 void cell_length(struct cell *cell); /* length of an array; right-aligned */
 void cell_bytes(struct cell *cell);
+void cell_list(struct cell *cell); /* an array of strings, separated by commas */
 void cell_ago(struct cell *cell);
 void cell_yes(struct cell *cell); /* "yes" or "no" */

@@ -87,11 +87,18 @@ struct json_object *what_if_evaluate(struct json_object *paths,
 				     const void *owner)
 {
 	struct json_object *reply = json_object_new_object();
-	struct json_object *maps = json_object_new_array();
+	struct json_object *maps = json_object_new_array(), *disks = json_object_new_array();
 
 	for (size_t at = 0; at < length_of(paths, "paths");)
 		at = evaluate_map(paths, at, is_lost, owner, maps);
+	for (size_t i = 0; i < length_of(paths, "paths"); i++) {
+		struct json_object *path = element_of(paths, "paths", i);
+
+		if (strcmp(text_of(path, "disk_state"), "ok") == 0 && is_lost(owner, path))
+			json_object_array_add(disks, json_object_get(member_of(path, "device")));
+	}
 	json_object_object_add(reply, "maps", maps);
+	json_object_object_add(reply, "disks", disks);
 	return reply;
 }
 
@@ -133,6 +140,9 @@ void what_if_print(const struct screen *screen, struct json_object *reply)
 				(long long)number_of(row, "paths_left"),
 				(long long)number_of(row, "paths"));
 	}
+	for (size_t i = 0; i < length_of(reply, "disks"); i++)
+		fprintf(screen->out, "plain disk %s: would lose its only path\n",
+			json_object_get_string(element_of(reply, "disks", i)));
 	if (maps == 0)
 		fputs("no map would lose a path\n", screen->out);
 	else if (still_redundant > 0)
@@ -162,10 +172,11 @@ static bool matches_nic(struct json_object *session, const char *name)
 	return interface[0] && interface_depends_on(interface, name);
 }
 
-/* @name is a portal, an address or target of a storage host, or a local adapter. */
+/* @name is a session, a portal, an address or target of a storage host, or a local adapter. */
 static bool matches_host(struct json_object *session, const char *name)
 {
-	return strcasecmp(name, text_of(session, "portal")) == 0 ||
+	return strcmp(name, json_object_get_string(member_of(session, "id")) ?: "") == 0 ||
+	       strcasecmp(name, text_of(session, "portal")) == 0 ||
 	       is_host_of(name, text_of(session, "portal")) ||
 	       is_host_of(name, text_of(session, "address")) ||
 	       strcasecmp(name, text_of(session, "target")) == 0 ||
@@ -220,7 +231,7 @@ static enum status run(struct context *context, const struct arguments *argument
 		if (lost_sessions->count == 0)
 			status = report_error(
 				context, "`pathctl session list` shows the sessions",
-				"%s is not an interface, portal, address, target or adapter of any session",
+				"%s is not the number, interface, portal, address, target or adapter of any session",
 				name);
 	}
 	if (status == STATUS_DONE)
@@ -232,7 +243,8 @@ static enum status run(struct context *context, const struct arguments *argument
 			report_json(context, reply);
 		else
 			what_if_print(&context->screen, reply);
-		status = count(reply, "all") > 0 ? STATUS_FAILED : STATUS_DONE;
+		status = count(reply, "all") + length_of(reply, "disks") > 0 ? STATUS_FAILED
+									     : STATUS_DONE;
 		json_object_put(reply);
 	}
 	json_object_put(sessions);
@@ -241,9 +253,9 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct verb verbs[] = {
-	{ "", "OBJECT", 1, 1, "Show which maps a failure would affect",
+	{ "", "OBJECT", 1, 1, "Show which volumes a failure would affect",
 	  "OBJECT is a local network interface, a portal (ADDRESS:PORT), the address of a storage "
-	  "host, a target, or a local adapter such as host7 or iser. An interface includes the "
+	  "host, a target, a session, or a local adapter such as host7 or iser. An interface includes the "
 	  "VLANs and bridges on it, and a bond fails only if its last member fails.",
 	  NULL, run },
 	{ 0 },

@@ -8,11 +8,17 @@
 #include "plain.h"
 #include "sample.h"
 
+static void format_volume(struct cell *cell)
+{
+	snprintf(cell->text, sizeof(cell->text), "%s%s", text_of(cell->row, "map"),
+		 text_of(cell->row, "disk"));
+}
+
 static const struct table table = {
 	.list = "rows",
 	.empty = "no maps",
 	.columns = {
-		{ "MAP", "map", NULL, COLUMN_REQUIRED },
+		{ "MAP", "map", format_volume, COLUMN_REQUIRED },
 		{ "PATH", "path", NULL, COLUMN_REQUIRED },
 		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
@@ -45,7 +51,7 @@ static struct json_object *describe_row(const struct top_sample *sample, const s
 	struct json_object *out = json_object_new_object();
 	char reason[512] = "";
 
-	add_text_if(out, "map", map->name);
+	add_text_if(out, has(map->object, "disk_state") ? "disk" : "map", map->name);
 	if (row != map) {
 		json_add_text(out, "path", row->name);
 		add_text_if(out, "portal", text_of(row->object, "portal"));
@@ -60,9 +66,10 @@ static struct json_object *describe_row(const struct top_sample *sample, const s
 	if (row->io.ios > 0)
 		json_add_number(out, "latency_us", top_latency_us(row));
 	json_add_number(out, "inflight", row->inflight);
-	if (row == map)
+	if (row == map && row->held >= 0)
 		json_add_number(out, "held", row->held);
-	json_add_number(out, "errors", row->errors);
+	if (row->errors >= 0)
+		json_add_number(out, "errors", row->errors);
 	add_text_if(out, "reason", reason);
 	return out;
 }

@@ -110,10 +110,10 @@ int64_t top_latency_us(const struct top_row *row)
 
 /* ---- rows ---- */
 
-static struct top_row row_of(struct json_object *object, const char *failed, const char *degraded)
+static struct top_row row_of(struct json_object *object, const char *state, const char *failed,
+			     const char *degraded)
 {
 	struct json_object *stats = member_of(object, "stats");
-	const char *state = text_of(object, "state");
 
 	return (struct top_row){
 		.object = object,
@@ -124,22 +124,38 @@ static struct top_row row_of(struct json_object *object, const char *failed, con
 						      : TOP_HEALTHY,
 		.inflight = number_of(stats, "inflight"),
 		.held = number_of(stats, "queued"),
-		.errors = number_of(stats, "errors"),
+		.errors = has(stats, "errors") ? number_of(stats, "errors") : -1,
 	};
 }
 
-/* GetStatus has the problems that the state of a map does not show, such as a stall. */
-static bool has_problem(struct json_object *status, const struct top_row *map)
+/* GetStatus has the problems that the state of a volume does not show, such as a stall. */
+static bool has_problem(struct json_object *status, const char *list, const struct top_row *map)
 {
 	for (size_t i = 0; i < length_of(status, "problems"); i++) {
 		struct json_object *problem = element_of(status, "problems", i);
 
-		for (size_t j = 0; j < length_of(problem, "maps"); j++)
-			if (strcmp(json_object_get_string(element_of(problem, "maps", j)),
+		for (size_t j = 0; j < length_of(problem, list); j++)
+			if (strcmp(json_object_get_string(element_of(problem, list, j)),
 				   map->name) == 0)
 				return true;
 	}
 	return number_of(member_of(map->object, "stats"), "stalled") > 0;
+}
+
+/* @object: a Map, or the Path of a plain disk */
+static struct top_row volume_row_of(struct json_object *object, struct json_object *status)
+{
+	const bool is_disk = has(object, "disk_state");
+	struct top_row row = row_of(object, text_of(object, is_disk ? "disk_state" : "state"),
+				    "queueing failing", "degraded new");
+
+	if (is_disk) {
+		row.name = text_of(object, "device");
+		row.held = -1;
+	}
+	if (row.health == TOP_HEALTHY && has_problem(status, is_disk ? "disks" : "maps", &row))
+		row.health = TOP_DEGRADED;
+	return row;
 }
 
 static size_t session_of(const struct top_row *path)
@@ -165,7 +181,7 @@ static void mark_explained_paths(struct top_sample *sample)
 
 static const char *map_name_of(const struct top_row *path)
 {
-	return text_of(path->object, "map");
+	return text_of(path->object, has(path->object, "disk_state") ? "device" : "map");
 }
 
 static int compare_map_names(const void *a, const void *b)
@@ -173,7 +189,7 @@ static int compare_map_names(const void *a, const void *b)
 	return strcmp(map_name_of(a), map_name_of(b));
 }
 
-/* Paths without a map, and those of a map that is newer than the list of maps, get a new row. */
+/* Paths without a volume, and those of a map that is newer than the list of maps, get a new row. */
 static void assign_paths(struct top_sample *sample)
 {
 	const size_t listed = sample->map_count;
@@ -181,7 +197,10 @@ static void assign_paths(struct top_sample *sample)
 	qsort(sample->maps, listed, sizeof(*sample->maps), compare_names);
 	qsort(sample->paths, sample->path_count, sizeof(*sample->paths), compare_map_names);
 	for (size_t i = 0; i < sample->path_count;) {
-		const struct top_row key = { .name = map_name_of(&sample->paths[i]), .state = "" };
+		const struct top_row key = { .name = map_name_of(&sample->paths[i]),
+					     .state = "",
+					     .held = -1,
+					     .errors = -1 };
 		struct top_row *map = bsearch(&key, sample->maps, listed, sizeof(key),
 					      compare_names);
 
@@ -206,22 +225,24 @@ void top_sample_build(struct top_sample *sample, const struct top_sample *previo
 {
 	sample->path_count = length_of(sample->path_list, "paths");
 	sample->paths = new_rows(sample->path_count);
-	for (size_t i = 0; i < sample->path_count; i++)
-		sample->paths[i] = row_of(element_of(sample->path_list, "paths", i),
-					  PATH_STATES_FAILED, PATH_STATES_DEGRADED);
+	for (size_t i = 0; i < sample->path_count; i++) {
+		struct json_object *path = element_of(sample->path_list, "paths", i);
+
+		sample->paths[i] = row_of(path, text_of(path, "state"), PATH_STATES_FAILED,
+					  PATH_STATES_DEGRADED);
+	}
 	measure_paths(sample, previous);
 	mark_explained_paths(sample);
 
 	sample->map_count = length_of(sample->map_list, "maps");
 	sample->maps = new_rows(sample->map_count + sample->path_count);
-	for (size_t i = 0; i < sample->map_count; i++) {
-		struct top_row *map = &sample->maps[i];
-
-		*map = row_of(element_of(sample->map_list, "maps", i), "queueing failing",
-			      "degraded new");
-		if (map->health == TOP_HEALTHY && has_problem(sample->status, map))
-			map->health = TOP_DEGRADED;
-	}
+	for (size_t i = 0; i < sample->map_count; i++)
+		sample->maps[i] = volume_row_of(element_of(sample->map_list, "maps", i),
+						sample->status);
+	for (size_t i = 0; i < sample->path_count; i++)
+		if (has(sample->paths[i].object, "disk_state"))
+			sample->maps[sample->map_count++] = volume_row_of(sample->paths[i].object,
+									  sample->status);
 	assign_paths(sample);
 }
 
@@ -231,10 +252,13 @@ static void add_row(struct top_row *sum, const struct top_row *row)
 {
 	static const char *const states[] = { "up", "degraded", "failed" };
 
+	if (!sum->state || sum->errors < 0)
+		sum->errors = row->errors;
+	else
+		sum->errors += MAX_OF(row->errors, 0);
 	sum->health = !sum->state || sum->health == row->health ? row->health : TOP_DEGRADED;
 	sum->state = states[sum->health];
 	sum->inflight += row->inflight;
-	sum->errors += row->errors;
 	add_io(sum, row);
 }
 
@@ -318,6 +342,8 @@ void top_path_reason(const struct top_row *path, char *out, size_t size)
 	} else if (strcmp(path->state, "standby") == 0) {
 		return;
 	}
+	if (has(path->object, "disk_state")) /* the holds apply only to the I/O of a map */
+		return;
 	for (size_t i = 0; i < length_of(path->object, "holds") && length < size; i++)
 		length += (size_t)snprintf(out + length, size - length, "%s%s",
 					   i > 0 ? ", " : "held: ",
@@ -348,7 +374,7 @@ static int64_t sort_value(const struct top_row *row, enum top_sort sort)
 	case TOP_SORT_ERRORS:
 		/* A failover hides the errors of a path from the clients of the map. */
 		for (size_t i = 0; i < row->path_count; i++)
-			errors += row->paths[i].errors;
+			errors += MAX_OF(row->paths[i].errors, 0);
 		return errors;
 	case TOP_SORT_NAME:
 	case TOP_SORT_COUNT:

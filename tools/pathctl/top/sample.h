@@ -35,7 +35,7 @@ struct top_io {
 
 /** A map, path, session, target or interface. The strings belong to the replies in the sample. */
 struct top_row {
-	/* the Map or Path, or a Path of the session; NULL for the paths that are in no map */
+	/* the Map or Path, or a Path of the session or plain disk; NULL for the paths of no volume */
 	struct json_object *object;
 	const char *name;
 	const char *state;
@@ -45,7 +45,7 @@ struct top_row {
 	struct top_io io; /* since the previous sample; of a map, the sum of its paths */
 	int64_t inflight;
 	int64_t held;          /* only maps hold requests */
-	int64_t errors;        /* since the object was created */
+	int64_t errors;        /* since the object was created; -1: not measured */
 	struct top_row *paths; /* of a map; for a target or interface, its sessions */
 	size_t path_count;
 };

@@ -74,6 +74,16 @@ static enum status query_lists(const struct top *top, struct top_sample *sample)
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", top->map);
 	sample->time_us = clock_us(CLOCK_MONOTONIC);
+	if (number_of(member_of(sample->status, "counts"), "disks") > 0) {
+		status = call_method(top->context, "ListPaths", json_object_get(parameters),
+				     &sample->path_list);
+		if (status != STATUS_DONE ||
+		    has(element_of(sample->path_list, "paths", 0), "disk_state")) {
+			json_object_put(parameters);
+			return status;
+		}
+		json_object_put(take(sample->path_list));
+	}
 	status = call_method(top->context, "GetMap", parameters, &sample->path_list);
 	maps = json_object_new_array();
 	json_object_array_add(maps, json_object_get(member_of(sample->path_list, "map")));
@@ -104,7 +114,8 @@ static enum status take_sample(struct top *top)
 /* Events are not a criterion, because a flood of them would cause a flood of samples. */
 static bool is_outdated(const struct top_sample *sample, struct json_object *status)
 {
-	static const char *const counts[] = { "paths", "paths_usable", "maps", "maps_ok" };
+	static const char *const counts[] = { "paths", "paths_usable", "maps", "maps_ok",
+					      "disks_no_path" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
 		if (number_of(member_of(status, "counts"), counts[i]) !=
@@ -292,7 +303,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct verb verbs[] = {
-	{ "", "[MAP]", 0, 1, "Watch the state and I/O of maps and paths",
+	{ "", "[VOLUME]", 0, 1, "Watch the state and I/O of maps and paths",
 	  "Problems come first. Press v to view the I/O by map, session or interface, ? for "
 	  "the keys and the meaning of the columns, and q to quit. If the output is not a "
 	  "terminal, each sample is printed as a table, or with --json as one line.",

@@ -111,12 +111,14 @@ struct number {
 	char text[24];
 };
 
-/* At most four characters, such as 9999, 12k or 3M. */
+/* At most four characters, such as 9999, 12k or 3M. A negative value is not measured. */
 static struct number format_count(double value)
 {
 	const char *prefix = " kMGTPE";
 	struct number number;
 
+	if (value < 0)
+		return (struct number){ "-" };
 	while (value >= (*prefix == ' ' ? 9999.5 : 999.5) && prefix[1]) {
 		value /= 1000;
 		prefix++;
@@ -302,7 +304,7 @@ static void put_summary(struct area *area, const struct top_sample *sample)
 	struct json_object *counts = member_of(sample->status, "counts");
 	const char *state = text_of(sample->status, "state");
 	const struct top_io *io = &sample->total.io;
-	char time[48], rates[100] = "";
+	char time[48], rates[100] = "", disks[64] = "";
 
 	format_time((int64_t)area->screen->now_us, time, sizeof(time));
 	put_line(area,
@@ -316,9 +318,12 @@ static void put_summary(struct area *area, const struct top_sample *sample)
 			 format_count(top_rate(sample, io->ios)).text,
 			 format_throughput(top_rate(sample, io->bytes_read)).text,
 			 format_throughput(top_rate(sample, io->bytes_written)).text);
+	if (number_of(counts, "disks") > 0)
+		snprintf(disks, sizeof(disks), "  disks %" PRId64 "/%" PRId64 " ok",
+			 number_of(counts, "disks_ok"), number_of(counts, "disks"));
 	put_line(area, STYLE_PLAIN,
-		 "maps %" PRId64 "/%" PRId64 " ok  paths %" PRId64 "/%" PRId64 " usable%s",
-		 number_of(counts, "maps_ok"), number_of(counts, "maps"),
+		 "maps %" PRId64 "/%" PRId64 " ok%s  paths %" PRId64 "/%" PRId64 " usable%s",
+		 number_of(counts, "maps_ok"), number_of(counts, "maps"), disks,
 		 number_of(counts, "paths_usable"), number_of(counts, "paths"), rates);
 }
 
@@ -436,7 +441,7 @@ const char top_view_help[] =
 	"  q            quit\n"
 	"\n"
 	"Columns\n"
-	"  MAP/PATH     a map, or a path as SESSION:LUN with its portal\n"
+	"  MAP/PATH     a map or plain disk, or a path as SESSION:LUN with its portal\n"
 	"  IOPS         completed reads and writes per second\n"
 	"  READ, WRITE  bytes per second\n"
 	"  LATENCY      mean time of these reads and writes\n"

@@ -59,13 +59,14 @@ static const char map_text[] =
 	"\"block_size_bytes\":512,\"policy\":\"round-robin\",\"policy_source\":\"map\","
 	"\"failback\":\"immediate\",\"no_path\":\"timeout\",\"no_path_timeout_ms\":20000,"
 	"\"paths\":3,\"paths_usable\":2,\"last_event\":\"2 of 3 paths usable\","
-	"\"last_event_us\":1700000097000000,\"stats\":{\"clients\":1,\"inflight\":12}},\"paths\":["
+	"\"last_event_us\":1700000097000000,\"stats\":{\"clients\":1,\"inflight\":12,\"errors\":0}},"
+	"\"paths\":["
 	"{\"name\":\"0:1\",\"session\":0,\"portal\":\"10.0.0.1:3260\",\"state\":\"up\",\"group\":0,"
 	"\"in_use\":true,\"stats\":{\"inflight\":12,\"errors\":0},\"last_event\":\"up\","
 	"\"last_event_us\":1700000000000000},"
 	"{\"name\":\"11:1\",\"session\":11,\"portal\":\"10.0.0.22:3260\",\"state\":\"ready\","
 	"\"group\":1,\"alua\":true,\"access_name\":\"active/non-optimized\",\"weight\":7,"
-	"\"role\":\"standby\",\"stats\":{}},"
+	"\"role\":\"standby\",\"stats\":{\"errors\":0}},"
 	"{\"name\":\"2:1\",\"session\":2,\"portal\":\"10.0.0.3:3260\",\"state\":\"failed\","
 	"\"reason\":\"connection lost\",\"preferred\":true,\"stats\":{\"errors\":3}}]}";
 
@@ -117,7 +118,7 @@ static void map_without_path_shows_queueing_deadline(void **state)
 	      "|  size      0 B in blocks of 0 B, read-write\n"
 	      "|  policy     (built in), failback ; without a path: queue for 15min, then fail\n"
 	      "|  waiting   I/O is queued and fails in 13min 20s, at 2023-11-14 22:28:20\n"
-	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, 0 errors, 0 retries\n");
+	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, errors unknown, 0 retries\n");
 }
 
 static void a_tree_without_utf8_is_ascii(void **state)
@@ -131,9 +132,9 @@ static void a_tree_without_utf8_is_ascii(void **state)
 	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
 	      "|  policy     (built in), failback ; without a path: queue indefinitely\n"
-	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, 0 errors, 0 retries\n"
+	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, errors unknown, 0 retries\n"
 	      "`- group 0  in use\n"
-	      "   `- 0:1  up  session 0  in flight 0  errors 0  -  -\n");
+	      "   `- 0:1  up  session 0  in flight 0  -  -  -\n");
 }
 
 static void kernel_map_shows_its_device(void **state)
@@ -150,9 +151,9 @@ static void kernel_map_shows_its_device(void **state)
 	      "|  size      0 B in blocks of 0 B, read-write\n"
 	      "|  policy     (built in), failback ; without a path: queue indefinitely\n"
 	      "|  device    /dev/mapper/data (dm-3)\n"
-	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, 0 errors, 0 retries\n"
+	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, errors unknown, 0 retries\n"
 	      "`- group 0  in use\n"
-	      "   `- 0:1 sdb  up  0x500 session 0  in flight 0  errors 0  -  -\n");
+	      "   `- 0:1 sdb  up  0x500 session 0  in flight 0  -  -  -\n");
 }
 
 static const char reservations_text[] =

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "volume-names.h"
+
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "host/block-stack.h"
+#include "host/disk-users.h"
+#include "host/mounts.h"
+
+#include "context.h"
+
+/* The first two different volumes below a block device. */
+struct volumes {
+	char first[VOLUME_NAME_SIZE];
+	char second[VOLUME_NAME_SIZE];
+};
+
+/* A map is visited before its paths, which then are not volumes. */
+static void add_volume(void *owner, const char *device)
+{
+	struct volumes *volumes = owner;
+	char dir[48], link[56], text[132], name[VOLUME_NAME_SIZE];
+
+	snprintf(dir, sizeof(dir), "/sys/block/%.32s", device);
+	snprintf(link, sizeof(link), "%s/device", dir);
+	if (disk_read_map_name(dir, text, sizeof(text)))
+		snprintf(name, sizeof(name), "/dev/mapper/%s", text);
+	else if (access(link, F_OK) == 0 && !(*volumes->first && disk_is_path(dir)))
+		snprintf(name, sizeof(name), "/dev/%.32s", device);
+	else
+		return;
+	if (strcmp(name, volumes->first) != 0)
+		strcpy(*volumes->first ? volumes->second : volumes->first, name);
+}
+
+/* Compares only text, because stat() and realpath() would access the file system. */
+static bool find_mount(const char *word, dev_t *device)
+{
+	cleanup(mounts_close) struct mounts mounts = mounts_open("");
+	size_t length = strlen(word);
+	char point[PATH_MAX];
+	struct mount mount;
+	bool found = false;
+
+	while (length > 1 && word[length - 1] == '/')
+		length--;
+	/* A later mount hides an earlier one. */
+	while (mounts_next(&mounts, &mount))
+		if (strncmp(mount_point_decode(&mount, point), word, length) == 0 &&
+		    point[length] == '\0') {
+			*device = disk_of_mount("", &mount);
+			found = true;
+		}
+	return found;
+}
+
+static bool find_node(const char *word, dev_t *device)
+{
+	struct stat status;
+
+	if (strncmp(word, "/dev/", 5) != 0 || stat(word, &status) < 0 || !S_ISBLK(status.st_mode))
+		return false;
+	*device = status.st_rdev;
+	return true;
+}
+
+static enum status resolve(struct context *context, const char **word, char name[VOLUME_NAME_SIZE])
+{
+	static const char hint[] = "specify a volume from `pathctl lun list`";
+	struct volumes volumes = { 0 };
+	char device[32];
+	dev_t number;
+
+	if (**word != '/' || (!find_mount(*word, &number) && !find_node(*word, &number)))
+		return STATUS_DONE;
+	if (block_name_of(number, device))
+		block_visit_lower(device, add_volume, &volumes);
+	if (!*volumes.first)
+		return report_error(context, hint, "%s is not on a map or a disk", *word);
+	if (*volumes.second)
+		return report_error(context, hint, "%s is on several volumes, including %s and %s",
+				    *word, volumes.first, volumes.second);
+	*word = strcpy(name, volumes.first);
+	return STATUS_DONE;
+}
+
+enum status volume_names_resolve(struct context *context, const struct arguments *arguments,
+				 const char **words, char names[VOLUME_WORDS_MAX][VOLUME_NAME_SIZE])
+{
+	const char *usage = arguments->verb->words;
+	enum status status = STATUS_DONE;
+
+	for (size_t i = 0;
+	     i < arguments->word_count && i < VOLUME_WORDS_MAX && status == STATUS_DONE; i++) {
+		const size_t length = strcspn(usage, " ");
+
+		if (memmem(usage, length, "MAP", 3) || memmem(usage, length, "VOLUME", 6) ||
+		    memmem(usage, length, "PATH", 4))
+			status = resolve(context, &words[i], names[i]);
+		usage += length + (usage[length] == ' ');
+	}
+	return status;
+}
