@@ -4,6 +4,16 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 
 doctor() { ctl doctor >"$work/doctor.log"; }
+# Runs the commands that doctor has advised for a subject, and checks that they resolve the finding.
+follow_advice() { # SUBJECT
+	local commands
+	commands=$(grep -E "^(note|warning|problem): $1: " "$work/doctor.log" | grep -oP '`\K[^`]+(?=`)' | sort -u)
+	pathctl() { ctl "$@"; }
+	check "$1: doctor advises a command" test -n "$commands"
+	check "$1: that command succeeds" eval "$commands"
+	doctor
+	equals "$1: the finding is resolved" "$(grep -E "^(note|warning|problem): $1: " "$work/doctor.log")" ""
+}
 doctor_reports() { # NAME PATTERN
 	if grep -qE -- "$2" "$work/doctor.log"; then
 		ok "$1"
@@ -37,6 +47,7 @@ check "doctor reports no problem for a correct setup" doctor
 doctor_reports "doctor reports the device-mapper version" "^ok: device-mapper: version 4\."
 doctor_reports "doctor reports the daemon's open file limit" "^ok: open files: .*[0-9]"
 check_json "doctor reports no warning for a correct setup" 0 '.worst == "ok" or .worst == "note"' ctl doctor
+equals "doctor does not advise eh_deadline, which iscsi_tcp rejects" "$(grep eh_deadline "$work/doctor.log")" ""
 
 disk_timeouts() { cat /sys/block/sd?/device/timeout | xargs; }
 equals "the disks keep the timeout from a udev rule" "$(disk_timeouts)" "90 90"
@@ -55,6 +66,12 @@ printf '%s\n' "LABEL=data /a ext4 defaults 0 2" "/dev/$(disks_of 1) /b ext4 _net
 doctor
 doctor_reports "doctor adds _netdev to an fstab line" "^problem: /etc/fstab:1: .*LABEL=data /a ext4 defaults,_netdev 0 2"
 doctor_reports "doctor replaces a path with its map" "^problem: /etc/fstab:2: .*/dev/mapper/$map /b ext4 _netdev 0 2"
+echo "LABEL=data /a ext4 _netdev,noauto 0 2" >/etc/fstab
+check_json "doctor accepts a login that is not persistent for noauto" 0 'all(.findings[]; .what != "/etc/fstab:1")' ctl doctor
+echo "LABEL=data /a ext4 _netdev 0 2" >/etc/fstab
+doctor
+doctor_reports "doctor finds an fstab line whose login is not persistent" "^warning: /etc/fstab:1: .*$iqn --persistent"
+follow_advice /etc/fstab:1
 : >/etc/fstab
 
 for session in /sys/class/iscsi_session/session*; do
@@ -67,13 +84,17 @@ check "doctor exits with 0 if there are only warnings" doctor
 doctor_reports "doctor warns about a recovery_tmo set by another program" "^warning: recovery_tmo: .*session[0-9]+ 5 s.*multipathd"
 doctor_reports "doctor warns about a disk timeout set by another program" "^warning: device/timeout: .*: $disk 180 s"
 doctor_reports "doctor warns about queue_if_no_path_timeout_secs" "^warning: queue_if_no_path_timeout_secs: .* 7 s"
+follow_advice queue_if_no_path_timeout_secs
 
 ctl map set "$map" --no-path queue
 doctor
 doctor_reports "doctor notes a map that queues indefinitely" "^note: map $map: no-path = queue"
+follow_advice "map $map"
+ctl map set "$map" --no-path queue
 kill_pathd
 doctor
 doctor_reports "doctor warns about a queueing map while no daemon runs" "^warning: map $map: .*fail_if_no_path"
+follow_advice "map $map"
 : >/etc/udev/rules.d/59-pathd.rules
 doctor
 doctor_reports "doctor reports masked udev rules" "^problem: 59-pathd.rules: "

@@ -130,6 +130,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	doctor.maps = doctor.status ? query(context, "ListMaps") : NULL;
 	doctor.sessions = doctor.maps ? query(context, "ListSessions") : NULL;
 	doctor.paths = doctor.sessions ? query(context, "ListPaths") : NULL;
+	doctor.persistent = doctor.paths ? query(context, "ListPersistent") : NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(check_groups); i++)
 		for (const struct check *check = check_groups[i]; check->run; check++)
 			check->run(&doctor);
@@ -138,6 +139,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	json_object_put(doctor.maps);
 	json_object_put(doctor.sessions);
 	json_object_put(doctor.paths);
+	json_object_put(doctor.persistent);
 	json_object_put(doctor.findings);
 	config_free(doctor.config);
 	return doctor.worst == LEVEL_PROBLEM ? STATUS_FAILED : STATUS_DONE;

@@ -41,6 +41,7 @@ struct doctor {
 	struct json_object *maps;   /* ListMaps reply, or NULL */
 	struct json_object *sessions;
 	struct json_object *paths;
+	struct json_object *persistent;
 	struct conflict conflict;
 	bool kernel_plane; /* the daemon uses the kernel data plane, or would if started */
 };

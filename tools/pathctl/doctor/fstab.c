@@ -153,6 +153,29 @@ static void check_missing_device(struct doctor *doctor, struct entry *entry)
 			"%s does not exist, and the next boot will wait for it", entry->source);
 }
 
+static bool has_persistent_login(const struct doctor *doctor, const char *target)
+{
+	for (size_t i = 0; i < length_of(doctor->persistent, "records"); i++)
+		if (strcasecmp(text_of(element_of(doctor->persistent, "records", i), "target"),
+			       target) == 0)
+			return true;
+	return false;
+}
+
+static void check_login(struct doctor *doctor, struct entry *entry, const char *target)
+{
+	const struct mntent mount = { .mnt_opts = entry->options };
+	char hint[320];
+
+	if (!doctor->persistent || hasmntopt(&mount, "noauto") ||
+	    has_persistent_login(doctor, target))
+		return;
+	snprintf(hint, sizeof(hint), "run `pathctl login %s --persistent`", target);
+	add_finding(doctor, LEVEL_WARNING, entry->what, hint,
+		    "the login to %s is not persistent, so %s will be missing after a reboot",
+		    target, entry->source);
+}
+
 static void check_entry(struct doctor *doctor, struct entry *entry,
 			struct json_object *boot_targets)
 {
@@ -169,8 +192,12 @@ static void check_entry(struct doctor *doctor, struct entry *entry,
 		      strncmp(entry->source, "/dev/sd", 7) == 0 ||
 		      strncmp(entry->source, "/dev/dm-", 8) == 0;
 	add_below(doctor, name, &storage);
-	json_object_object_foreach(targets, target, unused)
-		is_late |= !has(boot_targets, target) && is_awaited_early(entry);
+	json_object_object_foreach(targets, target, unused) {
+		if (has(boot_targets, target))
+			continue;
+		is_late |= is_awaited_early(entry);
+		check_login(doctor, entry, target);
+	}
 	if (!is_late &&
 	    !(is_unstable && (storage.has_map || json_object_object_length(targets) > 0)))
 		return;

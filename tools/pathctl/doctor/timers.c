@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Checks for conflicts between the timeouts of pathd, the kernel and other programs. */
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "pathd/plane.h"
@@ -19,7 +17,6 @@
 struct mismatches {
 	char sessions[300]; /* sessions with an unexpected recovery_tmo */
 	char timeouts[300]; /* disks with an unexpected command timeout */
-	char hosts[300];    /* SCSI hosts without an eh_deadline */
 	bool by_multipathd;
 	bool shared; /* the current session has a disk in a map with other paths */
 };
@@ -89,21 +86,6 @@ static void check_recovery_tmo(struct doctor *doctor, const char *session,
 				    recovery_s == MULTIPATHD_RECOVERY_TMO_S;
 }
 
-static void check_eh_deadline(struct doctor *doctor, const char *session,
-			      struct mismatches *mismatches)
-{
-	char path[PATH_MAX];
-	char dir[PATH_MAX];
-	char state[32];
-
-	if (machine_path(doctor, path, sizeof(path), "%s/device/..", session) &&
-	    realpath(path, dir) &&
-	    machine_read(doctor, state, sizeof(state), "/sys/class/scsi_host/%s/eh_deadline",
-			 last_component(dir)) &&
-	    strcmp(state, "off") == 0)
-		list_add(mismatches->hosts, sizeof(mismatches->hosts), last_component(dir));
-}
-
 static void check_session(struct doctor *doctor, const char *path, void *owner)
 {
 	char pattern[512];
@@ -111,7 +93,6 @@ static void check_session(struct doctor *doctor, const char *path, void *owner)
 	if (!is_pathd_session(doctor, path))
 		return;
 	check_recovery_tmo(doctor, path, owner);
-	check_eh_deadline(doctor, path, owner);
 	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*", path);
 	machine_each(doctor, pattern, check_disk_timeout, owner);
 }
@@ -141,13 +122,6 @@ static void check_sessions(struct doctor *doctor)
 					QUANTITY_MS)
 				.text,
 			mismatches.timeouts);
-	if (*mismatches.hosts)
-		add_finding(
-			doctor, LEVEL_NOTE, "eh_deadline",
-			"set a limit with `echo 10 >/sys/class/scsi_host/HOST/eh_deadline`",
-			"off: if a LUN stops responding while its connection stays up, SCSI error "
-			"handling may block its SCSI host for minutes: %s",
-			mismatches.hosts);
 }
 
 static void check_settings(struct doctor *doctor)

@@ -132,7 +132,7 @@ static void put_session(const char *root, const char *mark)
 	put_link(root, SESSION "/iscsi_session/session1/device", "../..");
 	put_link(root, "sys/class/iscsi_session/session1",
 		 "../../devices/platform/host3/session1/iscsi_session/session1");
-	put(root, "sys/class/scsi_host/host3/eh_deadline", "10\n");
+	put(root, "sys/class/scsi_host/host3/eh_deadline", "off\n");
 	put(root, "sys/block/dm-2/slaves/sdb", "");
 	put(root, "sys/block/dm-2/slaves/sdc", "");
 	put(root, "sys/block/dm-2/dm/uuid", "mpath-36001405\n");
@@ -687,7 +687,6 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
 	put(*state, SESSION "/iscsi_session/session1/recovery_tmo", "5\n");
 	put(*state, SESSION "/target3:0:0/3:0:0:1/block/sdb/device/timeout", "180\n");
-	put(*state, "sys/class/scsi_host/host3/eh_deadline", "off\n");
 	put(*state, SESSION "/iscsi_session/session1/creator", "812\n");
 	put(*state, "proc/813/comm", "iscsid\n");
 	put(*state, "dmsetup-table",
@@ -725,10 +724,7 @@ static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 	      "warning: device/timeout: the SCSI command timeout of these disks differs "
 	      "from command-timeout (30s): sdb 180 s: remove the udev rule that sets "
 	      "it (`grep -r timeout /etc/udev/rules.d /lib/udev/rules.d`), or remove "
-	      "command-timeout\n"
-	      "note: eh_deadline: off: if a LUN stops responding while its connection stays "
-	      "up, SCSI error handling may block its SCSI host for minutes: host3: set a "
-	      "limit with `echo 10 >/sys/class/scsi_host/HOST/eh_deadline`\n" GOOD_HOST);
+	      "command-timeout\n" GOOD_HOST);
 }
 
 static void wrong_permissions_and_udev_rules_are_reported(void **state)
