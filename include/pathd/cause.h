@@ -51,8 +51,16 @@ enum cause {
 	CAUSE_NO_CARRIER,
 	CAUSE_ADDRESS_REMOVED,
 	CAUSE_ROUTE_CHANGED,
+	CAUSE_SHARED_SUBNET,
+	CAUSE_TARGET_UNRESPONSIVE,
+	CAUSE_CARRIER_FLAPPING,
+	CAUSE_CONNECTION_FLAPPING,
+	CAUSE_CLOSED_BY_TARGET,
 	CAUSE_PORT_GROUP_UNAVAILABLE,
 	CAUSE_LUN_UNMAPPED,
+	CAUSE_LUN_REPLACED,
+	CAUSE_FEWER_PATHS,
+	CAUSE_DISK_OFFLINE,
 	CAUSE_PATH_FAILED,
 	CAUSE_PATH_MARGINAL,
 	CAUSE_PATH_DISABLED,
@@ -137,7 +145,7 @@ struct cause_row {
 	const char *hint; /* hint: what the user can do */
 };
 
-#define CAUSE_ROWS_MAX 112 /* bound on the table size, for arrays indexed by entry */
+#define CAUSE_ROWS_MAX 128 /* bound on the table size, for arrays indexed by entry */
 
 /** cause_row - return the table entry for @fault; never NULL. */
 const struct cause_row *cause_row(const struct fault *fault);

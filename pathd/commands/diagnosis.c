@@ -20,8 +20,10 @@ static bool can_cause(enum scope scope, enum symptom symptom)
 	switch (symptom) {
 	case SYMPTOM_REFUSED:
 	case SYMPTOM_LOGIN_FAILS:
+	case SYMPTOM_CLOSED_BY_TARGET:
 		return scope != SCOPE_INTERFACE; /* it has carried the target's response */
 	case SYMPTOM_INTERFACE:
+	case SYMPTOM_CARRIER_FLAPS:
 	case SYMPTOM_NONE:
 		return false;
 	default:
@@ -51,7 +53,8 @@ static void consider_object(struct diagnosis **sessions, size_t count, enum scop
 void diagnose(struct diagnosis **sessions, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (sessions[i]->symptom == SYMPTOM_INTERFACE)
+		if (sessions[i]->symptom == SYMPTOM_INTERFACE ||
+		    sessions[i]->symptom == SYMPTOM_CARRIER_FLAPS)
 			sessions[i]->scope = SCOPE_INTERFACE;
 	for (enum scope scope = SCOPE_PORTAL; scope < SCOPE_COUNT; scope++) {
 		qsort_r(sessions, count, sizeof(*sessions), compare, &scope);

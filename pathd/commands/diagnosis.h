@@ -18,6 +18,9 @@ enum symptom {
 	SYMPTOM_REFUSED,     /* the TCP connection is refused */
 	SYMPTOM_LOGIN_FAILS, /* for any other reason, such as CHAP or the access list */
 	SYMPTOM_LARGE_TRANSFERS_FAIL,
+	SYMPTOM_CARRIER_FLAPS,
+	SYMPTOM_CLOSED_BY_TARGET, /* repeatedly, although the logins succeed */
+	SYMPTOM_FLAPS,            /* for any other reason */
 	SYMPTOM_SLOW,
 	SYMPTOM_NONE,
 };

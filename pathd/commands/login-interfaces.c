@@ -77,9 +77,7 @@ static void add_on_link(struct login_interfaces *interfaces, struct manager *man
 
 	if (resolve_numeric(address->host, address->port, &to) == 0 ||
 	    known_hosts_get(&manager->hosts, address->host, address->port, &to))
-		routes = fopen(to.any.sa_family == AF_INET6 ? "/proc/net/ipv6_route"
-							    : "/proc/net/route",
-			       "re");
+		routes = interface_open_routes(&to);
 	while (routes && interface_next(routes, &to, name))
 		add(interfaces, name);
 	if (interfaces->count == 0)

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "command-steps.h"
+#include "problems.h"
 #include "core/removed.h"
 #include "host/system-maps.h"
 #include "internal.h"
@@ -290,6 +291,11 @@ int manager_map_acknowledge(struct manager *manager, const char *map, struct fau
 			named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
 				    record->stored.name,
 				    "the administrator has acknowledged the loss of paths");
+		if (record->map && map_accept_fewer_paths(record->map))
+			named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
+				    record->stored.name,
+				    "the administrator has accepted that it has fewer paths than "
+				    "other LUNs of its target");
 		if (record->drain_timeout_us == 0)
 			continue;
 		map_record_set_drain_timeout(manager, record, 0);

@@ -13,6 +13,7 @@ commands_lib = static_library(
     'conflict-monitor.c',
     'diagnosis.c',
     'discovery-oneshot.c',
+    'fewer-paths.c',
     'follow-portals.c',
     'ipsec-commands.c',
     'login-command.c',

@@ -7,11 +7,14 @@
 #include <inttypes.h>
 
 #include "maps/health/health.h"
+#include "maps/identity/identity.h"
 #include "pathd/cause.h"
 #include "problems.h"
 #include "util/timer.h"
 
 #define HINT_SIZE (PLANE_NAME_MAX + 120)
+/* our limit: time to map a new LUN to all portals, and for their sessions to find it */
+#define NEW_LUN_MS 60000
 
 /* What is known about the map that is being examined. */
 struct map_case {
@@ -198,18 +201,40 @@ static void add_own_problem(struct map_case *map_case)
 
 /* ---- paths that fail although their session works ---- */
 
+static bool is_offline(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+
+	return host && host->lun_is_offline(manager->plane, path->nexus->id, path->lun);
+}
+
+static bool is_explained_by_session(const struct map_case *map_case, const struct path *path)
+{
+	const enum manager_path_state state = path_state(path);
+
+	return session_problem(map_case->findings, path->nexus) &&
+	       state != MANAGER_PATH_ADMIN_FAILED &&
+	       !(state == MANAGER_PATH_FAILED &&
+		 session_only_flaps(map_case->findings, path->nexus));
+}
+
 /* Returns the cause, or 0 if the path is healthy or another problem explains its state. */
 static int observe_path(const struct map_case *map_case, const struct path *path, struct fault *out)
 {
 	const struct dsm_path *dsm = &path->dsm;
 	const enum manager_path_state state = path_state(path);
+	char disk[32];
 
 	if (path_is_healthy(path) || !path_allows(path, PATH_HOLD_MISMATCH) ||
-	    (session_problem(map_case->findings, path->nexus) &&
-	     state != MANAGER_PATH_ADMIN_FAILED))
+	    is_explained_by_session(map_case, path))
 		return 0;
 	if (state == MANAGER_PATH_ADMIN_FAILED)
 		fault_set_cause(out, CAUSE_PATH_DISABLED, -ENOLINK, "disabled by an administrator");
+	else if (state == MANAGER_PATH_FAILED && is_offline(path))
+		fault_set_cause(out, CAUSE_DISK_OFFLINE, -ENOLINK,
+				"the SCSI disk %s is offline on this host",
+				path_device(path, disk));
 	else if (state == MANAGER_PATH_MARGINAL && !retries_failed_commands(path->map))
 		fault_set_cause(out, CAUSE_PATH_MARGINAL, -ENOLINK,
 				"avoided after repeated errors");
@@ -231,6 +256,7 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 			     const struct fault *fault)
 {
 	const struct dsm_port *port = &path->dsm.lun.port;
+	const bool is_local = fault->cause == CAUSE_DISK_OFFLINE;
 	bool one_portal = *path->nexus->portal, one_group = port->has_group, all = true;
 	struct problem_report report = problem_report_of("map", map_case->effect.map, fault);
 	const struct path *other;
@@ -247,12 +273,13 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 		one_group &= other->dsm.lun.port.group_id == port->group_id;
 	}
 	snprintf(group, sizeof(group), "%u", port->group_id);
-	if (!all && (one_portal || one_group))
+	if (!all && (one_portal || one_group) && !is_local)
 		report = one_portal ? problem_report_of("portal", path->nexus->portal, fault)
 				    : problem_report_of("controller", group, fault);
 	report.since_us = path->since_us;
 	report.manual = fault->cause == CAUSE_PATH_DISABLED;
-	report.any_reason = report.of_paths = true;
+	report.any_reason = true;
+	report.of_paths = !is_local;
 	if (fault->cause == CAUSE_PATH_NOT_READY &&
 	    condition_is_active(&path->map->manager->node.origin, CONDITION_LOCAL_SHORTAGE))
 		problem = problem_add_shortage(path->map->manager, map_case->list, "");
@@ -262,22 +289,48 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 	include_map(map_case, problem);
 }
 
+/* Returns the path to another volume that has the LUN number of @map on @nexus, or NULL. */
+static const struct path *find_replacement(const struct map *map, const struct nexus *nexus)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (path->dsm.verified && map_record_has_location(map->record, path))
+			return path;
+	return NULL;
+}
+
 static void add_lost_paths(struct map_case *map_case)
 {
-	static const struct fault fault = { .code = -ENOLINK, .cause = CAUSE_LUN_UNMAPPED };
 	const struct map *map = map_case->map;
-	struct problem_report report = problem_report_of("map", map_case->effect.map, &fault);
 	const struct lost_paths lost = lost_paths_of(map);
+	const struct path *replacement = NULL;
+	struct problem_report report;
 	const struct nexus *nexus;
 
 	if (lost.count > 0)
 		list_for_each(nexus, &map->manager->maps->nexuses, node)
-			if (map_expects_path_of(map, nexus) && !map_has_path_of(map, nexus))
+			if (map_expects_path_of(map, nexus) && !map_has_path_of(map, nexus)) {
 				include_map(map_case, session_problem(map_case->findings, nexus));
+				replacement = replacement ?: find_replacement(map, nexus);
+			}
 	if (!lost.unmapped_at)
 		return;
+	report = problem_report_of("map", map_case->effect.map,
+				   &(struct fault){ .code = -ENOLINK,
+						    .cause = replacement ? CAUSE_LUN_REPLACED
+									 : CAUSE_LUN_UNMAPPED });
 	report.since_us = map->status.since_us;
-	if (map->members.count == 0)
+	if (replacement)
+		include_map(map_case,
+			    problem_add(map_case->list, &report,
+					"its LUN number at %s now belongs to another volume%s%s",
+					*replacement->nexus->portal ? replacement->nexus->portal
+								    : replacement->nexus->target,
+					replacement->map ? ", map " : "",
+					replacement->map ? replacement->map->record->stored.name
+							 : ""));
+	else if (map->members.count == 0)
 		add_map_problem(map_case, report, "the target no longer presents the LUN");
 	else
 		include_map(map_case,
@@ -326,6 +379,24 @@ static void add_remaining_problem(struct map_case *map_case)
 	}
 }
 
+static void add_fewer_paths(struct problem_list *list, const struct map *map)
+{
+	static const struct fault fault = { .code = -ENOLINK, .cause = CAUSE_FEWER_PATHS };
+	struct problem_report report = problem_report_of("map", map->record->stored.name, &fault);
+	struct problem_effect effect = { .map = report.object };
+	struct fewer_paths fewer;
+
+	if (manager_now_ms(map->manager) - map->status.created_ms < NEW_LUN_MS ||
+	    !map_has_fewer_paths(map, &fewer))
+		return;
+	report.manual = true;
+	problem_add_map(problem_add(list, &report,
+				    "fewer paths than map %s of the same target, because %s does "
+				    "not present the LUN",
+				    fewer.other->record->stored.name, fewer.portal),
+			&effect);
+}
+
 static void examine_map(struct map_case *map_case)
 {
 	const struct map *map = map_case->map;
@@ -335,6 +406,7 @@ static void examine_map(struct map_case *map_case)
 	const struct path *path;
 	struct fault fault;
 
+	add_fewer_paths(map_case->list, map);
 	if (!unusable && !degraded && !map_case->findings)
 		return;
 	map_case->effect = map_effect(map);

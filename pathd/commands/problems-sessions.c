@@ -22,6 +22,7 @@ struct finding {
 
 struct session_findings {
 	struct problem *by_id[PLANE_SESSIONS_MAX];
+	bool flaps[PLANE_SESSIONS_MAX];
 };
 
 void problem_add_nexus(struct problem *problem, const struct nexus *nexus)
@@ -37,6 +38,11 @@ void problem_add_nexus(struct problem *problem, const struct nexus *nexus)
 struct problem *session_problem(const struct session_findings *findings, const struct nexus *nexus)
 {
 	return findings ? findings->by_id[nexus->id] : NULL;
+}
+
+bool session_only_flaps(const struct session_findings *findings, const struct nexus *nexus)
+{
+	return findings && findings->flaps[nexus->id] && nexus->state == MANAGER_SESSION_UP;
 }
 
 /* ---- which sessions should be up ---- */
@@ -64,28 +70,52 @@ static bool may_back_a_map(const struct nexus *nexus)
 	return false;
 }
 
+/*
+ * If a bound session has never got a response although another interface in the same subnet is
+ * logged in to its portal, returns that interface. Otherwise returns NULL.
+ */
+static const char *find_shared_subnet(const struct session *session)
+{
+	const char *own = session->nexus.interface;
+	const struct session *other;
+
+	if (session->nexus.ever_connected || !*session->identity.from || !*own)
+		return NULL;
+	list_for_each(other, &session->target->sessions, of_target)
+		if (other->nexus.number != 0 && *other->nexus.interface &&
+		    strcmp(other->nexus.portal, session->nexus.portal) == 0 &&
+		    strcmp(other->nexus.interface, own) != 0 && session_is_on_link(session, own) &&
+		    session_is_on_link(session, other->nexus.interface))
+			return other->nexus.interface;
+	return NULL;
+}
+
 static bool is_expected(struct nexus *nexus)
 {
 	const struct session *session = nexus_session(nexus);
 
 	if (!session)
 		return may_back_a_map(nexus);
-	return (nexus->expected && !nexus->presence.acknowledged) ||
-	       !target_has_session_up(session->target);
+	return !target_has_session_up(session->target) ||
+	       (!nexus->presence.acknowledged && (nexus->expected || find_shared_subnet(session)));
 }
 
 static void add_never_responded(struct problem_list *list, const struct session *session)
 {
+	const char *from = session->identity.from;
 	char hint[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 100];
 	struct problem_report report = problem_report_of("portal", session->nexus.portal,
 							 &session->retry.fault);
 
 	snprintf(hint, sizeof(hint),
-		 "if this host is not meant to reach it, run `pathctl acknowledge %s --portal %s`",
-		 session->target->name, session->nexus.portal);
+		 "if this host is not meant to reach it, run `pathctl %s %s --portal %s`",
+		 session->nexus.login_id != 0 ? "acknowledge" : "logout", session->target->name,
+		 session->nexus.portal);
 	report.hint = hint;
 	report.manual = true;
-	problem_add_nexus(problem_add(list, &report, "has never responded"), &session->nexus);
+	problem_add_nexus(problem_add(list, &report, "has never responded%s%s",
+				      *from ? " through " : "", from),
+			  &session->nexus);
 }
 
 /* ---- observations ---- */
@@ -94,11 +124,18 @@ static void add_never_responded(struct problem_list *list, const struct session 
  * Retries alternate between errors, for example as ARP entries expire. Errors that mean the same
  * give the same observation, so that the problem does not change with each retry.
  */
-static enum symptom observe_login(const struct fault *last, struct fault *out)
+static enum symptom observe_login(const struct session *session, struct fault *out)
 {
+	const struct fault *last = &session->retry.fault;
 	const bool has_cause = last->code < 0 && last->cause != CAUSE_FROM_ERRNO &&
 			       last->cause != CAUSE_INTERFACE_NOT_FOUND;
 
+	if (last->code == 0 ? login_driver_is_connected(session->link.driver)
+			    : last->code == -ETIMEDOUT && session->retry.unanswered) {
+		fault_set_cause(out, CAUSE_TARGET_UNRESPONSIVE, -ETIMEDOUT,
+				"accepts connections, but does not respond to the login");
+		return SYMPTOM_LOGIN_FAILS;
+	}
 	switch (has_cause ? EPROTO : -last->code) {
 	case ENETUNREACH:
 		fault_set(out, -ENETUNREACH, "no route from this host");
@@ -171,7 +208,7 @@ static void observe_outage(struct finding *finding, const struct finding *earlie
 		diagnosis->symptom = SYMPTOM_NO_RESPONSE;
 		return;
 	}
-	diagnosis->symptom = observe_login(&session->retry.fault, &finding->fault);
+	diagnosis->symptom = observe_login(session, &finding->fault);
 	if (diagnosis->symptom <= SYMPTOM_NO_RESPONSE && *diagnosis->objects[SCOPE_INTERFACE])
 		observe_interface(finding, earlier);
 }
@@ -184,6 +221,53 @@ static void observe_condition(struct finding *finding, const struct event_origin
 	finding->diagnosis.symptom = symptom;
 	finding->since_us = condition_since_us(origin, kind);
 	fault_set(&finding->fault, -EUCLEAN, "%s", condition_reason(origin, kind));
+}
+
+/* Returns whether the current outage looks like one more loss of this kind. */
+static bool outage_may_be_flap(const struct finding *finding, const struct session *session,
+			       enum loss_kind kind)
+{
+	const enum symptom symptom = finding->diagnosis.symptom;
+
+	if (symptom == SYMPTOM_INTERFACE)
+		return kind == LOSS_CARRIER && finding->fault.cause == CAUSE_NO_CARRIER;
+	return session->retry.fault.code == 0 ||
+	       (kind == LOSS_CARRIER && symptom == SYMPTOM_NO_RESPONSE);
+}
+
+/* The problem stays the same while the session goes down and up. */
+static void observe_flaps(struct finding *finding, const struct session *session)
+{
+	static const struct {
+		enum symptom symptom;
+		enum cause cause;
+		const char *text;
+	} rows[LOSS_KINDS] = {
+		[LOSS_CARRIER] = { SYMPTOM_CARRIER_FLAPS, CAUSE_CARRIER_FLAPPING,
+				   "has lost its carrier" },
+		[LOSS_CLOSED] = { SYMPTOM_CLOSED_BY_TARGET, CAUSE_CLOSED_BY_TARGET,
+				  "logins succeed, but the target has closed the connection" },
+		[LOSS_ANY] = { SYMPTOM_FLAPS, CAUSE_CONNECTION_FLAPPING,
+			       "the connection has failed" },
+	};
+	struct manager *manager = session->nexus.manager;
+	const uint32_t limit = manager->setup.config->map.marginal.failures;
+
+	if (limit == 0 || finding->diagnosis.symptom == SYMPTOM_LARGE_TRANSFERS_FAIL)
+		return;
+	for (enum loss_kind kind = 0; kind < LOSS_KINDS; kind++) {
+		const struct loss_series *series = &session->retry.losses[kind];
+		const unsigned int count = loss_series_count(series, manager_now_ms(manager));
+
+		if (count < MAX_OF(limit, 2U) ||
+		    (is_down(&session->nexus) && !outage_may_be_flap(finding, session, kind)))
+			continue;
+		finding->diagnosis.symptom = rows[kind].symptom;
+		finding->since_us = series->since_us;
+		fault_set_cause(&finding->fault, rows[kind].cause, -ENOTCONN, "%s %u times",
+				rows[kind].text, count);
+		return;
+	}
 }
 
 static void observe(struct finding *finding, const struct finding *earlier, bool any_slow_path)
@@ -217,6 +301,8 @@ static void observe(struct finding *finding, const struct finding *earlier, bool
 			observe_condition(finding, &path->origin, CONDITION_PATH_SLOW,
 					  SYMPTOM_SLOW);
 	}
+	if (session)
+		observe_flaps(finding, session);
 }
 
 /* Port group numbers are unique only within a LUN, so the first map identifies the array. */
@@ -234,6 +320,19 @@ static void find_controller(struct finding *finding)
 }
 
 /* ---- reports ---- */
+
+static struct problem *add_shared_subnet(struct problem_list *list, const struct finding *finding,
+					 const char *other)
+{
+	static const struct fault fault = { .code = -ETIMEDOUT, .cause = CAUSE_SHARED_SUBNET };
+	struct problem_report report = problem_report_of("interface", finding->nexus->interface,
+							 &fault);
+
+	report.since_us = finding->since_us;
+	report.any_reason = true;
+	return problem_add(list, &report,
+			   "no portal responds through it, but %s in the same subnet works", other);
+}
 
 static struct problem *add_finding(struct problem_list *list, const struct finding *finding)
 {
@@ -255,7 +354,7 @@ static struct problem *add_finding(struct problem_list *list, const struct findi
 			 finding->diagnosis.objects[scope]);
 	report.since_us = finding->since_us;
 	report.any_reason = true;
-	if (symptom >= SYMPTOM_LARGE_TRANSFERS_FAIL) {
+	if (symptom == SYMPTOM_LARGE_TRANSFERS_FAIL || symptom == SYMPTOM_SLOW) {
 		const struct condition_row *row =
 			&condition_rows[symptom == SYMPTOM_SLOW ? CONDITION_PATH_SLOW
 								: CONDITION_TRANSFER_BLOCKED];
@@ -267,6 +366,10 @@ static struct problem *add_finding(struct problem_list *list, const struct findi
 	} else if (scope == SCOPE_INTERFACE && symptom == SYMPTOM_NO_ROUTE) {
 		reason = "no route to the portals";
 	} else if (scope == SCOPE_INTERFACE && symptom == SYMPTOM_NO_RESPONSE) {
+		const char *other = find_shared_subnet(nexus_session(finding->nexus));
+
+		if (other)
+			return add_shared_subnet(list, finding, other);
 		reason = "has a carrier, but no portal responds through it";
 		report.hint =
 			"check its switch, VLAN and firewall rules; if another interface is in "
@@ -291,6 +394,9 @@ static struct session_findings *add_findings(struct problem_list *list, struct f
 	for (size_t i = 0; i < count; i++)
 		if (all[i].diagnosis.symptom != SYMPTOM_NONE) {
 			findings->by_id[all[i].nexus->id] = add_finding(list, &all[i]);
+			findings->flaps[all[i].nexus->id] =
+				all[i].diagnosis.symptom >= SYMPTOM_CARRIER_FLAPS &&
+				all[i].diagnosis.symptom <= SYMPTOM_FLAPS;
 			problem_add_nexus(findings->by_id[all[i].nexus->id], all[i].nexus);
 		}
 	return findings;

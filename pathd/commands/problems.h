@@ -18,6 +18,8 @@ struct session_findings *session_problems_add(struct manager *manager, struct pr
 					      bool any_slow_path);
 /** Returns the problem that includes this session, or NULL. @findings may be NULL. */
 struct problem *session_problem(const struct session_findings *findings, const struct nexus *nexus);
+/** Returns whether the session is up, and is reported only for its recent connection losses. */
+bool session_only_flaps(const struct session_findings *findings, const struct nexus *nexus);
 void problem_add_nexus(struct problem *problem, const struct nexus *nexus);
 
 /* problems-maps.c */
@@ -33,6 +35,17 @@ bool map_stall_is_explained(const struct map *map);
 /** Like map_problems_add(), for the plain disks. */
 void disk_problems_add(struct manager *manager, struct problem_list *list,
 		       const struct session_findings *findings);
+
+/* fewer-paths.c */
+struct fewer_paths {
+	const struct map *other; /* a map of the same target that has more paths */
+	const char *portal;      /* presents only the LUN of that map */
+};
+
+/** Returns whether @map has fewer paths than another map, unless that has been accepted. */
+bool map_has_fewer_paths(const struct map *map, struct fewer_paths *out);
+/** If @map has fewer paths, accepts that permanently and returns true. */
+bool map_accept_fewer_paths(struct map *map);
 
 /* config-reconcile-logins.c */
 /** Adds the logins that a configuration file declares, but that have no session at all. */

@@ -182,11 +182,35 @@ static const struct cause_row rows[] = {
 	  "check `ip address`, the host's network configuration and its DHCP lease" },
 	{ CAUSE_ROUTE_CHANGED, 0, "route-changed", "Failed", CAUSE_STATUS_FAILED,
 	  "check `ip route`; if two interfaces are in one subnet, bind the logins to them (--from)" },
+	{ CAUSE_SHARED_SUBNET, 0, "shared-subnet", "Failed", CAUSE_STATUS_FAILED,
+	  "check this host's rp_filter and arp_ignore settings (`pathctl doctor`), then the "
+	  "interface's switch port and VLAN" },
+	{ CAUSE_TARGET_UNRESPONSIVE, 0, "target-unresponsive", "Failed", CAUSE_STATUS_FAILED,
+	  "TCP connects, so check whether the target's iSCSI service or its disks hang" },
+	{ CAUSE_CARRIER_FLAPPING, 0, "carrier-flapping", "Failed", CAUSE_STATUS_FAILED,
+	  "check the cable, the transceiver and the switch port; this report ends two minutes "
+	  "after the last loss" },
+	{ CAUSE_CONNECTION_FLAPPING, 0, "connection-flapping", "Failed", CAUSE_STATUS_FAILED,
+	  "see why the connections failed (`pathctl events --past`), and check the network and the "
+	  "target's log; this report ends two minutes after the last loss" },
+	{ CAUSE_CLOSED_BY_TARGET, 0, "closed-by-target", "Failed", CAUSE_STATUS_FAILED,
+	  "check that no other host uses this host's initiator name (`pathctl node show`), and "
+	  "check the target's log; this report ends two minutes after the last loss" },
 	{ CAUSE_PORT_GROUP_UNAVAILABLE, 0, "port-group-unavailable", "Failed", CAUSE_STATUS_FAILED,
 	  "check the controller on the array; this is normal during a takeover or an upgrade" },
 	{ CAUSE_LUN_UNMAPPED, 0, "lun-unmapped", "Failed", CAUSE_STATUS_FAILED,
 	  "restore the LUN mapping on the array; if it was removed or replaced on purpose, stop "
 	  "the map's users and run `pathctl acknowledge MAP`" },
+	{ CAUSE_LUN_REPLACED, 0, "lun-replaced", "Failed", CAUSE_STATUS_FAILED,
+	  "restore the LUN mapping on the array; if only the WWID has changed, see `pathctl map "
+	  "accept`; if the volume was replaced on purpose, stop the map's users and run `pathctl "
+	  "acknowledge MAP`" },
+	{ CAUSE_FEWER_PATHS, 0, "fewer-paths", "Failed", CAUSE_STATUS_FAILED,
+	  "map the LUN to that portal on the array, and run `pathctl rescan --all`; if this is "
+	  "intended, run `pathctl acknowledge MAP`" },
+	{ CAUSE_DISK_OFFLINE, 0, "disk-offline", "Failed", CAUSE_STATUS_FAILED,
+	  "a program or the kernel's error handler has set it offline (see `dmesg`); enable it "
+	  "with `echo running >/sys/block/DISK/device/state`" },
 	{ CAUSE_PATH_FAILED, 0, "path-failed", "Failed", CAUSE_STATUS_FAILED,
 	  "the session works, so check the state of the LUN and the log on the array" },
 	{ CAUSE_PATH_MARGINAL, 0, "path-marginal", "Failed", CAUSE_STATUS_FAILED,

@@ -283,3 +283,20 @@ bool interface_next(FILE *routes, const union resolve_address *to, char name[IF_
 			return true;
 	return false;
 }
+
+FILE *interface_open_routes(const union resolve_address *to)
+{
+	return fopen(to->any.sa_family == AF_INET6 ? "/proc/net/ipv6_route" : "/proc/net/route",
+		     "re");
+}
+
+bool interface_is_on_link(const char *name, const union resolve_address *to)
+{
+	cleanup(fclosep) FILE *routes = interface_open_routes(to);
+	char found[IF_NAMESIZE];
+
+	while (routes && interface_next(routes, to, found))
+		if (!*name || strcmp(found, name) == 0)
+			return true;
+	return false;
+}

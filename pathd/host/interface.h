@@ -73,6 +73,12 @@ void interface_of(int fd, char name[IF_NAMESIZE]);
 /** interface_index_of - like interface_of(), but return the index of the interface, or 0. */
 unsigned int interface_index_of(int fd);
 
+/** interface_open_routes - open the routing table for interface_next(). Returns NULL on error. */
+FILE *interface_open_routes(const union resolve_address *to);
+
+/** interface_is_on_link - return whether @name reaches @to without a gateway; "": any interface. */
+bool interface_is_on_link(const char *name, const union resolve_address *to);
+
 /**
  * interface_next - find the next interface that reaches @to directly, without a gateway.
  * @routes: /proc/net/route, or /proc/net/ipv6_route for an IPv6 address; read from its current

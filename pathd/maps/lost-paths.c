@@ -136,8 +136,7 @@ static bool lacks_path(const struct map *map, const struct expected_path *expect
 	return nexus->wanted && is_through(expected, nexus) && !map_has_path_of(map, nexus);
 }
 
-/* Returns whether the nexus has listed and identified all of its LUNs. */
-static bool has_complete_list(const struct nexus *nexus)
+bool nexus_has_listed_luns(const struct nexus *nexus)
 {
 	const struct path *path;
 
@@ -167,7 +166,7 @@ static void add_losses(const struct map *map, const struct expected_path *expect
 			continue;
 		out->count++;
 		is_unmapped |= nexus->presence.state == NEXUS_KNOWN &&
-			       (!expected->portal[0] || has_complete_list(nexus));
+			       (!expected->portal[0] || nexus_has_listed_luns(nexus));
 	}
 	out->count += is_port_gone;
 	if (is_unmapped || is_port_gone) {

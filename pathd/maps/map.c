@@ -150,6 +150,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 	map->life = MAP_UNPUBLISHED;
 	map->status.state = MANAGER_MAP_NEW;
 	map->status.since_us = wall_clock_us();
+	map->status.created_ms = manager_now_ms(manager);
 	list_init(&map->links.dirty);
 	list_init(&map->links.awaited);
 	list_init(&map->paths);

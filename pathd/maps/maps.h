@@ -125,6 +125,8 @@ bool lost_paths_acknowledge(struct map *map);
 /** Stops expecting any path. */
 void lost_paths_clear(struct manager *manager, struct map_record *record);
 void lost_paths_free(struct map_record *record);
+/** Returns whether @nexus is connected, and has listed and identified all of its LUNs. */
+bool nexus_has_listed_luns(const struct nexus *nexus);
 /** Returns whether @map has or should have a path through the portal or port of @nexus. */
 bool map_expects_path_of(const struct map *map, const struct nexus *nexus);
 

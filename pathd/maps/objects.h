@@ -449,6 +449,7 @@ struct map_stall {
 struct map_status {
 	enum manager_map_state state;
 	uint64_t since_us;
+	uint64_t created_ms; /* monotonic */
 	bool ever_usable;
 	bool no_path_expired;
 	size_t absent_count;    /* expected paths that it lacks; see map_count_missing_paths() */

@@ -54,10 +54,12 @@ struct session_retry {
 	uint32_t pause_ms;      /* the last delay before jitter */
 	uint32_t attempts;      /* failed logins since the last success */
 	struct backoff_flap_state flap_state;
+	struct loss_series losses[LOSS_KINDS];
 	unsigned int auth_attempt; /* for iscsi_chap_offer() */
 	bool no_response;          /* no host responded to the last attempt */
-	bool other_portal_done;    /* do not drain through another portal again in this outage */
-	struct fault fault;        /* why the last attempt failed; code 0: none */
+	bool unanswered;        /* the last attempt that ended timed out after TCP had connected */
+	bool other_portal_done; /* do not drain through another portal again in this outage */
+	struct fault fault;     /* why the last attempt failed; code 0: none */
 };
 
 /** The previous credentials and initiator name, kept until a login with the new ones succeeds. */

@@ -103,8 +103,8 @@ bool login_needs_acknowledgement(const struct session *session)
 {
 	const struct login_record *record = record_of(session);
 
-	return record && !record->acknowledged && !session->nexus.expected &&
-	       !logins_use_fallback(session->target);
+	return (record ? !record->acknowledged : session->kept_for_boot) &&
+	       !session->nexus.expected && !logins_use_fallback(session->target);
 }
 
 void login_update_acknowledgement(struct session *session)
@@ -133,6 +133,8 @@ void login_mark_reachable(struct session *session)
 	if (session->nexus.expected)
 		return;
 	session->nexus.expected = true;
+	if (session->kept_for_boot)
+		login_keep_for_boot(session);
 	if (!record)
 		return;
 	record->expected = true;

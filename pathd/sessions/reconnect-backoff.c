@@ -79,3 +79,16 @@ uint32_t backoff_on_disconnect(struct backoff_flap_state *flap_state, uint64_t l
 					     pause_max_ms);
 	return flap_state->pause_ms;
 }
+
+unsigned int loss_series_count(const struct loss_series *series, uint64_t now_ms)
+{
+	return now_ms - series->last_ms < LOSS_SERIES_GAP_MS ? series->count : 0;
+}
+
+void loss_series_add(struct loss_series *series, uint64_t now_ms, uint64_t wall_us)
+{
+	series->count = loss_series_count(series, now_ms) + 1;
+	series->last_ms = now_ms;
+	if (series->count == 1)
+		series->since_us = wall_us;
+}

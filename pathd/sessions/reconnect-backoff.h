@@ -50,3 +50,26 @@ struct backoff_flap_state {
  */
 uint32_t backoff_on_disconnect(struct backoff_flap_state *flap_state, uint64_t life_ms,
 			       uint32_t pause_min_ms, uint32_t pause_max_ms);
+
+/* our limit: a series of losses expires after this time without one */
+#define LOSS_SERIES_GAP_MS 120000
+
+/** The series that a session counts, the most specific first. */
+enum loss_kind {
+	LOSS_CARRIER, /* the interface lost its carrier */
+	LOSS_CLOSED,  /* the target closed the connection */
+	LOSS_ANY,     /* includes the other kinds */
+	LOSS_KINDS,
+};
+
+/** Connection losses in close succession. They are reported in the status, and delay nothing. */
+struct loss_series {
+	unsigned int count;
+	uint64_t last_ms;
+	uint64_t since_us; /* CLOCK_REALTIME of the first loss */
+};
+
+void loss_series_add(struct loss_series *series, uint64_t now_ms, uint64_t wall_us);
+
+/** Returns the number of losses in @series, or 0 if it has expired. */
+unsigned int loss_series_count(const struct loss_series *series, uint64_t now_ms);

@@ -265,6 +265,95 @@ static void on_drain_login(struct session *session, const struct login_result *r
 		session_remove(session);
 }
 
+/* ---- portals that are down during a login ---- */
+
+/* Returns whether the session has never logged in, and no stored login would restore it. */
+static bool is_provisional(const struct session *session)
+{
+	return !session->nexus.ever_connected && session->nexus.login_id == 0 &&
+	       !session->kept_for_boot;
+}
+
+/* Returns whether another session of the target has logged in, or a command still waits for one. */
+static bool has_working_sibling(const struct session *session)
+{
+	const struct session *other;
+
+	list_for_each(other, &session->target->sessions, of_target)
+		if (other != session && other->nexus.wanted &&
+		    (other->nexus.ever_connected || !list_empty(&other->login_commands)))
+			return true;
+	return false;
+}
+
+/* Returns whether the portal has responded to a discovery or another session on this interface. */
+static bool has_responded_before(const struct session *session)
+{
+	struct manager *manager = session->nexus.manager;
+	const struct portal *portal = portal_find(manager, &session->identity.address);
+	const struct session *other;
+
+	if (portal && (portal->discovered_us != 0 || !list_empty(&portal->instances)) &&
+	    strcmp(portal->from, session->identity.from) == 0)
+		return true;
+	list_for_each(other, &manager->sessions->all, node)
+		if (other->nexus.ever_connected &&
+		    strcmp(other->identity.portal, session->identity.portal) == 0 &&
+		    strcmp(other->identity.from, session->identity.from) == 0)
+			return true;
+	return false;
+}
+
+bool session_is_on_link(const struct session *session, const char *interface)
+{
+	const struct iscsi_address *address = &session->identity.address;
+	union resolve_address to;
+
+	return resolve_numeric(address->host, address->port, &to) == 0 &&
+	       interface_is_on_link(interface, &to);
+}
+
+/*
+ * Returns whether a failed login looks like an outage. Targets also report portals that this host
+ * is not meant to reach, so a silent portal must have responded before or be in a local subnet.
+ */
+static bool has_met_outage(const struct session *session)
+{
+	const struct fault *fault = &session->retry.fault;
+
+	if (session->retry.no_response)
+		return has_responded_before(session) ||
+		       session_is_on_link(session,
+					  *session->identity.from ? session->link.interface : "");
+	return session->retry.unanswered || fault->cause == CAUSE_LOGIN_UNAVAILABLE ||
+	       (fault->code == -ECONNREFUSED && fault->cause == CAUSE_FROM_ERRNO);
+}
+
+static void discard(struct session *session)
+{
+	nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, session->retry.fault.text);
+	session_free(session);
+}
+
+/*
+ * Keeps or discards the sessions that failed while @session was still logging in. They are of no use
+ * if the whole login fails, or needs the discovery address instead of the reported portals.
+ */
+static void settle_failed_siblings(const struct session *session)
+{
+	struct session *other, *after;
+
+	list_for_each_safe(other, after, &session->target->sessions, of_target) {
+		if (other == session || !is_provisional(other) || other->retry.attempts == 0 ||
+		    !list_empty(&other->login_commands))
+			continue;
+		if (session->nexus.ever_connected)
+			login_keep_for_boot(other);
+		else
+			discard(other);
+	}
+}
+
 static void on_success(struct session *session, const struct login_result *result)
 {
 	struct fault fault = { 0 };
@@ -291,6 +380,7 @@ static void on_success(struct session *session, const struct login_result *resul
 		login_keep_for_boot(session);
 	session->nexus.ever_connected = true;
 	login_update_acknowledgement(session);
+	settle_failed_siblings(session);
 	session->reported = false;
 	session->link.up_ms = manager_now_ms(session->nexus.manager);
 	/* A discovery during the outage may have omitted this portal. */
@@ -329,34 +419,13 @@ static void rediscover_if_due(const struct session *session)
 		portals_recheck(session->target, outage_ms);
 }
 
-/*
- * Returns whether a login that has succeeded through other portals has met an outage of this one.
- * Another session must show that the portal is normally reachable from this host.
- */
-static bool has_met_outage(const struct session *session)
-{
-	struct nexus *nexus;
-
-	if (session->nexus.expected || !session->retry.no_response ||
-	    !target_has_session_up(session->target))
-		return false;
-	list_for_each(nexus, &session->nexus.manager->maps->nexuses, node) {
-		const struct session *other = nexus_session(nexus);
-
-		if (other && nexus->ever_connected &&
-		    strcmp(other->identity.portal, session->identity.portal) == 0 &&
-		    strcmp(other->identity.from, session->identity.from) == 0)
-			return true;
-	}
-	return false;
-}
-
 void session_on_failure(struct session *session, const struct fault *fault,
 			enum iscsi_login_retry retry)
 {
 	const bool awaited = !list_empty(&session->login_commands);
 	const bool is_fallback = session->previous.fallback_mask != 0;
 	struct fault prefixed;
+	bool has_sibling;
 
 	if (retry == ISCSI_LOGIN_RETRY_AUTH && algorithms_left(session)) {
 		session->retry.auth_attempt++;
@@ -378,14 +447,17 @@ void session_on_failure(struct session *session, const struct fault *fault,
 	prefixed = session->retry.fault;
 	fault_prefix(&prefixed, "cannot log in to %s at %s", session->target->name,
 		     session->identity.name);
+	has_sibling = awaited && has_working_sibling(session);
+	if (awaited && !has_sibling && !session->nexus.ever_connected)
+		settle_failed_siblings(session);
 	session_reply_to_logins(session, NULL, &prefixed);
-	if (awaited && has_met_outage(session)) {
-		login_mark_reachable(session);
-		login_keep_for_boot(session);
-	} else if (awaited && !session->nexus.ever_connected && session->nexus.login_id == 0 &&
-		   !session->kept_for_boot) {
-		nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, session->retry.fault.text);
-		session_free(session);
+	if (has_sibling && !session->nexus.ever_connected && has_met_outage(session)) {
+		if (has_responded_before(session))
+			login_mark_reachable(session);
+		if (target_has_session_up(session->target))
+			login_keep_for_boot(session);
+	} else if (awaited && is_provisional(session)) {
+		discard(session);
 		return;
 	}
 	rediscover_if_due(session);
@@ -434,6 +506,7 @@ static void on_login(void *owner, const struct login_result *result)
 	session->link.driver = NULL;
 	admission_release(session->nexus.manager->admission, &session->admission);
 	session->retry.no_response = result->no_response;
+	session->retry.unanswered = result->unanswered;
 	if (!result->no_response && !fault_is_shortage(result->fault))
 		login_mark_reachable(session);
 	if (result->fault && !session->link.interface[0])

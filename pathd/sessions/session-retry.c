@@ -170,6 +170,33 @@ static uint64_t logout_wait_ms(const struct session *session)
 	return wait_ms(stats.time2wait_s, TIME2WAIT_MAX_S);
 }
 
+static enum loss_kind classify_loss(enum plane_down reason, const struct fault *fault)
+{
+	const int code = fault ? fault->code : -ECONNRESET;
+
+	if (code == -ENETDOWN)
+		return LOSS_CARRIER;
+	if (reason == PLANE_DOWN_TARGET ||
+	    (reason == PLANE_DOWN_RESET && (code == -ECONNRESET || code == -EPIPE)))
+		return LOSS_CLOSED;
+	return LOSS_ANY;
+}
+
+/* Omits the losses that pathd has requested, or that another problem explains. */
+static void count_loss(struct session *session, enum plane_down reason, const struct fault *fault)
+{
+	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
+	const enum loss_kind kind = classify_loss(reason, fault);
+
+	if (reason == PLANE_DOWN_LOGOUT || reason == PLANE_DOWN_DROPPED ||
+	    reason == PLANE_DOWN_RECOVERY ||
+	    condition_is_active(&session->nexus.origin, CONDITION_TRANSFER_BLOCKED))
+		return;
+	loss_series_add(&session->retry.losses[LOSS_ANY], now_ms, wall_clock_us());
+	if (kind != LOSS_ANY)
+		loss_series_add(&session->retry.losses[kind], now_ms, wall_clock_us());
+}
+
 /*
  * Warns once per series of flaps. A duplicate initiator name is a possible cause, because a target
  * terminates a session when another login uses its name and ISID (RFC 7143, 6.3.5).
@@ -177,7 +204,7 @@ static uint64_t logout_wait_ms(const struct session *session)
 static void log_session_flapping(const struct session *session, enum plane_down reason,
 				 const struct fault *fault)
 {
-	const bool by_target = reason == PLANE_DOWN_RESET || reason == PLANE_DOWN_TARGET;
+	const bool by_target = classify_loss(reason, fault) == LOSS_CLOSED;
 	const uint8_t *isid = session->identity.isid.bytes;
 	char why[400];
 
@@ -277,6 +304,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	write_drain_begin(session, nexus, describe_loss(session, reason, fault));
 	write_drain_save(session);
 	transfer_test_on_down(&session->nexus, reason);
+	count_loss(session, reason, fault);
 	nexus_take_down(&session->nexus);
 	/*
 	 * If a drain is possible, the session logs in once more to drain its writes before it is

@@ -142,6 +142,8 @@ void session_fill_config(struct session *session, struct plane_session_names *na
  * data plane.
  */
 bool session_kept_by_plane(const struct session *session);
+/** Returns whether @interface ("": any) reaches the session's numeric portal without a gateway. */
+bool session_is_on_link(const struct session *session, const char *interface);
 int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
 
 /* write-drain.c */
@@ -284,7 +286,7 @@ void login_record_delete(struct manager *manager, struct login_record *record);
  * session is reported as missing while it is down.
  */
 void login_mark_reachable(struct session *session);
-/** Returns true for a persistent login whose portal has never responded, until it is acknowledged. */
+/** Returns true for a stored login whose portal has never responded, until it is acknowledged. */
 bool login_needs_acknowledgement(const struct session *session);
 /** Copies the stored acknowledgement to the nexus, or deletes it once the session has logged in. */
 void login_update_acknowledgement(struct session *session);

@@ -107,7 +107,7 @@ CONF
 reports_degraded() { ctl status --check | grep "^pathd degraded: $1"; } # PATTERN
 spawn first.log "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" \
 	login "$iqn" --no-discovery --portal "127.0.0.1:${proxy_ports[1]}"
-check "status reports a first login that has no response yet" wait_until 20 reports_degraded "portal [0-9.:]*: no response; .*$iqn.* |"
+check "status reports a first login that has no response yet" wait_until 20 reports_degraded "portal [0-9.:]*: accepts connections, but .*$iqn.* |"
 end_spawned "$spawned"
 kill_pathd
 rm -r "$work/state"

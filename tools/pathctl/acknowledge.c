@@ -37,7 +37,7 @@ static const struct option_spec options[] = {
 
 static const struct verb verbs[] = {
 	{ "", "MAP|TARGET|--all", 0, 1, "Stop reporting a problem that you have checked",
-	  "`pathctl status` lists a map if a portal no longer presents its LUN, or if pathd has "
+	  "`pathctl status` lists a map if a portal does not present its LUN, or if pathd has "
 	  "resent writes that the target might still have been executing. Acknowledge the map after "
 	  "you have checked the target or the data.\n\n"
 	  "For a target, the command acknowledges the persistent logins that have not succeeded yet. "

@@ -50,6 +50,15 @@ fault_mtu() { drop_packets "$1" 2 "INPUT OUTPUT" -m length --length 1401:65535 &
 fault_switch() { fault black "$1" 2; }
 fault_firewall_drop() { filter "$1" -d 10.0.1.3 -j DROP; }
 fault_firewall_reject() { filter "$1" -d 10.0.1.3 -p tcp -j REJECT --reject-with tcp-reset; }
+fault_frozen() { # TCP connects, but nothing longer than its headers arrives
+	drop_packets "$1" 2 OUTPUT -s 10.0.2.3 -m length --length 90:65535
+}
+fault_flapping() {
+	[ "$1" = off ] || for _ in {1..6}; do fault carrier on 2; nap 4; fault carrier off 2; nap 16; done
+}
+fault_displaced() { # the target closes the session, as if another host had logged in with our name
+	[ "$1" = off ] || for _ in {1..6}; do fault disabled on 2; fault disabled off 2; nap 16; done
+}
 fault_portal_address() { in_target ip address "$(either "$1" del add)" 10.0.2.3/24 dev t2; }
 fault_portal_stopped() { "$(either "$1" lio_no_portal lio_portal)" 3 10.0.2.3 && reconnect "$1" 10.0.2.3; }
 fault_portal_disabled() { fault disabled "$1" 2; }
@@ -78,6 +87,14 @@ fault_array() { fault black "$1" 1 && fault black "$1" 2; }
 fault_array_and_restart() { fault_array "$1" && { [ "$1" = off ] || { end_pathd && start_pathd; }; }; }
 fault_unmapped() {
 	if [ "$1" = on ]; then lio_no_lun 2 5; else lio_lun 2 5 a5 && ctl rescan --all; fi
+}
+fault_one_portal() {
+	if [ "$1" = on ]; then lio_disk c0 16 && lio_lun 2 12 c0 && ctl rescan --all; else ctl acknowledge --all; fi
+}
+fault_offline() {
+	local disk
+	disk=$(ctl path list --json | jq -r 'first(.paths[] | select(.lun == 3)).device')
+	either "$1" offline running >"/sys/block/$disk/device/state"
 }
 fault_disk_error() {
 	load_backing $(either "$1" error "linear $backing_loop 0")
@@ -177,6 +194,9 @@ row mtu "interface i2 large-transfers-fail continues 12"
 row switch "interface i2 timed-out continues 12"
 row firewall_drop "portal 10.0.1.3 timed-out continues 12"
 row firewall_reject "portal 10.0.1.3 connection-refused continues 12"
+row frozen "portal 10.0.2.3 target-unresponsive continues 12"
+row flapping "interface i2 carrier-flapping continues 12"
+row displaced "portal 10.0.2.2 closed-by-target continues 12"
 row portal_address "portal 10.0.2.3 timed-out continues 12"
 row portal_stopped "portal 10.0.2.3 connection-refused continues 12"
 row portal_disabled "portal 10.0.2.2 login-unavailable continues 12"
@@ -188,12 +208,15 @@ row controller "controller 17 timed-out continues 12"
 row array "target $iqn timed-out stalled 12"
 row array_and_restart "target $iqn timed-out stalled 12"
 row unmapped "map $(map_of 5) lun-unmapped continues 1"
+[ "$plane" = engine ] || row offline "map $(map_of 3) disk-offline continues 1"
 row disk_error "map $(map_of 11) path-failed stalled 1"
 # The engine times out and logs in again, which LIO blocks for the whole target.
 [ "$plane" = engine ] || row disk_hung "map $(map_of 11) io-stalled stalled 1"
 row slow "portal 10.0.2.3 path-slow continues 12"
 row path_disabled "map $(map_of 3) path-disabled continues 1 manual"
 row two "interface i2 no-carrier continues 12, portal 10.0.1.3 connection-refused continues 12"
+row one_portal "map mpath12 fewer-paths null 1 manual"
+! is_selected one_portal || lio_no_lun 2 12
 
 # ---- a fence needs a cluster ----
 

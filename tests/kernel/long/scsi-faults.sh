@@ -121,7 +121,8 @@ end_row() {
 
 # Prints the causes in the status, except those that follow from the situation or from requests on the old path.
 causes() {
-	ctl status --json | jq -r '[.problems[] | .cause // .event] - ["path-marginal", "io-stalled"] | unique | .[0] //= "none" | join(",")'
+	ctl status --json | jq -r '[.problems[] | .cause // .event] - ["path-marginal", "carrier-flapping", "io-stalled"] |
+		unique | .[0] //= "none" | join(",")'
 }
 verdict() { echo "$(path_field 1 '"\(.state) (\(.reason))"') $(causes)"; }
 recovers() {

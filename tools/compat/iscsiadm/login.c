@@ -377,6 +377,27 @@ static void finish_login(const struct adm *adm, struct attempt *attempt)
 	pathd_call_free(&attempt->call);
 }
 
+/*
+ * pathd retries a failed login only if the target has another session. A connection can be refused
+ * before the other logins have started, so this repeats such a login without waiting for its result.
+ */
+static void repeat_if_partly_failed(const struct adm *adm, struct attempt *attempts, size_t count,
+				    struct attempt *failed)
+{
+	if (!failed->begun || failed->status != ADM_CONNECTION_FAILED ||
+	    adm_login_is_persistent(failed->node))
+		return;
+	for (size_t i = 0; i < count; i++)
+		if (attempts[i].status == ADM_DONE &&
+		    strcasecmp(record_get(attempts[i].node, "node.name"),
+			       record_get(failed->node, "node.name")) == 0) {
+			send_login(adm, failed, true);
+			pathd_call_wait(&failed->call, NO_WAIT_MS);
+			pathd_call_free(&failed->call);
+			return;
+		}
+}
+
 enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, size_t count)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
@@ -398,6 +419,8 @@ enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, si
 		finish_login(adm, &attempts[i]);
 		first = first == ADM_DONE ? attempts[i].status : first;
 	}
+	for (size_t i = 0; i < count; i++)
+		repeat_if_partly_failed(adm, attempts, count, &attempts[i]);
 	if (first != ADM_DONE)
 		adm_error(adm, first, "Could not log into all portals");
 	return first;

@@ -249,6 +249,10 @@ static enum adm_status delete_one(const struct adm *adm, const struct adm_sessio
 				 record_get(record, "node.name"),
 				 record_get(record, "node.conn[0].address"),
 				 record_get(record, "node.conn[0].port"));
+	for (size_t i = 0; i < sessions->retry_count; i++)
+		if (is_used(&(struct adm_sessions){ .items = &sessions->retries[i], .count = 1 },
+			    record))
+			adm_session_stop_retry(&sessions->retries[i]);
 	if (delete_record(adm, record, &fault) < 0 && fault.code != -ENOENT)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (!adm_login_is_persistent(record))

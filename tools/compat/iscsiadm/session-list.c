@@ -27,18 +27,20 @@ static bool is_visible_session(struct json_object *session, bool with_new)
 
 static void add_item(struct adm_sessions *sessions, struct json_object *json, bool with_new)
 {
-	struct adm_session_item *item = &sessions->items[sessions->count];
-
-	*item = (struct adm_session_item){
+	struct adm_session_item item = {
 		.json = json,
 		.sid = number_of(json, has(json, "sid") ? "sid" : "id"),
 		.target = text_of(json, has(json, "reported_name") ? "reported_name" : "target"),
 	};
-	if (!is_visible_session(json, with_new) ||
-	    adm_portal_parse(text_of(json, "portal"), &item->portal, NULL) < 0)
+
+	if (adm_portal_parse(text_of(json, "portal"), &item.portal, NULL) < 0)
 		return;
-	item->portal.tag = (int)number_of(json, "tag");
-	sessions->count++;
+	item.portal.tag = (int)number_of(json, "tag");
+	if (is_visible_session(json, with_new))
+		sessions->items[sessions->count++] = item;
+	if (!is_visible_session(json, false) && number_of(json, "failures") > 0 &&
+	    number_of(json, "logins") == 0 && !flag_of(json, "persistent"))
+		sessions->retries[sessions->retry_count++] = item;
 }
 
 static int read_sessions(struct adm_sessions *out, bool with_new, struct fault *fault)
@@ -57,7 +59,8 @@ static int read_sessions(struct adm_sessions *out, bool with_new, struct fault *
 	}
 	out->reply = json_object_get(call.reply);
 	out->items = calloc(length_of(call.reply, "sessions") + 1, sizeof(*out->items));
-	if (!out->items)
+	out->retries = calloc(length_of(call.reply, "sessions") + 1, sizeof(*out->retries));
+	if (!out->items || !out->retries)
 		return fault_set(fault, -ENOMEM, "cannot list the sessions: out of memory");
 	for (size_t i = 0; i < length_of(call.reply, "sessions"); i++)
 		add_item(out, element_of(call.reply, "sessions", i), with_new);
@@ -87,6 +90,7 @@ void adm_sessions_free(struct adm_sessions *sessions)
 {
 	json_object_put(sessions->reply);
 	free(sessions->items);
+	free(sessions->retries);
 	*sessions = (struct adm_sessions){ 0 };
 }
 
@@ -165,6 +169,8 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 		if (is_selected(&sessions->items[i], &selection))
 			sessions->items[kept++] = sessions->items[i];
 	sessions->count = kept;
+	for (size_t i = 0; i < sessions->retry_count; i++)
+		sessions->retries[i].selected = is_selected(&sessions->retries[i], &selection);
 	if (selection.sid >= 0 && kept == 0)
 		return adm_error(adm, ADM_NO_SUCH_SESSION, "Could not get session info for sid %s",
 				 options->session);

@@ -66,7 +66,7 @@ static struct fault *call_for_each(const struct adm_sessions *sessions, const ch
 	return results;
 }
 
-enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_sessions *sessions)
+static enum adm_status log_out(const struct adm *adm, const struct adm_sessions *sessions)
 {
 	cleanup(freep) struct fault *results = NULL;
 	enum adm_status first = ADM_DONE;
@@ -99,6 +99,37 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 	if (first != ADM_DONE)
 		adm_error(adm, first, "Could not logout of all requested sessions");
 	return results ? first : ADM_NO_MEMORY;
+}
+
+void adm_session_stop_retry(const struct adm_session_item *item)
+{
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+
+	start_call(&call, item, "Logout", false);
+	finish_call(&call);
+}
+
+/*
+ * The caller does not see the retries, which would attach the volume again. The sessions are listed
+ * once more, because callers log out of several portals concurrently.
+ */
+enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_sessions *sessions)
+{
+	cleanup(adm_sessions_free) struct adm_sessions left = { 0 };
+	struct fault fault = { 0 };
+	enum adm_status status;
+
+	for (size_t i = 0; i < sessions->retry_count; i++)
+		if (sessions->retries[i].selected)
+			adm_session_stop_retry(&sessions->retries[i]);
+	status = log_out(adm, sessions);
+	if (sessions->retry_count == 0 || adm_sessions_read(&left, &fault) < 0)
+		return status;
+	for (size_t i = 0; i < left.retry_count; i++)
+		if (adm_sessions_find(sessions, left.retries[i].target, NULL, NULL) &&
+		    !adm_sessions_find(&left, left.retries[i].target, NULL, NULL))
+			adm_session_stop_retry(&left.retries[i]);
+	return status;
 }
 
 /*

@@ -17,12 +17,16 @@ struct adm_session_item {
 	int64_t sid;              /* the kernel's session ID, or pathd's if there is none */
 	const char *target;
 	struct adm_portal portal; /* the requested portal, with its tag */
+	bool selected;            /* of a retry: it matches the options of adm_sessions_select() */
 };
 
 struct adm_sessions {
 	struct json_object *reply;
 	struct adm_session_item *items;
 	size_t count;
+	/* Hidden sessions: their login has failed, but pathd retries it until the next reboot. */
+	struct adm_session_item *retries;
+	size_t retry_count;
 	struct fault unavailable; /* set if pathd is unavailable, so that the list is from sysfs */
 };
 
@@ -66,6 +70,10 @@ void adm_sessions_print(const struct adm *adm, const struct adm_sessions *sessio
 enum adm_status adm_sessions_print_tree(const struct adm *adm, const struct adm_sessions *sessions,
 					int level);
 
+/** adm_session_stop_retry - remove one of ->retries, without any output. */
+void adm_session_stop_retry(const struct adm_session_item *item);
+
+/** Also stops the retries that are selected, or whose target has no session afterwards. */
 enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_sessions *sessions);
 enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sessions *sessions);
 enum adm_status adm_sessions_print_stats(const struct adm *adm,

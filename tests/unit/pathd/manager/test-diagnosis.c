@@ -19,7 +19,7 @@
 #define TWO_TARGETS "1TAx 2TBy 1UCx 2UDy"
 
 /* One letter for each enum symptom and enum scope. */
-static const char symptom_letters[] = "irnclms.";
+static const char symptom_letters[] = "irnclmfdus.";
 static const char scope_letters[] = "SPTCI";
 
 static const struct row {
@@ -33,6 +33,11 @@ static const struct row {
 	{ "no route through an interface", TWO_FABRICS, "..rr", "..II" },
 	{ "a wrong MTU on one fabric", TWO_FABRICS, "mm..", "II.." },
 	{ "a wrong MTU on one port", TWO_FABRICS, "m...", "P..." },
+	{ "a flapping carrier is reported at the interface", TWO_FABRICS, "..f.", "..I." },
+	{ "a target that closes all connections", TWO_FABRICS, "dddd", "TTTT" },
+	{ "closed connections are not blamed on the interface", TWO_FABRICS, "dd..", "PP.." },
+	{ "unstable connections through one interface", TWO_FABRICS, "uu..", "II.." },
+	{ "a flapping link does not hide a dead portal", TWO_FABRICS, "n.ff", "P.II" },
 	{ "one slow fabric", TWO_FABRICS, "..ss", "..II" },
 	{ "refusals are not blamed on the interface", TWO_FABRICS, "cc..", "PP.." },
 	{ "rejected logins are not blamed on the interface", TWO_FABRICS, "..ll", "..PP" },

@@ -315,6 +315,174 @@ static void portal_that_never_presented_the_lun_is_no_loss(void **state)
 	fixture_run(fixture, has_three_healthy_paths);
 }
 
+/* ---- LUNs that were replaced, or have fewer paths than their neighbours ---- */
+
+static void run_for(struct fixture *fixture, unsigned int seconds)
+{
+	const uint64_t end_us = now_us(fixture) + seconds * 1000000ULL;
+
+	while (now_us(fixture) < end_us)
+		assert_true(sd_event_run(fixture->event, end_us - now_us(fixture)) >= 0);
+}
+
+static void reused_lun_number_is_not_reported_as_unmapped(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_persistently(fixture);
+	fixture->events->map_clients(fixture->manager, fixture_map(fixture, NULL)->id, 1);
+	fixture->luns[0].naa = 9;
+	fixture_report_lun_change(fixture, 1);
+	run_for(fixture, 30);
+	assert_only_problem(fixture, "map", "lun-replaced");
+	assert_string_equal(problem_field(fixture, 0, "object"), "mpath0");
+	assert_non_null(strstr(problem_field(fixture, 0, "reason"), "mpath1"));
+}
+
+static struct fixture *add_second_lun(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->luns[1] = (struct fixture_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	return fixture;
+}
+
+static void lun_with_fewer_paths_is_reported_until_it_is_acknowledged(void **state)
+{
+	struct fixture *fixture = add_second_lun(state);
+	char portal[32];
+
+	fixture->views[2].hidden_luns = 1 << 1;
+	log_in_persistently(fixture);
+	run_for(fixture, 55);
+	assert_int_equal(problem_count(fixture), 0);
+	run_for(fixture, 5);
+	assert_only_problem(fixture, "map", "fewer-paths");
+	assert_string_equal(problem_field(fixture, 0, "object"), "mpath1");
+	assert_non_null(strstr(problem_field(fixture, 0, "reason"),
+			       fixture_portal_name(fixture, 1, portal)));
+	assert_int_equal(status_of(fixture).maps_ok, 2);
+	assert_int_equal(manager_map_acknowledge(fixture->manager, "mpath1", NULL), 0);
+	assert_int_equal(problem_count(fixture), 0);
+	fixture_run(fixture, NULL);
+	fixture_restart(fixture);
+	run_for(fixture, 70);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
+static void luns_on_different_portals_with_equally_many_paths_are_ok(void **state)
+{
+	struct fixture *fixture = add_second_lun(state);
+
+	fixture->views[1].hidden_luns = 1 << 0;
+	fixture->views[2].hidden_luns = 1 << 1;
+	log_in_persistently(fixture);
+	run_for(fixture, 70);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
+static void lost_path_of_one_of_two_luns_needs_one_acknowledgement(void **state)
+{
+	struct fixture *fixture = add_second_lun(state);
+
+	log_in_persistently(fixture);
+	present_lun(fixture, 2, false);
+	run_for(fixture, 70);
+	assert_only_problem(fixture, "map", "lun-unmapped");
+	assert_int_equal(manager_map_acknowledge(fixture->manager, NULL, NULL), 0);
+	run_for(fixture, 70);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
+/* ---- portals that fail at a login, hang or flap ---- */
+
+static void portal_that_is_unavailable_at_a_login_is_reported_and_retried(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+	char portal[32];
+
+	fixture->portals[1].behavior = FIXTURE_FAILS;
+	assert_int_equal(manager_portal_add(fixture->manager,
+					    fixture_portal_name(fixture, 0, portal), NULL, &reply,
+					    NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	fixture_reply(&result);
+	assert_int_equal(manager_login(fixture->manager, FIXTURE_TARGET, NULL, 0, NULL, &reply,
+				       NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	fixture_run(fixture, one_path_is_missing);
+	assert_only_problem(fixture, "portal", "login-unavailable");
+	fixture_restart(fixture);
+	fixture_run(fixture, one_path_is_missing);
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_all_paths);
+}
+
+static void frozen_portal_is_not_blamed_on_the_network(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_persistently(fixture);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+	for (int i = 0; i < 10; i++) {
+		run_for(fixture, 4);
+		assert_only_problem(fixture, "portal", "target-unresponsive");
+	}
+}
+
+static void lose_repeatedly(struct fixture *fixture, enum plane_down reason, int times,
+			    unsigned int interval_s)
+{
+	for (int i = 0; i < times; i++) {
+		fixture_lose(fixture, 1, reason);
+		run_for(fixture, interval_s);
+	}
+}
+
+static void flapping_is_reported_from_the_fifth_loss_until_two_minutes_after_the_last(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_persistently(fixture);
+	lose_repeatedly(fixture, PLANE_DOWN_TIMEOUT, 4, 119);
+	assert_int_equal(problem_count(fixture), 0);
+	lose_repeatedly(fixture, PLANE_DOWN_TIMEOUT, 1, 119);
+	assert_only_problem(fixture, "portal", "connection-flapping");
+	assert_true(has_all_paths(fixture));
+	run_for(fixture, 1);
+	assert_int_equal(problem_count(fixture), 0);
+	lose_repeatedly(fixture, PLANE_DOWN_TIMEOUT, 1, 10);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
+static void displaced_session_has_one_problem_while_it_is_up_and_down(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_persistently(fixture);
+	lose_repeatedly(fixture, PLANE_DOWN_RESET, 5, 2);
+	assert_only_problem(fixture, "portal", "closed-by-target");
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	assert_only_problem(fixture, "portal", "closed-by-target");
+	fixture->portals[0].behavior = FIXTURE_DENIES;
+	run_for(fixture, 10);
+	assert_only_problem(fixture, "portal", "login-not-allowed");
+}
+
+static void sessions_that_pathd_drops_do_not_flap(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_persistently(fixture);
+	lose_repeatedly(fixture, PLANE_DOWN_DROPPED, 6, 20);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -332,6 +500,15 @@ int main(void)
 		ROW(acknowledged_loss_is_not_reported_even_after_a_restart),
 		ROW(logout_clears_the_loss_of_a_lun),
 		ROW(portal_that_never_presented_the_lun_is_no_loss),
+		ROW(reused_lun_number_is_not_reported_as_unmapped),
+		ROW(lun_with_fewer_paths_is_reported_until_it_is_acknowledged),
+		ROW(luns_on_different_portals_with_equally_many_paths_are_ok),
+		ROW(lost_path_of_one_of_two_luns_needs_one_acknowledgement),
+		ROW(portal_that_is_unavailable_at_a_login_is_reported_and_retried),
+		ROW(frozen_portal_is_not_blamed_on_the_network),
+		ROW(flapping_is_reported_from_the_fifth_loss_until_two_minutes_after_the_last),
+		ROW(displaced_session_has_one_problem_while_it_is_up_and_down),
+		ROW(sessions_that_pathd_drops_do_not_flap),
 	};
 
 	return cmocka_run_group_tests_name("manager missing sessions", tests, NULL, NULL);
