@@ -74,6 +74,7 @@ pathctl_lib = static_library(
     'pathctl/events.c',
     'pathctl/fields.c',
     'pathctl/help.c',
+    'pathctl/history.c',
     'pathctl/import.c',
     'pathctl/adapter.c',
     'pathctl/interfaces.c',

@@ -10,24 +10,21 @@ groups:
         annotations:
           summary: pathd is not responding on {{ $labels.instance }}
           description: Failed paths are not restored while pathd is down. Run `pathd-metrics --check` on the host to see the error.
-      - alert: PathdMapWithoutPath
-        expr: pathd_map_state{state=~"queueing|failing"} == 1
+      - alert: PathdIncident
+        expr: pathd_incident > 1
+        for: 30s
         labels: {severity: critical}
         annotations:
-          summary: No usable path to {{ $labels.map }} on {{ $labels.instance }}
-          description: I/O {{ if eq $labels.state "failing" }}is failing{{ else }}is queued until a path recovers or no-path-timeout expires{{ end }}. Run `pathctl map show {{ $labels.map }}` to see the paths.
-      - alert: PathdDiskWithoutPath
-        expr: pathd_volume_state{map="",state=~"queueing|failing"} == 1
-        labels: {severity: critical}
+          summary: I/O {{ if eq $value 3.0 }}fails{{ else }}is stalled{{ end }} on {{ $labels.instance }} because of {{ $labels.what }}
+          description: Run `pathctl status` for the cause, the affected volumes and a suggested fix.
+      # An incident stays open for a minute after its problem has gone.
+      - alert: PathdIncident
+        expr: pathd_incident == 1
+        for: 5m
+        labels: {severity: warning}
         annotations:
-          summary: No usable path to LUN {{ $labels.lun }} of {{ $labels.target }} on {{ $labels.instance }}
-          description: I/O to its plain disk {{ if eq $labels.state "failing" }}is failing{{ else }}is queued until the session recovers or recovery-timeout expires{{ end }}. Run `pathctl status` to see the cause.
-      - alert: PathdIoStalled
-        expr: pathd_map_stall_seconds > 30
-        labels: {severity: critical}
-        annotations:
-          summary: I/O on map {{ $labels.map }} is stalled on {{ $labels.instance }}
-          description: A request has been open for more than 30 seconds. Run `pathctl status` to see what it waits for.
+          summary: "{{ $labels.instance }} has a problem with {{ $labels.what }}"
+          description: Run `pathctl status` for the cause and a suggested fix, or `pathctl history` if the problem comes and goes.
       - alert: PathdMapMissing
         expr: pathd_maps_missing > 0
         for: 2m
@@ -55,40 +52,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.event }}"
           description: A fence may not have the intended effect. Run `pathctl status` for the cause and a suggested fix.
-      - alert: PathdIoErrors
-        expr: increase(pathd_map_errors_total[5m]) > 0
-        labels: {severity: critical}
-        annotations:
-          summary: I/O errors on map {{ $labels.map }} on {{ $labels.instance }}
-          description: Check the applications that use the map. A file system may have been remounted read-only.
-      - alert: PathdDiskIoErrors
-        expr: increase(pathd_volume_errors_total{map=""}[5m]) > 0
-        labels: {severity: critical}
-        annotations:
-          summary: I/O errors on LUN {{ $labels.lun }} of {{ $labels.target }} on {{ $labels.instance }}
-          description: Check the applications that use its plain disk. A file system may have been remounted read-only.
       - alert: PathdWriteDrainTimeout
         expr: increase(pathd_write_drain_timeouts_total[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: Unacknowledged writes may have overwritten newer data on {{ $labels.instance }}
           description: The target did not confirm that the writes of a failed session had finished. See write-drain-timeout in pathd-events(7).
-      - alert: PathdMapDegraded
-        expr: pathd_map_state{state="degraded"} == 1
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.map }} is degraded on {{ $labels.instance }}"
-          description: Another path failure may stop its I/O. Run `pathctl map show {{ $labels.map }}` to see which path is down and why.
-      - alert: PathdLoginRefused
-        expr: pathd_session_state{state="failed"} == 1
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.target }} rejects logins from {{ $labels.instance }} at {{ $labels.portal }}"
-          description: Retrying will not fix this. Run `pathctl status` for the cause and a suggested fix.
       - alert: PathdSessionFlaps
-        expr: increase(pathd_session_drops_total[1h]) > 5
+        expr: max by (instance, portal) (increase(pathd_session_drops_total[1h])) > 5 unless on (instance) pathd_incident
         labels: {severity: warning}
         annotations:
           summary: The session to {{ $labels.portal }} is flapping on {{ $labels.instance }}

@@ -19,6 +19,7 @@ struct manager_operations {
 	struct list lun_detaches; /* detach commands in progress */
 	struct list logouts;      /* logouts that wait for maps to be closed */
 	struct list map_removals; /* removals that wait for an NBD client to disconnect */
+	struct history *history;  /* NULL: no incidents are recorded */
 	struct list config_steps; /* commands that apply the configuration files */
 };
 
@@ -156,6 +157,11 @@ bool command_devices_pending(struct command *command);
 /** Reports each device, and fails the command if one is missing. */
 void command_devices_report(struct command *command);
 
+/* history.c */
+/** Starts to record incidents, if there is a history file. Blocks. Returns 0, or -ENOMEM with @fault. */
+int history_open(struct manager *manager, struct fault *fault);
+void history_close(struct manager *manager);
+
 /* map-device.c */
 /** Returns whether the map can be opened by its name and has a usable path. */
 bool map_can_be_opened(const struct map *map);
@@ -171,3 +177,5 @@ struct json_object;
 enum manager_map_state map_shown_state(const struct map *map);
 /** Adds the members of Volume that describe the map's device, size, paths, timeout and errors. */
 void map_put_volume(struct json_object *out, const struct map *map);
+/** Returns the failed requests of @map; see io_errors_are_counted(). */
+uint64_t map_count_errors(const struct map *map);

@@ -149,17 +149,20 @@ static void put_errors(struct json_object *out, const struct map *map,
 }
 
 /* Only the engine counts errors itself. A query of the kernel's counters would start a job. */
+uint64_t map_count_errors(const struct map *map)
+{
+	return map->manager->setup.plane_ops->host ? map->status.logged_errors
+						   : read_stats(map).errors;
+}
+
 void map_put_volume(struct json_object *out, const struct map *map)
 {
-	const struct plane_map_stats stats = map->manager->setup.plane_ops->host
-						     ? (struct plane_map_stats){ 0 }
-						     : read_stats(map);
-
 	put_endpoints(out, map);
 	put_size(out, map);
 	put_path_counts(out, map);
 	put_no_path_times(out, map);
-	put_errors(out, map, &stats);
+	if (io_errors_are_counted(map->manager))
+		put_number(out, "errors", map_count_errors(map));
 }
 
 /* ---- lists ---- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Varlink methods for the daemon itself: status, version and reload. */
+/* Varlink methods for the daemon itself: status, incidents, version and reload. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
@@ -105,6 +105,30 @@ static void on_version(struct call *call)
 	call_reply(call, parameters);
 }
 
+static void on_incidents_read(void *call, struct json_object *incidents, const struct fault *fault)
+{
+	if (incidents)
+		call_reply_with(call, "incidents", incidents);
+	else
+		call_fault(call, "map", call_text(call, "volume") ?: "history", fault);
+}
+
+static void on_incidents(struct call *call)
+{
+	struct fault fault = { 0 };
+	int64_t since_us = 0;
+
+	if (call_number(call, "since_us", 0, INT64_MAX, &since_us) &&
+	    manager_list_incidents(call_manager(call), call_text(call, "volume"),
+				   (uint64_t)since_us, on_incidents_read, call, &fault) < 0)
+		on_incidents_read(call, NULL, &fault);
+}
+
+static void on_open_incidents(struct call *call)
+{
+	call_reply_with(call, "incidents", manager_describe_open_incidents(call_manager(call)));
+}
+
 static void report_changed_options(const struct manager_reply *reply, const char changed[1000])
 {
 	char names[sizeof(((struct control_reloaded *)0)->changed)];
@@ -157,6 +181,8 @@ static void on_reload(struct call *call)
 const struct method methods_status[] = {
 	{ .name = "GetStatus", .handle = on_status, .read = true },
 	{ .name = "GetVersion", .handle = on_version, .read = true },
+	{ .name = "ListIncidents", .handle = on_incidents, .read = true },
+	{ .name = "ListOpenIncidents", .handle = on_open_incidents, .read = true },
 	{ .name = "Reload", .handle = on_reload },
 	{ 0 },
 };

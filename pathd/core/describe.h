@@ -9,6 +9,7 @@
 
 #include <stdint.h>
 
+struct fault;
 struct json_object;
 struct manager;
 struct manager_status;
@@ -69,6 +70,23 @@ struct json_object *manager_describe_map_stats(struct manager *manager, const ch
 
 /** Returns an array of Volume. @name is a map or a plain disk; NULL selects all. Reads /proc. */
 struct json_object *manager_describe_volumes(struct manager *manager, const char *name);
+
+/** Returns an array of Incident: those that are not closed yet. */
+struct json_object *manager_describe_open_incidents(struct manager *manager);
+
+/** Receives an array of Incident, which it then owns, or NULL and the error. */
+typedef void (*manager_incidents_fn)(void *owner, struct json_object *incidents,
+				     const struct fault *fault);
+
+/**
+ * manager_list_incidents - read the stored incidents in a worker thread.
+ * @volume: only those that affected the volume with this name or WWID; NULL: all
+ * @since_us: only those that had not ended by then (CLOCK_REALTIME)
+ *
+ * Returns 0, and calls @done later unless the manager closes first; or -ENOMEM with @fault.
+ */
+int manager_list_incidents(struct manager *manager, const char *volume, uint64_t since_us,
+			   manager_incidents_fn done, void *owner, struct fault *fault);
 
 /** Returns an array of AbsentMap: the stored maps whose LUNs are absent. */
 struct json_object *manager_describe_absent_maps(struct manager *manager);

@@ -122,13 +122,22 @@ static const char *field_of_noun(const char *noun)
 		{ "map", "PATHD_MAP" },       { "reservation", "PATHD_MAP" },
 		{ "path", "PATHD_PATH" },     { "session", "PATHD_SESSION" },
 		{ "target", "PATHD_TARGET" }, { "portal", "PATHD_PORTAL" },
-		{ "isns", "PATHD_PORTAL" },
+		{ "isns", "PATHD_PORTAL" },   { "incident", "PATHD_INCIDENT" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
 		if (strcmp(fields[i].noun, noun) == 0)
 			return fields[i].field;
 	return "PATHD_NODE";
+}
+
+/* The incident that explains such a change has the warning. */
+static bool is_symptom(const struct event_subject *subject, const struct event_row *row)
+{
+	return subject->to && (!row || row->event == EVENT_STATE_CHANGE) &&
+	       subject->level == MANAGER_EVENT_WARNING &&
+	       (strcmp(subject->noun, "session") == 0 || strcmp(subject->noun, "path") == 0 ||
+		strcmp(subject->noun, "map") == 0);
 }
 
 static void log_event(const struct event_subject *subject, const char *map,
@@ -156,7 +165,8 @@ static void log_event(const struct event_subject *subject, const char *map,
 	snprintf(line, sizeof(line), "%s %s: %s%s%s%s%s", subject->noun, subject->object,
 		 changed ? subject->from : "", changed ? " -> " : "", changed ? subject->to : "",
 		 changed ? ": " : "", text);
-	log_fields(levels[subject->level], fields, ARRAY_SIZE(fields), line);
+	log_fields(is_symptom(subject, row) ? LOG_LEVEL_NOTICE : levels[subject->level], fields,
+		   ARRAY_SIZE(fields), line);
 }
 
 __attribute__((format(printf, 5, 0))) static void report(struct events *events, enum event event,

@@ -51,6 +51,7 @@ struct manager_setup {
 	/* source of the initiator name on first start; NULL: generate one */
 	const char *initiator_name_file;
 	const char *boot_maps_file;            /* file that lists the boot maps; NULL: none */
+	const char *history_file; /* must outlive ->pool; NULL: no incidents are recorded */
 	const char *wwids_file;                /* see pathd/wwids-file.h; NULL: none */
 	const char *sysfs_root;                /* see host/adapter-flash.h; NULL: no flash */
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */

@@ -56,6 +56,7 @@ struct daemon {
 	struct fault config_error; /* configuration error tolerated at startup; code 0: none */
 	char plane_reason[200];
 	char boot_maps_file[OPTIONS_PATH_SIZE];
+	char history_file[CONFIG_PATH_MAX + 16];
 	struct system_maps system_maps;
 	int lock_fd;
 	sd_event *event;
@@ -418,6 +419,14 @@ static void report_config(struct daemon *daemon)
 	backup_files(daemon->config, options_backup_dir(daemon->config, backup_dir));
 }
 
+/* The state directory of the early-boot instance does not outlast it. */
+static const char *history_file(struct daemon *daemon)
+{
+	snprintf(daemon->history_file, sizeof(daemon->history_file), "%s/history",
+		 daemon->config->daemon.state_dir);
+	return daemon->options.early ? NULL : daemon->history_file;
+}
+
 static int daemon_start(struct daemon *daemon, struct fault *fault)
 {
 	const struct plane_ops *plane;
@@ -457,6 +466,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.sysfs_root = "",
 		.wwids_file = WWIDS_FILE_DIR "/" WWIDS_FILE_NAME,
 		.boot_maps_file = options_boot_maps_file(&daemon->options, daemon->boot_maps_file),
+		.history_file = history_file(daemon),
 		.system_maps = &daemon->system_maps,
 		.early = daemon->options.early,
 		.read_cluster_ids = corosync_read_ids,

@@ -232,6 +232,8 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 		code = load(manager, fault);
 	if (code == 0)
 		code = conflict_monitor_new(manager, &manager->life.conflict_monitor, fault);
+	if (code == 0)
+		code = history_open(manager, fault);
 	if (code < 0) {
 		manager_close(manager);
 		return code;
@@ -287,6 +289,7 @@ void manager_close(struct manager *manager)
 {
 	if (!manager)
 		return;
+	history_close(manager);
 	manager->life.closing = true;
 	run_state_stop(manager->setup.run_state);
 	if (manager->events && manager->plane)

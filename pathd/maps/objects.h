@@ -443,6 +443,8 @@ struct map_stall {
 	uint32_t count;      /* completed stalls */
 	uint64_t total_ms;   /* sum of their longest requests */
 	uint32_t longest_ms; /* longest stalled request since stall_reset_longest() */
+	uint32_t last_ms;    /* longest request of the last completed stall */
+	uint64_t ended_us;   /* CLOCK_REALTIME: when that stall ended */
 };
 
 /** The state of a map as users see it. Only map-reconcile.c changes this. */

@@ -212,3 +212,20 @@ void put(struct json_object *object, const char *name, struct json_object *value
 	if (json_object_object_add_ex(object, name, value, MEMBER_FLAGS) < 0)
 		json_object_put(value);
 }
+
+const char *get_text(struct json_object *object, const char *name)
+{
+	return json_object_get_string(json_object_object_get(object, name)) ?: "";
+}
+
+uint64_t get_number(struct json_object *object, const char *name)
+{
+	return (uint64_t)json_object_get_int64(json_object_object_get(object, name));
+}
+
+size_t get_length(struct json_object *object, const char *name)
+{
+	struct json_object *array = json_object_object_get(object, name);
+
+	return json_object_is_type(array, json_type_array) ? json_object_array_length(array) : 0;
+}

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct json_object;
@@ -44,3 +45,9 @@ void put_flag(struct json_object *object, const char *name, bool flag);
 
 /** put - add a member. Takes ownership of @value. */
 void put(struct json_object *object, const char *name, struct json_object *value);
+
+/* These read a member of an ordinary object. A missing member, or a NULL @object, gives "" or 0. */
+const char *get_text(struct json_object *object, const char *name);
+uint64_t get_number(struct json_object *object, const char *name);
+/** Returns the length of an array member. */
+size_t get_length(struct json_object *object, const char *name);

@@ -23,9 +23,10 @@ struct sd_event;
  * blocks one thread and no other queue.
  */
 enum pool_queue {
-	POOL_QUEUE_ANY,   /* concurrently, as soon as a thread is free */
-	POOL_QUEUE_FILES, /* configuration and secret files: serial */
-	POOL_QUEUE_STORE, /* state database: serial; never cancelled */
+	POOL_QUEUE_ANY,     /* concurrently, as soon as a thread is free */
+	POOL_QUEUE_FILES,   /* configuration and secret files: serial */
+	POOL_QUEUE_STORE,   /* state database: serial; never cancelled */
+	POOL_QUEUE_HISTORY, /* the file of incidents: serial */
 };
 
 enum pool_flags {

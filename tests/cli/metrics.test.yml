@@ -6,16 +6,7 @@ evaluation_interval: 1m
 tests:
   - interval: 1m
     input_series:
-      - series: pathd_volume_state{instance="a", target="t", lun="1", state="failing"}
-        values: 1x5
-      - series: pathd_volume_state{instance="a", map="data", target="t", lun="0", state="failing"}
-        values: 1x5
-      - series: pathd_volume_errors_total{instance="a", target="t", lun="1"}
-        values: 0 0 3
       - {series: 'pathd_up{instance="a"}', values: '1 0x10'}
-      - {series: 'pathd_map_state{instance="a",map="data",state="degraded"}', values: '1x6 _x10'}
-      - {series: 'pathd_map_state{instance="a",map="data",state="queueing"}', values: '_x6 1x10'}
-      - {series: 'pathd_map_errors_total{instance="a",map="data"}', values: '3x8 4x8'}
       - {series: 'pathd_session_drops_total{instance="a",portal="p"}', values: '0+1x20'}
       - {series: 'pathd_write_drain_timeouts_total{instance="a"}', values: '0x8 1x8'}
       - {series: 'pathd_conditions{instance="a",event="arbiter-unavailable"}', values: '0x2 1x10'}
@@ -52,41 +43,26 @@ tests:
             exp_annotations:
               summary: pathd is not responding on a
               description: Failed paths are not restored while pathd is down. Run `pathd-metrics --check` on the host to see the error.
-      - {eval_time: 4m, alertname: PathdMapDegraded, exp_alerts: []}
-      - eval_time: 5m
-        alertname: PathdMapDegraded
-        exp_alerts:
-          - exp_labels: {instance: a, map: data, state: degraded, severity: warning}
-            exp_annotations:
-              summary: data is degraded on a
-              description: Another path failure may stop its I/O. Run `pathctl map show data` to see which path is down and why.
-      - eval_time: 13m
-        alertname: PathdMapWithoutPath
-        exp_alerts:
-          - exp_labels: {instance: a, map: data, state: queueing, severity: critical}
-            exp_annotations:
-              summary: No usable path to data on a
-              description: I/O is queued until a path recovers or no-path-timeout expires. Run `pathctl map show data` to see the paths.
-      - eval_time: 2m
-        alertname: PathdDiskWithoutPath
-        exp_alerts:
-          - exp_labels: {instance: a, target: t, lun: "1", state: failing, severity: critical}
-            exp_annotations:
-              summary: No usable path to LUN 1 of t on a
-              description: I/O to its plain disk is failing. Run `pathctl status` to see the cause.
-      - eval_time: 2m
-        alertname: PathdDiskIoErrors
-        exp_alerts:
-          - exp_labels: {instance: a, target: t, lun: "1", severity: critical}
-            exp_annotations:
-              summary: I/O errors on LUN 1 of t on a
-              description: Check the applications that use its plain disk. A file system may have been remounted read-only.
-      - {eval_time: 8m, alertname: PathdIoErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: PathdIoErrors
-        exp_alerts:
-          - exp_labels: {instance: a, map: data, severity: critical}
-            exp_annotations:
-              summary: I/O errors on map data on a
-              description: Check the applications that use the map. A file system may have been remounted read-only.
       - {eval_time: 2m, alertname: PathdSessionFlaps, exp_alerts: []}
+  # One cable breaks after a minute. The other one follows after ten.
+  - interval: 1m
+    input_series:
+      - {series: 'pathd_incident{instance="a",id="7",what="interface eth2"}', values: '_ 1x9 2 3 3'}
+      - {series: 'pathd_session_drops_total{instance="a",portal="p",target="t"}', values: '0+1x20'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: PathdIncident, exp_alerts: []}
+      - {eval_time: 9m, alertname: PathdSessionFlaps, exp_alerts: []}
+      - eval_time: 6m
+        alertname: PathdIncident
+        exp_alerts:
+          - exp_labels: {instance: a, id: "7", what: interface eth2, severity: warning}
+            exp_annotations:
+              summary: a has a problem with interface eth2
+              description: Run `pathctl status` for the cause and a suggested fix, or `pathctl history` if the problem comes and goes.
+      - eval_time: 12m
+        alertname: PathdIncident
+        exp_alerts:
+          - exp_labels: {instance: a, id: "7", what: interface eth2, severity: critical}
+            exp_annotations:
+              summary: I/O fails on a because of interface eth2
+              description: Run `pathctl status` for the cause, the affected volumes and a suggested fix.

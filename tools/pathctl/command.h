@@ -103,6 +103,7 @@ extern const struct noun noun_stats;
 extern const struct noun noun_acknowledge;
 extern const struct noun noun_top;
 extern const struct noun noun_events;
+extern const struct noun noun_history;
 extern const struct noun noun_reload;
 extern const struct noun noun_doctor;
 extern const struct noun noun_check;

@@ -17,8 +17,8 @@ static const struct group {
 	const struct noun *nouns[GROUP_NOUNS_MAX];
 } groups[] = {
 	{ "Monitoring",
-	  { &noun_status, &noun_acknowledge, &noun_top, &noun_events, &noun_stats, &noun_doctor,
-	    &noun_what_if } },
+	  { &noun_status, &noun_acknowledge, &noun_top, &noun_history, &noun_events, &noun_stats,
+	    &noun_doctor, &noun_what_if } },
 	{ "Discovery",
 	  { &noun_portal, &noun_target, &noun_isns, &noun_adapter, &noun_ping, &noun_check } },
 	{ "Sessions",

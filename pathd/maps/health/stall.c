@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "health.h"
+#include "util/timer.h"
 
 static const struct {
 	const char *name;
@@ -143,6 +144,8 @@ static void on_ended(struct map *map, const struct plane_io_report *report)
 			   causes[cause].awaited, format_path(map, stall->now.path_id, path));
 	stall->count++;
 	stall->total_ms += longest_ms;
+	stall->last_ms = longest_ms;
+	stall->ended_us = wall_clock_us();
 	memset(&stall->now, 0, sizeof(stall->now));
 }
 

@@ -253,6 +253,17 @@ test(
   suite : ['unit', 'manager'],
   timeout : 120,
 )
+test(
+  'manager-history',
+  executable(
+    'test-manager-history',
+    files('manager/test-manager-history.c'),
+    objects : [manager_fixture, manager_fixture_interface],
+    dependencies : [manager_dep, varlink_dep, virtual_time_dep, cmocka_dep],
+  ),
+  suite : ['unit', 'manager'],
+  timeout : 120,
+)
 foreach name : ['manager-arbiter', 'manager-fences', 'manager-probe-key', 'manager-optional-arrays',
                 'manager-reservations']
   test(
@@ -279,7 +290,7 @@ test(
   ),
   suite : ['unit', 'manager'],
 )
-foreach name : ['admission', 'diagnosis', 'events', 'hash', 'reconnect-backoff', 'lun-alerts', 'map-life']
+foreach name : ['admission', 'diagnosis', 'events', 'hash', 'incidents', 'reconnect-backoff', 'lun-alerts', 'map-life']
   test(
     name,
     executable(

@@ -165,6 +165,10 @@ def restarts_with_stuck_gateway(rng, paths):
         yield start + 60, "expect_degraded"
 
 
+def work_without_faults(rng, paths):
+    return [(20 * turn, work) for turn, work in enumerate(WORK)]
+
+
 # Known faults: the topology, the number of paths and the episodes, without other work.
 CASES = {
     "handover": ("alua", 4, [handover]),
@@ -175,7 +179,7 @@ CASES = {
     "plain": ("separate", 2, [plain_disk_loses_large_frames]),
     "gateway": ("gateways", 2, [busy_gateway, closed_window]),
     "restarts": ("gateways", 2, [restarts_with_stuck_gateway]),
-    "slow": ("shared", 2, [slow_lun]),
+    "slow": ("shared", 2, [work_without_faults, slow_lun]),
 }
 
 

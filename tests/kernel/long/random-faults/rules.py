@@ -6,6 +6,7 @@ The time limits are those of docs/explanation/failover.md, and apply only to pat
 seconds.
 """
 
+import json
 import os
 import sys
 from collections import namedtuple
@@ -29,6 +30,10 @@ DELAYS = {
 # Further time until a repaired path must work: for the next scan or check, or the next transfer test.
 LATE_RECOVERY = {"no-lun": 30, "inactive": 10, "mtu": 60, "large-to": 60}
 
+INCIDENT_END = 95  # after the recovery: marginal-hold or the reporting time of errors, and the next sample
+LASTING = 30  # a fault of these kinds that lasts this long must be an incident
+UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun")
+
 Request = namedtuple("Request", "start end device kind result")
 Fault = namedtuple("Fault", "start end kind path")
 Round = namedtuple("Round", "start end number name recovered")
@@ -36,6 +41,25 @@ Round = namedtuple("Round", "start end number name recovered")
 
 def is_plain(request):
     return not request.device.startswith("/dev/mapper/")
+
+
+class Incident:
+    def __init__(self, record):
+        self.start, self.end = record["start_us"] / 1e6, record.get("end_us", float("inf")) / 1e6
+        self.kind, self.object, self.text = record["kind"], record["object"], f"{record['what']}: {record['reason']}"
+        self.volumes = [each["name"] for each in record["volumes"]]
+
+    def __str__(self):
+        return f"the incident from {self.start:.1f} to {self.end:.1f} ({self.text})"
+
+    def covers(self, start, end):
+        return self.start <= end + SLACK and start - SLACK <= self.end
+
+    def may_name(self, fault):
+        """Returns False if it blames another interface or portal."""
+        if self.kind == "interface":
+            return self.object == f"i{fault.path}"
+        return self.kind != "portal" or self.object.startswith(f"10.0.{fault.path}.")
 
 
 class Run:
@@ -47,7 +71,10 @@ class Run:
         self.topology, paths, _, no_path = rows("plan")[0]
         self.paths, self.no_path = range(1, int(paths) + 1), int(no_path)
         self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
-        self.faults, self.rounds, self.begun = [], [], {}
+        self.faults, self.faults_of_luns, self.rounds, self.begun, self.incidents = [], [], [], {}, []
+        if os.environ["PEER"] == "pathd":
+            with open(f"{directory}/history.json") as file:
+                self.incidents = [Incident(each) for each in json.load(file)["incidents"]]
         for at, command, *words in rows("faults"):
             self.add_event(float(at), command, words)
 
@@ -58,6 +85,8 @@ class Run:
         elif command == "alua":
             for path in self.paths:
                 self.switch(at, "inactive", path, int(words[path % 2]) >= STANDBY)
+        elif command in ("unmap_lun", "grow_lun"):
+            self.faults_of_luns.append(Fault(at, at, command, 0))
         elif command == "begin_round":
             self.rounds.append(Round(at, None, *words, True))
         elif command == "end_round":
@@ -110,6 +139,34 @@ class Run:
     def hangs(self, request):
         return request.result == "open" or self.waited(request) > HANG or self.fails_late(request)
 
+    def is_unreported(self, request):
+        return request.result == "error" and not any(
+            each.covers(request.end, request.end) and os.path.basename(request.device) in each.volumes
+            for each in self.incidents)
+
+    # ---- the rules for incidents and faults ----
+
+    def causes_of(self, incident):
+        faults = self.faults_between(incident.start - INCIDENT_END, min(incident.end, incident.start + 86400))
+        return [each for each in faults if incident.may_name(each)] + [
+            each for each in self.faults_of_luns if incident.covers(each.start, each.start + RECOVERY)]
+
+    def has_no_cause(self, incident):
+        return not self.causes_of(incident)
+
+    def ends_late(self, incident):
+        return all(incident.end > each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0) + INCIDENT_END
+                   for each in self.causes_of(incident))
+
+    def has_no_incident(self, fault):
+        return (fault.kind in UNMISTAKABLE and fault.end - fault.start >= LASTING
+                and not any(each.covers(fault.start, fault.end) for each in self.incidents))
+
+
+def check_each(name, rule, items):
+    item = next(filter(rule, items), None)
+    print(f"not ok {name}: {item}" if item else f"ok {name}")
+
 
 def check(name, rule, requests):
     request = next(filter(rule, requests), None)
@@ -137,6 +194,12 @@ def check_round(run, each):
         check(f"round {each.number}: I/O completes while a path works", run.is_stalled, unusual)
         check(f"round {each.number}: no I/O fails before the no-path deadline", run.fails_early, unusual)
         check(f"round {each.number}: no I/O waits beyond the no-path deadline", run.fails_late, unusual)
+        incidents = [one for one in run.incidents if each.start - SLACK <= one.start < each.end - SLACK]
+        faults = [fault for fault in run.faults if each.start <= fault.start < each.end]
+        check(f"round {each.number}: each I/O error lies within an incident of its volume", run.is_unreported, unusual)
+        check_each(f"round {each.number}: each lasting fault is an incident", run.has_no_incident, faults)
+        check_each(f"round {each.number}: each incident fits an injected fault", run.has_no_cause, incidents)
+        check_each(f"round {each.number}: each incident ends after the recovery", run.ends_late, incidents)
 
 
 if __name__ == "__main__":

@@ -627,6 +627,18 @@ struct json_object *manager_describe_volumes(struct manager *manager, const char
 	return example_list(manager->idl, "ListVolumes", "[{\"name\":\"data\"}]");
 }
 
+struct json_object *manager_describe_open_incidents(struct manager *manager)
+{
+	return example_list(manager->idl, "ListIncidents", "[{\"id\":1}]");
+}
+
+int manager_list_incidents(struct manager *manager, const char *volume, uint64_t since_us,
+			   manager_incidents_fn done, void *owner, struct fault *fault)
+{
+	done(owner, manager_describe_open_incidents(manager), NULL);
+	return 0;
+}
+
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map)
 {
 	return example_list(manager->idl, "GetStats", "[{\"map\":\"data\"}]");

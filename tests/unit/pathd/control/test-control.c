@@ -74,6 +74,8 @@ static const struct query queries[] = {
 	{ "GetSession", "{\"session\":9}", "/error", "org.pathd.NotFound" },
 	{ "GetSession", "{\"session\":8192}", "/parameters/allowed", "0 to 8191" },
 	{ "ListPersistent", NULL, "/parameters/records/0/target", "iqn.2026-01.org.example:vol0" },
+	{ "ListIncidents", NULL, "/parameters/incidents/0/id", "1" },
+	{ "ListOpenIncidents", NULL, "/parameters/incidents/0/id", "1" },
 	{ "ListVolumes", NULL, "/parameters/volumes/0/name", "data" },
 	{ "ListVolumes", "{\"volume\":\"nobody\"}", "/error", "org.pathd.NotFound" },
 	{ "ListMaps", NULL, "/parameters/maps/0/name", "data" },

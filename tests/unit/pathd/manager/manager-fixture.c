@@ -48,6 +48,7 @@ static void open_all(struct fixture *fixture)
 		.pool = fixture->pool,
 		.initiator_name_file = fixture->host_name_file,
 		.boot_maps_file = *fixture->known_file ? fixture->known_file : NULL,
+		.history_file = *fixture->history_file ? fixture->history_file : NULL,
 		.wwids_file = fixture->wwids_file,
 		.sysfs_root = fixture->state_dir,
 		.system_maps = &fixture->system_maps,

@@ -226,6 +226,7 @@ struct fixture {
 	manager_ids_fn read_cluster_ids;      /* used with ids-from=corosync */
 	manager_conflicts_fn check_conflicts; /* NULL: no check for conflicting services */
 	char known_file[96];                  /* file that lists the boot maps; "": none */
+	char history_file[96];                /* applies from the next start; "": none */
 	struct system_maps system_maps;
 	bool early;
 	struct fixture_kernel kernel;

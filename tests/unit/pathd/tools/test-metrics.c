@@ -300,6 +300,7 @@ static const struct fake_reply healthy_replies[] = {
 	{ "ListSessions",
 	  "{\"parameters\":{\"sessions\":[{\"id\":4,\"target\":\"t\",\"from\":\"eth1\"}]}}" },
 	{ "ListMaps", "{\"parameters\":{\"maps\":[]}}" },
+	{ "ListOpenIncidents", "{\"parameters\":{\"incidents\":[]}}" },
 	{ "ListVolumes", "{\"parameters\":{\"volumes\":[]}}" },
 	{ "ListPaths",
 	  "{\"parameters\":{\"paths\":[{\"session\":4,\"lun\":1,\"map\":\"m\",\"failures\":9}]}}" },

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Collects what is stored about an incident: its times, its diagnosis and its effect on volumes. */
+#pragma once
+
+#include "incidents.h"
+
+struct manager;
+
+struct incident_record {
+	struct json_object *json;          /* an Incident of org.pathd.varlink */
+	struct json_object *errors_before; /* the error counter of each volume when it was added */
+	uint64_t stored_ms;                /* when ->json was last appended to the file */
+};
+
+/** Takes a reference to @json, or starts an empty record for NULL. Returns NULL if out of memory. */
+struct incident_record *incident_record_new(struct json_object *json);
+void incident_record_free(struct incident_record *record);
+
+/** Updates @record from @incident and from the current state of its volumes. */
+void incident_record_update(struct incident_record *record, const struct incident *incident,
+			    struct manager *manager);
+
+/** Completes @record before it is stored. */
+void incident_record_finish(struct incident_record *record, const struct incident *incident,
+			    enum incident_change change);
+
+/** Returns the WWID of the map or plain disk @name, or NULL if there is no such volume. */
+const char *volume_wwid(struct manager *manager, const char *name);

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Turns successive lists of problems into incidents, each with a start and an end. It adds no
+ * diagnosis, reads no clock, and knows none of the manager's objects.
+ *
+ * A fault does not always give one steady problem:
+ * - Its diagnosis can change while more of its sessions fail. The incident takes the new one.
+ * - Its sessions recover one after another, with brief problems of their own. These are ignored.
+ * - It can recur. That continues the incident.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/list.h"
+
+/* Our limits. A problem must last this long to be recorded, unless it ends and has done harm. */
+#define INCIDENT_FAULT_MS 2000  /* if it has a cause or affects I/O */
+#define INCIDENT_MINOR_MS 15000 /* otherwise, or if another incident may explain it */
+
+#define INCIDENT_REFINE_MS 30000 /* for this long, a broader diagnosis replaces the first */
+#define INCIDENT_QUIET_MS 60000  /* an incident is closed this long after its problem has gone */
+
+struct json_object;
+
+/** A Problem of org.pathd.varlink, and the number of its sessions that are not logged in. */
+struct sighting {
+	struct json_object *problem;
+	size_t sessions_down;
+};
+
+struct incident {
+	struct list node;
+	uint64_t id;               /* 0: it is not recorded yet */
+	struct sighting diagnosis; /* holds a reference */
+	struct sighting now;       /* likewise; ->problem is NULL while the problem is absent */
+	uint64_t start_ms;
+	uint64_t end_ms;      /* when the problem was first absent; 0: it is present */
+	uint32_t occurrences; /* at least 1 */
+	bool inherited;       /* from the previous daemon, and not seen since */
+	void *data;           /* for the owner */
+};
+
+enum incident_change {
+	INCIDENT_BEGUN,   /* it has got its ID */
+	INCIDENT_CHANGED, /* it has a new diagnosis, or its problem has gone or recurred */
+	INCIDENT_CLOSED,  /* it is freed after the callback */
+};
+
+/** All are required. */
+struct incident_ops {
+	/** Called in each update, also for an incident that is not recorded yet. */
+	void (*observe)(void *owner, struct incident *incident);
+	/** Called after observe(), only for a recorded incident. */
+	void (*changed)(void *owner, struct incident *incident, enum incident_change change);
+	void (*free_data)(void *data);
+};
+
+struct incidents {
+	struct list all;
+	uint64_t last_id;
+	const struct incident_ops *ops;
+	void *owner;
+};
+
+/** Compares the current problems with the previous ones. */
+void incidents_update(struct incidents *incidents, const struct sighting *sightings, size_t count,
+		      uint64_t now_ms);
+
+/** Adds an incident that the previous daemon has left open. Returns NULL if out of memory. */
+struct incident *incidents_inherit(struct incidents *incidents, uint64_t id,
+				   struct json_object *problem, uint64_t now_ms);
+
+/** Frees all incidents. Those whose problem has gone are closed first. */
+void incidents_clear(struct incidents *incidents);

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests which incidents result from a sequence of problems that is sampled once per second. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <json-c/json.h>
+
+#include "base/array.h"
+#include "commands/incidents.h"
+#include "util/json-members.h"
+
+#define PHASES_MAX 5
+
+struct sample {
+	const char *json;
+	size_t sessions_down;
+};
+
+#define PROBLEM(kind, object, members) \
+	"{'kind':'" kind "','object':'" object "','maps':['data']," members "}"
+
+static const struct sample session_1 = { PROBLEM("session", "1", "'sessions':[1]"), 1 };
+static const struct sample portal_a = { PROBLEM("portal", "a", "'sessions':[1,2]"), 2 };
+static const struct sample portal_b = { PROBLEM("portal", "b", "'sessions':[3,4]"), 2 };
+static const struct sample target = { PROBLEM("target", "t", "'sessions':[1,2,3,4]"), 4 };
+static const struct sample not_ready = { PROBLEM("map", "data", "'cause':'path-not-ready'"), 0 };
+static const struct sample stalled = { PROBLEM("map", "slow", "'io':'stalled'"), 0 };
+static const struct sample one_full = { PROBLEM("map", "data", "'io':'fails'"), 0 };
+static const struct sample two_full = { PROBLEM("map", "", "'io':'fails'"), 0 };
+
+struct row {
+	const char *name;
+	struct {
+		const struct sample *problem; /* NULL: none */
+		unsigned int until_s;
+	} phases[PHASES_MAX];
+	const char *incidents; /* "OBJECT START-END OCCURRENCES; " in the order of their closing */
+};
+
+static const struct row rows[] = {
+	{ .name = "a lasting problem is one incident",
+	  .phases = { { &portal_a, 100 } },
+	  .incidents = "a 0-100 1; " },
+	{ .name = "a brief loss of sessions is an incident",
+	  .phases = { { &portal_a, 1 } },
+	  .incidents = "a 0-1 1; " },
+	{ .name = "a harmless problem of 14 s is no incident",
+	  .phases = { { &not_ready, 14 } },
+	  .incidents = "" },
+	{ .name = "a harmless problem of 16 s is an incident",
+	  .phases = { { &not_ready, 16 } },
+	  .incidents = "data 0-16 1; " },
+	{ .name = "a stall is an incident",
+	  .phases = { { &stalled, 3 } },
+	  .incidents = "slow 0-3 1; " },
+	{ .name = "a broader diagnosis replaces the first",
+	  .phases = { { &session_1, 5 }, { &portal_a, 50 } },
+	  .incidents = "a 0-50 1; " },
+	{ .name = "the last session to recover does not replace the diagnosis",
+	  .phases = { { &portal_a, 10 }, { &session_1, 14 }, { &not_ready, 16 } },
+	  .incidents = "a 0-10 1; " },
+	{ .name = "a session that does not recover is a new incident",
+	  .phases = { { &portal_a, 10 }, { &session_1, 50 } },
+	  .incidents = "a 0-10 1; 1 10-50 1; " },
+	{ .name = "a recurrence within a minute continues the incident",
+	  .phases = { { &portal_a, 5 }, { NULL, 64 }, { &session_1, 65 }, { &portal_a, 70 } },
+	  .incidents = "a 0-70 2; " },
+	{ .name = "a later recurrence is a new incident",
+	  .phases = { { &portal_a, 5 }, { NULL, 66 }, { &portal_a, 70 } },
+	  .incidents = "a 0-5 1; a 66-70 1; " },
+	{ .name = "another portal of the same maps is a new incident",
+	  .phases = { { &portal_a, 5 }, { &portal_b, 8 } },
+	  .incidents = "a 0-5 1; b 5-8 1; " },
+	{ .name = "a brief outage during a long incident is recorded",
+	  .phases = { { &portal_a, 100 }, { &target, 103 }, { &portal_a, 200 } },
+	  .incidents = "t 100-103 1; a 0-200 2; " },
+	{ .name = "a problem that spreads to more maps stays one incident",
+	  .phases = { { &one_full, 100 }, { &two_full, 200 } },
+	  .incidents = " 0-200 1; " },
+};
+
+#define START_MS 1000000
+
+static void observe(void *owner, struct incident *incident)
+{
+}
+
+static void on_changed(void *owner, struct incident *incident, enum incident_change change)
+{
+	if (change == INCIDENT_CLOSED)
+		fprintf(owner, "%s %u-%u %u; ", get_text(incident->diagnosis.problem, "object"),
+			(unsigned int)(incident->start_ms - START_MS) / 1000,
+			(unsigned int)(incident->end_ms - START_MS) / 1000, incident->occurrences);
+}
+
+static void free_data(void *data)
+{
+}
+
+static const struct sample *problem_at(const struct row *row, unsigned int second)
+{
+	for (size_t i = 0; i < PHASES_MAX; i++)
+		if (second < row->phases[i].until_s)
+			return row->phases[i].problem;
+	return NULL;
+}
+
+static void check_row(void **state)
+{
+	static const struct incident_ops ops = { observe, on_changed, free_data };
+	const struct row *row = *state;
+	char text[200] = "";
+	struct incidents incidents = { .ops = &ops, .owner = fmemopen(text, sizeof(text), "w") };
+
+	list_init(&incidents.all);
+	for (unsigned int second = 0; second < 300; second++) {
+		const struct sample *sample = problem_at(row, second);
+		const struct sighting sighting = { sample ? json_tokener_parse(sample->json) : NULL,
+						   sample ? sample->sessions_down : 0 };
+
+		incidents_update(&incidents, &sighting, sample != NULL, START_MS + second * 1000);
+		json_object_put(sighting.problem);
+	}
+	fclose(incidents.owner);
+	assert_true(list_empty(&incidents.all));
+	assert_string_equal(text, row->incidents);
+}
+
+int main(void)
+{
+	struct CMUnitTest tests[ARRAY_SIZE(rows)] = { 0 };
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		tests[i].name = rows[i].name;
+		tests[i].test_func = check_row;
+		tests[i].initial_state = (void *)&rows[i];
+	}
+	return cmocka_run_group_tests_name("incidents", tests, NULL, NULL);
+}

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Tests that the manager records its problems as incidents, and keeps them across restarts. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+#include <json-c/json.h>
+
+#include "commands/history-file.h"
+#include "manager-fixture-interface.h"
+#include "manager-fixture-planes.h"
+
+static struct fixture *logged_in(void **state)
+{
+	struct fixture *fixture = *state;
+
+	snprintf(fixture->history_file, sizeof(fixture->history_file), "%s/history",
+		 fixture->state_dir);
+	fixture->no_unacked_writes = true;
+	fixture_restart(fixture);
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+	fixture_run(fixture, has_four_up);
+	return fixture;
+}
+
+static void run_s(struct fixture *fixture, unsigned int seconds)
+{
+	for (unsigned int i = 0; i < seconds; i++)
+		run_ms(fixture, 1000);
+}
+
+struct result {
+	struct json_object *incidents;
+	int code;
+};
+
+static void on_listed(void *owner, struct json_object *incidents, const struct fault *fault)
+{
+	*(struct result *)owner = (struct result){ incidents, fault->code };
+}
+
+static struct result query(struct fixture *fixture, const char *volume, uint64_t since_us)
+{
+	struct result result = { 0 };
+
+	assert_int_equal(manager_list_incidents(fixture->manager, volume, since_us, on_listed,
+						&result, NULL),
+			 0);
+	RUN_UNTIL(fixture, result.incidents || result.code < 0);
+	return result;
+}
+
+static size_t count(struct fixture *fixture, const char *volume, uint64_t since_us)
+{
+	return fixture_count(query(fixture, volume, since_us).incidents, "");
+}
+
+static const char *field(struct fixture *fixture, const char *pointer)
+{
+	return fixture_json_field(query(fixture, NULL, 0).incidents, pointer);
+}
+
+static void outage(struct fixture *fixture, uint32_t session_id)
+{
+	take_down(fixture, session_id);
+	run_s(fixture, 10);
+	bring_up(fixture, session_id);
+	run_s(fixture, 90);
+}
+
+static void logins_and_restarts_are_no_incidents(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	run_s(fixture, 30);
+	fixture_restart(fixture);
+	run_s(fixture, 30);
+	assert_int_equal(count(fixture, NULL, 0), 0);
+}
+
+static void outage_of_a_portal_is_one_incident_with_its_effect(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 3);
+	assert_string_equal(field(fixture, "/0/end_us"), "");
+	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
+				       &(struct plane_io_report){ .longest_ms = 1500 });
+	bring_up(fixture, 2);
+	run_s(fixture, 90);
+	assert_int_equal(events_named(fixture, "incident-begun"), 1);
+	assert_int_equal(events_named(fixture, "incident-ended"), 1);
+	assert_int_equal(fixture_count(manager_describe_open_incidents(fixture->manager), ""), 0);
+	reboot(fixture);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/kind"), "portal");
+	assert_string_equal(field(fixture, "/0/volumes/0/name"), "mpath0");
+	assert_string_equal(field(fixture, "/0/paths_usable"), "3");
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "1500");
+	assert_string_not_equal(field(fixture, "/0/end_us"), "");
+	assert_int_equal(fixture_check_interface("ListIncidents", 0,
+						 query(fixture, NULL, 0).incidents),
+			 1);
+}
+
+static void incident_continues_across_a_restart(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 40);
+	fixture_restart(fixture);
+	run_s(fixture, 90);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/end_us"), "");
+	assert_string_equal(field(fixture, "/0/occurrences"), "1");
+}
+
+static void end_is_unknown_if_no_daemon_has_seen_it(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 5);
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_restart(fixture);
+	run_s(fixture, 100);
+	assert_string_equal(field(fixture, "/0/end_unknown"), "true");
+}
+
+static void query_selects_by_volume_and_time(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	uint64_t since_us;
+
+	outage(fixture, 2);
+	since_us = strtoull(field(fixture, "/0/end_us"), NULL, 10) + 1;
+	outage(fixture, 3);
+	assert_int_equal(manager_map_rename(fixture->manager, "mpath0", "data", NULL, NULL), 0);
+	run_s(fixture, 1);
+	assert_int_equal(count(fixture, "data", 0), 2);
+	assert_int_equal(count(fixture, NULL, since_us), 1);
+	assert_int_equal(query(fixture, "typo", 0).code, -ENOENT);
+}
+
+/* The padding stands for earlier incidents, and for a line that a crash has truncated. */
+static void file_is_bounded_and_damage_is_skipped(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	struct stat status;
+
+	for (uint32_t id = 1; id <= 3; id++) {
+		FILE *file;
+
+		outage(fixture, id);
+		file = fopen(fixture->history_file, "a");
+		fprintf(file, "\n{\"id\":%*s", HISTORY_FILE_BYTES, "");
+		fclose(file);
+	}
+	assert_int_equal(stat(fixture->history_file, &status), 0);
+	assert_in_range(status.st_size, 0, HISTORY_FILE_BYTES + 10000);
+	assert_int_equal(count(fixture, NULL, 0), 2);
+	assert_string_equal(field(fixture, "/0/id"), "2");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		BOTH_PLANES(logins_and_restarts_are_no_incidents),
+		BOTH_PLANES(outage_of_a_portal_is_one_incident_with_its_effect),
+		BOTH_PLANES(incident_continues_across_a_restart),
+		ENGINE_ROW(end_is_unknown_if_no_daemon_has_seen_it),
+		ENGINE_ROW(query_selects_by_volume_and_time),
+		ENGINE_ROW(file_is_bounded_and_damage_is_skipped),
+	};
+
+	return cmocka_run_group_tests_name("manager history", tests, NULL, NULL);
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* `pathctl history`: lists the incidents. */
+#include <json-c/json.h>
+#include <string.h>
+#include <time.h>
+
+#include "context.h"
+#include "lib/json.h"
+#include "lib/text.h"
+
+#define SINCE_MAX_S (100000 * 3600ULL)
+
+static struct tm local_time(int64_t time_us)
+{
+	const time_t seconds = (time_t)(time_us / 1000000);
+	struct tm local = { 0 };
+
+	localtime_r(&seconds, &local);
+	return local;
+}
+
+/* Omits the parts of the date that equal those of @known. */
+static void print_time(FILE *out, const struct tm *time, const struct tm *known, bool with_day)
+{
+	char text[32];
+
+	if (time->tm_year != known->tm_year)
+		strftime(text, sizeof(text), "%Y %b %d %H:%M:%S", time);
+	else if (with_day || time->tm_yday != known->tm_yday)
+		strftime(text, sizeof(text), "%b %d %H:%M:%S", time);
+	else
+		strftime(text, sizeof(text), "%H:%M:%S", time);
+	fputs(text, out);
+}
+
+static void print_period(const struct screen *screen, struct json_object *incident)
+{
+	const struct tm now = local_time((int64_t)screen->now_us);
+	const struct tm start = local_time(number_of(incident, "start_us"));
+	const struct tm end = local_time(number_of(incident, "end_us"));
+
+	print_time(screen->out, &start, &now, true);
+	fputc('-', screen->out);
+	if (has(incident, "end_us"))
+		print_time(screen->out, &end, &start, false);
+	else
+		fputs("now", screen->out);
+	if (flag_of(incident, "end_unknown"))
+		fputs(" or later", screen->out);
+}
+
+static void print_volumes(const struct screen *screen, struct json_object *incident)
+{
+	const long long count = number_of(incident, "volume_count");
+
+	if (count == 1)
+		print_safe(screen->out, text_of(element_of(incident, "volumes", 0), "name"),
+			   screen->utf8);
+	else
+		fprintf(screen->out, "%lld volumes", count);
+	if (has(incident, "paths"))
+		fprintf(screen->out, " had %s%lld of %lld paths", count > 1 ? "as few as " : "",
+			(long long)number_of(incident, "paths_usable"),
+			(long long)number_of(incident, "paths"));
+	else
+		fprintf(screen->out, " %s affected", count == 1 ? "was" : "were");
+}
+
+static void print_io(const struct screen *screen, struct json_object *incident)
+{
+	const long long errors = number_of(incident, "errors");
+	const char *io = text_of(incident, "io");
+	char wait[32];
+
+	if (has(incident, "longest_wait_ms")) {
+		format_duration(number_of(incident, "longest_wait_ms") * 1000, wait, sizeof(wait));
+		fprintf(screen->out, "; I/O waited up to about %s (", wait);
+		print_safe(screen->out, text_of(incident, "waited_on"), screen->utf8);
+		fputc(')', screen->out);
+	} else if (strcmp(io, "stalled") == 0) {
+		fputs("; any I/O had to wait", screen->out);
+	}
+	if (errors > 0)
+		fprintf(screen->out, "; at least %lld %s failed", errors,
+			errors == 1 ? "request" : "requests");
+	else if (strcmp(io, "fails") == 0)
+		fputs("; I/O was failing", screen->out);
+	else if (has(incident, "errors"))
+		fputs("; no I/O error was seen", screen->out);
+}
+
+static void print_incident(const struct screen *screen, struct json_object *incident)
+{
+	print_period(screen, incident);
+	fputs("  ", screen->out);
+	print_safe(screen->out, text_of(incident, "what"), screen->utf8);
+	fputs(": ", screen->out);
+	print_safe(screen->out, text_of(incident, "reason"), screen->utf8);
+	if (number_of(incident, "occurrences") > 1)
+		fprintf(screen->out, " (%lld times)",
+			(long long)number_of(incident, "occurrences"));
+	fputc('\n', screen->out);
+	if (number_of(incident, "volume_count") == 0)
+		return;
+	fputs("  ", screen->out);
+	print_volumes(screen, incident);
+	print_io(screen, incident);
+	fputc('\n', screen->out);
+}
+
+static void print_history(const struct screen *screen, struct json_object *reply)
+{
+	if (length_of(reply, "incidents") == 0)
+		fputs("no incidents\n", screen->out);
+	for (size_t i = 0; i < length_of(reply, "incidents"); i++)
+		print_incident(screen, element_of(reply, "incidents", i));
+}
+
+static enum status run(struct context *context, const struct arguments *arguments)
+{
+	const char *since = arguments_value(arguments, "since");
+	struct json_object *parameters;
+	long long seconds = 0;
+
+	if (since && argument_parse(context, "--since", since,
+				    (struct quantity_range){ QUANTITY_S, 1, SINCE_MAX_S },
+				    &seconds) != STATUS_DONE)
+		return STATUS_USAGE;
+	parameters = json_object_new_object();
+	json_add_text(parameters, "volume", arguments_word(arguments, 0));
+	if (since)
+		json_add_number(parameters, "since_us",
+				(int64_t)context->screen.now_us - seconds * 1000000);
+	return show(context, "ListIncidents", parameters, print_history);
+}
+
+static const struct option_spec options[] = {
+	{ "since", "TIME", "only incidents within this time, such as 12h", false },
+	{ 0 },
+};
+
+static const struct verb verbs[] = {
+	{ "", "[VOLUME]", 0, 1, "List past and current problems and their effect",
+	  "Each incident is one problem of `pathctl status`, from its start to its end. The "
+	  "history survives a reboot.",
+	  options, run },
+	{ 0 },
+};
+
+const struct noun noun_history = { "history", "Show the incidents", verbs };
