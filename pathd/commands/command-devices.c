@@ -179,7 +179,7 @@ static bool represents_lun(const struct command *command, const struct path *pat
 			return false;
 		if (!other || other == path || !command_has_session(command, nexus->id))
 			continue;
-		if (other->map || path_is_plain_disk(other) ||
+		if (other->map || path_is_released(other) ||
 		    (is_identified == (other->membership != PATH_UNDECIDED) ? other->id < path->id
 									    : !is_identified))
 			return false;
@@ -195,7 +195,7 @@ static bool examine_path(const struct command *command, const struct path *path,
 	scsi_lun_number(path->lun, &finding->device.lun);
 	if (path->map && represents_map(command, path))
 		examine_map(finding, path->map);
-	else if (path_is_plain_disk(path))
+	else if (path_is_released(path))
 		examine_plain_disk(finding, path);
 	else if (path->map || path->nexus->kind != NEXUS_ISCSI || path_has_no_logical_unit(path) ||
 		 !represents_lun(command, path))

@@ -127,8 +127,8 @@ static void note_stall(struct json_object *json, const struct map *map)
 }
 
 /* Returns false if the errors of the volume are not counted. */
-static bool add_errors(struct incident_record *record, const char *name,
-		       struct manager *manager, uint64_t *sum)
+static bool add_errors(struct incident_record *record, const char *name, struct manager *manager,
+		       uint64_t *sum)
 {
 	const struct map *map = map_find(manager, name);
 	const struct path *disk = map ? NULL : plain_disk_find(manager, name);

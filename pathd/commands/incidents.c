@@ -251,7 +251,8 @@ void incidents_update(struct incidents *incidents, const struct sighting *sighti
 struct incident *incidents_inherit(struct incidents *incidents, uint64_t id,
 				   struct json_object *problem, uint64_t now_ms)
 {
-	struct incident *incident = incident_new(incidents, (struct sighting){ .problem = problem }, now_ms);
+	struct incident *incident = incident_new(incidents, (struct sighting){ .problem = problem },
+						 now_ms);
 
 	if (incident) {
 		incident->id = id;

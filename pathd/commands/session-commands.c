@@ -72,7 +72,7 @@ static void rescan(struct nexus *nexus, struct command *command)
 
 		if (path->map)
 			map_unhide(path->map);
-		if (path_is_plain_disk(path))
+		if (path_is_released(path))
 			nexus->manager->setup.plane_ops->host->lun_rescan(nexus->manager->plane,
 									  nexus->id, path->lun);
 		path_event(path, &event);

@@ -233,7 +233,7 @@ bool path_has_no_logical_unit(const struct path *path)
 	       host->lun_is_gone(manager->plane, path->nexus->id, path->lun);
 }
 
-bool path_is_plain_disk(const struct path *path)
+bool path_is_released(const struct path *path)
 {
 	return path->membership == PATH_RELEASED && path->nexus->manager->setup.plane_ops->host;
 }

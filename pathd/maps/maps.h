@@ -56,8 +56,8 @@ const char *map_device(const struct map *map, char name[32]);
 bool map_asymmetric(const struct map *map);
 /** Returns whether the path's probe has failed because its LUN does not exist. */
 bool path_has_no_logical_unit(const struct path *path);
-/** Returns whether the path is a disk of an iSCSI session that the host uses without a map. */
-bool path_is_plain_disk(const struct path *path);
+/** Like path_is_plain_disk(), but also while the kernel has not created the disk yet. */
+bool path_is_released(const struct path *path);
 /** Returns whether the kernel's device may not exist yet. Always false in the engine data plane. */
 bool map_is_awaited(const struct map *map);
 /**

@@ -71,7 +71,7 @@ static int check_last_path(const struct path *path, const bool *sessions, struct
 {
 	char name[32];
 
-	if (path_is_plain_disk(path) && path->nexus->number != 0)
+	if (path_is_released(path) && path->nexus->number != 0)
 		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
 				       "cannot disable the paths: the plain disk /dev/%s of %s has "
 				       "no other path",

@@ -60,8 +60,18 @@ void slow_path_remove(struct path *path);
 /* slow-monitor.c */
 /** Samples the counters of @map until it is idle. Call when it reports I/O. */
 void slow_monitor_on_io(struct map *map);
+
 /** Returns whether @map has had I/O in the last 5 s before @now_ms. */
-bool map_is_busy(const struct map *map, uint64_t now_ms);
+static inline bool map_is_busy(const struct map *map, uint64_t now_ms)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (now_ms < path->latency.busy_until_ms)
+			return true;
+	return false;
+}
+
 /** Call after the data plane has closed. */
 void slow_monitor_free(struct manager *manager);
 

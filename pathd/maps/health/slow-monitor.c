@@ -243,16 +243,6 @@ static bool is_monitored(const struct map *map)
 	       (map->options.path.marginal || map_skips_outliers(map));
 }
 
-bool map_is_busy(const struct map *map, uint64_t now_ms)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (now_ms < path->latency.busy_until_ms)
-			return true;
-	return false;
-}
-
 /*
  * Only paths that have I/O in the same sample can be compared. Under a light load, a short sample has
  * I/O on one path at most, so it is extended.

@@ -96,7 +96,7 @@ equals "a sysfs setting is kept" "$(<"/sys/block/$disk/device/timeout")" 77
 equals "doctor accepts it, because command-timeout is not set" "$(ctl doctor | grep -c device/timeout)" 0
 echo 1 >"/sys/block/$disk/device/delete"
 check "a deleted disk is reported" wait_until 3 reported "deleted the disk"
-check "its path fails" wait_until 3 has_event state-change "deleted the disk"
+check "its path fails" wait_until 3 has_event path-failed "deleted the disk"
 check "the disk is recreated" wait_until 6 eval 'has_active "$map" 2 && [ -n "$(disks_of 1)" ]'
 
 # ---- the escapes from a hung map ----

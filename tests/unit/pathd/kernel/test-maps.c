@@ -49,10 +49,10 @@ static struct {
 	unsigned int hidden;           /* minor with an unidentifiable exclusive user, or 0 */
 	unsigned int mapped;           /* minor that another program's map holds, or 0 */
 	unsigned int unregistered; /* number of further loads in which a disk cannot be opened */
-	bool any_uuid;                 /* every map exists, and has ->table */
-	bool lists_map;                /* dm_maps_open() finds the map */
-	unsigned int reads;            /* number of dm_read() calls */
-	atomic_bool busy;              /* loads and removals block while this is set */
+	bool any_uuid;             /* every map exists, and has ->table */
+	bool lists_map;            /* dm_maps_open() finds the map */
+	unsigned int reads;        /* number of dm_read() calls */
+	atomic_bool busy;          /* loads and removals block while this is set */
 	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
