@@ -9,6 +9,7 @@ seconds.
 import json
 import os
 import sys
+import time
 from collections import namedtuple
 
 PLAIN_NO_PATH = 120  # the default recovery_tmo of a disk without a map
@@ -30,7 +31,7 @@ DELAYS = {
 # Further time until a repaired path must work: for the next scan or check, or the next transfer test.
 LATE_RECOVERY = {"no-lun": 30, "inactive": 10, "mtu": 60, "large-to": 60}
 
-INCIDENT_END = 95  # after the recovery: marginal-hold or the reporting time of errors, and the next sample
+INCIDENT_END = 150  # after the recovery: the report of a flapping link, and the next sample
 LASTING = 30  # a fault of these kinds that lasts this long must be an incident
 UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun")
 
@@ -45,7 +46,7 @@ def is_plain(request):
 
 class Incident:
     def __init__(self, record):
-        self.start, self.end = record["start_us"] / 1e6, record.get("end_us", float("inf")) / 1e6
+        self.start, self.end = record["start_us"] / 1e6, record.get("end_us", time.time() * 1e6) / 1e6
         self.kind, self.object, self.text = record["kind"], record["object"], f"{record['what']}: {record['reason']}"
         self.volumes = [each["name"] for each in record["volumes"]]
 
@@ -147,7 +148,7 @@ class Run:
     # ---- the rules for incidents and faults ----
 
     def causes_of(self, incident):
-        faults = self.faults_between(incident.start - INCIDENT_END, min(incident.end, incident.start + 86400))
+        faults = self.faults_between(incident.start - INCIDENT_END, incident.end)
         return [each for each in faults if incident.may_name(each)] + [
             each for each in self.faults_of_luns if incident.covers(each.start, each.start + RECOVERY)]
 
