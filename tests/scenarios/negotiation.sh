@@ -11,7 +11,7 @@ try() { # NAME LOGIN-OPTIONS NULL-TARGET-OPTION…
 	local name=$1 login=$2
 	shift 2
 	rm -rf "$work/state" "$work/null.log"
-	null_portals=3 start_null --memory --size 64M --unit-attention "$@" || return
+	null_portals=3 start_null --memory --size 64M --unit-attention "$@" || { not_ok "$name: the target starts" "$(tail -1 "$work/null.log")"; return; }
 	start_pathd
 	# shellcheck disable=SC2086
 	check "$name: login creates a map" attach "${null_ports[0]}" $login &&
@@ -31,13 +31,13 @@ try "default parameters" ""
 try "InitialR2T=Yes" "" --initial-r2t yes
 try "ImmediateData=No" "" --immediate no
 try "no unsolicited or immediate data" "" --immediate no --initial-r2t yes
-try "smallest segments and bursts" "" --max-recv 512 --first-burst 512B --max-burst 1KiB
-try "MaxOutstandingR2T=1" "" --max-r2t 1 --first-burst 4KiB --max-burst 8KiB
+try "smallest segments and bursts" "" --max-recv 512 --first-burst 512 --max-burst 1024
+try "MaxOutstandingR2T=1" "" --max-r2t 1 --first-burst 4096 --max-burst 8192
 try "command window of 1" "" --window 1
 try "StatSN wraparound" "" --first-stat-sn 4294967280
 try "digests" "--header-digest crc32c --data-digest crc32c" --header-digest require --data-digest require
 try "digests and small segments" "--header-digest crc32c --data-digest crc32c" \
-	--header-digest require --data-digest require --max-recv 512 --first-burst 1KiB --max-burst 4KiB
+	--header-digest require --data-digest require --max-recv 512 --first-burst 1024 --max-burst 4096
 smallest=4096 try "4 KiB blocks" "" --block 4096
 
 rm -rf "$work/state"
