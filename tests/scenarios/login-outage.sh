@@ -19,6 +19,7 @@ for k in 1 2; do
 		in_array ip address add "10.9.$k.2/24" dev "t$k" && in_array ip link set "t$k" up || exit 1
 done
 spawn null.log nsenter --net="/proc/$holder/ns/net" "$targets_bin/null-target" --listen=10.9.{1,2}.2:3260 --name "$iqn"
+target_pid=$spawned
 start_pathd
 wait_until 10 ctl portal add 10.9.1.2 || exit 1
 
@@ -55,10 +56,22 @@ adm -p 10.9.2.2 --logout >&2
 equals "iscsiadm: the logout of the last session stops the attempts" "$(session_count)" 0
 adm -p $closed --login >&2
 equals "iscsiadm: a login that fails completely leaves no session" "$(session_count)" 0
+adm -p 10.9.2.2 --login >&2
+expected_failure "pathd forgets a portal that fails before the target has a session" \
+	check "iscsiadm: the status names a portal that was tried first" has_problem connection-refused $closed
+adm --logout >&2
 adm --login >&2
 adm -p $closed -o delete >&2
 equals "iscsiadm: deleting the node record stops the attempts" "$(session_count)" 1
 ctl logout --all >&2
+
+# ---- a frozen target ----
+
+kill -STOP "$target_pid"
+expected_failure "only the status distinguishes a frozen target from a firewall" \
+	equals "a login to a frozen target names the cause" \
+	"$(ctl login "$iqn" --portal 10.9.1.2 --login-timeout 500ms --json | jq -r .fault.cause)" target-unresponsive
+kill -CONT "$target_pid"
 
 # ---- two interfaces in one subnet, with strict rp_filter ----
 
