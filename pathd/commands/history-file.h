@@ -9,8 +9,7 @@
 
 #include "util/pool.h"
 
-#define HISTORY_FILE_BYTES \
-	(512 * 1024) /* our limit: about 500 incidents in each of the two files */
+#define HISTORY_FILE_BYTES (512 * 1024) /* our limit: usually about 200 incidents in each file */
 
 struct json_object;
 

@@ -59,6 +59,9 @@ static bool overlap(struct json_object *a, struct json_object *b)
 /* A problem of several maps or paths has no object. */
 static bool is_same(struct json_object *a, struct json_object *b)
 {
+	/* A link that loses its carrier is later reported as flapping. */
+	if (strcmp(get_text(a, "kind"), "interface") == 0)
+		return agree_in(a, b, "kind") && agree_in(a, b, "object");
 	if (!agree_in(a, b, "kind") || !agree_in(a, b, "cause") || !agree_in(a, b, "event") ||
 	    get_number(a, "code") != get_number(b, "code"))
 		return false;

@@ -5,7 +5,7 @@
  *
  * A fault does not always give one steady problem:
  * - Its diagnosis can change while more of its sessions fail. The incident takes the new one.
- * - Its sessions recover one after another, with brief problems of their own. These are ignored.
+ * - Its sessions recover one after another, and each has a brief problem. These are ignored.
  * - It can recur. That continues the incident.
  */
 #pragma once
@@ -16,7 +16,7 @@
 
 #include "base/list.h"
 
-/* Our limits. A problem must last this long to be recorded, unless it ends and has done harm. */
+/* Our limits. A harmless or continuing problem is recorded only after this time. */
 #define INCIDENT_FAULT_MS 2000  /* if it has a cause or affects I/O */
 #define INCIDENT_MINOR_MS 15000 /* otherwise, or if another incident may explain it */
 

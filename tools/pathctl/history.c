@@ -96,7 +96,9 @@ static void print_incident(const struct screen *screen, struct json_object *inci
 	print_safe(screen->out, text_of(incident, "what"), screen->utf8);
 	fputs(": ", screen->out);
 	print_safe(screen->out, text_of(incident, "reason"), screen->utf8);
-	if (number_of(incident, "occurrences") > 1)
+	/* The reason of a flapping link has its own count. */
+	if (number_of(incident, "occurrences") > 1 &&
+	    strcmp(text_of(incident, "cause"), "carrier-flapping") != 0)
 		fprintf(screen->out, " (%lld times)",
 			(long long)number_of(incident, "occurrences"));
 	fputc('\n', screen->out);

@@ -23,12 +23,13 @@ nap 30
 equals "a healthy host has no incident" "$(ctl history)" "no incidents"
 
 warnings=$(wc -l <"$work/pathd.log")
-for _ in 1 2 3; do
+for _ in {1..6}; do
 	fault carrier on 2 && nap 5
 	fault carrier off 2 && nap 15
 done
 equals "the cable is one series of the metrics" "$(metrics | grep -c '^pathd_incident{.*what="interface i2".* 1$')" 1
 nap 400
+check "the history counts the losses" grep -E 'interface i2: has lost its carrier 6 times$' <(ctl history)
 equals "the series ends" "$(metrics | grep -c '^pathd_incident{')" 0
 equals "the cable is one warning in the log" "$(tail -n +$((warnings + 1)) "$work/pathd.log" | cut -d: -f2,3)" " incident 1: interface i2"
 kill_pathd
