@@ -434,11 +434,25 @@ static bool remove_maps(struct logout_op *logout)
 	return any;
 }
 
+/* On a busy host, the kernel can take more than POLLS_MAX polls to report an open count. */
+static bool awaits_open_count(const struct logout_op *logout)
+{
+	struct map *map;
+
+	if (logout->which.ignore_users || command_wait_expired(&logout->wait))
+		return false;
+	list_for_each(map, &logout->wait.manager->maps->all, node)
+		if (map->users.refreshing && map->users.count == 0 &&
+		    affects_users(map, &logout->which))
+			return true;
+	return false;
+}
+
 static void on_poll(struct command_wait *wait)
 {
 	struct logout_op *logout = container_of(wait, struct logout_op, wait);
 	struct manager *manager = wait->manager;
-	const bool last = ++logout->polls >= POLLS_MAX;
+	const bool last = ++logout->polls >= POLLS_MAX && !awaits_open_count(logout);
 	struct fault fault = { 0 };
 	int code = check_users(manager, &logout->which, &fault);
 

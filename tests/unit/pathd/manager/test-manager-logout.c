@@ -164,6 +164,22 @@ static void detach_succeeds_if_a_disconnect_is_reported_late(void **state)
 	assert_int_equal(status_of(fixture).maps, 0);
 }
 
+static void logout_waits_for_a_slow_count_of_users(void **state)
+{
+	const struct manager_session_selector target = { .target = FIXTURE_TARGET };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	fixture_log_in(fixture, NULL);
+	fixture->kernel.user_checks_hang = true;
+	assert_int_equal(manager_logout(fixture->manager, &target, false, &reply, NULL), 0);
+	run_ms(fixture, 9000);
+	fixture->kernel.user_checks_hang = false;
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+}
+
 static void map_removal_succeeds_if_a_disconnect_is_reported_late(void **state)
 {
 	struct fixture *fixture = *state;
@@ -187,6 +203,7 @@ int main(void)
 		BOTH_PLANES(logout_of_an_unused_map_during_an_outage_succeeds),
 		ENGINE_ROW(logout_succeeds_if_a_disconnect_is_reported_late),
 		ENGINE_ROW(detach_succeeds_if_a_disconnect_is_reported_late),
+		KERNEL_ROW(logout_waits_for_a_slow_count_of_users),
 		ENGINE_ROW(map_removal_succeeds_if_a_disconnect_is_reported_late),
 		ENGINE_ROW(logout_of_a_session_that_never_existed_fails),
 		ENGINE_ROW(repeated_logout_succeeds_even_after_a_restart),
