@@ -121,19 +121,24 @@ static const struct incident_ops incident_ops = {
 
 /* ---- sampling ---- */
 
-static size_t count_sessions_down(struct manager *manager, struct json_object *problem)
+/* Returns false if the problem is only that first logins are slow. A failed login is an incident. */
+static bool sight(struct manager *manager, struct json_object *problem, struct sighting *out)
 {
 	struct json_object *ids = json_object_object_get(problem, "sessions");
-	size_t count = 0;
+	const size_t count = get_length(problem, "sessions");
+	size_t starting = 0;
 
-	for (size_t i = 0; i < get_length(problem, "sessions"); i++) {
-		const struct nexus *nexus = nexus_by_id(manager,
-							(uint32_t)json_object_get_int(
-								json_object_array_get_idx(ids, i)));
+	*out = (struct sighting){ .problem = problem };
+	for (size_t i = 0; i < count; i++) {
+		struct nexus *nexus = nexus_by_id(manager,
+						  (uint32_t)json_object_get_int(
+							  json_object_array_get_idx(ids, i)));
+		const struct session *session = nexus ? nexus_session(nexus) : NULL;
 
-		count += nexus && nexus->number == 0;
+		out->sessions_down += nexus && nexus->number == 0;
+		starting += session && !nexus->ever_connected && session->retry.attempts == 0;
 	}
-	return count;
+	return count == 0 || starting < count;
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -146,15 +151,12 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct sighting sightings[PROBLEMS_MAX];
 	struct manager_status status;
 	struct json_object *problems;
-	size_t count;
+	size_t count = 0;
 
 	manager_status(manager, &status);
 	problems = manager_describe_problems(manager, &status);
-	count = json_object_array_length(problems);
-	for (size_t i = 0; i < count; i++) {
-		sightings[i].problem = json_object_array_get_idx(problems, i);
-		sightings[i].sessions_down = count_sessions_down(manager, sightings[i].problem);
-	}
+	for (size_t i = 0; i < json_object_array_length(problems); i++)
+		count += sight(manager, json_object_array_get_idx(problems, i), &sightings[count]);
 	history->sampled_ms = now_ms;
 	incidents_update(&history->incidents, sightings, count, now_ms);
 	json_object_put(problems);

@@ -82,6 +82,20 @@ static void logins_and_restarts_are_no_incidents(void **state)
 	assert_int_equal(count(fixture, NULL, 0), 0);
 }
 
+static void first_login_is_an_incident_only_once_it_has_failed(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->config->session.login_timeout_ms = 15000;
+	fixture->portals[1].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_restart(fixture);
+	run_s(fixture, 10);
+	assert_int_equal(problem_count(fixture), 1);
+	assert_int_equal(count(fixture, NULL, 0), 0);
+	run_s(fixture, 30);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+}
+
 static void outage_of_a_portal_is_one_incident_with_its_effect(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -174,6 +188,7 @@ int main(void)
 		BOTH_PLANES(logins_and_restarts_are_no_incidents),
 		BOTH_PLANES(outage_of_a_portal_is_one_incident_with_its_effect),
 		BOTH_PLANES(incident_continues_across_a_restart),
+		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
 		ENGINE_ROW(end_is_unknown_if_no_daemon_has_seen_it),
 		ENGINE_ROW(query_selects_by_volume_and_time),
 		ENGINE_ROW(file_is_bounded_and_damage_is_skipped),
