@@ -72,8 +72,7 @@ static void print(const struct screen *screen, struct json_object *findings)
 	}
 }
 
-/* Returns the reply, or NULL with the errno in context->error. */
-static struct json_object *query(struct context *context, const char *method)
+struct json_object *doctor_query(struct context *context, const char *method)
 {
 	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 
@@ -124,13 +123,12 @@ static enum status run(struct context *context, const struct arguments *argument
 		return report_error(context, NULL, "out of memory");
 	}
 	conflict_detect(doctor.root, &doctor.conflict);
-	doctor.status = query(context, "GetStatus");
+	doctor.status = doctor_query(context, "GetStatus");
 	if (doctor.status && is_live_host(&doctor))
 		detect_run_dir(&doctor);
-	doctor.maps = doctor.status ? query(context, "ListMaps") : NULL;
-	doctor.sessions = doctor.maps ? query(context, "ListSessions") : NULL;
-	doctor.paths = doctor.sessions ? query(context, "ListPaths") : NULL;
-	doctor.persistent = doctor.paths ? query(context, "ListPersistent") : NULL;
+	doctor.maps = doctor.status ? doctor_query(context, "ListMaps") : NULL;
+	doctor.sessions = doctor.maps ? doctor_query(context, "ListSessions") : NULL;
+	doctor.paths = doctor.sessions ? doctor_query(context, "ListPaths") : NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(check_groups); i++)
 		for (const struct check *check = check_groups[i]; check->run; check++)
 			check->run(&doctor);

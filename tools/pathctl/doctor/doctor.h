@@ -41,7 +41,7 @@ struct doctor {
 	struct json_object *maps;   /* ListMaps reply, or NULL */
 	struct json_object *sessions;
 	struct json_object *paths;
-	struct json_object *persistent;
+	struct json_object *persistent; /* read only if /etc/fstab has an iSCSI device */
 	struct conflict conflict;
 	bool kernel_plane; /* the daemon uses the kernel data plane, or would if started */
 };
@@ -120,3 +120,6 @@ bool settings_may_set_recovery(const struct config *config, int64_t recovery_s);
 const char *last_component(const char *path);
 /** is_pathd_session - whether pathd created or adopted the session at the sysfs path @session. */
 bool is_pathd_session(const struct doctor *doctor, const char *session);
+
+/** Calls @method without parameters. Returns the reply, or NULL with the errno in context->error. */
+struct json_object *doctor_query(struct context *context, const char *method);

@@ -167,6 +167,8 @@ static void check_login(struct doctor *doctor, struct entry *entry, const char *
 	const struct mntent mount = { .mnt_opts = entry->options };
 	char hint[320];
 
+	if (!doctor->persistent && doctor->paths)
+		doctor->persistent = doctor_query(doctor->context, "ListPersistent");
 	if (!doctor->persistent || hasmntopt(&mount, "noauto") ||
 	    has_persistent_login(doctor, target))
 		return;
