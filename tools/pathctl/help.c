@@ -18,14 +18,14 @@ static const struct group {
 } groups[] = {
 	{ "Monitoring",
 	  { &noun_status, &noun_acknowledge, &noun_top, &noun_history, &noun_events, &noun_stats,
-	    &noun_doctor, &noun_what_if } },
+	    &noun_doctor } },
 	{ "Discovery",
 	  { &noun_portal, &noun_target, &noun_isns, &noun_adapter, &noun_ping, &noun_check } },
 	{ "Sessions",
 	  { &noun_login, &noun_logout, &noun_rescan, &noun_session, &noun_persistent } },
 	{ "Multipath",
-	  { &noun_map, &noun_path, &noun_policy, &noun_lun, &noun_require, &noun_wait,
-	    &noun_scsi } },
+	  { &noun_map, &noun_path, &noun_policy, &noun_lun, &noun_require, &noun_wait, &noun_scsi,
+	    &noun_what_if } },
 	{ "Access control", { &noun_ipsec, &noun_pr } },
 	{ "Host setup", { &noun_node, &noun_reload, &noun_import, &noun_support } },
 };
