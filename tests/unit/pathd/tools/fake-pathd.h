@@ -13,7 +13,7 @@ struct fake_reply {
 };
 
 /** Maximum number of entries that a test case needs. */
-#define FAKE_REPLIES_MAX 8
+#define FAKE_REPLIES_MAX 12
 
 /**
  * fake_pathd_start - start the fake daemon and set $PATHD_SOCKET to its socket.
