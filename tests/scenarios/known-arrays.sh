@@ -4,7 +4,7 @@
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
-needs jq python3
+needs jq python3 qemu-io
 
 scripted_portals=2 start_scripted --tag-per-portal --lun 0=plain,1048576 --lun 1=rdac,1048576 --lun 2=qsan,1048576 \
 	--lun 3=lio,1048576 || exit 1
@@ -31,7 +31,8 @@ for lun in 0 3; do
 	scripted fault $lun 88 -1 02 2 04 0c >/dev/null
 done
 no_path_is_up() { [[ $(states "$1") != *up* ]]; } # LUN
-check "LIO: the path check detects that reads fail" wait_until 20 no_path_is_up 3
+write_to() { timeout 1 qemu-io -f raw -c 'write 0 4k' "$(uri "$(map_at "$1")")"; } # LUN
+check "LIO: the path check of a map with I/O detects that reads fail" wait_until 20 eval 'no_path_is_up 3 || { write_to 0; write_to 3; false; }'
 equals "other arrays are checked without a read" "$(states 0)" "up up"
 for lun in 0 3; do
 	scripted heal $lun >/dev/null

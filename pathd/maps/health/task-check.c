@@ -132,13 +132,16 @@ static bool needs_revalidation(const struct task *task)
 /*
  * The read finds a gateway that has lost its backend. But LIO cannot abort it if the backend hangs,
  * which costs all LUNs their session. So only a map that has I/O, and that risk anyway, gets the read.
+ * A failed path always gets it, because a read may be what has failed.
  */
-static bool checks_with_read(const struct map *map)
+static bool checks_with_read(const struct path *path)
 {
+	const struct map *map = path->map;
+
 	if (map->config->verify_with != CONFIG_VERIFY_AUTO)
 		return map->config->verify_with == CONFIG_VERIFY_READ;
 	return dsm_lun_quirks(&map->lun)->check_with_read &&
-	       map_is_busy(map, manager_now_ms(map->manager));
+	       (map_is_busy(map, manager_now_ms(map->manager)) || !dsm_path_in_service(&path->dsm));
 }
 
 static size_t count_due(const struct check_commands *check_commands)
@@ -174,7 +177,7 @@ static void prepare_commands(struct task *task)
 			     sizeof(check_commands->data_80));
 	/* A read shows that the LUN is ready as well. */
 	if (count_due(check_commands) > 0 && !complete && path->dsm.state == DSM_PATH_USABLE &&
-	    (only_wwid || checks_with_read(path->map)))
+	    (only_wwid || checks_with_read(path)))
 		return;
 	prepare(task, &check_commands->ready, NULL, 0);
 	/*
@@ -398,7 +401,7 @@ static bool is_read_configured(struct path *path)
 {
 	const struct map *map = path->map;
 
-	return checks_with_read(map) &&
+	return checks_with_read(path) &&
 	       (map->config->verify_with == CONFIG_VERIFY_READ ||
 		dsm_path_schedule_read(&path->dsm, manager_now_ms(map->manager)));
 }
