@@ -75,7 +75,8 @@ static const char *find_purge_blocker(const struct map_record *record)
 	return NULL;
 }
 
-static int check(const struct map_record *record, bool force, struct fault *fault)
+static int check(const struct manager *manager, const struct map_record *record, bool force,
+		 struct fault *fault)
 {
 	const char *blocker;
 
@@ -83,6 +84,12 @@ static int check(const struct map_record *record, bool force, struct fault *faul
 		return fault_set_cause(fault, CAUSE_LUN_STILL_PRESENT, -EBUSY,
 				       "cannot purge map %s: its LUN is still present",
 				       record->stored.name);
+	if (map_is_preexisting(manager, record->stored.wwid))
+		return fault_set(
+			fault, -EBUSY,
+			"cannot purge map %s: its device still exists; restore a path, or stop "
+			"its users and run `dmsetup remove %s`",
+			record->stored.name, record->stored.name);
 	if (record->changing)
 		return fault_set(fault, -EALREADY, "another change to map %s is in progress",
 				 record->stored.name);
@@ -123,7 +130,7 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 
 	if (!record)
 		return reply_to_unknown_map(manager, map, reply, fault);
-	code = check(record, force, fault);
+	code = check(manager, record, force, fault);
 	if (code < 0)
 		return code;
 	removals[0].map = record->stored;

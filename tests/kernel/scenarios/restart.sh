@@ -72,6 +72,9 @@ start_write
 nap 15
 crash
 nap 15
+refused "a map that waits for its paths cannot be purged" "$map" 1 ctl map purge "$map"
+expected_failure "a new daemon adopts a map only when one of its paths works" \
+	check_json "that map is listed as queueing" 0 '[.volumes[].state] == ["queueing"]' ctl lun list
 crash
 check_write deadline 1 56 63
 all refuse off
@@ -87,6 +90,22 @@ nap 70
 start_pathd
 check_write "paths return while no daemon runs" 0 80 90
 recover "expired deadline"
+
+# ---- the LUN of an open map is unmapped ----
+
+# shellcheck disable=SC2217 # keeps the map open
+sleep 600 <"/dev/mapper/$map" &
+user=$!
+for k in 1 2; do lio_no_lun $k 0; done
+nap 40
+crash
+nap 20
+expected_failure "a new daemon takes its own map for a foreign one if the LUN is gone" \
+	check_json "the status still reports the unmapped LUN" 0 'any(.problems[]; .cause == "lun-unmapped")' ctl status
+kill $user
+for k in 1 2; do lio_lun $k 0 a1; done
+check "a rescan finds the LUN again" ctl rescan --all
+recover "unmapped LUN"
 
 # ---- an outage without writes ----
 
