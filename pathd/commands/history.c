@@ -121,12 +121,12 @@ static const struct incident_ops incident_ops = {
 
 /* ---- sampling ---- */
 
-/* Returns false if the problem is only that first logins are slow. A failed login is an incident. */
+/* Returns false if all sessions of the problem are in their first login attempt or are logging out. */
 static bool sight(struct manager *manager, struct json_object *problem, struct sighting *out)
 {
 	struct json_object *ids = json_object_object_get(problem, "sessions");
 	const size_t count = get_length(problem, "sessions");
-	size_t starting = 0;
+	size_t ordinary = 0;
 
 	*out = (struct sighting){ .problem = problem };
 	for (size_t i = 0; i < count; i++) {
@@ -136,9 +136,10 @@ static bool sight(struct manager *manager, struct json_object *problem, struct s
 		const struct session *session = nexus ? nexus_session(nexus) : NULL;
 
 		out->sessions_down += nexus && nexus->number == 0;
-		starting += session && !nexus->ever_connected && session->retry.attempts == 0;
+		ordinary += session && (!nexus->wanted ||
+					(!nexus->ever_connected && session->retry.attempts == 0));
 	}
-	return count == 0 || starting < count;
+	return count == 0 || ordinary < count;
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)

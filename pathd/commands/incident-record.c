@@ -47,6 +47,7 @@ struct incident_record *incident_record_new(struct json_object *json)
 		return NULL;
 	record->json = json ? json_object_get(json) : json_object_new_object();
 	record->errors_before = json_object_new_object();
+	record->may_miss_errors = json != NULL;
 	if (get_length(json, "volumes") == 0) {
 		json_object_object_add(record->json, "volumes", json_object_new_array());
 		set_number(record->json, "volume_count", 0);
@@ -145,7 +146,6 @@ static void measure_volumes(struct incident_record *record, struct manager *mana
 	struct json_object *json = record->json;
 	struct json_object *volumes = json_object_object_get(json, "volumes");
 	const size_t count = get_length(json, "volumes");
-	bool complete = count > 0 && count >= get_number(json, "volume_count");
 	uint64_t errors = 0;
 
 	for (size_t i = 0; i < count; i++) {
@@ -154,11 +154,13 @@ static void measure_volumes(struct incident_record *record, struct manager *mana
 
 		if (map)
 			note_stall(json, map);
-		complete &= add_errors(record, name, manager, &errors);
+		record->may_miss_errors |= !add_errors(record, name, manager, &errors);
 	}
+	/* The errors that raise a problem come before its first count. */
+	record->may_miss_errors |= count < get_number(json, "volume_count") ||
+				   strcmp(get_text(json, "io"), "fails") == 0;
 	errors = MAX_OF(errors, get_number(json, "errors"));
-	/* The errors that raised the problem came before the first count. */
-	if (errors > 0 || (complete && strcmp(get_text(json, "io"), "fails") != 0))
+	if (errors > 0 || (count > 0 && !record->may_miss_errors))
 		set_number(json, "errors", errors);
 	else
 		json_object_object_del(json, "errors");

@@ -9,7 +9,8 @@ struct manager;
 struct incident_record {
 	struct json_object *json;          /* an Incident of org.pathd.varlink */
 	struct json_object *errors_before; /* the error counter of each volume when it was added */
-	uint64_t stored_ms;                /* when ->json was last appended to the file */
+	bool may_miss_errors; /* the errors of a volume were not counted at some time */
+	uint64_t stored_ms;   /* when ->json was last appended to the file */
 };
 
 /** Takes a reference to @json, or starts an empty record for NULL. Returns NULL if out of memory. */

@@ -74,9 +74,7 @@ static bool has_done_harm(const struct sighting *sighting)
 {
 	const char *cause = get_text(sighting->problem, "cause");
 
-	return sighting->sessions_down > 0 ||
-	       strcmp(get_text(sighting->problem, "io"), "fails") == 0 ||
-	       (*cause && strcmp(cause, "path-not-ready") != 0);
+	return sighting->sessions_down > 0 || (*cause && strcmp(cause, "path-not-ready") != 0);
 }
 
 /* ---- incidents ---- */
@@ -199,12 +197,14 @@ static bool may_be_explained(const struct incidents *incidents, const struct inc
 static bool is_due(const struct incidents *incidents, const struct incident *incident,
 		   uint64_t now_ms)
 {
-	const bool is_stalled = strcmp(get_text(incident->now.problem, "io"), "stalled") == 0;
+	const char *io = get_text(incident->now.problem, "io");
+	const bool stops_io = strcmp(io, "stalled") == 0 || strcmp(io, "fails") == 0;
 	const uint64_t age_ms = now_ms - incident->start_ms;
 
 	if (age_ms >= INCIDENT_MINOR_MS)
 		return true;
-	return (has_done_harm(&incident->diagnosis) || is_stalled) &&
+	/* A map also lacks paths for a moment while it is created or removed. */
+	return (has_done_harm(&incident->diagnosis) || stops_io) &&
 	       (age_ms >= INCIDENT_FAULT_MS || !incident->now.problem) &&
 	       !may_be_explained(incidents, incident);
 }

@@ -133,6 +133,7 @@ static void incident_continues_across_a_restart(void **state)
 	assert_int_equal(count(fixture, NULL, 0), 1);
 	assert_string_equal(field(fixture, "/0/end_us"), "");
 	assert_string_equal(field(fixture, "/0/occurrences"), "1");
+	assert_string_equal(field(fixture, "/0/errors"), ""); /* not 0: no daemon has counted all */
 }
 
 static void end_is_unknown_if_no_daemon_has_seen_it(void **state)
