@@ -20,6 +20,7 @@
 #include "sessions/stale-records.h"
 #include "internal.h"
 #include "core/removed.h"
+#include "host/udev-queue.h"
 #include "maps/identity/identity.h"
 #include "maps/in-use.h"
 
@@ -434,13 +435,18 @@ static bool remove_maps(struct logout_op *logout)
 	return any;
 }
 
-/* On a busy host, the kernel can take more than POLLS_MAX polls to report an open count. */
+/*
+ * On a busy host, POLLS_MAX polls are not enough for the kernel to report an open count, or for
+ * udev's programs to close a device.
+ */
 static bool awaits_open_count(const struct logout_op *logout)
 {
 	struct map *map;
 
 	if (logout->which.ignore_users || command_wait_expired(&logout->wait))
 		return false;
+	if (logout->wait.manager->setup.plane_ops->host && udev_has_events())
+		return true;
 	list_for_each(map, &logout->wait.manager->maps->all, node)
 		if (map->users.refreshing && map->users.count == 0 &&
 		    affects_users(map, &logout->which))
@@ -452,7 +458,7 @@ static void on_poll(struct command_wait *wait)
 {
 	struct logout_op *logout = container_of(wait, struct logout_op, wait);
 	struct manager *manager = wait->manager;
-	const bool last = ++logout->polls >= POLLS_MAX && !awaits_open_count(logout);
+	const bool last = !awaits_open_count(logout) && ++logout->polls >= POLLS_MAX;
 	struct fault fault = { 0 };
 	int code = check_users(manager, &logout->which, &fault);
 

@@ -56,9 +56,10 @@ struct job {
 	void *owner;
 	uint32_t handle; /* handle of the map */
 	bool reports_users;
-	uint32_t messages;  /* messages sent to the map when the job was created */
-	bool messages_done; /* all of those messages had completed by then */
-	uint64_t hung_ms;   /* APPLY: when it is reported if it has not completed */
+	bool is_last_attempt; /* of a removal */
+	uint32_t messages;    /* messages sent to the map when the job was created */
+	bool messages_done;   /* all of those messages had completed by then */
+	uint64_t hung_ms;     /* APPLY: when it is reported if it has not completed */
 	enum job_kind kind;
 	int control_fd;
 	struct job_request request;

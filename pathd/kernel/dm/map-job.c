@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+#include "host/udev-queue.h"
 #include "util/timer.h"
 
 #define RETRY_FIRST_MS 100
@@ -382,10 +383,14 @@ static void report_removed(struct dm_map *map)
 static void report_remove_failed(struct dm_map *map, const struct fault *fault)
 {
 	map->removal.requested = false;
-	map->callbacks.remove_failed = true;
-	map->callbacks.load_failed = false;
-	map->callbacks.error = *fault;
-	callbacks_schedule(map);
+	if (dm_map_is_published(map)) {
+		map->callbacks.remove_failed = true;
+		map->callbacks.load_failed = false;
+		map->callbacks.error = *fault;
+		callbacks_schedule(map);
+	} else {
+		map->kernel.users_ms = 0; /* the next attempt needs a new open count */
+	}
 	dm_map_update(map);
 }
 
@@ -394,7 +399,6 @@ static void on_removed(struct pool_job *pool_job)
 	cleanup(job_freep) struct job *job = container_of(pool_job, struct job, pool);
 	struct dm_map *map = map_of(job);
 	const struct fault *fault = &job->result.fault;
-	uint64_t now_ms;
 
 	if (!map)
 		return;
@@ -403,12 +407,11 @@ static void on_removed(struct pool_job *pool_job)
 		return;
 	}
 	store_job_result(map, job, NULL);
-	now_ms = dm_maps_now_ms(map->maps);
-	if (fault->code != -EBUSY || now_ms >= map->removal.deadline_ms) {
+	if (fault->code != -EBUSY || job->is_last_attempt) {
 		report_remove_failed(map, fault);
 		return;
 	}
-	map->removal.retry_ms = now_ms + REMOVE_RETRY_MS;
+	map->removal.retry_ms = dm_maps_now_ms(map->maps) + REMOVE_RETRY_MS;
 	dm_map_update(map);
 }
 
@@ -431,5 +434,7 @@ void dm_map_start_removal(struct dm_map *map)
 	if (!job)
 		return;
 	job->request.force = map->removal.force;
+	job->is_last_attempt = now_ms >=
+			       map->removal.deadline_ms + (udev_has_events() ? UDEV_OPEN_MS : 0);
 	start(map, map->maps->executor, job);
 }

@@ -115,3 +115,23 @@ exec {held}<&-
 settle
 check "lun detach --map-only succeeds after the partition is closed" ctl lun detach --map-only "$other"
 check "the map and its partition are removed" wait_until 10 eval '! compgen -G "/dev/mapper/$other*"'
+
+# ---- a slow udev program is not a user ----
+
+mkdir -p /run/udev/rules.d
+cat >/run/udev/rules.d/99-slow.rules <<'RULE'
+ACTION=="change", KERNEL=="dm-*", ENV{SYNTH_UUID}=="?*", RUN+="/bin/sh -c 'exec <$devnode; touch /run/opened; sleep 3'"
+RULE
+udevadm control --reload
+open_in_udev() {
+	rm -f /run/opened
+	udevadm trigger --action=change /dev/mapper/renamed
+	check "a udev program has opened the map" wait_until 10 test -e /run/opened
+}
+open_in_udev
+check "multipath -f waits for udev" "$scenario_build/tools/multipath" -f renamed
+check "a rescan restores the map" ctl rescan "$iqn"
+settle
+vgchange -an group >/dev/null 2>&1
+open_in_udev
+check "a logout waits for udev" ctl logout "$iqn"
