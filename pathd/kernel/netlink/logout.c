@@ -34,15 +34,10 @@ static void run_destroy(struct netlink_session_job *job)
 	store_remove(job->all, name);
 }
 
-void netlink_session_teardown(struct netlink_session *session)
+static void send_destroy(struct netlink_session *session)
 {
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
 
-	connection_close(session);
-	login_discard(session);
-	session->state = NETLINK_SESSION_DESTROYING;
-	session->destroy_pending = true;
-	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + DESTROY_POLL_MS);
 	if (!job)
 		return;
 	job->run = run_destroy;
@@ -51,6 +46,16 @@ void netlink_session_teardown(struct netlink_session *session)
 	netlink_destroy_connection(&job->batch, session->sid);
 	netlink_destroy_session(&job->batch, session->sid);
 	job_submit(job);
+}
+
+void netlink_session_teardown(struct netlink_session *session)
+{
+	connection_close(session);
+	login_discard(session);
+	session->state = NETLINK_SESSION_DESTROYING;
+	session->destroy_pending = true;
+	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + DESTROY_POLL_MS);
+	send_destroy(session);
 }
 
 void netlink_session_gone(struct netlink_session *session)
@@ -152,10 +157,18 @@ static void drain(struct netlink_session *session)
 	}
 }
 
+/*
+ * The removal may have been lost or rejected. If it is only slow, the kernel no longer finds the
+ * session by its ID, and rejects the repetition.
+ */
 static void on_checked(struct netlink_session *session, struct netlink_session_job *job)
 {
-	if (session->state == NETLINK_SESSION_DESTROYING && job->state == SYSFS_SESSION_NONE)
+	if (session->state != NETLINK_SESSION_DESTROYING || job->state == SYSFS_SESSION_UNKNOWN)
+		return;
+	if (job->state == SYSFS_SESSION_NONE)
 		netlink_session_gone(session);
+	else
+		send_destroy(session);
 }
 
 static void run_check(struct netlink_session_job *job)

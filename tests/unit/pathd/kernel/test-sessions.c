@@ -40,6 +40,7 @@ static struct {
 	uint32_t busy;         /* number of commands that never complete */
 	unsigned int sent;     /* number of PDUs sent */
 	bool release_pending;
+	unsigned int removals; /* number of commands to destroy the session */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 int command_open(struct command_socket *command, struct fault *fault)
@@ -86,6 +87,7 @@ int command_run(struct command_socket *command, struct netlink_batch *batch,
 		at += netlink_message_step(batch->bytes + at, batch->length - at);
 		replies[i] = (struct netlink_reply){ .sid = SID, .host = HOST };
 		kernel.sent += batch->commands[i] == NETLINK_SEND_PDU;
+		kernel.removals += batch->commands[i] == NETLINK_DESTROY_SESSION;
 		if (batch->commands[i] != NETLINK_START)
 			continue;
 		replies[i].result = kernel.start_result;
@@ -550,6 +552,25 @@ static void logout_is_not_sent_with_commands_outstanding(void **state)
 	expect("gone; ");
 }
 
+static void removal_is_repeated_while_the_session_exists(void **state)
+{
+	attach(1);
+	expect("attached 1; ");
+	send_conn_error();
+	expect("down 1; ");
+	kernel.removals = 0;
+	netlink_sessions_destroy(sessions, 1);
+	expect("");
+	assert_int_equal(kernel.removals, 1);
+	usleep(1000000);
+	expect("");
+	assert_int_equal(kernel.removals, 2);
+	kernel.state = SYSFS_SESSION_NONE;
+	usleep(1000000);
+	expect("gone; ");
+	assert_int_equal(kernel.removals, 2);
+}
+
 static void closed_command_window_times_out_connection(void **state)
 {
 	struct plane_session_timers timers = { .command_timeout_ms = 3600000 };
@@ -586,6 +607,7 @@ int main(void)
 		TEST(login_waits_at_most_five_seconds_for_a_release),
 		TEST(failure_to_extend_hold_is_reported),
 		TEST(logout_is_not_sent_with_commands_outstanding),
+		TEST(removal_is_repeated_while_the_session_exists),
 		TEST(closed_command_window_times_out_connection),
 	};
 
