@@ -59,6 +59,22 @@ check_exporter() {
 	exec {scraper}<&-
 	refused "the exporter's user cannot make changes" "permission denied" 1 "${exporter[@]}" pathctl rescan --all
 }
+# The daemon needs the kernel's log and the host's mounts for this, in spite of its sandbox.
+check_io_errors() {
+	local k
+	check "a file system is mounted" eval 'mkfs.ext4 -qF "/dev/mapper/$map" && mount -o errors=remount-ro "/dev/mapper/$map" /mnt' || return
+	check "the map stops queueing" ctl map set "$map" --no-path fail
+	for k in 1 2; do fault carrier on $k; done
+	check "it cannot commit a change without a path" eval '! { touch /mnt/file && sync /mnt/file && sync -f /mnt; }'
+	for k in 1 2; do fault carrier off $k; done
+	check "both paths recover" wait_until 60 has_active "$map" 2
+	touch /mnt/other 2>/dev/null
+	at_least "the daemon has counted the errors" "$(map_field "$map" stats.errors)" 1
+	check "the status names the stopped file system" wait_until 10 json_matches 0 \
+		'any(.problems[]; .event == "file-system-stopped" and (.reason | contains("/mnt")))' ctl status
+	umount /mnt
+	check "the map queues again" ctl map set "$map" --no-path auto
+}
 early_instance() {
 	local restrictions
 	restrictions="$(status_of Seccomp) $(status_of CapBnd)"
@@ -82,7 +98,6 @@ kernel_plane() {
 	check "a map with two paths is created" wait_map 2 30 || return
 	check "the reservation key is registered" wait_until 20 has_key
 	check "a write to the map succeeds" writes
-	check "the daemon reads the kernel's log" eval 'ls -l "/proc/$(systemctl show -P MainPID pathd)/fd" | grep /dev/kmsg'
 	check_exporter
 	equals "two threads of the daemon use SCHED_RR" "$(chrt -a -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 2
 	at_least "the daemon's memory is locked (KiB)" "$(status_of VmLck)" 1000
@@ -91,6 +106,7 @@ kernel_plane() {
 	check "I/O continues on the other path" writes
 	fault carrier off 1
 	check "the path recovers" wait_until 60 has_active "$map" 2
+	check_io_errors
 	touch "$work/writing"
 	while [ -e "$work/writing" ]; do writes || exit 1; done &
 	writer=$!
