@@ -475,6 +475,18 @@ struct plane_map_user {
 	char text[200]; /* such as "vg-data is mounted at /srv"; "": the map has no user */
 };
 
+/** A map that existed before open() and is not published yet. */
+struct plane_found_map {
+	char device[32]; /* "dm-3" */
+	uint64_t size_bytes;
+	uint32_t block_bytes; /* not 0 */
+	bool read_only;
+	bool has_path;        /* the kernel has not failed all of its paths */
+	bool queues;          /* I/O waits if there is no path */
+	uint64_t deadline_ms; /* event loop time at which waiting I/O fails; 0: never */
+	struct plane_map_stats stats;
+};
+
 #define PLANE_ALL_MAPS UINT32_MAX /* in place of a map ID */
 
 #define PLANE_SAMPLE_MS 1000 /* kernel: counters are sampled at the multiples of this time */
@@ -781,10 +793,10 @@ struct plane_host_ops {
 	 */
 	void (*lun_expect)(struct plane *plane, const char *identity, bool expected);
 	/**
-	 * Abandon a pre-existing map that will never be published. It is removed by force together
-	 * with its last disk.
+	 * Remove a pre-existing map after its last close, unless it is published before.
+	 * @force: it will never be published; remove it by force together with its last disk instead
 	 */
-	void (*map_abandon)(struct plane *plane, const char *identity);
+	void (*map_abandon)(struct plane *plane, const char *identity, bool force);
 	/**
 	 * Get the name of the map with this WWID that existed before open(). False if there is
 	 * none.
@@ -794,12 +806,9 @@ struct plane_host_ops {
 	void (*unpublished_maps)(struct plane *plane,
 				 void (*visit)(void *owner, const char *name, const char *identity),
 				 void *owner);
-	/**
-	 * Get the size and mode from the table of the map with this WWID that existed before
-	 * open(). False if there is no table.
-	 */
-	bool (*map_found_table)(struct plane *plane, const char *identity, uint64_t *size_bytes,
-				bool *read_only);
+	/** Describe the unpublished map with this WWID. False if there is none, or it has no table. */
+	bool (*map_unadopted)(struct plane *plane, const char *identity,
+			      struct plane_found_map *out);
 	/**
 	 * Get the WWID of the map that existed before open() and has this LUN's disk; "" if none.
 	 */

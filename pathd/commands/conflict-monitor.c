@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "sessions/sessions.h"
 #include "util/pool.h"
+#include "unadopted-maps.h"
 #include "util/timer.h"
 
 #define CHECK_INTERVAL_MS 5000 /* our limit: interval between two batches of maps */
@@ -159,13 +160,13 @@ struct unmanaged_maps {
 	size_t count;
 };
 
-/* A map that waits for its sessions is reported with them instead. */
+/* A map that waits for its paths has its own problem instead. */
 static void count_if_unmanaged(void *owner, const char *name, const char *identity)
 {
 	struct unmanaged_maps *maps = owner;
 	const struct map_record *record = map_record_find(maps->manager, identity);
 
-	if (!(record && (record->map || map_record_lacks_sessions(maps->manager, record))) &&
+	if (!(record && (record->map || map_record_is_shown(maps->manager, record))) &&
 	    maps->count++ == 0)
 		maps->first = name;
 }

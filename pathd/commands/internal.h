@@ -175,6 +175,9 @@ void map_devices_stop(struct manager *manager);
 struct json_object;
 /** Returns the state for users. A map that a command has removed cannot be used, so it is new. */
 enum manager_map_state map_shown_state(const struct map *map);
+/** Like map_device() and no_path_until_us(), but also for a map that awaits its adoption. */
+const char *map_shown_device(const struct map *map, char name[32]);
+uint64_t map_shown_deadline_us(const struct map *map);
 /** Adds the members of Volume that describe the map's device, size, paths, timeout and errors. */
 void map_put_volume(struct json_object *out, const struct map *map);
 /** Returns the failed requests of @map; see io_errors_are_counted(). */

@@ -11,6 +11,7 @@
 #include "core/removed.h"
 #include "host/system-maps.h"
 #include "internal.h"
+#include "unadopted-maps.h"
 #include "maps/in-use.h"
 #include "maps/luns/luns.h"
 #include "maps/port-switch.h"
@@ -33,11 +34,21 @@ static void change_clear(struct map_change *change)
 	free(change->paths);
 }
 
+static void get_id(void *owner, const struct map *map)
+{
+	*(uint32_t *)owner = map->id;
+}
+
 static struct map *find(struct manager *manager, const char *name, struct fault *fault)
 {
 	struct map *map = map_find(manager, name);
 
-	if (!map && plain_disk_find(manager, name))
+	if (!map && maps_visit_shown(manager, name, get_id, &(uint32_t){ 0 }) > 0)
+		fault_set(fault, -ENETDOWN,
+			  "map %s has had no path since pathd started; restore one of its paths "
+			  "first",
+			  name);
+	else if (!map && plain_disk_find(manager, name))
 		fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
 				"%s is a plain disk and has no map; `pathctl lun list` shows it",
 				name);
@@ -49,12 +60,10 @@ static struct map *find(struct manager *manager, const char *name, struct fault 
 int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 		     struct fault *fault)
 {
-	const struct map *found = find(manager, map, fault);
-
-	if (!found)
-		return -ENOENT;
-	*map_id = found->id;
-	return 0;
+	if (maps_visit_shown(manager, map, get_id, map_id) > 0)
+		return 0;
+	find(manager, map, fault);
+	return -ENOENT;
 }
 
 /* ---- applying ---- */

@@ -9,6 +9,7 @@
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "internal.h"
+#include "unadopted-maps.h"
 #include "maps/expiry.h"
 #include "sessions/stale-records.h"
 
@@ -29,7 +30,7 @@ struct json_object *manager_describe_absent_maps(struct manager *manager)
 	const struct map_record *record;
 
 	list_for_each(record, &manager->maps->records, node)
-		if (!record->map)
+		if (!record->map && !map_record_is_shown(manager, record))
 			json_object_array_add(maps, describe(record));
 	return maps;
 }

@@ -9,10 +9,30 @@
 #include "pathd/dsm-quirks.h"
 #include "pathd/reservation-key.h"
 #include "maps/health/health.h"
+#include "unadopted-maps.h"
+#include "util/timer.h"
 
 enum manager_map_state map_shown_state(const struct map *map)
 {
-	return map_is_removed(map) ? MANAGER_MAP_NEW : map->status.state;
+	return map_is_removed(map) ? MANAGER_MAP_NEW : unadopted_map_state(map);
+}
+
+const char *map_shown_device(const struct map *map, char name[32])
+{
+	struct plane_found_map found;
+
+	return unadopted_map_read(map, &found) ? strcpy(name, found.device) : map_device(map, name);
+}
+
+uint64_t map_shown_deadline_us(const struct map *map)
+{
+	struct plane_found_map found;
+
+	if (!unadopted_map_read(map, &found))
+		return no_path_until_us(map);
+	if (found.deadline_ms == 0 || map_shown_state(map) != MANAGER_MAP_QUEUEING)
+		return 0;
+	return wall_clock_us() + (found.deadline_ms - manager_now_ms(map->manager)) * 1000;
 }
 
 /* ---- parts of a description ---- */
@@ -38,7 +58,7 @@ static void put_endpoints(struct json_object *out, const struct map *map)
 	char node[PLANE_NAME_MAX + 16] = "";
 	char device[32];
 
-	if (*map_device(map, device))
+	if (*map_shown_device(map, device))
 		snprintf(node, sizeof(node), "/dev/mapper/%s", name);
 	put_text(out, "socket", map_socket(map, socket));
 	put_text(out, "device", device);
@@ -76,7 +96,7 @@ static void put_key_mode(struct json_object *out, const struct map *map)
 static void put_no_path_times(struct json_object *out, const struct map *map)
 {
 	const struct map_no_path no_path = no_path_of(map->manager, map->config, map->record);
-	const uint64_t held_until_us = no_path_until_us(map);
+	const uint64_t held_until_us = map_shown_deadline_us(map);
 
 	if (no_path.action == PLANE_NO_PATH_TIMEOUT)
 		put_number(out, "no_path_timeout_ms", no_path.timeout_ms);
@@ -135,16 +155,25 @@ static struct plane_map_stats read_stats(const struct map *map)
 {
 	const struct manager *manager = map->manager;
 	struct plane_map_stats stats = { 0 };
+	struct plane_found_map found;
 
+	if (unadopted_map_read(map, &found))
+		return found.stats;
 	if (map->published)
 		manager->setup.plane_ops->map_stats(manager->plane, map->id, false, &stats);
 	return stats;
 }
 
+static bool counts_errors(const struct map *map)
+{
+	return io_errors_are_counted(map->manager) &&
+	       !unadopted_map_read(map, &(struct plane_found_map){ 0 });
+}
+
 static void put_errors(struct json_object *out, const struct map *map,
 		       const struct plane_map_stats *stats)
 {
-	if (io_errors_are_counted(map->manager))
+	if (counts_errors(map))
 		put_number(out, "errors", stats->errors + map->status.logged_errors);
 }
 
@@ -161,7 +190,7 @@ void map_put_volume(struct json_object *out, const struct map *map)
 	put_size(out, map);
 	put_path_counts(out, map);
 	put_no_path_times(out, map);
-	if (io_errors_are_counted(map->manager))
+	if (counts_errors(map))
 		put_number(out, "errors", map_count_errors(map));
 }
 
@@ -245,18 +274,26 @@ static struct json_object *format_map(const struct map *map)
 	return put_map(write_only_object_new(), map);
 }
 
+struct listing {
+	struct json_object *maps;
+	struct json_object *(*describe)(const struct map *map);
+};
+
+static void add(void *owner, const struct map *map)
+{
+	const struct listing *listing = owner;
+
+	json_object_array_add(listing->maps, listing->describe(map));
+}
+
 static struct json_object *list(struct manager *manager, const char *name,
 				struct json_object *(*describe)(const struct map *map))
 {
-	struct json_object *maps = json_object_new_array();
-	const struct map *only = name ? map_find(manager, name) : NULL;
-	const struct map *map;
+	struct listing listing = { json_object_new_array(), describe };
 
 	maps_read_counters(manager, name);
-	list_for_each(map, &manager->maps->all, node)
-		if (!name || map == only)
-			json_object_array_add(maps, describe(map));
-	return maps;
+	maps_visit_shown(manager, name, add, &listing);
+	return listing.maps;
 }
 
 struct json_object *manager_describe_maps(struct manager *manager, const char *map)
@@ -294,8 +331,9 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
 
 bool map_has_no_path(const struct map *map)
 {
+	/* An unadopted map is new only while the kernel still uses its paths. */
 	return (map->status.state == MANAGER_MAP_NEW && !(map->holds & MAP_HOLD_REJECTED) &&
-		map_count_usable(map, NULL) == 0) ||
+		map_count_usable(map, NULL) == 0 && map->id != MAP_ID_UNADOPTED) ||
 	       map->status.state == MANAGER_MAP_QUEUEING ||
 	       map->status.state == MANAGER_MAP_FAILING;
 }

@@ -49,6 +49,7 @@ commands_lib = static_library(
     'status-views.c',
     'target-commands.c',
     'target-views.c',
+    'unadopted-maps.c',
     'volume-views.c',
   ),
   include_directories : daemon_includes,

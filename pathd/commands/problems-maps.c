@@ -10,6 +10,7 @@
 #include "maps/identity/identity.h"
 #include "pathd/cause.h"
 #include "problems.h"
+#include "unadopted-maps.h"
 #include "util/timer.h"
 
 #define HINT_SIZE (PLANE_NAME_MAX + 120)
@@ -81,16 +82,17 @@ struct problem_effect map_effect(const struct map *map)
 		.paths = map->members.count + map->status.absent_count,
 		.io = PROBLEM_IO_STALLED,
 	};
-	const uint64_t until_us = no_path_until_us(map), now_us = wall_clock_us();
+	const uint64_t until_us = map_shown_deadline_us(map), now_us = wall_clock_us();
+	const enum manager_map_state state = unadopted_map_state(map);
 	char *text = effect.io_text;
 
-	if (map->status.state == MANAGER_MAP_FAILING) {
+	if (state == MANAGER_MAP_FAILING) {
 		effect.io = PROBLEM_IO_FAILS;
 		strcpy(text, "I/O fails");
-	} else if (map->status.state == MANAGER_MAP_NEW || map_is_removed(map)) {
+	} else if (state == MANAGER_MAP_NEW || map_is_removed(map)) {
 		effect.io = map_has_no_path(map) ? PROBLEM_IO_STALLED : PROBLEM_IO_UNKNOWN;
 		strcpy(text, map_has_no_path(map) ? "no I/O is possible" : "");
-	} else if (!map_stall_is_explained(map)) {
+	} else if (state != MANAGER_MAP_QUEUEING && !map_stall_is_explained(map)) {
 		effect.io = PROBLEM_IO_CONTINUES;
 		effect.interface = common_interface(map);
 		strcpy(text, "I/O continues");
@@ -371,6 +373,10 @@ static void add_remaining_problem(struct map_case *map_case)
 	} else if (is_new && is_size_denied(map)) {
 		add_map_problem(map_case, report,
 				"the LUN refuses READ CAPACITY; another host may have reserved it");
+	} else if (map->id == MAP_ID_UNADOPTED && !map_case->explained) {
+		report.hint = "check the state of the paths (`pathctl path list`)";
+		add_map_problem(map_case, report,
+				"no path has passed its checks since pathd started");
 	} else if (!is_new && !map_case->explained &&
 		   !condition_is_active(&map->origin, CONDITION_FAILOVER_FAILED) &&
 		   !condition_is_active(&map->origin, CONDITION_TAKEN_OVER)) {
@@ -397,15 +403,17 @@ static void add_fewer_paths(struct problem_list *list, const struct map *map)
 			&effect);
 }
 
-static void examine_map(struct map_case *map_case)
+/* @owner: a map_case with the list and the findings */
+static void examine_map(void *owner, const struct map *map)
 {
-	const struct map *map = map_case->map;
+	struct map_case copy = *(const struct map_case *)owner, *map_case = &copy;
 	const bool unusable = has_own_problem(map);
 	const bool degraded = !unusable && map->status.state != MANAGER_MAP_OK;
 	const struct nexus *nexus;
 	const struct path *path;
 	struct fault fault;
 
+	map_case->map = map;
 	add_fewer_paths(map_case->list, map);
 	if (!unusable && !degraded && !map_case->findings)
 		return;
@@ -429,7 +437,6 @@ static void examine_map(struct map_case *map_case)
 	}
 }
 
-/* The kernel may still have such a map and queue its I/O, so its LUN must not be called gone. */
 static void examine_absent_map(struct map_case *map_case, const struct manager *manager,
 			       const struct map_record *record)
 {
@@ -461,12 +468,11 @@ void map_problems_add(struct manager *manager, struct problem_list *list,
 		      const struct session_findings *findings)
 {
 	const struct map_record *record;
-	const struct map *map;
 
-	list_for_each(map, &manager->maps->all, node)
-		examine_map(&(struct map_case){ .list = list, .findings = findings, .map = map });
+	maps_visit_shown(manager, NULL, examine_map,
+			 &(struct map_case){ .list = list, .findings = findings });
 	list_for_each(record, &manager->maps->records, node)
-		if (!record->map)
+		if (!record->map && !map_record_is_shown(manager, record))
 			examine_absent_map(&(struct map_case){ .list = list, .findings = findings },
 					   manager, record);
 }

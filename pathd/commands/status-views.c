@@ -4,6 +4,7 @@
 #include "connect/ipsec.h"
 #include "maps/identity/identity.h"
 #include "plain-disks.h"
+#include "unadopted-maps.h"
 
 static void count_sessions(const struct manager *manager, struct manager_status *out)
 {
@@ -22,33 +23,30 @@ static size_t count_absent_maps(const struct manager *manager)
 	size_t count = 0;
 
 	list_for_each(record, &manager->maps->records, node)
-		count += !record->map &&
+		count += !record->map && !map_record_is_shown(manager, record) &&
 			 (record->required || map_record_lacks_sessions(manager, record));
 	return count;
 }
 
 /* Does not iterate over paths, because the status may be requested while thousands of them fail. */
-static void count_maps(const struct manager *manager, struct manager_status *out)
+static void count_map(void *owner, const struct map *map)
 {
-	const struct map *map;
+	struct manager_status *out = owner;
+	const struct store_fence *fence;
 
-	list_for_each(map, &manager->maps->all, node) {
-		out->paths_usable += map_in_service(map);
-		out->maps++;
-		out->maps_ok += map->status.state == MANAGER_MAP_OK && !map_is_removed(map);
-		out->maps_no_path += map_has_no_path(map);
-		out->clients += map->users.count;
-		if (reservation_is_fenced(map->reservation)) {
-			const struct store_fence *fence =
-				reservation_fence_by_peer(map->reservation);
-
-			out->maps_fenced++;
-			if (out->fenced_by && *out->fenced_by)
-				continue; /* prefer a map that has evidence of the fence */
-			out->fenced_by = fence ? fence->requester : "";
-			out->fenced_us = fence ? fence->requested_us : 0;
-		}
-	}
+	out->paths_usable += map_in_service(map);
+	out->maps++;
+	out->maps_ok += map->status.state == MANAGER_MAP_OK && !map_is_removed(map);
+	out->maps_no_path += map_has_no_path(map);
+	out->clients += map->users.count;
+	if (!reservation_is_fenced(map->reservation))
+		return;
+	out->maps_fenced++;
+	if (out->fenced_by && *out->fenced_by)
+		return; /* prefer a map that has evidence of the fence */
+	fence = reservation_fence_by_peer(map->reservation);
+	out->fenced_by = fence ? fence->requester : "";
+	out->fenced_us = fence ? fence->requested_us : 0;
 }
 
 static void count_plain_disk(void *owner, const struct path *path)
@@ -110,7 +108,7 @@ void manager_status(struct manager *manager, struct manager_status *out)
 	config_ignored_options(manager->setup.config, out->plane, out->ignored_options,
 			       sizeof(out->ignored_options));
 	count_sessions(manager, out);
-	count_maps(manager, out);
+	maps_visit_shown(manager, NULL, count_map, out);
 	plain_disks_visit(manager, count_plain_disk, out);
 	conditions_count(manager, out->conditions);
 }

@@ -12,6 +12,7 @@
 #include "maps/health/health.h"
 #include "pathd/scsi-cdb.h"
 #include "plain-disks.h"
+#include "unadopted-maps.h"
 #include "util/json-members.h"
 
 #define MOUNT_POINTS_MAX 16 /* our limit: containers can add any number of bind mounts */
@@ -111,8 +112,9 @@ static void put_map_location(struct json_object *out, const struct map *map)
 		put_text(out, "target", "");
 }
 
-static void add_map(struct listing *listing, const struct map *map)
+static void add_map(void *owner, const struct map *map)
 {
+	struct listing *listing = owner;
 	const char *name = map->record->stored.name;
 	struct json_object *out = add_volume(listing, name, &map->lun, map_shown_state(map));
 	const struct path *path;
@@ -123,7 +125,7 @@ static void add_map(struct listing *listing, const struct map *map)
 	put_map_location(out, map);
 	put_text(out, "portal", "");
 	map_put_volume(out, map);
-	expect_mounts(listing, out, map_device(map, device));
+	expect_mounts(listing, out, map_shown_device(map, device));
 	if (!*device) /* usually because the disk of a path is mounted */
 		list_for_each(path, &map->paths, in_map)
 			expect_mounts(listing, out, path_device(path, device));
@@ -162,27 +164,22 @@ static void add_plain_disk(void *owner, const struct path *path)
 
 int manager_find_volume(struct manager *manager, const char *name, struct fault *fault)
 {
-	uint32_t map_id;
-
-	return plain_disk_find(manager, name) ? 0 : manager_find_map(manager, name, &map_id, fault);
+	return plain_disk_find(manager, name)
+		       ? 0
+		       : manager_find_map(manager, name, &(uint32_t){ 0 }, fault);
 }
 
 struct json_object *manager_describe_volumes(struct manager *manager, const char *name)
 {
 	struct listing listing = { .volumes = json_object_new_array(),
 				   .mounts = json_object_new_object() };
-	const struct map *map = name ? map_find(manager, name) : NULL;
-	const struct path *path = name && !map ? plain_disk_find(manager, name) : NULL;
+	const size_t maps = maps_visit_shown(manager, name, add_map, &listing);
+	const struct path *path = name && maps == 0 ? plain_disk_find(manager, name) : NULL;
 
-	if (map) {
-		add_map(&listing, map);
-	} else if (path) {
+	if (path)
 		add_plain_disk(&listing, path);
-	} else if (!name) {
-		list_for_each(map, &manager->maps->all, node)
-			add_map(&listing, map);
+	else if (!name)
 		plain_disks_visit(manager, add_plain_disk, &listing);
-	}
 	if (json_object_object_length(listing.mounts) > 0)
 		add_mount_points(&listing);
 	json_object_put(listing.mounts);

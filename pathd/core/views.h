@@ -88,7 +88,10 @@ struct manager_session_loss {
 void manager_visit_paths(struct manager *manager, const char *map,
 			 void (*visit)(void *owner, const struct manager_path_view *view),
 			 void *owner);
-/** manager_find_map - look up a map's ID. Returns 0 and sets *@map_id, or -ENOENT in @fault. */
+/**
+ * manager_find_map - look up a map's ID, which is 0 if it has had no path since pathd started.
+ * Returns 0 and sets *@map_id, or -ENOENT in @fault.
+ */
 int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 		     struct fault *fault);
 /** manager_find_volume - like manager_find_map(), but also accept a plain disk. */

@@ -299,9 +299,9 @@ void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_
 	dm_maps_expect(plane->kernel_maps, identity, no_path, no_path_timeout_ms);
 }
 
-void kernel_map_abandon(struct plane *plane, const char *identity)
+void kernel_map_abandon(struct plane *plane, const char *identity, bool force)
 {
-	dm_maps_abandon(plane->kernel_maps, identity);
+	dm_maps_abandon(plane->kernel_maps, identity, force);
 }
 
 /** Callback context for kernel_map_found(). */
@@ -336,15 +336,9 @@ void kernel_unpublished_maps(struct plane *plane,
 	dm_maps_visit_unpublished(plane->kernel_maps, visit, owner);
 }
 
-bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
-			    bool *read_only)
+bool kernel_map_unadopted(struct plane *plane, const char *identity, struct plane_found_map *out)
 {
-	uint64_t sectors;
-
-	if (!dm_maps_found_table(plane->kernel_maps, identity, &sectors, read_only))
-		return false;
-	*size_bytes = sectors * SECTOR_BYTES;
-	return true;
+	return dm_maps_unadopted(plane->kernel_maps, identity, out);
 }
 
 void kernel_lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,

@@ -348,13 +348,12 @@ int kernel_map_publish(struct plane *plane, const struct plane_map_config *confi
 void kernel_map_remove(struct plane *plane, uint32_t map_id, bool force);
 void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
 		       uint32_t no_path_timeout_ms);
-void kernel_map_abandon(struct plane *plane, const char *identity);
+void kernel_map_abandon(struct plane *plane, const char *identity, bool force);
 bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
 void kernel_unpublished_maps(struct plane *plane,
 			     void (*visit)(void *owner, const char *name, const char *identity),
 			     void *owner);
-bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
-			    bool *read_only);
+bool kernel_map_unadopted(struct plane *plane, const char *identity, struct plane_found_map *out);
 void kernel_lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
 			 char identity[PLANE_NAME_MAX]);
 bool kernel_lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun);

@@ -97,11 +97,8 @@ int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *faul
 /** Removes a published map from the kernel; see plane_ops.map_remove. */
 void dm_map_remove(struct dm_map *map, bool force);
 
-/**
- * Forcibly removes the pre-existing, unpublished map with this WWID once none of its devices is
- * left.
- */
-void dm_maps_abandon(struct dm_maps *maps, const char *identity);
+/** See map_abandon() in pathd/plane.h. */
+void dm_maps_abandon(struct dm_maps *maps, const char *identity, bool force);
 
 /** Reports that the kernel has removed the device, so no table may refer to it any more. */
 void dm_maps_device_removed(struct dm_maps *maps, dev_t device);
@@ -196,6 +193,6 @@ void dm_maps_visit_unpublished(const struct dm_maps *maps,
  * valid until the next call.
  */
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device);
-/** Reads the size and mode of an unpublished pre-existing map. Returns false if it has no table. */
-bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
-			 bool *read_only);
+/** See map_unadopted() in pathd/plane.h. Reads sysfs. */
+bool dm_maps_unadopted(const struct dm_maps *maps, const char *identity,
+		       struct plane_found_map *out);

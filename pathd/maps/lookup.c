@@ -119,7 +119,7 @@ struct path *plain_disk_find(const struct manager *manager, const char *name)
 	return NULL;
 }
 
-struct map *map_find(struct manager *manager, const char *name)
+struct map *map_find(const struct manager *manager, const char *name)
 {
 	struct map *map;
 

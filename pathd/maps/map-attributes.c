@@ -411,17 +411,15 @@ static void inherit_attributes(struct map *map)
 	const struct manager *manager = map->manager;
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	struct dsm_geometry *geometry = &map->lun.geometry;
-	uint64_t size_bytes;
-	bool read_only;
+	struct plane_found_map found;
 
 	if (geometry->capacity_blocks == 0 || !host ||
-	    !host->map_found_table(manager->plane, map->record->stored.wwid, &size_bytes,
-				   &read_only))
+	    !host->map_unadopted(manager->plane, map->record->stored.wwid, &found))
 		return;
 	map->inherited = true;
-	map->lun.read_only &= read_only;
+	map->lun.read_only &= found.read_only;
 	geometry->capacity_blocks = MAX_OF(geometry->capacity_blocks,
-					   size_bytes / geometry->block_bytes);
+					   found.size_bytes / geometry->block_bytes);
 }
 
 void map_attributes_on_join(struct path *path)

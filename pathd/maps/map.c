@@ -191,6 +191,8 @@ struct map *map_new(const struct path *path, struct fault *fault)
 void map_add_path(struct map *map, struct path *path)
 {
 	expiry_cancel(map->manager, map->record);
+	if (map->members.count == 0)
+		notes_set_map(map->manager, map->record, NOTE_UNMAPPED, false);
 	list_append(&map->paths, &path->in_map);
 	map->members.count++;
 	map->in_service += dsm_path_in_service(&path->dsm);
@@ -219,6 +221,8 @@ void map_remove_path(struct path *path)
 	map_life_handle(map, MAP_ON_USE_CHANGED);
 	map->members.last_logged_out = !path->nexus->wanted;
 	map->members.last_unmapped = path->unmapped_by_target;
+	if (map->members.count == 0 && map->members.last_unmapped)
+		notes_set_map(map->manager, map->record, NOTE_UNMAPPED, true);
 	map_touch(map);
 }
 

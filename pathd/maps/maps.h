@@ -23,7 +23,7 @@ struct path *path_find(struct manager *manager, uint32_t path_id);
 /** Returns the path to @lun, or NULL. */
 struct path *path_at(struct nexus *nexus, uint64_t lun);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);
-struct map *map_find(struct manager *manager, const char *name);
+struct map *map_find(const struct manager *manager, const char *name);
 /** Returns the map that has this kernel device or NBD socket, or this path or its disk; or NULL. */
 struct map *map_find_by_device(const struct manager *manager, const char *name);
 /** Writes SESSION:LUN to @text. */
@@ -145,6 +145,7 @@ bool map_record_add_lost_path(struct map_record *record, const struct store_lost
 enum map_note {
 	NOTE_NO_QUEUEING, /* see no_path_set_queueing() */
 	NOTE_REMOVED,     /* a command or another program has removed the map */
+	NOTE_UNMAPPED,    /* the target has unmapped the LUN of its last path */
 };
 
 void notes_set_map(struct manager *manager, const struct map_record *record, enum map_note note,

@@ -82,6 +82,41 @@ void nexus_clear_missing(struct nexus *nexus)
 		lost_paths_on_session(nexus);
 }
 
+static bool lacks_lun(const struct nexus *nexus, const struct map_record *record)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (strcmp(path->dsm.lun.identity.wwid, record->stored.wwid) == 0)
+			return false;
+	return nexus_has_listed_luns(nexus);
+}
+
+static bool all_sessions_lack_lun(const struct manager *manager, const struct map_record *record)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (nexus_should_provide_path(nexus, record) && !lacks_lun(nexus, record))
+			return false;
+	return true;
+}
+
+/* Like any map that has lost its last path, a pre-existing one is kept only while it is open. */
+static void abandon_maps_without_lun(const struct nexus *nexus)
+{
+	struct manager *manager = nexus->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const struct map_record *record;
+	struct plane_found_map found;
+
+	list_for_each(record, &manager->maps->records, node)
+		if (host && !record->map && nexus_should_provide_path(nexus, record) &&
+		    host->map_unadopted(manager->plane, record->stored.wwid, &found) &&
+		    all_sessions_lack_lun(manager, record))
+			host->map_abandon(manager->plane, record->stored.wwid, false);
+}
+
 void nexus_update_missing(struct nexus *nexus)
 {
 	switch (nexus->state) {
@@ -98,6 +133,7 @@ void nexus_update_missing(struct nexus *nexus)
 		notes_set_lost_us(nexus, 0);
 		if (nexus->presence.state != NEXUS_KNOWN)
 			set_presence(nexus, NEXUS_KNOWN);
+		abandon_maps_without_lun(nexus);
 		break;
 	case MANAGER_SESSION_LOGGING_OUT:
 		nexus_clear_missing(nexus);

@@ -45,11 +45,14 @@ struct map_no_path no_path_of(const struct manager *manager, const struct config
 void no_path_set_preexisting(struct manager *manager, const struct map_record *record)
 {
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-	const struct map_no_path no_path = no_path_of(manager, &manager->setup.config->map, record);
+	struct no_path_input input = no_path_settings(manager, &manager->setup.config->map, record);
+	struct map_no_path no_path;
 
-	if (host && !(record->map && record->map->published))
-		host->map_expect(manager->plane, record->stored.wwid, no_path.action,
-				 no_path.timeout_ms);
+	if (!host || (record->map && record->map->published))
+		return;
+	input.unmapped = notes_have_map(manager, record, NOTE_UNMAPPED);
+	no_path = no_path_policy(&input);
+	host->map_expect(manager->plane, record->stored.wwid, no_path.action, no_path.timeout_ms);
 }
 
 void no_path_set_queueing(struct map *map, bool on)

@@ -9,8 +9,13 @@
 
 static struct run_key map_key(const struct map_record *record, enum map_note note)
 {
-	return run_key("%s %s", note == NOTE_REMOVED ? "removed" : "no-queueing",
-		       record->stored.wwid);
+	static const char *const names[] = {
+		[NOTE_NO_QUEUEING] = "no-queueing",
+		[NOTE_REMOVED] = "removed",
+		[NOTE_UNMAPPED] = "unmapped",
+	};
+
+	return run_key("%s %s", names[note], record->stored.wwid);
 }
 
 void notes_set_map(struct manager *manager, const struct map_record *record, enum map_note note,
@@ -29,6 +34,7 @@ void notes_clear_map(struct manager *manager, const struct map_record *record)
 {
 	notes_set_map(manager, record, NOTE_NO_QUEUEING, false);
 	notes_set_map(manager, record, NOTE_REMOVED, false);
+	notes_set_map(manager, record, NOTE_UNMAPPED, false);
 }
 
 /* A session keeps its ID across a restart. A port does not, but it keeps its SCSI host. */

@@ -46,7 +46,7 @@ static void print_policy_note(const struct screen *screen, struct json_object *m
 	snprintf(text, sizeof(text), "%s (%s), failback %s; without a path: %s",
 		 text_of(map, "policy"), map_policy_source(text_of(map, "policy_source")),
 		 text_of(map, "failback"), no_path);
-	tree_note(screen, "", "policy", text);
+	tree_note(screen, "", "policy", *text_of(map, "policy") ? text : strstr(text, "failback"));
 }
 
 /* Uses the option names and units of pathd.conf, because that is where the user changes them. */
@@ -121,7 +121,8 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 		 text_of(map, "product"), text_of(map, "revision"),
 		 *text_of(map, "serial") ? ", serial " : "", text_of(map, "serial"),
 		 flag_of(map, "alua") ? ", ALUA" : "");
-	tree_note(screen, "", "product", text);
+	if (*text_of(map, "vendor") || *text_of(map, "product"))
+		tree_note(screen, "", "product", text);
 	if (*text_of(map, "quirks"))
 		tree_note(screen, "", "quirks", text_of(map, "quirks"));
 	format_bytes(number_of(map, "size_bytes"), size, sizeof(size));

@@ -6,6 +6,14 @@
  */
 #include "map.h"
 
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/sysmacros.h>
+
+#include "util/text-file.h"
+
+#define SECTOR_BYTES 512
+
 #include <stdlib.h>
 
 #include "base/cleanup.h"
@@ -107,23 +115,58 @@ void dm_maps_read_counters(struct dm_maps *maps, uint32_t map_id)
 
 /* ---- queries ---- */
 
-bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out)
+static struct plane_map_stats convert(const struct dm_map *map, const struct block_stats *stats)
 {
-	struct dm_map *map = dm_map_published(maps, map_id);
-	const struct block_stats *stats;
-
-	if (!map)
-		return false;
-	refresh(map);
-	stats = &map->kernel.stats;
-	*out = (struct plane_map_stats){
+	return (struct plane_map_stats){
 		.clients = map->kernel.users,
 		.inflight = stats->inflight,
 		.queued = map->outage.no_path ? stats->inflight : 0,
 		.ios = stats->reads + stats->writes + stats->others,
 	};
+}
+
+bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out)
+{
+	struct dm_map *map = dm_map_published(maps, map_id);
+
+	if (!map)
+		return false;
+	refresh(map);
+	*out = convert(map, &map->kernel.stats);
 	for (size_t i = 0; i < map->path_count; i++)
 		out->retries += map->paths[i].history.fail_count;
+	return true;
+}
+
+static uint32_t read_block_bytes(dev_t device)
+{
+	char path[64], text[16] = "";
+
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/queue/logical_block_size", major(device),
+		 minor(device));
+	text_file_line(AT_FDCWD, path, text, sizeof(text));
+	return (uint32_t)strtoul(text, NULL, 10) ?: SECTOR_BYTES;
+}
+
+bool dm_maps_unadopted(const struct dm_maps *maps, const char *identity,
+		       struct plane_found_map *out)
+{
+	const struct dm_map *map = dm_map_find_preexisting(maps, identity);
+	struct block_stats stats;
+
+	if (!map || !map->kernel.table)
+		return false;
+	block_stats_read(map->kernel.device.device, &stats);
+	*out = (struct plane_found_map){
+		.size_bytes = map->kernel.table->size_sectors * SECTOR_BYTES,
+		.block_bytes = read_block_bytes(map->kernel.device.device),
+		.read_only = map->kernel.table->read_only,
+		.has_path = dm_map_has_path(map),
+		.queues = map->kernel.table->queue,
+		.deadline_ms = dm_map_deadline_ms(map),
+		.stats = convert(map, &stats),
+	};
+	snprintf(out->device, sizeof(out->device), "dm-%u", minor(map->kernel.device.device));
 	return true;
 }
 

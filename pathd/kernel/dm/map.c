@@ -214,9 +214,16 @@ static void start_load(struct dm_map *map)
 	dm_map_start_apply(map);
 }
 
+static bool is_leftover(const struct dm_map *map)
+{
+	return !dm_map_is_published(map) && map->kernel.found == DM_FOUND_LUN_GONE;
+}
+
 /* The map is kept only for its users. It must be polled, because the last close has no event. */
 static bool waits_for_users(const struct dm_map *map)
 {
+	if (is_leftover(map))
+		return true;
 	for (size_t i = 0; i < map->path_count; i++)
 		if (map->paths[i].listed)
 			return false;
@@ -246,6 +253,7 @@ void dm_map_on_timer(struct dm_map *map)
 {
 	map->work.reread |= blocks_users(map);
 	map->work.want_user_check |= has_other_user(map);
+	map->work.want_users |= is_leftover(map);
 	map->work.stale |= needs_polling(map);
 	dm_map_update(map);
 }
@@ -285,6 +293,9 @@ void dm_map_update(struct dm_map *map)
 	if (!map->uuid[0])
 		return; /* only configured */
 	dm_map_sample_soon(map);
+	if (is_leftover(map) && !map->maps->held && !map->removal.requested &&
+	    map->kernel.users_ms != 0 && map->kernel.users == 0)
+		map->removal = (struct dm_map_removal){ .requested = true };
 	if (map->spec.blocked && map->kernel.table && !map->removal.requested)
 		block_io(map);
 	if (!map->removal.requested)

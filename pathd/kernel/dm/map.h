@@ -22,6 +22,13 @@
 #define DM_OTHER_DISKS_MAX 64 /* our limit: disks of a LUN that are not paths of its map */
 #define DM_WWID_MAX 100
 
+/** What the manager has reported about a pre-existing map before publishing it. */
+enum dm_found {
+	DM_FOUND_KEPT,
+	DM_FOUND_LUN_GONE,  /* it is kept only for its users */
+	DM_FOUND_ABANDONED, /* its sessions were logged out */
+};
+
 /** The state in the kernel as last read, updated for the messages that were sent since. */
 struct dm_map_kernel {
 	struct device device;
@@ -30,8 +37,8 @@ struct dm_map_kernel {
 	uint32_t users;
 	struct plane_map_user user; /* see dm_map_find_user() */
 	char *other_user;           /* describes a user of the LUN that bypasses the map, or NULL */
-	bool locked;              /* pre-existing: no table changes while dm_maps_hold() applies */
-	bool abandoned;           /* its sessions were logged out before it was published */
+	bool locked; /* pre-existing: no table changes while dm_maps_hold() applies */
+	enum dm_found found;
 	char *found_name;         /* name at startup; NULL if this daemon created it */
 	bool listed;              /* present in the latest list of all devices */
 	struct block_stats stats; /* the latest sample */
@@ -296,6 +303,8 @@ void dm_map_refresh_status(struct dm_map *map);
 /* outage.c */
 /** Return true if the map has an active path, or will have one after the pending messages. */
 bool dm_map_has_path(const struct dm_map *map);
+/** Return the earliest time at which the no-path timeout can expire, or 0 if there is none. */
+uint64_t dm_map_deadline_ms(const struct dm_map *map);
 /** Apply the no-path timeout after a change. This may keep paths failed or release them. */
 void dm_map_update_outage(struct dm_map *map);
 /** Continue the previous daemon's timeout, once a pre-existing map has its no-path policy. */

@@ -8,6 +8,7 @@
 #include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
+#include "host/udev-queue.h"
 #include "util/text-file.h"
 #include "util/timer.h"
 
@@ -50,6 +51,7 @@ static int add_preexisting_map(struct dm_maps *maps, const struct device *device
 	if (!map || !map->kernel.found_name || attach(map, device->uuid, NULL) < 0)
 		return fault_set(fault, -ENOMEM, "cannot adopt an existing map: out of memory");
 	map->kernel.locked = true;
+	map->kernel.users = device->open_count;
 	result = dm_read(map->uuid, &found, &map->kernel.table, fault);
 	if (result == 0)
 		dm_map_set_device(map, &found);
@@ -92,20 +94,8 @@ void dm_maps_visit_unpublished(const struct dm_maps *maps,
 
 	list_for_each(map, &maps->all, node)
 		if (!dm_map_is_published(map) && map->kernel.device.exists &&
-		    !map->kernel.abandoned && !map->removal.requested)
+		    map->kernel.found != DM_FOUND_ABANDONED && !map->removal.requested)
 			visit(owner, map->kernel.device.name, dm_uuid_wwid(map->uuid));
-}
-
-bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
-			 bool *read_only)
-{
-	const struct dm_map *map = dm_map_find_preexisting(maps, identity);
-
-	if (!map || !map->kernel.table)
-		return false;
-	*size_sectors = map->kernel.table->size_sectors;
-	*read_only = map->kernel.table->read_only;
-	return true;
 }
 
 /* ---- open and close ---- */
@@ -302,7 +292,8 @@ static void remove_if_orphaned(struct dm_map *map, dev_t gone)
 {
 	const struct dm_table *table = map->kernel.table;
 
-	if (dm_map_is_published(map) || !map->kernel.abandoned || map->removal.requested || !table)
+	if (dm_map_is_published(map) || map->kernel.found != DM_FOUND_ABANDONED ||
+	    map->removal.requested || !table)
 		return;
 	for (size_t i = 0; i < table->path_count; i++)
 		if (table->paths[i].device != gone && !holder_is_gone(table->paths[i].device))
@@ -310,13 +301,14 @@ static void remove_if_orphaned(struct dm_map *map, dev_t gone)
 	map->removal = (struct dm_map_removal){ .requested = true, .force = true };
 }
 
-void dm_maps_abandon(struct dm_maps *maps, const char *identity)
+void dm_maps_abandon(struct dm_maps *maps, const char *identity, bool force)
 {
 	struct dm_map *map = dm_map_find_preexisting(maps, identity);
 
 	if (!map)
 		return;
-	map->kernel.abandoned = true;
+	map->kernel.found = force ? DM_FOUND_ABANDONED : DM_FOUND_LUN_GONE;
+	map->kernel.users_ms = 0;
 	remove_if_orphaned(map, 0);
 	dm_map_update(map);
 }
@@ -504,7 +496,7 @@ static bool node_is_stale(const struct dm_map *map, const char *node)
 	struct stat link;
 
 	if (dm_maps_now_ms(map->maps) > map->kernel.create_start_ms + OLD_NODE_MS &&
-	    access("/run/udev/queue", F_OK) < 0)
+	    !udev_has_events())
 		return false;
 	snprintf(path, sizeof(path), "/run/udev/data/b%u:%u", major(device), minor(device));
 	if (text_file_read(AT_FDCWD, path, text, sizeof(text)) < 0)

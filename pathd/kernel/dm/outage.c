@@ -236,25 +236,28 @@ void dm_map_restore_outage(struct dm_map *map)
 
 /* ---- the timeout ---- */
 
+uint64_t dm_map_deadline_ms(const struct dm_map *map)
+{
+	const uint32_t timeout_ms = map->spec.no_path_timeout_ms;
+	const uint32_t recheck_ms = MIN_OF(timeout_ms, RECHECK_MS);
+	const uint64_t since_ms = map->outage.no_path ? map->outage.since_ms
+						      : dm_maps_now_ms(map->maps);
+
+	if (map->spec.no_path != PLANE_NO_PATH_TIMEOUT)
+		return 0;
+	/* A path may have recovered while no daemon was running. */
+	return MAX_OF(since_ms + timeout_ms, map->maps->opened_ms + recheck_ms);
+}
+
 static void set_alarm(struct dm_map *map)
 {
 	struct dm_map_outage *outage = &map->outage;
-	uint64_t at_ms = outage->since_ms;
+	const uint64_t at_ms = dm_map_deadline_ms(map) ?: outage->since_ms;
 	/* The table of a locked map is not changed, so only the alarm can stop its queueing. */
 	bool timed = map->spec.no_path == PLANE_NO_PATH_FAIL && dm_map_is_locked(map);
 
-	if (map->spec.no_path == PLANE_NO_PATH_TIMEOUT) {
-		timed = true;
-		at_ms += map->spec.no_path_timeout_ms;
-		/* A path may have recovered while no daemon was running. */
-		if (outage->since_ms < map->maps->opened_ms) {
-			const uint32_t recheck_ms = MIN_OF(map->spec.no_path_timeout_ms,
-							   RECHECK_MS);
-
-			timed = !map->maps->held;
-			at_ms = MAX_OF(at_ms, map->maps->opened_ms + recheck_ms);
-		}
-	}
+	if (map->spec.no_path == PLANE_NO_PATH_TIMEOUT)
+		timed = outage->since_ms >= map->maps->opened_ms || !map->maps->held;
 	if (!timed || !outage->no_path || outage->wait != DM_WAIT_RUNNING)
 		dm_map_stop_alarm(map);
 	else if (!dm_map_set_alarm(map, at_ms))

@@ -73,10 +73,15 @@ nap 15
 crash
 nap 15
 refused "a map that waits for its paths cannot be purged" "$map" 1 ctl map purge "$map"
-expected_failure "a new daemon adopts a map only when one of its paths works" \
-	check_json "that map is listed as queueing" 0 '[.volumes[].state] == ["queueing"]' ctl lun list
+check_json "that map is listed as queueing, with its deadline" 0 \
+	'[.volumes[] | .state, .size_bytes, .paths, (.held_until_us / 1e6 - now | . > 20 and . < 35)] == ["queueing", 16777216, 2, true]' ctl lun list
+check_json "it is found by its device" 0 ".map.name == \"$map\" and .map.stats.clients == 1" ctl map show "/dev/mapper/$map"
+check_json "the status counts it, and reports only the outage" 0 \
+	".state == \"failed\" and .counts.maps == 1 and .counts.maps_absent == 0 and [.problems[].maps] == [[\"$map\"]]" ctl status
+check "the multipath front end lists it" eval '"$scenario_build/tools/multipath" -ll | grep -q "^$map "'
 crash
 check_write deadline 1 56 63
+check_json "the map is then listed as failing" 0 '[.volumes[].state] == ["failing"]' ctl lun list
 all refuse off
 recover deadline
 
@@ -93,19 +98,41 @@ recover "expired deadline"
 
 # ---- the LUN of an open map is unmapped ----
 
-# shellcheck disable=SC2217 # keeps the map open
-sleep 600 <"/dev/mapper/$map" &
-user=$!
+open_map() {
+	# shellcheck disable=SC2217 # keeps the map open
+	sleep 600 <"/dev/mapper/$map" &
+	user=$!
+}
+map_lun_again() { # NAME
+	for k in 1 2; do lio_lun $k 0 a1; done
+	check "$1: a rescan finds the LUN again" ctl rescan --all
+	recover "$1"
+}
+
+check "the map gets a long timeout" ctl map set "$map" --no-path 1h
+open_map
 for k in 1 2; do lio_no_lun $k 0; done
-nap 40
+check "the map loses its paths" wait_until 60 json_matches 0 '.paths == []' ctl map show "$map"
+start_write
+nap 15
 crash
 nap 20
-expected_failure "a new daemon takes its own map for a foreign one if the LUN is gone" \
-	check_json "the status still reports the unmapped LUN" 0 'any(.problems[]; .cause == "lun-unmapped")' ctl status
+check_json "the status still reports the unmapped LUN" 0 '[.problems[].cause] == ["lun-unmapped"]' ctl status
+check_write "the limit for an unmapped LUN" 1 50 63
+map_lun_again "open map"
 kill $user
-for k in 1 2; do lio_lun $k 0 a1; done
-check "a rescan finds the LUN again" ctl rescan --all
-recover "unmapped LUN"
+
+open_map
+kill_pathd
+for k in 1 2; do lio_no_lun $k 0; done
+start_pathd
+nap 10
+check_json "a LUN that was unmapped while no daemon ran is reported" 0 '[.problems[].cause] == ["lun-unmapped"]' ctl status
+check "the new daemon keeps the open map" test -e "/dev/mapper/$map"
+kill $user
+check "it removes the map after the last close" wait_until 20 test ! -e "/dev/mapper/$map"
+check_json "no problem remains" 0 '.problems == []' ctl status
+map_lun_again "removed map"
 
 # ---- an outage without writes ----
 

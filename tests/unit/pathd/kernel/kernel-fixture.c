@@ -556,7 +556,7 @@ void dm_map_update(struct dm_map *map)
 	describe_table(map->map_id);
 }
 
-void dm_maps_abandon(struct dm_maps *maps, const char *identity)
+void dm_maps_abandon(struct dm_maps *maps, const char *identity, bool force)
 {
 }
 
@@ -683,8 +683,8 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 	visit(owner, "mpatha", "somebody");
 }
 
-bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
-			 bool *read_only)
+bool dm_maps_unadopted(const struct dm_maps *maps, const char *identity,
+		       struct plane_found_map *out)
 {
 	return false;
 }

@@ -429,8 +429,7 @@ static bool map_found(struct plane *plane, const char *identity, char name[PLANE
 	return name[0] != '\0';
 }
 
-static bool map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
-			    bool *read_only)
+static bool map_unadopted(struct plane *plane, const char *identity, struct plane_found_map *out)
 {
 	const struct fixture_map *map;
 
@@ -438,8 +437,11 @@ static bool map_found_table(struct plane *plane, const char *identity, uint64_t 
 	     map++) {
 		if (!is_preexisting(map) || strcmp(map->identity, identity) != 0)
 			continue;
-		*size_bytes = map->blocks * 512;
-		*read_only = map->lun.read_only;
+		*out = (struct plane_found_map){ .size_bytes = map->blocks * 512,
+						 .block_bytes = 512,
+						 .read_only = map->lun.read_only,
+						 .has_path = true,
+						 .queues = true };
 		return true;
 	}
 	return false;
@@ -542,7 +544,7 @@ static int check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 	return fault_set(fault, -EBUSY, "sdb is mounted at /mnt");
 }
 
-static void map_abandon(struct plane *plane, const char *identity)
+static void map_abandon(struct plane *plane, const char *identity, bool force)
 {
 }
 
@@ -604,7 +606,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.map_expect = map_expect;
 	fixture->host.lun_expect = lun_expect;
 	fixture->host.map_found = map_found;
-	fixture->host.map_found_table = map_found_table;
+	fixture->host.map_unadopted = map_unadopted;
 	fixture->host.lun_map_wwid = lun_map_wwid;
 	fixture->host.lun_stalled = lun_stalled;
 }
