@@ -37,6 +37,7 @@ enum cause {
 	CAUSE_INTERFACE_NOT_FOUND, /* the interface that a session is bound to is missing */
 	CAUSE_INTERFACE_IS_MEMBER, /* the interface is a member of a bond or bridge */
 	CAUSE_NO_USABLE_PORTAL,    /* no portal of the target is usable from this host */
+	CAUSE_TARGET_UNRESPONSIVE, /* the login timed out after TCP had connected */
 	CAUSE_NAME_NOT_RESOLVED,
 	CAUSE_DIGEST_NEGOTIATION_FAILED, /* one side requires a digest that the other rejects */
 	CAUSE_IPSEC_NO_IKE_DAEMON,
@@ -52,7 +53,6 @@ enum cause {
 	CAUSE_ADDRESS_REMOVED,
 	CAUSE_ROUTE_CHANGED,
 	CAUSE_SHARED_SUBNET,
-	CAUSE_TARGET_UNRESPONSIVE,
 	CAUSE_CARRIER_FLAPPING,
 	CAUSE_CONNECTION_FLAPPING,
 	CAUSE_CLOSED_BY_TARGET,

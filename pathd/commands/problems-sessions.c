@@ -131,7 +131,7 @@ static enum symptom observe_login(const struct session *session, struct fault *o
 			       last->cause != CAUSE_INTERFACE_NOT_FOUND;
 
 	if (last->code == 0 ? login_driver_is_connected(session->link.driver)
-			    : last->code == -ETIMEDOUT && session->retry.unanswered) {
+			    : last->cause == CAUSE_TARGET_UNRESPONSIVE) {
 		fault_set_cause(out, CAUSE_TARGET_UNRESPONSIVE, -ETIMEDOUT,
 				"accepts connections, but does not respond to the login");
 		return SYMPTOM_LOGIN_FAILS;

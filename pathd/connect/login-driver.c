@@ -148,7 +148,8 @@ static void report(struct login_driver *driver)
 		result.fault = &driver->fault;
 		result.no_response = !driver->tcp_connected && is_no_response(driver->fault.code);
 		result.connected = driver->tcp_connected;
-		result.unanswered = driver->slow && driver->fault.code == -ETIMEDOUT;
+		if (driver->slow && driver->fault.code == -ETIMEDOUT)
+			driver->fault.cause = CAUSE_TARGET_UNRESPONSIVE;
 	} else {
 		cache_host_address(driver);
 		describe_local(driver->link.fd, result.local);

@@ -78,7 +78,6 @@ struct login_result {
 	enum iscsi_login_retry retry;              /* valid on failure */
 	bool no_response; /* failed because no host responded, not even with a TCP reset */
 	bool connected;   /* failed after a TCP connection was established */
-	bool unanswered;  /* failed because the login timed out on that connection */
 	struct iscsi_address address; /* final address, after redirects */
 	union resolve_address peer; /* the address that was tried last; zeroed if there was none */
 	bool redirected;

@@ -133,6 +133,8 @@ static const struct cause_row rows[] = {
 	{ CAUSE_NO_USABLE_PORTAL, 0, "no-usable-portal", "NotFound", CAUSE_STATUS_FAILED,
 	  "check why the target's portals are unusable (`pathctl target show`); a link-local "
 	  "portal requires `pathctl login TARGET --from INTERFACE`" },
+	{ CAUSE_TARGET_UNRESPONSIVE, 0, "target-unresponsive", "TimedOut", CAUSE_STATUS_UNKNOWN,
+	  "TCP connects, so check whether the target's iSCSI service or its disks hang" },
 	{ CAUSE_NAME_NOT_RESOLVED, 0, "name-not-resolved", "Failed", CAUSE_STATUS_FAILED,
 	  "check that `getent hosts` resolves the name, or use an IP address" },
 
@@ -185,8 +187,6 @@ static const struct cause_row rows[] = {
 	{ CAUSE_SHARED_SUBNET, 0, "shared-subnet", "Failed", CAUSE_STATUS_FAILED,
 	  "check this host's rp_filter and arp_ignore settings (`pathctl doctor`), then the "
 	  "interface's switch port and VLAN" },
-	{ CAUSE_TARGET_UNRESPONSIVE, 0, "target-unresponsive", "Failed", CAUSE_STATUS_FAILED,
-	  "TCP connects, so check whether the target's iSCSI service or its disks hang" },
 	{ CAUSE_CARRIER_FLAPPING, 0, "carrier-flapping", "Failed", CAUSE_STATUS_FAILED,
 	  "check the cable, the transceiver and the switch port; this report ends two minutes "
 	  "after the last loss" },

@@ -57,9 +57,8 @@ struct session_retry {
 	struct loss_series losses[LOSS_KINDS];
 	unsigned int auth_attempt; /* for iscsi_chap_offer() */
 	bool no_response;          /* no host responded to the last attempt */
-	bool unanswered;        /* the last attempt that ended timed out after TCP had connected */
-	bool other_portal_done; /* do not drain through another portal again in this outage */
-	struct fault fault;     /* why the last attempt failed; code 0: none */
+	bool other_portal_done;    /* do not drain through another portal again in this outage */
+	struct fault fault;        /* why the last attempt failed; code 0: none */
 };
 
 /** The previous credentials and initiator name, kept until a login with the new ones succeeds. */

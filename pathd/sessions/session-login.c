@@ -325,7 +325,8 @@ static bool has_met_outage(const struct session *session)
 		return has_responded_before(session) ||
 		       session_is_on_link(session,
 					  *session->identity.from ? session->link.interface : "");
-	return session->retry.unanswered || fault->cause == CAUSE_LOGIN_UNAVAILABLE ||
+	return fault->cause == CAUSE_TARGET_UNRESPONSIVE ||
+	       fault->cause == CAUSE_LOGIN_UNAVAILABLE ||
 	       (fault->code == -ECONNREFUSED && fault->cause == CAUSE_FROM_ERRNO);
 }
 
@@ -435,7 +436,8 @@ void session_on_failure(struct session *session, const struct fault *fault,
 	session->retry.auth_attempt = 0;
 	/* If the previous settings are rejected too, the user needs the error of the current ones. */
 	if (!is_fallback || retry == ISCSI_LOGIN_RETRY_SOON || session->retry.fault.code == 0 ||
-	    session->retry.fault.cause == CAUSE_FROM_ERRNO)
+	    session->retry.fault.cause == CAUSE_FROM_ERRNO ||
+	    session->retry.fault.cause == CAUSE_TARGET_UNRESPONSIVE)
 		session->retry.fault = *fault;
 	if (previous_credentials_try_next(session, retry, fault)) {
 		session_connect(session, true);
@@ -506,7 +508,6 @@ static void on_login(void *owner, const struct login_result *result)
 	session->link.driver = NULL;
 	admission_release(session->nexus.manager->admission, &session->admission);
 	session->retry.no_response = result->no_response;
-	session->retry.unanswered = result->unanswered;
 	if (!result->no_response && !fault_is_shortage(result->fault))
 		login_mark_reachable(session);
 	if (result->fault && !session->link.interface[0])

@@ -14,6 +14,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "connect/barrier.h"
+#include "pathd/cause.h"
 #include "pathd/dsm-quirks.h"
 #include "core/debug-log.h"
 #include "maps/health/health.h"
@@ -128,8 +129,9 @@ void write_drain_event(struct write_drain *drain, const struct dsm_drain_event *
 void write_drain_login_failed(struct write_drain *drain, const struct login_result *result,
 			      uint64_t began_ms)
 {
+	const bool unanswered = result->fault && result->fault->cause == CAUSE_TARGET_UNRESPONSIVE;
 	const struct dsm_drain_event event = {
-		.kind = result->unanswered ? DSM_DRAIN_LOGIN_UNANSWERED : DSM_DRAIN_LOGIN_REFUSED,
+		.kind = unanswered ? DSM_DRAIN_LOGIN_UNANSWERED : DSM_DRAIN_LOGIN_REFUSED,
 		.duration_ms = result->connected
 				       ? (uint32_t)(manager_now_ms(drain->manager) - began_ms)
 				       : 0,
@@ -728,7 +730,7 @@ void write_drain_on_login_failure(struct session *session, const struct login_re
 	if (!session->drain)
 		return;
 	write_drain_login_failed(session->drain, result, session->link.began_ms);
-	session->drain->portal_responded |= result->connected ||
+	session->drain->portal_responded |= !result->fault || result->connected ||
 					    result->fault->code == -ECONNREFUSED;
 	session->drain->logged_in = false;
 }

@@ -68,8 +68,7 @@ ctl logout --all >&2
 # ---- a frozen target ----
 
 kill -STOP "$target_pid"
-expected_failure "only the status distinguishes a frozen target from a firewall" \
-	equals "a login to a frozen target names the cause" \
+equals "a login to a frozen target names the cause" \
 	"$(ctl login "$iqn" --portal 10.9.1.2 --login-timeout 500ms --json | jq -r .fault.cause)" target-unresponsive
 kill -CONT "$target_pid"
 

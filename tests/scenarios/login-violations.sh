@@ -42,7 +42,7 @@ cheat "login fails if the target skips CHAP" target-without-chap skip_chap true
 cheat "login fails if the target uses the wrong secret" 'target-auth-failed:CHAP response is wrong' mutual_secret another-secret-1
 scripted set mutual_secret targets-secret-1 >/dev/null
 cheat "login fails if the negotiation never completes" 'redirect-loop:16 Login Requests' login loop
-cheat "login times out if the target does not respond" timed-out login stall
+cheat "login times out if the target does not respond" target-unresponsive login stall
 cheat "login status 0x0203 is reported as not found" login-not-found:0x0203 login "status 0x0203"
 cheat "login status 0x0302 is reported as out of resources" login-no-resources:0x0302 login "status 0x0302"
 scripted set login cbit >/dev/null

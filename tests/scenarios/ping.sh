@@ -32,5 +32,5 @@ start_pathd - <<CONF
 [session]
 login-timeout = 1s
 CONF
-fails_with "ping times out if the portal connects but does not respond" timed-out ctl ping "$portal"
+fails_with "ping times out if the portal connects but does not respond" target-unresponsive ctl ping "$portal"
 kill -CONT "$tgtd_pid"
