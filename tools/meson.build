@@ -208,6 +208,7 @@ iscsiadm_lib = static_library(
     'compat/iscsiadm/daemon-call.c',
     'compat/iscsiadm/discovery-records.c',
     'compat/iscsiadm/discovery.c',
+    'compat/iscsiadm/failed-logins.c',
     'compat/iscsiadm/iface-records.c',
     'compat/iscsiadm/iface.c',
     'compat/iscsiadm/iscsiadm.c',

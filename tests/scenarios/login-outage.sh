@@ -56,10 +56,25 @@ adm -p 10.9.2.2 --logout >&2
 equals "iscsiadm: the logout of the last session stops the attempts" "$(session_count)" 0
 adm -p $closed --login >&2
 equals "iscsiadm: a login that fails completely leaves no session" "$(session_count)" 0
-adm -p 10.9.2.2 --login >&2
-expected_failure "pathd forgets a portal that fails before the target has a session" \
-	check "iscsiadm: the status names a portal that was tried first" has_problem connection-refused $closed
+check "iscsiadm: it leaves no problem" ctl status --check
+check "iscsiadm: the login to the next portal succeeds" adm -p 10.9.2.2 --login
+check "iscsiadm: the status names a portal that was tried first" has_problem connection-refused $closed
 adm --logout >&2
+adm -p 10.9.2.2 --login >&2
+equals "iscsiadm: a logout ends the repetition" "$(session_count)" 1
+adm --logout >&2
+notes=$work/run/pathd.sock.failed-logins
+adm -p $closed --login >&2
+check "iscsiadm: the failure is noted" touch -d '-2 minutes' "$(compgen -G "$notes/*")"
+adm -p 10.9.2.2 --login >&2
+equals "iscsiadm: a failure expires after two minutes" "$(session_count) $(ls "$notes")" "1 "
+adm --logout >&2
+adm -p $closed --login >&2
+adm -p $closed -o delete >&2
+adm -p 10.9.2.2 --login >&2
+equals "iscsiadm: the login of a deleted node record is not repeated" "$(session_count)" 1
+adm --logout >&2
+adm -p $closed -o new >&2
 adm --login >&2
 adm -p $closed -o delete >&2
 equals "iscsiadm: deleting the node record stops the attempts" "$(session_count)" 1

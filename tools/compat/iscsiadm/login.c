@@ -12,6 +12,7 @@
 #include "pathd/cause.h"
 
 #include "daemon-call.h"
+#include "failed-logins.h"
 #include "iface.h"
 #include "lib/json.h"
 #include "lib/open-iscsi/settings.h"
@@ -187,6 +188,7 @@ struct attempt {
 	size_t present; /* sessions that the node had before */
 	size_t wanted;
 	bool begun;
+	bool met_outage;
 	int64_t sent_ms;
 	enum adm_status status;
 };
@@ -374,28 +376,56 @@ static void finish_login(const struct adm *adm, struct attempt *attempt)
 		attempt->status = wait_for_login(adm, attempt);
 	}
 	report_login(adm, attempt);
+	attempt->met_outage = attempt->status == ADM_CONNECTION_FAILED ||
+			      attempt->status == ADM_TIMED_OUT ||
+			      attempt->call.fault.cause == CAUSE_LOGIN_UNAVAILABLE;
 	pathd_call_free(&attempt->call);
 }
 
-/*
- * pathd retries a failed login only if the target has another session. A connection can be refused
- * before the other logins have started, so this repeats such a login without waiting for its result.
- */
-static void repeat_if_partly_failed(const struct adm *adm, struct attempt *attempts, size_t count,
-				    struct attempt *failed)
+/* ---- logins that failed before their target had a session; see failed-logins.h ---- */
+
+static void note_result(const struct adm_sessions *before, const struct attempt *attempt)
 {
-	if (!failed->begun || failed->status != ADM_CONNECTION_FAILED ||
-	    adm_login_is_persistent(failed->node))
+	const struct record *node = attempt->node;
+
+	if (attempt->met_outage && !adm_login_is_persistent(node) &&
+	    !adm_sessions_find(before, record_get(node, "node.name"), NULL, NULL))
+		adm_failed_login_add(node);
+	else
+		adm_failed_login_take(node);
+}
+
+/*
+ * Repeats the noted logins to the target of @working, without waiting for their results. The records
+ * are read again, because some callers delete the record of a portal that has failed.
+ */
+static void repeat_failed_logins(const struct adm *adm, const struct record *working)
+{
+	cleanup(record_list_free) struct record_list nodes = { 0 };
+	cleanup(freep) struct attempt *attempts = NULL;
+	struct fault fault = { 0 };
+	size_t count = 0;
+
+	if (!adm_failed_logins_exist(working) ||
+	    record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
 		return;
-	for (size_t i = 0; i < count; i++)
-		if (attempts[i].status == ADM_DONE &&
-		    strcasecmp(record_get(attempts[i].node, "node.name"),
-			       record_get(failed->node, "node.name")) == 0) {
-			send_login(adm, failed, true);
-			pathd_call_wait(&failed->call, NO_WAIT_MS);
-			pathd_call_free(&failed->call);
-			return;
-		}
+	attempts = calloc(ADM_CALLS_MAX, sizeof(*attempts));
+	for (size_t i = 0; attempts && i < nodes.count && count < ADM_CALLS_MAX; i++) {
+		const struct record *node = nodes.records[i];
+
+		if (strcmp(record_get(node, "node.name"), record_get(working, "node.name")) != 0 ||
+		    !adm_failed_login_take(node))
+			continue;
+		attempts[count] = (struct attempt){ .node = node,
+						    .wanted = adm_login_sessions(node) };
+		send_login(adm, &attempts[count++], true);
+	}
+	for (size_t i = 0; i < count; i++) {
+		const int64_t left_ms = attempts[i].sent_ms + NO_WAIT_MS - now_ms();
+
+		pathd_call_wait(&attempts[i].call, left_ms > 0 ? (int)left_ms : 0);
+		pathd_call_free(&attempts[i].call);
+	}
 }
 
 enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, size_t count)
@@ -417,10 +447,12 @@ enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, si
 		}
 		fflush(adm->out);
 		finish_login(adm, &attempts[i]);
+		note_result(&sessions, &attempts[i]);
 		first = first == ADM_DONE ? attempts[i].status : first;
 	}
 	for (size_t i = 0; i < count; i++)
-		repeat_if_partly_failed(adm, attempts, count, &attempts[i]);
+		if (attempts[i].status == ADM_DONE)
+			repeat_failed_logins(adm, nodes[i]);
 	if (first != ADM_DONE)
 		adm_error(adm, first, "Could not log into all portals");
 	return first;
