@@ -68,15 +68,24 @@ static void require_size(struct finding *finding, uint64_t bytes, uint32_t wait_
 static void examine_map_size(struct finding *finding, const struct map *map)
 {
 	const bool can_load = map_count_usable(map, NULL) > 0 && !*map_load_failure(map);
-	const struct path *path;
+	const struct path *path, *grown = NULL;
 
 	list_for_each(path, &map->paths, in_map) {
 		if (awaits_probe(path))
 			finding->wait_ms = RECOVERY_MS;
 		if (path_allows(path, PATH_HOLDS_IO) &&
 		    bytes_of(&path->dsm.lun) > bytes_of(&map->lun))
-			snprintf(finding->detail, sizeof(finding->detail),
-				 "not resized, because only some paths report a larger size");
+			grown = path;
+	}
+	if (grown) {
+		snprintf(finding->detail, sizeof(finding->detail),
+			 "not resized, because only some paths report a larger size");
+		fault_set_cause(
+			&finding->fault, CAUSE_SIZES_DIFFER, -EUCLEAN,
+			"cannot resize %s: only some of its paths report the new size of %" PRIu64
+			" bytes",
+			finding->node, bytes_of(&grown->dsm.lun));
+		finding->wait_ms = RECOVERY_MS;
 	}
 	require_size(finding, bytes_of(&map->lun), can_load ? CREATION_MS : RECOVERY_MS);
 }

@@ -187,6 +187,13 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
 /* ---- maps ---- */
 
 /**
+ * manager_paths_await - wait until reinstated paths work, or fail after 20 s. Changes nothing.
+ * @sessions: as for manager_paths_reinstate(); NULL: wait only for the path @path_id
+ */
+int manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
+			const struct manager_reply *reply, struct fault *fault);
+
+/**
  * manager_map_rename - change the stored name of a map. Returns -EEXIST if the name is taken,
  * -EINVAL unless it has 1 to 127 characters from [a-zA-Z0-9._-] and no leading dot, or -EPERM if a
  * configuration file sets the name.

@@ -19,6 +19,7 @@ struct manager_operations {
 	struct list lun_detaches; /* detach commands in progress */
 	struct list logouts;      /* logouts that wait for maps to be closed */
 	struct list map_removals; /* removals that wait for an NBD client to disconnect */
+	struct list path_waits;   /* reinstate commands that wait for their paths */
 	struct history *history;  /* NULL: no incidents are recorded */
 	struct list config_steps; /* commands that apply the configuration files */
 };
@@ -32,6 +33,9 @@ void logouts_free(struct manager *manager);
 /* map-views.c */
 /** Bring the I/O counters of the map with this name up to date; of all maps if @name is NULL. */
 void maps_read_counters(struct manager *manager, const char *name);
+
+/* path-wait.c */
+void path_waits_free(struct manager *manager);
 
 /* ping.c */
 void pings_free(struct manager *manager);

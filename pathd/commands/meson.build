@@ -34,6 +34,7 @@ commands_lib = static_library(
     'node-commands.c',
     'node-corosync.c',
     'path-views.c',
+    'path-wait.c',
     'persistent-remove.c',
     'ping.c',
     'plain-disks.c',

@@ -327,6 +327,13 @@ void call_add_text(struct call *call, const char *name, const char *text)
 	put_text_if(call->extra_members, name, text);
 }
 
+void call_add_number(struct call *call, const char *name, uint64_t number)
+{
+	if (!call->extra_members)
+		call->extra_members = json_object_new_object();
+	put_number(call->extra_members, name, number);
+}
+
 struct manager_reply call_await(struct call *call, const char *kind, const char *what)
 {
 	call->kind = kind;

@@ -144,6 +144,9 @@ struct manager_reply call_await_devices(struct call *call, const char *kind, con
  */
 void call_add_text(struct call *call, const char *name, const char *text);
 
+/** Like call_add_text(), for a number. */
+void call_add_number(struct call *call, const char *name, uint64_t number);
+
 /** call_changed - return true if the command changed anything. For use in a @then callback. */
 bool call_changed(const struct call *call);
 

@@ -104,10 +104,27 @@ static void reply_unchanged(struct call *call, const char *why)
 	call_reply_with(call, "unchanged", json_object_new_string(why));
 }
 
+/* Finishes a ReinstatePath call that has `wait`. @changed: the number of paths, or 0 to omit it. */
+static void await_paths(struct call *call, const bool *sessions, uint32_t path_id,
+			const char *unchanged, int changed)
+{
+	const char *what = call_text(call, "path") ?: "paths";
+	const struct manager_reply reply = call_await(call, "path", what);
+	struct fault fault = { 0 };
+
+	call_add_text(call, "unchanged", unchanged);
+	if (changed > 0)
+		call_add_number(call, "changed", (uint64_t)changed);
+	if (manager_paths_await(call_manager(call), sessions, path_id, &reply, &fault) < 0)
+		call_fault(call, "path", what, &fault);
+}
+
 static void change_sessions(struct call *call, bool fail)
 {
 	struct json_object *list = call_object(call, "sessions");
 	bool sessions[PLANE_SESSIONS_MAX] = { 0 };
+	const char *unchanged = fail ? "no path of a map is left to disable"
+				     : "no path is disabled";
 	struct fault fault = { 0 };
 	int count;
 
@@ -131,9 +148,10 @@ static void change_sessions(struct call *call, bool fail)
 		     : manager_paths_reinstate(call_manager(call), sessions, &fault);
 	if (count < 0)
 		call_fault(call, "session", "paths", &fault);
+	else if (call_flag(call, "wait"))
+		await_paths(call, sessions, 0, count == 0 ? unchanged : NULL, count);
 	else if (count == 0)
-		reply_unchanged(call, fail ? "no path of a map is left to disable"
-					   : "no path is disabled");
+		reply_unchanged(call, unchanged);
 	else
 		call_reply_with(call, "changed", json_object_new_int(count));
 }
@@ -165,6 +183,8 @@ static void reinstate_one(struct call *call)
 		call_fault(call, "path", path.name, &fault);
 	else if (path.state == MANAGER_PATH_UP)
 		reply_unchanged(call, "the path is already usable");
+	else if (call_flag(call, "wait"))
+		await_paths(call, NULL, path.id, NULL, 0);
 	else
 		call_reply(call, NULL);
 }

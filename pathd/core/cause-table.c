@@ -172,6 +172,9 @@ static const struct cause_row rows[] = {
 	  "IPsec requires CAP_NET_ADMIN and the kernel modules xfrm_user and esp4 or esp6" },
 	{ CAUSE_IPSEC_REDIRECT, 0, "ipsec-redirected", "Failed", CAUSE_STATUS_FAILED,
 	  "run `pathctl ipsec add` for each address that the array redirects logins to" },
+	{ CAUSE_SIZES_DIFFER, 0, "sizes-differ", "Failed", CAUSE_STATUS_FAILED,
+	  "resize the LUN on all gateways or controllers; the map grows when all of its working "
+	  "paths report the new size" },
 	{ CAUSE_BAD_CONFIGURATION, 0, "bad-configuration", "InvalidValue", CAUSE_STATUS_FAILED,
 	  "nothing was changed; see pathd.conf(5) for the valid options" },
 

@@ -311,6 +311,7 @@ void manager_close(struct manager *manager)
 	lun_detaches_free(manager);
 	logouts_free(manager);
 	map_removals_free(manager);
+	path_waits_free(manager);
 	tasks_free(manager);
 	slow_monitor_free(manager);
 	io_errors_close(manager);

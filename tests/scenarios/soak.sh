@@ -263,10 +263,10 @@ round() {
 	heal
 	end_spawned "$administrator"
 	hostile_clients end
+	restart_failed_targets
 	for i in $(ctl path list --names); do
 		ctl path reinstate "$i" >/dev/null
 	done
-	restart_failed_targets
 	wait_until 60 all_up || fail "all paths recover" "$(ctl status 2>&1)"
 	kill -TERM "${writers[@]}"
 	for i in "${!writers[@]}"; do

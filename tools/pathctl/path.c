@@ -87,6 +87,7 @@ static enum status change(struct context *context, const struct arguments *argum
 	const enum status status = add_paths(context, arguments_word(arguments, 0), parameters);
 
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "wait", strcmp(method, "ReinstatePath") == 0);
 	return status == STATUS_DONE ? show(context, method, take(parameters), print_changed)
 				     : status;
 }
@@ -125,7 +126,8 @@ static const struct verb verbs[] = {
 	  fail_options, run_fail },
 	{ "reinstate", "PATH|INTERFACE|PORTAL", 1, 1, "Check paths and use them again if they work",
 	  "Applies to a path that was disabled with `pathctl path fail`, or that is marginal "
-	  "because it failed repeatedly.",
+	  "because it failed repeatedly. Fails if a path does not work within 20 seconds. The path "
+	  "then stays enabled, and is used as soon as it works.",
 	  NULL, run_reinstate },
 	{ 0 },
 };

@@ -62,9 +62,18 @@ fails_with "the last portal of the map cannot be disabled" last-path:mpath0 ctl 
 end_pathd
 start_pathd
 check "the path stays disabled after a restart" wait_until 30 has_problem path-disabled
-check "the portal is reinstated" ctl path reinstate 10.0.2.2:3260
-check "both paths are active again" wait_until 10 has_active mpath0 2
+fault black on 2
+fails_with "reinstating an interface fails while its switch is down" "path-not-ready:10.0.2.2" ctl path reinstate i2
+fails_with "so does reinstating its path" "path-not-ready:of map mpath0" ctl path reinstate 10.0.2.2/0
+fault black off 2
+check "the path has stayed enabled" wait_until 30 has_active mpath0 2
+ctl path fail i2 >&2
+fault black on 2
+wait_until 30 has_problem timed-out
+{ sleep 5; fault black off 2; } &
+check_json "reinstating the portal waits for its login" 0 '.changed == 1' ctl path reinstate 10.0.2.2:3260
+check "both paths are active when it returns" has_active mpath0 2
 check "--force disables the paths of the whole target" ctl path fail "$iqn" --force
 check "no path is active" wait_until 10 has_active mpath0 0
 check "the interfaces are reinstated" eval 'ctl path reinstate i1 && ctl path reinstate i2'
-check "all paths return" wait_until 10 has_active mpath0 2
+check "all paths are active" has_active mpath0 2

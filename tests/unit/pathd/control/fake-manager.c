@@ -280,6 +280,12 @@ int manager_paths_reinstate(struct manager *manager, const bool *sessions, struc
 	return immediate_result(manager, fault);
 }
 
+int manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
+			const struct manager_reply *reply, struct fault *fault)
+{
+	return defer_reply(manager, reply, fault);
+}
+
 int manager_map_rename(struct manager *manager, const char *map, const char *name,
 		       const struct manager_reply *reply, struct fault *fault)
 {

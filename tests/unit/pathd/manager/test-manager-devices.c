@@ -179,6 +179,17 @@ static void rescan_fails_if_the_kernel_keeps_the_old_size(void **state)
 	assert_int_equal(result.cause, CAUSE_DEVICE_NOT_READY);
 }
 
+static void rescan_fails_if_only_some_paths_have_grown(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->views[2].blocks = fixture->luns[0].blocks;
+	begin_rescan_after_growth(fixture);
+	for (unsigned int i = 0; i < 15 && !result.done; i++)
+		run_ms(fixture, 1000);
+	assert_int_equal(result.cause, CAUSE_SIZES_DIFFER);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -192,6 +203,7 @@ int main(void)
 		ENGINE_ROW(login_to_standby_ports_succeeds_without_a_device),
 		ENGINE_ROW(rescan_waits_for_the_new_size),
 		KERNEL_ROW(rescan_fails_if_the_kernel_keeps_the_old_size),
+		KERNEL_ROW(rescan_fails_if_only_some_paths_have_grown),
 	};
 
 	return cmocka_run_group_tests_name("manager devices", tests, NULL, NULL);
