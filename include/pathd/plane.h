@@ -154,6 +154,17 @@ struct plane_async {
 	uint16_t parameter3;
 };
 
+/* Our limits: packet loss is counted over the last two minutes. */
+#define PLANE_LOSS_PERIOD_MS 10000
+#define PLANE_LOSS_PERIODS 12
+
+/** The recent data packets of a session in both directions, while it was not congested. */
+struct plane_packet_loss {
+	uint64_t packets;
+	uint64_t lost;
+	uint32_t periods; /* a bit for each period with a loss; all sessions use the same bits */
+};
+
 struct plane_session_stats {
 	uint32_t nexus;    /* 0: not attached */
 	uint32_t inflight; /* commands */
@@ -175,6 +186,7 @@ struct plane_session_stats {
 	uint32_t detection_ms; /* how long an outage can last before that timeout starts; 0: unknown */
 	/* The recovery_tmo that another program had set when the connection failed; 0: none. */
 	uint32_t foreign_recovery_s;
+	struct plane_packet_loss packet_loss; /* zeroed if the data plane does not measure it */
 };
 
 /* ---- existing sessions and SCSI ports ---- */
@@ -583,6 +595,8 @@ struct plane_events {
 	 * The session's unacknowledged writes could not be held, and are resent without a drain.
 	 */
 	void (*session_hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
+	/** Optional. A session has lost its first packet of a period; see plane_packet_loss. */
+	void (*packet_lost)(void *owner);
 	/** A target port of another transport appeared after open(). See found(). */
 	void (*nexus_found)(void *owner, const struct plane_found *found);
 	/** The LUNs of an adopted SCSI nexus, or the kernel's view of an iSCSI nexus, changed. */

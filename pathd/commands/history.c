@@ -178,6 +178,13 @@ static void on_event(void *owner, const struct manager_event *event)
 						 history->sampled_ms + PERIOD_MIN_MS));
 }
 
+void history_sample_soon(struct manager *manager)
+{
+	if (manager->operations->history)
+		timer_set_earlier(manager->operations->history->timer,
+				  manager_now_ms(manager) + AFTER_EVENT_MS);
+}
+
 /* ---- queries ---- */
 
 struct query {

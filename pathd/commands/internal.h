@@ -15,13 +15,14 @@ struct manager_operations {
 	struct list login_changes; /* being written to the state database */
 	/* polls manager->maps->awaited while a command waits; created on first use */
 	sd_event_source *devices_timer;
-	struct list lun_attaches; /* attach commands in progress */
-	struct list lun_detaches; /* detach commands in progress */
-	struct list logouts;      /* logouts that wait for maps to be closed */
-	struct list map_removals; /* removals that wait for an NBD client to disconnect */
-	struct list path_waits;   /* reinstate commands that wait for their paths */
-	struct history *history;  /* NULL: no incidents are recorded */
-	struct list config_steps; /* commands that apply the configuration files */
+	struct list lun_attaches;      /* attach commands in progress */
+	struct list lun_detaches;      /* detach commands in progress */
+	struct list logouts;           /* logouts that wait for maps to be closed */
+	struct list map_removals;      /* removals that wait for an NBD client to disconnect */
+	struct list path_waits;        /* reinstate commands that wait for their paths */
+	struct history *history;       /* NULL: no incidents are recorded */
+	uint64_t packet_loss_until_ms; /* after this time, no session has recent packet loss */
+	struct list config_steps;      /* commands that apply the configuration files */
 };
 
 /* command-steps.c */
@@ -164,6 +165,8 @@ void command_devices_report(struct command *command);
 /* history.c */
 /** Starts to record incidents, if there is a history file. Blocks. Returns 0, or -ENOMEM with @fault. */
 int history_open(struct manager *manager, struct fault *fault);
+/** Samples the problems soon, after a change that has no event. */
+void history_sample_soon(struct manager *manager);
 void history_close(struct manager *manager);
 
 /* map-device.c */

@@ -24,6 +24,7 @@ commands_lib = static_library(
     'login-interfaces.c',
     'login-plan.c',
     'logout.c',
+    'lossy-networks.c',
     'lun-attach.c',
     'lun-detach.c',
     'map-accept.c',

@@ -18,8 +18,10 @@ struct session_findings *session_problems_add(struct manager *manager, struct pr
 					      bool any_slow_path);
 /** Returns the problem that includes this session, or NULL. @findings may be NULL. */
 struct problem *session_problem(const struct session_findings *findings, const struct nexus *nexus);
-/** Returns whether the session is up, and is reported only for its recent connection losses. */
+/** Returns whether the session is up, and is reported only for its lost connections or packets. */
 bool session_only_flaps(const struct session_findings *findings, const struct nexus *nexus);
+/** Implements plane_events.packet_lost. */
+void session_problems_on_packet_loss(struct manager *manager);
 void problem_add_nexus(struct problem *problem, const struct nexus *nexus);
 
 /* problems-maps.c */

@@ -2,6 +2,7 @@
 /* Dispatches events from the data plane to the affected session, path or map. */
 #include "sessions/sessions.h"
 
+#include "commands/problems.h"
 #include "maps/health/health.h"
 #include "maps/identity/identity.h"
 #include "maps/in-use.h"
@@ -58,6 +59,11 @@ static void on_session_hold_failed(void *owner, uint32_t session_id, const struc
 
 	if (session)
 		write_drain_on_hold_failed(session, fault);
+}
+
+static void on_packet_lost(void *owner)
+{
+	session_problems_on_packet_loss(owner);
 }
 
 static void on_nexus_found(void *owner, const struct plane_found *found)
@@ -256,6 +262,7 @@ const struct plane_events manager_plane_events = {
 	.map_removed = on_map_gone,
 	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
+	.packet_lost = on_packet_lost,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,

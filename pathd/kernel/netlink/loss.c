@@ -198,6 +198,7 @@ void netlink_session_watch(struct netlink_session *session)
 	if (!tcp_status_read(session->fd, &tcp))
 		return;
 	watch_start(&session->watch, &session->timers, &tcp, now_ms);
+	packet_meter_start(&session->packet_meter, &tcp);
 	netlink_session_set_timer(session, now_ms);
 }
 
@@ -318,6 +319,9 @@ void netlink_session_check(struct netlink_session *session)
 		return;
 	}
 	watch_add_sample(&session->watch, &tcp, now_ms);
+	if (packet_meter_add(&session->packet_meter, &tcp, now_ms) &&
+	    session->all->manager_events->packet_lost)
+		session->all->manager_events->packet_lost(session->all->manager);
 	if (session->watch.ping != WATCH_PING_NONE)
 		loopback_test_poll(&session->all->loopback, now_ms);
 	action = watch_next_action(&session->watch, &queries, session, &next_ms, &fault);

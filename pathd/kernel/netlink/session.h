@@ -13,6 +13,7 @@
 #include "host/link-monitor.h"
 #include "host/loopback.h"
 #include "kernel/sessions.h"
+#include "packet-meter.h"
 #include "parameters.h"
 #include "util/pool.h"
 #include "util/wheel.h"
@@ -81,6 +82,7 @@ struct netlink_session {
 	int busy_fd;            /* sysfs host_busy (commands outstanding), or -1 */
 	unsigned int interface; /* index of the local interface; 0 if unknown */
 	struct connection_watch watch;
+	struct packet_meter packet_meter;
 	uint64_t up_ms;            /* when ->state became UP */
 	uint32_t overdue_ms;       /* wait time of an overdue command to check; 0 if none */
 	uint64_t window_closed_ms; /* when the command window was last found closed; 0: it is open */

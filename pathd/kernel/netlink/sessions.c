@@ -182,6 +182,8 @@ bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_
 		.detection_ms = parameters_silence_ms(&session->timers),
 		.foreign_recovery_s = netlink_sessions_foreign_timeout(sessions, session_id),
 		.time2wait_s = session->counters.time2wait_s,
+		.packet_loss = packet_meter_read(&session->packet_meter,
+						 netlink_session_now_ms(sessions)),
 	};
 	if (session->fd >= 0 &&
 	    getsockopt(session->fd, IPPROTO_TCP, TCP_INFO, &info, &length) == 0) {

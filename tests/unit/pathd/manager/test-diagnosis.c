@@ -19,7 +19,7 @@
 #define TWO_TARGETS "1TAx 2TBy 1UCx 2UDy"
 
 /* One letter for each enum symptom and enum scope. */
-static const char symptom_letters[] = "irnclmfdus.";
+static const char symptom_letters[] = "irnclmfdups.";
 static const char scope_letters[] = "SPTCI";
 
 static const struct row {
@@ -38,6 +38,7 @@ static const struct row {
 	{ "closed connections are not blamed on the interface", TWO_FABRICS, "dd..", "PP.." },
 	{ "unstable connections through one interface", TWO_FABRICS, "uu..", "II.." },
 	{ "a flapping link does not hide a dead portal", TWO_FABRICS, "n.ff", "P.II" },
+	{ "packet loss on one fabric", TWO_FABRICS, "pp..", "II.." },
 	{ "one slow fabric", TWO_FABRICS, "..ss", "..II" },
 	{ "refusals are not blamed on the interface", TWO_FABRICS, "cc..", "PP.." },
 	{ "rejected logins are not blamed on the interface", TWO_FABRICS, "..ll", "..PP" },
