@@ -13,6 +13,8 @@
 #include "util/shortage.h"
 #include "problems.h"
 
+#define FLAPS_REPORTED 5 /* our limit for the connection losses of one series */
+
 struct finding {
 	struct diagnosis diagnosis;
 	struct nexus *nexus;
@@ -253,15 +255,14 @@ static void observe_flaps(struct finding *finding, const struct session *session
 			       "the connection has failed" },
 	};
 	struct manager *manager = session->nexus.manager;
-	const uint32_t limit = manager->setup.config->map.marginal.failures;
 
-	if (limit == 0 || finding->diagnosis.symptom == SYMPTOM_LARGE_TRANSFERS_FAIL)
+	if (finding->diagnosis.symptom == SYMPTOM_LARGE_TRANSFERS_FAIL)
 		return;
 	for (enum loss_kind kind = 0; kind < LOSS_KINDS; kind++) {
 		const struct loss_series *series = &session->retry.losses[kind];
 		const unsigned int count = loss_series_count(series, manager_now_ms(manager));
 
-		if (count < MAX_OF(limit, 2U) ||
+		if (count < FLAPS_REPORTED ||
 		    (is_down(&session->nexus) && !outage_may_be_flap(finding, session, kind)))
 			continue;
 		finding->diagnosis.symptom = rows[kind].symptom;

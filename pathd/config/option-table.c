@@ -456,7 +456,7 @@ const struct option option_table[] = {
 	  NUMBER(map.marginal.failures, 0, DSM_PATH_FAILURES_MAX, QUANTITY_NONE), "5",
 	  "A path that fails this often within a minute becomes marginal: it is used only as a "
 	  "last resort. Slowness, or 50 path errors within a minute, also makes a path marginal. 0 "
-	  "disables these rules and reports of flapping.",
+	  "disables these rules.",
 	  LIVE },
 	{ "map", "marginal-hold", NUMBER(map.marginal.hold_ms, 1000, 86400000, QUANTITY_MS), "1min",
 	  "How long a path that has failed repeatedly remains marginal. A slow path remains "

@@ -464,6 +464,7 @@ static void displaced_session_has_one_problem_while_it_is_up_and_down(void **sta
 {
 	struct fixture *fixture = *state;
 
+	fixture->config->map.marginal.failures = 0; /* has no effect on the report */
 	log_in_persistently(fixture);
 	lose_repeatedly(fixture, PLANE_DOWN_RESET, 5, 2);
 	assert_only_problem(fixture, "portal", "closed-by-target");
