@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Records the problems of the status as incidents. It samples the problems after events, and
- * periodically only while an incident is open, so a healthy host has no timer.
+ * periodically only while an incident is open, so an idle, healthy host has no timer.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -25,6 +25,7 @@
 #define AFTER_EVENT_MS 5000  /* for other events, while no incident is open */
 #define PERIOD_MIN_MS 1000
 #define PERIOD_MAX_MS 30000 /* some problems end without an event */
+#define FINAL_MS 65000 /* after the last event; some problems begin when a grace period expires */
 
 #define REFRESH_MIN_MS 60000 /* a lasting incident is stored again, ever less often */
 
@@ -163,6 +164,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	json_object_put(problems);
 	if (!list_empty(&history->incidents.all))
 		timer_set_earlier(source, now_ms + MIN_OF(period_ms, (uint64_t)PERIOD_MAX_MS));
+	else if (now_ms < history->event_ms + FINAL_MS)
+		timer_set_earlier(source, history->event_ms + FINAL_MS);
 	return 0;
 }
 

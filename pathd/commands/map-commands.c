@@ -427,6 +427,9 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 	/* A data plane that can refuse a removal has more recent information about users. */
 	if (found->users.count > 0 && !force && !manager->setup.plane_ops->host)
 		return remove_when_unused(found, command, fault);
+	/* CSI drivers and os-brick run `multipath -f` before they delete the disks and log out. */
+	if (manager->setup.plane_ops->host)
+		found->status.grace_until_ms = manager_now_ms(manager) + MAP_GRACE_MS;
 	map_remove(found, force ? MAP_REMOVAL_FORCED : MAP_REMOVAL_COMMAND, on_removed, command);
 	return 0;
 }

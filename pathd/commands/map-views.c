@@ -329,8 +329,46 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
 
 /* ---- views for the status report ---- */
 
+/* map_reconcile() removes an unused map after its last path. */
+static bool is_about_to_be_removed(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->nexus->wanted)
+			return false;
+	return map->users.count == 0 && map->life != MAP_REMOVAL_REFUSED;
+}
+
+static bool has_failed_path(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (!path_is_healthy(path) && path_state(path) != MANAGER_PATH_CHECKING)
+			return true;
+	return false;
+}
+
+bool map_is_in_transition(const struct map *map)
+{
+	const bool has_grace = manager_now_ms(map->manager) < map->status.grace_until_ms;
+
+	if (map->id == MAP_ID_UNADOPTED)
+		return false;
+	if (map->life == MAP_REMOVING || is_about_to_be_removed(map))
+		return true;
+	if (map->holds & MAP_HOLD_REMOVED)
+		return has_grace || (map->holds & MAP_HOLD_DETACH) ||
+		       map->removal.why == MAP_REMOVAL_LOGOUT;
+	return has_grace && map->status.state == MANAGER_MAP_NEW &&
+	       !(map->holds & MAP_HOLD_REJECTED) && !has_failed_path(map);
+}
+
 bool map_has_no_path(const struct map *map)
 {
+	if (map_is_in_transition(map))
+		return false;
 	/* An unadopted map is new only while the kernel still uses its paths. */
 	return (map->status.state == MANAGER_MAP_NEW && !(map->holds & MAP_HOLD_REJECTED) &&
 		map_count_usable(map, NULL) == 0 && map->id != MAP_ID_UNADOPTED) ||

@@ -414,6 +414,8 @@ static void examine_map(void *owner, const struct map *map)
 	struct fault fault;
 
 	map_case->map = map;
+	if (map_is_in_transition(map))
+		return;
 	add_fewer_paths(map_case->list, map);
 	if (!unusable && !degraded && !map_case->findings)
 		return;

@@ -11,9 +11,11 @@
 #include "maps/health/health.h"
 #include "pathd/cause.h"
 #include "util/shortage.h"
+#include "util/timer.h"
 #include "problems.h"
 
-#define FLAPS_REPORTED 5 /* our limit for the connection losses of one series */
+#define FLAPS_REPORTED 5       /* our limit for the connection losses of one series */
+#define LOGIN_USUAL_US 2000000 /* our limit: a healthy target completes a login sooner */
 
 struct finding {
 	struct diagnosis diagnosis;
@@ -92,6 +94,14 @@ static const char *find_shared_subnet(const struct session *session)
 		    session_is_on_link(session, other->nexus.interface))
 			return other->nexus.interface;
 	return NULL;
+}
+
+/* A login that a command has just started is no problem yet. */
+static bool is_first_attempt_of_command(const struct session *session)
+{
+	return session && !session->nexus.ever_connected && session->retry.attempts == 0 &&
+	       !list_empty(&session->login_commands) &&
+	       wall_clock_us() < session->nexus.since_us + FIRST_RESPONSE_US;
 }
 
 static bool is_expected(struct nexus *nexus)
@@ -468,6 +478,8 @@ struct session_findings *session_problems_add(struct manager *manager, struct pr
 	list_for_each(nexus, &manager->maps->nexuses, node) {
 		const struct session *session = nexus_session(nexus);
 
+		if (is_first_attempt_of_command(session))
+			continue;
 		if (!is_down(nexus) || is_expected(nexus)) {
 			all[count].nexus = nexus;
 			observe(&all[count], all, any_slow_path);

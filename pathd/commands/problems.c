@@ -159,7 +159,8 @@ static void add_discovery_problem(struct problem_list *list, const struct portal
 		 noun, noun, portal->name);
 	if (portal->state == MANAGER_PORTAL_FAILED)
 		problem_add(list, &report, "failed: %s", portal->last_fault.text);
-	else
+	else if (list_empty(&portal->commands) ||
+		 manager_now_ms(portal->manager) >= portal->started_ms + FIRST_RESPONSE_US / 1000)
 		problem_add(list, &report, "has not responded yet");
 }
 

@@ -5,6 +5,8 @@
 #include "internal.h"
 #include "problem-list.h"
 
+#define FIRST_RESPONSE_US 5000000 /* our limit for a first login or discovery that is no problem */
+
 struct session_findings;
 
 /* problems.c */

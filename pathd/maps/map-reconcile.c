@@ -11,7 +11,7 @@
 
 /*
  * A standby path counts as healthy, because the target or a reservation has chosen that state. A new path does not
- * degrade the map during its first transfer test.
+ * degrade the map during its first transfer test, nor does a path whose session is being logged out.
  */
 bool path_is_healthy(const struct path *path)
 {
@@ -19,6 +19,8 @@ bool path_is_healthy(const struct path *path)
 	const unsigned int holds = path_holds(path) & PATH_HOLDS_IO;
 	const bool failed_test = path->dsm.needs_test || transfer_test_has_timed_out(path->nexus);
 
+	if (!path->nexus->wanted)
+		return true;
 	if (holds == PATH_HOLD_UNTESTED && path->nexus->transfer.state == TRANSFER_PENDING)
 		return state == MANAGER_MAP_NEW || state == MANAGER_MAP_OK;
 	return (!holds && !failed_test) || path->dsm.state == DSM_PATH_STANDBY ||
@@ -101,6 +103,8 @@ static void update_state(struct map *map)
 		return;
 	}
 	map->status.since_us = wall_clock_us();
+	if (before == MANAGER_MAP_NEW)
+		map->status.grace_until_ms = 0;
 	count_paths(map, usable, count);
 	/* The removal has its own event. */
 	if (map->status.state == MANAGER_MAP_NEW && (map->holds & MAP_HOLD_DETACH))

@@ -176,6 +176,9 @@ struct map *map_new(const struct path *path, struct fault *fault)
 		return NULL;
 	}
 	map->record->map = map;
+	/* After a restart, the status is not ok until the earlier volumes have returned. */
+	if (!map->record->expected_paths && map_is_new(map))
+		map->status.grace_until_ms = map->status.created_ms + MAP_GRACE_MS;
 	no_path_restore_queueing(map);
 	map_read_config(map); /* again, now with the map's own configuration section */
 	list_append(&manager->maps->all, &map->node);

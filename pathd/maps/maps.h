@@ -468,6 +468,8 @@ bool boot_maps_should_defer(const struct path *path);
 
 /* map-views.c */
 bool map_has_no_path(const struct map *map);
+/** Returns whether the map is being set up or removed on purpose, so that its state is no problem. */
+bool map_is_in_transition(const struct map *map);
 
 /* map-config.c */
 /** Returns the map's own failback setting, or else that of pathd.conf. */

@@ -448,10 +448,14 @@ struct map_stall {
 };
 
 /** The state of a map as users see it. Only map-reconcile.c changes this. */
+/* Our limit for setting up a new volume, and for a logout that follows the removal of its map. */
+#define MAP_GRACE_MS 30000
+
 struct map_status {
 	enum manager_map_state state;
 	uint64_t since_us;
-	uint64_t created_ms; /* monotonic */
+	uint64_t created_ms;     /* monotonic */
+	uint64_t grace_until_ms; /* until then, it may lack a device; see map_is_in_transition() */
 	bool ever_usable;
 	bool no_path_expired;
 	size_t absent_count;    /* expected paths that it lacks; see map_count_missing_paths() */

@@ -2,9 +2,9 @@
 """Sixteen concurrent callers attach, verify and detach new volumes; see container-host.sh.
 
 Usage: container-callers.py PLANE FIRST COUNT strict|retry PORTAL...
-With "strict", no call may fail. With "retry", a caller repeats a step that fails with an error message, as
-the kubelet does, and a line on standard output reports the moment for the fault. A call that hangs, an I/O
-error and wrong data always fail the run.
+With "strict", no call may fail, and the status must stay ok. With "retry", a caller repeats a step that fails
+with an error message, as the kubelet does, and a line on standard output reports the moment for the fault. A
+call that hangs, an I/O error and wrong data always fail the run.
 """
 import contextlib
 import itertools
@@ -177,15 +177,24 @@ def fail(number, text):
     os._exit(1)
 
 
+def check_status():
+    """The other callers are in the middle of their steps."""
+    if mode == "strict":
+        status = call("GetStatus")
+        assert status["state"] == "ok", f"the status is {status['state']}: {status['problems']}"
+
+
 def serve(numbers, attached, fault_at, running):
     for number in numbers:
         running[number] = (time.monotonic(), threading.get_ident())
         volume = KINDS[number % len(KINDS)](number)
         try:
             repeat(number, lambda: attach_and_verify(volume))
+            check_status()
             if next(attached) == fault_at and mode == "retry":
                 print("ready for the fault", flush=True)
             repeat(number, volume.detach)
+            check_status()
         except Exception:
             fail(number, traceback.format_exc())
         del running[number]

@@ -143,6 +143,7 @@ run_container_host() { # [FAULT…]
 	lasting_devices=$(count_devices)
 	if [ "$volumes" -ge 5000 ]; then run_with_growth_check; else run_until "$volumes"; fi
 	check_host "without faults"
+	check_json "without faults: there is no incident" 0 '.incidents == []' ctl history
 	echo "# $SECONDS s since the start"
 	mkfifo "$work/ready"
 	for fault; do

@@ -677,11 +677,14 @@ static void map_load_error_is_reported_once_per_table(void **state)
 static void map_is_not_ok_until_it_has_a_device(void **state)
 {
 	struct fixture *fixture = *state;
+	const uint64_t deadline_us = now_us(fixture) + 35000000;
 
 	fixture->kernel.has_no_maps = true;
 	fixture_log_in(fixture, NULL);
 	fixture_run(fixture, has_four_up);
 	assert_string_equal(fixture_map_field(fixture, "state"), "new");
+	while (problem_count(fixture) == 0 && now_us(fixture) < deadline_us)
+		sd_event_run(fixture->event, 1000000);
 	assert_string_equal(problem_field(fixture, 0, "reason"),
 			    "the device has not been created yet");
 	assert_int_equal(status_of(fixture).maps_ok, 0);

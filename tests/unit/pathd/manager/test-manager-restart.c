@@ -95,6 +95,8 @@ static void removed_map_stays_removed_until_a_rescan(void **state)
 	size_t problems;
 
 	remove_map(fixture);
+	run_ms(fixture, 16000); /* a logout could follow within 30 s */
+	run_ms(fixture, 16000);
 	problems = problem_count(fixture);
 	restart(fixture);
 	restart(fixture);
