@@ -19,39 +19,19 @@ groups:
           description: Run `pathctl status` for the cause, the affected volumes and a suggested fix.
       # An incident stays open for a minute after its problem has gone.
       - alert: PathdIncident
-        expr: pathd_incident == 1
+        expr: pathd_incident{event!="arbiter-unavailable"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a problem with {{ $labels.what }}"
           description: Run `pathctl status` for the cause and a suggested fix, or `pathctl history` if the problem comes and goes.
-      - alert: PathdMapMissing
-        expr: pathd_maps_missing > 0
-        for: 2m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $value }} maps are missing on {{ $labels.instance }}"
-          description: No login to their targets has succeeded since pathd started. Run `pathctl status` to list the maps.
-      - alert: PathdNodeFenced
-        expr: pathd_reservation_state{state="fenced"} == 1
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} is fenced on {{ $labels.map }}"
-          description: Another node has preempted this node's reservation key, so all I/O to the map fails. See pathd-cluster(7).
-      - alert: PathdArbiterUnavailable
-        expr: pathd_conditions{event="arbiter-unavailable"} > 0
+      - alert: PathdIncident
+        expr: pathd_incident{event="arbiter-unavailable"} and on (instance) pathd_conditions{event="arbiter-unavailable"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: The arbiter LUN is unavailable on {{ $labels.instance }}
           description: The node cannot fence other nodes or start to use LUNs. See pathd-cluster(7).
-      - alert: PathdFencingImpaired
-        expr: pathd_conditions{event=~"former-member|foreign-key-registered|preempt-removes-all-keys"} > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} reports {{ $labels.event }}"
-          description: A fence may not have the intended effect. Run `pathctl status` for the cause and a suggested fix.
       - alert: PathdWriteDrainTimeout
         expr: increase(pathd_write_drain_timeouts_total[1h]) > 0
         labels: {severity: warning}

@@ -74,8 +74,9 @@ static void log_begin(struct manager *manager, const char *id, struct json_objec
 	const char *impact = get_text(problem, "impact");
 
 	named_event(manager, EVENT_INCIDENT_BEGUN,
-		    strcmp(get_text(problem, "io"), "fails") == 0 ? MANAGER_EVENT_ERROR
-								  : MANAGER_EVENT_WARNING,
+		    strcmp(get_text(problem, "io"), "fails") == 0
+			    ? MANAGER_EVENT_ERROR
+			    : conditions_level_of(get_text(problem, "event")),
 		    "incident", id, "%s: %s%s%s", get_text(problem, "what"),
 		    get_text(problem, "reason"), *impact ? "; " : "", impact);
 }

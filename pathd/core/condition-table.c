@@ -101,7 +101,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.hint = "correct the LUN's settings on this path's portal; if the LUN itself has "
 			"changed and its other portals are down, log out of those portals"),
 	/* The status reports this and CONDITION_TRANSFER_BLOCKED as symptoms of sessions. */
-	[CONDITION_PATH_SLOW] = ROW(PATH_SLOW, WARNING, .unlisted = true,
+	[CONDITION_PATH_SLOW] = ROW(PATH_SLOW, WARNING, .unlisted = true, .merged = true,
 		.hint = "check the network of this path for packet loss and congestion, and the "
 			"load on its controller; pathd uses the path again when it recovers"),
 	[CONDITION_WWID_MISMATCH] = ROW(WWID_MISMATCH, WARNING, .unlisted = true),
@@ -113,6 +113,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.emit = CONDITION_EMIT_NEVER, .unlisted = true,
 		.variant_of = CONDITION_PREVIOUS_SETTINGS),
 	[CONDITION_TRANSFER_BLOCKED] = ROW(LARGE_TRANSFERS_FAIL, WARNING, .unlisted = true,
+		.merged = true,
 		.hint = "check that the MTU is the same on this host, the target and every switch "
 			"port between them; `pathctl ping` tests this"),
 
@@ -121,7 +122,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 			"repair it; pathd keeps retrying"),
 	/* The status merges this with the problems that it causes; see problem_add_shortage(). */
 	[CONDITION_LOCAL_SHORTAGE] = ROW(LOCAL_SHORTAGE, WARNING, .emit = CONDITION_EMIT_ON_CHANGE,
-		.interval_ms = 60000, .unlisted = true,
+		.interval_ms = 60000, .unlisted = true, .merged = true,
 		.hint = "check this host's free memory, and LimitNOFILE and TasksMax of "
 			"pathd.service; pathd retries automatically"),
 	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,

@@ -7,6 +7,9 @@
 #include "internal.h"
 #include "util/timer.h"
 
+/* Each problem that lasts this long has become an incident; see INCIDENT_MINOR_MS. */
+#define RECORDED_MS 30000
+
 /* It stays allocated while it is inactive, so that clearing it does not reset the rate limit. */
 struct condition {
 	struct list node; /* in manager->core.conditions while it is active; otherwise unlinked */
@@ -15,6 +18,7 @@ struct condition {
 	enum condition_kind kind;
 	uint64_t since_us;           /* CLOCK_REALTIME */
 	uint64_t next_event_ms;      /* no event before this time */
+	uint64_t unwarned_until_ms;  /* until then, no incident may have logged a warning for it */
 	char reason[FAULT_TEXT_MAX]; /* "" while it is inactive */
 	char hint[FAULT_TEXT_MAX];
 };
@@ -62,6 +66,19 @@ static bool is_event_due(const struct condition *before, enum condition_emit emi
 	return emit == CONDITION_EMIT_ALWAYS || (emit == CONDITION_EMIT_ONCE && is_new);
 }
 
+static bool becomes_incident(const struct event_origin *origin, const struct condition_row *row)
+{
+	return origin->manager->setup.history_file && (!row->unlisted || row->merged);
+}
+
+static void format_event(const struct condition_row *row, const char *reason, const char *hint,
+			 char text[EVENT_TEXT_MAX])
+{
+	if (snprintf(text, EVENT_TEXT_MAX, "%s%s%s%s", row->prefix ?: "", reason,
+		     *hint && !row->brief ? "; " : "", row->brief ? "" : hint) < 0)
+		*text = '\0';
+}
+
 bool condition_raise_with_hint(struct event_origin *origin, enum condition_kind kind,
 			       const char *hint, const char *format, ...)
 {
@@ -69,7 +86,7 @@ bool condition_raise_with_hint(struct event_origin *origin, enum condition_kind 
 	struct condition *condition = find_or_add(origin, kind);
 	const bool is_new = !condition || list_empty(&condition->node);
 	bool emit = row->emit != CONDITION_EMIT_NEVER;
-	char reason[FAULT_TEXT_MAX];
+	char reason[FAULT_TEXT_MAX], text[EVENT_TEXT_MAX];
 	va_list arguments;
 
 	va_start(arguments, format);
@@ -90,23 +107,44 @@ bool condition_raise_with_hint(struct event_origin *origin, enum condition_kind 
 		strcpy(condition->reason, reason);
 		snprintf(condition->hint, sizeof(condition->hint), "%s", hint);
 	}
-	if (emit && row->noted)
+	if (!emit)
+		return is_new;
+	if (row->noted)
 		origin_note(origin, reason);
-	if (emit)
-		origin_event(origin, row->event, row->level, "%s%s%s%s",
-			     row->prefix ? row->prefix : "", reason,
-			     *hint && !row->brief ? "; " : "", row->brief ? "" : hint);
+	format_event(row, reason, hint, text);
+	if (condition && becomes_incident(origin, row)) {
+		if (is_new)
+			condition->unwarned_until_ms = manager_now_ms(origin->manager) +
+						       RECORDED_MS;
+		origin_symptom_event(origin, row->event, row->level, text);
+	} else {
+		origin_event(origin, row->event, row->level, "%s", text);
+	}
 	return is_new;
+}
+
+static void deactivate(struct condition *condition)
+{
+	const struct condition_row *row = &condition_rows[condition->kind];
+	char text[EVENT_TEXT_MAX];
+
+	if (condition->unwarned_until_ms != 0 &&
+	    manager_now_ms(condition->origin->manager) < condition->unwarned_until_ms) {
+		snprintf(text, sizeof(text), "%s%s (reported for less than 30 s)",
+			 row->prefix ?: "", condition->reason);
+		origin_log_event(condition->origin, row->event, row->level, text);
+	}
+	condition->unwarned_until_ms = 0;
+	condition->reason[0] = '\0';
+	list_remove(&condition->node);
 }
 
 void condition_clear(struct event_origin *origin, enum condition_kind kind)
 {
 	struct condition *condition = find(origin, kind);
 
-	if (!condition)
-		return;
-	list_remove(&condition->node);
-	condition->reason[0] = '\0';
+	if (condition)
+		deactivate(condition);
 }
 
 const char *condition_reason(const struct event_origin *origin, enum condition_kind kind)
@@ -126,8 +164,17 @@ void conditions_free(struct event_origin *origin)
 	origin_flush_events(origin);
 	for (struct condition *condition; (condition = origin->conditions); free(condition)) {
 		origin->conditions = condition->next;
-		list_remove(&condition->node);
+		deactivate(condition);
 	}
+}
+
+enum manager_event_level conditions_level_of(const char *name)
+{
+	for (size_t kind = CONDITION_NONE + 1; kind < CONDITION_COUNT; kind++)
+		if (condition_rows[kind].level == MANAGER_EVENT_ERROR &&
+		    strcmp(event_row(condition_rows[kind].event, NULL, NULL)->name, name) == 0)
+			return MANAGER_EVENT_ERROR;
+	return MANAGER_EVENT_WARNING;
 }
 
 void conditions_count(const struct manager *manager, size_t counts[EVENT_COUNT])

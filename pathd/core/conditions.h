@@ -78,6 +78,7 @@ struct condition_row {
 	bool brief;         /* the event omits the hint */
 	bool noted;         /* each event makes the reason the object's last event */
 	bool unlisted;      /* `pathctl status` has no separate line for it */
+	bool merged;        /* it is ->unlisted, but the status reports it as part of a problem */
 };
 
 extern const struct condition_row condition_rows[CONDITION_COUNT];
@@ -97,7 +98,7 @@ __attribute__((format(printf, 4, 5))) bool condition_raise_with_hint(struct even
 #define condition_raise(origin, kind, ...) \
 	condition_raise_with_hint(origin, kind, NULL, __VA_ARGS__)
 
-/** Makes a condition inactive, if it is active. Emits no event. */
+/** Makes a condition inactive, if it is active. Emits no event, but may log the warning for it. */
 void condition_clear(struct event_origin *origin, enum condition_kind kind);
 
 /** Returns the reason of an active condition until it is raised or cleared; otherwise "". */
@@ -121,6 +122,9 @@ struct manager_condition_view {
 void manager_visit_conditions(struct manager *manager,
 			      void (*visit)(void *owner, const struct manager_condition_view *view),
 			      void *owner);
+
+/** Returns the highest level of the conditions that have the event @name, and at least a warning. */
+enum manager_event_level conditions_level_of(const char *name);
 
 /** Adds the number of active conditions to @counts, indexed by event. */
 void conditions_count(const struct manager *manager, size_t counts[EVENT_COUNT]);

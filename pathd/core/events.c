@@ -12,8 +12,6 @@
 #include "util/log.h"
 #include "util/timer.h"
 
-#define EVENT_TEXT_MAX 512
-
 /* An event and its strings in a single allocation. */
 struct stored_event {
 	struct manager_event event;
@@ -141,7 +139,7 @@ static bool is_symptom(const struct event_subject *subject, const struct event_r
 }
 
 static void log_event(const struct event_subject *subject, const char *map,
-		      const struct event_row *row, const char *text)
+		      const struct event_row *row, bool as_notice, const char *text)
 {
 	static const enum log_level levels[] = {
 		[MANAGER_EVENT_INFO] = LOG_LEVEL_INFO,
@@ -165,23 +163,19 @@ static void log_event(const struct event_subject *subject, const char *map,
 	snprintf(line, sizeof(line), "%s %s: %s%s%s%s%s", subject->noun, subject->object,
 		 changed ? subject->from : "", changed ? " -> " : "", changed ? subject->to : "",
 		 changed ? ": " : "", text);
-	log_fields(is_symptom(subject, row) ? LOG_LEVEL_NOTICE : levels[subject->level], fields,
+	log_fields(as_notice ? LOG_LEVEL_NOTICE : levels[subject->level], fields,
 		   ARRAY_SIZE(fields), line);
 }
 
-__attribute__((format(printf, 5, 0))) static void report(struct events *events, enum event event,
-							 const struct event_subject *subject,
-							 const char *map, const char *format,
-							 va_list arguments)
+static void publish(struct events *events, enum event event, const struct event_subject *subject,
+		    const char *map, bool as_notice, const char *text)
 {
 	const struct event_row *row = event_row(event, subject->noun, subject->to);
 	struct manager_subscription *subscription;
 	struct manager_subscription *after;
-	char text[EVENT_TEXT_MAX];
 	struct stored_event **slot;
 
-	vsnprintf(text, sizeof(text), format, arguments);
-	log_event(subject, map, row, text);
+	log_event(subject, map, row, as_notice || is_symptom(subject, row), text);
 	events->counts[event]++;
 	slot = &events->ring[++events->last % MANAGER_EVENTS_KEPT];
 	free(*slot);
@@ -192,6 +186,17 @@ __attribute__((format(printf, 5, 0))) static void report(struct events *events, 
 	(*slot)->event.id = row ? row->id : NULL;
 	list_for_each_safe(subscription, after, &events->subscriptions, node)
 		subscription->on_event(subscription->owner, &(*slot)->event);
+}
+
+__attribute__((format(printf, 5, 0))) static void report(struct events *events, enum event event,
+							 const struct event_subject *subject,
+							 const char *map, const char *format,
+							 va_list arguments)
+{
+	char text[EVENT_TEXT_MAX];
+
+	vsnprintf(text, sizeof(text), format, arguments);
+	publish(events, event, subject, map, false, text);
 }
 
 void events_report(struct events *events, enum event event, const struct event_subject *subject,
@@ -216,6 +221,27 @@ void origin_event(const struct event_origin *origin, enum event event,
 	       &(struct event_subject){ level, name.noun, name.object, NULL, NULL }, name.map,
 	       format, arguments);
 	va_end(arguments);
+}
+
+void origin_symptom_event(const struct event_origin *origin, enum event event,
+			  enum manager_event_level level, const char *text)
+{
+	struct origin_name name = { 0 };
+
+	origin->identify(origin, &name);
+	publish(origin->manager->events, event,
+		&(struct event_subject){ level, name.noun, name.object, NULL, NULL }, name.map,
+		true, text);
+}
+
+void origin_log_event(const struct event_origin *origin, enum event event,
+		      enum manager_event_level level, const char *text)
+{
+	struct origin_name name = { 0 };
+
+	origin->identify(origin, &name);
+	log_event(&(struct event_subject){ level, name.noun, name.object, NULL, NULL }, name.map,
+		  event_row(event, name.noun, NULL), false, text);
 }
 
 /* ---- the rate limit ---- */

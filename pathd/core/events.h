@@ -7,6 +7,8 @@
 #include "event-table.h"
 #include "views.h"
 
+#define EVENT_TEXT_MAX 512
+
 struct events;
 
 struct events *events_new(void);
@@ -86,6 +88,12 @@ __attribute__((format(printf, 6, 7))) void origin_state_event(struct event_origi
 							      enum manager_event_level level,
 							      const char *from, const char *to,
 							      const char *format, ...);
+/** Like origin_event(), but logs it as a notice, because an incident has the warning. */
+void origin_symptom_event(const struct event_origin *origin, enum event event,
+			  enum manager_event_level level, const char *text);
+/** Only logs an event, with its journal fields. */
+void origin_log_event(const struct event_origin *origin, enum event event,
+		      enum manager_event_level level, const char *text);
 /** Reports an event without a state change and without a rate limit. */
 __attribute__((format(printf, 4, 5))) void origin_event(const struct event_origin *origin,
 							enum event event,

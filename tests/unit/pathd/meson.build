@@ -287,7 +287,7 @@ test(
     'test-conditions',
     files('manager/test-conditions.c'),
     dependencies : [manager_dep, cmocka_dep],
-    link_args : '-Wl,--wrap=sd_event_now',
+    link_args : ['-Wl,--wrap=sd_event_now', '-Wl,--wrap=log_fields'],
   ),
   suite : ['unit', 'manager'],
 )

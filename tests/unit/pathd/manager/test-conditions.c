@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "core/internal.h"
+#include "util/log.h"
 
 static struct {
 	struct manager manager;
@@ -19,6 +20,7 @@ static struct {
 	struct manager_event event;         /* the newest one */
 	struct manager_condition_view line; /* the last one that count_lines() visited */
 	char object[64];
+	size_t logged[LOG_LEVEL_DEBUG + 1]; /* lines of each level */
 } test;
 
 int __wrap_sd_event_now(sd_event *event, clockid_t clock, uint64_t *now_us);
@@ -26,6 +28,14 @@ int __wrap_sd_event_now(sd_event *event, clockid_t clock, uint64_t *now_us)
 {
 	*now_us = test.now_ms * 1000;
 	return 0;
+}
+
+void __wrap_log_fields(enum log_level level, const struct log_field *fields, size_t count,
+		       const char *text);
+void __wrap_log_fields(enum log_level level, const struct log_field *fields, size_t count,
+		       const char *text)
+{
+	test.logged[level]++;
 }
 
 static void identify(const struct event_origin *origin, struct origin_name *name)
@@ -189,6 +199,33 @@ static void active_conditions_are_counted_by_event(void **state)
 	assert_int_equal(counts[EVENT_LUN_SPACE_LOW], 0);
 }
 
+static void condition_that_becomes_an_incident_logs_only_a_notice(void **state)
+{
+	test.manager.setup.history_file = "history";
+	emits(CONDITION_MEDIUM_ERROR, "A");
+	assert_int_equal(test.event.level, MANAGER_EVENT_ERROR);
+	assert_int_equal(conditions_level_of(test.event.name), MANAGER_EVENT_ERROR);
+	emits(CONDITION_PATH_SLOW, "B");
+	test.now_ms = 30000;
+	conditions_free(&test.origin);
+	assert_int_equal(test.logged[LOG_LEVEL_NOTICE], 2);
+	assert_int_equal(test.logged[LOG_LEVEL_WARNING] + test.logged[LOG_LEVEL_ERROR], 0);
+}
+
+static void condition_that_may_be_no_incident_keeps_its_warning(void **state)
+{
+	emits(CONDITION_UNPROTECTED, "the early-boot instance has no history");
+	assert_int_equal(test.logged[LOG_LEVEL_WARNING], 1);
+	test.manager.setup.history_file = "history";
+	emits(CONDITION_WWID_MISMATCH, "the status does not list it");
+	assert_int_equal(test.logged[LOG_LEVEL_WARNING], 2);
+	emits(CONDITION_SPACE_LOW, "it ends early");
+	test.now_ms = 29999;
+	condition_clear(&test.origin, CONDITION_SPACE_LOW);
+	condition_clear(&test.origin, CONDITION_SPACE_LOW);
+	assert_int_equal(test.logged[LOG_LEVEL_WARNING], 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -196,6 +233,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(each_kind_has_a_named_event),
 		TEST(condition_is_listed_until_cleared_and_emits_once),
+		TEST(condition_that_becomes_an_incident_logs_only_a_notice),
+		TEST(condition_that_may_be_no_incident_keeps_its_warning),
 		TEST(status_shows_the_current_name),
 		TEST(hint_of_the_caller_is_copied),
 		TEST(rate_limit_outlasts_clearing),
