@@ -329,13 +329,15 @@ int manager_list_incidents(struct manager *manager, const char *volume, uint64_t
 
 static void inherit(struct history *history, struct json_object *json)
 {
-	struct incident *incident = incidents_inherit(&history->incidents, get_number(json, "id"),
-						      json, manager_now_ms(history->manager));
+	struct incident *incident = incidents_inherit(&history->incidents, json,
+						      manager_now_ms(history->manager));
+	const uint64_t end_us = get_number(json, "end_us");
 
 	if (!incident)
 		return;
-	incident->occurrences = (uint32_t)get_number(json, "occurrences");
 	incident->data = incident_record_new(json);
+	if (end_us != 0 && wall_clock_us() > end_us + INCIDENT_QUIET_MS * 1000ULL)
+		incidents_close(&history->incidents, incident);
 }
 
 static void load(struct history *history, const char *path)

@@ -12,7 +12,7 @@
 #include "util/timer.h"
 
 #define VOLUMES_NAMED_MAX 32
-#define AFTERMATH_MS 5000 /* stalls and errors are reported a little after the recovery */
+#define AFTERMATH_US 5000000 /* stalls and errors are reported a little after the recovery */
 
 static void set_number(struct json_object *json, const char *name, uint64_t number)
 {
@@ -224,13 +224,13 @@ void incident_record_update(struct incident_record *record, const struct inciden
 
 	set_number(json, "severity", severity_of(incident->now.problem));
 	set_number(json, "occurrences", incident->occurrences);
-	if (incident->inherited)
+	if (incident->state == INCIDENT_INHERITED)
 		return;
 	if (incident->now.problem)
 		note_problem(json, incident, manager);
 	else if (get_number(json, "end_us") == 0)
 		set_number(json, "end_us", wall_clock_us());
-	if (incident->now.problem || manager_now_ms(manager) < incident->end_ms + AFTERMATH_MS)
+	if (incident->now.problem || wall_clock_us() < get_number(json, "end_us") + AFTERMATH_US)
 		measure_volumes(record, manager);
 	if (get_number(json, "longest_wait_ms") > waited_ms)
 		name_mount_point(json, manager);

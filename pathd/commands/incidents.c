@@ -119,18 +119,68 @@ static void report(struct incidents *incidents, struct incident *incident,
 		incidents->ops->changed(incidents->owner, incident, change);
 }
 
+void incidents_close(struct incidents *incidents, struct incident *incident)
+{
+	report(incidents, incident, INCIDENT_CLOSED);
+	incident_free(incidents, incident);
+}
+
 /* ---- matching the problems to the incidents ---- */
 
 static bool is_young(const struct incident *incident, uint64_t now_ms)
 {
-	return !incident->inherited && now_ms < incident->start_ms + INCIDENT_REFINE_MS;
+	return now_ms < incident->start_ms + INCIDENT_REFINE_MS;
+}
+
+static bool names_volume(struct json_object *problem, const char *member, const char *name)
+{
+	struct json_object *names = json_object_object_get(problem, member);
+
+	for (size_t i = 0; i < get_length(problem, member); i++)
+		if (strcmp(json_object_get_string(json_object_array_get_idx(names, i)), name) == 0)
+			return true;
+	return false;
+}
+
+/* Sessions keep the time of their failure across a restart, which shows that the problem is old. */
+static bool continues(struct json_object *stored, struct json_object *problem)
+{
+	struct json_object *volumes = json_object_object_get(stored, "volumes");
+	const uint64_t since_us = get_number(problem, "since_us");
+
+	if (since_us == 0 || since_us > get_number(stored, "seen_us"))
+		return false;
+	for (size_t i = 0; i < get_length(stored, "volumes"); i++) {
+		const char *name = get_text(json_object_array_get_idx(volumes, i), "name");
+
+		if (names_volume(problem, "maps", name) || names_volume(problem, "disks", name))
+			return true;
+	}
+	return false;
+}
+
+static bool is_remainder(const struct incident *incident, const struct sighting *sighting,
+			 uint64_t now_ms)
+{
+	struct json_object *before = incident->diagnosis.problem, *now = sighting->problem;
+
+	return now_ms < incident->confirmed_ms + INCIDENT_RECOVERY_MS &&
+	       sighting->sessions_down > 0 &&
+	       sighting->sessions_down < incident->diagnosis.sessions_down &&
+	       share_session(before, now) &&
+	       ((*get_text(now, "cause") && agree_in(before, now, "cause")) ||
+		strcmp(get_text(now, "io"), "fails") == 0);
 }
 
 /* Sessions that recover also change the problem, but leave fewer of them down. */
 static bool is_refined_by(const struct incident *incident, const struct sighting *sighting,
 			  uint64_t now_ms)
 {
-	return incident->end_ms == 0 && is_young(incident, now_ms) &&
+	if (incident->state == INCIDENT_INHERITED)
+		return continues(incident->diagnosis.problem, sighting->problem);
+	if (incident->state == INCIDENT_PRESENT && is_remainder(incident, sighting, now_ms))
+		return true;
+	return incident->state == INCIDENT_PRESENT && is_young(incident, now_ms) &&
 	       sighting->sessions_down >= incident->diagnosis.sessions_down &&
 	       has_done_harm(sighting) && overlap(incident->diagnosis.problem, sighting->problem);
 }
@@ -179,7 +229,8 @@ static bool may_explain(const struct incident *other, const struct incident *inc
 	const bool counts = other->id != 0 || (other->now.problem && !incident->now.problem);
 
 	return other != incident && counts &&
-	       (other->end_ms == 0 || incident->start_ms < other->end_ms + INCIDENT_FAULT_MS) &&
+	       (other->state == INCIDENT_PRESENT ||
+		incident->start_ms < other->end_ms + INCIDENT_FAULT_MS) &&
 	       other->diagnosis.sessions_down >= incident->diagnosis.sessions_down &&
 	       overlap(other->diagnosis.problem, incident->diagnosis.problem);
 }
@@ -209,36 +260,50 @@ static bool is_due(const struct incidents *incidents, const struct incident *inc
 	       !may_be_explained(incidents, incident);
 }
 
-/* Returns whether the incident has changed. */
-static bool on_present(struct incident *incident)
+/* After a repair, a session has no response until its next login. That must not hide the cause. */
+static bool is_better(const struct sighting *now, const struct sighting *before)
 {
-	const bool changed = incident->end_ms != 0 ||
-			     !is_same(incident->diagnosis.problem, incident->now.problem);
+	const char *cause = get_text(before->problem, "cause");
 
-	if (incident->now.sessions_down >= incident->diagnosis.sessions_down)
+	if (now->sessions_down != before->sessions_down)
+		return now->sessions_down > before->sessions_down;
+	return strcmp(get_text(now->problem, "cause"), "timed-out") != 0 || !*cause ||
+	       strcmp(cause, "timed-out") == 0;
+}
+
+/* Returns whether the incident has changed. */
+static bool on_present(struct incident *incident, uint64_t now_ms)
+{
+	bool changed = incident->state != INCIDENT_PRESENT;
+
+	if (is_better(&incident->now, &incident->diagnosis)) {
+		changed |= !is_same(incident->diagnosis.problem, incident->now.problem);
 		set_sighting(&incident->diagnosis, incident->now);
-	incident->occurrences += incident->end_ms != 0 && !incident->inherited;
-	incident->inherited = false;
-	incident->end_ms = 0;
+	}
+	if (is_same(incident->diagnosis.problem, incident->now.problem))
+		incident->confirmed_ms = now_ms;
+	incident->occurrences += incident->state == INCIDENT_ABSENT;
+	incident->state = INCIDENT_PRESENT;
 	return changed;
 }
 
 static void advance(struct incidents *incidents, struct incident *incident, uint64_t now_ms)
 {
-	const bool changed = incident->now.problem ? on_present(incident) : incident->end_ms == 0;
+	const bool changed = incident->now.problem ? on_present(incident, now_ms)
+						   : incident->state == INCIDENT_PRESENT;
 
-	if (!incident->now.problem && changed)
+	if (!incident->now.problem && changed) {
+		incident->state = INCIDENT_ABSENT;
 		incident->end_ms = now_ms;
+	}
 	incidents->ops->observe(incidents->owner, incident);
 	if (incident->id == 0 && is_due(incidents, incident, now_ms))
 		report(incidents, incident, INCIDENT_BEGUN);
 	else if (changed)
 		report(incidents, incident, INCIDENT_CHANGED);
-	if (incident->end_ms != 0 &&
-	    (incident->id == 0 || now_ms >= incident->end_ms + INCIDENT_QUIET_MS)) {
-		report(incidents, incident, INCIDENT_CLOSED);
-		incident_free(incidents, incident);
-	}
+	if (incident->state != INCIDENT_PRESENT &&
+	    (incident->id == 0 || now_ms >= incident->end_ms + INCIDENT_QUIET_MS))
+		incidents_close(incidents, incident);
 }
 
 void incidents_update(struct incidents *incidents, const struct sighting *sightings, size_t count,
@@ -251,17 +316,18 @@ void incidents_update(struct incidents *incidents, const struct sighting *sighti
 		advance(incidents, incident, now_ms);
 }
 
-struct incident *incidents_inherit(struct incidents *incidents, uint64_t id,
-				   struct json_object *problem, uint64_t now_ms)
+struct incident *incidents_inherit(struct incidents *incidents, struct json_object *stored,
+				   uint64_t now_ms)
 {
-	struct incident *incident = incident_new(incidents, (struct sighting){ .problem = problem },
+	struct incident *incident = incident_new(incidents, (struct sighting){ .problem = stored },
 						 now_ms);
 
 	if (incident) {
-		incident->id = id;
+		incident->id = get_number(stored, "id");
+		incident->occurrences = (uint32_t)get_number(stored, "occurrences");
+		incident->state = get_number(stored, "end_us") ? INCIDENT_ABSENT
+							       : INCIDENT_INHERITED;
 		incident->end_ms = now_ms;
-		incident->inherited = true;
-		incident->start_ms = 0;
 	}
 	return incident;
 }
@@ -271,9 +337,8 @@ void incidents_clear(struct incidents *incidents)
 	struct incident *incident, *after;
 
 	list_for_each_safe(incident, after, &incidents->all, node) {
-		if (!incident->inherited)
-			report(incidents, incident,
-			       incident->end_ms != 0 ? INCIDENT_CLOSED : INCIDENT_CHANGED);
+		if (incident->state != INCIDENT_INHERITED)
+			report(incidents, incident, INCIDENT_CHANGED);
 		incident_free(incidents, incident);
 	}
 }

@@ -5,8 +5,10 @@
  *
  * A fault does not always give one steady problem:
  * - Its diagnosis can change while more of its sessions fail. The incident takes the new one.
- * - Its sessions recover one after another, and each has a brief problem. These are ignored.
+ * - Its sessions recover one after another, and each has a brief problem. These are ignored, or
+ *   continue the incident if they have its cause or fail I/O.
  * - It can recur. That continues the incident.
+ * - A restarted daemon can diagnose it differently. That also continues the incident.
  */
 #pragma once
 
@@ -20,8 +22,9 @@
 #define INCIDENT_FAULT_MS 2000  /* if it has a cause or affects I/O */
 #define INCIDENT_MINOR_MS 15000 /* otherwise, or if another incident may explain it */
 
-#define INCIDENT_REFINE_MS 30000 /* for this long, a broader diagnosis replaces the first */
-#define INCIDENT_QUIET_MS 60000  /* an incident is closed this long after its problem has gone */
+#define INCIDENT_REFINE_MS 30000   /* for this long, a broader diagnosis replaces the first */
+#define INCIDENT_RECOVERY_MS 30000 /* for the last of its sessions to log in */
+#define INCIDENT_QUIET_MS 60000    /* an incident is closed this long after its problem has gone */
 
 struct json_object;
 
@@ -31,16 +34,23 @@ struct sighting {
 	size_t sessions_down;
 };
 
+enum incident_state {
+	INCIDENT_PRESENT,
+	INCIDENT_ABSENT,    /* its problem has gone, but may recur */
+	INCIDENT_INHERITED, /* the previous daemon saw its problem last, and this one has not yet */
+};
+
 struct incident {
 	struct list node;
 	uint64_t id;               /* 0: it is not recorded yet */
 	struct sighting diagnosis; /* holds a reference */
 	struct sighting now;       /* likewise; ->problem is NULL while the problem is absent */
+	enum incident_state state;
 	uint64_t start_ms;
-	uint64_t end_ms;      /* when the problem was first absent; 0: it is present */
-	uint32_t occurrences; /* at least 1 */
-	bool inherited;       /* from the previous daemon, and not seen since */
-	void *data;           /* for the owner */
+	uint64_t confirmed_ms; /* when the problem last agreed with the diagnosis */
+	uint64_t end_ms;       /* since when the problem is absent or inherited */
+	uint32_t occurrences;  /* at least 1 */
+	void *data;            /* for the owner */
 };
 
 enum incident_change {
@@ -69,9 +79,12 @@ struct incidents {
 void incidents_update(struct incidents *incidents, const struct sighting *sightings, size_t count,
 		      uint64_t now_ms);
 
-/** Adds an incident that the previous daemon has left open. Returns NULL if out of memory. */
-struct incident *incidents_inherit(struct incidents *incidents, uint64_t id,
-				   struct json_object *problem, uint64_t now_ms);
+/** Adds an Incident that the previous daemon has left open. Returns NULL if out of memory. */
+struct incident *incidents_inherit(struct incidents *incidents, struct json_object *stored,
+				   uint64_t now_ms);
 
-/** Frees all incidents. Those whose problem has gone are closed first. */
+/** Closes and frees an incident whose problem is not present. */
+void incidents_close(struct incidents *incidents, struct incident *incident);
+
+/** Reports the last change of each incident, for the next daemon, and frees them. */
 void incidents_clear(struct incidents *incidents);

@@ -27,6 +27,18 @@ static const struct sample session_1 = { PROBLEM("session", "1", "'sessions':[1]
 static const struct sample portal_a = { PROBLEM("portal", "a", "'sessions':[1,2]"), 2 };
 static const struct sample portal_b = { PROBLEM("portal", "b", "'sessions':[3,4]"), 2 };
 static const struct sample target = { PROBLEM("target", "t", "'sessions':[1,2,3,4]"), 4 };
+static const struct sample no_carrier = {
+	PROBLEM("interface", "eth2", "'cause':'no-carrier','sessions':[1,2]"), 2
+};
+static const struct sample no_response = {
+	PROBLEM("portal", "a", "'cause':'timed-out','sessions':[1,2]"), 2
+};
+static const struct sample last_session = {
+	PROBLEM("session", "1", "'cause':'timed-out','sessions':[1]"), 1
+};
+static const struct sample failing_session = {
+	PROBLEM("session", "1", "'io':'fails','sessions':[1]"), 1
+};
 static const struct sample not_ready = { PROBLEM("map", "data", "'cause':'path-not-ready'"), 0 };
 static const struct sample stalled = { PROBLEM("map", "slow", "'io':'stalled'"), 0 };
 static const struct sample one_full = { PROBLEM("map", "data", "'io':'fails'"), 0 };
@@ -63,9 +75,21 @@ static const struct row rows[] = {
 	{ .name = "a broader diagnosis replaces the first",
 	  .phases = { { &session_1, 5 }, { &portal_a, 50 } },
 	  .incidents = "a 0-50 1; " },
+	{ .name = "a cause replaces a lack of responses",
+	  .phases = { { &no_response, 5 }, { &no_carrier, 20 } },
+	  .incidents = "eth2 0-20 1; " },
+	{ .name = "the wait for a login after the repair does not replace the cause",
+	  .phases = { { &no_carrier, 20 }, { &no_response, 22 } },
+	  .incidents = "eth2 0-22 1; " },
 	{ .name = "the last session to recover does not replace the diagnosis",
 	  .phases = { { &portal_a, 10 }, { &session_1, 14 }, { &not_ready, 16 } },
 	  .incidents = "a 0-10 1; " },
+	{ .name = "a last session that fails I/O continues the incident",
+	  .phases = { { &portal_a, 100 }, { &failing_session, 110 } },
+	  .incidents = "a 0-110 1; " },
+	{ .name = "a last session with the same cause continues the incident for 30 s",
+	  .phases = { { &no_response, 100 }, { &last_session, 200 } },
+	  .incidents = "a 0-129 1; 1 129-200 1; " },
 	{ .name = "a session that does not recover is a new incident",
 	  .phases = { { &portal_a, 10 }, { &session_1, 50 } },
 	  .incidents = "a 0-10 1; 1 10-50 1; " },

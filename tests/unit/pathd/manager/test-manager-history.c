@@ -136,6 +136,73 @@ static void incident_continues_across_a_restart(void **state)
 	assert_string_equal(field(fixture, "/0/errors"), ""); /* not 0: no daemon has counted all */
 }
 
+static void incident_continues_if_the_next_daemon_finds_another_cause(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 40);
+	fixture->portals[1].behavior = FIXTURE_DENIES;
+	fixture_restart(fixture);
+	run_s(fixture, 90);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/end_us"), "");
+}
+
+static void new_fault_after_a_restart_is_a_new_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 40);
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_restart(fixture);
+	run_s(fixture, 10);
+	outage(fixture, 3);
+	assert_int_equal(count(fixture, NULL, 0), 2);
+}
+
+static void recurrence_continues_an_incident_across_a_restart(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 5);
+	bring_up(fixture, 2);
+	run_s(fixture, 10);
+	fixture_restart(fixture);
+	run_s(fixture, 10);
+	outage(fixture, 2);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/occurrences"), "2");
+}
+
+static void map_without_a_device_is_an_incident_after_its_grace_period(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->kernel.has_no_maps = true;
+	logged_in(state);
+	run_s(fixture, 25);
+	assert_int_equal(problem_count(fixture), 0);
+	run_s(fixture, 75);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+}
+
+static void removed_map_is_a_problem_only_if_no_logout_follows(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	assert_int_equal(manager_map_remove(fixture->manager, "mpath0", false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	run_s(fixture, 25);
+	assert_int_equal(problem_count(fixture), 0);
+	run_s(fixture, 10);
+	assert_int_equal(problem_count(fixture), 1);
+}
+
 static void end_is_unknown_if_no_daemon_has_seen_it(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -190,6 +257,11 @@ int main(void)
 		BOTH_PLANES(outage_of_a_portal_is_one_incident_with_its_effect),
 		BOTH_PLANES(incident_continues_across_a_restart),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
+		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),
+		BOTH_PLANES(new_fault_after_a_restart_is_a_new_incident),
+		BOTH_PLANES(recurrence_continues_an_incident_across_a_restart),
+		KERNEL_ROW(map_without_a_device_is_an_incident_after_its_grace_period),
+		KERNEL_ROW(removed_map_is_a_problem_only_if_no_logout_follows),
 		ENGINE_ROW(end_is_unknown_if_no_daemon_has_seen_it),
 		ENGINE_ROW(query_selects_by_volume_and_time),
 		ENGINE_ROW(file_is_bounded_and_damage_is_skipped),
