@@ -138,7 +138,7 @@ static bool add_errors(struct incident_record *record, const char *name, struct 
 	if (!json_object_object_get(record->errors_before, name))
 		set_number(record->errors_before, name, errors);
 	*sum += errors - MIN_OF(errors, get_number(record->errors_before, name));
-	return (map || disk) && io_errors_are_counted(manager);
+	return (map || disk) && !io_errors_may_be_missing(manager);
 }
 
 static void measure_volumes(struct incident_record *record, struct manager *manager)

@@ -302,6 +302,22 @@ static const struct path *find_replacement(const struct map *map, const struct n
 	return NULL;
 }
 
+/* Returns the problem of a session that lacks a path, or NULL if the target has unmapped the LUN. */
+static struct problem *explain_lost_path(const struct map_case *map_case, const struct nexus *nexus)
+{
+	static const struct fault fault = { .code = -ENOLINK, .cause = CAUSE_PATH_NOT_READY };
+	struct problem_report report = problem_report_of("portal", nexus->portal, &fault);
+	struct problem *problem = session_problem(map_case->findings, nexus);
+
+	if (problem || nexus->number == 0 || !*nexus->portal || nexus_has_listed_luns(nexus))
+		return problem;
+	report.any_reason = true;
+	problem = problem_add(map_case->list, &report,
+			      "logged in, but has not identified its LUNs yet");
+	problem_add_nexus(problem, nexus);
+	return problem;
+}
+
 static void add_lost_paths(struct map_case *map_case)
 {
 	const struct map *map = map_case->map;
@@ -313,7 +329,7 @@ static void add_lost_paths(struct map_case *map_case)
 	if (lost.count > 0)
 		list_for_each(nexus, &map->manager->maps->nexuses, node)
 			if (map_expects_path_of(map, nexus) && !map_has_path_of(map, nexus)) {
-				include_map(map_case, session_problem(map_case->findings, nexus));
+				include_map(map_case, explain_lost_path(map_case, nexus));
 				replacement = replacement ?: find_replacement(map, nexus);
 			}
 	if (!lost.unmapped_at)

@@ -144,7 +144,8 @@ static enum symptom observe_login(const struct session *session, struct fault *o
 	const bool has_cause = last->code < 0 && last->cause != CAUSE_FROM_ERRNO &&
 			       last->cause != CAUSE_INTERFACE_NOT_FOUND;
 
-	if (last->code == 0 ? login_driver_is_connected(session->link.driver)
+	if (last->code == 0 ? login_driver_is_connected(session->link.driver) &&
+				      wall_clock_us() > session->nexus.since_us + LOGIN_USUAL_US
 			    : last->cause == CAUSE_TARGET_UNRESPONSIVE) {
 		fault_set_cause(out, CAUSE_TARGET_UNRESPONSIVE, -ETIMEDOUT,
 				"accepts connections, but does not respond to the login");

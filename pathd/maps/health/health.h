@@ -83,6 +83,8 @@ void slow_monitor_free(struct manager *manager);
 int io_errors_open(struct manager *manager, struct fault *fault);
 /** Returns false if the failed requests of volumes are unknown, because the log cannot be read. */
 bool io_errors_are_counted(const struct manager *manager);
+/** Returns whether the count may lack an error of the last minute, because the kernel limits its log. */
+bool io_errors_may_be_missing(const struct manager *manager);
 void io_errors_close(struct manager *manager);
 
 /* stuck-paths.c */

@@ -31,6 +31,7 @@ struct report {
 	struct volume volume;
 	enum condition_kind kind;
 	uint64_t until_ms;
+	bool in_outage; /* the session of the plain disk was down, so the report ends with that */
 	char reason[200];
 };
 
@@ -86,7 +87,8 @@ static void apply(struct io_errors *errors, struct report *report)
 	const bool incomplete = now_ms < errors->incomplete_until_ms &&
 				report->kind != CONDITION_FILE_SYSTEM_STOPPED;
 
-	if (origin && now_ms < report->until_ms) {
+	if (origin && now_ms < report->until_ms &&
+	    !(path && report->in_outage && path->nexus->number != 0)) {
 		condition_raise(
 			origin, report->kind, "%s%s%s%s%s", path ? "on disk " : "",
 			path ? path_device(path, (char[32]){ 0 }) : "", path ? ", " : "",
@@ -177,6 +179,7 @@ static void on_failed_request(struct io_errors *errors, enum kernel_log_kind kin
 		return;
 	if (path) {
 		path->logged_errors++;
+		report.in_outage = path->nexus->number == 0;
 	} else {
 		map->status.logged_errors++;
 		if (conflict)
@@ -362,6 +365,14 @@ int io_errors_open(struct manager *manager, struct fault *fault)
 bool io_errors_are_counted(const struct manager *manager)
 {
 	return !manager->maps->io_errors || manager->maps->io_errors->source;
+}
+
+bool io_errors_may_be_missing(const struct manager *manager)
+{
+	const struct io_errors *errors = manager->maps->io_errors;
+
+	return errors &&
+	       (!errors->source || manager_now_ms(errors->manager) < errors->incomplete_until_ms);
 }
 
 void io_errors_close(struct manager *manager)
