@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Each fault gives exactly one problem, at the narrowest object, for as long as it lasts. The host has
-# default settings, two interfaces and 12 LUNs. Each of two controllers has a portal on each interface.
+# Each fault gives exactly one problem, at the narrowest object, for as long as it lasts, and one incident.
+# The host has default settings, two interfaces and 12 LUNs. Each of two controllers has a portal on each interface.
 # Usage: causes.sh kernel|engine [FAULT…]
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
@@ -133,6 +133,12 @@ problems() {
 		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code) \(.io) \(.map_count)" +
 		if .manual then " manual" else "" end] | sort | join(", ")'
 }
+# After repeated errors, a path is avoided for some time after the repair.
+incidents_since() { # MICROSECONDS
+	ctl history --json | jq -r --argjson since "$1" '[.incidents[] | select(.start_us >= $since and .cause != "path-marginal") |
+		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code)" +
+		if .end_us then "" else " open" end] | sort | join(", ")'
+}
 are_problems() { found=$(problems) && [ "$found" = "$1" ] || { echo "found: $found"; return 1; }; } # EXPECTED
 # Polls slowly, because virtual time advances only while the guest is idle.
 become() { # EXPECTED
@@ -150,6 +156,7 @@ remain() { # EXPECTED: for longer than two login timeouts
 }
 is_selected() { [[ $selected = '  ' || $selected == *" $1 "* ]]; } # FAULT
 row() { # FAULT EXPECTED: the kind, object, cause, effect on I/O and number of maps of each problem
+	local began_us=${EPOCHREALTIME/./}
 	is_selected "$1" || return 0
 	"fault_$1" on >&2
 	check "$1: the status reports $2" become "$2" && check "$1: that does not change" remain "$2"
@@ -157,6 +164,10 @@ row() { # FAULT EXPECTED: the kind, object, cause, effect on I/O and number of m
 	equals "$1: no hint removes anything" "$(grep -cE 'purge|remove |--force' "$work/status")" 0
 	"fault_$1" off >&2
 	check "$1: the problem ends with the fault" become "" || exit
+	nap 95 # the incidents are closed, so the next fault does not continue them
+	ctl history --since 10min >&2
+	equals "$1: each problem was one incident, which is no longer open" "$(incidents_since "$began_us")" \
+		"$(sed -E 's/ [a-z]+ [0-9]+( manual)?(,|$)/\2/g' <<<"$2")"
 }
 log_in_to_all() {
 	local k

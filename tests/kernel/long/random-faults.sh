@@ -217,7 +217,7 @@ done 3< <(sed 1d "$work/plan.log")
 touch "$work/stop"
 # The process itself cannot exit while a request hangs.
 check "the load runs to its end" wait_until 30 test ! -e "$work/stop"
-! is_pathd || ctl history --json >"$work/history.json"
+! is_pathd || ctl history --json >"$work/incidents.log"
 ! is_pathd || ctl history >&2
 helper rules "$work" | tee "$work/rules.log"
 check "the log of the requests is checked" test "${PIPESTATUS[0]}" = 0

@@ -106,12 +106,16 @@ begin_row() { # NAME FAULT SITUATION
 	[[ $selected = '  ' || $selected == *" $name "* ]] || return
 	unknown=${unknown/ $name / }
 	check "$name: the map uses the expected gateway" set_up || exit
+	began_us=${EPOCHREALTIME/./}
+	: >"$work/errors"
 	"fault_$2"
 }
-end_row() {
+end_row() { # CAUSE [EFFECT…]
 	ctl status >&2
 	end_fault
+	ended_us=${EPOCHREALTIME/./}
 	check "$name: everything recovers" recovers
+	check_incidents "$@"
 	[ -z "$load_pid" ] || { kill "$load_pid" && wait "$load_pid"; }
 	ctl logout --all --force >&2 && end_pathd && dmsetup remove_all && rm -r "$pathd_state" || exit
 	! has adopted || gateway "1 2" "remove "{2..8}
@@ -143,6 +147,24 @@ remains() { # VERDICT [INTERVAL]: for longer than two command timeouts
 		[ "$found" = "$1" ] || { echo "\"$1\" became \"$found\""; return 1; }
 	done
 }
+# One incident with CAUSE, or "none", has begun with the fault. Further ones may only report the EFFECTs.
+check_incidents() { # CAUSE [EFFECT…]
+	nap 30
+	ctl history >&2
+	ctl history --json | jq --argjson began "$began_us" '[.incidents[] | select(.start_us >= $began - 1e6) |
+		.name = (.cause // .event // "unknown")]' >"$work/incidents.json"
+	equals "$name: the history has the cause" "$(jq -r 'map(.name) - $ARGS.positional | .[0] //= "none" | join(",")' \
+		"$work/incidents.json" --args "${@:2}")" "$1"
+	# A medium error is reported for a day.
+	equals "$name: each incident ends within 95 s after the fault" "$(jq -c --argjson ended "$ended_us" \
+		'map(select(.name != "lun-medium-error" and (.end_us // infinite) > $ended + 95e6))' "$work/incidents.json")" "[]"
+	[ -s "$work/errors" ] || return 0
+	equals "$name: no incident denies the errors" "$(jq -c 'map(select(.errors == 0 and .name != "path-marginal"))' "$work/incidents.json")" "[]"
+	equals "$name: each I/O error lies within an incident of its volume" "$(jq -c --arg map "$map" \
+		'map(select(any(.volumes[]; .name == $map))) as $all | $errors |
+		map(select(. as $at | any($all[]; .start_us - 3e6 <= $at and $at <= (.end_us // infinite) + 3e6) | not))' \
+		"$work/incidents.json" --slurpfile errors "$work/errors")" "[]"
+}
 completed() { grep -c 'bytes at offset' "$work/load.log"; }
 
 pass_time() { # SECONDS: requests complete at the end of this time
@@ -168,30 +190,31 @@ path_row() { # NAME FAULT SITUATION STATE SECONDS CAUSE
 		! has adopted || equals "$name: no connection was dropped" "$(ctl session list --json | jq '[.sessions[].drops] | add')" 0
 	fi
 	has idle || equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
-	end_row
+	# Requests that were sent before the path failed stay on it.
+	if [ "$4" = up ]; then end_row "$6"; else end_row "$6" io-stalled; fi
 }
 
 # The fault affects the whole session, which pathd keeps dropping and logging in again.
-session_row() { # NAME FAULT SITUATION SECONDS
+session_row() { # NAME FAULT SITUATION SECONDS CAUSE
 	begin_row "$@" || return 0
 	pass_time "$4"
 	nap 60
 	equals "$name: the path is out of use" "$(path_field 1 .rank)" none
 	check "$name: the state, its reason and the cause remain" remains "$(verdict)" 2
 	equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
-	end_row
+	end_row "$5" io-stalled timed-out
 }
 
 fails_between() { # read|write MIN-SECONDS MAX-SECONDS
-	local seconds
+	local seconds status at_us
 	: >"$work/result"
-	{ qemu-io -t none -f raw -c "$1 32k 4k" "$device"; echo $? >"$work/result"; } &
+	{ qemu-io -t none -f raw -c "$1 32k 4k" "$device"; echo "$? ${EPOCHREALTIME/./}" >"$work/result"; } &
 	for ((seconds = 0; seconds < $3; seconds++)); do
 		[ ! -s "$work/result" ] || break
 		nap 1
 	done
 	echo "waited for $seconds s"
-	[ "$(<"$work/result")" = 1 ] && [ "$seconds" -ge "$2" ]
+	read -r status at_us <"$work/result" && [ "$status" = 1 ] && echo "$at_us" >>"$work/errors" && [ "$seconds" -ge "$2" ]
 }
 
 # A request that no path can complete fails in the given time. So does the next one: queueing has resumed.
@@ -207,7 +230,7 @@ request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE
 	fi
 	end_fault
 	check "$name: a $4 succeeds after the fault" wait_until 20 qemu-io -t none -f raw -c "$4 32k 4k" "$device"
-	end_row
+	if [ $# = 7 ]; then end_row "$7"; else end_row path-failed path-marginal; fi
 }
 
 # ---- the table ----
@@ -239,7 +262,7 @@ path_row bad-block-0        bad_block_0 idle,check-reads    up     150 none
 path_row local-port-groups  unavailable idle,alua           failed  40 port-group-unavailable
 
 # The first 32 commands still fit into the window.
-session_row window          window      reads                       47
+session_row window          window      reads                       47 path-failed
 
 request_row read-error      read_error      idle           read   0   5 lun-medium-error
 request_row full            full            idle           write  0   5 lun-out-of-space

@@ -31,7 +31,27 @@ DELAYS = {
 # Further time until a repaired path must work: for the next scan or check, or the next transfer test.
 LATE_RECOVERY = {"no-lun": 30, "inactive": 10, "mtu": 60, "large-to": 60}
 
-INCIDENT_END = 150  # after the recovery: the report of a flapping link, and the next sample
+# From the recovery to the end of an incident: a problem remains for a time, and the next sample takes up to 30 s.
+INCIDENT_END = 95  # I/O errors are reported for a minute
+FLAPPING_END = 150  # a flapping link is reported for two minutes
+FLAPPING = ("carrier-flapping", "connection-flapping", "closed-by-target")
+# The causes or events that name each kind of fault.
+CAUSES = {
+    "black": ["timed-out"], "black-to": ["timed-out"], "black-from": ["timed-out"],
+    "carrier": ["no-carrier", "carrier-flapping"], "silent": ["target-unresponsive"],
+    "refuse": ["connection-refused"], "portal-down": ["connection-refused", "login-unavailable"],
+    "target-down": ["connection-refused", "login-unavailable"],
+    "mtu": ["large-transfers-fail"], "large-to": ["large-transfers-fail"],
+    "busy": ["path-failed"], "window": ["path-failed"], "disk-pause": ["io-stalled"],
+    "inactive": ["port-group-unavailable"], "no-lun": ["lun-unmapped"], "unmap_lun": ["lun-unmapped"],
+}
+# What a further incident may report, because the fault really has that effect. A plain disk gets no transfer test.
+BROKEN_CONNECTIONS = ["timed-out", "connection-flapping", "path-failed", "path-marginal", "io-stalled"]
+EFFECTS = {
+    "mtu": BROKEN_CONNECTIONS, "large-to": BROKEN_CONNECTIONS, "window": BROKEN_CONNECTIONS + ["path-not-ready"],
+    "busy": ["io-stalled", "path-marginal"], "carrier": ["path-marginal"], "silent": ["timed-out"],
+    "inactive": ["path-failed", "io-stalled", None],  # standby ports reject I/O; "no path is active" has no cause
+}
 LASTING = 30  # a fault of these kinds that lasts this long must be an incident
 UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun")
 
@@ -48,15 +68,23 @@ class Incident:
     def __init__(self, record):
         self.start, self.end = record["start_us"] / 1e6, record.get("end_us", time.time() * 1e6) / 1e6
         self.kind, self.object, self.text = record["kind"], record["object"], f"{record['what']}: {record['reason']}"
+        self.cause = record.get("cause") or record.get("event")
+        self.end_limit = FLAPPING_END if self.cause in FLAPPING else INCIDENT_END
         self.volumes = [each["name"] for each in record["volumes"]]
 
     def __str__(self):
-        return f"the incident from {self.start:.1f} to {self.end:.1f} ({self.text})"
+        return f"the incident from {self.start:.1f} to {self.end:.1f} ({self.cause}; {self.text})"
 
     def covers(self, start, end):
         return self.start <= end + SLACK and start - SLACK <= self.end
 
-    def may_name(self, fault):
+    def names(self, fault):
+        return self.cause in CAUSES.get(fault.kind, []) and self.is_at(fault)
+
+    def follows_from(self, fault):
+        return self.names(fault) or (self.cause in EFFECTS.get(fault.kind, []) and self.is_at(fault))
+
+    def is_at(self, fault):
         """Returns False if it blames another interface or portal."""
         if self.kind == "interface":
             return self.object == f"i{fault.path}"
@@ -74,7 +102,7 @@ class Run:
         self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
         self.faults, self.faults_of_luns, self.rounds, self.begun, self.incidents = [], [], [], {}, []
         if os.environ["PEER"] == "pathd":
-            with open(f"{directory}/history.json") as file:
+            with open(f"{directory}/incidents.log") as file:
                 self.incidents = [Incident(each) for each in json.load(file)["incidents"]]
         for at, command, *words in rows("faults"):
             self.add_event(float(at), command, words)
@@ -148,20 +176,20 @@ class Run:
     # ---- the rules for incidents and faults ----
 
     def causes_of(self, incident):
-        faults = self.faults_between(incident.start - INCIDENT_END, incident.end)
-        return [each for each in faults if incident.may_name(each)] + [
+        faults = self.faults_between(incident.start - SLACK, incident.end) + [
             each for each in self.faults_of_luns if incident.covers(each.start, each.start + RECOVERY)]
+        return [each for each in faults if incident.follows_from(each)]
 
     def has_no_cause(self, incident):
         return not self.causes_of(incident)
 
     def ends_late(self, incident):
-        return all(incident.end > each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0) + INCIDENT_END
-                   for each in self.causes_of(incident))
+        repairs = [each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0) for each in self.causes_of(incident)]
+        return incident.end > max(repairs, default=incident.end) + incident.end_limit
 
     def has_no_incident(self, fault):
         return (fault.kind in UNMISTAKABLE and fault.end - fault.start >= LASTING
-                and not any(each.covers(fault.start, fault.end) for each in self.incidents))
+                and not any(each.covers(fault.start, fault.end) and each.names(fault) for each in self.incidents))
 
 
 def check_each(name, rule, items):
@@ -198,8 +226,8 @@ def check_round(run, each):
         incidents = [one for one in run.incidents if each.start - SLACK <= one.start < each.end - SLACK]
         faults = [fault for fault in run.faults if each.start <= fault.start < each.end]
         check(f"round {each.number}: each I/O error lies within an incident of its volume", run.is_unreported, unusual)
-        check_each(f"round {each.number}: each lasting fault is an incident", run.has_no_incident, faults)
-        check_each(f"round {each.number}: each incident fits an injected fault", run.has_no_cause, incidents)
+        check_each(f"round {each.number}: an incident names each lasting fault", run.has_no_incident, faults)
+        check_each(f"round {each.number}: each incident follows from an injected fault", run.has_no_cause, incidents)
         check_each(f"round {each.number}: each incident ends after the recovery", run.ends_late, incidents)
 
 
