@@ -269,6 +269,7 @@ fi
 %{_datadir}/cockpit/pathd/diagram.js
 %{_datadir}/cockpit/pathd/dialogs.js
 %{_datadir}/cockpit/pathd/dom.js
+%{_datadir}/cockpit/pathd/history.js
 %{_datadir}/cockpit/pathd/index.html
 %{_datadir}/cockpit/pathd/lists.js
 %{_datadir}/cockpit/pathd/main.js

@@ -321,6 +321,7 @@ install_data(
   'cockpit/diagram.js',
   'cockpit/dialogs.js',
   'cockpit/dom.js',
+  'cockpit/history.js',
   'cockpit/index.html',
   'cockpit/lists.js',
   'cockpit/main.js',

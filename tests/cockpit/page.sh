@@ -80,8 +80,15 @@ step "a cut path is shown with its cause, and its portal is marked" 'path_in $se
 	see "main > .problems:first-child > :first-child" "${proxy_ports[1]}.*refused.*Hint" && path_in $first up &&
 	see .box.danger "${proxy_ports[1]}"'
 step "the page follows Cockpit's dark theme" 'lacks html.dark && set_theme dark && see html.dark'
-step "the events include the cut" 'press Events && see tr "path $second"'
+step "the cut is an ongoing incident, with its events folded" 'press History && lacks "details[open]" &&
+	see "[data-incident=open]:first-child" "${proxy_ports[1]}.*refused.*$map had 1 of 2 paths"'
+step "the incident unfolds to its events" 'on_element click {} "return scope.querySelector(\".timeline summary\")" &&
+	see "details[open] tr" "path $second"'
 proxy p1 pass >/dev/null
+step "the incident ends, and stays unfolded" 'set_theme light && see "[data-incident=ended]:first-child details[open]" &&
+	see ".timeline .when" "for [0-9]+ s"'
+step "the timeline fits a narrow window" 'resize 400 800 && is "$(js "return document.documentElement.scrollWidth <= innerWidth")" true'
+resize 1280 800
 step "the path recovers and the problems disappear" 'press Overview && path_in $second up && wait_until 5 lacks .alert'
 step "a logout lists the affected map, and fails while it is in use" 'press Targets && choose $iqn "Log out" &&
 	see "dialog li" "$map .in use. loses 2 of 2 paths" && press "Log out" && see "dialog .alert" "Hint: [^-]*$" && has_usable $map 2'

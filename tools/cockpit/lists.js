@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-// The tabs for targets, reservations and events.
+// The tabs for targets and reservations.
 import * as dialogs from "./dialogs.js";
-import { badge, button, card, count, formatTime, h, prose, row, table } from "./dom.js";
+import { badge, button, card, count, h, prose, row, table } from "./dom.js";
 import { Table, menu } from "./table.js";
-import { call, eventsAfter } from "./varlink.js";
-
-const EVENTS_SHOWN = 200;
+import { call } from "./varlink.js";
 
 // ---- targets ----
 
@@ -81,18 +79,4 @@ export const reservations = {
 	render: (_, entries) => entries.length > 0 ? reservationTable.render("Reservations", entries)
 		: h("section.empty", h("h2", "No map uses persistent reservations"),
 			h("p", "To share LUNs between the nodes of a cluster, see ", h("code", "man pathd-cluster"), ".")),
-};
-
-// ---- events ----
-
-const eventRow = event => row(`${event.time_us} ${event.sequence}`, h("span.nowrap", formatTime(event.time_us)),
-	h("span.nowrap", badge({ error: "danger", warning: "warning" }[event.level] ?? "idle", event.level)),
-	`${event.noun} ${event.object}`, h("span.nowrap", event.to), prose(event.text));
-
-export const events = {
-	name: "events",
-	label: "Events",
-	load: status => eventsAfter(Math.max(0, status.last_event - EVENTS_SHOWN)),
-	render: (_, entries) => card("Recent events", [],
-		table(["Time", "Level", "Object", "New state", "Event"], entries.map(eventRow), "No events since pathd started.")),
 };

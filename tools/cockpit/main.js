@@ -6,11 +6,12 @@
 // at each event instead would occupy the daemon at the very moment of a failover.
 import { PERMISSION_HINT, startDaemon } from "./dialogs.js";
 import { badge, button, count, h, update } from "./dom.js";
-import { events, reservations, targets } from "./lists.js";
+import { history } from "./history.js";
+import { reservations, targets } from "./lists.js";
 import { overview } from "./overview.js";
 import { call } from "./varlink.js";
 
-const TABS = [overview, targets, reservations, events];
+const TABS = [overview, targets, reservations, history];
 const POLL_MS = 500;
 const RELOAD_MS = 2000;        // for changes that the counts do not show, such as a new policy
 const RELOAD_MS_PER_PATH = 15; // keeps the daemon's CPU use independent of the number of paths
