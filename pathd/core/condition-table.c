@@ -77,7 +77,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	/* stall.c emits the event when the stall has ended. */
 	[CONDITION_IO_STALLED] = ROW(IO_STALLED, WARNING, .emit = CONDITION_EMIT_NEVER),
 	[CONDITION_IO_FAILED] = ROW(IO_FAILED, ERROR, .interval_ms = 60000,
-		.hint = "check the state and the write protection of the LUN on the array"),
+		.hint = "check the state of the LUN on the array, and its write protection if writes fail"),
 	[CONDITION_WRITE_PROTECTED] = ROW(LUN_WRITE_PROTECTED, WARNING,
 		.hint = "remove the write protection on the array; if it is intended, stop the "
 			"users of the map, and let them open it again for reading"),
