@@ -447,10 +447,10 @@ struct map_stall {
 	uint64_t ended_us;   /* CLOCK_REALTIME: when that stall ended */
 };
 
-/** The state of a map as users see it. Only map-reconcile.c changes this. */
 /* Our limit for setting up a new volume, and for a logout that follows the removal of its map. */
 #define MAP_GRACE_MS 30000
 
+/** The state of a map as users see it. Only map-reconcile.c changes this. */
 struct map_status {
 	enum manager_map_state state;
 	uint64_t since_us;
