@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# LIO fails the reads of a bad sector with an error that the kernel blames on the path.
+kernel_virtual_time=yes
+. "$(dirname "$0")/../lib.sh" "$@"
+
+read_block() { dd if="/dev/mapper/$map" of=/dev/null bs=4k skip="$1" count=1 iflag=direct status=none; } # NUMBER
+set_backend() { dmsetup load backend --table "$1" && dmsetup resume backend; } # TABLE
+
+network 2
+load_modules sd_mod dm-mod loop
+truncate -s 16M "$work/backend"
+loop=$(losetup -f --show "$work/backend")
+dmsetup create backend --table "0 32768 linear $loop 0"
+dmsetup mknodes backend
+lio_block_disk a1 /dev/mapper/backend
+lio_target "$iqn" 2 a1
+start_pathd - <<<$'[map]\nno-path-timeout = 10s'
+check "login succeeds" log_in 2
+check "a map with two paths is created" wait_map 2 30 || exit
+
+check "the backend gets a bad sector" set_backend "0 32760 linear $loop 0"$'\n'"32760 8 error"
+{ read_block 4095; touch "$work/completed"; } &
+reader=$!
+for _ in {1..10}; do nap 2; read_block 0; done
+check_json "the status is not ok" 0 '.state != "ok"' ctl status
+expected_failure "each request that the map completes restarts no-path-timeout" \
+	check "the read of that sector fails after the timeout" test -e "$work/completed"
+check "the backend is repaired" set_backend "0 32768 linear $loop 0"
+check "the read completes" wait $reader
