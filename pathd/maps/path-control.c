@@ -15,6 +15,12 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 	if (!path)
 		return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT, "path %u not found",
 				       path_id);
+	if (path_is_released(path))
+		return fault_set(
+			fault, -EOPNOTSUPP,
+			"cannot disable the path: /dev/%s is a plain disk, whose I/O does not "
+			"pass through a map; to stop its I/O, use `pathctl lun detach`",
+			path_device(path, (char[32]){ 0 }));
 	map = path->map;
 	/* If the data plane reports users only asynchronously, assume that there are some. */
 	if (!force && map && map_count_usable(map, path) == 0 &&
