@@ -98,7 +98,11 @@ static void examine_size(struct finding *finding, const struct path *path)
 	}
 	if (awaits_probe(path))
 		finding->wait_ms = RECOVERY_MS;
-	require_size(finding, bytes_of(&path->dsm.lun), RECOVERY_MS);
+	if (path->dsm.reason == DSM_PATH_REASON_LUN_GONE)
+		snprintf(finding->detail, sizeof(finding->detail),
+			 "the target no longer presents the LUN");
+	else
+		require_size(finding, bytes_of(&path->dsm.lun), RECOVERY_MS);
 }
 
 /* ---- maps ---- */

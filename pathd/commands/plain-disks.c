@@ -78,6 +78,9 @@ enum manager_map_state plain_disk_state(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
 
+	/* Without a user, the disk is about to be deleted. */
+	if (path->dsm.reason == DSM_PATH_REASON_LUN_GONE && path->nexus->wanted)
+		return path->has_user ? MANAGER_MAP_FAILING : MANAGER_MAP_OK;
 	if (works(path) || !path->nexus->wanted) /* a logout is no failure */
 		return MANAGER_MAP_OK;
 	if (is_unused_duplicate(path))

@@ -33,14 +33,22 @@ static struct problem_disk disk_effect(const struct path *path, enum manager_map
 static struct problem *add_disk_problem(struct problem_list *list, const struct path *path,
 					const struct problem_disk *disk)
 {
-	static const struct fault fault = { .code = -ENOLINK, .cause = CAUSE_PATH_FAILED };
 	const struct dsm_path *dsm = &path->dsm;
+	const bool unmapped = dsm->reason == DSM_PATH_REASON_LUN_GONE;
+	const struct fault fault = { .code = -ENOLINK,
+				     .cause = unmapped ? CAUSE_LUN_UNMAPPED : CAUSE_PATH_FAILED };
 	struct problem_report report = problem_report_of("disk", disk->name, &fault);
 	struct problem *problem;
 
 	report.since_us = path->since_us;
-	problem = problem_add(list, &report, "%s%s%s", dsm_path_reason_text(dsm->reason),
-			      dsm->rule ? ": " : "", dsm->rule ? dsm->rule->name : "");
+	if (unmapped) {
+		report.hint = "restore the LUN mapping on the array; if it was removed on purpose, "
+			      "stop the disk's users, and pathd deletes the disk";
+		problem = problem_add(list, &report, "the target no longer presents the LUN");
+	} else {
+		problem = problem_add(list, &report, "%s%s%s", dsm_path_reason_text(dsm->reason),
+				      dsm->rule ? ": " : "", dsm->rule ? dsm->rule->name : "");
+	}
 	problem_add_nexus(problem, path->nexus);
 	return problem;
 }

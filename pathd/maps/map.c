@@ -223,7 +223,7 @@ void map_remove_path(struct path *path)
 	map->in_service -= dsm_path_in_service(&path->dsm);
 	map_life_handle(map, MAP_ON_USE_CHANGED);
 	map->members.last_logged_out = !path->nexus->wanted;
-	map->members.last_unmapped = path->unmapped_by_target;
+	map->members.last_unmapped = path->listing == PATH_UNMAPPED;
 	if (map->members.count == 0 && map->members.last_unmapped)
 		notes_set_map(map->manager, map->record, NOTE_UNMAPPED, true);
 	map_touch(map);

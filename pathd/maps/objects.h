@@ -279,6 +279,13 @@ enum path_membership {
 	PATH_RELEASED,  /* not claimed, on iSCSI: its disk was released to the host */
 };
 
+/** What the last REPORT LUNS said about a path's LUN. */
+enum path_listing {
+	PATH_UNLISTED,
+	PATH_LISTED,
+	PATH_UNMAPPED, /* it was omitted, unlike in the previous list on this connection */
+};
+
 /** What the map's reservation knows about a path. Zeroed when the path leaves the map. */
 struct path_key {
 	uint32_t nexus; /* nexus->number as last passed to the reservation; 0: down */
@@ -314,11 +321,10 @@ struct path {
 	struct wheel_timer timer;
 	struct task *probe; /* the running probe, or NULL */
 	struct task *check;
-	bool on_target; /* the last REPORT LUNS listed it */
-	/* the last REPORT LUNS omitted it, unlike the previous one on this connection */
-	bool unmapped_by_target;
+	enum path_listing listing;
 	bool has_disk; /* the kernel has had a disk for it on this connection */
 	bool in_use;   /* in the active path group */
+	bool has_user; /* its plain disk is in use, although the LUN has vanished */
 	/* in manager->maps->waiting_by_lun: for a second path, or its map */
 	struct lun_index_keys *waiting;
 	struct lun_verification *

@@ -339,9 +339,13 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 				  path->attributes.source == PATH_PROBED_ACTIVE;
 	struct dsm_path_event event = { .nexus = nexus_number };
 
-	if (fault && !path->map && (fault->code == -ENOTSUP || fault->code == -ENODEV)) {
+	if (fault && !path->map && (fault->code == -ENOTSUP || fault->code == -ENODEV) &&
+	    !lun_disk_must_stay(path)) {
 		skipped_luns_add(nexus, path->lun, &lun->product, fault);
-		path_free(path);
+		if (path_is_plain_disk(path)) /* another LUN must not inherit the disk */
+			path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
+		else
+			path_free(path);
 		return;
 	}
 	if (fault) {
@@ -361,6 +365,12 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 		path->attributes.source = dsm_alua_state_active(lun->port.state)
 						  ? PATH_PROBED_ACTIVE
 						  : PATH_PROBED_INACTIVE;
+	/* A rescan while the LUN was gone has set the size of its disk to 0. */
+	if (path->has_user && path->dsm.verified) {
+		nexus->manager->setup.plane_ops->host->lun_rescan(nexus->manager->plane, nexus->id,
+								  path->lun);
+		path->has_user = false;
+	}
 	skipped_luns_remove(nexus, path->lun);
 	list_remove(&path->probed);
 	list_append(&path->nexus->manager->maps->probed_paths, &path->probed);
@@ -417,8 +427,12 @@ void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_ru
 		manager->setup.plane_ops->session_revalidate(manager->plane, path->nexus->id);
 	if (!path_event(path, &event))
 		return;
-	/* The reservation that blocked READ CAPACITY may have been released. */
-	if (path_allows(path, PATH_HOLDS_ACCESS) && !path_knows_size(path))
+	/*
+	 * The reservation that blocked READ CAPACITY may have been released. For a plain disk without
+	 * a LUN, the probe decides whether it stays.
+	 */
+	if ((path_allows(path, PATH_HOLDS_ACCESS) && !path_knows_size(path)) ||
+	    (path_is_released(path) && path->dsm.reason == DSM_PATH_REASON_LUN_GONE))
 		path_event(path, &reprobe);
 	map_attributes_on_check(path);
 	if (path->map && !rule && !different_lun && map_has_unconfirmed_duplicate(path))

@@ -12,7 +12,11 @@
 #include "pathd/scsi-cdb.h"
 #include "core/debug-log.h"
 #include "maps/expiry.h"
+#include "maps/in-use.h"
 #include "luns.h"
+
+#define USER_CHECK_AGE_MS \
+	10000 /* our limit: twice the interval at which a vanished LUN is scanned */
 
 struct disk_list {
 	uint64_t *luns;
@@ -259,6 +263,21 @@ void luns_delete_unwanted(struct nexus *nexus)
 		if (record && !record->stored.attached && !path_at(nexus, disks.luns[i]))
 			host->lun_delete_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
 	}
+}
+
+/* Unlike the user of a map, the user of a deleted disk cannot continue when the LUN returns. */
+bool lun_disk_must_stay(struct path *path)
+{
+	const uint64_t now_ms = manager_now_ms(path->nexus->manager);
+	struct disk_users users = {
+		.since_ms = now_ms > USER_CHECK_AGE_MS ? now_ms - USER_CHECK_AGE_MS : 1,
+	};
+
+	if (!path_is_plain_disk(path))
+		return false;
+	disk_users_check(&users, path->nexus, &path->lun);
+	path->has_user |= users.busy;
+	return users.busy || users.unknown;
 }
 
 void luns_delete_leftover(struct nexus *nexus)

@@ -269,6 +269,11 @@ void lun_delete_disk(struct nexus *nexus, uint64_t lun);
  */
 void luns_delete_unwanted(struct nexus *nexus);
 /**
+ * Returns whether a path whose LUN has vanished must stay, because its plain disk may be in use.
+ * Sets ->has_user. Call it again every few seconds, because some users are found asynchronously.
+ */
+bool lun_disk_must_stay(struct path *path);
+/**
  * Like luns_delete_unwanted(), for manual scan mode. There a new disk means an attach, so this runs
  * only once, when an adopted session first finishes probing.
  */

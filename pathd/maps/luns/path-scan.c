@@ -14,7 +14,7 @@
 #include "util/log.h"
 #include "luns.h"
 
-#define SCAN_RETRY_MS 5000   /* retry delay after a failed scan */
+#define SCAN_RETRY_MS 5000   /* after a failed scan, or while a disk has lost its LUN */
 #define SEARCH_FIRST_MS 1000 /* our limits: about two minutes in total */
 #define SEARCH_LAST_MS 64000
 
@@ -28,7 +28,7 @@ void path_found(struct nexus *nexus, uint64_t lun)
 		log_line(LOG_LEVEL_ERROR, "session %u: %s", nexus->id, fault.text);
 		return;
 	}
-	path->on_target = true;
+	path->listing = PATH_LISTED;
 	path_event(path, &up);
 }
 
@@ -64,9 +64,11 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	struct path *after;
 
 	list_for_each(path, &nexus->paths, node) {
-		path->unmapped_by_target = path->on_target && nexus->scan.state != SCAN_NOT_DONE &&
-					   nexus->kind == NEXUS_ISCSI;
-		path->on_target = false;
+		const bool was_listed = path->listing == PATH_LISTED &&
+					nexus->scan.state != SCAN_NOT_DONE &&
+					nexus->kind == NEXUS_ISCSI;
+
+		path->listing = was_listed ? PATH_UNMAPPED : PATH_UNLISTED;
 	}
 	lun_form_learn(nexus, luns, count);
 	skipped_luns_begin(nexus);
@@ -74,8 +76,8 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	for (size_t i = 0; i < count; i++) {
 		path = path_at(nexus, luns[i]);
 		if (path) {
-			path->on_target = is_present(path);
-			path->unmapped_by_target &= !path->on_target;
+			if (is_present(path))
+				path->listing = PATH_LISTED;
 			continue;
 		}
 		if (!lun_should_have_path(nexus, luns[i])) {
@@ -89,9 +91,16 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	}
 	list_for_each_safe(path, after, &nexus->paths, node) {
 		struct dsm_path_event gone = { .kind = DSM_PATH_REMOVE };
+		struct dsm_path_event probe = { .kind = DSM_PATH_IDENTITY_HINT };
 
-		if (path->on_target)
+		if (path->listing == PATH_LISTED)
 			continue;
+		if (lun_disk_must_stay(path)) {
+			nexus_scan_later(nexus, SCAN_RETRY_MS);
+			if (dsm_path_in_service(&path->dsm))
+				path_event(path, &probe);
+			continue;
+		}
 		lost |= path->map != NULL;
 		lost_paths_add(path);
 		path_event(path, &gone);
