@@ -47,7 +47,7 @@ expected_failure "a map whose size cannot be read is a problem, even if it is un
 	status_has "it is still ok after a restart" '.state == "ok"'
 scripted heal 0
 nap 70
-status_has "the map is usable after the reservation has ended" '.state == "ok"'
+status_has "the map is usable after the release of the reservation" '.state == "ok"'
 
 exec {held}<"/dev/mapper/$map"
 scripted size 0 $((8 << 20))

@@ -269,11 +269,11 @@ static void assert_needs_confirmation(struct fixture *fixture)
 	reboot(fixture);
 	RUN_UNTIL(fixture, refusals_of(fixture).count == 1);
 	run_for(fixture, 1);
-	assert_int_equal(status_of(fixture).maps, 0);
+	assert_int_equal(published_paths(fixture), 0);
 	log_in_to_all(fixture, NULL);
 	RUN_UNTIL(fixture, refusals_of(fixture).count == 0 && published_paths(fixture) == 1);
 	reboot(fixture);
-	RUN_UNTIL(fixture, status_of(fixture).maps == 1);
+	RUN_UNTIL(fixture, status_of(fixture).paths_usable == 1);
 }
 
 static void default_identity_at_a_new_address_needs_confirmation(void **state)

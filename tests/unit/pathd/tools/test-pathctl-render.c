@@ -114,9 +114,8 @@ static void map_without_path_shows_queueing_deadline(void **state)
 	      false,
 	      "data  queueing, 0 of 0 paths usable\n"
 	      "|  WWID      \n"
-	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
-	      "|  policy     (built in), failback ; without a path: queue for 15min, then fail\n"
+	      "|  policy    failback ; without a path: queue for 15min, then fail\n"
 	      "|  waiting   I/O is queued and fails in 13min 20s, at 2023-11-14 22:28:20\n"
 	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, errors unknown, 0 retries\n");
 }
@@ -129,9 +128,8 @@ static void a_tree_without_utf8_is_ascii(void **state)
 	      false,
 	      "d?ta  ok, 0 of 0 paths usable\n"
 	      "|  WWID      \n"
-	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
-	      "|  policy     (built in), failback ; without a path: queue indefinitely\n"
+	      "|  policy    failback ; without a path: queue indefinitely\n"
 	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, errors unknown, 0 retries\n"
 	      "`- group 0  in use\n"
 	      "   `- 0:1  up  session 0  in flight 0  -  -  -\n");
@@ -147,9 +145,8 @@ static void kernel_map_shows_its_device(void **state)
 	      false,
 	      "data  ok, 0 of 0 paths usable\n"
 	      "|  WWID      \n"
-	      "|  product     \n"
 	      "|  size      0 B in blocks of 0 B, read-write\n"
-	      "|  policy     (built in), failback ; without a path: queue indefinitely\n"
+	      "|  policy    failback ; without a path: queue indefinitely\n"
 	      "|  device    /dev/mapper/data (dm-3)\n"
 	      "|  traffic   0 clients, 0 in flight, 0 waiting for a path, errors unknown, 0 retries\n"
 	      "`- group 0  in use\n"
