@@ -164,7 +164,7 @@ static bool is_remainder(const struct incident *incident, const struct sighting 
 {
 	struct json_object *before = incident->diagnosis.problem, *now = sighting->problem;
 
-	return now_ms < incident->confirmed_ms + INCIDENT_RECOVERY_MS &&
+	return now_ms < (incident->differs_ms ?: now_ms) + INCIDENT_RECOVERY_MS &&
 	       sighting->sessions_down > 0 &&
 	       sighting->sessions_down < incident->diagnosis.sessions_down &&
 	       share_session(before, now) &&
@@ -281,7 +281,9 @@ static bool on_present(struct incident *incident, uint64_t now_ms)
 		set_sighting(&incident->diagnosis, incident->now);
 	}
 	if (is_same(incident->diagnosis.problem, incident->now.problem))
-		incident->confirmed_ms = now_ms;
+		incident->differs_ms = 0;
+	else if (incident->differs_ms == 0)
+		incident->differs_ms = now_ms;
 	incident->occurrences += incident->state == INCIDENT_ABSENT;
 	incident->state = INCIDENT_PRESENT;
 	return changed;

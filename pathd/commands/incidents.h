@@ -47,10 +47,10 @@ struct incident {
 	struct sighting now;       /* likewise; ->problem is NULL while the problem is absent */
 	enum incident_state state;
 	uint64_t start_ms;
-	uint64_t confirmed_ms; /* when the problem last agreed with the diagnosis */
-	uint64_t end_ms;       /* since when the problem is absent or inherited */
-	uint32_t occurrences;  /* at least 1 */
-	void *data;            /* for the owner */
+	uint64_t differs_ms;  /* since when the problem differs from the diagnosis; 0: it agrees */
+	uint64_t end_ms;      /* since when the problem is absent or inherited */
+	uint32_t occurrences; /* at least 1 */
+	void *data;           /* for the owner */
 };
 
 enum incident_change {
