@@ -32,6 +32,7 @@ static struct block_stats parse(char *text)
 		.sectors_written = fields[6],
 		.write_ms = fields[7],
 		.inflight = (uint32_t)fields[8],
+		.queue_ms = fields[10],
 		.others = fields[11],
 	};
 }

@@ -19,6 +19,7 @@ struct block_stats {
 	uint64_t sectors_written;
 	uint64_t read_ms;  /* total time of all reads */
 	uint64_t write_ms; /* total time of all writes */
+	uint64_t queue_ms; /* total time of all requests, including discards and flushes */
 	uint32_t inflight;
 };
 

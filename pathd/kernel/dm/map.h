@@ -89,6 +89,7 @@ struct dm_map_outage {
 	uint64_t busy_ms;             /* when a path last failed or a request was seen in flight */
 	struct dm_outage_mark all;    /* requests of any kind */
 	struct dm_outage_mark writes; /* writes, flushes and discards */
+	struct request_witness witness;
 	struct dm_message_job *alarm; /* the pending fail_if_no_path, or NULL */
 	uint64_t alarm_ms;            /* when it is due */
 };

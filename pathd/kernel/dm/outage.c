@@ -16,8 +16,9 @@
 #include "util/run-state.h"
 #include "util/timer.h"
 
-#define POLL_MS 50   /* the end of a request has no event */
-#define IDLE_MS 1000 /* a requeued request is in flight again, or has failed, within this time */
+#define POLL_MS 50     /* the end of a request has no event */
+#define IDLE_MS 1000   /* a requeued request is in flight again, or has failed, within this time */
+#define RETRY_MS 10000 /* a request that fails on every path does so again within this time */
 #define RECHECK_MS 20000U /* our limit: time for a new daemon to log in and check the paths */
 /* since_ms, the timeout, and the marks of all requests and of the writes */
 #define NOTE_FORMAT "%" PRIu64 " %u %d %" PRIu64 " %d %" PRIu64
@@ -88,8 +89,21 @@ static bool still_waits(const struct dm_map_outage *outage, const struct block_s
 	       (is_unchanged(&outage->all, all) || is_unchanged(&outage->writes, writes));
 }
 
+/* If one block fails on every path, other reads complete. Those must not end the wait. */
+static void skip_other_requests(struct dm_map *map, const struct block_stats *stats)
+{
+	struct dm_map_outage *outage = &map->outage;
+	const uint64_t now_ms = dm_maps_now_ms(map->maps);
+
+	if (now_ms > outage->busy_ms + RETRY_MS)
+		outage->witness.since_ms = 0;
+	if (witness_add_sample(&outage->witness, stats->queue_ms, now_ms))
+		outage->all.completed = stats->reads + stats->writes + stats->others;
+}
+
 static void end_wait(struct dm_map *map)
 {
+	map->outage.witness.since_ms = 0;
 	map->outage.all.open = map->outage.writes.open = false;
 	map->outage.all_failed = false;
 	for (size_t i = 0; i < map->path_count; i++)
@@ -151,10 +165,14 @@ static void on_path_failure(struct dm_map *map)
 
 	block_stats_read(map->kernel.device.device, &stats);
 	requeued_write = note_write_attempts(map, &stats);
+	skip_other_requests(map, &stats);
 	if (!still_waits(outage, &stats))
 		start_wait(map, &stats);
 	outage->writes.open |= requeued_write;
 	outage->busy_ms = dm_maps_now_ms(map->maps);
+	if (outage->witness.since_ms == 0 && has_requeued_request(map) && !dm_map_has_path(map))
+		outage->witness = (struct request_witness){ outage->busy_ms, outage->busy_ms,
+							    stats.queue_ms };
 	for (size_t i = 0; i < map->path_count; i++)
 		if (has_just_failed(&map->paths[i]))
 			map->paths[i].history.trial = is_past_deadline(map) ? PATH_KEPT_FAILED
@@ -172,6 +190,7 @@ static void release_kept_paths(struct dm_map *map)
 	struct block_stats stats;
 
 	block_stats_read(map->kernel.device.device, &stats);
+	skip_other_requests(map, &stats);
 	if (stats.inflight > 0)
 		map->outage.busy_ms = now_ms;
 	if (is_past_deadline(map) && still_waits(&map->outage, &stats) &&

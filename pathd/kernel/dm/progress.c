@@ -38,3 +38,15 @@ uint32_t progress_add_sample(struct progress *progress, const struct progress_sa
 	progress->last = *sample;
 	return (uint32_t)MIN_OF(wait_ms, (uint64_t)UINT32_MAX);
 }
+
+bool witness_add_sample(struct request_witness *witness, uint64_t total_ms, uint64_t now_ms)
+{
+	/* Half of the age leaves a margin for rounding. A counter that wraps gives a huge difference. */
+	const bool waits = witness->since_ms != 0 &&
+			   total_ms - witness->total_ms <=
+				   (witness->seen_ms - witness->since_ms) / 2;
+
+	*witness = waits ? (struct request_witness){ witness->since_ms, now_ms, total_ms }
+			 : (struct request_witness){ 0 };
+	return waits;
+}

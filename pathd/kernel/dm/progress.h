@@ -35,3 +35,16 @@ struct progress {
  */
 uint32_t progress_add_sample(struct progress *progress, const struct progress_sample *sample,
 			     uint64_t now_ms);
+
+/**
+ * Follows a request that is known to have been queued at ->since_ms. Its completion would add its whole
+ * wait to the device's total time. So while that time grows by less, only other requests complete.
+ */
+struct request_witness {
+	uint64_t since_ms; /* 0: no request is known to wait */
+	uint64_t seen_ms;  /* the time of the last sample */
+	uint64_t total_ms; /* the counter at that time */
+};
+
+/** Adds a sample. Returns true if the request still waits, and otherwise zeroes @witness. */
+bool witness_add_sample(struct request_witness *witness, uint64_t total_ms, uint64_t now_ms);

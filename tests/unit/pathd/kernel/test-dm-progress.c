@@ -96,9 +96,29 @@ static void check_row(void **state)
 	assert_int_equal(progress.waiting, row->waiting);
 }
 
+static void request_waits_while_only_short_requests_complete(void **state)
+{
+	struct request_witness witness = { .since_ms = 1000, .seen_ms = 3000, .total_ms = 50 };
+
+	assert_true(witness_add_sample(&witness, 1050, 3000));
+	assert_false(witness_add_sample(&witness, 2051, 4000));
+	assert_false(witness_add_sample(&witness, 2051, 5000));
+}
+
+static void any_completion_may_be_that_of_a_new_request(void **state)
+{
+	struct request_witness witness = { .since_ms = 1000, .seen_ms = 1000, .total_ms = 50 };
+
+	assert_false(witness_add_sample(&witness, 51, 9000));
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
+		[ARRAY_SIZE(rows)] =
+			cmocka_unit_test(request_waits_while_only_short_requests_complete),
+		cmocka_unit_test(any_completion_may_be_that_of_a_new_request),
+	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		tests[i].name = rows[i].name;
