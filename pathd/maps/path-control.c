@@ -6,6 +6,20 @@
 #include "maps.h"
 #include "pathd/cause.h"
 
+/* @sessions: those whose paths are disabled together with @path; NULL: none */
+static bool is_last_path(const struct path *path, const bool *sessions)
+{
+	const struct path *other;
+
+	if (!path->map || !path->map->published || path_rank(path) < RANK_LAST_RESORT)
+		return false;
+	list_for_each(other, &path->map->paths, in_map)
+		if (other != path && !(sessions && sessions[other->nexus->id]) &&
+		    path_allows(other, PATH_HOLDS_IO | PATH_HOLD_LOGOUT | PATH_HOLD_UNRESPONSIVE))
+			return false;
+	return true;
+}
+
 int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, struct fault *fault)
 {
 	struct path *path = path_find(manager, path_id);
@@ -23,8 +37,8 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 			path_device(path, (char[32]){ 0 }));
 	map = path->map;
 	/* If the data plane reports users only asynchronously, assume that there are some. */
-	if (!force && map && map_count_usable(map, path) == 0 &&
-	    (map->users.count > 0 || (map->published && manager->setup.plane_ops->host)))
+	if (!force && is_last_path(path, NULL) &&
+	    (map->users.count > 0 || manager->setup.plane_ops->host))
 		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
 				       "this is the last usable path of map %s, which %s in use",
 				       map->record->stored.name,
@@ -62,17 +76,6 @@ static int check_sessions(struct manager *manager, const bool *sessions, struct 
 	return 0;
 }
 
-static bool keeps_usable_path(const struct map *map, const bool *sessions)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (!sessions[path->nexus->id] &&
-		    path_allows(path, PATH_HOLDS_IO | PATH_HOLD_LOGOUT | PATH_HOLD_UNRESPONSIVE))
-			return true;
-	return false;
-}
-
 static int check_last_path(const struct path *path, const bool *sessions, struct fault *fault)
 {
 	char name[32];
@@ -82,8 +85,7 @@ static int check_last_path(const struct path *path, const bool *sessions, struct
 				       "cannot disable the paths: the plain disk /dev/%s of %s has "
 				       "no other path",
 				       path_device(path, name), path->nexus->target);
-	if (path->map && path->map->published && path_rank(path) >= RANK_LAST_RESORT &&
-	    !keeps_usable_path(path->map, sessions))
+	if (is_last_path(path, sessions))
 		return fault_set_cause(
 			fault, CAUSE_LAST_PATH, -EBUSY,
 			"cannot disable the paths: map %s would lose its last usable path",
