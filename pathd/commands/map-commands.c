@@ -12,6 +12,7 @@
 #include "host/system-maps.h"
 #include "internal.h"
 #include "unadopted-maps.h"
+#include "maps/health/volume-reports.h"
 #include "maps/in-use.h"
 #include "maps/luns/luns.h"
 #include "maps/port-switch.h"
@@ -288,14 +289,19 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 int manager_map_acknowledge(struct manager *manager, const char *map, struct fault *fault)
 {
 	const struct map_record *named = map ? map_record_find_by_name(manager, map) : NULL;
+	const size_t reports = volume_reports_acknowledge(manager, map);
 	struct map_record *record;
 
+	if (map && !named && (reports > 0 || plain_disk_find(manager, map)))
+		return 0;
 	if (map && !named)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       map);
 	list_for_each(record, &manager->maps->records, node) {
 		if (named && record != named)
 			continue;
+		if (record->map && map_size_is_denied(record->map))
+			notes_set_map(manager, record, NOTE_PASSIVE, true);
 		if (record->map && lost_paths_acknowledge(record->map))
 			named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
 				    record->stored.name,

@@ -350,6 +350,17 @@ static bool has_failed_path(const struct map *map)
 	return false;
 }
 
+bool map_size_is_denied(const struct map *map)
+{
+	const struct path *path;
+
+	if (map->status.state == MANAGER_MAP_NEW && map_count_usable(map, NULL) == 0)
+		list_for_each(path, &map->paths, in_map)
+			if (path_allows(path, PATH_HOLDS_ACCESS) && !path_knows_size(path))
+				return true;
+	return false;
+}
+
 bool map_is_in_transition(const struct map *map)
 {
 	const bool has_grace = manager_now_ms(map->manager) < map->status.grace_until_ms;
@@ -361,6 +372,8 @@ bool map_is_in_transition(const struct map *map)
 	if (map->holds & MAP_HOLD_REMOVED)
 		return has_grace || (map->holds & MAP_HOLD_DETACH) ||
 		       map->removal.why == MAP_REMOVAL_LOGOUT;
+	if (map_size_is_denied(map) && notes_have_map(map->manager, map->record, NOTE_PASSIVE))
+		return true;
 	return has_grace && map->status.state == MANAGER_MAP_NEW &&
 	       !(map->holds & MAP_HOLD_REJECTED) && !has_failed_path(map);
 }

@@ -42,7 +42,11 @@ void plain_disks_visit(const struct manager *manager,
 
 static bool works(const struct path *path)
 {
-	return path->nexus->number != 0 && path_state(path) != MANAGER_PATH_FAILED;
+	const enum manager_path_state state = path_state(path);
+
+	return path->nexus->number != 0 && state != MANAGER_PATH_FAILED &&
+	       !(state == MANAGER_PATH_STANDBY &&
+		 condition_is_active(&path->origin, CONDITION_IO_FAILED));
 }
 
 static bool lun_has_working_disk(const struct path *path)

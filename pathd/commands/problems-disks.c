@@ -30,25 +30,38 @@ static struct problem_disk disk_effect(const struct path *path, enum manager_map
 	return disk;
 }
 
+struct problem_report disk_problem_report(const char *disk, enum cause cause)
+{
+	struct problem_report report =
+		problem_report_of("disk", disk,
+				  &(struct fault){ .code = -ENOLINK, .cause = cause });
+
+	if (cause == CAUSE_LUN_UNMAPPED)
+		report.hint =
+			"restore the LUN mapping on the array; if it was removed on purpose, stop the disk's users";
+	if (cause == CAUSE_LUN_REPLACED)
+		report.hint =
+			"stop the disk's users and restore the LUN mapping on the array; `pathctl lun list` then shows the volume's new disk";
+	return report;
+}
+
 static struct problem *add_disk_problem(struct problem_list *list, const struct path *path,
 					const struct problem_disk *disk)
 {
 	const struct dsm_path *dsm = &path->dsm;
-	const bool unmapped = dsm->reason == DSM_PATH_REASON_LUN_GONE;
-	const struct fault fault = { .code = -ENOLINK,
-				     .cause = unmapped ? CAUSE_LUN_UNMAPPED : CAUSE_PATH_FAILED };
-	struct problem_report report = problem_report_of("disk", disk->name, &fault);
+	const enum cause cause = dsm->reason == DSM_PATH_REASON_LUN_GONE ? CAUSE_LUN_UNMAPPED
+				 : path_allows(path, PATH_HOLD_INACTIVE)
+					 ? CAUSE_PATH_FAILED
+					 : CAUSE_PORT_GROUP_UNAVAILABLE;
+	struct problem_report report = disk_problem_report(disk->name, cause);
 	struct problem *problem;
 
 	report.since_us = path->since_us;
-	if (unmapped) {
-		report.hint = "restore the LUN mapping on the array; if it was removed on purpose, "
-			      "stop the disk's users, and pathd deletes the disk";
+	if (cause == CAUSE_LUN_UNMAPPED)
 		problem = problem_add(list, &report, "the target no longer presents the LUN");
-	} else {
+	else
 		problem = problem_add(list, &report, "%s%s%s", dsm_path_reason_text(dsm->reason),
 				      dsm->rule ? ": " : "", dsm->rule ? dsm->rule->name : "");
-	}
 	problem_add_nexus(problem, path->nexus);
 	return problem;
 }

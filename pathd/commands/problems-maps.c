@@ -52,11 +52,13 @@ static bool retries_failed_commands(const struct map *map)
 bool map_stall_is_explained(const struct map *map)
 {
 	const enum stall_cause cause = map->status.stall.now.cause;
+	/* Requests that were sent before their path failed stay on it. */
+	const struct path *sent_on = map_path(map, map->status.stall.now.path_id);
 
 	return map->status.state == MANAGER_MAP_QUEUEING ||
 	       (map->status.state == MANAGER_MAP_DEGRADED &&
 		(cause == STALL_PATH || cause == STALL_WRITE_DRAIN ||
-		 retries_failed_commands(map)));
+		 retries_failed_commands(map) || (sent_on && !path_is_healthy(sent_on))));
 }
 
 static const char *common_interface(const struct map *map)
@@ -360,16 +362,6 @@ static void add_lost_paths(struct map_case *map_case)
 
 /* ---- maps ---- */
 
-static bool is_size_denied(const struct map *map)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (path_allows(path, PATH_HOLDS_ACCESS) && !path_allows(path, PATH_HOLD_NO_SIZE))
-			return true;
-	return false;
-}
-
 static void add_remaining_problem(struct map_case *map_case)
 {
 	const struct map *map = map_case->map;
@@ -386,7 +378,9 @@ static void add_remaining_problem(struct map_case *map_case)
 		add_map_problem(map_case, report, "no reachable controller owns the LUN");
 	} else if (is_new && usable) {
 		add_map_problem(map_case, report, "the device has not been created yet");
-	} else if (is_new && is_size_denied(map)) {
+	} else if (map_size_is_denied(map)) {
+		report.hint =
+			"`pathctl pr keys MAP` lists the registered keys; on a passive cluster node, run `pathctl acknowledge MAP`";
 		add_map_problem(map_case, report,
 				"the LUN refuses READ CAPACITY; another host may have reserved it");
 	} else if (map->id == MAP_ID_UNADOPTED && !map_case->explained) {

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "connect/ipsec.h"
 #include "core/describe.h"
+#include "maps/health/volume-reports.h"
 #include "pathd/cause.h"
 #include "plain-disks.h"
 #include "util/shortage.h"
@@ -181,20 +182,28 @@ static void add_discovery_problems(const struct manager *manager, struct problem
 
 /* ---- conditions ---- */
 
+static bool has_error_cause(const struct event_origin *origin)
+{
+	return condition_is_active(origin, CONDITION_OUT_OF_SPACE) ||
+	       condition_is_active(origin, CONDITION_RESERVATION_CONFLICT) ||
+	       condition_is_active(origin, CONDITION_MEDIUM_ERROR) ||
+	       condition_is_active(origin, CONDITION_WRITE_PROTECTED) ||
+	       condition_is_active(origin, CONDITION_SHRUNK);
+}
+
 static bool explains_errors(const struct map *map)
 {
-	return condition_is_active(&map->origin, CONDITION_OUT_OF_SPACE) ||
-	       condition_is_active(&map->origin, CONDITION_RESERVATION_CONFLICT) ||
-	       condition_is_active(&map->origin, CONDITION_MEDIUM_ERROR) ||
-	       condition_is_active(&map->origin, CONDITION_WRITE_PROTECTED) ||
-	       map->status.state == MANAGER_MAP_FAILING || reservation_is_fenced(map->reservation);
+	return has_error_cause(&map->origin) || map->status.state == MANAGER_MAP_FAILING ||
+	       reservation_is_fenced(map->reservation);
 }
 
 /* Returns true if another problem has the cause of this condition. */
 static bool is_symptom(enum condition_kind kind, const struct map *map, const struct path *disk)
 {
 	if (disk)
-		return kind == CONDITION_IO_FAILED && plain_disk_state(disk) == MANAGER_MAP_FAILING;
+		return kind == CONDITION_IO_FAILED &&
+		       (plain_disk_state(disk) == MANAGER_MAP_FAILING ||
+			has_error_cause(&disk->origin));
 	return (kind == CONDITION_IO_STALLED && map_stall_is_explained(map)) ||
 	       (kind == CONDITION_IO_FAILED && map && explains_errors(map));
 }
@@ -236,16 +245,17 @@ static void add_condition(void *list, const struct manager_condition_view *view)
 					? container_of(view->origin, struct map, origin)
 				: path ? path->map
 				       : NULL;
+	const struct path *disk = path && path_is_plain_disk(path) ? path : NULL;
+	char device[32];
 	const struct problem_report report = {
-		view->noun,
-		view->object,
+		disk ? "disk" : view->noun,
+		disk ? path_device(disk, device) : view->object,
 		.event = event_name(view->event),
 		.hint = view->hint,
 		.code = EUCLEAN,
 		.since_us = view->since_us,
 		.any_reason = view->kind == CONDITION_IO_STALLED,
 	};
-	const struct path *disk = path && path_is_plain_disk(path) ? path : NULL;
 	struct problem *problem;
 
 	if (is_symptom(view->kind, map, disk))
@@ -264,6 +274,30 @@ static void add_condition(void *list, const struct manager_condition_view *view)
 		path_device(disk, effect.name);
 		problem_add_disk(problem, &effect);
 	}
+}
+
+static void add_ownerless(void *list, const struct ownerless_report *from)
+{
+	const struct condition_row *row = &condition_rows[from->condition];
+	struct problem_disk disk = { .io = from->cause || fails_io(from->condition)
+						   ? PROBLEM_IO_FAILS
+						   : PROBLEM_IO_UNKNOWN };
+	struct problem_report report = { from->map ? "map" : "disk", from->map ?: from->device,
+					 .hint = row->hint, .code = EUCLEAN };
+	struct problem *problem;
+
+	if (from->cause)
+		report = disk_problem_report(from->device, from->cause);
+	else
+		report.event = event_name(row->event);
+	report.since_us = from->since_us;
+	problem = problem_add(list, &report, "%s", from->reason);
+	snprintf(disk.name, sizeof(disk.name), "%s", from->device);
+	if (from->map)
+		problem_add_map(problem,
+				&(struct problem_effect){ .map = from->map, .io = disk.io });
+	else
+		problem_add_disk(problem, &disk);
 }
 
 struct json_object *manager_describe_problems(struct manager *manager,
@@ -288,6 +322,7 @@ struct json_object *manager_describe_problems(struct manager *manager,
 	add_discovery_problems(manager, &list, findings);
 	missing_logins_add(manager, &list);
 	manager_visit_conditions(manager, add_condition, &list);
+	volume_reports_visit_ownerless(manager, add_ownerless, &list);
 	manager_visit_conflicts(manager, add_conflict, &list);
 	return problem_list_finish(&list);
 }

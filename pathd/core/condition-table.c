@@ -78,12 +78,13 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_IO_STALLED] = ROW(IO_STALLED, WARNING, .emit = CONDITION_EMIT_NEVER),
 	[CONDITION_IO_FAILED] = ROW(IO_FAILED, ERROR, .interval_ms = 60000,
 		.hint = "check the state of the LUN on the array, and its write protection if writes fail"),
-	[CONDITION_WRITE_PROTECTED] = ROW(LUN_WRITE_PROTECTED, WARNING,
+	/* map-attributes.c emits these two events, also if the volume has no user. */
+	[CONDITION_WRITE_PROTECTED] = ROW(LUN_WRITE_PROTECTED, WARNING, .emit = CONDITION_EMIT_NEVER,
 		.hint = "remove the write protection on the array; if it is intended, stop the "
-			"users of the map, and let them open it again for reading"),
-	/* It is not yet known whether the map has users. */
-	[CONDITION_NEWLY_READ_ONLY] = ROW(LUN_WRITE_PROTECTED, WARNING, .unlisted = true,
-		.variant_of = CONDITION_WRITE_PROTECTED),
+			"users of the volume, and let them open it again for reading"),
+	[CONDITION_SHRUNK] = ROW(LUN_SHRUNK, WARNING, .emit = CONDITION_EMIT_NEVER,
+		.hint = "restore the size on the array, and check the data; if the new size is "
+			"intended, run `pathctl acknowledge VOLUME`"),
 	[CONDITION_FILE_SYSTEM_STOPPED] = ROW(FILE_SYSTEM_STOPPED, ERROR,
 		.hint = "when the storage works again, unmount the file system, check it, and "
 			"mount it again"),

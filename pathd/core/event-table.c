@@ -133,6 +133,10 @@ static const struct event_row rows[] = {
 	  "The out-of-space condition, reservation conflict or write protection has cleared. "
 	  "Check applications that got I/O errors in the meantime: a file system may have "
 	  "become read-only." },
+	{ EVENT_LUN_SHRUNK, NULL, NULL, "lun-shrunk", "46058257825e4f2ab8e51fb44cbdc924",
+	  "The LUN of @PATHD_OBJECT@ has shrunk",
+	  "I/O beyond its new end fails. If a partition or file system extends that far, restore "
+	  "the size on the array, and check the data." },
 	{ EVENT_LUN_WWID_CHANGED, NULL, NULL, "lun-wwid-changed",
 	  "fb34f55f2f24462799119f321a3b09ce", "The WWID of path @PATHD_OBJECT@ has changed",
 	  "The array has assigned the LUN to a different logical unit. pathd removes the path "

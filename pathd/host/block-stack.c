@@ -28,8 +28,13 @@ static int64_t inode_of(const char *dir, const char *name)
 	char path[PATH_MAX];
 	struct stat status;
 
-	snprintf(path, sizeof(path), "/sys/fs/%s/%s", dir, name);
+	snprintf(path, sizeof(path), "/sys/%s/%s", dir, name);
 	return lstat(path, &status) < 0 ? -errno : (int64_t)(status.st_ino & INT64_MAX);
+}
+
+int64_t block_device_id(const char *name)
+{
+	return inode_of("class/block", name);
 }
 
 static int64_t btrfs_id(const char *name)
@@ -37,10 +42,10 @@ static int64_t btrfs_id(const char *name)
 	cleanup(closedirp) DIR *all = SHORTAGE_RETRY(NULL, opendir("/sys/fs/btrfs"));
 	int64_t id = all ? -ENOENT : -errno;
 	const struct dirent *entry;
-	char dir[NAME_MAX + 16];
+	char dir[NAME_MAX + 32];
 
 	while (all && id == -ENOENT && (entry = readdir(all))) {
-		snprintf(dir, sizeof(dir), "btrfs/%s/devices", entry->d_name);
+		snprintf(dir, sizeof(dir), "fs/btrfs/%s/devices", entry->d_name);
 		id = inode_of(dir, name);
 	}
 	return id;
@@ -48,10 +53,10 @@ static int64_t btrfs_id(const char *name)
 
 int64_t block_file_system_id(const char *name)
 {
-	int64_t id = inode_of("ext4", name);
+	int64_t id = inode_of("fs/ext4", name);
 
 	if (id == -ENOENT)
-		id = inode_of("xfs", name);
+		id = inode_of("fs/xfs", name);
 	return id == -ENOENT ? btrfs_id(name) : id;
 }
 

@@ -12,6 +12,9 @@
 /** block_name_of - get the name of a block device. Returns false if there is no such device. */
 bool block_name_of(dev_t device, char name[32]);
 
+/** block_device_id - return a positive number that changes if @name is reused, or a negative errno. */
+int64_t block_device_id(const char *name);
+
 /**
  * block_file_system_id - identify the ext4, XFS or btrfs instance on a device, in any mount namespace.
  *

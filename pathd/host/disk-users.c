@@ -17,7 +17,9 @@
 #include "util/text-file.h"
 
 #include "mounts.h"
+#include "openers.h"
 
+#define SD_MINORS 16          /* the device numbers of a SCSI disk and its first partitions */
 #define MAP_TEXT_SIZE 256     /* device-mapper names and UUIDs have at most 129 bytes */
 #define USE_PREFIX "\n%u:%u " /* starts each entry of disk_uses.list */
 
@@ -272,6 +274,23 @@ static bool is_partition_held(struct disk_uses *uses, const char *dir, char *tex
 bool disk_find_user(struct disk_uses *uses, const char *dir, char *text, size_t size)
 {
 	return is_held(uses, dir, text, size) || is_partition_held(uses, dir, text, size);
+}
+
+bool deleted_disk_has_user(const char *name, dev_t device, uint64_t since_ms)
+{
+	cleanup(disk_uses_clear) struct disk_uses uses = { 0 };
+	cleanup(globfree) glob_t links = { 0 };
+	char pattern[96], text[OPENER_TEXT_SIZE];
+
+	/* A holder keeps its link, which now dangles. */
+	snprintf(pattern, sizeof(pattern), "/sys/block/*/slaves/%s{,[0-9]*}", name);
+	if (glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &links) == 0)
+		return true;
+	for (unsigned int i = 0; i < SD_MINORS; i++)
+		if (disk_find_mount(&uses, device + i, text, sizeof(text)) ||
+		    opener_find("", device + i, false, since_ms, text))
+			return true;
+	return false;
 }
 
 /* ---- exclusive opens ---- */

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 struct mount;
@@ -44,6 +45,13 @@ bool disk_find_user(struct disk_uses *uses, const char *dir, char *text, size_t 
  *   "used as swap space", "used by loop0"
  */
 bool disk_find_mount(struct disk_uses *uses, dev_t device, char *text, size_t size);
+
+/**
+ * deleted_disk_has_user - find a holder, mount or opener of a deleted SCSI disk or its partitions.
+ * @name, @device: those that the disk had
+ * @since_ms: see opener_find(), which this function calls, and which blocks
+ */
+bool deleted_disk_has_user(const char *name, dev_t device, uint64_t since_ms);
 
 /** disk_describe_holder - write "sdb is used by dm-0 (vg-root)" to @text. @holder is "dm-0". */
 void disk_describe_holder(const char *dir, const char *holder, char *text, size_t size);

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "pathd/scsi-vpd.h"
+#include "health/volume-reports.h"
 #include "identity/identity.h"
 #include "in-use.h"
 #include "task.h"
@@ -116,20 +117,35 @@ static uint64_t choose_size(const struct map *map)
 	return largest > present ? MIN_OF(common, largest) : present;
 }
 
+/* The engine sees the failed requests of its clients, but the kernel logs none for these changes. */
+static void report_to_users(struct map *map, enum report_kind kind)
+{
+	struct volume_report report = { .kind = kind, .limit = map->lun.geometry.capacity_blocks };
+
+	if (!*map_device(map, report.device))
+		return;
+	map_refresh_users(map);
+	volume_reports_add(map->manager, &report);
+}
+
 static void resize(struct map *map, uint64_t blocks)
 {
 	struct dsm_geometry *geometry = &map->lun.geometry;
+	const bool shrinks = blocks < geometry->capacity_blocks;
 	struct path *path;
 	char text[120];
 
-	if (blocks < geometry->capacity_blocks)
+	if (shrinks) {
 		list_for_each(path, &map->paths, in_map)
 			path->attributes.restores_size = blocks_of(path) > blocks;
+		report_to_users(map, REPORT_SHRUNK);
+	}
 	snprintf(text, sizeof(text), "resized from %" PRIu64 " to %" PRIu64 " blocks of %u bytes",
 		 geometry->capacity_blocks, blocks, geometry->block_bytes);
 	geometry->capacity_blocks = blocks;
 	map_note(map, text);
-	map_event(map, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "%s", text);
+	map_event(map, shrinks ? EVENT_LUN_SHRUNK : EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "%s",
+		  text);
 	map_place_again(map->manager);
 }
 
@@ -155,18 +171,18 @@ static bool choose_read_only(const struct map *map)
 /* Many LUNs are meant to be read-only, so only a change under the map's users is a problem. */
 static void set_read_only(struct map *map, bool read_only)
 {
+	const bool in_engine = !map->manager->setup.plane_ops->host;
+
 	if (map->published && read_only && !map->lun.read_only) {
-		condition_raise(&map->origin, CONDITION_NEWLY_READ_ONLY,
-				"the LUN is write-protected, so the map is now read-only");
-		if (map->manager->setup.plane_ops->host)
-			map_refresh_users(map);
+		map_event(map, EVENT_LUN_WRITE_PROTECTED, MANAGER_EVENT_WARNING,
+			  "the LUN is write-protected, so the map is now read-only");
+		report_to_users(map, REPORT_WRITE_PROTECTED);
+		if (in_engine && map->users.count > 0)
+			condition_raise(&map->origin, CONDITION_WRITE_PROTECTED,
+					WRITE_PROTECTED_REASON);
 	}
-	if (!read_only || !map_may_be_in_use(map))
+	if (!read_only || (in_engine && map->users.count == 0))
 		condition_clear(&map->origin, CONDITION_WRITE_PROTECTED);
-	else if (!map->users.refreshing &&
-		 condition_is_active(&map->origin, CONDITION_WRITE_PROTECTED))
-		condition_raise(&map->origin, CONDITION_WRITE_PROTECTED,
-				"writes fail because the LUN has become write-protected");
 	if (map->published && !read_only && map->lun.read_only)
 		map_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
 			  "the LUN is no longer write-protected");
@@ -331,7 +347,7 @@ static void on_poll(struct task *task, const struct plane_result *result)
 	struct nexus *nexus = nexus_by_id(task->manager, task->command.session_id);
 	struct path *path = nexus && nexus->number == task->number ? path_at(nexus, lun) : NULL;
 
-	task->rounds = path && path->map ? evaluate_poll(task, result, path) : POLL_DONE;
+	task->rounds = path && path->dsm.has_lun ? evaluate_poll(task, result, path) : POLL_DONE;
 	if (task->rounds == POLL_DONE)
 		task_free(task);
 	else
@@ -344,30 +360,40 @@ static const struct task_ops poll_ops = {
 	.step = on_poll,
 };
 
+/* The margin keeps a check that completes early from skipping an interval. */
+static bool is_poll_due(const struct path *path, uint32_t interval_ms)
+{
+	return interval_ms > 0 && manager_now_ms(path->nexus->manager) - path->attributes.read_ms >=
+					  interval_ms - interval_ms / 8;
+}
+
+static void start_poll(struct path *path)
+{
+	struct task *task = task_new(path->nexus, &poll_ops);
+
+	if (!task)
+		return;
+	path->attributes.read_ms = manager_now_ms(task->manager);
+	task->command.routine = true;
+	send_poll(task, path->lun);
+}
+
 /* Polls one path of the map in each verify-interval: the one that was read longest ago. */
 static void poll_if_due(struct map *map)
 {
-	const uint32_t interval_ms = map->config->verify_interval_ms;
-	const uint64_t now_ms = manager_now_ms(map->manager);
 	struct path *path, *oldest = NULL;
-	struct task *task;
 
 	list_for_each(path, &map->paths, in_map) {
 		if (!is_authoritative(path) || path->attributes.mismatch != PATH_MISMATCH_NONE ||
 		    !path_allows(path, PATH_HOLDS_COMMAND))
 			continue;
-		/* The margin keeps a check that completes early from skipping an interval. */
-		if (now_ms - path->attributes.read_ms < interval_ms - interval_ms / 8)
+		if (!is_poll_due(path, map->config->verify_interval_ms))
 			return;
 		if (!oldest || path->attributes.read_ms < oldest->attributes.read_ms)
 			oldest = path;
 	}
-	task = oldest && interval_ms > 0 ? task_new(oldest->nexus, &poll_ops) : NULL;
-	if (!task)
-		return;
-	oldest->attributes.read_ms = now_ms;
-	task->command.routine = true;
-	send_poll(task, oldest->lun);
+	if (oldest)
+		start_poll(oldest);
 }
 
 /* ---- probe results ---- */
@@ -422,10 +448,40 @@ static void inherit_attributes(struct map *map)
 					   found.size_bytes / geometry->block_bytes);
 }
 
+/*
+ * Another host's reservation can block READ CAPACITY. A path then keeps the size that it knows, so
+ * after a restart it takes that size from the kernel. The polls find a later change.
+ */
+static void inherit_size(struct path *path)
+{
+	struct map *map = path->map;
+	const struct manager *manager = map->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	struct dsm_geometry geometry = map->lun.geometry;
+	struct plane_found_map found;
+
+	if (!host || path_knows_size(path) || !path_allows(path, PATH_HOLDS_ACCESS))
+		return;
+	if (!map->inherited) {
+		if (!host->map_unadopted(manager->plane, map->record->stored.wwid, &found))
+			return;
+		geometry.block_bytes = found.block_bytes;
+		geometry.capacity_blocks = found.size_bytes / found.block_bytes;
+	}
+	if (host->lun_size_bytes(manager->plane, path->nexus->id, path->lun) !=
+	    geometry.capacity_blocks * geometry.block_bytes)
+		return;
+	if (!map->inherited)
+		map->lun.read_only = found.read_only;
+	path->dsm.lun.geometry = geometry;
+	path->dsm.lun.read_only = map->lun.read_only;
+}
+
 void map_attributes_on_join(struct path *path)
 {
 	struct map *map = path->map;
 
+	inherit_size(path);
 	if (map->lun.geometry.capacity_blocks == 0)
 		map->lun.geometry = path->dsm.lun.geometry;
 	if (!map->published && !map->inherited)
@@ -461,4 +517,29 @@ void map_attributes_on_check(struct path *path)
 		request_probe(path);
 	else if (path->map && is_active(path))
 		poll_if_due(path->map);
+	else if (path_is_released(path) && is_active(path) &&
+		 is_poll_due(path, path->dsm.config->verify_period_ms))
+		start_poll(path);
+}
+
+void plain_disk_on_probe(struct path *path, uint64_t old_blocks, bool was_read_only)
+{
+	struct nexus *nexus = path->nexus;
+
+	if (blocks_of(path) < old_blocks) {
+		origin_event(&path->origin, EVENT_LUN_SHRUNK, MANAGER_EVENT_NOTICE,
+			     "resized from %" PRIu64 " to %" PRIu64 " blocks", old_blocks,
+			     blocks_of(path));
+		volume_reports_add_disk(nexus, path->lun, REPORT_SHRUNK, old_blocks);
+	}
+	if (path->dsm.lun.read_only && !was_read_only) {
+		origin_event(&path->origin, EVENT_LUN_WRITE_PROTECTED, MANAGER_EVENT_NOTICE,
+			     "the LUN is write-protected");
+		volume_reports_add_disk(nexus, path->lun, REPORT_WRITE_PROTECTED, 0);
+	}
+	/* The kernel keeps the write protection, or the size 0 of a vanished LUN, until a rescan. */
+	if (path->has_user || (was_read_only && !path->dsm.lun.read_only))
+		nexus->manager->setup.plane_ops->host->lun_rescan(nexus->manager->plane, nexus->id,
+								  path->lun);
+	path->has_user = false;
 }

@@ -139,6 +139,7 @@ void map_on_no_path_expired(struct map *map)
 			  "failing the waiting requests: no path has completed them within "
 			  "no-path-timeout, although paths keep returning; check the MTU with "
 			  "`pathctl ping`, and the state of the LUN on the array");
+	stall_on_expired(map);
 	map->status.no_path_expired = true;
 	map_touch(map);
 }

@@ -146,6 +146,7 @@ enum map_note {
 	NOTE_NO_QUEUEING, /* see no_path_set_queueing() */
 	NOTE_REMOVED,     /* a command or another program has removed the map */
 	NOTE_UNMAPPED,    /* the target has unmapped the LUN of its last path */
+	NOTE_PASSIVE,     /* the administrator has acknowledged that map_size_is_denied() */
 };
 
 void notes_set_map(struct manager *manager, const struct map_record *record, enum map_note note,
@@ -162,6 +163,8 @@ bool notes_path_event(const struct path *path, struct dsm_path_event *out);
 /** Notes since when @nexus is down (CLOCK_REALTIME); 0: it is up. */
 void notes_set_lost_us(const struct nexus *nexus, uint64_t lost_us);
 uint64_t notes_lost_us(const struct nexus *nexus);
+/** Returns the key for another kind of note about @nexus. */
+struct run_key notes_nexus_key(const struct nexus *nexus, const char *kind);
 /** Deletes the notes of @nexus and its paths. */
 void notes_clear_nexus(const struct nexus *nexus);
 void notes_clear_paths(const struct nexus *nexus);
@@ -282,6 +285,8 @@ const char *nexus_shown_transport(const struct nexus *nexus);
 void task_probe(struct path *path);
 void task_check(struct path *path);
 void task_port_groups(struct map *map);
+/** Sends REPORT TARGET PORT GROUPS for a path that has no map. */
+void task_own_port_group(const struct path *path);
 /**
  * Detaches a task from its owner. It makes no more callbacks, and is freed when its commands
  * complete.
@@ -444,6 +449,8 @@ void map_attributes_on_join(struct path *path);
 void map_attributes_on_probe(struct path *path, bool changed, bool was_verified);
 /** Probes a mismatched path after each path check: targets need not send a unit attention. */
 void map_attributes_on_check(struct path *path);
+/** Reports the changes that a probe has found on a plain disk. The arguments are the previous values. */
+void plain_disk_on_probe(struct path *path, uint64_t old_blocks, bool was_read_only);
 
 /* map-commands.c */
 /** The data plane cannot load the published table; or it now has, if @fault->code is 0. */
@@ -468,6 +475,8 @@ bool boot_maps_should_defer(const struct path *path);
 
 /* map-views.c */
 bool map_has_no_path(const struct map *map);
+/** Returns whether the map has no device yet, because a reservation blocks READ CAPACITY. */
+bool map_size_is_denied(const struct map *map);
 /** Returns whether the map is being set up or removed on purpose, so that its state is no problem. */
 bool map_is_in_transition(const struct map *map);
 

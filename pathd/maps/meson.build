@@ -44,6 +44,7 @@ maps_lib = static_library(
     'health/task-check.c',
     'health/transfer-test.c',
     'health/verdict.c',
+    'health/volume-reports.c',
     'identity/find-multipaths.c',
     'identity/lun-index.c',
     'identity/lun-revalidate.c',

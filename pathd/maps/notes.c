@@ -13,6 +13,7 @@ static struct run_key map_key(const struct map_record *record, enum map_note not
 		[NOTE_NO_QUEUEING] = "no-queueing",
 		[NOTE_REMOVED] = "removed",
 		[NOTE_UNMAPPED] = "unmapped",
+		[NOTE_PASSIVE] = "passive",
 	};
 
 	return run_key("%s %s", names[note], record->stored.wwid);
@@ -35,6 +36,7 @@ void notes_clear_map(struct manager *manager, const struct map_record *record)
 	notes_set_map(manager, record, NOTE_NO_QUEUEING, false);
 	notes_set_map(manager, record, NOTE_REMOVED, false);
 	notes_set_map(manager, record, NOTE_UNMAPPED, false);
+	notes_set_map(manager, record, NOTE_PASSIVE, false);
 }
 
 /* A session keeps its ID across a restart. A port does not, but it keeps its SCSI host. */
@@ -102,6 +104,11 @@ uint64_t notes_lost_us(const struct nexus *nexus)
 					 nexus_key(nexus, "down", ""));
 
 	return text ? strtoull(text, NULL, 10) : 0;
+}
+
+struct run_key notes_nexus_key(const struct nexus *nexus, const char *kind)
+{
+	return nexus_key(nexus, kind, "");
 }
 
 void notes_clear_paths(const struct nexus *nexus)

@@ -451,6 +451,7 @@ struct map_stall {
 	uint32_t longest_ms; /* longest stalled request since stall_reset_longest() */
 	uint32_t last_ms;    /* longest request of the last completed stall */
 	uint64_t ended_us;   /* CLOCK_REALTIME: when that stall ended */
+	uint64_t expired_us; /* CLOCK_REALTIME: when the no-path timeout last expired */
 };
 
 /* Our limit for setting up a new volume, and for a logout that follows the removal of its map. */
@@ -574,8 +575,9 @@ struct manager_maps {
 	struct wheel routine;         /* for their periodic work; see routine.h */
 	struct wheel_timer republish; /* set after the data plane has refused a table */
 	struct map_settle settle;
-	struct io_errors *io_errors;       /* see health/health.h; NULL in the engine */
-	struct slow_monitor *slow_monitor; /* see health/health.h; created on first use */
+	struct io_errors *io_errors;           /* see health/health.h; NULL in the engine */
+	struct volume_reports *volume_reports; /* NULL in the engine */
+	struct slow_monitor *slow_monitor;     /* see health/health.h; created on first use */
 	unsigned int paths_placed; /* progress counter: paths added to a map or given their key */
 	struct system_maps swap;   /* those that held swap space at the last check */
 	struct list nexuses;

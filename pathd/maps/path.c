@@ -12,9 +12,12 @@
 #include "util/log.h"
 #include "core/debug-log.h"
 #include "health/health.h"
+#include "health/volume-reports.h"
 #include "identity/identity.h"
 #include "luns/luns.h"
 #include "util/timer.h"
+
+#define DELETION_MS 300000 /* our limit for the kernel to delete a disk */
 
 static void identify(const struct event_origin *origin, struct origin_name *name)
 {
@@ -153,6 +156,9 @@ static void remove_path(struct path *path)
 
 	if (replaced)
 		lost_paths_add(path);
+	if (replaced && path_is_released(path))
+		volume_reports_add_disk(nexus, lun, REPORT_REPLACED,
+					manager_now_ms(nexus->manager) + DELETION_MS);
 	path_free(path);
 	/* On other transports, a LUN that is no longer listed has no device left to delete. */
 	if (nexus->wanted && nexus->number != 0 && (replaced || nexus->kind == NEXUS_ISCSI))
@@ -176,6 +182,8 @@ static bool perform(struct path *path, uint32_t actions, enum dsm_path_state bef
 		task_check(path);
 	if ((actions & DSM_PATH_DO_PG_REFRESH) && path->map)
 		task_port_groups(path->map);
+	if ((actions & DSM_PATH_DO_PG_REFRESH) && path_is_released(path))
+		task_own_port_group(path);
 	if (actions & DSM_PATH_DO_SCAN)
 		task_scan(path->nexus);
 	if (actions & DSM_PATH_DO_END) {
@@ -342,6 +350,8 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 	if (fault && !path->map && (fault->code == -ENOTSUP || fault->code == -ENODEV) &&
 	    !lun_disk_must_stay(path)) {
 		skipped_luns_add(nexus, path->lun, &lun->product, fault);
+		if (fault->code == -ENODEV && nexus->presence.state != NEXUS_KNOWN)
+			volume_reports_add_disk(nexus, path->lun, REPORT_UNMAPPED, 0);
 		if (path_is_plain_disk(path)) /* another LUN must not inherit the disk */
 			path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
 		else
@@ -365,12 +375,8 @@ void path_on_probe(struct path *path, uint32_t nexus_number, const struct dsm_lu
 		path->attributes.source = dsm_alua_state_active(lun->port.state)
 						  ? PATH_PROBED_ACTIVE
 						  : PATH_PROBED_INACTIVE;
-	/* A rescan while the LUN was gone has set the size of its disk to 0. */
-	if (path->has_user && path->dsm.verified) {
-		nexus->manager->setup.plane_ops->host->lun_rescan(nexus->manager->plane, nexus->id,
-								  path->lun);
-		path->has_user = false;
-	}
+	if (path_is_released(path) && path->dsm.verified)
+		plain_disk_on_probe(path, old_blocks, was_read_only);
 	skipped_luns_remove(nexus, path->lun);
 	list_remove(&path->probed);
 	list_append(&path->nexus->manager->maps->probed_paths, &path->probed);

@@ -246,23 +246,52 @@ static void send_port_groups(struct task *task, uint64_t lun)
 	task_execute(task, lun, cdb, (uint8_t)length, GROUPS_BYTES, task_timeout_ms(task));
 }
 
+static void apply_port_group(struct path *path, const struct scsi_port_group *groups, size_t count,
+			     uint32_t transition_ms)
+{
+	struct dsm_port port = path->dsm.lun.port;
+	struct dsm_path_event event = { .kind = DSM_PATH_ALUA,
+					.nexus = path->nexus->number,
+					.port = &port };
+
+	if (scsi_rtpg_apply(groups, count, transition_ms, &port))
+		path_event(path, &event);
+}
+
 static void apply_port_groups(struct map *map, const struct scsi_port_group *groups, size_t count,
 			      uint32_t transition_ms)
 {
-	struct path *path;
-	struct path *after;
+	struct path *path, *after;
 
-	list_for_each_safe(path, after, &map->paths, in_map) {
-		struct dsm_port port = path->dsm.lun.port;
-		struct dsm_path_event event = {
-			.kind = DSM_PATH_ALUA,
-			.nexus = path->nexus->number,
-			.port = &port,
-		};
+	list_for_each_safe(path, after, &map->paths, in_map)
+		apply_port_group(path, groups, count, transition_ms);
+}
 
-		if (scsi_rtpg_apply(groups, count, transition_ms, &port))
-			path_event(path, &event);
-	}
+/* After an error, the next check of the path requests another report. */
+static void on_own_port_group(struct task *task, const struct plane_result *result)
+{
+	struct scsi_port_group *groups = task->buffer->reported.groups;
+	struct path *path = task_find_path(task);
+	uint32_t transition_ms = 0;
+	int count = 0;
+
+	if (path && result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)
+		count = scsi_rtpg_decode(task->buffer->data, result->transferred, groups,
+					 PORT_GROUPS_MAX, &transition_ms);
+	if (count > 0)
+		apply_port_group(path, groups, (size_t)count, transition_ms);
+	task_free(task);
+}
+
+void task_own_port_group(const struct path *path)
+{
+	static const struct task_ops ops = { .purpose = "ALUA report",
+					     .data_bytes = GROUPS_BYTES,
+					     .step = on_own_port_group };
+	struct task *task = task_new(path->nexus, &ops);
+
+	if (task)
+		send_port_groups(task, path->lun);
 }
 
 static void start_port_groups(struct map *map, const struct path *through);

@@ -5,6 +5,7 @@
  * jittered delay.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -15,6 +16,7 @@
 #include "maps/luns/luns.h"
 #include "sessions.h"
 #include "util/shortage.h"
+#include "util/run-state.h"
 #include "util/timer.h"
 
 /* our limit for the flapping delay while I/O waits for the session */
@@ -182,19 +184,54 @@ static enum loss_kind classify_loss(enum plane_down reason, const struct fault *
 	return LOSS_ANY;
 }
 
+#define LOSS_NOTE_FORMAT "%u %" PRIu64 " %" PRIu64
+
+static struct run_key loss_key(const struct session *session, enum loss_kind kind)
+{
+	static const char *const names[LOSS_KINDS] = {
+		[LOSS_CARRIER] = "carrier-losses", [LOSS_CLOSED] = "closes", [LOSS_ANY] = "losses"
+	};
+
+	return notes_nexus_key(&session->nexus, names[kind]);
+}
+
+static void add_loss(struct session *session, enum loss_kind kind)
+{
+	struct manager *manager = session->nexus.manager;
+	struct loss_series *series = &session->retry.losses[kind];
+	char text[64];
+
+	loss_series_add(series, manager_now_ms(manager), wall_clock_us());
+	snprintf(text, sizeof(text), LOSS_NOTE_FORMAT, series->count, series->last_ms,
+		 series->since_us);
+	run_state_set(manager->setup.run_state, loss_key(session, kind), text);
+}
+
+void session_restore_losses(struct session *session)
+{
+	for (enum loss_kind kind = 0; kind < LOSS_KINDS; kind++) {
+		const char *text = run_state_get(session->nexus.manager->setup.run_state,
+						 loss_key(session, kind));
+		struct loss_series series;
+
+		if (text && sscanf(text, LOSS_NOTE_FORMAT, &series.count, &series.last_ms,
+				   &series.since_us) == 3)
+			session->retry.losses[kind] = series;
+	}
+}
+
 /* Omits the losses that pathd has requested, or that another problem explains. */
 static void count_loss(struct session *session, enum plane_down reason, const struct fault *fault)
 {
-	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
 	const enum loss_kind kind = classify_loss(reason, fault);
 
 	if (reason == PLANE_DOWN_LOGOUT || reason == PLANE_DOWN_DROPPED ||
 	    reason == PLANE_DOWN_RECOVERY ||
 	    condition_is_active(&session->nexus.origin, CONDITION_TRANSFER_BLOCKED))
 		return;
-	loss_series_add(&session->retry.losses[LOSS_ANY], now_ms, wall_clock_us());
+	add_loss(session, LOSS_ANY);
 	if (kind != LOSS_ANY)
-		loss_series_add(&session->retry.losses[kind], now_ms, wall_clock_us());
+		add_loss(session, kind);
 }
 
 /*

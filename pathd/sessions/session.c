@@ -302,6 +302,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	login_set_logged_out(session, false);
 	previous_secret_restore(session);
 	crash_recovery_attach_session(session);
+	session_restore_losses(session);
 	*out = session;
 	return 0;
 }

@@ -89,6 +89,8 @@ void session_cancel_removal(struct session *session);
 void session_on_settled(struct session *session);
 
 /* session-retry.c */
+/** Restores the connection losses that the previous daemon has counted for @session. */
+void session_restore_losses(struct session *session);
 /** Schedules the next login after a backoff delay. @retry classifies the last failure. */
 void session_schedule_retry(struct session *session, enum iscsi_login_retry retry);
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,

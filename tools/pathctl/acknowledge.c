@@ -36,10 +36,11 @@ static const struct option_spec options[] = {
 };
 
 static const struct verb verbs[] = {
-	{ "", "MAP|TARGET|--all", 0, 1, "Stop reporting a problem that you have checked",
+	{ "", "VOLUME|TARGET|--all", 0, 1, "Stop reporting a problem that you have checked",
 	  "`pathctl status` lists a map if a portal does not present its LUN, or if pathd has "
 	  "resent writes that the target might still have been executing. Acknowledge the map after "
-	  "you have checked the target or the data.\n\n"
+	  "you have checked the target or the data. The command also accepts that a LUN has shrunk, "
+	  "has become write-protected, or is reserved by another host.\n\n"
 	  "For a target, the command acknowledges the persistent logins that have not succeeded yet. "
 	  "pathd still retries them, and reports a login again if it succeeds and later fails.",
 	  options, run },

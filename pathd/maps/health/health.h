@@ -107,6 +107,8 @@ enum dsm_health_verdict path_decide_health(struct path *path, enum dsm_health_ev
 
 /** Updates the map's conditions, and emits the event after a stall. */
 void stall_on_report(struct map *map, const struct plane_io_report *report);
+/** Records that the no-path timeout has failed the waiting requests. */
+void stall_on_expired(struct map *map);
 void stall_reset_longest(struct map *map);
 /** Returns the name of @cause in the API. */
 const char *stall_cause_name(enum stall_cause cause);

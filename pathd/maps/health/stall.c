@@ -169,6 +169,11 @@ void stall_on_report(struct map *map, const struct plane_io_report *report)
 		condition_clear(&map->origin, CONDITION_IO_FAILED);
 }
 
+void stall_on_expired(struct map *map)
+{
+	map->status.stall.expired_us = wall_clock_us();
+}
+
 void stall_reset_longest(struct map *map)
 {
 	map->status.stall.longest_ms = 0;

@@ -12,6 +12,7 @@
 #include "pathd/scsi-cdb.h"
 #include "core/debug-log.h"
 #include "maps/expiry.h"
+#include "maps/health/volume-reports.h"
 #include "maps/in-use.h"
 #include "luns.h"
 
@@ -278,6 +279,17 @@ bool lun_disk_must_stay(struct path *path)
 	disk_users_check(&users, path->nexus, &path->lun);
 	path->has_user |= users.busy;
 	return users.busy || users.unknown;
+}
+
+void luns_report_unlisted(struct nexus *nexus, const uint64_t *luns, size_t count)
+{
+	const struct disk_list listed = { (uint64_t *)luns, count };
+	cleanup(clear_list) struct disk_list disks = { 0 };
+
+	if (nexus->presence.state != NEXUS_KNOWN && list_disks(nexus, &disks))
+		for (size_t i = 0; i < disks.count; i++)
+			if (!has_lun(&listed, disks.luns[i]))
+				volume_reports_add_disk(nexus, disks.luns[i], REPORT_UNMAPPED, 0);
 }
 
 void luns_delete_leftover(struct nexus *nexus)

@@ -273,6 +273,8 @@ void luns_delete_unwanted(struct nexus *nexus);
  * Sets ->has_user. Call it again every few seconds, because some users are found asynchronously.
  */
 bool lun_disk_must_stay(struct path *path);
+/** Reports the plain disks whose LUNs vanished before pathd started. @luns: the result of a scan */
+void luns_report_unlisted(struct nexus *nexus, const uint64_t *luns, size_t count);
 /**
  * Like luns_delete_unwanted(), for manual scan mode. There a new disk means an attach, so this runs
  * only once, when an adopted session first finishes probing.

@@ -106,6 +106,7 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 		path_event(path, &gone);
 	}
 	skipped_luns_end(nexus);
+	luns_report_unlisted(nexus, luns, count);
 	luns_delete_unwanted(nexus);
 	lun_records_set_missing(nexus, luns, count);
 	schedule_lun_search(nexus, lost, found);

@@ -44,7 +44,7 @@ check "the status names the map and the reservation" reports "^lun-reservation-c
 equals "the error is counted" "$(map_field "$map" stats.errors)" 1
 reject_writes 1 02 07 27 07
 check "a write to the full plain disk fails" write_fails "/dev/$plain"
-check "the status names that disk" reports "^lun-out-of-space .*on disk $plain, "
+check "the status names that disk" reports "^lun-out-of-space disk $plain: "
 reject_writes 0 02 07 27 07
 for _ in {1..6}; do write_fails "$device"; done
 check "after many errors, the status warns of the log's limit" reports "^lun-out-of-space map $map: .*other volumes may be affected"
@@ -64,6 +64,8 @@ for type in "${@:-ext4}"; do
 	end_pathd
 	start_pathd
 	check "$type: so does the next daemon" wait_until 20 reports "^file-system-stopped map $map: .*/mnt"
+	nap 55
+	check "$type: that report outlasts the errors" reports "^file-system-stopped map $map: .*/mnt"
 	check "$type: it works after a new mount" eval "umount /mnt && mount -t $type /dev/mapper/volume /mnt && touch /mnt/other"
 	is_ok 5 "$type: the problem has ended"
 	umount /mnt && dmsetup remove --retry volume

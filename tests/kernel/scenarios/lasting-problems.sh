@@ -26,15 +26,13 @@ dd if=/dev/zero of="/dev/mapper/$map" bs=4k count=1 oflag=direct status=none 2>/
 nap 3
 status_has "a failed write is reported" '[.problems[].event] == ["lun-out-of-space"]'
 restart
-expected_failure "a restart forgets the I/O errors of the last minute" \
-	status_has "the next daemon reports it too" '[.problems[].event] == ["lun-out-of-space"]'
+status_has "the next daemon reports it too" '[.problems[].event] == ["lun-out-of-space"]'
 scripted heal 0
 
 for _ in {1..5}; do fault carrier on 2; nap 4; fault carrier off 2; nap 16; done
 status_has "a flapping link is reported" 'any(.problems[]; .cause == "carrier-flapping")'
 restart
-expected_failure "a restart forgets the losses of a link" \
-	status_has "the next daemon reports that link too" 'any(.problems[]; .cause == "carrier-flapping")'
+status_has "the next daemon reports that link too" 'any(.problems[]; .cause == "carrier-flapping")'
 nap 130
 
 # While another host holds an Exclusive Access reservation, LIO also rejects READ CAPACITY.
@@ -43,8 +41,13 @@ nap 70
 status_has "a passive cluster node is ok" '.state == "ok"'
 restart
 nap 15
-expected_failure "a map whose size cannot be read is a problem, even if it is unused" \
-	status_has "it is still ok after a restart" '.state == "ok"'
+status_has "it is still ok after a restart" '.state == "ok"'
+ctl logout "$iqn" >&2
+ctl login "$iqn" --persistent >&2
+nap 40
+status_has "after a new login, the lack of a device is reported" '.state == "failed"'
+ctl acknowledge "$map"
+status_has "one acknowledgement accepts that" '.state == "ok"'
 scripted heal 0
 nap 70
 status_has "the map is usable after the release of the reservation" '.state == "ok"'
@@ -53,6 +56,38 @@ exec {held}<"/dev/mapper/$map"
 scripted size 0 $((8 << 20))
 check "a rescan succeeds" ctl rescan --all
 equals "the open map has shrunk" "$(blockdev --getsize64 "/dev/mapper/$map")" $((8 << 20))
-expected_failure "a LUN that shrinks under its users is only an event" \
-	status_has "the status reports the lost blocks" '.state != "ok"'
+nap 5
+status_has "the status reports the lost blocks" '[.problems[].event] == ["lun-shrunk"]'
+restart {held}<&-
+status_has "the next daemon reports them too" '[.problems[].event] == ["lun-shrunk"]'
+scripted size 0 $((16 << 20))
+nap 70
+status_has "the report ends when the LUN has its size again" '.state == "ok"'
+scripted size 0 $((12 << 20))
+nap 70
+status_has "another loss is found without a rescan" '[.problems[].event] == ["lun-shrunk"]'
+ctl acknowledge "$map"
+status_has "an acknowledgement accepts the new size" '.state == "ok"'
 exec {held}<&-
+scripted size 0 $((8 << 20))
+nap 70
+status_has "an unused LUN may shrink" '.state == "ok"'
+
+load_modules ext4
+check "the map is mounted" eval 'mkfs.ext4 -qE lazy_itable_init=0 "/dev/mapper/$map" && mount "/dev/mapper/$map" /mnt' || exit
+for k in 1 2; do fault refuse on $k; done
+nap 10
+restart
+dmsetup message "$map" 0 fail_if_no_path
+check "its file system fails during an outage" eval '! { touch /mnt/file && sync /mnt/file && sync -f /mnt; }'
+nap 10
+is_stopped="any(.problems[]; .event == \"file-system-stopped\" and .maps == [\"$map\"])"
+status_has "a daemon that has never had a path reports that" "$is_stopped"
+restart
+status_has "so does the next one" "$is_stopped"
+for k in 1 2; do fault refuse off $k; done
+nap 30
+status_has "the report outlasts the outage" "$is_stopped"
+umount /mnt
+nap 5
+status_has "it ends with the unmount" '.state == "ok"'

@@ -57,9 +57,9 @@ check "the failed write reveals the loss" after 20 is_unmapped "$second"
 lio_lun 1 1 c3
 check "another LUN at that number does not inherit the disk" after 20 is_deleted "$second"
 check "the process cannot write to the other LUN" eval '! write_fd "$raw"'
-expected_failure "the user of a plain disk that was deleted for another LUN is not reported" \
-	check "the replaced LUN is reported" after 10 has_problem "$second"
+check "the replaced LUN is reported" after 10 has_problem "$second"
 exec {raw}<&-
+check "that report ends with the last user" after 20 is_ok
 
 lio_no_lun 1 1
 ctl rescan --all
@@ -70,16 +70,21 @@ write_block /dev/mapper/upper
 check "a disk that another device holds is reported" after 20 is_unmapped "$first"
 nap 150
 check "the report stays" is_unmapped "$first"
+end_pathd && start_pathd
+check "the next daemon reports it too" after 20 has_problem "$first"
 lio_lun 1 0 a1
 check "the holder can write when the LUN returns" after 20 write_block /dev/mapper/upper
 check "the status is ok again" after 70 is_ok
 
 settle
 echo 3 >"$lio/core/fileio_0/a1/alua/default_tg_pt_gp/alua_access_state"
-expected_failure "an unavailable port of a plain disk is reported only after I/O has failed" \
-	check "an unavailable port is reported" after 40 has_problem "$first"
+check "an unavailable port is reported" after 40 has_problem "$first"
 echo 0 >"$lio/core/fileio_0/a1/alua/default_tg_pt_gp/alua_access_state"
+check "the report ends when the port is active" after 20 is_ok
+lio_no_lun 1 0 && lio_lun 1 0 b2
+check "a replaced LUN is reported for the holder of its disk" after 60 has_problem "$first"
 dmsetup remove upper
+check "that report ends with the holder" after 20 is_ok
 ctl logout "$iqn"
 lio_end
 
@@ -94,17 +99,19 @@ tgt --op update --mode logicalunit --tid 1 --lun 1 --params readonly=1
 ctl rescan --all
 nap 5
 check "a write to a write-protected disk fails" eval '! write_fd "$raw"'
-expected_failure "writes that the kernel rejects for a write-protected plain disk are not reported" \
-	check "the write protection is reported" after 10 has_problem "$disk"
-exec {raw}<&-
+check "the write protection is reported" after 10 has_problem "$disk"
 tgt --op update --mode logicalunit --tid 1 --lun 1 --params readonly=0
-ctl rescan --all
+check "the report ends with the protection, without a rescan" after 70 is_ok
+check "the disk is writable again" write_block "/dev/$disk"
+exec {raw}<&-
 check "the disk is mounted" eval 'after 5 write_block "/dev/$disk" && mkfs.ext4 -qE lazy_itable_init=0 "/dev/$disk" &&
 	mount -m "/dev/$disk" /run/files && sync -f /run/files' || exit
 nap 40
 end_tgtd
 start_empty_tgtd
 check "a mounted disk is reported if the target restarts without its LUN" after 20 is_unmapped "$disk"
+end_pathd && start_pathd
+check "the next daemon reports the mounted disk too" after 20 has_problem "$disk"
 tgt_lun 1 1 /tmp/tgt.img aaa
 check "the problem ends when the LUN is added" after 20 is_ok
 check "the file system works" dd if=/dev/zero of=/run/files/file bs=4k count=1 conv=fsync status=none
