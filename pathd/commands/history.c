@@ -130,7 +130,7 @@ static bool sight(struct manager *manager, struct json_object *problem, struct s
 	const size_t count = get_length(problem, "sessions");
 	size_t ordinary = 0;
 
-	*out = (struct sighting){ .problem = problem };
+	*out = (struct sighting){ .problem = problem, .only_dropped = count > 0 };
 	for (size_t i = 0; i < count; i++) {
 		struct nexus *nexus = nexus_by_id(manager,
 						  (uint32_t)json_object_get_int(
@@ -138,6 +138,7 @@ static bool sight(struct manager *manager, struct json_object *problem, struct s
 		const struct session *session = nexus ? nexus_session(nexus) : NULL;
 
 		out->sessions_down += nexus && nexus->number == 0;
+		out->only_dropped &= session && session->retry.fault.code == 0;
 		ordinary += session && (!nexus->wanted ||
 					(!nexus->ever_connected && session->retry.attempts == 0));
 	}

@@ -125,6 +125,9 @@ static void note_stall(struct json_object *json, const struct map *map)
 
 	if (raise_number(json, "longest_wait_ms", MAX_OF(last_ms, stall->now.longest_ms)))
 		json_object_object_add(json, "waited_on", json_object_new_string(name));
+	/* If the paths keep returning, a map fails I/O too briefly for a sample. */
+	if (stall->expired_us >= get_number(json, "start_us"))
+		json_object_object_add(json, "io", json_object_new_string("fails"));
 }
 
 /* Returns false if the errors of the volume are not counted. */
@@ -192,6 +195,21 @@ static unsigned int severity_of(struct json_object *problem)
 	return strcmp(io, "fails") == 0 ? 3 : strcmp(io, "stalled") == 0 ? 2 : 1;
 }
 
+static void note_impact(struct json_object *json, struct json_object *problem,
+			struct manager *manager)
+{
+	raise_number(json, "severity", severity_of(problem));
+	if (get_number(problem, "disk_count") > 0)
+		json_object_object_add(json, "has_plain_disks", json_object_new_boolean(true));
+	if (!*get_text(json, "io") || severity_of(problem) > severity_of(json))
+		copy_member(json, problem, "io");
+	add_volumes(json, problem, "maps", manager);
+	add_volumes(json, problem, "disks", manager);
+	raise_number(json, "volume_count", get_length(json, "volumes"));
+	raise_number(json, "volume_count",
+		     get_number(problem, "map_count") + get_number(problem, "disk_count"));
+}
+
 static void note_problem(struct json_object *json, const struct incident *incident,
 			 struct manager *manager)
 {
@@ -207,13 +225,10 @@ static void note_problem(struct json_object *json, const struct incident *incide
 			   MIN_OF(get_number(problem, "since_us") ?: now_us, now_us));
 	set_number(json, "seen_us", now_us);
 	json_object_object_del(json, "end_us");
-	if (!*get_text(json, "io") || severity_of(problem) > severity_of(json))
-		copy_member(json, problem, "io");
-	add_volumes(json, problem, "maps", manager);
-	add_volumes(json, problem, "disks", manager);
-	raise_number(json, "volume_count", get_length(json, "volumes"));
-	raise_number(json, "volume_count",
-		     get_number(problem, "map_count") + get_number(problem, "disk_count"));
+	note_impact(json, problem, manager);
+	for (size_t i = 0; incident->effects && i < json_object_array_length(incident->effects);
+	     i++)
+		note_impact(json, json_object_array_get_idx(incident->effects, i), manager);
 }
 
 void incident_record_update(struct incident_record *record, const struct incident *incident,
@@ -222,7 +237,7 @@ void incident_record_update(struct incident_record *record, const struct inciden
 	struct json_object *json = record->json;
 	const uint64_t waited_ms = get_number(json, "longest_wait_ms");
 
-	set_number(json, "severity", severity_of(incident->now.problem));
+	set_number(json, "severity", 1);
 	set_number(json, "occurrences", incident->occurrences);
 	if (incident->state == INCIDENT_INHERITED)
 		return;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 #include "problem-list.h"
 #include "util/json-members.h"
@@ -59,6 +60,9 @@ static bool overlap(struct json_object *a, struct json_object *b)
 /* A problem of several maps or paths has no object. */
 static bool is_same(struct json_object *a, struct json_object *b)
 {
+	/* A condition of sessions is reported at a broader object when it reaches more of them. */
+	if (*get_text(a, "event") && agree_in(a, b, "event") && share_session(a, b))
+		return true;
 	/* A link that loses its carrier is later reported as flapping. */
 	if (strcmp(get_text(a, "kind"), "interface") == 0)
 		return agree_in(a, b, "kind") && agree_in(a, b, "object");
@@ -75,6 +79,47 @@ static bool has_done_harm(const struct sighting *sighting)
 	const char *cause = get_text(sighting->problem, "cause");
 
 	return sighting->sessions_down > 0 || (*cause && strcmp(cause, "path-not-ready") != 0);
+}
+
+static bool stops_io(struct json_object *problem)
+{
+	const char *io = get_text(problem, "io");
+
+	return strcmp(io, "stalled") == 0 || strcmp(io, "fails") == 0;
+}
+
+/* Many faults have these effects. A later one reveals more about the fault than an earlier one. */
+enum rank {
+	RANK_MARGINAL,
+	RANK_STALL,
+	RANK_ERRORS,
+	RANK_DROPPED,
+	RANK_FLAPPING,
+	RANK_PATH_FAILED,
+	RANK_CAUSE
+};
+
+static enum rank rank_of(const struct sighting *sighting)
+{
+	static const struct {
+		const char *name;
+		enum rank rank;
+	} rows[] = {
+		{ "path-not-ready", RANK_MARGINAL },
+		{ "path-marginal", RANK_MARGINAL },
+		{ "io-stalled", RANK_STALL },
+		{ "io-failed", RANK_ERRORS },
+		{ "connection-flapping", RANK_FLAPPING },
+		{ "path-failed", RANK_PATH_FAILED },
+	};
+	const char *cause = get_text(sighting->problem, "cause");
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (strcmp(*cause ? cause : get_text(sighting->problem, "event"), rows[i].name) ==
+		    0)
+			return rows[i].rank;
+	return sighting->only_dropped && strcmp(cause, "timed-out") == 0 ? RANK_DROPPED
+									 : RANK_CAUSE;
 }
 
 /* ---- incidents ---- */
@@ -94,7 +139,7 @@ static struct incident *incident_new(struct incidents *incidents, struct sightin
 	if (!incident)
 		return NULL;
 	set_sighting(&incident->diagnosis, sighting);
-	incident->start_ms = now_ms;
+	incident->start_ms = incident->active_ms = now_ms;
 	incident->occurrences = 1;
 	list_append(&incidents->all, &incident->node);
 	return incident;
@@ -104,6 +149,7 @@ static void incident_free(struct incidents *incidents, struct incident *incident
 {
 	json_object_put(incident->diagnosis.problem);
 	json_object_put(incident->now.problem);
+	json_object_put(incident->effects);
 	if (incident->data)
 		incidents->ops->free_data(incident->data);
 	list_remove(&incident->node);
@@ -172,6 +218,44 @@ static bool is_remainder(const struct incident *incident, const struct sighting 
 		strcmp(get_text(now, "io"), "fails") == 0);
 }
 
+/* A problem can vanish for a moment, such as between two retries. */
+static bool is_current(const struct incident *incident, uint64_t now_ms)
+{
+	return incident->now.problem || incident->state == INCIDENT_PRESENT ||
+	       now_ms < incident->end_ms + INCIDENT_MINOR_MS;
+}
+
+/* Returns whether @sighting explains an incident that has shown only effects so far. */
+static bool reveals_cause(const struct incident *incident, const struct sighting *sighting,
+			  uint64_t now_ms)
+{
+	struct json_object *before = incident->diagnosis.problem, *now = sighting->problem;
+
+	if (rank_of(&incident->diagnosis) == RANK_ERRORS &&
+	    strcmp(get_text(now, "io"), "continues") == 0)
+		return false;
+	return is_current(incident, now_ms) &&
+	       (share_session(before, now) || (is_young(incident, now_ms) && overlap(before, now)));
+}
+
+/* A fault that has long been steady, such as a dead portal, does not explain a new problem. */
+static bool has_effect(const struct incident *incident, const struct sighting *sighting,
+		       uint64_t now_ms)
+{
+	const enum rank rank = rank_of(sighting);
+
+	if (rank == RANK_CAUSE || rank > rank_of(&incident->diagnosis) ||
+	    !is_current(incident, now_ms) ||
+	    !overlap(incident->diagnosis.problem, sighting->problem))
+		return false;
+	if (rank == RANK_ERRORS && !stops_io(incident->now.problem) &&
+	    (incident->stopped_ms == 0 || now_ms >= incident->stopped_ms + INCIDENT_QUIET_MS))
+		return false;
+	if (!incident->now.problem)
+		return now_ms < (incident->differs_ms ?: now_ms) + INCIDENT_EFFECTS_MS;
+	return now_ms < incident->active_ms + INCIDENT_QUIET_MS;
+}
+
 /* Sessions that recover also change the problem, but leave fewer of them down. */
 static bool is_refined_by(const struct incident *incident, const struct sighting *sighting,
 			  uint64_t now_ms)
@@ -180,45 +264,79 @@ static bool is_refined_by(const struct incident *incident, const struct sighting
 		return continues(incident->diagnosis.problem, sighting->problem);
 	if (incident->state == INCIDENT_PRESENT && is_remainder(incident, sighting, now_ms))
 		return true;
+	if (rank_of(sighting) != rank_of(&incident->diagnosis))
+		return rank_of(sighting) > rank_of(&incident->diagnosis) &&
+		       reveals_cause(incident, sighting, now_ms);
 	return incident->state == INCIDENT_PRESENT && is_young(incident, now_ms) &&
 	       sighting->sessions_down >= incident->diagnosis.sessions_down &&
 	       has_done_harm(sighting) && overlap(incident->diagnosis.problem, sighting->problem);
 }
 
+/* The ways in which a problem can belong to an incident, in the order of their precedence. */
+enum relation { RELATION_SAME, RELATION_REFINES, RELATION_EFFECT, RELATION_NEW };
+
 static struct incident *find(struct incidents *incidents, const struct sighting *sighting,
-			     bool refined, uint64_t now_ms)
+			     enum relation relation, uint64_t now_ms)
 {
 	struct incident *incident;
 
-	list_for_each(incident, &incidents->all, node)
-		if (!incident->now.problem &&
-		    (refined ? is_refined_by(incident, sighting, now_ms)
-			     : is_same(incident->diagnosis.problem, sighting->problem)))
+	if (relation == RELATION_NEW)
+		return incident_new(incidents, *sighting, now_ms);
+	list_for_each(incident, &incidents->all, node) {
+		if (relation != RELATION_EFFECT && incident->now.problem)
+			continue;
+		if (relation == RELATION_SAME
+			    ? is_same(incident->diagnosis.problem, sighting->problem)
+		    : relation == RELATION_REFINES ? is_refined_by(incident, sighting, now_ms)
+						   : has_effect(incident, sighting, now_ms))
 			return incident;
+	}
 	return NULL;
 }
 
-/* An unchanged problem has precedence over one that could refine its incident. */
+static void assign(struct incident *incident, const struct sighting *sighting, uint64_t now_ms)
+{
+	struct json_object *before = incident->diagnosis.problem;
+
+	if (incident->state != INCIDENT_PRESENT || !agree_in(before, sighting->problem, "reason") ||
+	    !agree_in(before, sighting->problem, "io"))
+		incident->active_ms = now_ms;
+	if (stops_io(sighting->problem))
+		incident->stopped_ms = now_ms;
+	if (!incident->now.problem) {
+		set_sighting(&incident->now, *sighting);
+		return;
+	}
+	incident->effects = incident->effects ?: json_object_new_array();
+	if (incident->effects)
+		json_object_array_add(incident->effects, json_object_get(sighting->problem));
+}
+
+/* Causes come first, so that their effects find their incidents. */
 static void match(struct incidents *incidents, const struct sighting *sightings, size_t count,
 		  uint64_t now_ms)
 {
-	bool matched[PROBLEMS_MAX] = { false };
+	int ranks[PROBLEMS_MAX]; /* -1: it has an incident */
 	struct incident *incident;
 
-	list_for_each(incident, &incidents->all, node)
+	count = MIN_OF(count, (size_t)PROBLEMS_MAX);
+	for (size_t i = 0; i < count; i++)
+		ranks[i] = (int)rank_of(&sightings[i]);
+	list_for_each(incident, &incidents->all, node) {
 		set_sighting(&incident->now, (struct sighting){ 0 });
-	for (int pass = 0; pass < 2; pass++) {
-		for (size_t i = 0; i < count && i < PROBLEMS_MAX; i++) {
-			if (matched[i])
-				continue;
-			incident = find(incidents, &sightings[i], pass == 1, now_ms);
-			if (!incident && pass == 1)
-				incident = incident_new(incidents, sightings[i], now_ms);
-			matched[i] = incident != NULL;
-			if (incident)
-				set_sighting(&incident->now, sightings[i]);
-		}
+		json_object_put(take(incident->effects));
 	}
+	for (int rank = RANK_CAUSE; rank >= 0; rank--)
+		for (enum relation relation = 0; relation <= RELATION_NEW; relation++)
+			for (size_t i = 0; i < count; i++) {
+				incident = ranks[i] == rank ? find(incidents, &sightings[i],
+								   relation, now_ms)
+							    : NULL;
+				if (!incident)
+					continue;
+				assign(incident, &sightings[i], now_ms);
+				ranks[i] = -1;
+			}
 }
 
 /* ---- transitions ---- */
@@ -248,14 +366,12 @@ static bool may_be_explained(const struct incidents *incidents, const struct inc
 static bool is_due(const struct incidents *incidents, const struct incident *incident,
 		   uint64_t now_ms)
 {
-	const char *io = get_text(incident->now.problem, "io");
-	const bool stops_io = strcmp(io, "stalled") == 0 || strcmp(io, "fails") == 0;
 	const uint64_t age_ms = now_ms - incident->start_ms;
 
 	if (age_ms >= INCIDENT_MINOR_MS)
 		return true;
 	/* A map also lacks paths for a moment while it is created or removed. */
-	return (has_done_harm(&incident->diagnosis) || stops_io) &&
+	return (has_done_harm(&incident->diagnosis) || stops_io(incident->now.problem)) &&
 	       (age_ms >= INCIDENT_FAULT_MS || !incident->now.problem) &&
 	       !may_be_explained(incidents, incident);
 }
@@ -265,6 +381,8 @@ static bool is_better(const struct sighting *now, const struct sighting *before)
 {
 	const char *cause = get_text(before->problem, "cause");
 
+	if (rank_of(now) != rank_of(before))
+		return rank_of(now) > rank_of(before);
 	if (now->sessions_down != before->sessions_down)
 		return now->sessions_down > before->sessions_down;
 	return strcmp(get_text(now->problem, "cause"), "timed-out") != 0 || !*cause ||
@@ -284,7 +402,7 @@ static bool on_present(struct incident *incident, uint64_t now_ms)
 		incident->differs_ms = 0;
 	else if (incident->differs_ms == 0)
 		incident->differs_ms = now_ms;
-	incident->occurrences += incident->state == INCIDENT_ABSENT;
+	incident->occurrences += incident->state == INCIDENT_ABSENT && incident->differs_ms == 0;
 	incident->state = INCIDENT_PRESENT;
 	return changed;
 }

@@ -7,6 +7,7 @@
  * - Its diagnosis can change while more of its sessions fail. The incident takes the new one.
  * - Its sessions recover one after another, and each has a brief problem. These are ignored, or
  *   continue the incident if they have its cause or fail I/O.
+ * - It has effects, such as stalls or marginal paths, which are problems too. They join the incident.
  * - It can recur. That continues the incident.
  * - A restarted daemon can diagnose it differently. That also continues the incident.
  */
@@ -24,6 +25,7 @@
 
 #define INCIDENT_REFINE_MS 30000   /* for this long, a broader diagnosis replaces the first */
 #define INCIDENT_RECOVERY_MS 30000 /* for the last of its sessions to log in */
+#define INCIDENT_EFFECTS_MS 150000 /* for its effects to end; flapping is reported for 120 s */
 #define INCIDENT_QUIET_MS 60000    /* an incident is closed this long after its problem has gone */
 
 struct json_object;
@@ -32,6 +34,7 @@ struct json_object;
 struct sighting {
 	struct json_object *problem;
 	size_t sessions_down;
+	bool only_dropped; /* its sessions have lost their connections, but no login has failed since */
 };
 
 enum incident_state {
@@ -45,9 +48,13 @@ struct incident {
 	uint64_t id;               /* 0: it is not recorded yet */
 	struct sighting diagnosis; /* holds a reference */
 	struct sighting now;       /* likewise; ->problem is NULL while the problem is absent */
+	struct json_object
+		*effects; /* array of the further problems that belong to it now, or NULL */
 	enum incident_state state;
 	uint64_t start_ms;
 	uint64_t differs_ms;  /* since when the problem differs from the diagnosis; 0: it agrees */
+	uint64_t active_ms;   /* when its problem last changed or had an effect */
+	uint64_t stopped_ms;  /* when it last stalled or failed I/O; 0: never */
 	uint64_t end_ms;      /* since when the problem is absent or inherited */
 	uint32_t occurrences; /* at least 1 */
 	void *data;           /* for the owner */

@@ -284,6 +284,26 @@ static void observe_flaps(struct finding *finding, const struct session *session
 	}
 }
 
+/*
+ * Only sessions with maps get transfer tests. If another session loses its connections, a failed test over
+ * the same route explains that. Returns the nexus of that test, or @session's own.
+ */
+static const struct nexus *find_transfer_test(const struct session *session)
+{
+	const struct nexus *own = &session->nexus, *other;
+
+	if (loss_series_count(&session->retry.losses[LOSS_ANY], manager_now_ms(own->manager)) ==
+		    0 ||
+	    may_back_a_map(own))
+		return own;
+	list_for_each(other, &own->manager->maps->nexuses, node)
+		if (condition_is_active(&other->origin, CONDITION_TRANSFER_BLOCKED) &&
+		    strcmp(other->portal, own->portal) == 0 &&
+		    strcmp(other->interface, own->interface) == 0)
+			return other;
+	return own;
+}
+
 static void observe(struct finding *finding, const struct finding *earlier, bool any_slow_path)
 {
 	const struct nexus *nexus = finding->nexus;
@@ -299,8 +319,8 @@ static void observe(struct finding *finding, const struct finding *earlier, bool
 								: nexus->from,
 		.symptom = SYMPTOM_NONE,
 	};
-	observe_condition(finding, &nexus->origin, CONDITION_TRANSFER_BLOCKED,
-			  SYMPTOM_LARGE_TRANSFERS_FAIL);
+	observe_condition(finding, &(session ? find_transfer_test(session) : nexus)->origin,
+			  CONDITION_TRANSFER_BLOCKED, SYMPTOM_LARGE_TRANSFERS_FAIL);
 	if (is_down(nexus)) {
 		const struct finding blocked = *finding;
 

@@ -133,9 +133,8 @@ problems() {
 		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code) \(.io) \(.map_count)" +
 		if .manual then " manual" else "" end] | sort | join(", ")'
 }
-# After repeated errors, a path is avoided for some time after the repair.
 incidents_since() { # MICROSECONDS
-	ctl history --json | jq -r --argjson since "$1" '[.incidents[] | select(.start_us >= $since and .cause != "path-marginal") |
+	ctl history --json | jq -r --argjson since "$1" '[.incidents[] | select(.start_us >= $since) |
 		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code)" +
 		if .end_us then "" else " open" end] | sort | join(", ")'
 }

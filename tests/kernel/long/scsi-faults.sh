@@ -110,7 +110,7 @@ begin_row() { # NAME FAULT SITUATION
 	: >"$work/errors"
 	"fault_$2"
 }
-end_row() { # CAUSE [EFFECT…]
+end_row() { # CAUSE
 	ctl status >&2
 	end_fault
 	ended_us=${EPOCHREALTIME/./}
@@ -123,9 +123,9 @@ end_row() { # CAUSE [EFFECT…]
 
 # ---- the checks ----
 
-# Prints the causes in the status, except those that follow from the situation or from requests on the old path.
+# Prints the causes in the status, except those that follow from the situation.
 causes() {
-	ctl status --json | jq -r '[.problems[] | .cause // .event] - ["path-marginal", "carrier-flapping", "io-stalled"] |
+	ctl status --json | jq -r '[.problems[] | .cause // .event] - ["path-marginal", "carrier-flapping"] |
 		unique | .[0] //= "none" | join(",")'
 }
 verdict() { echo "$(path_field 1 '"\(.state) (\(.reason))"') $(causes)"; }
@@ -147,19 +147,19 @@ remains() { # VERDICT [INTERVAL]: for longer than two command timeouts
 		[ "$found" = "$1" ] || { echo "\"$1\" became \"$found\""; return 1; }
 	done
 }
-# One incident with CAUSE, or "none", has begun with the fault. Further ones may only report the EFFECTs.
-check_incidents() { # CAUSE [EFFECT…]
+# One incident with CAUSE, or "none", has begun with the fault.
+check_incidents() { # CAUSE
 	nap 30
 	ctl history >&2
 	ctl history --json | jq --argjson began "$began_us" '[.incidents[] | select(.start_us >= $began - 1e6) |
 		.name = (.cause // .event // "unknown")]' >"$work/incidents.json"
-	equals "$name: the history has the cause" "$(jq -r 'map(.name) - $ARGS.positional | .[0] //= "none" | join(",")' \
-		"$work/incidents.json" --args "${@:2}")" "$1"
+	equals "$name: the history has the cause" "$(jq -r 'map(.name) | .[0] //= "none" | join(",")' \
+		"$work/incidents.json")" "$1"
 	# A medium error is reported for a day.
 	equals "$name: each incident ends within 95 s after the fault" "$(jq -c --argjson ended "$ended_us" \
 		'map(select(.name != "lun-medium-error" and (.end_us // infinite) > $ended + 95e6))' "$work/incidents.json")" "[]"
 	[ -s "$work/errors" ] || return 0
-	equals "$name: no incident denies the errors" "$(jq -c 'map(select(.errors == 0 and .name != "path-marginal"))' "$work/incidents.json")" "[]"
+	equals "$name: no incident denies the errors" "$(jq -c 'map(select(.errors == 0))' "$work/incidents.json")" "[]"
 	equals "$name: each I/O error lies within an incident of its volume" "$(jq -c --arg map "$map" \
 		'map(select(any(.volumes[]; .name == $map))) as $all | $errors |
 		map(select(. as $at | any($all[]; .start_us - 3e6 <= $at and $at <= (.end_us // infinite) + 3e6) | not))' \
@@ -190,8 +190,7 @@ path_row() { # NAME FAULT SITUATION STATE SECONDS CAUSE
 		! has adopted || equals "$name: no connection was dropped" "$(ctl session list --json | jq '[.sessions[].drops] | add')" 0
 	fi
 	has idle || equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
-	# Requests that were sent before the path failed stay on it.
-	if [ "$4" = up ]; then end_row "$6"; else end_row "$6" io-stalled; fi
+	end_row "$6"
 }
 
 # The fault affects the whole session, which pathd keeps dropping and logging in again.
@@ -202,7 +201,7 @@ session_row() { # NAME FAULT SITUATION SECONDS CAUSE
 	equals "$name: the path is out of use" "$(path_field 1 .rank)" none
 	check "$name: the state, its reason and the cause remain" remains "$(verdict)" 2
 	equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
-	end_row "$5" io-stalled timed-out
+	end_row "$5"
 }
 
 fails_between() { # read|write MIN-SECONDS MAX-SECONDS
@@ -230,7 +229,7 @@ request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE
 	fi
 	end_fault
 	check "$name: a $4 succeeds after the fault" wait_until 20 qemu-io -t none -f raw -c "$4 32k 4k" "$device"
-	if [ $# = 7 ]; then end_row "$7"; else end_row path-failed path-marginal; fi
+	end_row "${7:-path-failed}"
 }
 
 # ---- the table ----
@@ -266,7 +265,8 @@ session_row window          window      reads                       47 path-fail
 
 request_row read-error      read_error      idle           read   0   5 lun-medium-error
 request_row full            full            idle           write  0   5 lun-out-of-space
-request_row write-error     write_error     reads,deadline write  0 120
+# The kernel blames a write error on the path, and does not pass on its sense data.
+request_row write-error     write_error     reads,deadline write  0 120 $([ "$plane" = kernel ] || echo lun-medium-error)
 request_row write-not-ready write_not_ready reads,deadline write 25 120
 
 equals "all selected rows exist" "${unknown// /}" ""

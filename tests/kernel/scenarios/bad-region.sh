@@ -20,11 +20,14 @@ check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 30 || exit
 
 check "the backend gets a bad sector" set_backend "0 32760 linear $loop 0"$'\n'"32760 8 error"
-{ read_block 4095; touch "$work/completed"; } &
-reader=$!
-for _ in {1..10}; do nap 2; read_block 0; done
+{ read_block 4095; echo $? >"$work/result"; } &
+for _ in {1..3}; do nap 2; check "another sector can be read" read_block 0; done
+check "the read of the bad sector waits for the timeout" test ! -e "$work/result"
 check_json "the status is not ok" 0 '.state != "ok"' ctl status
-expected_failure "each request that the map completes restarts no-path-timeout" \
-	check "the read of that sector fails after the timeout" test -e "$work/completed"
+for _ in {1..7}; do nap 2; read_block 0; done
+equals "it then fails, although other reads have completed" "$(cat "$work/result")" 1
+check "the other sectors can still be read" read_block 0
 check "the backend is repaired" set_backend "0 32768 linear $loop 0"
-check "the read completes" wait $reader
+check "the sector can be read again" read_block 4095
+nap 200
+check_json "the history has one incident, with the error" 0 '[.incidents[] | [.cause, .io]] == [["path-failed", "fails"]]' ctl history

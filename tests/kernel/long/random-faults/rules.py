@@ -45,11 +45,10 @@ CAUSES = {
     "busy": ["path-failed"], "window": ["path-failed"], "disk-pause": ["io-stalled"],
     "inactive": ["port-group-unavailable"], "no-lun": ["lun-unmapped"], "unmap_lun": ["lun-unmapped"],
 }
-# What a further incident may report, because the fault really has that effect. A plain disk gets no transfer test.
-BROKEN_CONNECTIONS = ["timed-out", "connection-flapping", "path-failed", "path-marginal", "io-stalled"]
+# What pathd can observe instead, if a fault is brief or its test cannot run. The kernel sends no large pings.
+BROKEN_CONNECTIONS = ["timed-out", "connection-flapping", "path-failed", "io-stalled"]
 EFFECTS = {
-    "mtu": BROKEN_CONNECTIONS, "large-to": BROKEN_CONNECTIONS, "window": BROKEN_CONNECTIONS + ["path-not-ready"],
-    "busy": ["io-stalled", "path-marginal"], "carrier": ["path-marginal"], "silent": ["timed-out"],
+    "mtu": BROKEN_CONNECTIONS, "large-to": BROKEN_CONNECTIONS, "window": BROKEN_CONNECTIONS, "silent": ["timed-out"],
     "inactive": ["path-failed", "io-stalled", None],  # standby ports reject I/O; "no path is active" has no cause
 }
 LASTING = 30  # a fault of these kinds that lasts this long must be an incident
@@ -70,6 +69,7 @@ class Incident:
         self.kind, self.object, self.text = record["kind"], record["object"], f"{record['what']}: {record['reason']}"
         self.cause = record.get("cause") or record.get("event")
         self.end_limit = FLAPPING_END if self.cause in FLAPPING else INCIDENT_END
+        self.wait = record.get("longest_wait_ms", 0) / 1000
         self.volumes = [each["name"] for each in record["volumes"]]
 
     def __str__(self):
@@ -101,6 +101,7 @@ class Run:
         self.paths, self.no_path = range(1, int(paths) + 1), int(no_path)
         self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
         self.faults, self.faults_of_luns, self.rounds, self.begun, self.incidents = [], [], [], {}, []
+        self.restarts = []
         if os.environ["PEER"] == "pathd":
             with open(f"{directory}/incidents.log") as file:
                 self.incidents = [Incident(each) for each in json.load(file)["incidents"]]
@@ -116,6 +117,8 @@ class Run:
                 self.switch(at, "inactive", path, int(words[path % 2]) >= STANDBY)
         elif command in ("unmap_lun", "grow_lun"):
             self.faults_of_luns.append(Fault(at, at, command, 0))
+        elif command == "restart":
+            self.restarts.append(at)
         elif command == "begin_round":
             self.rounds.append(Round(at, None, *words, True))
         elif command == "end_round":
@@ -173,6 +176,11 @@ class Run:
             each.covers(request.end, request.end) and os.path.basename(request.device) in each.volumes
             for each in self.incidents)
 
+    def is_understated(self, request):
+        start = max([request.start] + [at + RECOVERY for at in self.restarts if at < request.end])
+        waits = [each.wait for each in self.incidents if each.covers(request.start, request.end)]
+        return max(waits, default=0) < 0.8 * (request.end - start) - SLACK
+
     # ---- the rules for incidents and faults ----
 
     def causes_of(self, incident):
@@ -182,6 +190,12 @@ class Run:
 
     def has_no_cause(self, incident):
         return not self.causes_of(incident)
+
+    def is_duplicate(self, incident):
+        """Returns whether it shows only an effect of faults that other incidents name."""
+        faults = self.causes_of(incident)
+        return faults and not any(map(incident.names, faults)) and all(
+            any(each.names(fault) and each.covers(fault.start, fault.end) for each in self.incidents) for fault in faults)
 
     def ends_late(self, incident):
         repairs = [each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0) for each in self.causes_of(incident)]
@@ -228,6 +242,8 @@ def check_round(run, each):
         check(f"round {each.number}: each I/O error lies within an incident of its volume", run.is_unreported, unusual)
         check_each(f"round {each.number}: an incident names each lasting fault", run.has_no_incident, faults)
         check_each(f"round {each.number}: each incident follows from an injected fault", run.has_no_cause, incidents)
+        check_each(f"round {each.number}: the effects of a fault are no further incidents", run.is_duplicate, incidents)
+        check(f"round {each.number}: the history shows how long I/O waited", run.is_understated, maps)
         check_each(f"round {each.number}: each incident ends after the recovery", run.ends_late, incidents)
 
 

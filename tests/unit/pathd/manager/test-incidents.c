@@ -43,13 +43,26 @@ static const struct sample not_ready = { PROBLEM("map", "data", "'cause':'path-n
 static const struct sample stalled = { PROBLEM("map", "slow", "'io':'stalled'"), 0 };
 static const struct sample one_full = { PROBLEM("map", "data", "'io':'fails'"), 0 };
 static const struct sample two_full = { PROBLEM("map", "", "'io':'fails'"), 0 };
+static const struct sample stall = { PROBLEM("map", "stall", "'event':'io-stalled','io':'stalled'"),
+				     0 };
+static const struct sample errors = { PROBLEM("map", "errors", "'event':'io-failed','io':'fails'"),
+				      0 };
+static const struct sample failed = {
+	PROBLEM("map", "failed", "'cause':'path-failed','io':'continues','sessions':[1]"), 0
+};
+static const struct sample marginal = {
+	PROBLEM("map", "marginal", "'cause':'path-marginal','sessions':[1]"), 0
+};
+
+struct phase {
+	const struct sample *problem; /* NULL: none */
+	unsigned int until_s;
+};
 
 struct row {
 	const char *name;
-	struct {
-		const struct sample *problem; /* NULL: none */
-		unsigned int until_s;
-	} phases[PHASES_MAX];
+	struct phase phases[PHASES_MAX];
+	struct phase others[PHASES_MAX]; /* of a second, simultaneous problem */
 	const char *incidents; /* "OBJECT START-END OCCURRENCES; " in the order of their closing */
 };
 
@@ -83,7 +96,7 @@ static const struct row rows[] = {
 	  .incidents = "eth2 0-22 1; " },
 	{ .name = "the last session to recover does not replace the diagnosis",
 	  .phases = { { &portal_a, 10 }, { &session_1, 14 }, { &not_ready, 16 } },
-	  .incidents = "a 0-10 1; " },
+	  .incidents = "a 0-16 1; " },
 	{ .name = "a last session that fails I/O continues the incident",
 	  .phases = { { &portal_a, 100 }, { &failing_session, 110 } },
 	  .incidents = "a 0-110 1; " },
@@ -108,6 +121,28 @@ static const struct row rows[] = {
 	{ .name = "a problem that spreads to more maps stays one incident",
 	  .phases = { { &one_full, 100 }, { &two_full, 200 } },
 	  .incidents = " 0-200 1; " },
+	{ .name = "a stall and the path failure that explains it are one incident",
+	  .phases = { { &stall, 100 } },
+	  .others = { { NULL, 6 }, { &failed, 90 } },
+	  .incidents = "failed 0-100 1; " },
+	{ .name = "a path that is marginal after the repair continues the incident",
+	  .phases = { { &failed, 50 }, { &marginal, 110 } },
+	  .incidents = "failed 0-110 1; " },
+	{ .name = "an effect that outlasts its cause by 150 s is a new incident",
+	  .phases = { { &failed, 10 }, { &marginal, 200 } },
+	  .incidents = "failed 0-160 1; marginal 160-200 1; " },
+	{ .name = "a portal that has long been down does not explain a stall",
+	  .phases = { { &portal_a, 200 } },
+	  .others = { { NULL, 100 }, { &stall, 120 } },
+	  .incidents = "stall 100-120 1; a 0-200 1; " },
+	{ .name = "a fault that has not stopped I/O does not explain errors",
+	  .phases = { { &failed, 200 } },
+	  .others = { { NULL, 10 }, { &errors, 70 } },
+	  .incidents = "errors 10-70 1; failed 0-200 1; " },
+	{ .name = "a later fault does not explain earlier errors",
+	  .phases = { { &errors, 60 } },
+	  .others = { { NULL, 10 }, { &failed, 100 } },
+	  .incidents = "errors 0-60 1; failed 10-100 1; " },
 };
 
 #define START_MS 1000000
@@ -128,11 +163,11 @@ static void free_data(void *data)
 {
 }
 
-static const struct sample *problem_at(const struct row *row, unsigned int second)
+static const struct sample *problem_at(const struct phase *phases, unsigned int second)
 {
 	for (size_t i = 0; i < PHASES_MAX; i++)
-		if (second < row->phases[i].until_s)
-			return row->phases[i].problem;
+		if (second < phases[i].until_s)
+			return phases[i].problem;
 	return NULL;
 }
 
@@ -145,12 +180,20 @@ static void check_row(void **state)
 
 	list_init(&incidents.all);
 	for (unsigned int second = 0; second < 300; second++) {
-		const struct sample *sample = problem_at(row, second);
-		const struct sighting sighting = { sample ? json_tokener_parse(sample->json) : NULL,
-						   sample ? sample->sessions_down : 0 };
+		const struct sample *samples[] = { problem_at(row->phases, second),
+						   problem_at(row->others, second) };
+		struct sighting sightings[ARRAY_SIZE(samples)];
+		size_t count = 0;
 
-		incidents_update(&incidents, &sighting, sample != NULL, START_MS + second * 1000);
-		json_object_put(sighting.problem);
+		for (size_t i = 0; i < ARRAY_SIZE(samples); i++)
+			if (samples[i])
+				sightings[count++] = (struct sighting){
+					.problem = json_tokener_parse(samples[i]->json),
+					.sessions_down = samples[i]->sessions_down
+				};
+		incidents_update(&incidents, sightings, count, START_MS + second * 1000);
+		while (count > 0)
+			json_object_put(sightings[--count].problem);
 	}
 	fclose(incidents.owner);
 	assert_true(list_empty(&incidents.all));
