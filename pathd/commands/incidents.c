@@ -52,6 +52,9 @@ static bool share_session(struct json_object *a, struct json_object *b)
 /* Two portals that fail independently have the same maps, so the sessions take precedence. */
 static bool overlap(struct json_object *a, struct json_object *b)
 {
+	/* The errors of one LUN fail its paths in turn. */
+	if (*get_text(a, "object") && agree_in(a, b, "kind") && agree_in(a, b, "object"))
+		return true;
 	if (get_length(a, "sessions") > 0 && get_length(b, "sessions") > 0)
 		return share_session(a, b);
 	return share_element(a, b, "maps") || share_element(a, b, "disks");
@@ -245,8 +248,11 @@ static bool has_effect(const struct incident *incident, const struct sighting *s
 	const enum rank rank = rank_of(sighting);
 
 	if (rank == RANK_CAUSE || rank > rank_of(&incident->diagnosis) ||
-	    !is_current(incident, now_ms) ||
 	    !overlap(incident->diagnosis.problem, sighting->problem))
+		return false;
+	/* A path that passes its check returns too soon for most samples to show its failures. */
+	if (!is_current(incident, now_ms) &&
+	    (rank != RANK_STALL || rank_of(&incident->diagnosis) != RANK_PATH_FAILED))
 		return false;
 	if (rank == RANK_ERRORS && !stops_io(incident->now.problem) &&
 	    (incident->stopped_ms == 0 || now_ms >= incident->stopped_ms + INCIDENT_QUIET_MS))
@@ -353,12 +359,22 @@ static bool may_explain(const struct incident *other, const struct incident *inc
 	       overlap(other->diagnosis.problem, incident->diagnosis.problem);
 }
 
+/* If a whole array falls silent, its idle sessions time out one after another. */
+static bool may_spread_to(const struct incident *other, const struct incident *incident)
+{
+	struct json_object *first = other->now.problem, *second = incident->now.problem;
+
+	return other->id != 0 && first && second && is_young(other, incident->start_ms) &&
+	       strcmp(get_text(first, "cause"), "timed-out") == 0 &&
+	       agree_in(first, second, "cause") && share_element(first, second, "maps");
+}
+
 static bool may_be_explained(const struct incidents *incidents, const struct incident *incident)
 {
 	const struct incident *other;
 
 	list_for_each(other, &incidents->all, node)
-		if (may_explain(other, incident))
+		if (may_explain(other, incident) || may_spread_to(other, incident))
 			return true;
 	return false;
 }

@@ -285,20 +285,21 @@ static void observe_flaps(struct finding *finding, const struct session *session
 }
 
 /*
- * Only sessions with maps get transfer tests. If another session loses its connections, a failed test over
- * the same route explains that. Returns the nexus of that test, or @session's own.
+ * A session has no result of a transfer test if it has no maps, or loses each connection before the
+ * test. A failed test over the same interface then explains its losses. Returns the nexus of that
+ * test, or @session's own.
  */
 static const struct nexus *find_transfer_test(const struct session *session)
 {
 	const struct nexus *own = &session->nexus, *other;
+	const uint64_t now_ms = manager_now_ms(own->manager);
 
-	if (loss_series_count(&session->retry.losses[LOSS_ANY], manager_now_ms(own->manager)) ==
-		    0 ||
-	    may_back_a_map(own))
+	if (loss_series_count(&session->retry.losses[LOSS_ANY], now_ms) == 0 ||
+	    own->transfer.state == TRANSFER_PASSED ||
+	    condition_is_active(&own->origin, CONDITION_TRANSFER_BLOCKED))
 		return own;
 	list_for_each(other, &own->manager->maps->nexuses, node)
 		if (condition_is_active(&other->origin, CONDITION_TRANSFER_BLOCKED) &&
-		    strcmp(other->portal, own->portal) == 0 &&
 		    strcmp(other->interface, own->interface) == 0)
 			return other;
 	return own;

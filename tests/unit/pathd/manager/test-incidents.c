@@ -33,6 +33,10 @@ static const struct sample no_carrier = {
 static const struct sample no_response = {
 	PROBLEM("portal", "a", "'cause':'timed-out','sessions':[1,2]"), 2
 };
+static const struct sample no_response_b = {
+	PROBLEM("portal", "b", "'cause':'timed-out','sessions':[3]"), 1
+};
+static const struct sample queued = { PROBLEM("target", "t", "'io':'stalled','sessions':[1]"), 1 };
 static const struct sample last_session = {
 	PROBLEM("session", "1", "'cause':'timed-out','sessions':[1]"), 1
 };
@@ -139,6 +143,20 @@ static const struct row rows[] = {
 	  .phases = { { &failed, 200 } },
 	  .others = { { NULL, 10 }, { &errors, 70 } },
 	  .incidents = "errors 10-70 1; failed 0-200 1; " },
+	{ .name = "sessions that time out one after another are one incident",
+	  .phases = { { &no_response, 14 }, { &target, 50 } },
+	  .others = { { NULL, 4 }, { &no_response_b, 14 } },
+	  .incidents = "t 0-50 1; " },
+	{ .name = "a second portal that times out briefly is recorded",
+	  .phases = { { &no_response, 50 } },
+	  .others = { { NULL, 4 }, { &no_response_b, 14 } },
+	  .incidents = "b 4-14 1; a 0-50 1; " },
+	{ .name = "errors after queueing belong to the outage",
+	  .phases = { { &queued, 30 }, { &errors, 90 } },
+	  .incidents = "t 0-90 1; " },
+	{ .name = "a stall continues the incident of brief path failures",
+	  .phases = { { &failed, 3 }, { NULL, 30 }, { &stall, 60 } },
+	  .incidents = "failed 0-60 1; " },
 	{ .name = "a later fault does not explain earlier errors",
 	  .phases = { { &errors, 60 } },
 	  .others = { { NULL, 10 }, { &failed, 100 } },
