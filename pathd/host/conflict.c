@@ -8,7 +8,9 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
@@ -102,11 +104,26 @@ int conflict_find_process(const char *root, const char *name)
 	return 0;
 }
 
+/* Such a listener may be a daemon in another container. Under systemd, this would start the service. */
+static bool has_root_listener(const char *name)
+{
+	cleanup(closep)
+		const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	const size_t length = offsetof(struct sockaddr_un, sun_path) + strlen(name);
+	struct ucred peer;
+
+	snprintf(address.sun_path + 1, sizeof(address.sun_path) - 1, "%s", name + 1);
+	return fd >= 0 && connect(fd, (struct sockaddr *)&address, (socklen_t)length) == 0 &&
+	       getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) }) == 0 &&
+	       peer.uid == 0;
+}
+
 /*
  * Any user can bind an abstract name, but only a socket of systemd starts a service. Returns true
  * also if that cannot be checked.
  */
-static bool may_activate(const char *root, unsigned long inode)
+static bool may_activate(const char *root, const char *name, unsigned long inode)
 {
 	cleanup(closedirp) DIR *directory = NULL;
 	const struct dirent *entry;
@@ -115,7 +132,7 @@ static bool may_activate(const char *root, unsigned long inode)
 
 	snprintf(path, sizeof(path), "%s/run/systemd/system", root);
 	if (access(path, F_OK) < 0)
-		return true;
+		return *root || has_root_listener(name);
 	snprintf(path, sizeof(path), "%s/proc/1/fd", root);
 	snprintf(wanted, sizeof(wanted), "socket:[%lu]", inode);
 	directory = opendir(path);
@@ -147,7 +164,7 @@ static bool find_socket(const char *root, const char *name, bool activating)
 		if (sscanf(line, "%*s %*s %*s %*s %*s %*s %lu %255s", &inode, found) == 2 &&
 		    strncmp(found, name, length) == 0 &&
 		    strspn(found + length, "@") == strlen(found + length) &&
-		    (!activating || may_activate(root, inode)))
+		    (!activating || may_activate(root, name, inode)))
 			return true;
 	return false;
 }

@@ -26,7 +26,7 @@ check "a map with two paths is created" wait_map 2 60 || exit
 check "a path fails" fail_path
 check "mpathpersist registers" original -o -G -S 1
 check "mpathpersist reserves" original -o -R -T 5 -K 1
-equals "getprstatus reports the registration" "$(multipathd getprstatus map "$map")" 1
+equals "getprstatus reports the registration" "$(multipathd getprstatus map "$map")" set
 check "the path returns" restore_path
 check "the returning path has the key" has_registrations a 2
 check "no write fails" write 50

@@ -153,13 +153,92 @@ static int set_key(const struct command_call *call, struct fault *fault)
 	return code;
 }
 
+static bool has_key(const struct multipath_map *map)
+{
+	return strcmp(text_of(map->map, "key_mode"), "none") != 0;
+}
+
+/* Old versions of multipathd print a number, but their libmpathpersist never sends this command. */
 static int get_status(const struct command_call *call, struct fault *fault)
 {
 	const struct multipath_map *map = multipath_find_map(call->view, call->arguments[0]);
 
 	if (!map)
 		return -ENODEV;
-	fprintf(call->out, "%d\n", strcmp(text_of(map->map, "key_mode"), "none") != 0);
+	fprintf(call->out, "%s\n", has_key(map) ? "set" : "unset");
+	return 0;
+}
+
+/*
+ * The LUN shows which key holds its reservation. But another host can use the same key, so this lists
+ * the WWIDs for which the caller has reported that it holds nothing.
+ */
+static struct json_object *not_held;
+static pthread_mutex_t not_held_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static int note_hold(const struct command_call *call, bool may_hold)
+{
+	const struct multipath_map *map = multipath_find_map(call->view, call->arguments[0]);
+
+	if (!map)
+		return -ENODEV;
+	pthread_mutex_lock(&not_held_lock);
+	not_held = not_held ?: json_object_new_object();
+	if (may_hold)
+		json_object_object_del(not_held, text_of(map->map, "wwid"));
+	else
+		json_object_object_add(not_held, text_of(map->map, "wwid"), NULL);
+	pthread_mutex_unlock(&not_held_lock);
+	return 0;
+}
+
+static int set_hold(const struct command_call *call, struct fault *fault)
+{
+	return note_hold(call, true);
+}
+
+static int unset_hold(const struct command_call *call, struct fault *fault)
+{
+	return note_hold(call, false);
+}
+
+/* Sends READ RESERVATION. Returns 1 if the caller's key holds it, 0 if not, or a negative errno. */
+static int read_hold(const char *socket, const struct multipath_map *map, struct fault *fault)
+{
+	struct json_object *parameters = json_object_new_object();
+	cleanup(json_putp) struct json_object *reply = NULL;
+	uint32_t length = 0;
+	uint64_t key = 0;
+
+	json_add_text(parameters, "map", text_of(map->map, "name"));
+	json_add_text(parameters, "cdb", "5e010000000000001800");
+	json_add_number(parameters, "data_in_bytes", 24);
+	if (pathd_call(socket, "ScsiCommand", parameters, TIMEOUT_MS, &reply, fault) < 0)
+		return fault->code;
+	if (sscanf(text_of(reply, "data"), "%*8[0-9a-f]%8" SCNx32 "%16" SCNx64, &length, &key) < 1)
+		return fault_set(fault, -EIO, "the LUN of map %s has rejected READ RESERVATION",
+				 text_of(map->map, "name"));
+	/* The key is 0 if all registrants hold the reservation. */
+	return length > 0 &&
+	       (key == 0 || key == strtoull(text_of(map->map, "caller_key"), NULL, 16));
+}
+
+static int get_hold(const struct command_call *call, struct fault *fault)
+{
+	const struct multipath_map *map = multipath_find_map(call->view, call->arguments[0]);
+	int holds;
+
+	if (!map)
+		return -ENODEV;
+	pthread_mutex_lock(&not_held_lock);
+	holds = has(map->map, "caller_key") &&
+		!json_object_object_get_ex(not_held, text_of(map->map, "wwid"), NULL);
+	pthread_mutex_unlock(&not_held_lock);
+	if (holds)
+		holds = read_hold(call->socket, map, fault);
+	if (holds < 0)
+		return holds;
+	fprintf(call->out, "%s\n", holds ? "set" : "unset");
 	return 0;
 }
 
@@ -172,6 +251,9 @@ static int adopt_key(const struct command_call *call, const char *key, struct fa
 
 	if (!map)
 		return -ENODEV;
+	if (!key ||
+	    !has_key(map)) /* a new registration holds nothing; without one, no entry is needed */
+		note_hold(call, !key);
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", text_of(map->map, "name"));
 	json_add_text(parameters, "key", key);
@@ -206,5 +288,10 @@ const struct command command_key_table[] = {
 	{ "getprstatus map *", .run = get_status },
 	{ "setprstatus map *", .run = set_status, .modifies = true },
 	{ "unsetprstatus map *", .run = unset_status, .modifies = true },
+	/* pathd reads from the LUN which paths are registered. */
+	{ "setprstatus map * pathlist *", .run = set_status, .modifies = true },
+	{ "getprhold map *", .run = get_hold },
+	{ "setprhold map *", .run = set_hold, .modifies = true },
+	{ "unsetprhold map *", .run = unset_hold, .modifies = true },
 	{ 0 },
 };

@@ -75,10 +75,11 @@ int multipath_priority(const struct multipath_path *path)
 
 	if (!flag_of(path->path, "alua"))
 		return 1;
+	/* Like the alua prioritizer, ignore the preferred bit of an optimized port. */
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (strcmp(access, rows[i].access) == 0)
 			return rows[i].priority +
-			       (flag_of(path->path, "target_preferred") ? 80 : 0);
+			       (i > 0 && flag_of(path->path, "target_preferred") ? 80 : 0);
 	return 0;
 }
 
