@@ -201,7 +201,7 @@ executable(
 )
 
 # The replacement for iscsiadm(8). The pathd-compat package installs it under that name.
-iscsiadm_needs = [client_dep, open_iscsi_dep]
+iscsiadm_needs = [host_dep, client_dep, open_iscsi_dep]
 iscsiadm_lib = static_library(
   'iscsiadm',
   files(

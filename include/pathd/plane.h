@@ -64,6 +64,9 @@ static inline bool plane_name_is_valid(const char *name)
 
 /* ---- sessions ---- */
 
+#define PLANE_IFACE_SIZE 65 /* the name of an iface record of open-iscsi */
+#define PLANE_OWN_IFACE \
+	"pathd" /* with it, the original iscsiadm matches no node record to a session */
 #define PLANE_INTERFACE_SIZE 64 /* an interface name or one of its addresses, with NUL */
 
 /** Identifies a session. A data plane whose sessions outlive the daemon records this. */
@@ -75,6 +78,9 @@ struct plane_session_names {
 	uint16_t slot; /* index among the sessions to this target */
 	/* bound interface, as the administrator specified it; "": none */
 	char interface[PLANE_INTERFACE_SIZE];
+	/* The rest is only shown in sysfs. */
+	char iface_name[PLANE_IFACE_SIZE];
+	char user[ISCSI_CHAP_USER_MAX + 1], target_user[ISCSI_CHAP_USER_MAX + 1]; /* "": none */
 };
 
 #define PLANE_RECOVERY_TIMEOUT_S 120 /* the kernel's default for recovery_tmo */

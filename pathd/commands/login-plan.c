@@ -181,6 +181,9 @@ static int plan_new_session(struct login_change *change, struct target *target,
 		target_options(target, address, &wanted->options);
 		change->modifies_records = true;
 	}
+	if (*options->iface_name)
+		memcpy(wanted->options.iface_name, options->iface_name,
+		       sizeof(options->iface_name));
 	if (change->sets_initiator)
 		memcpy(wanted->options.own_name, options->own_name, sizeof(options->own_name));
 	wanted->stored = change->persistent || (record && (has_any_option(options) ||

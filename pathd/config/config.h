@@ -54,6 +54,7 @@ enum config_adopt {
 struct config_daemon {
 	enum config_plane plane;
 	enum config_adopt adopt;
+	bool replaces_iscsiadm;
 	bool coexist_with_multipathd; /* allow the kernel plane while multipathd is running */
 	enum config_log_level log_level;
 	char run_dir[CONFIG_PATH_MAX];

@@ -207,6 +207,10 @@ const struct option option_table[] = {
 	  "Allows the kernel data plane while multipathd is running. You must also blacklist "
 	  "pathd's disks in multipath.conf; see pathd(8).",
 	  FIXED | KERNEL },
+	{ "daemon", "replaces-iscsiadm", BOOL(daemon.replaces_iscsiadm), "no",
+	  "Set by pathd-compat. In sysfs, new sessions then have the name of their iface record "
+	  "instead of `pathd`.",
+	  KERNEL },
 	{ "daemon", "run-dir", OPTION_PATH, FIELD(daemon.run_dir), 1, 0, 0, NULL, "/run/pathd",
 	  "The directory for the control socket and the NBD sockets.", FIXED },
 	{ "daemon", "state-dir", OPTION_PATH, FIELD(daemon.state_dir), 1, 0, 0, NULL,

@@ -76,6 +76,7 @@ static void on_login(struct call *call)
 	options.manager.lun_names = lun_names;
 	options.manager.from = from;
 	options.manager.initiator = call_text(call, "initiator");
+	options.manager.iface_name = call_text(call, "iface_name");
 	options.manager.adapter = call_text(call, "adapter");
 	options.manager.amend = call_flag(call, "amend");
 	options.manager.replace = call_flag(call, "replace");

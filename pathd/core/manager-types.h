@@ -137,7 +137,8 @@ struct manager_login_options {
 	size_t from_count; /* 0 .. 16; 0: those of existing logins, else the routing table */
 	/* login, manager_discover(): initiator name; "": the node's; NULL: unchanged */
 	const char *initiator;
-	const char *adapter; /* login: see adapter_check_login(); NULL: not specified */
+	const char *iface_name; /* see struct plane_session_names; may be NULL */
+	const char *adapter;    /* login: see adapter_check_login(); NULL: not specified */
 	/* login, static target: names for new maps, each "LUN=NAME" */
 	const char *const *lun_names;
 	size_t lun_name_count;      /* 0: unchanged */

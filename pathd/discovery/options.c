@@ -141,6 +141,10 @@ int options_from_login(struct manager *manager, const struct manager_login_optio
 	    iscsi_name_normalize(from->initiator, to->own_name, fault) < 0)
 		return fault_set(fault, -EINVAL, "initiator '%.100s': not a valid iSCSI name",
 				 from->initiator);
+	if (snprintf(to->iface_name, sizeof(to->iface_name), "%s", from->iface_name ?: "") >=
+	    PLANE_IFACE_SIZE)
+		return fault_set(fault, -EINVAL, "iface name '%.100s': must have at most %d bytes",
+				 from->iface_name, PLANE_IFACE_SIZE - 1);
 	for (size_t i = 0; i < from->lun_name_count; i++)
 		if (add_lun_name(to->lun_names, from->lun_names[i], fault) < 0)
 			return -EINVAL;

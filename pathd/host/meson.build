@@ -26,6 +26,7 @@ host_lib = static_library(
     'resolve-lookup.c',
     'resolve.c',
     'route.c',
+    'session-mark.c',
     'system-maps.c',
     'tcp.c',
     'xfrm.c',

@@ -132,6 +132,7 @@ void session_apply_timers(struct session *session)
 static void fill_names(const struct session *session, struct plane_session_names *names)
 {
 	const struct session_identity *identity = &session->identity;
+	const struct store_options *options = session->options;
 
 	memset(names, 0, sizeof(*names));
 	snprintf(names->initiator_name, sizeof(names->initiator_name), "%s",
@@ -142,6 +143,12 @@ static void fill_names(const struct session *session, struct plane_session_names
 	names->isid = identity->isid;
 	names->slot = identity->slot;
 	strcpy(names->interface, identity->from);
+	strcpy(names->iface_name, !session->nexus.manager->setup.config->daemon.replaces_iscsiadm
+					  ? PLANE_OWN_IFACE
+				  : *options->iface_name ? options->iface_name
+							 : "default");
+	strcpy(names->user, options->credentials.user);
+	strcpy(names->target_user, options->credentials.target_user);
 }
 
 void session_fill_config(struct session *session, struct plane_session_names *names,

@@ -162,6 +162,8 @@ static const char *const steps[] = {
 	"INSERT OR IGNORE INTO session_numbers "
 	"	SELECT target_name, slot, min(row_number() OVER (ORDER BY min(rowid)), 65535) "
 	"	FROM isids GROUP BY target_name, slot;",
+	/* 18 */
+	"ALTER TABLE logins ADD iface_name TEXT NOT NULL DEFAULT '';",
 };
 /* clang-format on */
 

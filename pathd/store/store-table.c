@@ -142,6 +142,7 @@ const struct store_table store_logins = {
 		TEXT("file", store_login, file),
 		OPTIONS(store_login),
 		TEXT("fixed_initiator_name", store_login, options.own_name),
+		TEXT("iface_name", store_login, options.iface_name),
 		TEXT("boot", store_login, boot),
 		TEXT("lun_names", store_login, options.lun_names),
 		END,

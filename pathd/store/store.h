@@ -70,6 +70,7 @@ struct store_options {
 	uint32_t from_portal;           /* inherited from the portal that discovered the target */
 	uint32_t from_target;           /* inherited from the manually added target */
 	char own_name[ISCSI_NAME_SIZE]; /* for a login: fixed initiator name; "": use the node's */
+	char iface_name[PLANE_IFACE_SIZE]; /* for a login: see struct plane_session_names; may be "" */
 	/* For a login or target: names for new maps, " LUN=NAME" for each. Never mixed. */
 	char lun_names[STORE_LUN_NAMES_SIZE];
 };

@@ -231,6 +231,23 @@ static void on_adopted(struct netlink_session *session, struct netlink_session_j
 	netlink_session_report_down(session, PLANE_DOWN_RESET, &fault);
 }
 
+static bool is_own_iface(const char *name)
+{
+	return strncmp(name, PLANE_OWN_IFACE, strlen(PLANE_OWN_IFACE)) == 0;
+}
+
+/* Follow a change of replaces-iscsiadm. In version 0.2.0 the name was the mark, so save that first. */
+static void update_iface_name(struct netlink_batch *batch, const struct sysfs_details *details,
+			      const char *name)
+{
+	const struct plane_found *found = &details->found;
+
+	if (!found->owned || is_own_iface(found->names.iface_name) == is_own_iface(name))
+		return;
+	parameters_add_mark(batch, details->host, &found->names, &found->negotiated);
+	netlink_set_text(batch, found->key, NETLINK_INTERFACE_NAME, name);
+}
+
 /* Apply our timeouts, but keep recovery_tmo, because the disks may be in use without a map. */
 static int adopt_running(struct netlink_session *session, struct netlink_session_found *found,
 			 const struct plane_session_config *config, struct fault *fault)
@@ -247,6 +264,7 @@ static int adopt_running(struct netlink_session *session, struct netlink_session
 	memcpy(job->peer, found->details.peer, sizeof(job->peer));
 	if (job->fd >= 0)
 		connection_prepare(job->fd, &config->timers);
+	update_iface_name(&job->batch, &found->details, config->names->iface_name);
 	parameters_add_timers(&job->batch, session->sid, &config->timers);
 	session->lacks_pings = found->details.lacks_pings;
 	if (!session->lacks_pings)

@@ -6,6 +6,7 @@
 #include "session.h"
 
 #include <errno.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -108,7 +109,7 @@ static void run_create(struct netlink_session_job *job)
 		return;
 	job->sid = reply.sid;
 	job->host = reply.host;
-	netlink_batch_set_sid(&job->batch, job->sid);
+	netlink_batch_set_sid(&job->batch, job->sid, job->host);
 	job_run_batch(job);
 	if (job->result < 0)
 		undo_create(job);
@@ -256,7 +257,12 @@ static int attach_first(struct netlink_sessions *all, const struct plane_session
 	job->fd = take_fd(fd);
 	netlink_create_connection(&job->batch, 0);
 	netlink_bind(&job->batch, 0, job->fd);
+	parameters_add_mark(&job->batch, 0, config->names, negotiated);
 	parameters_add_names(&job->batch, 0, config->names, negotiated);
+	netlink_set_text(&job->batch, 0, NETLINK_INTERFACE_NAME, config->names->iface_name);
+	if (*config->names->interface && if_nametoindex(config->names->interface) != 0)
+		netlink_set_host_text(&job->batch, 0, NETLINK_HOST_NETDEV,
+				      config->names->interface);
 	netlink_set_number(&job->batch, 0, NETLINK_RECOVERY_TIMEOUT, 0);
 	parameters_add_timers(&job->batch, 0, &config->timers);
 	parameters_add_pings(&job->batch, 0, &config->timers);
@@ -285,6 +291,7 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 	job->hold_source = session->hold_source;
 	job->sid = session->sid;
 	job->fd = take_fd(fd);
+	parameters_add_mark(&job->batch, session->host, config->names, negotiated);
 	parameters_add_names(&job->batch, session->sid, config->names, negotiated);
 	netlink_set_number(&job->batch, session->sid, NETLINK_RECOVERY_TIMEOUT, session->hold_s);
 	parameters_add_timers(&job->batch, session->sid, &config->timers);

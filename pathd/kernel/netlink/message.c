@@ -134,6 +134,17 @@ void netlink_set_number(struct netlink_batch *batch, uint32_t sid, enum netlink_
 	netlink_set_text(batch, sid, parameter, text);
 }
 
+void netlink_set_host_text(struct netlink_batch *batch, uint32_t host,
+			   enum netlink_host_parameter parameter, const char *value)
+{
+	const size_t length = strlen(value) + 1;
+	uint8_t *at = add_for(batch, NETLINK_SET_HOST_PARAMETER, host, length);
+
+	put_u32(at + AT_REQUEST + 4, parameter);
+	put_u32(at + AT_REQUEST + 8, (uint32_t)length);
+	memcpy(at + AT_PAYLOAD, value, length);
+}
+
 void netlink_start(struct netlink_batch *batch, uint32_t sid)
 {
 	add_for(batch, NETLINK_START, sid, 0);
@@ -182,13 +193,14 @@ void netlink_batch_set_transport(struct netlink_batch *batch, uint64_t transport
 	}
 }
 
-void netlink_batch_set_sid(struct netlink_batch *batch, uint32_t sid)
+void netlink_batch_set_sid(struct netlink_batch *batch, uint32_t sid, uint32_t host)
 {
 	size_t at = 0;
 
 	for (size_t i = 0; i < batch->count; i++) {
 		assert(batch->commands[i] != NETLINK_CREATE_SESSION);
-		put_u32(batch->bytes + at + AT_REQUEST, sid);
+		put_u32(batch->bytes + at + AT_REQUEST,
+			batch->commands[i] == NETLINK_SET_HOST_PARAMETER ? host : sid);
 		at += netlink_message_step(batch->bytes + at, batch->length - at);
 	}
 }
@@ -333,12 +345,19 @@ void netlink_command_format(const uint8_t *message, char *text, size_t size)
 {
 	const uint32_t command = get_u32(message + AT_EVENT);
 	const uint32_t sid = get_u32(message + AT_REQUEST);
+	const uint32_t parameter = get_u32(message + AT_REQUEST + 8);
 
 	if (command == NETLINK_CREATE_SESSION)
 		snprintf(text, size, "%s", command_names[command]);
+	else if (command == NETLINK_SET_HOST_PARAMETER)
+		snprintf(text, size, "host%u: set parameter %u=%s", sid,
+			 get_u32(message + AT_REQUEST + 4), message + AT_PAYLOAD);
+	else if (command == NETLINK_SET_PARAMETER &&
+		 (parameter == NETLINK_USER || parameter == NETLINK_TARGET_USER))
+		snprintf(text, size, "kernel session %u: set a CHAP user name", sid);
 	else if (command == NETLINK_SET_PARAMETER)
 		snprintf(text, size, "kernel session %u: set %s=%s", sid,
-			 parameter_names[get_u32(message + AT_REQUEST + 8)], message + AT_PAYLOAD);
+			 parameter_names[parameter], message + AT_PAYLOAD);
 	else if (command == NETLINK_SEND_PDU)
 		snprintf(text, size, "kernel session %u: send a PDU with opcode 0x%02x", sid,
 			 message[AT_PAYLOAD] & 0x3f);

@@ -31,6 +31,7 @@ enum netlink_command {
 	NETLINK_START = 17,
 	NETLINK_STOP = 18,
 	NETLINK_SEND_PDU = 19,
+	NETLINK_SET_HOST_PARAMETER = 26,
 	NETLINK_UNBIND_SESSION = 27,
 	NETLINK_DESTROY_SESSION = 43, /* asynchronous, on a kernel workqueue; event 104 follows */
 };
@@ -55,14 +56,22 @@ enum netlink_parameter {
 	NETLINK_PERSISTENT_ADDRESS = 17,
 	NETLINK_PERSISTENT_PORT = 18,
 	NETLINK_RECOVERY_TIMEOUT = 19, /* seconds */
+	NETLINK_USER = 22,
+	NETLINK_TARGET_USER = 23,
 	NETLINK_FAST_ABORT = 26,
 	NETLINK_ABORT_TIMEOUT = 27,
 	NETLINK_LUN_RESET_TIMEOUT = 28,
 	NETLINK_PING_TIMEOUT = 30,
 	NETLINK_RECEIVE_TIMEOUT = 31,
-	NETLINK_INTERFACE_NAME = 32, /* free text; holds our session mark (parameters.h) */
+	NETLINK_INTERFACE_NAME = 32, /* the name of an iface record of open-iscsi */
 	NETLINK_INITIATOR_NAME = 34,
 	NETLINK_TARGET_RESET_TIMEOUT = 35,
+};
+
+/** Values of the kernel's enum iscsi_host_param. With iscsi_tcp, each session has its own host. */
+enum netlink_host_parameter {
+	NETLINK_HOST_INITIATOR_NAME = 1, /* holds our session mark (parameters.h) */
+	NETLINK_HOST_NETDEV = 2,
 };
 
 enum netlink_stop {
@@ -88,6 +97,8 @@ void netlink_set_text(struct netlink_batch *batch, uint32_t sid, enum netlink_pa
 		      const char *value);
 void netlink_set_number(struct netlink_batch *batch, uint32_t sid, enum netlink_parameter parameter,
 			uint32_t value);
+void netlink_set_host_text(struct netlink_batch *batch, uint32_t host,
+			   enum netlink_host_parameter parameter, const char *value);
 void netlink_start(struct netlink_batch *batch, uint32_t sid);
 void netlink_stop(struct netlink_batch *batch, uint32_t sid, enum netlink_stop how);
 /** Send a PDU. @pdu is the BHS and the padded data, 48 .. 48 + NETLINK_PDU_DATA_MAX bytes. */
@@ -100,10 +111,10 @@ void netlink_destroy_session(struct netlink_batch *batch, uint32_t sid);
 void netlink_batch_set_transport(struct netlink_batch *batch, uint64_t transport);
 
 /**
- * Write the session ID into all messages, for a batch that was built before the session existed.
- * The batch must not contain CREATE_SESSION.
+ * Write the session ID or the host number into all messages, for a batch that was built before the
+ * session existed. The batch must not contain CREATE_SESSION.
  */
-void netlink_batch_set_sid(struct netlink_batch *batch, uint32_t sid);
+void netlink_batch_set_sid(struct netlink_batch *batch, uint32_t sid, uint32_t host);
 
 /** Describe one @message of a batch in @text, without the data of a PDU, which can be secret. */
 void netlink_command_format(const uint8_t *message, char *text, size_t size);

@@ -57,9 +57,9 @@ struct netlink_session_depth netlink_session_depth_of(uint32_t slots, uint32_t l
 	return depth;
 }
 
-void parameters_add_names(struct netlink_batch *batch, uint32_t sid,
-			  const struct plane_session_names *names,
-			  const struct iscsi_negotiated *negotiated)
+void parameters_add_mark(struct netlink_batch *batch, uint32_t host,
+			 const struct plane_session_names *names,
+			 const struct iscsi_negotiated *negotiated)
 {
 	struct netlink_session_mark mark = {
 		.isid = negotiated->isid,
@@ -69,14 +69,24 @@ void parameters_add_names(struct netlink_batch *batch, uint32_t sid,
 	char text[NETLINK_SESSION_MARK_SIZE];
 
 	strcpy(mark.from, names->interface);
+	netlink_set_host_text(batch, host, NETLINK_HOST_INITIATOR_NAME,
+			      netlink_session_mark_format(&mark, text));
+}
+
+void parameters_add_names(struct netlink_batch *batch, uint32_t sid,
+			  const struct plane_session_names *names,
+			  const struct iscsi_negotiated *negotiated)
+{
 	netlink_set_text(batch, sid, NETLINK_TARGET_NAME, names->target_name);
 	netlink_set_text(batch, sid, NETLINK_INITIATOR_NAME, names->initiator_name);
 	if (negotiated->has_portal_group)
 		netlink_set_number(batch, sid, NETLINK_PORTAL_GROUP, negotiated->portal_group);
 	netlink_set_text(batch, sid, NETLINK_PERSISTENT_ADDRESS, names->address.host);
 	netlink_set_number(batch, sid, NETLINK_PERSISTENT_PORT, names->address.port);
-	netlink_set_text(batch, sid, NETLINK_INTERFACE_NAME,
-			 netlink_session_mark_format(&mark, text));
+	if (*names->user)
+		netlink_set_text(batch, sid, NETLINK_USER, names->user);
+	if (*names->target_user)
+		netlink_set_text(batch, sid, NETLINK_TARGET_USER, names->target_user);
 }
 
 static uint32_t whole_seconds(uint32_t ms)

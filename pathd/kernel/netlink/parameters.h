@@ -2,10 +2,11 @@
 /*
  * Build the parameters that pathd sets on a kernel session. These functions do no I/O.
  *
- * pathd stores a "session mark" in the IFACE_NAME parameter. The kernel keeps this text across
- * daemon restarts, so it identifies the sessions that pathd created. There is no other way to read
- * the ISID or TSIH of a session from the kernel. CHAP secrets are never passed to the kernel,
- * because it would expose them in sysfs.
+ * pathd stores a "session mark" in the initiator name of the session's SCSI host, which iscsid leaves
+ * empty. Version 0.2.0 stored it in the session's ifacename. The kernel keeps this text across daemon
+ * restarts, so it identifies the sessions that pathd created. There is no other way to read the ISID
+ * or TSIH of a session from the kernel. CHAP secrets are never passed to the kernel, because it would
+ * expose them in sysfs.
  */
 #pragma once
 
@@ -48,7 +49,12 @@ struct netlink_session_depth {
 };
 struct netlink_session_depth netlink_session_depth_of(uint32_t slots, uint32_t lun_slots);
 
-/** Append the parameters that identify the session: iSCSI names, portal and session mark. */
+/** Append the session mark. */
+void parameters_add_mark(struct netlink_batch *batch, uint32_t host,
+			 const struct plane_session_names *names,
+			 const struct iscsi_negotiated *negotiated);
+
+/** Append the parameters that identify the session: iSCSI names, portal and CHAP users. */
 void parameters_add_names(struct netlink_batch *batch, uint32_t sid,
 			  const struct plane_session_names *names,
 			  const struct iscsi_negotiated *negotiated);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "util/shortage.h"
+#include "host/session-mark.h"
 #include "util/text-file.h"
 #include "parameters.h"
 
@@ -187,8 +188,9 @@ static void read_names(uint32_t sid, uint32_t host, struct plane_found *found)
 {
 	struct plane_session_names *names = &found->names;
 	struct netlink_session_mark mark;
-	char text[ISCSI_HOST_SIZE];
+	char text[ISCSI_HOST_SIZE], dir[PATH_SIZE];
 
+	snprintf(dir, sizeof(dir), "/sys/class/iscsi_session/session%u", sid);
 	read_session(sid, "initiatorname", names->initiator_name, sizeof(names->initiator_name));
 	read_session(sid, "targetname", names->target_name, sizeof(names->target_name));
 	read_connection(sid, "persistent_address", names->address.host,
@@ -198,7 +200,8 @@ static void read_names(uint32_t sid, uint32_t host, struct plane_found *found)
 		names->address.has_tag = true;
 		names->address.tag = (uint16_t)strtoul(text, NULL, 10);
 	}
-	if (read_session(sid, "ifacename", text, sizeof(text)) < 0 ||
+	read_session(sid, "ifacename", names->iface_name, sizeof(names->iface_name));
+	if (!session_mark_read(dir, text, sizeof(text)) ||
 	    !netlink_session_mark_parse(text, &mark)) {
 		found->chap = has_text(sid, "username");
 		found->mutual_chap = found->chap && has_text(sid, "username_in");

@@ -15,6 +15,7 @@
 #include "luns.h"
 
 #define SCAN_RETRY_MS 5000   /* after a failed scan, or while a disk has lost its LUN */
+#define HOST_POLL_MS 5       /* while the kernel creates the session */
 #define SEARCH_FIRST_MS 1000 /* our limits: about two minutes in total */
 #define SEARCH_LAST_MS 64000
 
@@ -277,6 +278,16 @@ static const struct task_ops scan_ops = {
 	.tick = tick_scan,
 };
 
+/* The caller of a login with manual scans uses the SCSI host as soon as the session is up. */
+static bool has_scsi_host(const struct nexus *nexus)
+{
+	char name[32];
+
+	nexus->manager->setup.plane_ops->host->session_device(nexus->manager->plane, nexus->id,
+							      name);
+	return *name;
+}
+
 void task_scan(struct nexus *nexus)
 {
 	struct dsm_probe_event event = { .kind = DSM_PROBE_START };
@@ -291,6 +302,10 @@ void task_scan(struct nexus *nexus)
 	}
 	if (nexus->scan.task) {
 		nexus->scan.task->again = true;
+		return;
+	}
+	if (!luns_can_be_listed(nexus) && !has_scsi_host(nexus)) {
+		nexus_scan_later(nexus, HOST_POLL_MS);
 		return;
 	}
 	if (!luns_can_be_listed(nexus)) {

@@ -69,7 +69,7 @@ start_drive
 send_line "found"
 check "all sessions are found after a restart" count ' found [0-9]+ owned running' $many 10
 for sid in $(kernel_sessions); do
-	mark=$(cat "/sys/class/iscsi_session/session$sid/ifacename")
+	mark=$(cat "/sys/class/iscsi_session/session$sid"/device/../iscsi_host/*/initiatorname)
 	mark=${mark#*:*:}
 	echo "adopt ${mark%:*} $sid"
 done >&"$drive_in"

@@ -20,7 +20,7 @@ expect_line "a session is handed over to the kernel" ' attached 1 nexus 1 host [
 sid=$(kernel_sessions 1)
 equals "the kernel reports LOGGED_IN" "$(state_of "$sid")" LOGGED_IN
 session=/sys/class/iscsi_session/session$sid
-equals "ifacename contains the ISID and slot" "$(sed 's/:[0-9a-f]*$//' "$session/ifacename")" pathd:801234560001:1
+equals "the mark contains the ISID and slot" "$(sed 's/:[0-9a-f]*$//' "$session"/device/../iscsi_host/*/initiatorname)" pathd:801234560001:1
 equals "recovery_tmo is 0" "$(cat "$session/recovery_tmo")" 0
 equals "no secret appears in sysfs" "$(cat "$session"/{username,password} 2>/dev/null | sort -u)" "(null)"
 check "a scan finds the disk" scan 1

@@ -87,6 +87,7 @@ static int build_parameters(const struct record *node, struct json_object **out,
 {
 	struct adm_portal portal;
 	char text[ADM_ADDRESS_SIZE + 16];
+	const char *iface = record_get(node, "iface.iscsi_ifacename");
 	char whole[ADM_ADDRESS_SIZE + 32];
 	struct adm_binding binding;
 
@@ -103,6 +104,8 @@ static int build_parameters(const struct record *node, struct json_object **out,
 	if (*binding.interface)
 		add_one_element_list(*out, "from", binding.interface);
 	json_add_text(*out, "initiator", binding.initiator);
+	if (strcmp(iface, ADM_DEFAULT_IFACE) != 0)
+		json_add_text(*out, "iface_name", iface);
 	return 0;
 }
 

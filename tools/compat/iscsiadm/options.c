@@ -109,7 +109,8 @@ static int read_setting(int letter, const char *text, struct adm_options *out, s
 
 static int read_interface(const char *text, struct adm_options *out, struct fault *fault)
 {
-	if (strncmp(text, "pathd:", 6) == 0) /* the iface name of pathd's sessions in sysfs */
+	if (strcmp(text, "pathd") == 0 ||
+	    strncmp(text, "pathd:", 6) == 0) /* the iface name of pathd's sessions in sysfs */
 		text = "default";
 	if (!*text || strlen(text) > 64)
 		return fault_set(fault, -EINVAL,

@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "host/session-mark.h"
 #include "lib/json.h"
 #include "portal.h"
 
@@ -98,12 +99,16 @@ static struct json_object *read_negotiated(int64_t sid)
 	return agreed;
 }
 
-/* pathd writes pathd:ISID:SLOT:TSIH[:INTERFACE] to ifacename. iscsid sets the host's netdev. */
+/* The host's netdev is not set for a session that pathd has bound to an address. */
 static const char *read_interface(char text[ADM_SYSFS_TEXT_SIZE], int64_t sid, const char *host)
 {
+	char dir[PATH_MAX];
 	int start = 0;
 
-	sscanf(adm_sysfs_session(text, sid, "ifacename"), "pathd:%*x:%*u:%*x:%n", &start);
+	snprintf(dir, sizeof(dir), "%s/class/iscsi_session/session%lld", adm_sysfs(),
+		 (long long)sid);
+	if (session_mark_read(dir, text, ADM_SYSFS_TEXT_SIZE))
+		sscanf(text, "pathd:%*x:%*u:%*x:%n", &start);
 	if (start > 0)
 		return text + start;
 	adm_sysfs_read(text, "%s/class/iscsi_host/%s/netdev", adm_sysfs(), host);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "doctor.h"
+#include "host/session-mark.h"
 #include "pathctl/interfaces.h"
 #include "lib/json.h"
 
@@ -145,14 +146,9 @@ static bool daemon_lists(const struct doctor *doctor, const char *session)
 
 bool is_pathd_session(const struct doctor *doctor, const char *session)
 {
-	char ifacename[64];
+	char dir[PATH_MAX], mark[256];
 
-	/*
-	 * pathd stores the data that it needs after a restart in the session's ifacename attribute.
-	 * A session that it has adopted from iscsid can still have iscsid's value there.
-	 */
-	if (machine_read(doctor, ifacename, sizeof(ifacename), "%s/ifacename", session) &&
-	    strncmp(ifacename, "pathd:", 6) == 0)
-		return true;
-	return daemon_lists(doctor, session);
+	snprintf(dir, sizeof(dir), "%s%s", doctor->root, session);
+	/* A session that pathd has adopted from iscsid has no mark until its next login. */
+	return session_mark_read(dir, mark, sizeof(mark)) || daemon_lists(doctor, session);
 }

@@ -9,12 +9,11 @@
 #include "pathd/conflict.h"
 
 #include "host/disk-users.h"
+#include "host/session-mark.h"
 #include "machine.h"
 #include "node-interfaces.h"
 #include "plan.h"
 #include "lib/open-iscsi/record.h"
-
-#define PATHD_IFACE_PREFIX "pathd:" /* prefix of the iface name in pathd's sessions */
 
 /* sysfs attributes and the corresponding record keys. */
 static const char *const connection_keys[][2] = {
@@ -176,10 +175,12 @@ static bool mark_records(struct record_list *list, struct node_binding *bindings
 	return best > 0;
 }
 
-static bool needs_record(const struct record *session)
+static bool needs_record(const struct record *session, const char *root, const char *connection)
 {
-	return strncmp(record_get(session, "iface.iscsi_ifacename"), PATHD_IFACE_PREFIX,
-		       strlen(PATHD_IFACE_PREFIX)) != 0 &&
+	cleanup(freep) char *dir = session_of(root, connection);
+	char mark[256];
+
+	return !session_mark_read(dir, mark, sizeof(mark)) &&
 	       strcmp(record_get(session, "iface.transport_name"), "tcp") == 0 &&
 	       record_get(session, "node.name")[0];
 }
@@ -215,7 +216,8 @@ struct node_binding *running_match(const char *root, struct record_list *list)
 			read_session(root, connections.gl_pathv[i]);
 		const char *timers = has_iscsid ? connections.gl_pathv[i] : NULL;
 
-		if (mark_records(list, bindings, session, root, timers) || !needs_record(session))
+		if (mark_records(list, bindings, session, root, timers) ||
+		    !needs_record(session, root, connections.gl_pathv[i]))
 			continue;
 		if (timers)
 			read_timers(session, root, timers);

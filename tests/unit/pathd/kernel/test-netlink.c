@@ -161,7 +161,7 @@ static void batch_is_aligned_and_assigned(void **state)
 	netlink_create_connection(&batch, 0);
 	netlink_set_text(&batch, 0, NETLINK_TARGET_NAME, "iqn.x");
 	netlink_start(&batch, 0);
-	netlink_batch_set_sid(&batch, 0x0a0b0c0d);
+	netlink_batch_set_sid(&batch, 0x0a0b0c0d, 7);
 	netlink_batch_set_transport(&batch, HANDLE);
 	assert_int_equal(batch.count, 3);
 	for (size_t i = 0; i < batch.count; i++) {
