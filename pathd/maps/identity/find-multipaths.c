@@ -128,6 +128,7 @@ bool find_multipaths_selects(const struct path *path)
 	if (find_multipaths_mode(manager) == CONFIG_FIND_NO)
 		return path->nexus->kind == NEXUS_ISCSI;
 	return is_protected(path) || lun_was_attached(path) || map_config_declares(path) ||
-	       has_two_persistent_logins(path->nexus) ||
+	       (find_multipaths_mode(manager) == CONFIG_FIND_YES &&
+		has_two_persistent_logins(path->nexus)) ||
 	       wwids_text_lists(manager->maps->wwids.text, path->dsm.lun.identity.wwid);
 }

@@ -78,15 +78,17 @@ static bool has_second_session(const struct plan *plan, const char *root, const 
 	return count > 1 || plan_count(plan, section, "portal") > 1;
 }
 
-/* Returns whether multipath-tools gives the LUN no map, however many paths it has. */
-static bool is_unlisted(const struct plan *plan, const struct conf *conf, const char *root,
-			const char *disk)
+/* Returns whether the LUN of a plain disk needs `use = no` to stay without a map. */
+static bool must_stay_plain(const struct plan *plan, const struct conf *conf, const char *root,
+			    const char *disk, enum disk_use use)
 {
 	cleanup(freep) char *wwids = machine_text(root, WWIDS_FILE_DIR "/" WWIDS_FILE_NAME);
 	cleanup(freep) char *wwid = machine_wwid(disk);
 
-	return wwid && !wwids_text_lists(wwids, wwid) &&
-	       (!conf->in_use || plan_has(plan, "claim", "find-multipaths", "strict"));
+	if (!wwid || wwids_text_lists(wwids, wwid))
+		return use == DISK_EXCLUSIVE;
+	return !conf->in_use ||
+	       (use == DISK_EXCLUSIVE && !plan_has(plan, "claim", "find-multipaths", "strict"));
 }
 
 /* With two persistent logins the LUN would get a map once the disk is unused, as after a reboot. */
@@ -131,7 +133,7 @@ static void report_session(struct plan *plan, const struct conf *conf, const cha
 		uses[i] = disk_use(root, disks.gl_pathv[i], since_ms);
 		can_have_maps |= uses[i] != DISK_EXCLUSIVE;
 		if (uses[i] != DISK_PATH && has_second_session(plan, root, session) &&
-		    (uses[i] == DISK_EXCLUSIVE || is_unlisted(plan, conf, root, disks.gl_pathv[i])))
+		    must_stay_plain(plan, conf, root, disks.gl_pathv[i], uses[i]))
 			keep_plain(plan, root, disks.gl_pathv[i]);
 	}
 	for (size_t i = 0; i < disks.gl_pathc && can_have_maps && has_long_timeout(plan, session);
@@ -159,7 +161,7 @@ static void set_find_multipaths(struct plan *plan, const char *what, const char 
 {
 	plan_set(plan, "claim", "find-multipaths", mode, NULL);
 	plan_report(plan, PLAN_IMPORTED, what, "[claim] find-multipaths = %s%s", mode,
-		    strcmp(mode, "no") == 0
+		    strcmp(mode, "yes") != 0
 			    ? ""
 			    : "; a LUN also gets a map if its target has two or more persistent "
 			      "logins");
