@@ -147,43 +147,39 @@ static bool is_configured(const struct conf *conf, unsigned int block)
 	return false;
 }
 
-/* @present: for each block number, whether it applies to a disk of this host; NULL: no disks */
-static void import_rules(struct plan *plan, const struct conf *conf, const bool *present)
+/* A rule must follow the broader ones, so it shares their file. */
+static bool is_built_in(const struct conf *conf, const struct device *device)
+{
+	for (unsigned int block = 1; block <= conf->blocks; block++)
+		if (device->covered_by[block] && is_configured(conf, block))
+			return false;
+	return true;
+}
+
+/* @products: gets the rules that multipath.conf does not affect */
+static void import_rules(struct plan *plan, struct plan *products, const struct conf *conf)
 {
 	cleanup(freep) struct device *devices = list_devices(conf);
-	size_t rules = 0, built_in = 0;
+	size_t rules = 0;
 
 	/* The last blocks are the administrator's, so they must be within the limit. */
 	for (unsigned int block = conf->blocks; block > 0; block--) {
 		const char *why = unusable_reason(&devices[block], rules);
 
-		if (present && !present[block] && !is_configured(conf, block))
-			continue;
-		if (why) {
+		if (!why) {
+			find_covers(conf, devices, &devices[block]);
+			rules++;
+		} else if (is_configured(conf, block)) {
 			report_block(plan, conf, block, why);
-			continue;
 		}
-		find_covers(conf, devices, &devices[block]);
-		rules++;
-		built_in += !devices[block].vendor->file;
 	}
 	for (size_t count = 1; count <= conf->blocks; count++)
 		for (unsigned int block = 1; block <= conf->blocks; block++)
 			if (devices[block].cover_count == count)
-				import_rule(plan, conf, &devices[block]);
+				import_rule(is_built_in(conf, &devices[block]) ? products : plan,
+					    conf, &devices[block]);
 	for (unsigned int block = 1; block <= conf->blocks; block++)
 		free(devices[block].covered_by);
-	if (present && conf->complete)
-		plan_report(
-			plan, PLAN_CHANGED, "the built-in devices of multipath-tools",
-			"imported only for the products that this host has; after you attach "
-			"another product, run `pathctl import --files-only` and `pathctl reload`");
-	else if (built_in > 0)
-		plan_report(
-			plan, PLAN_IMPORTED, "the built-in devices of multipath-tools",
-			"%zu [device] sections, because this host has no LUNs yet; they were not "
-			"checked for settings that pathd lacks",
-			built_in);
 }
 
 /* ---- the products of this host ---- */
@@ -206,9 +202,7 @@ static void import_product(struct plan *plan, const struct conf *conf, const cha
 	cleanup(freep) bool *devices = devices_of_disk(conf, disk);
 	const struct scope scope = { plan, conf, section, "devices", .devices = devices };
 
-	/* LIO makes the name of each disk its product, so the number of products has no limit. */
-	if (!vendor[0] || !product[0] ||
-	    plan_count_sections(plan, "device ") >= PATTERN_DEVICES_MAX - 16)
+	if (!vendor[0] || !product[0])
 		return;
 	import_map_options(&scope);
 	report_built_in_options(&scope);
@@ -219,32 +213,30 @@ static bool is_san_disk(const char *disk)
 	return machine_is_iscsi(disk) || disk_is_path(disk);
 }
 
-/* Returns the @present of import_rules(), which the caller frees. */
-static bool *find_present(const struct conf *conf, const glob_t *disks)
-{
-	bool *present = NULL;
-
-	for (size_t i = 0; i < disks->gl_pathc; i++) {
-		cleanup(freep) bool *earlier = NULL;
-
-		if (!is_san_disk(disks->gl_pathv[i]))
-			continue;
-		earlier = present;
-		present = devices_of_disk(conf, disks->gl_pathv[i]);
-		for (unsigned int block = 1; earlier && block <= conf->blocks; block++)
-			present[block] |= earlier[block];
-	}
-	return present;
-}
-
 void import_devices(struct plan *plan, const struct conf *conf, const char *root)
 {
+	const char *recovery = plan_get(plan, NULL, "recovery-timeout");
 	glob_t disks = machine_find("%s/sys/block/sd*", root);
-	cleanup(freep) bool *present = find_present(conf, &disks);
+	cleanup(plan_free) struct plan products = { 0 };
+	size_t built_in;
 
-	import_rules(plan, conf, present);
+	if (recovery) /* a no-path timeout can depend on it */
+		plan_set(&products, "login ", "recovery-timeout", recovery, NULL);
+	import_rules(plan, &products, conf);
+	plan_drop_logins(&products);
+	built_in = plan_count_sections(&products, "device ");
+	if (built_in > 0) {
+		plan->products = plan_check_alloc(plan_text(&products));
+		plan_report(plan, PLAN_IMPORTED, "the built-in devices of multipath-tools",
+			    "%zu [device] sections in " PLAN_PRODUCTS
+			    "; only the products that this "
+			    "host has were checked for settings that pathd lacks",
+			    built_in);
+	}
+	/* LIO makes the name of each disk its product, so the number of products has no limit. */
 	for (size_t i = 0; i < disks.gl_pathc; i++)
-		if (is_san_disk(disks.gl_pathv[i]))
+		if (is_san_disk(disks.gl_pathv[i]) &&
+		    built_in + plan_count_sections(plan, "device ") < PATTERN_DEVICES_MAX - 16)
 			import_product(plan, conf, disks.gl_pathv[i]);
 	globfree(&disks);
 }

@@ -11,12 +11,6 @@
 
 #define LINE_MAX_BYTES 198 /* pathd.conf(5) */
 
-struct plan_setting {
-	char *section;
-	char *key; /* "": only the section header */
-	char *value;
-};
-
 static void free_line(struct plan_line *line)
 {
 	free(line->what);
@@ -43,6 +37,7 @@ void plan_free(struct plan *plan)
 		free_setting(&plan->settings[i]);
 	free(plan->logins);
 	free(plan->built_in);
+	free(plan->products);
 	free(plan->lines);
 	free(plan->secrets);
 	free(plan->settings);

@@ -13,6 +13,7 @@
 
 #define PLAN_SECRETS "/etc/pathd/import" /* directory for secrets; readable only by root */
 #define PLAN_BUILT_IN PLAN_SECRETS "/multipath-built-in.conf"
+#define PLAN_PRODUCTS "/etc/pathd/conf.d/00-built-in.conf"
 
 enum plan_outcome {
 	PLAN_IMPORTED,
@@ -32,7 +33,11 @@ struct plan_secret {
 	char *text;
 };
 
-struct plan_setting;
+struct plan_setting {
+	char *section;
+	char *key; /* "": only the section header */
+	char *value;
+};
 
 /** A zeroed struct is an empty plan. */
 struct plan {
@@ -45,6 +50,7 @@ struct plan {
 	bool skips_manual; /* input: the import leaves sessions with a manual startup to iscsid */
 	char *logins;      /* "TARGET PORTAL automatic|manual" for each login; NULL: none */
 	char *built_in;    /* the text for PLAN_BUILT_IN; NULL: keep that file */
+	char *products;    /* the text for PLAN_PRODUCTS; NULL: keep that file */
 	bool lacks_login;  /* a required login or its credentials could not be imported */
 	bool needs_iscsid; /* one such login uses iSER or an offload HBA */
 	bool lacks_map;    /* an existing map would be left unmanaged */

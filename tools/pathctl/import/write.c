@@ -81,6 +81,8 @@ int import_write(const struct plan *plan, const char *root, struct fault *fault)
 			return fault->code;
 	if (plan->built_in && write_file(root, PLAN_BUILT_IN, plan->built_in, 0600, fault) < 0)
 		return fault->code;
+	if (plan->products && write_file(root, PLAN_PRODUCTS, plan->products, 0644, fault) < 0)
+		return fault->code;
 	if (plan->logins && write_file(root, IMPORT_LOGINS, plan->logins, 0600, fault) < 0)
 		return fault->code;
 	return write_file(root, IMPORT_FILE, text, 0644, fault);
