@@ -215,13 +215,15 @@ static bool is_san_disk(const char *disk)
 
 void import_devices(struct plan *plan, const struct conf *conf, const char *root)
 {
-	const char *recovery = plan_get(plan, NULL, "recovery-timeout");
 	glob_t disks = machine_find("%s/sys/block/sd*", root);
 	cleanup(plan_free) struct plan products = { 0 };
 	size_t built_in;
 
-	if (recovery) /* a no-path timeout can depend on it */
-		plan_set(&products, "login ", "recovery-timeout", recovery, NULL);
+	/* A no-path timeout depends on the timers of the sessions. */
+	for (size_t i = 0; i < plan->setting_count; i++)
+		if (conf_is_one_of(plan->settings[i].key, "recovery-timeout nop-timeout"))
+			plan_add(&products, "login ", plan->settings[i].key,
+				 plan->settings[i].value, NULL);
 	import_rules(plan, &products, conf);
 	plan_drop_logins(&products);
 	built_in = plan_count_sections(&products, "device ");

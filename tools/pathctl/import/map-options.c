@@ -12,6 +12,7 @@
 #include "pathd/plane.h"
 
 #include "conf-entries.h"
+#include "lib/open-iscsi/settings.h"
 #include "plan.h"
 
 #define POLLING_S 5 /* multipath-tools' defaults */
@@ -22,7 +23,6 @@
 #define VERIFY_MAX_S 3600
 #define TRANSFER_MIN_KIB 16
 #define TRANSFER_MAX_KIB 4096
-#define RECONNECT_S 6 /* the sum of the defaults of path-timeout and reconnect-max */
 #define PREFIX_MAX_BYTES 31
 #define WWID_MAX_BYTES 190 /* the space for it in a line of pathd.conf */
 
@@ -141,9 +141,27 @@ static uint64_t configured_hold_s(const struct scope *scope, const struct conf_e
 	return number_of(fast_io_fail) ?: replacement_s;
 }
 
+/* Returns the longest time after which iscsid fails a silent connection. */
+static uint64_t silence_s(const struct plan *plan)
+{
+	uint64_t longest_s = SETTING_DEFAULT_SILENCE_S;
+
+	for (size_t i = 0; i < plan->setting_count; i++) {
+		uint64_t seconds = 0;
+
+		if (strcmp(plan->settings[i].key, "nop-timeout") == 0)
+			quantity_parse(plan->settings[i].value,
+				       (struct quantity_range){ QUANTITY_S, 1, UINT32_MAX },
+				       &seconds);
+		longest_s = MAX_OF(longest_s, seconds);
+	}
+	return longest_s;
+}
+
 /*
- * Under iscsid a failed session first holds I/O for its recovery_tmo, and only then no_path_retry
- * begins to count. pathd fails the path immediately, so its timeout is the sum of both.
+ * Under iscsid, a connection fails when its pings time out, even without a carrier. The session then
+ * holds I/O for its recovery_tmo, and only then no_path_retry begins to count. pathd can fail the path
+ * immediately, so its timeout is the sum of all three.
  */
 static void import_no_path(const struct scope *scope)
 {
@@ -155,7 +173,8 @@ static void import_no_path(const struct scope *scope)
 	const struct conf_entry *polling = get_interval(scope, "polling_interval");
 	const uint64_t configured_s = configured_hold_s(scope, fast_io_fail);
 	const uint64_t hold_s = scope->has_hold ? scope->hold_s : configured_s;
-	const uint64_t total_s = hold_s + number_of(retry) * (number_of(polling) ?: POLLING_S);
+	const uint64_t total_s = (hold_s > 0 ? silence_s(scope->plan) + hold_s : 0) +
+				 number_of(retry) * (number_of(polling) ?: POLLING_S);
 	/* `features "0"` can turn off the queueing that a section of lower precedence turns on. */
 	const bool cleared = features && strcmp(features->value, "0") == 0;
 	const struct conf_entry *const *sources = FROM(retry
@@ -176,9 +195,6 @@ static void import_no_path(const struct scope *scope)
 	      total_s > 0 ? "timeout" : "fail");
 	if (total_s > 0)
 		force(scope, sources, "no-path-timeout", timeout.text);
-	/* pathd must try to reconnect before the map fails its I/O. iscsid retries every 2 s. */
-	if (total_s > 0 && total_s < RECONNECT_S)
-		plan_set(scope->plan, "session", "reconnect-max", "2s", NULL);
 	if (total_s > NO_PATH_MAX_S)
 		report(scope, PLAN_NOT_IMPORTED, retry ?: fast_io_fail,
 		       "I/O fails after one day, which is pathd's longest timeout");
