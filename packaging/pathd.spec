@@ -95,6 +95,8 @@ problems, maps and paths of pathd, and manages portals, logins and policies.
 # These files of pathd-compat change the behaviour of the daemon, so meson does not install them.
 install -Dpm 644 packaging/00-compat.conf %{buildroot}%{_sysconfdir}/pathd/conf.d/00-compat.conf
 install -Dpm 644 packaging/compat.conf %{buildroot}%{_sysconfdir}/pathd/conf.d/compat.conf
+install -Dpm 644 packaging/iscsid-edits.conf %{buildroot}%{_unitdir}/iscsid.service.d/iscsid-edits.conf
+install -Dpm 644 packaging/iscsid.service %{buildroot}%{_datadir}/pathd/iscsid.service
 install -Dpm 644 packaging/iscsiadm-sync.conf %{buildroot}%{_unitdir}/pathd.service.d/iscsiadm-sync.conf
 
 # These scriptlets mirror debian/pathd.postinst and debian/pathd.prerm, which explain them.
@@ -244,6 +246,8 @@ fi
 %config(noreplace) %{_sysconfdir}/pathd/conf.d/00-compat.conf
 %config(noreplace) %{_sysconfdir}/pathd/conf.d/compat.conf
 %{_unitdir}/pathd.service.d/iscsiadm-sync.conf
+%{_unitdir}/iscsid.service.d/iscsid-edits.conf
+%{_datadir}/pathd/iscsid.service
 %{_datadir}/pathd/multipathd.service
 %{_libexecdir}/pathd-compat/iscsiadm
 %{_libexecdir}/pathd-compat/multipath

@@ -14,6 +14,7 @@
 #include "sessions/sessions.h"
 #include "util/pool.h"
 #include "unadopted-maps.h"
+#include "old-file-edits.h"
 #include "util/timer.h"
 
 #define CHECK_INTERVAL_MS 5000 /* our limit: interval between two batches of maps */
@@ -116,8 +117,10 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct conflict_monitor *conflict_monitor = owner;
 
 	refresh_next_maps(conflict_monitor);
-	if (conflict_monitor->ticks++ % BATCHES == 0)
+	if (conflict_monitor->ticks++ % BATCHES == 0) {
 		check(conflict_monitor);
+		old_files_poll(conflict_monitor->manager);
+	}
 	timer_set_with_slack(conflict_monitor->timer,
 			     manager_now_ms(conflict_monitor->manager) + CHECK_INTERVAL_MS,
 			     CHECK_INTERVAL_MS / 10);

@@ -7,8 +7,16 @@
 #include "maps/luns/luns.h"
 #include "sessions/sessions.h"
 
+/** State of old-file-edits.c. */
+struct old_files {
+	struct list checks;
+	unsigned int edited; /* a bit for each enum old_file */
+	uint64_t wwids_changed_ns;
+};
+
 /** The part of struct manager that commands/ writes: the commands in progress. */
 struct manager_operations {
+	struct old_files old_files;
 	struct list discoveries; /* struct oneshot: one-shot discoveries */
 	struct list pings;
 	bool ipsec_changing;       /* a command is adding or removing an IPsec portal */

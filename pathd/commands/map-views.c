@@ -37,6 +37,19 @@ uint64_t map_shown_deadline_us(const struct map *map)
 
 /* ---- parts of a description ---- */
 
+static void put_set_by_command(struct json_object *out, unsigned int specified)
+{
+	struct json_object *list = json_object_new_array();
+
+	if (specified & STORE_MAP_POLICY)
+		json_object_array_add(list, json_object_new_string("policy"));
+	if (specified & STORE_MAP_FAILBACK)
+		json_object_array_add(list, json_object_new_string("failback"));
+	if (specified & STORE_MAP_NO_PATH)
+		json_object_array_add(list, json_object_new_string("no-path"));
+	put(out, "set_by_command", list);
+}
+
 static const char *no_path_name(enum plane_no_path action)
 {
 	switch (action) {
@@ -114,6 +127,7 @@ static void put_settings(struct json_object *out, const struct map *map)
 		 no_path_name(no_path_of(map->manager, map->config, map->record).action));
 	put_no_path_times(out, map);
 	put_key_mode(out, map);
+	put_set_by_command(out, map->record->stored.specified);
 }
 
 static void put_timers(struct json_object *out, const struct map *map)

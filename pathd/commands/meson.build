@@ -34,6 +34,7 @@ commands_lib = static_library(
     'map-views.c',
     'node-commands.c',
     'node-corosync.c',
+  'old-file-edits.c',
     'path-views.c',
     'path-wait.c',
     'persistent-remove.c',

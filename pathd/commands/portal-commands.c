@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "config/config-objects.h"
 #include "core/removed.h"
 #include "internal.h"
 #include "login-interfaces.h"
@@ -76,6 +77,7 @@ static void apply_addition(const struct command_change *change)
 static void prepare_update(const struct portal *portal, const struct manager_login_options *given,
 			   struct store_portal *stored, struct command_change *change)
 {
+	const struct config_objects *declared = portal->manager->setup.config->config_objects;
 	bool changes = true;
 
 	if (!stored->file[0]) {
@@ -84,7 +86,10 @@ static void prepare_update(const struct portal *portal, const struct manager_log
 			strcpy(stored->from, portal->from);
 		changes = !options_same(portal->manager, &stored->options, &portal->options) ||
 			  strcmp(stored->from, portal->from) != 0;
-		memcpy(stored->file, portal->file, sizeof(portal->file));
+		/* If its section is gone, the command keeps the next reload from removing it. */
+		if (declared && config_objects_find(declared, CONFIG_OBJECT_PORTAL, portal->name))
+			memcpy(stored->file, portal->file, sizeof(portal->file));
+		changes |= strcmp(stored->file, portal->file) != 0;
 	}
 	stored->address = portal->address;
 	change->object = portal->name;

@@ -11,6 +11,7 @@
 #include "pathd/cause.h"
 #include "plain-disks.h"
 #include "util/shortage.h"
+#include "old-file-edits.h"
 #include "reservations/reservations.h"
 
 struct problem_report problem_report_of(const char *kind, const char *object,
@@ -158,6 +159,11 @@ static void add_discovery_problem(struct problem_list *list, const struct portal
 	snprintf(hint, sizeof(hint),
 		 "refresh it to retry (`pathctl %s refresh`), or remove it (`pathctl %s remove %s`)",
 		 noun, noun, portal->name);
+	if (*portal->file)
+		snprintf(
+			hint, sizeof(hint),
+			"refresh it to retry (`pathctl %s refresh`), or remove its section from %.200s and run `pathctl reload`",
+			noun, portal->file);
 	if (portal->state == MANAGER_PORTAL_FAILED)
 		problem_add(list, &report, "failed: %s", portal->last_fault.text);
 	else if (list_empty(&portal->commands) ||
@@ -323,6 +329,7 @@ struct json_object *manager_describe_problems(struct manager *manager,
 	missing_logins_add(manager, &list);
 	manager_visit_conditions(manager, add_condition, &list);
 	volume_reports_visit_ownerless(manager, add_ownerless, &list);
+	old_files_add_problems(manager, &list);
 	manager_visit_conflicts(manager, add_conflict, &list);
 	return problem_list_finish(&list);
 }

@@ -442,12 +442,16 @@ int config_load_files(const struct config_file *files, size_t count, struct conf
 
 	if (parser_init(&parser, fault ? fault : &ignored) < 0)
 		return parser.fault->code;
-	for (*bad_index = 0; *bad_index < count; ++*bad_index) {
-		const struct config_file *file = &files[*bad_index];
+	/* The built-in table of multipath-tools has the lowest precedence, even below pathd.conf. */
+	for (int pass = 0; pass < 2; pass++)
+		for (*bad_index = 0; *bad_index < count; ++*bad_index) {
+			const struct config_file *file = &files[*bad_index];
 
-		if (file->text && read_text(&parser, file->name, file->text, file->length) < 0)
-			return parser.fault->code;
-	}
+			if (file->text &&
+			    (strcmp(file->name, "conf.d/00-built-in.conf") == 0) == (pass == 0) &&
+			    read_text(&parser, file->name, file->text, file->length) < 0)
+				return parser.fault->code;
+		}
 	if (finish(&parser) < 0)
 		return parser.fault->code;
 	*out = take(parser.config);

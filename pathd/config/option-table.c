@@ -231,7 +231,7 @@ const struct option option_table[] = {
 	  "The iSCSI initiator name. If it is empty, pathd uses the name set with `pathctl node "
 	  "set`, or else the one that it chose at its first start: the name in "
 	  "/etc/iscsi/initiatorname.iscsi, or a generated one.",
-	  FIXED },
+	  LIVE },
 	{ "initiator", "alias", OPTION_TEXT, FIELD(initiator.alias), 0, 0, 0, NULL, "",
 	  "A descriptive name for this host, which targets can display (InitiatorAlias).", LIVE },
 

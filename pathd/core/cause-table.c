@@ -83,7 +83,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_LOGIN_NOT_ALLOWED, 0, "login-not-allowed", "AuthenticationFailed",
 	  CAUSE_STATUS_FAILED,
 	  "add this host's initiator name (`pathctl node show`) to the target's ACL; this is "
-	  "not a CHAP failure" },
+	  "not a CHAP failure; an edit of initiatorname.iscsi needs `pathctl import --edited`" },
 	{ CAUSE_LOGIN_NOT_FOUND, 0, "login-not-found", "NotFound", CAUSE_STATUS_FAILED,
 	  "the target does not exist at this portal, or is hidden from this host; refresh the "
 	  "portal to repeat discovery (`pathctl portal refresh`)" },

@@ -22,6 +22,7 @@ host_lib = static_library(
     'multipath-blacklist.c',
     'multipath-conf.c',
     'neighbour.c',
+    'old-files.c',
     'openers.c',
     'resolve-lookup.c',
     'resolve.c',

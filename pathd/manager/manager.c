@@ -20,6 +20,7 @@
 #include "sessions/stale-records.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
+#include "commands/old-file-edits.h"
 #include "util/run-state.h"
 
 /* ---- end of an event loop iteration ---- */
@@ -289,6 +290,7 @@ void manager_close(struct manager *manager)
 {
 	if (!manager)
 		return;
+	old_files_close(manager);
 	history_close(manager);
 	manager->life.closing = true;
 	run_state_stop(manager->setup.run_state);
@@ -340,7 +342,8 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 	maps_read_config(manager);
 	map_records_link_config(manager);
 	node_reload_secrets(manager);
-	node_ids_read(manager);
+	node_apply(manager, &manager->node.stored);
+	isns_servers_on_name(manager);
 	reservations_configure(manager);
 	list_for_each(session, &manager->sessions->all, node) {
 		session_apply_timers(session);

@@ -10,6 +10,7 @@
 #include "changeover.h"
 #include "config/config.h"
 #include "context.h"
+#include "import-edited.h"
 #include "pathctl/import/effective.h"
 #include "pathctl/import/import.h"
 #include "lib/json.h"
@@ -78,6 +79,24 @@ static bool is_engine_configured(void)
 	       config->daemon.plane == CONFIG_PLANE_ENGINE;
 }
 
+static enum status execute(struct context *context, const struct plan *plan, const char *root,
+			   bool migrates)
+{
+	cleanup(freep) char *report = plan_report_text(plan);
+	struct fault fault = { 0 };
+
+	if (migrates && migration_run(context, "prepare") != STATUS_DONE)
+		return STATUS_FAILED;
+	if (import_write(plan, root, &fault) < 0 ||
+	    import_write_file(root, IMPORT_REPORT, report, 0600, &fault) < 0)
+		return report_error(context, NULL, "%s", fault.text);
+	if (migrates && migration_run(context, "import") != STATUS_DONE)
+		return STATUS_FAILED;
+	if (!*root)
+		import_mark_applied(context);
+	return STATUS_DONE;
+}
+
 static enum status run_import(struct context *context, const struct arguments *arguments)
 {
 	const char *root = arguments_value(arguments, "root");
@@ -85,7 +104,6 @@ static enum status run_import(struct context *context, const struct arguments *a
 	const bool forced = arguments_flag(arguments, "force");
 	cleanup(plan_free) struct plan plan = { 0 };
 	struct effective_dump dump = { 0 };
-	struct fault fault = { 0 };
 	bool is_migrated;
 
 	if (!root)
@@ -100,6 +118,7 @@ static enum status run_import(struct context *context, const struct arguments *a
 	free(dump.text);
 	if (is_migrated) {
 		plan_drop_logins(&plan);
+		import_drop_stored_portals(&plan, root);
 		plan_report(&plan, PLAN_NOT_NEEDED, "the logins in the node records",
 			    "pathd's persistent logins have already replaced them; see "
 			    "`pathctl persistent list`");
@@ -134,11 +153,7 @@ static enum status run_import(struct context *context, const struct arguments *a
 			"the import would remove logins or their settings from " IMPORT_FILE
 			", because they are no longer in the configuration of open-iscsi; nothing "
 			"was changed");
-	if (migrates && migration_run(context, "prepare") != STATUS_DONE)
-		return STATUS_FAILED;
-	if (import_write(&plan, root, &fault) < 0)
-		return report_error(context, NULL, "%s", fault.text);
-	return migrates ? migration_run(context, "import") : STATUS_DONE;
+	return execute(context, &plan, root, migrates);
 }
 
 static enum status run_revert(struct context *context, const struct arguments *arguments)
@@ -152,12 +167,26 @@ static enum status run_revert(struct context *context, const struct arguments *a
 	return migration_run(context, "leave");
 }
 
+static enum status run_edited(struct context *context, const struct arguments *arguments)
+{
+	static const char *const others[] = { "dry-run", "files-only", "revert", "root" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+		if (arguments_flag(arguments, others[i]))
+			return usage_error(context, NULL, "--edited cannot be combined with --%s",
+					   others[i]);
+	return import_edited(context, arguments_value(arguments, "edited"),
+			     arguments_flag(arguments, "force"));
+}
+
 static enum status run(struct context *context, const struct arguments *arguments)
 {
 	if (geteuid() != 0 && !arguments_flag(arguments, "root"))
 		return report_error(
 			context, "run the command as root",
 			"cannot read the configuration of open-iscsi and multipath-tools: permission denied");
+	if (arguments_flag(arguments, "edited"))
+		return run_edited(context, arguments);
 	if (arguments_flag(arguments, "revert"))
 		return run_revert(context, arguments);
 	return run_import(context, arguments);
@@ -165,6 +194,7 @@ static enum status run(struct context *context, const struct arguments *argument
 
 static const struct option_spec options[] = {
 	{ "dry-run", NULL, "only report what would be imported", false },
+	{ "edited", "FILE", "apply an edit of this old file to the running pathd", false },
 	{ "files-only", NULL, "write the configuration, but do not switch daemons", false },
 	{ "force", NULL, "import even if logins or credentials would be lost", false },
 	{ "root", "DIR", "convert the system under DIR (implies --files-only)", false },

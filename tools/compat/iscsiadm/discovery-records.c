@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Discovery records: listing, editing and deleting them, and deciding when to run a discovery. */
 #include <errno.h>
+#include <errno.h>
+#include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +10,8 @@
 
 #include "discovery.h"
 #include "login.h"
+#include "lib/json.h"
+#include "pending.h"
 #include "node.h"
 
 static void read_source(const struct record *source, struct adm_portal *out)
@@ -137,6 +141,18 @@ static enum adm_status update(const struct adm *adm, struct record *source)
 }
 
 /* Also deletes the nodes that this portal discovered, except those that have a session. */
+/* The import turns a discovery record into a portal of pathd. */
+static void remove_portal(const struct adm *adm, const struct adm_portal *portal)
+{
+	struct json_object *parameters = json_object_new_object();
+	char text[ADM_ADDRESS_SIZE + 16];
+	struct fault fault = { 0 };
+
+	json_add_text(parameters, "portal", adm_portal_format(portal, text));
+	if (adm_pending_call(adm, "RemovePortal", parameters, &fault) < 0 && fault.code != -ENOENT)
+		adm_error(adm, ADM_DONE, "warning: pathd keeps the portal: %s", fault.text);
+}
+
 static enum adm_status delete_source(const struct adm *adm, const struct record *source,
 				     const struct adm_portal *portal)
 {
@@ -157,6 +173,7 @@ static enum adm_status delete_source(const struct adm *adm, const struct record 
 	}
 	adm_nodes_delete_unused(adm, &found);
 	free(found.records);
+	remove_portal(adm, portal);
 	return ADM_DONE;
 }
 

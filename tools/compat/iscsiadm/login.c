@@ -13,6 +13,7 @@
 
 #include "daemon-call.h"
 #include "failed-logins.h"
+#include "host/host-name.h"
 #include "iface.h"
 #include "lib/json.h"
 #include "lib/open-iscsi/settings.h"
@@ -305,6 +306,20 @@ static bool is_logged_in(const struct attempt *attempt)
 	       count_sessions(&sessions, attempt, true) >= attempt->wanted;
 }
 
+static void report_edited_name(const struct adm *adm)
+{
+	struct json_object *parameters = json_object_new_object();
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+
+	json_add_text(parameters, "path", HOST_NAME_FILE);
+	adm_call_begin(&call, "CheckOldFile", parameters);
+	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 && flag_of(call.reply, "edited"))
+		adm_error(
+			adm, ADM_DONE,
+			"the new initiator name is not in effect; run `pathctl import --edited " HOST_NAME_FILE
+			"`");
+}
+
 static void report_login(const struct adm *adm, const struct attempt *attempt)
 {
 	const enum adm_status status = attempt->status;
@@ -320,6 +335,9 @@ static void report_login(const struct adm *adm, const struct attempt *attempt)
 		  adm_status_text(status));
 	if (attempt->call.fault.code < 0)
 		adm_error(adm, status, "%s", attempt->call.fault.text);
+	if (attempt->call.fault.cause == CAUSE_LOGIN_NOT_ALLOWED ||
+	    attempt->call.fault.cause == CAUSE_LOGIN_NOT_FOUND)
+		report_edited_name(adm);
 }
 
 /*

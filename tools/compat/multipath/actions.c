@@ -344,11 +344,6 @@ int action_add_listed(const char *socket, const struct multipath_view *view, str
 	return 0;
 }
 
-int action_reload(const char *socket, struct fault *fault)
-{
-	return call_daemon(socket, "Reload", NULL, fault);
-}
-
 static int call_path_method(const char *socket, const struct multipath_view *view,
 			    const char *method, const char *disk, struct fault *fault)
 {

@@ -45,9 +45,6 @@ int action_add_map(const char *socket, const struct multipath_view *view, const 
 /** action_add_listed - create the maps of the plain disks that the wwids file lists. */
 int action_add_listed(const char *socket, const struct multipath_view *view, struct fault *fault);
 
-/** action_reload - make pathd reread its configuration. */
-int action_reload(const char *socket, struct fault *fault);
-
 /** action_fail_path, action_reinstate_path - manually fail or reinstate a path. */
 int action_fail_path(const char *socket, const struct multipath_view *view, const char *disk,
 		     struct fault *fault);

@@ -251,8 +251,8 @@ static int adopt_key(const struct command_call *call, const char *key, struct fa
 
 	if (!map)
 		return -ENODEV;
-	if (!key ||
-	    !has_key(map)) /* a new registration holds nothing; without one, no entry is needed */
+	/* A new registration holds nothing, and a map without one needs no entry. */
+	if (!key || !has_key(map))
 		note_hold(call, !key);
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", text_of(map->map, "name"));

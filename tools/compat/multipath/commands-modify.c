@@ -143,13 +143,8 @@ static int reset_stats(const struct command_call *call, struct fault *fault)
 /* Some callers send this for every resize, so it does little unless a file has changed. */
 static int reconfigure(const struct command_call *call, struct fault *fault)
 {
-	if (action_add_listed(call->socket, call->view, fault) < 0 || !conf_has_changed())
-		return fault->code;
-	if (!conf_is_imported())
-		return fault_set(fault, -EOPNOTSUPP, CONF_NOT_IMPORTED);
-	if (action_reload(call->socket, fault) == 0)
-		conf_changes_reset();
-	return fault->code;
+	return action_add_listed(call->socket, call->view, fault)
+		       ?: conf_apply_edit(call->socket, fault);
 }
 
 /* Maps always keep queueing when pathd is not running. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "daemon.h"
 
+#include <errno.h>
 #include <getopt.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "base/cleanup.h"
 
 #include "conf-changes.h"
+#include "lib/call.h"
 #include "serve.h"
 #include "wire.h"
 #include "words.h"
@@ -106,9 +108,8 @@ static int start_service(bool foreground, FILE *errors)
 {
 	struct fault fault = { 0 };
 
-	conf_changes_reset();
-	if (!conf_is_imported())
-		fputs("multipathd: " CONF_NOT_IMPORTED "\n", errors);
+	if (conf_apply_edit(pathd_socket(), &fault) == -EINVAL)
+		fprintf(errors, "multipathd: %s\n", fault.text);
 	if (!foreground && daemon(0, 0) < 0)
 		return 1;
 	if (serve(&fault) == 0)

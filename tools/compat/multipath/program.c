@@ -12,6 +12,7 @@
 
 #include "actions.h"
 #include "lib/client.h"
+#include "conf-changes.h"
 #include "config.h"
 #include "lib/json.h"
 #include "topology.h"
@@ -128,7 +129,8 @@ static int flush_all(const struct run *run, struct fault *fault)
 static int create_maps(const struct run *run, struct fault *fault)
 {
 	if (!run->device)
-		return action_rescan(run->socket, run->view, fault);
+		return action_rescan(run->socket, run->view, fault)
+			       ?: conf_apply_edit(run->socket, fault);
 	return action_add_map(run->socket, run->view, run->device,
 			      run->ignores_wwids ? FORCE_ALWAYS : FORCE_UNLESS_STRICT, fault);
 }

@@ -38,6 +38,8 @@ struct effective_dump effective_query(void)
 	dump.running = dump.text != NULL;
 	if (!dump.text)
 		dump.text = run(COMMAND("multipath -t"));
+	if (!dump.text) /* pathd-compat has diverted it */
+		dump.text = run(COMMAND("multipath.original -t"));
 	return dump;
 }
 
@@ -191,6 +193,9 @@ void effective_read(struct plan *plan, const char *root, const struct effective_
 
 			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s",
 				    out->entries[i].block_name);
+			plan->syntax_error = plan->syntax_error
+						     ?: plan_format("%s: %s", what,
+								    out->entries[i].block_name);
 		}
 	if (dump->text) {
 		for (size_t i = out->count; i > dumped; i--)

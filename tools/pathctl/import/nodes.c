@@ -275,6 +275,15 @@ static void note_startup(struct plan *plan, const struct record *record, const c
 		    starts_at_boot(record) ? "is persistent" : "lasts until the next boot");
 }
 
+/* A discovery record has no interface, but a portal in a VRF is reachable only through one. */
+static void bind_discovery(struct plan *plan, const char *portal, const char *binding)
+{
+	cleanup(freep) char *section = plan_format("portal %s", portal);
+
+	if (*binding && plan_get(plan, section, ""))
+		plan_set(plan, section, "from", binding, NULL);
+}
+
 /* @bound is the result of node_bindings_are_full_mesh(). */
 static void report_imported_login(struct plan *plan, const char *what, const char *section,
 				  const char *portal, const char *binding, bool bound)
@@ -336,6 +345,7 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", reason);
 		return;
 	}
+	bind_discovery(plan, portal, node_binding_name(record));
 	report_imported_login(plan, what, section, portal, node_binding_name(record), bound);
 	note_startup(plan, record, portal);
 	plan_set(plan, "daemon", "adopt", "all", NULL); /* keep its running session */

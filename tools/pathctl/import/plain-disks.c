@@ -179,7 +179,7 @@ void import_find_multipaths(struct plan *plan, const struct conf *conf)
 
 	if (!entry) {
 		if (conf->in_use)
-			set_find_multipaths(plan, "the default find_multipaths strict", "strict");
+			set_find_multipaths(plan, PLAN_STRICT_DEFAULT, "strict");
 		else if (plan->setting_count > 0)
 			set_find_multipaths(plan, "use of disks without multipathd", "yes");
 		return;

@@ -38,6 +38,7 @@ void plan_free(struct plan *plan)
 	free(plan->logins);
 	free(plan->built_in);
 	free(plan->products);
+	free(plan->syntax_error);
 	free(plan->lines);
 	free(plan->secrets);
 	free(plan->settings);
@@ -107,6 +108,35 @@ bool plan_mentions(const struct plan *plan, const char *what)
 		if (strcmp(plan->lines[i].what, what) == 0)
 			return true;
 	return false;
+}
+
+const char *plan_line_location(const struct plan_line *line)
+{
+	return strstr(line->what, " (/");
+}
+
+char *plan_line_text(const struct plan_line *line)
+{
+	const char *end = plan_line_location(line) ?: strchr(line->what, '\0');
+
+	/* The reason for a line of multipath.conf depends on whether multipathd is running. */
+	if (*end && line->outcome == PLAN_NOT_IMPORTED)
+		return plan_format("not imported: %.*s\n", (int)(end - line->what), line->what);
+	return plan_format("%.*s: %s\n", (int)(end - line->what), line->what, line->how);
+}
+
+char *plan_report_text(const struct plan *plan)
+{
+	char *text = NULL;
+	size_t size = 0;
+	FILE *out = plan_check_alloc(open_memstream(&text, &size));
+
+	for (size_t i = 0; i < plan->line_count; i++) {
+		cleanup(freep) char *line = plan_line_text(&plan->lines[i]);
+
+		fputs(line, out);
+	}
+	return plan_check_alloc(fclose(out) == 0 ? text : NULL);
 }
 
 /* ---- settings ---- */
@@ -208,22 +238,28 @@ int plan_add(struct plan *plan, const char *section, const char *key, const char
 	return 0;
 }
 
-void plan_drop_logins(struct plan *plan)
+void plan_drop_sections(struct plan *plan, const char *prefix)
 {
+	cleanup(freep) char *header = plan_format("[%s", prefix);
 	size_t settings = 0, lines = 0;
 
 	for (size_t i = 0; i < plan->setting_count; i++)
-		if (strncmp(plan->settings[i].section, "login ", 6) == 0)
+		if (strncmp(plan->settings[i].section, prefix, strlen(prefix)) == 0)
 			free_setting(&plan->settings[i]);
 		else
 			plan->settings[settings++] = plan->settings[i];
 	for (size_t i = 0; i < plan->line_count; i++)
-		if (strstr(plan->lines[i].how, "[login "))
+		if (strstr(plan->lines[i].how, header))
 			free_line(&plan->lines[i]);
 		else
 			plan->lines[lines++] = plan->lines[i];
 	plan->setting_count = settings;
 	plan->line_count = lines;
+}
+
+void plan_drop_logins(struct plan *plan)
+{
+	plan_drop_sections(plan, "login ");
 	free(take(plan->logins));
 	plan->lacks_login = false;
 }
@@ -320,4 +356,26 @@ char *plan_text(const struct plan *plan)
 		return NULL;
 	}
 	return text;
+}
+
+void plan_parse(struct plan *plan, char *text)
+{
+	const char *section = "";
+
+	for (char *line; (line = strsep(&text, "\n"));) {
+		char key[64], value[LINE_MAX_BYTES + 1] = "";
+		char *end = strstr(line, " ;") ?: strchr(line, '\0');
+
+		while (end > line && strchr(" \t\r", end[-1]))
+			end--;
+		*end = '\0';
+		line += strspn(line, " \t");
+		if (*line == '[' && end[-1] == ']') {
+			end[-1] = '\0';
+			section = line + 1;
+			append(plan, section, "", "");
+		} else if (sscanf(line, "%63[a-z0-9-] %*1[=:] %198[^\n]", key, value) >= 1) {
+			append(plan, section, key, value);
+		}
+	}
 }

@@ -14,6 +14,7 @@
 #define PLAN_SECRETS "/etc/pathd/import" /* directory for secrets; readable only by root */
 #define PLAN_BUILT_IN PLAN_SECRETS "/multipath-built-in.conf"
 #define PLAN_PRODUCTS "/etc/pathd/conf.d/00-built-in.conf"
+#define PLAN_STRICT_DEFAULT "the default find_multipaths strict" /* in the report */
 
 enum plan_outcome {
 	PLAN_IMPORTED,
@@ -47,13 +48,14 @@ struct plan {
 	size_t secret_count;
 	struct plan_setting *settings;
 	size_t setting_count;
-	bool skips_manual; /* input: the import leaves sessions with a manual startup to iscsid */
-	char *logins;      /* "TARGET PORTAL automatic|manual" for each login; NULL: none */
-	char *built_in;    /* the text for PLAN_BUILT_IN; NULL: keep that file */
-	char *products;    /* the text for PLAN_PRODUCTS; NULL: keep that file */
-	bool lacks_login;  /* a required login or its credentials could not be imported */
-	bool needs_iscsid; /* one such login uses iSER or an offload HBA */
-	bool lacks_map;    /* an existing map would be left unmanaged */
+	bool skips_manual;  /* input: the import leaves sessions with a manual startup to iscsid */
+	char *logins;       /* "TARGET PORTAL automatic|manual" for each login; NULL: none */
+	char *built_in;     /* the text for PLAN_BUILT_IN; NULL: keep that file */
+	char *products;     /* the text for PLAN_PRODUCTS; NULL: keep that file */
+	char *syntax_error; /* the first one in multipath.conf, or NULL */
+	bool lacks_login;   /* a required login or its credentials could not be imported */
+	bool needs_iscsid;  /* one such login uses iSER or an offload HBA */
+	bool lacks_map;     /* an existing map would be left unmanaged */
 };
 
 void plan_free(struct plan *plan); /* also usable with cleanup() */
@@ -89,6 +91,9 @@ int plan_set(struct plan *plan, const char *section, const char *key, const char
 int plan_add(struct plan *plan, const char *section, const char *key, const char *value,
 	     struct fault *fault);
 
+/** plan_drop_sections - remove the sections that start with @prefix, and their report lines. */
+void plan_drop_sections(struct plan *plan, const char *prefix);
+
 /** plan_drop_logins - remove the [login] sections, and the report lines that refer to them. */
 void plan_drop_logins(struct plan *plan);
 
@@ -121,3 +126,13 @@ int plan_set_secret(struct plan *plan, const char *section, const char *key, con
  * of memory.
  */
 char *plan_text(const struct plan *plan);
+
+/** plan_parse - add the settings in the text of a pathd.conf(5) file. Modifies @text, which may be NULL. */
+void plan_parse(struct plan *plan, char *text);
+
+/** plan_line_location - return where " (FILE:LINE)" begins in @line->what, or NULL. */
+const char *plan_line_location(const struct plan_line *line);
+
+/* These return report lines without their locations, which other edits change. The caller frees them. */
+char *plan_line_text(const struct plan_line *line);
+char *plan_report_text(const struct plan *plan);

@@ -16,7 +16,7 @@ static int make_directory(const char *root, const char *directory, mode_t mode, 
 	return 0;
 }
 
-static int write_file(const char *root, const char *file, const char *text, mode_t mode,
+int import_write_file(const char *root, const char *file, const char *text, mode_t mode,
 		      struct fault *fault)
 {
 	cleanup(freep) char *path = plan_format("%s%s", root, file);
@@ -65,6 +65,14 @@ bool import_logins_are_migrated(const char *root, bool migrates)
 	       (services || (!migrates && conflict_find_process(root, "pathd")));
 }
 
+void import_drop_stored_portals(struct plan *plan, const char *root)
+{
+	cleanup(freep) char *earlier = machine_text(root, IMPORT_FILE);
+
+	if (!earlier || !strstr(earlier, "\n[portal "))
+		plan_drop_sections(plan, "portal ");
+}
+
 int import_write(const struct plan *plan, const char *root, struct fault *fault)
 {
 	cleanup(freep) char *text = plan_text(plan);
@@ -77,13 +85,16 @@ int import_write(const struct plan *plan, const char *root, struct fault *fault)
 		return fault->code;
 	for (size_t i = 0; i < plan->secret_count; i++)
 		if (strstr(text, plan->secrets[i].path) &&
-		    write_file(root, plan->secrets[i].path, plan->secrets[i].text, 0600, fault) < 0)
+		    import_write_file(root, plan->secrets[i].path, plan->secrets[i].text, 0600,
+				      fault) < 0)
 			return fault->code;
-	if (plan->built_in && write_file(root, PLAN_BUILT_IN, plan->built_in, 0600, fault) < 0)
+	if (plan->built_in &&
+	    import_write_file(root, PLAN_BUILT_IN, plan->built_in, 0600, fault) < 0)
 		return fault->code;
-	if (plan->products && write_file(root, PLAN_PRODUCTS, plan->products, 0644, fault) < 0)
+	if (plan->products &&
+	    import_write_file(root, PLAN_PRODUCTS, plan->products, 0644, fault) < 0)
 		return fault->code;
-	if (plan->logins && write_file(root, IMPORT_LOGINS, plan->logins, 0600, fault) < 0)
+	if (plan->logins && import_write_file(root, IMPORT_LOGINS, plan->logins, 0600, fault) < 0)
 		return fault->code;
-	return write_file(root, IMPORT_FILE, text, 0644, fault);
+	return import_write_file(root, IMPORT_FILE, text, 0644, fault);
 }

@@ -3,12 +3,14 @@
 #pragma once
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "base/fault.h"
 
 struct plan;
 
 #define IMPORT_FILE "/etc/pathd/conf.d/00-import.conf"
+#define IMPORT_REPORT "/etc/pathd/import/report" /* see plan_report_text() */
 /* These two files are shared with pathd-changeover, which describes them. */
 #define IMPORT_LOGINS "/etc/pathd/import/logins"
 #define IMPORT_SERVICES "/etc/pathd/import/services"
@@ -37,3 +39,10 @@ bool import_logins_are_migrated(const char *root, bool migrates);
  * file is replaced atomically, overwriting the output of an earlier import. Blocks.
  */
 int import_write(const struct plan *plan, const char *root, struct fault *fault);
+
+/** import_write_file - replace one file atomically. Blocks. */
+int import_write_file(const char *root, const char *file, const char *text, mode_t mode,
+		      struct fault *fault);
+
+/** import_drop_stored_portals - after a migration, remove the portals from @plan if pathd stores them. */
+void import_drop_stored_portals(struct plan *plan, const char *root);
