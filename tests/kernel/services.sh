@@ -34,3 +34,20 @@ log_on_failure() {
 	[ -z "${scenario_failed:-}" ] || { cat "$work/systemctl.log"; ctl events --past; ctl session list; ctl path list
 		dmsetup table; dmsetup status; multipath -ll; tail -n 30 "$work/multipathd.log"; tail -n 20 "$work/iscsid.log"; } >&2 2>&1
 }
+# Starts iscsid and multipathd with their udev rules, whatever $PEER is. Reads multipath.conf from standard input.
+start_originals() {
+	rm -f /etc/udev/rules.d/*{multipath,mpath,iscsi}*.rules
+	udevadm control --reload
+	PEER=debian start_iscsid </dev/null && start_multipathd -
+}
+# Does what the package pathd-compat does, and starts its multipathd.
+install_compat() {
+	local name
+	mkdir -p /etc/pathd/conf.d
+	cp "$PATHD_SOURCE"/packaging/{00-compat,compat}.conf /etc/pathd/conf.d/
+	for name in iscsiadm multipath multipathd; do
+		mv "/usr/sbin/$name"{,.original} && ln -s "$scenario_build/tools/$name" /usr/sbin/
+	done
+	ln -sf "$scenario_build/tools/pathctl" /usr/bin/
+	ctl reload && systemctl start multipathd.service
+}
