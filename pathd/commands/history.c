@@ -171,16 +171,25 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-static void on_event(void *owner, const struct manager_event *event)
+static void on_activity(struct history *history, bool is_warning)
 {
-	struct history *history = owner;
-	const bool is_urgent = event->level >= MANAGER_EVENT_WARNING ||
-			       !list_empty(&history->incidents.all);
+	const bool is_urgent = is_warning || !list_empty(&history->incidents.all);
 
 	history->event_ms = manager_now_ms(history->manager);
 	timer_set_earlier(history->timer, MAX_OF(history->event_ms + (is_urgent ? AFTER_WARNING_MS
 										: AFTER_EVENT_MS),
 						 history->sampled_ms + PERIOD_MIN_MS));
+}
+
+static void on_event(void *history, const struct manager_event *event)
+{
+	on_activity(history, event->level >= MANAGER_EVENT_WARNING);
+}
+
+void history_on_stall(struct manager *manager)
+{
+	if (manager->operations->history)
+		on_activity(manager->operations->history, true);
 }
 
 void history_sample_soon(struct manager *manager)

@@ -231,6 +231,20 @@ static void note_problem(struct json_object *json, const struct incident *incide
 		note_impact(json, json_object_array_get_idx(incident->effects, i), manager);
 }
 
+static bool stops_unobserved_map(struct json_object *problem, struct manager *manager)
+{
+	struct json_object *names = json_object_object_get(problem, "maps");
+
+	for (size_t i = 0; severity_of(problem) > 1 && i < get_length(problem, "maps"); i++) {
+		const char *name = json_object_get_string(json_object_array_get_idx(names, i));
+		const struct map *map = map_find(manager, name);
+
+		if (!map || map->status.state == MANAGER_MAP_NEW)
+			return true;
+	}
+	return false;
+}
+
 void incident_record_update(struct incident_record *record, const struct incident *incident,
 			    struct manager *manager)
 {
@@ -247,8 +261,13 @@ void incident_record_update(struct incident_record *record, const struct inciden
 		set_number(json, "end_us", wall_clock_us());
 	if (incident->now.problem || wall_clock_us() < get_number(json, "end_us") + AFTERMATH_US)
 		measure_volumes(record, manager);
-	if (get_number(json, "longest_wait_ms") > waited_ms)
+	record->may_miss_waits |= stops_unobserved_map(incident->now.problem, manager);
+	if (record->may_miss_waits) {
+		json_object_object_del(json, "longest_wait_ms");
+		json_object_object_del(json, "waited_on");
+	} else if (get_number(json, "longest_wait_ms") > waited_ms) {
 		name_mount_point(json, manager);
+	}
 }
 
 void incident_record_finish(struct incident_record *record, const struct incident *incident,

@@ -10,6 +10,7 @@ struct incident_record {
 	struct json_object *json;          /* an Incident of org.pathd.varlink */
 	struct json_object *errors_before; /* the error counter of each volume when it was added */
 	bool may_miss_errors; /* the errors of a volume were not counted at some time */
+	bool may_miss_waits;  /* I/O waited on a map that a restarted pathd could not adopt yet */
 	uint64_t stored_ms;   /* when ->json was last appended to the file */
 };
 

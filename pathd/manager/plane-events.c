@@ -153,6 +153,8 @@ static void on_map_io_report(void *owner, uint32_t map_id, const struct plane_io
 
 	if (!map)
 		return;
+	if (report->stalled > 0 && map->status.stall.now.requests == 0)
+		history_on_stall(owner);
 	stall_on_report(map, report);
 	stuck_paths_on_report(map, report);
 	slow_monitor_on_io(map);

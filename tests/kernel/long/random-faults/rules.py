@@ -70,6 +70,7 @@ class Incident:
         self.cause = record.get("cause") or record.get("event")
         self.end_limit = FLAPPING_END if self.cause in FLAPPING else INCIDENT_END
         self.wait = record.get("longest_wait_ms", 0) / 1000
+        self.has_unmeasured_wait = self.wait == 0 and record.get("io") in ("stalled", "fails")
         self.volumes = [each["name"] for each in record["volumes"]]
 
     def __str__(self):
@@ -178,8 +179,11 @@ class Run:
 
     def is_understated(self, request):
         start = max([request.start] + [at + RECOVERY for at in self.restarts if at < request.end])
-        waits = [each.wait for each in self.incidents if each.covers(request.start, request.end)]
-        return max(waits, default=0) < 0.8 * (request.end - start) - SLACK
+        incidents = [each for each in self.incidents if each.covers(request.start, request.end)]
+        # A restarted pathd cannot observe a map without paths. It must then report the wait without a number.
+        if any(each.has_unmeasured_wait and each.covers(at, at) for each in incidents for at in self.restarts):
+            return False
+        return max((each.wait for each in incidents), default=0) < 0.8 * (request.end - start) - SLACK
 
     # ---- the rules for incidents and faults ----
 

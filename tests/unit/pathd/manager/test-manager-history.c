@@ -122,6 +122,18 @@ static void outage_of_a_portal_is_one_incident_with_its_effect(void **state)
 			 1);
 }
 
+static void stall_on_a_quiet_host_is_an_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	run_s(fixture, 100);
+	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
+				       &(struct plane_io_report){ .stalled = 1,
+								  .longest_ms = 1500 });
+	run_s(fixture, 4);
+	assert_string_equal(field(fixture, "/0/event"), "io-stalled");
+}
+
 static void incident_continues_across_a_restart(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -255,6 +267,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(logins_and_restarts_are_no_incidents),
 		BOTH_PLANES(outage_of_a_portal_is_one_incident_with_its_effect),
+		BOTH_PLANES(stall_on_a_quiet_host_is_an_incident),
 		BOTH_PLANES(incident_continues_across_a_restart),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
 		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),
