@@ -7,6 +7,7 @@
 
 #include "base/whole-file.h"
 #include "host/host-name.h"
+#include "internal.h"
 #include "maps/identity/identity.h"
 #include "pathd/conflict.h"
 #include "pathd/wwids-file.h"

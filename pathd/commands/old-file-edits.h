@@ -7,8 +7,10 @@
 #pragma once
 
 #include "host/old-files.h"
-#include "internal.h"
+#include "base/fault.h"
 
+struct json_object;
+struct manager;
 struct problem_list;
 
 /** @reply: the result of CheckOldFile in org.pathd.varlink, which the callee owns; NULL: see @fault */

@@ -16,7 +16,8 @@ start() { # SERVICE
 		until grep -q ISCSIADM_ABSTRACT /proc/net/unix; do sleep 0.1; done ;;
 	multipathd.service) setsid multipathd -d -s >>$work/multipathd.log 2>&1 </dev/null &
 		until multipathd show daemon >/dev/null 2>&1; do sleep 0.1; done ;;
-	pathd.service) setsid pathd --plane kernel >>$work/pathd.log 2>&1 </dev/null &
+	pathd.service) setsid ${pathd_wrapper[*]:-} /usr/sbin/pathd --plane kernel >>$work/pathd.log 2>&1 </dev/null &
+		echo \$! >$work/service.pid
 		until $scenario_build/tools/pathctl status >/dev/null 2>&1; do sleep 0.1; done ;;
 	esac
 }

@@ -95,7 +95,12 @@ check "pathd accepts the settings of pathd-compat" in_root sh -c 'test -s /etc/p
 sync_command=$(sed -n 's/^ExecStartPost=-+//p' "$root/lib/systemd/system/pathd.service.d/iscsiadm-sync.conf")
 check "the command that pathd-compat adds to pathd.service succeeds" in_root sh -c "${sync_command:-false}"
 succeeds_with "the original is available as iscsiadm.original" '^iscsiadm -m discoverydb' in_root iscsiadm.original --help
+iscsid_unit=/etc/systemd/system/iscsid.service
+install -D /dev/null "$root/etc/pathd/import/services" && ln -s /dev/null "$root$iscsid_unit"
+check "pathd-compat replaces the iscsid.service that an import has masked" in_root sh -c "dpkg -i /tmp/pathd-compat_*.deb && grep pathd $iscsid_unit"
 check "pathd-compat is purged" in_root dpkg -P pathd-compat
+equals "purging masks it again" "$(readlink "$root$iscsid_unit")" /dev/null
+rm -r "$root$iscsid_unit" "$root/etc/pathd/import"
 succeeds_with "purging restores the original iscsiadm" '^iscsiadm -m discoverydb' in_root iscsiadm --help
 check "open-iscsi is purged" in_root dpkg -P open-iscsi
 

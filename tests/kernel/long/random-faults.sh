@@ -10,7 +10,7 @@ kernel_virtual_time=yes
 helper() { python3 -BS "$kernel_lib/long/random-faults/$1.py" "${@:2}"; } # NAME ARGUMENT…
 helper plan "$@" >"$work/plan.log" || exit
 read -r topology paths has_plain_disk no_path_s <"$work/plan.log"
-luns=(a1 a2 a3) plain_iqn=$iqn-plain a1_mib=16
+luns=(a1 a2 a3) plain_iqn=$iqn-plain a1_mib=16 tested_peer=$PEER
 
 # ---- the array ----
 
@@ -107,24 +107,30 @@ add_plain_target() {
 # ---- the host ----
 
 is_pathd() { [ "$PEER" = pathd ]; }
-start_daemons() { # multipathd uses all paths and queues for 15 minutes, like pathd
-	if is_pathd; then
+multipath_conf() { # SECONDS-OF-RETRIES: multipathd uses all paths and queues, like pathd
+	printf '%s\n' 'defaults {' 'find_multipaths yes' '}' \
+		'overrides {' 'path_grouping_policy group_by_prio' 'failback immediate' "no_path_retry $(($1 / 5))" '}'
+}
+start_daemons() {
+	pathd_wrapper=(python3 -BS "$kernel_lib/fd-store.py" "$work/descriptors") # as systemd does
+	if ! is_pathd; then
+		start_iscsid && start_multipathd - < <(multipath_conf "$no_path_s")
+	elif grep -q ' migrate$' "$work/plan.log"; then
+		. "$kernel_lib/services.sh"
+		PEER=debian
+		start_originals < <(multipath_conf $((no_path_s - 15))) # iscsid takes 15 s to fail a path
+	else
 		[ "$has_plain_disk" = no ] || printf '[claim]\nfind-multipaths = yes\n' >"$work/pathd.conf"
 		[ "$no_path_s" = 900 ] || printf '[map]\nno-path-timeout = %d000\n' "$no_path_s" >>"$work/pathd.conf"
-		pathd_wrapper=(python3 -BS "$kernel_lib/fd-store.py" "$work/descriptors") # as systemd does
 		start_pathd
-		return
+		supervisor=$pathd_pid
 	fi
-	start_iscsid && start_multipathd - <<-CONF
-	defaults {
-		find_multipaths yes
-	}
-	overrides {
-		path_grouping_policy group_by_prio
-		failback immediate
-		no_path_retry $((no_path_s / 5))
-	}
-	CONF
+}
+migrate() {
+	PEER=$tested_peer
+	is_pathd || return 0
+	expect "the import succeeds" ctl import || exit
+	supervisor=$(<"$work/service.pid")
 }
 log_in_plain() {
 	if is_pathd; then
@@ -145,8 +151,8 @@ restart() { # crash|clean
 		restart_daemons
 		return
 	fi
-	daemon=$(pgrep -P "$pathd_pid")
-	if [ "$1" = clean ]; then kill -HUP "$pathd_pid"; else kill -KILL "$daemon"; fi
+	daemon=$(pgrep -P "$supervisor")
+	if [ "$1" = clean ]; then kill -HUP "$supervisor"; else kill -KILL "$daemon"; fi
 	expect "pathd restarts" wait_until 60 is_replaced "$daemon"
 	at_most "round $round, $at s: the restart is quick (s)" $((SECONDS - since)) 5
 }

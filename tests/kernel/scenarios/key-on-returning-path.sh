@@ -27,11 +27,15 @@ check "a path fails" fail_path
 check "mpathpersist registers" original -o -G -S 1
 check "mpathpersist reserves" original -o -R -T 5 -K 1
 equals "getprstatus reports the registration" "$(multipathd getprstatus map "$map")" set
+hold_after() { multipathd "$1" map "$map" >&2 && multipathd getprhold map "$map"; } # COMMAND
+check "setprstatus accepts the path list of version 0.14" multipathd setprstatus map "$map" pathlist 8:0
+equals "getprhold follows the caller's reports" "$(hold_after unsetprhold) $(hold_after setprhold)" "unset set"
 check "the path returns" restore_path
 check "the returning path has the key" has_registrations a 2
 check "no write fails" write 50
 check "a path fails again" fail_path
 check "mpathpersist unregisters" original -o -G -K 1 -S 0
+equals "a map without a key holds nothing" "$(hold_after setprhold)" unset
 check "the path returns again" restore_path
 check "the returning path has lost the key" has_registrations a 0
 equals "getprkey still reports the configured key" "$(multipathd getprkey map "$map")" 0x1

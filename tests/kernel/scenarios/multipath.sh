@@ -106,8 +106,6 @@ check "add path leaves it a plain disk" eval 'multipathd add path "$link" && ! m
 check "multipath -a and add path succeed, as os-brick runs them" eval 'multipath -a "$link" && multipathd add path "$link"'
 check "the map exists when add path returns" test -b "/dev/disk/by-id/dm-uuid-mpath-$single_wwid"
 check "reconfigure succeeds" multipathd reconfigure
-echo 'defaults { no_path_retry 3 }' >>/etc/multipath.conf
-check "reconfigure fails after a change of multipath.conf" eval '! multipathd reconfigure'
 
 # ---- queries work while pathd is stopped, as during a package upgrade ----
 

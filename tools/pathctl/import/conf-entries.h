@@ -23,6 +23,8 @@ struct conf {
 	bool in_use;   /* the host uses multipath-tools */
 	bool running;  /* the entries are from a running multipathd */
 	bool complete; /* they include the built-in settings */
+
+	bool without_iscsi; /* the host has maps, and no iSCSI session */
 };
 
 /**

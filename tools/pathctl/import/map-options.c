@@ -23,6 +23,7 @@
 #define VERIFY_MAX_S 3600
 #define TRANSFER_MIN_KIB 16
 #define TRANSFER_MAX_KIB 4096
+#define RECONNECT_S 6 /* the sum of the defaults of path-timeout and reconnect-max */
 #define PREFIX_MAX_BYTES 31
 #define WWID_MAX_BYTES 190 /* the space for it in a line of pathd.conf */
 
@@ -173,7 +174,10 @@ static void import_no_path(const struct scope *scope)
 	const struct conf_entry *polling = get_interval(scope, "polling_interval");
 	const uint64_t configured_s = configured_hold_s(scope, fast_io_fail);
 	const uint64_t hold_s = scope->has_hold ? scope->hold_s : configured_s;
-	const uint64_t total_s = (hold_s > 0 ? silence_s(scope->plan) + hold_s : 0) +
+	const uint64_t detection_s = hold_s == 0 || scope->conf->without_iscsi
+					     ? 0
+					     : silence_s(scope->plan);
+	const uint64_t total_s = detection_s + hold_s +
 				 number_of(retry) * (number_of(polling) ?: POLLING_S);
 	/* `features "0"` can turn off the queueing that a section of lower precedence turns on. */
 	const bool cleared = features && strcmp(features->value, "0") == 0;
@@ -195,6 +199,9 @@ static void import_no_path(const struct scope *scope)
 	      total_s > 0 ? "timeout" : "fail");
 	if (total_s > 0)
 		force(scope, sources, "no-path-timeout", timeout.text);
+	/* pathd must try to reconnect before the map fails its I/O. iscsid retries every 2 s. */
+	if (total_s > 0 && total_s < RECONNECT_S)
+		plan_set(scope->plan, "session", "reconnect-max", "2s", NULL);
 	if (total_s > NO_PATH_MAX_S)
 		report(scope, PLAN_NOT_IMPORTED, retry ?: fast_io_fail,
 		       "I/O fails after one day, which is pathd's longest timeout");

@@ -315,8 +315,13 @@ static void import_transports(struct plan *plan, const char *root)
 void import_maps(struct plan *plan, const char *root, const struct effective_dump *dump)
 {
 	cleanup(conf_free) struct conf conf = { 0 };
+	glob_t sessions = machine_find("%s/sys/class/iscsi_session/*", root);
 
 	effective_read(plan, root, dump, &conf);
+	import_transports(plan, root);
+	conf.without_iscsi = sessions.gl_pathc == 0 &&
+			     plan_has(plan, "claim", "transports", "auto");
+	globfree(&sessions);
 	if (conf.in_use) {
 		import_defaults(plan, &conf);
 		import_devices(plan, &conf, root);
@@ -325,7 +330,6 @@ void import_maps(struct plan *plan, const char *root, const struct effective_dum
 		import_bindings(plan, &conf, root);
 		import_keys(plan, &conf, root);
 	}
-	import_transports(plan, root);
 	import_find_multipaths(plan, &conf);
 	import_plain_disks(plan, &conf, root);
 	report_remaining_lines(plan, &conf);

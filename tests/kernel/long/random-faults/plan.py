@@ -136,6 +136,11 @@ def larger_lun(rng, paths):
     yield from network_fault(rng, paths, 30)
 
 
+def migration(rng, paths):
+    yield 0, "migrate"
+    yield from fault(rng.choice(NETWORK_FAULTS), rng.choice(paths), rng.randrange(20, 50), 40)
+
+
 COMMON = [overlapping_faults] * 3 + [outage, long_outage, flapping_link, new_lun]
 LIO = COMMON + [target_restart, slow_lun, larger_lun]
 EPISODES = {
@@ -179,6 +184,7 @@ CASES = {
     "plain": ("separate", 2, [plain_disk_loses_large_frames]),
     "gateway": ("gateways", 2, [busy_gateway, closed_window]),
     "restarts": ("gateways", 2, [restarts_with_stuck_gateway]),
+    "import": ("separate", 2, [migration, outage]),
     "slow": ("shared", 2, [work_without_faults, slow_lun]),
 }
 
@@ -193,6 +199,8 @@ def print_plan(seed, rounds=5):
     is_random = seed not in CASES
     rng, now = random.Random(int(seed) if is_random else 0), 5
     topology, paths, episodes = choose(rng, int(rounds)) if is_random else CASES[seed]
+    if is_random and int(seed) % 4 == 0:
+        episodes[0] = migration  # the host starts with iscsid and multipathd
     has_plain_disk = seed == "plain" or (is_random and topology != "gateways" and rng.random() < 0.4)
     # The logins of that case would take too long until the default deadline.
     no_path = 10 if seed == "frames" else NO_PATH

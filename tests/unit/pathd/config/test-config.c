@@ -607,14 +607,12 @@ static void reload_reports_changed_access_options(void **state)
 /* A reload must not disable reservations on maps or change any other start-only option. */
 static void reload_keeps_start_only_options(void **state)
 {
-	cleanup(config_freep) struct config *old = load(
-		"[initiator]\nname = iqn.2026-01.org.example:host\n"
-		"[claim]\ntransports = iscsi\n[reservation]\nuse = yes\n");
+	cleanup(config_freep) struct config *old =
+		load("[claim]\ntransports = iscsi\n[reservation]\nuse = yes\n");
 	cleanup(config_freep) struct config *new =
 		load("[session]\npath-timeout = 100ms\n[reservation]\njoin = no\n");
 
-	assert_string_equal(config_keep_fixed(old, new), "initiator.name");
-	assert_string_equal(new->initiator.name, "iqn.2026-01.org.example:host");
+	assert_string_equal(config_keep_fixed(old, new), "claim.transports");
 	assert_int_equal(new->claim.transports, CONFIG_TRANSPORTS_ISCSI);
 	assert_true(new->reservation.use);
 	assert_int_equal(new->session.timers.path_timeout_ms, 100); /* live options do change */

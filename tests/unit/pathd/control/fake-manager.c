@@ -12,6 +12,7 @@
 #include "commands/required-maps.h"
 #include "core/describe.h"
 #include "commands/ipsec-commands.h"
+#include "commands/old-file-edits.h"
 #include "commands/ping.h"
 #include "reservations/scsi.h"
 #include "config/secrets.h"
@@ -643,6 +644,12 @@ int manager_list_incidents(struct manager *manager, const char *volume, uint64_t
 {
 	done(owner, manager_describe_open_incidents(manager), NULL);
 	return 0;
+}
+
+int old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
+		   old_file_fn done, void *owner, struct fault *fault)
+{
+	return fault_set(fault, -ENOMEM, "out of memory");
 }
 
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map)

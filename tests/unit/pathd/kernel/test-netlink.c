@@ -205,10 +205,17 @@ static void complete_handover_fits_in_one_batch(void **state)
 
 	memset(names.initiator_name, 'i', ISCSI_NAME_MAX);
 	memset(names.target_name, 't', ISCSI_NAME_MAX);
+	memset(names.user, 'x', sizeof(names.user) - 1);
+	memset(names.target_user, 'x', sizeof(names.target_user) - 1);
+	memset(names.iface_name, 'x', sizeof(names.iface_name) - 1);
+	memset(names.interface, 'x', sizeof(names.interface) - 1);
 	memset(names.address.host, 'h', ISCSI_HOST_SIZE - 1);
 	batch.length = batch.count = 0;
 	netlink_create_connection(&batch, 7);
 	netlink_bind(&batch, 7, 3);
+	parameters_add_mark(&batch, 9, &names, &negotiated);
+	netlink_set_text(&batch, 7, NETLINK_INTERFACE_NAME, names.iface_name);
+	netlink_set_host_text(&batch, 9, NETLINK_HOST_NETDEV, names.interface);
 	parameters_add_names(&batch, 7, &names, &negotiated);
 	netlink_set_number(&batch, 7, NETLINK_RECOVERY_TIMEOUT, 0);
 	parameters_add_timers(&batch, 7, &timers);
@@ -220,7 +227,7 @@ static void complete_handover_fits_in_one_batch(void **state)
 		const char *value = (const char *)batch.bytes + at + 72;
 
 		if (batch.commands[i] == NETLINK_SET_PARAMETER) {
-			assert_false(parameter >= 22 && parameter <= 25); /* CHAP credentials */
+			assert_false(parameter == 24 || parameter == 25); /* CHAP secrets */
 			assert_false(seen[parameter]);
 			seen[parameter] = true;
 		}
@@ -233,10 +240,10 @@ static void complete_handover_fits_in_one_batch(void **state)
 			assert_string_equal(value, "5");
 		at += netlink_message_step(batch.bytes + at, batch.length - at);
 	}
-	assert_int_equal(batch.count, 29);
+	assert_int_equal(batch.count, 33);
 	assert_int_equal(batch.commands[0], NETLINK_CREATE_CONNECTION);
 	assert_int_equal(batch.commands[1], NETLINK_BIND);
-	assert_int_equal(batch.commands[28], NETLINK_START);
+	assert_int_equal(batch.commands[32], NETLINK_START);
 }
 
 /* ---- replies ---- */

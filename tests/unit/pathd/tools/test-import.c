@@ -176,15 +176,15 @@ static const struct row conf_rows[] = {
 	  "policy = least-blocks\n" },
 	{ "defaults {\npath_grouping_policy failover\npath_selector \"round-robin 0\"\n}",
 	  PLAN_IMPORTED, "policy = failover\n" },
-	{ "defaults {\nno_path_retry fail\n}", PLAN_IMPORTED, "no-path-timeout = 5s\n" },
-	{ "defaults {\nno_path_retry 0\n}", PLAN_IMPORTED, "no-path-timeout = 5s\n" },
+	{ "defaults {\nno_path_retry fail\n}", PLAN_IMPORTED, "no-path-timeout = 15s\n" },
+	{ "defaults {\nno_path_retry 0\n}", PLAN_IMPORTED, "no-path-timeout = 15s\n" },
 	{ "defaults {\nno_path_retry queue\n}", PLAN_IMPORTED, "no-path = queue\n" },
-	{ "defaults {\nno_path_retry 12\n}", PLAN_IMPORTED, "no-path-timeout = 65s\n" },
+	{ "defaults {\nno_path_retry 12\n}", PLAN_IMPORTED, "no-path-timeout = 75s\n" },
 	{ "defaults {\nno_path_retry 12\npolling_interval 10\n}", PLAN_IMPORTED,
-	  "no-path-timeout = 125s\n" },
+	  "no-path-timeout = 135s\n" },
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\n}", PLAN_IMPORTED, "no-path = queue\n" },
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\nno_path_retry fail\n}", PLAN_IMPORTED,
-	  "no-path-timeout = 5s\n" },
+	  "no-path-timeout = 15s\n" },
 	{ "defaults {\nskip_kpartx yes\n}", PLAN_IMPORTED, "partitions = no\n" },
 	{ "multipaths {\nmultipath {\nwwid 3600a\nskip_kpartx yes\n}\n}", PLAN_IMPORTED,
 	  "[map 3600a]\npartitions = no\n" },
@@ -207,10 +207,10 @@ static const struct row conf_rows[] = {
 	{ "devices {\ndevice {\nvendor A\nproduct B\nproduct_blacklist C\n}\n}", PLAN_IMPORTED,
 	  "exclude = *A*/*C*\n" },
 	{ "defaults {\nno_path_retry 2\nfast_io_fail_tmo 15\n}", PLAN_IMPORTED,
-	  "no-path-timeout = 25s\n" },
-	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "no-path-timeout = 2min\n" },
+	  "no-path-timeout = 35s\n" },
+	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "no-path-timeout = 130s\n" },
 	{ "overrides {\nprotocol {\ntype scsi:iscsi\nfast_io_fail_tmo 9\n}\nfast_io_fail_tmo 7\n}",
-	  PLAN_IMPORTED, "no-path-timeout = 9s\n" },
+	  PLAN_IMPORTED, "no-path-timeout = 19s\n" },
 	{ "defaults {\nfast_io_fail_tmo 0\n}", PLAN_IMPORTED, "fast-io-fail-tmo = off\n" },
 	{ "defaults {\nfast_io_fail_tmo 15\n}", PLAN_IMPORTED, "fast-io-fail-tmo = 15s\n" },
 	{ "defaults {\nfast_io_fail_tmo off\n}", PLAN_IMPORTED, "fast-io-fail-tmo = off\n" },
@@ -278,7 +278,7 @@ static const struct row conf_rows[] = {
 	  "invalid regular expression (" },
 	{ "blacklist {\ndevnode \"*\"\n}", PLAN_IMPORTED, "transports = none\n" },
 	{ "blacklist {\nno_path_retry 5\n}", PLAN_NOT_IMPORTED, "does not know this keyword" },
-	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 65s\n" },
+	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 75s\n" },
 	{ "defaults\n{\nuser_friendly_names 1\n}", PLAN_IMPORTED, "name-prefix = mpath\n" },
 	{ "multipaths\n{\nmultipath\n{\nwwid 3600a\nalias a\n}\nmultipath{\nwwid 3600b\nalias b\n}\n}",
 	  PLAN_IMPORTED, "[map 3600a]\nname = a\n\n[map 3600b]\nname = b\n" },
@@ -710,9 +710,16 @@ static void put_disk(void **state)
 static struct config *import_config(const char *root, const char *dump, struct plan *plan)
 {
 	cleanup(freep) char *text = import_dump(root, dump, plan);
+	const struct config_file files[] = {
+		{ .name = "conf.d/00-built-in.conf",
+		  .text = plan->products,
+		  .length = strlen(plan->products ?: "") },
+		{ .name = "conf.d/00-import.conf", .text = text, .length = strlen(text) },
+	};
 	struct config *config = NULL;
+	size_t bad_index;
 
-	assert_int_equal(config_load_text("import", text, &config, NULL), 0);
+	assert_int_equal(config_load_files(files, 2, &config, &bad_index, NULL), 0);
 	return config;
 }
 
@@ -802,10 +809,10 @@ static void built_in_devices_override_defaults_and_are_saved(void **state)
 									    &plan);
 
 		assert_no_path(config, "NETAPP", "LUN C-Mode", 0);
-		assert_no_path(config, "SUSE", "disk", 65000);
-		assert_no_path(config, "IET", "disk", 5000);
+		assert_no_path(config, "SUSE", "disk", 75000);
+		assert_no_path(config, "IET", "disk", 15000);
 		assert_int_equal(config->claim.find_multipaths, CONFIG_FIND_YES);
-		assert_reported(&plan, PLAN_IMPORTED, "multipath.conf:2", "no-path-timeout = 5s");
+		assert_reported(&plan, PLAN_IMPORTED, "multipath.conf:2", "no-path-timeout = 15s");
 		assert_reported(&plan, PLAN_CHANGED, "queue_without_daemon", "");
 		assert_int_equal(import_write(&plan, *state, NULL), 0);
 	}
@@ -819,7 +826,7 @@ static void running_multipathd_takes_precedence_over_its_files(void **state)
 	put_file(*state, "etc/multipath.conf",
 		 "defaults {\nno_path_retry queue\nfind_multipaths strict\n}");
 	config = import_config(*state, DUMP("no_path_retry 1\n", ""), &plan);
-	assert_no_path(config, "IET", "disk", 10000);
+	assert_no_path(config, "IET", "disk", 20000);
 	assert_int_equal(config->claim.find_multipaths, CONFIG_FIND_YES);
 	assert_reported(&plan, PLAN_NOT_IMPORTED, "no_path_retry queue", "the value 1");
 }
@@ -833,12 +840,12 @@ static void matching_device_blocks_are_combined(void **state)
 					       DEVICE(".*", ".*", "fast_io_fail_tmo 20\n")),
 			      &plan);
 
-	assert_no_path(config, "NETAPP", "LUN C-Mode", 30000);
+	assert_no_path(config, "NETAPP", "LUN C-Mode", 40000);
 	assert_int_equal(config_map_for(config, "NETAPP", "LUN C-Mode")->failback,
 			 POLICY_FAILBACK_MANUAL);
 	assert_no_path(config, "NETAPP", "LUN", 0);
-	assert_no_path(config, "SUSE", "disk", 80000);
-	assert_no_path(config, "IET", "disk", 20000);
+	assert_no_path(config, "SUSE", "disk", 90000);
+	assert_no_path(config, "IET", "disk", 30000);
 }
 
 static void existing_product_gets_all_blocks_that_overlap(void **state)
@@ -850,11 +857,11 @@ static void existing_product_gets_all_blocks_that_overlap(void **state)
 	put_file(*state, "sys/block/sdb/device/model", "disk   \n");
 	config = import_config(*state, DUMP("", DEVICE("IET|LIO", "disk", "fast_io_fail_tmo 20\n")),
 			       &plan);
-	assert_no_path(config, "LIO-ORG", "disk", 80000);
+	assert_no_path(config, "LIO-ORG", "disk", 90000);
 	assert_reported(&plan, PLAN_NOT_IMPORTED, "prio rdac", "");
 }
 
-static void built_in_devices_of_other_products_are_omitted(void **state)
+static void built_in_devices_of_other_products_are_in_their_own_file(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(config_freep) struct config *config = NULL;
@@ -865,13 +872,11 @@ static void built_in_devices_of_other_products_are_omitted(void **state)
 		 "devices {\n" DEVICE("PURE", "Flash", "no_path_retry 1\n") "}");
 	config = import_config(*state, DUMP("", DEVICE("PURE", "Flash", "no_path_retry 1\n")),
 			       &plan);
-	assert_no_path(config, "LIO-ORG", "later disk", 65000);
-	assert_no_path(config, "PURE", "Flash", 10000);
-	assert_no_path(config, "NETAPP", "LUN", 5000);
-	assert_reported(&plan, PLAN_CHANGED, "built-in devices", "import --files-only");
-	/* Otherwise the doctor warns that I/O fails before the next login attempt. */
-	assert_true(config->session.timers.path_timeout_ms + config->session.reconnect_max_ms <=
-		    5000);
+	assert_no_path(config, "LIO-ORG", "later disk", 75000);
+	assert_no_path(config, "PURE", "Flash", 20000);
+	assert_no_path(config, "NETAPP", "LUN", 0);
+	for (size_t i = 0; i < plan.setting_count; i++)
+		assert_null(strstr(plan.settings[i].section, "NETAPP"));
 }
 
 static void existing_map_takes_the_recovery_timeout_of_its_session(void **state)
@@ -885,7 +890,7 @@ static void existing_map_takes_the_recovery_timeout_of_its_session(void **state)
 	assert_int_equal(symlink("../../sdb", link), 0);
 	put_file(*state, "sys/class/iscsi_session/session1/recovery_tmo", "30\n");
 	free(import_dump(*state, DUMP("", ""), &plan));
-	assert_true(plan_has(&plan, "map " WWID, "no-path-timeout", "90s"));
+	assert_true(plan_has(&plan, "map " WWID, "no-path-timeout", "100s"));
 	assert_true(plan_has(&plan, "map " WWID, "fast-io-fail-tmo", "30s"));
 }
 
@@ -1056,11 +1061,10 @@ static void mounted_disk_stays_plain_or_is_reported(void **state)
 	assert_true(is_reported(&plan, "sdb"));
 	put_file(*state, SESSION_DISK(1, 0, "sdb") "/device/wwid", "naa.5000\n");
 	assert_has(*state, "[map 35000]\nuse = no\n", true);
-	/* An unused disk stays plain only if find_multipaths is strict and the WWID is not listed. */
+	/* In strict mode, the WWID list keeps an unused disk plain. */
 	put_file(*state, "proc/self/mountinfo", "");
 	put_file(*state, "etc/multipath/wwids", "");
-	assert_has(*state, "use = no", true);
-	put_file(*state, "etc/multipath/wwids", "/35000/\n");
+	assert_has(*state, "find-multipaths = strict", true);
 	assert_has(*state, "use = no", false);
 }
 
@@ -1100,6 +1104,9 @@ static void fibre_channel_map_keeps_its_time_until_io_fails(void **state)
 	assert_true(plan_has(&plan, "map", "no-path-timeout", "15s"));
 	assert_null(plan_get(&plan, "map " WWID, "no-path-timeout"));
 	assert_false(plan.lacks_map);
+	/* Otherwise the doctor warns that I/O fails before the next login attempt. */
+	put_file(*state, "etc/multipath.conf", "defaults {\nno_path_retry fail\n}");
+	assert_has(*state, "reconnect-max = 2s", true);
 }
 
 static void limitations_of_non_iscsi_maps_are_reported(void **state)
@@ -1193,7 +1200,7 @@ int main(void)
 		TEST(running_multipathd_takes_precedence_over_its_files),
 		TEST(matching_device_blocks_are_combined),
 		TEST(existing_product_gets_all_blocks_that_overlap),
-		TEST(built_in_devices_of_other_products_are_omitted),
+		TEST(built_in_devices_of_other_products_are_in_their_own_file),
 		TEST(existing_map_takes_the_recovery_timeout_of_its_session),
 		TEST(timers_of_an_iscsid_session_replace_those_of_its_record),
 		TEST(disabled_ping_timeout_is_only_reported_as_imported),

@@ -19,7 +19,6 @@
 
 #include "lib/client.h"
 #include "compat/multipath/commands.h"
-#include "compat/multipath/conf-changes.h"
 #include "multipath-fixture.h"
 #include "compat/multipath/program.h"
 
@@ -78,7 +77,7 @@ static const struct row rows[] = {
 	  .output = "ok\n",
 	  .call = "Rescan\",\"parameters\":{\"session\":3,\"ignore_devices\":true}" },
 	{ "reconfigure does nothing if no file has changed", "multipathd reconfigure",
-	  .output = "ok\n" },
+	  .output = "ok\n", .call = "CheckOldFile" },
 	{ "disablequeueing map disables queueing", "multipathd disablequeueing map data",
 	  .output = "ok\n",
 	  .call = "SetMap\",\"parameters\":{\"map\":\"data\",\"queueing\":false}" },
@@ -162,7 +161,7 @@ static int run_program(const char *line, FILE *out)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_reply replies[8] = { { row->call ? row->call : "nothing",
+	struct fake_reply replies[9] = { { row->call ? row->call : "nothing",
 					   row->reply ? row->reply : OK } };
 	const char *daemon_line = strstr(row->line, "multipathd ");
 	struct fake_pathd *daemon;
@@ -173,7 +172,8 @@ static void check_row(void **state)
 
 	replies[1] = (struct fake_reply){ "Rescan", OK };
 	replies[2] = (struct fake_reply){ "SetMap", OK };
-	multipath_fixture_add(replies, 3);
+	replies[3] = (struct fake_reply){ "CheckOldFile", OK };
+	multipath_fixture_add(replies, 4);
 	daemon = fake_pathd_start(replies);
 	if (daemon_line) {
 		output = command_reply(daemon_line + strlen("multipathd "), true, pathd_socket());
@@ -245,28 +245,6 @@ static void assert_reply(const char *line, const char *start)
 	free(reply);
 }
 
-static void write_drop_in(const char *text)
-{
-	FILE *file = fopen("conf.d/test.conf", "w");
-
-	fputs(text, file);
-	assert_int_equal(fclose(file), 0);
-}
-
-static void reconfigure_fails_only_while_multipath_conf_differs(void **state)
-{
-	assert_int_equal(mkdir("conf.d", 0700), 0);
-	write_drop_in("defaults {\n}\n");
-	conf_changes_reset();
-	assert_reply("reconfigure", "ok\n");
-	write_drop_in("defaults {\nno_path_retry 3\n}\n");
-	assert_reply("reconfigure", "fail\n");
-	write_drop_in("defaults {\n}\n");
-	assert_reply("reconfigure", "ok\n");
-	assert_int_equal(remove("conf.d/test.conf") + remove("conf.d"), 0);
-	conf_changes_reset();
-}
-
 static void reset_stats_clears_the_path_faults(void **state)
 {
 	assert_reply("show maps raw format %0", "2\n1\n");
@@ -306,7 +284,6 @@ static int remove_sysfs(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = {
-		cmocka_unit_test(reconfigure_fails_only_while_multipath_conf_differs),
 		cmocka_unit_test(reset_stats_clears_the_path_faults),
 		cmocka_unit_test(changes_require_root),
 		cmocka_unit_test(add_path_reinstates_manually_failed_path),
