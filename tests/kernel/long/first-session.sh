@@ -36,6 +36,7 @@ if [ -z "${1:-}" ]; then
 		'apt-get update -q && apt-get install -q -y --download-only /root/pathd_*.deb &&
 		apt-get install -q -y --download-only --no-install-recommends open-iscsi multipath-tools lvm2' || exit
 	next_version "$work/root/root" 9.9 "$build"/package/pathd_*.deb || exit 1
+	next_version "$work/root/root" 9.9 "$build"/package/pathd-compat_*.deb || exit 1
 	truncate -s 64M "$share"/{vol0,lvm,plain,platform}.img
 	truncate -s 1G "$share/top.img" # holds the guest's changes across its reboot
 	mkfs.ext4 -q -E lazy_itable_init=1,lazy_journal_init=1 "$share/top.img" || exit 1

@@ -106,6 +106,23 @@ revert_and_purge() {
 	check "the revert and the purge leave the original tools as they were" eval 'within 6 has_original_state || has_original_state'
 }
 
+has_no_path_policy() { pathctl map list --json | grep -E "\"no_path\": ?\"$1\""; } # POLICY
+edit_with_compat() {
+	local name_file=/etc/iscsi/initiatorname.iscsi
+	check "pathd-compat is set up" eval 'apt-get install /root/pathd-compat.deb && pathctl reload &&
+		systemctl unmask multipathd.socket multipathd.service && systemctl start multipathd' || return
+	cp /etc/multipath.conf $name_file $work
+	printf '%s\n' 'overrides {' 'no_path_retry queue' '}' >>/etc/multipath.conf
+	check "reconfigure applies an edit" eval 'multipathd reconfigure && has_no_path_policy queue'
+	cp $work/multipath.conf /etc
+	check "a restart of multipathd applies an edit" eval 'systemctl restart multipathd && within 6 has_no_path_policy timeout'
+	echo "InitiatorName=$prefix:new" >$name_file
+	check "a restart of iscsid reports a name that it cannot apply" eval \
+		'systemctl restart iscsid && pathctl status | grep $name_file && ! pidof iscsid'
+	cp $work/initiatorname.iscsi $name_file
+	check "pathd-compat is purged" eval 'systemctl mask --now multipathd.socket multipathd.service && apt-get purge pathd-compat'
+}
+
 purge_without_revert() {
 	check "the original tools provide both file systems after a reboot" within 15 has_file_systems
 	equals "iscsid does not repeat the manual login" "$(logged_in_targets)" "lvm lvm plain"
@@ -113,6 +130,7 @@ purge_without_revert() {
 	original_state >/root/original-state
 	install_pathd
 	check "a new import succeeds" pathctl import
+	edit_with_compat
 	check "the package is purged without a revert" eval 'umount /srv/{lvm,plain} && vgchange -an data && apt-get purge pathd'
 	check "the purge leaves the original tools as they were" eval 'within 6 has_original_state || has_original_state'
 	check "the original tools provide the map again" within 15 has_two_paths lvm
