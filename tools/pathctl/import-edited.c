@@ -158,26 +158,45 @@ static void read_own_settings(struct plan *own)
 	globfree(&files);
 }
 
-static bool is_open(const struct context *context, const char *wwid)
+/* Returns the reply to ListMaps with current numbers of users, or NULL with @fault. */
+static struct json_object *list_maps(const struct context *context, struct fault *fault)
 {
-	cleanup(json_putp) struct json_object *reply = NULL;
-	struct fault fault = { 0 };
+	struct json_object *reply = NULL;
 
+	if (call(context, "ListMaps", NULL, NULL, fault) < 0)
+		return NULL;
 	usleep(COUNT_USERS_US);
-	return call(context, "GetMap", object_with("map", wwid), &reply, &fault) < 0 ||
-	       number_of(member_of(member_of(reply, "map"), "stats"), "clients") > 0;
+	call(context, "ListMaps", NULL, &reply, fault);
+	return reply;
 }
 
-static const char *refuse(void *context, const struct plan_setting *setting)
+static bool is_open(struct json_object *map)
+{
+	return number_of(member_of(map, "stats"), "clients") > 0;
+}
+
+static char *format_closed_maps(struct json_object *maps)
+{
+	char *text = plan_format(" ");
+
+	for (size_t i = 0; i < length_of(maps, "maps"); i++) {
+		struct json_object *map = element_of(maps, "maps", i);
+		cleanup(freep) char *before = is_open(map) ? NULL : text;
+
+		if (before)
+			text = plan_format("%s%s ", before, text_of(map, "wwid"));
+	}
+	return text;
+}
+
+static const char *refuse(void *maps, const struct plan_setting *setting)
 {
 	const char *wwid = setting->section + strlen("map ");
-	cleanup(json_putp) struct json_object *reply = NULL;
-	struct json_object *map;
-	struct fault fault = { 0 };
+	struct json_object *map = NULL;
 
-	if (call(context, "GetMap", object_with("map", wwid), &reply, &fault) < 0)
-		return fault.code == -ENOENT ? NULL : "pathd does not respond";
-	map = member_of(reply, "map");
+	for (size_t i = 0; i < length_of(maps, "maps"); i++)
+		if (strcasecmp(text_of(element_of(maps, "maps", i), "wwid"), wwid) == 0)
+			map = element_of(maps, "maps", i);
 	for (size_t i = 0; i < length_of(map, "set_by_command"); i++) {
 		const char *option = json_object_get_string(element_of(map, "set_by_command", i));
 
@@ -187,17 +206,24 @@ static const char *refuse(void *context, const struct plan_setting *setting)
 	if (strcmp(setting->key, "use") != 0 && (strcmp(setting->key, "name") != 0 ||
 						 strcmp(setting->value, text_of(map, "name")) == 0))
 		return NULL;
-	return is_open(context, wwid) ? "the map is in use; stop its users first" : NULL;
+	return is_open(map) ? "the map is in use; stop its users first" : NULL;
 }
 
 static int apply_maps(const struct context *context, struct plan *out, struct fault *fault)
 {
 	cleanup(plan_free) struct plan previous = { 0 };
 	cleanup(plan_free) struct plan own = { 0 };
-	cleanup(plan_free) struct plan fresh = { 0 };
 	cleanup(freep) char *report = machine_text("", IMPORT_REPORT);
-	const struct effective_dump dump = effective_query();
+	cleanup(json_putp) struct json_object *maps = list_maps(context, fault);
+	cleanup(freep) char *closed_maps = format_closed_maps(maps);
+	cleanup(plan_free) struct plan fresh = { .only_written = access(PLAN_BUILT_IN, F_OK) < 0,
+						 .closed_maps = closed_maps };
+	struct effective_dump dump = { 0 };
 
+	if (!maps)
+		return fault->code;
+	if (!fresh.only_written)
+		dump = effective_query();
 	read_plan(&previous, IMPORT_FILE);
 	read_own_settings(&own);
 	import_nodes(&fresh, ""); /* some timeouts of maps depend on those of sessions */
@@ -205,7 +231,7 @@ static int apply_maps(const struct context *context, struct plan *out, struct fa
 	free(dump.text);
 	if (fresh.syntax_error)
 		return fault_set(fault, -EINVAL, "%.300s", fresh.syntax_error);
-	edit_merge(&(struct edit){ &previous, report, &own, refuse, (void *)context }, &fresh, out);
+	edit_merge(&(struct edit){ &previous, report, &own, refuse, maps }, &fresh, out);
 	out->products = take(fresh.products);
 	return install(context, out, fault);
 }

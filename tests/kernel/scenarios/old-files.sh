@@ -54,7 +54,7 @@ check "doctor names the file and the command" grep "import --edited $conf" <(ctl
 
 check "pathd-compat is installed" install_compat || exit
 equals "the start of multipathd applies the edit" "$(reported)$(name_of a2)" "$(lio_wwid a2)"
-rm /usr/sbin/multipath.original # the saved table of products remains
+mv /usr/sbin/multipath.original "$work" # the saved table of products remains
 
 exec {user}<"/dev/mapper/$(name_of a1)"
 set_for_map a1 'alias first' && set_for_map a2 'alias second'
@@ -69,6 +69,11 @@ undo() { cp "$work/good.conf" $conf; }
 exec {user}</dev/mapper/first
 block blacklist "wwid $(lio_wwid a1)" >>$conf
 refused "multipath -r refuses to remove an open map" "$conf.*in use" 1 multipath -r
+undo && block blacklist "wwid ^$(lio_wwid a1)" >>$conf
+refused "so does a pattern" "$conf.*in use" 1 multipath -r
+undo && block blacklist "wwid ^$(lio_wwid a3)" >>$conf
+check "a pattern for a closed map is applied" multipath -r
+equals "only that map is removed" "$(reported)$(name_of a3)$(name_of a1)" first
 exec {user}<&-
 undo && echo 'defaults }' >>$conf
 refused "a syntax error is refused with its line" "$conf:[0-9]+" 1 multipathd reconfigure
@@ -109,4 +114,18 @@ refused "an unauthorized login exits with 24, and names the file" $name_file 24 
 check "the drop-in of iscsid.service applies the name" $(sed -n 's/^ExecStartPost=-+//p' "$PATHD_SOURCE/packaging/iscsid-edits.conf")
 check "the login succeeds" iscsiadm -m node --login
 equals "it has the new name" "$(attribute initiatorname)" $new_name
+
+# ---- a host that was never migrated ----
+
+iscsiadm -m node --logout >&2
+systemctl stop multipathd.service pathd.service
+rm -r /etc/pathd/{import,pathd.conf,conf.d/00-{import,built-in}.conf} /var/lib/pathd $conf /etc/multipath/{conf.d,bindings}
+mv "$work/multipath.original" /usr/sbin/
+systemctl start pathd.service && systemctl start multipathd.service
+settings() { grep -h = /etc/pathd/conf.d/00-{import,built-in}.conf | sort | xargs; }
+block defaults 'user_friendly_names yes' 'fast_io_fail_tmo 10' >$conf
+check "a new multipath.conf is applied" multipathd reconfigure
+equals "no default of multipath-tools comes with it" "$(settings)" "fast-io-fail-tmo = 10s name-prefix = mpath"
+rm $conf
+equals "its removal is applied too" "$(multipathd reconfigure)$(settings)" ok
 systemctl stop multipathd.service pathd.service

@@ -36,7 +36,8 @@ struct row {
 
 static const struct row rows[] = {
 	{ "node.session.nr_sessions", "1", NUMBER("sessions") },
-	{ "node.session.cmds_max", "128", NUMBER("queue-depth") },
+	/* The kernel reserves 15 of these commands for management tasks. */
+	{ "node.session.cmds_max", "128", NUMBER("queue-depth"), .lead = 15 },
 	{ "node.session.queue_depth", "32", NUMBER("lun-queue-depth") },
 	{ "node.session.scan", "auto", WORD("scan") },
 	{ "node.session.timeo.replacement_timeout", "120", NUMBER("recovery-timeout") },

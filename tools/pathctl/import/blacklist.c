@@ -173,7 +173,7 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 /* ---- rules ---- */
 
 #define ONLY_EXISTING \
-	"only the LUNs that match now are excluded; for later LUNs, use exclude in [claim]"
+	"only the LUNs without a map that match now are excluded; for later LUNs, use exclude in [claim]"
 
 /* Returns the pattern for a device or wwid entry, which the caller frees, or NULL. */
 static char *pattern_of(const struct conf *conf, const struct conf_entry *entry)
@@ -216,12 +216,19 @@ static bool add_rule(struct plan *plan, const struct conf *conf, const struct co
 	return add_pattern(plan, conf, listed, "exclude");
 }
 
+static bool is_closed(const struct plan *plan, const char *wwid)
+{
+	cleanup(freep) char *word = plan_format(" %s ", wwid);
+
+	return plan->closed_maps && strstr(plan->closed_maps, word);
+}
+
 /*
  * A blacklisted LUN has a map if the blacklist is newer than the map, or if it only keeps multipathd
  * away from pathd's disks. As a rule, the entry would remove that map.
  */
-static bool matches_a_path(const struct conf *conf, const struct conf_entry *entry,
-			   const char *root)
+static bool matches_a_path(const struct plan *plan, const struct conf *conf,
+			   const struct conf_entry *entry, const char *root)
 {
 	const bool protocol = strcmp(entry->key, "protocol") == 0;
 	glob_t disks = machine_find("%s/sys/block/sd*", root);
@@ -238,7 +245,7 @@ static bool matches_a_path(const struct conf *conf, const struct conf_entry *ent
 		found = matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk) &&
 			(protocol ? machine_is_iscsi(path)
 				  : wwid || strcmp(entry->key, "wwid") != 0) &&
-			disk_is_path(path);
+			disk_is_path(path) && !is_closed(plan, disk.wwid);
 	}
 	globfree(&disks);
 	return found;
@@ -246,12 +253,12 @@ static bool matches_a_path(const struct conf *conf, const struct conf_entry *ent
 
 /* ---- entries ---- */
 
-#define MATCHES_A_PATH "the entry matches a LUN that has a map; " ONLY_EXISTING
+#define MATCHES_A_PATH "the entry matches a LUN that has a map, which may be in use; " ONLY_EXISTING
 
 static void import_rule(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			const char *root, const char *what)
 {
-	const bool conflict = matches_a_path(conf, entry, root);
+	const bool conflict = matches_a_path(plan, conf, entry, root);
 
 	if (!conflict && add_rule(plan, conf, entry))
 		return;
@@ -294,7 +301,7 @@ static void import_protocol(struct plan *plan, const struct conf *conf,
 		if (!matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk))
 			continue;
 		any = true;
-		if (i == 0 && matches_a_path(conf, entry, root))
+		if (i == 0 && matches_a_path(plan, conf, entry, root))
 			plan_report(plan, PLAN_NOT_IMPORTED, what,
 				    "the entry matches iSCSI LUNs that have maps");
 		else if (rows[i].exclude &&
@@ -323,7 +330,7 @@ static void import_devnode(struct plan *plan, const struct conf *conf,
 
 		listed += matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk);
 	}
-	if (listed == count && !matches_a_path(conf, entry, root)) {
+	if (listed == count && !matches_a_path(plan, conf, entry, root)) {
 		plan_set(plan, "claim", "transports", "none", NULL);
 		plan_report(plan, PLAN_IMPORTED, what, "[claim] transports = none");
 	} else if (exclude_matching_luns(plan, conf, entry, root, what) || listed > 0) {

@@ -79,19 +79,18 @@ static void merge_setting(const struct edit *edit, const struct plan_setting *se
 
 void edit_merge(const struct edit *edit, const struct plan *fresh, struct plan *out)
 {
+	const char *mode = plan_get(edit->previous, "claim", "find-multipaths");
+
 	for (size_t i = 0; i < edit->previous->setting_count; i++)
 		if (must_stay(edit, &edit->previous->settings[i]))
 			add(out, &edit->previous->settings[i], edit->previous->settings[i].value);
-	for (size_t i = 0; i < fresh->setting_count; i++) {
-		const struct plan_setting *setting = &fresh->settings[i];
-
-		/* A host that has never had multipath-tools has never had that default either. */
-		if (strcmp(setting->key, "find-multipaths") == 0 && !fresh->products &&
-		    plan_mentions(fresh, PLAN_STRICT_DEFAULT))
-			add(out, setting, plan_get(edit->previous, setting->section, setting->key));
-		else if (is_about_maps(setting))
-			merge_setting(edit, setting, out);
-	}
+	for (size_t i = 0; i < fresh->setting_count; i++)
+		if (is_about_maps(&fresh->settings[i]))
+			merge_setting(edit, &fresh->settings[i], out);
+	/* The import of a host without multipath-tools has selected this, not multipath.conf. */
+	if (mode && !plan_get(fresh, "claim", "find-multipaths") &&
+	    plan_get(edit->previous, "initiator", "name"))
+		plan_add(out, "claim", "find-multipaths", mode, NULL);
 	for (size_t i = 0; i < fresh->line_count; i++)
 		if (fresh->lines[i].outcome == PLAN_NOT_IMPORTED &&
 		    plan_line_location(&fresh->lines[i]))

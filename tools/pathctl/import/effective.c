@@ -13,6 +13,7 @@
 
 #include "conf-entries.h"
 #include "machine.h"
+#include "other-options.h"
 #include "plan.h"
 
 #define COMMAND(line) "PATH=$PATH:/usr/sbin:/sbin timeout 30 " line " 2>/dev/null"
@@ -101,12 +102,14 @@ static void locate(struct plan *plan, struct conf *conf, size_t dumped, bool run
 	else if (other && strcmp(line->key, "features") == 0 &&
 		 strstr(line->value, "queue_if_no_path"))
 		plan_report(
-			plan, strcmp(other->value, "0") == 0 ? PLAN_IMPORTED : PLAN_NOT_IMPORTED,
+			plan, why_option_is_not_needed(other) ? PLAN_IMPORTED : PLAN_NOT_IMPORTED,
 			what,
 			"queue_if_no_path counts as no_path_retry queue unless that option is set; "
 			"pathd imports no other feature");
 	else if (strcmp(line->key, "config_dir") == 0)
 		plan_report(plan, PLAN_IMPORTED, what, "the files in this directory were read");
+	else if (other && why_option_is_not_needed(other) && why_option_is_not_needed(line))
+		plan_report(plan, PLAN_NOT_NEEDED, what, "%s", why_option_is_not_needed(line));
 	else
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			    "not in effect: `%s` reports %s%s; the line is invalid or obsolete%s",
@@ -174,7 +177,7 @@ static bool has_wwids_file(const char *root)
 void effective_read(struct plan *plan, const char *root, const struct effective_dump *dump,
 		    struct conf *out)
 {
-	cleanup(freep) char *saved = dump->text ? NULL : machine_text(root, PLAN_BUILT_IN);
+	cleanup(freep) char *saved = machine_text(root, PLAN_BUILT_IN);
 	struct fault fault = { 0 };
 	size_t dumped;
 

@@ -193,7 +193,8 @@ static void import_no_path(const struct scope *scope)
 		set(scope, FROM(retry ?: features), "no-path", "queue");
 		return;
 	}
-	if (hold_s == configured_s && !is_own(scope, sources))
+	if ((hold_s == configured_s && !is_own(scope, sources)) ||
+	    (!retry && scope->plan->only_written))
 		return;
 	force(scope, total_s > 0 ? FROM(NULL) : sources, "no-path",
 	      total_s > 0 ? "timeout" : "fail");
@@ -367,7 +368,7 @@ static void import_prefix(const struct scope *scope)
 	const struct conf_entry *prefix = scope_get(scope, "alias_prefix");
 
 	if (!friendly || !conf_is_one_of(friendly->value, "yes 1")) {
-		if (!scope->level || is_own(scope, FROM(friendly)))
+		if ((!scope->level && !scope->plan->only_written) || is_own(scope, FROM(friendly)))
 			force(scope, FROM(friendly), "name-prefix", "");
 	} else if (prefix && strlen(prefix->value) > PREFIX_MAX_BYTES) {
 		report(scope, PLAN_NOT_IMPORTED, prefix, "the prefix for map names is too long");

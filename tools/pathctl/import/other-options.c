@@ -28,7 +28,8 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "prio", "alua sysfs const", "pathd ranks paths only by their ALUA state" },
+	/* ana is for NVMe. ONTAP supports ALUA, which multipath-tools then uses instead of ontap. */
+	{ "prio", "alua sysfs const ana ontap", "pathd ranks paths only by their ALUA state" },
 	{ "prio_callout", "", "pathd ranks paths only by their ALUA state" },
 	{ "detect_prio", ON, "pathd always uses ALUA if the LUN supports it" },
 	{ "prio_args", "", "to prefer a path, use `pathctl policy set MAP --preferred PATH`" },
@@ -38,8 +39,8 @@ static const struct row rows[] = {
 	{ "hardware_handler", "0 alua",
 	  "pathd activates paths only through ALUA, and requests no other device handler" },
 	{ "retain_attached_hw_handler", ON, "pathd never detaches a device handler" },
-	{ "features", "0 queue_if_no_path",
-	  "pathd imports only queue_if_no_path from the features" },
+	{ "features", "0 queue_if_no_path pg_init_retries pg_init_delay_msecs",
+	  "pathd imports only queue_if_no_path from the features, and retries the activation of a port group itself" },
 	{ "eh_deadline", "off", "use a udev rule to set eh_deadline of the SCSI hosts" },
 	{ "checker_timeout", "", "pathd has its own timeout for path checks" },
 	{ "flush_on_last_del", ON " always",
@@ -86,11 +87,25 @@ static const struct row *find_row(const char *key)
 	return NULL;
 }
 
-/* A list of one item, such as "1 alua", stands for that item. */
+/* In a list, such as "1 alua" or "2 pg_init_retries 50", only the words matter. */
 static bool is_same(const struct row *row, const char *value)
 {
-	return row && (!row->same || !value[0] ||
-		       conf_is_one_of(value + (strncmp(value, "1 ", 2) == 0 ? 2 : 0), row->same));
+	cleanup(freep) char *copy = plan_format("%s", value);
+	const bool is_list = strchr(value, ' ') != NULL;
+	char *rest = copy, *word;
+
+	while (row && row->same && (word = strtok_r(rest, " ", &rest)))
+		if (!conf_is_one_of(word, row->same) &&
+		    (!is_list || word[strspn(word, "0123456789")]))
+			return false;
+	return row != NULL;
+}
+
+const char *why_option_is_not_needed(const struct conf_entry *entry)
+{
+	const struct row *row = find_row(entry->key);
+
+	return is_same(row, entry->value) ? row->behaviour : NULL;
 }
 
 void report_built_in_options(const struct scope *scope)

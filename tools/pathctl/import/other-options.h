@@ -3,8 +3,12 @@
 #pragma once
 
 struct conf;
+struct conf_entry;
 struct plan;
 struct scope;
+
+/** Returns a static reason if pathd behaves as @entry specifies without an option, or else NULL. */
+const char *why_option_is_not_needed(const struct conf_entry *entry);
 
 /** report_built_in_options - report the built-in options in @scope that pathd does not follow. */
 void report_built_in_options(const struct scope *scope);

@@ -177,9 +177,11 @@ void import_find_multipaths(struct plan *plan, const struct conf *conf)
 	const struct conf_entry *entry = conf_get(conf, "defaults", 0, "find_multipaths");
 	cleanup(freep) char *what = NULL;
 
+	if (!entry && plan->only_written)
+		return;
 	if (!entry) {
 		if (conf->in_use)
-			set_find_multipaths(plan, PLAN_STRICT_DEFAULT, "strict");
+			set_find_multipaths(plan, "the default find_multipaths strict", "strict");
 		else if (plan->setting_count > 0)
 			set_find_multipaths(plan, "use of disks without multipathd", "yes");
 		return;

@@ -14,7 +14,6 @@
 #define PLAN_SECRETS "/etc/pathd/import" /* directory for secrets; readable only by root */
 #define PLAN_BUILT_IN PLAN_SECRETS "/multipath-built-in.conf"
 #define PLAN_PRODUCTS "/etc/pathd/conf.d/00-built-in.conf"
-#define PLAN_STRICT_DEFAULT "the default find_multipaths strict" /* in the report */
 
 enum plan_outcome {
 	PLAN_IMPORTED,
@@ -48,14 +47,17 @@ struct plan {
 	size_t secret_count;
 	struct plan_setting *settings;
 	size_t setting_count;
-	bool skips_manual;  /* input: the import leaves sessions with a manual startup to iscsid */
-	char *logins;       /* "TARGET PORTAL automatic|manual" for each login; NULL: none */
-	char *built_in;     /* the text for PLAN_BUILT_IN; NULL: keep that file */
-	char *products;     /* the text for PLAN_PRODUCTS; NULL: keep that file */
-	char *syntax_error; /* the first one in multipath.conf, or NULL */
-	bool lacks_login;   /* a required login or its credentials could not be imported */
-	bool needs_iscsid;  /* one such login uses iSER or an offload HBA */
-	bool lacks_map;     /* an existing map would be left unmanaged */
+	bool skips_manual; /* input: the import leaves sessions with a manual startup to iscsid */
+	bool only_written; /* input: no default of multipath-tools applies, because none ever has */
+	const char
+		*closed_maps; /* input: " WWID " of each map that a blacklist may remove, or NULL */
+	char *logins;         /* "TARGET PORTAL automatic|manual" for each login; NULL: none */
+	char *built_in;       /* the text for PLAN_BUILT_IN; NULL: keep that file */
+	char *products;       /* the text for PLAN_PRODUCTS; NULL: keep that file */
+	char *syntax_error;   /* the first one in multipath.conf, or NULL */
+	bool lacks_login;     /* a required login or its credentials could not be imported */
+	bool needs_iscsid;    /* one such login uses iSER or an offload HBA */
+	bool lacks_map;       /* an existing map would be left unmanaged */
 };
 
 void plan_free(struct plan *plan); /* also usable with cleanup() */

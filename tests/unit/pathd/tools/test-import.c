@@ -119,9 +119,9 @@ struct row {
 };
 
 static const struct row node_rows[] = {
-	{ "node.session.cmds_max = 256", PLAN_IMPORTED, "queue-depth = 256" },
+	{ "node.session.cmds_max = 256", PLAN_IMPORTED, "queue-depth = 241" },
 	{ "node.session.queue_depth = 64", PLAN_IMPORTED, "lun-queue-depth = 64" },
-	{ "node.session.cmds_max = 4096", PLAN_IMPORTED, "queue-depth = 4096" },
+	{ "node.session.cmds_max = 4096", PLAN_IMPORTED, "queue-depth = 4081" },
 	{ "node.session.cmds_max = 4097", PLAN_NOT_IMPORTED, "supports 1 to 4096" },
 	{ "node.session.nr_sessions = 2", PLAN_IMPORTED, "sessions = 2" },
 	{ "node.session.iscsi.DefaultTime2Wait = 5", PLAN_IMPORTED, "time2wait = 5s" },
@@ -179,6 +179,7 @@ static const struct row conf_rows[] = {
 	{ "defaults {\nno_path_retry fail\n}", PLAN_IMPORTED, "no-path-timeout = 15s\n" },
 	{ "defaults {\nno_path_retry 0\n}", PLAN_IMPORTED, "no-path-timeout = 15s\n" },
 	{ "defaults {\nno_path_retry queue\n}", PLAN_IMPORTED, "no-path = queue\n" },
+	{ "defaults {\nfeatures \"2 pg_init_retries 50\"\n}", PLAN_NOT_NEEDED, "retries" },
 	{ "defaults {\nno_path_retry 12\n}", PLAN_IMPORTED, "no-path-timeout = 75s\n" },
 	{ "defaults {\nno_path_retry 12\npolling_interval 10\n}", PLAN_IMPORTED,
 	  "no-path-timeout = 135s\n" },
