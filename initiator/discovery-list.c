@@ -80,7 +80,7 @@ static int on_name(struct discovery_list *list, struct current *current, const c
 	if (result < 0)
 		return result;
 	*current = (struct current){ .name = name };
-	if (iscsi_target_normalize(text + name, folded, &why) < 0) {
+	if (iscsi_name_normalize(text + name, folded, &why) < 0) {
 		drop(list, text + name, &why);
 		return 0;
 	}
@@ -173,7 +173,7 @@ bool discovery_list_get(const struct discovery_list *list, const char *text,
 		return false;
 	entry = &list->entries[index];
 	strcpy(record->raw_name, text + entry->name); /* validated: at most 223 bytes */
-	iscsi_target_normalize(record->raw_name, record->target_name, NULL);
+	iscsi_name_normalize(record->raw_name, record->target_name, NULL);
 	if (entry->address == NO_ADDRESS)
 		record->address = *portal;
 	else

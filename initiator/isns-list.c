@@ -48,7 +48,7 @@ int isns_list_add_name(struct isns_list *list, const char *name, struct fault *f
 	if (list->count++ == ISNS_TARGETS_MAX)
 		return fault_set(fault, -EFBIG, "the iSNS server lists more than %d targets",
 				 ISNS_TARGETS_MAX);
-	if (iscsi_target_normalize(name, folded, &why) == 0)
+	if (iscsi_name_normalize(name, folded, &why) == 0)
 		return isns_buffer_add(&list->names, name, strlen(name) + 1, fault);
 	isns_list_drop(list, name, why.text);
 	return 0;

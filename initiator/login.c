@@ -119,7 +119,7 @@ static int check_config(const struct iscsi_login_config *config, struct fault *f
 
 	if (result < 0)
 		return fault_prefix(fault, "initiator name");
-	if (config->target_name && iscsi_target_normalize(config->target_name, folded, fault) < 0)
+	if (config->target_name && iscsi_name_normalize(config->target_name, folded, fault) < 0)
 		return fault_prefix(fault, "target name");
 	result = check_alias(config->initiator_alias, fault);
 	if (result == 0)

@@ -43,9 +43,6 @@ static int bad_character(char c, size_t position, struct fault *fault)
 			 (unsigned char)c, position + 1);
 }
 
-/* The type of node that a name belongs to. */
-enum node { INITIATOR, TARGET };
-
 /* An eui. name has exactly 16 hex digits, and an naa. name has 16 or 32. */
 static int check_hex(const char *text, size_t length, bool long_allowed, struct fault *fault)
 {
@@ -61,13 +58,13 @@ static int check_hex(const char *text, size_t length, bool long_allowed, struct 
 }
 
 /* iqn.yyyy-mm.authority[:anything] */
-static int check_iqn(const char *text, size_t length, enum node node, struct fault *fault)
+static int check_iqn(const char *text, size_t length, struct fault *fault)
 {
 	static const char form[] = "dddd-dd.";
 	const char *date = text + 4;
 
 	for (size_t i = 0; i < length; i++)
-		if (!is_name_character(text[i]) && !(node == TARGET && text[i] == '_'))
+		if (!is_name_character(text[i]) && text[i] != '_')
 			return bad_character(text[i], i, fault);
 	for (size_t i = 0; form[i]; i++)
 		if (form[i] == 'd' ? !is_digit(date[i]) : date[i] != form[i])
@@ -82,7 +79,7 @@ static int check_iqn(const char *text, size_t length, enum node node, struct fau
 	return 0;
 }
 
-static int check(const char *text, enum node node, struct fault *fault)
+int iscsi_name_check(const char *text, struct fault *fault)
 {
 	const size_t length = strnlen(text, ISCSI_NAME_SIZE);
 
@@ -92,7 +89,7 @@ static int check(const char *text, enum node node, struct fault *fault)
 		return fault_set(fault, -EINVAL, "an iSCSI name must be at most %d bytes long",
 				 ISCSI_NAME_MAX);
 	if (strncmp(text, "iqn.", 4) == 0)
-		return check_iqn(text, length, node, fault);
+		return check_iqn(text, length, fault);
 	if (strncmp(text, "eui.", 4) == 0)
 		return check_hex(text, length, false, fault);
 	if (strncmp(text, "naa.", 4) == 0)
@@ -100,20 +97,14 @@ static int check(const char *text, enum node node, struct fault *fault)
 	return fault_set(fault, -EINVAL, "an iSCSI name must begin with iqn., eui. or naa.");
 }
 
-int iscsi_name_check(const char *text, struct fault *fault)
-{
-	return check(text, INITIATOR, fault);
-}
-
-static int fold_name(const char *text, enum node node, char out[ISCSI_NAME_SIZE],
-		     struct fault *fault)
+int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
 {
 	const size_t length = strnlen(text, ISCSI_NAME_SIZE);
 	char folded[ISCSI_NAME_SIZE];
 	int result;
 
 	if (length > ISCSI_NAME_MAX)
-		return check(text, node, fault);
+		return iscsi_name_check(text, fault);
 	for (size_t i = 0; i <= length; i++)
 		folded[i] = fold(text[i]);
 	/*
@@ -121,20 +112,10 @@ static int fold_name(const char *text, enum node node, char out[ISCSI_NAME_SIZE]
 	 */
 	if (strncmp(folded, "eui.", 4) == 0 || strncmp(folded, "naa.", 4) == 0)
 		memcpy(folded + 4, text + 4, length - 4);
-	result = check(folded, node, fault);
+	result = iscsi_name_check(folded, fault);
 	if (result == 0)
 		memcpy(out, folded, length + 1);
 	return result;
-}
-
-int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
-{
-	return fold_name(text, INITIATOR, out, fault);
-}
-
-int iscsi_target_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
-{
-	return fold_name(text, TARGET, out, fault);
 }
 
 void iscsi_name_of_host(const char *host, uint64_t random, char out[ISCSI_NAME_SIZE])

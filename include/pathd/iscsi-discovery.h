@@ -37,7 +37,7 @@ struct iscsi_discovery_config {
 
 /** One portal of one target. A target with several portals has consecutive records. */
 struct iscsi_discovery_record {
-	char target_name[ISCSI_NAME_SIZE]; /* normalized by iscsi_target_normalize() */
+	char target_name[ISCSI_NAME_SIZE]; /* normalized by iscsi_name_normalize() */
 	char raw_name[ISCSI_NAME_SIZE];    /* the name exactly as received */
 	struct iscsi_address address;
 };

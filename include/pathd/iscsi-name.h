@@ -17,29 +17,22 @@ struct fault;
 
 /**
  * iscsi_name_normalize - convert a node name to lower case and validate it.
- * @text: NUL-terminated name from the configuration or a command, never one received from a target
+ * @text: NUL-terminated name
  * @out: ISCSI_NAME_SIZE bytes; unchanged on failure; may be the same buffer as @text
  *
  * The hex digits of eui. and naa. names keep their case, because targets compare names bytewise.
+ * Some hosts and arrays have upper-case letters and '_' in their names, although RFC 3722 forbids
+ * this. Send a target its own spelling of its name, and use the normalized name for comparison.
  *
  * Returns 0, or -EINVAL with the reason (empty, too long, bad character, bad format) in @fault.
  */
 int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault);
 
 /**
- * iscsi_target_normalize - normalize a target name from any source, so that it can be compared.
- *
- * Like iscsi_name_normalize(), but also allows '_'. Some arrays have upper-case letters and '_' in
- * their target names, although RFC 3722 forbids this, and compare names bytewise. So send a target
- * its own spelling of the name, and use the normalized name only for comparison.
- */
-int iscsi_target_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault);
-
-/**
  * iscsi_name_check - check that @text is a canonical node name.
  *
  * The valid formats are iqn.yyyy-mm.…, eui. with 16 hex digits, and naa. with 16 or 32 hex digits.
- * The valid characters are a-z, 0-9, '-', '.' and ':'. Bytes >= 0x80 and upper case are rejected,
+ * The valid characters are a-z, 0-9, '-', '.', '_' and ':'. Bytes >= 0x80 and upper case are rejected,
  * so call iscsi_name_normalize() first. The hex digits of eui. and naa. names may be upper case,
  * because targets send them that way.
  *

@@ -46,7 +46,7 @@ static struct adapter_target *add_target(struct adapter_targets *list, const cha
 	struct adapter_target added = { .address = *address, .kind = ADAPTER_FLASH_ENTRY };
 	struct adapter_target *grown;
 
-	if (iscsi_target_normalize(name, added.name, NULL) < 0)
+	if (iscsi_name_normalize(name, added.name, NULL) < 0)
 		return NULL;
 	grown = reallocarray(list->all, list->count + 1, sizeof(*grown));
 	if (!grown)

@@ -407,7 +407,7 @@ static int read_target(struct login_change *change, const char *target, struct f
 			"%s is not an iSCSI target, but a port of another transport, such as Fibre "
 			"Channel, which needs no login",
 			target);
-	if (iscsi_target_normalize(target, change->target_name, fault) < 0)
+	if (iscsi_name_normalize(target, change->target_name, fault) < 0)
 		return fault ? fault->code : -EINVAL;
 	snprintf(change->spelling, sizeof(change->spelling), "%s", target);
 	return 0;

@@ -540,7 +540,7 @@ static int check_name(struct manager *manager, const char *name, struct fault *f
 	char folded[ISCSI_NAME_SIZE];
 	const char *near;
 
-	if (iscsi_target_normalize(name, folded, fault) < 0)
+	if (iscsi_name_normalize(name, folded, fault) < 0)
 		return fault->code;
 	if (target_find(manager, folded) || target_had_session(manager, folded))
 		return 0;

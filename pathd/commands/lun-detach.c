@@ -555,7 +555,7 @@ static bool is_logged_out(const struct manager *manager, const struct map_record
 		if (nexus->wanted && map_record_has_target(named, nexus->target))
 			return false;
 	for (size_t i = 0; i < named->target_count; i++)
-		if (iscsi_target_normalize(named->targets[i].target_name, name, NULL) == 0)
+		if (iscsi_name_normalize(named->targets[i].target_name, name, NULL) == 0)
 			return true;
 	return false;
 }

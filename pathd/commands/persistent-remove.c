@@ -124,7 +124,7 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 			      struct fault *fault)
 {
 	struct removal removal = { .has_address = portal != NULL, .has_from = from != NULL };
-	int code = iscsi_target_normalize(target, removal.target_name, fault);
+	int code = iscsi_name_normalize(target, removal.target_name, fault);
 	const struct login_record *record;
 	size_t count = 0;
 
@@ -189,7 +189,7 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
 {
 	cleanup(freep) struct store_change *changes = NULL;
 	struct removal selection = { .has_address = portal != NULL };
-	int code = iscsi_target_normalize(target, selection.target_name, fault);
+	int code = iscsi_name_normalize(target, selection.target_name, fault);
 	const struct login_record *record;
 	size_t selected = 0, count = 0;
 

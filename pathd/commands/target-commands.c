@@ -172,7 +172,7 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 		.stored.hidden = options && options->hidden,
 		.transient = options && options->transient,
 	};
-	int code = iscsi_target_normalize(target, change.stored.name, fault);
+	int code = iscsi_name_normalize(target, change.stored.name, fault);
 
 	snprintf(change.spelling, sizeof(change.spelling), "%s", target);
 	if (code == 0)
@@ -228,7 +228,7 @@ int manager_target_remove(struct manager *manager, const char *target,
 	const struct command_change change = { .records = &removal,
 					       .count = 1,
 					       .apply = apply_removal };
-	const int code = iscsi_target_normalize(target, removal.target.name, fault);
+	const int code = iscsi_name_normalize(target, removal.target.name, fault);
 	struct target *found;
 
 	if (code < 0)

@@ -142,7 +142,7 @@ static int parse_lun_name(const char *text, char out[CONFIG_OBJECT_NAME_SIZE], s
 				 "the section name must be a target name and a LUN from 0 to %d",
 				 SCSI_LUN_NUMBER_MAX);
 	snprintf(spelling, sizeof(spelling), "%.*s", (int)length, text);
-	if (iscsi_target_normalize(spelling, target, fault) < 0)
+	if (iscsi_name_normalize(spelling, target, fault) < 0)
 		return fault->code;
 	format_lun_name(target, (uint32_t)lun, out);
 	return 0;
@@ -167,7 +167,7 @@ static int parse_name(struct config_object *declared, const char *text, struct f
 		return parse_portal_name(text, declared->kind == CONFIG_OBJECT_ISNS, declared->name,
 					 fault);
 	case CONFIG_OBJECT_LOGIN:
-		if (iscsi_target_normalize(text, target, fault) < 0)
+		if (iscsi_name_normalize(text, target, fault) < 0)
 			return fault->code;
 		memcpy(declared->name, target, strlen(target) + 1);
 		snprintf(declared->login.spelling, sizeof(declared->login.spelling), "%s", text);

@@ -62,7 +62,7 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 		.expected = true,
 	};
 
-	iscsi_target_normalize(names->target_name, name, NULL);
+	iscsi_name_normalize(names->target_name, name, NULL);
 	target = target_get(manager, name);
 	if (!target)
 		return fault_set(fault, -ENOMEM, "cannot create a target record: out of memory");
@@ -195,7 +195,7 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 	struct fault fault = { 0 };
 
 	iscsi_address_format(&found->names.address, false, portal);
-	if (iscsi_target_normalize(found->names.target_name, name, &fault) < 0) {
+	if (iscsi_name_normalize(found->names.target_name, name, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "ignoring a kernel session: %s", fault.text);
 		return false;
 	}

@@ -66,7 +66,7 @@ static void check_list(const struct iscsi_discovery *discovery)
 	while (iscsi_discovery_next(discovery, &cursor, &record)) {
 		char folded[ISCSI_NAME_SIZE];
 
-		MUST(iscsi_target_normalize(record.raw_name, folded, NULL) == 0 &&
+		MUST(iscsi_name_normalize(record.raw_name, folded, NULL) == 0 &&
 		     strcmp(folded, record.target_name) == 0);
 		MUST(record.address.host[0] && record.address.port > 0);
 		records++;

@@ -39,7 +39,7 @@ static void check_list(struct iscsi_discovery *found)
 		char folded[ISCSI_NAME_SIZE];
 		struct iscsi_address again;
 
-		assert(iscsi_target_normalize(record.raw_name, folded, NULL) == 0);
+		assert(iscsi_name_normalize(record.raw_name, folded, NULL) == 0);
 		assert(iscsi_address_parse(iscsi_address_format(&record.address, true, text),
 					   &again, NULL) == 0);
 		assert(again.has_tag && iscsi_address_equal(&again, &record.address));

@@ -12,7 +12,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	const char *name = arguments_word(arguments, 0);
 	const char *portal = arguments_value(arguments, "portal");
 	char normalized[ISCSI_NAME_SIZE];
-	const bool is_target = name && iscsi_target_normalize(name, normalized, NULL) == 0;
+	const bool is_target = name && iscsi_name_normalize(name, normalized, NULL) == 0;
 	struct json_object *parameters;
 
 	if (arguments_flag(arguments, "all") == (name != NULL))

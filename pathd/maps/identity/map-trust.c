@@ -28,7 +28,7 @@ static bool find_strongest(const struct map_record *record, enum store_auth *out
 		const struct store_map_target *target = &record->targets[i];
 		char name[ISCSI_NAME_SIZE];
 
-		if (iscsi_target_normalize(target->target_name, name, NULL) < 0)
+		if (iscsi_name_normalize(target->target_name, name, NULL) < 0)
 			continue;
 		found = true;
 		*out = MAX_OF(*out, target->auth);

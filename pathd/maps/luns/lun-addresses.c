@@ -193,7 +193,7 @@ int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
 		return fault_set(fault, -EINVAL, "invalid LUN %u: must be 0 to %d", lun->lun,
 				 SCSI_LUN_NUMBER_MAX);
 	if (!lun->map) {
-		code = iscsi_target_normalize(lun->target, target, fault);
+		code = iscsi_name_normalize(lun->target, target, fault);
 		if (code < 0)
 			return code;
 		code = lun_locations_add(out, target, lun->lun, "");

@@ -51,7 +51,7 @@ static const struct name_row {
 	{ "a date without authority is refused", "iqn.2001-04.", NULL, "domain" },
 	{ "a suffix without authority is refused", "iqn.2001-04.:x", NULL, "domain" },
 	{ "a space is refused", "iqn.2001-04.com.example:a b", NULL, "0x20 at position 26" },
-	{ "an underscore is refused", "iqn.2001-04.com.example:a_b", NULL, "'_' at position 26" },
+	{ "a plus sign is refused", "iqn.2001-04.com.example:a+b", NULL, "'+' at position 26" },
 	{ "a byte above 127 is refused", "iqn.2001-04.com.example:\xc3\xa9", NULL,
 	  "0xc3 at position 25" },
 	{ "a line feed is refused", "iqn.2001-04.com.example:\n", NULL, "0x0a" },
@@ -82,14 +82,14 @@ static void wire_names_are_not_folded(void **state)
 	assert_int_equal(iscsi_name_check("eui.02004567A425678D", NULL), 0);
 }
 
-static void target_names_may_contain_underscores(void **state)
+static void names_may_contain_underscores(void **state)
 {
 	char out[ISCSI_NAME_SIZE] = "";
 
 	(void)state;
-	assert_int_equal(iscsi_target_normalize("iqn.2001-04.com.example:My_Disk", out, NULL), 0);
+	assert_int_equal(iscsi_name_normalize("iqn.2001-04.com.example:My_Disk", out, NULL), 0);
 	assert_string_equal(out, "iqn.2001-04.com.example:my_disk");
-	assert_int_equal(iscsi_target_normalize("iqn.2001-04.com.example:a/b", out, NULL), -EINVAL);
+	assert_int_equal(iscsi_name_normalize("iqn.2001-04.com.example:a/b", out, NULL), -EINVAL);
 }
 
 #define GENERATED(host) "iqn.2026-12.org.pathd:" host ":00000000000a"
@@ -266,7 +266,7 @@ int main(void)
 {
 	static const struct CMUnitTest single[] = {
 		cmocka_unit_test(wire_names_are_not_folded),
-		cmocka_unit_test(target_names_may_contain_underscores),
+		cmocka_unit_test(names_may_contain_underscores),
 		cmocka_unit_test(equal_addresses_ignore_the_tag),
 		cmocka_unit_test(ipv6_addresses_are_compared_by_value),
 		cmocka_unit_test(malformed_ip_address_is_not_a_host_name),

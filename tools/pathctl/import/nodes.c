@@ -325,7 +325,7 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 		return;
 	}
 	if (!reason &&
-	    (iscsi_target_normalize(target, name, &fault) < 0 || check_portal(portal, &fault) < 0))
+	    (iscsi_name_normalize(target, name, &fault) < 0 || check_portal(portal, &fault) < 0))
 		reason = fault.text;
 	if (!reason && !bound && !duplicate && plan_has(plan, section, "portal", portal)) {
 		plan_report(plan, PLAN_NOT_IMPORTED, what,

@@ -70,7 +70,7 @@ static void an_unusable_name_is_replaced(void **state)
 	struct fixture *fixture = *state;
 
 	fixture->host_name_file = write_file(fixture,
-					     "InitiatorName=iqn.2026-01.org.example:my_host\n");
+					     "InitiatorName=iqn.2026-01.org.example:my/host\n");
 	start_first(fixture);
 	assert_int_equal(iscsi_name_check(manager_node_name(fixture->manager), NULL), 0);
 }
