@@ -161,10 +161,16 @@ static void read_own_settings(struct plan *own)
 /* Returns the reply to ListMaps with current numbers of users, or NULL with @fault. */
 static struct json_object *list_maps(const struct context *context, struct fault *fault)
 {
+	cleanup(json_putp) struct json_object *first = NULL;
 	struct json_object *reply = NULL;
 
-	if (call(context, "ListMaps", NULL, NULL, fault) < 0)
+	if (call(context, "ListMaps", NULL, &first, fault) < 0)
 		return NULL;
+	/* While another client polls, a list counts the users of only a few maps. */
+	for (size_t i = 0; i < length_of(first, "maps"); i++)
+		call(context, "GetMap",
+		     object_with("map", text_of(element_of(first, "maps", i), "wwid")), NULL,
+		     &(struct fault){ 0 });
 	usleep(COUNT_USERS_US);
 	call(context, "ListMaps", NULL, &reply, fault);
 	return reply;

@@ -99,9 +99,9 @@ equals "no problem remains" "$(reported)$(name_of a3)" third
 echo "InitiatorName=$new_name" >$name_file
 refused "the name does not change while sessions use it" "log out" 1 ctl import --edited $name_file
 equals "the file is reported" "$(reported)" $name_file
-check "a key is registered" "$scenario_build/tools/mpathpersist" -o -G -S 1 /dev/mapper/first
+check "a key is registered" "$scenario_build/tools/pathd-mpathpersist" -o -G -S 1 /dev/mapper/first
 refused "nor does the name change while the node has a key" "reservation keys" 1 ctl import --edited $name_file
-check "the key is unregistered" "$scenario_build/tools/mpathpersist" -o -G -K 1 -S 0 /dev/mapper/first
+check "the key is unregistered" "$scenario_build/tools/pathd-mpathpersist" -o -G -K 1 -S 0 /dev/mapper/first
 iscsiadm -m node -o update -n node.startup -v manual
 check "the logout succeeds" iscsiadm -m node --logout
 for k in 1 2; do

@@ -137,6 +137,16 @@ static bool has_map(const char *maps, const char *disk, const char *wwid)
 	return disk_is_path(disk) || (wwid && machine_has_map(maps, wwid));
 }
 
+/* Only an entry that identifies the LUN removes its map, and only if the map is closed. */
+static bool may_remove_map(const struct plan *plan, const struct conf_entry *entry,
+			   const char *wwid)
+{
+	cleanup(freep) char *word = plan_format(" %s ", wwid);
+
+	return plan->closed_maps && strstr(plan->closed_maps, word) &&
+	       !conf_is_one_of(entry->key, "devnode protocol");
+}
+
 /* Excludes the existing LUNs that match @entry. Returns whether there were any. */
 static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 				  const struct conf_entry *entry, const char *root,
@@ -154,8 +164,9 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 		cleanup(freep) char *product = machine_inquiry(path, "model");
 		const struct disk disk = { strrchr(path, '/') + 1, wwid ?: "", vendor, product };
 
-		if (has_map(maps, path, wwid) || !matches_disk(conf, entry, &disk) ||
-		    is_excepted(conf, entry, &disk) || !would_be_mapped(path, identities, i))
+		if ((has_map(maps, path, wwid) && !may_remove_map(plan, entry, disk.wwid)) ||
+		    !matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk) ||
+		    !would_be_mapped(path, identities, i))
 			continue;
 		if (wwid)
 			exclude_wwid(plan, what, wwid);
@@ -173,7 +184,7 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 /* ---- rules ---- */
 
 #define ONLY_EXISTING \
-	"only the LUNs without a map that match now are excluded; for later LUNs, use exclude in [claim]"
+	"only the unused LUNs that match now are excluded; for later LUNs, use exclude in [claim]"
 
 /* Returns the pattern for a device or wwid entry, which the caller frees, or NULL. */
 static char *pattern_of(const struct conf *conf, const struct conf_entry *entry)
@@ -216,13 +227,6 @@ static bool add_rule(struct plan *plan, const struct conf *conf, const struct co
 	return add_pattern(plan, conf, listed, "exclude");
 }
 
-static bool is_closed(const struct plan *plan, const char *wwid)
-{
-	cleanup(freep) char *word = plan_format(" %s ", wwid);
-
-	return plan->closed_maps && strstr(plan->closed_maps, word);
-}
-
 /*
  * A blacklisted LUN has a map if the blacklist is newer than the map, or if it only keeps multipathd
  * away from pathd's disks. As a rule, the entry would remove that map.
@@ -245,7 +249,7 @@ static bool matches_a_path(const struct plan *plan, const struct conf *conf,
 		found = matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk) &&
 			(protocol ? machine_is_iscsi(path)
 				  : wwid || strcmp(entry->key, "wwid") != 0) &&
-			disk_is_path(path) && !is_closed(plan, disk.wwid);
+			disk_is_path(path) && !may_remove_map(plan, entry, disk.wwid);
 	}
 	globfree(&disks);
 	return found;
@@ -260,8 +264,12 @@ static void import_rule(struct plan *plan, const struct conf *conf, const struct
 {
 	const bool conflict = matches_a_path(plan, conf, entry, root);
 
-	if (!conflict && add_rule(plan, conf, entry))
+	if (!conflict && add_rule(plan, conf, entry)) {
+		/* A rule does not affect the maps of a running daemon. */
+		if (plan->closed_maps)
+			exclude_matching_luns(plan, conf, entry, root, NULL);
 		return;
+	}
 	exclude_matching_luns(plan, conf, entry, root, what);
 	plan_report(
 		plan, PLAN_NOT_IMPORTED, what, "%s",
