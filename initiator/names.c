@@ -100,7 +100,7 @@ int iscsi_name_check(const char *text, struct fault *fault)
 int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
 {
 	const size_t length = strnlen(text, ISCSI_NAME_SIZE);
-	char folded[ISCSI_NAME_SIZE];
+	char folded[ISCSI_NAME_SIZE] = "";
 	int result;
 
 	if (length > ISCSI_NAME_MAX)

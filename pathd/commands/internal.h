@@ -175,7 +175,7 @@ void command_devices_report(struct command *command);
 int history_open(struct manager *manager, struct fault *fault);
 /** Samples the problems soon, after a change that has no event. */
 void history_sample_soon(struct manager *manager);
-/** Samples the problems as after a warning. A stall has its event only when it ends. */
+/** Samples the problems as after a warning. The start of a stall has no event. */
 void history_on_stall(struct manager *manager);
 void history_close(struct manager *manager);
 

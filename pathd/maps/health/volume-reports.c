@@ -154,7 +154,7 @@ static struct volume volume_of(struct manager *manager, const struct report *rep
 
 struct user_search {
 	struct pool_job job;
-	struct report *report; /* NULL: the report has ended */
+	struct report *report; /* NULL: the report was removed */
 	char device[32];
 	dev_t number;
 	uint64_t since_ms;

@@ -90,4 +90,4 @@ nap 30
 status_has "the report outlasts the outage" "$is_stopped"
 umount /mnt
 nap 5
-status_has "it ends with the unmount" '.state == "ok"'
+status_has "the unmount clears the report" '.state == "ok"'

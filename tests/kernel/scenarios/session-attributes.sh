@@ -5,7 +5,7 @@
 . "$kernel_lib/services.sh"
 
 adm() { "$scenario_build/tools/iscsiadm" "$@"; }
-attributes() { (cd "/sys/class/iscsi_session/session$(kernel_sessions 1)" && cat $* | xargs); } # PATTERN…
+attributes() { (cd "/sys/class/iscsi_session/session$(kernel_sessions 1)" && eval "cat $*" | xargs); } # PATTERN…
 isid() { ctl session list --json | jq -r '[.sessions[].isid] | sort | join(" ")'; }
 
 network 2
@@ -52,7 +52,7 @@ sed -i 's|^iscsid.startup.*|iscsid.startup = /bin/true|' /etc/iscsi/iscsid.conf
 mkdir -p /run/lock/iscsi
 systemctl start iscsid.service
 fault reset on 1
-check "beside iscsid, pathd reconnects its session" wait_until 20 json_matches 0 'any(.sessions[]; .drops > 0) and all(.sessions[]; .state == "up")' ctl session list
+check "alongside iscsid, pathd reconnects its session" wait_until 20 json_matches 0 'any(.sessions[]; .drops > 0) and all(.sessions[]; .state == "up")' ctl session list
 equals "the sessions are the same" "$(isid) $(kernel_sessions) $(attributes ifacename)" "$before san"
 wait_map 2 20 && settle
 check "the revert succeeds" ctl import --revert
