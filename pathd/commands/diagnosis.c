@@ -34,14 +34,16 @@ static bool can_cause(enum scope scope, enum symptom symptom)
 /* @sessions are all those that use one object. */
 static void consider_object(struct diagnosis **sessions, size_t count, enum scope scope)
 {
-	size_t explained = 0;
+	size_t explained = 0, gained = 0;
 
 	if (!*sessions[0]->objects[scope] || !can_cause(scope, sessions[0]->symptom))
 		return;
 	while (explained < count && sessions[explained]->symptom == sessions[0]->symptom)
 		explained++;
+	for (size_t i = 0; i < explained; i++)
+		gained += explained > sessions[i]->explained;
 	/* One of several sessions shows nothing about their target, controller or interface. */
-	if (explained == 1 && count > 1 && scope != SCOPE_PORTAL)
+	if (gained == 1 && count > 1 && scope != SCOPE_PORTAL)
 		return;
 	for (size_t i = 0; i < explained; i++)
 		if (explained > sessions[i]->explained) {

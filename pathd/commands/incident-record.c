@@ -8,6 +8,7 @@
 #include "core/describe.h"
 #include "internal.h"
 #include "maps/health/health.h"
+#include "plain-disks.h"
 #include "util/json-members.h"
 #include "util/timer.h"
 
@@ -109,10 +110,18 @@ static void add_volumes(struct json_object *json, struct json_object *problem, c
 	for (size_t i = 0; i < get_length(problem, member); i++) {
 		const char *name = json_object_get_string(json_object_array_get_idx(names, i));
 		const struct map *map = map_find(manager, name);
+		const struct path *disk = map ? NULL : plain_disk_find(manager, name);
 
 		add_volume(json_object_object_get(json, "volumes"), name, manager);
-		if (map)
+		if (map) {
 			note_paths(json, map);
+		} else if (disk && disk->nexus->number == 0 &&
+			   plain_disk_state(disk) != MANAGER_MAP_DEGRADED &&
+			   (get_number(json, "paths") == 0 ||
+			    get_number(json, "paths_usable") > 0)) {
+			set_number(json, "paths", 1);
+			set_number(json, "paths_usable", 0);
+		}
 	}
 }
 

@@ -261,6 +261,10 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 {
 	const struct dsm_port *port = &path->dsm.lun.port;
 	const bool is_local = fault->cause == CAUSE_DISK_OFFLINE;
+	/* Each retry fails the path again, and adds a line to the kernel's log. */
+	const bool is_retried = fault->cause == CAUSE_PATH_FAILED &&
+				map_case->effect.usable_paths == 0 &&
+				condition_is_active(&path->map->origin, CONDITION_IO_STALLED);
 	bool one_portal = *path->nexus->portal, one_group = port->has_group, all = true;
 	struct problem_report report = problem_report_of("map", map_case->effect.map, fault);
 	const struct path *other;
@@ -280,7 +284,10 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 	if (!all && (one_portal || one_group) && !is_local)
 		report = one_portal ? problem_report_of("portal", path->nexus->portal, fault)
 				    : problem_report_of("controller", group, fault);
-	report.since_us = path->since_us;
+	report.since_us = is_retried
+				  ? MIN_OF(path->since_us, condition_since_us(&path->map->origin,
+									      CONDITION_IO_STALLED))
+				  : path->since_us;
 	report.manual = fault->cause == CAUSE_PATH_DISABLED;
 	report.any_reason = true;
 	report.of_paths = !is_local;
@@ -288,7 +295,10 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 	    condition_is_active(&path->map->manager->node.origin, CONDITION_LOCAL_SHORTAGE))
 		problem = problem_add_shortage(path->map->manager, map_case->list, "");
 	else
-		problem = problem_add(map_case->list, &report, "%s", fault->text);
+		problem = problem_add(map_case->list, &report, "%s%s", fault->text,
+				      is_retried && io_errors_may_be_missing(path->map->manager)
+					      ? IO_ERRORS_INCOMPLETE
+					      : "");
 	problem_add_nexus(problem, path->nexus);
 	include_map(map_case, problem);
 }

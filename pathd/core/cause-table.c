@@ -198,7 +198,8 @@ static const struct cause_row rows[] = {
 	  "target's log; this report ends two minutes after the last loss" },
 	{ CAUSE_CLOSED_BY_TARGET, 0, "closed-by-target", "Failed", CAUSE_STATUS_FAILED,
 	  "check that no other host uses this host's initiator name (`pathctl node show`), and "
-	  "check the target's log; this report ends two minutes after the last loss" },
+	  "check the target's log, which may show timeouts on a congested link; this report ends "
+	  "two minutes after the last loss" },
 	{ CAUSE_PACKET_LOSS, 0, "packet-loss", "Failed", CAUSE_STATUS_FAILED,
 	  "check the cables, transceivers and error counters of the ports between this host and the "
 	  "portal; this report ends at most two minutes after the last loss" },
@@ -218,10 +219,10 @@ static const struct cause_row rows[] = {
 	  "a program or the kernel's error handler has set it offline (see `dmesg`); enable it "
 	  "with `echo running >/sys/block/DISK/device/state`" },
 	{ CAUSE_PATH_FAILED, 0, "path-failed", "Failed", CAUSE_STATUS_FAILED,
-	  "the session works, so check the state of the LUN and the log on the array" },
+	  "the session works, so check the state of the LUN, its free space and the log on the array" },
 	{ CAUSE_PATH_MARGINAL, 0, "path-marginal", "Failed", CAUSE_STATUS_FAILED,
-	  "check the network for an intermittent fault; pathd uses the paths again once they "
-	  "stay healthy" },
+	  "`pathctl history` shows whether the network or the LUN has caused them; pathd uses the "
+	  "paths again once they stay healthy" },
 	{ CAUSE_PATH_DISABLED, 0, "path-disabled", "Failed", CAUSE_STATUS_FAILED,
 	  "find the path with `pathctl path list`, and enable it with `pathctl path reinstate`" },
 	{ CAUSE_PATH_NOT_READY, 0, "path-not-ready", "Failed", CAUSE_STATUS_FAILED,

@@ -110,6 +110,19 @@ void no_path_restart_timeout(struct map *map)
 				: 0;
 }
 
+/* Paths that return and fail again while a request waits do not restart the timeout. */
+static uint64_t queued_since_us(const struct map *map)
+{
+	const struct map_stall *stall = &map->status.stall;
+	const uint64_t now_us = wall_clock_us();
+	const uint64_t without_path_ms = stall->now.cause_ms[STALL_PATH] +
+					 stall->now.cause_ms[STALL_RETRY];
+
+	if (map->status.since_us + without_path_ms * 1000 <= now_us + PLANE_SAMPLE_MS * 1000ULL)
+		return map->status.since_us;
+	return now_us - stall->now.longest_ms * 1000ULL;
+}
+
 uint64_t no_path_until_us(const struct map *map)
 {
 	const struct map_table *table = map->published;
@@ -117,5 +130,5 @@ uint64_t no_path_until_us(const struct map *map)
 	if (map->status.state != MANAGER_MAP_QUEUEING || !table ||
 	    table->spec.no_path != PLANE_NO_PATH_TIMEOUT)
 		return 0;
-	return map->status.since_us + table->spec.no_path_timeout_ms * 1000ULL;
+	return queued_since_us(map) + table->spec.no_path_timeout_ms * 1000ULL;
 }

@@ -89,6 +89,17 @@ static bool still_waits(const struct dm_map_outage *outage, const struct block_s
 	       (is_unchanged(&outage->all, all) || is_unchanged(&outage->writes, writes));
 }
 
+uint32_t dm_map_retried_ms(const struct dm_map *map, const struct block_stats *stats)
+{
+	const struct dm_map_outage *outage = &map->outage;
+	const uint64_t now_ms = dm_maps_now_ms(map->maps);
+
+	if (outage->witness.since_ms == 0 || !still_waits(outage, stats) ||
+	    now_ms > outage->busy_ms + RETRY_MS || now_ms < outage->since_ms)
+		return 0;
+	return (uint32_t)(now_ms - outage->since_ms);
+}
+
 /* If one block fails on every path, other reads complete. Those must not end the wait. */
 static void skip_other_requests(struct dm_map *map, const struct block_stats *stats)
 {

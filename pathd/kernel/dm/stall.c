@@ -130,13 +130,16 @@ static bool sample_map(struct dm_map *map, uint64_t now_ms)
 	struct dm_map_stall *stall = &map->stall;
 	struct round round = { .now_ms = now_ms };
 	struct progress_sample sample;
-	uint32_t stalled[3] = { 0 };
+	uint32_t stalled[3] = { 0 }, retried_ms;
 	bool is_idle;
 
 	if (map->outage.no_path && dm_map_queues(map))
 		stall->requeues_until_ms = now_ms + REQUEUE_MS;
 	block_stats_reread(&stall->files, 0, device, &map->kernel.stats);
 	sample = sample_of(device, stats, now_ms < stall->requeues_until_ms);
+	retried_ms = dm_map_retried_ms(map, stats);
+	if (retried_ms > PLANE_STALL_MS)
+		round.report = (struct plane_io_report){ .stalled = 1, .longest_ms = retried_ms };
 	/* The first sample of a device only sets the baseline of its counters. */
 	is_idle = stats->inflight == 0 && (sample.completed == stall->all.last.completed ||
 					   sample.device != stall->all.last.device);

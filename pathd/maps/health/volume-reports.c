@@ -334,11 +334,12 @@ static void raise_condition(struct manager *manager, struct report *report,
 	}
 	report->map_id = volume->map ? volume->map->id : 0;
 	report->path_id = volume->path ? volume->path->id : 0;
-	condition_raise(volume->map ? &volume->map->origin : &volume->path->origin,
-			kinds[content->kind].condition, "%s%s", content->reason,
-			incomplete
-				? " (the kernel limits its log, so other volumes may be affected)"
-				: "");
+	condition_raise_with_hint(volume->map ? &volume->map->origin : &volume->path->origin,
+				  kinds[content->kind].condition,
+				  content->kind == REPORT_OUTAGE
+					  ? "resolve the problem of its session"
+					  : NULL,
+				  "%s%s", content->reason, incomplete ? IO_ERRORS_INCOMPLETE : "");
 }
 
 static void report_free(struct report *report)

@@ -31,3 +31,17 @@ check "the backend is repaired" set_backend "0 32768 linear $loop 0"
 check "the sector can be read again" read_block 4095
 nap 200
 check_json "the history has one incident, with the error" 0 '[.incidents[] | [.cause, .io]] == [["path-failed", "fails"]]' ctl history
+
+# ---- all requests fail in this way if LIO's backing store is full ----
+
+ctl map set "$map" --no-path 30s >&2 && set_backend "0 32768 error"
+began_us=${EPOCHREALTIME/./}
+read_block 0 &
+nap 20
+check "the deadline counts from the first failure" wait_until 1 json_matches 0 \
+	"(.maps[0].held_until_us // 0) - $began_us | . > 28e6 and . < 33e6" ctl map list
+check "the status warns of omitted errors" wait_until 1 eval 'ctl status | grep "other volumes may be affected"'
+check "the read fails" eval '! wait $!'
+nap 5
+check_json "the history has the whole wait" 0 '.incidents[-1].longest_wait_ms | . > 27000 and . < 35000' ctl history
+set_backend "0 32768 linear $loop 0"

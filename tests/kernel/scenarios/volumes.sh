@@ -63,6 +63,7 @@ check "the write still waits shortly before the deadline" kill -0 $writer
 nap 12 # the kernel's timer wheel rounds a long timeout up by several seconds
 check "the disk is failing after the deadline" disk_is failing
 check "the write has failed" eval '! wait $writer'
+check_json "the history shows that the disk has no path" 0 'any(.incidents[]; .paths == 1 and .paths_usable == 0)' ctl history
 check "the metrics show the state" prints '^pathd_volume_state\{map="",.*state="failing"' metrics
 check "the metrics count the errors" prints '^pathd_volume_errors_total\{map="",.* [1-9]' metrics
 check "the journal cannot be written" eval '! { touch "/run/my files/other" && sync -f "/run/my files"; }'

@@ -59,6 +59,7 @@ static const struct row {
 	{ "one port group for all portals is no controller", "1TAx 2TAy", "nn", "TT" },
 	{ "unknown objects explain nothing", "1T-- 2T-- 3T--", "nn.", "PP." },
 	{ "a Fibre Channel port has no portal", "-TA- -UB-", "n.", "T." },
+	{ "both portals are named if a second target uses one", "1T-x 2T-y 1U-x", "ccc", "PPP" },
 	{ "the only session", "1TAx", "n", "P" },
 };
 
