@@ -344,3 +344,17 @@ struct nexus *nexuses_next_settled(struct manager *manager)
 {
 	return list_pop(&manager->maps->settled_nexuses, struct nexus, settled);
 }
+
+ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out)
+{
+	const struct manager *manager = nexus->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const size_t capacity = host->nexus_luns(manager->plane, nexus->id, NULL, 0);
+	size_t count;
+
+	*out = calloc(capacity + 1, sizeof(**out));
+	if (!*out)
+		return -ENOMEM;
+	count = host->nexus_luns(manager->plane, nexus->id, *out, capacity);
+	return (ssize_t)MIN_OF(count, capacity);
+}

@@ -20,6 +20,8 @@ uint32_t nexus_new_number(struct manager *manager);
 uint64_t wwid_check_new_seq(struct manager *manager);
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
 struct path *path_find(struct manager *manager, uint32_t path_id);
+/** Lists the LUNs that have a disk. Returns their number or -ENOMEM. The caller frees *@out. */
+ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out);
 /** Returns the path to @lun, or NULL. */
 struct path *path_at(struct nexus *nexus, uint64_t lun);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);
@@ -242,8 +244,6 @@ void nexus_adoption_end(struct nexus *nexus);
 void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE]);
 /** Probes the known paths and scans for LUNs. Call when the nexus has connected. */
 void nexus_bring_up(struct nexus *nexus);
-/** Lists the LUNs that have a disk. Returns their number or -ENOMEM. The caller frees *@out. */
-ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out);
 /** Marks all paths as down and abandons their commands. Call when the connection is lost. */
 void nexus_take_down(struct nexus *nexus);
 void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why);
