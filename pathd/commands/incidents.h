@@ -48,8 +48,8 @@ struct incident {
 	uint64_t id;               /* 0: it is not recorded yet */
 	struct sighting diagnosis; /* holds a reference */
 	struct sighting now;       /* likewise; ->problem is NULL while the problem is absent */
-	struct json_object
-		*effects; /* array of the further problems that belong to it now, or NULL */
+	/* An array of the further problems that belong to it now, or NULL. */
+	struct json_object *effects;
 	enum incident_state state;
 	uint64_t start_ms;
 	uint64_t differs_ms;  /* since when the problem differs from the diagnosis; 0: it agrees */

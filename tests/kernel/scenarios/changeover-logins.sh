@@ -43,7 +43,7 @@ systemctl start multipathd.service
 check "import succeeds" ctl import || { cat "$work/check.out" >&2; log_on_failure; exit 1; }
 check "status reports no problem after the import" wait_until 20 ctl status --check
 equals "only the automatic logins are persistent" "$(targets_of persistent)" "$automatic $automatic"
-equals "the configuration has device sections only for LIO and its one product" "$(grep -c '^\[device' /etc/pathd/conf.d/00-import.conf)" 2
+equals "the configuration has a device section only for the one product" "$(grep -c '^\[device' /etc/pathd/conf.d/00-import.conf)" 1
 equals "no copy of the CHAP secret is left" "$(grep -rl initiator-secret /etc/pathd)" ""
 ctl doctor >"$work/doctor.log"
 equals "doctor has no complaint about the configuration or the adopted sessions" \

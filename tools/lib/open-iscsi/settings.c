@@ -230,7 +230,8 @@ bool setting_next(const struct record *record, size_t *position, struct setting 
 			continue;
 		*out = (struct setting){ .key = row->key, .value = record_get(record, row->key) };
 		/* Without pings there is no ping timeout, and the next row translates the key. */
-		if (row->lead > 0 && strcmp(out->value, "0") == 0)
+		if (strcmp(row->key, NOOP_TIMEOUT) == 0 && !row->is_silence &&
+		    strcmp(out->value, "0") == 0)
 			continue;
 		out->is_default = is_listed(row->defaults, out->value) &&
 				  !record_is_explicit(record, row->key);

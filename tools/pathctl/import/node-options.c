@@ -12,8 +12,12 @@
 
 /* The defaults of login options that can differ from open-iscsi's. */
 static const char *const pathd_defaults[][2] = {
-	{ "abort-timeout", "5s" },          { "login-timeout", "15s" },       { "time2wait", "0" },
-	{ "header-digest", "prefer-none" }, { "data-digest", "prefer-none" },
+	{ "abort-timeout", "5s" },
+	{ "login-timeout", "15s" },
+	{ "time2wait", "0" },
+	{ "header-digest", "prefer-none" },
+	{ "data-digest", "prefer-none" },
+	{ "queue-depth", "128" },
 };
 
 static void report_default(struct plan *plan, const struct setting *setting)
