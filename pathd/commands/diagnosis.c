@@ -21,6 +21,7 @@ static bool can_cause(enum scope scope, enum symptom symptom)
 	case SYMPTOM_REFUSED:
 	case SYMPTOM_LOGIN_FAILS:
 	case SYMPTOM_CLOSED_BY_TARGET:
+	case SYMPTOM_WINDOW_CLOSED:
 		return scope != SCOPE_INTERFACE; /* it has carried the target's response */
 	case SYMPTOM_INTERFACE:
 	case SYMPTOM_CARRIER_FLAPS:

@@ -23,6 +23,7 @@ enum symptom {
 	SYMPTOM_FLAPS,            /* for any other reason */
 	SYMPTOM_PACKET_LOSS,
 	SYMPTOM_SLOW,
+	SYMPTOM_WINDOW_CLOSED,
 	SYMPTOM_NONE,
 };
 

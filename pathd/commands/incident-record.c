@@ -13,7 +13,8 @@
 #include "util/timer.h"
 
 #define VOLUMES_NAMED_MAX 32
-#define AFTERMATH_US 5000000 /* stalls and errors are reported a little after the recovery */
+#define SAMPLE_LAG_US 2000000 /* the end of a stall can cause the first sample of its incident */
+#define AFTERMATH_US 5000000  /* stalls and errors are reported a little after the recovery */
 
 static void set_number(struct json_object *json, const char *name, uint64_t number)
 {
@@ -128,8 +129,9 @@ static void add_volumes(struct json_object *json, struct json_object *problem, c
 static void note_stall(struct json_object *json, const struct map *map)
 {
 	const struct map_stall *stall = &map->status.stall;
-	const uint32_t last_ms = stall->ended_us >= get_number(json, "start_us") ? stall->last_ms
-										 : 0;
+	const uint32_t last_ms = stall->ended_us + SAMPLE_LAG_US >= get_number(json, "start_us")
+					 ? stall->last_ms
+					 : 0;
 	const char *name = map->record->stored.name;
 
 	if (raise_number(json, "longest_wait_ms", MAX_OF(last_ms, stall->now.longest_ms)))

@@ -305,6 +305,22 @@ static const struct nexus *find_transfer_test(const struct session *session)
 	return own;
 }
 
+/* The kernel does not count the requests behind a closed window, so they cause no stall report. */
+static void observe_window(struct finding *finding)
+{
+	const struct nexus *nexus = finding->nexus;
+	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	struct plane_session_stats stats = { 0 };
+
+	if (nexus->number != 0 && ops->session_is_unresponsive(nexus->manager->plane, nexus->id))
+		ops->session_stats(nexus->manager->plane, nexus->id, &stats);
+	if (!stats.window_closed)
+		return;
+	finding->diagnosis.symptom = SYMPTOM_WINDOW_CLOSED;
+	fault_set_cause(&finding->fault, CAUSE_PATH_FAILED, -ENOLINK,
+			"the target accepts no new commands (its command window is closed)");
+}
+
 static void observe(struct finding *finding, const struct finding *earlier, bool any_slow_path)
 {
 	const struct nexus *nexus = finding->nexus;
@@ -338,6 +354,8 @@ static void observe(struct finding *finding, const struct finding *earlier, bool
 	}
 	if (session)
 		observe_flaps(finding, session);
+	if (session && finding->diagnosis.symptom == SYMPTOM_NONE)
+		observe_window(finding);
 }
 
 void session_problems_on_packet_loss(struct manager *manager)

@@ -19,7 +19,7 @@
 #define TWO_TARGETS "1TAx 2TBy 1UCx 2UDy"
 
 /* One letter for each enum symptom and enum scope. */
-static const char symptom_letters[] = "irnclmfdups.";
+static const char symptom_letters[] = "irnclmfdupsw.";
 static const char scope_letters[] = "SPTCI";
 
 static const struct row {
