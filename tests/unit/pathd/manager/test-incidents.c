@@ -36,6 +36,9 @@ static const struct sample no_response = {
 static const struct sample no_response_b = {
 	PROBLEM("portal", "b", "'cause':'timed-out','sessions':[3]"), 1
 };
+static const struct sample silent_target = {
+	PROBLEM("target", "t", "'cause':'timed-out','sessions':[1,2,3,4]"), 4
+};
 static const struct sample queued = { PROBLEM("target", "t", "'io':'stalled','sessions':[1]"), 1 };
 static const struct sample last_session = {
 	PROBLEM("session", "1", "'cause':'timed-out','sessions':[1]"), 1
@@ -151,6 +154,10 @@ static const struct row rows[] = {
 	  .phases = { { &no_response, 50 } },
 	  .others = { { NULL, 4 }, { &no_response_b, 14 } },
 	  .incidents = "b 4-14 1; a 0-50 1; " },
+	{ .name = "two last portals continue the incident",
+	  .phases = { { &silent_target, 40 }, { &last_session, 60 } },
+	  .others = { { NULL, 40 }, { &no_response_b, 62 } },
+	  .incidents = "t 0-62 1; " },
 	{ .name = "errors after queueing belong to the outage",
 	  .phases = { { &queued, 30 }, { &errors, 90 } },
 	  .incidents = "t 0-90 1; " },
