@@ -25,12 +25,19 @@ static const char *const step_names[STEPS] = {
 	[SYNCHRONIZE] = "SYNCHRONIZE CACHE",
 };
 
+enum dsm_barrier_method dsm_barrier_method(unsigned int quirks)
+{
+	if (dsm_has_quirk(quirks, DSM_QUIRK_DRAINS_AT_LOGIN))
+		return DSM_BARRIER_SIMPLE;
+	return dsm_has_quirk(quirks, DSM_QUIRK_NO_ORDERED) ? DSM_BARRIER_NONE : DSM_BARRIER_ORDERED;
+}
+
 void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes,
-		      const struct dsm_quirks *quirks)
+		      enum dsm_barrier_method method)
 {
 	memset(barrier, 0, sizeof(*barrier));
-	barrier->quirks = quirks;
-	barrier->step = quirks && quirks->no_ordered ? READ_16 : DRAIN;
+	barrier->method = method;
+	barrier->step = method == DSM_BARRIER_SIMPLE ? READ_16 : DRAIN;
 	barrier->block_bytes = block_bytes > 0 && block_bytes <= DSM_BARRIER_DATA_MAX
 				       ? block_bytes
 				       : BLOCK_BYTES_DEFAULT;
@@ -85,7 +92,7 @@ static void identify(struct dsm_barrier *barrier, const struct dsm_probe_event *
 	struct dsm_identity identity;
 
 	dsm_identity_decode(event->data, event->data_length, NULL, 0, "", "", &identity);
-	barrier->quirks = dsm_quirks(&identity, "");
+	barrier->method = dsm_barrier_method(dsm_quirks(&identity, "")->flags);
 }
 
 /*
@@ -97,9 +104,11 @@ static int prepare(struct dsm_barrier *barrier, const struct dsm_probe_event *ev
 {
 	if (barrier->step == IDENTIFY)
 		identify(barrier, event);
-	if (!barrier->quirks)
+	if (barrier->method == DSM_BARRIER_UNKNOWN)
 		return go_to(barrier, IDENTIFY, fault);
-	barrier->ordered = !barrier->quirks->no_ordered;
+	if (barrier->method == DSM_BARRIER_NONE)
+		return fault_set(fault, -EOPNOTSUPP, "the LUN has the quirk no-ordered");
+	barrier->ordered = barrier->method == DSM_BARRIER_ORDERED;
 	return go_to(barrier, READ_16, fault);
 }
 

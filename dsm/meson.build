@@ -22,6 +22,7 @@ dsm_sources = files(
   'quirks.c',
   'rules.c',
   'scan.c',
+  'sense-rules.c',
   'sense-text.c',
   'sense.c',
   'slow-path.c',

@@ -10,12 +10,13 @@
 #include "identity.h"
 
 #define VENDOR_SIZE 8 /* in INQUIRY data and T10 designators */
+#define QUIRK(name) (1U << DSM_QUIRK_##name)
 
 /* The E-Series of LSI and NetApp, under the names of its resellers. */
 #define RDAC(vendor_id, product_id)                                         \
 	{                                                                   \
 		.name = "rdac", .vendor = vendor_id, .product = product_id, \
-		.vendor_failover = true                                     \
+		.flags = QUIRK(VENDOR_FAILOVER)                             \
 	}
 
 static const struct dsm_quirks families[] = {
@@ -25,16 +26,15 @@ static const struct dsm_quirks families[] = {
 	 * arrived while the preempted node was the holder. Any abort or reset can hang indefinitely
 	 * if a crashed node had not sent all the data of a write; no node can log in after that.
 	 * It completes TEST UNIT READY without its backend, such as the cluster of a Ceph gateway.
+	 * REGISTER returns an error, but succeeds, if the directory for APTPL data is missing.
 	 */
 	{
 		.name = "lio",
 		.vendor = "LIO-ORG",
 		.wwid = "36001405", /* NAA 6 and LIO's IEEE OUI */
-		.no_ordered = true,
-		.checks_at_execution = true,
-		.hides_aptpl_keys = true,
-		.registers_despite_error = true, /* if the directory for APTPL data is missing */
-		.check_with_read = true,
+		.flags = QUIRK(NO_ORDERED) | QUIRK(DRAINS_AT_LOGIN) | QUIRK(CHECKS_AT_EXECUTION) |
+			 QUIRK(HIDES_APTPL_KEYS) | QUIRK(REGISTERS_DESPITE_ERROR) |
+			 QUIRK(CHECK_WITH_READ),
 	},
 	/*
 	 * tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may
@@ -43,17 +43,16 @@ static const struct dsm_quirks families[] = {
 	{
 		.name = "tgt",
 		.vendor = "IET",
-		.preempt_keeps_sender = true,
-		.key_per_login = true,
-		.preempt_reports_clear = true,
+		.flags = QUIRK(PREEMPT_KEEPS_SENDER) | QUIRK(KEY_PER_LOGIN) |
+			 QUIRK(PREEMPT_REPORTS_CLEAR),
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
 	/* istgt, with its default vendor ID. The kernel target of FreeBSD reports "FREEBSD". */
-	{ .name = "istgt", .vendor = "FreeBSD", .preempt_removes_all_keys = true },
+	{ .name = "istgt", .vendor = "FreeBSD", .flags = QUIRK(PREEMPT_REMOVES_ALL_KEYS) },
 	/* The remaining entries follow the vendors' settings for Linux, and are untested. */
 	{ .name = "pure", .vendor = "PURE", .product = "FlashArray", .max_transfer_kib = 4096 },
-	{ .name = "qsan", .vendor = "Qsan", .exclusive_preferred = true },
-	{ .name = "vnx", .vendor = "DGC", .vendor_failover = true },
+	{ .name = "qsan", .vendor = "Qsan", .flags = QUIRK(EXCLUSIVE_PREFERRED) },
+	{ .name = "vnx", .vendor = "DGC", .flags = QUIRK(VENDOR_FAILOVER) },
 	RDAC("DELL", "MD3"),
 	RDAC("IBM", "1726"),
 	RDAC("IBM", "1746"),

@@ -40,6 +40,7 @@
 #define ASC(key_, asc) SENSE(key_, asc, asc, 0x00, 0xff, ANY)
 #define ASCS(key_, asc0, asc1) SENSE(key_, asc0, asc1, 0x00, 0xff, ANY)
 #define KEY(key_) SENSE(key_, 0x00, 0xff, 0x00, 0xff, ANY)
+#define REMEDY(remedy_) STATUS(SCSI_CHECK_CONDITION, ANY & ~STATE), .remedy = DSM_REMEDY_##remedy_
 
 /* Actions of a rule. */
 #define OK .action = DSM_ACTION_OK, .then = DSM_ACTION_OK
@@ -120,6 +121,13 @@ static const struct dsm_rule rules[] = {
 	  .sense = DSM_RULE_NO_SENSE, FAIL_PATH(EIO) },
 	{ "deferred error of an earlier command", STATUS(SCSI_CHECK_CONDITION, ANY),
 	  .sense = DSM_RULE_DEFERRED, SAME(1, 0, RETRY_OTHER, EIO), .events = DSM_EVENT_HEALTH },
+
+	/* Configured sense rules. */
+	{ "temporary error, according to a sense rule", REMEDY(RETRY),
+	  WAIT(30 * SECOND, SECOND, FAIL_PATH, EIO) },
+	{ "path error, according to a sense rule", REMEDY(FAIL_PATH), FAIL_PATH(EIO) },
+	{ "standby port, according to a sense rule", REMEDY(STANDBY), FAIL_PATH(EIO),
+	  .events = DSM_EVENT_NOT_OWNER },
 
 	/* 0 no sense, 1 recovered error, F completed: the data is good. */
 	{ "no sense, outcome unknown", SENSE(0x0, 0x00, 0x00, 0x00, 0x00, STATE), READ_BACK(EIO) },
@@ -307,6 +315,8 @@ static bool rule_matches(const struct dsm_rule *rule, const struct dsm_outcome *
 		return false;
 	if (outcome->transport != DSM_TRANSPORT_DELIVERED)
 		return true;
+	if (rule->remedy != DSM_REMEDY_NONE && rule->remedy != outcome->remedy)
+		return false;
 	return rule->status == outcome->status && sense_matches(rule, &outcome->sense);
 }
 

@@ -179,6 +179,7 @@ fi
 %{_docdir}/pathd/howto/api.md
 %{_docdir}/pathd/howto/cluster.md
 %{_docdir}/pathd/howto/cockpit.md
+%{_docdir}/pathd/howto/device-module.md
 %{_docdir}/pathd/howto/grow-lun.md
 %{_docdir}/pathd/howto/hardware.md
 %{_docdir}/pathd/howto/hung-map.md

@@ -26,10 +26,19 @@
 #define DSM_BARRIER_DATA_MAX 65536 /* largest block size that pathd supports */
 #define DSM_BARRIER_PAGE_BYTES 252 /* of VPD page 83h; the relevant designators come first */
 
-struct dsm_quirks;
+/** The read that confirms the drain of a LUN. */
+enum dsm_barrier_method {
+	DSM_BARRIER_UNKNOWN, /* an INQUIRY decides */
+	DSM_BARRIER_ORDERED,
+	DSM_BARRIER_SIMPLE, /* the login has already waited for the old commands */
+	DSM_BARRIER_NONE,   /* no read can confirm it, so the barrier fails */
+};
+
+/** dsm_barrier_method - return the method for a LUN with these flags of struct dsm_quirks. */
+enum dsm_barrier_method dsm_barrier_method(unsigned int quirks);
 
 struct dsm_barrier {
-	const struct dsm_quirks *quirks; /* NULL: not known yet */
+	enum dsm_barrier_method method;
 	uint32_t block_bytes;
 	uint8_t step; /* private: the current command */
 	struct dsm_series series;
@@ -42,10 +51,9 @@ struct dsm_barrier {
 /**
  * dsm_barrier_init - initialize @barrier. There is nothing to free.
  * @block_bytes: the LUN's block size; 0: unknown
- * @quirks: those of the LUN; NULL: unknown
  */
 void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes,
-		      const struct dsm_quirks *quirks);
+		      enum dsm_barrier_method method);
 
 /**
  * dsm_barrier_handle - process one event and return the next action.

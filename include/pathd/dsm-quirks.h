@@ -10,6 +10,29 @@
 struct dsm_identity;
 struct dsm_lun;
 
+/** The quirks that the option `quirks` can also set. */
+enum dsm_quirk {
+	DSM_QUIRK_NONE,
+	DSM_QUIRK_EXCLUSIVE_PREFERRED, /* active ports without the PREF bit are only for failover */
+	DSM_QUIRK_CHECK_WITH_READ,     /* TEST UNIT READY does not reach the backing storage */
+	DSM_QUIRK_VENDOR_FAILOVER,     /* without ALUA, only a vendor command moves the LUN */
+	DSM_QUIRK_NO_ORDERED,          /* an ORDERED command can hang, and block the LUN */
+	DSM_QUIRK_DRAINS_AT_LOGIN,     /* a login waits for the commands of the old session */
+
+	DSM_QUIRK_CHECKS_AT_EXECUTION,      /* see struct dsm_reservation_config */
+	DSM_QUIRK_HIDES_APTPL_KEYS,         /* see struct dsm_reservation_config */
+	DSM_QUIRK_PREEMPT_KEEPS_SENDER,     /* see struct dsm_reservation_config */
+	DSM_QUIRK_PREEMPT_REPORTS_CLEAR,    /* see struct dsm_reservation_config */
+	DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS, /* a PREEMPT also removes the keys of all other nodes */
+	DSM_QUIRK_KEY_PER_LOGIN,            /* a registration does not apply to the next login */
+	DSM_QUIRK_REGISTERS_DESPITE_ERROR,  /* a REGISTER that returns 2/08/00 has succeeded */
+};
+
+static inline bool dsm_has_quirk(unsigned int flags, enum dsm_quirk quirk)
+{
+	return flags >> quirk & 1;
+}
+
 struct dsm_quirks {
 	const char *name; /* for `pathctl map show`; NULL in the empty entry */
 
@@ -21,20 +44,8 @@ struct dsm_quirks {
 	const char *management_product; /* product ID of the family's management LUNs */
 
 	uint32_t max_transfer_kib; /* 0: as the LUN reports */
-	bool exclusive_preferred;  /* active ports without the PREF bit are only for failover */
-	bool check_with_read;      /* TEST UNIT READY does not reach the backing storage */
-	bool vendor_failover;      /* without ALUA, only a vendor command moves the LUN */
-
-	/* An ORDERED command can hang indefinitely, and block all later commands to the LUN. */
-	bool no_ordered;
-	bool checks_at_execution;      /* see struct dsm_reservation_config */
-	bool hides_aptpl_keys;         /* see struct dsm_reservation_config */
-	bool preempt_keeps_sender;     /* see struct dsm_reservation_config */
-	bool preempt_reports_clear;    /* see struct dsm_reservation_config */
-	bool preempt_removes_all_keys; /* a PREEMPT also removes the keys of all other nodes */
-	bool key_per_login;            /* a registration does not apply to the next login */
-	bool registers_despite_error;  /* a REGISTER that returns 2/08/00 has succeeded */
-	enum scsi_pr_type type;        /* reservation type that works best; NONE: any */
+	unsigned int flags;        /* mask of 1 << enum dsm_quirk */
+	enum scsi_pr_type type;    /* reservation type that works best; NONE: any */
 };
 
 /**

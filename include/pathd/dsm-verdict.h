@@ -18,6 +18,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/fault.h"
+
 #include "pathd/scsi-sense.h"
 
 /** Command classes. They are bits, so that a rule can apply to several. */
@@ -48,11 +50,41 @@ enum dsm_transport {
 	DSM_TRANSPORT_BLOCKED,       /* never sent: an earlier command is still outstanding */
 };
 
+/** The treatment of a sense code that the option `sense` selects. */
+enum dsm_remedy {
+	DSM_REMEDY_NONE, /* the built-in rule applies */
+	DSM_REMEDY_RETRY,
+	DSM_REMEDY_FAIL_PATH,
+	DSM_REMEDY_STANDBY,
+};
+
+#define DSM_SENSE_RULES_MAX 12 /* about as many as fit on a line of pathd.conf */
+
+/** The configured sense rules of a product. Unused entries are zero. */
+struct dsm_sense_rules {
+	struct dsm_sense_rule {
+		uint8_t key, asc, ascq;
+		uint8_t remedy; /* enum dsm_remedy */
+	} all[DSM_SENSE_RULES_MAX];
+};
+
+/**
+ * dsm_sense_rules_parse - parse "KEY/ASC/ASCQ ACTION, …", in which the codes are hexadecimal.
+ *
+ * Returns 0, or -EINVAL in @fault, also for a code whose treatment protects data.
+ */
+int dsm_sense_rules_parse(const char *text, struct dsm_sense_rules *out, struct fault *fault);
+
+/** dsm_sense_remedy - return the remedy of the first of @rules that matches @sense. */
+enum dsm_remedy dsm_sense_remedy(const struct dsm_sense_rules *rules,
+				 const struct scsi_sense *sense);
+
 struct dsm_outcome {
 	enum dsm_command_class command;
 	enum dsm_transport transport;
 	uint8_t status;          /* enum scsi_status; valid if DELIVERED */
 	struct scsi_sense sense; /* for CHECK CONDITION; ->valid is false if none was sent */
+	enum dsm_remedy remedy;  /* from dsm_sense_remedy() */
 };
 
 /** What happens to the command. */
@@ -103,6 +135,7 @@ struct dsm_rule {
 	uint8_t status;    /* enum scsi_status */
 	uint8_t key_first, key_last, asc_first, asc_last, ascq_first, ascq_last; /* inclusive */
 	uint8_t sense;      /* enum dsm_rule_sense */
+	uint8_t remedy;     /* enum dsm_remedy that the outcome must have; 0: any */
 	uint8_t action;     /* enum dsm_action */
 	uint8_t then;       /* enum dsm_action once ->retries or ->window_ms is exhausted */
 	uint8_t retries;    /* maximum retries of ->action; 0: only other limits apply */

@@ -376,6 +376,7 @@ enum plane_outside_change {
 };
 
 #define PLANE_DEV_LOSS_MAX_S 2147483647 /* multipath-tools' "infinity" */
+#define PLANE_SELECTOR_SIZE 48
 #define PLANE_FAST_IO_FAIL_OFF UINT32_MAX
 
 /** The options of [map] and [device] in pathd.conf that reach the data plane unchanged. */
@@ -386,6 +387,9 @@ struct plane_map_options {
 	uint32_t fast_io_fail_s; /* see fast-io-fail-tmo; 0: auto; or PLANE_FAST_IO_FAIL_OFF */
 	/* Kernel only. 0: the default; raised to the time for which I/O is queued. */
 	uint32_t dev_loss_s;
+	struct dsm_sense_rules sense; /* the kernel applies its own rules to application I/O */
+	/* Kernel only: "NAME COUNT ARGUMENT…", which replaces the policy's path selector, or "". */
+	char selector[PLANE_SELECTOR_SIZE];
 };
 
 /**
@@ -591,6 +595,8 @@ struct plane_events {
 	 * use has stopped.
 	 */
 	void (*map_shared)(void *owner, uint32_t map_id, const struct fault *fault);
+	/** The map's table has the selector of its options or, if @refused, that of its policy. */
+	void (*map_selector)(void *owner, uint32_t map_id, bool refused);
 	/** map_remove() failed (-EBUSY: in use). The map is unchanged. */
 	void (*map_remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** map_remove() has completed. */

@@ -130,6 +130,21 @@ static void put_settings(struct json_object *out, const struct map *map)
 	put_set_by_command(out, map->record->stored.specified);
 }
 
+static void put_device_module(struct json_object *out, const struct map *map)
+{
+	const struct config_map *config = map->config;
+	char quirks[CONFIG_VALUES_SIZE];
+
+	config_format_quirks(dsm_lun_quirks(&map->lun)->name, config->quirks, quirks);
+	if (*quirks)
+		put_text(out, "quirks", quirks);
+	if (config->module)
+		put_text(out, "module", config->module);
+	if (map_wants_selector(map) &&
+	    !condition_is_active(&map->origin, CONDITION_SELECTOR_REFUSED))
+		put_text(out, "path_selector", config->plane.selector);
+}
+
 static void put_timers(struct json_object *out, const struct map *map)
 {
 	const struct config_map *config = map->config;
@@ -261,8 +276,7 @@ static struct json_object *put_map(struct json_object *out, const struct map *ma
 	put_text(out, "product", map->lun.product.product);
 	put_text(out, "revision", map->lun.product.revision);
 	put_text(out, "serial", map->lun.identity.serial);
-	if (dsm_lun_quirks(&map->lun)->name)
-		put_text(out, "quirks", dsm_lun_quirks(&map->lun)->name);
+	put_device_module(out, map);
 	put_endpoints(out, map);
 	put_enum(out, "state", manager_map_state_name(map_shown_state(map)));
 	put_lun(out, map);

@@ -100,10 +100,11 @@ static int is_config_file(const struct dirent *entry)
 }
 
 /*
- * Read all drop-in files. An unreadable file gets no text. The first such error is returned, but
- * the remaining files are still read.
+ * Read the files of @directory, which messages call @shown. An unreadable file gets no text. The
+ * first such error is returned, but the remaining files are still read.
  */
-static int read_dropins(const char *directory, struct files *files, struct fault *fault)
+static int read_directory(const char *directory, const char *shown, struct files *files,
+			  struct fault *fault)
 {
 	struct dirent **entries = NULL;
 	const int count = scandir(directory, &entries, is_config_file, alphasort);
@@ -114,8 +115,7 @@ static int read_dropins(const char *directory, struct files *files, struct fault
 	if (count < 0)
 		return fault_set(fault, -errno, "cannot read %s: %s", directory, strerror(errno));
 	for (int i = 0; i < count; i++) {
-		struct config_file *file = add_file(files, base_name(directory),
-						    entries[i]->d_name);
+		struct config_file *file = add_file(files, shown, entries[i]->d_name);
 		struct fault own = { 0 };
 		char path[4096];
 
@@ -133,6 +133,25 @@ static int read_dropins(const char *directory, struct files *files, struct fault
 	}
 	free(entries);
 	return code;
+}
+
+/* If @dropin_dir is in an image, such as an initramfs, the vendors' modules are in that image too. */
+static int read_modules(const char *dropin_dir, struct files *files, struct fault *fault)
+{
+	const char *root_end = strstr(dropin_dir, CONFIG_DEFAULT_DIR "/") ?: dropin_dir;
+	const size_t first = files->count;
+	char directory[2048];
+	int vendors, own;
+
+	snprintf(directory, sizeof(directory), "%.*s" CONFIG_MODULE_DIR,
+		 (int)(root_end - dropin_dir), dropin_dir);
+	vendors = read_directory(directory, CONFIG_MODULE_DIR, files, fault);
+	snprintf(directory, sizeof(directory), "%.*sdevices.d",
+		 (int)(base_name(dropin_dir) - dropin_dir), dropin_dir);
+	own = read_directory(directory, "devices.d", files, vendors < 0 ? NULL : fault);
+	for (size_t i = first; i < files->count; i++)
+		files->all[i].is_module = true;
+	return vendors ?: own;
 }
 
 static int read_main(const char *path, bool must_exist, struct files *files, struct fault *fault)
@@ -176,7 +195,9 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 	int code = read_main(path, must_exist, &files, fault);
 
 	if (code == 0 && dropin_dir)
-		code = read_dropins(dropin_dir, &files, fault);
+		code = read_directory(dropin_dir, base_name(dropin_dir), &files, fault);
+	if (code == 0 && dropin_dir)
+		code = read_modules(dropin_dir, &files, fault);
 	if (code == 0)
 		code = config_load_files(files.all, files.count, out, &bad_index, fault);
 	if (code < 0)
@@ -190,6 +211,15 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 
 /* ---- fallback to the last valid configuration ---- */
 
+/* A module may have the same name as a file in another directory. */
+static void format_backup_path(const struct config_file *file, const char *backup_dir,
+			       char path[4096])
+{
+	const char *prefix = !file->is_module ? "" : file->name[0] == '/' ? "vendor:" : "module:";
+
+	snprintf(path, 4096, "%s/%s%s", backup_dir, prefix, base_name(file->name));
+}
+
 /*
  * Replace @file with its backup; on a second call, discard its text. Returns false if there was
  * nothing left to try.
@@ -202,7 +232,7 @@ static bool revert_to_backup(struct config_file *file, const char *backup_dir, b
 		return false;
 	free(take(file->text));
 	if (!*reverted) {
-		snprintf(path, sizeof(path), "%s/%s", backup_dir, base_name(file->name));
+		format_backup_path(file, backup_dir, path);
 		read_text(path, false, file, NULL);
 	}
 	*reverted = true;
@@ -255,8 +285,10 @@ int config_load_fallback(const char *path, bool must_exist, const char *dropin_d
 	*first_error = (struct fault){ 0 };
 	if (read_main(path, must_exist, &files, fault) < 0)
 		return fault->code;
-	if (read_dropins(dropin_dir, &files, first_error) < 0 && files.count == 1)
+	if (read_directory(dropin_dir, base_name(dropin_dir), &files, first_error) < 0 &&
+	    files.count == 1)
 		return fault_set(fault, first_error->code, "%s", first_error->text);
+	read_modules(dropin_dir, &files, first_error->code < 0 ? NULL : first_error);
 	reverted = calloc(files.count, sizeof(*reverted));
 	if (!reverted)
 		return fault_set(fault, -ENOMEM, "out of memory");
@@ -312,9 +344,13 @@ static int write_file(const char *path, const struct config_file *file, struct f
 
 static bool is_in_config(const struct config *config, const char *name)
 {
-	for (size_t i = 1; i < config->file_count; i++)
-		if (strcmp(base_name(config->files[i].name), name) == 0)
+	char path[4096];
+
+	for (size_t i = 1; i < config->file_count; i++) {
+		format_backup_path(&config->files[i], "", path);
+		if (strcmp(base_name(path), name) == 0)
 			return true;
+	}
 	return false;
 }
 
@@ -346,7 +382,7 @@ int config_backup_files(struct config *config, const char *backup_dir, struct fa
 		code = fault_set(fault, -errno, "cannot create %s: %s", backup_dir,
 				 strerror(errno));
 	for (size_t i = 1; i < config->file_count && code == 0; i++) {
-		snprintf(path, sizeof(path), "%s/%s", backup_dir, base_name(config->files[i].name));
+		format_backup_path(&config->files[i], backup_dir, path);
 		if (config->files[i].text)
 			code = write_file(path, &config->files[i], fault);
 	}

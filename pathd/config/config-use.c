@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "pathd/dsm-identity.h"
+#include "pathd/dsm-quirks.h"
 #include "pathd/wwid.h"
 #include "config.h"
 #include "option.h"
@@ -23,16 +24,74 @@ static bool matches(const char *vendor_pattern, const char *product_pattern, con
 	return pattern_matches(vendor_pattern, vendor) && pattern_matches(product_pattern, product);
 }
 
-const struct config_map *config_map_for(const struct config *config, const char *vendor,
-					const char *product)
+static const struct config_device *find_device(const struct config *config, const char *vendor,
+					       const char *product, bool in_module)
 {
 	for (size_t i = config->device_count; i > 0; i--) {
 		const struct config_device *device = &config->devices[i - 1];
 
-		if (matches(device->vendor, device->product, vendor, product))
-			return &device->map;
+		if ((*device->module != '\0') == in_module &&
+		    matches(device->vendor, device->product, vendor, product))
+			return device;
 	}
-	return &config->map;
+	return NULL;
+}
+
+static void apply_device(const struct config_device *device, struct config_map *map)
+{
+	if (!device)
+		return;
+	/* An inherited selector would make this section's policy ineffective. */
+	if (device->specified & option_map_bit(option_find("map", "policy")))
+		memset(map->plane.selector, 0, sizeof(map->plane.selector));
+	for (uint64_t rest = device->specified; rest; rest &= rest - 1) {
+		const struct option *option = option_first_of_map() + __builtin_ctzll(rest);
+		const size_t at = option->offset - offsetof(struct config, map);
+
+		memcpy((char *)map + at, (const char *)&device->map + at, option->size);
+	}
+}
+
+const struct config_map *config_map_for(const struct config *config, const char *vendor,
+					const char *product, struct config_map *buffer)
+{
+	const struct config_device *module = find_device(config, vendor, product, true);
+	const struct config_device *other = find_device(config, vendor, product, false);
+	const bool module_wins = module && other && module > other;
+
+	if (!module && !other)
+		return &config->map;
+	*buffer = config->map;
+	buffer->module = module ? module->module : NULL;
+	apply_device(module_wins ? other : module, buffer);
+	apply_device(module_wins ? module : other, buffer);
+	return buffer;
+}
+
+enum dsm_remedy config_sense_remedy(const struct config *config, const struct dsm_product *product,
+				    const struct scsi_sense *sense)
+{
+	enum dsm_remedy any = dsm_sense_remedy(&config->map.plane.sense, sense);
+	struct config_map buffer;
+
+	for (size_t i = 0; i < config->device_count && any == DSM_REMEDY_NONE; i++)
+		any = dsm_sense_remedy(&config->devices[i].map.plane.sense, sense);
+	if (!product || any == DSM_REMEDY_NONE)
+		return any;
+	return dsm_sense_remedy(
+		&config_map_for(config, product->vendor, product->product, &buffer)->plane.sense,
+		sense);
+}
+
+void config_format_quirks(const char *family, unsigned int quirks, char text[CONFIG_VALUES_SIZE])
+{
+	size_t length = (size_t)snprintf(text, CONFIG_VALUES_SIZE, "%s", family ?: "");
+
+	for (const struct option_word *word = option_find("map", "quirks")->words;
+	     word->text && length < CONFIG_VALUES_SIZE; word++)
+		if (word->value != DSM_QUIRK_NONE && dsm_has_quirk(quirks, word->value))
+			length += (size_t)snprintf(text + length, CONFIG_VALUES_SIZE - length,
+						   "%s%s", length > 0 ? ", " : "", word->text);
 }
 
 /* The properties of a LUN that claim patterns match. */

@@ -44,6 +44,7 @@ struct parser {
 	const char *name; /* file name for error messages */
 	const char *text; /* unparsed rest of the file */
 	unsigned int line;
+	bool in_module;
 	bool in_object;      /* in a section that declares an object; see config-objects.h */
 	struct fault *fault; /* code < 0 stops parsing; only the first error is reported */
 };
@@ -152,6 +153,8 @@ static int add_device(struct parser *parser, const char *section)
 	config->devices = grown;
 	if (parse_device(parser, section, &grown[config->device_count]) < 0)
 		return parser->fault->code;
+	if (parser->in_module)
+		strcpy(grown[config->device_count].module, parser->name);
 	config->device_count++;
 	return 0;
 }
@@ -206,7 +209,11 @@ static void on_section(struct parser *parser, const char *line)
 	} else {
 		memcpy(section, line + 1, length);
 		section[length] = '\0';
-		if (config_object_is_section(section))
+		if (parser->in_module && !device)
+			result = fault_set(parser->fault, -EINVAL,
+					   "[%s]: a device module may have only [device] sections",
+					   section);
+		else if (config_object_is_section(section))
 			result = add_object(parser, section);
 		else if (device)
 			result = add_device(parser, section);
@@ -371,6 +378,7 @@ static int read_text(struct parser *parser, const char *name, const char *text, 
 	parser->name = name;
 	parser->text = text;
 	parser->line = 0;
+	parser->in_object = false;
 	bad_line = ini_parse_stream(next_line, parser, on_value, parser);
 	if (parser->fault->code < 0)
 		return parser->fault->code;
@@ -410,6 +418,7 @@ static int finish(struct parser *parser)
 		if (option_set(value->option, &scratch, value->value, parser->fault) < 0)
 			return parser->fault->code;
 		config->devices[value->device].map = scratch.map;
+		config->devices[value->device].specified |= option_map_bit(value->option);
 	}
 	if (config->config_objects &&
 	    config_objects_check(config->config_objects, parser->fault) < 0)
@@ -434,6 +443,15 @@ static void parser_cleanup(struct parser *parser)
 	config_free(parser->config);
 }
 
+enum precedence { PRECEDENCE_MULTIPATH_TABLE, PRECEDENCE_MODULE, PRECEDENCE_ADMINISTRATOR };
+
+static enum precedence precedence_of(const struct config_file *file)
+{
+	if (strcmp(file->name, "conf.d/00-built-in.conf") == 0)
+		return PRECEDENCE_MULTIPATH_TABLE;
+	return file->is_module ? PRECEDENCE_MODULE : PRECEDENCE_ADMINISTRATOR;
+}
+
 int config_load_files(const struct config_file *files, size_t count, struct config **out,
 		      size_t *bad_index, struct fault *fault)
 {
@@ -442,13 +460,12 @@ int config_load_files(const struct config_file *files, size_t count, struct conf
 
 	if (parser_init(&parser, fault ? fault : &ignored) < 0)
 		return parser.fault->code;
-	/* The built-in table of multipath-tools has the lowest precedence, even below pathd.conf. */
-	for (int pass = 0; pass < 2; pass++)
+	for (enum precedence pass = 0; pass <= PRECEDENCE_ADMINISTRATOR; pass++)
 		for (*bad_index = 0; *bad_index < count; ++*bad_index) {
 			const struct config_file *file = &files[*bad_index];
 
-			if (file->text &&
-			    (strcmp(file->name, "conf.d/00-built-in.conf") == 0) == (pass == 0) &&
+			parser.in_module = file->is_module;
+			if (file->text && precedence_of(file) == pass &&
 			    read_text(&parser, file->name, file->text, file->length) < 0)
 				return parser.fault->code;
 		}

@@ -14,6 +14,7 @@
 #include "base/fault.h"
 #include "base/pattern.h"
 
+#include "pathd/dsm-lun.h"
 #include "pathd/dsm-reservation.h"
 #include "pathd/iscsi-login.h"
 #include "pathd/login-options.h"
@@ -183,13 +184,21 @@ struct config_map {
 	bool read_only;
 	enum config_reservation_mode reservation;
 	struct config_key reservation_key;
+	unsigned int quirks; /* added to the flags of struct dsm_quirks */
+	const char *module;  /* not an option: the file of the device module, or NULL */
 };
+
+#define CONFIG_FILE_NAME_SIZE 288 /* a directory, such as "conf.d/", plus a file name */
+#define CONFIG_VALUES_SIZE 320
+#define CONFIG_MODULE_DIR "/usr/lib/pathd/devices.d"
 
 /** One [device "VENDOR/PRODUCT"] section. See base/pattern.h for the patterns. */
 struct config_device {
 	char vendor[PATTERN_VENDOR_SIZE];
 	char product[PATTERN_PRODUCT_SIZE];
-	struct config_map map; /* [map], overridden by this section's options */
+	struct config_map map;              /* [map], overridden by this section's options */
+	uint64_t specified;                 /* mask of option_map_bit() for those options */
+	char module[CONFIG_FILE_NAME_SIZE]; /* the file if it is a device module, or "" */
 	unsigned int line;
 };
 
@@ -274,13 +283,12 @@ struct config_nbd {
 	uint32_t memory_mib;
 };
 
-#define CONFIG_FILE_NAME_SIZE 272 /* "conf.d/" plus a file name */
-
 /** The contents of one configuration file. */
 struct config_file {
 	char name[CONFIG_FILE_NAME_SIZE]; /* name used in error messages */
 	char *text;                       /* NULL: missing or unreadable */
 	size_t length;
+	bool is_module; /* a device module, which has only [device] sections */
 };
 
 /** An outdated line, which does not prevent loading; see config-upgrade.h. */
@@ -299,7 +307,7 @@ struct config {
 	struct config_claim claim;
 	struct config_reservation reservation;
 	struct config_nbd nbd;
-	struct config_device *devices; /* in file order; the last match wins */
+	struct config_device *devices; /* by ascending precedence; see config_map_for() */
 	size_t device_count;
 	/* Declared objects, see config-objects.h; NULL: none. */
 	struct config_objects *config_objects;
@@ -318,7 +326,7 @@ void config_freep(struct config **config);
 /**
  * config_load - read @path, then the .conf files in @dropin_dir, sorted by name.
  * @path: may be NULL or missing only if @must_exist is false
- * @dropin_dir: may be NULL or missing
+ * @dropin_dir: may be missing; with NULL, device modules are not read either
  *
  * Later values override earlier ones. Returns 0 and sets *out. On failure @fault holds -EINVAL with
  * the first error (`weight=0: must be 1 to 1000, pathd.conf:12`), or the errno of the failed read.
@@ -386,10 +394,19 @@ void config_visit_changes(const struct config *old, const struct config *new,
 /**
  * config_map_for - return the map options for a LUN.
  *
- * @vendor and @product are the INQUIRY strings without their padding.
+ * @vendor and @product are the INQUIRY strings without their padding. The last matching section
+ * of the device modules and the last matching one of the other files apply. The result points to
+ * @buffer or into @config.
  */
 const struct config_map *config_map_for(const struct config *config, const char *vendor,
-					const char *product);
+					const char *product, struct config_map *buffer);
+
+/** config_sense_remedy - return the remedy for @sense on @product, or on any product if that is NULL. */
+enum dsm_remedy config_sense_remedy(const struct config *config, const struct dsm_product *product,
+				    const struct scsi_sense *sense);
+
+/** config_format_quirks - list @family, which may be NULL, and the names of @quirks in @text. */
+void config_format_quirks(const char *family, unsigned int quirks, char text[CONFIG_VALUES_SIZE]);
 
 enum config_claim_result {
 	CONFIG_CLAIM_NO,           /* do not create a map */
@@ -418,7 +435,7 @@ bool config_optional_for_fence(const struct config *config, const char *name);
 struct config_option_info {
 	const char *section;
 	const char *key;
-	char values[192]; /* "100ms to 10min", "yes or no", "none, crc32c, …" */
+	char values[CONFIG_VALUES_SIZE]; /* "100ms to 10min", "yes or no", "none, crc32c, …" */
 	char default_value[CONFIG_TEXT_MAX]; /* as it would be written in the file */
 	const char *help;                    /* full sentences, not wrapped */
 	bool live;                           /* applied by a reload */

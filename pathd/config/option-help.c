@@ -74,6 +74,14 @@ void option_values(const struct option *option, const char *rejected, char *text
 	case OPTION_KEY:
 		snprintf(text, size, "1 to 16 hexadecimal digits and an optional :aptpl, or empty");
 		break;
+	case OPTION_SENSE:
+		snprintf(text, size, "a comma-separated list of KEY/ASC/ASCQ ACTION, or empty");
+		break;
+	case OPTION_SELECTOR:
+		snprintf(text, size,
+			 "NAME [ARGUMENT...] without quotes, at most %zu bytes, or empty",
+			 option->size - sizeof(" 0"));
+		break;
 	case OPTION_NODE_ID:
 		snprintf(text, size, "1 to 65535 or empty");
 		break;
@@ -116,6 +124,7 @@ bool config_option_at(size_t index, struct config_option_info *out)
 void config_print_help(FILE *out)
 {
 	struct config_option_info info;
+	char values[CONFIG_VALUES_SIZE + 64];
 	const char *section = "";
 
 	fprintf(out, "# All options of pathd.conf with their defaults. See pathd.conf(5).\n"
@@ -128,9 +137,11 @@ void config_print_help(FILE *out)
 		section = info.section;
 		fputc('\n', out);
 		wrap_print(out, "# ", info.help);
-		fprintf(out, "# Values: %s%s%s%s%s.\n#%s =%s%s\n", info.values,
-			info.live ? "" : "; at start only", info.plane ? "; " : "",
-			info.plane ? info.plane : "", info.plane ? " plane only" : "", info.key,
-			info.default_value[0] ? " " : "", info.default_value);
+		snprintf(values, sizeof(values), "Values: %s%s%s%s%s.", info.values,
+			 info.live ? "" : "; at start only", info.plane ? "; " : "",
+			 info.plane ? info.plane : "", info.plane ? " plane only" : "");
+		wrap_print(out, "# ", values);
+		fprintf(out, "#%s =%s%s\n", info.key, info.default_value[0] ? " " : "",
+			info.default_value);
 	}
 }

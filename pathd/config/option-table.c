@@ -8,6 +8,7 @@
 #include "base/array.h"
 
 #include "pathd/dsm-path.h"
+#include "pathd/dsm-quirks.h"
 
 #include "secrets.h"
 
@@ -95,6 +96,23 @@ static const struct option_word algorithms[] = {
 	{ "sha256", ISCSI_CHAP_SHA256 },
 	{ "sha3-256", ISCSI_CHAP_SHA3_256 },
 	{ NULL, 0 },
+};
+
+static const struct option_word quirks[] = {
+	{ "none", DSM_QUIRK_NONE },
+	{ "exclusive-preferred", DSM_QUIRK_EXCLUSIVE_PREFERRED },
+	{ "check-with-read", DSM_QUIRK_CHECK_WITH_READ },
+	{ "vendor-failover", DSM_QUIRK_VENDOR_FAILOVER },
+	{ "no-ordered", DSM_QUIRK_NO_ORDERED },
+	{ "drains-at-login", DSM_QUIRK_DRAINS_AT_LOGIN },
+	{ "checks-at-execution", DSM_QUIRK_CHECKS_AT_EXECUTION },
+	{ "hides-aptpl-keys", DSM_QUIRK_HIDES_APTPL_KEYS },
+	{ "preempt-keeps-sender", DSM_QUIRK_PREEMPT_KEEPS_SENDER },
+	{ "preempt-reports-clear", DSM_QUIRK_PREEMPT_REPORTS_CLEAR },
+	{ "preempt-removes-all-keys", DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS },
+	{ "key-per-login", DSM_QUIRK_KEY_PER_LOGIN },
+	{ "registers-despite-error", DSM_QUIRK_REGISTERS_DESPITE_ERROR },
+	{ 0 },
 };
 
 static const struct option_word failbacks[] = {
@@ -391,6 +409,18 @@ const struct option option_table[] = {
 	  "The load balancing policy; `default` means `least-queue-depth`. With ALUA, a policy "
 	  "uses only the paths with the best access state, except with `failback = manual` or for "
 	  "the preferred path of `failover`.",
+	  LIVE },
+	{ "map", "path-selector", OPTION_SELECTOR, FIELD(map.plane.selector), 0, 0, 0, NULL, "",
+	  "A path selector of the kernel, such as `historical-service-time`, which chooses among "
+	  "the paths of a group instead of the policy. A `policy` of higher precedence cancels it.",
+	  KERNEL },
+	{ "map", "quirks", OPTION_WORDS, FIELD(map.quirks), 0, 0, 0, quirks, "none",
+	  "Behaviours of the array, in addition to those that pathd knows. A wrong one can lose "
+	  "data; see howto/device-module.md.",
+	  LIVE },
+	{ "map", "sense", OPTION_SENSE, FIELD(map.plane.sense), 0, 0, 0, NULL, "",
+	  "Rules for sense codes, such as `9/80/01 standby`. The action is `retry`, `fail-path` or "
+	  "`standby`. In the kernel data plane, they apply only to pathd's probes and path checks.",
 	  LIVE },
 	{ "map", "failback", WORD(map.failback, failbacks), "immediate",
 	  "Determines when I/O returns to a better path that has recovered. With `manual`, it "

@@ -2,6 +2,7 @@
 /* Looks up options, and parses their values by type. */
 #include "option.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,19 @@ const struct option *option_find(const char *section, const char *key)
 		    strcmp(option_table[i].key, key) == 0)
 			return &option_table[i];
 	return NULL;
+}
+
+const struct option *option_first_of_map(void)
+{
+	return option_find("map", "policy");
+}
+
+uint64_t option_map_bit(const struct option *option)
+{
+	const ptrdiff_t index = option - option_first_of_map();
+
+	assert(index >= 0 && index < 64);
+	return UINT64_C(1) << index;
 }
 
 const char *option_suggest(const char *section, const char *key)
@@ -209,6 +223,22 @@ static bool set_node_id(uint16_t *field, const char *value)
 	return true;
 }
 
+/* A device-mapper table has the number of arguments after the selector's name. */
+static bool set_selector(char field[PLANE_SELECTOR_SIZE], const char *value)
+{
+	const int name_length = (int)strcspn(value, " ");
+	unsigned int count = 0;
+
+	memset(field, 0, PLANE_SELECTOR_SIZE);
+	for (const char *at = value; *at; at++) {
+		if (*at < ' ' || *at > '~' || strchr("\\\"", *at))
+			return false;
+		count += at[0] == ' ' && at[1] > ' ';
+	}
+	return !*value || snprintf(field, PLANE_SELECTOR_SIZE, "%.*s %u%s", name_length, value,
+				   count, value + name_length) < PLANE_SELECTOR_SIZE;
+}
+
 static bool set_field(const struct option *option, void *field, const char *value,
 		      struct fault *fault)
 {
@@ -251,6 +281,10 @@ static bool set_field(const struct option *option, void *field, const char *valu
 		return set_cluster_id(field, value);
 	case OPTION_KEY:
 		return set_key(field, value);
+	case OPTION_SENSE:
+		return dsm_sense_rules_parse(value, field, fault) == 0;
+	case OPTION_SELECTOR:
+		return set_selector(field, value);
 	case OPTION_NODE_ID:
 		return set_node_id(field, value);
 	case OPTION_PATTERN:
@@ -268,7 +302,7 @@ static bool set_field(const struct option *option, void *field, const char *valu
 int option_set(const struct option *option, void *base, const char *value, struct fault *fault)
 {
 	struct fault detail = { 0 };
-	char values[192];
+	char values[CONFIG_VALUES_SIZE];
 
 	if (set_field(option, (char *)base + option->offset, value, &detail))
 		return 0;

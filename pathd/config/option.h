@@ -21,6 +21,8 @@ enum option_type {
 	OPTION_CLUSTER_ID,  /* uint64_t, 0: not set */
 	OPTION_NODE_ID,     /* uint16_t, 0: not set */
 	OPTION_KEY,         /* struct config_key */
+	OPTION_SENSE,       /* struct dsm_sense_rules */
+	OPTION_SELECTOR,    /* char array: see struct plane_map_options */
 	OPTION_PATTERN,     /* struct config_pattern array: each line adds one */
 	OPTION_TARGET_LIST, /* struct config_array array: each line adds one */
 };
@@ -85,3 +87,9 @@ const struct option *option_find(const char *section, const char *key);
 
 /** option_suggest - return the key in @section most similar to @key, or NULL if none is close. */
 const char *option_suggest(const char *section, const char *key);
+
+/** option_first_of_map - return the first option of [map]. The others follow it in the table. */
+const struct option *option_first_of_map(void);
+
+/** option_map_bit - return a bit that identifies an option of [map], counted from the first one. */
+uint64_t option_map_bit(const struct option *option);

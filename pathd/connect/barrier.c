@@ -356,7 +356,7 @@ static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *lun
 		struct lun_job *lun_job = &barrier->lun_jobs[i];
 
 		lun_job->lun = luns[i].lun;
-		dsm_barrier_init(&lun_job->machine, luns[i].block_bytes, luns[i].quirks);
+		dsm_barrier_init(&lun_job->machine, luns[i].block_bytes, luns[i].method);
 		dsm_barrier_handle(&lun_job->machine, &start, NULL);
 	}
 	barrier->count = count;

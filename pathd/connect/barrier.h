@@ -13,8 +13,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "pathd/dsm-barrier.h"
+
 struct barrier;
-struct dsm_quirks;
 struct fault;
 struct iscsi_negotiated;
 struct sd_event;
@@ -22,8 +23,8 @@ struct sd_event;
 /** A LUN that may have unfinished writes from the failed session. */
 struct barrier_lun {
 	uint64_t lun;
-	uint32_t block_bytes;            /* 0: unknown */
-	const struct dsm_quirks *quirks; /* NULL: unknown */
+	uint32_t block_bytes; /* 0: unknown */
+	enum dsm_barrier_method method;
 };
 
 struct barrier_events {

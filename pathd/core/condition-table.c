@@ -66,6 +66,9 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_ALUA_REQUIRED] = ROW(ALUA_REQUIRED, WARNING,
 		.hint = "switch this host's type or failover mode on the array to ALUA; if the "
 			"array moves LUNs automatically, set alua-switch = no in pathd.conf"),
+	[CONDITION_SELECTOR_REFUSED] = ROW(SELECTOR_REFUSED, WARNING,
+		.hint = "correct path-selector in the configuration and run `pathctl reload`, or "
+			"install the selector's kernel module and restart pathd"),
 	/* port-switch-report.c emits the event, because a failed failback has the same one. */
 	[CONDITION_FAILOVER_FAILED] = ROW(PORT_GROUP_SWITCH_FAILED, WARNING,
 		.emit = CONDITION_EMIT_NEVER,

@@ -240,6 +240,11 @@ static const struct event_row rows[] = {
 	  "a LUN to the other controller. pathd does not send it, so I/O stops if all paths to "
 	  "the owning controller fail. Select an ALUA host type on an E-Series or PowerVault MD3, "
 	  "or failover mode 4 on a VNX or CLARiiON, then log in again." },
+	{ EVENT_SELECTOR_REFUSED, NULL, NULL, "selector-refused",
+	  "ae2fe0dcaa634d5598503802e26fb835",
+	  "The kernel has rejected the path selector of map @PATHD_OBJECT@",
+	  "The kernel lacks the selector that the option path-selector names, or its arguments are "
+	  "invalid. The map works, and uses the selector of its policy." },
 	{ EVENT_PORT_GROUP_CONTENDED, NULL, NULL, "port-group-contended",
 	  "a716be2111fc403bb74100d5e34e647b",
 	  "Map @PATHD_OBJECT@ competes with another host for the active port group",

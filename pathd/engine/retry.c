@@ -225,6 +225,7 @@ void io_on_response(struct worker *worker, struct io *io, const struct io_respon
 
 	io_account_error(io);
 	scsi_sense_decode(response->sense, response->sense_length, &outcome.sense);
+	outcome.remedy = dsm_sense_remedy(&io->map->spec.options.sense, &outcome.sense);
 	TRACE_6(io_not_good, io->path->config.session_id, io->path->config.lun, io->spec.kind,
 		io->spec.lba, response->status,
 		outcome.sense.key << 16 | outcome.sense.asc << 8 | outcome.sense.ascq);

@@ -168,6 +168,14 @@ static void on_map_refusal(void *owner, uint32_t map_id, const struct plane_refu
 		map_report_refusal(map, refusal);
 }
 
+static void on_map_selector(void *owner, uint32_t map_id, bool refused)
+{
+	struct map *map = map_by_id(owner, map_id);
+
+	if (map)
+		map_report_selector(map, refused);
+}
+
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 {
 	struct map *map = map_by_id(owner, map_id);
@@ -259,6 +267,7 @@ const struct plane_events manager_plane_events = {
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,
 	.map_load_error = on_map_load_error,
+	.map_selector = on_map_selector,
 	.map_shared = on_map_shared,
 	.map_remove_failed = on_map_removal_result,
 	.map_removed = on_map_gone,

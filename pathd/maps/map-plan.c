@@ -64,6 +64,8 @@ void map_choose_policy(struct map *map)
 		map->plan.policy = policy_default();
 	}
 	restrict_to_failover(map);
+	if (!map_wants_selector(map))
+		map_report_selector(map, false);
 }
 
 /* The first group with a usable path handles the I/O. */
@@ -291,6 +293,8 @@ static struct map_table *build_table(const struct map *map)
 	map_fill_lun(map, &table->spec.lun);
 	table->spec.policy = map->plan.policy;
 	table->spec.options = map->config->plane;
+	if (!map_wants_selector(map))
+		table->spec.options.selector[0] = '\0';
 	fill_no_path(map, &table->spec);
 	reservation_fill_spec(map, &table->spec);
 	fill_paths(map, table);

@@ -14,7 +14,7 @@ enum policy_access path_ranked_access(const struct path *path)
 	const struct path *other;
 
 	if (access > POLICY_ACCESS_NON_OPTIMIZED || !path->dsm.lun.port.alua ||
-	    !dsm_lun_quirks(&path->map->lun)->exclusive_preferred)
+	    !map_has_quirk(path->map, DSM_QUIRK_EXCLUSIVE_PREFERRED))
 		return access;
 	if (path->dsm.lun.port.preferred)
 		return POLICY_ACCESS_OPTIMIZED;
@@ -29,7 +29,7 @@ void map_check_failover_mode(struct map *map)
 	const struct dsm_product *product = &map->lun.product;
 
 	if (product->tpgs == 0 && map->members.count > 1 && map->config->alua_switch &&
-	    dsm_lun_quirks(&map->lun)->vendor_failover)
+	    map_has_quirk(map, DSM_QUIRK_VENDOR_FAILOVER))
 		condition_raise(&map->origin, CONDITION_ALUA_REQUIRED,
 				"pathd cannot fail over to another controller: without ALUA, %s %s "
 				"needs a vendor-specific command",

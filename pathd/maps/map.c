@@ -46,7 +46,7 @@ void map_read_config(struct map *map)
 	struct path *path;
 
 	map->config = config_map_for(map->manager->setup.config, map->lun.product.vendor,
-				     map->lun.product.product);
+				     map->lun.product.product, &map->options.own);
 	if (declared && declared->map.overrides) {
 		map->options.own = *map->config;
 		config_object_apply_overrides(&declared->map, &map->options.own);

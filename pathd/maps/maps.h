@@ -5,6 +5,8 @@
  */
 #pragma once
 
+#include "pathd/dsm-barrier.h"
+#include "pathd/dsm-quirks.h"
 #include "config/no-path-policy.h"
 #include "core/internal.h"
 #include "objects.h"
@@ -346,6 +348,18 @@ enum policy_access path_ranked_access(const struct path *path);
 void map_check_failover_mode(struct map *map);
 /** Logs that the LUN has rejected a command, and what the data plane does instead. */
 void map_report_refusal(struct map *map, const struct plane_refusal *refusal);
+
+/* map-module.c */
+/** Returns whether the built-in table or the configuration gives the map's LUN this quirk. */
+bool map_has_quirk(const struct map *map, enum dsm_quirk quirk);
+enum dsm_barrier_method lun_barrier_method(const struct manager *manager,
+					   const struct dsm_lun *lun);
+/** Sets @outcome->remedy from the sense rules of the path's product. */
+void path_find_remedy(const struct path *path, struct dsm_outcome *outcome);
+/** Returns whether the option path-selector applies to the map. */
+bool map_wants_selector(const struct map *map);
+/** Raises or clears the condition that the kernel has refused that selector. */
+void map_report_selector(struct map *map, bool refused);
 
 /* map-protection.c: no effect on maps that do not use persistent reservations */
 /** Records that the keys must be reread, after a result that a probe or port switch received. */

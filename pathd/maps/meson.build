@@ -14,6 +14,7 @@ maps_lib = static_library(
     'map-config.c',
     'map-life.c',
     'map-name.c',
+    'map-module.c',
     'map-plan.c',
     'map-protection.c',
     'map-quirks.c',

@@ -132,6 +132,15 @@ static bool step(struct task *task, const struct dsm_probe_event *event)
 	return false;
 }
 
+static enum dsm_remedy find_remedy(const struct task *task, const struct scsi_sense *sense)
+{
+	const struct dsm_probe *probe = &task->buffer->probe;
+
+	return config_sense_remedy(task->manager->setup.config,
+				   probe->step == DSM_PROBE_STEP_DRAIN ? NULL : &probe->lun.product,
+				   sense);
+}
+
 static void process_results(struct task *task)
 {
 	struct probe_batch *probe_batch = &task->buffer->probe_batch;
@@ -140,7 +149,7 @@ static void process_results(struct task *task)
 	       probe_batch->batch_entries[probe_batch->next].done) {
 		const struct batch_entry *batch_entry =
 			&probe_batch->batch_entries[probe_batch->next++];
-		const struct dsm_probe_event event = {
+		struct dsm_probe_event event = {
 			.kind = DSM_PROBE_RESULT,
 			.now_ms = manager_now_ms(task->manager),
 			.outcome = batch_entry->outcome,
@@ -148,6 +157,7 @@ static void process_results(struct task *task)
 			.data_length = batch_entry->transferred,
 		};
 
+		event.outcome.remedy = find_remedy(task, &event.outcome.sense);
 		if (!step(task, &event))
 			return;
 	}

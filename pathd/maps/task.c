@@ -227,6 +227,8 @@ const struct dsm_rule *path_test_read_finish(const struct task *task,
 
 	task_read_outcome(result, &outcome);
 	outcome.command = command;
+	if (path)
+		path_find_remedy(path, &outcome);
 	if (outcome.transport == DSM_TRANSPORT_DELIVERED && result->status == SCSI_GOOD &&
 	    result->transferred < task->command.data_length)
 		outcome.transport = DSM_TRANSPORT_CORRUPT;

@@ -258,7 +258,7 @@ static uint32_t port_of(const struct caller_key *caller, const struct path *path
 			     sizeof(nexus->initiator.isid->bytes));
 	else
 		hash = fnv32(hash, &nexus->id, sizeof(nexus->id));
-	if (dsm_lun_quirks(&caller->map->lun)->key_per_login) {
+	if (map_has_quirk(caller->map, DSM_QUIRK_KEY_PER_LOGIN)) {
 		hash = fnv32(hash, &caller->created_us, sizeof(caller->created_us));
 		hash = fnv32(hash, &nexus->number, sizeof(nexus->number));
 	}
@@ -284,7 +284,7 @@ static void sync_paths(struct caller_key *caller)
 	caller->dsm.config = (struct dsm_caller_config){
 		.key = configured_key(map)->key,
 		.flags = configured_key(map)->aptpl ? SCSI_PR_APTPL : 0,
-		.registers_despite_error = dsm_lun_quirks(&map->lun)->registers_despite_error,
+		.registers_despite_error = map_has_quirk(map, DSM_QUIRK_REGISTERS_DESPITE_ERROR),
 	};
 	list_for_each(path, &map->paths, in_map) {
 		path->key.nexus = path_allows(path, PATH_HOLDS_COMMAND) ? path->nexus->number : 0;

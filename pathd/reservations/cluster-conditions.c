@@ -146,7 +146,7 @@ void reservation_update_conditions(const struct reservation *reservation)
 				view.reason);
 	else
 		condition_clear(&map->origin, CONDITION_NOT_RESERVED);
-	if (view.snapshot->peer_count > 1 && dsm_lun_quirks(&map->lun)->preempt_removes_all_keys)
+	if (view.snapshot->peer_count > 1 && map_has_quirk(map, DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS))
 		condition_raise(&map->origin, CONDITION_PREEMPT_REMOVES_ALL,
 				"fencing one node on this target also removes the keys of the "
 				"other nodes");

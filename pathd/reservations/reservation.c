@@ -314,7 +314,6 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 {
 	const struct map *map = reservation->map;
 	const struct config_reservation *config = &map->manager->setup.config->reservation;
-	const struct dsm_quirks *quirks = dsm_lun_quirks(&map->lun);
 
 	memset(out, 0, sizeof(*out));
 	out->key = map->manager->node.key;
@@ -327,14 +326,14 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 	out->aptpl = config->aptpl;
 	out->abort = config->abort;
 	out->check_interval_ms = config->check_interval_ms;
-	out->checks_at_execution = quirks->checks_at_execution;
-	out->hides_aptpl_keys = quirks->hides_aptpl_keys;
-	out->preempt_keeps_sender = quirks->preempt_keeps_sender;
-	out->preempt_reports_clear = quirks->preempt_reports_clear;
+	out->checks_at_execution = map_has_quirk(map, DSM_QUIRK_CHECKS_AT_EXECUTION);
+	out->hides_aptpl_keys = map_has_quirk(map, DSM_QUIRK_HIDES_APTPL_KEYS);
+	out->preempt_keeps_sender = map_has_quirk(map, DSM_QUIRK_PREEMPT_KEEPS_SENDER);
+	out->preempt_reports_clear = map_has_quirk(map, DSM_QUIRK_PREEMPT_REPORTS_CLEAR);
 	out->command_timeout_ms = COMMAND_TIMEOUT_MS;
 	out->boot_id = map->manager->node.boot_id;
 	if (out->type == SCSI_PR_TYPE_NONE)
-		out->type = quirks->type;
+		out->type = dsm_lun_quirks(&map->lun)->type;
 	dsm_cluster_fill_config(&map->manager->cluster->dsm, &reservation->lun->dsm, out);
 	if (map->config->reservation != CONFIG_RESERVATION_SCSI2)
 		return;

@@ -102,6 +102,8 @@ void task_barrier(struct path *path, struct write_drain *drain, struct write_dra
 		return;
 	entry->task = task;
 	task->owner = drain;
-	dsm_barrier_init(&task->buffer->barrier, path->dsm.lun.geometry.block_bytes, entry->quirks);
+	if (path->dsm.has_lun)
+		entry->method = lun_barrier_method(drain->manager, &path->dsm.lun);
+	dsm_barrier_init(&task->buffer->barrier, path->dsm.lun.geometry.block_bytes, entry->method);
 	step(task, &start);
 }

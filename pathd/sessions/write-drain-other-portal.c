@@ -193,6 +193,18 @@ static const struct barrier_events barrier_events = {
 	.done = on_barrier,
 };
 
+/* A session that was adopted while it was down has no paths, but the LUN's map may have others. */
+static enum dsm_barrier_method method_of(const struct write_drain *drain,
+					 const struct write_drain_lun *entry)
+{
+	const struct map_record *record = map_record_find(drain->manager, entry->wwid);
+
+	if (entry->method == DSM_BARRIER_UNKNOWN && record && record->map &&
+	    *record->map->lun.identity.wwid)
+		return lun_barrier_method(drain->manager, &record->map->lun);
+	return entry->method;
+}
+
 /*
  * Consumes @fd. If the login created a different I_T nexus, it did not reinstate the failed
  * session, so it is only logged out.
@@ -214,7 +226,7 @@ static int start_barriers(struct write_drain *drain, int fd,
 
 		if (drain->machine.reinstated && !write_drain_lun_is_finished(entry))
 			luns[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes,
-							      entry->quirks };
+							      method_of(drain, entry) };
 	}
 	return barrier_start(drain->manager->setup.event, drain->session_id, fd, negotiated, luns,
 			     count, MAX_OF(timers.path_timeout_ms, timers.command_timeout_ms),

@@ -15,7 +15,6 @@
 #include "base/cleanup.h"
 #include "connect/barrier.h"
 #include "pathd/cause.h"
-#include "pathd/dsm-quirks.h"
 #include "core/debug-log.h"
 #include "maps/health/health.h"
 #include "util/log.h"
@@ -548,7 +547,7 @@ static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 	if (code < 0)
 		return code;
 	if (path && path->dsm.has_lun)
-		entry->quirks = dsm_quirks(&path->dsm.lun.identity, "");
+		entry->method = lun_barrier_method(manager, &path->dsm.lun);
 	if (path && path->map)
 		strcpy(entry->wwid, path->map->record->stored.wwid);
 	else if (host)

@@ -13,6 +13,7 @@
  */
 #pragma once
 
+#include "pathd/dsm-barrier.h"
 #include "pathd/dsm-drain.h"
 #include "sessions.h"
 
@@ -21,8 +22,8 @@
 /** A LUN that has unacknowledged writes. */
 struct write_drain_lun {
 	uint64_t lun;
-	uint32_t block_bytes;            /* 0: unknown */
-	const struct dsm_quirks *quirks; /* NULL: unknown */
+	uint32_t block_bytes; /* 0: unknown */
+	enum dsm_barrier_method method;
 	/* path that sent the writes; a new path at this LUN is another logical unit. 0: none */
 	uint32_t path_id;
 	struct task *task; /* barrier on the session itself, or NULL */

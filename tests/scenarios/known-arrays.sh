@@ -47,3 +47,13 @@ groups_are() { [ "$(groups "$1")" = "$2" ]; } # LUN GROUPS
 check "QSAN: the preferred port has a separate path group" wait_until 20 groups_are 2 "1 0"
 check "other arrays use both ports" wait_until 20 groups_are 0 "0 0"
 check "with ALUA, the status has no such problem" wait_until 20 eval '[ "$(problem_count alua-required)" = 0 ]'
+
+# A device module applies to one product, and the engine applies its sense rules to I/O.
+reject_one_write() { scripted fault "$1" 8a 1 02 5 80 02 >/dev/null; scripted fault "$1" 2a 1 02 5 80 02 >/dev/null; } # LUN
+write_result() { reject_one_write "$1"; qemu-io -f raw -c 'write 0 4k' "$(uri "$(map_at "$1")")" >&2; echo $?; } # LUN
+mkdir "$work/devices.d"
+printf '[device "DELL/*"]\nquirks = exclusive-preferred\nsense = 5/80/02 retry\n' >"$work/devices.d/array.conf"
+check "a reload applies a module" ctl reload
+check "the module's quirk changes the path groups" wait_until 20 groups_are 1 "1 0"
+equals "the map shows both kinds of quirks" "$(map_field "$(map_at 1)" quirks)" "rdac, exclusive-preferred"
+equals "a rejected write is retried only for that product" "$(write_result 1) $(write_result 0)" "0 1"

@@ -123,6 +123,10 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 		 flag_of(map, "alua") ? ", ALUA" : "");
 	if (*text_of(map, "vendor") || *text_of(map, "product"))
 		tree_note(screen, "", "product", text);
+	if (*text_of(map, "path_selector"))
+		tree_note(screen, "", "selector", text_of(map, "path_selector"));
+	if (*text_of(map, "module"))
+		tree_note(screen, "", "module", text_of(map, "module"));
 	if (*text_of(map, "quirks"))
 		tree_note(screen, "", "quirks", text_of(map, "quirks"));
 	format_bytes(number_of(map, "size_bytes"), size, sizeof(size));

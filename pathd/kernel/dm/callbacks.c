@@ -73,6 +73,9 @@ static void run_callbacks(struct dm_map *map)
 		manager_events->map_no_path_changed(manager, map->map_id, map->outage.no_path);
 	if (test_and_clear(&callbacks->expired))
 		manager_events->map_expired(manager, map->map_id);
+	if (callbacks->loaded && map->kernel.selector != DM_SELECTOR_UNTRIED)
+		manager_events->map_selector(manager, map->map_id,
+					     map->kernel.selector == DM_SELECTOR_REFUSED);
 	if (test_and_clear(&callbacks->loaded))
 		events->loaded(owner, map->map_id);
 	if (test_and_clear(&callbacks->users))

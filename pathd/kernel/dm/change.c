@@ -60,11 +60,22 @@ static bool same_groups(const struct dm_table *want, const struct dm_table *have
 	return true;
 }
 
+/* The kernel reports the arguments of a custom selector in its own form, so only the name is compared. */
+static bool same_selector(const struct dm_table *want, const struct dm_table *have)
+{
+	const size_t length = strlen(have->selector);
+
+	if (*want->custom)
+		return strncmp(want->custom, have->selector, length) == 0 &&
+		       want->custom[length] == ' ';
+	return strcmp(want->selector, have->selector) == 0 &&
+	       strcmp(want->path_args, have->path_args) == 0;
+}
+
 static bool same_table(const struct dm_table *want, const struct dm_table *have)
 {
-	return have->plain && want->read_only == have->read_only &&
-	       strcmp(want->selector, have->selector) == 0 &&
-	       strcmp(want->path_args, have->path_args) == 0 && same_groups(want, have);
+	return want->plain && have->plain && want->read_only == have->read_only &&
+	       same_selector(want, have) && same_groups(want, have);
 }
 
 static void add(struct dm_change *change, enum dm_message_kind kind, dev_t device, uint32_t group)

@@ -46,6 +46,10 @@ static void store_settings(struct dm_map *map, const struct plane_map_config *co
 {
 	const struct plane_map_spec *spec = &config->spec;
 
+	if (strcmp(spec->options.selector, map->spec.options.selector) != 0) {
+		map->kernel.selector = DM_SELECTOR_UNTRIED;
+		map->work.changed = true;
+	}
 	map->work.changed |= spec->policy != map->spec.policy ||
 			     spec->lun.read_only != map->spec.lun.read_only ||
 			     spec->options.allow_direct_use != map->spec.options.allow_direct_use ||
@@ -165,9 +169,16 @@ struct dm_table *dm_map_desired_table(const struct dm_map *map)
 		.spec = map->spec,
 		.paths = paths,
 	};
+	struct dm_table *table;
 
 	for (size_t i = 0; i < map->path_count; i++)
 		if (map->paths[i].listed && dm_map_includes_path(map, &map->paths[i]))
 			paths[config.path_count++] = kernel_path_entry(&map->paths[i]);
-	return dm_table_build(&config, dm_map_queues(map));
+	if (map->kernel.selector == DM_SELECTOR_REFUSED)
+		config.spec.options.selector[0] = '\0';
+	table = dm_table_build(&config, dm_map_queues(map));
+	/* Only a load applies new arguments of the same selector. */
+	if (table && *table->custom && map->kernel.selector == DM_SELECTOR_UNTRIED)
+		table->plain = !dm_table_has_active(table);
+	return table;
 }

@@ -197,7 +197,7 @@ static void limit_new_disks(const struct job *job, const struct dm_table *presen
 	}
 }
 
-static int load_once(struct job *job, const struct dm_table *present)
+static int try_load(struct job *job, const struct dm_table *present)
 {
 	const struct device_check check = { verify_disks, job };
 	struct job_result *result = &job->result;
@@ -216,12 +216,28 @@ static int load_once(struct job *job, const struct dm_table *present)
 			    &result->fault);
 	/* The check removed the disks that had been replaced from the table. Retry without them. */
 	if (table->path_count < count)
-		return table->path_count > 0 ? load_once(job, present) : no_usable_path_error(job);
+		return table->path_count > 0 ? try_load(job, present) : no_usable_path_error(job);
 	if (result->fault.code < 0)
 		return result->fault.code;
 	result->device.exists = true;
 	result->loaded = true;
 	return 0;
+}
+
+/* EINVAL has many causes. The custom selector is the cause if the table loads without it. */
+static int load_once(struct job *job, const struct dm_table *present)
+{
+	char *custom = job->request.table->custom;
+	const char first = *custom;
+	int code = try_load(job, present);
+
+	if (code != -EINVAL || !first)
+		return code;
+	*custom = '\0';
+	code = try_load(job, present);
+	if (code < 0)
+		*custom = first;
+	return code;
 }
 
 static bool is_map(void *owner, const char *uuid)

@@ -304,6 +304,15 @@ static bool has_lasting_error(const struct dm_map *map)
 	return map->callbacks.error.code == -EINPROGRESS || map->callbacks.error.code == -ETIME;
 }
 
+static void note_selector(struct dm_map *map, const struct dm_table *loaded)
+{
+	const struct dm_table *requested = map->work.loading;
+
+	if (requested && loaded->path_count > 0 && *requested->custom &&
+	    strcmp(requested->custom, map->spec.options.selector) == 0)
+		map->kernel.selector = *loaded->custom ? DM_SELECTOR_ACCEPTED : DM_SELECTOR_REFUSED;
+}
+
 static void on_applied(struct pool_job *pool_job)
 {
 	cleanup(job_freep) struct job *job = container_of(pool_job, struct job, pool);
@@ -311,6 +320,8 @@ static void on_applied(struct pool_job *pool_job)
 
 	if (!map)
 		return;
+	if (job->result.loaded)
+		note_selector(map, job->request.table);
 	free(take(map->work.loading));
 	timer_stop(map->work.timer); /* dm_map_update() sets it again if it has another use */
 	/*

@@ -29,6 +29,9 @@ enum dm_found {
 	DM_FOUND_ABANDONED, /* its sessions were logged out */
 };
 
+/** The kernel's response to the selector in the map's options. */
+enum dm_selector_state { DM_SELECTOR_UNTRIED, DM_SELECTOR_ACCEPTED, DM_SELECTOR_REFUSED };
+
 /** The state in the kernel as last read, updated for the messages that were sent since. */
 struct dm_map_kernel {
 	struct device device;
@@ -38,6 +41,7 @@ struct dm_map_kernel {
 	struct plane_map_user user; /* see dm_map_find_user() */
 	char *other_user;           /* describes a user of the LUN that bypasses the map, or NULL */
 	bool locked; /* pre-existing: no table changes while dm_maps_hold() applies */
+	enum dm_selector_state selector;
 	enum dm_found found;
 	char *found_name;         /* name at startup; NULL if this daemon created it */
 	bool listed;              /* present in the latest list of all devices */

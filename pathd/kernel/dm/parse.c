@@ -124,11 +124,11 @@ static void parse_features(struct words *words, struct dm_table *table)
 	}
 }
 
-static void set_selector(struct dm_table *table, const char *name, uint64_t arguments)
+static void set_selector(struct dm_table *table, const char *name)
 {
 	if (table->group_count == 0 && strlen(name) < sizeof(table->selector))
 		memcpy(table->selector, name, strlen(name) + 1);
-	if (arguments > 0 || strcmp(table->selector, name) != 0)
+	if (strcmp(table->selector, name) != 0)
 		table->plain = false;
 }
 
@@ -163,13 +163,12 @@ static void parse_path(struct words *words, struct dm_table *table, uint64_t arg
 
 static void parse_group(struct words *words, struct dm_table *table)
 {
-	uint64_t arguments, paths, path_arguments;
+	uint64_t paths, path_arguments;
 	char name[WORD_MAX];
 
 	next_word(words, name);
-	arguments = next_number(words, COUNT_MAX);
-	skip_words(words, arguments);
-	set_selector(table, name, arguments);
+	skip_words(words, next_number(words, COUNT_MAX));
+	set_selector(table, name);
 	paths = next_number(words, COUNT_MAX);
 	path_arguments = next_number(words, COUNT_MAX);
 	if (paths == 0)

@@ -65,6 +65,7 @@ struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue)
 			 config->spec.policy->selector);
 		snprintf(table->path_args, sizeof(table->path_args), "%s",
 			 config->spec.policy->selector_path_args);
+		snprintf(table->custom, sizeof(table->custom), "%s", config->spec.options.selector);
 	}
 	for (bool first = true; next_group(config, first, group, &group); first = false)
 		add_group(table, config, group);
@@ -125,17 +126,22 @@ __attribute__((format(printf, 2, 3))) static void write_text(struct writer *writ
 
 static void write_group(struct writer *writer, const struct dm_table *table, uint32_t group)
 {
+	const char *path_args = *table->custom ? "" : table->path_args;
 	unsigned int count = 0;
 
 	for (size_t i = 0; i < table->path_count; i++)
 		count += table->paths[i].group == group;
-	write_text(writer, " %s 0 %u %u", table->selector, count, count_words(table->path_args));
+	if (*table->custom)
+		write_text(writer, " %s", table->custom);
+	else
+		write_text(writer, " %s 0", table->selector);
+	write_text(writer, " %u %u", count, count_words(path_args));
 	for (size_t i = 0; i < table->path_count; i++) {
 		const struct dm_table_path *path = &table->paths[i];
 
 		if (path->group == group)
 			write_text(writer, " %u:%u%s%s", major(path->device), minor(path->device),
-				   table->path_args[0] ? " " : "", table->path_args);
+				   *path_args ? " " : "", path_args);
 	}
 }
 

@@ -16,9 +16,9 @@
 
 struct dm_maps_config;
 
-#define DM_SELECTOR_MAX 32
+#define DM_SELECTOR_MAX 48
 #define DM_PATH_ARGS_MAX 16
-#define DM_TABLE_TEXT_MAX 4096 /* fits POLICY_PATHS_MAX paths, each in its own group */
+#define DM_TABLE_TEXT_MAX 5120 /* fits POLICY_PATHS_MAX paths, each in its own group */
 #define DM_LIST_TEXT_MAX 128
 #define DM_MESSAGE_TEXT_MAX 48
 
@@ -39,12 +39,13 @@ struct dm_table {
 	bool bio_mode;         /* queue_mode bio; fixed by the map's first table */
 	bool read_only;        /* a flag of the device, not part of the table text */
 	bool partitions;       /* desired: udev may run kpartx when the device is created */
-	bool plain;            /* read: contains only what pathd itself would write */
-	uint32_t group_count;  /* 0 for an empty table, which keeps the map in existence */
-	uint32_t current;      /* current or initial group; 0 if there are no groups */
-	size_t path_count;     /* 0 .. POLICY_PATHS_MAX */
+	bool plain; /* read: pathd could have written it; desired: it may be loaded already */
+	uint32_t group_count; /* 0 for an empty table, which keeps the map in existence */
+	uint32_t current;     /* current or initial group; 0 if there are no groups */
+	size_t path_count;    /* 0 .. POLICY_PATHS_MAX */
 	char selector[DM_SELECTOR_MAX];
 	char path_args[DM_PATH_ARGS_MAX]; /* selector arguments that follow each path */
+	char custom[DM_SELECTOR_MAX];     /* desired: "NAME COUNT ARGUMENT…" replaces those two */
 	struct dm_table_path paths[];     /* sorted by group, in order of priority */
 };
 

@@ -70,6 +70,8 @@ static void on_completed(struct plane_command *command, const struct plane_resul
 	struct task *task = command->owner;
 
 	task_read_outcome(result, &check_command->outcome);
+	if (!task->orphan)
+		path_find_remedy(task->path, &check_command->outcome);
 	check_command->transferred = result->transferred;
 	check_command->due = result->outcome == PLANE_OUTCOME_RESPONSE &&
 			     result->status == SCSI_TASK_SET_FULL;
@@ -140,7 +142,7 @@ static bool checks_with_read(const struct path *path)
 
 	if (map->config->verify_with != CONFIG_VERIFY_AUTO)
 		return map->config->verify_with == CONFIG_VERIFY_READ;
-	return dsm_lun_quirks(&map->lun)->check_with_read &&
+	return map_has_quirk(map, DSM_QUIRK_CHECK_WITH_READ) &&
 	       (map_is_busy(map, manager_now_ms(map->manager)) || !dsm_path_in_service(&path->dsm));
 }
 

@@ -115,9 +115,10 @@ static bool is_protected(const struct path *path)
 {
 	const struct config *config = path->nexus->manager->setup.config;
 	const struct dsm_product *product = &path->dsm.lun.product;
+	struct config_map buffer;
 
 	return path->nexus->kind == NEXUS_ISCSI && config->reservation.use &&
-	       config_map_for(config, product->vendor, product->product)->reservation !=
+	       config_map_for(config, product->vendor, product->product, &buffer)->reservation !=
 		       CONFIG_RESERVATION_NO;
 }
 

@@ -197,12 +197,12 @@ static void leave_plain(struct path *path, enum dsm_join another, const struct m
 		report_duplicate(&path->origin, CONDITION_PATH_DUPLICATE_WWID, duplicate, path);
 }
 
-static const struct config_map *config_of(const struct path *path)
+static const struct config_map *config_of(const struct path *path, struct config_map *buffer)
 {
 	const struct dsm_product *product = &path->dsm.lun.product;
 
-	return config_map_for(path->nexus->manager->setup.config, product->vendor,
-			      product->product);
+	return config_map_for(path->nexus->manager->setup.config, product->vendor, product->product,
+			      buffer);
 }
 
 static enum dsm_join compare(const struct dsm_lun *lun, const struct path *path, bool same_array,
@@ -221,7 +221,7 @@ static enum dsm_join find_second_path(struct path *path)
 		.index = &path->nexus->manager->maps->waiting_by_lun,
 		.identity = &path->dsm.lun.identity,
 	};
-	const bool allow_weak_id = config_of(path)->allow_weak_id;
+	const bool allow_weak_id = config_of(path, &(struct config_map){ 0 })->allow_weak_id;
 	enum dsm_join nearest = DSM_JOIN_OTHER;
 	struct fault unused;
 	struct path *other;
@@ -369,10 +369,12 @@ static int check_new_map(struct path *path, struct fault *fault)
 
 	if (dsm_group_check_new_map(&path->dsm.lun, fault) < 0)
 		return fault->code;
-	if (!record || map_record_check_auth(record, NULL, config_of(path), path, fault) < 0 ||
+	if (!record ||
+	    map_record_check_auth(record, NULL, config_of(path, &(struct config_map){ 0 }), path,
+				  fault) < 0 ||
 	    map_record_check_kernel_map(record, path, fault) < 0)
 		return fault->code;
-	if (!map_record_must_verify(record, config_of(path), path))
+	if (!map_record_must_verify(record, config_of(path, &(struct config_map){ 0 }), path))
 		return 0;
 	lun_index_put(&path->nexus->manager->maps->waiting_by_lun, &path->waiting,
 		      &path->dsm.lun.identity, path);
@@ -449,8 +451,9 @@ static void verify(struct map *map, struct path *path)
 
 static bool accepts_lun(struct path *path, const struct map_match *found)
 {
-	const enum lun_choice choice =
-		map_choose_lun(found->map, found->map ? found->map->config : config_of(path), path);
+	const enum lun_choice choice = map_choose_lun(
+		found->map,
+		found->map ? found->map->config : config_of(path, &(struct config_map){ 0 }), path);
 
 	if (choice == LUN_VERIFY)
 		verify(found->map, path);

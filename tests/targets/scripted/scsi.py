@@ -151,6 +151,8 @@ def execute(session, lun, cdb):
         return CHECK, sense(6, *session.attentions[lun].pop(0)), b""
     if opcode not in (0x1A, 0x5A, 0xA3) and groups.refusal(session):
         return CHECK, sense(*groups.refusal(session)), b""
+    if (opcode == 0x00 or transfer(cdb)) and session.portal_script("passive", None):
+        return CHECK, sense(*session.portal_script("passive", None)), b""
     if opcode in (0x00, 0x35, 0x91):
         return GOOD, b"", b""
     if opcode == 0x9E and "provisioning" in target.script:
@@ -222,6 +224,8 @@ def write(session, lun, cdb, data):
         return GOOD, b""
     if not move:
         return CHECK, sense(5, 0x20, 0)
+    if session.portal_script("passive", None):
+        return CHECK, sense(*session.portal_script("passive", None))
     if move[2] > session.portal_script("max_blocks", move[2]):
         return CHECK, sense(5, 0x24, 0)
     if groups.refusal(session):

@@ -208,7 +208,7 @@ static void check_row(void **state)
 	unsigned int commands = 0;
 	int action;
 
-	dsm_barrier_init(&barrier, 4096, NULL);
+	dsm_barrier_init(&barrier, 4096, DSM_BARRIER_UNKNOWN);
 	action = dsm_barrier_handle(&barrier, &event, &fault);
 	while (action == DSM_PROBE_SEND || action == DSM_PROBE_SLEEP) {
 		const size_t next = commands < row->response_count ? commands
@@ -249,12 +249,12 @@ static void known_lun_needs_fewer_commands(void **state)
 	struct dsm_barrier barrier;
 
 	fill_event(&(struct response)GOOD, &good);
-	dsm_barrier_init(&barrier, 4096, &(struct dsm_quirks){ .no_ordered = true });
+	dsm_barrier_init(&barrier, 4096, dsm_barrier_method(1U << DSM_QUIRK_DRAINS_AT_LOGIN));
 	assert_int_equal(dsm_barrier_handle(&barrier, &start, NULL), DSM_PROBE_SEND);
 	assert_int_equal(barrier.command.cdb[0], SCSI_READ_16);
 	assert_false(barrier.ordered);
 
-	dsm_barrier_init(&barrier, 4096, &(struct dsm_quirks){ 0 });
+	dsm_barrier_init(&barrier, 4096, dsm_barrier_method(0));
 	assert_int_equal(dsm_barrier_handle(&barrier, &start, NULL), DSM_PROBE_SEND);
 	assert_int_equal(barrier.command.cdb[0], SCSI_TEST_UNIT_READY);
 	assert_false(barrier.ordered);

@@ -63,10 +63,11 @@ static void check_row(void **state)
 	dsm_identity_decode(page, 4 + row->length, NULL, 0, "", "", &identity);
 	assert_int_equal(identity.count, 1);
 	quirks = dsm_quirks(&identity, row->vendor);
-	assert_int_equal(quirks->no_ordered, row->lio);
-	assert_int_equal(quirks->checks_at_execution, row->lio);
-	assert_int_equal(quirks->preempt_keeps_sender, row->tgt);
-	assert_int_equal(quirks->preempt_removes_all_keys, row->istgt);
+	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_NO_ORDERED), row->lio);
+	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_CHECKS_AT_EXECUTION), row->lio);
+	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_PREEMPT_KEEPS_SENDER), row->tgt);
+	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS),
+			 row->istgt);
 	assert_int_equal(quirks->type,
 			 row->tgt ? SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS : SCSI_PR_TYPE_NONE);
 }
@@ -91,11 +92,12 @@ static const struct dsm_quirks *quirks_of(struct dsm_product product)
 static void arrays_are_detected_by_vendor_and_product(void **state)
 {
 	assert_int_equal(QUIRKS("PURE", "FlashArray")->max_transfer_kib, 4096);
-	assert_true(QUIRKS("Qsan", "XS5226")->exclusive_preferred);
-	assert_true(QUIRKS("LIO-ORG", "TCMU device")->check_with_read);
-	assert_true(QUIRKS("DGC", "VRAID")->vendor_failover);
-	assert_true(QUIRKS("DELL", "MD36xxi")->vendor_failover);
-	assert_true(QUIRKS("NETAPP", "INF-01-00")->vendor_failover);
+	assert_true(dsm_has_quirk(QUIRKS("Qsan", "XS5226")->flags, DSM_QUIRK_EXCLUSIVE_PREFERRED));
+	assert_true(
+		dsm_has_quirk(QUIRKS("LIO-ORG", "TCMU device")->flags, DSM_QUIRK_CHECK_WITH_READ));
+	assert_true(dsm_has_quirk(QUIRKS("DGC", "VRAID")->flags, DSM_QUIRK_VENDOR_FAILOVER));
+	assert_true(dsm_has_quirk(QUIRKS("DELL", "MD36xxi")->flags, DSM_QUIRK_VENDOR_FAILOVER));
+	assert_true(dsm_has_quirk(QUIRKS("NETAPP", "INF-01-00")->flags, DSM_QUIRK_VENDOR_FAILOVER));
 	assert_null(QUIRKS("NETAPP", "LUN C-Mode")->name);
 	assert_null(QUIRKS("IBM", "2145")->name);
 }

@@ -51,6 +51,11 @@ struct row {
 			.ascq = (ascq_)                                           \
 		}                                                                 \
 	}
+#define CONFIGURED(command_, status_, remedy_)                                       \
+	{                                                                            \
+		.command = (command_), .status = SCSI_##status_,                     \
+		.sense = { .valid = true, .key = 9 }, .remedy = DSM_REMEDY_##remedy_ \
+	}
 
 /* action, then, retries, window, delay, error */
 #define OK DSM_ACTION_OK, DSM_ACTION_OK, 0, 0, 0, 0
@@ -71,6 +76,19 @@ struct row {
 #define RESET (LOGGED | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK)
 
 static const struct row rows[] = {
+	/* Configured sense rules. */
+	{ "a sense rule retries", CONFIGURED(W, CHECK_CONDITION, RETRY),
+	  WAIT(30000, FAIL_PATH, EIO), 0 },
+	{ "a sense rule fails the path", CONFIGURED(R, CHECK_CONDITION, FAIL_PATH), FAIL_PATH(EIO),
+	  0 },
+	{ "a sense rule reports standby", CONFIGURED(P, CHECK_CONDITION, STANDBY), FAIL_PATH(EIO),
+	  DSM_EVENT_NOT_OWNER },
+	{ "no sense rule repeats a state-changing command", CONFIGURED(S, CHECK_CONDITION, RETRY),
+	  READ_BACK(EREMOTEIO), 0 },
+	{ "no sense rule overrides a reservation conflict",
+	  CONFIGURED(W, RESERVATION_CONFLICT, RETRY), DSM_ACTION_RESV_CHECK, DSM_ACTION_CALLER,
+	  .error = EBADE, .events = DSM_EVENT_RESV_CHECK },
+
 	/* Transport errors. */
 	{ "no connection", TRANSPORT(R, NO_CONNECTION), FAIL_PATH(EIO), 0 },
 	{ "no connection, state-changing: not sent, so retried on another path",

@@ -303,7 +303,7 @@ static bool preempt(struct target_check *check, struct json_object *survivor, bo
 	struct check_command command;
 
 	*aborted = false;
-	if (!dsm_lun_quirks(&check->lun)->checks_at_execution) {
+	if (!dsm_has_quirk(dsm_lun_quirks(&check->lun)->flags, DSM_QUIRK_CHECKS_AT_EXECUTION)) {
 		*aborted = pr_out(check, survivor, SCSI_PR_PREEMPT_AND_ABORT, SURVIVOR_KEY,
 				  VICTIM_KEY, &command);
 		if (!command_is_unsupported(&command))

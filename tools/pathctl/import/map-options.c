@@ -250,6 +250,23 @@ static void import_port_timeouts(const struct scope *scope)
 
 /* ---- path selection ---- */
 
+/* Returns false unless @selector is "NAME COUNT ARGUMENT…", and the section can have the option. */
+static bool import_selector(const struct scope *scope, const struct conf_entry *selector)
+{
+	char name[PLANE_SELECTOR_SIZE];
+	cleanup(freep) char *value = NULL;
+	int length = 0;
+
+	if (!selector || strlen(selector->value) >= sizeof(name) ||
+	    sscanf(selector->value, "%47[a-z-] %*u%n", name, &length) < 1 || length == 0 ||
+	    selector->value[length + strspn(selector->value + length, " 0123456789")] ||
+	    (scope->level && strcmp(scope->level, "multipaths") == 0))
+		return false;
+	value = plan_format("%s%s", name, selector->value + length);
+	force(scope, FROM(selector), "path-selector", value);
+	return true;
+}
+
 static const char *policy_of(const struct scope *scope, const struct conf_entry *selector)
 {
 	static const char *const selectors[][2] = {
@@ -261,8 +278,9 @@ static const char *policy_of(const struct scope *scope, const struct conf_entry 
 	for (size_t i = 0; selector && i < ARRAY_SIZE(selectors); i++)
 		if (strncmp(selector->value, selectors[i][0], strlen(selectors[i][0])) == 0)
 			return selectors[i][1];
-	report(scope, PLAN_NOT_IMPORTED, selector,
-	       "pathd has no such path selector; using the policy least-blocks");
+	if (!import_selector(scope, selector))
+		report(scope, PLAN_NOT_IMPORTED, selector,
+		       "pathd cannot set this path selector here; using the policy least-blocks");
 	return NULL;
 }
 
@@ -273,10 +291,11 @@ static void import_policy(const struct scope *scope)
 	const char *policy;
 
 	if (!grouping || conf_is_one_of(grouping->value, "multibus group_by_prio group_by_tpg")) {
+		if (!is_own(scope, FROM(grouping, selector)))
+			return;
 		policy = policy_of(scope, selector);
-		if (is_own(scope, FROM(grouping, selector)))
-			force(scope, FROM(grouping, policy ? selector : NULL), "policy",
-			      policy ?: "least-blocks");
+		force(scope, FROM(grouping, policy ? selector : NULL), "policy",
+		      policy ?: "least-blocks");
 		return;
 	}
 	if (strcmp(grouping->value, "failover") == 0) {
@@ -341,6 +360,14 @@ static void import_checker(const struct scope *scope)
 		       "pathd checks paths only with TEST UNIT READY or a read");
 }
 
+static void import_priority(const struct scope *scope)
+{
+	const struct conf_entry *entry = scope_get(scope, "prio_args");
+
+	if (entry && strcmp(entry->value, "exclusive_pref_bit") == 0)
+		set(scope, FROM(entry), "quirks", "exclusive-preferred");
+}
+
 static void set_interval(const struct scope *scope, const struct conf_entry *entry,
 			 const char *option, uint64_t seconds, uint64_t max_s)
 {
@@ -387,6 +414,7 @@ void import_map_options(const struct scope *scope)
 	if (scope->level && strcmp(scope->level, "multipaths") == 0)
 		return;
 	import_checker(scope);
+	import_priority(scope);
 	import_prefix(scope);
 	if (!scope->level)
 		import_polling(scope);

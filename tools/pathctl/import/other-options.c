@@ -120,6 +120,8 @@ void report_built_in_options(const struct scope *scope)
 		    scope_get(scope, entry->key) != entry)
 			continue;
 		what = conf_describe(entry);
+		if (plan_mentions(scope->plan, what))
+			continue;
 		/* An entry for one array shows that the array needs the setting. */
 		plan_report(scope->plan,
 			    conf_is_in(entry, "defaults") ? PLAN_CHANGED : PLAN_NOT_IMPORTED, what,

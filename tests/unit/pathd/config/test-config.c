@@ -33,6 +33,17 @@ static const struct row rows[] = {
 	  "\f\xef\xbb\xbf\xef\xbb\xbf [device \"IET/*\"]\nretry-count = 7\n", NULL },
 	{ "a byte order mark", "\xef\xbb\xbf[session]\npath-timeout = 100ms\n", NULL },
 
+	{ "several sense rules",
+	  "[map]\nsense = 9/80/1 retry,0B/c1/01 fail-path , 2/04/80 standby\n", NULL },
+	{ "a sense rule with a unit attention is rejected", "[map]\nsense = 6/2a/05 retry\n",
+	  "sense=6/2a/05 retry: 6/2a/05 cannot have a rule, because it reports success, a unit attention, an ALUA state or a missing LUN, test.conf:2" },
+	{ "a sense rule with a missing LUN is rejected", "[map]\nsense = 5/25/00 retry\n",
+	  "sense=5/25/00 retry: 5/25/00 cannot have a rule, because it reports success, a unit attention, an ALUA state or a missing LUN, test.conf:2" },
+	{ "a sense rule with success is rejected", "[map]\nsense = 3/11/00 ok\n",
+	  "sense=3/11/00 ok: each rule must be KEY/ASC/ASCQ in hexadecimal, and then retry, fail-path or standby; separate rules with commas, test.conf:2" },
+	{ "a sense rule with an invalid key is rejected", "[map]\nsense = 10/11/00 retry\n",
+	  "sense=10/11/00 retry: each rule must be KEY/ASC/ASCQ in hexadecimal, and then retry, fail-path or standby; separate rules with commas, test.conf:2" },
+
 	{ "minimum path-timeout is accepted", "[session]\npath-timeout = 100ms\n", NULL },
 	{ "path-timeout below the minimum is rejected", "[session]\npath-timeout = 99ms\n",
 	  "path-timeout=99ms: must be 100ms to 10min, test.conf:2" },
@@ -290,8 +301,10 @@ static void reservation_options_are_parsed(void **state)
 	assert_int_equal(reservation->node_id, 255);
 	assert_int_equal(reservation->ids_from, CONFIG_IDS_COROSYNC);
 	assert_int_equal(reservation->abort, DSM_RESERVATION_ABORT_REQUIRE);
-	assert_false(config_map_for(config, "IET", "VIRTUAL-DISK")->reservation);
-	assert_true(config_map_for(config, "LIO-ORG", "disk0")->reservation);
+	assert_false(config_map_for(config, "IET", "VIRTUAL-DISK", &(struct config_map){ 0 })
+			     ->reservation);
+	assert_true(
+		config_map_for(config, "LIO-ORG", "disk0", &(struct config_map){ 0 })->reservation);
 }
 
 /* The configuration file, commands and replies use the same name for each reservation type. */
@@ -456,17 +469,49 @@ static void device_section_inherits_from_map_section(void **state)
 		"\xef\xbb\xbf\f[device \"IET/*\"]\nretry-count = 7\npolicy = failover\n"
 		"[device \"IET/SPECIAL\"]\nretry-count = 8\n"
 		"[map]\nmarginal-failures = 3\nretry-count = 2\n");
-	const struct config_map *map = config_map_for(config, "IET", "VIRTUAL-DISK");
+	const struct config_map *map = config_map_for(config, "IET", "VIRTUAL-DISK",
+						      &(struct config_map){ 0 });
 
 	assert_int_equal(map->plane.retries.count, 7);
 	assert_int_equal(map->marginal.failures, 3); /* inherited from the later [map] */
 	assert_string_equal(map->policy->name, "failover");
-	map = config_map_for(config, "IET", "SPECIAL"); /* only the last matching section applies */
+	map = config_map_for(config, "IET", "SPECIAL",
+			     &(struct config_map){
+				     0 }); /* only the last matching section applies */
 	assert_int_equal(map->plane.retries.count, 8);
 	assert_null(map->policy);
-	map = config_map_for(config, "LIO-ORG", "disk0");
+	map = config_map_for(config, "LIO-ORG", "disk0", &(struct config_map){ 0 });
 	assert_ptr_equal(map, &config->map);
 	assert_int_equal(map->plane.retries.count, 2);
+}
+
+#define TEXT(literal) .text = (char *)literal, .length = sizeof(literal) - 1
+
+static void module_is_between_built_in_table_and_administrator(void **state)
+{
+	const struct config_file files[] = {
+		{ "pathd.conf", TEXT("[device A/own]\nretry-count = 3\npolicy = failover\n") },
+		{ "conf.d/00-built-in.conf",
+		  TEXT("[device A/*]\nretry-count = 1\nno-path = queue\n") },
+		{ "a.conf",
+		  TEXT("[device A/*]\nretry-count = 2\nread-only = yes\npath-selector = s 7 8\n"),
+		  .is_module = true },
+		{ "b.conf", TEXT("[daemon]\n"), .is_module = true },
+	};
+	cleanup(config_freep) struct config *config = NULL;
+	struct config_map map;
+	size_t bad_index;
+
+	assert_true(config_load_files(files, 4, &config, &bad_index, NULL) < 0);
+	assert_int_equal(bad_index, 3);
+	assert_int_equal(config_load_files(files, 3, &config, &bad_index, NULL), 0);
+	assert_string_equal(config_map_for(config, "A", "other", &map)->module, "a.conf");
+	assert_int_equal(map.plane.retries.count, 2);
+	assert_int_equal(map.no_path, PLANE_NO_PATH_QUEUE);
+	assert_string_equal(map.plane.selector, "s 2 7 8");
+	assert_true(config_map_for(config, "A", "own", &map)->read_only);
+	assert_int_equal(map.plane.retries.count, 3);
+	assert_string_equal(map.plane.selector, "");
 }
 
 static void claim_follows_include_and_exclude_patterns(void **state)
@@ -505,9 +550,14 @@ static void device_section_accepts_regular_expressions(void **state)
 		"[device \"~^(HP|HPE)$/~MSA [12]0[456]0 (SAN|SAS|FC/iSCSI|iSCSI)\"]\nretry-count = 7\n"
 		"[device \"!~^HP/*\"]\nretry-count = 8\n");
 
-	assert_int_equal(config_map_for(config, "HPE", "MSA 2050 SAN")->plane.retries.count, 7);
-	assert_ptr_equal(config_map_for(config, "HPE", "MSA 2070 SAN"), &config->map);
-	assert_int_equal(config_map_for(config, "IET", "disk")->plane.retries.count, 8);
+	assert_int_equal(config_map_for(config, "HPE", "MSA 2050 SAN", &(struct config_map){ 0 })
+				 ->plane.retries.count,
+			 7);
+	assert_ptr_equal(config_map_for(config, "HPE", "MSA 2070 SAN", &(struct config_map){ 0 }),
+			 &config->map);
+	assert_int_equal(config_map_for(config, "IET", "disk", &(struct config_map){ 0 })
+				 ->plane.retries.count,
+			 8);
 }
 
 static void except_cancels_only_exclude_patterns_with_the_same_prefix(void **state)
@@ -812,6 +862,7 @@ int main(void)
 		cmocka_unit_test(pattern_has_no_bytes_of_previous_pattern),
 		cmocka_unit_test(dropins_override_main_file_in_name_order),
 		cmocka_unit_test(invalid_dropin_falls_back_to_backup),
+		cmocka_unit_test(module_is_between_built_in_table_and_administrator),
 		cmocka_unit_test(help_text_parses_to_defaults),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(rows)] = { 0 };

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "pathd/dsm-quirks.h"
 #include "base/array.h"
 #include "connect/admission.h"
 #include "core/objects.h"
@@ -165,6 +166,33 @@ static void write_drain_of_dead_portal_uses_another_portal(void **state)
 	assert_memory_equal(fixture->portals[1].last_isid, fixture->sessions[1].isid, 6);
 	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, has_four_up);
+}
+
+/* Returns whether the drain has needed its whole timeout. */
+static bool drain_with_quirk_times_out(struct fixture *fixture, enum dsm_quirk quirk)
+{
+	uint64_t lost_us;
+
+	fixture->config->map.quirks = 1U << quirk;
+	fixture->config->session.reinstate_timeout_ms = 2000;
+	fixture_log_in(fixture, NULL);
+	lost_us = now_us(fixture);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, session_one_is_drained);
+	assert_int_equal(fixture->barriers, 0);
+	for (size_t i = 0; i < FIXTURE_PORTALS; i++)
+		assert_int_equal(fixture->portals[i].ordered, 0);
+	return now_us(fixture) / 1000 - lost_us / 1000 >= 2000;
+}
+
+static void no_ordered_quirk_confirms_no_drain(void **state)
+{
+	assert_true(drain_with_quirk_times_out(*state, DSM_QUIRK_NO_ORDERED));
+}
+
+static void drains_at_login_quirk_needs_no_ordered_command(void **state)
+{
+	assert_false(drain_with_quirk_times_out(*state, DSM_QUIRK_DRAINS_AT_LOGIN));
 }
 
 static bool other_portal_requires_digest(struct fixture *fixture)
@@ -1009,6 +1037,8 @@ int main(void)
 		ROW(map_with_reservations_queues_for_20_seconds),
 		ROW(configured_timeout_applies_with_reservations),
 		ROW(no_path_setting_can_be_reset_to_auto),
+		ROW(no_ordered_quirk_confirms_no_drain),
+		ROW(drains_at_login_quirk_needs_no_ordered_command),
 		ROW(write_drain_of_dead_portal_uses_another_portal),
 		ROW(no_write_drain_without_unacked_writes),
 		ROW(write_drain_times_out_if_all_portals_are_down),

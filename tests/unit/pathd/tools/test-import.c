@@ -194,6 +194,11 @@ static const struct row conf_rows[] = {
 	{ "defaults {\nmax_sectors_kb 8192\n}", PLAN_NOT_IMPORTED, "4MiB" },
 	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_NOT_IMPORTED,
 	  "owner and mode" },
+	{ "defaults {\nprio_args exclusive_pref_bit\n}", PLAN_IMPORTED,
+	  "quirks = exclusive-preferred\n" },
+	{ "defaults {\npath_grouping_policy multibus\n"
+	  "path_selector \"historical-service-time 2 900 2\"\n}",
+	  PLAN_IMPORTED, "path-selector = historical-service-time 900 2\n" },
 	{ "defaults {\nfailback 30\n}", PLAN_NOT_IMPORTED, "using immediate" },
 	{ "defaults {\npath_checker directio\n}", PLAN_IMPORTED, "verify-with = read\n" },
 	{ "defaults {\nno_path_retry fail\n}\noverrides {\nno_path_retry queue\n}", PLAN_IMPORTED,
@@ -790,7 +795,8 @@ static void blacklist_rule_does_not_remove_an_existing_map(void **state)
 static void assert_no_path(const struct config *config, const char *vendor, const char *product,
 			   uint32_t timeout_ms)
 {
-	const struct config_map *map = config_map_for(config, vendor, product);
+	const struct config_map *map = config_map_for(config, vendor, product,
+						      &(struct config_map){ 0 });
 
 	assert_int_equal(map->no_path, timeout_ms ? PLANE_NO_PATH_TIMEOUT : PLANE_NO_PATH_QUEUE);
 	if (timeout_ms)
@@ -842,8 +848,9 @@ static void matching_device_blocks_are_combined(void **state)
 			      &plan);
 
 	assert_no_path(config, "NETAPP", "LUN C-Mode", 40000);
-	assert_int_equal(config_map_for(config, "NETAPP", "LUN C-Mode")->failback,
-			 POLICY_FAILBACK_MANUAL);
+	assert_int_equal(
+		config_map_for(config, "NETAPP", "LUN C-Mode", &(struct config_map){ 0 })->failback,
+		POLICY_FAILBACK_MANUAL);
 	assert_no_path(config, "NETAPP", "LUN", 0);
 	assert_no_path(config, "SUSE", "disk", 90000);
 	assert_no_path(config, "IET", "disk", 30000);

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Looks up the quirks, sense rules and path selector that a device module gives a LUN. */
+#include <string.h>
+
+#include "maps.h"
+
+bool map_has_quirk(const struct map *map, enum dsm_quirk quirk)
+{
+	return dsm_has_quirk(dsm_lun_quirks(&map->lun)->flags | map->config->quirks, quirk);
+}
+
+/* As in the barrier's own INQUIRY, only the designators select a built-in entry. */
+enum dsm_barrier_method lun_barrier_method(const struct manager *manager, const struct dsm_lun *lun)
+{
+	struct config_map buffer;
+	const struct config_map *config = config_map_for(manager->setup.config, lun->product.vendor,
+							 lun->product.product, &buffer);
+
+	return dsm_barrier_method(dsm_quirks(&lun->identity, "")->flags | config->quirks);
+}
+
+void path_find_remedy(const struct path *path, struct dsm_outcome *outcome)
+{
+	outcome->remedy = path->map ? dsm_sense_remedy(&path->map->config->plane.sense,
+						       &outcome->sense)
+				    : config_sense_remedy(path->nexus->manager->setup.config,
+							  &path->dsm.lun.product, &outcome->sense);
+}
+
+bool map_wants_selector(const struct map *map)
+{
+	return *map->config->plane.selector && map->manager->setup.plane_ops->host &&
+	       map->plan.policy_source != MANAGER_POLICY_MAP;
+}
+
+void map_report_selector(struct map *map, bool refused)
+{
+	const char *selector = map->config->plane.selector;
+
+	if (refused && map_wants_selector(map))
+		condition_raise(&map->origin, CONDITION_SELECTOR_REFUSED,
+				"the kernel lacks the path selector %.*s or has rejected its "
+				"arguments, so the map uses the selector of its policy",
+				(int)strcspn(selector, " "), selector);
+	else
+		condition_clear(&map->origin, CONDITION_SELECTOR_REFUSED);
+}
