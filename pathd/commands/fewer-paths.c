@@ -23,6 +23,18 @@ static bool lacks_lun(struct nexus *nexus, const struct map *map, uint64_t lun)
 	       lun_should_have_path(nexus, lun) && nexus_has_listed_luns(nexus);
 }
 
+/* A path has no map until a probe succeeds, so no map reports its failure. */
+static const struct path *find_unidentified_path(struct nexus *nexus, const struct map *map,
+						 uint64_t lun)
+{
+	const struct path *path = path_at(nexus, lun);
+
+	if (!path || path->map || path->dsm.has_lun ||
+	    path->dsm.reason != DSM_PATH_REASON_PROBE_FAILED)
+		return NULL;
+	return map_expects_path_of(map, nexus) ? NULL : path;
+}
+
 static const struct map *find_map_with_more_paths(const struct nexus *nexus, size_t count)
 {
 	const struct path *path;
@@ -47,9 +59,12 @@ bool map_has_fewer_paths(const struct map *map, struct fewer_paths *out)
 			continue;
 		examined = own->target;
 		list_for_each(session, &own->target->sessions, of_target) {
+			out->portal = session->nexus.portal;
+			out->failed = find_unidentified_path(&session->nexus, map, path->lun);
+			if (out->failed)
+				return true;
 			if (!lacks_lun(&session->nexus, map, path->lun))
 				continue;
-			out->portal = session->nexus.portal;
 			out->other = find_map_with_more_paths(&session->nexus,
 							      map->members.count +
 								      map_count_missing_paths(map));

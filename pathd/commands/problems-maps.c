@@ -416,6 +416,14 @@ static void add_fewer_paths(struct problem_list *list, const struct map *map)
 	    !map_has_fewer_paths(map, &fewer))
 		return;
 	report.manual = true;
+	if (fewer.failed) {
+		report.hint = "check the LUN on that controller; if the error is normal for this "
+			      "array, see howto/device-module.md, or run `pathctl acknowledge MAP`";
+		problem_add_map(problem_add(list, &report, "no path through %s: %s", fewer.portal,
+					    fewer.failed->origin.last_event),
+				&effect);
+		return;
+	}
 	problem_add_map(problem_add(list, &report,
 				    "fewer paths than map %s of the same target, because %s does "
 				    "not present the LUN",

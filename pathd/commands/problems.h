@@ -44,8 +44,9 @@ void disk_problems_add(struct manager *manager, struct problem_list *list,
 
 /* fewer-paths.c */
 struct fewer_paths {
-	const struct map *other; /* a map of the same target that has more paths */
-	const char *portal;      /* presents only the LUN of that map */
+	const struct map *other;   /* a map of the same target that has more paths */
+	const char *portal;        /* presents only the LUN of that map */
+	const struct path *failed; /* instead of ->other: that portal's path, whose probes fail */
 };
 
 /** Returns whether @map has fewer paths than another map, unless that has been accepted. */
