@@ -287,20 +287,23 @@ enum relation { RELATION_SAME, RELATION_REFINES, RELATION_EFFECT, RELATION_NEW }
 static struct incident *find(struct incidents *incidents, const struct sighting *sighting,
 			     enum relation relation, uint64_t now_ms)
 {
-	struct incident *incident;
+	struct incident *incident, *found = NULL;
 
 	if (relation == RELATION_NEW)
 		return incident_new(incidents, *sighting, now_ms);
 	list_for_each(incident, &incidents->all, node) {
 		if (relation != RELATION_EFFECT && incident->now.problem)
 			continue;
+		/* An incident that was already reported must not end in favour of one that was not. */
+		if (found && (found->id != 0 || incident->id == 0))
+			continue;
 		if (relation == RELATION_SAME
 			    ? is_same(incident->diagnosis.problem, sighting->problem)
 		    : relation == RELATION_REFINES ? is_refined_by(incident, sighting, now_ms)
 						   : has_effect(incident, sighting, now_ms))
-			return incident;
+			found = incident;
 	}
-	return NULL;
+	return found;
 }
 
 static void assign(struct incident *incident, const struct sighting *sighting, uint64_t now_ms)

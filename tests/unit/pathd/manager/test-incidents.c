@@ -47,6 +47,7 @@ static const struct sample failing_session = {
 	PROBLEM("session", "1", "'io':'fails','sessions':[1]"), 1
 };
 static const struct sample not_ready = { PROBLEM("map", "data", "'cause':'path-not-ready'"), 0 };
+static const struct sample no_luns = { PROBLEM("session", "1", "'sessions':[1]"), 0 };
 static const struct sample stalled = { PROBLEM("map", "slow", "'io':'stalled'"), 0 };
 static const struct sample one_full = { PROBLEM("map", "data", "'io':'fails'"), 0 };
 static const struct sample two_full = { PROBLEM("map", "", "'io':'fails'"), 0 };
@@ -158,6 +159,10 @@ static const struct row rows[] = {
 	  .phases = { { &silent_target, 40 }, { &last_session, 60 } },
 	  .others = { { NULL, 40 }, { &no_response_b, 62 } },
 	  .incidents = "t 0-62 1; " },
+	{ .name = "a broader diagnosis continues the incident that was reported",
+	  .phases = { { &no_luns, 6 }, { &silent_target, 40 } },
+	  .others = { { NULL, 1 }, { &no_response_b, 6 } },
+	  .incidents = "t 1-40 1; " },
 	{ .name = "errors after queueing belong to the outage",
 	  .phases = { { &queued, 30 }, { &errors, 90 } },
 	  .incidents = "t 0-90 1; " },
