@@ -144,6 +144,8 @@ remains() { # VERDICT [INTERVAL]: for longer than two command timeouts
 	for ((seconds = 0; seconds < 65; seconds += interval)); do
 		nap "$interval"
 		found=$(verdict)
+		# A path is really down for the moment in which pathd replaces its connection.
+		[ "$name: $found" != "window: down (connection lost) ${1##* }" ] || found=$(nap 1; verdict)
 		[ "$found" = "$1" ] || { echo "\"$1\" became \"$found\""; return 1; }
 	done
 }
