@@ -30,8 +30,8 @@ step "the path is reinstated" 'choose $first "Reinstate path" && path_in $first 
 step "a cut path is shown with its cause" 'in_guest "fault refuse on 2" && path_in $second down refused && see ".alert:first-child" "10.0.2.2.*refused"'
 step "a map without a path is shown as queueing, not as idle" 'in_guest "fault refuse on 1" &&
 	see "[data-map][data-state=queueing]" && see .alert "I/O is queued" && ! shows dd "^0 in flight"'
+step "the history has the cut and its events" 'press History && see "[data-incident=open] tr" "path $second" && press Overview'
 step "the paths recover" 'in_guest "fault refuse off 1; fault refuse off 2" && see "[data-map][data-state=ok]"'
-step "the history has the cut and its events" 'press History && see "[data-incident=open] tr" "path $second"'
 step "a logout fails while the device is open" 'press Targets && choose $target "Log out" && see "dialog li" "mpath0 .in use." && press "Log out" &&
 	see "dialog .alert" "Hint: unmount[^-]*$"'
 intact check "I/O had no errors" in_guest "stop_traffic traffic && settle"
