@@ -10,6 +10,7 @@
 
 #include "discovery.h"
 #include "login.h"
+#include "pathd/cause.h"
 #include "lib/json.h"
 #include "pending.h"
 #include "node.h"
@@ -149,7 +150,8 @@ static void remove_portal(const struct adm *adm, const struct adm_portal *portal
 	struct fault fault = { 0 };
 
 	json_add_text(parameters, "portal", adm_portal_format(portal, text));
-	if (adm_pending_call(adm, "RemovePortal", parameters, &fault) < 0 && fault.code != -ENOENT)
+	if (adm_pending_call(adm, "RemovePortal", parameters, &fault) < 0 &&
+	    fault.cause != CAUSE_PORTAL_NOT_FOUND)
 		adm_error(adm, ADM_DONE, "warning: pathd keeps the portal: %s", fault.text);
 }
 
