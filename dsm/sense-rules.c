@@ -35,12 +35,14 @@ static int parse_rule(const char *text, struct dsm_sense_rule *rule)
 	return rule->key <= 0xf && rule->remedy != DSM_REMEDY_NONE ? length : 0;
 }
 
+/* A write drain takes a medium error as evidence that its read was executed. */
 static bool is_protected(const struct dsm_sense_rule *rule)
 {
 	const enum dsm_action action = dsm_classify_sense(rule->key, rule->asc, rule->ascq)->action;
 
-	return rule->key == SCSI_KEY_UNIT_ATTENTION || action == DSM_ACTION_OK ||
-	       action == DSM_ACTION_LUN_GONE || action == DSM_ACTION_PG_REFRESH;
+	return rule->key == SCSI_KEY_UNIT_ATTENTION || rule->key == SCSI_KEY_MEDIUM_ERROR ||
+	       action == DSM_ACTION_OK || action == DSM_ACTION_LUN_GONE ||
+	       action == DSM_ACTION_PG_REFRESH;
 }
 
 int dsm_sense_rules_parse(const char *text, struct dsm_sense_rules *out, struct fault *fault)
@@ -61,7 +63,7 @@ int dsm_sense_rules_parse(const char *text, struct dsm_sense_rules *out, struct 
 			return fault_set(
 				fault, -EINVAL,
 				"%x/%02x/%02x cannot have a rule, because it reports success, "
-				"a unit attention, an ALUA state or a missing LUN",
+				"a medium error, a unit attention, an ALUA state or a missing LUN",
 				rule->key, rule->asc, rule->ascq);
 		text += length + (text[length] == ',');
 	}

@@ -39,6 +39,8 @@ static const struct config_device *find_device(const struct config *config, cons
 
 static void apply_device(const struct config_device *device, struct config_map *map)
 {
+	const unsigned int inherited_quirks = map->quirks;
+
 	if (!device)
 		return;
 	/* An inherited selector would make this section's policy ineffective. */
@@ -50,6 +52,8 @@ static void apply_device(const struct config_device *device, struct config_map *
 
 		memcpy((char *)map + at, (const char *)&device->map + at, option->size);
 	}
+	if (!dsm_has_quirk(map->quirks, DSM_QUIRK_NONE))
+		map->quirks |= inherited_quirks;
 }
 
 const struct config_map *config_map_for(const struct config *config, const char *vendor,

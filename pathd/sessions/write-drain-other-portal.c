@@ -80,10 +80,14 @@ static void copy_lun_list(struct write_drain *drain, const struct session *other
 {
 	const struct path *path;
 
-	list_for_each(path, &other->nexus.paths, node)
+	list_for_each(path, &other->nexus.paths, node) {
 		if (write_drain_add_lun(drain, path->lun, path->dsm.lun.geometry.block_bytes, 0) <
 		    0)
 			return;
+		if (path->dsm.has_lun)
+			write_drain_find_lun(drain, path->lun)->method =
+				lun_barrier_method(drain->manager, &path->dsm.lun);
+	}
 	drain->luns_listed = true;
 }
 

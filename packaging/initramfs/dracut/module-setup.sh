@@ -7,7 +7,7 @@ check() { require_binaries pathd pathctl kpartx; }
 depends() { echo rootfs-block dm network; }
 installkernel() {
 	hostonly='' instmods iscsi_tcp iscsi_ibft crc32c sd_mod sg dm_multipath dm_round_robin dm_queue_length \
-		dm_service_time scsi_dh_alua 8021q
+		dm_service_time dm_historical_service_time scsi_dh_alua 8021q
 }
 install() {
 	inst_multiple pathd pathctl /usr/libexec/pathd-boot kpartx cat ip kill ln mkdir rm sed sleep

@@ -119,8 +119,7 @@ static struct dm_table *without_unknown_disks(const struct dm_map *map)
  * them and block all other I/O. So while the map has requests in flight, such a disk is only failed.
  * Returns true if it has filled in @change accordingly.
  */
-static bool keep_unknown_disks(struct dm_map *map, const struct dm_table *want,
-			       struct dm_change *change)
+static bool keep_unknown_disks(struct dm_map *map, struct dm_table *want, struct dm_change *change)
 {
 	const uint64_t now_ms = dm_maps_now_ms(map->maps);
 	cleanup(freep) struct dm_table *known = NULL;
@@ -135,6 +134,7 @@ static bool keep_unknown_disks(struct dm_map *map, const struct dm_table *want,
 	block_stats_read(map->kernel.device.device, &stats);
 	if (stats.inflight == 0)
 		return false;
+	want->plain = true; /* the arguments of a selector can wait too */
 	dm_change_find(want, known, change);
 	timer_set_earlier(map->work.timer, now_ms + USERS_POLL_MS);
 	return true;

@@ -36,9 +36,11 @@ static const struct row rows[] = {
 	{ "several sense rules",
 	  "[map]\nsense = 9/80/1 retry,0B/c1/01 fail-path , 2/04/80 standby\n", NULL },
 	{ "a sense rule with a unit attention is rejected", "[map]\nsense = 6/2a/05 retry\n",
-	  "sense=6/2a/05 retry: 6/2a/05 cannot have a rule, because it reports success, a unit attention, an ALUA state or a missing LUN, test.conf:2" },
+	  "sense=6/2a/05 retry: 6/2a/05 cannot have a rule, because it reports success, a medium error, a unit attention, an ALUA state or a missing LUN, test.conf:2" },
 	{ "a sense rule with a missing LUN is rejected", "[map]\nsense = 5/25/00 retry\n",
-	  "sense=5/25/00 retry: 5/25/00 cannot have a rule, because it reports success, a unit attention, an ALUA state or a missing LUN, test.conf:2" },
+	  "sense=5/25/00 retry: 5/25/00 cannot have a rule, because it reports success, a medium error, a unit attention, an ALUA state or a missing LUN, test.conf:2" },
+	{ "a sense rule with a medium error is rejected", "[map]\nsense = 3/11/00 retry\n",
+	  "sense=3/11/00 retry: 3/11/00 cannot have a rule, because it reports success, a medium error, a unit attention, an ALUA state or a missing LUN, test.conf:2" },
 	{ "a sense rule with success is rejected", "[map]\nsense = 3/11/00 ok\n",
 	  "sense=3/11/00 ok: each rule must be KEY/ASC/ASCQ in hexadecimal, and then retry, fail-path or standby; separate rules with commas, test.conf:2" },
 	{ "a sense rule with an invalid key is rejected", "[map]\nsense = 10/11/00 retry\n",
@@ -490,15 +492,17 @@ static void device_section_inherits_from_map_section(void **state)
 static void module_is_between_built_in_table_and_administrator(void **state)
 {
 	const struct config_file files[] = {
-		{ "pathd.conf", TEXT("[device A/own]\nretry-count = 3\npolicy = failover\n") },
+		{ "pathd.conf",
+		  TEXT("[device A/own]\nretry-count = 3\npolicy = failover\nquirks = key-per-login\n") },
 		{ "conf.d/00-built-in.conf",
 		  TEXT("[device A/*]\nretry-count = 1\nno-path = queue\n") },
 		{ "a.conf",
-		  TEXT("[device A/*]\nretry-count = 2\nread-only = yes\npath-selector = s 7 8\n"),
+		  TEXT("[device A/*]\nretry-count = 2\nquirks = no-ordered\npath-selector = s 7 8\n"),
 		  .is_module = true },
 		{ "b.conf", TEXT("[daemon]\n"), .is_module = true },
 	};
 	cleanup(config_freep) struct config *config = NULL;
+	char quirks[CONFIG_VALUES_SIZE];
 	struct config_map map;
 	size_t bad_index;
 
@@ -509,7 +513,8 @@ static void module_is_between_built_in_table_and_administrator(void **state)
 	assert_int_equal(map.plane.retries.count, 2);
 	assert_int_equal(map.no_path, PLANE_NO_PATH_QUEUE);
 	assert_string_equal(map.plane.selector, "s 2 7 8");
-	assert_true(config_map_for(config, "A", "own", &map)->read_only);
+	config_format_quirks(NULL, config_map_for(config, "A", "own", &map)->quirks, quirks);
+	assert_string_equal(quirks, "no-ordered, key-per-login");
 	assert_int_equal(map.plane.retries.count, 3);
 	assert_string_equal(map.plane.selector, "");
 }

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "pathd/dsm-quirks.h"
 #include "base/array.h"
 #include "base/fault.h"
 #include "manager-fixture-checks.h"
@@ -97,6 +98,18 @@ static void write_drain_of_dead_portal_uses_another_portal(void **state)
 	assert_true(drain_reads_at_portals(fixture) > 0);
 	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, has_four_up);
+}
+
+static void crash_recovery_respects_configured_quirks(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->map.quirks = 1U << DSM_QUIRK_DRAINS_AT_LOGIN;
+	fixture_log_in(fixture, &persistent);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	kill_and_restart(fixture);
+	fixture_run(fixture, is_open);
+	assert_int_equal(fixture->barriers + drain_reads_at_portals(fixture), 0);
 }
 
 static bool all_lists_are_lost(struct fixture *fixture)
@@ -842,6 +855,7 @@ int main(void)
 		ROW(late_lun_opens_only_after_timeout),
 		ROW(lun_hidden_from_other_initiator_opens_after_timeout),
 		ROW(lun_appearing_during_write_drain_opens_after_timeout),
+		ROW(crash_recovery_respects_configured_quirks),
 		ROW(new_lun_opens_without_waiting),
 		ROW(clean_restart_keeps_waiting_for_late_lun),
 		ROW(write_drain_of_replaced_lun_does_not_open_the_old_map),
