@@ -5,6 +5,26 @@
 #include "host/disk-users.h"
 #include "util/timer.h"
 
+static bool may_serve_a_map(const struct nexus *nexus)
+{
+	const struct map *map;
+
+	list_for_each(map, &nexus->manager->maps->all, node)
+		if (nexus_should_provide_path(nexus, map->record))
+			return true;
+	return false;
+}
+
+/* A program that uses the raw disk leaves no other trace in sysfs. But a map also writes to its paths. */
+static bool was_written_directly(const struct nexus *nexus, uint64_t lun)
+{
+	const struct manager *manager = nexus->manager;
+	struct plane_path_stats stats;
+
+	return manager->setup.plane_ops->host->lun_stats(manager->plane, nexus->id, lun, &stats) &&
+	       stats.writes > 0 && !may_serve_a_map(nexus);
+}
+
 static void visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
 			   void (*visit)(void *owner, const struct path *path), void *owner)
 {
@@ -16,7 +36,9 @@ static void visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
 		char device[32], dir[48], use[200];
 
 		snprintf(dir, sizeof(dir), "/sys/block/%s", path_device(&path, device));
-		if (*device && !disk_is_path(dir) && disk_find_user(uses, dir, use, sizeof(use)))
+		if (*device && !disk_is_path(dir) &&
+		    (was_written_directly(nexus, luns[i]) ||
+		     disk_find_user(uses, dir, use, sizeof(use))))
 			visit(owner, &path);
 	}
 }

@@ -79,6 +79,11 @@ check "a mounted plain disk is not detached" rejects "mounted" ctl lun detach "/
 umount "/run/my files"
 check "the advised command extends the timeout of an adopted session" eval 'ctl login "$iqn-nas" --recovery-timeout 15min &&
 	wait_until 10 json_matches 0 ".disk_timeout_s == 900" ctl status && wait_until 10 grep -x 900 /sys/class/iscsi_session/*/recovery_tmo'
+fault refuse on 1 && wait_until 30 disk_is queueing >&2
+end_pathd && start_pathd
+check "the next daemon also reports an unmounted disk that was written" wait_until 30 json_matches 0 "any(.problems[]; .disks == [\"$disk\"])" ctl status
+fault refuse off 1
+check "the unmounted disk recovers" wait_until 60 disk_is ok
 check "a plain disk is detached by its name" eval 'ctl lun detach "$disk" && [ ! -e "/sys/block/$disk" ]'
 
 end_pathd
