@@ -161,6 +161,12 @@ def closed_window(rng, paths):
     return stuck_gateway(rng, paths, "window")
 
 
+def crash_as_packets_are_lost(rng, paths):
+    for start in 5, 205, 405:  # a path need not have a request at that moment
+        yield from fault("black-to", 1, start, 40)
+        yield start, "restart crash"
+
+
 def restarts_with_stuck_gateway(rng, paths):
     for start, kind in [(5, "busy"), (125, "window")]:
         yield from fault(kind, 1, start, 70)
@@ -184,6 +190,7 @@ CASES = {
     "plain": ("separate", 2, [plain_disk_loses_large_frames]),
     "gateway": ("gateways", 2, [busy_gateway, closed_window]),
     "restarts": ("gateways", 2, [restarts_with_stuck_gateway]),
+    "crash": ("shared", 2, [crash_as_packets_are_lost]),
     "import": ("separate", 2, [migration, outage]),
     "slow": ("shared", 2, [work_without_faults, slow_lun]),
 }

@@ -28,6 +28,8 @@ DELAYS = {
     "refuse": (1, 5), "portal-down": (1, 5), "target-down": (1, 5), "silent": (11, 25),
     "mtu": (11, 25), "large-to": (2, 15), "window": (LEAVE_PATH, LEAVE_PATH),
 }
+# On a connection that iscsid has opened, pathd has no socket, so it detects these faults only this much later.
+LATE_DETECTION = {"black": 15, "black-to": 15, "black-from": 15, "large-to": 15, "window": COMMAND}
 # Further time until a repaired path must work: for the next scan or check, or the next transfer test.
 LATE_RECOVERY = {"no-lun": 30, "inactive": 10, "mtu": 60, "large-to": 60}
 
@@ -102,7 +104,7 @@ class Run:
         self.paths, self.no_path = range(1, int(paths) + 1), int(no_path)
         self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
         self.faults, self.faults_of_luns, self.rounds, self.begun, self.incidents = [], [], [], {}, []
-        self.restarts = []
+        self.restarts, self.migrated = [], False
         if os.environ["PEER"] == "pathd":
             with open(f"{directory}/incidents.log") as file:
                 self.incidents = [Incident(each) for each in json.load(file)["incidents"]]
@@ -118,6 +120,8 @@ class Run:
                 self.switch(at, "inactive", path, int(words[path % 2]) >= STANDBY)
         elif command in ("unmap_lun", "grow_lun"):
             self.faults_of_luns.append(Fault(at, at, command, 0))
+        elif command == "migrate":
+            self.migrated = True
         elif command == "restart":
             self.restarts.append(at)
         elif command == "begin_round":
@@ -150,6 +154,11 @@ class Run:
         faults = self.faults_between(request.start, request.end)
         return any(each.kind == "busy" and request.start < each.start + LEAVE_PATH for each in faults)
 
+    def hits_connection_of_iscsid(self, fault):
+        return self.migrated and not any(
+            each.path == fault.path and each.kind in DELAYS and each.start + LASTING <= each.end < fault.start
+            for each in self.faults)
+
     # ---- the rules: each returns whether a request violates it ----
 
     def is_wrong(self, request):
@@ -159,6 +168,7 @@ class Run:
         unconfirmed = self.topology not in ("tgt", "shared")
         faults = self.faults_between(request.start, request.end)
         limit = sum(DELAYS[each.kind][unconfirmed] for each in faults if each.kind in DELAYS)
+        limit += sum(LATE_DETECTION.get(each.kind, 0) for each in faults if self.hits_connection_of_iscsid(each))
         limit += KERNEL_RETRIES * self.is_retried_by_kernel(request)
         return request.result == "open" or self.waited(request) > limit + SLACK
 
