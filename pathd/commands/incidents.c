@@ -212,13 +212,16 @@ static bool is_remainder(const struct incident *incident, const struct sighting 
 			 uint64_t now_ms)
 {
 	struct json_object *before = incident->diagnosis.problem, *now = sighting->problem;
+	const bool fails = strcmp(get_text(now, "io"), "fails") == 0;
 
-	return now_ms < (incident->differs_ms ?: now_ms) + INCIDENT_RECOVERY_MS &&
-	       sighting->sessions_down > 0 &&
-	       sighting->sessions_down < incident->diagnosis.sessions_down &&
-	       share_session(before, now) &&
-	       ((*get_text(now, "cause") && agree_in(before, now, "cause")) ||
-		strcmp(get_text(now, "io"), "fails") == 0);
+	if (now_ms >= (incident->differs_ms ?: now_ms) + INCIDENT_RECOVERY_MS ||
+	    sighting->sessions_down == 0 || !share_session(before, now))
+		return false;
+	/* After a repair, the sessions have no response until their next login. */
+	if (sighting->sessions_down == incident->diagnosis.sessions_down)
+		return fails && strcmp(get_text(now, "cause"), "timed-out") == 0;
+	return sighting->sessions_down < incident->diagnosis.sessions_down &&
+	       (fails || (*get_text(now, "cause") && agree_in(before, now, "cause")));
 }
 
 /* A problem can vanish for a moment, such as between two retries. */

@@ -7,10 +7,10 @@
 
 static bool may_serve_a_map(const struct nexus *nexus)
 {
-	const struct map *map;
+	const struct map_record *record;
 
-	list_for_each(map, &nexus->manager->maps->all, node)
-		if (nexus_should_provide_path(nexus, map->record))
+	list_for_each(record, &nexus->manager->maps->records, node)
+		if (nexus_should_provide_path(nexus, record))
 			return true;
 	return false;
 }

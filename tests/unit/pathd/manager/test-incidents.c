@@ -46,6 +46,9 @@ static const struct sample last_session = {
 static const struct sample failing_session = {
 	PROBLEM("session", "1", "'io':'fails','sessions':[1]"), 1
 };
+static const struct sample failing_portal = {
+	PROBLEM("portal", "a", "'cause':'timed-out','io':'fails','sessions':[1,2]"), 2
+};
 static const struct sample not_ready = { PROBLEM("map", "data", "'cause':'path-not-ready'"), 0 };
 static const struct sample no_luns = { PROBLEM("session", "1", "'sessions':[1]"), 0 };
 static const struct sample stalled = { PROBLEM("map", "slow", "'io':'stalled'"), 0 };
@@ -163,6 +166,9 @@ static const struct row rows[] = {
 	  .phases = { { &no_luns, 6 }, { &silent_target, 40 } },
 	  .others = { { NULL, 1 }, { &no_response_b, 6 } },
 	  .incidents = "t 1-40 1; " },
+	{ .name = "errors between a repair and the logins belong to the outage",
+	  .phases = { { &no_carrier, 140 }, { &failing_portal, 145 } },
+	  .incidents = "eth2 0-145 1; " },
 	{ .name = "errors after queueing belong to the outage",
 	  .phases = { { &queued, 30 }, { &errors, 90 } },
 	  .incidents = "t 0-90 1; " },
