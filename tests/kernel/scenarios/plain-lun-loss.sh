@@ -44,6 +44,7 @@ check_json "that is no incident" 0 '.incidents == []' ctl history
 lio_lun 1 1 b2
 ctl rescan --all
 second=$(disk_at "$iqn" 1)
+settle # reads of udev would fail, and be reported for a minute
 exec {raw}<>"/dev/$second"
 lio_no_lun 1 1
 check "a rescan succeeds after a LUN in use was unmapped" ctl rescan --all
