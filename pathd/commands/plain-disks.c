@@ -56,7 +56,7 @@ void plain_disks_visit(const struct manager *manager,
 		list_for_each(path, &nexus->paths, node)
 			if (path_is_plain_disk(path))
 				visit(owner, path);
-		if (nexus->presence.state == NEXUS_ABSENT && nexus->number == 0 &&
+		if (nexus->presence.state != NEXUS_UNKNOWN && nexus->wanted && nexus->number == 0 &&
 		    list_empty(&nexus->paths))
 			visit_unprobed(nexus, &uses, visit, owner);
 	}
