@@ -250,7 +250,7 @@ static bool has_effect(const struct incident *incident, const struct sighting *s
 {
 	const enum rank rank = rank_of(sighting);
 
-	/* Its last sessions can be several problems. */
+	/* The sessions that recover last can be reported as several problems. */
 	if (incident->now.problem && is_remainder(incident, sighting, now_ms))
 		return true;
 	if (rank == RANK_CAUSE || rank > rank_of(&incident->diagnosis) ||
