@@ -266,6 +266,19 @@ static void fill_auth(struct login_driver *driver, struct iscsi_auth *auth)
 	auth->algorithm_count = plan->algorithm_count;
 }
 
+/*
+ * A login to a target may reinstate a session; see iscsi_login_config.security_stage. However, LIO
+ * can corrupt its response over iSER if a second request follows the first quickly. So only a
+ * reconnect, which is retried after an error, takes that risk.
+ */
+static bool needs_security_stage(const struct login_driver *driver)
+{
+	const struct login_plan *plan = &driver->plan;
+
+	return driver->detects_chap ||
+	       (*plan->target_name && (!plan->offer.rdma || plan->carrier.ops));
+}
+
 static void begin_login(struct login_driver *driver)
 {
 	const struct login_plan *plan = &driver->plan;
@@ -276,11 +289,7 @@ static void begin_login(struct login_driver *driver)
 		.target_name = plan->target_name[0] ? plan->target_name : NULL,
 		.isid = plan->isid,
 		.cmd_sn = 1,
-		/*
-		 * The login may reinstate a session that the target still has; see
-		 * iscsi_login_config.security_stage.
-		 */
-		.security_stage = plan->target_name[0] != '\0' || driver->detects_chap,
+		.security_stage = needs_security_stage(driver),
 		.detects_chap = driver->detects_chap,
 		.offer = plan->offer,
 		.response_timeout_ms = plan->login_timeout_ms,

@@ -306,4 +306,5 @@ for part; do
 	"test_${part//-/_}"
 	[ -z "${pathd_pid:-}" ] || end_pathd
 done
-equals "the kernel logs no warning" "$(dmesg | grep -E 'WARNING:|BUG:|Oops')" ""
+# LIO warns if soft-RoCE has not acknowledged a Logout Response before the disconnect. iscsid causes that too.
+equals "the kernel logs no warning" "$(dmesg | grep -E 'WARNING:|BUG:|Oops' | grep -v 'iscsi_target_util.c:.*iscsit_release_cmd')" ""
