@@ -76,7 +76,7 @@ class Incident:
         self.volumes = [each["name"] for each in record["volumes"]]
 
     def __str__(self):
-        return f"the incident from {self.start:.1f} to {self.end:.1f} ({self.cause}; {self.text})"
+        return f"the incident from {self.start:.1f} to {self.end:.1f} ({self.cause}; wait {self.wait} s; {self.text})"
 
     def covers(self, start, end):
         return self.start <= end + SLACK and start - SLACK <= self.end
@@ -220,9 +220,21 @@ class Run:
         repairs = [each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0) for each in self.causes_of(incident)]
         return incident.end > max(repairs, default=incident.end) + incident.end_limit
 
+    def is_overstated(self, incident):
+        waits = [each.end - each.start for each in self.requests if incident.covers(each.start, each.end)]
+        return incident.wait > 1.2 * max(waits, default=0) + SLACK
+
     def has_no_incident(self, fault):
-        return (fault.kind in UNMISTAKABLE and fault.end - fault.start >= LASTING
-                and not any(each.covers(fault.start, fault.end) and each.names(fault) for each in self.incidents))
+        return fault.kind in UNMISTAKABLE and fault.end - fault.start >= LASTING and not any(
+            each.covers(fault.start, fault.end) and (each.names(fault) or self.is_whole_outage(each, fault))
+            for each in self.incidents)
+
+    def is_whole_outage(self, incident, fault):
+        """If a portal falls silent while all others are unreachable, the whole target gives no response."""
+        unreachable = {each.path for each in self.faults
+                       if each.kind.startswith("black") and each.start <= fault.start < each.end}
+        return (fault.kind == "silent" and unreachable | {fault.path} == set(self.paths)
+                and incident.kind in ("target", "array") and incident.cause == "timed-out")
 
 
 def check_each(name, rule, items):
@@ -263,6 +275,7 @@ def check_round(run, each):
         check_each(f"round {each.number}: each incident follows from an injected fault", run.has_no_cause, incidents)
         check_each(f"round {each.number}: the effects of a fault are no further incidents", run.is_duplicate, incidents)
         check(f"round {each.number}: the history shows how long I/O waited", run.is_understated, maps)
+        check_each(f"round {each.number}: no incident overstates the wait", run.is_overstated, incidents)
         check_each(f"round {each.number}: each incident ends after the recovery", run.ends_late, incidents)
 
 
