@@ -15,7 +15,7 @@
 #include "incident-record.h"
 #include "internal.h"
 #include "pathd/cause.h"
-#include "problem-list.h"
+#include "problems.h"
 #include "util/json-members.h"
 #include "util/log.h"
 #include "util/timer.h"
@@ -127,6 +127,21 @@ static const struct incident_ops incident_ops = {
 
 /* ---- sampling ---- */
 
+/* If several maps are stalled, the first one stands for all. */
+static uint32_t stalled_session(struct manager *manager, struct json_object *problem)
+{
+	struct json_object *maps = json_object_object_get(problem, "maps");
+	const struct path *path;
+	const struct map *map;
+
+	if (strcmp(get_text(problem, "event"), "io-stalled") != 0 ||
+	    get_length(problem, "maps") == 0)
+		return 0;
+	map = map_find(manager, json_object_get_string(json_object_array_get_idx(maps, 0)));
+	path = map ? map_path(map, map->status.stall.now.path_id) : NULL;
+	return path ? path->nexus->id : 0;
+}
+
 /* Returns false if all sessions of the problem are in their first login attempt or are logging out. */
 static bool sight(struct manager *manager, struct json_object *problem, struct sighting *out)
 {
@@ -134,7 +149,9 @@ static bool sight(struct manager *manager, struct json_object *problem, struct s
 	const size_t count = get_length(problem, "sessions");
 	size_t ordinary = 0;
 
-	*out = (struct sighting){ .problem = problem, .only_dropped = count > 0 };
+	*out = (struct sighting){ .problem = problem,
+				  .only_dropped = count > 0,
+				  .stalled_session = stalled_session(manager, problem) };
 	for (size_t i = 0; i < count; i++) {
 		struct nexus *nexus = nexus_by_id(manager,
 						  (uint32_t)json_object_get_int(
@@ -162,7 +179,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	size_t count = 0;
 
 	manager_status(manager, &status);
-	problems = manager_describe_problems(manager, &status);
+	problems = problems_collect(manager, &status);
 	for (size_t i = 0; i < json_object_array_length(problems); i++)
 		count += sight(manager, json_object_array_get_idx(problems, i), &sightings[count]);
 	history->sampled_ms = now_ms;
@@ -250,6 +267,29 @@ static bool is_volume_known(const struct query *query)
 		if (*id && has_volume(incident, query->volume))
 			return true;
 	return !*query->volume || query->volume_exists;
+}
+
+/* The objects of a problem restart its time with each retry, and in each new daemon. */
+static void date_from_incident(const struct history *history, struct json_object *problem)
+{
+	const struct incident *incident = incidents_find(&history->incidents, problem);
+	const struct incident_record *record = incident ? incident->data : NULL;
+
+	if (record)
+		json_object_object_add(problem, "since_us",
+				       json_object_new_int64(
+					       (int64_t)get_number(record->json, "start_us")));
+}
+
+struct json_object *manager_describe_problems(struct manager *manager,
+					      const struct manager_status *status)
+{
+	struct json_object *problems = problems_collect(manager, status);
+	const struct history *history = manager->operations->history;
+
+	for (size_t i = 0; history && i < json_object_array_length(problems); i++)
+		date_from_incident(history, json_object_array_get_idx(problems, i));
+	return problems;
 }
 
 struct json_object *manager_describe_open_incidents(struct manager *manager)

@@ -126,15 +126,25 @@ static void add_volumes(struct json_object *json, struct json_object *problem, c
 	}
 }
 
+/* Returns @wait_ms, or 0 if a wait that has lasted until @until_us lies outside the incident. */
+static uint32_t wait_within(struct json_object *json, uint32_t wait_ms, uint64_t until_us)
+{
+	const uint64_t end_us = get_number(json, "end_us");
+
+	if (until_us + SAMPLE_LAG_US < get_number(json, "start_us") ||
+	    (end_us != 0 && until_us > end_us + wait_ms * 1000ULL))
+		return 0;
+	return wait_ms;
+}
+
 static void note_stall(struct json_object *json, const struct map *map)
 {
 	const struct map_stall *stall = &map->status.stall;
-	const uint32_t last_ms = stall->ended_us + SAMPLE_LAG_US >= get_number(json, "start_us")
-					 ? stall->last_ms
-					 : 0;
+	const uint32_t last_ms = wait_within(json, stall->last_ms, stall->ended_us);
+	const uint32_t current_ms = wait_within(json, stall->now.longest_ms, wall_clock_us());
 	const char *name = map->record->stored.name;
 
-	if (raise_number(json, "longest_wait_ms", MAX_OF(last_ms, stall->now.longest_ms)))
+	if (raise_number(json, "longest_wait_ms", MAX_OF(last_ms, current_ms)))
 		json_object_object_add(json, "waited_on", json_object_new_string(name));
 	/* If the paths keep returning, a map fails I/O too briefly for a sample. */
 	if (stall->expired_us >= get_number(json, "start_us"))

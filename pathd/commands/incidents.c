@@ -49,6 +49,16 @@ static bool share_session(struct json_object *a, struct json_object *b)
 	return false;
 }
 
+static bool has_session(struct json_object *problem, uint32_t id)
+{
+	struct json_object *ids = json_object_object_get(problem, "sessions");
+
+	for (size_t i = 0; i < get_length(problem, "sessions"); i++)
+		if (json_object_get_int64(json_object_array_get_idx(ids, i)) == id)
+			return true;
+	return false;
+}
+
 /* Two portals that fail independently have the same maps, so the sessions take precedence. */
 static bool overlap(struct json_object *a, struct json_object *b)
 {
@@ -260,6 +270,14 @@ static bool reveals_cause(const struct incident *incident, const struct sighting
 	       (share_session(before, now) || (is_young(incident, now_ms) && overlap(before, now)));
 }
 
+/* Sessions that have logged in again do not delay the requests of another session. */
+static bool stalls_elsewhere(const struct incident *incident, const struct sighting *sighting)
+{
+	return sighting->stalled_session != 0 && incident->diagnosis.sessions_down > 0 &&
+	       incident->now.sessions_down == 0 &&
+	       !has_session(incident->diagnosis.problem, sighting->stalled_session);
+}
+
 /* A fault that has long been steady, such as a dead portal, does not explain a new problem. */
 static bool has_effect(const struct incident *incident, const struct sighting *sighting,
 		       uint64_t now_ms)
@@ -270,7 +288,8 @@ static bool has_effect(const struct incident *incident, const struct sighting *s
 	if (incident->now.problem && is_remainder(incident, sighting, now_ms))
 		return true;
 	if (rank == RANK_CAUSE || rank > rank_of(&incident->diagnosis) ||
-	    !overlap(incident->diagnosis.problem, sighting->problem))
+	    !overlap(incident->diagnosis.problem, sighting->problem) ||
+	    stalls_elsewhere(incident, sighting))
 		return false;
 	/* A path that passes its check returns too soon for most samples to show its failures. */
 	if (!is_current(incident, now_ms) &&
@@ -490,6 +509,17 @@ void incidents_update(struct incidents *incidents, const struct sighting *sighti
 	match(incidents, sightings, count, now_ms);
 	list_for_each_safe(incident, after, &incidents->all, node)
 		advance(incidents, incident, now_ms);
+}
+
+const struct incident *incidents_find(const struct incidents *incidents,
+				      struct json_object *problem)
+{
+	const struct incident *incident;
+
+	list_for_each(incident, &incidents->all, node)
+		if (is_same(incident->diagnosis.problem, problem))
+			return incident;
+	return NULL;
 }
 
 struct incident *incidents_inherit(struct incidents *incidents, struct json_object *stored,

@@ -36,6 +36,7 @@ struct sighting {
 	struct json_object *problem;
 	size_t sessions_down;
 	bool only_dropped; /* its sessions have lost their connections, but no login has failed since */
+	uint32_t stalled_session; /* for a stall, the session that got its requests; 0: unknown */
 };
 
 enum incident_state {
@@ -86,6 +87,10 @@ struct incidents {
 /** Compares the current problems with the previous ones. */
 void incidents_update(struct incidents *incidents, const struct sighting *sightings, size_t count,
 		      uint64_t now_ms);
+
+/** Returns the open incident that has @problem as its diagnosis, or NULL. */
+const struct incident *incidents_find(const struct incidents *incidents,
+				      struct json_object *problem);
 
 /** Adds an Incident that the previous daemon has left open. Returns NULL if out of memory. */
 struct incident *incidents_inherit(struct incidents *incidents, struct json_object *stored,

@@ -308,8 +308,7 @@ static void add_ownerless(void *list, const struct ownerless_report *from)
 		problem_add_disk(problem, &disk);
 }
 
-struct json_object *manager_describe_problems(struct manager *manager,
-					      const struct manager_status *status)
+struct json_object *problems_collect(struct manager *manager, const struct manager_status *status)
 {
 	cleanup(freep) struct session_findings *findings = NULL;
 	struct problem_list list;

@@ -10,6 +10,8 @@
 struct session_findings;
 
 /* problems.c */
+/** Like manager_describe_problems(), but without the start times that the history provides. */
+struct json_object *problems_collect(struct manager *manager, const struct manager_status *status);
 /** Returns a report with the cause and the hint of @fault. */
 struct problem_report problem_report_of(const char *kind, const char *object,
 					const struct fault *fault);

@@ -134,6 +134,68 @@ static void stall_on_a_quiet_host_is_an_incident(void **state)
 	assert_string_equal(field(fixture, "/0/event"), "io-stalled");
 }
 
+static void report_stall(struct fixture *fixture, uint32_t session_id)
+{
+	const struct fixture_map *map = fixture_map(fixture, NULL);
+	struct plane_io_report report = { .stalled = 1,
+					  .path_id = fixture_map_path(map, session_id)->path_id,
+					  .wait = PLANE_WAIT_RESPONSE };
+
+	for (report.longest_ms = 1000; report.longest_ms < 5000; report.longest_ms += 1000) {
+		fixture->events->map_io_report(fixture->manager, map->id, &report);
+		run_s(fixture, 1);
+	}
+	report.stalled = 0;
+	fixture->events->map_io_report(fixture->manager, map->id, &report);
+}
+
+static void stall_after_a_recovery(struct fixture *fixture, uint32_t stalled_session)
+{
+	take_down(fixture, 2);
+	run_s(fixture, 5);
+	bring_up(fixture, 2);
+	run_s(fixture, 4);
+	report_stall(fixture, stalled_session);
+	run_s(fixture, 90);
+}
+
+static void stall_of_a_recovered_session_continues_its_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	stall_after_a_recovery(fixture, 2);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "5000");
+}
+
+static void stall_of_another_session_after_a_recovery_is_a_new_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	stall_after_a_recovery(fixture, 3);
+	assert_int_equal(count(fixture, NULL, 0), 2);
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "");
+	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
+}
+
+static void problem_that_recurs_keeps_the_start_of_its_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	char start_us[24];
+
+	report_stall(fixture, 2);
+	run_s(fixture, 3);
+	snprintf(start_us, sizeof(start_us), "%s", field(fixture, "/0/start_us"));
+	for (int restarts = 0; restarts < 2; restarts++) {
+		fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
+					       &(struct plane_io_report){ .stalled = 1,
+									  .longest_ms = 1500 });
+		assert_string_equal(problem_field(fixture, 0, "since_us"), start_us);
+		fixture_restart(fixture);
+		run_s(fixture, 2);
+	}
+}
+
 static void incident_continues_across_a_restart(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -284,6 +346,9 @@ int main(void)
 		BOTH_PLANES(logins_and_restarts_are_no_incidents),
 		BOTH_PLANES(outage_of_a_portal_is_one_incident_with_its_effect),
 		BOTH_PLANES(stall_on_a_quiet_host_is_an_incident),
+		BOTH_PLANES(stall_of_a_recovered_session_continues_its_incident),
+		BOTH_PLANES(stall_of_another_session_after_a_recovery_is_a_new_incident),
+		BOTH_PLANES(problem_that_recurs_keeps_the_start_of_its_incident),
 		BOTH_PLANES(incident_continues_across_a_restart),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
 		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),
