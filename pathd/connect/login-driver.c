@@ -208,7 +208,9 @@ void login_on_closed(struct login_driver *driver, int error)
 {
 	char where[ISCSI_ADDRESS_TEXT_SIZE];
 
-	if (!driver->plan.may_detect_chap || driver->plan.secret.length > 0) {
+	/* The detection abandons a login, which is harmful over iSER; see needs_security_stage(). */
+	if (!driver->plan.may_detect_chap || driver->plan.secret.length > 0 ||
+	    driver->plan.offer.rdma) {
 		login_fail(driver, error, "lost the connection during login to");
 		return;
 	}
@@ -267,16 +269,13 @@ static void fill_auth(struct login_driver *driver, struct iscsi_auth *auth)
 }
 
 /*
- * A login to a target may reinstate a session; see iscsi_login_config.security_stage. However, LIO
- * can corrupt its response over iSER if a second request follows the first quickly. So only a
- * reconnect, which is retried after an error, takes that risk.
+ * A login to a target may reinstate a session; see iscsi_login_config.security_stage. Over iSER, a
+ * second request is harmful on LIO. If it comes quickly, LIO can corrupt its response. If it never
+ * comes, Linux 6.1 accepts no further login to that portal group.
  */
 static bool needs_security_stage(const struct login_driver *driver)
 {
-	const struct login_plan *plan = &driver->plan;
-
-	return driver->detects_chap ||
-	       (*plan->target_name && (!plan->offer.rdma || plan->carrier.ops));
+	return driver->detects_chap || (*driver->plan.target_name && !driver->plan.offer.rdma);
 }
 
 static void begin_login(struct login_driver *driver)

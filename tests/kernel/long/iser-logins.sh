@@ -47,6 +47,7 @@ test_logins() {
 	refused "a portal without iSER gets no TCP session" "cannot connect.*over iSER.*offers iSER" 1 ctl login "$iqn" --portal 10.0.2.2
 	lio_set 1 np/10.0.2.2:3260/iser 1
 	lio_chap 1 alice secret-123456 array secret-654321
+	refused "a login without a secret is refused" "CHAP" 1 ctl login "$iqn"
 	refused "a wrong secret is refused" authentication 1 ctl login "$iqn" --user alice --secret-file - <<<wrong-1234567
 	check "the failed logins leave no kernel session" wait_until 5 has_drivers
 	(umask 077; echo secret-123456 >"$work/secret"; echo secret-654321 >"$work/target-secret")
