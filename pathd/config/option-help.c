@@ -78,9 +78,10 @@ void option_values(const struct option *option, const char *rejected, char *text
 		snprintf(text, size, "a comma-separated list of KEY/ASC/ASCQ ACTION, or empty");
 		break;
 	case OPTION_SELECTOR:
-		snprintf(text, size,
-			 "NAME [ARGUMENT...] without quotes, at most %zu bytes, or empty",
-			 option->size - sizeof(" 0"));
+		snprintf(
+			text, size,
+			"NAME [ARGUMENT...] without quotes or an argument count, at most %zu bytes, or empty",
+			option->size - sizeof(" 0"));
 		break;
 	case OPTION_NODE_ID:
 		snprintf(text, size, "1 to 65535 or empty");

@@ -229,14 +229,17 @@ static bool set_node_id(uint16_t *field, const char *value)
 static bool set_selector(char field[PLANE_SELECTOR_SIZE], const char *value)
 {
 	const int name_length = (int)strcspn(value, " ");
-	unsigned int count = 0;
+	unsigned int count = 0, first;
 
 	memset(field, 0, PLANE_SELECTOR_SIZE);
 	for (const char *at = value; *at; at++) {
-		if (*at < ' ' || *at > '~' || strchr("\\\"", *at))
+		if (*at < ' ' || *at > '~' || strchr("\\\"#", *at))
 			return false;
 		count += at[0] == ' ' && at[1] > ' ';
 	}
+	/* The kernel would ignore or misread the count that multipath.conf has there. */
+	if (sscanf(value + name_length, "%u", &first) == 1 && first == count - 1)
+		return false;
 	return !*value || snprintf(field, PLANE_SELECTOR_SIZE, "%.*s %u%s", name_length, value,
 				   count, value + name_length) < PLANE_SELECTOR_SIZE;
 }

@@ -33,6 +33,9 @@ static const struct row rows[] = {
 	  "\f\xef\xbb\xbf\xef\xbb\xbf [device \"IET/*\"]\nretry-count = 7\n", NULL },
 	{ "a byte order mark", "\xef\xbb\xbf[session]\npath-timeout = 100ms\n", NULL },
 
+	{ "a selector with the argument count of multipath.conf is rejected",
+	  "[map]\npath-selector = service-time 0\n",
+	  "path-selector=service-time 0: must be NAME [ARGUMENT...] without quotes or an argument count, at most 45 bytes, or empty, test.conf:2" },
 	{ "several sense rules",
 	  "[map]\nsense = 9/80/1 retry,0B/c1/01 fail-path , 2/04/80 standby\n", NULL },
 	{ "a sense rule with a unit attention is rejected", "[map]\nsense = 6/2a/05 retry\n",
