@@ -21,7 +21,7 @@ const char *map_policy_source(const char *source)
 	if (strcmp(source, "map") == 0)
 		return "set for this map";
 	if (strcmp(source, "hardware") == 0)
-		return "pathd.conf, for this product";
+		return "set for this product";
 	return strcmp(source, "default") == 0 ? "pathd.conf" : "built in";
 }
 

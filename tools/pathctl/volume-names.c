@@ -73,16 +73,27 @@ static bool find_node(const char *word, dev_t *device)
 	return true;
 }
 
+/* The daemon also knows the sockets of the engine, and devices that do not exist now. */
+static bool may_name_map(const char *word)
+{
+	return *word != '/' || strncmp(word, "/dev/", 5) == 0 || strstr(word, ".sock");
+}
+
 struct json_object *volume_names_list(struct context *context, const char *word)
 {
 	cleanup(json_putp) struct json_object *volumes = json_object_new_array();
 	char device[32];
 	dev_t number;
 
-	if (*word != '/' || (!find_mount(word, &number) && !find_node(word, &number)))
+	if (*word == '/' && (find_mount(word, &number) || find_node(word, &number))) {
+		if (block_name_of(number, device))
+			block_visit_lower(device, add_volume, volumes);
+	} else if (may_name_map(word)) {
 		json_object_array_add(volumes, json_object_new_string(word));
-	else if (block_name_of(number, device))
-		block_visit_lower(device, add_volume, volumes);
+	} else {
+		report_error(context, HINT, "%s is not a mount point", word);
+		return NULL;
+	}
 	if (volume_names_at(volumes, 0))
 		return take(volumes);
 	report_error(context, HINT, "%s is not on a map or a disk", word);

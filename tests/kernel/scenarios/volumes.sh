@@ -39,7 +39,7 @@ check "map show explains that a plain disk has no map" rejects "plain disk" ctl 
 check "a link to a file system selects the volume below it" volume_is "/dev/disk/by-uuid/$(blkid -o value -s UUID /dev/mapper/upper)" "$map"
 check "a link selects a plain disk" volume_is "/dev/disk/by-path/ip-10.0.1.2:3260-iscsi-$iqn-nas-lun-0" "$disk"
 check "a path selects a plain disk" volume_is "$path" "$disk"
-check "a directory is not taken for its mount point" rejects "not found" ctl lun list /run/db/lost+found
+check "a directory is not taken for its mount point" rejects "not a mount point" ctl lun list /run/db/lost+found
 check_json "what-if accepts a session and names its plain disk" 1 ".disks == [\"$disk\"]" ctl what-if "${path%:*}"
 check "the status shows the timeout" prints "after 120 s" ctl status
 check "the status shows how to extend it" prints "login TARGET --recovery-timeout" ctl status
