@@ -39,13 +39,17 @@ build_fuzz() {
 	CC=clang configure fuzz -Doptimization=1 -Dfuzzers=true -Dunit-tests=false "${sanitizers[@]}" && compile fuzz
 }
 
-# The daemon and pathctl of the oldest commit from which pathd can be upgraded. It needs the Git history.
+# The daemon and pathctl of the commits from which the upgrade is tested. It needs the Git history.
 build_previous() {
-	local repository=$source source=$build/previous-source
-	if [ ! -f "$source/meson.build" ]; then
-		mkdir -p "$source" && git -C "$repository" archive 1704ef02 | tar -x -C "$source" || return
-	fi
-	configure previous -Doptimization=0 -Dunit-tests=false && compile previous pathd/pathd tools/pathctl
+	local repository=$source source commit
+	for commit in $(grep -oP 'upgrade\.sh \K\w+' "$repository/tests/schedule"); do
+		source=$build/previous/$commit-source
+		if [ ! -f "$source/meson.build" ]; then
+			mkdir -p "$source" && git -C "$repository" archive "$commit" | tar -x -C "$source" || return
+		fi
+		configure "previous/$commit" -Doptimization=0 -Dunit-tests=false &&
+			compile "previous/$commit" pathd/pathd tools/pathctl || return
+	done
 }
 
 # The Debian packages, and a minimal Debian to install them in.

@@ -2,17 +2,18 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Replaces the daemon of an earlier commit (build_previous in tests/lib/build.sh) with the current one, under
 # I/O. One LUN is the arbiter of a cluster with a fenced node. The other has a WWID with punctuation, which
-# the earlier daemon has put into the UUID of its map.
+# the oldest daemon has put into the UUID of its map. Usage: upgrade.sh COMMIT
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
 current_build=$scenario_build
-scenario_build=$PATHD_TEST_BUILD/previous
+scenario_build=$PATHD_TEST_BUILD/previous/$1
 if [ ! -x "$scenario_build/pathd/pathd" ]; then
 	echo "skip upgrade: $scenario_build is missing; tests/run builds it"
 	exit
 fi
 old_wwid='1ACME_pool/vol1_(db)' new_wwid=1ACME_pool_vol1__db_
+[ "$1" = 1704ef02 ] || old_wwid=$new_wwid
 traffic_iops=10
 
 # Both daemons read the same file, so it has the syntax of the earlier one.
@@ -64,13 +65,14 @@ start_t10_target 3 "$iqn-text" 'ACME    pool/vol1 (db)'
 start_a
 attach
 check "the earlier daemon creates a map with two paths" wait_until 20 find_map_of one 2 || exit
+[ "$1" = 1704ef02 ] || check "the second LUN becomes a cluster disk" wait_until 20 pr join "$(lio_wwid two)"
 start_node b 2
 on b attach
 check "node b joins" wait_until 20 has_registrations b 2
 exits "node a fences node b" 0 pr fence 2 --all
 end_node b
 ctl login "$iqn-text" --no-discovery --persistent --portal 10.0.3.2 >&2
-check "the earlier daemon puts punctuation into a UUID" wait_until 20 has_uuid 3 "mpath-$old_wwid" || exit
+check "the earlier daemon creates a map for the WWID with punctuation" wait_until 20 has_uuid 3 "mpath-$old_wwid" || exit
 check "the map is renamed" ctl map rename "$old_wwid" db
 check "its no-path policy is set" ctl map set db --no-path queue
 text_device=/dev/$(basename "$(dm_of 3)")
