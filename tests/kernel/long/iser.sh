@@ -58,6 +58,8 @@ refused "a secret is refused" "node record" 2 ctl login "$iqn" --adapter card --
 lio_chap 1 alice secret-123456
 refused "a failure of iscsiadm is reported" "10.0.1.2:3260.*exit status 24" 1 ctl login "$iqn" --adapter card --portal 10.0.1.2
 lio_set 1 attrib/authentication 0
+check "a login to one portal reports that it has no map" grep "no map has appeared" <(ctl login "$iqn" --adapter card --portal 10.0.1.2)
+iscsiadm -m node -U all >&2
 check_json "pathctl logs in through iscsid" 0 '[.results[].ok] == [true, true] and (.devices | length > 0)' \
 	ctl login "$iqn" --adapter card --persistent || exit
 equals "--persistent changes the node records" "$(startups)" "automatic automatic"
