@@ -142,6 +142,7 @@ void map_on_no_path_expired(struct map *map)
 			  "no-path-timeout, although paths keep returning; check the MTU with "
 			  "`pathctl ping`, and the state of the LUN on the array");
 	stall_on_expired(map);
+	io_errors_on_expired(map);
 	map->status.no_path_expired = true;
 	map_touch(map);
 }

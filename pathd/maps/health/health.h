@@ -85,6 +85,8 @@ int io_errors_open(struct manager *manager, struct fault *fault);
 bool io_errors_are_counted(const struct manager *manager);
 /** Returns whether the count may lack an error of the last minute, because the kernel limits its log. */
 bool io_errors_may_be_missing(const struct manager *manager);
+/** Reports the requests that @map fails after no-path-timeout although a session is logged in. */
+void io_errors_on_expired(struct map *map);
 #define IO_ERRORS_INCOMPLETE " (the kernel limits its log, so other volumes may be affected)"
 void io_errors_close(struct manager *manager);
 

@@ -106,6 +106,31 @@ static void on_failed_request(struct manager *manager, enum kernel_log_kind kind
 	volume_reports_add(manager, &report);
 }
 
+static bool has_session_up(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path_allows(path, PATH_HOLD_NO_SESSION))
+			return true;
+	return false;
+}
+
+/* The retries have used up the log's rate limit, and the map fails I/O only until a path returns. */
+void io_errors_on_expired(struct map *map)
+{
+	struct volume_report report = {
+		.kind = REPORT_IO_FAILED,
+		.limit = manager_now_ms(map->manager) + QUIET_MS,
+		.reason = "no path has completed the requests within no-path-timeout",
+	};
+
+	if (map->status.stall.now.requests == 0 || !has_session_up(map))
+		return;
+	map_device(map, report.device);
+	volume_reports_add(map->manager, &report);
+}
+
 /* ---- stopped file systems ---- */
 
 struct stopped {

@@ -218,6 +218,18 @@ fails_between() { # read|write MIN-SECONDS MAX-SECONDS
 	read -r status at_us <"$work/result" && [ "$status" = 1 ] && echo "$at_us" >>"$work/errors" && [ "$seconds" -ge "$2" ]
 }
 
+keeps_start() { # read|write
+	local request
+	qemu-io -t none -f raw -c "$1 32k 4k" "$device" &
+	request=$!
+	for _ in {1..8}; do
+		nap 3
+		ctl status --json | jq '.problems[] | select(.cause == "path-failed") | .since_us'
+	done | sort -u | tee "$work/starts"
+	wait "$request"
+	[ "$(wc -l <"$work/starts")" = 1 ]
+}
+
 # A request that no path can complete fails in the given time. So does the next one: queueing has resumed.
 request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE]
 	begin_row "$@" || return 0
@@ -225,10 +237,14 @@ request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE
 		nap 10
 		check "$name: so does the next one" fails_between "${@:4:3}"
 	}
+	nap 5
 	if [ $# = 7 ]; then
 		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
 		check "$name: the status reports $7" grep "$7" <<<"$(causes)"
+	elif [ "$plane" = kernel ]; then
+		check_json "$name: the status reports the errors" 0 'any(.problems[]; .io == "fails")' ctl status
 	fi
+	[ $# = 7 ] || check "$name: the problem keeps its start time during the retries" keeps_start "$4"
 	end_fault
 	check "$name: a $4 succeeds after the fault" wait_until 20 qemu-io -t none -f raw -c "$4 32k 4k" "$device"
 	end_row "${7:-path-failed}"
