@@ -42,7 +42,7 @@ CAUSES = {
     "black": ["timed-out"], "black-to": ["timed-out"], "black-from": ["timed-out"],
     "carrier": ["no-carrier", "carrier-flapping"], "silent": ["target-unresponsive"],
     "refuse": ["connection-refused"], "portal-down": ["connection-refused", "login-unavailable"],
-    "target-down": ["connection-refused", "login-unavailable"],
+    "target-down": ["connection-refused", "login-unavailable", "login-not-found"],  # tgtd starts without targets
     "mtu": ["large-transfers-fail"], "large-to": ["large-transfers-fail"],
     "busy": ["path-failed"], "window": ["path-failed"], "disk-pause": ["io-stalled"],
     "inactive": ["port-group-unavailable"], "no-lun": ["lun-unmapped"], "unmap_lun": ["lun-unmapped"],
