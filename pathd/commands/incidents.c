@@ -270,12 +270,18 @@ static bool reveals_cause(const struct incident *incident, const struct sighting
 	       (share_session(before, now) || (is_young(incident, now_ms) && overlap(before, now)));
 }
 
-/* Sessions that have logged in again do not delay the requests of another session. */
-static bool stalls_elsewhere(const struct incident *incident, const struct sighting *sighting)
+/* A session can stall a map before its path in that map has failed. */
+static bool may_affect(const struct incident *incident, const struct sighting *sighting)
 {
-	return sighting->stalled_session != 0 && incident->diagnosis.sessions_down > 0 &&
-	       incident->now.sessions_down == 0 &&
-	       !has_session(incident->diagnosis.problem, sighting->stalled_session);
+	struct json_object *diagnosis = incident->diagnosis.problem;
+
+	if (sighting->stalled_session == 0)
+		return overlap(diagnosis, sighting->problem);
+	if (has_session(diagnosis, sighting->stalled_session))
+		return true;
+	/* Sessions that have logged in again do not delay the requests of another session. */
+	return (incident->diagnosis.sessions_down == 0 || incident->now.sessions_down > 0) &&
+	       overlap(diagnosis, sighting->problem);
 }
 
 /* A fault that has long been steady, such as a dead portal, does not explain a new problem. */
@@ -288,8 +294,7 @@ static bool has_effect(const struct incident *incident, const struct sighting *s
 	if (incident->now.problem && is_remainder(incident, sighting, now_ms))
 		return true;
 	if (rank == RANK_CAUSE || rank > rank_of(&incident->diagnosis) ||
-	    !overlap(incident->diagnosis.problem, sighting->problem) ||
-	    stalls_elsewhere(incident, sighting))
+	    !may_affect(incident, sighting))
 		return false;
 	/* A path that passes its check returns too soon for most samples to show its failures. */
 	if (!is_current(incident, now_ms) &&

@@ -19,6 +19,7 @@ struct sample {
 	const char *json;
 	size_t sessions_down;
 	bool only_dropped;
+	uint32_t stalled_session;
 };
 
 #define PROBLEM(kind, object, members) \
@@ -102,6 +103,10 @@ static const struct sample two_full = {
 };
 static const struct sample stall = {
 	.json = PROBLEM("map", "stall", "'event':'io-stalled','io':'stalled'"),
+};
+static const struct sample other_map_stalls = {
+	.json = "{'kind':'map','object':'other','maps':['other'],'event':'io-stalled','io':'stalled'}",
+	.stalled_session = 1,
 };
 static const struct sample errors = {
 	.json = PROBLEM("map", "errors", "'event':'io-failed','io':'fails'"),
@@ -214,6 +219,10 @@ static const struct row rows[] = {
 	  .phases = { { &stall, 100 } },
 	  .others = { { NULL, 6 }, { &failed, 90 } },
 	  .incidents = "failed 0-100 1; " },
+	{ .name = "a stall of another map on the session of a failed path is no further incident",
+	  .phases = { { &failed, 30 } },
+	  .others = { { NULL, 2 }, { &other_map_stalls, 20 } },
+	  .incidents = "failed 0-30 1; " },
 	{ .name = "a path that is marginal after the repair continues the incident",
 	  .phases = { { &failed, 50 }, { &marginal, 110 } },
 	  .incidents = "failed 0-110 1; " },
@@ -349,6 +358,7 @@ static void check_row(void **state)
 					.problem = json_tokener_parse(samples[i]->json),
 					.sessions_down = samples[i]->sessions_down,
 					.only_dropped = samples[i]->only_dropped,
+					.stalled_session = samples[i]->stalled_session,
 				};
 		incidents_update(&incidents, sightings, count, START_MS + second * 1000);
 		while (count > 0)
