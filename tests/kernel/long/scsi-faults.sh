@@ -218,6 +218,7 @@ fails_between() { # read|write MIN-SECONDS MAX-SECONDS
 	read -r status at_us <"$work/result" && [ "$status" = 1 ] && echo "$at_us" >>"$work/errors" && [ "$seconds" -ge "$2" ]
 }
 
+reports_errors() { check_json "$name: the status reports the errors" 0 'any(.problems[]; .io == "fails")' ctl status; }
 keeps_start() { # read|write
 	local request
 	qemu-io -t none -f raw -c "$1 32k 4k" "$device" &
@@ -242,7 +243,9 @@ request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE
 		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
 		check "$name: the status reports $7" grep "$7" <<<"$(causes)"
 	elif [ "$plane" = kernel ]; then
-		check_json "$name: the status reports the errors" 0 'any(.problems[]; .io == "fails")' ctl status
+		reports_errors
+	else
+		expected_failure "the engine does not report a timeout once a path has returned" reports_errors
 	fi
 	[ $# = 7 ] || check "$name: the problem keeps its start time during the retries" keeps_start "$4"
 	end_fault
