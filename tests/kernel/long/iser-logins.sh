@@ -307,5 +307,9 @@ for part; do
 	"test_${part//-/_}"
 	[ -z "${pathd_pid:-}" ] || end_pathd
 done
-# LIO warns if soft-RoCE has not acknowledged a Logout Response before the disconnect. iscsid causes that too.
-equals "the kernel logs no warning" "$(dmesg | grep -E 'WARNING:|BUG:|Oops' | grep -v 'iscsi_target_util.c:.*iscsit_release_cmd')" ""
+# On recent kernels, LIO warns if pathd disconnects before soft-RoCE has acknowledged the Logout Response.
+logout_warning='iscsi_target_util.c:.*iscsit_release_cmd'
+equals "the kernel logs no other warning" "$(dmesg | grep -E 'WARNING:|BUG:|Oops' | grep -v "$logout_warning")" ""
+if warnings=$(dmesg | grep "$logout_warning"); then
+	expected_failure "a logout can cause a warning in LIO" equals "LIO logs no warning" "$warnings" ""
+fi
