@@ -23,6 +23,7 @@
 #define UNBIND_MAX_MS 5000 /* our own limit; the disks flush their caches */
 #define LOGOUT_MIN_MS 1000U
 #define LOGOUT_MAX_MS 15000U /* iscsid's timeout for the Logout Response */
+#define ISER_CLOSE_MS 500 /* our own limit for a target to disconnect after its Logout Response */
 #define DESTROY_POLL_MS 1000 /* poll interval, in case the destroy event is lost */
 
 static void run_destroy(struct netlink_session_job *job)
@@ -213,6 +214,10 @@ void logout_on_timer(struct netlink_session *session)
 	}
 }
 
+/*
+ * An RDMA adapter delivers the response before it acknowledges it, and a disconnect discards the
+ * acknowledgement. The target would then see a failed logout, so let it disconnect first.
+ */
 void logout_on_response(struct netlink_session *session, const uint8_t *pdu)
 {
 	struct iscsi_logout_response response;
@@ -221,7 +226,11 @@ void logout_on_response(struct netlink_session *session, const uint8_t *pdu)
 		return;
 	if (iscsi_logout_response_decode(&response, pdu, NULL) == 0)
 		session->counters.time2wait_s = response.time2wait_s;
-	finish_logout(session);
+	if (session->transport == NETLINK_ISER)
+		netlink_session_set_timer(session,
+					  netlink_session_now_ms(session->all) + ISER_CLOSE_MS);
+	else
+		finish_logout(session);
 }
 
 void logout_on_unbound(struct netlink_session *session)

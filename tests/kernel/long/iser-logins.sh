@@ -88,6 +88,16 @@ test_logins() {
 	expected_failure "a crash during a connect leaks its endpoint" equals "no endpoint survives a crash" "$(ls /sys/class/iscsi_endpoint)" ""
 }
 
+# LIO warns if pathd disconnects before the adapter has acknowledged the Logout Response. That is a race.
+test_logouts() {
+	start_pathd
+	check "a discovery succeeds" ctl portal add 10.0.1.2 --adapter iser || exit
+	for round in {1..4}; do
+		check "round $round: eight sessions log in" ctl login "$iqn" --sessions 4 --scan manual || exit
+		disconnect
+	done
+}
+
 kill_between_logins() { # test_logins covers a crash during a connect
 	wait_until 15 pause_with_endpoints 2
 	kill_pathd
@@ -307,9 +317,4 @@ for part; do
 	"test_${part//-/_}"
 	[ -z "${pathd_pid:-}" ] || end_pathd
 done
-# On recent kernels, LIO warns if pathd disconnects before soft-RoCE has acknowledged the Logout Response.
-logout_warning='iscsi_target_util.c:.*iscsit_release_cmd'
-equals "the kernel logs no other warning" "$(dmesg | grep -E 'WARNING:|BUG:|Oops' | grep -v "$logout_warning")" ""
-if warnings=$(dmesg | grep "$logout_warning"); then
-	expected_failure "a logout can cause a warning in LIO" equals "LIO logs no warning" "$warnings" ""
-fi
+equals "the kernel logs no warning" "$(dmesg | grep -E 'WARNING:|BUG:|Oops')" ""
