@@ -524,6 +524,8 @@ struct plane_found_map {
 
 #define PLANE_SAMPLE_MS 1000 /* kernel: counters are sampled at the multiples of this time */
 #define PLANE_STALL_MS 1000  /* a request that has been open for longer is stalled */
+/* Our choice for how long a failed request is reported: a monitor that polls each minute sees it. */
+#define PLANE_ERROR_MS 60000
 
 /** Where a stalled request is. */
 enum plane_wait {
@@ -544,7 +546,7 @@ struct plane_io_report {
 	uint32_t longest_ms;  /* longest request of this stall, or of the one that has just ended */
 	enum plane_wait wait; /* of the oldest stalled request */
 	uint32_t path_id;     /* on which that request was last sent; 0: none or unknown */
-	int error; /* engine: errno of a recent request that failed on a usable path; or 0 */
+	int error; /* engine: errno of a failure that the map's state does not explain; or 0 */
 };
 
 /* ---- callbacks and operations ---- */

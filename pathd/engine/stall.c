@@ -7,11 +7,11 @@
 
 #include "engine.h"
 #include "io.h"
+#include "link.h"
 #include "map.h"
 #include "engine/nbd/server.h"
 
 #define REPORT_INTERVAL_MS 250
-#define ERROR_LIFETIME_MS 5000 /* our limit: a failed request is reported for this long */
 
 static enum plane_wait wait_of(const struct io *io)
 {
@@ -115,14 +115,28 @@ void stall_on_timer(void *context, struct timer *timer)
 		timer_arm(&worker->timers, timer, next_ms * NS_PER_MS);
 }
 
-/* The other errors are expected, or a condition or the state of the map already reports them. */
-static bool is_unreported_error(const struct io *io, int error)
+static bool has_session_up(const struct worker *worker, const struct engine_map *map)
+{
+	const struct engine_path *path;
+
+	list_for_each(path, &map->paths, node)
+		if (link_accepts_io(worker->links[path->config.session_id], path->config.nexus))
+			return true;
+	return false;
+}
+
+/*
+ * The other errors are expected, or a condition or the state of the map already reports them. That
+ * state ends with the next successful path check, so it cannot report a timeout on a live session.
+ */
+static bool is_unreported_error(const struct worker *worker, const struct io *io, int error)
 {
 	const enum io_kind kind = io->spec.kind;
+	const bool has_waited = worker->clock.now_ms - io->started_ms > PLANE_STALL_MS;
 
 	return error && error != ECANCELED && error != ENOSPC && error != EBADE &&
 	       error != ENODATA && error != IO_REPLAN && !io->map->reject_errno &&
-	       !io->map->no_path.expired &&
+	       (!io->map->no_path.expired || (has_waited && has_session_up(worker, io->map))) &&
 	       (kind == IO_READ || kind == IO_WRITE || kind == IO_FLUSH);
 }
 
@@ -134,10 +148,10 @@ void stall_on_finish(struct worker *worker, const struct io *io, int error)
 
 	if (changed)
 		stall->longest_ms = MAX_OF(stall->longest_ms, (uint32_t)took_ms);
-	if (is_unreported_error(io, error)) {
+	if (is_unreported_error(worker, io, error)) {
 		changed |= !stall->reported_error;
 		stall->error = error;
-		stall->error_until_ms = worker->clock.now_ms + ERROR_LIFETIME_MS;
+		stall->error_until_ms = worker->clock.now_ms + PLANE_ERROR_MS;
 	}
 	if (changed)
 		timer_arm_sooner(&worker->timers, &worker->stall_timer, worker->clock.now_ns);

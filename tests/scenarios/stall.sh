@@ -35,4 +35,6 @@ equals "one event reports the stall" "$(event_count io-stalled)" 1
 scripted fault 0 8a 1 02 7 27 00 >/dev/null # DATA PROTECT, WRITE PROTECTED
 io "write 0 4k" >>"$work/io.log" 2>&1
 check "a rejected write is reported" wait_until 10 has_event io-failed
-check "the status is ok when requests no longer fail" wait_until 10 status_is_ok
+check "the next write succeeds" io "write 0 4k"
+# kernel/long/scsi-faults.sh checks in virtual time that the problem ends.
+check_json "the status still reports the error" 0 '[.problems[] | [.event, .io]] == [["io-failed", "fails"]]' ctl status

@@ -15,7 +15,6 @@
 #include "util/text-file.h"
 #include "volume-reports.h"
 
-#define QUIET_MS 60000 /* our choice: a monitoring system that polls each minute sees every error */
 #define RECORDS_PER_WAKEUP 64
 
 struct io_errors {
@@ -44,7 +43,7 @@ static void count_message(struct io_errors *errors)
 	const uint64_t now_ms = manager_now_ms(errors->manager);
 
 	if (now_ms < errors->burst_until_ms[errors->oldest])
-		errors->incomplete_until_ms = now_ms + QUIET_MS;
+		errors->incomplete_until_ms = now_ms + PLANE_ERROR_MS;
 	errors->burst_until_ms[errors->oldest] = now_ms + KERNEL_LOG_BURST_MS;
 	errors->oldest = (errors->oldest + 1) % ARRAY_SIZE(errors->burst_until_ms);
 }
@@ -84,7 +83,7 @@ static void on_failed_request(struct manager *manager, enum kernel_log_kind kind
 			      const struct kernel_log_error *logged)
 {
 	struct volume_report report = { .kind = kind_of(logged->error),
-					.limit = manager_now_ms(manager) + QUIET_MS };
+					.limit = manager_now_ms(manager) + PLANE_ERROR_MS };
 	struct volume volume;
 
 	if (!volume_find(manager, logged->device, &volume) ||
@@ -121,7 +120,7 @@ void io_errors_on_expired(struct map *map)
 {
 	struct volume_report report = {
 		.kind = REPORT_IO_FAILED,
-		.limit = manager_now_ms(map->manager) + QUIET_MS,
+		.limit = manager_now_ms(map->manager) + PLANE_ERROR_MS,
 		.reason = "no path has completed the requests within no-path-timeout",
 	};
 
@@ -195,7 +194,8 @@ static int on_readable(sd_event_source *source, int fd, uint32_t events, void *o
 		const ssize_t length = read(fd, record, KERNEL_LOG_RECORD_SIZE);
 
 		if (length < 0 && errno == EPIPE) /* the kernel has overwritten unread records */
-			errors->incomplete_until_ms = manager_now_ms(errors->manager) + QUIET_MS;
+			errors->incomplete_until_ms = manager_now_ms(errors->manager) +
+						      PLANE_ERROR_MS;
 		if (length <= 0)
 			break;
 		record[length] = '\0';

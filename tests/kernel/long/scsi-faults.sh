@@ -218,7 +218,6 @@ fails_between() { # read|write MIN-SECONDS MAX-SECONDS
 	read -r status at_us <"$work/result" && [ "$status" = 1 ] && echo "$at_us" >>"$work/errors" && [ "$seconds" -ge "$2" ]
 }
 
-reports_errors() { check_json "$name: the status reports the errors" 0 'any(.problems[]; .io == "fails")' ctl status; }
 keeps_start() { # read|write
 	local request
 	qemu-io -t none -f raw -c "$1 32k 4k" "$device" &
@@ -242,12 +241,10 @@ request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE
 	if [ $# = 7 ]; then
 		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
 		check "$name: the status reports $7" grep "$7" <<<"$(causes)"
-	elif [ "$plane" = kernel ]; then
-		reports_errors
 	else
-		expected_failure "the engine does not report a timeout once a path has returned" reports_errors
+		check_json "$name: the status reports the errors" 0 'any(.problems[]; .io == "fails")' ctl status
+		check "$name: the problem keeps its start time during the retries" keeps_start "$4"
 	fi
-	[ $# = 7 ] || check "$name: the problem keeps its start time during the retries" keeps_start "$4"
 	end_fault
 	check "$name: a $4 succeeds after the fault" wait_until 20 qemu-io -t none -f raw -c "$4 32k 4k" "$device"
 	end_row "${7:-path-failed}"
