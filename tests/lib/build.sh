@@ -4,7 +4,8 @@
 
 configure() { # NAME MESON-OPTION...
 	local options=(-Dwerror=true -Dbuildtype=plain)
-	[ "${coverage:-no}" = no ] || options+=(-Db_coverage=true)
+	# In the other builds, the counters would be data races, or add to the counted instructions.
+	case ${coverage:-no}:$1 in yes:dev | yes:release) options+=(-Db_coverage=true) ;; esac
 	[ -f "$build/$1/build.ninja" ] || meson setup "$build/$1" "$source" "${options[@]}" "${@:2}"
 }
 compile() { ninja -C "$build/$1" "${@:2}"; } # NAME [TARGET...]
