@@ -136,15 +136,6 @@ static uint32_t left_ms(const struct dsm_drain_lun *lun, const struct dsm_drain_
 	return hold_left_ms(lun, limits);
 }
 
-uint32_t dsm_drain_lun_remaining_ms(const struct dsm_drain_lun *lun,
-				    const struct dsm_drain_limits *limits, uint64_t now_ms)
-{
-	const uint32_t remaining_ms = left_ms(lun, limits);
-
-	return remaining_ms == UINT32_MAX ? UINT32_MAX
-					  : left_of(remaining_ms, now_ms - lun->tick_ms);
-}
-
 uint64_t dsm_drain_lun_waited_ms(const struct dsm_drain_lun *lun, uint64_t now_ms)
 {
 	return MAX_OF(now_ms - lun->since_ms, now_ms - lun->lost_ms + lun->silent_ms);

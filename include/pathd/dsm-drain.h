@@ -165,13 +165,6 @@ static inline bool dsm_drain_lun_is_finished(const struct dsm_drain_lun *lun)
 	return lun->state == DSM_DRAIN_CONFIRMED || lun->state == DSM_DRAIN_TIMED_OUT;
 }
 
-/**
- * Returns the time from @now_ms until the wait times out if nothing changes, or UINT32_MAX if no
- * limit applies.
- */
-uint32_t dsm_drain_lun_remaining_ms(const struct dsm_drain_lun *lun,
-				    const struct dsm_drain_limits *limits, uint64_t now_ms);
-
 /** Returns when the next DSM_DRAIN_TICK is due. An earlier one does no harm. */
 uint64_t dsm_drain_lun_wake_ms(const struct dsm_drain_lun *lun,
 			       const struct dsm_drain_limits *limits);

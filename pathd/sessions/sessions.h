@@ -149,15 +149,6 @@ bool session_is_on_link(const struct session *session, const char *interface);
 int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
 
 /* write-drain.c */
-/** What the write drains of a map wait for. If there are several: the one that may last longest. */
-struct write_drain_status {
-	bool active;         /* false: the map has no write drain, and the rest is zero */
-	uint32_t session_id; /* the failed session; 0: it no longer exists */
-	enum dsm_drain_wait wait;
-	uint64_t since_ms;
-	uint32_t remaining_ms; /* until the timeout, if nothing changes; UINT32_MAX: no limit */
-};
-struct write_drain_status write_drain_status(const struct map *map);
 /** How a connection has failed. All zero if that is not known. */
 struct write_drain_loss {
 	uint32_t foreign_recovery_s; /* see struct plane_session_stats */

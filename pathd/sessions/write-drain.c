@@ -461,43 +461,6 @@ static void start_wait(struct write_drain *drain, struct dsm_drain_lun *lun)
 	timer_set_earlier(drain->timer, dsm_drain_lun_wake_ms(lun, &limits));
 }
 
-/* ---- status ---- */
-
-static void add_to_status(const struct write_drain *drain, const struct dsm_drain_lun *lun,
-			  struct write_drain_status *out)
-{
-	const struct dsm_drain_limits limits = limits_of(drain);
-	const uint32_t remaining_ms = dsm_drain_lun_remaining_ms(lun, &limits,
-								 manager_now_ms(drain->manager));
-
-	if (out->active && out->remaining_ms >= remaining_ms)
-		return;
-	*out = (struct write_drain_status){
-		.active = true,
-		.session_id = drain->session ? drain->session_id : 0,
-		.wait = lun->wait,
-		.since_ms = lun->since_ms,
-		.remaining_ms = remaining_ms,
-	};
-}
-
-struct write_drain_status write_drain_status(const struct map *map)
-{
-	struct write_drain_status status = { 0 };
-	const struct write_drain *drain;
-
-	list_for_each(drain, &map->manager->sessions->write_drains, node) {
-		if (!drain->luns_listed &&
-		    map_record_has_target(map->record, drain->nexus_key.target_name))
-			add_to_status(drain, &drain->lun_list, &status);
-		for (size_t i = 0; i < drain->count; i++)
-			if (!write_drain_lun_is_finished(&drain->luns[i]) &&
-			    drain_map(drain, &drain->luns[i]) == map)
-				add_to_status(drain, &drain->luns[i].machine, &status);
-	}
-	return status;
-}
-
 /* ---- creation ---- */
 
 struct write_drain_lun *write_drain_find_lun(const struct write_drain *drain, uint64_t lun)

@@ -134,8 +134,6 @@ static void unanswered_login_is_timed_from_the_last_response(void **state)
 	start(&fixture, 10000);
 	fixture.activity = DSM_DRAIN_LOGGING_IN;
 	run(&fixture, 2500);
-	assert_int_equal(dsm_drain_lun_remaining_ms(&fixture.lun, &fixture.limits, fixture.now_ms),
-			 12500);
 	assert_times_out(&fixture, 15000, DSM_DRAIN_FOR_LOGIN);
 }
 
@@ -192,8 +190,6 @@ static void outage_is_not_counted(void **state)
 	fixture.has_path = false;
 	fixture.activity = DSM_DRAIN_LOGGING_IN;
 	run(&fixture, 900000);
-	assert_int_equal(dsm_drain_lun_remaining_ms(&fixture.lun, &fixture.limits, fixture.now_ms),
-			 UINT32_MAX);
 	fixture.has_path = true;
 	assert_times_out(&fixture, 901000 + 25000, DSM_DRAIN_FOR_LOGIN);
 	assert_true(fixture.actions & DSM_DRAIN_DO_LOG_IN);
