@@ -10,6 +10,7 @@
 #include <errno.h>
 
 #include "engine/io.h"
+#include "engine/link.h"
 #include "engine/map.h"
 
 #define TIMEOUT_MS 10000
@@ -20,6 +21,7 @@ struct request {
 };
 
 static struct worker worker;
+static struct link *links[2];
 static struct mailbox outbox;
 static struct engine_map map;
 static struct path_counters counters;
@@ -36,7 +38,10 @@ static void pass(uint64_t ms)
 
 static int set_up(void **state)
 {
-	worker = (struct worker){ .outbox = &outbox, .stall_timer.fire = stall_on_timer };
+	worker = (struct worker){ .outbox = &outbox,
+				  .links = links,
+				  .stall_timer.fire = stall_on_timer };
+	links[1] = NULL;
 	list_init(&worker.maps);
 	list_init(&worker.fresh);
 	list_init(&worker.retries);
@@ -120,6 +125,26 @@ static void slow_first_attempt_leaves_whole_timeout(void **state)
 	fail_attempt(&read, 3 * TIMEOUT_MS);
 	expect_failure_after(&read, TIMEOUT_MS);
 	assert_true(map.no_path.expired);
+}
+
+static void timeout_is_reported_as_error_only_on_live_session(void **state)
+{
+	struct link link = { .state = LINK_OPEN, .nexus = 1 };
+	struct request read;
+
+	submit(&read, IO_READ);
+	fail_attempt(&read, 10);
+	expect_failure_after(&read, TIMEOUT_MS);
+	assert_int_equal(map.stall.error, 0);
+
+	map_on_usable_path(&worker, &map, true);
+	submit(&read, IO_READ);
+	fail_attempt(&read, 10);
+	links[1] = &link;
+	expect_failure_after(&read, TIMEOUT_MS);
+	assert_true(map.no_path.expired);
+	assert_int_equal(map.stall.error, EIO);
+	assert_int_equal(map.stall.error_until_ms - worker.clock.now_ms, PLANE_ERROR_MS);
 }
 
 static void returning_path_does_not_restart_timeout(void **state)
@@ -370,6 +395,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(slow_first_attempt_leaves_whole_timeout),
+		TEST(timeout_is_reported_as_error_only_on_live_session),
 		TEST(returning_path_does_not_restart_timeout),
 		TEST(held_write_fails_although_logins_succeed),
 		TEST(write_drain_with_usable_path_does_not_count),
