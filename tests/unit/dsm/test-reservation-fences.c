@@ -1358,6 +1358,70 @@ static void unconfirmed_register_with_old_key_is_not_a_fence(void **state)
 	}
 }
 
+/* The key is gone, but the fenced node's commands may still be running. */
+static void fence_fails_if_every_reset_or_flush_is_lost(void **state)
+{
+	static const struct {
+		uint32_t quirks;
+		struct fixture_plan plan;
+	} rows[] = {
+		{ .quirks = SIM_TGT,
+		  .plan = { .times = 1000, .fate = FIXTURE_LOST, .reset = true } },
+		{ .quirks = SIM_LIO,
+		  .plan = { .times = 1000,
+			    .fate = FIXTURE_LOST,
+			    .opcode = SCSI_SYNCHRONIZE_CACHE_10 } },
+	};
+	struct fixture *fixture = *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		join_both(fixture, rows[i].quirks);
+		fixture_plan(fixture, &rows[i].plan);
+		assert_true(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A) < 0);
+		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
+	}
+}
+
+static void fence_fails_if_every_flush_is_rejected(void **state)
+{
+	struct fixture *fixture = *state;
+
+	join_both(fixture, SIM_LIO);
+	fixture_plan(fixture, &(struct fixture_plan){
+				      .times = 1000,
+				      .fate = FIXTURE_INJECTED,
+				      .opcode = SCSI_SYNCHRONIZE_CACHE_10,
+				      .response = { .status = SCSI_CHECK_CONDITION,
+						    .key = SCSI_KEY_HARDWARE_ERROR,
+						    .code = 0x4400 },
+			      });
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), -EIO);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 0);
+}
+
+static void clear_with_keys_of_other_nodes_needs_force(void **state)
+{
+	struct fixture *fixture = *state;
+
+	join_both(fixture, 0);
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_CLEAR, 0), -EBUSY);
+	assert_int_equal(write_blocks(fixture, A, 10), 10);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 2);
+}
+
+static void reserve_does_not_change_the_type_of_a_reservation(void **state)
+{
+	const struct dsm_reservation_request request = { .op = DSM_RESERVATION_RESERVE,
+							 .type = SCSI_PR_EXCLUSIVE_ACCESS };
+	struct fixture *fixture = *state;
+	enum scsi_pr_type type;
+
+	join_both(fixture, 0);
+	type = fixture->lun.type;
+	assert_int_equal(submit_with(fixture, B, &request), -EBADE);
+	assert_int_equal(fixture->lun.type, type);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1410,6 +1474,10 @@ int main(void)
 		scenario(lun_restart_with_truncated_list_does_not_unfence),
 		scenario(fence_during_join_with_stale_key_is_detected),
 		scenario(unconfirmed_register_with_old_key_is_not_a_fence),
+		scenario(fence_fails_if_every_reset_or_flush_is_lost),
+		scenario(fence_fails_if_every_flush_is_rejected),
+		scenario(clear_with_keys_of_other_nodes_needs_force),
+		scenario(reserve_does_not_change_the_type_of_a_reservation),
 	};
 
 	return cmocka_run_group_tests_name("reservation fences", tests, NULL, NULL);

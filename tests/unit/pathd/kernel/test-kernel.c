@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include "base/array.h"
 #include "pathd/dsm-verdict.h"
@@ -512,6 +513,14 @@ static void io_hold_is_extended_before_it_expires(void **state)
 	fixture_run(&fixture, 10500);
 	expect_held(1, 48 - 15);
 	assert_state();
+}
+
+static void io_hold_that_expires_while_the_daemon_is_stalled_is_reported(void **state)
+{
+	lose_writes();
+	usleep(7000000);
+	fixture_run(&fixture, 1);
+	assert_int_equal(fixture.actual.sessions[1].hold_error, -ETIME);
 }
 
 static void slow_ordered_read_throttles_other_paths(void **state)
@@ -2027,6 +2036,7 @@ int main(void)
 		TEST_WITH_MAP(unacked_lun_list_is_truncated_at_the_limit),
 		TEST_WITH_MAP(unacked_reads_are_not_held),
 		TEST_WITH_MAP(io_hold_is_extended_before_it_expires),
+		TEST_WITH_MAP(io_hold_that_expires_while_the_daemon_is_stalled_is_reported),
 		TEST_WITH_MAP(slow_ordered_read_throttles_other_paths),
 		TEST_WITH_MAP(drain_of_one_lun_keeps_other_lun_throttled),
 		TEST_WITH_MAP(daemon_exit_restores_queue_depth),

@@ -489,9 +489,13 @@ static size_t session_unacked_luns(struct plane *plane, uint32_t session_id, uin
 	const struct fixture *fixture = plane->fixture;
 	size_t count = 0;
 
-	for (size_t lun = 0; lun < FIXTURE_LUNS; lun++)
-		if (lun == 0 || (fixture->all_luns_unacked && fixture->luns[lun].present))
-			luns[count++] = lun << 48;
+	for (size_t lun = 0; lun < FIXTURE_LUNS; lun++) {
+		if (lun != 0 && !(fixture->all_luns_unacked && fixture->luns[lun].present))
+			continue;
+		if (count < max)
+			luns[count] = lun << 48;
+		count++;
+	}
 	return fixture->no_unacked_writes || fixture->sessions[session_id].left ? 0 : count;
 }
 
@@ -646,7 +650,10 @@ static bool map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,
 	plane->fixture->stats_read++;
 	if (map)
 		map->resets += reset_longest;
-	return false;
+	if (!map || map->queued == 0)
+		return false;
+	*out = (struct plane_map_stats){ .queued = map->queued };
+	return true;
 }
 
 const struct plane_ops fixture_plane = {

@@ -204,6 +204,7 @@ struct fixture_map {
 	enum plane_no_path no_path;
 	unsigned int publications;
 	unsigned int resets; /* resets of the longest I/O time */
+	uint32_t queued;     /* requests that wait for a path */
 	size_t path_count;   /* usable paths */
 	struct plane_path paths[FIXTURE_PATHS];
 	size_t idle_count; /* paths that are listed but not usable */

@@ -937,6 +937,131 @@ static void scsi2_reservations_work_but_provide_no_arbiter(void **state)
 	assert_int_equal(paths_of(0), 4);
 }
 
+/* ---- refusals and errors ---- */
+
+static void node_cannot_fence_its_own_key(void **state)
+{
+	const struct manager_reservation_request fence = {
+		.request = { .op = DSM_RESERVATION_FENCE, .key = fixture_node_key(1) },
+	};
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &fence, NULL, NULL),
+			 -EINVAL);
+	run_event_loop_ms(100);
+	assert_true(all_are_joined(reserve->fixture));
+}
+
+static void configured_or_joined_lun_cannot_be_retired(void **state)
+{
+	struct manager *manager = reserve->fixture->manager;
+	struct fault fault = { 0 };
+
+	log_in_with_only_the_arbiter_named();
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(1)), 0);
+	assert_int_equal(manager_reservation_retire(manager, wwid_of(0), true, NULL, &fault),
+			 -EPERM);
+	assert_int_equal(fault.cause, CAUSE_SET_BY_CONFIGURATION);
+	assert_int_equal(manager_reservation_retire(manager, wwid_of(1), false, NULL, &fault),
+			 -EBUSY);
+	assert_int_equal(fault.cause, CAUSE_NEEDS_FORCE);
+	assert_string_equal(state_of(1), "joined");
+}
+
+static void plain_lun_without_reservations_does_not_delay_a_fence(void **state)
+{
+	struct fixture_command_result result;
+
+	reserve->luns[2].quirks |= SIM_NO_RESERVATIONS;
+	let_peer_join_unnoticed();
+	submit(DSM_RESERVATION_FENCE, NULL, &result);
+	run_event_loop_ms(DSM_CLUSTER_READ_MS / 2);
+	assert_true(result.done);
+	assert_int_equal(result.code, 0);
+	assert_int_equal(registrations(1, 2), 0);
+}
+
+/* The victim's key may still be there. */
+static void fence_fails_if_a_lun_that_had_the_victims_key_rejects_read_keys(void **state)
+{
+	let_peer_join_unnoticed();
+	assert_int_equal(manager_reservation_retire(reserve->fixture->manager, wwid_of(1), false,
+						    NULL, NULL),
+			 0);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), 0);
+	run_event_loop_ms(100);
+	reserve->luns[1].quirks |= SIM_NO_RESERVATIONS;
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+}
+
+static void key_of_another_program_on_a_plain_lun_fails_a_fence_and_a_join(void **state)
+{
+	struct manager_reservation_request join = { .request.op = DSM_RESERVATION_JOIN };
+	struct manager *manager = reserve->fixture->manager;
+	struct fault fault = { 0 };
+
+	let_peer_join_unnoticed();
+	map_record_find(manager, wwid_of(1))->caller_key.key = FOREIGN_KEY;
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	join.map = wwid_of(1);
+	assert_int_equal(manager_reservation_change(manager, &join, NULL, &fault), -EBUSY);
+	assert_int_equal(fault.cause, CAUSE_NEEDS_FORCE);
+	assert_int_equal(registrations(1, 1), 0);
+}
+
+static bool has_fenced_luns_0_and_2(struct fixture *fixture)
+{
+	return registrations(0, 2) + registrations(2, 2) == 0;
+}
+
+static void fence_is_repeated_if_the_victim_registers_again_meanwhile(void **state)
+{
+	struct fixture_command_result result;
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->hangs[1] = true;
+	submit(DSM_RESERVATION_FENCE, NULL, &result);
+	fixture_run(reserve->fixture, has_fenced_luns_0_and_2);
+	run_event_loop_ms(100);
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	fixture_peer(reserve, 2, fixture_node_key(2));
+	reserve->hangs[1] = false;
+	fixture_reserve_resume(reserve);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
+	for (unsigned int lun = 0; lun < 3; lun++)
+		assert_int_equal(registrations(lun, 2), 0);
+}
+
+/* Such requests were issued before the fence, and could overwrite the data of another node. */
+static void unfence_is_refused_while_requests_wait_for_a_path(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	peer_preempts(0, peers[0], 1);
+	fixture_run(reserve->fixture, all_are_blocked);
+	fixture_map_by_id(reserve->fixture, map_of(1)->id)->queued = 1;
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), -ETXTBSY);
+	assert_true(all_are_blocked(reserve->fixture));
+	fixture_map_by_id(reserve->fixture, map_of(1)->id)->queued = 0;
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+}
+
+static void no_key_is_registered_if_the_state_cannot_be_stored(void **state)
+{
+	int code;
+
+	log_in_with_only_the_arbiter_named();
+	set_disk_full(true);
+	code = run_op(DSM_RESERVATION_JOIN, wwid_of(1));
+	set_disk_full(false);
+	assert_true(code < 0);
+	assert_int_equal(registrations(1, 1), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -989,6 +1114,14 @@ int main(void)
 		ROW(fence_that_fails_on_the_arbiter_still_removes_other_keys),
 		ROW(rebooted_member_stays_off_a_cleared_lun_until_a_key_appears),
 		ROW(scsi2_reservations_work_but_provide_no_arbiter),
+		ROW(node_cannot_fence_its_own_key),
+		ROW(configured_or_joined_lun_cannot_be_retired),
+		ROW(plain_lun_without_reservations_does_not_delay_a_fence),
+		ROW(fence_fails_if_a_lun_that_had_the_victims_key_rejects_read_keys),
+		ROW(key_of_another_program_on_a_plain_lun_fails_a_fence_and_a_join),
+		ROW(fence_is_repeated_if_the_victim_registers_again_meanwhile),
+		ROW(unfence_is_refused_while_requests_wait_for_a_path),
+		ROW(no_key_is_registered_if_the_state_cannot_be_stored),
 	};
 
 	return cmocka_run_group_tests_name("manager: arbiter", tests, NULL, NULL);

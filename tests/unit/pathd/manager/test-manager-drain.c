@@ -484,6 +484,100 @@ static void a_target_that_closes_every_spare_session_is_not_verified(void **stat
 	assert_in_range(fixture->portals[1].logins, 2, 5);
 }
 
+/* ---- limits and failures ---- */
+
+static void reinstate_timeout_0_releases_the_writes_without_a_barrier(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in(fixture);
+	fixture->config->session.reinstate_timeout_ms = 0;
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, is_released);
+	fixture_run(fixture, has_four_up);
+	assert_false(has_barrier(fixture));
+	assert_false(has_timed_out(fixture));
+}
+
+static bool has_all_paths(struct fixture *fixture)
+{
+	return status_of(fixture).paths_usable == FIXTURE_LUNS * FIXTURE_PORTALS;
+}
+
+static void log_in_to_all_luns(struct fixture *fixture)
+{
+	_Static_assert(FIXTURE_LUNS > PLANE_UNACKED_LUNS_MAX, "the list of LUNs must overflow");
+
+	for (size_t i = 0; i < FIXTURE_LUNS; i++)
+		fixture->luns[i] = (struct fixture_lun){ .present = true,
+							 .naa = (uint8_t)(i + 1),
+							 .blocks = 2048 };
+	fixture->config->session.reinstate_timeout_ms = TIMEOUT_MS;
+	fixture->portals[0].tag = 9;
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, has_all_paths);
+	fixture->no_unacked_writes = false;
+	fixture->all_luns_unacked = true;
+}
+
+static void luns_beyond_the_data_planes_list_are_drained(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_all_luns(fixture);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	run_for(fixture, 10 * TIMEOUT_MS);
+	assert_int_equal(barriers(fixture), FIXTURE_LUNS);
+	assert_false(has_timed_out(fixture));
+}
+
+static void timeout_warning_counts_the_maps_that_it_cannot_name(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_all_luns(fixture);
+	fail_first_portal(fixture);
+	assert_int_equal(drain_timeouts(fixture, "session"), 1);
+	assert_int_equal(events_about(fixture, "session", " more maps although"), 1);
+}
+
+static void fail_to_hold_writes(struct fixture *fixture, int code)
+{
+	log_in(fixture);
+	fixture->config->session.reinstate_timeout_ms = 600000;
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	run_for(fixture, TIMEOUT_MS);
+	assert_true(has_path(fixture));
+	fixture->events->session_hold_failed(fixture->manager, 1,
+					     &(struct fault){ .code = code, .text = "the reason" });
+	run_for(fixture, TIMEOUT_MS);
+}
+
+static void failure_to_hold_the_writes_is_reported(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fail_to_hold_writes(fixture, -ETIME);
+	assert_int_equal(events_about(fixture, "session", "may not have finished: the reason"), 1);
+	assert_true(has_timed_out(fixture));
+}
+
+/* This happens over iSER, just before the kernel returns the writes to the map. */
+static void map_is_disabled_if_the_transport_cannot_hold_its_writes(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fail_to_hold_writes(fixture, -EOPNOTSUPP);
+	assert_false(has_path(fixture));
+	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_path);
+	assert_true(has_barrier(fixture));
+	assert_false(has_timed_out(fixture));
+}
+
 static int set_up_kernel(void **state)
 {
 	*state = fixture_new_kernel(NULL);
@@ -519,6 +613,11 @@ int main(void)
 		KERNEL_ROW(no_path_fail_releases_held_io_without_waiting_for_the_timer),
 		KERNEL_ROW(io_waits_for_the_write_drain_with_no_path_fail),
 		KERNEL_ROW(io_waits_for_the_write_drain_after_the_no_path_timeout),
+		BOTH_ROWS(reinstate_timeout_0_releases_the_writes_without_a_barrier),
+		ROW(luns_beyond_the_data_planes_list_are_drained),
+		ROW(timeout_warning_counts_the_maps_that_it_cannot_name),
+		KERNEL_ROW(failure_to_hold_the_writes_is_reported),
+		KERNEL_ROW(map_is_disabled_if_the_transport_cannot_hold_its_writes),
 	};
 
 	return cmocka_run_group_tests_name("manager drain", tests, NULL, NULL);
