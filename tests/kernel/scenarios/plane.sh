@@ -11,7 +11,7 @@ pathd() { # PLANE NAME [PREFIX…]
 	"$@" timeout 200 "$scenario_build/pathd/pathd" --plane "$plane" --run-dir "$work/$name/run" \
 		--state-dir "$work/$name/state" >"$work/$name.log" 2>&1 &
 	wait_until 10 grep -qE 'is ready|plane=kernel:' "$work/$name.log"
-	! grep -q 'is ready' "$work/$name.log" || kill -TERM $! # after a failed startup, it exits by itself
+	! grep -q 'is ready' "$work/$name.log" || kill -TERM $! # a failed startup needs no signal
 	wait $!
 	status=$?
 }
