@@ -72,6 +72,8 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 {
 	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
 	const bool refused = retry == ISCSI_LOGIN_RETRY_NEVER || retry == ISCSI_LOGIN_RETRY_AUTH;
+	/* A login that a write drain has interrupted has no error. */
+	const bool logs_error = !session->reported && session->retry.fault.code < 0;
 
 	session->retry.at_ms = MAX_OF(now_ms + jitter(next_delay_ms(session, retry)),
 				      session->retry.not_before_ms);
@@ -79,8 +81,8 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 	session->nexus.rejected = refused || is_login_status(&session->retry.fault);
 	nexus_set_state(&session->nexus,
 			refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_RECONNECTING,
-			session->reported ? NULL : session->retry.fault.text);
-	session->reported = true;
+			logs_error ? session->retry.fault.text : NULL);
+	session->reported |= logs_error;
 	nexus_adoption_end(&session->nexus); /* maps stop waiting for an adopted session */
 }
 

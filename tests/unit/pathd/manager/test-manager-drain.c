@@ -590,6 +590,24 @@ static int set_up_kernel(void **state)
 	}
 #define BOTH_ROWS(function) ROW(function), KERNEL_ROW(function)
 
+/* The drain interrupts the first login, which therefore has no error to report. */
+static void login_error_is_logged_after_a_failed_drain_attempt(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->session.reinstate_timeout_ms = 5000;
+	fixture->config->session.login_timeout_ms = 15000;
+	fixture_log_in(fixture, NULL);
+	fixture->no_unacked_writes = false;
+	set_portals(fixture, FIXTURE_REFUSES);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	run_for(fixture, 3000);
+	fixture->portals[0].behavior = FIXTURE_FAILS;
+	run_for(fixture, 20000);
+	assert_int_equal(events_about(fixture, "session", "0x0301"), 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -618,6 +636,7 @@ int main(void)
 		ROW(timeout_warning_counts_the_maps_that_it_cannot_name),
 		KERNEL_ROW(failure_to_hold_the_writes_is_reported),
 		KERNEL_ROW(map_is_disabled_if_the_transport_cannot_hold_its_writes),
+		KERNEL_ROW(login_error_is_logged_after_a_failed_drain_attempt),
 	};
 
 	return cmocka_run_group_tests_name("manager drain", tests, NULL, NULL);
