@@ -14,7 +14,7 @@
 %global dracut_modules %{_exec_prefix}/lib/dracut/modules.d
 
 Name:           pathd
-Version:        0.2.0
+Version:        0.3.0
 Release:        1%{?dist}
 Summary:        iSCSI initiator and multipath manager
 License:        LGPL-2.1-or-later
@@ -286,5 +286,8 @@ fi
 %{_datadir}/cockpit/pathd/varlink.js
 
 %changelog
+* Fri Jan 01 2027 pathd maintainers <maintainers@pathd.invalid> - 0.3.0-1
+- See CHANGELOG.md
+
 * Tue Dec 29 2026 pathd maintainers <maintainers@pathd.invalid> - 0.2.0-1
 - Initial release
