@@ -430,9 +430,12 @@ static bool wants_read(struct path *path)
 	if (geometry->block_bytes > DSM_PROBE_DATA_MAX)
 		return false;
 	/* A controller that does not own the LUN accepts all commands except reads and writes. */
-	return path->dsm.not_owner ||
-	       ((access == POLICY_ACCESS_OPTIMIZED || access == POLICY_ACCESS_NON_OPTIMIZED) &&
-		is_read_configured(path));
+	if (path->dsm.not_owner)
+		return true;
+	/* Without ALUA, an inactive state came from sense data, possibly that of the last read. */
+	return (!path->dsm.lun.port.alua || access == POLICY_ACCESS_OPTIMIZED ||
+		access == POLICY_ACCESS_NON_OPTIMIZED) &&
+	       is_read_configured(path);
 }
 
 /* The test could block the connection, and with it the barrier of a write drain. */

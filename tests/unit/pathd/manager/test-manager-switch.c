@@ -112,6 +112,32 @@ static void map_section_inherits_the_no_path_timeout(void **state)
 	assert_int_equal(hold_ms(fixture, config), 40000);
 }
 
+static bool no_path_is_usable(struct fixture *fixture)
+{
+	return status_of(fixture).paths_usable == 0;
+}
+
+static bool rechecks_have_read(struct fixture *fixture)
+{
+	assert_true(no_path_is_usable(fixture));
+	return fixture->reads >= 3 * FIXTURE_PORTALS;
+}
+
+/* TEST UNIT READY succeeds throughout, so only a read can show that the port has recovered. */
+static void port_without_alua_stays_failed_while_it_rejects_reads(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->map.verify_with = CONFIG_VERIFY_READ;
+	fixture_log_in(fixture, NULL);
+	fixture->alua_transitioning = true;
+	fixture_run(fixture, no_path_is_usable);
+	fixture->reads = 0;
+	fixture_run(fixture, rechecks_have_read);
+	fixture->alua_transitioning = false;
+	fixture_run(fixture, has_four_up);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -119,6 +145,7 @@ int main(void)
 		ROW(switch_is_sent_to_an_unchanged_lun),
 		ROW(io_is_queued_longer_than_the_switch_delay),
 		ROW(map_section_inherits_the_no_path_timeout),
+		ROW(port_without_alua_stays_failed_while_it_rejects_reads),
 	};
 
 	return cmocka_run_group_tests_name("manager switch", tests, NULL, NULL);
