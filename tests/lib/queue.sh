@@ -33,11 +33,13 @@ run_queue() { # QUEUE JOBS ROWS
 run_queues() { # WITH-UNIT-TESTS ROWS
 	local suites=(--suite unit)
 	[ "$1" != quick ] || suites+=(--no-suite model)
-	if [ "$1" != no ]; then
-		meson_test dev unit "$host_jobs" "${suites[@]}" --timeout-multiplier 5 --wrapper "'$source/tests/lib/run-one' --unit"
-	fi
 	run_queue guest "$guest_jobs" "$2" &
 	run_queue host "$host_jobs" "$2" &
+	# One queue alone leaves the CPUs partly idle, so the unit tests replace the queue that finishes first.
+	wait -n
+	if [ "$1" != no ]; then
+		meson_test dev unit "$(nproc)" "${suites[@]}" --timeout-multiplier 5 --wrapper "'$source/tests/lib/run-one' --unit"
+	fi
 	wait
 }
 
