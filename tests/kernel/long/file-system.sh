@@ -87,6 +87,8 @@ check "only the reports of recently lost connections and packets remain" wait_un
 check "the status is ok when they have expired" wait_until 132 ctl status --check
 check "the file system is unmounted" umount /tmp/mnt
 equals "the kernel has logged no error of the file system" "$(dmesg | grep -cE 'EXT4-fs (error|warning)|Aborting journal')" 0
+# udev has read the disk after each disk fault, and LIO's writes bypass those cached blocks.
+blockdev --flushbufs /dev/mapper/backing
 intact check "e2fsck finds no error on the target's disk" e2fsck -fn /dev/mapper/backing
 check "the file system is mounted again" mount -o ro "/dev/mapper/$map" /tmp/mnt
 intact check "all files have their last content" python3 "$load" verify /tmp/mnt "$work/files"
