@@ -33,8 +33,15 @@ give_up() {
 	{ ctl status; ctl session list; ctl map show; count_devices; } >&2
 	exit 1
 }
+# The outages of successive faults add up to a report of flapping, which lasts for two minutes.
+is_not_flapping() {
+	json_matches 0 'all(.problems[]; .cause | IN("connection-flapping", "closed-by-target") | not)' ctl status && return
+	nap 2
+	return 1
+}
+is_at_rest_after_flapping() { wait_until 15 is_not_flapping && is_at_rest; }
 check_host() { # PREFIX
-	check "$1: only the lasting volumes remain, and the status is ok" wait_until 10 is_at_rest || give_up
+	check "$1: only the lasting volumes remain, and the status is ok" wait_until 10 is_at_rest_after_flapping || give_up
 	check "$1: their I/O continues without an error" volume_io_continues || give_up
 }
 
