@@ -20,6 +20,7 @@ foreach line : schedule.stdout().strip().split('\n')
     args : [row[0], row[2], command],
     suite : row[1],
     priority : row[3].to_int(), # the longest first
+    is_parallel : 'kernel_cpus=2' not in command, # another guest would stall one of its CPUs
     timeout : timeout,
     env : {'PATHD_TEST_TIMEOUT' : timeout.to_string()},
   )
