@@ -81,6 +81,14 @@ foreach name : [
 endforeach
 # Built without sanitizers, to fit as many runs as possible into a minute. The other test programs cover what
 # the sanitizers would find.
+model_options = ['b_sanitize=none', 'optimization=2']
+model_lib = static_library(
+  'dsm-model',
+  dsm_sources,
+  sim_lun_sources,
+  include_directories : dsm_includes,
+  override_options : model_options,
+)
 foreach name, sources : {
   'reservation-model' : files('model-events.c') + reservation_fixture_sources,
   'caller-key-model' : [],
@@ -92,10 +100,9 @@ foreach name, sources : {
       'test-dsm-' + name,
       files('test-' + name + '.c'),
       sources,
-      dsm_sources,
-      sim_lun_sources,
+      link_with : model_lib,
       include_directories : dsm_includes,
-      override_options : ['b_sanitize=none', 'optimization=2'],
+      override_options : model_options,
     ),
     suite : ['unit', 'model'],
     timeout : 900,
