@@ -9,13 +9,14 @@
  * - publish ID NAME WWID SECTORS POLICY fail|queue|TIMEOUT_MS PATH…
  * - remove ID | force ID | fail DEVICE… | forget DEVICE | uses DEVICE | hold | release | found
  * - expect WWID fail|queue|TIMEOUT_MS | refresh-users ID | device ID | stats ID
- * - path-stats ID PATH | sync WORD
+ * - path-stats ID PATH | sync WORD | trim
  *
  * In "publish", the prefix "ro:" on POLICY makes the map read-only. PATH is
  * MAJOR:MINOR/GROUP[x][@ADMISSION], where "x" marks the path as not usable. Paths are numbered from
  * 1 in the order given.
  */
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -270,6 +271,8 @@ static void dispatch_command(struct drive *drive, char **words, size_t count)
 		do_path_stats(drive, words, count);
 	else if (strcmp(word, "sync") == 0)
 		print_line("sync %s", first);
+	else if (strcmp(word, "trim") == 0)
+		print_line("trimmed %d", malloc_trim(0));
 	else
 		print_line("unknown command %s", word);
 }

@@ -41,17 +41,20 @@ wait_state() { # STATES SECONDS: waits until all maps have these path states; se
 }
 resident() { awk '/VmRSS/ { print $2 }' "/proc/$drive_pid/status"; }
 cpu() { awk '{ print ($14 + $15) * 10 }' "/proc/$drive_pid/stat"; } # ms
-# The last round of stall sampling follows the last change by 2 ms for each map.
-is_at_rest() {
-	local from
-	from=$(cpu)
-	nap 3
-	[ $(($(cpu) - from)) -le 10 ]
+read_calls() { awk '/^syscr/ { print $2 }' "/proc/$drive_pid/io"; }
+# Without iSCSI sockets that show it as idle, each map is sampled once per second. Its disks must not be.
+only_samples_maps() {
+	local from_ms calls
+	from_ms=$(uptime_ms) calls=$(read_calls)
+	nap 5
+	calls=$(($(read_calls) - calls))
+	[ $((calls / count)) -le $((($(uptime_ms) - from_ms) / 1000 + 1)) ]
 }
 within() { # NAME VALUE LIMIT UNIT
 	local limit=$3
 	if [ "$2" -le "$limit" ] 2>/dev/null; then ok "$1 ($2 $4)"; else not_ok "$1" "found $2 $4, at most $limit expected"; fi
 }
+ulimit -n 65536 # the daemon raises its limit too
 start_drive
 send_line release
 before=$(resident)
@@ -60,11 +63,13 @@ check "1024 maps are created" wait_state "A A A A" 120
 made=$took
 check "device nodes are created without udev" test -b "/dev/mapper/lun$count"
 echo "maps created in $made ms, CPU $(cpu) ms, resident $before -> $(resident) kB" >&2
+check "an idle map costs one read per second" wait_until 6 only_samples_maps
+send_line trim # like an idle daemon
+await_line ' trimmed ' 20
 within "memory used for 4096 paths" $(($(resident) - before)) 6000 kB
-check "the work that follows the creation comes to an end" wait_until 60 is_at_rest
 busy=$(cpu)
 nap 10
-within "CPU time in 10 idle seconds" $(($(cpu) - busy)) 50 ms
+within "CPU time for each idle map and second" $((($(cpu) - busy) * 100 / count)) 100 us
 
 from=$(cpu)
 send_line "fail ${a[*]}"
