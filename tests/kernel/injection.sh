@@ -26,6 +26,12 @@ create_backing() { # MIB
 load_backing() { # TARGET ARGUMENT…
 	dmsetup load backing --table "0 $backing_sectors $*" && dmsetup --noudevsync resume backing
 }
+# With only an error target, the disk would lose its FUA support, and LIO would reject such writes as invalid.
+fail_backing() {
+	local last=$((backing_sectors - 1))
+	printf '%s\n' "0 $last error" "$last 1 linear $backing_loop $last" | dmsetup load backing &&
+		dmsetup --noudevsync resume backing
+}
 serve_lio() { # TPGS
 	served_by=lio
 	lio_block_disk one /dev/mapper/backing
@@ -103,7 +109,7 @@ inject() { # KIND on|off K
 	disk-pause-on-*) dmsetup suspend backing ;;
 	disk-pause-off-*) dmsetup --noudevsync resume backing ;;
 	disk-slow-on-*) load_backing delay "$backing_loop" 0 0 "$backing_loop" 0 3000 ;;
-	disk-error-on-*) load_backing error ;;
+	disk-error-on-*) fail_backing ;;
 	disk-slow-off-* | disk-error-off-*) load_backing linear "$backing_loop" 0 ;;
 	daemon-down-on-*) kill_daemons ;;
 	daemon-down-off-*) restart_daemons ;;
