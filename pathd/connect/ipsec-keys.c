@@ -65,6 +65,9 @@ static void find_protection(struct pool_job *job)
 	if (xfrm_set_drop_policy(&check->address, true, &check->fault) >= 0 &&
 	    find_source(check) == 0)
 		xfrm_find(&check->source, &check->address, &check->protection, &check->fault);
+	/* pathd starts the negotiation of its own keys, but an external policy needs an acquire. */
+	if (check->protection.encrypts && !check->protection.own)
+		xfrm_cancel_acquires(&check->address, check->protection.installed_s);
 }
 
 static void find_sources(struct pool_job *job)

@@ -12,6 +12,7 @@
 #include "util/shortage.h"
 
 #define REPLY_BYTES 32768 /* the kernel sends no larger part of a dump */
+#define TEMPORARY_SPI 255 /* reserved by RFC 4303, 2.1, so no negotiated state has it */
 
 /*
  * A new policy replaces an existing one with the same selector, whatever their priorities, and the
@@ -36,6 +37,7 @@ struct policy {
 };
 
 typedef void (*policy_fn)(void *owner, const struct policy *policy);
+typedef void (*message_fn)(void *owner, const struct nlmsghdr *message);
 
 static int set_error(struct fault *fault, int code, const char *what)
 {
@@ -92,14 +94,21 @@ static void decode_policy(const struct nlmsghdr *message, struct policy *out)
 	}
 }
 
+/* A dump of the states contains their keys. */
+static void reply_freep(struct nlmsghdr **reply)
+{
+	if (*reply)
+		explicit_bzero(*reply, REPLY_BYTES);
+	free(*reply);
+}
+
 /*
  * Read replies up to NLMSG_ERROR or NLMSG_DONE. Both begin with the result, which is returned as 0
  * or a negative errno.
  */
-static int receive(int fd, policy_fn visit, void *owner)
+static int receive(int fd, message_fn visit, void *owner)
 {
-	cleanup(freep) struct nlmsghdr *reply = malloc(REPLY_BYTES);
-	struct policy policy;
+	cleanup(reply_freep) struct nlmsghdr *reply = malloc(REPLY_BYTES);
 
 	while (reply) {
 		ssize_t left = recv(fd, reply, REPLY_BYTES, 0);
@@ -110,24 +119,22 @@ static int receive(int fd, policy_fn visit, void *owner)
 		     message = NLMSG_NEXT(message, left)) {
 			if (message->nlmsg_type == NLMSG_ERROR || message->nlmsg_type == NLMSG_DONE)
 				return *(const int *)NLMSG_DATA(message);
-			if (!visit || message->nlmsg_len < NLMSG_SPACE(sizeof(policy.info)))
-				continue;
-			decode_policy(message, &policy);
-			visit(owner, &policy);
+			if (visit)
+				visit(owner, message);
 		}
 	}
 	return -ENOMEM;
 }
 
-/* Send a request. If @visit is not NULL, it is a dump request and @visit gets each policy. */
-static int transact(uint16_t type, const void *body, size_t size, policy_fn visit, void *owner)
+/* Send a request. If @visit is not NULL, it is a dump request and @visit gets each entry. */
+static int transact(uint16_t type, const void *body, size_t size, message_fn visit, void *owner)
 {
 	cleanup(closep) int fd =
 		SHORTAGE_RETRY(-1, socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_XFRM));
 	const struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
 	struct {
 		struct nlmsghdr header;
-		char body[sizeof(struct xfrm_userpolicy_info)];
+		char body[sizeof(struct xfrm_userspi_info)]; /* the largest request */
 	} request = {
 		.header.nlmsg_len = NLMSG_LENGTH(size),
 		.header.nlmsg_type = type,
@@ -141,9 +148,26 @@ static int transact(uint16_t type, const void *body, size_t size, policy_fn visi
 	return receive(fd, visit, owner);
 }
 
+struct policy_visitor {
+	policy_fn visit;
+	void *owner;
+};
+
+static void visit_policy(void *owner, const struct nlmsghdr *message)
+{
+	const struct policy_visitor *visitor = owner;
+	struct policy policy;
+
+	if (message->nlmsg_len < NLMSG_SPACE(sizeof(policy.info)))
+		return;
+	decode_policy(message, &policy);
+	visitor->visit(visitor->owner, &policy);
+}
+
 static int visit_policies(policy_fn visit, void *owner, struct fault *fault)
 {
-	const int code = transact(XFRM_MSG_GETPOLICY, "", 0, visit, owner);
+	struct policy_visitor visitor = { .visit = visit, .owner = owner };
+	const int code = transact(XFRM_MSG_GETPOLICY, "", 0, visit_policy, &visitor);
 
 	return code < 0 ? set_error(fault, code, "read the kernel's IPsec policies") : 0;
 }
@@ -255,6 +279,7 @@ static void keep_best(void *owner, const struct policy *policy)
 	    is_within(search->source, &selector->saddr, selector->prefixlen_s)) {
 		search->out_priority = policy->info.priority;
 		search->best->out = policy->templates;
+		search->best->installed_s = policy->info.curlft.add_time;
 	}
 	if (matches_inbound(policy, search->portal) &&
 	    policy->info.priority < search->in_priority &&
@@ -360,6 +385,54 @@ int xfrm_remove_own(const union resolve_address *portal, struct fault *fault)
 	const int code = visit_policies(remove_if_own, &sweep, fault);
 
 	return sweep.code < 0 ? set_error(fault, sweep.code, "remove the IPsec policies") : code;
+}
+
+/* ---- unanswered requests for keys ---- */
+
+struct stale_acquires {
+	const union resolve_address *portal;
+	uint64_t until_s;
+};
+
+/* The kernel finds a state only by its SPI, so a larval state needs one before its deletion. */
+static void delete_larval_state(const struct xfrm_usersa_info *state)
+{
+	const struct xfrm_userspi_info spi = { .info = *state,
+					       .min = TEMPORARY_SPI,
+					       .max = TEMPORARY_SPI };
+	const struct xfrm_usersa_id id = {
+		.daddr = state->id.daddr,
+		.spi = htonl(TEMPORARY_SPI),
+		.family = state->family,
+		.proto = state->id.proto,
+	};
+
+	if (transact(XFRM_MSG_ALLOCSPI, &spi, sizeof(spi), NULL, NULL) == 0)
+		transact(XFRM_MSG_DELSA, &id, sizeof(id), NULL, NULL);
+}
+
+/* A larval state has no SPI. Its selector describes the packet that has caused the acquire. */
+static void delete_if_stale(void *owner, const struct nlmsghdr *message)
+{
+	const struct stale_acquires *stale = owner;
+	const sa_family_t family = stale->portal->any.sa_family;
+	struct xfrm_usersa_info state;
+
+	if (message->nlmsg_len < NLMSG_SPACE(sizeof(state)))
+		return;
+	memcpy(&state, NLMSG_DATA(message), sizeof(state));
+	if (state.id.spi == 0 && state.curlft.add_time <= stale->until_s &&
+	    state.sel.family == family && state.sel.proto == IPPROTO_TCP &&
+	    state.sel.dport == port_of(stale->portal) &&
+	    is_within(stale->portal, &state.sel.daddr, family == AF_INET6 ? 128 : 32))
+		delete_larval_state(&state);
+}
+
+void xfrm_cancel_acquires(const union resolve_address *portal, uint64_t until_s)
+{
+	struct stale_acquires stale = { .portal = portal, .until_s = until_s };
+
+	transact(XFRM_MSG_GETSA, "", 0, delete_if_stale, &stale);
 }
 
 /* ---- per-socket policies ---- */

@@ -32,7 +32,8 @@ struct xfrm_protection {
 	 * the other members are not valid
 	 */
 	bool encrypts;
-	bool own; /* the outbound policy was installed for pathd */
+	bool own;             /* the outbound policy was installed for pathd */
+	uint64_t installed_s; /* when that policy was installed, in seconds since the epoch */
 	struct xfrm_templates out;
 	struct xfrm_templates in;
 };
@@ -72,6 +73,16 @@ int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *o
  * An IKE daemon that is killed leaves them behind.
  */
 int xfrm_remove_own(const union resolve_address *portal, struct fault *fault);
+
+/**
+ * xfrm_cancel_acquires - cancel the requests for keys that TCP to @portal has caused until @until_s.
+ *
+ * A pinned socket causes such a request (an acquire) even while the IKE daemon has no policy for it,
+ * for example during its restart. The daemon discards it, and the kernel sends no other until
+ * net.core.xfrm_acq_expires has passed (165 s under strongSwan). After an error, only that delay
+ * remains. May block.
+ */
+void xfrm_cancel_acquires(const union resolve_address *portal, uint64_t until_s);
 
 /**
  * xfrm_pin - set per-socket policies that require @protection on a new socket.

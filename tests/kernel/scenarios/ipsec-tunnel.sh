@@ -70,6 +70,14 @@ kill "${charon[host]}" && wait "${charon[host]}"
 start_charon host
 nap 3
 recovers "strongSwan restarts"
+nap 15
+# As during a restart, strongSwan discards the kernel's request for keys because it does not know the tunnel.
+swan host --uninstall --child tunnel >&2
+swan host --terminate --ike tunnel >&2
+ctl scsi 2:0 inquiry >&2
+check "a request for keys stays unanswered" eval 'ip xfrm state list dst 10.0.2.2 | grep -q "spi 0x00000000"'
+swan host --install --child tunnel >&2
+recovers "the tunnel's policy returns"
 nap 5
 stop_traffic "no I/O error, and all data is verified"
 check "the sections are deleted" reload < <(sections /tmp/key | tail -2)

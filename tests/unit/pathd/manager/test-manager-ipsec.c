@@ -44,6 +44,10 @@ int xfrm_remove_own(const union resolve_address *portal, struct fault *fault)
 	return -ENOSYS;
 }
 
+void xfrm_cancel_acquires(const union resolve_address *portal, uint64_t until_s)
+{
+}
+
 int xfrm_pin(int fd, int family, const struct xfrm_protection *protection, struct fault *fault)
 {
 	pins++;
