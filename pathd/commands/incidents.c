@@ -70,11 +70,22 @@ static bool overlap(struct json_object *a, struct json_object *b)
 	return share_element(a, b, "maps") || share_element(a, b, "disks");
 }
 
+/* A condition of sessions is reported at a broader object when it reaches more of them. */
+static bool is_same_condition(struct json_object *a, struct json_object *b)
+{
+	return *get_text(a, "event") && agree_in(a, b, "event") && share_session(a, b);
+}
+
+static bool has_receded(struct json_object *before, struct json_object *now)
+{
+	return is_same_condition(before, now) &&
+	       get_length(now, "sessions") < get_length(before, "sessions");
+}
+
 /* A problem of several maps or paths has no object. */
 static bool is_same(struct json_object *a, struct json_object *b)
 {
-	/* A condition of sessions is reported at a broader object when it reaches more of them. */
-	if (*get_text(a, "event") && agree_in(a, b, "event") && share_session(a, b))
+	if (is_same_condition(a, b))
 		return true;
 	/* A link that loses its carrier is later reported as flapping. */
 	if (strcmp(get_text(a, "kind"), "interface") == 0)
@@ -305,6 +316,10 @@ static bool has_effect(const struct incident *incident, const struct sighting *s
 		return false;
 	if (!incident->now.problem)
 		return now_ms < (incident->differs_ms ?: now_ms) + INCIDENT_EFFECTS_MS;
+	/* The sessions of a fault recover in turn, and their paths return as marginal. */
+	if (rank == RANK_MARGINAL &&
+	    has_receded(incident->diagnosis.problem, incident->now.problem))
+		return true;
 	return now_ms < incident->active_ms + INCIDENT_QUIET_MS;
 }
 
@@ -462,6 +477,8 @@ static bool is_better(const struct sighting *now, const struct sighting *before)
 
 	if (rank_of(now) != rank_of(before))
 		return rank_of(now) > rank_of(before);
+	if (has_receded(before->problem, now->problem))
+		return false;
 	if (now->sessions_down != before->sessions_down)
 		return now->sessions_down > before->sessions_down;
 	return strcmp(get_text(now->problem, "cause"), "timed-out") != 0 || !*cause ||

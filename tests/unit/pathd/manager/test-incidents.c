@@ -136,6 +136,9 @@ static const struct sample old_other_portal = {
 static const struct sample small_mtu = {
 	.json = PROBLEM("portal", "mtu", "'event':'large-transfers-fail','sessions':[1,2]"),
 };
+static const struct sample small_mtu_of_session_2 = {
+	.json = PROBLEM("session", "2", "'event':'large-transfers-fail','sessions':[2]"),
+};
 static const struct sample lossy = {
 	.json = PROBLEM("portal", "loss", "'cause':'packet-loss','sessions':[1,2]"),
 };
@@ -226,6 +229,14 @@ static const struct row rows[] = {
 	{ .name = "a path that is marginal after the repair continues the incident",
 	  .phases = { { &failed, 50 }, { &marginal, 110 } },
 	  .incidents = "failed 0-110 1; " },
+	{ .name = "sessions that return in turn as marginal continue a steady incident",
+	  .phases = { { &small_mtu, 100 }, { &small_mtu_of_session_2, 120 } },
+	  .others = { { NULL, 100 }, { &marginal, 150 } },
+	  .incidents = "mtu 0-150 1; " },
+	{ .name = "a steady fault does not explain that other paths are marginal",
+	  .phases = { { &portal_b, 200 } },
+	  .others = { { NULL, 100 }, { &marginal, 150 } },
+	  .incidents = "marginal 100-150 1; b 0-200 1; " },
 	{ .name = "an effect that outlasts its cause by 150 s is a new incident",
 	  .phases = { { &failed, 10 }, { &marginal, 200 } },
 	  .incidents = "failed 0-160 1; marginal 160-200 1; " },
