@@ -556,7 +556,7 @@ static void on_timer(struct task *task)
 {
 	if (!task->busy)
 		enqueue_check(task);
-	else if (!task->orphan)
+	else
 		path_decide_health(task->path, DSM_HEALTH_CHECK_LATE, false);
 }
 

@@ -179,7 +179,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct task *task = owner;
 
-	task->ops->tick(task);
+	if (!task->orphan)
+		task->ops->tick(task);
 	return 0;
 }
 

@@ -142,5 +142,8 @@ const struct dsm_rule *path_test_read_finish(const struct task *task,
 					     const struct plane_result *result,
 					     enum dsm_command_class command);
 
-/** Schedules task_ops.tick for @at_ms. Returns false if the timer cannot be allocated. */
+/**
+ * Schedules task_ops.tick for @at_ms. An orphaned task gets no tick. Returns false if the timer cannot
+ * be allocated.
+ */
 bool task_sleep_until(struct task *task, uint64_t at_ms);

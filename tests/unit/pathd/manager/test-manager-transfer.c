@@ -86,6 +86,20 @@ static void blocked_connection_gets_no_io_until_it_passes(void **state)
 	assert_int_equal(status_of(fixture).conditions[EVENT_LARGE_TRANSFERS_FAIL], 0);
 }
 
+/* The kernel can return the test read after the login's wait for it has expired. */
+static void connection_is_lost_while_the_login_waits_for_the_test(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	fixture->views[2].drops_large_frames = true;
+	reconnect(fixture, 2, PLANE_DOWN_RESET);
+	fixture->views[2].drops_large_frames = false;
+	reconnect(fixture, 2, PLANE_DOWN_RESET);
+	run_for(fixture, 2000);
+	assert_true(is_enabled(fixture, 2));
+}
+
 static void map_is_not_ok_if_all_connections_fail_the_test(void **state)
 {
 	struct fixture *fixture = *state;
@@ -367,6 +381,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(login_sends_one_test_per_session),
 		BOTH_PLANES(blocked_connection_gets_no_io_until_it_passes),
+		BOTH_PLANES(connection_is_lost_while_the_login_waits_for_the_test),
 		BOTH_PLANES(map_is_not_ok_if_all_connections_fail_the_test),
 		BOTH_PLANES(untested_path_is_used_while_no_other_has_passed),
 		BOTH_PLANES(no_path_fail_waits_for_an_untested_path),
