@@ -159,6 +159,8 @@ static void feed(struct world *world, size_t node, size_t lun, struct dsm_reserv
 		own->tick_ms = NEVER;
 	if (todo & DSM_RESERVATION_DO_SEND)
 		send_command(world, node, lun);
+	if (todo & DSM_RESERVATION_DO_DONE)
+		own->done_ms = world->now_ms;
 	if (todo & DSM_RESERVATION_DO_STORE) {
 		own->storing = *host_record(host, lun);
 		own->stored_ms = choose_due_ms(world);
@@ -782,6 +784,7 @@ void array_restart(struct world *world, size_t array)
 			oracle_on_arbiter_restart(world);
 		for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
 			sim_lun_power_cycle(&world->tables[lun][gateway]);
+		world->restart_ms[lun] = world->now_ms;
 		world->protected[lun] &= world_table(world, lun, 0)->type != SCSI_PR_TYPE_NONE;
 	}
 	for (size_t node = 0; node < NODES; node++)

@@ -72,6 +72,7 @@ struct host_lun {
 	uint64_t closed_ms; /* the last time at which the node had certainly not opened the LUN */
 	uint64_t basis_ms;  /* the running request may rely on the arbiter's keys since this time */
 	uint64_t lost_ms;   /* when it last found its key missing */
+	uint64_t done_ms;   /* when its last request completed; the coordinator can lag behind */
 	uint64_t registered_ms; /* its last new registration */
 	bool had_key, lost_key; /* it has ever had a key there, or lost it to a preempt */
 	bool saw_key[NODES];    /* it has seen the key of that node there */
@@ -130,8 +131,8 @@ struct world {
 	bool faulty;        /* commands and responses get lost */
 	uint32_t lag_ms;    /* the coordinator runs this long after an event of a state machine */
 	bool arbiter_restarted;
-	uint64_t arbiter_restart_ms;
-	bool may_skip_wait; /* a node may have been fenced, or a reservation forced */
+	uint64_t restart_ms[LUNS]; /* the last restart of each array, by LUN */
+	bool may_skip_wait;        /* a node may have been fenced, or a reservation forced */
 	bool was_reserved[LUNS];
 	bool protected[LUNS]; /* it was reserved, and nothing excuses the end of that reservation */
 	bool trace;

@@ -378,7 +378,7 @@ static void on_key_removed(struct world *world, size_t node, size_t lun, size_t 
 		oracle_fail(world, node, "2: a node removed the key of a member");
 	if (host->present_ms < basis_ms)
 		oracle_fail(world, node, "2: a node that is no member removed a key");
-	if (host->spares[victim] && basis_ms >= world->arbiter_restart_ms)
+	if (host->spares[victim] && basis_ms >= world->restart_ms[ARBITER])
 		oracle_fail(world, node, "4: a node removed the key of a former member");
 }
 
@@ -446,7 +446,6 @@ void oracle_on_executed(struct world *world, size_t node, size_t lun, const bool
 void oracle_on_arbiter_restart(struct world *world)
 {
 	world->arbiter_restarted = true;
-	world->arbiter_restart_ms = world->now_ms;
 	for (size_t node = 0; node < NODES; node++) {
 		struct host *host = &world->hosts[node];
 
@@ -661,7 +660,9 @@ void oracle_on_action(struct world *world, size_t node, const struct dsm_cluster
 		on_absent_skipped(world, node, lun, command);
 	if (action->kind == DSM_CLUSTER_MISSING)
 		command->must_cover[lun] = false;
-	if ((action->kind == DSM_CLUSTER_RESULT || action->kind == DSM_CLUSTER_SKIPPED) &&
+	/* A result cannot cover a restart of the array after its request has completed. */
+	if (((action->kind == DSM_CLUSTER_RESULT && world->restart_ms[lun] < own->done_ms) ||
+	     action->kind == DSM_CLUSTER_SKIPPED) &&
 	    action->result == 0 && command && command->dsm.request.op == DSM_RESERVATION_FENCE)
 		check_fenced_lun(world, node, lun);
 	if (action->kind == DSM_CLUSTER_SKIPPED) /* it has left the LUN, and cannot reach it */

@@ -548,8 +548,9 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 
 /* Schedules beyond the default count that have found a bug. */
 static const uint64_t known_seeds[] = {
-	5080360, /* a node is fenced while it holds a reservation only for its own fence */
-	5135049, /* a node is unfenced while a member is still removing its old key */
+	5080360,   /* a node is fenced while it holds a reservation only for its own fence */
+	5135049,   /* a node is unfenced while a member is still removing its old key */
+	383608963, /* an array restarts between a fence and the report of its result */
 };
 
 static bool passes(struct world *world, uint64_t seed, bool trace)
