@@ -108,8 +108,10 @@ static void report(struct dm_map *map, struct round *round, bool is_idle)
 	report->longest_ms = MAX_OF(report->longest_ms, stall->longest_ms);
 	/* Requests that have left a failed path may now be requeued in the map. */
 	if (report->longest_ms > 0 && report->stalled == 0 && map->outage.no_path &&
-	    stall->all.last.may_requeue)
+	    stall->all.last.may_requeue) {
 		report->stalled = stall->stalled;
+		progress_backdate(&stall->all, round->now_ms - stall->longest_ms);
+	}
 	stall->stalled = report->stalled;
 	stall->longest_ms = report->stalled > 0 ? report->longest_ms : 0;
 	if (report->longest_ms == 0 && is_idle)

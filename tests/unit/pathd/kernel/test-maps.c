@@ -1193,6 +1193,26 @@ static void retried_command_is_a_stall_although_other_requests_complete(void **s
 	assert_int_equal(last_report.path_id, 2);
 }
 
+/* The last path fails and the request is requeued between two samples. */
+static void stall_keeps_its_start_when_the_request_returns_to_the_map(void **state)
+{
+	create_map_with_timeout(60000);
+	retrying_minor = 2;
+	counters.inflight = 1;
+	busy_session = 1;
+	for (int i = 0; i < 70; i++) {
+		counters.reads++;
+		run(100);
+	}
+	counters.inflight = 0;
+	publish("FF");
+	run(9000);
+	counters.reads += 10;
+	counters.read_ms += 60000;
+	run(200);
+	assert_in_range(last_report.longest_ms, 14500, 16200);
+}
+
 /* Calls dm_maps_may_write() with these sysfs values for the map on top of disk 8:1. */
 static bool may_write(const char *inflight, const char *iostats)
 {
@@ -1460,6 +1480,7 @@ int main(void)
 		TEST(path_does_not_stay_failed_on_an_idle_map),
 		TEST(paths_never_stay_failed_if_the_map_queues_indefinitely),
 		TEST(retried_command_is_a_stall_although_other_requests_complete),
+		TEST(stall_keeps_its_start_when_the_request_returns_to_the_map),
 		TEST(path_recovery_during_timeout_restores_queueing),
 		TEST(path_recovery_right_after_timeout_restores_queueing),
 		TEST(timeout_extended_right_after_expiry_restores_queueing),
