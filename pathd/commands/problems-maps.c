@@ -415,6 +415,8 @@ static void add_remaining_problem(struct map_case *map_case)
 	const struct map *map = map_case->map;
 	const bool is_new = map->status.state == MANAGER_MAP_NEW;
 	const bool usable = map_case->effect.usable_paths > 0;
+	/* The state follows the return of a path only in map_reconcile(). */
+	const bool is_outdated = usable && !list_empty(&map->links.dirty);
 	struct problem_report report = {
 		.hint = "check the state of the paths (`pathctl map show`)", .code = ENETDOWN
 	};
@@ -435,7 +437,7 @@ static void add_remaining_problem(struct map_case *map_case)
 		report.hint = "check the state of the paths (`pathctl path list`)";
 		add_map_problem(map_case, report,
 				"no path has passed its checks since pathd started");
-	} else if (!is_new && !map_case->explained &&
+	} else if (!is_new && !map_case->explained && !is_outdated &&
 		   !condition_is_active(&map->origin, CONDITION_FAILOVER_FAILED) &&
 		   !condition_is_active(&map->origin, CONDITION_TAKEN_OVER)) {
 		add_map_problem(map_case, report,

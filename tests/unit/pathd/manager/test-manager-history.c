@@ -340,6 +340,25 @@ static void file_is_bounded_and_damage_is_skipped(void **state)
 	assert_string_equal(field(fixture, "/0/id"), "2");
 }
 
+static bool has_recovered_with_known_causes(struct fixture *fixture)
+{
+	if (strcmp(problem_field(fixture, 0, "kind"), "map") == 0)
+		assert_string_equal(problem_field(fixture, 0, "cause"), "path-not-ready");
+	return has_four_up(fixture) && status_of(fixture).maps_ok == 1;
+}
+
+/* A sample can fall between the return of a path and the update of its map. */
+static void returning_path_gives_no_problem_without_a_cause(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->no_unacked_writes = true;
+	fixture_log_in(fixture, NULL);
+	take_down(fixture, 2);
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_run(fixture, has_recovered_with_known_causes);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -360,6 +379,7 @@ int main(void)
 		ENGINE_ROW(end_is_unknown_if_no_daemon_has_seen_it),
 		ENGINE_ROW(query_selects_by_volume_and_time),
 		ENGINE_ROW(file_is_bounded_and_damage_is_skipped),
+		BOTH_PLANES(returning_path_gives_no_problem_without_a_cause),
 	};
 
 	return cmocka_run_group_tests_name("manager history", tests, NULL, NULL);
