@@ -65,7 +65,7 @@ static void find_protection(struct pool_job *job)
 	if (xfrm_set_drop_policy(&check->address, true, &check->fault) >= 0 &&
 	    find_source(check) == 0)
 		xfrm_find(&check->source, &check->address, &check->protection, &check->fault);
-	/* pathd starts the negotiation of its own keys, but an external policy needs an acquire. */
+	/* For an external policy, only an acquire starts the key negotiation. */
 	if (check->protection.encrypts && !check->protection.own)
 		xfrm_cancel_acquires(&check->address, check->protection.installed_s);
 }
