@@ -12,7 +12,7 @@ static int compare(const void *first, const void *second, void *owner)
 	const struct diagnosis *b = *(struct diagnosis *const *)second;
 	const enum scope scope = *(enum scope *)owner;
 
-	return strcmp(a->objects[scope], b->objects[scope]) ?: (int)b->symptom - (int)a->symptom;
+	return strcmp(a->objects[scope], b->objects[scope]) ?: (int)b->assumed - (int)a->assumed;
 }
 
 static bool can_cause(enum scope scope, enum symptom symptom)
@@ -32,14 +32,34 @@ static bool can_cause(enum scope scope, enum symptom symptom)
 	}
 }
 
+/* Returns whether two of a portal's @sessions get no response through @interface. */
+static bool is_silent_route(struct diagnosis **sessions, size_t count, const char *interface)
+{
+	size_t silent = 0;
+
+	for (size_t i = 0; i < count && silent < 2; i++)
+		silent += sessions[i]->symptom == SYMPTOM_NO_RESPONSE &&
+			  strcmp(sessions[i]->objects[SCOPE_INTERFACE], interface) == 0;
+	return silent == 2;
+}
+
+/* An idle session notices a silent portal only at its next poll, and may miss a short outage. */
+static void assume_silence(struct diagnosis **sessions, size_t count, enum scope scope)
+{
+	for (size_t i = 0; i < count; i++)
+		if (sessions[i]->symptom == SYMPTOM_NONE &&
+		    is_silent_route(sessions, count, sessions[i]->objects[SCOPE_INTERFACE]))
+			sessions[i]->assumed = SYMPTOM_NO_RESPONSE;
+}
+
 /* @sessions are all those that use one object. */
 static void consider_object(struct diagnosis **sessions, size_t count, enum scope scope)
 {
 	size_t explained = 0, gained = 0;
 
-	if (!*sessions[0]->objects[scope] || !can_cause(scope, sessions[0]->symptom))
+	if (!can_cause(scope, sessions[0]->assumed))
 		return;
-	while (explained < count && sessions[explained]->symptom == sessions[0]->symptom)
+	while (explained < count && sessions[explained]->assumed == sessions[0]->assumed)
 		explained++;
 	for (size_t i = 0; i < explained; i++)
 		gained += explained > sessions[i]->explained;
@@ -100,8 +120,25 @@ static void merge_objects(struct diagnosis **sessions, size_t count, enum scope 
 		sessions[i]->objects[scope] = name_of(first_of_chain(sessions[i]), scope);
 }
 
+/* Calls @visit with the sessions of each known object of @scope. */
+static void for_each_object(struct diagnosis **sessions, size_t count, enum scope scope,
+			    void (*visit)(struct diagnosis **, size_t, enum scope))
+{
+	qsort_r(sessions, count, sizeof(*sessions), compare, &scope);
+	for (size_t first = 0, end = 0; first < count; first = end) {
+		const char *object = sessions[first]->objects[scope];
+
+		while (end < count && strcmp(sessions[end]->objects[scope], object) == 0)
+			end++;
+		if (*object)
+			visit(sessions + first, end - first, scope);
+	}
+}
+
 void diagnose(struct diagnosis **sessions, size_t count)
 {
+	for (size_t i = 0; i < count; i++)
+		sessions[i]->assumed = sessions[i]->symptom;
 	merge_objects(sessions, count, SCOPE_CONTROLLER,
 		      1U << SCOPE_PORTAL | 1U << SCOPE_PORT_GROUP);
 	merge_objects(sessions, count, SCOPE_ARRAY,
@@ -110,13 +147,7 @@ void diagnose(struct diagnosis **sessions, size_t count)
 		if (sessions[i]->symptom == SYMPTOM_INTERFACE ||
 		    sessions[i]->symptom == SYMPTOM_CARRIER_FLAPS)
 			sessions[i]->scope = SCOPE_INTERFACE;
-	for (enum scope scope = SCOPE_PORTAL; scope < SCOPE_COUNT; scope++) {
-		qsort_r(sessions, count, sizeof(*sessions), compare, &scope);
-		for (size_t first = 0, end = 0; first < count; first = end) {
-			while (end < count && strcmp(sessions[end]->objects[scope],
-						     sessions[first]->objects[scope]) == 0)
-				end++;
-			consider_object(sessions + first, end - first, scope);
-		}
-	}
+	for_each_object(sessions, count, SCOPE_PORTAL, assume_silence);
+	for (enum scope scope = SCOPE_PORTAL; scope < SCOPE_COUNT; scope++)
+		for_each_object(sessions, count, scope, consider_object);
 }

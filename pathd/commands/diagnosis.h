@@ -5,6 +5,7 @@
  * An object explains a symptom if no session through it gets further. A session that fails earlier,
  * for example because its interface has no carrier, is no evidence for or against the object. Of
  * the objects that explain a session's symptom, the one that explains the most sessions is chosen.
+ * If two sessions get no response on the same route, its other sessions count as silent too.
  *
  * No protocol names an array, and the number of a port group is unique only within a LUN. So sessions
  * belong to one controller if a chain of common portals and port groups connects them, and to one
@@ -55,6 +56,7 @@ struct diagnosis {
 	enum scope scope;
 	size_t explained;         /* sessions with this symptom that use the object */
 	struct diagnosis *joined; /* used by diagnose(): leads to the first session of its chain */
+	enum symptom assumed; /* used by diagnose(): includes a silence that is not noticed yet */
 };
 
 /** diagnose - set the result for all @sessions, including the healthy ones. Reorders the array. */

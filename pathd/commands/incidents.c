@@ -435,8 +435,7 @@ static bool may_spread_to(const struct incident *other, const struct incident *i
 
 	return other->id != 0 && first && second && is_young(other, incident->start_ms) &&
 	       strcmp(get_text(first, "cause"), "timed-out") == 0 &&
-	       (rank_of(&incident->now) < RANK_CAUSE ||
-		(agree_in(first, second, "cause") && share_element(first, second, "maps")));
+	       (rank_of(&incident->now) < RANK_CAUSE || agree_in(first, second, "cause"));
 }
 
 /* While one of two faults ends, all sessions can briefly have the same symptom. */

@@ -17,6 +17,7 @@
 #define TWO_FABRICS "1TaAx 2TaBx 3TaAy 4TaBy"
 #define ONE_SUBNET "1TaAx 2TaBx 1TaAy 2TaBy"
 #define TWO_TARGETS "1TaAx 2TaBy 1UbCx 2UbDy"
+#define THREE_TARGETS TWO_TARGETS " 1VcEx 2VcFy"
 #define TWO_ARRAYS "1TaAx 2TaBy 3UbCx 4UbDy"
 #define TARGET_PER_PORT "1TaAx 2UaBx 3VaAy 4WaBy"
 #define TARGET_PER_LUN TWO_FABRICS " 1UbCx 2UbDx 3UbCy 4UbDy"
@@ -56,6 +57,11 @@ static const struct row {
 	{ "one session, if its portal and interface work", ONE_SUBNET, "n...", "S..." },
 	{ "a cable does not hide a dead portal", ONE_SUBNET, "n.ii", "P.II" },
 	{ "a portal that fails for all targets", TWO_TARGETS, "n.n.", "P.P." },
+	{ "an idle session does not hide a silent portal", THREE_TARGETS, "n.n...", "P.P..." },
+	{ "an idle target does not hide a silent array", THREE_TARGETS, "nnnn..", "AAAA.." },
+	{ "one silent session is not blamed on its portal", "1T--x 2T--y 1U--x", "n..", "S.." },
+	{ "a portal that works through another interface is not blamed", "1T--x 1U--x 1V--x 1T--y",
+	  "nn..", "II.." },
 	{ "a target that fails on working portals", TWO_TARGETS, "ll..", "TT.." },
 	{ "one rejected session is not blamed on its target", "1T--x 2T--y 1U--x 2U--y", "li.i",
 	  "SI.I" },

@@ -53,6 +53,10 @@ static const struct sample no_response_b = {
 	.json = PROBLEM("portal", "b", "'cause':'timed-out','sessions':[3]"),
 	.sessions_down = 1,
 };
+static const struct sample no_response_for_other_map = {
+	.json = "{'kind':'portal','object':'b','maps':['other'],'cause':'timed-out','sessions':[3]}",
+	.sessions_down = 1,
+};
 static const struct sample silent_target = {
 	.json = PROBLEM("target", "t", "'cause':'timed-out','sessions':[1,2,3,4]"),
 	.sessions_down = 4,
@@ -252,6 +256,14 @@ static const struct row rows[] = {
 	  .phases = { { &no_response, 14 }, { &target, 50 } },
 	  .others = { { NULL, 4 }, { &no_response_b, 14 } },
 	  .incidents = "t 0-50 1; " },
+	{ .name = "sessions of different maps that time out in turn are one incident",
+	  .phases = { { &no_response, 14 }, { &target, 50 } },
+	  .others = { { &no_response_for_other_map, 14 } },
+	  .incidents = "t 0-50 1; " },
+	{ .name = "an unrelated portal that times out at the same time is recorded",
+	  .phases = { { &no_response, 50 } },
+	  .others = { { &no_response_for_other_map, 40 } },
+	  .incidents = "b 0-40 1; a 0-50 1; " },
 	{ .name = "a second portal that times out briefly is recorded",
 	  .phases = { { &no_response, 50 } },
 	  .others = { { NULL, 4 }, { &no_response_b, 14 } },
