@@ -165,7 +165,7 @@ static struct incident *incident_new(struct incidents *incidents, struct sightin
 	if (!incident)
 		return NULL;
 	set_sighting(&incident->diagnosis, sighting);
-	incident->start_ms = incident->active_ms = now_ms;
+	incident->start_ms = incident->active_ms = incident->confirmed_ms = now_ms;
 	incident->occurrences = 1;
 	list_append(&incidents->all, &incident->node);
 	return incident;
@@ -484,14 +484,26 @@ static bool is_better(const struct sighting *now, const struct sighting *before)
 	       strcmp(cause, "timed-out") == 0;
 }
 
+/* A target that starts may give another error for a moment. That must not hide the outage's cause. */
+static bool is_brief_phase(const struct incident *incident, uint64_t now_ms)
+{
+	const struct sighting *before = &incident->diagnosis, *now = &incident->now;
+
+	return is_next_phase(incident, now) && !is_same(before->problem, now->problem) &&
+	       rank_of(now) == rank_of(before) &&
+	       now_ms - incident->confirmed_ms < MIN_OF(incident->confirmed_ms - incident->start_ms,
+							(uint64_t)INCIDENT_MINOR_MS);
+}
+
 /* Returns whether the incident has changed. */
 static bool on_present(struct incident *incident, uint64_t now_ms)
 {
 	bool changed = incident->state != INCIDENT_PRESENT;
 
-	if (is_better(&incident->now, &incident->diagnosis)) {
+	if (is_better(&incident->now, &incident->diagnosis) && !is_brief_phase(incident, now_ms)) {
 		changed |= !is_same(incident->diagnosis.problem, incident->now.problem);
 		set_sighting(&incident->diagnosis, incident->now);
+		incident->confirmed_ms = now_ms;
 	}
 	if (is_same(incident->diagnosis.problem, incident->now.problem) ||
 	    is_next_phase(incident, &incident->now))

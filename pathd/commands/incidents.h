@@ -54,12 +54,13 @@ struct incident {
 	struct json_object *effects;
 	enum incident_state state;
 	uint64_t start_ms;
-	uint64_t differs_ms;  /* since when the problem differs from the diagnosis; 0: it agrees */
-	uint64_t active_ms;   /* when its problem last changed or had an effect */
-	uint64_t stopped_ms;  /* when it last stalled or failed I/O; 0: never */
-	uint64_t end_ms;      /* since when the problem is absent or inherited */
-	uint32_t occurrences; /* at least 1 */
-	void *data;           /* for the owner */
+	uint64_t confirmed_ms; /* when a sample last set the diagnosis */
+	uint64_t differs_ms;   /* since when the problem differs from the diagnosis; 0: it agrees */
+	uint64_t active_ms;    /* when its problem last changed or had an effect */
+	uint64_t stopped_ms;   /* when it last stalled or failed I/O; 0: never */
+	uint64_t end_ms;       /* since when the problem is absent or inherited */
+	uint32_t occurrences;  /* at least 1 */
+	void *data;            /* for the owner */
 };
 
 enum incident_change {

@@ -65,6 +65,10 @@ static const struct sample refusing_target = {
 	.json = PROBLEM("target", "t", "'cause':'connection-refused','sessions':[1,2,3,4]"),
 	.sessions_down = 4,
 };
+static const struct sample rejecting_target = {
+	.json = PROBLEM("target", "t", "'cause':'login-not-found','sessions':[1,2,3,4]"),
+	.sessions_down = 4,
+};
 static const struct sample refusing_portal = {
 	.json = PROBLEM("portal", "a",
 			"'cause':'connection-refused','io':'stalled','sessions':[1,2]"),
@@ -282,6 +286,18 @@ static const struct row rows[] = {
 	{ .name = "an outage whose error changes is one incident",
 	  .phases = { { &refusing_target, 40 }, { &silent_target, 140 }, { &refusing_target, 180 } },
 	  .incidents = "t 0-180 1; " },
+	{ .name = "a brief error at the end does not replace the cause, which can then recur",
+	  .phases = { { &refusing_target, 10 },
+		      { &rejecting_target, 12 },
+		      { NULL, 40 },
+		      { &refusing_target, 60 } },
+	  .incidents = "t 0-60 2; " },
+	{ .name = "a lasting new error replaces the cause, and can then recur",
+	  .phases = { { &refusing_target, 60 },
+		      { &rejecting_target, 80 },
+		      { NULL, 100 },
+		      { &rejecting_target, 120 } },
+	  .incidents = "t 0-120 2; " },
 	{ .name = "the portal that enters the next phase first continues the outage",
 	  .phases = { { &silent_target, 100 },
 		      { &refusing_portal, 120 },
