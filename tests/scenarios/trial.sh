@@ -48,11 +48,29 @@ equals "failover and fencing are tested" "$(results 'failover|fencing' root.json
 intact check "the test data is removed" cmp -n $((64 << 20)) "$work/tgt.img" /dev/zero
 
 tgt_target 2 "$iqn-other" || exit 1
-refused "several targets are listed" "2 targets:.* $iqn-other" 1 as_user "${portals[@]}"
+refused "several targets are listed" "^ +$iqn-other\$" 1 as_user "${portals[@]}"
+refused "a mistyped target is named" "do not report $iqn-typo" 1 as_user "$iqn-typo" "${portals[@]}"
 check "one of them can be selected" as_user "$iqn" "${portals[@]}" "${chap[@]}" <<<chap-secret-123
 reserve_ports 1 closed
 refused "a closed portal is a problem" "problem +discovery.*refused" 1 as_user --portal "127.0.0.1:${closed[0]}"
 refused "the options of a login need a portal" "requires --portal" 2 as_user "$iqn" --user alice
+
+tgt_lun 2 1 "$work/tgt.img" && tgt_chap 2 short-user short || exit 1
+short=("$iqn-other" "${portals[@]}" --user short-user --secret-file -)
+refused "a short secret only gives a warning" "warning: the CHAP secret is shorter" 0 as_user "${short[@]}" <<<short
+refused "an invalid secret is an error" "the CHAP secret has non-hex" 1 as_user "${short[@]}" <<<0xzz
+
+tgt --op bind --mode account --user chap-user || exit 1
+refused "a discovery that needs CHAP has a hint" "hint: for CHAP" 1 as_user "${portals[@]}"
+as_user "$iqn" "${portals[@]}" "${chap[@]}" <<<chap-secret-123 >&2
+equals "the discovery uses the secret if it needs one" "$(results 'discovery|connection')" "found connected"
+as_user "${short[@]}" <<<short >&2
+equals "a named target needs no discovery" "$(results 'discovery|portal-groups')" "refused shared"
+
+# This check waits for the LUN, so it runs alongside the following ones.
+tgt --op update --mode logicalunit --tid 2 --lun 1 --params online=0 || exit 1
+as_user "${short[@]}" --report offline.json <<<short >&2 &
+offline_pid=$!
 
 # ---- an active/passive array ----
 
@@ -61,10 +79,19 @@ scripted_portals=2 start_scripted --tag-per-portal --lun 0=unit,1048576 --set 'a
 portals=(--portal "127.0.0.1:${scripted_ports[0]}" --portal "127.0.0.1:${scripted_ports[1]}")
 check "active/passive: the check succeeds" as_root "${portals[@]}" --scratch-lun 0 --report root.json
 equals "active/passive: the standby path is not activated" "$(results 'alua|failover' root.json)" "explicit single-path"
+tgt_target 3 "$iqn-third" && tgt_lun 3 1 "$work/tgt.img" && tgt --op bind --mode account --tid 3 --user chap-user || exit 1
+refused "a portal without the target is a warning" "warning +discovery +the portal 127.0.0.1:${scripted_ports[0]} does not" 0 \
+	as_user "$iqn-third" --portal "127.0.0.1:${tgt_ports[0]}" "${portals[@]::2}" "${chap[@]}" <<<chap-secret-123
+scripted portal "${scripted_ports[1]}" advertise 203.0.113.9:3260 >&2
+refused "an unreachable portal is a warning" "warning +connection +1 of 2 logins.*203.0.113.9" 0 as_user "${portals[@]::2}"
+scripted portal "${scripted_ports[1]}" advertise "127.0.0.1:${scripted_ports[1]}" >&2
 scripted set alua '{"1": 2, "2": 2}' >&2
 as_user "${portals[@]}" >&2
 equals "active/passive: a LUN with only standby paths is checked" "$(results connection)" connected
 equals "active/passive: no port group was switched, and no reset was sent" "$(grep -cE '^(switch|task) ' "$work/scripted.log")" 0
+
+wait $offline_pid
+equals "a LUN that is not ready is a problem" "$? $(results alua offline.json)" "1 no-map"
 
 # ---- interruptions ----
 

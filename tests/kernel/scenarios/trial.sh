@@ -27,7 +27,7 @@ check "the check succeeds with its own name" trial
 equals "it has not used the host's name" "$(grep -c example:host "$work/report.json")" 0
 refused "the host's name gives a warning" "warning: .* may drop the session" 0 trial --initiator host --scratch-lun 1
 equals "it has used the host's name" "$(jq -r .initiator "$work/report.json")" iqn.2026-01.org.example:host
-equals "failover and fencing are tested on an idle LUN" "$(results)" "partly-tested preempt"
+equals "failover and fencing are tested on an idle LUN" "$(results)" "passed preempt"
 intact check "the test data is removed" cmp -n $((1 << 20)) /tmp/b2.img /dev/zero
 
 refused "a LUN whose map is open is no scratch LUN" "process .* has dm-[0-9]+ open" 1 trial --scratch-lun 1 3<"$scratch"

@@ -102,8 +102,8 @@ static void run_row(struct target_check *check, const struct check_row *row)
 		conclude(check, VERDICT_SKIPPED, "no-lun", "attach a LUN with `pathctl lun attach`",
 			 "the target has no attached LUN");
 	else if (row->needs >= NEEDS_MAP && !*text_of(path, "map"))
-		conclude(check, VERDICT_SKIPPED, "no-map", "see `pathctl status`",
-			 "the LUN has no map");
+		conclude(check, check->trial ? VERDICT_PROBLEM : VERDICT_SKIPPED, "no-map",
+			 "see `pathctl status`", "the LUN has no map");
 	else if (row->needs >= NEEDS_MAP && !check->lun.identity.wwid[0])
 		conclude(check, VERDICT_SKIPPED, "not-identified", NULL,
 			 "the LUN could not be identified");
@@ -117,6 +117,11 @@ static void print_entry(const struct screen *screen, struct json_object *entry)
 {
 	fprintf(screen->out, "%-8s %-18s ", text_of(entry, "verdict"), text_of(entry, "name"));
 	print_safe(screen->out, text_of(entry, "text"), screen->utf8);
+	for (size_t i = 0; i < length_of(entry, "targets"); i++) {
+		fprintf(screen->out, "\n%28s", "");
+		print_safe(screen->out, json_object_get_string(element_of(entry, "targets", i)),
+			   screen->utf8);
+	}
 	if (has(entry, "hint"))
 		fprintf(screen->out, "\n%28shint: %s", "", text_of(entry, "hint"));
 	fputc('\n', screen->out);
@@ -202,8 +207,8 @@ static enum status store_report(struct context *context, const char *name,
 		if (fclose(file) == 0 && !failed)
 			return STATUS_DONE;
 	}
-	return report_error(context, NULL, "cannot write the report to %s: %s", name,
-			    strerror(errno));
+	return report_error(context, "choose another file with --report",
+			    "cannot write the report to %s: %s", name, strerror(errno));
 }
 
 /* Returns the target's paths with the number @lun, or with the lowest number if it is negative. */
@@ -260,9 +265,12 @@ static enum status load(struct target_check *check, const char *target, long lon
 		return status;
 	check->paths = select_paths(paths, target_of(check), lun);
 	if (lun >= 0 && !check_path(check, 0))
-		return report_error(context, check->trial ? NULL : "see `pathctl path list`",
-				    "cannot check LUN %lld of target %s: it has no path", lun,
-				    target);
+		return report_error(
+			context,
+			check->trial
+				? "check which LUN numbers the array presents to this initiator"
+				: "see `pathctl path list`",
+			"cannot check LUN %lld of target %s: it has no path", lun, target);
 	return STATUS_DONE;
 }
 
@@ -374,8 +382,8 @@ static const struct verb verbs[] = {
 	  "Checks the login parameters, portal groups, identifiers, ALUA, reservations, thin "
 	  "provisioning and large PDUs of a target that is logged in, and prints a verdict for "
 	  "each. The exit status is 1 if a verdict is `problem`. Without --scratch-lun, the "
-	  "command changes nothing and takes less than 30 seconds. The report contains no "
-	  "secrets, but it does contain names and addresses.\n\n"
+	  "command changes nothing and takes less than 30 seconds after the login. The report "
+	  "contains no secrets, but it does contain names and addresses.\n\n"
 	  "With --portal, the command starts a temporary daemon and logs in itself, as "
 	  "iqn.2026-12.org.pathd:trial. That works alongside iscsid and multipathd, and needs "
 	  "root only for --scratch-lun.",

@@ -52,6 +52,7 @@ static int write_configuration(const char *directory, const char *initiator)
 		"[daemon]\nplane = engine\nlog-level = debug\ncontrol-group =\n"
 		"run-dir = %s/run\nstate-dir = %s/state\n"
 		"[initiator]\nname = %s\n"
+		"[chap]\nallow-short-secret = yes\nallow-long-secret = yes\n"
 		"[session]\nlun-reset = no\n"
 		"[map]\nalua-switch = no\nreservation = no\n",
 		directory, directory, initiator);

@@ -207,14 +207,14 @@ static int64_t read_session(struct target_check *check, struct json_object *path
 	return number_of(member_of(reply, "session"), "logins");
 }
 
-/* Closes the connection of @path and waits for its recovery, unless other LUNs depend on it. */
+/* Closes the connection of @path and waits for its recovery, unless other LUNs may be in use. */
 static bool reconnect(struct target_check *check, struct json_object *path, size_t *reconnects)
 {
 	struct json_object *parameters;
 	bool alone;
 	const int64_t logins = read_session(check, path, &alone);
 
-	if (!alone)
+	if (!alone && !check->trial)
 		return true;
 	parameters = json_object_new_object();
 	json_add_number(parameters, "session", number_of(path, "session"));

@@ -78,8 +78,7 @@ void check_portal_groups(struct target_check *check)
 				 portal);
 		else if (has_peer(check, session, "tag"))
 			conclude(check, VERDICT_NOTE, "not-shared",
-				 "if the login was recent, repeat the check later; see "
-				 "shared-portals in pathd.conf(5)",
+				 "see shared-portals in pathd.conf(5)",
 				 "%s is not known to share session state with the other portals "
 				 "of its group, so if it fails, they cannot confirm that the "
 				 "writes sent through it have finished",

@@ -5,10 +5,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "base/utf8.h"
+#include "config/secrets.h"
 #include "host/host-name.h"
+#include "pathd/iscsi-chap.h"
 
 #include "check.h"
 #include "lib/json.h"
@@ -50,6 +53,28 @@ static enum status choose_initiator(struct context *context, const char *request
 	return STATUS_DONE;
 }
 
+/* The private daemon accepts secrets of any length, but an installed one does not by default. */
+static enum status check_secrets(struct context *context, struct json_object *options)
+{
+	static const char *const members[] = { "secret", "target_secret" };
+	const unsigned int any_length = ISCSI_CHAP_ALLOW_SHORT_SECRET |
+					ISCSI_CHAP_ALLOW_LONG_SECRET;
+
+	for (size_t i = 0; i < ARRAY_SIZE(members) && has(options, members[i]); i++) {
+		const char *text = text_of(options, members[i]);
+		const char *name = i == 0 ? "the CHAP secret" : "the target's CHAP secret";
+		cleanup(secret_wipe) struct secret secret = { 0 };
+		struct fault fault = { 0 };
+
+		if (secret_parse(text, strlen(text), any_length, &secret, &fault) < 0)
+			return report_error(context, NULL, "%s %s", name, fault.text);
+		if (secret_parse(text, strlen(text), 0, &secret, &fault) < 0)
+			fprintf(context->errors, "pathctl: warning: %s %s when you install pathd\n",
+				name, fault.text);
+	}
+	return STATUS_DONE;
+}
+
 static void trial_freep(struct trial **trial)
 {
 	if (!*trial)
@@ -73,6 +98,8 @@ enum status trial_start(struct target_check *check, const struct arguments *argu
 	trial->arguments = arguments;
 	trial->login = json_object_new_object();
 	status = add_login_options(context, arguments, trial->login);
+	if (status == STATUS_DONE)
+		status = check_secrets(context, member_of(trial->login, "options"));
 	if (status == STATUS_DONE)
 		status = choose_initiator(context, arguments_value(arguments, "initiator"),
 					  trial->initiator);
@@ -122,10 +149,9 @@ static bool has_succeeded(struct target_check *check, struct json_object *reply)
 	return reply != NULL;
 }
 
-static bool was_refused(struct json_object *reply)
+static bool has_cause(struct json_object *reply, const char *prefix)
 {
-	return strncmp(text_of(member_of(reply, "fault"), "cause"), "login-", strlen("login-")) ==
-	       0;
+	return strncmp(text_of(member_of(reply, "fault"), "cause"), prefix, strlen(prefix)) == 0;
 }
 
 static void conclude_no_access(struct target_check *check, const char *result, const char *text)
@@ -139,19 +165,32 @@ static void conclude_no_access(struct target_check *check, const char *result, c
 	conclude(check, VERDICT_PROBLEM, result, hint, "%s", text);
 }
 
-static void conclude_failure(struct target_check *check, struct json_object *reply)
+/* The daemon's hints for these causes name options and commands that a trial does not have. */
+static const char *hint_for(struct json_object *reply)
 {
 	struct json_object *fault = member_of(reply, "fault");
 
-	if (strcmp(text_of(fault, "cause"), "login-unauthenticated") == 0 &&
+	if (has_cause(reply, "discovery-refused"))
+		return "for CHAP, use --user and --secret-file; if the discovery has its own "
+		       "secret, name the target as the argument";
+	if (has_cause(reply, "discovery-failed"))
+		return "check the address, the route and the firewall, or omit this portal";
+	if (has_cause(reply, "target-auth-failed"))
+		return "check --target-user and --target-secret-file, or omit them for one-way CHAP";
+	return has(fault, "hint") ? text_of(fault, "hint") : NULL;
+}
+
+static void conclude_failure(struct target_check *check, struct json_object *reply)
+{
+	if (has_cause(reply, "login-unauthenticated") &&
 	    has(member_of(check->trial->login, "options"), "secret"))
-		conclude(check, VERDICT_PROBLEM, "refused", "check the CHAP user name and secret",
+		conclude(check, VERDICT_PROBLEM, "refused",
+			 "check the CHAP user name and secret, or omit them if the target has none",
 			 "%s", check->error);
-	else if (was_refused(reply))
+	else if (has_cause(reply, "login-"))
 		conclude_no_access(check, "refused", check->error);
 	else
-		conclude(check, VERDICT_PROBLEM, "failed",
-			 has(fault, "hint") ? text_of(fault, "hint") : NULL, "%s", check->error);
+		conclude(check, VERDICT_PROBLEM, "failed", hint_for(reply), "%s", check->error);
 }
 
 static struct json_object *add_portal(struct target_check *check, const char *portal,
@@ -169,57 +208,103 @@ static struct json_object *add_portal(struct target_check *check, const char *po
 }
 
 /* Many targets require CHAP for a login, but reject it for a discovery. */
-static bool discover_at(struct target_check *check, const char *portal)
+static struct json_object *discover_at(struct target_check *check, const char *portal)
 {
 	struct json_object *options = member_of(check->trial->login, "options");
 	cleanup(json_putp) struct json_object *reply = add_portal(check, portal, NULL);
 
-	if (has(options, "secret") && was_refused(reply)) {
-		json_object_put(reply);
-		reply = add_portal(check, portal, options);
-	}
-	if (!has_succeeded(check, reply)) {
-		conclude_failure(check, reply);
-		return false;
-	}
-	return true;
+	if (has(options, "secret") && has_cause(reply, "discovery-refused"))
+		return add_portal(check, portal, options);
+	return take(reply);
 }
 
-static void choose_target(struct target_check *check, const char *requested)
+static bool reports_target(struct json_object *reply, const char *target)
 {
+	for (size_t i = 0; i < length_of(reply, "targets"); i++)
+		if (strcasecmp(text_of(element_of(reply, "targets", i), "what"), target) == 0)
+			return true;
+	return false;
+}
+
+/* @replies has the reply of AddPortal for each portal. */
+static void use_target(struct target_check *check, const char *name, struct json_object *replies)
+{
+	json_add_text(check->trial->login, "target", name);
+	conclude(check, VERDICT_OK, "found", NULL, "the portals report %s", name);
+	json_object_object_foreach(replies, portal, reply)
+		if (!reports_target(reply, name))
+			conclude(check, VERDICT_WARNING, "partly-found",
+				 "check the access list; if each port has its own target, repeat "
+				 "the check for each",
+				 "the portal %s does not report %s", portal, name);
+}
+
+static void choose_target(struct target_check *check, const char *requested,
+			  struct json_object *replies)
+{
+	static const char hint[] = "repeat the command with one of these names as its argument";
 	cleanup(json_putp) struct json_object *reply = check_call(check, "ListTargets", NULL);
+	cleanup(json_putp) struct json_object *names = json_object_new_array();
 	const size_t count = length_of(reply, "targets");
-	char names[400] = "";
 
 	for (size_t i = 0; i < count; i++) {
 		const char *name = text_of(element_of(reply, "targets", i), "name");
 
 		if (requested ? strcasecmp(name, requested) == 0 : count == 1) {
-			json_add_text(check->trial->login, "target", name);
-			conclude(check, VERDICT_OK, "found", NULL, "the portals report %s", name);
+			use_target(check, name, replies);
 			return;
 		}
-		snprintf(names + strlen(names), sizeof(names) - strlen(names), " %s", name);
+		json_object_array_add(names, json_object_new_string(name));
 	}
+	json_object_object_add(check->entry, "targets", take(names));
 	if (!reply)
 		conclude_error(check, "list the targets");
 	else if (count == 0)
 		conclude_no_access(check, "no-target", "the portals report no target");
+	else if (requested)
+		conclude(check, VERDICT_PROBLEM, "not-selected", hint,
+			 "the portals do not report %s, but only:", requested);
 	else
-		conclude(check, VERDICT_PROBLEM, "not-selected",
-			 "repeat the command with one of these names as its argument",
-			 "the portals report %zu target%s:%s", count, count == 1 ? "" : "s", names);
+		conclude(check, VERDICT_PROBLEM, "not-selected", hint,
+			 "the portals report %zu targets:", count);
+}
+
+/* A discovery can have other credentials than the login, and the command accepts only one set. */
+static void skip_discovery(struct target_check *check, const char *target,
+			   struct json_object *portals)
+{
+	json_add_text(check->trial->login, "target", target);
+	json_add_flag(check->trial->login, "no_discovery", true);
+	json_object_object_add(check->trial->login, "portals", json_object_get(portals));
+	conclude(check, VERDICT_NOTE, "refused", NULL, "%s; only the specified portals are checked",
+		 check->error);
 }
 
 void check_discovery(struct target_check *check)
 {
 	const struct arguments *arguments = check->trial->arguments;
+	const char *requested = arguments_word(arguments, 0);
+	cleanup(json_putp) struct json_object *portals = json_object_new_array();
+	cleanup(json_putp) struct json_object *replies = json_object_new_object();
 
 	for (size_t i = 0; i < arguments->option_count; i++)
-		if (strcmp(arguments->options[i].spec->name, "portal") == 0 &&
-		    !discover_at(check, arguments->options[i].value))
-			return;
-	choose_target(check, arguments_word(arguments, 0));
+		if (strcmp(arguments->options[i].spec->name, "portal") == 0)
+			json_object_array_add(portals,
+					      json_object_new_string(arguments->options[i].value));
+	for (size_t i = 0; i < json_object_array_length(portals); i++) {
+		const char *portal = json_object_get_string(json_object_array_get_idx(portals, i));
+		struct json_object *reply = discover_at(check, portal);
+
+		json_object_object_add(replies, portal, reply);
+		if (has_succeeded(check, reply))
+			continue;
+		if (requested && has_cause(reply, "discovery-refused"))
+			skip_discovery(check, requested, portals);
+		else
+			conclude_failure(check, reply);
+		return;
+	}
+	choose_target(check, requested, replies);
 }
 
 /* ---- login ---- */
@@ -243,29 +328,39 @@ static bool has_settled(struct target_check *check)
 	return true;
 }
 
-static size_t count_members(struct json_object *reply, const char *list, const char *member,
-			    bool (*test)(struct json_object *object, const char *name))
+/* Login also succeeds if a portal is unreachable. The result for that portal has no session. */
+static void conclude_connected(struct target_check *check, struct json_object *reply, size_t luns)
 {
-	size_t count = 0;
+	const size_t attempts = length_of(reply, "results");
+	const char *error = NULL;
+	size_t sessions = 0;
 
-	for (size_t i = 0; i < length_of(reply, list); i++)
-		count += test(element_of(reply, list, i), member);
-	return count;
+	for (size_t i = 0; i < attempts; i++)
+		if (has(element_of(reply, "results", i), "session"))
+			sessions++;
+		else
+			error = text_of(element_of(reply, "results", i), "detail");
+	if (error)
+		conclude(check, VERDICT_WARNING, "incomplete",
+			 "check the network, unless this host is not meant to reach that portal",
+			 "%zu of %zu logins have succeeded: %s", sessions, attempts, error);
+	else
+		conclude(check, VERDICT_OK, "connected", NULL, "%s has %zu session%s and %zu LUN%s",
+			 check->trial->initiator, sessions, sessions == 1 ? "" : "s", luns,
+			 luns == 1 ? "" : "s");
 }
 
 void check_connection(struct target_check *check)
 {
 	cleanup(json_putp) struct json_object *reply = NULL;
-	size_t sessions, luns;
+	size_t luns = 0;
 
 	check_limit_time(check, LOGIN_MS, LOGIN_MS);
 	reply = check_call(check, "Login", json_object_get(check->trial->login));
-	sessions = count_members(reply, "results", "ok", flag_of);
-	luns = count_members(reply, "devices", "lun", has);
+	for (size_t i = 0; i < length_of(reply, "devices"); i++)
+		luns += has(element_of(reply, "devices", i), "lun");
 	if (has_succeeded(check, reply) && luns > 0)
-		conclude(check, VERDICT_OK, "connected", NULL, "%s has %zu session%s and %zu LUN%s",
-			 check->trial->initiator, sessions, sessions == 1 ? "" : "s", luns,
-			 luns == 1 ? "" : "s");
+		conclude_connected(check, reply, luns);
 	else if (luns > 0)
 		conclude(check, VERDICT_WARNING, "incomplete", NULL, "%s", check->error);
 	else if (has_succeeded(check, reply))
