@@ -29,8 +29,9 @@ static void report_default(struct plan *plan, const struct setting *setting)
 	for (size_t i = 0; setting->effect == SETTING_OPTION && i < ARRAY_SIZE(pathd_defaults); i++)
 		if (strcmp(pathd_defaults[i][0], setting->option->option) == 0 &&
 		    strcmp(pathd_defaults[i][1], setting->text) != 0)
-			plan_report(plan, PLAN_CHANGED, what, "pathd's default is %s = %s",
-				    pathd_defaults[i][0], pathd_defaults[i][1]);
+			plan_report(plan, PLAN_CHANGED, what,
+				    "pathd's default is %s = %s instead of %s",
+				    pathd_defaults[i][0], pathd_defaults[i][1], setting->text);
 }
 
 static void import_setting(struct plan *plan, const struct record *record,
