@@ -25,23 +25,34 @@ static const struct {
 	const char *reason; /* NULL: that of the map's alert */
 	enum cause cause;
 } kinds[REPORT_KINDS] = {
-	[REPORT_IO_FAILED] = { "failed", CONDITION_IO_FAILED,
-			       "requests have failed, and the kernel's log gives no reason" },
-	[REPORT_OUT_OF_SPACE] = { "full", CONDITION_OUT_OF_SPACE },
-	[REPORT_CONFLICT] = { "conflict", CONDITION_RESERVATION_CONFLICT },
-	[REPORT_MEDIUM_ERROR] = { "medium", CONDITION_MEDIUM_ERROR },
-	[REPORT_OUTAGE] = { "outage", CONDITION_IO_FAILED,
-			    "requests have failed while the session was down" },
-	[REPORT_FILE_SYSTEM] = { "file-system", CONDITION_FILE_SYSTEM_STOPPED },
-	[REPORT_WRITE_PROTECTED] = { "read-only", CONDITION_WRITE_PROTECTED,
-				     WRITE_PROTECTED_REASON },
-	[REPORT_SHRUNK] = { "shrunk", CONDITION_SHRUNK,
-			    "the LUN has shrunk while in use, so I/O beyond its new end fails" },
-	[REPORT_UNMAPPED] = { "unmapped", CONDITION_NONE, "the target no longer presents the LUN",
-			      CAUSE_LUN_UNMAPPED },
-	[REPORT_REPLACED] = { "replaced", CONDITION_NONE,
-			      "deleted while in use, because its LUN number now belongs to another volume",
-			      CAUSE_LUN_REPLACED },
+	[REPORT_IO_FAILED] = { .name = "failed",
+			       .condition = CONDITION_IO_FAILED,
+			       .reason =
+				       "requests have failed, and the kernel's log gives no reason" },
+	[REPORT_OUT_OF_SPACE] = { .name = "full", .condition = CONDITION_OUT_OF_SPACE },
+	[REPORT_CONFLICT] = { .name = "conflict", .condition = CONDITION_RESERVATION_CONFLICT },
+	[REPORT_MEDIUM_ERROR] = { .name = "medium", .condition = CONDITION_MEDIUM_ERROR },
+	[REPORT_OUTAGE] = { .name = "outage",
+			    .condition = CONDITION_IO_FAILED,
+			    .reason = "requests have failed while the session was down" },
+	[REPORT_FILE_SYSTEM] = { .name = "file-system",
+				 .condition = CONDITION_FILE_SYSTEM_STOPPED },
+	[REPORT_WRITE_PROTECTED] = { .name = "read-only",
+				     .condition = CONDITION_WRITE_PROTECTED,
+				     .reason = WRITE_PROTECTED_REASON },
+	[REPORT_SHRUNK] = { .name = "shrunk",
+			    .condition = CONDITION_SHRUNK,
+			    .reason =
+				    "the LUN has shrunk while in use, so I/O beyond its new end fails" },
+	[REPORT_UNMAPPED] = { .name = "unmapped",
+			      .condition = CONDITION_NONE,
+			      .reason = "the target no longer presents the LUN",
+			      .cause = CAUSE_LUN_UNMAPPED },
+	[REPORT_REPLACED] = { .name = "replaced",
+			      .condition = CONDITION_NONE,
+			      .reason =
+				      "deleted while in use, because its LUN number now belongs to another volume",
+			      .cause = CAUSE_LUN_REPLACED },
 };
 
 enum verdict { VERDICT_UNKNOWN, VERDICT_APPLIES, VERDICT_ENDED };
