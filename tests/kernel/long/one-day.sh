@@ -9,7 +9,9 @@ export PATHD_VIRTUAL_SECONDS=$(((${2:-24} + 1) * 3600))
 . "$PATHD_SOURCE/tests/lib/endurance.sh"
 pathd_options=(--plane "$1")
 # mallinfo2() counts the freed blocks in each thread's cache as allocated.
-pathd_wrapper=(env GLIBC_TUNABLES=glibc.malloc.tcache_count=0 "LD_PRELOAD=$scenario_build/tests/kernel/heap-log.so")
+# With an arena for each thread, each of the four workers would grow once, whenever it first writes the backup.
+pathd_wrapper=(env GLIBC_TUNABLES=glibc.malloc.tcache_count=0:glibc.malloc.arena_max=1
+	"LD_PRELOAD=$scenario_build/tests/kernel/heap-log.so")
 hours=${2:-24}
 
 echo 0 >/proc/sys/vm/compaction_proactiveness # each wake-up of the idle guest costs host time
@@ -57,7 +59,6 @@ for ((hour = 1; hour <= hours; hour++)); do
 	echo "# hour $hour: ${heap[hour]} bytes allocated, ${memory[hour]} KiB resident, ${open[hour]} descriptors"
 done
 at_most "allocated memory stays flat after hour 2" "${heap[hours]}" $((heap[2] + 32768))
-# Each thread's malloc arena keeps its peak size, so resident memory rises in steps at first.
 at_most "resident memory grows by at most 10 % in the second half" "${memory[hours]}" $((memory[(hours + 1) / 2] * 11 / 10))
 at_most "no descriptor leaks" "${open[hours]}" $((open[2] + 2)) # a login may be in progress
 check "the flaps have dropped the session" json_matches 0 "any(.sessions[]; .drops >= $((hours * 10)))" ctl session list
