@@ -27,7 +27,7 @@ void login_log(const struct login_driver *driver, const char *what, const char *
 /* A challenge and its response allow a dictionary attack on the secret, so no CHAP value is shown. */
 static size_t format_pair(const char *pair, size_t length, char *out)
 {
-	const char *chap;
+	char *chap;
 	char *value;
 
 	snprintf(out, PAIR_MAX, " %.*s", (int)length, pair);

@@ -22,7 +22,7 @@ struct stack {
 static pid_t start_waiter(int (*run)(void *argument), void *argument, struct stack *stack,
 			  int flags)
 {
-	if (syscall(SYS_close_range, ~0U, ~0U, 0) < 0)
+	if (syscall(__NR_close_range, ~0U, ~0U, 0) < 0)
 		return -1;
 	return clone(run, stack + 1, CLONE_VM | flags, argument);
 }
@@ -42,7 +42,7 @@ static int run_write(void *argument)
 	long fd;
 
 	syscall(SYS_prctl, PR_SET_NAME, WAITER_NAME, 0, 0, 0);
-	if (syscall(SYS_close_range, 0, ~0U, CLOSE_RANGE_UNSHARE) < 0 ||
+	if (syscall(__NR_close_range, 0, ~0U, CLOSE_RANGE_UNSHARE) < 0 ||
 	    (fd = syscall(SYS_openat, AT_FDCWD, request->path, O_WRONLY | O_TRUNC)) < 0 ||
 	    syscall(SYS_write, fd, request->value, request->length) < 0)
 		request->result = -errno;
@@ -82,8 +82,8 @@ static int run_holder(void *argument)
 
 	syscall(SYS_prctl, PR_SET_NAME, WAITER_NAME, 0, 0, 0);
 	if (fd > 0)
-		syscall(SYS_close_range, 0, fd - 1, 0);
-	syscall(SYS_close_range, fd + 1, ~0U, 0);
+		syscall(__NR_close_range, 0, fd - 1, 0);
+	syscall(__NR_close_range, fd + 1, ~0U, 0);
 	syscall(SYS_read, fd, &byte, 1);
 	return 0;
 }
