@@ -101,7 +101,7 @@ static void upgrade_from_version_16_keeps_names_and_session_numbers(void **state
 	log_out(fixture, BETA);
 	fixture_restart_changed(fixture, "UPDATE maps SET name = 'mpath7' WHERE name = 'mpath0';"
 					 "DROP TABLE removed_maps; DROP TABLE name_counters;"
-					 "ALTER TABLE logins DROP COLUMN iface_name;"
+					 "ALTER TABLE logins RENAME iface_name TO unused;"
 					 "DROP TABLE required_disks;"
 					 "DELETE FROM session_numbers; PRAGMA user_version = 16");
 	COMMAND(fixture, manager_map_purge, "mpath7", false);
