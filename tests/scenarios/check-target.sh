@@ -97,3 +97,20 @@ check "managed: the node joins" wait_until 10 ctl pr verify "$map"
 check_target "$iqn" --scratch-lun 1 >/dev/null
 equals "managed: the daemon's reservation state is reported" "$(result_of reservations)" "ok: in-use"
 equals "managed: the LUN is not used as a scratch LUN" "$(result_of fencing)" "problem: not-scratch"
+
+# ---- a LUN that goes offline ----
+
+end_pathd
+rm -rf "$work/state"
+start_pathd - <<CONF
+[map]
+verify-interval = 1s
+CONF
+tgt_target 2 "$iqn-offline" && tgt_lun 2 1 "$work/istgt.img" || exit 1
+attach_target=$iqn-offline
+check "offline: login" attach "${tgt_ports[@]}" || exit 1
+tgt --op update --mode logicalunit --tid 2 --lun 1 --params online=0 || exit 1
+for port in "${tgt_ports[@]}"; do
+	check "offline: a path fails" wait_until 10 path_state_is "$port" failed
+done
+refused "offline: the check reports a problem" "problem .*no path is up" 1 ctl check target "$attach_target"

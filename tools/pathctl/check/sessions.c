@@ -78,7 +78,9 @@ void check_portal_groups(struct target_check *check)
 				 portal);
 		else if (has_peer(check, session, "tag"))
 			conclude(check, VERDICT_NOTE, "not-shared",
-				 "see shared-portals in pathd.conf(5)",
+				 check->trial ? "see shared-portals in pathd.conf(5)"
+					      : "if the login was recent, repeat the check later; "
+						"see shared-portals in pathd.conf(5)",
 				 "%s is not known to share session state with the other portals "
 				 "of its group, so if it fails, they cannot confirm that the "
 				 "writes sent through it have finished",
@@ -122,6 +124,20 @@ static bool ping(struct target_check *check, struct json_object *session)
 	return lost_bytes == 0;
 }
 
+static void conclude_no_read(struct target_check *check)
+{
+	struct json_object *path = check_best_path(check);
+
+	if (strcmp(text_of(path, "state"), "failed") == 0)
+		conclude(check, VERDICT_PROBLEM, "path-failed", "see `pathctl status`",
+			 "cannot read from the LUN: no path is up, and path %s has failed (%s)",
+			 text_of(path, "name"), text_of(path, "reason"));
+	else
+		conclude(check, VERDICT_SKIPPED, "no-read", NULL,
+			 "no MTU mismatch was found towards the target, but no path could be read "
+			 "to test the other direction");
+}
+
 void check_large_pdus(struct target_check *check)
 {
 	const uint32_t block_bytes = check->lun.geometry.block_bytes;
@@ -149,9 +165,7 @@ void check_large_pdus(struct target_check *check)
 		reads++;
 	}
 	if (reads == 0)
-		conclude(check, VERDICT_SKIPPED, "no-read", NULL,
-			 "no MTU mismatch was found towards the target, but no path could be read "
-			 "to test the other direction");
+		conclude_no_read(check);
 	else
 		conclude(check, VERDICT_OK, "passed", NULL,
 			 "no MTU mismatch was found, and each active path returns a read of %d KiB",
