@@ -118,7 +118,7 @@ static void on_stalled(struct map *map, const struct plane_io_report *report)
 	stall->now.cause = cause;
 	stall->now.most_requests = MAX_OF(stall->now.most_requests, report->stalled);
 	condition_raise_with_hint(&map->origin, CONDITION_IO_STALLED, causes[cause].hint,
-				  "%u %s stalled (longest wait so far: %.1f s), waiting for %s%s",
+				  "%u %s stalled (the oldest for %.1f s), waiting for %s%s",
 				  report->stalled,
 				  report->stalled == 1 ? "request is" : "requests are",
 				  report->longest_ms / 1000.0, causes[cause].awaited,
