@@ -32,13 +32,16 @@ static bool can_cause(enum scope scope, enum symptom symptom)
 	}
 }
 
-/* Returns whether two of a portal's @sessions get no response through @interface. */
-static bool is_silent_route(struct diagnosis **sessions, size_t count, const char *interface)
+/* Returns whether two of a portal's @sessions are silent, and @working may not have noticed yet. */
+static bool may_be_silent(const struct diagnosis *working, struct diagnosis **sessions,
+			  size_t count)
 {
+	const char *interface = working->objects[SCOPE_INTERFACE];
 	size_t silent = 0;
 
 	for (size_t i = 0; i < count && silent < 2; i++)
 		silent += sessions[i]->symptom == SYMPTOM_NO_RESPONSE &&
+			  (sessions[i]->is_recent || working->is_recent) &&
 			  strcmp(sessions[i]->objects[SCOPE_INTERFACE], interface) == 0;
 	return silent == 2;
 }
@@ -48,7 +51,7 @@ static void assume_silence(struct diagnosis **sessions, size_t count, enum scope
 {
 	for (size_t i = 0; i < count; i++)
 		if (sessions[i]->symptom == SYMPTOM_NONE &&
-		    is_silent_route(sessions, count, sessions[i]->objects[SCOPE_INTERFACE]))
+		    may_be_silent(sessions[i], sessions, count))
 			sessions[i]->assumed = SYMPTOM_NO_RESPONSE;
 }
 

@@ -5,7 +5,8 @@
  * An object explains a symptom if no session through it gets further. A session that fails earlier,
  * for example because its interface has no carrier, is no evidence for or against the object. Of
  * the objects that explain a session's symptom, the one that explains the most sessions is chosen.
- * If two sessions get no response on the same route, its other sessions count as silent too.
+ * If two sessions get no response on the same route, its other sessions count as silent too,
+ * until they have had time to notice the same fault.
  *
  * No protocol names an array, and the number of a port group is unique only within a LUN. So sessions
  * belong to one controller if a chain of common portals and port groups connects them, and to one
@@ -13,6 +14,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /** How far a session gets, in ascending order. */
@@ -52,6 +54,7 @@ struct diagnosis {
 	 */
 	const char *objects[SCOPE_COUNT];
 	enum symptom symptom;
+	bool is_recent; /* it failed or logged in less than nop-interval plus nop-timeout ago */
 	/* The result. The caller zeroes it. */
 	enum scope scope;
 	size_t explained;         /* sessions with this symptom that use the object */

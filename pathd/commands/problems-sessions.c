@@ -475,6 +475,17 @@ static const char *find_lowest_wwid(const struct nexus *nexus)
 	return lowest;
 }
 
+static bool is_recent(const struct finding *finding)
+{
+	const struct session *session = nexus_session(finding->nexus);
+	const struct plane_session_timers timers =
+		session ? session_timers(session)
+			: finding->nexus->manager->setup.config->session.timers;
+	const uint64_t notice_us = (timers.nop_interval_ms + timers.nop_timeout_ms) * 1000ULL;
+
+	return wall_clock_us() < (finding->since_us ?: finding->nexus->since_us) + notice_us;
+}
+
 /* ---- reports ---- */
 
 static struct problem *add_shared_subnet(struct problem_list *list, const struct finding *finding,
@@ -547,6 +558,7 @@ static struct session_findings *add_findings(struct problem_list *list, struct f
 		explain_by_other_login(&all[i], all, count);
 		find_port_group(&all[i]);
 		all[i].diagnosis.objects[SCOPE_ARRAY] = find_lowest_wwid(all[i].nexus);
+		all[i].diagnosis.is_recent = is_recent(&all[i]);
 		sorted[i] = &all[i].diagnosis;
 	}
 	diagnose(sorted, count);

@@ -46,3 +46,10 @@ check_json "six targets have a map each" 0 '.counts.paths_usable == 12' ctl stat
 outage portal 40 2
 outage portal 3 2
 outage array 40 1 2
+
+# Two targets become unreachable, while the connections to the other four keep working.
+in_target iptables-legacy -I INPUT -p tcp --syn -j DROP || exit
+for id in {1..4}; do ctl session drop "$id"; done >&2
+nap 30
+check_json "targets that keep working show that the array is not down" 0 \
+	'[.problems[].kind] == ["target", "target"]' ctl status

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Tests which object is blamed for a symptom, and how the list merges and orders problems. */
+#include <ctype.h>
 #include <json-c/json.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -22,7 +23,7 @@
 #define TARGET_PER_PORT "1TaAx 2UaBx 3VaAy 4WaBy"
 #define TARGET_PER_LUN TWO_FABRICS " 1UbCx 2UbDx 3UbCy 4UbDy"
 
-/* One letter for each enum symptom and enum scope. */
+/* One letter for each enum symptom and enum scope. A recent symptom is in upper case. */
 static const char symptom_letters[] = "irnclmfdupsw.";
 static const char scope_letters[] = "SPTACCI";
 
@@ -57,11 +58,13 @@ static const struct row {
 	{ "one session, if its portal and interface work", ONE_SUBNET, "n...", "S..." },
 	{ "a cable does not hide a dead portal", ONE_SUBNET, "n.ii", "P.II" },
 	{ "a portal that fails for all targets", TWO_TARGETS, "n.n.", "P.P." },
-	{ "an idle session does not hide a silent portal", THREE_TARGETS, "n.n...", "P.P..." },
-	{ "an idle target does not hide a silent array", THREE_TARGETS, "nnnn..", "AAAA.." },
-	{ "one silent session is not blamed on its portal", "1T--x 2T--y 1U--x", "n..", "S.." },
+	{ "an idle session does not hide a silent portal", THREE_TARGETS, "N.N...", "P.P..." },
+	{ "an idle target does not hide a silent array", THREE_TARGETS, "NNNN..", "AAAA.." },
+	{ "a target that keeps working shows that its array works", THREE_TARGETS, "nnnn..",
+	  "TTTT.." },
+	{ "one silent session is not blamed on its portal", "1T--x 2T--y 1U--x", "N..", "S.." },
 	{ "a portal that works through another interface is not blamed", "1T--x 1U--x 1V--x 1T--y",
-	  "nn..", "II.." },
+	  "NN..", "II.." },
 	{ "a target that fails on working portals", TWO_TARGETS, "ll..", "TT.." },
 	{ "one rejected session is not blamed on its target", "1T--x 2T--y 1U--x 2U--y", "li.i",
 	  "SI.I" },
@@ -96,7 +99,9 @@ static void check_row(void **state)
 			names[i][scope][0] = letter == '-' ? '\0' : letter;
 			all[i].objects[scope] = names[i][scope];
 		}
-		all[i].symptom = strchr(symptom_letters, row->symptoms[i]) - symptom_letters;
+		all[i].symptom = strchr(symptom_letters, tolower(row->symptoms[i])) -
+				 symptom_letters;
+		all[i].is_recent = isupper(row->symptoms[i]);
 		sorted[i] = &all[i];
 	}
 	diagnose(sorted, count);
