@@ -108,6 +108,8 @@ void kernel_maps_fail_lun(struct plane *plane, uint32_t session_id, uint64_t lun
 	if (!path)
 		return;
 	kernel_path_withdraw(path);
+	/* The next table may be built before the manager has published the failure. */
+	path->history.failed = true;
 	dm_map_update(path->map);
 	report_path_failed(plane, path->map->map_id, path);
 }

@@ -35,7 +35,7 @@ struct path_history {
 	uint32_t reinstate_seq;
 	bool usable;
 	/* since then */
-	bool failed;         /* by the kernel; cleared when ->path.reinstate_seq changes */
+	bool failed;         /* by the kernel, or offline; until ->path.reinstate_seq changes */
 	bool withdrawn;      /* by pathd; cleared when it is published as usable */
 	bool report_failure; /* the path_failed() callback is pending */
 	bool was_active;     /* at the last dm_map_update_outage() */

@@ -838,6 +838,18 @@ static void an_offline_device_fails_its_path(void **state)
 	assert_state();
 }
 
+/* The data plane can rebuild the table before the manager has published the failure. */
+static void offline_path_stays_failed_until_it_is_verified(void **state)
+{
+	an_offline_device_fails_its_path(state);
+	publish(1, 2);
+	assert_false(fixture.given_paths[1][1].usable);
+	fixture.disks[1].disk.state = DISK_RUNNING;
+	paths[1].reinstate_seq++;
+	publish(1, 2);
+	assert_true(fixture.given_paths[1][1].usable);
+}
+
 static void unit_attention_is_reported_while_session_is_up(void **state)
 {
 	fixture.disks_events->attention(fixture.owner, &fixture.disks[1].disk, 0x2a, 0x09);
@@ -2056,6 +2068,7 @@ int main(void)
 		TEST_WITH_MAP(path_failed_by_kernel_is_reported_once),
 		TEST_WITH_MAP(path_failure_after_session_loss_is_not_reported),
 		TEST_WITH_MAP(an_offline_device_fails_its_path),
+		TEST_WITH_MAP(offline_path_stays_failed_until_it_is_verified),
 		TEST_WITH_MAP(unit_attention_is_reported_while_session_is_up),
 		TEST_WITH_MAP(repeated_lun_change_starts_no_new_revalidation),
 		TEST_WITH_MAP(repeated_identity_change_is_reported_once_after_delay),
