@@ -327,9 +327,9 @@ instructions() { # SHAPE N IDLE-SECONDS
 	nap 10
 	trace_calls
 	count_calls idle nap "$3"
-	measure paced light $(($3 / 2 + 4)) 0.02 4 1 &
+	measure paced light $(($3 + 4)) 0.02 4 1 &
 	nap 3
-	count_calls light nap $(($3 / 2))
+	count_calls light nap "$3"
 	wait $!
 }
 longest_read() { # SHAPE N
