@@ -100,16 +100,23 @@ equals "managed: the LUN is not used as a scratch LUN" "$(result_of fencing)" "p
 
 # ---- a LUN that goes offline ----
 
-end_pathd
-rm -rf "$work/state"
-start_pathd - <<CONF
-[map]
-verify-interval = 1s
-CONF
+set_online() { tgt --op update --mode logicalunit --tid 2 --lun 1 --params "online=$1" || exit 1; }
+attach_and_set_offline() { # VERIFY-INTERVAL
+	end_pathd
+	rm -rf "$work/state"
+	start_pathd - <<<$'[map]\n'"verify-interval = $1"
+	set_online 1
+	check "offline: login with a path check every $1" attach "${tgt_ports[@]}" || exit 1
+	set_online 0
+}
 tgt_target 2 "$iqn-offline" && tgt_lun 2 1 "$work/istgt.img" || exit 1
 attach_target=$iqn-offline
-check "offline: login" attach "${tgt_ports[@]}" || exit 1
-tgt --op update --mode logicalunit --tid 2 --lun 1 --params online=0 || exit 1
+
+attach_and_set_offline 30s
+refused "offline: the check does not depend on an earlier path check" \
+	"problem .*(TEST UNIT READY has failed|no path is up)" 1 ctl check target "$attach_target"
+
+attach_and_set_offline 1s
 for port in "${tgt_ports[@]}"; do
 	check "offline: a path fails" wait_until 10 path_state_is "$port" failed
 done

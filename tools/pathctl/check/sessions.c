@@ -138,6 +138,19 @@ static void conclude_no_read(struct target_check *check)
 			 "to test the other direction");
 }
 
+/*
+ * A LUN that is not ready can still complete reads, but its paths fail at their next check. Only
+ * sense data counts, because a reservation that allows reads can reject TEST UNIT READY.
+ */
+static bool reports_not_ready(struct target_check *check, struct json_object *path)
+{
+	struct check_command command = { 0 };
+
+	command.cdb_bytes = scsi_cdb_test_unit_ready(command.cdb);
+	check_send(check, path, &command);
+	return command.status == SCSI_CHECK_CONDITION && command.sense.key == SCSI_KEY_NOT_READY;
+}
+
 void check_large_pdus(struct target_check *check)
 {
 	const uint32_t block_bytes = check->lun.geometry.block_bytes;
@@ -158,6 +171,13 @@ void check_large_pdus(struct target_check *check)
 		}
 		if (!path_is_active(path) || block_bytes == 0 || block_bytes > CHECK_DATA_BYTES)
 			continue;
+		if (reports_not_ready(check, path)) {
+			conclude(check, VERDICT_PROBLEM, "not-ready",
+				 "check that the LUN is online on the target",
+				 "TEST UNIT READY has failed on path %s: %s", text_of(path, "name"),
+				 check->error);
+			return;
+		}
 		if (!check_read(check, path, 0, &command)) {
 			conclude_error(check, "read from the LUN");
 			return;
