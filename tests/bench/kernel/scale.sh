@@ -339,6 +339,7 @@ longest_read() { # SHAPE N
 		read_during_fault $portal 0.01
 		read_during_fault $portal 3
 	done
+	return 0 # nap ends with the status of a timeout
 }
 # Counts the sessions and paths that have failed, except for those of the portal at ADDRESS.
 count_failures() { grep -E -- '-> (failed|down|reconnecting|marginal)' "$work/pathd.log" | grep -cvF "$1:"; } # ADDRESS
