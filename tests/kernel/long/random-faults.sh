@@ -144,9 +144,13 @@ rescan() { if is_pathd; then ctl rescan --all; else iscsiadm -m session --rescan
 trigger_udev() { udevadm trigger --subsystem-match=block; }
 raise_request_size() { echo 64 | tee /sys/block/{sd,dm-}*/queue/max_sectors_kb >&2; }
 is_replaced() { ! kill -0 "$1" 2>/dev/null && ctl status; } # PID
+is_window_closed() { [[ $(grep 'set_fault window' "$work/faults.log" | tail -n 1) == *' on '* ]]; }
 restart() { # crash|clean
 	local daemon since=$SECONDS
 	if ! is_pathd; then
+		# multipathd cannot exit while its path check waits for the window, which only a later
+		# event of the plan opens.
+		! is_window_closed || return 0
 		kill_daemons
 		restart_daemons
 		return
