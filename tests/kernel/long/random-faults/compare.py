@@ -49,7 +49,8 @@ def worse_rounds(own_rounds, peer_rounds):
 
 
 def report(name, problem):
-    print(f"not ok {name}: {problem}" if problem else f"ok {name}", flush=True)
+    # A single write keeps the lines of concurrent seeds apart.
+    print(f"not ok {name}: {problem}\n" if problem else f"ok {name}\n", end="", flush=True)
     return not problem
 
 
