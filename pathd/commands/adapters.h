@@ -2,7 +2,7 @@
 /* Offload HBAs and iscsid's iSER sessions. The daemon shows them, but does not log in. */
 #pragma once
 
-#include "internal.h"
+#include "map-views.h"
 
 enum adapter_target_kind {
 	ADAPTER_FLASH_ENTRY,

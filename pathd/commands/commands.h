@@ -216,12 +216,6 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 		       const struct manager_reply *reply, struct fault *fault);
 
 /**
- * manager_reset_stats - reset the longest I/O time of @map, or of all maps if it is NULL. Returns
- * 0, or -ENOENT in @fault.
- */
-int manager_reset_stats(struct manager *manager, const char *map, struct fault *fault);
-
-/**
  * manager_map_accept - use the LUN at the map's stored target and LUN number for the map, although
  * its identifiers or its size have changed.
  * @wwid: the WWID that the LUN reports now; may be NULL if that is unchanged

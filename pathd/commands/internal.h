@@ -4,33 +4,22 @@
 
 #include "command-steps.h"
 #include "commands.h"
-#include "maps/luns/luns.h"
-#include "sessions/sessions.h"
-
-/** State of old-file-edits.c. */
-struct old_files {
-	struct list checks;
-	unsigned int edited; /* a bit for each enum old_file */
-	uint64_t wwids_changed_ns;
-};
+#include "map-views.h"
 
 /** The part of struct manager that commands/ writes: the commands in progress. */
 struct manager_operations {
-	struct old_files old_files;
 	struct list discoveries; /* struct oneshot: one-shot discoveries */
 	struct list pings;
 	bool ipsec_changing;       /* a command is adding or removing an IPsec portal */
 	struct list login_changes; /* being written to the state database */
 	/* polls manager->maps->awaited while a command waits; created on first use */
 	sd_event_source *devices_timer;
-	struct list lun_attaches;      /* attach commands in progress */
-	struct list lun_detaches;      /* detach commands in progress */
-	struct list logouts;           /* logouts that wait for maps to be closed */
-	struct list map_removals;      /* removals that wait for an NBD client to disconnect */
-	struct list path_waits;        /* reinstate commands that wait for their paths */
-	struct history *history;       /* NULL: no incidents are recorded */
-	uint64_t packet_loss_until_ms; /* after this time, no session has recent packet loss */
-	struct list config_steps;      /* commands that apply the configuration files */
+	struct list lun_attaches; /* attach commands in progress */
+	struct list lun_detaches; /* detach commands in progress */
+	struct list logouts;      /* logouts that wait for maps to be closed */
+	struct list map_removals; /* removals that wait for an NBD client to disconnect */
+	struct list path_waits;   /* reinstate commands that wait for their paths */
+	struct list config_steps; /* commands that apply the configuration files */
 	struct store_binding *required_disks;
 	size_t required_disk_count;
 };
@@ -40,10 +29,6 @@ void operations_init(struct manager_operations *operations);
 
 /* logout.c */
 void logouts_free(struct manager *manager);
-
-/* map-views.c */
-/** Bring the I/O counters of the map with this name up to date; of all maps if @name is NULL. */
-void maps_read_counters(struct manager *manager, const char *name);
 
 /* path-wait.c */
 void path_waits_free(struct manager *manager);
@@ -102,6 +87,8 @@ void reconcile_free_steps(struct manager *manager);
  * removes the latter, a command can delete it or store it as its own. `pathctl import` does that.
  */
 const char *reconcile_declaring_file(const struct login_record *record);
+/** Returns the session of a stored login, or NULL. */
+const struct session *login_session(const struct login_record *record);
 /** Returns -EPERM if @file ("": no file) has the section [@kind @name], which no command may change. */
 int reconcile_check_not_declared(const char *file, const char *kind, const char *name,
 				 struct fault *fault);
@@ -172,15 +159,6 @@ bool command_devices_pending(struct command *command);
 /** Reports each device, and fails the command if one is missing. */
 void command_devices_report(struct command *command);
 
-/* history.c */
-/** Starts to record incidents, if there is a history file. Blocks. Returns 0, or -ENOMEM with @fault. */
-int history_open(struct manager *manager, struct fault *fault);
-/** Samples the problems soon, after a change that has no event. */
-void history_sample_soon(struct manager *manager);
-/** Samples the problems as after a warning. The start of a stall has no event. */
-void history_on_stall(struct manager *manager);
-void history_close(struct manager *manager);
-
 /* map-device.c */
 /** Returns whether the map can be opened by its name and has a usable path. */
 bool map_can_be_opened(const struct map *map);
@@ -190,14 +168,15 @@ bool map_can_be_opened(const struct map *map);
 bool map_devices_poll_later(struct manager *manager);
 void map_devices_stop(struct manager *manager);
 
-/* map-views.c */
-struct json_object;
-/** Returns the state for users. A map that a command has removed cannot be used, so it is new. */
-enum manager_map_state map_shown_state(const struct map *map);
-/** Like map_device() and no_path_until_us(), but also for a map that awaits its adoption. */
-const char *map_shown_device(const struct map *map, char name[32]);
-uint64_t map_shown_deadline_us(const struct map *map);
-/** Adds the members of Volume that describe the map's device, size, paths, timeout and errors. */
-void map_put_volume(struct json_object *out, const struct map *map);
-/** Returns the failed requests of @map; see io_errors_are_counted(). */
-uint64_t map_count_errors(const struct map *map);
+/* fewer-paths.c */
+struct fewer_paths {
+	const struct map *other;   /* a map of the same target that has more paths */
+	const char *portal;        /* presents only the LUN of that map */
+	const struct path *failed; /* instead of ->other: that portal's path, whose probes fail */
+};
+
+/** Returns whether @map has fewer paths than another map, unless that has been accepted. */
+bool map_has_fewer_paths(const struct map *map, struct fewer_paths *out);
+bool path_is_unidentified(const struct path *path);
+/** If @map has fewer paths, accepts that permanently and returns true. */
+bool map_accept_fewer_paths(struct map *map);

@@ -9,7 +9,6 @@
 
 struct command;
 struct json_object;
-struct problem_list;
 struct secret;
 
 /**
@@ -39,9 +38,6 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
  * is stored, so that a lost or invalid file never disables the encryption.
  */
 void ipsec_apply_config(struct manager *manager, struct command *reload);
-
-/** ipsec_add_config_problems - report each section that ipsec_apply_config() has skipped. */
-void ipsec_add_config_problems(struct manager *manager, struct problem_list *list);
 
 /** manager_describe_ipsec - return a new JSON array of IpsecPortal. Keys are never included. */
 struct json_object *manager_describe_ipsec(struct manager *manager);

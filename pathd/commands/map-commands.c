@@ -7,7 +7,6 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "command-steps.h"
-#include "problems.h"
 #include "core/removed.h"
 #include "host/system-maps.h"
 #include "internal.h"
@@ -35,38 +34,6 @@ struct map_change {
 static void change_clear(struct map_change *change)
 {
 	free(change->paths);
-}
-
-static void get_id(void *owner, const struct map *map)
-{
-	*(uint32_t *)owner = map->id;
-}
-
-static struct map *find(struct manager *manager, const char *name, struct fault *fault)
-{
-	struct map *map = map_find(manager, name);
-
-	if (!map && maps_visit_shown(manager, name, get_id, &(uint32_t){ 0 }) > 0)
-		fault_set(fault, -ENETDOWN,
-			  "map %s has had no path since pathd started; restore one of its paths "
-			  "first",
-			  name);
-	else if (!map && plain_disk_find(manager, name))
-		fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
-				"%s is a plain disk and has no map; `pathctl lun list` shows it",
-				name);
-	else if (!map)
-		fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found", name);
-	return map;
-}
-
-int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
-		     struct fault *fault)
-{
-	if (maps_visit_shown(manager, map, get_id, map_id) > 0)
-		return 0;
-	find(manager, map, fault);
-	return -ENOENT;
 }
 
 /* ---- applying ---- */
@@ -252,7 +219,7 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 	if (named && strcmp(named->record->stored.name, name) == 0 &&
 	    was_removed_earlier(manager, "name", old_name(map, named->record, old)))
 		return command_reply_unchanged(manager, reply, name, "already renamed", fault);
-	found = find(manager, map, fault);
+	found = map_find_or_fail(manager, map, fault);
 	if (!found)
 		return -ENOENT;
 	if (map_record_may_name(found->record, name, fault) < 0)
@@ -270,7 +237,7 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 		      const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(change_clear) struct map_change change = { 0 };
-	struct map *found = find(manager, map, fault);
+	struct map *found = map_find_or_fail(manager, map, fault);
 	int code = 0;
 
 	if (!found)
@@ -493,7 +460,7 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 {
 	cleanup(change_clear) struct map_change change = { 0 };
 	struct policy_path paths[POLICY_PATHS_MAX];
-	struct map *found = find(manager, map, fault);
+	struct map *found = map_find_or_fail(manager, map, fault);
 	const struct policy_ops *ops;
 	int code;
 
@@ -527,7 +494,7 @@ int manager_policy_reset(struct manager *manager, const char *map,
 			 const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(change_clear) struct map_change change = { 0 };
-	struct map *found = find(manager, map, fault);
+	struct map *found = map_find_or_fail(manager, map, fault);
 	int code;
 
 	if (!found)
@@ -595,7 +562,7 @@ static struct map_record *find_record(struct manager *manager, const char *name,
 
 	if (record && map_awaits_adoption(manager, record->stored.wwid))
 		return record;
-	map = find(manager, name, fault);
+	map = map_find_or_fail(manager, name, fault);
 	return map ? map->record : NULL;
 }
 

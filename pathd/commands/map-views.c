@@ -5,7 +5,8 @@
 
 #include "util/json-members.h"
 #include "core/describe.h"
-#include "internal.h"
+#include "map-views.h"
+#include "pathd/cause.h"
 #include "pathd/dsm-quirks.h"
 #include "pathd/reservation-key.h"
 #include "maps/health/health.h"
@@ -35,6 +36,38 @@ uint64_t map_shown_deadline_us(const struct map *map)
 	if (found.deadline_ms == 0 || map_shown_state(map) != MANAGER_MAP_QUEUEING)
 		return 0;
 	return wall_clock_us() + (found.deadline_ms - manager_now_ms(map->manager)) * 1000;
+}
+
+static void get_id(void *owner, const struct map *map)
+{
+	*(uint32_t *)owner = map->id;
+}
+
+struct map *map_find_or_fail(struct manager *manager, const char *name, struct fault *fault)
+{
+	struct map *map = map_find(manager, name);
+
+	if (!map && maps_visit_shown(manager, name, get_id, &(uint32_t){ 0 }) > 0)
+		fault_set(fault, -ENETDOWN,
+			  "map %s has had no path since pathd started; restore one of its paths "
+			  "first",
+			  name);
+	else if (!map && plain_disk_find(manager, name))
+		fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
+				"%s is a plain disk and has no map; `pathctl lun list` shows it",
+				name);
+	else if (!map)
+		fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found", name);
+	return map;
+}
+
+int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
+		     struct fault *fault)
+{
+	if (maps_visit_shown(manager, map, get_id, map_id) > 0)
+		return 0;
+	map_find_or_fail(manager, map, fault);
+	return -ENOENT;
 }
 
 /* ---- parts of a description ---- */

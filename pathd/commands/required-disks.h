@@ -7,8 +7,6 @@
 
 #include "internal.h"
 
-struct problem_list;
-
 #define REQUIRED_WITHOUT_LOGIN "required, but no persistent login will attach it at the next boot"
 
 /** required_disks_load - take the list out of @image. */
@@ -27,5 +25,4 @@ void required_disks_apply(struct manager *manager, const struct store_change *ch
 /** required_disk_describe - return a new JSON object of the Varlink type RequiredMap. */
 struct json_object *required_disk_describe(const struct manager *manager, const char *wwid);
 
-/** required_disks_add_problems - report each required disk whose LUN is not present. */
-void required_disks_add_problems(const struct manager *manager, struct problem_list *list);
+const struct path *required_disk_path(const struct manager *manager, const char *wwid);

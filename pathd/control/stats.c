@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <json-c/json.h>
 
-#include "commands/commands.h"
 #include "core/describe.h"
 #include "core/views.h"
 

@@ -92,4 +92,5 @@ struct manager {
 	struct manager_discovery *discovery;
 	struct manager_sessions *sessions;
 	struct manager_operations *operations;
+	struct manager_monitors *monitors;
 };

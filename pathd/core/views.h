@@ -97,6 +97,12 @@ int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 /** manager_find_volume - like manager_find_map(), but also accept a plain disk. */
 int manager_find_volume(struct manager *manager, const char *name, struct fault *fault);
 
+/**
+ * manager_reset_stats - reset the longest I/O time of @map, or of all maps if it is NULL. Returns
+ * 0, or -ENOENT in @fault.
+ */
+int manager_reset_stats(struct manager *manager, const char *map, struct fault *fault);
+
 struct manager_status {
 	const char *plane;             /* "engine" or "kernel" */
 	const char *plane_reason;      /* one sentence, or "" */

@@ -13,7 +13,7 @@
 #include "commands/required-disks.h"
 #include "connect/ipsec.h"
 #include "connect/isns-sockets.h"
-#include "commands/internal.h"
+#include "commands/monitors.h"
 #include "maps/records/expiry.h"
 #include "maps/health/health.h"
 #include "maps/identity/identity.h"
@@ -195,6 +195,7 @@ struct manager_memory {
 	struct manager_discovery discovery;
 	struct manager_sessions sessions;
 	struct manager_operations operations;
+	struct manager_monitors monitors;
 };
 
 int manager_open(const struct manager_setup *setup, struct manager **out, struct fault *fault)
@@ -216,6 +217,7 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 		.discovery = &memory->discovery,
 		.sessions = &memory->sessions,
 		.operations = &memory->operations,
+		.monitors = &memory->monitors,
 	};
 	known_hosts_init(&manager->hosts);
 	maps_init(manager->maps);
@@ -224,6 +226,7 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	discovery_init(manager);
 	sessions_init(manager->sessions);
 	operations_init(manager->operations);
+	list_init(&memory->monitors.old_files.checks);
 	maps_read_config(manager);
 	code = core_open(manager, on_settle, fault);
 	if (code == 0 && !manager->events)

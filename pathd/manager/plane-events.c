@@ -65,6 +65,7 @@ static void on_session_hold_failed(void *owner, uint32_t session_id, const struc
 static void on_packet_lost(void *owner)
 {
 	session_problems_on_packet_loss(owner);
+	history_sample_soon(owner);
 }
 
 static void on_nexus_found(void *owner, const struct plane_found *found)

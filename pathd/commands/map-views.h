@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* What users see of a map. Nothing here blocks. */
+#pragma once
+
+#include "maps/luns/luns.h"
+#include "sessions/sessions.h"
+
+/** Like map_find(), but explains in @fault why there is no such map. */
+struct map *map_find_or_fail(struct manager *manager, const char *name, struct fault *fault);
+
+/** Bring the I/O counters of the map with this name up to date; of all maps if @name is NULL. */
+void maps_read_counters(struct manager *manager, const char *name);
+
+struct json_object;
+/** Returns the state for users. A map that a command has removed cannot be used, so it is new. */
+enum manager_map_state map_shown_state(const struct map *map);
+/** Like map_device() and no_path_until_us(), but also for a map that awaits its adoption. */
+const char *map_shown_device(const struct map *map, char name[32]);
+uint64_t map_shown_deadline_us(const struct map *map);
+/** Adds the members of Volume that describe the map's device, size, paths, timeout and errors. */
+void map_put_volume(struct json_object *out, const struct map *map);
+/** Returns the failed requests of @map; see io_errors_are_counted(). */
+uint64_t map_count_errors(const struct map *map);
