@@ -7,7 +7,7 @@
 #include "pathd/dsm-quirks.h"
 #include "pathd/dsm-lun.h"
 
-#include "identity.h"
+#include "identity/identity.h"
 
 #define VENDOR_SIZE 8 /* in INQUIRY data and T10 designators */
 #define QUIRK(name) (1U << DSM_QUIRK_##name)

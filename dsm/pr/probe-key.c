@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "pathd/reservation-key.h"
-#include "probe-validate.h"
+#include "probe/validate.h"
 
 #define READY_TIMEOUT_MS 10000 /* pathd's limit on retrying BUSY and "becoming ready" */
 #define READ_TIMEOUT_MS 5000

@@ -162,7 +162,7 @@ struct dsm_reservation_record {
 	enum dsm_reservation_use use;
 	uint32_t generation;                     /* PRGENERATION at the last confirmation */
 	char boot_id[DSM_RESERVATION_BOOT_SIZE]; /* boot ID when the record was written */
-	/* Upper bound on unconfirmed registrations; see dsm/pr/reservation-unconfirmed.c. */
+	/* Upper bound on unconfirmed registrations; see dsm/pr/lun/unconfirmed.c. */
 	uint32_t unconfirmed;
 	uint32_t confirmed_offset; /* private: see reservation_gen_offset() */
 	uint64_t earlier_port; /* private: a port registered before the unconfirmed ones, or 0 */

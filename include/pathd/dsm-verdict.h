@@ -10,7 +10,7 @@
  *
  * Source: the rules use SPC-4 codes. The actions follow the kernel's scsi_decide_disposition() and
  * dm-multipath, and Microsoft's DsmInterpretError if that behaves better. The rules are in
- * dsm/rules.c.
+ * dsm/errors/rules.c.
  */
 #pragma once
 

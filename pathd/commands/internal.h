@@ -4,7 +4,7 @@
 
 #include "command-steps.h"
 #include "commands.h"
-#include "map-views.h"
+#include "views/maps.h"
 
 /** The part of struct manager that commands/ writes: the commands in progress. */
 struct manager_operations {

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "adapters.h"
+#include "views/adapters.h"
 #include "discovery/address-scope.h"
 #include "login-change.h"
 #include "pathd/cause.h"

@@ -10,7 +10,7 @@
 #include "core/removed.h"
 #include "host/system-maps.h"
 #include "internal.h"
-#include "unadopted-maps.h"
+#include "views/unadopted-maps.h"
 #include "maps/health/volume-reports.h"
 #include "maps/in-use.h"
 #include "maps/luns/luns.h"

@@ -9,7 +9,7 @@
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "internal.h"
-#include "unadopted-maps.h"
+#include "views/unadopted-maps.h"
 #include "maps/records/expiry.h"
 #include "maps/records/records.h"
 #include "sessions/stale-records.h"

@@ -4,7 +4,7 @@
 
 #include <systemd/sd-event.h>
 
-#include "ipsec.h"
+#include "connect/ipsec/ipsec.h"
 #include "login-driver.h"
 #include "host/known-hosts.h"
 

@@ -12,7 +12,7 @@
 #include "reply.h"
 #include "events.h"
 #include "methods.h"
-#include "commands/old-file-edits.h"
+#include "status/old-file-edits.h"
 #include "server.h"
 
 static struct json_object *counts_json(struct call *call, const struct manager_status *status)

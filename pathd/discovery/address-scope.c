@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "connect/ipsec.h"
+#include "connect/ipsec/ipsec.h"
 #include "host/known-hosts.h"
 
 static bool is_link_local(const struct iscsi_address *address)

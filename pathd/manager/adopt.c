@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "connect/ipsec.h"
+#include "connect/ipsec/ipsec.h"
 #include "commands/internal.h"
 #include "util/log.h"
 #include "host/interface.h"

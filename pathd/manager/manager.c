@@ -11,9 +11,9 @@
 #include "base/cleanup.h"
 #include "commands/ipsec-commands.h"
 #include "commands/required-disks.h"
-#include "connect/ipsec.h"
+#include "connect/ipsec/ipsec.h"
 #include "connect/isns-sockets.h"
-#include "commands/monitors.h"
+#include "status/monitors.h"
 #include "maps/records/expiry.h"
 #include "maps/health/health.h"
 #include "maps/identity/identity.h"
@@ -24,7 +24,7 @@
 #include "sessions/stale-records.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
-#include "commands/old-file-edits.h"
+#include "status/old-file-edits.h"
 #include "util/run-state.h"
 
 /* ---- end of an event loop iteration ---- */

@@ -11,7 +11,8 @@ manager_lib = static_library(
 # The whole control plane except the Varlink server. All of it runs in the main event loop.
 manager_dep = declare_dependency(
   link_with : [
-    manager_lib, commands_lib, sessions_lib, discovery_lib, connect_lib, reservations_lib, maps_lib, core_lib,
+    manager_lib, status_lib, commands_lib, views_lib,
+    sessions_lib, discovery_lib, connect_lib, reservations_lib, maps_lib, core_lib,
   ],
   dependencies : manager_needs,
 )

@@ -2,7 +2,7 @@
 /* Dispatches events from the data plane to the affected session, path or map. */
 #include "sessions/sessions.h"
 
-#include "commands/problems.h"
+#include "status/problems.h"
 #include "maps/health/health.h"
 #include "maps/identity/identity.h"
 #include "maps/in-use.h"

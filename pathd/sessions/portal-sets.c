@@ -17,7 +17,7 @@
 #include "connect/sharing-check.h"
 #include "util/log.h"
 #include "util/timer.h"
-#include "write-drain.h"
+#include "sessions/drain/write-drain.h"
 
 /* Our limits. */
 #define RECHECK_MS 10000U     /* delay of a repeated check; four times as long after each failure */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Finds the sessions that an IPsec portal applies to. */
-#include "connect/ipsec.h"
+#include "connect/ipsec/ipsec.h"
 #include "sessions.h"
 
 bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *session)

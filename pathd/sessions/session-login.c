@@ -10,7 +10,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "connect/ipsec.h"
+#include "connect/ipsec/ipsec.h"
 #include "discovery/address-scope.h"
 #include "host/interface.h"
 #include "maps/health/health.h"
@@ -20,7 +20,7 @@
 #include "sessions.h"
 #include "util/shortage.h"
 #include "util/timer.h"
-#include "write-drain.h"
+#include "sessions/drain/write-drain.h"
 
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */

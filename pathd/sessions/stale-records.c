@@ -8,7 +8,7 @@
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
 #include "maps/records/records.h"
-#include "write-drain.h"
+#include "sessions/drain/write-drain.h"
 
 #define TARGETS_PER_ITERATION 4 /* our limit: a backlog must not delay other database writes */
 

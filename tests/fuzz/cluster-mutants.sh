@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 compile() { # SOURCE OBJECT
 	cc -O2 -w -D_GNU_SOURCE -Iinclude -Idsm -Idsm/pr -c "$1" -o "$2"
 }
-for source in dsm/pr/{cluster,reservation,scsi-reserve}*.c dsm/cdb.c tests/unit/dsm/{cluster-*,test-cluster-model,sim-*}.c; do
+for source in dsm/pr/{cluster,reservation,scsi-reserve}*.c dsm/scsi/cdb.c tests/unit/dsm/{cluster-*,test-cluster-model,sim-*}.c; do
 	compile "$source" "$work/$(basename "$source" .c).o" || exit 1
 done
 

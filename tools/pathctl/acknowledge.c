@@ -4,7 +4,7 @@
 
 #include "pathd/iscsi-name.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 
 static enum status run(struct context *context, const struct arguments *arguments)

@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "pathctl/doctor/doctor.h"
 #include "lib/json.h"
-#include "list.h"
-#include "table.h"
+#include "pathctl/cli/list.h"
+#include "pathctl/cli/table.h"
 
 static const struct table adapter_table = {
 	.list = "adapters",

@@ -2,7 +2,7 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "events.h"
 #include "lib/json.h"
 #include "lib/text.h"

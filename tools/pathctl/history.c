@@ -4,7 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "lib/text.h"
 

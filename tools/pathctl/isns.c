@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <json-c/json.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "list.h"
-#include "table.h"
+#include "pathctl/cli/list.h"
+#include "pathctl/cli/table.h"
 
 static void format_notification_port(struct cell *cell)
 {

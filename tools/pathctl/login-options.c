@@ -10,7 +10,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "login-options.h"
 

@@ -4,7 +4,7 @@
 
 #include "pathd/login-options.h"
 
-#include "command.h"
+#include "pathctl/cli/command.h"
 
 struct context;
 struct json_object;

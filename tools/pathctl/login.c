@@ -6,7 +6,7 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "lib/text.h"
 #include "login-options.h"

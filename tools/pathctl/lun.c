@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "lib/text.h"
-#include "list.h"
+#include "pathctl/cli/list.h"
 #include "map.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 
 #define LUN_MAX 16383
 #define PATHS_MAX 64

@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "command.h"
+#include "pathctl/cli/command.h"
 
 int main(int argc, char **argv)
 {

@@ -5,14 +5,14 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "list.h"
+#include "pathctl/cli/list.h"
 #include "map.h"
 #include "path-table.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 #include "lib/text.h"
-#include "tree.h"
+#include "pathctl/cli/tree.h"
 
 #define NO_GROUP (-1)
 

@@ -4,12 +4,12 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/call.h"
 #include "lib/json.h"
-#include "list.h"
+#include "pathctl/cli/list.h"
 #include "map.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 
 #define NO_PATH_MAX_MS 86400000
 

@@ -7,7 +7,7 @@
 
 #include "pathd/reservation-key.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "login-options.h"
 

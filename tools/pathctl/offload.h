@@ -2,7 +2,7 @@
 /* Logins and logouts through offload HBAs, for which pathctl runs open-iscsi's iscsiadm. */
 #pragma once
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 
 /**
  * offload_log_in - run `pathctl login` through the HBA or iface record that --adapter names.

@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "interfaces.h"
 #include "lib/json.h"
-#include "list.h"
+#include "pathctl/cli/list.h"
 #include "path-table.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 
 void cell_path_state(struct cell *cell)
 {

@@ -4,11 +4,11 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "list.h"
+#include "pathctl/cli/list.h"
 #include "path-table.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 #include "session-selector.h"
 #include "what-if.h"
 

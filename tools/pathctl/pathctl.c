@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/text.h"
 #include "lib/varlink-client.h"
 #include "volume-names.h"

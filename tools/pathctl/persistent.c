@@ -2,10 +2,10 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "list.h"
-#include "table.h"
+#include "pathctl/cli/list.h"
+#include "pathctl/cli/table.h"
 
 static void format_word(struct cell *cell)
 {

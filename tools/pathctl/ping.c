@@ -2,7 +2,7 @@
 #include <json-c/json.h>
 #include <unistd.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "lib/text.h"
 #include "lib/varlink-client.h"

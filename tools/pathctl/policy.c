@@ -5,11 +5,11 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "list.h"
+#include "pathctl/cli/list.h"
 #include "map.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 
 #define WEIGHT_MAX 4294967295LL
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <json-c/json.h>
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "list.h"
+#include "pathctl/cli/list.h"
 #include "login-options.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 #include "lib/text.h"
 
 static void format_note(struct cell *cell)

@@ -9,7 +9,7 @@
 #include "pathd/reservation-key.h"
 #include "pathd/scsi-reserve.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "pr.h"
 

@@ -5,12 +5,12 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "pr.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 #include "lib/text.h"
-#include "tree.h"
+#include "pathctl/cli/tree.h"
 
 static const char *key_owner(struct json_object *reservation, const char *key)
 {

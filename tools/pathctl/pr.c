@@ -8,10 +8,10 @@
 
 #include "pathd/reservation-key.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "pr.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 
 /* Like call_method(), but maps a failure to the exit statuses of `pathctl pr`. */
 static enum status call_daemon(struct context *context, const char *method,

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "command.h"
+#include "pathctl/cli/command.h"
 
 struct json_object;
 struct screen;

@@ -3,10 +3,10 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "list.h"
-#include "table.h"
+#include "pathctl/cli/list.h"
+#include "pathctl/cli/table.h"
 #include "volume-names.h"
 
 static const struct table required_table = {

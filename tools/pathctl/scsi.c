@@ -12,7 +12,7 @@
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "lib/text.h"
 #include "session-selector.h"

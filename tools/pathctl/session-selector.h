@@ -2,7 +2,7 @@
 /* Command-line arguments that select the sessions that a subcommand applies to. */
 #pragma once
 
-#include "command.h"
+#include "pathctl/cli/command.h"
 
 struct context;
 struct json_object;

@@ -3,9 +3,9 @@
 
 #include "base/array.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 
 static const struct table map_stats = {
 	.list = "maps",

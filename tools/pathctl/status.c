@@ -5,7 +5,7 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "status.h"
 #include "lib/text.h"

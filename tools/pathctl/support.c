@@ -13,7 +13,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 
 #define COMMAND_LIMIT_MS 20000 /* so that a command stuck on a dead disk does not block the rest */
 

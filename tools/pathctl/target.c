@@ -3,13 +3,13 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
-#include "list.h"
+#include "pathctl/cli/list.h"
 #include "login-options.h"
-#include "table.h"
+#include "pathctl/cli/table.h"
 #include "lib/text.h"
-#include "tree.h"
+#include "pathctl/cli/tree.h"
 
 static void format_found_by(struct cell *cell)
 {

@@ -11,7 +11,7 @@
 #include "host/disk-users.h"
 #include "host/mounts.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 
 #define HINT "specify a volume from `pathctl lun list`"

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "command.h"
+#include "pathctl/cli/command.h"
 
 struct json_object;
 

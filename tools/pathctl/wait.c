@@ -10,7 +10,7 @@
 #include "base/array.h"
 #include "pathd/cause.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "lib/varlink-client.h"
 

@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 
-#include "context.h"
+#include "pathctl/cli/context.h"
 #include "interfaces.h"
 #include "lib/json.h"
 #include "lib/text.h"

@@ -146,7 +146,7 @@ test(
   'charon',
   executable(
     'test-charon',
-    files('../../../pathd/connect/charon.c', '../../../pathd/connect/vici.c', 'manager/test-charon.c'),
+    files('../../../pathd/connect/ipsec/charon.c', '../../../pathd/connect/ipsec/vici.c', 'manager/test-charon.c'),
     dependencies : [store_dep, virtual_time_dep, cmocka_dep],
     c_args : '-DCHARON_SOCKET="charon.vici"',
   ),

@@ -15,7 +15,7 @@
 #include "check.h"
 #include "lib/call.h"
 #include "lib/json.h"
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 
 #define ATTENTIONS_MAX 8 /* our limit on the unit attentions pending for one nexus */
 #define POLL_US 50000

@@ -14,7 +14,7 @@
 #include "check.h"
 #include "lib/json.h"
 #include "lib/text.h"
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 
 #define READ_ONLY_MS 25000 /* all read-only checks together */
 #define CALL_MS 10000      /* so that one unresponsive path leaves time for the other checks */

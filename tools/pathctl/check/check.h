@@ -15,7 +15,7 @@
 #include "pathd/scsi-reserve.h"
 #include "pathd/scsi-sense.h"
 
-#include "pathctl/command.h"
+#include "pathctl/cli/command.h"
 
 struct context;
 struct json_object;

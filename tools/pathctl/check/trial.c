@@ -16,7 +16,7 @@
 #include "check.h"
 #include "lib/json.h"
 #include "lib/varlink-client.h"
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 #include "pathctl/login-options.h"
 #include "private-daemon.h"
 

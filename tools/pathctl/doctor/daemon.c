@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 #include "doctor.h"
 #include "pathctl/interfaces.h"
 #include "pathctl/pr.h"

@@ -14,7 +14,7 @@
 #include "base/cleanup.h"
 #include "base/utf8.h"
 
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 #include "doctor.h"
 #include "lib/call.h"
 #include "lib/json.h"

@@ -15,7 +15,7 @@
 
 #include "base/array.h"
 
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 #include "doctor.h"
 #include "host/system-maps.h"
 #include "lib/json.h"

@@ -11,7 +11,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 #include "doctor.h"
 #include "lib/call.h"
 #include "lib/json.h"

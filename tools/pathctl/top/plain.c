@@ -3,8 +3,8 @@
 
 #include "lib/json.h"
 #include "lib/text.h"
-#include "pathctl/context.h"
-#include "pathctl/table.h"
+#include "pathctl/cli/context.h"
+#include "pathctl/cli/table.h"
 #include "plain.h"
 #include "sample.h"
 

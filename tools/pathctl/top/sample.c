@@ -9,7 +9,7 @@
 
 #include "lib/json.h"
 #include "pathctl/path-table.h"
-#include "pathctl/table.h"
+#include "pathctl/cli/table.h"
 #include "pathd/plane.h"
 #include "sample.h"
 

@@ -14,7 +14,7 @@
 
 #include "lib/json.h"
 #include "lib/varlink-client.h"
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 #include "plain.h"
 #include "terminal.h"
 #include "view.h"

@@ -8,7 +8,7 @@
 
 #include "lib/json.h"
 #include "lib/text.h"
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 #include "terminal.h"
 #include "view.h"
 

@@ -12,7 +12,7 @@
 #include "commands/required-maps.h"
 #include "core/describe.h"
 #include "commands/ipsec-commands.h"
-#include "commands/old-file-edits.h"
+#include "status/old-file-edits.h"
 #include "commands/ping.h"
 #include "reservations/scsi.h"
 #include "config/secrets.h"

@@ -16,8 +16,8 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "pathd/cause.h"
-#include "connect/charon.h"
-#include "connect/vici.h"
+#include "connect/ipsec/charon.h"
+#include "connect/ipsec/vici.h"
 
 #define YES "\0\0\0\17\1\3\7success\0\3yes"
 #define NO "\0\0\0\16\1\3\7success\0\2no"

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "commands/lossy-networks.h"
+#include "status/lossy-networks.h"
 
 #define SESSIONS_MAX 4
 #define ALWAYS 0xfff

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 #include <json-c/json.h>
 
-#include "commands/history-file.h"
+#include "status/history/history-file.h"
 #include "manager-fixture-interface.h"
 #include "manager-fixture-planes.h"
 

@@ -21,8 +21,8 @@
 #include "base/cleanup.h"
 
 #include "lib/json.h"
-#include "pathctl/command.h"
-#include "pathctl/context.h"
+#include "pathctl/cli/command.h"
+#include "pathctl/cli/context.h"
 #include "pathctl/doctor/doctor.h"
 
 #define SESSION "sys/devices/platform/host3/session1"

@@ -14,7 +14,7 @@
 
 #include "base/array.h"
 
-#include "pathctl/context.h"
+#include "pathctl/cli/context.h"
 #include "pathctl/events.h"
 #include "pathctl/interfaces.h"
 #include "lib/json.h"
@@ -22,9 +22,9 @@
 #include "pathctl/path-table.h"
 #include "pathctl/pr.h"
 #include "pathctl/status.h"
-#include "pathctl/table.h"
+#include "pathctl/cli/table.h"
 #include "lib/text.h"
-#include "pathctl/tree.h"
+#include "pathctl/cli/tree.h"
 #include "pathctl/what-if.h"
 
 #define NOW_US 1700000100000000

@@ -13,10 +13,10 @@
 
 #include "base/array.h"
 
-#include "pathctl/context.h"
-#include "pathctl/fields.h"
+#include "pathctl/cli/context.h"
+#include "pathctl/cli/fields.h"
 #include "lib/json.h"
-#include "pathctl/table.h"
+#include "pathctl/cli/table.h"
 #include "lib/text.h"
 
 #define ROW(id, name, state, note)                                                              \

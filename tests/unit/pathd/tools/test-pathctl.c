@@ -21,7 +21,7 @@
 
 #include "base/array.h"
 
-#include "pathctl/command.h"
+#include "pathctl/cli/command.h"
 
 /* A fake daemon that records one call and sends canned replies. */
 struct daemon {

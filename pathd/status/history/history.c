@@ -1,0 +1,449 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Records the problems of the status as incidents. It samples the problems after events, and
+ * periodically only while an incident is open, so an idle, healthy host has no timer.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <json-c/json.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "core/describe.h"
+#include "history-file.h"
+#include "incident-record.h"
+#include "commands/internal.h"
+#include "pathd/cause.h"
+#include "status/problems.h"
+#include "util/json-members.h"
+#include "util/log.h"
+#include "util/timer.h"
+
+/* Our limits for the time until the next sample. */
+#define AFTER_WARNING_MS 250 /* the failover comes first */
+#define AFTER_EVENT_MS 5000  /* for other events, while no incident is open */
+#define PERIOD_MIN_MS 1000
+#define PERIOD_MAX_MS 30000 /* some problems end without an event */
+#define FINAL_MS 65000 /* after the last event; some problems begin when a grace period expires */
+
+#define REFRESH_MIN_MS 60000 /* a lasting incident is stored again, ever less often */
+#define WAIT_STEP_MS 2000    /* and if its longest wait has grown by a quarter and this much */
+
+struct history {
+	struct manager *manager;
+	struct incidents incidents;
+	struct manager_subscription *subscription;
+	sd_event_source *timer;
+	uint64_t sampled_ms;
+	uint64_t event_ms; /* of the last event */
+	struct list queries;
+};
+
+/* ---- storing and logging ---- */
+
+static void store(struct history *history, struct incident_record *record)
+{
+	const struct manager_setup *setup = &history->manager->setup;
+
+	record->stored_ms = manager_now_ms(history->manager);
+	record->stored_wait_ms = get_number(record->json, "longest_wait_ms");
+	history_file_append(setup->pool, setup->history_file, record->json, record->stored_ms);
+}
+
+static void observe(void *owner, struct incident *incident)
+{
+	struct history *history = owner;
+	struct incident_record *record = incident->data ?: incident_record_new(NULL);
+	const uint64_t now_ms = manager_now_ms(history->manager);
+	uint64_t severity, age_ms;
+
+	if (!record)
+		return;
+	incident->data = record;
+	severity = get_number(record->json, "severity");
+	incident_record_update(record, incident, history->manager);
+	age_ms = (get_number(record->json, "seen_us") - get_number(record->json, "start_us")) /
+		 1000;
+	if (incident->id != 0 && incident->now.problem &&
+	    (get_number(record->json, "severity") > severity ||
+	     get_number(record->json, "longest_wait_ms") >
+		     record->stored_wait_ms * 5 / 4 + WAIT_STEP_MS ||
+	     now_ms >= record->stored_ms + MAX_OF(age_ms / 8, (uint64_t)REFRESH_MIN_MS)))
+		store(history, record);
+}
+
+static void log_begin(struct manager *manager, const char *id, struct json_object *problem)
+{
+	const char *impact = get_text(problem, "impact");
+
+	named_event(manager, EVENT_INCIDENT_BEGUN,
+		    strcmp(get_text(problem, "io"), "fails") == 0
+			    ? MANAGER_EVENT_ERROR
+			    : conditions_level_of(get_text(problem, "event")),
+		    "incident", id, "%s: %s%s%s", get_text(problem, "what"),
+		    get_text(problem, "reason"), *impact ? "; " : "", impact);
+}
+
+static void log_end(struct manager *manager, const char *id, struct json_object *json)
+{
+	const uint64_t start_us = get_number(json, "start_us");
+	const uint64_t end_us = MAX_OF(get_number(json, "end_us"), start_us);
+
+	named_event(manager, EVENT_INCIDENT_ENDED, MANAGER_EVENT_NOTICE, "incident", id,
+		    "ended after %s%.0f s: %s: %s",
+		    get_number(json, "end_unknown") ? "at least " : "",
+		    (double)(end_us - start_us) / 1e6, get_text(json, "what"),
+		    get_text(json, "reason"));
+}
+
+static void on_changed(void *owner, struct incident *incident, enum incident_change change)
+{
+	struct history *history = owner;
+	struct incident_record *record = incident->data;
+	char id[24];
+
+	if (!record)
+		return;
+	incident_record_finish(record, incident, change);
+	store(history, record);
+	snprintf(id, sizeof(id), "%" PRIu64, incident->id);
+	if (change == INCIDENT_BEGUN)
+		log_begin(history->manager, id, incident->diagnosis.problem);
+	else if (change == INCIDENT_CLOSED)
+		log_end(history->manager, id, record->json);
+}
+
+static void free_record(void *record)
+{
+	incident_record_free(record);
+}
+
+static const struct incident_ops incident_ops = {
+	.observe = observe,
+	.changed = on_changed,
+	.free_data = free_record,
+};
+
+/* ---- sampling ---- */
+
+/* If several maps are stalled, the first one stands for all. */
+static uint32_t stalled_session(struct manager *manager, struct json_object *problem)
+{
+	struct json_object *maps = json_object_object_get(problem, "maps");
+	const struct path *path;
+	const struct map *map;
+
+	if (strcmp(get_text(problem, "event"), "io-stalled") != 0 ||
+	    get_length(problem, "maps") == 0)
+		return 0;
+	map = map_find(manager, json_object_get_string(json_object_array_get_idx(maps, 0)));
+	path = map ? map_path(map, map->status.stall.now.path_id) : NULL;
+	return path ? path->nexus->id : 0;
+}
+
+/* Returns false if all sessions of the problem are in their first login attempt or are logging out. */
+static bool sight(struct manager *manager, struct json_object *problem, struct sighting *out)
+{
+	struct json_object *ids = json_object_object_get(problem, "sessions");
+	const size_t count = get_length(problem, "sessions");
+	size_t ordinary = 0;
+
+	*out = (struct sighting){ .problem = problem,
+				  .only_dropped = count > 0,
+				  .stalled_session = stalled_session(manager, problem) };
+	for (size_t i = 0; i < count; i++) {
+		struct nexus *nexus = nexus_by_id(manager,
+						  (uint32_t)json_object_get_int(
+							  json_object_array_get_idx(ids, i)));
+		const struct session *session = nexus ? nexus_session(nexus) : NULL;
+
+		out->sessions_down += nexus && nexus->number == 0;
+		out->only_dropped &= session && session->retry.fault.code == 0;
+		ordinary += session && (!nexus->wanted ||
+					(!nexus->ever_connected && session->retry.attempts == 0));
+	}
+	return count == 0 || ordinary < count;
+}
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct history *history = owner;
+	struct manager *manager = history->manager;
+	const uint64_t now_ms = manager_now_ms(manager);
+	const uint64_t period_ms = MAX_OF((now_ms - history->event_ms) / 4,
+					  (uint64_t)PERIOD_MIN_MS);
+	struct sighting sightings[PROBLEMS_MAX];
+	struct manager_status status;
+	struct json_object *problems;
+	size_t count = 0;
+
+	manager_status(manager, &status);
+	problems = problems_collect(manager, &status);
+	for (size_t i = 0; i < json_object_array_length(problems); i++)
+		count += sight(manager, json_object_array_get_idx(problems, i), &sightings[count]);
+	history->sampled_ms = now_ms;
+	incidents_update(&history->incidents, sightings, count, now_ms);
+	json_object_put(problems);
+	if (!list_empty(&history->incidents.all))
+		timer_set_earlier(source, now_ms + MIN_OF(period_ms, (uint64_t)PERIOD_MAX_MS));
+	else if (now_ms < history->event_ms + FINAL_MS)
+		timer_set_earlier(source, history->event_ms + FINAL_MS);
+	return 0;
+}
+
+static void on_activity(struct history *history, bool is_warning)
+{
+	const bool is_urgent = is_warning || !list_empty(&history->incidents.all);
+
+	history->event_ms = manager_now_ms(history->manager);
+	timer_set_earlier(history->timer, MAX_OF(history->event_ms + (is_urgent ? AFTER_WARNING_MS
+										: AFTER_EVENT_MS),
+						 history->sampled_ms + PERIOD_MIN_MS));
+}
+
+static void on_event(void *history, const struct manager_event *event)
+{
+	on_activity(history, event->level >= MANAGER_EVENT_WARNING);
+}
+
+void history_on_stall(struct manager *manager)
+{
+	if (manager->monitors->history)
+		on_activity(manager->monitors->history, true);
+}
+
+void history_sample_soon(struct manager *manager)
+{
+	if (manager->monitors->history)
+		timer_set_earlier(manager->monitors->history->timer,
+				  manager_now_ms(manager) + AFTER_EVENT_MS);
+}
+
+/* ---- queries ---- */
+
+struct query {
+	struct pool_job job;
+	struct list node;        /* in history->queries */
+	struct history *history; /* NULL: the manager has closed */
+	const char *path;
+	manager_incidents_fn done;
+	void *owner;
+	uint64_t since_us;
+	char volume[STORE_WWID_SIZE]; /* a name or WWID; "": all */
+	bool volume_exists;
+	struct json_object *stored;
+	int error; /* errno, if ->stored is NULL */
+};
+
+static bool has_volume(struct json_object *incident, const char *name)
+{
+	struct json_object *volumes = json_object_object_get(incident, "volumes");
+	const size_t count = get_length(incident, "volumes");
+
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *volume = json_object_array_get_idx(volumes, i);
+
+		if (strcmp(get_text(volume, "wwid"), name) == 0 ||
+		    strcmp(get_text(volume, "name"), name) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool is_selected(const struct query *query, struct json_object *incident)
+{
+	const bool lacks_names = get_length(incident, "volumes") <
+				 get_number(incident, "volume_count");
+
+	return (get_number(incident, "end_us") ?: UINT64_MAX) >= query->since_us &&
+	       (!*query->volume || lacks_names || has_volume(incident, query->volume));
+}
+
+/* A mistyped name must not look like a volume without incidents. */
+static bool is_volume_known(const struct query *query)
+{
+	json_object_object_foreach(query->stored, id, incident)
+		if (*id && has_volume(incident, query->volume))
+			return true;
+	return !*query->volume || query->volume_exists;
+}
+
+/* The objects of a problem restart its time with each retry, and in each new daemon. */
+static void date_from_incident(const struct history *history, struct json_object *problem)
+{
+	const struct incident *incident = incidents_find(&history->incidents, problem);
+	const struct incident_record *record = incident ? incident->data : NULL;
+
+	if (record)
+		json_object_object_add(problem, "since_us",
+				       json_object_new_int64(
+					       (int64_t)get_number(record->json, "start_us")));
+}
+
+struct json_object *manager_describe_problems(struct manager *manager,
+					      const struct manager_status *status)
+{
+	struct json_object *problems = problems_collect(manager, status);
+	const struct history *history = manager->monitors->history;
+
+	for (size_t i = 0; history && i < json_object_array_length(problems); i++)
+		date_from_incident(history, json_object_array_get_idx(problems, i));
+	return problems;
+}
+
+struct json_object *manager_describe_open_incidents(struct manager *manager)
+{
+	struct json_object *list = json_object_new_array();
+	const struct incident *incident;
+
+	if (manager->monitors->history)
+		list_for_each(incident, &manager->monitors->history->incidents.all, node) {
+			const struct incident_record *record = incident->data;
+
+			if (incident->id != 0 && record)
+				json_object_array_add(list, json_object_get(record->json));
+		}
+	return list;
+}
+
+/* The file may have an older version of an open incident, or none. */
+static struct json_object *select_incidents(const struct query *query)
+{
+	struct json_object *open = manager_describe_open_incidents(query->history->manager);
+	struct json_object *list = json_object_new_array();
+
+	for (size_t i = 0; i < json_object_array_length(open); i++) {
+		struct json_object *incident = json_object_array_get_idx(open, i);
+
+		json_object_object_add(query->stored, get_text(incident, "id"),
+				       json_object_get(incident));
+	}
+	json_object_put(open);
+	json_object_object_foreach(query->stored, id, incident)
+		if (*id && is_selected(query, incident))
+			json_object_array_add(list, json_object_get(incident));
+	return list;
+}
+
+static void run_query(struct pool_job *job)
+{
+	struct query *query = container_of(job, struct query, job);
+
+	query->stored = history_file_read(query->path);
+	query->error = errno;
+}
+
+static void on_query_done(struct pool_job *job)
+{
+	cleanup(freep) struct query *query = container_of(job, struct query, job);
+	struct fault fault = { 0 };
+
+	list_remove(&query->node);
+	if (!query->stored)
+		fault_set(&fault, -query->error, "cannot read %s: %s", query->path,
+			  strerror(query->error));
+	else if (!is_volume_known(query))
+		fault_set_cause(&fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
+				"volume %s does not exist, and no incident names it",
+				query->volume);
+	if (query->history)
+		query->done(query->owner, fault.code < 0 ? NULL : select_incidents(query), &fault);
+	json_object_put(query->stored);
+}
+
+int manager_list_incidents(struct manager *manager, const char *volume, uint64_t since_us,
+			   manager_incidents_fn done, void *owner, struct fault *fault)
+{
+	struct history *history = manager->monitors->history;
+	const char *wwid = volume ? volume_wwid(manager, volume) : NULL;
+	struct query *query;
+
+	if (!history)
+		return fault_set(fault, -EOPNOTSUPP, "the early-boot instance has no history");
+	query = malloc(sizeof(*query));
+	if (!query)
+		return fault_set(fault, -ENOMEM, "cannot read the history: out of memory");
+	*query = (struct query){
+		.job = { .run = run_query, .done = on_query_done, .queue = POOL_QUEUE_HISTORY },
+		.history = history,
+		.path = manager->setup.history_file,
+		.done = done,
+		.owner = owner,
+		.since_us = since_us,
+		.volume_exists = wwid != NULL,
+	};
+	snprintf(query->volume, sizeof(query->volume), "%s", wwid ?: volume ?: "");
+	list_append(&history->queries, &query->node);
+	pool_submit(manager->setup.pool, &query->job);
+	return 0;
+}
+
+/* ---- setup ---- */
+
+static void inherit(struct history *history, struct json_object *json)
+{
+	struct incident *incident = incidents_inherit(&history->incidents, json,
+						      manager_now_ms(history->manager));
+	const uint64_t end_us = get_number(json, "end_us");
+
+	if (!incident)
+		return;
+	incident->data = incident_record_new(json);
+	if (end_us != 0 && wall_clock_us() > end_us + INCIDENT_QUIET_MS * 1000ULL)
+		incidents_close(&history->incidents, incident);
+}
+
+static void load(struct history *history, const char *path)
+{
+	struct json_object *stored = history_file_read(path);
+
+	if (!stored) {
+		log_line(LOG_LEVEL_WARNING, "cannot read %s: %s; earlier incidents may be replaced",
+			 path, strerror(errno));
+		return;
+	}
+	json_object_object_foreach(stored, id, json) {
+		history->incidents.last_id = MAX_OF(history->incidents.last_id,
+						    (uint64_t)strtoull(id, NULL, 10));
+		if (get_number(json, "severity") > 0)
+			inherit(history, json);
+	}
+	json_object_put(stored);
+}
+
+int history_open(struct manager *manager, struct fault *fault)
+{
+	struct history *history;
+
+	if (!manager->setup.history_file)
+		return 0;
+	history = manager->monitors->history = calloc(1, sizeof(*history));
+	if (!history)
+		return fault_set(fault, -ENOMEM, "cannot record incidents: out of memory");
+	history->manager = manager;
+	history->event_ms = manager_now_ms(manager);
+	history->incidents = (struct incidents){ .ops = &incident_ops, .owner = history };
+	list_init(&history->incidents.all);
+	list_init(&history->queries);
+	if (timer_new(manager->setup.event, on_timer, history, &history->timer, fault) < 0)
+		return fault->code;
+	load(history, manager->setup.history_file);
+	timer_set(history->timer, history->event_ms + AFTER_EVENT_MS);
+	return manager_subscribe(manager, UINT64_MAX, on_event, history, &history->subscription,
+				 fault);
+}
+
+void history_close(struct manager *manager)
+{
+	cleanup(freep) struct history *history = take(manager->monitors->history);
+	struct query *query;
+
+	if (!history)
+		return;
+	manager_unsubscribe(history->subscription);
+	incidents_clear(&history->incidents);
+	while ((query = list_pop(&history->queries, struct query, node)))
+		query->history = NULL;
+	sd_event_source_disable_unref(history->timer);
+}

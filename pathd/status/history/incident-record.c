@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "incident-record.h"
+
+#include <json-c/json.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/describe.h"
+#include "commands/internal.h"
+#include "maps/health/health.h"
+#include "views/plain-disks.h"
+#include "util/json-members.h"
+#include "util/timer.h"
+
+#define VOLUMES_NAMED_MAX 32
+#define SAMPLE_LAG_US 2000000 /* the end of a stall can cause the first sample of its incident */
+#define AFTERMATH_US 5000000  /* stalls and errors are reported a little after the recovery */
+
+static void set_number(struct json_object *json, const char *name, uint64_t number)
+{
+	json_object_object_add(json, name, json_object_new_int64((int64_t)number));
+}
+
+/* Returns whether @number is a new maximum. */
+static bool raise_number(struct json_object *json, const char *name, uint64_t number)
+{
+	const bool is_higher = number > get_number(json, name);
+
+	if (is_higher)
+		set_number(json, name, number);
+	return is_higher;
+}
+
+static void copy_member(struct json_object *to, struct json_object *from, const char *name)
+{
+	struct json_object *value = json_object_object_get(from, name);
+
+	if (value)
+		json_object_object_add(to, name, json_object_get(value));
+	else
+		json_object_object_del(to, name);
+}
+
+struct incident_record *incident_record_new(struct json_object *json)
+{
+	struct incident_record *record = calloc(1, sizeof(*record));
+
+	if (!record)
+		return NULL;
+	record->json = json ? json_object_get(json) : json_object_new_object();
+	record->errors_before = json_object_new_object();
+	record->may_miss_errors = json != NULL;
+	if (get_length(json, "volumes") == 0) {
+		json_object_object_add(record->json, "volumes", json_object_new_array());
+		set_number(record->json, "volume_count", 0);
+	}
+	return record;
+}
+
+void incident_record_free(struct incident_record *record)
+{
+	json_object_put(record->json);
+	json_object_put(record->errors_before);
+	free(record);
+}
+
+/* ---- volumes ---- */
+
+const char *volume_wwid(struct manager *manager, const char *name)
+{
+	const struct map *map = map_find(manager, name);
+	const struct path *disk = map ? NULL : plain_disk_find(manager, name);
+
+	return map ? map->record->stored.wwid : disk ? disk->dsm.lun.identity.wwid : NULL;
+}
+
+static void add_volume(struct json_object *volumes, const char *name, struct manager *manager)
+{
+	const size_t count = json_object_array_length(volumes);
+	struct json_object *volume;
+
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(get_text(json_object_array_get_idx(volumes, i), "name"), name) == 0)
+			return;
+	if (count >= VOLUMES_NAMED_MAX)
+		return;
+	volume = json_object_new_object();
+	put_text(volume, "name", name);
+	put_text(volume, "wwid", volume_wwid(manager, name));
+	json_object_array_add(volumes, volume);
+}
+
+static void note_paths(struct json_object *json, const struct map *map)
+{
+	const size_t paths = map->members.count + map->status.absent_count;
+	const size_t usable = map_count_usable(map, NULL);
+
+	if (map->status.state == MANAGER_MAP_OK || usable >= paths ||
+	    (get_number(json, "paths") > 0 && usable >= get_number(json, "paths_usable")))
+		return;
+	set_number(json, "paths", paths);
+	set_number(json, "paths_usable", usable);
+}
+
+/* @member: the list of maps or of disks in @problem */
+static void add_volumes(struct json_object *json, struct json_object *problem, const char *member,
+			struct manager *manager)
+{
+	struct json_object *names = json_object_object_get(problem, member);
+
+	for (size_t i = 0; i < get_length(problem, member); i++) {
+		const char *name = json_object_get_string(json_object_array_get_idx(names, i));
+		const struct map *map = map_find(manager, name);
+		const struct path *disk = map ? NULL : plain_disk_find(manager, name);
+
+		add_volume(json_object_object_get(json, "volumes"), name, manager);
+		if (map) {
+			note_paths(json, map);
+		} else if (disk && disk->nexus->number == 0 &&
+			   plain_disk_state(disk) != MANAGER_MAP_DEGRADED &&
+			   (get_number(json, "paths") == 0 ||
+			    get_number(json, "paths_usable") > 0)) {
+			set_number(json, "paths", 1);
+			set_number(json, "paths_usable", 0);
+		}
+	}
+}
+
+/* Returns @wait_ms, or 0 if a wait that has lasted until @until_us lies outside the incident. */
+static uint32_t wait_within(struct json_object *json, uint32_t wait_ms, uint64_t until_us)
+{
+	const uint64_t end_us = get_number(json, "end_us");
+
+	if (until_us + SAMPLE_LAG_US < get_number(json, "start_us") ||
+	    (end_us != 0 && until_us > end_us + wait_ms * 1000ULL))
+		return 0;
+	return wait_ms;
+}
+
+static void note_stall(struct json_object *json, const struct map *map)
+{
+	const struct map_stall *stall = &map->status.stall;
+	const uint32_t last_ms = wait_within(json, stall->last_ms, stall->ended_us);
+	const uint32_t current_ms = wait_within(json, stall->now.longest_ms, wall_clock_us());
+	const char *name = map->record->stored.name;
+
+	if (raise_number(json, "longest_wait_ms", MAX_OF(last_ms, current_ms)))
+		json_object_object_add(json, "waited_on", json_object_new_string(name));
+	/* If the paths keep returning, a map fails I/O too briefly for a sample. */
+	if (stall->expired_us >= get_number(json, "start_us"))
+		json_object_object_add(json, "io", json_object_new_string("fails"));
+}
+
+/* Returns false if the errors of the volume are not counted. */
+static bool add_errors(struct incident_record *record, const char *name, struct manager *manager,
+		       uint64_t *sum)
+{
+	const struct map *map = map_find(manager, name);
+	const struct path *disk = map ? NULL : plain_disk_find(manager, name);
+	const uint64_t errors = map ? map_count_errors(map) : disk ? disk->logged_errors : 0;
+
+	if (!json_object_object_get(record->errors_before, name))
+		set_number(record->errors_before, name, errors);
+	*sum += errors - MIN_OF(errors, get_number(record->errors_before, name));
+	return (map || disk) && !io_errors_may_be_missing(manager);
+}
+
+static void measure_volumes(struct incident_record *record, struct manager *manager)
+{
+	struct json_object *json = record->json;
+	struct json_object *volumes = json_object_object_get(json, "volumes");
+	const size_t count = get_length(json, "volumes");
+	uint64_t errors = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const char *name = get_text(json_object_array_get_idx(volumes, i), "name");
+		const struct map *map = map_find(manager, name);
+
+		if (map)
+			note_stall(json, map);
+		record->may_miss_errors |= !add_errors(record, name, manager, &errors);
+	}
+	/* The errors that raise a problem come before its first count. */
+	record->may_miss_errors |= count < get_number(json, "volume_count") ||
+				   strcmp(get_text(json, "io"), "fails") == 0;
+	errors = MAX_OF(errors, get_number(json, "errors"));
+	if (errors > 0 || (count > 0 && !record->may_miss_errors))
+		set_number(json, "errors", errors);
+	else
+		json_object_object_del(json, "errors");
+}
+
+/* Reading the mount table for each map and sample would be too expensive. */
+static void name_mount_point(struct json_object *json, struct manager *manager)
+{
+	const char *name = get_text(json, "waited_on");
+	struct json_object *volumes, *volume;
+
+	if (*name == '\0' || *name == '/')
+		return;
+	volumes = manager_describe_volumes(manager, name);
+	volume = json_object_array_get_idx(volumes, 0);
+	if (get_length(volume, "mount_points") > 0)
+		json_object_object_add(json, "waited_on",
+				       json_object_get(json_object_array_get_idx(
+					       json_object_object_get(volume, "mount_points"), 0)));
+	json_object_put(volumes);
+}
+
+/* ---- the incident ---- */
+
+static unsigned int severity_of(struct json_object *problem)
+{
+	const char *io = get_text(problem, "io");
+
+	return strcmp(io, "fails") == 0 ? 3 : strcmp(io, "stalled") == 0 ? 2 : 1;
+}
+
+static void note_impact(struct json_object *json, struct json_object *problem,
+			struct manager *manager)
+{
+	raise_number(json, "severity", severity_of(problem));
+	if (get_number(problem, "disk_count") > 0)
+		json_object_object_add(json, "has_plain_disks", json_object_new_boolean(true));
+	if (!*get_text(json, "io") || severity_of(problem) > severity_of(json))
+		copy_member(json, problem, "io");
+	add_volumes(json, problem, "maps", manager);
+	add_volumes(json, problem, "disks", manager);
+	raise_number(json, "volume_count", get_length(json, "volumes"));
+	raise_number(json, "volume_count",
+		     get_number(problem, "map_count") + get_number(problem, "disk_count"));
+}
+
+static void note_problem(struct json_object *json, const struct incident *incident,
+			 struct manager *manager)
+{
+	static const char *const diagnosis[] = { "what",  "kind", "object", "reason",
+						 "cause", "code", "event",  "hint" };
+	struct json_object *problem = incident->now.problem;
+	const uint64_t now_us = wall_clock_us();
+
+	for (size_t i = 0; i < ARRAY_SIZE(diagnosis); i++)
+		copy_member(json, incident->diagnosis.problem, diagnosis[i]);
+	if (get_number(json, "start_us") == 0)
+		set_number(json, "start_us",
+			   MIN_OF(get_number(problem, "since_us") ?: now_us, now_us));
+	set_number(json, "seen_us", now_us);
+	json_object_object_del(json, "end_us");
+	note_impact(json, problem, manager);
+	for (size_t i = 0; incident->effects && i < json_object_array_length(incident->effects);
+	     i++)
+		note_impact(json, json_object_array_get_idx(incident->effects, i), manager);
+}
+
+static bool stops_unobserved_map(struct json_object *problem, struct manager *manager)
+{
+	struct json_object *names = json_object_object_get(problem, "maps");
+
+	for (size_t i = 0; severity_of(problem) > 1 && i < get_length(problem, "maps"); i++) {
+		const char *name = json_object_get_string(json_object_array_get_idx(names, i));
+		const struct map *map = map_find(manager, name);
+
+		if (!map || map->status.state == MANAGER_MAP_NEW)
+			return true;
+	}
+	return false;
+}
+
+void incident_record_update(struct incident_record *record, const struct incident *incident,
+			    struct manager *manager)
+{
+	struct json_object *json = record->json;
+	const uint64_t waited_ms = get_number(json, "longest_wait_ms");
+
+	set_number(json, "severity", 1);
+	set_number(json, "occurrences", incident->occurrences);
+	if (incident->state == INCIDENT_INHERITED)
+		return;
+	if (incident->now.problem)
+		note_problem(json, incident, manager);
+	else if (get_number(json, "end_us") == 0)
+		set_number(json, "end_us", wall_clock_us());
+	if (incident->now.problem || wall_clock_us() < get_number(json, "end_us") + AFTERMATH_US)
+		measure_volumes(record, manager);
+	record->may_miss_waits |= stops_unobserved_map(incident->now.problem, manager);
+	if (record->may_miss_waits) {
+		json_object_object_del(json, "longest_wait_ms");
+		json_object_object_del(json, "waited_on");
+	} else if (get_number(json, "longest_wait_ms") > waited_ms) {
+		name_mount_point(json, manager);
+	}
+}
+
+void incident_record_finish(struct incident_record *record, const struct incident *incident,
+			    enum incident_change change)
+{
+	struct json_object *json = record->json;
+
+	set_number(json, "id", incident->id);
+	if (change != INCIDENT_CLOSED)
+		return;
+	json_object_object_del(json, "severity");
+	if (get_number(json, "end_us") == 0) {
+		set_number(json, "end_us", get_number(json, "seen_us"));
+		json_object_object_add(json, "end_unknown", json_object_new_boolean(true));
+	}
+}

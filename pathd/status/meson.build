@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Problems, their diagnosis, and the history of incidents.
+status_lib = static_library(
+  'status',
+  files(
+    'conflict-monitor.c',
+    'diagnosis.c',
+    'history/history-file.c',
+    'history/history.c',
+    'history/incident-record.c',
+    'history/incidents.c',
+    'lossy-networks.c',
+    'old-file-edits.c',
+    'problem-list.c',
+    'problems-declared.c',
+    'problems-disks.c',
+    'problems-maps.c',
+    'problems-sessions.c',
+    'problems.c',
+  ),
+  include_directories : daemon_includes,
+  dependencies : manager_needs,
+  gnu_symbol_visibility : 'hidden',
+)

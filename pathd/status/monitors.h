@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The state of the code that watches for problems. */
+#pragma once
+
+#include "commands/internal.h"
+
+/** State of old-file-edits.c. */
+struct old_files {
+	struct list checks;
+	unsigned int edited; /* a bit for each enum old_file */
+	uint64_t wwids_changed_ns;
+};
+
+/** The part of struct manager that status/ writes. */
+struct manager_monitors {
+	struct old_files old_files;
+	struct history *history;       /* NULL: no incidents are recorded */
+	uint64_t packet_loss_until_ms; /* after this time, no session has recent packet loss */
+};
+
+/* history.c */
+/** Starts to record incidents, if there is a history file. Blocks. Returns 0, or -ENOMEM with @fault. */
+int history_open(struct manager *manager, struct fault *fault);
+/** Samples the problems soon, after a change that has no event. */
+void history_sample_soon(struct manager *manager);
+/** Samples the problems as after a warning. The start of a stall has no event. */
+void history_on_stall(struct manager *manager);
+void history_close(struct manager *manager);

@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Collects all problems. This file has those that do not follow from a session's or map's state. */
+#include "problems.h"
+
+#include <errno.h>
+
+#include "base/cleanup.h"
+#include "connect/ipsec/ipsec.h"
+#include "core/describe.h"
+#include "maps/health/volume-reports.h"
+#include "pathd/cause.h"
+#include "views/plain-disks.h"
+#include "util/shortage.h"
+#include "old-file-edits.h"
+#include "reservations/reservations.h"
+#include "commands/ipsec-commands.h"
+#include "commands/required-disks.h"
+
+struct problem_report problem_report_of(const char *kind, const char *object,
+					const struct fault *fault)
+{
+	const struct cause_row *row = cause_row(fault);
+
+	return (struct problem_report){
+		.kind = kind,
+		.object = object,
+		.cause = fault->code < 0 ? row->name : NULL,
+		.hint = row->hint,
+		.code = fault->code == -ENOLINK ? ENOLINK : ENOTCONN,
+	};
+}
+
+static const char *event_name(enum event event)
+{
+	return event_row(event, NULL, NULL)->name;
+}
+
+/* ---- this node ---- */
+
+static void add_fence(const struct manager *manager, struct problem_list *list,
+		      const struct manager_status *status)
+{
+	const struct problem_report report = {
+		"node",
+		"",
+		"this node",
+		.hint = "stop all applications that were using the maps, then run `pathctl pr "
+			"unfence --all`",
+		.code = EKEYREVOKED,
+		.since_us = status->fenced_us,
+		.manual = true,
+	};
+	struct problem *problem =
+		problem_add(list, &report, "fenced%s%s",
+			    *status->fenced_by ? " by " : ", or the array has lost its key",
+			    status->fenced_by);
+	const struct map *map;
+
+	list_for_each(map, &manager->maps->all, node)
+		if (reservation_is_fenced(map->reservation))
+			problem_add_map(problem,
+					&(struct problem_effect){ .map = map->record->stored.name,
+								  .io = PROBLEM_IO_FAILS,
+								  .io_text = "I/O fails" });
+}
+
+static void add_configuration_error(struct problem_list *list, const char *text)
+{
+	const struct problem_report report = {
+		"configuration",
+		"",
+		"configuration",
+		.event = event_name(EVENT_CONFIGURATION_INVALID),
+		.hint = "fix the file, then run `pathctl reload`; `pathd --check-config` checks it",
+		.code = EINVAL,
+	};
+
+	problem_add(list, &report, "%s", text);
+}
+
+struct problem *problem_add_shortage(const struct manager *manager, struct problem_list *list,
+				     const char *reason)
+{
+	const struct event_origin *node = &manager->node.origin;
+	struct problem_report report = {
+		"node",
+		"",
+		"this node",
+		.event = event_name(EVENT_LOCAL_SHORTAGE),
+		.hint = condition_rows[CONDITION_LOCAL_SHORTAGE].hint,
+		.code = EAGAIN,
+		.any_reason = true,
+	};
+
+	if (condition_is_active(node, CONDITION_LOCAL_SHORTAGE)) {
+		reason = condition_reason(node, CONDITION_LOCAL_SHORTAGE);
+		report.since_us = condition_since_us(node, CONDITION_LOCAL_SHORTAGE);
+	}
+	return problem_add(list, &report, "%s", reason);
+}
+
+static void add_conflict(void *list, const char *text)
+{
+	const struct problem_report report = {
+		"node",
+		"",
+		"conflicts",
+		.event = event_name(EVENT_CONFLICTING_SERVICE),
+		.hint = "run `pathctl doctor` for details on conflicting services",
+		.code = EBUSY,
+	};
+
+	problem_add(list, &report, "%s", text);
+}
+
+static void add_deleted_lun(void *list, const char *map)
+{
+	char hint[PLANE_NAME_MAX + 80];
+
+	snprintf(hint, sizeof(hint), "if the LUN was deleted, run `pathctl pr retire %s --force`",
+		 map);
+	problem_add(list, &(struct problem_report){ "map", map, .hint = hint, .code = ENODEV },
+		    "the target no longer presents this shared LUN, so fencing a node fails");
+}
+
+/* ---- portals ---- */
+
+/* A session that fails for the same cause is merged with this report. */
+static void add_ipsec_problems(const struct manager *manager, struct problem_list *list)
+{
+	const struct ipsec_portal *portal;
+
+	list_for_each(portal, &manager->ipsec->portals, node) {
+		struct problem_report report = problem_report_of("portal", portal->name,
+								 &portal->fault);
+
+		report.any_reason = true;
+		if (portal->state == IPSEC_FAILED)
+			problem_add(list, &report, "%s", portal->fault.text);
+	}
+}
+
+static bool has_failed_session(const struct manager *manager,
+			       const struct session_findings *findings, const char *portal)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (session_problem(findings, nexus) && strcmp(nexus->portal, portal) == 0)
+			return true;
+	return false;
+}
+
+static void add_discovery_problem(struct problem_list *list, const struct portal *portal)
+{
+	const char *noun = portal->isns ? "isns" : "portal";
+	char hint[400];
+	const struct problem_report report = { portal->isns ? "isns" : "discovery", portal->name,
+					       .hint = hint, .code = ENOTCONN };
+
+	snprintf(hint, sizeof(hint),
+		 "refresh it to retry (`pathctl %s refresh`), or remove it (`pathctl %s remove %s`)",
+		 noun, noun, portal->name);
+	if (*portal->file)
+		snprintf(
+			hint, sizeof(hint),
+			"refresh it to retry (`pathctl %s refresh`), or remove its section from %.200s and run `pathctl reload`",
+			noun, portal->file);
+	if (portal->state == MANAGER_PORTAL_FAILED)
+		problem_add(list, &report, "failed: %s", portal->last_fault.text);
+	else if (list_empty(&portal->commands) ||
+		 manager_now_ms(portal->manager) >= portal->started_ms + FIRST_RESPONSE_US / 1000)
+		problem_add(list, &report, "has not responded yet");
+}
+
+static void add_discovery_problems(const struct manager *manager, struct problem_list *list,
+				   const struct session_findings *findings)
+{
+	const struct portal *portal;
+
+	list_for_each(portal, &manager->discovery->portals, node)
+		if (portal->state == MANAGER_PORTAL_FAILED &&
+		    fault_is_shortage(&portal->last_fault))
+			problem_add_shortage(manager, list, portal->last_fault.text);
+		else if ((portal->state == MANAGER_PORTAL_FAILED ||
+			  (portal->discovered_us == 0 && list_empty(&portal->instances))) &&
+			 !has_failed_session(manager, findings, portal->name))
+			add_discovery_problem(list, portal);
+}
+
+/* ---- conditions ---- */
+
+static bool has_error_cause(const struct event_origin *origin)
+{
+	return condition_is_active(origin, CONDITION_OUT_OF_SPACE) ||
+	       condition_is_active(origin, CONDITION_RESERVATION_CONFLICT) ||
+	       condition_is_active(origin, CONDITION_MEDIUM_ERROR) ||
+	       condition_is_active(origin, CONDITION_WRITE_PROTECTED) ||
+	       condition_is_active(origin, CONDITION_SHRUNK);
+}
+
+static bool explains_errors(const struct map *map)
+{
+	return has_error_cause(&map->origin) || map->status.state == MANAGER_MAP_FAILING ||
+	       reservation_is_fenced(map->reservation);
+}
+
+/* Returns true if another problem has the cause of this condition. */
+static bool is_symptom(enum condition_kind kind, const struct map *map, const struct path *disk)
+{
+	if (disk)
+		return kind == CONDITION_IO_FAILED &&
+		       (plain_disk_state(disk) == MANAGER_MAP_FAILING ||
+			has_error_cause(&disk->origin));
+	return (kind == CONDITION_IO_STALLED && map_stall_is_explained(map)) ||
+	       (kind == CONDITION_IO_FAILED && map && explains_errors(map));
+}
+
+static bool fails_io(enum condition_kind kind)
+{
+	return kind == CONDITION_OUT_OF_SPACE || kind == CONDITION_RESERVATION_CONFLICT ||
+	       kind == CONDITION_IO_FAILED || kind == CONDITION_WRITE_PROTECTED ||
+	       kind == CONDITION_FILE_SYSTEM_STOPPED;
+}
+
+static struct problem_effect effect_of(enum condition_kind kind, const struct map *map)
+{
+	struct problem_effect effect = { .map = map->record->stored.name,
+					 .io = fails_io(kind) ? PROBLEM_IO_FAILS
+							      : PROBLEM_IO_UNKNOWN };
+
+	switch (kind) {
+	case CONDITION_PATH_MISMATCH:
+	case CONDITION_FAILOVER_FAILED:
+		return map_effect(map);
+	case CONDITION_IO_STALLED:
+	case CONDITION_TAKEN_OVER:
+		effect.io = map->status.state == MANAGER_MAP_FAILING ? PROBLEM_IO_FAILS
+								     : PROBLEM_IO_STALLED;
+		break;
+	default:
+		break;
+	}
+	return effect;
+}
+
+static void add_condition(void *list, const struct manager_condition_view *view)
+{
+	const struct path *path = strcmp(view->noun, "path") == 0
+					  ? container_of(view->origin, struct path, origin)
+					  : NULL;
+	const struct map *map = strcmp(view->noun, "map") == 0
+					? container_of(view->origin, struct map, origin)
+				: path ? path->map
+				       : NULL;
+	const struct path *disk = path && path_is_plain_disk(path) ? path : NULL;
+	char device[32];
+	const struct problem_report report = {
+		disk ? "disk" : view->noun,
+		disk ? path_device(disk, device) : view->object,
+		.event = event_name(view->event),
+		.hint = view->hint,
+		.code = EUCLEAN,
+		.since_us = view->since_us,
+		.any_reason = view->kind == CONDITION_IO_STALLED,
+	};
+	struct problem *problem;
+
+	if (is_symptom(view->kind, map, disk))
+		return;
+	problem = problem_add(list, &report, "%s", view->reason);
+	if (path)
+		problem_add_nexus(problem, path->nexus);
+	if (map) {
+		const struct problem_effect effect = effect_of(view->kind, map);
+
+		problem_add_map(problem, &effect);
+	} else if (disk) {
+		struct problem_disk effect = { .io = fails_io(view->kind) ? PROBLEM_IO_FAILS
+									  : PROBLEM_IO_UNKNOWN };
+
+		path_device(disk, effect.name);
+		problem_add_disk(problem, &effect);
+	}
+}
+
+static void add_ownerless(void *list, const struct ownerless_report *from)
+{
+	const struct condition_row *row = &condition_rows[from->condition];
+	struct problem_disk disk = { .io = from->cause || fails_io(from->condition)
+						   ? PROBLEM_IO_FAILS
+						   : PROBLEM_IO_UNKNOWN };
+	struct problem_report report = { from->map ? "map" : "disk", from->map ?: from->device,
+					 .hint = row->hint, .code = EUCLEAN };
+	struct problem *problem;
+
+	if (from->cause)
+		report = disk_problem_report(from->device, from->cause);
+	else
+		report.event = event_name(row->event);
+	report.since_us = from->since_us;
+	problem = problem_add(list, &report, "%s", from->reason);
+	snprintf(disk.name, sizeof(disk.name), "%s", from->device);
+	if (from->map)
+		problem_add_map(problem,
+				&(struct problem_effect){ .map = from->map, .io = disk.io });
+	else
+		problem_add_disk(problem, &disk);
+}
+
+struct json_object *problems_collect(struct manager *manager, const struct manager_status *status)
+{
+	cleanup(freep) struct session_findings *findings = NULL;
+	struct problem_list list;
+
+	problem_list_init(&list);
+	if (status->maps_fenced > 0)
+		add_fence(manager, &list, status);
+	if (status->config_error_text && *status->config_error_text)
+		add_configuration_error(&list, status->config_error_text);
+	if (condition_is_active(&manager->node.origin, CONDITION_LOCAL_SHORTAGE))
+		problem_add_shortage(manager, &list, "");
+	add_ipsec_problems(manager, &list);
+	findings = session_problems_add(manager, &list, status->conditions[EVENT_PATH_SLOW] > 0);
+	map_problems_add(manager, &list, findings);
+	required_disks_add_problems(manager, &list);
+	ipsec_add_config_problems(manager, &list);
+	if (status->disks_ok < status->disks)
+		disk_problems_add(manager, &list, findings);
+	manager_visit_deleted_luns(manager, add_deleted_lun, &list);
+	add_discovery_problems(manager, &list, findings);
+	missing_logins_add(manager, &list);
+	manager_visit_conditions(manager, add_condition, &list);
+	volume_reports_visit_ownerless(manager, add_ownerless, &list);
+	old_files_add_problems(manager, &list);
+	manager_visit_conflicts(manager, add_conflict, &list);
+	return problem_list_finish(&list);
+}

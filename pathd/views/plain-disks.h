@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The state of plain disks, the volumes that have no map. It is computed for each query. */
+#pragma once
+
+#include "maps.h"
+
+/**
+ * plain_disks_visit - call @visit for the path of each plain disk.
+ *
+ * A session that has been down since pathd started has no paths. For each of its disks that is in use
+ * without a map, @visit gets a temporary path that has only ->nexus and ->lun.
+ */
+void plain_disks_visit(const struct manager *manager,
+		       void (*visit)(void *owner, const struct path *path), void *owner);
+
+/**
+ * plain_disk_state - return the state that a map would have in the same situation.
+ * @path: see path_is_plain_disk()
+ *
+ * Reads sysfs only if the path does not work. The result is never MANAGER_MAP_NEW.
+ */
+enum manager_map_state plain_disk_state(const struct path *path);
+
+/** How long I/O to a plain disk waits for its session. */
+struct plain_disk_wait {
+	uint32_t timeout_s; /* 0: unknown */
+	uint64_t until_us;  /* CLOCK_REALTIME; 0: the session is up, or this time is unknown */
+};
+
+struct plain_disk_wait plain_disk_wait(const struct path *path);

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The overall status of the manager: its data plane and the number of objects of each kind. */
+#include "adapters.h"
+#include "connect/ipsec/ipsec.h"
+#include "maps/identity/identity.h"
+#include "maps/paths/paths.h"
+#include "plain-disks.h"
+#include "unadopted-maps.h"
+
+static void count_sessions(const struct manager *manager, struct manager_status *out)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->maps->nexuses, node) {
+		out->sessions++;
+		out->sessions_up += nexus->number != 0 && !nexus_port_has_failed(nexus);
+		out->paths += nexus->paths_by_lun.count;
+	}
+}
+
+static size_t count_absent_maps(const struct manager *manager)
+{
+	const struct map_record *record;
+	size_t count = 0;
+
+	list_for_each(record, &manager->maps->records, node)
+		count += !record->map && !map_record_is_shown(manager, record) &&
+			 (record->required || map_record_lacks_sessions(manager, record));
+	return count;
+}
+
+/* Does not iterate over paths, because the status may be requested while thousands of them fail. */
+static void count_map(void *owner, const struct map *map)
+{
+	struct manager_status *out = owner;
+	const struct store_fence *fence;
+
+	out->paths_usable += map_in_service(map);
+	out->maps++;
+	out->maps_ok += map->status.state == MANAGER_MAP_OK && !map_is_removed(map);
+	out->maps_no_path += map_has_no_path(map);
+	out->clients += map->users.count;
+	if (!reservation_is_fenced(map->reservation))
+		return;
+	out->maps_fenced++;
+	if (out->fenced_by && *out->fenced_by)
+		return; /* prefer a map that has evidence of the fence */
+	fence = reservation_fence_by_peer(map->reservation);
+	out->fenced_by = fence ? fence->requester : "";
+	out->fenced_us = fence ? fence->requested_us : 0;
+}
+
+static void count_plain_disk(void *owner, const struct path *path)
+{
+	struct manager_status *out = owner;
+	const enum manager_map_state state = plain_disk_state(path);
+	const uint32_t timeout_s = plain_disk_wait(path).timeout_s;
+
+	out->disks++;
+	out->disks_ok += state == MANAGER_MAP_OK;
+	out->paths_usable += state == MANAGER_MAP_OK;
+	out->disks_no_path += state == MANAGER_MAP_QUEUEING || state == MANAGER_MAP_FAILING;
+	if (timeout_s > 0)
+		out->disk_timeout_s = MIN_OF(out->disk_timeout_s ?: UINT32_MAX, timeout_s);
+}
+
+static size_t count_portals(const struct manager *manager)
+{
+	const struct portal *portal;
+	size_t count = 0;
+
+	list_for_each(portal, &manager->discovery->portals, node)
+		count += !portal->isns;
+	return count;
+}
+
+static size_t count_targets(struct manager *manager)
+{
+	const struct target *target;
+	size_t count = 0;
+
+	list_for_each(target, &manager->discovery->targets, node)
+		count += !target_is_hidden(target);
+	return count + adapter_count_exclusive_targets(manager);
+}
+
+void manager_status(struct manager *manager, struct manager_status *out)
+{
+	const enum config_find_multipaths find = find_multipaths_mode(manager);
+
+	*out = (struct manager_status){
+		.plane = manager->setup.plane_ops->name,
+		.plane_reason = manager->setup.plane_reason ? manager->setup.plane_reason : "",
+		.node_name = manager->node.name,
+		.started_us = manager->life.started_us,
+		.portals = count_portals(manager),
+		.ipsec_portals = list_count(&manager->ipsec->portals),
+		.maps_absent = count_absent_maps(manager),
+		.targets = count_targets(manager),
+		.persistents = list_count(&manager->sessions->login_records),
+		.write_drain_timeouts = events_count(manager->events, EVENT_WRITE_DRAIN_TIMEOUT),
+		.find_multipaths = find == CONFIG_FIND_STRICT ? "strict"
+				   : find == CONFIG_FIND_YES  ? "yes"
+							      : "no",
+		.name_prefix = manager->setup.config->map.name_prefix,
+		.last_event = events_last(manager->events),
+		.config_error_text = manager->core.config_error_text,
+	};
+	config_ignored_options(manager->setup.config, out->plane, out->ignored_options,
+			       sizeof(out->ignored_options));
+	count_sessions(manager, out);
+	maps_visit_shown(manager, NULL, count_map, out);
+	plain_disks_visit(manager, count_plain_disk, out);
+	conditions_count(manager, out->conditions);
+}

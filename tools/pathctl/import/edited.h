@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#pragma once
+
+#include "pathctl/cli/context.h"
+
+/**
+ * import_edited - apply an edit of one of the files in host/old-files.h to the running daemon.
+ * @force: stop reporting the parts that cannot be applied
+ */
+enum status import_edited(struct context *context, const char *path, bool force);
+
+/** import_mark_applied - record in the daemon, if one is running, that all those files are imported. */
+void import_mark_applied(const struct context *context);
