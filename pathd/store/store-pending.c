@@ -49,11 +49,6 @@ static bool covers(const struct store_change *newer, const struct store_change *
 	return true;
 }
 
-static bool belongs_to_map(const struct store_table *table)
-{
-	return table != &store_reservations && strcmp(table->columns[0].name, "wwid") == 0;
-}
-
 static bool makes_obsolete(const struct store_change *newer, const struct store_change *older)
 {
 	const bool same_table = strcmp(newer->table->name, older->table->name) == 0;
@@ -71,7 +66,7 @@ static bool makes_obsolete(const struct store_change *newer, const struct store_
 	case STORE_CLEAR:
 		break;
 	}
-	return same_table || (newer->table == &store_maps && belongs_to_map(older->table));
+	return same_table || newer->table == older->table->parent;
 }
 
 static void free_write(struct store_pending *pending, struct pending_write *write)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Column descriptions of all tables. A new column also goes into the schema in store-schema.c. */
+/* The descriptions of all tables, and the SQL statements that follow from them. */
 #include "store-table.h"
 
 #include <assert.h>
@@ -98,6 +98,7 @@ const struct store_table store_targets = {
 
 const struct store_table store_target_portals = {
 	TABLE("target_portals", store_target_portal, target_portals, target_portal_count),
+	.parent = &store_targets,
 	.owner_keys = 1,
 	.columns = {
 		KEY_TEXT("target_name", store_target_portal, target_name),
@@ -151,6 +152,7 @@ const struct store_table store_logins = {
 
 const struct store_table store_isids = {
 	TABLE("isids", store_isid, isids, isid_count),
+	.unique = "initiator_name, target_name, isid",
 	.conflict = STORE_IGNORE,
 	.columns = {
 		KEY_TEXT("initiator_name", store_isid, initiator_name),
@@ -174,6 +176,7 @@ const struct store_table store_open_nexuses = {
 
 const struct store_table store_maps = {
 	TABLE("maps", store_map, maps, map_count),
+	.unique = "name",
 	.columns = {
 		KEY_TEXT("wwid", store_map, wwid),
 		TEXT("name", store_map, name),
@@ -192,6 +195,7 @@ const struct store_table store_maps = {
 
 const struct store_table store_paths = {
 	TABLE("paths", store_path, paths, path_count),
+	.parent = &store_maps,
 	.owner_keys = 1,
 	.columns = {
 		KEY_TEXT("wwid", store_path, wwid),
@@ -208,6 +212,7 @@ const struct store_table store_paths = {
 
 const struct store_table store_map_targets = {
 	TABLE("map_targets", store_map_target, map_targets, map_target_count),
+	.parent = &store_maps,
 	.columns = {
 		KEY_TEXT("wwid", store_map_target, wwid),
 		KEY_TEXT("target_name", store_map_target, target_name),
@@ -218,6 +223,7 @@ const struct store_table store_map_targets = {
 
 const struct store_table store_map_luns = {
 	TABLE("map_luns", store_map_lun, map_luns, map_lun_count),
+	.parent = &store_maps,
 	.columns = {
 		KEY_TEXT("wwid", store_map_lun, wwid),
 		KEY_TEXT("target_name", store_map_lun, target_name),
@@ -229,6 +235,7 @@ const struct store_table store_map_luns = {
 
 const struct store_table store_removed_maps = {
 	TABLE("removed_maps", store_removed_map, removed_maps, removed_map_count),
+	.parent = &store_maps,
 	.conflict = STORE_APPEND,
 	.columns = {
 		KEY_TEXT("wwid", store_removed_map, wwid),
@@ -248,6 +255,7 @@ const struct store_table store_name_counters = {
 
 const struct store_table store_drain_timeouts = {
 	TABLE("drain_timeouts", store_drain_timeout, drain_timeouts, drain_timeout_count),
+	.parent = &store_maps,
 	.conflict = STORE_APPEND,
 	.columns = {
 		KEY_TEXT("wwid", store_drain_timeout, wwid),
@@ -258,6 +266,7 @@ const struct store_table store_drain_timeouts = {
 
 const struct store_table store_caller_keys = {
 	TABLE("caller_keys", store_caller_key, caller_keys, caller_key_count),
+	.parent = &store_maps,
 	.columns = {
 		KEY_TEXT("wwid", store_caller_key, wwid),
 		OF(STORE_KEY, "key", store_caller_key, record.key),
@@ -277,6 +286,7 @@ const struct store_table store_caller_keys = {
 
 const struct store_table store_lost_paths = {
 	TABLE("lost_paths", store_lost_path, lost_paths, lost_path_count),
+	.parent = &store_maps,
 	.conflict = STORE_APPEND,
 	.owner_keys = 1,
 	.columns = {
@@ -289,6 +299,7 @@ const struct store_table store_lost_paths = {
 
 const struct store_table store_bindings = {
 	TABLE("bindings", store_binding, bindings, binding_count),
+	.parent = &store_maps,
 	.conflict = STORE_IGNORE,
 	.columns = {
 		KEY_TEXT("wwid", store_binding, wwid),
@@ -395,6 +406,7 @@ const struct store_table store_reservations = {
 
 const struct store_table store_fences = {
 	TABLE("fences", store_fence, fences, fence_count),
+	.parent = &store_maps,
 	.conflict = STORE_APPEND,
 	.columns = {
 		KEY_TEXT("wwid", store_fence, wwid),
@@ -425,38 +437,8 @@ const struct store_table store_rosters = {
 	},
 };
 
-const struct store_table *const store_tables[] = {
-	&store_portals,
-	&store_isns_servers,
-	&store_ipsecs,
-	&store_targets,
-	&store_target_portals,
-	&store_discovered,
-	&store_logins,
-	&store_isids,
-	&store_open_nexuses,
-	&store_maps,
-	&store_paths,
-	&store_map_targets,
-	&store_map_luns,
-	&store_removed_maps,
-	&store_name_counters,
-	&store_drain_timeouts,
-	&store_caller_keys,
-	&store_lost_paths,
-	&store_bindings,
-	&store_required_disks,
-	&store_luns,
-	&store_chap_memory,
-	&store_portal_sets,
-	&store_known_portals,
-	&store_session_numbers,
-	&store_spellings,
-	&store_reservations,
-	&store_fences,
-	&store_rosters,
-	NULL,
-};
+#define ADDRESS(name, ...) &store_##name,
+const struct store_table *const store_tables[] = { STORE_TABLES(ADDRESS) NULL };
 
 /* ---- parts of records ---- */
 
@@ -553,6 +535,37 @@ static void add_equation(char sql[SQL_MAX], const char *keyword, const struct co
 	add_names(sql, columns);
 	add(sql, " = ");
 	add_parameters(sql, columns);
+}
+
+int store_table_create(sqlite3 *database, const struct store_table *table, struct fault *fault)
+{
+	static const char *const types[] = {
+		[STORE_NUMBER] = "INTEGER NOT NULL DEFAULT 0",
+		[STORE_TEXT] = "TEXT NOT NULL DEFAULT ''",
+		[STORE_BYTES] = "BLOB NOT NULL",
+		[STORE_KEY] = "BLOB NOT NULL",
+		[STORE_KEYS] = "BLOB NOT NULL",
+		[STORE_SECRET] = "BLOB",
+		[STORE_TAG] = "INTEGER",
+	};
+	const struct columns keys = select_columns(table, KEYS);
+	char sql[SQL_MAX] = "";
+
+	add(sql, "CREATE TABLE IF NOT EXISTS %s (", table->name);
+	for (const struct store_column *column = table->columns; column->name; column++)
+		if (column->type == STORE_OPTIONS)
+			add(sql, "%s, ", SQL_OPTIONS_DEFINITION);
+		else
+			add(sql, "%s %s, ", column->name, types[column->type]);
+	add(sql, "PRIMARY KEY ");
+	add_names(sql, &keys);
+	if (table->unique)
+		add(sql, ", UNIQUE (%s)", table->unique);
+	if (table->parent)
+		add(sql, ", FOREIGN KEY (%s) REFERENCES %s ON DELETE CASCADE ON UPDATE CASCADE",
+		    table->columns[0].name, table->parent->name);
+	add(sql, ")");
+	return sql_execute(database, sql, fault);
 }
 
 /* A statement, and the columns that supply its parameters, in that order. */

@@ -40,6 +40,8 @@ struct store_table {
 	size_t record_size;
 	size_t records_offset; /* of its array in struct store_image */
 	size_t count_offset;
+	const struct store_table *parent; /* the first column is its key; or NULL */
+	const char *unique;               /* further columns that identify a record; or NULL */
 	enum store_conflict conflict;
 	bool cache;        /* if a row is invalid, empty the table instead of failing */
 	size_t owner_keys; /* STORE_CLEAR compares this many key columns, from the first */
@@ -48,6 +50,9 @@ struct store_table {
 
 /** The tables that have an array in struct store_image. NULL terminates the list. */
 extern const struct store_table *const store_tables[];
+
+/** store_table_create - create the table unless it exists. */
+int store_table_create(sqlite3 *database, const struct store_table *table, struct fault *fault);
 
 /** store_table_change - perform STORE_PUT, STORE_UPDATE, STORE_DELETE or STORE_CLEAR. */
 int store_table_change(sqlite3 *database, enum store_op op, const struct store_table *table,

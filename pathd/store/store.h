@@ -417,67 +417,52 @@ void store_attach(struct store *store, struct pool *pool);
 /** Close the database. If a pool is attached, call pool_free() first to complete all changes. */
 void store_close(struct store *store);
 
+/*
+ * The tables: store_NAME, its record type, and the length of the array NAME in struct store_image. A
+ * table follows its parent. Its records are deleted with the parent's, and cannot be stored without
+ * it (-ENOENT).
+ */
+/* clang-format off */
+#define STORE_TABLES(TABLE) \
+	TABLE(portals, store_portal, portal_count) \
+	TABLE(isns_servers, store_portal, isns_server_count) \
+	TABLE(ipsecs, store_ipsec, ipsec_count) \
+	TABLE(targets, store_target, target_count) /* STORE_PUT deletes its additional portals */ \
+	TABLE(target_portals, store_target_portal, target_portal_count) \
+	TABLE(discovered, store_discovered, discovered_count) /* STORE_CLEAR: by ->portal */ \
+	TABLE(logins, store_login, login_count) \
+	TABLE(isids, store_isid, isid_count) /* STORE_PUT: -EEXIST if the key or the ISID is taken */ \
+	TABLE(open_nexuses, store_open_nexus, open_nexus_count) \
+	TABLE(maps, store_map, map_count) \
+	TABLE(paths, store_path, path_count) /* STORE_CLEAR: by ->wwid */ \
+	TABLE(map_targets, store_map_target, map_target_count) \
+	TABLE(map_luns, store_map_lun, map_lun_count) \
+	TABLE(removed_maps, store_removed_map, removed_map_count) \
+	TABLE(name_counters, store_name_counter, name_counter_count) \
+	TABLE(drain_timeouts, store_drain_timeout, drain_timeout_count) \
+	TABLE(caller_keys, store_caller_key, caller_key_count) \
+	TABLE(lost_paths, store_lost_path, lost_path_count) /* STORE_CLEAR: by ->wwid */ \
+	TABLE(bindings, store_binding, binding_count) \
+	TABLE(required_disks, store_binding, required_disk_count) \
+	TABLE(luns, store_lun, lun_count) \
+	TABLE(chap_memory, store_chap_memory, chap_memory_count) \
+	TABLE(portal_sets, store_portal_set, portal_set_count) /* STORE_CLEAR: by ->target_name */ \
+	TABLE(known_portals, store_known_portal, known_portal_count) /* STORE_CLEAR: by ->target_name */ \
+	TABLE(session_numbers, store_session_number, session_number_count) \
+	TABLE(spellings, store_spelling, spelling_count) \
+	TABLE(reservations, store_reservation, reservation_count) /* independent of the map's record */ \
+	TABLE(fences, store_fence, fence_count) \
+	TABLE(rosters, store_roster, roster_count)
+/* clang-format on */
+
+#define STORE_ARRAY(name, type, count) \
+	struct type *name;             \
+	size_t count;
+
 /** The complete contents of the database. The arrays are in creation order. */
 struct store_image {
 	struct store_node node;
-	struct store_portal *portals;
-	size_t portal_count;
-	struct store_portal *isns_servers;
-	size_t isns_server_count;
-	struct store_ipsec *ipsecs;
-	size_t ipsec_count;
-	struct store_target *targets;
-	size_t target_count;
-	struct store_target_portal *target_portals;
-	size_t target_portal_count;
-	struct store_discovered *discovered;
-	size_t discovered_count;
-	struct store_login *logins;
-	size_t login_count;
-	struct store_isid *isids;
-	size_t isid_count;
-	struct store_open_nexus *open_nexuses;
-	size_t open_nexus_count;
-	struct store_map *maps;
-	size_t map_count;
-	struct store_path *paths;
-	size_t path_count;
-	struct store_map_target *map_targets;
-	size_t map_target_count;
-	struct store_map_lun *map_luns;
-	size_t map_lun_count;
-	struct store_removed_map *removed_maps;
-	size_t removed_map_count;
-	struct store_name_counter *name_counters;
-	size_t name_counter_count;
-	struct store_binding *bindings;
-	size_t binding_count;
-	struct store_binding *required_disks;
-	size_t required_disk_count;
-	struct store_drain_timeout *drain_timeouts;
-	size_t drain_timeout_count;
-	struct store_caller_key *caller_keys;
-	size_t caller_key_count;
-	struct store_lost_path *lost_paths;
-	size_t lost_path_count;
-	struct store_lun *luns;
-	size_t lun_count;
-	struct store_chap_memory *chap_memory;
-	size_t chap_memory_count;
-	struct store_portal_set *portal_sets;
-	size_t portal_set_count;
-	struct store_known_portal *known_portals;
-	size_t known_portal_count;
-	struct store_session_number *session_numbers;
-	size_t session_number_count;
-	struct store_spelling *spellings;
-	size_t spelling_count;
-	struct store_reservation *reservations;
-	size_t reservation_count;
-	struct store_fence *fences;
-	size_t fence_count;
-	struct store_roster *rosters;
-	size_t roster_count;
+	STORE_TABLES(STORE_ARRAY)
 };
 
 /** store_load - read the whole database into the zeroed @out. Free it with store_image_free(). */
@@ -489,40 +474,9 @@ uint64_t store_next_login_id(struct store *store);
 
 /* ---- changes ---- */
 
-/*
- * The tables. Each uses the member of struct store_change that has its record type. A record that
- * belongs to a map or a target is deleted with it, and cannot be stored without it (-ENOENT).
- */
-extern const struct store_table store_portals;
-extern const struct store_table store_isns_servers; /* also uses struct store_portal */
-extern const struct store_table store_ipsecs;
-extern const struct store_table store_targets; /* STORE_PUT deletes its additional portals */
-extern const struct store_table store_target_portals;
-extern const struct store_table store_discovered; /* STORE_CLEAR: by ->portal */
-extern const struct store_table store_logins;
-/* STORE_PUT returns -EEXIST if the key has another ISID, or the ISID another key. */
-extern const struct store_table store_isids;
-extern const struct store_table store_open_nexuses;
-extern const struct store_table store_maps;
-extern const struct store_table store_paths; /* STORE_CLEAR: by ->wwid */
-extern const struct store_table store_map_targets;
-extern const struct store_table store_map_luns;
-extern const struct store_table store_removed_maps;
-extern const struct store_table store_name_counters;
-extern const struct store_table store_bindings;
-extern const struct store_table store_required_disks;
-extern const struct store_table store_drain_timeouts;
-extern const struct store_table store_caller_keys;
-extern const struct store_table store_lost_paths; /* STORE_CLEAR: by ->wwid */
-extern const struct store_table store_luns;
-extern const struct store_table store_chap_memory;
-extern const struct store_table store_portal_sets;   /* STORE_CLEAR: by ->target_name */
-extern const struct store_table store_known_portals; /* STORE_CLEAR: by ->target_name */
-extern const struct store_table store_session_numbers;
-extern const struct store_table store_spellings;
-extern const struct store_table store_reservations; /* independent of the map's record */
-extern const struct store_table store_fences;
-extern const struct store_table store_rosters;
+/* Each table uses the member of struct store_change that has its record type. */
+#define STORE_DECLARE(name, ...) extern const struct store_table store_##name;
+STORE_TABLES(STORE_DECLARE)
 
 /* Parts of a record, for STORE_UPDATE. */
 extern const struct store_table store_login_expected;     /* .login.expected */

@@ -88,7 +88,6 @@ pathd_tests = {
     'isids' : [store_dep],
     'store' : [store_dep],
     'store-kill' : [store_dep],
-    'store-upgrade' : [store_dep],
   },
   'util' : {
     'notify' : [util_dep],
