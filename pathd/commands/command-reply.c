@@ -56,13 +56,13 @@ static bool waits_for_device(struct command *command)
 
 	if (command->waiting_since_ms == 0)
 		command->waiting_since_ms = now_ms;
-	if (map &&
-	    now_ms < command->waiting_since_ms + manager->setup.plane_ops->host->map_ready_ms &&
-	    map_devices_poll_later(manager))
+	if ((map &&
+	     now_ms < command->waiting_since_ms + manager->setup.plane_ops->host->map_ready_ms) ||
+	    (command->reply.device && command_devices_pending(command))) {
+		map_devices_poll_later(manager);
 		return true;
-	if (command->reply.device)
-		return command_devices_pending(command) && map_devices_poll_later(manager);
-	if (!map)
+	}
+	if (!map || command->reply.device)
 		return false;
 	snprintf(text, sizeof(text),
 		 "/dev/mapper/%s does not exist yet or lacks a path; run `udevadm settle` to "

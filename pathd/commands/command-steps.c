@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "internal.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define POLL_MAX_MS 500
 
@@ -33,18 +34,14 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 	command_release(change->command);
 }
 
-int command_store(struct manager *manager, const struct manager_reply *reply,
-		  const struct command_change *change, struct fault *fault)
+void command_store(struct manager *manager, const struct manager_reply *reply,
+		   const struct command_change *change)
 {
 	const size_t records_size = change->count * sizeof(*change->records);
 	cleanup(freep) struct pending_change *pending =
-		malloc(sizeof(*pending) + records_size + change->size);
+		memory_new(sizeof(*pending) + records_size + change->size);
 	struct command *command;
-
-	if (!pending)
-		return fault_set(fault, -ENOMEM, "cannot store the change: out of memory");
-	if (command_new(manager, reply, &command, fault) < 0)
-		return -ENOMEM;
+	command = command_new(manager, reply);
 	pending->change = *change;
 	pending->change.manager = manager;
 	pending->change.command = command;
@@ -56,14 +53,10 @@ int command_store(struct manager *manager, const struct manager_reply *reply,
 		command_part(command, change->object, change->detail, NULL);
 	if (change->transient || change->is_stored) {
 		on_stored(take(pending), 0, NULL);
-		return 0;
+		return;
 	}
-	if (manager_store(manager, change->records, change->count, on_stored, pending, fault) < 0) {
-		command_discard(command);
-		return -ENOMEM;
-	}
+	manager_store(manager, change->records, change->count, on_stored, pending);
 	take(pending);
-	return 0;
 }
 
 /* ---- wait for a condition ---- */
@@ -76,20 +69,16 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-int command_wait_begin(struct command_wait *wait, struct manager *manager, struct list *list,
-		       uint32_t timeout_ms, void (*poll)(struct command_wait *wait),
-		       struct fault *fault)
+void command_wait_begin(struct command_wait *wait, struct manager *manager, struct list *list,
+			uint32_t timeout_ms, void (*poll)(struct command_wait *wait),
+			struct fault *fault)
 {
-	const int code = timer_new(manager->setup.event, on_timer, wait, &wait->timer, fault);
-
-	if (code < 0)
-		return code;
+	wait->timer = timer_new(manager->setup.event, on_timer, wait);
 	wait->manager = manager;
 	wait->begun_ms = manager_now_ms(manager);
 	wait->deadline_ms = wait->begun_ms + timeout_ms;
 	wait->poll = poll;
 	list_append(list, &wait->node);
-	return 0;
 }
 
 void command_wait_again(struct command_wait *wait)

@@ -27,8 +27,8 @@ struct command_change {
  * Copies @change with its records and data. If nothing has to be written, ->apply() runs before
  * this function returns. Returns 0, or -ENOMEM without any callback.
  */
-int command_store(struct manager *manager, const struct manager_reply *reply,
-		  const struct command_change *change, struct fault *fault);
+void command_store(struct manager *manager, const struct manager_reply *reply,
+		   const struct command_change *change);
 
 #define COMMAND_POLL_MIN_MS 20
 /* Our limit for the engine to report that an NBD client has disconnected. */
@@ -49,9 +49,9 @@ struct command_wait {
  * command_wait_begin - initialize the zeroed @wait and append it to @list. No poll is scheduled
  * yet. Returns 0 or a negative errno; only after 0 must command_wait_end() follow.
  */
-int command_wait_begin(struct command_wait *wait, struct manager *manager, struct list *list,
-		       uint32_t timeout_ms, void (*poll)(struct command_wait *wait),
-		       struct fault *fault);
+void command_wait_begin(struct command_wait *wait, struct manager *manager, struct list *list,
+			uint32_t timeout_ms, void (*poll)(struct command_wait *wait),
+			struct fault *fault);
 /**
  * Schedules the next poll. The interval grows with the time waited, so that many waiting commands
  * do not take CPU time from the work that they wait for.

@@ -10,6 +10,7 @@
 #include "discovery/address-scope.h"
 #include "internal.h"
 #include "login-interfaces.h"
+#include "util/memory.h"
 
 struct oneshot {
 	struct list node; /* in manager->operations->discoveries */
@@ -101,11 +102,8 @@ int manager_discover(struct manager *manager, const char *portal,
 		     const struct manager_login_options *options, const struct manager_reply *reply,
 		     struct fault *fault)
 {
-	struct oneshot *oneshot = calloc(1, sizeof(*oneshot));
+	struct oneshot *oneshot = memory_new(sizeof(*oneshot));
 	int code;
-
-	if (!oneshot)
-		return fault_set(fault, -ENOMEM, "cannot start discovery: out of memory");
 	list_append(&manager->operations->discoveries, &oneshot->node);
 	oneshot->manager = manager;
 	/* Use a new portal number, so that concurrent discoveries have different ISIDs. */
@@ -118,7 +116,7 @@ int manager_discover(struct manager *manager, const char *portal,
 	if (code == 0)
 		code = options_from_login(manager, options, &oneshot->options, fault);
 	if (code == 0)
-		code = command_new(manager, reply, &oneshot->command, fault);
+		oneshot->command = command_new(manager, reply);
 	if (code == 0) {
 		code = start_discovery(oneshot, fault);
 		if (code < 0)

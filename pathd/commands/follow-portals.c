@@ -146,8 +146,6 @@ static void add_if_new(const struct session *model, const struct portal *portal,
 		return;
 	added = known_portal_set(target, address,
 				 confirmed ? STORE_PORTAL_CONFIRMED : STORE_PORTAL_LEARNED);
-	if (!added)
-		return;
 	find_predecessor(target, address, added);
 	report_added(target, address, "discovery has reported this new portal");
 	if (!is_declared(model)) /* otherwise reconcile_add_discovered() applies the declaration */
@@ -166,9 +164,9 @@ static void fall_back_if_unreachable(const struct session *model,
 			    STORE_PORTAL_FALLBACK &&
 		    (session->nexus.expected || session->retry.attempts == 0))
 			return;
-	if (!address || known_portal_origin(target, address) != STORE_PORTAL_NEW ||
-	    !known_portal_set(target, address, STORE_PORTAL_FALLBACK))
+	if (!address || known_portal_origin(target, address) != STORE_PORTAL_NEW)
 		return;
+	known_portal_set(target, address, STORE_PORTAL_FALLBACK);
 	report_added(target, address,
 		     "none of the addresses that the target reports has ever responded");
 	log_in(model, address);

@@ -97,7 +97,7 @@ int reconcile_check_not_declared(const char *file, const char *kind, const char 
 /**
  * Queries corosync for the cluster and node IDs, now and then periodically, and stores the results.
  */
-int corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault);
+void corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault);
 /** NULL is allowed. */
 void corosync_watch_free(struct corosync_watch *watch);
 
@@ -114,13 +114,12 @@ void node_reload_secrets(struct manager *manager);
  * Stores new node settings and then applies them. @node is a modified copy of
  * manager->node_settings.planned.
  */
-int node_store(struct manager *manager, const struct store_node *node,
-	       const struct manager_reply *reply, struct fault *fault);
+void node_store(struct manager *manager, const struct store_node *node,
+		const struct manager_reply *reply);
 
 /* portal-commands.c */
 /** Like manager_portal_remove(), but also removes a portal that a configuration file declares. */
-int portal_remove(const struct portal *portal, const struct manager_reply *reply,
-		  struct fault *fault);
+void portal_remove(const struct portal *portal, const struct manager_reply *reply);
 
 /* lun-attach.c, lun-detach.c */
 void lun_attaches_free(struct manager *manager);
@@ -165,7 +164,7 @@ bool map_can_be_opened(const struct map *map);
 /**
  * Schedules another check of the commands that wait for devices. Returns false if out of memory.
  */
-bool map_devices_poll_later(struct manager *manager);
+void map_devices_poll_later(struct manager *manager);
 void map_devices_stop(struct manager *manager);
 
 /* fewer-paths.c */

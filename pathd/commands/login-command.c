@@ -15,6 +15,7 @@
 #include "pathd/cause.h"
 #include "util/log.h"
 #include "maps/paths/paths.h"
+#include "util/memory.h"
 
 #define LOGIN_SESSIONS_MAX 1024 /* per portal and interface; our limit */
 
@@ -59,7 +60,7 @@ static void start_sessions(struct login_change *change)
 		if (wanted->session_id != 0)
 			continue;
 		iscsi_address_format(&wanted->address, false, portal);
-		if (!target || session_new(manager, &request, &session, &fault) < 0) {
+		if (session_new(manager, &request, &session, &fault) < 0) {
 			command_part(change->command, portal, NULL, &fault);
 			continue;
 		}
@@ -108,12 +109,10 @@ static void add_records(struct login_change *change)
 
 		strcpy(record.from, wanted->from);
 		copy_file(change, target, record.slot, record.file);
-		/*
-		 * If memory runs out here, the record is still in the database and is loaded at the
-		 * next start.
-		 */
-		if (wanted->stored && login_record_add(manager, &record) == 0 && session &&
-		    session->target == target && session->identity.slot == wanted->slot) {
+		if (wanted->stored)
+			login_record_add(manager, &record);
+		if (wanted->stored && session && session->target == target &&
+		    session->identity.slot == wanted->slot) {
 			session->nexus.login_id = wanted->login_id;
 			login_drop_for_boot(session);
 			previous_credentials_store(session);
@@ -177,14 +176,11 @@ static bool stores_any(const struct login_change *change)
 	return false;
 }
 
-static int save_logins(struct login_change *change, const struct target *target,
-		       struct fault *fault)
+static void save_logins(struct login_change *change, const struct target *target)
 {
-	cleanup(freep) struct store_change *changes = calloc(change->count + 1, sizeof(*changes));
+	cleanup(freep) struct store_change *changes = memory_new_array(change->count + 1,
+								       sizeof(*changes));
 	size_t count = 0;
-
-	if (!changes)
-		return fault_set(fault, -ENOMEM, "cannot store the login: out of memory");
 	for (size_t i = 0; i < change->count; i++) {
 		const struct session *session = session_by_id(change->manager,
 							      change->planned[i].session_id);
@@ -210,7 +206,8 @@ static int save_logins(struct login_change *change, const struct target *target,
 		login->options = change->planned[i].options;
 		copy_file(change, target, login->slot, login->file);
 	}
-	return manager_store(change->manager, changes, count, on_login_stored, change, fault);
+	manager_store(change->manager, changes, count, on_login_stored, change);
+	return;
 }
 
 static bool is_portal_selected(const struct login_change *change,
@@ -361,9 +358,10 @@ static int begin(struct login_change *change, struct fault *fault)
 	if (change->allow_undiscovered && !has_known_spelling(target))
 		target_set_spelling(target, change->spelling);
 	code = login_select_sessions(change, target, fault);
-	if (code == 0 && stores_any(change))
-		code = save_logins(change, target, fault);
-	else if (code == 0)
+	if (code == 0 && stores_any(change)) {
+		save_logins(change, target);
+		code = 0;
+	} else if (code == 0)
 		finish(change, 0, NULL);
 	if (code < 0)
 		target_free_if_unused(target);
@@ -401,9 +399,7 @@ static int read_portals(struct login_change *change, const char *const *portals,
 {
 	int code = 0;
 
-	change->portals = calloc(count + 1, sizeof(*change->portals));
-	if (!change->portals)
-		return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
+	change->portals = memory_new_array(count + 1, sizeof(*change->portals));
 	for (size_t i = 0; i < count && code == 0; i++)
 		code = iscsi_address_parse(portals[i], &change->portals[i], fault);
 	change->portal_count = count;
@@ -453,10 +449,7 @@ static void enqueue(struct login_change *change)
 /* If memory runs out, the command has no fallback. */
 static void prepare_fallback(const struct login_change *change)
 {
-	struct login_change *copy = malloc(sizeof(*copy));
-
-	if (!copy)
-		return;
+	struct login_change *copy = memory_new(sizeof(*copy));
 	*copy = *change;
 	copy->portals = NULL;
 	copy->allow_undiscovered = true;
@@ -475,9 +468,8 @@ bool login_fall_back(struct login_change *fallback)
 
 	if (!target || !target_has_fallback(target))
 		return false;
-	change->portals = calloc(list_count(&target->instances), sizeof(*change->portals));
-	if (!change->portals)
-		return false;
+	change->portals = memory_new_array(list_count(&target->instances),
+					   sizeof(*change->portals));
 	list_for_each(instance, &target->instances, node) {
 		const struct iscsi_address *address = address_fallback(instance);
 
@@ -506,13 +498,10 @@ void login_extend(const struct session *model, const struct iscsi_address *addre
 		  const struct manager_login_options *layout)
 {
 	const struct login_record *record = login_record_at(model->target, model->identity.slot);
-	cleanup(free_changep) struct login_change *change = calloc(1, sizeof(*change));
-
-	if (!change)
-		return;
+	cleanup(free_changep) struct login_change *change = memory_new(sizeof(*change));
 	list_init(&change->node);
-	change->portals = malloc(sizeof(*change->portals));
-	if (!change->portals || read_interfaces(change, layout, NULL) < 0)
+	change->portals = memory_new(sizeof(*change->portals));
+	if (read_interfaces(change, layout, NULL) < 0)
 		return;
 	change->portals[change->portal_count++] = *address;
 	change->manager = model->nexus.manager;
@@ -533,11 +522,8 @@ int manager_login(struct manager *manager, const char *target, const char *const
 		  size_t portal_count, const struct manager_login_options *options,
 		  const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(free_changep) struct login_change *change = calloc(1, sizeof(*change));
+	cleanup(free_changep) struct login_change *change = memory_new(sizeof(*change));
 	int code;
-
-	if (!change)
-		return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
 	list_append(&manager->operations->login_changes, &change->node);
 	change->manager = manager;
 	change->sessions = options && options->sessions > 0 ? options->sessions : 1;
@@ -565,7 +551,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	if (code == 0)
 		code = read_interfaces(change, options, fault);
 	if (code == 0)
-		code = command_new(manager, reply, &change->command, fault);
+		change->command = command_new(manager, reply);
 	if (code < 0)
 		return code;
 	command_await_maps(change->command, COMMAND_MAPS_AWAITED);

@@ -11,6 +11,7 @@
 #include "login-change.h"
 #include "pathd/cause.h"
 #include "maps/identity/identity.h"
+#include "util/memory.h"
 
 /*
  * Reports success for a session that is up. Otherwise @command waits for the login, and any backoff
@@ -80,11 +81,8 @@ static struct planned_session *alloc_entry(struct login_change *change)
 
 	if (change->count == change->capacity) {
 		const size_t capacity = change->capacity ? 2 * change->capacity : 8;
-		struct planned_session *grown = reallocarray(change->planned, capacity,
-							     sizeof(*grown));
-
-		if (!grown)
-			return NULL;
+		struct planned_session *grown = memory_resize(change->planned, capacity,
+							      sizeof(*grown));
 		change->planned = grown;
 		change->capacity = capacity;
 	}
@@ -146,15 +144,12 @@ static bool covers_all_portals(const struct login_change *change, const struct t
 }
 
 /* Plans a new session. Options in its stored record that the command omits are kept. */
-static int plan_new_session(struct login_change *change, struct target *target,
-			    const struct iscsi_address *address, const char *from,
-			    const struct store_options *options)
+static void plan_new_session(struct login_change *change, struct target *target,
+			     const struct iscsi_address *address, const char *from,
+			     const struct store_options *options)
 {
 	struct planned_session *wanted = alloc_entry(change);
 	const struct login_record *record;
-
-	if (!wanted)
-		return -ENOMEM;
 	wanted->address = *address;
 	snprintf(wanted->from, sizeof(wanted->from), "%s", from);
 	wanted->slot = session_free_slot(change->manager, target, address, from);
@@ -190,16 +185,12 @@ static int plan_new_session(struct login_change *change, struct target *target,
 							   strcmp(record->options->own_name,
 								  wanted->options.own_name) != 0));
 	change->count++;
-	return 0;
 }
 
 /* Plans to store an existing session in its current state. */
-static int plan_record_update(struct login_change *change, const struct session *session)
+static void plan_record_update(struct login_change *change, const struct session *session)
 {
 	struct planned_session *wanted = alloc_entry(change);
-
-	if (!wanted)
-		return -ENOMEM;
 	wanted->address = session->identity.address;
 	strcpy(wanted->from, session->identity.from);
 	wanted->expected = session->nexus.expected;
@@ -210,7 +201,6 @@ static int plan_record_update(struct login_change *change, const struct session 
 	wanted->session_id = session->nexus.id;
 	change->modifies_records = true;
 	change->count++;
-	return 0;
 }
 
 /* Returns true if @change comes from a file, or takes over a login that is no longer declared. */
@@ -247,15 +237,19 @@ static int update_existing_session(struct login_change *change, struct session *
 	session->identity.all_portals = all_portals;
 	session_note_auth(session);
 	code = binds ? session_set_interface(session, from) : 0;
-	if (code == 0 && changes)
-		code = session_change_options(session, &requested, dropped);
+	if (code == 0 && changes) {
+		session_change_options(session, &requested, dropped);
+		code = 0;
+	}
 	if (code == 0 && (binds || rescopes) && session->kept_for_boot)
 		login_keep_for_boot(session);
 	if (code == 0 &&
 	    (session->nexus.login_id != 0 ? changes || binds || rescopes || becomes_awaited ||
 						    sets_owner(change, session)
-					  : change->persistent))
-		code = plan_record_update(change, session);
+					  : change->persistent)) {
+		plan_record_update(change, session);
+		code = 0;
+	}
 	if (code == 0 && !change->only_store)
 		join_or_report_login(session, changes || binds, change->command);
 	return code;
@@ -279,10 +273,11 @@ static int plan_interface(struct login_change *change, struct target *target,
 
 		if (more && (!existing || change->file[0]))
 			break;
-		code = existing ? update_existing_session(change, existing, from,
-							  &change->explicit_options)
-				: plan_new_session(change, target, address, from,
-						   &change->explicit_options);
+		if (existing)
+			code = update_existing_session(change, existing, from,
+						       &change->explicit_options);
+		else
+			plan_new_session(change, target, address, from, &change->explicit_options);
 	}
 	return code;
 }

@@ -25,6 +25,7 @@
 #include "maps/in-use.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 #define FIRST_POLL_MS 20
 #define POLL_INTERVAL_MS 100
@@ -362,7 +363,7 @@ static int check_disks(struct manager *manager, const struct manager_session_sel
  * Records the sessions whose disks are in use. This must precede the removal of the maps, after
  * which nothing is known about their disks.
  */
-static int skip_busy_sessions(struct logout_op *logout, struct fault *fault)
+static void skip_busy_sessions(struct logout_op *logout)
 {
 	const struct nexus *nexus;
 
@@ -374,13 +375,10 @@ static int skip_busy_sessions(struct logout_op *logout, struct fault *fault)
 		check_session(nexus, &logout->which, &users);
 		if (report_disks(&users, &logout->which, &skipped.why) == 0)
 			continue;
-		grown = reallocarray(logout->skipped, logout->skipped_count + 1, sizeof(*grown));
-		if (!grown)
-			return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
+		grown = memory_resize(logout->skipped, logout->skipped_count + 1, sizeof(*grown));
 		logout->skipped = grown;
 		grown[logout->skipped_count++] = skipped;
 	}
-	return 0;
 }
 
 /*
@@ -493,11 +491,13 @@ static void on_poll(struct command_wait *wait)
 	if (code == -EAGAIN ? !command_wait_expired(wait) : code < 0 && !last) {
 		poll_open_counts(manager, &logout->which, true);
 		command_wait_for(wait, POLL_INTERVAL_MS);
-	} else if (code < 0 && !logout->which.ignore_users &&
-		   (!logout->which.all || skip_busy_sessions(logout, &fault) < 0)) {
+	} else if (code < 0 && !logout->which.ignore_users && !logout->which.all) {
 		finish(logout, &fault);
-	} else if (!removes_maps_first(logout) || !remove_maps(logout)) {
-		continue_logout(logout);
+	} else {
+		if (code < 0 && !logout->which.ignore_users)
+			skip_busy_sessions(logout);
+		if (!removes_maps_first(logout) || !remove_maps(logout))
+			continue_logout(logout);
 	}
 }
 
@@ -514,15 +514,12 @@ static bool must_wait_for_users(struct manager *manager,
 static int wait_for_users(struct manager *manager, const struct manager_session_selector *which,
 			  struct command *command, struct fault *fault)
 {
-	struct logout_op *logout = calloc(1, sizeof(*logout));
+	struct logout_op *logout = memory_new(sizeof(*logout));
 
-	if (!logout || command_wait_begin(&logout->wait, manager, &manager->operations->logouts,
-					  DISK_CHECK_TIMEOUT_MS, on_poll, NULL) < 0) {
-		free(logout);
-		return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
-	}
-	logout->target = which->target ? strdup(which->target) : NULL;
-	logout->portal = which->portal ? strdup(which->portal) : NULL;
+	command_wait_begin(&logout->wait, manager, &manager->operations->logouts,
+			   DISK_CHECK_TIMEOUT_MS, on_poll, NULL);
+	logout->target = which->target ? text_copy(which->target) : NULL;
+	logout->portal = which->portal ? text_copy(which->portal) : NULL;
 	logout->which = *which;
 	logout->which.target = logout->target;
 	logout->which.portal = logout->portal;
@@ -599,8 +596,10 @@ static int reply_no_portal_session(struct manager *manager,
 	if (iscsi_address_parse(which->portal, &address, fault) < 0)
 		return -EINVAL;
 	iscsi_address_format(&address, false, name);
-	if (knows_portal(manager, &address))
-		return command_reply_unchanged(manager, reply, name, "not logged in", fault);
+	if (knows_portal(manager, &address)) {
+		command_reply_unchanged(manager, reply, name, "not logged in");
+		return 0;
+	}
 	list_for_each(session, &manager->sessions->all, node)
 		removed_suggest(&others, session->identity.portal);
 	return removed_reply(manager, reply, "session at", name, &others, CAUSE_SESSION_NOT_FOUND,
@@ -624,16 +623,15 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 				       "session %u not found", which->session_id);
 	if (code == -ENOENT && which->portal)
 		return reply_no_portal_session(manager, which, reply, fault);
-	if (code == -ENOENT)
-		return command_reply_unchanged(manager, reply, selector_name(which),
-					       "not logged in", fault);
+	if (code == -ENOENT) {
+		command_reply_unchanged(manager, reply, selector_name(which), "not logged in");
+		return 0;
+	}
 	if (code == 0 && which->keep_used_paths)
 		code = check_unscanned_sessions(manager, which, fault);
 	if (code < 0)
 		return code;
-	code = command_new(manager, reply, &command, fault);
-	if (code < 0)
-		return code;
+	command = command_new(manager, reply);
 	if (!force && must_wait_for_users(manager, which)) {
 		code = wait_for_users(manager, which, command, fault);
 		if (code < 0)

@@ -16,6 +16,7 @@
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
 #include "maps/paths/paths.h"
+#include "util/memory.h"
 
 #define REPROBE_MS 500 /* our limit: probe interval for a LUN that is not present yet */
 /* our limit: after the first path, how long other portals get to start presenting the LUN */
@@ -369,13 +370,10 @@ static bool is_detached(struct manager *manager, const struct store_lun *locatio
 	return false;
 }
 
-static int store(struct lun_attach_op *attach, struct fault *fault)
+static void store(struct lun_attach_op *attach)
 {
 	const size_t count = attach->locations.count;
-	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
-
-	if (!changes)
-		return fault_set(fault, -ENOMEM, "cannot attach the LUN: out of memory");
+	cleanup(freep) struct store_change *changes = memory_new_array(count, sizeof(*changes));
 	for (size_t i = 0; i < count; i++) {
 		struct store_lun *location = &attach->locations.locations[i];
 
@@ -385,14 +383,17 @@ static int store(struct lun_attach_op *attach, struct fault *fault)
 		changes[i].lun = *location;
 	}
 	attach->stage = ATTACH_STORING;
-	return manager_store(attach->wait.manager, changes, count, on_stored, attach, fault);
+	manager_store(attach->wait.manager, changes, count, on_stored, attach);
+	return;
 }
 
 /* If this returns 0, on_stored() or the timer continues the attach. */
 static int try_start(struct lun_attach_op *attach, struct fault *fault)
 {
-	if (!lun_is_detaching(attach->wait.manager, &attach->locations))
-		return store(attach, fault);
+	if (!lun_is_detaching(attach->wait.manager, &attach->locations)) {
+		store(attach);
+		return 0;
+	}
 	if (command_wait_expired(&attach->wait))
 		return fault_set(fault, -EALREADY, "the LUN is still being detached");
 	command_wait_again(&attach->wait);
@@ -439,18 +440,15 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
 		code = check_sessions(manager, &locations, fault);
 	if (code < 0)
 		return code;
-	attach = calloc(1, sizeof(*attach));
-	if (!attach ||
-	    command_wait_begin(&attach->wait, manager, &manager->operations->lun_attaches,
-			       within_ms, on_poll, NULL) < 0) {
-		free(attach);
-		return fault_set(fault, -ENOMEM, "cannot attach the LUN: out of memory");
-	}
+	attach = memory_new(sizeof(*attach));
+	command_wait_begin(&attach->wait, manager, &manager->operations->lun_attaches, within_ms,
+			   on_poll, NULL);
 	attach->number = wwid_check_new_seq(manager);
 	attach->paths_wanted = paths;
 	attach->locations = locations;
 	locations = (struct lun_locations){ 0 };
-	code = command_new(manager, reply, &attach->wait.command, fault);
+	attach->wait.command = command_new(manager, reply);
+	code = 0;
 	if (code == 0)
 		code = try_start(attach, fault);
 	if (code < 0) {

@@ -25,6 +25,7 @@
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
 #include "internal.h"
+#include "util/memory.h"
 
 #define BUSY_MS 5000    /* our limit: udev and others briefly open devices that have changed */
 #define BUSY_DIVISOR 6  /* or 1/6 of the timeout if that is longer, for slow hosts */
@@ -202,7 +203,8 @@ static void record_detached(struct manager *manager, const struct store_lun *loc
 {
 	const bool vacant = is_vacant(manager, location);
 
-	if (lun_record_set(manager, location, true) == 0 && vacant)
+	lun_record_set(manager, location, true);
+	if (vacant)
 		lun_record_set_missing(
 			lun_record_find(manager, location->target_name, location->lun));
 }
@@ -258,10 +260,9 @@ static void fill_wwid(struct manager *manager, struct store_lun *location)
 static void store(struct lun_detach_op *detach)
 {
 	const size_t count = detach->locations.count;
-	cleanup(freep) struct store_change *changes = calloc(count + 1, sizeof(*changes));
-	struct fault fault = { .code = -ENOMEM, .text = "out of memory" };
+	cleanup(freep) struct store_change *changes = memory_new_array(count + 1, sizeof(*changes));
 
-	for (size_t i = 0; changes && i < count; i++) {
+	for (size_t i = 0; i < count; i++) {
 		fill_wwid(detach->wait.manager, &detach->locations.locations[i]);
 		detach->locations.locations[i].attached = false;
 		changes[i].table = &store_luns;
@@ -270,9 +271,7 @@ static void store(struct lun_detach_op *detach)
 					: STORE_DELETE;
 		changes[i].lun = detach->locations.locations[i];
 	}
-	if (!changes ||
-	    manager_store(detach->wait.manager, changes, count, on_stored, detach, &fault) < 0)
-		finish(detach, &fault);
+	manager_store(detach->wait.manager, changes, count, on_stored, detach);
 }
 
 /* ---- flushing the cache ---- */
@@ -586,15 +585,10 @@ static bool needs_detach(struct manager *manager, const struct lun_locations *lo
 static struct lun_detach_op *new_detach(struct manager *manager, struct lun_locations *locations,
 					uint32_t within_ms, struct fault *fault)
 {
-	struct lun_detach_op *detach = calloc(1, sizeof(*detach));
+	struct lun_detach_op *detach = memory_new(sizeof(*detach));
 
-	if (!detach ||
-	    command_wait_begin(&detach->wait, manager, &manager->operations->lun_detaches,
-			       within_ms, on_poll, NULL) < 0) {
-		free(detach);
-		fault_set(fault, -ENOMEM, "cannot detach the LUN: out of memory");
-		return NULL;
-	}
+	command_wait_begin(&detach->wait, manager, &manager->operations->lun_detaches, within_ms,
+			   on_poll, NULL);
 	detach->locations = *locations;
 	*locations = (struct lun_locations){ 0 };
 	if (detach->locations.count > 0)
@@ -792,17 +786,18 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *given,
 	lun_attach_cancel(manager, &locations, false);
 	if (!map && !needs_detach(manager, &locations) && !lun_is_detaching(manager, &locations) &&
 	    !lun_attach_is_storing(manager, &locations) && !map_awaits_adoption(manager, wwid) &&
-	    !is_presence_unknown(manager, &locations, wwid))
-		return command_reply_unchanged(manager, reply, lun->map ? lun->map : lun->target,
-					       "the LUN is already detached", fault);
+	    !is_presence_unknown(manager, &locations, wwid)) {
+		command_reply_unchanged(manager, reply, lun->map ? lun->map : lun->target,
+					"the LUN is already detached");
+		return 0;
+	}
 	detach = new_detach(manager, &locations, within_ms, fault);
-	if (!detach)
-		return fault->code;
 	detach->force = force;
 	detach->flush_rule = force ? FLUSH_OPTIONAL : FLUSH_UNTESTED;
 	snprintf(detach->wwid, sizeof(detach->wwid), "%s", wwid);
 	detach->map_id = map ? map->id : 0;
-	code = command_new(manager, reply, &detach->wait.command, fault);
+	detach->wait.command = command_new(manager, reply);
+	code = 0;
 	if (code == 0)
 		code = try_start(detach, fault);
 	if (code < 0) {

@@ -19,6 +19,7 @@
 #include "pathd/cause.h"
 #include "pathd/dsm-group.h"
 #include "reservations/reservations.h"
+#include "util/memory.h"
 
 struct acceptance {
 	struct manager *manager;
@@ -216,7 +217,7 @@ static void finish(struct acceptance *acceptance, const struct fault *fault)
 						   .table = &store_maps,
 						   .map = record->stored };
 
-		manager_store(manager, &undo, 1, NULL, NULL, NULL);
+		manager_store(manager, &undo, 1, NULL, NULL);
 	}
 	if (other)
 		map_unhide(other);
@@ -263,8 +264,7 @@ static int store_wwid(struct acceptance *acceptance, struct map_record *record,
 	if (*acceptance->stored)
 		return fault_set(fault, -EAGAIN, "the LUN's WWID has changed again");
 	snprintf(put.map.accepted_wwid, STORE_WWID_SIZE, "%.*s", STORE_WWID_SIZE - 1, wwid);
-	if (manager_store(acceptance->manager, &put, 1, on_stored, acceptance, fault) < 0)
-		return fault->code;
+	manager_store(acceptance->manager, &put, 1, on_stored, acceptance);
 	strcpy(acceptance->stored, put.map.accepted_wwid);
 	record->changing = true;
 	return 1;
@@ -320,9 +320,8 @@ int manager_map_accept(struct manager *manager, const char *map, const char *wwi
 	if (!record)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       map);
-	acceptance = calloc(1, sizeof(*acceptance));
-	if (!acceptance || command_new(manager, reply, &acceptance->command, fault) < 0)
-		return fault_set(fault, -ENOMEM, "cannot accept the LUN: out of memory");
+	acceptance = memory_new(sizeof(*acceptance));
+	acceptance->command = command_new(manager, reply);
 	acceptance->manager = manager;
 	memcpy(acceptance->map, record->stored.wwid, sizeof(acceptance->map));
 	snprintf(acceptance->wwid, sizeof(acceptance->wwid), "%s", wwid ? wwid : "");

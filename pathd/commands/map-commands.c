@@ -17,6 +17,7 @@
 #include "maps/paths/paths.h"
 #include "maps/port-switch.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
 
@@ -104,19 +105,16 @@ static void undo(const struct command_change *stored)
 	free(change->paths);
 }
 
-static int store(struct map_change *change, const struct manager_reply *reply, struct fault *fault)
+static void store(struct map_change *change, const struct manager_reply *reply)
 {
 	const size_t count = 1 + (change->with_paths ? 1 + change->path_count : 0);
-	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
+	cleanup(freep) struct store_change *changes = memory_new_array(count, sizeof(*changes));
 	const struct command_change stored = { .records = changes,
 					       .count = count,
 					       .data = change,
 					       .size = sizeof(*change),
 					       .apply = apply,
 					       .undo = undo };
-
-	if (!changes)
-		return fault_set(fault, -ENOMEM, "cannot change the map: out of memory");
 	changes[0].op = STORE_PUT;
 	changes[0].table = &store_maps;
 	changes[0].map = change->stored;
@@ -130,11 +128,9 @@ static int store(struct map_change *change, const struct manager_reply *reply, s
 			changes[2 + i].path = change->paths[i];
 		}
 	}
-	if (command_store(change->manager, reply, &stored, fault) < 0)
-		return -ENOMEM;
+	command_store(change->manager, reply, &stored);
 	change->record->changing = true;
 	change->paths = NULL; /* now owned by the command's copy */
-	return 0;
 }
 
 static bool changes_paths(const struct map_change *change)
@@ -147,15 +143,18 @@ static bool changes_paths(const struct map_change *change)
 					      change->path_count * sizeof(*change->paths)) != 0));
 }
 
-static int submit(struct map_change *change, const struct manager_reply *reply, struct fault *fault)
+static void submit(struct map_change *change, const struct manager_reply *reply)
 {
 	const struct map_record *record = change->record;
 
 	if (memcmp(&change->stored, &record->stored, sizeof(record->stored)) == 0 &&
-	    !changes_paths(change))
-		return command_reply_unchanged(change->manager, reply, record->stored.name,
-					       "the map already has these settings", fault);
-	return store(change, reply, fault);
+	    !changes_paths(change)) {
+		command_reply_unchanged(change->manager, reply, record->stored.name,
+					"the map already has these settings");
+		return;
+	}
+	store(change, reply);
+	return;
 }
 
 /*
@@ -202,7 +201,8 @@ int map_rename(struct map *map, const char *name, const struct manager_reply *re
 	if (!change.stored.first_name[0] && strcmp(change.stored.name, name) != 0)
 		strcpy(change.stored.first_name, map->record->stored.name);
 	snprintf(change.stored.name, sizeof(change.stored.name), "%s", name);
-	return submit(&change, reply, fault);
+	submit(&change, reply);
+	return 0;
 }
 
 int manager_map_rename(struct manager *manager, const char *map, const char *name,
@@ -217,8 +217,10 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 	 * may be a typo, and the new name may belong to a different LUN.
 	 */
 	if (named && strcmp(named->record->stored.name, name) == 0 &&
-	    was_removed_earlier(manager, "name", old_name(map, named->record, old)))
-		return command_reply_unchanged(manager, reply, name, "already renamed", fault);
+	    was_removed_earlier(manager, "name", old_name(map, named->record, old))) {
+		command_reply_unchanged(manager, reply, name, "already renamed");
+		return 0;
+	}
 	found = map_find_or_fail(manager, map, fault);
 	if (!found)
 		return -ENOENT;
@@ -250,7 +252,8 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 	if (code < 0)
 		return code;
 	snprintf(change.stored.alias, sizeof(change.stored.alias), "%s", alias ? alias : "");
-	return submit(&change, reply, fault);
+	submit(&change, reply);
+	return 0;
 }
 
 /* ---- write drain timeouts and lost paths ---- */
@@ -330,21 +333,16 @@ static void poll_removal(struct command_wait *wait)
 	end_removal_wait(removal, fault.code < 0 ? &fault : NULL);
 }
 
-static int remove_when_unused(struct map *map, struct command *command, struct fault *fault)
+static void remove_when_unused(struct map *map, struct command *command, struct fault *fault)
 {
 	struct manager *manager = map->manager;
-	cleanup(freep) struct removal_wait *removal = calloc(1, sizeof(*removal));
+	cleanup(freep) struct removal_wait *removal = memory_new(sizeof(*removal));
 
-	if (!removal ||
-	    command_wait_begin(&removal->wait, manager, &manager->operations->map_removals,
-			       COMMAND_DISCONNECT_MS, poll_removal, fault) < 0) {
-		command_discard(command);
-		return map_error_in_use(map, CAUSE_MAP_IN_USE, NULL, fault);
-	}
+	command_wait_begin(&removal->wait, manager, &manager->operations->map_removals,
+			   COMMAND_DISCONNECT_MS, poll_removal, fault);
 	removal->wait.command = command;
 	removal->map_id = map->id;
 	command_wait_again(&take(removal)->wait);
-	return 0;
 }
 
 void map_removals_free(struct manager *manager)
@@ -371,9 +369,10 @@ static int reply_to_missing_map(struct manager *manager, const char *name,
 				 "its paths has been verified since; log out of its sessions to "
 				 "remove it",
 				 record->stored.name);
-	if (record)
-		return command_reply_unchanged(manager, reply, name, "the map is not present",
-					       fault);
+	if (record) {
+		command_reply_unchanged(manager, reply, name, "the map is not present");
+		return 0;
+	}
 	list_for_each(map, &manager->maps->all, node)
 		removed_suggest(&others, map->record->stored.name);
 	return removed_reply(manager, reply, "map", name, &others, CAUSE_MAP_NOT_FOUND, fault);
@@ -390,18 +389,21 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 	if (found->life == MAP_REMOVING)
 		return fault_set(fault, -EALREADY, "map %s is already being removed",
 				 found->record->stored.name);
-	if (found->holds & MAP_HOLD_REMOVED)
-		return command_reply_unchanged(manager, reply, map, "already removed", fault);
+	if (found->holds & MAP_HOLD_REMOVED) {
+		command_reply_unchanged(manager, reply, map, "already removed");
+		return 0;
+	}
 	if (!found->published && map_is_preexisting(manager, found->record->stored.wwid))
 		return fault_set(fault, -EBUSY,
 				 "cannot remove map %s: it existed before pathd started and has not "
 				 "been adopted yet; retry the command",
 				 found->record->stored.name);
-	if (command_new(manager, reply, &command, fault) < 0)
-		return -ENOMEM;
+	command = command_new(manager, reply);
 	/* A data plane that can refuse a removal has more recent information about users. */
-	if (found->users.count > 0 && !force && !manager->setup.plane_ops->host)
-		return remove_when_unused(found, command, fault);
+	if (found->users.count > 0 && !force && !manager->setup.plane_ops->host) {
+		remove_when_unused(found, command, fault);
+		return 0;
+	}
 	/* CSI drivers and os-brick run `multipath -f` before they delete the disks and log out. */
 	if (manager->setup.plane_ops->host)
 		found->status.grace_until_ms = manager_now_ms(manager) + MAP_GRACE_MS;
@@ -427,16 +429,13 @@ static size_t fill_policy_paths(const struct map *map, struct policy_path paths[
 }
 
 /* Stores path settings by target and portal, because path IDs do not survive a restart. */
-static int copy_path_settings(struct map_change *change, const struct map *map,
-			      const struct policy_path_setting *settings, size_t count,
-			      struct fault *fault)
+static void copy_path_settings(struct map_change *change, const struct map *map,
+			       const struct policy_path_setting *settings, size_t count)
 {
 	change->with_paths = true;
 	if (count == 0)
-		return 0;
-	change->paths = calloc(count, sizeof(*change->paths));
-	if (!change->paths)
-		return fault_set(fault, -ENOMEM, "cannot remove the map: out of memory");
+		return;
+	change->paths = memory_new_array(count, sizeof(*change->paths));
 	for (size_t i = 0; i < count; i++) {
 		const struct path *path = map_path(map, settings[i].path_id);
 		struct store_path *kept = &change->paths[change->path_count];
@@ -451,7 +450,6 @@ static int copy_path_settings(struct map_change *change, const struct map *map,
 		kept->weight = settings[i].weight;
 		change->path_count++;
 	}
-	return 0;
 }
 
 int manager_policy_set(struct manager *manager, const char *map, const char *policy,
@@ -486,8 +484,9 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		change.stored.specified |= STORE_MAP_POLICY;
 		snprintf(change.stored.policy, sizeof(change.stored.policy), "%s", ops->name);
 	}
-	code = copy_path_settings(&change, found, settings, setting_count, fault);
-	return code < 0 ? code : submit(&change, reply, fault);
+	copy_path_settings(&change, found, settings, setting_count);
+	submit(&change, reply);
+	return 0;
 }
 
 int manager_policy_reset(struct manager *manager, const char *map,
@@ -507,7 +506,8 @@ int manager_policy_reset(struct manager *manager, const char *map,
 	change.stored.specified &= ~(unsigned int)STORE_MAP_POLICY;
 	change.stored.policy[0] = '\0';
 	change.with_paths = true;
-	return submit(&change, reply, fault);
+	submit(&change, reply);
+	return 0;
 }
 
 static void restore_queueing(struct manager *manager, struct map_record *record)
@@ -524,18 +524,18 @@ static void restore_queueing(struct manager *manager, struct map_record *record)
  * not affect the next user of the LUN. pathd is not notified when a map is removed before its
  * adoption, so for such a map the setting lasts only until a path to the LUN is found.
  */
-static int set_queueing(struct manager *manager, struct map_record *record, bool on,
-			const struct manager_reply *reply, struct fault *fault)
+static void set_queueing(struct manager *manager, struct map_record *record, bool on,
+			 const struct manager_reply *reply)
 {
 	const char *name = record->stored.name;
 	const bool awaited = map_awaits_adoption(manager, record->stored.wwid);
 	struct command *command;
 
-	if (!awaited && record->map->outage.no_queueing == !on)
-		return command_reply_unchanged(manager, reply, name,
-					       "the map already has these settings", fault);
-	if (command_new(manager, reply, &command, fault) < 0)
-		return -ENOMEM;
+	if (!awaited && record->map->outage.no_queueing == !on) {
+		command_reply_unchanged(manager, reply, name, "the map already has these settings");
+		return;
+	}
+	command = command_new(manager, reply);
 	named_event(manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map", name,
 		    "queueing of I/O while no path is usable was %s by the administrator",
 		    on ? "restored" : "disabled");
@@ -548,7 +548,6 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 							   PLANE_NO_PATH_FAIL, 0);
 	}
 	command_release(command);
-	return 0;
 }
 
 /*
@@ -577,8 +576,10 @@ int manager_map_set(struct manager *manager, const char *map,
 
 	if (!record)
 		return -ENOENT;
-	if (options->queueing)
-		return set_queueing(manager, record, *options->queueing, reply, fault);
+	if (options->queueing) {
+		set_queueing(manager, record, *options->queueing, reply);
+		return 0;
+	}
 	if (options->no_path && *options->no_path == PLANE_NO_PATH_TIMEOUT &&
 	    (options->no_path_timeout_ms == 0 || options->no_path_timeout_ms > max_timeout_ms))
 		return fault_set(fault, -EINVAL, "invalid no_path_timeout %u: must be 1 to %u ms",
@@ -604,7 +605,8 @@ int manager_map_set(struct manager *manager, const char *map,
 	}
 	if (options->no_path_auto)
 		change.stored.specified &= ~(unsigned int)STORE_MAP_NO_PATH;
-	return submit(&change, reply, fault);
+	submit(&change, reply);
+	return 0;
 }
 
 static void on_table_loaded(struct map *map)
@@ -728,9 +730,7 @@ int manager_map_switch(struct manager *manager, const char *name, const uint32_t
 				 "the path to port group %u of map %s is down, has failed or has no "
 				 "registered key",
 				 path->group_id, name);
-	code = command_new(manager, reply, &map->port_switch->command, fault);
-	if (code < 0)
-		return code;
+	map->port_switch->command = command_new(manager, reply);
 	dsm_switch_request(&map->port_switch->machine, path->group_id, manager_now_ms(manager));
 	map_touch(map);
 	return 0;

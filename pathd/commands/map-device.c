@@ -26,14 +26,12 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-bool map_devices_poll_later(struct manager *manager)
+void map_devices_poll_later(struct manager *manager)
 {
-	if (!manager->operations->devices_timer &&
-	    timer_new(manager->setup.event, on_timer, manager, &manager->operations->devices_timer,
-		      NULL) < 0)
-		return false;
+	if (!manager->operations->devices_timer)
+		manager->operations->devices_timer = timer_new(manager->setup.event, on_timer,
+							       manager);
 	timer_set(manager->operations->devices_timer, manager_now_ms(manager) + POLL_INTERVAL_MS);
-	return true;
 }
 
 void map_devices_stop(struct manager *manager)

@@ -138,7 +138,8 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 	removals[0].map = record->stored;
 	memcpy(removals[1].reservation.wwid, record->stored.wwid,
 	       sizeof(removals[1].reservation.wwid));
-	code = command_store(manager, reply, &change, fault);
+	command_store(manager, reply, &change);
+	code = 0;
 	if (code == 0)
 		map_record_unregister(manager, record);
 	return code;

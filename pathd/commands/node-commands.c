@@ -43,7 +43,7 @@ static void store_file_secret(struct manager *manager, const struct secret_seale
 				    .node.file_secret = *target };
 
 	if (!secret_same(manager->setup.secret_key, &manager->node_settings.target_secret, target))
-		manager_store(manager, &put, 1, NULL, NULL, NULL);
+		manager_store(manager, &put, 1, NULL, NULL);
 }
 
 static int apply_secrets(struct manager *manager, const struct file_secrets *secrets,
@@ -72,9 +72,8 @@ int node_settings_load(struct manager *manager, const struct store_image *image,
 	int code;
 
 	manager->node_settings.planned = manager->node.stored;
-	if (manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC &&
-	    corosync_watch_new(manager, &manager->node_settings.corosync, fault) < 0)
-		return fault->code;
+	if (manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC)
+		corosync_watch_new(manager, &manager->node_settings.corosync, fault);
 	code = read_secrets(&manager->setup.config->chap, &secrets, fault);
 	/*
 	 * If no stored copy of the target secret exists either, fail: logins would skip target
@@ -205,8 +204,8 @@ static void apply_change(const struct command_change *change)
 		     "node settings changed");
 }
 
-int node_store(struct manager *manager, const struct store_node *node,
-	       const struct manager_reply *reply, struct fault *fault)
+void node_store(struct manager *manager, const struct store_node *node,
+		const struct manager_reply *reply)
 {
 	const struct store_change put = { .op = STORE_UPDATE,
 					  .table = &store_node_settings,
@@ -215,11 +214,9 @@ int node_store(struct manager *manager, const struct store_node *node,
 		.records = &put, .count = 1, .apply = apply_change, .undo = undo_change
 	};
 
-	if (command_store(manager, reply, &change, fault) < 0)
-		return -ENOMEM;
+	command_store(manager, reply, &change);
 	manager->node_settings.planned = *node;
 	manager->node_settings.pending_changes++;
-	return 0;
 }
 
 static bool is_stored(const struct manager *manager, const struct store_node *node)
@@ -233,13 +230,15 @@ static bool is_stored(const struct manager *manager, const struct store_node *no
 }
 
 /* Like node_store(), but reports if nothing would change. */
-static int node_set(struct manager *manager, const struct store_node *node,
-		    const struct manager_reply *reply, struct fault *fault)
+static void node_set(struct manager *manager, const struct store_node *node,
+		     const struct manager_reply *reply)
 {
-	if (is_stored(manager, node))
-		return command_reply_unchanged(manager, reply, "node",
-					       "already set; nothing changed", fault);
-	return node_store(manager, node, reply, fault);
+	if (is_stored(manager, node)) {
+		command_reply_unchanged(manager, reply, "node", "already set; nothing changed");
+		return;
+	}
+	node_store(manager, node, reply);
+	return;
 }
 
 int manager_node_set_name(struct manager *manager, const char *name,
@@ -255,7 +254,8 @@ int manager_node_set_name(struct manager *manager, const char *name,
 		    : host_name_generate(node.name, fault);
 	if (code < 0)
 		return code;
-	return node_set(manager, &node, reply, fault);
+	node_set(manager, &node, reply);
+	return 0;
 }
 
 static int set_target_secret(struct manager *manager, const struct manager_chap_default *chap,
@@ -270,7 +270,8 @@ static int set_target_secret(struct manager *manager, const struct manager_chap_
 				   fault);
 	if (code < 0)
 		return code;
-	return node_set(manager, &node, reply, fault);
+	node_set(manager, &node, reply);
+	return 0;
 }
 
 int manager_node_set_chap(struct manager *manager, const struct manager_chap_default *chap,
@@ -306,5 +307,6 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 		node.cluster_id = cluster_id;
 	if (node_id)
 		node.node_id = node_id;
-	return node_set(manager, &node, reply, fault);
+	node_set(manager, &node, reply);
+	return 0;
 }

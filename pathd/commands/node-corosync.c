@@ -13,6 +13,7 @@
 #include "util/log.h"
 #include "util/pool.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define FIRST_INTERVAL_MS 10000 /* poll interval until corosync first responds */
 #define POLL_INTERVAL_MS 60000
@@ -49,15 +50,12 @@ static void run(struct pool_job *job)
 static void store_ids(struct manager *manager, const struct query *query)
 {
 	struct store_node node = manager->node_settings.planned;
-	struct fault fault = { 0 };
 
 	if (node.cluster_id == query->cluster_id && node.node_id == query->node_id)
 		return;
 	node.cluster_id = query->cluster_id;
 	node.node_id = query->node_id;
-	if (node_store(manager, &node, NULL, &fault) < 0)
-		log_line(LOG_LEVEL_ERROR, "cannot store the cluster and node IDs from corosync: %s",
-			 fault.text);
+	node_store(manager, &node, NULL);
 }
 
 static void handle_result(struct corosync_watch *watch, const struct query *query)
@@ -92,12 +90,7 @@ static void on_done(struct pool_job *job)
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct corosync_watch *watch = owner;
-	struct query *query = calloc(1, sizeof(*query));
-
-	if (!query) {
-		timer_set(watch->timer, manager_now_ms(watch->manager) + POLL_INTERVAL_MS);
-		return 0;
-	}
+	struct query *query = memory_new(sizeof(*query));
 	query->job = (struct pool_job){ .run = run, .done = on_done, .queue = POOL_QUEUE_ANY };
 	query->read_ids = watch->manager->setup.read_cluster_ids;
 	query->read_nodes = watch->manager->setup.read_cluster_nodes;
@@ -107,18 +100,13 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-int corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault)
+void corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault)
 {
-	cleanup(freep) struct corosync_watch *watch = calloc(1, sizeof(*watch));
-
-	if (!watch)
-		return fault_set(fault, -ENOMEM, "cannot monitor corosync: out of memory");
+	cleanup(freep) struct corosync_watch *watch = memory_new(sizeof(*watch));
 	watch->manager = manager;
-	if (timer_new(manager->setup.event, on_timer, watch, &watch->timer, fault) < 0)
-		return fault->code;
+	watch->timer = timer_new(manager->setup.event, on_timer, watch);
 	timer_set(watch->timer, 0);
 	*out = take(watch);
-	return 0;
 }
 
 void corosync_watch_free(struct corosync_watch *watch)

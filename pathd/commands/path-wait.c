@@ -8,6 +8,7 @@
 #include "internal.h"
 #include "pathd/cause.h"
 #include "maps/paths/paths.h"
+#include "util/memory.h"
 
 #define WAIT_S 20 /* our limit: several reconnects and path checks at the default intervals */
 
@@ -103,21 +104,14 @@ static void poll_paths(struct command_wait *wait)
 int manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
 			const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(freep) struct path_wait *paths = calloc(1, sizeof(*paths));
-
-	if (!paths)
-		return fault_set(fault, -ENOMEM, "cannot wait for the paths: out of memory");
+	cleanup(freep) struct path_wait *paths = memory_new(sizeof(*paths));
 	if (sessions)
 		memcpy(paths->sessions, sessions, sizeof(paths->sessions));
 	else
 		paths->path_id = path_id;
-	if (command_new(manager, reply, &paths->wait.command, fault) < 0)
-		return -ENOMEM;
-	if (command_wait_begin(&paths->wait, manager, &manager->operations->path_waits,
-			       WAIT_S * 1000, poll_paths, fault) < 0) {
-		command_discard(paths->wait.command);
-		return -ENOMEM;
-	}
+	paths->wait.command = command_new(manager, reply);
+	command_wait_begin(&paths->wait, manager, &manager->operations->path_waits, WAIT_S * 1000,
+			   poll_paths, fault);
 	command_wait_again(&take(paths)->wait);
 	return 0;
 }

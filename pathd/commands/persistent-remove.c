@@ -12,6 +12,7 @@
 #include "host/interface.h"
 #include "sessions/stale-records.h"
 #include "internal.h"
+#include "util/memory.h"
 
 /* Selects the stored logins to remove or acknowledge. */
 struct removal {
@@ -71,28 +72,25 @@ static void apply(const struct command_change *change)
 	}
 }
 
-static int submit(struct manager *manager, const struct removal *removal, size_t count,
-		  const struct manager_reply *reply, struct fault *fault)
+static void submit(struct manager *manager, const struct removal *removal, size_t count,
+		   const struct manager_reply *reply)
 {
-	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
+	cleanup(freep) struct store_change *changes = memory_new_array(count, sizeof(*changes));
 	const struct login_record *record;
 	size_t next = 0;
-
-	if (!changes)
-		return fault_set(fault, -ENOMEM, "cannot remove the stored login: out of memory");
 	list_for_each(record, &manager->sessions->login_records, node)
 		if (matches(removal, record)) {
 			changes[next].op = STORE_DELETE;
 			changes[next].table = &store_logins;
 			changes[next++].login.id = record->id;
 		}
-	return command_store(manager, reply,
-			     &(struct command_change){ .records = changes,
-						       .count = count,
-						       .data = removal,
-						       .size = sizeof(*removal),
-						       .apply = apply },
-			     fault);
+	command_store(manager, reply,
+		      &(struct command_change){ .records = changes,
+						.count = count,
+						.data = removal,
+						.size = sizeof(*removal),
+						.apply = apply });
+	return;
 }
 
 static int reply_not_found(struct manager *manager, const struct removal *removal,
@@ -109,8 +107,10 @@ static int reply_not_found(struct manager *manager, const struct removal *remova
 	snprintf(name, sizeof(name), "%s%s%s", removal->target_name, *portal ? " at " : "", portal);
 	/* It is not an error if a known target or portal has no stored login. */
 	if (removal->has_address ? target && target_address(target, &removal->address)
-				 : target || target_had_session(manager, removal->target_name))
-		return command_reply_unchanged(manager, reply, name, "no stored login", fault);
+				 : target || target_had_session(manager, removal->target_name)) {
+		command_reply_unchanged(manager, reply, name, "no stored login");
+		return 0;
+	}
 	list_for_each(record, &manager->sessions->login_records, node) {
 		iscsi_address_format(&record->address, false, portal);
 		removed_suggest(&others, removal->has_address ? portal : record->target->name);
@@ -141,8 +141,10 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 			return -EPERM;
 		count++;
 	}
-	return count == 0 ? reply_not_found(manager, &removal, reply, fault)
-			  : submit(manager, &removal, count, reply, fault);
+	if (count == 0)
+		return reply_not_found(manager, &removal, reply, fault);
+	submit(manager, &removal, count, reply);
+	return 0;
 }
 
 /* ---- acknowledging ---- */
@@ -201,9 +203,7 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
 		selected += matches(&selection, record);
 	if (selected == 0)
 		return reply_not_found(manager, &selection, reply, fault);
-	changes = calloc(selected, sizeof(*changes));
-	if (!changes)
-		return fault_set(fault, -ENOMEM, "cannot acknowledge the login: out of memory");
+	changes = memory_new_array(selected, sizeof(*changes));
 	list_for_each(record, &manager->sessions->login_records, node)
 		if (can_acknowledge(&selection, record)) {
 			changes[count].op = STORE_UPDATE;
@@ -211,13 +211,13 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
 			changes[count].login.acknowledged = true;
 			changes[count++].login.id = record->id;
 		}
-	if (count == 0)
-		return command_reply_unchanged(
-			manager, reply, selection.target_name,
-			"the login was already acknowledged, or has succeeded", fault);
-	return command_store(manager, reply,
-			     &(struct command_change){ .records = changes,
-						       .count = count,
-						       .apply = apply_acknowledgement },
-			     fault);
+	if (count == 0) {
+		command_reply_unchanged(manager, reply, selection.target_name,
+					"the login was already acknowledged, or has succeeded");
+		return 0;
+	}
+	command_store(manager, reply,
+		      &(struct command_change){
+			      .records = changes, .count = count, .apply = apply_acknowledgement });
+	return 0;
 }

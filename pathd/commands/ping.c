@@ -14,6 +14,7 @@
 #include "host/interface.h"
 #include "internal.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 struct ping {
 	struct list node; /* in manager->operations->pings */
@@ -130,11 +131,8 @@ static int make_plan(struct manager *manager, const char *portal, const char *fr
 int manager_ping(struct manager *manager, const char *portal, const char *from,
 		 manager_ping_fn done, void *owner, struct fault *fault)
 {
-	cleanup(freep) struct ping *ping = calloc(1, sizeof(*ping));
+	cleanup(freep) struct ping *ping = memory_new(sizeof(*ping));
 	struct login_plan plan;
-
-	if (!ping)
-		return fault_set(fault, -ENOMEM, "cannot start the ping: out of memory");
 	*ping = (struct ping){
 		.event = manager->setup.event,
 		.begun_us = monotonic_clock_us(),

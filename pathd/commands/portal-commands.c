@@ -132,7 +132,8 @@ int manager_portal_add(struct manager *manager, const char *portal,
 		return code;
 	if (found)
 		prepare_update(found, options, stored, &change);
-	return command_store(manager, reply, &change, fault);
+	command_store(manager, reply, &change);
+	return 0;
 }
 
 int manager_isns_add(struct manager *manager, const char *server, const char *file, bool transient,
@@ -158,7 +159,8 @@ int manager_isns_add(struct manager *manager, const char *server, const char *fi
 		snprintf(put.portal.file, sizeof(put.portal.file), "%s", file ? file : found->file);
 	change.transient = transient && (!found || found->transient);
 	change.object = found ? found->name : NULL;
-	return command_store(manager, reply, &change, fault);
+	command_store(manager, reply, &change);
+	return 0;
 }
 
 /* ---- removing ---- */
@@ -175,8 +177,7 @@ static void apply_removal(const struct command_change *change)
 	portal_free(portal);
 }
 
-int portal_remove(const struct portal *portal, const struct manager_reply *reply,
-		  struct fault *fault)
+void portal_remove(const struct portal *portal, const struct manager_reply *reply)
 {
 	const struct store_change removals[] = {
 		{ .op = STORE_DELETE, .table = &store_portals, .portal.address = portal->address },
@@ -191,7 +192,8 @@ int portal_remove(const struct portal *portal, const struct manager_reply *reply
 					       .count = ARRAY_SIZE(removals),
 					       .apply = apply_removal };
 
-	return command_store(portal->manager, reply, &change, fault);
+	command_store(portal->manager, reply, &change);
+	return;
 }
 
 static int remove_by_name(struct manager *manager, const char *text, bool isns,
@@ -205,10 +207,15 @@ static int remove_by_name(struct manager *manager, const char *text, bool isns,
 	if (parse(text, isns, &address, fault) < 0)
 		return -EINVAL;
 	portal = portal_find(manager, &address);
-	if (is_kind(portal, isns))
-		return reconcile_check_not_declared(portal->file, isns ? "isns" : "portal",
-						    portal->name, fault)
-			       ?: portal_remove(portal, reply, fault);
+	if (is_kind(portal, isns)) {
+		const int code = reconcile_check_not_declared(portal->file,
+							      isns ? "isns" : "portal",
+							      portal->name, fault);
+
+		if (code == 0)
+			portal_remove(portal, reply);
+		return code;
+	}
 	list_for_each(portal, &manager->discovery->portals, node)
 		if (is_kind(portal, isns))
 			removed_suggest(&others, portal->name);
@@ -243,8 +250,7 @@ static int refresh(struct manager *manager, const char *text, bool isns,
 	if (text && !is_kind(portal_find(manager, &address), isns))
 		return fault_set_cause(fault, not_found_cause(isns), -ENOENT, "%s %s not found",
 				       noun(isns), text);
-	if (command_new(manager, reply, &command, fault) < 0)
-		return -ENOMEM;
+	command = command_new(manager, reply);
 	list_for_each(portal, &manager->discovery->portals, node)
 		if (is_kind(portal, isns) &&
 		    (!text || iscsi_address_equal(&portal->address, &address)))

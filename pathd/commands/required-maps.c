@@ -18,6 +18,7 @@
 #include "required-disks.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 #define REASON_SIZE (ISCSI_ADDRESS_TEXT_SIZE + 60)
 
@@ -201,9 +202,10 @@ static int handle_unknown_map(struct manager *manager, const char *name, bool bo
 			removed_suggest(&others, record->stored.name);
 	for (size_t i = 0; !bound && i < manager->operations->required_disk_count; i++)
 		removed_suggest(&others, manager->operations->required_disks[i].wwid);
-	if (!bound && was_removed_earlier(manager, "map", name))
-		return command_reply_unchanged(manager, reply, name, "the map is not required",
-					       fault);
+	if (!bound && was_removed_earlier(manager, "map", name)) {
+		command_reply_unchanged(manager, reply, name, "the map is not required");
+		return 0;
+	}
 	return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %.100s not found%s%s%s",
 			       name,
 			       !*others.text ? ""
@@ -221,18 +223,20 @@ static struct store_change disk_change(const char *wwid, bool bound)
 	return change;
 }
 
-static int bind_disk(struct manager *manager, const char *wwid, bool bound,
-		     const struct manager_reply *reply, struct fault *fault)
+static void bind_disk(struct manager *manager, const char *wwid, bool bound,
+		      const struct manager_reply *reply)
 {
 	struct store_change record = disk_change(wwid, bound);
 	struct command_change change = { .apply = apply, .records = &record, .count = 1 };
 
-	if (required_disks_have(manager, wwid) == bound)
-		return command_reply_unchanged(manager, reply, wwid,
-					       bound ? "the disk is already required"
-						     : "the disk is not required",
-					       fault);
-	return command_store(manager, reply, &change, fault);
+	if (required_disks_have(manager, wwid) == bound) {
+		command_reply_unchanged(manager, reply, wwid,
+					bound ? "the disk is already required"
+					      : "the disk is not required");
+		return;
+	}
+	command_store(manager, reply, &change);
+	return;
 }
 
 static int bind_maps(struct manager *manager, const char *map, bool bound,
@@ -250,14 +254,13 @@ static int bind_maps(struct manager *manager, const char *map, bool bound,
 	list_for_each(record, &manager->maps->records, node)
 		if (changes(record, named, bound))
 			count += 1 + (bound ? put_record(record, NULL) : 0);
-	if (count == 0 && named)
-		return command_reply_unchanged(manager, reply, named->stored.name,
-					       bound ? "the map is already required"
-						     : "the map is not required",
-					       fault);
-	records = calloc(count + 1, sizeof(*records));
-	if (!records)
-		return fault_set(fault, -ENOMEM, "cannot change the required maps: out of memory");
+	if (count == 0 && named) {
+		command_reply_unchanged(manager, reply, named->stored.name,
+					bound ? "the map is already required"
+					      : "the map is not required");
+		return 0;
+	}
+	records = memory_new_array(count + 1, sizeof(*records));
 	list_for_each(record, &manager->maps->records, node) {
 		if (!changes(record, named, bound))
 			continue;
@@ -272,7 +275,8 @@ static int bind_maps(struct manager *manager, const char *map, bool bound,
 						      false);
 	change.records = records;
 	change.is_stored = count == 0;
-	return command_store(manager, reply, &change, fault);
+	command_store(manager, reply, &change);
+	return 0;
 }
 
 int manager_bind(struct manager *manager, const char *map, bool bound,
@@ -282,6 +286,8 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 
 	if (manager->setup.early)
 		return early_boot_error(fault);
-	return disk ? bind_disk(manager, disk, bound, reply, fault)
-		    : bind_maps(manager, map, bound, reply, fault);
+	if (!disk)
+		return bind_maps(manager, map, bound, reply, fault);
+	bind_disk(manager, disk, bound, reply);
+	return 0;
 }

@@ -89,7 +89,6 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 	struct fault own = { 0 };
 	struct nexus *nexus;
 	size_t count = 0;
-	int code;
 
 	if (!fault)
 		fault = &own;
@@ -97,9 +96,7 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 		count += nexus_selected(nexus, which);
 	if (count == 0)
 		return nexus_error_not_found(fault);
-	code = command_new(manager, reply, &command, fault);
-	if (code < 0)
-		return code;
+	command = command_new(manager, reply);
 	command_await_maps(command, COMMAND_MAPS_RESIZED);
 	wwids_file_read(manager);
 	list_for_each(nexus, &manager->maps->nexuses, node)

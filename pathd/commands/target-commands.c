@@ -8,6 +8,7 @@
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "internal.h"
+#include "util/memory.h"
 
 struct target_change {
 	struct store_target stored;
@@ -60,16 +61,8 @@ static void apply_addition(const struct command_change *stored)
 	const struct target_change *change = stored->data;
 	struct manager *manager = stored->manager;
 	struct target *target = target_get(manager, change->stored.name);
-	struct target_instance *instance = target ? target_instance_get(target, NULL) : NULL;
+	struct target_instance *instance = target_instance_get(target, NULL);
 	const struct store_options *options = options_share(manager, &change->stored.options);
-
-	if (!instance || !options) {
-		options_unshare(options);
-		command_fail(stored->command,
-			     &(struct fault){ .code = -ENOMEM,
-					      .text = "cannot add the target: out of memory" });
-		return;
-	}
 	options_unshare(instance->options);
 	instance->options = options;
 	instance->transient = change->transient;
@@ -85,14 +78,11 @@ static void apply_addition(const struct command_change *stored)
 		    "added manually");
 }
 
-static int store_static_target(struct manager *manager, const struct target_change *change,
-			       const struct manager_reply *reply, struct fault *fault)
+static void store_static_target(struct manager *manager, const struct target_change *change,
+				const struct manager_reply *reply)
 {
 	size_t count = MAX_OF(change->address_count, (size_t)1);
-	cleanup(freep) struct store_change *puts = calloc(count + 1, sizeof(*puts));
-
-	if (!puts)
-		return fault_set(fault, -ENOMEM, "cannot add the target: out of memory");
+	cleanup(freep) struct store_change *puts = memory_new_array(count + 1, sizeof(*puts));
 	puts[0].op = STORE_PUT;
 	puts[0].table = &store_targets;
 	puts[0].target = change->stored;
@@ -113,14 +103,14 @@ static int store_static_target(struct manager *manager, const struct target_chan
 		memcpy(spelling->target_name, change->stored.name, sizeof(spelling->target_name));
 		memcpy(spelling->spelling, change->spelling, sizeof(spelling->spelling));
 	}
-	return command_store(manager, reply,
-			     &(struct command_change){ .records = puts,
-						       .count = count,
-						       .data = change,
-						       .size = sizeof(*change),
-						       .transient = change->transient,
-						       .apply = apply_addition },
-			     fault);
+	command_store(manager, reply,
+		      &(struct command_change){ .records = puts,
+						.count = count,
+						.data = change,
+						.size = sizeof(*change),
+						.transient = change->transient,
+						.apply = apply_addition });
+	return;
 }
 
 static struct target_instance *static_instance(struct target *target)
@@ -182,12 +172,14 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 	if (code < 0)
 		return code;
 	merge_existing(manager, &change, options);
-	if (is_unchanged(manager, &change))
-		return command_reply_unchanged(manager, reply, change.stored.name,
-					       "the target already exists with these "
-					       "settings",
-					       fault);
-	return store_static_target(manager, &change, reply, fault);
+	if (is_unchanged(manager, &change)) {
+		command_reply_unchanged(manager, reply, change.stored.name,
+					"the target already exists with these "
+					"settings");
+		return 0;
+	}
+	store_static_target(manager, &change, reply);
+	return 0;
 }
 
 static void apply_removal(const struct command_change *change)
@@ -236,5 +228,6 @@ int manager_target_remove(struct manager *manager, const char *target,
 	found = target_find(manager, removal.target.name);
 	if (!found || !static_instance(found))
 		return reply_not_found(manager, removal.target.name, reply, fault);
-	return command_store(manager, reply, &change, fault);
+	command_store(manager, reply, &change);
+	return 0;
 }

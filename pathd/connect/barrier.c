@@ -18,6 +18,7 @@
 #include "pathd/iscsi-session.h"
 #include "core/debug-log.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define SLOTS_MAX 32 /* our limit: LUNs with an outstanding command */
 #define STAGING_BYTES 8192
@@ -400,21 +401,15 @@ int barrier_start(struct sd_event *event, uint32_t session_id, int fd,
 			.inactivity_timeout_ms = timeout_ms,
 		},
 	};
-	struct barrier *barrier = calloc(1, sizeof(*barrier) + count * sizeof(struct lun_job));
+	struct barrier *barrier = memory_new(sizeof(*barrier) + count * sizeof(struct lun_job));
 	int code;
-
-	if (!barrier) {
-		close(fd);
-		return fault_set(fault, -ENOMEM,
-				 "cannot ask the target whether unacknowledged writes have "
-				 "finished: out of memory");
-	}
 	barrier->session_id = session_id;
 	barrier->fd = fd;
 	barrier->rdma = negotiated->parameters.rdma;
 	barrier->events = events;
 	barrier->owner = owner;
-	code = timer_new(event, on_timer, barrier, &barrier->timer, fault);
+	barrier->timer = timer_new(event, on_timer, barrier);
+	code = 0;
 	if (code == 0)
 		code = iscsi_session_new(&config, negotiated, &barrier->session, fault);
 	if (code == 0 && sd_event_add_io(event, &barrier->io, fd, EPOLLIN, on_io, barrier) < 0)

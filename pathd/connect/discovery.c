@@ -9,6 +9,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define DISCOVERY_TOTAL_MS 60000 /* our limit for a portal's complete response */
 #define RECEIVE_BYTES 16384
@@ -192,17 +193,14 @@ int discovery_run_start(struct sd_event *event, struct pool *pool, const struct 
 			discovery_done_fn done, void *owner, struct discovery_run **out,
 			struct fault *fault)
 {
-	struct discovery_run *run = calloc(1, sizeof(*run));
-
-	if (!run)
-		return fault_set(fault, -ENOMEM, "cannot start discovery: out of memory");
+	struct discovery_run *run = memory_new(sizeof(*run));
 	run->event = event;
 	run->response_timeout_ms = plan->login_timeout_ms;
 	run->done = done;
 	run->owner = owner;
 	run->fd = -1;
-	if (timer_new(event, on_timer, run, &run->timer, fault) < 0 ||
-	    login_driver_start(event, pool, plan, on_login, run, &run->login, fault) < 0) {
+	run->timer = timer_new(event, on_timer, run);
+	if (login_driver_start(event, pool, plan, on_login, run, &run->login, fault) < 0) {
 		free_run(run);
 		return fault->code;
 	}

@@ -11,6 +11,7 @@
 #include "isns-sockets.h"
 #include "util/shortage.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 /* our limit, for a server that responds just before each request times out */
 #define QUERY_MAX_MS 600000
@@ -248,16 +249,12 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_run_plan *plan,
 		   struct list *runs, struct isns_run **out, struct fault *fault)
 {
-	cleanup(freep) struct isns_run *run = calloc(1, sizeof(*run));
+	cleanup(freep) struct isns_run *run = memory_new(sizeof(*run));
 	const struct iscsi_address *server = &plan->server;
-
-	if (!run)
-		return fault_set(fault, -ENOMEM, "cannot start the iSNS query: out of memory");
 	run->event = event;
 	run->plan = *plan;
 	run->end_ms = loop_now_ms(event) + QUERY_MAX_MS;
-	if (timer_new(event, on_timer, run, &run->timer, fault) < 0)
-		return -ENOMEM;
+	run->timer = timer_new(event, on_timer, run);
 	if (resolve_numeric(server->host, server->port, &run->addresses[0]) == 0) {
 		run->address_count = 1;
 		timer_set(run->timer, 0); /* on_timer() starts the connect */

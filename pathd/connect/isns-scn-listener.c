@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "isns-sockets.h"
+#include "util/memory.h"
 
 #define CONNECTIONS_MAX \
 	8 /* our limit; isnsd opens a connection for each change, and leaves it open */
@@ -102,12 +103,12 @@ struct isns_scn_listener *isns_scn_listener_new(struct sd_event *event,
 						const union resolve_address *server,
 						void (*on_change)(void *owner), void *owner)
 {
-	cleanup(freep) struct isns_scn_listener *scn = calloc(1, sizeof(*scn));
+	cleanup(freep) struct isns_scn_listener *scn = memory_new(sizeof(*scn));
 	cleanup(closep) int fd = socket(local->any.sa_family,
 					SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	socklen_t length = sizeof(*local);
 
-	if (!scn || fd < 0)
+	if (fd < 0)
 		return NULL;
 	*scn = (struct isns_scn_listener){
 		.local = *local, .server = *server, .on_change = on_change, .owner = owner

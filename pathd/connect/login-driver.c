@@ -492,17 +492,15 @@ static void on_keys(struct ipsec_wait *wait, const struct xfrm_protection *prote
 }
 
 /* Waits for IPsec keys for the current address. Returns as connect_current(). */
-static int await_keys(struct login_driver *driver, struct ipsec_portal *portal)
+static void await_keys(struct login_driver *driver, struct ipsec_portal *portal)
 {
 	struct login_link *link = &driver->link;
 
 	link->addresses[link->address_next - 1] = portal->address; /* not the IPv4-mapped form */
 	link->keys.done = on_keys;
-	if (ipsec_wait_start(portal, outgoing_interface(driver), &link->keys) < 0)
-		return ENOMEM;
+	ipsec_wait_start(portal, outgoing_interface(driver), &link->keys);
 	driver->phase = LOGIN_PHASE_KEYING;
 	login_arm_timer(driver);
-	return 0;
 }
 
 static void reject_redirect(struct login_driver *driver)
@@ -531,8 +529,11 @@ static void connect_next(struct login_driver *driver)
 		if (!portal && driver->ipsec_only)
 			continue;
 		close_link(driver);
-		error = portal && !driver->plan.offer.rdma ? await_keys(driver, portal)
-							   : connect_current(driver, NULL);
+		if (portal && !driver->plan.offer.rdma) {
+			await_keys(driver, portal);
+			return;
+		}
+		error = connect_current(driver, NULL);
 		if (error == 0)
 			return;
 	}
@@ -682,10 +683,11 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
 	if (plan->offer.rdma)
 		driver->plan.login_timeout_ms = MAX_OF(plan->login_timeout_ms, ISER_LOGIN_MIN_MS);
 	driver->login = iscsi_login_new();
-	if (!driver->login || timer_new(event, on_timer, driver, &driver->timer, NULL) < 0) {
+	if (!driver->login) {
 		free_driver(driver);
 		return fault_set(fault, -ENOMEM, "cannot start the login: out of memory");
 	}
+	driver->timer = timer_new(event, on_timer, driver);
 	iscsi_redirects_start(&driver->redirects, &plan->address, plan->auth_methods);
 	*out = driver;
 	if (plan->offer.rdma && login_iser_check(plan, &driver->fault) < 0)

@@ -15,6 +15,7 @@
 #include "host/interface.h"
 #include "pathd/iscsi-pdu.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define POLL_MS 5
 #define TIMEOUT_MS 2000 /* for each step; TCP retransmits three times within it */
@@ -100,21 +101,18 @@ static bool start_connect(int fd, const union resolve_address *peer, const char 
 struct mtu_probe *mtu_probe_start(struct sd_event *event, const union resolve_address *peer,
 				  const char *from, mtu_probe_fn done, void *owner)
 {
-	struct mtu_probe *probe = calloc(1, sizeof(*probe));
-
-	if (!probe)
-		return NULL;
+	struct mtu_probe *probe = memory_new(sizeof(*probe));
 	*probe = (struct mtu_probe){
 		.fd = socket(peer->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
 		.deadline_ms = loop_now_ms(event) + TIMEOUT_MS,
 		.done = done,
 		.owner = owner,
 	};
-	if (probe->fd < 0 || !start_connect(probe->fd, peer, from) ||
-	    timer_new(event, on_timer, probe, &probe->timer, NULL) < 0) {
+	if (probe->fd < 0 || !start_connect(probe->fd, peer, from)) {
 		mtu_probe_cancel(probe);
 		return NULL;
 	}
+	probe->timer = timer_new(event, on_timer, probe);
 	timer_set(probe->timer, loop_now_ms(event));
 	return probe;
 }

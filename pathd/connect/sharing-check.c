@@ -14,6 +14,7 @@
 #include "core/internal.h"
 #include "login-driver.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define LOGINS 3
 #define CLOSE_WAIT_MS 2000 /* our limit; RFC 7143 requires the close before the login completes */
@@ -205,12 +206,9 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 struct sharing_check *sharing_check_start(struct manager *manager,
 					  const struct sharing_check_events *events, void *owner)
 {
-	struct sharing_check *check = calloc(1, sizeof(*check));
+	struct sharing_check *check = memory_new(sizeof(*check));
 
-	if (!check || timer_new(manager->setup.event, on_timer, check, &check->timer, NULL) < 0) {
-		free(check);
-		return NULL;
-	}
+	check->timer = timer_new(manager->setup.event, on_timer, check);
 	check->manager = manager;
 	check->events = events;
 	check->owner = owner;

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 
 #include "access.h"
+#include "util/memory.h"
 
 #define GROUPS_FIRST 32
 
@@ -38,19 +39,17 @@ enum access_level access_decide(const struct access_rule *rule, const struct acc
 static gid_t *read_groups(int fd, size_t *count)
 {
 	socklen_t length = GROUPS_FIRST * sizeof(gid_t);
-	gid_t *groups = malloc(length);
+	gid_t *groups = memory_new(length);
 
 	*count = 0;
-	if (!groups)
-		return NULL;
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &length) < 0) {
 		const int error = errno;
 
 		free(groups);
 		if (error != ERANGE)
 			return NULL;
-		groups = malloc(length);
-		if (!groups || getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &length) < 0) {
+		groups = memory_new(length);
+		if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &length) < 0) {
 			free(groups);
 			return NULL;
 		}

@@ -13,6 +13,7 @@
 #include "reply.h"
 #include "call.h"
 #include "server.h"
+#include "util/memory.h"
 
 #define ERROR_NAME_MAX 96
 
@@ -48,10 +49,7 @@ static void call_free(struct call *call)
 
 struct call *call_new(struct control *control, struct client *client, struct varlink_call *request)
 {
-	struct call *call = calloc(1, sizeof(*call));
-
-	if (!call)
-		return NULL;
+	struct call *call = memory_new(sizeof(*call));
 	call->control = control;
 	call->client = request->oneway ? NULL : client;
 	if (request->oneway)
@@ -211,7 +209,7 @@ bool call_continue(struct call *call, struct json_object *parameters)
 
 bool call_continue_text(struct call *call, const char *message, size_t length)
 {
-	char *copy = call->client ? malloc(length) : NULL;
+	char *copy = call->client ? memory_new(length) : NULL;
 
 	if (!call->client)
 		return false;

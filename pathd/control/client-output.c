@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "server.h"
+#include "util/memory.h"
 
 struct chunk {
 	struct list node;
@@ -68,9 +69,9 @@ void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEX
 
 void client_send(struct client *client, char *bytes, size_t length, bool droppable)
 {
-	struct chunk *chunk = malloc(sizeof(*chunk));
+	struct chunk *chunk = memory_new(sizeof(*chunk));
 
-	if (!bytes || !chunk) {
+	if (!bytes) {
 		free(bytes);
 		free(chunk);
 		client->finishing = true; /* a reply was lost, so do not leave the client waiting */

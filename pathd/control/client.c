@@ -15,6 +15,7 @@
 #include "util/timer.h"
 
 #include "server.h"
+#include "util/memory.h"
 
 static void receive_input(struct client *client)
 {
@@ -114,14 +115,8 @@ void client_round(struct client *client)
 int client_new(struct control *control, int fd, enum access_level access, struct list *client_list,
 	       struct client **out, struct fault *fault)
 {
-	struct client *client = calloc(1, sizeof(*client));
+	struct client *client = memory_new(sizeof(*client));
 	int result;
-
-	if (!client) {
-		close(fd);
-		return fault_set(fault, -ENOMEM,
-				 "cannot accept a client on the control socket: out of memory");
-	}
 	client->control = control;
 	client->access = access;
 	client->fd = fd;

@@ -156,10 +156,7 @@ void dispatch_message(struct control *control, struct client *client, const char
 	request = parsed;
 	json_object_get(request.message);
 	call = call_new(control, client, &parsed);
-	if (!call) {
-		varlink_call_free(&parsed);
-		client_finish(client);
-	} else if (request.upgrade) {
+	if (request.upgrade) {
 		call_invalid_parameter(call, "upgrade", "is not supported", "");
 	} else if (varlink_call_interface_is(&request, SERVICE_INTERFACE)) {
 		service_handle(call, &request);

@@ -14,6 +14,7 @@
 #include "events.h"
 #include "methods.h"
 #include "server.h"
+#include "util/memory.h"
 
 /* One Subscribe call. */
 struct subscriber {
@@ -162,12 +163,7 @@ static void on_subscribe(struct call *call)
 
 	if (!call_number(call, "after", 0, INT64_MAX, &after))
 		return;
-	subscriber = calloc(1, sizeof(*subscriber));
-	if (!subscriber) {
-		fault_set(&fault, -ENOMEM, "cannot subscribe to events: out of memory");
-		call_fault(call, "events", "subscription", &fault);
-		return;
-	}
+	subscriber = memory_new(sizeof(*subscriber));
 	subscriber->call = call;
 	subscriber->all = !call_object(call, "nouns");
 	if (!call_texts(call, "nouns", subscriber->nouns, &subscriber->noun_count)) {

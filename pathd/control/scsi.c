@@ -12,16 +12,16 @@
 
 #include "reply.h"
 #include "methods.h"
+#include "util/memory.h"
 
 #define HEX "two hexadecimal digits for each byte"
 
 static void put_bytes(struct json_object *reply, const char *name, const uint8_t *bytes,
 		      size_t count)
 {
-	cleanup(freep) char *text = calloc(1, 2 * count + 1);
+	cleanup(freep) char *text = memory_new(2 * count + 1);
 
-	if (text)
-		hex_format(bytes, count, text);
+	hex_format(bytes, count, text);
 	put_text(reply, name, text);
 }
 

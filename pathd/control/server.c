@@ -29,6 +29,7 @@
 #include "interface.h"
 #include "server.h"
 #include "varlink-idl.h"
+#include "util/memory.h"
 
 #define BACKLOG CONTROL_COMMANDS_MAX /* a non-blocking connect() fails if the backlog is full */
 #define CONNECTIONS_PER_SECOND 2000
@@ -310,11 +311,8 @@ static size_t commands_limit(void)
 int control_open(struct sd_event *event, struct manager *manager, const struct config *config,
 		 struct control **out, struct fault *fault)
 {
-	struct control *control = calloc(1, sizeof(*control));
+	struct control *control = memory_new(sizeof(*control));
 	int result;
-
-	if (!control)
-		return fault_set(fault, -ENOMEM, "cannot open the control socket: out of memory");
 	control->event = sd_event_ref(event);
 	control->manager = manager;
 	control->fd = -1;

@@ -7,22 +7,18 @@
 
 #include "base/cleanup.h"
 #include "internal.h"
+#include "util/memory.h"
 
-int command_new(struct manager *manager, const struct manager_reply *reply, struct command **out,
-		struct fault *fault)
+struct command *command_new(struct manager *manager, const struct manager_reply *reply)
 {
-	struct command *command = calloc(1, sizeof(*command));
-
-	if (!command)
-		return fault_set(fault, -ENOMEM, "cannot start the command: out of memory");
+	struct command *command = memory_new(sizeof(*command));
 	command->manager = manager;
 	if (reply)
 		command->reply = *reply;
 	command->refs = 1;
 	list_init(&command->parts);
 	list_append(&manager->core.commands, &command->node);
-	*out = command;
-	return 0;
+	return command;
 }
 
 void command_await_maps(struct command *command, enum command_maps how)
@@ -69,20 +65,15 @@ void command_free_part(struct pending_part *part)
 
 static void add_part(struct command *command, const struct manager_part *about)
 {
-	struct pending_part *part = calloc(1, sizeof(*part));
-
-	if (!part)
-		return;
-	part->object = strdup(about->object);
-	part->detail = about->detail ? strdup(about->detail) : NULL;
+	struct pending_part *part = memory_new(sizeof(*part));
+	part->object = text_copy(about->object);
+	part->detail = about->detail ? text_copy(about->detail) : NULL;
 	part->has_session = about->has_session;
 	part->session_id = about->session_id;
 	part->unchanged = about->unchanged;
 	if (about->fault)
 		part->fault = *about->fault;
 	list_append(&command->parts, &part->node);
-	if (!part->object)
-		command_free_part(part);
 	manager_settle_soon(command->manager);
 }
 
@@ -169,17 +160,13 @@ void command_part_unchanged(struct command *command, const char *object, const c
 					  .object = object, .detail = why, .unchanged = true });
 }
 
-int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
-			    const char *object, const char *why, struct fault *fault)
+void command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
+			     const char *object, const char *why)
 {
 	struct command *command = NULL;
-	const int code = command_new(manager, reply, &command, fault);
-
-	if (code < 0)
-		return code;
+	command = command_new(manager, reply);
 	command_part_unchanged(command, object, why);
 	command_release(command);
-	return 0;
 }
 
 /* ---- commands that wait for the same operation ---- */
@@ -191,7 +178,7 @@ struct waiting_command {
 
 void command_join(struct list *waiting, struct command *command)
 {
-	struct waiting_command *joined = command ? calloc(1, sizeof(*joined)) : NULL;
+	struct waiting_command *joined = command ? memory_new(sizeof(*joined)) : NULL;
 
 	if (!joined) {
 		command_fail(command,

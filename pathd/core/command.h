@@ -19,10 +19,8 @@ struct command;
 
 /**
  * command_new - create a command with one reference, owned by the caller. @reply may be NULL.
- * Returns 0 and sets *@out, or -ENOMEM.
  */
-int command_new(struct manager *manager, const struct manager_reply *reply, struct command **out,
-		struct fault *fault);
+struct command *command_new(struct manager *manager, const struct manager_reply *reply);
 
 enum command_maps {
 	COMMAND_MAPS_IGNORED,
@@ -46,8 +44,8 @@ void command_set_urgent(struct command *command);
  * command_reply_unchanged - create and complete a command that has nothing to change. @why is the
  * explanation for the user. The reply is delivered as for any other command. Returns 0 or -ENOMEM.
  */
-int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
-			    const char *object, const char *why, struct fault *fault);
+void command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
+			     const char *object, const char *why);
 
 /** Takes a reference for one more operation to wait for. Returns @command. */
 struct command *command_hold(struct command *command);

@@ -11,6 +11,7 @@
 #include "internal.h"
 #include "util/log.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 /* An event and its strings in a single allocation. */
 struct stored_event {
@@ -34,10 +35,9 @@ struct manager_subscription {
 
 struct events *events_new(void)
 {
-	struct events *events = calloc(1, sizeof(*events));
+	struct events *events = memory_new(sizeof(*events));
 
-	if (events)
-		list_init(&events->subscriptions);
+	list_init(&events->subscriptions);
 	return events;
 }
 
@@ -84,14 +84,11 @@ static size_t string_size(const char *text)
 static struct stored_event *make_event(const struct event_subject *subject, const char *map,
 				       uint64_t sequence, const char *text)
 {
-	struct stored_event *stored = malloc(sizeof(*stored) + string_size(subject->noun) +
-					     string_size(subject->object) +
-					     string_size(subject->from) + string_size(subject->to) +
-					     string_size(map) + string_size(text));
+	struct stored_event *stored =
+		memory_new(sizeof(*stored) + string_size(subject->noun) +
+			   string_size(subject->object) + string_size(subject->from) +
+			   string_size(subject->to) + string_size(map) + string_size(text));
 	char *at;
-
-	if (!stored)
-		return NULL;
 	at = stored->strings;
 	stored->event = (struct manager_event){
 		.sequence = sequence,
@@ -322,13 +319,8 @@ static bool delay(struct manager *manager, struct event_limit *limit, enum event
 		delayed->omitted++;
 		return true;
 	}
-	delayed = calloc(1, sizeof(*delayed));
-	if (!delayed ||
-	    timer_new(manager->setup.event, on_limit_timer, limit, &delayed->timer, NULL) < 0) {
-		free(delayed);
-		free(stored);
-		return false;
-	}
+	delayed = memory_new(sizeof(*delayed));
+	delayed->timer = timer_new(manager->setup.event, on_limit_timer, limit);
 	delayed->manager = manager;
 	delayed->event = event;
 	delayed->stored = stored;
@@ -385,11 +377,8 @@ int manager_subscribe(struct manager *manager, uint64_t after,
 		      struct manager_subscription **out, struct fault *fault)
 {
 	struct events *events = manager->events;
-	struct manager_subscription *subscription = calloc(1, sizeof(*subscription));
+	struct manager_subscription *subscription = memory_new(sizeof(*subscription));
 	uint64_t sequence = 1;
-
-	if (!subscription)
-		return fault_set(fault, -ENOMEM, "cannot subscribe to events: out of memory");
 	subscription->on_event = on_event;
 	subscription->owner = owner;
 	if (events->last > MANAGER_EVENTS_KEPT)

@@ -22,8 +22,8 @@ void manager_schedule_trim(struct manager *manager);
 /** Schedules a backup of the state database. The timer is not run if the daemon exits first. */
 void manager_schedule_backup(struct manager *manager);
 /** Submits changes to the state database. If @done is NULL, a failed write is retried. */
-int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
-		  store_done_fn done, void *owner, struct fault *fault);
+void manager_store(struct manager *manager, const struct store_change *changes, size_t count,
+		   store_done_fn done, void *owner);
 
 /* plane-events.c */
 extern const struct plane_events manager_plane_events;
@@ -43,7 +43,7 @@ void adoption_free(struct manager *manager);
  * Starts the periodic check for other programs that manage the same disks. Leaves *@out NULL if
  * there is no check function or the data plane does not support the check.
  */
-int conflict_monitor_new(struct manager *manager, struct conflict_monitor **out,
-			 struct fault *fault);
+void conflict_monitor_new(struct manager *manager, struct conflict_monitor **out,
+			  struct fault *fault);
 /** Accepts NULL. */
 void conflict_monitor_free(struct conflict_monitor *conflict_monitor);

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "command.h"
 #include "internal.h"
+#include "util/memory.h"
 
 #define REMOVED_MAX 256 /* our limit: beyond it, the oldest name is dropped */
 
@@ -41,9 +42,8 @@ void removed_note(struct manager *manager, const char *noun, const char *name)
 
 	if (removed)
 		free_entry(manager, removed);
-	removed = malloc(sizeof(*removed) + strlen(name) + 1);
-	if (!removed)
-		return; /* removing the name again will then be an error */
+	removed = memory_new(sizeof(*removed) + strlen(name) +
+			     1); /* removing the name again will then be an error */
 	removed->noun = noun;
 	strcpy(removed->name, name);
 	list_append(&manager->core.removed, &removed->node);
@@ -79,8 +79,10 @@ int removed_reply(struct manager *manager, const struct manager_reply *reply, co
 {
 	char more[32] = "";
 
-	if (was_removed_earlier(manager, noun, name))
-		return command_reply_unchanged(manager, reply, name, "already removed", fault);
+	if (was_removed_earlier(manager, noun, name)) {
+		command_reply_unchanged(manager, reply, name, "already removed");
+		return 0;
+	}
 	if (others->omitted > 0)
 		snprintf(more, sizeof(more), " and %zu more", others->omitted);
 	return fault_set_cause(fault, cause, -ENOENT, "%s %.100s not found%s%s%s", noun, name,

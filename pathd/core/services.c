@@ -103,18 +103,12 @@ static int on_store_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
-		  store_done_fn done, void *owner, struct fault *fault)
+void manager_store(struct manager *manager, const struct store_change *changes, size_t count,
+		   store_done_fn done, void *owner)
 {
-	int code = store_submit(manager->setup.store, changes, count, done, owner);
-
-	if (code < 0 && !done)
-		log_line(LOG_LEVEL_ERROR, "cannot update the state database: out of memory");
-	if (code < 0)
-		return fault_set(fault, code, "cannot update the state database: out of memory");
+	store_submit(manager->setup.store, changes, count, done, owner);
 	timer_set_earlier(manager->core.store_timer, manager_now_ms(manager) + STORE_RETRY_MS);
 	manager_schedule_backup(manager);
-	return 0;
 }
 
 /* ---- setup and teardown ---- */
@@ -147,12 +141,11 @@ int core_open(struct manager *manager, sd_event_io_handler_t on_settle, struct f
 	list_init(&core->conditions);
 	if (code < 0)
 		return fault_set(fault, code, "cannot add an event source: %s", strerror(-code));
-	code = timer_new(event, on_trim, manager, &core->trim_timer, fault);
-	if (code == 0)
-		code = timer_new(event, on_store_timer, manager, &core->store_timer, fault);
+	core->trim_timer = timer_new(event, on_trim, manager);
+	core->store_timer = timer_new(event, on_store_timer, manager);
+	core->backup_timer = timer_new(event, on_backup_timer, manager);
 	store_watch(manager->setup.store, on_store_written, manager);
-	return code < 0 ? code
-			: timer_new(event, on_backup_timer, manager, &core->backup_timer, fault);
+	return 0;
 }
 
 void core_close(struct manager *manager)

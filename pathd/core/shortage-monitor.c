@@ -53,7 +53,8 @@ int shortage_monitor_open(struct manager *manager, struct fault *fault)
 			       on_shortage, manager);
 	if (code < 0)
 		return fault_set(fault, code, "cannot add an event source: %s", strerror(-code));
-	return timer_new(manager->setup.event, on_timer, manager, &core->shortage_timer, fault);
+	core->shortage_timer = timer_new(manager->setup.event, on_timer, manager);
+	return 0;
 }
 
 void shortage_monitor_close(struct manager *manager)

@@ -36,7 +36,7 @@ enum store_portal_origin known_portal_origin(const struct target *target,
 struct known_portal *known_portal_set(struct target *target, const struct iscsi_address *address,
 				      enum store_portal_origin origin);
 /** Returns 0 or -ENOMEM. */
-int known_portals_load(struct target *target, const struct store_known_portal *stored);
+void known_portals_load(struct target *target, const struct store_known_portal *stored);
 void known_portals_free(struct target *target);
 
 /* node.c */
@@ -195,7 +195,7 @@ bool portal_algorithms_left(const struct manager *manager, unsigned int attempt)
 
 /* portal-response.c */
 /** Starts applying a discovery result. Consumes @found even on failure. Returns 0 or -ENOMEM. */
-int portal_result_begin(struct portal *portal, struct iscsi_discovery *found);
+void portal_result_begin(struct portal *portal, struct iscsi_discovery *found);
 enum portal_batch {
 	PORTAL_BATCH_NONE, /* no result is pending */
 	PORTAL_BATCH_APPLIED,
@@ -256,8 +256,7 @@ int targets_load(struct manager *manager, const struct store_image *image, struc
 /** Loads the portal sets of the known targets. An entry that is not loaded is checked again. */
 void targets_load_portal_sets(struct manager *manager, const struct store_image *image);
 /** Loads the known portals. Call after everything that creates targets at startup, and before sessions are created. */
-int targets_load_known_portals(struct manager *manager, const struct store_image *image,
-			       struct fault *fault);
+void targets_load_known_portals(struct manager *manager, const struct store_image *image);
 /**
  * Fills the unset @options of a login to @address from the discovery portal, then from the static
  * entry.

@@ -14,6 +14,7 @@
 #include "util/timer.h"
 #include "pathd/cause.h"
 #include "discovery.h"
+#include "util/memory.h"
 
 /* Our limits. */
 #define SCN_COALESCE_MS 1000 /* a starting array causes one notification per target */
@@ -36,7 +37,7 @@ struct isns_server {
 
 struct isns_server *isns_server_new(void)
 {
-	return calloc(1, sizeof(struct isns_server));
+	return memory_new(sizeof(struct isns_server));
 }
 
 void isns_server_free(struct isns_server *server)
@@ -186,12 +187,8 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 	if (same && portal->keep_targets_below >= kept_before) {
 		portal->discovered_us = wall_clock_us();
 		isns_server_schedule_query(portal);
-	} else if (portal_result_begin(portal, isns_query_take_targets(query)) < 0) {
-		portal_fail(portal,
-			    &(struct fault){
-				    .code = -ENOMEM,
-				    .text = "cannot store the discovered targets: out of memory" });
-	}
+	} else
+		portal_result_begin(portal, isns_query_take_targets(query));
 }
 
 static void fail(struct portal *portal, const struct fault *fault)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "discovery.h"
+#include "util/memory.h"
 
 struct known_portal *known_portal_find(const struct target *target,
 				       const struct iscsi_address *address)
@@ -34,9 +35,7 @@ static struct known_portal *get(struct target *target, const struct iscsi_addres
 
 	if (known)
 		return known;
-	known = calloc(1, sizeof(*known));
-	if (!known)
-		return NULL;
+	known = memory_new(sizeof(*known));
 	known->address = *address;
 	list_append(&target->known_portals, &known->node);
 	return known;
@@ -50,27 +49,24 @@ struct known_portal *known_portal_set(struct target *target, const struct iscsi_
 				    .known_portal.origin = origin };
 	struct known_portal *known = get(target, address);
 
-	if (!known || known->origin == origin)
+	if (known->origin == origin)
 		return known;
 	known->origin = origin;
 	strcpy(put.known_portal.target_name, target->name);
 	iscsi_address_format(address, false, put.known_portal.portal);
-	manager_store(target->manager, &put, 1, NULL, NULL, NULL);
+	manager_store(target->manager, &put, 1, NULL, NULL);
 	return known;
 }
 
-int known_portals_load(struct target *target, const struct store_known_portal *stored)
+void known_portals_load(struct target *target, const struct store_known_portal *stored)
 {
 	struct iscsi_address address;
 	struct known_portal *known;
 
 	if (iscsi_address_parse(stored->portal, &address, NULL) < 0)
-		return 0;
+		return;
 	known = get(target, &address);
-	if (!known)
-		return -ENOMEM;
 	known->origin = stored->origin;
-	return 0;
 }
 
 void known_portals_free(struct target *target)

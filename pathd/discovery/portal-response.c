@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "discovery.h"
 #include "util/log.h"
+#include "util/memory.h"
 
 #define BATCH_TARGETS 64  /* targets per event loop iteration */
 #define BATCH_RECORDS 512 /* records per database write */
@@ -90,12 +91,14 @@ static size_t fill(struct portal_result_writer *kept, struct store_change *chang
 
 static void store_next_batch(struct portal *portal, struct portal_result_writer *kept)
 {
-	cleanup(freep) struct store_change *changes = calloc(BATCH_RECORDS, sizeof(*changes));
-	const size_t count = changes ? fill(kept, changes) : 0;
+	cleanup(freep) struct store_change *changes = memory_new_array(BATCH_RECORDS,
+								       sizeof(*changes));
+	const size_t count = fill(kept, changes);
 
-	if (count > 0 &&
-	    manager_store(kept->manager, changes, count, on_batch_stored, kept, NULL) == 0)
+	if (count > 0) {
+		manager_store(kept->manager, changes, count, on_batch_stored, kept);
 		return;
+	}
 	portal->result_writer = NULL;
 	free_writer(kept);
 }
@@ -103,7 +106,7 @@ static void store_next_batch(struct portal *portal, struct portal_result_writer 
 /* Starts storing the result, unless the portal is transient. Consumes @found. */
 static void store_result(struct portal *portal, struct iscsi_discovery *found)
 {
-	struct portal_result_writer *kept = portal->transient ? NULL : calloc(1, sizeof(*kept));
+	struct portal_result_writer *kept = portal->transient ? NULL : memory_new(sizeof(*kept));
 
 	if (!kept) {
 		iscsi_discovery_free(found);
@@ -137,10 +140,8 @@ static void apply_record(struct portal_result *result, const struct iscsi_discov
 {
 	struct portal *portal = result->portal;
 	struct target *target = target_get(portal->manager, record->target_name);
-	struct target_instance *instance = target ? target_instance_get(target, portal) : NULL;
-
-	if (!instance)
-		return; /* out of memory: the next refresh finds it */
+	struct target_instance *instance =
+		target_instance_get(target, portal); /* out of memory: the next refresh finds it */
 	if (instance->last_result == portal->result_count &&
 	    strcmp(record->raw_name, result->spelling) != 0 &&
 	    strcmp(record->raw_name, target_spelling(target)) != 0) {
@@ -255,14 +256,9 @@ enum portal_batch portal_results_apply_batch(struct manager *manager, struct por
 	return in_background ? PORTAL_BATCH_BACKGROUND_DONE : PORTAL_BATCH_APPLIED;
 }
 
-int portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
+void portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
 {
-	struct portal_result *result = calloc(1, sizeof(*result));
-
-	if (!result) {
-		iscsi_discovery_free(found);
-		return -ENOMEM;
-	}
+	struct portal_result *result = memory_new(sizeof(*result));
 	result->portal = portal;
 	result->found = found;
 	list_init(&result->applied);
@@ -272,7 +268,6 @@ int portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
 	portal->is_new = portal->result_count == 0 && portal->instance_count == 0;
 	portal->result_count++;
 	manager_settle_soon(portal->manager);
-	return 0;
 }
 
 void portal_result_stop(struct portal *portal)

@@ -14,6 +14,7 @@
 #include "core/removed.h"
 #include "discovery.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 /* first retry delay, then doubled; an array may start after its hosts */
 #define RETRY_FIRST_MS 1000U
@@ -47,10 +48,7 @@ struct portal *portal_find(struct manager *manager, const struct iscsi_address *
 
 struct portal *portal_new(struct manager *manager, const struct store_portal *stored, bool isns)
 {
-	cleanup(freep) struct portal *portal = calloc(1, sizeof(*portal));
-
-	if (!portal)
-		return NULL;
+	cleanup(freep) struct portal *portal = memory_new(sizeof(*portal));
 	portal->isns = isns ? isns_server_new() : NULL;
 	if (isns && !portal->isns)
 		return NULL;
@@ -155,9 +153,9 @@ void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms)
 {
 	struct manager *manager = portal->manager;
 
-	if (!portal->discovery_timer && timer_new(manager->setup.event, on_discovery_timer, portal,
-						  &portal->discovery_timer, NULL) < 0)
-		return;
+	if (!portal->discovery_timer)
+		portal->discovery_timer = timer_new(manager->setup.event, on_discovery_timer,
+						    portal);
 	timer_set_earlier(portal->discovery_timer, manager_now_ms(manager) + delay_ms);
 }
 
@@ -184,7 +182,7 @@ static void undo_addition(struct portal *portal, struct fault fault)
 
 	fault_prefix(&fault, "nothing was added");
 	commands_fail(&portal->commands, &fault);
-	manager_store(portal->manager, &removal, 1, NULL, NULL, NULL);
+	manager_store(portal->manager, &removal, 1, NULL, NULL);
 	removed_note(portal->manager, portal->isns ? "iSNS server" : "portal", portal->name);
 	portal_free(portal);
 }
@@ -241,11 +239,7 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 		portal_fail(portal, &reported_error);
 		return;
 	}
-	if (portal_result_begin(portal, found) < 0)
-		portal_fail(portal,
-			    &(struct fault){
-				    .code = -ENOMEM,
-				    .text = "cannot store the discovered targets: out of memory" });
+	portal_result_begin(portal, found);
 }
 
 uint32_t portal_new_number(struct manager *manager)

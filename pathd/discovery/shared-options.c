@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "discovery.h"
+#include "util/memory.h"
 
 struct shared_options {
 	struct hash_node node; /* in manager->discovery->shared_options */
@@ -30,9 +31,7 @@ const struct store_options *options_share(struct manager *manager,
 			return &shared->options;
 		}
 	}
-	shared = calloc(1, sizeof(*shared));
-	if (!shared)
-		return NULL;
+	shared = memory_new(sizeof(*shared));
 	shared->manager = manager;
 	shared->refcount = 1;
 	/* Copy the padding too, because the hash and memcmp() include it. */

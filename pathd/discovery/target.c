@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "maps/records/expiry.h"
 #include "address-scope.h"
+#include "util/memory.h"
 
 struct target *target_find(struct manager *manager, const char *name)
 {
@@ -30,9 +31,7 @@ struct target *target_get(struct manager *manager, const char *name)
 
 	if (target)
 		return target;
-	target = calloc(1, sizeof(*target));
-	if (!target)
-		return NULL;
+	target = memory_new(sizeof(*target));
 	target->manager = manager;
 	target->number = ++manager->discovery->last_target;
 	snprintf(target->name, sizeof(target->name), "%s", name);
@@ -76,7 +75,7 @@ bool target_prefers_spelling(const struct target_instance *instance, const char 
 static void set_spelling(struct target *target, const char *spelling)
 {
 	free(target->spelling);
-	target->spelling = strcmp(spelling, target->name) == 0 ? NULL : strdup(spelling);
+	target->spelling = strcmp(spelling, target->name) == 0 ? NULL : text_copy(spelling);
 }
 
 void target_set_spelling(struct target *target, const char *spelling)
@@ -88,7 +87,7 @@ void target_set_spelling(struct target *target, const char *spelling)
 	set_spelling(target, spelling);
 	memcpy(put.spelling.target_name, target->name, sizeof(put.spelling.target_name));
 	snprintf(put.spelling.spelling, sizeof(put.spelling.spelling), "%s", spelling);
-	manager_store(target->manager, &put, 1, NULL, NULL, NULL);
+	manager_store(target->manager, &put, 1, NULL, NULL);
 }
 
 void targets_load_spellings(struct manager *manager, const struct store_image *image)
@@ -165,7 +164,7 @@ bool target_purge(struct manager *manager, const char *name)
 	strcpy(changes[1].known_portal.target_name, name);
 	strcpy(changes[2].chap_memory.target_name, name);
 	strcpy(changes[3].spelling.target_name, name);
-	manager_store(manager, changes, is_gone ? ARRAY_SIZE(changes) : 1, NULL, NULL, NULL);
+	manager_store(manager, changes, is_gone ? ARRAY_SIZE(changes) : 1, NULL, NULL);
 	if (target && is_gone) {
 		target_free(target);
 	} else if (target) {
@@ -206,9 +205,7 @@ struct target_instance *target_instance_get(struct target *target, struct portal
 		if (rank_of(instance->portal) > rank_of(portal) && before == &target->instances)
 			before = &instance->node;
 	}
-	instance = calloc(1, sizeof(*instance));
-	if (!instance)
-		return NULL;
+	instance = memory_new(sizeof(*instance));
 	instance->target = target;
 	instance->portal = portal;
 	name_mechanism(instance);
@@ -237,9 +234,7 @@ int target_instance_add_address(struct target_instance *instance,
 		}
 	if (instance->address_count == INSTANCE_PORTALS_MAX)
 		return -ENOSPC;
-	grown = reallocarray(instance->addresses, instance->address_count + 1, sizeof(*grown));
-	if (!grown)
-		return -ENOMEM;
+	grown = memory_resize(instance->addresses, instance->address_count + 1, sizeof(*grown));
 	grown[instance->address_count++] = address;
 	instance->addresses = grown;
 	return 0;
@@ -313,9 +308,8 @@ struct target_portal_set *target_get_portal_set(struct target *target, const cha
 
 	if (entry)
 		return entry;
-	entries = reallocarray(target->portal_sets, target->portal_set_count + 1, sizeof(*entries));
-	if (!entries)
-		return NULL;
+	entries = memory_resize(target->portal_sets, target->portal_set_count + 1,
+				sizeof(*entries));
 	target->portal_sets = entries;
 	entry = &entries[target->portal_set_count++];
 	*entry = (struct target_portal_set){ 0 };
@@ -336,30 +330,22 @@ void targets_load_portal_sets(struct manager *manager, const struct store_image 
 	}
 }
 
-int targets_load_known_portals(struct manager *manager, const struct store_image *image,
-			       struct fault *fault)
+void targets_load_known_portals(struct manager *manager, const struct store_image *image)
 {
 	for (size_t i = 0; i < image->known_portal_count; i++) {
 		struct target *target = target_find(manager, image->known_portals[i].target_name);
 
-		if (target && known_portals_load(target, &image->known_portals[i]) < 0)
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the portals of targets: out of memory");
+		if (target)
+			known_portals_load(target, &image->known_portals[i]);
 	}
-	return 0;
 }
 
 static int load_static(struct manager *manager, const struct store_target *stored)
 {
 	struct target *target = target_get(manager, stored->name);
-	struct target_instance *instance = target ? target_instance_get(target, NULL) : NULL;
-
-	if (!instance)
-		return -ENOMEM;
+	struct target_instance *instance = target_instance_get(target, NULL);
 	instance->hidden = stored->hidden;
 	instance->options = options_share(manager, &stored->options);
-	if (!instance->options)
-		return -ENOMEM;
 	if (!stored->has_address)
 		return 0;
 	return target_instance_add_address(instance, &stored->address);
@@ -368,9 +354,9 @@ static int load_static(struct manager *manager, const struct store_target *store
 static int load_static_portal(struct manager *manager, const struct store_target_portal *stored)
 {
 	struct target *target = target_get(manager, stored->target_name);
-	struct target_instance *instance = target ? target_instance_get(target, NULL) : NULL;
+	struct target_instance *instance = target_instance_get(target, NULL);
 
-	return instance ? target_instance_add_address(instance, &stored->address) : -ENOMEM;
+	return target_instance_add_address(instance, &stored->address);
 }
 
 static int load_discovered(struct manager *manager, const struct store_discovered *stored)
@@ -382,9 +368,7 @@ static int load_discovered(struct manager *manager, const struct store_discovere
 	if (!portal)
 		return 0;
 	target = target_get(manager, stored->target_name);
-	instance = target ? target_instance_get(target, portal) : NULL;
-	if (!instance)
-		return -ENOMEM;
+	instance = target_instance_get(target, portal);
 	return target_instance_add_address(instance, &stored->address);
 }
 
@@ -401,10 +385,7 @@ int targets_load(struct manager *manager, const struct store_image *image, struc
 	for (size_t i = 0; i < image->chap_memory_count && code != -ENOMEM; i++) {
 		struct target *target = target_get(manager, image->chap_memory[i].target_name);
 
-		if (target)
-			target->best_chap_algorithm = image->chap_memory[i].algorithm;
-		else
-			code = -ENOMEM;
+		target->best_chap_algorithm = image->chap_memory[i].algorithm;
 	}
 	if (code == -ENOMEM)
 		return fault_set(fault, code, "cannot load the stored targets: out of memory");

@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "util/memory.h"
 
 /** Callback context for kernel_found(). */
 struct found_visitor {
@@ -35,9 +36,7 @@ static uint32_t add_found(struct plane *plane, const struct kernel_found *found)
 		    same_port(&plane->found[i].port, &found->port))
 			return (uint32_t)i + 1;
 	}
-	grown = reallocarray(plane->found, plane->found_count + 1, sizeof(*grown));
-	if (!grown)
-		return 0;
+	grown = memory_resize(plane->found, plane->found_count + 1, sizeof(*grown));
 	plane->found = grown;
 	plane->found[plane->found_count++] = *found;
 	return (uint32_t)plane->found_count;
@@ -173,9 +172,6 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 				 "cannot adopt session or port %u: it no longer exists", key);
 	found = &plane->found[key - 1];
 	session = kernel_session_get(plane, config->session_id);
-	if (!session)
-		return fault_set(fault, -ENOMEM, "cannot adopt session %u: out of memory",
-				 config->session_id);
 	if (session->state != KERNEL_SESSION_DOWN)
 		return fault_set(fault, -EBUSY, "cannot adopt session %u: it is already running",
 				 config->session_id);

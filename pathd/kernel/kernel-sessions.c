@@ -13,6 +13,7 @@
 
 #include "base/array.h"
 #include "util/text-file.h"
+#include "util/memory.h"
 
 /* ---- session table ---- */
 
@@ -39,9 +40,7 @@ struct kernel_session *kernel_session_get(struct plane *plane, uint32_t session_
 
 	if (session)
 		return session;
-	session = calloc(1, sizeof(*session));
-	if (!session)
-		return NULL;
+	session = memory_new(sizeof(*session));
 	session->session_id = session_id;
 	session->last_waiting = &session->first_waiting;
 	list_init(&session->burst_node);
@@ -234,12 +233,6 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 {
 	struct kernel_session *session = kernel_session_get(plane, config->session_id);
 	int result;
-
-	if (!session) {
-		close(fd);
-		return fault_set(fault, -ENOMEM, "cannot start session %u: out of memory",
-				 config->session_id);
-	}
 	if (session->state != KERNEL_SESSION_DOWN) {
 		close(fd);
 		return fault_set(fault, -EBUSY, "cannot start session %u: it is already running",

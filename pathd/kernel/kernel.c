@@ -12,6 +12,7 @@
 #include "util/log.h"
 #include "util/timer.h"
 #include "util/time-slice.h"
+#include "util/memory.h"
 
 void kernel_schedule_work(struct plane *plane)
 {
@@ -68,17 +69,22 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 					   kernel_teardown_on_timer, plane);
 	if (result >= 0)
 		result = sd_event_source_set_enabled(plane->teardown_timer, SD_EVENT_OFF);
-	if (result >= 0)
-		result = timer_new(event, kernel_login_burst_on_timer, plane,
-				   &plane->login_burst.timer, NULL);
-	if (result >= 0)
-		result = timer_new(event, kernel_revalidate_on_timer, plane, &plane->delay_timer,
-				   NULL);
-	if (result >= 0)
-		result = timer_new(event, kernel_hold_on_timer, plane, &plane->hold_timer, NULL);
-	if (result >= 0)
-		result = timer_new(event, kernel_plain_disks_on_timer, plane, &plane->plain_poll,
-				   NULL);
+	if (result >= 0) {
+		plane->login_burst.timer = timer_new(event, kernel_login_burst_on_timer, plane);
+		result = 0;
+	}
+	if (result >= 0) {
+		plane->delay_timer = timer_new(event, kernel_revalidate_on_timer, plane);
+		result = 0;
+	}
+	if (result >= 0) {
+		plane->hold_timer = timer_new(event, kernel_hold_on_timer, plane);
+		result = 0;
+	}
+	if (result >= 0) {
+		plane->plain_poll = timer_new(event, kernel_plain_disks_on_timer, plane);
+		result = 0;
+	}
 	if (result < 0)
 		return fault_set(fault, result, "cannot create an event source: %s",
 				 strerror(-result));
@@ -115,12 +121,8 @@ static int open_sessions(struct plane *plane, struct plane_config config, struct
 
 static int kernel_open(const struct plane_config *config, struct plane **out, struct fault *fault)
 {
-	cleanup(free_planep) struct plane *plane = calloc(1, sizeof(*plane));
+	cleanup(free_planep) struct plane *plane = memory_new(sizeof(*plane));
 	struct fault read_limit = { 0 };
-
-	if (!plane)
-		return fault_set(fault, -ENOMEM,
-				 "cannot start the kernel data plane: out of memory");
 	plane->events = config->events;
 	plane->owner = config->owner;
 	plane->all_transports = config->all_transports;
@@ -129,10 +131,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	list_init(&plane->dirty_maps);
 	list_init(&plane->teardowns);
 	list_init(&plane->login_burst.sessions);
-	plane->sessions = calloc(PLANE_SESSIONS_MAX, sizeof(struct kernel_session *));
-	if (!plane->sessions)
-		return fault_set(fault, -ENOMEM,
-				 "cannot start the kernel data plane: out of memory");
+	plane->sessions = memory_new_array(PLANE_SESSIONS_MAX, sizeof(struct kernel_session *));
 	if (check_other_daemons(plane, config, fault) < 0 ||
 	    add_sources(plane, config->event, fault) < 0 ||
 	    dm_maps_open(config, config->coexist_with_multipathd ? "pathd-" : "mpath-",

@@ -15,6 +15,7 @@
 #include "host/interface.h"
 #include "util/timer.h"
 #include "maps/paths/paths.h"
+#include "util/memory.h"
 
 #define ADOPTION_MS 10000     /* our limit: how long maps wait for sessions that do not come up */
 #define ADOPTION_MORE_MS 2000 /* extension, repeated while paths keep arriving */
@@ -32,11 +33,9 @@ static void collect_found(void *owner, const struct plane_found *found)
 
 	if (found_list->count == found_list->capacity) {
 		const size_t capacity = found_list->capacity ? 2 * found_list->capacity : 16;
-		struct plane_found *grown = reallocarray(found_list->all, capacity,
-							 sizeof(*found_list->all));
-
-		if (!grown)
-			return; /* the session is left alone until the next start */
+		struct plane_found *grown = memory_resize(
+			found_list->all, capacity,
+			sizeof(*found_list->all)); /* the session is left alone until the next start */
 		found_list->all = grown;
 		found_list->capacity = capacity;
 	}
@@ -67,8 +66,6 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 
 	iscsi_name_normalize(names->target_name, name, NULL);
 	target = target_get(manager, name);
-	if (!target)
-		return fault_set(fault, -ENOMEM, "cannot create a target record: out of memory");
 	target_set_spelling(target, names->target_name);
 	request.target = target;
 	/* The early-boot instance numbers its slots independently, so look the slot up by ISID. */
@@ -122,9 +119,8 @@ static void resume_session(struct session *session, const struct plane_found *fo
 	if (!session->kept_for_boot)
 		login_keep_for_boot(session);
 	session->retry.down_since_ms = now_ms;
-	link->negotiated = malloc(sizeof(*link->negotiated));
-	if (link->negotiated)
-		*link->negotiated = found->negotiated;
+	link->negotiated = memory_new(sizeof(*link->negotiated));
+	*link->negotiated = found->negotiated;
 	/*
 	 * Registrations belong to the ISID, so keep that of open-iscsi. It contains the kernel's
 	 * session ID, which is unique only until the next boot, so it is not stored.
@@ -266,8 +262,8 @@ void adoption_begin(struct manager *manager)
 	if (!host)
 		return;
 	adoption->running = true;
-	if (timer_new(manager->setup.event, on_timer, manager, &adoption->timer, NULL) == 0)
-		timer_set(adoption->timer, manager_now_ms(manager) + ADOPTION_MS);
+	adoption->timer = timer_new(manager->setup.event, on_timer, manager);
+	timer_set(adoption->timer, manager_now_ms(manager) + ADOPTION_MS);
 	host->found(manager->plane, collect_found, &found_list);
 	list_for_each(record, &manager->maps->records, node)
 		no_path_set_preexisting(manager, record);

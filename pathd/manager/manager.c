@@ -26,6 +26,7 @@
 #include "util/timer.h"
 #include "status/old-file-edits.h"
 #include "util/run-state.h"
+#include "util/memory.h"
 
 /* ---- end of an event loop iteration ---- */
 
@@ -151,17 +152,17 @@ static int load(struct manager *manager, struct fault *fault)
 	if (code == 0)
 		code = map_records_load(manager, &image, fault);
 	if (code == 0)
-		code = lun_records_load(manager, &image, fault);
+		lun_records_load(manager, &image);
 	required_disks_load(manager, &image);
 	map_records_link_config(manager);
 	if (code == 0)
-		code = reservations_open(manager, &image, fault);
+		reservations_open(manager, &image, fault);
 	if (code == 0)
 		code = boot_maps_load(manager, fault);
 	if (code == 0)
 		code = logins_load(manager, &image, fault);
 	if (code == 0)
-		code = targets_load_known_portals(manager, &image, fault);
+		targets_load_known_portals(manager, &image);
 	if (code == 0) {
 		expiry_load(manager, &image);
 		targets_load_spellings(manager, &image);
@@ -200,12 +201,9 @@ struct manager_memory {
 
 int manager_open(const struct manager_setup *setup, struct manager **out, struct fault *fault)
 {
-	struct manager_memory *memory = calloc(1, sizeof(*memory));
+	struct manager_memory *memory = memory_new(sizeof(*memory));
 	struct manager *manager;
 	int code;
-
-	if (!memory)
-		return fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
 	manager = &memory->manager;
 	*manager = (struct manager){
 		.setup = *setup,
@@ -234,15 +232,15 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	if (code == 0)
 		code = shortage_monitor_open(manager, fault);
 	if (code == 0)
-		code = maps_open_wheels(manager, fault);
+		maps_open_wheels(manager, fault);
 	if (code == 0)
 		code = open_plane(manager, fault);
 	if (code == 0)
-		code = io_errors_open(manager, fault);
+		io_errors_open(manager, fault);
 	if (code == 0)
 		code = load(manager, fault);
 	if (code == 0)
-		code = conflict_monitor_new(manager, &manager->life.conflict_monitor, fault);
+		conflict_monitor_new(manager, &manager->life.conflict_monitor, fault);
 	if (code == 0)
 		code = history_open(manager, fault);
 	if (code < 0) {

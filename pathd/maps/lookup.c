@@ -8,6 +8,7 @@
 #include "pathd/scsi-cdb.h"
 #include "maps.h"
 #include "records/records.h"
+#include "util/memory.h"
 
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id)
 {
@@ -353,9 +354,7 @@ ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out)
 	const size_t capacity = host->nexus_luns(manager->plane, nexus->id, NULL, 0);
 	size_t count;
 
-	*out = calloc(capacity + 1, sizeof(**out));
-	if (!*out)
-		return -ENOMEM;
+	*out = memory_new_array(capacity + 1, sizeof(**out));
 	count = host->nexus_luns(manager->plane, nexus->id, *out, capacity);
 	return (ssize_t)MIN_OF(count, capacity);
 }

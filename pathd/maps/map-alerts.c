@@ -8,6 +8,7 @@
 #include "maps.h"
 #include "util/timer.h"
 #include "lun-alerts.h"
+#include "util/memory.h"
 
 struct map_alerts {
 	struct lun_alert_state states[LUN_ALERT_COUNT];
@@ -79,13 +80,9 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 static struct map_alerts *alerts_new(struct map *map)
 {
-	struct map_alerts *alerts = calloc(1, sizeof(*alerts));
+	struct map_alerts *alerts = memory_new(sizeof(*alerts));
 
-	if (!alerts ||
-	    timer_new(map->manager->setup.event, on_timer, map, &alerts->timer, NULL) < 0) {
-		free(alerts);
-		return NULL;
-	}
+	alerts->timer = timer_new(map->manager->setup.event, on_timer, map);
 	return alerts;
 }
 
@@ -100,8 +97,6 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 		return;
 	if (!map->alerts)
 		map->alerts = alerts_new(map);
-	if (!map->alerts)
-		return;
 	alert_state = &map->alerts->states[alert];
 	if (!lun_alert_raise(alert_state, count_writes(map, alert), now_ms))
 		return;

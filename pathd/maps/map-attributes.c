@@ -372,9 +372,6 @@ static bool is_poll_due(const struct path *path, uint32_t interval_ms)
 static void start_poll(struct path *path)
 {
 	struct task *task = task_new(path->nexus, &poll_ops);
-
-	if (!task)
-		return;
 	path->attributes.read_ms = manager_now_ms(task->manager);
 	task->command.routine = true;
 	send_poll(task, path->lun);

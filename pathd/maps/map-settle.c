@@ -88,9 +88,8 @@ bool map_settle_delays(struct map *map)
 	}
 	if (map->settling.state == SETTLING_WAITING)
 		return true;
-	if (!gathering->timer &&
-	    timer_new(manager->setup.event, on_timer, manager, &gathering->timer, NULL) < 0)
-		return false;
+	if (!gathering->timer)
+		gathering->timer = timer_new(manager->setup.event, on_timer, manager);
 	if (list_empty(&gathering->maps)) {
 		gathering->paths_placed = manager->maps->paths_placed;
 		timer_set(gathering->timer, manager_now_ms(manager) + QUIET_MS);

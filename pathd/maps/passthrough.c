@@ -18,6 +18,7 @@
 #include "luns/luns.h"
 #include "paths/task.h"
 #include "paths/paths.h"
+#include "util/memory.h"
 
 #define TIMEOUT_MS 30000
 
@@ -130,16 +131,12 @@ static bool is_without_disks(const struct nexus *nexus)
 	return host && host->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) == 0;
 }
 
-int passthrough_send(const struct nexus *nexus, uint64_t lun,
-		     const struct manager_scsi_command *from, manager_scsi_fn done, void *owner,
-		     struct fault *fault)
+void passthrough_send(const struct nexus *nexus, uint64_t lun,
+		      const struct manager_scsi_command *from, manager_scsi_fn done, void *owner)
 {
 	const size_t length = from->data_out_length ? from->data_out_length : from->data_in_length;
 	struct manager *manager = nexus->manager;
-	struct scsi_passthrough *pass = calloc(1, sizeof(*pass) + length);
-
-	if (!pass)
-		return fault_set(fault, -ENOMEM, "cannot send the SCSI command: out of memory");
+	struct scsi_passthrough *pass = memory_new(sizeof(*pass) + length);
 	pass->manager = manager;
 	pass->number = nexus->number;
 	pass->is_query = !from->map;
@@ -170,7 +167,6 @@ int passthrough_send(const struct nexus *nexus, uint64_t lun,
 	} else {
 		lun_send_command(manager, &pass->command, "pass-through");
 	}
-	return 0;
 }
 
 /* Returns the CDB length from the group code of the opcode. SPC-4, "Operation code". */
@@ -238,7 +234,8 @@ int passthrough_query(struct manager *manager, const struct manager_scsi_command
 	if (command->cdb[0] == SCSI_REPORT_LUNS && !list_empty(&nexus->paths) &&
 	    nexus->state == MANAGER_SESSION_UP && !nexus->watch.pending)
 		lun_revalidate_poll(nexus);
-	return passthrough_send(nexus, nexus_lun(nexus, command->lun), command, done, owner, fault);
+	passthrough_send(nexus, nexus_lun(nexus, command->lun), command, done, owner);
+	return 0;
 }
 
 /* on_done() has already read the list. After a failure, the caller queries again. */

@@ -15,6 +15,7 @@
 #include "paths/task.h"
 #include "paths/paths.h"
 #include "records/records.h"
+#include "util/memory.h"
 
 #define TPGS_IMPLICIT 0x1
 #define TPGS_EXPLICIT 0x2
@@ -211,14 +212,6 @@ static void send_command(struct map *map)
 	struct task *task = task_new(path->nexus, &switch_ops);
 	uint8_t cdb[SCSI_CDB_SIZE];
 	unsigned int length;
-
-	if (!task) {
-		snprintf(port_switch->response, sizeof(port_switch->response), "out of memory");
-		dsm_switch_completed(&port_switch->machine, DSM_SWITCH_RESULT_REFUSED,
-				     manager_now_ms(map->manager));
-		map_touch(map);
-		return;
-	}
 	port_switch->task = task;
 	task->owner = map;
 	task->command.data_out = true;
@@ -243,9 +236,9 @@ static void arm_timer(struct map *map)
 			timer_stop(port_switch->timer);
 		return;
 	}
-	if (port_switch->timer ||
-	    timer_new(map->manager->setup.event, on_timer, map, &port_switch->timer, NULL) == 0)
-		timer_set(port_switch->timer, port_switch->machine.wake_ms);
+	if (!port_switch->timer)
+		port_switch->timer = timer_new(map->manager->setup.event, on_timer, map);
+	timer_set(port_switch->timer, port_switch->machine.wake_ms);
 }
 
 static uint32_t step(struct map *map)
@@ -277,7 +270,7 @@ void port_switch_reconcile(struct map *map)
 	uint32_t actions;
 
 	if (!map->port_switch && (map->lun.product.tpgs & TPGS_EXPLICIT) && map_asymmetric(map))
-		map->port_switch = calloc(1, sizeof(*map->port_switch));
+		map->port_switch = memory_new(sizeof(*map->port_switch));
 	if (!map->port_switch)
 		return;
 	verify_switch_paths(map);

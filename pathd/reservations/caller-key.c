@@ -19,6 +19,7 @@
 #include "util/log.h"
 #include "util/timer.h"
 #include "maps/paths/paths.h"
+#include "util/memory.h"
 
 #define SENSE_BYTES 96 /* as much as QEMU accepts */
 #define SIP_C 0x08     /* in byte 2 of the REPORT CAPABILITIES data */
@@ -117,17 +118,15 @@ static void store_record(struct caller_key *caller)
 {
 	struct map *map = caller->map;
 	struct store_change put = { .op = STORE_PUT, .table = &store_caller_keys, .retry = true };
-	struct stored *stored = calloc(1, sizeof(*stored));
+	struct stored *stored = memory_new(sizeof(*stored));
 
 	map->record->caller_key = caller->dsm.record;
 	put.caller_key.record = caller->dsm.record;
 	memcpy(put.caller_key.wwid, map->record->stored.wwid, sizeof(put.caller_key.wwid));
-	if (stored) {
-		*stored = (struct stored){ map->manager, map->id };
-		if (manager_store(map->manager, &put, 1, on_stored, stored, NULL) == 0)
-			return;
-		free(stored);
-	}
+	*stored = (struct stored){ map->manager, map->id };
+	manager_store(map->manager, &put, 1, on_stored, stored);
+	return;
+	free(stored);
 	feed(caller, &(struct dsm_caller_event){ DSM_CALLER_STORED, .error = -ENOMEM }, NULL);
 }
 
@@ -302,13 +301,9 @@ static void sync_paths(struct caller_key *caller)
 
 static struct caller_key *caller_key_new(struct map *map)
 {
-	struct caller_key *caller = calloc(1, sizeof(*caller));
+	struct caller_key *caller = memory_new(sizeof(*caller));
 
-	if (!caller ||
-	    timer_new(map->manager->setup.event, on_timer, caller, &caller->timer, NULL) < 0) {
-		free(caller);
-		return NULL;
-	}
+	caller->timer = timer_new(map->manager->setup.event, on_timer, caller);
 	caller->map = map;
 	caller->created_us = wall_clock_us();
 	list_init(&caller->requests);
@@ -364,11 +359,11 @@ static int submit(struct map *map, const struct dsm_caller_request *dsm, manager
 		  void *owner, struct fault *fault)
 {
 	struct caller_key *caller = caller_of(map) ? caller_of(map) : caller_key_new(map);
-	struct caller_request *request = calloc(1, sizeof(*request) + dsm->allocation_bytes);
+	struct caller_request *request = memory_new(sizeof(*request) + dsm->allocation_bytes);
 
 	if (caller)
 		sync_paths(caller);
-	if (!caller || !request) {
+	if (!caller) {
 		free(request);
 		return fault_set(fault, -ENOMEM, "cannot queue the command: out of memory");
 	}

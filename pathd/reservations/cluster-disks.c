@@ -17,6 +17,7 @@
 #include "reservation.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 #define ATTENTION_RETRY_MS 50                   /* our limit: delay after a unit attention */
 #define OTHER_PATH_MS (DSM_CLUSTER_READ_MS / 2) /* a fence then tries another path */
@@ -24,15 +25,16 @@
 
 /* ---- the stored mode ---- */
 
-int disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
-		void *owner)
+void disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
+		 void *owner)
 {
 	struct store_change put = { .op = STORE_PUT, .table = &store_reservations, .retry = true };
 
 	memcpy(put.reservation.wwid, record->stored.wwid, sizeof(put.reservation.wwid));
 	put.reservation.mode = record->disk_mode;
 	put.reservation.record = record->reservation;
-	return manager_store(manager, &put, 1, done, owner, NULL);
+	manager_store(manager, &put, 1, done, owner);
+	return;
 }
 
 static void on_stored(void *command, int code, const struct fault *fault)
@@ -46,11 +48,7 @@ static void on_stored(void *command, int code, const struct fault *fault)
 
 void disk_store(struct manager *manager, const struct map_record *record, struct command *command)
 {
-	const int code = disk_submit(manager, record, command ? on_stored : NULL,
-				     command_hold(command));
-
-	if (code < 0)
-		on_stored(command, code, NULL);
+	disk_submit(manager, record, command ? on_stored : NULL, command_hold(command));
 }
 
 static void set_mode(struct manager *manager, struct map_record *record, enum store_disk_mode mode,
@@ -240,11 +238,9 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 static struct key_watch *key_watch_new(struct map *map)
 {
-	cleanup(freep) struct key_watch *watch = calloc(1, sizeof(*watch));
+	cleanup(freep) struct key_watch *watch = memory_new(sizeof(*watch));
 
-	if (!watch ||
-	    timer_new(map->manager->setup.event, on_timer, watch, &watch->timer, NULL) < 0)
-		return NULL;
+	watch->timer = timer_new(map->manager->setup.event, on_timer, watch);
 	watch->map = map;
 	return take(watch);
 }
@@ -402,22 +398,17 @@ static void on_retirement_stored(void *owner, int code, const struct fault *faul
 }
 
 /* Like set_mode(), but restores the previous mode if the write fails. */
-static int store_retirement(struct manager *manager, struct map_record *record,
-			    struct command *command)
+static void store_retirement(struct manager *manager, struct map_record *record,
+			     struct command *command)
 {
-	struct retirement *retirement = malloc(sizeof(*retirement));
-
-	if (!retirement)
-		return -ENOMEM;
+	struct retirement *retirement = memory_new(sizeof(*retirement));
 	*retirement = (struct retirement){ .manager = manager,
 					   .command = command_hold(command),
 					   .previous = record->disk_mode };
 	strcpy(retirement->wwid, record->stored.wwid);
 	record->disk_mode = STORE_DISK_RETIRED;
 	map_touch(record->map);
-	if (disk_submit(manager, record, on_retirement_stored, retirement) < 0)
-		on_retirement_stored(retirement, -ENOMEM, NULL);
-	return 0;
+	disk_submit(manager, record, on_retirement_stored, retirement);
 }
 
 int disk_check_retire(struct manager *manager, const struct map_record *record, bool force,
@@ -482,12 +473,7 @@ void disk_retire(struct manager *manager, struct map_record *record, bool force,
 	}
 	if (record->map && record->map->protection.watch)
 		record->map->protection.watch->seen.nodes.count = 0;
-	if (store_retirement(manager, record, command) < 0) {
-		command_fail(command,
-			     &(struct fault){ .code = -ENOMEM,
-					      .text = "cannot retire the LUN: out of memory" });
-		return;
-	}
+	store_retirement(manager, record, command);
 	events_emit(manager->events,
 		    &(struct event_subject){ .level = MANAGER_EVENT_NOTICE,
 					     .noun = "reservation",

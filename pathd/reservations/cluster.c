@@ -16,6 +16,7 @@
 #include "reservation.h"
 #include "util/log.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 /* ---- LUNs ---- */
 
@@ -87,9 +88,7 @@ static struct cluster_lun *get_lun(struct cluster *cluster, const struct map_rec
 		list_for_each(lun, &cluster->dsm.luns, dsm.node)
 			if (!lun->reservation && strcmp(lun->wwid, record->stored.wwid) == 0)
 				return lun;
-	lun = calloc(1, sizeof(*lun));
-	if (!lun)
-		return NULL;
+	lun = memory_new(sizeof(*lun));
 	memcpy(lun->wwid, record->stored.wwid, sizeof(lun->wwid));
 	lun->dsm.optional = map_record_is_optional(cluster->manager, record);
 	dsm_cluster_add(&cluster->dsm, &lun->dsm);
@@ -125,28 +124,24 @@ static void prune_other_luns(struct cluster *cluster)
 	}
 }
 
-int cluster_add_other_luns(struct cluster *cluster)
+void cluster_add_other_luns(struct cluster *cluster)
 {
 	const struct map_record *record;
 
 	prune_other_luns(cluster);
 	list_for_each(record, &cluster->manager->maps->records, node)
 		if ((is_plain(record) || cluster_expects(cluster->manager, record)) &&
-		    !is_arbiter(cluster, record) && !get_lun(cluster, record))
-			return -ENOMEM;
-	return 0;
+		    !is_arbiter(cluster, record))
+			get_lun(cluster, record);
 }
 
-int cluster_attach(struct reservation *reservation)
+void cluster_attach(struct reservation *reservation)
 {
 	reservation->lun = get_lun(reservation->map->manager->cluster, reservation->map->record);
-	if (!reservation->lun)
-		return -ENOMEM;
 	reservation->lun->reservation = reservation;
 	reservation->lun->dsm.pr = reservation->pr;
 	reservation->lun->dsm.leaving = reservation->leaving;
 	cluster_update(reservation);
-	return 0;
 }
 
 void cluster_detach(struct reservation *reservation)
@@ -217,7 +212,7 @@ static void store_roster(struct cluster *cluster)
 
 	snprintf(put.roster.arbiter, sizeof(put.roster.arbiter), "%.*s",
 		 (int)sizeof(put.roster.arbiter) - 1, cluster->arbiter);
-	manager_store(cluster->manager, &put, 1, NULL, NULL, NULL);
+	manager_store(cluster->manager, &put, 1, NULL, NULL);
 }
 
 static void broadcast(struct cluster *cluster, const struct dsm_reservation_event *event)
@@ -373,22 +368,18 @@ void reservations_configure(struct manager *manager)
 		set_arbiter(manager->cluster, NULL);
 }
 
-int reservations_open(struct manager *manager, const struct store_image *image, struct fault *fault)
+void reservations_open(struct manager *manager, const struct store_image *image,
+		       struct fault *fault)
 {
-	struct cluster *cluster = calloc(1, sizeof(*cluster));
-
-	if (!cluster)
-		return fault_set(fault, -ENOMEM, "cannot set up reservations: out of memory");
+	struct cluster *cluster = memory_new(sizeof(*cluster));
 	manager->cluster = cluster;
 	cluster->manager = manager;
 	dsm_cluster_init(&cluster->dsm, manager->node.boot_id);
-	if (timer_new(manager->setup.event, on_timer, cluster, &cluster->timer, fault) < 0)
-		return fault->code;
+	cluster->timer = timer_new(manager->setup.event, on_timer, cluster);
 	if (image->roster_count > 0 &&
 	    strcmp(image->rosters[0].arbiter, configured_arbiter(manager)) == 0)
 		set_arbiter(cluster, &image->rosters[0].roster);
 	reservations_configure(manager);
-	return 0;
 }
 
 void reservations_close(struct manager *manager)

@@ -16,8 +16,8 @@ static void save_fence(struct map *map, const struct store_fence *fence)
 	struct store_change put = { .op = STORE_PUT, .table = &store_fences, .fence = *fence };
 
 	memcpy(put.fence.wwid, map->record->stored.wwid, sizeof(put.fence.wwid));
-	if (map_record_add_fence(map->record, &put.fence) == 0)
-		manager_store(map->manager, &put, 1, NULL, NULL, NULL);
+	map_record_add_fence(map->record, &put.fence);
+	manager_store(map->manager, &put, 1, NULL, NULL);
 }
 
 static void copy_keys(const struct reservation *reservation, struct store_keys *out)

@@ -11,6 +11,7 @@
 #include "reservation.h"
 #include "util/timer.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 struct reservation_run {
 	struct dsm_cluster_command dsm;
@@ -241,11 +242,8 @@ static int submit(struct cluster *cluster, struct reservation_run *run, struct f
 	if (code < 0) /* with this cause, the client repeats the request */
 		return fault_set_cause(fault, CAUSE_TOO_MANY_CONNECTIONS, code,
 				       "too many reservation requests are queued; retry later");
-	if (!run->dsm.lun && (op == DSM_RESERVATION_FENCE || op == DSM_RESERVATION_CHECK_FENCE) &&
-	    cluster_add_other_luns(cluster) < 0)
-		command_fail(run->command,
-			     &(struct fault){ .code = -ENOMEM,
-					      .text = "cannot list all LUNs: out of memory" });
+	if (!run->dsm.lun && (op == DSM_RESERVATION_FENCE || op == DSM_RESERVATION_CHECK_FENCE))
+		cluster_add_other_luns(cluster);
 	cluster_wake(cluster, NULL);
 	return 0;
 }
@@ -254,15 +252,11 @@ int manager_reservation_change(struct manager *manager,
 			       const struct manager_reservation_request *request,
 			       const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(freep) struct reservation_run *run = calloc(1, sizeof(*run));
+	cleanup(freep) struct reservation_run *run = memory_new(sizeof(*run));
 	int code;
-
-	if (!run)
-		return fault_set(fault, -ENOMEM, "cannot start the request: out of memory");
 	if (removes_key(&request->request) && request->request.key == manager->node.key)
 		return fault_set(fault, -EINVAL, "cannot fence or preempt this node's own key");
-	if (command_new(manager, reply, &run->command, fault) < 0)
-		return fault->code;
+	run->command = command_new(manager, reply);
 	if (removes_key(&request->request) || request->request.op == DSM_RESERVATION_VERIFY ||
 	    request->request.op == DSM_RESERVATION_CHECK_FENCE)
 		command_set_urgent(run->command);
@@ -288,14 +282,8 @@ int manager_reservation_change(struct manager *manager,
 /* The other nodes may have left since the last periodic read. */
 static void retire_after_read(const struct map *map, struct command *command)
 {
-	cleanup(freep) struct reservation_run *run = calloc(1, sizeof(*run));
+	cleanup(freep) struct reservation_run *run = memory_new(sizeof(*run));
 	struct fault fault = { 0 };
-
-	if (!run) {
-		fault_set(&fault, -ENOMEM, "cannot read the keys: out of memory");
-		command_fail(command, &fault);
-		return;
-	}
 	run->dsm.request.op = DSM_RESERVATION_VERIFY;
 	run->dsm.lun = &map->reservation->lun->dsm;
 	run->retiring_map_id = map->id;
@@ -317,9 +305,9 @@ int manager_reservation_retire(struct manager *manager, const char *map, bool fo
 	if (!record)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       map);
-	if (disk_check_retire(manager, record, force, fault) < 0 ||
-	    command_new(manager, reply, &command, fault) < 0)
+	if (disk_check_retire(manager, record, force, fault) < 0)
 		return fault->code;
+	command = command_new(manager, reply);
 	if (!force && disk_registered_peer(record->map) != 0)
 		retire_after_read(record->map, command);
 	else

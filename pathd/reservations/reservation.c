@@ -21,6 +21,7 @@
 #include "util/timer.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 #define COMMAND_TIMEOUT_MS 20000 /* our limit for the response to a reservation command */
 
@@ -166,20 +167,18 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 static void store_record(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
-	struct stored *stored = calloc(1, sizeof(*stored));
+	struct stored *stored = memory_new(sizeof(*stored));
 	struct dsm_reservation_view view;
 
 	dsm_reservation_view(reservation->pr, &view);
 	map->record->reservation = *view.record;
 	if (reservation->leaving)
 		map_touch(map);
-	if (stored) {
-		stored->manager = map->manager;
-		stored->map_id = map->id;
-		if (disk_submit(map->manager, map->record, on_stored, stored) == 0)
-			return;
-		free(stored);
-	}
+	stored->manager = map->manager;
+	stored->map_id = map->id;
+	disk_submit(map->manager, map->record, on_stored, stored);
+	return;
+	free(stored);
 	reservation_feed(reservation, &(struct dsm_reservation_event){
 					      .kind = DSM_RESERVATION_STORED, .error = -ENOMEM });
 }
@@ -201,9 +200,7 @@ static void cache_keys(struct reservation *reservation, const uint8_t *data, siz
 
 	if (scsi_pr_keys_decode(data, length, &read) < 0)
 		return;
-	keys = calloc(read.count ? read.count : 1, sizeof(*keys));
-	if (!keys)
-		return;
+	keys = memory_new_array(read.count ? read.count : 1, sizeof(*keys));
 	for (uint32_t i = 0; i < read.count; i++)
 		keys[i] = (struct manager_reservation_key){ scsi_pr_key_at(data, i), 1 };
 	qsort(keys, read.count, sizeof(*keys), by_key);
@@ -386,20 +383,12 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 {
 	const struct dsm_reservation_record *record = &map->record->reservation;
 	const bool was_watched = map->protection.watch;
-	struct reservation *reservation = calloc(1, sizeof(*reservation));
-
-	if (!reservation)
-		return NULL;
+	struct reservation *reservation = memory_new(sizeof(*reservation));
 	reservation->map = map;
 	reservation->leaving = leaving;
-	reservation->pr = calloc(1, dsm_reservation_size());
-	if (!reservation->pr ||
-	    timer_new(map->manager->setup.event, on_timer, reservation, &reservation->timer, NULL) <
-		    0 ||
-	    cluster_attach(reservation) < 0) {
-		reservation_free(reservation);
-		return NULL;
-	}
+	reservation->pr = memory_new(dsm_reservation_size());
+	reservation->timer = timer_new(map->manager->setup.event, on_timer, reservation);
+	cluster_attach(reservation);
 	key_watch_stop(map);
 	caller_key_free(map);
 	read_config(reservation, &reservation->config);
@@ -508,8 +497,6 @@ void reservation_create_for_leave(struct map *map)
 	struct path *path;
 
 	map->reservation = reservation_new(map, true);
-	if (!map->reservation)
-		return;
 	map->reservation->settled = true;
 	list_for_each(path, &map->paths, in_map)
 		path->registered = true;
@@ -545,8 +532,6 @@ void reservation_reconcile(struct map *map)
 	map->record->disk_mode = STORE_DISK_CLUSTER;
 	if (!map->reservation)
 		map->reservation = reservation_new(map, false);
-	if (!map->reservation)
-		return;
 	cluster_update(map->reservation);
 	reservation_update_config(map->reservation);
 	sync_paths(map->reservation);

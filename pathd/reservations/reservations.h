@@ -72,8 +72,8 @@ struct store_fence;
 struct store_image;
 
 /** Creates the coordinator of reservations. Call after loading the map records. */
-int reservations_open(struct manager *manager, const struct store_image *image,
-		      struct fault *fault);
+void reservations_open(struct manager *manager, const struct store_image *image,
+		       struct fault *fault);
 /** Applies a new configuration. */
 void reservations_configure(struct manager *manager);
 /** Sets corosync's node list, which applies if there is no file with a node list. */

@@ -102,7 +102,8 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 				 command->session_id);
 	if (!path)
 		return fault_set(fault, -ENOTCONN, "the map has no usable path");
-	return passthrough_send(path->nexus, path->lun, command, done, owner, fault);
+	passthrough_send(path->nexus, path->lun, command, done, owner);
+	return 0;
 }
 
 int manager_scsi(struct manager *manager, const struct manager_scsi_command *command,

@@ -15,6 +15,7 @@
 #include "stale-records.h"
 #include "util/run-state.h"
 #include "maps/paths/paths.h"
+#include "util/memory.h"
 
 static struct run_key logout_key(const struct login_record *record)
 {
@@ -42,24 +43,16 @@ struct login_record *login_record_at(const struct target *target, uint16_t slot)
 	return NULL;
 }
 
-int login_record_add(struct manager *manager, const struct login_record *from)
+void login_record_add(struct manager *manager, const struct login_record *from)
 {
 	struct login_record *old = login_record_at(from->target, from->slot);
-	struct login_record *record = calloc(1, sizeof(*record));
-
-	if (!record)
-		return -ENOMEM;
+	struct login_record *record = memory_new(sizeof(*record));
 	*record = *from;
 	record->options = options_share(manager, from->options);
-	if (!record->options) {
-		free(record);
-		return -ENOMEM;
-	}
 	if (old && old->id == from->id)
 		login_record_free(old);
 	list_append(&manager->sessions->login_records, &record->node);
 	list_append(&record->target->login_records, &record->of_target);
-	return 0;
 }
 
 void login_record_free(struct login_record *record)
@@ -118,7 +111,7 @@ void login_update_acknowledgement(struct session *session)
 
 	if (record && record->acknowledged && session->nexus.ever_connected) {
 		record->acknowledged = false;
-		manager_store(session->nexus.manager, &change, 1, NULL, NULL, NULL);
+		manager_store(session->nexus.manager, &change, 1, NULL, NULL);
 	}
 	nexus_set_acknowledged(&session->nexus, record && record->acknowledged);
 }
@@ -139,7 +132,7 @@ void login_mark_reachable(struct session *session)
 	if (!record)
 		return;
 	record->expected = true;
-	manager_store(session->nexus.manager, &change, 1, NULL, NULL, NULL);
+	manager_store(session->nexus.manager, &change, 1, NULL, NULL);
 }
 
 void login_record_delete(struct manager *manager, struct login_record *record)
@@ -179,7 +172,7 @@ void login_put_record(const struct session *session, uint64_t id,
 	login->options = *options;
 	if (record)
 		memcpy(login->file, record->file, sizeof(login->file));
-	manager_store(manager, &put, 1, NULL, NULL, NULL);
+	manager_store(manager, &put, 1, NULL, NULL);
 }
 
 void login_store(const struct session *session)
@@ -213,7 +206,7 @@ void login_remove_record(struct manager *manager, uint64_t id)
 					      .table = &store_logins,
 					      .login = { .id = id } };
 
-	manager_store(manager, &removal, 1, NULL, NULL, NULL);
+	manager_store(manager, &removal, 1, NULL, NULL);
 }
 
 void login_drop_for_boot(struct session *session)
@@ -266,7 +259,8 @@ static int add(struct manager *manager, const struct store_login *stored)
 
 	strcpy(record.from, stored->from);
 	memcpy(record.file, stored->file, sizeof(record.file));
-	return record.target ? login_record_add(manager, &record) : -ENOMEM;
+	login_record_add(manager, &record);
+	return 0;
 }
 
 static int start(struct manager *manager, const struct store_login *stored, struct fault *fault)

@@ -18,6 +18,7 @@
 #include "util/log.h"
 #include "util/timer.h"
 #include "sessions/drain/write-drain.h"
+#include "util/memory.h"
 
 /* Our limits. */
 #define RECHECK_MS 10000U     /* delay of a repeated check; four times as long after each failure */
@@ -87,7 +88,7 @@ static void assign(struct target *target, struct target_portal_set *entry, uint6
 	entry->set = set;
 	strcpy(put.portal_set.target_name, target->name);
 	strcpy(put.portal_set.portal, entry->portal);
-	manager_store(target->manager, &put, 1, NULL, NULL, NULL);
+	manager_store(target->manager, &put, 1, NULL, NULL);
 }
 
 /* The time makes the number differ from those of stored portals that are no longer in memory. */
@@ -230,8 +231,6 @@ static void compare_next(struct portal_checks *checks)
 	checks->session_ids[1] = member->nexus.id;
 	checks->nexuses[1] = member->nexus.number;
 	checks->check = sharing_check_start(target->manager, &check_events, checks);
-	if (!checks->check)
-		end_subject(checks, RECHECK_MS);
 }
 
 /* Makes the portal that is due first the subject. Returns its due time, or 0 if none is due. */
@@ -285,12 +284,8 @@ static struct portal_checks *get_checks(struct target *target)
 
 	if (checks)
 		return checks;
-	checks = calloc(1, sizeof(*checks));
-	if (!checks ||
-	    timer_new(target->manager->setup.event, on_timer, checks, &checks->timer, NULL) < 0) {
-		free(checks);
-		return NULL;
-	}
+	checks = memory_new(sizeof(*checks));
+	checks->timer = timer_new(target->manager->setup.event, on_timer, checks);
 	checks->target = target;
 	target->portal_checks = checks;
 	return checks;
@@ -305,9 +300,7 @@ void portal_checks_on_login(struct session *session)
 	if (mode_of(manager) != CONFIG_SHARED_PORTALS_VERIFY)
 		return;
 	entry = target_get_portal_set(session->target, session->identity.portal);
-	checks = entry ? get_checks(session->target) : NULL;
-	if (!checks)
-		return; /* out of memory: the portal stays as it is */
+	checks = get_checks(session->target); /* out of memory: the portal stays as it is */
 	/* Keep the delay after a failure, because the check itself may have closed the session. */
 	if (entry->due_ms == 0)
 		entry->due_ms = manager_now_ms(manager) + (entry->set != 0 ? RECHECK_MS : 0);

@@ -70,9 +70,6 @@ void previous_credentials_discard(struct session *session)
 static void set_options(struct session *session, const struct store_options *options)
 {
 	const struct store_options *shared = options_share(session->nexus.manager, options);
-
-	if (!shared)
-		return;
 	options_unshare(session->options);
 	session->options = shared;
 	login_store(session);

@@ -21,6 +21,7 @@
 #include "util/shortage.h"
 #include "util/timer.h"
 #include "sessions/drain/write-drain.h"
+#include "util/memory.h"
 
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */
@@ -202,7 +203,7 @@ static void remember_chap(struct session *session, uint8_t algorithm)
 	snprintf(put.chap_memory.target_name, sizeof(put.chap_memory.target_name), "%s",
 		 target->name);
 	put.chap_memory.algorithm = algorithm;
-	manager_store(session->nexus.manager, &put, 1, NULL, NULL, NULL);
+	manager_store(session->nexus.manager, &put, 1, NULL, NULL);
 }
 
 static void remember_redirect(struct session_link *link, const struct login_result *result)
@@ -210,9 +211,8 @@ static void remember_redirect(struct session_link *link, const struct login_resu
 	if (!result->moved)
 		return;
 	if (!link->moved_to)
-		link->moved_to = malloc(sizeof(*link->moved_to));
-	if (link->moved_to)
-		*link->moved_to = result->moved_to;
+		link->moved_to = memory_new(sizeof(*link->moved_to));
+	*link->moved_to = result->moved_to;
 }
 
 void session_report_deviations(struct session *session, uint32_t deviations)
@@ -234,9 +234,8 @@ static void remember_link(struct session *session, const struct login_result *re
 	const struct iscsi_negotiated *negotiated = result->negotiated;
 
 	if (!link->negotiated)
-		link->negotiated = malloc(sizeof(*link->negotiated));
-	if (link->negotiated)
-		*link->negotiated = *negotiated;
+		link->negotiated = memory_new(sizeof(*link->negotiated));
+	*link->negotiated = *negotiated;
 	iscsi_address_format(&result->address, false, link->address);
 	link->peer = result->peer;
 	memcpy(link->local, result->local, sizeof(link->local));
@@ -611,8 +610,7 @@ void session_connect(struct session *session, bool urgent)
 		fail_later(session, &fault);
 	} else if (!session->identity.isid_stored ||
 		   (!session->identity.open && session_needs_crash_recovery(session))) {
-		if (session_store_isid(session, &fault) < 0)
-			fail_later(session, &fault);
+		session_store_isid(session);
 	} else if (session->admission.state == ADMISSION_IDLE) {
 		session->admission.portal_hash = (uint8_t)hash_text(session->identity.portal);
 		admission_acquire(session->nexus.manager->admission, &session->admission, urgent);

@@ -55,8 +55,8 @@ void options_for_session(const struct target *target, const struct iscsi_address
  * be corrected. A session that is logged in stays connected: its timers change now, and the other
  * options apply at its next login.
  */
-int session_change_options(struct session *session, const struct store_options *requested,
-			   uint32_t dropped)
+void session_change_options(struct session *session, const struct store_options *requested,
+			    uint32_t dropped)
 {
 	const struct store_options auth = {
 		.has_auth = requested->has_auth,
@@ -70,8 +70,6 @@ int session_change_options(struct session *session, const struct store_options *
 	options_drop(&options, dropped, session->target, &session->identity.address);
 	options_change(&options, requested);
 	shared = options_share(session->nexus.manager, &options);
-	if (!shared)
-		return -ENOMEM;
 	before = session->options;
 	session->options = shared;
 	if (!options_contain(session->nexus.manager, before, &auth))
@@ -89,7 +87,6 @@ int session_change_options(struct session *session, const struct store_options *
 		session_cancel_login(session);
 		session_connect(session, true);
 	}
-	return 0;
 }
 
 void sessions_inherit(struct manager *manager)
@@ -100,9 +97,10 @@ void sessions_inherit(struct manager *manager)
 		struct store_options requested;
 
 		inherit(session->target, &session->identity.address, session->options, &requested);
-		if (!options_contain(manager, session->options, &requested) &&
-		    session_change_options(session, &requested, 0) == 0 &&
-		    session->nexus.login_id != 0)
+		if (options_contain(manager, session->options, &requested))
+			continue;
+		session_change_options(session, &requested, 0);
+		if (session->nexus.login_id != 0)
 			login_store(session);
 	}
 }

@@ -16,6 +16,7 @@
 #include "stale-records.h"
 #include "util/log.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 struct session *nexus_session(struct nexus *nexus)
 {
@@ -91,7 +92,7 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 						  .isid = change->isid };
 
 		if (code < 0)
-			manager_store(change->manager, &put, 1, NULL, NULL, NULL);
+			manager_store(change->manager, &put, 1, NULL, NULL);
 		return;
 	}
 	if (code < 0) {
@@ -118,19 +119,16 @@ static void fill_number_record(const struct session *session, struct store_sessi
 	out->number = (uint16_t)session->nexus.id;
 }
 
-int session_store_isid(struct session *session, struct fault *fault)
+void session_store_isid(struct session *session)
 {
 	struct store_change puts[] = { { .op = STORE_PUT, .table = &store_isids },
 				       { .op = STORE_PUT, .table = &store_session_numbers },
 				       { .op = STORE_PUT, .table = &store_open_nexuses } };
 	cleanup(freep) struct isid_change *change = NULL;
-	int code;
 
 	if (session->identity.isid_pending)
-		return 0;
-	change = calloc(1, sizeof(*change));
-	if (!change)
-		return fault_set(fault, -ENOMEM, "cannot create the session: out of memory");
+		return;
+	change = memory_new(sizeof(*change));
 	change->manager = session->nexus.manager;
 	change->session_id = session->nexus.id;
 	fill_isid_record(session, &session->identity.isid, &change->isid);
@@ -139,14 +137,10 @@ int session_store_isid(struct session *session, struct fault *fault)
 	session_open_nexus(session, &puts[2].open_nexus);
 	/* With a stored ISID, the login proceeds even if this write fails. */
 	puts[2].retry = session->identity.isid_stored;
-	code = manager_store(session->nexus.manager, puts,
-			     session_needs_crash_recovery(session) ? 3 : 2, on_isid_stored, change,
-			     fault);
-	if (code < 0)
-		return code;
+	manager_store(session->nexus.manager, puts, session_needs_crash_recovery(session) ? 3 : 2,
+		      on_isid_stored, change);
 	session->identity.isid_pending = true;
 	take(change);
-	return 0;
 }
 
 /*
@@ -180,7 +174,9 @@ static int choose_isid(struct session *session, const struct iscsi_isid *kept, s
 				 session->target->name, strerror(-code));
 	identity->isid = identity->login_isid = isid.isid;
 	identity->isid_stored = !is_new;
-	return is_new ? session_store_isid(session, fault) : 0;
+	if (is_new)
+		session_store_isid(session);
+	return 0;
 }
 
 /*
@@ -193,7 +189,7 @@ static void store_session_id(const struct session *session)
 
 	fill_number_record(session, &put.session_number);
 	if (isids_renumber(manager->isids, &put.session_number) && !session->identity.isid_pending)
-		manager_store(manager, &put, 1, NULL, NULL, NULL);
+		manager_store(manager, &put, 1, NULL, NULL);
 }
 
 /* ---- creation and destruction ---- */
@@ -231,10 +227,6 @@ int session_set_interface(struct session *session, const char *from)
 int session_rename(struct session *session, const char *name, struct fault *fault)
 {
 	const char *kept = node_intern_name(session->nexus.manager, name);
-
-	if (!kept)
-		return fault_set(fault, -ENOMEM,
-				 "cannot change the session's initiator name: out of memory");
 	session_close_nexus(session);
 	session->identity.initiator_name = kept;
 	session->nexus.initiator.name = kept;
@@ -244,13 +236,10 @@ int session_rename(struct session *session, const char *name, struct fault *faul
 int session_new(struct manager *manager, const struct session_request *request,
 		struct session **out, struct fault *fault)
 {
-	struct session *session = calloc(1, sizeof(*session));
+	struct session *session = memory_new(sizeof(*session));
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	struct store_options options;
 	int code;
-
-	if (!session)
-		return fault_set(fault, -ENOMEM, "cannot create the session: out of memory");
 	options_for_session(request->target, request->address, request->options, &options);
 	iscsi_address_format(request->address, false, portal);
 	list_init(&session->login_commands);
@@ -265,7 +254,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->identity.all_portals = request->all_portals;
 	session->identity.open_group = STORE_GROUP_UNKNOWN;
 	session->identity.address = *request->address;
-	session->identity.portal = strdup(portal);
+	session->identity.portal = text_copy(portal);
 	session->identity.initiator_name = node_intern_name(manager, request->initiator_name);
 	session->nexus.transport = "iscsi";
 	session->nexus.target = request->target->name;
@@ -291,8 +280,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	     session_set_interface(session, request->from ? request->from : "") < 0))
 		code = fault_set(fault, -ENOMEM, "cannot create the session: out of memory");
 	if (code == 0)
-		code = timer_new(manager->setup.event, session_on_timer, session,
-				 &session->retry.timer, fault);
+		session->retry.timer = timer_new(manager->setup.event, session_on_timer, session);
 	if (code == 0)
 		code = choose_isid(session, request->isid, fault);
 	if (code < 0) {

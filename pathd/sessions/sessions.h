@@ -25,8 +25,8 @@ void options_for_session(const struct target *target, const struct iscsi_address
  * -ENOMEM.
  * @dropped: mask of options to reset, see options_drop()
  */
-int session_change_options(struct session *session, const struct store_options *requested,
-			   uint32_t dropped);
+void session_change_options(struct session *session, const struct store_options *requested,
+			    uint32_t dropped);
 /**
  * Updates the inherited options of all sessions after the options of a portal or target have
  * changed.
@@ -66,7 +66,7 @@ void session_note_auth(struct session *session);
  * Writes the ISID and, if needed, the open-nexus record, unless a write is already pending. A
  * connecting session then continues its login, or retries later if the write failed.
  */
-int session_store_isid(struct session *session, struct fault *fault);
+void session_store_isid(struct session *session);
 /** Returns NULL if @nexus is not an iSCSI session. */
 struct session *nexus_session(struct nexus *nexus);
 struct session *session_by_id(struct manager *manager, uint32_t session_id);
@@ -270,7 +270,7 @@ void portal_checks_stop(struct target *target);
 /** Returns the stored login with this @slot, or NULL. */
 struct login_record *login_record_at(const struct target *target, uint16_t slot);
 /** Adds a record that is already stored, replacing one with the same ID. Returns 0 or -ENOMEM. */
-int login_record_add(struct manager *manager, const struct login_record *from);
+void login_record_add(struct manager *manager, const struct login_record *from);
 void login_record_free(struct login_record *record);
 /** Frees @record and deletes it from the state database. Its session must already be removed. */
 void login_record_delete(struct manager *manager, struct login_record *record);

@@ -51,7 +51,7 @@ static void delete_isid(void *manager, const struct store_isid *isid)
 	};
 
 	strcpy(changes[1].session_number.target_name, isid->target_name);
-	manager_store(manager, changes, ARRAY_SIZE(changes), NULL, NULL, NULL);
+	manager_store(manager, changes, ARRAY_SIZE(changes), NULL, NULL);
 	removed_note(manager, "session of", isid->target_name);
 }
 

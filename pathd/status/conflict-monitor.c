@@ -17,6 +17,7 @@
 #include "old-file-edits.h"
 #include "util/timer.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 #define CHECK_INTERVAL_MS 5000 /* our limit: interval between two batches of maps */
 #define BATCHES 10             /* batches per conflict check: a full cycle takes under a minute */
@@ -79,7 +80,7 @@ static void check(struct conflict_monitor *conflict_monitor)
 {
 	const struct manager_setup *setup = &conflict_monitor->manager->setup;
 	struct check_job *check_job = conflict_monitor->check_job ? NULL
-								  : calloc(1, sizeof(*check_job));
+								  : memory_new(sizeof(*check_job));
 
 	if (!check_job)
 		return;
@@ -128,24 +129,18 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-int conflict_monitor_new(struct manager *manager, struct conflict_monitor **out,
-			 struct fault *fault)
+void conflict_monitor_new(struct manager *manager, struct conflict_monitor **out,
+			  struct fault *fault)
 {
 	cleanup(freep) struct conflict_monitor *conflict_monitor = NULL;
 
 	if (!manager->setup.check_conflicts || !manager->setup.plane_ops->host)
-		return 0;
-	conflict_monitor = calloc(1, sizeof(*conflict_monitor));
-	if (!conflict_monitor)
-		return fault_set(fault, -ENOMEM,
-				 "cannot start the check for conflicting services: out of memory");
+		return;
+	conflict_monitor = memory_new(sizeof(*conflict_monitor));
 	conflict_monitor->manager = manager;
-	if (timer_new(manager->setup.event, on_timer, conflict_monitor, &conflict_monitor->timer,
-		      fault) < 0)
-		return fault->code;
+	conflict_monitor->timer = timer_new(manager->setup.event, on_timer, conflict_monitor);
 	timer_set(conflict_monitor->timer, 0);
 	*out = take(conflict_monitor);
-	return 0;
 }
 
 void conflict_monitor_free(struct conflict_monitor *conflict_monitor)

@@ -15,6 +15,7 @@
 #include "util/json-members.h"
 #include "util/pool.h"
 #include "util/text-file.h"
+#include "util/memory.h"
 
 #define DIGESTS_FORMAT "%" PRIx64 " %" PRIx64 " %" PRIx64 "\n"
 
@@ -163,11 +164,7 @@ int old_file_check(struct manager *manager, enum old_file file, const uint64_t *
 		   old_file_fn done, void *owner, struct fault *fault)
 {
 	struct old_files *files = &manager->monitors->old_files;
-	struct check *check = malloc(sizeof(*check));
-
-	if (!check)
-		return fault_set(fault, -ENOMEM, "cannot check %s: out of memory",
-				 old_file_paths[file]);
+	struct check *check = memory_new(sizeof(*check));
 	*check = (struct check){
 		.job = { .run = run_check, .done = on_checked, .queue = POOL_QUEUE_FILES },
 		.manager = manager,

@@ -10,6 +10,7 @@
 #include "pathd/iscsi-name.h"
 #include "pathd/plane.h"
 #include "util/json-members.h"
+#include "util/memory.h"
 
 #define MAPS_NAMED_MAX 32
 #define PORTALS_NAMED_MAX 4
@@ -77,10 +78,7 @@ static uint64_t key_of(const struct problem_report *report, const char *reason)
 
 static struct problem *problem_new(const struct problem_report *report, const char *reason)
 {
-	struct problem *problem = calloc(1, sizeof(*problem));
-
-	if (!problem)
-		return NULL;
+	struct problem *problem = memory_new(sizeof(*problem));
 	problem->report = *report;
 	snprintf(problem->reason, sizeof(problem->reason), "%s", reason);
 	problem->json = json_object_new_object();
@@ -107,8 +105,6 @@ struct problem *problem_add(struct problem_list *list, const struct problem_repo
 	problem = hash_entry(hash_first(&list->by_key, key), struct problem, by_key);
 	if (!problem) {
 		problem = problem_new(report, reason);
-		if (!problem)
-			return NULL;
 		hash_put(&list->by_key, &problem->by_key, key);
 		list_append(&list->all, &problem->node);
 	}

@@ -15,6 +15,7 @@
 #include "util/shortage.h"
 #include "util/timer.h"
 #include "problems.h"
+#include "util/memory.h"
 
 #define FLAPS_REPORTED 5       /* our limit for the connection losses of one series */
 #define LOGIN_USUAL_US 2000000 /* our limit: a healthy target completes a login sooner */
@@ -404,12 +405,9 @@ static double percent_lost(const struct plane_packet_loss *loss)
 /* Returns whether any session has got this symptom. */
 static bool observe_packet_loss(struct manager *manager, struct finding *all, size_t count)
 {
-	cleanup(freep) struct network_use **sorted = calloc(count + 1, sizeof(*sorted));
+	cleanup(freep) struct network_use **sorted = memory_new_array(count + 1, sizeof(*sorted));
 	struct plane_packet_loss others;
 	bool any = false;
-
-	if (!sorted)
-		return false;
 	for (size_t i = 0; i < count; i++) {
 		struct plane_session_stats stats = { 0 };
 
@@ -548,11 +546,8 @@ static struct problem *add_finding(struct problem_list *list, const struct findi
 static struct session_findings *add_findings(struct problem_list *list, struct finding *all,
 					     size_t count)
 {
-	cleanup(freep) struct diagnosis **sorted = calloc(count, sizeof(*sorted));
-	struct session_findings *findings = sorted ? calloc(1, sizeof(*findings)) : NULL;
-
-	if (!findings)
-		return NULL;
+	cleanup(freep) struct diagnosis **sorted = memory_new_array(count, sizeof(*sorted));
+	struct session_findings *findings = memory_new(sizeof(*findings));
 	for (size_t i = 0; i < count; i++) {
 		explain_by_other_login(&all[i], all, count);
 		find_port_group(&all[i]);
@@ -575,14 +570,11 @@ static struct session_findings *add_findings(struct problem_list *list, struct f
 struct session_findings *session_problems_add(struct manager *manager, struct problem_list *list,
 					      bool any_slow_path)
 {
-	cleanup(freep) struct finding *all = calloc(list_count(&manager->maps->nexuses) + 1,
-						    sizeof(*all));
+	cleanup(freep) struct finding *all =
+		memory_new_array(list_count(&manager->maps->nexuses) + 1, sizeof(*all));
 	bool any_symptom = false;
 	struct nexus *nexus;
 	size_t count = 0;
-
-	if (!all)
-		return NULL;
 	list_for_each(nexus, &manager->maps->nexuses, node) {
 		const struct session *session = nexus_session(nexus);
 

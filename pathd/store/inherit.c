@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "store.h"
+#include "util/memory.h"
 
 #define CHANGES_PER_LOGIN 2
 
@@ -203,13 +204,9 @@ int inherit_logins(const struct inherit_side *early, const struct inherit_side *
 	if (store_load(early->store, &transfer.early_image, fault) < 0 ||
 	    store_load(successor->store, &transfer.own, fault) < 0)
 		return fault->code;
-	transfer.changes = calloc(early_image->login_count * CHANGES_PER_LOGIN +
-					  early_image->spelling_count + 1,
-				  sizeof(*transfer.changes));
-	if (!transfer.changes)
-		return fault_set(fault, -ENOMEM,
-				 "cannot take over the logins of the early-boot instance of pathd: "
-				 "out of memory");
+	transfer.changes = memory_new_array(early_image->login_count * CHANGES_PER_LOGIN +
+						    early_image->spelling_count + 1,
+					    sizeof(*transfer.changes));
 	for (size_t i = 0; i < early_image->login_count; i++)
 		if (inherit_login(&transfer, &early_image->logins[i], fault) < 0)
 			return fault->code;

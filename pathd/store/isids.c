@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "util/memory.h"
 
 #define QUALIFIERS 65536U
 
@@ -84,10 +85,7 @@ static int number(struct isids *isids, struct slot *entry)
 static int add_slot(struct isids *isids, const struct store_isid *stored, bool is_stored)
 {
 	const struct iscsi_isid usual = iscsi_isid_make(isids->host_random, stored->slot);
-	struct slot *entry = calloc(1, sizeof(*entry));
-
-	if (!entry)
-		return -ENOMEM;
+	struct slot *entry = memory_new(sizeof(*entry));
 	entry->slot = stored->slot;
 	entry->isid = stored->isid;
 	entry->stored = is_stored;
@@ -110,10 +108,7 @@ static int add_slot(struct isids *isids, const struct store_isid *stored, bool i
 
 struct isids *isids_new(uint32_t host_random, const struct store_isid *stored, size_t count)
 {
-	struct isids *isids = calloc(1, sizeof(*isids));
-
-	if (!isids)
-		return NULL;
+	struct isids *isids = memory_new(sizeof(*isids));
 	isids->host_random = host_random;
 	for (size_t i = 0; i < count; i++) {
 		if (add_slot(isids, &stored[i], true) < 0) {

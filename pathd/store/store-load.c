@@ -8,6 +8,7 @@
 #include "base/fault.h"
 #include "store-records.h"
 #include "store-table.h"
+#include "util/memory.h"
 
 /*
  * Report an invalid row by its rowid and its first column, which usually identifies the object.
@@ -86,11 +87,8 @@ static void *next_record(const struct table_load *table_load, size_t *capacity)
 	char *record;
 
 	if (*table_load->count == *capacity) {
-		void *grown = reallocarray(*table_load->records, *capacity ? 2 * *capacity : 8,
-					   size);
-
-		if (!grown)
-			return NULL;
+		void *grown = memory_resize(*table_load->records, *capacity ? 2 * *capacity : 8,
+					    size);
 		*capacity = *capacity ? 2 * *capacity : 8;
 		*table_load->records = grown;
 	}
@@ -109,9 +107,6 @@ static int read_table(sqlite3 *database, const struct table_load *table_load, st
 		return fault->code;
 	while ((code = sqlite3_step(sql.statement)) == SQLITE_ROW) {
 		void *record = next_record(table_load, &capacity);
-
-		if (!record)
-			return fault_set(fault, -ENOMEM, "state database: out of memory");
 		sql.index = 0;
 		store_table_get(&sql, table_load->table, record);
 		if (sql.failed && table_load->table->cache)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "store-table.h"
+#include "util/memory.h"
 
 struct key {
 	const char *bytes;
@@ -76,7 +77,7 @@ static void free_write(struct store_pending *pending, struct pending_write *writ
 	free(write);
 }
 
-int store_pending_add(struct store_pending *pending, const struct store_change *change)
+void store_pending_add(struct store_pending *pending, const struct store_change *change)
 {
 	const struct key owner = key_at(change, 0);
 	const uint64_t hash = hash_bytes(owner.bytes, owner.length);
@@ -95,14 +96,11 @@ int store_pending_add(struct store_pending *pending, const struct store_change *
 			free_write(pending, older);
 	}
 	if (!write) {
-		write = malloc(sizeof(*write));
-		if (!write)
-			return -ENOMEM;
+		write = memory_new(sizeof(*write));
 		list_append(&pending->writes, &write->node);
 		hash_put(&pending->by_owner, &write->by_owner, hash);
 	}
 	write->change = *change;
-	return 0;
 }
 
 void store_pending_init(struct store_pending *pending)

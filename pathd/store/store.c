@@ -20,6 +20,7 @@
 #include "store-pending.h"
 #include "store-records.h"
 #include "store-sql.h"
+#include "util/memory.h"
 
 #define BUSY_WAIT_MS 2000 /* a daemon that is just exiting may still hold the lock */
 #define PATH_SIZE 512
@@ -302,11 +303,8 @@ static int open_database(const char *state_dir, const struct machine *machine, s
 int store_open_on(const char *state_dir, const struct machine *machine, struct store **out,
 		  struct fault *fault)
 {
-	cleanup(store_closep) struct store *store = calloc(1, sizeof(*store));
+	cleanup(store_closep) struct store *store = memory_new(sizeof(*store));
 	struct fault ignored;
-
-	if (!store)
-		return fault_set(fault, -ENOMEM, "cannot open the state database: out of memory");
 	list_init(&store->waiting);
 	list_init(&store->batch);
 	store_pending_init(&store->pending);
@@ -501,9 +499,8 @@ static void complete(struct store *store, const struct submission *submission)
 	const bool may_retry = fault->code < 0 && !is_rejection(submission->code);
 
 	for (size_t i = 0; may_retry && i < submission->count; i++)
-		if ((!submission->done || submission->changes[i].retry) &&
-		    store_pending_add(&store->pending, &submission->changes[i]) < 0)
-			log_dropped("out of memory");
+		if ((!submission->done || submission->changes[i].retry))
+			store_pending_add(&store->pending, &submission->changes[i]);
 	if (submission->done)
 		submission->done(submission->owner, fault->code, fault);
 	else if (is_rejection(submission->code))
@@ -594,15 +591,13 @@ void store_attach(struct store *store, struct pool *pool)
 	store->job.queue = POOL_QUEUE_STORE;
 }
 
-int store_submit(struct store *store, const struct store_change *changes, size_t count,
-		 store_done_fn done, void *owner)
+void store_submit(struct store *store, const struct store_change *changes, size_t count,
+		  store_done_fn done, void *owner)
 {
 	struct submission *submission;
 
 	assert(store->pool);
-	submission = calloc(1, sizeof(*submission) + count * sizeof(*changes));
-	if (!submission)
-		return -ENOMEM;
+	submission = memory_new(sizeof(*submission) + count * sizeof(*changes));
 	memcpy(submission->changes, changes, count * sizeof(*changes));
 	submission->count = count;
 	submission->done = done;
@@ -610,7 +605,6 @@ int store_submit(struct store *store, const struct store_change *changes, size_t
 	list_append(&store->waiting, &submission->node);
 	if (!store->job_running)
 		start_batch(store);
-	return 0;
 }
 
 void store_watch(struct store *store, store_done_fn watch, void *owner)

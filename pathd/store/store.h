@@ -560,8 +560,8 @@ typedef void (*store_done_fn)(void *owner, int code, const struct fault *fault);
  *
  * Returns 0, or -ENOMEM, in which case @done is not called.
  */
-int store_submit(struct store *store, const struct store_change *changes, size_t count,
-		 store_done_fn done, void *owner);
+void store_submit(struct store *store, const struct store_change *changes, size_t count,
+		  store_done_fn done, void *owner);
 
 /** store_watch - call @watch after each write, with its error if changes are pending, or with 0. */
 void store_watch(struct store *store, store_done_fn watch, void *owner);

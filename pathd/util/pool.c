@@ -352,9 +352,8 @@ static int start(struct pool *pool, struct sd_event *event, struct fault *fault)
 	if (result < 0)
 		return fault_set(fault, result, "cannot add the worker pool to the event loop: %s",
 				 strerror(-result));
-	result = timer_new(event, on_grow_timer, pool, &pool->grow_timer, fault);
-	if (result < 0)
-		return result;
+	pool->grow_timer = timer_new(event, on_grow_timer, pool);
+	result = 0;
 	pthread_mutex_lock(&pool->lock);
 	while (result >= 0 && pool->threads < threads)
 		result = add_thread(pool);

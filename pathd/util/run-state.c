@@ -275,8 +275,8 @@ int run_state_open(struct sd_event *event, const char *run_dir, const char *scop
 	state->dir_fd = open(run_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (state->dir_fd < 0)
 		return fault_set(fault, -errno, "cannot open %s: %s", run_dir, strerror(errno));
-	if (timer_new(event, on_timer, state, &state->timer, fault) < 0 ||
-	    pool_new(event, 1, POOL_ON_DEMAND, &state->pool, fault) < 0)
+	state->timer = timer_new(event, on_timer, state);
+	if (pool_new(event, 1, POOL_ON_DEMAND, &state->pool, fault) < 0)
 		return fault->code;
 	/* `systemctl soft-reboot` keeps both /run and the boot ID. */
 	if (unlinkat(state->dir_fd, SHUTDOWN_NAME, 0) == 0)

@@ -47,24 +47,21 @@ static inline uint64_t wall_clock_us(void)
 #define TIMER_ACCURACY_US 500
 
 /**
- * timer_new - create a stopped timer. Returns 0 and sets *@out, or a negative errno such as -ENOMEM
- * in @fault. The source file and @handler name the timer in sd-event's messages and in a core dump.
+ * timer_new - create a stopped timer. The source file and @handler name it in sd-event's messages and
+ * in a core dump. Once the event loop has finished, the result is NULL, which the functions below accept.
  */
-#define timer_new(event, handler, ...) \
-	timer_new_named(__FILE__ ":" #handler, event, handler, __VA_ARGS__)
+#define timer_new(event, handler, owner) \
+	timer_new_named(__FILE__ ":" #handler, event, handler, owner)
 
-static inline int timer_new_named(const char *name, struct sd_event *event,
-				  sd_event_time_handler_t handler, void *owner,
-				  sd_event_source **out, struct fault *fault)
+static inline sd_event_source *timer_new_named(const char *name, struct sd_event *event,
+					       sd_event_time_handler_t handler, void *owner)
 {
-	int result = sd_event_add_time(event, out, CLOCK_MONOTONIC, 0, TIMER_ACCURACY_US, handler,
-				       owner);
+	sd_event_source *timer = NULL;
 
-	if (result < 0)
-		return fault_set(fault, result, "cannot create a timer: %s", strerror(-result));
-	sd_event_source_set_description(*out, name);
-	sd_event_source_set_enabled(*out, SD_EVENT_OFF);
-	return 0;
+	sd_event_add_time(event, &timer, CLOCK_MONOTONIC, 0, TIMER_ACCURACY_US, handler, owner);
+	sd_event_source_set_description(timer, name);
+	sd_event_source_set_enabled(timer, SD_EVENT_OFF);
+	return timer;
 }
 
 /** timer_set - fire once at @at_ms, or immediately if that time has passed. */

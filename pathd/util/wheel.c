@@ -80,12 +80,13 @@ void wheel_set(struct wheel *wheel, struct wheel_timer *timer, uint64_t at_ms)
 		timer_set_earlier(wheel->source, MAX_OF(at_ms, wheel->resume_ms));
 }
 
-int wheel_open(struct wheel *wheel, sd_event *event, enum wheel_kind kind, struct fault *fault)
+void wheel_open(struct wheel *wheel, sd_event *event, enum wheel_kind kind)
 {
 	wheel->kind = kind;
 	for (size_t i = 0; i < WHEEL_SLOTS; i++)
 		list_init(&wheel->slots[i]);
-	return timer_new(event, on_timer, wheel, &wheel->source, fault);
+	wheel->source = timer_new(event, on_timer, wheel);
+	return;
 }
 
 void wheel_close(struct wheel *wheel)

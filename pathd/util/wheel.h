@@ -44,8 +44,8 @@ struct wheel {
 	struct list slots[WHEEL_SLOTS]; /* each is sorted by time */
 };
 
-/** wheel_open - set up a zeroed wheel. Returns 0, or a negative errno such as -ENOMEM in @fault. */
-int wheel_open(struct wheel *wheel, sd_event *event, enum wheel_kind kind, struct fault *fault);
+/** wheel_open - set up a zeroed wheel. */
+void wheel_open(struct wheel *wheel, sd_event *event, enum wheel_kind kind);
 
 /** wheel_close - stop all timers and free the event source. @wheel may still be zeroed. */
 void wheel_close(struct wheel *wheel);

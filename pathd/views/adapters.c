@@ -9,6 +9,7 @@
 #include "host/adapter-flash.h"
 #include "pathd/cause.h"
 #include "maps/paths/paths.h"
+#include "util/memory.h"
 
 void nexus_adapter(const struct nexus *nexus, char name[32])
 {
@@ -50,9 +51,7 @@ static struct adapter_target *add_target(struct adapter_targets *list, const cha
 
 	if (iscsi_name_normalize(name, added.name, NULL) < 0)
 		return NULL;
-	grown = reallocarray(list->all, list->count + 1, sizeof(*grown));
-	if (!grown)
-		return NULL;
+	grown = memory_resize(list->all, list->count + 1, sizeof(*grown));
 	list->all = grown;
 	grown[list->count] = added;
 	return &grown[list->count++];

@@ -101,9 +101,6 @@ static void log_in(struct manager *manager, const struct config_object *declarat
 	struct fault fault = { 0 };
 	const char *portal;
 	int code;
-
-	if (!step)
-		return;
 	portal = iscsi_address_format(address, false, step->portal);
 	snprintf(step->target_name, sizeof(step->target_name), "%.*s", ISCSI_NAME_SIZE - 1,
 		 declaration->name);
@@ -125,8 +122,6 @@ static void add_declared_portals(struct target *target, const struct config_obje
 		if (target_address(target, &login->portals[i]))
 			continue;
 		instance = target_instance_get(target, NULL);
-		if (!instance)
-			return;
 		instance->transient = true;
 		target_instance_add_address(instance, &login->portals[i]);
 	}
@@ -186,8 +181,7 @@ static struct target *declared_target(struct manager *manager, const struct conf
 	if (target || declared->login.portal_count == 0)
 		return target;
 	target = target_get(manager, declared->name);
-	if (target)
-		target_set_spelling(target, declared->login.spelling);
+	target_set_spelling(target, declared->login.spelling);
 	return target;
 }
 
@@ -372,9 +366,6 @@ static void log_out(struct manager *manager, const struct login_record *record,
 	struct manager_session_selector which = { .has_session = true, .keep_used_paths = true };
 	struct manager_reply reply;
 	struct fault fault = { 0 };
-
-	if (!step)
-		return;
 	iscsi_address_format(&record->address, false, step->portal);
 	memcpy(step->target_name, record->target->name, sizeof(step->target_name));
 	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name,

@@ -54,9 +54,6 @@ static void add_portal(struct manager *manager, const struct config_object *decl
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	int code;
-
-	if (!step)
-		return;
 	name_portal(step, declaration->kind == CONFIG_OBJECT_ISNS, declaration->name);
 	step->on_success = log_in_after_discovery;
 	step->call_on_failure =
@@ -126,13 +123,12 @@ static void remove_undeclared_portals(struct manager *manager, struct command *r
 			continue;
 		step = reconcile_step_new(manager, reload_command,
 					  "removed: no longer in the configuration");
-		if (!step)
-			return;
 		name_portal(step, portal->isns != NULL, portal->name);
 		step->on_success =
 			add_portals_again; /* the files may have been reloaded meanwhile */
 		reply = reconcile_step_reply(step);
-		reconcile_step_started(step, portal_remove(portal, &reply, &fault), &fault);
+		portal_remove(portal, &reply);
+		reconcile_step_started(step, 0, &fault);
 	}
 }
 
@@ -142,9 +138,6 @@ static struct reconcile_step *map_step(struct manager *manager, const char *name
 				       struct command *reload_command, const char *detail)
 {
 	struct reconcile_step *step = reconcile_step_new(manager, reload_command, detail);
-
-	if (!step)
-		return NULL;
 	step->is_map_step = true;
 	snprintf(step->object, sizeof(step->object), "map %s", name);
 	return step;
@@ -184,9 +177,6 @@ static void rename_map(struct manager *manager, const struct map_record *record,
 					       "renamed");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
-
-	if (!step)
-		return;
 	step->on_success = rename_others;
 	reply = reconcile_step_reply(step);
 	reconcile_step_started(step, map_rename(record->map, name, &reply, &fault), &fault);
@@ -228,11 +218,10 @@ static void exclude_map(struct manager *manager, const struct map_record *record
 						: (struct manager_reply){ 0 };
 	struct fault fault = { 0 };
 
-	if (step)
-		reconcile_step_started(step,
-				       manager_map_remove(manager, record->stored.name, false,
-							  &reply, &fault),
-				       &fault);
+	reconcile_step_started(step,
+			       manager_map_remove(manager, record->stored.name, false, &reply,
+						  &fault),
+			       &fault);
 }
 
 /*
@@ -275,10 +264,7 @@ int manager_apply_config(struct manager *manager, const struct manager_reply *re
 {
 	struct command *reload_command = NULL;
 	struct reconcile_step *all; /* placeholder, pending until all other steps have started */
-	const int code = command_new(manager, reply, &reload_command, fault);
-
-	if (code < 0)
-		return code;
+	reload_command = command_new(manager, reply);
 	all = reconcile_step_new(manager, reload_command, NULL);
 	ipsec_apply_config(manager, reload_command);
 	reconcile_remove_logins(manager, reload_command);
@@ -289,10 +275,8 @@ int manager_apply_config(struct manager *manager, const struct manager_reply *re
 	 */
 	if (!add_portals(manager, reload_command))
 		reconcile_add_logins(manager, reload_command);
-	if (all) {
-		reconcile_step_free(all);
-		command_release(reload_command);
-	}
+	reconcile_step_free(all);
+	command_release(reload_command);
 	reconcile_continue(manager, reload_command, false);
 	command_release(reload_command);
 	return 0;

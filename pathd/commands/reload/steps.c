@@ -6,21 +6,14 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "util/memory.h"
 
 /* ---- steps ---- */
 
 struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *reload_command,
 					  const char *detail)
 {
-	struct reconcile_step *step = calloc(1, sizeof(*step));
-
-	if (!step) {
-		command_fail(reload_command,
-			     &(struct fault){
-				     .code = -ENOMEM,
-				     .text = "cannot apply the configuration: out of memory" });
-		return NULL;
-	}
+	struct reconcile_step *step = memory_new(sizeof(*step));
 	step->manager = manager;
 	step->reload_command = command_hold(reload_command);
 	step->detail = detail;

@@ -351,10 +351,9 @@ static int connect_socket(struct sd_event *event, struct charon_exchange *exchan
 		return exchange->key.length == 0 && is_absence(errno)
 			       ? CHARON_ABSENT
 			       : fail_no_daemon(fault, errno);
-	if (sd_event_add_io(event, &exchange->io, exchange->fd, EPOLLIN, on_readable, exchange) <
-		    0 ||
-	    timer_new(event, on_timer, exchange, &exchange->timer, NULL) < 0)
+	if (sd_event_add_io(event, &exchange->io, exchange->fd, EPOLLIN, on_readable, exchange) < 0)
 		return fault_set(fault, -ENOMEM, "cannot contact the IKE daemon: out of memory");
+	exchange->timer = timer_new(event, on_timer, exchange);
 	timer_set(exchange->timer, loop_now_ms(event) + TOTAL_TIMEOUT_MS);
 	return 0;
 }

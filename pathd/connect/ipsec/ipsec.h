@@ -123,7 +123,7 @@ bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct nexus *nex
  *
  * The caller sets @wait->done. Returns 0 or -ENOMEM.
  */
-int ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait);
+void ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait);
 
 /** ipsec_wait_stop - cancel the callback; a key exchange continues. An idle @wait is allowed. */
 void ipsec_wait_stop(struct ipsec_wait *wait);
@@ -149,8 +149,8 @@ void ipsec_check(struct ipsec_portal *portal);
  * No connection to the portal is made until @portal->on_teardown is NULL again. Returns 0 or
  * -ENOMEM.
  */
-int ipsec_teardown(struct ipsec_portal *portal,
-		   void (*on_teardown)(void *owner, const struct fault *fault), void *owner);
+void ipsec_teardown(struct ipsec_portal *portal,
+		    void (*on_teardown)(void *owner, const struct fault *fault), void *owner);
 
 /** ipsec_run_stop - abandon the pending request; its result is ignored. */
 void ipsec_run_stop(struct ipsec_portal *portal);

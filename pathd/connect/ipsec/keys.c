@@ -16,15 +16,13 @@
 #include "util/pool.h"
 #include "util/shortage.h"
 #include "maps/maps.h"
+#include "util/memory.h"
 
 /*
  * Our limit: after this long without a response, the keys are considered stale. A restarted portal
  * drops packets that use the old keys, and IKE would take minutes to notice.
  */
 #define STALE_KEYS_MS 10000
-
-static const struct fault no_memory = { .code = -ENOMEM,
-					.text = "cannot check the IPsec policies: out of memory" };
 
 /** An XFRM request to the kernel. Owned by the pool. */
 struct ipsec_check {
@@ -86,20 +84,16 @@ static void remove_policies(struct pool_job *job)
 		xfrm_set_drop_policy(&check->address, false, &check->fault);
 }
 
-static int submit(struct ipsec_portal *portal, void (*run)(struct pool_job *),
-		  void (*done)(struct pool_job *))
+static void submit(struct ipsec_portal *portal, void (*run)(struct pool_job *),
+		   void (*done)(struct pool_job *))
 {
-	struct ipsec_check *check = calloc(1, sizeof(*check));
-
-	if (!check)
-		return -ENOMEM;
+	struct ipsec_check *check = memory_new(sizeof(*check));
 	check->job = (struct pool_job){ .run = run, .done = done, .queue = POOL_QUEUE_ANY };
 	check->portal = portal;
 	check->address = portal->address;
 	strcpy(check->from, portal->run.from);
 	portal->run.check = check;
 	pool_submit(portal->manager->ipsec->pool, &check->job);
-	return 0;
 }
 
 void ipsec_run_stop(struct ipsec_portal *portal)
@@ -137,9 +131,8 @@ static void on_unloaded(void *owner, const struct fault *fault)
 			  "cannot remove IPsec: strongSwan does not respond and may still "
 			  "have the key; restart or stop strongSwan and try again");
 		portal->on_teardown(portal->teardown_owner, &error);
-	} else if (submit(portal, remove_policies, on_policies_removed) < 0) {
-		portal->on_teardown(portal->teardown_owner, &no_memory);
-	}
+	} else
+		submit(portal, remove_policies, on_policies_removed);
 }
 
 static void on_sources_found(struct pool_job *job)
@@ -162,32 +155,31 @@ static void on_sources_found(struct pool_job *job)
 		on_unloaded(portal, code == CHARON_ABSENT ? NULL : &fault);
 }
 
-int ipsec_teardown(struct ipsec_portal *portal,
-		   void (*on_teardown)(void *owner, const struct fault *fault), void *owner)
+void ipsec_teardown(struct ipsec_portal *portal,
+		    void (*on_teardown)(void *owner, const struct fault *fault), void *owner)
 {
 	/*
 	 * A pending request could reinstall the drop policy or the keys, so the teardown starts
 	 * after it.
 	 */
-	if (!portal->run.check && !portal->run.exchange &&
-	    submit(portal, find_sources, on_sources_found) < 0)
-		return -ENOMEM;
+	if (!portal->run.check && !portal->run.exchange)
+		submit(portal, find_sources, on_sources_found);
 	portal->on_teardown = on_teardown;
 	portal->teardown_owner = owner;
-	return 0;
 }
 
 /* ---- finding protection ---- */
 
 static void on_policy_checked(struct pool_job *job);
 
-static int begin_run(struct ipsec_portal *portal, const char *from)
+static void begin_run(struct ipsec_portal *portal, const char *from)
 {
 	if (portal->run.check || portal->run.exchange || portal->on_teardown)
-		return 0;
+		return;
 	snprintf(portal->run.from, sizeof(portal->run.from), "%s", from);
 	portal->run.negotiated = false;
-	return submit(portal, find_protection, on_policy_checked);
+	submit(portal, find_protection, on_policy_checked);
+	return;
 }
 
 static void set_state(struct ipsec_portal *portal, enum ipsec_state state,
@@ -238,8 +230,8 @@ static void complete_waiters(struct ipsec_portal *portal, const struct xfrm_prot
  */
 static void start_next_request(struct ipsec_portal *portal)
 {
-	if (portal->on_teardown && submit(portal, find_sources, on_sources_found) < 0)
-		portal->on_teardown(portal->teardown_owner, &no_memory);
+	if (portal->on_teardown)
+		submit(portal, find_sources, on_sources_found);
 	else if (!list_empty(&portal->waits))
 		begin_run(portal, list_first(&portal->waits, struct ipsec_wait, node)->from);
 }
@@ -264,8 +256,10 @@ static void on_negotiated(void *owner, const struct fault *fault)
 	portal->run.negotiated = true;
 	if (!fault)
 		portal->keys_suspect = false;
-	if (fault || submit(portal, find_protection, on_policy_checked) < 0)
-		end_run(portal, NULL, fault ? fault : &no_memory);
+	if (fault)
+		end_run(portal, NULL, fault);
+	else
+		submit(portal, find_protection, on_policy_checked);
 }
 
 static int negotiate_keys(struct ipsec_portal *portal, const union resolve_address *source,
@@ -345,14 +339,12 @@ void ipsec_check(struct ipsec_portal *portal)
 
 /* ---- waiters ---- */
 
-int ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait)
+void ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait)
 {
-	if (begin_run(portal, from) < 0)
-		return -ENOMEM;
+	begin_run(portal, from);
 	snprintf(wait->from, sizeof(wait->from), "%s", from);
 	wait->portal = portal;
 	list_append(&portal->waits, &wait->node);
-	return 0;
 }
 
 void ipsec_wait_stop(struct ipsec_wait *wait)

@@ -7,6 +7,7 @@
 #include "ipsec.h"
 #include "util/pool.h"
 #include "maps/maps.h"
+#include "util/memory.h"
 
 #define END_WAIT_MS 2000 /* our limit for a pending kernel request at exit */
 
@@ -97,9 +98,7 @@ struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct stor
 	if (!manager->ipsec->pool &&
 	    pool_new(manager->setup.event, 1, 0, &manager->ipsec->pool, NULL) < 0)
 		return NULL;
-	portal = calloc(1, sizeof(*portal));
-	if (!portal)
-		return NULL;
+	portal = memory_new(sizeof(*portal));
 	portal->manager = manager;
 	portal->stored = *stored;
 	portal->address = address;

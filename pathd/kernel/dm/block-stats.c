@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "util/shortage.h"
 #include "util/text-file.h"
+#include "util/memory.h"
 
 #define LINE_SIZE 512 /* a name and 19 numbers */
 
@@ -88,12 +89,7 @@ void block_stats_reread(struct block_stats_files *files, size_t index, dev_t dev
 			struct block_stats *out)
 {
 	if (index >= files->count) {
-		struct block_stats_file *all = reallocarray(files->all, index + 1, sizeof(*all));
-
-		if (!all) {
-			block_stats_read(device, out);
-			return;
-		}
+		struct block_stats_file *all = memory_resize(files->all, index + 1, sizeof(*all));
 		files->all = all;
 		while (files->count <= index)
 			all[files->count++] = (struct block_stats_file){ .fd = -1 };
@@ -137,9 +133,7 @@ struct block_stats_row *block_stats_read_all(size_t *count)
 			struct block_stats_row *more;
 
 			capacity = capacity * 2 + 64;
-			more = reallocarray(rows, capacity, sizeof(*rows));
-			if (!more)
-				break;
+			more = memory_resize(rows, capacity, sizeof(*rows));
 			rows = more;
 		}
 		rows[(*count)++] = parse_row(line);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+#include "util/memory.h"
 
 struct kernel_path *dm_map_path(const struct dm_map *map, uint32_t path_id)
 {
@@ -66,8 +67,8 @@ struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_con
 				void (*dropped)(void *owner, struct kernel_path *path),
 				struct fault *fault)
 {
-	cleanup(freep) struct kernel_path *paths = calloc(MAX_OF(config->path_count, (size_t)1),
-							  sizeof(*paths));
+	cleanup(freep) struct kernel_path *paths =
+		memory_new_array(MAX_OF(config->path_count, (size_t)1), sizeof(*paths));
 	struct dm_map *map = dm_map_by_id(maps, config->map_id);
 
 	if (check_config(config, fault) < 0)
@@ -75,10 +76,6 @@ struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_con
 	if (paths && !map && (map = dm_map_new(maps))) {
 		map->map_id = config->map_id;
 		hash_put(&maps->by_id, &map->by_id, hash_number(map->map_id));
-	}
-	if (!paths || !map) {
-		fault_set(fault, -ENOMEM, "cannot set up map %s: out of memory", config->name);
-		return NULL;
 	}
 	for (size_t i = 0; i < config->path_count; i++) {
 		const struct kernel_path *before = dm_map_path(map, config->paths[i].path_id);

@@ -14,13 +14,11 @@
 #include "partitions.h"
 #include "read.h"
 #include "transfer-limit.h"
+#include "util/memory.h"
 
 struct job *dm_job_new(enum job_kind kind, int control_fd)
 {
-	struct job *job = calloc(1, sizeof(*job));
-
-	if (!job)
-		return NULL;
+	struct job *job = memory_new(sizeof(*job));
 	job->kind = kind;
 	job->control_fd = control_fd;
 	job->pool.run = dm_job_run;
@@ -49,7 +47,7 @@ const char *dm_job_skip_reason(const struct job *job)
 static void set_text(char **text, const char *value)
 {
 	free(*text);
-	*text = strdup(value);
+	*text = text_copy(value);
 }
 
 /* ---- reading ---- */
@@ -494,12 +492,8 @@ static bool map_in_use(struct job *job, const struct partitions *partitions)
 static int force_remove(struct job *job)
 {
 	const struct dm_table *present = job->result.table;
-	struct dm_table *empty = calloc(1, sizeof(*empty));
+	struct dm_table *empty = memory_new(sizeof(*empty));
 	int result;
-
-	if (!empty)
-		return fault_set(&job->result.fault, -ENOMEM,
-				 "cannot allocate a device-mapper table: out of memory");
 	empty->size_sectors = present ? present->size_sectors : 1;
 	empty->bio_mode = present && present->bio_mode;
 	result = device_load(job->control_fd, job->request.uuid, empty, false, NULL,

@@ -3,6 +3,7 @@
 #include "map.h"
 
 #include <stdlib.h>
+#include "util/memory.h"
 
 struct dm_map *dm_map_by_handle(const struct dm_maps *maps, uint32_t handle)
 {
@@ -135,10 +136,7 @@ void dm_map_set_paths(struct dm_map *map, struct kernel_path *paths, size_t coun
 
 struct dm_map *dm_map_new(struct dm_maps *maps)
 {
-	struct dm_map *map = calloc(1, sizeof(*map));
-
-	if (!map)
-		return NULL;
+	struct dm_map *map = memory_new(sizeof(*map));
 	map->maps = maps;
 	map->spec.no_path = PLANE_NO_PATH_QUEUE;
 	list_init(&map->dirty);
@@ -158,7 +156,7 @@ void dm_map_set_uuid(struct dm_map *map, const char *uuid, uint32_t handle)
 
 dev_t *dm_copy_devices(const dev_t *devices, size_t count)
 {
-	dev_t *copy = devices && count > 0 ? malloc(count * sizeof(*copy)) : NULL;
+	dev_t *copy = devices && count > 0 ? memory_new(count * sizeof(*copy)) : NULL;
 
 	if (copy)
 		memcpy(copy, devices, count * sizeof(*copy));
@@ -216,10 +214,7 @@ void dm_map_free(struct dm_map *map)
 struct dm_maps *dm_maps_new(const struct plane_config *config, const struct dm_maps_events *events,
 			    void *owner)
 {
-	struct dm_maps *maps = calloc(1, sizeof(*maps));
-
-	if (!maps)
-		return NULL;
+	struct dm_maps *maps = memory_new(sizeof(*maps));
 	maps->event = config->event;
 	maps->manager_events = config->events;
 	maps->manager = config->owner;

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "host/udev-queue.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define RETRY_FIRST_MS 100
 /* Our own limit: how often to recheck a disk that another user holds. */
@@ -151,9 +152,6 @@ static struct job *new_job(struct dm_map *map, enum job_kind kind,
 			   void (*done)(struct pool_job *job))
 {
 	struct job *job = dm_job_new(kind, map->maps->control_fd);
-
-	if (!job)
-		return NULL;
 	job->owner = map->maps;
 	job->handle = map->handle;
 	job->messages = map->work.messages;
@@ -212,10 +210,9 @@ static void on_status(struct pool_job *pool_job)
 static struct dm_table *copy_table(const struct dm_table *table)
 {
 	const size_t bytes = sizeof(*table) + table->path_count * sizeof(table->paths[0]);
-	struct dm_table *copy = malloc(bytes);
+	struct dm_table *copy = memory_new(bytes);
 
-	if (copy)
-		memcpy(copy, table, bytes);
+	memcpy(copy, table, bytes);
 	return copy;
 }
 
@@ -238,9 +235,6 @@ static void request_user_check(struct dm_map *map, struct job_request *request)
 void dm_map_start_status(struct dm_map *map)
 {
 	struct job *job = new_job(map, JOB_STATUS, on_status);
-
-	if (!job)
-		return;
 	if (map->kernel.table && !map->work.reread)
 		job->request.table = copy_table(map->kernel.table);
 	map->work.reread = false;
@@ -353,9 +347,6 @@ static void on_applied(struct pool_job *pool_job)
 void dm_map_start_apply(struct dm_map *map)
 {
 	struct job *job = new_job(map, JOB_APPLY, on_applied);
-
-	if (!job)
-		return;
 	job->request.table = dm_map_desired_table(map);
 	job->request.others = dm_copy_devices(map->others, map->other_count);
 	job->request.other_count = map->other_count;
@@ -442,8 +433,6 @@ void dm_map_start_removal(struct dm_map *map)
 	if (map->removal.deadline_ms == 0)
 		map->removal.deadline_ms = now_ms + REMOVE_TIMEOUT_MS;
 	job = new_job(map, JOB_REMOVE, on_removed);
-	if (!job)
-		return;
 	job->request.force = map->removal.force;
 	job->is_last_attempt = now_ms >=
 			       map->removal.deadline_ms + (udev_has_events() ? UDEV_OPEN_MS : 0);

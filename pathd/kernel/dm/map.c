@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 /* Paths of a LUN that appear together are loaded in one table. These are our own limits. */
 #define QUIET_MS 30       /* load when no change was published for this long */
@@ -97,10 +98,7 @@ static struct dm_table *without_unknown_disks(const struct dm_map *map)
 {
 	const struct dm_table *table = map->kernel.table;
 	struct dm_table *known =
-		malloc(sizeof(*table) + table->path_count * sizeof(table->paths[0]));
-
-	if (!known)
-		return NULL;
+		memory_new(sizeof(*table) + table->path_count * sizeof(table->paths[0]));
 	*known = *table;
 	known->path_count = known->group_count = 0;
 	for (size_t i = 0; i < table->path_count; i++) {

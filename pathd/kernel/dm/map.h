@@ -332,7 +332,7 @@ void dm_map_queue_again(struct dm_map *map);
 /** Queue a message, and apply it to the cached table. If out of memory, do neither. */
 void dm_map_send(struct dm_map *map, const struct dm_message *content);
 /** Stop the map's queueing at @at_ms (CLOCK_MONOTONIC). Returns false if out of memory. */
-bool dm_map_set_alarm(struct dm_map *map, uint64_t at_ms);
+void dm_map_set_alarm(struct dm_map *map, uint64_t at_ms);
 /** Cancel the alarm. If it has just fired and the map must queue, queueing is turned back on. */
 void dm_map_stop_alarm(struct dm_map *map);
 

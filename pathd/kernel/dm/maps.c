@@ -15,6 +15,7 @@
 #include "device.h"
 #include "holder.h"
 #include "read.h"
+#include "util/memory.h"
 
 #define CHANGES_MAX 4 /* our own limit for concurrent changes */
 #define CLOSE_WAIT_MS 1000
@@ -30,7 +31,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *userdata)
 /* Make the map responsible for the kernel's device with this UUID, which need not exist yet. */
 static int attach(struct dm_map *map, const char *uuid, struct fault *fault)
 {
-	const int result = timer_new(map->maps->event, on_timer, map, &map->work.timer, fault);
+	int result = 0;
+	map->work.timer = timer_new(map->maps->event, on_timer, map);
 
 	if (result == 0)
 		dm_map_set_uuid(map, uuid, ++map->maps->last_handle);
@@ -46,9 +48,8 @@ static int add_preexisting_map(struct dm_maps *maps, const struct device *device
 	struct device found;
 	int result;
 
-	if (map)
-		map->kernel.found_name = strdup(device->name);
-	if (!map || !map->kernel.found_name || attach(map, device->uuid, NULL) < 0)
+	map->kernel.found_name = text_copy(device->name);
+	if (attach(map, device->uuid, NULL) < 0)
 		return fault_set(fault, -ENOMEM, "cannot adopt an existing map: out of memory");
 	map->kernel.locked = true;
 	map->kernel.users = device->open_count;
@@ -126,9 +127,6 @@ int dm_maps_open(const struct plane_config *config, const char *prefix,
 	cleanup(maps_freep) struct dm_maps *maps = dm_maps_new(config, events, owner);
 
 	assert(dm_uuid_wwid(prefix));
-	if (!maps)
-		return fault_set(fault, -ENOMEM,
-				 "cannot set up device-mapper support: out of memory");
 	snprintf(maps->prefix, sizeof(maps->prefix), "%s", prefix);
 	maps->run_state = config->run_state;
 	maps->opened_ms = dm_maps_now_ms(maps);
@@ -136,9 +134,10 @@ int dm_maps_open(const struct plane_config *config, const char *prefix,
 	maps->control_fd = dm_control_open(fault);
 	if (maps->control_fd < 0)
 		return maps->control_fd;
+	wheel_open(&maps->observer, maps->event, WHEEL_ROUTINE);
 	/* Start watching before reading the maps, so that no event is missed. */
 	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
-	    wheel_open(&maps->observer, maps->event, WHEEL_ROUTINE, fault) < 0 ||
+
 	    pool_new(maps->event, CHANGES_MAX, POOL_AWAITS_DESCRIPTORS, &maps->executor, fault) <
 		    0 ||
 	    pool_new(maps->event, 1, 0, &maps->reader, fault) < 0 ||

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+#include "util/memory.h"
 
 /* A suspended map rejects messages with EBUSY, and each table load suspends it briefly. */
 #define RETRY_SHIFT_MAX 6U /* the delay of a retry doubles from 1 ms to 64 ms */
@@ -36,10 +37,7 @@ static struct dm_message_job *message_of(struct pool_job *job)
 static struct dm_message_job *new_message(const struct dm_map *map,
 					  const struct dm_message *content)
 {
-	struct dm_message_job *message = calloc(1, sizeof(*message));
-
-	if (!message)
-		return NULL;
+	struct dm_message_job *message = memory_new(sizeof(*message));
 	message->maps = map->maps;
 	message->handle = map->handle;
 	message->control_fd = map->maps->control_fd;
@@ -87,9 +85,6 @@ static void on_message(struct pool_job *job)
 void dm_map_send(struct dm_map *map, const struct dm_message *content)
 {
 	struct dm_message_job *message = new_message(map, content);
-
-	if (!message)
-		return;
 	message->job.run = run_message;
 	message->job.done = on_message;
 	/* Setting the top bit keeps the number distinct from the values of enum pool_queue. */
@@ -132,20 +127,17 @@ void dm_map_stop_alarm(struct dm_map *map)
 	map->outage.alarm = NULL;
 }
 
-bool dm_map_set_alarm(struct dm_map *map, uint64_t at_ms)
+void dm_map_set_alarm(struct dm_map *map, uint64_t at_ms)
 {
 	struct dm_message_job *alarm;
 
 	if (map->outage.alarm && map->outage.alarm_ms == at_ms)
-		return true;
+		return;
 	dm_map_stop_alarm(map);
 	alarm = new_message(map, &(struct dm_message){ .kind = DM_MESSAGE_NO_QUEUE });
-	if (!alarm)
-		return false;
 	alarm->job.run = run_alarm;
 	alarm->job.done = on_alarm;
 	map->outage.alarm = alarm;
 	map->outage.alarm_ms = at_ms;
 	pool_submit_at(map->maps->alarms, &alarm->job, at_ms);
-	return true;
 }

@@ -290,8 +290,8 @@ static void set_alarm(struct dm_map *map)
 		timed = outage->since_ms >= map->maps->opened_ms || !map->maps->held;
 	if (!timed || !outage->no_path || outage->wait != DM_WAIT_RUNNING)
 		dm_map_stop_alarm(map);
-	else if (!dm_map_set_alarm(map, at_ms))
-		timer_set_earlier(map->work.timer, dm_maps_now_ms(map->maps) + POLL_MS);
+	else
+		dm_map_set_alarm(map, at_ms);
 }
 
 void dm_map_stop_waiting(struct dm_map *map, enum dm_outage_wait why)

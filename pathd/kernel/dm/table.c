@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "kernel/maps.h"
+#include "util/memory.h"
 
 /*
  * Find the lowest group number above @after (or at all, if @first). Returns false if there is none.
@@ -49,12 +50,10 @@ static void add_group(struct dm_table *table, const struct dm_maps_config *confi
 struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue)
 {
 	const size_t bytes = config->path_count * sizeof(struct dm_table_path);
-	struct dm_table *table = calloc(1, sizeof(*table) + bytes);
+	struct dm_table *table = memory_new(sizeof(*table) + bytes);
 	uint32_t group = 0;
 
 	assert(config->path_count <= POLICY_PATHS_MAX);
-	if (!table)
-		return NULL;
 	table->size_sectors = config->size_sectors;
 	table->queue = queue;
 	table->read_only = config->spec.lun.read_only;

@@ -12,6 +12,7 @@
 
 #include "holder.h"
 #include "map.h"
+#include "util/memory.h"
 
 struct search {
 	struct pool_job job;
@@ -69,7 +70,7 @@ static void on_searched(struct pool_job *job)
 
 void dm_map_find_user(struct dm_map *map)
 {
-	struct search *search = map->work.finding_user ? NULL : malloc(sizeof(*search));
+	struct search *search = map->work.finding_user ? NULL : memory_new(sizeof(*search));
 
 	if (!search)
 		return;

@@ -14,6 +14,7 @@
 #include "kernel/uevent-socket.h"
 #include "util/timer.h"
 #include "util/time-slice.h"
+#include "util/memory.h"
 
 #define LIST_INTERVAL_MS 100 /* minimum time between lists; urgent changes have a uevent */
 
@@ -170,12 +171,8 @@ static void watch_closep(struct dm_watch **watch)
 
 int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 {
-	cleanup(watch_closep) struct dm_watch *watch = calloc(1, sizeof(*watch));
+	cleanup(watch_closep) struct dm_watch *watch = memory_new(sizeof(*watch));
 	int result;
-
-	if (!watch)
-		return fault_set(fault, -ENOMEM,
-				 "cannot monitor device-mapper events: out of memory");
 	watch->maps = maps;
 	watch->uevents = (struct uevent_socket){ .received = on_uevent,
 						 .overflowed = list_maps,
@@ -197,8 +194,7 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 	if (result < 0)
 		return fault_set(fault, result, "cannot monitor device-mapper events: %s",
 				 strerror(-result));
-	if (timer_new(maps->event, on_list_timer, watch, &watch->timer, fault) < 0)
-		return fault->code;
+	watch->timer = timer_new(maps->event, on_list_timer, watch);
 	*out = take(watch);
 	return 0;
 }

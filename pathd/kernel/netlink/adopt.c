@@ -15,6 +15,7 @@
 
 #include "base/cleanup.h"
 #include "host/interface.h"
+#include "util/memory.h"
 
 #define EVENTS_NAME "iscsi-events"
 #define KERNEL_SESSIONS_MAX 65536 /* our own limit */
@@ -44,11 +45,7 @@ static void add_stored_fd(void *owner, const char *name, int fd)
 	}
 	if (sscanf(name, "iscsi-%u", &sid) != 1)
 		return;
-	sockets = reallocarray(stored->sockets, stored->count + 1, sizeof(*sockets));
-	if (!sockets) {
-		close(fd);
-		return;
-	}
+	sockets = memory_resize(stored->sockets, stored->count + 1, sizeof(*sockets));
 	sockets[stored->count++] = (struct stored_socket){ sid, fd };
 	stored->sockets = sockets;
 }
@@ -103,10 +100,7 @@ static void destroy_unusable(struct netlink_sessions *all, uint32_t sid,
 			     enum netlink_transport transport)
 {
 	struct netlink_reply replies[NETLINK_BATCH_MESSAGES];
-	cleanup(freep) struct netlink_batch *batch = malloc(sizeof(*batch));
-
-	if (!batch)
-		return;
+	cleanup(freep) struct netlink_batch *batch = memory_new(sizeof(*batch));
 	batch->transport = transport;
 	batch->length = 0;
 	batch->count = 0;
@@ -140,11 +134,7 @@ static void note_session(void *owner, uint32_t sid)
 	/* The disks of such a session get maps like those of an offload HBA. */
 	if (details.transport == NETLINK_ISER && !details.found.owned && !all->adopts_all)
 		return;
-	found = reallocarray(all->found, all->found_count + 1, sizeof(*found));
-	if (!found) {
-		scan->result = -ENOMEM;
-		return;
-	}
+	found = memory_resize(all->found, all->found_count + 1, sizeof(*found));
 	all->found = found;
 	all->found[all->found_count++] = (struct netlink_session_found){
 		.details = details,
@@ -270,13 +260,10 @@ static void update_iface_name(struct netlink_batch *batch, const struct sysfs_de
 }
 
 /* Apply our timeouts, but keep recovery_tmo, because the disks may be in use without a map. */
-static int adopt_running(struct netlink_session *session, struct netlink_session_found *found,
-			 const struct plane_session_config *config, struct fault *fault)
+static void adopt_running(struct netlink_session *session, struct netlink_session_found *found,
+			  const struct plane_session_config *config)
 {
 	struct netlink_session_job *job = job_new(session->all, session, on_adopted);
-
-	if (!job)
-		return fault_set(fault, -ENOMEM, "cannot adopt a session: out of memory");
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
 	job->run = run_adopt;
@@ -291,7 +278,6 @@ static int adopt_running(struct netlink_session *session, struct netlink_session
 	if (!session->lacks_pings)
 		parameters_add_pings(&job->batch, session->sid, &config->timers);
 	job_submit(job);
-	return 0;
 }
 
 static struct netlink_session_found *find_key(struct netlink_sessions *sessions, uint32_t key)
@@ -320,17 +306,16 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 		return fault_set(fault, -EBUSY, "session %u is already adopted",
 				 config->session_id);
 	session = netlink_session_new(sessions, config->session_id, fault);
-	if (!session)
-		return -ENOMEM;
 	session->names = *config->names;
 	session->timers = config->timers;
 	session->hold_s = found->details.hold_s;
 	session->transport = found->details.transport;
 	session->state = NETLINK_SESSION_WAITING;
 	netlink_session_register(session, key, found->details.host);
-	if (found->details.found.running)
-		result = adopt_running(session, found, config, fault);
-	else if (session->transport == NETLINK_ISER && found->details.holds_io)
+	if (found->details.found.running) {
+		adopt_running(session, found, config);
+		result = 0;
+	} else if (session->transport == NETLINK_ISER && found->details.holds_io)
 		iser_hold_adopt(session);
 	if (result < 0)
 		netlink_session_release(session);

@@ -19,6 +19,7 @@
 #include "errors.h"
 #include "host/interface.h"
 #include "util/log.h"
+#include "util/memory.h"
 
 void connection_prepare(int fd, const struct plane_session_timers *timers)
 {
@@ -43,8 +44,6 @@ void netlink_session_set_kernel_timers(struct netlink_session *session)
 		timers.path_timeout_ms = MAX_OF(timers.path_timeout_ms, timers.command_timeout_ms);
 	if (session->fd >= 0)
 		connection_prepare(session->fd, &timers);
-	if (!job)
-		return;
 	parameters_add_timers(&job->batch, session->sid, &timers);
 	if (!session->lacks_pings)
 		parameters_add_pings(&job->batch, session->sid, &timers);
@@ -89,14 +88,8 @@ static int create(struct netlink_session_job *job, struct netlink_batch *batch,
 
 static void run_create(struct netlink_session_job *job)
 {
-	cleanup(freep) struct netlink_batch *batch = malloc(sizeof(*batch));
+	cleanup(freep) struct netlink_batch *batch = memory_new(sizeof(*batch));
 	struct netlink_reply reply = { 0 };
-
-	if (!batch) {
-		job->result = fault_set(&job->fault, -ENOMEM,
-					"cannot start the session: out of memory");
-		return;
-	}
 	job->result = create(job, batch, &reply);
 	/* The transport handle changes when its module is reloaded. */
 	if (job->result == 0 && reply.result == -EINVAL &&
@@ -232,19 +225,12 @@ static int check_config(const struct plane_session_config *config, struct fault 
 	return 0;
 }
 
-static int attach_first(struct netlink_sessions *all, const struct plane_session_config *config,
-			const struct iscsi_negotiated *negotiated, int *fd, struct fault *fault)
+static void attach_first(struct netlink_sessions *all, const struct plane_session_config *config,
+			 const struct iscsi_negotiated *negotiated, int *fd, struct fault *fault)
 {
 	struct netlink_session *session = netlink_session_new(all, config->session_id, fault);
 	struct netlink_session_job *job;
-
-	if (!session)
-		return -ENOMEM;
 	job = job_new(all, session, on_created);
-	if (!job) {
-		netlink_session_release(session);
-		return fault_set(fault, -ENOMEM, "cannot start the session: out of memory");
-	}
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
 	session->names = *config->names;
@@ -267,17 +253,13 @@ static int attach_first(struct netlink_sessions *all, const struct plane_session
 	parameters_add_negotiated(&job->batch, 0, negotiated);
 	netlink_start(&job->batch, 0);
 	job_submit(job);
-	return 0;
 }
 
 /* Start the connection after a login through the kernel. The socket or endpoint is bound. */
-static int attach_again(struct netlink_session *session, const struct plane_session_config *config,
-			const struct iscsi_negotiated *negotiated, int *fd, struct fault *fault)
+static void attach_again(struct netlink_session *session, const struct plane_session_config *config,
+			 const struct iscsi_negotiated *negotiated, int *fd)
 {
 	struct netlink_session_job *job = job_new(session->all, session, on_started);
-
-	if (!job)
-		return fault_set(fault, -ENOMEM, "cannot start the session: out of memory");
 	login_discard(session);
 	session->loss.happened = false; /* that was the previous connection */
 	session->state = NETLINK_SESSION_STARTING;
@@ -307,7 +289,6 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 	parameters_add_negotiated(&job->batch, session->sid, negotiated);
 	netlink_start(&job->batch, session->sid);
 	job_submit(job);
-	return 0;
 }
 
 int netlink_sessions_attach(struct netlink_sessions *sessions,
@@ -326,15 +307,19 @@ int netlink_sessions_attach(struct netlink_sessions *sessions,
 		if (!connected || (session && session != connected))
 			return fault_set(fault, -ECONNRESET,
 					 "the connection was closed after the login");
-		return attach_again(connected, config, negotiated, &owned, fault);
+		attach_again(connected, config, negotiated, &owned);
+		return 0;
 	}
 	connection_prepare(owned, &config->timers);
-	if (!session)
-		return attach_first(sessions, config, negotiated, &owned, fault);
+	if (!session) {
+		attach_first(sessions, config, negotiated, &owned, fault);
+		return 0;
+	}
 	if (session->state != NETLINK_SESSION_LOGIN)
 		return fault_set(
 			fault, -EBUSY,
 			"cannot start session %u: its kernel session is not in the login phase",
 			config->session_id);
-	return attach_again(session, config, negotiated, &owned, fault);
+	attach_again(session, config, negotiated, &owned);
+	return 0;
 }

@@ -133,9 +133,6 @@ static void on_timer_restarted(struct netlink_session *session, struct netlink_s
 static void set_recovery_timeout(struct netlink_session *session, uint32_t hold_s, bool now)
 {
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
-
-	if (!job)
-		return;
 	job->sid = session->sid;
 	job->hold_s = hold_s;
 	if (now) {

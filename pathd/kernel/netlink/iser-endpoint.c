@@ -19,6 +19,7 @@
 #include "host/interface.h"
 #include "pathd/iscsi-pdu.h"
 #include "util/shortage.h"
+#include "util/memory.h"
 
 #define POLL_MIN_MS 2  /* no event announces a connection */
 #define REFUSED_MS 900 /* the kernel gives no reason, but its shortest timeout is a second */
@@ -205,8 +206,6 @@ static bool start_discovery(struct endpoint *endpoint)
 	if (!endpoint->discovery || session->state != NETLINK_SESSION_LOGIN)
 		return false;
 	job = job_new(session->all, session, NULL);
-	if (!job)
-		return false;
 	netlink_start(&job->batch, session->sid);
 	job_submit(job);
 	endpoint->relay.started = true;
@@ -300,11 +299,6 @@ static void submit(struct endpoint *endpoint, void (*run)(struct netlink_session
 {
 	struct netlink_session *session = endpoint->session;
 	struct netlink_session_job *job = job_new(session->all, session, on_polled);
-
-	if (!job) {
-		report_connect(endpoint, ENOMEM);
-		return;
-	}
 	job->run = run;
 	job->endpoint = endpoint;
 	job_submit(job);
@@ -339,12 +333,8 @@ static int open_relay(struct endpoint *endpoint, struct fault *fault)
 static struct endpoint *endpoint_new(struct netlink_session *session,
 				     const struct plane_connection *connection)
 {
-	cleanup(freep) struct endpoint *endpoint = calloc(1, sizeof(*endpoint));
-	struct netlink_session_job *closer = endpoint ? job_new(session->all, session, on_closed)
-						      : NULL;
-
-	if (!closer)
-		return NULL;
+	cleanup(freep) struct endpoint *endpoint = memory_new(sizeof(*endpoint));
+	struct netlink_session_job *closer = job_new(session->all, session, on_closed);
 	closer->run = run_close;
 	closer->owned = closer->endpoint = endpoint;
 	endpoint->closer = closer;
@@ -376,10 +366,8 @@ static struct netlink_session *temporary_session_new(struct netlink_sessions *al
 		return NULL;
 	}
 	session = netlink_session_new(all, id, fault);
-	if (session) {
-		session->transport = NETLINK_ISER;
-		session->state = NETLINK_SESSION_WAITING;
-	}
+	session->transport = NETLINK_ISER;
+	session->state = NETLINK_SESSION_WAITING;
 	return session;
 }
 
@@ -396,10 +384,6 @@ int netlink_sessions_connect(struct netlink_sessions *sessions,
 	if (!session)
 		return fault->code;
 	endpoint = endpoint_new(session, connection);
-	if (!endpoint) {
-		on_closed(session, NULL);
-		return fault_set(fault, -ENOMEM, "cannot start a login: out of memory");
-	}
 	if (login_enter(session, NETLINK_ISER, &relay_events, endpoint, fault) < 0) {
 		job_free(endpoint->closer);
 		return fault->code;

@@ -14,6 +14,7 @@
 #include "errors.h"
 #include "util/log.h"
 #include "pathd/iscsi-pdu.h"
+#include "util/memory.h"
 
 #define EVENT_GROUP 1
 #define EVENT_BUFFER_BYTES (16 << 20) /* for thousands of sessions failing together */
@@ -269,9 +270,7 @@ void listen_resync(struct netlink_sessions *all)
 		count += all->by_id[i] && all->by_id[i]->has_sid;
 	if (all->resyncing || count == 0)
 		return;
-	resync = calloc(1, sizeof(*resync) + count * sizeof(resync->entries[0]));
-	if (!resync)
-		return;
+	resync = memory_new(sizeof(*resync) + count * sizeof(resync->entries[0]));
 	for (size_t i = 0; i < PLANE_SESSIONS_MAX; i++) {
 		const struct netlink_session *session = all->by_id[i];
 

@@ -93,9 +93,6 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 void login_on_timer(struct netlink_session *session)
 {
 	struct netlink_session_job *job = job_new(session->all, session, on_opened);
-
-	if (!job) /* out of memory; the login times out */
-		return;
 	job->run = run_check_release;
 	job->sid = session->sid;
 	job_submit(job);
@@ -140,11 +137,10 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 		return fault->code;
 	job = job_new(sessions, session, on_opened);
 	copy = SHORTAGE_RETRY(-1, fcntl(fd, F_DUPFD_CLOEXEC, 0));
-	if (!job || copy < 0) {
+	if (copy < 0) {
 		const int error = job ? errno : ENOMEM;
 
-		if (job)
-			job_free(job);
+		job_free(job);
 		closep(&copy);
 		netlink_sessions_login_close(sessions, session_id);
 		return fault_set(fault, -error, "cannot start a login: %s", strerror(error));
@@ -189,8 +185,6 @@ int netlink_sessions_login_send(struct netlink_sessions *sessions, uint32_t sess
 	if (length < ISCSI_BHS_BYTES || length > ISCSI_BHS_BYTES + NETLINK_PDU_DATA_MAX)
 		return -EMSGSIZE;
 	job = job_new(sessions, session, on_sent);
-	if (!job)
-		return -ENOMEM;
 	memcpy(session->login.task_tag, pdu + TASK_TAG_AT, sizeof(session->login.task_tag));
 	netlink_send_pdu(&job->batch, session->sid, pdu, length);
 	if (session->state == NETLINK_SESSION_OPENING)

@@ -38,9 +38,6 @@ static void run_destroy(struct netlink_session_job *job)
 static void send_destroy(struct netlink_session *session)
 {
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
-
-	if (!job)
-		return;
 	job->run = run_destroy;
 	job->sid = session->sid;
 	netlink_stop(&job->batch, session->sid, NETLINK_STOP_TERMINATE);
@@ -115,11 +112,6 @@ static void send_logout(struct netlink_session *session)
 	};
 	struct netlink_session_job *job = job_new(session->all, session, on_logout_sent);
 	uint8_t pdu[ISCSI_BHS_BYTES];
-
-	if (!job) {
-		finish_logout(session);
-		return;
-	}
 	session->state = NETLINK_SESSION_LOGGING_OUT;
 	netlink_session_set_timer(session, netlink_session_now_ms(session->all) +
 						   logout_timeout_ms(&session->timers));
@@ -134,8 +126,6 @@ static void unbind(struct netlink_session *session)
 
 	session->state = NETLINK_SESSION_UNBINDING;
 	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + UNBIND_MAX_MS);
-	if (!job)
-		return;
 	netlink_unbind_session(&job->batch, session->sid);
 	job_submit(job);
 }
@@ -183,8 +173,6 @@ static void check_destroyed(struct netlink_session *session)
 	struct netlink_session_job *job = job_new(session->all, session, on_checked);
 
 	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + DESTROY_POLL_MS);
-	if (!job)
-		return;
 	job->run = run_check;
 	job->sid = session->sid;
 	job_submit(job);

@@ -242,11 +242,6 @@ static void send_ping(struct netlink_session *session)
 	};
 	struct netlink_session_job *job = job_new(session->all, session, on_pinged);
 	uint8_t pdu[ISCSI_BHS_BYTES];
-
-	if (!job) {
-		watch_pinged(&session->watch, netlink_session_now_ms(session->all), false);
-		return;
-	}
 	iscsi_nop_out_encode(pdu, &nop);
 	netlink_send_pdu(&job->batch, session->sid, pdu, sizeof(pdu));
 	job_submit(job);

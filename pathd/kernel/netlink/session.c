@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 static void on_timer(struct wheel_timer *timer)
 {
@@ -54,12 +55,7 @@ void netlink_session_stop_timer(struct netlink_session *session)
 struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id,
 					    struct fault *fault)
 {
-	struct netlink_session *session = calloc(1, sizeof(*session));
-
-	if (!session) {
-		fault_set(fault, -ENOMEM, "cannot create a session: out of memory");
-		return NULL;
-	}
+	struct netlink_session *session = memory_new(sizeof(*session));
 	session->all = all;
 	session->session_id = session_id;
 	session->fd = -1;
@@ -185,10 +181,7 @@ struct netlink_session_job *job_new(struct netlink_sessions *all, struct netlink
 				    void (*done)(struct netlink_session *session,
 						 struct netlink_session_job *job))
 {
-	struct netlink_session_job *job = malloc(sizeof(*job));
-
-	if (!job)
-		return NULL;
+	struct netlink_session_job *job = memory_new(sizeof(*job));
 	/*
 	 * Do not clear the large arrays. The replies and the batch are written before they are
 	 * read.

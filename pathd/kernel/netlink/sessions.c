@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "kernel/module.h"
+#include "util/memory.h"
 
 #define EXECUTOR_WAIT_MS 3000 /* our own limit; then a hung netlink command is abandoned */
 /* By this time, sysfs shows the failures that occurred while no daemon was listening. */
@@ -30,10 +31,7 @@ static int open_command(struct netlink_sessions *sessions, struct fault *fault)
 		return result;
 	/* Only digests need this module. Ignore errors, because it may be built into the kernel. */
 	module_load("crc32c", NULL);
-	sessions->command = calloc(1, sizeof(*sessions->command));
-	if (!sessions->command)
-		return fault_set(fault, -ENOMEM,
-				 "cannot set up kernel iSCSI sessions: out of memory");
+	sessions->command = memory_new(sizeof(*sessions->command));
 	sessions->command->fd = -1;
 	return command_open(sessions->command, fault);
 }
@@ -43,7 +41,7 @@ static int open_all(struct netlink_sessions *sessions, struct fault *fault)
 	int result = open_command(sessions, fault);
 
 	if (result == 0)
-		result = wheel_open(&sessions->timers, sessions->event, WHEEL_EXACT, fault);
+		wheel_open(&sessions->timers, sessions->event, WHEEL_EXACT);
 	if (result == 0)
 		result = adopt_open(sessions, fault);
 	if (result == 0)
@@ -62,12 +60,8 @@ int netlink_sessions_open(const struct plane_config *config,
 			  const struct netlink_sessions_events *events, void *owner,
 			  struct netlink_sessions **out, struct fault *fault)
 {
-	struct netlink_sessions *sessions = calloc(1, sizeof(*sessions));
+	struct netlink_sessions *sessions = memory_new(sizeof(*sessions));
 	int result;
-
-	if (!sessions)
-		return fault_set(fault, -ENOMEM,
-				 "cannot set up kernel iSCSI sessions: out of memory");
 	sessions->event = config->event;
 	sessions->manager_events = config->events;
 	sessions->manager = config->owner;

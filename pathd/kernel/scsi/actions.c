@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "disks-private.h"
+#include "util/memory.h"
 
 enum action {
 	ACTION_RESCAN,
@@ -135,10 +136,7 @@ static void on_action_done(struct pool_job *pool_job)
 static struct action_job *new_job(struct disks *disks, const struct port *port, enum action action,
 				  size_t count)
 {
-	struct action_job *job = calloc(1, sizeof(*job) + count * sizeof(job->addresses[0]));
-
-	if (!job)
-		return NULL;
+	struct action_job *job = memory_new(sizeof(*job) + count * sizeof(job->addresses[0]));
 	job->job.run = run_action;
 	job->job.done = on_action_done;
 	job->disks = disks;
@@ -151,9 +149,6 @@ static struct action_job *new_job(struct disks *disks, const struct port *port, 
 static void act_on(struct disks *disks, struct sdev *sdev, enum action action)
 {
 	struct action_job *job = new_job(disks, sdev->port, action, 1);
-
-	if (!job)
-		return;
 	job->addresses[job->count++] = sdev_address(sdev);
 	sdev->deleting |= deletes(action);
 	port_submit(disks, sdev->port, PORT_QUEUE_WORK, &job->job);
@@ -195,9 +190,6 @@ static void act_on_all(struct disks *disks, struct port *port, enum action actio
 {
 	struct action_job *job = new_job(disks, port, action, port->sdev_count);
 	struct sdev *sdev;
-
-	if (!job)
-		return;
 	list_for_each(sdev, &port->sdevs, node)
 		if (!sdev->deleting)
 			job->addresses[job->count++] = sdev_address(sdev);

@@ -12,6 +12,7 @@
 #include "util/timer.h"
 
 #include "disks-private.h"
+#include "util/memory.h"
 
 /* The kernel aborts a command at its timeout, but reports that slightly later. */
 #define GRACE_MS 200
@@ -237,10 +238,7 @@ static void disk_call_freep(struct disk_call **call)
 static struct disk_call *new_call(struct disks *disks, const struct disk_port *port,
 				  struct plane_command *command)
 {
-	cleanup(disk_call_freep) struct disk_call *call = calloc(1, sizeof(*call));
-
-	if (!call)
-		return NULL;
+	cleanup(disk_call_freep) struct disk_call *call = memory_new(sizeof(*call));
 	list_init(&call->node);
 	wheel_timer_init(&call->deadline, on_deadline);
 	call->disks = disks;
@@ -251,9 +249,7 @@ static struct disk_call *new_call(struct disks *disks, const struct disk_port *p
 	call->copy = *command;
 	call->copy.data = NULL;
 	if (command->data_length > 0) {
-		call->copy.data = calloc(1, command->data_length);
-		if (!call->copy.data)
-			return NULL;
+		call->copy.data = memory_new(command->data_length);
 	}
 	if (command->data_out && command->data_length > 0)
 		memcpy(call->copy.data, command->data, command->data_length);
@@ -268,13 +264,6 @@ void disks_execute(struct disks *disks, const struct disk_port *port_address,
 	struct disk_call *call = new_call(disks, port_address, command);
 	struct sdev *sdev;
 	struct port *port;
-
-	if (!call) {
-		command->next = disks->nomem_commands;
-		disks->nomem_commands = command;
-		disks_schedule_deferred(disks);
-		return;
-	}
 	if (disk_call_is_report_luns(call))
 		call->report_id = ++disks->last_report_id;
 	sdev = disk_table_find(&disks->table, &address);

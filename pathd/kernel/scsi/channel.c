@@ -17,6 +17,7 @@
 
 #include "disks-private.h"
 #include "sg-send.h"
+#include "util/memory.h"
 
 #define STATE_FRESH_US 20000 /* trust a "running" state this long, for command bursts */
 
@@ -179,10 +180,7 @@ static int take_unused_descriptor(struct sdev *sdev)
 /* Moves the device's batch to a new channel. Returns NULL if out of memory. */
 static struct sg_channel *new_channel(struct disks *disks, struct sdev *sdev)
 {
-	struct sg_channel *channel = calloc(1, sizeof(*channel));
-
-	if (!channel)
-		return NULL;
+	struct sg_channel *channel = memory_new(sizeof(*channel));
 	channel->disks = disks;
 	channel->sdev = sdev;
 	channel->send = (struct sg_send_job){
@@ -217,11 +215,6 @@ static void send_batch(struct disks *disks, struct sdev *sdev)
 	struct sg_send_job *send;
 	struct disk_call *call;
 	struct pool *pool;
-
-	if (!channel) {
-		refuse_batch(sdev);
-		return;
-	}
 	send = &channel->send;
 	list_for_each(call, &channel->calls, node) {
 		sg_command_encode(&call->copy, call->copy.data, call->sense, call, &call->header);

@@ -30,6 +30,7 @@
 
 #include "disks-private.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define MARK_SIZE 256
 #define EXCEPT "except-" /* prefix of a disk address: exempt from its port's marker */
@@ -160,12 +161,9 @@ static void on_triggered(struct pool_job *pool_job)
 static void trigger(struct disks *disks, struct port *port, const struct sdev *only,
 		    const char *action)
 {
-	struct trigger_job *job = calloc(1,
-					 sizeof(*job) + port->sdev_count * sizeof(job->names[0]));
+	struct trigger_job *job =
+		memory_new(sizeof(*job) + port->sdev_count * sizeof(job->names[0]));
 	const struct sdev *sdev;
-
-	if (!job)
-		return;
 	job->job.run = run_trigger;
 	job->job.done = on_triggered;
 	job->action = action;
@@ -228,13 +226,11 @@ void claims_close(struct disks *disks)
 }
 
 /* Start or extend the delay. Returns false if the timer cannot be allocated. */
-static bool wait_for_quiet(struct disks *disks)
+static void wait_for_quiet(struct disks *disks)
 {
-	if (!disks->claim_timer &&
-	    timer_new(disks->event, on_mark_timer, disks, &disks->claim_timer, NULL) < 0)
-		return false;
+	if (!disks->claim_timer)
+		disks->claim_timer = timer_new(disks->event, on_mark_timer, disks);
 	timer_debounce(disks->claim_timer, CLAIM_QUIET_MS, CLAIM_MAX_MS, &disks->claim_deadline_ms);
-	return true;
 }
 
 void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool claimed)
@@ -245,7 +241,9 @@ void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t
 	if (!sdev)
 		return;
 	sdev->claim_pending = claimed;
-	if (!claimed || !wait_for_quiet(disks))
+	if (claimed)
+		wait_for_quiet(disks);
+	else
 		mark_sdev(disks, sdev, claimed);
 }
 

@@ -12,6 +12,7 @@
 #include "util/time-slice.h"
 
 #include "disks-private.h"
+#include "util/memory.h"
 
 #define THREADS_MAX 256   /* one per hung SCSI host, plus some for other work */
 #define CLOSE_WAIT_MS 500 /* wait for running jobs; hung ones are abandoned */
@@ -58,8 +59,8 @@ static int set_up(struct disks *disks, struct fault *fault)
 	result = loop_add_work(disks->event, &disks->deferred_work, on_deferred, disks);
 	if (result < 0)
 		return fault_set(fault, result, "cannot monitor SCSI disks: %s", strerror(-result));
-	if (wheel_open(&disks->deadlines, disks->event, WHEEL_EXACT, fault) < 0 ||
-	    pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND | POOL_AWAITS_DESCRIPTORS,
+	wheel_open(&disks->deadlines, disks->event, WHEEL_EXACT);
+	if (pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND | POOL_AWAITS_DESCRIPTORS,
 		     &disks->worker_pool, fault) < 0 ||
 	    pool_new(disks->event, THREADS_MAX, POOL_ON_DEMAND | POOL_BATCH, &disks->routine_pool,
 		     fault) < 0)
@@ -96,11 +97,8 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	       const struct disks_events *events, void *owner, struct disks **out,
 	       struct fault *fault)
 {
-	cleanup(disks_closep) struct disks *disks = calloc(1, sizeof(*disks));
+	cleanup(disks_closep) struct disks *disks = memory_new(sizeof(*disks));
 	int result;
-
-	if (!disks)
-		return fault_set(fault, -ENOMEM, "cannot monitor SCSI disks: out of memory");
 	disk_table_open(&disks->table);
 	list_init(&disks->refused);
 	list_init(&disks->channels);

@@ -13,6 +13,7 @@
 #include "disks-private.h"
 #include "host/disk-users.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 struct exclusive_open_job {
 	struct pool_job job;
@@ -62,7 +63,7 @@ static void on_opened(struct pool_job *pool_job)
 
 static void start_job(struct disks *disks, struct sdev *sdev, bool opens, dev_t device)
 {
-	struct exclusive_open_job *job = sdev->opening ? NULL : calloc(1, sizeof(*job));
+	struct exclusive_open_job *job = sdev->opening ? NULL : memory_new(sizeof(*job));
 
 	if (!job)
 		return;

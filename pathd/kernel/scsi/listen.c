@@ -15,6 +15,7 @@
 
 #include "disks-private.h"
 #include "kernel/uevent-socket.h"
+#include "util/memory.h"
 
 struct listen {
 	struct uevent_socket kernel;
@@ -109,9 +110,7 @@ static void resync(void *owner)
 	listen->resync_again = listen->resyncing;
 	if (listen->resyncing)
 		return;
-	job = calloc(1, sizeof(*job));
-	if (!job)
-		return;
+	job = memory_new(sizeof(*job));
 	job->job.run = run_resync;
 	job->job.done = on_resynced;
 	job->disks = disks;
@@ -207,9 +206,7 @@ int disks_listen_open(struct disks *disks, struct fault *fault)
 {
 	int result;
 
-	disks->listen = calloc(1, sizeof(*disks->listen));
-	if (!disks->listen)
-		return fault_set(fault, -ENOMEM, "cannot listen to kernel uevents: out of memory");
+	disks->listen = memory_new(sizeof(*disks->listen));
 	disks->listen->kernel = (struct uevent_socket){ .received = on_uevent,
 							.overflowed = resync,
 							.owner = disks };

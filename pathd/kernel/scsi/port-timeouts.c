@@ -8,6 +8,7 @@
 #include "util/log.h"
 
 #include "disks-private.h"
+#include "util/memory.h"
 
 struct timeouts_job {
 	struct pool_job job;
@@ -43,11 +44,9 @@ static void on_job_done(struct pool_job *pool_job)
 
 static void submit(struct disks *disks, struct port *port)
 {
-	struct timeouts_job *job = calloc(1, sizeof(*job));
+	struct timeouts_job *job = memory_new(sizeof(*job));
 
 	port->timeouts_state = job ? PORT_TIMEOUTS_SUBMITTED : PORT_TIMEOUTS_REJECTED;
-	if (!job)
-		return;
 	job->job.run = run_job;
 	job->job.done = on_job_done;
 	job->disks = disks;

@@ -21,6 +21,7 @@
 #include <time.h>
 
 #include "disks-private.h"
+#include "util/memory.h"
 
 #define DELAY_S 5 /* our own limit: a session that recovers quickly is back by then */
 /* Disks processed in parallel: enough to finish 10,000 before their requests are too old. */
@@ -194,9 +195,7 @@ static void schedule_realloc(struct disks *disks, struct sdev *sdev)
 	sdev->realloc_again = sdev->reallocating;
 	if (sdev->reallocating || sdev->deleting || sdev->block == 0)
 		return;
-	realloc_job = calloc(1, sizeof(*realloc_job));
-	if (!realloc_job)
-		return;
+	realloc_job = memory_new(sizeof(*realloc_job));
 	realloc_job->job.run = run_realloc;
 	realloc_job->job.done = on_realloc_done;
 	realloc_job->disks = disks;

@@ -16,6 +16,7 @@
 
 #include "disks-private.h"
 #include "sg-send.h"
+#include "util/memory.h"
 
 /* SG_SCSI_RESET_NO_ESCALATE: without it, a rejected LUN reset escalates to a host reset. */
 #define NO_ESCALATE 0x100
@@ -59,12 +60,7 @@ static void on_reset(struct pool_job *pool_job)
 
 void reset_send(struct disks *disks, struct sdev *sdev, struct disk_call *call)
 {
-	struct reset_job *job = calloc(1, sizeof(*job));
-
-	if (!job) {
-		disk_call_refuse(call);
-		return;
-	}
+	struct reset_job *job = memory_new(sizeof(*job));
 	job->job.run = run_reset;
 	job->job.done = on_reset;
 	job->call = call;

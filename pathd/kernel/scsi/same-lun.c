@@ -19,6 +19,7 @@
 #include "util/text-file.h"
 
 #include "disks-private.h"
+#include "util/memory.h"
 
 #define WWID_SIZE 256
 #define MARK_PATH_SIZE 512
@@ -72,9 +73,7 @@ void same_lun_add(struct disks *disks, dev_t device)
 
 	if (find(disks, device) || !read_wwid(device, wwid))
 		return;
-	wwid_index = calloc(1, sizeof(*wwid_index));
-	if (!wwid_index)
-		return;
+	wwid_index = memory_new(sizeof(*wwid_index));
 	wwid_index->device = device;
 	hash_put(&disks->wwid_index, &wwid_index->by_wwid, hash_text(wwid));
 	hash_put(&disks->wwids_by_device, &wwid_index->by_device, hash_number(device));

@@ -18,6 +18,7 @@
 #include "base/cleanup.h"
 
 #include "disks-private.h"
+#include "util/memory.h"
 
 struct scan {
 	struct list node;    /* in port->scans */
@@ -184,13 +185,8 @@ static void on_scanned(struct pool_job *pool_job)
 
 static struct scan *start_scan(struct disks *disks, struct port *port, uint64_t lun, bool all_luns)
 {
-	cleanup(freep) struct scan *scan = calloc(1, sizeof(*scan));
-	struct scan_job *job = calloc(1, sizeof(*job));
-
-	if (!scan || !job) {
-		free(job);
-		return NULL;
-	}
+	cleanup(freep) struct scan *scan = memory_new(sizeof(*scan));
+	struct scan_job *job = memory_new(sizeof(*job));
 	scan->lun = lun;
 	scan->all_luns = all_luns;
 	list_init(&scan->waiting);
@@ -224,10 +220,6 @@ void scan_for(struct disks *disks, struct port *port, struct disk_call *call)
 	scan = find_scan(port, call->copy.lun, all_luns, false);
 	if (!scan)
 		scan = start_scan(disks, port, call->copy.lun, all_luns);
-	if (!scan) {
-		disk_call_refuse(call);
-		return;
-	}
 	disk_call_set_queued(call, CALL_SCANNING, disks->worker_pool,
 			     port_queue(port, PORT_QUEUE_WORK));
 	list_append(&scan->waiting, &call->node);

@@ -68,8 +68,6 @@ struct port *disks_ensure_port(struct disks *disks, const struct disk_port *addr
 		if (!sysfs_host_driver(address->host, driver, sizeof(driver)))
 			return NULL;
 		port = disk_table_port(&disks->table, address);
-		if (!port)
-			return NULL;
 		port->disks = disks;
 		port->gone = false;
 		port->iscsi = strcmp(driver, "iscsi_tcp") == 0 ||

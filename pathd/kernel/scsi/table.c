@@ -2,6 +2,7 @@
 #include "table.h"
 
 #include <stdlib.h>
+#include "util/memory.h"
 
 static uint64_t hash_of(const struct disk_port *port, uint64_t lun)
 {
@@ -51,9 +52,7 @@ struct port *disk_table_port(struct disk_table *table, const struct disk_port *a
 
 	if (port)
 		return port;
-	port = calloc(1, sizeof(*port));
-	if (!port)
-		return NULL;
+	port = memory_new(sizeof(*port));
 	port->address = *address;
 	list_init(&port->sdevs);
 	list_init(&port->scans);
@@ -90,10 +89,7 @@ struct sdev *disk_table_find_device(const struct disk_table *table, dev_t device
 
 struct sdev *disk_table_add(struct disk_table *table, struct port *port, uint64_t lun)
 {
-	struct sdev *sdev = calloc(1, sizeof(*sdev));
-
-	if (!sdev)
-		return NULL;
+	struct sdev *sdev = memory_new(sizeof(*sdev));
 	sdev->port = port;
 	list_init(&sdev->batch);
 	list_init(&sdev->channels);

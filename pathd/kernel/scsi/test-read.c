@@ -28,6 +28,7 @@
 #include "disks-private.h"
 #include "sg-send.h"
 #include "waiter.h"
+#include "util/memory.h"
 
 #define READS_MAX 256       /* concurrent reads; the kernel reserves memory for each */
 #define ALIGNMENT 4096      /* suffices for any block size in use */
@@ -278,11 +279,8 @@ static int on_reads_completed(sd_event_source *source, int fd, uint32_t revents,
 static struct test_read *new_test_read(struct disks *disks, const struct sdev *sdev,
 				       struct disk_call *call)
 {
-	cleanup(test_read_freep) struct test_read *test_read = calloc(1, sizeof(*test_read));
+	cleanup(test_read_freep) struct test_read *test_read = memory_new(sizeof(*test_read));
 	struct extent extent;
-
-	if (!test_read)
-		return NULL;
 	if (!decode_read(&call->copy, &extent) ||
 	    !(test_read->buffer = SHORTAGE_RETRY(NULL,
 						 memalign(ALIGNMENT, call->copy.data_length))))
@@ -353,11 +351,8 @@ bool disks_test_reads_limited(const struct disks *disks, struct fault *fault)
 
 int test_reads_open(struct disks *disks, struct fault *fault)
 {
-	struct test_reads *test_reads = calloc(1, sizeof(*test_reads));
+	struct test_reads *test_reads = memory_new(sizeof(*test_reads));
 	int result;
-
-	if (!test_reads)
-		return fault_set(fault, -ENOMEM, "cannot set up test reads: out of memory");
 	disks->test_reads = test_reads;
 	test_reads->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (test_reads->fd < 0)
@@ -369,8 +364,8 @@ int test_reads_open(struct disks *disks, struct fault *fault)
 		return fault_set(fault, result,
 				 "cannot add test read completions to the event loop: %s",
 				 strerror(-result));
-	return timer_new(disks->event, on_holder_timer, test_reads, &test_reads->holder_timer,
-			 fault);
+	test_reads->holder_timer = timer_new(disks->event, on_holder_timer, test_reads);
+	return 0;
 }
 
 void test_reads_close(struct disks *disks)

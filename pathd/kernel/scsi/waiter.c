@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 
 #include "util/text-file.h"
+#include "util/memory.h"
 
 #define STACK_BYTES 16384
 #define WAITER_NAME "pathd-wait"
@@ -90,9 +91,9 @@ static int run_holder(void *argument)
 
 struct memory_holder *memory_holder_start(void)
 {
-	cleanup(freep) struct memory_holder *holder = malloc(sizeof(*holder));
+	cleanup(freep) struct memory_holder *holder = memory_new(sizeof(*holder));
 
-	if (!holder || pipe2(holder->pipe, O_CLOEXEC) < 0)
+	if (pipe2(holder->pipe, O_CLOEXEC) < 0)
 		return NULL;
 	holder->pid = start_waiter(run_holder, holder, &holder->stack, 0);
 	close(holder->pipe[0]);

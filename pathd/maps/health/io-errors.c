@@ -14,6 +14,7 @@
 #include "host/kernel-log.h"
 #include "util/text-file.h"
 #include "volume-reports.h"
+#include "util/memory.h"
 
 #define RECORDS_PER_WAKEUP 64
 
@@ -214,17 +215,15 @@ static int open_log(struct io_errors *errors, const char *path)
 			       on_readable, errors);
 }
 
-int io_errors_open(struct manager *manager, struct fault *fault)
+void io_errors_open(struct manager *manager, struct fault *fault)
 {
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	struct io_errors *errors;
 	int code;
 
 	if (!host || !host->error_log)
-		return 0;
-	errors = manager->maps->io_errors = calloc(1, sizeof(*errors));
-	if (!errors)
-		return fault_set(fault, -ENOMEM, "cannot monitor I/O errors: out of memory");
+		return;
+	errors = manager->maps->io_errors = memory_new(sizeof(*errors));
 	errors->manager = manager;
 	code = open_log(errors, host->error_log);
 	if (code < 0)
@@ -232,7 +231,8 @@ int io_errors_open(struct manager *manager, struct fault *fault)
 			LOG_LEVEL_WARNING,
 			"cannot read %s: %s; pathd reports and counts I/O errors only with access to that device and CAP_SYSLOG",
 			host->error_log, strerror(-code));
-	return volume_reports_open(manager, fault);
+	volume_reports_open(manager, fault);
+	return;
 }
 
 bool io_errors_are_counted(const struct manager *manager)

@@ -15,6 +15,7 @@
 
 #include "maps/paths/task.h"
 #include "health.h"
+#include "util/memory.h"
 
 #define BUSY_MS 5000      /* a map counts as busy for this long after its last I/O */
 #define SAMPLE_MAX_MS 800 /* below the period of the kernel, whose samples are never extended */
@@ -168,8 +169,6 @@ static void send_read(struct slow_test *test, struct timed_read *read, const str
 	struct task *task = task_new(path->nexus, &read_ops);
 
 	*read = (struct timed_read){ test, path->id, DSM_SLOW_READ_FAILED };
-	if (!task)
-		return;
 	task->owner = read;
 	test->outstanding++;
 	path_test_read(task, path, TEST_READ_BLOCK);
@@ -211,12 +210,8 @@ static void ensure_test(struct slow_monitor *monitor, const struct map *map)
 	list_for_each(test, &monitor->tests, node)
 		if (test->map_id == map->id)
 			return;
-	test = calloc(1, sizeof(*test));
-	if (!test ||
-	    timer_new(map->manager->setup.event, on_round_timer, test, &test->timer, NULL) < 0) {
-		free(test);
-		return;
-	}
+	test = memory_new(sizeof(*test));
+	test->timer = timer_new(map->manager->setup.event, on_round_timer, test);
 	test->monitor = monitor;
 	test->map_id = map->id;
 	timer_set(test->timer, manager_now_ms(map->manager) + monitor->test_count * ROUND_SHARE_MS);
@@ -325,7 +320,7 @@ static void sample_maps(struct slow_monitor *monitor, uint64_t now_ms)
 }
 
 /* Returns false if out of memory. */
-static bool sum_loads(struct slow_monitor *monitor, uint64_t now_ms)
+static void sum_loads(struct slow_monitor *monitor, uint64_t now_ms)
 {
 	const struct nexus *nexus;
 	const struct path *path;
@@ -334,11 +329,8 @@ static bool sum_loads(struct slow_monitor *monitor, uint64_t now_ms)
 		struct dsm_io_rate sum = { 0 };
 
 		if (nexus->id >= monitor->load_count) {
-			struct dsm_io_rate *loads = reallocarray(monitor->loads, nexus->id + 1,
-								 sizeof(*loads));
-
-			if (!loads)
-				return false;
+			struct dsm_io_rate *loads = memory_resize(monitor->loads, nexus->id + 1,
+								  sizeof(*loads));
 			monitor->loads = loads;
 			monitor->load_count = nexus->id + 1;
 		}
@@ -351,7 +343,6 @@ static bool sum_loads(struct slow_monitor *monitor, uint64_t now_ms)
 		}
 		monitor->loads[nexus->id] = sum;
 	}
-	return true;
 }
 
 static void compare_paths(struct slow_monitor *monitor, struct map *map, uint64_t now_ms)
@@ -399,23 +390,19 @@ static int on_sample_timer(sd_event_source *source, uint64_t usec, void *owner)
 	if (!needs_samples(manager, now_ms))
 		return 0;
 	sample_maps(monitor, now_ms);
-	if (sum_loads(monitor, now_ms))
-		list_for_each(map, &manager->maps->all, node)
-			if (is_monitored(map))
-				compare_paths(monitor, map, now_ms);
+	sum_loads(monitor, now_ms);
+	list_for_each(map, &manager->maps->all, node)
+		if (is_monitored(map))
+			compare_paths(monitor, map, now_ms);
 	timer_set(source, next_sample_ms(manager));
 	return 0;
 }
 
 static struct slow_monitor *monitor_new(struct manager *manager)
 {
-	struct slow_monitor *monitor = calloc(1, sizeof(*monitor));
+	struct slow_monitor *monitor = memory_new(sizeof(*monitor));
 
-	if (!monitor ||
-	    timer_new(manager->setup.event, on_sample_timer, monitor, &monitor->timer, NULL) < 0) {
-		free(monitor);
-		return NULL;
-	}
+	monitor->timer = timer_new(manager->setup.event, on_sample_timer, monitor);
 	monitor->manager = manager;
 	list_init(&monitor->tests);
 	return monitor;
@@ -434,8 +421,7 @@ void slow_monitor_on_io(struct map *map)
 		return;
 	if (!manager->maps->slow_monitor)
 		manager->maps->slow_monitor = monitor_new(manager);
-	if (manager->maps->slow_monitor)
-		timer_set_earlier(manager->maps->slow_monitor->timer, next_sample_ms(manager));
+	timer_set_earlier(manager->maps->slow_monitor->timer, next_sample_ms(manager));
 }
 
 void slow_monitor_free(struct manager *manager)

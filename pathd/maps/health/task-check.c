@@ -19,6 +19,7 @@
 #include "maps/paths/routine.h"
 #include "maps/paths/task.h"
 #include "health.h"
+#include "util/memory.h"
 
 #define SERIAL_BYTES 252
 #define LATE_US 1000000 /* our limit: a slower response means that the target is overloaded */
@@ -319,7 +320,9 @@ static bool waits_for_earlier_command(struct task *task)
 		*until_ms = now_ms + check_timeout_ms(task);
 		path_decide_health(task->path, DSM_HEALTH_CHECK_LATE, false);
 	}
-	return now_ms < *until_ms && task_sleep_until(task, now_ms + DEFER_MS);
+	if (now_ms < *until_ms)
+		task_sleep_until(task, now_ms + DEFER_MS);
+	return now_ms < *until_ms;
 }
 
 /* Returns true if the check has got no response, and is sent again. */
@@ -447,17 +450,14 @@ static bool must_defer_test(const struct path *path)
 
 static void send_read(struct task *task)
 {
-	if (must_defer_test(task->path) &&
-	    task_sleep_until(task, manager_now_ms(task->manager) + DEFER_MS))
+	if (must_defer_test(task->path)) {
+		task_sleep_until(task, manager_now_ms(task->manager) + DEFER_MS);
 		return;
+	}
 	task->check_commands->is_test = task->path->dsm.needs_test;
 	free(task->buffer);
 	task->buffer = task_buffer_new(task->check_commands->is_test ? TRANSFER_BUFFER_BYTES
 								     : DSM_PROBE_DATA_MAX);
-	if (!task->buffer) {
-		evaluate_check(task, NULL);
-		return;
-	}
 	path_test_read(task, task->path,
 		       task->check_commands->is_test ? TEST_READ_RECOVERY : TEST_READ_BLOCK);
 }
@@ -547,8 +547,8 @@ static void on_all_completed(struct task *task)
 		evaluate_check(task, rule);
 	else if (step.at_ms <= retry_context.now_ms)
 		enqueue_check(task);
-	else if (!task_sleep_until(task, step.at_ms))
-		finish_check(task, rule, CHECK_SAME_LUN);
+	else
+		task_sleep_until(task, step.at_ms);
 }
 
 /* Reading the I/O counters is costly, so a check does that only once it is late. */
@@ -580,13 +580,7 @@ void task_check(struct path *path)
 		return;
 	}
 	task = task_new(path->nexus, &check_ops);
-	if (!task)
-		return;
-	task->check_commands = calloc(1, sizeof(*task->check_commands));
-	if (!task->check_commands) {
-		task_free(task);
-		return;
-	}
+	task->check_commands = memory_new(sizeof(*task->check_commands));
 	path->check = task;
 	task->path = path;
 	task->command.routine = routine_is_running(task->manager);

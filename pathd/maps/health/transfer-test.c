@@ -77,8 +77,10 @@ static void send_read(struct task *task)
 
 static void send_at(struct task *task, uint64_t at_ms)
 {
-	if (at_ms <= manager_now_ms(task->manager) || !task_sleep_until(task, at_ms))
+	if (at_ms <= manager_now_ms(task->manager))
 		send_read(task);
+	else
+		task_sleep_until(task, at_ms);
 }
 
 static void pass(struct nexus *nexus)
@@ -152,15 +154,10 @@ static void start(struct nexus *nexus)
 	const uint64_t now_ms = manager_now_ms(nexus->manager);
 
 	transfer->task = task_new(nexus, &test_ops);
-	if (!transfer->task) {
-		set_state(nexus, TRANSFER_UNPROVEN);
-		return;
-	}
 	/* The disk may be slow. */
 	transfer->task->command.interrupted = transfer_test_has_timed_out(nexus);
-	if (transfer->state == TRANSFER_PENDING &&
-	    !task_sleep_until(transfer->task, now_ms + WAIT_MS))
-		set_state(nexus, TRANSFER_UNPROVEN);
+	if (transfer->state == TRANSFER_PENDING)
+		task_sleep_until(transfer->task, now_ms + WAIT_MS);
 	send_at(transfer->task, now_ms + transfer->pause_ms);
 }
 

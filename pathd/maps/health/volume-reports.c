@@ -13,6 +13,7 @@
 #include "util/pool.h"
 #include "util/run-state.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define TICK_MS 2000
 #define USER_CHECK_MS 10000 /* our limit for the age of a search for users */
@@ -200,8 +201,9 @@ static uint64_t oldest_check_ms(struct manager *manager)
 
 static void start_search(struct manager *manager, struct report *report)
 {
-	if (report->search || !(report->search = malloc(sizeof(*report->search))))
+	if (report->search)
 		return;
+	report->search = memory_new(sizeof(*report->search));
 	*report->search = (struct user_search){
 		.job = { .run = run_search,
 			 .done = on_searched,
@@ -304,11 +306,11 @@ static void save(struct manager *manager, const struct report *report)
 static void restore(void *owner, const char *key, const char *value)
 {
 	struct volume_reports *reports = owner;
-	cleanup(freep) struct report *report = calloc(1, sizeof(*report));
-	struct volume_report *content = report ? &report->content : NULL;
+	cleanup(freep) struct report *report = memory_new(sizeof(*report));
+	struct volume_report *content = &report->content;
 	char kind[16];
 
-	if (!report || sscanf(key, "%15s %31s %31s", kind, content->device, content->upper) < 2 ||
+	if (sscanf(key, "%15s %31s %31s", kind, content->device, content->upper) < 2 ||
 	    sscanf(value, NOTE_FORMAT "%199[^\n]", &report->device_id, &report->device_number,
 		   &content->limit, &report->since_us, content->reason) != 5)
 		return;
@@ -418,11 +420,9 @@ static struct report *find_or_add(struct volume_reports *reports,
 		    strcmp(report->content.device, content->device) == 0 &&
 		    strcmp(report->content.upper, content->upper) == 0)
 			return report;
-	report = calloc(1, sizeof(*report));
-	if (report) {
-		report->since_us = wall_clock_us();
-		list_append(&reports->all, &report->node);
-	}
+	report = memory_new(sizeof(*report));
+	report->since_us = wall_clock_us();
+	list_append(&reports->all, &report->node);
 	return report;
 }
 
@@ -520,20 +520,15 @@ void volume_reports_visit_ownerless(struct manager *manager,
 	}
 }
 
-int volume_reports_open(struct manager *manager, struct fault *fault)
+void volume_reports_open(struct manager *manager, struct fault *fault)
 {
-	struct volume_reports *reports = manager->maps->volume_reports = calloc(1,
-										sizeof(*reports));
-
-	if (!reports)
-		return fault_set(fault, -ENOMEM, "cannot monitor I/O errors: out of memory");
+	struct volume_reports *reports = manager->maps->volume_reports =
+		memory_new(sizeof(*reports));
 	reports->manager = manager;
 	list_init(&reports->all);
-	if (timer_new(manager->setup.event, on_timer, reports, &reports->timer, fault) < 0)
-		return fault->code;
+	reports->timer = timer_new(manager->setup.event, on_timer, reports);
 	run_state_visit(manager->setup.run_state, run_key("report "), restore, reports);
 	timer_set(reports->timer, 0);
-	return 0;
 }
 
 void volume_reports_close(struct manager *manager)

@@ -51,7 +51,7 @@ struct volume_report {
 };
 
 /** Restores the reports of the previous daemon. Returns 0, or -ENOMEM with @fault. */
-int volume_reports_open(struct manager *manager, struct fault *fault);
+void volume_reports_open(struct manager *manager, struct fault *fault);
 void volume_reports_close(struct manager *manager);
 
 /** Adds or renews a report. Does nothing in the engine data plane, or if out of memory. */

@@ -12,6 +12,7 @@
 #include "util/log.h"
 #include "util/pool.h"
 #include "identity.h"
+#include "util/memory.h"
 
 enum config_find_multipaths find_multipaths_mode(const struct manager *manager)
 {
@@ -76,9 +77,7 @@ void wwids_file_read(struct manager *manager)
 		wwids->reader->outdated = true;
 		return;
 	}
-	wwids->reader = calloc(1, sizeof(*wwids->reader));
-	if (!wwids->reader)
-		return;
+	wwids->reader = memory_new(sizeof(*wwids->reader));
 	wwids->reader->job =
 		(struct pool_job){ .run = run_reader, .done = on_read, .queue = POOL_QUEUE_FILES };
 	wwids->reader->manager = manager;

@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "identity.h"
+#include "util/memory.h"
 
 static size_t hashes_of(const struct dsm_identity *identity, uint64_t hashes[LUN_INDEX_KEYS_MAX])
 {
@@ -28,11 +29,9 @@ bool lun_index_put(struct hash *index, struct lun_index_keys **keys,
 	uint64_t hashes[LUN_INDEX_KEYS_MAX];
 	const size_t count = hashes_of(identity, hashes);
 	struct lun_index_keys *new_keys =
-		malloc(sizeof(*new_keys) + count * sizeof(new_keys->key[0]));
+		memory_new(sizeof(*new_keys) + count * sizeof(new_keys->key[0]));
 
 	lun_index_remove(index, keys);
-	if (!new_keys)
-		return false;
 	*keys = new_keys;
 	new_keys->owner = owner;
 	new_keys->count = count;

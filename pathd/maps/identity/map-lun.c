@@ -16,6 +16,7 @@
 #include "identity.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 const char duplicate_lun_hint[] =
 	"give the clone its own WWID or unmap it; if both LUNs are one logical unit, set "
@@ -41,7 +42,7 @@ static void save(struct manager *manager, const struct store_map_lun *stored)
 					  .table = &store_map_luns,
 					  .map_lun = *stored };
 
-	manager_store(manager, &put, 1, NULL, NULL, NULL);
+	manager_store(manager, &put, 1, NULL, NULL);
 }
 
 static void store_first_lun(struct map_record *record, const struct path *path)
@@ -364,9 +365,7 @@ void nexus_place_skipped(struct nexus *nexus)
 
 	if (list_empty(&nexus->skipped) || nexus->number == 0)
 		return;
-	candidates = calloc(nexus->paths_by_lun.count, sizeof(*candidates));
-	if (!candidates) /* the next probe or scan retries */
-		return;
+	candidates = memory_new_array(nexus->paths_by_lun.count, sizeof(*candidates));
 	unprobed = lowest_unprobed(nexus);
 	list_for_each(path, &nexus->skipped, skipped)
 		if (path->lun < unprobed && path->dsm.verified)

@@ -172,12 +172,10 @@ void map_remember_target(struct map *map, struct nexus *nexus)
 	}
 	if (!target)
 		target = map_record_add_target(record, nexus);
-	if (!target)
-		return;
 	changed = auth != target->auth;
 	target->auth = auth;
 	put.map_target = *target;
-	manager_store(map->manager, &put, 1, NULL, NULL, NULL);
+	manager_store(map->manager, &put, 1, NULL, NULL);
 	if (changed) /* paths that were rejected may be accepted now */
 		map_place_again(map->manager);
 }

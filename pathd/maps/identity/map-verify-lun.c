@@ -13,6 +13,7 @@
 #include "maps/paths/task.h"
 #include "identity.h"
 #include "maps/paths/paths.h"
+#include "util/memory.h"
 
 #define RETRY_MS 2000       /* our limit: retry delay if a path did not respond */
 #define BUSY_RETRY_MS 60000 /* our limit: retry delay if other hosts had keys registered */
@@ -184,16 +185,9 @@ static void read_config(const struct map *map, const struct path *path,
 
 static struct lun_verification *verification_new(struct map *map, struct path *path)
 {
-	struct lun_verification *lun_verification = calloc(1, sizeof(*lun_verification));
+	struct lun_verification *lun_verification = memory_new(sizeof(*lun_verification));
 	struct dsm_probe_key_config config;
-
-	if (!lun_verification)
-		return NULL;
 	lun_verification->task = task_new(path->nexus, &verification_ops);
-	if (!lun_verification->task) {
-		free(lun_verification);
-		return NULL;
-	}
 	lun_verification->task->owner = lun_verification;
 	lun_verification->path = path;
 	lun_verification->map_id = map->id;
@@ -217,8 +211,6 @@ void map_verify_lun_begin(struct map *map, struct path *path)
 	if (path->lun_verification || map->verifying_path || !path_allows(path, PATH_HOLDS_COMMAND))
 		return;
 	path->lun_verification = verification_new(map, path);
-	if (!path->lun_verification)
-		return;
 	map->verifying_path = path;
 	step(path->lun_verification,
 	     &(struct dsm_probe_event){ .kind = DSM_PROBE_START,

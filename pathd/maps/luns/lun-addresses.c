@@ -11,6 +11,7 @@
 #include "maps/identity/identity.h"
 #include "maps/records/records.h"
 #include "luns.h"
+#include "util/memory.h"
 
 static struct store_lun *find_location(const struct lun_locations *locations, const char *target,
 				       uint32_t lun)
@@ -22,8 +23,8 @@ static struct store_lun *find_location(const struct lun_locations *locations, co
 	return NULL;
 }
 
-int lun_locations_add(struct lun_locations *locations, const char *target, uint32_t lun,
-		      const char *wwid)
+void lun_locations_add(struct lun_locations *locations, const char *target, uint32_t lun,
+		       const char *wwid)
 {
 	struct store_lun *location = find_location(locations, target, lun);
 	struct store_lun *grown;
@@ -31,18 +32,15 @@ int lun_locations_add(struct lun_locations *locations, const char *target, uint3
 	if (location) {
 		if (wwid[0])
 			snprintf(location->wwid, sizeof(location->wwid), "%s", wwid);
-		return 0;
+		return;
 	}
-	grown = reallocarray(locations->locations, locations->count + 1, sizeof(*grown));
-	if (!grown)
-		return -ENOMEM;
+	grown = memory_resize(locations->locations, locations->count + 1, sizeof(*grown));
 	locations->locations = grown;
 	memset(&grown[locations->count], 0, sizeof(*grown));
 	grown[locations->count].lun = lun;
 	snprintf(grown[locations->count].target_name, sizeof(grown->target_name), "%s", target);
 	snprintf(grown[locations->count].wwid, sizeof(grown->wwid), "%s", wwid);
 	locations->count++;
-	return 0;
 }
 
 void lun_locations_clear(struct lun_locations *locations)
@@ -138,25 +136,23 @@ bool lun_locations_await_adoption(struct manager *manager, const struct lun_loca
 	return false;
 }
 
-static int add_paths(const struct map *map, struct lun_locations *out)
+static void add_paths(const struct map *map, struct lun_locations *out)
 {
 	const struct path *path;
 	uint32_t number;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path->nexus->kind == NEXUS_ISCSI && scsi_lun_number(path->lun, &number) == 0 &&
-		    lun_locations_add(out, path->nexus->target, number,
-				      path->dsm.lun.identity.original_wwid) < 0)
-			return -ENOMEM;
-	return 0;
+		if (path->nexus->kind == NEXUS_ISCSI && scsi_lun_number(path->lun, &number) == 0)
+			lun_locations_add(out, path->nexus->target, number,
+					  path->dsm.lun.identity.original_wwid);
 }
 
 /*
  * Adds the locations from the LUN records, such as where the LUN was when it was detached.
  * @known: the record of its map; if NULL, @identity is used as the WWID
  */
-static int add_records(struct manager *manager, const struct map_record *known,
-		       const char *identity, struct lun_locations *out)
+static void add_records(struct manager *manager, const struct map_record *known,
+			const char *identity, struct lun_locations *out)
 {
 	const struct lun_record *record;
 	char wwid[STORE_WWID_SIZE];
@@ -173,11 +169,8 @@ static int add_records(struct manager *manager, const struct map_record *known,
 		    (strcmp(location->wwid, wwid) != 0 && (known || strcmp(reduced, wwid) != 0)) ||
 		    (known && !map_record_has_target(known, location->target_name)))
 			continue;
-		if (lun_locations_add(out, location->target_name, location->lun, location->wwid) <
-		    0)
-			return -ENOMEM;
+		lun_locations_add(out, location->target_name, location->lun, location->wwid);
 	}
-	return 0;
 }
 
 int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
@@ -197,14 +190,13 @@ int lun_locations_find(struct manager *manager, const struct manager_lun *lun,
 		code = iscsi_name_normalize(lun->target, target, fault);
 		if (code < 0)
 			return code;
-		code = lun_locations_add(out, target, lun->lun, "");
+		lun_locations_add(out, target, lun->lun, "");
 	} else {
-		code = map ? add_paths(map, out) : 0;
-		if (code == 0)
-			code = add_records(manager, record, lun->map, out);
+		if (map)
+			add_paths(map, out);
+		add_records(manager, record, lun->map, out);
 	}
-	if (code < 0)
-		return fault_set(fault, code, "cannot look up the LUN: out of memory");
+
 	if (out->count == 0 && !record)
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
 				       "map or WWID %s not found", lun->map);

@@ -163,8 +163,8 @@ void luns_sync_disks(struct nexus *nexus)
 			lun_record_delete(nexus->manager,
 					  record_at(nexus, disks.luns[i], &wanted.lun));
 		snprintf(wanted.target_name, sizeof(wanted.target_name), "%s", nexus->target);
-		if (lun_record_set(nexus->manager, &wanted, false) == 0)
-			path_found(nexus, disks.luns[i]);
+		lun_record_set(nexus->manager, &wanted, false);
+		path_found(nexus, disks.luns[i]);
 	}
 }
 
@@ -183,10 +183,12 @@ static void record_deleted(struct path *path)
 	snprintf(unwanted.target_name, sizeof(unwanted.target_name), "%s", path->nexus->target);
 	snprintf(unwanted.wwid, sizeof(unwanted.wwid), "%.*s", STORE_WWID_SIZE - 1,
 		 path->dsm.lun.identity.original_wwid);
-	if (!record && lun_record_set(manager, &unwanted, false) == 0)
+	if (!record) {
+		lun_record_set(manager, &unwanted, false);
 		lun_record_set_deleted(manager,
 				       lun_record_find(manager, unwanted.target_name, unwanted.lun),
 				       true);
+	}
 	lun_record_learn_wwid(path);
 	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
 }

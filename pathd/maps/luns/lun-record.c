@@ -14,6 +14,7 @@
 #include "pathd/scsi-cdb.h"
 #include "luns.h"
 #include "util/run-state.h"
+#include "util/memory.h"
 
 static uint64_t hash_lun(const char *target, uint32_t lun)
 {
@@ -44,14 +45,12 @@ void lun_record_set_deleted(struct manager *manager, struct lun_record *record, 
 	record->deleted = deleted;
 }
 
-int lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored)
+void lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored)
 {
 	struct lun_record *record = lun_record_find(manager, stored->target_name, stored->lun);
 
 	if (!record) {
-		record = calloc(1, sizeof(*record));
-		if (!record)
-			return -ENOMEM;
+		record = memory_new(sizeof(*record));
 		list_append(&manager->maps->lun_records, &record->node);
 		hash_put(&manager->maps->lun_records_by_lun, &record->by_lun,
 			 hash_lun(stored->target_name, stored->lun));
@@ -62,7 +61,6 @@ int lun_record_set(struct manager *manager, const struct store_lun *stored, bool
 	record->vacant = false;
 	lun_record_set_deleted(manager, record, false);
 	record->unlisted = false;
-	return 0;
 }
 
 static void free_record(struct manager *manager, struct lun_record *record)
@@ -79,7 +77,7 @@ void lun_record_delete(struct manager *manager, struct lun_record *record)
 					      .lun = record->stored };
 
 	if (record->is_stored)
-		manager_store(manager, &removal, 1, NULL, NULL, NULL);
+		manager_store(manager, &removal, 1, NULL, NULL);
 	lun_record_set_deleted(manager, record, false);
 	free_record(manager, record);
 }
@@ -117,19 +115,17 @@ static void restore_deleted(void *manager, const char *key, const char *wwid)
 
 	snprintf(lun.target_name, sizeof(lun.target_name), "%s", target + strspn(target, " "));
 	snprintf(lun.wwid, sizeof(lun.wwid), "%s", wwid);
-	if (!lun_record_find(manager, lun.target_name, lun.lun) &&
-	    lun_record_set(manager, &lun, false) == 0)
-		lun_record_find(manager, lun.target_name, lun.lun)->deleted = true;
+	if (lun_record_find(manager, lun.target_name, lun.lun))
+		return;
+	lun_record_set(manager, &lun, false);
+	lun_record_find(manager, lun.target_name, lun.lun)->deleted = true;
 }
 
-int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault)
+void lun_records_load(struct manager *manager, const struct store_image *image)
 {
 	for (size_t i = 0; i < image->lun_count; i++)
-		if (lun_record_set(manager, &image->luns[i], true) < 0)
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored LUNs: out of memory");
+		lun_record_set(manager, &image->luns[i], true);
 	run_state_visit(manager->setup.run_state, run_key("deleted "), restore_deleted, manager);
-	return 0;
 }
 
 void lun_records_free(struct manager *manager)
@@ -173,7 +169,7 @@ static void store_wwid(struct manager *manager, struct lun_record *record, const
 	snprintf(record->stored.wwid, sizeof(record->stored.wwid), "%s", wwid);
 	put.lun = record->stored;
 	if (record->is_stored)
-		manager_store(manager, &put, 1, NULL, NULL, NULL);
+		manager_store(manager, &put, 1, NULL, NULL);
 }
 
 void lun_record_learn_wwid(const struct path *path)

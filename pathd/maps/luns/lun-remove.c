@@ -7,6 +7,7 @@
 #include "maps/paths/paths.h"
 #include "pathd/scsi-cdb.h"
 #include "luns.h"
+#include "util/memory.h"
 
 static void check_locations(struct disk_users *users, struct nexus *nexus,
 			    const struct lun_locations *locations, const struct map *map)
@@ -42,16 +43,12 @@ int lun_removal_check(struct manager *manager, const struct lun_locations *locat
 	return fault->code;
 }
 
-static int add_disk(struct lun_removal *removal, const struct nexus *nexus, uint64_t lun)
+static void add_disk(struct lun_removal *removal, const struct nexus *nexus, uint64_t lun)
 {
-	struct pending_disk *grown = reallocarray(removal->disks, removal->disk_count + 1,
-						  sizeof(*grown));
-
-	if (!grown)
-		return -ENOMEM;
+	struct pending_disk *grown = memory_resize(removal->disks, removal->disk_count + 1,
+						   sizeof(*grown));
 	removal->disks = grown;
 	grown[removal->disk_count++] = (struct pending_disk){ nexus->id, lun };
-	return 0;
 }
 
 /* Also removes a path whose session is down, which would otherwise wait for the reconnect. */

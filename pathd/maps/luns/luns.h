@@ -23,8 +23,8 @@ struct lun_locations {
  * lun_locations_add - add a location, or update its WWID. Returns 0 or -ENOMEM. @wwid: "" if
  * unknown
  */
-int lun_locations_add(struct lun_locations *locations, const char *target, uint32_t lun,
-		      const char *wwid);
+void lun_locations_add(struct lun_locations *locations, const char *target, uint32_t lun,
+		       const char *wwid);
 void lun_locations_clear(struct lun_locations *locations);
 /**
  * lun_locations_find - add the locations that a command refers to: those of a map's paths and of
@@ -193,7 +193,7 @@ void skipped_luns_free(struct nexus *nexus);
 void skipped_luns_format(const struct nexus *nexus, char *text, size_t size);
 
 /* lun-record.c */
-int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void lun_records_load(struct manager *manager, const struct store_image *image);
 void lun_records_free(struct manager *manager);
 /** Returns the record of a LUN, or NULL if it has been neither attached nor detached. */
 struct lun_record *lun_record_find(struct manager *manager, const char *target, uint32_t lun);
@@ -201,7 +201,7 @@ struct lun_record *lun_record_find(struct manager *manager, const char *target, 
  * Creates or replaces a record in memory. Returns 0 or -ENOMEM.
  * @is_stored: the record is in the state database, or is being written to it
  */
-int lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored);
+void lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored);
 /** Returns whether the LUN of @map was detached. */
 bool map_record_is_detached(const struct manager *manager, const struct map_record *map);
 /** Deletes the records that mark the LUN of @map as detached. Call when the map is purged. */

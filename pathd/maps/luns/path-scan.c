@@ -14,6 +14,7 @@
 #include "maps/paths/task.h"
 #include "util/log.h"
 #include "luns.h"
+#include "util/memory.h"
 
 #define SCAN_RETRY_MS 5000   /* after a failed scan, or while a disk has lost its LUN */
 #define HOST_POLL_MS 5       /* while the kernel creates the session */
@@ -25,11 +26,6 @@ void path_found(struct nexus *nexus, uint64_t lun)
 	struct dsm_path_event up = { .kind = DSM_PATH_NEXUS_UP, .nexus = nexus->number };
 	struct fault fault = { 0 };
 	struct path *path = path_new(nexus, lun, &fault);
-
-	if (!path) {
-		log_line(LOG_LEVEL_ERROR, "session %u: %s", nexus->id, fault.text);
-		return;
-	}
 	path->listing = PATH_LISTED;
 	path_event(path, &up);
 }
@@ -242,11 +238,8 @@ static void step_scan(struct task *task, const struct dsm_probe_event *event)
 		finish_scan(task, &fault);
 	else if (action == DSM_PROBE_DONE)
 		finish_scan(task, NULL);
-	else if (action == DSM_PROBE_SLEEP &&
-		 !task_sleep_until(task, task->buffer->scan.series.wake_ms))
-		finish_scan(task,
-			    &(struct fault){ .code = -ENOMEM,
-					     .text = "cannot create a timer: out of memory" });
+	else if (action == DSM_PROBE_SLEEP)
+		task_sleep_until(task, task->buffer->scan.series.wake_ms);
 }
 
 static void on_scan_command(struct task *task, const struct plane_result *result)
@@ -317,15 +310,9 @@ void task_scan(struct nexus *nexus)
 		return;
 	}
 	task = task_new(nexus, &scan_ops);
-	if (!task)
-		return;
 	nexus->scan.capacity = MAX_OF(nexus->scan.capacity, (uint16_t)DSM_SCAN_LUNS_INITIAL);
 	task->buffer = task_buffer_new(DSM_SCAN_BYTES((size_t)nexus->scan.capacity));
-	task->luns = calloc(nexus->scan.capacity, sizeof(*task->luns));
-	if (!task->buffer || !task->luns) {
-		task_free(task);
-		return;
-	}
+	task->luns = memory_new_array(nexus->scan.capacity, sizeof(*task->luns));
 	task->command.is_probe = nexus->scan.state == SCAN_NOT_DONE;
 	task->command.routine = routine_is_running(nexus->manager);
 	if (nexus->state == MANAGER_SESSION_UP && !nexus->watch.pending)

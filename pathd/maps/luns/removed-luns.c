@@ -8,6 +8,7 @@
 
 #include "util/log.h"
 #include "luns.h"
+#include "util/memory.h"
 
 struct lun_deletion {
 	struct list node; /* in manager->maps->lun_deletions */
@@ -18,13 +19,7 @@ struct lun_deletion {
 
 void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced)
 {
-	struct lun_deletion *deletion = calloc(1, sizeof(*deletion));
-
-	if (!deletion) {
-		log_line(LOG_LEVEL_ERROR, "session %u: cannot remove a LUN: out of memory",
-			 nexus->id);
-		return;
-	}
+	struct lun_deletion *deletion = memory_new(sizeof(*deletion));
 	deletion->nexus_id = nexus->id;
 	deletion->lun = lun;
 	deletion->replaced = replaced;

@@ -15,6 +15,7 @@
 #include "paths.h"
 #include "util/log.h"
 #include "util/run-state.h"
+#include "util/memory.h"
 
 /** The paths of a map through one portal or port. */
 struct expected_path {
@@ -49,10 +50,7 @@ static struct expected_path *find(const struct map_record *record, const struct 
 static struct expected_path *add(struct map_record *record, const char *target, const char *portal)
 {
 	struct expected_path *expected =
-		calloc(1, sizeof(*expected) + strlen(target) + strlen(portal) + 2);
-
-	if (!expected)
-		return NULL;
+		memory_new(sizeof(*expected) + strlen(target) + strlen(portal) + 2);
 	expected->portal = strcpy(stpcpy(expected->target, target) + 1, portal);
 	expected->next = record->expected_paths;
 	record->expected_paths = expected;
@@ -68,7 +66,7 @@ static void store(struct manager *manager, const struct map_record *record,
 	strcpy(row->wwid, record->stored.wwid);
 	snprintf(row->target_name, sizeof(row->target_name), "%s", expected->target);
 	snprintf(row->portal, sizeof(row->portal), "%s", expected->portal);
-	manager_store(manager, &change, 1, NULL, NULL, NULL);
+	manager_store(manager, &change, 1, NULL, NULL);
 }
 
 static void stop_expecting(struct manager *manager, struct map_record *record,
@@ -94,11 +92,7 @@ static struct expected_path *expect(const struct path *path)
 	if (expected || nexus_array_name(nexus) != nexus->target)
 		return expected;
 	expected = add(record, nexus->target, portal_of(nexus));
-	if (expected)
-		store(nexus->manager, record, expected, STORE_PUT);
-	else
-		log_line(LOG_LEVEL_ERROR, "cannot store a path of map %s: out of memory",
-			 record->stored.name);
+	store(nexus->manager, record, expected, STORE_PUT);
 	return expected;
 }
 
@@ -106,8 +100,7 @@ bool map_record_add_lost_path(struct map_record *record, const struct store_lost
 {
 	struct expected_path *expected = add(record, lost->target_name, lost->portal);
 
-	if (expected)
-		expected->missing = true;
+	expected->missing = true;
 	return expected;
 }
 

@@ -13,15 +13,15 @@ static bool has_backlog(void *owner)
 	return host && host->has_backlog(manager->plane);
 }
 
-int maps_open_wheels(struct manager *manager, struct fault *fault)
+void maps_open_wheels(struct manager *manager, struct fault *fault)
 {
 	struct manager_maps *maps = manager->maps;
 
 	maps->routine.must_wait = has_backlog;
 	maps->routine.owner = manager;
-	if (wheel_open(&maps->timers, manager->setup.event, WHEEL_EXACT, fault) < 0)
-		return fault->code;
-	return wheel_open(&maps->routine, manager->setup.event, WHEEL_ROUTINE, fault);
+	wheel_open(&maps->timers, manager->setup.event, WHEEL_EXACT);
+	wheel_open(&maps->routine, manager->setup.event, WHEEL_ROUTINE);
+	return;
 }
 
 void routine_schedule(struct manager *manager, struct wheel_timer *timer, uint32_t period_ms)

@@ -12,6 +12,7 @@
 #include "maps/luns/luns.h"
 #include "paths.h"
 #include "util/log.h"
+#include "util/memory.h"
 
 /* ---- LUNs ---- */
 
@@ -21,11 +22,6 @@ void scsi_port_list(struct scsi_port *port)
 	cleanup(freep) uint64_t *luns = NULL;
 	const ssize_t count = nexus_read_luns(nexus, &luns);
 
-	if (count < 0) {
-		log_line(LOG_LEVEL_ERROR, "port %s: cannot list its LUNs: out of memory",
-			 port->name);
-		return;
-	}
 	if (count == 0) {
 		scsi_port_remove(port, "no LUNs remain");
 		return;
@@ -111,20 +107,18 @@ static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
 
 struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_found *found)
 {
-	struct scsi_port *port = calloc(1, sizeof(*port));
+	struct scsi_port *port = memory_new(sizeof(*port));
 	struct fault fault = { .code = -ENOMEM, .text = "out of memory" };
 
-	if (port) {
-		snprintf(port->transport, sizeof(port->transport), "%s", found->transport);
-		snprintf(port->name, sizeof(port->name), "%s", found->name);
-		snprintf(port->address.host, sizeof(port->address.host), "%s", found->transport);
-		port->nexus.transport = port->transport;
-		port->nexus.target = port->name;
-		describe_session(found, &port->session);
-		port->nexus.portal = port->session.portal;
-		port->nexus.interface = port->session.interface;
-		port->nexus.address = &port->address;
-	}
+	snprintf(port->transport, sizeof(port->transport), "%s", found->transport);
+	snprintf(port->name, sizeof(port->name), "%s", found->name);
+	snprintf(port->address.host, sizeof(port->address.host), "%s", found->transport);
+	port->nexus.transport = port->transport;
+	port->nexus.target = port->name;
+	describe_session(found, &port->session);
+	port->nexus.portal = port->session.portal;
+	port->nexus.interface = port->session.interface;
+	port->nexus.address = &port->address;
 	if (port && nexus_init(manager, &port->nexus, NEXUS_SCSI, 0, &fault) == 0 &&
 	    adopt(port, found->key, &fault) == 0) {
 		nexus_bring_up(&port->nexus);
@@ -132,8 +126,7 @@ struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_foun
 	}
 	log_line(LOG_LEVEL_WARNING, "cannot use the disks of %s %s: %s", found->transport,
 		 found->name, fault.text);
-	if (port)
-		scsi_port_free(port);
+	scsi_port_free(port);
 	return NULL;
 }
 

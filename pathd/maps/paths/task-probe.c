@@ -123,9 +123,8 @@ static bool step(struct task *task, const struct dsm_probe_event *event)
 	}
 	if (action == DSM_PROBE_SLEEP) {
 		probe_batch->count = probe_batch->next;
-		if (task_sleep_until(task, task->buffer->probe.series.wake_ms))
-			return true;
-		fault_set(&fault, -ENOMEM, "cannot create a timer: out of memory");
+		task_sleep_until(task, task->buffer->probe.series.wake_ms);
+		return true;
 	}
 	if (action == DSM_PROBE_IDLE)
 		return true;
@@ -218,8 +217,6 @@ void task_probe(struct path *path)
 		return;
 	}
 	task = task_new(nexus, &probe_ops);
-	if (!task)
-		return;
 	list_remove(&path->in_probe_queue);
 	path->probe = task;
 	task->path = path;

@@ -18,6 +18,7 @@
 #include "paths.h"
 #include "task.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define TIMEOUT_MIN_MS 5000
 #define GROUPS_BYTES 2048
@@ -58,21 +59,14 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 
 struct task_buffer *task_buffer_new(size_t data_bytes)
 {
-	return calloc(1, sizeof(struct task_buffer) + data_bytes);
+	return memory_new(sizeof(struct task_buffer) + data_bytes);
 }
 
 struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 {
-	struct task *task = calloc(1, sizeof(*task));
-
-	if (!task)
-		return NULL;
+	struct task *task = memory_new(sizeof(*task));
 	if (ops->data_bytes > 0) {
 		task->buffer = task_buffer_new(ops->data_bytes);
-		if (!task->buffer) {
-			free(task);
-			return NULL;
-		}
 	}
 	task->manager = nexus->manager;
 	task->ops = ops;
@@ -184,13 +178,11 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-bool task_sleep_until(struct task *task, uint64_t at_ms)
+void task_sleep_until(struct task *task, uint64_t at_ms)
 {
-	if (!task->timer &&
-	    timer_new(task->manager->setup.event, on_timer, task, &task->timer, NULL) < 0)
-		return false;
+	if (!task->timer)
+		task->timer = timer_new(task->manager->setup.event, on_timer, task);
 	timer_set(task->timer, at_ms);
-	return true;
 }
 
 /* ---- test reads ---- */
@@ -294,8 +286,7 @@ void task_own_port_group(const struct path *path)
 					     .step = on_own_port_group };
 	struct task *task = task_new(path->nexus, &ops);
 
-	if (task)
-		send_port_groups(task, path->lun);
+	send_port_groups(task, path->lun);
 }
 
 static void start_port_groups(struct map *map, const struct path *through);
@@ -387,9 +378,6 @@ static const struct task_ops port_groups_ops = {
 static void start_port_groups(struct map *map, const struct path *through)
 {
 	struct task *task = task_new(through->nexus, &port_groups_ops);
-
-	if (!task)
-		return;
 	task->owner = map;
 	map->port_groups = task;
 	send_port_groups(task, through->lun);

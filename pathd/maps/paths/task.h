@@ -146,4 +146,4 @@ const struct dsm_rule *path_test_read_finish(const struct task *task,
  * Schedules task_ops.tick for @at_ms. An orphaned task gets no tick. Returns false if the timer cannot
  * be allocated.
  */
-bool task_sleep_until(struct task *task, uint64_t at_ms);
+void task_sleep_until(struct task *task, uint64_t at_ms);

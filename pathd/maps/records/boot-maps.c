@@ -19,6 +19,7 @@
 #include "util/log.h"
 #include "util/pool.h"
 #include "host/system-maps.h"
+#include "util/memory.h"
 
 #define PROTECTED "protected"
 
@@ -59,7 +60,7 @@ static struct boot_map *find(const struct manager *manager, const char *wwid)
 
 static struct boot_map *add(struct manager *manager, const char *wwid)
 {
-	struct boot_map *boot_map = strlen(wwid) < PLANE_NAME_MAX ? calloc(1, sizeof(*boot_map))
+	struct boot_map *boot_map = strlen(wwid) < PLANE_NAME_MAX ? memory_new(sizeof(*boot_map))
 								  : NULL;
 
 	if (boot_map) {
@@ -134,8 +135,8 @@ static void write_file(struct manager *manager)
 		manager->maps->boot_maps_writer->outdated = true;
 		return;
 	}
-	writer = calloc(1, sizeof(*writer));
-	if (!writer || !(writer->text = format(manager)))
+	writer = memory_new(sizeof(*writer));
+	if (!(writer->text = format(manager)))
 		return;
 	writer->job = (struct pool_job){ .run = run_writer,
 					 .done = on_written,

@@ -9,6 +9,7 @@
 #include "records.h"
 #include "map-name.h"
 #include "util/log.h"
+#include "util/memory.h"
 
 /* ---- targets ---- */
 
@@ -35,10 +36,8 @@ void expiry_remove_target(struct manager *manager, const char *name)
 void expiry_add_target(struct manager *manager, const char *name)
 {
 	struct map_expiry *expiry = &manager->maps->expiry;
-	struct unused_target *target = malloc(sizeof(*target) + strlen(name) + 1);
-
-	if (!target)
-		return; /* the next daemon queues the target */
+	struct unused_target *target = memory_new(sizeof(*target) + strlen(name) +
+						  1); /* the next daemon queues the target */
 	strcpy(target->name, name);
 	expiry_remove_target(manager, name);
 	list_append(&expiry->targets, &target->node);
@@ -72,7 +71,7 @@ static void save(struct manager *manager, const struct map_record *record, enum 
 
 	strcpy(change.removed_map.wwid, record->stored.wwid);
 	change.removed_map.generation = record->removed_generation;
-	manager_store(manager, &change, 1, NULL, NULL, NULL);
+	manager_store(manager, &change, 1, NULL, NULL);
 }
 
 void expiry_add_record(struct manager *manager, struct map_record *record)
@@ -162,7 +161,7 @@ void map_record_expire(struct manager *manager, struct map_record *record)
 	log_line(LOG_LEVEL_INFO, "deleting the record of the removed map %s (WWID %s)",
 		 record->stored.name, record->stored.wwid);
 	strcpy(removals[1].reservation.wwid, record->stored.wwid);
-	manager_store(manager, removals, ARRAY_SIZE(removals), NULL, NULL, NULL);
+	manager_store(manager, removals, ARRAY_SIZE(removals), NULL, NULL);
 	map_record_unregister(manager, record);
 	map_record_on_deleted(manager, record);
 }

@@ -7,6 +7,7 @@
 
 #include "config/config-objects.h"
 #include "records.h"
+#include "util/memory.h"
 
 /* ---- counters ---- */
 
@@ -27,10 +28,7 @@ static struct store_name_counter *add_counter(struct manager_maps *maps,
 					      const struct store_name_counter *counter)
 {
 	struct store_name_counter *grown =
-		reallocarray(maps->name_counters, maps->name_counter_count + 1, sizeof(*grown));
-
-	if (!grown)
-		return NULL;
+		memory_resize(maps->name_counters, maps->name_counter_count + 1, sizeof(*grown));
 	maps->name_counters = grown;
 	grown[maps->name_counter_count] = *counter;
 	return &grown[maps->name_counter_count++];
@@ -56,19 +54,15 @@ struct store_name_counter *map_name_counter(struct manager *manager,
 				       number_after(record->stored.first_name, prefix));
 	}
 	if (counter->next > 0)
-		manager_store(manager, &put, 1, NULL, NULL, NULL);
+		manager_store(manager, &put, 1, NULL, NULL);
 	return add_counter(maps, counter);
 }
 
-int map_names_load(struct manager *manager, const struct store_image *image, struct fault *fault)
+void map_names_load(struct manager *manager, const struct store_image *image)
 {
-	bool loaded = true;
-
-	for (size_t i = 0; loaded && i < image->name_counter_count; i++)
-		loaded = add_counter(manager->maps, &image->name_counters[i]) != NULL;
-	if (!loaded || !map_name_counter(manager, &manager->setup.config->map))
-		return fault_set(fault, -ENOMEM, "cannot load the map names: out of memory");
-	return 0;
+	for (size_t i = 0; i < image->name_counter_count; i++)
+		add_counter(manager->maps, &image->name_counters[i]);
+	map_name_counter(manager, &manager->setup.config->map);
 }
 
 static bool is_generated(const struct manager *manager, const char *name)
@@ -123,44 +117,41 @@ static bool keep_name(struct manager *manager, struct map_record *record)
 	return true;
 }
 
-static int generate(struct manager *manager, struct map_record *record,
-		    const struct config_map *config)
+static void generate(struct manager *manager, struct map_record *record,
+		     const struct config_map *config)
 {
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	struct store_name_counter *counter = map_name_counter(manager, config);
 	char *name = record->stored.name;
-
-	if (!counter)
-		return -ENOMEM;
 	do
 		snprintf(name, PLANE_NAME_MAX, "%s%u", counter->prefix, counter->next++);
 	while (map_name_taken(manager, name, record) ||
 	       hash_first(&manager->maps->records_by_first_name, hash_text(name)) ||
 	       (config_objects && config_objects_has_map_name(config_objects, name)));
 	record->name_pending = true;
-	return 0;
 }
 
-int map_name_choose(const struct path *path, struct map_record *record,
-		    const struct config_map *config)
+void map_name_choose(const struct path *path, struct map_record *record,
+		     const struct config_map *config)
 {
 	struct manager *manager = path->nexus->manager;
 	const char *known = boot_maps_find_name(manager, record->stored.wwid);
 	char *name = record->stored.name;
 
 	if (keep_name(manager, record) || map_record_use_config_name(path, record))
-		return 0;
+		return;
 	if (known && *known && !map_name_taken(manager, known, record)) {
 		strcpy(name, known);
-		return 0;
+		return;
 	}
 	/* The early-boot instance does not know which numbers other maps have. */
 	if (config->name_prefix[0] == '\0' || manager->setup.early) {
 		name_of_wwid(record->stored.wwid, name);
 		if (!map_name_taken(manager, name, record))
-			return 0;
+			return;
 	}
-	return generate(manager, record, config);
+	generate(manager, record, config);
+	return;
 }
 
 void map_name_fallback(struct manager *manager, const struct map_record *record,

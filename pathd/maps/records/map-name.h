@@ -8,10 +8,10 @@
 #include "maps/maps.h"
 
 /** Loads the counters. Call it after the map records have been loaded. */
-int map_names_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void map_names_load(struct manager *manager, const struct store_image *image);
 /** Sets the name of a new record. Returns 0 or -ENOMEM. */
-int map_name_choose(const struct path *path, struct map_record *record,
-		    const struct config_map *config);
+void map_name_choose(const struct path *path, struct map_record *record,
+		     const struct config_map *config);
 /** Returns the counter of the configured prefix. NULL: it is new, and memory is exhausted. */
 struct store_name_counter *map_name_counter(struct manager *manager,
 					    const struct config_map *config);

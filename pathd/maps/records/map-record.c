@@ -10,6 +10,7 @@
 #include "records.h"
 #include "maps/paths/paths.h"
 #include "host/system-maps.h"
+#include "util/memory.h"
 
 struct map_record *map_record_find(struct manager *manager, const char *wwid)
 {
@@ -84,7 +85,7 @@ void map_record_set_drain_timeout(struct manager *manager, struct map_record *re
 
 	strcpy(put.drain_timeout.wwid, record->stored.wwid);
 	record->drain_timeout_us = time_us;
-	manager_store(manager, &put, 1, NULL, NULL, NULL);
+	manager_store(manager, &put, 1, NULL, NULL);
 }
 
 void map_record_change(struct manager *manager, struct map_record *record,
@@ -150,11 +151,8 @@ bool map_record_has_target(const struct map_record *record, const char *target_n
 
 struct store_map_lun *map_record_add_lun(struct map_record *record, const struct store_map_lun *lun)
 {
-	struct store_map_lun *grown = reallocarray(record->luns, record->lun_count + 1,
-						   sizeof(*grown));
-
-	if (!grown)
-		return NULL;
+	struct store_map_lun *grown = memory_resize(record->luns, record->lun_count + 1,
+						    sizeof(*grown));
 	record->luns = grown;
 	grown[record->lun_count] = *lun;
 	return &grown[record->lun_count++];
@@ -163,11 +161,8 @@ struct store_map_lun *map_record_add_lun(struct map_record *record, const struct
 static struct store_map_target *add_target(struct map_record *record,
 					   const struct store_map_target *stored)
 {
-	struct store_map_target *grown = reallocarray(record->targets, record->target_count + 1,
-						      sizeof(*grown));
-
-	if (!grown)
-		return NULL;
+	struct store_map_target *grown = memory_resize(record->targets, record->target_count + 1,
+						       sizeof(*grown));
 	record->targets = grown;
 	grown[record->target_count] = *stored;
 	return &grown[record->target_count++];
@@ -207,25 +202,13 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 				  struct fault *fault)
 {
 	struct manager *manager = path->nexus->manager;
-	cleanup(freep) struct map_record *record = calloc(1, sizeof(*record));
-
-	if (!record) {
-		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
-		return NULL;
-	}
+	cleanup(freep) struct map_record *record = memory_new(sizeof(*record));
 	if (check_record_limit(path->nexus, fault) < 0 ||
 	    map_choose_wwid(manager, path, &record->stored, fault) < 0)
 		return NULL;
-	if (!map_record_add_target(record, path->nexus)) {
-		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
-		return NULL;
-	}
+	map_record_add_target(record, path->nexus);
 	map_record_link_config(manager, record);
-	if (map_name_choose(path, record, config) < 0) {
-		free(record->targets);
-		fault_set(fault, -ENOMEM, "cannot create a map: out of memory");
-		return NULL;
-	}
+	map_name_choose(path, record, config);
 	list_init(&record->removed);
 	manager->maps->expiry.generation++;
 	map_record_register(manager, record);
@@ -246,26 +229,18 @@ const struct store_path *map_record_path(const struct map_record *record, const 
 	return NULL;
 }
 
-static int add_path(struct map_record *record, const struct store_path *stored)
+static void add_path(struct map_record *record, const struct store_path *stored)
 {
-	struct store_path *grown = reallocarray(record->paths, record->path_count + 1,
-						sizeof(*grown));
-
-	if (!grown)
-		return -ENOMEM;
+	struct store_path *grown = memory_resize(record->paths, record->path_count + 1,
+						 sizeof(*grown));
 	grown[record->path_count++] = *stored;
 	record->paths = grown;
-	return 0;
 }
 
 int map_records_load(struct manager *manager, const struct store_image *image, struct fault *fault)
 {
 	for (size_t i = 0; i < image->map_count; i++) {
-		struct map_record *record = calloc(1, sizeof(*record));
-
-		if (!record)
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored maps: out of memory");
+		struct map_record *record = memory_new(sizeof(*record));
 		record->stored = image->maps[i];
 		list_init(&record->removed);
 		map_record_register(manager, record);
@@ -273,24 +248,20 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 	for (size_t i = 0; i < image->path_count; i++) {
 		struct map_record *record = map_record_find(manager, image->paths[i].wwid);
 
-		if (record && add_path(record, &image->paths[i]) < 0)
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored paths: out of memory");
+		if (record)
+			add_path(record, &image->paths[i]);
 	}
 	for (size_t i = 0; i < image->map_target_count; i++) {
 		struct map_record *record = map_record_find(manager, image->map_targets[i].wwid);
 
-		if (record && !add_target(record, &image->map_targets[i]))
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored targets of the maps: out of "
-					 "memory");
+		if (record)
+			add_target(record, &image->map_targets[i]);
 	}
 	for (size_t i = 0; i < image->map_lun_count; i++) {
 		struct map_record *record = map_record_find(manager, image->map_luns[i].wwid);
 
-		if (record && !map_record_add_lun(record, &image->map_luns[i]))
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored LUNs of the maps: out of memory");
+		if (record)
+			map_record_add_lun(record, &image->map_luns[i]);
 	}
 	for (size_t i = 0; i < image->binding_count; i++) {
 		struct map_record *record = map_record_find(manager, image->bindings[i].wwid);
@@ -328,11 +299,11 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 	for (size_t i = 0; i < image->fence_count; i++) {
 		struct map_record *record = map_record_find(manager, image->fences[i].wwid);
 
-		if (record && map_record_add_fence(record, &image->fences[i]) < 0)
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored fences: out of memory");
+		if (record)
+			map_record_add_fence(record, &image->fences[i]);
 	}
-	return map_names_load(manager, image, fault);
+	map_names_load(manager, image);
+	return 0;
 }
 
 void map_record_free(struct map_record *record)
@@ -379,19 +350,15 @@ struct store_fence *map_record_fence(const struct map_record *record, uint64_t v
 	return NULL;
 }
 
-int map_record_add_fence(struct map_record *record, const struct store_fence *stored)
+void map_record_add_fence(struct map_record *record, const struct store_fence *stored)
 {
 	struct store_fence *fence = map_record_fence(record, stored->victim);
 
 	if (!fence) {
-		struct store_fence *grown = reallocarray(record->fences, record->fence_count + 1,
-							 sizeof(*grown));
-
-		if (!grown)
-			return -ENOMEM;
+		struct store_fence *grown = memory_resize(record->fences, record->fence_count + 1,
+							  sizeof(*grown));
 		record->fences = grown;
 		fence = &grown[record->fence_count++];
 	}
 	*fence = *stored;
-	return 0;
 }

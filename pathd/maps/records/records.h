@@ -108,7 +108,7 @@ struct store_map_lun *map_record_add_lun(struct map_record *record,
 /** Returns the latest fence of the key @victim, or NULL. */
 struct store_fence *map_record_fence(const struct map_record *record, uint64_t victim);
 /** Adds a fence in memory only, replacing any fence of the same key. Returns 0 or -ENOMEM. */
-int map_record_add_fence(struct map_record *record, const struct store_fence *stored);
+void map_record_add_fence(struct map_record *record, const struct store_fence *stored);
 /** Returns whether the running system depends on the map; see host/system-maps.h. */
 bool map_record_is_system(const struct manager *manager, const struct map_record *record);
 int map_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);

@@ -54,10 +54,8 @@ static void step(struct task *task, const struct dsm_probe_event *event)
 		finish_barrier(task, NULL);
 	else if (action < 0)
 		finish_barrier(task, &fault);
-	else if (action == DSM_PROBE_SLEEP && !task_sleep_until(task, barrier->series.wake_ms))
-		finish_barrier(task,
-			       &(struct fault){ .code = -ENOMEM,
-						.text = "cannot create a timer: out of memory" });
+	else if (action == DSM_PROBE_SLEEP)
+		task_sleep_until(task, barrier->series.wake_ms);
 }
 
 static void tick(struct task *task)
@@ -97,9 +95,6 @@ void task_barrier(struct path *path, struct write_drain *drain, struct write_dra
 		.now_ms = manager_now_ms(drain->manager),
 	};
 	struct task *task = task_new(path->nexus, &barrier_ops);
-
-	if (!task)
-		return;
 	entry->task = task;
 	task->owner = drain;
 	if (path->dsm.has_lun)

@@ -47,7 +47,7 @@ static void delete_nexus_record(struct manager *manager, const struct store_isid
 	 * too. A leftover record only costs that daemon a delay.
 	 */
 	if (!unlisted_luns_block_target(manager, nexus->target_name))
-		manager_store(manager, &change, 1, NULL, NULL, NULL);
+		manager_store(manager, &change, 1, NULL, NULL);
 }
 
 static bool same_nexus(const struct store_isid *row, const char *initiator_name,
@@ -99,7 +99,7 @@ void session_update_nexus_record(struct session *session)
 		return;
 	session_open_nexus(session, &change.open_nexus);
 	if (change.open_nexus.portal_group != before)
-		manager_store(session->nexus.manager, &change, 1, NULL, NULL, NULL);
+		manager_store(session->nexus.manager, &change, 1, NULL, NULL);
 }
 
 static struct session *session_for_record(const struct write_drain *drain)
@@ -189,10 +189,7 @@ void crash_recovery_start(struct manager *manager, const struct store_image *ima
 		return;
 	unlisted_luns_init(manager);
 	for (size_t i = 0; i < image->open_nexus_count; i++)
-		if (crash_recovery_add_drain(manager, &image->open_nexuses[i]) < 0)
-			log_line(LOG_LEVEL_ERROR,
-				 "cannot start crash recovery for target %s: out of memory",
-				 image->open_nexuses[i].key.target_name);
+		crash_recovery_add_drain(manager, &image->open_nexuses[i]);
 }
 
 void crash_recovery_attach_session(struct session *session)
@@ -219,9 +216,8 @@ static int add_unprobed_paths(struct write_drain *drain)
 	if (drain->session->nexus.scan.state != SCAN_LISTED) /* the LUNs are unknown */
 		return -EAGAIN;
 	list_for_each(path, &drain->session->nexus.paths, node)
-		if (!write_drain_find_lun(drain, path->lun) &&
-		    write_drain_add_lun(drain, path->lun, 0, path->id) < 0)
-			return -ENOMEM;
+		if (!write_drain_find_lun(drain, path->lun))
+			write_drain_add_lun(drain, path->lun, 0, path->id);
 	return 0;
 }
 

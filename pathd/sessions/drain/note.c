@@ -16,6 +16,7 @@
 
 #include "base/cleanup.h"
 #include "util/run-state.h"
+#include "util/memory.h"
 
 /* The note is the outage ID, and with a drain HEAD_FORMAT and a LUN_FORMAT for each waiting LUN. */
 #define HEAD_FORMAT " %u %u %d %d"
@@ -58,7 +59,7 @@ void write_drain_save(const struct session *session)
 	uint64_t id;
 
 	if (session->nexus.number == 0 && read_outage_id(session, &id))
-		text = calloc(1 + (drain ? drain->count : 0), PART_SIZE);
+		text = memory_new_array(1 + (drain ? drain->count : 0), PART_SIZE);
 	if (text)
 		sprintf(text, "%" PRIu64, id);
 	if (text && drain)

@@ -27,6 +27,7 @@
 #include "util/timer.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 
 /* Our limits for how long a login may take before the drain tries another route. */
 #define CONNECT_LIMIT_MIN_MS 5U /* the first of an outage, if the portal may be down */
@@ -84,9 +85,7 @@ static void copy_lun_list(struct write_drain *drain, const struct session *other
 	const struct path *path;
 
 	list_for_each(path, &other->nexus.paths, node) {
-		if (write_drain_add_lun(drain, path->lun, path->dsm.lun.geometry.block_bytes, 0) <
-		    0)
-			return;
+		write_drain_add_lun(drain, path->lun, path->dsm.lun.geometry.block_bytes, 0);
 		if (path->dsm.has_lun)
 			write_drain_find_lun(drain, path->lun)->method =
 				lun_barrier_method(drain->manager, &path->dsm.lun);
@@ -223,14 +222,9 @@ static int start_barriers(struct write_drain *drain, int fd,
 			  const struct iscsi_negotiated *negotiated)
 {
 	const struct plane_session_timers timers = session_timers(drain->session);
-	cleanup(freep) struct barrier_lun *luns = calloc(drain->count + 1, sizeof(*luns));
+	cleanup(freep) struct barrier_lun *luns = memory_new_array(drain->count + 1, sizeof(*luns));
 	struct fault fault;
 	size_t count = 0;
-
-	if (!luns) {
-		close(fd);
-		return -ENOMEM;
-	}
 	for (size_t i = 0; i < drain->count; i++) {
 		const struct write_drain_lun *entry = &drain->luns[i];
 

@@ -40,12 +40,9 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 static void restart_timer(struct manager *manager)
 {
-	if (!manager->sessions->unlisted_luns_timer &&
-	    timer_new(manager->setup.event, on_timer, manager,
-		      &manager->sessions->unlisted_luns_timer, NULL) < 0) {
-		log_line(LOG_LEVEL_ERROR, "cannot start the crash recovery timer: out of memory");
-		return;
-	}
+	if (!manager->sessions->unlisted_luns_timer)
+		manager->sessions->unlisted_luns_timer = timer_new(manager->setup.event, on_timer,
+								   manager);
 	timer_set(manager->sessions->unlisted_luns_timer,
 		  manager_now_ms(manager) + manager->setup.config->session.reinstate_timeout_ms);
 }

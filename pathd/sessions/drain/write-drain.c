@@ -22,6 +22,7 @@
 #include "util/log.h"
 #include "util/shortage.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define DRAIN_LOGIN_MS 25000U /* our limit: below the 30 s disk timeout of a virtual machine */
 #define DRAIN_TOTAL_MS 240000 /* our limit: it applies even if the target responds */
@@ -471,19 +472,16 @@ struct write_drain_lun *write_drain_find_lun(const struct write_drain *drain, ui
 	return NULL;
 }
 
-int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes,
-			uint32_t path_id)
+void write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes,
+			 uint32_t path_id)
 {
 	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
 	const bool waits = entry && !write_drain_lun_is_finished(entry);
 	const struct dsm_drain_lun machine = waits ? entry->machine : (struct dsm_drain_lun){ 0 };
 
 	if (!entry) {
-		struct write_drain_lun *luns = reallocarray(drain->luns, drain->count + 1,
-							    sizeof(*luns));
-
-		if (!luns)
-			return -ENOMEM;
+		struct write_drain_lun *luns = memory_resize(drain->luns, drain->count + 1,
+							     sizeof(*luns));
 		drain->luns = luns;
 		entry = &luns[drain->count++];
 	}
@@ -495,7 +493,6 @@ int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_
 	};
 	if (!waits)
 		start_wait(drain, &entry->machine);
-	return 0;
 }
 
 /* Adds a LUN that has unacknowledged writes, or resets its entry if it has new ones. */
@@ -504,9 +501,9 @@ static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
 	const struct manager *manager = drain->manager;
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const struct path *path = path_at(&drain->session->nexus, lun);
-	const int code = write_drain_add_lun(drain, lun,
-					     path ? path->dsm.lun.geometry.block_bytes : 0,
-					     path ? path->id : 0);
+	int code = 0;
+	write_drain_add_lun(drain, lun, path ? path->dsm.lun.geometry.block_bytes : 0,
+			    path ? path->id : 0);
 	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
 
 	if (code < 0)
@@ -552,12 +549,9 @@ static int add_unacked_luns(struct write_drain *drain, const uint64_t *luns, siz
 
 static struct write_drain *drain_new(struct manager *manager, uint32_t portal_group)
 {
-	struct write_drain *drain = calloc(1, sizeof(*drain));
+	struct write_drain *drain = memory_new(sizeof(*drain));
 
-	if (!drain || timer_new(manager->setup.event, on_timer, drain, &drain->timer, NULL) < 0) {
-		free(drain);
-		return NULL;
-	}
+	drain->timer = timer_new(manager->setup.event, on_timer, drain);
 	drain->manager = manager;
 	drain->timers = manager->setup.config->session.timers;
 	drain->machine.portal_group = portal_group;
@@ -566,17 +560,13 @@ static struct write_drain *drain_new(struct manager *manager, uint32_t portal_gr
 	return drain;
 }
 
-int crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus)
+void crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus)
 {
 	struct write_drain *drain = drain_new(manager, nexus->portal_group);
-
-	if (!drain)
-		return -ENOMEM;
 	drain->crash_recovery = true;
 	drain->portal_reachable = true;
 	drain->nexus_key = nexus->key;
 	manager->sessions->recovery_drains++;
-	return 0;
 }
 
 static struct write_drain *get_or_create_drain(struct session *session)

@@ -123,13 +123,13 @@ bool write_drain_check_done(struct write_drain *drain);
  * Adds a LUN to the drain, or resets its entry. @path_id is 0 if no path is known. Returns 0 or
  * -ENOMEM.
  */
-int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes,
-			uint32_t path_id);
+void write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes,
+			 uint32_t path_id);
 /**
  * Creates a crash recovery drain for a nexus that a previous daemon left open. Returns 0 or
  * -ENOMEM.
  */
-int crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus);
+void crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus);
 
 /* write-drain-outage.c */
 /** The map of @entry's LUN, or NULL. */

@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 #include "util/log.h"
 #include "util/shortage.h"
+#include "util/memory.h"
 
 #define HUNG_MS 60000 /* our limit: no further lines are queued behind a write that takes longer */
 
@@ -76,9 +77,7 @@ void history_file_append(struct pool *pool, const char *path, struct json_object
 
 	if (!text || (started_ms != 0 && now_ms > started_ms + HUNG_MS))
 		return;
-	append = calloc(1, sizeof(*append) + strlen(text) + 2);
-	if (!append)
-		return;
+	append = memory_new(sizeof(*append) + strlen(text) + 2);
 	append->job = (struct pool_job){ .run = run_append,
 					 .done = on_appended,
 					 .queue = POOL_QUEUE_HISTORY };

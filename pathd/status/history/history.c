@@ -19,6 +19,7 @@
 #include "util/json-members.h"
 #include "util/log.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 /* Our limits for the time until the next sample. */
 #define AFTER_WARNING_MS 250 /* the failover comes first */
@@ -57,9 +58,6 @@ static void observe(void *owner, struct incident *incident)
 	struct incident_record *record = incident->data ?: incident_record_new(NULL);
 	const uint64_t now_ms = manager_now_ms(history->manager);
 	uint64_t severity, age_ms;
-
-	if (!record)
-		return;
 	incident->data = record;
 	severity = get_number(record->json, "severity");
 	incident_record_update(record, incident, history->manager);
@@ -361,9 +359,7 @@ int manager_list_incidents(struct manager *manager, const char *volume, uint64_t
 
 	if (!history)
 		return fault_set(fault, -EOPNOTSUPP, "the early-boot instance has no history");
-	query = malloc(sizeof(*query));
-	if (!query)
-		return fault_set(fault, -ENOMEM, "cannot read the history: out of memory");
+	query = memory_new(sizeof(*query));
 	*query = (struct query){
 		.job = { .run = run_query, .done = on_query_done, .queue = POOL_QUEUE_HISTORY },
 		.history = history,
@@ -386,9 +382,6 @@ static void inherit(struct history *history, struct json_object *json)
 	struct incident *incident = incidents_inherit(&history->incidents, json,
 						      manager_now_ms(history->manager));
 	const uint64_t end_us = get_number(json, "end_us");
-
-	if (!incident)
-		return;
 	incident->data = incident_record_new(json);
 	if (end_us != 0 && wall_clock_us() > end_us + INCIDENT_QUIET_MS * 1000ULL)
 		incidents_close(&history->incidents, incident);
@@ -418,16 +411,13 @@ int history_open(struct manager *manager, struct fault *fault)
 
 	if (!manager->setup.history_file)
 		return 0;
-	history = manager->monitors->history = calloc(1, sizeof(*history));
-	if (!history)
-		return fault_set(fault, -ENOMEM, "cannot record incidents: out of memory");
+	history = manager->monitors->history = memory_new(sizeof(*history));
 	history->manager = manager;
 	history->event_ms = manager_now_ms(manager);
 	history->incidents = (struct incidents){ .ops = &incident_ops, .owner = history };
 	list_init(&history->incidents.all);
 	list_init(&history->queries);
-	if (timer_new(manager->setup.event, on_timer, history, &history->timer, fault) < 0)
-		return fault->code;
+	history->timer = timer_new(manager->setup.event, on_timer, history);
 	load(history, manager->setup.history_file);
 	timer_set(history->timer, history->event_ms + AFTER_EVENT_MS);
 	return manager_subscribe(manager, UINT64_MAX, on_event, history, &history->subscription,

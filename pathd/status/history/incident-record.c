@@ -11,6 +11,7 @@
 #include "views/plain-disks.h"
 #include "util/json-members.h"
 #include "util/timer.h"
+#include "util/memory.h"
 
 #define VOLUMES_NAMED_MAX 32
 #define SAMPLE_LAG_US 2000000 /* the end of a stall can cause the first sample of its incident */
@@ -43,10 +44,7 @@ static void copy_member(struct json_object *to, struct json_object *from, const 
 
 struct incident_record *incident_record_new(struct json_object *json)
 {
-	struct incident_record *record = calloc(1, sizeof(*record));
-
-	if (!record)
-		return NULL;
+	struct incident_record *record = memory_new(sizeof(*record));
 	record->json = json ? json_object_get(json) : json_object_new_object();
 	record->errors_before = json_object_new_object();
 	record->may_miss_errors = json != NULL;

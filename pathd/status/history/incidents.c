@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "status/problem-list.h"
 #include "util/json-members.h"
+#include "util/memory.h"
 
 /* ---- comparing problems ---- */
 
@@ -160,10 +161,7 @@ static void set_sighting(struct sighting *to, struct sighting from)
 static struct incident *incident_new(struct incidents *incidents, struct sighting sighting,
 				     uint64_t now_ms)
 {
-	struct incident *incident = calloc(1, sizeof(*incident));
-
-	if (!incident)
-		return NULL;
+	struct incident *incident = memory_new(sizeof(*incident));
 	set_sighting(&incident->diagnosis, sighting);
 	incident->start_ms = incident->active_ms = incident->confirmed_ms = now_ms;
 	incident->occurrences = 1;
@@ -381,8 +379,7 @@ static void assign(struct incident *incident, const struct sighting *sighting, u
 		return;
 	}
 	incident->effects = incident->effects ?: json_object_new_array();
-	if (incident->effects)
-		json_object_array_add(incident->effects, json_object_get(sighting->problem));
+	json_object_array_add(incident->effects, json_object_get(sighting->problem));
 }
 
 /* Causes come first, so that their effects find their incidents. */
@@ -561,13 +558,10 @@ struct incident *incidents_inherit(struct incidents *incidents, struct json_obje
 	struct incident *incident = incident_new(incidents, (struct sighting){ .problem = stored },
 						 now_ms);
 
-	if (incident) {
-		incident->id = get_number(stored, "id");
-		incident->occurrences = (uint32_t)get_number(stored, "occurrences");
-		incident->state = get_number(stored, "end_us") ? INCIDENT_ABSENT
-							       : INCIDENT_INHERITED;
-		incident->end_ms = now_ms;
-	}
+	incident->id = get_number(stored, "id");
+	incident->occurrences = (uint32_t)get_number(stored, "occurrences");
+	incident->state = get_number(stored, "end_us") ? INCIDENT_ABSENT : INCIDENT_INHERITED;
+	incident->end_ms = now_ms;
 	return incident;
 }
 

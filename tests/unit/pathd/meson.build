@@ -53,9 +53,9 @@ pathd_tests = {
     'worker' : [engine_dep],
   },
   'kernel' : {
-    'dm-change' : [dm_table_dep, policies_dep],
+    'dm-change' : [dm_table_dep, policies_dep, util_dep],
     'dm-progress' : [dm_table_dep],
-    'dm-table' : [dm_table_dep, policies_dep],
+    'dm-table' : [dm_table_dep, policies_dep, util_dep],
     'disks-address' : [disks_dep],
     'disks-realloc-requests' : [disks_dep],
     'disks-remote-port' : [disks_dep],
@@ -218,15 +218,13 @@ foreach name : [
     timeout : 120,
   )
 endforeach
-# This copy of the fixture is exempt from the injected allocation failures.
 test(
   'manager-shortage',
   executable(
     'test-manager-shortage',
     files('manager/test-manager-shortage.c') + manager_fixture_sources,
     dependencies : [manager_dep, virtual_time_dep, cmocka_dep],
-    c_args : '-Dcalloc=__real_calloc',
-    link_args : '-Wl,--wrap=malloc,--wrap=calloc,--wrap=reallocarray,--wrap=strdup,--wrap=socket,--wrap=store_load',
+    link_args : '-Wl,--wrap=socket',
   ),
   suite : ['unit', 'manager'],
   timeout : 120,

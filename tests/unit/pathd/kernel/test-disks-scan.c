@@ -78,7 +78,7 @@ static void timeout_excludes_wait_for_earlier_scans(void **state)
 	list_init(&disks.table.ports);
 	disk_table_open(&disks.table);
 	assert_int_equal(pool_new(event, 2, POOL_ON_DEMAND, &disks.worker_pool, &fault), 0);
-	assert_int_equal(wheel_open(&disks.deadlines, event, WHEEL_EXACT, &fault), 0);
+	wheel_open(&disks.deadlines, event, WHEEL_EXACT);
 	port = disk_table_port(&disks.table, &address);
 	port->managed = true;
 

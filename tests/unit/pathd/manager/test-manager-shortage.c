@@ -12,50 +12,12 @@
 #include "store/store.h"
 #include "util/pool.h"
 
-static _Thread_local unsigned int countdown; /* the allocation that reaches 0 fails */
 static bool lacks_descriptors;
-
-static bool allocation_fails(void)
-{
-	return countdown > 0 && --countdown == 0;
-}
 
 #define WRAP(type, name, ...)            \
 	type __real_##name(__VA_ARGS__); \
 	type __wrap_##name(__VA_ARGS__); \
 	type __wrap_##name(__VA_ARGS__)
-
-WRAP(void *, malloc, size_t bytes)
-{
-	return allocation_fails() ? NULL : __real_malloc(bytes);
-}
-
-WRAP(void *, calloc, size_t count, size_t bytes)
-{
-	return allocation_fails() ? NULL : __real_calloc(count, bytes);
-}
-
-WRAP(void *, reallocarray, void *memory, size_t count, size_t bytes)
-{
-	return allocation_fails() ? NULL : __real_reallocarray(memory, count, bytes);
-}
-
-WRAP(char *, strdup, const char *text)
-{
-	return allocation_fails() ? NULL : __real_strdup(text);
-}
-
-/* The fixture's target reads the database at each login. */
-WRAP(int, store_load, struct store *store, struct store_image *image, struct fault *fault)
-{
-	const unsigned int saved = countdown;
-	int code;
-
-	countdown = 0;
-	code = __real_store_load(store, image, fault);
-	countdown = saved;
-	return code;
-}
 
 WRAP(int, socket, int domain, int type, int protocol)
 {
@@ -71,42 +33,6 @@ static void run_for_ms(struct fixture *fixture, uint64_t ms)
 
 	while (now_us(fixture) < end_us)
 		assert_true(sd_event_run(fixture->event, 100000) >= 0);
-}
-
-/* The target is not discovered, so only its sessions keep it allocated. */
-static void log_in_and_out(struct fixture *fixture)
-{
-	const struct manager_login_options options = { .allow_unknown_portals = true };
-	const struct manager_session_selector all = { .target = FIXTURE_TARGET };
-	char names[2][32];
-	const char *portals[] = { fixture_portal_name(fixture, 0, names[0]),
-				  fixture_portal_name(fixture, 1, names[1]) };
-	struct fault fault = { 0 };
-
-	manager_login(fixture->manager, FIXTURE_TARGET, portals, 2, &options, NULL, &fault);
-	run_for_ms(fixture, 500);
-	manager_logout(fixture->manager, &all, false, NULL, &fault);
-	run_for_ms(fixture, 500);
-}
-
-/* The sanitizers check the error paths. The daemon itself repeats a failed allocation. */
-static void failed_allocation_at_any_point_of_a_login_and_logout_does_not_crash(void **state)
-{
-	unsigned int point = 0;
-
-	for (bool has_failed = true; has_failed;) {
-		struct fixture *fixture = fixture_new();
-
-		countdown = ++point;
-		log_in_and_out(fixture);
-		has_failed = countdown == 0;
-		countdown = 0;
-		if (!has_failed)
-			assert_int_equal(fixture->sessions[2].logouts, 1);
-		fixture_free(fixture);
-	}
-	print_message("%u allocations\n", point - 1);
-	assert_true(point > 50);
 }
 
 static void reconnect_without_descriptors_blames_no_portal_and_releases_no_write(void **state)
@@ -192,8 +118,6 @@ static void hung_table_load_is_reported_until_it_completes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(
-			failed_allocation_at_any_point_of_a_login_and_logout_does_not_crash),
 		ROW(reconnect_without_descriptors_blames_no_portal_and_releases_no_write),
 		ROW(refused_table_is_published_again),
 		ROW(hung_database_write_is_reported_until_it_completes),

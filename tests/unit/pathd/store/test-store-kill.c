@@ -61,8 +61,7 @@ static void submit_next(struct child *child)
 	changes[1].isid.isid = iscsi_isid_make(number, 0);
 	strcpy(changes[2].reservation.wwid, changes[0].target.name);
 	changes[2].reservation.record.key = number;
-	if (store_submit(child->store, changes, 3, on_done, child) < 0)
-		_exit(4);
+	store_submit(child->store, changes, 3, on_done, child);
 }
 
 static void run_child(const char *state_dir, uint32_t stored, int pipe)

@@ -1008,9 +1008,7 @@ static void submissions_fail_independently_and_keep_order(void **state)
 	store_attach(fixture->store, pool);
 	for (int i = 0; i < SUBMISSIONS; i++) {
 		change.portal.address.port = (uint16_t)(1 + i);
-		assert_int_equal(store_submit(fixture->store, i % 10 == 9 ? &bad : &change, 1,
-					      on_done, &submitted),
-				 0);
+		store_submit(fixture->store, i % 10 == 9 ? &bad : &change, 1, on_done, &submitted);
 	}
 	assert_int_equal(submitted.done, 0);
 	for (int i = 0; i < 1000 && submitted.done < SUBMISSIONS; i++)
@@ -1173,7 +1171,7 @@ static void rolled_back_batch_stores_nothing(void **state)
 	/* Port 1 starts a batch immediately. Ports 2 to 4 form the next batch. */
 	for (uint16_t port = 1; port <= 4; port++) {
 		change.portal.address.port = port;
-		assert_int_equal(store_submit(fixture->store, &change, 1, on_done, &submitted), 0);
+		store_submit(fixture->store, &change, 1, on_done, &submitted);
 	}
 	pool_free(pool, 0);
 	sd_event_unref(event);
@@ -1214,7 +1212,7 @@ static void shutdown_completes_pending_submissions(void **state)
 	assert_true(sd_event_new(&event) >= 0);
 	assert_int_equal(pool_new(event, 1, POOL_WITH_STORE, &pool, NULL), 0);
 	store_attach(fixture->store, pool);
-	assert_int_equal(store_submit(fixture->store, &change, 1, submit_another, &submitted), 0);
+	store_submit(fixture->store, &change, 1, submit_another, &submitted);
 	pool_free(pool, 0);
 	sd_event_unref(event);
 	assert_int_equal(submitted.done, 5);

@@ -28,7 +28,7 @@ static void open_wheel(enum wheel_kind kind)
 {
 	assert_return_code(sd_event_new(&event), 0);
 	wheel = (struct wheel){ 0 };
-	assert_int_equal(wheel_open(&wheel, event, kind, NULL), 0);
+	wheel_open(&wheel, event, kind);
 	start_ms = loop_now_ms(event);
 	for (size_t i = 0; i < ARRAY_SIZE(items); i++) {
 		items[i].fired_ms = 0;
