@@ -38,6 +38,7 @@ with_checks='work=$PATHD_TEST_LOGS; . tests/lib/checks.sh; ok start'
 script all open-fault "$with_checks; expected_failure 'known bug' equals sum 1 2; [ -z \"\$scenario_failed\" ]"
 script all fixed-fault "$with_checks; expected_failure 'known bug' equals sum 2 2"
 script long-broken crashes 'kill -KILL $$'
+script long-working lasts 'echo "ok one"'
 
 run() { # ARGUMENT...: prints the exit status and the last line
 	env -u PATHD_TEST_BUILD -u PATHD_TEST_LOGS CI="${in_ci:-}" "$tree/tests/run" "$@" >"$work/output" 2>&1
@@ -64,6 +65,17 @@ equals "it is listed above the last line" "$(tail -n 2 "$work/output" | head -n 
 equals "an expected failure that passes is a failure" "$(run fixed-fault)" "1 1 passed, 1 failed, 0 skipped"
 equals "and is not retried" "$(attempts fixed-fault)" 1
 equals "a part of the long tier that crashes is a failure" "$(run --long broken)" "1 0 passed, 1 failed, 0 skipped"
+
+selected_on_day() { # DAY ARGUMENT...
+	mkdir -p "$work/clock"
+	printf '#!/bin/sh\necho %d\n' $(($1 * 86400)) >"$work/clock/date"
+	chmod +x "$work/clock/date"
+	PATH=$work/clock:$PATH "$tree/tests/run" --list "${@:2}" | xargs
+}
+equals "--all selects the same tests on every day" "$(selected_on_day 0 --all)" "$(selected_on_day 1 --all)"
+equals "--daily selects another part of the long tier on each day" \
+	"$(selected_on_day 0 --daily), $(selected_on_day 1 --daily)" "long/broken/crashes, long/working/lasts"
+
 [ "$(id -u)" != 0 ] || equals "a script has its own namespaces" "$(run isolated)" "0 1 passed, 0 failed, 0 skipped"
 echo 'error(' >>"$tree/meson.build"
 equals "a build that fails is a failure" "$(run passes)" "1 0 passed, 1 failed, 0 skipped"

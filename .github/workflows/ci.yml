@@ -7,7 +7,6 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    # Daily, because .ci/run chooses its part of the long tier by the date.
     - cron: "17 3 * * *"
 
 permissions:
@@ -46,6 +45,9 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: ${{ matrix.command }}
+      # The result depends on the date, so it must not decide whether a commit passes.
+      - if: github.event_name == 'schedule' && matrix.name == 'tests'
+        run: tests/run --daily
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

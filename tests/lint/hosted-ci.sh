@@ -13,7 +13,7 @@ needs yamllint
 workflow=.github/workflows/ci.yml
 check "yamllint finds nothing" yamllint --strict -d '{extends: relaxed, rules: {line-length: {max: 140}}}' $workflow
 
-mapfile -t commands < <(sed -n 's/^ *command: //p' $workflow)
+mapfile -t commands < <(sed -nE 's/^ *command: //p; s,^ *run: (tests/run),\1,p' $workflow)
 at_least "the workflow has commands" ${#commands[@]} 1
 for command in "${commands[@]}"; do
 	case $command in
