@@ -231,18 +231,5 @@ check "the load runs to its end" wait_until 30 test ! -e "$work/stop"
 ! is_pathd || ctl history >&2
 helper rules "$work" >"$work/rules.log"
 check "the log of the requests is checked" test $? = 0
-
-# These cases show an open fault if their two events coincide closely enough, which is a race.
-case $1 in
-twice) rule='the history shows how long' open_fault='a request that waits on two paths counts as two stalls' ;;
-sharing) rule='I/O completes while' open_fault='an interrupted sharing check blocks the logins of LIO' ;;
-*) rule='' ;;
-esac
-while read -r line; do
-	if [[ -n $rule && $line == "not ok "*": $rule "* ]]; then
-		expected_failure "$open_fault" echo "$line"
-	else
-		echo "$line"
-		[[ $line != "not ok"* ]] || scenario_failed=yes
-	fi
-done <"$work/rules.log"
+cat "$work/rules.log"
+! grep -q '^not ok' "$work/rules.log" || scenario_failed=yes

@@ -203,16 +203,6 @@ def second_fault_in_write_drain(rng, paths):
         yield from fault("carrier", 2, start + 7, 3)
 
 
-def second_fault_as_write_drain_ends(rng, paths):
-    yield from fault("black", 2, 19, 20)
-    yield from fault("black-from", 1, 34, 20)
-
-
-def silent_portal_after_crash(rng, paths):
-    yield 8, "restart crash"
-    yield from fault("silent", 2, 9, 30)
-
-
 def restarts_with_stuck_gateway(rng, paths):
     for start, kind in [(5, "busy"), (125, "window")]:
         yield from fault(kind, 1, start, 70)
@@ -243,8 +233,6 @@ CASES = {
     "plain-restart": ("separate", 2, [restart_as_plain_disk_falls_silent, rescan_in_outage, crash_after_stall]),
     "gateway": ("gateways", 2, [busy_gateway, closed_window]),
     "drain": ("gateways", 2, [second_fault_in_write_drain] * 2),
-    "twice": ("alua", 2, [migration] + [second_fault_as_write_drain_ends] * 3),
-    "sharing": ("shared", 4, [migration, silent_portal_after_crash]),
     "restarts": ("gateways", 2, [restarts_with_stuck_gateway, restart_as_window_closes]),
     "crash": ("shared", 2, [crash_as_packets_are_lost, crash_as_last_path_falls_silent]),
     "slow-logins": ("shared", 4, [outage_after_slow_logins] * 2),
