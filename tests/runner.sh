@@ -12,7 +12,8 @@ needs meson ninja
 tree=$work/tree
 mkdir -p "$tree"/{tests,tools}
 cp -r "$tests"/{run,lib} "$tree/tests/"
-ln -s /bin/true "$tree/tools/packages"
+printf '%s\n' '#!/bin/sh' "echo \"\$*\" >$work/groups" >"$tree/tools/packages"
+chmod +x "$tree/tools/packages"
 printf '%s\n' "project('stub', 'c')" "subdir('tests/lib')" >"$tree/meson.build"
 printf "option('%s', type : 'boolean')\n" unit-tests scenarios >"$tree/meson_options.txt"
 
@@ -25,6 +26,7 @@ fails_once() { # NAME TEXT
 	script all "$1" "echo 'ok start'; [ \$(wc -l <\"\$PATHD_TEST_BUILD/$1.runs\") = 1 ] || exit 0; $2"
 }
 script all passes 'echo "ok one"; echo "ok two"'
+script quick basic 'echo "ok one"'
 script all fails 'echo "ok one"; echo "not ok two: wrong"'
 script all exits 'echo "ok one"; exit 3'
 script all silent 'true'
@@ -48,6 +50,9 @@ attempts() { wc -l <"$tree/build-test/$1.runs"; } # NAME
 
 equals "a script that passes" "$(run passes)" "0 2 passed, 0 failed, 0 skipped"
 check "its CPU time is reported" grep -E 'ok +passes .* s CPU$' "$work/output"
+equals "a test outside the default tier gets further packages" "$(<"$work/groups")" "build demo test test-all"
+run basic >/dev/null
+equals "a test of the default tier does not" "$(<"$work/groups")" "build demo test"
 equals "a failed check, a bad exit status and no output are failures" "$(run fails exits silent)" \
 	"1 2 passed, 3 failed, 0 skipped"
 equals "a script that fails is repeated once" "$(attempts fails)" 2

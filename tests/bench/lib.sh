@@ -61,7 +61,7 @@ bench_build() {
 	mkdir -p "$bench_build_dir"
 	bench_build_dir=$(cd "$bench_build_dir" && pwd)
 	if [ ! -f "$bench_build_dir/build.ninja" ]; then
-		"$bench_source/tools/packages" build demo test ||
+		"$bench_source/tools/packages" build demo test test-all ||
 			echo "some packages are missing; benchmarks that need them are skipped" >&2
 		meson setup "$bench_build_dir" "$bench_source" -Dbuildtype=release -Dunit-tests=false \
 			>"$bench_build_dir/setup.log" 2>&1 ||
