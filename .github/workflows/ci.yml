@@ -55,5 +55,5 @@ jobs:
           # An artifact cannot contain a file with a colon in its name.
           path: |
             build-test/logs
-            build-quickstart/*.log
+            build-test/release/*.log
             !**/*:*

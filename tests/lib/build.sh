@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The builds that the tests run on: build_NAME creates or updates $build/NAME. Warnings are errors.
 # The caller sets $source and $build, and coverage=yes for builds that count the executed lines.
+# With needs_whole_dev_build=no, build_dev compiles only what the default tier runs.
 
 configure() { # NAME MESON-OPTION...
 	local options=(-Dwerror=true -Dbuildtype=plain)
@@ -9,20 +10,40 @@ configure() { # NAME MESON-OPTION...
 	[ -f "$build/$1/build.ninja" ] || meson setup "$build/$1" "$source" "${options[@]}" "${@:2}"
 }
 compile() { ninja -C "$build/$1" "${@:2}"; } # NAME [TARGET...]
-compile_directories() { # NAME PATTERN: only the programs of the matching directories below tests/
-	compile "$1" $(meson introspect "$build/$1" --targets | jq -r --arg prefix "$build/$1/" --arg pattern "/tests/($2)/" \
-		'.[] | select(.defined_in | test($pattern)) | .filename[0] | ltrimstr($prefix)')
+programs_of_directories() { # NAME PATTERN: the targets of the matching directories below tests/
+	meson introspect "$build/$1" --targets | jq -r --arg prefix "$build/$1/" --arg pattern "/tests/($2)/" \
+		'.[] | select(.defined_in | test($pattern)) | .filename[0] | ltrimstr($prefix)'
 }
 
 # -g1 is enough for a sanitizer's stack trace, and compiles faster than full debug information.
 sanitizers=("-Db_sanitize=address,undefined" -Db_lundef=false -Dc_args=-g1)
 
 # Unit tests, engine tests and the replay of the fuzzers' inputs.
-build_dev() { configure dev -Doptimization=0 "${sanitizers[@]}" && compile dev; }
+build_dev() {
+	configure dev -Doptimization=0 "${sanitizers[@]}" || return
+	if [ "${needs_whole_dev_build:-yes}" = yes ]; then
+		compile dev
+	else
+		compile dev $(basic_dev_targets)
+	fi
+}
+# Omits the fuzzers, the model checkers, the benchmarks, and the programs that run only from the release build.
+basic_dev_targets() {
+	{
+		meson introspect "$build/dev" --tests | jq -r '.[] | select(all(.suite[]; endswith(":model") | not)) | .cmd[0]'
+		programs_of_directories dev 'engine|targets'
+	} | sed "s|^$build/dev/||"
+}
 
 # Scenarios. It is optimized, but without the link-time optimization of a package, which doubles the build time.
+# tools/quickstart configures the same directory with these options, but without the tests.
+release_options=(-Dbuildtype=plain -Doptimization=2 -Dunit-tests=false -Dscenarios=true -Dc_args=-g1)
 build_release() {
-	configure release -Doptimization=2 -Dunit-tests=false -Dscenarios=true -Dc_args=-g1 && compile release
+	configure release "${release_options[@]}" || return
+	if meson introspect "$build/release" --buildoptions | jq -e 'any(.name == "tests" and .value == false)'; then
+		meson configure "$build/release" -Dtests=true -Dwerror=true || return
+	fi
+	compile release
 }
 
 # The compiler options of a package, for the tests that count instructions.
@@ -32,7 +53,7 @@ build_lto() {
 
 build_tsan() {
 	configure tsan -Doptimization=1 -Db_sanitize=thread -Db_lundef=false -Dunit-tests=false -Dc_args=-g1 &&
-		compile_directories tsan 'engine|targets'
+		compile tsan $(programs_of_directories tsan 'engine|targets')
 }
 
 # libFuzzer programs. This is also the check that clang builds everything without a warning.
