@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Helpers of the path state machine, private to path*.c. */
+/* Helpers of the path state machine, private to dsm/path/. */
 #pragma once
 
 #include "pathd/dsm-path.h"

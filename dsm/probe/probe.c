@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Path initialization: runs the steps that probe-steps.c defines. */
+/* Path initialization: runs the steps that steps.c defines. */
 #include <errno.h>
 #include <string.h>
 

@@ -71,7 +71,7 @@ bool session_has_slot(struct manager *manager, const struct target *target, uint
 uint16_t session_free_slot(struct manager *manager, const struct target *target,
 			   const struct iscsi_address *address, const char *from);
 
-/* config-reconcile*.c */
+/* reload/ */
 /**
  * At startup, adds the portals and logins that configuration files declare. Only a reload removes
  * undeclared ones.

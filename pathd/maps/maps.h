@@ -257,7 +257,7 @@ void map_on_load_error(struct map *map, const struct fault *fault);
 /** The map's LUN is also in use outside the map; or it no longer is, if @fault->code is 0. */
 void map_on_outside_user(struct map *map, const struct fault *fault);
 
-/* map-views.c */
+/* views/maps.c */
 bool map_has_no_path(const struct map *map);
 /** Returns whether the map has no device yet, because a reservation blocks READ CAPACITY. */
 bool map_size_is_denied(const struct map *map);

@@ -613,7 +613,7 @@ struct manager_maps {
 	struct list lun_records;
 	struct hash lun_records_by_lun;
 	uint64_t wwid_check_seq;  /* last WWID check for an attach, flush or duplicate LUN */
-	struct list lun_removals; /* LUNs that must not get a new map; see maps/luns/lun-remove.h */
+	struct list lun_removals; /* LUNs that must not get a new map; see maps/luns/lun-remove.c */
 	struct list lun_deletions;
 	struct list tasks;
 	struct list scsi_passthroughs;      /* outstanding SCSI passthrough commands */

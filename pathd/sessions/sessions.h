@@ -178,7 +178,7 @@ void write_drain_on_hold_failed(const struct session *session, const struct faul
 void write_drain_detach_session(struct session *session);
 void write_drains_free(struct manager *manager);
 
-/* write-drain-outage.c */
+/* drain/outage.c */
 /**
  * Takes one map from the list of touched maps, and does all work that was deferred for it: starts
  * its transfer tests, updates the hold reasons that the drains own, and calls map_reconcile(), which
@@ -188,7 +188,7 @@ bool sessions_reconcile_next_map(struct manager *manager);
 /** Blocks the maps that may have queued writes of a session that was down when it was adopted. */
 void drain_on_adoption(struct session *session);
 
-/* write-drain-note.c */
+/* drain/note.c */
 /** Notes the progress of the drain for the next daemon. Ignores a connected session. */
 void write_drain_save(const struct session *session);
 void write_drain_delete_note(const struct session *session);
@@ -235,7 +235,7 @@ void crash_recovery_attach_session(struct session *session);
  */
 void crash_recovery_on_settled(struct session *session);
 
-/* write-drain-other-portal.c */
+/* drain/other-portal.c */
 /**
  * Starts the drain through other portals of the same group, or through other interfaces.
  *

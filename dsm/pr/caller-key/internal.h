@@ -28,7 +28,7 @@ static inline bool caller_is_exclusive(uint8_t type)
 	return type == SCSI_PR_WRITE_EXCLUSIVE || type == SCSI_PR_EXCLUSIVE_ACCESS;
 }
 
-/* caller-key-record.c */
+/* record.c */
 enum dsm_caller_mark caller_mark_of(const struct dsm_caller *caller, uint32_t port);
 void caller_mark(struct dsm_caller *caller, uint32_t port, enum dsm_caller_mark mark);
 uint32_t caller_count_unconfirmed(const struct dsm_caller *caller);
@@ -45,11 +45,11 @@ void caller_drop_key(struct dsm_caller *caller);
 /** Gives up a REGISTER of unknown outcome. Its port is corrected when it returns. */
 void caller_abandon_change(struct dsm_caller *caller);
 
-/* caller-key-next.c */
+/* next.c */
 /** Sets @caller->next to the first missing step, if there is one. */
 void caller_choose_step(struct dsm_caller *caller);
 /** Reverts the record after @caller->next is known to have had no effect. */
 void caller_undo_step(struct dsm_caller *caller);
 
-/* caller-key-response.c */
+/* response.c */
 void caller_on_response(struct dsm_caller *caller, const struct dsm_caller_event *event);

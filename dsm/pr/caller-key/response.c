@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Interprets the responses to the commands of caller-key-next.c. */
+/* Interprets the responses to the commands of next.c. */
 #include <errno.h>
 
 #include "pathd/scsi-sense.h"

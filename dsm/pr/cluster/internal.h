@@ -59,7 +59,7 @@ static inline bool cluster_is_idle(const struct dsm_cluster_lun *lun)
 	return lun->pr && !lun->busy && !dsm_reservation_has_request(lun->pr);
 }
 
-/* ---- cluster-roster.c ---- */
+/* ---- roster.c ---- */
 
 bool snapshot_has_peer(const struct dsm_reservation_snapshot *snapshot, uint16_t node);
 /** Derive ->awaited from ->listed and the roster. */
@@ -83,7 +83,7 @@ void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key, bool removed)
 /** Whether this node has ever seen @key as that of a member. */
 bool roster_has_seen(const struct dsm_cluster *cluster, uint64_t key);
 
-/* ---- cluster-commands.c ---- */
+/* ---- commands.c ---- */
 
 /** Whether a command that fences @key has not finished yet. */
 bool commands_are_fencing(const struct dsm_cluster *cluster, uint64_t key);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Internals of the reservation state machine. Terms used in reservation*.c:
+ * Internals of the reservation state machine. Terms used in this directory:
  *
  * - our key: this node's reservation key.
  * - peer key: the key that the running FENCE or PREEMPT request is to remove.
  * - vacant key: the cluster ID with node ID 0, which a departing holder leaves as a placeholder
- *   (reservation-handover.c).
+ *   (handover.c).
  * - unconfirmed registration: one that this node has made, or may have made, and has not yet seen
- *   alongside an older one (reservation-unconfirmed.c).
+ *   alongside an older one (unconfirmed.c).
  * - earlier port: a port of this node that was registered before all unconfirmed registrations.
  * - generation offset: see reservation_gen_offset().
  */
@@ -236,16 +236,16 @@ struct dsm_reservation {
 	uint32_t todo;
 };
 
-/* reservation-send.c */
+/* send.c */
 void reservation_send(struct dsm_reservation *pr, enum reservation_step step,
 		      const struct dsm_reservation_nexus *through);
 /** Return the configured reservation type, or the best one that the LUN supports. */
 enum scsi_pr_type reservation_type(const struct dsm_reservation *pr);
 
-/* reservation-response.c */
+/* response.c */
 void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reservation_event *event);
 
-/* reservation-read.c */
+/* read.c */
 void reservation_on_read(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 			 enum reservation_step step, enum reservation_status result,
 			 const struct dsm_reservation_event *event);
@@ -261,7 +261,7 @@ uint64_t reservation_key_hash(uint64_t key);
 /** Return the enum reservation_guess for a nexus that has @key, which is not our key. */
 uint8_t reservation_guess(const struct reservation_observed *observed, uint64_t key);
 
-/* reservation-group.c */
+/* compare-paths.c */
 /** Start comparing port groups with the keys that were just read through @reader. */
 void reservation_group_begin(struct dsm_reservation *pr,
 			     const struct dsm_reservation_nexus *reader);
@@ -279,7 +279,7 @@ bool reservation_gateways_verified(const struct dsm_reservation *pr);
 /** Return a registered nexus whose port group still lists the peer key, or NULL. */
 struct dsm_reservation_nexus *reservation_group_with_peer(struct dsm_reservation *pr);
 
-/* reservation-next.c */
+/* next.c */
 /** Take the next step from the observed state towards the intent, if there is one. */
 void reservation_next(struct dsm_reservation *pr);
 __attribute__((format(printf, 3, 4))) void reservation_enter(struct dsm_reservation *pr,
@@ -312,20 +312,20 @@ void reservation_note_evidence(struct dsm_reservation *pr);
  * if the record changed and the state must be evaluated again, and false if a command was sent or
  * there is nothing to do.
  */
-/* reservation-new.c */
+/* intent-new.c */
 bool reservation_on_new(struct dsm_reservation *pr);
 bool reservation_on_excluded(struct dsm_reservation *pr);
 /** Whether keys from outside this cluster forbid a join. */
 bool reservation_is_foreign(const struct dsm_reservation *pr);
 /** If the key list is truncated and the join is not forced, enter BLOCKED and return true. */
 bool reservation_too_many_keys(struct dsm_reservation *pr);
-/* reservation-out.c */
+/* intent-unregistered.c */
 bool reservation_on_intent_unregistered(struct dsm_reservation *pr);
-/* reservation-in.c */
+/* intent-registered.c */
 /** Take the next step for the intent DSM_RESERVATION_REGISTERED. */
 bool reservation_on_intent_registered(struct dsm_reservation *pr);
 
-/* reservation-member.c: LUNs that depend on an arbiter */
+/* member.c: LUNs that depend on an arbiter */
 bool reservation_has_arbiter(const struct dsm_reservation *pr);
 /** Whether this node's registration does not allow I/O, because of the arbiter or a fence. */
 bool reservation_is_closed(const struct dsm_reservation *pr);
@@ -362,7 +362,7 @@ void reservation_end_temporary(struct dsm_reservation *pr);
 /** Stop treating our key as one that exists only for a fence. */
 void reservation_end_fence_only(struct dsm_reservation *pr);
 
-/* reservation-nexus.c: registrations of individual nexuses */
+/* nexus.c: registrations of individual nexuses */
 struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *pr, uint32_t path_id);
 bool reservation_ready(const struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus);
 /**
@@ -412,7 +412,7 @@ static inline bool reservation_is_before(uint32_t generation, uint32_t other)
 	return generation - other > UINT32_MAX / 2;
 }
 
-/* reservation-unconfirmed.c */
+/* unconfirmed.c */
 /**
  * Return the generation offset: PRGENERATION minus the number of registrations. A new registration
  * increments both, whereas a PREEMPT increments PRGENERATION and adds none. So if the offset is
@@ -481,7 +481,7 @@ void reservation_confirm_all(struct dsm_reservation *pr);
  */
 void reservation_confirm_completed(struct dsm_reservation *pr);
 
-/* reservation-duplicate-id.c */
+/* duplicate-id.c */
 /**
  * Check whether the existing registrations of our key now belong to another node. Returns true if a
  * command was sent (*@again is false) or the state must be evaluated again (*@again is true).
@@ -490,7 +490,7 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again);
 /** Record reservation_gen_offset() for that check after a reboot. True if the record changed. */
 bool reservation_note_offset(struct dsm_reservation *pr);
 
-/* reservation-handover.c */
+/* handover.c */
 /** Return the vacant key of the cluster that @key belongs to. */
 uint64_t reservation_vacant_key(uint64_t key);
 /** Whether our key is the single holder of a registrants-only reservation. */
@@ -521,7 +521,7 @@ bool reservation_abandon_next(struct dsm_reservation *pr);
 /** If it is time to check for a new holder, invalidate the state and return true. */
 bool reservation_poll_holder(struct dsm_reservation *pr);
 
-/* reservation-request.c */
+/* request.c */
 void reservation_request_begin(struct dsm_reservation *pr,
 			       const struct dsm_reservation_event *event);
 /** Take the request's next step in a stable state. Returns true if the record changed. */
@@ -544,7 +544,7 @@ __attribute__((format(printf, 3, 4))) void reservation_request_finish(struct dsm
 								      int result,
 								      const char *format, ...);
 
-/* reservation-fence.c */
+/* fence.c */
 /** Take the next step of a FENCE, CHECK_FENCE or PREEMPT. Returns like reservation_request_next(). */
 bool reservation_preempt(struct dsm_reservation *pr);
 /** Handle a request with ->may_register on a LUN that this node has left. */

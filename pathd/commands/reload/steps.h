@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The steps of a configuration reload: internal commands that create or remove what the
- * configuration files declare. See config-reconcile.c.
+ * configuration files declare. See reload.c.
  */
 #pragma once
 
@@ -68,7 +68,7 @@ bool reconcile_options_match(struct manager *manager, const struct store_options
 /** Returns true if @declared needs no secret, or its secret file was read successfully. */
 bool reconcile_has_secrets(const struct config_object *declared);
 
-/* config-reconcile-logins.c */
+/* logins.c */
 /** Logs out and deletes the logins that are no longer declared in any configuration file. */
 void reconcile_remove_logins(struct manager *manager, struct command *reload_command);
 /**
@@ -77,5 +77,5 @@ void reconcile_remove_logins(struct manager *manager, struct command *reload_com
  */
 void reconcile_report_unknown(struct manager *manager, struct command *reload_command);
 
-/* config-reconcile.c */
+/* reload.c */
 void reconcile_map_settings(struct manager *manager, struct command *reload_command);

@@ -50,7 +50,7 @@ struct ipsec_run {
 	bool negotiated;                 /* new keys were negotiated in this run */
 };
 
-/** The part of struct manager that ipsec-portal.c writes. */
+/** The part of struct manager that portal.c writes. */
 struct manager_ipsec {
 	struct list portals;
 	/*
@@ -78,7 +78,7 @@ struct ipsec_portal {
 	void *teardown_owner;
 };
 
-/* ---- ipsec-portal.c ---- */
+/* ---- portal.c ---- */
 
 /**
  * ipsec_load - load the stored IPsec portals and install their drop policies. Call it during
@@ -115,7 +115,7 @@ bool ipsec_is_at(const struct ipsec_portal *portal, const struct iscsi_address *
 /** ipsec_is_peer_of - return true if @nexus is logged in and its connection ends at @portal. */
 bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct nexus *nexus);
 
-/* ---- ipsec-keys.c ---- */
+/* ---- keys.c ---- */
 
 /**
  * ipsec_wait_start - look up the IPsec policy for a connection through the interface @from, and

@@ -9,7 +9,7 @@
  * drain does the same for the writes of a previous daemon that was killed.
  *
  * The state machine in dsm-drain.h makes the decisions; this directory performs the logins and
- * barriers. This header is for write-drain*.c, crash-recovery*.c and task-barrier.c.
+ * barriers.
  */
 #pragma once
 
@@ -131,7 +131,7 @@ void write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block
  */
 void crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus);
 
-/* write-drain-outage.c */
+/* outage.c */
 /** The map of @entry's LUN, or NULL. */
 struct map *drain_map(const struct write_drain *drain, const struct write_drain_lun *entry);
 /**
@@ -165,7 +165,7 @@ void crash_recovery_on_drain_freed(const struct write_drain *drain);
  */
 void write_drain_release_record(const struct write_drain *drain);
 
-/* crash-recovery-unlisted-luns.c */
+/* unlisted-luns.c */
 /**
  * Marks all known maps as possibly having old writes. Called at startup if open-nexus records
  * exist.
@@ -190,11 +190,11 @@ bool unlisted_luns_block_target(const struct manager *manager, const char *targe
 /** Called when the map of @record is published. Emits a warning if its drain was not confirmed. */
 void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record);
 
-/* write-drain-other-portal.c */
+/* other-portal.c */
 void write_drain_login_stop(struct write_drain *drain);
 /** Returns true while a login or barrier is running on the temporary connection. */
 bool write_drain_login_running(const struct write_drain *drain);
 
-/* task-barrier.c */
+/* barrier.c */
 /** Starts a barrier for @entry through @path, on the reinstated session itself. */
 void task_barrier(struct path *path, struct write_drain *drain, struct write_drain_lun *entry);
