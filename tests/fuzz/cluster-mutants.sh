@@ -8,10 +8,10 @@ pattern=${1:-} schedules=40000 failed=0
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-compile() { # SOURCE OBJECT
-	cc -O2 -w -D_GNU_SOURCE -Iinclude -Idsm -Idsm/pr -c "$1" -o "$2"
+compile() { # SOURCE OBJECT [OPTION]
+	cc -O2 -w -D_GNU_SOURCE -Iinclude -Idsm "${@:3}" -c "$1" -o "$2"
 }
-for source in dsm/pr/{cluster,reservation,scsi-reserve}*.c dsm/scsi/cdb.c tests/unit/dsm/{cluster-*,test-cluster-model,sim-*}.c; do
+for source in dsm/pr/{cluster/*,lun/*,key,wire*}.c dsm/scsi/cdb.c tests/unit/dsm/{cluster-*,test-cluster-model,sim-*}.c; do
 	compile "$source" "$work/$(basename "$source" .c).o" || exit 1
 done
 
@@ -20,10 +20,10 @@ mutant() { # NAME FILE TEXT REPLACEMENT
 	[[ $1 == *$pattern* ]] || return
 	source=$(<"dsm/pr/$2.c")
 	for object in "$work"/*.o; do
-		[ "$object" = "$work/$2.o" ] || objects+=("$object")
+		[ "$object" = "$work/${2##*/}.o" ] || objects+=("$object")
 	done
 	printf '%s\n' "${source/"$3"/"$4"}" >"$work/mutant.c"
-	if [[ $source != *"$3"* ]] || ! compile "$work/mutant.c" "$work/mutant.obj" ||
+	if [[ $source != *"$3"* ]] || ! compile "$work/mutant.c" "$work/mutant.obj" "-Idsm/pr/${2%/*}" ||
 		! cc -o "$work/model" "$work/mutant.obj" "${objects[@]}"; then
 		echo "not ok $name: the change no longer applies to dsm/pr/$2.c"
 		failed=1
@@ -35,84 +35,84 @@ mutant() { # NAME FILE TEXT REPLACEMENT
 	fi
 }
 
-mutant "a fence does not start on the arbiter" cluster-commands \
+mutant "a fence does not start on the arbiter" cluster/commands \
 	'FENCE] = ARBITER_FIRST | ARBITER_LAST |' 'FENCE] ='
-mutant "the loser of a race continues" cluster-commands \
+mutant "the loser of a race continues" cluster/commands \
 	'(command->failed && !continues_after_failure(command))' 'false'
-mutant "a fence does not read the arbiter again" cluster-commands \
+mutant "a fence does not read the arbiter again" cluster/commands \
 	'FENCE] = ARBITER_FIRST | ARBITER_LAST |' 'FENCE] = ARBITER_FIRST |'
-mutant "a fence skips LUNs that have not appeared yet" cluster-commands \
+mutant "a fence skips LUNs that have not appeared yet" cluster/commands \
 	'lun->pr || has(command, FENCES)' 'lun->pr'
-mutant "a fence skips LUNs that the node has left" reservation-fence \
+mutant "a fence skips LUNs that the node has left" lun/fence \
 	'pr->cur_request.as_new = true;' 'reservation_request_finish(pr, 0, "skipped");'
-mutant "a fence leaves a skipped optional LUN open" cluster-commands \
+mutant "a fence leaves a skipped optional LUN open" cluster/commands \
 	'view.may_open && is_op' 'false && is_op'
-mutant "a fence ignores unreachable gateways" reservation-fence \
+mutant "a fence ignores unreachable gateways" lun/fence \
 	'!certain && !reservation_gateways_verified(pr)' 'false'
-mutant "gateways are assumed to share their keys" reservation-group \
+mutant "gateways are assumed to share their keys" lun/compare-paths \
 	'if (a == b || reads_every_path(pr))' 'return true; if (false)'
-mutant "a fence trusts an arbiter that may hide keys" reservation-fence \
+mutant "a fence trusts an arbiter that may hide keys" lun/fence \
 	'!request->params.never_hidden' 'false'
-mutant "a join readmits a fenced node" cluster-commands \
+mutant "a join readmits a fenced node" cluster/commands \
 	'is_op(command, DSM_RESERVATION_JOIN) && has_lost_key(view)' 'false'
-mutant "an unfence does not wait for held I/O to fail" cluster-commands \
+mutant "an unfence does not wait for held I/O to fail" cluster/commands \
 	'cluster->fenced_ms + DSM_CLUSTER_FENCED_MS' '0'
-mutant "a node does not leave the arbiter last" cluster-commands \
+mutant "a node does not leave the arbiter last" cluster/commands \
 	'!force && uses_other_luns(cluster)' 'false'
-mutant "a non-member registers" reservation-member \
+mutant "a non-member registers" lun/member \
 	'return (is_nonmember(pr) ||' 'return (false ||'
-mutant "a node registers again without reading the arbiter" reservation-new \
+mutant "a node registers again without reading the arbiter" lun/intent-new \
 	'pr->granted != DSM_NEED_ADMIT' 'false'
-mutant "a fenced node keeps its other LUNs" cluster \
+mutant "a fenced node keeps its other LUNs" cluster/cluster \
 	'config->membership = cluster->membership;' 'config->membership = DSM_MEMBERSHIP_MEMBER;'
-mutant "a LUN is opened without a new read of the arbiter" cluster \
+mutant "a LUN is opened without a new read of the arbiter" cluster/cluster \
 	'lun->needed_read = arbiter.reads + 1;' 'lun->needed_read = 1;'
-mutant "a LUN is opened although a non-member has a key" cluster \
+mutant "a LUN is opened although a non-member has a key" cluster/cluster \
 	'if (keys->registered)' 'if (keys->registered && keys->need == DSM_NEED_NOTHING)'
-mutant "a LUN stays open after losing all paths" reservation \
+mutant "a LUN stays open after losing all paths" lun/reservation \
 	'!has_other_path(pr, path->id) && !inherits_open(pr, path)' 'false'
-mutant "a member does not register again after its key has vanished" reservation-member \
+mutant "a member does not register again after its key has vanished" lun/member \
 	'if (!is_nonmember(pr) &&' 'if (false &&'
-mutant "keys of non-members stay on open LUNs" cluster \
+mutant "keys of non-members stay on open LUNs" cluster/cluster \
 	'keys->need == DSM_NEED_NOTHING && nonmembers.to_remove == 0' 'keys->need == DSM_NEED_NOTHING'
-mutant "former members are treated as fenced" cluster \
+mutant "former members are treated as fenced" cluster/cluster \
 	'!= DSM_NODE_FORMER' '!= 255'
-mutant "a LUN with a former member's key is opened" cluster \
+mutant "a LUN with a former member's key is opened" cluster/cluster \
 	'nonmembers.count == 0 &&' ''
-mutant "a loss of the arbiter's keys fences the node" cluster \
+mutant "a loss of the arbiter's keys fences the node" cluster/cluster \
 	'return DSM_MEMBERSHIP_LOST;' 'return DSM_MEMBERSHIP_FENCED;'
-mutant "the first reservation does not wait for the listed nodes" cluster \
+mutant "the first reservation does not wait for the listed nodes" cluster/cluster \
 	'config->awaited = &cluster->awaited;' ''
-mutant "a fence does not create the first reservation" reservation-in \
+mutant "a fence does not create the first reservation" lun/intent-registered \
 	'request->params.op == DSM_RESERVATION_FENCE' 'false'
-mutant "a first reservation waits for a node without storage" cluster-roster \
+mutant "a first reservation waits for a node without storage" cluster/roster \
 	'state != DSM_NODE_UNKNOWN || !reserved' 'true'
-mutant "a fence skips an absent LUN that its victim has used" cluster-commands \
+mutant "a fence skips an absent LUN that its victim has used" cluster/commands \
 	'!may_be_shared(command, lun)' 'true'
-mutant "a node undoes the fence of another tool" reservation-next \
+mutant "a node undoes the fence of another tool" lun/next \
 	'pr->record.use = DSM_USE_PREEMPTED;' ';'
-mutant "a lost key is taken for a preempt" reservation-next \
+mutant "a lost key is taken for a preempt" lun/next \
 	'return pr->signs & SIGN_PREEMPT' 'return true'
-mutant "a node that another tool has fenced starts a fence" cluster-commands \
+mutant "a node that another tool has fenced starts a fence" cluster/commands \
 	'is_preempted_elsewhere(cluster)' 'false'
-mutant "a rebooted node ignores a forced fence" reservation-duplicate-id \
+mutant "a rebooted node ignores a forced fence" lun/duplicate-id \
 	'&& may_have_missed_fence(pr)' '&& false'
-mutant "the check of a fence ignores hidden keys" cluster-commands \
+mutant "the check of a fence ignores hidden keys" cluster/commands \
 	'roster_may_have_hidden_node(cluster)' 'false'
-mutant "a fence skips a plain LUN that has its victim's key" cluster-commands \
+mutant "a fence skips a plain LUN that has its victim's key" cluster/commands \
 	'!fresh && !has_read_expired(cluster, command)' 'false'
-mutant "a node that waits for an unfence withdraws the last keys" reservation-member \
+mutant "a node that waits for an unfence withdraws the last keys" lun/member \
 	'!must_keep_keys(pr)' 'true'
-mutant "the reservation ends with the fence on a LUN that the node has left" reservation-out \
+mutant "the reservation ends with the fence on a LUN that the node has left" lun/intent-unregistered \
 	'if (upholds_fence(pr))' 'if (false)'
-mutant "an unfence readmits users without a new read of the keys" cluster \
+mutant "an unfence readmits users without a new read of the keys" cluster/cluster \
 	'view.snapshot->read >= lun->fresh_read && ' ''
-mutant "a returning node revives a retired LUN" cluster \
+mutant "a returning node revives a retired LUN" cluster/cluster \
 	'if (is_returning(cluster, &view))' 'if (false)'
-mutant "a fence skips a LUN that seems retired" reservation-fence \
+mutant "a fence skips a LUN that seems retired" lun/fence \
 	'if (reservation_seems_retired(pr))' 'if (false)'
-mutant "a fence skips an unreachable LUN that seems retired" cluster-commands \
+mutant "a fence skips an unreachable LUN that seems retired" cluster/commands \
 	'&& !has(command, FENCES);' '&& !(has(command, FENCES) && lun->reachable);'
-mutant "nodes that start together wait for each other" cluster \
+mutant "nodes that start together wait for each other" cluster/cluster \
 	'arbiter->peer_registrations > 0' 'true'
 exit $failed
