@@ -3,8 +3,6 @@
 sessions_lib = static_library(
   'sessions',
   files(
-    'drain/unlisted-luns.c',
-    'drain/crash-recovery.c',
     'login-failures.c',
     'persistent.c',
     'portal-sets.c',
@@ -17,9 +15,11 @@ sessions_lib = static_library(
     'session.c',
     'stale-records.c',
     'drain/barrier.c',
+    'drain/crash-recovery.c',
     'drain/note.c',
     'drain/other-portal.c',
     'drain/outage.c',
+    'drain/unlisted-luns.c',
     'drain/write-drain.c',
   ),
   include_directories : daemon_includes,
