@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the commands share with each other and with manager/, grouped by source file. */
+/* What the commands share with each other, status/ and manager/, grouped by source file. */
 #pragma once
+
+#include "maps/luns/luns.h"
+#include "sessions/sessions.h"
+#include "views/maps.h"
 
 #include "command-steps.h"
 #include "commands.h"
-#include "views/maps.h"
 
 /** The part of struct manager that commands/ writes: the commands in progress. */
 struct manager_operations {
@@ -176,6 +179,7 @@ struct fewer_paths {
 
 /** Returns whether @map has fewer paths than another map, unless that has been accepted. */
 bool map_has_fewer_paths(const struct map *map, struct fewer_paths *out);
+/** Returns whether @path has no map because its probes have failed so far. */
 bool path_is_unidentified(const struct path *path);
 /** If @map has fewer paths, accepts that permanently and returns true. */
 bool map_accept_fewer_paths(struct map *map);

@@ -25,4 +25,8 @@ void required_disks_apply(struct manager *manager, const struct store_change *ch
 /** required_disk_describe - return a new JSON object of the Varlink type RequiredMap. */
 struct json_object *required_disk_describe(const struct manager *manager, const char *wwid);
 
+/**
+ * required_disk_path - return a path to the LUN @wwid that is a plain disk or in a map, or NULL.
+ * Prefers a path that is ready.
+ */
 const struct path *required_disk_path(const struct manager *manager, const char *wwid);

@@ -44,10 +44,10 @@ enum manager_path_state {
 	MANAGER_PATH_DOWN,         /* no session */
 };
 
-/** The names and the state of a path. */
 /** names_device - return whether @name, such as sdb or /dev/sdb, is the kernel's @device. */
 bool names_device(const char *name, const char *device);
 
+/** The names and the state of a path. */
 struct manager_path_view {
 	uint32_t id;
 	const char *name;   /* SESSION:LUN */

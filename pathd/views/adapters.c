@@ -6,9 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "host/adapter-flash.h"
 #include "pathd/cause.h"
+#include "host/adapter-flash.h"
 #include "maps/paths/paths.h"
+#include "sessions/sessions.h"
 #include "util/memory.h"
 
 void nexus_adapter(const struct nexus *nexus, char name[32])

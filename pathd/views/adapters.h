@@ -2,7 +2,7 @@
 /* Offload HBAs and iscsid's iSER sessions. The daemon shows them, but does not log in. */
 #pragma once
 
-#include "maps.h"
+#include "maps/maps.h"
 
 enum adapter_target_kind {
 	ADAPTER_FLASH_ENTRY,

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Descriptions of maps for the API and the status. These functions never block. */
+/* Finds maps by name, and describes them for the API and the status. Nothing here blocks. */
 #include <errno.h>
 #include <json-c/json.h>
 
-#include "util/json-members.h"
-#include "core/describe.h"
-#include "maps.h"
 #include "pathd/cause.h"
 #include "pathd/dsm-quirks.h"
 #include "pathd/reservation-key.h"
+#include "core/describe.h"
 #include "maps/health/health.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
-#include "unadopted-maps.h"
+#include "util/json-members.h"
 #include "util/timer.h"
+
+#include "maps.h"
+#include "unadopted-maps.h"
 
 enum manager_map_state map_shown_state(const struct map *map)
 {

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What users see of a map. Nothing here blocks. */
+/* The lookup of maps by name, and their state as it is shown to users. Nothing here blocks. */
 #pragma once
 
-#include "maps/luns/luns.h"
-#include "sessions/sessions.h"
+#include "maps/maps.h"
+
+struct json_object;
 
 /** Like map_find(), but explains in @fault why there is no such map. */
 struct map *map_find_or_fail(struct manager *manager, const char *name, struct fault *fault);
 
-/** Bring the I/O counters of the map with this name up to date; of all maps if @name is NULL. */
+/** Updates the I/O counters of the map with this name, or of all maps if @name is NULL. */
 void maps_read_counters(struct manager *manager, const char *name);
 
-struct json_object;
 /** Returns the state for users. A map that a command has removed cannot be used, so it is new. */
 enum manager_map_state map_shown_state(const struct map *map);
 /** Like map_device() and no_path_until_us(), but also for a map that awaits its adoption. */

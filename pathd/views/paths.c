@@ -3,12 +3,15 @@
 #include <json-c/json.h>
 
 #include "base/array.h"
+#include "pathd/scsi-cdb.h"
+#include "core/describe.h"
 #include "maps/health/health.h"
 #include "maps/paths/paths.h"
+#include "sessions/sessions.h"
 #include "util/json-members.h"
-#include "core/describe.h"
+
 #include "adapters.h"
-#include "pathd/scsi-cdb.h"
+#include "maps.h"
 #include "plain-disks.h"
 
 static const char *map_of(const struct path *path)

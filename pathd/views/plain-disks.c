@@ -3,8 +3,8 @@
 
 #include "base/cleanup.h"
 #include "host/disk-users.h"
-#include "util/timer.h"
 #include "maps/paths/paths.h"
+#include "util/timer.h"
 
 static bool may_serve_a_map(const struct nexus *nexus)
 {

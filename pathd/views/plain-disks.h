@@ -2,7 +2,7 @@
 /* The state of plain disks, the volumes that have no map. It is computed for each query. */
 #pragma once
 
-#include "maps.h"
+#include "maps/maps.h"
 
 /**
  * plain_disks_visit - call @visit for the path of each plain disk.

@@ -6,11 +6,13 @@
 #include <json-c/json.h>
 #include <strings.h>
 
-#include "util/json-members.h"
 #include "core/describe.h"
-#include "adapters.h"
 #include "maps/luns/luns.h"
 #include "maps/paths/paths.h"
+#include "sessions/sessions.h"
+#include "util/json-members.h"
+
+#include "adapters.h"
 
 #define SHOWN_ISID_SIZE 16
 

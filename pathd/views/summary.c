@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The overall status of the manager: its data plane and the number of objects of each kind. */
-#include "adapters.h"
 #include "connect/ipsec/ipsec.h"
 #include "maps/identity/identity.h"
 #include "maps/paths/paths.h"
+#include "sessions/sessions.h"
+
+#include "adapters.h"
 #include "plain-disks.h"
 #include "unadopted-maps.h"
 

@@ -5,9 +5,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "discovery/address-scope.h"
-#include "util/json-members.h"
 #include "core/describe.h"
+#include "discovery/address-scope.h"
+#include "sessions/sessions.h"
+#include "util/json-members.h"
+
 #include "adapters.h"
 
 #define TARGET_PORTALS_MAX 256 /* maximum shown per target */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "unadopted-maps.h"
 
-#include "util/timer.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
+#include "util/timer.h"
 
 static bool read_record(const struct manager *manager, const struct map_record *record,
 			struct plane_found_map *out)

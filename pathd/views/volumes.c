@@ -2,19 +2,21 @@
 /* Descriptions of volumes for the API: all maps, and all plain disks. */
 #include <json-c/json.h>
 
-#include "adapters.h"
 #include "base/cleanup.h"
 #include "base/utf8.h"
+#include "pathd/scsi-cdb.h"
 #include "core/describe.h"
 #include "host/block-stack.h"
 #include "host/disk-users.h"
 #include "host/mounts.h"
 #include "maps/health/health.h"
 #include "maps/paths/paths.h"
-#include "pathd/scsi-cdb.h"
+#include "util/json-members.h"
+
+#include "adapters.h"
+#include "maps.h"
 #include "plain-disks.h"
 #include "unadopted-maps.h"
-#include "util/json-members.h"
 
 #define MOUNT_POINTS_MAX 16 /* our limit: containers can add any number of bind mounts */
 

@@ -8,8 +8,8 @@
 
 #include "base/fault.h"
 #include "base/list.h"
-#include "store/store.h"
 #include "host/xfrm.h"
+#include "store/store.h"
 
 struct charon_exchange;
 struct ipsec_check;

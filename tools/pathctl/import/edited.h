@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Applies later edits of the files of open-iscsi and multipath-tools to the running daemon. */
 #pragma once
 
 #include "pathctl/cli/context.h"
