@@ -14,7 +14,7 @@ from pathlib import Path
 
 SOURCE_DIRECTORIES = ["include", "initiator", "dsm", "policies", "pathd", "tools"]
 INCLUDE_PATH = ["include", "pathd", "tools"]
-KEYWORDS = ["layer", "tools-may-use", "largest-cycle", "fields", "options", "commands", "part"]
+KEYWORDS = ["layer", "tools-may-use", "cycle", "fields", "options", "commands", "part"]
 
 
 class Table:
@@ -30,6 +30,7 @@ class Table:
                 self.rows[words[0]].append(tuple(words[1:]))
         self.level = {directory: level for level, row in enumerate(self.rows["layer"]) for directory in row}
         self.for_tools = {file for row in self.rows["tools-may-use"] for file in row}
+        self.cycle_limit = {directory: int(limit) for directory, limit in self.rows["cycle"]}
 
     def directory_of(self, file):
         return next((directory for directory in self.level if file.startswith(directory)), None)
@@ -97,10 +98,12 @@ def call_chains(callees, starts):
     return chains
 
 
-def largest_cycle(callees, files):
-    """Returns the largest set of files in which each file reaches all others."""
+def largest_cycles(callees, files):
+    """Returns {directory: its largest cycle}. tests/layers defines a cycle and its directory."""
     reached = {file: call_chains(callees, [file]) for file in files}
-    return max(([other for other in files if other in reached[file] and file in reached[other]] for file in files), key=len)
+    cycles = {tuple(sorted(other for other in reached[file] if file in reached[other])) for file in files}
+    # A larger cycle replaces a smaller one of the same directory.
+    return {os.path.commonpath(cycle) + "/": cycle for cycle in sorted(sorted(cycles), key=len) if len(cycle) > 1}
 
 
 def struct_body(source, files, name):
@@ -162,7 +165,7 @@ def checks(source, build):
     calls, unread = read_calls(source, build, files)
 
     yield "every source file is in a layer", sorted(file for file in files if not table.directory_of(file))
-    named = [*table.level, *table.for_tools]
+    named = [*table.level, *table.for_tools, *table.cycle_limit]
     yield "every path in the table exists", [path for path in named if not (source / path).exists()]
     yield "every quoted include names a source file", unknown
     yield "every C file has an object with symbols", unread
@@ -176,10 +179,10 @@ def checks(source, build):
     for caller, callee in sorted(calls):
         callees[caller].append(callee)
 
-    limit = int(table.rows["largest-cycle"][0][0])
-    cycle = largest_cycle(callees, sorted(file for file in files if file.startswith("pathd/")))
-    yield "the largest call cycle of the daemon has not grown", [
-        f"{len(cycle)} files, limit {limit}: {' '.join(cycle)}"] if len(cycle) > limit else []
+    yield "no directory has a larger call cycle than its limit", [
+        f"{directory} has {len(cycle)} files, limit {table.cycle_limit.get(directory, 0)}: {' '.join(cycle)}"
+        for directory, cycle in sorted(largest_cycles(callees, files).items())
+        if len(cycle) > table.cycle_limit.get(directory, 0)]
 
     headers = sorted(file for file in files if file.endswith(".h"))
     for name, limit in table.rows["fields"]:
