@@ -13,7 +13,7 @@ install_man(
 )
 install_data(
   '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md', 'waits.md',
-  'top.svg',
+  'architecture.svg', 'top.svg',
   'compatibility.md',
   'comparison.svg', 'limits.md', 'microsoft.md', 'performance.md', 'scale.svg',
   'testing.md', 'tutorial.md',

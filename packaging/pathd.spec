@@ -159,6 +159,7 @@ fi
 %{_docdir}/pathd/CHANGELOG.md
 %{_docdir}/pathd/README.md
 %{_docdir}/pathd/architecture.md
+%{_docdir}/pathd/architecture.svg
 %{_docdir}/pathd/cockpit.png
 %{_docdir}/pathd/compatibility.md
 %{_docdir}/pathd/comparison.svg
