@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Checks that every pathctl command line in README.md, the tutorial, microsoft.md and howto/ uses existing
-# subcommands and options. Usage: commands.sh BUILD
+# subcommands and options, and that the source files which the documentation names exist.
+# Usage: commands.sh BUILD
 set -u
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
 list=$("$1/tools/pathctl" help --list)
@@ -41,3 +42,41 @@ for page in "$source"/README.md "$source"/docs/{microsoft,tutorial}.md "$source"
 		echo "not ok $name: all $count pathctl commands are valid:$wrong"
 	fi
 done
+
+# Print the names of source files and directories in a page. A name may be a pattern.
+sources_of() { # PAGE
+	case $1 in
+	*.svg) sed -nE 's/.*class="source"[^>]*>([^<]*)<.*/\1/p' "$1" | tr -s ', ' '\n' ;;
+	*) grep -oE '`[a-z][-a-zA-Z0-9_/*]*(\.[ch]|/[-a-zA-Z0-9*]+\.(md|sh)|/)`' "$1" | tr -d '`' ;;
+	esac
+}
+# Print the directories of the tree in architecture.md. Each level is indented by two spaces.
+directories_of_tree() {
+	sed -n '/^## Directories/,/^## /p' "$source/docs/architecture.md" | awk 'match($0, /^ *[a-z][-a-z\/]*\/( |$)/) {
+		depth = (index($0, $1) - 1) / 2
+		print path[depth] = path[depth - 1] $1 }'
+}
+# Check that each name on standard input exists, relative to the source tree, include/, pathd/ or DIRECTORY.
+check_sources() { # WHAT DIRECTORY
+	local name root count=0 missing=''
+	while read -r name; do
+		count=$((count + 1))
+		name=${name%/} # compgen accepts any name that ends with a slash
+		for root in . include pathd "$2"; do
+			compgen -G "$root/$name" >/dev/null && continue 2
+		done
+		missing+=" $name"
+	done
+	if [ $count -gt 0 ] && [ -z "$missing" ]; then
+		echo "ok $1 names only source files that exist"
+	else
+		echo "not ok $1 names only source files that exist:${missing:- it names none}"
+	fi
+}
+
+cd "$source" || exit 1
+directories_of_tree | check_sources "the tree in docs/architecture.md" .
+for page in docs/{architecture.md,architecture.svg,hacking.md} $(find include initiator dsm policies pathd tools -name README.md | sort); do
+	sources_of "$page" | check_sources "$page" "$(dirname "$page")"
+done
+sources_of <(cat docs/explanation/*.md) | check_sources docs/explanation/ .
