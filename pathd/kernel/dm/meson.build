@@ -7,7 +7,7 @@ dm_table_lib = static_library(
   gnu_symbol_visibility : 'hidden',
 )
 dm_table_dep = declare_dependency(
-  link_with : dm_table_lib,
+  link_with : [dm_table_lib, util_lib],
   include_directories : daemon_includes,
 )
 
