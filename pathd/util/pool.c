@@ -353,7 +353,9 @@ static int start(struct pool *pool, struct sd_event *event, struct fault *fault)
 		return fault_set(fault, result, "cannot add the worker pool to the event loop: %s",
 				 strerror(-result));
 	pool->grow_timer = timer_new(event, on_grow_timer, pool);
-	result = 0;
+	/* The first timer of an event loop needs a descriptor. */
+	if (!pool->grow_timer)
+		return fault_set(fault, -errno, "cannot create a timer: %s", strerror(errno));
 	pthread_mutex_lock(&pool->lock);
 	while (result >= 0 && pool->threads < threads)
 		result = add_thread(pool);

@@ -12,6 +12,8 @@
 
 #include "base/fault.h"
 
+#include "shortage.h"
+
 /** Returns the event loop's cached time, which is read once per wake-up. */
 static inline uint64_t loop_now_us(struct sd_event *event)
 {
@@ -47,18 +49,34 @@ static inline uint64_t wall_clock_us(void)
 #define TIMER_ACCURACY_US 500
 
 /**
- * timer_new - create a stopped timer. The source file and @handler name it in sd-event's messages and
- * in a core dump. Once the event loop has finished, the result is NULL, which the functions below accept.
+ * timer_new - create a stopped timer, to be freed with sd_event_source_disable_unref(). The source
+ * file and @handler name it in sd-event's messages and in a core dump.
+ *
+ * Waits for memory like memory_new(). Returns NULL and sets errno if the event loop has finished, or
+ * if its first timer gets no descriptor. The functions below do nothing for NULL.
  */
 #define timer_new(event, handler, owner) \
 	timer_new_named(__FILE__ ":" #handler, event, handler, owner)
 
+static inline bool timer_try_add(struct sd_event *event, sd_event_source **out,
+				 sd_event_time_handler_t handler, void *owner)
+{
+	const int result = sd_event_add_time(event, out, CLOCK_MONOTONIC, 0, TIMER_ACCURACY_US,
+					     handler, owner);
+
+	if (result < 0)
+		errno = -result;
+	return result >= 0;
+}
+
+/* The queues of sd-event can be larger than the allocations that allocator.c repeats. */
 static inline sd_event_source *timer_new_named(const char *name, struct sd_event *event,
 					       sd_event_time_handler_t handler, void *owner)
 {
 	sd_event_source *timer = NULL;
 
-	sd_event_add_time(event, &timer, CLOCK_MONOTONIC, 0, TIMER_ACCURACY_US, handler, owner);
+	if (!SHORTAGE_RETRY(false, timer_try_add(event, &timer, handler, owner)))
+		return NULL;
 	sd_event_source_set_description(timer, name);
 	sd_event_source_set_enabled(timer, SD_EVENT_OFF);
 	return timer;

@@ -53,9 +53,9 @@ pathd_tests = {
     'worker' : [engine_dep],
   },
   'kernel' : {
-    'dm-change' : [dm_table_dep, policies_dep, util_dep],
+    'dm-change' : [dm_table_dep, policies_dep],
     'dm-progress' : [dm_table_dep],
-    'dm-table' : [dm_table_dep, policies_dep, util_dep],
+    'dm-table' : [dm_table_dep, policies_dep],
     'disks-address' : [disks_dep],
     'disks-realloc-requests' : [disks_dep],
     'disks-remote-port' : [disks_dep],
@@ -90,6 +90,7 @@ pathd_tests = {
     'store-kill' : [store_dep],
   },
   'util' : {
+    'memory' : [util_dep, declare_dependency(link_args : '-Wl,--wrap=realloc,--wrap=sd_event_add_time')],
     'notify' : [util_dep],
     'pool' : [host_dep],
     'pool-queues' : [util_dep, declare_dependency(link_args : '-Wl,--wrap=pthread_create')],
