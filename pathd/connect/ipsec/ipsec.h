@@ -89,10 +89,11 @@ void ipsec_init(struct manager_ipsec *ipsec);
 void ipsec_free(struct manager *manager);
 
 /**
- * ipsec_portal_new - add a portal. Returns NULL if memory or a thread is lacking, or the address is
- * not numeric.
+ * ipsec_portal_new - add a portal. Returns NULL and sets @fault if the worker pool cannot be started,
+ * or if the address is not numeric.
  */
-struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored);
+struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored,
+				      struct fault *fault);
 
 /** ipsec_portal_free - free @portal. Its waiters fail with -ECANCELED. */
 void ipsec_portal_free(struct ipsec_portal *portal);
@@ -121,7 +122,7 @@ bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct nexus *nex
  * ipsec_wait_start - look up the IPsec policy for a connection through the interface @from, and
  * negotiate keys if there is none.
  *
- * The caller sets @wait->done. Returns 0 or -ENOMEM.
+ * The caller sets @wait->done.
  */
 void ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait);
 
@@ -146,8 +147,7 @@ void ipsec_check(struct ipsec_portal *portal);
  * @on_teardown: called once, never during this call; an error means that the drop policy or the
  *   key may remain
  *
- * No connection to the portal is made until @portal->on_teardown is NULL again. Returns 0 or
- * -ENOMEM.
+ * No connection to the portal is made until @portal->on_teardown is NULL again.
  */
 void ipsec_teardown(struct ipsec_portal *portal,
 		    void (*on_teardown)(void *owner, const struct fault *fault), void *owner);

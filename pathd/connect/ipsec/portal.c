@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "ipsec.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "maps/maps.h"
-#include "util/memory.h"
 
 #define END_WAIT_MS 2000 /* our limit for a pending kernel request at exit */
 
@@ -88,15 +88,19 @@ bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct nexus *nex
 
 /* ---- creation and destruction ---- */
 
-struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored)
+struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored,
+				      struct fault *fault)
 {
 	union resolve_address address;
 	struct ipsec_portal *portal;
 
-	if (resolve_numeric(stored->address.host, stored->address.port, &address) < 0)
+	if (resolve_numeric(stored->address.host, stored->address.port, &address) < 0) {
+		fault_set(fault, -EINVAL, "cannot use IPsec for %s: it is not an IP address",
+			  stored->address.host);
 		return NULL;
+	}
 	if (!manager->ipsec->pool &&
-	    pool_new(manager->setup.event, 1, 0, &manager->ipsec->pool, NULL) < 0)
+	    pool_new(manager->setup.event, 1, 0, &manager->ipsec->pool, fault) < 0)
 		return NULL;
 	portal = memory_new(sizeof(*portal));
 	portal->manager = manager;
@@ -128,12 +132,11 @@ void ipsec_portal_free(struct ipsec_portal *portal)
 int ipsec_load(struct manager *manager, const struct store_image *image, struct fault *fault)
 {
 	for (size_t i = 0; i < image->ipsec_count; i++) {
-		struct ipsec_portal *portal = ipsec_portal_new(manager, &image->ipsecs[i]);
+		struct ipsec_portal *portal = ipsec_portal_new(manager, &image->ipsecs[i], fault);
 
 		if (!portal)
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the IPsec settings of %s: out of memory",
-					 image->ipsecs[i].address.host);
+			return fault_prefix(fault, "cannot load the IPsec settings of %s",
+					    image->ipsecs[i].address.host);
 		/*
 		 * Install the drop policy now, because the kernel may already have sessions.
 		 * ipsec_check() reports any error.
