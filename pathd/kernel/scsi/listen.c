@@ -10,12 +10,12 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "util/memory.h"
 #include "util/shortage.h"
 #include "util/time-slice.h"
 
 #include "disks-private.h"
 #include "kernel/uevent-socket.h"
-#include "util/memory.h"
 
 struct listen {
 	struct uevent_socket kernel;
@@ -47,13 +47,8 @@ static void note_device(void *owner, const struct disk_address *address)
 	if (sysfs_read_device(address, &device) < 0)
 		return;
 	if (job->count == job->max) {
-		const size_t max = MAX_OF(job->max * 2, (size_t)256);
-		struct sysfs_device *found = realloc(job->found, max * sizeof(*found));
-
-		if (!found)
-			return;
-		job->found = found;
-		job->max = max;
+		job->max = MAX_OF(job->max * 2, (size_t)256);
+		job->found = memory_resize(job->found, job->max, sizeof(*job->found));
 	}
 	job->found[job->count++] = device;
 }

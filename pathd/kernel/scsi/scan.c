@@ -17,8 +17,9 @@
 #include "base/bytes.h"
 #include "base/cleanup.h"
 
-#include "disks-private.h"
 #include "util/memory.h"
+
+#include "disks-private.h"
 
 struct scan {
 	struct list node;    /* in port->scans */
@@ -54,13 +55,8 @@ static void add_found(void *owner, const struct disk_address *address)
 	if (!port_equal(&address->port, &job->address) || sysfs_read_device(address, &device) < 0)
 		return;
 	if (job->found_count == job->found_max) {
-		const size_t max = MAX_OF(job->found_max * 2, (size_t)16);
-		struct sysfs_device *found = realloc(job->found, max * sizeof(*found));
-
-		if (!found)
-			return;
-		job->found = found;
-		job->found_max = max;
+		job->found_max = MAX_OF(job->found_max * 2, (size_t)16);
+		job->found = memory_resize(job->found, job->found_max, sizeof(*job->found));
 	}
 	job->found[job->found_count++] = device;
 }
@@ -185,8 +181,9 @@ static void on_scanned(struct pool_job *pool_job)
 
 static struct scan *start_scan(struct disks *disks, struct port *port, uint64_t lun, bool all_luns)
 {
-	cleanup(freep) struct scan *scan = memory_new(sizeof(*scan));
+	struct scan *scan = memory_new(sizeof(*scan));
 	struct scan_job *job = memory_new(sizeof(*job));
+
 	scan->lun = lun;
 	scan->all_luns = all_luns;
 	list_init(&scan->waiting);
@@ -200,7 +197,7 @@ static struct scan *start_scan(struct disks *disks, struct port *port, uint64_t 
 				  .all_luns = all_luns,
 				  .iscsi = port->iscsi };
 	port_submit(disks, port, PORT_QUEUE_WORK, &job->job);
-	return take(scan);
+	return scan;
 }
 
 void scan_for(struct disks *disks, struct port *port, struct disk_call *call)
