@@ -814,8 +814,8 @@ struct plane_host_ops {
 		      void (*visit)(void *owner, const struct plane_found *found), void *owner);
 	/**
 	 * Like session_attach(), but without a login. An iSCSI session that is not running is
-	 * adopted too, and waits for login_open(). Returns 0, -ENOENT (it no longer exists), -EBUSY
-	 * or -ENOMEM.
+	 * adopted too, and waits for login_open(). Returns 0, -ENOENT (it no longer exists) or
+	 * -EBUSY.
 	 */
 	int (*nexus_adopt)(struct plane *plane, const struct plane_session_config *config,
 			   uint32_t key, struct fault *fault);

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "command-steps.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "internal.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #define POLL_MAX_MS 500
 
@@ -38,10 +37,9 @@ void command_store(struct manager *manager, const struct manager_reply *reply,
 		   const struct command_change *change)
 {
 	const size_t records_size = change->count * sizeof(*change->records);
-	cleanup(freep) struct pending_change *pending =
-		memory_new(sizeof(*pending) + records_size + change->size);
-	struct command *command;
-	command = command_new(manager, reply);
+	struct pending_change *pending = memory_new(sizeof(*pending) + records_size + change->size);
+	struct command *command = command_new(manager, reply);
+
 	pending->change = *change;
 	pending->change.manager = manager;
 	pending->change.command = command;
@@ -51,12 +49,10 @@ void command_store(struct manager *manager, const struct manager_reply *reply,
 					      change->size);
 	if (change->object)
 		command_part(command, change->object, change->detail, NULL);
-	if (change->transient || change->is_stored) {
-		on_stored(take(pending), 0, NULL);
-		return;
-	}
-	manager_store(manager, change->records, change->count, on_stored, pending);
-	take(pending);
+	if (change->transient || change->is_stored)
+		on_stored(pending, 0, NULL);
+	else
+		manager_store(manager, change->records, change->count, on_stored, pending);
 }
 
 /* ---- wait for a condition ---- */
@@ -70,8 +66,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 }
 
 void command_wait_begin(struct command_wait *wait, struct manager *manager, struct list *list,
-			uint32_t timeout_ms, void (*poll)(struct command_wait *wait),
-			struct fault *fault)
+			uint32_t timeout_ms, void (*poll)(struct command_wait *wait))
 {
 	wait->timer = timer_new(manager->setup.event, on_timer, wait);
 	wait->manager = manager;

@@ -25,7 +25,7 @@ struct command_change {
  * command_store - create a command that stores @change, applies it and replies.
  *
  * Copies @change with its records and data. If nothing has to be written, ->apply() runs before
- * this function returns. Returns 0, or -ENOMEM without any callback.
+ * this function returns.
  */
 void command_store(struct manager *manager, const struct manager_reply *reply,
 		   const struct command_change *change);
@@ -47,11 +47,10 @@ struct command_wait {
 
 /**
  * command_wait_begin - initialize the zeroed @wait and append it to @list. No poll is scheduled
- * yet. Returns 0 or a negative errno; only after 0 must command_wait_end() follow.
+ * yet. command_wait_end() must follow.
  */
 void command_wait_begin(struct command_wait *wait, struct manager *manager, struct list *list,
-			uint32_t timeout_ms, void (*poll)(struct command_wait *wait),
-			struct fault *fault);
+			uint32_t timeout_ms, void (*poll)(struct command_wait *wait));
 /**
  * Schedules the next poll. The interval grows with the time waited, so that many waiting commands
  * do not take CPU time from the work that they wait for.

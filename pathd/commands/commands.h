@@ -38,8 +38,7 @@
  * failed part and retried by the next call. Objects that were created by commands are kept. Reports
  * one part per change.
  */
-int manager_apply_config(struct manager *manager, const struct manager_reply *reply,
-			 struct fault *fault);
+void manager_apply_config(struct manager *manager, const struct manager_reply *reply);
 
 /* ---- portals (SendTargets discovery) ---- */
 
@@ -190,8 +189,8 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
  * manager_paths_await - wait until reinstated paths work, or fail after 20 s. Changes nothing.
  * @sessions: as for manager_paths_reinstate(); NULL: wait only for the path @path_id
  */
-int manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
-			const struct manager_reply *reply, struct fault *fault);
+void manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
+			 const struct manager_reply *reply);
 
 /**
  * manager_map_rename - change the stored name of a map. Returns -EEXIST if the name is taken,
@@ -322,7 +321,7 @@ int manager_map_set(struct manager *manager, const char *map,
  * @path_id: a path in that group; NULL: the preferred group
  *
  * Returns 0, -ENOENT, -EOPNOTSUPP (no explicit ALUA), -EACCES (a reservation excludes this node),
- * -EALREADY, -EINVAL (no such group), -ENOTCONN (no working path to the group) or -ENOMEM.
+ * -EALREADY, -EINVAL (no such group) or -ENOTCONN (no working path to the group).
  */
 int manager_map_switch(struct manager *manager, const char *map, const uint32_t *path_id,
 		       const struct manager_reply *reply, struct fault *fault);

@@ -3,14 +3,13 @@
  * One-shot SendTargets discovery. The result goes to the caller; pathd keeps neither the portal nor
  * its targets.
  */
-#include <errno.h>
 #include <stdlib.h>
 
 #include "base/cleanup.h"
 #include "discovery/address-scope.h"
+#include "util/memory.h"
 #include "internal.h"
 #include "login-interfaces.h"
-#include "util/memory.h"
 
 struct oneshot {
 	struct list node; /* in manager->operations->discoveries */
@@ -104,6 +103,7 @@ int manager_discover(struct manager *manager, const char *portal,
 {
 	struct oneshot *oneshot = memory_new(sizeof(*oneshot));
 	int code;
+
 	list_append(&manager->operations->discoveries, &oneshot->node);
 	oneshot->manager = manager;
 	/* Use a new portal number, so that concurrent discoveries have different ISIDs. */
@@ -115,9 +115,8 @@ int manager_discover(struct manager *manager, const char *portal,
 		code = login_interfaces_for_discovery(options, oneshot->from, fault);
 	if (code == 0)
 		code = options_from_login(manager, options, &oneshot->options, fault);
-	if (code == 0)
-		oneshot->command = command_new(manager, reply);
 	if (code == 0) {
+		oneshot->command = command_new(manager, reply);
 		code = start_discovery(oneshot, fault);
 		if (code < 0)
 			command_discard(oneshot->command);

@@ -100,7 +100,7 @@ int reconcile_check_not_declared(const char *file, const char *kind, const char 
 /**
  * Queries corosync for the cluster and node IDs, now and then periodically, and stores the results.
  */
-void corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault);
+struct corosync_watch *corosync_watch_new(struct manager *manager);
 /** NULL is allowed. */
 void corosync_watch_free(struct corosync_watch *watch);
 
@@ -164,9 +164,7 @@ void command_devices_report(struct command *command);
 /* map-device.c */
 /** Returns whether the map can be opened by its name and has a usable path. */
 bool map_can_be_opened(const struct map *map);
-/**
- * Schedules another check of the commands that wait for devices. Returns false if out of memory.
- */
+/** Schedules another check of the commands that wait for devices. */
 void map_devices_poll_later(struct manager *manager);
 void map_devices_stop(struct manager *manager);
 

@@ -14,8 +14,8 @@
 #include "login-change.h"
 #include "pathd/cause.h"
 #include "util/log.h"
-#include "maps/paths/paths.h"
 #include "util/memory.h"
+#include "maps/paths/paths.h"
 
 #define LOGIN_SESSIONS_MAX 1024 /* per portal and interface; our limit */
 
@@ -54,8 +54,7 @@ static void start_sessions(struct login_change *change)
 		};
 		char portal[ISCSI_ADDRESS_TEXT_SIZE];
 		struct session *session;
-		struct fault fault = { .code = -ENOMEM,
-				       .text = "cannot create the session: out of memory" };
+		struct fault fault = { 0 };
 
 		if (wanted->session_id != 0)
 			continue;
@@ -93,7 +92,7 @@ static void add_records(struct login_change *change)
 	struct manager *manager = change->manager;
 	struct target *target = target_get(manager, change->target_name);
 
-	for (size_t i = 0; target && i < change->count; i++) {
+	for (size_t i = 0; i < change->count; i++) {
 		const struct planned_session *wanted = &change->planned[i];
 		struct login_record record = {
 			.id = wanted->login_id,
@@ -109,9 +108,10 @@ static void add_records(struct login_change *change)
 
 		strcpy(record.from, wanted->from);
 		copy_file(change, target, record.slot, record.file);
-		if (wanted->stored)
-			login_record_add(manager, &record);
-		if (wanted->stored && session && session->target == target &&
+		if (!wanted->stored)
+			continue;
+		login_record_add(manager, &record);
+		if (session && session->target == target &&
 		    session->identity.slot == wanted->slot) {
 			session->nexus.login_id = wanted->login_id;
 			login_drop_for_boot(session);
@@ -181,6 +181,7 @@ static void save_logins(struct login_change *change, const struct target *target
 	cleanup(freep) struct store_change *changes = memory_new_array(change->count + 1,
 								       sizeof(*changes));
 	size_t count = 0;
+
 	for (size_t i = 0; i < change->count; i++) {
 		const struct session *session = session_by_id(change->manager,
 							      change->planned[i].session_id);
@@ -207,7 +208,6 @@ static void save_logins(struct login_change *change, const struct target *target
 		copy_file(change, target, login->slot, login->file);
 	}
 	manager_store(change->manager, changes, count, on_login_stored, change);
-	return;
 }
 
 static bool is_portal_selected(const struct login_change *change,
@@ -358,13 +358,12 @@ static int begin(struct login_change *change, struct fault *fault)
 	if (change->allow_undiscovered && !has_known_spelling(target))
 		target_set_spelling(target, change->spelling);
 	code = login_select_sessions(change, target, fault);
-	if (code == 0 && stores_any(change)) {
-		save_logins(change, target);
-		code = 0;
-	} else if (code == 0)
-		finish(change, 0, NULL);
 	if (code < 0)
 		target_free_if_unused(target);
+	else if (stores_any(change))
+		save_logins(change, target);
+	else
+		finish(change, 0, NULL);
 	return code;
 }
 
@@ -446,10 +445,10 @@ static void enqueue(struct login_change *change)
 	begin_next(change->manager, target_name);
 }
 
-/* If memory runs out, the command has no fallback. */
 static void prepare_fallback(const struct login_change *change)
 {
 	struct login_change *copy = memory_new(sizeof(*copy));
+
 	*copy = *change;
 	copy->portals = NULL;
 	copy->allow_undiscovered = true;
@@ -473,8 +472,10 @@ bool login_fall_back(struct login_change *fallback)
 	list_for_each(instance, &target->instances, node) {
 		const struct iscsi_address *address = address_fallback(instance);
 
-		if (address && known_portal_set(target, address, STORE_PORTAL_FALLBACK))
-			change->portals[change->portal_count++] = *address;
+		if (!address)
+			continue;
+		known_portal_set(target, address, STORE_PORTAL_FALLBACK);
+		change->portals[change->portal_count++] = *address;
 	}
 	if (change->portal_count == 0)
 		return false;
@@ -499,6 +500,7 @@ void login_extend(const struct session *model, const struct iscsi_address *addre
 {
 	const struct login_record *record = login_record_at(model->target, model->identity.slot);
 	cleanup(free_changep) struct login_change *change = memory_new(sizeof(*change));
+
 	list_init(&change->node);
 	change->portals = memory_new(sizeof(*change->portals));
 	if (read_interfaces(change, layout, NULL) < 0)
@@ -524,6 +526,7 @@ int manager_login(struct manager *manager, const char *target, const char *const
 {
 	cleanup(free_changep) struct login_change *change = memory_new(sizeof(*change));
 	int code;
+
 	list_append(&manager->operations->login_changes, &change->node);
 	change->manager = manager;
 	change->sessions = options && options->sessions > 0 ? options->sessions : 1;
@@ -550,10 +553,9 @@ int manager_login(struct manager *manager, const char *target, const char *const
 		code = options_from_login(manager, options, &change->explicit_options, fault);
 	if (code == 0)
 		code = read_interfaces(change, options, fault);
-	if (code == 0)
-		change->command = command_new(manager, reply);
 	if (code < 0)
 		return code;
+	change->command = command_new(manager, reply);
 	command_await_maps(change->command, COMMAND_MAPS_AWAITED);
 	if (portal_count == 0)
 		prepare_fallback(change);

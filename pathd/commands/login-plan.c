@@ -81,9 +81,9 @@ static struct planned_session *alloc_entry(struct login_change *change)
 
 	if (change->count == change->capacity) {
 		const size_t capacity = change->capacity ? 2 * change->capacity : 8;
-		struct planned_session *grown = memory_resize(change->planned, capacity,
-							      sizeof(*grown));
-		change->planned = grown;
+
+		change->planned = memory_resize(change->planned, capacity,
+						sizeof(*change->planned));
 		change->capacity = capacity;
 	}
 	wanted = &change->planned[change->count];
@@ -150,6 +150,7 @@ static void plan_new_session(struct login_change *change, struct target *target,
 {
 	struct planned_session *wanted = alloc_entry(change);
 	const struct login_record *record;
+
 	wanted->address = *address;
 	snprintf(wanted->from, sizeof(wanted->from), "%s", from);
 	wanted->slot = session_free_slot(change->manager, target, address, from);
@@ -191,6 +192,7 @@ static void plan_new_session(struct login_change *change, struct target *target,
 static void plan_record_update(struct login_change *change, const struct session *session)
 {
 	struct planned_session *wanted = alloc_entry(change);
+
 	wanted->address = session->identity.address;
 	strcpy(wanted->from, session->identity.from);
 	wanted->expected = session->nexus.expected;
@@ -213,8 +215,8 @@ static bool sets_owner(const struct login_change *change, const struct session *
 				   !*reconcile_declaring_file(record));
 }
 
-static int update_existing_session(struct login_change *change, struct session *session,
-				   const char *from, const struct store_options *options)
+static void update_existing_session(struct login_change *change, struct session *session,
+				    const char *from, const struct store_options *options)
 {
 	const bool binds = *from && !*session->identity.from;
 	const bool becomes_awaited = change->explicit_portals && !session->nexus.expected;
@@ -224,7 +226,6 @@ static int update_existing_session(struct login_change *change, struct session *
 	const bool rescopes = all_portals != session->identity.all_portals;
 	struct store_options requested;
 	bool changes;
-	int code;
 
 	resolve_credentials(session->target, &session->identity.address, options, &requested);
 	options_amend(&requested.credentials, change->omitted_credentials,
@@ -236,23 +237,18 @@ static int update_existing_session(struct login_change *change, struct session *
 	session->nexus.expected |= becomes_awaited;
 	session->identity.all_portals = all_portals;
 	session_note_auth(session);
-	code = binds ? session_set_interface(session, from) : 0;
-	if (code == 0 && changes) {
+	if (binds)
+		session_set_interface(session, from);
+	if (changes)
 		session_change_options(session, &requested, dropped);
-		code = 0;
-	}
-	if (code == 0 && (binds || rescopes) && session->kept_for_boot)
+	if ((binds || rescopes) && session->kept_for_boot)
 		login_keep_for_boot(session);
-	if (code == 0 &&
-	    (session->nexus.login_id != 0 ? changes || binds || rescopes || becomes_awaited ||
-						    sets_owner(change, session)
-					  : change->persistent)) {
+	if (session->nexus.login_id != 0
+		    ? changes || binds || rescopes || becomes_awaited || sets_owner(change, session)
+		    : change->persistent)
 		plan_record_update(change, session);
-		code = 0;
-	}
-	if (code == 0 && !change->only_store)
+	if (!change->only_store)
 		join_or_report_login(session, changes || binds, change->command);
-	return code;
 }
 
 /*
@@ -260,13 +256,12 @@ static int update_existing_session(struct login_change *change, struct session *
  * sessions, even beyond the requested number. A configuration file affects only as many as it
  * declares.
  */
-static int plan_interface(struct login_change *change, struct target *target,
-			  const struct iscsi_address *address, const char *from)
+static void plan_interface(struct login_change *change, struct target *target,
+			   const struct iscsi_address *address, const char *from)
 {
 	const bool has_interfaces = change->interfaces.from_count > 0;
-	int code = 0;
 
-	for (uint32_t i = 0; code == 0; i++) {
+	for (uint32_t i = 0;; i++) {
 		const bool more = i >= change->sessions;
 		struct session *existing = login_interfaces_session(target, address, from, i,
 								    has_interfaces && !more);
@@ -274,12 +269,10 @@ static int plan_interface(struct login_change *change, struct target *target,
 		if (more && (!existing || change->file[0]))
 			break;
 		if (existing)
-			code = update_existing_session(change, existing, from,
-						       &change->explicit_options);
+			update_existing_session(change, existing, from, &change->explicit_options);
 		else
 			plan_new_session(change, target, address, from, &change->explicit_options);
 	}
-	return code;
 }
 
 /* A command that includes a portal confirms it. A login that pathd starts itself does not. */
@@ -300,17 +293,15 @@ static void confirm_portal(const struct login_change *change, struct target *tar
 	map_place_again(change->manager);
 }
 
-static int plan_portal(struct login_change *change, struct target *target,
-		       const struct iscsi_address *address)
+static void plan_portal(struct login_change *change, struct target *target,
+			const struct iscsi_address *address)
 {
 	struct login_interfaces interfaces;
-	int code = 0;
 
 	confirm_portal(change, target, address);
 	login_interfaces_find(target, address, &change->interfaces, &interfaces);
-	for (size_t i = 0; i < interfaces.count && code == 0; i++)
-		code = plan_interface(change, target, address, interfaces.from[i]);
-	return code;
+	for (size_t i = 0; i < interfaces.count; i++)
+		plan_interface(change, target, address, interfaces.from[i]);
 }
 
 static bool seen_before(const struct target *target, const struct target_instance *until,
@@ -365,8 +356,7 @@ static int plan_all_portals(struct login_change *change, struct target *target, 
 				continue;
 			}
 			portals++;
-			if (plan_portal(change, target, &instance->addresses[i]) < 0)
-				return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
+			plan_portal(change, target, &instance->addresses[i]);
 		}
 	if (portals > 0)
 		return 0;
@@ -395,19 +385,16 @@ static const struct iscsi_address *find_session_address(const struct target *tar
 }
 
 /* For a target that no discovery has reported, applies the command to the existing sessions. */
-static int plan_session_portals(struct login_change *change, const struct target *target,
-				struct fault *fault)
+static void plan_session_portals(struct login_change *change, const struct target *target)
 {
 	struct session *session;
 
 	list_for_each(session, &target->sessions, of_target) {
 		const struct iscsi_address *address = &session->identity.address;
 
-		if (find_session_address(target, address) == address &&
-		    plan_portal(change, session->target, address) < 0)
-			return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
+		if (find_session_address(target, address) == address)
+			plan_portal(change, session->target, address);
 	}
-	return 0;
 }
 
 static int plan_listed_portals(struct login_change *change, struct target *target,
@@ -427,8 +414,7 @@ static int plan_listed_portals(struct login_change *change, struct target *targe
 					       iscsi_address_format(&change->portals[i], false,
 								    portal),
 					       target->name);
-		if (plan_portal(change, target, known) < 0)
-			return fault_set(fault, -ENOMEM, "cannot log in: out of memory");
+		plan_portal(change, target, known);
 	}
 	return 0;
 }
@@ -437,6 +423,8 @@ int login_select_sessions(struct login_change *change, struct target *target, st
 {
 	if (change->portal_count > 0)
 		return plan_listed_portals(change, target, fault);
-	return target_is_reported(target) ? plan_all_portals(change, target, fault)
-					  : plan_session_portals(change, target, fault);
+	if (target_is_reported(target))
+		return plan_all_portals(change, target, fault);
+	plan_session_portals(change, target);
+	return 0;
 }

@@ -511,25 +511,20 @@ static bool must_wait_for_users(struct manager *manager,
 	       check_disks(manager, which, manager_now_ms(manager), NULL) < 0;
 }
 
-static int wait_for_users(struct manager *manager, const struct manager_session_selector *which,
-			  struct command *command, struct fault *fault)
+static void wait_for_users(struct manager *manager, const struct manager_session_selector *which,
+			   struct command *command)
 {
 	struct logout_op *logout = memory_new(sizeof(*logout));
 
 	command_wait_begin(&logout->wait, manager, &manager->operations->logouts,
-			   DISK_CHECK_TIMEOUT_MS, on_poll, NULL);
+			   DISK_CHECK_TIMEOUT_MS, on_poll);
 	logout->target = which->target ? text_copy(which->target) : NULL;
 	logout->portal = which->portal ? text_copy(which->portal) : NULL;
 	logout->which = *which;
 	logout->which.target = logout->target;
 	logout->which.portal = logout->portal;
-	if ((which->target && !logout->target) || (which->portal && !logout->portal)) {
-		finish(logout, NULL);
-		return fault_set(fault, -ENOMEM, "cannot log out: out of memory");
-	}
 	logout->wait.command = command;
 	command_wait_for(&logout->wait, FIRST_POLL_MS);
-	return 0;
 }
 
 static const char *selector_name(const struct manager_session_selector *which)
@@ -633,10 +628,8 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 		return code;
 	command = command_new(manager, reply);
 	if (!force && must_wait_for_users(manager, which)) {
-		code = wait_for_users(manager, which, command, fault);
-		if (code < 0)
-			command_discard(command);
-		return code;
+		wait_for_users(manager, which, command);
+		return 0;
 	}
 	if (!force)
 		find_needed(manager, which, false, command);

@@ -374,6 +374,7 @@ static void store(struct lun_attach_op *attach)
 {
 	const size_t count = attach->locations.count;
 	cleanup(freep) struct store_change *changes = memory_new_array(count, sizeof(*changes));
+
 	for (size_t i = 0; i < count; i++) {
 		struct store_lun *location = &attach->locations.locations[i];
 
@@ -384,7 +385,6 @@ static void store(struct lun_attach_op *attach)
 	}
 	attach->stage = ATTACH_STORING;
 	manager_store(attach->wait.manager, changes, count, on_stored, attach);
-	return;
 }
 
 /* If this returns 0, on_stored() or the timer continues the attach. */
@@ -442,15 +442,13 @@ int manager_lun_attach(struct manager *manager, const struct manager_lun *lun, u
 		return code;
 	attach = memory_new(sizeof(*attach));
 	command_wait_begin(&attach->wait, manager, &manager->operations->lun_attaches, within_ms,
-			   on_poll, NULL);
+			   on_poll);
 	attach->number = wwid_check_new_seq(manager);
 	attach->paths_wanted = paths;
 	attach->locations = locations;
 	locations = (struct lun_locations){ 0 };
 	attach->wait.command = command_new(manager, reply);
-	code = 0;
-	if (code == 0)
-		code = try_start(attach, fault);
+	code = try_start(attach, fault);
 	if (code < 0) {
 		command_discard(take(attach->wait.command));
 		finish(attach, NULL);

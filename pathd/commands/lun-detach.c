@@ -18,6 +18,7 @@
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "pathd/cause.h"
 #include "pathd/iscsi-name.h"
@@ -25,7 +26,6 @@
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
 #include "internal.h"
-#include "util/memory.h"
 
 #define BUSY_MS 5000    /* our limit: udev and others briefly open devices that have changed */
 #define BUSY_DIVISOR 6  /* or 1/6 of the timeout if that is longer, for slow hosts */
@@ -581,14 +581,14 @@ static bool needs_detach(struct manager *manager, const struct lun_locations *lo
 	return false;
 }
 
-/* Takes ownership of @locations on success. */
+/* Takes ownership of @locations. */
 static struct lun_detach_op *new_detach(struct manager *manager, struct lun_locations *locations,
-					uint32_t within_ms, struct fault *fault)
+					uint32_t within_ms)
 {
 	struct lun_detach_op *detach = memory_new(sizeof(*detach));
 
 	command_wait_begin(&detach->wait, manager, &manager->operations->lun_detaches, within_ms,
-			   on_poll, NULL);
+			   on_poll);
 	detach->locations = *locations;
 	*locations = (struct lun_locations){ 0 };
 	if (detach->locations.count > 0)
@@ -732,9 +732,9 @@ static int try_start(struct lun_detach_op *detach, struct fault *fault)
 void lun_detach_in_background(struct manager *manager, struct lun_locations *locations)
 {
 	struct fault fault = { 0 };
-	struct lun_detach_op *detach = new_detach(manager, locations, COMMAND_POLL_MIN_MS, &fault);
+	struct lun_detach_op *detach = new_detach(manager, locations, COMMAND_POLL_MIN_MS);
 
-	if (detach && try_start(detach, &fault) < 0)
+	if (try_start(detach, &fault) < 0)
 		free_detach(detach);
 	if (fault.code < 0)
 		log_line(LOG_LEVEL_WARNING, "cannot detach a LUN after a failed attach: %s",
@@ -791,15 +791,13 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *given,
 					"the LUN is already detached");
 		return 0;
 	}
-	detach = new_detach(manager, &locations, within_ms, fault);
+	detach = new_detach(manager, &locations, within_ms);
 	detach->force = force;
 	detach->flush_rule = force ? FLUSH_OPTIONAL : FLUSH_UNTESTED;
 	snprintf(detach->wwid, sizeof(detach->wwid), "%s", wwid);
 	detach->map_id = map ? map->id : 0;
 	detach->wait.command = command_new(manager, reply);
-	code = 0;
-	if (code == 0)
-		code = try_start(detach, fault);
+	code = try_start(detach, fault);
 	if (code < 0) {
 		command_discard(take(detach->wait.command));
 		free_detach(detach);

@@ -115,6 +115,7 @@ static void store(struct map_change *change, const struct manager_reply *reply)
 					       .size = sizeof(*change),
 					       .apply = apply,
 					       .undo = undo };
+
 	changes[0].op = STORE_PUT;
 	changes[0].table = &store_maps;
 	changes[0].map = change->stored;
@@ -148,13 +149,11 @@ static void submit(struct map_change *change, const struct manager_reply *reply)
 	const struct map_record *record = change->record;
 
 	if (memcmp(&change->stored, &record->stored, sizeof(record->stored)) == 0 &&
-	    !changes_paths(change)) {
+	    !changes_paths(change))
 		command_reply_unchanged(change->manager, reply, record->stored.name,
 					"the map already has these settings");
-		return;
-	}
-	store(change, reply);
-	return;
+	else
+		store(change, reply);
 }
 
 /*
@@ -333,16 +332,16 @@ static void poll_removal(struct command_wait *wait)
 	end_removal_wait(removal, fault.code < 0 ? &fault : NULL);
 }
 
-static void remove_when_unused(struct map *map, struct command *command, struct fault *fault)
+static void remove_when_unused(struct map *map, struct command *command)
 {
 	struct manager *manager = map->manager;
-	cleanup(freep) struct removal_wait *removal = memory_new(sizeof(*removal));
+	struct removal_wait *removal = memory_new(sizeof(*removal));
 
 	command_wait_begin(&removal->wait, manager, &manager->operations->map_removals,
-			   COMMAND_DISCONNECT_MS, poll_removal, fault);
+			   COMMAND_DISCONNECT_MS, poll_removal);
 	removal->wait.command = command;
 	removal->map_id = map->id;
-	command_wait_again(&take(removal)->wait);
+	command_wait_again(&removal->wait);
 }
 
 void map_removals_free(struct manager *manager)
@@ -401,7 +400,7 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 	command = command_new(manager, reply);
 	/* A data plane that can refuse a removal has more recent information about users. */
 	if (found->users.count > 0 && !force && !manager->setup.plane_ops->host) {
-		remove_when_unused(found, command, fault);
+		remove_when_unused(found, command);
 		return 0;
 	}
 	/* CSI drivers and os-brick run `multipath -f` before they delete the disks and log out. */

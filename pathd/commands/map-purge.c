@@ -139,8 +139,6 @@ int manager_map_purge(struct manager *manager, const char *map, bool force,
 	memcpy(removals[1].reservation.wwid, record->stored.wwid,
 	       sizeof(removals[1].reservation.wwid));
 	command_store(manager, reply, &change);
-	code = 0;
-	if (code == 0)
-		map_record_unregister(manager, record);
-	return code;
+	map_record_unregister(manager, record);
+	return 0;
 }

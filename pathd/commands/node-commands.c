@@ -73,7 +73,7 @@ int node_settings_load(struct manager *manager, const struct store_image *image,
 
 	manager->node_settings.planned = manager->node.stored;
 	if (manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC)
-		corosync_watch_new(manager, &manager->node_settings.corosync, fault);
+		manager->node_settings.corosync = corosync_watch_new(manager);
 	code = read_secrets(&manager->setup.config->chap, &secrets, fault);
 	/*
 	 * If no stored copy of the target secret exists either, fail: logins would skip target
@@ -233,12 +233,10 @@ static bool is_stored(const struct manager *manager, const struct store_node *no
 static void node_set(struct manager *manager, const struct store_node *node,
 		     const struct manager_reply *reply)
 {
-	if (is_stored(manager, node)) {
+	if (is_stored(manager, node))
 		command_reply_unchanged(manager, reply, "node", "already set; nothing changed");
-		return;
-	}
-	node_store(manager, node, reply);
-	return;
+	else
+		node_store(manager, node, reply);
 }
 
 int manager_node_set_name(struct manager *manager, const char *name,

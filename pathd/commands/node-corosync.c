@@ -11,9 +11,9 @@
 #include "internal.h"
 #include "reservations/reservations.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "util/timer.h"
-#include "util/memory.h"
 
 #define FIRST_INTERVAL_MS 10000 /* poll interval until corosync first responds */
 #define POLL_INTERVAL_MS 60000
@@ -91,6 +91,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct corosync_watch *watch = owner;
 	struct query *query = memory_new(sizeof(*query));
+
 	query->job = (struct pool_job){ .run = run, .done = on_done, .queue = POOL_QUEUE_ANY };
 	query->read_ids = watch->manager->setup.read_cluster_ids;
 	query->read_nodes = watch->manager->setup.read_cluster_nodes;
@@ -100,13 +101,14 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-void corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault)
+struct corosync_watch *corosync_watch_new(struct manager *manager)
 {
-	cleanup(freep) struct corosync_watch *watch = memory_new(sizeof(*watch));
+	struct corosync_watch *watch = memory_new(sizeof(*watch));
+
 	watch->manager = manager;
 	watch->timer = timer_new(manager->setup.event, on_timer, watch);
 	timer_set(watch->timer, 0);
-	*out = take(watch);
+	return watch;
 }
 
 void corosync_watch_free(struct corosync_watch *watch)

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "internal.h"
 #include "pathd/cause.h"
 #include "maps/paths/paths.h"
@@ -101,19 +100,19 @@ static void poll_paths(struct command_wait *wait)
 		finish(paths, code < 0 ? &fault : NULL);
 }
 
-int manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
-			const struct manager_reply *reply, struct fault *fault)
+void manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
+			 const struct manager_reply *reply)
 {
-	cleanup(freep) struct path_wait *paths = memory_new(sizeof(*paths));
+	struct path_wait *paths = memory_new(sizeof(*paths));
+
 	if (sessions)
 		memcpy(paths->sessions, sessions, sizeof(paths->sessions));
 	else
 		paths->path_id = path_id;
 	paths->wait.command = command_new(manager, reply);
 	command_wait_begin(&paths->wait, manager, &manager->operations->path_waits, WAIT_S * 1000,
-			   poll_paths, fault);
-	command_wait_again(&take(paths)->wait);
-	return 0;
+			   poll_paths);
+	command_wait_again(&paths->wait);
 }
 
 void path_waits_free(struct manager *manager)

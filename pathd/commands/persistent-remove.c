@@ -11,8 +11,8 @@
 #include "core/removed.h"
 #include "host/interface.h"
 #include "sessions/stale-records.h"
-#include "internal.h"
 #include "util/memory.h"
+#include "internal.h"
 
 /* Selects the stored logins to remove or acknowledge. */
 struct removal {
@@ -78,6 +78,7 @@ static void submit(struct manager *manager, const struct removal *removal, size_
 	cleanup(freep) struct store_change *changes = memory_new_array(count, sizeof(*changes));
 	const struct login_record *record;
 	size_t next = 0;
+
 	list_for_each(record, &manager->sessions->login_records, node)
 		if (matches(removal, record)) {
 			changes[next].op = STORE_DELETE;
@@ -90,7 +91,6 @@ static void submit(struct manager *manager, const struct removal *removal, size_
 						.data = removal,
 						.size = sizeof(*removal),
 						.apply = apply });
-	return;
 }
 
 static int reply_not_found(struct manager *manager, const struct removal *removal,

@@ -5,7 +5,6 @@
  */
 #include "ping.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,8 +12,8 @@
 #include "connect/mtu-probe.h"
 #include "host/interface.h"
 #include "internal.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 struct ping {
 	struct list node; /* in manager->operations->pings */
@@ -133,6 +132,7 @@ int manager_ping(struct manager *manager, const char *portal, const char *from,
 {
 	cleanup(freep) struct ping *ping = memory_new(sizeof(*ping));
 	struct login_plan plan;
+
 	*ping = (struct ping){
 		.event = manager->setup.event,
 		.begun_us = monotonic_clock_us(),

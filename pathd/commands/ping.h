@@ -24,7 +24,8 @@ typedef void (*manager_ping_fn)(void *owner, const struct manager_ping_result *r
  * manager_ping - open a discovery session without credentials and disconnect. Nothing is stored.
  * @from: the outgoing interface, by name or address; NULL: use the routing table
  *
- * Returns 0 and calls @done once, later. Otherwise returns -EINVAL or -ENOMEM.
+ * Returns 0 and calls @done once, later. Otherwise returns -EINVAL, or the error of
+ * login_driver_start().
  */
 int manager_ping(struct manager *manager, const char *portal, const char *from,
 		 manager_ping_fn done, void *owner, struct fault *fault);

@@ -53,9 +53,7 @@ static void apply_addition(const struct command_change *change)
 	struct portal *portal = found ?: portal_new(change->manager, stored, isns);
 	struct fault fault = { 0 };
 
-	if (!portal)
-		fault_set(&fault, -ENOMEM, "cannot add the %s: out of memory", noun(isns));
-	if (!portal || (isns && check_kind(portal, true, &fault) < 0)) {
+	if (isns && check_kind(portal, true, &fault) < 0) {
 		command_fail(change->command, &fault);
 		return;
 	}
@@ -193,7 +191,6 @@ void portal_remove(const struct portal *portal, const struct manager_reply *repl
 					       .apply = apply_removal };
 
 	command_store(portal->manager, reply, &change);
-	return;
 }
 
 static int remove_by_name(struct manager *manager, const char *text, bool isns,

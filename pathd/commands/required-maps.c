@@ -13,12 +13,12 @@
 
 #include "base/cleanup.h"
 #include "util/json-members.h"
+#include "util/memory.h"
 #include "core/removed.h"
 #include "internal.h"
 #include "required-disks.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
-#include "util/memory.h"
 
 #define REASON_SIZE (ISCSI_ADDRESS_TEXT_SIZE + 60)
 
@@ -236,7 +236,6 @@ static void bind_disk(struct manager *manager, const char *wwid, bool bound,
 		return;
 	}
 	command_store(manager, reply, &change);
-	return;
 }
 
 static int bind_maps(struct manager *manager, const char *map, bool bound,

@@ -7,8 +7,8 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 #include "core/removed.h"
-#include "internal.h"
 #include "util/memory.h"
+#include "internal.h"
 
 struct target_change {
 	struct store_target stored;
@@ -63,6 +63,7 @@ static void apply_addition(const struct command_change *stored)
 	struct target *target = target_get(manager, change->stored.name);
 	struct target_instance *instance = target_instance_get(target, NULL);
 	const struct store_options *options = options_share(manager, &change->stored.options);
+
 	options_unshare(instance->options);
 	instance->options = options;
 	instance->transient = change->transient;
@@ -83,6 +84,7 @@ static void store_static_target(struct manager *manager, const struct target_cha
 {
 	size_t count = MAX_OF(change->address_count, (size_t)1);
 	cleanup(freep) struct store_change *puts = memory_new_array(count + 1, sizeof(*puts));
+
 	puts[0].op = STORE_PUT;
 	puts[0].table = &store_targets;
 	puts[0].target = change->stored;
@@ -110,7 +112,6 @@ static void store_static_target(struct manager *manager, const struct target_cha
 						.size = sizeof(*change),
 						.transient = change->transient,
 						.apply = apply_addition });
-	return;
 }
 
 static struct target_instance *static_instance(struct target *target)
@@ -174,8 +175,7 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 	merge_existing(manager, &change, options);
 	if (is_unchanged(manager, &change)) {
 		command_reply_unchanged(manager, reply, change.stored.name,
-					"the target already exists with these "
-					"settings");
+					"the target already exists with these settings");
 		return 0;
 	}
 	store_static_target(manager, &change, reply);

@@ -17,8 +17,8 @@
 #include "pathd/dsm-barrier.h"
 #include "pathd/iscsi-session.h"
 #include "core/debug-log.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #define SLOTS_MAX 32 /* our limit: LUNs with an outstanding command */
 #define STAGING_BYTES 8192
@@ -403,15 +403,14 @@ int barrier_start(struct sd_event *event, uint32_t session_id, int fd,
 	};
 	struct barrier *barrier = memory_new(sizeof(*barrier) + count * sizeof(struct lun_job));
 	int code;
+
 	barrier->session_id = session_id;
 	barrier->fd = fd;
 	barrier->rdma = negotiated->parameters.rdma;
 	barrier->events = events;
 	barrier->owner = owner;
 	barrier->timer = timer_new(event, on_timer, barrier);
-	code = 0;
-	if (code == 0)
-		code = iscsi_session_new(&config, negotiated, &barrier->session, fault);
+	code = iscsi_session_new(&config, negotiated, &barrier->session, fault);
 	if (code == 0 && sd_event_add_io(event, &barrier->io, fd, EPOLLIN, on_io, barrier) < 0)
 		code = fault_set(fault, -ENOMEM,
 				 "cannot ask the target whether unacknowledged writes have "

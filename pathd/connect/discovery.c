@@ -8,8 +8,8 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #define DISCOVERY_TOTAL_MS 60000 /* our limit for a portal's complete response */
 #define RECEIVE_BYTES 16384
@@ -194,6 +194,7 @@ int discovery_run_start(struct sd_event *event, struct pool *pool, const struct 
 			struct fault *fault)
 {
 	struct discovery_run *run = memory_new(sizeof(*run));
+
 	run->event = event;
 	run->response_timeout_ms = plan->login_timeout_ms;
 	run->done = done;

@@ -9,9 +9,9 @@
 
 #include "base/cleanup.h"
 #include "isns-sockets.h"
+#include "util/memory.h"
 #include "util/shortage.h"
 #include "util/timer.h"
-#include "util/memory.h"
 
 /* our limit, for a server that responds just before each request times out */
 #define QUERY_MAX_MS 600000
@@ -251,6 +251,7 @@ int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_
 {
 	cleanup(freep) struct isns_run *run = memory_new(sizeof(*run));
 	const struct iscsi_address *server = &plan->server;
+
 	run->event = event;
 	run->plan = *plan;
 	run->end_ms = loop_now_ms(event) + QUERY_MAX_MS;

@@ -8,8 +8,8 @@
 #include <sys/epoll.h>
 
 #include "base/cleanup.h"
-#include "isns-sockets.h"
 #include "util/memory.h"
+#include "isns-sockets.h"
 
 #define CONNECTIONS_MAX \
 	8 /* our limit; isnsd opens a connection for each change, and leaves it open */

@@ -491,7 +491,7 @@ static void on_keys(struct ipsec_wait *wait, const struct xfrm_protection *prote
 	}
 }
 
-/* Waits for IPsec keys for the current address. Returns as connect_current(). */
+/* Waits for IPsec keys for the current address. */
 static void await_keys(struct login_driver *driver, struct ipsec_portal *portal)
 {
 	struct login_link *link = &driver->link;

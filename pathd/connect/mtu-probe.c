@@ -14,8 +14,8 @@
 #include "base/fault.h"
 #include "host/interface.h"
 #include "pathd/iscsi-pdu.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #define POLL_MS 5
 #define TIMEOUT_MS 2000 /* for each step; TCP retransmits three times within it */
@@ -102,6 +102,7 @@ struct mtu_probe *mtu_probe_start(struct sd_event *event, const union resolve_ad
 				  const char *from, mtu_probe_fn done, void *owner)
 {
 	struct mtu_probe *probe = memory_new(sizeof(*probe));
+
 	*probe = (struct mtu_probe){
 		.fd = socket(peer->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
 		.deadline_ms = loop_now_ms(event) + TIMEOUT_MS,

@@ -13,8 +13,8 @@
 #include "base/cleanup.h"
 #include "core/internal.h"
 #include "login-driver.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #define LOGINS 3
 #define CLOSE_WAIT_MS 2000 /* our limit; RFC 7143 requires the close before the login completes */

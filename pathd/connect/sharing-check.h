@@ -24,7 +24,7 @@ struct sharing_check_events {
 	void (*done)(void *owner, bool shared, const struct fault *fault);
 };
 
-/** Starts a check. No callback runs before this returns. Returns NULL if out of memory. */
+/** Starts a check. No callback runs before this returns. */
 struct sharing_check *sharing_check_start(struct manager *manager,
 					  const struct sharing_check_events *events, void *owner);
 

@@ -8,8 +8,9 @@
 
 #include "base/cleanup.h"
 
-#include "access.h"
 #include "util/memory.h"
+
+#include "access.h"
 
 #define GROUPS_FIRST 32
 

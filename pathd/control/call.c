@@ -9,11 +9,11 @@
 #include "pathd/cause.h"
 
 #include "commands/commands.h"
+#include "util/memory.h"
 
 #include "reply.h"
 #include "call.h"
 #include "server.h"
-#include "util/memory.h"
 
 #define ERROR_NAME_MAX 96
 
@@ -50,6 +50,7 @@ static void call_free(struct call *call)
 struct call *call_new(struct control *control, struct client *client, struct varlink_call *request)
 {
 	struct call *call = memory_new(sizeof(*call));
+
 	call->control = control;
 	call->client = request->oneway ? NULL : client;
 	if (request->oneway)
@@ -209,13 +210,9 @@ bool call_continue(struct call *call, struct json_object *parameters)
 
 bool call_continue_text(struct call *call, const char *message, size_t length)
 {
-	char *copy = call->client ? memory_new(length) : NULL;
-
 	if (!call->client)
 		return false;
-	if (copy)
-		memcpy(copy, message, length);
-	client_send(call->client, copy, length, true);
+	client_send(call->client, memcpy(memory_new(length), message, length), length, true);
 	return call->client->unsent <= CONTROL_UNSENT_MAX;
 }
 

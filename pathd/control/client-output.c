@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
-#include "server.h"
 #include "util/memory.h"
+
+#include "server.h"
 
 struct chunk {
 	struct list node;
@@ -69,15 +70,14 @@ void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEX
 
 void client_send(struct client *client, char *bytes, size_t length, bool droppable)
 {
-	struct chunk *chunk = memory_new(sizeof(*chunk));
+	struct chunk *chunk;
 
 	if (!bytes) {
-		free(bytes);
-		free(chunk);
 		client->finishing = true; /* a reply was lost, so do not leave the client waiting */
 		client_resume_next_round(client);
 		return;
 	}
+	chunk = memory_new(sizeof(*chunk));
 	*chunk = (struct chunk){ .length = length, .droppable = droppable, .bytes = bytes };
 	list_append(&client->chunks, &chunk->node);
 	client->unsent += length;

@@ -12,10 +12,10 @@
 
 #include "base/cleanup.h"
 
+#include "util/memory.h"
 #include "util/timer.h"
 
 #include "server.h"
-#include "util/memory.h"
 
 static void receive_input(struct client *client)
 {
@@ -117,6 +117,7 @@ int client_new(struct control *control, int fd, enum access_level access, struct
 {
 	struct client *client = memory_new(sizeof(*client));
 	int result;
+
 	client->control = control;
 	client->access = access;
 	client->fd = fd;

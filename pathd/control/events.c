@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include <errno.h>
 #include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,13 +7,13 @@
 #include "base/cleanup.h"
 
 #include "core/views.h"
+#include "util/memory.h"
 
 #include "reply.h"
 #include "call.h"
 #include "events.h"
 #include "methods.h"
 #include "server.h"
-#include "util/memory.h"
 
 /* One Subscribe call. */
 struct subscriber {
@@ -144,10 +143,8 @@ static int start_subscription(struct subscriber *subscriber, uint64_t after, str
 	if (result < 0)
 		return fault_set(fault, result, "cannot subscribe to events: %s",
 				 strerror(-result));
-	result = manager_subscribe(call_manager(call), after, on_event, subscriber,
-				   &subscriber->subscription, fault);
-	if (result < 0)
-		return result;
+	subscriber->subscription = manager_subscribe(call_manager(call), after, on_event,
+						     subscriber);
 	call_set_orphaned(call, on_orphaned, subscriber);
 	if (!subscriber->slow)
 		call_continue(call, NULL); /* confirm the subscription */

@@ -110,13 +110,11 @@ static void await_paths(struct call *call, const bool *sessions, uint32_t path_i
 {
 	const char *what = call_text(call, "path") ?: "paths";
 	const struct manager_reply reply = call_await(call, "path", what);
-	struct fault fault = { 0 };
 
 	call_add_text(call, "unchanged", unchanged);
 	if (changed > 0)
 		call_add_number(call, "changed", (uint64_t)changed);
-	if (manager_paths_await(call_manager(call), sessions, path_id, &reply, &fault) < 0)
-		call_fault(call, "path", what, &fault);
+	manager_paths_await(call_manager(call), sessions, path_id, &reply);
 }
 
 static void change_sessions(struct call *call, bool fail)

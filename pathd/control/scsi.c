@@ -9,10 +9,10 @@
 #include "pathd/reservation-key.h"
 
 #include "reservations/scsi.h"
+#include "util/memory.h"
 
 #include "reply.h"
 #include "methods.h"
-#include "util/memory.h"
 
 #define HEX "two hexadecimal digits for each byte"
 

@@ -18,6 +18,7 @@
 
 #include "util/log.h"
 #include "config/config.h"
+#include "util/memory.h"
 #include "util/shortage.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
@@ -29,7 +30,6 @@
 #include "interface.h"
 #include "server.h"
 #include "varlink-idl.h"
-#include "util/memory.h"
 
 #define BACKLOG CONTROL_COMMANDS_MAX /* a non-blocking connect() fails if the backlog is full */
 #define CONNECTIONS_PER_SECOND 2000
@@ -313,6 +313,7 @@ int control_open(struct sd_event *event, struct manager *manager, const struct c
 {
 	struct control *control = memory_new(sizeof(*control));
 	int result;
+
 	control->event = sd_event_ref(event);
 	control->manager = manager;
 	control->fd = -1;

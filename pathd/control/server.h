@@ -116,8 +116,8 @@ void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEX
 
 /**
  * client_send - queue a message for the client.
- * @bytes: from malloc(); the client takes ownership. NULL means out of memory and closes the
- *   connection.
+ * @bytes: from malloc(); the client takes ownership. NULL means that the message could not
+ *   be encoded, and closes the connection.
  * @droppable: client_drop_unsent() may discard the message
  */
 void client_send(struct client *client, char *bytes, size_t length, bool droppable);

@@ -149,7 +149,6 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 {
 	struct call *call = waiter;
 	struct manager_reply reply;
-	struct fault own = { 0 };
 
 	if (fault) {
 		call_fault(call, "configuration", "configuration", fault);
@@ -162,8 +161,7 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 		reply.part(reply.owner,
 			   &(struct manager_part){ .object = "warning",
 						   .detail = outcome->warnings[i].text });
-	if (manager_apply_config(call_manager(call), &reply, &own) < 0)
-		call_fault(call, "configuration", "configuration", &own);
+	manager_apply_config(call_manager(call), &reply);
 }
 
 static void on_reload(struct call *call)

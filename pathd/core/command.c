@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "command-internal.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "internal.h"
 #include "util/memory.h"
+#include "internal.h"
 
 struct command *command_new(struct manager *manager, const struct manager_reply *reply)
 {
 	struct command *command = memory_new(sizeof(*command));
+
 	command->manager = manager;
 	if (reply)
 		command->reply = *reply;
@@ -66,6 +66,7 @@ void command_free_part(struct pending_part *part)
 static void add_part(struct command *command, const struct manager_part *about)
 {
 	struct pending_part *part = memory_new(sizeof(*part));
+
 	part->object = text_copy(about->object);
 	part->detail = about->detail ? text_copy(about->detail) : NULL;
 	part->has_session = about->has_session;
@@ -163,8 +164,8 @@ void command_part_unchanged(struct command *command, const char *object, const c
 void command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
 			     const char *object, const char *why)
 {
-	struct command *command = NULL;
-	command = command_new(manager, reply);
+	struct command *command = command_new(manager, reply);
+
 	command_part_unchanged(command, object, why);
 	command_release(command);
 }
@@ -178,15 +179,11 @@ struct waiting_command {
 
 void command_join(struct list *waiting, struct command *command)
 {
-	struct waiting_command *joined = command ? memory_new(sizeof(*joined)) : NULL;
+	struct waiting_command *joined;
 
-	if (!joined) {
-		command_fail(command,
-			     &(struct fault){
-				     .code = -ENOMEM,
-				     .text = "cannot wait for the result: out of memory" });
+	if (!command)
 		return;
-	}
+	joined = memory_new(sizeof(*joined));
 	joined->command = command_hold(command);
 	list_append(waiting, &joined->node);
 }

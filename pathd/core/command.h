@@ -17,9 +17,7 @@
 
 struct command;
 
-/**
- * command_new - create a command with one reference, owned by the caller. @reply may be NULL.
- */
+/** command_new - create a command with one reference, owned by the caller. @reply may be NULL. */
 struct command *command_new(struct manager *manager, const struct manager_reply *reply);
 
 enum command_maps {
@@ -42,7 +40,7 @@ void command_set_urgent(struct command *command);
 
 /**
  * command_reply_unchanged - create and complete a command that has nothing to change. @why is the
- * explanation for the user. The reply is delivered as for any other command. Returns 0 or -ENOMEM.
+ * explanation for the user. The reply is delivered as for any other command.
  */
 void command_reply_unchanged(struct manager *manager, const struct manager_reply *reply,
 			     const char *object, const char *why);

@@ -83,7 +83,8 @@ typedef void (*manager_incidents_fn)(void *owner, struct json_object *incidents,
  * @volume: only those that affected the volume with this name or WWID; NULL: all
  * @since_us: only those that had not ended by then (CLOCK_REALTIME)
  *
- * Returns 0, and calls @done later unless the manager closes first; or -ENOMEM with @fault.
+ * Returns 0, and calls @done later unless the manager closes first; or -EOPNOTSUPP in the
+ * early-boot instance.
  */
 int manager_list_incidents(struct manager *manager, const char *volume, uint64_t since_us,
 			   manager_incidents_fn done, void *owner, struct fault *fault);

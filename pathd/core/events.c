@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "events.h"
 
-#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -10,8 +9,8 @@
 #include "base/list.h"
 #include "internal.h"
 #include "util/log.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 /* An event and its strings in a single allocation. */
 struct stored_event {
@@ -88,8 +87,8 @@ static struct stored_event *make_event(const struct event_subject *subject, cons
 		memory_new(sizeof(*stored) + string_size(subject->noun) +
 			   string_size(subject->object) + string_size(subject->from) +
 			   string_size(subject->to) + string_size(map) + string_size(text));
-	char *at;
-	at = stored->strings;
+	char *at = stored->strings;
+
 	stored->event = (struct manager_event){
 		.sequence = sequence,
 		.time_us = wall_clock_us(),
@@ -177,8 +176,6 @@ static void publish(struct events *events, enum event event, const struct event_
 	slot = &events->ring[++events->last % MANAGER_EVENTS_KEPT];
 	free(*slot);
 	*slot = make_event(subject, map, events->last, text);
-	if (!*slot)
-		return;
 	(*slot)->event.name = row ? row->name : NULL;
 	(*slot)->event.id = row ? row->id : NULL;
 	list_for_each_safe(subscription, after, &events->subscriptions, node)
@@ -305,19 +302,17 @@ static int on_limit_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* Takes ownership of @stored, which may be NULL. Returns false if out of memory. */
-static bool delay(struct manager *manager, struct event_limit *limit, enum event event,
+/* Takes ownership of @stored. */
+static void delay(struct manager *manager, struct event_limit *limit, enum event event,
 		  struct stored_event *stored)
 {
 	struct delayed_event *delayed = limit->delayed;
 
-	if (!stored)
-		return false;
 	if (delayed) {
 		free(delayed->stored);
 		delayed->stored = stored;
 		delayed->omitted++;
-		return true;
+		return;
 	}
 	delayed = memory_new(sizeof(*delayed));
 	delayed->timer = timer_new(manager->setup.event, on_limit_timer, limit);
@@ -326,7 +321,6 @@ static bool delay(struct manager *manager, struct event_limit *limit, enum event
 	delayed->stored = stored;
 	timer_set(delayed->timer, next_allowed_ms(limit));
 	limit->delayed = delayed;
-	return true;
 }
 
 void origin_flush_events(struct event_origin *origin)
@@ -355,9 +349,10 @@ void origin_state_event(struct event_origin *origin, enum event event,
 	if (limit) {
 		const uint64_t now_ms = manager_now_ms(manager);
 
-		if ((limit->delayed || now_ms < next_allowed_ms(limit)) &&
-		    delay(manager, limit, event, make_event(&subject, name.map, 0, text)))
+		if (limit->delayed || now_ms < next_allowed_ms(limit)) {
+			delay(manager, limit, event, make_event(&subject, name.map, 0, text));
 			return;
+		}
 		count_event(limit, now_ms);
 	}
 	report_text(manager->events, event, &subject, name.map, "%s", text);
@@ -372,13 +367,15 @@ void origin_note(struct event_origin *origin, const char *text)
 	origin->last_event_us = wall_clock_us();
 }
 
-int manager_subscribe(struct manager *manager, uint64_t after,
-		      void (*on_event)(void *owner, const struct manager_event *event), void *owner,
-		      struct manager_subscription **out, struct fault *fault)
+struct manager_subscription *manager_subscribe(struct manager *manager, uint64_t after,
+					       void (*on_event)(void *owner,
+								const struct manager_event *event),
+					       void *owner)
 {
 	struct events *events = manager->events;
 	struct manager_subscription *subscription = memory_new(sizeof(*subscription));
 	uint64_t sequence = 1;
+
 	subscription->on_event = on_event;
 	subscription->owner = owner;
 	if (events->last > MANAGER_EVENTS_KEPT)
@@ -387,15 +384,10 @@ int manager_subscribe(struct manager *manager, uint64_t after,
 		sequence = MAX_OF(sequence, after + 1);
 	else
 		sequence = events->last + 1;
-	for (; sequence <= events->last; sequence++) {
-		const struct stored_event *stored = events->ring[sequence % MANAGER_EVENTS_KEPT];
-
-		if (stored)
-			on_event(owner, &stored->event);
-	}
+	for (; sequence <= events->last; sequence++)
+		on_event(owner, &events->ring[sequence % MANAGER_EVENTS_KEPT]->event);
 	list_append(&events->subscriptions, &subscription->node);
-	*out = subscription;
-	return 0;
+	return subscription;
 }
 
 void manager_unsubscribe(struct manager_subscription *subscription)

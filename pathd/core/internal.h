@@ -43,7 +43,6 @@ void adoption_free(struct manager *manager);
  * Starts the periodic check for other programs that manage the same disks. Leaves *@out NULL if
  * there is no check function or the data plane does not support the check.
  */
-void conflict_monitor_new(struct manager *manager, struct conflict_monitor **out,
-			  struct fault *fault);
+void conflict_monitor_new(struct manager *manager, struct conflict_monitor **out);
 /** Accepts NULL. */
 void conflict_monitor_free(struct conflict_monitor *conflict_monitor);

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "util/memory.h"
 #include "command.h"
 #include "internal.h"
-#include "util/memory.h"
 
 #define REMOVED_MAX 256 /* our limit: beyond it, the oldest name is dropped */
 
@@ -42,8 +42,7 @@ void removed_note(struct manager *manager, const char *noun, const char *name)
 
 	if (removed)
 		free_entry(manager, removed);
-	removed = memory_new(sizeof(*removed) + strlen(name) +
-			     1); /* removing the name again will then be an error */
+	removed = memory_new(sizeof(*removed) + strlen(name) + 1);
 	removed->noun = noun;
 	strcpy(removed->name, name);
 	list_append(&manager->core.removed, &removed->node);

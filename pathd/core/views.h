@@ -186,10 +186,11 @@ struct manager_subscription;
  * @on_event: called in the event loop, and from within this call for events in the ring; must not
  *   run manager commands
  *
- * Returns 0 and sets *@out, to be freed with manager_unsubscribe(), or -ENOMEM.
+ * Free the result with manager_unsubscribe().
  */
-int manager_subscribe(struct manager *manager, uint64_t after,
-		      void (*on_event)(void *owner, const struct manager_event *event), void *owner,
-		      struct manager_subscription **out, struct fault *fault);
+struct manager_subscription *manager_subscribe(struct manager *manager, uint64_t after,
+					       void (*on_event)(void *owner,
+								const struct manager_event *event),
+					       void *owner);
 
 void manager_unsubscribe(struct manager_subscription *subscription);

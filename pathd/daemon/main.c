@@ -24,6 +24,7 @@
 #include "maps/identity/identity.h"
 #include "util/log.h"
 #include "manager/manager.h"
+#include "util/memory.h"
 #include "util/notify.h"
 #include "options.h"
 #include "run-lock.h"
@@ -238,14 +239,8 @@ static void on_config_read(struct pool_job *job)
 static void start_reload(void *owner, control_reloaded_fn done, void *waiter)
 {
 	struct daemon *daemon = owner;
-	struct reload *reload = calloc(1, sizeof(*reload));
+	struct reload *reload = memory_new(sizeof(*reload));
 
-	if (!reload) {
-		done(waiter, NULL,
-		     &(struct fault){ .code = -ENOMEM,
-				      .text = "cannot reload the configuration: out of memory" });
-		return;
-	}
 	reload->daemon = daemon;
 	reload->options = daemon->options;
 	options_backup_dir(daemon->config, reload->backup_dir);
@@ -281,7 +276,7 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 	else if (!fault)
 		log_line(LOG_LEVEL_INFO, "configuration reloaded");
 	if (!fault)
-		manager_apply_config(daemon->manager, &reply, NULL);
+		manager_apply_config(daemon->manager, &reply);
 	notify_state(&daemon->notify, "READY=1");
 }
 

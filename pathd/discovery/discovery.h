@@ -9,7 +9,6 @@
 #include "objects.h"
 
 /* isns-server.c: for portals that have ->isns */
-/** NULL: out of memory. */
 struct isns_server *isns_server_new(void);
 /** NULL is allowed. */
 void isns_server_free(struct isns_server *server);
@@ -32,10 +31,9 @@ struct known_portal *known_portal_find(const struct target *target,
 				       const struct iscsi_address *address);
 enum store_portal_origin known_portal_origin(const struct target *target,
 					     const struct iscsi_address *address);
-/** Sets and stores the origin of a portal. Returns its entry, or NULL if out of memory. */
+/** Sets and stores the origin of a portal. Returns its entry. */
 struct known_portal *known_portal_set(struct target *target, const struct iscsi_address *address,
 				      enum store_portal_origin origin);
-/** Returns 0 or -ENOMEM. */
 void known_portals_load(struct target *target, const struct store_known_portal *stored);
 void known_portals_free(struct target *target);
 
@@ -53,7 +51,7 @@ void discovery_clear(struct manager *manager);
 const struct secret_sealed *node_target_secret(const struct manager *manager);
 /**
  * Returns a shared copy of @name that lives as long as the manager, because reservations identify
- * nexuses by it. Returns NULL if out of memory.
+ * nexuses by it.
  */
 const char *node_intern_name(struct manager *manager, const char *name);
 
@@ -148,8 +146,7 @@ void options_unshare(const struct store_options *options);
 uint32_t portal_new_number(struct manager *manager);
 /** Returns the ISID for a discovery session of the portal with this @number. */
 struct iscsi_isid portal_isid(const struct manager *manager, uint32_t number);
-int portals_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-/** NULL: out of memory. */
+void portals_load(struct manager *manager, const struct store_image *image);
 struct portal *portal_new(struct manager *manager, const struct store_portal *stored, bool isns);
 void portal_discover(struct portal *portal, struct command *command);
 /**
@@ -194,7 +191,7 @@ int portal_plan(struct manager *manager, const struct discovery_params *params,
 bool portal_algorithms_left(const struct manager *manager, unsigned int attempt);
 
 /* portal-response.c */
-/** Starts applying a discovery result. Consumes @found even on failure. Returns 0 or -ENOMEM. */
+/** Starts applying a discovery result. Consumes @found. */
 void portal_result_begin(struct portal *portal, struct iscsi_discovery *found);
 enum portal_batch {
 	PORTAL_BATCH_NONE, /* no result is pending */
@@ -252,7 +249,7 @@ struct target_instance *target_instance_get(struct target *target, struct portal
 int target_instance_add_address(struct target_instance *instance,
 				const struct iscsi_address *reported);
 void target_instance_free(struct target_instance *instance);
-int targets_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void targets_load(struct manager *manager, const struct store_image *image);
 /** Loads the portal sets of the known targets. An entry that is not loaded is checked again. */
 void targets_load_portal_sets(struct manager *manager, const struct store_image *image);
 /** Loads the known portals. Call after everything that creates targets at startup, and before sessions are created. */

@@ -4,17 +4,16 @@
  * reports a change and before this node's registration would expire. Each query fetches the
  * complete list, so the next query makes up for a missed notification.
  */
-#include <errno.h>
 #include <json-c/json.h>
 
 #include "base/cleanup.h"
 #include "connect/isns-sockets.h"
 #include "util/json-members.h"
 #include "core/describe.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "pathd/cause.h"
 #include "discovery.h"
-#include "util/memory.h"
 
 /* Our limits. */
 #define SCN_COALESCE_MS 1000 /* a starting array causes one notification per target */
@@ -187,8 +186,9 @@ static void apply_result(struct portal *portal, struct isns_query *query)
 	if (same && portal->keep_targets_below >= kept_before) {
 		portal->discovered_us = wall_clock_us();
 		isns_server_schedule_query(portal);
-	} else
+	} else {
 		portal_result_begin(portal, isns_query_take_targets(query));
+	}
 }
 
 static void fail(struct portal *portal, const struct fault *fault)

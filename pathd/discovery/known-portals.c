@@ -3,12 +3,12 @@
  * The portals that a login to all portals of a target has included so far. An address that is not
  * among them is new. One that is among them but has no login was removed by the administrator.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "discovery.h"
 #include "util/memory.h"
+
+#include "discovery.h"
 
 struct known_portal *known_portal_find(const struct target *target,
 				       const struct iscsi_address *address)

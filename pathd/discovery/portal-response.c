@@ -5,7 +5,6 @@
  * It is also written to the state database in batches, each after the previous one has been
  * committed.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -106,12 +105,13 @@ static void store_next_batch(struct portal *portal, struct portal_result_writer 
 /* Starts storing the result, unless the portal is transient. Consumes @found. */
 static void store_result(struct portal *portal, struct iscsi_discovery *found)
 {
-	struct portal_result_writer *kept = portal->transient ? NULL : memory_new(sizeof(*kept));
+	struct portal_result_writer *kept;
 
-	if (!kept) {
+	if (portal->transient) {
 		iscsi_discovery_free(found);
 		return;
 	}
+	kept = memory_new(sizeof(*kept));
 	kept->manager = portal->manager;
 	kept->portal = portal->address;
 	kept->found = found;
@@ -140,8 +140,8 @@ static void apply_record(struct portal_result *result, const struct iscsi_discov
 {
 	struct portal *portal = result->portal;
 	struct target *target = target_get(portal->manager, record->target_name);
-	struct target_instance *instance =
-		target_instance_get(target, portal); /* out of memory: the next refresh finds it */
+	struct target_instance *instance = target_instance_get(target, portal);
+
 	if (instance->last_result == portal->result_count &&
 	    strcmp(record->raw_name, result->spelling) != 0 &&
 	    strcmp(record->raw_name, target_spelling(target)) != 0) {
@@ -259,6 +259,7 @@ enum portal_batch portal_results_apply_batch(struct manager *manager, struct por
 void portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
 {
 	struct portal_result *result = memory_new(sizeof(*result));
+
 	result->portal = portal;
 	result->found = found;
 	list_init(&result->applied);

@@ -13,8 +13,8 @@
 #include "pathd/cause.h"
 #include "core/removed.h"
 #include "discovery.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 /* first retry delay, then doubled; an array may start after its hosts */
 #define RETRY_FIRST_MS 1000U
@@ -48,10 +48,9 @@ struct portal *portal_find(struct manager *manager, const struct iscsi_address *
 
 struct portal *portal_new(struct manager *manager, const struct store_portal *stored, bool isns)
 {
-	cleanup(freep) struct portal *portal = memory_new(sizeof(*portal));
+	struct portal *portal = memory_new(sizeof(*portal));
+
 	portal->isns = isns ? isns_server_new() : NULL;
-	if (isns && !portal->isns)
-		return NULL;
 	portal->manager = manager;
 	portal->number = portal_new_number(manager);
 	portal->address = stored->address;
@@ -62,7 +61,7 @@ struct portal *portal_new(struct manager *manager, const struct store_portal *st
 	list_init(&portal->instances);
 	list_init(&portal->commands);
 	list_append(&manager->discovery->portals, &portal->node);
-	return take(portal);
+	return portal;
 }
 
 /* Also frees the targets that only this portal reported. */
@@ -388,16 +387,11 @@ void portal_rediscover(struct portal *portal, struct command *command)
 
 /* ---- startup ---- */
 
-int portals_load(struct manager *manager, const struct store_image *image, struct fault *fault)
+void portals_load(struct manager *manager, const struct store_image *image)
 {
 	for (size_t i = 0; i < image->portal_count; i++)
-		if (!portal_new(manager, &image->portals[i], false))
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored portals: out of memory");
+		portal_new(manager, &image->portals[i], false);
 	for (size_t i = 0; i < image->isns_server_count; i++)
-		if (!portal_find(manager, &image->isns_servers[i].address) &&
-		    !portal_new(manager, &image->isns_servers[i], true))
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored iSNS servers: out of memory");
-	return 0;
+		if (!portal_find(manager, &image->isns_servers[i].address))
+			portal_new(manager, &image->isns_servers[i], true);
 }

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "discovery.h"
 #include "util/memory.h"
+#include "discovery.h"
 
 struct shared_options {
 	struct hash_node node; /* in manager->discovery->shared_options */

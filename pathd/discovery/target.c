@@ -9,8 +9,8 @@
 
 #include "base/cleanup.h"
 #include "maps/records/expiry.h"
-#include "address-scope.h"
 #include "util/memory.h"
+#include "address-scope.h"
 
 struct target *target_find(struct manager *manager, const char *name)
 {
@@ -322,11 +322,9 @@ void targets_load_portal_sets(struct manager *manager, const struct store_image 
 	for (size_t i = 0; i < image->portal_set_count; i++) {
 		const struct store_portal_set *stored = &image->portal_sets[i];
 		struct target *target = target_find(manager, stored->target_name);
-		struct target_portal_set *entry =
-			target ? target_get_portal_set(target, stored->portal) : NULL;
 
-		if (entry)
-			entry->set = stored->set;
+		if (target)
+			target_get_portal_set(target, stored->portal)->set = stored->set;
 	}
 }
 
@@ -340,54 +338,49 @@ void targets_load_known_portals(struct manager *manager, const struct store_imag
 	}
 }
 
-static int load_static(struct manager *manager, const struct store_target *stored)
+static void load_static(struct manager *manager, const struct store_target *stored)
 {
 	struct target *target = target_get(manager, stored->name);
 	struct target_instance *instance = target_instance_get(target, NULL);
+
 	instance->hidden = stored->hidden;
 	instance->options = options_share(manager, &stored->options);
-	if (!stored->has_address)
-		return 0;
-	return target_instance_add_address(instance, &stored->address);
+	if (stored->has_address)
+		target_instance_add_address(instance, &stored->address);
 }
 
-static int load_static_portal(struct manager *manager, const struct store_target_portal *stored)
+static void load_static_portal(struct manager *manager, const struct store_target_portal *stored)
 {
 	struct target *target = target_get(manager, stored->target_name);
 	struct target_instance *instance = target_instance_get(target, NULL);
 
-	return target_instance_add_address(instance, &stored->address);
+	target_instance_add_address(instance, &stored->address);
 }
 
-static int load_discovered(struct manager *manager, const struct store_discovered *stored)
+static void load_discovered(struct manager *manager, const struct store_discovered *stored)
 {
 	struct portal *portal = portal_find(manager, &stored->portal);
 	struct target_instance *instance;
 	struct target *target;
 
 	if (!portal)
-		return 0;
+		return;
 	target = target_get(manager, stored->target_name);
 	instance = target_instance_get(target, portal);
-	return target_instance_add_address(instance, &stored->address);
+	target_instance_add_address(instance, &stored->address);
 }
 
-int targets_load(struct manager *manager, const struct store_image *image, struct fault *fault)
+void targets_load(struct manager *manager, const struct store_image *image)
 {
-	int code = 0;
-
-	for (size_t i = 0; i < image->target_count && code == 0; i++)
-		code = load_static(manager, &image->targets[i]);
-	for (size_t i = 0; i < image->target_portal_count && code != -ENOMEM; i++)
-		code = load_static_portal(manager, &image->target_portals[i]);
-	for (size_t i = 0; i < image->discovered_count && code != -ENOMEM; i++)
-		code = load_discovered(manager, &image->discovered[i]);
-	for (size_t i = 0; i < image->chap_memory_count && code != -ENOMEM; i++) {
+	for (size_t i = 0; i < image->target_count; i++)
+		load_static(manager, &image->targets[i]);
+	for (size_t i = 0; i < image->target_portal_count; i++)
+		load_static_portal(manager, &image->target_portals[i]);
+	for (size_t i = 0; i < image->discovered_count; i++)
+		load_discovered(manager, &image->discovered[i]);
+	for (size_t i = 0; i < image->chap_memory_count; i++) {
 		struct target *target = target_get(manager, image->chap_memory[i].target_name);
 
 		target->best_chap_algorithm = image->chap_memory[i].algorithm;
 	}
-	if (code == -ENOMEM)
-		return fault_set(fault, code, "cannot load the stored targets: out of memory");
-	return 0;
 }

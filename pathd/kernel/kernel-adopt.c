@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+
 #include "util/memory.h"
 
 /** Callback context for kernel_found(). */
@@ -24,9 +25,7 @@ static bool same_port(const struct disk_port *a, const struct disk_port *b)
 	return a->host == b->host && a->channel == b->channel && a->target == b->target;
 }
 
-/*
- * Adds @found to plane->found, unless it is a known port. Returns its key, or 0 if out of memory.
- */
+/* Adds @found to plane->found, unless it is a known port. Returns its key. */
 static uint32_t add_found(struct plane *plane, const struct kernel_found *found)
 {
 	struct kernel_found *grown;
@@ -55,11 +54,10 @@ static void on_session(void *owner, const struct plane_found *session)
 	if (!session->owned && found_visitor->plane->skip_foreign)
 		return;
 	entry.key = add_found(found_visitor->plane, &found);
-	if (entry.key != 0)
-		found_visitor->visit(found_visitor->owner, &entry);
+	found_visitor->visit(found_visitor->owner, &entry);
 }
 
-static bool describe(struct plane *plane, const struct disk_target *target, struct plane_found *out)
+static void describe(struct plane *plane, const struct disk_target *target, struct plane_found *out)
 {
 	const struct kernel_found found = { .kind = PLANE_FOUND_SCSI, .port = target->port };
 
@@ -71,7 +69,6 @@ static bool describe(struct plane *plane, const struct disk_target *target, stru
 	memcpy(out->driver, target->driver, sizeof(out->driver));
 	out->names = target->names;
 	out->key = add_found(plane, &found);
-	return out->key != 0;
 }
 
 static void adopt_port(void *owner, const struct disk_target *target)
@@ -79,8 +76,8 @@ static void adopt_port(void *owner, const struct disk_target *target)
 	const struct found_visitor *found_visitor = owner;
 	struct plane_found found;
 
-	if (describe(found_visitor->plane, target, &found))
-		found_visitor->visit(found_visitor->owner, &found);
+	describe(found_visitor->plane, target, &found);
+	found_visitor->visit(found_visitor->owner, &found);
 }
 
 void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct plane_found *found),
@@ -109,7 +106,8 @@ void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *tar
 		kernel_session_down(plane, session, PLANE_DOWN_RESET, &fault);
 	} else if (session && session->state == KERNEL_SESSION_UP) {
 		plane->events->nexus_luns(plane->owner, session->session_id);
-	} else if (has_disks && plane->all_transports && describe(plane, target, &found)) {
+	} else if (has_disks && plane->all_transports) {
+		describe(plane, target, &found);
 		plane->events->nexus_found(plane->owner, &found);
 	}
 }

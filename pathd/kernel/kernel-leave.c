@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <time.h>
+
 #include "util/memory.h"
 
 #define POLL_INTERVAL_US 2000
@@ -224,6 +225,7 @@ static void add_teardown(struct plane *plane, enum teardown_kind kind, uint32_t 
 		.deadline_us = now_us(plane) + timeout_ms * 1000ULL,
 	};
 	struct teardown *teardown = memory_new(sizeof(*teardown));
+
 	*teardown = wanted;
 	teardown->last_waiting = &teardown->first_waiting;
 	list_append(&plane->teardowns, &teardown->node);

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/array.h"
-#include "util/text-file.h"
 #include "util/memory.h"
+#include "util/text-file.h"
 
 /* ---- session table ---- */
 
@@ -233,6 +233,7 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 {
 	struct kernel_session *session = kernel_session_get(plane, config->session_id);
 	int result;
+
 	if (session->state != KERNEL_SESSION_DOWN) {
 		close(fd);
 		return fault_set(fault, -EBUSY, "cannot start session %u: it is already running",

@@ -2,7 +2,6 @@
 /* The kernel data plane: opening, closing, deferred work and its plane_ops table. */
 #include "kernel.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,9 +9,9 @@
 #include "pathd/conflict.h"
 
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "util/time-slice.h"
-#include "util/memory.h"
 
 void kernel_schedule_work(struct plane *plane)
 {
@@ -69,25 +68,13 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 					   kernel_teardown_on_timer, plane);
 	if (result >= 0)
 		result = sd_event_source_set_enabled(plane->teardown_timer, SD_EVENT_OFF);
-	if (result >= 0) {
-		plane->login_burst.timer = timer_new(event, kernel_login_burst_on_timer, plane);
-		result = 0;
-	}
-	if (result >= 0) {
-		plane->delay_timer = timer_new(event, kernel_revalidate_on_timer, plane);
-		result = 0;
-	}
-	if (result >= 0) {
-		plane->hold_timer = timer_new(event, kernel_hold_on_timer, plane);
-		result = 0;
-	}
-	if (result >= 0) {
-		plane->plain_poll = timer_new(event, kernel_plain_disks_on_timer, plane);
-		result = 0;
-	}
 	if (result < 0)
 		return fault_set(fault, result, "cannot create an event source: %s",
 				 strerror(-result));
+	plane->login_burst.timer = timer_new(event, kernel_login_burst_on_timer, plane);
+	plane->delay_timer = timer_new(event, kernel_revalidate_on_timer, plane);
+	plane->hold_timer = timer_new(event, kernel_hold_on_timer, plane);
+	plane->plain_poll = timer_new(event, kernel_plain_disks_on_timer, plane);
 	return 0;
 }
 
@@ -123,6 +110,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 {
 	cleanup(free_planep) struct plane *plane = memory_new(sizeof(*plane));
 	struct fault read_limit = { 0 };
+
 	plane->events = config->events;
 	plane->owner = config->owner;
 	plane->all_transports = config->all_transports;

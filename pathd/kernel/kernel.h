@@ -150,7 +150,7 @@ void kernel_schedule_work(struct plane *plane);
 /* kernel-sessions.c */
 struct kernel_session *kernel_session_find(struct plane *plane, uint32_t session_id);
 struct kernel_session *kernel_session_at(struct plane *plane, const struct disk_port *port);
-/** Returns the session, creating it if necessary, or NULL if out of memory. */
+/** Returns the session, creating it if necessary. */
 struct kernel_session *kernel_session_get(struct plane *plane, uint32_t session_id);
 void kernel_session_free(struct plane *plane, struct kernel_session *session);
 void kernel_session_set_port(struct plane *plane, struct kernel_session *session,

@@ -107,7 +107,7 @@ void netlink_sessions_found(struct netlink_sessions *sessions,
 /**
  * Adopts a session from netlink_sessions_found(). If it is running, attached() follows. Otherwise
  * it waits for login_open(). netlink_sessions_host() works immediately in both cases. Returns 0,
- * -ENOENT, -EINVAL, -EBUSY or -ENOMEM.
+ * -ENOENT, -EINVAL or -EBUSY.
  */
 int netlink_sessions_adopt(struct netlink_sessions *sessions,
 			   const struct plane_session_config *config, uint32_t key,

@@ -13,9 +13,9 @@
 #include "commands/internal.h"
 #include "util/log.h"
 #include "host/interface.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "maps/paths/paths.h"
-#include "util/memory.h"
 
 #define ADOPTION_MS 10000     /* our limit: how long maps wait for sessions that do not come up */
 #define ADOPTION_MORE_MS 2000 /* extension, repeated while paths keep arriving */
@@ -33,9 +33,9 @@ static void collect_found(void *owner, const struct plane_found *found)
 
 	if (found_list->count == found_list->capacity) {
 		const size_t capacity = found_list->capacity ? 2 * found_list->capacity : 16;
-		struct plane_found *grown = memory_resize(
-			found_list->all, capacity,
-			sizeof(*found_list->all)); /* the session is left alone until the next start */
+		struct plane_found *grown = memory_resize(found_list->all, capacity,
+							  sizeof(*found_list->all));
+
 		found_list->all = grown;
 		found_list->capacity = capacity;
 	}

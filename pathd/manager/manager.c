@@ -5,7 +5,6 @@
  */
 #include "manager.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #include "base/cleanup.h"
@@ -22,11 +21,11 @@
 #include "maps/paths/routine.h"
 #include "maps/records/records.h"
 #include "sessions/stale-records.h"
+#include "util/memory.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
 #include "status/old-file-edits.h"
 #include "util/run-state.h"
-#include "util/memory.h"
 
 /* ---- end of an event loop iteration ---- */
 
@@ -135,42 +134,30 @@ static int load(struct manager *manager, struct fault *fault)
 	if (code < 0)
 		return code;
 	manager->isids = isids_new(image.node.host_random, image.isids, image.isid_count);
-	if (!manager->isids)
-		code = fault_set(fault, -ENOMEM, "cannot load the stored ISIDs: out of memory");
-	if (code == 0) {
-		load_session_numbers(manager, &image);
-		code = node_load(manager, &image, fault);
-	}
+	load_session_numbers(manager, &image);
+	code = node_load(manager, &image, fault);
 	if (code == 0)
 		code = node_settings_load(manager, &image, fault);
 	if (code == 0)
 		code = ipsec_load(manager, &image, fault);
-	if (code == 0)
-		code = portals_load(manager, &image, fault);
-	if (code == 0)
-		code = targets_load(manager, &image, fault);
-	if (code == 0)
-		code = map_records_load(manager, &image, fault);
-	if (code == 0)
-		lun_records_load(manager, &image);
-	required_disks_load(manager, &image);
-	map_records_link_config(manager);
-	if (code == 0)
-		reservations_open(manager, &image, fault);
-	if (code == 0)
-		code = boot_maps_load(manager, fault);
-	if (code == 0)
-		code = logins_load(manager, &image, fault);
-	if (code == 0)
-		targets_load_known_portals(manager, &image);
 	if (code == 0) {
+		portals_load(manager, &image);
+		targets_load(manager, &image);
+		map_records_load(manager, &image);
+		lun_records_load(manager, &image);
+		required_disks_load(manager, &image);
+		map_records_link_config(manager);
+		reservations_open(manager, &image);
+		boot_maps_load(manager);
+		logins_load(manager, &image);
+		targets_load_known_portals(manager, &image);
 		expiry_load(manager, &image);
 		targets_load_spellings(manager, &image);
 		targets_load_portal_sets(manager, &image);
 		crash_recovery_start(manager, &image);
 		adoption_begin(manager);
 		ipsec_apply_config(manager, NULL);
-		code = logins_start(manager, &image, fault);
+		logins_start(manager, &image);
 	}
 	node_settings_end_startup(manager);
 	store_image_free(&image);
@@ -204,6 +191,7 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	struct manager_memory *memory = memory_new(sizeof(*memory));
 	struct manager *manager;
 	int code;
+
 	manager = &memory->manager;
 	*manager = (struct manager){
 		.setup = *setup,
@@ -227,22 +215,20 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	list_init(&memory->monitors.old_files.checks);
 	maps_read_config(manager);
 	code = core_open(manager, on_settle, fault);
-	if (code == 0 && !manager->events)
-		code = fault_set(fault, -ENOMEM, "cannot start the manager: out of memory");
 	if (code == 0)
 		code = shortage_monitor_open(manager, fault);
-	if (code == 0)
-		maps_open_wheels(manager, fault);
-	if (code == 0)
+	if (code == 0) {
+		maps_open_wheels(manager);
 		code = open_plane(manager, fault);
-	if (code == 0)
-		io_errors_open(manager, fault);
-	if (code == 0)
+	}
+	if (code == 0) {
+		io_errors_open(manager);
 		code = load(manager, fault);
-	if (code == 0)
-		conflict_monitor_new(manager, &manager->life.conflict_monitor, fault);
-	if (code == 0)
+	}
+	if (code == 0) {
+		conflict_monitor_new(manager, &manager->life.conflict_monitor);
 		code = history_open(manager, fault);
+	}
 	if (code < 0) {
 		manager_close(manager);
 		return code;

@@ -347,14 +347,14 @@ struct nexus *nexuses_next_settled(struct manager *manager)
 	return list_pop(&manager->maps->settled_nexuses, struct nexus, settled);
 }
 
-ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out)
+size_t nexus_read_luns(const struct nexus *nexus, uint64_t **out)
 {
 	const struct manager *manager = nexus->manager;
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const size_t capacity = host->nexus_luns(manager->plane, nexus->id, NULL, 0);
 	size_t count;
 
-	*out = memory_new_array(capacity + 1, sizeof(**out));
+	*out = memory_new_array(capacity, sizeof(**out));
 	count = host->nexus_luns(manager->plane, nexus->id, *out, capacity);
-	return (ssize_t)MIN_OF(count, capacity);
+	return MIN_OF(count, capacity);
 }

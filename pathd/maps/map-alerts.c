@@ -6,9 +6,9 @@
 
 #include "base/cleanup.h"
 #include "maps.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "lun-alerts.h"
-#include "util/memory.h"
 
 struct map_alerts {
 	struct lun_alert_state states[LUN_ALERT_COUNT];

@@ -372,6 +372,7 @@ static bool is_poll_due(const struct path *path, uint32_t interval_ms)
 static void start_poll(struct path *path)
 {
 	struct task *task = task_new(path->nexus, &poll_ops);
+
 	path->attributes.read_ms = manager_now_ms(task->manager);
 	task->command.routine = true;
 	send_poll(task, path->lun);

@@ -13,8 +13,8 @@
 #include "maps.h"
 #include "records/records.h"
 #include "pathd/dsm-quirks.h"
-#include "port-switch.h"
 #include "util/memory.h"
+#include "port-switch.h"
 
 #define REPUBLISH_MS 1000 /* retry delay after the data plane has refused a table */
 
@@ -331,6 +331,7 @@ static struct map_table *build_table(const struct map *map)
 {
 	/* Zeroed, so that tables can be compared with memcmp(). */
 	struct map_table *table = memory_new(table_bytes(map->members.count));
+
 	map_fill_lun(map, &table->spec.lun);
 	table->spec.policy = map->plan.policy;
 	table->spec.options = map->config->plane;
@@ -385,7 +386,7 @@ bool map_publish(struct map *map)
 	struct fault fault = { 0 };
 
 	table = build_table(map);
-	if ((same_table(map->published, table) && !map->plan.renamed))
+	if (same_table(map->published, table) && !map->plan.renamed)
 		return false;
 	/*
 	 * Publish a blocked table even without a path, so that I/O to a fenced node's pre-existing

@@ -23,8 +23,8 @@ uint32_t nexus_new_number(struct manager *manager);
 uint64_t wwid_check_new_seq(struct manager *manager);
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
 struct path *path_find(struct manager *manager, uint32_t path_id);
-/** Lists the LUNs that have a disk. Returns their number or -ENOMEM. The caller frees *@out. */
-ssize_t nexus_read_luns(const struct nexus *nexus, uint64_t **out);
+/** Lists the LUNs that have a disk. Returns their number. The caller frees *@out. */
+size_t nexus_read_luns(const struct nexus *nexus, uint64_t **out);
 /** Returns the path to @lun, or NULL. */
 struct path *path_at(struct nexus *nexus, uint64_t lun);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);

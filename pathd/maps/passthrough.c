@@ -137,6 +137,7 @@ void passthrough_send(const struct nexus *nexus, uint64_t lun,
 	const size_t length = from->data_out_length ? from->data_out_length : from->data_in_length;
 	struct manager *manager = nexus->manager;
 	struct scsi_passthrough *pass = memory_new(sizeof(*pass) + length);
+
 	pass->manager = manager;
 	pass->number = nexus->number;
 	pass->is_query = !from->map;

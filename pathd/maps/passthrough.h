@@ -40,7 +40,7 @@ typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_response 
 
 /** Checks the lengths in @command. Returns 0 or -EINVAL. */
 int passthrough_check(const struct manager_scsi_command *command, struct fault *fault);
-/** Sends a command that has been checked. Returns 0 or -ENOMEM. */
+/** Sends a command that has been checked. */
 void passthrough_send(const struct nexus *nexus, uint64_t lun,
 		      const struct manager_scsi_command *from, manager_scsi_fn done, void *owner);
 /** Checks and sends a command that is addressed by session and LUN. */

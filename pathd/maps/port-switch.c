@@ -212,6 +212,7 @@ static void send_command(struct map *map)
 	struct task *task = task_new(path->nexus, &switch_ops);
 	uint8_t cdb[SCSI_CDB_SIZE];
 	unsigned int length;
+
 	port_switch->task = task;
 	task->owner = map;
 	task->command.data_out = true;

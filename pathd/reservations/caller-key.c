@@ -17,9 +17,9 @@
 #include "maps/paths/task.h"
 #include "reservation.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "maps/paths/paths.h"
-#include "util/memory.h"
 
 #define SENSE_BYTES 96 /* as much as QEMU accepts */
 #define SIP_C 0x08     /* in byte 2 of the REPORT CAPABILITIES data */
@@ -125,9 +125,6 @@ static void store_record(struct caller_key *caller)
 	memcpy(put.caller_key.wwid, map->record->stored.wwid, sizeof(put.caller_key.wwid));
 	*stored = (struct stored){ map->manager, map->id };
 	manager_store(map->manager, &put, 1, on_stored, stored);
-	return;
-	free(stored);
-	feed(caller, &(struct dsm_caller_event){ DSM_CALLER_STORED, .error = -ENOMEM }, NULL);
 }
 
 static void save_response(struct caller_request *request, const struct dsm_caller_event *event,
@@ -355,18 +352,13 @@ bool caller_key_is_pending(const struct map *map)
 
 /* ---- requests ---- */
 
-static int submit(struct map *map, const struct dsm_caller_request *dsm, manager_scsi_fn done,
-		  void *owner, struct fault *fault)
+static void submit(struct map *map, const struct dsm_caller_request *dsm, manager_scsi_fn done,
+		   void *owner)
 {
 	struct caller_key *caller = caller_of(map) ? caller_of(map) : caller_key_new(map);
 	struct caller_request *request = memory_new(sizeof(*request) + dsm->allocation_bytes);
 
-	if (caller)
-		sync_paths(caller);
-	if (!caller) {
-		free(request);
-		return fault_set(fault, -ENOMEM, "cannot queue the command: out of memory");
-	}
+	sync_paths(caller);
 	request->dsm = *dsm;
 	request->done = done;
 	request->owner = owner;
@@ -374,20 +366,19 @@ static int submit(struct map *map, const struct dsm_caller_request *dsm, manager
 	request->response.data = request->data;
 	list_append(&caller->requests, &request->node);
 	start_request(caller);
-	return 0;
 }
 
-int caller_key_execute(struct map *map, const struct manager_scsi_command *command,
-		       manager_scsi_fn done, void *owner, struct fault *fault)
+void caller_key_execute(struct map *map, const struct manager_scsi_command *command,
+			manager_scsi_fn done, void *owner)
 {
 	struct dsm_caller_request request;
 	const uint8_t asc = dsm_caller_decode(command->cdb, command->data_out,
 					      command->data_out_length, &request);
 
 	if (asc == 0)
-		return submit(map, &request, done, owner, fault);
-	scsi_reply(SCSI_CHECK_CONDITION, SCSI_KEY_ILLEGAL_REQUEST, asc, done, owner);
-	return 0;
+		submit(map, &request, done, owner);
+	else
+		scsi_reply(SCSI_CHECK_CONDITION, SCSI_KEY_ILLEGAL_REQUEST, asc, done, owner);
 }
 
 int manager_adopt_key(struct manager *manager, const char *name, uint64_t key, bool aptpl,
@@ -404,5 +395,6 @@ int manager_adopt_key(struct manager *manager, const char *name, uint64_t key, b
 		return fault_set(fault, -EINVAL,
 				 "cannot use this key: pathd manages the map's reservations, and "
 				 "registers this node's own key");
-	return submit(map, &request, done, owner, fault);
+	submit(map, &request, done, owner);
+	return 0;
 }

@@ -34,7 +34,6 @@ void disk_submit(struct manager *manager, const struct map_record *record, store
 	put.reservation.mode = record->disk_mode;
 	put.reservation.record = record->reservation;
 	manager_store(manager, &put, 1, done, owner);
-	return;
 }
 
 static void on_stored(void *command, int code, const struct fault *fault)
@@ -238,11 +237,11 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 static struct key_watch *key_watch_new(struct map *map)
 {
-	cleanup(freep) struct key_watch *watch = memory_new(sizeof(*watch));
+	struct key_watch *watch = memory_new(sizeof(*watch));
 
 	watch->timer = timer_new(map->manager->setup.event, on_timer, watch);
 	watch->map = map;
-	return take(watch);
+	return watch;
 }
 
 void key_watch_stop(struct map *map)
@@ -402,6 +401,7 @@ static void store_retirement(struct manager *manager, struct map_record *record,
 			     struct command *command)
 {
 	struct retirement *retirement = memory_new(sizeof(*retirement));
+
 	*retirement = (struct retirement){ .manager = manager,
 					   .command = command_hold(command),
 					   .previous = record->disk_mode };

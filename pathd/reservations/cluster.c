@@ -3,7 +3,6 @@
  * Connects the reservations of all maps to the coordinator in dsm-cluster.h. Its actions run from a
  * timer, never from within another event of a state machine.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,8 +14,8 @@
 #include "maps/records/records.h"
 #include "reservation.h"
 #include "util/log.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 /* ---- LUNs ---- */
 
@@ -368,10 +367,10 @@ void reservations_configure(struct manager *manager)
 		set_arbiter(manager->cluster, NULL);
 }
 
-void reservations_open(struct manager *manager, const struct store_image *image,
-		       struct fault *fault)
+void reservations_open(struct manager *manager, const struct store_image *image)
 {
 	struct cluster *cluster = memory_new(sizeof(*cluster));
+
 	manager->cluster = cluster;
 	cluster->manager = manager;
 	dsm_cluster_init(&cluster->dsm, manager->node.boot_id);

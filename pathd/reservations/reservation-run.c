@@ -9,9 +9,9 @@
 #include "pathd/cause.h"
 
 #include "reservation.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "maps/records/records.h"
-#include "util/memory.h"
 
 struct reservation_run {
 	struct dsm_cluster_command dsm;
@@ -254,6 +254,7 @@ int manager_reservation_change(struct manager *manager,
 {
 	cleanup(freep) struct reservation_run *run = memory_new(sizeof(*run));
 	int code;
+
 	if (removes_key(&request->request) && request->request.key == manager->node.key)
 		return fault_set(fault, -EINVAL, "cannot fence or preempt this node's own key");
 	run->command = command_new(manager, reply);
@@ -284,6 +285,7 @@ static void retire_after_read(const struct map *map, struct command *command)
 {
 	cleanup(freep) struct reservation_run *run = memory_new(sizeof(*run));
 	struct fault fault = { 0 };
+
 	run->dsm.request.op = DSM_RESERVATION_VERIFY;
 	run->dsm.lun = &map->reservation->lun->dsm;
 	run->retiring_map_id = map->id;

@@ -139,7 +139,7 @@ static const char *why_not_protected(const struct map *map)
 		return "disabled because the map holds the operating system";
 	if (!reservation_wanted(map->manager, map->config, map->record))
 		return "not a cluster disk (shared between nodes); `pathctl pr join` makes it one";
-	return missing ? missing : "out of memory";
+	return missing ? missing : "the map is still being set up";
 }
 
 static bool all_are_down(const struct map *map, const struct dsm_reservation_view *view)

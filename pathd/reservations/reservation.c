@@ -5,7 +5,6 @@
  */
 #include "reservation.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,10 +17,10 @@
 #include "pathd/scsi-cdb.h"
 #include "core/debug-log.h"
 #include "maps/paths/task.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
-#include "util/memory.h"
 
 #define COMMAND_TIMEOUT_MS 20000 /* our limit for the response to a reservation command */
 
@@ -177,10 +176,6 @@ static void store_record(struct reservation *reservation)
 	stored->manager = map->manager;
 	stored->map_id = map->id;
 	disk_submit(map->manager, map->record, on_stored, stored);
-	return;
-	free(stored);
-	reservation_feed(reservation, &(struct dsm_reservation_event){
-					      .kind = DSM_RESERVATION_STORED, .error = -ENOMEM });
 }
 
 static int by_key(const void *a, const void *b)
@@ -200,7 +195,7 @@ static void cache_keys(struct reservation *reservation, const uint8_t *data, siz
 
 	if (scsi_pr_keys_decode(data, length, &read) < 0)
 		return;
-	keys = memory_new_array(read.count ? read.count : 1, sizeof(*keys));
+	keys = memory_new_array(read.count, sizeof(*keys));
 	for (uint32_t i = 0; i < read.count; i++)
 		keys[i] = (struct manager_reservation_key){ scsi_pr_key_at(data, i), 1 };
 	qsort(keys, read.count, sizeof(*keys), by_key);
@@ -384,6 +379,7 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 	const struct dsm_reservation_record *record = &map->record->reservation;
 	const bool was_watched = map->protection.watch;
 	struct reservation *reservation = memory_new(sizeof(*reservation));
+
 	reservation->map = map;
 	reservation->leaving = leaving;
 	reservation->pr = memory_new(dsm_reservation_size());

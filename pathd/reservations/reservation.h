@@ -116,14 +116,14 @@ struct json_object *reservation_describe_key(uint64_t key, uint32_t registration
 void reservation_execute(struct reservation *reservation);
 
 /* cluster.c */
-/** Sets @reservation->lun. Returns 0 or -ENOMEM. */
+/** Sets @reservation->lun. */
 void cluster_attach(struct reservation *reservation);
 void cluster_detach(struct reservation *reservation);
 /** Updates the coordinator's inputs from the map, including whether it is the arbiter. */
 void cluster_update(struct reservation *reservation);
 /** Runs the coordinator in the next event loop iteration. @lun has changed, or is NULL. */
 void cluster_wake(struct cluster *cluster, struct cluster_lun *lun);
-/** For a fence, adds the plain LUNs and those of cluster_expects(). Returns 0 or -ENOMEM. */
+/** For a fence, adds the plain LUNs and those of cluster_expects(). */
 void cluster_add_other_luns(struct cluster *cluster);
 /** Returns whether a fence must cover the LUN of @record, which has no map. */
 bool cluster_expects(const struct manager *manager, const struct map_record *record);
@@ -134,7 +134,7 @@ bool map_record_is_optional(const struct manager *manager, const struct map_reco
 bool map_record_is_gone(const struct manager *manager, const struct map_record *record);
 
 /* cluster-disks.c */
-/** Stores the mode and the reservation state of @record. Returns like manager_store(). */
+/** Stores the mode and the reservation state of @record. */
 void disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
 		 void *owner);
 /** Like disk_submit(). @command waits for the result, and may be NULL. */

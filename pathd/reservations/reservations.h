@@ -50,7 +50,6 @@ struct manager_reservation_request {
  *   an arbiter is configured
  * - -EOPNOTSUPP: reservations are not in use, or the request requires an arbiter
  * - -EALREADY: too many requests are queued
- * - -ENOMEM
  */
 int manager_reservation_change(struct manager *manager,
 			       const struct manager_reservation_request *request,
@@ -59,8 +58,8 @@ int manager_reservation_change(struct manager *manager,
 /**
  * manager_reservation_retire - stop treating a LUN as a cluster disk. The map may be absent.
  *
- * Returns -ENOENT, -EPERM if the configuration names the LUN, -EBUSY if this node has not left it
- * and @force is false, or -ENOMEM. Without @force, the reply is -EBUSY if another node has a key.
+ * Returns -ENOENT, -EPERM if the configuration names the LUN, or -EBUSY if this node has not left it
+ * and @force is false. Without @force, the reply is -EBUSY if another node has a key.
  */
 int manager_reservation_retire(struct manager *manager, const char *map, bool force,
 			       const struct manager_reply *reply, struct fault *fault);
@@ -72,8 +71,7 @@ struct store_fence;
 struct store_image;
 
 /** Creates the coordinator of reservations. Call after loading the map records. */
-void reservations_open(struct manager *manager, const struct store_image *image,
-		       struct fault *fault);
+void reservations_open(struct manager *manager, const struct store_image *image);
 /** Applies a new configuration. */
 void reservations_configure(struct manager *manager);
 /** Sets corosync's node list, which applies if there is no file with a node list. */

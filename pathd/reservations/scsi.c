@@ -94,8 +94,10 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 	if (!only_reads(command) && !command->force)
 		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				       "the command may modify the LUN; use --force to send it");
-	if (is_pr_command(command) && !command->one_session && !named_path(map, command))
-		return caller_key_execute(map, command, done, owner, fault);
+	if (is_pr_command(command) && !command->one_session && !named_path(map, command)) {
+		caller_key_execute(map, command, done, owner);
+		return 0;
+	}
 	path = choose_path(map, command);
 	if (!path && command->one_session)
 		return fault_set(fault, -ENOTCONN, "the map has no verified path on session %u",

@@ -20,7 +20,6 @@
  * - -EINVAL: an invalid length, or a command other than a query to a session's LUN
  * - -EBUSY: the command may modify the LUN and ->force is not set
  * - -ENOTCONN: the map has no verified path, or the session is not logged in
- * - -ENOMEM
  */
 int manager_scsi(struct manager *manager, const struct manager_scsi_command *command,
 		 manager_scsi_fn done, void *owner, struct fault *fault);
@@ -29,7 +28,7 @@ int manager_scsi(struct manager *manager, const struct manager_scsi_command *com
  * manager_adopt_key - maintain @key, which another program has registered on @map, as the caller's
  * key. 0 means that the program has unregistered.
  *
- * Returns 0, or without calling @done -ENOENT, -ENOMEM, or -EINVAL for a cluster disk.
+ * Returns 0, or without calling @done -ENOENT, or -EINVAL for a cluster disk.
  */
 int manager_adopt_key(struct manager *manager, const char *map, uint64_t key, bool aptpl,
 		      manager_scsi_fn done, void *owner, struct fault *fault);

@@ -6,16 +6,15 @@
  * Other logins are stored too, but only until the host reboots or their session is removed, so that
  * a daemon that was upgraded or killed restores all sessions.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "util/log.h"
 #include "stale-records.h"
+#include "util/memory.h"
 #include "util/run-state.h"
 #include "maps/paths/paths.h"
-#include "util/memory.h"
 
 static struct run_key logout_key(const struct login_record *record)
 {
@@ -47,6 +46,7 @@ void login_record_add(struct manager *manager, const struct login_record *from)
 {
 	struct login_record *old = login_record_at(from->target, from->slot);
 	struct login_record *record = memory_new(sizeof(*record));
+
 	*record = *from;
 	record->options = options_share(manager, from->options);
 	if (old && old->id == from->id)
@@ -178,10 +178,11 @@ void login_put_record(const struct session *session, uint64_t id,
 void login_store(const struct session *session)
 {
 	struct login_record *record = record_of(session);
-	const struct store_options *options =
-		record ? options_share(session->nexus.manager, session->options) : NULL;
 
-	if (options) {
+	if (record) {
+		const struct store_options *options = options_share(session->nexus.manager,
+								    session->options);
+
 		options_unshare(record->options);
 		record->options = options;
 	}
@@ -242,7 +243,7 @@ void login_claim_records(struct session *session)
 
 /* ---- startup ---- */
 
-static int add(struct manager *manager, const struct store_login *stored)
+static void add(struct manager *manager, const struct store_login *stored)
 {
 	struct login_record record = {
 		.id = stored->id,
@@ -260,7 +261,6 @@ static int add(struct manager *manager, const struct store_login *stored)
 	strcpy(record.from, stored->from);
 	memcpy(record.file, stored->file, sizeof(record.file));
 	login_record_add(manager, &record);
-	return 0;
 }
 
 static int start(struct manager *manager, const struct store_login *stored, struct fault *fault)
@@ -310,11 +310,10 @@ static enum stored_kind kind_of(const struct store_login *stored)
 				   : PERSISTENT;
 }
 
-static int add_kind(struct manager *manager, const struct store_image *image, enum stored_kind kind)
+static void add_kind(struct manager *manager, const struct store_image *image,
+		     enum stored_kind kind)
 {
-	int code = 0;
-
-	for (size_t i = 0; i < image->login_count && code == 0; i++) {
+	for (size_t i = 0; i < image->login_count; i++) {
 		const struct store_login *stored = &image->logins[i];
 
 		if (kind_of(stored) != kind)
@@ -322,9 +321,8 @@ static int add_kind(struct manager *manager, const struct store_image *image, en
 		if (kind != PERSISTENT && is_obsolete(manager, stored))
 			login_remove_record(manager, stored->id);
 		else
-			code = add(manager, stored);
+			add(manager, stored);
 	}
-	return code;
 }
 
 static bool has_record(const struct target *target, const struct store_login *stored)
@@ -334,13 +332,10 @@ static bool has_record(const struct target *target, const struct store_login *st
 	return record && record->id == stored->id;
 }
 
-int logins_load(struct manager *manager, const struct store_image *image, struct fault *fault)
+void logins_load(struct manager *manager, const struct store_image *image)
 {
 	for (enum stored_kind kind = PERSISTENT; kind < STORED_KINDS; kind++)
-		if (add_kind(manager, image, kind) < 0)
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the stored logins: out of memory");
-	return 0;
+		add_kind(manager, image, kind);
 }
 
 /* Deletes the boot-scoped and previous-credentials records whose session could not be restored. */
@@ -356,11 +351,12 @@ static void drop_unclaimed(struct manager *manager)
 		}
 }
 
-int logins_start(struct manager *manager, const struct store_image *image, struct fault *fault)
+void logins_start(struct manager *manager, const struct store_image *image)
 {
 	for (size_t i = 0; i < image->login_count; i++) {
 		const struct store_login *stored = &image->logins[i];
 		const struct target *target = target_find(manager, stored->target_name);
+		struct fault fault = { 0 };
 		int code = 0;
 
 		/*
@@ -369,14 +365,11 @@ int logins_start(struct manager *manager, const struct store_image *image, struc
 		 */
 		if (has_record(target, stored) && !session_at_slot(target, stored->slot) &&
 		    !login_is_logged_out(login_record_at(target, stored->slot)))
-			code = start(manager, stored, fault);
-		if (code == -ENOMEM)
-			return code;
+			code = start(manager, stored, &fault);
 		/* A login that cannot be created must not prevent the others. */
 		if (code < 0)
 			log_line(LOG_LEVEL_ERROR, "cannot start the persistent login to %s: %s",
-				 stored->target_name, fault->text);
+				 stored->target_name, fault.text);
 	}
 	drop_unclaimed(manager);
-	return 0;
 }

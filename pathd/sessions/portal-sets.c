@@ -16,9 +16,9 @@
 #include "base/cleanup.h"
 #include "connect/sharing-check.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "sessions/drain/write-drain.h"
-#include "util/memory.h"
 
 /* Our limits. */
 #define RECHECK_MS 10000U     /* delay of a repeated check; four times as long after each failure */
@@ -300,7 +300,7 @@ void portal_checks_on_login(struct session *session)
 	if (mode_of(manager) != CONFIG_SHARED_PORTALS_VERIFY)
 		return;
 	entry = target_get_portal_set(session->target, session->identity.portal);
-	checks = get_checks(session->target); /* out of memory: the portal stays as it is */
+	checks = get_checks(session->target);
 	/* Keep the delay after a failure, because the check itself may have closed the session. */
 	if (entry->due_ms == 0)
 		entry->due_ms = manager_now_ms(manager) + (entry->set != 0 ? RECHECK_MS : 0);

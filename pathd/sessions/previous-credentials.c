@@ -70,6 +70,7 @@ void previous_credentials_discard(struct session *session)
 static void set_options(struct session *session, const struct store_options *options)
 {
 	const struct store_options *shared = options_share(session->nexus.manager, options);
+
 	options_unshare(session->options);
 	session->options = shared;
 	login_store(session);

@@ -18,10 +18,10 @@
 #include "maps/paths/paths.h"
 #include "pathd/cause.h"
 #include "sessions.h"
+#include "util/memory.h"
 #include "util/shortage.h"
 #include "util/timer.h"
 #include "sessions/drain/write-drain.h"
-#include "util/memory.h"
 
 #define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */

@@ -4,7 +4,6 @@
  * portal or static target. A secret therefore needs to be set only once, and every session uses it
  * from its next login.
  */
-#include <errno.h>
 #include <string.h>
 
 #include "sessions.h"

@@ -15,8 +15,8 @@
 #include "maps/records/records.h"
 #include "stale-records.h"
 #include "util/log.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 struct session *nexus_session(struct nexus *nexus)
 {
@@ -211,22 +211,21 @@ void session_note_auth(struct session *session)
 	};
 }
 
-int session_set_interface(struct session *session, const char *from)
+void session_set_interface(struct session *session, const char *from)
 {
 	struct session_identity *identity = &session->identity;
-	char *name;
+	char *name = memory_new(strlen(identity->portal) + sizeof(" from ") + strlen(from));
 
-	if (asprintf(&name, *from ? "%s from %s" : "%s", identity->portal, from) < 0)
-		return -ENOMEM;
+	sprintf(name, *from ? "%s from %s" : "%s", identity->portal, from);
 	free(identity->name);
 	identity->name = name;
 	snprintf(identity->from, sizeof(identity->from), "%s", from);
-	return 0;
 }
 
 int session_rename(struct session *session, const char *name, struct fault *fault)
 {
 	const char *kept = node_intern_name(session->nexus.manager, name);
+
 	session_close_nexus(session);
 	session->identity.initiator_name = kept;
 	session->nexus.initiator.name = kept;
@@ -240,6 +239,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	struct store_options options;
 	int code;
+
 	options_for_session(request->target, request->address, request->options, &options);
 	iscsi_address_format(request->address, false, portal);
 	list_init(&session->login_commands);
@@ -275,14 +275,11 @@ int session_new(struct manager *manager, const struct session_request *request,
 	code = nexus_init(manager, &session->nexus, NEXUS_ISCSI,
 			  isids_number(manager->isids, request->target->name, request->slot),
 			  fault);
-	if (code == 0 &&
-	    (!session->options || !session->identity.portal || !session->identity.initiator_name ||
-	     session_set_interface(session, request->from ? request->from : "") < 0))
-		code = fault_set(fault, -ENOMEM, "cannot create the session: out of memory");
-	if (code == 0)
+	if (code == 0) {
+		session_set_interface(session, request->from ? request->from : "");
 		session->retry.timer = timer_new(manager->setup.event, session_on_timer, session);
-	if (code == 0)
 		code = choose_isid(session, request->isid, fault);
+	}
 	if (code < 0) {
 		session_free(session);
 		return code;

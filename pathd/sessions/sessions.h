@@ -21,8 +21,7 @@ struct ipsec_portal;
 void options_for_session(const struct target *target, const struct iscsi_address *address,
 			 const struct store_options *from, struct store_options *to);
 /**
- * Applies @requested to an existing session. The caller updates the persistent record. Returns 0 or
- * -ENOMEM.
+ * Applies @requested to an existing session. The caller updates the persistent record.
  * @dropped: mask of options to reset, see options_drop()
  */
 void session_change_options(struct session *session, const struct store_options *requested,
@@ -50,8 +49,8 @@ struct session_request {
 int session_new(struct manager *manager, const struct session_request *request,
 		struct session **out, struct fault *fault);
 void session_free(struct session *session);
-/** Sets the outgoing interface ("": any), effective from the next login. Returns 0 or -ENOMEM. */
-int session_set_interface(struct session *session, const char *from);
+/** Sets the outgoing interface ("": any), effective from the next login. */
+void session_set_interface(struct session *session, const char *from);
 /**
  * Changes the initiator name, which makes the session a different I_T nexus. The session must be
  * logged out and have no outstanding commands.
@@ -269,7 +268,7 @@ void portal_checks_stop(struct target *target);
 /* persistent.c */
 /** Returns the stored login with this @slot, or NULL. */
 struct login_record *login_record_at(const struct target *target, uint16_t slot);
-/** Adds a record that is already stored, replacing one with the same ID. Returns 0 or -ENOMEM. */
+/** Adds a record that is already stored, replacing one with the same ID. */
 void login_record_add(struct manager *manager, const struct login_record *from);
 void login_record_free(struct login_record *record);
 /** Frees @record and deletes it from the state database. Its session must already be removed. */
@@ -289,7 +288,7 @@ bool logins_use_fallback(const struct target *target);
  * Loads all records. Do this before creating sessions, because records reserve slots and keep
  * targets alive.
  */
-int logins_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void logins_load(struct manager *manager, const struct store_image *image);
 /**
  * Stores a non-persistent login until the host reboots, so that a restarted daemon logs in again.
  * Called after a login or a change of options.
@@ -315,7 +314,7 @@ void login_remove_record(struct manager *manager, uint64_t id);
 /** Rewrites the session's record, if it has one, from the session's current state. */
 void login_store(const struct session *session);
 /** Creates and connects a session for each stored login that has no adopted session. */
-int logins_start(struct manager *manager, const struct store_image *image, struct fault *fault);
+void logins_start(struct manager *manager, const struct store_image *image);
 
 /* previous-credentials.c */
 /** Saves the credentials in @options as a fallback, after the session was given new ones. */

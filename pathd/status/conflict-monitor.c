@@ -129,8 +129,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-void conflict_monitor_new(struct manager *manager, struct conflict_monitor **out,
-			  struct fault *fault)
+void conflict_monitor_new(struct manager *manager, struct conflict_monitor **out)
 {
 	cleanup(freep) struct conflict_monitor *conflict_monitor = NULL;
 

@@ -19,7 +19,7 @@ struct manager_monitors {
 };
 
 /* history.c */
-/** Starts to record incidents, if there is a history file. Blocks. Returns 0, or -ENOMEM with @fault. */
+/** Starts to record incidents, if there is a history file. Blocks. Returns 0. */
 int history_open(struct manager *manager, struct fault *fault);
 /** Samples the problems soon, after a change that has no event. */
 void history_sample_soon(struct manager *manager);

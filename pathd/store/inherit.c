@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "inherit.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "store.h"
 #include "util/memory.h"
+#include "store.h"
 
 #define CHANGES_PER_LOGIN 2
 

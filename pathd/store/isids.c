@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
 #include "util/memory.h"
 
 #define QUALIFIERS 65536U
@@ -72,50 +73,38 @@ static int compare_isids(const void *a, const void *b)
 	return names ? names : memcmp(&first->isid, &second->isid, sizeof(first->isid));
 }
 
-static int number(struct isids *isids, struct slot *entry)
+static void number(struct isids *isids, struct slot *entry)
 {
-	struct slot *const *first = tsearch(entry, &isids->numbered, compare_numbered);
+	struct slot *const *first =
+		memory_check(tsearch(entry, &isids->numbered, compare_numbered));
 
-	if (!first)
-		return -ENOMEM;
 	entry->number = *first == entry ? ++isids->count : (*first)->number;
-	return 0;
 }
 
-static int add_slot(struct isids *isids, const struct store_isid *stored, bool is_stored)
+static void add_slot(struct isids *isids, const struct store_isid *stored, bool is_stored)
 {
 	const struct iscsi_isid usual = iscsi_isid_make(isids->host_random, stored->slot);
 	struct slot *entry = memory_new(sizeof(*entry));
+
 	entry->slot = stored->slot;
 	entry->isid = stored->isid;
 	entry->stored = is_stored;
 	strcpy(entry->target_name, stored->target_name);
 	strcpy(entry->initiator_name, stored->initiator_name);
-	if (!tsearch(entry, &isids->used, compare_isids)) {
-		free(entry);
-		return -ENOMEM;
-	}
-	if (!tsearch(entry, &isids->slots, compare_slots)) {
-		tdelete(entry, &isids->used, compare_isids);
-		free(entry);
-		return -ENOMEM;
-	}
-	if (!iscsi_isid_equal(&entry->isid, &usual) &&
-	    !tsearch(entry, &isids->irreplaceable, compare_targets))
-		return -ENOMEM;
-	return number(isids, entry);
+	memory_check(tsearch(entry, &isids->used, compare_isids));
+	memory_check(tsearch(entry, &isids->slots, compare_slots));
+	if (!iscsi_isid_equal(&entry->isid, &usual))
+		memory_check(tsearch(entry, &isids->irreplaceable, compare_targets));
+	number(isids, entry);
 }
 
 struct isids *isids_new(uint32_t host_random, const struct store_isid *stored, size_t count)
 {
 	struct isids *isids = memory_new(sizeof(*isids));
+
 	isids->host_random = host_random;
-	for (size_t i = 0; i < count; i++) {
-		if (add_slot(isids, &stored[i], true) < 0) {
-			isids_free(isids);
-			return NULL;
-		}
-	}
+	for (size_t i = 0; i < count; i++)
+		add_slot(isids, &stored[i], true);
 	return isids;
 }
 
@@ -207,8 +196,7 @@ int isids_choose(struct isids *isids, const char *initiator_name, const char *ta
 		if (tfind(&key, &isids->used, compare_isids))
 			continue;
 		chosen.isid = key.isid;
-		if (add_slot(isids, &chosen, false) < 0)
-			return -ENOMEM;
+		add_slot(isids, &chosen, false);
 		*out = chosen;
 		*is_new = true;
 		return 0;
@@ -231,7 +219,8 @@ int isids_adopt(struct isids *isids, const struct store_isid *kept, bool *is_new
 	if (tfind(&key, &isids->used, compare_isids))
 		return -EEXIST;
 	*is_new = true;
-	return add_slot(isids, kept, false);
+	add_slot(isids, kept, false);
+	return 0;
 }
 
 void isids_stored(struct isids *isids, const struct store_isid *stored)

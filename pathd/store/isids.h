@@ -17,7 +17,7 @@
 
 struct isids;
 
-/** isids_new - create the table from a copy of the stored ISIDs. NULL: out of memory. */
+/** isids_new - create the table from a copy of the stored ISIDs. */
 struct isids *isids_new(uint32_t host_random, const struct store_isid *stored, size_t count);
 void isids_free(struct isids *isids);
 
@@ -26,8 +26,7 @@ void isids_free(struct isids *isids);
  * @is_new: set to true if the ISID is not on disk yet. The caller must then put it in store_isids
  *   with *out, call isids_stored() when that completes, and only then log in.
  *
- * Returns 0 and sets *out; -ENOMEM; or -ENOSPC if all 65536 ISIDs of this initiator and target are
- * in use.
+ * Returns 0 and sets *out, or -ENOSPC if all 65536 ISIDs of this initiator and target are in use.
  */
 int isids_choose(struct isids *isids, const char *initiator_name, const char *target_name,
 		 uint16_t slot, struct store_isid *out, bool *is_new);
@@ -60,7 +59,7 @@ bool isids_renumber(struct isids *isids, const struct store_session_number *give
  * isids_adopt - record the ISID of a session that already exists in the kernel.
  * @is_new: as for isids_choose()
  *
- * Returns 0, -ENOMEM, or -EEXIST if the slot has another ISID or the ISID belongs to another slot.
+ * Returns 0, or -EEXIST if the slot has another ISID or the ISID belongs to another slot.
  */
 int isids_adopt(struct isids *isids, const struct store_isid *existing, bool *is_new);
 

@@ -6,9 +6,9 @@
 
 #include "base/cleanup.h"
 #include "base/fault.h"
+#include "util/memory.h"
 #include "store-records.h"
 #include "store-table.h"
-#include "util/memory.h"
 
 /*
  * Report an invalid row by its rowid and its first column, which usually identifies the object.
@@ -80,17 +80,15 @@ static int clear_table(sqlite3 *database, const struct table_load *table_load, s
 	return sql_execute(database, text, fault);
 }
 
-/* Return a zeroed slot for the next record, growing the array. NULL: out of memory. */
+/* Return a zeroed slot for the next record, growing the array. */
 static void *next_record(const struct table_load *table_load, size_t *capacity)
 {
 	const size_t size = table_load->table->record_size;
 	char *record;
 
 	if (*table_load->count == *capacity) {
-		void *grown = memory_resize(*table_load->records, *capacity ? 2 * *capacity : 8,
-					    size);
 		*capacity = *capacity ? 2 * *capacity : 8;
-		*table_load->records = grown;
+		*table_load->records = memory_resize(*table_load->records, *capacity, size);
 	}
 	record = (char *)*table_load->records + *table_load->count * size;
 	memset(record, 0, size);
@@ -107,6 +105,7 @@ static int read_table(sqlite3 *database, const struct table_load *table_load, st
 		return fault->code;
 	while ((code = sqlite3_step(sql.statement)) == SQLITE_ROW) {
 		void *record = next_record(table_load, &capacity);
+
 		sql.index = 0;
 		store_table_get(&sql, table_load->table, record);
 		if (sql.failed && table_load->table->cache)

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "store-pending.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "store-table.h"
 #include "util/memory.h"
+
+#include "store-table.h"
 
 struct key {
 	const char *bytes;

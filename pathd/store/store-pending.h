@@ -21,6 +21,5 @@ struct store_pending {
 };
 
 void store_pending_init(struct store_pending *pending);
-/** Returns 0 or -ENOMEM. */
 void store_pending_add(struct store_pending *pending, const struct store_change *change);
 void store_pending_clear(struct store_pending *pending);

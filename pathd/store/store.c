@@ -16,11 +16,11 @@
 #include "pathd/cause.h"
 #include "host/machine.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "store-pending.h"
 #include "store-records.h"
 #include "store-sql.h"
-#include "util/memory.h"
 
 #define BUSY_WAIT_MS 2000 /* a daemon that is just exiting may still hold the lock */
 #define PATH_SIZE 512
@@ -305,6 +305,7 @@ int store_open_on(const char *state_dir, const struct machine *machine, struct s
 {
 	cleanup(store_closep) struct store *store = memory_new(sizeof(*store));
 	struct fault ignored;
+
 	list_init(&store->waiting);
 	list_init(&store->batch);
 	store_pending_init(&store->pending);
@@ -499,7 +500,7 @@ static void complete(struct store *store, const struct submission *submission)
 	const bool may_retry = fault->code < 0 && !is_rejection(submission->code);
 
 	for (size_t i = 0; may_retry && i < submission->count; i++)
-		if ((!submission->done || submission->changes[i].retry))
+		if (!submission->done || submission->changes[i].retry)
 			store_pending_add(&store->pending, &submission->changes[i]);
 	if (submission->done)
 		submission->done(submission->owner, fault->code, fault);

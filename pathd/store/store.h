@@ -557,8 +557,6 @@ typedef void (*store_done_fn)(void *owner, int code, const struct fault *fault);
  * If the write fails, @done reports the error and nothing remains. If @done is NULL, the changes
  * stay pending instead, with one value for each record, and precede every later submission. A change
  * that can never succeed, such as one that violates a constraint, is logged and dropped.
- *
- * Returns 0, or -ENOMEM, in which case @done is not called.
  */
 void store_submit(struct store *store, const struct store_change *changes, size_t count,
 		  store_done_fn done, void *owner);

@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 
 #include "log.h"
+#include "memory.h"
 #include "pool.h"
 #include "timer.h"
 
@@ -58,6 +59,7 @@ struct run_key run_key(const char *format, ...)
 
 /* ---- writing ---- */
 
+/* Returns NULL if a large text cannot be allocated. The main loop must not wait for it. */
 static char *format_notes(const struct run_state *state)
 {
 	size_t size = strlen(state->header) + 1;
@@ -147,10 +149,8 @@ static struct note *find(const struct run_state *state, const char *key)
 
 static void add_note(struct run_state *state, const char *key, const char *value, bool used)
 {
-	struct note *note = malloc(sizeof(*note) + strlen(key) + strlen(value) + 2);
+	struct note *note = memory_new(sizeof(*note) + strlen(key) + strlen(value) + 2);
 
-	if (!note)
-		return;
 	note->used = used;
 	note->value = stpcpy(note->key, key) + 1;
 	strcpy(note->value, value);
@@ -264,10 +264,8 @@ static void run_state_closep(struct run_state **state)
 int run_state_open(struct sd_event *event, const char *run_dir, const char *scope,
 		   struct run_state **out, struct fault *fault)
 {
-	cleanup(run_state_closep) struct run_state *state = calloc(1, sizeof(*state));
+	cleanup(run_state_closep) struct run_state *state = memory_new(sizeof(*state));
 
-	if (!state)
-		return fault_set(fault, -ENOMEM, "cannot read the run state: out of memory");
 	list_init(&state->notes);
 	hash_init(&state->by_key);
 	state->job = (struct pool_job){ .run = write_snapshot, .done = on_written };

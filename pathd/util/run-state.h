@@ -35,7 +35,7 @@ void run_state_close(struct run_state *state);
 
 /** Returns the value, which is valid until the note changes, or NULL. */
 const char *run_state_get(struct run_state *state, struct run_key key);
-/** Sets a note. Deletes it if @value is NULL or memory is exhausted. */
+/** Sets a note. Deletes it if @value is NULL. */
 void run_state_set(struct run_state *state, struct run_key key, const char *value);
 /** Deletes the notes whose keys begin with @prefix. */
 void run_state_clear(struct run_state *state, struct run_key prefix);

@@ -86,7 +86,6 @@ void wheel_open(struct wheel *wheel, sd_event *event, enum wheel_kind kind)
 	for (size_t i = 0; i < WHEEL_SLOTS; i++)
 		list_init(&wheel->slots[i]);
 	wheel->source = timer_new(event, on_timer, wheel);
-	return;
 }
 
 void wheel_close(struct wheel *wheel)

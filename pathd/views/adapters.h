@@ -24,7 +24,7 @@ struct adapter_targets {
 	size_t count;
 };
 
-/** Reads sysfs. The list is incomplete if memory runs out. */
+/** Reads sysfs. */
 struct adapter_targets adapter_targets_read(struct manager *manager);
 
 /** True if @index is the first entry of @list with its target name. */

@@ -30,9 +30,9 @@ static void visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
 			   void (*visit)(void *owner, const struct path *path), void *owner)
 {
 	cleanup(freep) uint64_t *luns = NULL;
-	const ssize_t count = nexus_read_luns(nexus, &luns);
+	const size_t count = nexus_read_luns(nexus, &luns);
 
-	for (ssize_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < count; i++) {
 		const struct path path = { .nexus = nexus, .lun = luns[i] };
 		char device[32], dir[48], use[200];
 

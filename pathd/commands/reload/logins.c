@@ -101,6 +101,7 @@ static void log_in(struct manager *manager, const struct config_object *declarat
 	struct fault fault = { 0 };
 	const char *portal;
 	int code;
+
 	portal = iscsi_address_format(address, false, step->portal);
 	snprintf(step->target_name, sizeof(step->target_name), "%.*s", ISCSI_NAME_SIZE - 1,
 		 declaration->name);
@@ -366,6 +367,7 @@ static void log_out(struct manager *manager, const struct login_record *record,
 	struct manager_session_selector which = { .has_session = true, .keep_used_paths = true };
 	struct manager_reply reply;
 	struct fault fault = { 0 };
+
 	iscsi_address_format(&record->address, false, step->portal);
 	memcpy(step->target_name, record->target->name, sizeof(step->target_name));
 	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name,

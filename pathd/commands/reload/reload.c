@@ -54,6 +54,7 @@ static void add_portal(struct manager *manager, const struct config_object *decl
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	int code;
+
 	name_portal(step, declaration->kind == CONFIG_OBJECT_ISNS, declaration->name);
 	step->on_success = log_in_after_discovery;
 	step->call_on_failure =
@@ -138,6 +139,7 @@ static struct reconcile_step *map_step(struct manager *manager, const char *name
 				       struct command *reload_command, const char *detail)
 {
 	struct reconcile_step *step = reconcile_step_new(manager, reload_command, detail);
+
 	step->is_map_step = true;
 	snprintf(step->object, sizeof(step->object), "map %s", name);
 	return step;
@@ -177,6 +179,7 @@ static void rename_map(struct manager *manager, const struct map_record *record,
 					       "renamed");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
+
 	step->on_success = rename_others;
 	reply = reconcile_step_reply(step);
 	reconcile_step_started(step, map_rename(record->map, name, &reply, &fault), &fault);
@@ -214,8 +217,7 @@ static void exclude_map(struct manager *manager, const struct map_record *record
 {
 	struct reconcile_step *step = map_step(manager, record->stored.name, reload_command,
 					       "removed: the configuration excludes this map");
-	const struct manager_reply reply = step ? reconcile_step_reply(step)
-						: (struct manager_reply){ 0 };
+	const struct manager_reply reply = reconcile_step_reply(step);
 	struct fault fault = { 0 };
 
 	reconcile_step_started(step,
@@ -259,13 +261,12 @@ void reconcile_at_startup(struct manager *manager)
 	reconcile_add_logins(manager, NULL);
 }
 
-int manager_apply_config(struct manager *manager, const struct manager_reply *reply,
-			 struct fault *fault)
+void manager_apply_config(struct manager *manager, const struct manager_reply *reply)
 {
-	struct command *reload_command = NULL;
-	struct reconcile_step *all; /* placeholder, pending until all other steps have started */
-	reload_command = command_new(manager, reply);
-	all = reconcile_step_new(manager, reload_command, NULL);
+	struct command *reload_command = command_new(manager, reply);
+	/* A placeholder, which is pending until all other steps have started. */
+	struct reconcile_step *all = reconcile_step_new(manager, reload_command, NULL);
+
 	ipsec_apply_config(manager, reload_command);
 	reconcile_remove_logins(manager, reload_command);
 	remove_undeclared_portals(manager, reload_command);
@@ -279,7 +280,6 @@ int manager_apply_config(struct manager *manager, const struct manager_reply *re
 	command_release(reload_command);
 	reconcile_continue(manager, reload_command, false);
 	command_release(reload_command);
-	return 0;
 }
 
 int reconcile_check_not_declared(const char *file, const char *kind, const char *name,

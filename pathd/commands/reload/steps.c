@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "steps.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+
 #include "util/memory.h"
 
 /* ---- steps ---- */
@@ -14,6 +14,7 @@ struct reconcile_step *reconcile_step_new(struct manager *manager, struct comman
 					  const char *detail)
 {
 	struct reconcile_step *step = memory_new(sizeof(*step));
+
 	step->manager = manager;
 	step->reload_command = command_hold(reload_command);
 	step->detail = detail;

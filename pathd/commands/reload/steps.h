@@ -23,10 +23,7 @@ struct reconcile_step {
 	bool is_map_step; /* map steps run last, as logins may create maps */
 };
 
-/**
- * Creates a step with the success text @detail. If out of memory, fails @reload_command and
- * returns NULL.
- */
+/** Creates a step with the success text @detail. The step holds @reload_command. */
 struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *reload_command,
 					  const char *detail);
 void reconcile_step_free(struct reconcile_step *step);

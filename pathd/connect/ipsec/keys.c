@@ -13,10 +13,10 @@
 #include "charon.h"
 #include "ipsec.h"
 #include "host/interface.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "util/shortage.h"
 #include "maps/maps.h"
-#include "util/memory.h"
 
 /*
  * Our limit: after this long without a response, the keys are considered stale. A restarted portal
@@ -88,6 +88,7 @@ static void submit(struct ipsec_portal *portal, void (*run)(struct pool_job *),
 		   void (*done)(struct pool_job *))
 {
 	struct ipsec_check *check = memory_new(sizeof(*check));
+
 	check->job = (struct pool_job){ .run = run, .done = done, .queue = POOL_QUEUE_ANY };
 	check->portal = portal;
 	check->address = portal->address;
@@ -131,8 +132,9 @@ static void on_unloaded(void *owner, const struct fault *fault)
 			  "cannot remove IPsec: strongSwan does not respond and may still "
 			  "have the key; restart or stop strongSwan and try again");
 		portal->on_teardown(portal->teardown_owner, &error);
-	} else
+	} else {
 		submit(portal, remove_policies, on_policies_removed);
+	}
 }
 
 static void on_sources_found(struct pool_job *job)
@@ -179,7 +181,6 @@ static void begin_run(struct ipsec_portal *portal, const char *from)
 	snprintf(portal->run.from, sizeof(portal->run.from), "%s", from);
 	portal->run.negotiated = false;
 	submit(portal, find_protection, on_policy_checked);
-	return;
 }
 
 static void set_state(struct ipsec_portal *portal, enum ipsec_state state,
@@ -224,10 +225,7 @@ static void complete_waiters(struct ipsec_portal *portal, const struct xfrm_prot
 	}
 }
 
-/*
- * Starts a pending teardown, or serves the waiters for another interface. If memory runs out, they
- * time out.
- */
+/* Starts a pending teardown, or serves the waiters for another interface. */
 static void start_next_request(struct ipsec_portal *portal)
 {
 	if (portal->on_teardown)

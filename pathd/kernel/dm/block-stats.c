@@ -9,9 +9,9 @@
 #include <sys/sysmacros.h>
 
 #include "base/array.h"
+#include "util/memory.h"
 #include "util/shortage.h"
 #include "util/text-file.h"
-#include "util/memory.h"
 
 #define LINE_SIZE 512 /* a name and 19 numbers */
 
@@ -90,6 +90,7 @@ void block_stats_reread(struct block_stats_files *files, size_t index, dev_t dev
 {
 	if (index >= files->count) {
 		struct block_stats_file *all = memory_resize(files->all, index + 1, sizeof(*all));
+
 		files->all = all;
 		while (files->count <= index)
 			all[files->count++] = (struct block_stats_file){ .fd = -1 };

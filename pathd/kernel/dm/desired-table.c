@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+
 #include "util/memory.h"
 
 struct kernel_path *dm_map_path(const struct dm_map *map, uint32_t path_id)
@@ -67,13 +68,14 @@ struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_con
 				void (*dropped)(void *owner, struct kernel_path *path),
 				struct fault *fault)
 {
-	cleanup(freep) struct kernel_path *paths =
-		memory_new_array(MAX_OF(config->path_count, (size_t)1), sizeof(*paths));
+	cleanup(freep) struct kernel_path *paths = memory_new_array(config->path_count,
+								    sizeof(*paths));
 	struct dm_map *map = dm_map_by_id(maps, config->map_id);
 
 	if (check_config(config, fault) < 0)
 		return NULL;
-	if (paths && !map && (map = dm_map_new(maps))) {
+	if (!map) {
+		map = dm_map_new(maps);
 		map->map_id = config->map_id;
 		hash_put(&maps->by_id, &map->by_id, hash_number(map->map_id));
 	}
@@ -175,7 +177,7 @@ struct dm_table *dm_map_desired_table(const struct dm_map *map)
 		config.spec.options.selector[0] = '\0';
 	table = dm_table_build(&config, dm_map_queues(map));
 	/* Only a load applies new arguments of the same selector. */
-	if (table && *table->custom && map->kernel.selector == DM_SELECTOR_UNTRIED)
+	if (*table->custom && map->kernel.selector == DM_SELECTOR_UNTRIED)
 		table->plain = !dm_table_has_active(table);
 	return table;
 }

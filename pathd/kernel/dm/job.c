@@ -8,17 +8,19 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "util/memory.h"
+
 #include "device.h"
 #include "holder.h"
 #include "map.h"
 #include "partitions.h"
 #include "read.h"
 #include "transfer-limit.h"
-#include "util/memory.h"
 
 struct job *dm_job_new(enum job_kind kind, int control_fd)
 {
 	struct job *job = memory_new(sizeof(*job));
+
 	job->kind = kind;
 	job->control_fd = control_fd;
 	job->pool.run = dm_job_run;
@@ -43,7 +45,7 @@ const char *dm_job_skip_reason(const struct job *job)
 	return job->result.skip_reason ? job->result.skip_reason : "a disk is in use or gone";
 }
 
-/* Replace an allocated text. If out of memory, it becomes NULL. */
+/* Replace an allocated text. */
 static void set_text(char **text, const char *value)
 {
 	free(*text);
@@ -494,6 +496,7 @@ static int force_remove(struct job *job)
 	const struct dm_table *present = job->result.table;
 	struct dm_table *empty = memory_new(sizeof(*empty));
 	int result;
+
 	empty->size_sectors = present ? present->size_sectors : 1;
 	empty->bio_mode = present && present->bio_mode;
 	result = device_load(job->control_fd, job->request.uuid, empty, false, NULL,

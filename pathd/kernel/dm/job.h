@@ -66,7 +66,7 @@ struct job {
 	struct job_result result;
 };
 
-/** Allocate a job. The caller fills in ->request and ->pool.done. Returns NULL if out of memory. */
+/** Allocate a job. The caller fills in ->request and ->pool.done. */
 struct job *dm_job_new(enum job_kind kind, int control_fd);
 void dm_job_free(struct job *job);
 /** Return the reason why the job skipped one of the paths. The text is valid as long as @job. */

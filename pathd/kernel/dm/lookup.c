@@ -3,6 +3,7 @@
 #include "map.h"
 
 #include <stdlib.h>
+
 #include "util/memory.h"
 
 struct dm_map *dm_map_by_handle(const struct dm_maps *maps, uint32_t handle)
@@ -137,6 +138,7 @@ void dm_map_set_paths(struct dm_map *map, struct kernel_path *paths, size_t coun
 struct dm_map *dm_map_new(struct dm_maps *maps)
 {
 	struct dm_map *map = memory_new(sizeof(*map));
+
 	map->maps = maps;
 	map->spec.no_path = PLANE_NO_PATH_QUEUE;
 	list_init(&map->dirty);
@@ -215,6 +217,7 @@ struct dm_maps *dm_maps_new(const struct plane_config *config, const struct dm_m
 			    void *owner)
 {
 	struct dm_maps *maps = memory_new(sizeof(*maps));
+
 	maps->event = config->event;
 	maps->manager_events = config->events;
 	maps->manager = config->owner;

@@ -7,8 +7,8 @@
 
 #include "base/cleanup.h"
 #include "host/udev-queue.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #define RETRY_FIRST_MS 100
 /* Our own limit: how often to recheck a disk that another user holds. */
@@ -152,6 +152,7 @@ static struct job *new_job(struct dm_map *map, enum job_kind kind,
 			   void (*done)(struct pool_job *job))
 {
 	struct job *job = dm_job_new(kind, map->maps->control_fd);
+
 	job->owner = map->maps;
 	job->handle = map->handle;
 	job->messages = map->work.messages;
@@ -228,13 +229,14 @@ static void request_user_check(struct dm_map *map, struct job_request *request)
 		return;
 	map->work.want_user_check = false;
 	request->others = dm_copy_devices(map->others, map->other_count);
-	request->other_count = request->others ? map->other_count : 0;
-	request->check_other_users = request->others || map->other_count == 0;
+	request->other_count = map->other_count;
+	request->check_other_users = true;
 }
 
 void dm_map_start_status(struct dm_map *map)
 {
 	struct job *job = new_job(map, JOB_STATUS, on_status);
+
 	if (map->kernel.table && !map->work.reread)
 		job->request.table = copy_table(map->kernel.table);
 	map->work.reread = false;
@@ -347,14 +349,11 @@ static void on_applied(struct pool_job *pool_job)
 void dm_map_start_apply(struct dm_map *map)
 {
 	struct job *job = new_job(map, JOB_APPLY, on_applied);
+
 	job->request.table = dm_map_desired_table(map);
 	job->request.others = dm_copy_devices(map->others, map->other_count);
 	job->request.other_count = map->other_count;
 	job->request.shared = map->spec.options.allow_direct_use;
-	if (!job->request.table || (job->request.other_count > 0 && !job->request.others)) {
-		dm_job_free(job);
-		return;
-	}
 	job->request.max_transfer_kib = (uint64_t)map->spec.lun.max_transfer_blocks *
 					map->spec.lun.block_size / 1024;
 	job->request.skip_held_first = map->work.failures > 0;

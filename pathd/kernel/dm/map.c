@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 /* Paths of a LUN that appear together are loaded in one table. These are our own limits. */
 #define QUIET_MS 30       /* load when no change was published for this long */
@@ -93,12 +93,13 @@ static bool is_known_disk(const struct dm_map *map, dev_t device)
 	return false;
 }
 
-/* The remaining groups keep their numbers, for switch_group. Returns NULL if out of memory. */
+/* The remaining groups keep their numbers, for switch_group. */
 static struct dm_table *without_unknown_disks(const struct dm_map *map)
 {
 	const struct dm_table *table = map->kernel.table;
 	struct dm_table *known =
 		memory_new(sizeof(*table) + table->path_count * sizeof(table->paths[0]));
+
 	*known = *table;
 	known->path_count = known->group_count = 0;
 	for (size_t i = 0; i < table->path_count; i++) {
@@ -127,7 +128,7 @@ static bool keep_unknown_disks(struct dm_map *map, struct dm_table *want, struct
 	    map->work.urgent || now_ms > map->maps->opened_ms + UNKNOWN_DISKS_MS)
 		return false;
 	known = without_unknown_disks(map);
-	if (!known || known->path_count == map->kernel.table->path_count)
+	if (known->path_count == map->kernel.table->path_count)
 		return false;
 	block_stats_read(map->kernel.device.device, &stats);
 	if (stats.inflight == 0)
@@ -301,8 +302,6 @@ void dm_map_update(struct dm_map *map)
 	else
 		dm_map_delete_outage_note(map);
 	want = dm_map_desired_table(map);
-	if (!want)
-		return; /* out of memory; the next event retries */
 	keeps_unknown = !map->removal.requested && keep_unknown_disks(map, want, &change);
 	if (!keeps_unknown)
 		dm_change_find(want, map->kernel.table, &change);

@@ -231,7 +231,7 @@ static inline bool dm_map_is_locked(const struct dm_map *map)
 }
 
 /* lookup.c */
-/** Allocate the lists and indexes, but no threads or descriptors. Returns NULL if out of memory. */
+/** Allocate the lists and indexes, but no threads or descriptors. */
 struct dm_maps *dm_maps_new(const struct plane_config *config, const struct dm_maps_events *events,
 			    void *owner);
 /** Free @maps and all map objects. No job may complete afterwards. */
@@ -257,18 +257,15 @@ struct dm_map *dm_map_by_uuid(const struct dm_maps *maps, const char *uuid);
 bool dm_map_predecessor_busy(const struct dm_map *map);
 /** Find a pre-existing map that is not published yet, by WWID. Returns NULL if there is none. */
 struct dm_map *dm_map_find_preexisting(const struct dm_maps *maps, const char *wwid);
-/** Allocate a map object and add it to @maps. Returns NULL if out of memory. */
+/** Allocate a map object and add it to @maps. */
 struct dm_map *dm_map_new(struct dm_maps *maps);
 /** Give the map its UUID and handle, so that lookups find it by them. */
 void dm_map_set_uuid(struct dm_map *map, const char *uuid, uint32_t handle);
 /** Replace and free the map's array of paths. The map takes ownership of @paths. */
 void dm_map_set_paths(struct dm_map *map, struct kernel_path *paths, size_t count);
-/** Duplicate an array of device numbers. Returns NULL if there are none or if out of memory. */
+/** Duplicate an array of device numbers. Returns NULL if there are none. */
 dev_t *dm_copy_devices(const dev_t *devices, size_t count);
-/**
- * Copy @devices to ->others. If out of memory, ->others is NULL although ->other_count is not 0, and
- * no table is loaded until a later call succeeds.
- */
+/** Copy @devices to ->others. */
 void dm_map_set_others(struct dm_map *map, const dev_t *devices, size_t count);
 /** Record the current state of the map's dm device. */
 void dm_map_set_device(struct dm_map *map, const struct device *device);
@@ -291,7 +288,7 @@ bool dm_map_path_is_active(const struct kernel_path *path);
 bool dm_map_queues(const struct dm_map *map);
 /** Return true if a listed path belongs in the table now. Otherwise it is added once it is usable. */
 bool dm_map_includes_path(const struct dm_map *map, const struct kernel_path *path);
-/** Build the desired table. Returns NULL if out of memory. */
+/** Build the desired table. */
 struct dm_table *dm_map_desired_table(const struct dm_map *map);
 
 /* map.c */
@@ -329,15 +326,15 @@ void dm_map_on_expired(struct dm_map *map);
 void dm_map_queue_again(struct dm_map *map);
 
 /* message.c */
-/** Queue a message, and apply it to the cached table. If out of memory, do neither. */
+/** Queue a message, and apply it to the cached table. */
 void dm_map_send(struct dm_map *map, const struct dm_message *content);
-/** Stop the map's queueing at @at_ms (CLOCK_MONOTONIC). Returns false if out of memory. */
+/** Stop the map's queueing at @at_ms (CLOCK_MONOTONIC). */
 void dm_map_set_alarm(struct dm_map *map, uint64_t at_ms);
 /** Cancel the alarm. If it has just fired and the map must queue, queueing is turned back on. */
 void dm_map_stop_alarm(struct dm_map *map);
 
 /* map-job.c */
-/** Start a job for the map. If out of memory, do nothing; the next update retries. */
+/** Start a job for the map. */
 void dm_map_start_apply(struct dm_map *map);
 void dm_map_start_status(struct dm_map *map);
 void dm_map_start_removal(struct dm_map *map);

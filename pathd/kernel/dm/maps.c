@@ -9,13 +9,13 @@
 
 #include "base/cleanup.h"
 #include "host/udev-queue.h"
+#include "util/memory.h"
 #include "util/text-file.h"
 #include "util/timer.h"
 
 #include "device.h"
 #include "holder.h"
 #include "read.h"
-#include "util/memory.h"
 
 #define CHANGES_MAX 4 /* our own limit for concurrent changes */
 #define CLOSE_WAIT_MS 1000
@@ -29,14 +29,10 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *userdata)
 }
 
 /* Make the map responsible for the kernel's device with this UUID, which need not exist yet. */
-static int attach(struct dm_map *map, const char *uuid, struct fault *fault)
+static void attach(struct dm_map *map, const char *uuid)
 {
-	int result = 0;
 	map->work.timer = timer_new(map->maps->event, on_timer, map);
-
-	if (result == 0)
-		dm_map_set_uuid(map, uuid, ++map->maps->last_handle);
-	return result;
+	dm_map_set_uuid(map, uuid, ++map->maps->last_handle);
 }
 
 /* ---- pre-existing maps ---- */
@@ -49,8 +45,7 @@ static int add_preexisting_map(struct dm_maps *maps, const struct device *device
 	int result;
 
 	map->kernel.found_name = text_copy(device->name);
-	if (attach(map, device->uuid, NULL) < 0)
-		return fault_set(fault, -ENOMEM, "cannot adopt an existing map: out of memory");
+	attach(map, device->uuid);
 	map->kernel.locked = true;
 	map->kernel.users = device->open_count;
 	result = dm_read(map->uuid, &found, &map->kernel.table, fault);
@@ -137,7 +132,6 @@ int dm_maps_open(const struct plane_config *config, const char *prefix,
 	wheel_open(&maps->observer, maps->event, WHEEL_ROUTINE);
 	/* Start watching before reading the maps, so that no event is missed. */
 	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
-
 	    pool_new(maps->event, CHANGES_MAX, POOL_AWAITS_DESCRIPTORS, &maps->executor, fault) <
 		    0 ||
 	    pool_new(maps->event, 1, 0, &maps->reader, fault) < 0 ||
@@ -182,7 +176,8 @@ static int adopt_or_attach(struct dm_map *map, struct fault *fault)
 				 map->name, map->wwid, other->name);
 	if (other)
 		other->removal.superseded = true;
-	return attach(map, uuid, fault);
+	attach(map, uuid);
+	return 0;
 }
 
 int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *fault)

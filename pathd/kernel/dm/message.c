@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+
 #include "util/memory.h"
 
 /* A suspended map rejects messages with EBUSY, and each table load suspends it briefly. */
@@ -38,6 +39,7 @@ static struct dm_message_job *new_message(const struct dm_map *map,
 					  const struct dm_message *content)
 {
 	struct dm_message_job *message = memory_new(sizeof(*message));
+
 	message->maps = map->maps;
 	message->handle = map->handle;
 	message->control_fd = map->maps->control_fd;
@@ -85,6 +87,7 @@ static void on_message(struct pool_job *job)
 void dm_map_send(struct dm_map *map, const struct dm_message *content)
 {
 	struct dm_message_job *message = new_message(map, content);
+
 	message->job.run = run_message;
 	message->job.done = on_message;
 	/* Setting the top bit keeps the number distinct from the values of enum pool_queue. */

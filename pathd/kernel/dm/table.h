@@ -55,7 +55,7 @@ struct dm_table {
  *
  * Groups are sorted by their number. Paths keep their published order, and unusable paths are
  * included. The current group is the first one with a usable path.
- * Returns a table that the caller frees, or NULL if out of memory.
+ * Returns a table that the caller frees.
  */
 struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue);
 

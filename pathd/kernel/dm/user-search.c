@@ -7,12 +7,12 @@
 #include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "util/shortage.h"
 
 #include "holder.h"
 #include "map.h"
-#include "util/memory.h"
 
 struct search {
 	struct pool_job job;
@@ -70,10 +70,11 @@ static void on_searched(struct pool_job *job)
 
 void dm_map_find_user(struct dm_map *map)
 {
-	struct search *search = map->work.finding_user ? NULL : memory_new(sizeof(*search));
+	struct search *search;
 
-	if (!search)
+	if (map->work.finding_user)
 		return;
+	search = memory_new(sizeof(*search));
 	*search = (struct search){
 		.job = { .run = run_search, .done = on_searched },
 		.maps = map->maps,

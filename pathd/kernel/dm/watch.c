@@ -12,9 +12,9 @@
 
 #include "base/cleanup.h"
 #include "kernel/uevent-socket.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "util/time-slice.h"
-#include "util/memory.h"
 
 #define LIST_INTERVAL_MS 100 /* minimum time between lists; urgent changes have a uevent */
 
@@ -173,6 +173,7 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 {
 	cleanup(watch_closep) struct dm_watch *watch = memory_new(sizeof(*watch));
 	int result;
+
 	watch->maps = maps;
 	watch->uevents = (struct uevent_socket){ .received = on_uevent,
 						 .overflowed = list_maps,

@@ -92,7 +92,6 @@ static void close_stored(struct stored *stored)
 struct scan {
 	struct netlink_sessions *all;
 	struct stored *stored;
-	int result;
 };
 
 /* This blocks, which is acceptable because nothing else uses the command socket yet. */
@@ -101,6 +100,7 @@ static void destroy_unusable(struct netlink_sessions *all, uint32_t sid,
 {
 	struct netlink_reply replies[NETLINK_BATCH_MESSAGES];
 	cleanup(freep) struct netlink_batch *batch = memory_new(sizeof(*batch));
+
 	batch->transport = transport;
 	batch->length = 0;
 	batch->count = 0;
@@ -165,10 +165,6 @@ int adopt_open(struct netlink_sessions *all, struct fault *fault)
 		sysfs_visit_sessions(note_session, &scan);
 		if (all->found_count > 0)
 			qsort(all->found, all->found_count, sizeof(*all->found), by_number);
-		if (scan.result < 0)
-			result =
-				fault_set(fault, scan.result,
-					  "cannot list the kernel's iSCSI sessions: out of memory");
 	}
 	close_stored(&stored);
 	return result;
@@ -264,6 +260,7 @@ static void adopt_running(struct netlink_session *session, struct netlink_sessio
 			  const struct plane_session_config *config)
 {
 	struct netlink_session_job *job = job_new(session->all, session, on_adopted);
+
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
 	job->run = run_adopt;
@@ -295,7 +292,6 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 {
 	struct netlink_session_found *found = find_key(sessions, key);
 	struct netlink_session *session;
-	int result = 0;
 
 	if (!found)
 		return fault_set(fault, -ENOENT, "kernel iSCSI session %u not found", key);
@@ -305,21 +301,17 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 	if (found->adopted || netlink_session_find(sessions, config->session_id))
 		return fault_set(fault, -EBUSY, "session %u is already adopted",
 				 config->session_id);
-	session = netlink_session_new(sessions, config->session_id, fault);
+	session = netlink_session_new(sessions, config->session_id);
 	session->names = *config->names;
 	session->timers = config->timers;
 	session->hold_s = found->details.hold_s;
 	session->transport = found->details.transport;
 	session->state = NETLINK_SESSION_WAITING;
 	netlink_session_register(session, key, found->details.host);
-	if (found->details.found.running) {
+	if (found->details.found.running)
 		adopt_running(session, found, config);
-		result = 0;
-	} else if (session->transport == NETLINK_ISER && found->details.holds_io)
+	else if (session->transport == NETLINK_ISER && found->details.holds_io)
 		iser_hold_adopt(session);
-	if (result < 0)
-		netlink_session_release(session);
-	else
-		found->adopted = true;
-	return result;
+	found->adopted = true;
+	return 0;
 }

@@ -90,6 +90,7 @@ static void run_create(struct netlink_session_job *job)
 {
 	cleanup(freep) struct netlink_batch *batch = memory_new(sizeof(*batch));
 	struct netlink_reply reply = { 0 };
+
 	job->result = create(job, batch, &reply);
 	/* The transport handle changes when its module is reloaded. */
 	if (job->result == 0 && reply.result == -EINVAL &&
@@ -226,11 +227,11 @@ static int check_config(const struct plane_session_config *config, struct fault 
 }
 
 static void attach_first(struct netlink_sessions *all, const struct plane_session_config *config,
-			 const struct iscsi_negotiated *negotiated, int *fd, struct fault *fault)
+			 const struct iscsi_negotiated *negotiated, int *fd)
 {
-	struct netlink_session *session = netlink_session_new(all, config->session_id, fault);
-	struct netlink_session_job *job;
-	job = job_new(all, session, on_created);
+	struct netlink_session *session = netlink_session_new(all, config->session_id);
+	struct netlink_session_job *job = job_new(all, session, on_created);
+
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
 	session->names = *config->names;
@@ -260,6 +261,7 @@ static void attach_again(struct netlink_session *session, const struct plane_ses
 			 const struct iscsi_negotiated *negotiated, int *fd)
 {
 	struct netlink_session_job *job = job_new(session->all, session, on_started);
+
 	login_discard(session);
 	session->loss.happened = false; /* that was the previous connection */
 	session->state = NETLINK_SESSION_STARTING;
@@ -312,7 +314,7 @@ int netlink_sessions_attach(struct netlink_sessions *sessions,
 	}
 	connection_prepare(owned, &config->timers);
 	if (!session) {
-		attach_first(sessions, config, negotiated, &owned, fault);
+		attach_first(sessions, config, negotiated, &owned);
 		return 0;
 	}
 	if (session->state != NETLINK_SESSION_LOGIN)

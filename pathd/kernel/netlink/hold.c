@@ -133,6 +133,7 @@ static void on_timer_restarted(struct netlink_session *session, struct netlink_s
 static void set_recovery_timeout(struct netlink_session *session, uint32_t hold_s, bool now)
 {
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
+
 	job->sid = session->sid;
 	job->hold_s = hold_s;
 	if (now) {

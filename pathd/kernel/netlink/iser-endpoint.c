@@ -18,8 +18,8 @@
 #include "base/cleanup.h"
 #include "host/interface.h"
 #include "pathd/iscsi-pdu.h"
-#include "util/shortage.h"
 #include "util/memory.h"
+#include "util/shortage.h"
 
 #define POLL_MIN_MS 2  /* no event announces a connection */
 #define REFUSED_MS 900 /* the kernel gives no reason, but its shortest timeout is a second */
@@ -299,6 +299,7 @@ static void submit(struct endpoint *endpoint, void (*run)(struct netlink_session
 {
 	struct netlink_session *session = endpoint->session;
 	struct netlink_session_job *job = job_new(session->all, session, on_polled);
+
 	job->run = run;
 	job->endpoint = endpoint;
 	job_submit(job);
@@ -333,8 +334,9 @@ static int open_relay(struct endpoint *endpoint, struct fault *fault)
 static struct endpoint *endpoint_new(struct netlink_session *session,
 				     const struct plane_connection *connection)
 {
-	cleanup(freep) struct endpoint *endpoint = memory_new(sizeof(*endpoint));
+	struct endpoint *endpoint = memory_new(sizeof(*endpoint));
 	struct netlink_session_job *closer = job_new(session->all, session, on_closed);
+
 	closer->run = run_close;
 	closer->owned = closer->endpoint = endpoint;
 	endpoint->closer = closer;
@@ -349,7 +351,7 @@ static struct endpoint *endpoint_new(struct netlink_session *session,
 						      .has_sid = session->has_sid };
 	endpoint->relay.fd = -1;
 	wheel_timer_init(&endpoint->poll, on_poll_due);
-	return take(endpoint);
+	return endpoint;
 }
 
 static struct netlink_session *temporary_session_new(struct netlink_sessions *all,
@@ -365,7 +367,7 @@ static struct netlink_session *temporary_session_new(struct netlink_sessions *al
 			  "cannot start a login: too many iSER logins are in progress");
 		return NULL;
 	}
-	session = netlink_session_new(all, id, fault);
+	session = netlink_session_new(all, id);
 	session->transport = NETLINK_ISER;
 	session->state = NETLINK_SESSION_WAITING;
 	return session;

@@ -13,8 +13,8 @@
 #include "base/cleanup.h"
 #include "errors.h"
 #include "util/log.h"
-#include "pathd/iscsi-pdu.h"
 #include "util/memory.h"
+#include "pathd/iscsi-pdu.h"
 
 #define EVENT_GROUP 1
 #define EVENT_BUFFER_BYTES (16 << 20) /* for thousands of sessions failing together */

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/cleanup.h"
 #include "pathd/iscsi-pdu.h"
 #include "util/shortage.h"
 
@@ -93,6 +92,7 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 void login_on_timer(struct netlink_session *session)
 {
 	struct netlink_session_job *job = job_new(session->all, session, on_opened);
+
 	job->run = run_check_release;
 	job->sid = session->sid;
 	job_submit(job);
@@ -135,17 +135,15 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 				 session_id);
 	if (login_enter(session, NETLINK_TCP, events, owner, fault) < 0)
 		return fault->code;
-	job = job_new(sessions, session, on_opened);
 	copy = SHORTAGE_RETRY(-1, fcntl(fd, F_DUPFD_CLOEXEC, 0));
 	if (copy < 0) {
-		const int error = job ? errno : ENOMEM;
+		const int error = errno;
 
-		job_free(job);
-		closep(&copy);
 		netlink_sessions_login_close(sessions, session_id);
 		return fault_set(fault, -error, "cannot start a login: %s", strerror(error));
 	}
 	connection_prepare(fd, &session->timers);
+	job = job_new(sessions, session, on_opened);
 	/* The kernel accepts a new connection only after it has released the old one. */
 	netlink_stop(&job->batch, session->sid, NETLINK_STOP_RECOVER);
 	netlink_bind(&job->batch, session->sid, copy);

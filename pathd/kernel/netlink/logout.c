@@ -38,6 +38,7 @@ static void run_destroy(struct netlink_session_job *job)
 static void send_destroy(struct netlink_session *session)
 {
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
+
 	job->run = run_destroy;
 	job->sid = session->sid;
 	netlink_stop(&job->batch, session->sid, NETLINK_STOP_TERMINATE);
@@ -112,6 +113,7 @@ static void send_logout(struct netlink_session *session)
 	};
 	struct netlink_session_job *job = job_new(session->all, session, on_logout_sent);
 	uint8_t pdu[ISCSI_BHS_BYTES];
+
 	session->state = NETLINK_SESSION_LOGGING_OUT;
 	netlink_session_set_timer(session, netlink_session_now_ms(session->all) +
 						   logout_timeout_ms(&session->timers));

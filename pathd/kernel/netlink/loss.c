@@ -73,7 +73,6 @@ void netlink_session_stop(struct netlink_session *session,
 
 	endpoint_close(session);
 	iser_hold_on_stop(session);
-	/* If out of memory, skip it: login_open() also sends STOP_CONN. */
 	if (!job)
 		return;
 	job->run = run_unstore;
@@ -242,6 +241,7 @@ static void send_ping(struct netlink_session *session)
 	};
 	struct netlink_session_job *job = job_new(session->all, session, on_pinged);
 	uint8_t pdu[ISCSI_BHS_BYTES];
+
 	iscsi_nop_out_encode(pdu, &nop);
 	netlink_send_pdu(&job->batch, session->sid, pdu, sizeof(pdu));
 	job_submit(job);

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "session.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 static void on_timer(struct wheel_timer *timer)
 {
@@ -52,10 +51,10 @@ void netlink_session_stop_timer(struct netlink_session *session)
 
 /* ---- session table ---- */
 
-struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id,
-					    struct fault *fault)
+struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id)
 {
 	struct netlink_session *session = memory_new(sizeof(*session));
+
 	session->all = all;
 	session->session_id = session_id;
 	session->fd = -1;
@@ -181,7 +180,8 @@ struct netlink_session_job *job_new(struct netlink_sessions *all, struct netlink
 				    void (*done)(struct netlink_session *session,
 						 struct netlink_session_job *job))
 {
-	struct netlink_session_job *job = memory_new(sizeof(*job));
+	struct netlink_session_job *job = memory_resize(NULL, 1, sizeof(*job));
+
 	/*
 	 * Do not clear the large arrays. The replies and the batch are written before they are
 	 * read.

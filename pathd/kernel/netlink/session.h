@@ -191,8 +191,7 @@ struct netlink_sessions {
 
 /* ---- session.c: session table and jobs ---- */
 
-struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id,
-					    struct fault *fault);
+struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id);
 struct netlink_session *netlink_session_find(const struct netlink_sessions *all,
 					     uint32_t session_id);
 struct netlink_session *netlink_session_by_sid(const struct netlink_sessions *all, uint32_t sid);
@@ -202,7 +201,7 @@ void netlink_session_register(struct netlink_session *session, uint32_t sid, uin
 void netlink_session_release(struct netlink_session *session);
 void netlink_session_free(struct netlink_session *session);
 
-/** Allocate a job whose default ->run sends ->batch. Returns NULL if out of memory. */
+/** Allocate a job whose default ->run sends ->batch. */
 struct netlink_session_job *job_new(struct netlink_sessions *all, struct netlink_session *session,
 				    void (*done)(struct netlink_session *session,
 						 struct netlink_session_job *job));

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "session.h"
 
-#include <errno.h>
 #include <netinet/in.h>
 #include <linux/tcp.h>
 #include <stdlib.h>
@@ -40,8 +39,7 @@ static int open_all(struct netlink_sessions *sessions, struct fault *fault)
 {
 	int result = open_command(sessions, fault);
 
-	if (result == 0)
-		wheel_open(&sessions->timers, sessions->event, WHEEL_EXACT);
+	wheel_open(&sessions->timers, sessions->event, WHEEL_EXACT);
 	if (result == 0)
 		result = adopt_open(sessions, fault);
 	if (result == 0)
@@ -62,6 +60,7 @@ int netlink_sessions_open(const struct plane_config *config,
 {
 	struct netlink_sessions *sessions = memory_new(sizeof(*sessions));
 	int result;
+
 	sessions->event = config->event;
 	sessions->manager_events = config->events;
 	sessions->manager = config->owner;

@@ -6,8 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "disks-private.h"
 #include "util/memory.h"
+
+#include "disks-private.h"
 
 enum action {
 	ACTION_RESCAN,
@@ -137,6 +138,7 @@ static struct action_job *new_job(struct disks *disks, const struct port *port, 
 				  size_t count)
 {
 	struct action_job *job = memory_new(sizeof(*job) + count * sizeof(job->addresses[0]));
+
 	job->job.run = run_action;
 	job->job.done = on_action_done;
 	job->disks = disks;
@@ -149,6 +151,7 @@ static struct action_job *new_job(struct disks *disks, const struct port *port, 
 static void act_on(struct disks *disks, struct sdev *sdev, enum action action)
 {
 	struct action_job *job = new_job(disks, sdev->port, action, 1);
+
 	job->addresses[job->count++] = sdev_address(sdev);
 	sdev->deleting |= deletes(action);
 	port_submit(disks, sdev->port, PORT_QUEUE_WORK, &job->job);
@@ -190,6 +193,7 @@ static void act_on_all(struct disks *disks, struct port *port, enum action actio
 {
 	struct action_job *job = new_job(disks, port, action, port->sdev_count);
 	struct sdev *sdev;
+
 	list_for_each(sdev, &port->sdevs, node)
 		if (!sdev->deleting)
 			job->addresses[job->count++] = sdev_address(sdev);

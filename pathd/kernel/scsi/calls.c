@@ -8,11 +8,11 @@
 
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
+#include "util/memory.h"
 #include "util/shortage.h"
 #include "util/timer.h"
 
 #include "disks-private.h"
-#include "util/memory.h"
 
 /* The kernel aborts a command at its timeout, but reports that slightly later. */
 #define GRACE_MS 200
@@ -89,16 +89,6 @@ void disk_calls_complete_refused(struct disks *disks)
 		struct disk_call *call = list_first(&refused, struct disk_call, node);
 
 		disk_call_end(call, call->refusal);
-	}
-}
-
-void disk_calls_complete_nomem(struct disks *disks)
-{
-	struct plane_command *command = take(disks->nomem_commands), *next;
-
-	for (; command; command = next) {
-		next = command->next;
-		command->done(command, &(struct plane_result){ .outcome = PLANE_OUTCOME_NOT_SENT });
 	}
 }
 
@@ -228,17 +218,11 @@ void disk_call_set_sent(struct disk_call *call)
 	arm_timer(call, MIN_OF(deadline_us(call), call->begun_us + OVERDUE_US));
 }
 
-static void disk_call_freep(struct disk_call **call)
-{
-	if (*call)
-		disk_call_free(*call);
-}
-
-/* Returns NULL if out of memory. */
 static struct disk_call *new_call(struct disks *disks, const struct disk_port *port,
 				  struct plane_command *command)
 {
-	cleanup(disk_call_freep) struct disk_call *call = memory_new(sizeof(*call));
+	struct disk_call *call = memory_new(sizeof(*call));
+
 	list_init(&call->node);
 	wheel_timer_init(&call->deadline, on_deadline);
 	call->disks = disks;
@@ -248,13 +232,12 @@ static struct disk_call *new_call(struct disks *disks, const struct disk_port *p
 	call->refusal = PLANE_OUTCOME_NOT_SENT;
 	call->copy = *command;
 	call->copy.data = NULL;
-	if (command->data_length > 0) {
+	if (command->data_length > 0)
 		call->copy.data = memory_new(command->data_length);
-	}
 	if (command->data_out && command->data_length > 0)
 		memcpy(call->copy.data, command->data, command->data_length);
 	arm_timer(call, deadline_us(call));
-	return take(call);
+	return call;
 }
 
 void disks_execute(struct disks *disks, const struct disk_port *port_address,
@@ -264,6 +247,7 @@ void disks_execute(struct disks *disks, const struct disk_port *port_address,
 	struct disk_call *call = new_call(disks, port_address, command);
 	struct sdev *sdev;
 	struct port *port;
+
 	if (disk_call_is_report_luns(call))
 		call->report_id = ++disks->last_report_id;
 	sdev = disk_table_find(&disks->table, &address);

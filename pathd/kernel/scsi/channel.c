@@ -13,11 +13,11 @@
 
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
+#include "util/memory.h"
 #include "util/timer.h"
 
 #include "disks-private.h"
 #include "sg-send.h"
-#include "util/memory.h"
 
 #define STATE_FRESH_US 20000 /* trust a "running" state this long, for command bursts */
 
@@ -177,10 +177,11 @@ static int take_unused_descriptor(struct sdev *sdev)
 	return -1;
 }
 
-/* Moves the device's batch to a new channel. Returns NULL if out of memory. */
+/* Moves the device's batch to a new channel. */
 static struct sg_channel *new_channel(struct disks *disks, struct sdev *sdev)
 {
 	struct sg_channel *channel = memory_new(sizeof(*channel));
+
 	channel->disks = disks;
 	channel->sdev = sdev;
 	channel->send = (struct sg_send_job){
@@ -215,6 +216,7 @@ static void send_batch(struct disks *disks, struct sdev *sdev)
 	struct sg_send_job *send;
 	struct disk_call *call;
 	struct pool *pool;
+
 	send = &channel->send;
 	list_for_each(call, &channel->calls, node) {
 		sg_command_encode(&call->copy, call->copy.data, call->sense, call, &call->header);

@@ -29,8 +29,8 @@
 #include "base/cleanup.h"
 
 #include "disks-private.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #define MARK_SIZE 256
 #define EXCEPT "except-" /* prefix of a disk address: exempt from its port's marker */
@@ -164,6 +164,7 @@ static void trigger(struct disks *disks, struct port *port, const struct sdev *o
 	struct trigger_job *job =
 		memory_new(sizeof(*job) + port->sdev_count * sizeof(job->names[0]));
 	const struct sdev *sdev;
+
 	job->job.run = run_trigger;
 	job->job.done = on_triggered;
 	job->action = action;
@@ -225,7 +226,7 @@ void claims_close(struct disks *disks)
 	disks->claim_timer = sd_event_source_disable_unref(disks->claim_timer);
 }
 
-/* Start or extend the delay. Returns false if the timer cannot be allocated. */
+/* Start or extend the delay. */
 static void wait_for_quiet(struct disks *disks)
 {
 	if (!disks->claim_timer)

@@ -56,12 +56,11 @@ struct disks {
 	struct disk_port realloc_port; /* the port whose requests are being reallocated */
 	unsigned int reallocs_running; /* number of its disks in progress */
 
-	struct list refused;                  /* struct disk_call; to be completed as NOT_SENT */
-	struct plane_command *nomem_commands; /* commands whose disk_call could not be allocated */
-	struct list channels;                 /* struct sg_channel */
-	struct list resets;                   /* struct disk_call; resets submitted to a worker */
-	uint32_t last_report_id;              /* REPORT LUNS commands so far; used as their ID */
-	uint64_t scanned_us;                  /* when a scan last found a device */
+	struct list refused;     /* struct disk_call; to be completed as NOT_SENT */
+	struct list channels;    /* struct sg_channel */
+	struct list resets;      /* struct disk_call; resets submitted to a worker */
+	uint32_t last_report_id; /* REPORT LUNS commands so far; used as their ID */
+	uint64_t scanned_us;     /* when a scan last found a device */
 
 	sd_event_source *deferred_work; /* runs deferred completions and callbacks */
 	sd_event_source *poll_timer;    /* polls device states */
@@ -104,7 +103,7 @@ void sdev_remove(struct disks *disks, struct sdev *sdev);
 void sdev_set_state(struct disks *disks, struct sdev *sdev, enum disk_state state);
 /** Reread the state, size and diskseq of a device, and report any change. */
 void sdev_refresh(struct disks *disks, struct sdev *sdev);
-/** Find or create a port. Returns NULL if pathd does not manage it, or if out of memory. */
+/** Find or create a port. Returns NULL if pathd does not manage it. */
 struct port *disks_ensure_port(struct disks *disks, const struct disk_port *address);
 /** Schedule the pending callbacks and completions to run after the current call has returned. */
 void disks_schedule_deferred(struct disks *disks);
@@ -161,7 +160,6 @@ void disk_call_free(struct disk_call *call);
 /** Free a list of commands without completing them. */
 void disk_calls_free(struct list *calls);
 void disk_calls_complete_refused(struct disks *disks);
-void disk_calls_complete_nomem(struct disks *disks);
 bool disk_call_is_report_luns(const struct disk_call *call);
 
 /* ---- channel.c ---- */

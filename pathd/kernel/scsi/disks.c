@@ -9,10 +9,10 @@
 
 #include "base/cleanup.h"
 #include "kernel/module.h"
+#include "util/memory.h"
 #include "util/time-slice.h"
 
 #include "disks-private.h"
-#include "util/memory.h"
 
 #define THREADS_MAX 256   /* one per hung SCSI host, plus some for other work */
 #define CLOSE_WAIT_MS 500 /* wait for running jobs; hung ones are abandoned */
@@ -29,7 +29,6 @@ static int on_deferred(sd_event_source *source, int fd, uint32_t events, void *u
 		disks_free_stale_ports(disks);
 	}
 	disk_calls_complete_refused(disks);
-	disk_calls_complete_nomem(disks);
 	disks_report_lun_changes(disks);
 	return 0;
 }
@@ -99,6 +98,7 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 {
 	cleanup(disks_closep) struct disks *disks = memory_new(sizeof(*disks));
 	int result;
+
 	disk_table_open(&disks->table);
 	list_init(&disks->refused);
 	list_init(&disks->channels);

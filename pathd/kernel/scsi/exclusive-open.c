@@ -12,8 +12,8 @@
 
 #include "disks-private.h"
 #include "host/disk-users.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 struct exclusive_open_job {
 	struct pool_job job;
@@ -63,10 +63,11 @@ static void on_opened(struct pool_job *pool_job)
 
 static void start_job(struct disks *disks, struct sdev *sdev, bool opens, dev_t device)
 {
-	struct exclusive_open_job *job = sdev->opening ? NULL : memory_new(sizeof(*job));
+	struct exclusive_open_job *job;
 
-	if (!job)
+	if (sdev->opening)
 		return;
+	job = memory_new(sizeof(*job));
 	job->job.run = run_open;
 	job->job.done = on_opened;
 	job->disks = disks;

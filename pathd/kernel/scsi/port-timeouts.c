@@ -6,9 +6,9 @@
 
 #include "base/cleanup.h"
 #include "util/log.h"
+#include "util/memory.h"
 
 #include "disks-private.h"
-#include "util/memory.h"
 
 struct timeouts_job {
 	struct pool_job job;
@@ -46,7 +46,7 @@ static void submit(struct disks *disks, struct port *port)
 {
 	struct timeouts_job *job = memory_new(sizeof(*job));
 
-	port->timeouts_state = job ? PORT_TIMEOUTS_SUBMITTED : PORT_TIMEOUTS_REJECTED;
+	port->timeouts_state = PORT_TIMEOUTS_SUBMITTED;
 	job->job.run = run_job;
 	job->job.done = on_job_done;
 	job->disks = disks;

@@ -20,8 +20,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "disks-private.h"
 #include "util/memory.h"
+
+#include "disks-private.h"
 
 #define DELAY_S 5 /* our own limit: a session that recovers quickly is back by then */
 /* Disks processed in parallel: enough to finish 10,000 before their requests are too old. */

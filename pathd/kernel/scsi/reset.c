@@ -14,9 +14,10 @@
 
 #include "base/cleanup.h"
 
+#include "util/memory.h"
+
 #include "disks-private.h"
 #include "sg-send.h"
-#include "util/memory.h"
 
 /* SG_SCSI_RESET_NO_ESCALATE: without it, a rejected LUN reset escalates to a host reset. */
 #define NO_ESCALATE 0x100
@@ -61,6 +62,7 @@ static void on_reset(struct pool_job *pool_job)
 void reset_send(struct disks *disks, struct sdev *sdev, struct disk_call *call)
 {
 	struct reset_job *job = memory_new(sizeof(*job));
+
 	job->job.run = run_reset;
 	job->job.done = on_reset;
 	job->call = call;

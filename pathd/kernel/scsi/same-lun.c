@@ -16,10 +16,10 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "util/memory.h"
 #include "util/text-file.h"
 
 #include "disks-private.h"
-#include "util/memory.h"
 
 #define WWID_SIZE 256
 #define MARK_PATH_SIZE 512

@@ -2,6 +2,7 @@
 #include "table.h"
 
 #include <stdlib.h>
+
 #include "util/memory.h"
 
 static uint64_t hash_of(const struct disk_port *port, uint64_t lun)
@@ -90,6 +91,7 @@ struct sdev *disk_table_find_device(const struct disk_table *table, dev_t device
 struct sdev *disk_table_add(struct disk_table *table, struct port *port, uint64_t lun)
 {
 	struct sdev *sdev = memory_new(sizeof(*sdev));
+
 	sdev->port = port;
 	list_init(&sdev->batch);
 	list_init(&sdev->channels);

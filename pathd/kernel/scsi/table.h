@@ -89,14 +89,14 @@ void disk_table_open(struct disk_table *table);
 void disk_table_close(struct disk_table *table);
 
 struct port *disk_table_find_port(const struct disk_table *table, const struct disk_port *address);
-/** Find or create a port. Returns NULL if out of memory. */
+/** Find or create a port. */
 struct port *disk_table_port(struct disk_table *table, const struct disk_port *address);
 /** Remove and free a port that is no longer referenced. */
 void disk_table_remove_port(struct port *port);
 
 struct sdev *disk_table_find(const struct disk_table *table, const struct disk_address *address);
 struct sdev *disk_table_find_device(const struct disk_table *table, dev_t device);
-/** Add a device to an existing port. Returns NULL if out of memory. */
+/** Add a device to an existing port. */
 struct sdev *disk_table_add(struct disk_table *table, struct port *port, uint64_t lun);
 /** Set the block device number that is reported and indexed; 0 for none. */
 void disk_table_set_device(struct disk_table *table, struct sdev *sdev, dev_t device);

@@ -22,13 +22,13 @@
 #include "base/bytes.h"
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "util/shortage.h"
 
 #include "disks-private.h"
 #include "sg-send.h"
 #include "waiter.h"
-#include "util/memory.h"
 
 #define READS_MAX 256       /* concurrent reads; the kernel reserves memory for each */
 #define ALIGNMENT 4096      /* suffices for any block size in use */
@@ -281,6 +281,7 @@ static struct test_read *new_test_read(struct disks *disks, const struct sdev *s
 {
 	cleanup(test_read_freep) struct test_read *test_read = memory_new(sizeof(*test_read));
 	struct extent extent;
+
 	if (!decode_read(&call->copy, &extent) ||
 	    !(test_read->buffer = SHORTAGE_RETRY(NULL,
 						 memalign(ALIGNMENT, call->copy.data_length))))
@@ -353,6 +354,7 @@ int test_reads_open(struct disks *disks, struct fault *fault)
 {
 	struct test_reads *test_reads = memory_new(sizeof(*test_reads));
 	int result;
+
 	disks->test_reads = test_reads;
 	test_reads->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (test_reads->fd < 0)

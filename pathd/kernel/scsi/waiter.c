@@ -10,8 +10,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "util/text-file.h"
 #include "util/memory.h"
+#include "util/text-file.h"
 
 #define STACK_BYTES 16384
 #define WAITER_NAME "pathd-wait"

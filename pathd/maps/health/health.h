@@ -78,9 +78,9 @@ void slow_monitor_free(struct manager *manager);
 /* io-errors.c */
 /**
  * Starts to report the errors in the data plane's error_log, if it has one. A log that cannot be read
- * only causes a warning. Returns 0, or -ENOMEM with @fault. Call io_errors_close() in either case.
+ * only causes a warning.
  */
-void io_errors_open(struct manager *manager, struct fault *fault);
+void io_errors_open(struct manager *manager);
 /** Returns false if the failed requests of volumes are unknown, because the log cannot be read. */
 bool io_errors_are_counted(const struct manager *manager);
 /** Returns whether the count may lack an error of the last minute, because the kernel limits its log. */

@@ -12,9 +12,9 @@
 #include "host/block-stack.h"
 #include "host/disk-users.h"
 #include "host/kernel-log.h"
+#include "util/memory.h"
 #include "util/text-file.h"
 #include "volume-reports.h"
-#include "util/memory.h"
 
 #define RECORDS_PER_WAKEUP 64
 
@@ -215,7 +215,7 @@ static int open_log(struct io_errors *errors, const char *path)
 			       on_readable, errors);
 }
 
-void io_errors_open(struct manager *manager, struct fault *fault)
+void io_errors_open(struct manager *manager)
 {
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	struct io_errors *errors;
@@ -231,8 +231,7 @@ void io_errors_open(struct manager *manager, struct fault *fault)
 			LOG_LEVEL_WARNING,
 			"cannot read %s: %s; pathd reports and counts I/O errors only with access to that device and CAP_SYSLOG",
 			host->error_log, strerror(-code));
-	volume_reports_open(manager, fault);
-	return;
+	volume_reports_open(manager);
 }
 
 bool io_errors_are_counted(const struct manager *manager)

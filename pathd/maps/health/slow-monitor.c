@@ -14,8 +14,8 @@
 #include "base/cleanup.h"
 
 #include "maps/paths/task.h"
-#include "health.h"
 #include "util/memory.h"
+#include "health.h"
 
 #define BUSY_MS 5000      /* a map counts as busy for this long after its last I/O */
 #define SAMPLE_MAX_MS 800 /* below the period of the kernel, whose samples are never extended */
@@ -202,7 +202,6 @@ static int on_round_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* If memory is short, the next sample tries again. */
 static void ensure_test(struct slow_monitor *monitor, const struct map *map)
 {
 	struct slow_test *test;
@@ -319,7 +318,6 @@ static void sample_maps(struct slow_monitor *monitor, uint64_t now_ms)
 	}
 }
 
-/* Returns false if out of memory. */
 static void sum_loads(struct slow_monitor *monitor, uint64_t now_ms)
 {
 	const struct nexus *nexus;
@@ -329,9 +327,8 @@ static void sum_loads(struct slow_monitor *monitor, uint64_t now_ms)
 		struct dsm_io_rate sum = { 0 };
 
 		if (nexus->id >= monitor->load_count) {
-			struct dsm_io_rate *loads = memory_resize(monitor->loads, nexus->id + 1,
-								  sizeof(*loads));
-			monitor->loads = loads;
+			monitor->loads = memory_resize(monitor->loads, nexus->id + 1,
+						       sizeof(*monitor->loads));
 			monitor->load_count = nexus->id + 1;
 		}
 		list_for_each(path, &nexus->paths, node) {

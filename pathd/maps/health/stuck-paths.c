@@ -44,6 +44,7 @@ static const struct task_ops read_ops = {
 static void send_read(struct path *path)
 {
 	struct task *task = task_new(path->nexus, &read_ops);
+
 	task->path = path;
 	path->latency.stall_read = task;
 	path_test_read(task, path, TEST_READ_BLOCK);

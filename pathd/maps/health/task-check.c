@@ -18,8 +18,8 @@
 #include "maps/paths/paths.h"
 #include "maps/paths/routine.h"
 #include "maps/paths/task.h"
-#include "health.h"
 #include "util/memory.h"
+#include "health.h"
 
 #define SERIAL_BYTES 252
 #define LATE_US 1000000 /* our limit: a slower response means that the target is overloaded */
@@ -320,9 +320,10 @@ static bool waits_for_earlier_command(struct task *task)
 		*until_ms = now_ms + check_timeout_ms(task);
 		path_decide_health(task->path, DSM_HEALTH_CHECK_LATE, false);
 	}
-	if (now_ms < *until_ms)
-		task_sleep_until(task, now_ms + DEFER_MS);
-	return now_ms < *until_ms;
+	if (now_ms >= *until_ms)
+		return false;
+	task_sleep_until(task, now_ms + DEFER_MS);
+	return true;
 }
 
 /* Returns true if the check has got no response, and is sent again. */

@@ -10,10 +10,10 @@
 #include "host/disk-users.h"
 #include "maps/in-use.h"
 #include "maps/records/records.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "util/run-state.h"
 #include "util/timer.h"
-#include "util/memory.h"
 
 #define TICK_MS 2000
 #define USER_CHECK_MS 10000 /* our limit for the age of a search for users */
@@ -121,10 +121,10 @@ static bool is_plain(struct nexus *nexus, uint64_t lun, const char *device)
 static bool find_disk(struct nexus *nexus, const char *device, struct volume *out)
 {
 	cleanup(freep) uint64_t *luns = NULL;
-	const ssize_t count = nexus_read_luns(nexus, &luns);
+	const size_t count = nexus_read_luns(nexus, &luns);
 	char name[32];
 
-	for (ssize_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < count; i++) {
 		struct path *path = path_at(nexus, luns[i]);
 
 		if (strcmp(disk_name(nexus, luns[i], name), device) != 0 ||
@@ -520,10 +520,11 @@ void volume_reports_visit_ownerless(struct manager *manager,
 	}
 }
 
-void volume_reports_open(struct manager *manager, struct fault *fault)
+void volume_reports_open(struct manager *manager)
 {
-	struct volume_reports *reports = manager->maps->volume_reports =
-		memory_new(sizeof(*reports));
+	struct volume_reports *reports = memory_new(sizeof(*reports));
+
+	manager->maps->volume_reports = reports;
 	reports->manager = manager;
 	list_init(&reports->all);
 	reports->timer = timer_new(manager->setup.event, on_timer, reports);

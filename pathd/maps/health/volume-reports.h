@@ -50,11 +50,11 @@ struct volume_report {
 	char reason[200]; /* "": the usual one for the kind */
 };
 
-/** Restores the reports of the previous daemon. Returns 0, or -ENOMEM with @fault. */
-void volume_reports_open(struct manager *manager, struct fault *fault);
+/** Restores the reports of the previous daemon. */
+void volume_reports_open(struct manager *manager);
 void volume_reports_close(struct manager *manager);
 
-/** Adds or renews a report. Does nothing in the engine data plane, or if out of memory. */
+/** Adds or renews a report. Does nothing in the engine data plane. */
 void volume_reports_add(struct manager *manager, const struct volume_report *report);
 /** Adds a report about the disk at @lun, unless that is a path of a map or does not exist. */
 void volume_reports_add_disk(struct nexus *nexus, uint64_t lun, enum report_kind kind,

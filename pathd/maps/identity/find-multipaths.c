@@ -10,9 +10,9 @@
 #include "maps/luns/luns.h"
 #include "maps/records/records.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "identity.h"
-#include "util/memory.h"
 
 enum config_find_multipaths find_multipaths_mode(const struct manager *manager)
 {

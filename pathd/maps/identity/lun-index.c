@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "identity.h"
 #include "util/memory.h"
+#include "identity.h"
 
 static size_t hashes_of(const struct dsm_identity *identity, uint64_t hashes[LUN_INDEX_KEYS_MAX])
 {
@@ -23,7 +23,7 @@ static size_t hashes_of(const struct dsm_identity *identity, uint64_t hashes[LUN
 	return count;
 }
 
-bool lun_index_put(struct hash *index, struct lun_index_keys **keys,
+void lun_index_put(struct hash *index, struct lun_index_keys **keys,
 		   const struct dsm_identity *identity, void *owner)
 {
 	uint64_t hashes[LUN_INDEX_KEYS_MAX];
@@ -39,7 +39,6 @@ bool lun_index_put(struct hash *index, struct lun_index_keys **keys,
 		new_keys->key[i].keys = new_keys;
 		hash_put(index, &new_keys->key[i].node, hashes[i]);
 	}
-	return true;
 }
 
 void lun_index_remove(struct hash *index, struct lun_index_keys **keys)

@@ -26,10 +26,8 @@ struct lun_index_keys {
 /**
  * lun_index_put - add a LUN to the index, or replace its keys.
  * @keys: the owner's pointer; *keys is NULL while the LUN is not in the index
- *
- * Returns false if out of memory. The LUN is then not in the index.
  */
-bool lun_index_put(struct hash *index, struct lun_index_keys **keys,
+void lun_index_put(struct hash *index, struct lun_index_keys **keys,
 		   const struct dsm_identity *identity, void *owner);
 /** Removes a LUN from the index. Does nothing if *@keys is NULL. */
 void lun_index_remove(struct hash *index, struct lun_index_keys **keys);

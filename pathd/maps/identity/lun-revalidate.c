@@ -98,6 +98,7 @@ static void poll_lun_zero(struct nexus *nexus, bool again)
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const unsigned int length = scsi_cdb_test_unit_ready(cdb);
 	struct task *task = task_new(nexus, &poll_ops);
+
 	task->command.is_probe = again;
 	task->command.routine = routine_is_running(nexus->manager);
 	task_execute(task, 0, cdb, (uint8_t)length, 0, task_timeout_ms(task));

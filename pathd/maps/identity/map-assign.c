@@ -56,13 +56,7 @@ static void read_setting(struct path *path)
 
 void map_set_identity(struct map *map, const struct dsm_identity *identity)
 {
-	struct lun_index_keys *keys = NULL;
-
-	/* If memory runs out, the old keys still find the map by the designators that remain. */
-	if (lun_index_put(&map->manager->maps->by_lun, &keys, identity, map)) {
-		lun_index_remove(&map->manager->maps->by_lun, &map->links.keys);
-		map->links.keys = keys;
-	}
+	lun_index_put(&map->manager->maps->by_lun, &map->links.keys, identity, map);
 	map->lun.identity = *identity;
 }
 
@@ -275,8 +269,6 @@ static const char *refusal_hint(int code)
 	case -EFBIG:
 		return "run `pathctl rescan` to reread the sizes; if the LUN was recreated with the "
 		       "same data, run `pathctl map accept MAP`";
-	case -ENOMEM:
-		return "free some memory, then log out of the target and log in again";
 	case -EDQUOT:
 		return "delete the maps of LUNs that are gone with `pathctl map purge`, then run "
 		       "`pathctl reload`";

@@ -54,8 +54,8 @@ static void store_first_lun(struct map_record *record, const struct path *path)
 		return;
 	memcpy(lun.wwid, record->stored.wwid, sizeof(lun.wwid));
 	snprintf(lun.target_name, sizeof(lun.target_name), "%s", path->nexus->target);
-	if (map_record_add_lun(record, &lun))
-		save(path->nexus->manager, &lun);
+	map_record_add_lun(record, &lun);
+	save(path->nexus->manager, &lun);
 }
 
 static bool is_in_use(const struct map *map, const struct nexus *nexus, uint64_t lun)

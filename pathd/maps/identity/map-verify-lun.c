@@ -187,6 +187,7 @@ static struct lun_verification *verification_new(struct map *map, struct path *p
 {
 	struct lun_verification *lun_verification = memory_new(sizeof(*lun_verification));
 	struct dsm_probe_key_config config;
+
 	lun_verification->task = task_new(path->nexus, &verification_ops);
 	lun_verification->task->owner = lun_verification;
 	lun_verification->path = path;

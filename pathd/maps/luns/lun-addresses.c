@@ -10,8 +10,8 @@
 #include "pathd/wwid.h"
 #include "maps/identity/identity.h"
 #include "maps/records/records.h"
-#include "luns.h"
 #include "util/memory.h"
+#include "luns.h"
 
 static struct store_lun *find_location(const struct lun_locations *locations, const char *target,
 				       uint32_t lun)

@@ -30,16 +30,13 @@ static void clear_list(struct disk_list *list)
 	free(list->luns);
 }
 
-/* Returns false if the data plane has no disks, the nexus is not iSCSI, or memory is exhausted. */
+/* Returns false if the data plane has no disks, or the nexus is not iSCSI. */
 static bool list_disks(const struct nexus *nexus, struct disk_list *out)
 {
-	ssize_t count;
-
 	if (!nexus->manager->setup.plane_ops->host || nexus->kind != NEXUS_ISCSI)
 		return false;
-	count = nexus_read_luns(nexus, &out->luns);
-	out->count = count < 0 ? 0 : (size_t)count;
-	return count >= 0;
+	out->count = nexus_read_luns(nexus, &out->luns);
+	return true;
 }
 
 static bool has_lun(const struct disk_list *list, uint64_t lun)

@@ -113,7 +113,7 @@ static void send_flush(struct lun_flush *flush, const struct map *map)
 
 	flush->task = path ? task_new(path->nexus, &flush_ops) : NULL;
 	if (!flush->task) {
-		fail(flush, path ? "out of memory" : "no usable path");
+		fail(flush, "no usable path");
 		return;
 	}
 	note(flush, "no response from the LUN");

@@ -4,7 +4,6 @@
  * stores which LUNs it should use. It also stores their WWIDs, because an array can reuse a LUN
  * number.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,8 +12,8 @@
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
 #include "luns.h"
-#include "util/run-state.h"
 #include "util/memory.h"
+#include "util/run-state.h"
 
 static uint64_t hash_lun(const char *target, uint32_t lun)
 {

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 
-#include <errno.h>
 #include <stdlib.h>
 
 #include "maps/in-use.h"
 #include "maps/paths/paths.h"
 #include "pathd/scsi-cdb.h"
-#include "luns.h"
 #include "util/memory.h"
+#include "luns.h"
 
 static void check_locations(struct disk_users *users, struct nexus *nexus,
 			    const struct lun_locations *locations, const struct map *map)
@@ -47,6 +46,7 @@ static void add_disk(struct lun_removal *removal, const struct nexus *nexus, uin
 {
 	struct pending_disk *grown = memory_resize(removal->disks, removal->disk_count + 1,
 						   sizeof(*grown));
+
 	removal->disks = grown;
 	grown[removal->disk_count++] = (struct pending_disk){ nexus->id, lun };
 }

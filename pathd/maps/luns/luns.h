@@ -20,8 +20,8 @@ struct lun_locations {
 };
 
 /**
- * lun_locations_add - add a location, or update its WWID. Returns 0 or -ENOMEM. @wwid: "" if
- * unknown
+ * lun_locations_add - add a location, or update its WWID.
+ * @wwid: "" if unknown
  */
 void lun_locations_add(struct lun_locations *locations, const char *target, uint32_t lun,
 		       const char *wwid);
@@ -198,7 +198,7 @@ void lun_records_free(struct manager *manager);
 /** Returns the record of a LUN, or NULL if it has been neither attached nor detached. */
 struct lun_record *lun_record_find(struct manager *manager, const char *target, uint32_t lun);
 /**
- * Creates or replaces a record in memory. Returns 0 or -ENOMEM.
+ * Creates or replaces a record in memory.
  * @is_stored: the record is in the state database, or is being written to it
  */
 void lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored);

@@ -3,7 +3,6 @@
  * Scans a target's LUNs with REPORT LUNS, and applies the list: creates paths for new LUNs, and
  * removes the paths of vanished LUNs.
  */
-#include <errno.h>
 #include <stdlib.h>
 
 #include "base/array.h"
@@ -13,8 +12,8 @@
 #include "maps/paths/routine.h"
 #include "maps/paths/task.h"
 #include "util/log.h"
-#include "luns.h"
 #include "util/memory.h"
+#include "luns.h"
 
 #define SCAN_RETRY_MS 5000   /* after a failed scan, or while a disk has lost its LUN */
 #define HOST_POLL_MS 5       /* while the kernel creates the session */
@@ -24,8 +23,8 @@
 void path_found(struct nexus *nexus, uint64_t lun)
 {
 	struct dsm_path_event up = { .kind = DSM_PATH_NEXUS_UP, .nexus = nexus->number };
-	struct fault fault = { 0 };
-	struct path *path = path_new(nexus, lun, &fault);
+	struct path *path = path_new(nexus, lun);
+
 	path->listing = PATH_LISTED;
 	path_event(path, &up);
 }

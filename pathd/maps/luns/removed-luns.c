@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 #include "util/log.h"
-#include "luns.h"
 #include "util/memory.h"
+#include "luns.h"
 
 struct lun_deletion {
 	struct list node; /* in manager->maps->lun_deletions */
@@ -20,6 +20,7 @@ struct lun_deletion {
 void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced)
 {
 	struct lun_deletion *deletion = memory_new(sizeof(*deletion));
+
 	deletion->nexus_id = nexus->id;
 	deletion->lun = lun;
 	deletion->replaced = replaced;

@@ -12,12 +12,12 @@
 
 #include "base/cleanup.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-vpd.h"
 #include "maps/paths/task.h"
 #include "luns.h"
 #include "maps/paths/paths.h"
-#include "util/memory.h"
 
 #define SHOWN_MAX 4 /* our limit: LUNs listed in the one-line summary */
 
@@ -85,8 +85,7 @@ void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_produc
 	else
 		snprintf(why, sizeof(why), "%.*s", (int)sizeof(why) - 1, fault->text);
 	if (!entry) {
-		entry = memory_new(
-			sizeof(*entry)); /* the LUN is probed again after the next scan */
+		entry = memory_new(sizeof(*entry));
 		entry->lun = lun;
 		entry->listed = true;
 		list_append(&nexus->skipped_luns.luns, &entry->node);

@@ -14,8 +14,8 @@
 #include "maps/identity/identity.h"
 #include "paths.h"
 #include "util/log.h"
-#include "util/run-state.h"
 #include "util/memory.h"
+#include "util/run-state.h"
 
 /** The paths of a map through one portal or port. */
 struct expected_path {
@@ -51,6 +51,7 @@ static struct expected_path *add(struct map_record *record, const char *target, 
 {
 	struct expected_path *expected =
 		memory_new(sizeof(*expected) + strlen(target) + strlen(portal) + 2);
+
 	expected->portal = strcpy(stpcpy(expected->target, target) + 1, portal);
 	expected->next = record->expected_paths;
 	record->expected_paths = expected;
@@ -96,12 +97,9 @@ static struct expected_path *expect(const struct path *path)
 	return expected;
 }
 
-bool map_record_add_lost_path(struct map_record *record, const struct store_lost_path *lost)
+void map_record_add_lost_path(struct map_record *record, const struct store_lost_path *lost)
 {
-	struct expected_path *expected = add(record, lost->target_name, lost->portal);
-
-	expected->missing = true;
-	return expected;
+	add(record, lost->target_name, lost->portal)->missing = true;
 }
 
 void lost_paths_free(struct map_record *record)

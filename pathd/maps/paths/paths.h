@@ -71,8 +71,8 @@ struct lost_paths {
 
 /** Describes the lost paths of @map that could return. */
 struct lost_paths lost_paths_of(const struct map *map);
-/** Adds a stored lost path to @record. Returns false if out of memory. */
-bool map_record_add_lost_path(struct map_record *record, const struct store_lost_path *lost);
+/** Adds a stored lost path to @record. */
+void map_record_add_lost_path(struct map_record *record, const struct store_lost_path *lost);
 
 /* nexus.c */
 /**
@@ -151,7 +151,7 @@ void task_orphan(struct task *task);
 void tasks_free(struct manager *manager);
 
 /* path.c */
-struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault);
+struct path *path_new(struct nexus *nexus, uint64_t lun);
 void path_free(struct path *path);
 /**
  * Passes @event to the path's state machine and executes its actions. Returns false if @path was

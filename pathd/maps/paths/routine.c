@@ -13,7 +13,7 @@ static bool has_backlog(void *owner)
 	return host && host->has_backlog(manager->plane);
 }
 
-void maps_open_wheels(struct manager *manager, struct fault *fault)
+void maps_open_wheels(struct manager *manager)
 {
 	struct manager_maps *maps = manager->maps;
 
@@ -21,7 +21,6 @@ void maps_open_wheels(struct manager *manager, struct fault *fault)
 	maps->routine.owner = manager;
 	wheel_open(&maps->timers, manager->setup.event, WHEEL_EXACT);
 	wheel_open(&maps->routine, manager->setup.event, WHEEL_ROUTINE);
-	return;
 }
 
 void routine_schedule(struct manager *manager, struct wheel_timer *timer, uint32_t period_ms)

@@ -8,8 +8,8 @@
 
 #include "maps/maps.h"
 
-/** Sets up both wheels of manager->maps. Returns 0, or a negative errno such as -ENOMEM in @fault. */
-void maps_open_wheels(struct manager *manager, struct fault *fault);
+/** Sets up both wheels of manager->maps. */
+void maps_open_wheels(struct manager *manager);
 
 /** Returns whether a routine timer is running, so that the commands which it starts can wait. */
 static inline bool routine_is_running(const struct manager *manager)

@@ -3,7 +3,6 @@
  * Target ports of transports other than iSCSI, whose disks the kernel provides without a login by
  * pathd. The data plane reports the ports and their LUNs. Otherwise they are handled like sessions.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -20,13 +19,13 @@ void scsi_port_list(struct scsi_port *port)
 {
 	struct nexus *nexus = &port->nexus;
 	cleanup(freep) uint64_t *luns = NULL;
-	const ssize_t count = nexus_read_luns(nexus, &luns);
+	const size_t count = nexus_read_luns(nexus, &luns);
 
 	if (count == 0) {
 		scsi_port_remove(port, "no LUNs remain");
 		return;
 	}
-	path_on_scan(nexus, luns, (size_t)count);
+	path_on_scan(nexus, luns, count);
 	nexus_settle(nexus);
 }
 
@@ -108,7 +107,7 @@ static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
 struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_found *found)
 {
 	struct scsi_port *port = memory_new(sizeof(*port));
-	struct fault fault = { .code = -ENOMEM, .text = "out of memory" };
+	struct fault fault = { 0 };
 
 	snprintf(port->transport, sizeof(port->transport), "%s", found->transport);
 	snprintf(port->name, sizeof(port->name), "%s", found->name);
@@ -119,7 +118,7 @@ struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_foun
 	port->nexus.portal = port->session.portal;
 	port->nexus.interface = port->session.interface;
 	port->nexus.address = &port->address;
-	if (port && nexus_init(manager, &port->nexus, NEXUS_SCSI, 0, &fault) == 0 &&
+	if (nexus_init(manager, &port->nexus, NEXUS_SCSI, 0, &fault) == 0 &&
 	    adopt(port, found->key, &fault) == 0) {
 		nexus_bring_up(&port->nexus);
 		return port;

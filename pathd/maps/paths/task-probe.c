@@ -4,7 +4,6 @@
  * one batch with the current one, so that a probe takes two or three round trips instead of a
  * dozen.
  */
-#include <errno.h>
 #include <string.h>
 
 #include "base/array.h"

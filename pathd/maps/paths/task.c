@@ -17,8 +17,8 @@
 #include "maps/port-switch.h"
 #include "paths.h"
 #include "task.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #define TIMEOUT_MIN_MS 5000
 #define GROUPS_BYTES 2048
@@ -65,9 +65,9 @@ struct task_buffer *task_buffer_new(size_t data_bytes)
 struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 {
 	struct task *task = memory_new(sizeof(*task));
-	if (ops->data_bytes > 0) {
+
+	if (ops->data_bytes > 0)
 		task->buffer = task_buffer_new(ops->data_bytes);
-	}
 	task->manager = nexus->manager;
 	task->ops = ops;
 	task->nexus = nexus;
@@ -378,6 +378,7 @@ static const struct task_ops port_groups_ops = {
 static void start_port_groups(struct map *map, const struct path *through)
 {
 	struct task *task = task_new(through->nexus, &port_groups_ops);
+
 	task->owner = map;
 	map->port_groups = task;
 	send_port_groups(task, through->lun);

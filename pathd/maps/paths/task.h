@@ -99,11 +99,11 @@ struct task {
 	uint64_t *luns; /* for a scan: the LUNs that it finds */
 };
 
-/** Allocates a zeroed buffer with @data_bytes of data. Returns NULL if out of memory. */
+/** Allocates a zeroed buffer with @data_bytes of data. */
 struct task_buffer *task_buffer_new(size_t data_bytes);
 /**
- * Creates a task and appends it to manager->maps->tasks. Returns NULL if out of memory. Release the task
- * with task_free() or task_orphan().
+ * Creates a task and appends it to manager->maps->tasks. Release the task with task_free() or
+ * task_orphan().
  */
 struct task *task_new(struct nexus *nexus, const struct task_ops *ops);
 void task_free(struct task *task);
@@ -142,8 +142,5 @@ const struct dsm_rule *path_test_read_finish(const struct task *task,
 					     const struct plane_result *result,
 					     enum dsm_command_class command);
 
-/**
- * Schedules task_ops.tick for @at_ms. An orphaned task gets no tick. Returns false if the timer cannot
- * be allocated.
- */
+/** Schedules task_ops.tick for @at_ms. An orphaned task gets no tick. */
 void task_sleep_until(struct task *task, uint64_t at_ms);

@@ -17,9 +17,9 @@
 #include "pathd/wwid.h"
 #include "records.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "host/system-maps.h"
-#include "util/memory.h"
 
 #define PROTECTED "protected"
 
@@ -58,6 +58,7 @@ static struct boot_map *find(const struct manager *manager, const char *wwid)
 	return NULL;
 }
 
+/* Returns NULL if @wwid is too long. */
 static struct boot_map *add(struct manager *manager, const char *wwid)
 {
 	struct boot_map *boot_map = strlen(wwid) < PLANE_NAME_MAX ? memory_new(sizeof(*boot_map))
@@ -136,7 +137,8 @@ static void write_file(struct manager *manager)
 		return;
 	}
 	writer = memory_new(sizeof(*writer));
-	if (!(writer->text = format(manager)))
+	writer->text = format(manager);
+	if (!writer->text)
 		return;
 	writer->job = (struct pool_job){ .run = run_writer,
 					 .done = on_written,
@@ -152,8 +154,8 @@ static bool is_list_enabled(const struct manager *manager)
 	return manager->setup.boot_maps_file && manager->setup.plane_ops->host;
 }
 
-/* Returns 0, also for an empty line, a comment or a duplicate, or -ENOMEM. */
-static int read_line(struct manager *manager, const char *line)
+/* Ignores an empty line, a comment and a duplicate. */
+static void read_line(struct manager *manager, const char *line)
 {
 	char wwid[PLANE_NAME_MAX], name[PLANE_NAME_MAX] = "", word[16] = "";
 	struct boot_map *boot_map;
@@ -161,10 +163,10 @@ static int read_line(struct manager *manager, const char *line)
 	_Static_assert(PLANE_NAME_MAX >= 128, "the sscanf() field widths must fit the buffers");
 	if (sscanf(line, "%127s %127s %15s", wwid, name, word) < 1 || wwid[0] == '#' ||
 	    find(manager, wwid))
-		return 0;
+		return;
 	boot_map = add(manager, wwid);
 	if (!boot_map)
-		return -ENOMEM;
+		return;
 	if (plane_name_is_valid(name))
 		strcpy(boot_map->name, name);
 	boot_map->protected = strcmp(word, PROTECTED) == 0;
@@ -172,10 +174,9 @@ static int read_line(struct manager *manager, const char *line)
 		manager->setup.plane_ops->host->lun_expect(manager->plane, wwid, true);
 	else if (!manager->setup.early && !system_maps_have(manager->setup.system_maps, wwid))
 		boot_maps_remove(manager, wwid);
-	return 0;
 }
 
-int boot_maps_load(struct manager *manager, struct fault *fault)
+void boot_maps_load(struct manager *manager)
 {
 	cleanup(fclosep) FILE *file = is_list_enabled(manager)
 					      ? fopen(manager->setup.boot_maps_file, "re")
@@ -184,10 +185,7 @@ int boot_maps_load(struct manager *manager, struct fault *fault)
 	size_t room = 0;
 
 	while (file && getline(&line, &room, file) > 0)
-		if (read_line(manager, line) < 0)
-			return fault_set(fault, -ENOMEM, "cannot load %s: out of memory",
-					 manager->setup.boot_maps_file);
-	return 0;
+		read_line(manager, line);
 }
 
 void boot_maps_free(struct manager *manager)

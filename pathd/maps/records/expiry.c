@@ -36,8 +36,8 @@ void expiry_remove_target(struct manager *manager, const char *name)
 void expiry_add_target(struct manager *manager, const char *name)
 {
 	struct map_expiry *expiry = &manager->maps->expiry;
-	struct unused_target *target = memory_new(sizeof(*target) + strlen(name) +
-						  1); /* the next daemon queues the target */
+	struct unused_target *target = memory_new(sizeof(*target) + strlen(name) + 1);
+
 	strcpy(target->name, name);
 	expiry_remove_target(manager, name);
 	list_append(&expiry->targets, &target->node);

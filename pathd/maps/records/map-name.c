@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "map-name.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/config-objects.h"
-#include "records.h"
 #include "util/memory.h"
+#include "records.h"
 
 /* ---- counters ---- */
 
@@ -29,6 +28,7 @@ static struct store_name_counter *add_counter(struct manager_maps *maps,
 {
 	struct store_name_counter *grown =
 		memory_resize(maps->name_counters, maps->name_counter_count + 1, sizeof(*grown));
+
 	maps->name_counters = grown;
 	grown[maps->name_counter_count] = *counter;
 	return &grown[maps->name_counter_count++];
@@ -123,6 +123,7 @@ static void generate(struct manager *manager, struct map_record *record,
 	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	struct store_name_counter *counter = map_name_counter(manager, config);
 	char *name = record->stored.name;
+
 	do
 		snprintf(name, PLANE_NAME_MAX, "%s%u", counter->prefix, counter->next++);
 	while (map_name_taken(manager, name, record) ||
@@ -151,7 +152,6 @@ void map_name_choose(const struct path *path, struct map_record *record,
 			return;
 	}
 	generate(manager, record, config);
-	return;
 }
 
 void map_name_fallback(struct manager *manager, const struct map_record *record,

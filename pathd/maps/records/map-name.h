@@ -9,10 +9,10 @@
 
 /** Loads the counters. Call it after the map records have been loaded. */
 void map_names_load(struct manager *manager, const struct store_image *image);
-/** Sets the name of a new record. Returns 0 or -ENOMEM. */
+/** Sets the name of a new record. */
 void map_name_choose(const struct path *path, struct map_record *record,
 		     const struct config_map *config);
-/** Returns the counter of the configured prefix. NULL: it is new, and memory is exhausted. */
+/** Returns the counter of the configured prefix, and creates it if necessary. */
 struct store_name_counter *map_name_counter(struct manager *manager,
 					    const struct config_map *config);
 /** Returns whether the record's name is generated or is derived from its WWID. */

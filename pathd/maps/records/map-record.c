@@ -153,6 +153,7 @@ struct store_map_lun *map_record_add_lun(struct map_record *record, const struct
 {
 	struct store_map_lun *grown = memory_resize(record->luns, record->lun_count + 1,
 						    sizeof(*grown));
+
 	record->luns = grown;
 	grown[record->lun_count] = *lun;
 	return &grown[record->lun_count++];
@@ -163,6 +164,7 @@ static struct store_map_target *add_target(struct map_record *record,
 {
 	struct store_map_target *grown = memory_resize(record->targets, record->target_count + 1,
 						       sizeof(*grown));
+
 	record->targets = grown;
 	grown[record->target_count] = *stored;
 	return &grown[record->target_count++];
@@ -203,6 +205,7 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 {
 	struct manager *manager = path->nexus->manager;
 	cleanup(freep) struct map_record *record = memory_new(sizeof(*record));
+
 	if (check_record_limit(path->nexus, fault) < 0 ||
 	    map_choose_wwid(manager, path, &record->stored, fault) < 0)
 		return NULL;
@@ -233,14 +236,16 @@ static void add_path(struct map_record *record, const struct store_path *stored)
 {
 	struct store_path *grown = memory_resize(record->paths, record->path_count + 1,
 						 sizeof(*grown));
+
 	grown[record->path_count++] = *stored;
 	record->paths = grown;
 }
 
-int map_records_load(struct manager *manager, const struct store_image *image, struct fault *fault)
+void map_records_load(struct manager *manager, const struct store_image *image)
 {
 	for (size_t i = 0; i < image->map_count; i++) {
 		struct map_record *record = memory_new(sizeof(*record));
+
 		record->stored = image->maps[i];
 		list_init(&record->removed);
 		map_record_register(manager, record);
@@ -284,9 +289,8 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 	for (size_t i = 0; i < image->lost_path_count; i++) {
 		struct map_record *record = map_record_find(manager, image->lost_paths[i].wwid);
 
-		if (record && !map_record_add_lost_path(record, &image->lost_paths[i]))
-			return fault_set(fault, -ENOMEM,
-					 "cannot load the lost paths of maps: out of memory");
+		if (record)
+			map_record_add_lost_path(record, &image->lost_paths[i]);
 	}
 	for (size_t i = 0; i < image->reservation_count; i++) {
 		struct map_record *record = map_record_find(manager, image->reservations[i].wwid);
@@ -303,7 +307,6 @@ int map_records_load(struct manager *manager, const struct store_image *image, s
 			map_record_add_fence(record, &image->fences[i]);
 	}
 	map_names_load(manager, image);
-	return 0;
 }
 
 void map_record_free(struct map_record *record)
@@ -357,6 +360,7 @@ void map_record_add_fence(struct map_record *record, const struct store_fence *s
 	if (!fence) {
 		struct store_fence *grown = memory_resize(record->fences, record->fence_count + 1,
 							  sizeof(*grown));
+
 		record->fences = grown;
 		fence = &grown[record->fence_count++];
 	}

@@ -37,7 +37,7 @@ void notes_clear_paths(const struct nexus *nexus);
 
 /* boot-maps.c: maps that are created early at boot */
 /** Reads the list of boot maps, and has the data plane claim their disks. Blocks. */
-int boot_maps_load(struct manager *manager, struct fault *fault);
+void boot_maps_load(struct manager *manager);
 void boot_maps_free(struct manager *manager);
 /** Updates the map's entry in the list. Call after each change of the map. */
 void boot_maps_update(const struct map *map);
@@ -102,16 +102,16 @@ int map_record_may_set(const struct map_record *record, unsigned int fields, con
 struct store_map_target *map_record_target(const struct map_record *record, const char *name);
 /** Returns whether this target has ever presented the map's LUN. */
 bool map_record_has_target(const struct map_record *record, const char *target_name);
-/** Adds an entry in memory only. Returns NULL if out of memory. */
+/** Adds an entry in memory only. */
 struct store_map_lun *map_record_add_lun(struct map_record *record,
 					 const struct store_map_lun *lun);
 /** Returns the latest fence of the key @victim, or NULL. */
 struct store_fence *map_record_fence(const struct map_record *record, uint64_t victim);
-/** Adds a fence in memory only, replacing any fence of the same key. Returns 0 or -ENOMEM. */
+/** Adds a fence in memory only, replacing any fence of the same key. */
 void map_record_add_fence(struct map_record *record, const struct store_fence *stored);
 /** Returns whether the running system depends on the map; see host/system-maps.h. */
 bool map_record_is_system(const struct manager *manager, const struct map_record *record);
-int map_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void map_records_load(struct manager *manager, const struct store_image *image);
 void map_records_free(struct manager *manager);
 /** Adds the record to the manager's list and hash tables. */
 void map_record_register(struct manager *manager, struct map_record *record);
@@ -129,7 +129,7 @@ struct map_record *map_record_find_by_name(const struct manager *manager, const 
  */
 struct map_record *map_record_new(const struct path *path, const struct config_map *config,
 				  struct fault *fault);
-/** Adds the target of @nexus in memory only. Returns NULL if out of memory. */
+/** Adds the target of @nexus in memory only. */
 struct store_map_target *map_record_add_target(struct map_record *record,
 					       const struct nexus *nexus);
 bool map_name_taken(struct manager *manager, const char *name, const struct map_record *except);

@@ -95,6 +95,7 @@ void task_barrier(struct path *path, struct write_drain *drain, struct write_dra
 		.now_ms = manager_now_ms(drain->manager),
 	};
 	struct task *task = task_new(path->nexus, &barrier_ops);
+
 	entry->task = task;
 	task->owner = drain;
 	if (path->dsm.has_lun)

@@ -15,8 +15,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "util/run-state.h"
 #include "util/memory.h"
+#include "util/run-state.h"
 
 /* The note is the outage ID, and with a drain HEAD_FORMAT and a LUN_FORMAT for each waiting LUN. */
 #define HEAD_FORMAT " %u %u %d %d"

@@ -15,7 +15,6 @@
  */
 #include "write-drain.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,10 +23,10 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/timer.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
-#include "util/memory.h"
 
 /* Our limits for how long a login may take before the drain tries another route. */
 #define CONNECT_LIMIT_MIN_MS 5U /* the first of an outage, if the portal may be down */
@@ -225,6 +224,7 @@ static int start_barriers(struct write_drain *drain, int fd,
 	cleanup(freep) struct barrier_lun *luns = memory_new_array(drain->count + 1, sizeof(*luns));
 	struct fault fault;
 	size_t count = 0;
+
 	for (size_t i = 0; i < drain->count; i++) {
 		const struct write_drain_lun *entry = &drain->luns[i];
 

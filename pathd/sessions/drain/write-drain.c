@@ -20,9 +20,9 @@
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
 #include "util/log.h"
+#include "util/memory.h"
 #include "util/shortage.h"
 #include "util/timer.h"
-#include "util/memory.h"
 
 #define DRAIN_LOGIN_MS 25000U /* our limit: below the 30 s disk timeout of a virtual machine */
 #define DRAIN_TOTAL_MS 240000 /* our limit: it applies even if the target responds */
@@ -482,6 +482,7 @@ void write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block
 	if (!entry) {
 		struct write_drain_lun *luns = memory_resize(drain->luns, drain->count + 1,
 							     sizeof(*luns));
+
 		drain->luns = luns;
 		entry = &luns[drain->count++];
 	}
@@ -496,55 +497,49 @@ void write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block
 }
 
 /* Adds a LUN that has unacknowledged writes, or resets its entry if it has new ones. */
-static int add_unacked_lun(struct write_drain *drain, uint64_t lun)
+static void add_unacked_lun(struct write_drain *drain, uint64_t lun)
 {
 	const struct manager *manager = drain->manager;
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const struct path *path = path_at(&drain->session->nexus, lun);
-	int code = 0;
+	struct write_drain_lun *entry;
+
 	write_drain_add_lun(drain, lun, path ? path->dsm.lun.geometry.block_bytes : 0,
 			    path ? path->id : 0);
-	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
-
-	if (code < 0)
-		return code;
+	entry = write_drain_find_lun(drain, lun);
 	if (path && path->dsm.has_lun)
 		entry->method = lun_barrier_method(manager, &path->dsm.lun);
 	if (path && path->map)
 		strcpy(entry->wwid, path->map->record->stored.wwid);
 	else if (host)
 		host->lun_map_wwid(manager->plane, drain->session_id, lun, entry->wwid);
-	return 0;
 }
 
 /* A session that was already down when it was adopted has disks, but no paths yet. */
-static int add_adopted_luns(struct write_drain *drain)
+static void add_adopted_luns(struct write_drain *drain)
 {
 	cleanup(freep) uint64_t *luns = NULL;
-	const ssize_t count = nexus_read_luns(&drain->session->nexus, &luns);
-	int code = count < 0 ? -ENOMEM : 0;
+	const size_t count = nexus_read_luns(&drain->session->nexus, &luns);
 
-	for (ssize_t i = 0; i < count && code == 0; i++)
-		code = add_unacked_lun(drain, luns[i]);
-	return code;
+	for (size_t i = 0; i < count; i++)
+		add_unacked_lun(drain, luns[i]);
 }
 
-static int add_unacked_luns(struct write_drain *drain, const uint64_t *luns, size_t count)
+static void add_unacked_luns(struct write_drain *drain, const uint64_t *luns, size_t count)
 {
 	const struct path *path;
-	int code = 0;
 
-	for (size_t i = 0; i < count && i < PLANE_UNACKED_LUNS_MAX && code == 0; i++)
-		code = add_unacked_lun(drain, luns[i]);
+	for (size_t i = 0; i < count && i < PLANE_UNACKED_LUNS_MAX; i++)
+		add_unacked_lun(drain, luns[i]);
 	if (count <= PLANE_UNACKED_LUNS_MAX)
-		return code;
-	if (code == 0 && session_kept_by_plane(drain->session) &&
-	    list_empty(&drain->session->nexus.paths))
-		return add_adopted_luns(drain);
+		return;
+	if (session_kept_by_plane(drain->session) && list_empty(&drain->session->nexus.paths)) {
+		add_adopted_luns(drain);
+		return;
+	}
 	list_for_each(path, &drain->session->nexus.paths, node)
-		if (code == 0 && path->map)
-			code = add_unacked_lun(drain, path->lun);
-	return code;
+		if (path->map)
+			add_unacked_lun(drain, path->lun);
 }
 
 static struct write_drain *drain_new(struct manager *manager, uint32_t portal_group)
@@ -563,6 +558,7 @@ static struct write_drain *drain_new(struct manager *manager, uint32_t portal_gr
 void crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus)
 {
 	struct write_drain *drain = drain_new(manager, nexus->portal_group);
+
 	drain->crash_recovery = true;
 	drain->portal_reachable = true;
 	drain->nexus_key = nexus->key;
@@ -575,8 +571,6 @@ static struct write_drain *get_or_create_drain(struct session *session)
 						   : drain_new(session->nexus.manager,
 							       session_portal_group(session));
 
-	if (!drain)
-		return NULL;
 	drain->session = session;
 	drain->session_id = session->nexus.id;
 	drain->luns_listed |= !drain->crash_recovery;
@@ -617,17 +611,12 @@ void write_drain_begin(struct session *session, uint32_t nexus, struct write_dra
 			on_connection_lost(session->drain, loss);
 		return;
 	}
-	if (manager->setup.config->session.reinstate_timeout_ms == 0 ||
-	    !get_or_create_drain(session)) {
+	if (manager->setup.config->session.reinstate_timeout_ms == 0) {
 		ops->session_drained(manager->plane, session->nexus.id, nexus, NULL);
 		return;
 	}
-	session->drain->nexus = nexus;
-	if (add_unacked_luns(session->drain, luns, count) < 0)
-		log_line(LOG_LEVEL_ERROR,
-			 "session %u: cannot confirm on all LUNs that unacknowledged writes have "
-			 "finished: out of memory",
-			 session->nexus.id);
+	get_or_create_drain(session)->nexus = nexus;
+	add_unacked_luns(session->drain, luns, count);
 	on_connection_lost(session->drain, loss);
 }
 

@@ -119,16 +119,10 @@ void write_drain_barrier_event(struct write_drain *drain, struct write_drain_lun
 /** Completes and frees the drain if all its LUNs are finished. Returns true if it still exists. */
 bool write_drain_check_done(struct write_drain *drain);
 
-/**
- * Adds a LUN to the drain, or resets its entry. @path_id is 0 if no path is known. Returns 0 or
- * -ENOMEM.
- */
+/** Adds a LUN to the drain, or resets its entry. @path_id is 0 if no path is known. */
 void write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes,
 			 uint32_t path_id);
-/**
- * Creates a crash recovery drain for a nexus that a previous daemon left open. Returns 0 or
- * -ENOMEM.
- */
+/** Creates a crash recovery drain for a nexus that a previous daemon left open. */
 void crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus);
 
 /* outage.c */

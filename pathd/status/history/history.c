@@ -420,8 +420,8 @@ int history_open(struct manager *manager, struct fault *fault)
 	history->timer = timer_new(manager->setup.event, on_timer, history);
 	load(history, manager->setup.history_file);
 	timer_set(history->timer, history->event_ms + AFTER_EVENT_MS);
-	return manager_subscribe(manager, UINT64_MAX, on_event, history, &history->subscription,
-				 fault);
+	history->subscription = manager_subscribe(manager, UINT64_MAX, on_event, history);
+	return 0;
 }
 
 void history_close(struct manager *manager)

@@ -104,9 +104,7 @@ void daemon_start(struct daemon *daemon,
 	setup.pool = daemon->pool;
 	setup.store = daemon->store;
 	daemon_check(manager_open(&setup, &daemon->manager, &fault), &fault);
-	daemon_check(manager_subscribe(daemon->manager, 0, on_event, owner, &daemon->subscription,
-				       &fault),
-		     &fault);
+	daemon->subscription = manager_subscribe(daemon->manager, 0, on_event, owner);
 }
 
 void daemon_stop(struct daemon *daemon)

@@ -81,11 +81,10 @@ void manager_cancel_replies(struct manager *manager, const void *owner)
 		manager->reply = (struct manager_reply){ 0 };
 }
 
-int manager_apply_config(struct manager *manager, const struct manager_reply *reply,
-			 struct fault *fault)
+void manager_apply_config(struct manager *manager, const struct manager_reply *reply)
 {
 	note(manager, "fulfil");
-	return defer_reply(manager, reply, fault);
+	defer_reply(manager, reply, NULL);
 }
 
 static const char *or_none(const char *text)
@@ -281,10 +280,10 @@ int manager_paths_reinstate(struct manager *manager, const bool *sessions, struc
 	return immediate_result(manager, fault);
 }
 
-int manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
-			const struct manager_reply *reply, struct fault *fault)
+void manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
+			 const struct manager_reply *reply)
 {
-	return defer_reply(manager, reply, fault);
+	defer_reply(manager, reply, NULL);
 }
 
 int manager_map_rename(struct manager *manager, const char *map, const char *name,
@@ -705,9 +704,10 @@ void manager_status(struct manager *manager, struct manager_status *out)
 					.maps = 1 };
 }
 
-int manager_subscribe(struct manager *manager, uint64_t after,
-		      void (*on_event)(void *owner, const struct manager_event *event), void *owner,
-		      struct manager_subscription **out, struct fault *fault)
+struct manager_subscription *manager_subscribe(struct manager *manager, uint64_t after,
+					       void (*on_event)(void *owner,
+								const struct manager_event *event),
+					       void *owner)
 {
 	struct manager_subscription *subscription = calloc(1, sizeof(*subscription));
 
@@ -718,11 +718,9 @@ int manager_subscribe(struct manager *manager, uint64_t after,
 		if (manager->subscriptions[i])
 			continue;
 		manager->subscriptions[i] = subscription;
-		*out = subscription;
-		return 0;
+		return subscription;
 	}
-	free(subscription);
-	return fault_set(fault, -ENOMEM, "the fake has no room");
+	abort(); /* the fake has no room */
 }
 
 void manager_unsubscribe(struct manager_subscription *subscription)

@@ -24,9 +24,7 @@ static inline size_t count_events_of(struct fixture *fixture, enum event event)
 	struct named_event_count count = { .name = event_row(event, NULL, NULL)->name };
 	struct manager_subscription *subscription;
 
-	assert_int_equal(manager_subscribe(fixture->manager, 0, count_if_named, &count,
-					   &subscription, NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, count_if_named, &count);
 	manager_unsubscribe(subscription);
 	return count.events;
 }

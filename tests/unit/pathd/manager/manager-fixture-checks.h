@@ -82,9 +82,7 @@ static inline size_t events_about(struct fixture *fixture, const char *noun, con
 	struct manager_subscription *subscription;
 	struct event_count count = { .noun = noun, .text = text };
 
-	assert_int_equal(manager_subscribe(fixture->manager, 0, count_matching, &count,
-					   &subscription, NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, count_matching, &count);
 	manager_unsubscribe(subscription);
 	return count.events;
 }
@@ -103,9 +101,7 @@ static inline size_t drain_timeouts(struct fixture *fixture, const char *noun)
 	struct manager_subscription *subscription;
 	struct event_count count = { .noun = noun };
 
-	assert_int_equal(manager_subscribe(fixture->manager, 0, count_drain_timeout, &count,
-					   &subscription, NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, count_drain_timeout, &count);
 	manager_unsubscribe(subscription);
 	return count.events;
 }

@@ -73,9 +73,7 @@ static inline size_t events_named(struct fixture *fixture, const char *name)
 	struct manager_subscription *subscription;
 	struct named_events events = { .name = name };
 
-	assert_int_equal(manager_subscribe(fixture->manager, 0, count_named, &events, &subscription,
-					   NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, count_named, &events);
 	manager_unsubscribe(subscription);
 	return events.count;
 }

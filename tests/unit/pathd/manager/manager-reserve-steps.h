@@ -58,9 +58,7 @@ static inline bool has_event_text(const char *text)
 	struct wanted_event wanted = { text, false };
 	struct manager_subscription *subscription;
 
-	assert_int_equal(manager_subscribe(reserve->fixture->manager, 0, match_wanted_event,
-					   &wanted, &subscription, NULL),
-			 0);
+	subscription = manager_subscribe(reserve->fixture->manager, 0, match_wanted_event, &wanted);
 	manager_unsubscribe(subscription);
 	return wanted.seen;
 }

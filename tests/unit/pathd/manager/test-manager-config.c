@@ -43,7 +43,7 @@ static void begin_reload(struct fixture *fixture, const char *text,
 	const struct manager_reply reply = fixture_reply(result);
 
 	load_config(fixture, text);
-	assert_int_equal(manager_apply_config(fixture->manager, &reply, NULL), 0);
+	manager_apply_config(fixture->manager, &reply);
 }
 
 static struct fixture_command_result reload(struct fixture *fixture, const char *text)

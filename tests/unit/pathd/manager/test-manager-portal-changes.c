@@ -73,7 +73,7 @@ static void declare(struct fixture *fixture)
 {
 	discover(fixture);
 	configure(fixture, DECLARED);
-	SUCCEEDS(fixture, manager_apply_config(fixture->manager, &reply, NULL));
+	SUCCEEDS(fixture, (manager_apply_config(fixture->manager, &reply), 0));
 }
 
 static void log_out(struct fixture *fixture, unsigned int portal)

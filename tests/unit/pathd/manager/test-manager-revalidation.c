@@ -61,9 +61,7 @@ static size_t count_events(struct fixture *fixture)
 	struct manager_subscription *subscription;
 	size_t events = 0;
 
-	assert_int_equal(manager_subscribe(fixture->manager, 0, count, &events, &subscription,
-					   NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, count, &events);
 	manager_unsubscribe(subscription);
 	return events;
 }

@@ -733,9 +733,7 @@ static void replaced_lun_never_joins_the_old_map(void **state)
 	assert_null(fixture_map_path(old, 1));
 	assert_non_null(fixture_map_path(new, 1));
 	assert_int_equal(new->path_count, 1);
-	assert_int_equal(manager_subscribe(fixture->manager, 0, count_replaced, &replaced_events,
-					   &subscription, NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, count_replaced, &replaced_events);
 	manager_unsubscribe(subscription);
 	assert_int_equal(replaced_events, 1);
 }

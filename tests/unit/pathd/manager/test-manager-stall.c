@@ -72,9 +72,7 @@ static void stall_event_names_the_path_on_which_it_began(void **state)
 		report(fixture, stall);
 	}
 	report(fixture, (struct plane_io_report){ .longest_ms = 3100 });
-	assert_int_equal(manager_subscribe(fixture->manager, 0, keep_text, text, &subscription,
-					   NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, keep_text, text);
 	manager_unsubscribe(subscription);
 	assert_non_null(strstr(text, "sent on path 2:"));
 }

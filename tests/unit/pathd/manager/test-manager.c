@@ -357,9 +357,7 @@ static void path_events_include_the_map_name(void **state)
 	fixture_log_in(fixture, NULL);
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 	fixture_run(fixture, has_four_up);
-	assert_int_equal(manager_subscribe(fixture->manager, 0, count_path_events_of_map, &count,
-					   &subscription, NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, count_path_events_of_map, &count);
 	manager_unsubscribe(subscription);
 	assert_true(count >= 2); /* path lost, path restored */
 }
@@ -1055,9 +1053,7 @@ static void events_come_in_order(void **state)
 	uint64_t last = 0;
 
 	fixture_log_in(fixture, NULL);
-	assert_int_equal(manager_subscribe(fixture->manager, 0, count_event, &last, &subscription,
-					   NULL),
-			 0);
+	subscription = manager_subscribe(fixture->manager, 0, count_event, &last);
 	/* stored events are delivered immediately */
 	assert_int_equal(last, status_of(fixture).last_event);
 	assert_true(last > 0);
