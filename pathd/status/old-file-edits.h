@@ -21,7 +21,7 @@ typedef void (*old_file_fn)(void *owner, struct json_object *reply, const struct
  * @applied: a digest of @file that is now in effect, or NULL
  * @done: may be NULL; is not called after old_files_close()
  *
- * Returns 0, or -ENOMEM with @fault.
+ * Returns 0.
  */
 int old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
 		   old_file_fn done, void *owner, struct fault *fault);

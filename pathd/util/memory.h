@@ -52,8 +52,8 @@ static inline void *memory_new(size_t bytes)
  * memory_resize - like reallocarray(), return an array of @count elements of @bytes each.
  * @memory: the previous array, which becomes invalid, or NULL
  *
- * Added elements are not initialized. A @count of 0 does not free the array. Do not use this function
- * for secrets, because it can leave a copy behind.
+ * Added elements are not initialized. A @count of 0 does not free the array. Do not use this
+ * function for secrets, because it can leave a copy behind.
  */
 static inline void *memory_resize(void *memory, size_t count, size_t bytes)
 {

@@ -89,8 +89,8 @@ void ipsec_init(struct manager_ipsec *ipsec);
 void ipsec_free(struct manager *manager);
 
 /**
- * ipsec_portal_new - add a portal. Returns NULL and sets @fault if the worker pool cannot be started,
- * or if the address is not numeric.
+ * ipsec_portal_new - add a portal. Returns NULL and sets @fault if the worker pool cannot be
+ * started, or if the address is not numeric.
  */
 struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored,
 				      struct fault *fault);
