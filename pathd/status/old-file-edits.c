@@ -189,10 +189,10 @@ void old_files_add_problems(const struct manager *manager, struct problem_list *
 	for (enum old_file file = 0; file < OLD_FILE_COUNT; file++) {
 		char hint[160];
 		const struct problem_report report = {
-			.kind = "configuration",
+			.kind = PROBLEM_CONFIGURATION,
 			.object = old_file_paths[file],
 			.what = old_file_paths[file],
-			.event = event_row(EVENT_OLD_FILE_EDITED, NULL, NULL)->name,
+			.event = EVENT_OLD_FILE_EDITED,
 			.hint = hint,
 			.code = ESTALE,
 			.manual = true,

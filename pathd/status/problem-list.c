@@ -1,54 +1,38 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "problem-list.h"
 
-#include <json-c/json.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "pathd/iscsi-name.h"
-#include "pathd/plane.h"
-#include "util/json-members.h"
 #include "util/memory.h"
 
-#define MAPS_NAMED_MAX 32
 #define PORTALS_NAMED_MAX 4
 #define TEXT_SIZE 640
 
 struct affected_sessions {
-	uint8_t ids[PLANE_SESSIONS_MAX / 8]; /* bitmap */
-	size_t down;
 	const char *target; /* of the first one */
 	const char *portals[PORTALS_NAMED_MAX + 1];
 	size_t portal_count;
 };
 
 struct affected_maps {
-	const char *names[MAPS_NAMED_MAX];
 	const char *last;
-	size_t count;
 	bool alike; /* all have the same number of paths and of usable paths */
 	struct problem_effect worst;
 };
 
-struct affected_disks {
-	char names[MAPS_NAMED_MAX][32];
-	size_t count;
-	struct problem_disk worst;
-};
-
-struct problem {
+struct problem_draft {
 	struct list node;
 	struct hash_node by_key;
-	struct json_object *json;     /* has the members that merging does not change */
+	struct problem *problem;      /* has the members that need no summary */
 	struct problem_report report; /* the first one; its ->object and ->hint are invalid */
-	char object[ISCSI_NAME_SIZE];
 	char reason[400];
 	size_t objects; /* the number of maps or paths that were merged */
 	struct affected_sessions sessions;
 	struct affected_maps maps;
-	struct affected_disks disks;
+	struct problem_disk worst_disk;
 };
 
 void problem_list_init(struct problem_list *list)
@@ -59,42 +43,40 @@ void problem_list_init(struct problem_list *list)
 
 /* ---- merging ---- */
 
-static bool is_kind(const struct problem_report *report, const char *kind)
-{
-	return strcmp(report->kind, kind) == 0;
-}
-
 static uint64_t key_of(const struct problem_report *report, const char *reason)
 {
-	const bool merges_objects = is_kind(report, "map") || is_kind(report, "path") ||
-				    is_kind(report, "disk");
+	const bool merges_objects = report->kind == PROBLEM_MAP || report->kind == PROBLEM_PATH ||
+				    report->kind == PROBLEM_DISK;
 	char key[2 * TEXT_SIZE];
 
-	snprintf(key, sizeof(key), "%s\n%s\n%s\n%s\n%s", report->kind, report->cause ?: "",
-		 report->hint, merges_objects ? "" : report->object,
-		 report->any_reason ? "" : reason);
+	snprintf(key, sizeof(key), "%d\n%s\n%s\n%s\n%s", report->kind,
+		 report->cause ? report->cause->name : "", report->hint,
+		 merges_objects ? "" : report->object, report->any_reason ? "" : reason);
 	return hash_text(key);
 }
 
-static struct problem *problem_new(const struct problem_report *report, const char *reason)
+static struct problem_draft *draft_new(const struct problem_report *report, const char *reason)
 {
-	struct problem *problem = memory_new(sizeof(*problem));
-	problem->report = *report;
-	snprintf(problem->reason, sizeof(problem->reason), "%s", reason);
-	problem->json = json_object_new_object();
-	put_text_if(problem->json, "hint", report->hint);
-	put_text_if(problem->json, "cause", report->cause);
-	put_text_if(problem->json, "event", report->event);
-	put_number(problem->json, "code", (uint64_t)report->code);
-	put_flag(problem->json, "manual", report->manual);
-	return problem;
+	struct problem_draft *draft = memory_new(sizeof(*draft));
+	struct problem *problem = problem_new(report->kind);
+
+	problem->cause = report->cause;
+	problem->event = report->event;
+	problem->code = report->code;
+	problem->manual = report->manual;
+	problem->hint = text_copy(report->hint ?: "");
+	draft->problem = problem;
+	draft->report = *report;
+	snprintf(draft->reason, sizeof(draft->reason), "%s", reason);
+	return draft;
 }
 
-struct problem *problem_add(struct problem_list *list, const struct problem_report *report,
-			    const char *format, ...)
+struct problem_draft *problem_add(struct problem_list *list, const struct problem_report *report,
+				  const char *format, ...)
 {
+	struct problem_draft *draft;
+	char reason[sizeof(draft->reason)];
 	struct problem *problem;
-	char reason[sizeof(problem->reason)];
 	va_list arguments;
 	uint64_t key;
 
@@ -102,18 +84,18 @@ struct problem *problem_add(struct problem_list *list, const struct problem_repo
 	vsnprintf(reason, sizeof(reason), format, arguments);
 	va_end(arguments);
 	key = key_of(report, reason);
-	problem = hash_entry(hash_first(&list->by_key, key), struct problem, by_key);
-	if (!problem) {
-		problem = problem_new(report, reason);
-		hash_put(&list->by_key, &problem->by_key, key);
-		list_append(&list->all, &problem->node);
+	draft = hash_entry(hash_first(&list->by_key, key), struct problem_draft, by_key);
+	if (!draft) {
+		draft = draft_new(report, reason);
+		hash_put(&list->by_key, &draft->by_key, key);
+		list_append(&list->all, &draft->node);
 	}
-	problem->objects += problem->objects == 0 || strcmp(problem->object, report->object) != 0;
+	problem = draft->problem;
+	draft->objects += draft->objects == 0 || strcmp(problem->object, report->object) != 0;
 	snprintf(problem->object, sizeof(problem->object), "%s", report->object);
 	if (report->since_us != 0)
-		problem->report.since_us = MIN_OF(problem->report.since_us ?: UINT64_MAX,
-						  report->since_us);
-	return problem;
+		problem->since_us = MIN_OF(problem->since_us ?: UINT64_MAX, report->since_us);
+	return draft;
 }
 
 static bool is_listed(const char *const *names, size_t count, const char *name)
@@ -124,67 +106,55 @@ static bool is_listed(const char *const *names, size_t count, const char *name)
 	return false;
 }
 
-static bool has_session(const struct affected_sessions *sessions, uint32_t id)
+void problem_add_session(struct problem_draft *draft, const struct problem_session *session)
 {
-	return sessions->ids[id / 8] & 1U << id % 8;
-}
+	struct problem_sessions *all = &draft->problem->sessions;
+	struct affected_sessions *sessions = &draft->sessions;
 
-void problem_add_session(struct problem *problem, const struct problem_session *session)
-{
-	struct affected_sessions *sessions = problem ? &problem->sessions : NULL;
-
-	if (!sessions || has_session(sessions, session->id))
+	if (problem_sessions_has(all, session->id))
 		return;
-	sessions->ids[session->id / 8] |= 1U << session->id % 8;
-	sessions->down += session->down;
+	all->ids[session->id / 64] |= 1ULL << session->id % 64;
+	all->count++;
+	all->down += session->down;
+	all->without_error += session->without_error;
+	all->in_transition += session->in_transition;
 	sessions->target = sessions->target ?: session->target;
 	if (sessions->portal_count < ARRAY_SIZE(sessions->portals) &&
 	    !is_listed(sessions->portals, sessions->portal_count, session->portal))
 		sessions->portals[sessions->portal_count++] = session->portal;
 }
 
-void problem_add_map(struct problem *problem, const struct problem_effect *effect)
+void problem_add_map(struct problem_draft *draft, const struct problem_effect *effect)
 {
-	struct affected_maps *maps = problem ? &problem->maps : NULL;
+	struct problem_volumes *all = &draft->problem->maps;
+	struct affected_maps *maps = &draft->maps;
 	const char *interface = effect->interface;
 
 	/* The reports for one map are consecutive, except for the conditions of its paths. */
-	if (!maps || maps->last == effect->map ||
-	    is_listed(maps->names, MIN_OF(maps->count, (size_t)MAPS_NAMED_MAX), effect->map))
+	if (maps->last == effect->map || problem_volumes_has(all, effect->map))
 		return;
-	maps->alike = maps->count == 0 || (maps->alike && effect->paths == maps->worst.paths &&
-					   effect->usable_paths == maps->worst.usable_paths);
-	if (maps->count > 0 && strcmp(maps->worst.interface ?: "", interface ?: "") != 0)
+	maps->alike = all->count == 0 || (maps->alike && effect->paths == maps->worst.paths &&
+					  effect->usable_paths == maps->worst.usable_paths);
+	if (all->count == 0)
+		draft->problem->stalled_session = effect->stalled_session;
+	else if (strcmp(maps->worst.interface ?: "", interface ?: "") != 0)
 		interface = NULL;
-	if (maps->count == 0 || effect->io > maps->worst.io ||
+	if (all->count == 0 || effect->io > maps->worst.io ||
 	    (effect->io == maps->worst.io && effect->usable_paths < maps->worst.usable_paths))
 		maps->worst = *effect;
 	maps->worst.interface = interface;
-	if (maps->count < MAPS_NAMED_MAX)
-		maps->names[maps->count] = effect->map;
 	maps->last = effect->map;
-	maps->count++;
+	problem_volumes_add(all, effect->map);
 }
 
-void problem_add_disk(struct problem *problem, const struct problem_disk *disk)
+void problem_add_disk(struct problem_draft *draft, const struct problem_disk *disk)
 {
-	struct affected_disks *disks = problem ? &problem->disks : NULL;
-
-	if (!disks)
-		return;
-	if (disks->count == 0 || disk->io > disks->worst.io)
-		disks->worst = *disk;
-	if (disks->count < MAPS_NAMED_MAX)
-		memcpy(disks->names[disks->count], disk->name, sizeof(disk->name));
-	disks->count++;
+	if (draft->problem->disks.count == 0 || disk->io > draft->worst_disk.io)
+		draft->worst_disk = *disk;
+	problem_volumes_add(&draft->problem->disks, disk->name);
 }
 
-/* ---- output ---- */
-
-static enum problem_io worst_io(const struct problem *problem)
-{
-	return MAX_OF(problem->maps.worst.io, problem->disks.worst.io);
-}
+/* ---- summaries ---- */
 
 /* Appends to @text, after @separator unless @text is empty. */
 __attribute__((format(printf, 3, 4))) static void append(char text[TEXT_SIZE],
@@ -208,124 +178,100 @@ static void append_portals(char text[TEXT_SIZE], const struct affected_sessions 
 		       i < PORTALS_NAMED_MAX ? sessions->portals[i] : "...");
 }
 
-static void put_subject(struct problem *problem)
+static void summarize_subject(const struct problem_draft *draft, struct problem *problem)
 {
-	const struct problem_report *report = &problem->report;
+	const struct problem_report *report = &draft->report;
 	const bool one_map = report->of_paths && problem->maps.count == 1;
-	const char *object = one_map ? problem->maps.last : problem->object;
-	const char *kind = one_map ? "map" : report->kind;
 	char what[TEXT_SIZE] = "", reason[TEXT_SIZE] = "";
 
+	if (one_map) {
+		problem->kind = PROBLEM_MAP;
+		snprintf(problem->object, sizeof(problem->object), "%s", problem->maps.names[0]);
+	}
 	if (report->what)
 		append(what, "", "%s", report->what);
-	else if (problem->objects > 1)
-		append(what, "", "%zu %ss", problem->objects, kind);
-	else if (is_kind(report, "array"))
+	else if (draft->objects > 1)
+		append(what, "", "%zu %ss", draft->objects, problem_kind_names[problem->kind]);
+	else if (report->kind == PROBLEM_ARRAY)
 		append(what, "", "array");
 	else
-		append(what, "", "%s %s", kind, object);
-	if (problem->objects > 1 && report->any_reason && !report->of_paths)
+		append(what, "", "%s %s", problem_kind_names[problem->kind], problem->object);
+	if (draft->objects > 1 && report->any_reason && !report->of_paths)
 		append(reason, "", "on %s, for example,", problem->maps.names[0]);
-	append(reason, " ", "%s", problem->reason);
+	append(reason, " ", "%s", draft->reason);
 	/* The number of a controller or session does not show where it is. */
-	if (one_map && !is_kind(report, "map"))
-		append_portals(reason, &problem->sessions);
-	else if (is_kind(report, "array") || is_kind(report, "controller") ||
-		 is_kind(report, "session"))
-		append_portals(what, &problem->sessions);
-	put_text(problem->json, "what", what);
-	put_text(problem->json, "kind", kind);
-	put_text(problem->json, "object", problem->objects > 1 ? "" : object);
-	put_text(problem->json, "reason", reason);
+	if (one_map && report->kind != PROBLEM_MAP)
+		append_portals(reason, &draft->sessions);
+	else if (report->kind == PROBLEM_ARRAY || report->kind == PROBLEM_CONTROLLER ||
+		 report->kind == PROBLEM_SESSION)
+		append_portals(what, &draft->sessions);
+	if (draft->objects > 1)
+		*problem->object = '\0';
+	problem->what = text_copy(what);
+	problem->reason = text_copy(reason);
 }
 
-static void append_maps(char text[TEXT_SIZE], const struct affected_maps *maps)
+static void append_maps(char text[TEXT_SIZE], const struct affected_maps *maps, size_t count)
 {
 	const struct problem_effect *worst = &maps->worst;
 
-	if (maps->count == 1)
+	if (count == 1)
 		append(text, "; ", "map %s", worst->map);
 	else
-		append(text, "; ", "%zu maps", maps->count);
+		append(text, "; ", "%zu maps", count);
 	if (worst->usable_paths > 0 && worst->usable_paths == worst->paths)
-		append(text, " ", "%s affected", maps->count == 1 ? "is" : "are");
+		append(text, " ", "%s affected", count == 1 ? "is" : "are");
 	else if (worst->usable_paths == 0 && maps->alike)
-		append(text, " ", "%s no usable path", maps->count == 1 ? "has" : "have");
+		append(text, " ", "%s no usable path", count == 1 ? "has" : "have");
 	else
-		append(text, " ", "%s %s%zu of %zu paths", maps->count == 1 ? "has" : "have",
+		append(text, " ", "%s %s%zu of %zu paths", count == 1 ? "has" : "have",
 		       maps->alike ? "" : "as few as ", worst->usable_paths, worst->paths);
 }
 
-static void append_disks(char text[TEXT_SIZE], const struct affected_disks *disks)
+static void append_disks(char text[TEXT_SIZE], const struct problem_disk *worst, size_t count)
 {
-	append(text, "; ", "on plain disk %s", disks->worst.name);
-	if (disks->count > 1)
-		append(text, " ", "and %zu more", disks->count - 1);
-	append(text, ", ", "%s", disks->worst.io_text);
+	append(text, "; ", "on plain disk %s", worst->name);
+	if (count > 1)
+		append(text, " ", "and %zu more", count - 1);
+	append(text, ", ", "%s", worst->io_text);
 }
 
-static void put_impact(struct problem *problem)
+static void summarize_impact(const struct problem_draft *draft, struct problem *problem)
 {
-	static const char *const io_names[] = { "", "continues", "stalled", "fails" };
-	const struct problem_effect *worst = &problem->maps.worst;
+	const struct problem_effect *worst = &draft->maps.worst;
 	const size_t down = problem->sessions.down;
 	char text[TEXT_SIZE] = "";
 
-	if (*problem->disks.worst.io_text)
-		append_disks(text, &problem->disks);
+	problem->io = MAX_OF(worst->io, draft->worst_disk.io);
+	if (*draft->worst_disk.io_text)
+		append_disks(text, &draft->worst_disk, problem->disks.count);
 	if (*worst->io_text)
 		append(text, "; on maps, ", "%s", worst->io_text);
-	if (worst->interface && is_kind(&problem->report, "interface") &&
+	if (worst->interface && problem->kind == PROBLEM_INTERFACE &&
 	    strcmp(worst->interface, problem->object) != 0)
 		append(text, " ", "through %s", worst->interface);
 	if (down == 1 && problem->maps.count == 0)
-		append(text, "; ", "the session to %s is down", problem->sessions.target);
+		append(text, "; ", "the session to %s is down", draft->sessions.target);
 	else if (down > 0)
 		append(text, "; ", "%zu %s down", down, down == 1 ? "session is" : "sessions are");
 	if (problem->maps.count > 0 && worst->io != PROBLEM_IO_UNKNOWN && *worst->io_text)
-		append_maps(text, &problem->maps);
-	put_text_if(problem->json, "io", io_names[worst_io(problem)]);
-	put_text_if(problem->json, "impact", text);
+		append_maps(text, &draft->maps, problem->maps.count);
+	problem->impact = text_copy(text);
 }
 
-static struct json_object *describe(struct problem *problem)
+void problem_list_finish(struct problem_list *list, struct list *out)
 {
-	struct json_object *sessions = json_object_new_array(), *maps = json_object_new_array();
-	struct json_object *disks = json_object_new_array();
+	struct problem_draft *draft;
+	struct list others;
 
-	put_subject(problem);
-	put_impact(problem);
-	if (problem->report.since_us != 0)
-		put_number(problem->json, "since_us", problem->report.since_us);
-	for (uint32_t id = 0; id < PLANE_SESSIONS_MAX; id++)
-		if (has_session(&problem->sessions, id))
-			json_object_array_add(sessions, json_object_new_int64(id));
-	for (size_t i = 0; i < problem->maps.count && i < MAPS_NAMED_MAX; i++)
-		json_object_array_add(maps, json_object_new_string(problem->maps.names[i]));
-	for (size_t i = 0; i < problem->disks.count && i < MAPS_NAMED_MAX; i++)
-		json_object_array_add(disks, json_object_new_string(problem->disks.names[i]));
-	put(problem->json, "sessions", sessions);
-	put(problem->json, "maps", maps);
-	put_number(problem->json, "map_count", problem->maps.count);
-	put(problem->json, "disks", disks);
-	put_number(problem->json, "disk_count", problem->disks.count);
-	return json_object_get(problem->json);
-}
-
-struct json_object *problem_list_finish(struct problem_list *list)
-{
-	struct json_object *out = json_object_new_array();
-	struct problem *problem, *after;
-
-	for (int pass = 0; pass < 2; pass++)
-		list_for_each(problem, &list->all, node)
-			if ((worst_io(problem) >= PROBLEM_IO_STALLED) == (pass == 0) &&
-			    json_object_array_length(out) < PROBLEMS_MAX)
-				json_object_array_add(out, describe(problem));
+	list_init(&others);
 	hash_clear(&list->by_key);
-	list_for_each_safe(problem, after, &list->all, node) {
-		json_object_put(problem->json);
-		free(problem);
+	while ((draft = list_pop(&list->all, struct problem_draft, node))) {
+		summarize_subject(draft, draft->problem);
+		summarize_impact(draft, draft->problem);
+		list_append(problem_stops_io(draft->problem) ? out : &others,
+			    &draft->problem->node);
+		free(draft);
 	}
-	return out;
+	list_splice(out, &others);
 }

@@ -22,7 +22,7 @@ static void add_missing_login(struct problem_list *list, const struct config_obj
 			      const char *portal, bool known)
 {
 	const struct problem_report report = {
-		"login",
+		PROBLEM_LOGIN,
 		declared->name,
 		.hint = known ? "run `pathctl reload` to log in"
 			      : "check the name against `pathctl target list`; run `pathctl portal "
@@ -42,7 +42,7 @@ static void add_other_adapter(struct problem_list *list, const struct config_obj
 	const enum login_adapter used = session->identity.adapter;
 	const uint32_t wanted = login_value(&declared->login.values, LOGIN_ADAPTER, used);
 	const struct problem_report report = {
-		"login",
+		PROBLEM_LOGIN,
 		declared->name,
 		.hint = "run `pathctl logout` for one portal at a time, each followed by `pathctl reload`",
 		.code = EOPNOTSUPP,
@@ -92,7 +92,7 @@ void ipsec_add_config_problems(struct manager *manager, struct problem_list *lis
 	for (size_t i = 0; objects && i < objects->count; i++) {
 		const struct config_object *section = &objects->all[i];
 		const struct problem_report report = {
-			"portal",
+			PROBLEM_PORTAL,
 			section->name,
 			.code = EBUSY,
 			.manual = true,
@@ -111,7 +111,7 @@ void required_disks_add_problems(const struct manager *manager, struct problem_l
 {
 	for (size_t i = 0; i < manager->operations->required_disk_count; i++) {
 		const struct problem_report report = {
-			"disk",
+			PROBLEM_DISK,
 			manager->operations->required_disks[i].wwid,
 			.code = ENETDOWN,
 			.hint = "if it is no longer needed, run `pathctl require remove` with this WWID",

@@ -33,7 +33,7 @@ static struct problem_disk disk_effect(const struct path *path, enum manager_map
 struct problem_report disk_problem_report(const char *disk, enum cause cause)
 {
 	struct problem_report report =
-		problem_report_of("disk", disk,
+		problem_report_of(PROBLEM_DISK, disk,
 				  &(struct fault){ .code = -ENOLINK, .cause = cause });
 
 	if (cause == CAUSE_LUN_UNMAPPED)
@@ -45,8 +45,8 @@ struct problem_report disk_problem_report(const char *disk, enum cause cause)
 	return report;
 }
 
-static struct problem *add_disk_problem(struct problem_list *list, const struct path *path,
-					const struct problem_disk *disk)
+static struct problem_draft *add_disk_problem(struct problem_list *list, const struct path *path,
+					      const struct problem_disk *disk)
 {
 	const struct dsm_path *dsm = &path->dsm;
 	const enum cause cause = dsm->reason == DSM_PATH_REASON_LUN_GONE ? CAUSE_LUN_UNMAPPED
@@ -54,7 +54,7 @@ static struct problem *add_disk_problem(struct problem_list *list, const struct 
 					 ? CAUSE_PATH_FAILED
 					 : CAUSE_PORT_GROUP_UNAVAILABLE;
 	struct problem_report report = disk_problem_report(disk->name, cause);
-	struct problem *problem;
+	struct problem_draft *problem;
 
 	report.since_us = path->since_us;
 	if (cause == CAUSE_LUN_UNMAPPED)
@@ -75,7 +75,7 @@ static void examine_disk(void *owner, const struct path *path)
 {
 	const struct disk_case *disk_case = owner;
 	const enum manager_map_state state = plain_disk_state(path);
-	struct problem *problem = session_problem(disk_case->findings, path->nexus);
+	struct problem_draft *problem = session_problem(disk_case->findings, path->nexus);
 	struct problem_disk disk;
 
 	if (state == MANAGER_MAP_OK)

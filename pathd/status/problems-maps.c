@@ -114,16 +114,19 @@ struct problem_effect map_effect(const struct map *map)
 	return effect;
 }
 
-static void include_map(struct map_case *map_case, struct problem *problem)
+/* @problem may be NULL, if a session has none. */
+static void include_map(struct map_case *map_case, struct problem_draft *problem)
 {
+	if (!problem)
+		return;
 	problem_add_map(problem, &map_case->effect);
-	map_case->explained |= problem != NULL;
+	map_case->explained = true;
 }
 
 static void add_map_problem(struct map_case *map_case, struct problem_report report,
 			    const char *reason)
 {
-	report.kind = "map";
+	report.kind = PROBLEM_MAP;
 	report.object = map_case->effect.map;
 	report.since_us = map_case->map->status.since_us;
 	include_map(map_case, problem_add(map_case->list, &report, "%s", reason));
@@ -145,9 +148,7 @@ static void add_load_failure(struct map_case *map_case)
 		 map_case->effect.map);
 	add_map_problem(map_case,
 			(struct problem_report){
-				.hint = hint,
-				.code = EBUSY,
-				.event = event_row(EVENT_MAP_LOAD_FAILED, NULL, NULL)->name },
+				.hint = hint, .code = EBUSY, .event = EVENT_MAP_LOAD_FAILED },
 			reason);
 }
 
@@ -269,9 +270,9 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 				map_case->effect.usable_paths == 0 &&
 				condition_is_active(&path->map->origin, CONDITION_IO_STALLED);
 	bool one_portal = *path->nexus->portal, one_group = port->has_group, all = true;
-	struct problem_report report = problem_report_of("map", map_case->effect.map, fault);
+	struct problem_report report = problem_report_of(PROBLEM_MAP, map_case->effect.map, fault);
 	const struct path *other;
-	struct problem *problem;
+	struct problem_draft *problem;
 	struct fault its_fault;
 	char group[12];
 
@@ -285,8 +286,8 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 	}
 	snprintf(group, sizeof(group), "%u", port->group_id);
 	if (!all && (one_portal || one_group) && !is_local)
-		report = one_portal ? problem_report_of("portal", path->nexus->portal, fault)
-				    : problem_report_of("controller", group, fault);
+		report = one_portal ? problem_report_of(PROBLEM_PORTAL, path->nexus->portal, fault)
+				    : problem_report_of(PROBLEM_CONTROLLER, group, fault);
 	report.since_us = is_retried
 				  ? MIN_OF(path->since_us, condition_since_us(&path->map->origin,
 									      CONDITION_IO_STALLED))
@@ -329,9 +330,9 @@ static bool cannot_identify_luns(const struct nexus *nexus)
 }
 
 /* Returns the problem of a session that lacks a path, or NULL if the target has unmapped the LUN. */
-static struct problem *explain_lost_path(const struct map_case *map_case, const struct nexus *nexus)
+static struct problem_draft *explain_lost_path(const struct map_case *map_case, struct nexus *nexus)
 {
-	struct problem *problem = session_problem(map_case->findings, nexus);
+	struct problem_draft *problem = session_problem(map_case->findings, nexus);
 	struct fault fault = { 0 };
 	struct problem_report report;
 
@@ -343,7 +344,7 @@ static struct problem *explain_lost_path(const struct map_case *map_case, const 
 	else
 		fault_set_cause(&fault, CAUSE_PATH_NOT_READY, -ENOLINK,
 				"logged in, but has not identified its LUNs yet");
-	report = problem_report_of("portal", nexus->portal, &fault);
+	report = problem_report_of(PROBLEM_PORTAL, nexus->portal, &fault);
 	report.any_reason = true;
 	problem = problem_add(map_case->list, &report, "%s", fault.text);
 	problem_add_nexus(problem, nexus);
@@ -354,7 +355,7 @@ static struct problem *explain_lost_path(const struct map_case *map_case, const 
 static bool add_unclaimed(struct map_case *map_case, const struct path *path)
 {
 	const struct problem_report report = {
-		"map",
+		PROBLEM_MAP,
 		map_case->effect.map,
 		.code = ENOLINK,
 		.manual = true,
@@ -375,7 +376,7 @@ static void add_lost_paths(struct map_case *map_case)
 	const struct lost_paths lost = lost_paths_of(map);
 	const struct path *replacement = NULL;
 	struct problem_report report;
-	const struct nexus *nexus;
+	struct nexus *nexus;
 
 	if (lost.count > 0)
 		list_for_each(nexus, &map->manager->maps->nexuses, node)
@@ -385,7 +386,7 @@ static void add_lost_paths(struct map_case *map_case)
 			}
 	if (!lost.unmapped_at || (replacement && add_unclaimed(map_case, replacement)))
 		return;
-	report = problem_report_of("map", map_case->effect.map,
+	report = problem_report_of(PROBLEM_MAP, map_case->effect.map,
 				   &(struct fault){ .code = -ENOLINK,
 						    .cause = replacement ? CAUSE_LUN_REPLACED
 									 : CAUSE_LUN_UNMAPPED });
@@ -425,8 +426,8 @@ static bool concerns_known_map(const struct path *path)
 static void add_unidentified_lun(struct problem_list *list, const struct path *path)
 {
 	static const struct fault fault = { .code = -ENOLINK, .cause = CAUSE_PATH_FAILED };
-	struct problem_report report = problem_report_of("target", nexus_shown_target(path->nexus),
-							 &fault);
+	struct problem_report report = problem_report_of(PROBLEM_TARGET,
+							 nexus_shown_target(path->nexus), &fault);
 	uint32_t number = 0;
 
 	scsi_lun_number(path->lun, &number);
@@ -492,7 +493,8 @@ static void add_remaining_problem(struct map_case *map_case)
 static void add_fewer_paths(struct problem_list *list, const struct map *map)
 {
 	static const struct fault fault = { .code = -ENOLINK, .cause = CAUSE_FEWER_PATHS };
-	struct problem_report report = problem_report_of("map", map->record->stored.name, &fault);
+	struct problem_report report = problem_report_of(PROBLEM_MAP, map->record->stored.name,
+							 &fault);
 	struct problem_effect effect = { .map = report.object };
 	struct fewer_paths fewer;
 
@@ -554,7 +556,7 @@ static void examine_map(void *owner, const struct map *map)
 static void examine_absent_map(struct map_case *map_case, const struct manager *manager,
 			       const struct map_record *record)
 {
-	struct problem_report report = { "map", record->stored.name, .code = ENETDOWN };
+	struct problem_report report = { PROBLEM_MAP, record->stored.name, .code = ENETDOWN };
 	const struct nexus *nexus;
 	char hint[HINT_SIZE];
 

@@ -30,21 +30,30 @@ struct finding {
 };
 
 struct session_findings {
-	struct problem *by_id[PLANE_SESSIONS_MAX];
+	struct problem_draft *by_id[PLANE_SESSIONS_MAX];
 	bool flaps[PLANE_SESSIONS_MAX];
 };
 
-void problem_add_nexus(struct problem *problem, const struct nexus *nexus)
+void problem_add_nexus(struct problem_draft *problem, struct nexus *nexus)
 {
+	const struct session *session = nexus_session(nexus);
 	const char *target = nexus_shown_target(nexus);
+	const bool is_first_attempt = session && !nexus->ever_connected &&
+				      session->retry.attempts == 0;
+	const struct problem_session affected = {
+		.id = nexus->id,
+		.target = target,
+		.portal = *nexus->portal ? nexus->portal : target,
+		.down = nexus->number == 0 || nexus_port_has_failed(nexus),
+		.without_error = session && session->retry.fault.code == 0,
+		.in_transition = is_first_attempt || (session && !nexus->wanted),
+	};
 
-	problem_add_session(problem,
-			    &(struct problem_session){
-				    nexus->id, target, *nexus->portal ? nexus->portal : target,
-				    nexus->number == 0 || nexus_port_has_failed(nexus) });
+	problem_add_session(problem, &affected);
 }
 
-struct problem *session_problem(const struct session_findings *findings, const struct nexus *nexus)
+struct problem_draft *session_problem(const struct session_findings *findings,
+				      const struct nexus *nexus)
 {
 	return findings ? findings->by_id[nexus->id] : NULL;
 }
@@ -117,11 +126,11 @@ static bool is_expected(struct nexus *nexus)
 	       (!nexus->presence.acknowledged && (nexus->expected || find_shared_subnet(session)));
 }
 
-static void add_never_responded(struct problem_list *list, const struct session *session)
+static void add_never_responded(struct problem_list *list, struct session *session)
 {
 	const char *from = session->identity.from;
 	char hint[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 100];
-	struct problem_report report = problem_report_of("portal", session->nexus.portal,
+	struct problem_report report = problem_report_of(PROBLEM_PORTAL, session->nexus.portal,
 							 &session->retry.fault);
 
 	snprintf(hint, sizeof(hint),
@@ -485,12 +494,12 @@ static bool is_recent(const struct finding *finding)
 
 /* ---- reports ---- */
 
-static struct problem *add_shared_subnet(struct problem_list *list, const struct finding *finding,
-					 const char *other)
+static struct problem_draft *add_shared_subnet(struct problem_list *list,
+					       const struct finding *finding, const char *other)
 {
 	static const struct fault fault = { .code = -ETIMEDOUT, .cause = CAUSE_SHARED_SUBNET };
-	struct problem_report report = problem_report_of("interface", finding->nexus->interface,
-							 &fault);
+	struct problem_report report = problem_report_of(PROBLEM_INTERFACE,
+							 finding->nexus->interface, &fault);
 
 	report.since_us = finding->since_us;
 	report.any_reason = true;
@@ -498,11 +507,14 @@ static struct problem *add_shared_subnet(struct problem_list *list, const struct
 			   "no portal responds through it, but %s in the same subnet works", other);
 }
 
-static struct problem *add_finding(struct problem_list *list, const struct finding *finding)
+static struct problem_draft *add_finding(struct problem_list *list, const struct finding *finding)
 {
-	static const char *const kinds[SCOPE_COUNT] = { "session",  "portal",     "target",
-							"array",    "controller", "controller",
-							"interface" };
+	static const enum problem_kind kinds[SCOPE_COUNT] = {
+		[SCOPE_SESSION] = PROBLEM_SESSION,       [SCOPE_PORTAL] = PROBLEM_PORTAL,
+		[SCOPE_TARGET] = PROBLEM_TARGET,         [SCOPE_ARRAY] = PROBLEM_ARRAY,
+		[SCOPE_PORT_GROUP] = PROBLEM_CONTROLLER, [SCOPE_CONTROLLER] = PROBLEM_CONTROLLER,
+		[SCOPE_INTERFACE] = PROBLEM_INTERFACE,
+	};
 	const enum symptom symptom = finding->diagnosis.symptom;
 	const enum scope scope = finding->diagnosis.scope;
 	const char *reason = finding->fault.text;
@@ -526,7 +538,7 @@ static struct problem *add_finding(struct problem_list *list, const struct findi
 
 		report.cause = NULL;
 		report.code = EUCLEAN;
-		report.event = event_row(row->event, NULL, NULL)->name;
+		report.event = row->event;
 		report.hint = row->hint;
 	} else if (scope == SCOPE_INTERFACE && symptom == SYMPTOM_NO_ROUTE) {
 		reason = "no route to the portals";
@@ -576,7 +588,7 @@ struct session_findings *session_problems_add(struct manager *manager, struct pr
 	struct nexus *nexus;
 	size_t count = 0;
 	list_for_each(nexus, &manager->maps->nexuses, node) {
-		const struct session *session = nexus_session(nexus);
+		struct session *session = nexus_session(nexus);
 
 		if (is_first_attempt_of_command(session))
 			continue;

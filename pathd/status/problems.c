@@ -16,7 +16,7 @@
 #include "commands/ipsec-commands.h"
 #include "commands/required-disks.h"
 
-struct problem_report problem_report_of(const char *kind, const char *object,
+struct problem_report problem_report_of(enum problem_kind kind, const char *object,
 					const struct fault *fault)
 {
 	const struct cause_row *row = cause_row(fault);
@@ -24,15 +24,10 @@ struct problem_report problem_report_of(const char *kind, const char *object,
 	return (struct problem_report){
 		.kind = kind,
 		.object = object,
-		.cause = fault->code < 0 ? row->name : NULL,
+		.cause = fault->code < 0 ? row : NULL,
 		.hint = row->hint,
 		.code = fault->code == -ENOLINK ? ENOLINK : ENOTCONN,
 	};
-}
-
-static const char *event_name(enum event event)
-{
-	return event_row(event, NULL, NULL)->name;
 }
 
 /* ---- this node ---- */
@@ -41,7 +36,7 @@ static void add_fence(const struct manager *manager, struct problem_list *list,
 		      const struct manager_status *status)
 {
 	const struct problem_report report = {
-		"node",
+		PROBLEM_NODE,
 		"",
 		"this node",
 		.hint = "stop all applications that were using the maps, then run `pathctl pr "
@@ -50,7 +45,7 @@ static void add_fence(const struct manager *manager, struct problem_list *list,
 		.since_us = status->fenced_us,
 		.manual = true,
 	};
-	struct problem *problem =
+	struct problem_draft *problem =
 		problem_add(list, &report, "fenced%s%s",
 			    *status->fenced_by ? " by " : ", or the array has lost its key",
 			    status->fenced_by);
@@ -67,10 +62,10 @@ static void add_fence(const struct manager *manager, struct problem_list *list,
 static void add_configuration_error(struct problem_list *list, const char *text)
 {
 	const struct problem_report report = {
-		"configuration",
+		PROBLEM_CONFIGURATION,
 		"",
 		"configuration",
-		.event = event_name(EVENT_CONFIGURATION_INVALID),
+		.event = EVENT_CONFIGURATION_INVALID,
 		.hint = "fix the file, then run `pathctl reload`; `pathd --check-config` checks it",
 		.code = EINVAL,
 	};
@@ -78,15 +73,15 @@ static void add_configuration_error(struct problem_list *list, const char *text)
 	problem_add(list, &report, "%s", text);
 }
 
-struct problem *problem_add_shortage(const struct manager *manager, struct problem_list *list,
-				     const char *reason)
+struct problem_draft *problem_add_shortage(const struct manager *manager, struct problem_list *list,
+					   const char *reason)
 {
 	const struct event_origin *node = &manager->node.origin;
 	struct problem_report report = {
-		"node",
+		PROBLEM_NODE,
 		"",
 		"this node",
-		.event = event_name(EVENT_LOCAL_SHORTAGE),
+		.event = EVENT_LOCAL_SHORTAGE,
 		.hint = condition_rows[CONDITION_LOCAL_SHORTAGE].hint,
 		.code = EAGAIN,
 		.any_reason = true,
@@ -102,10 +97,10 @@ struct problem *problem_add_shortage(const struct manager *manager, struct probl
 static void add_conflict(void *list, const char *text)
 {
 	const struct problem_report report = {
-		"node",
+		PROBLEM_NODE,
 		"",
 		"conflicts",
-		.event = event_name(EVENT_CONFLICTING_SERVICE),
+		.event = EVENT_CONFLICTING_SERVICE,
 		.hint = "run `pathctl doctor` for details on conflicting services",
 		.code = EBUSY,
 	};
@@ -119,7 +114,8 @@ static void add_deleted_lun(void *list, const char *map)
 
 	snprintf(hint, sizeof(hint), "if the LUN was deleted, run `pathctl pr retire %s --force`",
 		 map);
-	problem_add(list, &(struct problem_report){ "map", map, .hint = hint, .code = ENODEV },
+	problem_add(list,
+		    &(struct problem_report){ PROBLEM_MAP, map, .hint = hint, .code = ENODEV },
 		    "the target no longer presents this shared LUN, so fencing a node fails");
 }
 
@@ -131,7 +127,7 @@ static void add_ipsec_problems(const struct manager *manager, struct problem_lis
 	const struct ipsec_portal *portal;
 
 	list_for_each(portal, &manager->ipsec->portals, node) {
-		struct problem_report report = problem_report_of("portal", portal->name,
+		struct problem_report report = problem_report_of(PROBLEM_PORTAL, portal->name,
 								 &portal->fault);
 
 		report.any_reason = true;
@@ -155,8 +151,8 @@ static void add_discovery_problem(struct problem_list *list, const struct portal
 {
 	const char *noun = portal->isns ? "isns" : "portal";
 	char hint[400];
-	const struct problem_report report = { portal->isns ? "isns" : "discovery", portal->name,
-					       .hint = hint, .code = ENOTCONN };
+	const struct problem_report report = { portal->isns ? PROBLEM_ISNS : PROBLEM_DISCOVERY,
+					       portal->name, .hint = hint, .code = ENOTCONN };
 
 	snprintf(hint, sizeof(hint),
 		 "refresh it to retry (`pathctl %s refresh`), or remove it (`pathctl %s remove %s`)",
@@ -223,6 +219,14 @@ static bool fails_io(enum condition_kind kind)
 	       kind == CONDITION_FILE_SYSTEM_STOPPED;
 }
 
+/* Returns the ID of the session that has the stalled requests of @map, or 0 if it is unknown. */
+static uint32_t stalled_session(const struct map *map)
+{
+	const struct path *sent_on = map_path(map, map->status.stall.now.path_id);
+
+	return sent_on ? sent_on->nexus->id : 0;
+}
+
 static struct problem_effect effect_of(enum condition_kind kind, const struct map *map)
 {
 	struct problem_effect effect = { .map = map->record->stored.name,
@@ -235,6 +239,7 @@ static struct problem_effect effect_of(enum condition_kind kind, const struct ma
 		return map_effect(map);
 	case CONDITION_IO_STALLED:
 	case CONDITION_TAKEN_OVER:
+		effect.stalled_session = kind == CONDITION_IO_STALLED ? stalled_session(map) : 0;
 		effect.io = map->status.state == MANAGER_MAP_FAILING ? PROBLEM_IO_FAILS
 								     : PROBLEM_IO_STALLED;
 		break;
@@ -246,25 +251,29 @@ static struct problem_effect effect_of(enum condition_kind kind, const struct ma
 
 static void add_condition(void *list, const struct manager_condition_view *view)
 {
-	const struct path *path = strcmp(view->noun, "path") == 0
+	static const enum problem_kind kinds[] = { [ORIGIN_NODE] = PROBLEM_NODE,
+						   [ORIGIN_SESSION] = PROBLEM_SESSION,
+						   [ORIGIN_PATH] = PROBLEM_PATH,
+						   [ORIGIN_MAP] = PROBLEM_MAP };
+	const struct path *path = view->origin_kind == ORIGIN_PATH
 					  ? container_of(view->origin, struct path, origin)
 					  : NULL;
-	const struct map *map = strcmp(view->noun, "map") == 0
+	const struct map *map = view->origin_kind == ORIGIN_MAP
 					? container_of(view->origin, struct map, origin)
 				: path ? path->map
 				       : NULL;
 	const struct path *disk = path && path_is_plain_disk(path) ? path : NULL;
 	char device[32];
 	const struct problem_report report = {
-		disk ? "disk" : view->noun,
+		disk ? PROBLEM_DISK : kinds[view->origin_kind],
 		disk ? path_device(disk, device) : view->object,
-		.event = event_name(view->event),
+		.event = view->event,
 		.hint = view->hint,
 		.code = EUCLEAN,
 		.since_us = view->since_us,
 		.any_reason = view->kind == CONDITION_IO_STALLED,
 	};
-	struct problem *problem;
+	struct problem_draft *problem;
 
 	if (is_symptom(view->kind, map, disk))
 		return;
@@ -290,14 +299,15 @@ static void add_ownerless(void *list, const struct ownerless_report *from)
 	struct problem_disk disk = { .io = from->cause || fails_io(from->condition)
 						   ? PROBLEM_IO_FAILS
 						   : PROBLEM_IO_UNKNOWN };
-	struct problem_report report = { from->map ? "map" : "disk", from->map ?: from->device,
-					 .hint = row->hint, .code = EUCLEAN };
-	struct problem *problem;
+	struct problem_report report = { from->map ? PROBLEM_MAP : PROBLEM_DISK,
+					 from->map ?: from->device, .hint = row->hint,
+					 .code = EUCLEAN };
+	struct problem_draft *problem;
 
 	if (from->cause)
 		report = disk_problem_report(from->device, from->cause);
 	else
-		report.event = event_name(row->event);
+		report.event = row->event;
 	report.since_us = from->since_us;
 	problem = problem_add(list, &report, "%s", from->reason);
 	snprintf(disk.name, sizeof(disk.name), "%s", from->device);
@@ -308,7 +318,8 @@ static void add_ownerless(void *list, const struct ownerless_report *from)
 		problem_add_disk(problem, &disk);
 }
 
-struct json_object *problems_collect(struct manager *manager, const struct manager_status *status)
+void problems_collect(struct manager *manager, const struct manager_status *status,
+		      struct list *out)
 {
 	cleanup(freep) struct session_findings *findings = NULL;
 	struct problem_list list;
@@ -334,5 +345,5 @@ struct json_object *problems_collect(struct manager *manager, const struct manag
 	volume_reports_visit_ownerless(manager, add_ownerless, &list);
 	old_files_add_problems(manager, &list);
 	manager_visit_conflicts(manager, add_conflict, &list);
-	return problem_list_finish(&list);
+	problem_list_finish(&list, out);
 }

@@ -5,15 +5,17 @@
 #include "monitors.h"
 #include "problem-list.h"
 
+#define PROBLEMS_MAX 32 /* our limit for the reply of GetStatus; the list methods report the rest */
 #define FIRST_RESPONSE_US 5000000 /* our limit for a first login or discovery that is no problem */
 
 struct session_findings;
 
 /* problems.c */
-/** Like manager_describe_problems(), but without the start times that the history provides. */
-struct json_object *problems_collect(struct manager *manager, const struct manager_status *status);
+/** Appends all problems to @out, without the start times that the history provides. */
+void problems_collect(struct manager *manager, const struct manager_status *status,
+		      struct list *out);
 /** Returns a report with the cause and the hint of @fault. */
-struct problem_report problem_report_of(const char *kind, const char *object,
+struct problem_report problem_report_of(enum problem_kind kind, const char *object,
 					const struct fault *fault);
 
 /* problems-sessions.c */
@@ -21,12 +23,13 @@ struct problem_report problem_report_of(const char *kind, const char *object,
 struct session_findings *session_problems_add(struct manager *manager, struct problem_list *list,
 					      bool any_slow_path);
 /** Returns the problem that includes this session, or NULL. @findings may be NULL. */
-struct problem *session_problem(const struct session_findings *findings, const struct nexus *nexus);
+struct problem_draft *session_problem(const struct session_findings *findings,
+				      const struct nexus *nexus);
 /** Returns whether the session is up, and is reported only for its lost connections or packets. */
 bool session_only_flaps(const struct session_findings *findings, const struct nexus *nexus);
 /** Implements plane_events.packet_lost. */
 void session_problems_on_packet_loss(struct manager *manager);
-void problem_add_nexus(struct problem *problem, const struct nexus *nexus);
+void problem_add_nexus(struct problem_draft *problem, struct nexus *nexus);
 
 /* problems-maps.c */
 /** Adds each map to the problems that affect it, and the problems that no session explains. */
@@ -52,5 +55,5 @@ void required_disks_add_problems(const struct manager *manager, struct problem_l
 void missing_logins_add(struct manager *manager, struct problem_list *list);
 
 /** Returns the one problem for local shortages. @reason applies if the shortage has ended. */
-struct problem *problem_add_shortage(const struct manager *manager, struct problem_list *list,
-				     const char *reason);
+struct problem_draft *problem_add_shortage(const struct manager *manager, struct problem_list *list,
+					   const char *reason);

@@ -15,6 +15,7 @@
 #include "incident-record.h"
 #include "commands/internal.h"
 #include "pathd/cause.h"
+#include "status/problem-json.h"
 #include "status/problems.h"
 #include "util/json-members.h"
 #include "util/log.h"
@@ -63,7 +64,7 @@ static void observe(void *owner, struct incident *incident)
 	incident_record_update(record, incident, history->manager);
 	age_ms = (get_number(record->json, "seen_us") - get_number(record->json, "start_us")) /
 		 1000;
-	if (incident->id != 0 && incident->now.problem &&
+	if (incident->id != 0 && incident->now &&
 	    (get_number(record->json, "severity") > severity ||
 	     get_number(record->json, "longest_wait_ms") >
 		     record->stored_wait_ms * 5 / 4 + WAIT_STEP_MS ||
@@ -71,16 +72,13 @@ static void observe(void *owner, struct incident *incident)
 		store(history, record);
 }
 
-static void log_begin(struct manager *manager, const char *id, struct json_object *problem)
+static void log_begin(struct manager *manager, const char *id, const struct problem *problem)
 {
-	const char *impact = get_text(problem, "impact");
-
 	named_event(manager, EVENT_INCIDENT_BEGUN,
-		    strcmp(get_text(problem, "io"), "fails") == 0
-			    ? MANAGER_EVENT_ERROR
-			    : conditions_level_of(get_text(problem, "event")),
-		    "incident", id, "%s: %s%s%s", get_text(problem, "what"),
-		    get_text(problem, "reason"), *impact ? "; " : "", impact);
+		    problem->io == PROBLEM_IO_FAILS ? MANAGER_EVENT_ERROR
+						    : conditions_level_of(problem->event),
+		    "incident", id, "%s: %s%s%s", problem->what, problem->reason,
+		    *problem->impact ? "; " : "", problem->impact);
 }
 
 static void log_end(struct manager *manager, const char *id, struct json_object *json)
@@ -107,7 +105,7 @@ static void on_changed(void *owner, struct incident *incident, enum incident_cha
 	store(history, record);
 	snprintf(id, sizeof(id), "%" PRIu64, incident->id);
 	if (change == INCIDENT_BEGUN)
-		log_begin(history->manager, id, incident->diagnosis.problem);
+		log_begin(history->manager, id, incident->diagnosis);
 	else if (change == INCIDENT_CLOSED)
 		log_end(history->manager, id, record->json);
 }
@@ -125,43 +123,17 @@ static const struct incident_ops incident_ops = {
 
 /* ---- sampling ---- */
 
-/* If several maps are stalled, the first one stands for all. */
-static uint32_t stalled_session(struct manager *manager, struct json_object *problem)
+/* A problem is not recorded if all its sessions are in their first login attempt or are logging out. */
+static void drop_transitions(struct list *problems)
 {
-	struct json_object *maps = json_object_object_get(problem, "maps");
-	const struct path *path;
-	const struct map *map;
+	struct problem *problem, *after;
 
-	if (strcmp(get_text(problem, "event"), "io-stalled") != 0 ||
-	    get_length(problem, "maps") == 0)
-		return 0;
-	map = map_find(manager, json_object_get_string(json_object_array_get_idx(maps, 0)));
-	path = map ? map_path(map, map->status.stall.now.path_id) : NULL;
-	return path ? path->nexus->id : 0;
-}
-
-/* Returns false if all sessions of the problem are in their first login attempt or are logging out. */
-static bool sight(struct manager *manager, struct json_object *problem, struct sighting *out)
-{
-	struct json_object *ids = json_object_object_get(problem, "sessions");
-	const size_t count = get_length(problem, "sessions");
-	size_t ordinary = 0;
-
-	*out = (struct sighting){ .problem = problem,
-				  .only_dropped = count > 0,
-				  .stalled_session = stalled_session(manager, problem) };
-	for (size_t i = 0; i < count; i++) {
-		struct nexus *nexus = nexus_by_id(manager,
-						  (uint32_t)json_object_get_int(
-							  json_object_array_get_idx(ids, i)));
-		const struct session *session = nexus ? nexus_session(nexus) : NULL;
-
-		out->sessions_down += nexus && nexus->number == 0;
-		out->only_dropped &= session && session->retry.fault.code == 0;
-		ordinary += session && (!nexus->wanted ||
-					(!nexus->ever_connected && session->retry.attempts == 0));
-	}
-	return count == 0 || ordinary < count;
+	list_for_each_safe(problem, after, problems, node)
+		if (problem->sessions.count > 0 &&
+		    problem->sessions.in_transition == problem->sessions.count) {
+			list_remove(&problem->node);
+			problem_put(problem);
+		}
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -171,18 +143,15 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	const uint64_t now_ms = manager_now_ms(manager);
 	const uint64_t period_ms = MAX_OF((now_ms - history->event_ms) / 4,
 					  (uint64_t)PERIOD_MIN_MS);
-	struct sighting sightings[PROBLEMS_MAX];
 	struct manager_status status;
-	struct json_object *problems;
-	size_t count = 0;
+	struct list problems;
 
+	list_init(&problems);
 	manager_status(manager, &status);
-	problems = problems_collect(manager, &status);
-	for (size_t i = 0; i < json_object_array_length(problems); i++)
-		count += sight(manager, json_object_array_get_idx(problems, i), &sightings[count]);
+	problems_collect(manager, &status, &problems);
+	drop_transitions(&problems);
 	history->sampled_ms = now_ms;
-	incidents_update(&history->incidents, sightings, count, now_ms);
-	json_object_put(problems);
+	incidents_update(&history->incidents, &problems, now_ms);
 	if (!list_empty(&history->incidents.all))
 		timer_set_earlier(source, now_ms + MIN_OF(period_ms, (uint64_t)PERIOD_MAX_MS));
 	else if (now_ms < history->event_ms + FINAL_MS)
@@ -268,26 +237,34 @@ static bool is_volume_known(const struct query *query)
 }
 
 /* The objects of a problem restart its time with each retry, and in each new daemon. */
-static void date_from_incident(const struct history *history, struct json_object *problem)
+static void date_from_incident(const struct history *history, struct problem *problem)
 {
 	const struct incident *incident = incidents_find(&history->incidents, problem);
 	const struct incident_record *record = incident ? incident->data : NULL;
 
 	if (record)
-		json_object_object_add(problem, "since_us",
-				       json_object_new_int64(
-					       (int64_t)get_number(record->json, "start_us")));
+		problem->since_us = get_number(record->json, "start_us");
 }
 
 struct json_object *manager_describe_problems(struct manager *manager,
 					      const struct manager_status *status)
 {
-	struct json_object *problems = problems_collect(manager, status);
 	const struct history *history = manager->monitors->history;
+	struct json_object *out = json_object_new_array();
+	struct problem *problem;
+	struct list problems;
 
-	for (size_t i = 0; history && i < json_object_array_length(problems); i++)
-		date_from_incident(history, json_object_array_get_idx(problems, i));
-	return problems;
+	list_init(&problems);
+	problems_collect(manager, status, &problems);
+	list_for_each(problem, &problems, node) {
+		if (json_object_array_length(out) == PROBLEMS_MAX)
+			break;
+		if (history)
+			date_from_incident(history, problem);
+		json_object_array_add(out, problem_describe(problem));
+	}
+	problems_clear(&problems);
+	return out;
 }
 
 struct json_object *manager_describe_open_incidents(struct manager *manager)
@@ -379,11 +356,14 @@ int manager_list_incidents(struct manager *manager, const char *volume, uint64_t
 
 static void inherit(struct history *history, struct json_object *json)
 {
-	struct incident *incident = incidents_inherit(&history->incidents, json,
-						      manager_now_ms(history->manager));
-	const uint64_t end_us = get_number(json, "end_us");
+	struct stored_incident stored;
+	struct incident *incident;
+
+	stored_incident_read(json, &stored);
+	incident = incidents_inherit(&history->incidents, problem_read(json), &stored,
+				     manager_now_ms(history->manager));
 	incident->data = incident_record_new(json);
-	if (end_us != 0 && wall_clock_us() > end_us + INCIDENT_QUIET_MS * 1000ULL)
+	if (stored.end_us != 0 && wall_clock_us() > stored.end_us + INCIDENT_QUIET_MS * 1000ULL)
 		incidents_close(&history->incidents, incident);
 }
 

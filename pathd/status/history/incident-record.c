@@ -8,6 +8,7 @@
 #include "core/describe.h"
 #include "commands/internal.h"
 #include "maps/health/health.h"
+#include "status/problem-json.h"
 #include "views/plain-disks.h"
 #include "util/json-members.h"
 #include "util/timer.h"
@@ -62,6 +63,21 @@ void incident_record_free(struct incident_record *record)
 	free(record);
 }
 
+void stored_incident_read(struct json_object *json, struct stored_incident *out)
+{
+	struct json_object *volumes = json_object_object_get(json, "volumes");
+
+	*out = (struct stored_incident){
+		.id = get_number(json, "id"),
+		.seen_us = get_number(json, "seen_us"),
+		.end_us = get_number(json, "end_us"),
+		.occurrences = (uint32_t)get_number(json, "occurrences"),
+	};
+	for (size_t i = 0; i < get_length(json, "volumes"); i++)
+		problem_volumes_add(&out->volumes,
+				    get_text(json_object_array_get_idx(volumes, i), "name"));
+}
+
 /* ---- volumes ---- */
 
 const char *volume_wwid(struct manager *manager, const char *name)
@@ -100,14 +116,11 @@ static void note_paths(struct json_object *json, const struct map *map)
 	set_number(json, "paths_usable", usable);
 }
 
-/* @member: the list of maps or of disks in @problem */
-static void add_volumes(struct json_object *json, struct json_object *problem, const char *member,
+static void add_volumes(struct json_object *json, const struct problem_volumes *volumes,
 			struct manager *manager)
 {
-	struct json_object *names = json_object_object_get(problem, member);
-
-	for (size_t i = 0; i < get_length(problem, member); i++) {
-		const char *name = json_object_get_string(json_object_array_get_idx(names, i));
+	for (size_t i = 0; i < problem_volumes_named(volumes); i++) {
+		const char *name = volumes->names[i];
 		const struct map *map = map_find(manager, name);
 		const struct path *disk = map ? NULL : plain_disk_find(manager, name);
 
@@ -180,7 +193,7 @@ static void measure_volumes(struct incident_record *record, struct manager *mana
 	}
 	/* The errors that raise a problem come before its first count. */
 	record->may_miss_errors |= count < get_number(json, "volume_count") ||
-				   strcmp(get_text(json, "io"), "fails") == 0;
+				   problem_read_io(json) == PROBLEM_IO_FAILS;
 	errors = MAX_OF(errors, get_number(json, "errors"));
 	if (errors > 0 || (count > 0 && !record->may_miss_errors))
 		set_number(json, "errors", errors);
@@ -207,56 +220,60 @@ static void name_mount_point(struct json_object *json, struct manager *manager)
 
 /* ---- the incident ---- */
 
-static unsigned int severity_of(struct json_object *problem)
+/* Returns the member `severity` of an Incident. */
+static unsigned int severity_of(const struct problem *problem)
 {
-	const char *io = get_text(problem, "io");
-
-	return strcmp(io, "fails") == 0 ? 3 : strcmp(io, "stalled") == 0 ? 2 : 1;
+	return problem->io == PROBLEM_IO_FAILS ? 3 : problem->io == PROBLEM_IO_STALLED ? 2 : 1;
 }
 
-static void note_impact(struct json_object *json, struct json_object *problem,
+static void note_impact(struct json_object *json, const struct problem *problem,
 			struct manager *manager)
 {
 	raise_number(json, "severity", severity_of(problem));
-	if (get_number(problem, "disk_count") > 0)
+	if (problem->disks.count > 0)
 		json_object_object_add(json, "has_plain_disks", json_object_new_boolean(true));
-	if (!*get_text(json, "io") || severity_of(problem) > severity_of(json))
-		copy_member(json, problem, "io");
-	add_volumes(json, problem, "maps", manager);
-	add_volumes(json, problem, "disks", manager);
+	if (problem->io > problem_read_io(json))
+		json_object_object_add(json, "io",
+				       json_object_new_string(problem_io_name(problem->io)));
+	add_volumes(json, &problem->maps, manager);
+	add_volumes(json, &problem->disks, manager);
 	raise_number(json, "volume_count", get_length(json, "volumes"));
-	raise_number(json, "volume_count",
-		     get_number(problem, "map_count") + get_number(problem, "disk_count"));
+	raise_number(json, "volume_count", problem->maps.count + problem->disks.count);
+}
+
+static void note_diagnosis(struct json_object *json, const struct problem *diagnosis)
+{
+	static const char *const members[] = { "what",  "kind", "object", "reason",
+					       "cause", "code", "event",  "hint" };
+	struct json_object *described = problem_describe_diagnosis(diagnosis);
+
+	for (size_t i = 0; i < ARRAY_SIZE(members); i++)
+		copy_member(json, described, members[i]);
+	json_object_put(described);
 }
 
 static void note_problem(struct json_object *json, const struct incident *incident,
 			 struct manager *manager)
 {
-	static const char *const diagnosis[] = { "what",  "kind", "object", "reason",
-						 "cause", "code", "event",  "hint" };
-	struct json_object *problem = incident->now.problem;
 	const uint64_t now_us = wall_clock_us();
+	const struct problem *problem;
 
-	for (size_t i = 0; i < ARRAY_SIZE(diagnosis); i++)
-		copy_member(json, incident->diagnosis.problem, diagnosis[i]);
+	if (!incident->has_stored_diagnosis)
+		note_diagnosis(json, incident->diagnosis);
 	if (get_number(json, "start_us") == 0)
-		set_number(json, "start_us",
-			   MIN_OF(get_number(problem, "since_us") ?: now_us, now_us));
+		set_number(json, "start_us", MIN_OF(incident->now->since_us ?: now_us, now_us));
 	set_number(json, "seen_us", now_us);
 	json_object_object_del(json, "end_us");
-	note_impact(json, problem, manager);
-	for (size_t i = 0; incident->effects && i < json_object_array_length(incident->effects);
-	     i++)
-		note_impact(json, json_object_array_get_idx(incident->effects, i), manager);
+	list_for_each(problem, &incident->problems, node)
+		note_impact(json, problem, manager);
 }
 
-static bool stops_unobserved_map(struct json_object *problem, struct manager *manager)
+static bool stops_unobserved_map(const struct problem *problem, struct manager *manager)
 {
-	struct json_object *names = json_object_object_get(problem, "maps");
-
-	for (size_t i = 0; severity_of(problem) > 1 && i < get_length(problem, "maps"); i++) {
-		const char *name = json_object_get_string(json_object_array_get_idx(names, i));
-		const struct map *map = map_find(manager, name);
+	if (!problem || !problem_stops_io(problem))
+		return false;
+	for (size_t i = 0; i < problem_volumes_named(&problem->maps); i++) {
+		const struct map *map = map_find(manager, problem->maps.names[i]);
 
 		if (!map || map->status.state == MANAGER_MAP_NEW)
 			return true;
@@ -274,13 +291,13 @@ void incident_record_update(struct incident_record *record, const struct inciden
 	set_number(json, "occurrences", incident->occurrences);
 	if (incident->state == INCIDENT_INHERITED)
 		return;
-	if (incident->now.problem)
+	if (incident->now)
 		note_problem(json, incident, manager);
 	else if (get_number(json, "end_us") == 0)
 		set_number(json, "end_us", wall_clock_us());
-	if (incident->now.problem || wall_clock_us() < get_number(json, "end_us") + AFTERMATH_US)
+	if (incident->now || wall_clock_us() < get_number(json, "end_us") + AFTERMATH_US)
 		measure_volumes(record, manager);
-	record->may_miss_waits |= stops_unobserved_map(incident->now.problem, manager);
+	record->may_miss_waits |= stops_unobserved_map(incident->now, manager);
 	if (record->may_miss_waits) {
 		json_object_object_del(json, "longest_wait_ms");
 		json_object_object_del(json, "waited_on");

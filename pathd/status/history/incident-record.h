@@ -4,6 +4,7 @@
 
 #include "incidents.h"
 
+struct json_object;
 struct manager;
 
 struct incident_record {
@@ -26,6 +27,9 @@ void incident_record_update(struct incident_record *record, const struct inciden
 /** Completes @record before it is stored. */
 void incident_record_finish(struct incident_record *record, const struct incident *incident,
 			    enum incident_change change);
+
+/** Reads @out from the Incident @json, for incidents_inherit(). */
+void stored_incident_read(struct json_object *json, struct stored_incident *out);
 
 /** Returns the WWID of the map or plain disk @name, or NULL if there is no such volume. */
 const char *volume_wwid(struct manager *manager, const char *name);

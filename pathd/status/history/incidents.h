@@ -18,7 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/list.h"
+#include "status/problem.h"
 
 /* Our limits. A harmless or continuing problem is recorded only after this time. */
 #define INCIDENT_FAULT_MS 2000  /* if it has a cause or affects I/O */
@@ -29,14 +29,12 @@
 #define INCIDENT_EFFECTS_MS 150000 /* for its effects to end; flapping is reported for 120 s */
 #define INCIDENT_QUIET_MS 60000    /* an incident is closed this long after its problem has gone */
 
-struct json_object;
-
-/** A Problem of org.pathd.varlink, and the number of its sessions that are not logged in. */
-struct sighting {
-	struct json_object *problem;
-	size_t sessions_down;
-	bool only_dropped; /* its sessions have lost their connections, but no login has failed since */
-	uint32_t stalled_session; /* for a stall, the session that got its requests; 0: unknown */
+/** What the previous daemon has stored about an open incident, besides its diagnosis. It stays fixed. */
+struct stored_incident {
+	uint64_t id;
+	uint64_t seen_us, end_us;
+	uint32_t occurrences;
+	struct problem_volumes volumes;
 };
 
 enum incident_state {
@@ -48,10 +46,11 @@ enum incident_state {
 struct incident {
 	struct list node;
 	uint64_t id;               /* 0: it is not recorded yet */
-	struct sighting diagnosis; /* holds a reference */
-	struct sighting now;       /* likewise; ->problem is NULL while the problem is absent */
-	/* An array of the further problems that belong to it now, or NULL. */
-	struct json_object *effects;
+	struct problem *diagnosis; /* the best one so far; holds a reference */
+	struct list problems;      /* of the last sample: ->now, and then its effects */
+	struct problem *now;       /* NULL while the problem is absent */
+	bool has_stored_diagnosis; /* ->diagnosis and ->stored are from the previous daemon */
+	struct stored_incident stored;
 	enum incident_state state;
 	uint64_t start_ms;
 	uint64_t confirmed_ms; /* when a sample last set the diagnosis */
@@ -85,17 +84,16 @@ struct incidents {
 	void *owner;
 };
 
-/** Compares the current problems with the previous ones. */
-void incidents_update(struct incidents *incidents, const struct sighting *sightings, size_t count,
-		      uint64_t now_ms);
+/** Compares the current @problems with the previous ones. Takes them over, and empties the list. */
+void incidents_update(struct incidents *incidents, struct list *problems, uint64_t now_ms);
 
 /** Returns the open incident that has @problem as its diagnosis, or NULL. */
 const struct incident *incidents_find(const struct incidents *incidents,
-				      struct json_object *problem);
+				      const struct problem *problem);
 
-/** Adds an Incident that the previous daemon has left open. Returns NULL if out of memory. */
-struct incident *incidents_inherit(struct incidents *incidents, struct json_object *stored,
-				   uint64_t now_ms);
+/** Adds an incident that the previous daemon has left open. Takes over @diagnosis and @stored->volumes. */
+struct incident *incidents_inherit(struct incidents *incidents, struct problem *diagnosis,
+				   const struct stored_incident *stored, uint64_t now_ms);
 
 /** Closes and frees an incident whose problem is not present. */
 void incidents_close(struct incidents *incidents, struct incident *incident);

@@ -14,28 +14,10 @@
 #include <cmocka.h>
 
 #include "base/array.h"
+#include "manager-config.h"
 #include "manager-fixture-checks.h"
 #include "config/secrets.h"
 #include "config/config-objects.h"
-
-/* Load @text as the new configuration. */
-static void load_config(struct fixture *fixture, const char *text)
-{
-	struct config *before = fixture->config;
-	struct fault fault = { 0 };
-	struct config *loaded;
-
-	if (config_load_text("storage.conf", text, &loaded, &fault) < 0)
-		fail_msg("%s", fault.text);
-	if (loaded->config_objects &&
-	    config_objects_read_secrets(loaded->config_objects, fixture->key, 0, &fault) < 0)
-		fail_msg("%s", fault.text);
-	loaded->claim.transports = before->claim.transports;
-	loaded->session = before->session;
-	fixture->config = loaded;
-	manager_reconfigure(fixture->manager, loaded);
-	config_free(before);
-}
 
 static void begin_reload(struct fixture *fixture, const char *text,
 			 struct fixture_command_result *result)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Tests that the manager records its problems as incidents, and keeps them across restarts. */
 #include <errno.h>
+#include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
@@ -11,15 +12,22 @@
 #include <json-c/json.h>
 
 #include "status/history/history-file.h"
+#include "util/timer.h"
+#include "manager-config.h"
 #include "manager-fixture-interface.h"
 #include "manager-fixture-planes.h"
+
+static void enable_history(struct fixture *fixture)
+{
+	snprintf(fixture->history_file, sizeof(fixture->history_file), "%s/history",
+		 fixture->state_dir);
+}
 
 static struct fixture *logged_in(void **state)
 {
 	struct fixture *fixture = *state;
 
-	snprintf(fixture->history_file, sizeof(fixture->history_file), "%s/history",
-		 fixture->state_dir);
+	enable_history(fixture);
 	fixture->no_unacked_writes = true;
 	fixture_restart(fixture);
 	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
@@ -252,6 +260,92 @@ static void new_fault_after_a_restart_is_a_new_incident(void **state)
 	assert_int_equal(count(fixture, NULL, 0), 2);
 }
 
+/* Stores an open incident of mpath0 that the previous daemon saw last at @seen_us. */
+static void store_open_incident(struct fixture *fixture, uint64_t seen_us)
+{
+	FILE *file = fopen(fixture->history_file, "w");
+
+	fprintf(file,
+		"{'id':1,'severity':1,'occurrences':1,'start_us':1,'seen_us':%" PRIu64 ","
+		"'kind':'target','object':'old','volumes':[{'name':'mpath0'}],'volume_count':1}",
+		seen_us);
+	fclose(file);
+}
+
+/* Flapping is reported only from the fifth loss, but is dated from the first. */
+static void fault_that_begins_after_a_restart_does_not_continue_an_old_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	/* The stall seems to predate the restart, so it keeps the stored incident present. */
+	store_open_incident(fixture, wall_clock_us() + 10000000);
+	fixture_restart(fixture);
+	run_s(fixture, 2);
+	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
+				       &(struct plane_io_report){ .stalled = 1,
+								  .longest_ms = 1500 });
+	run_s(fixture, 20);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	for (int losses = 0; losses < 5; losses++) {
+		fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
+		run_s(fixture, 20);
+	}
+	assert_int_equal(count(fixture, NULL, 0), 2);
+	assert_string_equal(field(fixture, "/0/object"), "old");
+	assert_string_equal(field(fixture, "/1/cause"), "connection-flapping");
+}
+
+static void problem_that_no_longer_fits_into_the_status_does_not_end(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	char text[2048] = "", pointer[32];
+
+	for (int i = 0; i < 32; i++)
+		sprintf(text + strlen(text), "[login iqn.2026-01.org.example:missing%d]\n", i);
+	load_config(fixture, text);
+	run_s(fixture, 90);
+	assert_int_equal(count(fixture, NULL, 0), 32);
+	take_down(fixture, 2);
+	run_s(fixture, 10);
+	assert_int_equal(problem_count(fixture), 32);
+	assert_string_equal(problem_field(fixture, 0, "kind"), "portal");
+	assert_int_equal(count(fixture, NULL, 0), 33);
+	for (int i = 0; i < 33; i++) {
+		snprintf(pointer, sizeof(pointer), "/%d/end_us", i);
+		assert_string_equal(field(fixture, pointer), "");
+	}
+}
+
+static void add_two_fibre_channel_ports(struct fixture *fixture)
+{
+	enable_history(fixture);
+	fixture_port(fixture, 11, "2:0:0", 1);
+	fixture_port(fixture, 12, "3:0:0", 1);
+}
+
+static int set_up_ports(void **state)
+{
+	*state = fixture_new_kernel(add_two_fibre_channel_ports);
+	return 0;
+}
+
+/* The rule for the last sessions of a fault applies only to sessions that are down. */
+static void fibre_channel_ports_that_recover_in_turn_are_one_incident(void **state)
+{
+	struct fixture *fixture = *state;
+
+	RUN_UNTIL(fixture, published_paths(fixture) == 2);
+	fixture->sessions[1].port_failed = fixture->sessions[2].port_failed = true;
+	run_s(fixture, 40);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	fixture->sessions[1].port_failed = false;
+	run_s(fixture, 25);
+	assert_int_equal(reported_sessions(fixture), 1);
+	fixture->sessions[2].port_failed = false;
+	run_s(fixture, 120);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+}
+
 static void recurrence_continues_an_incident_across_a_restart(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -373,6 +467,11 @@ int main(void)
 		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),
 		ENGINE_ROW(problem_keeps_its_start_during_the_first_login_after_a_restart),
 		BOTH_PLANES(new_fault_after_a_restart_is_a_new_incident),
+		KERNEL_ROW(fault_that_begins_after_a_restart_does_not_continue_an_old_incident),
+		ENGINE_ROW(problem_that_no_longer_fits_into_the_status_does_not_end),
+		cmocka_unit_test_setup_teardown(
+			fibre_channel_ports_that_recover_in_turn_are_one_incident, set_up_ports,
+			tear_down),
 		BOTH_PLANES(recurrence_continues_an_incident_across_a_restart),
 		KERNEL_ROW(map_without_a_device_is_an_incident_after_its_grace_period),
 		KERNEL_ROW(removed_map_is_a_problem_only_if_no_logout_follows),
