@@ -15,8 +15,9 @@
 #include "util/memory.h"
 
 #define VOLUMES_NAMED_MAX 32
-#define SAMPLE_LAG_US 2000000 /* the end of a stall can cause the first sample of its incident */
-#define AFTERMATH_US 5000000  /* stalls and errors are reported a little after the recovery */
+#define PROBLEMS_EXAMINED_MAX 32 /* of one incident; the lookup of a volume searches all maps */
+#define SAMPLE_LAG_US 2000000    /* the end of a stall can cause the first sample of its incident */
+#define AFTERMATH_US 5000000     /* stalls and errors are reported a little after the recovery */
 
 static void set_number(struct json_object *json, const char *name, uint64_t number)
 {
@@ -226,8 +227,7 @@ static unsigned int severity_of(const struct problem *problem)
 	return problem->io == PROBLEM_IO_FAILS ? 3 : problem->io == PROBLEM_IO_STALLED ? 2 : 1;
 }
 
-static void note_impact(struct json_object *json, const struct problem *problem,
-			struct manager *manager)
+static void note_impact(struct json_object *json, const struct problem *problem)
 {
 	raise_number(json, "severity", severity_of(problem));
 	if (problem->disks.count > 0)
@@ -235,9 +235,6 @@ static void note_impact(struct json_object *json, const struct problem *problem,
 	if (problem->io > problem_read_io(json))
 		json_object_object_add(json, "io",
 				       json_object_new_string(problem_io_name(problem->io)));
-	add_volumes(json, &problem->maps, manager);
-	add_volumes(json, &problem->disks, manager);
-	raise_number(json, "volume_count", get_length(json, "volumes"));
 	raise_number(json, "volume_count", problem->maps.count + problem->disks.count);
 }
 
@@ -257,6 +254,7 @@ static void note_problem(struct json_object *json, const struct incident *incide
 {
 	const uint64_t now_us = wall_clock_us();
 	const struct problem *problem;
+	size_t examined = 0;
 
 	if (!incident->has_stored_diagnosis)
 		note_diagnosis(json, incident->diagnosis);
@@ -264,8 +262,14 @@ static void note_problem(struct json_object *json, const struct incident *incide
 		set_number(json, "start_us", MIN_OF(incident->now->since_us ?: now_us, now_us));
 	set_number(json, "seen_us", now_us);
 	json_object_object_del(json, "end_us");
-	list_for_each(problem, &incident->problems, node)
-		note_impact(json, problem, manager);
+	list_for_each(problem, &incident->problems, node) {
+		note_impact(json, problem);
+		if (examined++ < PROBLEMS_EXAMINED_MAX) {
+			add_volumes(json, &problem->maps, manager);
+			add_volumes(json, &problem->disks, manager);
+		}
+	}
+	raise_number(json, "volume_count", get_length(json, "volumes"));
 }
 
 static bool stops_unobserved_map(const struct problem *problem, struct manager *manager)

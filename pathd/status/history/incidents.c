@@ -319,13 +319,26 @@ static bool is_related(const struct incident *incident, const struct problem *pr
 	return is_refined_by(incident, problem, now_ms);
 }
 
+static bool may_begin_incident(const struct incidents *incidents, const struct problem *problem)
+{
+	const size_t limit = INCIDENTS_PER_KIND_MAX * (problem_stops_io(problem) ? 2 : 1);
+	const struct incident *incident;
+	size_t count = 0;
+
+	list_for_each(incident, &incidents->all, node)
+		count += incident->diagnosis->kind == problem->kind;
+	return count < limit;
+}
+
 static struct incident *find(struct incidents *incidents, struct problem *problem,
 			     enum relation relation, uint64_t now_ms)
 {
 	struct incident *incident, *unrecorded = NULL;
 
 	if (relation == RELATION_NEW)
-		return incident_new(incidents, problem, now_ms);
+		return may_begin_incident(incidents, problem)
+			       ? incident_new(incidents, problem, now_ms)
+			       : NULL;
 	list_for_each(incident, &incidents->all, node) {
 		if (!is_related(incident, problem, relation, now_ms))
 			continue;
@@ -351,7 +364,7 @@ static void assign(struct incident *incident, struct problem *problem, uint64_t 
 	list_append(&incident->problems, &problem->node);
 }
 
-/* Moves each of the @problems that has this rank to its incident. */
+/* Moves each of the @problems that has this rank to its incident, unless it cannot get one. */
 static void match_rank(struct incidents *incidents, struct list *problems, enum rank rank,
 		       uint64_t now_ms)
 {

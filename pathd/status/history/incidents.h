@@ -29,6 +29,13 @@
 #define INCIDENT_EFFECTS_MS 150000 /* for its effects to end; flapping is reported for 120 s */
 #define INCIDENT_QUIET_MS 60000    /* an incident is closed this long after its problem has gone */
 
+/*
+ * Our limit for the open incidents of one enum problem_kind. Thousands of maps can each have their
+ * own problem, and each incident costs time in every sample and space in the history file. The limit
+ * is twice as high for a problem that stops I/O. It only delays new incidents, and never ends one.
+ */
+#define INCIDENTS_PER_KIND_MAX 64
+
 /** What the previous daemon has stored about an open incident, besides its diagnosis. It stays fixed. */
 struct stored_incident {
 	uint64_t id;
