@@ -190,13 +190,12 @@ static void on_check_old_file(struct call *call)
 	const enum old_file file = old_file_find(call_text(call, "path"));
 	const char *applied = call_text(call, "applied");
 	const uint64_t digest = strtoull(applied ?: "", NULL, 16);
-	struct fault fault = { 0 };
 
 	if (file == OLD_FILE_COUNT)
 		call_invalid_parameter(call, "path", "is not a file that pathd checks", "");
-	else if (old_file_check(call_manager(call), file, applied ? &digest : NULL,
-				on_old_file_checked, call, &fault) < 0)
-		on_old_file_checked(call, NULL, &fault);
+	else
+		old_file_check(call_manager(call), file, applied ? &digest : NULL,
+			       on_old_file_checked, call);
 }
 
 const struct method methods_status[] = {

@@ -40,9 +40,9 @@ void adoption_free(struct manager *manager);
 
 /* conflict-monitor.c */
 /**
- * Starts the periodic check for other programs that manage the same disks. Leaves *@out NULL if
+ * Starts the periodic check for other programs that manage the same disks. Returns NULL if
  * there is no check function or the data plane does not support the check.
  */
-void conflict_monitor_new(struct manager *manager, struct conflict_monitor **out);
+struct conflict_monitor *conflict_monitor_new(struct manager *manager);
 /** Accepts NULL. */
 void conflict_monitor_free(struct conflict_monitor *conflict_monitor);

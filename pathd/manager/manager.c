@@ -225,14 +225,12 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 		io_errors_open(manager);
 		code = load(manager, fault);
 	}
-	if (code == 0) {
-		conflict_monitor_new(manager, &manager->life.conflict_monitor);
-		code = history_open(manager, fault);
-	}
 	if (code < 0) {
 		manager_close(manager);
 		return code;
 	}
+	manager->life.conflict_monitor = conflict_monitor_new(manager);
+	history_open(manager);
 	*out = manager;
 	return 0;
 }

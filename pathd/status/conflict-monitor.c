@@ -6,7 +6,6 @@
  * Such a program can suspend a map, or change its queueing, without any notification from the kernel.
  * Therefore all maps are reread during each check period, a fraction at a time.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -79,11 +78,11 @@ static void on_done(struct pool_job *job)
 static void check(struct conflict_monitor *conflict_monitor)
 {
 	const struct manager_setup *setup = &conflict_monitor->manager->setup;
-	struct check_job *check_job = conflict_monitor->check_job ? NULL
-								  : memory_new(sizeof(*check_job));
+	struct check_job *check_job;
 
-	if (!check_job)
+	if (conflict_monitor->check_job)
 		return;
+	check_job = memory_new(sizeof(*check_job));
 	check_job->job = (struct pool_job){ .run = run, .done = on_done, .queue = POOL_QUEUE_ANY };
 	check_job->check = setup->check_conflicts;
 	check_job->coexist_with_multipathd = setup->config->daemon.coexist_with_multipathd;
@@ -129,17 +128,17 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-void conflict_monitor_new(struct manager *manager, struct conflict_monitor **out)
+struct conflict_monitor *conflict_monitor_new(struct manager *manager)
 {
-	cleanup(freep) struct conflict_monitor *conflict_monitor = NULL;
+	struct conflict_monitor *conflict_monitor;
 
 	if (!manager->setup.check_conflicts || !manager->setup.plane_ops->host)
-		return;
+		return NULL;
 	conflict_monitor = memory_new(sizeof(*conflict_monitor));
 	conflict_monitor->manager = manager;
 	conflict_monitor->timer = timer_new(manager->setup.event, on_timer, conflict_monitor);
 	timer_set(conflict_monitor->timer, 0);
-	*out = take(conflict_monitor);
+	return conflict_monitor;
 }
 
 void conflict_monitor_free(struct conflict_monitor *conflict_monitor)

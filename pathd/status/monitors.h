@@ -18,9 +18,9 @@ struct manager_monitors {
 	uint64_t packet_loss_until_ms; /* after this time, no session has recent packet loss */
 };
 
-/* history.c */
-/** Starts to record incidents, if there is a history file. Blocks. Returns 0. */
-int history_open(struct manager *manager, struct fault *fault);
+/* history/history.c */
+/** Starts to record incidents, if there is a history file. Blocks. */
+void history_open(struct manager *manager);
 /** Samples the problems soon, after a change that has no event. */
 void history_sample_soon(struct manager *manager);
 /** Samples the problems as after a warning. The start of a stall has no event. */

@@ -160,11 +160,12 @@ static void on_checked(struct pool_job *job)
 		reply(check);
 }
 
-int old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
-		   old_file_fn done, void *owner, struct fault *fault)
+void old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
+		    old_file_fn done, void *owner)
 {
 	struct old_files *files = &manager->monitors->old_files;
 	struct check *check = memory_new(sizeof(*check));
+
 	*check = (struct check){
 		.job = { .run = run_check, .done = on_checked, .queue = POOL_QUEUE_FILES },
 		.manager = manager,
@@ -175,13 +176,12 @@ int old_file_check(struct manager *manager, enum old_file file, const uint64_t *
 	strcpy(check->node_name, manager->node.name);
 	list_append(&files->checks, &check->node);
 	pool_submit(manager->setup.pool, &check->job);
-	return 0;
 }
 
 void old_files_poll(struct manager *manager)
 {
 	if (list_empty(&manager->monitors->old_files.checks))
-		old_file_check(manager, 0, NULL, NULL, NULL, NULL);
+		old_file_check(manager, 0, NULL, NULL, NULL);
 }
 
 void old_files_add_problems(const struct manager *manager, struct problem_list *list)

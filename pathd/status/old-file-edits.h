@@ -20,11 +20,9 @@ typedef void (*old_file_fn)(void *owner, struct json_object *reply, const struct
  * old_file_check - read all old files in a worker thread, and call @done with the state of @file.
  * @applied: a digest of @file that is now in effect, or NULL
  * @done: may be NULL; is not called after old_files_close()
- *
- * Returns 0.
  */
-int old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
-		   old_file_fn done, void *owner, struct fault *fault);
+void old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
+		    old_file_fn done, void *owner);
 
 /** Starts a check unless one is running. A change of the WWID list is applied. */
 void old_files_poll(struct manager *manager);

@@ -414,9 +414,10 @@ static double percent_lost(const struct plane_packet_loss *loss)
 /* Returns whether any session has got this symptom. */
 static bool observe_packet_loss(struct manager *manager, struct finding *all, size_t count)
 {
-	cleanup(freep) struct network_use **sorted = memory_new_array(count + 1, sizeof(*sorted));
+	cleanup(freep) struct network_use **sorted = memory_new_array(count, sizeof(*sorted));
 	struct plane_packet_loss others;
 	bool any = false;
+
 	for (size_t i = 0; i < count; i++) {
 		struct plane_session_stats stats = { 0 };
 
@@ -560,6 +561,7 @@ static struct session_findings *add_findings(struct problem_list *list, struct f
 {
 	cleanup(freep) struct diagnosis **sorted = memory_new_array(count, sizeof(*sorted));
 	struct session_findings *findings = memory_new(sizeof(*findings));
+
 	for (size_t i = 0; i < count; i++) {
 		explain_by_other_login(&all[i], all, count);
 		find_port_group(&all[i]);
@@ -582,11 +584,12 @@ static struct session_findings *add_findings(struct problem_list *list, struct f
 struct session_findings *session_problems_add(struct manager *manager, struct problem_list *list,
 					      bool any_slow_path)
 {
-	cleanup(freep) struct finding *all =
-		memory_new_array(list_count(&manager->maps->nexuses) + 1, sizeof(*all));
+	cleanup(freep) struct finding *all = memory_new_array(list_count(&manager->maps->nexuses),
+							      sizeof(*all));
 	bool any_symptom = false;
 	struct nexus *nexus;
 	size_t count = 0;
+
 	list_for_each(nexus, &manager->maps->nexuses, node) {
 		struct session *session = nexus_session(nexus);
 

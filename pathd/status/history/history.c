@@ -59,6 +59,7 @@ static void observe(void *owner, struct incident *incident)
 	struct incident_record *record = incident->data ?: incident_record_new(NULL);
 	const uint64_t now_ms = manager_now_ms(history->manager);
 	uint64_t severity, age_ms;
+
 	incident->data = record;
 	severity = get_number(record->json, "severity");
 	incident_record_update(record, incident, history->manager);
@@ -99,8 +100,6 @@ static void on_changed(void *owner, struct incident *incident, enum incident_cha
 	struct incident_record *record = incident->data;
 	char id[24];
 
-	if (!record)
-		return;
 	incident_record_finish(record, incident, change);
 	store(history, record);
 	snprintf(id, sizeof(id), "%" PRIu64, incident->id);
@@ -276,7 +275,7 @@ struct json_object *manager_describe_open_incidents(struct manager *manager)
 		list_for_each(incident, &manager->monitors->history->incidents.all, node) {
 			const struct incident_record *record = incident->data;
 
-			if (incident->id != 0 && record)
+			if (incident->id != 0)
 				json_object_array_add(list, json_object_get(record->json));
 		}
 	return list;
@@ -385,12 +384,12 @@ static void load(struct history *history, const char *path)
 	json_object_put(stored);
 }
 
-int history_open(struct manager *manager, struct fault *fault)
+void history_open(struct manager *manager)
 {
 	struct history *history;
 
 	if (!manager->setup.history_file)
-		return 0;
+		return;
 	history = manager->monitors->history = memory_new(sizeof(*history));
 	history->manager = manager;
 	history->event_ms = manager_now_ms(manager);
@@ -401,7 +400,6 @@ int history_open(struct manager *manager, struct fault *fault)
 	load(history, manager->setup.history_file);
 	timer_set(history->timer, history->event_ms + AFTER_EVENT_MS);
 	history->subscription = manager_subscribe(manager, UINT64_MAX, on_event, history);
-	return 0;
 }
 
 void history_close(struct manager *manager)

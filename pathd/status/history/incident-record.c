@@ -47,6 +47,7 @@ static void copy_member(struct json_object *to, struct json_object *from, const 
 struct incident_record *incident_record_new(struct json_object *json)
 {
 	struct incident_record *record = memory_new(sizeof(*record));
+
 	record->json = json ? json_object_get(json) : json_object_new_object();
 	record->errors_before = json_object_new_object();
 	record->may_miss_errors = json != NULL;

@@ -16,7 +16,7 @@ struct incident_record {
 	uint64_t stored_wait_ms; /* the longest wait at that time */
 };
 
-/** Takes a reference to @json, or starts an empty record for NULL. Returns NULL if out of memory. */
+/** Takes a reference to @json, or starts an empty record for NULL. */
 struct incident_record *incident_record_new(struct json_object *json);
 void incident_record_free(struct incident_record *record);
 

@@ -645,10 +645,13 @@ int manager_list_incidents(struct manager *manager, const char *volume, uint64_t
 	return 0;
 }
 
-int old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
-		   old_file_fn done, void *owner, struct fault *fault)
+void old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
+		    old_file_fn done, void *owner)
 {
-	return fault_set(fault, -ENOMEM, "out of memory");
+	struct fault fault = { 0 };
+
+	fault_set(&fault, -EIO, "cannot read the file");
+	done(owner, NULL, &fault);
 }
 
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map)
