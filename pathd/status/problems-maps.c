@@ -52,16 +52,22 @@ static bool retries_failed_commands(const struct map *map)
 	return false;
 }
 
-bool map_stall_is_explained(const struct map *map)
+static bool stall_follows_from_failed_path(const struct map *map)
 {
 	const enum stall_cause cause = map->status.stall.now.cause;
+	const bool waits_for_failover = cause == STALL_PATH || cause == STALL_WRITE_DRAIN;
 	/* Requests that were sent before their path failed stay on it. */
 	const struct path *sent_on = map_path(map, map->status.stall.now.path_id);
+	const bool waits_on_failed_path = sent_on && !path_is_healthy(sent_on);
 
-	return map->status.state == MANAGER_MAP_QUEUEING ||
-	       (map->status.state == MANAGER_MAP_DEGRADED &&
-		(cause == STALL_PATH || cause == STALL_WRITE_DRAIN ||
-		 retries_failed_commands(map) || (sent_on && !path_is_healthy(sent_on))));
+	return waits_for_failover || waits_on_failed_path || retries_failed_commands(map);
+}
+
+bool map_stall_is_explained(const struct map *map)
+{
+	if (map->status.state == MANAGER_MAP_QUEUEING)
+		return true;
+	return map->status.state == MANAGER_MAP_DEGRADED && stall_follows_from_failed_path(map);
 }
 
 static const char *common_interface(const struct map *map)
