@@ -215,6 +215,15 @@ static bool sets_owner(const struct login_change *change, const struct session *
 				   !*reconcile_declaring_file(record));
 }
 
+/* @alters_login: the command changes something that a stored login of @session contains */
+static bool must_store_login(const struct login_change *change, const struct session *session,
+			     bool alters_login)
+{
+	if (session->nexus.login_id == 0)
+		return change->persistent;
+	return alters_login || sets_owner(change, session);
+}
+
 static void update_existing_session(struct login_change *change, struct session *session,
 				    const char *from, const struct store_options *options)
 {
@@ -225,13 +234,14 @@ static void update_existing_session(struct login_change *change, struct session 
 						    session->identity.all_portals);
 	const bool rescopes = all_portals != session->identity.all_portals;
 	struct store_options requested;
-	bool changes;
+	bool changes, alters_login;
 
 	resolve_credentials(session->target, &session->identity.address, options, &requested);
 	options_amend(&requested.credentials, change->omitted_credentials,
 		      &session->options->credentials);
 	changes = dropped != 0 || !options_contain(change->manager, session->options, &requested) ||
 		  (binds && session->nexus.number == 0);
+	alters_login = changes || binds || rescopes || becomes_awaited;
 	if (!session->nexus.wanted && !change->only_store)
 		session_cancel_removal(session);
 	session->nexus.expected |= becomes_awaited;
@@ -243,9 +253,7 @@ static void update_existing_session(struct login_change *change, struct session 
 		session_change_options(session, &requested, dropped);
 	if ((binds || rescopes) && session->kept_for_boot)
 		login_keep_for_boot(session);
-	if (session->nexus.login_id != 0
-		    ? changes || binds || rescopes || becomes_awaited || sets_owner(change, session)
-		    : change->persistent)
+	if (must_store_login(change, session, alters_login))
 		plan_record_update(change, session);
 	if (!change->only_store)
 		join_or_report_login(session, changes || binds, change->command);

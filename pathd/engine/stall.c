@@ -125,19 +125,35 @@ static bool has_session_up(const struct worker *worker, const struct engine_map 
 	return false;
 }
 
-/*
- * The other errors are expected, or a condition or the state of the map already reports them. That
- * state ends with the next successful path check, so it cannot report a timeout on a live session.
- */
+static bool is_expected_error(int error)
+{
+	return error == ECANCELED || error == IO_REPLAN;
+}
+
+/* A LUN alert or the map's rejection of I/O reports the error. */
+static bool is_reported_by_map(const struct io *io, int error)
+{
+	const bool raises_alert = error == ENOSPC || error == EBADE || error == ENODATA;
+
+	return raises_alert || io->map->reject_errno;
+}
+
+/* That state ends with the next successful check, so it cannot report a timeout on a live session. */
+static bool is_reported_as_no_path(const struct worker *worker, const struct io *io)
+{
+	const bool has_waited = worker->clock.now_ms - io->started_ms > PLANE_STALL_MS;
+
+	return io->map->no_path.expired && !(has_waited && has_session_up(worker, io->map));
+}
+
 static bool is_unreported_error(const struct worker *worker, const struct io *io, int error)
 {
 	const enum io_kind kind = io->spec.kind;
-	const bool has_waited = worker->clock.now_ms - io->started_ms > PLANE_STALL_MS;
+	const bool moves_data = kind == IO_READ || kind == IO_WRITE || kind == IO_FLUSH;
 
-	return error && error != ECANCELED && error != ENOSPC && error != EBADE &&
-	       error != ENODATA && error != IO_REPLAN && !io->map->reject_errno &&
-	       (!io->map->no_path.expired || (has_waited && has_session_up(worker, io->map))) &&
-	       (kind == IO_READ || kind == IO_WRITE || kind == IO_FLUSH);
+	if (!error || !moves_data || is_expected_error(error))
+		return false;
+	return !is_reported_by_map(io, error) && !is_reported_as_no_path(worker, io);
 }
 
 void stall_on_finish(struct worker *worker, const struct io *io, int error)

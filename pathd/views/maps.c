@@ -442,14 +442,18 @@ bool map_is_in_transition(const struct map *map)
 	       !(map->holds & MAP_HOLD_REJECTED) && !has_failed_path(map);
 }
 
+/* An unadopted map is new only while the kernel still uses its paths. */
+static bool awaits_first_path(const struct map *map)
+{
+	return map->status.state == MANAGER_MAP_NEW && !(map->holds & MAP_HOLD_REJECTED) &&
+	       map_count_usable(map, NULL) == 0 && map->id != MAP_ID_UNADOPTED;
+}
+
 bool map_has_no_path(const struct map *map)
 {
 	if (map_is_in_transition(map))
 		return false;
-	/* An unadopted map is new only while the kernel still uses its paths. */
-	return (map->status.state == MANAGER_MAP_NEW && !(map->holds & MAP_HOLD_REJECTED) &&
-		map_count_usable(map, NULL) == 0 && map->id != MAP_ID_UNADOPTED) ||
-	       map->status.state == MANAGER_MAP_QUEUEING ||
+	return awaits_first_path(map) || map->status.state == MANAGER_MAP_QUEUEING ||
 	       map->status.state == MANAGER_MAP_FAILING;
 }
 

@@ -42,7 +42,7 @@ mutant "the loser of a race continues" cluster/commands \
 mutant "a fence does not read the arbiter again" cluster/commands \
 	'FENCE] = ARBITER_FIRST | ARBITER_LAST |' 'FENCE] = ARBITER_FIRST |'
 mutant "a fence skips LUNs that have not appeared yet" cluster/commands \
-	'lun->pr || has(command, FENCES)' 'lun->pr'
+	'!lun->pr && !has(command, FENCES)' '!lun->pr'
 mutant "a fence skips LUNs that the node has left" lun/fence \
 	'pr->cur_request.as_new = true;' 'reservation_request_finish(pr, 0, "skipped");'
 mutant "a fence leaves a skipped optional LUN open" cluster/commands \

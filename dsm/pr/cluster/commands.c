@@ -583,6 +583,16 @@ static void enqueue(struct dsm_cluster *cluster, struct dsm_cluster_command *com
 	cluster_touch(cluster, lun);
 }
 
+static bool applies_to_lun(const struct dsm_cluster_command *command,
+			   const struct dsm_cluster_lun *lun)
+{
+	if (command->lun && command->lun != lun)
+		return false;
+	if (!lun->pr && !has(command, FENCES))
+		return false;
+	return !lun->leaving || is_op(command, DSM_RESERVATION_LEAVE);
+}
+
 /* A LUN that appears later needs no fence: it is opened only after a new read of the arbiter. */
 static void enqueue_on_luns(struct dsm_cluster *cluster, struct dsm_cluster_command *command)
 {
@@ -591,10 +601,7 @@ static void enqueue_on_luns(struct dsm_cluster *cluster, struct dsm_cluster_comm
 	struct dsm_cluster_lun *lun;
 
 	list_for_each(lun, &cluster->luns, node)
-		if ((!command->lun || command->lun == lun) &&
-		    !(except_arbiter && lun == cluster->arbiter) &&
-		    (lun->pr || has(command, FENCES)) &&
-		    (!lun->leaving || is_op(command, DSM_RESERVATION_LEAVE)))
+		if (applies_to_lun(command, lun) && !(except_arbiter && lun == cluster->arbiter))
 			enqueue(cluster, command, lun);
 }
 

@@ -71,7 +71,7 @@ bool reservation_note_offset(struct dsm_reservation *pr)
 	return true;
 }
 
-bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
+static bool is_own_key_still_verified(const struct dsm_reservation *pr)
 {
 	const bool no_key_removed = pr->support.status != SUPPORT_YES ||
 				    (!pr->preempt_reported &&
@@ -83,10 +83,21 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 	const bool replaced = pr->observed.status_fresh && pr->observed.status_complete &&
 			      pr->observed.duplicate_id && pr->observed.local_entries == 0;
 
+	return pr->own_key_verified && no_key_removed && !replaced;
+}
+
+static bool needs_duplicate_id_check(const struct dsm_reservation *pr)
+{
+	const bool lists_own_key = pr->observed.own + pr->observed.old != 0;
+
+	return !pr->any_lun && !reservation_has_arbiter(pr) && pr->record.confirmed &&
+	       lists_own_key;
+}
+
+bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
+{
 	*again = false;
-	if ((pr->own_key_verified && no_key_removed && !replaced) || pr->any_lun ||
-	    reservation_has_arbiter(pr) || !pr->record.confirmed ||
-	    pr->observed.own + pr->observed.old == 0)
+	if (is_own_key_still_verified(pr) || !needs_duplicate_id_check(pr))
 		return false;
 	if (pr->support.status != SUPPORT_NO && !pr->observed.status_fresh) {
 		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));

@@ -227,6 +227,26 @@ static bool has_declared_record(const struct target *target)
 	return false;
 }
 
+/* A target can list an address several times. Only the first entry is a candidate. */
+static bool is_candidate_portal(const struct target *target,
+				const struct config_object_login *login,
+				const struct iscsi_address *address)
+{
+	return target_address(target, address) == address && is_portal_selected(login, address) &&
+	       is_usable_portal(target, login, address);
+}
+
+/* Returns whether a login to @address is missing, and no step is creating it. */
+static bool lacks_login(struct manager *manager, const struct target *target,
+			const struct iscsi_address *address, const struct config_object *declared)
+{
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+
+	iscsi_address_format(address, false, portal);
+	return !has_pending_step(manager, declared->name, portal, 0) &&
+	       !has_logins(manager, target, address, declared);
+}
+
 static void log_in_all_portals(struct manager *manager, const struct config_object *declared,
 			       struct command *reload_command, bool after_discovery)
 {
@@ -240,16 +260,14 @@ static void log_in_all_portals(struct manager *manager, const struct config_obje
 	list_for_each(instance, &target->instances, node)
 		for (size_t i = 0; i < instance->address_count; i++) {
 			const struct iscsi_address *address = &instance->addresses[i];
-			char portal[ISCSI_ADDRESS_TEXT_SIZE];
 
-			iscsi_address_format(address, false, portal);
-			if (target_address(target, address) == address &&
-			    is_portal_selected(&declared->login, address) &&
-			    is_usable_portal(target, &declared->login, address) &&
-			    (!after_discovery || may_add_discovered(target, address, had_logins)) &&
-			    (reload_command || !stays_logged_out(target, address)) &&
-			    !has_pending_step(manager, declared->name, portal, 0) &&
-			    !has_logins(manager, target, address, declared))
+			if (!is_candidate_portal(target, &declared->login, address))
+				continue;
+			if (after_discovery && !may_add_discovered(target, address, had_logins))
+				continue;
+			if (!reload_command && stays_logged_out(target, address))
+				continue;
+			if (lacks_login(manager, target, address, declared))
 				log_in(manager, declared, address, reload_command);
 		}
 }

@@ -110,6 +110,17 @@ static void destroy_unusable(struct netlink_sessions *all, uint32_t sid,
 	command_run(all->command, batch, replies, NULL);
 }
 
+/* Returns whether the previous owner exited while it was creating or destroying the session. */
+static bool is_abandoned(enum sysfs_session state, const struct sysfs_details *details)
+{
+	const bool is_iser_without_target = details->transport == NETLINK_ISER &&
+					    !*details->found.names.target_name;
+	const bool is_incomplete = state == SYSFS_SESSION_NO_CONNECTION || is_iser_without_target;
+
+	return (details->orphan && is_incomplete) ||
+	       (details->found.owned && state == SYSFS_SESSION_UNBINDING);
+}
+
 static void note_session(void *owner, uint32_t sid)
 {
 	struct scan *scan = owner;
@@ -121,11 +132,7 @@ static void note_session(void *owner, uint32_t sid)
 	if (state == SYSFS_SESSION_NONE || all->found_count == KERNEL_SESSIONS_MAX ||
 	    sysfs_describe(sid, state, &details) < 0)
 		return;
-	/* The previous owner exited while it was creating or destroying the session. */
-	if ((state == SYSFS_SESSION_NO_CONNECTION && details.orphan) ||
-	    (details.transport == NETLINK_ISER && details.orphan &&
-	     !*details.found.names.target_name) ||
-	    (state == SYSFS_SESSION_UNBINDING && details.found.owned)) {
+	if (is_abandoned(state, &details)) {
 		destroy_unusable(all, sid, details.transport);
 		return;
 	}

@@ -548,13 +548,18 @@ void map_evict_path(struct path *path)
 	list_append(&path->nexus->skipped, &path->skipped);
 }
 
+static bool must_leave_map(const struct map *map, struct path *path, bool was_connected)
+{
+	if (map_record_check_auth(map->record, map, map->config, path, NULL) < 0)
+		return true;
+	if (map_may_confuse_clone(map, path) || !path_address_is_trusted(path))
+		return true;
+	return !was_connected && map_may_confuse_replacement(map, path);
+}
+
 void map_recheck_path(struct path *path, bool was_connected)
 {
-	const struct map *map = path->map;
-
-	if (map && (map_record_check_auth(map->record, map, map->config, path, NULL) < 0 ||
-		    map_may_confuse_clone(map, path) || !path_address_is_trusted(path) ||
-		    (!was_connected && map_may_confuse_replacement(map, path))))
+	if (path->map && must_leave_map(path->map, path, was_connected))
 		leave_map(path);
 }
 

@@ -147,6 +147,19 @@ static void add_paths(const struct map *map, struct lun_locations *out)
 					  path->dsm.lun.identity.original_wwid);
 }
 
+/* @known: the record of the LUN's map; if NULL, @wwid may also be in its reduced form */
+static bool is_location_of(const struct store_lun *location, const struct map_record *known,
+			   const char *wwid)
+{
+	const bool has_same_wwid = strcmp(location->wwid, wwid) == 0;
+	char reduced[STORE_WWID_SIZE];
+
+	if (known)
+		return has_same_wwid && map_record_has_target(known, location->target_name);
+	wwid_reduce(location->wwid, reduced, sizeof(reduced));
+	return has_same_wwid || strcmp(reduced, wwid) == 0;
+}
+
 /*
  * Adds the locations from the LUN records, such as where the LUN was when it was detached.
  * @known: the record of its map; if NULL, @identity is used as the WWID
@@ -162,12 +175,8 @@ static void add_records(struct manager *manager, const struct map_record *known,
 		map_record_reported_wwid(known, wwid);
 	list_for_each(record, &manager->maps->lun_records, node) {
 		const struct store_lun *location = &record->stored;
-		char reduced[STORE_WWID_SIZE];
 
-		wwid_reduce(location->wwid, reduced, sizeof(reduced));
-		if (!wwid[0] ||
-		    (strcmp(location->wwid, wwid) != 0 && (known || strcmp(reduced, wwid) != 0)) ||
-		    (known && !map_record_has_target(known, location->target_name)))
+		if (!wwid[0] || !is_location_of(location, known, wwid))
 			continue;
 		lun_locations_add(out, location->target_name, location->lun, location->wwid);
 	}

@@ -227,6 +227,14 @@ static bool add_rule(struct plan *plan, const struct conf *conf, const struct co
 	return add_pattern(plan, conf, listed, "exclude");
 }
 
+/* A `protocol` entry is checked only for iSCSI disks, and a `wwid` entry only for those with a WWID. */
+static bool can_select_disk(const struct conf_entry *entry, const char *disk, const char *wwid)
+{
+	if (strcmp(entry->key, "protocol") == 0)
+		return machine_is_iscsi(disk);
+	return wwid || strcmp(entry->key, "wwid") != 0;
+}
+
 /*
  * A blacklisted LUN has a map if the blacklist is newer than the map, or if it only keeps multipathd
  * away from pathd's disks. As a rule, the entry would remove that map.
@@ -246,10 +254,10 @@ static bool matches_a_path(const struct plan *plan, const struct conf *conf,
 		const struct disk disk = { protocol ? "scsi:iscsi" : strrchr(path, '/') + 1,
 					   wwid ?: "", vendor, product };
 
-		found = matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk) &&
-			(protocol ? machine_is_iscsi(path)
-				  : wwid || strcmp(entry->key, "wwid") != 0) &&
-			disk_is_path(path) && !may_remove_map(plan, entry, disk.wwid);
+		if (!matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk))
+			continue;
+		found = can_select_disk(entry, path, wwid) && disk_is_path(path) &&
+			!may_remove_map(plan, entry, disk.wwid);
 	}
 	globfree(&disks);
 	return found;
