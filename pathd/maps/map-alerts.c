@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Turns the LUN alerts of maps into conditions, and clears those when the alerts expire.
+ * Turns the LUN alerts of maps into conditions, and withdraws those when the alerts expire.
  */
 #include <stdlib.h>
 
@@ -54,7 +54,7 @@ static uint64_t count_writes(const struct map *map, enum lun_alert alert)
 
 static void clear_alert(struct map *map, enum lun_alert alert)
 {
-	condition_clear(&map->origin, alert_conditions[alert].kind);
+	condition_withdraw(&map->origin, alert_conditions[alert].kind, REPORTER_LUN_ALERT);
 	if (lun_alert_fails_writes(alert))
 		map_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,
 			  "the LUN accepts writes again");
@@ -100,8 +100,8 @@ void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
 	alert_state = &map->alerts->states[alert];
 	if (!lun_alert_raise(alert_state, count_writes(map, alert), now_ms))
 		return;
-	condition_raise(&map->origin, alert_conditions[alert].kind, "%s",
-			alert_conditions[alert].reason);
+	condition_report(&map->origin, alert_conditions[alert].kind, REPORTER_LUN_ALERT, NULL, "%s",
+			 alert_conditions[alert].reason);
 	timer_set_earlier(map->alerts->timer, lun_alert_next_check_ms(alert_state, alert, now_ms));
 }
 
@@ -116,11 +116,6 @@ static enum lun_alert alert_of(enum condition_kind kind)
 const char *map_alert_reason(enum condition_kind kind)
 {
 	return alert_conditions[alert_of(kind)].reason;
-}
-
-bool map_has_alert(const struct map *map, enum condition_kind kind)
-{
-	return map->alerts && map->alerts->states[alert_of(kind)].last_report_ms != 0;
 }
 
 void map_alerts_free(struct map *map)

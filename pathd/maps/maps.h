@@ -191,8 +191,6 @@ bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun);
 void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule);
 /** Returns the reason with which an alert raises this condition, or NULL if no alert does. */
 const char *map_alert_reason(enum condition_kind kind);
-/** Returns whether an alert keeps this condition active. */
-bool map_has_alert(const struct map *map, enum condition_kind kind);
 void map_alerts_free(struct map *map);
 
 /* map.c */

@@ -162,11 +162,11 @@ void stall_on_report(struct map *map, const struct plane_io_report *report)
 	else if (report->longest_ms > 0)
 		on_ended(map, report);
 	if (report->error)
-		condition_raise(&map->origin, CONDITION_IO_FAILED,
-				"requests fail although a path is usable: %s",
-				strerror(report->error));
-	else if (!map->manager->maps->io_errors) /* which clears the condition itself */
-		condition_clear(&map->origin, CONDITION_IO_FAILED);
+		condition_report(&map->origin, CONDITION_IO_FAILED, REPORTER_IO_REPORT, NULL,
+				 "requests fail although a path is usable: %s",
+				 strerror(report->error));
+	else
+		condition_withdraw(&map->origin, CONDITION_IO_FAILED, REPORTER_IO_REPORT);
 }
 
 void stall_on_expired(struct map *map)

@@ -323,16 +323,16 @@ static void restore(void *owner, const char *key, const char *value)
 
 /* ---- conditions ---- */
 
-static void clear_condition(struct manager *manager, struct report *report)
+static void withdraw_condition(struct manager *manager, struct report *report)
 {
 	const enum condition_kind kind = kinds[report->content.kind].condition;
 	struct map *map = map_by_id(manager, report->map_id);
 	struct path *path = report->path_id ? path_find(manager, report->path_id) : NULL;
 
-	if (map && !map_has_alert(map, kind))
-		condition_clear(&map->origin, kind);
+	if (map)
+		condition_withdraw(&map->origin, kind, REPORTER_VOLUME_REPORT);
 	if (path)
-		condition_clear(&path->origin, kind);
+		condition_withdraw(&path->origin, kind, REPORTER_VOLUME_REPORT);
 	report->map_id = report->path_id = 0;
 }
 
@@ -343,17 +343,16 @@ static void raise_condition(struct manager *manager, struct report *report,
 	const bool incomplete = content->kind <= REPORT_OUTAGE && io_errors_may_be_missing(manager);
 
 	if (kinds[content->kind].condition == CONDITION_NONE || (!volume->map && !volume->path)) {
-		clear_condition(manager, report);
+		withdraw_condition(manager, report);
 		return;
 	}
 	report->map_id = volume->map ? volume->map->id : 0;
 	report->path_id = volume->path ? volume->path->id : 0;
-	condition_raise_with_hint(volume->map ? &volume->map->origin : &volume->path->origin,
-				  kinds[content->kind].condition,
-				  content->kind == REPORT_OUTAGE
-					  ? "resolve the problem of its session"
-					  : NULL,
-				  "%s%s", content->reason, incomplete ? IO_ERRORS_INCOMPLETE : "");
+	condition_report(volume->map ? &volume->map->origin : &volume->path->origin,
+			 kinds[content->kind].condition, REPORTER_VOLUME_REPORT,
+			 content->kind == REPORT_OUTAGE ? "resolve the problem of its session"
+							: NULL,
+			 "%s%s", content->reason, incomplete ? IO_ERRORS_INCOMPLETE : "");
 }
 
 static void report_free(struct report *report)
@@ -385,7 +384,7 @@ static void update(struct volume_reports *reports, struct report *report)
 	if (report->verdict != VERDICT_ENDED)
 		report->verdict = examine(manager, report, &volume) ?: report->verdict;
 	if (report->verdict == VERDICT_ENDED) {
-		clear_condition(manager, report);
+		withdraw_condition(manager, report);
 		run_state_set(manager->setup.run_state, note_key(&report->content), NULL);
 		report_free(report);
 		return;
@@ -437,7 +436,7 @@ void volume_reports_add(struct manager *manager, const struct volume_report *con
 	if (!report)
 		return;
 	if (report->device_id != id) {
-		clear_condition(manager, report);
+		withdraw_condition(manager, report);
 		report->verdict = VERDICT_UNKNOWN;
 	}
 	snprintf(dir, sizeof(dir), "/sys/block/%s", content->device);

@@ -220,6 +220,18 @@ foreach name : [
   )
 endforeach
 test(
+  'manager-reporters',
+  executable(
+    'test-manager-reporters',
+    files('manager/test-manager-reporters.c'),
+    objects : manager_fixture,
+    dependencies : [manager_dep, virtual_time_dep, cmocka_dep],
+    link_args : '-Wl,--wrap=block_device_id',
+  ),
+  suite : ['unit', 'manager'],
+  timeout : 120,
+)
+test(
   'manager-shortage',
   executable(
     'test-manager-shortage',
