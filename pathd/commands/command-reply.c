@@ -20,6 +20,7 @@ static void deliver_parts(struct command *command)
 			.has_session = part->has_session,
 			.session_id = part->session_id,
 			.unchanged = part->unchanged,
+			.deferred = part->deferred,
 			.fault = part->fault.code < 0 ? &part->fault : NULL,
 		};
 

@@ -22,10 +22,10 @@ static void join_or_report_login(struct session *session, bool changed, struct c
 	const bool is_up = session->nexus.number != 0 && session->nexus.state == MANAGER_SESSION_UP;
 
 	if (is_up && changed) {
-		command_part_session(command, session->identity.name,
-				     "already logged in; the new settings take effect at the "
-				     "next login",
-				     session->nexus.id, NULL);
+		command_part_session_deferred(
+			command, session->identity.name,
+			"already logged in; the new settings take effect at the next login",
+			session->nexus.id);
 		return;
 	}
 	if (is_up) {

@@ -268,6 +268,8 @@ static void on_partial_result(void *owner, const struct manager_part *part)
 		put_number(result, "session", part->session_id);
 	if (part->unchanged)
 		put_flag(result, "unchanged", true);
+	if (part->deferred)
+		put_flag(result, "deferred", true);
 	if (part->fault)
 		put(result, "fault", fault_json(part->object, part->fault));
 	json_object_array_add(call->results, result);

@@ -17,6 +17,7 @@ struct pending_part {
 	bool has_session;
 	uint32_t session_id;
 	bool unchanged;
+	bool deferred;
 	struct fault fault; /* code 0: success */
 };
 

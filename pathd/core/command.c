@@ -72,6 +72,7 @@ static void add_part(struct command *command, const struct manager_part *about)
 	part->has_session = about->has_session;
 	part->session_id = about->session_id;
 	part->unchanged = about->unchanged;
+	part->deferred = about->deferred;
 	if (about->fault)
 		part->fault = *about->fault;
 	list_append(&command->parts, &part->node);
@@ -149,6 +150,20 @@ void command_part_session_unchanged(struct command *command, const char *object,
 		.has_session = true,
 		.session_id = session_id,
 		.unchanged = true,
+	};
+
+	add_session_part(command, &part);
+}
+
+void command_part_session_deferred(struct command *command, const char *object, const char *detail,
+				   uint32_t session_id)
+{
+	const struct manager_part part = {
+		.object = object,
+		.detail = detail,
+		.has_session = true,
+		.session_id = session_id,
+		.deferred = true,
 	};
 
 	add_session_part(command, &part);

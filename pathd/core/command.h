@@ -78,6 +78,9 @@ void command_part_session(struct command *command, const char *object, const cha
 /** Like command_part_session(), for a session that needed no change. */
 void command_part_session_unchanged(struct command *command, const char *object, const char *detail,
 				    uint32_t session_id);
+/** Like command_part_session(), for a session that uses new settings only from its next login. */
+void command_part_session_deferred(struct command *command, const char *object, const char *detail,
+				   uint32_t session_id);
 /** Reports that an object other than a session needed no change. */
 void command_part_unchanged(struct command *command, const char *object, const char *why);
 

@@ -126,8 +126,13 @@ step "a hostile vendor and product are shown as text" 'press Overview && press "
 step "a map with a problem moves to the top" 'see "[data-map=mpath0]:first-child" &&
 	ctl path fail "$(query ".paths[0].name" path list mpath1)" && see "[data-map=mpath1]:first-child"'
 
-step "a new secret for existing sessions is reported as untested" 'press Targets && choose $iqn "Log in" && fill Authentication CHAP &&
-	fill "User name" alice && fill Secret another-secret-1 && press "Log in" && see dialog "not been tested" && press Close'
+# Replaces the description in each result that the page receives from now on.
+reword_results() {
+	js 'const parse = JSON.parse; JSON.parse = text => parse(text, (key, value) => key === "detail" ? "reworded" : value)'
+}
+step "a new secret for existing sessions is reported as untested, in any wording" 'press Targets && choose $iqn "Log in" &&
+	fill Authentication CHAP && fill "User name" alice && fill Secret another-secret-1 && reword_results && press "Log in" &&
+	see dialog "not been tested" && see dialog reworded && press Close'
 step "a logout removes the map and the persistent login" 'press Targets && choose $iqn "Log out" &&
 	press "Also remove the persistent login, which pathd restores at the next boot" && press "Log out" && dialog_closes &&
 	is "$(query "[.sessions[].target]" session list)$(query .records persistent list)" "[\"$istgt_iqn\"][]"'

@@ -189,7 +189,7 @@ export function logIn(target) {
 				persistent: persistent.checked,
 				options: options(),
 			});
-			const untested = results.filter(({ detail }) => detail?.includes("next login"));
+			const untested = results.filter(({ deferred }) => deferred);
 
 			cockpit.location.go("/");
 			if (untested.length > 0)
