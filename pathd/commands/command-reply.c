@@ -17,6 +17,7 @@ static void deliver_parts(struct command *command)
 		const struct manager_part result = {
 			.object = part->object,
 			.detail = part->detail,
+			.map = part->map,
 			.has_session = part->has_session,
 			.session_id = part->session_id,
 			.unchanged = part->unchanged,

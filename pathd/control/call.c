@@ -266,6 +266,7 @@ static void on_partial_result(void *owner, const struct manager_part *part)
 	put_text_if(result, "detail", part->detail);
 	if (part->has_session)
 		put_number(result, "session", part->session_id);
+	put_text_if(result, "map", part->map);
 	if (part->unchanged)
 		put_flag(result, "unchanged", true);
 	if (part->deferred)

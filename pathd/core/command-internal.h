@@ -14,6 +14,7 @@ struct pending_part {
 	struct list node;
 	char *object;
 	char *detail; /* or NULL */
+	char *map;    /* or NULL */
 	bool has_session;
 	uint32_t session_id;
 	bool unchanged;

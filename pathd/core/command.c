@@ -60,6 +60,7 @@ void command_free_part(struct pending_part *part)
 	list_remove(&part->node);
 	free(part->object);
 	free(part->detail);
+	free(part->map);
 	free(part);
 }
 
@@ -69,6 +70,7 @@ static void add_part(struct command *command, const struct manager_part *about)
 
 	part->object = text_copy(about->object);
 	part->detail = about->detail ? text_copy(about->detail) : NULL;
+	part->map = about->map ? text_copy(about->map) : NULL;
 	part->has_session = about->has_session;
 	part->session_id = about->session_id;
 	part->unchanged = about->unchanged;
@@ -93,6 +95,20 @@ void command_part(struct command *command, const char *object, const char *detai
 	if (!command)
 		return;
 	add_part(command, &part);
+	if (fault)
+		command_fail(command, fault);
+}
+
+void command_part_map(struct command *command, const char *map, const char *detail,
+		      const struct fault *fault)
+{
+	char object[PLANE_NAME_MAX + 8];
+
+	if (!command)
+		return;
+	snprintf(object, sizeof(object), "map %s", map);
+	add_part(command, &(struct manager_part){
+				  .object = object, .detail = detail, .map = map, .fault = fault });
 	if (fault)
 		command_fail(command, fault);
 }

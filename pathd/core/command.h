@@ -58,6 +58,10 @@ void command_release(struct command *command);
 void command_part(struct command *command, const char *object, const char *detail,
 		  const struct fault *fault);
 
+/** Like command_part(), for the map with the name @map among objects of other kinds. */
+void command_part_map(struct command *command, const char *map, const char *detail,
+		      const struct fault *fault);
+
 /**
  * command_part_unreachable - report that a portal could not be reached, which may be expected. @fault
  * becomes the result of the command only if no session part has succeeded.

@@ -68,6 +68,7 @@ struct manager_setup {
 struct manager_part {
 	const char *object; /* for example "127.0.0.1:3261" or a target name */
 	const char *detail; /* the result, such as "session 3, 2 paths, 2 usable"; or NULL */
+	const char *map;    /* the name of the map that a reload has changed; or NULL */
 	bool has_session;
 	uint32_t session_id;       /* valid if has_session */
 	bool unchanged;            /* the object was already in the requested state */

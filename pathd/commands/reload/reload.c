@@ -141,7 +141,7 @@ static struct reconcile_step *map_step(struct manager *manager, const char *name
 	struct reconcile_step *step = reconcile_step_new(manager, reload_command, detail);
 
 	step->is_map_step = true;
-	snprintf(step->object, sizeof(step->object), "map %s", name);
+	snprintf(step->object, sizeof(step->object), "%s", name);
 	return step;
 }
 
@@ -235,11 +235,9 @@ void reconcile_map_settings(struct manager *manager, struct command *reload_comm
 	struct map_record *record;
 
 	list_for_each(record, &manager->maps->records, node) {
-		char object[PLANE_NAME_MAX + 8];
-
-		snprintf(object, sizeof(object), "map %s", record->stored.name);
 		if (record->config_changed)
-			command_part(reload_command, object, "settings changed", NULL);
+			command_part_map(reload_command, record->stored.name, "settings changed",
+					 NULL);
 		record->config_changed = false;
 		if (!record->map)
 			continue;

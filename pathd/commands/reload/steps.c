@@ -59,8 +59,12 @@ void reconcile_step_done(void *owner, const struct fault *fault)
 	struct manager *manager = step->manager;
 	struct command *reload_command = step->reload_command;
 	const bool is_map_step = step->is_map_step;
+	const char *detail = fault ? NULL : step->detail;
 
-	command_part(reload_command, step->object, fault ? NULL : step->detail, fault);
+	if (is_map_step)
+		command_part_map(reload_command, step->object, detail, fault);
+	else
+		command_part(reload_command, step->object, detail, fault);
 	list_remove(&step->node); /* ->on_success must not see this step as pending */
 	if (step->on_success && (step->call_on_failure || !fault))
 		step->on_success(step);

@@ -16,8 +16,8 @@ struct reconcile_step {
 	char target_name[ISCSI_NAME_SIZE]; /* target of a login or logout; otherwise "" */
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	uint64_t login_id; /* record that a logout deletes; 0: not a logout */
-	char object[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 16];
-	const char *detail;                              /* result text on success */
+	char object[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 16]; /* map step: the map's name */
+	const char *detail;                                          /* result text on success */
 	void (*on_success)(struct reconcile_step *step); /* called on success; or NULL */
 	bool call_on_failure;                            /* call ->on_success on failure too */
 	bool is_map_step; /* map steps run last, as logins may create maps */

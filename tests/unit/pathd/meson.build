@@ -366,6 +366,7 @@ foreach name, deps : {
   'mpathpersist' : [mpathpersist_dep],
   'multipath' : [multipath_dep],
   'multipath-modify' : [multipath_dep],
+  'pathctl-replies' : [pathctl_dep, store_dep],
   'pr-helper' : [pr_helper_dep],
 }
   test(

@@ -81,6 +81,20 @@ static void restore(const char *path, const char *text)
 		unlink(path);
 }
 
+void import_report_reload(struct plan *plan, struct json_object *reply)
+{
+	for (size_t i = 0; i < length_of(reply, "changes"); i++) {
+		struct json_object *change = element_of(reply, "changes", i);
+
+		if (has(change, "fault") && has(change, "map"))
+			plan_report(plan, PLAN_NOT_IMPORTED, text_of(change, "what"), "%s",
+				    text_of(member_of(change, "fault"), "reason"));
+	}
+	if (strncmp(text_of(reply, "needs_restart"), "claim.", 6) == 0)
+		plan_report(plan, PLAN_NOT_IMPORTED, text_of(reply, "needs_restart"),
+			    "this takes effect when pathd restarts");
+}
+
 /* The files must not stay if the daemon rejects them, because its next start would read them. */
 static int install(const struct context *context, struct plan *plan, struct fault *fault)
 {
@@ -93,16 +107,7 @@ static int install(const struct context *context, struct plan *plan, struct faul
 		restore(PLAN_PRODUCTS, products);
 		return fault->code;
 	}
-	for (size_t i = 0; i < length_of(reply, "changes"); i++) {
-		struct json_object *change = element_of(reply, "changes", i);
-
-		if (has(change, "fault") && strncmp(text_of(change, "what"), "map ", 4) == 0)
-			plan_report(plan, PLAN_NOT_IMPORTED, text_of(change, "what"), "%s",
-				    text_of(member_of(change, "fault"), "reason"));
-	}
-	if (strncmp(text_of(reply, "needs_restart"), "claim.", 6) == 0)
-		plan_report(plan, PLAN_NOT_IMPORTED, text_of(reply, "needs_restart"),
-			    "this takes effect when pathd restarts");
+	import_report_reload(plan, reply);
 	return 0;
 }
 

@@ -576,7 +576,12 @@ static void partial_failure_returns_all_results(void **state)
 	struct fixture *fixture = *state;
 	const struct fault refused = { .code = -ECONNREFUSED, .text = "cannot connect" };
 	const struct manager_part there = {
-		.object = "127.0.0.3:3260", .has_session = true, .session_id = 7, .unchanged = true
+		.object = "127.0.0.3:3260",
+		.has_session = true,
+		.session_id = 7,
+		.unchanged = true,
+		.deferred = true,
+		.map = "data",
 	};
 	const int fd = fixture_connect(fixture);
 	struct json_object *reply;
@@ -590,6 +595,8 @@ static void partial_failure_returns_all_results(void **state)
 	fixture_check_reply(fixture, "Login", reply);
 	assert_string_equal(reply_text(reply, "/parameters/results/2/session"), "7");
 	assert_string_equal(reply_text(reply, "/parameters/results/2/unchanged"), "true");
+	assert_string_equal(reply_text(reply, "/parameters/results/2/deferred"), "true");
+	assert_string_equal(reply_text(reply, "/parameters/results/2/map"), "data");
 	assert_string_equal(reply_text(reply, "/parameters/results/0/ok"), "true");
 	assert_string_equal(reply_text(reply, "/parameters/results/0/detail"), "session 0");
 	assert_string_equal(reply_text(reply, "/parameters/results/1/ok"), "false");

@@ -210,6 +210,7 @@ static void on_part(void *owner, const struct manager_part *part)
 	result->failed_parts += part->fault != NULL;
 	result->unneeded += part->unchanged;
 	snprintf(result->last_object, sizeof(result->last_object), "%s", part->object);
+	snprintf(result->last_map, sizeof(result->last_map), "%s", part->map ? part->map : "");
 	snprintf(result->last_detail, sizeof(result->last_detail), "%s",
 		 part->detail ? part->detail : "");
 }

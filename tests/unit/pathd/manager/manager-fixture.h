@@ -320,6 +320,7 @@ struct fixture_command_result {
 	char text[FAULT_TEXT_MAX];
 	char last_object[256];
 	char last_detail[256];
+	char last_map[256];
 };
 
 struct manager_reply fixture_reply(struct fixture_command_result *result);

@@ -223,6 +223,7 @@ static void busy_map_with_use_no_is_managed_until_removed(void **state)
 	result = reload(fixture, text);
 	assert_int_equal(result.code, -EBUSY);
 	assert_int_equal(result.parts, 1);
+	assert_string_equal(result.last_map, fixture_map(fixture, NULL)->name);
 	fixture_run(fixture, has_four_up);
 	fixture->kernel.map_in_use = false;
 	assert_int_equal(reload(fixture, text).code, 0);
