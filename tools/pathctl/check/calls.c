@@ -77,6 +77,20 @@ struct json_object *check_call_map(struct target_check *check, const char *metho
 	return check_call(check, method, parameters);
 }
 
+/* @list: as config_format_quirks() writes it */
+static bool lists_name(const char *list, const char *name)
+{
+	while (*list) {
+		const size_t length = strcspn(list, ", ");
+
+		if (length == strlen(name) && strncmp(list, name, length) == 0)
+			return true;
+		list += length;
+		list += strspn(list, ", ");
+	}
+	return false;
+}
+
 bool check_has_quirk(struct target_check *check, enum dsm_quirk quirk)
 {
 	cleanup(json_putp) struct json_object *reply = check_call_map(check, "GetMap");
@@ -84,7 +98,7 @@ bool check_has_quirk(struct target_check *check, enum dsm_quirk quirk)
 
 	config_format_quirks(NULL, 1U << quirk, name);
 	return dsm_has_quirk(dsm_lun_quirks(&check->lun)->flags, quirk) ||
-	       strstr(text_of(member_of(reply, "map"), "quirks"), name);
+	       lists_name(text_of(member_of(reply, "map"), "quirks"), name);
 }
 
 struct json_object *check_path(const struct target_check *check, size_t index)
