@@ -85,18 +85,18 @@ static bool is_excepted(const struct conf *conf, const struct conf_entry *listed
 
 /* ---- existing LUNs ---- */
 
-static void exclude_wwid(struct plan *plan, const char *what, const char *wwid)
+static void exclude_wwid(struct plan *plan, const struct plan_item *item, const char *wwid)
 {
 	cleanup(freep) char *section = import_map_section(wwid);
 	struct fault fault = { 0 };
 
 	if (!section)
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "this WWID cannot be used in a [map WWID] section");
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item,
+				 "this WWID cannot be used in a [map WWID] section");
 	else if (plan_set(plan, section, "use", "no", &fault) < 0)
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item, "%s", fault.text);
 	else
-		plan_report(plan, PLAN_IMPORTED, what, "[%s] use = no", section);
+		plan_report_item(plan, PLAN_IMPORTED, item, "[%s] use = no", section);
 }
 
 /* Returns the sysfs wwid of each of @disks, in order, with "" for a disk that has none. */
@@ -150,7 +150,7 @@ static bool may_remove_map(const struct plan *plan, const struct conf_entry *ent
 /* Excludes the existing LUNs that match @entry. Returns whether there were any. */
 static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 				  const struct conf_entry *entry, const char *root,
-				  const char *what)
+				  const struct plan_item *item)
 {
 	cleanup(freep) char *maps = machine_maps(root);
 	glob_t disks = machine_find("%s/sys/block/*", root);
@@ -169,11 +169,11 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 		    !would_be_mapped(path, identities, i))
 			continue;
 		if (wwid)
-			exclude_wwid(plan, what, wwid);
+			exclude_wwid(plan, item, wwid);
 		else
-			plan_report(plan, PLAN_NOT_IMPORTED, what,
-				    "%s has no numeric WWID: add `exclude = %s/%s` to [claim]",
-				    disk.name, vendor, product);
+			plan_report_item(plan, PLAN_NOT_IMPORTED, item,
+					 "%s has no numeric WWID: add `exclude = %s/%s` to [claim]",
+					 disk.name, vendor, product);
 		any = true;
 	}
 	free_identities(identities);
@@ -205,7 +205,7 @@ static bool add_pattern(struct plan *plan, const struct conf *conf, const struct
 			const char *option)
 {
 	cleanup(freep) char *pattern = pattern_of(conf, entry);
-	cleanup(freep) char *what = entry->file ? conf_describe(entry) : NULL;
+	cleanup(freep) struct plan_item *item = entry->file ? conf_describe(entry) : NULL;
 
 	/* The last three places are for the protocols. */
 	if (!pattern ||
@@ -213,7 +213,7 @@ static bool add_pattern(struct plan *plan, const struct conf *conf, const struct
 	     !plan_has(plan, "claim", option, pattern)) ||
 	    plan_add(plan, "claim", option, pattern, NULL) < 0)
 		return false;
-	plan_report(plan, PLAN_IMPORTED, what, "[claim] %s = %s", option, pattern);
+	plan_report_item(plan, PLAN_IMPORTED, item, "[claim] %s = %s", option, pattern);
 	return true;
 }
 
@@ -268,7 +268,7 @@ static bool matches_a_path(const struct plan *plan, const struct conf *conf,
 #define MATCHES_A_PATH "the entry matches a LUN that has a map, which may be in use; " ONLY_EXISTING
 
 static void import_rule(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-			const char *root, const char *what)
+			const char *root, const struct plan_item *item)
 {
 	const bool conflict = matches_a_path(plan, conf, entry, root);
 
@@ -278,29 +278,30 @@ static void import_rule(struct plan *plan, const struct conf *conf, const struct
 			exclude_matching_luns(plan, conf, entry, root, NULL);
 		return;
 	}
-	exclude_matching_luns(plan, conf, entry, root, what);
-	plan_report(
-		plan, PLAN_NOT_IMPORTED, what, "%s",
+	exclude_matching_luns(plan, conf, entry, root, item);
+	plan_report_item(
+		plan, PLAN_NOT_IMPORTED, item, "%s",
 		conflict ? MATCHES_A_PATH
 			 : "the entry or its exceptions do not fit in pathd.conf; " ONLY_EXISTING);
 }
 
 /* Whole WWIDs get sections, because their number has no limit. */
 static void import_wwid(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-			const char *root, const char *what)
+			const char *root, const struct plan_item *item)
 {
 	const size_t length = strlen(entry->value);
 
 	if (strpbrk(entry->value, REGEX_CHARS) || (length != WWID_SHORT && length != WWID_LONG))
-		import_rule(plan, conf, entry, root, what);
+		import_rule(plan, conf, entry, root, item);
 	else if (is_excepted(conf, entry, &(struct disk){ .wwid = entry->value }))
-		plan_report(plan, PLAN_NOT_NEEDED, what, "overridden by blacklist_exceptions");
+		plan_report_item(plan, PLAN_NOT_NEEDED, item, "overridden by blacklist_exceptions");
 	else
-		exclude_wwid(plan, what, entry->value);
+		exclude_wwid(plan, item, entry->value);
 }
 
 static void import_protocol(struct plan *plan, const struct conf *conf,
-			    const struct conf_entry *entry, const char *root, const char *what)
+			    const struct conf_entry *entry, const char *root,
+			    const struct plan_item *item)
 {
 	static const struct {
 		const char *protocol;
@@ -318,23 +319,24 @@ static void import_protocol(struct plan *plan, const struct conf *conf,
 			continue;
 		any = true;
 		if (i == 0 && matches_a_path(plan, conf, entry, root))
-			plan_report(plan, PLAN_NOT_IMPORTED, what,
-				    "the entry matches iSCSI LUNs that have maps");
+			plan_report_item(plan, PLAN_NOT_IMPORTED, item,
+					 "the entry matches iSCSI LUNs that have maps");
 		else if (rows[i].exclude &&
 			 plan_add(plan, "claim", "exclude", rows[i].exclude, NULL) == 0)
-			plan_report(plan, PLAN_IMPORTED, what, "[claim] exclude = %s",
-				    rows[i].exclude);
+			plan_report_item(plan, PLAN_IMPORTED, item, "[claim] exclude = %s",
+					 rows[i].exclude);
 		else
-			plan_report(plan, PLAN_NOT_IMPORTED, what, OTHER_TRANSPORTS);
+			plan_report_item(plan, PLAN_NOT_IMPORTED, item, OTHER_TRANSPORTS);
 	}
 	if (!any)
-		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "matches no protocol for which pathd creates maps");
+		plan_report_item(plan, PLAN_NOT_NEEDED, item,
+				 "matches no protocol for which pathd creates maps");
 }
 
 /* Device names change between boots, so only an entry for all SCSI disks can become a rule. */
 static void import_devnode(struct plan *plan, const struct conf *conf,
-			   const struct conf_entry *entry, const char *root, const char *what)
+			   const struct conf_entry *entry, const char *root,
+			   const struct plan_item *item)
 {
 	static const char *const long_names[] = { "sdaa", "sdzz" };
 	const size_t count = 26 + ARRAY_SIZE(long_names);
@@ -348,26 +350,26 @@ static void import_devnode(struct plan *plan, const struct conf *conf,
 	}
 	if (listed == count && !matches_a_path(plan, conf, entry, root)) {
 		plan_set(plan, "claim", "transports", "none", NULL);
-		plan_report(plan, PLAN_IMPORTED, what, "[claim] transports = none");
-	} else if (exclude_matching_luns(plan, conf, entry, root, what) || listed > 0) {
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "pathd does not select disks by name; " ONLY_EXISTING);
+		plan_report_item(plan, PLAN_IMPORTED, item, "[claim] transports = none");
+	} else if (exclude_matching_luns(plan, conf, entry, root, item) || listed > 0) {
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item,
+				 "pathd does not select disks by name; " ONLY_EXISTING);
 	} else {
-		plan_report(plan, PLAN_NOT_NEEDED, what, "matches no SCSI disk");
+		plan_report_item(plan, PLAN_NOT_NEEDED, item, "matches no SCSI disk");
 	}
 }
 
 static void import_entry(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-			 const char *root, const char *what)
+			 const char *root, const struct plan_item *item)
 {
 	if (is_device(entry))
-		import_rule(plan, conf, entry, root, what);
+		import_rule(plan, conf, entry, root, item);
 	else if (strcmp(entry->key, "wwid") == 0)
-		import_wwid(plan, conf, entry, root, what);
+		import_wwid(plan, conf, entry, root, item);
 	else if (strcmp(entry->key, "devnode") == 0)
-		import_devnode(plan, conf, entry, root, what);
+		import_devnode(plan, conf, entry, root, item);
 	else
-		import_protocol(plan, conf, entry, root, what);
+		import_protocol(plan, conf, entry, root, item);
 }
 
 /*
@@ -375,7 +377,7 @@ static void import_entry(struct plan *plan, const struct conf *conf, const struc
  * it did.
  */
 static bool report_invalid_regex(struct plan *plan, const struct conf_entry *entry,
-				 const char *what)
+				 const struct plan_item *item)
 {
 	char reason[100];
 	regex_t regex;
@@ -386,9 +388,10 @@ static bool report_invalid_regex(struct plan *plan, const struct conf_entry *ent
 		return false;
 	}
 	regerror(code, &regex, reason, sizeof(reason));
-	plan_report(plan, PLAN_NOT_IMPORTED, what,
-		    "invalid regular expression (%s), applied to no disk; fix it and import again",
-		    reason);
+	plan_report_item(
+		plan, PLAN_NOT_IMPORTED, item,
+		"invalid regular expression (%s), applied to no disk; fix it and import again",
+		reason);
 	return true;
 }
 
@@ -403,15 +406,15 @@ static bool is_known(const struct conf_entry *entry)
 static void import_line(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			const char *root)
 {
-	cleanup(freep) char *what = conf_describe(entry);
+	cleanup(freep) struct plan_item *item = conf_describe(entry);
 
 	if (strcmp(entry->key, "property") == 0)
-		plan_report(plan, entry->file ? PLAN_NOT_IMPORTED : PLAN_CHANGED, what,
-			    "pathd does not select disks by udev properties");
+		plan_report_item(plan, entry->file ? PLAN_NOT_IMPORTED : PLAN_CHANGED, item,
+				 "pathd does not select disks by udev properties");
 	else if (!is_known(entry))
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this keyword");
-	else if (!report_invalid_regex(plan, entry, what) && !conf_is_in(entry, EXCEPTIONS))
-		import_entry(plan, conf, entry, root, entry->file ? what : NULL);
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item, "pathd does not know this keyword");
+	else if (!report_invalid_regex(plan, entry, item) && !conf_is_in(entry, EXCEPTIONS))
+		import_entry(plan, conf, entry, root, entry->file ? item : NULL);
 }
 
 void import_blacklist(struct plan *plan, const struct conf *conf, const char *root)
@@ -421,12 +424,12 @@ void import_blacklist(struct plan *plan, const struct conf *conf, const char *ro
 		    strcmp(conf->entries[i].key, "product_blacklist") == 0)
 			import_line(plan, conf, &conf->entries[i], root);
 	for (size_t i = 0; i < conf->count; i++) {
-		cleanup(freep) char *what = conf_describe(&conf->entries[i]);
+		cleanup(freep) struct plan_item *item = conf_describe(&conf->entries[i]);
 
 		if (conf_is_in(&conf->entries[i], EXCEPTIONS) && conf->entries[i].file &&
-		    !plan_mentions(plan, what))
-			plan_report(plan, PLAN_IMPORTED, what,
-				    "applied as an exception to the blacklist entries with the "
-				    "same keyword");
+		    !plan_mentions(plan, item->what))
+			plan_report_item(plan, PLAN_IMPORTED, item,
+					 "applied as an exception to the blacklist entries with the "
+					 "same keyword");
 	}
 }

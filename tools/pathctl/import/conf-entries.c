@@ -98,17 +98,25 @@ const char *conf_value(const struct conf *conf, const char *section, unsigned in
 	return entry ? entry->value : "";
 }
 
-char *conf_describe(const struct conf_entry *entry)
+/* Later versions read this form from a file, so it must not change. */
+static char *format_source(const struct conf_entry *entry)
 {
-	cleanup(freep) char *text = conf_is_unparsed(entry) ? plan_format("text `%s`", entry->value)
-				    : conf_is_blacklist(entry)
-					    ? plan_format("%s: %s %s", entry->section, entry->key,
-							  entry->value)
-					    : plan_format("%s %s", entry->key, entry->value);
+	if (conf_is_unparsed(entry))
+		return plan_format("text `%s`", entry->value);
+	if (conf_is_blacklist(entry))
+		return plan_format("%s: %s %s", entry->section, entry->key, entry->value);
+	return plan_format("%s %s", entry->key, entry->value);
+}
 
-	if (entry->file)
-		return plan_format("%s (%s:%u)", text, entry->file, entry->line);
-	return plan_format("%s (multipath-tools, section %s)", text, entry->section);
+struct plan_item *conf_describe(const struct conf_entry *entry)
+{
+	cleanup(freep) char *source = format_source(entry);
+	cleanup(freep) char *what =
+		entry->file
+			? plan_format("%s (%s:%u)", source, entry->file, entry->line)
+			: plan_format("%s (multipath-tools, section %s)", source, entry->section);
+
+	return plan_item_new(what, entry->file ? source : NULL);
 }
 
 bool conf_is_in(const struct conf_entry *entry, const char *section)

@@ -12,6 +12,8 @@
 
 #include "host/multipath-conf.h"
 
+struct plan_item;
+
 struct conf {
 	struct conf_entry *entries;
 	size_t count;
@@ -50,8 +52,8 @@ const struct conf_entry *conf_get(const struct conf *conf, const char *section, 
 const char *conf_value(const struct conf *conf, const char *section, unsigned int block,
 		       const char *key);
 
-/** conf_describe - return the name of @entry in the report. The caller frees it. */
-char *conf_describe(const struct conf_entry *entry);
+/** conf_describe - return @entry as the subject of a report line. The caller frees it. */
+struct plan_item *conf_describe(const struct conf_entry *entry);
 
 bool conf_is_in(const struct conf_entry *entry, const char *section);
 bool conf_is_blacklist(const struct conf_entry *entry); /* or one of its exceptions */

@@ -106,9 +106,9 @@ static void report_block(struct plan *plan, const struct conf *conf, unsigned in
 {
 	for (size_t i = 0; i < conf->count; i++)
 		if (conf->entries[i].block == block && conf_is_in(&conf->entries[i], "devices")) {
-			cleanup(freep) char *what = conf_describe(&conf->entries[i]);
+			cleanup(freep) struct plan_item *item = conf_describe(&conf->entries[i]);
 
-			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", why);
+			plan_report_item(plan, PLAN_NOT_IMPORTED, item, "%s", why);
 		}
 }
 

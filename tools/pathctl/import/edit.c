@@ -61,7 +61,9 @@ static void report(const struct edit *edit, struct plan *out, const struct plan_
 	cleanup(freep) char *text = plan_line_text(line);
 
 	if (!edit->report || !strstr(edit->report, text))
-		plan_report(out, PLAN_NOT_IMPORTED, line->what, "%s", line->how);
+		plan_report_item(out, PLAN_NOT_IMPORTED,
+				 &(struct plan_item){ .what = line->what, .source = line->source },
+				 "%s", line->how);
 }
 
 static void merge_setting(const struct edit *edit, const struct plan_setting *setting,
@@ -74,7 +76,9 @@ static void merge_setting(const struct edit *edit, const struct plan_setting *se
 	add(out, setting,
 	    why ? plan_get(edit->previous, setting->section, setting->key) : setting->value);
 	if (why)
-		report(edit, out, &(struct plan_line){ PLAN_NOT_IMPORTED, what, (char *)why });
+		report(edit, out,
+		       &(struct plan_line){
+			       .outcome = PLAN_NOT_IMPORTED, .what = what, .how = (char *)why });
 }
 
 void edit_merge(const struct edit *edit, const struct plan *fresh, struct plan *out)
@@ -92,7 +96,6 @@ void edit_merge(const struct edit *edit, const struct plan *fresh, struct plan *
 	    plan_get(edit->previous, "initiator", "name"))
 		plan_add(out, "claim", "find-multipaths", mode, NULL);
 	for (size_t i = 0; i < fresh->line_count; i++)
-		if (fresh->lines[i].outcome == PLAN_NOT_IMPORTED &&
-		    plan_line_location(&fresh->lines[i]))
+		if (fresh->lines[i].outcome == PLAN_NOT_IMPORTED && fresh->lines[i].source)
 			report(edit, out, &fresh->lines[i]);
 }

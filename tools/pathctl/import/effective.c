@@ -81,7 +81,7 @@ static bool same_setting(const struct conf *conf, const struct conf_entry *a,
 static void locate(struct plan *plan, struct conf *conf, size_t dumped, bool running,
 		   const struct conf_entry *line)
 {
-	cleanup(freep) char *what = conf_describe(line);
+	cleanup(freep) struct plan_item *item = conf_describe(line);
 	const struct conf_entry *other = NULL;
 
 	for (size_t i = dumped; i > 0; i--) {
@@ -97,25 +97,27 @@ static void locate(struct plan *plan, struct conf *conf, size_t dumped, bool run
 		other = other ?: entry;
 	}
 	if (other && other->file)
-		plan_report(plan, PLAN_NOT_NEEDED, what, "overridden by %s:%u", other->file,
-			    other->line);
+		plan_report_item(plan, PLAN_NOT_NEEDED, item, "overridden by %s:%u", other->file,
+				 other->line);
 	else if (other && strcmp(line->key, "features") == 0 &&
 		 strstr(line->value, "queue_if_no_path"))
-		plan_report(
+		plan_report_item(
 			plan, why_option_is_not_needed(other) ? PLAN_IMPORTED : PLAN_NOT_IMPORTED,
-			what,
+			item,
 			"queue_if_no_path counts as no_path_retry queue unless that option is set; "
 			"pathd imports no other feature");
 	else if (strcmp(line->key, "config_dir") == 0)
-		plan_report(plan, PLAN_IMPORTED, what, "the files in this directory were read");
+		plan_report_item(plan, PLAN_IMPORTED, item,
+				 "the files in this directory were read");
 	else if (other && why_option_is_not_needed(other) && why_option_is_not_needed(line))
-		plan_report(plan, PLAN_NOT_NEEDED, what, "%s", why_option_is_not_needed(line));
+		plan_report_item(plan, PLAN_NOT_NEEDED, item, "%s", why_option_is_not_needed(line));
 	else
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "not in effect: `%s` reports %s%s; the line is invalid or obsolete%s",
-			    running ? "multipathd show config" : "multipath -t",
-			    other ? "the value " : "no such setting", other ? other->value : "",
-			    running ? ", or multipathd has not reloaded it" : "");
+		plan_report_item(
+			plan, PLAN_NOT_IMPORTED, item,
+			"not in effect: `%s` reports %s%s; the line is invalid or obsolete%s",
+			running ? "multipathd show config" : "multipath -t",
+			other ? "the value " : "no such setting", other ? other->value : "",
+			running ? ", or multipathd has not reloaded it" : "");
 }
 
 /* ---- saving the built-in settings ---- */
@@ -192,12 +194,12 @@ void effective_read(struct plan *plan, const char *root, const struct effective_
 	}
 	for (size_t i = 0; i < out->count; i++)
 		if (conf_is_unparsed(&out->entries[i])) {
-			cleanup(freep) char *what = conf_describe(&out->entries[i]);
+			cleanup(freep) struct plan_item *item = conf_describe(&out->entries[i]);
 
-			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s",
-				    out->entries[i].block_name);
+			plan_report_item(plan, PLAN_NOT_IMPORTED, item, "%s",
+					 out->entries[i].block_name);
 			plan->syntax_error = plan->syntax_error
-						     ?: plan_format("%s: %s", what,
+						     ?: plan_format("%s: %s", item->what,
 								    out->entries[i].block_name);
 		}
 	if (dump->text) {

@@ -69,9 +69,10 @@ const struct conf_entry *scope_get(const struct scope *scope, const char *key)
 static void report(const struct scope *scope, enum plan_outcome outcome,
 		   const struct conf_entry *entry, const char *how)
 {
-	cleanup(freep) char *what = entry && !scope->quiet ? conf_describe(entry) : NULL;
+	cleanup(freep) struct plan_item *item = entry && !scope->quiet ? conf_describe(entry)
+								       : NULL;
 
-	plan_report(scope->plan, outcome, what, "%s", how);
+	plan_report_item(scope->plan, outcome, item, "%s", how);
 }
 
 static void force(const struct scope *scope, const struct conf_entry *const *sources,

@@ -24,23 +24,26 @@
 #include "plain-disks.h"
 #include "plan.h"
 
-static void name_map(struct plan *plan, const char *what, const char *wwid, const char *name)
+static void name_map(struct plan *plan, const struct plan_item *item, const char *wwid,
+		     const char *name)
 {
 	cleanup(freep) char *section = import_map_section(wwid);
 	struct fault fault = { 0 };
 
 	if (!section || !plane_name_is_valid(name))
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "unusable WWID or map name; a name may contain only letters, digits "
-			    "and . _ -");
+		plan_report_item(
+			plan, PLAN_NOT_IMPORTED, item,
+			"unusable WWID or map name; a name may contain only letters, digits "
+			"and . _ -");
 	else if (plan_uses(plan, "name", name, section))
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "another map has this name");
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item, "another map has this name");
 	else if (plan_set(plan, section, "name", name, &fault) == 0)
-		plan_report(plan, PLAN_IMPORTED, what, "[%s] name = %s", section, name);
+		plan_report_item(plan, PLAN_IMPORTED, item, "[%s] name = %s", section, name);
 	else if (fault.code == -EEXIST)
-		plan_report(plan, PLAN_NOT_NEEDED, what, "the map is named by its alias instead");
+		plan_report_item(plan, PLAN_NOT_NEEDED, item,
+				 "the map is named by its alias instead");
 	else
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item, "%s", fault.text);
 }
 
 /* ---- map options ---- */
@@ -131,9 +134,9 @@ static void import_map_block(struct plan *plan, const struct conf *conf, const c
 	const struct scope scope = { plan, conf, section, "multipaths", .map_block = block };
 
 	if (wwid && alias) {
-		cleanup(freep) char *what = conf_describe(alias);
+		cleanup(freep) struct plan_item *item = conf_describe(alias);
 
-		name_map(plan, what, wwid->value, alias->value);
+		name_map(plan, item, wwid->value, alias->value);
 	}
 	if (section && !machine_has_map(maps, wwid->value))
 		import_map_options(&scope);
@@ -197,25 +200,28 @@ static void import_bindings(struct plan *plan, const struct conf *conf, const ch
 				    "the entry is unused: the map has another name, or "
 				    "user_friendly_names is off");
 		else
-			name_map(plan, what, wwid, name);
+			name_map(plan, &(struct plan_item){ .what = what }, wwid, name);
 	}
 }
 
 /* ---- reservation keys ---- */
 
-static void import_key(struct plan *plan, const char *what, const char *section, const char *value)
+static void import_key(struct plan *plan, const struct plan_item *item, const char *section,
+		       const char *value)
 {
 	struct fault fault = { 0 };
 	uint64_t key;
 	bool aptpl;
 
 	if (strcmp(value, "file") == 0)
-		plan_report(plan, PLAN_NOT_NEEDED, what, "the import has read the prkeys file");
+		plan_report_item(plan, PLAN_NOT_NEEDED, item,
+				 "the import has read the prkeys file");
 	else if (reservation_key_parse_aptpl(value, &key, &aptpl, &fault) < 0 ||
 		 plan_set(plan, section, "reservation-key", value, &fault) < 0)
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item, "%s", fault.text);
 	else
-		plan_report(plan, PLAN_IMPORTED, what, "[%s] reservation-key = %s", section, value);
+		plan_report_item(plan, PLAN_IMPORTED, item, "[%s] reservation-key = %s", section,
+				 value);
 }
 
 static void import_prkeys(struct plan *plan, const struct conf *conf, const char *root)
@@ -240,7 +246,7 @@ static void import_prkeys(struct plan *plan, const struct conf *conf, const char
 		section = import_map_section(prkey.wwid);
 		what = plan_format("%s: %s %s", from, prkey.key, prkey.wwid);
 		if (section && entry && strcmp(entry->value, "file") == 0)
-			import_key(plan, what, section, prkey.key);
+			import_key(plan, &(struct plan_item){ .what = what }, section, prkey.key);
 	}
 }
 
@@ -252,10 +258,10 @@ static void import_keys(struct plan *plan, const struct conf *conf, const char *
 		const struct conf_entry *key = conf_get(conf, block ? "multipaths" : "defaults",
 							block, "reservation_key");
 		cleanup(freep) char *section = wwid ? import_map_section(wwid->value) : NULL;
-		cleanup(freep) char *what = key ? conf_describe(key) : NULL;
+		cleanup(freep) struct plan_item *item = key ? conf_describe(key) : NULL;
 
 		if (key && (section || block == 0))
-			import_key(plan, what, block ? section : "map", key->value);
+			import_key(plan, item, block ? section : "map", key->value);
 	}
 	import_prkeys(plan, conf, root);
 }

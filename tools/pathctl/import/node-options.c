@@ -39,6 +39,7 @@ static void import_setting(struct plan *plan, const struct record *record,
 {
 	cleanup(freep) char *what = plan_format("%s: %s = %s", record_get(record, "node.name"),
 						setting->key, setting->value);
+	const struct plan_item item = { .what = what, .section = section };
 	struct fault fault = { 0 };
 
 	if (setting->effect == SETTING_SAME)
@@ -46,10 +47,10 @@ static void import_setting(struct plan *plan, const struct record *record,
 	else if (setting->effect != SETTING_OPTION)
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", setting->reason);
 	else if (plan_set(plan, section, setting->option->option, setting->text, &fault) < 0)
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		plan_report_item(plan, PLAN_NOT_IMPORTED, &item, "%s", fault.text);
 	else
-		plan_report(plan, PLAN_IMPORTED, what, "[%s] %s = %s", section,
-			    setting->option->option, setting->text);
+		plan_report_item(plan, PLAN_IMPORTED, &item, "[%s] %s = %s", section,
+				 setting->option->option, setting->text);
 }
 
 void import_node_options(struct plan *plan, const struct record *record, const char *section,

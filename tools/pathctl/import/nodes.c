@@ -120,6 +120,7 @@ static void import_mutual_chap(struct plan *plan, const struct record *record,
 			       const struct auth_keys *keys, const char *section, const char *name)
 {
 	cleanup(freep) char *what = plan_format("%s: mutual CHAP", name);
+	const struct plan_item item = { .what = what, .section = section };
 	const char *secret = record_get(record, keys->password_in);
 	struct fault fault = { 0 };
 
@@ -132,10 +133,10 @@ static void import_mutual_chap(struct plan *plan, const struct record *record,
 	if (set_direction(plan, section, true, name, record_get(record, keys->user_in), secret,
 			  &fault) < 0) {
 		plan->lacks_login |= keys == &node_auth;
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		plan_report_item(plan, PLAN_NOT_IMPORTED, &item, "%s", fault.text);
 		return;
 	}
-	plan_report(plan, PLAN_IMPORTED, what, "[%s] target-secret-file", section);
+	plan_report_item(plan, PLAN_IMPORTED, &item, "[%s] target-secret-file", section);
 	allow_length(plan, what, secret);
 }
 
@@ -144,6 +145,7 @@ static void import_chap(struct plan *plan, const struct record *record,
 			const struct auth_keys *keys, const char *section, const char *name)
 {
 	cleanup(freep) char *what = plan_format("%s: CHAP", name);
+	const struct plan_item item = { .what = what, .section = section };
 	const char *user = record_get(record, keys->user);
 	const char *secret = record_get(record, keys->password);
 	struct fault fault = { 0 };
@@ -152,10 +154,10 @@ static void import_chap(struct plan *plan, const struct record *record,
 		return;
 	if (set_direction(plan, section, false, name, user, secret, &fault) < 0) {
 		plan->lacks_login |= keys == &node_auth;
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
+		plan_report_item(plan, PLAN_NOT_IMPORTED, &item, "%s", fault.text);
 		return;
 	}
-	plan_report(plan, PLAN_IMPORTED, what, "[%s] user and secret-file", section);
+	plan_report_item(plan, PLAN_IMPORTED, &item, "[%s] user and secret-file", section);
 	allow_length(plan, what, secret);
 	if (record_get(record, keys->password_in)[0]) {
 		import_mutual_chap(plan, record, keys, section, name);
@@ -196,13 +198,14 @@ static void import_discovery_portal(struct plan *plan, const struct record *reco
 	cleanup(freep) char *section = plan_format("portal %s", portal);
 	cleanup(freep) char *what = plan_format("discovery at %s", portal);
 	cleanup(freep) char *name = plan_format("portal-%s", portal);
+	const struct plan_item item = { .what = what, .section = section };
 	struct fault fault = { 0 };
 
 	if (check_portal(portal, &fault) < 0 || plan_set(plan, section, "", "", &fault) < 0) {
 		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 		return;
 	}
-	plan_report(plan, PLAN_IMPORTED, what, "[%s]", section);
+	plan_report_item(plan, PLAN_IMPORTED, &item, "[%s]", section);
 	if (strcmp(record_get(record, "discovery.sendtargets.use_discoveryd"), "Yes") == 0)
 		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			    "use_discoveryd: pathd does not log in to new targets "
@@ -280,12 +283,14 @@ static void note_startup(struct plan *plan, const struct record *record, const c
 {
 	const char *target = record_get(record, "node.name");
 	cleanup(freep) char *what = plan_format("startup of %s at %s", target, portal);
+	cleanup(freep) char *section = plan_format("login %s", target);
 	cleanup(freep) char *earlier = plan->logins;
+	const struct plan_item item = { .what = what, .section = section };
 
 	plan->logins = plan_format("%s%s %s %s\n", earlier ?: "", target, portal,
 				   starts_at_boot(record) ? "automatic" : "manual");
-	plan_report(plan, PLAN_IMPORTED, what, "[login %s] %s", target,
-		    starts_at_boot(record) ? "is persistent" : "lasts until the next boot");
+	plan_report_item(plan, PLAN_IMPORTED, &item, "[%s] %s", section,
+			 starts_at_boot(record) ? "is persistent" : "lasts until the next boot");
 }
 
 /* A discovery record has no interface, but a portal in a VRF is reachable only through one. */
@@ -301,12 +306,14 @@ static void bind_discovery(struct plan *plan, const char *portal, const char *bi
 static void report_imported_login(struct plan *plan, const char *what, const char *section,
 				  const char *portal, const char *binding, bool bound)
 {
+	const struct plan_item item = { .what = what, .section = section };
+
 	if (bound && plan_add(plan, section, "from", binding, NULL) == 0)
-		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s, from = %s", section,
-			    portal, binding);
+		plan_report_item(plan, PLAN_IMPORTED, &item, "[%s] portal = %s, from = %s", section,
+				 portal, binding);
 	else
-		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s%s", section, portal,
-			    binding[0] ? ", interface chosen by the routing table" : "");
+		plan_report_item(plan, PLAN_IMPORTED, &item, "[%s] portal = %s%s", section, portal,
+				 binding[0] ? ", interface chosen by the routing table" : "");
 }
 
 /*

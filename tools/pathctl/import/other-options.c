@@ -112,19 +112,20 @@ void report_built_in_options(const struct scope *scope)
 	for (size_t i = 0; i < scope->conf->count; i++) {
 		const struct conf_entry *entry = &scope->conf->entries[i];
 		const struct row *row = find_row(entry->key);
-		cleanup(freep) char *what = NULL;
+		cleanup(freep) struct plan_item *item = NULL;
 
 		if (entry->file || is_same(row, entry->value) ||
 		    conf_is_one_of(entry->key, CONVERTED " alias " SELECTORS) ||
 		    scope_get(scope, entry->key) != entry)
 			continue;
-		what = conf_describe(entry);
-		if (plan_mentions(scope->plan, what))
+		item = conf_describe(entry);
+		if (plan_mentions(scope->plan, item->what))
 			continue;
 		/* An entry for one array shows that the array needs the setting. */
-		plan_report(scope->plan,
-			    conf_is_in(entry, "defaults") ? PLAN_CHANGED : PLAN_NOT_IMPORTED, what,
-			    "%s", row ? row->behaviour : "pathd does not know this option");
+		plan_report_item(scope->plan,
+				 conf_is_in(entry, "defaults") ? PLAN_CHANGED : PLAN_NOT_IMPORTED,
+				 item, "%s",
+				 row ? row->behaviour : "pathd does not know this option");
 	}
 }
 
@@ -137,7 +138,7 @@ static bool is_in_known_place(const struct conf_entry *entry)
 }
 
 static void report_line(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
-			const char *what)
+			const struct plan_item *item)
 {
 	const struct row *row = find_row(entry->key);
 	const bool replaced = conf_get(conf, entry->section, entry->block, entry->key) != entry;
@@ -145,31 +146,32 @@ static void report_line(struct plan *plan, const struct conf *conf, const struct
 	const bool general = entry->block == 0 || conf_is_in(entry, "devices");
 
 	if (!is_in_known_place(entry))
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this section");
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item, "pathd does not know this section");
 	else if (replaced)
-		plan_report(plan, PLAN_NOT_NEEDED, what, "overridden by a later line");
+		plan_report_item(plan, PLAN_NOT_NEEDED, item, "overridden by a later line");
 	else if (row)
-		plan_report(plan, is_same(row, entry->value) ? PLAN_NOT_NEEDED : PLAN_NOT_IMPORTED,
-			    what, "%s", row->behaviour);
+		plan_report_item(plan,
+				 is_same(row, entry->value) ? PLAN_NOT_NEEDED : PLAN_NOT_IMPORTED,
+				 item, "%s", row->behaviour);
 	else if (entry->block != 0 && conf_is_one_of(entry->key, SELECTORS))
 		return;
 	else if (!conf_is_one_of(entry->key, CONVERTED))
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this option");
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item, "pathd does not know this option");
 	else if (general)
-		plan_report(plan, PLAN_NOT_NEEDED, what,
-			    "other settings in multipath.conf override it");
+		plan_report_item(plan, PLAN_NOT_NEEDED, item,
+				 "other settings in multipath.conf override it");
 	else
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "pathd cannot set this for one map or protocol");
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item,
+				 "pathd cannot set this for one map or protocol");
 }
 
 void report_remaining_lines(struct plan *plan, const struct conf *conf)
 {
 	for (size_t i = 0; i < conf->count; i++) {
 		const struct conf_entry *entry = &conf->entries[i];
-		cleanup(freep) char *what = entry->file ? conf_describe(entry) : NULL;
+		cleanup(freep) struct plan_item *item = entry->file ? conf_describe(entry) : NULL;
 
-		if (what && !conf_is_blacklist(entry) && !plan_mentions(plan, what))
-			report_line(plan, conf, entry, what);
+		if (item && !conf_is_blacklist(entry) && !plan_mentions(plan, item->what))
+			report_line(plan, conf, entry, item);
 	}
 }

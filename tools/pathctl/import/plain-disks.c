@@ -157,14 +157,15 @@ void import_plain_disks(struct plan *plan, const struct conf *conf, const char *
 
 /* ---- find_multipaths ---- */
 
-static void set_find_multipaths(struct plan *plan, const char *what, const char *mode)
+static void set_find_multipaths(struct plan *plan, const struct plan_item *item, const char *mode)
 {
 	plan_set(plan, "claim", "find-multipaths", mode, NULL);
-	plan_report(plan, PLAN_IMPORTED, what, "[claim] find-multipaths = %s%s", mode,
-		    strcmp(mode, "yes") != 0
-			    ? ""
-			    : "; a LUN also gets a map if its target has two or more persistent "
-			      "logins");
+	plan_report_item(
+		plan, PLAN_IMPORTED, item, "[claim] find-multipaths = %s%s", mode,
+		strcmp(mode, "yes") != 0
+			? ""
+			: "; a LUN also gets a map if its target has two or more persistent "
+			  "logins");
 }
 
 void import_find_multipaths(struct plan *plan, const struct conf *conf)
@@ -174,23 +175,27 @@ void import_find_multipaths(struct plan *plan, const struct conf *conf)
 		{ "greedy", "no" }, { "yes", "yes" },   { "on", "yes" },
 		{ "1", "yes" },     { "smart", "yes" }, { "strict", "strict" },
 	};
+	static const struct plan_item by_default = { .what = "the default find_multipaths strict" };
+	static const struct plan_item without_multipathd = {
+		.what = "use of disks without multipathd"
+	};
 	const struct conf_entry *entry = conf_get(conf, "defaults", 0, "find_multipaths");
-	cleanup(freep) char *what = NULL;
+	cleanup(freep) struct plan_item *item = NULL;
 
 	if (!entry && plan->only_written)
 		return;
 	if (!entry) {
 		if (conf->in_use)
-			set_find_multipaths(plan, "the default find_multipaths strict", "strict");
+			set_find_multipaths(plan, &by_default, "strict");
 		else if (plan->setting_count > 0)
-			set_find_multipaths(plan, "use of disks without multipathd", "yes");
+			set_find_multipaths(plan, &without_multipathd, "yes");
 		return;
 	}
-	what = conf_describe(entry);
+	item = conf_describe(entry);
 	for (size_t i = 0; i < ARRAY_SIZE(modes); i++)
 		if (strcmp(entry->value, modes[i][0]) == 0) {
-			set_find_multipaths(plan, what, modes[i][1]);
+			set_find_multipaths(plan, item, modes[i][1]);
 			return;
 		}
-	plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this value");
+	plan_report_item(plan, PLAN_NOT_IMPORTED, item, "pathd does not know this value");
 }

@@ -15,6 +15,8 @@ static void free_line(struct plan_line *line)
 {
 	free(line->what);
 	free(line->how);
+	free(line->source);
+	free(line->section);
 }
 
 static void free_setting(struct plan_setting *setting)
@@ -80,26 +82,68 @@ char *plan_format(const char *format, ...)
 
 /* ---- report ---- */
 
+static char *copy_if(const char *text)
+{
+	return text ? plan_format("%s", text) : NULL;
+}
+
+__attribute__((format(printf, 4, 0))) static void add_line(struct plan *plan,
+							   enum plan_outcome outcome,
+							   const struct plan_item *item,
+							   const char *format, va_list arguments)
+{
+	cleanup(freep) char *how = plan_format_list(format, arguments);
+
+	for (size_t i = 0; i < plan->line_count; i++)
+		if (strcmp(plan->lines[i].what, item->what) == 0 &&
+		    strcmp(plan->lines[i].how, how) == 0)
+			return;
+	plan->lines = grow(plan->lines, plan->line_count, sizeof(*plan->lines));
+	plan->lines[plan->line_count++] = (struct plan_line){
+		.outcome = outcome,
+		.what = copy_if(item->what),
+		.how = take(how),
+		.source = copy_if(item->source),
+		.section = copy_if(item->section),
+	};
+}
+
 void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what, const char *format,
 		 ...)
 {
-	cleanup(freep) char *how = NULL;
 	va_list arguments;
 
 	if (!what)
 		return;
 	va_start(arguments, format);
-	how = plan_format_list(format, arguments);
+	add_line(plan, outcome, &(struct plan_item){ .what = what }, format, arguments);
 	va_end(arguments);
-	for (size_t i = 0; i < plan->line_count; i++)
-		if (strcmp(plan->lines[i].what, what) == 0 && strcmp(plan->lines[i].how, how) == 0)
-			return;
-	plan->lines = grow(plan->lines, plan->line_count, sizeof(*plan->lines));
-	plan->lines[plan->line_count++] = (struct plan_line){
-		.outcome = outcome,
-		.what = plan_check_alloc(strdup(what)),
-		.how = take(how),
+}
+
+void plan_report_item(struct plan *plan, enum plan_outcome outcome, const struct plan_item *item,
+		      const char *format, ...)
+{
+	va_list arguments;
+
+	if (!item)
+		return;
+	va_start(arguments, format);
+	add_line(plan, outcome, item, format, arguments);
+	va_end(arguments);
+}
+
+struct plan_item *plan_item_new(const char *what, const char *source)
+{
+	const size_t what_size = strlen(what) + 1;
+	const size_t source_size = source ? strlen(source) + 1 : 0;
+	struct plan_item *item = plan_check_alloc(malloc(sizeof(*item) + what_size + source_size));
+	char *strings = (char *)(item + 1);
+
+	*item = (struct plan_item){
+		.what = strcpy(strings, what),
+		.source = source ? strcpy(strings + what_size, source) : NULL,
 	};
+	return item;
 }
 
 bool plan_mentions(const struct plan *plan, const char *what)
@@ -110,19 +154,12 @@ bool plan_mentions(const struct plan *plan, const char *what)
 	return false;
 }
 
-const char *plan_line_location(const struct plan_line *line)
-{
-	return strstr(line->what, " (/");
-}
-
 char *plan_line_text(const struct plan_line *line)
 {
-	const char *end = plan_line_location(line) ?: strchr(line->what, '\0');
-
 	/* The reason for a line of multipath.conf depends on whether multipathd is running. */
-	if (*end && line->outcome == PLAN_NOT_IMPORTED)
-		return plan_format("not imported: %.*s\n", (int)(end - line->what), line->what);
-	return plan_format("%.*s: %s\n", (int)(end - line->what), line->what, line->how);
+	if (line->source && line->outcome == PLAN_NOT_IMPORTED)
+		return plan_format("not imported: %s\n", line->source);
+	return plan_format("%s: %s\n", line->source ?: line->what, line->how);
 }
 
 char *plan_report_text(const struct plan *plan)
@@ -240,7 +277,6 @@ int plan_add(struct plan *plan, const char *section, const char *key, const char
 
 void plan_drop_sections(struct plan *plan, const char *prefix)
 {
-	cleanup(freep) char *header = plan_format("[%s", prefix);
 	size_t settings = 0, lines = 0;
 
 	for (size_t i = 0; i < plan->setting_count; i++)
@@ -249,7 +285,8 @@ void plan_drop_sections(struct plan *plan, const char *prefix)
 		else
 			plan->settings[settings++] = plan->settings[i];
 	for (size_t i = 0; i < plan->line_count; i++)
-		if (strstr(plan->lines[i].how, header))
+		if (plan->lines[i].section &&
+		    strncmp(plan->lines[i].section, prefix, strlen(prefix)) == 0)
 			free_line(&plan->lines[i]);
 		else
 			plan->lines[lines++] = plan->lines[i];

@@ -22,10 +22,19 @@ enum plan_outcome {
 	PLAN_NOT_IMPORTED, /* the user must act or do without the setting */
 };
 
+/** The subject of a report line. Decisions use ->source and ->section, never the wording. */
+struct plan_item {
+	const char *what;    /* its description in the report */
+	const char *source;  /* its line in multipath.conf, without the location; or NULL */
+	const char *section; /* the [login] or [portal] section that receives it; or NULL */
+};
+
 struct plan_line {
 	enum plan_outcome outcome;
-	char *what; /* the item as it appears in the original files */
-	char *how;  /* the pathd equivalent, or why there is none */
+	char *what;    /* the item as it appears in the original files */
+	char *how;     /* the pathd equivalent, or why there is none */
+	char *source;  /* see struct plan_item */
+	char *section; /* likewise */
 };
 
 struct plan_secret {
@@ -76,6 +85,13 @@ char *plan_format_list(const char *format, va_list arguments);
  */
 void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what, const char *format,
 		 ...) __attribute__((format(printf, 4, 5)));
+
+/** plan_report_item - like plan_report(). @item is copied; NULL adds no line. */
+void plan_report_item(struct plan *plan, enum plan_outcome outcome, const struct plan_item *item,
+		      const char *format, ...) __attribute__((format(printf, 4, 5)));
+
+/** plan_item_new - return an item with copies of @what and @source, which may be NULL. free() frees it. */
+struct plan_item *plan_item_new(const char *what, const char *source);
 
 /** plan_mentions - return whether the report has a line for @what. */
 bool plan_mentions(const struct plan *plan, const char *what);
@@ -131,9 +147,6 @@ char *plan_text(const struct plan *plan);
 
 /** plan_parse - add the settings in the text of a pathd.conf(5) file. Modifies @text, which may be NULL. */
 void plan_parse(struct plan *plan, char *text);
-
-/** plan_line_location - return where " (FILE:LINE)" begins in @line->what, or NULL. */
-const char *plan_line_location(const struct plan_line *line);
 
 /* These return report lines without their locations, which other edits change. The caller frees them. */
 char *plan_line_text(const struct plan_line *line);

@@ -20,6 +20,7 @@
 
 #include "lib/open-iscsi/record.h"
 #include "lib/open-iscsi/settings.h"
+#include "pathctl/import/edit.h"
 #include "pathctl/import/effective.h"
 #include "pathctl/import/import.h"
 #include "pathctl/import/plan.h"
@@ -1174,6 +1175,66 @@ static void empty_root_gives_empty_plan(void **state)
 	assert_null(strchr(text, '['));
 }
 
+/* ---- decisions that must not depend on the wording of the report ---- */
+
+static void reword_report(struct plan *plan)
+{
+	for (size_t i = 0; i < plan->line_count; i++) {
+		free(plan->lines[i].what);
+		free(plan->lines[i].how);
+		plan->lines[i].what = plan_format("item %zu", i);
+		plan->lines[i].how = plan_format("reworded");
+	}
+}
+
+static size_t count_lines(const struct plan *plan, enum plan_outcome outcome)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < plan->line_count; i++)
+		count += plan->lines[i].outcome == outcome;
+	return count;
+}
+
+static void dropped_sections_take_their_report_lines_along(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_node(*state, "192.0.2.10",
+		 "node.session.queue_depth = 64\nnode.session.auth.username = alice\n"
+		 "node.session.auth.password = secretsecret\n"
+		 "node.session.auth.password_in = targettarget\n");
+	put_node(*state, "192.0.2.11", "node.session.queue_depth = 16\n");
+	put_file(*state, "etc/iscsi/send_targets/192.0.2.10,3260/st_config",
+		 "discovery.type = sendtargets\ndiscovery.sendtargets.address = 192.0.2.10\n"
+		 "discovery.sendtargets.port = 3260\n");
+	free(import(*state, &plan));
+	assert_int_equal(count_lines(&plan, PLAN_NOT_IMPORTED), 1); /* the second queue depth */
+	reword_report(&plan);
+	plan_report(&plan, PLAN_NOT_NEEDED, "an unrelated line", "see [login TARGET]");
+	plan_drop_logins(&plan);
+	assert_int_equal(count_lines(&plan, PLAN_NOT_IMPORTED), 0);
+	assert_int_equal(count_lines(&plan, PLAN_IMPORTED), 2);
+	plan_drop_sections(&plan, "portal ");
+	assert_int_equal(count_lines(&plan, PLAN_IMPORTED), 1); /* find-multipaths */
+	assert_true(plan_mentions(&plan, "an unrelated line"));
+}
+
+static void edit_reports_only_lines_of_multipath_conf(void **state)
+{
+	cleanup(plan_free) struct plan fresh = { 0 };
+	cleanup(plan_free) struct plan out = { 0 };
+	const struct plan empty = { 0 };
+
+	put_file(*state, "etc/multipath.conf", "defaults {\nghost_delay 5\n}\n");
+	free(import(*state, &fresh));
+	reword_report(&fresh);
+	plan_report(&fresh, PLAN_NOT_IMPORTED, "a disk (/dev/sdb)", "it is in use");
+	edit_merge(&(struct edit){ .previous = &empty, .own = &empty }, &fresh, &out);
+	assert_int_equal(out.line_count, 1);
+	assert_string_equal(out.lines[0].source, "ghost_delay 5");
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, make_root, remove_root)
 
 static void secrets_are_read_without_core_dumps(void **state)
@@ -1233,6 +1294,8 @@ int main(void)
 		TEST(limitations_of_non_iscsi_maps_are_reported),
 		TEST(use_discoveryd_is_reported),
 		TEST(empty_root_gives_empty_plan),
+		TEST(dropped_sections_take_their_report_lines_along),
+		TEST(edit_reports_only_lines_of_multipath_conf),
 	};
 
 	return cmocka_run_group_tests_name("import", tests, NULL, NULL);
