@@ -42,6 +42,7 @@ import_lib = static_library(
   files(
     'pathctl/import/blacklist.c',
     'pathctl/import/conf-entries.c',
+    'pathctl/import/decisions.c',
     'pathctl/import/devices.c',
     'pathctl/import/edit.c',
     'pathctl/import/effective.c',

@@ -10,6 +10,7 @@
 #include "changeover.h"
 #include "config/config.h"
 #include "pathctl/cli/context.h"
+#include "decisions.h"
 #include "edited.h"
 #include "effective.h"
 #include "import.h"
@@ -82,13 +83,13 @@ static bool is_engine_configured(void)
 static enum status execute(struct context *context, const struct plan *plan, const char *root,
 			   bool migrates)
 {
-	cleanup(freep) char *report = plan_report_text(plan);
+	cleanup(freep) char *decisions = decisions_text(NULL, plan);
 	struct fault fault = { 0 };
 
 	if (migrates && migration_run(context, "prepare") != STATUS_DONE)
 		return STATUS_FAILED;
 	if (import_write(plan, root, &fault) < 0 ||
-	    import_write_file(root, IMPORT_REPORT, report, 0600, &fault) < 0)
+	    import_write_file(root, IMPORT_DECISIONS, decisions, 0600, &fault) < 0)
 		return report_error(context, NULL, "%s", fault.text);
 	if (migrates && migration_run(context, "import") != STATUS_DONE)
 		return STATUS_FAILED;

@@ -98,7 +98,7 @@ const char *conf_value(const struct conf *conf, const char *section, unsigned in
 	return entry ? entry->value : "";
 }
 
-/* Later versions read this form from a file, so it must not change. */
+/* This form must not change, because it is part of a key in IMPORT_DECISIONS. */
 static char *format_source(const struct conf_entry *entry)
 {
 	if (conf_is_unparsed(entry))

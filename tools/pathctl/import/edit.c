@@ -5,6 +5,13 @@
 
 #include "base/cleanup.h"
 
+static const char *const refusal_texts[] = {
+	[REFUSAL_OWN_VALUE] = "pathd.conf or a file in conf.d has its own value; change it there",
+	[REFUSAL_SET_BY_COMMAND] =
+		"a pathctl command has set this option for the map; change it with pathctl",
+	[REFUSAL_MAP_IN_USE] = "the map is in use; stop its users first",
+};
+
 static bool starts_with(const char *text, const char *prefix)
 {
 	return strncmp(text, prefix, strlen(prefix)) == 0;
@@ -25,9 +32,10 @@ static void add(struct plan *out, const struct plan_setting *setting, const char
 /* A disk that was in direct use at the migration stays a plain disk, even if it is idle now. */
 static bool must_stay(const struct edit *edit, const struct plan_setting *setting)
 {
-	cleanup(freep) char *line = plan_format("[%s] %s = no; ", setting->section, setting->key);
+	cleanup(freep) char *key = decision_plain_disk(setting->section);
 
-	return !is_about_maps(setting) || (edit->report && strstr(edit->report, line));
+	return !is_about_maps(setting) ||
+	       (strcmp(setting->key, "use") == 0 && decisions_have(edit->decisions, key));
 }
 
 /* The more specific section takes precedence, whichever file has it. */
@@ -46,39 +54,50 @@ static bool overrides(const struct plan_setting *setting, const struct plan_sett
 	return same_section || (is_about_maps(own) && strcmp(setting->section, "map") != 0);
 }
 
-static const char *why_refused(const struct edit *edit, const struct plan_setting *setting)
+static enum refusal why_refused(const struct edit *edit, const struct plan_setting *setting)
 {
 	if (plan_has(edit->previous, setting->section, setting->key, setting->value))
-		return NULL;
+		return REFUSAL_NONE;
 	for (size_t i = 0; i < edit->own->setting_count; i++)
 		if (overrides(setting, &edit->own->settings[i]))
-			return "pathd.conf or a file in conf.d has its own value; change it there";
-	return starts_with(setting->section, "map ") ? edit->refuse(edit->owner, setting) : NULL;
+			return REFUSAL_OWN_VALUE;
+	return starts_with(setting->section, "map ") ? edit->refuse(edit->owner, setting)
+						     : REFUSAL_NONE;
 }
 
-static void report(const struct edit *edit, struct plan *out, const struct plan_line *line)
+static void report_line(const struct edit *edit, struct plan *out, const struct plan_line *line)
 {
-	cleanup(freep) char *text = plan_line_text(line);
+	const struct plan_item item = { .what = line->what, .source = line->source };
+	cleanup(freep) char *key = decision_not_imported(line->source);
 
-	if (!edit->report || !strstr(edit->report, text))
-		plan_report_item(out, PLAN_NOT_IMPORTED,
-				 &(struct plan_item){ .what = line->what, .source = line->source },
-				 "%s", line->how);
+	if (!decisions_have(edit->decisions, key))
+		plan_report_item(out, PLAN_NOT_IMPORTED, &item, "%s", line->how);
+}
+
+static void report_refusal(const struct edit *edit, struct plan *out,
+			   const struct plan_setting *setting, enum refusal refusal)
+{
+	cleanup(freep) char *key = decision_refused(setting, refusal);
+	cleanup(freep) char *what = plan_format("[%s] %s = %s", setting->section, setting->key,
+						setting->value);
+
+	if (decisions_have(edit->decisions, key))
+		return;
+	decisions_add(out, key);
+	plan_report(out, PLAN_NOT_IMPORTED, what, "%s", refusal_texts[refusal]);
 }
 
 static void merge_setting(const struct edit *edit, const struct plan_setting *setting,
 			  struct plan *out)
 {
-	cleanup(freep) char *what = plan_format("[%s] %s = %s", setting->section, setting->key,
-						setting->value);
-	const char *why = why_refused(edit, setting);
+	const enum refusal refusal = why_refused(edit, setting);
 
-	add(out, setting,
-	    why ? plan_get(edit->previous, setting->section, setting->key) : setting->value);
-	if (why)
-		report(edit, out,
-		       &(struct plan_line){
-			       .outcome = PLAN_NOT_IMPORTED, .what = what, .how = (char *)why });
+	if (refusal == REFUSAL_NONE) {
+		add(out, setting, setting->value);
+		return;
+	}
+	add(out, setting, plan_get(edit->previous, setting->section, setting->key));
+	report_refusal(edit, out, setting, refusal);
 }
 
 void edit_merge(const struct edit *edit, const struct plan *fresh, struct plan *out)
@@ -97,5 +116,5 @@ void edit_merge(const struct edit *edit, const struct plan *fresh, struct plan *
 		plan_add(out, "claim", "find-multipaths", mode, NULL);
 	for (size_t i = 0; i < fresh->line_count; i++)
 		if (fresh->lines[i].outcome == PLAN_NOT_IMPORTED && fresh->lines[i].source)
-			report(edit, out, &fresh->lines[i]);
+			report_line(edit, out, &fresh->lines[i]);
 }

@@ -13,6 +13,7 @@
 #include "host/old-files.h"
 #include "lib/call.h"
 #include "lib/json.h"
+#include "decisions.h"
 #include "edit.h"
 #include "effective.h"
 #include "import.h"
@@ -200,7 +201,7 @@ static char *format_closed_maps(struct json_object *maps)
 	return text;
 }
 
-static const char *refuse(void *maps, const struct plan_setting *setting)
+static enum refusal refuse(void *maps, const struct plan_setting *setting)
 {
 	const char *wwid = setting->section + strlen("map ");
 	struct json_object *map = NULL;
@@ -212,19 +213,19 @@ static const char *refuse(void *maps, const struct plan_setting *setting)
 		const char *option = json_object_get_string(element_of(map, "set_by_command", i));
 
 		if (strncmp(setting->key, option, strlen(option)) == 0)
-			return "a pathctl command has set this option for the map; change it with pathctl";
+			return REFUSAL_SET_BY_COMMAND;
 	}
 	if (strcmp(setting->key, "use") != 0 && (strcmp(setting->key, "name") != 0 ||
 						 strcmp(setting->value, text_of(map, "name")) == 0))
-		return NULL;
-	return is_open(map) ? "the map is in use; stop its users first" : NULL;
+		return REFUSAL_NONE;
+	return is_open(map) ? REFUSAL_MAP_IN_USE : REFUSAL_NONE;
 }
 
 static int apply_maps(const struct context *context, struct plan *out, struct fault *fault)
 {
 	cleanup(plan_free) struct plan previous = { 0 };
 	cleanup(plan_free) struct plan own = { 0 };
-	cleanup(freep) char *report = machine_text("", IMPORT_REPORT);
+	cleanup(freep) char *decisions = decisions_read("");
 	cleanup(json_putp) struct json_object *maps = list_maps(context, fault);
 	cleanup(freep) char *closed_maps = format_closed_maps(maps);
 	cleanup(plan_free) struct plan fresh = { .only_written = access(PLAN_BUILT_IN, F_OK) < 0,
@@ -242,7 +243,7 @@ static int apply_maps(const struct context *context, struct plan *out, struct fa
 	free(dump.text);
 	if (fresh.syntax_error)
 		return fault_set(fault, -EINVAL, "%.300s", fresh.syntax_error);
-	edit_merge(&(struct edit){ &previous, report, &own, refuse, maps }, &fresh, out);
+	edit_merge(&(struct edit){ &previous, decisions, &own, refuse, maps }, &fresh, out);
 	out->products = take(fresh.products);
 	return install(context, out, fault);
 }
@@ -265,11 +266,10 @@ static int apply(const struct context *context, enum old_file file, struct json_
 /* The next edit does not report these lines again. */
 static int accept_lines(const struct plan *plan, struct fault *fault)
 {
-	cleanup(freep) char *before = machine_text("", IMPORT_REPORT);
-	cleanup(freep) char *added = plan_report_text(plan);
-	cleanup(freep) char *text = plan_format("%s%s", before ?: "", added);
+	cleanup(freep) char *earlier = decisions_read("");
+	cleanup(freep) char *text = decisions_text(earlier, plan);
 
-	return import_write_file("", IMPORT_REPORT, text, 0600, fault);
+	return import_write_file("", IMPORT_DECISIONS, text, 0600, fault);
 }
 
 enum status import_edited(struct context *context, const char *path, bool force)

@@ -16,6 +16,7 @@
 #include "pathd/wwids-file.h"
 
 #include "conf-entries.h"
+#include "decisions.h"
 #include "host/disk-users.h"
 #include "host/openers.h"
 #include "machine.h"
@@ -101,15 +102,19 @@ static void keep_plain(struct plan *plan, const char *root, const char *disk)
 					       ? import_map_section(wwid)
 					       : NULL;
 
-	if (section && plan_set(plan, section, "use", "no", NULL) == 0)
+	if (section && plan_set(plan, section, "use", "no", NULL) == 0) {
+		cleanup(freep) char *key = decision_plain_disk(section);
+
+		decisions_add(plan, key);
 		plan_report(plan, PLAN_IMPORTED, what,
 			    "[%s] use = no; remove that line to give the LUN a map", section);
-	else
+	} else {
 		plan_report(
 			plan, PLAN_NOT_IMPORTED, what,
 			"its target has several sessions, so the LUN gets a map once the disk is "
 			"unused; after that, only the map can be mounted: mount by UUID, or set "
 			"use = no in [map WWID]");
+	}
 }
 
 static bool has_long_timeout(const struct plan *plan, const char *session)

@@ -38,6 +38,7 @@ void plan_free(struct plan *plan)
 	for (size_t i = 0; i < plan->setting_count; i++)
 		free_setting(&plan->settings[i]);
 	free(plan->logins);
+	free(plan->decisions);
 	free(plan->built_in);
 	free(plan->products);
 	free(plan->syntax_error);
@@ -152,28 +153,6 @@ bool plan_mentions(const struct plan *plan, const char *what)
 		if (strcmp(plan->lines[i].what, what) == 0)
 			return true;
 	return false;
-}
-
-char *plan_line_text(const struct plan_line *line)
-{
-	/* The reason for a line of multipath.conf depends on whether multipathd is running. */
-	if (line->source && line->outcome == PLAN_NOT_IMPORTED)
-		return plan_format("not imported: %s\n", line->source);
-	return plan_format("%s: %s\n", line->source ?: line->what, line->how);
-}
-
-char *plan_report_text(const struct plan *plan)
-{
-	char *text = NULL;
-	size_t size = 0;
-	FILE *out = plan_check_alloc(open_memstream(&text, &size));
-
-	for (size_t i = 0; i < plan->line_count; i++) {
-		cleanup(freep) char *line = plan_line_text(&plan->lines[i]);
-
-		fputs(line, out);
-	}
-	return plan_check_alloc(fclose(out) == 0 ? text : NULL);
 }
 
 /* ---- settings ---- */

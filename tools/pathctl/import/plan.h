@@ -61,6 +61,7 @@ struct plan {
 	const char
 		*closed_maps; /* input: " WWID " of each map that a blacklist may remove, or NULL */
 	char *logins;         /* "TARGET PORTAL automatic|manual" for each login; NULL: none */
+	char *decisions;      /* keys from decisions_add(), one on each line; NULL: none */
 	char *built_in;       /* the text for PLAN_BUILT_IN; NULL: keep that file */
 	char *products;       /* the text for PLAN_PRODUCTS; NULL: keep that file */
 	char *syntax_error;   /* the first one in multipath.conf, or NULL */
@@ -147,7 +148,3 @@ char *plan_text(const struct plan *plan);
 
 /** plan_parse - add the settings in the text of a pathd.conf(5) file. Modifies @text, which may be NULL. */
 void plan_parse(struct plan *plan, char *text);
-
-/* These return report lines without their locations, which other edits change. The caller frees them. */
-char *plan_line_text(const struct plan_line *line);
-char *plan_report_text(const struct plan *plan);

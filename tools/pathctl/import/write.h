@@ -10,7 +10,6 @@
 struct plan;
 
 #define IMPORT_FILE "/etc/pathd/conf.d/00-import.conf"
-#define IMPORT_REPORT "/etc/pathd/import/report" /* see plan_report_text() */
 /* These two files are shared with pathd-changeover, which describes them. */
 #define IMPORT_LOGINS "/etc/pathd/import/logins"
 #define IMPORT_SERVICES "/etc/pathd/import/services"

@@ -20,6 +20,7 @@
 
 #include "lib/open-iscsi/record.h"
 #include "lib/open-iscsi/settings.h"
+#include "pathctl/import/decisions.h"
 #include "pathctl/import/edit.h"
 #include "pathctl/import/effective.h"
 #include "pathctl/import/import.h"
@@ -1235,6 +1236,104 @@ static void edit_reports_only_lines_of_multipath_conf(void **state)
 	assert_string_equal(out.lines[0].source, "ghost_delay 5");
 }
 
+#define PLAIN_DISK "[map 35000]\nuse = no\n"
+#define DEFAULTS "defaults {\nghost_delay 5\n}\n"
+#define ALIAS "multipaths {\nmultipath {\nwwid 36000\nalias data\n}\n}\n"
+
+static enum refusal refuse_as_given(void *owner, const struct plan_setting *setting)
+{
+	return strcmp(setting->key, "name") == 0 ? *(enum refusal *)owner : REFUSAL_NONE;
+}
+
+static void put_decisions(const char *root, const char *earlier, struct plan *plan)
+{
+	cleanup(freep) char *text = NULL;
+
+	reword_report(plan);
+	text = decisions_text(earlier, plan);
+	put_file(root, &IMPORT_DECISIONS[1], text);
+}
+
+/*
+ * Does the same as `pathctl import --edited --force` with the multipath.conf @conf, after an import
+ * of two LUNs without a map. Returns the number of reported lines.
+ * @refusal: applies to a new name of a map
+ */
+static size_t force_edit(const char *root, const char *conf, enum refusal refusal, bool stays_plain)
+{
+	char settings[] = PLAIN_DISK "[map 37000]\nuse = no\n";
+	cleanup(freep) char *decisions = decisions_read(root);
+	cleanup(plan_free) struct plan previous = { 0 };
+	cleanup(plan_free) struct plan fresh = { 0 };
+	cleanup(plan_free) struct plan out = { 0 };
+	const struct plan own = { 0 };
+
+	plan_parse(&previous, settings);
+	put_file(root, "etc/multipath.conf", conf);
+	free(import(root, &fresh));
+	reword_report(&fresh);
+	edit_merge(&(struct edit){ &previous, decisions, &own, refuse_as_given, &refusal }, &fresh,
+		   &out);
+	assert_int_equal(plan_has(&out, "map 35000", "use", "no"), stays_plain);
+	assert_false(plan_has(&out, "map 37000", "use", "no")); /* it was only blacklisted */
+	put_decisions(root, decisions, &out);
+	return out.line_count;
+}
+
+static void plain_disk_stays_plain_after_an_edit_although_it_is_idle(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "sys/class/iscsi_session/session1/targetname", TARGET "\n");
+	put_file(*state, "sys/class/iscsi_session/session2/targetname", TARGET "\n");
+	put_file(*state, SESSION_DISK(1, 0, "sdb") "/dev", "8:16\n");
+	put_file(*state, SESSION_DISK(1, 0, "sdb") "/device/wwid", "naa.5000\n");
+	put_file(*state, "proc/self/mountinfo", "30 1 8:16 / /a rw - ext4 /dev/sdb rw\n");
+	free(import(*state, &plan));
+	put_decisions(*state, NULL, &plan);
+	put_file(*state, "proc/self/mountinfo", "");
+	assert_int_equal(force_edit(*state, DEFAULTS, REFUSAL_NONE, true), 1);
+	assert_has(*state, PLAIN_DISK, false);
+	assert_int_equal(force_edit(*state, DEFAULTS, REFUSAL_NONE, true), 0);
+}
+
+static void accepted_line_or_refusal_is_reported_once(void **state)
+{
+	assert_int_equal(force_edit(*state, DEFAULTS ALIAS, REFUSAL_MAP_IN_USE, false), 2);
+	assert_int_equal(force_edit(*state, ALIAS DEFAULTS, REFUSAL_MAP_IN_USE, false), 0);
+	assert_int_equal(force_edit(*state, ALIAS, REFUSAL_SET_BY_COMMAND, false), 1);
+	assert_int_equal(force_edit(*state, "defaults {\nghost_delay 50\n}\n", REFUSAL_NONE, false),
+			 1);
+}
+
+static const char report_of_0_3_0[] =
+	"blacklist: wwid 37000: [map 37000] use = no\n"
+	"direct use of sdb: [map 35000] use = no; remove that line to give the LUN a map\n"
+	"not imported: ghost_delay 5\n"
+	"not imported: blacklist: property ID_WWN\n"
+	"[map 36000] name = data: the map is in use; stop its users first\n"
+	"[map 36000] name = data: a pathctl command has set this option for the map; change it with pathctl\n"
+	"[map 36000] name = data: pathd.conf or a file in conf.d has its own value; change it there\n";
+
+/* Only the first edit reads the report, so it must pass on all decisions. */
+static void report_of_0_3_0_supplies_missing_decisions(void **state)
+{
+	static const char conf[] = DEFAULTS ALIAS "blacklist {\nproperty ID_WWN\n}\n";
+
+	put_file(*state, "etc/pathd/import/report", report_of_0_3_0);
+	assert_int_equal(force_edit(*state, conf, REFUSAL_MAP_IN_USE, true), 0);
+	put_file(*state, "etc/pathd/import/report", "");
+	assert_int_equal(force_edit(*state, conf, REFUSAL_SET_BY_COMMAND, true), 0);
+	assert_int_equal(force_edit(*state, conf, REFUSAL_OWN_VALUE, true), 0);
+}
+
+static void report_of_0_3_0_is_ignored_after_a_new_import(void **state)
+{
+	put_file(*state, "etc/pathd/import/report", report_of_0_3_0);
+	put_decisions(*state, NULL, &(struct plan){ 0 });
+	assert_int_equal(force_edit(*state, DEFAULTS, REFUSAL_NONE, false), 1);
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, make_root, remove_root)
 
 static void secrets_are_read_without_core_dumps(void **state)
@@ -1296,6 +1395,10 @@ int main(void)
 		TEST(empty_root_gives_empty_plan),
 		TEST(dropped_sections_take_their_report_lines_along),
 		TEST(edit_reports_only_lines_of_multipath_conf),
+		TEST(plain_disk_stays_plain_after_an_edit_although_it_is_idle),
+		TEST(accepted_line_or_refusal_is_reported_once),
+		TEST(report_of_0_3_0_supplies_missing_decisions),
+		TEST(report_of_0_3_0_is_ignored_after_a_new_import),
 	};
 
 	return cmocka_run_group_tests_name("import", tests, NULL, NULL);
