@@ -296,7 +296,7 @@ calls() { # SHAPE N
 }
 
 # Only the peer needs udev, and only its own rules.
-build_minimal_host() { # SHAPE N
+build_minimal_host() { # SHAPE N [COMMAND]: COMMAND runs as soon as the login has started
 	create_array "$1" "$2"
 	if [ "$PEER" != pathd ]; then
 		few_udev_rules
@@ -307,6 +307,7 @@ build_minimal_host() { # SHAPE N
 	store_logins
 	start_observer maps "$lun_count"
 	log_in_to_all
+	"${@:3}"
 	report_observed maps "$(epoch_ms)" || exit 1
 	nap 40
 }
@@ -341,13 +342,26 @@ longest_read() { # SHAPE N
 	done
 	return 0 # nap ends with the status of a timeout
 }
-# Counts the sessions and paths that have failed, except for those of the portal at ADDRESS.
-count_failures() { grep -E -- '-> (failed|down|reconnecting|marginal)' "$work/pathd.log" | grep -cvF "$1:"; } # ADDRESS
+# The daemon stores only its last 1024 events.
+record_events() {
+	wait_until 600 ctl events --past || return
+	ctl events --json --after 0 >"$work/events.json" || echo '{"lost": true}' >>"$work/events.json"
+}
+# Counts the changes to a failed state, except for the portal at ADDRESS, its sessions and their paths. Prints "-"
+# if an event is missing from the record.
+count_failures() { # [ADDRESS]
+	jq -rs --arg address "${1:-}" --slurpfile list <(ctl session list --json) '
+		[$address, ($list[0].sessions[] | select(.portal | startswith($address + ":")) | .id | tostring)] as $excluded |
+		if length == 0 or .[-1].sequence != length then "-" else
+			map(select((.to | IN("failed", "down", "reconnecting", "marginal")) and
+				(.object | split(":")[0] | IN($excluded[]) | not))) | length
+		end' "$work/events.json"
+}
 survival() { # SHAPE N IDLE-SECONDS
-	build_minimal_host "$1" "$2"
+	build_minimal_host "$1" "$2" spawn events record_events
 	measure period $((10 * $3))
 	measure process "$pathd_pid"
-	echo "sample failures idle=$(count_failures none)"
+	echo "sample failures idle=$(count_failures)"
 	fault black on 1
 	measure reads
 	nap "$3"
@@ -356,6 +370,7 @@ survival() { # SHAPE N IDLE-SECONDS
 	report_observed maps "$(epoch_ms)"
 	nap "$3"
 	echo "sample failures outage=$(count_failures 10.0.1.2)"
+	at_least "the outage itself is counted" "$(count_failures)" 1
 	kill -KILL "$pathd_pid"
 	pathd_pid=''
 }
