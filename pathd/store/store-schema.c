@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Creates and upgrades the database. A new table or column needs a new entry in steps[], except for
- * a new login option.
+ * Creates and upgrades the database. store-table.c describes the current form of the tables. Every
+ * change to them needs a new VERSION, except for a new login option. A change to an existing table
+ * also needs an entry in steps[].
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,9 +20,7 @@
 
 #define APPLICATION_ID 0x70617468 /* "path" */
 #define OLDEST_VERSION 16         /* of pathd 0.2.0 */
-#define VERSION (OLDEST_VERSION + (int)ARRAY_SIZE(steps))
-
-#define LOGIN_OPTION_TYPE " INTEGER NOT NULL DEFAULT 0"
+#define VERSION 19
 
 /* machine and host identify the host that created the state directory: struct machine. */
 static const char node_table[] =
@@ -31,14 +30,22 @@ static const char node_table[] =
 	"	node_id INTEGER NOT NULL DEFAULT 0, machine TEXT NOT NULL DEFAULT '', "
 	"	host TEXT NOT NULL DEFAULT '')";
 
-/* Each step leads to the next version. Missing tables are created before the first. */
-static const char *const steps[] = {
-	/* 17. Session numbers no longer follow from the order of the ISIDs, which can now expire. */
-	"INSERT OR IGNORE INTO session_numbers "
-	"	SELECT target_name, slot, min(row_number() OVER (ORDER BY min(rowid)), 65535) "
-	"	FROM isids GROUP BY target_name, slot;",
-	"ALTER TABLE logins ADD iface_name TEXT NOT NULL DEFAULT '';", /* 18 */
-	"",                                                            /* 19: required_disks */
+/*
+ * The changes to existing tables, in ascending order of versions. A step is skipped if the database
+ * is older than its table, because that table is created after the steps, in its current form.
+ * Versions 17 and 19 also added tables.
+ */
+static const struct step {
+	int version; /* the first that has the change */
+	const char *table;
+	const char *sql;
+} steps[] = {
+	/* Session numbers no longer follow from the order of the ISIDs, which can now expire. */
+	{ 17, "session_numbers",
+	  "INSERT OR IGNORE INTO session_numbers "
+	  "	SELECT target_name, slot, min(row_number() OVER (ORDER BY min(rowid)), 65535) "
+	  "	FROM isids GROUP BY target_name, slot" },
+	{ 18, "logins", "ALTER TABLE logins ADD iface_name TEXT NOT NULL DEFAULT ''" },
 };
 
 static int make_node(sqlite3 *database, const struct machine *machine, struct fault *fault)
@@ -71,7 +78,7 @@ static int add_option_columns(sqlite3 *database, const char *table, struct fault
 			 column);
 		if (sql_number(database, sql, &count, fault) < 0)
 			return fault->code;
-		snprintf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s" LOGIN_OPTION_TYPE, table,
+		snprintf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s" SQL_OPTION_TYPE, table,
 			 column);
 		if (count == 0 && sql_execute(database, sql, fault) < 0)
 			return fault->code;
@@ -148,20 +155,33 @@ int store_read_version(sqlite3 *database, struct fault *fault)
 	return check_version(version, fault) < 0 ? fault->code : (int)version;
 }
 
+static int run_step(sqlite3 *database, const struct step *step, struct fault *fault)
+{
+	int64_t columns;
+	char sql[96];
+
+	snprintf(sql, sizeof(sql), "SELECT count(*) FROM pragma_table_info('%s')", step->table);
+	if (sql_number(database, sql, &columns, fault) < 0)
+		return fault->code;
+	return columns > 0 ? sql_execute(database, step->sql, fault) : 0;
+}
+
+/* @version is 0 for an empty database. */
 static int write_schema(sqlite3 *database, int version, const struct machine *machine,
 			struct fault *fault)
 {
 	char pragmas[80];
 
+	for (const struct step *step = steps; step < steps + ARRAY_SIZE(steps); step++)
+		if (step->version > version && run_step(database, step, fault) < 0)
+			return fault_prefix(fault, "cannot upgrade from schema version %d",
+					    step->version - 1);
 	if (version == 0 && (sql_execute(database, node_table, fault) < 0 ||
 			     make_node(database, machine, fault) < 0))
 		return fault->code;
 	for (size_t i = 0; store_tables[i]; i++)
 		if (store_table_create(database, store_tables[i], fault) < 0)
 			return fault->code;
-	for (int from = version ?: VERSION; from < VERSION; from++)
-		if (sql_execute(database, steps[from - OLDEST_VERSION], fault) < 0)
-			return fault_prefix(fault, "cannot upgrade from schema version %d", from);
 	snprintf(pragmas, sizeof(pragmas), "PRAGMA application_id = %d; PRAGMA user_version = %d",
 		 APPLICATION_ID, VERSION);
 	return sql_execute(database, pragmas, fault);

@@ -59,12 +59,15 @@ void sql_get_options(struct sql *sql, struct store_options *out);
 /** The columns of struct store_options, in the order of sql_put_options() and sql_get_options(). */
 #define SQL_OPTION_COLUMN(name, number, option, member, column, ...) column ", "
 #define SQL_OPTION_PARAMETER(...) "?, "
-/* store_migrate() adds the columns of the login options. */
-#define SQL_OPTIONS_DEFINITION                                                                     \
-	"specified INTEGER NOT NULL, from_portal INTEGER NOT NULL, from_target INTEGER NOT NULL, " \
-	"auth INTEGER NOT NULL, user TEXT NOT NULL, secret BLOB, target_user TEXT NOT NULL, "      \
-	"target_secret BLOB"
 #define SQL_OPTIONS                                                \
 	"specified, from_portal, from_target, " LOGIN_OPTION_ROWS( \
 		SQL_OPTION_COLUMN) "auth, user, secret, target_user, target_secret"
 #define SQL_OPTIONS_PARAMETERS "?, ?, ?, " LOGIN_OPTION_ROWS(SQL_OPTION_PARAMETER) "?, ?, ?, ?, ?"
+
+/** The same columns for CREATE TABLE. An older pathd omits a newer option, so each has a default. */
+#define SQL_OPTION_TYPE " INTEGER NOT NULL DEFAULT 0"
+#define SQL_OPTION_DEFINITION(name, number, option, member, column, ...) ", " column SQL_OPTION_TYPE
+#define SQL_OPTIONS_DEFINITION                                                                     \
+	"specified INTEGER NOT NULL, from_portal INTEGER NOT NULL, from_target INTEGER NOT NULL, " \
+	"auth INTEGER NOT NULL, user TEXT NOT NULL, secret BLOB, target_user TEXT NOT NULL, "      \
+	"target_secret BLOB" LOGIN_OPTION_ROWS(SQL_OPTION_DEFINITION)

@@ -177,6 +177,7 @@ const struct store_table store_open_nexuses = {
 const struct store_table store_maps = {
 	TABLE("maps", store_map, maps, map_count),
 	.unique = "name",
+	.key_can_change = true,
 	.columns = {
 		KEY_TEXT("wwid", store_map, wwid),
 		TEXT("name", store_map, name),
@@ -437,8 +438,8 @@ const struct store_table store_rosters = {
 	},
 };
 
-#define ADDRESS(name, ...) &store_##name,
-const struct store_table *const store_tables[] = { STORE_TABLES(ADDRESS) NULL };
+#define TABLE_ADDRESS(name, ...) &store_##name,
+const struct store_table *const store_tables[] = { STORE_TABLES(TABLE_ADDRESS) NULL };
 
 /* ---- parts of records ---- */
 
@@ -540,8 +541,8 @@ static void add_equation(char sql[SQL_MAX], const char *keyword, const struct co
 int store_table_create(sqlite3 *database, const struct store_table *table, struct fault *fault)
 {
 	static const char *const types[] = {
-		[STORE_NUMBER] = "INTEGER NOT NULL DEFAULT 0",
-		[STORE_TEXT] = "TEXT NOT NULL DEFAULT ''",
+		[STORE_NUMBER] = "INTEGER NOT NULL",
+		[STORE_TEXT] = "TEXT NOT NULL",
 		[STORE_BYTES] = "BLOB NOT NULL",
 		[STORE_KEY] = "BLOB NOT NULL",
 		[STORE_KEYS] = "BLOB NOT NULL",
@@ -562,8 +563,9 @@ int store_table_create(sqlite3 *database, const struct store_table *table, struc
 	if (table->unique)
 		add(sql, ", UNIQUE (%s)", table->unique);
 	if (table->parent)
-		add(sql, ", FOREIGN KEY (%s) REFERENCES %s ON DELETE CASCADE ON UPDATE CASCADE",
-		    table->columns[0].name, table->parent->name);
+		add(sql, ", FOREIGN KEY (%s) REFERENCES %s ON DELETE CASCADE%s",
+		    table->columns[0].name, table->parent->name,
+		    table->parent->key_can_change ? " ON UPDATE CASCADE" : "");
 	add(sql, ")");
 	return sql_execute(database, sql, fault);
 }

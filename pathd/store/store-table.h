@@ -40,8 +40,10 @@ struct store_table {
 	size_t record_size;
 	size_t records_offset; /* of its array in struct store_image */
 	size_t count_offset;
-	const struct store_table *parent; /* the first column is its key; or NULL */
-	const char *unique;               /* further columns that identify a record; or NULL */
+	/* The table that the first column refers to (FOREIGN KEY), or NULL. See STORE_TABLES. */
+	const struct store_table *parent;
+	const char *unique;  /* the columns of a UNIQUE constraint, as SQL; or NULL */
+	bool key_can_change; /* the records of child tables then get the new key too */
 	enum store_conflict conflict;
 	bool cache;        /* if a row is invalid, empty the table instead of failing */
 	size_t owner_keys; /* STORE_CLEAR compares this many key columns, from the first */
@@ -51,7 +53,7 @@ struct store_table {
 /** The tables that have an array in struct store_image. NULL terminates the list. */
 extern const struct store_table *const store_tables[];
 
-/** store_table_create - create the table unless it exists. */
+/** store_table_create - run CREATE TABLE for one of store_tables[], unless that table exists. */
 int store_table_create(sqlite3 *database, const struct store_table *table, struct fault *fault);
 
 /** store_table_change - perform STORE_PUT, STORE_UPDATE, STORE_DELETE or STORE_CLEAR. */

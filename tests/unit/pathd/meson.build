@@ -88,6 +88,7 @@ pathd_tests = {
     'isids' : [store_dep],
     'store' : [store_dep],
     'store-kill' : [store_dep],
+    'store-upgrade' : [store_dep],
   },
   'util' : {
     'memory' : [util_dep, declare_dependency(link_args : '-Wl,--wrap=realloc,--wrap=sd_event_add_time')],

@@ -712,9 +712,9 @@ static void orphaned_nexus_record_delays_only_one_start(void **state)
 
 	fixture_log_in(fixture, &persistent);
 	fixture->config->session.reinstate_timeout_ms = 300;
-	fixture_restart_changed(
-		fixture, "INSERT INTO open_nexuses (initiator_name, target_name, slot) VALUES "
-			 "('iqn.2026-01.org.example:old', '" FIXTURE_TARGET "', 0)");
+	fixture_restart_changed(fixture,
+				"INSERT INTO open_nexuses VALUES ('iqn.2026-01.org.example:old', "
+				"'" FIXTURE_TARGET "', 0, 65536)"); /* STORE_GROUP_UNKNOWN */
 	fixture_run(fixture, is_open);
 	fixture_run(fixture, NULL);
 	fixture->config->session.reinstate_timeout_ms = 60000;

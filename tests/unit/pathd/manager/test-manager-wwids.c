@@ -16,7 +16,7 @@
 #define COMMA "1ACME_a,b"
 #define REDUCED "1ACME_a_b"
 
-/* Gives the records the WWIDs that they have after the upgrade from schema version 15. */
+/* Gives the records the WWIDs that they have after 0.2.0 has upgraded an older database. */
 #define AS_BEFORE_UPGRADE           \
 	"PRAGMA foreign_keys = ON;" \
 	"UPDATE maps SET wwid = original_wwid, original_wwid = '' WHERE original_wwid != '';"

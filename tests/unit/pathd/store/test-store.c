@@ -1150,6 +1150,29 @@ static void pending_changes_are_merged_and_give_the_same_result(void **state)
 	store_close(reference);
 }
 
+/* A required disk is identified by a WWID, but does not belong to the map with that WWID. */
+static void deleted_map_does_not_cancel_a_pending_required_disk(void **state)
+{
+	const struct store_change series[] = {
+		{ .op = STORE_PUT, .table = &store_required_disks, .binding.wwid = WWID },
+		{ .op = STORE_DELETE, .table = &store_maps, .map.wwid = WWID },
+	};
+	struct fixture *fixture = *state;
+	sd_event *event;
+	struct pool *pool;
+
+	assert_true(sd_event_new(&event) >= 0);
+	assert_int_equal(pool_new(event, 1, POOL_WITH_STORE, &pool, NULL), 0);
+	store_attach(fixture->store, pool);
+	set_disk_full(true);
+	store_submit(fixture->store, series, ARRAY_SIZE(series), NULL, NULL);
+	pool_drain(pool);
+	set_disk_full(false);
+	assert_int_equal(store_pending_count(fixture->store), 2);
+	pool_free(pool, 0);
+	sd_event_unref(event);
+}
+
 /* The trigger rolls back the whole transaction, as SQLite does after an I/O error. */
 static void rolled_back_batch_stores_nothing(void **state)
 {
@@ -1260,6 +1283,7 @@ int main(void)
 		WITH_STORE(shutdown_completes_pending_submissions),
 		WITH_STORE(writes_fail_on_full_disk_and_succeed_afterwards),
 		WITH_STORE(pending_changes_are_merged_and_give_the_same_result),
+		WITH_STORE(deleted_map_does_not_cancel_a_pending_required_disk),
 		WITH_STORE(rolled_back_batch_stores_nothing),
 	};
 
