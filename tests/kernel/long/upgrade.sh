@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Replaces the daemon of an earlier commit (build_previous in tests/lib/build.sh) with the current one, under
 # I/O. One LUN is the arbiter of a cluster with a fenced node. The other has a WWID with punctuation, which
-# the oldest daemon has put into the UUID of its map. Usage: upgrade.sh COMMIT
+# pathd replaces in the UUID of its map. Usage: upgrade.sh COMMIT
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -12,8 +12,7 @@ if [ ! -x "$scenario_build/pathd/pathd" ]; then
 	echo "skip upgrade: $scenario_build is missing; tests/run builds it"
 	exit
 fi
-old_wwid='1ACME_pool/vol1_(db)' new_wwid=1ACME_pool_vol1__db_
-[ "$1" = 1704ef02 ] || old_wwid=$new_wwid
+text_wwid=1ACME_pool_vol1__db_
 traffic_iops=10
 
 # Both daemons read the same file, so it has the syntax of the earlier one.
@@ -28,11 +27,10 @@ node_conf() { # NAME ID
 	arbiter = $(lio_wwid one)
 	[device "PATHD/*"]
 	reservation = no
-	[map $old_wwid]
+	[map $text_wwid]
 	policy = least-queue-depth
 	CONF
 }
-# dmsetup cannot handle the old UUID, so these read sysfs.
 dm_of() { compgen -G "/sys/block/$(disks_of "$1")/holders/dm-*"; } # PATH
 has_uuid() { [ "$(<"$(dm_of "$1")/dm/uuid")" = "$2" ]; }           # PATH UUID
 kernel_state() {
@@ -65,15 +63,15 @@ start_t10_target 3 "$iqn-text" 'ACME    pool/vol1 (db)'
 start_a
 attach
 check "the earlier daemon creates a map with two paths" wait_until 20 find_map_of one 2 || exit
-[ "$1" = 1704ef02 ] || check "the second LUN becomes a cluster disk" wait_until 20 pr join "$(lio_wwid two)"
+check "the second LUN becomes a cluster disk" wait_until 20 pr join "$(lio_wwid two)"
 start_node b 2
 on b attach
 check "node b joins" wait_until 20 has_registrations b 2
 exits "node a fences node b" 0 pr fence 2 --all
 end_node b
 ctl login "$iqn-text" --no-discovery --persistent --portal 10.0.3.2 >&2
-check "the earlier daemon creates a map for the WWID with punctuation" wait_until 20 has_uuid 3 "mpath-$old_wwid" || exit
-check "the map is renamed" ctl map rename "$old_wwid" db
+check "the earlier daemon creates a map for the WWID with punctuation" wait_until 20 has_uuid 3 "mpath-$text_wwid" || exit
+check "the map is renamed" ctl map rename "$text_wwid" db
 check "its no-path policy is set" ctl map set db --no-path queue
 text_device=/dev/$(basename "$(dm_of 3)")
 settle
@@ -94,7 +92,7 @@ start_pathd
 check "the new daemon reports both paths as registered" wait_until 20 has_registered 2
 joined_luns() { pr status --json | jq '[.reservations[] | select(.state == "joined")] | length'; }
 check "both LUNs are still cluster disks" wait_until 20 eval '[ "$(joined_luns)" = 2 ]'
-check "it adopts the map with the old UUID" wait_until 20 has_usable db 1
+check "it adopts the renamed map" wait_until 20 has_usable db 1
 check "I/O completes after the upgrade" io_completes
 equals "the maps and sessions are the same" "$(kernel_state)" "$kernel_before"
 equals "no path has failed" "$(active_paths "$map") $(failures "$map")" "2 $failed"
@@ -105,7 +103,7 @@ fault reset on 1
 check "a session reconnects" wait_until 20 eval 'io_completes && has_active "$map" 2 && has_registered 2'
 equals "it has the same ISID" "$(target_state | tail -n +2)" "$(tail -n +2 <<<"$target_before")"
 touch "$work/enough"
-intact check "no I/O error on the map with the old UUID" wait "$writer"
+intact check "no I/O error on the renamed map" wait "$writer"
 stop_traffic "no I/O error on the arbiter"
 
 # ---- the map is created again, as after a reboot ----
@@ -115,6 +113,6 @@ check "the session is logged out" ctl logout "$iqn-text"
 end_pathd
 start_pathd
 ctl login "$iqn-text" --no-discovery --portal 10.0.3.2 >&2
-check "the map gets the reduced WWID" wait_until 20 has_uuid 3 "mpath-$new_wwid"
-equals "it keeps its name and settings" "$(settings "$new_wwid")" "$settings_before"
+check "the map gets the same UUID" wait_until 20 has_uuid 3 "mpath-$text_wwid"
+equals "it keeps its name and settings" "$(settings "$text_wwid")" "$settings_before"
 check "dmsetup lists the tables" dmsetup table
