@@ -58,6 +58,32 @@ static const struct removed_option *find_removed(const char *section, const char
 	return NULL;
 }
 
+/* Values that still work, but that a later release removes; see CONTRIBUTING.md. */
+static const struct deprecated_value {
+	const char *section;
+	const char *key;
+	const char *value;
+	const char *advice;
+} deprecated_values[] = {
+	{ "map", "join", "verified",
+	  "write join = authenticated, which does not detect a clone on another target" },
+};
+
+static void warn_if_deprecated(const char *section, const struct config_line *line,
+			       struct config_notice *notice)
+{
+	for (size_t i = 0; section && i < ARRAY_SIZE(deprecated_values); i++) {
+		const struct deprecated_value *row = &deprecated_values[i];
+
+		if (strcmp(row->section, section) == 0 && strcmp(row->key, line->key) == 0 &&
+		    strcmp(row->value, line->value) == 0)
+			snprintf(
+				notice->text, sizeof(notice->text),
+				"%s=%s: this value is deprecated, and a later release will reject it; %s",
+				row->key, row->value, row->advice);
+	}
+}
+
 static enum quantity_unit unit_of(const char *section, const char *key)
 {
 	const struct option *option = option_find(section ?: "map", key);
@@ -111,5 +137,6 @@ bool config_upgrade_line(const char *section, struct config_line *line,
 			 "%s: this option was renamed; write %s", line->key, removed->successor);
 		line->key = removed->successor;
 	}
+	warn_if_deprecated(section, line, notice);
 	return add_unit(section, line, notice);
 }

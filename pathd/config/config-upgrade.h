@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Reads lines that were valid for an earlier version of pathd: removed options, and durations or
- * sizes without a unit. They cause a notice instead of an error, because an upgrade must never stop
- * a host from booting. Internal to config/.
+ * Reads lines that were valid for an earlier version of pathd: removed options, deprecated values,
+ * and durations or sizes without a unit. They cause a notice instead of an error, because an upgrade
+ * must never stop a host from booting. Internal to config/.
  */
 #pragma once
 

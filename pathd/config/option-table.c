@@ -507,13 +507,15 @@ const struct option option_table[] = {
 	  "Controls which targets may add paths to an existing map, because a target that reports "
 	  "a false WWID would receive some of its writes. `authenticated` requires at least the "
 	  "authentication of the map's other targets, and does not mix targets with and without "
-	  "CHAP. `verified` also detects clones with a temporary reservation key, except among the "
-	  "targets of `same-array`. `any` disables both checks. See explanation/lun-identity.md.",
+	  "CHAP. `any` disables this check. The deprecated value `verified` also "
+	  "detects clones with a temporary reservation key, except among the targets of "
+	  "`same-array`; use `authenticated` instead. See "
+	  "explanation/lun-identity.md.",
 	  LIVE },
 	{ "map", "allow-duplicate-luns", BOOL(map.allow_duplicate_luns), "no",
 	  "Treats all LUNs of a target that report the same WWID as paths to one logical unit. If "
 	  "one of them is a clone or snapshot, writes are split between the volumes and corrupt "
-	  "both. `join = verified` is safer. A change to `no` removes no path.",
+	  "both. A change to `no` removes no path.",
 	  LIVE },
 	{ "map", "partitions", BOOL(map.plane.partitions), "yes",
 	  "Whether udev creates devices for the partitions of a map when the map is created. Use "
