@@ -14,6 +14,7 @@ struct properties {
 	const char *modalias;
 	const char *attention;
 	const char *dm_action;
+	const char *disk_ro;
 	const char *major;
 	const char *minor;
 	const char *synth_uuid; /* SYNTH_UUID; set only in synthetic uevents */
@@ -66,6 +67,7 @@ static void read_property(const char *property, struct properties *out)
 		{ "MODALIAS=", &out->modalias },     { "SDEV_UA=", &out->attention },
 		{ "MAJOR=", &out->major },           { "MINOR=", &out->minor },
 		{ "SYNTH_UUID=", &out->synth_uuid }, { "DM_ACTION=", &out->dm_action },
+		{ "DISK_RO=", &out->disk_ro },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
@@ -86,7 +88,7 @@ static dev_t parse_device(const struct properties *properties)
 
 int uevent_decode(const char *bytes, size_t length, struct uevent *out)
 {
-	struct properties properties = { "", "", "", "", "", "", "", "" };
+	struct properties properties = { "", "", "", "", "", "", "", "", "" };
 	const char *at, *slash;
 	enum uevent_action action;
 
@@ -111,6 +113,7 @@ int uevent_decode(const char *bytes, size_t length, struct uevent *out)
 		.attention = properties.attention,
 		.dm_action = properties.dm_action,
 		.is_disk_type = strcmp(properties.modalias, "scsi:t-0x00") == 0,
+		.became_read_only = strcmp(properties.disk_ro, "1") == 0,
 		.device = parse_device(&properties),
 	};
 	return 0;

@@ -37,6 +37,7 @@ struct uevent {
 	const char *attention; /* SDEV_UA */
 	const char *dm_action; /* DM_ACTION */
 	bool is_disk_type;     /* SCSI_DEVICE: MODALIAS has peripheral device type 0 */
+	bool became_read_only; /* DISK_RO=1: the driver has made the disk read-only */
 	dev_t device;          /* 0 if none */
 };
 

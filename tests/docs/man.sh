@@ -35,7 +35,7 @@ for option in $("$build/pathd/pathd" --help | grep -oE '^  --[a-z-]+'); do
 		echo "not ok pathd(8) documents $option: not found"
 	fi
 done
-for option in $(sed 's/pathctl .*//' "$source/docs/man/pathd.8" | grep -oE '\\-\\-[a-z\\-]+' | tr -d '\\' | sort -u); do
+for option in $(sed -E 's/(pathctl|blockdev) .*//' "$source/docs/man/pathd.8" | grep -oE '\\-\\-[a-z\\-]+' | tr -d '\\' | sort -u); do
 	if "$build/pathd/pathd" --help | grep -qF -- "$option"; then
 		echo "ok pathd --help lists $option"
 	else

@@ -54,11 +54,26 @@ static void set_text(char **text, const char *value)
 
 /* ---- reading ---- */
 
+/*
+ * Read the device and its table into the result and @table. DM_READONLY_FLAG is set both for a
+ * read-only table and after `blockdev --setro` (get_disk_ro() in Linux). No load clears the latter,
+ * so a table that is known to be writable must not be replaced because of it.
+ */
+static int read_table(struct job *job, struct dm_table **table)
+{
+	struct job_result *result = &job->result;
+	const int code = dm_read(job->request.uuid, &result->device, table, &result->fault);
+
+	if (*table && job->request.writable_table)
+		(*table)->read_only = false;
+	return code;
+}
+
 static int read_map(struct job *job)
 {
 	struct job_result *result = &job->result;
 
-	if (dm_read(job->request.uuid, &result->device, &result->table, &result->fault) < 0)
+	if (read_table(job, &result->table) < 0)
 		return result->fault.code;
 	result->users = partitions_count_users(job->request.uuid, &result->device);
 	return 0;
@@ -221,6 +236,7 @@ static int try_load(struct job *job, const struct dm_table *present)
 		return result->fault.code;
 	result->device.exists = true;
 	result->loaded = true;
+	job->request.writable_table = !table->read_only;
 	return 0;
 }
 
@@ -413,7 +429,7 @@ static int prepare(struct job *job, struct dm_table **present)
 {
 	struct job_result *result = &job->result;
 
-	if (dm_read(job->request.uuid, &result->device, present, &result->fault) < 0)
+	if (read_table(job, present) < 0)
 		return result->fault.code;
 	if (result->device.suspended)
 		return fault_set(
@@ -538,8 +554,7 @@ static void run_remove(struct job *job)
 	struct job_result *result = &job->result;
 	struct fault fault;
 
-	if (dm_read(job->request.uuid, &result->device, &result->table, &result->fault) < 0 ||
-	    !result->device.exists)
+	if (read_table(job, &result->table) < 0 || !result->device.exists)
 		return;
 	remove_map(job);
 	if (result->fault.code == 0)

@@ -29,11 +29,12 @@ struct job_request {
 	bool shared;               /* create the map even if such disks are in use */
 	bool exists;               /* APPLY: the device existed when it was last read */
 	bool queues;               /* APPLY: it then had queue_if_no_path */
-	bool force;                /* REMOVE */
-	bool skip_held_first;      /* APPLY: skip disks held by other users before loading */
-	bool for_users;            /* STATUS: its open count was requested */
-	bool check_other_users;    /* STATUS: also check for users that bypass the map */
-	bool had_other_user;       /* STATUS: the previous check found such a user */
+	bool writable_table;    /* the active table is known to be writable; a load updates this */
+	bool force;             /* REMOVE */
+	bool skip_held_first;   /* APPLY: skip disks held by other users before loading */
+	bool for_users;         /* STATUS: its open count was requested */
+	bool check_other_users; /* STATUS: also check for users that bypass the map */
+	bool had_other_user;    /* STATUS: the previous check found such a user */
 };
 
 /** Output of a job. */

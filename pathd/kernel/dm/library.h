@@ -23,7 +23,7 @@
 struct device {
 	bool exists;
 	bool suspended;
-	bool read_only;
+	bool read_only; /* its table is read-only, or `blockdev --setro` has set the disk's flag */
 	bool deferred_remove;
 	bool other_target; /* set by device_target(): it has a table, but not a multipath table */
 	dev_t device;

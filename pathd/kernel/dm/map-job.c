@@ -130,6 +130,8 @@ static void store_job_result(struct dm_map *map, struct job *job, const struct d
 		free(map->kernel.table);
 		map->kernel.table = take(result->table);
 	}
+	if (result->loaded || !map->kernel.table || map->kernel.table->read_only)
+		map->work.read_only_loaded = false;
 	dm_map_set_device(map, &result->device);
 }
 
@@ -158,6 +160,8 @@ static struct job *new_job(struct dm_map *map, enum job_kind kind,
 	job->messages = map->work.messages;
 	job->messages_done = map->work.messages == map->work.completions;
 	job->pool.done = done;
+	job->request.writable_table = map->kernel.table && !map->kernel.table->read_only &&
+				      !map->work.read_only_loaded;
 	snprintf(job->request.uuid, sizeof(job->request.uuid), "%s", map->uuid);
 	snprintf(job->request.name, sizeof(job->request.name), "%s", map->name);
 	return job;

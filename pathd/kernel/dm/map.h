@@ -61,14 +61,15 @@ struct dm_map_work {
 	uint64_t last_ms;     /* when the last change was published */
 	uint64_t retry_ms;    /* earliest time for the next load */
 	unsigned int failures;
-	bool changed;      /* the desired state has changed in a way that may need a table load */
-	bool urgent;       /* load without waiting for further changes */
-	bool stale;        /* the status must be read again */
-	bool reread;       /* the table must be read again as well */
-	bool finding_user; /* the job of dm_map_find_user() is in flight */
-	bool report_users; /* call map_clients() after the next status read */
-	bool want_users;   /* read the open count again */
-	bool want_user_check; /* check for users of the LUN that bypass the map */
+	bool changed; /* the desired state has changed in a way that may need a table load */
+	bool urgent;  /* load without waiting for further changes */
+	bool stale;   /* the status must be read again */
+	bool reread;  /* the table must be read again as well */
+	bool read_only_loaded; /* a uevent has reported a read-only table that is not cached yet */
+	bool finding_user;     /* the job of dm_map_find_user() is in flight */
+	bool report_users;     /* call map_clients() after the next status read */
+	bool want_users;       /* read the open count again */
+	bool want_user_check;  /* check for users of the LUN that bypass the map */
 };
 
 /** A map's requests at the first path failure of a wait; see outage.c. */

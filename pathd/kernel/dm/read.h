@@ -11,6 +11,8 @@
  *   status still matches that table
  *
  * Replaces *@table, which is NULL if the map has no multipath table that pathd can parse.
+ * The kernel does not report the mode of an active table, so the table's ->read_only is that of the
+ * device, which `blockdev --setro` also sets.
  * Returns 0, or the negative errno recorded in @fault. If there is no such map, the function
  * returns 0 with ->exists false.
  */

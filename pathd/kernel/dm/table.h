@@ -37,7 +37,7 @@ struct dm_table {
 	uint64_t size_sectors; /* 512-byte sectors */
 	bool queue;            /* queue_if_no_path */
 	bool bio_mode;         /* queue_mode bio; fixed by the map's first table */
-	bool read_only;        /* a flag of the device, not part of the table text */
+	bool read_only;        /* the mode of the load; read: the table may be read-only */
 	bool partitions;       /* desired: udev may run kpartx when the device is created */
 	bool plain; /* read: pathd could have written it; desired: it may be loaded already */
 	uint32_t group_count; /* 0 for an empty table, which keeps the map in existence */

@@ -146,6 +146,8 @@ static void on_uevent(void *owner, const struct uevent *uevent)
 	if (!map || uevent->subject != UEVENT_DISK || uevent->action != UEVENT_CHANGE)
 		return;
 	map->work.reread |= !uevent->dm_action[0];
+	/* `blockdev --setro` causes no uevent, so a table has made the device read-only. */
+	map->work.read_only_loaded |= uevent->became_read_only;
 	if (!uevent->dm_action[0] || strcmp(uevent->dm_action, "PATH_FAILED") == 0)
 		dm_map_refresh_status(map);
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Checks each row of the table "Changes by other programs" in pathd(8), with default settings.
+# read-only.sh checks `blockdev --setro`.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 table() { dmsetup table "$map"; }

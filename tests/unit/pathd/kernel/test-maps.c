@@ -51,6 +51,7 @@ static struct {
 	unsigned int unregistered; /* number of further loads in which a disk cannot be opened */
 	bool any_uuid;             /* every map exists, and has ->table */
 	bool lists_map;            /* dm_maps_open() finds the map */
+	bool set_read_only;        /* with `blockdev --setro` */
 	unsigned int reads;        /* number of dm_read() calls */
 	atomic_bool busy;          /* loads and removals block while this is set */
 	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
@@ -203,6 +204,8 @@ int dm_read(const char *uuid, struct device *out, struct dm_table **table, struc
 		out->exists = true;
 		snprintf(out->name, sizeof(out->name), "%s", kernel.name);
 		*table = copy_table(kernel.table);
+		(*table)->read_only |= kernel.set_read_only;
+		out->read_only = (*table)->read_only;
 		/* With a matching cached table, only the status is read, which lacks this flag. */
 		if (cached && cached->path_count == kernel.table->path_count)
 			(*table)->queue = cached->queue;
@@ -343,6 +346,7 @@ static struct dm_maps *maps;
 static enum plane_no_path no_path; /* passed to publish_map() */
 static bool holds_io;              /* passed to publish_map() */
 static bool shared;                /* passed to publish_map() */
+static bool write_protected;       /* passed to publish_map() */
 static uint32_t last_failed_path;  /* last path reported by path_failed() */
 
 static uint32_t no_path_timeout_ms; /* passed to publish_map() */
@@ -432,6 +436,7 @@ static int set_up(void **state)
 
 	kernel.log[0] = '\0';
 	kernel.any_uuid = false;
+	kernel.set_read_only = false;
 	kernel.used = 0;
 	kernel.mapped = 0;
 	memset(kernel.disks, 0, sizeof(kernel.disks));
@@ -445,6 +450,7 @@ static int set_up(void **state)
 	no_path_timeout_ms = 50;
 	holds_io = false;
 	shared = false;
+	write_protected = false;
 	assert_int_equal(sd_event_new(&event), 0);
 	config.event = event;
 	assert_int_equal(dm_maps_open(&config, "mpath-", &events, NULL, &maps, &fault), 0);
@@ -490,6 +496,7 @@ static void publish_as(uint32_t map_id, const char *identity, const char *text)
 		.spec.no_path_timeout_ms = no_path_timeout_ms,
 		.paths = paths,
 		.spec.options.allow_direct_use = shared,
+		.spec.lun.read_only = write_protected,
 	};
 	struct fault fault = { 0 };
 
@@ -1390,6 +1397,61 @@ static void unknown_disk_is_only_failed_while_requests_are_in_flight(void **stat
 	expect("load b; ", "B");
 }
 
+/* Simulates `blockdev --setro` or `blockdev --setrw`, and makes pathd read the map. */
+static void set_read_only(bool read_only)
+{
+	pthread_mutex_lock(&kernel.lock);
+	kernel.set_read_only = read_only;
+	pthread_mutex_unlock(&kernel.lock);
+	refresh_users(0);
+}
+
+static void setro_causes_no_load_and_does_not_enter_the_table(void **state)
+{
+	publish("A");
+	expect("create a; ", "A");
+	set_read_only(true);
+	expect("", "A");
+	publish("AA");
+	expect("load ab; ", "AB");
+	assert_false(kernel.table->read_only);
+	set_read_only(false);
+	expect("", "AB");
+	assert_int_equal(outside_change, PLANE_OUTSIDE_NONE);
+}
+
+static void table_follows_write_protection_after_setro(void **state)
+{
+	publish("A");
+	expect("create a; ", "A");
+	set_read_only(true);
+	expect("", "A");
+	for (int i = 0; i < 2; i++) {
+		write_protected = !write_protected;
+		publish("A");
+		expect("load a; ", "A");
+		assert_int_equal(kernel.table->read_only, write_protected);
+	}
+	assert_int_equal(outside_change, PLANE_OUTSIDE_NONE);
+}
+
+/* The LUN may have been write-protected when the previous daemon loaded the table. */
+static void adopted_read_only_map_is_loaded_once(void **state)
+{
+	publish("A");
+	expect("create a; ", "A");
+	set_read_only(true);
+	expect("", "A");
+	restart(NULL);
+	publish("A");
+	dm_maps_hold(maps, false);
+	expect("load a; ", "A");
+	assert_false(kernel.table->read_only);
+	refresh_users(0);
+	expect("", "A");
+	assert_int_equal(outside_change, PLANE_OUTSIDE_NONE);
+}
+
 /* Each row restarts the daemon in an outage with a timeout of 100 s. */
 static void restart_keeps_the_deadline_of_the_same_outage(void **state)
 {
@@ -1492,6 +1554,9 @@ int main(void)
 		TEST(path_stats_return_the_last_sample_without_a_job),
 		TEST(rejected_checks_are_no_stall_if_the_map_has_no_open_request),
 		TEST(unknown_disk_is_only_failed_while_requests_are_in_flight),
+		TEST(setro_causes_no_load_and_does_not_enter_the_table),
+		TEST(table_follows_write_protection_after_setro),
+		TEST(adopted_read_only_map_is_loaded_once),
 		TEST(restart_keeps_the_deadline_of_the_same_outage),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
