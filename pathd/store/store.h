@@ -418,9 +418,12 @@ void store_attach(struct store *store, struct pool *pool);
 void store_close(struct store *store);
 
 /*
- * The tables: store_NAME, its record type, and the length of the array NAME in struct store_image. A
- * table follows its parent. Its records are deleted with the parent's, and cannot be stored without
- * it (-ENOENT).
+ * The list of tables. Each row TABLE(NAME, TYPE, COUNT) declares the description store_NAME, which
+ * store-table.c defines. It also adds the array NAME of struct TYPE, and its length COUNT, to struct
+ * store_image.
+ *
+ * Some tables have store_maps or store_targets as their parent. Their records are deleted with that
+ * map or target, and cannot be stored without it (-ENOENT).
  */
 /* clang-format off */
 #define STORE_TABLES(TABLE) \
@@ -431,7 +434,7 @@ void store_close(struct store *store);
 	TABLE(target_portals, store_target_portal, target_portal_count) \
 	TABLE(discovered, store_discovered, discovered_count) /* STORE_CLEAR: by ->portal */ \
 	TABLE(logins, store_login, login_count) \
-	TABLE(isids, store_isid, isid_count) /* STORE_PUT: -EEXIST if the key or the ISID is taken */ \
+	TABLE(isids, store_isid, isid_count) /* STORE_PUT: -EEXIST if it conflicts with a record */ \
 	TABLE(open_nexuses, store_open_nexus, open_nexus_count) \
 	TABLE(maps, store_map, map_count) \
 	TABLE(paths, store_path, path_count) /* STORE_CLEAR: by ->wwid */ \
@@ -455,14 +458,14 @@ void store_close(struct store *store);
 	TABLE(rosters, store_roster, roster_count)
 /* clang-format on */
 
-#define STORE_ARRAY(name, type, count) \
-	struct type *name;             \
+#define STORE_IMAGE_MEMBERS(name, type, count) \
+	struct type *name;                     \
 	size_t count;
 
 /** The complete contents of the database. The arrays are in creation order. */
 struct store_image {
 	struct store_node node;
-	STORE_TABLES(STORE_ARRAY)
+	STORE_TABLES(STORE_IMAGE_MEMBERS)
 };
 
 /** store_load - read the whole database into the zeroed @out. Free it with store_image_free(). */
@@ -475,8 +478,8 @@ uint64_t store_next_login_id(struct store *store);
 /* ---- changes ---- */
 
 /* Each table uses the member of struct store_change that has its record type. */
-#define STORE_DECLARE(name, ...) extern const struct store_table store_##name;
-STORE_TABLES(STORE_DECLARE)
+#define STORE_DECLARE_TABLE(name, ...) extern const struct store_table store_##name;
+STORE_TABLES(STORE_DECLARE_TABLE)
 
 /* Parts of a record, for STORE_UPDATE. */
 extern const struct store_table store_login_expected;     /* .login.expected */
