@@ -53,7 +53,7 @@ static void apply_addition(const struct command_change *change)
 	struct portal *portal = found ?: portal_new(change->manager, stored, isns);
 	struct fault fault = { 0 };
 
-	if (isns && check_kind(portal, true, &fault) < 0) {
+	if (isns && check_kind(found, true, &fault) < 0) {
 		command_fail(change->command, &fault);
 		return;
 	}
