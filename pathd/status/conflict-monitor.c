@@ -10,13 +10,13 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "sessions/sessions.h"
-#include "util/pool.h"
-#include "views/unadopted-maps.h"
-#include "old-file-edits.h"
-#include "util/timer.h"
 #include "maps/records/records.h"
+#include "old-file-edits.h"
+#include "sessions/sessions.h"
 #include "util/memory.h"
+#include "util/pool.h"
+#include "util/timer.h"
+#include "views/unadopted-maps.h"
 
 #define CHECK_INTERVAL_MS 5000 /* our limit: interval between two batches of maps */
 #define BATCHES 10             /* batches per conflict check: a full cycle takes under a minute */

@@ -2,7 +2,11 @@
 /* The state of the code that watches for problems. */
 #pragma once
 
-#include "commands/internal.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/list.h"
+#include "sessions/sessions.h"
 
 /** State of old-file-edits.c. */
 struct old_files {

@@ -7,15 +7,15 @@
 
 #include "base/whole-file.h"
 #include "host/host-name.h"
-#include "monitors.h"
 #include "maps/identity/identity.h"
+#include "monitors.h"
 #include "pathd/conflict.h"
 #include "pathd/wwids-file.h"
 #include "problem-list.h"
 #include "util/json-members.h"
+#include "util/memory.h"
 #include "util/pool.h"
 #include "util/text-file.h"
-#include "util/memory.h"
 
 #define DIGESTS_FORMAT "%" PRIx64 " %" PRIx64 " %" PRIx64 "\n"
 

@@ -6,8 +6,8 @@
  */
 #pragma once
 
-#include "host/old-files.h"
 #include "base/fault.h"
+#include "host/old-files.h"
 
 struct json_object;
 struct manager;

@@ -2,10 +2,11 @@
 /* The problems of what the administrator has declared: logins, IPsec and required disks. */
 #include <errno.h>
 
+#include "commands/internal.h"
+#include "commands/required-disks.h"
 #include "config/config-objects.h"
 #include "connect/ipsec/ipsec.h"
 #include "problems.h"
-#include "commands/required-disks.h"
 
 /*
  * Returns true for a declared login whose session was logged out. Its record remains, and a reload

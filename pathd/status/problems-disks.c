@@ -4,9 +4,9 @@
 #include <inttypes.h>
 
 #include "pathd/cause.h"
-#include "views/plain-disks.h"
 #include "problems.h"
 #include "util/timer.h"
+#include "views/plain-disks.h"
 
 static struct problem_disk disk_effect(const struct path *path, enum manager_map_state state)
 {

@@ -6,14 +6,15 @@
 #include <errno.h>
 #include <inttypes.h>
 
+#include "commands/internal.h"
 #include "maps/health/health.h"
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
 #include "maps/paths/paths.h"
 #include "pathd/cause.h"
 #include "problems.h"
-#include "views/unadopted-maps.h"
 #include "util/timer.h"
+#include "views/unadopted-maps.h"
 
 #define HINT_SIZE (PLANE_NAME_MAX + 120)
 /* our limit: time to map a new LUN to all portals, and for their sessions to find it */

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "views/adapters.h"
 #include "base/cleanup.h"
 #include "diagnosis.h"
 #include "host/interface.h"
@@ -12,10 +11,11 @@
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
 #include "pathd/cause.h"
-#include "util/shortage.h"
-#include "util/timer.h"
 #include "problems.h"
 #include "util/memory.h"
+#include "util/shortage.h"
+#include "util/timer.h"
+#include "views/adapters.h"
 
 #define FLAPS_REPORTED 5       /* our limit for the connection losses of one series */
 #define LOGIN_USUAL_US 2000000 /* our limit: a healthy target completes a login sooner */

@@ -5,16 +5,16 @@
 #include <errno.h>
 
 #include "base/cleanup.h"
+#include "commands/ipsec-commands.h"
+#include "commands/required-disks.h"
 #include "connect/ipsec/ipsec.h"
 #include "core/describe.h"
 #include "maps/health/volume-reports.h"
-#include "pathd/cause.h"
-#include "views/plain-disks.h"
-#include "util/shortage.h"
 #include "old-file-edits.h"
+#include "pathd/cause.h"
 #include "reservations/reservations.h"
-#include "commands/ipsec-commands.h"
-#include "commands/required-disks.h"
+#include "util/shortage.h"
+#include "views/plain-disks.h"
 
 struct problem_report problem_report_of(enum problem_kind kind, const char *object,
 					const struct fault *fault)

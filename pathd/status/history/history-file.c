@@ -12,8 +12,8 @@
 
 #include "base/cleanup.h"
 #include "util/log.h"
-#include "util/shortage.h"
 #include "util/memory.h"
+#include "util/shortage.h"
 
 #define HUNG_MS 60000 /* our limit: no further lines are queued behind a write that takes longer */
 

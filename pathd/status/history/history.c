@@ -13,14 +13,14 @@
 #include "core/describe.h"
 #include "history-file.h"
 #include "incident-record.h"
-#include "commands/internal.h"
 #include "pathd/cause.h"
 #include "status/problem-json.h"
 #include "status/problems.h"
 #include "util/json-members.h"
 #include "util/log.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
+#include "views/maps.h"
 
 /* Our limits for the time until the next sample. */
 #define AFTER_WARNING_MS 250 /* the failover comes first */

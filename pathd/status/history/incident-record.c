@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "core/describe.h"
-#include "commands/internal.h"
 #include "maps/health/health.h"
 #include "status/problem-json.h"
-#include "views/plain-disks.h"
 #include "util/json-members.h"
-#include "util/timer.h"
 #include "util/memory.h"
+#include "util/timer.h"
+#include "views/maps.h"
+#include "views/plain-disks.h"
 
 #define VOLUMES_NAMED_MAX 32
 #define PROBLEMS_EXAMINED_MAX 32 /* of one incident; the lookup of a volume searches all maps */
