@@ -20,7 +20,8 @@ sanitizers=("-Db_sanitize=address,undefined" -Db_lundef=false -Dc_args=-g1)
 
 # Unit tests, engine tests and the replay of the fuzzers' inputs.
 build_dev() {
-	configure dev -Doptimization=0 "${sanitizers[@]}" || return
+	# mold links the many test programs in less than half the time.
+	CC_LD=$(command -v mold >/dev/null && echo mold || echo bfd) configure dev -Doptimization=0 "${sanitizers[@]}" || return
 	if [ "${needs_whole_dev_build:-yes}" = yes ]; then
 		compile dev
 	else
