@@ -68,9 +68,10 @@ static void on_status(struct call *call)
 	struct json_object *parameters = json_object_new_object();
 	struct manager_status status = { 0 };
 	struct json_object *problems;
+	size_t omitted;
 
 	manager_status(manager, &status);
-	problems = manager_describe_problems(manager, &status);
+	problems = manager_describe_problems(manager, &status, &omitted);
 	put_text(parameters, "version", PATHD_VERSION);
 	put_text(parameters, "plane", status.plane);
 	put_text(parameters, "plane_reason", status.plane_reason);
@@ -86,6 +87,8 @@ static void on_status(struct call *call)
 	put_number(parameters, "write_drain_timeouts", status.write_drain_timeouts);
 	put(parameters, "unconfirmed_writes", manager_describe_unconfirmed_writes(manager));
 	put(parameters, "slow_failover", manager_describe_slow_failover(manager));
+	if (omitted > 0)
+		put_number(parameters, "omitted_problems", omitted);
 	if (status.disk_timeout_s > 0)
 		put_number(parameters, "disk_timeout_s", status.disk_timeout_s);
 	put_number(parameters, "last_event", status.last_event);

@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include <stddef.h>
 #include <stdint.h>
 
 struct fault;
@@ -14,9 +15,12 @@ struct json_object;
 struct manager;
 struct manager_status;
 
-/** Returns an array of Problem. @status is the current result of manager_status(). */
+/**
+ * Returns an array of Problem, and stores in *@omitted how many further ones exceed its limit.
+ * @status is the current result of manager_status().
+ */
 struct json_object *manager_describe_problems(struct manager *manager,
-					      const struct manager_status *status);
+					      const struct manager_status *status, size_t *omitted);
 
 /** Returns an array of Portal. */
 struct json_object *manager_describe_portals(struct manager *manager);

@@ -177,3 +177,10 @@ check_json "reload changes nothing after the file is fixed" 0 '.changes == []' c
 equals "status clears the problem after the file is fixed" "$(problem_count configuration-invalid)" 0
 printf '%s\n' "[portal 127.0.0.1:${tgt_ports[0]}]" "time2wait = 1s" >"$storage"
 equals "removing one portal triggers one discovery on the remaining portal" "$(ctl reload | grep -c "^portal 127.0.0.1:${tgt_ports[0]}: ")" 1
+
+printf '[login iqn.2026-01.org.example:missing%d]\n' {1..40} >"$storage"
+ctl reload >&2
+check "status lists 32 of 40 problems, and counts the others" wait_until 20 json_matches 0 \
+	'(.problems | length) == 32 and .omitted_problems == 8' ctl status
+check "its text has that number" grep -q '^8 more ' <(ctl status)
+check "status --check counts all problems" grep -q '; 39 more |' <(ctl status --check)

@@ -158,10 +158,14 @@ static void print_unconfirmed_writes(const struct screen *screen, struct json_ob
 void status_print(const struct screen *screen, struct json_object *reply)
 {
 	const bool manual_first = flag_of(element_of(reply, "problems", 0), "manual");
+	const long long omitted = number_of(reply, "omitted_problems");
 	char uptime[32];
 
 	print_problems(screen, reply, manual_first);
 	print_problems(screen, reply, !manual_first);
+	if (omitted > 0)
+		fprintf(screen->out, "%lld more %s not listed\n\n", omitted,
+			omitted == 1 ? "problem is" : "problems are");
 	format_duration((int64_t)screen->now_us - number_of(reply, "started_us"), uptime,
 			sizeof(uptime));
 	fprintf(screen->out, "pathd %s  %s\n", text_of(reply, "version"), text_of(reply, "state"));
@@ -207,7 +211,8 @@ static void print_check(const struct screen *screen, struct json_object *reply)
 	const long long disks = number_of(counts, "disks");
 	const long long paths = number_of(counts, "paths");
 	const long long paths_usable = number_of(counts, "paths_usable");
-	const size_t problems = length_of(reply, "problems");
+	const size_t omitted = (size_t)number_of(reply, "omitted_problems");
+	const size_t problems = length_of(reply, "problems") + omitted;
 
 	fprintf(screen->out, "pathd %s: ", text_of(reply, "state"));
 	if (problems == 0) {

@@ -246,7 +246,7 @@ static void date_from_incident(const struct history *history, struct problem *pr
 }
 
 struct json_object *manager_describe_problems(struct manager *manager,
-					      const struct manager_status *status)
+					      const struct manager_status *status, size_t *omitted)
 {
 	const struct history *history = manager->monitors->history;
 	struct json_object *out = json_object_new_array();
@@ -255,9 +255,12 @@ struct json_object *manager_describe_problems(struct manager *manager,
 
 	list_init(&problems);
 	problems_collect(manager, status, &problems);
+	*omitted = 0;
 	list_for_each(problem, &problems, node) {
-		if (json_object_array_length(out) == PROBLEMS_MAX)
-			break;
+		if (json_object_array_length(out) == PROBLEMS_MAX) {
+			++*omitted;
+			continue;
+		}
 		if (history)
 			date_from_incident(history, problem);
 		json_object_array_add(out, problem_describe(problem));

@@ -527,8 +527,9 @@ struct json_object *manager_describe_isns_servers(struct manager *manager)
 }
 
 struct json_object *manager_describe_problems(struct manager *manager,
-					      const struct manager_status *status)
+					      const struct manager_status *status, size_t *omitted)
 {
+	*omitted = 0;
 	return json_tokener_parse(
 		"[{\"what\":\"map data\",\"kind\":\"map\",\"object\":\"data\",\"reason\":\"so\","
 		"\"sessions\":[],\"maps\":[],\"map_count\":0,\"disks\":[],\"disk_count\":0,"

@@ -9,9 +9,10 @@
 static inline struct json_object *problems_of(struct fixture *fixture)
 {
 	struct manager_status status;
+	size_t omitted;
 
 	manager_status(fixture->manager, &status);
-	return manager_describe_problems(fixture->manager, &status);
+	return manager_describe_problems(fixture->manager, &status, &omitted);
 }
 
 static inline size_t problem_count(struct fixture *fixture)
