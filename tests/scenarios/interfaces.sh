@@ -8,7 +8,7 @@ if [ -z "${own_network:-}" ]; then
 fi
 mount -t sysfs sysfs /sys # sysfs shows the interfaces of the network namespace that mounted it
 . "$(dirname "$0")/lib.sh" "$1"
-needs tgtd tgtadm fio jq ip ss nsenter
+needs tgtd tgtadm fio qemu-io jq ip ss nsenter
 
 # ---- the network ----
 
@@ -139,17 +139,22 @@ ctl logout --persistent-only "$iqn" >/dev/null
 check "one portal: login from two interfaces succeeds" ctl login "$iqn" --portal 10.9.0.10 --from i0 --from 10.9.0.2
 equals "one portal: there are two sessions" "$(sessions_up)" 2
 map=$(maps)
-# A drain needs an unacknowledged write on i0. The usual jobs also read, and each can block on a read, so
-# add a job that only writes, and alternate between the paths.
 check "one portal: the policy is round-robin" ctl policy set "$map" round-robin
-check "one portal: I/O starts" start_traffic 600 '[writes]' rw=randwrite offset=32M size=32M rate_iops=200
+check "one portal: I/O starts" start_traffic 600
 drain_logins() { event_count session-reinstated-elsewhere; }
 drain_logins_exceed() { [ "$(drain_logins)" -gt "$1" ]; } # N
 drain_logins_before=$(drain_logins)
 # A loss of carrier closes the connection immediately, so drop its packets until a write is in flight.
 has_unacked_write() { ss -Htn state established src 10.9.0.1 | awk '$2 >= 4096 { found = 1 } END { exit !found }'; }
+# Each job of fio can be waiting for a response to an earlier request, so each new write has its own client.
+write_offset=$((32 << 20))
+send_write_unless_one_is_unacked() {
+	has_unacked_write && return
+	spawn writes.log qemu-io -f raw -c "write $((write_offset += 4096)) 4096" "$(uri "$map")"
+	return 1
+}
 in_target_netns ip link set t0 nomaster
-check "one portal: a write on i0 is unacknowledged" wait_until 20 has_unacked_write
+check "one portal: a write on i0 is unacknowledged" wait_until 20 send_write_unless_one_is_unacked
 pull 0
 in_target_netns ip link set t0 master br0
 check "one portal: a path fails when i0 is disconnected" wait_until 20 has_usable "$map" 1
