@@ -189,9 +189,12 @@ static bool predates_restart(const struct incident *incident, const struct probl
 	const bool is_other_portal = stored->kind == PROBLEM_PORTAL &&
 				     problem->kind == PROBLEM_PORTAL &&
 				     !same_object(stored, problem);
+	/* A stall precedes the timeout that reveals its cause. */
+	const uint64_t detection_us = rank_of(stored) == RANK_STALL ? INCIDENT_REFINE_MS * 1000ULL
+								    : 0;
+	const bool began_later = problem->since_us > incident->stored.seen_us + detection_us;
 
-	if (problem->since_us == 0 || problem->since_us > incident->stored.seen_us ||
-	    is_other_portal)
+	if (problem->since_us == 0 || began_later || is_other_portal)
 		return false;
 	return share_volume(&incident->stored.volumes, &problem->maps) ||
 	       share_volume(&incident->stored.volumes, &problem->disks);
