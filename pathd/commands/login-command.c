@@ -358,13 +358,15 @@ static int begin(struct login_change *change, struct fault *fault)
 	if (change->allow_undiscovered && !has_known_spelling(target))
 		target_set_spelling(target, change->spelling);
 	code = login_select_sessions(change, target, fault);
-	if (code < 0)
+	if (code < 0) {
 		target_free_if_unused(target);
-	else if (stores_any(change))
+		return code;
+	}
+	if (stores_any(change))
 		save_logins(change, target);
 	else
 		finish(change, 0, NULL);
-	return code;
+	return 0;
 }
 
 static struct login_change *first_change(struct manager *manager, const char *target_name)

@@ -83,15 +83,15 @@ static void send_command(struct caller_key *caller)
 	const struct path *path = map_path(caller->map, caller->dsm.command.path_id);
 
 	/* A path may have left since the last reconciliation, or lead to another LUN by now. */
-	if (path && path_allows(path, PATH_HOLDS_COMMAND) && path->key.nexus == path->nexus->number)
-		caller->task = task_new(path->nexus, &caller_ops);
-	if (!caller->task) {
+	if (!path || !path_allows(path, PATH_HOLDS_COMMAND) ||
+	    path->key.nexus != path->nexus->number) {
 		feed(caller,
 		     &(struct dsm_caller_event){ DSM_CALLER_RESPONSE,
 						 .outcome.transport = DSM_TRANSPORT_NO_CONNECTION },
 		     NULL);
 		return;
 	}
+	caller->task = task_new(path->nexus, &caller_ops);
 	caller->task->owner = caller;
 	task_fill_reservation(caller->task, path->lun, &caller->dsm.command);
 	task_execute_command(caller->task);
