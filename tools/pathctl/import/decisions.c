@@ -74,7 +74,7 @@ char *decisions_text(const char *earlier, const struct plan *plan)
 static char *convert_old_line(char *line)
 {
 	static const char not_imported[] = "not imported: ";
-	const char *header = strstr(line, ": [map ");
+	char *header = strstr(line, ": [map ");
 	char *end = header ? strstr(header, "] use = no; ") : NULL;
 
 	if (strncmp(line, not_imported, strlen(not_imported)) == 0)
