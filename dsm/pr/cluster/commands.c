@@ -100,7 +100,7 @@ static const char foreign_key_text[] =
 
 static const char hidden_key_text[] =
 	"a former cluster member cannot be fenced, because the arbiter LUN may not list the keys "
-	"of disconnected nodes; if that node is powered off, run `pathctl pr fence NODE --all "
+	"of disconnected nodes, like LIO without explicit ACLs; if that node is powered off, run `pathctl pr fence NODE --all "
 	"--force`";
 
 static bool finish(struct dsm_cluster_command *command, struct dsm_cluster_lun *lun,

@@ -117,10 +117,11 @@ static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 			peer);
 	else if (!certain && !request->params.never_hidden &&
 		 dsm_reservation_may_hide(pr, request->params.key))
-		reservation_request_finish(pr, -ENODATA,
-					   "%s has no visible key, but its key may reappear when it "
-					   "reconnects; use --force if the node is powered off",
-					   peer);
+		reservation_request_finish(
+			pr, -ENODATA,
+			"%s has no visible key, but its key may reappear when it "
+			"reconnects, as on LIO without explicit ACLs; use --force if the node is powered off",
+			peer);
 	else if (!certain && !reservation_gateways_verified(pr))
 		refuse_unverified_gateway(pr);
 	else
