@@ -53,7 +53,7 @@ struct map_no_path no_path_policy(const struct no_path_input *input)
 		no_path.timeout_ms = MIN_OF(no_path.timeout_ms, UNMAPPED_HOLD_MS);
 	/* The data plane needs the time for a switch before its last path fails. */
 	if (input->may_switch && input->has_reservation && fails)
-		return (struct map_no_path){ PLANE_NO_PATH_TIMEOUT, PLANE_HOLD_PROTECTED_MS };
+		return (struct map_no_path){ PLANE_NO_PATH_TIMEOUT, SWITCH_WORK_MS };
 	if (input->may_switch && !input->has_reservation &&
 	    (fails || (timed && no_path.timeout_ms < switch_ms)))
 		return (struct map_no_path){ PLANE_NO_PATH_TIMEOUT, switch_ms };

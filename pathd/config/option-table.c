@@ -448,7 +448,7 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "map", "no-path-timeout", OPTION_NUMBER, FIELD(map.no_path_timeout_ms), 1, 86400000,
 	  QUANTITY_MS, no_path_timeouts, "auto",
-	  "How long `no-path = timeout` queues I/O. `auto` means 15 minutes, 20 seconds for "
+	  "How long `no-path = timeout` queues I/O. `auto` means 15 minutes, 60 seconds for "
 	  "cluster disks, and no limit for other maps that hold the operating system or swap "
 	  "space. If the target unmaps the LUN, a limit is cut to one minute.",
 	  LIVE },

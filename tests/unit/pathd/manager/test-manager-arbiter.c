@@ -214,6 +214,22 @@ static bool all_are_blocked(struct fixture *fixture)
 	return map_of(0)->blocked && map_of(1)->blocked && map_of(2)->blocked;
 }
 
+static void cluster_disk_holds_io_for_a_minute_unless_the_node_is_fenced(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	make_lun_2_unreachable();
+	fixture_run(reserve->fixture, two_maps_have_all_paths);
+	run_event_loop_ms(55000);
+	assert_int_equal(map_of(2)->no_path, PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(map_of(2)->no_path_timeout_ms, 60000);
+	assert_false(map_of(2)->blocked);
+	peer_preempts(0, peers[0], 1);
+	run_event_loop_ms(1000);
+	assert_true(map_of(2)->blocked);
+}
+
 static const char *arbiter_fence_state(void)
 {
 	return fixture_json_field(manager_describe_fences(reserve->fixture->manager, name_of(0)),
@@ -1071,6 +1087,7 @@ int main(void)
 		ROW(preempt_of_a_member_on_one_lun_needs_force),
 		ROW(node_leaves_the_arbiter_last),
 		ROW(rekey_applies_to_all_luns),
+		ROW(cluster_disk_holds_io_for_a_minute_unless_the_node_is_fenced),
 		ROW(configuring_an_arbiter_does_not_interrupt_io),
 		ROW(configuring_an_arbiter_keeps_a_node_that_is_not_on_it),
 		ROW(member_removes_the_keys_of_a_node_that_left_the_arbiter),

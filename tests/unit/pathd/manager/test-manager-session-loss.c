@@ -103,14 +103,14 @@ static void map_queues_for_15_minutes_by_default(void **state)
 }
 
 /* A cluster manager stops the users of its disks, and that must not hang. */
-static void map_with_reservations_queues_for_20_seconds(void **state)
+static void map_with_reservations_queues_for_60_seconds(void **state)
 {
 	struct fixture *fixture = *state;
 
 	fixture->config->reservation.use = true;
 	fixture->config->map.reservation = CONFIG_RESERVATION_YES;
 	fixture_log_in(fixture, NULL);
-	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, 20000);
+	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, 60000);
 }
 
 static void configured_timeout_applies_with_reservations(void **state)
@@ -1040,7 +1040,7 @@ int main(void)
 		ROW(lost_session_reconnects_with_new_nexus_number),
 		ROW(map_with_a_failed_path_is_degraded),
 		ROW(map_queues_for_15_minutes_by_default),
-		ROW(map_with_reservations_queues_for_20_seconds),
+		ROW(map_with_reservations_queues_for_60_seconds),
 		ROW(configured_timeout_applies_with_reservations),
 		ROW(no_path_setting_can_be_reset_to_auto),
 		ROW(no_ordered_quirk_confirms_no_drain),
