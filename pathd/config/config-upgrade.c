@@ -67,6 +67,10 @@ static const struct deprecated_value {
 } deprecated_values[] = {
 	{ "map", "join", "verified",
 	  "write join = authenticated, which does not detect a clone on another target" },
+	{ "reservation", "reserve", "no",
+	  "remove the line; if other software reserves a LUN, set reservation = no for its map, and let that software use pathd-mpathpersist" },
+	{ "reservation", "join", "no",
+	  "remove the line; to keep this node off a cluster disk, run `pathctl pr leave MAP`" },
 };
 
 static void warn_if_deprecated(const char *section, const struct config_line *line,

@@ -623,13 +623,13 @@ const struct option option_table[] = {
 	  "`write-exclusive-registrants` on tgt and on LUNs without the former.",
 	  LIVE },
 	{ "reservation", "reserve", BOOL(reservation.reserve), "yes",
-	  "Creates and maintains a reservation. With `no`, pathd only registers keys, which blocks "
-	  "no host; use this if other software creates the reservation. Changing this or `type` "
+	  "Creates and maintains a reservation. `no` only registers keys, and is deprecated in "
+	  "favour of `reservation = no` with pathd-mpathpersist(8). Changing this or `type` "
 	  "does not affect joined LUNs.",
 	  LIVE },
 	{ "reservation", "join", BOOL(reservation.join), "yes",
-	  "Registers this node's key when a LUN becomes a cluster disk. With `no`, I/O fails until "
-	  "you run `pathctl pr join`, unless `reserve` is `no` and the LUN is unreserved.",
+	  "Registers this node's key when a LUN becomes a cluster disk. `no` waits for "
+	  "`pathctl pr join`, and is deprecated in favour of `pathctl pr leave`.",
 	  LIVE },
 	{ "reservation", "aptpl", BOOL(reservation.aptpl), "no",
 	  "Requests that LUNs preserve registrations and the reservation across a power loss. "

@@ -426,7 +426,7 @@ static void deprecated_join_value_applies_and_warns(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
 		"[map]\njoin = verified\n[device \"A/*\"]\njoin = any\n[device \"B/*\"]\njoin = verified\n"
-		"[reservation]\njoin = no\n");
+		"[reservation]\njoin = yes\nreserve = yes\n");
 
 	assert_int_equal(config->map.join, CONFIG_JOIN_VERIFIED);
 	assert_int_equal(config->devices[1].map.join, CONFIG_JOIN_VERIFIED);
@@ -437,6 +437,19 @@ static void deprecated_join_value_applies_and_warns(void **state)
 		"write join = authenticated, which does not detect a clone on another target, "
 		"test.conf:2");
 	assert_non_null(strstr(config->notices[1].text, "test.conf:6"));
+	assert_int_equal(config_check(config, NULL), 0);
+}
+
+static void deprecated_reservation_values_apply_and_name_their_replacements(void **state)
+{
+	cleanup(config_freep) struct config *config =
+		load("[reservation]\nreserve = no\njoin = no\n");
+
+	assert_false(config->reservation.reserve);
+	assert_false(config->reservation.join);
+	assert_int_equal(config->notice_count, 2);
+	assert_non_null(strstr(config->notices[0].text, "pathd-mpathpersist, test.conf:2"));
+	assert_non_null(strstr(config->notices[1].text, "`pathctl pr leave MAP`, test.conf:3"));
 	assert_int_equal(config_check(config, NULL), 0);
 }
 
@@ -882,6 +895,7 @@ int main(void)
 		cmocka_unit_test(removed_option_is_ignored_and_fails_the_check),
 		cmocka_unit_test(renamed_option_applies_and_fails_the_check),
 		cmocka_unit_test(deprecated_join_value_applies_and_warns),
+		cmocka_unit_test(deprecated_reservation_values_apply_and_name_their_replacements),
 		cmocka_unit_test(short_reconnect_max_also_limits_the_first_delay),
 		cmocka_unit_test(only_hexadecimal_wwids_are_lowercased),
 		cmocka_unit_test(portal_login_and_map_sections_are_parsed),
