@@ -261,6 +261,7 @@ struct dsm_reservation_request {
 	uint64_t key;           /* for PREEMPT and FENCE; never this node's key */
 	enum scsi_pr_type type; /* RESERVE: type to use; RELEASE: required type, NONE: any */
 	bool force;             /* override a refusal; its message describes the risk */
+	uint64_t deadline_ms;   /* extends the time limit of 25 s until then; 0: it does not */
 	/* The remaining members are set by dsm-cluster.h. All but the first apply to FENCE. */
 	bool revives;      /* JOIN: register even if the LUN seems retired */
 	bool may_register; /* register temporarily if this node has left the LUN */

@@ -220,6 +220,8 @@ static void on_change(struct call *call)
 	manager_node_ids(call_manager(call), &ids);
 	if (!read_key_to_preempt(call, &ids, &change.request) || !read_type(call, &change.request))
 		return;
+	if (!call_number(call, "timeout_ms", 0, INT32_MAX, &change.timeout_ms))
+		return;
 	call_describe_peer(call, requester);
 	change.requester = requester;
 	reply = call_await_parts(call, "reservation", map, "results");

@@ -32,6 +32,7 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 struct manager_reservation_request {
 	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
 	struct dsm_reservation_request request;
+	int64_t timeout_ms;    /* extends the time limit of the request; may be 0 */
 	const char *requester; /* the requester, for the log; NULL: unknown */
 	bool ignore_users;     /* leave a map that is in use */
 	bool keep_users;       /* unfence a map that is in use after a loss of the arbiter's keys */

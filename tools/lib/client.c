@@ -26,6 +26,8 @@ static struct json_object *change_parameters(const struct reservation_change *ch
 		json_add_text(parameters, "key", key);
 	}
 	json_add_text(parameters, "type", change->type);
+	if (change->timeout_ms)
+		json_add_number(parameters, "timeout_ms", change->timeout_ms);
 	json_add_flag(parameters, "force", change->force);
 	json_add_flag(parameters, "ignore_users", change->ignore_users);
 	return parameters;

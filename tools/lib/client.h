@@ -21,6 +21,7 @@ struct reservation_change {
 	uint16_t node;      /* 0 if unused */
 	uint64_t key;       /* 0 if unused */
 	const char *type;   /* NULL if unused */
+	int timeout_ms;     /* 0 for the default of the daemon */
 	bool force;
 	bool ignore_users;
 };

@@ -2,10 +2,52 @@
 /* Fencing: preempt another node's key and terminate its outstanding commands. */
 #include <errno.h>
 
+#include "base/array.h"
+
 #include "internal.h"
 
 #define ABORT_ATTEMPTS_MAX \
 	4 /* limit on failed resets or flushes; each tries another path if possible */
+
+/* Hash the peer key together with the keys, the reservation and PRGENERATION. */
+static uint64_t digest_state(const struct dsm_reservation *pr)
+{
+	const struct reservation_observed *facts = &pr->observed;
+	const uint64_t parts[] = { pr->cur_request.params.key, facts->generation, facts->digest,
+				   facts->reservation.type, facts->reservation.key };
+	uint64_t digest = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		digest = reservation_key_hash(digest + parts[i]);
+	return digest;
+}
+
+/* The abort counts even if its request has timed out before the response. */
+void reservation_note_abort(struct dsm_reservation *pr)
+{
+	struct reservation_request_state *request = &pr->cur_request;
+	/* RELEASE and RESERVE do not increment PRGENERATION, and a restart resets it. */
+	const bool may_hide_change = pr->observed.reservation.type == SCSI_PR_TYPE_NONE ||
+				     pr->restarted || pr->observed.truncated || pr->split;
+	const bool completed = request->params.op == DSM_RESERVATION_FENCE &&
+			       request->peer_key_absent && request->commands_finished;
+
+	if (completed && (request->running || !request->recorded)) {
+		request->recorded = true;
+		pr->abort_digest = digest_state(pr);
+	}
+	if (may_hide_change)
+		pr->abort_digest = 0;
+}
+
+/* A repeated fence leaves the time of a slow array to the LUNs that still need it. */
+static void reuse_completed_abort(struct dsm_reservation *pr)
+{
+	struct reservation_request_state *request = &pr->cur_request;
+
+	if (pr->observed.peer_key_count == 0 && pr->abort_digest == digest_state(pr))
+		request->peer_key_absent = request->commands_finished = true;
+}
 
 /*
  * The peer key is gone; make sure that the peer's commands have finished too. They have if this
@@ -63,6 +105,9 @@ static void send_preempt(struct dsm_reservation *pr, struct dsm_reservation_nexu
 {
 	const enum reservation_step step = preempt_step(pr);
 
+	pr->abort_digest = 0;
+	if (pr->cur_request.tries == 0)
+		pr->cur_request.abort_method = DSM_ABORT_METHOD_NONE;
 	if (step == STEP_NONE)
 		refuse_without_abort(pr);
 	else
@@ -149,7 +194,7 @@ static bool may_be_member_again(const struct dsm_reservation *pr)
 	const struct reservation_request_state *request = &pr->cur_request;
 
 	return request->params.only_if_listed && reservation_has_arbiter(pr) &&
-	       pr->observed.peer_key_count > 0 &&
+	       pr->observed.peer_key_count > 0 && request->tries > 0 &&
 	       (request->abort_method == DSM_ABORT_METHOD_FLUSH ||
 		request->abort_method == DSM_ABORT_METHOD_RESET);
 }
@@ -188,6 +233,7 @@ bool reservation_preempt(struct dsm_reservation *pr)
 		return false;
 	}
 	pr->cur_request.peer_key_found |= pr->observed.peer_key_count > 0;
+	reuse_completed_abort(pr);
 	if (may_be_member_again(pr))
 		reservation_request_finish(pr, -EAGAIN, "%s has registered again", peer);
 	else if (pr->observed.peer_key_count > 0)

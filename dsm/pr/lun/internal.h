@@ -158,7 +158,7 @@ struct reservation_request_state {
 	struct dsm_reservation_request params;
 	uint64_t since_ms;
 	unsigned int tries;   /* commands sent that change the LUN */
-	bool recorded;        /* the record was updated for it */
+	bool recorded;        /* the record or ->abort_digest was updated for it */
 	bool as_new;          /* join as if the LUN were new */
 	bool keys_read;       /* the keys were read since it started */
 	bool peer_key_found;  /* the peer key was registered */
@@ -166,7 +166,7 @@ struct reservation_request_state {
 	/* Nexus on which PREEMPT got a conflict. If it has our key, the peer key is absent. */
 	uint32_t conflict_nexus;
 	bool commands_finished; /* the peer's outstanding commands have finished */
-	enum dsm_reservation_abort_method abort_method; /* how that was ensured */
+	enum dsm_reservation_abort_method abort_method; /* how; outlasts the request */
 	unsigned int failed_aborts;
 	uint32_t released; /* number of paths on which RELEASE succeeded */
 	uint32_t absent_gateways[DSM_RESERVATION_GATEWAYS_MAX];
@@ -230,7 +230,8 @@ struct dsm_reservation {
 	 * keys have finished.
 	 */
 	uint64_t key_removal_ms;
-	bool offset_changed;      /* the generation offset changed during this join */
+	uint64_t abort_digest; /* the peer key and the LUN after the last completed abort; 0: none */
+	bool offset_changed;   /* the generation offset changed during this join */
 	bool key_went_missing;    /* a path that had our key in this join accepted a new REGISTER */
 	uint32_t reregistrations; /* re-registrations of our key since the keys were read */
 	enum reservation_step step; /* the outstanding command, or STEP_NONE */
@@ -241,9 +242,8 @@ struct dsm_reservation {
 	uint64_t read_ms;          /* when the keys were last read */
 	uint64_t last_response_ms; /* time of the LUN's last response */
 	bool unresponsive;         /* the last command got no response */
-	/* other nodes' keys seen since the target may have restarted */
+	/* other nodes' keys seen since the target may have restarted; unused entries are 0 */
 	uint64_t seen[RESERVATION_SEEN_MAX];
-	size_t seen_count;
 	uint64_t pause_until_ms;        /* send nothing before this time */
 	unsigned int unstable_commands; /* sent since the last stable state, for rate limiting */
 	uint32_t todo;
@@ -575,6 +575,8 @@ __attribute__((format(printf, 3, 4))) void reservation_request_finish(struct dsm
 								      const char *format, ...);
 
 /* fence.c */
+/** Remember the state after a completed abort. Call it when the observed state is complete. */
+void reservation_note_abort(struct dsm_reservation *pr);
 /** Take the next step of a FENCE, CHECK_FENCE or PREEMPT. Returns like reservation_request_next(). */
 bool reservation_preempt(struct dsm_reservation *pr);
 /** Handle a request with ->may_register on a LUN that this node has left. */

@@ -220,6 +220,7 @@ static bool evaluate(struct dsm_reservation *pr)
 {
 	pr->cur_request.keys_read = true;
 	pr->need = DSM_NEED_NOTHING;
+	reservation_note_abort(pr);
 	if (pr->unsupported) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_UNSUPPORTED,
 				  "the LUN does not support persistent reservations");

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Process PERSISTENT RESERVE IN responses: registrations, reservation and capabilities. */
+#include <string.h>
+
 #include "base/array.h"
 
 #include "pathd/reservation-key.h"
@@ -19,18 +21,19 @@ static uint64_t own_key(const struct dsm_reservation *pr)
 /* Remember each key once. If the table is full, further keys are treated as never seen. */
 static void record_seen_key(struct dsm_reservation *pr, uint64_t key)
 {
-	for (size_t i = 0; i < pr->seen_count; i++)
-		if (pr->seen[i] == key)
-			return;
-	if (pr->seen_count < ARRAY_SIZE(pr->seen))
-		pr->seen[pr->seen_count++] = key;
+	size_t i = 0;
+
+	while (i < ARRAY_SIZE(pr->seen) && pr->seen[i] != 0 && pr->seen[i] != key)
+		i++;
+	if (i < ARRAY_SIZE(pr->seen))
+		pr->seen[i] = key;
 }
 
 bool dsm_reservation_may_hide(const struct dsm_reservation *pr, uint64_t key)
 {
 	if (!pr->config->hides_aptpl_keys || !reservation_uses_aptpl(pr))
 		return false;
-	for (size_t i = 0; i < pr->seen_count; i++)
+	for (size_t i = 0; i < ARRAY_SIZE(pr->seen); i++)
 		if (pr->seen[i] == key)
 			return false;
 	return true;
@@ -132,7 +135,7 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 	facts->peer_in_other_cluster = false;
 	/* no session spans both reads, so the target may have restarted */
 	if (reader->since_ms >= pr->read_ms)
-		pr->seen_count = 0;
+		memset(pr->seen, 0, sizeof(pr->seen));
 	for (uint32_t i = 0; i < keys.count; i++)
 		count_key(pr, scsi_pr_key_at(data, i));
 	for (uint32_t i = 0; i < keys.count && facts->foreign_key != 0; i++)

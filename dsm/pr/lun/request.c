@@ -14,7 +14,7 @@
 #include "internal.h"
 
 #define NO_RESPONSE_MS 10000     /* fail a request after this long without a response */
-#define REQUEST_TIMEOUT_MS 25000 /* pathd's limit for a whole request; fence agents wait 30 s */
+#define REQUEST_TIMEOUT_MS 25000 /* default limit for a whole request; fence agents wait 30 s */
 #define TRIES_MAX 12             /* per request: commands that change the LUN */
 
 void reservation_request_finish(struct dsm_reservation *pr, int result, const char *format, ...)
@@ -146,6 +146,7 @@ void reservation_request_begin(struct dsm_reservation *pr,
 		.running = true,
 		.params = *params,
 		.since_ms = pr->now_ms,
+		.abort_method = request->abort_method,
 		.absent_gateway_count = MIN_OF(event->absent_gateway_count,
 					       ARRAY_SIZE(request->absent_gateways)),
 	};
@@ -503,9 +504,10 @@ void reservation_request_tick(struct dsm_reservation *pr)
 		reservation_request_finish(
 			pr, -ENODATA,
 			"the LUN stopped responding; the request may be partly applied");
-	else if (pr->now_ms >= request->since_ms + REQUEST_TIMEOUT_MS)
+	else if (pr->now_ms >=
+		 MAX_OF(request->since_ms + REQUEST_TIMEOUT_MS, request->params.deadline_ms))
 		reservation_request_finish(
 			pr, -ENODATA,
 			"reservation request timed out after %d s and may be partly applied",
-			REQUEST_TIMEOUT_MS / 1000);
+			(int)((pr->now_ms - request->since_ms) / 1000));
 }

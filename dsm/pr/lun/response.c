@@ -5,6 +5,7 @@
  * for.
  */
 #include "base/array.h"
+#include "base/bytes.h"
 
 #include "internal.h"
 
@@ -346,6 +347,9 @@ static void on_preempt(struct dsm_reservation *pr, enum reservation_step step,
 {
 	struct reservation_request_state *request = &pr->cur_request;
 
+	/* The request that sent the command may have timed out, and another one may have started. */
+	if (get_be64(pr->command.data_out + 8) != request->params.key)
+		return;
 	request->peer_key_found |= pr_status == PR_STATUS_GOOD;
 	request->peer_key_absent = pr_status == PR_STATUS_GOOD;
 	request->conflict_nexus = pr_status == PR_STATUS_CONFLICT ? pr->step_nexus : 0;

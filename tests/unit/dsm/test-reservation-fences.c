@@ -43,6 +43,64 @@ static void scenario_36_41_fence_blocks_writes_immediately(void **state)
 	}
 }
 
+static bool fence_sends_preempt(struct fixture *fixture, uint64_t key)
+{
+	const struct fixture_node *node = &fixture->nodes[B];
+	const uint32_t changes = node->changes;
+	const uint64_t started_ms = fixture->now_ms;
+
+	assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, key), 0);
+	assert_true(node->read_keys_ms >= started_ms);
+	assert_int_not_equal(dsm_reservation_abort_method(node->machine), DSM_ABORT_METHOD_NONE);
+	return node->changes != changes;
+}
+
+static void repeated_fence_only_reads_an_unchanged_lun(void **state)
+{
+	struct fixture *fixture = *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
+		join_both(fixture, targets[i]);
+		assert_true(fence_sends_preempt(fixture, KEY_A));
+		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_CHECK_FENCE, 0), 0);
+		assert_false(fence_sends_preempt(fixture, KEY_A));
+		fixture->lun.generation += 2; /* the key was registered and removed */
+		assert_true(fence_sends_preempt(fixture, KEY_A));
+		assert_false(fence_sends_preempt(fixture, KEY_A));
+		assert_true(fence_sends_preempt(fixture, KEY_A2));
+	}
+}
+
+static void repeated_fence_aborts_again_after_a_release(void **state)
+{
+	struct fixture *fixture = *state;
+
+	join_both(fixture, 0);
+	assert_true(fence_sends_preempt(fixture, KEY_A));
+	assert_int_equal(submit_forced(fixture, B, DSM_RESERVATION_RELEASE), 0);
+	assert_int_equal(submit_forced(fixture, B, DSM_RESERVATION_RESERVE), 0);
+	assert_true(fence_sends_preempt(fixture, KEY_A));
+}
+
+static void late_preempt_response_applies_only_to_the_same_key(void **state)
+{
+	const struct dsm_reservation_request fence = { .op = DSM_RESERVATION_FENCE, .key = KEY_A };
+	struct fixture *fixture = *state;
+
+	for (int same_key = 0; same_key < 2; same_key++) {
+		join_both(fixture, 0);
+		assert_true(fixture_request(fixture, B, &fence));
+		for (int ms = 0; ms < 100 && sim_lun_count(&fixture->lun, KEY_A) > 0; ms++)
+			pass(fixture, 1);
+		fixture_abort(fixture, B);
+		assert_int_equal(fixture->nodes[B].result, -ENODATA);
+		if (same_key)
+			pass(fixture, SETTLE_MS);
+		assert_int_equal(fence_sends_preempt(fixture, same_key ? KEY_A : KEY_A2),
+				 !same_key);
+	}
+}
+
 static void scenario_38_no_preempt_and_abort_follows_abort_option(void **state)
 {
 	static const struct {
@@ -1427,6 +1485,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		scenario(scenario_33_restarted_daemon_detects_fence),
 		scenario(scenario_36_41_fence_blocks_writes_immediately),
+		scenario(repeated_fence_only_reads_an_unchanged_lun),
+		scenario(repeated_fence_aborts_again_after_a_release),
+		scenario(late_preempt_response_applies_only_to_the_same_key),
 		scenario(scenario_38_no_preempt_and_abort_follows_abort_option),
 		scenario(scenario_39_accepted_write_never_commits_after_fence),
 		scenario(scenario_40_idle_node_detects_fence),

@@ -17,6 +17,9 @@
 #include "nodes.h"
 #include "options.h"
 
+#define DAEMON_TIMEOUT_MS 25000 /* the default of ChangeReservation */
+#define REPLY_MS 5000 /* the daemon times out this much earlier, so that it names the LUN */
+
 struct agent {
 	struct fence_options options;
 	struct nodes nodes;
@@ -67,6 +70,8 @@ static int change_one(struct agent *agent, const char *map, void *owner, struct 
 	struct reservation_change change = *(const struct reservation_change *)owner;
 
 	change.map = map;
+	if (left_ms(agent) - REPLY_MS > DAEMON_TIMEOUT_MS)
+		change.timeout_ms = left_ms(agent) - REPLY_MS;
 	return reservation_change(agent->options.socket, &change, left_ms(agent), fault);
 }
 

@@ -140,6 +140,28 @@ static void node_leaves_the_arbiter_last(void **state)
 	assert_string_equal(members_field("/membership"), "unregistered");
 }
 
+static void timeout_of_the_caller_extends_a_fence(void **state)
+{
+	const struct manager_reservation_request fence = {
+		.request = { .op = DSM_RESERVATION_FENCE, .key = fixture_node_key(2) },
+		.timeout_ms = 40000,
+	};
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	reserve->hold = true;
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &fence, &reply,
+						    NULL),
+			 0);
+	run_event_loop_ms(39000);
+	assert_false(result.done);
+	run_event_loop_ms(2500);
+	assert_int_equal(result.code, -ENODATA);
+	fixture_reserve_resume(reserve);
+}
+
 static void rekey_applies_to_all_luns(void **state)
 {
 	struct manager_reservation_request rekey = { .request.op = DSM_RESERVATION_REKEY };
@@ -1086,6 +1108,7 @@ int main(void)
 		ROW(only_the_arbiter_uses_aptpl_by_default),
 		ROW(preempt_of_a_member_on_one_lun_needs_force),
 		ROW(node_leaves_the_arbiter_last),
+		ROW(timeout_of_the_caller_extends_a_fence),
 		ROW(rekey_applies_to_all_luns),
 		ROW(cluster_disk_holds_io_for_a_minute_unless_the_node_is_fenced),
 		ROW(configuring_an_arbiter_does_not_interrupt_io),
