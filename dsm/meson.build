@@ -32,6 +32,7 @@ dsm_sources = files(
   'pr/caller-key/response.c',
   'pr/cluster/cluster.c',
   'pr/cluster/commands.c',
+  'pr/cluster/reboot.c',
   'pr/cluster/roster.c',
   'pr/lun/compare-paths.c',
   'pr/lun/duplicate-id.c',

@@ -92,7 +92,7 @@ enum cause {
 	CAUSE_LOGIN_IN_USE, /* the login is in use, but no longer in any configuration file */
 	CAUSE_LAST_PATH,
 	CAUSE_FLUSH_FAILED,
-	CAUSE_FENCED_MAP_IN_USE,
+	CAUSE_REBOOT_REQUIRED,
 	CAUSE_NEEDS_FORCE,
 	CAUSE_LUN_STILL_PRESENT,
 

@@ -12,7 +12,7 @@
  * - A LUN is first reserved when all listed nodes that are not fenced have a key there. Once the
  *   arbiter is reserved, only members and former members are awaited.
  * - If the arbiter loses its keys, the former members are not treated as fenced.
- *   But none of them can exclude its own fence, so each readmits only users whose LUN kept its key.
+ * - A node that may have been fenced during this boot registers again only after a reboot.
  *
  * After each event of a LUN's state machine, and after changing a LUN's inputs, call
  * dsm_cluster_touch(). Then, and at ->wake_ms, execute the actions of dsm_cluster_next() until it
@@ -30,7 +30,7 @@
 #define DSM_CLUSTER_MISSING_MS 500  /* how long a fence waits for an optional LUN that fails */
 #define DSM_CLUSTER_FENCED_MS 1000  /* how long a fenced node fails I/O before it is unfenced */
 #define DSM_CLUSTER_READ_MS 2000    /* how long a fence waits for the keys of an unlisted LUN */
-#define DSM_CLUSTER_USERS_MS 3000   /* how long a command waits for the users of a map to exit */
+#define DSM_CLUSTER_USERS_MS 3000   /* how long a leave waits for the users of a map to exit */
 
 /** What this node knows about another node. The values are stored. */
 enum dsm_node_state {
@@ -46,6 +46,15 @@ struct dsm_roster {
 	uint32_t generation;                       /* its PRGENERATION at that time */
 	uint16_t nodes[DSM_RESERVATION_NODES_MAX]; /* node IDs; 0: unused entry */
 	uint8_t states[DSM_RESERVATION_NODES_MAX]; /* enum dsm_node_state */
+};
+
+/** Why this node must reboot before it registers again. A higher value takes precedence. */
+enum dsm_reboot {
+	DSM_REBOOT_NONE,
+	DSM_REBOOT_KEYS_LOST,   /* a fence leaves no trace on a LUN that has lost its keys */
+	DSM_REBOOT_LEFT_IN_USE, /* it has left the arbiter although a cluster disk had users */
+	DSM_REBOOT_DISK_ADDED,  /* a plain LUN became a cluster disk while it was not a member */
+	DSM_REBOOT_FENCED,
 };
 
 enum dsm_plain_mode {
@@ -72,7 +81,9 @@ struct dsm_cluster_lun {
 	bool absent;                /* every target that presented it reports that it is gone */
 	uint64_t seen_nodes;        /* as in its stored record; used if ->pr is NULL */
 	bool leaving;               /* it no longer uses reservations, and accepts only LEAVE */
-	const char *stale_user;     /* the reply to DSM_CLUSTER_FIND_USER: a refusal, or NULL */
+	bool scsi2;       /* it translates SCSI-2 reservations, so a reset removes its key */
+	bool was_plain;   /* it was available during this boot, and had no key of this cluster */
+	const char *user; /* the reply to DSM_CLUSTER_FIND_USER: a refusal, or NULL */
 
 	struct list node;  /* in dsm_cluster.luns */
 	struct list dirty; /* in dsm_cluster.dirty, or unlinked */
@@ -102,7 +113,7 @@ struct dsm_cluster_command {
 	struct dsm_reservation_request request;
 	struct dsm_cluster_lun *lun; /* NULL: all LUNs */
 	bool only_if_unused;         /* LEAVE: refuse a registered LUN whose map is in use */
-	bool keeps_users; /* UNFENCE: the administrator excludes a fence that left no trace */
+	bool without_reboot;         /* UNFENCE: the administrator overrides enum dsm_reboot */
 
 	size_t slot;       /* index in dsm_cluster.commands */
 	uint64_t sequence; /* order of submission */
@@ -127,6 +138,8 @@ struct dsm_cluster {
 	uint64_t key;            /* this node's key on the arbiter; 0: none */
 	uint32_t config_version; /* incremented when the members above change */
 	uint64_t fenced_ms;      /* when the membership became FENCED */
+	bool was_member;         /* the arbiter's record is from this boot */
+	enum dsm_reboot reboot;  /* the caller keeps this for the next daemon of this boot */
 	struct dsm_roster roster;
 	bool roster_dirty;
 	struct dsm_node_list listed;  /* all nodes of the cluster */
@@ -149,7 +162,7 @@ enum dsm_cluster_action_kind {
 	DSM_CLUSTER_FEED,      /* pass ->event to the state machine of ->lun */
 	DSM_CLUSTER_CONFIGURE, /* apply dsm_cluster_fill_config() to ->lun, and send it CONFIG */
 	DSM_CLUSTER_STORE,     /* write the roster to disk; nothing waits for that */
-	DSM_CLUSTER_FIND_USER, /* set ->lun->stale_user if a map in use prevents ->command */
+	DSM_CLUSTER_FIND_USER, /* set ->lun->user; the arbiter stands for all cluster disks */
 	DSM_CLUSTER_RESULT,    /* ->lun->request has finished with ->result */
 	DSM_CLUSTER_REFUSED,   /* ->command fails on ->lun with ->result */
 	DSM_CLUSTER_SKIPPED,   /* ->command does not apply to ->lun */
@@ -189,16 +202,15 @@ void dsm_cluster_configure(struct dsm_cluster *cluster, bool has_arbiter,
 /** Set the list of all nodes of the cluster. It is empty at first. */
 void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_list *nodes);
 
-/**
- * Whether this node was a member during this boot, and the arbiter has lost its key. A fence then
- * leaves no trace there.
- */
-bool dsm_cluster_may_be_fenced(const struct dsm_cluster *cluster);
-/**
- * For DSM_CLUSTER_FIND_USER: whether a read during the command has shown this node's old key on
- * @lun. No fence has then covered that LUN.
- */
-bool dsm_cluster_has_kept_key(const struct dsm_cluster_lun *lun);
+/** Return why this node must reboot before it registers on @lun or, with NULL, on any LUN. */
+enum dsm_reboot dsm_cluster_reboot_reason(const struct dsm_cluster *cluster,
+					  const struct dsm_cluster_lun *lun);
+/** Raise ->reboot to @reason, for example to the value that the previous daemon had. */
+void dsm_cluster_require_reboot(struct dsm_cluster *cluster, enum dsm_reboot reason);
+/** Clear ->reboot, as the administrator's override. A reason that a LUN still shows returns. */
+void dsm_cluster_waive_reboot(struct dsm_cluster *cluster);
+/** Return a sentence for @reason, or "" for DSM_REBOOT_NONE. */
+const char *dsm_reboot_text(enum dsm_reboot reason);
 
 /** Add @lun, which must be zeroed except for its inputs. */
 void dsm_cluster_add(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun);

@@ -48,6 +48,13 @@ enum dsm_membership {
 	DSM_MEMBERSHIP_FENCED, /* it was fenced during this boot */
 };
 
+/** Whether this node is not a member, and becomes one only through a command. */
+static inline bool dsm_membership_is_out(enum dsm_membership membership)
+{
+	return membership == DSM_MEMBERSHIP_LOST || membership == DSM_MEMBERSHIP_OUT ||
+	       membership == DSM_MEMBERSHIP_FENCED;
+}
+
 /** What a LUN means for a fence. */
 enum dsm_reservation_role {
 	DSM_ROLE_REQUIRED,
@@ -427,8 +434,7 @@ struct dsm_reservation_view {
 	bool may_open;             /* open, or about to open without another OPEN event */
 	bool peer_key_absent;      /* the LUN has confirmed that it lacks the last request's key */
 	bool seems_retired;        /* it stays unregistered until a key of this cluster appears */
-	bool kept_key; /* the last read shows a registration from when the LUN was open */
-	bool aptpl;    /* the LUN preserves its keys across a restart, if ->keys_known */
+	bool aptpl; /* the LUN preserves its keys across a restart, if ->keys_known */
 	const struct dsm_reservation_snapshot *snapshot;
 };
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out);

@@ -27,6 +27,7 @@ static void add_deleted(void *reply, const char *map)
 
 static void on_list(struct call *call)
 {
+	const enum dsm_reboot reboot = reservations_reboot_reason(call_manager(call));
 	const char *map = call_text(call, "map");
 	struct fault fault = { 0 };
 	struct json_object *reply;
@@ -38,6 +39,7 @@ static void on_list(struct call *call)
 	}
 	reply = json_object_new_object();
 	put(reply, "reservations", manager_describe_reservations(call_manager(call), map));
+	put_text(reply, "reboot_reason", dsm_reboot_text(reboot));
 	if (!map)
 		manager_visit_deleted_luns(call_manager(call), add_deleted, reply);
 	call_reply(call, reply);
@@ -210,6 +212,7 @@ static void on_change(struct call *call)
 		.request = { .op = verb_of(call_text(call, "action")),
 			     .force = call_flag(call, "force") },
 		.ignore_users = call_flag(call, "ignore_users"),
+		.without_reboot = call_flag(call, "without_reboot"),
 		.keep_users = call_flag(call, "keep_users"),
 	};
 	struct manager_reply reply;

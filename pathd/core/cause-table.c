@@ -60,8 +60,7 @@ static const struct cause_row rows[] = {
 
 	/* Reservation errors, each identified by a dedicated errno. */
 	{ CAUSE_FROM_ERRNO, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
-	  "this node is or may have been fenced; once it is safe for this node to write "
-	  "again, run `pathctl pr unfence --all`" },
+	  "this node is or may have been fenced; reboot it, then run `pathctl pr unfence --all`" },
 	{ CAUSE_FROM_ERRNO, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
 	  "list the keys with `pathctl pr status`; register with `pathctl pr join MAP`, or with "
 	  "`pathctl pr unfence --all` if this node was fenced" },
@@ -265,9 +264,9 @@ static const struct cause_row rows[] = {
 	  "restore another path first (--force proceeds anyway)" },
 	{ CAUSE_FLUSH_FAILED, 0, "flush-failed", "Failed", CAUSE_STATUS_FAILED,
 	  "restore access to the LUN and retry (--force proceeds anyway, and may lose recent writes)" },
-	{ CAUSE_FENCED_MAP_IN_USE, 0, "fenced-map-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "a program or mount from before the fence could overwrite newer data; reboot this node, "
-	  "or stop all programs and mounts that use its shared maps, then retry the unfence" },
+	{ CAUSE_REBOOT_REQUIRED, 0, "reboot-required", "Busy", CAUSE_STATUS_FAILED,
+	  "reboot, then repeat the unfence; if you have stopped all users of the LUNs, or no other "
+	  "node has taken over, run `pathctl pr unfence --all --without-reboot`" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
 	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,

@@ -56,8 +56,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.hint = "present the LUN only to this cluster, then remove the other host's key "
 			"with `pathctl pr preempt --force`"),
 	[CONDITION_POSSIBLY_FENCED] = ROW(POSSIBLY_FENCED, ERROR,
-		.hint = "stop the users of the map or reboot, then run `pathctl pr unfence --all`; "
-			"if no other node has taken over, --keep-users lets them continue"),
+		.hint = "reboot, then run `pathctl pr unfence --all`; if no other node has taken "
+			"over, add --without-reboot instead"),
 	[CONDITION_NOT_RESERVED] = ROW(NOT_RESERVED, WARNING,
 		.hint = "present the LUN to those nodes; if they do not use it, run `pathctl pr "
 			"reserve MAP --force`"),

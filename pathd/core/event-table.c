@@ -66,16 +66,15 @@ static const struct event_row rows[] = {
 	{ EVENT_STATE_CHANGE, "reservation", "fenced", "node-fenced",
 	  "41c73a268004459f85ddc79aa6f4aae2", "This node is fenced on map @PATHD_OBJECT@",
 	  "Another node has preempted this node's reservation key, so all I/O on the map "
-	  "fails. A cluster does this to a node that it considers failed. Make sure that no "
-	  "application or file system from before the fence can still write, then run "
+	  "fails. A cluster does this to a node that it considers failed. Reboot this node, then run "
 	  "`pathctl pr unfence --all`. See pathd-cluster(7)." },
 	{ EVENT_STATE_CHANGE, "reservation", "lost", "keys-lost",
 	  "97774d9ab38f4960a684d2bfd41d49eb",
 	  "The LUN of map @PATHD_OBJECT@, or the arbiter, has lost all reservation keys",
 	  "Usually the target has restarted without preserving its registrations (see aptpl "
 	  "in pathd.conf(5)). Until a node joins again, the LUN is not reserved, and even "
-	  "fenced nodes can write to it. Make sure that no fenced node is running, then run "
-	  "`pathctl pr unfence --all` on each of the other nodes." },
+	  "fenced nodes can write to it. Reboot each node that was running, then run "
+	  "`pathctl pr unfence --all` there." },
 	{ EVENT_STATE_CHANGE, "reservation", "foreign", "keys-foreign",
 	  "41513cf56d2d4c66b96f632f593c1f77",
 	  "The LUN of map @PATHD_OBJECT@ has foreign reservation keys",
@@ -364,8 +363,8 @@ static const struct event_row rows[] = {
 	  "neither removes its keys nor starts to use a LUN that has one. Run `pathctl pr "
 	  "unfence --all` on that node, or fence it from this node." },
 	{ EVENT_POSSIBLY_FENCED, NULL, NULL, "possibly-fenced", "c1d5a7e09b3f4c62a8e47d1f60b92e35",
-	  "Map @PATHD_OBJECT@ is in use on a node that may have been fenced",
-	  "The arbiter and this LUN have lost this node's key, so another node may have taken over. Stop the users of the map or reboot, then run `pathctl pr unfence --all`." },
+	  "This node may have been fenced, and must reboot",
+	  "Another node may have taken over its LUNs while it had no key. Reboot, then run `pathctl pr unfence --all`." },
 	{ EVENT_NOT_RESERVED, NULL, NULL, "reservation-pending", "7e92b04c5d1a4f38b6c3e8a15f7d0c49",
 	  "The cluster disk @PATHD_OBJECT@ is not reserved yet",
 	  "The first reservation waits for the keys of other nodes. Until then, even a fenced node can write to the LUN." },

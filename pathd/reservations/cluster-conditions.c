@@ -9,8 +9,6 @@
 #include "reservation.h"
 #include "maps/paths/paths.h"
 
-#define USERS_CHECK_MS 1000 /* our limit: a search can read all of /proc */
-
 /* ---- this node ---- */
 
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault)
@@ -87,8 +85,8 @@ static void check_former_members(struct cluster *cluster)
 	if (count > 1)
 		snprintf(more, sizeof(more), " (and %u more)", count - 1);
 	snprintf(hint, sizeof(hint),
-		 "run `pathctl pr unfence --all` on node %u, or `pathctl pr fence %u --all` on "
-		 "this node",
+		 "reboot node %u and run `pathctl pr unfence --all` there, or run `pathctl pr "
+		 "fence %u --all` on this node",
 		 first, first);
 	condition_raise_with_hint(
 		node, CONDITION_FORMER_MEMBER, hint,
@@ -97,28 +95,28 @@ static void check_former_members(struct cluster *cluster)
 		first, more);
 }
 
-static uint64_t check_users(struct cluster *cluster)
+/* A known fence is reported separately, and so is an independent LUN that has lost its keys. */
+static void check_reboot(struct cluster *cluster)
 {
-	const uint64_t now_ms = manager_now_ms(cluster->manager);
-	const bool may_be_fenced = dsm_cluster_may_be_fenced(&cluster->dsm);
-	struct cluster_lun *lun;
+	struct event_origin *node = &cluster->manager->node.origin;
+	const enum dsm_reboot reason = cluster->dsm.reboot;
 
-	if (may_be_fenced ? now_ms >= cluster->users_check_ms : cluster->users_check_ms != 0) {
-		list_for_each(lun, &cluster->dsm.luns, dsm.node)
-			if (lun->reservation)
-				reservation_check_users(lun->reservation);
-		cluster->users_check_ms = may_be_fenced ? now_ms + USERS_CHECK_MS : 0;
-	}
-	return cluster->users_check_ms ?: UINT64_MAX;
+	if (reason == DSM_REBOOT_NONE || reason == DSM_REBOOT_FENCED)
+		condition_clear(node, CONDITION_POSSIBLY_FENCED);
+	else
+		condition_raise(node, CONDITION_POSSIBLY_FENCED, "%s", dsm_reboot_text(reason));
 }
 
 uint64_t cluster_update_conditions(struct cluster *cluster)
 {
-	const uint64_t users_ms = check_users(cluster);
-	const uint64_t arbiter_ms = check_arbiter(cluster);
-
+	check_reboot(cluster);
 	check_former_members(cluster);
-	return MIN_OF(users_ms, arbiter_ms);
+	return check_arbiter(cluster);
+}
+
+enum dsm_reboot reservations_reboot_reason(const struct manager *manager)
+{
+	return dsm_cluster_reboot_reason(&manager->cluster->dsm, NULL);
 }
 
 /* ---- maps ---- */

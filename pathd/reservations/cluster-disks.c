@@ -100,7 +100,7 @@ static bool may_join_now(const struct map *map)
 
 	return !cluster->has_arbiter || map_is_new(map) ||
 	       (cluster->arbiter && cluster->arbiter->reachable &&
-		cluster->membership != DSM_MEMBERSHIP_LOST);
+		cluster->reboot != DSM_REBOOT_KEYS_LOST);
 }
 
 static void on_keys(struct key_watch *watch, const uint8_t *data, const struct scsi_pr_keys *keys)
@@ -120,6 +120,8 @@ static void on_keys(struct key_watch *watch, const uint8_t *data, const struct s
 		else if (!reservation_key_is_probe(key))
 			foreign = true;
 	}
+	if (!of_cluster && may_be_cluster_disk(watch->map))
+		notes_set_map(manager, record, NOTE_WAS_PLAIN, true);
 	if (record->disk_mode == STORE_DISK_PLAIN && of_cluster &&
 	    (!foreign || manager->cluster->dsm.has_arbiter) && may_follow_peers(watch->map) &&
 	    may_join_now(watch->map)) {
@@ -293,21 +295,6 @@ void key_watch_describe(const struct map *map, struct dsm_plain_lun *out)
 	out->mode = may_follow_peers(map) ? DSM_PLAIN_MAY_JOIN : DSM_PLAIN_MAY_NOT_JOIN;
 }
 
-bool key_watch_may_have_peers(struct map *map, uint64_t since_ms)
-{
-	const struct key_watch *watch = map->protection.watch;
-	const uint64_t now_ms = manager_now_ms(map->manager);
-
-	if (!watch)
-		return false;
-	if (!watch->periodic || watch->seen.read_ms >= since_ms ||
-	    now_ms >= since_ms + DSM_CLUSTER_READ_MS)
-		return watch->seen.nodes.count > 0;
-	if (now_ms >= watch->urgent_until_ms)
-		key_watch_read_now(map);
-	return true;
-}
-
 /* ---- commands ---- */
 
 /* The map may be in use, so a join that would stop its I/O must not begin. */
@@ -321,8 +308,7 @@ static int check_declare(const struct map *map, bool force, struct fault *fault)
 			"a program on this host has registered the key 0x%" PRIx64
 			"; unregister it with pathd-mpathpersist, or use --force to replace it",
 			map->record->caller_key.key);
-	if (!may_join_now(map) || cluster->membership == DSM_MEMBERSHIP_OUT ||
-	    cluster->membership == DSM_MEMBERSHIP_FENCED)
+	if (!may_join_now(map) || dsm_membership_is_out(cluster->membership))
 		return fault_set(
 			fault, -ENOKEY,
 			"cannot make map %s a cluster disk: this node is not registered on the arbiter LUN or cannot reach it; see `pathctl status`",

@@ -15,6 +15,7 @@
 #include "reservation.h"
 #include "util/log.h"
 #include "util/memory.h"
+#include "util/run-state.h"
 #include "util/timer.h"
 
 /* ---- LUNs ---- */
@@ -42,6 +43,13 @@ static bool is_arbiter(const struct cluster *cluster, const struct map_record *r
 {
 	return *cluster->arbiter &&
 	       map_record_has_cluster_wwid(cluster->manager, record, cluster->arbiter);
+}
+
+/* The other nodes' keys do not undo a retirement. */
+static bool was_plain(const struct manager *manager, const struct map_record *record)
+{
+	return record->disk_mode != STORE_DISK_RETIRED &&
+	       notes_have_map(manager, record, NOTE_WAS_PLAIN);
 }
 
 static bool has_session(const struct manager *manager, const struct map_record *record)
@@ -90,6 +98,7 @@ static struct cluster_lun *get_lun(struct cluster *cluster, const struct map_rec
 	lun = memory_new(sizeof(*lun));
 	memcpy(lun->wwid, record->stored.wwid, sizeof(lun->wwid));
 	lun->dsm.optional = map_record_is_optional(cluster->manager, record);
+	lun->dsm.was_plain = was_plain(cluster->manager, record);
 	dsm_cluster_add(&cluster->dsm, &lun->dsm);
 	return lun;
 }
@@ -160,9 +169,10 @@ void cluster_update(struct reservation *reservation)
 	struct dsm_cluster_lun *lun = &reservation->lun->dsm;
 
 	lun->reachable = map->in_service > 0;
+	lun->scsi2 = reservation_is_scsi2(reservation);
+	lun->was_plain = was_plain(map->manager, map->record);
 	lun->optional = map_record_is_optional(map->manager, map->record);
-	if (is_arbiter(cluster, map->record) && !reservation->leaving &&
-	    !reservation_is_scsi2(reservation))
+	if (is_arbiter(cluster, map->record) && !reservation->leaving && !lun->scsi2)
 		dsm_cluster_set_arbiter(&cluster->dsm, lun);
 	else if (cluster->dsm.arbiter == lun)
 		dsm_cluster_set_arbiter(&cluster->dsm, NULL);
@@ -252,7 +262,7 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 		store_roster(cluster);
 		break;
 	case DSM_CLUSTER_FIND_USER:
-		cluster_find_stale_user(cluster, cluster_lun_of(action->lun), action->command);
+		cluster_find_user(cluster, cluster_lun_of(action->lun), action->command->phase_ms);
 		break;
 	case DSM_CLUSTER_READ_KEYS:
 	case DSM_CLUSTER_DECLARE:
@@ -293,6 +303,23 @@ static void update_other_luns(struct cluster *cluster)
 	}
 }
 
+static void save_reboot(const struct cluster *cluster)
+{
+	const char digit[] = { (char)('0' + cluster->dsm.reboot), '\0' };
+
+	run_state_set(cluster->manager->setup.run_state, run_key("reboot"),
+		      cluster->dsm.reboot != DSM_REBOOT_NONE ? digit : NULL);
+}
+
+static void restore_reboot(struct cluster *cluster)
+{
+	const char *text = run_state_get(cluster->manager->setup.run_state, run_key("reboot"));
+
+	if (text)
+		dsm_cluster_require_reboot(&cluster->dsm, MIN_OF(strtoul(text, NULL, 10),
+								 (unsigned long)DSM_REBOOT_FENCED));
+}
+
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct cluster *cluster = owner;
@@ -303,6 +330,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		update_other_luns(cluster);
 	while (dsm_cluster_next(&cluster->dsm, manager_now_ms(cluster->manager), &action))
 		execute(cluster, &action);
+	save_reboot(cluster);
 	wake_ms = cluster_update_conditions(cluster);
 	wake_ms = MIN_OF(wake_ms, cluster->dsm.wake_ms);
 	if (wake_ms == UINT64_MAX)
@@ -374,6 +402,7 @@ void reservations_open(struct manager *manager, const struct store_image *image)
 	manager->cluster = cluster;
 	cluster->manager = manager;
 	dsm_cluster_init(&cluster->dsm, manager->node.boot_id);
+	restore_reboot(cluster);
 	cluster->timer = timer_new(manager->setup.event, on_timer, cluster);
 	if (image->roster_count > 0 &&
 	    strcmp(image->rosters[0].arbiter, configured_arbiter(manager)) == 0)

@@ -86,7 +86,7 @@ static void describe_result(const struct dsm_cluster_action *action, char text[F
 static enum cause cause_of(enum dsm_reservation_op op, int result)
 {
 	if (result == -ETXTBSY)
-		return op == DSM_RESERVATION_LEAVE ? CAUSE_MAP_IN_USE : CAUSE_FENCED_MAP_IN_USE;
+		return op == DSM_RESERVATION_LEAVE ? CAUSE_MAP_IN_USE : CAUSE_REBOOT_REQUIRED;
 	return result == -EBUSY        ? CAUSE_NEEDS_FORCE
 	       : result == -EOPNOTSUPP ? CAUSE_RESERVATIONS_UNAVAILABLE
 				       : CAUSE_FROM_ERRNO;
@@ -232,6 +232,8 @@ static int submit(struct cluster *cluster, struct reservation_run *run, struct f
 	const enum dsm_reservation_op op = run->dsm.request.op;
 	const int limit = DSM_CLUSTER_COMMANDS_MAX -
 			  (removes_key(&run->dsm.request) ? 0 : FENCE_SLOTS);
+	const bool joins = op == DSM_RESERVATION_JOIN || op == DSM_RESERVATION_UNFENCE;
+	const bool fences = op == DSM_RESERVATION_FENCE || op == DSM_RESERVATION_CHECK_FENCE;
 	int code = -EALREADY;
 
 	if (__builtin_popcountll(cluster->dsm.slots) < limit)
@@ -242,10 +244,19 @@ static int submit(struct cluster *cluster, struct reservation_run *run, struct f
 	if (code < 0) /* with this cause, the client repeats the request */
 		return fault_set_cause(fault, CAUSE_TOO_MANY_CONNECTIONS, code,
 				       "too many reservation requests are queued; retry later");
-	if (!run->dsm.lun && (op == DSM_RESERVATION_FENCE || op == DSM_RESERVATION_CHECK_FENCE))
+	if (joins || (fences && !run->dsm.lun))
 		cluster_add_other_luns(cluster);
 	cluster_wake(cluster, NULL);
 	return 0;
+}
+
+static bool waives_reboot(const struct manager *manager,
+			  const struct manager_reservation_request *request)
+{
+	const bool only_lost_keys = reservations_reboot_reason(manager) == DSM_REBOOT_KEYS_LOST;
+
+	return request->request.op == DSM_RESERVATION_UNFENCE &&
+	       (request->without_reboot || (request->keep_users && only_lost_keys));
 }
 
 int manager_reservation_change(struct manager *manager,
@@ -265,11 +276,11 @@ int manager_reservation_change(struct manager *manager,
 	run->dsm.request.deadline_ms = manager_now_ms(manager) + (uint64_t)request->timeout_ms;
 	run->dsm.only_if_unused = request->request.op == DSM_RESERVATION_LEAVE &&
 				  !request->request.force && !request->ignore_users;
-	run->dsm.keeps_users = request->request.op == DSM_RESERVATION_UNFENCE &&
-			       request->keep_users;
+	run->dsm.without_reboot = waives_reboot(manager, request);
 	run->requested_us = wall_clock_us();
-	snprintf(run->requester, sizeof(run->requester), "%s",
-		 request->requester ? request->requester : "an unknown user");
+	snprintf(run->requester, sizeof(run->requester), "%s%s",
+		 request->requester ? request->requester : "an unknown user",
+		 run->dsm.without_reboot ? ", without a reboot" : "");
 	code = request->map ? choose_one(manager, request, run, fault)
 			    : check_all(manager, &request->request, fault);
 	if (code == 0)

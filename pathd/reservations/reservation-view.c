@@ -22,6 +22,12 @@ bool reservation_is_fenced(const struct reservation *reservation)
 	return view.state == DSM_RESERVATION_STATE_FENCED;
 }
 
+bool reservation_requires_reboot(const struct reservation *reservation)
+{
+	return dsm_cluster_reboot_reason(&reservation->map->manager->cluster->dsm,
+					 &reservation->lun->dsm) != DSM_REBOOT_NONE;
+}
+
 bool map_seems_retired(const struct map *map)
 {
 	struct dsm_reservation_view view = { 0 };
@@ -235,7 +241,7 @@ static void put_protected(struct json_object *out, const struct map *map)
 		put_number(out, "generation", view.generation);
 	put_flag(out, "missing", is_skipped_as_missing(map));
 	put_flag(out, "covered", is_covered(map, &view));
-	if (condition_is_active(&map->origin, CONDITION_POSSIBLY_FENCED))
+	if (reservation_requires_reboot(map->reservation))
 		put_flag(out, "possibly_fenced", true);
 	put_lists(out, map, &view);
 }

@@ -54,7 +54,7 @@ static const char *hint_for(enum dsm_reservation_state state)
 	if (state == DSM_RESERVATION_STATE_FOREIGN)
 		return "; to use the LUN anyway, run `pathctl pr retire`, or set reservation = no in [map]";
 	if (state == DSM_RESERVATION_STATE_LOST)
-		return "; run `pathctl pr unfence --all` to register again";
+		return "; see `pathctl status`";
 	if (state == DSM_RESERVATION_STATE_SPLIT)
 		return "; stop all users of the map, run `pathctl pr leave` on all nodes, then "
 		       "`pathctl pr join`";
@@ -463,7 +463,6 @@ static void unprotect(struct map *map)
 	reservation_free(take(map->reservation));
 	condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
 	condition_clear(&map->origin, CONDITION_NOT_RESERVED);
-	condition_clear(&map->origin, CONDITION_POSSIBLY_FENCED);
 	condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
 	condition_clear(&map->origin, CONDITION_FENCE_UNRELIABLE);
 }

@@ -8,7 +8,7 @@
  * - cluster.c: coordinates all maps through dsm-cluster.h
  * - cluster-disks.c: decides which maps are cluster disks, and so have a reservation
  * - cluster-conditions.c: reports what prevents fencing
- * - stale-users.c: finds the users that prevent an unfence
+ * - leave-check.c: finds the users that prevent a leave
  * - reservation-run.c: accepts requests and reports their results
  * - reservation-fences.c: stores the history of fences
  * - reservation-scsi2.c: translates SCSI-2 commands to requests
@@ -34,8 +34,7 @@ struct cluster {
 	char arbiter[CONFIG_TEXT_MAX];       /* the option that ->dsm was configured with */
 	struct dsm_node_list corosync_nodes; /* as last read; empty until then */
 	uint64_t arbiter_down_ms; /* since when it has been unreachable; 0: it is reachable */
-	uint64_t users_check_ms; /* when to search for users again; 0: this node can exclude a fence */
-	sd_event_source *timer; /* runs the actions of ->dsm */
+	sd_event_source *timer;   /* runs the actions of ->dsm */
 };
 
 /** A LUN of the coordinator. One without a reservation exists only while requests are running. */
@@ -43,7 +42,7 @@ struct cluster_lun {
 	struct dsm_cluster_lun dsm;
 	struct reservation *reservation; /* NULL: it has no map, or is no cluster disk */
 	char wwid[STORE_WWID_SIZE];      /* of its map record */
-	struct fault stale_user;         /* holds the text of ->dsm.stale_user */
+	struct fault user;               /* holds the text of ->dsm.user */
 };
 
 static inline struct cluster_lun *cluster_lun_of(struct dsm_cluster_lun *lun)
@@ -72,7 +71,6 @@ struct reservation {
 	struct store_keys keys_before; /* the keys when the last request began */
 	bool keys_before_valid;        /* ->keys_before is valid for that request */
 	enum dsm_reservation_state logged_state;
-	uint64_t key_lost_ms; /* since when it and the arbiter lack our key; 0: they do not */
 	struct reservation_scsi2_state translation;
 	bool writes_allowed; /* reservation_allows_writes(), as last applied to the paths */
 	bool settled;        /* it is known whether the paths may be used */
@@ -123,7 +121,7 @@ void cluster_detach(struct reservation *reservation);
 void cluster_update(struct reservation *reservation);
 /** Runs the coordinator in the next event loop iteration. @lun has changed, or is NULL. */
 void cluster_wake(struct cluster *cluster, struct cluster_lun *lun);
-/** For a fence, adds the plain LUNs and those of cluster_expects(). */
+/** For a fence or a join, adds the plain LUNs and those of cluster_expects(). */
 void cluster_add_other_luns(struct cluster *cluster);
 /** Returns whether a fence must cover the LUN of @record, which has no map. */
 bool cluster_expects(const struct manager *manager, const struct map_record *record);
@@ -161,11 +159,6 @@ void key_watch_stop(struct map *map);
 void key_watch_read_now(struct map *map);
 /** Returns what the last read has shown. @map must have a watch. */
 void key_watch_describe(const struct map *map, struct dsm_plain_lun *out);
-/**
- * Returns whether the last read has shown a key of another node of this cluster. If that read
- * predates @since_ms, starts a new one, and returns true for up to DSM_CLUSTER_READ_MS meanwhile.
- */
-bool key_watch_may_have_peers(struct map *map, uint64_t since_ms);
 /** Makes @map a cluster disk, even if it was retired, because the node to fence has a key there. */
 void disk_declare_for_fence(struct map *map);
 
@@ -177,12 +170,9 @@ void reservation_update_conditions(const struct reservation *reservation);
 /** Returns 0 if an arbiter is configured, or else -EOPNOTSUPP with the line to add in @fault. */
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault);
 
-/* stale-users.c */
-/** Raises CONDITION_POSSIBLY_FENCED while the map has users, and it and the arbiter lack our key. */
-void reservation_check_users(struct reservation *reservation);
-/** Sets @lun->dsm.stale_user for @command, which is an unfence or a leave. */
-void cluster_find_stale_user(const struct cluster *cluster, struct cluster_lun *lun,
-			     const struct dsm_cluster_command *command);
+/* leave-check.c */
+/** Sets @lun->dsm.user, from searches that began at @since_ms or later. */
+void cluster_find_user(const struct cluster *cluster, struct cluster_lun *lun, uint64_t since_ms);
 
 /* reservation-fences.c */
 /**

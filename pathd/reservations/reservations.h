@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "pathd/dsm-reservation.h"
+#include "pathd/dsm-cluster.h"
 #include "pathd/reservation-key.h"
 
 #include "core/manager-types.h"
@@ -35,8 +35,12 @@ struct manager_reservation_request {
 	int64_t timeout_ms;    /* extends the time limit of the request; may be 0 */
 	const char *requester; /* the requester, for the log; NULL: unknown */
 	bool ignore_users;     /* leave a map that is in use */
-	bool keep_users;       /* unfence a map that is in use after a loss of the arbiter's keys */
+	bool without_reboot;   /* unfence although this node must reboot */
+	bool keep_users;       /* deprecated: the same, but not after a known fence */
 };
+
+/** Returns why this node must reboot before it registers again, or DSM_REBOOT_NONE. */
+enum dsm_reboot reservations_reboot_reason(const struct manager *manager);
 
 /**
  * manager_reservation_change - execute @request on one map, or on all protected maps.
@@ -86,6 +90,8 @@ void map_reconcile(struct map *map);
 void map_destroy(struct map *map);
 /** Returns whether another node has preempted this node's keys. @reservation may be NULL. */
 bool reservation_is_fenced(const struct reservation *reservation);
+/** Returns whether this node must reboot before it registers on the LUN again. */
+bool reservation_requires_reboot(const struct reservation *reservation);
 /** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
 const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state);
 /** Returns whether the other nodes may have retired @map while this node was absent. NULL: false */

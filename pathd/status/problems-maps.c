@@ -174,8 +174,7 @@ static void add_reservation_problem(struct map_case *map_case)
 			"change the ID of one of the two nodes with `pathctl node set --node-id`, then "
 			"run `pathctl pr join --all`; if the key is this node's own, for example from a previous initiator name, run `pathctl pr unfence --all --force`",
 		[DSM_RESERVATION_STATE_LOST] =
-			"make sure that no fenced node is running, stop the users of the maps, "
-			"then run `pathctl pr unfence --all` on each remaining node",
+			"make sure that no fenced node is running, then run `pathctl pr unfence --all`",
 		[DSM_RESERVATION_STATE_BLOCKED] =
 			"run `pathctl pr status` to see the reservation; see pathd-cluster(7)",
 		[DSM_RESERVATION_STATE_SPLIT] =
@@ -191,6 +190,8 @@ static void add_reservation_problem(struct map_case *map_case)
 
 	if (state == DSM_RESERVATION_STATE_FENCED)
 		return; /* problems.c reports this once for all maps */
+	if (reservation_requires_reboot(map_case->map->reservation))
+		hint = "reboot this node, then run `pathctl pr unfence --all`";
 	add_map_problem(map_case,
 			(struct problem_report){
 				.hint = hint ?: "", .code = ENOKEY, .manual = true },

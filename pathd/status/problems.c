@@ -39,16 +39,15 @@ static void add_fence(const struct manager *manager, struct problem_list *list,
 		PROBLEM_NODE,
 		"",
 		"this node",
-		.hint = "stop all applications that were using the maps, then run `pathctl pr "
-			"unfence --all`",
+		.hint = "reboot this node, then run `pathctl pr unfence --all`",
 		.code = EKEYREVOKED,
 		.since_us = status->fenced_us,
 		.manual = true,
 	};
+	const char *by = status->fenced_by ?: "";
 	struct problem_draft *problem =
 		problem_add(list, &report, "fenced%s%s",
-			    *status->fenced_by ? " by " : ", or the array has lost its key",
-			    status->fenced_by);
+			    *by ? " by " : ", or the array has lost its key", by);
 	const struct map *map;
 
 	list_for_each(map, &manager->maps->all, node)
@@ -325,7 +324,7 @@ void problems_collect(struct manager *manager, const struct manager_status *stat
 	struct problem_list list;
 
 	problem_list_init(&list);
-	if (status->maps_fenced > 0)
+	if (status->maps_fenced > 0 || reservations_reboot_reason(manager) == DSM_REBOOT_FENCED)
 		add_fence(manager, &list, status);
 	if (status->config_error_text && *status->config_error_text)
 		add_configuration_error(&list, status->config_error_text);

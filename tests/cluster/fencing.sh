@@ -34,7 +34,7 @@ same_stamps "no write reaches the medium after the fence" "$(on b stamps read on
 held_by "the fenced node has no registration" b:2
 check "node a reports that it is fenced" all_are a fenced 0
 exits "pr join fails on the fenced node" 3 a pr join --all
-exits "pr unfence succeeds on the fenced node" 0 a pr unfence --all
+exits "pr unfence succeeds on the fenced node" 0 a pr unfence --all --without-reboot
 check "node a is joined again after pr unfence" all_are a joined 2
 check "node a can write after pr unfence" on a stamps write one 1 40
 

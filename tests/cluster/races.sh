@@ -38,7 +38,7 @@ winner=a loser=b close=0
 for ((round = 0; round < rounds; round++)); do
 	race >"$work/race" || { not_ok "round $round: the same node wins on all LUNs" "$(tr '\n' ' ' <"$work/race")"; break; }
 	wins[$winner]=$((wins[$winner] + 1))
-	on $loser pr unfence --all >"$work/race" ||
+	on $loser pr unfence --all --without-reboot >"$work/race" ||
 		{ not_ok "round $round: node $loser rejoins" "$(tr '\n' ' ' <"$work/race") $(on $loser pr status)"; break; }
 done
 equals "every round has one winner on all LUNs" "$round" "$rounds"

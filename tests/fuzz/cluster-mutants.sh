@@ -105,8 +105,18 @@ mutant "a node that waits for an unfence withdraws the last keys" lun/member \
 	'!must_keep_keys(pr)' 'true'
 mutant "the reservation ends with the fence on a LUN that the node has left" lun/intent-unregistered \
 	'if (upholds_fence(pr))' 'if (false)'
-mutant "an unfence readmits users without a new read of the keys" cluster/cluster \
-	'view.snapshot->read >= lun->fresh_read && ' ''
+mutant "a fenced node need not reboot" cluster/reboot \
+	'return DSM_REBOOT_FENCED;' ';'
+mutant "a node need not reboot after a loss of the arbiter's keys" cluster/reboot \
+	'key_is_gone && record->confirmed' 'false'
+mutant "a node need not reboot after it has missed a new cluster disk" cluster/reboot \
+	'return DSM_REBOOT_DISK_ADDED;' ';'
+mutant "an unfence ignores an unreadable plain LUN" cluster/commands \
+	'if (unread)' 'if (false)'
+mutant "a node need not reboot after it has left with users" cluster/commands \
+	'DSM_REBOOT_LEFT_IN_USE' 'DSM_REBOOT_NONE'
+mutant "a fence in an earlier boot requires a reboot" cluster/reboot \
+	'!is_this_boot(cluster, record)' 'false'
 mutant "a returning node revives a retired LUN" cluster/cluster \
 	'if (is_returning(cluster, &view))' 'if (false)'
 mutant "a fence skips a LUN that seems retired" lun/fence \

@@ -29,6 +29,16 @@ boot_node() { # NODE
 	printf -v "pid_$1" %s "$spawned"
 	on "$1" wait_until 6 ctl status || { not_ok "node $1 boots" "$(tail -1 "$directory/pathd.log")"; exit 1; }
 }
+reboot_node() { end_node "$1" KILL; boot_node "$1"; } # NODE
+return_node() { # NODE: what the watchdog and the cluster manager do with a fenced node
+	reboot_node "$1"
+	check "node $1 is unfenced after a reboot" agent "$1" on "$1" || exit
+}
+unfence_now() { on "$1" pr unfence --all --without-reboot; } # NODE
+watchdog() { # NODE
+	PATHD_SOCKET=$work/$1/run/pathd.sock PATH=$scenario_build/tools:$PATH \
+		sh "$(dirname "${BASH_SOURCE[0]}")/../../tools/cluster/watchdog/pathd_check"
+}
 needs_reboots() {
 	unshare --mount true 2>/dev/null && return
 	echo "skip $(basename "$0" .sh): a mount namespace"

@@ -35,7 +35,7 @@ boot_node b
 check "node b does not know that LUN 13 is a cluster disk" reaches b off 13
 check "node b is unfenced first" agent b on b
 check "node a sees the key of node b" wait_until 3 eval '[ "$(lun_query a 11 ".keys[].node")" = 2 ]'
-check "node a is unfenced" agent a on a
+return_node a
 check "node a keeps LUN 13 closed" reaches a unregistered 13 || exit
 check "node b writes to it without a key" writes b 13
 start_user b 13
@@ -47,9 +47,9 @@ join_luns a 13
 check "the fence then succeeds" agent a off b
 cannot_write "it stops the writes to LUN 13" b 13
 check "node b has not noticed the new cluster disk" has_state b off 13
-refused "its old user there prevents the unfence" "still in use" 1 agent b on b
+refused "the agent does not readmit its old user there" "must reboot" 1 agent b on b
 end_spawned "$user" KILL
-check "node b is unfenced without that user" agent b on b
+return_node b
 check "node b joins LUN 13" reaches b joined 13
 
 check "node b leaves LUN 13" on b pr leave "$(map_of b 13)"

@@ -3,6 +3,7 @@
 # The arbiter becomes unreachable or loses its keys. That fences no node, and readmits no fenced node.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/fencing.sh"
+needs_reboots
 reservation=yes # a new LUN must wait for the arbiter
 
 start_array one 2 1
@@ -65,7 +66,7 @@ check "keys lost: status suggests an unfence" on a json_matches 0 \
 	'any(.problems[]; .hint | contains("pathctl pr unfence --all"))' ctl status
 exits "keys lost: pr join fails" 4 on a pr join --all
 exits "keys lost: a node that is not a member cannot fence" 4 on a pr fence 2 --all
-check "keys lost: node a is unfenced" on a pr unfence --all
+check "keys lost: node a is unfenced" unfence_now a
 check "keys lost: status names both commands for the former member" on a has_problem former-member \
 	"pr unfence --all.*pr fence 2 --all"
 equals "keys lost: node a does not preempt the former member" "$(reread_nodes_on a 21)" "1 2"
@@ -75,16 +76,13 @@ proxy p3 down >/dev/null
 wait_until 3 has_sessions a 2
 proxy all pass >/dev/null
 check "keys lost: node a does not reopen a LUN with the former member's key" reaches a joining 21
-check "keys lost: node b is unfenced" on b pr unfence --all
+check "keys lost: node b is unfenced" unfence_now b
 check "keys lost: node a reopens the LUN" reaches a joined 11 12 21
 equals "keys lost: the former member has returned" "$(on a problem_count former-member)" 0
 equals "keys lost: no node was fenced" "$(on a event_count node-fenced) $(on b event_count node-fenced)" "0 0"
 
 # ---- the arbiter loses its keys while maps are in use ----
 
-watchdog() { # NODE
-	PATHD_SOCKET=$work/$1/run/pathd.sock PATH=$scenario_build/tools:$PATH sh "$(dirname "$0")/../../tools/cluster/watchdog/pathd_check"
-}
 start_user a 21
 user_a=$spawned
 start_user b 12
@@ -93,15 +91,10 @@ restart_array one 2 1
 check "in use: node a detects the lost keys" reaches a lost 11 12
 check "in use: status on node b names the remedy" on b wait_until 3 has_problem possibly-fenced "reboot.*pr unfence"
 exits "in use: the watchdog restarts node b" 128 watchdog b
-exits "in use: it spares node a, whose LUN has kept its key" 0 watchdog a
-proxy p2 down >/dev/null
-proxy p3 down >/dev/null
-fails_with "in use: an unreadable LUN prevents the unfence" fenced-map-in-use on a pr unfence --all
-proxy all pass >/dev/null
-wait_until 3 has_sessions a 4
-check "in use: node a is unfenced when the LUN shows its key" on a pr unfence "$(map_of a 11)"
-refused "in use: the refusal names the override" "with --keep-users" 1 on b pr unfence --all
-check "in use: node b is unfenced with --keep-users" on b pr unfence --all --keep-users
+exits "in use: it also restarts node a, whose LUN has kept its key" 128 watchdog a
+refused "in use: the refusal names the override" "unfence --all --without-reboot" 1 on a pr unfence --all
+check "in use: node a is unfenced with the override" on a pr unfence "$(map_of a 11)" --without-reboot
+refused "in use: --keep-users still works, and warns" "deprecated; use --without-reboot" 0 on b pr unfence --all --keep-users
 exits "in use: the watchdog then spares node b" 0 watchdog b
 check "in use: node a joins all LUNs" reaches a joined 11 12 21
 end_spawned "$user_a" KILL
@@ -113,13 +106,14 @@ done
 spawn held.log qemu-io -f raw -c "write -P 255 8k 4k" "$(on b uri "$(map_of b 12)")"
 check "takeover: node b holds a write" wait_until 3 eval '[ "$(on b map_field "$(map_of b 12)" stats.queued)" -gt 0 ]'
 end_spawned "$spawned" KILL
-check "takeover: node a is unfenced" agent a on a
+check "takeover: node a is unfenced" unfence_now a
 check "takeover: node a fences node b" agent a off b
-refused "takeover: the agent does not readmit the old user" "still in use" 1 agent b on b
-refused "takeover: a forced leave does not bypass that check" "still in use" 1 on b pr leave "$(map_of b 11)" --force
+refused "takeover: the agent does not readmit the old user" "must reboot" 1 agent b on b
+on b pr leave "$(map_of b 11)" --force >"$work/leave.log" 2>&1
+exits "takeover: a forced leave and a join do not bypass that rule" 3 on b pr join --all
 equals "takeover: only node a is registered" "$(reread_nodes_on a 12)" 1
 end_spawned "$user_b" KILL
-check "takeover: node b is unfenced without that user" wait_until 6 agent b on b
+return_node b
 intact check "takeover: the held write has not reached the LUN" lun_io b 12 "read -P 0 8k 4k"
 
 # ---- the arbiter loses its keys before a fenced node has detected the fence ----
@@ -131,7 +125,7 @@ restart_array one 2 1
 check "fenced: node a detects the lost keys" reaches a lost 11 12
 proxy p1 pass >/dev/null
 check "fenced: node b detects the lost keys" reaches b lost 11 12
-check "fenced: node a is unfenced" on a pr unfence --all
+check "fenced: node a is unfenced" unfence_now a
 exits "fenced: pr join fails on node b" 4 on b pr join --all
 for lun in 11 12 21; do
 	cannot_write "fenced: node b cannot write to LUN $lun" b $lun

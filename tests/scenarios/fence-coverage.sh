@@ -22,7 +22,7 @@ for node in a b; do
 	check "node $node joins" reaches $node joined "${luns[@]}" || exit
 done
 unfence_b() { # CASE
-	check "$1: node b is unfenced" agent b on b
+	check "$1: node b is unfenced" unfence_now b
 	check "$1: node b is joined again" reaches b joined "${luns[@]}"
 }
 
@@ -96,7 +96,7 @@ unfence_b "held write"
 data_is_unchanged "held write"
 
 fence_with_held_write "immediate unfence"
-on b pr unfence "$(map_of b 11)" >"$work/unfence.log" 2>&1
+on b pr unfence "$(map_of b 11)" --without-reboot >"$work/unfence.log" 2>&1
 equals "immediate unfence: node b is a member again" $? 0
 proxy p1 pass >/dev/null
 held_write_fails "immediate unfence: the held write fails"

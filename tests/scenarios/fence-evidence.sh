@@ -23,7 +23,7 @@ printf '1 a\n4 b\n' >"$work/nodes"
 check "corrected ID: monitor succeeds" agent a monitor
 check "corrected ID: the fence succeeds" agent a off b
 cannot_write "corrected ID: node b cannot write" b 11
-check "corrected ID: node b is unfenced" agent b on b
+check "corrected ID: node b is unfenced" unfence_now b
 
 # ---- two gateways export one WWID, with separate keys and without distinct target port groups ----
 
@@ -52,7 +52,7 @@ cannot_write "gateways: node b cannot write" b "$lun"
 for node in a b; do
 	check "one gateway: node $node logs out of the second" on $node ctl logout $volume --portal "127.0.0.1:${gateways[1]}"
 done
-check "one gateway: node b is unfenced" wait_until 3 agent b on b
+check "one gateway: node b is unfenced" wait_until 3 unfence_now b
 check "one gateway: node b can write" writes b "$lun"
 check "one gateway: monitor succeeds" wait_until 3 agent a monitor
 check "one gateway: the fence succeeds" agent a off b

@@ -38,12 +38,12 @@ run_during_fence_of_b() { # ACTION: runs it for node c
 }
 run_during_fence_of_b status
 equals "status and off: nodes a and c remain" "$(registered_nodes a)" "1 3"
-check "status and off: node b is unfenced" agent b on b
+check "status and off: node b is unfenced" unfence_now b
 run_during_fence_of_b off
 equals "off and off: only node a remains" "$(registered_nodes a)" 1
 for node in b c; do
 	cannot_write "off and off: node $node cannot write" $node 14
-	check "off and off: node $node is unfenced" agent $node on $node
+	check "off and off: node $node is unfenced" unfence_now $node
 done
 
 # ---- node c disappears while node a reboots ----
@@ -59,7 +59,7 @@ reboot_a_during() { # CASE COMMAND…
 	equals "$1: nodes a and b are registered" "$(registered_nodes a)" "1 2"
 }
 reboot_a_during "reboot and fence" agent b off c
-check "reboot and fence: node c is unfenced" agent c on c
+check "reboot and fence: node c is unfenced" unfence_now c
 reboot_a_during "reboot and leave" on c pr leave --all
 check "reboot and leave: node c joins again" on c pr join --all
 

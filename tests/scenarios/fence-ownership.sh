@@ -28,7 +28,7 @@ refused "the status of node c is not OFF" "never seen with a key of this cluster
 refused "the monitor reports that the fence would fail" "never seen with a key of this cluster" 1 agent a monitor
 check "a member can still be fenced" agent a off b
 check "that fence can be repeated" agent a off b
-check "node b is unfenced" agent b on b
+check "node b is unfenced" unfence_now b
 end_nodes c
 
 # ---- reboots ----

@@ -40,7 +40,7 @@ exits "pr fence succeeds after the logout" 0 on a pr fence 2 --all
 
 # ---- a LUN loses its registrations before the fenced node has noticed the fence on it ----
 
-exits "node b is unfenced by naming one LUN" 0 on b pr unfence "$(map_of b 31)"
+exits "node b is unfenced by naming one LUN" 0 on b pr unfence "$(map_of b 31)" --without-reboot
 check "node b has joined the arbiter too" has_state b joined 21 31
 kill -STOP "$pid_b"
 exits "node b is fenced by naming one LUN while it is stopped" 0 on a pr fence 2 "$(map_of a 31)"

@@ -62,7 +62,7 @@ check "the fenced node logs in after a crash" on a ctl login "$iqn"
 check "node a is still fenced after a crash" on a wait_until 10 is_state fenced
 check "node a registers no key after a crash" on b has_keys aabbccccbbaa0002
 exits "pr join fails on the fenced node" 3 on a pr join --all
-exits "pr unfence succeeds on the fenced node" 0 on a pr unfence --all
+exits "pr unfence succeeds on the fenced node" 0 on a pr unfence --all --without-reboot
 check "node a can write after pr unfence" on a write 85
 
 # ---- leaving, and ownership of the LUN ----
@@ -95,9 +95,9 @@ check "target restart: node a detects the lost registrations" on a wait_until 20
 check "target restart: node b detects the lost registrations" on b wait_until 20 is_state lost
 exits "target restart: pr verify exits with status 4" 4 on a pr verify --all
 exits "target restart: pr join fails" 4 on a pr join --all
-exits "target restart: pr unfence succeeds on node a" 0 on a pr unfence --all
+exits "target restart: pr unfence succeeds on node a" 0 on a pr unfence --all --without-reboot
 check "target restart: node a can write" on a write 102
-exits "target restart: pr unfence succeeds on node b" 0 on b pr unfence --all
+exits "target restart: pr unfence succeeds on node b" 0 on b pr unfence --all --without-reboot
 check "target restart: both keys are registered" on b wait_until 10 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 
 # ---- another key ----

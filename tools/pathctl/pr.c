@@ -34,6 +34,20 @@ static void report_deleted(struct context *context, struct json_object *reply)
 			     json_object_get_string(element_of(reply, "deleted", i)));
 }
 
+/* A watchdog reboots the node on STATUS_FENCED, which helps only if the daemon requires it. */
+static enum status apply_reboot_reason(struct context *context, struct json_object *reply,
+				       enum status status, bool for_watchdog)
+{
+	if (!has(reply, "reboot_reason")) /* an older daemon */
+		return status;
+	if (!*text_of(reply, "reboot_reason"))
+		return for_watchdog && status == STATUS_FENCED ? STATUS_LOST : status;
+	if (!context->json)
+		report_error(context, "after the reboot, run `pathctl pr unfence --all`", "%s",
+			     text_of(reply, "reboot_reason"));
+	return STATUS_FENCED;
+}
+
 static enum status show_reservations(struct context *context, const char *map, bool named,
 				     void (*print)(const struct screen *screen,
 						   struct json_object *reply))
@@ -56,6 +70,9 @@ static enum status show_reservations(struct context *context, const char *map, b
 			print(&context->screen, reply);
 		report_deleted(context, reply);
 		status = pr_status_of_states(reply, named);
+		if (!map)
+			status = apply_reboot_reason(context, reply, status,
+						     print == pr_print_problems);
 	}
 	json_object_put(reply);
 	return status;
@@ -132,7 +149,11 @@ static enum status change(struct context *context, const struct arguments *argum
 	}
 	json_add_text(parameters, "action", arguments->verb->name);
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "without_reboot", arguments_flag(arguments, "without-reboot"));
 	json_add_flag(parameters, "keep_users", arguments_flag(arguments, "keep-users"));
+	if (arguments_flag(arguments, "keep-users"))
+		fputs("pathctl: warning: --keep-users is deprecated; use --without-reboot\n",
+		      context->errors);
 	status = call_daemon(context, "ChangeReservation", parameters, &reply);
 	if (status == STATUS_DONE) {
 		report_results(context, reply, "results", NULL);
@@ -230,9 +251,10 @@ static const struct option_spec keys_options[] = {
 static const struct option_spec change_options[] = { ALL, FORCE, { 0 } };
 static const struct option_spec retire_options[] = { FORCE, { 0 } };
 static const struct option_spec unfence_options[] = {
-	{ "keep-users", NULL,
-	  "after a loss of keys, accept maps in use; corrupts data if another node took over",
+	{ "without-reboot", NULL,
+	  "skip the reboot; safe only if all users are stopped, or no other node took over",
 	  false },
+	{ "keep-users", NULL, "deprecated; use --without-reboot", false },
 	ALL,
 	FORCE,
 	{ 0 },
@@ -306,7 +328,8 @@ static const struct verb verbs[] = {
 	  "LUN.",
 	  change_options, run_fence },
 	{ "unfence", "MAP|--all", 0, 1,
-	  "Restore this node's access after a fence or a loss of keys", NULL, unfence_options,
+	  "Restore this node's access after a fence or a loss of keys",
+	  "A node that has lost its key during this boot must reboot first.", unfence_options,
 	  run_change },
 	{ "clear", "MAP|--all", 0, 1, "Remove all keys and the reservation",
 	  "Requires --force, because the other nodes lose access. Nodes that have a key on the "
@@ -317,9 +340,8 @@ static const struct verb verbs[] = {
 	  "Replace the registered key after a change of cluster ID or node ID", NULL,
 	  change_options, run_change },
 	{ "verify", "MAP|--all", 0, 1, "Reread and check the keys and the reservation",
-	  "With --quick, no SCSI command is sent, only problems are printed, and the exit "
-	  "status is the "
-	  "same as for `pr status`. This is intended for watchdogs.",
+	  "With --quick, no SCSI command is sent, and only problems are printed. With --all, the exit "
+	  "status is then 3 only if this node must reboot.",
 	  verify_options, run_verify },
 	{ 0 },
 };

@@ -32,12 +32,6 @@ static enum dsm_membership membership_of(const struct dsm_cluster *cluster,
 	return DSM_MEMBERSHIP_OUT;
 }
 
-static void reconfigure_luns(struct dsm_cluster *cluster)
-{
-	cluster->config_version++;
-	cluster_touch_all(cluster);
-}
-
 static void set_membership(struct dsm_cluster *cluster, enum dsm_membership membership,
 			   uint64_t key)
 {
@@ -47,11 +41,16 @@ static void set_membership(struct dsm_cluster *cluster, enum dsm_membership memb
 		cluster->fenced_ms = cluster->now_ms;
 	cluster->membership = membership;
 	cluster->key = key;
-	reconfigure_luns(cluster);
+	cluster_reconfigure_luns(cluster);
 }
 
 static void apply_record(struct dsm_cluster *cluster, const struct dsm_reservation_record *record)
 {
+	const bool was_member = strcmp(record->boot_id, cluster->boot_id) == 0;
+
+	if (was_member != cluster->was_member)
+		cluster_touch_all(cluster);
+	cluster->was_member = was_member;
 	set_membership(cluster, membership_of(cluster, record),
 		       record->intent == DSM_RESERVATION_REGISTERED ? record->key : 0);
 }
@@ -63,12 +62,12 @@ static void apply_record(struct dsm_cluster *cluster, const struct dsm_reservati
 static bool is_returning(const struct dsm_cluster *cluster,
 			 const struct dsm_reservation_view *arbiter)
 {
-	const struct dsm_cluster_command *command = cluster->arbiter->command;
+	const bool kept_running = cluster->arbiter->command->without_reboot &&
+				  cluster->membership == DSM_MEMBERSHIP_LOST;
 
 	return cluster->membership != DSM_MEMBERSHIP_UNKNOWN &&
-	       membership_of(cluster, arbiter->record) == DSM_MEMBERSHIP_UNKNOWN &&
-	       !command->keeps_users && arbiter->own_registrations == 0 &&
-	       arbiter->peer_registrations > 0;
+	       membership_of(cluster, arbiter->record) == DSM_MEMBERSHIP_UNKNOWN && !kept_running &&
+	       arbiter->own_registrations == 0 && arbiter->peer_registrations > 0;
 }
 
 static void follow_arbiter(struct dsm_cluster *cluster)
@@ -195,7 +194,8 @@ static bool check_members(struct dsm_cluster *cluster, struct dsm_cluster_lun *l
 	    cluster->membership != DSM_MEMBERSHIP_MEMBER)
 		return false;
 	if (keys->need == DSM_NEED_ADMIT)
-		return cluster_feed(action, lun, DSM_RESERVATION_ADMIT);
+		return cluster->reboot == DSM_REBOOT_NONE &&
+		       cluster_feed(action, lun, DSM_RESERVATION_ADMIT);
 	for (size_t i = 0; i < keys->peer_count && nonmembers.to_remove != 0; i++)
 		if (roster_note_unfenced(cluster, keys->peers[i], arbiter.snapshot))
 			nonmembers = find_nonmembers(cluster, keys, arbiter.snapshot);
@@ -229,6 +229,7 @@ static bool lun_next(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
 {
 	if (lun->busy && !dsm_reservation_has_request(lun->pr) && on_result(cluster, lun, action))
 		return true;
+	reboot_check_lun(cluster, lun);
 	/* The node whose key is being removed has become a member again. */
 	if (lun->busy && !lun->command && roster_is_member(cluster, lun->request.key))
 		return cluster_feed(action, lun, DSM_RESERVATION_ABORT);
@@ -297,11 +298,13 @@ void dsm_cluster_configure(struct dsm_cluster *cluster, bool has_arbiter,
 	cluster->roster = roster ? *roster : (struct dsm_roster){ 0 };
 	roster_update_awaited(cluster);
 	dsm_cluster_set_arbiter(cluster, NULL);
-	if (has_arbiter && record)
+	if (has_arbiter && record) {
 		apply_record(cluster, record);
-	else
+		dsm_cluster_require_reboot(cluster, reboot_reason_of(cluster, record));
+	} else {
 		set_membership(cluster, has_arbiter ? DSM_MEMBERSHIP_UNKNOWN : DSM_MEMBERSHIP_NONE,
 			       0);
+	}
 }
 
 void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_list *nodes)
@@ -309,28 +312,6 @@ void dsm_cluster_set_nodes(struct dsm_cluster *cluster, const struct dsm_node_li
 	cluster->listed = *nodes;
 	roster_update_awaited(cluster);
 	cluster_touch_all(cluster);
-}
-
-bool dsm_cluster_may_be_fenced(const struct dsm_cluster *cluster)
-{
-	struct dsm_reservation_view arbiter;
-
-	if (!cluster->arbiter || !cluster->arbiter->pr)
-		return false;
-	dsm_reservation_view(cluster->arbiter->pr, &arbiter);
-	return (arbiter.record->intent == DSM_RESERVATION_LOST ||
-		arbiter.record->intent == DSM_RESERVATION_DUPLICATE_ID) &&
-	       arbiter.record->confirmed && strcmp(arbiter.record->boot_id, cluster->boot_id) == 0;
-}
-
-bool dsm_cluster_has_kept_key(const struct dsm_cluster_lun *lun)
-{
-	struct dsm_reservation_view view;
-
-	if (!lun->pr)
-		return false;
-	dsm_reservation_view(lun->pr, &view);
-	return view.snapshot->read >= lun->fresh_read && view.kept_key;
 }
 
 void dsm_cluster_set_arbiter(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
@@ -345,7 +326,7 @@ void dsm_cluster_set_arbiter(struct dsm_cluster *cluster, struct dsm_cluster_lun
 	cluster->processed_state = DSM_RESERVATION_STATE_UNKNOWN;
 	list_for_each(each, &cluster->luns, node)
 		each->needed_read = 0;
-	reconfigure_luns(cluster);
+	cluster_reconfigure_luns(cluster);
 }
 
 void dsm_cluster_add(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
@@ -385,8 +366,10 @@ void dsm_cluster_fill_config(const struct dsm_cluster *cluster, const struct dsm
 		       : lun->optional         ? DSM_ROLE_OPTIONAL
 					       : DSM_ROLE_REQUIRED;
 	config->aptpl |= config->role == DSM_ROLE_ARBITER;
-	if (!depends_on_arbiter(cluster, lun))
+	if (!depends_on_arbiter(cluster, lun)) {
+		config->join &= cluster->reboot == DSM_REBOOT_NONE; /* it may be a new arbiter */
 		return;
+	}
 	config->membership = cluster->membership;
 	if (cluster->key != 0) /* other members would remove any other key */
 		config->key = cluster->key;

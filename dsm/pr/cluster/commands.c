@@ -10,7 +10,7 @@
 #include "internal.h"
 
 #define REPEATS_MAX 2 /* how often a command starts again because of a concurrent change */
-#define USERS_POLL_MS 100
+#define POLL_MS 100
 #define PEER_JOIN_MS 1000 /* estimate: a member registers on its LUNs this soon after the arbiter */
 
 enum {
@@ -321,6 +321,17 @@ static bool has_read_expired(struct dsm_cluster *cluster, const struct dsm_clust
 	return cluster_has_reached(cluster, command->phase_ms + DSM_CLUSTER_READ_MS);
 }
 
+static bool read_plain_lun(const struct dsm_cluster *cluster,
+			   const struct dsm_cluster_command *command, struct dsm_cluster_lun *lun,
+			   struct dsm_cluster_action *action)
+{
+	if (lun->reread_ms >= command->phase_ms)
+		return false;
+	lun->reread_ms = cluster->now_ms;
+	*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_READ_KEYS, .lun = lun };
+	return true;
+}
+
 static const char unreadable_text[] =
 	"cannot read the keys of the LUN, which had keys of this cluster; restore its paths or, if it was deleted, run `pathctl pr retire MAP --force`";
 
@@ -332,11 +343,8 @@ static bool fence_plain_lun(struct dsm_cluster *cluster, struct dsm_cluster_comm
 	const bool fresh = plain->read_ms >= command->phase_ms;
 	const bool found = fresh && has_victim(command, plain->nodes.nodes, plain->nodes.count);
 
-	if (lun->reread_ms < command->phase_ms) {
-		lun->reread_ms = cluster->now_ms;
-		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_READ_KEYS, .lun = lun };
+	if (read_plain_lun(cluster, command, lun, action))
 		return true;
-	}
 	if (!fresh && !has_read_expired(cluster, command))
 		return false;
 	if (!fresh && plain->nodes.count > 0 && !lun->optional)
@@ -377,17 +385,10 @@ static bool skip_exempt(struct dsm_cluster *cluster, struct dsm_cluster_command 
 	return finish(command, lun, DSM_CLUSTER_SKIPPED, 0, view->reason, action);
 }
 
-/* Start the request if the map has no user. A user that is about to exit gets some time for that. */
-static bool start_if_unused(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
-			    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
+/* A user that is about to exit gets some time for that. A node without a key cannot see a fence. */
+static bool leave(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+		  struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
 {
-	struct dsm_cluster_lun *each;
-
-	if (lun == cluster->arbiter && dsm_cluster_may_be_fenced(cluster))
-		list_for_each(each, &cluster->luns, node)
-			if (each->pr && each != lun &&
-			    cluster_reread(cluster, each, command->phase_ms, action))
-				return true;
 	if (lun->user_ms != cluster->now_ms) {
 		lun->user_ms = cluster->now_ms;
 		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_FIND_USER,
@@ -395,26 +396,101 @@ static bool start_if_unused(struct dsm_cluster *cluster, struct dsm_cluster_comm
 						       .command = command };
 		return true;
 	}
-	if (!lun->stale_user) {
-		lun->user_ms = UINT64_MAX; /* this request may be the one that detects the fence */
-		if (is_op(command, DSM_RESERVATION_UNFENCE) && lun == cluster->arbiter)
-			cluster->broadcasts |= 1U << DSM_RESERVATION_UNFENCING;
-		return start(cluster, command, lun, action);
-	}
-	if (cluster->now_ms >= MAX_OF(command->phase_ms, cluster->fenced_ms) + DSM_CLUSTER_USERS_MS)
-		return finish(command, lun, DSM_CLUSTER_REFUSED, -ETXTBSY, lun->stale_user, action);
-	return cluster_has_reached(cluster, cluster->now_ms + USERS_POLL_MS);
+	if (lun->user && cluster->now_ms < command->phase_ms + DSM_CLUSTER_USERS_MS)
+		return cluster_has_reached(cluster, cluster->now_ms + POLL_MS);
+	if (lun->user && command->only_if_unused)
+		return finish(command, lun, DSM_CLUSTER_REFUSED, -ETXTBSY, lun->user, action);
+	if (lun->user)
+		dsm_cluster_require_reboot(cluster, DSM_REBOOT_LEFT_IN_USE);
+	lun->user_ms = UINT64_MAX;
+	return start(cluster, command, lun, action);
 }
 
-/* Whatever used a map before the fence has stale data, and must never write again. */
-static bool unfence(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
-		    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
+/*
+ * A node that is not a member may have missed that a plain LUN has become a cluster disk. Returns
+ * such a LUN whose keys @command has not read yet, preferably one whose read has not begun.
+ */
+static struct dsm_cluster_lun *check_all_luns(struct dsm_cluster *cluster,
+					      const struct dsm_cluster_command *command)
 {
-	/* Give the data plane time to fail the I/O from before the fence. */
-	if (cluster->membership == DSM_MEMBERSHIP_FENCED &&
-	    !cluster_has_reached(cluster, cluster->fenced_ms + DSM_CLUSTER_FENCED_MS))
-		return false;
-	return start_if_unused(cluster, command, lun, action);
+	struct dsm_cluster_lun *lun, *unread = NULL;
+
+	list_for_each(lun, &cluster->luns, node) {
+		const bool may_be_added = !lun->pr && lun->was_plain &&
+					  lun->plain.mode == DSM_PLAIN_MAY_JOIN;
+
+		reboot_check_lun(cluster, lun);
+		if (!may_be_added || !dsm_membership_is_out(cluster->membership))
+			continue;
+		if (lun->plain.nodes.count > 0)
+			dsm_cluster_require_reboot(cluster, DSM_REBOOT_DISK_ADDED);
+		if (lun->plain.read_ms < command->phase_ms &&
+		    (!unread || lun->reread_ms < command->phase_ms))
+			unread = lun;
+	}
+	return unread;
+}
+
+static bool await_plain_lun(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+			    struct dsm_cluster_lun *plain, struct dsm_cluster_action *action)
+{
+	if (read_plain_lun(cluster, command, plain, action))
+		return true;
+	if (!has_waited(cluster, command))
+		return cluster_has_reached(cluster, cluster->now_ms + POLL_MS);
+	finish(command, cluster->arbiter, DSM_CLUSTER_REFUSED, -ENODATA,
+	       "cannot read the keys of the LUN, which may have become a cluster disk while this node was not a member; restore its paths, or reboot",
+	       action);
+	action->lun = plain;
+	return true;
+}
+
+static bool refuse_until_reboot(const struct dsm_cluster *cluster,
+				struct dsm_cluster_command *command, struct dsm_cluster_lun *lun,
+				struct dsm_cluster_action *action)
+{
+	const enum dsm_reboot reason = dsm_cluster_reboot_reason(cluster, lun);
+	const int error = is_op(command, DSM_RESERVATION_UNFENCE) ? -ETXTBSY : -EKEYREVOKED;
+
+	return reason != DSM_REBOOT_NONE &&
+	       finish(command, lun, DSM_CLUSTER_REFUSED, error, dsm_reboot_text(reason), action);
+}
+
+static bool join(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
+		 struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
+{
+	if (command->without_reboot) {
+		/* Give the data plane time to fail the I/O from before the fence. */
+		if (cluster->membership == DSM_MEMBERSHIP_FENCED &&
+		    !cluster_has_reached(cluster, cluster->fenced_ms + DSM_CLUSTER_FENCED_MS))
+			return false;
+		dsm_cluster_waive_reboot(cluster);
+	} else {
+		struct dsm_cluster_lun *unread = lun == cluster->arbiter
+							 ? check_all_luns(cluster, command)
+							 : NULL;
+
+		if (refuse_until_reboot(cluster, command, lun, action))
+			return true;
+		if (unread)
+			return await_plain_lun(cluster, command, unread, action);
+	}
+	if (is_op(command, DSM_RESERVATION_UNFENCE) && lun == cluster->arbiter)
+		cluster->broadcasts |= 1U << DSM_RESERVATION_UNFENCING;
+	return start(cluster, command, lun, action);
+}
+
+static bool checks_users(const struct dsm_cluster *cluster,
+			 const struct dsm_cluster_command *command,
+			 const struct dsm_cluster_lun *lun, const struct dsm_reservation_view *view)
+{
+	const bool registered = view->record->intent == DSM_RESERVATION_REGISTERED;
+	const bool unregisters = is_op(command, DSM_RESERVATION_LEAVE) ||
+				 (is_op(command, DSM_RESERVATION_CLEAR) && command->request.force);
+
+	if (command->only_if_unused)
+		return registered || (cluster->has_arbiter && has_lost_key(view));
+	return unregisters && registered && lun == cluster->arbiter;
 }
 
 static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
@@ -444,15 +520,14 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 	if (has(command, NEEDS_OPEN) && view.awaits_open)
 		return has_waited(cluster, command) &&
 		       finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, view.reason, action);
-	if (is_op(command, DSM_RESERVATION_UNFENCE))
-		return unfence(cluster, command, lun, action);
-	/* Otherwise a leave and a join would readmit the users that an unfence refuses. */
-	if (is_op(command, DSM_RESERVATION_LEAVE) && lun == cluster->arbiter &&
-	    dsm_cluster_may_be_fenced(cluster))
-		return start_if_unused(cluster, command, lun, action);
-	if (command->only_if_unused && (view.record->intent == DSM_RESERVATION_REGISTERED ||
-					(cluster->has_arbiter && has_lost_key(&view))))
-		return start_if_unused(cluster, command, lun, action);
+	if (has(command, JOINS))
+		return join(cluster, command, lun, action);
+	/* Only the record shows that an independent LUN requires a reboot, and a leave replaces it. */
+	if (is_op(command, DSM_RESERVATION_LEAVE) && !cluster->has_arbiter && has_lost_key(&view) &&
+	    refuse_until_reboot(cluster, command, lun, action))
+		return true;
+	if (checks_users(cluster, command, lun, &view))
+		return leave(cluster, command, lun, action);
 	return start(cluster, command, lun, action);
 }
 

@@ -20,6 +20,12 @@ static inline void cluster_touch_all(struct dsm_cluster *cluster)
 		cluster_touch(cluster, lun);
 }
 
+static inline void cluster_reconfigure_luns(struct dsm_cluster *cluster)
+{
+	cluster->config_version++;
+	cluster_touch_all(cluster);
+}
+
 /** Return whether @at_ms has been reached. If not, evaluate everything again at that time. */
 static inline bool cluster_has_reached(struct dsm_cluster *cluster, uint64_t at_ms)
 {
@@ -82,6 +88,14 @@ bool roster_may_miss(const struct dsm_cluster *cluster, uint64_t key);
 void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key, bool removed);
 /** Whether this node has ever seen @key as that of a member. */
 bool roster_has_seen(const struct dsm_cluster *cluster, uint64_t key);
+
+/* ---- reboot.c ---- */
+
+/** Return the reason that the @record of the arbiter, or of an independent LUN, shows. */
+enum dsm_reboot reboot_reason_of(const struct dsm_cluster *cluster,
+				 const struct dsm_reservation_record *record);
+/** With an arbiter, require a reboot of this node if @lun shows a reason. */
+void reboot_check_lun(struct dsm_cluster *cluster, const struct dsm_cluster_lun *lun);
 
 /* ---- commands.c ---- */
 

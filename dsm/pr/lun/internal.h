@@ -99,9 +99,8 @@ enum reservation_support {
 
 /** What is known about this node's last join. */
 enum reservation_join {
-	JOIN_OVER_KEY,    /* our key was registered before, or a previous daemon has joined */
+	JOIN_OVER_KEY,    /* our key was registered before, or the join is complete */
 	JOIN_WITHOUT_KEY, /* our key was not registered when it started */
-	JOIN_OPENED,      /* the LUN was open afterwards, so the join has not followed a fence */
 };
 
 /** What was observed since our key was last verified, and may explain its loss. As bits. */

@@ -148,8 +148,7 @@ bool reservation_must_rejoin(const struct dsm_reservation *pr)
 
 static bool is_nonmember(const struct dsm_reservation *pr)
 {
-	return pr->membership == DSM_MEMBERSHIP_LOST || pr->membership == DSM_MEMBERSHIP_OUT ||
-	       pr->membership == DSM_MEMBERSHIP_FENCED;
+	return dsm_membership_is_out(pr->membership);
 }
 
 /* Only a fence closes an open LUN. A fence also changes the intent; see below. */
@@ -161,7 +160,7 @@ bool reservation_is_barred(const struct dsm_reservation *pr)
 
 static void open_lun(struct dsm_reservation *pr)
 {
-	pr->join = JOIN_OPENED;
+	pr->join = JOIN_OVER_KEY;
 	pr->record.use = DSM_USE_OPEN;
 	pr->record_dirty = true;
 }

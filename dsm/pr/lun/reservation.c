@@ -28,9 +28,7 @@ void dsm_reservation_init(struct dsm_reservation *pr, const struct dsm_reservati
 		pr->record = *record;
 		pr->inherited = record->unconfirmed;
 		pr->confirmed_offset = record->confirmed_offset;
-		pr->join = !record->confirmed            ? JOIN_WITHOUT_KEY
-			   : record->use == DSM_USE_OPEN ? JOIN_OPENED
-							 : JOIN_OVER_KEY;
+		pr->join = record->confirmed ? JOIN_OVER_KEY : JOIN_WITHOUT_KEY;
 	}
 	reservation_end_temporary(pr);
 	reservation_apply_membership(pr);
@@ -333,12 +331,6 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 
 /* ---- status queries ---- */
 
-static bool has_kept_key(const struct dsm_reservation *pr)
-{
-	return pr->join == JOIN_OPENED && pr->record.intent == DSM_RESERVATION_REGISTERED &&
-	       !pr->split && pr->observed.own > reservation_count_unconfirmed(pr);
-}
-
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out)
 {
 	*out = (struct dsm_reservation_view){
@@ -363,7 +355,6 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.may_open = pr->record.use == DSM_USE_OPEN || pr->granted == DSM_NEED_OPEN,
 		.peer_key_absent = pr->cur_request.peer_key_absent,
 		.seems_retired = reservation_seems_retired(pr),
-		.kept_key = has_kept_key(pr),
 		.aptpl = reservation_uses_aptpl(pr),
 		.snapshot = &pr->snapshot,
 	};

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Searches for a user of a map in a worker thread, so that a refusal can name it. */
-#include <fcntl.h>
-#include <linux/fs.h>
 #include <stdlib.h>
-#include <sys/ioctl.h>
-#include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
 #include "util/memory.h"
 #include "util/pool.h"
-#include "util/shortage.h"
 
 #include "holder.h"
 #include "map.h"
@@ -19,24 +14,8 @@ struct search {
 	struct dm_maps *maps;
 	uint32_t handle;
 	char uuid[DM_UUID_MAX];
-	bool blocked;
 	struct plane_map_user user;
 };
-
-/*
- * The page cache of a device is written and dropped on its last close, which does not happen while a
- * volume holds it. A write from before a fence must fail now instead of succeeding after the unfence.
- */
-static void drop_cache(dev_t device)
-{
-	cleanup(closep) int fd = -1;
-	char node[32];
-
-	snprintf(node, sizeof(node), "/dev/dm-%u", minor(device));
-	fd = SHORTAGE_RETRY(-1, open(node, O_RDONLY | O_CLOEXEC));
-	if (fd >= 0)
-		ioctl(fd, BLKFLSBUF, 0);
-}
 
 static void run_search(struct pool_job *job)
 {
@@ -51,8 +30,6 @@ static void run_search(struct pool_job *job)
 	if (device.open_count == 0)
 		return;
 	user->active = holder_find_user(&device, user->checked_ms, user->text, sizeof(user->text));
-	if (search->blocked && !user->active)
-		drop_cache(device.device);
 }
 
 static void on_searched(struct pool_job *job)
@@ -79,7 +56,6 @@ void dm_map_find_user(struct dm_map *map)
 		.job = { .run = run_search, .done = on_searched },
 		.maps = map->maps,
 		.handle = map->handle,
-		.blocked = map->spec.blocked,
 		.user.checked_ms = dm_maps_now_ms(map->maps),
 	};
 	strcpy(search->uuid, map->uuid);

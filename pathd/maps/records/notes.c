@@ -10,10 +10,9 @@
 static struct run_key map_key(const struct map_record *record, enum map_note note)
 {
 	static const char *const names[] = {
-		[NOTE_NO_QUEUEING] = "no-queueing",
-		[NOTE_REMOVED] = "removed",
-		[NOTE_UNMAPPED] = "unmapped",
-		[NOTE_PASSIVE] = "passive",
+		[NOTE_NO_QUEUEING] = "no-queueing", [NOTE_REMOVED] = "removed",
+		[NOTE_UNMAPPED] = "unmapped",       [NOTE_PASSIVE] = "passive",
+		[NOTE_WAS_PLAIN] = "was-plain",
 	};
 
 	return run_key("%s %s", names[note], record->stored.wwid);
@@ -37,6 +36,7 @@ void notes_clear_map(struct manager *manager, const struct map_record *record)
 	notes_set_map(manager, record, NOTE_REMOVED, false);
 	notes_set_map(manager, record, NOTE_UNMAPPED, false);
 	notes_set_map(manager, record, NOTE_PASSIVE, false);
+	notes_set_map(manager, record, NOTE_WAS_PLAIN, false);
 }
 
 /* A session keeps its ID across a restart. A port does not, but it keeps its SCSI host. */

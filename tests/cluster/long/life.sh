@@ -6,6 +6,7 @@
 #   - the block of a user that existed when its node was fenced has not changed since that fence
 #   - every member writes to every cluster disk
 #   - no retired LUN has a key
+#   - the watchdog script restarts no member
 # Usage: life.sh SEED [EVENTS]
 . "$(dirname "$0")/../lib.sh" "$@"
 export PATHD_SOURCE=${PATHD_SOURCE:-$cluster_lib/../..}
@@ -129,12 +130,18 @@ fence() { # VICTIM [--force]
 		fenced[$lun $tag]=$(number_on_disk "$lun" "$tag")
 	done
 }
-holds_no_io() { on "$1" ctl map list --json | jq -e 'all(.maps[]; .stats.queued == 0)'; } # NODE
-# An impatient administrator first tries it without stopping the users. The checks judge the effect.
+must_reboot() { ! on "$1" watchdog; } # NODE
+# An impatient administrator first tries it without a reboot. The checks judge the effect.
 readmit() { # NODE
 	on "$1" agent on "$1" >&2 && sleep 2
-	must "node $1 stops its users" on "$1" stop_writers
-	must "the no-path policy fails the held I/O of node $1" wait_until 9 holds_no_io "$1"
+	must "the watchdog script fails on node $1" must_reboot "$1"
+	if ((RANDOM % 2)) && ! reports_loss "$1" >&2; then
+		must "node $1 stops its users" on "$1" stop_writers
+		must "node $1 is unfenced without a reboot" on "$1" pr unfence --all --without-reboot
+	else
+		power_off "$1"
+		power_on "$1"
+	fi
 	admit "$1"
 }
 create_lun() { # sets $lun
@@ -266,5 +273,6 @@ for ((count = 1; count <= events; count++)); do
 	must "the members write" members_write
 	must "no fenced user has written" fenced_users_are_silent
 	must "no retired LUN has a key" retired_luns_are_free
+	for node in $(nodes_in member); do must "the watchdog script spares node $node" on "$node" watchdog; done
 done
 finish

@@ -124,7 +124,7 @@ fault_pool() {
 	done
 	return 0
 }
-fault_fence() { if [ "$1" = on ]; then on b ctl pr fence 1 --all; else ctl pr unfence --all; fi; }
+fault_fence() { if [ "$1" = on ]; then on b ctl pr fence 1 --all; else ctl pr unfence --all --without-reboot; fi; }
 
 # ---- the check ----
 

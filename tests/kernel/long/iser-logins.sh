@@ -265,7 +265,7 @@ test_fencing() {
 	end_pathd && start_pathd
 	check "node a is still fenced after a restart" wait_until 20 is_state fenced
 	equals "node a has no key" "$(registrations a a1)" 0
-	exits "pr unfence succeeds" 0 pr unfence "$map"
+	exits "pr unfence succeeds" 0 pr unfence "$map" --without-reboot
 	check "writes succeed again" wait_until 10 write 8
 	end_node b
 	disconnect

@@ -88,12 +88,12 @@ fence_with_held_write "held write"
 held_write_fails "held write: it fails while there is still no path"
 restore_paths
 check "held write: the sessions recover" wait_until 10 eval '[ "$(sessions_up)" = 3 ]'
-exits "held write: pr unfence succeeds" 0 pr unfence --all
+exits "held write: pr unfence succeeds" 0 pr unfence --all --without-reboot
 write_is_discarded "held write"
 
 arbiter_map=$(find_map_of quorum 1; echo "$map")
 fence_with_held_write "immediate unfence"
-exits "immediate unfence: node a is a member again" 0 pr unfence "$arbiter_map"
+exits "immediate unfence: node a is a member again" 0 pr unfence "$arbiter_map" --without-reboot
 restore_paths
 held_write_fails "immediate unfence: the held write fails"
 write_is_discarded "immediate unfence"

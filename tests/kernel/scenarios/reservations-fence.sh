@@ -64,7 +64,7 @@ check "all three paths are registered" wait_until 60 has_registrations a 3
 settle # udev reads the map after a write
 exits "node b fences node a while it is idle" 0 on b pr fence 1 "$map"
 check "node a detects the fence without I/O" wait_until 30 is_state fenced
-exits "pr unfence succeeds" 0 pr unfence "$map"
+exits "pr unfence succeeds" 0 pr unfence "$map" --without-reboot
 check "a write succeeds after pr unfence" wait_until 30 write
 
 # ---- fenced while pathd is not running ----
@@ -75,7 +75,7 @@ before=$(changes)
 start_pathd
 check "the restarted daemon detects the fence" wait_until 60 is_state fenced
 equals "the restarted daemon registers no key" "$(registrations a) $(changes)" "0 $before"
-exits "pr unfence succeeds" 0 pr unfence "$map"
+exits "pr unfence succeeds" 0 pr unfence "$map" --without-reboot
 check "a write succeeds after pr unfence" wait_until 30 write
 ctl logout "$iqn" --portal 10.0.3.2 >/dev/null
 fault refuse on 1

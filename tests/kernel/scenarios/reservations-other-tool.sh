@@ -57,7 +57,7 @@ exits "a verify reports it" 3 pr verify "$map"
 equals "node a has not registered again" "$(registrations a)" 0
 fatal_on_success refused "node a cannot write" "rror|exchange" 1 write
 settle
-exits "an unfence succeeds" 0 pr unfence --all
+exits "an unfence succeeds" 0 pr unfence --all --without-reboot
 check "both paths are active again" wait_until 10 has_active "$map" 2
 check "node a writes again" write
 

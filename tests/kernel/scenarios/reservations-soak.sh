@@ -83,7 +83,7 @@ round() {
 	after=$(read_medium)
 	[ "$after" = "$fenced" ] || fail "no write reaches the medium after the fence" "found $after, expected $fenced" "$after" "$fenced"
 	wait_until 60 is_state fenced || fail "node a reports that it is fenced" "$(state)"
-	wait_until 60 pr unfence --all || fail "pr unfence succeeds on node a" "$(pr unfence --all 2>&1)"
+	wait_until 60 pr unfence --all --without-reboot || fail "pr unfence succeeds on node a" "$(pr unfence --all --without-reboot 2>&1)"
 	wait_until 60 has_active "$map" 2 || fail "both paths are active after pr unfence" "$(path_states "$map")"
 }
 end=$((SECONDS + seconds))

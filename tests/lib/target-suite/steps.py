@@ -251,7 +251,7 @@ def fence(run):
         wait_for("clients", lambda: sum(fenced.map(lun)["stats"]["clients"] for lun in run.luns), 0)
         if fenced is run.a:
             resize_without_key(run)
-        fenced.call("ChangeReservation", action="unfence")
+        fenced.call("ChangeReservation", action="unfence", without_reboot=True)
         expect_members(run, fenced, survivor)
         flush(run, fenced)
 

@@ -208,7 +208,8 @@ static void add_lun(struct world *world, size_t node, size_t lun)
 	if (own->added)
 		return;
 	own->added = true;
-	own->dsm = (struct dsm_cluster_lun){ .optional = world->optional && array_of(lun) == 1 };
+	own->dsm = (struct dsm_cluster_lun){ .optional = world->optional && array_of(lun) == 1,
+					     .was_plain = own->was_plain };
 	dsm_cluster_add(&host->cluster, &own->dsm);
 }
 
@@ -407,12 +408,14 @@ static void read_plain_keys(struct world *world, size_t node, size_t lun)
 	for (size_t other = 0; other < NODES; other++)
 		if (oracle_has_key(world, other, lun))
 			dsm_node_list_add(&nodes, (uint16_t)(other + 1));
+	own->was_plain |= nodes.count == 0;
+	own->dsm.was_plain = own->was_plain;
 	own->dsm.plain.nodes = nodes;
 	own->dsm.plain.read_ms = world->now_ms;
 	if (own->added)
 		dsm_cluster_touch(&host->cluster, &own->dsm);
 	host->run_ms = world->now_ms;
-	if (nodes.count > 0 && host->cluster.membership != DSM_MEMBERSHIP_LOST)
+	if (nodes.count > 0 && host->cluster.reboot != DSM_REBOOT_KEYS_LOST)
 		host_declare(world, node, lun);
 }
 
@@ -478,26 +481,13 @@ static void update_absent_luns(struct host *host)
 	}
 }
 
-static bool may_be_fenced(const struct host *host, const struct host_lun *own)
+static void find_user(struct host *host, size_t lun)
 {
-	struct dsm_reservation_view view = { 0 };
-
-	if (own->dsm.pr)
-		dsm_reservation_view(own->dsm.pr, &view);
-	return host->cluster.membership == DSM_MEMBERSHIP_FENCED ||
-	       view.state == DSM_RESERVATION_STATE_FENCED ||
-	       (dsm_cluster_may_be_fenced(&host->cluster) && !dsm_cluster_has_kept_key(&own->dsm));
-}
-
-static void find_user(struct host *host, size_t lun, const struct dsm_cluster_command *command)
-{
-	const bool leaves = command->request.op == DSM_RESERVATION_LEAVE;
-
-	host->luns[lun].dsm.stale_user = NULL;
+	host->luns[lun].dsm.user = NULL;
 	for (size_t each = 0; each < LUNS; each++)
-		if ((each == lun || lun == ARBITER) && host->luns[each].user != USER_NONE &&
-		    ((leaves && each == lun) || may_be_fenced(host, &host->luns[each])))
-			host->luns[lun].dsm.stale_user = "in use";
+		if ((each == lun || lun == ARBITER) && !host->luns[each].plain &&
+		    host->luns[each].user != USER_NONE)
+			host->luns[lun].dsm.user = "in use";
 }
 
 static void run_cluster(struct world *world, size_t node)
@@ -535,7 +525,7 @@ static void run_cluster(struct world *world, size_t node)
 		else if (action.kind == DSM_CLUSTER_DECLARE)
 			host_declare(world, node, lun);
 		else if (action.kind == DSM_CLUSTER_FIND_USER)
-			find_user(host, lun, action.command);
+			find_user(host, lun);
 		else if (action.kind == DSM_CLUSTER_BROADCAST)
 			broadcast(world, node, action.event.kind);
 		else if (action.kind == DSM_CLUSTER_MISSING)
@@ -543,6 +533,7 @@ static void run_cluster(struct world *world, size_t node)
 		else if (action.kind == DSM_CLUSTER_DONE)
 			container_of(action.command, struct host_command, dsm)->running = false;
 	}
+	host->reboot = host->cluster.reboot;
 	host->run_ms = host->cluster.wake_ms;
 }
 
@@ -582,8 +573,11 @@ void host_start(struct world *world, size_t node)
 		return;
 	world_trace(world, node, "starts");
 	host->running = true;
+	if (host->off_ms != NEVER)
+		host->booted_ms = world->now_ms;
 	host->off_ms = NEVER;
 	dsm_cluster_init(&host->cluster, host->boot_id);
+	dsm_cluster_require_reboot(&host->cluster, host->reboot);
 	if (world->listed)
 		dsm_cluster_set_nodes(&host->cluster,
 				      &(struct dsm_node_list){ .count = NODES + world->diskless,
@@ -641,9 +635,12 @@ void host_power_off(struct world *world, size_t node)
 
 	host_crash(world, node);
 	world_trace(world, node, "is off");
+	host->reboot = DSM_REBOOT_NONE;
 	host->off_ms = MIN_OF(host->off_ms, world->now_ms);
-	for (size_t lun = 0; lun < LUNS; lun++)
+	for (size_t lun = 0; lun < LUNS; lun++) {
 		host->luns[lun].user = USER_NONE;
+		host->luns[lun].was_plain = false;
+	}
 	for (size_t lun = 0; lun < LUNS; lun++)
 		for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
 			log_out(world, node, lun, gateway);
@@ -698,6 +695,16 @@ void host_set_attached(struct world *world, size_t node, size_t lun, bool attach
 	schedule_logins(world, node);
 }
 
+void host_retire(struct world *world, size_t node, size_t lun)
+{
+	struct host_lun *own = &world->hosts[node].luns[lun];
+
+	host_set_attached(world, node, lun, false);
+	own->storing = own->disk = (struct dsm_reservation_record){ 0 };
+	own->plain = true;
+	host_set_attached(world, node, lun, true);
+}
+
 void host_set_masked(struct world *world, size_t node, size_t lun, bool masked)
 {
 	if (world->hosts[node].luns[lun].masked == masked)
@@ -709,12 +716,25 @@ void host_set_masked(struct world *world, size_t node, size_t lun, bool masked)
 	schedule_logins(world, node);
 }
 
+/* The administrator keeps all users stopped meanwhile. */
+static bool runs_override(const struct host *host)
+{
+	for (size_t i = 0; i < COMMANDS; i++)
+		if (host->commands[i].running && host->commands[i].dsm.without_reboot)
+			return true;
+	return false;
+}
+
 void host_set_mounted(struct world *world, size_t node, size_t lun, bool mounted)
 {
 	struct host_lun *own = &world->hosts[node].luns[lun];
+	const bool available = own->plain ? own->was_plain && own->logins[0] != 0
+					  : oracle_uses_lun(world, node, lun);
 
-	if (mounted == (own->user != USER_NONE) || (mounted && !oracle_uses_lun(world, node, lun)))
+	if (mounted == (own->user != USER_NONE) || (mounted && !available) ||
+	    runs_override(&world->hosts[node]))
 		return;
+	own->bypasses_map = mounted && world_choose(world, 2);
 	world_trace(world, node, "%s LUN %zu", mounted ? "mounts" : "unmounts", lun);
 	own->user = mounted ? USER_CURRENT : USER_NONE;
 }

@@ -68,6 +68,8 @@ struct host_lun {
 	struct dsm_reservation_record storing, disk;
 	struct flight flight;
 	enum user user;
+	bool bypasses_map; /* ->user has opened the plain disk, or one path */
+	bool was_plain;    /* a read during this boot has shown no key of the cluster */
 	/* For the oracle. */
 	uint64_t closed_ms; /* the last time at which the node had certainly not opened the LUN */
 	uint64_t basis_ms;  /* the running request may rely on the arbiter's keys since this time */
@@ -100,6 +102,7 @@ struct host {
 	struct dsm_cluster cluster;
 	uint64_t run_ms;          /* when the coordinator runs next */
 	struct dsm_roster roster; /* on disk */
+	enum dsm_reboot reboot;   /* in the run state */
 	struct host_lun luns[LUNS];
 	struct host_command commands[COMMANDS];
 	/* For the oracle. */
@@ -113,9 +116,10 @@ struct host {
 	bool key_survived;         /* a preempt there missed a registration that was hidden */
 	uint64_t fenced_by[NODES]; /* when a node's fence of this node succeeded; 0: it has not */
 	uint64_t fenced_ms;        /* since when every member can see that; 0: it is not fenced */
-	uint64_t off_ms;           /* since when it is powered off; or NEVER */
-	bool forced_out;           /* a forced fence succeeded while it was off */
-	bool spares[NODES];        /* former members whose keys this node must not remove */
+	uint64_t booted_ms;
+	uint64_t off_ms;    /* since when it is powered off; or NEVER */
+	bool forced_out;    /* a forced fence succeeded while it was off */
+	bool spares[NODES]; /* former members whose keys this node must not remove */
 };
 
 struct world {
@@ -173,6 +177,8 @@ void tool_preempt(struct world *world, size_t node, size_t lun);
 void tool_register(struct world *world, size_t lun);
 /** Make @lun a cluster disk on this node, if it is plain and has a path. */
 void host_declare(struct world *world, size_t node, size_t lun);
+/** Make @lun plain again on this running node. No node may have a key there. */
+void host_retire(struct world *world, size_t node, size_t lun);
 /** Submit a command for @lun or ALL_LUNS. Returns NULL if that is not possible now. */
 struct host_command *host_submit(struct world *world, size_t node,
 				 const struct dsm_reservation_request *request, size_t lun);

@@ -132,6 +132,17 @@ static void track_membership(struct world *world, size_t node)
 		host->fenced_ms = world->now_ms;
 }
 
+static void check_reboot(struct world *world, size_t node)
+{
+	const struct host *host = &world->hosts[node];
+	const bool lost_key = host->reboot == DSM_REBOOT_FENCED ||
+			      host->reboot == DSM_REBOOT_KEYS_LOST;
+
+	if (lost_key && MAX_OF(host->present_ms, host->joining_ms) < host->booted_ms)
+		oracle_fail(world, node,
+			    "4: a node must reboot for a key that it lost before this boot");
+}
+
 /* ---- guarantee 1 ---- */
 
 static bool awaits_first_reservation(struct world *world, size_t node, size_t lun)
@@ -163,6 +174,15 @@ static void check_victim(struct world *world, size_t victim, size_t lun)
 	}
 }
 
+/* Only the target stops such a user. While ->barred, a path can have a key until it is withdrawn. */
+static bool writes_past_map(struct world *world, size_t node, size_t lun)
+{
+	const struct host_lun *own = &world->hosts[node].luns[lun];
+
+	return own->bypasses_map && !own->barred && own->logins[0] != 0 &&
+	       sim_lun_key(world_table(world, lun, 0), own->logins[0]) != 0;
+}
+
 /* This applies whether or not another node uses the LUN now. */
 static void check_target(struct world *world, size_t node, size_t lun)
 {
@@ -170,7 +190,8 @@ static void check_target(struct world *world, size_t node, size_t lun)
 
 	if (own->barred && world->protected[lun] && oracle_uses_lun(world, node, lun))
 		oracle_fail(world, node, "1: the target executes a write of a fenced node");
-	if (own->user == USER_STALE && relies_on_lun(world, node, lun))
+	if (own->user == USER_STALE &&
+	    (relies_on_lun(world, node, lun) || writes_past_map(world, node, lun)))
 		oracle_fail(world, node, "1: a user from before a fence writes again");
 }
 
@@ -257,6 +278,7 @@ void oracle_check(struct world *world)
 		const struct host *host = &world->hosts[node];
 
 		track_membership(world, node);
+		check_reboot(world, node);
 		track_plain_lun(&world->hosts[node]);
 		for (size_t lun = 0; lun < LUNS; lun++) {
 			check_evidence(world, node, lun);

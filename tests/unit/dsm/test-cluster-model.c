@@ -56,6 +56,27 @@ static struct host_command *add_disk(struct world *world, size_t node)
 	return host_submit(world, node, &join, SPARE);
 }
 
+static struct host_command *unfence_without_reboot(struct world *world, size_t node, size_t lun)
+{
+	struct host_command *command = submit(world, node, DSM_RESERVATION_UNFENCE, lun);
+
+	if (command)
+		command->dsm.without_reboot = true;
+	return command;
+}
+
+/* Returns true if the watchdog script has rebooted the node. */
+static bool run_watchdog(struct world *world, size_t node)
+{
+	const struct host *host = &world->hosts[node];
+
+	if (!host->running || dsm_cluster_reboot_reason(&host->cluster, NULL) == DSM_REBOOT_NONE)
+		return false;
+	host_power_off(world, node);
+	host_start(world, node);
+	return true;
+}
+
 static void set_links(struct world *world, size_t node, size_t array, bool up)
 {
 	for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
@@ -101,6 +122,8 @@ enum event {
 	ADD_DISK,
 	MASK,
 	TOOL_PREEMPT,
+	WATCHDOG,
+	OVERRIDE,
 	EVENT_COUNT,
 };
 
@@ -181,6 +204,14 @@ static void run_event(struct world *world, enum event event)
 	case TOOL_PREEMPT:
 		if (lun != ARBITER)
 			tool_preempt(world, node, lun);
+		break;
+	case WATCHDOG:
+		run_watchdog(world, node);
+		break;
+	case OVERRIDE:
+		for (size_t each = 0; each < LUNS; each++)
+			host_set_mounted(world, node, each, false);
+		unfence_without_reboot(world, node, ALL_LUNS);
 		break;
 	default:
 		run_command_event(world, event, node, lun);
@@ -264,13 +295,14 @@ static void recover(struct world *world)
 {
 	for (size_t node = 0; node < NODES; node++) {
 		host_start(world, node);
-		for (size_t lun = 0; lun < LUNS; lun++)
-			host_set_mounted(world, node, lun, false);
 		for (size_t lun = MIRROR; lun < LUNS && world->separate_keys; lun++)
 			host_set_attached(world, node, lun, false);
 	}
 	world_run(world, 100);
-	for (size_t turn = 0; turn < 2 * NODES; turn++) {
+	for (size_t node = 0; node < NODES; node++)
+		run_watchdog(world, node);
+	world_run(world, 100);
+	for (size_t turn = 0; turn < 3 * NODES; turn++) {
 		const size_t node = turn % NODES;
 		const struct dsm_reservation_request unfence = {
 			.op = DSM_RESERVATION_UNFENCE,
@@ -284,9 +316,15 @@ static void recover(struct world *world)
 								 DSM_RESERVATION_UNFENCE, ALL_LUNS))
 				: finishes(world, host_submit(world, node, &unfence, ALL_LUNS));
 
+		if (turn < NODES && world->hosts[node].reboot == DSM_REBOOT_DISK_ADDED)
+			run_watchdog(world,
+				     node); /* a node before it has registered on SPARE again */
+		expect(world, node, !run_watchdog(world, node),
+		       "4: a node must reboot again although the faults have ended");
 		if (unfence.force) /* its next check preempts old keys, and the others must see that */
 			world_run(world, 3 * CHECK_MS);
-		expect(world, node, done || turn < NODES, "4: an unfence fails after the faults");
+		expect(world, node, done || turn < 2 * NODES,
+		       "4: an unfence fails after the faults");
 	}
 	for (size_t node = 0; node < NODES; node++)
 		if (world->hosts[node].luns[SPARE].plain ||
@@ -305,6 +343,8 @@ static void recover(struct world *world)
 		for (size_t lun = 0; lun < LUNS; lun++)
 			expect(world, node, uses_all_paths(world, node, lun),
 			       "4: a node cannot use a LUN after the faults");
+		for (size_t lun = 0; lun < LUNS; lun++)
+			host_set_mounted(world, node, lun, false);
 		world->hosts[node].may_suspect_fence = world->hosts[node].key_survived = false;
 	}
 	for (size_t lun = 0; lun < LUNS; lun++)
@@ -387,6 +427,32 @@ static void drill_retired_lun(struct world *world, size_t node, size_t victim)
 	expect(world, victim, table->registration_count == 0, "4: a fence revives a retired LUN");
 }
 
+/* The victim uses a plain LUN, and misses that it becomes a cluster disk and is fenced. */
+static void drill_unnoticed_disk(struct world *world, size_t node, size_t victim)
+{
+	for (size_t each = 0; each < NODES; each++)
+		finishes(world, submit(world, each, DSM_RESERVATION_LEAVE, SPARE));
+	if (world->separate_keys || world_table(world, SPARE, 0)->registration_count > 0)
+		return;
+	for (size_t each = 0; each < NODES; each++)
+		host_retire(world, each, SPARE);
+	if (world_choose(world, 2)) { /* it is no member during this boot */
+		host_power_off(world, victim);
+		finishes(world, fence(world, node, victim, ALL_LUNS));
+		host_start(world, victim);
+	}
+	world_run(world, 1000);
+	host_set_mounted(world, victim, SPARE, true);
+	host_crash(world, victim);
+	finishes(world, add_disk(world, node));
+	finishes(world, fence(world, node, victim, ALL_LUNS));
+	host_set_stalled(world, victim, array_of(SPARE), world_choose(world, 2));
+	host_start(world, victim);
+	finishes(world, submit(world, victim, DSM_RESERVATION_UNFENCE, ALL_LUNS));
+	repair_host(world, victim);
+	world_run(world, 4 * CHECK_MS);
+}
+
 /* All nodes return at about the same time after a power failure. */
 static void drill_cold_start(struct world *world, size_t node, size_t other)
 {
@@ -436,8 +502,8 @@ static void drill_arbiter_restart(struct world *world, size_t node, size_t other
 	host_crash(world, other);
 	array_restart(world, 0);
 	world_run(world, CHECK_MS);
-	expect(world, node, finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ARBITER)),
-	       "4: a user of a LUN that has kept its keys prevents an unfence");
+	expect(world, node, finishes(world, unfence_without_reboot(world, node, ARBITER)),
+	       "4: the override fails after a restart of the arbiter");
 	world_run(world, CHECK_MS);
 	expect(world, node,
 	       uses_all_paths(world, node, MIRROR) && uses_all_paths(world, other, MIRROR),
@@ -449,9 +515,38 @@ static void drill_fence_after_restart(struct world *world, size_t node, size_t v
 	host_set_mounted(world, victim, world_choose(world, LUNS), true);
 	array_restart(world, 0);
 	world_run(world, 1000);
-	finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ARBITER));
+	finishes(world, unfence_without_reboot(world, node, ARBITER));
 	finishes(world, fence(world, node, victim, ALL_LUNS));
 	finishes(world, submit(world, victim, DSM_RESERVATION_UNFENCE, ALL_LUNS));
+}
+
+static void drill_leave_in_use(struct world *world, size_t node, size_t victim)
+{
+	struct host_command *leave = submit(world, victim, DSM_RESERVATION_LEAVE, ALL_LUNS);
+
+	host_set_mounted(world, victim, world_choose(world, LUNS), true);
+	leave->dsm.only_if_unused = false;
+	finishes(world, leave);
+	finishes(world, fence(world, node, victim, ALL_LUNS));
+	host_crash(world, victim);
+	host_start(world, victim);
+	finishes(world, submit(world, victim, DSM_RESERVATION_JOIN, ALL_LUNS));
+}
+
+/* Only the watchdog acts, and the cluster manager, which unfences a node after each boot. */
+static void drill_unattended_restart(struct world *world, size_t node, size_t victim)
+{
+	for (size_t array = 0; array < ARRAYS; array++)
+		array_restart(world, array);
+	world_run(world, CHECK_MS);
+	for (size_t each = 0; each < NODES; each++) {
+		if (run_watchdog(world, each))
+			submit(world, each, DSM_RESERVATION_UNFENCE, ALL_LUNS);
+		world_run(world, 1U << world_choose(world, 12));
+	}
+	world_run(world, 2 * CHECK_MS);
+	expect(world, node, !run_watchdog(world, node) && uses_all_paths(world, node, ARBITER),
+	       "4: a node needs more than one reboot after a restart of the arrays");
 }
 
 static void drill_array_restart(struct world *world, size_t node, size_t other)
@@ -512,6 +607,9 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 		drill_attach_while_fenced,
 		drill_retired_lun,
 		drill_cold_start,
+		drill_unnoticed_disk,
+		drill_leave_in_use,
+		drill_unattended_restart,
 	};
 	size_t node;
 

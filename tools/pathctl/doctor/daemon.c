@@ -100,8 +100,7 @@ static void check_fencing(struct doctor *doctor)
 			"choose an arbiter LUN on an array that keeps its keys through a restart "
 			"(APTPL)",
 			"the arbiter (the LUN that records cluster membership) may lose its "
-			"reservation keys when its array restarts; you must then run "
-			"`pathctl pr unfence --all` on every node");
+			"reservation keys when its array restarts; every node must then reboot");
 	pathd_call_on(&reservations, &context->client, context->socket_path, "ListReservations",
 		      NULL, timeout_ms);
 	if (pr_list_uncovered(member_of(reservations.message, "parameters"), maps, sizeof(maps)))

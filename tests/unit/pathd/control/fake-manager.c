@@ -754,6 +754,11 @@ void fake_event(struct manager *manager, uint64_t sequence, const char *text)
 							    &event);
 }
 
+enum dsm_reboot reservations_reboot_reason(const struct manager *manager)
+{
+	return DSM_REBOOT_NONE;
+}
+
 void manager_visit_deleted_luns(struct manager *manager,
 				void (*visit)(void *owner, const char *map), void *owner)
 {

@@ -205,6 +205,27 @@ static inline int run_op(enum dsm_reservation_op op, const char *map)
 	return result.code;
 }
 
+static inline void submit_override(const char *map, struct fixture_command_result *result)
+{
+	const struct manager_reservation_request change = { .map = map,
+							    .request.op = DSM_RESERVATION_UNFENCE,
+							    .without_reboot = true };
+	const struct manager_reply reply = fixture_reply(result);
+
+	assert_int_equal(manager_reservation_change(reserve->fixture->manager, &change, &reply,
+						    NULL),
+			 0);
+}
+
+static inline int unfence_without_reboot(const char *map)
+{
+	struct fixture_command_result result;
+
+	submit_override(map, &result);
+	fixture_wait(reserve->fixture, &result);
+	return result.code;
+}
+
 /* Does not wait for the login, because an unresponsive LUN keeps it from completing. */
 static inline void begin_login(void)
 {

@@ -269,7 +269,7 @@ static void fenced_node_blocks_all_maps_until_it_is_unfenced(void **state)
 	fixture_run(reserve->fixture, two_maps_have_all_paths);
 	peer_preempts(0, peers[0], 1);
 	fixture_run(reserve->fixture, all_are_blocked);
-	submit(DSM_RESERVATION_UNFENCE, NULL, &result);
+	submit_override(NULL, &result);
 	run_event_loop_ms(DSM_CLUSTER_FENCED_MS - 50);
 	assert_true(all_are_blocked(reserve->fixture));
 	assert_int_equal(registrations(0, 1), 0);
@@ -298,7 +298,7 @@ static void unfence_right_after_a_fence_blocks_all_maps_first(void **state)
 	start_cluster(peers);
 	for (unsigned int lun = 0; lun < 3; lun++)
 		peer_preempts(lun, peers[lun], 1);
-	submit(DSM_RESERVATION_UNFENCE, NULL, &result);
+	submit_override(NULL, &result);
 	fixture_run(reserve->fixture, all_are_blocked);
 	fixture_wait(reserve->fixture, &result);
 	assert_int_equal(result.code, 0);
@@ -315,6 +315,7 @@ static void fenced_node_needs_an_unfence_after_a_reboot(void **state)
 	fixture_run(reserve->fixture, all_are_blocked);
 	reserve->fixture->luns[3] =
 		(struct fixture_lun){ .present = true, .naa = 4, .blocks = 2048 };
+	reserve->fixture->boot_id[0] = 'x';
 	fixture_restart_changed(reserve->fixture, REBOOT);
 	log_in_again();
 	assert_int_equal(run_op(DSM_RESERVATION_JOIN, NULL), -EKEYREVOKED);
@@ -398,7 +399,7 @@ static void former_member_is_reported_until_it_is_fenced(void **state)
 
 	lose_keys_of_the_arbiter();
 	assert_int_equal(run_op(DSM_RESERVATION_JOIN, NULL), -ENOKEY);
-	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	assert_int_equal(unfence_without_reboot(NULL), 0);
 	run_event_loop_ms(1000);
 	problem = problem_of(EVENT_FORMER_MEMBER);
 	assert_non_null(strstr(problem.hint, "pathctl pr unfence --all"));
@@ -413,7 +414,7 @@ static void former_member_is_reported_until_it_is_fenced(void **state)
 static void former_member_survives_a_restart_and_keeps_luns_closed(void **state)
 {
 	lose_keys_of_the_arbiter();
-	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	assert_int_equal(unfence_without_reboot(NULL), 0);
 	fixture_restart_changed(reserve->fixture, REBOOT);
 	log_in_again();
 	run_event_loop_ms(1000);
@@ -743,6 +744,7 @@ static void member_registers_again_after_a_clear_but_not_after_a_preempt(void **
 	assert_int_equal(sim_lun_pr_out(&reserve->luns[1], peers[1], SCSI_PR_CLEAR,
 					SCSI_PR_TYPE_NONE, fixture_node_key(2), 0),
 			 0);
+	run_event_loop_ms(500);
 	peer_preempts(2, peers[2], 1);
 	run_event_loop_ms(500);
 	assert_string_equal(state_of(1), "joined");
@@ -751,12 +753,12 @@ static void member_registers_again_after_a_clear_but_not_after_a_preempt(void **
 	assert_int_equal(registrations(2, 1), 0);
 	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -EKEYREVOKED);
 	assert_int_equal(registrations(0, 2), 1);
-	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, wwid_of(0)), 0);
+	assert_int_equal(unfence_without_reboot(wwid_of(0)), 0);
 	run_event_loop_ms(300);
 	assert_string_equal(state_of(2), "joined");
 }
 
-static void unfence_succeeds_if_it_is_the_first_to_detect_a_preempt(void **state)
+static void override_succeeds_if_it_is_the_first_to_detect_a_preempt(void **state)
 {
 	uint32_t peers[3];
 
@@ -764,7 +766,7 @@ static void unfence_succeeds_if_it_is_the_first_to_detect_a_preempt(void **state
 	start_cluster(peers);
 	peer_preempts(1, peers[1], 1);
 	peer_preempts(2, peers[2], 1);
-	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	assert_int_equal(unfence_without_reboot(NULL), 0);
 	assert_string_equal(state_of(1), "joined");
 	assert_string_equal(state_of(2), "joined");
 }
@@ -905,7 +907,7 @@ static void retirement_that_cannot_be_stored_is_undone(void **state)
 static void fence_that_fails_on_the_arbiter_still_removes_other_keys(void **state)
 {
 	lose_keys_of_the_arbiter();
-	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	assert_int_equal(unfence_without_reboot(NULL), 0);
 	register_third_host(0, FOREIGN_KEY + 1); /* it has the ID of node 2 */
 	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
 	assert_int_equal(registrations(1, 2) + registrations(2, 2), 0);
@@ -1074,19 +1076,50 @@ static void fence_is_repeated_if_the_victim_registers_again_meanwhile(void **sta
 		assert_int_equal(registrations(lun, 2), 0);
 }
 
-/* Such requests were issued before the fence, and could overwrite the data of another node. */
-static void unfence_is_refused_while_requests_wait_for_a_path(void **state)
+static enum dsm_reboot reboot_reason(void)
+{
+	return reservations_reboot_reason(reserve->fixture->manager);
+}
+
+static void fence_that_only_the_database_records_requires_a_reboot(void **state)
 {
 	uint32_t peers[3];
 
 	start_cluster(peers);
 	peer_preempts(0, peers[0], 1);
-	fixture_run(reserve->fixture, all_are_blocked);
-	fixture_map_by_id(reserve->fixture, map_of(1)->id)->queued = 1;
 	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), -ETXTBSY);
-	assert_true(all_are_blocked(reserve->fixture));
-	fixture_map_by_id(reserve->fixture, map_of(1)->id)->queued = 0;
-	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), 0);
+	run_event_loop_ms(100);
+	reserve->fixture->boot_id[0] = 'x'; /* loses the run state */
+	fixture_restart(reserve->fixture);
+	assert_int_equal(reboot_reason(), DSM_REBOOT_FENCED);
+}
+
+static void preempt_by_another_tool_requires_a_reboot(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	peer_preempts(2, peers[2], 1);
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, NULL), -ETXTBSY);
+	assert_int_equal(registrations(2, 1), 0);
+	assert_int_equal(reboot_reason(), DSM_REBOOT_FENCED);
+}
+
+static void without_an_arbiter_the_reboot_rule_applies_to_each_lun(void **state)
+{
+	uint32_t peers[3];
+
+	share_three_luns(peers);
+	reserve->tables = 0;
+	drop_registrations(1);
+	run_event_loop_ms(1000);
+	assert_int_equal(reboot_reason(), DSM_REBOOT_KEYS_LOST);
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, wwid_of(0)), 0);
+	assert_int_equal(run_op(DSM_RESERVATION_UNFENCE, wwid_of(1)), -ETXTBSY);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(1)), -EKEYREVOKED);
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(1)), -EKEYREVOKED);
+	assert_int_equal(unfence_without_reboot(wwid_of(1)), 0);
+	assert_int_equal(reboot_reason(), DSM_REBOOT_NONE);
 }
 
 static void no_key_is_registered_if_the_state_cannot_be_stored(void **state)
@@ -1142,7 +1175,7 @@ int main(void)
 		ROW(cluster_disk_stays_one_when_the_configuration_no_longer_names_it),
 		ROW(first_reservation_waits_for_corosync_and_its_nodes),
 		ROW(member_registers_again_after_a_clear_but_not_after_a_preempt),
-		ROW(unfence_succeeds_if_it_is_the_first_to_detect_a_preempt),
+		ROW(override_succeeds_if_it_is_the_first_to_detect_a_preempt),
 		ROW(node_names_no_fencing_node_without_evidence),
 		ROW(map_stays_plain_while_the_arbiter_has_lost_its_keys),
 		ROW(join_that_fails_after_registering_leaves_a_plain_map),
@@ -1161,7 +1194,9 @@ int main(void)
 		ROW(fence_fails_if_a_lun_that_had_the_victims_key_rejects_read_keys),
 		ROW(key_of_another_program_on_a_plain_lun_fails_a_fence_and_a_join),
 		ROW(fence_is_repeated_if_the_victim_registers_again_meanwhile),
-		ROW(unfence_is_refused_while_requests_wait_for_a_path),
+		ROW(fence_that_only_the_database_records_requires_a_reboot),
+		ROW(preempt_by_another_tool_requires_a_reboot),
+		ROW(without_an_arbiter_the_reboot_rule_applies_to_each_lun),
 		ROW(no_key_is_registered_if_the_state_cannot_be_stored),
 	};
 
