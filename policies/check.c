@@ -5,6 +5,7 @@
  * listed.
  */
 #include <errno.h>
+#include <string.h>
 
 #include "grouping.h"
 
@@ -40,6 +41,20 @@ static int check_names(const struct request *request, struct fault *fault)
 	return 0;
 }
 
+/* The name of an interface or a portal can stand for several paths. */
+static bool is_same_request(const struct policy_path_setting *a,
+			    const struct policy_path_setting *b)
+{
+	return strcmp(a->name, b->name) == 0;
+}
+
+static int reject_several(const struct policy_path_setting *setting, const char *what,
+			  struct fault *fault)
+{
+	return fault_set(fault, -EINVAL, "%s has several paths, but only one path can be %s",
+			 setting->name, what);
+}
+
 static int check_preferred(const struct request *request, struct fault *fault)
 {
 	const struct policy_path_setting *first = NULL;
@@ -55,6 +70,8 @@ static int check_preferred(const struct request *request, struct fault *fault)
 				"path %s: policy %s does not support a preferred path; only %s does",
 				setting->name, request->policy->name,
 				policy_names(POLICY_HAS_PREFERRED).text);
+		if (first && is_same_request(first, setting))
+			return reject_several(setting, "preferred", fault);
 		if (first)
 			return fault_set(fault, -EINVAL,
 					 "path %s: only one path can be preferred, and path %s "
@@ -95,6 +112,7 @@ static int check_weights(const struct request *request, struct fault *fault)
 static int check_subset(const struct request *request, struct fault *fault)
 {
 	const struct policy_path_setting *primary = NULL;
+	const bool one_primary = request->policy->flags & POLICY_ONE_PRIMARY;
 	bool some_optimized = false;
 	size_t standby = 0;
 
@@ -107,7 +125,9 @@ static int check_subset(const struct request *request, struct fault *fault)
 			standby++;
 		if (setting->role != POLICY_ROLE_PRIMARY)
 			continue;
-		if (primary && (request->policy->flags & POLICY_ONE_PRIMARY))
+		if (primary && one_primary && is_same_request(primary, setting))
+			return reject_several(setting, "primary", fault);
+		if (primary && one_primary)
 			return fault_set(fault, -EINVAL,
 					 "path %s: %s allows only one primary path, and path "
 					 "%s already is primary",

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
+
 const struct policy_ops *const policy_table[] = {
 	&policy_failover,
 	&policy_round_robin,
@@ -12,6 +14,16 @@ const struct policy_ops *const policy_table[] = {
 	&policy_weighted_paths,
 	&policy_least_blocks,
 	NULL,
+};
+
+static const struct {
+	const char *name;
+	const struct policy_ops *policy;
+} synonyms[] = {
+	{ "least-queue", &policy_least_queue_depth },
+	/* multipath.conf selects these policies by their path selectors. */
+	{ "queue-length", &policy_least_queue_depth },
+	{ "service-time", &policy_least_blocks },
 };
 
 const struct policy_ops *policy_find(const char *name)
@@ -24,11 +36,10 @@ const struct policy_ops *policy_find(const char *name)
 		    (name[0] == '0' + (char)policy->number && name[1] == '\0'))
 			return policy;
 	}
-	/* multipath.conf selects these two policies by their path selectors. */
-	if (strcmp(name, policy_least_blocks.selector) == 0)
-		return &policy_least_blocks;
-	return strcmp(name, policy_least_queue_depth.selector) == 0 ? &policy_least_queue_depth
-								    : NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++)
+		if (strcmp(name, synonyms[i].name) == 0)
+			return synonyms[i].policy;
+	return NULL;
 }
 
 struct policy_names policy_names(unsigned int flags)

@@ -793,11 +793,13 @@ struct plane_ops {
 struct plane_host_ops {
 	/** The device in which the kernel logs failed requests; see host/kernel-log.h. May be NULL. */
 	const char *error_log;
-	/** Maximum time a command waits for map_ready(). */
+	/** Maximum time a command waits for map_ready() or map_is_current(). */
 	uint32_t map_ready_ms;
 
 	/** Whether the map has its paths and can be opened by name. */
 	bool (*map_ready)(struct plane *plane, uint32_t map_id);
+	/** Whether the kernel uses the table that was last published, or has no such map. */
+	bool (*map_is_current)(struct plane *plane, uint32_t map_id);
 	/** Whether the map can be opened by name, even if it lacks a path. */
 	bool (*map_has_node)(struct plane *plane, uint32_t map_id);
 	/** Get the size that the kernel's device has now; 0 if there is none. */

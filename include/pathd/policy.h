@@ -144,7 +144,10 @@ struct policy_ops {
 /** All policies, ordered by number; NULL-terminated. */
 extern const struct policy_ops *const policy_table[];
 
-/** policy_find - look up a policy by name, alias or number ("2"), or as service-time or queue-length. Returns NULL if not found. */
+/**
+ * policy_find - look up a policy by name, alias or number ("2"), or by a synonym such as
+ * service-time. Returns NULL if not found.
+ */
 const struct policy_ops *policy_find(const char *name);
 
 struct policy_names {
@@ -161,6 +164,8 @@ struct policy_path_setting {
 	enum policy_role role;
 	bool preferred;
 	uint32_t weight;
+	/* the specified members, as POLICY_HAS_ROLES, POLICY_HAS_PREFERRED and POLICY_HAS_WEIGHTS */
+	unsigned int specified;
 };
 
 /**

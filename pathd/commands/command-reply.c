@@ -75,6 +75,34 @@ static bool waits_for_device(struct command *command)
 	return false;
 }
 
+static bool can_load_table(const struct map *map)
+{
+	return map_count_usable(map, NULL) > 0 && !*map_load_failure(map) &&
+	       !condition_is_active(&map->origin, CONDITION_TAKEN_OVER);
+}
+
+/* The engine needs no wait, because nothing can delay or reject a table that it has accepted. */
+static bool waits_for_table(struct command *command)
+{
+	struct manager *manager = command->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const struct map *map = command->table_map_id ? map_by_id(manager, command->table_map_id)
+						      : NULL;
+	struct manager_part part = { .deferred = true };
+
+	if (!host || !map || host->map_is_current(manager->plane, map->id))
+		return false;
+	if (can_load_table(map) &&
+	    manager_now_ms(manager) < command->waiting_since_ms + host->map_ready_ms) {
+		map_devices_poll_later(manager);
+		return true;
+	}
+	part.object = map->record->stored.name;
+	if (command->reply.part)
+		command->reply.part(command->reply.owner, &part);
+	return false;
+}
+
 /*
  * A callback may safely start a command, which is appended to the list, or call
  * manager_cancel_replies(), which only clears the reply.
@@ -87,7 +115,7 @@ void commands_flush(struct manager *manager, bool may_finish)
 	list_for_each_safe(command, after, &manager->core.commands, node) {
 		deliver_parts(command);
 		if (command->refs > 0 || !(may_finish || command->urgent) ||
-		    waits_for_device(command))
+		    waits_for_device(command) || waits_for_table(command))
 			continue;
 		if (!command->session_succeeded && command->fault.code == 0) {
 			if (command->unreachable_fault.code < 0 && command->fallback &&

@@ -287,10 +287,10 @@ const char *manager_lun_map(struct manager *manager, const struct manager_lun *l
  * manager_policy_set - set a map's path selection policy, apply it and store it. Vendor, product
  * and default policies can be set only in pathd.conf.
  * @policy: name, alias or number; NULL keeps the policy and changes only the settings
- * @settings: per-path settings; a path that is not listed is reset to unset with weight 0
+ * @merge: keep the path settings that @settings does not specify, instead of resetting them
  */
 int manager_policy_set(struct manager *manager, const char *map, const char *policy,
-		       const struct policy_path_setting *settings, size_t setting_count,
+		       const struct policy_path_setting *settings, size_t setting_count, bool merge,
 		       const struct manager_reply *reply, struct fault *fault);
 
 /** manager_policy_reset - delete the map's stored policy, so that pathd.conf applies again. */

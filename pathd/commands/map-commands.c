@@ -17,8 +17,10 @@
 #include "maps/paths/paths.h"
 #include "maps/port-switch.h"
 #include "maps/records/records.h"
+#include "path-settings.h"
 #include "util/memory.h"
 
+#define EVENT_SIZE 96
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
 
 /* New map settings that are being written to the state database. */
@@ -64,6 +66,21 @@ static const char *old_name(const char *name, const struct map_record *record,
 	return out;
 }
 
+/* Applies a stored policy with its path settings, and returns the text of the event. */
+static const char *apply_policy(struct map *map, char text[EVENT_SIZE])
+{
+	const struct policy_ops *old = map->plan.policy;
+
+	apply_settings(map);
+	map_choose_policy(map);
+	if (old && old != map->plan.policy)
+		snprintf(text, EVENT_SIZE, "policy changed from %s to %s", old->name,
+			 map->plan.policy->name);
+	else
+		snprintf(text, EVENT_SIZE, "settings of policy %s changed", map->plan.policy->name);
+	return text;
+}
+
 static void apply(const struct command_change *stored)
 {
 	const struct map_change *change = stored->data;
@@ -71,7 +88,8 @@ static void apply(const struct command_change *stored)
 	struct map *map = record->map;
 	const bool renamed = strcmp(record->stored.name, change->stored.name) != 0 ||
 			     strcmp(record->stored.alias, change->stored.alias) != 0;
-	char old[OLD_NAME_SIZE];
+	const char *what = change->what;
+	char old[OLD_NAME_SIZE], text[EVENT_SIZE];
 
 	record->changing = false;
 	if (strcmp(record->stored.name, change->stored.name) != 0)
@@ -82,8 +100,12 @@ static void apply(const struct command_change *stored)
 		record->paths = change->paths;
 		record->path_count = change->path_count;
 	}
+	if (change->with_paths && map) {
+		what = apply_policy(map, text);
+		command_await_table(stored->command, map->id);
+	}
 	named_event(change->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "map",
-		    record->stored.name, "%s", change->what);
+		    record->stored.name, "%s", what);
 	no_path_set_preexisting(change->manager, record);
 	if (!map)
 		return;
@@ -91,9 +113,7 @@ static void apply(const struct command_change *stored)
 		map_plan_rename(map);
 	if (map->plan.renamed)
 		command_await_map(stored->command, map->id);
-	if (change->with_paths)
-		apply_settings(map);
-	map_note(map, change->what);
+	map_note(map, what);
 	map_touch(map);
 }
 
@@ -412,51 +432,11 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 
 /* ---- policy ---- */
 
-static size_t fill_policy_paths(const struct map *map, struct policy_path paths[POLICY_PATHS_MAX])
-{
-	const struct path *path;
-	size_t count = 0;
-
-	list_for_each(path, &map->paths, in_map)
-		paths[count++] = (struct policy_path){
-			.path_id = path->id,
-			.usable = path_allows(path, PATH_HOLDS_ACCESS),
-			.target_preferred = path->dsm.lun.port.preferred,
-			.access = path_access(path),
-		};
-	return count;
-}
-
-/* Stores path settings by target and portal, because path IDs do not survive a restart. */
-static void copy_path_settings(struct map_change *change, const struct map *map,
-			       const struct policy_path_setting *settings, size_t count)
-{
-	change->with_paths = true;
-	if (count == 0)
-		return;
-	change->paths = memory_new_array(count, sizeof(*change->paths));
-	for (size_t i = 0; i < count; i++) {
-		const struct path *path = map_path(map, settings[i].path_id);
-		struct store_path *kept = &change->paths[change->path_count];
-
-		if (!path) /* policy_check() has rejected unknown paths */
-			continue;
-		memcpy(kept->wwid, change->stored.wwid, sizeof(kept->wwid));
-		snprintf(kept->target_name, sizeof(kept->target_name), "%s", path->nexus->target);
-		kept->address = *path->nexus->address;
-		kept->role = settings[i].role;
-		kept->preferred = settings[i].preferred;
-		kept->weight = settings[i].weight;
-		change->path_count++;
-	}
-}
-
 int manager_policy_set(struct manager *manager, const char *map, const char *policy,
-		       const struct policy_path_setting *settings, size_t setting_count,
+		       const struct policy_path_setting *settings, size_t setting_count, bool merge,
 		       const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(change_clear) struct map_change change = { 0 };
-	struct policy_path paths[POLICY_PATHS_MAX];
 	struct map *found = map_find_or_fail(manager, map, fault);
 	const struct policy_ops *ops;
 	int code;
@@ -470,8 +450,9 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		return fault_set_cause(fault, CAUSE_BAD_POLICY, -EINVAL,
 				       "unknown policy %s; valid policies: %s",
 				       policy ? policy : "", policy_names(0).text);
-	code = policy_check(ops, paths, fill_policy_paths(found, paths), settings, setting_count,
-			    fault);
+	code = path_settings_build(&(struct path_settings_request){ found, ops, settings,
+								    setting_count, merge },
+				   &change.paths, &change.path_count, fault);
 	if (code < 0 && fault)
 		fault->cause = CAUSE_BAD_POLICY;
 	if (code < 0)
@@ -483,7 +464,7 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		change.stored.specified |= STORE_MAP_POLICY;
 		snprintf(change.stored.policy, sizeof(change.stored.policy), "%s", ops->name);
 	}
-	copy_path_settings(&change, found, settings, setting_count);
+	change.with_paths = true;
 	submit(&change, reply);
 	return 0;
 }

@@ -22,6 +22,7 @@ commands_lib = static_library(
     'map-purge.c',
     'node-commands.c',
     'node-corosync.c',
+    'path-settings.c',
     'path-wait.c',
     'persistent-remove.c',
     'ping.c',

@@ -276,13 +276,22 @@ static void on_partial_result(void *owner, const struct manager_part *part)
 	json_object_array_add(call->results, result);
 }
 
-/* For a command with a single result, record only whether it left everything unchanged. */
+static struct json_object *extra_members(struct call *call)
+{
+	if (!call->extra_members)
+		call->extra_members = json_object_new_object();
+	return call->extra_members;
+}
+
+/* For a command with a single result, record only whether it was unchanged or deferred. */
 static void on_only_part(void *owner, const struct manager_part *part)
 {
 	struct call *call = owner;
 
 	if (part->unchanged)
 		snprintf(call->unchanged, sizeof(call->unchanged), "%s", part->detail);
+	if (part->deferred && !part->has_session)
+		put_flag(extra_members(call), "deferred", true);
 }
 
 static void on_done(void *owner, const struct fault *fault)
@@ -320,16 +329,12 @@ bool call_changed(const struct call *call)
 
 void call_add_text(struct call *call, const char *name, const char *text)
 {
-	if (!call->extra_members)
-		call->extra_members = json_object_new_object();
-	put_text_if(call->extra_members, name, text);
+	put_text_if(extra_members(call), name, text);
 }
 
 void call_add_number(struct call *call, const char *name, uint64_t number)
 {
-	if (!call->extra_members)
-		call->extra_members = json_object_new_object();
-	put_number(call->extra_members, name, number);
+	put_number(extra_members(call), name, number);
 }
 
 struct manager_reply call_await(struct call *call, const char *kind, const char *what)

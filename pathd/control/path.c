@@ -21,11 +21,20 @@ struct lookup {
 	char found[200]; /* names of all matches, for the error message */
 };
 
-/* Match a name of the form PORTAL/LUN. The default port may be omitted. */
+/* The default port may be omitted. */
+static bool matches_portal(const struct manager_path_view *view, const char *portal)
+{
+	struct iscsi_address lookup, address;
+
+	return iscsi_address_parse(portal, &lookup, NULL) == 0 &&
+	       iscsi_address_parse(view->portal, &address, NULL) == 0 &&
+	       iscsi_address_equal(&lookup, &address);
+}
+
+/* Match a name of the form PORTAL/LUN. */
 static bool matches_portal_and_lun(const struct manager_path_view *view, const char *name)
 {
 	const char *slash = strrchr(name, '/');
-	struct iscsi_address lookup, address;
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	char lun[16];
 
@@ -33,9 +42,7 @@ static bool matches_portal_and_lun(const struct manager_path_view *view, const c
 	if (!slash || strcmp(slash + 1, lun) != 0 || (size_t)(slash - name) >= sizeof(portal))
 		return false;
 	snprintf(portal, sizeof(portal), "%.*s", (int)(slash - name), name);
-	return iscsi_address_parse(portal, &lookup, NULL) == 0 &&
-	       iscsi_address_parse(view->portal, &address, NULL) == 0 &&
-	       iscsi_address_equal(&lookup, &address);
+	return matches_portal(view, portal);
 }
 
 static void find_path(void *owner, const struct manager_path_view *view)
@@ -79,6 +86,61 @@ int path_by_name(struct manager *manager, const char *map, const char *path, uin
 	if (code == 0)
 		*path_id = lookup.id;
 	return code;
+}
+
+/* The search for the paths through an interface or a portal. */
+struct route_lookup {
+	const char *name;
+	struct path_selection *selection;
+	const char *shared; /* a portal with both selected and other paths, or NULL */
+	size_t count;
+	struct target_portal {
+		char target[ISCSI_NAME_SIZE];
+		char portal[ISCSI_ADDRESS_TEXT_SIZE];
+		bool selected;
+	} seen[POLICY_PATHS_MAX];
+};
+
+static void find_by_route(void *owner, const struct manager_path_view *view)
+{
+	struct route_lookup *lookup = owner;
+	const bool selected = (*view->interface && strcmp(lookup->name, view->interface) == 0) ||
+			      matches_portal(view, lookup->name);
+	struct target_portal *seen;
+
+	for (seen = lookup->seen; seen < lookup->seen + lookup->count; seen++) {
+		if (strcmp(seen->target, view->target) != 0 ||
+		    strcmp(seen->portal, view->portal) != 0)
+			continue;
+		if (seen->selected != selected)
+			lookup->shared = seen->portal;
+		return;
+	}
+	lookup->count++;
+	snprintf(seen->target, sizeof(seen->target), "%s", view->target);
+	snprintf(seen->portal, sizeof(seen->portal), "%s", view->portal);
+	seen->selected = selected;
+	if (selected)
+		lookup->selection->ids[lookup->selection->count++] = view->id;
+}
+
+int paths_for_setting(struct manager *manager, const char *map, const char *name,
+		      struct path_selection *out, struct fault *fault)
+{
+	struct route_lookup lookup = { .name = name, .selection = out };
+
+	out->count = 0;
+	manager_visit_paths(manager, map, find_by_route, &lookup);
+	if (lookup.shared)
+		return fault_set_cause(
+			fault, CAUSE_BAD_POLICY, -EINVAL,
+			"cannot change only the paths through %s: settings are stored "
+			"by portal, and map %s also reaches %s through another interface",
+			name, map, lookup.shared);
+	if (out->count > 0)
+		return 0;
+	out->count = 1;
+	return path_by_name(manager, map, name, &out->ids[0], fault);
 }
 
 static void on_list(struct call *call)

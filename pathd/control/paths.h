@@ -4,6 +4,8 @@
 
 #include <stdint.h>
 
+#include "pathd/policy.h"
+
 struct fault;
 struct manager;
 
@@ -16,3 +18,18 @@ struct manager;
  */
 int path_by_name(struct manager *manager, const char *map, const char *path, uint32_t *path_id,
 		 struct fault *fault);
+
+struct path_selection {
+	size_t count;
+	uint32_t ids[POLICY_PATHS_MAX];
+};
+
+/**
+ * paths_for_setting - find the paths of @map that a path setting names.
+ * @name: an interface, a portal, or as for path_by_name()
+ *
+ * Settings are stored by target and portal, so this selects one path for each of these pairs.
+ * Returns 0, an error of path_by_name(), or -EINVAL if another interface reaches the same portal.
+ */
+int paths_for_setting(struct manager *manager, const char *map, const char *name,
+		      struct path_selection *out, struct fault *fault);

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
+
 #include "commands/commands.h"
 #include "core/views.h"
 
@@ -10,6 +12,26 @@
 #include "map-options.h"
 #include "methods.h"
 #include "paths.h"
+
+/* The members of a PathSetting, and the flag of the policies that accept each. */
+static const struct {
+	const char *name;
+	enum policy_flag flag;
+} members[] = {
+	{ "role", POLICY_HAS_ROLES },
+	{ "preferred", POLICY_HAS_PREFERRED },
+	{ "weight", POLICY_HAS_WEIGHTS },
+};
+
+static struct json_object *describe_settings(const struct policy_ops *policy)
+{
+	struct json_object *names = json_object_new_array();
+
+	for (size_t i = 0; i < ARRAY_SIZE(members); i++)
+		if (policy->flags & members[i].flag)
+			json_object_array_add(names, json_object_new_string(members[i].name));
+	return names;
+}
 
 static void on_list(struct call *call)
 {
@@ -21,6 +43,8 @@ static void on_list(struct call *call)
 		put_text(policy, "name", (*ops)->name);
 		put_text_if(policy, "alias", (*ops)->alias);
 		put_number(policy, "number", (*ops)->number);
+		put_text(policy, "description", (*ops)->help);
+		put(policy, "settings", describe_settings(*ops));
 		json_object_array_add(policies, policy);
 	}
 	call_reply_with(call, "policies", policies);
@@ -39,7 +63,6 @@ static bool read_setting(struct call *call, struct json_object *object, size_t i
 	const char *path = json_object_get_string(json_object_object_get(object, "path"));
 	struct json_object *weight = json_object_object_get(object, "weight");
 	const int64_t number = json_object_get_int64(weight);
-	struct fault fault = { 0 };
 	char parameter[48];
 
 	if (weight && (number < 0 || number > UINT32_MAX)) {
@@ -53,24 +76,44 @@ static bool read_setting(struct call *call, struct json_object *object, size_t i
 		.preferred = json_object_get_boolean(json_object_object_get(object, "preferred")),
 		.weight = (uint32_t)number,
 	};
-	if (path_by_name(call_manager(call), call_text(call, "map"), path, &setting->path_id,
-			 &fault) == 0)
-		return true;
-	call_fault(call, "path", path, &fault);
-	return false;
+	for (size_t i = 0; i < ARRAY_SIZE(members); i++)
+		if (json_object_object_get(object, members[i].name))
+			setting->specified |= members[i].flag;
+	return true;
+}
+
+/* Appends a copy of @setting for each path that it names. */
+static bool expand_setting(struct call *call, struct policy_path_setting setting,
+			   struct policy_path_setting *settings, size_t *count)
+{
+	struct path_selection paths;
+	struct fault fault = { 0 };
+
+	if (paths_for_setting(call_manager(call), call_text(call, "map"), setting.name, &paths,
+			      &fault) < 0) {
+		call_fault(call, "path", setting.name, &fault);
+		return false;
+	}
+	if (*count + paths.count > POLICY_PATHS_MAX) {
+		call_invalid_parameter(call, "paths", "has too many elements", "0 to 64");
+		return false;
+	}
+	for (size_t i = 0; i < paths.count; i++) {
+		setting.path_id = paths.ids[i];
+		settings[(*count)++] = setting;
+	}
+	return true;
 }
 
 static bool read_settings(struct call *call, struct policy_path_setting *settings, size_t *count)
 {
 	struct json_object *paths = call_object(call, "paths");
+	struct policy_path_setting setting;
 
-	*count = paths ? json_object_array_length(paths) : 0;
-	if (*count > POLICY_PATHS_MAX) {
-		call_invalid_parameter(call, "paths", "has too many elements", "0 to 64");
-		return false;
-	}
-	for (size_t i = 0; i < *count; i++)
-		if (!read_setting(call, json_object_array_get_idx(paths, i), i, &settings[i]))
+	*count = 0;
+	for (size_t i = 0; paths && i < json_object_array_length(paths); i++)
+		if (!read_setting(call, json_object_array_get_idx(paths, i), i, &setting) ||
+		    !expand_setting(call, setting, settings, count))
 			return false;
 	return true;
 }
@@ -97,6 +140,8 @@ static void on_set(struct call *call)
 	struct policy_path_setting settings[POLICY_PATHS_MAX];
 	const char *map = call_text(call, "map");
 	const char *policy = call_text(call, "policy");
+	const bool merge = call_flag(call, "merge");
+	const bool resets_paths = call_object(call, "merge") && !merge;
 	enum policy_failback failback;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
@@ -116,7 +161,7 @@ static void on_set(struct call *call)
 	}
 	if (!read_settings(call, settings, &count))
 		return;
-	if (!policy && count == 0) {
+	if (!policy && count == 0 && !resets_paths) {
 		if (failback_read(call, &failback))
 			set_failback(call);
 		else
@@ -126,8 +171,8 @@ static void on_set(struct call *call)
 	}
 	reply = failback_read(call, &failback) ? call_await_then(call, "policy", map, set_failback)
 					       : call_await(call, "policy", map);
-	if (manager_policy_set(call_manager(call), map, policy, settings, count, &reply, &fault) <
-	    0)
+	if (manager_policy_set(call_manager(call), map, policy, settings, count, merge, &reply,
+			       &fault) < 0)
 		call_fault(call, "policy", map, &fault);
 }
 

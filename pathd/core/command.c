@@ -33,6 +33,12 @@ void command_await_map(struct command *command, uint32_t map_id)
 		command->map_id = map_id;
 }
 
+void command_await_table(struct command *command, uint32_t map_id)
+{
+	if (command)
+		command->table_map_id = map_id;
+}
+
 void command_set_urgent(struct command *command)
 {
 	if (command)

@@ -35,6 +35,12 @@ void command_await_maps(struct command *command, enum command_maps how);
 /** Like command_await_maps(), for one map. It is given by ID because its name may change. */
 void command_await_map(struct command *command, uint32_t map_id);
 
+/**
+ * command_await_table - delay the reply until the data plane uses the map's newest table. If that
+ * is not possible within map_ready_ms, the command succeeds with a deferred part.
+ */
+void command_await_table(struct command *command, uint32_t map_id);
+
 /** command_set_urgent - reply without waiting until the new maps of other commands exist. */
 void command_set_urgent(struct command *command);
 

@@ -72,7 +72,7 @@ struct manager_part {
 	bool has_session;
 	uint32_t session_id;       /* valid if has_session */
 	bool unchanged;            /* the object was already in the requested state */
-	bool deferred;             /* the session uses the new settings only from its next login */
+	bool deferred;             /* the change applies only from the next login or table load */
 	const struct fault *fault; /* NULL: success */
 };
 

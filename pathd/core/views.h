@@ -56,6 +56,8 @@ struct manager_path_view {
 	uint32_t lun_number; /* as shown to users */
 	const char *map;     /* name, or "" when it has none */
 	enum manager_path_state state;
+	const char *target;
+	const char *interface; /* outgoing, or "" */
 };
 
 enum manager_map_state {

@@ -189,6 +189,7 @@ static const struct plane_host_ops host_ops = {
 	.read_counters = kernel_read_counters,
 	.has_backlog = has_backlog,
 	.map_ready = kernel_map_ready,
+	.map_is_current = kernel_map_is_current,
 	.map_has_node = kernel_map_has_node,
 	.map_size_bytes = kernel_map_size_bytes,
 	.lun_size_bytes = kernel_lun_size_bytes,

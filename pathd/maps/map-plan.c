@@ -18,12 +18,6 @@
 
 #define REPUBLISH_MS 1000 /* retry delay after the data plane has refused a table */
 
-/* The replacement is silent, as in Microsoft MPIO. */
-static const struct policy_ops *adapt_to_alua(const struct policy_ops *policy, bool asymmetric)
-{
-	return asymmetric && policy->with_alua ? policy->with_alua : policy;
-}
-
 /*
  * Without a key on every path, only one path may be used at a time: a node that takes over the LUN
  * must be able to deny this node access.
@@ -46,7 +40,6 @@ static void restrict_to_failover(struct map *map)
 void map_choose_policy(struct map *map)
 {
 	const struct config_map *general = &map->manager->setup.config->map;
-	const bool asymmetric = map_asymmetric(map);
 	const struct policy_ops *set;
 	struct store_map settings;
 
@@ -54,17 +47,20 @@ void map_choose_policy(struct map *map)
 	set = settings.specified & STORE_MAP_POLICY ? policy_find(settings.policy) : NULL;
 	if (set) {
 		map->plan.policy_source = MANAGER_POLICY_MAP;
-		map->plan.policy = adapt_to_alua(set, asymmetric);
+		map->plan.requested = set;
 	} else if (map->config->policy) {
 		map->plan.policy_source = map->config != general &&
 							  map->config->policy != general->policy
 						  ? MANAGER_POLICY_HARDWARE
 						  : MANAGER_POLICY_DEFAULT;
-		map->plan.policy = adapt_to_alua(map->config->policy, asymmetric);
+		map->plan.requested = map->config->policy;
 	} else {
 		map->plan.policy_source = MANAGER_POLICY_BUILT_IN;
-		map->plan.policy = policy_default();
+		map->plan.requested = policy_default();
 	}
+	map->plan.policy = map->plan.requested;
+	if (map->plan.policy->with_alua && map_asymmetric(map))
+		map->plan.policy = map->plan.policy->with_alua;
 	restrict_to_failover(map);
 	if (!map_wants_selector(map))
 		map_report_selector(map, false);

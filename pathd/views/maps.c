@@ -162,10 +162,25 @@ static void put_no_path_times(struct json_object *out, const struct map *map)
 		put_number(out, "held_until_us", held_until_us);
 }
 
+static void put_policy_note(struct json_object *out, const struct map_plan *plan)
+{
+	char note[200];
+
+	if (plan->policy == plan->requested)
+		return;
+	snprintf(note, sizeof(note), "%s replaces %s, because %s", plan->policy->name,
+		 plan->requested->name,
+		 plan->policy == plan->requested->with_alua
+			 ? "the LUN uses ALUA; I/O rotates over the paths with the best ALUA state"
+			 : "this node cannot register its reservation key");
+	put_text(out, "policy_note", note);
+}
+
 static void put_settings(struct json_object *out, const struct map *map)
 {
 	put_text(out, "policy", map->plan.policy ? map->plan.policy->name : "");
 	put_enum(out, "policy_source", manager_policy_source_name(map->plan.policy_source));
+	put_policy_note(out, &map->plan);
 	put_text(out, "failback",
 		 map_failback(map) == POLICY_FAILBACK_IMMEDIATE ? "immediate" : "manual");
 	put_text(out, "no_path",

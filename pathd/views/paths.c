@@ -376,6 +376,8 @@ static void show(void *owner, const struct path *path)
 		.portal = path->nexus->portal,
 		.map = map_of(path),
 		.state = path_state(path),
+		.target = path->nexus->target,
+		.interface = path->nexus->interface,
 	};
 
 	path_name(path, name);

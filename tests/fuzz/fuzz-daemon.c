@@ -141,7 +141,7 @@ static void run_admin_command(struct harness *harness, uint32_t what)
 		break;
 	default:
 		manager_policy_set(manager, "mpath0", policies[what % ARRAY_SIZE(policies)], NULL,
-				   0, &ignore_reply, &fault);
+				   0, false, &ignore_reply, &fault);
 		break;
 	}
 }

@@ -47,6 +47,10 @@ static void print_policy_note(const struct screen *screen, struct json_object *m
 		 text_of(map, "policy"), map_policy_source(text_of(map, "policy_source")),
 		 text_of(map, "failback"), no_path);
 	tree_note(screen, "", "policy", *text_of(map, "policy") ? text : strstr(text, "failback"));
+	if (has(map, "policy_note"))
+		tree_note(screen, "", "note", text_of(map, "policy_note"));
+	if (*text_of(map, "path_selector"))
+		tree_note(screen, "", "selector", text_of(map, "path_selector"));
 }
 
 /* Uses the option names and units of pathd.conf, because that is where the user changes them. */
@@ -140,8 +144,6 @@ static void print_lun_notes(const struct screen *screen, struct json_object *map
 		 flag_of(map, "alua") ? ", ALUA" : "");
 	if (*text_of(map, "vendor") || *text_of(map, "product"))
 		tree_note(screen, "", "product", text);
-	if (*text_of(map, "path_selector"))
-		tree_note(screen, "", "selector", text_of(map, "path_selector"));
 	if (*text_of(map, "module"))
 		tree_note(screen, "", "module", text_of(map, "module"));
 	if (*text_of(map, "quirks"))
@@ -273,12 +275,26 @@ static const char *print_group(const struct screen *screen, struct json_object *
 	return tree_rows(screen, prefix, rows, last - first + 1);
 }
 
-void map_print_tree(const struct screen *screen, struct json_object *reply)
+static void print_groups(const struct screen *screen, struct json_object *reply)
 {
-	struct json_object *map = member_of(reply, "map");
 	const size_t count = length_of(reply, "paths");
 	cleanup(freep) char *rows = path_rows(screen, reply, 2 * TREE_INDENT);
 	const char *rest = rows;
+
+	for (size_t first = 0; first < count;) {
+		const int64_t group = group_of(element_of(reply, "paths", first));
+		size_t last = first;
+
+		while (last + 1 < count && group_of(element_of(reply, "paths", last + 1)) == group)
+			last++;
+		rest = print_group(screen, reply, rest, first, last);
+		first = last + 1;
+	}
+}
+
+void map_print_tree(const struct screen *screen, struct json_object *reply)
+{
+	struct json_object *map = member_of(reply, "map");
 
 	print_safe(screen->out, text_of(map, "name"), screen->utf8);
 	fprintf(screen->out, "  %s, %lld of %lld paths usable\n", text_of(map, "state"),
@@ -291,37 +307,24 @@ void map_print_tree(const struct screen *screen, struct json_object *reply)
 	print_loss_note(screen, map);
 	print_traffic_note(screen, map);
 	print_event_note(screen, map);
-	for (size_t first = 0; first < count;) {
-		const int64_t group = group_of(element_of(reply, "paths", first));
-		size_t last = first;
-
-		while (last + 1 < count && group_of(element_of(reply, "paths", last + 1)) == group)
-			last++;
-		rest = print_group(screen, reply, rest, first, last);
-		first = last + 1;
-	}
+	print_groups(screen, reply);
 }
 
 void map_print_settings(const struct screen *screen, struct json_object *reply)
 {
 	struct json_object *map = member_of(reply, "map");
-	const size_t count = length_of(reply, "paths");
-	cleanup(freep) char *rows = path_rows(screen, reply, TREE_INDENT);
-	bool has_path_settings = false;
 
 	print_safe(screen->out, text_of(map, "name"), screen->utf8);
 	fputc('\n', screen->out);
 	if (*text_of(map, "alias"))
 		tree_note(screen, "", "alias", text_of(map, "alias"));
 	print_policy_note(screen, map);
-	for (size_t i = 0; i < count; i++) {
-		struct json_object *path = element_of(reply, "paths", i);
+}
 
-		has_path_settings |= flag_of(path, "preferred") || number_of(path, "weight") > 0 ||
-				     strcmp(text_of(path, "role"), "unset") != 0;
-	}
-	if (has_path_settings)
-		tree_rows(screen, "", rows, count);
+void map_print_policy(const struct screen *screen, struct json_object *reply)
+{
+	map_print_settings(screen, reply);
+	print_groups(screen, reply);
 }
 
 static void format_map_name(struct cell *cell)

@@ -116,21 +116,31 @@ static enum status run_show(struct context *context, const struct arguments *arg
 	return STATUS_DONE;
 }
 
-enum status map_change(struct context *context, const char *method, struct json_object *parameters,
-		       const char *map)
+void map_show_result(struct context *context, const char *map,
+		     void (*print)(const struct screen *screen, struct json_object *reply))
 {
 	cleanup(pathd_call_free) struct pathd_call call = { 0 };
-	const enum status status = show(context, method, parameters, NULL);
+	struct json_object *parameters;
 
-	if (status != STATUS_DONE || context->json)
-		return status;
+	if (context->json)
+		return;
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", map);
 	/* The change has succeeded even if this fails, as it does for a map that awaits adoption. */
 	if (pathd_call_on(&call, &context->client, context->socket_path, "GetMap", parameters,
 			  (int)context->timeout_s * 1000) == 0)
-		map_print_settings(&context->screen, call.reply);
-	return STATUS_DONE;
+		print(&context->screen, call.reply);
+}
+
+/* Calls @method, which consumes @parameters. @map identifies the map after the change. */
+static enum status map_change(struct context *context, const char *method,
+			      struct json_object *parameters, const char *map)
+{
+	const enum status status = show(context, method, parameters, NULL);
+
+	if (status == STATUS_DONE)
+		map_show_result(context, map, map_print_settings);
+	return status;
 }
 
 static enum status run_rename(struct context *context, const struct arguments *arguments)

@@ -14,13 +14,12 @@ void map_print_tree(const struct screen *screen, struct json_object *reply);
 /** map_print_settings - print the name and the settings that commands can change, from a GetMap reply. */
 void map_print_settings(const struct screen *screen, struct json_object *reply);
 
-/**
- * map_change - call @method, and print the resulting settings of the map.
- * @parameters: consumed
- * @map: identifies the map after the change
- */
-enum status map_change(struct context *context, const char *method, struct json_object *parameters,
-		       const char *map);
+/** map_print_policy - like map_print_settings(), followed by the path groups. */
+void map_print_policy(const struct screen *screen, struct json_object *reply);
+
+/** map_show_result - pass the GetMap reply for a changed map to @print, unless --json was given. */
+void map_show_result(struct context *context, const char *map,
+		     void (*print)(const struct screen *screen, struct json_object *reply));
 
 /** map_policy_source - describe where a policy was set: "built in", "pathd.conf", … */
 const char *map_policy_source(const char *source);

@@ -22,6 +22,7 @@ static const struct table policy_table = {
 		{ "POLICY", "name", NULL, COLUMN_REQUIRED },
 		{ "ALIAS", "alias", NULL, COLUMN_REQUIRED },
 		{ "NUMBER", "number", cell_number, COLUMN_REQUIRED },
+		{ "DESCRIPTION", "description", NULL, COLUMN_OPTIONAL },
 	},
 };
 
@@ -87,42 +88,96 @@ static enum status add_option(struct context *context, const char *name, const c
 	return status;
 }
 
-static enum status set(struct context *context, const struct arguments *arguments)
+struct request {
+	const char *policy; /* NULL: it stays the same */
+	struct json_object *settings;
+	bool to_default;
+	bool reset;
+};
+
+static void print_reply(const struct screen *screen, struct json_object *reply)
+{
+	print_unchanged(screen, reply);
+	if (flag_of(reply, "deferred"))
+		fputs("stored, but the kernel has not loaded the new table yet; see `pathctl status`\n",
+		      screen->out);
+}
+
+static enum status set_one(struct context *context, const struct request *request, const char *map)
 {
 	struct json_object *parameters = json_object_new_object();
-	struct json_object *settings = json_object_new_array();
-	enum status status = STATUS_DONE;
+	enum status status;
 
-	for (size_t i = 0; i < arguments->option_count && status == STATUS_DONE; i++)
-		status = add_option(context, arguments->options[i].spec->name,
-				    arguments->options[i].value, settings);
-	if (json_object_array_length(settings) > 0)
-		json_object_object_add(parameters, "paths", json_object_get(settings));
-	json_object_put(settings);
-	if (status != STATUS_DONE) {
-		json_object_put(parameters);
-		return status;
+	if (json_object_array_length(request->settings) > 0)
+		json_object_object_add(parameters, "paths", json_object_get(request->settings));
+	json_add_text(parameters, "map", map);
+	if (!request->to_default) {
+		json_add_text(parameters, "policy", request->policy);
+		json_object_object_add(parameters, "merge",
+				       json_object_new_boolean(!request->reset));
 	}
-	json_add_text(parameters, "map", arguments_word(arguments, 0));
-	json_add_text(parameters, "policy", arguments_word(arguments, 1));
-	return map_change(context, "SetPolicy", parameters, arguments_word(arguments, 0));
+	status = show(context, request->to_default ? "ResetPolicy" : "SetPolicy", parameters,
+		      print_reply);
+	if (status == STATUS_DONE)
+		map_show_result(context, map, map_print_policy);
+	return status;
+}
+
+/* A map that rejects the change does not stop the others. With --json, each map has its reply. */
+static enum status set_all(struct context *context, const struct request *request)
+{
+	cleanup(json_putp) struct json_object *document = json_object_new_object();
+	cleanup(json_putp) struct json_object *maps = NULL;
+	enum status status = call_method(context, "ListMaps", NULL, &maps);
+
+	if (status != STATUS_DONE)
+		return status;
+	if (length_of(maps, "maps") == 0 && !context->json)
+		table_print(&map_table, &context->screen, maps);
+	json_object_object_add(document, "maps", json_object_new_array());
+	for (size_t i = 0; i < length_of(maps, "maps") && status != STATUS_NO_DAEMON; i++) {
+		const char *map = text_of(element_of(maps, "maps", i), "name");
+		const enum status result = set_one(context, request, map);
+		struct json_object *entry = take(context->document) ?: json_object_new_object();
+
+		json_add_text(entry, "map", map);
+		json_object_object_add(entry, "ok", json_object_new_boolean(result == STATUS_DONE));
+		json_object_array_add(member_of(document, "maps"), entry);
+		if (result != STATUS_DONE)
+			status = result;
+	}
+	report_json(context, document);
+	return status;
 }
 
 static enum status run_set(struct context *context, const struct arguments *arguments)
 {
-	const char *policy = arguments_word(arguments, 1);
-	struct json_object *parameters;
+	cleanup(json_putp) struct json_object *settings = json_object_new_array();
+	const bool all = arguments_flag(arguments, "all");
+	const char *policy = arguments_word(arguments, all ? 0 : 1);
+	const struct request request = {
+		.policy = policy,
+		.settings = settings,
+		.to_default = policy && strcmp(policy, "default") == 0,
+		.reset = arguments_flag(arguments, "reset"),
+	};
 
-	if (!policy || strcmp(policy, "default") != 0)
-		return set(context, arguments);
-	for (const struct option_spec *option = arguments->verb->options; option->name; option++)
-		if (arguments_flag(arguments, option->name))
+	if (arguments->word_count == (all ? 2 : 0))
+		return usage_error(context, "usage: pathctl policy set MAP|--all [POLICY]",
+				   "specify either a map or --all");
+	for (size_t i = 0; i < arguments->option_count; i++) {
+		const struct option_spec *option = arguments->options[i].spec;
+
+		if (option->value && add_option(context, option->name, arguments->options[i].value,
+						settings) != STATUS_DONE)
+			return STATUS_USAGE;
+		if (request.to_default && json_object_array_length(settings) > 0)
 			return usage_error(context, NULL,
 					   "policy `default` cannot be combined with --%s",
 					   option->name);
-	parameters = json_object_new_object();
-	json_add_text(parameters, "map", arguments_word(arguments, 0));
-	return map_change(context, "ResetPolicy", parameters, arguments_word(arguments, 0));
+	}
+	return all ? set_all(context, &request)
+		   : set_one(context, &request, arguments_word(arguments, 0));
 }
 
 static const struct option_spec set_options[] = {
@@ -133,17 +188,20 @@ static const struct option_spec set_options[] = {
 	  "path weight; the weighted-paths policy uses the path with the lowest weight, and "
 	  "4294967295 excludes the path",
 	  true },
+	{ "reset", NULL, "clear all path settings that this command does not specify", false },
+	{ "all", NULL, "change every map; omit MAP", false },
 	{ 0 },
 };
 
 static const struct verb verbs[] = {
 	{ "list", "", 0, 0, "List the path selection policies", NULL, list_options, run_list },
-	{ "set", "MAP [POLICY]", 1, 2, "Change the policy or path settings of a map",
+	{ "set", "MAP [POLICY]", 0, 2, "Change the policy or path settings of a map",
 	  "The change is stored, and does not interrupt I/O. POLICY is the name or the number of "
 	  "a policy, or `default` for the policy in pathd.conf. Without POLICY, the policy stays "
 	  "the same. multipath.conf's queue-length and service-time select least-queue-depth and "
-	  "least-blocks. Paths that you do not specify are reset to no role and weight 0. "
-	  "`pathctl map show` shows the settings.",
+	  "least-blocks.\n\n"
+	  "PATH is a path, a portal or an interface. The other paths keep their settings, as far as "
+	  "the policy accepts them.",
 	  set_options, run_set },
 	{ 0 },
 };

@@ -181,3 +181,13 @@ struct dm_table *dm_map_desired_table(const struct dm_map *map)
 		table->plain = !dm_table_has_active(table);
 	return table;
 }
+
+bool dm_map_is_current(const struct dm_map *map)
+{
+	cleanup(freep) struct dm_table *want = dm_map_desired_table(map);
+	const bool is_busy = map->work.loading || map->work.messages != map->work.completions;
+	struct dm_change change;
+
+	dm_change_find(want, map->kernel.table, &change);
+	return change.load == DM_LOAD_NONE && !is_busy;
+}

@@ -291,6 +291,8 @@ bool dm_map_queues(const struct dm_map *map);
 bool dm_map_includes_path(const struct dm_map *map, const struct kernel_path *path);
 /** Build the desired table. */
 struct dm_table *dm_map_desired_table(const struct dm_map *map);
+/** Return whether the kernel has loaded the desired table and processed all messages. */
+bool dm_map_is_current(const struct dm_map *map);
 
 /* map.c */
 /**

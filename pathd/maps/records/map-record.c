@@ -218,7 +218,7 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 	return take(record);
 }
 
-static bool is_for(const struct store_path *stored, const struct nexus *nexus)
+bool path_record_matches(const struct store_path *stored, const struct nexus *nexus)
 {
 	return strcmp(stored->target_name, nexus->target) == 0 &&
 	       iscsi_address_equal(&stored->address, nexus->address);
@@ -227,7 +227,7 @@ static bool is_for(const struct store_path *stored, const struct nexus *nexus)
 const struct store_path *map_record_path(const struct map_record *record, const struct nexus *nexus)
 {
 	for (size_t i = 0; i < record->path_count; i++)
-		if (is_for(&record->paths[i], nexus))
+		if (path_record_matches(&record->paths[i], nexus))
 			return &record->paths[i];
 	return NULL;
 }

@@ -142,3 +142,5 @@ void map_record_set_drain_timeout(struct manager *manager, struct map_record *re
 				  uint64_t time_us);
 const struct store_path *map_record_path(const struct map_record *record,
 					 const struct nexus *nexus);
+/** Returns whether @stored applies to the paths of @nexus. */
+bool path_record_matches(const struct store_path *stored, const struct nexus *nexus);

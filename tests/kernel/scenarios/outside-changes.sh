@@ -79,7 +79,8 @@ settle
 before=$(event_count map-changed-externally restored)
 dmsetup suspend "$map"
 check "status reports a suspended map" wait_until 6 has_problem map-changed-externally suspended
-check "a policy that needs another table is accepted" ctl policy set "$map" failover
+refused "a policy that needs another table is accepted, but deferred" '"deferred": true' 0 \
+	ctl policy set "$map" failover --json
 nap 1
 check "the map stays suspended" is_suspended
 dmsetup resume "$map"

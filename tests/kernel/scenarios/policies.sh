@@ -56,7 +56,7 @@ policy() { # NAME GROUPS DISKS [OPTION…]
 	local name=$1 groups=$2 disks=$3
 	shift 3
 	check "$name: policy set succeeds" ctl policy set "$map" "$name" "$@"
-	check "$name: the table has the expected path groups" wait_until 5 eval '[[ $(groups) == $groups ]]'
+	check "$name: the table has the expected path groups when the command returns" eval '[[ $(groups) == $groups ]]'
 	equals "$name: four paths are active" "$(active_paths "$map")" 4
 	count_from_here
 	wait_until 10 has_written 2000 || not_ok "$name: writes continue" "${spread[*]}"
@@ -72,6 +72,8 @@ policy weighted-paths "*:1 *:1 *:1 *:1" 1 --weight "${paths[0]}=4" --weight "${p
 policy round-robin-subset "round-robin:2 *" 2 --primary "${paths[0]},${paths[1]}" \
 	--standby "${paths[2]},${paths[3]}"
 policy round-robin "round-robin:4" 4
+refused "the reply explains the policy of an ALUA LUN" "round-robin-subset replaces round-robin.*ALUA" 0 \
+	ctl policy set "$map" round-robin
 stop_traffic "policy changes during I/O: no I/O error"
 
 # ---- a path fails during a table load ----

@@ -385,13 +385,14 @@ struct json_object *manager_describe_required_maps(struct manager *manager, cons
 }
 
 int manager_policy_set(struct manager *manager, const char *map, const char *policy,
-		       const struct policy_path_setting *settings, size_t setting_count,
+		       const struct policy_path_setting *settings, size_t setting_count, bool merge,
 		       const struct manager_reply *reply, struct fault *fault)
 {
-	note(manager, "policy_set %s %s %zu path=%u role=%d preferred=%d weight=%u", map,
+	note(manager, "policy_set %s %s %zu path=%u role=%d preferred=%d weight=%u%s", map,
 	     or_none(policy), setting_count, setting_count ? settings[0].path_id : 0,
 	     setting_count ? (int)settings[0].role : 0,
-	     setting_count ? settings[0].preferred : false, setting_count ? settings[0].weight : 0);
+	     setting_count ? settings[0].preferred : false, setting_count ? settings[0].weight : 0,
+	     merge ? " merge" : "");
 	return defer_reply(manager, reply, fault);
 }
 
@@ -671,11 +672,15 @@ void manager_visit_paths(struct manager *manager, const char *map,
 			 void *owner)
 {
 	static const struct manager_path_view views[] = {
-		{ 12, "0:1", "", "127.0.0.1:3260", 1, "data", MANAGER_PATH_FAILED },
-		{ 13, "1:1", "", "127.0.0.2:3260", 1, "data", MANAGER_PATH_FAILED },
-		{ 14, "2:1", "sdb", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED },
+		{ 12, "0:1", "", "127.0.0.1:3260", 1, "data", MANAGER_PATH_FAILED, "iqn.a",
+		  "eth0" },
+		{ 13, "1:1", "", "127.0.0.2:3260", 1, "data", MANAGER_PATH_FAILED, "iqn.a",
+		  "eth0" },
+		{ 14, "2:1", "sdb", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED, "iqn.a",
+		  "eth1" },
 		/* via another interface */
-		{ 15, "3:1", "", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED },
+		{ 15, "3:1", "", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED, "iqn.a",
+		  "eth2" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(views); i++)

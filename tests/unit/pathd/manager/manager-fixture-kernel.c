@@ -597,6 +597,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.has_backlog = has_backlog;
 	fixture->host.read_counters = read_counters;
 	fixture->host.map_ready = map_ready;
+	fixture->host.map_is_current = map_ready;
 	fixture->host.map_has_node = map_ready;
 	fixture->host.map_size_bytes = map_size_bytes;
 	fixture->host.lun_size_bytes = lun_size_bytes;

@@ -33,11 +33,11 @@ static void policy_change_applies_immediately_and_persists(void **state)
 	fixture_log_in(fixture, &options);
 	strcpy(name, fixture_map(fixture, NULL)->name);
 	reply = fixture_reply(&result);
-	assert_int_equal(manager_policy_set(fixture->manager, name, "no-such", NULL, 0, &reply,
-					    &fault),
+	assert_int_equal(manager_policy_set(fixture->manager, name, "no-such", NULL, 0, false,
+					    &reply, &fault),
 			 -EINVAL);
-	assert_int_equal(manager_policy_set(fixture->manager, name, "least-blocks", NULL, 0, &reply,
-					    &fault),
+	assert_int_equal(manager_policy_set(fixture->manager, name, "least-blocks", NULL, 0, false,
+					    &reply, &fault),
 			 0);
 	fixture_wait(fixture, &result);
 	assert_int_equal(result.code, 0);
@@ -241,7 +241,7 @@ static void most_specific_policy_takes_precedence(void **state)
 	assert_string_equal(fixture_map_field(fixture, "policy_source"), "hardware");
 	reply = fixture_reply(&result);
 	assert_int_equal(manager_policy_set(fixture->manager, fixture_map(fixture, NULL)->name,
-					    "least-queue-depth", NULL, 0, &reply, &fault),
+					    "least-queue-depth", NULL, 0, false, &reply, &fault),
 			 0);
 	fixture_wait(fixture, &result);
 	fixture_run(fixture, NULL);
@@ -274,8 +274,8 @@ static void path_settings_do_not_override_the_policy(void **state)
 		settings[i] = (struct policy_path_setting){ .path_id = map->paths[i].path_id,
 							    .weight = 7 };
 	reply = fixture_reply(&result);
-	assert_int_equal(manager_policy_set(fixture->manager, map->name, NULL, settings, 4, &reply,
-					    &fault),
+	assert_int_equal(manager_policy_set(fixture->manager, map->name, NULL, settings, 4, false,
+					    &reply, &fault),
 			 0);
 	fixture_wait(fixture, &result);
 	fixture_run(fixture, NULL);
@@ -356,8 +356,8 @@ static void weights_follow_the_portal_over_a_restart(void **state)
 			.weight = map->paths[i].session_id * 10,
 		};
 	reply = fixture_reply(&result);
-	if (manager_policy_set(fixture->manager, map->name, "weighted-paths", settings, 4, &reply,
-			       &fault) < 0)
+	if (manager_policy_set(fixture->manager, map->name, "weighted-paths", settings, 4, false,
+			       &reply, &fault) < 0)
 		fail_msg("%s", fault.text);
 	fixture_wait(fixture, &result);
 	fixture_restart(fixture);
@@ -614,7 +614,7 @@ static void alua_states_determine_path_groups(void **state)
 	assert_int_equal(paths_in_group(fixture, 0), 2);
 	assert_int_equal(fixture_map_path(fixture_map(fixture, NULL), 1)->group, 0);
 	assert_int_equal(manager_policy_set(fixture->manager, fixture_map(fixture, NULL)->name,
-					    "round-robin", NULL, 0, NULL, &fault),
+					    "round-robin", NULL, 0, NULL, false, &fault),
 			 -EINVAL); /* it would use non-optimized ports */
 	fixture->alua_states[1] = DSM_ALUA_NON_OPTIMIZED;
 	fixture->alua_states[2] = DSM_ALUA_NON_OPTIMIZED;

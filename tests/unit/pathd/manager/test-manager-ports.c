@@ -324,8 +324,8 @@ static void weights_follow_the_port_over_a_restart(void **state)
 			.path_id = map->paths[i].path_id,
 			.weight = map->paths[i].session_id * 10,
 		};
-	if (manager_policy_set(fixture->manager, map->name, "weighted-paths", settings, 2, &reply,
-			       &fault) < 0)
+	if (manager_policy_set(fixture->manager, map->name, "weighted-paths", settings, 2, false,
+			       &reply, &fault) < 0)
 		fail_msg("%s", fault.text);
 	fixture_wait(fixture, &result);
 	assert_int_equal(result.code, 0);

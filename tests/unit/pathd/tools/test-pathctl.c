@@ -207,13 +207,14 @@ static const struct call_row call_rows[] = {
 	  CALL("SetPolicy",
 	       "\"paths\":[{\"path\":\"0:1\",\"preferred\":true,\"role\":\"primary\"},"
 	       "{\"path\":\"1:1\",\"role\":\"standby\"},{\"path\":\"2:1\",\"role\":\"standby\"}],"
-	       "\"map\":\"data\",\"policy\":\"failover\"") },
+	       "\"map\":\"data\",\"policy\":\"failover\",\"merge\":true") },
 	{ "policy set data 5 --weight 0:1=0 --weight 1:1=4294967295",
-	  CALL("SetPolicy", "\"paths\":[{\"path\":\"0:1\",\"weight\":0},{\"path\":\"1:1\","
-			    "\"weight\":4294967295}],\"map\":\"data\",\"policy\":\"5\"") },
+	  CALL("SetPolicy",
+	       "\"paths\":[{\"path\":\"0:1\",\"weight\":0},{\"path\":\"1:1\","
+	       "\"weight\":4294967295}],\"map\":\"data\",\"policy\":\"5\",\"merge\":true") },
 	{ "policy set data 5 --weight 0:1=1,0:1=2",
 	  CALL("SetPolicy", "\"paths\":[{\"path\":\"0:1\",\"weight\":1},{\"path\":\"0:1\","
-			    "\"weight\":2}],\"map\":\"data\",\"policy\":\"5\"") },
+			    "\"weight\":2}],\"map\":\"data\",\"policy\":\"5\",\"merge\":true") },
 	{ "policy set data default", CALL("ResetPolicy", "\"map\":\"data\"") },
 	{ "pr status", CALL("ListReservations", "") },
 	{ "pr verify data --quick", CALL("ListReservations", "\"map\":\"data\"") },
