@@ -186,6 +186,7 @@ fi
 %{_docdir}/pathd/howto/hung-map.md
 %{_docdir}/pathd/howto/open-iscsi.md
 %{_docdir}/pathd/howto/platforms.md
+%{_docdir}/pathd/howto/policy.md
 %{_docdir}/pathd/howto/remove-lun.md
 %{_docdir}/pathd/howto/troubleshooting.md
 %{_docdir}/pathd/howto/upgrade-array.md

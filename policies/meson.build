@@ -5,6 +5,7 @@ policies_sources = files(
   'failover.c',
   'grouping.c',
   'least-blocks.c',
+  'least-delay.c',
   'least-queue-depth.c',
   'round-robin-subset.c',
   'round-robin.c',

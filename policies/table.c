@@ -7,13 +7,10 @@
 #include "base/array.h"
 
 const struct policy_ops *const policy_table[] = {
-	&policy_failover,
-	&policy_round_robin,
-	&policy_round_robin_subset,
-	&policy_least_queue_depth,
-	&policy_weighted_paths,
-	&policy_least_blocks,
-	NULL,
+	&policy_failover,           &policy_round_robin,
+	&policy_round_robin_subset, &policy_least_queue_depth,
+	&policy_weighted_paths,     &policy_least_blocks,
+	&policy_least_delay,        NULL,
 };
 
 static const struct {
@@ -22,6 +19,7 @@ static const struct {
 } synonyms[] = {
 	{ "least-queue", &policy_least_queue_depth },
 	/* multipath.conf selects these policies by their path selectors. */
+	{ "historical-service-time", &policy_least_delay },
 	{ "queue-length", &policy_least_queue_depth },
 	{ "service-time", &policy_least_blocks },
 };

@@ -10,6 +10,7 @@ extern const struct policy_ops policy_round_robin_subset;
 extern const struct policy_ops policy_least_queue_depth;
 extern const struct policy_ops policy_weighted_paths;
 extern const struct policy_ops policy_least_blocks;
+extern const struct policy_ops policy_least_delay;
 
 /** State of the two round-robin policies. */
 struct rotation {

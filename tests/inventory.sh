@@ -16,7 +16,7 @@ equals "every source of the unit tests and fuzzers is built" "$(find unit fuzz -
 listed=$(grep -v '^#' schedule | grep -oE '[-a-z0-9/]+\.sh')
 equals "every script is in tests/schedule" "$(ls {cli,cockpit,docs,engine,gates,tsan,package,portability,boot,scenarios,cluster,fuzz}/*.sh \
 	{kernel/scenarios,kernel/long,cluster/long,lint}/*.sh ./*.sh | sed 's,^\./,,; /\/lib\.sh$/d' | missing_from "$listed")" ""
-equals "every benchmark is in tests/schedule" "$(find bench -maxdepth 1 -type f ! -name '*.*' ! -name compare ! -name chart ! -name plot-scale \
+equals "every benchmark is in tests/schedule" "$(find bench -maxdepth 1 -type f ! -name '*.*' ! -name compare ! -name chart ! -name 'plot-*' \
 	-printf '%f\n' |
 	missing_from "$(sed -nE 's,.*bench/smoke\.sh ([^ ]+).*,\1,p' schedule)")" ""
 equals "the names in tests/schedule are unique" "$(awk -f lib/schedule.awk schedule | cut -d' ' -f1 | sort | uniq -d)" ""

@@ -5,7 +5,7 @@
  * every I/O, and selects one path of the active group. Both data planes use plan(); only the engine
  * data plane uses choose().
  * Source: the six policies of Microsoft's MPIO (failover only, round robin, round robin with
- * subset, least queue depth, weighted paths, least blocks).
+ * subset, least queue depth, weighted paths, least blocks). least-delay is our own.
  */
 #pragma once
 
@@ -55,9 +55,17 @@ struct policy_path {
 
 /** The load on a path's I_T nexus, summed over all LUNs. Owned by one I/O thread. */
 struct policy_nexus_load {
-	uint32_t inflight;       /* commands queued or sent, and not yet completed */
-	uint64_t inflight_bytes; /* data length of these commands */
-	uint64_t latency_ns;     /* see policy_latency_update(); 0: no sample yet */
+	uint32_t inflight;        /* commands queued or sent, and not yet completed */
+	uint64_t inflight_bytes;  /* data length of these commands */
+	uint64_t latency_ns;      /* see policy_latency_update(); 0: no sample yet */
+	uint64_t silent_since_ns; /* since when commands have waited without any response; 0: idle */
+};
+
+/** What a policy's learn() has measured on one path. It starts zeroed. */
+struct policy_estimate {
+	int64_t base_ns;    /* latency of a small command on the idle nexus; 0: no sample yet */
+	int64_t mean_ns;    /* mean latency */
+	int64_t mean_bytes; /* mean of the nexus's ->inflight_bytes, including the measured command */
 };
 
 /**
@@ -77,7 +85,8 @@ static inline uint64_t policy_latency_update(uint64_t estimate_ns, uint64_t samp
 struct policy_candidate {
 	uint32_t path_id;
 	uint32_t weight;
-	const struct policy_nexus_load *nexus; /* never NULL */
+	const struct policy_nexus_load *nexus;  /* never NULL */
+	const struct policy_estimate *estimate; /* never NULL if the policy has learn() */
 	uint64_t next_lba; /* the block after the last read or write on this path */
 };
 
@@ -87,6 +96,7 @@ struct policy_io {
 	uint32_t bytes;
 	bool is_read;
 	bool is_write;
+	uint64_t now_ns; /* monotonic */
 };
 
 /** What a policy supports and needs. Other code tests these flags, never a policy's identity. */
@@ -120,6 +130,8 @@ struct policy_ops {
 	 */
 	const char *selector;
 	const char *selector_path_args; /* one or two arguments: "1", "1 1" */
+	/** Replaces ->selector if the kernel has it: "NAME COUNT ARGUMENT…", or NULL. */
+	const char *better_selector;
 
 	/**
 	 * Required. Assigns each paths[i] to a path group, groups[i]. Group 0 is used first, and a
@@ -139,6 +151,12 @@ struct policy_ops {
 	 */
 	size_t (*choose)(void *memory, const struct policy_candidate *candidates, size_t count,
 			 const struct policy_io *io);
+
+	/**
+	 * Optional. Updates a path's @estimate after a successful read or write, in the I/O thread.
+	 * @queued_bytes: the nexus's ->inflight_bytes just after the command was submitted
+	 */
+	void (*learn)(struct policy_estimate *estimate, uint64_t took_ns, uint64_t queued_bytes);
 };
 
 /** All policies, ordered by number; NULL-terminated. */

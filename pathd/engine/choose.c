@@ -86,6 +86,7 @@ static void list_path(struct engine_map *map, const struct table_path *entry)
 	if (is_reenabled(entry, path)) {
 		path->failed = false;
 		path->had_conflict = false;
+		path->estimate = (struct policy_estimate){ 0 };
 		path->transfers_at_enable = path_transfers(path);
 	}
 	path->config = entry->path;
@@ -222,6 +223,7 @@ static void derive_candidates(struct worker *worker, struct engine_map *map)
 			.path_id = path->config.path_id,
 			.weight = path->config.weight,
 			.nexus = link_load(worker->links[path->config.session_id]),
+			.estimate = &path->estimate,
 			.next_lba = path->next_lba,
 		};
 	}
@@ -366,6 +368,7 @@ __attribute__((noinline)) static size_t choose_index(struct engine_map *map, con
 		.bytes = io->spec.bytes,
 		.is_read = io->spec.kind == IO_READ,
 		.is_write = io->spec.kind == IO_WRITE,
+		.now_ns = now_ns,
 	};
 	size_t index;
 

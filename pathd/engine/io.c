@@ -146,6 +146,9 @@ void io_on_good(struct worker *worker, struct io *io)
 		io->spec.bytes, io->sent_ns, worker->clock.now_ns);
 	count_end(io->path->counters, io);
 	count_good(io->path->counters, io, worker->clock.now_ns);
+	if (io->map->spec.policy->learn && io->spec.kind <= IO_WRITE)
+		io->map->spec.policy->learn(&io->path->estimate, worker->clock.now_ns - io->sent_ns,
+					    io->task.queued_bytes);
 	io_finish_good(worker, io);
 }
 

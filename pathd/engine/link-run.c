@@ -27,6 +27,7 @@ void link_submit(struct worker *worker, struct link *link, struct link_task *tas
 	task->lun = command->lun;
 	link->load.inflight++;
 	link->load.inflight_bytes += task->bytes;
+	task->queued_bytes = link->load.inflight_bytes;
 	link->interrupted_tasks += task->interrupted;
 	result = iscsi_session_submit(link->session, command, NULL);
 	assert(result == 0); /* the caller checked for a free slot */
@@ -363,6 +364,8 @@ static void update_latency(struct link *link, uint64_t now_ns)
 
 	latency->waited_ns += (now_ns - latency->since_ns) * latency->inflight;
 	latency->since_ns = now_ns;
+	if (latency->inflight == 0 || latency->recent_responses > 0)
+		load->silent_since_ns = load->inflight > 0 ? now_ns : 0;
 	latency->inflight = load->inflight;
 	if (latency->recent_responses == 0)
 		return;

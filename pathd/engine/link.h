@@ -30,6 +30,7 @@ struct link_task {
 	uint32_t bytes;   /* data length, for load accounting */
 	bool interrupted; /* an earlier attempt was outstanding when its connection timed out */
 	uint64_t lun;     /* set by link_submit() */
+	uint64_t queued_bytes; /* likewise: the link's bytes in flight, including this task */
 };
 
 enum link_state {

@@ -81,6 +81,7 @@ struct engine_path {
 	uint32_t holders;               /* number of I/Os whose ->path points here */
 	uint64_t next_lba;              /* saved while the path is not a candidate */
 	struct path_depth depth;
+	struct policy_estimate estimate;
 	const struct dsm_rule *reported_rule; /* the last I/O result reported, at ->reported_ms */
 	uint64_t reported_ms;
 	uint64_t transfers_at_enable; /* path_transfers() when a table last enabled it */

@@ -69,6 +69,14 @@ static bool has_target(const struct dm_ioctl *list, const char *name)
 	return false;
 }
 
+static void load_selector(const char *selector)
+{
+	char name[64];
+
+	snprintf(name, sizeof(name), "dm-%.*s", (int)strcspn(selector, " "), selector);
+	module_load(name, NULL);
+}
+
 /*
  * Loads the path selectors that a table may use. The kernel would otherwise run modprobe during the
  * table load, possibly from a disk that is waiting for that very table.
@@ -76,10 +84,9 @@ static bool has_target(const struct dm_ioctl *list, const char *name)
 static void load_selectors(void)
 {
 	for (size_t i = 0; policy_table[i]; i++) {
-		char name[64];
-
-		snprintf(name, sizeof(name), "dm-%s", policy_table[i]->selector);
-		module_load(name, NULL);
+		load_selector(policy_table[i]->selector);
+		if (policy_table[i]->better_selector)
+			load_selector(policy_table[i]->better_selector);
 	}
 }
 

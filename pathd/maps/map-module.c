@@ -17,17 +17,27 @@ void path_find_remedy(const struct path *path, struct dsm_outcome *outcome)
 							  &path->dsm.lun.product, &outcome->sense);
 }
 
-bool map_wants_selector(const struct map *map)
+bool map_has_configured_selector(const struct map *map)
 {
 	return *map->config->plane.selector && map->manager->setup.plane_ops->host &&
 	       map->plan.policy_source != MANAGER_POLICY_MAP;
+}
+
+const char *map_selector(const struct map *map)
+{
+	if (map_has_configured_selector(map))
+		return map->config->plane.selector;
+	if (map->manager->setup.plane_ops->host && map->plan.policy)
+		return map->plan.policy->better_selector ?: "";
+	return "";
 }
 
 void map_report_selector(struct map *map, bool refused)
 {
 	const char *selector = map->config->plane.selector;
 
-	if (refused && map_wants_selector(map))
+	map->plan.selector_refused = refused && *map_selector(map);
+	if (refused && map_has_configured_selector(map))
 		condition_raise(&map->origin, CONDITION_SELECTOR_REFUSED,
 				"the kernel lacks the path selector %.*s or has rejected its "
 				"arguments, so the map uses the selector of its policy",

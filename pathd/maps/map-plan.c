@@ -62,8 +62,8 @@ void map_choose_policy(struct map *map)
 	if (map->plan.policy->with_alua && map_asymmetric(map))
 		map->plan.policy = map->plan.policy->with_alua;
 	restrict_to_failover(map);
-	if (!map_wants_selector(map))
-		map_report_selector(map, false);
+	if (!map_has_configured_selector(map))
+		map_report_selector(map, map->plan.selector_refused);
 }
 
 /* The first group with a usable path handles the I/O. */
@@ -331,8 +331,7 @@ static struct map_table *build_table(const struct map *map)
 	map_fill_lun(map, &table->spec.lun);
 	table->spec.policy = map->plan.policy;
 	table->spec.options = map->config->plane;
-	if (!map_wants_selector(map))
-		table->spec.options.selector[0] = '\0';
+	strncpy(table->spec.options.selector, map_selector(map), PLANE_SELECTOR_SIZE - 1);
 	fill_no_path(map, &table->spec);
 	reservation_fill_spec(map, &table->spec);
 	fill_paths(map, table);

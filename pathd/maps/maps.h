@@ -140,8 +140,10 @@ bool map_has_quirk(const struct map *map, enum dsm_quirk quirk);
 /** Sets @outcome->remedy from the sense rules of the path's product. */
 void path_find_remedy(const struct path *path, struct dsm_outcome *outcome);
 /** Returns whether the option path-selector applies to the map. */
-bool map_wants_selector(const struct map *map);
-/** Raises or clears the condition that the kernel has refused that selector. */
+bool map_has_configured_selector(const struct map *map);
+/** Returns the kernel's path selector that replaces the policy's basic one, or "". */
+const char *map_selector(const struct map *map);
+/** Records whether the kernel has refused it. That is a problem only if it was configured. */
 void map_report_selector(struct map *map, bool refused);
 
 /* map-protection.c: no effect on maps that do not use persistent reservations */

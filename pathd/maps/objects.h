@@ -479,6 +479,7 @@ struct map_plan {
 	enum manager_policy_source policy_source;
 	struct wheel_timer failback; /* the end of failback-delay; ->at_ms is 0 if none is pending */
 	uint32_t failovers;          /* how often an active path failed and another one took over */
+	bool selector_refused;       /* the kernel has rejected map_selector() */
 	bool published_usable;       /* a table with a usable path has been published */
 	bool renamed;                /* its name or alias differs from the published one */
 };

@@ -162,17 +162,24 @@ static void put_no_path_times(struct json_object *out, const struct map *map)
 		put_number(out, "held_until_us", held_until_us);
 }
 
-static void put_policy_note(struct json_object *out, const struct map_plan *plan)
+static void put_policy_note(struct json_object *out, const struct map *map)
 {
+	const struct map_plan *plan = &map->plan;
+	const char *selector = map_selector(map);
 	char note[200];
 
-	if (plan->policy == plan->requested)
+	if (plan->policy != plan->requested)
+		snprintf(note, sizeof(note), "%s replaces %s, because %s", plan->policy->name,
+			 plan->requested->name,
+			 plan->policy == plan->requested->with_alua
+				 ? "the LUN uses ALUA; I/O rotates over the paths with the best ALUA state"
+				 : "this node cannot register its reservation key");
+	else if (plan->selector_refused)
+		snprintf(note, sizeof(note),
+			 "the kernel lacks or rejects the path selector %.*s, so the map uses %s",
+			 (int)strcspn(selector, " "), selector, plan->policy->selector);
+	else
 		return;
-	snprintf(note, sizeof(note), "%s replaces %s, because %s", plan->policy->name,
-		 plan->requested->name,
-		 plan->policy == plan->requested->with_alua
-			 ? "the LUN uses ALUA; I/O rotates over the paths with the best ALUA state"
-			 : "this node cannot register its reservation key");
 	put_text(out, "policy_note", note);
 }
 
@@ -180,7 +187,7 @@ static void put_settings(struct json_object *out, const struct map *map)
 {
 	put_text(out, "policy", map->plan.policy ? map->plan.policy->name : "");
 	put_enum(out, "policy_source", manager_policy_source_name(map->plan.policy_source));
-	put_policy_note(out, &map->plan);
+	put_policy_note(out, map);
 	put_text(out, "failback",
 		 map_failback(map) == POLICY_FAILBACK_IMMEDIATE ? "immediate" : "manual");
 	put_text(out, "no_path",
@@ -200,9 +207,8 @@ static void put_device_module(struct json_object *out, const struct map *map)
 		put_text(out, "quirks", quirks);
 	if (config->module)
 		put_text(out, "module", config->module);
-	if (map_wants_selector(map) &&
-	    !condition_is_active(&map->origin, CONDITION_SELECTOR_REFUSED))
-		put_text(out, "path_selector", config->plane.selector);
+	if (*map_selector(map) && !map->plan.selector_refused)
+		put_text(out, "path_selector", map_selector(map));
 }
 
 /* The paths of other transports, and of sessions that pathd does not log in, have no write drain. */

@@ -21,6 +21,7 @@ struct load {
 	uint64_t memory[POLICY_MEMORY_MAX / sizeof(uint64_t)];
 	struct policy_candidate candidates[POLICY_PATHS_MAX];
 	struct policy_nexus_load *nexuses[POLICY_PATHS_MAX];
+	struct policy_estimate estimates[POLICY_PATHS_MAX];
 	size_t count;
 	uint64_t random; /* state of a linear congruential generator */
 };
@@ -57,7 +58,10 @@ static void prepare(struct load *load)
 			.path_id = (uint32_t)(100 + i),
 			.weight = (uint32_t)(1 + i),
 			.nexus = load->nexuses[i],
+			.estimate = &load->estimates[i],
 		};
+		if (load->policy->learn)
+			load->policy->learn(&load->estimates[i], 100000 * (i + 1), 4096);
 	}
 }
 

@@ -50,7 +50,7 @@ all_handle_io() { # NAME PATH…
 }
 traffic_iops=500 start_traffic 900 || exit 1
 all_handle_io "least-queue-depth uses all paths" "$a" "$b" "$c" "$d"
-for policy in round-robin least-blocks failover round-robin-subset weighted-paths least-queue-depth; do
+for policy in round-robin least-blocks least-delay failover round-robin-subset weighted-paths least-queue-depth; do
 	check "set $policy under I/O" ctl policy set "$map" $policy
 	equals "the policy is $policy" "$(map_field "$map" policy)" $policy
 done

@@ -3,7 +3,7 @@
 # Tests how `pathctl policy set` selects maps and paths, which settings it keeps, and what it reports.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
-needs tgtd jq
+needs tgtd fio jq
 
 truncate -s 8M "$work/1.img" "$work/2.img"
 start_tgtd 3 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/1.img" && tgt_lun 1 2 "$work/2.img" &&
@@ -47,3 +47,11 @@ equals "the other map is changed anyway" "$(policies)" "least-queue-depth failov
 refused "--all cannot be combined with a map" either 2 ctl policy set $map failover --all
 equals "the list has the settings of each policy" \
 	"$(ctl policy list --json | jq -c '.policies[0].settings')" '["role","preferred"]'
+
+# 100 ms on one path of three; round robin would give it 100 of the reads.
+check "least-delay is accepted" ctl policy set $map least-delay
+proxy p0 delay 50 >/dev/null
+check "300 reads succeed" fio --name=reads --ioengine=nbd --uri="$(uri $map)" --rw=randread --bs=4k --size=8M \
+	--number_ios=300
+at_most "least-delay learns to avoid the slow path" \
+	"$(ctl map show $map --json | jq ".paths[] | select(.portal | endswith(\":${proxy_ports[0]}\")) | .stats.reads")" 30

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-foreach name : ['policy-plan', 'policy-choose', 'policy-check', 'policy-slow-path']
+foreach name : ['policy-plan', 'policy-choose', 'policy-check', 'policy-slow-path', 'least-delay']
   test(
     name,
     executable(

@@ -173,7 +173,7 @@ static void check_row(void **state)
 
 		for (size_t p = 0; p < PATHS; p++) {
 			loads[p] = (struct policy_nexus_load){ step->inflight[p], step->bytes[p],
-							       step->latency_ns[p] };
+							       step->latency_ns[p], 0 };
 			candidates[p] = (struct policy_candidate){
 				.path_id = 100 + (uint32_t)p,
 				.weight = step->weight[p],
@@ -191,7 +191,8 @@ static void least_blocks_tracks_path_by_id(void **state)
 {
 	const struct policy_ops *policy = policy_find("least-blocks");
 	const struct policy_nexus_load loads[2] = { { .inflight = 1, .inflight_bytes = 1 }, { 0 } };
-	struct policy_candidate candidates[2] = { { 7, 0, &loads[0], 0 }, { 8, 0, &loads[1], 0 } };
+	struct policy_candidate candidates[2] = { { .path_id = 7, .nexus = &loads[0] },
+						  { .path_id = 8, .nexus = &loads[1] } };
 	const struct policy_io read = READ(100);
 	const struct policy_nexus_load idle = { 0 };
 	uint64_t memory[4] = { 0 };
@@ -207,7 +208,8 @@ static void policies_are_found_by_name_alias_and_number(void **state)
 {
 	static const char *const names[] = { "failover",           "round-robin",
 					     "round-robin-subset", "least-queue-depth",
-					     "weighted-paths",     "least-blocks" };
+					     "weighted-paths",     "least-blocks",
+					     "least-delay" };
 	char list[256] = "";
 
 	for (unsigned int i = 0; i < ARRAY_SIZE(names); i++) {
@@ -231,7 +233,7 @@ static void policies_are_found_by_name_alias_and_number(void **state)
 	assert_string_equal(policy_find("service-time")->name, "least-blocks");
 	assert_string_equal(policy_find("queue-length")->name, "least-queue-depth");
 	assert_null(policy_find("0"));
-	assert_null(policy_find("7"));
+	assert_null(policy_find("8"));
 	assert_null(policy_find("11"));
 	assert_null(policy_find(""));
 	assert_null(policy_find("round"));

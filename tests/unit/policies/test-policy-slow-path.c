@@ -59,8 +59,8 @@ struct sim {
 
 static void send(struct sim *sim, struct command *command, uint64_t now_ns)
 {
-	const struct policy_candidate candidates[2] = { { 1, 0, &sim->loads[0], 0 },
-							{ 2, 0, &sim->loads[1], 0 } };
+	const struct policy_candidate candidates[2] = { { .path_id = 1, .nexus = &sim->loads[0] },
+							{ .path_id = 2, .nexus = &sim->loads[1] } };
 	const struct policy_io read = { .bytes = 4096, .is_read = true };
 
 	command->path = sim->policy->choose(sim->memory, candidates, 2, &read);

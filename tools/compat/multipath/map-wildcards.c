@@ -175,6 +175,10 @@ static void write_selector(const struct multipath_item *item, char *field)
 {
 	const struct policy_ops *policy = policy_find(text_of(item->map->map, "policy"));
 
+	if (has(item->map->map, "path_selector")) {
+		multipath_put(field, "%s", text_of(item->map->map, "path_selector"));
+		return;
+	}
 	multipath_put(field, "%s 0",
 		      has(item->map->map, "selector")
 			      ? text_of(item->map->map, "selector")

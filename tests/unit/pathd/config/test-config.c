@@ -103,7 +103,7 @@ static const struct row rows[] = {
 	{ "a policy by Microsoft's number", "[map]\npolicy = 4\n", NULL },
 	{ "an unknown policy is rejected", "[map]\npolicy = fastest\n",
 	  "policy=fastest: must be default, failover, round-robin, round-robin-subset, "
-	  "least-queue-depth, weighted-paths, least-blocks, test.conf:2" },
+	  "least-queue-depth, weighted-paths, least-blocks, least-delay, test.conf:2" },
 	{ "no-path-timeout auto is accepted", "[map]\nno-path-timeout = auto\n", NULL },
 	{ "no-path-timeout 0 is rejected", "[map]\nno-path-timeout = 0\n",
 	  "no-path-timeout=0: must be auto or 1ms to 24h, test.conf:2" },
@@ -216,7 +216,7 @@ static const struct row rows[] = {
 	  "test.conf:1" },
 	{ "a map with an unknown policy is rejected", "[map 36]\npolicy = fastest\n",
 	  "policy=fastest: must be default, failover, round-robin, round-robin-subset, "
-	  "least-queue-depth, weighted-paths, least-blocks, test.conf:2" },
+	  "least-queue-depth, weighted-paths, least-blocks, least-delay, test.conf:2" },
 	{ "a global option in a section for one map is rejected", "[map 36]\nread-only = yes\n",
 	  "read-only: unknown option in [map 36]; see [map WWID] in pathd.conf(5), test.conf:2" },
 	{ "a map section can make a cluster disk", "[map 36]\nreservation = yes\n", NULL },

@@ -134,6 +134,7 @@ static struct lun *add_lun(size_t number, uint64_t service_ms)
 		.counters = &lun->counters,
 		.listed = true,
 	};
+	map->spec.policy = policy_default();
 	list_init(&map->paths);
 	list_init(&map->ordered);
 	list_init(&map->undrained);
