@@ -143,6 +143,7 @@ pathctl_lib = static_library(
     'pathctl/import/edited.c',
     'pathctl/top/plain.c',
     'pathctl/top/sample.c',
+    'pathctl/top/share.c',
     'pathctl/top/terminal.c',
     'pathctl/top/top.c',
     'pathctl/top/view.c',

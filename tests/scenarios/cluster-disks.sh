@@ -34,6 +34,10 @@ arbiter=$(tgt_wwid 11)
 set_arbiter a "$arbiter"
 check "naming the arbiter makes it a cluster disk" reaches a joined 11
 exits "pr join makes a LUN a cluster disk" 0 on a pr join "$(map_of a 12)"
+. "$(dirname "$0")/../lib/terminal.sh"
+terminal_start 80 40 "$scenario_build/tools/pathctl" --socket "$work/a/run/pathd.sock" top "$(map_of a 12)"
+check "top shows its reservation state" shows ', cluster disk: joined$'
+terminal_stop
 check "the agent unfences node a" agent a on a
 check "status names the awaited node" on a has_problem reservation-pending "node 2"
 refused "pr join warns about it" "warning: .*node 2" 0 on a pr join "$(map_of a 12)"

@@ -9,7 +9,7 @@ attach_target=iqn.2026-01.org.example:null
 export PATHD_SOCKET=$work/run/pathd.sock PATH=$scenario_build/tools:$PATH
 
 maps_are() { [ "$(screen | awk '/^MAP/ { list = 1; next } list && /^[a-p]/ { print $1 }' | xargs)" = "$*" ]; }
-line_after() { screen | grep -A1 -E -- "$1" | tail -1 | grep -qE -- "$2"; } # PATTERN PATTERN
+line_after() { screen | grep -v '^ least-' | grep -A1 -E -- "$1" | tail -1 | grep -qE -- "$2"; } # PATTERN PATTERN
 is_alternate_screen() { [ "$(terminal display-message -p '#{alternate_on}')" = "$1" ]; } # 0|1
 is_restored() {
 	eventually is_alternate_screen 0 && [ "$(terminal display-message -p '#{cursor_flag}#{wrap_flag}')" = 11 ] || return
@@ -31,7 +31,7 @@ check "all paths appear" shows 'maps 3/3 ok  paths 6/6 usable'
 ctl map rename mpath1 a-name-that-is-too-long-for-its-column >/dev/null
 long=a-name-tha~-its-column
 check "a long name keeps its start and its end" eventually maps_are $long mpath0 mpath2
-check "all columns fit into 80 characters" shows '^MAP/PATH +STATE +IOPS +READ +WRITE +LATENCY +FLIGHT +HELD +ERRORS$'
+check "all columns fit into 80 characters" shows '^MAP/PATH +STATE, SHARE +IOPS +READ +WRITE +LATENCY +FLIGHT +HELD +ERRORS$'
 
 spawn fio.log fio --name=reads --thread --ioengine=nbd --uri="$(uri mpath2)" --rw=randread --bs=4k --size=16M \
 	--iodepth=4 --rate_iops=200 --time_based --runtime=600
@@ -43,6 +43,32 @@ check "the key r reverses the order" eventually maps_are mpath0 $long mpath2
 press n '?'
 check "the key ? shows the help" shows '^  HELD '
 press x
+
+ctl policy set mpath2 failover >/dev/null
+check "a map shows its policy" eventually line_after '^mpath2 ' '^ failover$'
+check "the path in use has a full bar" shows '^ [0-9]+:2 .* up 100%(█){5} '
+check "the other path is shown as standby" shows '^ [0-9]+:2 .* up \(standby\) '
+check "the bar is green" grep -q $'\e\\[32mup ' <(screen -e)
+screen >&2
+ctl policy set mpath2 round-robin >/dev/null
+terminal resize-window -x 160 -y 24
+check "a wide terminal has the policy in a column" shows '^mpath2 .{130,} round-robin$'
+check "it has longer bars" shows ' up [3-6][0-9]% (█){15}'
+screen >&2
+terminal resize-window -x 80 -y 24
+press / q u e u e
+check "typing filters the maps, and q does not quit meanwhile" eventually maps_are $long mpath0
+press x
+check "a filter without a match is explained" shows '^Nothing matches'
+press BSpace Enter r
+check "Enter keeps the filter, and the keys work again" eventually maps_are mpath0 $long
+press r Escape
+check "Esc clears the filter" eventually maps_are $long mpath0 mpath2
+type_line "/:${proxy_ports[0]}"
+check "a portal as the filter hides the other paths" eventually screen_lacks ":${proxy_ports[1]}"
+check "it keeps the maps" maps_are $long mpath0 mpath2
+press Escape
+ctl policy set mpath2 default >/dev/null
 
 path=$(ctl path list mpath0 --names | tail -1)
 ctl path fail "$path" >/dev/null
@@ -56,11 +82,11 @@ press m
 ctl path reinstate "$path" >/dev/null
 
 terminal resize-window -x 80 -y 8
-check "a resized terminal is redrawn" shows 'lines 1-4/9'
+check "a resized terminal is redrawn" shows 'lines 1-4/12'
 press Down
-check "the list scrolls by a line" shows 'lines 2-5/9'
+check "the list scrolls by a line" shows 'lines 2-5/12'
 press End
-check "the list scrolls to its end" shows 'lines 6-9/9'
+check "the list scrolls to its end" shows 'lines 9-12/12'
 terminal resize-window -x 5 -y 1
 eventually screen_matches '^q qui$'
 terminal resize-window -x 80 -y 24
@@ -72,6 +98,12 @@ type_line fg
 check "resuming redraws the screen" shows 'paths 6/6 usable'
 press C-c
 check "SIGINT restores the terminal" is_restored
+
+type_line "NO_COLOR=1 pathctl top --ascii"
+check "--ascii draws the bars with #" shows ' up .*% ?#'
+equals "NO_COLOR disables the colours" "$(screen -e | grep -c $'\e\\[3[1-6]m')" 0
+press q
+eventually is_alternate_screen 0
 
 check "JSON: rates are counter differences per second, and a map is the sum of its paths" eval \
 	'pathctl top mpath2 --count 1 --json | jq -e ".rows as [\$map, \$a, \$b] | (.rows | length) == 3 and \$map.iops > 0 and

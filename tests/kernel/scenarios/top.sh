@@ -31,5 +31,9 @@ check "the cut path is shown as down" shows '^ [0-9]+:0 10.0.2.2 .* down '
 check "the cause is shown" shows '^! portal 10.0.2.2:3260: connection refused'
 screen >&2
 fault refuse off 2
-terminal_stop
 stop_traffic "no I/O error"
+
+check "a file system is mounted" eval "mkfs.ext4 -qF /dev/mapper/$map && mount /dev/mapper/$map /mnt"
+check "the map shows its policy and mount point" shows '^ least-queue-depth, on /mnt$'
+umount /mnt
+terminal_stop

@@ -194,7 +194,6 @@ static void assign_paths(struct top_sample *sample)
 {
 	const size_t listed = sample->map_count;
 
-	qsort(sample->maps, listed, sizeof(*sample->maps), compare_names);
 	qsort(sample->paths, sample->path_count, sizeof(*sample->paths), compare_map_names);
 	for (size_t i = 0; i < sample->path_count;) {
 		const struct top_row key = { .name = map_name_of(&sample->paths[i]),
@@ -221,6 +220,32 @@ static void assign_paths(struct top_sample *sample)
 	}
 }
 
+static struct top_row *find_volume(const struct top_sample *sample, const char *name)
+{
+	const struct top_row key = { .name = name };
+
+	return bsearch(&key, sample->maps, sample->map_count, sizeof(key), compare_names);
+}
+
+static void assign_details(struct top_sample *sample)
+{
+	for (size_t i = 0; i < length_of(sample->volume_list, "volumes"); i++) {
+		struct json_object *volume = element_of(sample->volume_list, "volumes", i);
+		struct top_row *row = find_volume(sample, text_of(volume, "name"));
+
+		if (row)
+			row->volume = volume;
+	}
+	for (size_t i = 0; i < length_of(sample->reservation_list, "reservations"); i++) {
+		struct json_object *reservation = element_of(sample->reservation_list,
+							     "reservations", i);
+		struct top_row *row = find_volume(sample, text_of(reservation, "map"));
+
+		if (row && strcmp(text_of(row->object, "key_mode"), "cluster") == 0)
+			row->reservation = reservation;
+	}
+}
+
 void top_sample_build(struct top_sample *sample, const struct top_sample *previous)
 {
 	sample->path_count = length_of(sample->path_list, "paths");
@@ -243,6 +268,8 @@ void top_sample_build(struct top_sample *sample, const struct top_sample *previo
 		if (has(sample->paths[i].object, "disk_state"))
 			sample->maps[sample->map_count++] = volume_row_of(sample->paths[i].object,
 									  sample->status);
+	qsort(sample->maps, sample->map_count, sizeof(*sample->maps), compare_names);
+	assign_details(sample);
 	assign_paths(sample);
 }
 
@@ -320,11 +347,27 @@ void top_sample_free(struct top_sample *sample)
 	json_object_put(sample->status);
 	json_object_put(sample->map_list);
 	json_object_put(sample->path_list);
+	json_object_put(sample->volume_list);
+	json_object_put(sample->reservation_list);
 	free(sample->maps);
 	free(sample->paths);
 	free(sample->groups);
 	free(sample->sessions);
 	*sample = (struct top_sample){ 0 };
+}
+
+void top_volume_details(const struct top_row *volume, char *out, size_t size)
+{
+	const size_t mounts = length_of(volume->volume, "mount_points");
+
+	snprintf(out, size, "%s%s%s%s%s%s",
+		 has(volume->object, "disk_state") ? "plain disk"
+						   : text_of(volume->object, "policy"),
+		 volume->reservation ? ", cluster disk: " : "",
+		 text_of(volume->reservation, "state"), mounts > 0 ? ", on " : "",
+		 mounts > 0 ? json_object_get_string(element_of(volume->volume, "mount_points", 0))
+			    : "",
+		 mounts > 1 ? " and more" : "");
 }
 
 void top_path_reason(const struct top_row *path, char *out, size_t size)

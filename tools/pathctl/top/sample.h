@@ -48,14 +48,18 @@ struct top_row {
 	int64_t errors;        /* since the object was created; -1: not measured */
 	struct top_row *paths; /* of a map; for a target or interface, its sessions */
 	size_t path_count;
+	struct json_object *volume;      /* the Volume of a map or plain disk, or NULL */
+	struct json_object *reservation; /* the Reservation of a map, or NULL */
 };
 
 struct top_sample {
 	struct json_object *status; /* reply of GetStatus; NULL if there is no sample */
 	struct json_object *map_list;
 	struct json_object *path_list;
-	uint64_t time_us;    /* CLOCK_MONOTONIC */
-	uint64_t elapsed_us; /* since the previous sample; 0 if there is none */
+	struct json_object *volume_list;      /* may be NULL, or older than the other lists */
+	struct json_object *reservation_list; /* may be NULL */
+	uint64_t time_us;                     /* CLOCK_MONOTONIC */
+	uint64_t elapsed_us;                  /* since the previous sample; 0 if there is none */
 	struct top_row total;
 	struct top_row *maps;
 	size_t map_count;
@@ -68,7 +72,7 @@ struct top_sample {
 };
 
 /**
- * top_sample_build - create the rows from ->status, ->map_list, ->path_list and ->time_us.
+ * top_sample_build - create the rows from ->status, the lists and ->time_us.
  * @previous: may be zeroed
  */
 void top_sample_build(struct top_sample *sample, const struct top_sample *previous);
@@ -90,6 +94,9 @@ double top_rate(const struct top_sample *sample, int64_t count);
 
 /** top_latency_us - return the mean latency, or 0 if no request has completed. */
 int64_t top_latency_us(const struct top_row *row);
+
+/** top_volume_details - format the policy, the reservation state and the first mount point. */
+void top_volume_details(const struct top_row *volume, char *out, size_t size);
 
 /** top_path_reason - explain why a path has a problem or handles no I/O; "" if there is neither. */
 void top_path_reason(const struct top_row *path, char *out, size_t size);

@@ -24,6 +24,7 @@
 #define PATHS_PER_SECOND 400U    /* the default interval limits the daemon's work to this */
 #define STATUS_PERIOD_US 500000U /* GetStatus is cheap, and shows that a state has changed */
 #define LIVE_TIMEOUT_S 5         /* a frozen screen must not look like a healthy system */
+#define MOUNT_SAMPLES 5 /* the mount table can be long, so only one in this many samples reads it */
 
 struct top {
 	struct context *context;
@@ -32,9 +33,11 @@ struct top {
 	long long count;      /* 0: unlimited */
 	struct top_view view;
 	struct top_sample sample;
+	bool full_screen;
 	/* Only for the full-screen output: */
 	char *error;      /* why there is no sample */
 	uint64_t poll_us; /* when the next query is due */
+	unsigned int samples;
 	bool shows_help;
 };
 
@@ -92,6 +95,39 @@ static enum status query_lists(const struct top *top, struct top_sample *sample)
 	return status;
 }
 
+static bool has_cluster_disk(const struct top_sample *sample)
+{
+	for (size_t i = 0; i < length_of(sample->map_list, "maps"); i++)
+		if (strcmp(text_of(element_of(sample->map_list, "maps", i), "key_mode"),
+			   "cluster") == 0)
+			return true;
+	return false;
+}
+
+static enum status query_list(const struct top *top, const char *method, const char *parameter,
+			      struct json_object **reply)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_text(parameters, parameter, top->map);
+	return call_method(top->context, method, parameters, reply);
+}
+
+/* Queries the mount points and the reservation states, if there can be any. */
+static enum status query_details(struct top *top, struct top_sample *sample)
+{
+	const bool has_devices = strcmp(text_of(sample->status, "plane"), "kernel") == 0;
+	enum status status = STATUS_DONE;
+
+	if (top->samples++ % MOUNT_SAMPLES != 0 && top->sample.volume_list)
+		sample->volume_list = json_object_get(top->sample.volume_list);
+	else if (has_devices)
+		status = query_list(top, "ListVolumes", "volume", &sample->volume_list);
+	if (status == STATUS_DONE && has_cluster_disk(sample))
+		status = query_list(top, "ListReservations", "map", &sample->reservation_list);
+	return status;
+}
+
 /* The status is queried first, so that is_outdated() detects a change between the queries. */
 static enum status take_sample(struct top *top)
 {
@@ -100,6 +136,8 @@ static enum status take_sample(struct top *top)
 
 	if (status == STATUS_DONE)
 		status = query_lists(top, &sample);
+	if (status == STATUS_DONE && top->full_screen)
+		status = query_details(top, &sample);
 	if (status != STATUS_DONE) {
 		top_sample_free(&sample);
 		return status;
@@ -217,14 +255,20 @@ static bool draw(struct top *top)
 	       fflush(top->context->screen.out) == 0;
 }
 
-static void on_key(struct top *top, int key)
+/* Returns false if the key quits. */
+static bool on_key(struct top *top, int key)
 {
 	if (top->shows_help)
 		top->shows_help = false;
+	else if (top->view.edits_filter && top->sample.status)
+		top_view_edit_filter(&top->view, key);
+	else if (key == 'q')
+		return false;
 	else if (key == '?' || key == 'h')
 		top->shows_help = true;
 	else
 		top_view_on_key(&top->view, key);
+	return true;
 }
 
 static enum status run_full_screen(struct top *top)
@@ -240,11 +284,11 @@ static enum status run_full_screen(struct top *top)
 				? terminal_read_key((int)((top->poll_us - now_us) / 1000 + 1))
 				: TERMINAL_TIMEOUT;
 
-		if ((key == 'q' && !top->shows_help) || key == TERMINAL_CLOSED)
+		if (key == TERMINAL_CLOSED)
 			break;
 		changed = key != TERMINAL_TIMEOUT || poll_daemon(top);
-		if (key != TERMINAL_TIMEOUT && key != TERMINAL_REDRAW)
-			on_key(top, key);
+		if (key != TERMINAL_TIMEOUT && key != TERMINAL_REDRAW && !on_key(top, key))
+			break;
 	}
 	terminal_close();
 	return STATUS_DONE;
@@ -278,17 +322,16 @@ static enum status run(struct context *context, const struct arguments *argument
 {
 	struct top top = { .context = context, .map = arguments_word(arguments, 0) };
 	enum status status = parse_options(&top, arguments);
-	const bool full_screen = top.count == 0 && !context->json &&
-				 fileno(context->screen.out) == STDOUT_FILENO &&
-				 terminal_is_usable();
 
+	top.full_screen = top.count == 0 && !context->json &&
+			  fileno(context->screen.out) == STDOUT_FILENO && terminal_is_usable();
 	context->streams = true;
-	if (full_screen && !arguments_value(arguments, "timeout"))
+	if (top.full_screen && !arguments_value(arguments, "timeout"))
 		context->timeout_s = LIVE_TIMEOUT_S;
 	if (status == STATUS_DONE)
 		status = take_sample(&top);
 	if (status == STATUS_DONE)
-		status = full_screen ? run_full_screen(&top) : run_plain(&top);
+		status = top.full_screen ? run_full_screen(&top) : run_plain(&top);
 	top_sample_free(&top.sample);
 	free(top.error);
 	return status;
@@ -304,8 +347,8 @@ static const struct option_spec options[] = {
 
 static const struct verb verbs[] = {
 	{ "", "[VOLUME]", 0, 1, "Watch the state and I/O of maps and paths",
-	  "Problems come first. Press v to view the I/O by map, session or interface, ? for "
-	  "the keys and the meaning of the columns, and q to quit. If the output is not a "
+	  "Problems come first. Press v to view the I/O by map, session or interface, / to filter, "
+	  "? for the keys and the meaning of the columns, and q to quit. If the output is not a "
 	  "terminal, each sample is printed as a table, or with --json as one line.",
 	  options, run },
 	{ 0 },

@@ -9,12 +9,17 @@
 #include "lib/json.h"
 #include "lib/text.h"
 #include "pathctl/cli/context.h"
+#include "share.h"
 #include "terminal.h"
 #include "view.h"
 
 #define TEXT_SIZE 1024
-#define VALUES_FORMAT " %-12s %5s %5s %5s %7s %6s %4s %6s"
-#define VALUES_WIDTH 58U
+#define VALUES_FORMAT " %5s %5s %5s %7s %6s %4s %6s%s%s"
+#define VALUES_WIDTH 58U /* including the narrowest column for the state */
+#define DETAILS_SIZE 256
+#define DETAILS_WIDTH_MAX 60U /* a longer mount point is cut off */
+#define ESCAPE 033
+#define DELETE 0177
 #define LABEL_WIDTH_MIN 10
 #define REASON_INDENT 4
 
@@ -22,6 +27,8 @@
 #define STYLE_PLAIN ""
 #define STYLE_BOLD "1"
 #define STYLE_BAR "7"
+#define STYLE_SHARE "32"
+#define STYLE_DETAILS "36"
 static const char *const health_styles[] = {
 	[TOP_HEALTHY] = STYLE_PLAIN,
 	[TOP_DEGRADED] = "33",
@@ -82,6 +89,19 @@ __attribute__((format(printf, 3, 4))) static void put_line(struct area *area, co
 		fprintf(out, "%*s", (int)(area->width - text_width(text)), "");
 	/* In a full line, the cursor stays on the last character, which EL would erase. */
 	fputs(is_bar || text_width(text) == area->width ? "\033[m" : "\033[m\033[K", out);
+}
+
+/* Colours @text, which the last line has at @column. That line must be on the screen. */
+static void highlight(const struct area *area, size_t column, const char *style, const char *text)
+{
+	FILE *out = area->screen->out;
+
+	if (!area->screen->colour || column + text_width(text) > area->width)
+		return;
+	fprintf(out, "\033[%zu;%zuH\033[%sm", area->top + area->count - area->first, column + 1,
+		style);
+	print_safe(out, text, area->screen->utf8);
+	fputs("\033[m", out);
 }
 
 /* Wraps @text at spaces. @first_indent applies to the first line and @indent to the others. */
@@ -161,13 +181,15 @@ static void format_map_label(const struct top_row *map, char *out, size_t size)
 	snprintf(out, size, "%s", *map->name ? map->name : "(no map)");
 }
 
-/* The rows of the selected view, and the layout of their first column. */
+/* The rows of the selected view, and the layout of their columns. */
 struct labels {
 	enum top_by by;
 	const struct top_row *rows;
 	size_t count;
 	size_t width;
 	size_t details; /* number of path_details that are shown */
+	size_t state_width;
+	bool is_wide; /* top_volume_details() has a column instead of a separate line */
 };
 
 /* For each view; NULL: none. */
@@ -206,6 +228,23 @@ static size_t widest_path_label(const struct top_sample *sample, const struct la
 	return width;
 }
 
+/* Gives the @spare width to the details of the volumes if they fit, and the rest to the bars. */
+static void use_spare_width(struct labels *labels, size_t spare)
+{
+	char details[DETAILS_SIZE];
+	size_t needed = 0;
+
+	for (size_t i = 0; labels->by == TOP_BY_MAP && i < labels->count; i++) {
+		top_volume_details(&labels->rows[i], details, sizeof(details));
+		needed = MAX_OF(needed, 2 + text_width(details));
+	}
+	needed = MIN_OF(needed, DETAILS_WIDTH_MAX);
+	labels->is_wide = needed > 0 && needed <= spare;
+	if (labels->is_wide)
+		spare -= needed;
+	labels->state_width = MIN_OF(TOP_STATE_WIDTH_MIN + spare, TOP_STATE_WIDTH_MAX);
+}
+
 static struct labels choose_labels(struct top_sample *sample, const struct top_view *view)
 {
 	const size_t most = MAX_OF((size_t)view->width, VALUES_WIDTH + LABEL_WIDTH_MIN) -
@@ -224,6 +263,7 @@ static struct labels choose_labels(struct top_sample *sample, const struct top_v
 		labels.width = MAX_OF(labels.width, text_width(labels.rows[i].name));
 	labels.width = MAX_OF(labels.width, 80U - VALUES_WIDTH);
 	labels.width = MIN_OF(labels.width, most);
+	use_spare_width(&labels, most - labels.width);
 	return labels;
 }
 
@@ -240,12 +280,15 @@ static void fit_label(const char *label, size_t width, char *out, size_t size)
 			 label + prefix_length(label, length - (width - 1 - head)));
 }
 
+/* @parent: NULL for a map, target or interface */
 static void put_row(struct area *area, const struct top_sample *sample, const struct top_row *row,
-		    bool is_map, const struct labels *labels)
+		    const struct top_row *parent, const struct labels *labels)
 {
 	const struct number none = { "-" };
 	struct number iops = none, read = none, written = none;
-	char label[256], fitted[TEXT_SIZE / 2];
+	char label[256], fitted[TEXT_SIZE / 2], details[DETAILS_SIZE] = "";
+	const bool is_map = !parent;
+	struct top_state_cell state;
 
 	if (area->count < area->first || area->count >= area->end) {
 		area->count++;
@@ -256,6 +299,10 @@ static void put_row(struct area *area, const struct top_sample *sample, const st
 	else
 		format_path_label(row, labels, label, sizeof(label));
 	fit_label(label, labels->width, fitted, sizeof(fitted));
+	state = top_state_cell(row, parent, !is_map && labels->by == TOP_BY_MAP,
+			       labels->state_width, area->screen->utf8);
+	if (is_map && labels->is_wide)
+		top_volume_details(row, details, sizeof(details));
 	if (row->measured) {
 		iops = format_count(top_rate(sample, row->io.ios));
 		read = format_throughput(top_rate(sample, row->io.bytes_read));
@@ -263,38 +310,73 @@ static void put_row(struct area *area, const struct top_sample *sample, const st
 	}
 	put_line(area,
 		 is_map && row->health == TOP_HEALTHY ? STYLE_BOLD : health_styles[row->health],
-		 "%s" VALUES_FORMAT, fitted, row->state, iops.text, read.text, written.text,
+		 "%s %s" VALUES_FORMAT, fitted, state.text, iops.text, read.text, written.text,
 		 format_latency(row).text, format_count((double)row->inflight).text,
 		 is_map && labels->by == TOP_BY_MAP ? format_count((double)row->held).text : "",
-		 format_count((double)row->errors).text);
+		 format_count((double)row->errors).text, *details ? "  " : "", details);
+	if (state.has_bar && row->health == TOP_HEALTHY)
+		highlight(area, labels->width + 1, STYLE_SHARE, state.text);
+}
+
+static bool path_matches(const struct top_row *path, const struct top_view *view)
+{
+	static const char *const members[] = { "portal", "interface", "device" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(members); i++)
+		if (strcasestr(text_of(path->object, members[i]), view->filter))
+			return true;
+	return strcasestr(path->name, view->filter) || strcasestr(path->state, view->filter);
+}
+
+static bool has_matching_path(const struct top_row *map, const struct top_view *view)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (path_matches(&map->paths[i], view))
+			return true;
+	return false;
+}
+
+/* A map that matches the filter keeps all of its paths, and a matching path keeps its map. */
+static void put_map(struct area *area, const struct top_view *view, const struct top_sample *sample,
+		    const struct labels *labels, const struct top_row *map)
+{
+	char details[DETAILS_SIZE], reason[512];
+	bool matches;
+
+	top_volume_details(map, details, sizeof(details));
+	matches = strcasestr(map->name, view->filter) || strcasestr(map->state, view->filter) ||
+		  strcasestr(details, view->filter);
+	if (!matches && !has_matching_path(map, view))
+		return;
+	put_row(area, sample, map, NULL, labels);
+	if (*details && !labels->is_wide && !view->maps_only)
+		put_line(area, STYLE_DETAILS, " %s", details);
+	for (size_t i = 0; i < map->path_count; i++) {
+		const struct top_row *path = &map->paths[i];
+		const bool is_hidden = view->maps_only && path->health == TOP_HEALTHY;
+
+		if (is_hidden || !(matches || path_matches(path, view)))
+			continue;
+		put_row(area, sample, path, map, labels);
+		if (path->explained || view->by != TOP_BY_MAP)
+			continue;
+		top_path_reason(path, reason, sizeof(reason));
+		put_wrapped(area, health_styles[path->health], REASON_INDENT, REASON_INDENT,
+			    reason);
+	}
 }
 
 static void put_list(struct area *area, const struct top_view *view,
 		     const struct top_sample *sample, const struct labels *labels)
 {
-	char reason[512];
-
 	if (sample->map_count == 0)
 		put_wrapped(
 			area, STYLE_PLAIN, 0, 0,
 			"No maps. Run `pathctl portal add ADDRESS`, then `pathctl login TARGET`.");
-	for (size_t i = 0; i < labels->count; i++) {
-		const struct top_row *map = &labels->rows[i];
-
-		put_row(area, sample, map, true, labels);
-		for (size_t j = 0; j < map->path_count; j++) {
-			const struct top_row *path = &map->paths[j];
-
-			if (view->maps_only && path->health == TOP_HEALTHY)
-				continue;
-			put_row(area, sample, path, false, labels);
-			if (path->explained || view->by != TOP_BY_MAP)
-				continue;
-			top_path_reason(path, reason, sizeof(reason));
-			put_wrapped(area, health_styles[path->health], REASON_INDENT, REASON_INDENT,
-				    reason);
-		}
-	}
+	for (size_t i = 0; i < labels->count; i++)
+		put_map(area, view, sample, labels, &labels->rows[i]);
+	if (area->count == 0 && *view->filter)
+		put_line(area, STYLE_PLAIN, "Nothing matches the filter. Press Esc to clear it.");
 }
 
 /* ---- the summary and the problems ---- */
@@ -387,13 +469,15 @@ void top_view_draw(struct top_view *view, const struct screen *screen, struct to
 	const struct labels labels = choose_labels(sample, view);
 	struct area head = whole_screen(view, screen);
 	struct area list = { .screen = screen, .width = view->width };
-	char footer[160], position[64] = "";
+	char footer[256], position[64] = "";
 
 	top_sample_sort(sample, view->sort, view->reverse);
 	put_summary(&head, sample);
 	put_fitting_problems(&head, sample->status, view->height / 3);
-	put_line(&head, STYLE_BAR, "%-*s" VALUES_FORMAT, (int)labels.width, views[view->by].heading,
-		 "STATE", "IOPS", "READ", "WRITE", "LATENCY", "FLIGHT", "HELD", "ERRORS");
+	put_line(&head, STYLE_BAR, "%-*s %-*s" VALUES_FORMAT, (int)labels.width,
+		 views[view->by].heading, (int)labels.state_width, "STATE, SHARE", "IOPS", "READ",
+		 "WRITE", "LATENCY", "FLIGHT", "HELD", "ERRORS", "  ",
+		 labels.is_wide ? "DETAILS" : "");
 	view->page = head.end - MIN_OF(head.count, head.end);
 
 	put_list(&list, view, sample, &labels);
@@ -408,9 +492,14 @@ void top_view_draw(struct top_view *view, const struct screen *screen, struct to
 	put_list(&list, view, sample, &labels);
 	fill(&list);
 
-	snprintf(footer, sizeof(footer), "q quit  ? keys  v by %s  sorted by %s%s%s%s",
-		 views[view->by].name, top_sort_names[view->sort],
-		 view->reverse ? ", reversed" : "", view->maps_only ? "  brief" : "", position);
+	if (view->edits_filter)
+		snprintf(footer, sizeof(footer), "Filter: %s_  Enter keeps it, Esc clears it",
+			 view->filter);
+	else
+		snprintf(footer, sizeof(footer), "q quit  ? keys  /%s  v by %s  sorted by %s%s%s%s",
+			 *view->filter ? view->filter : " filter", views[view->by].name,
+			 top_sort_names[view->sort], view->reverse ? ", reversed" : "",
+			 view->maps_only ? "  brief" : "", position);
 	put_footer(view, screen, footer);
 }
 
@@ -434,6 +523,8 @@ void top_view_draw_text(const struct top_view *view, const struct screen *screen
 const char top_view_help[] =
 	"Keys\n"
 	"  v            view by map, by session or by interface\n"
+	"  /            type a name, portal, interface, state, policy or mount point\n"
+	"               to filter the list; Esc clears the filter\n"
 	"  n i t l f e  sort by name, IOPS, throughput, latency, in flight or errors\n"
 	"  r            reverse the order; problems always come first\n"
 	"  m            hide the paths and sessions that have no problem\n"
@@ -442,6 +533,8 @@ const char top_view_help[] =
 	"\n"
 	"Columns\n"
 	"  MAP/PATH     a map or plain disk, or a path as SESSION:LUN with its portal\n"
+	"  SHARE        the part of the map's reads and writes that a path handles;\n"
+	"               a standby path is used only if better paths fail\n"
 	"  IOPS         completed reads and writes per second\n"
 	"  READ, WRITE  bytes per second\n"
 	"  LATENCY      mean time of these reads and writes\n"
@@ -457,6 +550,9 @@ void top_view_on_key(struct top_view *view, int key)
 	if (sort)
 		view->sort = (enum top_sort)(sort - top_sort_keys);
 	view->reverse = key == 'r' ? !view->reverse : view->reverse && !sort;
+	view->edits_filter = key == '/';
+	if (key == ESCAPE)
+		memset(view->filter, 0, sizeof(view->filter));
 	view->maps_only ^= key == 'm';
 	view->by = (view->by + (key == 'v')) % TOP_BY_COUNT;
 	if (sort || key == 'r' || key == 'm' || key == 'v' || key == TERMINAL_HOME)
@@ -471,4 +567,18 @@ void top_view_on_key(struct top_view *view, int key)
 		view->first += view->page;
 	else if (key == TERMINAL_PAGE_UP)
 		view->first -= MIN_OF(view->first, view->page);
+}
+
+void top_view_edit_filter(struct top_view *view, int key)
+{
+	const size_t length = strlen(view->filter);
+
+	if (key == DELETE || key == '\b') {
+		view->filter[length - (length > 0)] = '\0';
+	} else if (key < ' ' || key >= TERMINAL_TIMEOUT) {
+		top_view_on_key(view, key); /* Enter, Esc and the cursor keys end the input */
+	} else if (length + 1 < sizeof(view->filter)) {
+		view->filter[length] = (char)key;
+		view->first = 0;
+	}
 }

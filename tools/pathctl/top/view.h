@@ -13,9 +13,11 @@ struct top_view {
 	enum top_by by;
 	enum top_sort sort;
 	bool reverse;
-	bool maps_only; /* hide the paths and sessions that have no problem */
-	size_t first;   /* index of the first line of the list that is on the screen */
-	size_t page;    /* number of lines of the list that fit; set by top_view_draw() */
+	bool maps_only;  /* hide the paths and sessions that have no problem */
+	char filter[40]; /* show only the rows that contain this text */
+	bool edits_filter;
+	size_t first; /* index of the first line of the list that is on the screen */
+	size_t page;  /* number of lines of the list that fit; set by top_view_draw() */
 	unsigned int width;
 	unsigned int height;
 };
@@ -32,3 +34,6 @@ extern const char top_view_help[];
 
 /** top_view_on_key - apply a result of terminal_read_key(). Unknown keys are ignored. */
 void top_view_on_key(struct top_view *view, int key);
+
+/** top_view_edit_filter - like top_view_on_key(), while ->edits_filter is set. */
+void top_view_edit_filter(struct top_view *view, int key);
