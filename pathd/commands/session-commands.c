@@ -82,9 +82,33 @@ static void rescan(struct nexus *nexus, struct command *command)
 	task_scan(nexus);
 }
 
+/* Returns a path of the map or plain disk @name, or NULL. */
+static const struct path *find_volume(struct manager *manager, const char *name)
+{
+	struct map *map = map_find(manager, name);
+
+	if (!map)
+		return plain_disk_find(manager, name);
+	return list_empty(&map->paths) ? NULL : list_first(&map->paths, struct path, in_map);
+}
+
+/* @volume: a path of the volume that @which names instead of a target, or NULL */
+static bool is_to_scan(const struct nexus *nexus, struct manager_session_selector which,
+		       const struct path *volume)
+{
+	const struct path *path;
+
+	if (volume)
+		list_for_each(path, &nexus->paths, node)
+			if (path == volume || (path->map && path->map == volume->map))
+				which.target = nexus_shown_target(nexus);
+	return nexus_selected(nexus, &which);
+}
+
 int manager_rescan(struct manager *manager, const struct manager_session_selector *which,
 		   const struct manager_reply *reply, struct fault *fault)
 {
+	const struct path *volume = which->target ? find_volume(manager, which->target) : NULL;
 	struct command *command;
 	struct fault own = { 0 };
 	struct nexus *nexus;
@@ -93,14 +117,14 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 	if (!fault)
 		fault = &own;
 	list_for_each(nexus, &manager->maps->nexuses, node)
-		count += nexus_selected(nexus, which);
+		count += is_to_scan(nexus, *which, volume);
 	if (count == 0)
 		return nexus_error_not_found(fault);
 	command = command_new(manager, reply);
 	command_await_maps(command, COMMAND_MAPS_RESIZED);
 	wwids_file_read(manager);
 	list_for_each(nexus, &manager->maps->nexuses, node)
-		if (nexus_selected(nexus, which))
+		if (is_to_scan(nexus, *which, volume))
 			rescan(nexus, command);
 	command_release(command);
 	return 0;

@@ -189,18 +189,25 @@ static enum status run_logout(struct context *context, const struct arguments *a
 								   : status;
 }
 
-static enum status run_rescan(struct context *context, const struct arguments *arguments)
+/* Consumes @parameters. */
+static enum status rescan(struct context *context, struct json_object *parameters)
 {
 	cleanup(json_putp) struct json_object *reply = NULL;
-	struct json_object *parameters = json_object_new_object();
-	enum status status = session_selector_add(context, arguments, parameters);
+	const enum status status = call_method(context, "Rescan", parameters, &reply);
 
-	if (status != STATUS_DONE) {
-		json_object_put(parameters);
-		return status;
-	}
-	status = call_method(context, "Rescan", parameters, &reply);
 	return status == STATUS_DONE ? report_devices(context, reply, "no sessions") : status;
+}
+
+static enum status run_rescan(struct context *context, const struct arguments *arguments)
+{
+	cleanup(json_putp) struct json_object *parameters = json_object_new_object();
+	const bool selects = arguments->word_count > 0 || arguments_flag(arguments, "portal") ||
+			     arguments_flag(arguments, "session");
+	const enum status status = selects ? session_selector_add(context, arguments, parameters)
+					   : STATUS_DONE;
+
+	json_add_flag(parameters, "everything", !selects);
+	return status == STATUS_DONE ? rescan(context, take(parameters)) : status;
 }
 
 static const struct option_spec login_options[] = {
@@ -253,7 +260,8 @@ static const struct verb logout_verbs[] = {
 };
 
 static const struct verb rescan_verbs[] = {
-	{ "", "[TARGET]", 0, 1, "Scan for new LUNs and sizes, and print the devices", NULL,
+	{ "", "[TARGET|VOLUME]", 0, 1, "Scan for new LUNs and sizes, and print the devices",
+	  "Scans all sessions, unless you select some. A volume selects the sessions of its paths.",
 	  rescan_options, run_rescan },
 	{ 0 },
 };

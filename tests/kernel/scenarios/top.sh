@@ -35,5 +35,6 @@ stop_traffic "no I/O error"
 
 check "a file system is mounted" eval "mkfs.ext4 -qF /dev/mapper/$map && mount /dev/mapper/$map /mnt"
 check "the map shows its policy and mount point" shows '^ least-queue-depth, on /mnt$'
+refused "rescan accepts that mount point" "^/dev/mapper/$map: " 0 ctl rescan /mnt
 umount /mnt
 terminal_stop

@@ -41,6 +41,7 @@ static const struct source {
 	{ "acknowledge - 1", MAPS ",@persistent list --names" },
 	{ "require remove 1", "@require list --names" },
 	{ "map purge 1", "@map list --absent --names" },
+	{ "rescan - 1", VOLUMES "," TARGETS },
 	{ "lun detach 1", VOLUMES "," TARGETS },
 	{ "lun detach 2", "" },
 	{ "scsi - 1", MAPS "," PATHS },

@@ -165,6 +165,7 @@ static const struct call_row call_rows[] = {
 	{ "logout iqn.a --force", CALL("Logout", "\"target\":\"iqn.a\",\"force\":true") },
 	{ "logout --all", CALL("Logout", "\"everything\":true") },
 	{ "logout --session 8191", CALL("Logout", "\"session\":8191") },
+	{ "rescan", CALL("Rescan", "\"everything\":true") },
 	{ "rescan --portal p", CALL("Rescan", "\"portal\":\"p\"") },
 	{ "session list iqn.a", CALL("ListSessions", "\"target\":\"iqn.a\"") },
 	{ "session show 3", CALL("GetSession", "\"session\":3") },
