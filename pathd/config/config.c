@@ -350,6 +350,21 @@ static int set_value(struct parser *parser, const char *section, const char *tab
 	return option_set(option, parser->config, line->value, parser->fault);
 }
 
+/* As on the command line, `no-path = TIME` sets both no-path and no-path-timeout. */
+static int set_line(struct parser *parser, const char *section, const char *table_section,
+		    const struct config_line *line)
+{
+	const struct config_line action = { .key = "no-path", .value = "timeout" };
+	const struct config_line timeout = { .key = "no-path-timeout", .value = line->value };
+	const bool is_time = line->value[0] >= '0' && line->value[0] <= '9';
+
+	if (strcmp(line->key, action.key) != 0 || !is_time)
+		return set_value(parser, section, table_section, line);
+	if (set_value(parser, section, table_section, &action) < 0)
+		return parser->fault->code;
+	return set_value(parser, section, table_section, &timeout);
+}
+
 static int add_notice(struct parser *parser, const struct config_notice *notice)
 {
 	struct config *config = parser->config;
@@ -379,7 +394,7 @@ static int on_value(void *user, const char *section, const char *key, const char
 	if (parser->fault->code < 0)
 		return 0;
 	if (config_upgrade_line(table_section, &line, &notice))
-		result = set_value(parser, section, table_section, &line);
+		result = set_line(parser, section, table_section, &line);
 	if (result == 0 && *notice.text)
 		result = add_notice(parser, &notice);
 	if (result < 0)

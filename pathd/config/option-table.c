@@ -442,7 +442,8 @@ const struct option option_table[] = {
 	  LIVE },
 	{ "map", "no-path", WORD(map.no_path, no_paths), "timeout",
 	  "Determines what happens to I/O while a map has no usable path. `fail` fails it, "
-	  "`timeout` queues it for `no-path-timeout`, and `queue` queues it indefinitely. A write "
+	  "`timeout` queues it for `no-path-timeout`, and `queue` queues it indefinitely. A time, "
+	  "such as `5min`, sets both options. A write "
 	  "drain can queue I/O for longer. I/O always fails if all sessions were logged out with "
 	  "pathctl, or if this node is fenced.",
 	  LIVE },

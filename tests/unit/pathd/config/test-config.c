@@ -422,6 +422,18 @@ static void renamed_option_applies_and_fails_the_check(void **state)
 	assert_int_equal(config_check(config, NULL), -EINVAL);
 }
 
+static void no_path_accepts_a_time(void **state)
+{
+	cleanup(config_freep) struct config *config = load(
+		"[map]\nno-path = queue\nno-path = 5min\n[device \"A/*\"]\nno-path = 30s\n"
+		"[map 360014051234]\nno-path = 1h\n");
+
+	assert_int_equal(config->map.no_path, PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(config->map.no_path_timeout_ms, 300000);
+	assert_int_equal(config->devices[0].map.no_path_timeout_ms, 30000);
+	assert_int_equal(config->notice_count, 0);
+}
+
 static void deprecated_join_value_applies_and_warns(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
@@ -894,6 +906,7 @@ int main(void)
 		cmocka_unit_test(short_no_path_timeout_without_unit_is_ignored_and_fails_the_check),
 		cmocka_unit_test(removed_option_is_ignored_and_fails_the_check),
 		cmocka_unit_test(renamed_option_applies_and_fails_the_check),
+		cmocka_unit_test(no_path_accepts_a_time),
 		cmocka_unit_test(deprecated_join_value_applies_and_warns),
 		cmocka_unit_test(deprecated_reservation_values_apply_and_name_their_replacements),
 		cmocka_unit_test(short_reconnect_max_also_limits_the_first_delay),
