@@ -150,7 +150,10 @@ if [ "$(id -u)" = 0 ]; then
 	sent=$("$pathctl" doctor --json | jq -c '.findings[] | select(.what == "device-mapper" and (.remedy // "" | test("root")))' 2>&1)
 	[ -z "$sent" ] && echo "ok doctor does not advise root to run it as root" || echo "not ok doctor does not advise root to run it as root: $sent"
 fi
-status_is "doctor --root inspects another root directory" 1 "^ok: kernel: Linux lab$" "$pathctl" doctor --root "$unprivileged_dir"
+status_is "doctor --root inspects another root directory" 1 "^ok: kernel: Linux lab$" "$pathctl" doctor --all --root "$unprivileged_dir"
+passed=$("$pathctl" doctor --json | jq '[.findings[] | select(.level == "ok")] | length')
+status_is "doctor counts the passed checks" 1 "^$passed checks passed" "$pathctl" doctor
+compare "doctor does not list them" "$("$pathctl" doctor | grep '^ok: ')"
 status_is "support works without a daemon" 0 "^problem: daemon: .*$unprivileged_dir/no" \
 	"$pathctl" support --socket "$unprivileged_dir/no"
 # Run support with a fake kernel log and a fake configuration. Only lines with KEEP may reach the report.

@@ -38,7 +38,7 @@
 static const char *const commands[] = {
 	"date; uname -a; cat /etc/os-release",
 	"pathctl --version",
-	"pathctl doctor",
+	"pathctl doctor --all",
 	"pathctl status",
 	"pathctl node show",
 	"pathctl adapter list",

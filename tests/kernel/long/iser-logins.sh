@@ -56,7 +56,7 @@ test_logins() {
 	equals "the logins inherit the adapter" "$(adapters)" "iser iser"
 	equals "map show names the adapter" "$(ctl map show "$map" | grep -c '(iser)')" 2
 	equals "nothing has used TCP" "$(tcp_connects)" "$tcp"
-	equals "doctor does not ask for iscsid" "$(ctl doctor | grep -c 'cannot reconnect')" 0
+	equals "doctor does not ask for iscsid" "$(ctl doctor --all | grep -c 'cannot reconnect')" 0
 	refused "a session keeps its adapter" "log out" 1 ctl login "$iqn" --adapter sw0
 
 	check "the discovery portal changes to TCP" ctl portal add 10.0.1.2 --adapter sw0

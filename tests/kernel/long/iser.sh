@@ -75,7 +75,7 @@ equals "status counts the target" "$(ctl status --json | jq .counts.targets)" 1
 equals "map show prints portal and transport" "$(ctl map show "$map" | grep -c '10.0.[12].2:3260 (iser)')" 2
 equals "what-if finds the interface of an iSER session" "$(ctl what-if i1 --json | jq -r '.maps[].loses')" redundancy
 equals "doctor gives no advice that is only for pathd's sessions" \
-	"$(ctl doctor | grep -cE 'adopt = all|reinstate-timeout|mask --now iscsid')" 0
+	"$(ctl doctor --all | grep -cE 'adopt = all|reinstate-timeout|mask --now iscsid')" 0
 
 traffic_iops=20
 start_traffic 900 || { not_ok "traffic starts" "$(tail -1 "$work/fio.log")"; exit 1; }

@@ -45,7 +45,7 @@ check "status reports no problem after the import" wait_until 20 ctl status --ch
 equals "only the automatic logins are persistent" "$(targets_of persistent)" "$automatic $automatic"
 equals "the configuration has a device section only for the one product" "$(grep -c '^\[device' /etc/pathd/conf.d/00-import.conf)" 1
 equals "no copy of the CHAP secret is left" "$(grep -rl initiator-secret /etc/pathd)" ""
-ctl doctor >"$work/doctor.log"
+ctl doctor --all >"$work/doctor.log"
 equals "doctor has no complaint about the configuration or the adopted sessions" \
 	"$(grep -E '^(warning|problem): (configuration|no-path-timeout|command-timeout|recovery_tmo)' "$work/doctor.log")" ""
 equals "doctor gives no advice about the stopped multipathd" "$(grep -c 'blacklist these disks' "$work/doctor.log")" 0

@@ -45,7 +45,7 @@ has_both_paths() { [ "$(ctl map list --json | jq '[.maps[] | select(.paths_usabl
 check "pathd has the map with two paths" wait_until 30 has_both_paths
 equals "import preserves the kernel sessions" "$(kernel_sessions)" "$sessions"
 equals "the map keeps its name, UUID and device number" "$(dmsetup info -c --noheadings -o name,uuid,minor)" "$before"
-ctl doctor >"$work/doctor.log"
+ctl doctor --all >"$work/doctor.log"
 equals "doctor does not report the adopted sessions as unmanaged" \
 	"$(grep -c '^ok: daemon' "$work/doctor.log") $(grep -c 'sessions not managed' "$work/doctor.log")" "1 0"
 equals "import needs no new login" "$(ctl session list --json | jq '[.sessions[].logins] | add')" 0

@@ -24,7 +24,7 @@ pathd() {
 		--run-dir "$pathd_run" --state-dir "$pathd_state"
 }
 doctor() { # checks this guest
-	ctl doctor >"$work/doctor.log"
+	ctl doctor --all >"$work/doctor.log"
 	local status=$?
 	grep -v '^ok: ' "$work/doctor.log" # print problems first
 	grep '^ok: ' "$work/doctor.log"

@@ -3,7 +3,7 @@
 # Checks the findings of pathctl doctor on a real kernel, for a correct and for a broken setup.
 . "$(dirname "$0")/../lib.sh" "$@"
 
-doctor() { ctl doctor >"$work/doctor.log"; }
+doctor() { ctl doctor --all >"$work/doctor.log"; }
 # Runs the commands that doctor has advised for a subject, and checks that they resolve the finding.
 follow_advice() { # SUBJECT
 	local commands

@@ -95,7 +95,7 @@ echo 77 >"/sys/block/$disk/device/timeout"
 reread
 nap 1
 equals "a sysfs setting is kept" "$(<"/sys/block/$disk/device/timeout")" 77
-equals "doctor accepts it, because command-timeout is not set" "$(ctl doctor | grep -c device/timeout)" 0
+equals "doctor accepts it, because command-timeout is not set" "$(ctl doctor --all | grep -c device/timeout)" 0
 echo 1 >"/sys/block/$disk/device/delete"
 check "a deleted disk is reported" wait_until 3 reported "deleted the disk"
 check "its path fails" wait_until 3 has_event path-failed "deleted the disk"

@@ -53,14 +53,19 @@ void add_finding(struct doctor *doctor, enum level level, const char *what, cons
 		doctor->worst = level;
 }
 
-/* Prints one line per finding: "level: what: why: remedy". */
-static void print(const struct screen *screen, struct json_object *findings)
+/* Prints one line per finding: "level: what: why: remedy". Passed checks need @all. */
+static void print(const struct screen *screen, struct json_object *findings, bool all)
 {
 	static const char *const members[] = { "what", "why", "remedy" };
+	size_t passed = 0;
 
 	for (size_t i = 0; i < json_object_array_length(findings); i++) {
 		struct json_object *finding = json_object_array_get_idx(findings, i);
+		const bool is_ok = strcmp(text_of(finding, "level"), level_names[LEVEL_OK]) == 0;
 
+		passed += is_ok;
+		if (is_ok && !all)
+			continue;
 		fputs(text_of(finding, "level"), screen->out);
 		for (size_t j = 0; j < ARRAY_SIZE(members); j++) {
 			if (!has(finding, members[j]))
@@ -70,6 +75,9 @@ static void print(const struct screen *screen, struct json_object *findings)
 		}
 		fputc('\n', screen->out);
 	}
+	if (!all)
+		fprintf(screen->out, "%zu check%s passed; `pathctl doctor --all` lists them\n",
+			passed, passed == 1 ? "" : "s");
 }
 
 struct json_object *doctor_query(struct context *context, const char *method)
@@ -82,12 +90,12 @@ struct json_object *doctor_query(struct context *context, const char *method)
 	return take(call.reply);
 }
 
-static void print_report(struct doctor *doctor)
+static void print_report(struct doctor *doctor, bool all)
 {
 	cleanup(json_putp) struct json_object *reply = NULL;
 
 	if (!doctor->context->json) {
-		print(&doctor->context->screen, doctor->findings);
+		print(&doctor->context->screen, doctor->findings, all);
 		return;
 	}
 	reply = json_object_new_object();
@@ -132,7 +140,7 @@ static enum status run(struct context *context, const struct arguments *argument
 	for (size_t i = 0; i < ARRAY_SIZE(check_groups); i++)
 		for (const struct check *check = check_groups[i]; check->run; check++)
 			check->run(&doctor);
-	print_report(&doctor);
+	print_report(&doctor, arguments_flag(arguments, "all"));
 	json_object_put(doctor.status);
 	json_object_put(doctor.maps);
 	json_object_put(doctor.sessions);
@@ -144,6 +152,7 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct option_spec options[] = {
+	{ "all", NULL, "also print the checks that have passed, as --json always does", false },
 	{ "root", "DIR", "check the system whose root directory is DIR", false },
 	{ 0 },
 };
@@ -153,7 +162,7 @@ static const struct verb verbs[] = {
 	  "Checks the daemon, kernel features, conflicts with iscsid and multipathd, udev "
 	  "rules, I/O "
 	  "queueing, timeouts, the network, /etc/fstab, resource limits, permissions and directories. "
-	  "Each line has "
+	  "Each finding has "
 	  "the form LEVEL: SUBJECT: FINDING: HINT, where LEVEL is `ok`, `note`, `warning` or "
 	  "`problem`. "
 	  "The exit status is 1 if a problem is found. Works without the daemon and changes "

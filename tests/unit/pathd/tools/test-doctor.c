@@ -191,7 +191,8 @@ static void daemon_stop(struct daemon *daemon)
 
 static void check(const char *root, const char *socket, int expected_status, const char *expected)
 {
-	const char *const words[] = { "pathctl", "doctor", "--root", root, "--socket", socket };
+	const char *const words[] = { "pathctl", "doctor",   "--all", "--root",
+				      root,      "--socket", socket };
 	char *out = NULL;
 	char *errors = NULL;
 	size_t out_length;
@@ -591,9 +592,8 @@ static void forced_kernel_plane_reports_missing_modules(void **state)
 	char *out = NULL;
 	size_t length;
 	FILE *file = open_memstream(&out, &length);
-	const char *const words[] = {
-		"pathctl", "doctor", "--root", *state, "--socket", "/nowhere"
-	};
+	const char *const words[] = { "pathctl", "doctor",   "--all",   "--root",
+				      *state,    "--socket", "/nowhere" };
 
 	put(*state, "etc/pathd/pathd.conf", "[daemon]\nplane = kernel\n");
 	assert_int_equal(pathctl_main((int)ARRAY_SIZE(words), words, file, file), STATUS_FAILED);
@@ -770,7 +770,8 @@ static void wrong_permissions_and_udev_rules_are_reported(void **state)
 /* Returns the line of the report that starts with @prefix, or "". */
 static const char *finding(const char *root, const char *prefix)
 {
-	const char *const words[] = { "pathctl", "doctor", "--root", root, "--socket", "/nowhere" };
+	const char *const words[] = { "pathctl", "doctor",   "--all",   "--root",
+				      root,      "--socket", "/nowhere" };
 	cleanup(fclosep) FILE *file = tmpfile();
 	static char line[1024];
 
