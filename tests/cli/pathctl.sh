@@ -49,6 +49,8 @@ while read -r noun verb options; do
 	done
 done <<<"$list"
 compare "the help lists every subcommand and option" "$missing"
+order=$("$pathctl" help login | grep -oE '^(Options:|Tuning|  --(no-auth|scan|max-burst))' | xargs)
+compare "the help lists the tuning options after the others" "$(grep -vx 'Options: --scan --no-auth Tuning --max-burst' <<<"$order" | sed 's/^/order: /')"
 
 overview=$("$pathctl" help)
 compare "the overview fits in 24 lines" "$(sed -n '25,$p' <<<"$overview")"

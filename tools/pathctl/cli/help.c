@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/near.h"
+#include "pathd/login-options.h"
 #include "pathd/policy.h"
 
 #include "command.h"
@@ -156,11 +157,28 @@ static void print_verb_lines(FILE *out, const struct noun *noun)
 	}
 }
 
-static void print_options(FILE *out, const struct option_spec *options)
+/* These are the digests, timers, queue depths and iSCSI parameters of a login. */
+static bool is_tuning(const struct option_spec *option)
+{
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++)
+		if (strcmp(login_option_table[i].option, option->name) == 0)
+			return strcmp(option->name, "adapter") != 0 &&
+			       strcmp(option->name, "scan") != 0;
+	return false;
+}
+
+/* Prints either the tuning options or the others, under @title if there are any. */
+static void print_options(FILE *out, const char *title, const struct option_spec *options,
+			  bool tuning)
 {
 	for (; options && options->name; options++) {
 		char left[80];
 
+		if (is_tuning(options) != tuning)
+			continue;
+		if (title)
+			fprintf(out, "\n%s:\n", title);
+		title = NULL;
 		snprintf(left, sizeof(left), "--%s%s%s%s", options->name, options->value ? " " : "",
 			 options->value ? options->value : "", options->repeatable ? " ..." : "");
 		print_pair(out, left, options->help);
@@ -205,8 +223,7 @@ void help_all(FILE *out)
 	print_pair(out, "help [COMMAND [SUBCOMMAND]]", "Show the help for a command");
 	print_pair(out, "help --list", "List commands and options for scripts");
 	print_pair(out, "--version", "Print the version of pathctl");
-	fputs("\nCommon options:\n", out);
-	print_options(out, global_options);
+	print_options(out, "Options of all commands", global_options, false);
 	fputs("\nExit status: 0 success, 1 failure, 2 usage error, 3 pathd is not running.\n"
 	      "`status --check` and the pr commands use other values; see pathctl(1).\n",
 	      out);
@@ -238,12 +255,9 @@ void help_verb(FILE *out, const struct noun *noun, const struct verb *verb)
 		for (size_t i = 0; policy_table[i]; i++)
 			print_pair(out, policy_table[i]->name, policy_table[i]->help);
 	}
-	if (verb->options) {
-		fputs("\nOptions:\n", out);
-		print_options(out, verb->options);
-	}
-	fputs("\nCommon options:\n", out);
-	print_options(out, global_options);
+	print_options(out, "Options", verb->options, false);
+	print_options(out, "Tuning options", verb->options, true);
+	print_options(out, "Options of all commands", global_options, false);
 }
 
 static void print_option_names(FILE *out, const struct option_spec *options)
