@@ -10,6 +10,7 @@
 #include "option.h"
 
 #define NO_PATH_PLAUSIBLE_MS 1000 /* a smaller number without a unit was meant as seconds */
+#define LONG_SECRETS "delete the line, because secrets of up to 255 bytes need no option"
 #define PER_LOGIN "set it in a [portal] or [login] section instead"
 
 static const struct removed_option {
@@ -71,6 +72,8 @@ static const struct deprecated_value {
 	  "remove the line; if other software reserves a LUN, set reservation = no for its map, and let that software use pathd-mpathpersist" },
 	{ "reservation", "join", "no",
 	  "remove the line; to keep this node off a cluster disk, run `pathctl pr leave MAP`" },
+	{ "chap", "allow-long-secret", "yes", LONG_SECRETS },
+	{ "chap", "allow-long-secret", "no", LONG_SECRETS },
 };
 
 static void warn_if_deprecated(const char *section, const struct config_line *line,

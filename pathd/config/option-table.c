@@ -385,8 +385,8 @@ const struct option option_table[] = {
 	  ISCSI_CHAP_ALLOW_SHORT_SECRET, 0, 0, NULL, "no",
 	  "Accepts secrets of 1 to 11 bytes, which are vulnerable to brute-force attacks.", LIVE },
 	{ "chap", "allow-long-secret", OPTION_EXCEPTION, FIELD(chap.exceptions),
-	  ISCSI_CHAP_ALLOW_LONG_SECRET, 0, 0, NULL, "no",
-	  "Accepts secrets of 17 to 255 bytes, which some targets truncate.", LIVE },
+	  ISCSI_CHAP_ALLOW_LONG_SECRET, 0, 0, NULL, "yes",
+	  "Deprecated. `no` rejects secrets of 17 to 255 bytes.", LIVE },
 	{ "chap", "allow-none", BOOL(chap.allow_none), "no",
 	  "Lets a login with one-way CHAP succeed if the target does not require authentication, "
 	  "as discovery always does. `required` overrides this. `join` in [map] treats such a "

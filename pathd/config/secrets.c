@@ -78,7 +78,7 @@ static int check_length(const struct secret *secret, unsigned int exceptions, st
 				 ISCSI_CHAP_SECRET_MIN);
 	if (missing == ISCSI_CHAP_ALLOW_LONG_SECRET)
 		return fault_set(fault, -EINVAL,
-				 "is longer than %u bytes; set allow-long-secret in [chap] "
+				 "is longer than %u bytes; delete allow-long-secret from [chap] "
 				 "to accept it",
 				 ISCSI_CHAP_SECRET_COMMON);
 	return 0;

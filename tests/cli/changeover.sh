@@ -279,11 +279,11 @@ node tcp
 echo "iscsid.service active" >"$work/etc/pathd/import/services"
 check "import --files-only does not declare the logins again after a migration" eval 'import --files-only && [ "$(logins)" = 0 ]'
 chap_options() { sed -n '/^\[chap\]/,/^$/s/ = yes//p' "$work/etc/pathd/conf.d/00-import.conf" | sort | xargs; }
-for secret in longer-than-sixteen-bytes twelve-bytes; do
+for secret in short longer-than-sixteen-bytes; do
 	node tcp
 	printf '%s\n' "node.session.auth.username = host" "node.session.auth.password = $secret" >>"$work/etc/iscsi/nodes/disks/192.0.2.1,3260"
 	import --files-only >/dev/null
-	equals "$secret: the options for the secret of the first import are set" "$(chap_options)" "allow-long-secret allow-none"
+	equals "$secret: the options for the secret of the first import are set" "$(chap_options)" "allow-none allow-short-secret"
 done
 rm "$work/etc/iscsi/initiatorname.iscsi"
 refused "import --files-only fails if it would drop the initiator name" "would remove logins or their settings" 1 import --files-only

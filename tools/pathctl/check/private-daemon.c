@@ -64,7 +64,7 @@ static bool write_configuration(const struct private_daemon *daemon, const char 
 		 "[daemon]\nplane = engine\nlog-level = debug\ncontrol-group =\n"
 		 "run-dir = %s/run\nstate-dir = %s/state\n"
 		 "[initiator]\nname = %s\n"
-		 "[chap]\nallow-short-secret = yes\nallow-long-secret = yes\n"
+		 "[chap]\nallow-short-secret = yes\n"
 		 "[session]\nlun-reset = no\n"
 		 "[reservation]\nabort = none\n"
 		 "[map]\nalua-switch = no\nreservation = no\n",

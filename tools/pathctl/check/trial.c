@@ -67,7 +67,8 @@ static enum status check_secrets(struct context *context, struct json_object *op
 
 		if (secret_parse(text, strlen(text), any_length, &secret, &fault) < 0)
 			return report_error(context, NULL, "%s %s", name, fault.text);
-		if (secret_parse(text, strlen(text), 0, &secret, &fault) < 0)
+		if (secret_parse(text, strlen(text), ISCSI_CHAP_ALLOW_LONG_SECRET, &secret,
+				 &fault) < 0)
 			fprintf(context->errors, "pathctl: warning: %s %s when you install pathd\n",
 				name, fault.text);
 	}

@@ -94,15 +94,11 @@ static const struct auth_keys discovery_auth = {
 /* Allows a secret whose length pathd would otherwise reject. The option applies to all secrets. */
 static void allow_length(struct plan *plan, const char *what, const char *secret)
 {
-	const unsigned int exception = iscsi_chap_required_exception(strlen(secret));
-	const char *option = exception == ISCSI_CHAP_ALLOW_SHORT_SECRET ? "allow-short-secret"
-									: "allow-long-secret";
-
-	if (!exception)
+	if (strlen(secret) >= ISCSI_CHAP_SECRET_MIN)
 		return;
-	plan_set(plan, "chap", option, "yes", NULL);
+	plan_set(plan, "chap", "allow-short-secret", "yes", NULL);
 	plan_report(plan, PLAN_IMPORTED, what,
-		    "[chap] %s = yes, because the secret is not 12 to 16 bytes long", option);
+		    "[chap] allow-short-secret = yes, because the secret is shorter than 12 bytes");
 }
 
 static int set_direction(struct plan *plan, const char *section, bool target, const char *name,

@@ -276,7 +276,7 @@ static void empty_file_gives_defaults(void **state)
 	assert_int_equal(offer->max_outstanding_r2t, 1);
 	assert_true(offer->immediate_data && !offer->initial_r2t);
 	assert_int_equal(config->chap.algorithms, 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8);
-	assert_int_equal(config->chap.exceptions, 0);
+	assert_int_equal(config->chap.exceptions, ISCSI_CHAP_ALLOW_LONG_SECRET);
 	assert_null(config->map.policy);
 	assert_int_equal(config->map.no_path, PLANE_NO_PATH_TIMEOUT);
 	assert_int_equal(config->nbd.socket_mode, 0660);
@@ -432,6 +432,18 @@ static void no_path_accepts_a_time(void **state)
 	assert_int_equal(config->map.no_path_timeout_ms, 300000);
 	assert_int_equal(config->devices[0].map.no_path_timeout_ms, 30000);
 	assert_int_equal(config->notice_count, 0);
+}
+
+static void long_secrets_need_no_option_and_the_option_warns(void **state)
+{
+	cleanup(config_freep) struct config *usual = load("");
+	cleanup(config_freep) struct config *old =
+		load("[chap]\nallow-long-secret = yes\nallow-long-secret = no\n");
+
+	assert_int_equal(usual->chap.exceptions, ISCSI_CHAP_ALLOW_LONG_SECRET);
+	assert_int_equal(old->chap.exceptions, 0);
+	assert_int_equal(old->notice_count, 2);
+	assert_int_equal(config_check(old, NULL), 0);
 }
 
 static void deprecated_join_value_applies_and_warns(void **state)
@@ -907,6 +919,7 @@ int main(void)
 		cmocka_unit_test(removed_option_is_ignored_and_fails_the_check),
 		cmocka_unit_test(renamed_option_applies_and_fails_the_check),
 		cmocka_unit_test(no_path_accepts_a_time),
+		cmocka_unit_test(long_secrets_need_no_option_and_the_option_warns),
 		cmocka_unit_test(deprecated_join_value_applies_and_warns),
 		cmocka_unit_test(deprecated_reservation_values_apply_and_name_their_replacements),
 		cmocka_unit_test(short_reconnect_max_also_limits_the_first_delay),
