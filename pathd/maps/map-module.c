@@ -20,7 +20,7 @@ void path_find_remedy(const struct path *path, struct dsm_outcome *outcome)
 bool map_has_configured_selector(const struct map *map)
 {
 	return *map->config->plane.selector && map->manager->setup.plane_ops->host &&
-	       map->plan.policy_source != MANAGER_POLICY_MAP;
+	       map_requested_policy(map).source != MANAGER_POLICY_MAP;
 }
 
 const char *map_selector(const struct map *map)

@@ -37,28 +37,26 @@ static void restrict_to_failover(struct map *map)
 			missing);
 }
 
-void map_choose_policy(struct map *map)
+struct map_policy map_requested_policy(const struct map *map)
 {
-	const struct config_map *general = &map->manager->setup.config->map;
+	const struct policy_ops *general = map->manager->setup.config->map.policy;
 	const struct policy_ops *set;
 	struct store_map settings;
 
 	map_record_settings(map->record, &settings);
 	set = settings.specified & STORE_MAP_POLICY ? policy_find(settings.policy) : NULL;
-	if (set) {
-		map->plan.policy_source = MANAGER_POLICY_MAP;
-		map->plan.requested = set;
-	} else if (map->config->policy) {
-		map->plan.policy_source = map->config != general &&
-							  map->config->policy != general->policy
-						  ? MANAGER_POLICY_HARDWARE
-						  : MANAGER_POLICY_DEFAULT;
-		map->plan.requested = map->config->policy;
-	} else {
-		map->plan.policy_source = MANAGER_POLICY_BUILT_IN;
-		map->plan.requested = policy_default();
-	}
-	map->plan.policy = map->plan.requested;
+	if (set)
+		return (struct map_policy){ set, MANAGER_POLICY_MAP };
+	if (!map->config->policy)
+		return (struct map_policy){ policy_default(), MANAGER_POLICY_BUILT_IN };
+	if (map->config->policy == general)
+		return (struct map_policy){ general, MANAGER_POLICY_DEFAULT };
+	return (struct map_policy){ map->config->policy, MANAGER_POLICY_HARDWARE };
+}
+
+void map_choose_policy(struct map *map)
+{
+	map->plan.policy = map_requested_policy(map).ops;
 	if (map->plan.policy->with_alua && map_asymmetric(map))
 		map->plan.policy = map->plan.policy->with_alua;
 	restrict_to_failover(map);

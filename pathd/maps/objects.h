@@ -474,9 +474,7 @@ struct map_status {
 
 /** Path selection and the history of a map's table. Only map-plan.c changes this. */
 struct map_plan {
-	const struct policy_ops *requested; /* by a command, the configuration or the default */
-	const struct policy_ops *policy;    /* in effect */
-	enum manager_policy_source policy_source;
+	const struct policy_ops *policy; /* in effect */
 	struct wheel_timer failback; /* the end of failback-delay; ->at_ms is 0 if none is pending */
 	uint32_t failovers;          /* how often an active path failed and another one took over */
 	bool selector_refused;       /* the kernel has rejected map_selector() */

@@ -165,15 +165,20 @@ static void put_no_path_times(struct json_object *out, const struct map *map)
 static void put_policy_note(struct json_object *out, const struct map *map)
 {
 	const struct map_plan *plan = &map->plan;
+	const struct policy_ops *requested = map_requested_policy(map).ops;
 	const char *selector = map_selector(map);
 	char note[200];
 
-	if (plan->policy != plan->requested)
-		snprintf(note, sizeof(note), "%s replaces %s, because %s", plan->policy->name,
-			 plan->requested->name,
-			 plan->policy == plan->requested->with_alua
-				 ? "the LUN uses ALUA; I/O rotates over the paths with the best ALUA state"
-				 : "this node cannot register its reservation key");
+	if (plan->policy == requested->with_alua)
+		snprintf(note, sizeof(note),
+			 "%s replaces %s, because the LUN uses ALUA; I/O rotates over the paths with "
+			 "the best ALUA state",
+			 plan->policy->name, requested->name);
+	else if (plan->policy != requested &&
+		 condition_is_active(&map->origin, CONDITION_UNPROTECTED))
+		snprintf(note, sizeof(note),
+			 "%s replaces %s, because this node cannot register its reservation key",
+			 plan->policy->name, requested->name);
 	else if (plan->selector_refused)
 		snprintf(note, sizeof(note),
 			 "the kernel lacks or rejects the path selector %.*s, so the map uses %s",
@@ -186,8 +191,10 @@ static void put_policy_note(struct json_object *out, const struct map *map)
 static void put_settings(struct json_object *out, const struct map *map)
 {
 	put_text(out, "policy", map->plan.policy ? map->plan.policy->name : "");
-	put_enum(out, "policy_source", manager_policy_source_name(map->plan.policy_source));
-	put_policy_note(out, map);
+	put_enum(out, "policy_source",
+		 manager_policy_source_name(map_requested_policy(map).source));
+	if (map->plan.policy)
+		put_policy_note(out, map);
 	put_text(out, "failback",
 		 map_failback(map) == POLICY_FAILBACK_IMMEDIATE ? "immediate" : "manual");
 	put_text(out, "no_path",
