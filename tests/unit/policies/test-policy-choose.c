@@ -245,8 +245,9 @@ static void policies_are_found_by_name_alias_and_number(void **state)
 static void each_policy_has_a_kernel_selector(void **state)
 {
 	static const char *const selectors[][2] = {
-		{ "round-robin", "1" },  { "round-robin", "1" }, { "round-robin", "1" },
-		{ "queue-length", "1" }, { "round-robin", "1" }, { "service-time", "1 1" },
+		{ "round-robin", "1" },    { "round-robin", "1" }, { "round-robin", "1" },
+		{ "queue-length", "1" },   { "round-robin", "1" }, { "service-time", "1 1" },
+		{ "service-time", "1 1" },
 	};
 
 	for (size_t i = 0; policy_table[i]; i++) {
