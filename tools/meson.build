@@ -88,6 +88,7 @@ pathctl_lib = static_library(
     'pathctl/ping.c',
     'pathctl/policy.c',
     'pathctl/portal.c',
+    'pathctl/pr-matrix.c',
     'pathctl/pr-read.c',
     'pathctl/pr-status.c',
     'pathctl/pr-tree.c',

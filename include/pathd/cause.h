@@ -105,6 +105,7 @@ enum cause {
 	CAUSE_NON_ISCSI_TRANSPORT,
 	CAUSE_ADAPTER_LOGIN,
 	CAUSE_RESERVATIONS_UNAVAILABLE,
+	CAUSE_CLUSTER_NOT_SET,
 	CAUSE_ARBITER_REQUIRED,
 
 	/* Daemon access, client permissions and limits, and state database errors. */

@@ -92,6 +92,14 @@ static inline void dsm_node_list_add(struct dsm_node_list *list, uint16_t node)
 		list->unknown = true;
 }
 
+static inline bool dsm_node_list_has(const struct dsm_node_list *list, uint16_t node)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->nodes[i] == node)
+			return true;
+	return false;
+}
+
 struct dsm_reservation_config {
 	uint64_t key;           /* cluster ID and node ID; never 0 */
 	enum scsi_pr_type type; /* type to maintain; NONE: 7 if supported, otherwise 5 */

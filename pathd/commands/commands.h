@@ -356,3 +356,18 @@ struct manager_chap_default {
  */
 int manager_node_set_chap(struct manager *manager, const struct manager_chap_default *chap,
 			  const struct manager_reply *reply, struct fault *fault);
+
+/* ---- clusters ---- */
+
+struct manager_reservation_request;
+
+/**
+ * manager_cluster_join - like manager_reservation_change() for a JOIN of one map, but enables
+ * reservations and stores any new arbiter first. A refused join restores the previous settings.
+ */
+int manager_cluster_join(struct manager *manager, const struct manager_reservation_request *request,
+			 const struct manager_reply *reply, struct fault *fault);
+
+/** Like manager_reservation_retire(). Retiring the stored arbiter also undoes the first join. */
+int manager_cluster_retire(struct manager *manager, const char *map, bool force,
+			   const struct manager_reply *reply, struct fault *fault);

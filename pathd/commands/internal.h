@@ -23,12 +23,17 @@ struct manager_operations {
 	struct list map_removals; /* removals that wait for an NBD client to disconnect */
 	struct list path_waits;   /* reinstate commands that wait for their paths */
 	struct list config_steps; /* commands that apply the configuration files */
+	struct cluster_change
+		*cluster_change; /* a join or retirement that changes settings; or NULL */
 	struct store_binding *required_disks;
 	size_t required_disk_count;
 };
 
 /* command-steps.c */
 void operations_init(struct manager_operations *operations);
+
+/* cluster-commands.c */
+void cluster_change_free(struct manager *manager);
 
 /* logout.c */
 void logouts_free(struct manager *manager);
@@ -98,11 +103,14 @@ int reconcile_check_not_declared(const char *file, const char *kind, const char 
 
 /* node-corosync.c */
 /**
- * Queries corosync for the cluster and node IDs, now and then periodically, and stores the results.
+ * While the IDs come from corosync, queries it periodically, and stores the results.
  */
 struct corosync_watch *corosync_watch_new(struct manager *manager);
 /** NULL is allowed. */
 void corosync_watch_free(struct corosync_watch *watch);
+/** Starts a query, and makes corosync the source of the IDs if it succeeds. Releases @command. */
+void corosync_watch_adopt(struct corosync_watch *watch, struct command *command);
+bool corosync_watch_is_adopting(const struct corosync_watch *watch);
 
 /* node-commands.c */
 /** Reads the secret files and starts polling corosync. Call it after node_load(). Blocks. */

@@ -3,6 +3,7 @@
 commands_lib = static_library(
   'commands',
   files(
+    'cluster-commands.c',
     'command-devices.c',
     'command-reply.c',
     'command-steps.c',

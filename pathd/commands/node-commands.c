@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "host/host-name.h"
 #include "internal.h"
+#include "reservations/reservations.h"
 #include "util/pool.h"
 
 /* ---- secret files ---- */
@@ -72,8 +73,7 @@ int node_settings_load(struct manager *manager, const struct store_image *image,
 	int code;
 
 	manager->node_settings.planned = manager->node.stored;
-	if (manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC)
-		manager->node_settings.corosync = corosync_watch_new(manager);
+	manager->node_settings.corosync = corosync_watch_new(manager);
 	code = read_secrets(&manager->setup.config->chap, &secrets, fault);
 	/*
 	 * If no stored copy of the target secret exists either, fail: logins would skip target
@@ -199,6 +199,7 @@ static void apply_change(const struct command_change *change)
 						   ? &stored->target_secret
 						   : &manager->node_settings.target_secret);
 	node_apply(manager, stored);
+	reservations_configure(manager);
 	isns_servers_on_name(manager);
 	origin_event(&manager->node.origin, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE,
 		     "node settings changed");
@@ -226,6 +227,8 @@ static bool is_stored(const struct manager *manager, const struct store_node *no
 	return manager->node_settings.pending_changes == 0 &&
 	       strcmp(node->name, stored->name) == 0 && node->cluster_id == stored->cluster_id &&
 	       node->node_id == stored->node_id &&
+	       node->ids_from_corosync == stored->ids_from_corosync &&
+	       strcmp(node->nodes, stored->nodes) == 0 &&
 	       secret_same(manager->setup.secret_key, &node->target_secret, &stored->target_secret);
 }
 
@@ -287,24 +290,97 @@ int manager_node_set_chap(struct manager *manager, const struct manager_chap_def
 	return set_target_secret(manager, chap, reply, fault);
 }
 
-int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
-			 const struct manager_reply *reply, struct fault *fault)
+/* ---- cluster settings ---- */
+
+static int check_sources(const struct manager *manager, const struct manager_ids_change *change,
+			 struct fault *fault)
 {
 	const struct config_reservation *config = &manager->setup.config->reservation;
-	struct store_node node = manager->node_settings.planned;
+	const bool to_corosync = change->source == MANAGER_IDS_COROSYNC;
+	const bool sets_ids = change->cluster_id || change->node_id;
 
-	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
+	if (to_corosync && (sets_ids || change->nodes))
+		return fault_set(
+			fault, -EINVAL,
+			"corosync provides the IDs and the node list, so do not specify them");
+	if (((change->cluster_id || to_corosync) && config->cluster_id) ||
+	    ((change->node_id || to_corosync) && config->node_id))
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				       "the cluster ID or node ID is set in pathd.conf; change it "
 				       "there");
-	if (manager->node_settings.corosync)
+	if ((sets_ids || change->source == MANAGER_IDS_STORED) &&
+	    config->ids_from == CONFIG_IDS_COROSYNC)
 		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				       "the cluster and node IDs come from corosync; see ids-from "
 				       "in pathd.conf");
-	if (cluster_id)
-		node.cluster_id = cluster_id;
-	if (node_id)
-		node.node_id = node_id;
-	node_set(manager, &node, reply);
+	if (sets_ids && manager->node_settings.planned.ids_from_corosync &&
+	    change->source != MANAGER_IDS_STORED)
+		return fault_set(fault, -EINVAL,
+				 "the cluster and node IDs come from corosync; to "
+				 "replace them, add --ids-from config");
+	if (change->nodes && *change->nodes && config->has_nodes_file)
+		return fault_set_cause(
+			fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
+			"the node list is in the file `nodes`; change or delete that file");
+	if (corosync_watch_is_adopting(manager->node_settings.corosync))
+		return fault_set(fault, -EALREADY, "an earlier command still waits for corosync");
+	return 0;
+}
+
+static int set_nodes(const struct config_reservation *config, const char *nodes,
+		     struct store_node *node, struct fault *fault)
+{
+	const uint16_t own = config->node_id ?: node->node_id;
+	struct dsm_node_list list;
+
+	if (strlen(nodes) >= sizeof(node->nodes))
+		return fault_set(fault, -EINVAL,
+				 "the node list has more than %zu characters; use /etc/pathd/nodes",
+				 sizeof(node->nodes) - 1);
+	if (node_names_parse(nodes, &list, fault) < 0)
+		return -EINVAL;
+	if (*nodes && own != 0 && !dsm_node_list_has(&list, own))
+		return fault_set(fault, -EINVAL, "the node list must include this node's ID %u",
+				 own);
+	strcpy(node->nodes, nodes);
+	return 0;
+}
+
+static bool has_node_list(const struct config_reservation *config, const struct store_node *node)
+{
+	return *node->nodes || node->ids_from_corosync || config->has_nodes_file ||
+	       config->ids_from == CONFIG_IDS_COROSYNC;
+}
+
+int manager_node_set_ids(struct manager *manager, const struct manager_ids_change *change,
+			 const struct manager_reply *reply, struct fault *fault)
+{
+	const struct config_reservation *config = &manager->setup.config->reservation;
+	const struct store_node *before = &manager->node_settings.planned;
+	const bool adopts = change->source == MANAGER_IDS_COROSYNC && !before->ids_from_corosync;
+	struct store_node node = *before;
+	int code = check_sources(manager, change, fault);
+	bool changes_key;
+
+	node.cluster_id = change->cluster_id ?: node.cluster_id;
+	node.node_id = change->node_id ?: node.node_id;
+	if (change->source != MANAGER_IDS_NONE)
+		node.ids_from_corosync = change->source == MANAGER_IDS_COROSYNC;
+	changes_key = adopts || node.cluster_id != before->cluster_id ||
+		      node.node_id != before->node_id;
+	if (code == 0 && changes_key && !change->without_reboot)
+		code = reservations_check_change(manager, "the IDs", fault);
+	if (code == 0 && change->nodes)
+		code = set_nodes(config, change->nodes, &node, fault);
+	if (code < 0)
+		return code;
+	if (*node.arbiter && !has_node_list(config, &node))
+		return fault_set(
+			fault, -EINVAL,
+			"a cluster with an arbiter needs a node list; specify one with --nodes");
+	if (adopts)
+		corosync_watch_adopt(manager->node_settings.corosync, command_new(manager, reply));
+	else
+		node_set(manager, &node, reply);
 	return 0;
 }

@@ -22,8 +22,9 @@
 struct query {
 	struct pool_job job;
 	manager_ids_fn read_ids;
-	void (*read_nodes)(struct dsm_node_list *out);
+	void (*read_nodes)(struct dsm_node_list *out, char *names);
 	struct dsm_node_list nodes;
+	char names[NODE_NAMES_SIZE];
 	struct corosync_watch *watch; /* NULL: the result is no longer needed */
 	uint64_t cluster_id;
 	uint16_t node_id;
@@ -33,7 +34,8 @@ struct query {
 struct corosync_watch {
 	struct manager *manager;
 	sd_event_source *timer;
-	struct query *query; /* in progress, or NULL */
+	struct query *query;     /* in progress, or NULL */
+	struct command *command; /* makes corosync the source of the IDs; or NULL */
 	bool queried;
 	int logged_error; /* the error that was logged last; 0: none */
 };
@@ -44,7 +46,7 @@ static void run(struct pool_job *job)
 
 	query->read_ids(&query->cluster_id, &query->node_id, &query->fault);
 	if (query->read_nodes)
-		query->read_nodes(&query->nodes);
+		query->read_nodes(&query->nodes, query->names);
 }
 
 static void store_ids(struct manager *manager, const struct query *query)
@@ -58,12 +60,48 @@ static void store_ids(struct manager *manager, const struct query *query)
 	node_store(manager, &node, NULL);
 }
 
+static void on_adopted(void *command, const struct fault *fault)
+{
+	if (fault)
+		command_fail(command, fault);
+	command_release(command);
+}
+
+/* Stores the source together with its IDs, so that no join can use the previous ones. */
+static void adopt_ids(struct manager *manager, const struct query *query, struct command *command)
+{
+	struct store_node node = manager->node_settings.planned;
+	struct fault fault = { 0 };
+
+	if (query->fault.code < 0) {
+		fault_set_cause(&fault, CAUSE_CLUSTER_NOT_SET, -EOPNOTSUPP,
+				"cannot read the IDs: %s", query->fault.text);
+		on_adopted(command, &fault);
+		return;
+	}
+	node.ids_from_corosync = true;
+	node.cluster_id = query->cluster_id;
+	node.node_id = query->node_id;
+	*node.nodes = '\0';
+	node_store(manager, &node, &(struct manager_reply){ .done = on_adopted, .owner = command });
+}
+
+static bool is_wanted(const struct manager *manager)
+{
+	return manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC ||
+	       manager->node_settings.planned.ids_from_corosync;
+}
+
 static void handle_result(struct corosync_watch *watch, const struct query *query)
 {
 	const struct fault *fault = &query->fault;
 
 	if (query->nodes.count > 0)
-		reservations_set_corosync_nodes(watch->manager, &query->nodes);
+		reservations_set_corosync_nodes(watch->manager, &query->nodes, query->names);
+	if (watch->command)
+		adopt_ids(watch->manager, query, take(watch->command));
+	if (!is_wanted(watch->manager))
+		return;
 	if (fault->code == 0)
 		store_ids(watch->manager, query);
 	else if (fault->code != watch->logged_error)
@@ -107,8 +145,21 @@ struct corosync_watch *corosync_watch_new(struct manager *manager)
 
 	watch->manager = manager;
 	watch->timer = timer_new(manager->setup.event, on_timer, watch);
-	timer_set(watch->timer, 0);
+	if (is_wanted(manager))
+		timer_set(watch->timer, 0);
 	return watch;
+}
+
+void corosync_watch_adopt(struct corosync_watch *watch, struct command *command)
+{
+	watch->command = command;
+	if (!watch->query)
+		timer_set(watch->timer, 0);
+}
+
+bool corosync_watch_is_adopting(const struct corosync_watch *watch)
+{
+	return watch->command;
 }
 
 void corosync_watch_free(struct corosync_watch *watch)

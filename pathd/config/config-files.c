@@ -163,8 +163,8 @@ static int read_main(const char *path, bool must_exist, struct files *files, str
 	return path ? read_text(path, must_exist, file, fault) : 0;
 }
 
-/* Reads the IDs in the node list of fence_pathd(8). An error there must not keep pathd from starting. */
-static void read_node_list(const char *main_path, struct dsm_node_list *out)
+/* Reads the node list of fence_pathd(8). An error there must not keep pathd from starting. */
+static void read_node_list(const char *main_path, struct config_reservation *out)
 {
 	struct config_file file = { 0 };
 	char path[4096], id[16], *rest = NULL;
@@ -172,17 +172,22 @@ static void read_node_list(const char *main_path, struct dsm_node_list *out)
 
 	snprintf(path, sizeof(path), "%.*snodes", (int)(base_name(main_path) - main_path),
 		 main_path);
-	out->unknown = read_text(path, false, &file, NULL) < 0;
+	out->nodes.unknown = read_text(path, false, &file, NULL) < 0;
+	out->has_nodes_file = file.text || out->nodes.unknown;
 	if (!file.text)
 		return;
 	for (char *line = strtok_r(file.text, "\n", &rest); line;
 	     line = strtok_r(NULL, "\n", &rest)) {
-		if (sscanf(line, "%15s", id) < 1 || *id == '#')
+		char name[NODE_NAME_SIZE] = "";
+
+		if (sscanf(line, "%15s %255s", id, name) < 1 || *id == '#')
 			continue;
-		if (reservation_node_parse(id, &node, NULL) == 0)
-			dsm_node_list_add(out, node);
-		else
-			out->unknown = true;
+		if (reservation_node_parse(id, &node, NULL) == 0) {
+			dsm_node_list_add(&out->nodes, node);
+			node_names_add(out->node_names, node, name);
+		} else {
+			out->nodes.unknown = true;
+		}
 	}
 	free(file.text);
 }
@@ -202,7 +207,7 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 		code = config_load_files(files.all, files.count, out, &bad_index, fault);
 	if (code < 0)
 		return code;
-	read_node_list(path, &(*out)->reservation.nodes);
+	read_node_list(path, &(*out)->reservation);
 	(*out)->files = take(files.all);
 	(*out)->file_count = files.count;
 	files.count = 0;
@@ -314,7 +319,7 @@ int config_load_fallback(const char *path, bool must_exist, const char *dropin_d
 			return own.code;
 		}
 	}
-	read_node_list(path, &(*out)->reservation.nodes);
+	read_node_list(path, &(*out)->reservation);
 	return 0;
 }
 

@@ -302,7 +302,8 @@ void config_visit_changes(const struct config *old, const struct config *new,
 	if (!same_devices(old, new))
 		visit(owner, "device");
 	if (memcmp(&old->reservation.nodes, &new->reservation.nodes,
-		   sizeof(new->reservation.nodes)) != 0)
+		   sizeof(new->reservation.nodes)) != 0 ||
+	    strcmp(old->reservation.node_names, new->reservation.node_names) != 0)
 		visit(owner, "nodes");
 }
 

@@ -14,6 +14,7 @@
 #include "base/fault.h"
 #include "base/pattern.h"
 
+#include "host/node-names.h"
 #include "pathd/dsm-lun.h"
 #include "pathd/dsm-reservation.h"
 #include "pathd/iscsi-login.h"
@@ -260,9 +261,15 @@ enum config_ids_source {
 	CONFIG_IDS_COROSYNC, /* corosync's configuration */
 };
 
+enum config_reservation_use {
+	CONFIG_USE_NO,
+	CONFIG_USE_YES,  /* without IDs the daemon registers nothing, and reports that */
+	CONFIG_USE_AUTO, /* from the first `pathctl pr join` on */
+};
+
 /** [reservation]: persistent reservations, which control write access to shared LUNs. */
 struct config_reservation {
-	bool use;            /* without IDs the daemon registers nothing, and reports that */
+	enum config_reservation_use use;
 	uint64_t cluster_id; /* 0: not set */
 	uint16_t node_id;    /* 0: not set */
 	enum config_ids_source ids_from;
@@ -275,8 +282,10 @@ struct config_reservation {
 	/* targets or WWIDs that a fence may skip while they are unavailable */
 	struct config_array fence_optional[CONFIG_ARRAYS_MAX];
 	size_t fence_optional_count;
-	uint32_t check_interval_ms; /* 1000 .. 60000 */
-	struct dsm_node_list nodes; /* from the file "nodes" next to pathd.conf */
+	uint32_t check_interval_ms;       /* 1000 .. 60000 */
+	struct dsm_node_list nodes;       /* from the file "nodes" next to pathd.conf */
+	char node_names[NODE_NAMES_SIZE]; /* likewise */
+	bool has_nodes_file;
 };
 
 /** [nbd] */

@@ -179,6 +179,13 @@ static const struct option_word write_caches[] = {
 	{ NULL, 0 },
 };
 
+static const struct option_word reservation_uses[] = {
+	{ "auto", CONFIG_USE_AUTO },
+	{ "yes", CONFIG_USE_YES },
+	{ "no", CONFIG_USE_NO },
+	{ NULL, 0 },
+};
+
 static const struct option_word ids_sources[] = {
 	{ "config", CONFIG_IDS_STATIC },
 	{ "corosync", CONFIG_IDS_COROSYNC },
@@ -556,7 +563,7 @@ const struct option option_table[] = {
 	  "the LUN.",
 	  LIVE },
 	{ "map", "reservation", WORD(map.reservation, reservation_modes), "auto",
-	  "Selects whether a map is a cluster disk if `use = yes` is set in [reservation]; see "
+	  "Selects whether a map is a cluster disk once reservations are enabled; see "
 	  "pathd-cluster(7). With `auto`, it becomes one when a node joins it, or as the "
 	  "`arbiter`. Use `yes` only in [map WWID], because elsewhere it also reserves snapshots "
 	  "and private volumes. `scsi2` translates RESERVE and RELEASE into persistent "
@@ -601,10 +608,10 @@ const struct option option_table[] = {
 	{ "claim", "management-luns", BOOL(claim.management_luns), "no",
 	  "Also creates maps for array management LUNs, such as Universal Xport and LUNZ.", LIVE },
 
-	{ "reservation", "use", BOOL(reservation.use), "no",
-	  "Enables persistent reservations on cluster disks. Without a cluster ID and a node ID, "
-	  "or without support by the LUN, such a map does not block other hosts and uses one path "
-	  "at a time.",
+	{ "reservation", "use", WORD(reservation.use, reservation_uses), "auto",
+	  "Enables persistent reservations on cluster disks; with `auto`, `pathctl pr join` does. "
+	  "Without both IDs, or without support by the LUN, such a map does not block other hosts "
+	  "and uses one path at a time.",
 	  FIXED },
 	{ "reservation", "cluster-id", OPTION_CLUSTER_ID, FIELD(reservation.cluster_id), 0, 0, 0,
 	  NULL, "",

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <json-c/json.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/cleanup.h"
 
@@ -69,6 +70,7 @@ static void on_get(struct call *call)
 	put_text(parameters, "source", source_name(manager_node_name_source(manager)));
 	manager_node_ids(manager, &ids);
 	put_ids(parameters, &ids);
+	put(parameters, "cluster", manager_describe_cluster(manager));
 	call_reply(call, parameters);
 }
 
@@ -137,18 +139,26 @@ static void on_set_ids(struct call *call)
 	const struct manager_reply reply = call_await_then(call, "node", "ids", reply_key);
 	const char *text = call_text(call, "cluster_id");
 	struct fault fault = { 0 };
-	uint64_t cluster_id = 0;
+	const char *source = call_text(call, "ids_from");
+	struct manager_ids_change change = {
+		.nodes = call_text(call, "nodes"),
+		.without_reboot = call_flag(call, "without_reboot"),
+	};
 	int64_t node_id = 0;
 
 	if (!call_number(call, "node_id", 1, UINT16_MAX, &node_id))
 		return;
-	if (text && reservation_cluster_parse(text, &cluster_id, NULL) < 0)
+	change.node_id = (uint16_t)node_id;
+	if (source)
+		change.source = strcmp(source, "corosync") == 0 ? MANAGER_IDS_COROSYNC
+								: MANAGER_IDS_STORED;
+	if (text && reservation_cluster_parse(text, &change.cluster_id, NULL) < 0)
 		call_invalid_parameter(call, "cluster_id", "is not a valid cluster ID",
 				       "12 hexadecimal digits, not all 0");
-	else if (!text && node_id == 0)
-		call_invalid_parameter(call, "cluster_id", "is required unless node_id is set", "");
-	else if (manager_node_set_ids(call_manager(call), cluster_id, (uint16_t)node_id, &reply,
-				      &fault) < 0)
+	else if (!text && node_id == 0 && !source && !change.nodes)
+		call_invalid_parameter(call, "cluster_id",
+				       "is required unless node_id, nodes or ids_from is set", "");
+	else if (manager_node_set_ids(call_manager(call), &change, &reply, &fault) < 0)
 		call_fault(call, "node", "ids", &fault);
 }
 

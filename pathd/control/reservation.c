@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "pathd/cause.h"
 
+#include "commands/commands.h"
 #include "core/describe.h"
 #include "reservations/reservations.h"
 #include "core/views.h"
@@ -40,6 +41,7 @@ static void on_list(struct call *call)
 	reply = json_object_new_object();
 	put(reply, "reservations", manager_describe_reservations(call_manager(call), map));
 	put_text(reply, "reboot_reason", dsm_reboot_text(reboot));
+	put(reply, "cluster", manager_describe_cluster(call_manager(call)));
 	if (!map)
 		manager_visit_deleted_luns(call_manager(call), add_deleted, reply);
 	call_reply(call, reply);
@@ -199,9 +201,19 @@ static void on_retire(struct call *call)
 	const struct manager_reply reply = call_await_parts(call, "reservation", map, "results");
 	struct fault fault = { 0 };
 
-	if (manager_reservation_retire(call_manager(call), map, call_flag(call, "force"), &reply,
-				       &fault) < 0)
+	if (manager_cluster_retire(call_manager(call), map, call_flag(call, "force"), &reply,
+				   &fault) < 0)
 		call_fault(call, "reservation", map, &fault);
+}
+
+static int start_change(struct call *call, const struct manager_reservation_request *change,
+			const struct manager_reply *reply, struct fault *fault)
+{
+	if (change->map && change->request.op == DSM_RESERVATION_JOIN)
+		return manager_cluster_join(call_manager(call), change, reply, fault);
+	if (change->as_arbiter)
+		return fault_set(fault, -EINVAL, "arbiter is valid only for a join of one map");
+	return manager_reservation_change(call_manager(call), change, reply, fault);
 }
 
 static void on_change(struct call *call)
@@ -212,6 +224,7 @@ static void on_change(struct call *call)
 		.request = { .op = verb_of(call_text(call, "action")),
 			     .force = call_flag(call, "force") },
 		.ignore_users = call_flag(call, "ignore_users"),
+		.as_arbiter = call_flag(call, "arbiter"),
 		.without_reboot = call_flag(call, "without_reboot"),
 		.keep_users = call_flag(call, "keep_users"),
 	};
@@ -229,7 +242,7 @@ static void on_change(struct call *call)
 	change.requester = requester;
 	reply = call_await_parts(call, "reservation", map, "results");
 	if (check_force_required(&ids, &change.request, &fault) < 0 ||
-	    manager_reservation_change(call_manager(call), &change, &reply, &fault) < 0)
+	    start_change(call, &change, &reply, &fault) < 0)
 		call_fault(call, "reservation", map, &fault);
 }
 

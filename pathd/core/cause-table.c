@@ -298,11 +298,13 @@ static const struct cause_row rows[] = {
 	  "open-iscsi's iscsiadm" },
 	{ CAUSE_RESERVATIONS_UNAVAILABLE, 0, "reservations-unavailable", "NotSupported",
 	  CAUSE_STATUS_UNSUPPORTED,
-	  "run `pathctl pr status` to see what the LUN supports; see [reservation] in "
+	  "run `pathctl pr status` to see why; see [reservation] in "
 	  "pathd.conf(5)" },
+	{ CAUSE_CLUSTER_NOT_SET, 0, "cluster-not-set", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
+	  "run `pathctl node set --cluster-id HEX --node-id N --nodes 1=NAME,2=NAME`, or `pathctl "
+	  "node set --ids-from corosync`" },
 	{ CAUSE_ARBITER_REQUIRED, 0, "arbiter-required", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "after you set arbiter in pathd.conf, run `pathctl reload` on every node; see "
-	  "pathd-cluster(7)" },
+	  "all nodes must name the same LUN; see pathd-cluster(7)" },
 
 	/*
 	 * Errors of the control socket (connection, permissions, limits) and of the state database.

@@ -133,7 +133,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 			"pathd.service; pathd retries automatically"),
 	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,
 		.hint = "restore a path to the arbiter LUN, run `pathctl lun attach` if it is "
-			"detached, or correct its WWID in the option arbiter of pathd.conf"),
+			"detached, or correct its WWID; see pathd-cluster(7)"),
 	[CONDITION_FORMER_MEMBER] = ROW(FORMER_MEMBER, WARNING, .emit = CONDITION_EMIT_ON_CHANGE),
 };
 /* clang-format on */

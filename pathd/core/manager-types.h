@@ -57,9 +57,10 @@ struct manager_setup {
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */
 	bool early;
-	manager_ids_fn read_cluster_ids;                       /* used with ids-from=corosync */
-	void (*read_cluster_nodes)(struct dsm_node_list *out); /* likewise; may block, or be NULL */
-	manager_conflicts_fn check_conflicts;                  /* NULL: no conflict check */
+	manager_ids_fn read_cluster_ids; /* used with ids-from=corosync */
+	/* like corosync_read_nodes(); may be NULL */
+	void (*read_cluster_nodes)(struct dsm_node_list *out, char *names);
+	manager_conflicts_fn check_conflicts; /* NULL: no conflict check */
 };
 
 /* ---- replies of asynchronous commands ---- */

@@ -28,9 +28,9 @@ struct manager_node {
 
 /** Changes to the settings of this node, and the secrets from its files. */
 struct node_settings {
-	struct corosync_watch *corosync; /* NULL: the IDs are not from corosync */
-	struct store_node planned;       /* manager->node.stored with the pending changes applied */
-	unsigned int pending_changes;    /* number of changes being stored, in order */
+	struct corosync_watch *corosync;
+	struct store_node planned;    /* manager->node.stored with the pending changes applied */
+	unsigned int pending_changes; /* number of changes being stored, in order */
 	struct secret_sealed discovery_secret; /* from pathd.conf; length 0: none */
 	struct secret_sealed target_secret;    /* from pathd.conf; length 0: none */
 	/* ->target_secret of the previous run; set only during startup */
@@ -94,3 +94,27 @@ struct manager {
 	struct manager_operations *operations;
 	struct manager_monitors *monitors;
 };
+
+/* Settings that both pathd.conf and a command can make. The file takes precedence. */
+
+static inline bool reservations_enabled(const struct manager *manager)
+{
+	const enum config_reservation_use use = manager->setup.config->reservation.use;
+
+	return use == CONFIG_USE_AUTO ? manager->node.stored.uses_reservations
+				      : use == CONFIG_USE_YES;
+}
+
+/** Returns the WWID of the arbiter, even if reservations are disabled; "": none. */
+static inline const char *node_arbiter(const struct manager *manager)
+{
+	const char *configured = manager->setup.config->reservation.arbiter;
+
+	return *configured ? configured : manager->node.stored.arbiter;
+}
+
+static inline bool node_follows_corosync(const struct manager *manager)
+{
+	return manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC ||
+	       manager->node.stored.ids_from_corosync;
+}

@@ -26,8 +26,8 @@ static void find_ids(const struct manager *manager, struct manager_node_ids *out
 	else if (config->cluster_id && config->node_id)
 		out->source = MANAGER_IDS_CONFIGURED;
 	else
-		out->source = manager->node_settings.corosync ? MANAGER_IDS_COROSYNC
-							      : MANAGER_IDS_STORED;
+		out->source = node_follows_corosync(manager) ? MANAGER_IDS_COROSYNC
+							     : MANAGER_IDS_STORED;
 }
 
 /*
@@ -63,9 +63,7 @@ void node_ids_read(struct manager *manager)
 	manager->node.key = ids->cluster_id && ids->node_id
 				    ? reservation_key(ids->cluster_id, ids->node_id)
 				    : 0;
-	if (manager->node.key == before)
-		return;
-	if (before != 0)
+	if (before != 0 && manager->node.key != before)
 		warn_key_changed(manager, before);
 	list_for_each(map, &manager->maps->all, node)
 		map_touch(map);

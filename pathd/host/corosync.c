@@ -11,6 +11,8 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "pathd/dsm-reservation.h"
+
+#include "node-names.h"
 #include "pathd/nettle-digest.h"
 
 int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uint16_t *node_id,
@@ -94,7 +96,19 @@ int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fau
 		cluster_id, node_id, fault);
 }
 
-void corosync_read_nodes(struct dsm_node_list *out)
+/* @id_key: for example "nodelist.node.0.nodeid" */
+static void add_name(cmap_handle_t handle, const char *id_key, uint16_t node, char *names)
+{
+	const int length = (int)(strrchr(id_key, '.') - id_key);
+	cleanup(freep) char *name = NULL;
+	char key[CMAP_KEYNAME_MAXLEN + 1];
+
+	snprintf(key, sizeof(key), "%.*s.name", length, id_key);
+	if (cmap_get_string(handle, key, &name) == CS_OK)
+		node_names_add(names, node, name);
+}
+
+void corosync_read_nodes(struct dsm_node_list *out, char *names)
 {
 	char name[CMAP_KEYNAME_MAXLEN + 1];
 	cmap_handle_t opened;
@@ -112,17 +126,19 @@ void corosync_read_nodes(struct dsm_node_list *out)
 	while ((error = cmap_iter_next(handle, keys, name, NULL, NULL)) == CS_OK) {
 		if (strcmp(strrchr(name, '.'), ".nodeid") != 0)
 			continue;
-		if (cmap_get_uint32(handle, name, &id) == CS_OK && id <= UINT16_MAX)
+		if (cmap_get_uint32(handle, name, &id) == CS_OK && id <= UINT16_MAX) {
 			dsm_node_list_add(out, (uint16_t)id);
-		else
+			add_name(handle, name, (uint16_t)id, names);
+		} else {
 			out->unknown = true;
+		}
 	}
 	out->unknown |= error != CS_ERR_NO_SECTIONS;
 }
 
 #else
 
-void corosync_read_nodes(struct dsm_node_list *out)
+void corosync_read_nodes(struct dsm_node_list *out, char *names)
 {
 }
 

@@ -37,5 +37,8 @@ int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uin
  */
 int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault);
 
-/** corosync_read_nodes - add the IDs in corosync's node list to @out, if there are any. May block. */
-void corosync_read_nodes(struct dsm_node_list *out);
+/**
+ * corosync_read_nodes - add the IDs in corosync's node list to @out, if there are any. May block.
+ * @names: receives their names; see node_names_add()
+ */
+void corosync_read_nodes(struct dsm_node_list *out, char *names);

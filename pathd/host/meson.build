@@ -22,6 +22,7 @@ host_lib = static_library(
     'multipath-blacklist.c',
     'multipath-conf.c',
     'neighbour.c',
+    'node-names.c',
     'old-files.c',
     'openers.c',
     'resolve-lookup.c',

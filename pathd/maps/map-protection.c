@@ -67,7 +67,7 @@ const char *reservation_why_unavailable(const struct map *map)
 	if (!reservation_wanted(map->manager, map->config, map->record))
 		return NULL;
 	if (!map->reservation)
-		return map->manager->node_settings.corosync
+		return node_follows_corosync(map->manager)
 			       ? "corosync has not provided the cluster and node IDs"
 			       : "this node has no key: set cluster-id and node-id";
 	dsm_reservation_view(map->protection.pr, &view);

@@ -18,17 +18,16 @@ int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault)
 
 	if (cluster->dsm.has_arbiter)
 		return 0;
-	if (!cluster->manager->setup.config->reservation.use)
+	if (!reservations_enabled(cluster->manager))
 		return fault_set(fault, -EOPNOTSUPP,
-				 "persistent reservations are disabled; see [reservation] in "
-				 "pathd.conf");
+				 "persistent reservations are disabled; see pathd-cluster(7)");
 	/* Suggest the lowest WWID, which is most likely the same on all nodes. */
 	list_for_each(lun, &cluster->dsm.luns, dsm.node)
 		if (!lun->dsm.optional && (!wwid || strcmp(lun->wwid, wwid) < 0))
 			wwid = lun->wwid;
 	return fault_set_cause(fault, CAUSE_ARBITER_REQUIRED, -EOPNOTSUPP,
-			       "fencing requires an arbiter, a LUN that all nodes share; add "
-			       "`arbiter = %.128s` to [reservation] in pathd.conf on every node",
+			       "fencing requires an arbiter, a LUN that all nodes share; run "
+			       "`pathctl pr join %.128s --arbiter` on every node",
 			       wwid ? wwid : "WWID");
 }
 

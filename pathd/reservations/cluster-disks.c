@@ -103,6 +103,13 @@ static bool may_join_now(const struct map *map)
 		cluster->reboot != DSM_REBOOT_KEYS_LOST);
 }
 
+/* A first join of a stored arbiter may yet be refused, which must not close other maps in use. */
+static bool awaits_first_join(const struct map *map)
+{
+	return !map_is_new(map) && *map->manager->node.stored.arbiter &&
+	       map->manager->cluster->dsm.membership == DSM_MEMBERSHIP_UNKNOWN;
+}
+
 static void on_keys(struct key_watch *watch, const uint8_t *data, const struct scsi_pr_keys *keys)
 {
 	struct manager *manager = watch->map->manager;
@@ -124,7 +131,7 @@ static void on_keys(struct key_watch *watch, const uint8_t *data, const struct s
 		notes_set_map(manager, record, NOTE_WAS_PLAIN, true);
 	if (record->disk_mode == STORE_DISK_PLAIN && of_cluster &&
 	    (!foreign || manager->cluster->dsm.has_arbiter) && may_follow_peers(watch->map) &&
-	    may_join_now(watch->map)) {
+	    may_join_now(watch->map) && !awaits_first_join(watch->map)) {
 		set_mode(manager, record, STORE_DISK_CLUSTER, NULL);
 	} else if (record->disk_mode == STORE_DISK_RETIRED && !of_cluster) {
 		/* All nodes have left, so this node follows if one makes it a cluster disk again. */
@@ -262,7 +269,7 @@ void key_watch_update(struct map *map)
 	struct map_protection *protection = &map->protection;
 	struct key_watch *watch;
 
-	if (map->manager->node.key == 0 || !map->manager->setup.config->reservation.use)
+	if (map->manager->node.key == 0 || !reservations_enabled(map->manager))
 		key_watch_stop(map);
 	else if (!protection->watch)
 		protection->watch = key_watch_new(map);
@@ -308,6 +315,8 @@ static int check_declare(const struct map *map, bool force, struct fault *fault)
 			"a program on this host has registered the key 0x%" PRIx64
 			"; unregister it with pathd-mpathpersist, or use --force to replace it",
 			map->record->caller_key.key);
+	if (map_record_is_arbiter(map->manager, map->record))
+		return 0;
 	if (!may_join_now(map) || dsm_membership_is_out(cluster->membership))
 		return fault_set(
 			fault, -ENOKEY,
@@ -322,6 +331,8 @@ int disk_declare(struct map *map, bool force, struct command *command, struct fa
 		return 0;
 	if (check_declare(map, force, fault) < 0)
 		return fault->code;
+	if (!map->reservation) /* with a watch, the map queues its I/O during the join */
+		key_watch_update(map);
 	set_mode(map->manager, map->record, STORE_DISK_CLUSTER, command);
 	reservation_reconcile(map);
 	return 1;
@@ -360,7 +371,10 @@ void disk_undo_declare(struct map *map, enum store_disk_mode previous)
 		undo_registration(map);
 		return;
 	}
-	if (record->reservation.intent == DSM_RESERVATION_FOREIGN)
+	/* The record of a refused arbiter must not decide the membership at the next attempt. */
+	if (record->reservation.intent == DSM_RESERVATION_FOREIGN ||
+	    (record->reservation.intent == DSM_RESERVATION_DUPLICATE_ID &&
+	     map_record_is_arbiter(map->manager, record)))
 		record->reservation = (struct dsm_reservation_record){ 0 };
 	set_mode(map->manager, record, previous, NULL);
 }
@@ -409,6 +423,8 @@ int disk_check_retire(struct manager *manager, const struct map_record *record, 
 			"cannot stop managing the reservations of map %s: the option `arbiter` or `reservation` in pathd.conf "
 			"makes it a cluster disk",
 			record->stored.name);
+	if (cluster_check_retire_arbiter(manager, record, fault) < 0)
+		return fault->code;
 	if (!force && state->key != 0 && !map_seems_retired(record->map) &&
 	    state->intent != DSM_RESERVATION_FOREIGN &&
 	    state->intent != DSM_RESERVATION_DUPLICATE_ID)

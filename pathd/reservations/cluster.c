@@ -351,9 +351,7 @@ void cluster_wake(struct cluster *cluster, struct cluster_lun *lun)
 
 static const char *configured_arbiter(const struct manager *manager)
 {
-	const struct config_reservation *config = &manager->setup.config->reservation;
-
-	return config->use ? config->arbiter : "";
+	return reservations_enabled(manager) ? node_arbiter(manager) : "";
 }
 
 static void set_arbiter(struct cluster *cluster, const struct dsm_roster *roster)
@@ -375,21 +373,19 @@ static void set_arbiter(struct cluster *cluster, const struct dsm_roster *roster
 	cluster_wake(cluster, NULL);
 }
 
-void reservations_set_corosync_nodes(struct manager *manager, const struct dsm_node_list *nodes)
+void reservations_set_corosync_nodes(struct manager *manager, const struct dsm_node_list *nodes,
+				     const char *names)
 {
 	manager->cluster->corosync_nodes = *nodes;
+	strcpy(manager->cluster->corosync_names, names);
 	reservations_configure(manager);
 }
 
 void reservations_configure(struct manager *manager)
 {
-	const struct config_reservation *config = &manager->setup.config->reservation;
-	struct dsm_node_list nodes = config->nodes;
+	struct dsm_node_list nodes;
 
-	if (nodes.count == 0 && !nodes.unknown && config->ids_from == CONFIG_IDS_COROSYNC) {
-		nodes = manager->cluster->corosync_nodes;
-		nodes.unknown |= nodes.count == 0;
-	}
+	cluster_read_nodes(manager, &nodes);
 	dsm_cluster_set_nodes(&manager->cluster->dsm, &nodes);
 	if (strcmp(manager->cluster->arbiter, configured_arbiter(manager)) != 0)
 		set_arbiter(manager->cluster, NULL);

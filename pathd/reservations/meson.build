@@ -7,6 +7,8 @@ reservations_lib = static_library(
     'cluster-conditions.c',
     'cluster-disks.c',
     'cluster.c',
+    'cluster-settings.c',
+    'cluster-view.c',
     'fence-views.c',
     'leave-check.c',
     'reconcile.c',

@@ -217,7 +217,7 @@ static int check_all(struct manager *manager, const struct dsm_reservation_reque
 		any |= accepts_request(map, request);
 	if (any)
 		return 0;
-	if (manager->setup.config->reservation.use)
+	if (reservations_enabled(manager))
 		return fault_set(
 			fault, -ENOENT,
 			"no map uses persistent reservations; enable them with `pathctl pr join "
@@ -255,7 +255,7 @@ static bool waives_reboot(const struct manager *manager,
 {
 	const bool only_lost_keys = reservations_reboot_reason(manager) == DSM_REBOOT_KEYS_LOST;
 
-	return request->request.op == DSM_RESERVATION_UNFENCE &&
+	return (request->request.op == DSM_RESERVATION_UNFENCE || request->as_arbiter) &&
 	       (request->without_reboot || (request->keep_users && only_lost_keys));
 }
 

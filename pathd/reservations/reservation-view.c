@@ -137,7 +137,7 @@ static const char *why_not_protected(const struct map *map)
 	if (!missing && reservation_is_left_over(map))
 		return "reservations are disabled, but this node's key is still registered; run "
 		       "`pathctl pr leave`";
-	if (!map->manager->setup.config->reservation.use)
+	if (map->manager->setup.config->reservation.use == CONFIG_USE_NO)
 		return "disabled by use = no in [reservation]";
 	if (map->config->reservation == CONFIG_RESERVATION_NO)
 		return "disabled by reservation = no in [map]";
@@ -179,21 +179,15 @@ static void put_lists(struct json_object *out, const struct map *map,
 	 * If the record has no key, use the key derived from the node's IDs to recognize its peers.
 	 */
 	const uint64_t own = view->record->key != 0 ? view->record->key : map->manager->node.key;
-	struct json_object *keys = json_object_new_array();
 	struct json_object *paths = json_object_new_array();
 	bool preempted = view->state == DSM_RESERVATION_STATE_FENCED && view->keys_known;
 	const struct path *path;
 
-	for (size_t i = 0; i < reservation->key_count; i++) {
+	for (size_t i = 0; i < reservation->key_count; i++)
 		preempted &= reservation->keys[i].key != own;
-		json_object_array_add(keys,
-				      reservation_describe_key(reservation->keys[i].key,
-							       reservation->keys[i].registrations,
-							       own));
-	}
 	list_for_each(path, &map->paths, in_map)
 		json_object_array_add(paths, describe_path(path, find(view, path->id), preempted));
-	put(out, "keys", keys);
+	put(out, "keys", map_describe_keys(map));
 	put(out, "paths", paths);
 }
 
@@ -243,6 +237,8 @@ static void put_protected(struct json_object *out, const struct map *map)
 	put_flag(out, "covered", is_covered(map, &view));
 	if (reservation_requires_reboot(map->reservation))
 		put_flag(out, "possibly_fenced", true);
+	if (map->manager->cluster->dsm.arbiter == &map->reservation->lun->dsm)
+		put_flag(out, "arbiter", true);
 	put_lists(out, map, &view);
 }
 

@@ -316,7 +316,8 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 	out->type = config->type;
 	out->reserve = config->reserve;
 	out->join = config->join;
-	out->permanent = reservation_is_configured(map->manager, map->config, map->record);
+	out->permanent = reservation_is_configured(map->manager, map->config, map->record) ||
+			 map_record_is_arbiter(map->manager, map->record);
 	out->aptpl = config->aptpl;
 	out->abort = config->abort;
 	out->check_interval_ms = config->check_interval_ms;

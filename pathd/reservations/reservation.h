@@ -33,6 +33,7 @@ struct cluster {
 	struct dsm_cluster dsm;
 	char arbiter[CONFIG_TEXT_MAX];       /* the option that ->dsm was configured with */
 	struct dsm_node_list corosync_nodes; /* as last read; empty until then */
+	char corosync_names[NODE_NAMES_SIZE];
 	uint64_t arbiter_down_ms; /* since when it has been unreachable; 0: it is reachable */
 	sd_event_source *timer;   /* runs the actions of ->dsm */
 };
@@ -131,6 +132,24 @@ bool map_record_is_optional(const struct manager *manager, const struct map_reco
 /** Returns whether all targets of the LUN are logged in, and none presents it. */
 bool map_record_is_gone(const struct manager *manager, const struct map_record *record);
 
+enum cluster_nodes_source {
+	CLUSTER_NODES_NONE,
+	CLUSTER_NODES_FILE,
+	CLUSTER_NODES_STORED,
+	CLUSTER_NODES_COROSYNC,
+};
+
+/* cluster-settings.c */
+enum cluster_nodes_source cluster_nodes_source(const struct manager *manager);
+/** Sets @out to the node list that applies. */
+void cluster_read_nodes(const struct manager *manager, struct dsm_node_list *out);
+/** Writes the name of @node to @name and returns it; "" if the node has none. */
+const char *cluster_node_name(const struct manager *manager, uint16_t node,
+			      char name[NODE_NAME_SIZE]);
+/** Returns an error if @record is the arbiter, and this node still depends on it. */
+int cluster_check_retire_arbiter(const struct manager *manager, const struct map_record *record,
+				 struct fault *fault);
+
 /* cluster-disks.c */
 /** Stores the mode and the reservation state of @record. */
 void disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
@@ -167,7 +186,7 @@ void disk_declare_for_fence(struct map *map);
 uint64_t cluster_update_conditions(struct cluster *cluster);
 /** Raises or clears the conditions of a map. */
 void reservation_update_conditions(const struct reservation *reservation);
-/** Returns 0 if an arbiter is configured, or else -EOPNOTSUPP with the line to add in @fault. */
+/** Returns 0 if an arbiter is configured, or else -EOPNOTSUPP with the command to run in @fault. */
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault);
 
 /* leave-check.c */

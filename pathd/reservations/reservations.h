@@ -21,12 +21,22 @@ static inline uint64_t manager_ids_key(const struct manager_node_ids *ids)
 		       : 0;
 }
 
+/** A change to this node's cluster settings. Zeroed members change nothing. */
+struct manager_ids_change {
+	uint64_t cluster_id;
+	uint16_t node_id;
+	enum manager_ids_source source; /* STORED or COROSYNC */
+	const char *nodes;              /* the node list, as in host/node-names.h; "" deletes it */
+	bool without_reboot;            /* change the IDs of a node that waits for an unfence */
+};
+
 /**
- * manager_node_set_ids - store the IDs. A value of 0 leaves that ID unchanged. Maps that have
- * already joined keep their key until a rekey. Returns -EPERM if the ID comes from pathd.conf or
- * corosync.
+ * manager_node_set_ids - store @change. Maps that have already joined keep their key until a rekey.
+ *
+ * Returns -EPERM if a setting comes from a file or from corosync, -EINVAL for an invalid node list,
+ * or an error of reservations_check_change().
  */
-int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
+int manager_node_set_ids(struct manager *manager, const struct manager_ids_change *change,
 			 const struct manager_reply *reply, struct fault *fault);
 
 struct manager_reservation_request {
@@ -35,7 +45,8 @@ struct manager_reservation_request {
 	int64_t timeout_ms;    /* extends the time limit of the request; may be 0 */
 	const char *requester; /* the requester, for the log; NULL: unknown */
 	bool ignore_users;     /* leave a map that is in use */
-	bool without_reboot;   /* unfence although this node must reboot */
+	bool as_arbiter;       /* JOIN: ->map is the WWID of the new arbiter */
+	bool without_reboot;   /* unfence, or join a new arbiter, although this node must reboot */
 	bool keep_users;       /* deprecated: the same, but not after a known fence */
 };
 
@@ -71,6 +82,7 @@ int manager_reservation_retire(struct manager *manager, const char *map, bool fo
 
 struct json_object;
 struct map;
+struct map_record;
 struct reservation;
 struct store_fence;
 struct store_image;
@@ -79,8 +91,17 @@ struct store_image;
 void reservations_open(struct manager *manager, const struct store_image *image);
 /** Applies a new configuration. */
 void reservations_configure(struct manager *manager);
-/** Sets corosync's node list, which applies if there is no file with a node list. */
-void reservations_set_corosync_nodes(struct manager *manager, const struct dsm_node_list *nodes);
+/** Sets corosync's node list, which applies if there is no other one. */
+void reservations_set_corosync_nodes(struct manager *manager, const struct dsm_node_list *nodes,
+				     const char *names);
+/** Returns 0 if a node list exists and includes this node, or else -EOPNOTSUPP. */
+int reservations_require_node_list(const struct manager *manager, struct fault *fault);
+/** Returns whether this node must reboot, or has lost its key in this boot or an earlier one. */
+bool reservations_await_unfence(const struct manager *manager);
+/** Returns -EKEYREVOKED if a change of @what, such as "the arbiter", could end a fence; or 0. */
+int reservations_check_change(const struct manager *manager, const char *what, struct fault *fault);
+/** Returns whether pathd.conf or a command has named the LUN as the arbiter. */
+bool map_record_is_arbiter(const struct manager *manager, const struct map_record *record);
 /** Drops all requests without a reply. Call after freeing the maps. */
 void reservations_close(struct manager *manager);
 
@@ -100,6 +121,11 @@ bool map_seems_retired(const struct map *map);
 bool reservations_pending(const struct manager *manager);
 /** Returns the record of the fence that a peer has applied to this node, or NULL. */
 const struct store_fence *reservation_fence_by_peer(const struct reservation *reservation);
+
+/** Returns a new Cluster object of the API. */
+struct json_object *manager_describe_cluster(struct manager *manager);
+/** Returns a new array of ReservationKey objects. @map must have a reservation. */
+struct json_object *map_describe_keys(const struct map *map);
 
 /** Sets *@out to the reply of ListMembers. Returns 0, or -EOPNOTSUPP if there is no arbiter. */
 int manager_describe_members(struct manager *manager, struct json_object **out,

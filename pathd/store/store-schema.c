@@ -20,7 +20,7 @@
 
 #define APPLICATION_ID 0x70617468 /* "path" */
 #define OLDEST_VERSION 16         /* of pathd 0.2.0 */
-#define VERSION 19
+#define VERSION 20
 
 /* machine and host identify the host that created the state directory: struct machine. */
 static const char node_table[] =
@@ -28,7 +28,9 @@ static const char node_table[] =
 	"	host_random INTEGER NOT NULL, target_secret BLOB, file_secret BLOB, "
 	"	next_login_id INTEGER NOT NULL, cluster_id INTEGER NOT NULL DEFAULT 0, "
 	"	node_id INTEGER NOT NULL DEFAULT 0, machine TEXT NOT NULL DEFAULT '', "
-	"	host TEXT NOT NULL DEFAULT '')";
+	"	host TEXT NOT NULL DEFAULT '', ids_from_corosync INTEGER NOT NULL DEFAULT 0, "
+	"	uses_reservations INTEGER NOT NULL DEFAULT 0, arbiter TEXT NOT NULL DEFAULT '', "
+	"	nodes TEXT NOT NULL DEFAULT '')";
 
 /*
  * The changes to existing tables, in ascending order of versions. A step is skipped if the database
@@ -46,6 +48,11 @@ static const struct step {
 	  "	SELECT target_name, slot, min(row_number() OVER (ORDER BY min(rowid)), 65535) "
 	  "	FROM isids GROUP BY target_name, slot" },
 	{ 18, "logins", "ALTER TABLE logins ADD iface_name TEXT NOT NULL DEFAULT ''" },
+	{ 20, "node",
+	  "ALTER TABLE node ADD ids_from_corosync INTEGER NOT NULL DEFAULT 0; "
+	  "ALTER TABLE node ADD uses_reservations INTEGER NOT NULL DEFAULT 0; "
+	  "ALTER TABLE node ADD arbiter TEXT NOT NULL DEFAULT ''; "
+	  "ALTER TABLE node ADD nodes TEXT NOT NULL DEFAULT ''" },
 };
 
 static int make_node(sqlite3 *database, const struct machine *machine, struct fault *fault)

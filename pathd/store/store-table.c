@@ -469,6 +469,10 @@ const struct store_table store_node_settings = {
 		OF(STORE_SECRET, "target_secret", store_node, target_secret),
 		NUMBER("cluster_id", store_node, cluster_id, 0xffffffffffff),
 		NUMBER("node_id", store_node, node_id, UINT16_MAX),
+		FLAG("ids_from_corosync", store_node, ids_from_corosync),
+		FLAG("uses_reservations", store_node, uses_reservations),
+		TEXT("arbiter", store_node, arbiter),
+		TEXT("nodes", store_node, nodes),
 		END,
 	},
 };

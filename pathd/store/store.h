@@ -350,6 +350,10 @@ struct store_node {
 	struct secret_sealed file_secret;   /* default secret last read from target-secret-file */
 	uint64_t cluster_id;                /* for reservation keys; 0: not set */
 	uint16_t node_id;                   /* 0: not set */
+	bool ids_from_corosync;
+	bool uses_reservations;        /* a join has enabled them */
+	char arbiter[STORE_WWID_SIZE]; /* "": none */
+	char nodes[1024];              /* the node list; see host/node-names.h */
 };
 
 /* ---- open and read ---- */

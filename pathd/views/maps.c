@@ -10,6 +10,7 @@
 #include "maps/health/health.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
+#include "reservations/reservations.h"
 #include "sessions/drain/rule.h"
 #include "util/json-members.h"
 #include "util/timer.h"
@@ -149,6 +150,8 @@ static void put_key_mode(struct json_object *out, const struct map *map)
 	reservation_key_format(key, text);
 	if (key)
 		put_text(out, "caller_key", text);
+	if (map->reservation)
+		put(out, "keys", map_describe_keys(map));
 }
 
 static void put_no_path_times(struct json_object *out, const struct map *map)

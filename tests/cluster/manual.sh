@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Runs the examples of pathd-cluster(7): writes the files, runs each command on the node that its prompt
+# Runs the examples of pathd-cluster(7): runs each command on the node that its prompt
 # names, and compares the output with the man page.
 . "$(dirname "$0")/lib.sh" "$@"
 page=$cluster_lib/../../docs/man/pathd-cluster.7
@@ -13,32 +13,19 @@ examples_of() { # SECTION
 			-e "s/36001405f3a1c9e07b2d4856a90c1d7e4/$wwid/"
 }
 run_examples() { # SECTION
-	local line file='' prompt='' command shown=() count=0
+	local line prompt='' command shown=() count=0
 	while IFS= read -r line; do
-		if [[ $line == "# /"* ]]; then
-			file=${line#\# }
-			shown=()
-		elif [[ $line =~ ^[a-z]+"# " ]]; then
+		if [[ $line =~ ^[a-z]+"# " ]]; then
 			[ -z "$prompt" ] || try
 			prompt=${line%%"# "*} command=${line#*"# "} shown=()
 		elif [ -n "$line" ]; then
 			shown+=("$line")
-		elif [ -n "$file" ]; then
-			write_file
-			file=''
 		else
 			try
 			prompt=''
 		fi
 	done < <(examples_of "$1")
 	at_least "$1: the section contains commands" $count 1
-}
-write_file() { # on all nodes
-	local node text
-	printf -v text '%s\n' "${shown[@]}"
-	for node in "${nodes[@]}"; do
-		check "$file is written on $node" on "${guest_of[$node]}" eval "echo ${text@Q} >$file"
-	done
 }
 try() { # runs the command that run_examples read last
 	local node where=("$prompt")
@@ -112,6 +99,7 @@ check "beta is replaced by the new host delta" on beta become_new_host delta
 guest_of[delta]=beta
 nodes=(alpha gamma delta)
 run_examples "REPLACING A NODE"
+run_examples "CHANGING IDS OR THE ARBITER"
 
 check "the target presents a second LUN" on target add_second_lun
 for name in alpha delta; do

@@ -26,9 +26,9 @@ done
 
 # ---- without an arbiter ----
 
-line="arbiter = $(tgt_wwid 11)"
+line="pr join $(tgt_wwid 11) --arbiter"
 for node in a b; do
-	check_json "no arbiter: pr fence --all on node $node prints the line to add" 7 \
+	check_json "no arbiter: pr fence --all on node $node prints the command to run" 7 \
 		".parameters | .cause == \"arbiter-required\" and (.reason | contains(\"$line\"))" on $node pr fence 3 --all
 done
 refused "no arbiter: the agent does not fence" "$line" 1 agent b off a

@@ -9,6 +9,7 @@
 #include "lib/json.h"
 #include "pathctl/cli/list.h"
 #include "map.h"
+#include "pr.h"
 #include "path-table.h"
 #include "pathctl/cli/table.h"
 #include "lib/text.h"
@@ -118,7 +119,7 @@ static void print_drain_note(const struct screen *screen, const char *rule)
 static void print_key_note(const struct screen *screen, struct json_object *map)
 {
 	const char *mode = text_of(map, "key_mode");
-	char text[80];
+	char text[PR_OWNER_SIZE];
 
 	if (strcmp(mode, "caller") == 0)
 		snprintf(text, sizeof(text), "registered by another program, %s",
@@ -128,6 +129,8 @@ static void print_key_note(const struct screen *screen, struct json_object *map)
 			 strcmp(mode, "cluster") == 0 ? "cluster disk" : mode);
 	if (*mode)
 		tree_note(screen, "", "key", text);
+	for (size_t i = 0; i < length_of(map, "keys"); i++)
+		tree_note(screen, "", "", pr_format_owner(element_of(map, "keys", i), text));
 }
 
 static void print_lun_notes(const struct screen *screen, struct json_object *map)

@@ -29,6 +29,27 @@ static const char *source_text(const char *source)
 	return strcmp(source, "corosync") == 0 ? "from corosync" : "from pathctl node set";
 }
 
+static void print_cluster(const struct screen *screen, struct json_object *cluster)
+{
+	const char *source = text_of(cluster, "nodes_source");
+	size_t count = 0;
+
+	for (size_t i = 0; i < length_of(cluster, "nodes"); i++) {
+		struct json_object *node = element_of(cluster, "nodes", i);
+
+		if (flag_of(node, "listed"))
+			fprintf(screen->out, "%s%s%s%s", count++ == 0 ? "nodes " : ",",
+				text_of(node, "node"), has(node, "name") ? "=" : "",
+				text_of(node, "name"));
+	}
+	if (count > 0)
+		fprintf(screen->out, " (%s)\n",
+			strcmp(source, "configured") == 0 ? "from /etc/pathd/nodes"
+							  : source_text(source));
+	if (*text_of(cluster, "arbiter"))
+		fprintf(screen->out, "arbiter %s\n", text_of(cluster, "arbiter"));
+}
+
 /* A node that does not use reservations has no IDs, so omit that line. */
 static void print_node(const struct screen *screen, struct json_object *reply)
 {
@@ -40,6 +61,7 @@ static void print_node(const struct screen *screen, struct json_object *reply)
 		fprintf(screen->out, "cluster ID %s, node ID %s, reservation key %s (%s)\n",
 			or_unset(cluster_id), or_unset(node_id), or_unset(text_of(reply, "key")),
 			source_text(text_of(reply, "ids_source")));
+	print_cluster(screen, member_of(reply, "cluster"));
 }
 
 static enum status run_show(struct context *context, const struct arguments *arguments)
@@ -51,8 +73,11 @@ static void print_key(const struct screen *screen, struct json_object *reply)
 {
 	const char *key = text_of(reply, "key");
 
-	fprintf(screen->out, "%s\n",
-		*key ? key : "no reservation key yet: set both the cluster ID and the node ID");
+	if (*key)
+		fprintf(screen->out, "reservation key %s\n", key);
+	else
+		fputs("no reservation key yet: set both the cluster ID and the node ID\n",
+		      screen->out);
 	print_unchanged(screen, reply);
 }
 
@@ -72,6 +97,9 @@ static enum status set_ids(struct context *context, const struct arguments *argu
 	json_add_text(parameters, "cluster_id", cluster_text);
 	if (node_text)
 		json_add_number(parameters, "node_id", node_id);
+	json_add_text(parameters, "nodes", arguments_value(arguments, "nodes"));
+	json_add_text(parameters, "ids_from", arguments_value(arguments, "ids-from"));
+	json_add_flag(parameters, "without_reboot", arguments_flag(arguments, "without-reboot"));
 	return show(context, "SetNodeIds", parameters, print_key);
 }
 
@@ -111,7 +139,9 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	const bool default_name = arguments_flag(arguments, "default-name");
 	const bool no_secret = arguments_flag(arguments, "no-target-secret");
 	const bool ids = arguments_flag(arguments, "cluster-id") ||
-			 arguments_flag(arguments, "node-id");
+			 arguments_flag(arguments, "node-id") ||
+			 arguments_flag(arguments, "nodes") ||
+			 arguments_flag(arguments, "ids-from");
 
 	if ((name != NULL) + (file != NULL) + default_name + no_secret + ids != 1)
 		return usage_error(context, "see `pathctl node set --help`",
@@ -129,6 +159,11 @@ static const struct option_spec set_options[] = {
 	{ "default-name", NULL, "generate a new initiator name from the host name", false },
 	{ "cluster-id", "HEX", "12 hexadecimal digits, the same on all nodes of a cluster", false },
 	{ "node-id", "N", "1 to 65535, unique in the cluster", false },
+	{ "nodes", "ID=NAME,...", "all nodes of the cluster, such as 1=alpha,2=beta", false },
+	{ "ids-from", "SOURCE", "corosync: use its IDs and node list; config: stop using them",
+	  false },
+	{ "without-reboot", NULL,
+	  "change the IDs of a fenced node; corrupts data if another node took over", false },
 	{ "target-secret-file", "FILE",
 	  "file with the default secret that targets authenticate with (mutual CHAP), or - for "
 	  "standard input",
@@ -146,6 +181,7 @@ static const struct verb node_verbs[] = {
 	  "target's ACLs later. Sessions to a target on which this node has a reservation key "
 	  "keep the old name until you run `pathctl pr leave`, or the target rejects it after a "
 	  "reboot.\n\n"
+	  "The IDs enable nothing until you run `pathctl pr join`. "
 	  "After a change of an ID, existing registrations keep the old key until you run `pathctl pr rekey --all`.",
 	  set_options, run_set },
 	{ 0 },

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Reads the keys of a map that is not a cluster disk. The daemon does not monitor those. */
+#include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
 
@@ -8,12 +9,27 @@
 
 #include "pathd/reservation-key.h"
 #include "pathd/scsi-reserve.h"
+#include "pathd/scsi-sense.h"
 
 #include "pathctl/cli/context.h"
 #include "lib/json.h"
+#include "lib/pr-in.h"
 #include "pr.h"
 
-/* Returns the length of @data, which is 0 if the LUN has rejected the command; or -1 after an error message. */
+static bool is_illegal_request(struct json_object *reply)
+{
+	uint8_t bytes[256];
+	const ssize_t length = hex_parse(text_of(reply, "sense"), bytes, sizeof(bytes));
+	struct scsi_sense sense;
+
+	return length > 0 && scsi_sense_decode(bytes, (size_t)length, &sense) &&
+	       sense.key == SCSI_KEY_ILLEGAL_REQUEST;
+}
+
+/*
+ * Returns the length of @data, which is 0 if the LUN does not support the command; -EIO if the
+ * command has failed; or -ENODATA after an error message.
+ */
 static ssize_t read_data(struct context *context, const char *map, enum scsi_pr_in action,
 			 uint8_t data[SCSI_PR_IN_MAX])
 {
@@ -27,9 +43,11 @@ static ssize_t read_data(struct context *context, const char *map, enum scsi_pr_
 	json_add_text(call, "map", map);
 	json_add_text(call, "cdb", text);
 	if (call_method(context, "ScsiCommand", call, &reply) != STATUS_DONE)
-		return -1;
+		return -ENODATA;
+	if (number_of(reply, "status") != SCSI_GOOD)
+		return is_illegal_request(reply) ? 0 : -EIO;
 	length = hex_parse(text_of(reply, "data"), data, SCSI_PR_IN_MAX);
-	return number_of(reply, "status") == SCSI_GOOD && length > 0 ? length : 0;
+	return length > 0 ? length : 0;
 }
 
 /* READ KEYS lists a key once for each of its registrations. */
@@ -54,7 +72,7 @@ static void add_registration(struct json_object *reservation, uint64_t key)
 
 static enum status report_failure(struct context *context, const char *map, ssize_t length)
 {
-	if (length < 0)
+	if (length == -ENODATA)
 		return STATUS_UNKNOWN;
 	report_error(context, "check that the array supports persistent reservations",
 		     "cannot read the keys of map %s: PERSISTENT RESERVE IN has failed", map);
@@ -82,5 +100,56 @@ enum status pr_read_keys(struct context *context, struct json_object *reservatio
 		reservation_key_format(held.key, holder);
 	json_add_text(reservation, "type", scsi_pr_type_name(held.type));
 	json_add_text(reservation, "holder", holder);
+	return STATUS_DONE;
+}
+
+/* Returns 1 if the LUN has a key of the cluster, 0 if it has none, or -1 if that is unknown. */
+static int has_cluster_key(struct context *context, struct json_object *reservation,
+			   uint64_t cluster_id)
+{
+	uint8_t data[SCSI_PR_IN_MAX];
+	struct scsi_pr_keys keys;
+	ssize_t length = -ENODATA;
+
+	if (strcmp(text_of(reservation, "state"), "off") == 0)
+		length = read_data(context, text_of(reservation, "map"), SCSI_PR_READ_KEYS, data);
+	else if (has(reservation, "generation"))
+		length = (ssize_t)pr_in_encode_keys(reservation, data);
+	if (length < 0)
+		return -1;
+	if (scsi_pr_keys_decode(data, (size_t)length, &keys) < 0)
+		return 0;
+	for (uint32_t i = 0; i < keys.count; i++)
+		if (reservation_key_cluster(scsi_pr_key_at(data, i)) == cluster_id)
+			return 1;
+	return 0;
+}
+
+enum status pr_check_sole_cluster_disk(struct context *context, struct json_object *reply,
+				       struct json_object *chosen)
+{
+	uint64_t cluster_id;
+	char hint[600];
+
+	if (reservation_cluster_parse(text_of(member_of(reply, "cluster"), "cluster_id"),
+				      &cluster_id, NULL) < 0)
+		return STATUS_DONE; /* the daemon refuses the join */
+	snprintf(hint, sizeof(hint),
+		 "all nodes need the same arbiter; use the WWID that `pathctl node show` prints on "
+		 "a node that has one. Here, %s is %s",
+		 text_of(chosen, "map"), text_of(chosen, "wwid"));
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
+		struct json_object *each = element_of(reply, "reservations", i);
+		const char *map = text_of(each, "map");
+		const int found = strcmp(map, text_of(chosen, "map")) != 0
+					  ? has_cluster_key(context, each, cluster_id)
+					  : 0;
+
+		if (found != 0)
+			return report_error(
+				context, hint,
+				"specify the arbiter by its WWID, because map %s %s keys of this cluster",
+				map, found > 0 ? "has" : "may have");
+	}
 	return STATUS_DONE;
 }

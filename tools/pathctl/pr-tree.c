@@ -5,12 +5,74 @@
 
 #include "base/cleanup.h"
 
+#include "pathd/reservation-key.h"
+
 #include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "pr.h"
 #include "pathctl/cli/table.h"
 #include "lib/text.h"
 #include "pathctl/cli/tree.h"
+
+/* Only a key of pathd consists of a cluster ID and a node ID. Returns 0 for any other key. */
+static uint16_t node_of(struct json_object *key)
+{
+	uint64_t value = 0;
+
+	if (is_among("own peer foreign", text_of(key, "owner")))
+		reservation_key_parse(text_of(key, "key"), &value, NULL);
+	return reservation_key_node(value);
+}
+
+static void format_node(struct json_object *key, char *out, size_t size)
+{
+	char notes[280] = "";
+
+	if (has(key, "name"))
+		list_add(notes, sizeof(notes), text_of(key, "name"));
+	if (strcmp(text_of(key, "owner"), "peer") != 0)
+		list_add(notes, sizeof(notes), text_of(key, "owner_text"));
+	if (node_of(key) == 0)
+		snprintf(out, size, "%s", text_of(key, "owner_text"));
+	else if (*notes)
+		snprintf(out, size, "%u (%s)", node_of(key), notes);
+	else
+		snprintf(out, size, "%u", node_of(key));
+}
+
+const char *pr_format_owner(struct json_object *key, char out[PR_OWNER_SIZE])
+{
+	const int length = node_of(key) != 0
+				   ? sprintf(out, "cluster %.12s, node ", text_of(key, "key"))
+				   : 0;
+
+	format_node(key, out + length, PR_OWNER_SIZE - (size_t)length);
+	return out;
+}
+
+static void format_owner(struct cell *cell)
+{
+	pr_format_owner(cell->row, cell->text);
+}
+
+void pr_print_removals(const struct screen *screen, struct json_object *reservation)
+{
+	for (size_t i = 0; i < length_of(reservation, "keys"); i++) {
+		struct json_object *key = element_of(reservation, "keys", i);
+		char owner[PR_OWNER_SIZE];
+
+		if (!has(key, "remove_with"))
+			continue;
+		print_safe(screen->out, text_of(reservation, "map"), screen->utf8);
+		fprintf(screen->out, "  %s key %s: %s\n", has(key, "stale") ? "stale" : "foreign",
+			text_of(key, "key"), pr_format_owner(key, owner));
+		if (has(key, "stale"))
+			fprintf(screen->out, "  %s\n", text_of(key, "stale"));
+		fputs("  to remove it: ", screen->out);
+		print_safe(screen->out, text_of(key, "remove_with"), screen->utf8);
+		fputc('\n', screen->out);
+	}
+}
 
 static const char *key_owner(struct json_object *reservation, const char *key)
 {
@@ -66,8 +128,8 @@ static const struct table key_rows = {
 	.list = "keys",
 	.columns = {
 		{ "KEY", "key", NULL, COLUMN_REQUIRED },
-		{ "USED BY", "owner_text", NULL, COLUMN_REQUIRED },
-		{ "REGISTRATIONS", "registrations", format_registrations, COLUMN_REQUIRED },
+		{ "USED BY", "owner_text", format_owner, COLUMN_REQUIRED },
+		{ "REGISTRATIONS", "registrations", format_registrations, COLUMN_OPTIONAL },
 	},
 };
 
@@ -124,7 +186,7 @@ static void print_paths(const struct screen *screen, struct json_object *reserva
 	print_branch(screen, title, &registration_rows, reservation, true);
 }
 
-static void print_state(const struct screen *screen, struct json_object *reservation)
+void pr_print_state(const struct screen *screen, struct json_object *reservation)
 {
 	const char *state = text_of(reservation, "state");
 	const char *reason = text_of(reservation, "reason");
@@ -141,14 +203,17 @@ static void print_state(const struct screen *screen, struct json_object *reserva
 
 static void print_tree(const struct screen *screen, struct json_object *reservation)
 {
-	print_state(screen, reservation);
+	pr_print_state(screen, reservation);
 	if (strcmp(text_of(reservation, "state"), "off") == 0)
 		return;
 	tree_note(screen, "", "node key",
 		  *text_of(reservation, "key") ? text_of(reservation, "key") : "none");
+	if (flag_of(reservation, "arbiter"))
+		tree_note(screen, "", "arbiter", "its keys define the members of the cluster");
 	print_reserved(screen, reservation);
 	print_keys(screen, reservation);
 	print_paths(screen, reservation);
+	pr_print_removals(screen, reservation);
 }
 
 bool pr_list_uncovered(struct json_object *reply, char *out, size_t size)
@@ -163,25 +228,28 @@ bool pr_list_uncovered(struct json_object *reply, char *out, size_t size)
 	return *out != '\0';
 }
 
-void pr_print_trees(const struct screen *screen, struct json_object *reply)
+void pr_print_uncovered(const struct screen *screen, struct json_object *reply)
 {
-	const size_t count = length_of(reply, "reservations");
 	bool any_used = false;
 	char maps[400];
 
-	if (count == 0)
-		fputs("no maps\n", screen->out);
-	for (size_t i = 0; i < count; i++) {
-		struct json_object *reservation = element_of(reply, "reservations", i);
-
-		print_tree(screen, reservation);
-		any_used |= strcmp(text_of(reservation, "state"), "off") != 0;
-	}
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++)
+		any_used |= strcmp(text_of(element_of(reply, "reservations", i), "state"), "off") !=
+			    0;
 	if (any_used && pr_list_uncovered(reply, maps, sizeof(maps))) {
 		fputs("fencing a node would not stop its writes to these maps: ", screen->out);
 		print_safe(screen->out, maps, screen->utf8);
 		fputc('\n', screen->out);
 	}
+}
+
+void pr_print_trees(const struct screen *screen, struct json_object *reply)
+{
+	if (length_of(reply, "reservations") == 0)
+		fputs("no maps\n", screen->out);
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++)
+		print_tree(screen, element_of(reply, "reservations", i));
+	pr_print_uncovered(screen, reply);
 }
 
 static bool holds_reservation(struct json_object *reservation, const char *key)
@@ -196,11 +264,16 @@ static struct json_object *key_row(struct json_object *reservation, struct json_
 {
 	struct json_object *row = json_object_new_object();
 	const char *text = text_of(key, "key");
+	char part[PR_OWNER_SIZE];
 
 	json_add_text(row, "map", text_of(reservation, "map"));
 	json_add_text(row, "key", key ? text : "not known");
 	if (!key)
 		return row;
+	snprintf(part, sizeof(part), "%.12s", node_of(key) != 0 ? text : "");
+	json_add_text(row, "cluster", part);
+	format_node(key, part, sizeof(part));
+	json_add_text(row, "node", part);
 	json_add_text(row, "owner_text", text_of(key, "owner_text"));
 	json_add_number(row, "registrations", number_of(key, "registrations"));
 	json_add_text(row, "holds",
@@ -217,15 +290,19 @@ static void add_keys(struct json_object *rows, struct json_object *reservation)
 				      key_row(reservation, element_of(reservation, "keys", i)));
 }
 
+#define USED_BY_COLUMN 6 /* only for --output, because it repeats NODE */
+
 const struct table pr_key_table = {
 	.list = "keys",
 	.empty = "no keys",
 	.columns = {
 		{ "MAP", "map", NULL, COLUMN_WRAPPED },
 		{ "KEY", "key", NULL, COLUMN_REQUIRED },
-		{ "USED BY", "owner_text", NULL, COLUMN_REQUIRED },
+		{ "CLUSTER", "cluster", NULL, COLUMN_REQUIRED },
+		{ "NODE", "node", NULL, COLUMN_REQUIRED },
 		{ "REGISTRATIONS", "registrations", cell_number, COLUMN_OPTIONAL },
-		{ "HOLDS", "holds", NULL, COLUMN_REQUIRED },
+		{ "HOLDS", "holds", NULL, COLUMN_OPTIONAL },
+		[USED_BY_COLUMN] = { "USED BY", "owner_text", NULL, COLUMN_REQUIRED },
 	},
 };
 
@@ -243,6 +320,8 @@ void pr_print_keys(const struct screen *screen, struct json_object *reply)
 			table.empty =
 				"no keys on cluster disks; for another map, run `pathctl pr keys MAP`";
 	}
+	if (!screen->columns)
+		table.columns[USED_BY_COLUMN].heading = NULL;
 	json_object_object_add(keys, "keys", rows);
 	table_print(&table, screen, keys);
 	json_object_put(keys);
@@ -254,6 +333,6 @@ void pr_print_problems(const struct screen *screen, struct json_object *reply)
 		struct json_object *reservation = element_of(reply, "reservations", i);
 
 		if (pr_status_of_state(text_of(reservation, "state"), false) != STATUS_DONE)
-			print_state(screen, reservation);
+			pr_print_state(screen, reservation);
 	}
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/fault.h"
 
 #include "pathd/reservation-key.h"
@@ -82,7 +83,7 @@ static enum status run_status(struct context *context, const struct arguments *a
 {
 	const char *map = arguments_word(arguments, 0);
 
-	return show_reservations(context, map, map != NULL, pr_print_trees);
+	return show_reservations(context, map, map != NULL, map ? pr_print_trees : pr_print_matrix);
 }
 
 static enum status run_keys(struct context *context, const struct arguments *arguments)
@@ -120,7 +121,8 @@ static enum status add_map_argument(struct context *context, const struct argume
 	const char *map = arguments_word(arguments, word);
 	const bool all = arguments_flag(arguments, "all");
 
-	json_add_text(parameters, "map", map);
+	if (!has(parameters, "map"))
+		json_add_text(parameters, "map", map);
 	if (map && all)
 		return usage_error(context, NULL, "specify either a map (%s) or --all, not both",
 				   map);
@@ -173,6 +175,64 @@ static enum status run_change(struct context *context, const struct arguments *a
 	return change(context, arguments, 0, json_object_new_object());
 }
 
+/* A name such as mpath0 can mean another LUN on each node, so the daemon accepts only a WWID. */
+static enum status add_arbiter(struct context *context, const char *map,
+			       struct json_object *parameters)
+{
+	cleanup(json_putp) struct json_object *one = NULL;
+	cleanup(json_putp) struct json_object *all = NULL;
+	struct json_object *query = json_object_new_object();
+	struct json_object *chosen;
+	enum status status;
+
+	json_add_text(query, "map", map);
+	status = try_method(context, "ListReservations", query, "map-not-found", &one);
+	if (status != STATUS_DONE)
+		return status == STATUS_NO_DAEMON ? STATUS_UNKNOWN : status;
+	chosen = element_of(one, "reservations", 0);
+	json_add_text(parameters, "map", chosen ? text_of(chosen, "wwid") : map);
+	json_add_flag(parameters, "arbiter", true);
+	if (flag_of(chosen, "arbiter") || strcmp(text_of(parameters, "map"), map) == 0)
+		return STATUS_DONE;
+	status = call_daemon(context, "ListReservations", NULL, &all);
+	return status == STATUS_DONE ? pr_check_sole_cluster_disk(context, all, chosen) : status;
+}
+
+static void print_next_step(const struct screen *screen, struct json_object *node)
+{
+	fprintf(screen->out,
+		"This LUN is the arbiter. On each node that has not set it yet, run:\n"
+		"  pathctl pr join %s --arbiter\n",
+		text_of(member_of(node, "cluster"), "arbiter"));
+}
+
+static enum status run_join(struct context *context, const struct arguments *arguments)
+{
+	cleanup(json_putp) struct json_object *parameters = json_object_new_object();
+	const bool without_reboot = arguments_flag(arguments, "without-reboot");
+	const char *map = arguments_word(arguments, 0);
+	enum status status;
+
+	if (!arguments_flag(arguments, "arbiter"))
+		return without_reboot
+			       ? usage_error(context, "to end a fence, use `pathctl pr unfence`",
+					     "--without-reboot requires --arbiter")
+			       : run_change(context, arguments);
+	if (!map)
+		return usage_error(context, "`pathctl map list` shows the maps",
+				   "--arbiter requires a map");
+	status = add_arbiter(context, map, parameters);
+	if (status == STATUS_DONE)
+		status = change(context, arguments, 0, take(parameters));
+	if (status == STATUS_FOREIGN && !context->json)
+		fputs("hint: `pathctl pr keys MAP` lists the keys of any map. Correct the IDs and repeat this command, "
+		      "or add --force if this host replaces one with the same node ID\n",
+		      context->errors);
+	if (status == STATUS_DONE && !context->json)
+		status = show(context, "GetNode", NULL, print_next_step);
+	return status;
+}
+
 static enum status run_with_type(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
@@ -194,14 +254,39 @@ static enum status run_preempt(struct context *context, const struct arguments *
 	return change(context, arguments, 1, parameters);
 }
 
+static enum status find_node(struct context *context, const char *text, uint16_t *node)
+{
+	static const char hint[] = "`pathctl node show` lists the nodes";
+	cleanup(json_putp) struct json_object *reply = NULL;
+	struct fault fault = { 0 };
+	size_t matches = 0;
+	enum status status;
+
+	if (reservation_node_parse(text, node, &fault) == 0)
+		return STATUS_DONE;
+	if (!text[strspn(text, "0123456789")])
+		return usage_error(context, hint, "%s", fault.text);
+	status = call_daemon(context, "GetNode", NULL, &reply);
+	for (size_t i = 0; i < length_of(member_of(reply, "cluster"), "nodes"); i++) {
+		struct json_object *each = element_of(member_of(reply, "cluster"), "nodes", i);
+
+		if (strcmp(text_of(each, "name"), text) == 0 && matches++ == 0)
+			*node = (uint16_t)number_of(each, "node");
+	}
+	if (status != STATUS_DONE || matches == 1)
+		return status;
+	return usage_error(context, hint, "the node list has %s node with the name %s",
+			   matches == 0 ? "no" : "more than one", text);
+}
+
 static enum status run_fence(struct context *context, const struct arguments *arguments)
 {
+	uint16_t node = 0;
+	const enum status status = find_node(context, arguments_word(arguments, 0), &node);
 	struct json_object *parameters;
-	struct fault fault = { 0 };
-	uint16_t node;
 
-	if (reservation_node_parse(arguments_word(arguments, 0), &node, &fault) < 0)
-		return usage_error(context, "`pathctl pr keys` shows the nodes", "%s", fault.text);
+	if (status != STATUS_DONE)
+		return status;
 	parameters = json_object_new_object();
 	json_add_number(parameters, "node", node);
 	return change(context, arguments, 1, parameters);
@@ -248,6 +333,15 @@ static const struct option_spec keys_options[] = {
 	{ 0 },
 };
 
+static const struct option_spec join_options[] = {
+	{ "arbiter", NULL, "make this LUN the arbiter; needs a node list (`pathctl node set`)",
+	  false },
+	ALL,
+	FORCE,
+	{ "without-reboot", NULL,
+	  "change the arbiter of a fenced node; corrupts data if another node took over", false },
+	{ 0 },
+};
 static const struct option_spec change_options[] = { ALL, FORCE, { 0 } };
 static const struct option_spec retire_options[] = { FORCE, { 0 } };
 static const struct option_spec unfence_options[] = {
@@ -280,7 +374,7 @@ static const struct option_spec verify_options[] = {
 };
 
 static const struct verb verbs[] = {
-	{ "status", "[MAP]", 0, 1, "Show the reservation, keys and registered paths of maps",
+	{ "status", "[MAP]", 0, 1, "Show which node has a key on which LUN, or one map in detail",
 	  "Exit status: 0 registered, 3 this node is or may be fenced, 4 not registered or the keys "
 	  "were lost, "
 	  "5 unknown, 6 the LUN belongs to another cluster, 7 unsupported, 8 conflict. With "
@@ -301,7 +395,7 @@ static const struct verb verbs[] = {
 	  "register too. With an arbiter LUN, whose keys define the cluster's members, this node "
 	  "registers there first. Fails if this node was fenced, or if the arbiter LUN has lost "
 	  "its keys; use `pr unfence` then.",
-	  change_options, run_change },
+	  join_options, run_join },
 	{ "leave", "MAP|--all", 0, 1, "Unregister this node's key, giving up write access",
 	  "Without --force, the command fails for a map that is in use.", change_options,
 	  run_change },
@@ -321,7 +415,7 @@ static const struct verb verbs[] = {
 	  change_options, run_preempt },
 	{ "fence", "NODE MAP|--all", 1, 2,
 	  "Fence another node: remove its key and abort its commands",
-	  "NODE is a node ID. The command succeeds only after rereading the keys confirms the "
+	  "NODE is a name or an ID. The command succeeds only after rereading the keys confirms the "
 	  "removal. With an arbiter LUN, which defines the cluster's members, the key is removed "
 	  "there first, and the node loses access to all LUNs. If this node is fenced first, the "
 	  "command exits with status 3 or 4 and changes no other map. --all requires an arbiter "

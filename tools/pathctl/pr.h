@@ -19,6 +19,14 @@ struct table;
  */
 enum status pr_read_keys(struct context *context, struct json_object *reservation);
 
+/**
+ * pr_check_sole_cluster_disk - fail unless all maps in @reply, except @chosen, lack this cluster's keys.
+ *
+ * Reads the keys of each map. Returns STATUS_DONE, or another status after printing the error.
+ */
+enum status pr_check_sole_cluster_disk(struct context *context, struct json_object *reply,
+				       struct json_object *chosen);
+
 /* ---- exit statuses; with several maps, the worst one applies ---- */
 
 /** Exit status for a positive errno, from the daemon's reply or from the connection to it. */
@@ -38,6 +46,23 @@ enum status pr_status_of_states(struct json_object *reply, bool named);
 enum status pr_status_of_results(struct json_object *reply);
 
 /* ---- human-readable output of a ListReservations reply ---- */
+
+#define PR_OWNER_SIZE 320
+
+/** Describe the owner of a ReservationKey, such as "cluster aabbccccbbaa, node 2 (beta)". Returns @out. */
+const char *pr_format_owner(struct json_object *key, char out[PR_OWNER_SIZE]);
+
+/** Print one matrix of the cluster disks and the nodes. */
+void pr_print_matrix(const struct screen *screen, struct json_object *reply);
+
+/** Print the stale and foreign keys of one entry, each with the command that removes it. */
+void pr_print_removals(const struct screen *screen, struct json_object *reservation);
+
+/** Print the state of one entry, with its reason. */
+void pr_print_state(const struct screen *screen, struct json_object *reservation);
+
+/** Print the maps that a fence would not cover, if any map is a cluster disk. */
+void pr_print_uncovered(const struct screen *screen, struct json_object *reply);
 
 /** Print a tree of keys and paths for each map. */
 void pr_print_trees(const struct screen *screen, struct json_object *reply);

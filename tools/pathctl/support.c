@@ -52,7 +52,7 @@ static const char *const commands[] = {
 	"pathctl lun list",
 	"pathctl map list --json",
 	"pathctl path list --json",
-	"pathctl pr status",
+	"pathctl pr status --json",
 	"pathctl stats",
 	"pathctl events --past",
 	"grep -Hsv -e '^ *#' -e '^ *$' /etc/pathd/pathd.conf"

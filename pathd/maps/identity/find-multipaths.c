@@ -117,7 +117,7 @@ static bool is_protected(const struct path *path)
 	const struct dsm_product *product = &path->dsm.lun.product;
 	struct config_map buffer;
 
-	return path->nexus->kind == NEXUS_ISCSI && config->reservation.use &&
+	return path->nexus->kind == NEXUS_ISCSI && reservations_enabled(path->nexus->manager) &&
 	       config_map_for(config, product, &buffer)->reservation != CONFIG_RESERVATION_NO;
 }
 

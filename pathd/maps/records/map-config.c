@@ -208,8 +208,7 @@ enum policy_failback map_failback(const struct map *map)
 bool reservation_allowed(const struct manager *manager, const struct config_map *config,
 			 const struct map_record *record)
 {
-	return manager->setup.config->reservation.use &&
-	       config->reservation != CONFIG_RESERVATION_NO &&
+	return reservations_enabled(manager) && config->reservation != CONFIG_RESERVATION_NO &&
 	       !map_record_is_system(manager, record);
 }
 

@@ -47,7 +47,7 @@ check_no_permission_errors() {
 	equals "the journal contains no permission or resource limit error" "$(journal_matches 'Operation not permitted|Permission denied|Cannot allocate memory|Resource temporarily unavailable')" "" # strerror(3)
 }
 writes() { dd if=/dev/urandom of="/dev/mapper/$map" bs=64k count=4 oflag=direct status=none; }
-has_key() { ctl pr status | grep -q aabbccccbbaa0001; }
+has_key() { ctl pr keys | grep -q aabbccccbbaa0001; }
 check_exporter() {
 	local exporter=(setpriv --reuid pathd-metrics --regid pathd-metrics --init-groups)
 	cp "$scenario_build/pathd-metrics@.service" "$PATHD_SOURCE/packaging/pathd-metrics.socket" /etc/systemd/system/

@@ -149,6 +149,22 @@ static int own_node(struct agent *agent, uint16_t *id, struct fault *fault)
 	return 0;
 }
 
+static int read_nodes(struct agent *agent, struct fault *fault)
+{
+	cleanup(json_putp) struct json_object *node = NULL;
+	int code = nodes_read_file(agent->options.nodes, &agent->nodes, fault);
+
+	if (code != -ENOENT)
+		return code;
+	code = pathd_call(agent->options.socket, "GetNode", NULL, left_ms(agent), &node, fault);
+	/* corosync may have other IDs than a stored list, but the action "list" prints none. */
+	if (code < 0 && strcmp(agent->options.action, "list") != 0)
+		return code;
+	if (strcmp(text_of(member_of(node, "cluster"), "nodes_source"), "stored") == 0)
+		return nodes_read_stored(member_of(node, "cluster"), &agent->nodes, fault);
+	return nodes_read_corosync(&agent->nodes, fault);
+}
+
 /* Gets the ID of the node in the "plug" option (0 if none was given) and that of this node. */
 static int resolve(struct agent *agent, uint16_t *node, uint16_t *own, struct fault *fault)
 {
@@ -158,14 +174,14 @@ static int resolve(struct agent *agent, uint16_t *node, uint16_t *own, struct fa
 		*node = 0;
 		return 0;
 	}
-	if (nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
+	if (read_nodes(agent, fault) < 0)
 		return fault->code;
 	return nodes_find(&agent->nodes, agent->options.plug, node, fault);
 }
 
 /* ---- checking the node list ---- */
 
-/* Fails with the configuration line to add if there is no arbiter. */
+/* Fails with the command to run if there is no arbiter. */
 static int list_members(struct agent *agent, struct json_object **members, struct fault *fault)
 {
 	return pathd_call(agent->options.socket, "ListMembers", json_object_new_object(),
@@ -391,14 +407,14 @@ static int monitor(struct agent *agent, struct fault *fault)
 	uint16_t own = 0;
 
 	if (check_keys(agent, &own, fault) < 0 || change(agent, "check_fence", 0, fault) < 0 ||
-	    nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
+	    read_nodes(agent, fault) < 0)
 		return fault->code;
 	return check_node_list(agent, 0, own, fault);
 }
 
 static int list(struct agent *agent, struct fault *fault)
 {
-	if (nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
+	if (read_nodes(agent, fault) < 0)
 		return fault->code;
 	for (size_t i = 0; i < agent->nodes.count; i++) {
 		const struct node *node = &agent->nodes.list[i];
@@ -414,13 +430,12 @@ static int validate(struct agent *agent, struct fault *fault)
 	uint16_t node = 0;
 	uint16_t own = 0;
 
-	if (check_keys(agent, &own, fault) < 0 ||
-	    nodes_read(agent->options.nodes, &agent->nodes, fault) < 0)
+	if (check_keys(agent, &own, fault) < 0 || read_nodes(agent, fault) < 0)
 		return fault->code;
 	if (agent->nodes.count == 0)
 		return fault_set(fault, -ENOENT,
 				 "no nodes to fence: %s lists none, or it does not exist and "
-				 "corosync lists none",
+				 "corosync lists none; see `pathctl node set --nodes`",
 				 agent->options.nodes);
 	for (size_t i = 0; i < agent->nodes.count; i++) {
 		const struct node *each = &agent->nodes.list[i];

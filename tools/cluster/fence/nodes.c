@@ -8,6 +8,7 @@
 
 #include "pathd/reservation-key.h"
 
+#include "lib/json.h"
 #include "nodes.h"
 
 #define COROSYNC "corosync-cmapctl nodelist. 2>/dev/null"
@@ -121,19 +122,37 @@ static int read_whole_file(FILE *file, const char *path, struct nodes *out, stru
 	return 0;
 }
 
-int nodes_read(const char *path, struct nodes *out, struct fault *fault)
+int nodes_read_file(const char *path, struct nodes *out, struct fault *fault)
 {
-	FILE *file = fopen(path, "re");
+	cleanup(fclosep) FILE *file = fopen(path, "re");
+
+	if (!file)
+		return fault_set(fault, -errno, "%s: %s", path, strerror(errno));
+	return read_whole_file(file, path, out, fault);
+}
+
+int nodes_read_stored(struct json_object *cluster, struct nodes *out, struct fault *fault)
+{
+	for (unsigned int i = 0; i < length_of(cluster, "nodes"); i++) {
+		struct json_object *entry = element_of(cluster, "nodes", i);
+		struct node *node;
+
+		if (!flag_of(entry, "listed"))
+			continue;
+		node = add(out, i);
+		if (!node)
+			return fault_set(fault, -ENOMEM, "out of memory");
+		snprintf(node->id, sizeof(node->id), "%s", text_of(entry, "node"));
+		snprintf(node->name, sizeof(node->name), "%s", text_of(entry, "name"));
+	}
+	return 0;
+}
+
+int nodes_read_corosync(struct nodes *out, struct fault *fault)
+{
+	FILE *file = popen(COROSYNC, "re");
 	int result;
 
-	if (file) {
-		result = read_whole_file(file, path, out, fault);
-		fclose(file);
-		return result;
-	}
-	if (errno != ENOENT)
-		return fault_set(fault, -errno, "%s: %s", path, strerror(errno));
-	file = popen(COROSYNC, "re");
 	if (!file)
 		return fault_set(fault, -errno, "cannot run corosync-cmapctl: %s", strerror(errno));
 	result = read_corosync(file, out, fault);
@@ -170,6 +189,7 @@ int nodes_find(const struct nodes *nodes, const char *text, uint16_t *id, struct
 		}
 	return fault_set(fault, -ENOENT,
 			 "unknown node %s: no such name or ID in the nodes file (default: "
-			 "/etc/pathd/nodes) or, without that file, in corosync's node list",
+			 "/etc/pathd/nodes) or, without that file, in the node list of `pathctl "
+			 "node set` or of corosync",
 			 text);
 }

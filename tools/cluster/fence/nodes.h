@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Maps the names of cluster nodes to the node IDs in their reservation keys. The list comes from a
- * file with lines "ID NAME" or, if that file does not exist, from corosync's node list. The two are
- * never merged, because the same ID could mean different nodes in them.
+ * file with lines "ID NAME" or, if that file does not exist, from the daemon's stored list or else
+ * from corosync. They are never merged, because the same ID could mean different nodes in them.
  */
 #pragma once
 
@@ -23,12 +23,15 @@ struct nodes {
 	size_t count;
 };
 
-/**
- * nodes_read - append the nodes in @file, or those that corosync lists, to @out.
- *
- * Returns 0, even if there are no nodes, or a negative errno in @fault.
+struct json_object;
+
+/*
+ * These append the nodes of one source to @out. They return 0, even if there are no nodes, or a
+ * negative errno in @fault. @cluster is a Cluster object of the API.
  */
-int nodes_read(const char *file, struct nodes *out, struct fault *fault);
+int nodes_read_file(const char *path, struct nodes *out, struct fault *fault);
+int nodes_read_stored(struct json_object *cluster, struct nodes *out, struct fault *fault);
+int nodes_read_corosync(struct nodes *out, struct fault *fault);
 void nodes_free(struct nodes *nodes);
 
 /**

@@ -40,7 +40,7 @@ static const struct parameter parameters[] = {
 	  "reservations",
 	  FIELD(luns) },
 	{ "nodes", 'f', "FILE", "string", "/etc/pathd/nodes",
-	  "File with ID NAME lines; if it does not exist, corosync's node list is used",
+	  "File with ID NAME lines; without it, the list of pathd or corosync is used",
 	  FIELD(nodes) },
 	{ "socket", 's', "PATH", "string", "/run/pathd/pathd.sock", "Control socket of pathd",
 	  FIELD(socket) },
@@ -252,7 +252,7 @@ void fence_metadata(FILE *out)
 	      "shortdesc=\"Fence agent for pathd's persistent reservations\">\n"
 	      "<longdesc>Removes the target node's reservation keys from every shared LUN, "
 	      "aborts its commands and verifies the result. The node keeps running but cannot write. "
-	      "All nodes need the same arbiter in pathd.conf. "
+	      "All nodes need the same arbiter. "
 	      "Set meta provides=unfencing, and arrange for a fenced node to reboot, for example with "
 	      "watchdog or sbd.</longdesc>\n"
 	      "<vendor-url></vendor-url>\n<parameters>\n",

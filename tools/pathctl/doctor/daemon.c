@@ -59,23 +59,15 @@ static void check_reported_problems(struct doctor *doctor)
 	}
 }
 
-/* Only the daemon knows the LUNs, so its error has the complete line to add. */
+/* If the daemon runs, check_fencing() reports a missing arbiter. */
 static void check_arbiter(struct doctor *doctor)
 {
-	struct context *context = doctor->context;
-	const char *reason = "fencing requires an arbiter, a LUN that all nodes share; add "
-			     "`arbiter = WWID` to [reservation] in pathd.conf on every node";
-	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+	const struct config_reservation *config = &doctor->config->reservation;
 
-	if (!doctor->config->reservation.use || *doctor->config->reservation.arbiter)
-		return;
-	if (doctor->paths)
-		pathd_call_on(&call, &context->client, context->socket_path, "ListMembers", NULL,
-			      (int)context->timeout_s * 1000);
-	if (strcmp(text_of(member_of(call.message, "parameters"), "cause"), "arbiter-required") ==
-	    0)
-		reason = call.fault.text;
-	add_finding(doctor, LEVEL_WARNING, "arbiter", "see pathd-cluster(7)", "%s", reason);
+	if (!doctor->paths && config->use == CONFIG_USE_YES && !*config->arbiter)
+		add_finding(doctor, LEVEL_WARNING, "arbiter", "see pathd-cluster(7)",
+			    "fencing requires an arbiter, a LUN that all nodes share; unless one "
+			    "is stored, run `pathctl pr join WWID --arbiter` on every node");
 }
 
 static void check_fencing(struct doctor *doctor)
@@ -92,6 +84,9 @@ static void check_fencing(struct doctor *doctor)
 	pathd_call_on(&members, &context->client, context->socket_path, "ListMembers", NULL,
 		      timeout_ms);
 	reply = member_of(members.message, "parameters");
+	if (strcmp(text_of(reply, "cause"), "arbiter-required") == 0)
+		add_finding(doctor, LEVEL_WARNING, "arbiter", "see pathd-cluster(7)", "%s",
+			    members.fault.text);
 	if (!has(reply, "arbiter"))
 		return;
 	if (has(reply, "aptpl") && !flag_of(reply, "aptpl"))

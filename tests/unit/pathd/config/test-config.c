@@ -287,7 +287,7 @@ static void empty_file_gives_reservation_defaults(void **state)
 	cleanup(config_freep) struct config *config = load("");
 	const struct config_reservation *reservation = &config->reservation;
 
-	assert_false(reservation->use);
+	assert_int_equal(reservation->use, CONFIG_USE_AUTO);
 	assert_true(reservation->cluster_id == 0 && reservation->node_id == 0);
 	assert_int_equal(reservation->ids_from, CONFIG_IDS_STATIC);
 	assert_int_equal(reservation->type, SCSI_PR_TYPE_NONE);
@@ -306,7 +306,7 @@ static void reservation_options_are_parsed(void **state)
 		"[device \"IET/*\"]\nreservation = no\n");
 	const struct config_reservation *reservation = &config->reservation;
 
-	assert_true(reservation->use);
+	assert_int_equal(reservation->use, CONFIG_USE_YES);
 	assert_true(reservation->cluster_id == 0xaabbccccbbaa);
 	assert_int_equal(reservation->node_id, 255);
 	assert_int_equal(reservation->ids_from, CONFIG_IDS_COROSYNC);
@@ -400,7 +400,7 @@ static void removed_option_is_ignored_and_fails_the_check(void **state)
 	cleanup(config_freep) struct config *config = load(
 		"[reservation]\ncommand-timeout = 1000\nuse = yes\n[device \"A/*\"]\nrr-min-io = 7\n");
 
-	assert_true(config->reservation.use);
+	assert_int_equal(config->reservation.use, CONFIG_USE_YES);
 	assert_int_equal(config->session.timers.command_timeout_ms, 30000);
 	assert_notice(
 		config, 1, true,
@@ -736,7 +736,7 @@ static void reload_keeps_start_only_options(void **state)
 
 	assert_string_equal(config_keep_fixed(old, new), "claim.transports");
 	assert_int_equal(new->claim.transports, CONFIG_TRANSPORTS_ISCSI);
-	assert_true(new->reservation.use);
+	assert_int_equal(new->reservation.use, CONFIG_USE_YES);
 	assert_int_equal(new->session.timers.path_timeout_ms, 100); /* live options do change */
 	assert_false(new->reservation.join);
 }
@@ -848,7 +848,7 @@ static void invalid_dropin_falls_back_to_backup(void **state)
 					      &dropin_error, &fault),
 			 0);
 	assert_non_null(strstr(dropin_error.text, "first-burst"));
-	assert_true(config->reservation.use);
+	assert_int_equal(config->reservation.use, CONFIG_USE_YES);
 	config_free(config);
 
 	/* An invalid drop-in without a backup is skipped, but pathd.conf itself must be valid. */

@@ -444,10 +444,11 @@ void manager_node_ids(const struct manager *manager, struct manager_node_ids *ou
 	*out = manager->ids;
 }
 
-int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
+int manager_node_set_ids(struct manager *manager, const struct manager_ids_change *change,
 			 const struct manager_reply *reply, struct fault *fault)
 {
-	note(manager, "node_set_ids %012llx %u", (unsigned long long)cluster_id, node_id);
+	note(manager, "node_set_ids %012llx %u", (unsigned long long)change->cluster_id,
+	     change->node_id);
 	return defer_reply(manager, reply, fault);
 }
 
@@ -462,8 +463,20 @@ int manager_reservation_change(struct manager *manager,
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_reservation_retire(struct manager *manager, const char *map, bool force,
-			       const struct manager_reply *reply, struct fault *fault)
+int manager_cluster_join(struct manager *manager, const struct manager_reservation_request *request,
+			 const struct manager_reply *reply, struct fault *fault)
+{
+	return manager_reservation_change(manager, request, reply, fault);
+}
+
+struct json_object *manager_describe_cluster(struct manager *manager)
+{
+	return json_tokener_parse(
+		"{\"cluster_id\":\"\",\"arbiter\":\"\",\"nodes_source\":\"none\",\"nodes\":[]}");
+}
+
+int manager_cluster_retire(struct manager *manager, const char *map, bool force,
+			   const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "retire %s force=%d", map, force);
 	return defer_reply(manager, reply, fault);

@@ -729,7 +729,8 @@ static void first_reservation_waits_for_corosync_and_its_nodes(void **state)
 	assert_int_equal(registrations(0, 1), 4);
 	assert_int_equal(reserve->luns[0].type, SCSI_PR_TYPE_NONE);
 	reservations_set_corosync_nodes(reserve->fixture->manager,
-					&(struct dsm_node_list){ .count = 2, .nodes = { 1, 2 } });
+					&(struct dsm_node_list){ .count = 2, .nodes = { 1, 2 } },
+					"");
 	assert_int_equal(run_op(DSM_RESERVATION_RESERVE, NULL), -EBUSY);
 	fixture_peer(reserve, 0, fixture_node_key(2));
 	run_event_loop_ms(200);

@@ -102,6 +102,10 @@ static void upgrade_from_version_16_keeps_names_and_session_numbers(void **state
 	fixture_restart_changed(fixture, "UPDATE maps SET name = 'mpath7' WHERE name = 'mpath0';"
 					 "DROP TABLE removed_maps; DROP TABLE name_counters;"
 					 "ALTER TABLE logins RENAME iface_name TO unused;"
+					 "ALTER TABLE node RENAME ids_from_corosync TO unused1;"
+					 "ALTER TABLE node RENAME uses_reservations TO unused2;"
+					 "ALTER TABLE node RENAME arbiter TO unused3;"
+					 "ALTER TABLE node RENAME nodes TO unused4;"
 					 "DROP TABLE required_disks;"
 					 "DELETE FROM session_numbers; PRAGMA user_version = 16");
 	COMMAND(fixture, manager_map_purge, "mpath7", false);

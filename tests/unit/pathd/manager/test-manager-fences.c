@@ -21,7 +21,7 @@ static void fence_of_all_maps_requires_an_arbiter(void **state)
 	uint32_t peers[3];
 
 	share_three_luns(peers);
-	snprintf(line, sizeof(line), "arbiter = %s", wwid_of(2)); /* the lowest WWID */
+	snprintf(line, sizeof(line), "pr join %s --arbiter", wwid_of(2)); /* the lowest WWID */
 	for (size_t i = 0; i < ARRAY_SIZE(ops); i++) {
 		const struct manager_reservation_request request = {
 			.request = { .op = ops[i], .key = fixture_node_key(2) },

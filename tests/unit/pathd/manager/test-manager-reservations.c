@@ -460,7 +460,10 @@ static void ids_are_read_from_corosync(void **state)
 	fixture_run(reserve->fixture, is_node_three);
 	manager_node_ids(reserve->fixture->manager, &ids);
 	assert_int_equal(ids.source, MANAGER_IDS_COROSYNC);
-	assert_int_equal(manager_node_set_ids(reserve->fixture->manager, 0, 5, NULL, NULL), -EPERM);
+	assert_int_equal(manager_node_set_ids(reserve->fixture->manager,
+					      &(struct manager_ids_change){ .node_id = 5 }, NULL,
+					      NULL),
+			 -EPERM);
 	fixture_log_in(reserve->fixture, NULL);
 	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(registrations(0, 3), 4);
@@ -475,6 +478,50 @@ static void ids_are_read_from_corosync(void **state)
 	fixture_run(reserve->fixture, has_four_paths);
 	assert_int_equal(registrations(0, 3), 4);
 	assert_int_equal(registrations(0, 4), 0);
+}
+
+static void on_ids_set(void *code, const struct fault *fault)
+{
+	*(int *)code = fault ? fault->code : 0;
+}
+
+static int ids_result; /* 1: pending */
+
+static bool has_ids_result(struct fixture *fixture)
+{
+	return ids_result <= 0;
+}
+
+static int set_ids(enum manager_ids_source source, uint16_t node)
+{
+	const struct manager_ids_change change = { .source = source, .node_id = node };
+	const struct manager_reply reply = { .done = on_ids_set, .owner = &ids_result };
+
+	ids_result = manager_node_set_ids(reserve->fixture->manager, &change, &reply, NULL) ?: 1;
+	fixture_run(reserve->fixture, has_ids_result);
+	return ids_result;
+}
+
+static void command_selects_corosync_only_if_it_responds(void **state)
+{
+	reserve->fixture->config->reservation.cluster_id = 0;
+	reserve->fixture->config->reservation.node_id = 0;
+	reserve->fixture->read_cluster_ids = query_corosync;
+	restart_with_corosync(0);
+	assert_int_equal(set_ids(MANAGER_IDS_COROSYNC, 0), -EOPNOTSUPP);
+	assert_int_equal(set_ids(MANAGER_IDS_NONE, 5), 0);
+
+	corosync_node = 3;
+	assert_int_equal(set_ids(MANAGER_IDS_COROSYNC, 0), 0);
+	assert_int_equal(node_id(), 3);
+	assert_int_equal(set_ids(MANAGER_IDS_NONE, 5), -EINVAL);
+	restart_with_corosync(4);
+	fixture_run(reserve->fixture, is_node_four);
+
+	assert_int_equal(set_ids(MANAGER_IDS_STORED, 5), 0);
+	restart_with_corosync(4);
+	fixture_run(reserve->fixture, NULL);
+	assert_int_equal(node_id(), 5);
 }
 
 /* ---- SCSI pass-through ---- */
@@ -699,6 +746,7 @@ int main(void)
 		ROW(leave_works_after_reservations_are_disabled),
 		ROW(new_node_id_takes_effect_only_on_rekey),
 		ROW(ids_are_read_from_corosync),
+		ROW(command_selects_corosync_only_if_it_responds),
 		ROW(map_with_reservations_rejects_pr_pass_through),
 		ROW(a_scsi2_owner_has_all_its_paths),
 		ROW(loser_of_scsi2_reserve_race_never_has_a_path),

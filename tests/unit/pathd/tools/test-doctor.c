@@ -321,8 +321,8 @@ static void missing_arbiter_is_reported_without_the_daemon(void **state)
 	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON(
-		      "/nowhere") "warning: arbiter: fencing requires an arbiter, a LUN that all nodes share; add "
-				  "`arbiter = WWID` to [reservation] in pathd.conf on every node: see pathd-cluster(7)\n" WOULD_RUN_KERNEL
+		      "/nowhere") "warning: arbiter: fencing requires an arbiter, a LUN that all nodes share; unless one "
+				  "is stored, run `pathctl pr join WWID --arbiter` on every node: see pathd-cluster(7)\n" WOULD_RUN_KERNEL
 					  GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES GOOD_HOST);
 	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\narbiter = 36001405\n");
 	check(*state, "/nowhere", STATUS_FAILED,

@@ -133,7 +133,7 @@ static const struct row rows[] = {
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: unknown node node-x: no such name or ID in the nodes file (default: "
-	  "/etc/pathd/nodes) or, without that file, in corosync's node list\n",
+	  "/etc/pathd/nodes) or, without that file, in the node list of `pathctl node set` or of corosync\n",
 	  "GetNode" },
 	{ "off fails for an unknown node ID although no LUN has its key",
 	  "action=off\nplug=9\n",
@@ -141,7 +141,7 @@ static const struct row rows[] = {
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: unknown node 9: no such name or ID in the nodes file (default: "
-	  "/etc/pathd/nodes) or, without that file, in corosync's node list\n",
+	  "/etc/pathd/nodes) or, without that file, in the node list of `pathctl node set` or of corosync\n",
 	  "GetNode" },
 	{ "off fails if the daemon closes the connection",
 	  "action=off\nplug=2\n",

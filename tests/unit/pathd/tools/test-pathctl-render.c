@@ -198,11 +198,11 @@ static void reservations_are_printed_as_trees(void **state)
 static void keys_are_printed_as_table(void **state)
 {
 	check(pr_print_keys, reservations_text, true,
-	      "MAP   KEY               USED BY    REGISTRATIONS  HOLDS\n"
-	      "data  aabbccccbbaa0001  this node              2  -\n"
-	      "data  aabbccccbbaa0002  node 2                 1  write-exclusive-registrants\n"
-	      "new   not known         -                      -  -\n"
-	      "all   aabbccccbbaa0001  this node              2  write-exclusive-all-registrants\n");
+	      "MAP   KEY               CLUSTER  NODE       REGISTRATIONS  HOLDS\n"
+	      "data  aabbccccbbaa0001  -        this node              2  -\n"
+	      "data  aabbccccbbaa0002  -        node 2                 1  write-exclusive-registrants\n"
+	      "new   not known         -        -                      -  -\n"
+	      "all   aabbccccbbaa0001  -        this node              2  write-exclusive-all-registrants\n");
 }
 
 static void maps_are_printed_as_table(void **state)

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* `pathctl pr status` without a map: a row for each cluster disk, and a column for each node. */
+#include <json-c/json.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+
+#include "lib/json.h"
+#include "pathctl/cli/context.h"
+#include "pathctl/cli/table.h"
+#include "pr.h"
+
+#define LEADING_COLUMNS 3
+#define NODES_PER_TABLE (COLUMNS_MAX - LEADING_COLUMNS - 1)
+#define LABEL_SIZE 280
+
+static void format_map(struct cell *cell)
+{
+	snprintf(cell->text, sizeof(cell->text), "%s%s", text_of(cell->row, "map"),
+		 flag_of(cell->row, "arbiter") ? " (arbiter)" : "");
+}
+
+static void format_reserved(struct cell *cell)
+{
+	const char *type = text_of(cell->row, "type");
+
+	strcpy(cell->text, !*type ? "unknown" : strcmp(type, "none") == 0 ? "no" : "yes");
+}
+
+/* The member of the column is the node ID. */
+static void format_registration(struct cell *cell)
+{
+	strcpy(cell->text, has(cell->row, "generation") ? "no key" : "unknown");
+	for (size_t i = 0; i < length_of(cell->row, "keys"); i++) {
+		struct json_object *key = element_of(cell->row, "keys", i);
+
+		if (strcmp(text_of(key, "node"), cell->member) == 0)
+			strcpy(cell->text, has(key, "stale") ? "stale key" : "key");
+	}
+}
+
+static size_t count_foreign(struct json_object *reservation)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < length_of(reservation, "keys"); i++)
+		count += !has(element_of(reservation, "keys", i), "node");
+	return count;
+}
+
+static void format_foreign(struct cell *cell)
+{
+	const size_t count = count_foreign(cell->row);
+
+	if (count > 0)
+		snprintf(cell->text, sizeof(cell->text), "%zu key%s", count, count == 1 ? "" : "s");
+}
+
+static const char *format_label(struct json_object *node, char label[LABEL_SIZE])
+{
+	if (has(node, "name"))
+		snprintf(label, LABEL_SIZE, "%s (%s)", text_of(node, "node"),
+			 text_of(node, "name"));
+	else
+		snprintf(label, LABEL_SIZE, "%s", text_of(node, "node"));
+	return label;
+}
+
+/* Prints the columns of the nodes from the index @first on, as many as a table can have. */
+static void print_table(const struct screen *screen, struct json_object *disks,
+			struct json_object *cluster, size_t first)
+{
+	struct table table = {
+		.list = "disks",
+		.failed = "fenced lost foreign duplicate-id blocked unsupported split",
+		.degraded = "unknown unregistered joining leaving",
+		.columns = {
+			{ "MAP", "map", format_map, COLUMN_WRAPPED },
+			{ "STATE", "state", NULL, COLUMN_REQUIRED },
+			{ "RESERVED", "type", format_reserved, COLUMN_REQUIRED },
+		},
+	};
+	struct column *column = table.columns + LEADING_COLUMNS;
+	char labels[NODES_PER_TABLE][LABEL_SIZE], ids[NODES_PER_TABLE][8];
+
+	for (size_t i = 0; i < NODES_PER_TABLE && first + i < length_of(cluster, "nodes"); i++) {
+		struct json_object *node = element_of(cluster, "nodes", first + i);
+
+		snprintf(ids[i], sizeof(ids[i]), "%s", text_of(node, "node"));
+		*column++ = (struct column){ format_label(node, labels[i]), ids[i],
+					     format_registration, COLUMN_REQUIRED };
+	}
+	for (size_t i = 0; i < length_of(disks, "disks"); i++)
+		if (count_foreign(element_of(disks, "disks", i)) > 0)
+			*column = (struct column){ "FOREIGN", "keys", format_foreign,
+						   COLUMN_REQUIRED };
+	table_print(&table, screen, disks);
+}
+
+static void print_heading(const struct screen *screen, struct json_object *cluster)
+{
+	char label[LABEL_SIZE];
+
+	for (size_t i = 0; i < length_of(cluster, "nodes"); i++) {
+		struct json_object *node = element_of(cluster, "nodes", i);
+
+		if (*text_of(cluster, "cluster_id") &&
+		    number_of(node, "node") == number_of(cluster, "node_id"))
+			fprintf(screen->out, "cluster %s, this is node %s\n",
+				text_of(cluster, "cluster_id"), format_label(node, label));
+	}
+}
+
+static void print_notes(const struct screen *screen, struct json_object *disks, const char *arbiter)
+{
+	bool shows_arbiter = false;
+
+	for (size_t i = 0; i < length_of(disks, "disks"); i++) {
+		struct json_object *disk = element_of(disks, "disks", i);
+
+		if (*text_of(disk, "reason"))
+			pr_print_state(screen, disk);
+		pr_print_removals(screen, disk);
+		shows_arbiter |= flag_of(disk, "arbiter");
+	}
+	if (*arbiter && !shows_arbiter)
+		fprintf(screen->out, "the arbiter %s is missing\n", arbiter);
+	else if (!*arbiter && length_of(disks, "disks") > 0)
+		fputs("fencing needs an arbiter; choose one with `pathctl pr join MAP --arbiter`\n",
+		      screen->out);
+}
+
+void pr_print_matrix(const struct screen *screen, struct json_object *reply)
+{
+	cleanup(json_putp) struct json_object *disks = json_object_new_object();
+	struct json_object *cluster = member_of(reply, "cluster");
+	struct json_object *rows = json_object_new_array();
+
+	json_object_object_add(disks, "disks", rows);
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
+		struct json_object *reservation = element_of(reply, "reservations", i);
+
+		if (strcmp(text_of(reservation, "state"), "off") != 0)
+			json_object_array_add(rows, json_object_get(reservation));
+	}
+	print_heading(screen, cluster);
+	if (length_of(disks, "disks") == 0)
+		pr_print_trees(screen, reply); /* one line for each map, with the reason */
+	else
+		for (size_t i = 0; i == 0 || i < length_of(cluster, "nodes"); i += NODES_PER_TABLE)
+			print_table(screen, disks, cluster, i);
+	print_notes(screen, disks, text_of(cluster, "arbiter"));
+	pr_print_uncovered(screen, reply);
+}
