@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a Pacemaker cluster with a file system on a shared LUN. The node that has mounted it loses power,
-# and the other node mounts it after fence_pathd has fenced the first.
+# and the other node mounts it after fence_pathd has fenced the first. The cluster then recovers without
+# an administrator from the fence of a running node, and from a restart of the array without APTPL.
 . "$(dirname "$0")/../lib.sh" "$@"
 
+cluster_limit=1200
 start_guest target 2 target
 start_guest a 11 member 512
 start_guest b 12 member 512
@@ -47,6 +49,7 @@ check "Pacemaker runs" on a wait_until 60 cibadmin --query
 check "both nodes are online" on a wait_until 60 eval 'crm_mon -1 | grep -E "Online:.* a b "'
 check "the fence device and file system resources are configured" configure || exit
 check "node a mounts the file system" on a wait_until 60 mountpoint /srv || exit
+for name in a b; do on $name save_configuration; done
 check "node a writes and syncs a file" on a eval 'echo "from a" >/srv/file && sync /srv/file'
 kill_guest a
 check "node b mounts the file system after node a loses power" on b wait_until 60 mountpoint /srv
@@ -54,4 +57,49 @@ held_by "node a is no longer registered" b:2
 check "node b reads the file that node a wrote" on b grep "from a" /srv/file ||
 	! on b mountpoint -q /srv || fatal "wrong data: the synced file is missing or differs"
 check "Pacemaker records that node a was fenced" on b eval 'stonith_admin --history a --verbose | grep "^reboot of a successful"'
+
+# ---- from here on, only Pacemaker and the watchdog act ----
+
+declare -A numbers=([a]=11 [b]=12)
+boot() { # NODE...
+	local node
+	for node; do start_guest "$node" "${numbers[$node]}" member 512; done
+	for node; do
+		check "node $node boots" guest_reply "$node" || exit
+		check "node $node starts its services" on "$node" start_member "$node"
+	done
+}
+obey_watchdog() { # CASE NODE...
+	local node
+	for node in "${@:2}"; do
+		check "$1: the watchdog script fails on node $node" on "$node" wait_until 30 eval '! watchdog' || exit
+		kill_guest "$node"
+	done
+	boot "${@:2}"
+}
+has_recovered() { # CASE
+	local node
+	check "$1: the file system returns to node a" on a wait_until 90 mountpoint /srv || exit
+	check "$1: node a reads and writes it" on a eval 'grep "from a" /srv/file && date >>/srv/log && sync /srv/log'
+	for node in a b; do
+		check "$1: node $node is a member" all_are $node joined 2
+		check "$1: the watchdog script spares node $node" on $node watchdog
+	done
+	check "$1: the fence device runs" on b wait_until 30 eval 'crm_resource --locate -r storage | grep "is running"'
+}
+boot a
+has_recovered "power loss"
+
+check "fence: Pacemaker fences the running node a" on b stonith_admin --fence a
+check "fence: node b mounts the file system" on b wait_until 60 mountpoint /srv
+obey_watchdog fence a
+has_recovered fence
+
+check "the array restarts and loses its keys" on target restart_target
+obey_watchdog "keys lost" a b
+has_recovered "keys lost"
+kill_guest a
+check "keys lost: the cluster can fail over again" on b wait_until 60 mountpoint /srv
+held_by "keys lost: node a is fenced" b:2
+equals "every synced write has survived" "$(on b eval 'wc -l </srv/log')" 3
 end_guests
