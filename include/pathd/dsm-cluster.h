@@ -124,6 +124,7 @@ struct dsm_cluster_command {
 	unsigned int repeats;
 	bool failed;      /* on at least one LUN */
 	bool won;         /* a fence has found its own key on the arbiter, but not the victim's */
+	bool readmits;    /* a join or an unfence has found that this node was not a member */
 	bool removed_key; /* it has found and removed the key of its request */
 	bool applied;     /* to at least one LUN that was not skipped */
 	int result;       /* an error of the command as a whole, which ->text describes; or 0 */

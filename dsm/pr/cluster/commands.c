@@ -475,6 +475,7 @@ static bool join(struct dsm_cluster *cluster, struct dsm_cluster_command *comman
 		if (unread)
 			return await_plain_lun(cluster, command, unread, action);
 	}
+	command->readmits |= lun == cluster->arbiter && dsm_membership_is_out(cluster->membership);
 	if (is_op(command, DSM_RESERVATION_UNFENCE) && lun == cluster->arbiter)
 		cluster->broadcasts |= 1U << DSM_RESERVATION_UNFENCING;
 	return start(cluster, command, lun, action);

@@ -26,6 +26,15 @@ enum dsm_reboot reboot_reason_of(const struct dsm_cluster *cluster,
 	return key_is_gone && record->confirmed ? DSM_REBOOT_KEYS_LOST : DSM_REBOOT_NONE;
 }
 
+/* Until a returning node has opened a LUN, a preempt there only completes an earlier fence. */
+static bool may_have_opened(const struct dsm_cluster *cluster, const struct dsm_cluster_lun *lun)
+{
+	for (uint64_t slots = lun->queued; slots != 0; slots &= slots - 1)
+		if (cluster->commands[__builtin_ctzll(slots)]->readmits)
+			return false;
+	return cluster->was_member;
+}
+
 static enum dsm_reboot reason_on_lun(const struct dsm_cluster *cluster,
 				     const struct dsm_cluster_lun *lun)
 {
@@ -36,8 +45,7 @@ static enum dsm_reboot reason_on_lun(const struct dsm_cluster *cluster,
 	dsm_reservation_view(lun->pr, &view);
 	if (!cluster->has_arbiter || lun == cluster->arbiter)
 		return reboot_reason_of(cluster, view.record);
-	/* On a node that was not a member, a preempt only completes a fence from an earlier boot. */
-	if (view.record->use == DSM_USE_PREEMPTED && cluster->was_member)
+	if (view.record->use == DSM_USE_PREEMPTED && may_have_opened(cluster, lun))
 		return reboot_reason_of(cluster, view.record);
 	if (lun->was_plain && view.record->intent == DSM_RESERVATION_NEW &&
 	    dsm_membership_is_out(cluster->membership))
