@@ -278,12 +278,13 @@ fi
 %{_datadir}/cockpit/pathd/dom.js
 %{_datadir}/cockpit/pathd/history.js
 %{_datadir}/cockpit/pathd/index.html
-%{_datadir}/cockpit/pathd/lists.js
 %{_datadir}/cockpit/pathd/main.js
 %{_datadir}/cockpit/pathd/manifest.json
 %{_datadir}/cockpit/pathd/overview.js
 %{_datadir}/cockpit/pathd/pathd.css
+%{_datadir}/cockpit/pathd/reservations.js
 %{_datadir}/cockpit/pathd/table.js
+%{_datadir}/cockpit/pathd/targets.js
 %{_datadir}/cockpit/pathd/traffic.js
 %{_datadir}/cockpit/pathd/varlink.js
 

@@ -19,7 +19,7 @@ step "a portal and a login lead to a device" 'see header "kernel data plane" && 
 target=$(query ".targets[0].name" target list)
 read -r first second < <(query '[.paths | sort_by(.portal)[].name] | join(" ")' path list)
 step "each path shows its interface and disk" 'path_in $first up "^$first sd[a-z]i1" && path_in $second up "^$second sd[a-z]i2"'
-step "a policy is set" 'choose mpath0 "Change policy" && fill Policy round-robin-subset && press Save && dialog_closes && see dd round-robin-subset'
+step "a policy is set" 'choose mpath0 "Change policy" && press round-robin-subset && press Save && dialog_closes && see dd round-robin-subset'
 step "a mounted map shows its mount point" 'in_guest "mkfs.ext4 -qF /dev/mapper/mpath0 && mount -m /dev/mapper/mpath0 /run/data" &&
 	see "[data-map]" /run/data && in_guest "umount /run/data"'
 step "a device that has just been opened is not described as unused" 'press Targets && see td "logged in" &&

@@ -74,7 +74,7 @@ on_element() { # ACTION JSON SCRIPT ARGUMENT: apply a WebDriver action to the el
 	webdriver "/element/${element%%\"*}/$1" "$2" >/dev/null
 }
 press() { # LABEL
-	wait_until 5 on_element click '{}' 'return [...scope.querySelectorAll("button, a, summary, label.choice")]
+	wait_until 5 on_element click '{}' 'return [...scope.querySelectorAll("button, a, summary, label.choice, .choice strong")]
 		.find(e => e.ariaLabel === arguments[0] || e.textContent === arguments[0])' "$1"
 }
 choose() { press "Actions: $1" && press "$2"; } # OBJECT LABEL

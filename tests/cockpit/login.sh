@@ -48,5 +48,5 @@ step "an administrator creates a map" 'press "Add portal" && fill Address "127.0
 	press "Log in" && see dialog && press "Log in" && dialog_closes && see "[data-map=mpath0][data-state=ok]"'
 step "limiting the access again removes the data" 'limit_access && see "#denied" && lacks .card'
 step "a member of the group pathd needs no administrative access" 'log_in test-pathd && choose mpath0 "Change policy" &&
-	fill Policy weighted-paths && press Save && dialog_closes && is "$(map_field mpath0 policy)" weighted-paths'
+	press weighted-paths && press Save && dialog_closes && is "$(map_field mpath0 policy)" weighted-paths'
 equals "the page raised no exception and broke no content security rule" "$(page_errors)" ""

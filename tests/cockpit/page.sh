@@ -59,13 +59,18 @@ step "the secret is in no URL, element, browser storage or log" '! js "return [t
 
 # ---- paths ----
 
-step "a path setting that the policy lacks shows the daemon's error" 'press Overview && choose $map "Change policy" &&
-	press "Path settings" && fill "Weight of path $first" 5 && press Save && see "dialog .alert" "does not support weights"'
-step "a policy is set with a weight" 'fill Policy weighted-paths && fill "Weight of path $first" 7 && press Save && dialog_closes &&
-	see dd weighted-paths && is "$(query "[.paths[].weight] | sort" path list)" "[0,7]"'
-step "another policy resets the weight" 'choose $map "Change policy" && fill Policy round-robin && press Save && dialog_closes &&
-	see dd round-robin && is "$(map_field $map policy)" round-robin'
+step "the policy dialog explains each choice, and has no setting that the policy lacks" 'press Overview && choose $map "Change policy" &&
+	see .choice "least-blocks.*bytes" && lacks "dialog :is(select, [type=number], .muted:empty)"'
+step "failover has roles and a preferred path, but no weights" 'press failover && see "dialog th" Role && see .field Preferred && lacks "[type=number]"'
+step "invalid path settings show the daemon's error" 'fill "Role of path $first" primary && fill "Role of path $second" primary &&
+	press Save && see "dialog .alert" primary'
+step "a policy is set with a weight" 'press weighted-paths && lacks "dialog select" && fill "Weight of path $first" 7 && press Save &&
+	dialog_closes && see "[data-map=$map] td" ^weighted-paths && is "$(query "[.paths[].weight] | sort" path list)" "[0,7]"'
 start_traffic 3600 || exit 1
+step "each path shows its share and its weight" 'see "[data-path=\"$second\"] .share" "^100 %" &&
+	see "[data-path=\"$first\"] .share" "^0 %" && see "[data-path=\"$first\"] .weight" "^7$"'
+step "another policy resets the weight" 'choose $map "Change policy" && press round-robin && press Save && dialog_closes &&
+	see dd round-robin && is "$(map_field $map policy)$(query "[.paths[].weight]" path list)" "round-robin[0,0]"'
 step "each path shows its throughput and latency" 'path_in $first up "iB/s.* ms" && path_in $second up "iB/s.* ms"'
 step "Enter cancels the confirmation that names the affected map" 'choose $first "Fail path" &&
 	see dialog "$map .in use. will have 1 usable path" && type_keys "$key_enter" && dialog_closes && has_usable $map 2'

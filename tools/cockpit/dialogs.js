@@ -262,37 +262,57 @@ export const rescan = reporting(async ({ currentTarget: control }) => {
 	}
 });
 
-export const setPolicy = reporting(async name => {
-	const [{ policies }, { map, paths }] = await Promise.all([call("ListPolicies"), call("GetMap", { map: name })]);
-	const policy = select([...policies.map(entry => [entry.name]), ["", "The default from pathd.conf"]], map.policy);
+// Returns the fields for the path settings in `accepted`, and a function that converts them to PathSettings.
+function pathSettings(paths, accepted) {
+	const [hasRole, hasPreferred, hasWeight] = ["role", "preferred", "weight"].map(name => accepted.includes(name));
 	const preferred = select([["", "None"], ...paths.map(path => [path.name, `${path.name} (${path.portal || path.target})`])],
 		paths.find(path => path.preferred)?.name);
 	const settings = paths.map(path => ({
 		path,
-		role: select([["unset", "automatic"], ["primary"], ["standby"]], path.role, `Role of path ${path.name}`),
-		weight: input({ type: "number", min: 0, value: path.weight, "aria-label": `Weight of path ${path.name}` }),
+		role: hasRole && select([["unset", "automatic"], ["primary"], ["standby"]], path.role, `Role of path ${path.name}`),
+		weight: hasWeight && input({ type: "number", min: 0, value: path.weight, "aria-label": `Weight of path ${path.name}` }),
 	}));
 
+	return [h("div", hasPreferred && field("Preferred path", preferred),
+		(hasRole || hasWeight) && table(["Path", "Interface", "Portal", hasRole && "Role", hasWeight && "Weight"].filter(Boolean),
+			settings.map(({ path, role, weight }) =>
+				row(path.name, path.name, path.interface || path.adapter, path.portal || path.target, ...[role, weight].filter(Boolean))))),
+	() => settings.map(({ path, role, weight }) => ({
+		path: path.name,
+		...role && { role: role.value },
+		...weight && { weight: Number(weight.value) },
+		...hasPreferred && { preferred: path.name === preferred.value },
+	}))];
+}
+
+export const setPolicy = reporting(async name => {
+	const [{ policies }, { map, paths }] = await Promise.all([call("ListPolicies"), call("GetMap", { map: name })]);
 	// The settings of one policy are usually invalid for another.
-	policy.addEventListener("change", () => {
-		preferred.value = "";
-		for (const { role, weight } of settings)
-			[role.value, weight.value] = ["unset", 0];
+	const unset = paths.map(path => ({ ...path, role: "unset", weight: 0, preferred: false }));
+	const choices = [...policies, { description: "use the policy from pathd.conf", settings: [] }].map(policy => {
+		const checked = policy.name === map.policy;
+		const [fields, read] = pathSettings(checked ? paths : unset, policy.settings);
+
+		return { ...policy, fields, read, radio: h("input", { type: "radio", name: "policy", checked, autofocus: checked, required: true }) };
 	});
+	const chosen = () => choices.find(({ radio }) => radio.checked);
+	const settings = h("div", chosen()?.fields);
+
 	dialog({
 		title: `Path selection policy of ${name}`,
-		body: [field("Policy", policy, "The change takes effect immediately and is stored."),
-			h("details", { open: paths.some(path => path.preferred || path.role !== "unset" || path.weight > 0) },
-				h("summary", "Path settings"), field("Preferred path", preferred),
-				table(["Path", "Portal", "Role", "Weight"],
-					settings.map(({ path, role, weight }) => row(path.name, path.name, path.portal || path.target, role, weight))))],
+		body: [h("fieldset.policies", { "aria-label": "Policy", oninput: () => settings.replaceChildren(chosen().fields) },
+			choices.map(({ name = "default", description, radio }) => h("label.choice", radio, h("strong", name), h("span.muted", description)))),
+		settings, h("small", "The change takes effect immediately and is stored.")],
 		action: "Save",
-		submit: () => !policy.value ? change("ResetPolicy", { map: name }) : change("SetPolicy", {
-			map: name,
-			policy: policy.value,
-			paths: settings.map(({ path, role, weight }) =>
-				({ path: path.name, role: role.value, weight: Number(weight.value), preferred: path.name === preferred.value })),
-		}),
+		async submit() {
+			const { name: policy, read } = chosen();
+
+			await (policy ? change("SetPolicy", { map: name, policy, paths: read() }) : change("ResetPolicy", { map: name }));
+			const { policy_note } = (await call("GetMap", { map: name })).map;
+
+			if (policy_note)
+				inform("The policy is stored", fault({ what: name, reason: policy_note }, "warning"));
+		},
 	});
 });
 
@@ -311,3 +331,48 @@ export const failPath = reporting(async ({ name, portal, target, map: mapName })
 });
 
 export const reinstatePath = reporting(path => change("ReinstatePath", { path: path.name }));
+
+// ---- reservations ----
+
+const diskList = disks => h("ul", disks.map(({ name, arbiter }) => h("li", h("strong", name), arbiter && " (arbiter)")));
+
+// Without `lun`, joins all cluster disks.
+export const join = lun => dialog({
+	title: lun ? `Join ${lun.name}?` : "Join the cluster?",
+	body: [h("p", "This node registers its key on ", lun ? ["the LUN ", h("code", lun.wwid)] : "all cluster disks", "."),
+		lun?.state === "off" && h("p", "The LUN becomes a cluster disk. The other nodes join it too, and hosts outside the cluster can " +
+			"then no longer write to it.")],
+	action: "Join",
+	submit: () => change("ChangeReservation", { action: "join", map: lun?.wwid }),
+});
+
+// Without `lun`, leaves all cluster disks.
+export const leave = (disks, lun) => dialog({
+	title: lun ? `Leave ${lun.name}?` : "Leave the cluster?",
+	body: [h("p", "Until it joins again, this node can no longer read or write:"), diskList(disks),
+		!lun && h("p", "It is then not a member, and cannot fence other nodes."),
+		disks.some(disk => !disk.keys.some(key => key.owner === "peer")) &&
+			h("p", h("strong", "When the last node leaves a LUN, any host can write to it, including a fenced node."))],
+	action: "Leave",
+	danger: true,
+	submit: () => change("ChangeReservation", { action: "leave", map: lun?.wwid }),
+});
+
+export const fence = (node, name, disks) => dialog({
+	title: `Fence ${name}?`,
+	body: [h("p", h("strong", name), " immediately loses access to all cluster disks:"), diskList(disks),
+		h("p", "Its applications get I/O errors, and data that it has not yet written is lost. To restore its access, you must reboot it " +
+			"and then unfence it on that node.")],
+	action: "Fence",
+	danger: true,
+	submit: () => change("ChangeReservation", { action: "fence", node }),
+});
+
+export const unfence = () => dialog({
+	title: "Unfence this node?",
+	body: [h("p", "This node can then write to all cluster disks again. Make sure that it will not start a service that another node " +
+		"has taken over."), h("p", "If it was fenced or has lost its key since its last boot, reboot it first.")],
+	action: "Unfence",
+	danger: true,
+	submit: () => change("ChangeReservation", { action: "unfence" }),
+});

@@ -7,8 +7,9 @@
 import { PERMISSION_HINT, startDaemon } from "./dialogs.js";
 import { badge, button, count, h, update } from "./dom.js";
 import { history } from "./history.js";
-import { reservations, targets } from "./lists.js";
 import { overview } from "./overview.js";
+import { reservations } from "./reservations.js";
+import { targets } from "./targets.js";
 import { call } from "./varlink.js";
 
 const TABS = [overview, targets, reservations, history];

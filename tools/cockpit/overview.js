@@ -61,16 +61,25 @@ const RATES = [
 function pathState(path) {
 	const holds = path.holds.filter(hold => !["out_of_service", "no_session", "no_map"].includes(hold));
 	const cause = path.state === "down" && path.problem && `${path.problem.what}: ${path.problem.reason}`;
-	const notes = path.usable ? [path.alua && path.access_name, !isInUse(path) && "not in use"]
+	const notes = path.usable ? [path.alua && path.access_name, path.role !== "unset" && path.role, path.preferred && "preferred",
+		!isInUse(path) && "not in use"]
 		: [`since ${formatTime(path.since_us)}`, cause || path.session_error || path.reason || path.last_event,
 			holds.length > 0 && `held: ${holds.join(", ")}`];
 
 	return badge(pathLevel(path), path.state, h("span.muted", notes.filter(Boolean).map(note => ` · ${note}`)));
 }
 
-const pathRow = path => h("tr", { key: path.name, "data-path": path.name, "data-state": path.state },
+// The share of the map's requests, as in `pathctl top`.
+function share(path, total) {
+	const percent = Math.round(100 * pathRates(path).iops / total);
+
+	return total > 0 ? [h("progress", { max: 100, value: percent, "aria-hidden": "true" }), `${percent} %`] : h("span.muted", "–");
+}
+
+const pathRow = (path, total) => h("tr", { key: path.name, "data-path": path.name, "data-state": path.state },
 	h("th.nowrap", { scope: "row" }, path.name, path.device && h("span.muted", ` ${path.device}`)),
 	h("td", path.interface || path.adapter), h("td.nowrap", path.portal || path.target), h("td.wide", pathState(path)),
+	h("td.share.nowrap", share(path, total)), h("td.number.weight", path.weight),
 	RATES.map(({ of, format }) => h("td.number", ifAny(of(pathRates(path)), format))),
 	h("td.number", ifAny(pathStats(path).errors, String)),
 	h("td.control", path.map && menu(path.name, path.state !== "admin-failed" && ["Fail path", () => failPath(path)],
@@ -83,20 +92,21 @@ function mapDetails(map) {
 		"WWID": h("code", map.wwid),
 		"LUN": [...new Set(map.members.map(path => `${path.lun} of ${path.target}`))].join(", "),
 		"Product": `${map.vendor} ${map.product}`,
-		...map.policy && { "Policy": map.policy },
+		...map.policy && { "Policy": [map.policy, map.policy_note && h("div.muted", map.policy_note)] },
 		...map.plain && map.no_path_timeout_ms && { "Without a path": `I/O fails after ${map.no_path_timeout_ms / 1000} s` },
 		// Before Linux 6.10, the kernel does not count the requests that a map has queued.
 		"Requests": map.state === "queueing" && inflight === 0 ? "unknown" : [`${inflight} in flight`, queued > 0 && `, ${queued} queued`],
 		...usedBy(map) && { "Used by": usedBy(map) },
 	};
+	const total = map.members.reduce((sum, path) => sum + pathRates(path).iops, 0);
 	const heading = (selector, text) => h(selector, { scope: "col" }, text);
 
 	return [h("dl", Object.entries(facts).map(([term, text]) => [h("dt", term), h("dd", [text])])),
 		map.plain && h("p.muted", "To wait longer in future outages, run ", h("code", `pathctl login ${map.target} --recovery-timeout TIME`)),
 		map.members.length > 0 && h("table.list", { "aria-label": `Paths of ${map.name}` },
-			h("thead", h("tr", ["Path", "Interface", "Portal", "State"].map(text => heading("th", text)),
-				[...RATES.map(({ title }) => title), "Errors"].map(text => heading("th.number", text)), heading("th", h("span.unseen", "Actions")))),
-			h("tbody", map.members.map(pathRow)))];
+			h("thead", h("tr", ["Path", "Interface", "Portal", "State", "Share"].map(text => heading("th", text)),
+				["Weight", ...RATES.map(({ title }) => title), "Errors"].map(text => heading("th.number", text)), heading("th", h("span.unseen", "Actions")))),
+			h("tbody", map.members.map(path => pathRow(path, total))))];
 }
 
 // ---- the table of volumes ----
@@ -107,13 +117,14 @@ const table = new Table({
 		{ title: "Name", value: map => map.name, cell: map => [map.name, (map.alias || map.plain) && h("span.muted", ` ${map.alias || "plain disk"}`)] },
 		{ title: "State", value: map => MAP_STATES.indexOf(map.state), cell: map => badge(MAP_LEVELS[map.state] ?? "danger", map.state) },
 		{ title: "Paths", value: map => map.paths_usable, cell: map => `${map.paths_usable} of ${map.paths}` },
+		{ title: "Policy", value: map => map.policy ?? "", cell: map => map.policy || h("span.muted", "–") },
 		{ title: "Used by", value: usedBy, cell: map => h("span", { title: usedBy(map) }, usedBy(map) || h("span.muted", "–")) },
 		{ title: "Size", number: true, value: map => map.size_bytes, cell: map => ifAny(map.size_bytes, formatBytes) },
 		...RATES.map(({ title, of, format }) =>
 			({ title, number: true, value: map => of(mapRates(map)), cell: map => ifAny(of(mapRates(map)), format) })),
 	],
 	sortBy: "State",
-	words: map => [map.name, map.alias, map.state, map.wwid, map.device, map.vendor, map.product, usedBy(map),
+	words: map => [map.name, map.alias, map.state, map.policy ?? "", map.wwid, map.device, map.vendor, map.product, usedBy(map),
 		map.members.map(path => [path.target, path.portal || path.transport, path.interface || path.adapter, path.device])],
 	attributes: map => ({ "data-map": map.name, "data-state": map.state }),
 	actions: map => !map.plain && menu(map.name, ["Change policy", () => setPolicy(map.name)]),

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-// The tabs for targets and reservations.
+// The tab for the initiator name, discovery and targets.
 import * as dialogs from "./dialogs.js";
-import { badge, button, card, count, h, prose, row, table } from "./dom.js";
+import { badge, button, card, count, h, row, table } from "./dom.js";
 import { Table, menu } from "./table.js";
 import { call } from "./varlink.js";
-
-// ---- targets ----
 
 const sourceRow = source => row(`${source.isns} ${source.name}`, source.name, source.isns ? "iSNS server" : "Portal",
 	[badge({ ok: "ok", failed: "danger" }[source.state] ?? "idle", source.state === "ok" ? count(source.targets, "target") : source.state),
@@ -48,35 +46,4 @@ export const targets = {
 		targets.length > 0 ? targetTable.render("Targets", targets)
 			: card("Targets", [], h("p.muted", "No target has been discovered. Check that the initiator name is in the target's access list.")),
 	],
-};
-
-// ---- reservations ----
-
-const RESERVATION_LEVELS = { joined: "ok", unregistered: "idle", joining: "warning", leaving: "warning", unknown: "warning" };
-
-const reservationTable = new Table({
-	noun: "reservation",
-	columns: [
-		{ title: "Map", value: entry => entry.name, cell: entry => entry.name },
-		{ title: "State", value: entry => entry.state, cell: ({ state, reason }) =>
-			badge(RESERVATION_LEVELS[state] ?? "danger", state, reason && h("span.muted", " · ", prose(reason))) },
-		{ title: "Type", value: entry => entry.type ?? "", cell: entry => entry.type || "unknown" },
-		{ title: "Keys", number: true, value: entry => entry.keys.length, cell: entry => entry.keys.length },
-	],
-	sortBy: "Map",
-	words: entry => [entry.name, entry.state, entry.keys.map(({ key }) => key)],
-	details: ({ type, holder, keys }) => table(["Key", "Node ID", "Owner", "Registrations", "Holds the reservation"], keys.map(key =>
-		row(key.key, h("code", key.key), key.node ?? "—", key.owner_text, key.registrations,
-			type && type !== "none" && (!holder || holder === key.key) ? "yes" : "no")),
-	"No keys."),
-});
-
-export const reservations = {
-	name: "reservations",
-	label: "Reservations",
-	load: async () => (await call("ListReservations")).reservations.filter(entry => entry.state !== "off")
-		.map(entry => ({ ...entry, name: entry.map })),
-	render: (_, entries) => entries.length > 0 ? reservationTable.render("Reservations", entries)
-		: h("section.empty", h("h2", "No map uses persistent reservations"),
-			h("p", "To share LUNs between the nodes of a cluster, see ", h("code", "man pathd-cluster"), ".")),
 };
