@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "maps.h"
+#include "records/records.h"
 
 bool map_has_quirk(const struct map *map, enum dsm_quirk quirk)
 {

@@ -269,9 +269,3 @@ bool map_publish(struct map *map);
 /** Makes the next map_publish() pass on a new name or alias, even if the table is unchanged. */
 void map_plan_rename(struct map *map);
 void map_choose_policy(struct map *map);
-struct map_policy {
-	const struct policy_ops *ops;
-	enum manager_policy_source source;
-};
-/** Returns the policy that was set for the map, before map_choose_policy() may replace it. */
-struct map_policy map_requested_policy(const struct map *map);

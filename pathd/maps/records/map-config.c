@@ -193,6 +193,23 @@ int map_record_may_set(const struct map_record *record, unsigned int fields, con
 	return set_in_file(record, what, fault);
 }
 
+struct map_policy map_requested_policy(const struct map *map)
+{
+	const struct policy_ops *general = map->manager->setup.config->map.policy;
+	const struct policy_ops *set;
+	struct store_map settings;
+
+	map_record_settings(map->record, &settings);
+	set = settings.specified & STORE_MAP_POLICY ? policy_find(settings.policy) : NULL;
+	if (set)
+		return (struct map_policy){ set, MANAGER_POLICY_MAP };
+	if (!map->config->policy)
+		return (struct map_policy){ policy_default(), MANAGER_POLICY_BUILT_IN };
+	if (map->config->policy == general)
+		return (struct map_policy){ general, MANAGER_POLICY_DEFAULT };
+	return (struct map_policy){ map->config->policy, MANAGER_POLICY_HARDWARE };
+}
+
 enum policy_failback map_failback(const struct map *map)
 {
 	struct store_map settings;

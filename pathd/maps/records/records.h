@@ -52,6 +52,12 @@ const char *boot_maps_find_name(const struct manager *manager, const char *wwid)
 bool boot_maps_should_defer(const struct path *path);
 
 /* map-config.c */
+struct map_policy {
+	const struct policy_ops *ops;
+	enum manager_policy_source source;
+};
+/** Returns the policy that was set for the map, before map_choose_policy() may replace it. */
+struct map_policy map_requested_policy(const struct map *map);
 /** Returns the map's own failback setting, or else that of pathd.conf. */
 enum policy_failback map_failback(const struct map *map);
 /** Returns whether a map with these options may be a cluster disk. */
