@@ -128,9 +128,9 @@ while read -r noun verb options; do
 done <<<"$list"
 compare "subcommands and options are completed" "$missing"
 compare "columns are completed" \
-	"$(comm -3 <(complete_words policy list -o '') <(printf '%s\n' alias number policy))"
+	"$(comm -3 <(complete_words policy list -o '') <(printf '%s\n' alias description number policy))"
 compare "the next column is completed" \
-	"$(comm -3 <(complete_words policy list --output alias,) <(printf '%s\n' alias,{alias,number,policy}))"
+	"$(comm -3 <(complete_words policy list --output alias,) <(printf '%s\n' alias,{alias,description,number,policy}))"
 compare "values are completed" \
 	"$(comm -3 <(complete_words map set data --failback '') <(printf '%s\n' immediate manual))"
 
