@@ -40,11 +40,13 @@ attach_volume() { # sets $volume to fio's options
 }
 # The first job gives pathd the time to find a slow path. A mixed load has few requests, so it runs longer.
 measure() { # LINK
+	local single=()
+	[ "$1" != far ] || single=(--name=depth-1 --stonewall --iodepth=1 "--runtime=$((3 * ms))ms")
 	fio --thread "${volume[@]}" --size=64M --rw=randread --norandommap --bs=4k --iodepth=16 --time_based \
 		--clocksource=clock_gettime --disk_util=0 --lat_percentiles=1 --ramp_time=300ms --output-format=json \
 		--name=warm-up --rate_iops=60 --runtime=12 \
-		--name=depth-1 --stonewall --iodepth=1 --runtime=$((2 * ms))ms \
-		--name=depth-16 --stonewall --runtime=$((2 * ms))ms \
+		"${single[@]}" \
+		--name=depth-16 --stonewall --runtime="$ms"ms \
 		--name=mixed --stonewall --bssplit=4k/80:256k/20 --runtime=$((3 * ms))ms |
 		sed -n '/^{/,$p' | jq -r --arg link "$1" '.jobs[1:][] | select(.error == 0) | .jobname as $load | .read |
 			"sample \($link)-\($load) iops=\(.iops | round) mb_s=\(.bw_bytes / 1e5 | round / 10)" +
