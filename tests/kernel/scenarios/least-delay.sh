@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# least-delay uses historical-service-time, which prefers the faster path. User-Mode Linux lacks that
-# selector, so there the script tests the fallback to service-time.
+# least-delay uses historical-service-time, which prefers the faster path. Debian's kernels lack that
+# selector, so the script tests the fallback to service-time. To test the selector, add its module to
+# linux/lib/modules in the build directory, run depmod there, and set KERNEL=qemu.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
