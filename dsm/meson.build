@@ -34,6 +34,7 @@ dsm_sources = files(
   'pr/cluster/commands.c',
   'pr/cluster/reboot.c',
   'pr/cluster/roster.c',
+  'pr/cluster/unknown-keys.c',
   'pr/lun/compare-paths.c',
   'pr/lun/duplicate-id.c',
   'pr/lun/fence.c',

@@ -7,6 +7,7 @@
  * there. docs/explanation/reservations.md explains the rules:
  * - A fence preempts the key on the arbiter first, which decides any race, then on the other LUNs.
  *   That includes every LUN that shows the key, even if it is no cluster disk of this node.
+ *   It fails if a cluster disk has never shown that key, but has one of an unknown owner.
  * - Before a node registers on another LUN, and again before it sends I/O there, it reads the
  *   arbiter. It removes the keys of nodes that are not members, also from LUNs that are open.
  * - A LUN is first reserved when all listed nodes that are not fenced have a key there. Once the
@@ -61,6 +62,7 @@ enum dsm_plain_mode {
 	DSM_PLAIN_NO, /* the LUN is a cluster disk */
 	DSM_PLAIN_MAY_JOIN,
 	DSM_PLAIN_MAY_NOT_JOIN, /* this node must not register there, so it cannot fence there */
+	DSM_PLAIN_NO_MAP,       /* likewise, because it has the LUN only as a plain disk */
 };
 
 /** What a fence must know about a LUN that is not a cluster disk of this node. */
@@ -112,6 +114,7 @@ struct dsm_cluster_command {
 	/* Inputs. */
 	struct dsm_reservation_request request;
 	struct dsm_cluster_lun *lun; /* NULL: all LUNs */
+	struct dsm_node_list nodes;  /* the node list for a fence; empty: dsm_cluster.listed */
 	bool only_if_unused;         /* LEAVE: refuse a registered LUN whose map is in use */
 	bool without_reboot;         /* UNFENCE: the administrator overrides enum dsm_reboot */
 
@@ -156,7 +159,8 @@ struct dsm_cluster {
 	uint64_t slots; /* bit i: ->commands[i] is in use */
 	uint64_t sequence;
 	uint64_t now_ms;
-	uint64_t wake_ms; /* call dsm_cluster_next() at this time; UINT64_MAX: never */
+	uint64_t wake_ms;          /* call dsm_cluster_next() at this time; UINT64_MAX: never */
+	char text[FAULT_TEXT_MAX]; /* holds the ->text of the last action */
 };
 
 enum dsm_cluster_action_kind {
@@ -185,7 +189,7 @@ struct dsm_cluster_action {
 	struct dsm_cluster_command *command; /* RESULT: NULL if a non-member's key was removed */
 	struct dsm_reservation_event event;
 	int result;       /* 0, or an error of dsm-reservation.h */
-	const char *text; /* describes ->result; valid until the LUN's next event */
+	const char *text; /* describes ->result; valid until the next event or action */
 };
 
 /** Initialize @cluster without an arbiter. @boot_id must outlive it. */

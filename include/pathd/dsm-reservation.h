@@ -273,7 +273,7 @@ enum dsm_reservation_op {
 
 struct dsm_reservation_request {
 	enum dsm_reservation_op op;
-	uint64_t key;           /* for PREEMPT and FENCE; never this node's key */
+	uint64_t key;           /* another node's: for PREEMPT, FENCE, and CHECK_FENCE (0: any) */
 	enum scsi_pr_type type; /* RESERVE: type to use; RELEASE: required type, NONE: any */
 	bool force;             /* override a refusal; its message describes the risk */
 	uint64_t deadline_ms;   /* extends the time limit of 25 s until then; 0: it does not */
@@ -283,6 +283,7 @@ struct dsm_reservation_request {
 	/* Do nothing unless READ KEYS lists ->key. -EAGAIN: it is back, so reread the arbiter. */
 	bool only_if_listed;
 	bool never_hidden; /* the LUN cannot be hiding ->key; see ->hides_aptpl_keys */
+	const struct dsm_node_list *nodes; /* CHECK_FENCE: the possible victims, or NULL; not owned */
 };
 
 enum dsm_reservation_event_kind {

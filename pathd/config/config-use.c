@@ -186,7 +186,7 @@ bool config_claims_non_iscsi(const struct config *config)
  * Local disks are not multipathed, even if two report the same ID, as card readers and cheap disks
  * do.
  */
-static bool is_local(const char *transport)
+bool config_transport_is_local(const char *transport)
 {
 	return strcmp(transport, "ata") == 0 || strcmp(transport, "usb") == 0;
 }
@@ -206,7 +206,7 @@ enum config_claim_result config_claims(const struct config *config, const char *
 	result = include(claim, &lun);
 	switch (transports_of(config)) {
 	case CONFIG_TRANSPORTS_AUTO:
-		if (result != CONFIG_CLAIM_YES && is_local(transport))
+		if (result != CONFIG_CLAIM_YES && config_transport_is_local(transport))
 			return CONFIG_CLAIM_NO;
 		break;
 	case CONFIG_TRANSPORTS_ISCSI:

@@ -433,6 +433,8 @@ bool config_claims_non_iscsi(const struct config *config);
 enum config_claim_result config_claims(const struct config *config, const char *vendor,
 				       const char *product, const char *transport,
 				       const char *original_wwid);
+/** Returns whether other hosts cannot share a disk of @transport. */
+bool config_transport_is_local(const char *transport);
 
 /** config_same_array - return whether same-array lists both targets as one array. */
 bool config_same_array(const struct config *config, const char *target, const char *other);

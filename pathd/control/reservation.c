@@ -109,19 +109,39 @@ static bool read_node(struct call *call, const struct manager_node_ids *ids, uin
 	return true;
 }
 
-/* Read the key to preempt from `key` or, for a fence only, from `node`. */
+static bool read_node_list(struct call *call, struct dsm_node_list *out)
+{
+	struct json_object *nodes = call_object(call, "nodes");
+
+	for (size_t i = 0; nodes && i < json_object_array_length(nodes); i++) {
+		const int64_t node = json_object_get_int64(json_object_array_get_idx(nodes, i));
+
+		if (node < 1 || node > UINT16_MAX || i == ARRAY_SIZE(out->nodes)) {
+			call_invalid_parameter(call, "nodes", "is not a valid node list",
+					       "at most 129 IDs from 1 to 65535");
+			return false;
+		}
+		dsm_node_list_add(out, (uint16_t)node);
+	}
+	return true;
+}
+
+/* Read the key to preempt from `key` or, for a fence or its check, from `node`. */
 static bool read_key_to_preempt(struct call *call, const struct manager_node_ids *ids,
 				struct dsm_reservation_request *request)
 {
 	const bool takes_key = request->op == DSM_RESERVATION_PREEMPT ||
 			       request->op == DSM_RESERVATION_FENCE;
+	const bool takes_node = request->op == DSM_RESERVATION_FENCE ||
+				request->op == DSM_RESERVATION_CHECK_FENCE;
 	const char *text = call_text(call, "key");
 	struct fault fault = { 0 };
 
-	if (call_object(call, "node") && (text || request->op != DSM_RESERVATION_FENCE)) {
-		call_invalid_parameter(call, "node",
-				       "is valid only for fence, and cannot be combined with key",
-				       "");
+	if (call_object(call, "node") && (text || !takes_node)) {
+		call_invalid_parameter(
+			call, "node",
+			"is valid only for fence and check_fence, and cannot be combined with key",
+			"");
 		return false;
 	}
 	if (text && !takes_key) {
@@ -234,7 +254,8 @@ static void on_change(struct call *call)
 	char requester[ACCESS_PEER_TEXT_SIZE];
 
 	manager_node_ids(call_manager(call), &ids);
-	if (!read_key_to_preempt(call, &ids, &change.request) || !read_type(call, &change.request))
+	if (!read_key_to_preempt(call, &ids, &change.request) ||
+	    !read_type(call, &change.request) || !read_node_list(call, &change.nodes))
 		return;
 	if (!call_number(call, "timeout_ms", 0, INT32_MAX, &change.timeout_ms))
 		return;

@@ -85,14 +85,6 @@ static bool may_follow_peers(const struct map *map)
 	return may_be_cluster_disk(map) && map->record->caller_key.key == 0;
 }
 
-static void add_node(struct dsm_node_list *list, uint16_t node)
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (list->nodes[i] == node)
-			return;
-	dsm_node_list_add(list, node);
-}
-
 /* A map that may be in use must not stop its I/O for an arbiter that is missing or has no keys. */
 static bool may_join_now(const struct map *map)
 {
@@ -117,11 +109,10 @@ static void on_keys(struct key_watch *watch, const uint8_t *data, const struct s
 	bool of_cluster = false, foreign = false;
 
 	watch->seen = (struct dsm_plain_lun){ .read_ms = watch->sent_ms };
+	watch->seen.nodes = reservation_peers_in(data, keys->count, manager->node.key);
 	for (uint32_t i = 0; i < keys->count; i++) {
 		const uint64_t key = scsi_pr_key_at(data, i);
 
-		if (reservation_key_owner(key, manager->node.key) == RESERVATION_KEY_PEER)
-			add_node(&watch->seen.nodes, reservation_key_node(key));
 		if (reservation_key_cluster(key) == reservation_key_cluster(manager->node.key))
 			of_cluster = true;
 		else if (!reservation_key_is_probe(key))

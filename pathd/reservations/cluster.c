@@ -106,6 +106,8 @@ static struct cluster_lun *get_lun(struct cluster *cluster, const struct map_rec
 static void free_lun(struct cluster *cluster, struct cluster_lun *lun)
 {
 	dsm_cluster_remove(&cluster->dsm, &lun->dsm);
+	if (lun->unmapped)
+		unmapped_lun_release(lun->unmapped);
 	free(lun);
 }
 
@@ -122,7 +124,7 @@ static void prune_other_luns(struct cluster *cluster)
 	list_for_each_safe(lun, after, &cluster->dsm.luns, dsm.node) {
 		const struct map_record *record;
 
-		if (lun->reservation)
+		if (lun->reservation || (lun->unmapped && cluster->dsm.slots != 0))
 			continue;
 		record = map_record_find(cluster->manager, lun->wwid);
 		if (!record || cluster->dsm.slots == 0 ||
@@ -141,6 +143,7 @@ void cluster_add_other_luns(struct cluster *cluster)
 		if ((is_plain(record) || cluster_expects(cluster->manager, record)) &&
 		    !is_arbiter(cluster, record))
 			get_lun(cluster, record);
+	unmapped_luns_add(cluster);
 }
 
 void cluster_attach(struct reservation *reservation)
@@ -241,6 +244,8 @@ static void on_plain_lun(struct cluster *cluster, const struct dsm_cluster_actio
 	const struct map_record *record = map_record_find(cluster->manager,
 							  cluster_lun_of(action->lun)->wwid);
 
+	if (cluster_lun_of(action->lun)->unmapped)
+		unmapped_lun_read(cluster_lun_of(action->lun)->unmapped);
 	if (!is_plain(record))
 		return;
 	if (action->kind == DSM_CLUSTER_READ_KEYS)
@@ -397,6 +402,7 @@ void reservations_open(struct manager *manager, const struct store_image *image)
 
 	manager->cluster = cluster;
 	cluster->manager = manager;
+	list_init(&cluster->unmapped_luns);
 	dsm_cluster_init(&cluster->dsm, manager->node.boot_id);
 	restore_reboot(cluster);
 	cluster->timer = timer_new(manager->setup.event, on_timer, cluster);
@@ -417,6 +423,7 @@ void reservations_close(struct manager *manager)
 	for (size_t i = 0; i < DSM_CLUSTER_COMMANDS_MAX; i++)
 		if (cluster->dsm.slots >> i & 1)
 			reservation_complete(manager, cluster->dsm.commands[i]);
+	unmapped_luns_prune(cluster, true);
 	sd_event_source_disable_unref(cluster->timer);
 	free(cluster);
 }

@@ -19,6 +19,7 @@ reservations_lib = static_library(
     'reservation-view.c',
     'reservation.c',
     'scsi.c',
+    'unmapped-luns.c',
   ),
   include_directories : daemon_includes,
   dependencies : manager_needs,

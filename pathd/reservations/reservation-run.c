@@ -274,6 +274,7 @@ int manager_reservation_change(struct manager *manager,
 		command_set_urgent(run->command);
 	run->dsm.request = request->request;
 	run->dsm.request.deadline_ms = manager_now_ms(manager) + (uint64_t)request->timeout_ms;
+	run->dsm.nodes = request->nodes;
 	run->dsm.only_if_unused = request->request.op == DSM_RESERVATION_LEAVE &&
 				  !request->request.force && !request->ignore_users;
 	run->dsm.without_reboot = waives_reboot(manager, request);

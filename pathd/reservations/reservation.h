@@ -7,6 +7,7 @@
  * - caller-key.c: the keys of other programs, on the maps that have no struct reservation
  * - cluster.c: coordinates all maps through dsm-cluster.h
  * - cluster-disks.c: decides which maps are cluster disks, and so have a reservation
+ * - unmapped-luns.c: reads the keys of LUNs without a map for a fence
  * - cluster-conditions.c: reports what prevents fencing
  * - leave-check.c: finds the users that prevent a leave
  * - reservation-run.c: accepts requests and reports their results
@@ -31,6 +32,7 @@ struct task;
 struct cluster {
 	struct manager *manager;
 	struct dsm_cluster dsm;
+	struct list unmapped_luns;
 	char arbiter[CONFIG_TEXT_MAX];       /* the option that ->dsm was configured with */
 	struct dsm_node_list corosync_nodes; /* as last read; empty until then */
 	char corosync_names[NODE_NAMES_SIZE];
@@ -42,7 +44,8 @@ struct cluster {
 struct cluster_lun {
 	struct dsm_cluster_lun dsm;
 	struct reservation *reservation; /* NULL: it has no map, or is no cluster disk */
-	char wwid[STORE_WWID_SIZE];      /* of its map record */
+	struct unmapped_lun *unmapped;   /* set if it is a plain disk; not owned */
+	char wwid[STORE_WWID_SIZE];      /* of its map record; for a plain disk, a description */
 	struct fault user;               /* holds the text of ->dsm.user */
 };
 
@@ -180,6 +183,18 @@ void key_watch_read_now(struct map *map);
 void key_watch_describe(const struct map *map, struct dsm_plain_lun *out);
 /** Makes @map a cluster disk, even if it was retired, because the node to fence has a key there. */
 void disk_declare_for_fence(struct map *map);
+
+/* unmapped-luns.c */
+/** Returns the other nodes of the cluster of @own among the @count keys of READ KEYS @data. */
+struct dsm_node_list reservation_peers_in(const uint8_t *data, uint32_t count, uint64_t own);
+/** Adds an entry to the coordinator for each path whose LUN has no map. */
+void unmapped_luns_add(struct cluster *cluster);
+/** Reads the keys, and passes them to the coordinator. */
+void unmapped_lun_read(struct unmapped_lun *lun);
+/** Call when the coordinator's entry is freed. */
+void unmapped_lun_release(struct unmapped_lun *lun);
+/** Frees the LUNs that have neither an entry nor a path. With @all, frees the others too. */
+void unmapped_luns_prune(struct cluster *cluster, bool all);
 
 /* cluster-conditions.c */
 /** Raises or clears the conditions of this node. Returns when to call it again, or UINT64_MAX. */

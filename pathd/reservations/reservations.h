@@ -42,12 +42,13 @@ int manager_node_set_ids(struct manager *manager, const struct manager_ids_chang
 struct manager_reservation_request {
 	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
 	struct dsm_reservation_request request;
-	int64_t timeout_ms;    /* extends the time limit of the request; may be 0 */
-	const char *requester; /* the requester, for the log; NULL: unknown */
-	bool ignore_users;     /* leave a map that is in use */
-	bool as_arbiter;       /* JOIN: ->map is the WWID of the new arbiter */
-	bool without_reboot;   /* unfence, or join a new arbiter, although this node must reboot */
-	bool keep_users;       /* deprecated: the same, but not after a known fence */
+	struct dsm_node_list nodes; /* the node list for a fence or its check; empty: the daemon's */
+	int64_t timeout_ms;         /* extends the time limit of the request; may be 0 */
+	const char *requester;      /* the requester, for the log; NULL: unknown */
+	bool ignore_users;          /* leave a map that is in use */
+	bool as_arbiter;            /* JOIN: ->map is the WWID of the new arbiter */
+	bool without_reboot; /* unfence, or join a new arbiter, although this node must reboot */
+	bool keep_users;     /* deprecated: the same, but not after a known fence */
 };
 
 /** Returns why this node must reboot before it registers again, or DSM_REBOOT_NONE. */

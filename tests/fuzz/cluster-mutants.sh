@@ -98,9 +98,21 @@ mutant "a node that another tool has fenced starts a fence" cluster/commands \
 mutant "a rebooted node ignores a forced fence" lun/duplicate-id \
 	'&& may_have_missed_fence(pr)' '&& false'
 mutant "the check of a fence ignores hidden keys" cluster/commands \
-	'roster_may_have_hidden_node(cluster)' 'false'
+	'roster_may_have_hidden_node(cluster, command->request.key)' 'false'
 mutant "a fence skips a plain LUN that has its victim's key" cluster/commands \
 	'!fresh && !has_read_expired(cluster, command)' 'false'
+mutant "a fence skips a plain disk that has its victim's key" cluster/commands \
+	'const bool found = fresh &&' 'const bool found = plain->mode != DSM_PLAIN_NO_MAP && fresh &&'
+mutant "the check of a fence ignores a plain disk" cluster/commands \
+	'found && plain->mode == DSM_PLAIN_NO_MAP' 'false'
+mutant "a fence ignores an unknown key from outside the cluster" cluster/unknown-keys \
+	'return view->foreign_key;' 'return 0;'
+mutant "a fence ignores an unknown key with an unlisted ID" cluster/unknown-keys \
+	'&& list_exists(nodes)' '&& false'
+mutant "the check of a fence ignores an unknown key" cluster/unknown-keys \
+	'&& victim == 0' '&& false'
+mutant "an unknown key fails the fence of a node that was seen" cluster/unknown-keys \
+	'&& !ambiguous' '&& false'
 mutant "a node that waits for an unfence withdraws the last keys" lun/member \
 	'!must_keep_keys(pr)' 'true'
 mutant "the reservation ends with the fence on a LUN that the node has left" lun/intent-unregistered \

@@ -21,12 +21,15 @@ node_log_in c two
 check "node c registers a foreign key on another array" reaches c joined 21
 node_log_in a two
 check "node a finds that key" reaches a foreign 21
-refused "the fence fails for a foreign key on a LUN that node a does not use" "never seen with a key of this cluster" 1 agent a off c
+refused "the fence fails for a foreign key on a LUN that node a does not use" "never seen on this LUN.*1122334455660007" 1 agent a off c
 check "node a joins that LUN by force" on a pr join "$(map_of a 21)" --force
-refused "the fence fails for a foreign key on a LUN that node a uses" "never seen with a key of this cluster" 1 agent a off c
-refused "the status of node c is not OFF" "never seen with a key of this cluster" 1 agent a status c
-refused "the monitor reports that the fence would fail" "never seen with a key of this cluster" 1 agent a monitor
-check "a member can still be fenced" agent a off b
+refused "the fence fails for a foreign key on a LUN that node a uses" "never seen on this LUN.*1122334455660007" 1 agent a off c
+refused "the status of node c is not OFF" "never seen on this LUN.*1122334455660007" 1 agent a status c
+refused "the monitor reports that the fence would fail" "never seen on this LUN.*1122334455660007" 1 agent a monitor
+refused "the fence of a member fails too, because that LUN never showed its key" "node 2 was never seen" 1 agent a off b
+cannot_write "the failed fence has covered the other LUNs" b 12
+check "node a removes the foreign key" on a pr preempt 1122334455660007 "$(map_of a 21)" --force
+check "the member can then be fenced" agent a off b
 check "that fence can be repeated" agent a off b
 check "node b is unfenced" unfence_now b
 end_nodes c

@@ -34,9 +34,14 @@ check "one target unavailable: pr fence still waits for its LUN" kill -0 $reques
 wait $request_pid
 equals "one target unavailable: pr fence exits with status 5 (incomplete)" $? 5
 check "pr fence reports the unreachable LUN" grep -q "cannot read the reservation keys: no path is responding" "$work/order.out"
-check "pr fence reports that it skipped the other cluster's LUN" grep -q "skipped because this node is not registered: foreign" "$work/order.out"
+check "pr fence reports the key on the other cluster's LUN" grep -q "may be using the key 1122334455660001" "$work/order.out"
 check "node a logs out of the unavailable target" on a ctl logout iqn.2026-01.org.example:gone
-exits "pr fence succeeds after the logout" 0 on a pr fence 2 --all
+exits "that key still fails the fence" 5 on a pr fence 2 --all
+on a ctl pr fence 2 --all --force >"$work/order.out" 2>&1
+check "a forced fence skips the other cluster's LUN" grep -q "skipped because this node is not registered: foreign" "$work/order.out"
+printf '[map %s]\nreservation = no\n' "$(tgt_wwid 41)" >>"$work/a/pathd.conf"
+check "node a stops using reservations on that LUN" on a ctl reload
+exits "pr fence succeeds after the logout and the reload" 0 on a pr fence 2 --all
 
 # ---- a LUN loses its registrations before the fenced node has noticed the fence on it ----
 

@@ -28,9 +28,13 @@ static int error_code(const char *error, struct json_object *parameters)
 		const char *name;
 		int code;
 	} known[] = {
-		{ INTERFACE "NotFound", -ENOENT },     { INTERFACE "Busy", -EBUSY },
-		{ INTERFACE "InvalidValue", -EINVAL }, { INTERFACE "PermissionDenied", -EACCES },
-		{ INTERFACE "TimedOut", -ETIMEDOUT },  { INTERFACE "NotSupported", -EOPNOTSUPP },
+		{ INTERFACE "NotFound", -ENOENT },
+		{ INTERFACE "Busy", -EBUSY },
+		{ INTERFACE "InvalidValue", -EINVAL },
+		{ INTERFACE "PermissionDenied", -EACCES },
+		{ INTERFACE "TimedOut", -ETIMEDOUT },
+		{ INTERFACE "NotSupported", -EOPNOTSUPP },
+		{ "org.varlink.service.InvalidParameter", -EBADR },
 	};
 	const int64_t code = number_of(parameters, "code");
 

@@ -21,6 +21,8 @@ static struct json_object *change_parameters(const struct reservation_change *ch
 	json_add_text(parameters, "map", change->map);
 	if (change->node)
 		json_add_number(parameters, "node", change->node);
+	if (change->nodes)
+		json_object_object_add(parameters, "nodes", json_object_get(change->nodes));
 	if (change->key) {
 		reservation_key_format(change->key, key);
 		json_add_text(parameters, "key", key);

@@ -16,12 +16,13 @@
 #include "call.h"
 
 struct reservation_change {
-	const char *action; /* an action of ChangeReservation */
-	const char *map;    /* NULL for all maps that use reservations */
-	uint16_t node;      /* 0 if unused */
-	uint64_t key;       /* 0 if unused */
-	const char *type;   /* NULL if unused */
-	int timeout_ms;     /* 0 for the default of the daemon */
+	const char *action;        /* an action of ChangeReservation */
+	const char *map;           /* NULL for all maps that use reservations */
+	uint16_t node;             /* 0 if unused */
+	uint64_t key;              /* 0 if unused */
+	const char *type;          /* NULL if unused */
+	int timeout_ms;            /* 0 for the default of the daemon */
+	struct json_object *nodes; /* an array of node IDs, or NULL; not owned */
 	bool force;
 	bool ignore_users;
 };

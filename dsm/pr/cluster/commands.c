@@ -84,19 +84,13 @@ static void unqueue(struct dsm_cluster_command *command, struct dsm_cluster_lun 
 	command->pending--;
 }
 
-/* A node that was never seen with a key of this cluster may be writing with any other key. */
-static bool may_have_foreign_key(const struct dsm_cluster *cluster,
-				 const struct dsm_cluster_command *command,
-				 const struct dsm_reservation_view *view)
+static bool fails_for_unknown_key(struct dsm_cluster *cluster,
+				  const struct dsm_cluster_command *command,
+				  const struct dsm_reservation_view *view)
 {
-	return is_op(command, DSM_RESERVATION_FENCE) && !command->request.force &&
-	       !command->removed_key && view->foreign_key != 0 &&
-	       !roster_has_seen(cluster, command->request.key);
+	return has(command, FENCES) && !command->request.force &&
+	       victim_may_own_unknown_key(cluster, command, view);
 }
-
-static const char foreign_key_text[] =
-	"the node to fence was never seen with a key of this cluster, and may own one of the other "
-	"keys on this LUN; see `pathctl pr keys`, or use --force if the node is powered off";
 
 static const char hidden_key_text[] =
 	"a former cluster member cannot be fenced, because the arbiter LUN may not list the keys "
@@ -133,7 +127,7 @@ static bool may_be_shared(const struct dsm_cluster_command *command,
 		dsm_reservation_view(lun->pr, &view);
 		seen = view.record->seen_nodes;
 	}
-	if (is_op(command, DSM_RESERVATION_FENCE))
+	if (command->request.key != 0)
 		seen &= dsm_node_bit(reservation_key_node(command->request.key));
 	return seen != 0;
 }
@@ -144,12 +138,12 @@ static bool is_missing(const struct dsm_cluster_command *command, const struct d
 	       (lun->optional || (lun->absent && !may_be_shared(command, lun)));
 }
 
-/* Whether @nodes include the victim of a fence or, for the check of a fence, any victim. */
+/* Whether @nodes include the victim of a fence or, for a check without one, any node. */
 static bool has_victim(const struct dsm_cluster_command *command, const uint16_t *nodes,
 		       size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (is_op(command, DSM_RESERVATION_CHECK_FENCE) ||
+		if (command->request.key == 0 ||
 		    nodes[i] == reservation_key_node(command->request.key))
 			return true;
 	return false;
@@ -268,6 +262,7 @@ static bool start(const struct dsm_cluster *cluster, struct dsm_cluster_command 
 	lun->busy = true;
 	lun->command = command;
 	*request = command->request;
+	request->nodes = &command->nodes;
 	request->revives = command->lun == lun && is_op(command, DSM_RESERVATION_JOIN);
 	if (command->lun && command->lun != lun && has(command, JOINS))
 		request->force = false; /* it applies only to the named LUN */
@@ -335,6 +330,9 @@ static bool read_plain_lun(const struct dsm_cluster *cluster,
 static const char unreadable_text[] =
 	"cannot read the keys of the LUN, which had keys of this cluster; restore its paths or, if it was deleted, run `pathctl pr retire MAP --force`";
 
+static const char no_map_text[] =
+	"another node has a key on this disk, which has no map; add a second path, claim the LUN (see howto/cluster.md), or stop presenting it to this node";
+
 /* This node may not have noticed yet that another node has made the LUN a cluster disk. */
 static bool fence_plain_lun(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
 			    struct dsm_cluster_lun *lun, struct dsm_cluster_action *action)
@@ -348,7 +346,11 @@ static bool fence_plain_lun(struct dsm_cluster *cluster, struct dsm_cluster_comm
 	if (!fresh && !has_read_expired(cluster, command))
 		return false;
 	if (!fresh && plain->nodes.count > 0 && !lun->optional)
-		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, unreadable_text, action);
+		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA,
+			      plain->mode == DSM_PLAIN_NO_MAP ? no_map_text : unreadable_text,
+			      action);
+	if (found && plain->mode == DSM_PLAIN_NO_MAP)
+		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, no_map_text, action);
 	if (found && (plain->mode == DSM_PLAIN_MAY_NOT_JOIN || lun->repeated & bit_of(command)))
 		return finish(
 			command, lun, DSM_CLUSTER_REFUSED, -ENODATA,
@@ -379,9 +381,8 @@ static bool skip_exempt(struct dsm_cluster *cluster, struct dsm_cluster_command 
 		if (view->snapshot->read < lun->fresh_read && !has_read_expired(cluster, command))
 			return false;
 	}
-	if (may_have_foreign_key(cluster, command, view))
-		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, foreign_key_text,
-			      action);
+	if (fails_for_unknown_key(cluster, command, view))
+		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, cluster->text, action);
 	return finish(command, lun, DSM_CLUSTER_SKIPPED, 0, view->reason, action);
 }
 
@@ -608,10 +609,8 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 	command->removed_key |= dsm_reservation_removed_key(lun->pr);
 	if (on_arbiter && is_op(command, DSM_RESERVATION_FENCE))
 		command->won = view.peer_key_absent && view.state == DSM_RESERVATION_STATE_JOINED;
-	if (action->result == 0 && may_have_foreign_key(cluster, command, &view))
-		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, foreign_key_text, action);
 	if (action->result == 0 && on_arbiter && is_op(command, DSM_RESERVATION_CHECK_FENCE) &&
-	    roster_may_have_hidden_node(cluster))
+	    roster_may_have_hidden_node(cluster, command->request.key))
 		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, hidden_key_text, action);
 	/* In these cases the command stays queued, and command_next_on_lun() decides again. */
 	if (action->result == 0 && has(command, NEEDS_OPEN) && view.awaits_open)
@@ -636,6 +635,9 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 			repeat_fence(cluster, command);
 		return false;
 	}
+	if (action->result == 0 && !dsm_reservation_removed_key(lun->pr) &&
+	    fails_for_unknown_key(cluster, command, &view))
+		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, cluster->text, action);
 	return finish(command, lun, DSM_CLUSTER_RESULT, action->result, action->text, action);
 }
 
@@ -759,6 +761,8 @@ int dsm_cluster_submit(struct dsm_cluster *cluster, struct dsm_cluster_command *
 	if (cluster->slots == UINT64_MAX)
 		return -EALREADY;
 	cluster->now_ms = now_ms;
+	if (command->nodes.count == 0)
+		command->nodes = cluster->listed;
 	command->slot = (size_t)__builtin_ctzll(~cluster->slots);
 	command->sequence = cluster->sequence++;
 	cluster->commands[command->slot] = command;

@@ -70,8 +70,8 @@ static inline bool cluster_is_idle(const struct dsm_cluster_lun *lun)
 bool snapshot_has_peer(const struct dsm_reservation_snapshot *snapshot, uint16_t node);
 /** Derive ->awaited from ->listed and the roster. */
 void roster_update_awaited(struct dsm_cluster *cluster);
-/** Whether the arbiter may hide the key of a node that is not known to be fenced. */
-bool roster_may_have_hidden_node(const struct dsm_cluster *cluster);
+/** Whether the arbiter may hide @key or, with 0, any key of a former member. */
+bool roster_may_have_hidden_node(const struct dsm_cluster *cluster, uint64_t key);
 /** Update the roster from the arbiter's @keys. @lost: this node has just found its own key lost. */
 void roster_update(struct dsm_cluster *cluster, const struct dsm_reservation_snapshot *keys,
 		   bool lost);
@@ -86,8 +86,13 @@ bool roster_is_member(const struct dsm_cluster *cluster, uint64_t key);
 bool roster_may_miss(const struct dsm_cluster *cluster, uint64_t key);
 /** Note that this node has fenced @key on the arbiter. @removed: the key was registered */
 void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key, bool removed);
-/** Whether this node has ever seen @key as that of a member. */
-bool roster_has_seen(const struct dsm_cluster *cluster, uint64_t key);
+
+/* ---- unknown-keys.c ---- */
+
+/** Whether a victim of @command may write to a LUN with another key. If so, sets @cluster->text. */
+bool victim_may_own_unknown_key(struct dsm_cluster *cluster,
+				const struct dsm_cluster_command *command,
+				const struct dsm_reservation_view *view);
 
 /* ---- reboot.c ---- */
 

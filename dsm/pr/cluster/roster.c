@@ -165,10 +165,11 @@ bool roster_may_miss(const struct dsm_cluster *cluster, uint64_t key)
 	       view.generation < view.registrations;
 }
 
-bool roster_may_have_hidden_node(const struct dsm_cluster *cluster)
+bool roster_may_have_hidden_node(const struct dsm_cluster *cluster, uint64_t key)
 {
 	for (size_t i = 0; i < DSM_RESERVATION_NODES_MAX; i++)
 		if (cluster->roster.states[i] == DSM_NODE_FORMER &&
+		    (key == 0 || reservation_key_node(key) == cluster->roster.nodes[i]) &&
 		    dsm_reservation_may_hide(cluster->arbiter->pr,
 					     reservation_key(reservation_key_cluster(cluster->key),
 							     cluster->roster.nodes[i])))
@@ -176,16 +177,11 @@ bool roster_may_have_hidden_node(const struct dsm_cluster *cluster)
 	return false;
 }
 
-bool roster_has_seen(const struct dsm_cluster *cluster, uint64_t key)
-{
-	return state_of_key(cluster, key) != DSM_NODE_UNKNOWN;
-}
-
 void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key, bool removed)
 {
 	const bool is_peer = reservation_key_owner(key, cluster->key) == RESERVATION_KEY_PEER;
 
 	if (state_of_key(cluster, key) == DSM_NODE_FORMER ||
-	    (removed && is_peer && !roster_has_seen(cluster, key)))
+	    (removed && is_peer && state_of_key(cluster, key) == DSM_NODE_UNKNOWN))
 		set_state(cluster, reservation_key_node(key), DSM_NODE_REMOVED);
 }

@@ -245,6 +245,11 @@ bool reservation_preempt(struct dsm_reservation *pr)
 
 bool reservation_preempt_unregistered(struct dsm_reservation *pr)
 {
+	const struct dsm_reservation_request *params = &pr->cur_request.params;
+	const bool is_check = params->op == DSM_RESERVATION_CHECK_FENCE;
+	const uint32_t victims = params->key != 0 ? pr->observed.peer_key_count
+						  : pr->observed.peers;
+
 	/* Only a reservation stops a node without a key, but it would lock out a new owner. */
 	if (reservation_seems_retired(pr)) {
 		reservation_request_finish(
@@ -252,8 +257,13 @@ bool reservation_preempt_unregistered(struct dsm_reservation *pr)
 			"cannot fence: the LUN has no keys; run `pathctl pr join MAP` if the cluster still uses it, otherwise `pathctl pr retire MAP`");
 		return false;
 	}
-	if (pr->cur_request.params.op == DSM_RESERVATION_CHECK_FENCE ||
-	    pr->observed.peer_key_count == 0) {
+	if (is_check && victims > 0 && reservation_is_foreign(pr)) {
+		reservation_request_finish(
+			pr, -EKEYREJECTED,
+			"cannot fence: a key from outside this cluster holds the reservation; see `pathctl pr keys`");
+		return false;
+	}
+	if (is_check || victims == 0) {
 		reservation_request_finish(pr, 0,
 					   "this node does not use the LUN, and there is no key to "
 					   "remove");

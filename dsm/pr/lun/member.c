@@ -83,11 +83,12 @@ bool reservation_note_peers(struct dsm_reservation *pr)
 	const struct reservation_observed *facts = &pr->observed;
 	const bool complete = !facts->truncated &&
 			      facts->peer_node_count <= ARRAY_SIZE(facts->peer_nodes);
+	const bool in_cluster = reservation_has_arbiter(pr) || pr->config->role == DSM_ROLE_ARBITER;
 	uint64_t seen = complete ? pr->record.seen_nodes : UINT64_MAX;
 
 	for (size_t i = 0; complete && i < facts->peer_node_count; i++)
 		seen |= dsm_node_bit(facts->peer_nodes[i]);
-	if (!reservation_has_arbiter(pr) || seen == pr->record.seen_nodes)
+	if (!in_cluster || seen == pr->record.seen_nodes)
 		return false;
 	pr->record.seen_nodes = seen;
 	pr->record_dirty = true;

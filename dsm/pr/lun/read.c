@@ -95,14 +95,19 @@ static void count_key(struct dsm_reservation *pr, uint64_t key)
 		facts->peer_in_other_cluster = true;
 }
 
-/* The check of a fence has no peer key, so it considers each node that has a key. */
+/* A check of a fence that names no victim considers each node that is listed or has a key. */
 static void check_foreign_node_id(struct dsm_reservation *pr, uint64_t key)
 {
+	const struct dsm_reservation_request *params = &pr->cur_request.params;
+	const bool checks_all = pr->cur_request.running &&
+				params->op == DSM_RESERVATION_CHECK_FENCE && params->key == 0;
 	struct reservation_observed *facts = &pr->observed;
 
-	if (!pr->cur_request.running || pr->cur_request.params.op != DSM_RESERVATION_CHECK_FENCE ||
-	    reservation_key_cluster(key) == reservation_key_cluster(own_key(pr)))
+	if (!checks_all || reservation_key_cluster(key) == reservation_key_cluster(own_key(pr)))
 		return;
+	if (params->nodes && reservation_key_node(key) != reservation_key_node(own_key(pr)))
+		facts->peer_in_other_cluster |= dsm_node_list_has(params->nodes,
+								  reservation_key_node(key));
 	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
 		facts->peer_in_other_cluster |= facts->peer_nodes[i] == reservation_key_node(key);
 }

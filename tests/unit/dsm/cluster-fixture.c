@@ -324,7 +324,7 @@ static void report_path(struct world *world, size_t node, size_t lun, size_t gat
 
 	if (own->plain) {
 		add_lun(world, node, lun);
-		own->dsm.plain.mode = DSM_PLAIN_MAY_JOIN;
+		own->dsm.plain.mode = own->unmapped ? DSM_PLAIN_NO_MAP : DSM_PLAIN_MAY_JOIN;
 		own->tick_ms = choose_due_ms(world);
 		return;
 	}
@@ -386,7 +386,8 @@ void host_declare(struct world *world, size_t node, size_t lun)
 {
 	struct host_lun *own = &world->hosts[node].luns[lun];
 
-	if (!own->plain || !world->hosts[node].running || (own->logins[0] | own->logins[1]) == 0)
+	if (!own->plain || own->unmapped || !world->hosts[node].running ||
+	    (own->logins[0] | own->logins[1]) == 0)
 		return;
 	world_trace(world, node, "LUN %zu becomes a cluster disk", lun);
 	own->plain = false;
@@ -749,13 +750,14 @@ static void tool_send(struct sim_lun *table, uint32_t login, enum scsi_pr_out ac
 		continue;
 }
 
-void tool_register(struct world *world, size_t lun)
+void tool_register(struct world *world, size_t lun, uint64_t key)
 {
-	const struct sim_port port = { "iqn.2026-01.org.example:previous", 1, 1 };
+	const struct sim_port port = { "iqn.2026-01.org.example:previous", (uint32_t)key, 1 };
 	struct sim_lun *table = world_table(world, lun, 0);
 	const uint32_t login = sim_lun_login(table, &port);
 
-	tool_send(table, login, SCSI_PR_REGISTER, 0, 0x14080000);
+	tool_send(table, login, SCSI_PR_REGISTER, 0, key);
+	world->tool_keys[lun] = key;
 	sim_lun_logout(table, login);
 }
 

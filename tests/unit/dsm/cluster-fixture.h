@@ -21,6 +21,7 @@
 #define ALL_LUNS LUNS
 #define CHECK_MS 8000
 #define NEVER UINT64_MAX
+#define STRAY_KEY 0x14080000 /* of another fence agent */
 
 static inline size_t array_of(size_t lun)
 {
@@ -56,10 +57,11 @@ struct host_lun {
 	struct dsm_cluster_lun dsm;
 	struct dsm_reservation *machine; /* the memory for ->dsm.pr */
 	struct dsm_reservation_config config;
-	bool attached;               /* the node is configured to use the LUN */
-	bool plain;                  /* not a cluster disk: the node only reads its keys */
-	bool masked;                 /* the array does not present it to this node */
-	bool added;                  /* to the coordinator */
+	bool attached; /* the node is configured to use the LUN */
+	bool plain;    /* not a cluster disk: the node only reads its keys */
+	bool unmapped; /* plain, and without a map, so it cannot become a cluster disk */
+	bool masked;   /* the array does not present it to this node */
+	bool added;    /* to the coordinator */
 	uint32_t logins[GATEWAYS];   /* 0: the path is down */
 	uint64_t login_ms[GATEWAYS]; /* when a path comes up; or NEVER */
 	bool enabled[GATEWAYS];      /* for I/O; stays set while the daemon is not running */
@@ -137,6 +139,7 @@ struct world {
 	bool arbiter_restarted;
 	uint64_t restart_ms[LUNS]; /* the last restart of each array, by LUN */
 	bool may_skip_wait;        /* a node may have been fenced, or a reservation forced */
+	uint64_t tool_keys[LUNS];  /* the last key of tool_register(), or 0 */
 	bool was_reserved[LUNS];
 	bool protected[LUNS]; /* it was reserved, and nothing excuses the end of that reservation */
 	bool trace;
@@ -173,8 +176,8 @@ void host_set_masked(struct world *world, size_t node, size_t lun, bool masked);
 void host_set_mounted(struct world *world, size_t node, size_t lun, bool mounted);
 /** Preempt the key of @node on @lun, as a fence tool does that does not know the arbiter. */
 void tool_preempt(struct world *world, size_t node, size_t lun);
-/** Leave a key of another fence agent on @lun. */
-void tool_register(struct world *world, size_t lun);
+/** Register @key on @lun. It counts as the key of each node that has never registered there. */
+void tool_register(struct world *world, size_t lun, uint64_t key);
 /** Make @lun a cluster disk on this node, if it is plain and has a path. */
 void host_declare(struct world *world, size_t node, size_t lun);
 /** Make @lun plain again on this running node. No node may have a key there. */

@@ -521,6 +521,12 @@ static bool hides_key_unnoticed(const struct world *world, size_t node)
 	       (has_hidden_key(world, node) && table->generation >= visible);
 }
 
+static bool writes_with_tool_key(struct world *world, size_t node, size_t lun)
+{
+	return !world->hosts[node].luns[lun].had_key && world->tool_keys[lun] != 0 &&
+	       sim_lun_count(world_table(world, lun, 0), world->tool_keys[lun]) > 0;
+}
+
 static void on_fenced(struct world *world, size_t node, const struct host_command *command)
 {
 	const size_t victim = victim_of(&command->dsm.request);
@@ -547,6 +553,9 @@ static void on_fenced(struct world *world, size_t node, const struct host_comman
 	for (size_t lun = 0; lun < LUNS; lun++) {
 		if (!command->must_cover[lun])
 			continue;
+		if (writes_with_tool_key(world, victim, lun))
+			oracle_fail(world, node,
+				    "3: a fence succeeded, but its victim has another key");
 		fenced->luns[lun].barred = true;
 		if (fenced->luns[lun].user == USER_CURRENT)
 			fenced->luns[lun].user = USER_STALE;
@@ -633,7 +642,8 @@ static void on_open(const struct host *host, struct host_lun *own)
 	own->closed_ms = MAX_OF(own->closed_ms, arbiter_read_ms(host));
 	dsm_reservation_view(own->dsm.pr, &view);
 	for (size_t i = 0; i < view.snapshot->peer_count; i++)
-		own->saw_key[view.snapshot->peers[i] - 1] = true;
+		if (view.snapshot->peers[i] <= NODES)
+			own->saw_key[view.snapshot->peers[i] - 1] = true;
 }
 
 static void on_unfencing(struct host *host)

@@ -290,6 +290,20 @@ static void reserve_arbiter(struct world *world)
 	world_run(world, 2 * CHECK_MS);
 }
 
+static void remove_stray_key(struct world *world)
+{
+	const struct dsm_reservation_request preempt = { .op = DSM_RESERVATION_PREEMPT,
+							 .key = STRAY_KEY,
+							 .force = true };
+	bool blocks_fence = false;
+
+	for (size_t node = 0; node < NODES; node++)
+		blocks_fence |= !world->hosts[node].luns[SPARE].attached;
+	for (size_t node = 0; node < NODES && blocks_fence; node++)
+		finishes(world, host_submit(world, node, &preempt, SPARE));
+	world_run(world, CHECK_MS);
+}
+
 /* Run the commands that `pathctl status` names. A node may have to wait for a former member. */
 static void recover(struct world *world)
 {
@@ -326,6 +340,7 @@ static void recover(struct world *world)
 		expect(world, node, done || turn < 2 * NODES,
 		       "4: an unfence fails after the faults");
 	}
+	world->hosts[0].luns[SPARE].unmapped = false;
 	for (size_t node = 0; node < NODES; node++)
 		if (world->hosts[node].luns[SPARE].plain ||
 		    (world->stray_key && !uses_all_paths(world, node, SPARE)))
@@ -333,6 +348,8 @@ static void recover(struct world *world)
 	for (size_t i = 0; i < NODES * LUNS; i++)
 		if (host_record(&world->hosts[i / LUNS], i % LUNS)->use == DSM_USE_RETURNING)
 			finishes(world, submit(world, i / LUNS, DSM_RESERVATION_JOIN, i % LUNS));
+	if (world->stray_key)
+		remove_stray_key(world);
 	if (world->diskless)
 		reserve_arbiter(world);
 	world_run(world, 2000);
@@ -581,6 +598,47 @@ static void drill_power_failure(struct world *world, size_t node, size_t victim)
 	world_run(world, CHECK_MS);
 }
 
+/* The check of a fence succeeds exactly if every other node can be fenced. */
+static void fence_all_others(struct world *world, size_t node)
+{
+	bool ready, fenced = true;
+
+	world_run(world, CHECK_MS + 1500);
+	ready = finishes(world, submit(world, node, DSM_RESERVATION_CHECK_FENCE, ALL_LUNS));
+	for (size_t victim = 0; victim < NODES; victim++) {
+		if (victim == node)
+			continue;
+		fenced &= finishes(world, fence(world, node, victim, ALL_LUNS));
+		for (size_t lun = 0; lun < LUNS; lun++)
+			expect(world, node,
+			       !world->hosts[node].luns[lun].dsm.pr ||
+				       !oracle_has_key(world, victim, lun),
+			       "3: a fence leaves a key that it could remove");
+	}
+	expect(world, node, ready == fenced || (fenced && world->diskless),
+	       "5: the fences of all nodes and their check disagree");
+}
+
+static void drill_unknown_key(struct world *world, size_t node, size_t other)
+{
+	const uint64_t key = world->listed && world_choose(world, 2) ? key_of(8) : STRAY_KEY;
+
+	tool_register(world, ARBITER, key); /* the members would remove a non-member's key */
+	tool_register(world, ARBITER + 1, key);
+	fence_all_others(world, node);
+}
+
+static void drill_plain_disk(struct world *world, size_t node, size_t other)
+{
+	struct host_lun *own = &world->hosts[node].luns[SPARE];
+
+	if (own->had_key || world->separate_keys)
+		return;
+	own->plain = own->unmapped = true;
+	host_set_attached(world, node, SPARE, true);
+	fence_all_others(world, node);
+}
+
 /* One seed in five uses LUNs whose READ FULL STATUS is misleading. */
 static uint32_t choose_target(struct world *world, uint64_t seed)
 {
@@ -610,6 +668,8 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 		drill_unnoticed_disk,
 		drill_leave_in_use,
 		drill_unattended_restart,
+		drill_unknown_key,
+		drill_plain_disk,
 	};
 	size_t node;
 
@@ -628,7 +688,8 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 			world->hosts[node].luns[SPARE].plain = true;
 		world->stray_key = world_choose(world, 2);
 		if (world->stray_key)
-			tool_register(world, SPARE);
+			tool_register(world, SPARE, STRAY_KEY);
+		world->hosts[0].luns[SPARE].unmapped = seed % 7 == 1;
 	}
 	world_trace(world, 0, "quirks %#x and %#x, separate keys %d, optional %d, listed %d",
 		    world->quirks[0], world->quirks[1], world->separate_keys, world->optional,

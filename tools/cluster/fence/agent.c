@@ -68,16 +68,21 @@ static int for_maps(struct agent *agent,
 static int change_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
 {
 	struct reservation_change change = *(const struct reservation_change *)owner;
+	int result;
 
 	change.map = map;
 	if (left_ms(agent) - REPLY_MS > DAEMON_TIMEOUT_MS)
 		change.timeout_ms = left_ms(agent) - REPLY_MS;
+	result = reservation_change(agent->options.socket, &change, left_ms(agent), fault);
+	if (result != -EBADR || change.timeout_ms == 0)
+		return result;
+	change.timeout_ms = 0; /* pathd 0.3.0 rejects it */
 	return reservation_change(agent->options.socket, &change, left_ms(agent), fault);
 }
 
-static int change(struct agent *agent, const char *action, uint16_t node, struct fault *fault)
+static int change(struct agent *agent, const char *action, struct fault *fault)
 {
-	struct reservation_change request = { .action = action, .node = node };
+	struct reservation_change request = { .action = action };
 
 	return for_maps(agent, change_one, &request, fault);
 }
@@ -89,7 +94,6 @@ struct survey {
 	const struct nodes *nodes;
 	uint16_t node;
 	uint64_t key;             /* this node's key, from its current IDs */
-	bool has_foreign_key;     /* a LUN has a key that is not this cluster's */
 	bool seen;                /* at least one LUN has the key of ->node */
 	struct fault uncertainty; /* why ->node might be able to write without a visible key */
 };
@@ -182,25 +186,12 @@ static int resolve(struct agent *agent, uint16_t *node, uint16_t *own, struct fa
 /* ---- checking the node list ---- */
 
 /* Fails with the command to run if there is no arbiter. */
-static int list_members(struct agent *agent, struct json_object **members, struct fault *fault)
-{
-	return pathd_call(agent->options.socket, "ListMembers", json_object_new_object(),
-			  left_ms(agent), members, fault);
-}
-
 static int require_arbiter(struct agent *agent, struct fault *fault)
 {
 	cleanup(json_putp) struct json_object *members = NULL;
 
-	return list_members(agent, &members, fault);
-}
-
-static bool was_member(struct json_object *members, uint16_t node)
-{
-	for (size_t i = 0; i < length_of(members, "nodes"); i++)
-		if (number_of(element_of(members, "nodes", i), "node") == node)
-			return true;
-	return false;
+	return pathd_call(agent->options.socket, "ListMembers", json_object_new_object(),
+			  left_ms(agent), &members, fault);
 }
 
 /* Returns 0 for an invalid ID. */
@@ -212,7 +203,7 @@ static uint16_t id_of(const struct node *node)
 	return id;
 }
 
-/* Sets ->node to a node of this cluster that has a key, but is not in the node list, and ->has_foreign_key. */
+/* Sets ->node to a node of this cluster that has a key, but is not in the node list. */
 static int find_unlisted(struct survey *survey, struct json_object *reservation,
 			 struct fault *fault)
 {
@@ -222,7 +213,6 @@ static int find_unlisted(struct survey *survey, struct json_object *reservation,
 		const char *owner = text_of(key, "owner");
 		bool listed = node == 0 || strcmp(owner, "peer") != 0;
 
-		survey->has_foreign_key |= strcmp(owner, "peer") != 0 && strcmp(owner, "own") != 0;
 		for (size_t k = 0; k < survey->nodes->count; k++)
 			listed |= id_of(&survey->nodes->list[k]) == node;
 		if (!listed)
@@ -232,37 +222,35 @@ static int find_unlisted(struct survey *survey, struct json_object *reservation,
 }
 
 /*
- * If the node list gives a node the wrong ID, a fence finds no key and succeeds, while that node
- * keeps writing with an ID that is not listed. @victim: the node that was fenced; 0: any but @own
+ * Runs a fence or its check with the agent's node list, which the daemon may not have. If that list
+ * gives a node the wrong ID, the node keeps writing with an unlisted one. @victim: 0 for any node
  */
-static int check_node_list(struct agent *agent, uint16_t victim, uint16_t own, struct fault *fault)
+static int run_fence(struct agent *agent, const char *action, uint16_t victim, struct fault *fault)
 {
-	cleanup(json_putp) struct json_object *members = NULL;
+	cleanup(json_putp) struct json_object *ids = json_object_new_array();
+	struct reservation_change request = { .action = action, .node = victim, .nodes = ids };
 	struct survey survey = { .inspect = find_unlisted, .nodes = &agent->nodes };
+	const bool fences = strcmp(action, "fence") == 0;
+	int result;
 
-	if (list_members(agent, &members, fault) < 0 || survey_one(agent, NULL, &survey, fault) < 0)
-		return fault->code;
-	for (size_t i = 0; i < agent->nodes.count; i++) {
-		const uint16_t id = id_of(&agent->nodes.list[i]);
-
-		if (id == own || (victim != 0 && id != victim) || was_member(members, id))
-			continue;
-		if (survey.has_foreign_key)
-			return fault_set(
-				fault, -ENODATA,
-				"node %u was never seen with a key of this cluster on the arbiter "
-				"LUN, and may own a key from outside the cluster; see `pathctl pr "
-				"keys`",
-				id);
-		if (survey.node != 0)
-			return fault_set(
-				fault, -ENODATA,
-				"node %u has never been seen on the arbiter LUN, whereas node %u "
-				"is registered there but not in the node list; correct the list",
-				id, survey.node);
+	for (size_t i = 0; i < agent->nodes.count; i++)
+		if (id_of(&agent->nodes.list[i]) != 0)
+			json_object_array_add(ids,
+					      json_object_new_int(id_of(&agent->nodes.list[i])));
+	result = for_maps(agent, change_one, &request, fault);
+	if (result == -EBADR) { /* pathd 0.3.0 may keep running after an upgrade */
+		request.nodes = NULL;
+		request.node = fences ? victim : 0;
+		result = for_maps(agent, change_one, &request, fault);
 	}
+	if (result < 0 || survey_one(agent, NULL, &survey, fault) < 0)
+		return fault->code;
 	if (survey.node == 0)
 		return 0;
+	if (!request.nodes)
+		return fault_set(fault, -ENODATA,
+				 "node %u is registered but not in the node list; correct the list",
+				 survey.node);
 	fprintf(agent->errors,
 		"fence_pathd: warning: node %u is registered but not in the node list, so it "
 		"cannot be fenced\n",
@@ -285,13 +273,13 @@ static int switch_on(struct agent *agent, struct fault *fault)
 				 "cannot unfence %s from this node: each node must register "
 				 "its own key",
 				 agent->options.plug);
-	if (change(agent, "unfence", 0, fault) < 0)
+	if (change(agent, "unfence", fault) < 0)
 		return fault->code;
 	/* -EBUSY means that a first reservation waits for other nodes. */
-	result = change(agent, "reserve", 0, fault);
+	result = change(agent, "reserve", fault);
 	if (result < 0 && result != -EBUSY)
 		return result;
-	result = change(agent, "verify", 0, fault);
+	result = change(agent, "verify", fault);
 	/*
 	 * -EKEYREJECTED means that the worst result was a LUN of another cluster, which the
 	 * previous requests skipped.
@@ -314,9 +302,7 @@ static int switch_off(struct agent *agent, struct fault *fault)
 				 agent->options.plug);
 	sleep(agent->options.delay_s);
 	agent->deadline_ms += agent->options.delay_s * 1000LL;
-	result = change(agent, "fence", node, fault);
-	if (result == 0)
-		result = check_node_list(agent, node, own, fault);
+	result = run_fence(agent, "fence", node, fault);
 	if (result == -ENODATA)
 		fault_prefix(fault, "fencing is incomplete, %s may still be able to write",
 			     agent->options.plug);
@@ -360,7 +346,7 @@ static int report_status(struct agent *agent, struct fault *fault)
 	if (!survey.node)
 		survey.node = own;
 	/* Reread the keys. Continue even if this node has no key itself. */
-	result = change(agent, "verify", 0, fault);
+	result = change(agent, "verify", fault);
 	if (result < 0 && result != -EKEYREVOKED && result != -ENOKEY && result != -EKEYREJECTED)
 		return result;
 	if (survey_maps(agent, &survey, fault) < 0)
@@ -370,7 +356,7 @@ static int report_status(struct agent *agent, struct fault *fault)
 		return fault->code;
 	}
 	if (!survey.seen && survey.node != own &&
-	    check_node_list(agent, survey.node, own, fault) < 0)
+	    run_fence(agent, "check_fence", survey.node, fault) < 0)
 		return fault->code;
 	agent->status = survey.seen ? FENCE_DONE : FENCE_OFF;
 	fprintf(agent->out, "Status: %s\n", survey.seen ? "ON" : "OFF");
@@ -391,25 +377,21 @@ static int check_key(struct survey *survey, struct json_object *reservation, str
 	return 0;
 }
 
-static int check_keys(struct agent *agent, uint16_t *own, struct fault *fault)
+static int check_keys(struct agent *agent, struct fault *fault)
 {
 	struct survey survey = { .inspect = check_key };
 
 	if (own_key(agent->options.socket, left_ms(agent), &survey.key, fault) < 0)
 		return fault->code;
-	*own = reservation_key_node(survey.key);
 	return survey_maps(agent, &survey, fault);
 }
 
 /* Fails if a fence could not succeed now. */
 static int monitor(struct agent *agent, struct fault *fault)
 {
-	uint16_t own = 0;
-
-	if (check_keys(agent, &own, fault) < 0 || change(agent, "check_fence", 0, fault) < 0 ||
-	    read_nodes(agent, fault) < 0)
+	if (check_keys(agent, fault) < 0 || read_nodes(agent, fault) < 0)
 		return fault->code;
-	return check_node_list(agent, 0, own, fault);
+	return run_fence(agent, "check_fence", 0, fault);
 }
 
 static int list(struct agent *agent, struct fault *fault)
@@ -428,9 +410,8 @@ static int list(struct agent *agent, struct fault *fault)
 static int validate(struct agent *agent, struct fault *fault)
 {
 	uint16_t node = 0;
-	uint16_t own = 0;
 
-	if (check_keys(agent, &own, fault) < 0 || read_nodes(agent, fault) < 0)
+	if (check_keys(agent, fault) < 0 || read_nodes(agent, fault) < 0)
 		return fault->code;
 	if (agent->nodes.count == 0)
 		return fault_set(fault, -ENOENT,

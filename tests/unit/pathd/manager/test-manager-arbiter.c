@@ -859,6 +859,115 @@ static void check_fails_for_a_stray_key_with_a_members_id(void **state)
 	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
 }
 
+static void list_nodes(size_t count)
+{
+	reserve->fixture->config->reservation.nodes =
+		(struct dsm_node_list){ .count = count, .nodes = { 1, 2, 3 } };
+	manager_reconfigure(reserve->fixture->manager, reserve->fixture->config);
+}
+
+/* Node 2 has its key on LUNs 0 and 2, but @key on LUN 1. */
+static void let_peer_use_another_key(uint64_t key)
+{
+	log_in_with_only_the_arbiter_named();
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, wwid_of(1)), 0);
+	fixture_peer(reserve, 0, fixture_node_key(2));
+	fixture_peer(reserve, 2, fixture_node_key(2));
+	register_third_host(0, key);
+	register_third_host(1, key);
+}
+
+static void foreign_key_fails_the_fence_of_a_node_that_the_lun_never_showed(void **state)
+{
+	const struct dsm_reservation_request forced = { .op = DSM_RESERVATION_FENCE,
+							.key = fixture_node_key(2),
+							.force = true };
+	struct fixture_command_result result;
+
+	let_peer_use_another_key(FOREIGN_KEY);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	assert_true(has_event_text("may be using the key 1122334455660001"));
+	assert_int_equal(registrations(0, 2) + registrations(2, 2), 0);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	run_reservation_request(&forced, &result);
+	assert_int_equal(result.code, 0);
+}
+
+/* Nodes 2 and 66 share a bit in the stored set of the nodes that a LUN has shown. */
+static void unlisted_id_fails_a_fence_only_if_a_node_list_exists(void **state)
+{
+	let_peer_use_another_key(fixture_node_key(66));
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	list_nodes(2);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	assert_true(has_event_text("(node 66); correct the node list"));
+}
+
+static void fence_of_a_seen_node_can_be_repeated_despite_foreign_keys(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	register_third_host(0, FOREIGN_KEY);
+	register_third_host(1, FOREIGN_KEY);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	fixture_restart(reserve->fixture);
+	log_in_again();
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), 0);
+	list_nodes(3);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
+}
+
+static void check_fails_for_a_stray_key_with_a_fenced_nodes_id(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	list_nodes(2);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	register_third_host(1, FOREIGN_KEY + 1);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
+}
+
+static void check_fails_for_a_foreign_reservation_on_a_lun_that_was_left(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(1)), 0);
+	register_third_host(1, FOREIGN_KEY);
+	reserve->luns[1].type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
+	reserve->luns[1].registrations[0].holder = false;
+	reserve->luns[1].registrations[1].holder = true;
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -EKEYREJECTED);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -EKEYREJECTED);
+}
+
+static void lun_without_a_map_fails_a_fence_if_it_may_have_the_victims_key(void **state)
+{
+	struct config_claim *claim = &reserve->fixture->config->claim;
+
+	claim->exclude[claim->exclude_count++] = (struct config_pattern){ "*", "*01",
+									  CONFIG_PATTERN_WWID };
+	let_peer_join_unnoticed();
+	assert_null(map_of(2));
+	reserve->hangs[2] = true;
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), 0);
+	reserve->hangs[2] = false;
+	fixture_peer(reserve, 2, fixture_node_key(2));
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	assert_int_equal(registrations(0, 2) + registrations(1, 2), 0);
+	reserve->hangs[2] = true;
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -ENODATA);
+	reserve->hangs[2] = false;
+	drop_registrations(2);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+}
+
 static void fence_waits_2_s_for_a_plain_lun(void **state)
 {
 	struct fixture_command_result result;
@@ -1183,6 +1292,12 @@ int main(void)
 		ROW(fence_covers_a_plain_lun_with_a_stray_key),
 		ROW(fence_fails_if_its_victim_has_a_key_under_a_foreign_reservation),
 		ROW(check_fails_for_a_stray_key_with_a_members_id),
+		ROW(foreign_key_fails_the_fence_of_a_node_that_the_lun_never_showed),
+		ROW(unlisted_id_fails_a_fence_only_if_a_node_list_exists),
+		ROW(fence_of_a_seen_node_can_be_repeated_despite_foreign_keys),
+		ROW(check_fails_for_a_stray_key_with_a_fenced_nodes_id),
+		ROW(check_fails_for_a_foreign_reservation_on_a_lun_that_was_left),
+		ROW(lun_without_a_map_fails_a_fence_if_it_may_have_the_victims_key),
 		ROW(fence_waits_2_s_for_a_plain_lun),
 		ROW(retired_lun_with_the_victims_key_is_fenced_or_fails_the_fence),
 		ROW(retirement_that_cannot_be_stored_is_undone),

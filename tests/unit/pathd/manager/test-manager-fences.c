@@ -365,7 +365,7 @@ static void registration_for_a_fence_allows_no_io_after_a_restart(void **state)
 	assert_int_equal(registrations(2, 1), 0);
 }
 
-static void fence_skips_lun_of_another_cluster(void **state)
+static void fence_fails_for_a_foreign_lun_and_leaves_it_unchanged(void **state)
 {
 	struct fixture_command_result result;
 	uint32_t peers[3];
@@ -375,7 +375,7 @@ static void fence_skips_lun_of_another_cluster(void **state)
 		(struct fixture_lun){ .present = true, .naa = 4, .blocks = 2048 };
 	start_cluster(peers);
 	fence_node_two(&result);
-	assert_int_equal(result.code, 0);
+	assert_int_equal(result.code, -ENODATA);
 	assert_int_equal(result.parts, 4);
 	for (unsigned int lun = 0; lun < 3; lun++)
 		assert_int_equal(registrations(lun, 2), 0);
@@ -803,7 +803,7 @@ int main(void)
 		ROW(fence_record_survives_a_restart),
 		ROW(fence_keeps_the_reservation_of_a_lun_that_this_node_left),
 		ROW(registration_for_a_fence_allows_no_io_after_a_restart),
-		ROW(fence_skips_lun_of_another_cluster),
+		ROW(fence_fails_for_a_foreign_lun_and_leaves_it_unchanged),
 		ROW(fence_reserves_a_lun_that_lost_all_keys),
 		ROW(fence_covers_a_lun_on_which_only_the_peer_is_registered),
 		ROW(unregistered_node_cannot_fence),

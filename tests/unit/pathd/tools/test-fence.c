@@ -40,7 +40,6 @@
 #define UNREADABLE "{\"map\":\"log\",\"state\":\"unknown\",\"type\":\"none\",\"keys\":[]}"
 #define KEY(node) "{\"key\":\"aabbccccbbaa000" node "\",\"owner\":\"peer\",\"node\":" node "}"
 #define MEMBERS(list) "{\"parameters\":{\"membership\":\"member\",\"nodes\":[" list "]}}"
-#define MEMBER(node) "{\"node\":" node ",\"state\":\"removed\"}"
 #define NO_ARBITER                                                                                      \
 	{                                                                                               \
 		"ListMembers",                                                                          \
@@ -52,9 +51,6 @@
 	}
 #define UNLISTED_WARNING \
 	"fence_pathd: warning: node 7 is registered but not in the node list, so it cannot be fenced\n"
-#define WRONG_ID(node) \
-	"node " node   \
-	" has never been seen on the arbiter LUN, whereas node 7 is registered there but not in the node list; correct the list\n"
 
 struct row {
 	const char *name;
@@ -73,14 +69,14 @@ static const struct row rows[] = {
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"fence\",\"node\":2}" },
+	  "{\"action\":\"fence\",\"node\":2," },
 	{ "reboot acts like off",
 	  "action=reboot\nport=node-b\n",
 	  { NODE_1, { "ChangeReservation", DONE } },
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"fence\",\"node\":2}" },
+	  "{\"action\":\"fence\",\"node\":2," },
 	{ "extra Pacemaker parameters are ignored and nodename replaces plug",
 	  "# comment\n\n crm_feature_set = 3.16.2\nstonith-timeout=60\nno value\nnodename=node-c\n"
 	  " action = off \r\n",
@@ -88,14 +84,14 @@ static const struct row rows[] = {
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"fence\",\"node\":3}" },
+	  "{\"action\":\"fence\",\"node\":3," },
 	{ "off fences LUNs in the given order and stops after a lost race",
 	  "action=off\nplug=0x2\nluns=data,log\n",
 	  { NODE_1, { "\"map\":\"data\"", FAILS("126", "node 2 was faster") } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: data: node 2 was faster\n",
-	  "{\"action\":\"fence\",\"map\":\"data\",\"node\":2}" },
+	  "{\"action\":\"fence\",\"map\":\"data\",\"node\":2," },
 	{ "an incomplete fence reports the affected maps",
 	  "action=off\nplug=2\n",
 	  { NODE_1,
@@ -300,7 +296,7 @@ static const struct row rows[] = {
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"check_fence\"}" },
+	  "{\"action\":\"check_fence\",\"nodes\":[1,2,3]}" },
 	{ "monitor fails if a fence would fail",
 	  "action=monitor\n",
 	  { NODE_1, { "check_fence", FAILS("128", "this node is fenced") } },
@@ -308,22 +304,9 @@ static const struct row rows[] = {
 	  "",
 	  "fence_pathd: data: this node is fenced\n",
 	  "check_fence" },
-	{ "monitor fails if a listed node was never seen and an unlisted one is registered",
+	{ "monitor warns about an unlisted node",
 	  "action=monitor\n",
-	  { NODE_1,
-	    { "check_fence", DONE },
-	    { "ListMembers", MEMBERS(MEMBER("2")) },
-	    JOINED_WITH(KEY("7")) },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: " WRONG_ID("3"),
-	  "check_fence" },
-	{ "monitor only warns about an unlisted node if all listed ones were seen",
-	  "action=monitor\n",
-	  { NODE_1,
-	    { "check_fence", DONE },
-	    { "ListMembers", MEMBERS(MEMBER("2") "," MEMBER("3")) },
-	    JOINED_WITH(KEY("7")) },
+	  { NODE_1, { "check_fence", DONE }, JOINED_WITH(KEY("7")) },
 	  FENCE_DONE,
 	  "",
 	  UNLISTED_WARNING,
@@ -342,23 +325,24 @@ static const struct row rows[] = {
 	  "",
 	  "fence_pathd: add it\n",
 	  "ListMembers" },
-	{ "off fails if the node was never seen and an unlisted one is registered",
+	{ "off passes its node list, and warns about an unlisted node",
 	  "action=off\nplug=2\n",
 	  { NODE_1, { "ChangeReservation", DONE }, JOINED_WITH(KEY("7")) },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: fencing is incomplete, 2 may still be able to write: " WRONG_ID("2"),
-	  "\"fence\"" },
-	{ "off only warns about an unlisted node if the fenced one was seen",
-	  "action=off\nplug=2\n",
-	  { NODE_1,
-	    { "ChangeReservation", DONE },
-	    { "ListMembers", MEMBERS(MEMBER("2")) },
-	    JOINED_WITH(KEY("7")) },
 	  FENCE_DONE,
 	  "",
 	  UNLISTED_WARNING,
-	  "\"fence\"" },
+	  "\"nodes\":[1,2,3]" },
+	{ "off omits the node list for an older daemon, and then fails for an unlisted node",
+	  "action=off\nplug=2\n",
+	  { NODE_1,
+	    { "\"nodes\"",
+	      "{\"error\":\"org.varlink.service.InvalidParameter\",\"parameters\":{\"parameter\":\"nodes\"}}" },
+	    { "ChangeReservation", DONE },
+	    JOINED_WITH(KEY("7")) },
+	  FENCE_FAILED,
+	  "",
+	  "fence_pathd: fencing is incomplete, 2 may still be able to write: node 7 is registered but not in the node list; correct the list\n",
+	  "\"node\":2}" },
 	{ "off ignores the keys of node 0",
 	  "action=off\nplug=2\n",
 	  { NODE_1, { "ChangeReservation", DONE }, JOINED_WITH(KEY("0")) },
@@ -435,6 +419,7 @@ static struct fake_pathd *start_daemon(const struct fake_reply *replies)
 {
 	static const struct fake_reply defaults[] = {
 		{ "ListMembers", MEMBERS("") },
+		{ "check_fence", DONE },
 		JOINED_WITH(""),
 		{ 0 },
 	};
@@ -547,9 +532,9 @@ static void node_names_are_resolved_through_corosync(void **state)
 		const char *expected;
 	} cases[] = {
 		{ "action=list\n", FENCE_DONE, "alpha,\n10.0.0.2,\n" },
-		{ "action=off\nplug=alpha\n", FENCE_DONE, "\"node\":12}" },
-		{ "action=off\nplug=10.0.0.1\n", FENCE_DONE, "\"node\":12}" },
-		{ "action=off\nplug=12\n", FENCE_DONE, "\"node\":12}" },
+		{ "action=off\nplug=alpha\n", FENCE_DONE, "\"node\":12," },
+		{ "action=off\nplug=10.0.0.1\n", FENCE_DONE, "\"node\":12," },
+		{ "action=off\nplug=12\n", FENCE_DONE, "\"node\":12," },
 		/* 1 is a list index, not a node ID. */
 		{ "action=off\nplug=1\n", FENCE_FAILED, "unknown node 1:" },
 		/*
