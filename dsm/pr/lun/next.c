@@ -125,7 +125,10 @@ void reservation_fenced(struct dsm_reservation *pr)
 {
 	reservation_close(pr);
 	reservation_note_evidence(pr);
-	reservation_change_record(pr);
+	/* A leaving node may not have used its key during this boot, so the boot ID stays. */
+	if (pr->record.intent != DSM_RESERVATION_UNREGISTERED)
+		reservation_change_record(pr);
+	pr->record_dirty = true;
 	/* With an arbiter, the intent FENCED would make a node register that wants to leave. */
 	if (reservation_has_arbiter(pr) && pr->record.intent == DSM_RESERVATION_UNREGISTERED) {
 		pr->record.confirmed = false;
