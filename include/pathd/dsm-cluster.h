@@ -100,7 +100,8 @@ struct dsm_cluster_lun {
 	uint64_t reread_ms;      /* when a command last requested a new read of its keys */
 	uint32_t fresh_read;     /* the number of that read */
 	uint64_t user_ms;        /* time of its last DSM_CLUSTER_FIND_USER action */
-	uint64_t retry_ms;       /* remove no non-member's key before this time */
+	uint64_t retry_ms;       /* after a failure, remove no non-member's key until then; or 0 */
+	uint16_t fenced_peer;    /* a non-member whose key this node could not remove; 0: none */
 };
 
 enum dsm_cluster_phase {
@@ -180,6 +181,7 @@ enum dsm_cluster_action_kind {
 	DSM_CLUSTER_BROADCAST,
 	DSM_CLUSTER_READ_KEYS, /* read the keys of ->lun now, and then update ->lun->plain */
 	DSM_CLUSTER_DECLARE,   /* make the plain ->lun a cluster disk, and set ->lun->pr */
+	DSM_CLUSTER_REPORT,    /* ->lun->fenced_peer has changed */
 	DSM_CLUSTER_DONE,      /* ->command has finished, and the caller may free it */
 };
 

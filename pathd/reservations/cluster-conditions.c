@@ -120,12 +120,25 @@ enum dsm_reboot reservations_reboot_reason(const struct manager *manager)
 
 /* ---- maps ---- */
 
+static void check_fenced_peer(const struct reservation *reservation)
+{
+	struct event_origin *map = &reservation->map->origin;
+
+	if (reservation->lun && reservation->lun->dsm.fenced_peer != 0)
+		condition_raise(map, CONDITION_FENCED_NODE_REGISTERED,
+				"node %u was fenced or has left, but still has a key and can write",
+				reservation->lun->dsm.fenced_peer);
+	else
+		condition_clear(map, CONDITION_FENCED_NODE_REGISTERED);
+}
+
 void reservation_update_conditions(const struct reservation *reservation)
 {
 	struct map *map = reservation->map;
 	struct dsm_reservation_view view;
 	char owner_text[32];
 
+	check_fenced_peer(reservation);
 	dsm_reservation_view(reservation->pr, &view);
 	if (view.record->intent == DSM_RESERVATION_REGISTERED && view.record->confirmed &&
 	    view.foreign_key != 0) {

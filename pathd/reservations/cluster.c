@@ -282,6 +282,9 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 	case DSM_CLUSTER_MISSING:
 		reservation_report(cluster->manager, action);
 		break;
+	case DSM_CLUSTER_REPORT:
+		reservation_update_conditions(cluster_lun_of(action->lun)->reservation);
+		break;
 	case DSM_CLUSTER_DONE:
 		reservation_complete(cluster->manager, action->command);
 		prune_other_luns(cluster);

@@ -204,6 +204,37 @@ static bool check_members(struct dsm_cluster *cluster, struct dsm_cluster_lun *l
 	return nonmembers.count == 0 && cluster_feed(action, lun, DSM_RESERVATION_OPEN);
 }
 
+/* Report a fenced node's key, unless the first attempt to remove it is still to come. */
+static bool update_fenced_peer(const struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
+			       struct dsm_cluster_action *action)
+{
+	struct dsm_reservation_view view;
+	uint16_t found = 0;
+	bool will_remove;
+
+	if (!lun->pr)
+		return false;
+	dsm_reservation_view(lun->pr, &view);
+	for (size_t i = 0; i < view.snapshot->peer_count; i++)
+		if (dsm_roster_state(&cluster->roster, view.snapshot->peers[i]) == DSM_NODE_REMOVED)
+			found = view.snapshot->peers[i];
+	if (found == 0 && lun->retry_ms <= cluster->now_ms)
+		lun->retry_ms = 0;
+	will_remove =
+		(view.snapshot->registered && lun->reachable) ||
+		view.state == DSM_RESERVATION_STATE_JOINING ||
+		commands_are_fencing(cluster,
+				     reservation_key(reservation_key_cluster(cluster->key), found));
+	if (cluster->membership != DSM_MEMBERSHIP_MEMBER || !depends_on_arbiter(cluster, lun) ||
+	    (will_remove && lun->retry_ms == 0 && lun->fenced_peer == 0))
+		found = 0;
+	if (found == lun->fenced_peer)
+		return false;
+	lun->fenced_peer = found;
+	*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_REPORT, .lun = lun };
+	return true;
+}
+
 static bool on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
 		      struct dsm_cluster_action *action)
 {
@@ -214,6 +245,8 @@ static bool on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
 		.command = lun->command,
 	};
 	action->result = dsm_reservation_result(lun->pr, &action->text);
+	if (lun->command && action->result < 0 && lun->request.op == DSM_RESERVATION_FENCE)
+		lun->retry_ms = cluster->now_ms;
 	if (lun->command)
 		return commands_on_result(cluster, lun, action);
 	lun->needed_read = 0;
@@ -240,7 +273,8 @@ static bool lun_next(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
 	}
 	return commands_next_on_lun(cluster, lun, true, action) ||
 	       check_members(cluster, lun, action) ||
-	       commands_next_on_lun(cluster, lun, false, action);
+	       commands_next_on_lun(cluster, lun, false, action) ||
+	       update_fenced_peer(cluster, lun, action);
 }
 
 /* ---- interface ---- */

@@ -968,6 +968,41 @@ static void lun_without_a_map_fails_a_fence_if_it_may_have_the_victims_key(void 
 	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
 }
 
+static void key_that_a_fence_cannot_remove_is_a_problem_until_it_is_gone(void **state)
+{
+	struct config *config = reserve->fixture->config;
+	uint32_t peers[3];
+
+	config->reservation.abort = DSM_RESERVATION_ABORT_REQUIRE;
+	reserve->luns[1].quirks |= SIM_NO_ABORT;
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -EOPNOTSUPP);
+	for (int second = 0; second < 10; second++) {
+		assert_true(problem_of(EVENT_FENCED_NODE_REGISTERED).active);
+		run_event_loop_ms(1000);
+	}
+	config->reservation.abort = DSM_RESERVATION_ABORT_NONE;
+	manager_reconfigure(reserve->fixture->manager, config);
+	run_event_loop_ms(5000);
+	assert_int_equal(registrations(1, 2), 0);
+	assert_false(problem_of(EVENT_FENCED_NODE_REGISTERED).active);
+}
+
+static void fenced_nodes_key_is_a_problem_only_on_a_lun_that_was_left(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(1)), 0);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, wwid_of(0)), 0);
+	run_event_loop_ms(1000);
+	assert_true(problem_of(EVENT_FENCED_NODE_REGISTERED).active);
+	/* The other event is the removal of the key from LUN 2. */
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_FENCED_NODE_REGISTERED), 2);
+	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
+	assert_false(problem_of(EVENT_FENCED_NODE_REGISTERED).active);
+}
+
 static void fence_waits_2_s_for_a_plain_lun(void **state)
 {
 	struct fixture_command_result result;
@@ -1298,6 +1333,8 @@ int main(void)
 		ROW(check_fails_for_a_stray_key_with_a_fenced_nodes_id),
 		ROW(check_fails_for_a_foreign_reservation_on_a_lun_that_was_left),
 		ROW(lun_without_a_map_fails_a_fence_if_it_may_have_the_victims_key),
+		ROW(key_that_a_fence_cannot_remove_is_a_problem_until_it_is_gone),
+		ROW(fenced_nodes_key_is_a_problem_only_on_a_lun_that_was_left),
 		ROW(fence_waits_2_s_for_a_plain_lun),
 		ROW(retired_lun_with_the_victims_key_is_fenced_or_fails_the_fence),
 		ROW(retirement_that_cannot_be_stored_is_undone),
