@@ -34,7 +34,8 @@ static const struct dsm_quirks families[] = {
 		.wwid = "36001405", /* NAA 6 and LIO's IEEE OUI */
 		.flags = QUIRK(NO_ORDERED) | QUIRK(DRAINS_AT_LOGIN) | QUIRK(CHECKS_AT_EXECUTION) |
 			 QUIRK(HIDES_APTPL_KEYS) | QUIRK(REGISTERS_DESPITE_ERROR) |
-			 QUIRK(CHECK_WITH_READ) | QUIRK(PREEMPT_KEEPS_HOLDER),
+			 QUIRK(CHECK_WITH_READ) | QUIRK(PREEMPT_KEEPS_HOLDER) |
+			 QUIRK(ACCESS_BY_NAME),
 	},
 	/*
 	 * tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may

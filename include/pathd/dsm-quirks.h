@@ -31,6 +31,7 @@ enum dsm_quirk {
 	DSM_QUIRK_KEY_PER_LOGIN,            /* a registration does not apply to the next login */
 	DSM_QUIRK_INHERITS_KEYS,            /* a login can get the stale registration of any host */
 	DSM_QUIRK_REGISTERS_DESPITE_ERROR,  /* a REGISTER that returns 2/08/00 has succeeded */
+	DSM_QUIRK_ACCESS_BY_NAME,           /* see struct dsm_reservation_config */
 };
 
 static inline bool dsm_has_quirk(unsigned int flags, enum dsm_quirk quirk)

@@ -126,6 +126,7 @@ struct dsm_reservation_config {
 	 * again. Until then no command finds that key.
 	 */
 	bool hides_aptpl_keys;
+	bool access_by_name; /* it confuses the registrations of hosts with one initiator name */
 	bool preempt_keeps_sender; /* preempting one's own key never unregisters the sending path */
 	bool preempt_keeps_holder; /* the same, but only under an all-registrants reservation */
 	bool preempt_reports_clear;  /* a preempt raises the unit attention of a CLEAR */
@@ -438,6 +439,7 @@ struct dsm_reservation_view {
 	uint32_t checks;           /* incremented when the recheck after a SUSPECT event finishes */
 	bool checking;             /* that recheck is in progress */
 	uint64_t foreign_key;      /* a key from outside this cluster; 0: none */
+	uint16_t same_name_node;   /* with ->access_by_name: a node with our initiator name, or 0 */
 	uint32_t reads;            /* number of READ KEYS commands sent */
 	bool awaits_open;          /* registered, but the arbiter has not allowed I/O yet */
 	bool may_open;             /* open, or about to open without another OPEN event */

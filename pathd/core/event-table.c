@@ -380,9 +380,9 @@ static const struct event_row rows[] = {
 	  "LUN is the arbiter, fencing one node fences all other nodes too." },
 	{ EVENT_FENCE_UNRELIABLE, NULL, NULL, "fence-unreliable",
 	  "09fe9eeb5fe647f69755b7e45c531039", "A fence may not keep a node out of @PATHD_OBJECT@",
-	  "This target can give the stale registration of one host to a new session of another. "
-	  "A fenced node can then write again, and a path of a member can be refused until its next "
-	  "login. Use power fencing, or different target software." },
+	  "This target confuses the registrations of two hosts, so a fenced node can write again, "
+	  "and a path of a member can be refused. If the hosts share an initiator name, rename one. "
+	  "Otherwise use power fencing, or different target software." },
 	{ EVENT_LOCAL_SHORTAGE, NULL, NULL, "local-shortage", "5f2e159d59f64489b483d80ebb3c01c7",
 	  "pathd is short of memory, file descriptors or threads",
 	  "The cause is on this host. Working paths stay in use, but path checks and recovery may "

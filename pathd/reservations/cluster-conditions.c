@@ -163,8 +163,14 @@ void reservation_update_conditions(const struct reservation *reservation)
 				"other nodes");
 	else
 		condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
-	if (view.state == DSM_RESERVATION_STATE_JOINED &&
-	    map_has_quirk(map, DSM_QUIRK_INHERITS_KEYS))
+	if (view.same_name_node != 0)
+		condition_raise_with_hint(
+			&map->origin, CONDITION_FENCE_UNRELIABLE,
+			"run `pathctl pr leave --all` on both nodes, change the initiator name of one and reboot it, then run `pathctl pr join --all` on both",
+			"node %u has the same initiator name as this node, so the target confuses their registrations and a fence fails",
+			view.same_name_node);
+	else if (view.state == DSM_RESERVATION_STATE_JOINED &&
+		 map_has_quirk(map, DSM_QUIRK_INHERITS_KEYS))
 		condition_raise(&map->origin, CONDITION_FENCE_UNRELIABLE,
 				"this target can let a fenced node write again after a reconnect");
 	else

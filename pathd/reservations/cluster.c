@@ -281,6 +281,9 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 	case DSM_CLUSTER_SKIPPED:
 	case DSM_CLUSTER_MISSING:
 		reservation_report(cluster->manager, action);
+		if (action->kind ==
+		    DSM_CLUSTER_RESULT) /* the request may have read the full status */
+			reservation_update_conditions(cluster_lun_of(action->lun)->reservation);
 		break;
 	case DSM_CLUSTER_REPORT:
 		reservation_update_conditions(cluster_lun_of(action->lun)->reservation);

@@ -324,6 +324,7 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 	out->checks_at_execution = map_has_quirk(map, DSM_QUIRK_CHECKS_AT_EXECUTION);
 	out->hides_aptpl_keys = map_has_quirk(map, DSM_QUIRK_HIDES_APTPL_KEYS);
 	out->preempt_keeps_sender = map_has_quirk(map, DSM_QUIRK_PREEMPT_KEEPS_SENDER);
+	out->access_by_name = map_has_quirk(map, DSM_QUIRK_ACCESS_BY_NAME);
 	out->preempt_keeps_holder = map_has_quirk(map, DSM_QUIRK_PREEMPT_KEEPS_HOLDER);
 	out->preempt_reports_clear = map_has_quirk(map, DSM_QUIRK_PREEMPT_REPORTS_CLEAR);
 	out->command_timeout_ms = COMMAND_TIMEOUT_MS;

@@ -4,6 +4,8 @@
 
 #include "base/array.h"
 
+#include "pathd/reservation-key.h"
+
 #include "internal.h"
 
 #define ABORT_ATTEMPTS_MAX \
@@ -199,6 +201,36 @@ static bool may_be_member_again(const struct dsm_reservation *pr)
 		request->abort_method == DSM_ABORT_METHOD_RESET);
 }
 
+/*
+ * LIO treats a session as unregistered if it has the initiator name and portal group of the
+ * reservation holder, but another ISID, so its PREEMPT gets a conflict. In other portal groups, the
+ * sessions of one name gain and lose access together. Removing the key would hide that cause from
+ * the next fence, so this one stops first.
+ */
+static bool ensure_distinct_names(struct dsm_reservation *pr, struct dsm_reservation_nexus *through)
+{
+	const struct dsm_reservation_request *params = &pr->cur_request.params;
+	const uint16_t node = pr->observed.same_name_node;
+	const bool applies = pr->config->access_by_name && pr->support.status != SUPPORT_NO &&
+			     pr->observed.peers > 0;
+	const bool unconditional = params->op == DSM_RESERVATION_PREEMPT || params->force ||
+				   params->only_if_listed;
+
+	if (!applies || unconditional || pr->cur_request.tries > 0)
+		return true;
+	if (!pr->observed.status_fresh) {
+		reservation_send(pr, STEP_STATUS, through);
+		return false;
+	}
+	if (node == 0 || (params->key != 0 && reservation_key_node(params->key) != node))
+		return true;
+	reservation_request_finish(
+		pr, -EBADE,
+		"cannot fence node %u: it has the same initiator name as this node, and the target confuses their registrations; see `pathctl status`",
+		node);
+	return false;
+}
+
 bool reservation_preempt(struct dsm_reservation *pr)
 {
 	const struct dsm_reservation_request *params = &pr->cur_request.params;
@@ -228,6 +260,8 @@ bool reservation_preempt(struct dsm_reservation *pr)
 					   "pr reserve` first");
 		return false;
 	}
+	if (!ensure_distinct_names(pr, through))
+		return false;
 	if (params->op == DSM_RESERVATION_CHECK_FENCE) {
 		finish_check(pr);
 		return false;

@@ -139,6 +139,7 @@ struct reservation_observed {
 	uint32_t status_entries; /* all its entries with our key or old key */
 	uint32_t local_entries;  /* those of them under this node's initiator names */
 	bool duplicate_id;       /* it lists our key under another initiator's name */
+	uint16_t same_name_node; /* it lists that node's key under our initiator name; 0: none */
 };
 
 struct reservation_lun_support {

@@ -54,14 +54,21 @@ static void add_spare_key(struct reservation_observed *facts, uint64_t key)
 		facts->spare[facts->spares++] = key;
 }
 
+static bool has_peer(const struct reservation_observed *facts, uint16_t node)
+{
+	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
+		if (facts->peer_nodes[i] == node)
+			return true;
+	return false;
+}
+
 static void add_peer(struct reservation_observed *facts, uint16_t node)
 {
 	const size_t listed = MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes));
 
 	facts->peers++;
-	for (size_t i = 0; i < listed; i++)
-		if (facts->peer_nodes[i] == node)
-			return;
+	if (has_peer(facts, node))
+		return;
 	if (listed < ARRAY_SIZE(facts->peer_nodes))
 		facts->peer_nodes[listed] = node;
 	facts->peer_node_count++;
@@ -108,8 +115,7 @@ static void check_foreign_node_id(struct dsm_reservation *pr, uint64_t key)
 	if (params->nodes && reservation_key_node(key) != reservation_key_node(own_key(pr)))
 		facts->peer_in_other_cluster |= dsm_node_list_has(params->nodes,
 								  reservation_key_node(key));
-	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
-		facts->peer_in_other_cluster |= facts->peer_nodes[i] == reservation_key_node(key);
+	facts->peer_in_other_cluster |= has_peer(facts, reservation_key_node(key));
 }
 
 static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader,
@@ -145,6 +151,8 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		count_key(pr, scsi_pr_key_at(data, i));
 	for (uint32_t i = 0; i < keys.count && facts->foreign_key != 0; i++)
 		check_foreign_node_id(pr, scsi_pr_key_at(data, i));
+	if (!has_peer(facts, facts->same_name_node))
+		facts->same_name_node = 0;
 	if (facts->own > 0) /* our key has survived that reset */
 		pr->signs &= ~SIGN_RESET;
 	pr->cur_request.peer_key_absent &= facts->peer_key_count == 0;
@@ -218,6 +226,23 @@ static bool is_earlier_registration(const struct dsm_reservation *pr,
 	return moved == 0 && is_own_initiator(pr, registration->initiator);
 }
 
+/* If several nodes have our initiator name, the victim of a fence takes precedence. */
+static void note_same_name(struct dsm_reservation *pr,
+			   const struct scsi_pr_registration *registration)
+{
+	const bool is_peer = reservation_key_owner(registration->key, own_key(pr)) ==
+			     RESERVATION_KEY_PEER;
+
+	if (!pr->config->access_by_name || !is_peer ||
+	    !is_own_initiator(pr, registration->initiator))
+		return;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (reservation_is_port(&pr->nexuses[i].path, registration))
+			return; /* this host has had another node ID */
+	if (pr->observed.same_name_node == 0 || registration->key == pr->cur_request.params.key)
+		pr->observed.same_name_node = reservation_key_node(registration->key);
+}
+
 static void process_registration(struct dsm_reservation *pr,
 				 const struct scsi_pr_registration *registration)
 {
@@ -225,6 +250,8 @@ static void process_registration(struct dsm_reservation *pr,
 	const bool own = registration->key == record->key || registration->key == record->old_key;
 	const bool earlier = own && is_earlier_registration(pr, registration);
 
+	if (!own)
+		note_same_name(pr, registration);
 	if (earlier)
 		reservation_set_earlier_port(pr, registration);
 	pr->observed.own_earlier += earlier;
@@ -266,6 +293,7 @@ static void on_status(struct dsm_reservation *pr, const uint8_t *data, size_t le
 	pr->support.status = usable ? SUPPORT_YES : SUPPORT_NO;
 	pr->observed.status_fresh = usable && !pr->invalidated;
 	pr->observed.duplicate_id = false;
+	pr->observed.same_name_node = 0;
 	pr->observed.own_earlier = pr->observed.local_entries = pr->observed.status_entries = 0;
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		pr->nexuses[i].listed = false;

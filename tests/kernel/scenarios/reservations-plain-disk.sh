@@ -49,4 +49,3 @@ check "the fence succeeds" agent off
 check "node b has no key" has_registrations b 0
 kill -CONT "$pid_b"
 end_node b
-log_on_failure

@@ -190,7 +190,7 @@ static void read_config(struct world *world, size_t node, size_t lun,
 	out->check_interval_ms = CHECK_MS;
 	out->command_timeout_ms = 20000;
 	out->boot_id = host->boot_id;
-	out->checks_at_execution = quirks & SIM_ABORT_IGNORED;
+	out->checks_at_execution = out->access_by_name = quirks & SIM_ABORT_IGNORED;
 	out->preempt_keeps_sender = quirks & SIM_SENDER_STAYS;
 	out->preempt_keeps_holder = !(quirks & SIM_SENDER_GOES);
 	out->preempt_reports_clear = quirks & SIM_PREEMPT_IS_CLEAR;
