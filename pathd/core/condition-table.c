@@ -58,7 +58,7 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_POSSIBLY_FENCED] = ROW(POSSIBLY_FENCED, ERROR,
 		.hint = "reboot, then run `pathctl pr unfence --all`; if no other node has taken "
 			"over, add --without-reboot instead"),
-	[CONDITION_FENCED_NODE_REGISTERED] = ROW(FENCED_NODE_REGISTERED, WARNING,
+	[CONDITION_FENCE_INCOMPLETE] = ROW(FENCE_INCOMPLETE, WARNING,
 		.hint = "run `pathctl pr fence NODE --all`, which removes the key or reports the "
 			"cause; if it fails, power that node off"),
 	[CONDITION_NOT_RESERVED] = ROW(NOT_RESERVED, WARNING,

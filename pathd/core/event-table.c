@@ -342,6 +342,9 @@ static const struct event_row rows[] = {
 	  "A node that is not a cluster member was still registered on map @PATHD_OBJECT@",
 	  "The node has no key on the arbiter, so it was fenced or has left. pathd removes its "
 	  "key from this LUN, and retries if that fails. See pathd-cluster(7)." },
+	{ EVENT_FENCE_INCOMPLETE, NULL, NULL, "fence-incomplete",
+	  "980b9e3e4db743fdad9588f72f11d6d9", "A fenced node still has a key on map @PATHD_OBJECT@",
+	  "That node can write. Repeat the fence, or power the node off." },
 	{ EVENT_MISSING_LUN_SKIPPED, NULL, NULL, "missing-lun-skipped",
 	  "94e0edec51974d6884a2408419557ed5",
 	  "A fence, an unfence or a forced request skipped the missing map @PATHD_OBJECT@",

@@ -125,11 +125,11 @@ static void check_fenced_peer(const struct reservation *reservation)
 	struct event_origin *map = &reservation->map->origin;
 
 	if (reservation->lun && reservation->lun->dsm.fenced_peer != 0)
-		condition_raise(map, CONDITION_FENCED_NODE_REGISTERED,
+		condition_raise(map, CONDITION_FENCE_INCOMPLETE,
 				"node %u was fenced or has left, but still has a key and can write",
 				reservation->lun->dsm.fenced_peer);
 	else
-		condition_clear(map, CONDITION_FENCED_NODE_REGISTERED);
+		condition_clear(map, CONDITION_FENCE_INCOMPLETE);
 }
 
 void reservation_update_conditions(const struct reservation *reservation)

@@ -464,7 +464,7 @@ static void unprotect(struct map *map)
 	map_end_protection(map);
 	reservation_free(take(map->reservation));
 	condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
-	condition_clear(&map->origin, CONDITION_FENCED_NODE_REGISTERED);
+	condition_clear(&map->origin, CONDITION_FENCE_INCOMPLETE);
 	condition_clear(&map->origin, CONDITION_NOT_RESERVED);
 	condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
 	condition_clear(&map->origin, CONDITION_FENCE_UNRELIABLE);

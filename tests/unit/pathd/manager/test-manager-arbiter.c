@@ -978,14 +978,14 @@ static void key_that_a_fence_cannot_remove_is_a_problem_until_it_is_gone(void **
 	start_cluster(peers);
 	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), -EOPNOTSUPP);
 	for (int second = 0; second < 10; second++) {
-		assert_true(problem_of(EVENT_FENCED_NODE_REGISTERED).active);
+		assert_true(problem_of(EVENT_FENCE_INCOMPLETE).active);
 		run_event_loop_ms(1000);
 	}
 	config->reservation.abort = DSM_RESERVATION_ABORT_NONE;
 	manager_reconfigure(reserve->fixture->manager, config);
 	run_event_loop_ms(5000);
 	assert_int_equal(registrations(1, 2), 0);
-	assert_false(problem_of(EVENT_FENCED_NODE_REGISTERED).active);
+	assert_false(problem_of(EVENT_FENCE_INCOMPLETE).active);
 }
 
 static void fenced_nodes_key_is_a_problem_only_on_a_lun_that_was_left(void **state)
@@ -996,11 +996,10 @@ static void fenced_nodes_key_is_a_problem_only_on_a_lun_that_was_left(void **sta
 	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, wwid_of(1)), 0);
 	assert_int_equal(run_op(DSM_RESERVATION_FENCE, wwid_of(0)), 0);
 	run_event_loop_ms(1000);
-	assert_true(problem_of(EVENT_FENCED_NODE_REGISTERED).active);
-	/* The other event is the removal of the key from LUN 2. */
-	assert_int_equal(count_events_of(reserve->fixture, EVENT_FENCED_NODE_REGISTERED), 2);
+	assert_true(problem_of(EVENT_FENCE_INCOMPLETE).active);
+	assert_int_equal(count_events_of(reserve->fixture, EVENT_FENCE_INCOMPLETE), 1);
 	assert_int_equal(run_op(DSM_RESERVATION_FENCE, NULL), 0);
-	assert_false(problem_of(EVENT_FENCED_NODE_REGISTERED).active);
+	assert_false(problem_of(EVENT_FENCE_INCOMPLETE).active);
 }
 
 static void fence_waits_2_s_for_a_plain_lun(void **state)
