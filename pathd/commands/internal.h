@@ -23,8 +23,8 @@ struct manager_operations {
 	struct list map_removals; /* removals that wait for an NBD client to disconnect */
 	struct list path_waits;   /* reinstate commands that wait for their paths */
 	struct list config_steps; /* commands that apply the configuration files */
-	struct cluster_change
-		*cluster_change; /* a join or retirement that changes settings; or NULL */
+	/* a join or retirement that changes settings; or NULL */
+	struct cluster_change *cluster_change;
 	struct store_binding *required_disks;
 	size_t required_disk_count;
 };
