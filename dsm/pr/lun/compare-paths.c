@@ -154,8 +154,9 @@ bool reservation_gateways_verified(const struct dsm_reservation *pr)
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		if (!is_verified(pr, pr->nexuses[i].path.gateway))
 			return false;
-	for (size_t i = 0; i < pr->cur_request.absent_gateway_count; i++)
-		if (!is_verified(pr, pr->cur_request.absent_gateways[i]))
+	for (size_t i = 0; i < DSM_RESERVATION_GATEWAYS_MAX; i++)
+		if (pr->cur_request.absent_gateways[i] != 0 &&
+		    !is_verified(pr, pr->cur_request.absent_gateways[i]))
 			return false;
 	return true;
 }

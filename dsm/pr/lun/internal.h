@@ -169,8 +169,7 @@ struct reservation_request_state {
 	enum dsm_reservation_abort_method abort_method; /* how; outlasts the request */
 	unsigned int failed_aborts;
 	uint32_t released; /* number of paths on which RELEASE succeeded */
-	uint32_t absent_gateways[DSM_RESERVATION_GATEWAYS_MAX];
-	size_t absent_gateway_count;
+	uint32_t absent_gateways[DSM_RESERVATION_GATEWAYS_MAX]; /* unused entries are 0 */
 	int result;
 	char text[200];
 };

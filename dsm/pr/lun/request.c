@@ -147,10 +147,8 @@ void reservation_request_begin(struct dsm_reservation *pr,
 		.params = *params,
 		.since_ms = pr->now_ms,
 		.abort_method = request->abort_method,
-		.absent_gateway_count = MIN_OF(event->absent_gateway_count,
-					       ARRAY_SIZE(request->absent_gateways)),
 	};
-	for (size_t i = 0; i < request->absent_gateway_count; i++)
+	for (size_t i = 0; i < event->absent_gateway_count && i < DSM_RESERVATION_GATEWAYS_MAX; i++)
 		request->absent_gateways[i] = event->absent_gateways[i];
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].unresponsive = false;
