@@ -127,6 +127,7 @@ struct dsm_reservation_config {
 	 */
 	bool hides_aptpl_keys;
 	bool access_by_name; /* it confuses the registrations of hosts with one initiator name */
+	bool inherits_keys;        /* a login can get the stale registration of any host */
 	bool preempt_keeps_sender; /* preempting one's own key never unregisters the sending path */
 	bool preempt_keeps_holder; /* the same, but only under an all-registrants reservation */
 	bool preempt_reports_clear;  /* a preempt raises the unit attention of a CLEAR */
@@ -445,7 +446,8 @@ struct dsm_reservation_view {
 	bool may_open;             /* open, or about to open without another OPEN event */
 	bool peer_key_absent;      /* the LUN has confirmed that it lacks the last request's key */
 	bool seems_retired;        /* it stays unregistered until a key of this cluster appears */
-	bool aptpl; /* the LUN preserves its keys across a restart, if ->keys_known */
+	bool aptpl;         /* the LUN preserves its keys across a restart, if ->keys_known */
+	bool inherits_keys; /* as configured */
 	const struct dsm_reservation_snapshot *snapshot;
 };
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out);

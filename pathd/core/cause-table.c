@@ -226,6 +226,9 @@ static const struct cause_row rows[] = {
 	  "find the path with `pathctl path list`, and enable it with `pathctl path reinstate`" },
 	{ CAUSE_PATH_NOT_READY, 0, "path-not-ready", "Failed", CAUSE_STATUS_FAILED,
 	  "if this persists, see what the paths wait for (`pathctl path list`)" },
+	{ CAUSE_PATH_NOT_REGISTERED, 0, "path-not-registered", "Failed", CAUSE_STATUS_FAILED,
+	  "if the path has another key, run `pathctl pr unfence --all` while the other nodes are "
+	  "connected, and add --force if that key stays; otherwise check the array's log" },
 
 	/* The specified object does not exist. */
 	{ CAUSE_PORTAL_NOT_FOUND, 0, "portal-not-found", "NotFound", CAUSE_STATUS_FAILED,

@@ -110,6 +110,18 @@ static const struct dsm_reservation_nexus *find(const struct dsm_reservation_vie
 	return NULL;
 }
 
+const char *reservation_why_path_refused(const struct path *path)
+{
+	struct dsm_reservation_view view;
+	const struct dsm_reservation_nexus *nexus;
+
+	if (!path->map->reservation || path->registered)
+		return NULL;
+	dsm_reservation_view(path->map->reservation->pr, &view);
+	nexus = find(&view, path->id);
+	return nexus && !nexus->confirmed && *nexus->reason ? nexus->reason : NULL;
+}
+
 /* @preempted: another node has removed the key, so what this node registered is out of date. */
 static struct json_object *describe_path(const struct path *path,
 					 const struct dsm_reservation_nexus *nexus, bool preempted)
@@ -215,7 +227,7 @@ static bool is_skipped_as_missing(const struct map *map)
 static bool is_covered(const struct map *map, const struct dsm_reservation_view *view)
 {
 	return view->record->intent == DSM_RESERVATION_REGISTERED && !is_skipped_as_missing(map) &&
-	       view->state != DSM_RESERVATION_STATE_SPLIT &&
+	       view->state != DSM_RESERVATION_STATE_SPLIT && !view->inherits_keys &&
 	       (view->record->type != SCSI_PR_TYPE_NONE ||
 		view->reservation.type != SCSI_PR_TYPE_NONE);
 }
@@ -235,6 +247,8 @@ static void put_protected(struct json_object *out, const struct map *map)
 		put_number(out, "generation", view.generation);
 	put_flag(out, "missing", is_skipped_as_missing(map));
 	put_flag(out, "covered", is_covered(map, &view));
+	if (view.inherits_keys)
+		put_flag(out, "inherits_keys", true);
 	if (reservation_requires_reboot(map->reservation))
 		put_flag(out, "possibly_fenced", true);
 	if (map->manager->cluster->dsm.arbiter == &map->reservation->lun->dsm)

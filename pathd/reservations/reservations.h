@@ -84,6 +84,7 @@ int manager_reservation_retire(struct manager *manager, const char *map, bool fo
 struct json_object;
 struct map;
 struct map_record;
+struct path;
 struct reservation;
 struct store_fence;
 struct store_image;
@@ -116,6 +117,8 @@ bool reservation_is_fenced(const struct reservation *reservation);
 bool reservation_requires_reboot(const struct reservation *reservation);
 /** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
 const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state);
+/** Returns why this node cannot register its key on @path, which must have a map; or NULL. */
+const char *reservation_why_path_refused(const struct path *path);
 /** Returns whether the other nodes may have retired @map while this node was absent. NULL: false */
 bool map_seems_retired(const struct map *map);
 /** Returns whether any map has yet to determine if its reservation allows I/O. */

@@ -254,6 +254,10 @@ static int observe_path(const struct map_case *map_case, const struct path *path
 	else if (state == MANAGER_PATH_MARGINAL && !retries_failed_commands(path->map))
 		fault_set_cause(out, CAUSE_PATH_MARGINAL, -ENOLINK,
 				"avoided after repeated errors");
+	else if (state != MANAGER_PATH_FAILED && reservation_why_path_refused(path))
+		fault_set_cause(out, CAUSE_PATH_NOT_REGISTERED, -ENOLINK,
+				"cannot register this node's key on a path: %s",
+				reservation_why_path_refused(path));
 	else if (state != MANAGER_PATH_FAILED && !retries_failed_commands(path->map))
 		fault_set_cause(out, CAUSE_PATH_NOT_READY, -ENOLINK, "paths are not ready yet");
 	else if (dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE ||

@@ -42,17 +42,18 @@ test_profile() { # PROFILE FINDINGS FENCE [OPTION...]
 	new_array --profile "$1" --set write_ms=$write_ms "${@:4}"
 	run_trial
 	equals "$1: the findings" "$(findings)" "$2"
-	equals "$1: a node fences one with another name" "$(result_of fencing) $(member_of fencing initiator_names)" "ok: $3 2"
+	equals "$1: the fence of a node with another name" "$(result_of fencing) $(member_of fencing initiator_names)" "$3 2"
 	check_traces "$1"
 }
 
 test_profiles() {
-	test_profile scst "identity not-unique" preempt-and-abort
-	test_profile spdk "identity not-unique, reservations inherits-keys, registration per-login, write-drain failed" preempt
+	test_profile scst "identity not-unique" "ok: preempt-and-abort"
+	test_profile spdk "identity not-unique, reservations inherits-keys, registration per-login, fencing no-fence, write-drain failed" \
+		"problem: no-fence"
 	scripted unset write_ms >&2
 	run_trial
 	equals "spdk: fast writes do not hide the known defect" "$(result_of write-drain)" "warning: inconclusive"
-	test_profile strict "" preempt-and-abort --set 'product=~A[1]/"B" ;*'
+	test_profile strict "" "ok: preempt-and-abort" --set 'product=~A[1]/"B" ;*'
 	check "a pass is called evidence" grep -E 'passed [3-5] trials.*evidence, not proof' "$work/output"
 	check "module: login" attach "${scripted_ports[0]}"
 	equals "module: without it, the minimum wait applies" "$(map_field "$map" write_drain)" minimum_wait

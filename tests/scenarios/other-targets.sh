@@ -19,16 +19,6 @@ add_server() { # NAME OPTION...: sets $map; earlier servers keep running
 	check "$1: the LUN gets its own map with two paths" wait_until 20 has_new_map || exit 1
 }
 
-check_inherited_key() {
-	check "spdk: the status warns that fences are unreliable" wait_until 20 has_event fence-unreliable
-	scripted set inherited_key $((0x1234)) >&2
-	scripted reset "${scripted_ports[0]}" >&2
-	wait_until 20 eval 'ctl pr status "$map" --json | jq -e "any(.reservations[0].paths[][]; . == \"refused\")"' >&2
-	check "spdk: after a session has inherited a key, the node writes on its other path" writes
-	expected_failure "a path that inherits the stale key of another host stays refused until its next login" \
-		check "spdk: both paths are registered" has_admitted 2
-}
-
 start_pathd - <<CONF
 [map]
 policy = round-robin
@@ -48,7 +38,6 @@ for profile in scst spdk; do
 		check "$profile: both paths are registered" wait_until 20 has_admitted 2
 		check "$profile: the node writes" writes
 	done
-	[ $profile != spdk ] || check_inherited_key
 	wwid=$(map_field "$map" wwid)
 	add_server second-$profile --profile $profile
 	check "$profile: both servers report the same WWID" grep "^$wwid." <(map_field "$map" wwid)

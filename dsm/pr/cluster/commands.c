@@ -97,6 +97,10 @@ static const char hidden_key_text[] =
 	"of disconnected nodes, like LIO without explicit ACLs; if that node is powered off, run `pathctl pr fence NODE --all "
 	"--force`";
 
+static const char inherited_key_text[] =
+	"cannot fence reliably: this target can give another host's registration to a node without "
+	"a key; use power fencing, or accept the risk with --force or the quirk isolates-keys";
+
 static bool finish(struct dsm_cluster_command *command, struct dsm_cluster_lun *lun,
 		   enum dsm_cluster_action_kind kind, int result, const char *text,
 		   struct dsm_cluster_action *action)
@@ -638,6 +642,10 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 	if (action->result == 0 && !dsm_reservation_removed_key(lun->pr) &&
 	    fails_for_unknown_key(cluster, command, &view))
 		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, cluster->text, action);
+	if (action->result == 0 && has(command, FENCES) && view.inherits_keys &&
+	    !command->request.force)
+		return finish(command, lun, DSM_CLUSTER_RESULT, -EOPNOTSUPP, inherited_key_text,
+			      action);
 	return finish(command, lun, DSM_CLUSTER_RESULT, action->result, action->text, action);
 }
 

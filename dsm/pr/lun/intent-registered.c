@@ -55,7 +55,6 @@ static bool confirm(struct dsm_reservation *pr)
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].had_key |= pr->nexuses[i].confirmed;
 	reservation_confirm_all(pr);
-	pr->any_key = false;
 	return false;
 }
 

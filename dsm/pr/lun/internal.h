@@ -123,10 +123,11 @@ struct reservation_observed {
 	uint32_t peer_key_count;    /* with the peer key */
 	bool peer_in_other_cluster; /* a key has the peer's node ID but another cluster ID */
 	uint32_t peers;             /* with other keys of this cluster */
-	uint16_t peer_nodes[DSM_RESERVATION_NODES_MAX]; /* their node IDs, each once */
-	size_t peer_node_count;                         /* may exceed the size of the array */
-	uint32_t vacant;                                /* with the vacant key */
-	uint64_t digest;                                /* order-independent hash of all keys */
+	uint16_t peer_nodes[DSM_RESERVATION_NODES_MAX];         /* their node IDs, each once */
+	uint16_t peer_registrations[DSM_RESERVATION_NODES_MAX]; /* of each of these nodes */
+	size_t peer_node_count;                /* may exceed the size of the array */
+	uint32_t vacant;                       /* with the vacant key */
+	uint64_t digest;                       /* order-independent hash of all keys */
 	uint64_t foreign_key;                  /* a key from outside this cluster; 0: none */
 	uint64_t spare[RESERVATION_SPARE_MAX]; /* keys of no node: the vacant key and probe keys */
 	uint32_t spares;
@@ -171,7 +172,7 @@ struct reservation_request_state {
 	uint32_t released; /* number of paths on which RELEASE succeeded */
 	uint32_t absent_gateways[DSM_RESERVATION_GATEWAYS_MAX]; /* unused entries are 0 */
 	int result;
-	char text[200];
+	char text[256];
 };
 
 #define REASON_SIZE 128

@@ -100,6 +100,17 @@ bool reservation_step_registers(enum reservation_step step)
 	return step == STEP_REGISTER || step == STEP_REGISTER_SPARE || step == STEP_REGISTER_ANY;
 }
 
+/* An inherited registration may be the last one of a disconnected member, which would be fenced. */
+static bool may_replace_key(const struct dsm_reservation *pr)
+{
+	const struct reservation_observed *facts = &pr->observed;
+	bool may_be_last = false;
+
+	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
+		may_be_last |= pr->config->inherits_keys && facts->peer_registrations[i] == 1;
+	return pr->any_key && (!may_be_last || pr->cur_request.params.force);
+}
+
 static enum reservation_step register_step(const struct dsm_reservation *pr,
 					   struct dsm_reservation_nexus *nexus)
 {
@@ -121,7 +132,7 @@ static enum reservation_step register_step(const struct dsm_reservation *pr,
 	case GUESS_OLD:
 		return STEP_REGISTER_OLD;
 	case GUESS_OTHER:
-		return pr->any_key ? STEP_REGISTER_ANY : STEP_NONE;
+		return may_replace_key(pr) ? STEP_REGISTER_ANY : STEP_NONE;
 	case GUESS_SPARE:
 		break;
 	}

@@ -67,10 +67,16 @@ static void add_peer(struct reservation_observed *facts, uint16_t node)
 	const size_t listed = MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes));
 
 	facts->peers++;
-	if (has_peer(facts, node))
-		return;
-	if (listed < ARRAY_SIZE(facts->peer_nodes))
+	for (size_t i = 0; i < listed; i++) {
+		if (facts->peer_nodes[i] == node) {
+			facts->peer_registrations[i]++;
+			return;
+		}
+	}
+	if (listed < ARRAY_SIZE(facts->peer_nodes)) {
 		facts->peer_nodes[listed] = node;
+		facts->peer_registrations[listed] = 1;
+	}
 	facts->peer_node_count++;
 }
 

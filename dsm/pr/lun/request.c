@@ -243,8 +243,12 @@ static void finish_joined(struct dsm_reservation *pr)
 		confirmed += pr->nexuses[i].confirmed;
 		attached += pr->nexuses[i].path.nexus != 0;
 	}
-	reservation_request_finish(pr, 0, "registered on %zu of %zu paths%s%s", confirmed, attached,
-				   *warning ? "; warning: " : "", warning);
+	reservation_request_finish(
+		pr, 0, "registered on %zu of %zu paths%s%s%s", confirmed, attached,
+		*warning ? "; warning: " : "", warning,
+		pr->config->inherits_keys
+			? "; warning: fences fail on this target; see `pathctl status`"
+			: "");
 }
 
 static bool reserve(struct dsm_reservation *pr)

@@ -357,6 +357,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.peer_key_absent = pr->cur_request.peer_key_absent,
 		.seems_retired = reservation_seems_retired(pr),
 		.aptpl = reservation_uses_aptpl(pr),
+		.inherits_keys = pr->config->inherits_keys,
 		.snapshot = &pr->snapshot,
 	};
 }

@@ -237,11 +237,12 @@ def resize_without_key(run):
 
 def fence(run):
     """each node fences the other during a write, and an unfence restores its access"""
+    needs_force = run.script["reservations"] == "spdk"  # scenarios/fence-spdk.sh tests the refusal
     for survivor, fenced, node_id in ((run.a, run.b, 2), (run.b, run.a, 1)):
         before = len(run.array.logged("^holding"))
         write = background.submit(write_fails, fenced, run.disk, page(f"slow 1500;{node_id}"))
         wait_for("a write in the backing store", lambda: len(run.array.logged("^holding")) > before)
-        survivor.call("ChangeReservation", action="fence", node=node_id)
+        survivor.call("ChangeReservation", action="fence", node=node_id, force=needs_force)
         overwrite(run, survivor)
         write.result()
         for lun in run.luns:

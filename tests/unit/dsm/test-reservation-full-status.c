@@ -227,6 +227,35 @@ static void lasting_conflicts_cause_few_registrations(void **state)
 	}
 }
 
+/* B is disconnected, and the new sessions of A get both of its registrations. */
+static void unfence_replaces_the_last_key_of_a_peer_only_with_force(void **state)
+{
+	struct fixture *fixture = *state;
+	size_t inherited = 0;
+
+	join_both(fixture, SIM_SPDK);
+	fixture->keys_ambiguous = true;
+	fixture->nodes[A].config.inherits_keys = true;
+	fixture_crash(fixture, B, false);
+	reconnect(fixture, 0);
+	reconnect(fixture, 1);
+	for (size_t i = 0; i < fixture->lun.registration_count; i++) {
+		struct sim_registration *registration = &fixture->lun.registrations[i];
+
+		if (registration->key != KEY_B)
+			continue;
+		registration->port = fixture->nodes[A].paths[inherited].port;
+		registration->login = fixture->nodes[A].paths[inherited++].nexus;
+	}
+	pass(fixture, SETTLE_MS);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_B), 2);
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_UNFENCE, 0), 0);
+	assert_int_equal(sim_lun_count(&fixture->lun, KEY_B), 1);
+	assert_int_equal(submit_forced(fixture, A, DSM_RESERVATION_UNFENCE), 0);
+	assert_uses_both_paths(fixture);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -241,6 +270,7 @@ int main(void)
 		scenario(preempt_at_any_step_after_a_conflict_is_a_fence),
 		scenario(conflict_on_the_last_path_needs_the_arbiter),
 		scenario(lasting_conflicts_cause_few_registrations),
+		scenario(unfence_replaces_the_last_key_of_a_peer_only_with_force),
 	};
 
 	return cmocka_run_group_tests_name("READ FULL STATUS as evidence", tests, NULL, NULL);

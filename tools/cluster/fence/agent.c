@@ -326,6 +326,11 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 	if (is_state(reservation, "unknown") || !has(reservation, "generation") || !*type)
 		fault_set(&survey->uncertainty, -ENODATA,
 			  "map %s: cannot read the reservation state", map);
+	else if (flag_of(reservation, "inherits_keys"))
+		fault_set(
+			&survey->uncertainty, -ENODATA,
+			"map %s: the target can let a node without a key write; see `pathctl status`",
+			map);
 	/* Without a reservation, every initiator can write, whether it is registered or not. */
 	else if (strcmp(type, "none") == 0)
 		fault_set(&survey->uncertainty, -ENODATA,
