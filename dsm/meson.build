@@ -50,6 +50,7 @@ dsm_sources = files(
   'pr/lun/request.c',
   'pr/lun/reservation.c',
   'pr/lun/response.c',
+  'pr/lun/retry.c',
   'pr/lun/send.c',
   'pr/lun/unconfirmed.c',
   'probe/probe.c',

@@ -67,6 +67,7 @@ enum cause {
 	CAUSE_PATH_DISABLED,
 	CAUSE_PATH_NOT_READY,
 	CAUSE_PATH_NOT_REGISTERED,
+	CAUSE_RESERVATION_COMMAND_FAILED,
 
 	CAUSE_SIZES_DIFFER,      /* only some paths of a map have grown */
 	CAUSE_BAD_CONFIGURATION, /* error in the configuration files */

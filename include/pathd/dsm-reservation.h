@@ -425,7 +425,8 @@ struct dsm_reservation_snapshot {
 /** The current state; valid until the next event. */
 struct dsm_reservation_view {
 	enum dsm_reservation_state state;
-	const char *reason; /* one phrase, or "" */
+	const char *reason;  /* one phrase, or "" */
+	const char *failure; /* describes a command that keeps failing, or NULL */
 	const struct dsm_reservation_record *record;
 	bool keys_known; /* the next four fields hold the last values read */
 	uint32_t generation;

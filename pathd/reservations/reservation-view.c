@@ -74,6 +74,15 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 	return NULL;
 }
 
+const char *reservation_failing_command(const struct map *map)
+{
+	struct dsm_reservation_view view = { 0 };
+
+	if (map->reservation)
+		dsm_reservation_view(map->reservation->pr, &view);
+	return view.failure;
+}
+
 bool reservations_pending(const struct manager *manager)
 {
 	const struct map *map;

@@ -117,6 +117,8 @@ bool reservation_is_fenced(const struct reservation *reservation);
 bool reservation_requires_reboot(const struct reservation *reservation);
 /** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
 const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state);
+/** Describes a reservation command that the map's LUN keeps rejecting or ignoring; or NULL. */
+const char *reservation_failing_command(const struct map *map);
 /** Returns why this node cannot register its key on @path, which must have a map; or NULL. */
 const char *reservation_why_path_refused(const struct path *path);
 /** Returns whether the other nodes may have retired @map while this node was absent. NULL: false */

@@ -37,7 +37,8 @@ static bool has_own_problem(const struct map *map)
 	enum dsm_reservation_state state;
 
 	return (map->holds & MAP_HOLD_REJECTED) || map_is_removed(map) ||
-	       reservation_why_denied(map, &state);
+	       reservation_why_denied(map, &state) ||
+	       (reservation_failing_command(map) && map_count_usable(map, NULL) == 0);
 }
 
 /* Retries and marginal paths then follow from the errors of the LUN, and are no separate problems. */
@@ -211,8 +212,19 @@ static void add_own_problem(struct map_case *map_case)
 		add_load_failure(map_case);
 	else if (map_is_removed(map_case->map))
 		add_map_problem(map_case, removed, "removed by an administrator");
-	else
+	else if (!reservation_failing_command(map_case->map))
 		add_reservation_problem(map_case);
+}
+
+static void add_failing_command(struct map_case *map_case)
+{
+	static const struct fault fault = { .code = -EOPNOTSUPP,
+					    .cause = CAUSE_RESERVATION_COMMAND_FAILED };
+	const struct problem_report report = problem_report_of(PROBLEM_MAP, map_case->effect.map,
+							       &fault);
+
+	include_map(map_case, problem_add(map_case->list, &report, "%s",
+					  reservation_failing_command(map_case->map)));
 }
 
 /* ---- paths that fail although their session works ---- */
@@ -534,6 +546,7 @@ static void examine_map(void *owner, const struct map *map)
 {
 	struct map_case copy = *(const struct map_case *)owner, *map_case = &copy;
 	const bool unusable = has_own_problem(map);
+	const bool has_failing_command = reservation_failing_command(map);
 	const bool degraded = !unusable && map->status.state != MANAGER_MAP_OK;
 	const struct nexus *nexus;
 	const struct path *path;
@@ -543,11 +556,13 @@ static void examine_map(void *owner, const struct map *map)
 	if (map_is_in_transition(map))
 		return;
 	add_fewer_paths(map_case->list, map);
-	if (!unusable && !degraded && !map_case->findings)
+	if (!unusable && !degraded && !has_failing_command && !map_case->findings)
 		return;
 	map_case->effect = map_effect(map);
 	if (unusable)
 		add_own_problem(map_case);
+	if (has_failing_command)
+		add_failing_command(map_case);
 	list_for_each(path, &map->paths, in_map) {
 		include_map(map_case, session_problem(map_case->findings, path->nexus));
 		map_case->explained |= condition_is_active(&path->origin, CONDITION_PATH_MISMATCH);

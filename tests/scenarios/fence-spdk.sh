@@ -32,7 +32,7 @@ check "the status names the remedy for an inherited key" on a wait_until 20 has_
 check "the node writes on its other path" on a write_map
 check "the remedy succeeds" on a ctl pr unfence --all
 check "all paths are registered again" on a wait_until 20 has_admitted 4
-equals "the problem has ended" "$(on a problem_count path-not-registered)" 0
+equals "the status no longer has the problem" "$(on a problem_count path-not-registered)" 0
 check "the owner of that key is still a member" on b ctl pr verify --all
 
 refused "the fence fails" isolates-keys 1 agent a off b

@@ -106,12 +106,16 @@ static void refuse_unverified_gateway(struct dsm_reservation *pr)
 static void send_preempt(struct dsm_reservation *pr, struct dsm_reservation_nexus *through)
 {
 	const enum reservation_step step = preempt_step(pr);
+	const bool removes_nonmember = pr->cur_request.params.only_if_listed &&
+				       reservation_has_arbiter(pr);
 
 	pr->abort_digest = 0;
 	if (pr->cur_request.tries == 0)
 		pr->cur_request.abort_method = DSM_ABORT_METHOD_NONE;
 	if (step == STEP_NONE)
 		refuse_without_abort(pr);
+	else if (removes_nonmember && !reservation_may_attempt(pr, GOAL_NO_NONMEMBER))
+		reservation_request_finish(pr, -ENODATA, "the LUN rejects or ignores the preempt");
 	else
 		reservation_send_change(pr, step, through);
 }
@@ -154,6 +158,9 @@ static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 	const struct reservation_request_state *request = &pr->cur_request;
 	const bool certain = request->params.force || request->params.op == DSM_RESERVATION_PREEMPT;
 
+	/* The vacant key may be on a path of the peer. */
+	if (!certain && reservation_fail_if_unmet(pr, GOAL_TAKEOVER))
+		return;
 	/* The peer may still write with a key from before the cluster ID changed. */
 	if (pr->observed.peer_in_other_cluster && !certain)
 		reservation_request_finish(
@@ -178,6 +185,8 @@ static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 
 static void finish_check(struct dsm_reservation *pr)
 {
+	if (reservation_fail_if_unmet(pr, GOAL_TAKEOVER))
+		return;
 	if (preempt_step(pr) == STEP_NONE)
 		refuse_without_abort(pr);
 	else if (pr->observed.peer_in_other_cluster)
@@ -251,6 +260,9 @@ bool reservation_preempt(struct dsm_reservation *pr)
 		reservation_request_finish(pr, 0, "%s has no key", peer);
 		return false;
 	}
+	if (params->op != DSM_RESERVATION_PREEMPT &&
+	    reservation_fail_if_unmet(pr, GOAL_RESERVATION))
+		return false;
 	/* A fence creates the first reservation, so that cannot make it fail. */
 	if (params->op != DSM_RESERVATION_PREEMPT &&
 	    pr->observed.reservation.type == SCSI_PR_TYPE_NONE &&

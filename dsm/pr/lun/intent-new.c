@@ -163,6 +163,10 @@ bool reservation_on_new(struct dsm_reservation *pr)
 				  "this node has not registered its key yet");
 		return reservation_on_stable(pr);
 	}
+	if (!reservation_may_attempt(pr, GOAL_KEY)) {
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", reservation_failure(pr));
+		return reservation_on_stable(pr);
+	}
 	if (reservation_has_arbiter(pr) && pr->granted != DSM_NEED_ADMIT) {
 		pr->need = DSM_NEED_ADMIT;
 		reservation_enter_waiting(pr);

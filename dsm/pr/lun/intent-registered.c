@@ -125,7 +125,7 @@ static bool remove_old_key(struct dsm_reservation *pr, bool *again)
 		*again = true;
 		return true;
 	}
-	return reservation_sweep(pr, 0);
+	return reservation_may_attempt(pr, GOAL_NO_OLD_KEY) && reservation_sweep(pr, 0);
 }
 
 static bool request_needs_reservation(const struct reservation_request_state *request)
@@ -151,17 +151,13 @@ static bool maintain_reservation(struct dsm_reservation *pr, bool *again)
 			reservation_invalidate(pr);
 		return *again;
 	}
-	if (through && reservation_is_vacant(pr)) {
-		reservation_send(pr, STEP_PREEMPT_VACANT, through);
-		return true;
-	}
+	if (reservation_is_vacant(pr))
+		return reservation_attempt(pr, GOAL_TAKEOVER, STEP_PREEMPT_VACANT);
 	if (pr->record.type == SCSI_PR_TYPE_NONE || !through ||
 	    pr->observed.reservation.type != SCSI_PR_TYPE_NONE)
 		return false;
-	if (!pr->reserve_refused) {
-		reservation_send(pr, STEP_RESERVE, through);
-		return true;
-	}
+	if (!pr->reserve_refused)
+		return reservation_attempt(pr, GOAL_RESERVATION, STEP_RESERVE);
 	/* Fall back to the next best type, unless the type is configured. */
 	if (pr->config->type != SCSI_PR_TYPE_NONE || reservation_type(pr) == pr->record.type)
 		return false;
@@ -175,12 +171,8 @@ static bool maintain_reservation(struct dsm_reservation *pr, bool *again)
 /* APTPL takes effect with the next REGISTER, which a joined node would otherwise not send. */
 static bool activate_aptpl(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
-
-	if (!through || !reservation_uses_aptpl(pr) || pr->support.aptpl_active)
-		return false;
-	reservation_send(pr, STEP_CHECK_OWN_KEY, through);
-	return true;
+	return reservation_uses_aptpl(pr) && !pr->support.aptpl_active &&
+	       reservation_attempt(pr, GOAL_APTPL, STEP_CHECK_OWN_KEY);
 }
 
 static bool on_joined(struct dsm_reservation *pr)
@@ -226,7 +218,8 @@ static bool on_joined(struct dsm_reservation *pr)
 				  "this node's configured key differs from its registered key; run "
 				  "`pathctl pr rekey --all`");
 	else
-		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED, "%s", why);
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED, "%s",
+				  reservation_failure(pr) ?: why);
 	return reservation_on_stable(pr);
 }
 

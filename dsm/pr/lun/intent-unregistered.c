@@ -67,6 +67,10 @@ bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 		reservation_change_record(pr);
 		return true;
 	}
+	if (!reservation_may_attempt(pr, GOAL_MOVE)) {
+		reservation_enter(pr, DSM_RESERVATION_STATE_LEAVING, "%s", reservation_failure(pr));
+		return reservation_on_stable(pr);
+	}
 	if (reservation_hand_over(pr) ||
 	    reservation_sweep(pr, pr->observed.truncated ? UINT32_MAX : pr->observed.own) ||
 	    reservation_unregister_next(pr, false)) {

@@ -175,6 +175,26 @@ struct reservation_request_state {
 	char text[256];
 };
 
+/** What the commands that this node sends on its own initiative must achieve; see retry.c. */
+enum reservation_goal {
+	/* A fence depends on these. */
+	GOAL_KEY, /* a member that registers again finds its key */
+	GOAL_RESERVATION,
+	GOAL_TAKEOVER, /* the vacant key no longer holds the reservation */
+	/* A fence does not depend on these. */
+	GOAL_MOVE, /* a preempt of our key has removed its other registrations */
+	GOAL_NO_OLD_KEY,
+	GOAL_APTPL,
+	GOAL_NO_NONMEMBER,
+	GOAL_COUNT,
+};
+
+struct reservation_retry {
+	unsigned int attempts; /* since the goal was last met */
+	uint64_t next_ms;      /* make no attempt before this time */
+	uint64_t digest;       /* of the keys before the last attempt */
+};
+
 #define REASON_SIZE 128
 #define RESERVATION_SEEN_MAX 64 /* pathd's limit: more than the nodes that share a LUN */
 
@@ -246,6 +266,7 @@ struct dsm_reservation {
 	uint64_t seen[RESERVATION_SEEN_MAX];
 	uint64_t pause_until_ms;        /* send nothing before this time */
 	unsigned int unstable_commands; /* sent since the last stable state, for rate limiting */
+	struct reservation_retry retries[GOAL_COUNT];
 	uint32_t todo;
 };
 
@@ -257,6 +278,21 @@ enum scsi_pr_type reservation_type(const struct dsm_reservation *pr);
 
 /* response.c */
 void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reservation_event *event);
+
+/* retry.c */
+/** Whether the last command has failed because of its path, which then backs off instead. */
+bool reservation_is_path_error(const struct dsm_reservation *pr, enum reservation_status status);
+/** Count a completed command, if it has a goal. */
+void reservation_count_attempt(struct dsm_reservation *pr, enum reservation_step step,
+			       enum reservation_status status);
+/** Whether the backoff has expired. No timer is set for it; the periodic read of the keys suffices. */
+bool reservation_may_attempt(const struct dsm_reservation *pr, enum reservation_goal goal);
+/** Allow one immediate attempt for each goal that a request with @op may depend on. */
+void reservation_end_backoff(struct dsm_reservation *pr, enum dsm_reservation_op op);
+/** Describe why @goal stays unmet, or return NULL. */
+const char *reservation_goal_failure(const struct dsm_reservation *pr, enum reservation_goal goal);
+/** Like reservation_goal_failure(), for the most important goal that stays unmet. */
+const char *reservation_failure(const struct dsm_reservation *pr);
 
 /* read.c */
 void reservation_on_read(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
@@ -424,6 +460,11 @@ bool reservation_sweep(struct dsm_reservation *pr, uint32_t registrations);
  * ID this node took over is still registered. Returns true while that is in progress.
  */
 bool reservation_sweep_stale(struct dsm_reservation *pr);
+/** Whether our key has registrations that reservation_sweep_stale() should remove. */
+bool reservation_has_stale_keys(const struct dsm_reservation *pr);
+/** Send @step for @goal, each time on another registered path. Returns false during a backoff. */
+bool reservation_attempt(struct dsm_reservation *pr, enum reservation_goal goal,
+			 enum reservation_step step);
 /** Whether a path can preempt our key, and is certain to stay registered. */
 bool reservation_can_preempt_own_key(const struct dsm_reservation *pr);
 /** Send nothing on @nexus for an increasing delay. If @why is set, also mark it REFUSED. */
@@ -568,6 +609,8 @@ void reservation_request_tick(struct dsm_reservation *pr);
 /** Send a command that changes the LUN for the request. Too many of them fail the request. */
 void reservation_send_change(struct dsm_reservation *pr, enum reservation_step step,
 			     struct dsm_reservation_nexus *through);
+/** If @goal stays unmet, fail the request and return true. */
+bool reservation_fail_if_unmet(struct dsm_reservation *pr, enum reservation_goal goal);
 /** Describe the owner of @key. */
 void reservation_describe(const struct dsm_reservation *pr, uint64_t key, char text[32]);
 __attribute__((format(printf, 3, 4))) void reservation_request_finish(struct dsm_reservation *pr,

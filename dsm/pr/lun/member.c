@@ -306,8 +306,9 @@ static const char *find_obstacle(const struct dsm_reservation *pr)
 		return "not used because this node's configured key differs from its registered "
 		       "key; run `pathctl pr rekey --all`";
 	if (reservation_is_missing(pr))
-		return "not used because the LUN cannot be reserved; see type in [reservation] of "
-		       "pathd.conf";
+		return reservation_goal_failure(pr, GOAL_RESERVATION)
+			       ?: "not used because the LUN cannot be reserved; see type in [reservation] of "
+				  "pathd.conf";
 	return NULL;
 }
 

@@ -219,8 +219,32 @@ static bool read_next(struct dsm_reservation *pr)
 	return false;
 }
 
+static void reset_met_goals(struct dsm_reservation *pr)
+{
+	const struct reservation_observed *facts = &pr->observed;
+	const bool stays = pr->record.intent == DSM_RESERVATION_REGISTERED;
+	const bool joins = reservation_has_arbiter(pr) && !reservation_is_barred(pr) &&
+			   (stays || reservation_must_rejoin(pr));
+	const bool hands_over = pr->record.intent == DSM_RESERVATION_UNREGISTERED &&
+				reservation_is_held(pr) && !pr->swept;
+	const bool unmet[GOAL_COUNT] = {
+		[GOAL_KEY] = joins && facts->own == 0 && !facts->truncated,
+		[GOAL_RESERVATION] = stays && reservation_is_missing(pr) && !pr->reserve_refused,
+		[GOAL_TAKEOVER] = stays && reservation_is_vacant(pr),
+		[GOAL_MOVE] = stays ? reservation_has_stale_keys(pr) : hands_over,
+		[GOAL_NO_OLD_KEY] = stays && facts->old > 0,
+		[GOAL_APTPL] = stays && reservation_uses_aptpl(pr) && !pr->support.aptpl_active,
+		[GOAL_NO_NONMEMBER] = facts->digest == pr->retries[GOAL_NO_NONMEMBER].digest,
+	};
+
+	for (size_t goal = 0; goal < GOAL_COUNT; goal++)
+		if (!unmet[goal])
+			pr->retries[goal] = (struct reservation_retry){ 0 };
+}
+
 static bool evaluate(struct dsm_reservation *pr)
 {
+	reset_met_goals(pr);
 	pr->cur_request.keys_read = true;
 	pr->need = DSM_NEED_NOTHING;
 	reservation_note_abort(pr);

@@ -27,6 +27,11 @@ bool reservation_ready(const struct dsm_reservation *pr, const struct dsm_reserv
 	return nexus->path.nexus != 0 && nexus->backoff_until_ms <= pr->now_ms;
 }
 
+static bool has_own_key(const struct dsm_reservation_nexus *nexus)
+{
+	return nexus->registration == DSM_REGISTRATION_YES && !nexus->has_old_key;
+}
+
 struct dsm_reservation_nexus *reservation_pick_nexus(struct dsm_reservation *pr, bool registered)
 {
 	struct dsm_reservation_nexus *found = NULL;
@@ -34,8 +39,7 @@ struct dsm_reservation_nexus *reservation_pick_nexus(struct dsm_reservation *pr,
 
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
-		const bool has_key = nexus->registration == DSM_REGISTRATION_YES &&
-				     !nexus->has_old_key;
+		const bool has_key = has_own_key(nexus);
 		const unsigned int rank = 2 * (pr->cur_request.running && nexus->unresponsive) +
 					  !has_key;
 
@@ -45,6 +49,22 @@ struct dsm_reservation_nexus *reservation_pick_nexus(struct dsm_reservation *pr,
 		best = rank;
 	}
 	return found;
+}
+
+bool reservation_attempt(struct dsm_reservation *pr, enum reservation_goal goal,
+			 enum reservation_step step)
+{
+	const struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
+	const unsigned int attempts = pr->retries[goal].attempts;
+	const struct dsm_reservation_nexus *next;
+
+	if (!through || !reservation_may_attempt(pr, goal))
+		return false;
+	next = &pr->nexuses[attempts % pr->nexus_count];
+	if (attempts > 0 && has_own_key(next) && reservation_ready(pr, next) && !next->unresponsive)
+		through = next;
+	reservation_send(pr, step, through);
+	return true;
 }
 
 void reservation_backoff(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
@@ -162,8 +182,7 @@ bool reservation_register_next(struct dsm_reservation *pr)
 		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 		enum reservation_step step;
 
-		if (!reservation_ready(pr, nexus) ||
-		    (nexus->registration == DSM_REGISTRATION_YES && !nexus->has_old_key))
+		if (!reservation_ready(pr, nexus) || has_own_key(nexus))
 			continue;
 		if (nexus->registration == DSM_REGISTRATION_REFUSED)
 			nexus->registration = DSM_REGISTRATION_UNKNOWN;
@@ -259,14 +278,19 @@ bool reservation_can_preempt_own_key(const struct dsm_reservation *pr)
 	return present->type != SCSI_PR_TYPE_NONE && present->key == pr->record.key;
 }
 
+bool reservation_has_stale_keys(const struct dsm_reservation *pr)
+{
+	return pr->replaces_node || pr->observed.own > pr->nexus_count + STALE_REGISTRATIONS_MAX;
+}
+
 bool reservation_sweep_stale(struct dsm_reservation *pr)
 {
-	const bool has_too_many = pr->observed.own > pr->nexus_count + STALE_REGISTRATIONS_MAX;
 	struct dsm_reservation_nexus *mover;
 
 	if (pr->cur_request.running || pr->suspect)
 		return false;
-	if ((!has_too_many && !pr->replaces_node) || !reservation_can_preempt_own_key(pr)) {
+	if (!reservation_has_stale_keys(pr) || !reservation_may_attempt(pr, GOAL_MOVE) ||
+	    !reservation_can_preempt_own_key(pr)) {
 		pr->move_path_id = 0;
 		return false;
 	}

@@ -77,6 +77,16 @@ void reservation_send_change(struct dsm_reservation *pr, enum reservation_step s
 		reservation_send(pr, step, through);
 }
 
+bool reservation_fail_if_unmet(struct dsm_reservation *pr, enum reservation_goal goal)
+{
+	const char *failure = reservation_goal_failure(pr, goal);
+
+	if (!failure || reservation_may_attempt(pr, goal))
+		return false;
+	reservation_request_finish(pr, -EOPNOTSUPP, "%s", failure);
+	return true;
+}
+
 /* ---- starting a request ---- */
 
 static bool is_fenced_this_boot(const struct dsm_reservation *pr)
@@ -154,6 +164,8 @@ void reservation_request_begin(struct dsm_reservation *pr,
 		pr->nexuses[i].unresponsive = false;
 	pr->swept = false;
 	pr->pause_until_ms = 0;
+	if (!params->only_if_listed)
+		reservation_end_backoff(pr, params->op);
 	reservation_invalidate(pr);
 	switch (params->op) {
 	case DSM_RESERVATION_JOIN:
@@ -234,6 +246,8 @@ static void finish_joined(struct dsm_reservation *pr)
 	char why[REASON_SIZE] = "";
 	const char *warning = "";
 
+	if (reservation_fail_if_unmet(pr, GOAL_RESERVATION))
+		return;
 	if (reservation_awaits_nodes(pr, why))
 		warning = why;
 	else if (pr->replaces_node && !reservation_can_preempt_own_key(pr))
@@ -273,6 +287,8 @@ static bool reserve(struct dsm_reservation *pr)
 						   scsi_pr_type_name(wanted));
 		else if (reservation_awaits_nodes(pr, why))
 			reservation_request_finish(pr, -EBUSY, "%s", why);
+		else
+			reservation_fail_if_unmet(pr, GOAL_RESERVATION);
 		return false;
 	}
 	if (present->type != wanted) {
@@ -419,6 +435,8 @@ static bool rekey(struct dsm_reservation *pr)
 		if (pr->record.old_key == 0)
 			reservation_request_finish(pr, 0, "this node's key is %016llx",
 						   (unsigned long long)key);
+		else
+			reservation_fail_if_unmet(pr, GOAL_NO_OLD_KEY);
 		return false;
 	}
 	if (pr->observed.peer_key_count > 0) {
@@ -451,7 +469,9 @@ bool reservation_request_next(struct dsm_reservation *pr)
 	    (pr->state == DSM_RESERVATION_STATE_UNREGISTERED ||
 	     pr->state == DSM_RESERVATION_STATE_LEAVING))
 		return reservation_preempt_unregistered(pr);
-	if (finish_if_impossible(pr))
+	if (finish_if_impossible(pr) || reservation_fail_if_unmet(pr, GOAL_KEY))
+		return false;
+	if (reservation_request_leaves(pr) && reservation_fail_if_unmet(pr, GOAL_MOVE))
 		return false;
 	if (pr->state == DSM_RESERVATION_STATE_SPLIT)
 		return reservation_preempt_split(pr);

@@ -336,6 +336,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 	*out = (struct dsm_reservation_view){
 		.state = pr->state,
 		.reason = pr->reason,
+		.failure = reservation_failure(pr),
 		.record = &pr->record,
 		.keys_known = pr->observed.keys_known,
 		.generation = pr->observed.generation,

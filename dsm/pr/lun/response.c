@@ -285,7 +285,7 @@ static void on_check_own_key(struct dsm_reservation *pr, struct dsm_reservation_
 	} else if (pr_status == PR_STATUS_CONFLICT) {
 		nexus->registration = DSM_REGISTRATION_UNKNOWN;
 		nexus->confirmed = false;
-	} else {
+	} else if (request->conflict_nexus != 0 || reservation_is_path_error(pr, pr_status)) {
 		reservation_backoff(pr, nexus, NULL);
 	}
 	request->conflict_nexus = 0;
@@ -376,7 +376,7 @@ static void on_preempt(struct dsm_reservation *pr, enum reservation_step step,
 static void on_reserve(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 		       enum reservation_status pr_status)
 {
-	if (pr_status != PR_STATUS_GOOD && pr_status != PR_STATUS_RETRY)
+	if (pr_status == PR_STATUS_UNKNOWN && reservation_is_path_error(pr, pr_status))
 		reservation_backoff(pr, nexus, NULL);
 	if (pr_status != PR_STATUS_UNSUPPORTED)
 		return;
@@ -494,6 +494,7 @@ void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reserv
 		pr_status = PR_STATUS_UNKNOWN;
 	if (retry_with_all_ports(nexus, step, pr_status))
 		return; /* the command is repeated with ALL_TG_PT */
+	reservation_count_attempt(pr, step, pr_status);
 	if (step == STEP_GROUP_KEYS || step == STEP_GROUP_RESERVATION)
 		reservation_on_group(pr, nexus, step, pr_status, event);
 	else if (step < STEP_REGISTER)

@@ -18,6 +18,7 @@
                  "discards" them, or the target "rejects" it
   inherited_key  a new session has this key from its first PERSISTENT RESERVE OUT
   ignore_reserve RESERVE succeeds without any effect
+  ignore_register   the same for REGISTER
   unenforced     no read or write conflicts
   conflicts      further operation codes that conflict like a write"""
 
@@ -116,6 +117,8 @@ class Reservations:
 
     def register(self, session, key, aptpl):
         sender = registrant(session)
+        if session.portal_script("ignore_register", False):
+            return ACCEPTED
         if aptpl and not capabilities(session)[2] & 1:
             return illegal(0x26)
         if key and sender not in self.keys and len(self.keys) >= session.portal_script("max_keys", 1000):

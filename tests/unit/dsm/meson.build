@@ -64,6 +64,7 @@ foreach name : [
   'reservation-gateways',
   'reservation-holders',
   'reservation-registers',
+  'reservation-retries',
   'reservation-duplicate-id',
   'reservation-luns',
   'scsi2',
