@@ -10,6 +10,7 @@
 
 #define BLOCKED_PAUSE_MS 1000
 #define READ_PAUSE_MS 1000
+#define WRITE_MS 60000 /* estimate: the longest that a LUN works on a write */
 #define STATUS_ROW_MAX (28 + SCSI_PR_INITIATOR_SIZE)
 
 /* Return the key that this node has on the LUN, or is about to register. */
@@ -124,10 +125,25 @@ static void check_foreign_node_id(struct dsm_reservation *pr, uint64_t key)
 	facts->peer_in_other_cluster |= has_peer(facts, reservation_key_node(key));
 }
 
+static void note_possible_removal(struct dsm_reservation *pr, uint64_t previous_digest)
+{
+	struct reservation_removal *removal = &pr->removal;
+	const uint32_t increments = reservation_gen_offset(pr) - pr->expected_offset;
+	bool has_same_keys;
+
+	if (pr->now_ms >= removal->until_ms)
+		*removal = (struct reservation_removal){ .digest = previous_digest };
+	has_same_keys = previous_digest == removal->digest &&
+			pr->observed.digest == removal->digest && !pr->observed.truncated;
+	removal->increments = has_same_keys ? MAX_OF(removal->increments, increments) : UINT32_MAX;
+	removal->until_ms = pr->now_ms + WRITE_MS;
+}
+
 static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader,
 		    const uint8_t *data, size_t length)
 {
 	struct reservation_observed *facts = &pr->observed;
+	const uint64_t previous_digest = facts->digest;
 	struct scsi_pr_keys keys;
 
 	if (scsi_pr_keys_decode(data, length, &keys) < 0)
@@ -163,7 +179,7 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		pr->signs &= ~SIGN_RESET;
 	pr->cur_request.peer_key_absent &= facts->peer_key_count == 0;
 	if (facts->keys_known && reservation_gen_offset(pr) != pr->expected_offset) {
-		pr->key_removal_ms = pr->now_ms;
+		note_possible_removal(pr, previous_digest);
 		pr->cur_request.commands_finished =
 			false; /* the peer may have registered again and written */
 	}
