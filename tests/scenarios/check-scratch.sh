@@ -99,6 +99,8 @@ test_unsuitable_luns() {
 	check "that key remains" has_keys 7,7
 	intact equals "only the host has written" "$(grep -c '^write ' "$work/scripted.log")" 2
 	check "host: logout" ctl logout "$attach_target"
+	scripted remove 0 >&2
+	refused "a missing LUN does not get the 30 s of an attach" "does not present LUN 0" 1 timeout 25 "${trial[@]}"
 }
 
 test_safety() {

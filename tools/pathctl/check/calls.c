@@ -89,6 +89,7 @@ struct json_object *check_call_at(struct target_check *check, const char *socket
 			      &reply, &fault) < 0) {
 		check_fail(check, "%s", fault.text);
 	}
+	check->call_error = fault.code;
 	return reply;
 }
 

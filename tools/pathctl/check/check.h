@@ -46,6 +46,7 @@ struct target_check {
 	struct json_object *entry;    /* the running check's entry in the report */
 	enum verdict worst;
 	struct check_limit limit;
+	int call_error;               /* the negative errno of the last API call, or 0 */
 	char error[CHECK_ERROR_SIZE]; /* why the last call or command has failed */
 
 	/* For private daemons. */

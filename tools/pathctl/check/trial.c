@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* A trial checks a target through a private daemon, which must first discover it and log in. */
+#include <errno.h>
 #include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,8 @@
 #define DEFAULT_INITIATOR "iqn.2026-12.org.pathd:trial"
 #define SECOND_INITIATOR DEFAULT_INITIATOR "2"
 #define LOGIN_MS 120000 /* as for `pathctl login` */
+#define ATTACH_MS 30000 /* as for `pathctl lun attach` */
+#define PRESENT_MS 3000 /* our limit for the target to present a LUN that already exists */
 #define SETTLE_MS 5000  /* our limit: the tests that follow a login take a few round trips */
 
 struct trial {
@@ -337,7 +340,7 @@ static void conclude_connected(struct target_check *check, struct json_object *r
 			 luns == 1 ? "" : "s");
 }
 
-static bool attach_only_lun(struct target_check *check)
+static bool attach_within(struct target_check *check, uint32_t wait_ms)
 {
 	struct json_object *parameters = json_object_new_object();
 	cleanup(json_putp) struct json_object *reply = NULL;
@@ -345,8 +348,16 @@ static bool attach_only_lun(struct target_check *check)
 	json_add_text(parameters, "target", text_of(check->login, "target"));
 	json_add_number(parameters, "lun", check->trial->only_lun);
 	json_add_number(parameters, "paths", 1);
+	json_add_number(parameters, "wait_ms", wait_ms);
 	reply = check_call(check, "AttachLun", parameters);
 	return reply != NULL;
+}
+
+/* AttachLun waits for a missing LUN as long as for a slow one. */
+static bool attach_only_lun(struct target_check *check)
+{
+	return attach_within(check, PRESENT_MS) ||
+	       (check->call_error != -ENOENT && attach_within(check, ATTACH_MS));
 }
 
 /* Returns the number of LUNs after the Login with @reply. If that is 0, sets check->error. */
