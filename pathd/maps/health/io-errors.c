@@ -80,6 +80,23 @@ static bool is_reported_by_state(const struct volume *volume, bool conflict)
 	       (conflict && map->reservation);
 }
 
+/* dm-multipath fails no path for a reservation conflict, so only the kernel's log names the path. */
+static void suspect_key_of_disk(struct manager *manager, const char *device)
+{
+	struct map *map;
+	struct path *path;
+	char name[32];
+
+	list_for_each(map, &manager->maps->all, node)
+		list_for_each(path, &map->paths, in_map)
+			if (map->reservation && path->registered &&
+			    strcmp(path_device(path, name), device) == 0) {
+				path->key.conflict = true;
+				map_suspect_keys(map);
+				return;
+			}
+}
+
 static void on_failed_request(struct manager *manager, enum kernel_log_kind kind,
 			      const struct kernel_log_error *logged)
 {
@@ -87,6 +104,8 @@ static void on_failed_request(struct manager *manager, enum kernel_log_kind kind
 					.limit = manager_now_ms(manager) + PLANE_ERROR_MS };
 	struct volume volume;
 
+	if (kind == KERNEL_LOG_WRITE && report.kind == REPORT_CONFLICT)
+		suspect_key_of_disk(manager, logged->device);
 	if (!volume_find(manager, logged->device, &volume) ||
 	    (kind == KERNEL_LOG_READ && may_be_probe(&volume, logged)))
 		return;

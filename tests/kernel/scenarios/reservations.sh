@@ -48,6 +48,13 @@ check "a dropped session logs in again" wait_until 60 eval '[ "$(logins)" -gt "$
 check "both paths are active again" wait_until 60 has_active "$map" 2
 equals "the registrations are unchanged" "$(listed)" "$before"
 
+check "another program unregisters one path" sg_persist --out --register --param-rk=aabbccccbbaa0001 "/dev/$(disks_of 2)"
+check "a write gets a conflict" eval '! write 100'
+check "that path is registered again" wait_until 30 has_registrations a 2
+check "it becomes active again" wait_until 30 eval 'has_registered 2 && has_active "$map" 2'
+check "writes succeed again" write 100
+before=$(listed)
+
 exec {user}<"/dev/mapper/$map"
 fails_with "pr leave is refused while the map is open" "map-in-use:is in use" ctl pr leave "$map"
 equals "the refused leave removes no registration" "$(listed)" "$before"
