@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 
 #include "pathd/cause.h"
+#include "pathd/dsm-quirks.h"
 
 #include "reservation.h"
 #include "util/memory.h"
@@ -70,12 +71,25 @@ static void audit(struct manager *manager, enum event event, const char *map,
 		      "%s by %s: %s%s", what, requester, failed ? "failed: " : "", text);
 }
 
+/* istgt can remove the sender's own keys, which looks like a lost race. */
+static bool may_have_fenced_itself(const struct dsm_cluster_action *action)
+{
+	const struct reservation *reservation = cluster_lun_of(action->lun)->reservation;
+
+	return action->result == -ENOKEY && removes_key(&action->lun->request) &&
+	       reservation_is_fenced(reservation) &&
+	       map_has_quirk(reservation->map, DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS);
+}
+
 static void describe_result(const struct dsm_cluster_action *action, char text[FAULT_TEXT_MAX])
 {
 	struct dsm_reservation_view view;
 
 	if (action->kind != DSM_CLUSTER_SKIPPED) {
-		snprintf(text, FAULT_TEXT_MAX, "%s", action->text);
+		snprintf(text, FAULT_TEXT_MAX, "%s%s", action->text,
+			 may_have_fenced_itself(action)
+				 ? ", or the target has removed the wrong keys, which is a known defect of it; use power fencing"
+				 : "");
 		return;
 	}
 	dsm_reservation_view(action->lun->pr, &view);

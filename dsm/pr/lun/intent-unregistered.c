@@ -82,8 +82,8 @@ bool reservation_on_intent_unregistered(struct dsm_reservation *pr)
 		return reservation_on_stable(pr);
 	}
 	reservation_enter(pr, DSM_RESERVATION_STATE_UNREGISTERED,
-			  "the LUN still has %u of this node's registrations, which cannot be "
-			  "removed while their paths are down",
+			  "the LUN still has %u of this node's registrations, because their "
+			  "paths are down or the target has not removed them",
 			  pr->observed.own + reservation_count_abandoned(pr));
 	return reservation_on_stable(pr);
 }
