@@ -171,8 +171,9 @@ void reservation_update_conditions(const struct reservation *reservation)
 			view.same_name_node);
 	else if (view.state == DSM_RESERVATION_STATE_JOINED &&
 		 map_has_quirk(map, DSM_QUIRK_INHERITS_KEYS))
-		condition_raise(&map->origin, CONDITION_FENCE_UNRELIABLE,
-				"fences fail, because this target can let a fenced node write again after a reconnect");
+		condition_raise(
+			&map->origin, CONDITION_FENCE_UNRELIABLE,
+			"fences fail, because this target can let a fenced node write again after a reconnect");
 	else
 		condition_clear(&map->origin, CONDITION_FENCE_UNRELIABLE);
 }

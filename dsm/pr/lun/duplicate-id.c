@@ -105,7 +105,7 @@ bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 	}
 	/* Our key was removed since READ KEYS, or READ FULL STATUS omits it. Count once more. */
 	if (pr->observed.status_fresh && pr->observed.status_complete &&
-	    pr->observed.status_entries == 0 && !pr->keys_reread) {
+	    pr->observed.local_entries == 0 && !pr->observed.duplicate_id && !pr->keys_reread) {
 		pr->keys_reread = true;
 		pr->observed.keys_fresh = false;
 		*again = true;

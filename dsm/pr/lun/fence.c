@@ -221,7 +221,7 @@ static bool ensure_distinct_names(struct dsm_reservation *pr, struct dsm_reserva
 	const struct dsm_reservation_request *params = &pr->cur_request.params;
 	const uint16_t node = pr->observed.same_name_node;
 	const bool applies = pr->config->access_by_name && pr->support.status != SUPPORT_NO &&
-			     pr->observed.peers > 0;
+			     pr->observed.peer_node_count > 0;
 	const bool unconditional = params->op == DSM_RESERVATION_PREEMPT || params->force ||
 				   params->only_if_listed;
 
@@ -293,8 +293,8 @@ bool reservation_preempt_unregistered(struct dsm_reservation *pr)
 {
 	const struct dsm_reservation_request *params = &pr->cur_request.params;
 	const bool is_check = params->op == DSM_RESERVATION_CHECK_FENCE;
-	const uint32_t victims = params->key != 0 ? pr->observed.peer_key_count
-						  : pr->observed.peers;
+	const size_t victims = params->key != 0 ? pr->observed.peer_key_count
+						: pr->observed.peer_node_count;
 
 	/* Only a reservation stops a node without a key, but it would lock out a new owner. */
 	if (reservation_seems_retired(pr)) {

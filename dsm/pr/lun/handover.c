@@ -127,7 +127,8 @@ bool reservation_awaits_holder(struct dsm_reservation *pr)
 	if (pr->vacant_on == 0)
 		return false;
 	/* Any remaining registration of our key belongs to a node with a duplicate ID. */
-	if (vacant && (pr->observed.peers + pr->observed.own > 0 || pr->observed.truncated)) {
+	if (vacant &&
+	    (pr->observed.peer_node_count + pr->observed.own > 0 || pr->observed.truncated)) {
 		if (pr->now_ms < pr->vacant_until_ms)
 			return true;
 		/* the peers are down, and will find the key when they return */
@@ -142,7 +143,8 @@ bool reservation_awaits_holder(struct dsm_reservation *pr)
 
 uint32_t reservation_count_abandoned(const struct dsm_reservation *pr)
 {
-	return pr->observed.peers == 0 && !pr->observed.truncated ? pr->observed.vacant : 0;
+	return pr->observed.peer_node_count == 0 && !pr->observed.truncated ? pr->observed.vacant
+									    : 0;
 }
 
 bool reservation_abandon_next(struct dsm_reservation *pr)

@@ -34,7 +34,7 @@ bool reservation_is_foreign(const struct dsm_reservation *pr)
 							   reservation_key_cluster(pr->config->key);
 	const bool own_key_is_new = pr->record.intent == DSM_RESERVATION_FOREIGN ||
 				    (pr->join == JOIN_WITHOUT_KEY && !pr->record.confirmed);
-	const bool used_by_cluster = facts->peers + facts->vacant > 0 ||
+	const bool used_by_cluster = facts->peer_node_count + facts->vacant > 0 ||
 				     (facts->own > 0 && !own_key_is_new);
 
 	return facts->foreign_key != 0 &&
@@ -181,7 +181,8 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 {
 	const bool duplicate_id = pr->record.intent == DSM_RESERVATION_DUPLICATE_ID;
 	const bool peer_has_joined = !duplicate_id && reservation_has_arbiter(pr) &&
-				     pr->observed.peers > 0 && !reservation_is_foreign(pr);
+				     pr->observed.peer_node_count > 0 &&
+				     !reservation_is_foreign(pr);
 
 	/* Remove the registrations made before the collision was detected. */
 	if (reservation_withdraw(pr))

@@ -122,26 +122,32 @@ struct reservation_observed {
 	uint32_t old;               /* with the record's old key */
 	uint32_t peer_key_count;    /* with the peer key */
 	bool peer_in_other_cluster; /* a key has the peer's node ID but another cluster ID */
-	uint32_t peers;             /* with other keys of this cluster */
-	uint16_t peer_nodes[DSM_RESERVATION_NODES_MAX];         /* their node IDs, each once */
+	uint16_t peer_nodes[DSM_RESERVATION_NODES_MAX]; /* the other nodes that have a key */
 	uint16_t peer_registrations[DSM_RESERVATION_NODES_MAX]; /* of each of these nodes */
 	size_t peer_node_count;                /* may exceed the size of the array */
 	uint32_t vacant;                       /* with the vacant key */
 	uint64_t digest;                       /* order-independent hash of all keys */
 	uint64_t foreign_key;                  /* a key from outside this cluster; 0: none */
-	uint64_t spare[RESERVATION_SPARE_MAX]; /* keys of no node: the vacant key and probe keys */
-	uint32_t spares;
-	bool truncated; /* the key list was truncated */
+	uint64_t spare[RESERVATION_SPARE_MAX]; /* the vacant key and probe keys; then 0 */
+	bool truncated;                        /* the key list was truncated */
 	bool reservation_fresh, reservation_known;
 	struct scsi_pr_reservation reservation;
-	bool status_fresh;       /* READ FULL STATUS was read after READ KEYS */
-	bool status_complete;    /* READ FULL STATUS was not truncated */
-	uint32_t own_earlier;    /* its entries with our key that predate the unconfirmed ones */
-	uint32_t status_entries; /* all its entries with our key or old key */
-	uint32_t local_entries;  /* those of them under this node's initiator names */
-	bool duplicate_id;       /* it lists our key under another initiator's name */
+	bool status_fresh;      /* READ FULL STATUS was read after READ KEYS */
+	bool status_complete;   /* READ FULL STATUS was not truncated */
+	uint32_t own_earlier;   /* its entries with our key that predate the unconfirmed ones */
+	uint32_t local_entries; /* those with our key or old key under this node's initiator names */
+	bool duplicate_id;      /* it lists our key under another initiator's name */
 	uint16_t same_name_node; /* it lists that node's key under our initiator name; 0: none */
 };
+
+static inline uint32_t reservation_count_spares(const struct reservation_observed *facts)
+{
+	uint32_t count = 0;
+
+	while (count < RESERVATION_SPARE_MAX && facts->spare[count] != 0)
+		count++;
+	return count;
+}
 
 struct reservation_lun_support {
 	bool queried; /* REPORT CAPABILITIES has completed or was rejected */
@@ -192,13 +198,11 @@ enum reservation_goal {
 struct reservation_retry {
 	unsigned int attempts; /* since the goal was last met */
 	uint64_t next_ms;      /* make no attempt before this time */
-	uint64_t digest;       /* of the keys before the last attempt */
 };
 
 /** Recent increments of PRGENERATION with which another node may have removed keys. */
 struct reservation_removal {
 	uint64_t until_ms;   /* writes that were sent with those keys may run until then */
-	uint64_t digest;     /* of the keys before the first increment */
 	uint32_t increments; /* the most between two reads; UINT32_MAX if the keys have changed */
 };
 
@@ -221,7 +225,6 @@ struct dsm_reservation {
 	struct reservation_lun_support support;
 	bool unsupported;      /* READ KEYS was rejected */
 	bool reserve_refused;  /* the LUN does not support the reservation type */
-	bool any_key;          /* UNFENCE or forced JOIN: replace any key on a nexus */
 	bool any_lun;          /* forced JOIN: ignore foreign keys and duplicate node IDs */
 	bool replaces_node;    /* forced JOIN: preempt another host that uses our key */
 	bool keys_reread;      /* READ KEYS was repeated, as READ FULL STATUS lacks our key */

@@ -57,7 +57,7 @@ static bool lacks_cluster_keys(const struct dsm_reservation *pr)
 	const struct reservation_observed *facts = &pr->observed;
 
 	return facts->keys_known && !facts->truncated &&
-	       facts->own + facts->old + facts->peers + facts->vacant == 0;
+	       facts->own + facts->old + facts->peer_node_count + facts->vacant == 0;
 }
 
 bool reservation_seems_retired(const struct dsm_reservation *pr)

@@ -234,7 +234,7 @@ static void reset_met_goals(struct dsm_reservation *pr)
 		[GOAL_MOVE] = stays ? reservation_has_stale_keys(pr) : hands_over,
 		[GOAL_NO_OLD_KEY] = stays && facts->old > 0,
 		[GOAL_APTPL] = stays && reservation_uses_aptpl(pr) && !pr->support.aptpl_active,
-		[GOAL_NO_NONMEMBER] = facts->digest == pr->retries[GOAL_NO_NONMEMBER].digest,
+		[GOAL_NO_NONMEMBER] = true, /* until the keys change; see read.c */
 	};
 
 	for (size_t goal = 0; goal < GOAL_COUNT; goal++)

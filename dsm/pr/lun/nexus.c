@@ -124,11 +124,14 @@ bool reservation_step_registers(enum reservation_step step)
 static bool may_replace_key(const struct dsm_reservation *pr)
 {
 	const struct reservation_observed *facts = &pr->observed;
+	const struct dsm_reservation_request *params = &pr->cur_request.params;
+	const bool is_requested = params->op == DSM_RESERVATION_UNFENCE ||
+				  (params->op == DSM_RESERVATION_JOIN && params->force);
 	bool may_be_last = false;
 
 	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
 		may_be_last |= pr->config->inherits_keys && facts->peer_registrations[i] == 1;
-	return pr->any_key && (!may_be_last || pr->cur_request.params.force);
+	return pr->cur_request.running && is_requested && (!may_be_last || params->force);
 }
 
 static enum reservation_step register_step(const struct dsm_reservation *pr,
@@ -142,7 +145,7 @@ static enum reservation_step register_step(const struct dsm_reservation *pr,
 		return STEP_CHECK_LISTED;
 	if (nexus->guess == GUESS_OLD && pr->record.old_key == 0)
 		nexus->guess = GUESS_SPARE;
-	if (nexus->guess >= GUESS_SPARE + pr->observed.spares)
+	if (nexus->guess >= GUESS_SPARE + reservation_count_spares(&pr->observed))
 		nexus->guess = GUESS_OTHER;
 	switch ((enum reservation_guess)nexus->guess) {
 	case GUESS_NONE:

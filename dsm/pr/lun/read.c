@@ -2,6 +2,8 @@
 /* Process PERSISTENT RESERVE IN responses: registrations, reservation and capabilities. */
 #include <string.h>
 
+#include <string.h>
+
 #include "base/array.h"
 
 #include "pathd/reservation-key.h"
@@ -42,7 +44,7 @@ bool dsm_reservation_may_hide(const struct dsm_reservation *pr, uint64_t key)
 
 uint8_t reservation_guess(const struct reservation_observed *facts, uint64_t key)
 {
-	for (uint32_t i = 0; i < facts->spares; i++)
+	for (uint32_t i = 0; i < reservation_count_spares(facts); i++)
 		if (facts->spare[i] == key)
 			return (uint8_t)(GUESS_SPARE + i);
 	return GUESS_OTHER;
@@ -51,8 +53,8 @@ uint8_t reservation_guess(const struct reservation_observed *facts, uint64_t key
 static void add_spare_key(struct reservation_observed *facts, uint64_t key)
 {
 	if (reservation_guess(facts, key) == GUESS_OTHER &&
-	    facts->spares < ARRAY_SIZE(facts->spare))
-		facts->spare[facts->spares++] = key;
+	    reservation_count_spares(facts) < ARRAY_SIZE(facts->spare))
+		facts->spare[reservation_count_spares(facts)] = key;
 }
 
 static bool has_peer(const struct reservation_observed *facts, uint16_t node)
@@ -67,7 +69,6 @@ static void add_peer(struct reservation_observed *facts, uint16_t node)
 {
 	const size_t listed = MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes));
 
-	facts->peers++;
 	for (size_t i = 0; i < listed; i++) {
 		if (facts->peer_nodes[i] == node) {
 			facts->peer_registrations[i]++;
@@ -125,18 +126,22 @@ static void check_foreign_node_id(struct dsm_reservation *pr, uint64_t key)
 	facts->peer_in_other_cluster |= has_peer(facts, reservation_key_node(key));
 }
 
-static void note_possible_removal(struct dsm_reservation *pr, uint64_t previous_digest)
+static void note_possible_removal(struct dsm_reservation *pr)
 {
 	struct reservation_removal *removal = &pr->removal;
 	const uint32_t increments = reservation_gen_offset(pr) - pr->expected_offset;
-	bool has_same_keys;
 
 	if (pr->now_ms >= removal->until_ms)
-		*removal = (struct reservation_removal){ .digest = previous_digest };
-	has_same_keys = previous_digest == removal->digest &&
-			pr->observed.digest == removal->digest && !pr->observed.truncated;
-	removal->increments = has_same_keys ? MAX_OF(removal->increments, increments) : UINT32_MAX;
+		removal->increments = 0;
+	removal->increments = pr->observed.truncated ? UINT32_MAX
+						     : MAX_OF(removal->increments, increments);
 	removal->until_ms = pr->now_ms + WRITE_MS;
+}
+
+static void on_keys_changed(struct dsm_reservation *pr)
+{
+	pr->removal.increments = UINT32_MAX;
+	pr->retries[GOAL_NO_NONMEMBER] = (struct reservation_retry){ 0 };
 }
 
 static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader,
@@ -161,9 +166,9 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 	facts->generation = keys.generation;
 	facts->total = keys.total;
 	facts->truncated = keys.count < keys.total;
-	facts->own = facts->old = facts->peer_key_count = facts->peers = facts->vacant = 0;
+	facts->own = facts->old = facts->peer_key_count = facts->vacant = 0;
 	facts->foreign_key = facts->digest = 0;
-	facts->spares = 0;
+	memset(facts->spare, 0, sizeof(facts->spare));
 	facts->peer_node_count = 0;
 	facts->peer_in_other_cluster = false;
 	/* no session spans both reads, so the target may have restarted */
@@ -179,10 +184,12 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		pr->signs &= ~SIGN_RESET;
 	pr->cur_request.peer_key_absent &= facts->peer_key_count == 0;
 	if (facts->keys_known && reservation_gen_offset(pr) != pr->expected_offset) {
-		note_possible_removal(pr, previous_digest);
+		note_possible_removal(pr);
 		pr->cur_request.commands_finished =
 			false; /* the peer may have registered again and written */
 	}
+	if (facts->digest != previous_digest)
+		on_keys_changed(pr);
 	pr->expected_offset = reservation_gen_offset(pr);
 	pr->cur_request.commands_finished &= facts->peer_key_count == 0;
 	facts->keys_known = true;
@@ -277,7 +284,6 @@ static void process_registration(struct dsm_reservation *pr,
 	if (earlier)
 		reservation_set_earlier_port(pr, registration);
 	pr->observed.own_earlier += earlier;
-	pr->observed.status_entries += own;
 	pr->observed.local_entries += own && is_own_initiator(pr, registration->initiator);
 
 	for (size_t i = 0; i < pr->nexus_count; i++) {
@@ -316,7 +322,7 @@ static void on_status(struct dsm_reservation *pr, const uint8_t *data, size_t le
 	pr->observed.status_fresh = usable && !pr->invalidated;
 	pr->observed.duplicate_id = false;
 	pr->observed.same_name_node = 0;
-	pr->observed.own_earlier = pr->observed.local_entries = pr->observed.status_entries = 0;
+	pr->observed.own_earlier = pr->observed.local_entries = 0;
 	for (size_t i = 0; i < pr->nexus_count; i++) {
 		pr->nexuses[i].listed = false;
 		if (pr->nexuses[i].listing == LISTING_UNTESTED ||

@@ -32,7 +32,6 @@ void reservation_request_finish(struct dsm_reservation *pr, int result, const ch
 	request->running = false;
 	pr->move_path_id = 0;
 	request->as_new = false;
-	pr->any_key = false;
 	pr->todo |= DSM_RESERVATION_DO_DONE;
 }
 
@@ -127,7 +126,6 @@ static void begin_join(struct dsm_reservation *pr, const struct dsm_reservation_
 		return;
 	}
 	pr->any_lun = params->force;
-	pr->any_key = params->op == DSM_RESERVATION_UNFENCE || params->force;
 	pr->cur_request.as_new = !in;
 	for (size_t i = 0; i < pr->nexus_count; i++)
 		pr->nexuses[i].backoff_until_ms = 0;
@@ -407,7 +405,8 @@ static bool clear(struct dsm_reservation *pr)
 	const struct reservation_observed *facts = &pr->observed;
 	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
 
-	if ((facts->peers > 0 || facts->foreign_key != 0) && !pr->cur_request.params.force)
+	if ((facts->peer_node_count > 0 || facts->foreign_key != 0) &&
+	    !pr->cur_request.params.force)
 		reservation_request_finish(pr, -EBUSY,
 					   "clearing the LUN's keys would also remove %u "
 					   "registrations of other nodes; use --force to clear "

@@ -331,6 +331,15 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 
 /* ---- status queries ---- */
 
+static uint32_t count_peer_registrations(const struct reservation_observed *facts)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
+		count += facts->peer_registrations[i];
+	return count;
+}
+
 void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out)
 {
 	*out = (struct dsm_reservation_view){
@@ -342,7 +351,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.generation = pr->observed.generation,
 		.registrations = pr->observed.total,
 		.own_registrations = pr->observed.own,
-		.peer_registrations = pr->observed.peers,
+		.peer_registrations = count_peer_registrations(&pr->observed),
 		.reservation_known = pr->observed.reservation_known,
 		.reservation = pr->observed.reservation,
 		.nexuses = pr->nexuses,

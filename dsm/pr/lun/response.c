@@ -338,8 +338,7 @@ static void on_swept(struct dsm_reservation *pr, enum reservation_status pr_stat
  */
 static bool may_be_writing(const struct dsm_reservation *pr)
 {
-	const bool peer_kept_key = pr->removal.digest == pr->observed.digest &&
-				   pr->removal.increments <= pr->observed.peer_key_count;
+	const bool peer_kept_key = pr->removal.increments <= pr->observed.peer_key_count;
 
 	return pr->now_ms < pr->removal.until_ms && !peer_kept_key;
 }

@@ -66,7 +66,6 @@ void reservation_count_attempt(struct dsm_reservation *pr, enum reservation_step
 	if (goal == GOAL_COUNT || reservation_is_path_error(pr, status))
 		return;
 	retry = &pr->retries[goal];
-	retry->digest = pr->observed.digest;
 	if (++retry->attempts >= IMMEDIATE_ATTEMPTS)
 		retry->next_ms = pr->now_ms +
 				 (BACKOFF_FIRST_MS << MIN_OF(retry->attempts - IMMEDIATE_ATTEMPTS,

@@ -184,7 +184,7 @@ bool reservation_status_lacks_key(const struct dsm_reservation *pr)
 	const struct reservation_observed *facts = &pr->observed;
 
 	return facts->status_fresh && facts->local_entries == 0 &&
-	       (facts->duplicate_id || (facts->status_entries == 0 && facts->status_complete));
+	       (facts->duplicate_id || facts->status_complete);
 }
 
 bool reservation_only_pending_keys(const struct dsm_reservation *pr)
