@@ -59,6 +59,7 @@ equals "the loser has removed no key from its own array" "$(reread_nodes_on b 21
 proxy p0 pass >/dev/null
 check "the winner writes to the remote array" writes a 21
 equals "the winner has removed the loser's key first" "$(nodes_on a 21)" 1
+on b ctl map set "$(map_of b 21)" --no-path 2s >/dev/null # it queues I/O while it cannot reach the arbiter
 cannot_write "the loser cannot write to its own array" b 21
 proxy p1 pass >/dev/null
 check "the loser is fenced on both LUNs" reaches b fenced 11 21
