@@ -12,7 +12,7 @@
  *
  *     action = dsm_reservation_handle(pr, &event);
  *     DSM_RESERVATION_DO_SEND:  execute dsm_reservation_command(), then send RESPONSE
- *     DSM_RESERVATION_DO_STORE: write the record to disk, then send STORED; commands that depend on
+ *     DSM_RESERVATION_DO_STORE: store the record, then send STORED; commands that depend on
  *         the record wait for that event
  *     DSM_RESERVATION_DO_UPDATE_IO:  call dsm_reservation_allows_io() and _blocked() again
  *
@@ -386,6 +386,17 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 /** Apply UNFENCING or RETURNING to a LUN without a state machine. True if @record changed. */
 bool dsm_reservation_update_record(struct dsm_reservation_record *record,
 				   enum dsm_reservation_event_kind kind);
+
+/**
+ * Whether STORED must wait until @record would survive a reboot. Any other record only has to reach
+ * the next daemon of this boot. @stored: the last record that was stored successfully
+ */
+bool dsm_reservation_needs_database(const struct dsm_reservation *pr,
+				    const struct dsm_reservation_record *record,
+				    const struct dsm_reservation_record *stored);
+/** Update @record, which is from the state database, with its copy from the run state. */
+void dsm_reservation_merge_record(struct dsm_reservation_record *record,
+				  const struct dsm_reservation_record *copy);
 
 /** Whether the reservation state allows I/O on this path and nexus. */
 bool dsm_reservation_allows_io(const struct dsm_reservation *pr, uint32_t path_id, uint32_t nexus);

@@ -25,31 +25,6 @@
 
 /* ---- the stored mode ---- */
 
-void disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
-		 void *owner)
-{
-	struct store_change put = { .op = STORE_PUT, .table = &store_reservations, .retry = true };
-
-	memcpy(put.reservation.wwid, record->stored.wwid, sizeof(put.reservation.wwid));
-	put.reservation.mode = record->disk_mode;
-	put.reservation.record = record->reservation;
-	manager_store(manager, &put, 1, done, owner);
-}
-
-static void on_stored(void *command, int code, const struct fault *fault)
-{
-	if (code < 0)
-		command_fail(command,
-			     &(struct fault){ .code = -EIO,
-					      .text = "cannot write to the state database" });
-	command_release(command);
-}
-
-void disk_store(struct manager *manager, const struct map_record *record, struct command *command)
-{
-	disk_submit(manager, record, command ? on_stored : NULL, command_hold(command));
-}
-
 static void set_mode(struct manager *manager, struct map_record *record, enum store_disk_mode mode,
 		     struct command *command)
 {
@@ -370,36 +345,26 @@ void disk_undo_declare(struct map *map, enum store_disk_mode previous)
 	set_mode(map->manager, record, previous, NULL);
 }
 
-struct retirement {
-	struct manager *manager;
-	struct command *command;
-	enum store_disk_mode previous;
-	char wwid[STORE_WWID_SIZE];
-};
-
-static void on_retirement_stored(void *owner, int code, const struct fault *fault)
+static void on_retirement_stored(const struct disk_waiter *waiter, struct manager *manager,
+				 struct map_record *record, int code)
 {
-	cleanup(freep) struct retirement *retirement = owner;
-	struct map_record *record = map_record_find(retirement->manager, retirement->wwid);
-
 	if (code < 0 && record && record->disk_mode == STORE_DISK_RETIRED)
-		set_mode(retirement->manager, record, retirement->previous, NULL);
-	on_stored(retirement->command, code, fault);
+		set_mode(manager, record, waiter->previous_mode, NULL);
+	disk_release_command(waiter, manager, record, code);
 }
 
 /* Like set_mode(), but restores the previous mode if the write fails. */
 static void store_retirement(struct manager *manager, struct map_record *record,
 			     struct command *command)
 {
-	struct retirement *retirement = memory_new(sizeof(*retirement));
+	const struct disk_waiter waiter = { .done = on_retirement_stored,
+					    .needs_database = true,
+					    .command = command_hold(command),
+					    .previous_mode = record->disk_mode };
 
-	*retirement = (struct retirement){ .manager = manager,
-					   .command = command_hold(command),
-					   .previous = record->disk_mode };
-	strcpy(retirement->wwid, record->stored.wwid);
 	record->disk_mode = STORE_DISK_RETIRED;
 	map_touch(record->map);
-	disk_submit(manager, record, on_retirement_stored, retirement);
+	disk_submit(manager, record, &waiter);
 }
 
 int disk_check_retire(struct manager *manager, const struct map_record *record, bool force,

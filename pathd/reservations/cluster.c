@@ -218,13 +218,11 @@ static void feed(struct reservation *reservation, const struct dsm_reservation_e
 
 static void store_roster(struct cluster *cluster)
 {
-	struct store_change put = { .op = STORE_PUT,
-				    .table = &store_rosters,
-				    .roster.roster = cluster->dsm.roster };
+	struct store_roster stored = { .roster = cluster->dsm.roster };
 
-	snprintf(put.roster.arbiter, sizeof(put.roster.arbiter), "%.*s",
-		 (int)sizeof(put.roster.arbiter) - 1, cluster->arbiter);
-	manager_store(cluster->manager, &put, 1, NULL, NULL);
+	snprintf(stored.arbiter, sizeof(stored.arbiter), "%.*s", (int)sizeof(stored.arbiter) - 1,
+		 cluster->arbiter);
+	cluster_store_roster(cluster->manager, &stored);
 }
 
 static void broadcast(struct cluster *cluster, const struct dsm_reservation_event *event)
@@ -405,6 +403,8 @@ void reservations_configure(struct manager *manager)
 void reservations_open(struct manager *manager, const struct store_image *image)
 {
 	struct cluster *cluster = memory_new(sizeof(*cluster));
+	struct store_roster stored = image->roster_count > 0 ? image->rosters[0]
+							     : (struct store_roster){ 0 };
 
 	manager->cluster = cluster;
 	cluster->manager = manager;
@@ -412,9 +412,9 @@ void reservations_open(struct manager *manager, const struct store_image *image)
 	dsm_cluster_init(&cluster->dsm, manager->node.boot_id);
 	restore_reboot(cluster);
 	cluster->timer = timer_new(manager->setup.event, on_timer, cluster);
-	if (image->roster_count > 0 &&
-	    strcmp(image->rosters[0].arbiter, configured_arbiter(manager)) == 0)
-		set_arbiter(cluster, &image->rosters[0].roster);
+	cluster_store_open(cluster, &stored);
+	if (*stored.arbiter && strcmp(stored.arbiter, configured_arbiter(manager)) == 0)
+		set_arbiter(cluster, &stored.roster);
 	reservations_configure(manager);
 }
 
@@ -431,5 +431,6 @@ void reservations_close(struct manager *manager)
 			reservation_complete(manager, cluster->dsm.commands[i]);
 	unmapped_luns_prune(cluster, true);
 	sd_event_source_disable_unref(cluster->timer);
+	cluster_store_close(cluster);
 	free(cluster);
 }

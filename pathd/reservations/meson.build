@@ -6,6 +6,7 @@ reservations_lib = static_library(
     'caller-key.c',
     'cluster-conditions.c',
     'cluster-disks.c',
+    'cluster-store.c',
     'cluster.c',
     'cluster-settings.c',
     'cluster-view.c',

@@ -146,36 +146,32 @@ static void update_path_access(struct reservation *reservation)
 		map_reprobe_paths(reservation->map);
 }
 
-struct stored {
-	struct manager *manager;
-	uint32_t map_id;
-};
-
-static void on_stored(void *owner, int code, const struct fault *fault)
+static void on_stored(const struct disk_waiter *waiter, struct manager *manager,
+		      struct map_record *record, int code)
 {
-	cleanup(freep) struct stored *stored = owner;
-	struct map *map = map_by_id(stored->manager, stored->map_id);
+	struct map *map = map_by_id(manager, waiter->map_id);
 	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_STORED, .error = code };
 
-	if (code < 0)
-		log_line(LOG_LEVEL_ERROR, "cannot store the reservation state: %s", fault->text);
-	if (map && map->reservation)
-		reservation_feed(map->reservation, &event);
+	if (!map || !map->reservation)
+		return;
+	if (code == 0)
+		map->reservation->stored = map->record->reservation;
+	reservation_feed(map->reservation, &event);
 }
 
 static void store_record(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
-	struct stored *stored = memory_new(sizeof(*stored));
+	struct disk_waiter waiter = { .done = on_stored, .map_id = map->id };
 	struct dsm_reservation_view view;
 
 	dsm_reservation_view(reservation->pr, &view);
 	map->record->reservation = *view.record;
 	if (reservation->leaving)
 		map_touch(map);
-	stored->manager = map->manager;
-	stored->map_id = map->id;
-	disk_submit(map->manager, map->record, on_stored, stored);
+	waiter.needs_database = dsm_reservation_needs_database(reservation->pr, view.record,
+							       &reservation->stored);
+	disk_submit(map->manager, map->record, &waiter);
 }
 
 static int by_key(const void *a, const void *b)
@@ -386,6 +382,7 @@ static struct reservation *reservation_new(struct map *map, bool leaving)
 
 	reservation->map = map;
 	reservation->leaving = leaving;
+	reservation->stored = *record;
 	reservation->pr = memory_new(dsm_reservation_size());
 	reservation->timer = timer_new(map->manager->setup.event, on_timer, reservation);
 	cluster_attach(reservation);

@@ -8,6 +8,7 @@
  * - cluster.c: coordinates all maps through dsm-cluster.h
  * - cluster-disks.c: decides which maps are cluster disks, and so have a reservation
  * - unmapped-luns.c: reads the keys of LUNs without a map for a fence
+ * - cluster-store.c: stores their state and the roster
  * - cluster-conditions.c: reports what prevents fencing
  * - leave-check.c: finds the users that prevent a leave
  * - reservation-run.c: accepts requests and reports their results
@@ -38,6 +39,8 @@ struct cluster {
 	char corosync_names[NODE_NAMES_SIZE];
 	uint64_t arbiter_down_ms; /* since when it has been unreachable; 0: it is reachable */
 	sd_event_source *timer;   /* runs the actions of ->dsm */
+	struct list writes;       /* see cluster-store.c; the oldest is first */
+	sd_event_source *write_timer;
 };
 
 /** A LUN of the coordinator. One without a reservation exists only while requests are running. */
@@ -66,7 +69,8 @@ struct reservation_scsi2_state {
 struct reservation {
 	struct map *map;
 	struct dsm_reservation_config config;
-	struct dsm_reservation *pr; /* the state machine; owned */
+	struct dsm_reservation *pr;           /* the state machine; owned */
+	struct dsm_reservation_record stored; /* by the last successful write */
 	sd_event_source *timer;
 	struct task *task;                    /* the outstanding command, or NULL */
 	struct cluster_lun *lun;              /* owned */
@@ -153,12 +157,32 @@ const char *cluster_node_name(const struct manager *manager, uint16_t node,
 int cluster_check_retire_arbiter(const struct manager *manager, const struct map_record *record,
 				 struct fault *fault);
 
-/* cluster-disks.c */
-/** Stores the mode and the reservation state of @record. */
-void disk_submit(struct manager *manager, const struct map_record *record, store_done_fn done,
-		 void *owner);
+/* cluster-store.c */
+struct disk_waiter {
+	/* @record: NULL if it was deleted meanwhile. Not called if the manager closes first. */
+	void (*done)(const struct disk_waiter *waiter, struct manager *manager,
+		     struct map_record *record, int code);
+	bool needs_database; /* otherwise the run state is enough */
+	/* For use by ->done. */
+	struct command *command;
+	uint32_t map_id;
+	enum store_disk_mode previous_mode;
+};
+
+/** Applies the run state to the map records and to @roster, which are from the database. */
+void cluster_store_open(struct cluster *cluster, struct store_roster *roster);
+void cluster_store_close(struct cluster *cluster);
+void cluster_store_roster(struct manager *manager, const struct store_roster *roster);
+/** Stores the mode and the reservation state of @record. @waiter is copied. */
+void disk_submit(struct manager *manager, const struct map_record *record,
+		 const struct disk_waiter *waiter);
+/** A ->done that passes the result to ->command. */
+void disk_release_command(const struct disk_waiter *waiter, struct manager *manager,
+			  struct map_record *record, int code);
 /** Like disk_submit(). @command waits for the result, and may be NULL. */
 void disk_store(struct manager *manager, const struct map_record *record, struct command *command);
+
+/* cluster-disks.c */
 /**
  * Makes @map a cluster disk, and returns 1. Returns 0 if it already is one or cannot be one, and
  * an error if that needs @force or would stop the map's I/O.

@@ -8,6 +8,7 @@ store_lib = static_library(
     'store-change.c',
     'store-copy.c',
     'store-load.c',
+    'store-note.c',
     'store-pending.c',
     'store-schema.c',
     'store-sql.c',

@@ -621,7 +621,7 @@ static void make_delete(const struct store_table *table, enum store_op op, struc
 
 /* ---- values ---- */
 
-static uint64_t load_number(const void *from, size_t size)
+uint64_t store_load_number(const void *from, size_t size)
 {
 	switch (size) {
 	case 1:
@@ -704,7 +704,7 @@ static void put_value(struct sql *sql, const struct store_column *column, const 
 {
 	switch (column->type) {
 	case STORE_NUMBER:
-		sql_put_number(sql, (int64_t)load_number(value, column->size));
+		sql_put_number(sql, (int64_t)store_load_number(value, column->size));
 		return;
 	case STORE_TEXT:
 		sql_put_text(sql, value);

@@ -70,3 +70,6 @@ int store_table_select(sqlite3 *database, const struct store_table *table, struc
 
 /** store_table_get - read the current row into a zeroed record. Sets ->failed if it is invalid. */
 void store_table_get(struct sql *sql, const struct store_table *table, void *record);
+
+/** store_load_number - return the value of a STORE_NUMBER member that has @size bytes. */
+uint64_t store_load_number(const void *from, size_t size);

@@ -36,7 +36,9 @@ struct run_state {
 	char header[96];
 	struct list notes;
 	struct hash by_key;
-	bool changed;      /* since the last snapshot */
+	uint64_t version, snapshot_version, written_version;
+	void (*watch)(void *owner);
+	void *watch_owner;
 	bool failing;      /* the last write has failed */
 	struct pool *pool; /* NULL: stopped */
 	sd_event_source *timer;
@@ -103,7 +105,7 @@ static void schedule_write(struct run_state *state)
 	const uint64_t delay_ms = state->failing ? RETRY_MS
 						 : state->by_key.count * PAUSE_US_PER_NOTE / 1000;
 
-	state->changed = true;
+	state->version++;
 	timer_set_earlier(state->timer,
 			  loop_now_ms(sd_event_source_get_event(state->timer)) + delay_ms);
 }
@@ -119,8 +121,11 @@ static void on_written(struct pool_job *job)
 			 "succeeds, restarting pathd resets temporary settings and timeouts",
 			 strerror(-state->result));
 	state->failing = state->result < 0;
-	if (state->changed || state->failing || job->cancelled)
+	state->written_version = state->snapshot_version;
+	if (state->version != state->snapshot_version || state->failing || job->cancelled)
 		schedule_write(state);
+	if (state->watch && state->pool)
+		state->watch(state->watch_owner);
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -129,10 +134,33 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 	if (!state->pool || pool_pending(state->pool) > 0)
 		return 0;
-	state->changed = false;
+	state->snapshot_version = state->version;
 	state->snapshot = format_notes(state);
 	pool_submit(state->pool, &state->job);
 	return 0;
+}
+
+uint64_t run_state_version(const struct run_state *state)
+{
+	return state ? state->version : 0;
+}
+
+int run_state_result(const struct run_state *state, uint64_t version)
+{
+	if (!state)
+		return -ENOENT;
+	/* A retry that is running could create a file that is older than @version. */
+	if (state->failing)
+		return state->snapshot ? -EINPROGRESS : -EIO;
+	return state->written_version >= version ? 0 : -EINPROGRESS;
+}
+
+void run_state_watch(struct run_state *state, void (*watch)(void *owner), void *owner)
+{
+	if (!state)
+		return;
+	state->watch = watch;
+	state->watch_owner = owner;
 }
 
 /* ---- notes ---- */
@@ -289,7 +317,7 @@ void run_state_stop(struct run_state *state)
 	if (!state || !state->pool)
 		return;
 	pool_free(take(state->pool), UINT32_MAX);
-	if (!state->changed)
+	if (state->version == state->snapshot_version)
 		return;
 	state->snapshot = format_notes(state);
 	write_snapshot(&state->job);

@@ -5,13 +5,15 @@
  *
  * The notes are in memory. A dedicated thread writes all of them to RUN_DIR/run-state after each
  * change, so no caller waits or sees an error. After a crash, the next daemon may therefore find an
- * older set of notes, or none. It must verify a note before it takes a risk because of it.
+ * older set of notes, or none. It must verify a note before it takes a risk because of it,
+ * unless the note's author has waited for run_state_result().
  *
  * Main loop thread only. All functions accept a NULL @state, which stores nothing.
  */
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct fault;
 struct run_state;
@@ -44,6 +46,13 @@ void run_state_clear_unused(struct run_state *state, struct run_key prefix);
 /** Calls @visit with the rest of each key that begins with @prefix. It must change no note. */
 void run_state_visit(struct run_state *state, struct run_key prefix,
 		     void (*visit)(void *owner, const char *rest, const char *value), void *owner);
+
+/** Returns a number that identifies the current notes. */
+uint64_t run_state_version(const struct run_state *state);
+/** Returns 0 if the file is at least as new as @version, -EINPROGRESS, or the error of the write. */
+int run_state_result(const struct run_state *state, uint64_t version);
+/** Calls @watch after each write, until run_state_stop(). */
+void run_state_watch(struct run_state *state, void (*watch)(void *owner), void *owner);
 
 /** Returns whether pathd-shutdown is releasing the disks, which is no administrator's decision. */
 bool run_state_host_is_stopping(const struct run_state *state);

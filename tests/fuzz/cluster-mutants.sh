@@ -59,6 +59,10 @@ mutant "an unfence does not wait for held I/O to fail" cluster/commands \
 	'cluster->fenced_ms + DSM_CLUSTER_FENCED_MS' '0'
 mutant "a node does not leave the arbiter last" cluster/commands \
 	'!force && uses_other_luns(cluster)' 'false'
+mutant "a member needs its database to recover and to fence" lun/member \
+	'return !reservation_has_arbiter(pr) && record->intent' 'return true || record->intent'
+mutant "a node joins the arbiter without its database" lun/member \
+	'&& !has_joined' '&& false'
 mutant "a non-member registers" lun/member \
 	'return (is_nonmember(pr) ||' 'return (false ||'
 mutant "a node registers again without reading the arbiter" lun/intent-new \

@@ -52,6 +52,27 @@ bool dsm_reservation_update_record(struct dsm_reservation_record *record,
 	return true;
 }
 
+/* After a reboot, a node that does not know that it has joined would take a fence for a first join. */
+bool dsm_reservation_needs_database(const struct dsm_reservation *pr,
+				    const struct dsm_reservation_record *record,
+				    const struct dsm_reservation_record *stored)
+{
+	const bool has_joined = stored->intent == DSM_RESERVATION_REGISTERED && stored->confirmed &&
+				record->confirmed;
+
+	return !reservation_has_arbiter(pr) && record->intent == DSM_RESERVATION_REGISTERED &&
+	       record->use != DSM_USE_FENCE_ONLY && !has_joined;
+}
+
+void dsm_reservation_merge_record(struct dsm_reservation_record *record,
+				  const struct dsm_reservation_record *copy)
+{
+	if (record->intent == DSM_RESERVATION_FENCED && copy->intent == DSM_RESERVATION_REGISTERED)
+		record->seen_nodes |= copy->seen_nodes;
+	else
+		*record = *copy;
+}
+
 static bool lacks_cluster_keys(const struct dsm_reservation *pr)
 {
 	const struct reservation_observed *facts = &pr->observed;

@@ -149,6 +149,7 @@ void map_record_on_deleted(struct manager *manager, const struct map_record *rec
 	removed_note(manager, "map", record->stored.name);
 	removed_note(manager, "map", record->stored.wwid);
 	boot_maps_remove(manager, record->stored.wwid);
+	notes_clear_reservation(manager, record);
 }
 
 void map_record_expire(struct manager *manager, struct map_record *record)

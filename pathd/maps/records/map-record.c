@@ -215,6 +215,7 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 	list_init(&record->removed);
 	manager->maps->expiry.generation++;
 	map_record_register(manager, record);
+	notes_restore_reservation(manager, record);
 	return take(record);
 }
 

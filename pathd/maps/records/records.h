@@ -21,6 +21,13 @@ void notes_set_map(struct manager *manager, const struct map_record *record, enu
 bool notes_have_map(const struct manager *manager, const struct map_record *record,
 		    enum map_note note);
 void notes_clear_map(struct manager *manager, const struct map_record *record);
+/** Fills in the change that stores the mode and the reservation state of @record. */
+void map_record_reservation_change(const struct map_record *record, struct store_change *out);
+/** Notes that mode and state, because the state database may fail. */
+void notes_set_reservation(struct manager *manager, const struct map_record *record);
+void notes_clear_reservation(struct manager *manager, const struct map_record *record);
+/** Applies that note to a record that is new or was just loaded, and updates the database. */
+void notes_restore_reservation(struct manager *manager, struct map_record *record);
 /** Returns why @path must stay out of service after a restart, as a static text, or NULL. */
 const char *notes_path_state(const struct path *path);
 /** Notes a result of notes_path_state(). Ignores a path without a map. */

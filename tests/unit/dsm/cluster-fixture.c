@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* The simulated cluster: does for each node what pathd/reservations does in the daemon. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -599,13 +600,57 @@ void host_start(struct world *world, size_t node)
 	schedule_logins(world, node);
 }
 
+void host_set_database_fails(struct world *world, size_t node, bool fails)
+{
+	struct host *host = &world->hosts[node];
+
+	if (host->database_fails == fails)
+		return;
+	world_trace(world, node, "its database %s", fails ? "fails" : "works");
+	host->database_fails = fails;
+	host->database_roster = host->roster;
+	for (size_t lun = 0; lun < LUNS; lun++)
+		host->luns[lun].database = host->luns[lun].disk;
+}
+
+static int store_record(const struct host *host, struct host_lun *own)
+{
+	if (host->database_fails &&
+	    dsm_reservation_needs_database(own->machine, &own->storing, &own->disk))
+		return -ENOSPC;
+	own->disk = own->storing;
+	return 0;
+}
+
+/* Set ->disk to what the next daemon finds. */
+static void reload_records(struct world *world, size_t node, bool has_run_state)
+{
+	struct host *host = &world->hosts[node];
+
+	if (!host->database_fails)
+		return;
+	if (!has_run_state) {
+		oracle_on_run_state_lost(world, node);
+		host->roster = host->database_roster;
+	}
+	for (size_t lun = 0; lun < LUNS; lun++) {
+		struct dsm_reservation_record record = host->luns[lun].database;
+
+		if (has_run_state)
+			dsm_reservation_merge_record(&record, &host->luns[lun].disk);
+		host->luns[lun].disk = record;
+	}
+	if (!has_run_state)
+		oracle_check(world);
+}
+
 static void drop_machine(struct world *world, size_t node, size_t lun)
 {
 	struct host_lun *own = &world->hosts[node].luns[lun];
 
 	lose_command(world, node, lun);
 	if (own->stored_ms != NEVER && world_choose(world, 2))
-		own->disk = own->storing;
+		store_record(&world->hosts[node], own);
 	stop_timers(own);
 	own->dsm.pr = NULL;
 	own->added = false;
@@ -624,6 +669,7 @@ void host_crash(struct world *world, size_t node)
 		drop_machine(world, node, lun);
 	for (size_t i = 0; i < COMMANDS; i++)
 		host->commands[i].running = false;
+	reload_records(world, node, true);
 	host->intent = stored->intent;
 	/* The next daemon cannot tell who made the registrations that were not confirmed yet. */
 	host->may_suspect_fence |= stored->unconfirmed > 0 ||
@@ -646,6 +692,7 @@ void host_power_off(struct world *world, size_t node)
 		for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
 			log_out(world, node, lun, gateway);
 	snprintf(host->boot_id, sizeof(host->boot_id), "boot at %" PRIu64, world->now_ms);
+	reload_records(world, node, false);
 }
 
 void host_set_link(struct world *world, size_t node, size_t array, size_t gateway, bool up)
@@ -876,8 +923,10 @@ static void run_lun(struct world *world, size_t node, size_t lun)
 		on_flight(world, node, lun);
 	} else if (own->stored_ms <= world->now_ms) {
 		own->stored_ms = NEVER;
-		own->disk = own->storing;
-		feed_kind(world, node, lun, DSM_RESERVATION_STORED);
+		feed(world, node, lun,
+		     &(struct dsm_reservation_event){
+			     .kind = DSM_RESERVATION_STORED,
+			     .error = store_record(&world->hosts[node], own) });
 	} else if (own->tick_ms <= world->now_ms && own->plain) {
 		read_plain_keys(world, node, lun);
 	} else if (own->tick_ms <= world->now_ms) {

@@ -68,6 +68,7 @@ struct host_lun {
 	uint64_t tick_ms;
 	uint64_t stored_ms; /* when ->storing reaches ->disk; or NEVER */
 	struct dsm_reservation_record storing, disk;
+	struct dsm_reservation_record database; /* while it fails, ->disk is only the run state */
 	struct flight flight;
 	enum user user;
 	bool bypasses_map; /* ->user has opened the plain disk, or one path */
@@ -105,6 +106,8 @@ struct host {
 	uint64_t run_ms;          /* when the coordinator runs next */
 	struct dsm_roster roster; /* on disk */
 	enum dsm_reboot reboot;   /* in the run state */
+	bool database_fails;
+	struct dsm_roster database_roster; /* while it fails */
 	struct host_lun luns[LUNS];
 	struct host_command commands[COMMANDS];
 	/* For the oracle. */
@@ -133,6 +136,7 @@ struct world {
 	bool listed;        /* the nodes have a node list, so first reservations wait */
 	bool diskless;      /* that list has a fourth node, which has no storage */
 	bool stray_key;     /* SPARE had a key of another fence agent at first */
+	bool bad_disks;     /* state databases fail */
 	bool slow;          /* commands and logins take random times */
 	bool faulty;        /* commands and responses get lost */
 	uint32_t lag_ms;    /* the coordinator runs this long after an event of a state machine */
@@ -168,6 +172,7 @@ void host_start(struct world *world, size_t node);
 /** Stop the daemon. The sessions and enabled paths stay, as in the kernel data plane. */
 void host_crash(struct world *world, size_t node);
 void host_power_off(struct world *world, size_t node);
+void host_set_database_fails(struct world *world, size_t node, bool fails);
 void host_set_link(struct world *world, size_t node, size_t array, size_t gateway, bool up);
 void host_set_stalled(struct world *world, size_t node, size_t array, bool stalled);
 void host_set_attached(struct world *world, size_t node, size_t lun, bool attached);
@@ -210,6 +215,8 @@ void oracle_on_submit(struct world *world, size_t node, struct host_command *com
 /** Called before another tool preempts the key of @node. */
 void oracle_on_tool_preempt(struct world *world, size_t node, size_t lun);
 void oracle_on_crash(struct world *world, size_t node);
+/** Called when a node with a failed database is powered off. */
+void oracle_on_run_state_lost(struct world *world, size_t node);
 /** Called before the array of the arbiter restarts. */
 void oracle_on_arbiter_restart(struct world *world);
 /** Whether any gateway of @lun lists a key of @node. */

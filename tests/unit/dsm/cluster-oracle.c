@@ -109,6 +109,10 @@ static void track_membership(struct world *world, size_t node)
 		on_readmitted(world, node);
 	if (is_joining(record) || is_joining(&host->luns[ARBITER].disk))
 		host->joining_ms = world->now_ms;
+	if (host->database_fails && oracle_uses_lun(world, node, ARBITER) &&
+	    is_joining(&host->luns[ARBITER].database))
+		oracle_fail(world, node,
+			    "1: after a reboot, a member would take a fence for its first join");
 	if (host->joining_ms == world->now_ms) {
 		host->fenced_ms = 0;
 		memset(host->fenced_by, 0, sizeof(host->fenced_by));
@@ -311,6 +315,34 @@ void oracle_on_crash(struct world *world, size_t node)
 			own->lost_key = true; /* and takes its sessions for unbroken */
 		}
 		own->must_stay_out &= own->disk.use == DSM_USE_PREEMPTED;
+	}
+}
+
+/* After the reboot, the node knows only what it has stored before its database failed. */
+void oracle_on_run_state_lost(struct world *world, size_t node)
+{
+	struct host *host = &world->hosts[node];
+	const struct host_lun *arbiter = &host->luns[ARBITER];
+
+	host->may_suspect_fence |= arbiter->disk.intent == DSM_RESERVATION_UNREGISTERED;
+	host->intent = arbiter->database.intent;
+	/* It takes a registration that has followed a fence for an established one. */
+	if (arbiter->disk.unconfirmed > arbiter->database.unconfirmed &&
+	    oracle_has_key(world, node, ARBITER))
+		host->joining_ms = world->now_ms;
+	if (memcmp(&host->roster, &host->database_roster, sizeof(host->roster)) != 0)
+		memset(host->spares, 0, sizeof(host->spares));
+	for (size_t lun = 0; lun < LUNS; lun++) {
+		struct host_lun *own = &host->luns[lun];
+
+		/* It resumes the join or the leave that the database shows. */
+		own->unverified |= own->database.key != 0 && !own->database.confirmed;
+		own->may_release |= own->database.key != 0 &&
+				    own->database.intent == DSM_RESERVATION_UNREGISTERED;
+		own->must_stay_out &= own->database.use == DSM_USE_PREEMPTED;
+		for (uint16_t other = 0; other < NODES; other++)
+			own->saw_key[other] &= (own->database.seen_nodes &
+						dsm_node_bit(other + 1)) != 0;
 	}
 }
 

@@ -85,6 +85,7 @@ static void set_links(struct world *world, size_t node, size_t array, bool up)
 
 static void repair_host(struct world *world, size_t node)
 {
+	host_set_database_fails(world, node, false);
 	for (size_t array = 0; array < ARRAYS; array++) {
 		host_set_stalled(world, node, array, false);
 		set_links(world, node, array, true);
@@ -235,6 +236,8 @@ static void run_faults(struct world *world)
 
 		if (!(kinds >> event & 1))
 			continue;
+		if (world->bad_disks && world_choose(world, 3) == 0)
+			host_set_database_fails(world, world_choose(world, NODES), true);
 		run_event(world, event);
 		world_run(world, 1U << world_choose(world, 14));
 		count++;
@@ -379,6 +382,7 @@ static void drill_fence(struct world *world, size_t node, size_t victim)
 	host_start(world, node);
 	if (world->quirks[0] & SIM_HIDES_APTPL_KEYS) /* it cannot exclude a forced fence */
 		finishes(world, submit(world, node, DSM_RESERVATION_UNFENCE, ALL_LUNS));
+	host_set_database_fails(world, node, world->bad_disks);
 	submit(world, node, DSM_RESERVATION_VERIFY, ALL_LUNS);
 	first = fence(world, node, victim, ALL_LUNS);
 	second = fence(world, node, victim, ALL_LUNS);
@@ -568,6 +572,7 @@ static void drill_unattended_restart(struct world *world, size_t node, size_t vi
 
 static void drill_array_restart(struct world *world, size_t node, size_t other)
 {
+	host_set_database_fails(world, node, world->bad_disks);
 	array_restart(world, 1);
 	world_run(world, CHECK_MS);
 	expect(world, node,
@@ -675,6 +680,7 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 
 	world_reset(world, seed);
 	world->trace = trace;
+	world->bad_disks = seed % 7 == 6;
 	world->lag_ms = seed % 4 == 3 ? 20 : 0;
 	for (size_t array = 0; array < ARRAYS; array++)
 		world->quirks[array] = choose_target(world, seed);
@@ -718,6 +724,7 @@ static void run_schedule(struct world *world, uint64_t seed, bool trace)
 
 /* Schedules beyond the default count that have found a bug. */
 static const uint64_t known_seeds[] = {
+	19424,     /* a node reboots with a database that has failed during its leave */
 	5080360,   /* a node is fenced while it holds a reservation only for its own fence */
 	5135049,   /* a node is unfenced while a member is still removing its old key */
 	383608963, /* an array restarts between a fence and the report of its result */

@@ -278,7 +278,7 @@ test(
   timeout : 120,
 )
 foreach name : ['manager-arbiter', 'manager-fences', 'manager-probe-key', 'manager-optional-arrays',
-                'manager-reservations']
+                'manager-reservations', 'manager-local-disk']
   test(
     name,
     executable(
