@@ -113,11 +113,6 @@ uint64_t cluster_update_conditions(struct cluster *cluster)
 	return check_arbiter(cluster);
 }
 
-enum dsm_reboot reservations_reboot_reason(const struct manager *manager)
-{
-	return dsm_cluster_reboot_reason(&manager->cluster->dsm, NULL);
-}
-
 /* ---- maps ---- */
 
 static void check_fenced_peer(const struct reservation *reservation)

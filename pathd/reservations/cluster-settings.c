@@ -75,6 +75,11 @@ bool map_record_is_arbiter(const struct manager *manager, const struct map_recor
 	return *arbiter && map_record_has_cluster_wwid(manager, record, arbiter);
 }
 
+enum dsm_reboot reservations_reboot_reason(const struct manager *manager)
+{
+	return dsm_cluster_reboot_reason(&manager->cluster->dsm, NULL);
+}
+
 bool reservations_await_unfence(const struct manager *manager)
 {
 	const struct map_record *record;
