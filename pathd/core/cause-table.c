@@ -228,7 +228,7 @@ static const struct cause_row rows[] = {
 	  "if this persists, see what the paths wait for (`pathctl path list`)" },
 	{ CAUSE_PATH_NOT_REGISTERED, 0, "path-not-registered", "Failed", CAUSE_STATUS_FAILED,
 	  "if the path has another key, run `pathctl pr unfence --all` while the other nodes are "
-	  "connected, and add --force if that key stays; otherwise check the array's log" },
+	  "connected (--force is needed if that key stays); otherwise check the array's log" },
 	{ CAUSE_RESERVATION_COMMAND_FAILED, 0, "reservation-command-failed", "Failed",
 	  CAUSE_STATUS_FAILED,
 	  "check the array's log and its settings for persistent reservations; `pathctl pr status` "
