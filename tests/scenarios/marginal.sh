@@ -14,6 +14,7 @@ start_pathd - <<CONF
 path-timeout = 10s
 login-timeout = 1s
 [map]
+quirks = drains-at-barrier
 marginal-failures = 3
 marginal-hold = 15s
 CONF
