@@ -200,12 +200,6 @@ struct reservation_retry {
 	uint64_t next_ms;      /* make no attempt before this time */
 };
 
-/** Recent increments of PRGENERATION with which another node may have removed keys. */
-struct reservation_removal {
-	uint64_t until_ms;   /* writes that were sent with those keys may run until then */
-	uint32_t increments; /* the most between two reads; UINT32_MAX if the keys have changed */
-};
-
 #define REASON_SIZE 128
 #define RESERVATION_SEEN_MAX 64 /* pathd's limit: more than the nodes that share a LUN */
 
@@ -255,7 +249,11 @@ struct dsm_reservation {
 	uint32_t confirmed_offset;  /* generation offset when no registration was unconfirmed */
 	/* Generation offset expected at the next read, unless another node removes keys. */
 	uint32_t expected_offset;
-	struct reservation_removal removal;
+	/*
+	 * When a read last showed that another node removed keys; 0 once the writes sent with those
+	 * keys have finished.
+	 */
+	uint64_t key_removal_ms;
 	uint64_t abort_digest; /* the peer key and the LUN after the last completed abort; 0: none */
 	bool offset_changed;   /* the generation offset changed during this join */
 	bool key_went_missing;    /* a path that had our key in this join accepted a new REGISTER */

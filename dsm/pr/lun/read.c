@@ -12,7 +12,6 @@
 
 #define BLOCKED_PAUSE_MS 1000
 #define READ_PAUSE_MS 1000
-#define WRITE_MS 60000 /* estimate: the longest that a LUN works on a write */
 #define STATUS_ROW_MAX (28 + SCSI_PR_INITIATOR_SIZE)
 
 /* Return the key that this node has on the LUN, or is about to register. */
@@ -126,24 +125,6 @@ static void check_foreign_node_id(struct dsm_reservation *pr, uint64_t key)
 	facts->peer_in_other_cluster |= has_peer(facts, reservation_key_node(key));
 }
 
-static void note_possible_removal(struct dsm_reservation *pr)
-{
-	struct reservation_removal *removal = &pr->removal;
-	const uint32_t increments = reservation_gen_offset(pr) - pr->expected_offset;
-
-	if (pr->now_ms >= removal->until_ms)
-		removal->increments = 0;
-	removal->increments = pr->observed.truncated ? UINT32_MAX
-						     : MAX_OF(removal->increments, increments);
-	removal->until_ms = pr->now_ms + WRITE_MS;
-}
-
-static void on_keys_changed(struct dsm_reservation *pr)
-{
-	pr->removal.increments = UINT32_MAX;
-	pr->retries[GOAL_NO_NONMEMBER] = (struct reservation_retry){ 0 };
-}
-
 static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader,
 		    const uint8_t *data, size_t length)
 {
@@ -184,12 +165,12 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		pr->signs &= ~SIGN_RESET;
 	pr->cur_request.peer_key_absent &= facts->peer_key_count == 0;
 	if (facts->keys_known && reservation_gen_offset(pr) != pr->expected_offset) {
-		note_possible_removal(pr);
+		pr->key_removal_ms = pr->now_ms;
 		pr->cur_request.commands_finished =
 			false; /* the peer may have registered again and written */
 	}
 	if (facts->digest != previous_digest)
-		on_keys_changed(pr);
+		pr->retries[GOAL_NO_NONMEMBER] = (struct reservation_retry){ 0 };
 	pr->expected_offset = reservation_gen_offset(pr);
 	pr->cur_request.commands_finished &= facts->peer_key_count == 0;
 	facts->keys_known = true;

@@ -9,7 +9,8 @@
 
 #include "internal.h"
 
-#define SETTLE_MS 100 /* estimate: writes queued with a flush finish this soon after it */
+#define SETTLE_MS 100  /* estimate: writes queued with a flush finish this soon after it */
+#define WRITE_MS 60000 /* estimate: the longest that a LUN works on a write */
 
 static enum reservation_status illegal_request(const struct scsi_sense *sense)
 {
@@ -331,16 +332,10 @@ static void on_swept(struct dsm_reservation *pr, enum reservation_status pr_stat
 	reservation_confirm_all(pr);
 }
 
-/*
- * Whether writes may still be running that were sent with keys that another node removed. Without
- * READ FULL STATUS, a reconnect also increments PRGENERATION, once for each path. But preempting the
- * peer and restoring its N registrations would have taken N + 1 increments.
- */
+/* Whether writes may still be running that were sent with keys that another node removed. */
 static bool may_be_writing(const struct dsm_reservation *pr)
 {
-	const bool peer_kept_key = pr->removal.increments <= pr->observed.peer_key_count;
-
-	return pr->now_ms < pr->removal.until_ms && !peer_kept_key;
+	return pr->key_removal_ms != 0 && pr->now_ms < pr->key_removal_ms + WRITE_MS;
 }
 
 /*
@@ -403,7 +398,7 @@ static void on_reset_or_flush(struct dsm_reservation *pr, struct dsm_reservation
 		reservation_pause_reading(pr, nexus); /* another path may succeed */
 		return;
 	}
-	pr->removal.until_ms = 0;
+	pr->key_removal_ms = 0;
 	if (step == STEP_FLUSH)
 		pr->pause_until_ms = pr->now_ms + SETTLE_MS;
 }

@@ -256,26 +256,6 @@ static void unfence_replaces_the_last_key_of_a_peer_only_with_force(void **state
 	assert_uses_both_paths(fixture);
 }
 
-static void fence_resets_the_lun_after_a_preempt_but_not_after_a_reconnect(void **state)
-{
-	struct fixture *fixture = *state;
-
-	for (int is_preempted = 0; is_preempted < 2; is_preempted++) {
-		join_both(fixture, SIM_REVERSED_ISID);
-		pass(fixture, 70000);
-		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_VERIFY, 0), 0);
-		if (is_preempted)
-			fixture_preempt(fixture, B, A);
-		reconnect(fixture, 0);
-		reconnect(fixture, 1);
-		pass(fixture, 200);
-		assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_UNFENCE, 0), 0);
-		assert_int_equal(submit_request(fixture, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(dsm_reservation_abort_method(fixture->nodes[B].machine),
-				 is_preempted ? DSM_ABORT_METHOD_RESET : DSM_ABORT_METHOD_PREEMPT);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -290,7 +270,6 @@ int main(void)
 		scenario(preempt_at_any_step_after_a_conflict_is_a_fence),
 		scenario(conflict_on_the_last_path_needs_the_arbiter),
 		scenario(lasting_conflicts_cause_few_registrations),
-		scenario(fence_resets_the_lun_after_a_preempt_but_not_after_a_reconnect),
 		scenario(unfence_replaces_the_last_key_of_a_peer_only_with_force),
 	};
 
