@@ -29,6 +29,10 @@ end_spawned "$user" KILL
 check "node a sees the key of node b" eval '[ "$(reread_nodes_on a 11)" = "1 2" ]'
 check "node b changes its ID" on b ctl node set --node-id 3 --nodes 1=a,3=b
 check "node b changes its key" on b pr rekey --all
-expected_failure "a fence of the old ID only warns about the new one" \
-	check "the fence fails or stops node b" eval '! agent a off b || ! writes b 11'
+refused "a fence of the old ID fails" "node 2 has no key.*node 3.*correct the node list" 1 agent a off b
+refused "the monitor fails too" "correct the node list" 1 agent a monitor
+refused "the status of node b is not OFF" "correct the node list" 1 agent a status b
+printf '1 a\n3 b\n' >"$work/nodes"
+check "the fence succeeds with the corrected list" agent a off b
+cannot_write "node b cannot write with its new ID" b 11
 end_nodes a b

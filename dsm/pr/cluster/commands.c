@@ -86,10 +86,11 @@ static void unqueue(struct dsm_cluster_command *command, struct dsm_cluster_lun 
 
 static bool fails_for_unknown_key(struct dsm_cluster *cluster,
 				  const struct dsm_cluster_command *command,
+				  const struct dsm_cluster_lun *lun,
 				  const struct dsm_reservation_view *view)
 {
 	return has(command, FENCES) && !command->request.force &&
-	       victim_may_own_unknown_key(cluster, command, view);
+	       victim_may_own_unknown_key(cluster, command, lun, view);
 }
 
 static const char hidden_key_text[] =
@@ -385,7 +386,7 @@ static bool skip_exempt(struct dsm_cluster *cluster, struct dsm_cluster_command 
 		if (view->snapshot->read < lun->fresh_read && !has_read_expired(cluster, command))
 			return false;
 	}
-	if (fails_for_unknown_key(cluster, command, view))
+	if (fails_for_unknown_key(cluster, command, lun, view))
 		return finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, cluster->text, action);
 	return finish(command, lun, DSM_CLUSTER_SKIPPED, 0, view->reason, action);
 }
@@ -640,7 +641,7 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 		return false;
 	}
 	if (action->result == 0 && !dsm_reservation_removed_key(lun->pr) &&
-	    fails_for_unknown_key(cluster, command, &view))
+	    fails_for_unknown_key(cluster, command, lun, &view))
 		return finish(command, lun, DSM_CLUSTER_RESULT, -ENODATA, cluster->text, action);
 	if (action->result == 0 && has(command, FENCES) && view.inherits_keys &&
 	    !command->request.force)

@@ -92,6 +92,7 @@ void roster_note_fenced(struct dsm_cluster *cluster, uint64_t key, bool removed)
 /** Whether a victim of @command may write to a LUN with another key. If so, sets @cluster->text. */
 bool victim_may_own_unknown_key(struct dsm_cluster *cluster,
 				const struct dsm_cluster_command *command,
+				const struct dsm_cluster_lun *lun,
 				const struct dsm_reservation_view *view);
 
 /* ---- reboot.c ---- */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * A fence removes only the key that its victim should have. If a LUN has never shown that key, the
- * victim may be writing there with any key whose owner is unknown.
+ * victim may be writing there with any key whose owner is unknown. If the arbiter lacks it now, the
+ * victim may have changed its ID to one that the node list omits.
  */
 #include <stdio.h>
 
@@ -42,10 +43,9 @@ static bool shares_bit(uint16_t node, const uint16_t *others, size_t count)
 
 /* A stored bit is no evidence if another node or a truncated key list may have set it. */
 static bool has_shown(const struct dsm_cluster *cluster, const struct dsm_reservation_view *view,
-		      uint16_t node)
+		      uint64_t seen, uint16_t node)
 {
 	const struct dsm_reservation_snapshot *keys = view->snapshot;
-	const uint64_t seen = view->record->seen_nodes;
 	const bool ambiguous = seen == UINT64_MAX ||
 			       shares_bit(node, keys->peers, keys->peer_count) ||
 			       shares_bit(node, cluster->roster.nodes, DSM_RESERVATION_NODES_MAX);
@@ -56,7 +56,7 @@ static bool has_shown(const struct dsm_cluster *cluster, const struct dsm_reserv
 /* Return the key of a victim that the LUN has never shown, or 0. A check may have many victims. */
 static uint64_t find_unseen_victim(const struct dsm_cluster *cluster,
 				   const struct dsm_cluster_command *command,
-				   const struct dsm_reservation_view *view)
+				   const struct dsm_reservation_view *view, uint64_t seen)
 {
 	const uint64_t own = own_key(cluster, view), victim = command->request.key;
 	const bool listed = list_exists(&command->nodes);
@@ -64,10 +64,10 @@ static uint64_t find_unseen_victim(const struct dsm_cluster *cluster,
 	const size_t count = listed ? command->nodes.count : DSM_RESERVATION_NODES_MAX;
 
 	if (reservation_key_owner(victim, own) == RESERVATION_KEY_PEER)
-		return has_shown(cluster, view, reservation_key_node(victim)) ? 0 : victim;
+		return has_shown(cluster, view, seen, reservation_key_node(victim)) ? 0 : victim;
 	for (size_t i = 0; i < count && victim == 0; i++)
 		if (nodes[i] != 0 && nodes[i] != reservation_key_node(own) &&
-		    !has_shown(cluster, view, nodes[i]))
+		    !has_shown(cluster, view, seen, nodes[i]))
 			return reservation_key(reservation_key_cluster(own), nodes[i]);
 	return victim;
 }
@@ -83,10 +83,13 @@ static const char *remedy(const struct dsm_reservation_view *view, uint64_t key)
 
 bool victim_may_own_unknown_key(struct dsm_cluster *cluster,
 				const struct dsm_cluster_command *command,
+				const struct dsm_cluster_lun *lun,
 				const struct dsm_reservation_view *view)
 {
 	const uint64_t key = find_unknown_key(cluster, &command->nodes, view);
-	const uint64_t victim = key != 0 ? find_unseen_victim(cluster, command, view) : 0;
+	const bool may_be_new_id = lun == cluster->arbiter && key != view->foreign_key;
+	const uint64_t seen = may_be_new_id ? 0 : view->record->seen_nodes;
+	const uint64_t victim = key != 0 ? find_unseen_victim(cluster, command, view, seen) : 0;
 	char victim_text[32], owner_text[32];
 
 	if (victim == 0)
@@ -94,7 +97,8 @@ bool victim_may_own_unknown_key(struct dsm_cluster *cluster,
 	reservation_key_describe(victim, own_key(cluster, view), victim_text, sizeof(victim_text));
 	reservation_key_describe(key, own_key(cluster, view), owner_text, sizeof(owner_text));
 	snprintf(cluster->text, sizeof(cluster->text),
-		 "%s was never seen on this LUN, and may be using the key %016llx (%s); %s",
-		 victim_text, (unsigned long long)key, owner_text, remedy(view, key));
+		 "%s %s on this LUN, and may be using the key %016llx (%s); %s", victim_text,
+		 may_be_new_id ? "has no key" : "was never seen", (unsigned long long)key,
+		 owner_text, remedy(view, key));
 	return true;
 }
