@@ -11,7 +11,7 @@ reservations_lib = static_library(
     'cluster-settings.c',
     'cluster-view.c',
     'fence-views.c',
-    'leave-check.c',
+    'map-users.c',
     'reconcile.c',
     'reservation-command.c',
     'reservation-fences.c',

@@ -10,7 +10,7 @@
  * - unmapped-luns.c: reads the keys of LUNs without a map for a fence
  * - cluster-store.c: stores their state and the roster
  * - cluster-conditions.c: reports what prevents fencing
- * - leave-check.c: finds the users that prevent a leave
+ * - map-users.c: finds the users that prevent a leave
  * - reservation-run.c: accepts requests and reports their results
  * - reservation-fences.c: stores the history of fences
  * - reservation-scsi2.c: translates SCSI-2 commands to requests
@@ -228,7 +228,7 @@ void reservation_update_conditions(const struct reservation *reservation);
 /** Returns 0 if an arbiter is configured, or else -EOPNOTSUPP with the command to run in @fault. */
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault);
 
-/* leave-check.c */
+/* map-users.c */
 /** Sets @lun->dsm.user, from searches that began at @since_ms or later. */
 void cluster_find_user(const struct cluster *cluster, struct cluster_lun *lun, uint64_t since_ms);
 
