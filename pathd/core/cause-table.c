@@ -272,8 +272,8 @@ static const struct cause_row rows[] = {
 	{ CAUSE_FLUSH_FAILED, 0, "flush-failed", "Failed", CAUSE_STATUS_FAILED,
 	  "restore access to the LUN and retry (--force proceeds anyway, and may lose recent writes)" },
 	{ CAUSE_REBOOT_REQUIRED, 0, "reboot-required", "Busy", CAUSE_STATUS_FAILED,
-	  "reboot, then repeat the unfence; if you have stopped all users of the LUNs, or no other "
-	  "node has taken over, run `pathctl pr unfence --all --without-reboot`" },
+	  "reboot, then repeat the command; if you have stopped all users of the LUNs, or no other "
+	  "node has taken over, you can override this (--without-reboot)" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
 	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,

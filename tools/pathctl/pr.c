@@ -209,15 +209,11 @@ static void print_next_step(const struct screen *screen, struct json_object *nod
 static enum status run_join(struct context *context, const struct arguments *arguments)
 {
 	cleanup(json_putp) struct json_object *parameters = json_object_new_object();
-	const bool without_reboot = arguments_flag(arguments, "without-reboot");
 	const char *map = arguments_word(arguments, 0);
 	enum status status;
 
 	if (!arguments_flag(arguments, "arbiter"))
-		return without_reboot
-			       ? usage_error(context, "to end a fence, use `pathctl pr unfence`",
-					     "--without-reboot requires --arbiter")
-			       : run_change(context, arguments);
+		return run_change(context, arguments);
 	if (!map)
 		return usage_error(context, "`pathctl map list` shows the maps",
 				   "--arbiter requires a map");
@@ -339,7 +335,7 @@ static const struct option_spec join_options[] = {
 	ALL,
 	FORCE,
 	{ "without-reboot", NULL,
-	  "change the arbiter of a fenced node; corrupts data if another node took over", false },
+	  "ignore a possible fence of this node; corrupts data if another node took over", false },
 	{ 0 },
 };
 static const struct option_spec change_options[] = { ALL, FORCE, { 0 } };
