@@ -23,7 +23,6 @@ node_conf() { # NAME ID [LINE…]
 	[initiator]
 	name = iqn.2026-01.org.example:$node
 	[map]
-	no-path-timeout = 20s
 	policy = round-robin
 	${reservation:+reservation = $reservation}
 	[claim]

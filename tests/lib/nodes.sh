@@ -12,7 +12,6 @@ start_node() { # NAME ID [LINE…]
 	[initiator]
 	name = iqn.2026-01.org.example:$node
 	[map]
-	no-path-timeout = 20s
 	${reservation:+reservation = $reservation}
 	[reservation]
 	use = yes
