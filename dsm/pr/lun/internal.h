@@ -299,6 +299,7 @@ const char *reservation_goal_failure(const struct dsm_reservation *pr, enum rese
 const char *reservation_failure(const struct dsm_reservation *pr);
 
 /* read.c */
+bool reservation_has_peer(const struct reservation_observed *facts, uint16_t node);
 void reservation_on_read(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 			 enum reservation_step step, enum reservation_status result,
 			 const struct dsm_reservation_event *event);

@@ -118,12 +118,8 @@ bool reservation_note_peers(struct dsm_reservation *pr)
 
 static bool has_key(const struct dsm_reservation *pr, uint16_t node)
 {
-	const struct reservation_observed *facts = &pr->observed;
-
-	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
-		if (facts->peer_nodes[i] == node)
-			return true;
-	return node == reservation_key_node(pr->record.key);
+	return node == reservation_key_node(pr->record.key) ||
+	       reservation_has_peer(&pr->observed, node);
 }
 
 /* A node that uses the LUN without a key would get I/O errors. */

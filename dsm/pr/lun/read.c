@@ -2,8 +2,6 @@
 /* Process PERSISTENT RESERVE IN responses: registrations, reservation and capabilities. */
 #include <string.h>
 
-#include <string.h>
-
 #include "base/array.h"
 
 #include "pathd/reservation-key.h"
@@ -56,7 +54,7 @@ static void add_spare_key(struct reservation_observed *facts, uint64_t key)
 		facts->spare[reservation_count_spares(facts)] = key;
 }
 
-static bool has_peer(const struct reservation_observed *facts, uint16_t node)
+bool reservation_has_peer(const struct reservation_observed *facts, uint16_t node)
 {
 	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
 		if (facts->peer_nodes[i] == node)
@@ -122,7 +120,7 @@ static void check_foreign_node_id(struct dsm_reservation *pr, uint64_t key)
 	if (params->nodes && reservation_key_node(key) != reservation_key_node(own_key(pr)))
 		facts->peer_in_other_cluster |= dsm_node_list_has(params->nodes,
 								  reservation_key_node(key));
-	facts->peer_in_other_cluster |= has_peer(facts, reservation_key_node(key));
+	facts->peer_in_other_cluster |= reservation_has_peer(facts, reservation_key_node(key));
 }
 
 static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nexus *reader,
@@ -159,7 +157,7 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 		count_key(pr, scsi_pr_key_at(data, i));
 	for (uint32_t i = 0; i < keys.count && facts->foreign_key != 0; i++)
 		check_foreign_node_id(pr, scsi_pr_key_at(data, i));
-	if (!has_peer(facts, facts->same_name_node))
+	if (!reservation_has_peer(facts, facts->same_name_node))
 		facts->same_name_node = 0;
 	if (facts->own > 0) /* our key has survived that reset */
 		pr->signs &= ~SIGN_RESET;
