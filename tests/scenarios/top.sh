@@ -46,7 +46,7 @@ press x
 
 ctl policy set mpath2 failover >/dev/null
 check "a map shows its policy" eventually line_after '^mpath2 ' '^ failover$'
-check "the path in use has a full bar" shows '^ [0-9]+:2 .* up 100%(█){5} '
+check "the path in use has a full bar" shows '^ [0-9]+:2 .* up 100% (█){4} '
 check "the other path is shown as standby" shows '^ [0-9]+:2 .* up \(standby\) '
 check "the bar is green" grep -q $'\e\\[32mup ' <(screen -e)
 screen >&2
@@ -100,7 +100,7 @@ press C-c
 check "SIGINT restores the terminal" is_restored
 
 type_line "NO_COLOR=1 pathctl top --ascii"
-check "--ascii draws the bars with #" shows ' up .*% ?#'
+check "--ascii draws the bars with #" shows ' up .*% #'
 equals "NO_COLOR disables the colours" "$(screen -e | grep -c $'\e\\[3[1-6]m')" 0
 press q
 eventually is_alternate_screen 0

@@ -8,7 +8,7 @@
 #include "lib/json.h"
 #include "lib/text.h"
 
-#define PERCENT_WIDTH 4U
+#define PERCENT_WIDTH 4U /* "99% "; "100% " takes one character from the bar */
 
 static void append(struct top_state_cell *cell, const char *text)
 {
@@ -54,14 +54,13 @@ struct top_state_cell top_state_cell(const struct top_row *row, const struct top
 	append(&cell, row->state);
 	if (is_path && is_up && is_standby(row)) {
 		append(&cell, " (standby)");
-	} else if (has_share && used <= width) {
+	} else if (has_share && used < width) {
 		const double share = (double)row->io.ios / (double)parent->io.ios;
 		char percent[16];
 
-		snprintf(percent, sizeof(percent), share < 0.995 ? " %2.0f%% " : " %.0f%%",
-			 100 * share);
+		snprintf(percent, sizeof(percent), " %2.0f%% ", 100 * share);
 		append(&cell, percent);
-		append_bar(&cell, share, width - used, utf8);
+		append_bar(&cell, share, width - strlen(cell.text), utf8);
 	}
 	pad(&cell, width);
 	return cell;
