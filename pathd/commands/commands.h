@@ -371,3 +371,6 @@ int manager_cluster_join(struct manager *manager, const struct manager_reservati
 /** Like manager_reservation_retire(). Retiring the stored arbiter also undoes the first join. */
 int manager_cluster_retire(struct manager *manager, const char *map, bool force,
 			   const struct manager_reply *reply, struct fault *fault);
+
+/** manager_keys_reread - read the reservation keys now. Replies within 1 s, and never fails. */
+void manager_keys_reread(struct manager *manager, const struct manager_reply *reply);

@@ -11,6 +11,7 @@ commands_lib = static_library(
     'fewer-paths.c',
     'follow-portals.c',
     'ipsec-commands.c',
+    'key-reread.c',
     'login-command.c',
     'login-interfaces.c',
     'login-plan.c',

@@ -47,6 +47,13 @@ static void on_list(struct call *call)
 	call_reply(call, reply);
 }
 
+static void on_reread(struct call *call)
+{
+	const struct manager_reply reply = call_await(call, "reservation", NULL);
+
+	manager_keys_reread(call_manager(call), &reply);
+}
+
 static void on_list_fences(struct call *call)
 {
 	const char *map = call_text(call, "map");
@@ -269,6 +276,7 @@ static void on_change(struct call *call)
 
 const struct method methods_reservation[] = {
 	{ .name = "ListReservations", .handle = on_list, .read = true },
+	{ .name = "RereadKeys", .handle = on_reread },
 	{ .name = "ListFences", .handle = on_list_fences, .read = true },
 	{ .name = "ListMembers", .handle = on_list_members, .read = true },
 	{ .name = "ChangeReservation", .handle = on_change, .urgent = true },

@@ -307,6 +307,7 @@ void manager_close(struct manager *manager)
 	required_disks_free(manager);
 	map_removals_free(manager);
 	path_waits_free(manager);
+	key_rereads_free(manager);
 	cluster_change_free(manager);
 	tasks_free(manager);
 	slow_monitor_free(manager);

@@ -270,6 +270,26 @@ void key_watch_describe(const struct map *map, struct dsm_plain_lun *out)
 
 /* ---- commands ---- */
 
+bool map_is_reading_keys(const struct map *map)
+{
+	if (map->reservation)
+		return map->reservation->task || !map->reservation->settled;
+	return map->protection.watch && map->protection.watch->task;
+}
+
+void map_reread_keys(struct map *map)
+{
+	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_REREAD };
+	const struct key_watch *watch = map->protection.watch;
+
+	if (map_is_reading_keys(map))
+		return;
+	if (map->reservation && !dsm_reservation_has_request(map->reservation->pr))
+		reservation_feed(map->reservation, &event);
+	else if (!map->reservation && watch && watch->periodic)
+		timer_set(watch->timer, 0);
+}
+
 /* The map may be in use, so a join that would stop its I/O must not begin. */
 static int check_declare(const struct map *map, bool force, struct fault *fault)
 {

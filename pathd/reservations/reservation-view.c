@@ -241,6 +241,21 @@ static bool is_covered(const struct map *map, const struct dsm_reservation_view 
 		view->reservation.type != SCSI_PR_TYPE_NONE);
 }
 
+static struct json_object *describe_fenced_nodes(const struct map_record *record, uint64_t own)
+{
+	struct json_object *nodes = json_object_new_array();
+
+	for (size_t i = 0; i < record->fence_count; i++) {
+		const uint64_t key = record->fences[i].victim;
+
+		if (record->fences[i].state == STORE_FENCE_DONE &&
+		    reservation_key_owner(key, own) == RESERVATION_KEY_PEER)
+			json_object_array_add(nodes,
+					      json_object_new_int(reservation_key_node(key)));
+	}
+	return nodes;
+}
+
 static void put_protected(struct json_object *out, const struct map *map)
 {
 	struct dsm_reservation_view view;
@@ -262,6 +277,9 @@ static void put_protected(struct json_object *out, const struct map *map)
 		put_flag(out, "possibly_fenced", true);
 	if (map->manager->cluster->dsm.arbiter == &map->reservation->lun->dsm)
 		put_flag(out, "arbiter", true);
+	if (view.state == DSM_RESERVATION_STATE_JOINED &&
+	    view.reservation.type != SCSI_PR_TYPE_NONE)
+		put(out, "fenced_nodes", describe_fenced_nodes(map->record, view.record->key));
 	put_lists(out, map, &view);
 }
 

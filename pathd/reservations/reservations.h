@@ -163,3 +163,8 @@ struct manager_reservation_key {
 	uint64_t key;
 	uint32_t registrations;
 };
+
+/** Starts the periodic read of the map's keys now, unless a read or a request is in progress. */
+void map_reread_keys(struct map *map);
+/** Returns whether a read of the keys, or a command that results from it, has yet to complete. */
+bool map_is_reading_keys(const struct map *map);

@@ -50,7 +50,7 @@ on a ctl node set --nodes 1=alpha,2=beta >/dev/null
 step "Fence names its consequence" 'press "Fence: beta" && see dialog "beta.*loses access.*data.*reboot"'
 step "Enter cancels it" 'type_keys "$key_enter" && dialog_closes && writes b 12'
 step "the other node is fenced" 'press "Fence: beta" && see dialog && press Fence && dialog_closes &&
-	has_row data "joinedyeskeyno keyLeave" && see "[data-node=\"2\"]" "not a member"'
+	has_row data "joinedyeskeyfencedLeave" && see "[data-node=\"2\"]" "not a member"'
 cannot_write "it cannot write" b 12
 
 step "a fence of this node is shown" 'reaches b fenced 11 12 && on b pr unfence --all --without-reboot && on b pr fence alpha --all &&

@@ -57,6 +57,8 @@ function keyCell(lun, node) {
 		return dash();
 	if (lun.generation === undefined)
 		return badge("warning", "unknown");
+	if (!key && lun.fenced_nodes?.includes(node.node))
+		return badge("danger", "fenced");
 	return !key ? badge("idle", "no key") : key.stale ? badge("warning", "stale key") : badge("ok", "key");
 }
 

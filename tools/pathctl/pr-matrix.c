@@ -32,6 +32,12 @@ static void format_reserved(struct cell *cell)
 static void format_registration(struct cell *cell)
 {
 	strcpy(cell->text, has(cell->row, "generation") ? "no key" : "unknown");
+	for (size_t i = 0; i < length_of(cell->row, "fenced_nodes"); i++) {
+		struct json_object *node = element_of(cell->row, "fenced_nodes", i);
+
+		if (node && strcmp(json_object_get_string(node), cell->member) == 0)
+			strcpy(cell->text, "fenced");
+	}
 	for (size_t i = 0; i < length_of(cell->row, "keys"); i++) {
 		struct json_object *key = element_of(cell->row, "keys", i);
 

@@ -216,9 +216,29 @@ static void print_tree(const struct screen *screen, struct json_object *reservat
 	pr_print_removals(screen, reservation);
 }
 
+/* Whether this node lacks its key on the arbiter or, without one, on every cluster disk. */
+static bool is_nonmember(struct json_object *reply)
+{
+	size_t disks = 0, without_key = 0;
+
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
+		struct json_object *reservation = element_of(reply, "reservations", i);
+		const char *state = text_of(reservation, "state");
+		const bool lacks_key = is_among("fenced lost unregistered duplicate-id", state);
+
+		if (flag_of(reservation, "arbiter"))
+			return lacks_key;
+		disks += strcmp(state, "off") != 0;
+		without_key += lacks_key;
+	}
+	return disks > 0 && without_key == disks;
+}
+
 bool pr_list_uncovered(struct json_object *reply, char *out, size_t size)
 {
 	*out = '\0';
+	if (is_nonmember(reply)) /* `covered` does not describe the fences of other nodes */
+		return false;
 	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
 		struct json_object *reservation = element_of(reply, "reservations", i);
 

@@ -10,6 +10,7 @@
 #include "pathd/reservation-key.h"
 
 #include "pathctl/cli/context.h"
+#include "lib/call.h"
 #include "lib/json.h"
 #include "pr.h"
 #include "pathctl/cli/table.h"
@@ -23,6 +24,16 @@ static enum status call_daemon(struct context *context, const char *method,
 	if (status == STATUS_NO_DAEMON)
 		return STATUS_UNKNOWN;
 	return status == STATUS_DONE ? STATUS_DONE : pr_status_of_error(context->error);
+}
+
+/* For a call whose failure does not affect the command. Returns the reply, or NULL. */
+static struct json_object *call_quietly(struct context *context, const char *method)
+{
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+
+	pathd_call_on(&call, &context->client, context->socket_path, method, NULL,
+		      PR_OPTIONAL_CALL_MS);
+	return take(call.reply);
 }
 
 /* ---- showing the state ---- */
@@ -49,16 +60,47 @@ static enum status apply_reboot_reason(struct context *context, struct json_obje
 	return STATUS_FENCED;
 }
 
+static enum status list_reservations(struct context *context, const char *map,
+				     struct json_object **reply)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_text(parameters, "map", map);
+	return call_daemon(context, "ListReservations", parameters, reply);
+}
+
+static int compare_maps(const void *a, const void *b)
+{
+	return strverscmp(text_of(*(struct json_object *const *)a, "map"),
+			  text_of(*(struct json_object *const *)b, "map"));
+}
+
+/* A LUN does not report that another node has registered, so the daemon's keys may be old. */
+static enum status list_for_display(struct context *context, const char *map,
+				    struct json_object **reply)
+{
+	enum status status = list_reservations(context, map, reply);
+
+	if (*text_of(member_of(*reply, "cluster"), "cluster_id")) {
+		json_object_put(take(*reply));
+		json_object_put(call_quietly(context, "RereadKeys"));
+		status = list_reservations(context, map, reply);
+	}
+	if (length_of(*reply, "reservations") > 1)
+		json_object_array_sort(member_of(*reply, "reservations"), compare_maps);
+	return status;
+}
+
 static enum status show_reservations(struct context *context, const char *map, bool named,
 				     void (*print)(const struct screen *screen,
 						   struct json_object *reply))
 {
-	struct json_object *parameters = json_object_new_object();
+	const bool for_program = context->json || context->screen.columns ||
+				 print == pr_print_problems;
 	struct json_object *reply = NULL;
-	enum status status;
+	enum status status = for_program ? list_reservations(context, map, &reply)
+					 : list_for_display(context, map, &reply);
 
-	json_add_text(parameters, "map", map);
-	status = call_daemon(context, "ListReservations", parameters, &reply);
 	if (status == STATUS_DONE && named && print == pr_print_keys &&
 	    strcmp(text_of(element_of(reply, "reservations", 0), "state"), "off") == 0) {
 		status = pr_read_keys(context, element_of(reply, "reservations", 0));
@@ -376,7 +418,9 @@ static const struct verb verbs[] = {
 	  "5 unknown, 6 the LUN belongs to another cluster, 7 unsupported, 8 conflict. With "
 	  "several maps, "
 	  "the worst state determines it. Without MAP, maps that do not use reservations are "
-	  "ignored.",
+	  "ignored.\n\n"
+	  "The command rereads the keys for up to 1 s. With --json or read-only access, it shows "
+	  "the result of the last periodic read.",
 	  NULL, run_status },
 	{ "keys", "[MAP]", 0, 1, "List the registered keys and their owners",
 	  "The exit status is the same as for `pr status`.", keys_options, run_keys },

@@ -12,6 +12,8 @@ struct json_object;
 struct screen;
 struct table;
 
+#define PR_OPTIONAL_CALL_MS 2000 /* our limit for a call that only improves the output */
+
 /**
  * pr_read_keys - add the LUN's keys and reservation to an entry of ListReservations in state "off".
  *

@@ -146,9 +146,7 @@ bool reservation_awaits_nodes(const struct dsm_reservation *pr, char why[REASON_
 			 count == 1 ? "node %s has a key" : "nodes %s have a key", nodes);
 	else if (!awaited->unknown)
 		return false;
-	snprintf(why, REASON_SIZE,
-		 "the LUN is not reserved until %s; `pathctl pr reserve --force` reserves it now",
-		 what);
+	snprintf(why, REASON_SIZE, "the LUN is not reserved until %s", what);
 	return true;
 }
 

@@ -284,7 +284,7 @@ static bool reserve(struct dsm_reservation *pr)
 						   "the LUN does not support reservation type %s",
 						   scsi_pr_type_name(wanted));
 		else if (reservation_awaits_nodes(pr, why))
-			reservation_request_finish(pr, -EBUSY, "%s", why);
+			reservation_request_finish(pr, -EBUSY, "%s; --force reserves it now", why);
 		else
 			reservation_fail_if_unmet(pr, GOAL_RESERVATION);
 		return false;

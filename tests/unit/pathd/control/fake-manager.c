@@ -475,6 +475,12 @@ struct json_object *manager_describe_cluster(struct manager *manager)
 		"{\"cluster_id\":\"\",\"arbiter\":\"\",\"nodes_source\":\"none\",\"nodes\":[]}");
 }
 
+void manager_keys_reread(struct manager *manager, const struct manager_reply *reply)
+{
+	note(manager, "reread");
+	defer_reply(manager, reply, NULL);
+}
+
 int manager_cluster_retire(struct manager *manager, const char *map, bool force,
 			   const struct manager_reply *reply, struct fault *fault)
 {

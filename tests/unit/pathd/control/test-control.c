@@ -311,6 +311,7 @@ static const struct command commands[] = {
 	  "reservation - verb=0 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"verify\",\"map\":\"data\"}",
 	  "reservation data verb=9 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
+	{ "RereadKeys", NULL, "reread", LATER, NULL, NULL },
 	{ "RetireClusterDisk", "{\"map\":\"data\",\"force\":true}", "retire data force=1", LATER,
 	  NULL, NULL },
 	{ "ChangeReservation", "{\"action\":\"check_fence\"}",
