@@ -283,6 +283,9 @@ int manager_lun_detach(struct manager *manager, const struct manager_lun *lun, b
 const char *manager_lun_map(struct manager *manager, const struct manager_lun *lun,
 			    struct fault *fault);
 
+/** Returns a static text about the path settings of @map that @policy would clear, or NULL. */
+const char *manager_policy_note(struct manager *manager, const char *map, const char *policy);
+
 /**
  * manager_policy_set - set a map's path selection policy, apply it and store it. Vendor, product
  * and default policies can be set only in pathd.conf.

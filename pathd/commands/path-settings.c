@@ -156,3 +156,30 @@ int path_settings_build(const struct path_settings_request *request, struct stor
 	*count = draft.count;
 	return 0;
 }
+
+const char *manager_policy_note(struct manager *manager, const char *map, const char *policy)
+{
+	const struct map_record *record = map_record_find_by_name(manager, map);
+	const struct policy_ops *ops = policy_find(policy);
+	unsigned int cleared = 0;
+	size_t primaries = 0;
+
+	if (!record || !ops)
+		return NULL;
+	for (size_t i = 0; i < record->path_count; i++) {
+		cleared |= record->paths[i].role != POLICY_ROLE_UNSET ? POLICY_HAS_ROLES : 0;
+		cleared |= record->paths[i].preferred ? POLICY_HAS_PREFERRED : 0;
+		cleared |= record->paths[i].weight != 0 ? POLICY_HAS_WEIGHTS : 0;
+		primaries += record->paths[i].role == POLICY_ROLE_PRIMARY;
+	}
+	cleared &= ~ops->flags;
+	if (cleared & POLICY_HAS_ROLES)
+		return "cleared the primary and standby roles, which this policy does not accept";
+	if (cleared & POLICY_HAS_WEIGHTS)
+		return "cleared the path weights, which this policy does not accept";
+	if (cleared & POLICY_HAS_PREFERRED)
+		return "cleared the preferred path, which this policy does not accept";
+	if ((ops->flags & POLICY_ONE_PRIMARY) && primaries > 1)
+		return "cleared the previous primary roles, because this policy accepts only one";
+	return NULL;
+}

@@ -169,6 +169,8 @@ static void on_set(struct call *call)
 					       "is required unless paths or failback is set", "");
 		return;
 	}
+	if (policy && merge)
+		call_add_text(call, "note", manager_policy_note(call_manager(call), map, policy));
 	reply = failback_read(call, &failback) ? call_await_then(call, "policy", map, set_failback)
 					       : call_await(call, "policy", map);
 	if (manager_policy_set(call_manager(call), map, policy, settings, count, merge, &reply,

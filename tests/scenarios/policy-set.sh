@@ -39,6 +39,13 @@ yields "a standby path is no longer preferred" preferred "false false false" --s
 fails_with "an interface with several paths cannot be preferred" "bad-policy:lo has several" \
 	ctl policy set $map --preferred lo
 
+check_json "a policy that keeps the roles has no note" 0 'has("note") | not' ctl policy set $map round-robin-subset
+refused "a cleared standby role is reported" "note: .*standby" 0 ctl policy set $map round-robin
+ctl policy set $map weighted-paths --weight "$a=1" >/dev/null
+refused "cleared weights are reported" "note: .*weights" 0 ctl policy set $map failover --preferred "$a"
+refused "a cleared preference is reported" "note: .*preferred" 0 ctl policy set $map round-robin-subset --primary "$a,$b"
+refused "cleared primary roles are reported" "note: .*primary" 0 ctl policy set $map failover
+
 check "--all accepts least-queue" ctl policy set --all least-queue
 equals "all maps have that policy" "$(policies)" "least-queue-depth least-queue-depth"
 refused "--all fails if a map rejects the change" '"ok": false' 1 \

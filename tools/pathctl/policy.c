@@ -98,6 +98,8 @@ struct request {
 static void print_reply(const struct screen *screen, struct json_object *reply)
 {
 	print_unchanged(screen, reply);
+	if (has(reply, "note"))
+		fprintf(screen->out, "note: %s\n", text_of(reply, "note"));
 	if (flag_of(reply, "deferred"))
 		fputs("stored, but the kernel has not loaded the new table yet; see `pathctl status`\n",
 		      screen->out);

@@ -384,6 +384,11 @@ struct json_object *manager_describe_required_maps(struct manager *manager, cons
 	return example_list(manager->idl, "ListRequiredMaps", "[{\"name\":\"data\"}]");
 }
 
+const char *manager_policy_note(struct manager *manager, const char *map, const char *policy)
+{
+	return NULL;
+}
+
 int manager_policy_set(struct manager *manager, const char *map, const char *policy,
 		       const struct policy_path_setting *settings, size_t setting_count, bool merge,
 		       const struct manager_reply *reply, struct fault *fault)
