@@ -325,10 +325,11 @@ int manager_cluster_join(struct manager *manager, const struct manager_reservati
 	const struct map *map = as_arbiter ? find_arbiter(manager, &name) : map_find(manager, name);
 	struct cluster_change *change;
 
-	if (!map)
+	if (!map && map_find(manager, request->map))
 		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT,
-				       as_arbiter ? "%s is not the WWID of exactly one map"
-						  : "map %s not found",
+				       "%s is not the WWID of exactly one map", name);
+	if (!map)
+		return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
 				       name);
 	if (!as_arbiter && reservations_enabled(manager))
 		return manager_reservation_change(manager, request, reply, fault);

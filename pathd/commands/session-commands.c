@@ -118,6 +118,11 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 		fault = &own;
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		count += is_to_scan(nexus, *which, volume);
+	if (count == 0 && which->target && !which->portal && !which->has_session)
+		return fault_set_cause(
+			fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
+			"%s is neither a volume with a path nor a target with a session; `pathctl map list` shows the maps",
+			which->target);
 	if (count == 0)
 		return nexus_error_not_found(fault);
 	command = command_new(manager, reply);

@@ -80,8 +80,15 @@ int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fau
 	cmap_handle_t opened;
 	const cs_error_t error = cmap_initialize(&opened);
 
+	if (error == CS_ERR_LIBRARY || error == CS_ERR_TRY_AGAIN)
+		return fault_set(
+			fault, -EAGAIN,
+			"cannot connect to corosync: it is not running or not ready; see `systemctl status corosync`");
 	if (error != CS_OK)
-		return fault_set(fault, -EAGAIN, "cannot connect to corosync (error %d)", error);
+		return fault_set(
+			fault, -EAGAIN,
+			"cannot connect to corosync: cmap_initialize() has returned cs_error_t %d",
+			error);
 
 	cleanup(finalize) const cmap_handle_t handle = opened;
 	cleanup(freep) char *uuid = read_text(handle, "totem.cluster_uuid");

@@ -20,7 +20,10 @@ int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault)
 		return 0;
 	if (!reservations_enabled(cluster->manager))
 		return fault_set(fault, -EOPNOTSUPP,
-				 "persistent reservations are disabled; see pathd-cluster(7)");
+				 "persistent reservations are disabled %s; see pathd-cluster(7)",
+				 cluster->manager->setup.config->reservation.use == CONFIG_USE_NO
+					 ? "by use = no in pathd.conf"
+					 : "until `pathctl pr join MAP --arbiter` has succeeded");
 	/* Suggest the lowest WWID, which is most likely the same on all nodes. */
 	list_for_each(lun, &cluster->dsm.luns, dsm.node)
 		if (!lun->dsm.optional && (!wwid || strcmp(lun->wwid, wwid) < 0))

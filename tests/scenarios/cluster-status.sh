@@ -21,8 +21,13 @@ done
 on a ctl map rename "$first" disk10 >/dev/null
 on a ctl map rename "$second" disk9 >/dev/null
 
+refused "an unknown arbiter is reported as a missing map" "map mpath9 not found" 1 on a pr join mpath9 --arbiter
+refused "a missing corosync is explained" "not running|built without" 1 on a ctl node set --ids-from corosync
 run a join "$first" --arbiter
 check "the first join names the awaited node, and does not suggest --force" eval 'printed "node 2" && ! printed --force'
+run c join "$first" --arbiter
+check "a refused first join suggests no unfence" eval 'printed "already registered" && ! printed unfence'
+refused "an unfence then refers to the join" "pr join MAP --arbiter" 7 on c pr unfence --all --force
 run b join "$first" --arbiter
 run a status
 check "pr status immediately shows another node's join" printed '^disk10 .* joined +yes +key +key$'

@@ -42,7 +42,7 @@ equals "the refused command has changed nothing" "$(map_field "$map" no_path_tim
 refused "a time with a unit is accepted, and the result is printed" "without a path: queue for 5min" 0 ctl map set "$map" --no-path 300s
 refused "map show prints the time with its unit" "queue for 5min" 0 ctl map show "$map"
 check_json "rescan accepts a volume" 0 '.devices | length > 0' ctl rescan "$map"
-fails_with "rescan rejects an unknown name" session-not-found ctl rescan no-such-volume
+fails_with "rescan rejects an unknown name" "session-not-found:neither a volume" ctl rescan no-such-volume
 equals "a map can be named by its NBD socket" "$(map_field "$(map_field "$map" socket)" name)" "$map"
 
 refused "settings that could fail separately cannot be combined" "alias" 2 ctl map set "$map" --alias db --no-path fail

@@ -263,8 +263,8 @@ static enum status run_join(struct context *context, const struct arguments *arg
 	if (status == STATUS_DONE)
 		status = change(context, arguments, 0, take(parameters));
 	if (status == STATUS_FOREIGN && !context->json)
-		fputs("hint: `pathctl pr keys MAP` lists the keys of any map. Correct the IDs and repeat this command, "
-		      "or add --force if this host replaces one with the same node ID\n",
+		fputs("hint: `pathctl pr keys MAP` lists the keys of any map. Correct the IDs with `pathctl node set`, "
+		      "or fence the host that this one replaces from another node. Then repeat this command\n",
 		      context->errors);
 	if (status == STATUS_DONE && !context->json)
 		status = show(context, "GetNode", NULL, print_next_step);

@@ -136,14 +136,12 @@ bool reservation_on_new(struct dsm_reservation *pr)
 	/* The arbiter decides which of two hosts owns a key; the member replaces the other host. */
 	if (!key_is_expected && is_duplicate_id(pr) && !pr->any_lun &&
 	    !reservation_has_arbiter(pr)) {
-		reservation_enter(
-			pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
-			"this node's key %016llx is already registered%s",
-			(unsigned long long)config->key,
-			pr->observed.duplicate_id
-				? " by another node"
-				: "; if this host registered it, run `pathctl pr unfence --all "
-				  "--force`");
+		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
+				  "this node's key %016llx is already registered%s",
+				  (unsigned long long)config->key,
+				  pr->observed.duplicate_id
+					  ? " by another node"
+					  : "; if this host registered it, join with --force");
 		return exclude_lun(pr, DSM_RESERVATION_DUPLICATE_ID);
 	}
 	if (reservation_request_leaves(pr)) {
