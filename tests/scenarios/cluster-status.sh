@@ -37,7 +37,8 @@ check "it immediately shows a new cluster disk" printed '^disk9 +join'
 equals "its rows are sorted by name" "$(grep -om2 '^disk[0-9]*' "$work/out" | xargs)" "disk9 disk10"
 check "a member lists the map that a fence does not cover" printed "$(map_of a 13)"
 
-check "node b is fenced" eval 'reaches a joined 11 12 && run a fence b --all'
+refused "the fence of an unlisted ID succeeds with a warning" "warning: node 7" 0 on a pr fence 7 --all
+check "node b is fenced without a warning" eval 'reaches a joined 11 12 && run a fence 2 --all && ! printed warning'
 run a status
 check "node a shows that fence" printed '^disk9 +joined +yes +key +fenced$'
 run b status

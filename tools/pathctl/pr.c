@@ -317,17 +317,41 @@ static enum status find_node(struct context *context, const char *text, uint16_t
 			   matches == 0 ? "no" : "more than one", text);
 }
 
+/* This is no error, because a repeated fence of a node that was taken off the list must succeed. */
+static void warn_if_unlisted(struct context *context, uint16_t node)
+{
+	cleanup(json_putp) struct json_object *reply = call_quietly(context, "GetNode");
+	struct json_object *cluster = member_of(reply, "cluster");
+	bool has_list = false;
+
+	for (size_t i = 0; i < length_of(cluster, "nodes"); i++) {
+		struct json_object *each = element_of(cluster, "nodes", i);
+
+		if (flag_of(each, "listed") && number_of(each, "node") == node)
+			return;
+		has_list |= flag_of(each, "listed");
+	}
+	if (has_list)
+		fprintf(context->errors,
+			"pathctl: warning: node %u is not in the node list; if you meant a listed node, it is not fenced\n"
+			"hint: `pathctl node show` lists the nodes; specify a node by its name\n",
+			node);
+}
+
 static enum status run_fence(struct context *context, const struct arguments *arguments)
 {
 	uint16_t node = 0;
-	const enum status status = find_node(context, arguments_word(arguments, 0), &node);
+	enum status status = find_node(context, arguments_word(arguments, 0), &node);
 	struct json_object *parameters;
 
 	if (status != STATUS_DONE)
 		return status;
 	parameters = json_object_new_object();
 	json_add_number(parameters, "node", node);
-	return change(context, arguments, 1, parameters);
+	status = change(context, arguments, 1, parameters);
+	if (status == STATUS_DONE)
+		warn_if_unlisted(context, node);
+	return status;
 }
 
 static enum status run_retire(struct context *context, const struct arguments *arguments)
@@ -455,7 +479,8 @@ static const struct verb verbs[] = {
 	  change_options, run_preempt },
 	{ "fence", "NODE MAP|--all", 1, 2,
 	  "Fence another node: remove its key and abort its commands",
-	  "NODE is a name or an ID. The command succeeds only after rereading the keys confirms the "
+	  "NODE is a name or an ID. Prefer the name, because an unknown ID causes only a warning. "
+	  "The command succeeds only after rereading the keys confirms the "
 	  "removal. With an arbiter LUN, which defines the cluster's members, the key is removed "
 	  "there first, and the node loses access to all LUNs. If this node is fenced first, the "
 	  "command exits with status 3 or 4 and changes no other map. --all requires an arbiter "
