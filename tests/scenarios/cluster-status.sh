@@ -28,7 +28,10 @@ check "the first join names the awaited node, and does not suggest --force" eval
 run c join "$first" --arbiter
 check "a refused first join suggests no unfence" eval 'printed "already registered" && ! printed unfence'
 refused "an unfence then refers to the join" "pr join MAP --arbiter" 7 on c pr unfence --all --force
-run b join "$first" --arbiter
+refused "an arbiter on which the other node has no key is refused" "node 1 .* another arbiter" 1 \
+	on b pr join "$second" --arbiter
+check "that LUN does not become a cluster disk" has_state b off 11 12
+check "node b joins the same arbiter without a warning" eval 'run b join "$first" --arbiter && ! printed warning'
 run a status
 check "pr status immediately shows another node's join" printed '^disk10 .* joined +yes +key +key$'
 run b join "$second"
@@ -52,4 +55,7 @@ run a status
 run b leave --all
 run a status
 check "a node that has returned and left is not shown as fenced" printed '^disk9 +joined +yes +key +no key$'
+
+on c ctl node set --node-id 2 >/dev/null
+check "--force accepts an arbiter on which the other node has no key" on c pr join "$(tgt_wwid 13)" --arbiter --force
 end_nodes a b c

@@ -12,6 +12,7 @@
 #include "pathd/scsi-sense.h"
 
 #include "pathctl/cli/context.h"
+#include "lib/call.h"
 #include "lib/json.h"
 #include "lib/pr-in.h"
 #include "pr.h"
@@ -26,6 +27,18 @@ static bool is_illegal_request(struct json_object *reply)
 	       sense.key == SCSI_KEY_ILLEGAL_REQUEST;
 }
 
+static struct json_object *read_parameters(const char *map, enum scsi_pr_in action)
+{
+	struct json_object *parameters = json_object_new_object();
+	char text[2 * SCSI_CDB_SIZE + 1];
+	uint8_t cdb[SCSI_CDB_SIZE];
+
+	hex_format(cdb, scsi_cdb_pr_in(cdb, action, SCSI_PR_IN_MAX), text);
+	json_add_text(parameters, "map", map);
+	json_add_text(parameters, "cdb", text);
+	return parameters;
+}
+
 /*
  * Returns the length of @data, which is 0 if the LUN does not support the command; -EIO if the
  * command has failed; or -ENODATA after an error message.
@@ -34,15 +47,10 @@ static ssize_t read_data(struct context *context, const char *map, enum scsi_pr_
 			 uint8_t data[SCSI_PR_IN_MAX])
 {
 	cleanup(json_putp) struct json_object *reply = NULL;
-	struct json_object *call = json_object_new_object();
-	char text[2 * SCSI_CDB_SIZE + 1];
-	uint8_t cdb[SCSI_CDB_SIZE];
 	ssize_t length;
 
-	hex_format(cdb, scsi_cdb_pr_in(cdb, action, SCSI_PR_IN_MAX), text);
-	json_add_text(call, "map", map);
-	json_add_text(call, "cdb", text);
-	if (call_method(context, "ScsiCommand", call, &reply) != STATUS_DONE)
+	if (call_method(context, "ScsiCommand", read_parameters(map, action), &reply) !=
+	    STATUS_DONE)
 		return -ENODATA;
 	if (number_of(reply, "status") != SCSI_GOOD)
 		return is_illegal_request(reply) ? 0 : -EIO;
@@ -150,6 +158,62 @@ enum status pr_check_sole_cluster_disk(struct context *context, struct json_obje
 				context, hint,
 				"specify the arbiter by its WWID, because map %s %s keys of this cluster",
 				map, found > 0 ? "has" : "may have");
+	}
+	return STATUS_DONE;
+}
+
+/* Returns another node that has a key on the LUN, 0 if there is none, or a negative errno. */
+static int find_peer(struct context *context, const char *map, uint64_t own_key)
+{
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+	uint8_t data[SCSI_PR_IN_MAX];
+	struct scsi_pr_keys keys;
+	ssize_t length;
+
+	if (pathd_call_on(&call, &context->client, context->socket_path, "ScsiCommand",
+			  read_parameters(map, SCSI_PR_READ_KEYS), PR_OPTIONAL_CALL_MS) < 0)
+		return call.fault.code;
+	length = hex_parse(text_of(call.reply, "data"), data, sizeof(data));
+	if (length <= 0 || scsi_pr_keys_decode(data, (size_t)length, &keys) < 0)
+		return -EIO;
+	for (uint32_t i = 0; i < keys.count; i++)
+		if (reservation_key_owner(scsi_pr_key_at(data, i), own_key) == RESERVATION_KEY_PEER)
+			return reservation_key_node(scsi_pr_key_at(data, i));
+	return 0;
+}
+
+static bool uses_reservations(struct json_object *reply)
+{
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++)
+		if (strcmp(text_of(element_of(reply, "reservations", i), "state"), "off") != 0)
+			return true;
+	return *text_of(member_of(reply, "cluster"), "arbiter");
+}
+
+enum status pr_check_first_arbiter(struct context *context, struct json_object *reply,
+				   const char *arbiter)
+{
+	struct json_object *cluster = member_of(reply, "cluster");
+	const uint16_t node = (uint16_t)number_of(cluster, "node_id");
+	uint64_t cluster_id;
+	int peer = 0;
+
+	if (node == 0 || uses_reservations(reply) ||
+	    reservation_cluster_parse(text_of(cluster, "cluster_id"), &cluster_id, NULL) < 0)
+		return STATUS_DONE;
+	if (find_peer(context, arbiter, reservation_key(cluster_id, node)) != 0)
+		return STATUS_DONE;
+	for (size_t i = 0; i < length_of(reply, "reservations") && peer != -ETIMEDOUT; i++) {
+		const char *map = text_of(element_of(reply, "reservations", i), "map");
+
+		if (strcmp(map, arbiter) != 0)
+			peer = find_peer(context, map, reservation_key(cluster_id, node));
+		if (peer > 0)
+			return report_error(
+				context,
+				"use the WWID that `pathctl node show` prints on that node; add --force only if that key is left over from an earlier cluster",
+				"cannot make %s the arbiter: node %d has no key there but has one on map %s, so it may use another arbiter",
+				arbiter, peer, map);
 	}
 	return STATUS_DONE;
 }

@@ -218,7 +218,7 @@ static enum status run_change(struct context *context, const struct arguments *a
 }
 
 /* A name such as mpath0 can mean another LUN on each node, so the daemon accepts only a WWID. */
-static enum status add_arbiter(struct context *context, const char *map,
+static enum status add_arbiter(struct context *context, const char *map, bool force,
 			       struct json_object *parameters)
 {
 	cleanup(json_putp) struct json_object *one = NULL;
@@ -234,10 +234,14 @@ static enum status add_arbiter(struct context *context, const char *map,
 	chosen = element_of(one, "reservations", 0);
 	json_add_text(parameters, "map", chosen ? text_of(chosen, "wwid") : map);
 	json_add_flag(parameters, "arbiter", true);
-	if (flag_of(chosen, "arbiter") || strcmp(text_of(parameters, "map"), map) == 0)
+	if (!chosen || flag_of(chosen, "arbiter"))
 		return STATUS_DONE;
 	status = call_daemon(context, "ListReservations", NULL, &all);
-	return status == STATUS_DONE ? pr_check_sole_cluster_disk(context, all, chosen) : status;
+	if (status != STATUS_DONE)
+		return status;
+	if (strcmp(text_of(chosen, "wwid"), map) != 0)
+		return pr_check_sole_cluster_disk(context, all, chosen);
+	return force ? STATUS_DONE : pr_check_first_arbiter(context, all, text_of(chosen, "map"));
 }
 
 static void print_next_step(const struct screen *screen, struct json_object *node)
@@ -259,7 +263,7 @@ static enum status run_join(struct context *context, const struct arguments *arg
 	if (!map)
 		return usage_error(context, "`pathctl map list` shows the maps",
 				   "--arbiter requires a map");
-	status = add_arbiter(context, map, parameters);
+	status = add_arbiter(context, map, arguments_flag(arguments, "force"), parameters);
 	if (status == STATUS_DONE)
 		status = change(context, arguments, 0, take(parameters));
 	if (status == STATUS_FOREIGN && !context->json)

@@ -12,7 +12,7 @@ struct json_object;
 struct screen;
 struct table;
 
-#define PR_OPTIONAL_CALL_MS 2000 /* our limit for a call that only improves the output */
+#define PR_OPTIONAL_CALL_MS 2000 /* our limit for a call that a command can do without */
 
 /**
  * pr_read_keys - add the LUN's keys and reservation to an entry of ListReservations in state "off".
@@ -28,6 +28,15 @@ enum status pr_read_keys(struct context *context, struct json_object *reservatio
  */
 enum status pr_check_sole_cluster_disk(struct context *context, struct json_object *reply,
 				       struct json_object *chosen);
+
+/**
+ * pr_check_first_arbiter - fail if other nodes have keys on a map in @reply, but not on @arbiter.
+ *
+ * Applies only to a node's first join, because a member may have to replace a lost arbiter. Ignores
+ * unreadable LUNs. Returns STATUS_DONE, or another status after printing the error.
+ */
+enum status pr_check_first_arbiter(struct context *context, struct json_object *reply,
+				   const char *arbiter);
 
 /* ---- exit statuses; with several maps, the worst one applies ---- */
 
