@@ -21,7 +21,7 @@ run() { # COMMAND…: sets $status
 prints() { grep -qE -- "$1" "$output"; } # PATTERN
 ends_with() { [ "$status" = "$1" ] && tail -n 1 "$output" | grep -E -- "$2"; } # STATUS PATTERN
 write_program() { printf '#!/bin/bash\n%s\n' "$2" >"$1" && chmod +x "$1"; } # FILE COMMANDS
-has_no_process() { [ -z "$(grep -lsF "$work/tmp" /proc/[0-9]*/environ)" ]; }
+has_no_process() { ! grep -qsF "$work/tmp" /proc/[0-9]*/environ; }
 check_cleanup() { # NAME
 	check "$1: no process remains" wait_until 1 has_no_process
 	equals "$1: no file remains" "$(ls -A "$work/tmp")$(ls -d "$(grep -om1 '/tmp/pathd-test\.\w*' "$output")" 2>/dev/null)" ""

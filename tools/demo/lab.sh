@@ -18,7 +18,8 @@ fail() {
 
 start_node() { start_pathd - <<<$'[initiator]\n'"name = iqn.2026-01.org.example:$1"; } # NAME
 start_beta() {
-	local work=$work/beta pathd_run=$work/beta pathd_state='' pathd_options=(--plane engine) pathd_log=../beta.log pathd_pid
+	local work=$work/beta
+	local pathd_run=$work pathd_state='' pathd_options=(--plane engine) pathd_log=../beta.log pathd_pid
 	mkdir "$work" && start_node beta
 }
 start_lab() {
