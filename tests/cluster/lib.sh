@@ -49,7 +49,7 @@ declare -A guest_pid=() guest_tap=()
 
 ip link set lo up
 ip link add hub type bridge
-ip link set hub up
+ip link set hub gso_max_segs 1 up # User-Mode Linux drops frames that exceed the MTU
 
 wait_until() { # SECONDS COMMAND…: true when the command succeeded within that time
 	local end=$((SECONDS + $1 * checks_timeout_factor))
