@@ -248,11 +248,12 @@ struct dsm_reservation_nexus {
 	bool group_has_own_key,
 		group_has_peer_key; /* private: that group lists our key, the key to preempt */
 	bool unresponsive;          /* private: no response to its last command in this request */
-	bool listed;       /* private: the last READ FULL STATUS lists our key on its port */
-	uint8_t listing;   /* private: enum reservation_listing */
-	uint64_t since_ms; /* private: when it was attached */
-	bool all_ports;    /* private: its key was registered with ALL_TG_PT */
-	uint8_t conflicts; /* RESERVATION CONFLICTs on I/O although it has our key */
+	bool listed;        /* private: the last READ FULL STATUS lists our key on its port */
+	uint8_t listing;    /* private: enum reservation_listing */
+	uint64_t since_ms;  /* private: when it was attached */
+	bool all_ports;     /* private: its key was registered with ALL_TG_PT */
+	uint8_t conflicts;  /* RESERVATION CONFLICTs on I/O although it has our key */
+	uint8_t attentions; /* private: unit attentions since the state was last stable */
 	uint64_t backoff_until_ms; /* private: send nothing on it before this time */
 	uint32_t nexus_backoff_ms;
 	char reason[64]; /* human-readable reason for REFUSED, or "" */

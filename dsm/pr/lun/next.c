@@ -87,6 +87,8 @@ bool reservation_on_stable(struct dsm_reservation *pr)
 	pr->granted = DSM_NEED_NOTHING; /* it applied to the previous snapshot */
 	if (pr->need != DSM_NEED_ADMIT) /* a join that keeps failing must not spin */
 		pr->unstable_commands = 0;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		pr->nexuses[i].attentions = 0;
 	pr->preempt_reported = false;
 	if (pr->suspect) {
 		pr->suspect = false;

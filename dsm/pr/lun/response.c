@@ -513,4 +513,6 @@ void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reserv
 		on_check_fenced(pr, nexus, pr_status);
 	else
 		on_change(pr, nexus, step, pr_status);
+	if (pr_status == PR_STATUS_ATTENTION)
+		reservation_count_attention(pr, nexus, step);
 }

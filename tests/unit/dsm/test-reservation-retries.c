@@ -204,6 +204,39 @@ static void failing_removal_of_a_nonmember_backs_off(void **state)
 	assert_fence_is_prompt(fixture, KEY_B, 0);
 }
 
+/* With READ FULL STATUS, the REGISTER is the test of a listed registration. */
+static void endless_attention_on_register_delays_only_its_path(void **state)
+{
+	struct fixture *fixture = *state;
+
+	for (int has_status = 0; has_status < 2; has_status++) {
+		join_both(fixture, has_status ? 0 : SIM_NO_FULL_STATUS);
+		break_command(fixture, SCSI_PR_REGISTER, ATTENTION);
+		fixture_down(fixture, A, 0);
+		fixture_up(fixture, A, 0);
+		assert_fence_is_prompt(fixture, KEY_B, 0);
+		pass(fixture, 10 * MINUTE_MS);
+		assert_in_range(PLANNED - fixture->plans[0].times, 1, 200);
+		assert_true(!admits(fixture, A, 0) && admits(fixture, A, 1));
+		assert_failure_ends(fixture);
+		assert_true(admits(fixture, A, 0));
+	}
+}
+
+static void endless_attention_on_a_read_selects_another_path(void **state)
+{
+	struct fixture *fixture = *state;
+
+	join_both(fixture, 0);
+	fixture->plans[0] = (struct fixture_plan){ .times = PLANNED,
+						   .fate = FIXTURE_INJECTED,
+						   .opcode = SCSI_PERSISTENT_RESERVE_IN,
+						   .action = SCSI_PR_READ_KEYS,
+						   .path_id = 1,
+						   .response = responses[ATTENTION] };
+	assert_fence_is_prompt(fixture, KEY_B, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -215,6 +248,8 @@ int main(void)
 		scenario(failing_preempt_of_the_old_key_fails_the_rekey),
 		scenario(failing_activation_of_aptpl_does_not_delay_a_fence),
 		scenario(failing_removal_of_a_nonmember_backs_off),
+		scenario(endless_attention_on_register_delays_only_its_path),
+		scenario(endless_attention_on_a_read_selects_another_path),
 	};
 
 	return cmocka_run_group_tests_name("reservation commands that keep failing", tests, NULL,
