@@ -452,6 +452,7 @@ struct dsm_reservation_view {
 	uint64_t last_response_ms; /* time of the LUN's last response; 0: never */
 	uint32_t checks;           /* incremented when the recheck after a SUSPECT event finishes */
 	bool checking;             /* that recheck is in progress */
+	bool busy;                 /* a command or a write of the record is outstanding */
 	uint64_t foreign_key;      /* a key from outside this cluster; 0: none */
 	uint16_t same_name_node;   /* with ->access_by_name: a node with our initiator name, or 0 */
 	uint32_t reads;            /* number of READ KEYS commands sent */

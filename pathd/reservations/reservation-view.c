@@ -83,12 +83,24 @@ const char *reservation_failing_command(const struct map *map)
 	return view.failure;
 }
 
+/* The first path settles the state, but the key of each later path must be verified too. */
+static bool is_pending(const struct reservation *reservation)
+{
+	struct dsm_reservation_view view;
+
+	dsm_reservation_view(reservation->pr, &view);
+	for (size_t i = 0; i < view.nexus_count && view.busy; i++)
+		if (view.nexuses[i].path.nexus != 0 && !view.nexuses[i].io_allowed)
+			return true;
+	return !reservation->settled;
+}
+
 bool reservations_pending(const struct manager *manager)
 {
 	const struct map *map;
 
 	list_for_each(map, &manager->maps->all, node)
-		if (map->reservation ? !map->reservation->settled : caller_key_is_pending(map))
+		if (map->reservation ? is_pending(map->reservation) : caller_key_is_pending(map))
 			return true;
 	return false;
 }

@@ -236,6 +236,8 @@ static void handle(struct reservation *reservation, struct dsm_reservation_event
 		store_record(reservation);
 	if (actions & DSM_RESERVATION_DO_DONE && !reservation->lun->dsm.busy)
 		reservation_on_translated(reservation);
+	if (reservation->map->manager->adoption.running) /* see reservations_pending() */
+		manager_settle_soon(reservation->map->manager);
 	cluster_wake(reservation->map->manager->cluster, reservation->lun);
 }
 

@@ -359,6 +359,7 @@ void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservati
 		.last_response_ms = pr->last_response_ms,
 		.checks = pr->checks,
 		.checking = pr->suspect,
+		.busy = pr->step != STEP_NONE || pr->storing,
 		.same_name_node = pr->observed.same_name_node,
 		.foreign_key = pr->observed.foreign_key,
 		.reads = pr->reads,

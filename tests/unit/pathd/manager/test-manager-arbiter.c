@@ -498,6 +498,24 @@ static void istgt_is_reported_with_three_nodes(void **state)
 
 /* ---- restarts ---- */
 
+static bool is_adopted(struct fixture *fixture)
+{
+	return fixture->kernel.adoption_ends > 0;
+}
+
+/* Otherwise the data plane would remove that working path from the table. */
+static void adoption_waits_for_the_key_of_a_path_that_is_probed_late(void **state)
+{
+	uint32_t peers[3];
+
+	use_kernel_plane();
+	start_cluster(peers);
+	reserve->fixture->luns[1].busy_pages = 1;
+	fixture_restart(reserve->fixture);
+	fixture_run(reserve->fixture, is_adopted);
+	assert_int_equal(paths_of(1), 4);
+}
+
 static void restart_without_the_arbiter(void)
 {
 	uint32_t peers[3];
@@ -1304,6 +1322,7 @@ int main(void)
 		ROW(unfence_skips_a_lun_that_was_handed_to_another_cluster),
 		ROW(foreign_key_on_a_joined_lun_is_reported),
 		ROW(istgt_is_reported_with_three_nodes),
+		ROW(adoption_waits_for_the_key_of_a_path_that_is_probed_late),
 		ROW(adopted_luns_stay_open_without_the_arbiter),
 		ROW(adopted_luns_wait_for_the_arbiter_after_losing_all_paths),
 		ROW(luns_of_new_sessions_wait_for_the_arbiter),
