@@ -48,8 +48,13 @@ static const struct dsm_quirks families[] = {
 			 QUIRK(PREEMPT_REPORTS_CLEAR),
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
-	/* istgt, with its default vendor ID. The kernel target of FreeBSD reports "FREEBSD". */
-	{ .name = "istgt", .vendor = "FreeBSD", .flags = QUIRK(PREEMPT_REMOVES_ALL_KEYS) },
+	/*
+	 * istgt, with its default vendor ID. The kernel target of FreeBSD reports "FREEBSD". If 0.4
+	 * removes or renews a registration, each later one gets the key of its predecessor.
+	 */
+	{ .name = "istgt",
+	  .vendor = "FreeBSD",
+	  .flags = QUIRK(PREEMPT_REMOVES_ALL_KEYS) | QUIRK(INHERITS_KEYS) | QUIRK(SHIFTS_KEYS) },
 	/*
 	 * SCST 3.10 holds the commands of a new session until those of the session that it replaces
 	 * have finished. If the new session is closed too, the next one does not wait.

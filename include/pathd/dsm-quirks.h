@@ -30,7 +30,8 @@ enum dsm_quirk {
 	DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS, /* a PREEMPT also removes the keys of all other nodes */
 	DSM_QUIRK_KEY_PER_LOGIN,            /* a registration does not apply to the next login */
 	DSM_QUIRK_INHERITS_KEYS,            /* a login can get the stale registration of any host */
-	DSM_QUIRK_ISOLATES_KEYS,            /* cancels DSM_QUIRK_INHERITS_KEYS */
+	DSM_QUIRK_SHIFTS_KEYS,              /* see struct dsm_reservation_config */
+	DSM_QUIRK_ISOLATES_KEYS,            /* cancels the previous two */
 	DSM_QUIRK_REGISTERS_DESPITE_ERROR,  /* a REGISTER that returns 2/08/00 has succeeded */
 	DSM_QUIRK_ACCESS_BY_NAME,           /* see struct dsm_reservation_config */
 };
@@ -38,7 +39,7 @@ enum dsm_quirk {
 static inline bool dsm_has_quirk(unsigned int flags, enum dsm_quirk quirk)
 {
 	if (flags >> DSM_QUIRK_ISOLATES_KEYS & 1)
-		flags &= ~(1U << DSM_QUIRK_INHERITS_KEYS);
+		flags &= ~(1U << DSM_QUIRK_INHERITS_KEYS | 1U << DSM_QUIRK_SHIFTS_KEYS);
 	return flags >> quirk & 1;
 }
 

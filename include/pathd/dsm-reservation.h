@@ -128,6 +128,7 @@ struct dsm_reservation_config {
 	bool hides_aptpl_keys;
 	bool access_by_name; /* it confuses the registrations of hosts with one initiator name */
 	bool inherits_keys;  /* a login can get the stale registration of any host */
+	bool shifts_keys;    /* removing a registration gives other nexuses the wrong keys */
 	bool preempt_keeps_sender; /* preempting one's own key never unregisters the sending path */
 	bool preempt_keeps_holder; /* the same, but only under an all-registrants reservation */
 	bool preempt_reports_clear;  /* a preempt raises the unit attention of a CLEAR */

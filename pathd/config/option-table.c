@@ -115,6 +115,7 @@ static const struct option_word quirks[] = {
 	{ "preempt-removes-all-keys", DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS },
 	{ "access-by-name", DSM_QUIRK_ACCESS_BY_NAME },
 	{ "inherits-keys", DSM_QUIRK_INHERITS_KEYS },
+	{ "shifts-keys", DSM_QUIRK_SHIFTS_KEYS },
 	{ "isolates-keys", DSM_QUIRK_ISOLATES_KEYS },
 	{ "key-per-login", DSM_QUIRK_KEY_PER_LOGIN },
 	{ "registers-despite-error", DSM_QUIRK_REGISTERS_DESPITE_ERROR },

@@ -322,6 +322,7 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 	out->checks_at_execution = map_has_quirk(map, DSM_QUIRK_CHECKS_AT_EXECUTION);
 	out->hides_aptpl_keys = map_has_quirk(map, DSM_QUIRK_HIDES_APTPL_KEYS);
 	out->inherits_keys = map_has_quirk(map, DSM_QUIRK_INHERITS_KEYS);
+	out->shifts_keys = map_has_quirk(map, DSM_QUIRK_SHIFTS_KEYS);
 	out->preempt_keeps_sender = map_has_quirk(map, DSM_QUIRK_PREEMPT_KEEPS_SENDER);
 	out->access_by_name = map_has_quirk(map, DSM_QUIRK_ACCESS_BY_NAME);
 	out->preempt_keeps_holder = map_has_quirk(map, DSM_QUIRK_PREEMPT_KEEPS_HOLDER);

@@ -144,8 +144,8 @@ test_targets() {
 	check "istgt: login" attach "${istgt_ports[@]}" || exit 1
 	check_target "$istgt_iqn" --scratch-lun 0 >/dev/null
 	check "istgt: the results equal the documentation" matches_table istgt
-	equals "istgt: the failures of the leave and the fence name the target" \
-		"$(grep -oE 'the target has (not removed them|removed the wrong keys)' "$work/report.txt" | sort -u | wc -l)" 2
+	equals "istgt: the failures of the leave and the second join name the target" \
+		"$(grep -oE 'target (has not removed them|confuses the keys of different nodes; to accept)' "$work/report.txt" | sort -u | wc -l)" 2
 	equals "istgt: the host's sessions were not disconnected" "$(ctl session list --json | jq -c '[.sessions[].logins]')" "[1,1]"
 	intact check "istgt: the test data is removed" cmp -n $((64 << 20)) "$work/istgt.img" /dev/zero
 }

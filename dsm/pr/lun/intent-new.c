@@ -80,6 +80,17 @@ bool reservation_too_many_keys(struct dsm_reservation *pr)
 	return true;
 }
 
+/* With two nodes on such a LUN, a reconnect, leave or fence of one can fence the other. */
+static bool refuse_to_share(struct dsm_reservation *pr)
+{
+	if (!pr->config->shifts_keys || pr->observed.peer_node_count == 0 || pr->any_lun)
+		return false;
+	reservation_enter(
+		pr, DSM_RESERVATION_STATE_BLOCKED,
+		"this target confuses the keys of different nodes; to accept the risk, use --force or the quirk isolates-keys");
+	return true;
+}
+
 static void start_joining(struct dsm_reservation *pr, uint64_t old_key)
 {
 	const struct dsm_reservation_config *config = pr->config;
@@ -161,6 +172,8 @@ bool reservation_on_new(struct dsm_reservation *pr)
 				  "this node has not registered its key yet");
 		return reservation_on_stable(pr);
 	}
+	if (refuse_to_share(pr))
+		return reservation_on_stable(pr);
 	if (!reservation_may_attempt(pr, GOAL_KEY)) {
 		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", reservation_failure(pr));
 		return reservation_on_stable(pr);

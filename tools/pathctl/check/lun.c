@@ -199,6 +199,10 @@ static void check_capabilities(struct target_check *check)
 	full_status = command.status >= 0 && check_pr_in(check, SCSI_PR_READ_FULL_STATUS, &command);
 	if (command.status < 0)
 		conclude_error(check, "read the reservation capabilities");
+	else if (check_has_quirk(check, DSM_QUIRK_SHIFTS_KEYS))
+		conclude(check, VERDICT_WARNING, "shifts-keys",
+			 "do not use this target for a cluster",
+			 "this type of target confuses the keys of different nodes");
 	else if (check_has_quirk(check, DSM_QUIRK_INHERITS_KEYS))
 		conclude(check, VERDICT_WARNING, "inherits-keys",
 			 "do not rely on this target for fencing",
