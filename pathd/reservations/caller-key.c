@@ -43,7 +43,6 @@ struct caller_key {
 	struct list requests;           /* waiting */
 	uint64_t created_us;            /* distinguishes the logins of different daemons */
 	uint32_t checks;                /* ->dsm.checks, as last applied to the paths */
-	bool settled;                   /* it has been idle at least once */
 };
 
 static struct caller_key *caller_of(const struct map *map)
@@ -207,10 +206,6 @@ static void feed(struct caller_key *caller, struct dsm_caller_event *event,
 	/* These two come from the reconciliation, which a touch would repeat. */
 	if (event->kind != DSM_CALLER_PATHS && event->kind != DSM_CALLER_SUSPECT)
 		map_touch(map);
-	if (!caller->settled && !dsm_caller_is_busy(&caller->dsm)) {
-		caller->settled = true;
-		manager_settle_soon(map->manager);
-	}
 	if (caller->dsm.wake_ms != UINT64_MAX)
 		timer_set(caller->timer, caller->dsm.wake_ms);
 	else
@@ -347,7 +342,7 @@ void caller_key_free(struct map *map)
 
 bool caller_key_is_pending(const struct map *map)
 {
-	return caller_of(map) && !caller_of(map)->settled;
+	return caller_of(map) && dsm_caller_is_busy(&caller_of(map)->dsm);
 }
 
 /* ---- requests ---- */

@@ -516,6 +516,33 @@ static void adoption_waits_for_the_key_of_a_path_that_is_probed_late(void **stat
 	assert_int_equal(paths_of(1), 4);
 }
 
+static void ignore_response(void *owner, const struct manager_scsi_response *response,
+			    const struct fault *fault)
+{
+}
+
+static void adoption_also_waits_for_the_key_of_another_program(void **state)
+{
+	uint8_t parameters[SCSI_PR_OUT_BYTES];
+	struct manager_scsi_command command = { .data_out = parameters,
+						.data_out_length = sizeof(parameters),
+						.force = true };
+
+	use_kernel_plane();
+	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_NO;
+	fixture_log_in(reserve->fixture, NULL);
+	command.map = name_of(0);
+	command.cdb_length = scsi_cdb_pr_out(command.cdb, SCSI_PR_REGISTER, 0, sizeof(parameters));
+	scsi_pr_parameters_encode(parameters, &(struct scsi_pr_parameters){ .service_key = 7 });
+	manager_scsi(reserve->fixture->manager, &command, ignore_response, NULL, NULL);
+	run_event_loop_ms(200);
+	assert_int_equal(sim_lun_count(&reserve->luns[0], 7), 4);
+	reserve->fixture->luns[0].busy_pages = 1;
+	fixture_restart(reserve->fixture);
+	fixture_run(reserve->fixture, is_adopted);
+	assert_int_equal(fixture_map(reserve->fixture, NULL)->path_count, 4);
+}
+
 static void restart_without_the_arbiter(void)
 {
 	uint32_t peers[3];
@@ -1323,6 +1350,7 @@ int main(void)
 		ROW(foreign_key_on_a_joined_lun_is_reported),
 		ROW(istgt_is_reported_with_three_nodes),
 		ROW(adoption_waits_for_the_key_of_a_path_that_is_probed_late),
+		ROW(adoption_also_waits_for_the_key_of_another_program),
 		ROW(adopted_luns_stay_open_without_the_arbiter),
 		ROW(adopted_luns_wait_for_the_arbiter_after_losing_all_paths),
 		ROW(luns_of_new_sessions_wait_for_the_arbiter),
