@@ -8,6 +8,7 @@ needs python3
 
 has_admitted() { ctl pr status --json | jq -e "[.reservations[].paths[] | select(.admitted)] | length == $1"; }
 lacks_node_2() { scripted keys "$1" | grep -E 'nodes=[1,]+ at'; } # LUN
+has_node_3() { scripted keys 0 | grep -E 'nodes=[0-9,]*3'; }
 write_map() { timeout 60 qemu-io -f raw -c 'write 0 4k' "$(uri "$map")"; }
 
 scripted_portals=2 start_scripted --profile spdk --lun 0=arbiter,1048576 --lun 1=data,1048576 || exit 1
@@ -34,6 +35,22 @@ check "the remedy succeeds" on a ctl pr unfence --all
 check "all paths are registered again" on a wait_until 20 has_admitted 4
 equals "the status no longer has the problem" "$(on a problem_count path-not-registered)" 0
 check "the owner of that key is still a member" on b ctl pr verify --all
+
+# Node 3 is disconnected, and each of the other nodes has got one of its two registrations.
+scripted set inherited_key "$(printf %u 0xaabbccccbbaa0003)" >&2
+for node in a b; do
+	on $node ctl session drop 1 >&2
+	check "node $node gets a key of node 3" on $node wait_until 20 has_problem path-not-registered
+done
+scripted set slow_opcode_action 6 >&2 # REGISTER AND IGNORE EXISTING KEY
+scripted set slow_opcode_ms 2000 >&2
+scripted set slow_opcode $((0x5f)) >&2
+check "node 3 is a member" has_node_3
+on a ctl pr unfence "$map" >&2 &
+on b ctl pr unfence "$map" >&2
+wait $!
+expected_failure "concurrent unfences can replace all keys of a disconnected node" check "node 3 is still a member" has_node_3
+scripted set slow_opcode_ms 0 >&2
 
 refused "the fence fails" isolates-keys 1 agent a off b
 for lun in 0 1; do

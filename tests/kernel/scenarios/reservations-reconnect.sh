@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# On tgt, as on SPDK, a new login has no key. dm-multipath does not retry a reservation conflict, so a write that
+# was in flight must wait for the registration.
+. "$(dirname "$0")/../lib.sh" "$@"
+. "$kernel_lib/reservations.sh"
+needs tgtd mkfs.ext4
+
+has_write_in_flight() { grep -qv ' 0$' /sys/block/sd*/inflight; }
+write_during_reconnect() {
+	local writer
+	settle
+	fault black on 1
+	write &
+	writer=$!
+	wait_until 10 has_write_in_flight && ctl session drop 1 || return
+	fault black off 1
+	wait "$writer"
+}
+find_plain() { plain=$(ctl path list --json | jq -r '.paths[] | select(.lun == 2) | .device') && [ -b "/dev/$plain" ]; }
+
+network 1
+start_udev
+load_modules ext4
+truncate -s 16M /tmp/one.img /tmp/two.img
+start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/one.img one && tgt_lun 1 2 /tmp/two.img two && tgt_open 1 || exit
+tgt --op update --mode logicalunit --tid 1 --lun 2 --params product_id=PLAIN
+reservation=yes start_a '[claim]' 'exclude = */PLAIN'
+attach
+check "the cluster disk has a map" wait_map 1 20 || exit
+check "the node joins" wait_until 10 is_state joined
+check "a write that is in flight during a reconnect succeeds" write_during_reconnect
+
+check "the other LUN is a plain disk" wait_until 10 find_plain || exit
+mkdir "$work/plain"
+check "it is mounted" eval 'mkfs.ext4 -qF "/dev/$plain" && mount -o ro "/dev/$plain" "$work/plain"' || exit
+check "the status reports it" wait_until 10 eval 'ctl status --json | jq -e ".slow_failover[0]"'
+expected_failure "with a plain disk in use, the kernel resends a write before its path is registered" \
+	check "such a write succeeds on a session with a plain disk" write_during_reconnect
+check "the next write succeeds" write
+umount "$work/plain"
