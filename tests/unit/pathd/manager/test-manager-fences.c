@@ -39,6 +39,30 @@ static void fence_of_all_maps_requires_an_arbiter(void **state)
 		assert_int_equal(registrations(lun, 2), lun != 1);
 }
 
+static uint64_t time_reread_ms(void)
+{
+	const uint64_t start_ms = manager_now_ms(reserve->fixture->manager);
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	manager_keys_reread(reserve->fixture->manager, &reply);
+	fixture_wait(reserve->fixture, &result);
+	assert_int_equal(result.code, 0);
+	return manager_now_ms(reserve->fixture->manager) - start_ms;
+}
+
+static void reread_waits_one_second_for_a_hung_lun(void **state)
+{
+	uint32_t peers[3];
+
+	start_cluster(peers);
+	assert_in_range(time_reread_ms(), 0, 100);
+	reserve->hangs[1] = true;
+	assert_in_range(time_reread_ms(), 1000, 1100);
+	manager_keys_reread(reserve->fixture->manager,
+			    NULL); /* the manager closes during this one */
+}
+
 static void fence_preempts_on_the_arbiter_first(void **state)
 {
 	struct fixture_command_result result;
@@ -792,6 +816,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(fence_of_all_maps_requires_an_arbiter),
+		ROW(reread_waits_one_second_for_a_hung_lun),
 		ROW(fence_preempts_on_the_arbiter_first),
 		ROW(fence_succeeds_despite_queued_requests_and_new_maps),
 		ROW(fence_of_one_map_preempts_on_the_arbiter_first),
