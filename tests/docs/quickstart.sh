@@ -71,9 +71,9 @@ test_failures() {
 	mkdir -p "$work/build/tools" "$work/build/pathd" "$work/build/tests/targets"
 	(cd "$build" && cp --parents pathd/pathd tests/targets/fault-proxy "$work/build")
 	echo 'build pathd/pathd tools/pathctl tests/targets/fault-proxy: phony' >"$work/build/build.ninja"
-	fails_if "a policy without effect" kernel '*round-robin*' exit "equal shares"
+	fails_if "a policy without effect" kernel '*round-robin*' 'exit 0' "equal shares"
 	fails_if "a status without the fault" engine 'status*json' "echo '{\"problems\": []}'; exit" "the status names"
-	fails_if "a fence without effect" engine 'pr?fence*' exit "cannot write"
+	fails_if "a fence without effect" engine 'pr?fence*' 'exit 0' "cannot write"
 	fails_if "corrupted data" engine history 'for _ in {1..20}; do dd if=/dev/zero of=lun1.img bs=1M count=40 conv=notrunc status=none; done' verify
 }
 

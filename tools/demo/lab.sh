@@ -78,7 +78,7 @@ lab_start_io() {
 }
 has_writes() { pathctl path list mpath0 --json | jq -en 'input | any(.paths[]; .stats.writes > 0)'; }
 lab_stop_io() {
-	stop_traffic "verified I/O" >"$work/result" || { cat "$work/result"; return 1; }
+	stop_traffic "verified I/O" >"$work/result" || { sed -n 's/^not ok //p' "$work/result"; return 1; }
 	sed -n '/^{/,$p' "$work/fio.json" |
 		jq -r '"0 I/O errors in \([.jobs[] | .read.total_ios + .write.total_ios] | add) reads and writes"'
 }
