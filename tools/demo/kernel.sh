@@ -10,8 +10,8 @@ echo booted # tools/quickstart waits for this line
 description="Linux $(uname -r) in User-Mode Linux, with dm-multipath, udev and a LIO array"
 portals=(10.0.{1..4}.2)
 second_link=eth2 # as pathctl status names it
-# fio would otherwise compete with every command for the guest's only CPU.
-fio_command=(chrt --idle 0 fio --filename=/dev/mapper/mpath0 --allow_file_create=0 --direct=1)
+# fio shares the guest's only CPU with the commands. With a lower priority than this, polling would starve it.
+fio_command=(nice -n 5 fio --filename=/dev/mapper/mpath0 --allow_file_create=0 --direct=1)
 
 start_array() {
 	local k

@@ -76,7 +76,10 @@ lab_start_io() {
 	fio_pid=$spawned
 	wait_until 6 has_writes || { tail -n 1 "$work/fio.log"; return 1; }
 }
-has_writes() { pathctl path list mpath0 --json | jq -en 'input | any(.paths[]; .stats.writes > 0)'; }
+has_writes() {
+	sleep 1 # leaves the CPU to fio, which loads many libraries
+	[[ $(pathctl path list mpath0 --json) =~ \"writes\":\ *[1-9] ]]
+}
 lab_stop_io() {
 	stop_traffic "verified I/O" >"$work/result" || { sed -n 's/^not ok //p' "$work/result"; return 1; }
 	sed -n '/^{/,$p' "$work/fio.json" |
