@@ -37,4 +37,10 @@ check "a file system is mounted" eval "mkfs.ext4 -qF /dev/mapper/$map && mount /
 check "the map shows its policy and mount point" shows '^ least-queue-depth, on /mnt$'
 refused "rescan accepts that mount point" "^/dev/mapper/$map: " 0 ctl rescan /mnt
 umount /mnt
+
+lio_disk two 64
+lio_lun 1 10 two
+lio_lun 2 10 two
+check "a LUN with a longer number appears" eval 'ctl rescan --all && shows "^ [0-9]:10 10.0.2.2 sd"'
+check "the disks of all paths are in one column" screen_matches '^ [0-9]:0 10.0.2.2  sd'
 terminal_stop

@@ -187,7 +187,8 @@ struct labels {
 	const struct top_row *rows;
 	size_t count;
 	size_t width;
-	size_t details; /* number of path_details that are shown */
+	size_t details;        /* number of path_details that are shown */
+	size_t details_column; /* where they start, if the path has a portal */
 	size_t state_width;
 	bool is_wide; /* top_volume_details() has a column instead of a separate line */
 };
@@ -197,8 +198,7 @@ static const char *const path_details[][2] = { { "device", "interface" },
 					       { "interface" },
 					       { NULL } };
 
-static void format_path_label(const struct top_row *path, const struct labels *labels, char *out,
-			      size_t size)
+static void format_name_and_portal(const struct top_row *path, char *out, size_t size)
 {
 	const char *portal = text_of(path->object, "portal");
 	const char *port = strrchr(portal, ':');
@@ -206,13 +206,35 @@ static void format_path_label(const struct top_row *path, const struct labels *l
 								 : strlen(portal);
 
 	snprintf(out, size, " %s%s%.*s", path->name, *portal ? " " : "", (int)length, portal);
+}
+
+static size_t widest_name_and_portal(const struct top_sample *sample)
+{
+	size_t width = 0;
+	char text[128];
+
+	for (size_t i = 0; i < sample->path_count; i++) {
+		format_name_and_portal(&sample->paths[i], text, sizeof(text));
+		width = MAX_OF(width, strlen(text));
+	}
+	return width;
+}
+
+static void format_path_label(const struct top_row *path, const struct labels *labels, char *out,
+			      size_t size)
+{
+	const char *portal = text_of(path->object, "portal");
+
+	format_name_and_portal(path, out, size);
 	/* On other transports than iSCSI, only the disk identifies the path. */
 	for (size_t i = 0;
 	     i < MAX_OF(labels->details, (size_t) !*portal) && path_details[labels->by][i]; i++) {
 		const char *detail = text_of(path->object, path_details[labels->by][i]);
+		const size_t used = strlen(out);
+		const size_t padding = *portal ? MAX_OF(labels->details_column, used) - used : 0;
 
 		if (*detail)
-			snprintf(out + strlen(out), size - strlen(out), " %s", detail);
+			snprintf(out + used, size - used, "%*s %s", (int)padding, "", detail);
 	}
 }
 
@@ -250,7 +272,8 @@ static struct labels choose_labels(struct top_sample *sample, const struct top_v
 	const size_t most = MAX_OF((size_t)view->width, VALUES_WIDTH + LABEL_WIDTH_MIN) -
 			    VALUES_WIDTH;
 	struct labels labels = { view->by, sample->maps, sample->map_count,
-				 .details = ARRAY_SIZE(*path_details) };
+				 .details = ARRAY_SIZE(*path_details),
+				 .details_column = widest_name_and_portal(sample) };
 
 	if (view->by != TOP_BY_MAP) {
 		top_sample_group(sample, views[view->by].member);
