@@ -30,6 +30,7 @@ done
 step "the tab shows the cluster ID, the arbiter and the awaited node" 'on a pr join $wwid --arbiter && see dd aabbccccbbaa &&
 	has_row quorum " arbiterjoinednokeyno key" && see .alert "node 2"'
 step "the second node appears in the matrix" 'on b pr join $wwid --arbiter && has_row quorum " arbiterjoinedyeskeykey"'
+step "each node is shown with its key" 'see "[data-node=\"1\"] code" ^aabbccccbbaa0001$ && see "[data-node=\"2\"] code" ^aabbccccbbaa0002$'
 step "Join explains a cluster disk" 'press "Join: data" && see dialog "outside the cluster"'
 step "Join makes one, and the other node follows" 'press Join && dialog_closes && has_row data joinedyeskeykeyLeave &&
 	press "Details: data" && see tr aabbccccbbaa00022beta'

@@ -34,6 +34,10 @@ function ownActions(node, disks) {
 		having("joined", "joining").length > 0 && button("Leave", () => leave(having("joined", "joining")), { object })];
 }
 
+// A key is the cluster ID, followed by the node ID.
+const nodeKey = ({ cluster_id }, { node }) =>
+	h("div", h("span.muted", "Key "), h("code", h("span.muted", cluster_id), h("strong", node.toString(16).padStart(4, "0"))));
+
 function clusterCard(cluster, nodes, disks) {
 	const arbiter = disks.find(disk => disk.arbiter);
 	const actions = node => node.own ? ownActions(node, disks)
@@ -44,7 +48,7 @@ function clusterCard(cluster, nodes, disks) {
 			h("dt", "Arbiter"), h("dd", cluster.arbiter ? [arbiter?.name ?? "missing", " ", h("code.muted", cluster.arbiter)] : "none")),
 		h("ul.nodes", { "aria-label": "Nodes" }, nodes.map(node => h("li", { key: `${node.node}`, "data-node": node.node },
 			h("div", h("strong", nameOf(node)), h("span.muted", node.name && ` · node ${node.node}`, node.own && " · this node"),
-				h("div", membership(node, arbiter))),
+				Boolean(cluster.cluster_id) && nodeKey(cluster, node), h("div", membership(node, arbiter))),
 			h("div.actions", actions(node))))));
 }
 
