@@ -19,12 +19,12 @@ install_data(
   'testing.md', 'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )
-install_data('cockpit.png', install_dir : get_option('datadir') / 'doc' / 'pathd')
+install_data('cockpit.png', 'keys.png', install_dir : get_option('datadir') / 'doc' / 'pathd')
 install_data(
   'howto/api.md', 'howto/cluster.md', 'howto/cockpit.md', 'howto/hardware.md',
   'howto/open-iscsi.md', 'howto/platforms.md', 'howto/virtual-machines.md', 'howto/windows.md',
   'howto/grow-lun.md', 'howto/hung-map.md', 'howto/remove-lun.md', 'howto/troubleshooting.md',
-  'howto/device-module.md', 'howto/policy.md', 'howto/upgrade-array.md',
+  'howto/device-module.md', 'howto/install.md', 'howto/policy.md', 'howto/upgrade-array.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd' / 'howto',
 )
 install_data(

@@ -185,6 +185,7 @@ fi
 %{_docdir}/pathd/howto/grow-lun.md
 %{_docdir}/pathd/howto/hardware.md
 %{_docdir}/pathd/howto/hung-map.md
+%{_docdir}/pathd/howto/install.md
 %{_docdir}/pathd/howto/open-iscsi.md
 %{_docdir}/pathd/howto/platforms.md
 %{_docdir}/pathd/howto/policy.md
@@ -194,6 +195,7 @@ fi
 %{_docdir}/pathd/howto/virtual-machines.md
 %{_docdir}/pathd/howto/windows.md
 %{_docdir}/pathd/index.md
+%{_docdir}/pathd/keys.png
 %{_docdir}/pathd/limits.md
 %{_docdir}/pathd/microsoft.md
 %{_docdir}/pathd/performance.md

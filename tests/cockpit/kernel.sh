@@ -6,13 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 needs "${cockpit_programs[@]}" socat
 
-ip tuntap add tap0 mode tap && ip address add 192.0.2.1/24 dev tap0 && ip link set tap0 up || exit 1
-mkdir $pathd_run && mkfifo "$work/input" && exec {input}<>"$work/input" || exit 1
-spawn guest.log sh -c 'exec "$@" <"$0"' "$work/input" "$(dirname "$0")/../kernel/boot" --tap tap0 --input "$(dirname "$0")/kernel-guest"
-spawn relay.log socat UNIX-LISTEN:$pathd_run/pathd.sock,fork,backlog=64 TCP:192.0.2.2:9000
-in_guest() { echo "$1" >&$input && wait_until 20 grep -qxF "done $1" "$work/guest.log"; } # COMMAND
-mkdir "$work/bin" && printf '#!/bin/sh\necho "$@" | socat -t 60 - TCP:192.0.2.2:9001\n' >"$work/bin/lsblk" && chmod +x "$work/bin/lsblk" || exit 1
-in_guest true && start_browser && PATH=$work/bin:$PATH start_cockpit || exit 1
+start_guest && in_guest 'network 2; lio_disk one 64 && lio_target "$iqn" 2 one && start_pathd' && start_browser && start_cockpit || exit 1
 
 step "a portal and a login lead to a device" 'see header "kernel data plane" && press "Add portal" && fill Address "10.0.1.2$key_enter" &&
 	dialog_closes && press "Log in" && see dialog && press "Log in" && dialog_closes && see "[data-map]" "2 of 2" && see dd /dev/mapper/mpath0'

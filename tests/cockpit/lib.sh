@@ -33,9 +33,9 @@ start_browser() { # [WIDTH HEIGHT]
 	webdriver_url+=/session/$(jq -r .sessionId <<<"$session")
 	resize "${1:-1280}" "${2:-800}"
 }
-resize() { # WIDTH HEIGHT
+resize() { # WIDTH HEIGHT [SCALE]
 	webdriver /goog/cdp/execute '{"cmd": "Emulation.setDeviceMetricsOverride",
-		"params": {"width": '"$1"', "height": '"$2"', "deviceScaleFactor": 1, "mobile": false}}' >/dev/null
+		"params": {"width": '"$1"', "height": '"$2"', "deviceScaleFactor": '"${3:-1}"', "mobile": false}}' >/dev/null
 }
 
 start_cockpit() { # [USER]
@@ -118,6 +118,21 @@ start_array() { # GIB…: the size of each LUN
 	done
 	ctl login $iqn >/dev/null
 }
+
+# ---- the kernel data plane ----
+
+# Boots a guest. The control socket and lsblk on the host then lead to that guest.
+start_guest() {
+	local tests=$cockpit_page/../../tests
+	ip tuntap add tap0 mode tap && ip address add 203.0.113.1/24 dev tap0 && ip link set tap0 up || return
+	mkdir $pathd_run "$work/bin" && mkfifo "$work/input" && exec {guest_input}<>"$work/input" || return
+	spawn guest.log sh -c 'exec "$@" <"$0"' "$work/input" "$tests/kernel/boot" --tap tap0 --input "$tests/cockpit/kernel-guest"
+	spawn relay.log socat UNIX-LISTEN:$pathd_run/pathd.sock,fork,backlog=64 TCP:203.0.113.2:9000
+	printf '#!/bin/sh\necho "$@" | socat -t 60 - TCP:203.0.113.2:9001\n' >"$work/bin/lsblk" && chmod +x "$work/bin/lsblk" || return
+	PATH=$work/bin:$PATH
+	in_guest true
+}
+in_guest() { echo "$1" >&"$guest_input" && wait_until 20 grep -qxF "done $1" "$work/guest.log"; } # COMMAND
 
 # ---- for tests ----
 

@@ -15,7 +15,7 @@ run() { # COMMANDS
 	rm -rf build
 	[ -n "$1" ] && DESTDIR=$work/root bash -ec "$1" >"$work/log" 2>&1 || { tail -n 5 "$work/log"; return 1; }
 }
-check "the commands of README.md succeed" run "$(grep -o 'meson setup [^`]*' README.md)"
+check "the commands of install.md succeed" run "$(grep '^meson ' docs/howto/install.md)"
 check "they install a daemon that runs" "$work/root/usr/sbin/pathd" --version
 check "the commands of hacking.md succeed" run "$(grep '^meson ' docs/hacking.md)"
 check "a release build with all tests succeeds" run 'meson setup build -Dbuildtype=release && ninja -C build'

@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Checks the length, order, examples, links and pictures of README.md. Its "console" blocks must be excerpts of the
+# tutorial, which tutorial.sh compares with a running pathd. kernel/long/first-session.sh runs its installation and
+# first session.
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=tests/lib/checks.sh
+. tests/lib/checks.sh
+
+prose() { sed '/^ *```/,/^ *```/d' "$1"; } # PAGE
+missing_from() { grep -vxFf <(echo "$1") | paste -sd ';'; } # LIST: the lines of standard input that are not in it
+
+at_most "the README has at most 1,100 words outside code blocks" "$(prose README.md | wc -w)" 1100
+
+outline='# pathd
+docs/cockpit.png
+## Try it
+## What it does
+### Groups the sessions to one LUN
+```console
+### Applies load-balancing policies
+```console
+docs/top.svg
+### Drives device-mapper tables
+```console
+### Follows udev events
+```console
+### Manages reservation keys
+```console
+docs/keys.png
+## Why switch
+```console
+## Compared with open-iscsi, multipath-tools and libiscsi
+docs/comparison.svg
+## Install
+## A first session
+## Status and limits
+## Documentation and support'
+equals "its sections, examples and pictures are in order" \
+	"$(sed -nE '/^(#|```console)/p; s/^!\[.*\((.*)\)$/\1/p' README.md | diff - <(echo "$outline") | paste -s)" ""
+
+# Prints each command without its comment, and each line of output after the command that prints it.
+examples() { # PAGE
+	sed -n '/^```console$/,/^```$/p' "$1" | sed -E '/^```/d; s/[0-9]{2}:[0-9]{2}:[0-9]{2}/TIME/g' |
+		awk '/^\$ / { sub(/ +#.*/, ""); print command = $0; next } { print command " => " $0 }'
+}
+equals "its commands and their output are those of the tutorial" "$(examples README.md | missing_from "$(examples docs/tutorial.md)")" ""
+equals "its table has every policy" "$(grep -oP '^\|[^|]*\| `\K[-a-z]+' README.md | sort | xargs)" \
+	"$(grep -ohP '^\t\.name = "\K[-a-z]+' policies/*.c | sort | xargs)"
+
+anchors() { prose "$1" | sed -nE '/^#/ { s/^#+ //; s/[^-[:alnum:]_ ]//g; s/ /-/g; s/.*/\L&/p }'; } # PAGE
+broken_links() { # PAGE
+	local link file
+	for link in $(prose "$1" | grep -oP '\]\(\K[^):]+(?=\))'); do
+		file=$(dirname "$1")/${link%#*}
+		[[ $link != '#'* ]] || file=$1
+		[ -e "$file" ] && { [[ $link != *'#'* ]] || anchors "$file" | grep -qxF -- "${link#*#}"; } || echo "$1:$link"
+	done
+}
+equals "the links of all pages lead to a file and a heading" "$(for page in *.md docs/*.md docs/*/*.md; do broken_links "$page"; done | xargs)" ""
