@@ -90,6 +90,15 @@ static bool is_interrupted(const struct reservation *reservation,
 	       reservation->config.membership != DSM_MEMBERSHIP_NONE && !view->may_open;
 }
 
+static const char *describe_state(const struct dsm_reservation_view *view)
+{
+	if (*view->reason || view->state != DSM_RESERVATION_STATE_JOINED)
+		return view->reason;
+	return view->reservation.type != SCSI_PR_TYPE_NONE
+		       ? "this node has a key, and the LUN is reserved"
+		       : "this node has a key";
+}
+
 /* Logs a state change. Ordinary joins and leaves are logged only by their resulting state. */
 static void log_state(struct reservation *reservation)
 {
@@ -116,7 +125,8 @@ static void log_state(struct reservation *reservation)
 			    .from = dsm_reservation_state_name(reservation->logged_state),
 			    .to = dsm_reservation_state_name(view.state),
 		    },
-		    "%s%s%s%s", view.reason, *peers ? " by " : "", peers, hint_for(view.state));
+		    "%s%s%s%s", describe_state(&view), *peers ? " by " : "", peers,
+		    hint_for(view.state));
 	reservation->logged_state = view.state;
 	map_touch(map); /* a new map may have been waiting for the join */
 	if (view.state != DSM_RESERVATION_STATE_UNKNOWN && !reservation->settled) {

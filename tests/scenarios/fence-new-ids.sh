@@ -23,6 +23,7 @@ user=$spawned
 check "node a joins" on a pr join "$(tgt_wwid 11)" --arbiter
 join_luns a 12
 check "node a fences node b, which has not joined" agent a off b
+check "node a logs the first reservation" grep -q 'joined: .*the LUN is reserved' "$work/a/pathd.log"
 cannot_write "node b cannot write" b 12
 refused "the first join does not readmit the old user" "may have been fenced.*$(map_of b 12) is in use" 1 \
 	on b pr join "$(tgt_wwid 11)" --arbiter
