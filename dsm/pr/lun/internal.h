@@ -302,7 +302,6 @@ const char *reservation_goal_failure(const struct dsm_reservation *pr, enum rese
 const char *reservation_failure(const struct dsm_reservation *pr);
 
 /* read.c */
-bool reservation_has_peer(const struct reservation_observed *facts, uint16_t node);
 void reservation_on_read(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 			 enum reservation_step step, enum reservation_status result,
 			 const struct dsm_reservation_event *event);
@@ -404,6 +403,8 @@ void reservation_on_unfencing(struct dsm_reservation *pr);
 bool reservation_seems_retired(const struct dsm_reservation *pr);
 /** Record if the cluster's keys were removed while this node was off. True if the record changed. */
 bool reservation_note_abandoned(struct dsm_reservation *pr);
+/** Whether the last read has shown a key of the other node @node. */
+bool reservation_has_peer(const struct reservation_observed *facts, uint16_t node);
 /** Add the nodes that have a key to the record. Returns true if it changed. */
 bool reservation_note_peers(struct dsm_reservation *pr);
 /** Whether the first reservation must wait for another node. If so, @why describes that. */

@@ -116,6 +116,14 @@ bool reservation_note_peers(struct dsm_reservation *pr)
 	return true;
 }
 
+bool reservation_has_peer(const struct reservation_observed *facts, uint16_t node)
+{
+	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
+		if (facts->peer_nodes[i] == node)
+			return true;
+	return false;
+}
+
 static bool has_key(const struct dsm_reservation *pr, uint16_t node)
 {
 	return node == reservation_key_node(pr->record.key) ||

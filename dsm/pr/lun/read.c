@@ -54,14 +54,6 @@ static void add_spare_key(struct reservation_observed *facts, uint64_t key)
 		facts->spare[reservation_count_spares(facts)] = key;
 }
 
-bool reservation_has_peer(const struct reservation_observed *facts, uint16_t node)
-{
-	for (size_t i = 0; i < MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes)); i++)
-		if (facts->peer_nodes[i] == node)
-			return true;
-	return false;
-}
-
 static void add_peer(struct reservation_observed *facts, uint16_t node)
 {
 	const size_t listed = MIN_OF(facts->peer_node_count, ARRAY_SIZE(facts->peer_nodes));
