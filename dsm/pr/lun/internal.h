@@ -289,9 +289,6 @@ bool reservation_is_path_error(const struct dsm_reservation *pr, enum reservatio
 /** Count a completed command, if it has a goal. */
 void reservation_count_attempt(struct dsm_reservation *pr, enum reservation_step step,
 			       enum reservation_status status);
-/** Count a unit attention. Too many delay @nexus, because requests wait for a stable state. */
-void reservation_count_attention(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-				 enum reservation_step step);
 /** Whether the backoff has expired. No timer is set for it; the periodic read of the keys suffices. */
 bool reservation_may_attempt(const struct dsm_reservation *pr, enum reservation_goal goal);
 /** Allow one immediate attempt for each goal that a request with @op may depend on. */

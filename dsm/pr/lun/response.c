@@ -9,8 +9,9 @@
 
 #include "internal.h"
 
-#define SETTLE_MS 100  /* estimate: writes queued with a flush finish this soon after it */
-#define WRITE_MS 60000 /* estimate: the longest that a LUN works on a write */
+#define ATTENTIONS_MAX 8 /* estimate: more than a target queues for one nexus */
+#define SETTLE_MS 100    /* estimate: writes queued with a flush finish this soon after it */
+#define WRITE_MS 60000   /* estimate: the longest that a LUN works on a write */
 
 static enum reservation_status illegal_request(const struct scsi_sense *sense)
 {
@@ -455,6 +456,19 @@ static void on_attention(struct dsm_reservation *pr, const struct dsm_reservatio
 		pr->signs |= SIGN_RESET;
 }
 
+/* Requests wait for a stable state, so endless unit attentions must delay only their path. */
+static void count_attention(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
+			    enum reservation_step step)
+{
+	if (!reservation_ready(pr, nexus) || ++nexus->attentions < ATTENTIONS_MAX)
+		return;
+	nexus->attentions = 0;
+	if (step < STEP_REGISTER)
+		reservation_pause_reading(pr, nexus);
+	else
+		reservation_backoff(pr, nexus, NULL);
+}
+
 /* A key that was registered with ALL_TG_PT can only be changed with ALL_TG_PT. */
 static bool retry_with_all_ports(struct dsm_reservation_nexus *nexus, enum reservation_step step,
 				 enum reservation_status pr_status)
@@ -514,5 +528,5 @@ void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reserv
 	else
 		on_change(pr, nexus, step, pr_status);
 	if (pr_status == PR_STATUS_ATTENTION)
-		reservation_count_attention(pr, nexus, step);
+		count_attention(pr, nexus, step);
 }

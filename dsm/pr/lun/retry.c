@@ -9,7 +9,6 @@
 #include "internal.h"
 
 #define IMMEDIATE_ATTEMPTS 4 /* a race with another node or a unit attention can defeat a few */
-#define ATTENTIONS_MAX 8     /* estimate: more than a target queues for one nexus */
 #define BACKOFF_FIRST_MS 1000U
 #define BACKOFF_DOUBLINGS 6U
 
@@ -71,18 +70,6 @@ void reservation_count_attempt(struct dsm_reservation *pr, enum reservation_step
 		retry->next_ms = pr->now_ms +
 				 (BACKOFF_FIRST_MS << MIN_OF(retry->attempts - IMMEDIATE_ATTEMPTS,
 							     BACKOFF_DOUBLINGS));
-}
-
-void reservation_count_attention(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
-				 enum reservation_step step)
-{
-	if (!reservation_ready(pr, nexus) || ++nexus->attentions < ATTENTIONS_MAX)
-		return;
-	nexus->attentions = 0;
-	if (step < STEP_REGISTER)
-		reservation_pause_reading(pr, nexus);
-	else
-		reservation_backoff(pr, nexus, NULL);
 }
 
 bool reservation_may_attempt(const struct dsm_reservation *pr, enum reservation_goal goal)
