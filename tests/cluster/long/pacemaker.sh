@@ -19,7 +19,9 @@ check "node a makes them cluster disks" on a wait_until 60 eval 'pr join data &&
 check "node a joins with the IDs from corosync" all_are a joined 2
 equals "the reservations wait for the other node in corosync's list" "$(awaiting_b)" 3
 check "node b starts and logs in" on b start_member b
-check "node b joins all LUNs automatically" all_are b joined 2
+check "node b takes its IDs from corosync" on b ctl node set --ids-from corosync
+check "node b joins the arbiter" on b eval 'pr join "$(lio_wwid three)" --arbiter'
+check "node b joins the other LUNs automatically" all_are b joined 2
 held_by "the target reports the registrations of both nodes" a:2 b:2
 check "the wait for node b ends" wait_until 10 eval '[ "$(awaiting_b)" = 0 ]'
 check "the map is renamed on node b" on b named one data
