@@ -161,6 +161,15 @@ bool reservation_gateways_verified(const struct dsm_reservation *pr)
 	return true;
 }
 
+bool reservation_has_busy_gateway(const struct dsm_reservation *pr)
+{
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].path.nexus != 0 && !pr->nexuses[i].unresponsive &&
+		    !is_verified(pr, pr->nexuses[i].path.gateway))
+			return true;
+	return false;
+}
+
 bool reservation_group_next(struct dsm_reservation *pr)
 {
 	for (size_t i = 0; i < pr->nexus_count; i++) {

@@ -8,6 +8,8 @@
 
 #include "internal.h"
 
+#define REREADS_MAX 5 /* together they outlast two pauses of a path after a failed read */
+#define REREAD_DELAY_MS 500
 #define ABORT_ATTEMPTS_MAX \
 	4 /* limit on failed resets or flushes; each tries another path if possible */
 
@@ -95,8 +97,13 @@ static void refuse_without_abort(struct dsm_reservation *pr)
 		"the LUN does not support PREEMPT AND ABORT, but pathd.conf has abort = require");
 }
 
-static void refuse_unverified_gateway(struct dsm_reservation *pr)
+static void on_unverified_gateway(struct dsm_reservation *pr)
 {
+	if (reservation_has_busy_gateway(pr) && pr->cur_request.rereads++ < REREADS_MAX) {
+		pr->pause_until_ms = pr->now_ms + REREAD_DELAY_MS;
+		reservation_invalidate(pr);
+		return;
+	}
 	reservation_request_finish(
 		pr, -ENODATA,
 		"a portal of the LUN is unreachable, and may keep its own list of reservation "
@@ -177,7 +184,7 @@ static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 			"reconnects, as on LIO without explicit ACLs; use --force if the node is powered off",
 			peer);
 	else if (!certain && !reservation_gateways_verified(pr))
-		refuse_unverified_gateway(pr);
+		on_unverified_gateway(pr);
 	else
 		reservation_request_finish(pr, 0, "%s has no key%s", peer,
 					   request->peer_key_found ? " any more" : "");
@@ -194,7 +201,7 @@ static void finish_check(struct dsm_reservation *pr)
 			pr, -ENODATA,
 			"a key from outside this cluster ends with the ID of a node, so a fence of that node would fail; remove it with `pathctl pr preempt --force`");
 	else if (!reservation_gateways_verified(pr))
-		refuse_unverified_gateway(pr);
+		on_unverified_gateway(pr);
 	else
 		reservation_request_finish(pr, 0, "ready for fencing");
 }

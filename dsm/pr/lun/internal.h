@@ -175,7 +175,8 @@ struct reservation_request_state {
 	bool commands_finished; /* the peer's outstanding commands have finished */
 	enum dsm_reservation_abort_method abort_method; /* how; outlasts the request */
 	unsigned int failed_aborts;
-	uint32_t released; /* number of paths on which RELEASE succeeded */
+	unsigned int rereads; /* because a busy gateway has not returned its keys */
+	uint32_t released;    /* number of paths on which RELEASE succeeded */
 	uint32_t absent_gateways[DSM_RESERVATION_GATEWAYS_MAX]; /* unused entries are 0 */
 	int result;
 	char text[256];
@@ -339,6 +340,8 @@ void reservation_drop_unlisted(struct dsm_reservation *pr);
 bool reservation_group_has_key(const struct dsm_reservation_nexus *nexus);
 /** Whether every gateway has returned the current keys, or was seen earlier to share them. */
 bool reservation_gateways_verified(const struct dsm_reservation *pr);
+/** Whether an unverified gateway has a path that responds, so that another read may succeed. */
+bool reservation_has_busy_gateway(const struct dsm_reservation *pr);
 /** Return a registered nexus whose port group still lists the peer key, or NULL. */
 struct dsm_reservation_nexus *reservation_group_with_peer(struct dsm_reservation *pr);
 

@@ -255,6 +255,33 @@ static void check_fence_fails_like_a_fence(void **state)
 	expect_both_to_fail(fixture, -EOPNOTSUPP);
 }
 
+/* One registration for both paths does not show that the gateways share their keys. */
+static void busy_gateway_fails_fence_only_if_it_stays_busy(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_start(fixture, SIM_INITIATOR_REGISTERS, 2, 2);
+	fixture->gateway_per_port = true;
+	fixture_up(fixture, A, 0);
+	pass(fixture, SETTLE_MS);
+	fixture_up(fixture, A, 1);
+	bring_up(fixture, B);
+	pass(fixture, SETTLE_MS);
+	fixture->plans[0] = (struct fixture_plan){ .times = 1,
+						   .fate = FIXTURE_INJECTED,
+						   .opcode = SCSI_PERSISTENT_RESERVE_IN,
+						   .action = SCSI_PR_READ_KEYS,
+						   .path_id = 1,
+						   .response.status = SCSI_TASK_SET_FULL };
+	assert_int_equal(submit_request(fixture, A, DSM_RESERVATION_FENCE, KEY_B), 0);
+	fixture->plans[0].path_id = 2;
+	fixture->plans[0].times = 1;
+	assert_int_equal(check_fence(fixture, A), 0);
+	fixture->plans[0].times = 1000;
+	assert_int_equal(check_fence(fixture, A), -ENODATA);
+	assert_in_range(fixture->plans[0].times, 990, 999);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -265,6 +292,7 @@ int main(void)
 		scenario(gateways_seen_to_differ_no_longer_count_as_shared),
 		scenario(unreachable_gateway_fails_fence_unless_seen_to_share_keys),
 		scenario(unresponsive_gateway_fails_fence_until_it_responds),
+		scenario(busy_gateway_fails_fence_only_if_it_stays_busy),
 		scenario(check_fence_changes_nothing),
 		scenario(check_fence_fails_like_a_fence),
 	};
