@@ -612,6 +612,9 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 	dsm_reservation_view(lun->pr, &view);
 	check_goal(command, &view, action);
 	command->removed_key |= dsm_reservation_removed_key(lun->pr);
+	/* A new fence can end a registration before the membership has changed. */
+	if (on_arbiter && command->readmits && has_lost_key(&view))
+		cluster->fenced_ms = cluster->now_ms;
 	if (on_arbiter && is_op(command, DSM_RESERVATION_FENCE))
 		command->won = view.peer_key_absent && view.state == DSM_RESERVATION_STATE_JOINED;
 	if (action->result == 0 && on_arbiter && is_op(command, DSM_RESERVATION_CHECK_FENCE) &&

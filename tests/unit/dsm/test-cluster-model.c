@@ -729,6 +729,7 @@ static const uint64_t known_seeds[] = {
 	5135049,   /* a node is unfenced while a member is still removing its old key */
 	383608963, /* an array restarts between a fence and the report of its result */
 	56162,     /* a forced unfence on a LUN that unregisters the sender of a preempt */
+	870261119, /* a node is fenced again during its unfence */
 };
 
 static bool passes(struct world *world, uint64_t seed, bool trace)
