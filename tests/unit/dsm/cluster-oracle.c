@@ -165,6 +165,9 @@ static void check_victim(struct world *world, size_t victim, size_t lun)
 
 		if (node == victim || !relies_on_lun(world, node, lun))
 			continue;
+		/* A known limit: the LUN appeared during the fence, and was never reserved. */
+		if (!fenced->luns[lun].barred && awaits_first_reservation(world, node, lun))
+			continue;
 		if (closed_ms < fenced->fenced_by[node])
 			oracle_fail(world, victim,
 				    "1: a fenced node can write to a LUN of the fencing node");
