@@ -126,7 +126,12 @@ static void on_joined(void *owner, const struct fault *fault)
 	struct cluster_change *change = owner;
 	const struct map_record *record = map_record_find(change->manager, change->wwid);
 
-	if (!fault || (record && record->disk_mode == STORE_DISK_CLUSTER)) {
+	if (!fault) { /* follow the other nodes to their LUNs before the caller uses them */
+		manager_keys_reread(change->manager,
+				    &(struct manager_reply){ .done = finish, .owner = change });
+		return;
+	}
+	if (record && record->disk_mode == STORE_DISK_CLUSTER) {
 		finish(change, fault);
 		return;
 	}

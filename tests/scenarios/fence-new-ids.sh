@@ -31,7 +31,7 @@ refused "neither does a join without an arbiter" "may have been fenced" 1 on b p
 cannot_write "node b still cannot write" b 12
 end_spawned "$user" KILL
 check "a user of a LUN without a reservation does not prevent the join" on b pr join "$(tgt_wwid 11)" --arbiter
-check "node b follows to the other cluster disk" wait_until 6 has_state b joined 11 12
+check "node b can write to the other cluster disk immediately" writes b 12
 
 start_user c 12
 check "an administrator can override the refusal" on c pr join "$(tgt_wwid 11)" --arbiter --without-reboot
