@@ -35,7 +35,7 @@ static const char *why_stale(const struct dsm_cluster *cluster, uint16_t node)
 	if (cluster->membership == DSM_MEMBERSHIP_MEMBER && state == DSM_NODE_FORMER)
 		return "its node has no key on the arbiter, but may be running";
 	if (has_list && !dsm_node_list_has(&cluster->listed, node))
-		return "its node is not in the node list, but may be running";
+		return "its node is not in the node list; if it is running, correct the list instead";
 	return NULL;
 }
 

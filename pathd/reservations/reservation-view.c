@@ -253,6 +253,17 @@ static bool is_covered(const struct map *map, const struct dsm_reservation_view 
 		view->reservation.type != SCSI_PR_TYPE_NONE);
 }
 
+/* A node that was fenced under one ID may be writing with another. */
+static bool has_unlisted_node(const struct map *map, const struct dsm_reservation_snapshot *keys)
+{
+	const struct dsm_node_list *listed = &map->manager->cluster->dsm.listed;
+
+	for (size_t i = 0; i < keys->peer_count && listed->count > 0; i++)
+		if (!dsm_node_list_has(listed, keys->peers[i]))
+			return true;
+	return false;
+}
+
 static struct json_object *describe_fenced_nodes(const struct map_record *record, uint64_t own)
 {
 	struct json_object *nodes = json_object_new_array();
@@ -290,7 +301,7 @@ static void put_protected(struct json_object *out, const struct map *map)
 	if (map->manager->cluster->dsm.arbiter == &map->reservation->lun->dsm)
 		put_flag(out, "arbiter", true);
 	if (view.state == DSM_RESERVATION_STATE_JOINED &&
-	    view.reservation.type != SCSI_PR_TYPE_NONE)
+	    view.reservation.type != SCSI_PR_TYPE_NONE && !has_unlisted_node(map, view.snapshot))
 		put(out, "fenced_nodes", describe_fenced_nodes(map->record, view.record->key));
 	put_lists(out, map, &view);
 }
