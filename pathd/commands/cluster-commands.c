@@ -171,7 +171,7 @@ static void on_prepared(void *owner, const struct fault *fault)
 static const char *find_lockout(const struct manager *manager,
 				const struct manager_scsi_response *response)
 {
-	const char *const unreadable = "its reservation cannot be read";
+	const char *const unreadable = "no path returns its reservation";
 	struct scsi_pr_reservation reservation;
 	struct scsi_sense sense;
 
@@ -209,9 +209,10 @@ static void on_reservation_read(void *owner, const struct manager_scsi_response 
 	} else if (change->lockout.user.code == -EAGAIN) {
 		finish(change, &change->lockout.user);
 	} else {
-		fault_set_cause(&refusal, CAUSE_REBOOT_REQUIRED, -ETXTBSY,
-				"cannot join: this node may have been fenced, because %s and %s",
-				change->lockout.user.text, lockout);
+		fault_set_cause(
+			&refusal, CAUSE_REBOOT_REQUIRED, -ETXTBSY,
+			"cannot join: this node may have been fenced, because %s and %s; stop that user first",
+			change->lockout.user.text, lockout);
 		finish(change, &refusal);
 	}
 }

@@ -18,8 +18,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_OUT_OF_SPACE] = ROW(LUN_OUT_OF_SPACE, ERROR, .noted = true,
 		.hint = "add or free space on the array"),
 	[CONDITION_RESERVATION_CONFLICT] = ROW(LUN_RESERVATION_CONFLICT, ERROR, .noted = true,
-		.hint = "the host that holds the reservation must release it; `pathctl pr keys MAP` "
-			"lists the registered keys"),
+		.hint = "`pathctl pr keys MAP` lists the keys; if this host belongs to their cluster, "
+			"join it (see pathd-cluster(7)), otherwise ask their owner to release the LUN"),
 	[CONDITION_SPACE_LOW] = ROW(LUN_SPACE_LOW, WARNING, .noted = true,
 		.hint = "add space on the array, or run `fstrim` to release unused blocks"),
 	[CONDITION_FAILURE_PREDICTED] = ROW(LUN_FAILURE_PREDICTED, WARNING, .noted = true,
