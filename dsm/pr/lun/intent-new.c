@@ -201,6 +201,8 @@ bool reservation_on_excluded(struct dsm_reservation *pr)
 	/* A peer fenced this node first. Changing the ID must not undo that. */
 	if (pr->new_registrations > 0 && pr->observed.own == 0 && !pr->observed.truncated &&
 	    !reservation_lun_lost_keys(pr)) {
+		pr->new_registrations =
+			0; /* a member evaluates the LUN again, and may return here */
 		reservation_fenced(pr);
 		return true;
 	}

@@ -730,6 +730,7 @@ static const uint64_t known_seeds[] = {
 	383608963, /* an array restarts between a fence and the report of its result */
 	56162,     /* a forced unfence on a LUN that unregisters the sender of a preempt */
 	870261119, /* a node is fenced again during its unfence */
+	871349647, /* another tool preempts a key that is withdrawn from a foreign LUN */
 };
 
 static bool passes(struct world *world, uint64_t seed, bool trace)
