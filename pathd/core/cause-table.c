@@ -273,7 +273,7 @@ static const struct cause_row rows[] = {
 	  "restore access to the LUN and retry (--force proceeds anyway, and may lose recent writes)" },
 	{ CAUSE_REBOOT_REQUIRED, 0, "reboot-required", "Busy", CAUSE_STATUS_FAILED,
 	  "reboot, then repeat the command; if you have stopped all users of the LUNs, or no other "
-	  "node has taken over, you can override this (--without-reboot)" },
+	  "node has taken over, run `pathctl pr unfence --all --without-reboot`, or add that option to a first join" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
 	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,
