@@ -178,7 +178,8 @@ static const char *find_lockout(const struct manager *manager,
 	if (!response)
 		return unreadable;
 	scsi_sense_decode(response->sense, response->sense_length, &sense);
-	if (sense.valid && sense.key == SCSI_KEY_ILLEGAL_REQUEST)
+	/* LOGICAL UNIT NOT SUPPORTED does not show that the LUN has no reservations. */
+	if (sense.valid && sense.key == SCSI_KEY_ILLEGAL_REQUEST && sense.asc != 0x25)
 		return NULL;
 	if (response->status != SCSI_GOOD ||
 	    scsi_pr_reservation_decode(response->data, response->data_length, &reservation) < 0)
