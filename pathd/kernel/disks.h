@@ -211,6 +211,8 @@ bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe);
 void disks_ignore_writes(struct disks *disks, dev_t device);
 /** Deletes the device, including one that a pending scan is about to create. */
 void disks_delete(struct disks *disks, const struct disk_port *port, uint64_t lun);
+/** Returns whether the deletion of any device of @port has yet to finish. */
+bool disks_are_deleting(const struct disks *disks, const struct disk_port *port);
 /** Like disks_delete(), unless the device is in use. */
 void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun);
 /**

@@ -11,7 +11,8 @@
  *
  * The recovery timeout applies to the whole session, and releasing the I/O of the maps fails the I/O of
  * all its disks. So a session with a plain disk, one that is in use without a map, is an exception: it
- * keeps the long timeout, and its I/O waits for the next login as it does under iscsid.
+ * keeps the long timeout, and its I/O waits for the next login as it does under iscsid. Only the
+ * writes to LUNs with reservations are released, by deleting their disks.
  */
 #include "kernel.h"
 
@@ -170,6 +171,16 @@ static void find_unacked_luns(struct plane *plane, struct kernel_session *sessio
 			return; /* a count above the limit means that the list is incomplete */
 		session->unacked_luns[session->unacked_count - 1] = disk->lun;
 	}
+}
+
+static bool had_unacked_writes(const struct kernel_session *session, uint64_t lun)
+{
+	if (session->unacked_count > PLANE_UNACKED_LUNS_MAX)
+		return true;
+	for (size_t i = 0; i < session->unacked_count; i++)
+		if (session->unacked_luns[i] == lun)
+			return true;
+	return false;
 }
 
 /* ---- slow barriers ---- */
@@ -419,9 +430,39 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 	timer_set_earlier(plane->hold_timer, session->hold.drain_until_ms - HOLD_MARGIN_MS);
 }
 
+/*
+ * On targets such as tgt, a new login has no reservation key. A write that the kernel resends there
+ * gets a conflict, which dm-multipath does not retry. The kernel refuses to set a blocked disk
+ * offline, so only deleting it returns its I/O to the map. The probe after the login restores it.
+ */
+static void release_protected_writes(struct plane *plane, const struct kernel_session *session)
+{
+	const struct disk *disk;
+
+	disks_for_each(disk, plane->disks, &session->port) {
+		const struct kernel_path *path =
+			dm_path_of_lun(plane->kernel_maps, session->session_id, disk->lun, NULL);
+		const bool is_protected = path && path->map->spec.protected &&
+					  dm_map_has_device(path->map, disk->device);
+
+		if (is_protected && had_unacked_writes(session, disk->lun))
+			disks_delete(plane->disks, &session->port, disk->lun);
+	}
+}
+
+bool kernel_hold_is_releasing(void *owner, uint32_t session_id)
+{
+	struct plane *plane = owner;
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+
+	return session && session->has_port && disks_are_deleting(plane->disks, &session->port);
+}
+
 void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session)
 {
 	kernel_barriers_end(plane, session);
+	if (session->hold.reasons & IO_HOLD_PLAIN_DISK)
+		release_protected_writes(plane, session);
 	clear_hold(plane, session, IO_HOLD_WRITE_DRAIN);
 	/* table loads may have waited for this */
 	if (session->unacked_count > 0)

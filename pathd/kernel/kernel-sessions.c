@@ -228,6 +228,7 @@ const struct netlink_sessions_events kernel_sessions_events = {
 	.down = on_down,
 	.gone = on_gone,
 	.hold_failed = on_hold_failed,
+	.is_releasing = kernel_hold_is_releasing,
 	.unresponsive = kernel_session_on_unresponsive,
 	.unit_attention = on_unit_attention,
 	.usage = kernel_session_usage,

@@ -50,6 +50,8 @@ struct netlink_sessions_events {
 	void (*gone)(void *owner, uint32_t session_id);
 	/** netlink_sessions_hold_now() has failed, so the previous timeout still applies. */
 	void (*hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
+	/** Optional. Whether a login must wait, because the owner is still failing held I/O. */
+	bool (*is_releasing)(void *owner, uint32_t session_id);
 	/** The connection has become unresponsive, or responds again. down() also ends that state. */
 	void (*unresponsive)(void *owner, uint32_t session_id, bool unresponsive);
 	/** Optional. An Async Message has reported a unit attention. */

@@ -63,8 +63,9 @@ static void run_open(struct netlink_session_job *job)
 
 static void on_opened(struct netlink_session *session, struct netlink_session_job *job)
 {
+	const struct netlink_sessions *all = session->all;
 	struct netlink_session_login *login = &session->login;
-	const uint64_t now_ms = netlink_session_now_ms(session->all);
+	const uint64_t now_ms = netlink_session_now_ms(all);
 
 	/* Process the queued events first, because they belong to the previous connection. */
 	listen_drain(session->all);
@@ -77,7 +78,8 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 		login_report_failure(session, &job->fault);
 		return;
 	}
-	if (job->release_pending)
+	if (job->release_pending || (all->events->is_releasing &&
+				     all->events->is_releasing(all->owner, session->session_id)))
 		session->releasing_ms = now_ms;
 	if (now_ms < session->releasing_ms + RELEASE_SETTLE_MS && now_ms < session->deadline_ms) {
 		netlink_session_set_timer(session, now_ms + RELEASE_POLL_MS);

@@ -197,6 +197,18 @@ void disks_delete(struct disks *disks, const struct disk_port *address, uint64_t
 		act_on(disks, sdev, ACTION_DELETE);
 }
 
+bool disks_are_deleting(const struct disks *disks, const struct disk_port *address)
+{
+	const struct port *port = disk_table_find_port(&disks->table, address);
+	const struct sdev *sdev;
+
+	if (port)
+		list_for_each(sdev, &port->sdevs, node)
+			if (sdev->deleting)
+				return true;
+	return false;
+}
+
 void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
 	struct sdev *sdev = find(disks, port, lun);

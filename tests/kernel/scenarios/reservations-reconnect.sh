@@ -35,7 +35,11 @@ check "the other LUN is a plain disk" wait_until 10 find_plain || exit
 mkdir "$work/plain"
 check "it is mounted" eval 'mkfs.ext4 -qF "/dev/$plain" && mount -o ro "/dev/$plain" "$work/plain"' || exit
 check "the status reports it" wait_until 10 eval 'ctl status --json | jq -e ".slow_failover[0]"'
-expected_failure "with a plain disk in use, the kernel resends a write before its path is registered" \
-	check "such a write succeeds on a session with a plain disk" write_during_reconnect
+for round in first second; do
+	check "the $round such write on a session with a plain disk succeeds" write_during_reconnect
+	check "the map has its path again" wait_until 10 has_active "$map" 1
+done
+intact check "the plain disk has survived" dd "if=/dev/$plain" of=/dev/null bs=4k count=1 iflag=direct
 check "the next write succeeds" write
+check "the status has no problem" wait_until 10 ctl status --check
 umount "$work/plain"

@@ -436,6 +436,11 @@ void disks_delete(struct disks *disks, const struct disk_port *port, uint64_t lu
 	lun_of(port, lun)->commands = 0;
 }
 
+bool disks_are_deleting(const struct disks *disks, const struct disk_port *port)
+{
+	return false;
+}
+
 void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
 	disks_delete(disks, port, lun);

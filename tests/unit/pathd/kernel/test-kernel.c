@@ -1834,6 +1834,48 @@ static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
 	assert_state();
 }
 
+/* Returns whether the end of the write drain deletes the map's disk on the failed session. */
+static bool drain_deletes_disk(bool protected, bool writes)
+{
+	struct plane_map_config config = fixture_map(1, paths, 2, 5);
+	struct fault fault = { 0 };
+
+	config.spec.protected = protected;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
+	fixture.disks[0].writes = writes;
+	fixture_down(&fixture, 1, 1);
+	fixture_accept_state(&fixture);
+	assert_false(expect_lun(1, 5)->deleted);
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	fixture_accept_state(&fixture);
+	assert_false(expect_lun(1, 6)->deleted);
+	return expect_lun(1, 5)->deleted;
+}
+
+static void cluster_disk_is_deleted_after_the_drain_if_a_plain_disk_is_used(void **state)
+{
+	add_plain_disk()->held = true;
+	assert_true(drain_deletes_disk(true, true));
+}
+
+static void cluster_disk_without_writes_is_not_deleted(void **state)
+{
+	add_plain_disk()->held = true;
+	assert_false(drain_deletes_disk(true, false));
+}
+
+static void cluster_disk_is_not_deleted_if_the_plain_disk_is_unused(void **state)
+{
+	add_plain_disk();
+	assert_false(drain_deletes_disk(true, true));
+}
+
+static void disk_without_reservations_is_not_deleted(void **state)
+{
+	add_plain_disk()->held = true;
+	assert_false(drain_deletes_disk(false, true));
+}
+
 /* A table load suspends the map, which would then wait for the blocked I/O. */
 static void table_loads_are_deferred_while_a_plain_disk_waits(void **state)
 {
@@ -2102,6 +2144,10 @@ int main(void)
 		TEST_ADOPTION(io_hold_time_is_unchanged_for_directly_used_disk),
 		TEST_ADOPTION(first_map_keeps_the_adopted_timeout_of_a_mounted_disk),
 		TEST_WITH_MAP(disk_mounted_just_before_an_outage_waits_for_the_login),
+		TEST_WITH_MAP(cluster_disk_is_deleted_after_the_drain_if_a_plain_disk_is_used),
+		TEST_WITH_MAP(cluster_disk_without_writes_is_not_deleted),
+		TEST_WITH_MAP(cluster_disk_is_not_deleted_if_the_plain_disk_is_unused),
+		TEST_WITH_MAP(disk_without_reservations_is_not_deleted),
 		TEST_WITH_MAP(table_loads_are_deferred_while_a_plain_disk_waits),
 		TEST_WITH_MAP(unused_disks_and_other_devices_keep_fast_failover),
 		TEST_WITH_MAP(poll_updates_the_timeout_when_use_begins_or_ends),
