@@ -32,6 +32,7 @@ dsm_sources = files(
   'pr/caller-key/response.c',
   'pr/cluster/cluster.c',
   'pr/cluster/commands.c',
+  'pr/cluster/old-users.c',
   'pr/cluster/reboot.c',
   'pr/cluster/roster.c',
   'pr/cluster/unknown-keys.c',

@@ -14,6 +14,7 @@
  *   arbiter is reserved, only members and former members are awaited.
  * - If the arbiter loses its keys, the former members are not treated as fenced.
  * - A node that may have been fenced during this boot registers again only after a reboot.
+ * - A node does not first register on a reserved LUN that it has been using without a key.
  *
  * After each event of a LUN's state machine, and after changing a LUN's inputs, call
  * dsm_cluster_touch(). Then, and at ->wake_ms, execute the actions of dsm_cluster_next() until it
@@ -84,8 +85,11 @@ struct dsm_cluster_lun {
 	uint64_t seen_nodes;        /* as in its stored record; used if ->pr is NULL */
 	bool leaving;               /* it no longer uses reservations, and accepts only LEAVE */
 	bool scsi2;       /* it translates SCSI-2 reservations, so a reset removes its key */
-	bool was_plain;   /* it was available during this boot, and had no key of this cluster */
-	const char *user; /* the reply to DSM_CLUSTER_FIND_USER: a refusal, or NULL */
+	bool was_plain; /* it had no key of this cluster in this boot; see dsm_cluster_sees_fences() */
+	bool users_accepted; /* the administrator has overridden the search for old users */
+	/* The reply to DSM_CLUSTER_FIND_USER. */
+	enum dsm_old_users found;
+	const char *user; /* describes ->found unless that is NONE */
 
 	struct list node;  /* in dsm_cluster.luns */
 	struct list dirty; /* in dsm_cluster.dirty, or unlinked */
@@ -100,6 +104,8 @@ struct dsm_cluster_lun {
 	uint64_t reread_ms;      /* when a command last requested a new read of its keys */
 	uint32_t fresh_read;     /* the number of that read */
 	uint64_t user_ms;        /* time of its last DSM_CLUSTER_FIND_USER action */
+	uint64_t search_ms;      /* since when it needs a search for old users; 0: it does not */
+	enum dsm_old_users old_users; /* the result of that search */
 	uint64_t retry_ms;       /* after a failure, remove no non-member's key until then; or 0 */
 	uint16_t fenced_peer;    /* a non-member whose key this node could not remove; 0: none */
 };
@@ -168,10 +174,14 @@ enum dsm_cluster_action_kind {
 	DSM_CLUSTER_FEED,      /* pass ->event to the state machine of ->lun */
 	DSM_CLUSTER_CONFIGURE, /* apply dsm_cluster_fill_config() to ->lun, and send it CONFIG */
 	DSM_CLUSTER_STORE,     /* write the roster to disk; nothing waits for that */
-	DSM_CLUSTER_FIND_USER, /* set ->lun->user; the arbiter stands for all cluster disks */
-	DSM_CLUSTER_RESULT,    /* ->lun->request has finished with ->result */
-	DSM_CLUSTER_REFUSED,   /* ->command fails on ->lun with ->result */
-	DSM_CLUSTER_SKIPPED,   /* ->command does not apply to ->lun */
+	/*
+	 * Set ->lun->found and ->lun->user. For ->command, which is a leave, the arbiter stands for
+	 * all cluster disks. Without one, search for old users, and only since ->lun->search_ms.
+	 */
+	DSM_CLUSTER_FIND_USER,
+	DSM_CLUSTER_RESULT,  /* ->lun->request has finished with ->result */
+	DSM_CLUSTER_REFUSED, /* ->command fails on ->lun with ->result */
+	DSM_CLUSTER_SKIPPED, /* ->command does not apply to ->lun */
 	/*
 	 * ->command skips ->lun, which is absent, or optional and unreachable. For a fence, store
 	 * that the LUN is not open before you report the success.
@@ -216,6 +226,11 @@ enum dsm_reboot dsm_cluster_reboot_reason(const struct dsm_cluster *cluster,
 void dsm_cluster_require_reboot(struct dsm_cluster *cluster, enum dsm_reboot reason);
 /** Clear ->reboot, as the administrator's override. A reason that a LUN still shows returns. */
 void dsm_cluster_waive_reboot(struct dsm_cluster *cluster);
+/** Whether this node would notice a fence now. Only then may a read of the keys set ->was_plain. */
+static inline bool dsm_cluster_sees_fences(const struct dsm_cluster *cluster)
+{
+	return cluster->membership != DSM_MEMBERSHIP_UNKNOWN;
+}
 /** Return a sentence for @reason, or "" for DSM_REBOOT_NONE. */
 const char *dsm_reboot_text(enum dsm_reboot reason);
 

@@ -100,6 +100,13 @@ static inline bool dsm_node_list_has(const struct dsm_node_list *list, uint16_t 
 	return false;
 }
 
+/** Whether a LUN has users that may predate a fence of this node; see dsm/pr/cluster/old-users.c. */
+enum dsm_old_users {
+	DSM_OLD_USERS_NONE,
+	DSM_OLD_USERS_UNKNOWN,
+	DSM_OLD_USERS_FOUND,
+};
+
 struct dsm_reservation_config {
 	uint64_t key;           /* cluster ID and node ID; never 0 */
 	enum scsi_pr_type type; /* type to maintain; NONE: 7 if supported, otherwise 5 */
@@ -116,6 +123,7 @@ struct dsm_reservation_config {
 	enum dsm_reservation_abort abort;
 	enum dsm_membership membership;
 	enum dsm_reservation_role role;
+	enum dsm_old_users old_users; /* they prevent the first registration on a reserved LUN */
 	/*
 	 * The LUN checks reservations when it starts to execute a command, not when it receives it.
 	 * A fence then sends a plain PREEMPT and waits for SYNCHRONIZE CACHE; ->abort is ignored.
@@ -200,7 +208,7 @@ enum dsm_reservation_state {
 	DSM_RESERVATION_STATE_FOREIGN,      /* has another cluster's keys; left unchanged */
 	DSM_RESERVATION_STATE_DUPLICATE_ID, /* another node uses this node ID; left unchanged */
 	DSM_RESERVATION_STATE_LOST,         /* the LUN lost all keys; waiting for JOIN */
-	DSM_RESERVATION_STATE_BLOCKED,      /* a SCSI-2 reservation exists, or too many keys */
+	DSM_RESERVATION_STATE_BLOCKED,      /* by a SCSI-2 reservation, too many keys or a user */
 	DSM_RESERVATION_STATE_UNSUPPORTED,  /* the LUN has no persistent reservations */
 	DSM_RESERVATION_STATE_SPLIT,        /* the paths report different keys */
 };
@@ -410,11 +418,12 @@ bool dsm_reservation_allows_io(const struct dsm_reservation *pr, uint32_t path_i
  */
 bool dsm_reservation_blocked(const struct dsm_reservation *pr);
 
-/** What a LUN waits for. Both need a read of the arbiter that begins after the snapshot. */
+/** What a LUN waits for. A permission needs a read of the arbiter that begins after the snapshot. */
 enum dsm_reservation_need {
 	DSM_NEED_NOTHING,
-	DSM_NEED_ADMIT, /* permission to register: this node is a member */
-	DSM_NEED_OPEN,  /* permission for I/O: this node and all ->peers are members */
+	DSM_NEED_ADMIT,    /* permission to register: this node is a member */
+	DSM_NEED_OPEN,     /* permission for I/O: this node and all ->peers are members */
+	DSM_NEED_NO_USERS, /* ->old_users of its configuration must become NONE */
 };
 
 /**

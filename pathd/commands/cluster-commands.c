@@ -10,18 +10,12 @@
 #include "base/cleanup.h"
 
 #include "pathd/dsm-cluster.h"
-#include "pathd/scsi-sense.h"
 
 #include "internal.h"
 #include "maps/identity/identity.h"
 #include "maps/records/records.h"
 #include "reservations/reservations.h"
-#include "reservations/scsi.h"
 #include "util/memory.h"
-#include "util/timer.h"
-
-#define USERS_POLL_MS 100
-#define READ_RESERVATION_BYTES 24 /* SPC-4, READ RESERVATION parameter data */
 
 struct cluster_settings {
 	bool enabled;
@@ -35,12 +29,6 @@ struct cluster_change {
 	char wwid[STORE_WWID_SIZE];
 	char requester[64];
 	struct cluster_settings before, after;
-	struct {
-		sd_event_source *timer;
-		uint64_t begun_ms;
-		uint32_t map_id;   /* the maps with lower IDs have passed */
-		struct fault user; /* of that map */
-	} lockout;
 };
 
 typedef void (*step_fn)(void *change, const struct fault *fault);
@@ -70,10 +58,7 @@ static struct cluster_change *change_new(struct manager *manager, const struct m
 
 void cluster_change_free(struct manager *manager)
 {
-	cleanup(freep) struct cluster_change *change = take(manager->operations->cluster_change);
-
-	if (change)
-		sd_event_source_disable_unref(change->lockout.timer);
+	free(take(manager->operations->cluster_change));
 }
 
 static void finish(void *owner, const struct fault *fault)
@@ -121,14 +106,41 @@ static bool has_joined(const struct map_record *record)
 	       record->reservation.intent == DSM_RESERVATION_REGISTERED;
 }
 
+/* A LUN that pathd leaves to another cluster does not concern this join. */
+static void on_disk_verified(void *change, const struct manager_part *part)
+{
+	if (part->fault && part->fault->code != -EKEYREJECTED)
+		on_part(change, part);
+}
+
+static void on_all_verified(void *change, const struct fault *fault)
+{
+	finish(change, fault && fault->code != -EKEYREJECTED ? fault : NULL);
+}
+
+/* The caller may use the other nodes' LUNs as soon as its first join has succeeded. */
+static void on_keys_reread(void *owner, const struct fault *fault)
+{
+	struct cluster_change *change = owner;
+
+	if (change->before.enabled) {
+		finish(change, fault);
+		return;
+	}
+	change->join = (struct manager_reservation_request){ .request.op = DSM_RESERVATION_VERIFY };
+	start_join(change,
+		   (struct manager_reply){ .part = on_disk_verified, .done = on_all_verified });
+}
+
 static void on_joined(void *owner, const struct fault *fault)
 {
 	struct cluster_change *change = owner;
 	const struct map_record *record = map_record_find(change->manager, change->wwid);
 
-	if (!fault) { /* follow the other nodes to their LUNs before the caller uses them */
+	if (!fault) {
 		manager_keys_reread(change->manager,
-				    &(struct manager_reply){ .done = finish, .owner = change });
+				    &(struct manager_reply){ .done = on_keys_reread,
+							     .owner = change });
 		return;
 	}
 	if (record && record->disk_mode == STORE_DISK_CLUSTER) {
@@ -158,109 +170,6 @@ static void on_prepared(void *owner, const struct fault *fault)
 		finish(change, fault);
 	else
 		store_settings(change, &change->after, on_settings_stored);
-}
-
-/* ---- the first join ---- */
-
-/*
- * A node without a key cannot see its own fence. But only a reservation can have locked it out, so
- * it does not enable reservations while it uses a reserved LUN: the join would readmit that user.
- */
-
-/* Returns why the users of the LUN may be locked out, or NULL. */
-static const char *find_lockout(const struct manager *manager,
-				const struct manager_scsi_response *response)
-{
-	const char *const unreadable = "no path returns its reservation";
-	struct scsi_pr_reservation reservation;
-	struct scsi_sense sense;
-
-	if (!response)
-		return unreadable;
-	scsi_sense_decode(response->sense, response->sense_length, &sense);
-	/* LOGICAL UNIT NOT SUPPORTED does not show that the LUN has no reservations. */
-	if (sense.valid && sense.key == SCSI_KEY_ILLEGAL_REQUEST && sense.asc != 0x25)
-		return NULL;
-	if (response->status != SCSI_GOOD ||
-	    scsi_pr_reservation_decode(response->data, response->data_length, &reservation) < 0)
-		return unreadable;
-	if (scsi_pr_type_all_hold(reservation.type) ||
-	    reservation_key_cluster(reservation.key) == reservation_key_cluster(manager->node.key))
-		return "its LUN is already reserved";
-	return NULL;
-}
-
-static void on_reservation_read(void *owner, const struct manager_scsi_response *response,
-				const struct fault *fault)
-{
-	struct manager *manager = owner;
-	struct cluster_change *change;
-	struct fault refusal = { 0 };
-	const char *lockout;
-
-	if (manager->life.closing)
-		return;
-	change = manager->operations->cluster_change;
-	lockout = find_lockout(manager, fault ? NULL : response);
-	if (!lockout) {
-		change->lockout.map_id++;
-		timer_set(change->lockout.timer, 0);
-	} else if (manager_now_ms(manager) < change->lockout.begun_ms + DSM_CLUSTER_USERS_MS) {
-		timer_set(change->lockout.timer, manager_now_ms(manager) + USERS_POLL_MS);
-	} else if (change->lockout.user.code == -EAGAIN) {
-		finish(change, &change->lockout.user);
-	} else {
-		fault_set_cause(
-			&refusal, CAUSE_REBOOT_REQUIRED, -ETXTBSY,
-			"cannot join: this node may have been fenced, because %s and %s; stop that user first",
-			change->lockout.user.text, lockout);
-		finish(change, &refusal);
-	}
-}
-
-/* Returns the map with the lowest ID from @id on that this node could join automatically, or NULL. */
-static const struct map *next_joinable_map(const struct manager *manager, uint32_t id)
-{
-	const struct map *map, *next = NULL;
-
-	list_for_each(map, &manager->maps->all, node) {
-		const bool joinable = map->config->reservation != CONFIG_RESERVATION_NO &&
-				      map->record->caller_key.key == 0;
-
-		if (joinable && map->id >= id && (!next || map->id < next->id))
-			next = map;
-	}
-	return next;
-}
-
-static int check_next_map(sd_event_source *source, uint64_t usec, void *owner)
-{
-	struct cluster_change *change = owner;
-	const struct map *map = next_joinable_map(change->manager, change->lockout.map_id);
-	struct manager_scsi_command read = { .data_in_length = READ_RESERVATION_BYTES };
-	struct fault fault = { 0 };
-
-	while (map &&
-	       reservations_check_unused(map, change->lockout.begun_ms, &change->lockout.user) == 0)
-		map = next_joinable_map(change->manager, map->id + 1);
-	if (!map) {
-		on_prepared(change, NULL);
-		return 0;
-	}
-	change->lockout.map_id = map->id;
-	read.map = map->record->stored.wwid;
-	read.cdb_length = scsi_cdb_pr_in(read.cdb, SCSI_PR_READ_RESERVATION,
-					 READ_RESERVATION_BYTES);
-	if (manager_scsi(change->manager, &read, on_reservation_read, change->manager, &fault) < 0)
-		on_reservation_read(change->manager, NULL, &fault);
-	return 0;
-}
-
-static void start_lockout_check(struct cluster_change *change)
-{
-	change->lockout.begun_ms = manager_now_ms(change->manager);
-	change->lockout.timer = timer_new(change->manager->setup.event, check_next_map, change);
-	timer_set(change->lockout.timer, 0);
 }
 
 /* ---- starting a join ---- */
@@ -356,8 +265,6 @@ int manager_cluster_join(struct manager *manager, const struct manager_reservati
 	if (reservations_enabled(manager) && !has_joined(map->record) &&
 	    !reservations_await_unfence(manager))
 		start_join(change, (struct manager_reply){ .done = on_prepared });
-	else if (!reservations_enabled(manager) && !request->without_reboot)
-		start_lockout_check(change);
 	else
 		on_prepared(change, NULL);
 	return 0;

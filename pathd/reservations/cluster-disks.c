@@ -93,7 +93,8 @@ static void on_keys(struct key_watch *watch, const uint8_t *data, const struct s
 		else if (!reservation_key_is_probe(key))
 			foreign = true;
 	}
-	if (!of_cluster && may_be_cluster_disk(watch->map))
+	if (!of_cluster && may_be_cluster_disk(watch->map) &&
+	    dsm_cluster_sees_fences(&manager->cluster->dsm))
 		notes_set_map(manager, record, NOTE_WAS_PLAIN, true);
 	if (record->disk_mode == STORE_DISK_PLAIN && of_cluster &&
 	    (!foreign || manager->cluster->dsm.has_arbiter) && may_follow_peers(watch->map) &&

@@ -174,6 +174,7 @@ void cluster_update(struct reservation *reservation)
 	lun->reachable = map->in_service > 0;
 	lun->scsi2 = reservation_is_scsi2(reservation);
 	lun->was_plain = was_plain(map->manager, map->record);
+	lun->users_accepted = notes_have_map(map->manager, map->record, NOTE_USERS_ACCEPTED);
 	lun->optional = map_record_is_optional(map->manager, map->record);
 	if (is_arbiter(cluster, map->record) && !reservation->leaving && !lun->scsi2)
 		dsm_cluster_set_arbiter(&cluster->dsm, lun);
@@ -265,7 +266,11 @@ static void execute(struct cluster *cluster, const struct dsm_cluster_action *ac
 		store_roster(cluster);
 		break;
 	case DSM_CLUSTER_FIND_USER:
-		cluster_find_user(cluster, cluster_lun_of(action->lun), action->command->phase_ms);
+		if (action->command)
+			cluster_find_leaving_user(cluster, cluster_lun_of(action->lun),
+						  action->command->phase_ms);
+		else
+			cluster_find_old_user(cluster_lun_of(action->lun));
 		break;
 	case DSM_CLUSTER_READ_KEYS:
 	case DSM_CLUSTER_DECLARE:

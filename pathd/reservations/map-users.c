@@ -1,53 +1,74 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Finds the users of a map and of its disks, before a leave or a first join. */
+/* Finds the users of a map and of its disks, before a leave or a first registration. */
 #include <errno.h>
 
 #include "maps/in-use.h"
 #include "reservation.h"
 
-int reservations_check_unused(const struct map *map, uint64_t since_ms, struct fault *fault)
+struct user_search {
+	uint64_t since_ms;
+	bool only_disks;
+	enum dsm_old_users found;
+	struct fault user; /* describes ->found */
+};
+
+/* A user that was found takes precedence over a search that has not finished. */
+static void search_map(struct user_search *search, const struct map *map)
 {
-	const struct plane_map_user user = map_find_user(map->manager, map->record);
-	const bool map_is_busy = user.checked_ms >= since_ms && user.active;
-	struct disk_users disks = { .since_ms = since_ms };
+	const char *name = map->record->stored.name;
+	const struct plane_map_user user =
+		search->only_disks ? (struct plane_map_user){ .checked_ms = UINT64_MAX }
+				   : map_find_user(map->manager, map->record);
+	const bool map_is_busy = user.checked_ms >= search->since_ms && user.active;
+	struct disk_users disks = { .since_ms = search->since_ms };
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
 		disk_users_check(&disks, path->nexus, &path->lun);
-	if (map_is_busy || disks.busy)
-		return fault_set(fault, -ETXTBSY, "map %s is in use (%s)", map->record->stored.name,
-				 map_is_busy ? user.text : disks.why.text);
-	if (user.checked_ms < since_ms || disks.unknown)
-		return fault_set(
-			fault, -EAGAIN,
-			"the search for users of map %s has not finished; retry the command",
-			map->record->stored.name);
-	return 0;
+	if (map_is_busy || disks.busy) {
+		search->found = DSM_OLD_USERS_FOUND;
+		fault_set(&search->user, -EBUSY, "map %s is in use (%s)", name,
+			  map_is_busy ? user.text : disks.why.text);
+	} else if ((user.checked_ms < search->since_ms || disks.unknown) &&
+		   search->found == DSM_OLD_USERS_NONE) {
+		search->found = DSM_OLD_USERS_UNKNOWN;
+		fault_set(&search->user, -EAGAIN,
+			  "the search for users of map %s has not finished; retry the command",
+			  name);
+	}
 }
 
-/* A user that was found takes precedence over a search that has not finished. */
-static void check_map(const struct map *map, uint64_t since_ms, struct fault *fault)
+void cluster_find_leaving_user(const struct cluster *cluster, struct cluster_lun *lun,
+			       uint64_t since_ms)
 {
-	struct fault user = { 0 };
-
-	if (reservations_check_unused(map, since_ms, &user) == -ETXTBSY)
-		fault_set(fault, -ETXTBSY,
-			  "cannot unregister this node's key: %s, and would lose access to its LUN",
-			  user.text);
-	else if (user.code < 0 && fault->code == 0)
-		fault_set(fault, -ETXTBSY, "cannot unregister this node's key: %s", user.text);
-}
-
-void cluster_find_user(const struct cluster *cluster, struct cluster_lun *lun, uint64_t since_ms)
-{
+	struct user_search search = { .since_ms = since_ms };
 	const struct cluster_lun *each;
 
-	lun->user.code = 0;
 	if (&lun->dsm != cluster->dsm.arbiter)
-		check_map(lun->reservation->map, since_ms, &lun->user);
+		search_map(&search, lun->reservation->map);
 	else
 		list_for_each(each, &cluster->dsm.luns, dsm.node)
 			if (each->reservation && !each->dsm.leaving)
-				check_map(each->reservation->map, since_ms, &lun->user);
-	lun->dsm.user = lun->user.code < 0 ? lun->user.text : NULL;
+				search_map(&search, each->reservation->map);
+	fault_set(&lun->user, -EBUSY, "cannot unregister this node's key: %s%s", search.user.text,
+		  search.found == DSM_OLD_USERS_FOUND ? ", and would lose access to its LUN" : "");
+	lun->dsm.found = search.found;
+	lun->dsm.user = lun->user.text;
+}
+
+/* A program that has opened a map without a usable path has not read anything from it. */
+void cluster_find_old_user(struct cluster_lun *lun)
+{
+	const struct map *map = lun->reservation->map;
+	struct user_search search = { .since_ms = lun->dsm.search_ms,
+				      .only_disks = map_is_new(map) };
+
+	search_map(&search, map);
+	lun->dsm.found = search.found;
+	if (search.found == DSM_OLD_USERS_FOUND)
+		fault_set(
+			&lun->user, -EBUSY,
+			"this node may have been fenced, because other nodes have reserved the LUN and %s; stop that user first",
+			search.user.text);
+	lun->dsm.user = lun->user.text;
 }

@@ -273,6 +273,17 @@ static bool waives_reboot(const struct manager *manager,
 	       (request->without_reboot || (request->keep_users && only_lost_keys));
 }
 
+/* The override also covers the maps that this node has yet to recognize as cluster disks. */
+static void accept_all_users(struct manager *manager)
+{
+	struct map *map;
+
+	list_for_each(map, &manager->maps->all, node) {
+		notes_set_map(manager, map->record, NOTE_USERS_ACCEPTED, true);
+		map_touch(map);
+	}
+}
+
 int manager_reservation_change(struct manager *manager,
 			       const struct manager_reservation_request *request,
 			       const struct manager_reply *reply, struct fault *fault)
@@ -300,11 +311,14 @@ int manager_reservation_change(struct manager *manager,
 			    : check_all(manager, &request->request, fault);
 	if (code == 0)
 		code = submit(manager->cluster, run, fault);
-	if (code < 0)
+	if (code < 0) {
 		command_cancel_reply(run->command);
-	else
-		take(run);
-	return code;
+		return code;
+	}
+	if (request->without_reboot)
+		accept_all_users(manager);
+	take(run);
+	return 0;
 }
 
 /* The other nodes may have left since the last periodic read. */

@@ -37,6 +37,16 @@ bool map_seems_retired(const struct map *map)
 	return view.seems_retired;
 }
 
+const char *reservation_old_user(const struct map *map)
+{
+	const struct reservation *reservation = map->reservation;
+
+	return reservation && reservation->lun->dsm.search_ms != 0 &&
+			       reservation->config.old_users == DSM_OLD_USERS_FOUND
+		       ? reservation->lun->dsm.user
+		       : NULL;
+}
+
 const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state)
 {
 	struct dsm_reservation_view view;
@@ -59,9 +69,10 @@ const char *reservation_why_denied(const struct map *map, enum dsm_reservation_s
 	case DSM_RESERVATION_STATE_FOREIGN:
 	case DSM_RESERVATION_STATE_DUPLICATE_ID:
 	case DSM_RESERVATION_STATE_LOST:
-	case DSM_RESERVATION_STATE_BLOCKED:
 	case DSM_RESERVATION_STATE_SPLIT:
 		return view.reason;
+	case DSM_RESERVATION_STATE_BLOCKED:
+		return reservation_old_user(map) ?: view.reason;
 	case DSM_RESERVATION_STATE_JOINING:
 		return view.awaits_open || view.snapshot->need != DSM_NEED_NOTHING ? view.reason
 										   : NULL;

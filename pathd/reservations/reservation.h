@@ -10,7 +10,7 @@
  * - unmapped-luns.c: reads the keys of LUNs without a map for a fence
  * - cluster-store.c: stores their state and the roster
  * - cluster-conditions.c: reports what prevents fencing
- * - map-users.c: finds the users that prevent a leave
+ * - map-users.c: finds the users that prevent a leave or a first registration
  * - reservation-run.c: accepts requests and reports their results
  * - reservation-fences.c: stores the history of fences
  * - reservation-scsi2.c: translates SCSI-2 commands to requests
@@ -229,8 +229,11 @@ void reservation_update_conditions(const struct reservation *reservation);
 int cluster_require_arbiter(const struct cluster *cluster, struct fault *fault);
 
 /* map-users.c */
-/** Sets @lun->dsm.user, from searches that began at @since_ms or later. */
-void cluster_find_user(const struct cluster *cluster, struct cluster_lun *lun, uint64_t since_ms);
+/** Executes DSM_CLUSTER_FIND_USER for a leave, with searches that began at @since_ms or later. */
+void cluster_find_leaving_user(const struct cluster *cluster, struct cluster_lun *lun,
+			       uint64_t since_ms);
+/** Executes DSM_CLUSTER_FIND_USER for a first registration. */
+void cluster_find_old_user(struct cluster_lun *lun);
 
 /* reservation-fences.c */
 /**

@@ -102,11 +102,8 @@ int reservations_require_node_list(const struct manager *manager, struct fault *
 bool reservations_await_unfence(const struct manager *manager);
 /** Returns -EKEYREVOKED if a change of @what, such as "the arbiter", could end a fence; or 0. */
 int reservations_check_change(const struct manager *manager, const char *what, struct fault *fault);
-/**
- * Returns 0 if a search that began at @since_ms or later has found no user of @map or of its disks,
- * -ETXTBSY if it has found one, or -EAGAIN if it is still running. Does not block.
- */
-int reservations_check_unused(const struct map *map, uint64_t since_ms, struct fault *fault);
+/** Describes the user that prevents this node's first registration on @map, or returns NULL. */
+const char *reservation_old_user(const struct map *map);
 /** Returns whether pathd.conf or a command has named the LUN as the arbiter. */
 bool map_record_is_arbiter(const struct manager *manager, const struct map_record *record);
 /** Drops all requests without a reply. Call after freeing the maps. */

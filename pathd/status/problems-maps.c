@@ -191,6 +191,8 @@ static void add_reservation_problem(struct map_case *map_case)
 
 	if (state == DSM_RESERVATION_STATE_FENCED)
 		return; /* problems.c reports this once for all maps */
+	if (reservation_old_user(map_case->map))
+		hint = "this node joins the LUN when that user has stopped, or after a reboot";
 	if (reservation_requires_reboot(map_case->map->reservation))
 		hint = "reboot this node, then run `pathctl pr unfence --all`";
 	add_map_problem(map_case,

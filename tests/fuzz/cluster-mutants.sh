@@ -127,6 +127,8 @@ mutant "a node need not reboot after a loss of the arbiter's keys" cluster/reboo
 	'key_is_gone && record->confirmed' 'false'
 mutant "a node need not reboot after it has missed a new cluster disk" cluster/reboot \
 	'return DSM_REBOOT_DISK_ADDED;' ';'
+mutant "a first registration ignores old users" lun/intent-new \
+	'if (wait_for_old_users(pr))' 'if (false)'
 mutant "an unfence ignores an unreadable plain LUN" cluster/commands \
 	'if (unread)' 'if (false)'
 mutant "a node need not reboot after it has left with users" cluster/commands \

@@ -27,14 +27,17 @@ check "node a logs the first reservation" grep -q 'joined: .*the LUN is reserved
 cannot_write "node b cannot write" b 12
 refused "the first join does not readmit the old user" "may have been fenced.*$(map_of b 12) is in use" 1 \
 	on b pr join "$(tgt_wwid 11)" --arbiter
-refused "neither does a join without an arbiter" "may have been fenced" 1 on b pr join "$(tgt_wwid 11)"
+check "that LUN is blocked" has_state b blocked 12
 cannot_write "node b still cannot write" b 12
+check "the status names the user" eval 'on b ctl status | grep "$(map_of b 12) is in use"'
+check "the watchdog does not reboot node b" watchdog b
 end_spawned "$user" KILL
-check "a user of a LUN without a reservation does not prevent the join" on b pr join "$(tgt_wwid 11)" --arbiter
-check "node b can write to the other cluster disk immediately" writes b 12
+check "node b joins the LUN when its user has stopped" wait_until 10 has_state b joined 12
+check "node b can write again" writes b 12
 
 start_user c 12
 check "an administrator can override the refusal" on c pr join "$(tgt_wwid 11)" --arbiter --without-reboot
+check "node c can write to the other cluster disk immediately" writes c 12
 check "node c leaves" on c pr leave --all --force
 
 check "node a sees the key of node b" eval '[ "$(reread_nodes_on a 11)" = "1 2" ]'

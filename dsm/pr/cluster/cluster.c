@@ -182,7 +182,8 @@ static bool check_members(struct dsm_cluster *cluster, struct dsm_cluster_lun *l
 		nonmembers = find_nonmembers(cluster, keys, arbiter.snapshot);
 	if (view.record->key != cluster->key) /* its peers may belong to a previous cluster ID */
 		nonmembers.to_remove = 0;
-	if (keys->need == DSM_NEED_NOTHING && nonmembers.to_remove == 0)
+	if (keys->need != DSM_NEED_ADMIT && keys->need != DSM_NEED_OPEN &&
+	    nonmembers.to_remove == 0)
 		return false;
 	if (nonmembers.to_remove != 0 && !lun->reachable) {
 		lun->needed_read = 0; /* the node may be unfenced before the LUN returns */
@@ -271,7 +272,8 @@ static bool lun_next(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
 		*action = (struct dsm_cluster_action){ .kind = DSM_CLUSTER_CONFIGURE, .lun = lun };
 		return true;
 	}
-	return commands_next_on_lun(cluster, lun, true, action) ||
+	return old_users_next(cluster, lun, action) ||
+	       commands_next_on_lun(cluster, lun, true, action) ||
 	       check_members(cluster, lun, action) ||
 	       commands_next_on_lun(cluster, lun, false, action) ||
 	       update_fenced_peer(cluster, lun, action);
@@ -365,6 +367,7 @@ void dsm_cluster_set_arbiter(struct dsm_cluster *cluster, struct dsm_cluster_lun
 
 void dsm_cluster_add(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
 {
+	lun->old_users = DSM_OLD_USERS_UNKNOWN;
 	list_append(&cluster->luns, &lun->node);
 	list_append(&cluster->dirty, &lun->dirty);
 }
@@ -396,6 +399,7 @@ void dsm_cluster_fill_config(const struct dsm_cluster *cluster, const struct dsm
 {
 	config->membership = DSM_MEMBERSHIP_NONE;
 	config->awaited = &cluster->awaited;
+	config->old_users = old_users_of(lun);
 	config->role = lun == cluster->arbiter ? DSM_ROLE_ARBITER
 		       : lun->optional         ? DSM_ROLE_OPTIONAL
 					       : DSM_ROLE_REQUIRED;

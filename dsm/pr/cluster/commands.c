@@ -9,8 +9,7 @@
 
 #include "internal.h"
 
-#define REPEATS_MAX 2 /* how often a command starts again because of a concurrent change */
-#define POLL_MS 100
+#define REPEATS_MAX 2     /* how often a command starts again because of a concurrent change */
 #define PEER_JOIN_MS 1000 /* estimate: a member registers on its LUNs this soon after the arbiter */
 
 enum {
@@ -402,11 +401,12 @@ static bool leave(struct dsm_cluster *cluster, struct dsm_cluster_command *comma
 						       .command = command };
 		return true;
 	}
-	if (lun->user && cluster->now_ms < command->phase_ms + DSM_CLUSTER_USERS_MS)
-		return cluster_has_reached(cluster, cluster->now_ms + POLL_MS);
-	if (lun->user && command->only_if_unused)
+	if (lun->found != DSM_OLD_USERS_NONE &&
+	    cluster->now_ms < command->phase_ms + DSM_CLUSTER_USERS_MS)
+		return cluster_has_reached(cluster, cluster->now_ms + CLUSTER_POLL_MS);
+	if (lun->found != DSM_OLD_USERS_NONE && command->only_if_unused)
 		return finish(command, lun, DSM_CLUSTER_REFUSED, -ETXTBSY, lun->user, action);
-	if (lun->user)
+	if (lun->found != DSM_OLD_USERS_NONE)
 		dsm_cluster_require_reboot(cluster, DSM_REBOOT_LEFT_IN_USE);
 	lun->user_ms = UINT64_MAX;
 	return start(cluster, command, lun, action);
@@ -443,7 +443,7 @@ static bool await_plain_lun(struct dsm_cluster *cluster, struct dsm_cluster_comm
 	if (read_plain_lun(cluster, command, plain, action))
 		return true;
 	if (!has_waited(cluster, command))
-		return cluster_has_reached(cluster, cluster->now_ms + POLL_MS);
+		return cluster_has_reached(cluster, cluster->now_ms + CLUSTER_POLL_MS);
 	finish(command, cluster->arbiter, DSM_CLUSTER_REFUSED, -ENODATA,
 	       "cannot read the keys of the LUN, which may have become a cluster disk while this node was not a member; restore its paths, or reboot",
 	       action);
@@ -460,6 +460,13 @@ static bool refuse_until_reboot(const struct dsm_cluster *cluster,
 
 	return reason != DSM_REBOOT_NONE &&
 	       finish(command, lun, DSM_CLUSTER_REFUSED, error, dsm_reboot_text(reason), action);
+}
+
+static bool is_blocked_by_user(const struct dsm_cluster_command *command,
+			       const struct dsm_cluster_lun *lun)
+{
+	return has(command, NEEDS_OPEN) && lun->search_ms != 0 &&
+	       old_users_of(lun) == DSM_OLD_USERS_FOUND;
 }
 
 static bool join(struct dsm_cluster *cluster, struct dsm_cluster_command *command,
@@ -527,6 +534,9 @@ static bool command_next_on_lun(struct dsm_cluster *cluster, struct dsm_cluster_
 	if (has(command, NEEDS_OPEN) && view.awaits_open)
 		return has_waited(cluster, command) &&
 		       finish(command, lun, DSM_CLUSTER_REFUSED, -ENODATA, view.reason, action);
+	if (is_blocked_by_user(command, lun)) /* the user may be about to exit */
+		return cluster_has_reached(cluster, command->phase_ms + DSM_CLUSTER_USERS_MS) &&
+		       finish(command, lun, DSM_CLUSTER_REFUSED, -ETXTBSY, lun->user, action);
 	if (has(command, JOINS))
 		return join(cluster, command, lun, action);
 	/* Only the record shows that an independent LUN requires a reboot, and a leave replaces it. */
@@ -623,7 +633,8 @@ bool commands_on_result(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun
 	/* In these cases the command stays queued, and command_next_on_lun() decides again. */
 	if (action->result == 0 && has(command, NEEDS_OPEN) && view.awaits_open)
 		return false;
-	if (action->result < 0 && is_exempt(command, lun, &view))
+	if (action->result < 0 &&
+	    (is_exempt(command, lun, &view) || is_blocked_by_user(command, lun)))
 		return false;
 	if (action->result < 0 && is_op(command, DSM_RESERVATION_UNFENCE) && has_lost_key(&view) &&
 	    action->result != -ENODATA && !(lun->repeated & bit_of(command))) {

@@ -4,6 +4,8 @@
 
 #include "pathd/dsm-cluster.h"
 
+#define CLUSTER_POLL_MS 100 /* our limit: how often a waiting command repeats a search */
+
 /* ---- helpers ---- */
 
 static inline void cluster_touch(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun)
@@ -102,6 +104,14 @@ enum dsm_reboot reboot_reason_of(const struct dsm_cluster *cluster,
 				 const struct dsm_reservation_record *record);
 /** With an arbiter, require a reboot of this node if @lun shows a reason. */
 void reboot_check_lun(struct dsm_cluster *cluster, const struct dsm_cluster_lun *lun);
+
+/* ---- old-users.c ---- */
+
+/** Return what the state machine of @lun must assume about users from before a fence. */
+enum dsm_old_users old_users_of(const struct dsm_cluster_lun *lun);
+/** Start or continue the search for such users, if the state machine of @lun waits for it. */
+bool old_users_next(struct dsm_cluster *cluster, struct dsm_cluster_lun *lun,
+		    struct dsm_cluster_action *action);
 
 /* ---- commands.c ---- */
 

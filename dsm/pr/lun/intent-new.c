@@ -91,6 +91,29 @@ static bool refuse_to_share(struct dsm_reservation *pr)
 	return true;
 }
 
+/* A node that has never had a key cannot see its own fence. It only sees the reservation. */
+static bool wait_for_old_users(struct dsm_reservation *pr)
+{
+	const struct reservation_observed *facts = &pr->observed;
+	const bool never_joined = pr->record.intent == DSM_RESERVATION_NEW ||
+				  pr->record.intent == DSM_RESERVATION_FOREIGN;
+	const bool locked_out = facts->reservation.type != SCSI_PR_TYPE_NONE && facts->own == 0 &&
+				facts->peer_node_count > 0;
+
+	if (pr->config->old_users == DSM_OLD_USERS_NONE || !never_joined || !locked_out)
+		return false;
+	pr->need = DSM_NEED_NO_USERS;
+	if (pr->config->old_users == DSM_OLD_USERS_FOUND)
+		reservation_enter(
+			pr, DSM_RESERVATION_STATE_BLOCKED,
+			"this node may have been fenced, because other nodes have reserved the LUN and it is in use here");
+	else
+		reservation_enter(
+			pr, DSM_RESERVATION_STATE_JOINING,
+			"other nodes have reserved the LUN; checking whether it is in use here");
+	return true;
+}
+
 static void start_joining(struct dsm_reservation *pr, uint64_t old_key)
 {
 	const struct dsm_reservation_config *config = pr->config;
@@ -155,6 +178,8 @@ bool reservation_on_new(struct dsm_reservation *pr)
 					  : "; if this host registered it, join with --force");
 		return exclude_lun(pr, DSM_RESERVATION_DUPLICATE_ID);
 	}
+	if (wait_for_old_users(pr))
+		return reservation_on_stable(pr);
 	if (reservation_request_leaves(pr)) {
 		pr->record.intent = DSM_RESERVATION_UNREGISTERED;
 		reservation_change_record(pr);

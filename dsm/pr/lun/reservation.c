@@ -232,6 +232,8 @@ bool dsm_reservation_blocked(const struct dsm_reservation *pr)
 	if (pr->record.intent == DSM_RESERVATION_FENCED && !reservation_has_arbiter(pr) &&
 	    reservation_is_this_boot(pr))
 		return true;
+	if (pr->need == DSM_NEED_NO_USERS && pr->state == DSM_RESERVATION_STATE_BLOCKED)
+		return true;
 	return pr->state == DSM_RESERVATION_STATE_FENCED ||
 	       pr->membership == DSM_MEMBERSHIP_FENCED || pr->record.use == DSM_USE_FENCE_ONLY ||
 	       (pr->state == DSM_RESERVATION_STATE_UNREGISTERED && !allows_unregistered_io(pr));

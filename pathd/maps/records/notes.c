@@ -13,7 +13,7 @@ static struct run_key map_key(const struct map_record *record, enum map_note not
 	static const char *const names[] = {
 		[NOTE_NO_QUEUEING] = "no-queueing", [NOTE_REMOVED] = "removed",
 		[NOTE_UNMAPPED] = "unmapped",       [NOTE_PASSIVE] = "passive",
-		[NOTE_WAS_PLAIN] = "was-plain",
+		[NOTE_WAS_PLAIN] = "was-plain",     [NOTE_USERS_ACCEPTED] = "users-accepted",
 	};
 
 	return run_key("%s %s", names[note], record->stored.wwid);
@@ -38,6 +38,7 @@ void notes_clear_map(struct manager *manager, const struct map_record *record)
 	notes_set_map(manager, record, NOTE_UNMAPPED, false);
 	notes_set_map(manager, record, NOTE_PASSIVE, false);
 	notes_set_map(manager, record, NOTE_WAS_PLAIN, false);
+	notes_set_map(manager, record, NOTE_USERS_ACCEPTED, false);
 }
 
 static struct run_key disk_key(const struct map_record *record)

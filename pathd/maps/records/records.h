@@ -9,11 +9,12 @@
 
 /* notes.c */
 enum map_note {
-	NOTE_NO_QUEUEING, /* see no_path_set_queueing() */
-	NOTE_REMOVED,     /* a command or another program has removed the map */
-	NOTE_UNMAPPED,    /* the target has unmapped the LUN of its last path */
-	NOTE_PASSIVE,     /* the administrator has acknowledged that map_size_is_denied() */
-	NOTE_WAS_PLAIN,   /* the map was available, and its LUN had no key of this cluster */
+	NOTE_NO_QUEUEING,    /* see no_path_set_queueing() */
+	NOTE_REMOVED,        /* a command or another program has removed the map */
+	NOTE_UNMAPPED,       /* the target has unmapped the LUN of its last path */
+	NOTE_PASSIVE,        /* the administrator has acknowledged that map_size_is_denied() */
+	NOTE_WAS_PLAIN,      /* the map was available, and its LUN had no key of this cluster */
+	NOTE_USERS_ACCEPTED, /* the administrator has ruled out that its users predate a fence */
 };
 
 void notes_set_map(struct manager *manager, const struct map_record *record, enum map_note note,

@@ -35,6 +35,7 @@ on b attach
 check "node b joins the arbiter" wait_until 30 has_registrations b 2 quorum
 check "monitor ignores a plain disk without keys" wait_until 10 agent monitor
 on b join_disk one
+check "node b reserves it without waiting for node a" on b pr reserve "$(lio_wwid one)" --force
 
 kill -STOP "$pid_b"
 refused "monitor names the plain disk" "$(lio_wwid one).*has no map" 1 agent monitor
@@ -42,8 +43,14 @@ refused "the fence fails" "$(lio_wwid one).*has no map" 1 agent off
 check "it has removed the key from the arbiter" has_registrations b 0 quorum
 refused "the status of node b is not OFF" "has no map" 1 agent status
 
+disk=$(ctl path list --json | jq -r '.paths[] | select(.lun == 1) | .device')
+spawn user.log sh -c 'exec sleep 600 3<>"$0"' "/dev/$disk"
+user=$spawned
 printf '%s\n' '[claim]' 'include = */*' "include = wwid:$(lio_wwid one)" >>"$work/pathd.conf"
 check "node a follows the advice" ctl reload
+check "the status names the user of the plain disk" wait_until 20 eval 'ctl status | grep "may have been fenced.*$disk"'
+check "that user gets no key" has_registrations a 0
+kill "$user"
 check "the disk gets a map" wait_until 5 find_map_of one 1
 check "the fence succeeds" agent off
 check "node b has no key" has_registrations b 0

@@ -410,7 +410,9 @@ static void read_plain_keys(struct world *world, size_t node, size_t lun)
 	for (size_t other = 0; other < NODES; other++)
 		if (oracle_has_key(world, other, lun))
 			dsm_node_list_add(&nodes, (uint16_t)(other + 1));
-	own->was_plain |= nodes.count == 0;
+	own->available |= nodes.count == 0;
+	own->was_plain |= nodes.count == 0 && !own->unmapped &&
+			  dsm_cluster_sees_fences(&host->cluster);
 	own->dsm.was_plain = own->was_plain;
 	own->dsm.plain.nodes = nodes;
 	own->dsm.plain.read_ms = world->now_ms;
@@ -483,13 +485,14 @@ static void update_absent_luns(struct host *host)
 	}
 }
 
-static void find_user(struct host *host, size_t lun)
+static void find_user(struct host *host, size_t lun, bool on_all_luns)
 {
-	host->luns[lun].dsm.user = NULL;
+	host->luns[lun].dsm.found = DSM_OLD_USERS_NONE;
+	host->luns[lun].dsm.user = "in use";
 	for (size_t each = 0; each < LUNS; each++)
-		if ((each == lun || lun == ARBITER) && !host->luns[each].plain &&
+		if ((each == lun || on_all_luns) && !host->luns[each].plain &&
 		    host->luns[each].user != USER_NONE)
-			host->luns[lun].dsm.user = "in use";
+			host->luns[lun].dsm.found = DSM_OLD_USERS_FOUND;
 }
 
 static void run_cluster(struct world *world, size_t node)
@@ -527,7 +530,7 @@ static void run_cluster(struct world *world, size_t node)
 		else if (action.kind == DSM_CLUSTER_DECLARE)
 			host_declare(world, node, lun);
 		else if (action.kind == DSM_CLUSTER_FIND_USER)
-			find_user(host, lun);
+			find_user(host, lun, action.command && lun == ARBITER);
 		else if (action.kind == DSM_CLUSTER_BROADCAST)
 			broadcast(world, node, action.event.kind);
 		else if (action.kind == DSM_CLUSTER_MISSING)
@@ -686,7 +689,7 @@ void host_power_off(struct world *world, size_t node)
 	host->off_ms = MIN_OF(host->off_ms, world->now_ms);
 	for (size_t lun = 0; lun < LUNS; lun++) {
 		host->luns[lun].user = USER_NONE;
-		host->luns[lun].was_plain = false;
+		host->luns[lun].available = host->luns[lun].was_plain = false;
 	}
 	for (size_t lun = 0; lun < LUNS; lun++)
 		for (size_t gateway = 0; gateway < GATEWAYS; gateway++)
@@ -776,7 +779,7 @@ static bool runs_override(const struct host *host)
 void host_set_mounted(struct world *world, size_t node, size_t lun, bool mounted)
 {
 	struct host_lun *own = &world->hosts[node].luns[lun];
-	const bool available = own->plain ? own->was_plain && own->logins[0] != 0
+	const bool available = own->plain ? own->available && own->logins[0] != 0
 					  : oracle_uses_lun(world, node, lun);
 
 	if (mounted == (own->user != USER_NONE) || (mounted && !available) ||

@@ -72,7 +72,8 @@ struct host_lun {
 	struct flight flight;
 	enum user user;
 	bool bypasses_map; /* ->user has opened the plain disk, or one path */
-	bool was_plain;    /* a read during this boot has shown no key of the cluster */
+	bool available;    /* a read during this boot has shown no key of the cluster */
+	bool was_plain;    /* the daemon has noted that */
 	/* For the oracle. */
 	uint64_t closed_ms; /* the last time at which the node had certainly not opened the LUN */
 	uint64_t basis_ms;  /* the running request may rely on the arbiter's keys since this time */

@@ -307,6 +307,13 @@ static void remove_stray_key(struct world *world)
 	world_run(world, CHECK_MS);
 }
 
+static void stop_old_users(struct world *world, size_t node)
+{
+	for (size_t lun = 0; lun < LUNS; lun++)
+		if (world->hosts[node].luns[lun].dsm.old_users == DSM_OLD_USERS_FOUND)
+			host_set_mounted(world, node, lun, false);
+}
+
 /* Run the commands that `pathctl status` names. A node may have to wait for a former member. */
 static void recover(struct world *world)
 {
@@ -333,6 +340,7 @@ static void recover(struct world *world)
 								 DSM_RESERVATION_UNFENCE, ALL_LUNS))
 				: finishes(world, host_submit(world, node, &unfence, ALL_LUNS));
 
+		stop_old_users(world, node);
 		if (turn < NODES && world->hosts[node].reboot == DSM_REBOOT_DISK_ADDED)
 			run_watchdog(world,
 				     node); /* a node before it has registered on SPARE again */
@@ -344,10 +352,15 @@ static void recover(struct world *world)
 		       "4: an unfence fails after the faults");
 	}
 	world->hosts[0].luns[SPARE].unmapped = false;
-	for (size_t node = 0; node < NODES; node++)
-		if (world->hosts[node].luns[SPARE].plain ||
-		    (world->stray_key && !uses_all_paths(world, node, SPARE)))
+	for (size_t node = 0; node < NODES; node++) {
+		const bool must_add = world->hosts[node].luns[SPARE].plain ||
+				      (world->stray_key && !uses_all_paths(world, node, SPARE));
+
+		if (must_add && !finishes(world, add_disk(world, node))) {
+			stop_old_users(world, node);
 			finishes(world, add_disk(world, node));
+		}
+	}
 	for (size_t i = 0; i < NODES * LUNS; i++)
 		if (host_record(&world->hosts[i / LUNS], i % LUNS)->use == DSM_USE_RETURNING)
 			finishes(world, submit(world, i / LUNS, DSM_RESERVATION_JOIN, i % LUNS));
@@ -448,7 +461,10 @@ static void drill_retired_lun(struct world *world, size_t node, size_t victim)
 	expect(world, victim, table->registration_count == 0, "4: a fence revives a retired LUN");
 }
 
-/* The victim uses a plain LUN, and misses that it becomes a cluster disk and is fenced. */
+/*
+ * The victim uses a plain LUN, and misses that it becomes a cluster disk and is fenced. The LUN may
+ * get its map only after the unfence.
+ */
 static void drill_unnoticed_disk(struct world *world, size_t node, size_t victim)
 {
 	for (size_t each = 0; each < NODES; each++)
@@ -459,6 +475,7 @@ static void drill_unnoticed_disk(struct world *world, size_t node, size_t victim
 		host_retire(world, each, SPARE);
 	if (world_choose(world, 2)) { /* it is no member during this boot */
 		host_power_off(world, victim);
+		world->hosts[victim].luns[SPARE].unmapped = world_choose(world, 2);
 		finishes(world, fence(world, node, victim, ALL_LUNS));
 		host_start(world, victim);
 	}
@@ -471,6 +488,7 @@ static void drill_unnoticed_disk(struct world *world, size_t node, size_t victim
 	host_start(world, victim);
 	finishes(world, submit(world, victim, DSM_RESERVATION_UNFENCE, ALL_LUNS));
 	repair_host(world, victim);
+	world->hosts[victim].luns[SPARE].unmapped = false;
 	world_run(world, 4 * CHECK_MS);
 }
 
@@ -731,6 +749,7 @@ static const uint64_t known_seeds[] = {
 	56162,     /* a forced unfence on a LUN that unregisters the sender of a preempt */
 	870261119, /* a node is fenced again during its unfence */
 	871349647, /* another tool preempts a key that is withdrawn from a foreign LUN */
+	872548083, /* a plain disk that is in use gets a map after a fence and an unfence */
 };
 
 static bool passes(struct world *world, uint64_t seed, bool trace)
