@@ -16,6 +16,7 @@
 #include "util/shortage.h"
 #include "util/text-file.h"
 
+#include "device-node.h"
 #include "mounts.h"
 #include "openers.h"
 
@@ -45,14 +46,12 @@ bool disk_read_number(const char *dir, dev_t *device)
 
 /* ---- mounts, swap space and loop devices ---- */
 
-/* Only call stat() on paths in /dev. Any other path may be on an unresponsive disk. */
 static dev_t node_device(const char *root, const char *node)
 {
 	char path[PATH_MAX];
 	struct stat status;
 
-	snprintf(path, sizeof(path), "%s%s", root, node);
-	if (strncmp(node, "/dev/", 5) != 0 || stat(path, &status) < 0 || !S_ISBLK(status.st_mode))
+	if (!device_node_resolve(root, node, path, &status) || !S_ISBLK(status.st_mode))
 		return 0;
 	return status.st_rdev;
 }

@@ -9,6 +9,7 @@ host_lib = static_library(
     'block-stack.c',
     'conflict.c',
     'corosync.c',
+    'device-node.c',
     'disk-users.c',
     'group.c',
     'host-name.c',

@@ -30,21 +30,32 @@ void mounts_close(struct mounts *mounts)
 	free(mounts->line);
 }
 
+/* The kernel puts user_id= into the options of each FUSE mount, before any text of the user. */
+static bool is_user_mount(const char *type, const char *options)
+{
+	const char *user = options ? strstr(options, ",user_id=") : NULL;
+
+	return strncmp(type, "fuse", 4) == 0 && user && user[strlen(",user_id=")] != '0';
+}
+
 /* The fields are ID PARENT MAJOR:MINOR ROOT MOUNTPOINT OPTIONS … - TYPE SOURCE OPTIONS. */
 static bool parse_line(char *line, struct mount *out)
 {
 	char *rest = strstr(line, " - ");
 	unsigned int upper, lower;
+	const char *type;
 	int point = 0;
 
 	if (!rest || sscanf(line, "%*s %*s %u:%u %*s %n", &upper, &lower, &point) != 2 ||
 	    point == 0)
 		return false;
 	rest += strlen(" - ");
-	strsep(&rest, " ");
+	type = strsep(&rest, " ");
 	line += point;
 	out->device = makedev(upper, lower);
 	out->source = strsep(&rest, " \n") ?: "";
+	if (is_user_mount(type, rest))
+		out->source = "";
 	out->point = strsep(&line, " ");
 	return true;
 }

@@ -12,7 +12,11 @@ struct mount {
 	/* File systems such as btrfs have an anonymous number (major 0); ->source names their disk. */
 	dev_t device;
 	const char *point;
-	const char *source; /* "/dev/sda1", "tmpfs", or "" */
+	/*
+	 * "/dev/sda1", "tmpfs", or "". It is "" for a FUSE mount of a user other than root, who can
+	 * name any disk. Resolve it only with device_node_resolve().
+	 */
+	const char *source;
 };
 
 struct mounts {

@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 
+#include "device-node.h"
 #include "mounts.h"
 
 #define LAYERS_MAX 16 /* our limit: depth of stacked block devices */
@@ -83,16 +84,12 @@ static bool is_within(const char *dir, const char *mount_point)
  */
 static void device_sysfs_dir(const char *root, const struct mount *mount, char device[PATH_MAX])
 {
-	cleanup(freep) char *node = NULL;
-	char path[PATH_MAX];
+	char node[PATH_MAX];
+	struct stat status;
 
 	snprintf(device, PATH_MAX, "%s/sys/dev/block/%u:%u", root, major(mount->device),
 		 minor(mount->device));
-	if (major(mount->device) != 0 || strncmp(mount->source, "/dev/", 5) != 0)
-		return;
-	snprintf(path, sizeof(path), "%s%s", root, mount->source);
-	node = realpath(path, NULL);
-	if (node)
+	if (major(mount->device) == 0 && device_node_resolve(root, mount->source, node, &status))
 		snprintf(device, PATH_MAX, "%s/sys/class/block%s", root, strrchr(node, '/'));
 }
 

@@ -78,6 +78,7 @@ pathd_tests = {
   'host' : {
     'conflict' : [host_dep],
     'corosync' : [host_dep, dsm_dep],
+    'device-node' : [host_dep],
     'group' : [host_dep, virtual_time_dep],
     'interface' : [host_dep],
     'machine' : [host_dep],
