@@ -21,6 +21,7 @@ struct call {
 	struct list node; /* in the server's list of calls */
 	struct control *control;
 	struct client *client; /* NULL: oneway call, or the client disconnected */
+	enum access_level access;
 	struct varlink_call request;
 	char oneway_caller[ACCESS_PEER_TEXT_SIZE]; /* a oneway call has no client to query later */
 
@@ -53,6 +54,7 @@ struct call *call_new(struct control *control, struct client *client, struct var
 
 	call->control = control;
 	call->client = request->oneway ? NULL : client;
+	call->access = client->access;
 	if (request->oneway)
 		client_describe_peer(client, call->oneway_caller);
 	call->request = *request;
@@ -82,6 +84,16 @@ void call_abandon(struct call *call)
 	manager_cancel_replies(call->control->manager, call);
 	call->client = NULL;
 	call_free(call);
+}
+
+size_t calls_count(const struct control *control, enum access_level access)
+{
+	struct call *call;
+	size_t count = 0;
+
+	list_for_each(call, &control->calls, node)
+		count += call->access == access;
+	return count;
 }
 
 struct call *call_of_node(struct list *node)

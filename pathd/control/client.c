@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * One connection to the control socket. Calls are processed one at a time: the next is parsed only
- * after the final reply to the previous one. So replies are in order, and a client cannot queue up
- * unbounded work.
+ * after the final reply to the previous one. So replies are in order. A oneway call has no reply;
+ * dispatch.c limits the work that a client can queue with it.
  */
 #include <errno.h>
 #include <stdlib.h>

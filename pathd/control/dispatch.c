@@ -67,6 +67,25 @@ static size_t count_other_commands(const struct client *caller)
 	return count - list_count(&control->subscribers);
 }
 
+/*
+ * A oneway call, or a call whose client has disconnected, is still work for the daemon. So a client
+ * other than root can have only as many calls in progress as its access level has connections.
+ */
+static int check_outstanding_calls(const struct client *client, struct fault *fault)
+{
+	const struct control *control = client->control;
+	const size_t calls_max = client->access == ACCESS_CONTROL
+					 ? control->commands_max + CONTROL_EXTRA_CLIENTS
+					 : CONTROL_UNPRIVILEGED_MAX;
+
+	if (client->access == ACCESS_ALL || calls_count(control, client->access) <= calls_max)
+		return 0;
+	return fault_set_cause(fault, CAUSE_TOO_MANY_CONNECTIONS, -ENOSPC,
+			       "cannot start the call: %zu calls of clients with the same "
+			       "permissions are in progress",
+			       calls_max);
+}
+
 /* Returns -ENOSPC if the call would occupy a connection that is kept for other calls. */
 static int check_limits(const struct client *client, const struct method *method,
 			struct fault *fault)
@@ -114,9 +133,12 @@ static void dispatch_pathd_method(struct control *control, struct client *client
 		call_service_error(call, "ExpectedMore", NULL);
 		return;
 	}
-	/* A oneway call occupies no connection, and its client would not notice a refusal. */
-	if (!request->oneway && check_limits(client, method, &fault) < 0) {
+	/* A oneway call occupies no connection, and only a disconnect can report its refusal. */
+	if (check_outstanding_calls(client, &fault) < 0 ||
+	    (!request->oneway && check_limits(client, method, &fault) < 0)) {
 		call_fault(call, "daemon", "pathd", &fault);
+		if (request->oneway)
+			client_finish(client);
 		return;
 	}
 	method->handle(call);

@@ -161,6 +161,9 @@ void call_orphan(struct call *call);
 /** call_abandon - free the call at shutdown, without a reply, and cancel its manager callbacks. */
 void call_abandon(struct call *call);
 
+/** calls_count - count the calls in progress of one access level, with or without a client. */
+size_t calls_count(const struct control *control, enum access_level access);
+
 struct call *call_of_node(struct list *node);
 
 /** call_service_error - finish the call with an error of org.varlink.service. */

@@ -667,7 +667,9 @@ struct json_object *manager_describe_open_incidents(struct manager *manager)
 int manager_list_incidents(struct manager *manager, const char *volume, uint64_t since_us,
 			   manager_incidents_fn done, void *owner, struct fault *fault)
 {
-	done(owner, manager_describe_open_incidents(manager), NULL);
+	manager->history_reads++;
+	if (!manager->history_hangs)
+		done(owner, manager_describe_open_incidents(manager), NULL);
 	return 0;
 }
 

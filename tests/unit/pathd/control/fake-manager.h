@@ -22,6 +22,8 @@ struct manager {
 	size_t maps_absent;
 	char requester[64]; /* requester of the last reservation request */
 	bool kernel_plane;  /* false: the engine data plane */
+	bool history_hangs; /* ListIncidents never completes */
+	size_t history_reads;
 	struct manager_node_ids ids;
 };
 

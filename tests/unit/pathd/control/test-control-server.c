@@ -651,6 +651,54 @@ static void unprivileged_connections_are_limited(void **state)
 		close(fds[i]);
 }
 
+/* Each call is sent on a new connection, which the client closes without waiting for a reply. */
+static void check_abandoned_calls(struct fixture *fixture, const char *call, size_t limit)
+{
+	struct json_object *reply;
+	int fd;
+
+	fixture->manager.history_hangs = true;
+	for (size_t i = 0; i < limit + 2; i++) {
+		fd = connect_unprivileged(fixture);
+		fixture_write(fixture, fd, call);
+		if (strstr(call, "oneway"))
+			assert_int_equal(fixture_closed(fixture, fd), i >= limit);
+		close(fd);
+		fixture_run_loop(fixture);
+	}
+	assert_int_equal(fixture->manager.history_reads, limit);
+	fd = connect_unprivileged(fixture);
+	reply = fixture_request(fixture, fd, "ListIncidents", NULL);
+	assert_string_equal(reply_text(reply, "/error"), "org.pathd.LimitReached");
+	json_object_put(reply);
+	close(fd);
+	fixture->manager.history_hangs = false;
+	close(expect_cause(fixture, "ListIncidents", NULL, ""));
+}
+
+static void oneway_calls_of_readers_are_limited(void **state)
+{
+	struct fixture *fixture = *state;
+
+	if (geteuid() != 0)
+		skip();
+	control_set_read_group(fixture->control, 65534);
+	check_abandoned_calls(fixture, "{\"method\":\"org.pathd.ListIncidents\",\"oneway\":true}",
+			      CONTROL_UNPRIVILEGED_MAX);
+}
+
+static void calls_of_disconnected_group_members_are_limited(void **state)
+{
+	struct fixture *fixture = *state;
+
+	if (geteuid() != 0)
+		skip();
+	fixture->control->commands_max = 1;
+	control_set_group(fixture->control, 65534);
+	check_abandoned_calls(fixture, "{\"method\":\"org.pathd.ListIncidents\"}",
+			      1 + CONTROL_EXTRA_CLIENTS);
+}
+
 /* A client of the control group replaces only an idle client, and root any without a call. */
 static void client_over_limit_replaces_one_without_a_call(void **state)
 {
@@ -755,6 +803,8 @@ int main(void)
 		WITH_SERVER(unprivileged_user_is_denied_by_default),
 		WITH_SERVER(each_caller_can_use_only_its_methods),
 		WITH_SERVER(unprivileged_connections_are_limited),
+		WITH_SERVER(oneway_calls_of_readers_are_limited),
+		WITH_SERVER(calls_of_disconnected_group_members_are_limited),
 		WITH_SERVER(second_server_fails_with_eaddrinuse),
 		WITH_SERVER(stale_socket_is_replaced),
 	};
