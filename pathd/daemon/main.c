@@ -26,6 +26,7 @@
 #include "manager/manager.h"
 #include "util/memory.h"
 #include "util/notify.h"
+#include "util/own-directory.h"
 #include "options.h"
 #include "run-lock.h"
 #include "socket-groups.h"
@@ -339,7 +340,8 @@ static int open_state(struct daemon *daemon, struct fault *fault)
 {
 	const char *state_dir = daemon->config->daemon.state_dir;
 
-	if ((daemon->options.early ? early_open_store : store_open)(state_dir, &daemon->store,
+	if (own_directory_check(state_dir, fault) < 0 ||
+	    (daemon->options.early ? early_open_store : store_open)(state_dir, &daemon->store,
 								    fault) < 0)
 		return fault->code;
 	return secret_key_open(state_dir, &daemon->secret_key, fault);
@@ -575,7 +577,8 @@ static int restore_state(const struct options *options)
 
 	if (options_load_config(options, &config, &fault) == 0)
 		lock_fd = run_lock_take(config->daemon.run_dir, RUN_LOCK_PLAIN, &fault);
-	if (lock_fd < 0 || store_restore(config->daemon.state_dir, &fault) < 0) {
+	if (lock_fd < 0 || own_directory_check(config->daemon.state_dir, &fault) < 0 ||
+	    store_restore(config->daemon.state_dir, &fault) < 0) {
 		fprintf(stderr, "pathd: %s\n", fault.text);
 		return EXIT_FAILURE;
 	}

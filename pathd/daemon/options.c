@@ -13,6 +13,7 @@
 
 #include "early.h"
 #include "config/config.h"
+#include "util/own-directory.h"
 
 enum {
 	OPTION_CONFIG = 256,
@@ -236,6 +237,8 @@ int options_load_fallback(const struct options *options, struct config **out,
 
 	if (find_locations(options, &locations, fault) < 0 ||
 	    load(options, locations.file, NULL, &base, fault) < 0 ||
+	    own_directory_check(base->daemon.run_dir, fault) < 0 ||
+	    own_directory_check(base->daemon.state_dir, fault) < 0 ||
 	    config_load_fallback(locations.file, options->config != NULL, locations.dropins,
 				 options_backup_dir(base, backup_dir), &config, first_error,
 				 fault) < 0 ||

@@ -14,6 +14,7 @@
 #include "base/fault.h"
 
 #include "config/config.h"
+#include "util/own-directory.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
 #define EARLY_FORMAT "early %d\n" /* lock file contents while an early-boot instance holds it */
@@ -74,6 +75,8 @@ int run_lock_take(const char *run_dir, enum run_lock_role role, struct fault *fa
 
 	if (mkdir(run_dir, 0755) < 0 && errno != EEXIST)
 		return fault_set(fault, -errno, "cannot create %s: %s", run_dir, strerror(errno));
+	if (own_directory_check(run_dir, fault) < 0)
+		return fault->code;
 	fd = open(run_file_path(run_dir, "pathd.lock", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return fault_set(fault, -errno, "cannot open %s: %s", path, strerror(errno));

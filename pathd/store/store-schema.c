@@ -138,7 +138,8 @@ int store_check_version(const char *state_dir, struct fault *fault)
 	cleanup(closep) int fd = -1;
 
 	snprintf(path, sizeof(path), "%s/pathd.db", state_dir);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
+	/* The package scripts call this as root, also if the directory belongs to pathd-engine. */
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (fd < 0 || read(fd, header, sizeof(header)) != sizeof(header) ||
 	    get_be32(header + 68) != APPLICATION_ID)
 		return 0;

@@ -2,7 +2,18 @@
 # Generic helpers: logging, timers, time slices, the thread pool and the hash table.
 util_lib = static_library(
   'util',
-  files('hash.c', 'json-members.c', 'log.c', 'notify.c', 'pool.c', 'run-state.c', 'shortage.c', 'time-slice.c', 'wheel.c'),
+  files(
+    'hash.c',
+    'json-members.c',
+    'log.c',
+    'notify.c',
+    'own-directory.c',
+    'pool.c',
+    'run-state.c',
+    'shortage.c',
+    'time-slice.c',
+    'wheel.c',
+  ),
   include_directories : daemon_includes,
   dependencies : [threads_dep, systemd_dep, json_dep],
   gnu_symbol_visibility : 'hidden',

@@ -163,6 +163,11 @@ begin other-map
 mkdir "$work/run/pathd/claimed" && touch "$work/run/pathd/claimed/naa.600a"
 refused "import reports the missing map even if pathd has another map" "map one: " 1 changeover import
 equals "the rollback removes the claim markers" "$(ls "$work/run/pathd/claimed")" ""
+begin other-map
+mkdir "$work/victim" && touch "$work/victim/file" && rmdir "$work/run/pathd/claimed" && ln -s "$work/victim" "$work/run/pathd/claimed"
+changeover import 2>/dev/null
+equals "the rollback follows no link in the run directory" "$(ls "$work/victim")" file
+rm "$work/run/pathd/claimed" && mkdir "$work/run/pathd/claimed"
 begin other-map pathd-runs
 refused "a failed import keeps pathd running if it already had maps" "but keeps running" 1 changeover import
 begin engine no-maps-at-all

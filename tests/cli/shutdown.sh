@@ -103,7 +103,10 @@ remove-slow) sleep 6; rmdir $holders/dm-5 ;;
 remove-first) [ ! -e $holders/dm-5 ] && rmdir $holders/dm-4 ;;
 esac
 SCRIPT
+echo precious >"$work/victim"
+ln -sf "$work/victim" "$work/run/pathd/shutdown"
 start_shutdown
 wait $script
+equals "a link in the run directory is not followed" "$(<"$work/victim")" precious
 equals "a removal that exceeds the timeout is followed by another attempt" "$(ls "$work/class/dm-7/holders")" ""
 [ -z "${scenario_failed:-}" ]

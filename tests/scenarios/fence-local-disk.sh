@@ -15,7 +15,7 @@ print(client.recv(65536).decode()[:-1])' "$work/a/run/pathd.sock" | jq -r ".para
 }
 
 mkdir -p "$state"
-mount -t tmpfs -o size=4M none "$state" || exit 1
+mount -t tmpfs -o size=4M,mode=700 none "$state" || exit 1
 start_array one 1 1
 start_array two 1 2
 arbiter=$(tgt_wwid 11)

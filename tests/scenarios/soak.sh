@@ -74,7 +74,7 @@ cat <>"$work/pathd.pipe" >>"$work/pathd.log" &
 reader=$!
 targets_pids+=("$reader")
 mkdir "$work/state"
-mount -t tmpfs -o size=16M tmpfs "$work/state" 2>/dev/null || echo "# not testing a full state disk: cannot mount a tmpfs"
+mount -t tmpfs -o size=16M,mode=700 tmpfs "$work/state" 2>/dev/null || echo "# not testing a full state disk: cannot mount a tmpfs"
 start_pathd - <<CONF
 [session]
 nop-timeout = 1s

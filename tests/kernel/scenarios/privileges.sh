@@ -124,6 +124,20 @@ kernel_plane() {
 
 nbd() { qemu-io -f raw -c "$1" "nbd+unix:///?socket=/run/pathd/nbd/$map.sock"; }
 usable() { [ "$(usable_paths "$map")" = "$1" ]; }
+# Code that runs as pathd-engine prepares the files that satisfy the conditions of pathd-early.service, which pathd.service wants.
+check_engine_user() {
+	local as_engine=(setpriv --reuid pathd-engine --regid pathd-engine --init-groups)
+	install -m 600 <(echo precious) /etc/only-root
+	"${as_engine[@]}" sh -c "cd /run/pathd && rm has-run pathd.lock && mkdir early && ln -s /etc/only-root pathd.lock"
+	systemctl start pathd-early 2>/dev/null
+	equals "the early-boot instance refuses the directory of pathd-engine" "$(systemctl show -P ExecMainStatus pathd-early)" 4
+	equals "no pathd runs as root" "$(pgrep -u 0 -x pathd)" ""
+	equals "the target of the user's link is unchanged" "$(</etc/only-root)" precious
+	systemctl stop pathd-early
+	rm -r /run/pathd/{early,pathd.lock}
+	touch /run/pathd/has-run
+	systemctl reset-failed
+}
 engine_plane() {
 	mkdir -p /etc/systemd/system/pathd.service.d
 	ln -s /usr/share/pathd/engine.conf /etc/systemd/system/pathd.service.d/
@@ -151,6 +165,7 @@ engine_plane() {
 	systemctl stop pathd-volumes
 	check_no_permission_errors
 	check "the service stops" systemctl stop pathd
+	check_engine_user
 }
 
 # Installs the drop-in that pathd(8) shows below "systemctl edit UNIT".

@@ -94,6 +94,7 @@ pathd_tests = {
   'util' : {
     'memory' : [util_dep, declare_dependency(link_args : '-Wl,--wrap=realloc,--wrap=sd_event_add_time')],
     'notify' : [util_dep],
+    'own-directory' : [util_dep],
     'pool' : [host_dep],
     'pool-queues' : [util_dep, declare_dependency(link_args : '-Wl,--wrap=pthread_create')],
     'quantity' : [],
