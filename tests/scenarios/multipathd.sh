@@ -73,6 +73,16 @@ equals "a query requires root by default" "$(unprivileged show maps raw format %
 chmod 666 "$work/run/pathd.sock" # as with allow-unprivileged-status = yes
 check "any user can query if pathd allows it" unprivileged show maps raw format %n
 equals "reconfigure requires root" "$(unprivileged reconfigure)" "permission deny: need to be root"
+equals "getprhold, which can send a SCSI command, requires root" "$(unprivileged getprhold map "$map")" "permission deny: need to be root"
+touch "$work/$map" && ln -s "$map" "$work/link"
+check "root can name a map with a link" multipathd show map "$work/link" topology
+refused "the service resolves no path of another user" "device not found" 1 unprivileged show map "$work/link" topology
+check "that user can name a map with its node" unprivileged show map "/dev/mapper/$map" topology
+refused "a long command of that user is refused" "error receiving" 1 unprivileged show maps format "$(printf '%%w%.0s' {1..300})"
+spawn impostor.log env MULTIPATHD_SOCKET=@pathd-test-$$ setpriv --reuid 65534 --clear-groups "$scenario_build/tools/multipathd" -d
+targets_pids+=("$spawned")
+check "a user listens on an abstract name" wait_until 20 grep -q "@pathd-test-$$" /proc/net/unix
+MULTIPATHD_SOCKET=@pathd-test-$$ refused "root does not use that server" "not permitted" 1 multipathd show daemon
 # A client that holds hundreds of idle connections until it is killed.
 cat >"$work/bad-clients.py" <<'PYTHON'
 import os, socket, sys, time
@@ -88,6 +98,7 @@ spawn crowd.log python3 "$work/bad-clients.py" "$MULTIPATHD_SOCKET"
 targets_pids+=("$spawned")
 check "an unprivileged user opens 350 connections" wait_until 20 grep -q there "$work/crowd.log"
 check "idle unprivileged connections do not block root" timeout 20 "$scenario_build/tools/multipathd" show daemon
+at_most "they occupy at most 32 threads, in addition to two for root" "$(ls "/proc/$multipathd_pid/task" | wc -l)" 34
 kill "$spawned"
 proxy all pass >/dev/null
 check "the failed path recovers" wait_until 20 has_words "active ready active ready "

@@ -283,15 +283,15 @@ static int unset_status(const struct command_call *call, struct fault *fault)
 
 const struct command command_key_table[] = {
 	{ "getprkey map *", .run = get_key },
-	{ "setprkey map * key *", .run = set_key, .modifies = true },
-	{ "unsetprkey map *", .run = set_key, .modifies = true },
+	{ "setprkey map * key *", .run = set_key },
+	{ "unsetprkey map *", .run = set_key },
 	{ "getprstatus map *", .run = get_status },
-	{ "setprstatus map *", .run = set_status, .modifies = true },
-	{ "unsetprstatus map *", .run = unset_status, .modifies = true },
+	{ "setprstatus map *", .run = set_status },
+	{ "unsetprstatus map *", .run = unset_status },
 	/* pathd reads from the LUN which paths are registered. */
-	{ "setprstatus map * pathlist *", .run = set_status, .modifies = true },
+	{ "setprstatus map * pathlist *", .run = set_status },
 	{ "getprhold map *", .run = get_hold },
-	{ "setprhold map *", .run = set_hold, .modifies = true },
-	{ "unsetprhold map *", .run = unset_hold, .modifies = true },
+	{ "setprhold map *", .run = set_hold },
+	{ "unsetprhold map *", .run = unset_hold },
 	{ 0 },
 };

@@ -136,11 +136,12 @@ static void run(const struct words *words, bool privileged, struct command_call 
 		write_help(call->out, words->count == 1 && strcmp(words->word[0], "help") == 0);
 		return;
 	}
-	if (call->command->modifies && !privileged) {
+	if (!privileged && strncmp(call->command->pattern, "show ", strlen("show ")) != 0) {
 		fputs(COMMAND_DENIED, call->out);
 		return;
 	}
 	result = multipath_view_read(call->socket, &view, &fault);
+	view.ignores_links = !privileged;
 	call->view = &view;
 	if (result == 0)
 		result = call->command->run(call, &fault);

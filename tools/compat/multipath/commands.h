@@ -30,7 +30,6 @@ struct command {
 	 */
 	int (*run)(const struct command_call *call, struct fault *fault);
 	const char *format; /* output format; if NULL, a listing uses the last argument */
-	bool modifies;      /* modifies state, so it requires root */
 };
 
 extern const struct command command_show_table[];
@@ -41,7 +40,7 @@ extern const struct command command_key_table[];
 
 /**
  * command_reply - execute one command line and return the complete reply.
- * @privileged: the client is root
+ * @privileged: the client is root; other clients may use only the `show` commands
  *
  * Returns a string that the caller frees, or NULL if out of memory. Blocks until pathd has
  * finished.

@@ -31,11 +31,13 @@
  * wait in the listen backlog.
  */
 #define CONNECTIONS_MAX 300
-#define UNPRIVILEGED_CONNECTIONS_MAX 200 /* so that unprivileged clients cannot lock root out */
-#define SEND_TIMEOUT_S 60                /* for clients that do not read their reply */
+#define UNPRIVILEGED_CONNECTIONS_MAX 32 /* as in pathd, which takes these calls for root's */
+#define UNPRIVILEGED_COMMAND_MAX 512 /* as in multipathd; a format multiplies the size of a reply */
+#define SEND_TIMEOUT_S 60            /* for clients that do not read their reply */
 #define SOCKETS_MAX 4
 
 static atomic_int connections;
+static atomic_int unprivileged_connections;
 
 /* ---- one connection ---- */
 
@@ -56,13 +58,21 @@ static bool allows_unprivileged_status(void)
 	return stat(pathd_socket(), &status) == 0 && (status.st_mode & S_IWOTH);
 }
 
+static void close_connection(int connection)
+{
+	atomic_fetch_sub(&unprivileged_connections, !is_root(connection));
+	close(connection);
+	atomic_fetch_sub(&connections, 1);
+}
+
 static void *connection_thread(void *owner)
 {
 	const int connection = (int)(intptr_t)owner;
 	const bool root = is_root(connection);
+	const size_t length_max = root ? WIRE_COMMAND_MAX : UNPRIVILEGED_COMMAND_MAX;
 	char *line;
 
-	while (wire_receive(connection, WIRE_COMMAND_MAX, &line) == 0) {
+	while (wire_receive(connection, length_max, &line) == 0) {
 		char *reply = root || allows_unprivileged_status()
 				      ? command_reply(line, root, pathd_socket())
 				      : strdup(COMMAND_DENIED);
@@ -73,8 +83,7 @@ static void *connection_thread(void *owner)
 		if (result < 0)
 			break;
 	}
-	close(connection);
-	atomic_fetch_sub(&connections, 1);
+	close_connection(connection);
 	return NULL;
 }
 
@@ -86,14 +95,13 @@ static void start_connection_thread(int connection)
 
 	setsockopt(connection, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
 	atomic_fetch_add(&connections, 1);
+	atomic_fetch_add(&unprivileged_connections, !is_root(connection));
 	pthread_attr_init(&attributes);
 	pthread_attr_setstacksize(&attributes, STACK_BYTES);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
 	if (pthread_create(&thread, &attributes, connection_thread, (void *)(intptr_t)connection) !=
-	    0) {
-		close(connection);
-		atomic_fetch_sub(&connections, 1);
-	}
+	    0)
+		close_connection(connection);
 	pthread_attr_destroy(&attributes);
 }
 
@@ -103,7 +111,8 @@ static void on_connection(int listener)
 
 	if (connection < 0)
 		usleep(10000); /* out of descriptors; wait for other connections to close */
-	else if (atomic_load(&connections) >= UNPRIVILEGED_CONNECTIONS_MAX && !is_root(connection))
+	else if (atomic_load(&unprivileged_connections) >= UNPRIVILEGED_CONNECTIONS_MAX &&
+		 !is_root(connection))
 		close(connection);
 	else
 		start_connection_thread(connection);

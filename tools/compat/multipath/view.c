@@ -169,12 +169,19 @@ void multipath_kernel_name(const char *name, char *out, size_t size)
 	snprintf(out, size, "%s", last ? last + 1 : name);
 }
 
+static void lookup_name(const struct multipath_view *view, const char *name, char *out, size_t size)
+{
+	const char *last = strrchr(name, '/');
+
+	multipath_kernel_name(last && view->ignores_links ? last + 1 : name, out, size);
+}
+
 const struct multipath_map *multipath_find_map(const struct multipath_view *view, const char *name)
 {
 	static const char *const members[] = { "name", "alias", "wwid", "device" };
 	char device[256];
 
-	multipath_kernel_name(name, device, sizeof(device));
+	lookup_name(view, name, device, sizeof(device));
 	for (size_t i = 0; i < ARRAY_SIZE(members) && *device; i++)
 		for (size_t k = 0; k < view->map_count; k++)
 			if (strcmp(text_of(view->maps[k].map, members[i]), device) == 0)
@@ -188,7 +195,7 @@ const struct multipath_path *multipath_find_path(const struct multipath_view *vi
 	char device[256];
 	char number[32];
 
-	multipath_kernel_name(name, device, sizeof(device));
+	lookup_name(view, name, device, sizeof(device));
 	for (size_t i = 0; i < view->path_count && *device; i++) {
 		const char *disk = text_of(view->paths[i].path, "device");
 

@@ -37,6 +37,7 @@ struct multipath_view {
 	size_t map_count;
 	struct multipath_path *paths; /* the paths of one map are adjacent */
 	size_t path_count;
+	bool ignores_links; /* names come from an unprivileged client, so lookups only compare text */
 };
 
 /**

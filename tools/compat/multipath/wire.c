@@ -29,6 +29,18 @@ static socklen_t fill_address(const char *name, struct sockaddr_un *address)
 	return (socklen_t)(offsetof(struct sockaddr_un, sun_path) + strlen(name) + !abstract);
 }
 
+/* Any user can bind an abstract name while the service is not running. */
+static bool is_trusted_server(int connection)
+{
+	struct ucred peer;
+	socklen_t length = sizeof(peer);
+
+	if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &length) < 0)
+		return false;
+	errno = EPERM;
+	return peer.uid == 0 || peer.uid == geteuid();
+}
+
 static int connect_to(const char *name)
 {
 	struct sockaddr_un address;
@@ -36,7 +48,9 @@ static int connect_to(const char *name)
 	const int connection = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	int error;
 
-	if (connection >= 0 && connect(connection, (const struct sockaddr *)&address, length) == 0)
+	if (connection >= 0 &&
+	    connect(connection, (const struct sockaddr *)&address, length) == 0 &&
+	    (*name != '@' || is_trusted_server(connection)))
 		return connection;
 	error = errno;
 	if (connection >= 0)

@@ -198,12 +198,21 @@ static void check_row(void **state)
 	free(output);
 }
 
-static void changes_require_root(void **state)
+/* A pattern is also a valid command, in which "*" is the argument. */
+static void only_show_is_allowed_without_root(void **state)
 {
-	char *reply = command_reply("del map data", false, "/nowhere/pathd.sock");
+	const struct command *const tables[] = { command_show_table, command_modify_table,
+						 command_key_table };
 
-	assert_string_equal(reply, "fail\npermission deny: need to be root\n");
-	free(reply);
+	for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
+		for (const struct command *row = tables[i]; row->pattern; row++) {
+			char *reply = command_reply(row->pattern, false, "/nowhere/pathd.sock");
+
+			assert_int_equal(strcmp(reply,
+						"fail\npermission deny: need to be root\n") == 0,
+					 tables[i] != command_show_table);
+			free(reply);
+		}
 }
 
 static void add_path_reinstates_manually_failed_path(void **state)
@@ -285,7 +294,7 @@ int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = {
 		cmocka_unit_test(reset_stats_clears_the_path_faults),
-		cmocka_unit_test(changes_require_root),
+		cmocka_unit_test(only_show_is_allowed_without_root),
 		cmocka_unit_test(add_path_reinstates_manually_failed_path),
 	};
 
