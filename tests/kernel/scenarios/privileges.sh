@@ -59,6 +59,28 @@ check_exporter() {
 	exec {scraper}<&-
 	refused "the exporter's user cannot make changes" "permission denied" 1 "${exporter[@]}" pathctl rescan --all
 }
+# Sends READ KEYS to the QEMU helper with a descriptor of the map, and prints the SCSI status.
+helper_status() { # OPEN-FLAG
+	python3 - "/dev/mapper/$map" "$1" <<'PYTHON'
+import os, socket, sys
+link = socket.socket(socket.AF_UNIX)
+link.connect("/run/pathd/pr-helper.sock")
+link.recv(4)
+link.sendall(bytes(4))
+socket.send_fds(link, [bytes([0x5e, 0, 0, 0, 0, 0, 0, 1]) + bytes(8)], [os.open(sys.argv[1], getattr(os, sys.argv[2]))])
+print(link.recv(104, socket.MSG_WAITALL)[3])
+PYTHON
+}
+check_qemu_helper() {
+	install "$scenario_build/tools/pathd-pr-helper" /usr/sbin/
+	cp "$scenario_build/pathd-pr-helper@.service" "$PATHD_SOURCE/packaging/pathd-pr-helper.socket" /etc/systemd/system/
+	systemctl daemon-reload
+	systemctl start pathd-pr-helper.socket
+	check "the QEMU helper has a system call filter" eval 'systemctl show -P SystemCallFilter pathd-pr-helper@any | grep -w ioctl | grep -qvw mount'
+	equals "the QEMU helper's service reads the keys" "$(helper_status O_RDWR)" 0
+	equals "it refuses a descriptor that was opened with O_PATH" "$(helper_status O_PATH)" 2
+	systemctl stop pathd-pr-helper.socket
+}
 # The daemon needs the kernel's log and the host's mounts for this, in spite of its sandbox.
 check_io_errors() {
 	local k
@@ -99,6 +121,7 @@ kernel_plane() {
 	check "the reservation key is registered" wait_until 20 has_key
 	check "a write to the map succeeds" writes
 	check_exporter
+	check_qemu_helper
 	equals "two threads of the daemon use SCHED_RR" "$(chrt -a -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 2
 	at_least "the daemon's memory is locked (KiB)" "$(status_of VmLck)" 1000
 	fault carrier on 1

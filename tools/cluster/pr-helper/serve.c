@@ -194,6 +194,10 @@ static void execute(const struct request *request, struct pr_reply *reply, FILE 
 	if (fstat(request->device, &status) < 0 || !S_ISBLK(status.st_mode))
 		result = fault_set(&fault, -ENODEV,
 				   "the file descriptor passed by QEMU is not a block device");
+	else if (fcntl(request->device, F_GETFL) & O_PATH) /* needs no permission on the device */
+		result = fault_set(&fault, -EINVAL,
+				   "cannot use the file descriptor passed by QEMU: it was opened "
+				   "with O_PATH, not for reading or writing");
 	else
 		result = map_of_device(pathd_socket(), status.st_rdev, TIMEOUT_MS, map, &fault);
 	if (result == 0)
