@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/cleanup.h"
 #include "base/fnv.h"
@@ -71,4 +72,17 @@ int old_file_digest(const char *root, enum old_file file, uint64_t *digest)
 		return multipath_conf_read(&reader, root, &(struct fault){ 0 });
 	snprintf(path, sizeof(path), "%s%s", root, old_file_paths[file]);
 	return add_lines(path, digest);
+}
+
+uint64_t old_file_version(const char *root, enum old_file file, uint64_t digest)
+{
+	char path[PATH_MAX];
+	struct stat status;
+
+	if (file != OLD_ISCSID_CONF)
+		return digest;
+	snprintf(path, sizeof(path), "%s%s", root, old_file_paths[file]);
+	if (stat(path, &status) < 0)
+		return 0;
+	return (uint64_t)status.st_ctim.tv_sec * 1000000000 + (uint64_t)status.st_ctim.tv_nsec;
 }

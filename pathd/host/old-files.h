@@ -16,6 +16,15 @@ enum old_file old_file_find(const char *path);
  * @root: "" or an alternative root directory
  * @digest: 0 if the file is missing or has no settings. multipath.conf includes its drop-in files.
  *
- * Returns 0, or a negative errno if the file cannot be read. Blocks.
+ * Returns 0, or a negative errno if the file cannot be read. Blocks. The digest of iscsid.conf
+ * would let a client test guesses of a CHAP secret, so clients get only old_file_version().
  */
 int old_file_digest(const char *root, enum old_file file, uint64_t *digest);
+
+/**
+ * old_file_version - return a number that changes with each edit of a file, and reveals no secret.
+ * @digest: from a preceding old_file_digest(); the result for a file that has no secrets
+ *
+ * Blocks.
+ */
+uint64_t old_file_version(const char *root, enum old_file file, uint64_t digest);

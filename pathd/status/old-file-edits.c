@@ -34,6 +34,7 @@ struct check {
 		void *owner;
 	} request;
 	uint64_t digests[OLD_FILE_COUNT];
+	uint64_t version;    /* of request.file; see old_file_version() */
 	unsigned int edited; /* a bit for each file */
 	uint64_t wwids_changed_ns;
 	int store_error;
@@ -58,6 +59,23 @@ static bool is_in_effect(const struct check *check, enum old_file file)
 	       strcmp(name, check->node_name) == 0;
 }
 
+/*
+ * Stores the digest of the version that the client has applied. A client must not set the digest of
+ * a file with secrets directly, because the reply would show whether it had guessed the contents.
+ */
+static void apply_request(struct check *check, uint64_t *applied)
+{
+	const enum old_file file = check->request.file;
+
+	check->version = old_file_version("", file, check->digests[file]);
+	if (!check->request.has_applied)
+		return;
+	if (check->request.applied == check->version)
+		*applied = check->digests[file];
+	else if (file != OLD_ISCSID_CONF)
+		*applied = check->request.applied;
+}
+
 static void compare_digests(struct check *check, const char *path)
 {
 	char before[64], after[64], temporary[CONFIG_PATH_MAX + 32];
@@ -70,11 +88,11 @@ static void compare_digests(struct check *check, const char *path)
 		check->store_error = length;
 		return;
 	}
-	if (check->request.has_applied)
-		applied[check->request.file] = check->request.applied;
 	for (enum old_file file = 0; file < OLD_FILE_COUNT; file++) {
 		if (old_file_digest("", file, &check->digests[file]) < 0)
 			continue;
+		if (file == check->request.file)
+			apply_request(check, &applied[file]);
 		if (is_first || check->digests[file] == applied[file] || is_in_effect(check, file))
 			applied[file] = check->digests[file];
 		check->edited &= ~(1U << file);
@@ -131,7 +149,7 @@ static void reply(const struct check *check)
 			  check->config.state_dir, strerror(-check->store_error));
 	} else {
 		out = json_object_new_object();
-		snprintf(digest, sizeof(digest), "%" PRIx64, check->digests[file]);
+		snprintf(digest, sizeof(digest), "%" PRIx64, check->version);
 		put_flag(out, "edited", check->edited >> file & 1);
 		put_text(out, "digest", digest);
 		put_text_if(out, "refusal",

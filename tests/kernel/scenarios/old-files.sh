@@ -4,7 +4,7 @@
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/services.sh"
-needs jq
+needs jq python3
 conf=/etc/multipath.conf name_file=/etc/iscsi/initiatorname.iscsi new_name=iqn.2026-01.org.example:web1
 
 block() { printf '%s\n' "$1 {" "${@:2}" '}'; } # NAME LINE…
@@ -38,8 +38,23 @@ echo '# a comment' | tee -a $conf $name_file >>/etc/iscsi/iscsid.conf
 equals "a comment is no edit" "$(reported)" ""
 echo 'node.session.queue_depth = 8' >>/etc/iscsi/iscsid.conf
 equals "an edit of iscsid.conf is reported" "$(reported)" /etc/iscsi/iscsid.conf
+# Members of the group pathd can call CheckOldFile. The script guesses the contents, and computes their FNV-1a digest.
+check "CheckOldFile neither returns nor confirms the digest of that file" python3 - "$pathd_run/pathd.sock" <<'PYTHON'
+import json, socket, sys
+path, digest = "/etc/iscsi/iscsid.conf", 0
+for line in open(path, "rb"):
+    for byte in b"".join(line.split()) if not line.strip().startswith(b"#") else b"":
+        digest = (digest ^ byte) * 0x100000001b3 % 2**64
+link = socket.socket(socket.AF_UNIX)
+link.connect(sys.argv[1])
+link.sendall(json.dumps({"method": "org.pathd.CheckOldFile", "parameters": {"path": path, "applied": f"{digest:x}"}}).encode() + b"\0")
+reply = json.loads(link.recv(65536)[:-1])["parameters"]
+assert reply["edited"] and reply["digest"] != f"{digest:x}", reply
+open("/tmp/digest", "w").write(f"{digest:x}")
+PYTHON
 refused "the command explains it" 'pathd\.conf' 1 ctl import --edited /etc/iscsi/iscsid.conf
 check "--force accepts it" ctl import --edited /etc/iscsi/iscsid.conf --force
+check "the guess was right" grep -qwf /tmp/digest "$pathd_state/old-files"
 equals "a LUN that the wwids file does not list has no map" "$(name_of a3)" ""
 echo "/$(lio_wwid a3)/" >>/etc/multipath/wwids
 equals "a new line in that file is applied" "$(reported)$(name_of a3)" "$(lio_wwid a3)"
