@@ -13,8 +13,8 @@ struct mount {
 	dev_t device;
 	const char *point;
 	/*
-	 * "/dev/sda1", "tmpfs", or "". It is "" for a FUSE mount of a user other than root, who can
-	 * name any disk. Resolve it only with device_node_resolve().
+	 * "/dev/sda1", "tmpfs", or "". It is "" for a FUSE mount of a user other than root,
+	 * because that user can name any disk. Resolve it only with device_node_resolve().
 	 */
 	const char *source;
 };

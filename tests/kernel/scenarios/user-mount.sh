@@ -6,11 +6,11 @@ kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 needs jq mkfs.ext4 fusermount3 python3
 
-as_nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
+as_user() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
 user_mount() { # SOURCE
 	local point
 	point=$(mktemp -d /run/user-mount.XXXXXX) && chown 65534 "$point" || return
-	(cd / && as_nobody /usr/bin/python3 - "$1" "$point") <<'PYTHON'
+	(cd / && as_user /usr/bin/python3 - "$1" "$point") <<'PYTHON'
 import os, socket, subprocess, sys
 ours, theirs = socket.socketpair()
 sys.exit(subprocess.call(["fusermount3", "-o", "fsname=" + sys.argv[1], sys.argv[2]], pass_fds=[theirs.fileno()],
@@ -35,7 +35,7 @@ check "the login creates a map" eval 'log_in 2 && wait_map 2 60' || exit
 settle
 node=/dev/mapper/$map
 check "a file system is mounted" eval 'mkfs.ext4 -qE lazy_itable_init=0 "$node" && mount "$node" /mnt && install -d -o 65534 /mnt/home' || exit
-mkdir -p /dev/shm && chmod 1777 /dev/shm && as_nobody ln -s /mnt/home/x /dev/shm/link
+mkdir -p /dev/shm && chmod 1777 /dev/shm && as_user ln -s /mnt/home/x /dev/shm/link
 for name in /dev/../mnt/home/x /dev/shm/link "$node"; do
 	check "a user mounts a file system with the source $name" user_mount "$name" || exit
 done
@@ -44,7 +44,7 @@ equals "the shutdown script finds only that mount point" "$(device=$(basename "$
 
 umount /mnt && mount "$node" /mnt # removes the directory from the cache
 for k in 1 2; do fault refuse on $k; done
-as_nobody touch /mnt/home/file &
+as_user touch /mnt/home/file &
 writer=$!
 check "both paths fail" wait_until 60 has_active "$map" 0
 check "the user's write waits" kill -0 $writer
