@@ -54,5 +54,6 @@ if ! check "I/O resumes after the outage" wait_until 120 has_exited $writer; the
 	pathd_pid='' # it cannot be stopped
 	exit 1
 fi
+check "the write has succeeded" wait $writer
 umount /mnt
 check "the user's mounts do not prevent the logout" ctl logout "$iqn"
