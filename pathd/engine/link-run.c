@@ -47,7 +47,8 @@ static void on_task_done(struct worker *worker, struct link *link,
 	task->done(worker, task, result);
 }
 
-static void on_timeout(struct worker *worker, struct link *link, uint32_t task)
+__attribute__((noinline)) static void on_timeout(struct worker *worker, struct link *link,
+						 uint32_t task)
 {
 	struct fault fault = { 0 };
 
@@ -85,8 +86,8 @@ static bool postpone_recovery(const struct worker *worker, struct link *link,
  * Handle the result of a task management function. A successful abort produces no such event, only
  * the completion of its task. A successful reset completes all affected tasks first.
  */
-static void on_management_done(struct worker *worker, struct link *link,
-			       const struct iscsi_management_result *management)
+__attribute__((noinline)) static void on_management_done(
+	struct worker *worker, struct link *link, const struct iscsi_management_result *management)
 {
 	struct fault fault = { 0 };
 
@@ -113,8 +114,8 @@ static void on_management_done(struct worker *worker, struct link *link,
 	link_down(worker, link, PLANE_DOWN_RECOVERY, &fault);
 }
 
-static void on_async(struct worker *worker, struct link *link,
-		     const struct iscsi_async_message *async)
+__attribute__((noinline)) static void on_async(struct worker *worker, struct link *link,
+					       const struct iscsi_async_message *async)
 {
 	const struct plane_async notice = {
 		.event = (uint8_t)async->event,
@@ -142,8 +143,8 @@ static void on_async(struct worker *worker, struct link *link,
 	link_down(worker, link, PLANE_DOWN_TARGET, &fault);
 }
 
-static void on_logout_done(struct worker *worker, struct link *link,
-			   const struct iscsi_logout_result *logout)
+__attribute__((noinline)) static void on_logout_done(struct worker *worker, struct link *link,
+						     const struct iscsi_logout_result *logout)
 {
 	struct fault fault = { 0 };
 
@@ -152,6 +153,7 @@ static void on_logout_done(struct worker *worker, struct link *link,
 	link_down(worker, link, PLANE_DOWN_LOGOUT, &fault);
 }
 
+/* The handlers of rare events are not inlined, so that a completion needs no stack protector here. */
 static void on_event(struct worker *worker, struct link *link, const struct iscsi_event *event)
 {
 	switch (event->kind) {

@@ -187,7 +187,8 @@ void worker_defer_free(struct worker *worker, struct deferred_free *deferred_fre
 	worker->deferred_frees = deferred_free;
 }
 
-void worker_post(struct worker *worker, struct message *message)
+/* Not inlined, so that its callers in the I/O path need no stack protector for its variables. */
+__attribute__((noinline)) void worker_post(struct worker *worker, struct message *message)
 {
 	mailbox_post(worker->outbox, message);
 }
