@@ -5,7 +5,7 @@ project(
   version : '0.3.0',
   license : 'LGPL-2.1-or-later',
   meson_version : '>= 0.56',
-  default_options : ['c_std=gnu17', 'warning_level=2', 'buildtype=debugoptimized', 'prefix=/usr'],
+  default_options : ['c_std=gnu17', 'warning_level=2', 'buildtype=debugoptimized', 'prefix=/usr', 'b_pie=true'],
 )
 
 add_project_arguments(
@@ -15,6 +15,33 @@ add_project_arguments(
   '-Wmissing-prototypes',
   '-Wshadow',
   '-Wno-unused-parameter',
+  language : 'c',
+)
+
+# Hardening. CFLAGS and LDFLAGS follow these options, so a distribution can override them.
+foreach flag : [
+  '-fstack-protector-strong',
+  '-fstack-clash-protection',
+  '-fcf-protection',
+  '-mbranch-protection=standard',
+]
+  # Some compilers only warn about an option that the architecture lacks.
+  if meson.get_compiler('c').links('int main(void) { return 0; }', args : [flag, '-Werror'], name : flag)
+    add_project_arguments(flag, language : 'c')
+  endif
+endforeach
+add_project_arguments(
+  '-Wformat',
+  '-Wformat-security',
+  '-include',
+  meson.current_source_dir() / 'include/base/fortify.h',
+  language : 'c',
+)
+if get_option('b_sanitize') != 'none'
+  add_project_arguments('-DPATHD_SANITIZED', language : 'c')
+endif
+add_project_link_arguments(
+  meson.get_compiler('c').get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack'),
   language : 'c',
 )
 

@@ -109,6 +109,14 @@ else
 fi
 conf=$(find "$root" -path '*/etc/pathd/pathd.conf')
 daemon=$(find "$root" -path '*/sbin/pathd')
+hardening=$(readelf --wide --dynamic --segments --dyn-syms "$daemon")
+for pattern in 'Flags:.* PIE' BIND_NOW GNU_RELRO 'GNU_STACK.* RW ' __stack_chk_fail __snprintf_chk; do
+	if grep -q "$pattern" <<<"$hardening"; then
+		echo "ok the daemon is hardened: $pattern"
+	else
+		echo "not ok the daemon is hardened: $pattern: readelf does not show it"
+	fi
+done
 if "$daemon" --check-config --config "$conf" 2>"$root/conf.log"; then
 	echo "ok the installed configuration is valid"
 else

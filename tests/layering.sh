@@ -25,7 +25,8 @@ for archive in initiator dsm policies; do
 		result "$archive is pure" "$file is missing"
 		continue
 	fi
-	symbols=$(nm --undefined-only "$file" 2>/dev/null | awk '$1 == "U" {print $2}' | sed 's/@.*//' | sort -u)
+	symbols=$(nm --undefined-only "$file" 2>/dev/null | awk '$1 == "U" {print $2}' |
+		sed -E 's/@.*//; s/^__(.*)_(chk|2)$/\1/' | sort -u) # _FORTIFY_SOURCE renames functions
 	[ -n "$symbols" ] || symbols="nm read no symbols of $file"
 	result "$archive is pure" "$(echo "$symbols" | grep -Ex "$world|nm read.*")"
 done
