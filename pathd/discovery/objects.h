@@ -2,6 +2,7 @@
 /* Discovery portals and targets. */
 #pragma once
 
+#include "base/backoff.h"
 #include "connect/discovery.h"
 #include "core/objects.h"
 
@@ -31,7 +32,7 @@ struct portal {
 	/* last result, while it is being stored; or NULL */
 	struct portal_result_writer *result_writer;
 	sd_event_source *discovery_timer; /* timer for the next discovery; created on first use */
-	uint32_t pause_ms;                /* current retry delay; 0: the last discovery succeeded */
+	struct backoff failures;          /* since the last successful discovery */
 	struct list commands;             /* commands that wait for the discovery */
 	struct list instances;            /* struct target_instance: the targets it reported */
 	size_t instance_count;

@@ -16,8 +16,6 @@
 #include "util/memory.h"
 #include "util/timer.h"
 
-/* first retry delay, then doubled; an array may start after its hosts */
-#define RETRY_FIRST_MS 1000U
 #define RETRY_MAX_MS 300000U  /* our limit for the retry delay */
 #define RECHECK_MIN_MS 5000U  /* our limit: between discoveries for a session that is down */
 #define DISCOVERY_SLOTS 16384 /* the highest ISID slots; sessions start at the lowest */
@@ -120,7 +118,7 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 	portal->state = MANAGER_PORTAL_OK;
 	portal->tentative = false;
 	portal->last_fault.code = 0;
-	portal->pause_ms = 0;
+	backoff_reset(&portal->failures);
 	if (portal->discovery_timer)
 		timer_stop(portal->discovery_timer);
 	if (portal->isns)
@@ -164,11 +162,12 @@ void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms)
  */
 static void schedule_retry(struct portal *portal)
 {
-	portal->pause_ms = portal->pause_ms == 0 ? RETRY_FIRST_MS
-						 : MIN_OF(2 * portal->pause_ms, RETRY_MAX_MS);
+	static const struct backoff_rule rule = { .first_ms = 1000, .max_ms = RETRY_MAX_MS };
+	const uint64_t now_ms = manager_now_ms(portal->manager);
+
 	if (portal->discovery_timer)
 		timer_stop(portal->discovery_timer);
-	portal_schedule_discovery(portal, portal->pause_ms);
+	portal_schedule_discovery(portal, backoff_count(&portal->failures, &rule, now_ms));
 }
 
 /* A mistyped address must not remain as a portal that fails indefinitely. Frees @portal. */
@@ -360,7 +359,7 @@ void portal_on_login(struct manager *manager, const struct iscsi_address *addres
 
 	if (!portal || portal->state != MANAGER_PORTAL_FAILED)
 		return;
-	portal->pause_ms = 0;
+	backoff_reset(&portal->failures);
 	schedule_retry(portal);
 }
 

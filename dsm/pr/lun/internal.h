@@ -13,6 +13,7 @@
  */
 #pragma once
 
+#include "base/backoff.h"
 #include "pathd/dsm-reservation.h"
 
 /** The outstanding command, or the next one to send. The code relies on the order of the values. */
@@ -196,11 +197,6 @@ enum reservation_goal {
 	GOAL_COUNT,
 };
 
-struct reservation_retry {
-	unsigned int attempts; /* since the goal was last met */
-	uint64_t next_ms;      /* make no attempt before this time */
-};
-
 #define REASON_SIZE 128
 #define RESERVATION_SEEN_MAX 64 /* pathd's limit: more than the nodes that share a LUN */
 
@@ -271,7 +267,7 @@ struct dsm_reservation {
 	uint64_t seen[RESERVATION_SEEN_MAX];
 	uint64_t pause_until_ms;        /* send nothing before this time */
 	unsigned int unstable_commands; /* sent since the last stable state, for rate limiting */
-	struct reservation_retry retries[GOAL_COUNT];
+	struct backoff retries[GOAL_COUNT]; /* reset when the goal is met */
 	uint32_t todo;
 };
 

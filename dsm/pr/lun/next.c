@@ -241,7 +241,7 @@ static void reset_met_goals(struct dsm_reservation *pr)
 
 	for (size_t goal = 0; goal < GOAL_COUNT; goal++)
 		if (!unmet[goal])
-			pr->retries[goal] = (struct reservation_retry){ 0 };
+			backoff_reset(&pr->retries[goal]);
 }
 
 static bool evaluate(struct dsm_reservation *pr)

@@ -160,7 +160,7 @@ static bool on_keys(struct dsm_reservation *pr, const struct dsm_reservation_nex
 			false; /* the peer may have registered again and written */
 	}
 	if (facts->digest != previous_digest)
-		pr->retries[GOAL_NO_NONMEMBER] = (struct reservation_retry){ 0 };
+		backoff_reset(&pr->retries[GOAL_NO_NONMEMBER]);
 	pr->expected_offset = reservation_gen_offset(pr);
 	pr->cur_request.commands_finished &= facts->peer_key_count == 0;
 	facts->keys_known = true;

@@ -4,13 +4,12 @@
  * goal. If the next read shows that the goal is unmet, the attempt has failed, whatever its status.
  * After a few attempts, only that command backs off, so reads, paths and requests continue.
  */
-#include "base/array.h"
-
 #include "internal.h"
 
 #define IMMEDIATE_ATTEMPTS 4 /* a race with another node or a unit attention can defeat a few */
-#define BACKOFF_FIRST_MS 1000U
-#define BACKOFF_DOUBLINGS 6U
+
+static const struct backoff_rule retry_rule = { IMMEDIATE_ATTEMPTS - 1, .first_ms = 1000,
+						.max_ms = 64000 };
 
 /* The removal of a non-member is a request, which reports its own failure. */
 static const char *const failures[GOAL_COUNT] = {
@@ -61,20 +60,14 @@ void reservation_count_attempt(struct dsm_reservation *pr, enum reservation_step
 			       enum reservation_status status)
 {
 	const enum reservation_goal goal = goal_of(pr, step, status);
-	struct reservation_retry *retry;
 
-	if (goal == GOAL_COUNT || reservation_is_path_error(pr, status))
-		return;
-	retry = &pr->retries[goal];
-	if (++retry->attempts >= IMMEDIATE_ATTEMPTS)
-		retry->next_ms = pr->now_ms +
-				 (BACKOFF_FIRST_MS << MIN_OF(retry->attempts - IMMEDIATE_ATTEMPTS,
-							     BACKOFF_DOUBLINGS));
+	if (goal != GOAL_COUNT && !reservation_is_path_error(pr, status))
+		backoff_count(&pr->retries[goal], &retry_rule, pr->now_ms);
 }
 
 bool reservation_may_attempt(const struct dsm_reservation *pr, enum reservation_goal goal)
 {
-	return pr->now_ms >= pr->retries[goal].next_ms;
+	return backoff_is_due(&pr->retries[goal], pr->now_ms);
 }
 
 void reservation_end_backoff(struct dsm_reservation *pr, enum dsm_reservation_op op)

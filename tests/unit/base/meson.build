@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-foreach name : ['fault', 'hex', 'utf8']
+foreach name : ['backoff', 'fault', 'hex', 'utf8']
   test(
     name,
     executable(
