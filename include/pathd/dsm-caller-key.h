@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/backoff.h"
 #include "pathd/dsm-reservation.h"
 
 #define DSM_CALLER_PATHS_MAX 64
@@ -66,6 +67,7 @@ struct dsm_caller_path {
 	bool recheck;           /* test ->key again; I/O continues */
 	uint64_t retry_ms;      /* a command has failed: send none before this time; 0: none has */
 	uint64_t read_retry_ms; /* the same, only for the caller's PERSISTENT RESERVE IN */
+	struct backoff registrations; /* since the paths changed or the caller sent a change */
 };
 
 struct dsm_caller_request {
@@ -189,6 +191,9 @@ bool dsm_caller_allows_io(const struct dsm_caller *caller, uint32_t path_id, uin
  * command, or another path holds a reservation that admits only one I_T nexus.
  */
 bool dsm_caller_is_standby(const struct dsm_caller *caller, uint32_t path_id, uint32_t login);
+
+/** Returns whether the LUN keeps rejecting or dropping the registration of the path. */
+bool dsm_caller_is_refused(const struct dsm_caller *caller, uint32_t path_id, uint32_t login);
 
 /** Returns whether a command is in progress, after which more paths may handle I/O. */
 static inline bool dsm_caller_is_busy(const struct dsm_caller *caller)

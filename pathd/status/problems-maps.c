@@ -12,6 +12,7 @@
 #include "maps/luns/luns.h"
 #include "maps/paths/paths.h"
 #include "pathd/cause.h"
+#include "pathd/dsm-caller-key.h"
 #include "problems.h"
 #include "util/timer.h"
 #include "views/unadopted-maps.h"
@@ -218,6 +219,24 @@ static void add_own_problem(struct map_case *map_case)
 		add_reservation_problem(map_case);
 }
 
+static bool refuses_caller_key(const struct path *path)
+{
+	const struct dsm_caller *caller = path->map->protection.caller;
+
+	return caller && dsm_caller_is_refused(caller, path->id, path->nexus->number);
+}
+
+/* Describes a reservation command that has no effect although pathd repeats it, or returns NULL. */
+static const char *failing_command(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (refuses_caller_key(path))
+			return "the LUN rejects or drops the registration of the caller's key on a path";
+	return reservation_failing_command(map);
+}
+
 static void add_failing_command(struct map_case *map_case)
 {
 	static const struct fault fault = { .code = -EOPNOTSUPP,
@@ -225,8 +244,8 @@ static void add_failing_command(struct map_case *map_case)
 	const struct problem_report report = problem_report_of(PROBLEM_MAP, map_case->effect.map,
 							       &fault);
 
-	include_map(map_case, problem_add(map_case->list, &report, "%s",
-					  reservation_failing_command(map_case->map)));
+	include_map(map_case,
+		    problem_add(map_case->list, &report, "%s", failing_command(map_case->map)));
 }
 
 /* ---- paths that fail although their session works ---- */
@@ -257,7 +276,7 @@ static int observe_path(const struct map_case *map_case, const struct path *path
 	char disk[32];
 
 	if (path_is_healthy(path) || !path_allows(path, PATH_HOLD_MISMATCH) ||
-	    is_explained_by_session(map_case, path))
+	    is_explained_by_session(map_case, path) || refuses_caller_key(path))
 		return 0;
 	if (state == MANAGER_PATH_ADMIN_FAILED)
 		fault_set_cause(out, CAUSE_PATH_DISABLED, -ENOLINK, "disabled by an administrator");
@@ -548,7 +567,7 @@ static void examine_map(void *owner, const struct map *map)
 {
 	struct map_case copy = *(const struct map_case *)owner, *map_case = &copy;
 	const bool unusable = has_own_problem(map);
-	const bool has_failing_command = reservation_failing_command(map);
+	const bool has_failing_command = failing_command(map);
 	const bool degraded = !unusable && map->status.state != MANAGER_MAP_OK;
 	const struct nexus *nexus;
 	const struct path *path;

@@ -68,21 +68,43 @@ bool dsm_caller_is_standby(const struct dsm_caller *caller, uint32_t path_id, ui
 	       (caller_is_exclusive(caller->record.type) && caller_is_witness(caller, path));
 }
 
+bool dsm_caller_is_refused(const struct dsm_caller *caller, uint32_t path_id, uint32_t login)
+{
+	const struct dsm_caller_path *path = find_path(caller, path_id, login);
+
+	return path && caller->record.key != 0 && !caller_is_witness(caller, path) &&
+	       path->registrations.attempts > caller_register_rule.immediate;
+}
+
+/* A failover and a request of the caller must not wait because of earlier registrations. */
+static void end_backoff(struct dsm_caller *caller)
+{
+	caller_for_each_path(path, caller) {
+		if (path->retry_ms == path->registrations.next_ms)
+			path->retry_ms = 0;
+		backoff_reset(&path->registrations);
+	}
+}
+
 static void on_paths(struct dsm_caller *caller, const struct dsm_caller_event *event)
 {
 	struct dsm_caller_path paths[DSM_CALLER_PATHS_MAX];
+	bool changed = event->path_count != caller->path_count;
 
 	assert(event->path_count <= DSM_CALLER_PATHS_MAX);
 	for (size_t i = 0; i < event->path_count; i++) {
 		const struct dsm_caller_path *path = &event->paths[i];
 		const struct dsm_caller_path *known = find_path(caller, path->id, path->login);
 
+		changed |= !known || known->active != path->active;
 		paths[i] = known ? *known : *path;
 		paths[i].active = path->active;
 		caller->lun.current &= known != NULL;
 	}
 	caller->path_count = event->path_count;
 	memcpy(caller->paths, paths, event->path_count * sizeof(paths[0]));
+	if (changed)
+		end_backoff(caller);
 }
 
 static void recheck_paths(struct dsm_caller *caller)
@@ -98,6 +120,8 @@ static void on_request(struct dsm_caller *caller, const struct dsm_caller_reques
 	caller->call.state = DSM_CALLER_WAITING;
 	caller->call.request = *request;
 	caller->call.deadline_ms = caller->now_ms + REQUEST_TIMEOUT_MS;
+	if (request->kind != DSM_CALLER_IN)
+		end_backoff(caller);
 	if (request->kind != DSM_CALLER_OUT)
 		return;
 	caller->lun.current = false;

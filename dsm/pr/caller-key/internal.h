@@ -6,6 +6,11 @@
 
 #define CALLER_RETRY_MS 1000 /* our choice: the delay after a command or the store has failed */
 
+/* Our limits for the registration of a path. The LUN has executed or rejected each attempt. */
+static const struct backoff_rule caller_register_rule = {
+	.immediate = 3, .first_ms = 1000, .max_ms = 32000, .forget_ms = 32000
+};
+
 #define caller_for_each_path(path, caller)                   \
 	for (struct dsm_caller_path *path = (caller)->paths; \
 	     path < (caller)->paths + (caller)->path_count; path++)

@@ -2,6 +2,7 @@
 /* Interprets the responses to the commands of next.c. */
 #include <errno.h>
 
+#include "base/array.h"
 #include "pathd/scsi-sense.h"
 
 #include "internal.h"
@@ -52,7 +53,7 @@ static enum result classify(const struct dsm_caller *caller, const struct dsm_ou
 static void retry_later(struct dsm_caller *caller, struct dsm_caller_path *path)
 {
 	path->key = DSM_CALLER_KEY_UNKNOWN;
-	path->retry_ms = caller->now_ms + CALLER_RETRY_MS;
+	path->retry_ms = MAX_OF(caller->now_ms + CALLER_RETRY_MS, path->registrations.next_ms);
 }
 
 static void on_probe(struct dsm_caller *caller, struct dsm_caller_path *path, bool present)
@@ -68,6 +69,8 @@ static void on_probe(struct dsm_caller *caller, struct dsm_caller_path *path, bo
 		caller_mark(caller, path->port, DSM_CALLER_ESTABLISHED);
 	else if (!present && mark == DSM_CALLER_UNCONFIRMED)
 		caller_mark(caller, path->port, DSM_CALLER_STALE);
+	if (!present && !backoff_is_due(&path->registrations, caller->now_ms))
+		retry_later(caller, path);
 }
 
 /* An older registration still exists: confirms the new ones, and allows further ones. */
@@ -117,6 +120,7 @@ static void on_keys(struct dsm_caller *caller, const struct scsi_pr_keys *keys, 
 
 static void on_registered(struct dsm_caller *caller, struct dsm_caller_path *path, bool good)
 {
+	backoff_count(&path->registrations, &caller_register_rule, caller->now_ms);
 	if (good) {
 		path->key = DSM_CALLER_KEY_PRESENT;
 		caller->lun.generation++;

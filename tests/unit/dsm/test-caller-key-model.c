@@ -807,6 +807,58 @@ static void check_release_of_unknown_key(uint32_t holder)
 	CHECK(lun.type == SCSI_PR_TYPE_NONE && sim_lun_count(&lun, 0x77) == PATHS);
 }
 
+/*
+ * Lets path 1 lose its key after each REGISTER, or lets the LUN reject that command, for ten
+ * minutes. Returns the number of attempts.
+ */
+static unsigned int refuse_registrations(struct host *host, bool rejects)
+{
+	const uint64_t end_ms = now_ms + 600000;
+	unsigned int attempts = 0;
+
+	while (now_ms < end_ms || dsm_caller_is_busy(&host->caller)) {
+		const bool registers = host->wire == WIRE_SENT &&
+				       host->caller.next.step == DSM_CALLER_STEP_REGISTER;
+
+		attempts += registers;
+		CHECK(attempts < 1000 && allows_io(host, 0) && allows_io(host, 2));
+		if (registers && rejects) {
+			host->response = (struct sim_response){ SCSI_CHECK_CONDITION, 5,
+								.code = 0x5504 };
+			respond(host);
+		} else if (host->wire == WIRE_IDLE && !host->storing && allows_io(host, 1)) {
+			sim_lun_pr_out(&lun, host->logins[1], SCSI_PR_REGISTER, 0, 0x77, 0);
+			feed(host, (struct dsm_caller_event){ .kind = DSM_CALLER_SUSPECT });
+		} else {
+			advance(host);
+		}
+	}
+	return attempts;
+}
+
+/* A registration without an effect backs off and is reported, but not beyond a path failure. */
+static void check_refused_path(bool rejects)
+{
+	struct host *host = &hosts[0];
+	uint64_t failed_ms;
+
+	start_as_holder();
+	uncertain = true;
+	CHECK(refuse_registrations(host, rejects) <= 30);
+	if (allows_io(host, 1)) { /* the last attempt has just completed */
+		sim_lun_pr_out(&lun, host->logins[1], SCSI_PR_REGISTER, 0, 0x77, 0);
+		feed(host, (struct dsm_caller_event){ .kind = DSM_CALLER_SUSPECT });
+		while (dsm_caller_is_busy(&host->caller))
+			advance(host);
+	}
+	CHECK(dsm_caller_is_refused(&host->caller, 1, host->logins[1]));
+	failed_ms = now_ms;
+	fail_path(host, 2);
+	settle(0, false);
+	CHECK(allows_io(host, 1) && now_ms <= failed_ms + 2000); /* the store may fail */
+	CHECK(!dsm_caller_is_refused(&host->caller, 1, host->logins[1]));
+}
+
 /* Schedules beyond the default count that have found a bug. */
 static const uint64_t known_seeds[] = {
 	99220, /* the holder unregisters with an unknown outcome, and its port then refuses */
@@ -819,6 +871,8 @@ static void check_fixed_schedules(void)
 	check_read_during_transition();
 	check_failing_read();
 	check_slow_refusals();
+	check_refused_path(false);
+	check_refused_path(true);
 	for (uint32_t i = 0; i < 10 * PATHS; i++) /* the target is random */
 		check_release_of_unknown_key(i % PATHS);
 	for (size_t i = 0; i < ARRAY_SIZE(known_seeds); i++) {
