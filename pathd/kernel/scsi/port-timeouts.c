@@ -7,8 +7,12 @@
 #include "base/cleanup.h"
 #include "util/log.h"
 #include "util/memory.h"
+#include "util/timer.h"
 
 #include "disks-private.h"
+
+static const struct backoff_rule rejection_rule = { .first_ms = 250,
+						    .max_ms = 8000 }; /* our limits */
 
 struct timeouts_job {
 	struct pool_job job;
@@ -27,6 +31,16 @@ static void run_job(struct pool_job *pool_job)
 	job->result = remote_port_set_timeouts("", job->run_dir, job->remote, &job->timeouts);
 }
 
+/* Returns true once, when the rejections have become a lasting problem. */
+static bool note_rejection(struct disks *disks, struct port *port)
+{
+	const bool was_lasting = backoff_at_limit(&port->rejections, &rejection_rule);
+
+	port->timeouts_state = PORT_TIMEOUTS_REJECTED;
+	backoff_count(&port->rejections, &rejection_rule, loop_now_ms(disks->event));
+	return !was_lasting && backoff_at_limit(&port->rejections, &rejection_rule);
+}
+
 static void on_job_done(struct pool_job *pool_job)
 {
 	cleanup(freep) struct timeouts_job *job = container_of(pool_job, struct timeouts_job, job);
@@ -35,11 +49,9 @@ static void on_job_done(struct pool_job *pool_job)
 	if (pool_job->cancelled || job->result == 0)
 		return;
 	port = disk_table_find_port(&job->disks->table, &job->port);
-	if (job->result != -EBUSY)
+	if (job->result != -EBUSY || (port && note_rejection(job->disks, port)))
 		log_line(LOG_LEVEL_WARNING, "cannot set the failover timeouts of %s: %s",
 			 job->remote, strerror(-job->result));
-	else if (port)
-		port->timeouts_state = PORT_TIMEOUTS_REJECTED;
 }
 
 static void submit(struct disks *disks, struct port *port)
@@ -67,6 +79,7 @@ void disks_port_timeouts(struct disks *disks, const struct disk_port *address,
 	     memcmp(&port->timeouts, timeouts, sizeof(*timeouts)) == 0))
 		return;
 	port->timeouts = *timeouts;
+	backoff_reset(&port->rejections);
 	submit(disks, port);
 }
 
@@ -74,8 +87,12 @@ void port_timeouts_retry(struct disks *disks, struct port *port)
 {
 	struct disk_port_status status;
 
-	if (port->timeouts_state == PORT_TIMEOUTS_REJECTED &&
-	    disks_port_status(disks, &port->address, &status) && !status.failed)
+	if (port->timeouts_state != PORT_TIMEOUTS_REJECTED ||
+	    !disks_port_status(disks, &port->address, &status))
+		return;
+	if (status.failed)
+		backoff_reset(&port->rejections);
+	else if (backoff_is_due(&port->rejections, loop_now_ms(disks->event)))
 		submit(disks, port);
 }
 

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "base/backoff.h"
 #include "base/list.h"
 #include "host/openers.h"
 #include "util/hash.h"
@@ -45,6 +46,7 @@ struct port {
 	char remote[REMOTE_PORT_NAME_SIZE]; /* "": none, or a session of iscsi_tcp */
 	struct disk_port_timeouts timeouts;
 	enum port_timeouts_state timeouts_state;
+	struct backoff rejections; /* of these timeouts, since the remote port last failed */
 };
 
 /** A SCSI device. */

@@ -57,6 +57,7 @@ pathd_tests = {
     'dm-progress' : [dm_table_dep],
     'dm-table' : [dm_table_dep, policies_dep],
     'disks-address' : [disks_dep],
+    'disks-port-timeouts' : [disks_dep, virtual_time_dep],
     'disks-realloc-requests' : [disks_dep],
     'disks-remote-port' : [disks_dep],
     'disks-scan' : [disks_dep, virtual_time_dep],
