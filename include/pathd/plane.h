@@ -604,7 +604,7 @@ struct plane_events {
 	/**
 	 * The map cannot be loaded as published, and the data plane will retry. Code 0: a table
 	 * has been loaded. Another program has suspended the map (-EINPROGRESS), or has loaded another
-	 * type of table (-ECANCELED).
+	 * type of table (-ECANCELED). -ELOOP: repeated attempts have had no lasting effect.
 	 */
 	void (*map_load_error)(void *owner, uint32_t map_id, const struct fault *fault);
 	/**

@@ -601,6 +601,8 @@ static enum condition_kind load_condition(const struct map *map, int code)
 {
 	if (code == -ECANCELED || code == -EINPROGRESS)
 		return CONDITION_TAKEN_OVER;
+	if (code == -ELOOP)
+		return CONDITION_REPAIR_FAILED;
 	/* The status lists a map without a device anyway. */
 	return code == -ETIME && !(map->holds & MAP_HOLD_REJECTED) ? CONDITION_LOAD_HUNG
 								   : CONDITION_LOAD_FAILED;
@@ -608,6 +610,7 @@ static enum condition_kind load_condition(const struct map *map, int code)
 
 void map_on_load_error(struct map *map, const struct fault *fault)
 {
+	const enum condition_kind kind = load_condition(map, fault->code);
 	char device[32];
 
 	if (fault->code == 0) {
@@ -619,7 +622,10 @@ void map_on_load_error(struct map *map, const struct fault *fault)
 	map_set_hold(map, MAP_HOLD_WIPED, fault->code == -ECANCELED);
 	map_touch(map);
 	map_note(map, fault->text);
-	condition_raise(&map->origin, load_condition(map, fault->code), "%s", fault->text);
+	/* The data plane tracks only its latest error, so it would never end an earlier one. */
+	if (kind == CONDITION_LOAD_FAILED || kind == CONDITION_LOAD_HUNG)
+		condition_clear(&map->origin, CONDITION_TAKEN_OVER);
+	condition_raise(&map->origin, kind, "%s", fault->text);
 }
 
 void map_on_outside_user(struct map *map, const struct fault *fault)

@@ -44,6 +44,10 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_TAKEN_OVER] = ROW(MAP_CHANGED_EXTERNALLY, ERROR, .emit = CONDITION_EMIT_ON_CHANGE,
 		.hint = "pathd does not update the map's device-mapper table while this problem "
 			"lasts; see pathd(8)"),
+	[CONDITION_REPAIR_FAILED] = ROW(MAP_LOAD_FAILED, WARNING, .emit = CONDITION_EMIT_ON_CHANGE,
+		.variant_of = CONDITION_TAKEN_OVER,
+		.hint = "see `dmesg`, and stop any program or udev rule that changes the map; pathd "
+			"retries about every 10 s, and immediately when a path changes"),
 	/* Our limit: clients that keep retrying cause one event per minute. */
 	[CONDITION_CLIENT_LIMIT] = ROW(MAP_CLIENT_LIMIT, WARNING, .emit = CONDITION_EMIT_ALWAYS,
 		.interval_ms = 60000, .prefix = "rejecting new clients: ", .brief = true,
@@ -126,6 +130,10 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.merged = true,
 		.hint = "check that the MTU is the same on this host, the target and every switch "
 			"port between them; `pathctl ping` tests this"),
+	/* path-scan.c emits the event at the first failure. */
+	[CONDITION_SCAN_FAILED] = ROW(LUN_SCAN_FAILED, WARNING, .emit = CONDITION_EMIT_NEVER,
+		.hint = "check the log of the target; pathd keeps retrying, and detects no new or "
+			"removed LUNs on this session until then"),
 
 	[CONDITION_STATE_NOT_STORED] = ROW(STATE_NOT_STORED, ERROR,
 		.hint = "free space in the file system of the state directory (/var/lib/pathd), or "

@@ -209,7 +209,8 @@ static const struct event_row rows[] = {
 	  "The table of map @PATHD_OBJECT@ cannot be loaded into the kernel",
 	  "The map has no device-mapper device, or its device has an outdated set of paths. "
 	  "Usually one of its disks is already in use; the message gives the reason. pathd "
-	  "loads the table automatically once the disk is free." },
+	  "loads the table automatically once the disk is free. It also keeps retrying if the "
+	  "kernel rejects the table, or if another program keeps replacing it." },
 	{ EVENT_MAP_CHANGED_EXTERNALLY, NULL, NULL, "map-changed-externally",
 	  "d2b4d74940894be5855ce890029b0965", "Another program has changed map @PATHD_OBJECT@",
 	  "A program such as dmsetup has changed the map's device. The message states whether pathd "

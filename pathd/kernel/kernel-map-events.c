@@ -151,7 +151,8 @@ static void on_loaded(void *owner, uint32_t map_id)
 	if (!map)
 		return;
 	kernel_map_loaded(plane, map);
-	plane->events->map_load_error(plane->owner, map_id, &(struct fault){ 0 });
+	if (map->callbacks.error.code != -ELOOP) /* a load does not end that problem */
+		plane->events->map_load_error(plane->owner, map_id, &(struct fault){ 0 });
 	map->create_failed = false;
 }
 

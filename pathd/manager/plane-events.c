@@ -128,7 +128,7 @@ static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, ui
 	if (path)
 		path_on_rule(path, nexus->number, rule, false);
 	else if (rule->events & DSM_EVENT_LUNS)
-		task_scan(nexus);
+		nexus_scan_if_due(nexus);
 }
 
 /* ---- maps ---- */
@@ -250,6 +250,10 @@ static void on_map_changed_externally(void *owner, uint32_t map_id,
 	struct map *map = map_by_id(owner, map_id);
 
 	if (!map || map->life == MAP_REMOVING)
+		return;
+	/* One problem reports all further changes that pathd reverts. */
+	if (condition_is_active(&map->origin, CONDITION_REPAIR_FAILED) &&
+	    (change == PLANE_OUTSIDE_NAME || change == PLANE_OUTSIDE_TABLE))
 		return;
 	map_event(map, EVENT_MAP_CHANGED_EXTERNALLY, MANAGER_EVENT_WARNING, "%s", texts[change]);
 	if (change == PLANE_OUTSIDE_REMOVED)

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <systemd/sd-event.h>
 
+#include "base/backoff.h"
 #include "base/list.h"
 #include "core/command.h"
 #include "core/conditions.h"
@@ -122,10 +123,11 @@ enum lun_scan_state {
 /** The LUN scans of a nexus. Only path-scan.c changes this. */
 struct lun_scan {
 	enum lun_scan_state state;
-	struct task *task;  /* the running scan, or NULL */
-	uint16_t capacity;  /* of the REPORT LUNS buffer, in LUNs; grows as needed */
-	uint32_t search_ms; /* delay of the next scan for a vanished LUN; 0: none has vanished */
-	uint64_t list_hash; /* of the LUNs that the target last listed */
+	struct task *task;            /* the running scan, or NULL */
+	uint16_t capacity;            /* of the REPORT LUNS buffer, in LUNs; grows as needed */
+	struct backoff searches;      /* scans since the LUN of a map has vanished */
+	struct backoff failures;      /* consecutive scans that have failed on this connection */
+	uint64_t list_hash;           /* of the LUNs that the target last listed */
 	struct wheel_timer requested; /* see nexus_scan_later() */
 	struct wheel_timer periodic;
 };

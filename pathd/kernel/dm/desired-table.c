@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+#include "base/fnv.h"
 
 #include "util/memory.h"
 
@@ -180,6 +181,24 @@ struct dm_table *dm_map_desired_table(const struct dm_map *map)
 	if (*table->custom && map->kernel.selector == DM_SELECTOR_UNTRIED)
 		table->plain = !dm_table_has_active(table);
 	return table;
+}
+
+uint64_t dm_map_goal(const struct dm_map *map)
+{
+	const struct plane_map_spec *spec = &map->spec;
+	const uint64_t settings[] = { map->size_sectors,    (uintptr_t)spec->policy,
+				      spec->lun.read_only,  spec->options.allow_direct_use,
+				      hash_text(map->name), hash_text(spec->options.selector) };
+	uint64_t hash = fnv64(FNV64_BASIS, settings, sizeof(settings));
+
+	for (size_t i = 0; i < map->path_count; i++) {
+		const struct dm_maps_path path = kernel_path_entry(&map->paths[i]);
+		const uint64_t state[] = { path.device, path.sequence, path.usable, path.group };
+
+		if (map->paths[i].listed)
+			hash = fnv64(hash, state, sizeof(state));
+	}
+	return hash;
 }
 
 bool dm_map_is_current(const struct dm_map *map)

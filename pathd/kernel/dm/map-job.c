@@ -10,14 +10,17 @@
 #include "util/memory.h"
 #include "util/timer.h"
 
-#define RETRY_FIRST_MS 100
-/* Our own limit: how often to recheck a disk that another user holds. */
-#define RETRY_MAX_MS UINT64_C(10000)
 #define QUIET_RETRIES 3    /* for a new disk, which appears in sysfs before it can be opened */
 #define LOAD_HUNG_MS 30000 /* our limit: a load that takes longer is reported */
 
 #define REMOVE_RETRY_MS 50 /* retry of a removal: udev briefly opens new devices */
 #define REMOVE_TIMEOUT_MS 1000
+
+/* Our own limits. The maximum of the first is how often to recheck a disk that another user holds. */
+static const struct backoff_rule failure_rule = { .first_ms = 100, .max_ms = 10000 };
+static const struct backoff_rule repair_rule = {
+	.immediate = 3, .first_ms = 500, .max_ms = 8000, .forget_ms = 8000
+};
 
 /* ---- processing the state read from the kernel ---- */
 
@@ -229,7 +232,7 @@ static void request_user_check(struct dm_map *map, struct job_request *request)
 {
 	request->shared = map->spec.options.allow_direct_use;
 	request->had_other_user = map->kernel.other_user != NULL;
-	if (!map->work.want_user_check || map->work.failures > 0)
+	if (!map->work.want_user_check || map->work.failures.attempts > 0)
 		return;
 	map->work.want_user_check = false;
 	request->others = dm_copy_devices(map->others, map->other_count);
@@ -267,15 +270,67 @@ static void report_load_error(struct dm_map *map, const struct fault *fault)
 	callbacks_schedule(map);
 }
 
+static void report_repeated(struct dm_map *map, const char *what)
+{
+	struct fault fault;
+
+	if (map->callbacks.error.code == -ELOOP)
+		return;
+	fault_set(&fault, -ELOOP, "repeated attempts to update the map have failed: %.250s", what);
+	report_load_error(map, &fault);
+}
+
+/* The status has other problems for a missing device, a disk in use and a map that was taken over. */
+static bool has_own_problem(const struct dm_map *map, int code)
+{
+	return !map->kernel.device.exists || code == -EBUSY || code == -EINPROGRESS ||
+	       code == -ECANCELED;
+}
+
 static void note_load_error(struct dm_map *map, const struct fault *fault)
 {
-	const unsigned int shift = MIN_OF(map->work.failures, 8U);
-	const uint64_t pause = MIN_OF((uint64_t)RETRY_FIRST_MS << shift, RETRY_MAX_MS);
+	struct backoff *failures = &map->work.failures;
 
-	map->work.failures++;
-	map->work.retry_ms = dm_maps_now_ms(map->maps) + pause;
-	if (fault->code != -ENXIO || map->work.failures > QUIET_RETRIES)
+	backoff_count(failures, &failure_rule, dm_maps_now_ms(map->maps));
+	if (backoff_at_limit(failures, &failure_rule) && !has_own_problem(map, fault->code))
+		report_repeated(map, fault->text);
+	else if (fault->code != -ENXIO || failures->attempts > QUIET_RETRIES)
 		report_load_error(map, fault);
+}
+
+void dm_map_count_repair(struct dm_map *map, const char *what)
+{
+	backoff_count(&map->work.repairs, &repair_rule, dm_maps_now_ms(map->maps));
+	if (backoff_at_limit(&map->work.repairs, &repair_rule))
+		report_repeated(map, what);
+}
+
+/* Return true if the kernel's table needs no load, and no message other than switch_group. */
+static bool has_desired_table(const struct dm_map *map)
+{
+	cleanup(freep) struct dm_table *want = dm_map_desired_table(map);
+	struct dm_change change;
+
+	dm_change_find(want, map->kernel.table, &change);
+	return change.load == DM_LOAD_NONE &&
+	       (change.message_count == 0 || change.messages[0].kind == DM_MESSAGE_SWITCH);
+}
+
+/*
+ * The success of a load proves nothing, because it may have no effect, or another program may undo
+ * it. The map is repaired only if a later job finds nothing to do. Returns false while the repairs
+ * are reported as a problem.
+ */
+static bool note_success(struct dm_map *map, const struct job *job)
+{
+	backoff_reset(&map->work.failures);
+	if (job->renames)
+		dm_map_count_repair(map, "its name changes again after each rename");
+	else if (job->result.loaded || !has_desired_table(map))
+		dm_map_count_repair(map, "its device-mapper table differs again after each load");
+	else
+		backoff_reset(&map->work.repairs);
+	return !backoff_at_limit(&map->work.repairs, &repair_rule);
 }
 
 /* A load waits for the requests in flight. If those are stalled, stall.c reports that instead. */
@@ -301,7 +356,9 @@ void dm_map_watch_load(struct dm_map *map)
 /* Such an error ends with any successful job, even if that had nothing to load. */
 static bool has_lasting_error(const struct dm_map *map)
 {
-	return map->callbacks.error.code == -EINPROGRESS || map->callbacks.error.code == -ETIME;
+	const int code = map->callbacks.error.code;
+
+	return code == -EINPROGRESS || code == -ETIME || code == -ELOOP;
 }
 
 static void note_selector(struct dm_map *map, const struct dm_table *loaded)
@@ -340,9 +397,7 @@ static void on_applied(struct pool_job *pool_job)
 		fault_set(&job->result.fault, -EBUSY, "skipped a path of map %s: %s",
 			  job->request.name, dm_job_skip_reason(job));
 		note_load_error(map, &job->result.fault);
-	} else {
-		map->work.failures = 0;
-		map->work.retry_ms = 0;
+	} else if (note_success(map, job)) {
 		map->callbacks.load_failed = false;
 		if (!map->callbacks.remove_failed)
 			map->callbacks.error = (struct fault){ 0 };
@@ -361,7 +416,8 @@ void dm_map_start_apply(struct dm_map *map)
 	job->request.write_cache = map->spec.lun.write_cache_reported;
 	job->request.max_transfer_kib = (uint64_t)map->spec.lun.max_transfer_blocks *
 					map->spec.lun.block_size / 1024;
-	job->request.skip_held_first = map->work.failures > 0;
+	job->request.skip_held_first = map->work.failures.attempts > 0;
+	job->renames = map->kernel.device.exists && strcmp(map->kernel.device.name, map->name) != 0;
 	job->request.exists = map->kernel.device.exists;
 	job->request.queues = map->kernel.table && map->kernel.table->queue;
 	if (!map->kernel.device.exists)

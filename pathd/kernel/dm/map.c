@@ -166,9 +166,10 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 	 */
 	if (map->holds_io && (dm_table_has_active(kernel->table) || !dm_map_has_path(map)))
 		return false;
-	/* The job reports a suspended map as an error, and a later one ends that. */
+	/* Only a job ends the report of a suspended map, or of repairs without a lasting effect. */
 	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->name) != 0 ||
-	       kernel->device.suspended || map->callbacks.error.code == -EINPROGRESS;
+	       kernel->device.suspended || map->callbacks.error.code == -EINPROGRESS ||
+	       map->callbacks.error.code == -ELOOP;
 }
 
 /* Return true if paths are still being verified that will need another table load. */
@@ -197,7 +198,8 @@ static uint64_t due_ms(struct dm_map *map)
 		due = MIN_OF(work->last_ms + QUIET_MS, due);
 	if (work->urgent)
 		due = 0;
-	return MAX_OF(due, work->retry_ms);
+	due = MAX_OF(due, work->failures.next_ms);
+	return MAX_OF(due, work->repairs.next_ms);
 }
 
 static void start_load(struct dm_map *map)
@@ -205,7 +207,7 @@ static void start_load(struct dm_map *map)
 	const uint64_t due = due_ms(map);
 
 	if (due > dm_maps_now_ms(map->maps)) {
-		timer_set(map->work.timer, due);
+		timer_set_earlier(map->work.timer, due);
 		return;
 	}
 	map->work.first_ms = 0;
@@ -279,8 +281,20 @@ static void start_pending_job(struct dm_map *map, const struct dm_change *change
 	if (!work->job && map->kernel.device.exists && (work->stale || work->want_users) &&
 	    work->messages == work->completions)
 		dm_map_start_status(map);
-	if (!work->job && !loads && needs_polling(map))
+	if (!work->job && needs_polling(map))
 		timer_set_earlier(work->timer, dm_maps_now_ms(map->maps) + USERS_POLL_MS);
+}
+
+/* A failover changes the goal, so its load never waits because of attempts at another table. */
+static void note_goal(struct dm_map *map)
+{
+	const uint64_t goal = dm_map_goal(map);
+
+	if (goal == map->work.goal)
+		return;
+	map->work.goal = goal;
+	backoff_reset(&map->work.failures);
+	backoff_reset(&map->work.repairs);
 }
 
 void dm_map_update(struct dm_map *map)
@@ -301,6 +315,7 @@ void dm_map_update(struct dm_map *map)
 		dm_map_update_outage(map);
 	else
 		dm_map_delete_outage_note(map);
+	note_goal(map);
 	want = dm_map_desired_table(map);
 	keeps_unknown = !map->removal.requested && keep_unknown_disks(map, want, &change);
 	if (!keeps_unknown)

@@ -12,6 +12,7 @@
 
 #include <systemd/sd-event.h>
 
+#include "base/backoff.h"
 #include "base/list.h"
 #include "host/disk-users.h"
 #include "kernel/kernel-table.h"
@@ -59,8 +60,9 @@ struct dm_map_work {
 	uint32_t switched_to; /* last group sent in switch_group; 0 if none since the last change */
 	uint64_t first_ms;    /* when a table load became necessary; 0 if none is pending */
 	uint64_t last_ms;     /* when the last change was published */
-	uint64_t retry_ms;    /* earliest time for the next load */
-	unsigned int failures;
+	uint64_t goal;        /* dm_map_goal(); a change resets both backoffs */
+	struct backoff failures; /* loads that have failed or skipped a path */
+	struct backoff repairs;  /* other loads, renames and rejected messages */
 	bool changed; /* the desired state has changed in a way that may need a table load */
 	bool urgent;  /* load without waiting for further changes */
 	bool stale;   /* the status must be read again */
@@ -291,6 +293,8 @@ bool dm_map_queues(const struct dm_map *map);
 bool dm_map_includes_path(const struct dm_map *map, const struct kernel_path *path);
 /** Build the desired table. */
 struct dm_table *dm_map_desired_table(const struct dm_map *map);
+/** Return a hash of the desired name, table and path states. The kernel's table is no part of it. */
+uint64_t dm_map_goal(const struct dm_map *map);
 /** Return whether the kernel has loaded the desired table and processed all messages. */
 bool dm_map_is_current(const struct dm_map *map);
 
@@ -341,6 +345,8 @@ void dm_map_stop_alarm(struct dm_map *map);
 void dm_map_start_apply(struct dm_map *map);
 void dm_map_start_status(struct dm_map *map);
 void dm_map_start_removal(struct dm_map *map);
+/** Count an attempt to reach the unchanged goal, and report @what after too many of them. */
+void dm_map_count_repair(struct dm_map *map, const char *what);
 /** Report the running job of @map if it is a load that hangs, or set the timer for that. */
 void dm_map_watch_load(struct dm_map *map);
 

@@ -193,8 +193,6 @@ int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *faul
 	dm_map_note_paths(map);
 	if (map->work.changed) {
 		map->work.changed = false;
-		map->work.failures = 0;
-		map->work.retry_ms = 0;
 		map->work.last_ms = dm_maps_now_ms(map->maps);
 	}
 	/* Report the no-path state that the map already has. */
@@ -268,8 +266,6 @@ static void unlist_path(struct dm_map *map, struct kernel_path *path)
 	path->usable = false;
 	path->history = (struct path_history){ 0 };
 	map->work.urgent = true;
-	map->work.failures = 0; /* this may have been the skipped path */
-	map->work.retry_ms = 0;
 	dm_map_update(map);
 }
 
@@ -508,7 +504,7 @@ static bool node_is_stale(const struct dm_map *map, const char *node)
  */
 static bool awaits_path(const struct dm_map *map)
 {
-	if (map->work.failures > 0 || !map->kernel.table)
+	if (map->work.failures.attempts > 0 || !map->kernel.table)
 		return false;
 	for (size_t i = 0; i < map->path_count; i++)
 		if (dm_map_path_is_active(&map->paths[i]) &&

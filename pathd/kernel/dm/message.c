@@ -13,6 +13,7 @@
 #include "base/cleanup.h"
 
 #include "util/memory.h"
+#include "util/timer.h"
 
 /* A suspended map rejects messages with EBUSY, and each table load suspends it briefly. */
 #define RETRY_SHIFT_MAX 6U /* the delay of a retry doubles from 1 ms to 64 ms */
@@ -66,6 +67,28 @@ static void run_message(struct pool_job *job)
 	message->tries++;
 }
 
+/*
+ * The path has left the table, or the map is gone or stayed suspended. Reading the state again
+ * repeats the message if it is still needed, so that read backs off. A new message never waits.
+ */
+static void on_rejected(struct dm_map *map, const struct dm_message_job *message)
+{
+	char what[DM_MESSAGE_TEXT_MAX + 100];
+
+	map->work.reread |= message->result != -EBUSY; /* the status does not show the queueing */
+	/* The tries after EBUSY have taken seconds, and messages that share a read count once. */
+	if (message->result == -EBUSY || map->work.stale) {
+		map->work.stale = true;
+	} else if (backoff_is_due(&map->work.repairs, dm_maps_now_ms(map->maps))) {
+		snprintf(what, sizeof(what), "the kernel rejects the message \"%s\": %s",
+			 message->text, strerror(-message->result));
+		dm_map_count_repair(map, what);
+		map->work.stale = true;
+	} else {
+		timer_set_earlier(map->work.timer, map->work.repairs.next_ms);
+	}
+}
+
 static void on_message(struct pool_job *job)
 {
 	cleanup(freep) struct dm_message_job *message = message_of(job);
@@ -77,9 +100,8 @@ static void on_message(struct pool_job *job)
 	if (!map || job->cancelled)
 		return;
 	map->work.completions++;
-	/* The path has left the table, or the map is gone or stayed suspended. Reread the state. */
 	if (message->result < 0)
-		map->work.stale = true;
+		on_rejected(map, message);
 	if (map->work.stale && map->work.completions == map->work.messages)
 		dm_map_update(map);
 }

@@ -306,6 +306,8 @@ void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
 void nexus_schedule_periodic_scan(struct nexus *nexus);
 /** Scans for LUNs now, or after the running scan. */
 void task_scan(struct nexus *nexus);
+/** Likewise for a hint from the target, unless failed scans are waiting for their retry. */
+void nexus_scan_if_due(struct nexus *nexus);
 /** Discards the scan state of the previous connection. */
 void lun_scan_reset(struct nexus *nexus);
 /** Cancels the running and the scheduled scan. */

@@ -15,10 +15,14 @@
 #include "util/memory.h"
 #include "luns.h"
 
-#define SCAN_RETRY_MS 5000   /* after a failed scan, or while a disk has lost its LUN */
-#define HOST_POLL_MS 5       /* while the kernel creates the session */
-#define SEARCH_FIRST_MS 1000 /* our limits: about two minutes in total */
-#define SEARCH_LAST_MS 64000
+#define SCAN_RETRY_MS 5000 /* after a failed scan, or while a disk has lost its LUN */
+#define HOST_POLL_MS 5     /* while the kernel creates the session */
+
+/* Our limits. A search takes about two minutes in total. */
+static const struct backoff_rule search_rule = { .first_ms = 1000, .max_ms = 64000 };
+static const struct backoff_rule failure_rule = { .immediate = 3,
+						  .first_ms = SCAN_RETRY_MS,
+						  .max_ms = 20000 };
 
 void path_found(struct nexus *nexus, uint64_t lun)
 {
@@ -35,16 +39,13 @@ void path_found(struct nexus *nexus, uint64_t lun)
  */
 static void schedule_lun_search(struct nexus *nexus, bool lost, bool found)
 {
-	if (nexus->kind != NEXUS_ISCSI)
-		return;
-	if (found)
-		nexus->scan.search_ms = 0;
-	if (lost)
-		nexus->scan.search_ms = SEARCH_FIRST_MS;
-	if (nexus->scan.search_ms == 0 || nexus->scan.search_ms > SEARCH_LAST_MS)
-		return;
-	nexus_scan_later(nexus, nexus->scan.search_ms);
-	nexus->scan.search_ms *= 2;
+	struct backoff *searches = &nexus->scan.searches;
+
+	if (found || lost || backoff_at_limit(searches, &search_rule))
+		backoff_reset(searches);
+	if (nexus->kind == NEXUS_ISCSI && (lost || searches->attempts > 0))
+		nexus_scan_later(nexus, backoff_count(searches, &search_rule,
+						      manager_now_ms(nexus->manager)));
 }
 
 /* A target lists LUN 0 even if it has no logical units at all. SPC-4, "REPORT LUNS command". */
@@ -134,6 +135,17 @@ void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms)
 			  manager_now_ms(manager) + pause_ms);
 }
 
+/* A failed scan can itself cause a hint, for example if REPORT LUNS returns a unit attention. */
+void nexus_scan_if_due(struct nexus *nexus)
+{
+	const uint64_t now_ms = manager_now_ms(nexus->manager);
+
+	if (backoff_is_due(&nexus->scan.failures, now_ms))
+		task_scan(nexus);
+	else
+		nexus_scan_later(nexus, (uint32_t)(nexus->scan.failures.next_ms - now_ms));
+}
+
 static uint32_t scan_period_ms(const struct nexus *nexus)
 {
 	return nexus->manager->setup.config->session.scan_interval_ms;
@@ -197,6 +209,42 @@ static void set_unlisted(struct nexus *nexus)
 		nexus->scan.state = SCAN_UNLISTED;
 }
 
+static bool has_working_path(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (dsm_path_in_service(&path->dsm))
+			return true;
+	return false;
+}
+
+static void note_failure(struct nexus *nexus, const struct fault *fault)
+{
+	struct backoff *failures = &nexus->scan.failures;
+	const uint32_t delay_ms = backoff_count(failures, &failure_rule,
+						manager_now_ms(nexus->manager));
+
+	if (failures->attempts == 1)
+		named_event(nexus->manager, EVENT_LUN_SCAN_FAILED, MANAGER_EVENT_WARNING, "session",
+			    nexus->portal, "cannot list the LUNs of %s: %s", nexus->target,
+			    fault->text);
+	/* If no path of the session works, the status reports that instead. */
+	if (backoff_at_limit(failures, &failure_rule) && has_working_path(nexus))
+		condition_raise(&nexus->origin, CONDITION_SCAN_FAILED,
+				"REPORT LUNS keeps failing: %.250s", fault->text);
+	else
+		condition_clear(&nexus->origin, CONDITION_SCAN_FAILED);
+	nexus_scan_later(nexus, MAX_OF(delay_ms, (uint32_t)SCAN_RETRY_MS));
+	set_unlisted(nexus);
+}
+
+static void clear_failures(struct nexus *nexus)
+{
+	backoff_reset(&nexus->scan.failures);
+	condition_clear(&nexus->origin, CONDITION_SCAN_FAILED);
+}
+
 static void finish_scan(struct task *task, const struct fault *fault)
 {
 	const struct dsm_scan *scan = &task->buffer->scan;
@@ -206,12 +254,9 @@ static void finish_scan(struct task *task, const struct fault *fault)
 
 	nexus->scan.task = NULL;
 	if (fault) {
-		named_event(nexus->manager, EVENT_LUN_SCAN_FAILED, MANAGER_EVENT_WARNING, "session",
-			    nexus->portal, "cannot list the LUNs of %s: %s", nexus->target,
-			    fault->text);
-		nexus_scan_later(nexus, SCAN_RETRY_MS);
-		set_unlisted(nexus);
+		note_failure(nexus, fault);
 	} else if (!grows) { /* a truncated list would remove the paths that it omits */
+		clear_failures(nexus);
 		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->capacity) - scan->capacity,
 					scan->unknown);
 		record_list(nexus, scan, task->command.routine);
@@ -219,7 +264,9 @@ static void finish_scan(struct task *task, const struct fault *fault)
 		nexus_schedule_periodic_scan(nexus);
 	}
 	task_free(task);
-	if (again)
+	if (again && fault)
+		nexus_scan_if_due(nexus);
+	else if (again)
 		task_scan(nexus);
 	nexus_settle(nexus);
 }
@@ -302,6 +349,7 @@ void task_scan(struct nexus *nexus)
 		return;
 	}
 	if (!luns_can_be_listed(nexus)) {
+		clear_failures(nexus);
 		luns_probe_attached(nexus);
 		set_unlisted(nexus);
 		nexus_schedule_periodic_scan(nexus);
@@ -334,12 +382,14 @@ void lun_scan_init(struct nexus *nexus)
 void lun_scan_reset(struct nexus *nexus)
 {
 	nexus->scan.state = SCAN_NOT_DONE;
+	clear_failures(nexus);
 }
 
 void lun_scan_stop(struct nexus *nexus)
 {
 	if (nexus->scan.task)
 		task_orphan(take(nexus->scan.task));
+	clear_failures(nexus);
 	wheel_timer_stop(&nexus->scan.requested);
 	wheel_timer_stop(&nexus->scan.periodic);
 }

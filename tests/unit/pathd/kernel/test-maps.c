@@ -36,8 +36,19 @@
 
 /* ---- fake kernel: the devices 8:1, 8:2, ... are written as a, b, ... ---- */
 
+enum obstacle {
+	OBSTACLE_NONE,
+	LOAD_IGNORED,  /* a load reports success, but the table stays as it is */
+	LOAD_UNDONE,   /* another program replaces the table after pathd has read it */
+	LOAD_REJECTED, /* with EINVAL */
+	RENAME_IGNORED,
+	MESSAGE_REJECTED,
+};
+
 static struct {
 	pthread_mutex_t lock;
+	enum obstacle obstacle;
+	unsigned int attempts;  /* number of calls that have met the obstacle */
 	struct dm_table *table; /* NULL: no map */
 	char name[DM_NAME_MAX];
 	char uuid[DM_UUID_MAX];
@@ -102,6 +113,13 @@ static int check_table(const struct dm_table *table, const struct device_check *
 	return check->verify(check->owner) ? 0 : fault_set(fault, -ESTALE, "another disk");
 }
 
+static bool meets(enum obstacle obstacle)
+{
+	kernel.attempts += kernel.obstacle == obstacle;
+	assert_in_range(kernel.attempts, 0, 1000); /* virtual time stands still in a busy loop */
+	return kernel.obstacle == obstacle;
+}
+
 void device_start(void)
 {
 }
@@ -129,9 +147,13 @@ int device_load(int control_fd, const char *uuid, const struct dm_table *table, 
 	while (kernel.busy)
 		usleep(1000);
 	result = check_table(table, check, fault);
-	if (result < 0)
+	if (result < 0 || meets(LOAD_IGNORED))
 		return result;
+	if (meets(LOAD_REJECTED))
+		return fault_set(fault, -EINVAL, "invalid table");
 	pthread_mutex_lock(&kernel.lock);
+	if (meets(LOAD_UNDONE))
+		kernel.log[0] = '\0';
 	activate_table("load", table);
 	pthread_mutex_unlock(&kernel.lock);
 	return 0;
@@ -139,6 +161,8 @@ int device_load(int control_fd, const char *uuid, const struct dm_table *table, 
 
 int device_rename(const char *name, const char *new_name, struct fault *fault)
 {
+	if (!meets(RENAME_IGNORED))
+		snprintf(kernel.name, sizeof(kernel.name), "%s", new_name);
 	return 0;
 }
 
@@ -161,6 +185,8 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 {
 	unsigned int high, low;
 
+	if (meets(MESSAGE_REJECTED))
+		return -EINVAL;
 	/* Delay only the first such message, which the no-path timer sends. */
 	if (strcmp(text, "fail_if_no_path") == 0 &&
 	    atomic_exchange(&kernel.delay_fail_message, false))
@@ -364,6 +390,27 @@ static void on_ignored_event(void *owner, uint32_t map_id)
 {
 }
 
+/* Makes the kernel differ from the desired state "AA" in the way that meets the obstacle. */
+static void disturb(void)
+{
+	struct dm_map *map = dm_map_by_id(maps, 1);
+
+	if (kernel.obstacle == RENAME_IGNORED)
+		strcpy(kernel.name, "other");
+	else if (kernel.obstacle == MESSAGE_REJECTED)
+		kernel.table->queue = false;
+	else
+		kernel.table->path_count = 1;
+	map->work.reread = true;
+	dm_map_refresh_status(map);
+}
+
+static void on_loaded(void *owner, uint32_t map_id)
+{
+	if (kernel.obstacle == LOAD_UNDONE)
+		disturb();
+}
+
 static void on_removed(void *owner, struct dm_map *map)
 {
 }
@@ -374,8 +421,11 @@ static void on_no_path(void *owner, uint32_t map_id, bool starved)
 
 static char load_error[FAULT_TEXT_MAX]; /* last reported error */
 
+static unsigned int repair_reports; /* number of errors with ELOOP */
+
 static void on_fault(void *owner, uint32_t map_id, const struct fault *fault)
 {
+	repair_reports += fault->code == -ELOOP;
 	snprintf(load_error, sizeof(load_error), "%s", fault->text);
 }
 
@@ -414,7 +464,7 @@ static bool session_is_idle(void *owner, uint32_t session_id)
 static const struct dm_maps_events events = {
 	.session_is_idle = session_is_idle,
 	.path_failed = on_path_failed,
-	.loaded = on_ignored_event,
+	.loaded = on_loaded,
 	.load_failed = on_fault,
 	.remove_failed = on_fault,
 	.removed = on_removed,
@@ -435,6 +485,8 @@ static int set_up(void **state)
 	struct fault fault = { 0 };
 
 	kernel.log[0] = '\0';
+	kernel.obstacle = OBSTACLE_NONE;
+	kernel.attempts = repair_reports = 0;
 	kernel.any_uuid = false;
 	kernel.set_read_only = false;
 	kernel.used = 0;
@@ -887,6 +939,59 @@ static void second_user_is_cleared_when_disk_is_removed(void **state)
 	for (int i = 0; i < 100 && *shared_by; i++)
 		run(100);
 	assert_string_equal(shared_by, "");
+}
+
+/* ---- repairs without an effect ---- */
+
+static void meet_obstacle_for_two_minutes(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	kernel.obstacle = (enum obstacle)(uintptr_t)*state;
+	disturb();
+	run(120000);
+}
+
+static void repair_backs_off_and_is_reported_once_until_it_works(void **state)
+{
+	meet_obstacle_for_two_minutes(state);
+	assert_in_range(kernel.attempts, 15, 45);
+	assert_int_equal(repair_reports, 1);
+	assert_int_equal(dm_map_by_id(maps, 1)->callbacks.error.code, -ELOOP);
+	kernel.obstacle = OBSTACLE_NONE;
+	run(20000);
+	assert_int_equal(dm_map_by_id(maps, 1)->callbacks.error.code, 0);
+	assert_true(kernel.table->path_count == 2 && kernel.table->queue);
+	assert_string_equal(kernel.name, "disk");
+}
+
+/* The failover needs a message for the first path, and in most rows a load for the second. */
+static void failover_does_not_wait_for_the_backoff(void **state)
+{
+	const dev_t first = makedev(8, 1);
+
+	meet_obstacle_for_two_minutes(state);
+	assert_false(
+		backoff_is_due(&dm_map_by_id(maps, 1)->work.repairs, dm_maps_now_ms(maps) + 10) &&
+		backoff_is_due(&dm_map_by_id(maps, 1)->work.failures, dm_maps_now_ms(maps) + 10));
+	kernel.obstacle = OBSTACLE_NONE;
+	fail_devices(maps, &first, 1);
+	run(10);
+	assert_true(dm_table_find(kernel.table, makedev(8, 2))->active);
+	assert_true(!dm_table_find(kernel.table, first) ||
+		    !dm_table_find(kernel.table, first)->active);
+}
+
+static void occasional_repairs_are_immediate_and_no_problem(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	for (int i = 0; i < 20; i++) {
+		disturb();
+		expect("load ab; ", "AB");
+		run(10000);
+	}
+	assert_int_equal(repair_reports, 0);
 }
 
 /* ---- concurrent events ---- */
@@ -1494,6 +1599,13 @@ static void restart_keeps_the_deadline_of_the_same_outage(void **state)
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define ROW(name, obstacle)                                                     \
+	{                                                                       \
+#name ": " #obstacle, name, set_up, tear_down, (void *)obstacle \
+	}
+#define OBSTACLE(obstacle)                                                   \
+	ROW(repair_backs_off_and_is_reported_once_until_it_works, obstacle), \
+		ROW(failover_does_not_wait_for_the_backoff, obstacle)
 
 int main(void)
 {
@@ -1524,6 +1636,12 @@ int main(void)
 		TEST(disk_replaced_during_load_is_never_activated),
 		TEST(disk_replaced_during_create_is_omitted),
 		TEST(replacement_of_only_disk_is_reported),
+		OBSTACLE(LOAD_IGNORED),
+		OBSTACLE(LOAD_UNDONE),
+		OBSTACLE(LOAD_REJECTED),
+		OBSTACLE(RENAME_IGNORED),
+		OBSTACLE(MESSAGE_REJECTED),
+		TEST(occasional_repairs_are_immediate_and_no_problem),
 		TEST(path_that_fails_during_load_stays_failed),
 		TEST(hung_load_does_not_block_other_maps),
 		TEST(hung_load_is_reported_until_it_completes),

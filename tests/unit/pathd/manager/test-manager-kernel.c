@@ -676,6 +676,52 @@ static void map_load_error_is_reported_once_per_table(void **state)
 	assert_int_equal(events_about(fixture, "map", fault.text), 2);
 }
 
+static void repeated_repairs_are_one_problem(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct fault fault = { .code = -ELOOP, .text = "the table differs again" };
+	uint32_t id;
+
+	fixture_log_in(fixture, NULL);
+	id = fixture_map(fixture, NULL)->id;
+	fixture->events->map_load_error(fixture->manager, id, &fault);
+	fixture->events->map_changed_externally(fixture->manager, id, PLANE_OUTSIDE_TABLE);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "reason"), fault.text);
+	assert_int_equal(count_events_of(fixture, EVENT_MAP_CHANGED_EXTERNALLY), 0);
+	fixture->events->map_load_error(fixture->manager, id, &(struct fault){ 0 });
+	assert_int_equal(problem_count(fixture), 0);
+}
+
+static void run_for_seconds(struct fixture *fixture, unsigned int seconds)
+{
+	for (const uint64_t end_us = now_us(fixture) + seconds * 1000000ULL;
+	     now_us(fixture) < end_us;)
+		sd_event_run(fixture->event, 100000);
+}
+
+/* The target reports REPORTED LUNS DATA HAS CHANGED each second, but no scan succeeds. */
+static void failing_scans_back_off_and_are_one_problem(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->session.scan_interval_ms = 0;
+	fixture_log_in(fixture, NULL);
+	fixture->lists_lost = 1000;
+	for (unsigned int i = 0; i < 120; i++) {
+		fixture->events->unit_attention(fixture->manager, 1, 77, 0x3f, 0x0e);
+		run_for_seconds(fixture, 1);
+	}
+	assert_in_range(1000 - fixture->lists_lost, 6, 20);
+	assert_int_equal(count_events_of(fixture, EVENT_LUN_SCAN_FAILED), 1);
+	assert_int_equal(problem_count(fixture), 1);
+	fixture->lists_lost = 0;
+	run_for_seconds(fixture, 21);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
 static void map_is_not_ok_until_it_has_a_device(void **state)
 {
 	struct fixture *fixture = *state;
@@ -1215,6 +1261,8 @@ int main(void)
 		KERNEL_ROW(the_manager_closes_while_a_logout_waits),
 		KERNEL_ROW(rescan_recreates_a_removed_map),
 		KERNEL_ROW(map_load_error_is_reported_once_per_table),
+		KERNEL_ROW(repeated_repairs_are_one_problem),
+		KERNEL_ROW(failing_scans_back_off_and_are_one_problem),
 		KERNEL_ROW(map_that_fails_to_load_is_not_ok),
 		KERNEL_ROW(map_is_not_ok_until_it_has_a_device),
 		KERNEL_ROW(status_reports_second_user_while_it_exists),
