@@ -251,7 +251,9 @@ void disks_execute(struct disks *disks, const struct disk_port *port_address,
 	if (disk_call_is_report_luns(call))
 		call->report_id = ++disks->last_report_id;
 	sdev = disk_table_find(&disks->table, &address);
-	if (sdev && !sdev->deleting && sdev->has_sg) {
+	/* Any other device of the port can replace an offline one for REPORT LUNS. */
+	if (sdev && !sdev->deleting && sdev->has_sg &&
+	    (call->report_id == 0 || sdev->disk.state != DISK_OFFLINE)) {
 		if (command->reset)
 			reset_send(disks, sdev, call);
 		else if (test_read_applies(sdev, call))

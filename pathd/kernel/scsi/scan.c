@@ -111,15 +111,22 @@ static void complete_empty_list(struct disk_call *call)
 						       .transferred = length });
 }
 
-/* Return a device of the port that has not rejected this REPORT LUNS yet, or NULL. */
+/*
+ * Return a device of the port that has not rejected this REPORT LUNS yet, or NULL. Prefer one that
+ * is not offline.
+ */
 static struct sdev *any_sdev(const struct port *port, const struct disk_call *call)
 {
-	struct sdev *sdev;
+	struct sdev *sdev, *offline = NULL;
 
-	list_for_each(sdev, &port->sdevs, node)
-		if (sdev->has_sg && !sdev->deleting && sdev->rejected_report_id != call->report_id)
+	list_for_each(sdev, &port->sdevs, node) {
+		if (!sdev->has_sg || sdev->deleting || sdev->rejected_report_id == call->report_id)
+			continue;
+		if (sdev->disk.state != DISK_OFFLINE)
 			return sdev;
-	return NULL;
+		offline = sdev;
+	}
+	return offline;
 }
 
 static void send_after_scan(struct disks *disks, struct port *port, struct disk_call *call,
