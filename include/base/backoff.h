@@ -42,7 +42,7 @@ static inline void backoff_reset(struct backoff *backoff)
 	*backoff = (struct backoff){ 0 };
 }
 
-/** backoff_count - count an attempt that has ended at @now_ms. Returns the delay of the next one. */
+/** backoff_count - count an attempt that was made at @now_ms. Returns the delay of the next one. */
 static inline uint32_t backoff_count(struct backoff *backoff, const struct backoff_rule *rule,
 				     uint64_t now_ms)
 {

@@ -7,6 +7,8 @@
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/injection.sh"
+# shellcheck source=tests/kernel/long/random-faults/administrator.sh
+. "$kernel_lib/long/random-faults/administrator.sh"
 helper() { python3 -BS "$kernel_lib/long/random-faults/$1.py" "${@:2}"; } # NAME ARGUMENT…
 helper plan "$@" >"$work/plan.log" || exit
 read -r topology paths has_plain_disk no_path_s <"$work/plan.log"
@@ -51,8 +53,10 @@ alua() { # STATE STATE: of the controllers with the even and the odd paths
 #   no-lun     the portal group does not present the first LUN
 #   busy       the gateway responds to all reads and writes with BUSY
 #   window     the gateway keeps its command window closed
+#   admin-*    see random-faults/administrator.sh
 set_fault() { # KIND on|off K
 	case $1-$2-$served_by in
+	admin-*) set_admin_fault "$@" ;;
 	large-to-*) drop_packets "$2" "$3" INPUT -m length --length 1401:65535 ;;
 	no-lun-on-*) lio_no_lun "$3" 0 ;;
 	no-lun-off-*) present_lun "$3" 0 a1 ;;
@@ -193,8 +197,24 @@ expect_second_incident() {
 		check "$rule" grep -q "^ok .*$rule" "$work/rules.log"
 	sed -i "/$rule/d" "$work/rules.log"
 }
-begin_round() { round=$1; } # NUMBER NAME
+# Prints the CPU time of the running pathd and its predecessors, in units of 10 ms.
+daemon_ticks() {
+	local stat own
+	[ -n "${supervisor:-}" ] || { echo 0 && return; }
+	read -ra stat <"/proc/$supervisor/stat"
+	read -ra own <"/proc/$(pgrep -P "$supervisor")/stat"
+	echo $((stat[15] + stat[16] + own[13] + own[14]))
+}
+begin_round() { round=$1 round_at=$at round_uevents=$(</sys/kernel/uevent_seqnum) round_ticks=$(daemon_ticks); } # NUMBER NAME
+# The limits are about five times the largest usual figures.
+expect_little_work() {
+	local uevents=$(($(</sys/kernel/uevent_seqnum) - round_uevents)) ticks=$(($(daemon_ticks) - round_ticks))
+	echo "# usage of round $round: $((at - round_at)) s, $uevents uevents, $((ticks * 10)) ms of CPU time"
+	at_most "round $round: the number of uevents is limited" $uevents 400
+	at_most "round $round: pathd's CPU time is limited (ms)" $((ticks * 10)) $((5000 + 10 * (at - round_at)))
+}
 end_round() {
+	! is_pathd || expect_little_work
 	has_all_paths || echo "$EPOCHREALTIME unrecovered" >>"$work/faults.log"
 	expect "all paths have recovered" has_all_paths
 	expect "the status is ok" wait_until 1 ctl status --check || ctl status >&2
@@ -216,6 +236,7 @@ start_daemons
 check "seed $1 ($topology, $paths paths): login succeeds" log_in "$paths" || exit
 check "all maps have all paths" wait_until 10 find_maps || exit
 devices=("${names[@]/#//dev/mapper/}")
+select_map
 if [ "$has_plain_disk" = yes ]; then
 	add_plain_target
 	check "the login for the plain disk succeeds" log_in_plain || exit

@@ -4,7 +4,7 @@
 Usage: load.py EVENT-LOG STOP DEVICE...
 A device gets about one request per second after each event, and fewer later, so that the guest is
 mostly idle.
-Prints "START END DEVICE read|write ok|error|wrong|open" for each request. New requests do not wait
+Prints "START END DEVICE read|write ok|error|denied|wrong|open" for each request. New requests do not wait
 for earlier ones, so the log shows whether new I/O flows while an old request hangs.
 """
 
@@ -55,6 +55,8 @@ class Extent:
         while True:
             try:
                 result = self.queue.get()()
+            except PermissionError:  # the device is read-only
+                result = "denied"
             except OSError:
                 result = "error"
             self.log(self.request, result)

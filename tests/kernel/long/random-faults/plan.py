@@ -13,6 +13,12 @@ QUIET = 130  # after each episode; a marginal path returns within marginal-hold
 NO_PATH = 900  # the default no-path-timeout
 NETWORK_FAULTS = ["black", "black-to", "black-from", "carrier", "refuse", "silent"]
 WORK = ["rescan", "trigger_udev", "restart crash", "restart clean"]
+# The actions of administrator.sh that may overlap any fault, and those that would make a fault worse.
+HARMLESS_ACTIONS = ["map-setra", "map-flushbufs", "map-add", "map-change", "map-uevents", "map-rename", "udev-reload",
+                    "disk-setro", "disk-setrw", "disk-add", "disk-change"]
+OTHER_ACTIONS = ["map-switch", "map-stop-queueing", "map-reload", "disk-rereadpt", "disk-rescan", "disk-depth",
+                 "disk-scheduler", "host-scan"]
+ADMIN_FAULTS = {"admin-fail": 5, "admin-delete": 5, "admin-offline": 70, "admin-suspend": 45}  # and their lengths
 OPTIMIZED, NON_OPTIMIZED, STANDBY, UNAVAILABLE = range(4)
 
 
@@ -141,7 +147,40 @@ def migration(rng, paths):
     yield from fault(rng.choice(NETWORK_FAULTS), rng.choice(paths), rng.randrange(20, 50), 40)
 
 
-COMMON = [overlapping_faults] * 3 + [outage, long_outage, flapping_link, new_lun]
+# ---- the administrator ----
+
+
+def read_only_map(start, length):
+    yield start, "set_read_only on"
+    yield start + length, "set_read_only off"
+
+
+def harmless_actions(rng, paths):
+    for action in rng.sample(HARMLESS_ACTIONS, rng.randint(0, 3)):
+        yield rng.randrange(50), f"administer {action} {rng.choice(paths)}"
+    if rng.random() < 0.3:
+        yield from read_only_map(rng.randrange(50), rng.choice([5, 60]))
+
+
+def administrator(rng, paths, actions=5, faults=2):
+    for action in rng.sample(OTHER_ACTIONS, actions):
+        yield rng.randrange(30), f"administer {action} {rng.choice(paths)}"
+    for turn, kind in enumerate(rng.sample(list(ADMIN_FAULTS), faults)):
+        path = 0 if kind == "admin-suspend" else rng.choice(paths)
+        yield from fault(kind, path, 35 + 100 * turn, ADMIN_FAULTS[kind])
+    yield 35 + 100 * faults, "expect_status"
+
+
+def rule_undoes_repairs(rng, paths, change=None):
+    change = change or rng.choice(["rename", "reload"])
+    yield 0, f"set_udev_rule {change} on"
+    yield 80, "expect_repair_problem"
+    if change == "rename":  # the rule's table would make a failed path active again
+        yield from fault(rng.choice(NETWORK_FAULTS), rng.choice(paths), 100, 30)
+    yield 140, f"set_udev_rule {change} off"
+
+
+COMMON = [overlapping_faults] * 3 + [outage, long_outage, flapping_link, new_lun, rule_undoes_repairs] + [administrator] * 2
 LIO = COMMON + [target_restart, slow_lun, larger_lun]
 EPISODES = {
     "tgt": COMMON + [target_restart, slow_lun],
@@ -236,6 +275,24 @@ def work_without_faults(rng, paths):
     return [(20 * turn, work) for turn, work in enumerate(WORK)]
 
 
+def every_action(rng, paths):
+    yield from read_only_map(0, 60)
+    for at, action in enumerate(HARMLESS_ACTIONS):
+        yield 2 * at, f"administer {action} 1"
+    yield from administrator(rng, paths, len(OTHER_ACTIONS), len(ADMIN_FAULTS))
+
+
+def rule_reloads_map(rng, paths):
+    yield from read_only_map(0, 20)
+    yield 5, "expect_status"  # makes pathd read the table
+    for at, command in rule_undoes_repairs(rng, paths, "reload"):
+        yield 25 + at, command
+
+
+def rule_renames_map(rng, paths):
+    return rule_undoes_repairs(rng, paths, "rename")
+
+
 # Known faults: the topology, the number of paths and the episodes, without other work.
 CASES = {
     "handover": ("alua", 4, [handover]),
@@ -253,6 +310,8 @@ CASES = {
     "crash": ("shared", 2, [crash_as_packets_are_lost, crash_as_last_path_falls_silent]),
     "slow-logins": ("shared", 4, [outage_after_slow_logins] * 2),
     "import": ("separate", 2, [migration, outage]),
+    "administrator": ("separate", 2, [every_action, rule_renames_map]),
+    "repairs": ("shared", 2, [rule_reloads_map]),
     "slow": ("shared", 2, [work_without_faults, slow_lun]),
 }
 
@@ -277,6 +336,7 @@ def print_plan(seed, rounds=5):
         events = list(episode(rng, range(1, paths + 1)))
         if is_random:
             events += [(rng.randrange(50), work) for work in rng.sample(WORK, rng.randint(0, 2))]
+            events += harmless_actions(rng, range(1, paths + 1))
         events.sort(key=lambda event: event[0])
         print(now, "begin_round", number, episode.__name__)
         for at, command in events:

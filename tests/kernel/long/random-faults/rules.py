@@ -46,6 +46,8 @@ CAUSES = {
     "mtu": ["large-transfers-fail"], "large-to": ["large-transfers-fail"],
     "busy": ["path-failed"], "window": ["path-failed"], "disk-pause": ["io-stalled"],
     "inactive": ["port-group-unavailable"], "no-lun": ["lun-unmapped"], "unmap_lun": ["lun-unmapped"],
+    "admin-fail": ["path-failed"], "admin-delete": ["path-failed"], "admin-offline": ["disk-offline"],
+    "admin-suspend": ["map-changed-externally"], "set_udev_rule": ["map-load-failed"],
 }
 # What pathd can observe instead, if a fault is brief or its test cannot run. The kernel sends no large pings.
 BROKEN_CONNECTIONS = ["timed-out", "connection-flapping", "path-failed", "io-stalled"]
@@ -54,7 +56,8 @@ EFFECTS = {
     "inactive": ["path-failed", "io-stalled", None],  # standby ports reject I/O; "no path is active" has no cause
 }
 LASTING = 30  # a fault of these kinds that lasts this long must be an incident
-UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun")
+UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun",
+                "admin-offline", "admin-suspend")
 
 Request = namedtuple("Request", "start end device kind result")
 Fault = namedtuple("Fault", "start end kind path")
@@ -104,7 +107,7 @@ class Run:
         self.paths, self.no_path = range(1, int(paths) + 1), int(no_path)
         self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
         self.faults, self.faults_of_luns, self.rounds, self.begun, self.incidents = [], [], [], {}, []
-        self.restarts, self.migrated = [], False
+        self.restarts, self.read_only, self.migrated = [], [], False
         if os.environ["PEER"] == "pathd":
             with open(f"{directory}/incidents.log") as file:
                 self.incidents = [Incident(each) for each in json.load(file)["incidents"]]
@@ -120,6 +123,11 @@ class Run:
                 self.switch(at, "inactive", path, int(words[path % 2]) >= STANDBY)
         elif command in ("unmap_lun", "grow_lun"):
             self.faults_of_luns.append(Fault(at, at, command, 0))
+        elif command in ("set_udev_rule", "set_read_only"):
+            self.begun.setdefault(command, at)
+            if words[-1] == "off":
+                periods = self.read_only if command == "set_read_only" else self.faults_of_luns
+                periods.append(Fault(self.begun.pop(command), at, command, 0))
         elif command == "migrate":
             self.migrated = True
         elif command == "restart":
@@ -164,6 +172,10 @@ class Run:
     def is_wrong(self, request):
         return request.result == "wrong"
 
+    def is_wrongly_denied(self, request):
+        return request.result == "denied" and not any(
+            each.start <= request.end and request.start <= each.end + SLACK for each in self.read_only)
+
     def is_stalled(self, request):
         unconfirmed = self.topology not in ("tgt", "shared")
         faults = self.faults_between(request.start, request.end)
@@ -190,6 +202,9 @@ class Run:
     def is_understated(self, request):
         start = max([request.start] + [at + RECOVERY for at in self.restarts if at < request.end])
         incidents = [each for each in self.incidents if each.covers(request.start, request.end)]
+        # The kernel has no event for a suspended map, and does not count the requests that wait for it.
+        if any(each.kind == "admin-suspend" and each.start <= request.end and request.start <= each.end for each in self.faults):
+            return False
         # A restarted pathd cannot observe a map without paths. It must then report the wait without a number.
         if any(each.has_unmeasured_wait and each.covers(at, at) for each in incidents for at in self.restarts):
             return False
@@ -199,7 +214,7 @@ class Run:
 
     def causes_of(self, incident):
         faults = self.faults_between(incident.start - SLACK, incident.end) + [
-            each for each in self.faults_of_luns if incident.covers(each.start, each.start + RECOVERY)]
+            each for each in self.faults_of_luns if incident.covers(each.start, each.end + RECOVERY)]
         return [each for each in faults if incident.follows_from(each) or self.has_delayed_login(incident, each, faults)]
 
     def has_delayed_login(self, incident, fault, faults):
@@ -266,6 +281,7 @@ def check_round(run, each):
         print("fatal: wrong data")
     if os.environ["PEER"] == "pathd":
         check(f"round {each.number}: I/O completes while a path works", run.is_stalled, unusual)
+        check(f"round {each.number}: a map is read-only only after blockdev --setro", run.is_wrongly_denied, unusual)
         check(f"round {each.number}: no I/O fails before the no-path deadline", run.fails_early, unusual)
         check(f"round {each.number}: no I/O waits beyond the no-path deadline", run.fails_late, unusual)
         incidents = [one for one in run.incidents if each.start - SLACK <= one.start < each.end - SLACK]

@@ -116,7 +116,7 @@ static int check_table(const struct dm_table *table, const struct device_check *
 static bool meets(enum obstacle obstacle)
 {
 	kernel.attempts += kernel.obstacle == obstacle;
-	assert_in_range(kernel.attempts, 0, 1000); /* virtual time stands still in a busy loop */
+	assert_in_range(kernel.attempts, 0, 1000); /* a busy loop stops the virtual time */
 	return kernel.obstacle == obstacle;
 }
 
