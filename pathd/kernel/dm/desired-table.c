@@ -9,6 +9,7 @@
 #include "base/fnv.h"
 
 #include "util/memory.h"
+#include "util/timer.h"
 
 struct kernel_path *dm_map_path(const struct dm_map *map, uint32_t path_id)
 {
@@ -24,6 +25,12 @@ struct kernel_path *dm_map_listed_path(const struct dm_map *map, dev_t device)
 		if (map->paths[i].listed && map->paths[i].device == device)
 			return &map->paths[i];
 	return NULL;
+}
+
+void dm_map_note_change(struct dm_map *map, bool changed)
+{
+	if (changed)
+		map->work.last_ms = loop_now_ms(map->maps->event);
 }
 
 static int check_config(const struct plane_map_config *config, struct fault *fault)
@@ -51,12 +58,13 @@ static void store_settings(struct dm_map *map, const struct plane_map_config *co
 
 	if (strcmp(spec->options.selector, map->spec.options.selector) != 0) {
 		map->kernel.selector = DM_SELECTOR_UNTRIED;
-		map->work.changed = true;
+		dm_map_note_change(map, true);
 	}
-	map->work.changed |= spec->policy != map->spec.policy ||
-			     spec->lun.read_only != map->spec.lun.read_only ||
-			     spec->options.allow_direct_use != map->spec.options.allow_direct_use ||
-			     strcmp(config->name, map->name) != 0;
+	dm_map_note_change(map, spec->policy != map->spec.policy ||
+					spec->lun.read_only != map->spec.lun.read_only ||
+					spec->options.allow_direct_use !=
+						map->spec.options.allow_direct_use ||
+					strcmp(config->name, map->name) != 0);
 	snprintf(map->name, sizeof(map->name), "%s", config->name);
 	snprintf(map->wwid, sizeof(map->wwid), "%s", config->wwid);
 	map->spec = *spec;
@@ -90,7 +98,7 @@ struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_con
 	for (size_t i = 0; i < map->path_count; i++) {
 		if (has_path_id(config, map->paths[i].path.path_id))
 			continue;
-		map->work.changed |= map->paths[i].listed;
+		dm_map_note_change(map, map->paths[i].listed);
 		map->kernel.locked = dm_map_is_locked(map); /* see keep_unknown_disks() */
 		if (dropped)
 			dropped(maps->owner, &map->paths[i]);
@@ -109,10 +117,10 @@ static void note_path(struct dm_map *map, struct kernel_path *path)
 
 	if (history->device != device || history->sequence != sequence) {
 		*history = (struct path_history){ .device = device, .sequence = sequence };
-		map->work.changed = true;
+		dm_map_note_change(map, true);
 	}
 	/* A path that became usable may not be in the table yet. */
-	map->work.changed |= path->usable && !history->usable;
+	dm_map_note_change(map, path->usable && !history->usable);
 	history->usable = path->usable;
 	history->withdrawn &= !path->usable;
 	history->failed &= history->reinstate_seq == path->path.reinstate_seq;

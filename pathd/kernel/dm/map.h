@@ -63,10 +63,9 @@ struct dm_map_work {
 	uint64_t goal;        /* dm_map_goal(); a change resets both backoffs */
 	struct backoff failures; /* loads that have failed or skipped a path */
 	struct backoff repairs;  /* other loads, renames and rejected messages */
-	bool changed; /* the desired state has changed in a way that may need a table load */
-	bool urgent;  /* load without waiting for further changes */
-	bool stale;   /* the status must be read again */
-	bool reread;  /* the table must be read again as well */
+	bool urgent;             /* load without waiting for further changes */
+	bool stale;              /* the status must be read again */
+	bool reread;             /* the table must be read again as well */
 	bool read_only_loaded; /* a uevent has reported a read-only table that is not cached yet */
 	bool finding_user;     /* the job of dm_map_find_user() is in flight */
 	bool report_users;     /* call map_clients() after the next status read */
@@ -280,7 +279,9 @@ void dm_map_free(struct dm_map *map);
 const char *dm_uuid_wwid(const char *uuid);
 
 /* desired-table.c */
-/** Bring the history of the paths up to date, and set ->work.changed if necessary. */
+/** If @changed, note that the desired state may need a table load, which waits for more changes. */
+void dm_map_note_change(struct dm_map *map, bool changed);
+/** Bring the history of the paths up to date, and note any such change. */
 void dm_map_note_paths(struct dm_map *map);
 /** Find a path by its ID, or a listed path by its device. Return NULL if there is none. */
 struct kernel_path *dm_map_path(const struct dm_map *map, uint32_t path_id);

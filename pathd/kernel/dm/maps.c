@@ -188,13 +188,9 @@ int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *faul
 	assert(size_sectors != 0);
 	if (result < 0)
 		return result;
-	map->work.changed |= size_sectors != map->size_sectors;
+	dm_map_note_change(map, size_sectors != map->size_sectors);
 	map->size_sectors = size_sectors;
 	dm_map_note_paths(map);
-	if (map->work.changed) {
-		map->work.changed = false;
-		map->work.last_ms = dm_maps_now_ms(map->maps);
-	}
 	/* Report the no-path state that the map already has. */
 	if (first) {
 		map->callbacks.no_path = map->outage.no_path;
