@@ -23,7 +23,7 @@ struct job_request {
 	char uuid[DM_UUID_MAX];
 	char name[DM_NAME_MAX];
 	struct dm_table *table; /* APPLY: desired; STATUS: previously read, or NULL */
-	dev_t *others;          /* disks of the same LUN that are not paths of the map */
+	dev_t *others;          /* disks of the same LUN that are not in the table */
 	size_t other_count;
 	uint64_t max_transfer_kib; /* APPLY: limit for disks that are added; 0: none */
 	bool write_cache;          /* APPLY: disks that are added must accept flushes */

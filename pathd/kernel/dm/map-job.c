@@ -405,13 +405,26 @@ static void on_applied(struct pool_job *pool_job)
 	dm_map_update(map);
 }
 
+/* A disk can be in use while its path is down, and the kernel checks only the disks of the table. */
+static void list_other_disks(const struct dm_map *map, struct job_request *request)
+{
+	request->others = memory_new_array(map->other_count + map->path_count, sizeof(dev_t));
+	for (size_t i = 0; i < map->other_count; i++)
+		request->others[request->other_count++] = map->others[i];
+	if (map->kernel.device.exists || map->spec.options.allow_direct_use)
+		return;
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].device != 0 &&
+		    !dm_table_find(request->table, map->paths[i].device))
+			request->others[request->other_count++] = map->paths[i].device;
+}
+
 void dm_map_start_apply(struct dm_map *map)
 {
 	struct job *job = new_job(map, JOB_APPLY, on_applied);
 
 	job->request.table = dm_map_desired_table(map);
-	job->request.others = dm_copy_devices(map->others, map->other_count);
-	job->request.other_count = map->other_count;
+	list_other_disks(map, &job->request);
 	job->request.shared = map->spec.options.allow_direct_use;
 	job->request.write_cache = map->spec.lun.write_cache_reported;
 	job->request.max_transfer_kib = (uint64_t)map->spec.lun.max_transfer_blocks *

@@ -755,6 +755,18 @@ static void directly_used_lun_gets_no_map(void **state)
 	expect("create abcd; ", "ABCD");
 }
 
+static void lun_used_through_failed_path_gets_no_map(void **state)
+{
+	set_used_disk(1);
+	publish("fA");
+	expect("", "");
+	publish("FAA");
+	expect("", "");
+	set_used_disk(0);
+	publish("FAAA");
+	expect("create bcd; ", "BCD");
+}
+
 static void directly_used_lun_gets_map_if_second_user_is_allowed(void **state)
 {
 	set_used_disk(2);
@@ -1620,6 +1632,7 @@ int main(void)
 		TEST(first_usable_path_is_loaded_without_waiting_for_more),
 		TEST(reused_device_number_is_not_loaded),
 		TEST(directly_used_lun_gets_no_map),
+		TEST(lun_used_through_failed_path_gets_no_map),
 		TEST(directly_used_lun_gets_map_if_second_user_is_allowed),
 		TEST(directly_used_disk_is_not_added_to_map),
 		TEST(load_does_not_recreate_a_map_that_was_just_removed),
