@@ -216,6 +216,16 @@ bool disks_are_deleting(const struct disks *disks, const struct disk_port *port)
 /** Like disks_delete(), unless the device is in use. */
 void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun);
 /**
+ * disks_unbind_unused - remove a block device, but keep its SCSI device. Does nothing if the disk is
+ * open or was ever written. Blocks, so call it in a worker thread.
+ * @sequence: as in struct disk
+ */
+void disks_unbind_unused(dev_t device, uint64_t sequence);
+/** Returns whether the LUN has a SCSI device without a block device, as after that function. */
+bool disks_is_unbound(const struct disks *disks, const struct disk_port *port, uint64_t lun);
+/** Restores the block device of such a LUN. ->changed() follows. */
+void disks_bind(struct disks *disks, const struct disk_port *port, uint64_t lun);
+/**
  * Claims or releases all disks of a port. The udev rules keep other software away from claimed
  * disks. Claim a port before its first scan.
  */
@@ -224,8 +234,11 @@ void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed
 void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool claimed);
 /**
  * Exempts one disk from its port's claim, or undoes that. The exemption is removed with the device.
+ * A new exemption includes disks_bind().
  */
 void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool exempt);
+/** Returns whether the claim of its port covers the disk, even if an earlier daemon has set it. */
+bool disks_is_claimed(const struct disks *disks, const struct disk_port *port, uint64_t lun);
 /**
  * disks_claim_identity - claim all current and future disks of the same LUN as @device. The udev
  * rules match them by WWID.

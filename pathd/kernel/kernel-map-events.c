@@ -138,8 +138,10 @@ static void on_load_error(void *owner, uint32_t map_id, const struct fault *faul
 	if (map && fault->code == -EBUSY)
 		kernel_map_refused(plane, map);
 	dm_maps_device(plane->kernel_maps, map_id, device);
-	if (map && !device[0])
+	if (map && !device[0]) {
 		map->create_failed = true;
+		kernel_new_disks_update(plane, map);
+	}
 	plane->events->map_load_error(plane->owner, map_id, fault);
 }
 
@@ -154,6 +156,7 @@ static void on_loaded(void *owner, uint32_t map_id)
 	if (map->callbacks.error.code != -ELOOP) /* a load does not end that problem */
 		plane->events->map_load_error(plane->owner, map_id, &(struct fault){ 0 });
 	map->create_failed = false;
+	kernel_new_disks_update(plane, map);
 }
 
 static void on_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
@@ -188,4 +191,5 @@ const struct dm_maps_events kernel_maps_events = {
 	.remove_failed = on_remove_failed,
 	.removed = on_removed,
 	.session_is_idle = session_is_idle,
+	.remove_disk = disks_unbind_unused,
 };

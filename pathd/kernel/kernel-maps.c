@@ -223,6 +223,7 @@ static int publish_table(struct plane *plane, struct dm_map *map, struct fault *
 	size_sectors = kernel_table_make(map->paths, map->path_count, wanted_sectors(map),
 					 map->size_sectors);
 	kernel_map_avoid_unresponsive(plane, map);
+	kernel_new_disks_update(plane, map);
 	/* Do not create the map before it has a disk, but keep it when the last one is removed. */
 	if (!dm_map_is_published(map) && !has_listed_path(map))
 		return 0;

@@ -67,11 +67,95 @@ void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_s
 			disks_ignore_writes(plane->disks, disk->device);
 }
 
+/*
+ * A LUN whose plain disk is in use gets no map. The disks of its new paths are then of no use, and
+ * LVM ignores all disks that share a WWID, so it would lose the volume group. The job that tries to
+ * create the map therefore removes them (dm/job.c). The functions below select and restore them.
+ */
+
+static const struct kernel_session *iscsi_session_of(struct plane *plane,
+						     const struct kernel_path *path)
+{
+	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
+
+	return session && session->has_port && session->kind == PLANE_FOUND_ISCSI ? session : NULL;
+}
+
+static bool has_older_disk(const struct dm_map *map, const struct kernel_path *path)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (&map->paths[i] != path && map->paths[i].device != 0 &&
+		    map->paths[i].sequence <= path->sequence)
+			return true;
+	return false;
+}
+
+static enum path_disk classify(struct plane *plane, const struct dm_map *map,
+			       const struct kernel_path *path)
+{
+	const struct kernel_session *session = iscsi_session_of(plane, path);
+
+	if (!session)
+		return PATH_DISK_KEPT;
+	if (path->device == 0)
+		return disks_is_unbound(plane->disks, &session->port, path->path.lun)
+			       ? PATH_DISK_REMOVED
+			       : PATH_DISK_KEPT;
+	return map->create_failed && has_older_disk(map, path) &&
+			       disks_is_claimed(plane->disks, &session->port, path->path.lun)
+		       ? PATH_DISK_REMOVABLE
+		       : PATH_DISK_KEPT;
+}
+
+/* Without a usable path, no job tries to create the map, so the users are checked here. */
+static bool needs_removed_disks(struct plane *plane, const struct dm_map *map)
+{
+	if (map->kernel.device.exists || map->spec.options.allow_direct_use)
+		return true;
+	if (plane->kernel_maps->held) /* the path whose disk is in use may not be adopted yet */
+		return false;
+	for (size_t i = 0; i < map->path_count; i++) {
+		const struct kernel_path *path = &map->paths[i];
+
+		if (dm_map_path_is_active(path) ||
+		    (path->device != 0 && dm_maps_device_held(plane->kernel_maps, path->device)))
+			return false;
+	}
+	return true;
+}
+
+void kernel_new_disks_update(struct plane *plane, struct dm_map *map)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		map->paths[i].disk = classify(plane, map, &map->paths[i]);
+	if (!dm_map_has_removed_disk(map))
+		return;
+	timer_set_earlier(plane->plain_poll,
+			  loop_now_ms(sd_event_source_get_event(plane->plain_poll)) + POLL_MS);
+	if (!needs_removed_disks(plane, map))
+		return;
+	/* The sd driver sends commands to a new disk, so its session must be up. */
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].disk == PATH_DISK_REMOVED && map->paths[i].reachable)
+			disks_bind(plane->disks, &iscsi_session_of(plane, &map->paths[i])->port,
+				   map->paths[i].path.lun);
+}
+
+static void poll_removed_disks(struct plane *plane)
+{
+	struct dm_map *map;
+
+	list_for_each(map, &plane->kernel_maps->all, node)
+		if (dm_map_has_removed_disk(map) && !map->kernel.device.exists)
+			kernel_map_touch(plane, map);
+}
+
 int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct plane *plane = owner;
 	struct kernel_session *session;
 
+	poll_removed_disks(plane);
 	list_for_each(session, &plane->session_list, node) {
 		if (!session->mapped)
 			continue;

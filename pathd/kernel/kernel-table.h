@@ -27,6 +27,13 @@ enum path_trial {
 	PATH_KEPT_FAILED, /* it has failed after the no-path deadline */
 };
 
+/** What happens to a path's disk while the LUN is in use without a map; see kernel-plain-disks.c. */
+enum path_disk {
+	PATH_DISK_KEPT,
+	PATH_DISK_REMOVABLE, /* it is new, and was never released to the host */
+	PATH_DISK_REMOVED,
+};
+
 /** What has happened to a listed path. It is reset if the path gets another disk or is unlisted. */
 struct path_history {
 	/* at the last dm_map_publish() */
@@ -61,6 +68,7 @@ struct kernel_path {
 	dev_t device;          /* 0: none */
 	uint64_t sequence;     /* diskseq of the device */
 	uint64_t size_sectors; /* of the device */
+	enum path_disk disk;
 	/* state in the desired table */
 	bool listed;
 	bool usable; /* implies ->listed */
@@ -86,6 +94,7 @@ static inline struct dm_maps_path kernel_path_entry(const struct kernel_path *pa
 		.usable = path->usable && !path->history.failed &&
 			  path->history.trial != PATH_KEPT_FAILED,
 		.disconnected = path->disconnected,
+		.removable = path->disk == PATH_DISK_REMOVABLE,
 		.group = path->path.group,
 	};
 }

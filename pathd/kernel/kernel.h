@@ -323,6 +323,8 @@ void kernel_plain_disks_check(struct plane *plane, struct kernel_session *sessio
 /** Do not treat earlier writes to the session's disks as evidence of a current user. */
 void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_session *session);
 int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *owner);
+/** Set ->disk in the map's paths, and restore their removed disks once the map can use them. */
+void kernel_new_disks_update(struct plane *plane, struct dm_map *map);
 
 /* kernel-port-timeouts.c: ports of other transports. These do nothing without ->has_remote_port. */
 /** Set the port's timeouts: those of its maps if only maps use it, otherwise the original ones. */

@@ -34,6 +34,7 @@ struct dm_maps_path {
 	 * active after a load, and on a connected session a different LUN might respond.
 	 */
 	bool disconnected;
+	bool removable; /* remove the disk if another disk of the table prevents the map */
 	uint32_t group; /* from the policy's plan; lower is preferred */
 };
 
@@ -62,6 +63,8 @@ struct dm_maps_events {
 	void (*removed)(void *owner, struct dm_map *map);
 	/** Optional. Returns true only if the session is known to have no I/O. Must be cheap. */
 	bool (*session_is_idle)(void *owner, uint32_t session_id);
+	/** Removes the disk of a ->removable path, unless it is in use. Runs in a worker thread. */
+	void (*remove_disk)(dev_t device, uint64_t sequence);
 };
 
 /**

@@ -293,8 +293,22 @@ static const char *second_user_hint(dev_t device)
 static int refuse_second_user(struct job *job, const char *user, const char *detail,
 			      const char *hint)
 {
-	return fault_set(&job->result.fault, -EBUSY, "map %s was not created: %s%s (%s)",
-			 job->request.name, user, detail, hint);
+	const char *removal = job->request.has_removed_disk
+				      ? ", so pathd has removed its new, unused disks"
+				      : "";
+
+	return fault_set(&job->result.fault, -EBUSY, "map %s was not created%s: %s%s (%s)",
+			 job->request.name, removal, user, detail, hint);
+}
+
+/* The disks that are in use were skipped, so they are no longer in the table. */
+static void remove_new_disks(const struct job *job)
+{
+	const struct dm_table *table = job->request.table;
+
+	for (size_t i = 0; i < table->path_count; i++)
+		if (table->paths[i].removable)
+			job->request.remove_disk(table->paths[i].device, table->paths[i].sequence);
 }
 
 static bool is_foreign_holder(void *owner, const char *uuid)
@@ -333,9 +347,11 @@ static int skip_held_paths(struct job *job, const struct dm_table *present)
 
 	if (!skip_paths(job, present, is_held))
 		return some_gone;
-	if (!result->device.exists && !job->request.shared)
+	if (!result->device.exists && !job->request.shared) {
+		remove_new_disks(job);
 		return refuse_second_user(job, dm_job_skip_reason(job), "",
 					  "allow-second-user = yes in [map] disables this check");
+	}
 	set_text(&result->other_user, dm_job_skip_reason(job));
 	return 1;
 }

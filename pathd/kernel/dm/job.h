@@ -36,6 +36,8 @@ struct job_request {
 	bool for_users;         /* STATUS: its open count was requested */
 	bool check_other_users; /* STATUS: also check for users that bypass the map */
 	bool had_other_user;    /* STATUS: the previous check found such a user */
+	bool has_removed_disk;  /* APPLY: an earlier job has removed the disk of a path */
+	void (*remove_disk)(dev_t device, uint64_t sequence); /* APPLY: see struct dm_maps_events */
 };
 
 /** Output of a job. */

@@ -431,6 +431,8 @@ void dm_map_start_apply(struct dm_map *map)
 					map->spec.lun.block_size / 1024;
 	job->request.skip_held_first = map->work.failures.attempts > 0;
 	job->renames = map->kernel.device.exists && strcmp(map->kernel.device.name, map->name) != 0;
+	job->request.has_removed_disk = dm_map_has_removed_disk(map);
+	job->request.remove_disk = map->maps->events->remove_disk;
 	job->request.exists = map->kernel.device.exists;
 	job->request.queues = map->kernel.table && map->kernel.table->queue;
 	if (!map->kernel.device.exists)

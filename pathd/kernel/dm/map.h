@@ -186,6 +186,14 @@ static inline bool dm_map_is_published(const struct dm_map *map)
 	return map->size_sectors != 0;
 }
 
+static inline bool dm_map_has_removed_disk(const struct dm_map *map)
+{
+	for (size_t i = 0; i < map->path_count; i++)
+		if (map->paths[i].disk == PATH_DISK_REMOVED)
+			return true;
+	return false;
+}
+
 struct dm_watch;
 
 /** Only counters.c uses this. */

@@ -42,6 +42,7 @@ static void add_group(struct dm_table *table, const struct dm_maps_config *confi
 			.group = table->group_count,
 			.active = path->usable,
 			.unverified = !path->usable && !path->disconnected,
+			.removable = path->removable,
 		};
 	}
 	table->group_count++;

@@ -31,6 +31,7 @@ struct dm_table_path {
 	bool active;         /* desired: may handle I/O; read: not failed */
 	bool in_use;         /* read: the kernel has selected its group for I/O */
 	bool unverified;     /* desired: unverified, so it must be omitted from any load */
+	bool removable;      /* desired: see struct dm_maps_path */
 };
 
 struct dm_table {

@@ -14,6 +14,7 @@ enum action {
 	ACTION_RESCAN,
 	ACTION_DELETE,
 	ACTION_DELETE_UNUSED,
+	ACTION_BIND,
 	ACTION_SET_RUNNING,
 	ACTION_TIMEOUTS,
 	ACTION_DEPTH,
@@ -103,6 +104,9 @@ static void run_action(struct pool_job *pool_job)
 		case ACTION_DELETE_UNUSED:
 			if (!exclusive_open_is_busy(&job->addresses[i]))
 				sysfs_write_attribute(&job->addresses[i], "delete", "1");
+			break;
+		case ACTION_BIND:
+			sd_driver_bind(&job->addresses[i]);
 			break;
 		case ACTION_SET_RUNNING:
 			set_running(&job->addresses[i]);
@@ -215,6 +219,12 @@ void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint
 
 	if (sdev && !sdev->deleting)
 		act_on(disks, sdev, ACTION_DELETE_UNUSED);
+}
+
+void disks_bind(struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	if (disks_is_unbound(disks, port, lun))
+		act_on(disks, find(disks, port, lun), ACTION_BIND);
 }
 
 static void act_on_all(struct disks *disks, struct port *port, enum action action)

@@ -261,8 +261,24 @@ void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_
 	if (excepted)
 		mark_sdev(disks, sdev, false);
 	sdev_marker_path(disks, sdev, EXCEPT, path);
-	if (set_marker(path, excepted))
-		trigger(disks, sdev->port, sdev, excepted ? "add" : "change");
+	if (!set_marker(path, excepted))
+		return;
+	trigger(disks, sdev->port, sdev, excepted ? "add" : "change");
+	if (excepted)
+		disks_bind(disks, port, lun);
+}
+
+bool disks_is_claimed(const struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	const struct sdev *sdev =
+		disk_table_find(&disks->table, &(struct disk_address){ .port = *port, .lun = lun });
+	char claim[MARK_SIZE], exemption[MARK_SIZE];
+
+	if (!sdev)
+		return false;
+	port_marker_path(disks, sdev->port, claim);
+	sdev_marker_path(disks, sdev, EXCEPT, exemption);
+	return access(claim, F_OK) == 0 && access(exemption, F_OK) < 0;
 }
 
 void claims_sdev_removed(const struct disks *disks, const struct sdev *sdev)

@@ -11,6 +11,7 @@
  * - scan.c creates devices by scanning.
  * - states.c polls device states.
  * - actions.c writes to sysfs.
+ * - sd-driver.c removes and restores the block device of a SCSI device.
  * - realloc-requests.c makes the kernel reallocate the requests of a disk.
  * - claims.c maintains the claim marker files for udev.
  * - exclusive-open.c detects exclusive users of a disk.
@@ -264,3 +265,7 @@ int disks_listen_open(struct disks *disks, struct fault *fault);
 /** Reread all devices if a local shortage may have made the event loop miss a change. */
 void disks_resync_after_shortage(struct disks *disks);
 void disks_listen_close(struct disks *disks);
+
+/* sd-driver.c */
+/** Bind the sd driver to a device that has no driver, and log a failure. Blocks. */
+void sd_driver_bind(const struct disk_address *address);

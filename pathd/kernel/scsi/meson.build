@@ -18,6 +18,7 @@ disks_lib = static_library(
     'reset.c',
     'same-lun.c',
     'scan.c',
+    'sd-driver.c',
     'sg-command.c',
     'sg-send.c',
     'states.c',

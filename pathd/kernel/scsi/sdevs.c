@@ -100,6 +100,7 @@ static struct sdev *add_sdev(struct disks *disks, const struct disk_address *add
 	if (!sdev)
 		return NULL;
 	sdev->is_disk = is_disk;
+	sdev->probed = disks->opening;
 	note_luns(disks, port, scan_expects(port, address->lun));
 	return sdev;
 }
@@ -222,6 +223,7 @@ static bool set_block(struct disks *disks, struct sdev *sdev, dev_t device, cons
 		return false;
 	drop_block(disks, sdev);
 	sdev->block = device;
+	sdev->probed = true;
 	snprintf(sdev->block_name, sizeof(sdev->block_name), "%s", name);
 	return true;
 }

@@ -38,7 +38,7 @@ fails_with "logout --all fails for the session whose disk is in use" "disk-in-us
 check "logout --all logs out of the other session" wait_until 30 eval '[ "$(disks_of)" = "$disk" ]'
 check "the LVM volume is still readable" reads /dev/group/files
 fails_with "a second login reports that LVM prevents the map" "device-not-ready:$disk" ctl login "$iqn"
-check "the second disk reappears" wait_until 30 eval '[ -n "$(disks_of 2)" ]'
+check "the new disk is removed while LVM uses the LUN" wait_until 30 eval 'has_problem map-load-failed removed && [ -z "$(disks_of 2)" ]'
 settle
 check "the suggested vgchange command succeeds" vgchange -an --devices "/dev/$disk"
 check "the map is created once LVM releases the disk" wait_map 2 60 || exit

@@ -474,6 +474,24 @@ void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_
 {
 }
 
+bool disks_is_claimed(const struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	return host_of(port)->claimed;
+}
+
+void disks_unbind_unused(dev_t device, uint64_t sequence)
+{
+}
+
+bool disks_is_unbound(const struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	return false;
+}
+
+void disks_bind(struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+}
+
 void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed)
 {
 	/* udev must see the claim when the first command creates a disk. */
