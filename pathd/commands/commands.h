@@ -164,7 +164,8 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 int manager_session_drop(struct manager *manager, uint32_t session_id, struct fault *fault);
 
 /**
- * manager_persistent_remove - delete stored logins. Their sessions are kept.
+ * manager_persistent_remove - delete stored logins. Their sessions are kept, unless they have
+ * never logged in.
  * @portal: NULL for all portals of the target
  * @from: the interface that the logins are bound to; "": unbound logins; NULL: any
  *

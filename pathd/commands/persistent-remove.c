@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The commands that delete and acknowledge stored logins. The session of a deleted login remains
- * until the host reboots.
+ * until the host reboots, unless it has not logged in since the boot.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -39,6 +39,29 @@ static void note_removed(const struct login_record *record, const char *portal)
 	removed_note(record->target->manager, "stored login to", name);
 }
 
+static struct session *find_session(const struct login_record *record)
+{
+	struct session *session;
+
+	list_for_each(session, &record->target->sessions, of_target)
+		if (session->nexus.login_id == record->id)
+			return session;
+	return NULL;
+}
+
+/* A later login would attach volumes that the administrator no longer expects on this host. */
+static void release_session(struct session *session)
+{
+	session->nexus.login_id = 0;
+	if (!login_has_succeeded(session) && list_empty(&session->login_commands)) {
+		session_remove_after_drain(session);
+		return;
+	}
+	login_update_acknowledgement(session);
+	login_keep_for_boot(session);
+	previous_credentials_store(session);
+}
+
 static void apply(const struct command_change *change)
 {
 	const struct removal *removal = change->data;
@@ -56,13 +79,9 @@ static void apply(const struct command_change *change)
 		iscsi_address_format(&record->address, false, portal);
 		command_part(change->command, portal, "removed", NULL);
 		note_removed(record, portal);
-		list_for_each(session, &record->target->sessions, of_target)
-			if (session->nexus.login_id == record->id) {
-				session->nexus.login_id = 0;
-				login_update_acknowledgement(session);
-				login_keep_for_boot(session);
-				previous_credentials_store(session);
-			}
+		session = find_session(record);
+		if (session)
+			release_session(session);
 		login_record_free(record);
 	}
 	target = target_find(manager, removal->target_name);
@@ -148,16 +167,6 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 }
 
 /* ---- acknowledging ---- */
-
-static struct session *find_session(const struct login_record *record)
-{
-	struct session *session;
-
-	list_for_each(session, &record->target->sessions, of_target)
-		if (session->nexus.login_id == record->id)
-			return session;
-	return NULL;
-}
 
 static bool can_acknowledge(const struct removal *selection, const struct login_record *record)
 {

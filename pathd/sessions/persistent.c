@@ -15,6 +15,7 @@
 #include "util/memory.h"
 #include "util/run-state.h"
 #include "maps/paths/paths.h"
+#include "maps/records/records.h"
 
 static struct run_key logout_key(const struct login_record *record)
 {
@@ -79,6 +80,23 @@ void login_set_logged_out(const struct session *session, bool logged_out)
 
 	if (record)
 		set_logged_out(record, logged_out);
+}
+
+/* The next daemon adopts a kernel session, but a session of the engine leaves no other trace. */
+void login_note_connected(const struct session *session)
+{
+	const struct manager *manager = session->nexus.manager;
+
+	if (!manager->setup.plane_ops->host)
+		run_state_set(manager->setup.run_state,
+			      notes_nexus_key(&session->nexus, "connected"), "");
+}
+
+bool login_has_succeeded(const struct session *session)
+{
+	return session->nexus.ever_connected ||
+	       run_state_get(session->nexus.manager->setup.run_state,
+			     notes_nexus_key(&session->nexus, "connected"));
 }
 
 bool logins_use_fallback(const struct target *target)

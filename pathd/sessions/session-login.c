@@ -389,6 +389,7 @@ static void on_success(struct session *session, const struct login_result *resul
 	session_note_auth(session);
 	if (!session->kept_for_boot)
 		login_keep_for_boot(session);
+	login_note_connected(session);
 	session->nexus.ever_connected = true;
 	login_update_acknowledgement(session);
 	settle_failed_siblings(session);

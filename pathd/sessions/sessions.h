@@ -308,6 +308,9 @@ void login_drop_for_boot(struct session *session);
 /** Sets whether the next daemon skips the persistent login of @session, until the host reboots. */
 void login_set_logged_out(const struct session *session, bool logged_out);
 bool login_is_logged_out(const struct login_record *record);
+/** Returns whether the session has logged in since the host booted; see login_note_connected(). */
+bool login_has_succeeded(const struct session *session);
+void login_note_connected(const struct session *session);
 /**
  * Gives a new session the boot-scoped record and previous credentials that an earlier daemon stored
  * for its slot.

@@ -218,6 +218,14 @@ exits "restart: logout without a daemon: exit status 20" 20 -m node -T "$iqn" -p
 start_pathd
 exits "restart: logout of the session that is being restored" 0 -m node -T "$iqn" -p "$a" -u
 equals "restart: the session is not restored later" "$(ctl session list --json | jq --arg a "$a" '[.sessions[] | select(.portal == $a)] | length')" 0
+attempts_at() { ctl session list --json | jq --arg portal "$1" '[.sessions[] | select(.portal == $portal)] | length'; } # PORTAL
+exits "deleted record: create the record" 0 -m node -T "$iqn.gone" -p "$a" -o new
+exits "deleted record: set automatic startup" 0 -m node -T "$iqn.gone" -o update -n node.startup -v automatic
+end_pathd
+start_pathd
+equals "deleted record: pathd tries to log in" "$(attempts_at "$a")" 1
+exits "deleted record: the record is deleted" 0 -m node -T "$iqn.gone" -o delete
+equals "deleted record: the login attempts have stopped" "$(attempts_at "$a")" 0
 exits "login with connection refused: exit status 4" 4 -m node -T "$iqn" -p "$a" -l
 exits "discovery with connection refused: exit status 4" 4 -m discovery -t st -p "$a"
 if grep -rqE 'one-way-secret|another-secret' "$work/pathd.log" "$work/state" "$work/run" 2>/dev/null; then

@@ -228,8 +228,13 @@ bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record
 	return false;
 }
 
-static int delete_record(const struct adm *adm, const struct record *record, struct fault *fault)
+static int delete_record(const struct adm *adm, const struct adm_sessions *sessions,
+			 const struct record *record, struct fault *fault)
 {
+	for (size_t i = 0; i < sessions->retry_count; i++)
+		if (is_used(&(struct adm_sessions){ .items = &sessions->retries[i], .count = 1 },
+			    record))
+			adm_session_stop_retry(&sessions->retries[i]);
 	if (adm_login_is_persistent(record) && adm_login_unpersist(adm, record, fault) < 0)
 		return fault->code;
 	return record_delete(adm->directory, record, fault);
@@ -249,11 +254,7 @@ static enum adm_status delete_one(const struct adm *adm, const struct adm_sessio
 				 record_get(record, "node.name"),
 				 record_get(record, "node.conn[0].address"),
 				 record_get(record, "node.conn[0].port"));
-	for (size_t i = 0; i < sessions->retry_count; i++)
-		if (is_used(&(struct adm_sessions){ .items = &sessions->retries[i], .count = 1 },
-			    record))
-			adm_session_stop_retry(&sessions->retries[i]);
-	if (delete_record(adm, record, &fault) < 0 && fault.code != -ENOENT)
+	if (delete_record(adm, sessions, record, &fault) < 0 && fault.code != -ENOENT)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (!adm_login_is_persistent(record))
 		adm_login_warn_if_stored(adm, record);
@@ -288,7 +289,7 @@ void adm_nodes_delete_unused(const struct adm *adm, const struct record_list *no
 		return;
 	for (size_t i = 0; i < nodes->count; i++)
 		if (!is_used(&sessions, nodes->records[i]))
-			delete_record(adm, nodes->records[i], &fault);
+			delete_record(adm, &sessions, nodes->records[i], &fault);
 }
 
 /* ---- printing ---- */

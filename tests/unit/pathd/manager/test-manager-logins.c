@@ -676,6 +676,33 @@ static void a_restart_logs_in_again(void **state)
 	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
+static void removing_a_stored_login_stops_its_attempts(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct manager_login_options persistent = { .persistent = true };
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
+
+	fixture_log_in(fixture, &persistent);
+	fixture->portals[1].behavior = FIXTURE_DENIES;
+	reboot(fixture);
+	fixture_run(fixture, has_three_up);
+	assert_int_equal(status_of(fixture).sessions, 4);
+	assert_int_equal(manager_persistent_remove(fixture->manager, FIXTURE_TARGET, NULL, NULL,
+						   &reply, NULL),
+			 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(status_of(fixture).sessions, 3);
+	assert_int_equal(status_of(fixture).sessions_up, 3);
+	fixture_restart(fixture);
+	assert_int_equal(status_of(fixture).sessions, 3);
+}
+
+static bool has_one_up(struct fixture *fixture)
+{
+	return status_of(fixture).sessions_up == 1;
+}
+
 static void reboot_restores_only_persistent_logins(void **state)
 {
 	struct fixture *fixture = *state;
@@ -692,6 +719,7 @@ static void reboot_restores_only_persistent_logins(void **state)
 	fixture_wait(fixture, &result);
 	reboot(fixture);
 	assert_int_equal(status_of(fixture).sessions, 1);
+	fixture_run(fixture, has_one_up);
 	reply = fixture_reply(&result);
 	assert_int_equal(manager_persistent_remove(fixture->manager, FIXTURE_TARGET, NULL, NULL,
 						   &reply, NULL),
@@ -739,6 +767,7 @@ int main(void)
 		ROW(discovery_retries_with_another_chap_algorithm),
 		ROW(new_portal_credentials_apply_to_its_logins),
 		ROW(a_restart_logs_in_again),
+		ROW(removing_a_stored_login_stops_its_attempts),
 		ROW(reboot_restores_only_persistent_logins),
 	};
 
