@@ -134,7 +134,7 @@ static enum adm_status update(const struct adm *adm, struct record *source)
 	const struct adm_options *options = adm->options;
 	enum adm_status status;
 
-	if (options->setting_count == 0 || !options->settings[options->setting_count - 1].value)
+	if (options->setting_count == 0)
 		return adm_error(adm, ADM_INVALID, "Update requires name and value.");
 	status = adm_record_update(adm, source);
 	return status == ADM_DONE ? save(adm, source) : status;
@@ -178,11 +178,14 @@ static enum adm_status delete_source(const struct adm *adm, const struct record 
 	return ADM_DONE;
 }
 
-/* `-m discovery` always starts from the defaults in iscsid.conf, even if a record exists. */
+/* `-m discovery -t` always starts from the defaults in iscsid.conf, even if a record exists. */
 static enum adm_status save_and_discover(const struct adm *adm, struct record *existing,
 					 struct record *fresh, const struct adm_portal *portal)
 {
-	struct record *source = adm->options->mode == ADM_DISCOVERY || !existing ? fresh : existing;
+	struct record *source = (adm->options->mode == ADM_DISCOVERY && adm->options->type) ||
+						!existing
+					? fresh
+					: existing;
 	enum adm_status status = ADM_DONE;
 
 	if (!(adm->options->operations & ADM_NONPERSISTENT)) {
@@ -197,7 +200,10 @@ static enum adm_status save_and_discover(const struct adm *adm, struct record *e
 
 static bool runs_discovery(const struct adm_options *options)
 {
-	return options->discover || (options->mode == ADM_DISCOVERY && options->type);
+	if (!options->portal)
+		return false;
+	return options->discover ||
+	       (options->mode == ADM_DISCOVERY && (options->type || options->login));
 }
 
 static enum adm_status run_operation(const struct adm *adm, struct record *existing,
@@ -205,8 +211,15 @@ static enum adm_status run_operation(const struct adm *adm, struct record *exist
 {
 	const unsigned int operations = adm->options->operations;
 
+	if (!existing && !adm->options->type)
+		return adm_error(adm, ADM_INVALID, "Discovery record [%s,%u] not found!",
+				 portal->address, portal->port);
 	if (runs_discovery(adm->options))
 		return save_and_discover(adm, existing, fresh, portal);
+	if (adm->options->mode == ADM_DISCOVERY && (operations & (ADM_NEW | ADM_UPDATE)))
+		return adm_error(adm, ADM_INVALID,
+				 "discovery mode cannot create or update a discovery record; use "
+				 "`-m discoverydb -t st`");
 	if (operations & ADM_NEW) {
 		if (save(adm, fresh) != ADM_DONE)
 			return ADM_NO_RECORD;
@@ -217,10 +230,14 @@ static enum adm_status run_operation(const struct adm *adm, struct record *exist
 	if (!existing)
 		return adm_error(adm, ADM_NO_RECORD, "Discovery record [%s,%u] not found.",
 				 portal->address, portal->port);
-	if (operations & ADM_UPDATE)
+	if (operations == ADM_UPDATE)
 		return update(adm, existing);
-	if (operations & ADM_DELETE)
+	if (operations == ADM_DELETE)
 		return delete_source(adm, existing, portal);
+	if (operations & ~(unsigned int)ADM_SHOW)
+		return adm_error(adm, ADM_INVALID,
+				 "Operation is not supported: a discovery record takes one of "
+				 "new, delete, update and show");
 	return adm_record_print(adm, existing);
 }
 
@@ -232,9 +249,7 @@ static enum adm_status check_type(const struct adm *adm, const char *type)
 		return adm_error(
 			adm, ADM_NOTHING_FOUND,
 			"Could not get list of targets from firmware: not supported by pathd");
-	return adm_error(adm,
-			 strcmp(type, "isns") == 0 || strcmp(type, "slp") == 0 ? ADM_NOT_SUPPORTED
-									       : ADM_INVALID,
+	return adm_error(adm, ADM_NOT_SUPPORTED,
 			 "discovery type %s is not supported, only sendtargets; for iSNS, "
 			 "see `pathctl isns`",
 			 type);
@@ -257,7 +272,7 @@ enum adm_status adm_discovery(struct adm *adm)
 	if (fault.code < 0 ||
 	    record_list_read(adm->directory, RECORD_SENDTARGETS, &sources, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
-	if (!options->type && !options->portal)
+	if (!options->type && !options->portal && !(options->operations & ~(unsigned int)ADM_SHOW))
 		return list(adm, &sources);
 	if (!options->portal)
 		return adm_error(adm, ADM_INVALID, "Please specify portal as <ipaddr>[:<ipport>]");

@@ -202,7 +202,7 @@ static enum adm_status update_records(const struct adm *adm,
 		const char *interface = interface_at(adm, i % interface_count(adm));
 		const struct record *existing = record_of(&nodes, found, interface);
 
-		if ((operations & (existing ? ADM_UPDATE : ADM_NEW)) &&
+		if ((operations & (existing ? ADM_UPDATE : ADM_NEW | ADM_UPDATE)) &&
 		    save_node(adm, discovery_portal, found, interface, existing, &fault) < 0)
 			status = adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	}
@@ -222,11 +222,12 @@ static void print(const struct adm *adm, const struct result *result)
 	for (size_t i = 0; i < result->count; i++) {
 		const struct found *found = &result->items[i];
 
-		if (adm->options->print != 1)
-			adm_node_print_flat(adm, found->target, &found->portal);
-		for (size_t j = 0; adm->options->print == 1 && j < interface_count(adm); j++)
-			adm_tree_print(adm, &tree, found->target, &found->portal,
-				       interface_at(adm, j));
+		for (size_t j = 0; j < interface_count(adm); j++)
+			if (adm->options->print == 1)
+				adm_tree_print(adm, &tree, found->target, &found->portal,
+					       interface_at(adm, j));
+			else
+				adm_node_print_flat(adm, found->target, &found->portal);
 	}
 }
 
@@ -264,8 +265,8 @@ static enum adm_status log_in(const struct adm *adm, const struct adm_portal *di
 	return status;
 }
 
-enum adm_status adm_discover(const struct adm *adm, const struct record *source,
-			     const struct adm_portal *portal)
+static enum adm_status discover(const struct adm *adm, const struct record *source,
+				const struct adm_portal *portal)
 {
 	cleanup(free_result) struct result result = { 0 };
 	unsigned int operations = adm->options->operations;
@@ -281,7 +282,7 @@ enum adm_status adm_discover(const struct adm *adm, const struct record *source,
 	}
 	if (result.count == 0)
 		return adm_error(adm, ADM_NOTHING_FOUND, "No portals found");
-	if (!(operations & (ALL | ADM_NONPERSISTENT)))
+	if (operations == 0)
 		operations = ALL;
 	if (operations & ALL)
 		status = update_records(adm, portal, &result, operations);
@@ -289,4 +290,33 @@ enum adm_status adm_discover(const struct adm *adm, const struct record *source,
 	if (status == ADM_DONE && adm->options->login)
 		status = log_in(adm, portal, &result);
 	return status;
+}
+
+/* Without -I, open-iscsi binds the nodes to every iface for TCP, and to the default one only if there is none. */
+enum adm_status adm_discover(const struct adm *adm, const struct record *source,
+			     const struct adm_portal *portal)
+{
+	cleanup(record_list_free) struct record_list ifaces = { 0 };
+	struct adm_options options = *adm->options;
+	struct adm bound = *adm;
+	struct fault fault = { 0 };
+
+	if (options.interface_count == 0 &&
+	    record_list_read(adm->directory, RECORD_IFACE, &ifaces, &fault) < 0)
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
+	for (size_t i = 0; i < ifaces.count; i++) {
+		const char *name = record_get(ifaces.records[i], "iface.iscsi_ifacename");
+
+		if (strcmp(name, ADM_DEFAULT_IFACE) == 0 ||
+		    strcmp(record_get(ifaces.records[i], "iface.transport_name"), "tcp") != 0)
+			continue;
+		if (options.interface_count == ADM_INTERFACES_MAX)
+			return adm_error(
+				adm, ADM_INVALID,
+				"cannot bind the nodes to more than %d ifaces; select some with -I",
+				ADM_INTERFACES_MAX);
+		options.interfaces[options.interface_count++] = name;
+	}
+	bound.options = &options;
+	return discover(&bound, source, portal);
 }

@@ -118,7 +118,9 @@ static enum adm_status create_iface(const struct adm *adm, const char *name)
 	if (!iface || record_set(iface, "iface.iscsi_ifacename", name, &fault) < 0 ||
 	    record_set(iface, "iface.transport_name", "tcp", &fault) < 0)
 		return adm_error(adm, ADM_NO_MEMORY, "%s", fault.text);
-	status = save(adm, iface);
+	status = adm_record_update(adm, iface);
+	if (status == ADM_DONE)
+		status = save(adm, iface);
 	if (status == ADM_DONE)
 		fprintf(adm->out, "New interface %s added\n", name);
 	return status;
@@ -162,7 +164,7 @@ static enum adm_status update(const struct adm *adm, const char *name, struct re
 	struct fault fault = { 0 };
 	enum adm_status status;
 
-	if (options->setting_count == 0 || !options->settings[options->setting_count - 1].value)
+	if (options->setting_count == 0)
 		return adm_error(adm, ADM_INVALID, "Update requires name, value, and iface.");
 	if (is_builtin(name))
 		return adm_error(adm, ADM_INVALID,
@@ -246,13 +248,15 @@ enum adm_status adm_iface(struct adm *adm)
 	struct fault fault = { 0 };
 
 	if (!name && (options->operations & ~(unsigned int)ADM_SHOW))
-		return adm_error(adm, ADM_NO_SUCH_SESSION, "No interface passed in.");
+		return adm_error(adm,
+				 options->operations == ADM_NEW ? ADM_NO_SUCH_SESSION : ADM_INVALID,
+				 "No interface passed in.");
 	if (options->operations & (ADM_NEW | ADM_UPDATE | ADM_DELETE))
 		lock = record_lock(adm->directory, &fault);
 	if (fault.code < 0 || record_list_read(adm->directory, RECORD_IFACE, &ifaces, &fault) < 0 ||
 	    add_builtin(adm, &ifaces, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
-	if (!name || (options->operations == 0 && options->print > 0))
+	if (!name || (!(options->operations & ~(unsigned int)ADM_SHOW) && options->print > 0))
 		return list(adm, &ifaces, name);
 	for (size_t i = 0; i < ifaces.count; i++)
 		if (strcmp(record_get(ifaces.records[i], "iface.iscsi_ifacename"), name) == 0)

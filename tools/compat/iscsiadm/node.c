@@ -93,7 +93,7 @@ static enum adm_status update(const struct adm *adm, const struct record_list *n
 	const struct adm_options *options = adm->options;
 	enum adm_status first = ADM_DONE;
 
-	if (options->setting_count == 0 || !options->settings[options->setting_count - 1].value)
+	if (options->setting_count == 0)
 		return adm_error(adm, ADM_INVALID, "update requires name and value");
 	/* A value that is invalid for one record is invalid for all, so stop at the first. */
 	for (size_t i = 0; i < nodes->count && first != ADM_INVALID; i++) {
@@ -111,7 +111,7 @@ static enum adm_status show(const struct adm *adm, const struct record_list *nod
 			   (options->operations & ADM_SHOW);
 	struct adm_tree tree = { 0 };
 
-	if (options->print > 1)
+	if (options->print > 1 && !whole)
 		return adm_error(adm, ADM_INVALID, "Invalid info level %d. Try 0 or 1.",
 				 options->print);
 	for (size_t i = 0; i < nodes->count; i++) {

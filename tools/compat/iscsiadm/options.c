@@ -8,6 +8,8 @@
 
 #include "options.h"
 
+#define RECORD_OPERATIONS (ADM_NEW | ADM_DELETE | ADM_UPDATE | ADM_SHOW)
+
 static const struct option long_options[] = {
 	{ "mode", required_argument, NULL, 'm' },
 	{ "portal", required_argument, NULL, 'p' },
@@ -33,19 +35,30 @@ static const struct option long_options[] = {
 	{ "sync", no_argument, NULL, 'y' },
 	{ "version", no_argument, NULL, 'V' },
 	{ "help", no_argument, NULL, 'h' },
+	/* These have no effect, but decide which abbreviations are unique. */
+	{ "killiscsid", required_argument, NULL, 'k' },
+	{ "submode", required_argument, NULL, 'C' },
+	{ "ip", required_argument, NULL, 'a' },
+	{ "packetsize", required_argument, NULL, 'b' },
+	{ "count", required_argument, NULL, 'c' },
+	{ "interval", required_argument, NULL, 'i' },
+	{ "index", required_argument, NULL, 'x' },
+	{ "portal_type", optional_argument, NULL, 'A' },
 	{ 0 },
 };
+
+static const char short_options[] = ":A:a:b:C:c:Dd:H:hI:i:k:L:lm:n:o:P:p:Rr:SsT:t:U:uVv:Wx:";
 
 /* The options that each mode accepts in addition to -m and -d. */
 static const struct {
 	const char *name;
 	const char *letters;
 } modes[] = {
-	[ADM_DISCOVERY] = { "discovery", "SIPntplovW" },
+	[ADM_DISCOVERY] = { "discovery", "DSIPntplovW" },
 	[ADM_DISCOVERYDB] = { "discoverydb", "DSIPntplovW" },
 	[ADM_NODE] = { "node", "RsPIlSonvupTULW" },
-	[ADM_SESSION] = { "session", "PRrusonvS" },
-	[ADM_IFACE] = { "iface", "HIPnvo" },
+	[ADM_SESSION] = { "session", "PRrusonvSi" },
+	[ADM_IFACE] = { "iface", "HIPnvoabci" },
 	[ADM_FIRMWARE] = { "fw", "lWnv" },
 	[ADM_HOST] = { "host", "HPo" },
 };
@@ -61,6 +74,8 @@ static const struct {
 	{ "nonpersistent", ADM_NONPERSISTENT },
 	{ "apply", ADM_APPLY },
 	{ "applyall", ADM_APPLY },
+	{ "login", ADM_FLASH_NODE },
+	{ "logout", ADM_FLASH_NODE },
 };
 
 static int read_mode(const char *text, struct adm_options *out, struct fault *fault)
@@ -77,34 +92,39 @@ static int read_mode(const char *text, struct adm_options *out, struct fault *fa
 			 text);
 }
 
+/* Like open-iscsi, ignores an unknown operation after a known one. Guides have `-o new -o del`. */
 static int read_operation(const char *text, struct adm_options *out, struct fault *fault)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(operations); i++)
-		if (strcmp(operations[i].name, text) == 0) {
+		if (strcmp(operations[i].name, text) == 0)
 			out->operations |= operations[i].operation;
-			return 0;
-		}
-	return fault_set(fault, -EINVAL, "can not recognize operation: '%s'", text);
+	return out->operations
+		       ? 0
+		       : fault_set(fault, -EINVAL, "can not recognize operation: '%s'", text);
 }
 
-/* -n and -v come in pairs, in either order. */
+/* -n and -v come in pairs, in either order. A half without a partner is replaced or ignored. */
 static int read_setting(int letter, const char *text, struct adm_options *out, struct fault *fault)
 {
-	struct adm_setting *last = out->setting_count > 0 ? &out->settings[out->setting_count - 1]
-							  : NULL;
-	const char **half;
+	struct adm_setting *next = &out->settings[out->setting_count];
 
-	if (!last || (last->name && last->value)) {
-		if (out->setting_count == ADM_SETTINGS_MAX)
-			return fault_set(fault, -EINVAL, "at most %d --name options are allowed",
-					 ADM_SETTINGS_MAX);
-		last = &out->settings[out->setting_count++];
-	}
-	half = letter == 'n' ? &last->name : &last->value;
-	if (*half)
-		return fault_set(fault, -EINVAL, "update requires name and value");
-	*half = text;
+	if (out->setting_count == ADM_SETTINGS_MAX)
+		return fault_set(fault, -EINVAL, "at most %d --name options are allowed",
+				 ADM_SETTINGS_MAX);
+	*(letter == 'n' ? &next->name : &next->value) = text;
+	out->setting_count += next->name && next->value;
 	return 0;
+}
+
+/* open-iscsi treats an unknown type as if none was given. */
+static const char *known_type(const char *text)
+{
+	static const char *const types[] = { "st", "sendtargets", "isns", "slp", "fw" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++)
+		if (strcmp(types[i], text) == 0)
+			return text;
+	return NULL;
 }
 
 static int read_interface(const char *text, struct adm_options *out, struct fault *fault)
@@ -126,8 +146,6 @@ static int read_interface(const char *text, struct adm_options *out, struct faul
 static const char **text_at(int letter, struct adm_options *out)
 {
 	switch (letter) {
-	case 't':
-		return &out->type;
 	case 'T':
 		return &out->target;
 	case 'p':
@@ -190,6 +208,9 @@ static int read_option(int letter, const char *text, struct adm_options *out, st
 		return read_setting(letter, text, out, fault);
 	case 'I':
 		return read_interface(text, out, fault);
+	case 't':
+		out->type = known_type(text);
+		return 0;
 	case 'P':
 		out->print = atoi(text);
 		return 0;
@@ -202,35 +223,90 @@ static int read_option(int letter, const char *text, struct adm_options *out, st
  * Rejects options that the mode does not accept. Callers use this error to detect support for an
  * option.
  */
-static int validate(const char *given, const struct adm_options *out, struct fault *fault)
+static int check_letters(const char *given, enum adm_mode mode, struct fault *fault)
 {
-	const char *letters = out->has_mode ? modes[out->mode].letters : NULL;
-
-	if (out->setting_count > 0 && !out->settings[out->setting_count - 1].name)
-		return fault_set(fault, -EINVAL, "update requires name and value");
-	if (out->version || !letters)
-		return 0;
 	for (; *given; given++)
-		if (*given != 'm' && *given != 'd' && !strchr(letters, *given))
+		if (*given != 'm' && *given != 'd' && !strchr(modes[mode].letters, *given))
 			return fault_set(fault, -EINVAL,
 					 "%s mode: option '-%c' is not allowed/supported",
-					 modes[out->mode].name, *given);
+					 modes[mode].name, *given);
+	return 0;
+}
+
+/* ---- choosing one action ---- */
+
+static int check_single_operation(const struct adm_options *out, unsigned int allowed,
+				  struct fault *fault)
+{
+	if ((out->operations & ~allowed) || (out->operations & (out->operations - 1)))
+		return fault_set(fault, -EINVAL,
+				 "operation is not supported: %s mode takes only one of the "
+				 "operations that `iscsiadm --help` lists for it",
+				 modes[out->mode].name);
+	return 0;
+}
+
+/* The order of precedence is -L, -U, `-o new`, -R, -s. Other combinations are errors. */
+static int choose_node_action(struct adm_options *out, struct fault *fault)
+{
+	const bool for_all = out->login_all || out->logout_all;
+
+	if (for_all || out->operations == ADM_NEW)
+		out->rescan = out->stats = out->login = out->logout = false;
+	if (out->rescan)
+		out->stats = false;
+	if (out->rescan || out->stats)
+		out->login = out->logout = false;
+	if (for_all || out->rescan || out->stats)
+		out->operations = 0;
 	if (out->login && out->logout)
 		return fault_set(fault, -EINVAL,
 				 "Invalid parameters. Both login and logout passed in");
-	return 0;
+	if ((out->login || out->logout) && out->operations)
+		return fault_set(fault, -EINVAL,
+				 "Invalid parameters. Login/logout and op passed in");
+	return check_single_operation(out, RECORD_OPERATIONS, fault);
+}
+
+static int choose_session_action(struct adm_options *out, struct fault *fault)
+{
+	if (out->operations == ADM_NEW && !out->session)
+		return fault_set(fault, -EINVAL, "session mode: this operation requires --sid");
+	if (!out->session && !out->logout) /* only lists sessions, or applies -R or -s */
+		out->operations = 0;
+	if (out->operations != ADM_NEW)
+		return choose_node_action(out, fault);
+	/* Here, `-o new` is a login, which has a lower precedence than the creation of a record. */
+	out->operations = 0;
+	out->login = out->add_session = true;
+	return choose_node_action(out, fault);
+}
+
+static int choose_action(struct adm_options *out, struct fault *fault)
+{
+	if (out->mode == ADM_DISCOVERY || out->mode == ADM_DISCOVERYDB)
+		return 0;
+	if (out->interface_count > 1) /* only a discovery uses several */
+		out->interface_count = 1;
+	if (out->mode == ADM_NODE)
+		return choose_node_action(out, fault);
+	if (out->mode == ADM_SESSION)
+		return choose_session_action(out, fault);
+	return out->mode == ADM_IFACE
+		       ? check_single_operation(out, RECORD_OPERATIONS | ADM_APPLY, fault)
+		       : 0;
 }
 
 int adm_options_parse(int argc, char **argv, struct adm_options *out, struct fault *fault)
 {
+	unsigned int given_modes = 0;
 	char given[64] = "";
 	size_t count = 0;
 	int letter;
 
 	*out = (struct adm_options){ .print = -1 };
 	optind = 0; /* makes glibc reinitialize getopt */
-	while ((letter = getopt_long(argc, argv, ":RlDVhm:p:P:T:H:I:U:L:d:r:n:v:o:sSt:uW",
-				     long_options, NULL)) != -1) {
+	while ((letter = getopt_long(argc, argv, short_options, long_options, NULL)) != -1) {
 		if (letter == ':')
 			return fault_set(fault, -EINVAL, "option requires an argument -- '%c'",
 					 optopt);
@@ -241,6 +317,13 @@ int adm_options_parse(int argc, char **argv, struct adm_options *out, struct fau
 			given[count++] = (char)letter;
 		if (read_option(letter, optarg, out, fault) < 0)
 			return -EINVAL;
+		if (letter == 'm')
+			given_modes |= 1U << out->mode;
+		if (!out->has_mode && (out->version || out->help))
+			return 0;
 	}
-	return validate(given, out, fault);
+	for (enum adm_mode mode = 0; mode < ARRAY_SIZE(modes); mode++)
+		if ((given_modes & 1U << mode) && check_letters(given, mode, fault) < 0)
+			return -EINVAL;
+	return out->has_mode ? choose_action(out, fault) : 0;
 }

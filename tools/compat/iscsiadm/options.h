@@ -25,6 +25,7 @@ enum adm_operation {
 	ADM_SHOW = 8,
 	ADM_NONPERSISTENT = 16,
 	ADM_APPLY = 32,
+	ADM_FLASH_NODE = 64, /* login and logout, which only the host mode has */
 };
 
 #define ADM_SETTINGS_MAX 64   /* our own limit */
@@ -33,7 +34,7 @@ enum adm_operation {
 /** -n NAME -v VALUE */
 struct adm_setting {
 	const char *name;
-	const char *value; /* NULL if -v is missing */
+	const char *value;
 };
 
 /** The strings point into argv, or are NULL. */
@@ -69,6 +70,9 @@ struct adm_options {
 
 /**
  * adm_options_parse - parse the command line, ignoring arguments that are not options.
+ *
+ * If several actions are given, @out has only the one that open-iscsi would perform. Except in a
+ * discovery, ->operations has at most one flag.
  *
  * Returns 0, or -EINVAL in @fault.
  */

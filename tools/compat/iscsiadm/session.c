@@ -219,7 +219,7 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 	return results ? first : ADM_NO_MEMORY;
 }
 
-/* With -r, an operation applies to the session's node record, and `-o new` adds a session. */
+/* With -r, an operation applies to the session's node record, and a login adds a session. */
 static enum adm_status run_on_node(const struct adm *adm, const struct adm_session_item *item)
 {
 	struct adm_options options = *adm->options;
@@ -232,10 +232,6 @@ static enum adm_status run_on_node(const struct adm *adm, const struct adm_sessi
 	options.portal = adm_portal_format(&item->portal, portal);
 	options.interfaces[0] = iface;
 	options.interface_count = 1;
-	if (options.operations & ADM_NEW) {
-		options.operations = 0;
-		options.login = options.add_session = true;
-	}
 	node.options = &options;
 	return adm_node(&node);
 }
@@ -245,10 +241,8 @@ static enum adm_status run(struct adm *adm, const struct adm_sessions *sessions)
 	const struct adm_options *options = adm->options;
 
 	if (options->session && !options->logout && !options->rescan && !options->stats &&
-	    (options->operations || options->print <= 0))
+	    (options->operations || options->login || options->print <= 0))
 		return run_on_node(adm, &sessions->items[0]);
-	if (options->operations & ~(unsigned int)ADM_SHOW)
-		return adm_error(adm, ADM_INVALID, "session mode: this operation requires --sid");
 	if (options->logout)
 		return adm_sessions_log_out(adm, sessions);
 	if (options->rescan)

@@ -235,11 +235,12 @@ static const struct mode modes[] = {
 	{ 'W', .run = reset_wwids },
 	{ 't', .run = print_config },
 	{ 'T', .run = print_config },
-	{ 'r', .run = reload },
 	{ 'u', .run = udev_path, .standalone = true },
 	{ 'U', .run = udev_map, .standalone = true },
 	{ 0, .run = create_maps }, /* the default */
 };
+
+static const struct mode reload_mode = { .run = reload };
 
 static void help(FILE *out)
 {
@@ -259,7 +260,7 @@ static void help(FILE *out)
 	      "  -i       Create the map of DEVICE even if the wwids file does not list it\n"
 	      "  -R N     With -f, retry N times while the map is in use\n"
 	      "  -h       Show this help\n"
-	      "Accepted, but not needed with pathd: -B, -e, -q\n",
+	      "Accepted, but not needed with pathd: -B, -D, -e, -M, -q\n",
 	      out);
 }
 
@@ -272,35 +273,47 @@ static const struct mode *find_mode(int letter)
 	return mode;
 }
 
-/* Returns the selected mode, or NULL for a usage error or for -h (then *letter is 'h'). */
+/*
+ * Returns the selected mode, or NULL for a usage error or for -h (then *letter is 'h'). As in
+ * multipath-tools, the last mode counts, except that -h and -t end the command line. -d and -r only
+ * modify the creation of maps, and arguments after the device are ignored.
+ */
 static const struct mode *parse(int argc, char **argv, struct run *run, int *letter)
 {
 	const struct mode *mode = find_mode(0);
-	bool dry = false;
+	bool dry = false, reloads = false;
+	int unsupported = 0;
 
 	optind = 0; /* makes glibc reinitialize getopt */
 	opterr = 0;
-	while ((*letter = getopt(argc, argv, "aBcCdeFfhil::p:qR:rTtUuv:Wwb:")) != -1) {
-		if (*letter == 'b' || *letter == 'p')
-			fprintf(run->errors, "pathd does not support -%c; see pathd.conf(5)\n",
-				*letter);
-		if (strchr("bph?", *letter))
+	while ((*letter = getopt(argc, argv, "aBcCdDeFfhil::M:p:qR:rTtUuv:Wwb:")) != -1) {
+		if (strchr("h?", *letter) || (*letter == 'v' && !isdigit((unsigned char)*optarg)))
 			return NULL;
+		if (*letter == 't')
+			return find_mode('t');
+		if (*letter == 'b' || *letter == 'p')
+			unsupported = *letter;
 		if (*letter == 'R')
 			run->retries = atoi(optarg);
 		run->ignores_wwids |= *letter == 'i';
 		if (*letter == 'v')
 			run->names = atoi(optarg) == 1;
 		if (*letter == 'l')
-			run->checked = optarg != NULL;
+			run->checked = optarg && *optarg == 'l';
 		dry |= *letter == 'd';
+		reloads |= *letter == 'r';
 		if (find_mode(*letter)->letter)
 			mode = find_mode(*letter);
 	}
 	run->device = argv[optind];
-	if ((mode->device && !run->device) || (run->device && argv[optind + 1]))
+	if (mode->letter)
+		return mode->device && !run->device ? NULL : mode;
+	if (unsupported) {
+		fprintf(run->errors, "pathd does not support -%c; see pathd.conf(5)\n",
+			unsupported);
 		return NULL;
-	return dry && (mode->run == create_maps || mode->run == reload) ? find_mode('l') : mode;
+	}
+	return dry ? find_mode('l') : reloads ? &reload_mode : mode;
 }
 
 int multipath_main(int argc, char **argv, FILE *out, FILE *errors)

@@ -48,6 +48,39 @@ stop_daemons() {
 	return 0
 }
 
+# save_baseline, then "try COMMAND...": prints how COMMAND changes the records, sessions and maps, and undoes that.
+# It also prints the sorted output of iscsiadm, unless it fails. The baseline has one session to $none, at $first.
+records() {
+	(cd /etc/iscsi && grep -rE '^(node.session.(scan|nr_sessions)|iface.initiatorname|discovery.sendtargets.reopen_max) ' \
+		nodes ifaces send_targets 2>/dev/null | grep -v '<empty>')
+	kernel_state | grep -v '^disk '
+}
+save_baseline() { cp -a /etc/iscsi "$work/baseline" && baseline=$(records | sort) && kernel_baseline=$(kernel_state | sort); }
+restore_baseline() {
+	rm -rf /etc/iscsi/* && cp -a "$work"/baseline/* /etc/iscsi/
+	[ "$(kernel_state | sort)" != "$kernel_baseline" ] || return 0
+	if [[ $kernel_baseline = *map* ]]; then
+		multipath -r && await 2 'with 2 paths'
+	else
+		iscsiadm -m session -u
+		iscsiadm -m node -T $none -p $first -I default -l
+	fi
+}
+try() {
+	local status output now
+	output=$("$@" 2>/dev/null)
+	status=$?
+	[[ $1 != iscsiadm || $status != 0 || $output = *usage:* || $output = *'[-hV]'* ]] ||
+		grep -E '^(Log|New|Resc|Stats|Target:|tcp|10\.|iscsiadm|node.name|iface.iscsi_ifacename|discovery.type|default)' <<<"$output" | sort
+	[ "$1" = iscsiadm ] || settle
+	now=$(records | sort)
+	if [ "$now" != "$baseline" ]; then
+		diff <(echo "$baseline") <(echo "$now") | grep '^[<>] .'
+		restore_baseline >/dev/null 2>&1
+	fi
+	return $status
+}
+
 # ---- results ----
 
 # Prints "session TARGET ADDRESS", "disk TARGET ADDRESS LUN" and "map UUID NAME with N paths".
