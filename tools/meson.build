@@ -25,6 +25,7 @@ open_iscsi_needs = [tools_dep]
 open_iscsi_lib = static_library(
   'open-iscsi',
   files(
+    'lib/open-iscsi/original.c',
     'lib/open-iscsi/record-files.c',
     'lib/open-iscsi/record-keys.c',
     'lib/open-iscsi/record-list.c',

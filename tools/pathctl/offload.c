@@ -5,86 +5,38 @@
 #include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "host/adapter-flash.h"
 
 #include "lib/json.h"
+#include "lib/open-iscsi/original.h"
 #include "lib/open-iscsi/record.h"
 #include "pathctl/import/machine.h"
 
-/* Exit statuses of iscsiadm(8), and that of a shell for a missing program. */
+/* Exit statuses of iscsiadm(8). */
 #define SESSION_EXISTS 15
 #define NO_OBJECTS_FOUND 21
-#define NOT_INSTALLED 127
 
-#define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 #define NODE(node, portal)                                                           \
 	WORDS("-m", "node", "-T", record_get(node, "node.name"), "-p", portal, "-I", \
 	      record_get(node, "iface.iscsi_ifacename"))
 #define SET_STARTUP(value) WORDS("-o", "update", "-n", "node.startup", "-v", value)
 
-/* ---- running iscsiadm ---- */
-
-static void execute(const char *const *object, const char *const *action, int errors)
-{
-	/* pathd-compat renames the original, and installs its own program as iscsiadm. */
-	static const char *const programs[] = { "iscsiadm.original", "/sbin/iscsiadm.original",
-						"iscsiadm", "/sbin/iscsiadm" };
-	char *argv[20] = { strdup("iscsiadm") };
-	size_t count = 1;
-
-	while (*object)
-		argv[count++] = strdup(*object++);
-	while (*action)
-		argv[count++] = strdup(*action++);
-	if (freopen("/dev/null", "w", stdout) && dup2(errors, STDERR_FILENO) >= 0)
-		for (size_t i = 0; i < ARRAY_SIZE(programs); i++)
-			execvp(programs[i], argv);
-	dprintf(errors, "cannot run iscsiadm: %s\n", strerror(errno));
-	_exit(NOT_INSTALLED);
-}
-
-/* Returns the exit status or a negative errno. Unless that is 0, @fault has the error output. */
-static int run_iscsiadm(const char *const *object, const char *const *action, struct fault *fault)
-{
-	cleanup(fclosep) FILE *errors = tmpfile();
-	cleanup(freep) char *text = NULL;
-	int status;
-	pid_t child;
-
-	fflush(NULL);
-	child = errors ? fork() : -1;
-	if (child == 0)
-		execute(object, action, fileno(errors));
-	if (child < 0 || waitpid(child, &status, 0) < 0)
-		return fault_set(fault, -errno, "cannot run iscsiadm: %s", strerror(errno));
-	if (!WIFEXITED(status))
-		return fault_set(fault, -EINTR, "iscsiadm was killed by signal %d",
-				 WTERMSIG(status));
-	rewind(errors);
-	text = machine_read_all(errors);
-	for (char *c = text; c && (c = strchr(c, '\n'));)
-		*c = ' ';
-	fault_set(fault, -EIO, "%.300s(exit status %d)", text ?: "", WEXITSTATUS(status));
-	return WEXITSTATUS(status);
-}
+/* ---- results of iscsiadm ---- */
 
 static const char *hint_for(int status)
 {
-	if (status == NOT_INSTALLED)
-		return "install open-iscsi; offload HBAs need it";
+	if (status == ORIGINAL_NOT_INSTALLED)
+		return "install open-iscsi; offload HBAs and iscsid's sessions need it";
 	if (status == NO_OBJECTS_FOUND)
 		return "check the adapter with `pathctl adapter list`, and create its node records with "
 		       "`iscsiadm -m discovery -t st -p ADDRESS -I IFACE`";
 	return "check the node record, and the log of iscsid (`journalctl -u iscsid`)";
 }
 
-/* Fills in a Result of the API from the outcome of run_iscsiadm(). */
+/* Fills in a Result of the API from the outcome of original_run(). */
 static void set_outcome(struct json_object *result, const char *detail, int status,
 			const struct fault *fault)
 {
@@ -125,9 +77,9 @@ static void log_in(const struct login *login, const char *const *object, bool is
 	json_add_text(result, "what", login->portal ?: login->target);
 	json_object_array_add(login->results, result);
 	if (is_record && (later || arguments_flag(login->arguments, "persistent")))
-		status = run_iscsiadm(object, SET_STARTUP("automatic"), &fault);
+		status = original_run(object, SET_STARTUP("automatic"), &fault);
 	if (status == 0 && !later)
-		status = run_iscsiadm(object, is_record ? WORDS("--login") : WORDS("-o", "login"),
+		status = original_run(object, is_record ? WORDS("--login") : WORDS("-o", "login"),
 				      &fault);
 	if (status == SESSION_EXISTS)
 		set_outcome(result, "already logged in", 0, NULL);
@@ -288,17 +240,15 @@ enum status offload_delete_persistent(struct context *context, const char *targe
 		json_object_array_add(login.results, result);
 		*found = true;
 		set_outcome(result, "node.startup of open-iscsi set to manual",
-			    run_iscsiadm(NODE(node, name), SET_STARTUP("manual"), &fault), &fault);
+			    original_run(NODE(node, name), SET_STARTUP("manual"), &fault), &fault);
 	}
 	return report_results(context, reply, "results", NULL);
 }
 
 static void log_out(struct json_object *result, struct json_object *session)
 {
-	const char *sid = json_object_get_string(member_of(session, "sid"));
 	struct fault fault = { 0 };
-	const int status = run_iscsiadm(WORDS("-m", "session", "-r", sid), WORDS("--logout"),
-					&fault);
+	const int status = original_log_out(number_of(session, "sid"), &fault);
 
 	set_outcome(result, "logged out with iscsiadm", status, &fault);
 }
