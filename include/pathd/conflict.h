@@ -10,8 +10,8 @@
  * (coexist-with-multipathd in pathd.conf, which gives pathd's maps another UUID prefix).
  *
  * Each time iscsid starts, it logs in again every kernel session that has a creator. pathd's
- * sessions have none, so each daemon manages only its own. pathd does not adopt iscsid's sessions
- * while iscsid is running.
+ * sessions have none, so each daemon reconnects only its own. pathd does not adopt iscsid's sessions
+ * while iscsid is running or socket-activated, and returns adopted ones when iscsid starts.
  *
  * This module never connects to their sockets, because socket activation would start them.
  */
@@ -55,6 +55,15 @@ void conflict_detect(const char *root, struct conflict *out);
  * The replacements in pathd-compat do not count.
  */
 int conflict_find_process(const char *root, const char *name);
+
+/**
+ * conflict_iscsid_listens - check whether an iscsid receives the kernel's iSCSI events.
+ *
+ * This also finds an iscsid in a container. The caller must itself have one socket for these
+ * events, as the kernel data plane has. Reads only /proc/net, so it never blocks. Returns 1, 0, or
+ * a negative errno.
+ */
+int conflict_iscsid_listens(const char *root);
 
 /**
  * conflict_check_start - check whether the kernel data plane may start.

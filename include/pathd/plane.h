@@ -218,8 +218,8 @@ struct plane_found {
 	char transport[16]; /* "iscsi", "fc", "sas", "virtio", "scsi_debug", … */
 	char name[64];      /* SCSI: target port name, stable across reboots if possible */
 	/*
-	 * SCSI: "iser" or the driver of an offload HBA, if the port is a session that iscsid or the
-	 * HBA has logged in. ->names then describes it, without ISID and slot. Otherwise "".
+	 * SCSI: "tcp", "iser" or the driver of an offload HBA, for a session that iscsid or the HBA has
+	 * logged in. ->names (without ISID and slot) and the CHAP flags describe it. Otherwise "".
 	 */
 	char driver[16];
 	/* For PLANE_FOUND_ISCSI: */
@@ -629,7 +629,7 @@ struct plane_events {
 	void (*session_hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** Optional. A session has lost its first packet of a period; see plane_packet_loss. */
 	void (*packet_lost)(void *owner);
-	/** A target port of another transport appeared after open(). See found(). */
+	/** A SCSI port appeared after open(). An adopted ->key has a new login: adopt it again. */
 	void (*nexus_found)(void *owner, const struct plane_found *found);
 	/** The LUNs of an adopted SCSI nexus, or the kernel's view of an iSCSI nexus, changed. */
 	void (*nexus_luns)(void *owner, uint32_t session_id);

@@ -53,8 +53,8 @@ struct logout_op {
 };
 
 /*
- * pathd cannot log out an offload session. It checks the session's users, and then fails it with
- * CAUSE_ADAPTER_LOGIN, so that the client runs iscsiadm.
+ * pathd cannot log out a session of iscsid or an HBA. It checks the session's users, and then fails
+ * it with CAUSE_ADAPTER_LOGIN, so that the client runs iscsiadm.
  */
 static bool is_left_to_client(const struct nexus *nexus,
 			      const struct manager_session_selector *which)

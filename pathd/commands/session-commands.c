@@ -39,8 +39,8 @@ int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault)
 	if (nexus_hardware_session(nexus))
 		return fault_set_cause(
 			fault, CAUSE_ADAPTER_LOGIN, -EOPNOTSUPP,
-			"session %u uses transport %s, so pathd cannot disconnect it; run "
-			"`iscsiadm -m node -T %s -p %s --logout`",
+			"session %u uses transport %s and belongs to iscsid or an HBA, so pathd cannot "
+			"disconnect it; run `iscsiadm -m node -T %s -p %s --logout`",
 			nexus->id, nexus_shown_transport(nexus), nexus_shown_target(nexus),
 			nexus->portal);
 	return fault_set_cause(

@@ -228,7 +228,7 @@ const struct option option_table[] = {
 	{ "daemon", "adopt", WORD(daemon.adopt, adoptions), "ours",
 	  "The kernel sessions that pathd adopts at startup, without interrupting their I/O. "
 	  "`ours` adopts those that pathd created. `all` also adopts those of iscsid, which must "
-	  "be stopped first.",
+	  "be masked first.",
 	  FIXED | KERNEL },
 	{ "daemon", "coexist-with-multipathd", BOOL(daemon.coexist_with_multipathd), "no",
 	  "Allows the kernel data plane while multipathd is running. You must also blacklist "

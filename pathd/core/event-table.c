@@ -322,7 +322,7 @@ static const struct event_row rows[] = {
 	{ EVENT_SESSION_NOT_ADOPTED, NULL, NULL, "session-not-adopted",
 	  "44c5171405894c83b745b25d09555cb4",
 	  "A kernel session to portal @PATHD_OBJECT@ belongs to another program",
-	  "pathd did not create the session and does not manage it. To adopt such sessions, stop "
+	  "pathd did not create the session and does not reconnect it. To adopt such sessions, stop "
 	  "iscsid and see adopt in pathd.conf(5)." },
 	{ EVENT_SESSION_REINSTATED_ELSEWHERE, NULL, NULL, "session-reinstated-elsewhere",
 	  "ebb87b1eec294776be8072ff1ea0541b",

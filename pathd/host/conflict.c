@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/netlink.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -209,6 +210,25 @@ void conflict_detect(const char *root, struct conflict *out)
 	out->multipathd = search_for(root, &multipathd, out->is_replacement, &out->multipathd_pid);
 	out->iscsid = search_for(root, &iscsid, false, &out->iscsid_pid);
 	multipath_conf_blacklists(root, &out->blacklists_iscsi, &out->blacklists_all);
+}
+
+/* Only a process with CAP_NET_ADMIN can join the group. iscsiadm also does so during a discovery. */
+int conflict_iscsid_listens(const char *root)
+{
+	cleanup(fclosep) FILE *file = NULL;
+	unsigned int protocol, groups, listeners = 0;
+	char path[PATH_MAX];
+	char line[256];
+
+	snprintf(path, sizeof(path), "%s/proc/net/netlink", root);
+	file = fopen(path, "re");
+	if (!file)
+		return -errno;
+	while (fgets(line, sizeof(line), file)) /* sk Eth Pid Groups … */
+		listeners += sscanf(line, "%*s %u %*s %x", &protocol, &groups) == 2 &&
+			     protocol == NETLINK_ISCSI && (groups & 1);
+	fclose(take(file));
+	return listeners > 1 && find_socket(root, iscsid.socket, false);
 }
 
 int conflict_check_start(const struct conflict *conflict, bool coexist, struct fault *fault)

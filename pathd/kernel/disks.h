@@ -41,13 +41,14 @@ struct disk {
 	enum disk_state state;
 };
 
-/** A non-iSCSI target port that has disks. */
+/** A target port that has disks, and that is not a session of pathd. */
 struct disk_target {
 	struct disk_port port;
 	char transport[16]; /* such as "fc", "sas", "virtio" or "usb"; "scsi" if unknown */
 	char name[64]; /* a stable name (WWPN, SAS address) if possible, else HOST:CHANNEL:TARGET */
 	char driver[16];                  /* as in struct plane_found */
 	struct plane_session_names names; /* valid with ->driver */
+	bool chap, mutual_chap;           /* the session has these credentials */
 };
 
 /** The timeouts of a remote port (see scsi/remote-port.h). 0 stands for the original value. */
@@ -69,7 +70,7 @@ struct disks_events {
 	void (*removed)(void *owner, const struct disk *disk);
 	/** The kernel reported a unit attention (SDEV_UA in a uevent). */
 	void (*attention)(void *owner, const struct disk *disk, uint8_t asc, uint8_t ascq);
-	/** A non-iSCSI port has gained disks or lost its last one. */
+	/** A port that is not a session of pathd has gained disks or lost its last one. */
 	void (*non_iscsi_port_changed)(void *owner, const struct disk_target *target);
 	/** The set of LUNs on a port has changed. */
 	void (*luns_changed)(void *owner, const struct disk_port *port);
@@ -78,18 +79,24 @@ struct disks_events {
 	 * not even have been sent to the target. Repeated every second, after disks_timeouts().
 	 */
 	void (*overdue)(void *owner, const struct disk_port *port, uint32_t waited_ms);
-	/** Returns whether pathd manages the iSER session of this SCSI host. Also called by disks_open(). */
+	/** Returns whether pathd manages the session of this SCSI host. Also called by disks_open(). */
 	bool (*owns_host)(void *owner, uint32_t host);
 };
 
 /**
- * disks_open - start tracking disks. Non-iSCSI ports are reported only with @all_transports. May
- * block, because it reads sysfs.
+ * disks_open - start tracking disks. Those of other transports than iSCSI are tracked only with
+ * @all_transports. May block, because it reads sysfs.
  */
 int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	       const struct disks_events *events, void *owner, struct disks **out,
 	       struct fault *fault);
 void disks_close(struct disks *disks);
+
+/**
+ * disks_check_host - handle a change of the result of ->owns_host(), or a new session whose SCSI
+ * host has the number of a removed one. Unlike the other functions, it makes callbacks directly.
+ */
+void disks_check_host(struct disks *disks, uint32_t host);
 
 /**
  * Returns true if fewer concurrent test reads are possible than intended. @fault then has the

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Finds and adopts existing kernel iSCSI sessions, and ports of other transports that have disks.
+ * Finds and adopts existing kernel iSCSI sessions, and the ports that pathd does not log in to:
+ * those of other transports, and the sessions of iscsid and of offload HBAs.
  */
 #include "kernel.h"
 
@@ -68,7 +69,16 @@ static void describe(struct plane *plane, const struct disk_target *target, stru
 	memcpy(out->name, target->name, sizeof(out->name));
 	memcpy(out->driver, target->driver, sizeof(out->driver));
 	out->names = target->names;
+	out->chap = target->chap;
+	out->mutual_chap = target->mutual_chap;
 	out->key = add_found(plane, &found);
+}
+
+static bool is_wanted(const struct plane *plane, const struct disk_target *target)
+{
+	if (target->driver[0] && !plane->coexists)
+		return true;
+	return plane->all_transports && strcmp(target->driver, "tcp") != 0;
 }
 
 static void adopt_port(void *owner, const struct disk_target *target)
@@ -76,6 +86,8 @@ static void adopt_port(void *owner, const struct disk_target *target)
 	const struct found_visitor *found_visitor = owner;
 	struct plane_found found;
 
+	if (!is_wanted(found_visitor->plane, target))
+		return;
 	describe(found_visitor->plane, target, &found);
 	found_visitor->visit(found_visitor->owner, &found);
 }
@@ -86,11 +98,10 @@ void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct p
 	struct found_visitor found_visitor = { plane, visit, owner };
 
 	netlink_sessions_found(plane->kernel_sessions, on_session, &found_visitor);
-	if (plane->all_transports)
-		disks_visit_targets(plane->disks, adopt_port, &found_visitor);
+	disks_visit_targets(plane->disks, adopt_port, &found_visitor);
 }
 
-/* Called when a non-iSCSI port has gained disks or lost its last one. */
+/* Called when a port that is not a session of pathd has gained disks or lost its last one. */
 void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *target)
 {
 	struct plane *plane = owner;
@@ -104,11 +115,54 @@ void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *tar
 	if (session && session->state == KERNEL_SESSION_UP && !has_disks) {
 		fault_set(&fault, -ENODEV, "the last disk of %s was removed", target->name);
 		kernel_session_down(plane, session, PLANE_DOWN_RESET, &fault);
+		kernel_session_drop_port(plane, session); /* the next port may have its address */
 	} else if (session && session->state == KERNEL_SESSION_UP) {
 		plane->events->nexus_luns(plane->owner, session->session_id);
-	} else if (has_disks && plane->all_transports) {
+	} else if (has_disks && is_wanted(plane, target)) {
 		describe(plane, target, &found);
 		plane->events->nexus_found(plane->owner, &found);
+	}
+}
+
+/*
+ * The paths of a new connection are unusable until they are verified. A map that does not queue would
+ * fail I/O that the kernel has held during the outage, so its paths stay unless they need a key.
+ */
+static bool may_interrupt(const struct plane *plane, const struct kernel_session *session)
+{
+	const struct dm_map *map;
+	bool all_queue = true;
+
+	list_for_each(map, &plane->kernel_maps->all, node)
+		for (size_t i = 0; i < map->path_count; i++) {
+			if (map->paths[i].path.session_id != session->session_id)
+				continue;
+			if (map->spec.protected)
+				return true;
+			all_queue &= map->spec.no_path != PLANE_NO_PATH_FAIL;
+		}
+	return all_queue;
+}
+
+/* After a login, the LUNs may be different ones, and the target may have dropped a registration. */
+void kernel_on_foreign_login(void *owner, uint32_t host, uint32_t sid)
+{
+	struct plane *plane = owner;
+	const struct kernel_session *session;
+	struct plane_found found = { .kind = PLANE_FOUND_SCSI, .running = true };
+	uint32_t own_sid;
+
+	list_for_each(session, &plane->session_list, node) {
+		if (!session->has_remote_port || session->port.host != host ||
+		    session->state != KERNEL_SESSION_UP ||
+		    !kernel_session_sid(plane, session->session_id, &own_sid) || own_sid != sid ||
+		    !may_interrupt(plane, session))
+			continue;
+		found.key = add_found(plane, &(struct kernel_found){ .kind = PLANE_FOUND_SCSI,
+								     .port = session->port });
+		kernel_maps_fail_session(plane, session->session_id);
+		plane->events->nexus_found(plane->owner, &found);
+		return;
 	}
 }
 
@@ -170,6 +224,11 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 				 "cannot adopt session or port %u: it no longer exists", key);
 	found = &plane->found[key - 1];
 	session = kernel_session_get(plane, config->session_id);
+	if (session->has_remote_port && found->kind == PLANE_FOUND_SCSI &&
+	    same_port(&session->port, &found->port)) {
+		session->nexus = config->nexus;
+		return 0;
+	}
 	if (session->state != KERNEL_SESSION_DOWN)
 		return fault_set(fault, -EBUSY, "cannot adopt session %u: it is already running",
 				 config->session_id);

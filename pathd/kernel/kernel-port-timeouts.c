@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Fast failover on ports that pathd does not log in to: iSER and offload sessions, and Fibre
+ * Fast failover on ports that pathd does not log in to: iscsid's and offload sessions, and Fibre
  * Channel. The kernel holds the I/O of a failed port until a timeout expires, so pathd shortens that
  * timeout while only maps use the port. As in kernel-hold.c, a port with a plain disk is an
  * exception, and keeps its original timeouts.
  *
  * Only sysfs is used here. The netlink commands with which kernel-hold.c releases held I/O crash
- * the kernel on transports other than iscsi_tcp, so these ports have no write drain.
+ * the kernel on transports other than iscsi_tcp, and a login with iscsid's ISID would close its
+ * connection, so these ports have no write drain.
  */
 #include "kernel.h"
 

@@ -170,6 +170,8 @@ static void on_attached(void *owner, uint32_t session_id, uint32_t nexus, uint32
 	if (!session || session->state != KERNEL_SESSION_STARTING || session->nexus != nexus)
 		return;
 	is_new = !session->has_port;
+	if (is_new)
+		disks_check_host(plane->disks, host);
 	kernel_session_set_port(plane, session, &port);
 	if (is_new)
 		kernel_login_burst_add(plane, session);
@@ -195,10 +197,14 @@ static void on_gone(void *owner, uint32_t session_id)
 	struct plane *plane = owner;
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 	struct fault fault;
+	bool had_port;
 
 	if (!session)
 		return;
+	had_port = session->has_port;
 	kernel_session_drop_port(plane, session);
+	if (had_port) /* iscsid may have taken the session back */
+		disks_check_host(plane->disks, session->port.host);
 	kernel_maps_touch_session(plane, session_id);
 	if (session->state == KERNEL_SESSION_DOWN) {
 		if (session->removal == KERNEL_REMOVAL_STARTED)
@@ -231,6 +237,7 @@ const struct netlink_sessions_events kernel_sessions_events = {
 	.is_releasing = kernel_hold_is_releasing,
 	.unresponsive = kernel_session_on_unresponsive,
 	.unit_attention = on_unit_attention,
+	.foreign_login = kernel_on_foreign_login,
 	.usage = kernel_session_usage,
 };
 

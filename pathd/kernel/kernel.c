@@ -86,14 +86,14 @@ static int check_other_daemons(struct plane *plane, const struct plane_config *c
 	const char *warning;
 
 	conflict_detect("", &conflict);
-	plane->skip_foreign = conflict.iscsid == CONFLICT_RUNNING;
+	plane->skip_foreign = conflict.iscsid != CONFLICT_ABSENT;
 	if (conflict_check_start(&conflict, config->coexist_with_multipathd, fault) < 0)
 		return fault->code;
 	warning = conflict_warning(&conflict, config->coexist_with_multipathd,
 				   config->all_transports);
 	if (warning)
 		log_line(LOG_LEVEL_WARNING, "%s", warning);
-	if (plane->skip_foreign)
+	if (conflict.iscsid == CONFLICT_RUNNING)
 		log_line(LOG_LEVEL_INFO, "iscsid is running and keeps its sessions; to migrate its "
 					 "sessions to pathd, run `pathctl import`");
 	return 0;
@@ -114,6 +114,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	plane->events = config->events;
 	plane->owner = config->owner;
 	plane->all_transports = config->all_transports;
+	plane->coexists = config->coexist_with_multipathd;
 	plane->last_rejected = &plane->first_rejected;
 	list_init(&plane->session_list);
 	list_init(&plane->dirty_maps);

@@ -130,7 +130,8 @@ struct plane {
 	struct disks *disks;
 	struct dm_maps *kernel_maps;
 	bool all_transports;
-	bool skip_foreign;                /* ignore the sessions of a running iscsid */
+	bool coexists;                    /* multipathd has the disks of iscsid's sessions */
+	bool skip_foreign;                /* do not adopt the sessions of iscsid */
 	uint64_t revalidation_seq;        /* number of revalidations started */
 	sd_event_source *delay_timer;     /* timer for the next delayed revalidation */
 	struct kernel_session **sessions; /* PLANE_SESSIONS_MAX entries */
@@ -282,6 +283,7 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 		       struct fault *fault);
 void kernel_adoption_end(struct plane *plane);
 void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *target);
+void kernel_on_foreign_login(void *owner, uint32_t host, uint32_t sid);
 
 /* kernel-disks.c */
 extern const struct disks_events kernel_disks_events;

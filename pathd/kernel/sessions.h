@@ -18,7 +18,7 @@
  *   reason. The kernel session remains.
  * - netlink_sessions_destroy(): if the session is not attached, the disks are removed and gone()
  *   follows. Otherwise it acts like a logout without @keep.
- * - Another program destroys the session: down(), then gone().
+ * - Another program destroys the session, or iscsid takes an adopted one back: down(), then gone().
  *
  * The session can be attached again with a socket that was logged in from user space only after
  * gone(), or after down() for a failed attach that was to create the kernel session. Until then,
@@ -57,6 +57,8 @@ struct netlink_sessions_events {
 	/** Optional. An Async Message has reported a unit attention. */
 	void (*unit_attention)(void *owner, uint32_t session_id, uint64_t lun, uint8_t asc,
 			       uint8_t ascq);
+	/** Optional. iscsid is completing a login of the kernel session @sid. */
+	void (*foreign_login)(void *owner, uint32_t host, uint32_t sid);
 	/** Describe the I/O of a session that has made no progress since @since_ms. */
 	struct iscsi_liveness_usage (*usage)(void *owner, uint32_t session_id, uint64_t since_ms);
 };
@@ -138,7 +140,7 @@ bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_
 bool netlink_sessions_sid(const struct netlink_sessions *sessions, uint32_t session_id,
 			  uint32_t *sid);
 
-/** Returns whether the SCSI host belongs to one of these sessions, or to one that can be adopted. */
+/** Returns whether the SCSI host belongs to one of these sessions, or to one that will be adopted. */
 bool netlink_sessions_has_host(const struct netlink_sessions *sessions, uint32_t host);
 
 /** Gets the session's SCSI host number. Returns false if there is none (yet). */

@@ -72,10 +72,10 @@ static int create_session(struct manager *manager, const struct plane_found *fou
 	if (found->owned)
 		isids_find_slot(manager->isids, request.initiator_name, name, &names->isid,
 				&request.slot);
-	if (found->owned && !session_has_slot(manager, target, request.slot))
-		request.isid = &names->isid;
-	else
+	if (!found->owned || session_has_slot(manager, target, request.slot))
 		request.slot = session_free_slot(manager, target, &names->address, NULL);
+	else if (!iscsi_isid_is_open_iscsi(&names->isid)) /* see resume_session() */
+		request.isid = &names->isid;
 	record = login_record_at(target, request.slot);
 	if (record) {
 		options = *record->options;
@@ -202,10 +202,11 @@ static bool should_adopt(const struct manager *manager, const struct plane_found
 	}
 	if (found->owned || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
 		return true;
-	named_event(manager, EVENT_SESSION_NOT_ADOPTED, MANAGER_EVENT_NOTICE, "session", portal,
-		    "ignoring the kernel session to %s, which pathd did not create; to let pathd "
-		    "manage such sessions, run `pathctl import`, which sets adopt=all",
-		    found->names.target_name);
+	named_event(
+		manager, EVENT_SESSION_NOT_ADOPTED, MANAGER_EVENT_NOTICE, "session", portal,
+		"only iscsid can reconnect the kernel session to %s, which pathd did not create; "
+		"to let pathd do that, run `pathctl import`, which sets adopt=all",
+		found->names.target_name);
 	return false;
 }
 

@@ -71,7 +71,7 @@ static void on_packet_lost(void *owner)
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
 	if (found->kind == PLANE_FOUND_SCSI)
-		scsi_port_new(owner, found);
+		scsi_port_on_found(owner, found);
 }
 
 /*

@@ -49,6 +49,7 @@ maps_lib = static_library(
     'luns/skipped-luns.c',
     'paths/lost-paths.c',
     'paths/missing-sessions.c',
+    'paths/nexus-names.c',
     'paths/nexus.c',
     'paths/path-control.c',
     'paths/path-holds.c',

@@ -213,19 +213,21 @@ struct nexus {
 	struct command *rescan_command;
 };
 
-/** An iSER or offload session, which iscsid or an HBA has logged in. Only used for display. */
+/** A session that iscsid or an HBA has logged in. */
 struct hardware_session {
-	char driver[16]; /* "iser", "be2iscsi", …; "": the port is no such session */
+	char driver[16]; /* "tcp", "iser", "be2iscsi", …; "": the port is no such session */
 	char target_name[ISCSI_NAME_SIZE];
+	char array_name[ISCSI_NAME_SIZE]; /* ->target_name, normalized; "" if it is invalid */
 	char initiator_name[ISCSI_NAME_SIZE];
 	struct iscsi_address address;
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	char interface[PLANE_INTERFACE_SIZE];
 };
 
-/** A target port of a transport other than iscsi_tcp. Its LUNs are available without a login. */
+/** A target port whose LUNs are available without a login by pathd. */
 struct scsi_port {
 	struct nexus nexus;
+	uint32_t key; /* as in struct plane_found */
 	char transport[16];
 	char name[64];
 	struct iscsi_address address; /* key of stored path settings: the transport name */

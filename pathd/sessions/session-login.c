@@ -17,6 +17,7 @@
 #include "maps/luns/luns.h"
 #include "maps/paths/paths.h"
 #include "pathd/cause.h"
+#include "pathd/conflict.h"
 #include "sessions.h"
 #include "util/memory.h"
 #include "util/shortage.h"
@@ -35,6 +36,24 @@ static struct iscsi_isid choose_isid(const struct session *session)
 {
 	return session->drain && session->link.negotiated ? session->link.negotiated->isid
 							  : session->identity.login_isid;
+}
+
+/*
+ * A running iscsid uses the ISID of each session that it has created. A login with that ISID would
+ * close iscsid's connection, and a login with any other cannot drain the session's writes.
+ */
+static int avoid_isid_of_iscsid(struct session *session, struct fault *fault)
+{
+	const char *root = session->nexus.manager->setup.sysfs_root;
+	const struct iscsi_isid isid = choose_isid(session);
+
+	if (!iscsi_isid_is_open_iscsi(&isid) || !root || conflict_iscsid_listens(root) <= 0)
+		return 0;
+	if (session->drain)
+		return fault_set(fault, -EBUSY,
+				 "cannot drain the session's writes: iscsid now uses its ISID");
+	session->identity.login_isid = session->identity.isid;
+	return 0;
 }
 
 /* A remembered redirect must not bypass the IPsec requirement of the configured portal. */
@@ -57,6 +76,8 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 	previous_credentials_apply(session, &options);
 	code = options_plan(session->nexus.manager, &options, session->target,
 			    session->retry.auth_attempt, plan, fault);
+	if (code == 0)
+		code = avoid_isid_of_iscsid(session, fault);
 	if (code < 0)
 		return code;
 	snprintf(plan->initiator_name, sizeof(plan->initiator_name), "%s",

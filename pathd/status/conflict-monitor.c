@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "pathd/conflict.h"
+#include "maps/paths/paths.h"
 #include "maps/records/records.h"
 #include "old-file-edits.h"
 #include "sessions/sessions.h"
@@ -168,6 +170,58 @@ static void count_if_unmanaged(void *owner, const char *name, const char *identi
 		maps->first = name;
 }
 
+static bool is_adopted_from_iscsid(struct nexus *nexus)
+{
+	const struct session *session = nexus_session(nexus);
+
+	return session && nexus->number != 0 &&
+	       iscsi_isid_is_open_iscsi(&session->identity.login_isid);
+}
+
+static bool is_path_of_iscsid(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	if (nexus_is_iscsid_session(nexus))
+		list_for_each(path, &nexus->paths, node)
+			if (path->map)
+				return true;
+	return false;
+}
+
+/* Reports a session that both daemons would reconnect, or one that neither would. */
+static void visit_session_owners(struct manager *manager,
+				 void (*visit)(void *owner, const char *text), void *owner)
+{
+	const struct nexus *adopted = NULL, *foreign = NULL;
+	char text[FAULT_TEXT_MAX];
+	struct nexus *nexus;
+	int listens;
+
+	list_for_each(nexus, &manager->maps->nexuses, node) {
+		if (!adopted && is_adopted_from_iscsid(nexus))
+			adopted = nexus;
+		if (!foreign && is_path_of_iscsid(nexus))
+			foreign = nexus;
+	}
+	if ((!adopted && !foreign) || !manager->setup.sysfs_root)
+		return;
+	listens = conflict_iscsid_listens(manager->setup.sysfs_root);
+	if (listens > 0 && adopted)
+		snprintf(text, sizeof(text),
+			 "iscsid and pathd both claim session %u, which pathd has adopted from "
+			 "iscsid; stop iscsid, or restart pathd to leave such sessions to iscsid",
+			 adopted->id);
+	else if (listens == 0 && foreign)
+		snprintf(text, sizeof(text),
+			 "iscsid is not running, so its sessions, such as session %u, cannot "
+			 "reconnect; start iscsid, or run `pathctl import` to let pathd adopt them",
+			 foreign->id);
+	else
+		return;
+	visit(owner, text);
+}
+
 void manager_visit_conflicts(struct manager *manager, void (*visit)(void *owner, const char *text),
 			     void *owner)
 {
@@ -179,6 +233,7 @@ void manager_visit_conflicts(struct manager *manager, void (*visit)(void *owner,
 	for (size_t i = 0; i < MANAGER_CONFLICTS_MAX; i++)
 		if (manager->life.conflict_monitor->found[i].code < 0)
 			visit(owner, manager->life.conflict_monitor->found[i].text);
+	visit_session_owners(manager, visit, owner);
 	if (!manager->adoption.running && !manager->setup.config->daemon.coexist_with_multipathd)
 		manager->setup.plane_ops->host->unpublished_maps(manager->plane, count_if_unmanaged,
 								 &maps);

@@ -21,6 +21,8 @@ void nexus_adapter(const struct nexus *nexus, char name[32])
 						    ->identity.adapter]);
 	else if (strcmp(nexus_shown_transport(nexus), "iser") == 0)
 		strcpy(name, "iser"); /* it has a SCSI host for each session */
+	else if (nexus_is_iscsid_session(nexus))
+		strcpy(name, "iscsid");
 	else
 		manager->setup.plane_ops->host->session_device(manager->plane, nexus->id, name);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Offload HBAs and iscsid's iSER sessions. The daemon shows them, but does not log in. */
+/* Offload HBAs and the sessions of iscsid. The daemon shows them, but does not log in. */
 #pragma once
 
 #include "maps/maps.h"
@@ -33,7 +33,7 @@ bool adapter_target_is_first(const struct adapter_targets *list, size_t index);
 /** Count the targets that only other initiators know. Reads sysfs. */
 size_t adapter_count_exclusive_targets(struct manager *manager);
 
-/** Get the adapter of a nexus: "sw0", "iser", or a SCSI host such as "host3". */
+/** Get the adapter of a nexus: "sw0", "iser", "iscsid", or a SCSI host such as "host3". */
 void nexus_adapter(const struct nexus *nexus, char name[32]);
 
 /** True if the nexus is a port of another transport, and the kernel reports that it has failed. */
@@ -42,7 +42,7 @@ bool nexus_port_has_failed(const struct nexus *nexus);
 /**
  * adapter_check_login - refuse a login that another initiator must perform.
  * @adapter: the requested HBA, or NULL. With NULL, a target that is known only from flash memory or
- *   from iSER or offload sessions is refused, unless @portal is set.
+ *   from iscsid's or offload sessions is refused, unless @portal is set.
  * @portal: the first requested portal, or NULL
  *
  * Returns 0, or -EOPNOTSUPP in @fault with the iscsiadm command that performs the login.

@@ -123,6 +123,12 @@ static void on_overdue(void *owner, const struct disk_port *port, uint32_t waite
 	       port->target);
 }
 
+/* The tests use a session of iscsid in place of one of pathd. */
+static bool owns_host(void *owner, uint32_t host)
+{
+	return true;
+}
+
 static const struct disks_events events = {
 	.changed = on_changed,
 	.removed = on_removed,
@@ -130,6 +136,7 @@ static const struct disks_events events = {
 	.non_iscsi_port_changed = print_target,
 	.luns_changed = on_luns_changed,
 	.overdue = on_overdue,
+	.owns_host = owns_host,
 };
 
 /* ---- SCSI commands ---- */

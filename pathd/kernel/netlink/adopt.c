@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "pathd/conflict.h"
 #include "host/interface.h"
 #include "util/memory.h"
 
@@ -92,6 +93,7 @@ static void close_stored(struct stored *stored)
 struct scan {
 	struct netlink_sessions *all;
 	struct stored *stored;
+	bool iscsid_listens;
 };
 
 /* This blocks, which is acceptable because nothing else uses the command socket yet. */
@@ -132,14 +134,13 @@ static void note_session(void *owner, uint32_t sid)
 	if (state == SYSFS_SESSION_NONE || all->found_count == KERNEL_SESSIONS_MAX ||
 	    sysfs_describe(sid, state, &details) < 0)
 		return;
+	if (details.has_creator && scan->iscsid_listens)
+		return;
 	if (is_abandoned(state, &details)) {
 		destroy_unusable(all, sid, details.transport);
 		return;
 	}
 	if (state != SYSFS_SESSION_LOGGED_IN && state != SYSFS_SESSION_WAITING)
-		return;
-	/* The disks of such a session get maps like those of an offload HBA. */
-	if (details.transport == NETLINK_ISER && !details.found.owned && !all->adopts_all)
 		return;
 	found = memory_resize(all->found, all->found_count + 1, sizeof(*found));
 	all->found = found;
@@ -169,6 +170,7 @@ int adopt_open(struct netlink_sessions *all, struct fault *fault)
 	if (result == 0) {
 		if (stored.events_fd < 0)
 			store_put(all, EVENTS_NAME, all->event_fd);
+		scan.iscsid_listens = conflict_iscsid_listens("") > 0;
 		sysfs_visit_sessions(note_session, &scan);
 		if (all->found_count > 0)
 			qsort(all->found, all->found_count, sizeof(*all->found), by_number);
@@ -196,9 +198,13 @@ void netlink_sessions_found(struct netlink_sessions *sessions,
 
 bool netlink_sessions_has_host(const struct netlink_sessions *sessions, uint32_t host)
 {
-	for (size_t i = 0; i < sessions->found_count; i++)
-		if (!sessions->found[i].adopted && sessions->found[i].details.host == host)
+	for (size_t i = 0; i < sessions->found_count; i++) {
+		const struct netlink_session_found *found = &sessions->found[i];
+
+		if (!found->adopted && found->details.host == host &&
+		    (found->details.found.owned || sessions->adopts_all))
 			return true;
+	}
 	for (size_t i = 0; i < NETLINK_SESSIONS_MAX; i++)
 		if (sessions->by_id[i] && sessions->by_id[i]->has_sid &&
 		    sessions->by_id[i]->host == host)
@@ -313,6 +319,7 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 	session->timers = config->timers;
 	session->hold_s = found->details.hold_s;
 	session->transport = found->details.transport;
+	session->has_creator = found->details.has_creator;
 	session->state = NETLINK_SESSION_WAITING;
 	netlink_session_register(session, key, found->details.host);
 	if (found->details.found.running)

@@ -70,6 +70,9 @@ static void on_pdu(struct netlink_session *session, const struct netlink_event *
 {
 	switch (event->pdu[0] & 0x3f) {
 	case ISCSI_OPCODE_LOGIN_RESPONSE:
+		if (!netlink_session_cede(session))
+			login_on_pdu(session, event->pdu, event->pdu_length);
+		break;
 	case ISCSI_OPCODE_TEXT_RESPONSE:
 		login_on_pdu(session, event->pdu, event->pdu_length);
 		break;
@@ -121,6 +124,18 @@ static void remember_early_error(struct netlink_sessions *all, const struct netl
 	all->early_error_next = (all->early_error_next + 1) % NETLINK_EARLY_ERRORS_MAX;
 }
 
+/* iscsid logs in through the kernel, which sends each response to all listeners. */
+static void on_foreign_pdu(struct netlink_sessions *all, const struct netlink_event *event)
+{
+	struct iscsi_login_response response;
+	uint32_t host;
+
+	if (all->events->foreign_login && (event->pdu[0] & 0x3f) == ISCSI_OPCODE_LOGIN_RESPONSE &&
+	    iscsi_login_response_decode(&response, event->pdu, NULL) == 0 && response.transit &&
+	    response.next_stage == ISCSI_STAGE_FULL_FEATURE && sysfs_find_host(event->sid, &host))
+		all->events->foreign_login(all->owner, host, event->sid);
+}
+
 static void on_event(struct netlink_sessions *all, const struct netlink_event *event)
 {
 	struct netlink_session *session = netlink_session_by_sid(all, event->sid);
@@ -128,6 +143,8 @@ static void on_event(struct netlink_sessions *all, const struct netlink_event *e
 	if (!session) {
 		if (event->kind == NETLINK_EVENT_ERROR)
 			remember_early_error(all, event);
+		else if (event->kind == NETLINK_EVENT_PDU)
+			on_foreign_pdu(all, event);
 		return;
 	}
 	switch (event->kind) {

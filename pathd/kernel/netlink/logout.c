@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "pathd/conflict.h"
 #include "pathd/iscsi-pdu.h"
 
 /*
@@ -58,7 +59,7 @@ void netlink_session_teardown(struct netlink_session *session)
 	send_destroy(session);
 }
 
-void netlink_session_gone(struct netlink_session *session)
+static void report_gone(struct netlink_session *session, const char *why)
 {
 	struct netlink_sessions *all = session->all;
 	const uint32_t session_id = session->session_id;
@@ -66,7 +67,7 @@ void netlink_session_gone(struct netlink_session *session)
 	struct fault fault;
 
 	fault_set(&fault, requested ? -ESHUTDOWN : -ECONNRESET, "%s",
-		  requested ? "logged out" : "the kernel session was removed by another program");
+		  requested ? "logged out" : why);
 	connection_close(session);
 	session->state = NETLINK_SESSION_DESTROYING;
 	session->destroy_pending = true;
@@ -75,6 +76,23 @@ void netlink_session_gone(struct netlink_session *session)
 				    &fault);
 	netlink_session_release(session);
 	all->events->gone(all->owner, session_id);
+}
+
+void netlink_session_gone(struct netlink_session *session)
+{
+	report_gone(session, "the kernel session was removed by another program");
+}
+
+/* Two daemons that recover one session would keep closing each other's connections. */
+bool netlink_session_cede(struct netlink_session *session)
+{
+	if (!session->has_creator || session->destroy_pending ||
+	    (session->state != NETLINK_SESSION_UP && session->state != NETLINK_SESSION_WAITING) ||
+	    conflict_iscsid_listens("") <= 0)
+		return false;
+	report_gone(session,
+		    "iscsid has started, and has taken back the kernel session that it created");
+	return true;
 }
 
 /* Finish the logout after the Logout Response has arrived, or when none will arrive. */

@@ -135,6 +135,8 @@ void netlink_session_lost(struct netlink_session *session, enum plane_down reaso
 {
 	struct fault reported = *fault;
 
+	if (netlink_session_cede(session))
+		return;
 	switch (session->state) {
 	case NETLINK_SESSION_UP:
 	case NETLINK_SESSION_DRAINING:

@@ -94,9 +94,10 @@ struct netlink_session {
 	uint64_t releasing_ms;            /* when a release of held I/O was last seen in progress */
 	struct netlink_session_loss loss; /* failure during STARTING */
 	struct netlink_session_login login;
-	int fd;         /* our duplicate of the kernel's socket; -1 if adopted without it */
-	int busy_fd;    /* sysfs host_busy (commands outstanding), or -1 */
-	int stat_sn_fd; /* iSER: sysfs exp_statsn; otherwise -1 */
+	int fd;           /* our duplicate of the kernel's socket; -1 if adopted without it */
+	int busy_fd;      /* sysfs host_busy (commands outstanding), or -1 */
+	bool has_creator; /* open-iscsi created it, so iscsid takes it back when it starts */
+	int stat_sn_fd;   /* iSER: sysfs exp_statsn; otherwise -1 */
 	struct endpoint *endpoint; /* iSER: the connection, unless it was adopted; otherwise NULL */
 	struct iser_hold iser_hold;
 	unsigned int interface; /* index of the local interface; 0 if unknown */
@@ -279,7 +280,8 @@ void login_discard(struct netlink_session *session);
 
 /**
  * Handle a failed connection: close it, so that the kernel fails its I/O, and call down() once. If
- * the session is still starting, this is deferred. Does nothing if it has no connection.
+ * the session is still starting, this is deferred. Does nothing if it has no connection. May release
+ * @session; see netlink_session_cede().
  */
 void netlink_session_lost(struct netlink_session *session, enum plane_down reason,
 			  const struct fault *fault);
@@ -300,6 +302,11 @@ void netlink_session_start_logout(struct netlink_session *session, uint32_t drai
 void netlink_session_teardown(struct netlink_session *session);
 /** Handle the removal of the kernel session: report it and release @session. */
 void netlink_session_gone(struct netlink_session *session);
+/**
+ * If iscsid has taken an adopted session back, release it without any command to the kernel, and
+ * return true. The session is then reported as gone.
+ */
+bool netlink_session_cede(struct netlink_session *session);
 void logout_on_response(struct netlink_session *session, const uint8_t *pdu);
 void logout_on_unbound(struct netlink_session *session);
 void logout_on_timer(struct netlink_session *session);

@@ -109,7 +109,7 @@ void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner)
 }
 
 /* Parse the host number from the link target: …/hostH/sessionS/iscsi_session/sessionS. */
-static bool find_host(uint32_t sid, uint32_t *host)
+bool sysfs_find_host(uint32_t sid, uint32_t *host)
 {
 	char path[PATH_SIZE], link[512];
 	const char *at;
@@ -128,15 +128,16 @@ static bool find_host(uint32_t sid, uint32_t *host)
  * "creator" is the netlink port that created the session: a process ID, or -1. pathd uses -1 so
  * that iscsid leaves its sessions alone. Only one pathd runs at a time, so that creator has exited.
  */
-static bool creator_has_exited(uint32_t sid)
+static void read_creator(uint32_t sid, struct sysfs_details *out)
 {
 	char text[32];
 	long pid;
 
 	if (read_session(sid, "creator", text, sizeof(text)) < 0)
-		return false;
+		return;
 	pid = strtol(text, NULL, 10);
-	return pid < 0 || (pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH);
+	out->has_creator = pid != -1;
+	out->orphan = pid < 0 || (pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH);
 }
 
 /* Hardware initiators have sessions too; returns false for those. */
@@ -272,7 +273,7 @@ int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details 
 			.running = state == SYSFS_SESSION_LOGGED_IN,
 		},
 	};
-	if (!find_host(sid, &out->host) || !find_transport(out->host, &out->transport))
+	if (!sysfs_find_host(sid, &out->host) || !find_transport(out->host, &out->transport))
 		return -ENOENT;
 	out->lacks_pings = !connection_number(sid, "recv_tmo") ||
 			   !connection_number(sid, "ping_tmo");
@@ -281,7 +282,7 @@ int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details 
 	read_connection(sid, "address", out->peer, sizeof(out->peer));
 	snprintf(out->found.peer_address, sizeof(out->found.peer_address), "%s", out->peer);
 	out->found.peer_port = (uint16_t)connection_number(sid, "port");
-	out->orphan = creator_has_exited(sid);
+	read_creator(sid, out);
 	read_names(sid, out->host, &out->found);
 	read_negotiated(sid, &out->found.negotiated, &out->found.names.address);
 	out->found.negotiated.parameters.rdma = out->transport == NETLINK_ISER;

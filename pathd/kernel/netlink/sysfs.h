@@ -40,8 +40,12 @@ bool sysfs_release_is_pending(uint32_t sid);
 /** Call @visit for each iSCSI session in the kernel. */
 void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner);
 
+/** Get the number of the session's SCSI host. Returns false if the session does not exist. */
+bool sysfs_find_host(uint32_t sid, uint32_t *host);
+
 /** The sysfs attributes of a session. */
 struct sysfs_details {
+	bool has_creator; /* a program other than pathd created it */
 	uint32_t host;
 	enum netlink_transport transport;
 	bool holds_io;              /* recovery_tmo is running */

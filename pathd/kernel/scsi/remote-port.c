@@ -84,7 +84,7 @@ static void read_portal(const char *root, const char *name, struct iscsi_address
 void remote_port_describe(const char *root, const char *name, struct disk_target *target)
 {
 	struct plane_session_names *names = &target->names;
-	char path[PATH_SIZE];
+	char path[PATH_SIZE], user[256];
 
 	if (!is_session(name))
 		return;
@@ -92,8 +92,14 @@ void remote_port_describe(const char *root, const char *name, struct disk_target
 		 target->port.host);
 	if (!read_text(path, target->driver, sizeof(target->driver)))
 		strcpy(target->driver, "offload");
+	/* These are the names that open-iscsi uses. */
 	if (strcmp(target->driver, "iscsi_iser") == 0)
-		strcpy(target->driver, "iser"); /* the name that open-iscsi uses */
+		strcpy(target->driver, "iser");
+	else if (strcmp(target->driver, "iscsi_tcp") == 0)
+		strcpy(target->driver, "tcp");
+	target->chap = read_attribute(root, name, "username", user, sizeof(user));
+	target->mutual_chap = target->chap &&
+			      read_attribute(root, name, "username_in", user, sizeof(user));
 	read_attribute(root, name, "targetname", names->target_name, sizeof(names->target_name));
 	read_attribute(root, name, "initiatorname", names->initiator_name,
 		       sizeof(names->initiator_name));

@@ -15,7 +15,7 @@
 void remote_port_find(const char *root, const struct disk_port *target,
 		      char name[REMOTE_PORT_NAME_SIZE]);
 
-/** Fill in ->driver and ->names of @target if the remote port is an iSCSI session. */
+/** Fill in ->driver and the members after it if the remote port is an iSCSI session. */
 void remote_port_describe(const char *root, const char *name, struct disk_target *target);
 
 void remote_port_read_status(const char *root, const char *name, struct disk_port_status *out);

@@ -59,6 +59,22 @@ void disks_report_lun_changes(struct disks *disks)
 	} while (again);
 }
 
+static void classify_port(struct disks *disks, struct port *port, const char *driver)
+{
+	const uint32_t host = port->address.host;
+	const bool is_software = strcmp(driver, "iscsi_tcp") == 0 ||
+				 strcmp(driver, "iscsi_iser") == 0;
+	char name[32];
+
+	if (!is_software || !sysfs_host_session(host, port->session, sizeof(port->session)))
+		port->session[0] = '\0';
+	snprintf(name, sizeof(name), "host%u", host);
+	port->iscsi = is_software && disks->events->owns_host(disks->owner, host);
+	port->managed = disks->all_transports || sysfs_class_exists("iscsi_host", name);
+	port->remote[0] = '\0';
+	port->command_s = port->recover_s = 0;
+}
+
 struct port *disks_ensure_port(struct disks *disks, const struct disk_port *address)
 {
 	struct port *port = disk_table_find_port(&disks->table, address);
@@ -70,10 +86,7 @@ struct port *disks_ensure_port(struct disks *disks, const struct disk_port *addr
 		port = disk_table_port(&disks->table, address);
 		port->disks = disks;
 		port->gone = false;
-		port->iscsi = strcmp(driver, "iscsi_tcp") == 0 ||
-			      (strcmp(driver, "iscsi_iser") == 0 &&
-			       disks->events->owns_host(disks->owner, address->host));
-		port->managed = port->iscsi || disks->all_transports;
+		classify_port(disks, port, driver);
 	}
 	return port->managed ? port : NULL;
 }
@@ -345,12 +358,42 @@ static void on_block_event(struct disks *disks, struct sdev *sdev, const struct 
 	}
 }
 
+/*
+ * The next session can have the same host number before all events of the last one are processed.
+ * Its disks must not pass for those of the last session, which may have had another owner.
+ */
+void disks_check_host(struct disks *disks, uint32_t host)
+{
+	struct port *port = disk_table_find_port(&disks->table,
+						 &(struct disk_port){ .host = host });
+	bool exists, owned;
+	char session[32];
+
+	if (!port || port->gone || !port->session[0])
+		return;
+	exists = sysfs_class_exists("iscsi_session", port->session);
+	owned = disks->events->owns_host(disks->owner, host);
+	if (exists && port->iscsi && !owned) {
+		port->iscsi = false;
+		note_luns(disks, port, false);
+	} else if (exists ? owned && !port->iscsi
+			  : !port->iscsi || sysfs_host_session(host, session, sizeof(session))) {
+		while (!list_empty(&port->sdevs))
+			sdev_remove(disks, list_first(&port->sdevs, struct sdev, node));
+		target_report(disks, port);
+		port->gone = true;
+	}
+}
+
 static void on_host_gone(struct disks *disks, const char *name)
 {
 	unsigned int host;
 	struct port *port;
 
-	if (sscanf(name, "host%u", &host) != 1 || sysfs_class_exists("scsi_host", name))
+	if (sscanf(name, "host%u", &host) != 1)
+		return;
+	disks_check_host(disks, host);
+	if (sysfs_class_exists("scsi_host", name))
 		return;
 	list_for_each(port, &disks->table.ports, node)
 		if (port->address.host == host)

@@ -33,7 +33,7 @@ struct port {
 	struct list node; /* in table->ports */
 	struct list sdevs;
 	size_t sdev_count;
-	bool iscsi;         /* the port of an iscsi_tcp session, or of pathd's iSER session */
+	bool iscsi;         /* the port of one of pathd's sessions */
 	bool managed;       /* pathd manages it and reports its devices */
 	bool gone;          /* its SCSI host was removed */
 	uint32_t command_s; /* see disks_timeouts(); 0 keeps the kernel's default */
@@ -43,7 +43,8 @@ struct port {
 	struct list scans;    /* struct scan; scans in flight */
 	size_t sweep_left;    /* devices whose state must still be read; see states.c */
 	bool sweep_again;     /* a state has changed since the last sweep began */
-	char remote[REMOTE_PORT_NAME_SIZE]; /* "": none, or a session of iscsi_tcp */
+	char session[32]; /* of iscsi_tcp or ib_iser, which have a host for each; otherwise "" */
+	char remote[REMOTE_PORT_NAME_SIZE]; /* "": none, or a session of pathd */
 	struct disk_port_timeouts timeouts;
 	enum port_timeouts_state timeouts_state;
 	struct backoff rejections; /* of these timeouts, since the remote port last failed */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Determine the transport and the name of target ports that do not use iSCSI. */
+/* Determine the transport and the name of target ports that are not sessions of pathd. */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>

@@ -120,6 +120,8 @@ void map_record_unindex_reported(struct manager *manager, struct map_record *rec
  * stable.
  */
 const char *nexus_array_name(const struct nexus *nexus);
+/** Returns ->target, but the normalized iSCSI name for a session of iscsid or of an offload HBA. */
+const char *nexus_target_name(const struct nexus *nexus);
 /**
  * Returns whether two nexuses reach the same array, so that a locally unique ID identifies a LUN.
  */

@@ -16,27 +16,42 @@
 #include "pathd/wwid.h"
 #include "util/log.h"
 #include "identity.h"
+#include "maps/paths/paths.h"
 #include "maps/records/records.h"
+
+const char *nexus_target_name(const struct nexus *nexus)
+{
+	const struct scsi_port *port = nexus_hardware_session(nexus);
+
+	return port && port->session.array_name[0] ? port->session.array_name : nexus->target;
+}
 
 const char *nexus_array_name(const struct nexus *nexus)
 {
-	return nexus->kind == NEXUS_SCSI && strchr(nexus->target, ':') ? nexus->transport
-								       : nexus->target;
+	const char *name = nexus_target_name(nexus);
+
+	return nexus->kind == NEXUS_SCSI && name == nexus->target && strchr(name, ':')
+		       ? nexus->transport
+		       : name;
 }
 
-/* An old record that has no stored targets belongs to the first target that presents its WWID. */
+/*
+ * An old record that has no stored targets belongs to the first target that presents its WWID. For
+ * an offload session, older versions stored only the transport.
+ */
 static bool is_record_of(const struct manager *manager, const struct map_record *record,
 			 const struct nexus *nexus)
 {
 	const char *first = record->target_count > 0 ? record->targets[0].target_name : NULL;
 
 	return !first || strcmp(first, nexus_array_name(nexus)) == 0 ||
+	       (nexus_hardware_session(nexus) && strcmp(first, nexus->transport) == 0) ||
 	       config_same_array(manager->setup.config, first, nexus_array_name(nexus));
 }
 
 bool nexus_same_array(const struct nexus *nexus, const struct nexus *other)
 {
-	return strcmp(nexus->target, other->target) == 0 ||
+	return strcmp(nexus_target_name(nexus), nexus_target_name(other)) == 0 ||
 	       config_same_array(nexus->manager->setup.config, nexus_array_name(nexus),
 				 nexus_array_name(other));
 }
@@ -313,7 +328,7 @@ static bool find_preexisting_wwid(const struct manager *manager, const struct pa
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->maps->nexuses, node) {
-		if (strcmp(nexus->target, path->nexus->target) != 0)
+		if (strcmp(nexus_target_name(nexus), nexus_target_name(path->nexus)) != 0)
 			continue;
 		host->lun_map_wwid(manager->plane, nexus->id, path->lun, wwid);
 		if (strncmp(wwid, reported, length) == 0 &&

@@ -14,6 +14,7 @@
 
 #include "pathd/iscsi-name.h"
 #include "identity.h"
+#include "maps/paths/paths.h"
 #include "maps/records/records.h"
 
 /*
@@ -69,7 +70,8 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 			  const struct config_map *config, const struct path *path,
 			  struct fault *fault)
 {
-	const struct store_map_target *known = map_record_target(record, path->nexus->target);
+	const struct store_map_target *known = map_record_target(record,
+								 nexus_target_name(path->nexus));
 	const enum store_auth auth = path->nexus->auth.current;
 	enum store_auth strongest;
 
@@ -81,7 +83,7 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 			fault, -EACCES,
 			"target %.100s is logged in %s, but was previously logged in %s for "
 			"map %s",
-			path->nexus->target, auth_text(auth), auth_text(known->auth),
+			nexus_target_name(path->nexus), auth_text(auth), auth_text(known->auth),
 			record->stored.name);
 	/*
 	 * If the first target had no CHAP, a later one with CHAP may be the genuine one. Do not mix
@@ -92,8 +94,8 @@ int map_record_check_auth(const struct map_record *record, const struct map *map
 		return fault_set(fault, -EACCES,
 				 "target %.100s is logged in %s, but the other targets of "
 				 "map %s are logged in %s",
-				 path->nexus->target, auth_text(auth), record->stored.name,
-				 auth_text(strongest));
+				 nexus_target_name(path->nexus), auth_text(auth),
+				 record->stored.name, auth_text(strongest));
 	return 0;
 }
 
@@ -106,18 +108,23 @@ bool path_address_is_trusted(const struct path *path)
 	       dsm_identity_is_stable(&path->dsm.lun.identity);
 }
 
+static bool is_software_session(const struct nexus *nexus)
+{
+	return nexus->kind == NEXUS_ISCSI || nexus_is_iscsid_session(nexus);
+}
+
 /* Ports of other transports are not verified, because an attacker cannot simply create one. */
 bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
 			    const struct path *path)
 {
 	const struct nexus *nexus = path->nexus;
 
-	if (config->join != CONFIG_JOIN_VERIFIED || nexus->kind != NEXUS_ISCSI ||
-	    record->target_count == 0 || map_record_target(record, nexus->target))
+	if (config->join != CONFIG_JOIN_VERIFIED || !is_software_session(nexus) ||
+	    record->target_count == 0 || map_record_target(record, nexus_target_name(nexus)))
 		return false;
 	for (size_t i = 0; i < record->target_count; i++)
 		if (config_same_array(nexus->manager->setup.config, record->targets[i].target_name,
-				      nexus->target))
+				      nexus_target_name(nexus)))
 			return false; /* the administrator has declared them one array */
 	return true;
 }
@@ -131,11 +138,12 @@ static void log_additional_target(const struct map *map, struct nexus *nexus)
 	const struct nexus *other;
 
 	list_for_each(other, &map->manager->maps->nexuses, node)
-		if (other->shared_luns_logged && other->target == nexus->target)
+		if (other->shared_luns_logged &&
+		    strcmp(nexus_target_name(other), nexus_target_name(nexus)) == 0)
 			return;
 	nexus->shared_luns_logged = true;
 	named_event(map->manager, EVENT_TARGET_SHARES_LUNS, MANAGER_EVENT_INFO, "target",
-		    nexus->target,
+		    nexus_target_name(nexus),
 		    "presents at least one LUN that another target also presents (map %s)",
 		    map->record->stored.name);
 }
@@ -150,7 +158,8 @@ static enum store_auth weakest(const struct map *map, const struct nexus *nexus)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path->nexus->auth.known && strcmp(path->nexus->target, nexus->target) == 0)
+		if (path->nexus->auth.known &&
+		    strcmp(nexus_target_name(path->nexus), nexus_target_name(nexus)) == 0)
 			auth = MIN_OF(auth, path->nexus->auth.current);
 	return auth;
 }
@@ -166,7 +175,7 @@ void map_remember_target(struct map *map, struct nexus *nexus)
 	if (target && (target->auth == auth || !nexus->auth.known))
 		return;
 	if (!target && record->target_count > 0) {
-		if (nexus->kind == NEXUS_SCSI)
+		if (!is_software_session(nexus))
 			return; /* the first target already identifies the array */
 		log_additional_target(map, nexus);
 	}

@@ -87,11 +87,12 @@ void lun_send_command(struct manager *manager, struct plane_command *command, co
 {
 	struct nexus *nexus = nexus_by_id(manager, command->session_id);
 	const bool manual_scan = nexus && nexus->manual_scan;
-	const struct path *path = manual_scan ? path_at(nexus, command->lun) : NULL;
+	const bool is_foreign = nexus && nexus_hardware_session(nexus);
+	const struct path *path = manual_scan || is_foreign ? path_at(nexus, command->lun) : NULL;
 
 	/* Until the first probe of a path succeeds, its disk may still be being created. */
 	command->no_new_disk = (manual_scan && command->cdb[0] == SCSI_REPORT_LUNS) ||
-			       (path && path->has_disk && path->dsm.has_lun);
+			       (path && (path->has_disk || is_foreign) && path->dsm.has_lun);
 	debug_watch_command(command, purpose);
 	manager->setup.plane_ops->execute(manager->plane, command);
 }

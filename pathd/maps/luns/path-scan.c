@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "maps/identity/identity.h"
 #include "maps/paths/paths.h"
+#include "maps/records/expiry.h"
 #include "maps/paths/routine.h"
 #include "maps/paths/task.h"
 #include "util/log.h"
@@ -101,6 +102,9 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 		}
 		lost |= path->map != NULL;
 		lost_paths_add(path);
+		/* The program that attached the LUN has detached it, as with a logout. */
+		if (nexus_hardware_session(nexus) && path->map && path->map->members.count == 1)
+			expiry_add_record(nexus->manager, path->map->record);
 		path_event(path, &gone);
 	}
 	skipped_luns_end(nexus);

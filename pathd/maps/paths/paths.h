@@ -124,10 +124,14 @@ void scsi_port_list(struct scsi_port *port);
  */
 void scsi_port_remove(struct scsi_port *port, const char *why);
 struct scsi_port *scsi_port_find(struct manager *manager, const char *name);
-/** Returns the port if the nexus is an iSER or offload session, otherwise NULL. */
+/** Creates the port, or verifies its paths again if it exists. See plane_events.nexus_found. */
+void scsi_port_on_found(struct manager *manager, const struct plane_found *found);
+/** Returns the port if the nexus is a session of iscsid or of an offload HBA, otherwise NULL. */
 const struct scsi_port *nexus_hardware_session(const struct nexus *nexus);
+/** Returns whether the nexus is a TCP or iSER session of iscsid. */
+bool nexus_is_iscsid_session(const struct nexus *nexus);
 /**
- * The target name and the transport that users see. For an iSER or offload session they differ from
+ * The target name and the transport that users see. For such a session they differ from
  * ->target and ->transport, which are keys of stored records and claim patterns. Such a session
  * often has its own initiator name, so the LUN numbers stored for the target do not apply to it.
  */

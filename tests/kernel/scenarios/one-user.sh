@@ -26,7 +26,7 @@ disk=$(disks_of 1)
 check "a file system is created on iscsid's disk" mkfs.ext4 -q "/dev/$disk"
 mkdir -p "$work/raw"
 check "iscsid's disk is mounted directly" mount "/dev/$disk" "$work/raw"
-start_pathd
+start_pathd - <<<$'[daemon]\ncoexist-with-multipathd = yes' # otherwise iscsid's disk would be a path
 ctl portal add 10.0.2.2 >/dev/null
 fails_with "a login to the same target reports the mount" "device-not-ready:$work/raw" ctl login "$iqn" --portal 10.0.2.2
 check "status reports the mount that prevents a map" wait_until 20 has_problem map-load-failed "$disk.*$work/raw"

@@ -492,6 +492,10 @@ void disks_bind(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
 }
 
+void disks_check_host(struct disks *disks, uint32_t host)
+{
+}
+
 void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed)
 {
 	/* udev must see the claim when the first command creates a disk. */

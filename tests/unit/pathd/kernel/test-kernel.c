@@ -1749,6 +1749,45 @@ static void map_that_does_not_queue_keeps_a_blocked_path(void **state)
 	assert_state();
 }
 
+/* Returns whether the data plane reports the port again. */
+static bool log_in_by_iscsid(uint32_t sid)
+{
+	const size_t before = fixture.actual.found_nexuses;
+
+	fixture.port_status = (struct disk_port_status){ .has_sid = true, .sid = 7 };
+	fixture.sessions_events->foreign_login(fixture.owner, 101, sid);
+	return fixture.actual.found_nexuses > before;
+}
+
+static void a_login_by_iscsid_fails_the_paths_and_reports_the_port_again(void **state)
+{
+	struct plane_session_stats stats;
+
+	load_port_map(1, PLANE_NO_PATH_QUEUE, 5, 0);
+	assert_false(log_in_by_iscsid(8));
+	assert_true(log_in_by_iscsid(7));
+	expect_table(1, "F");
+	fixture.expected.found_nexuses++;
+	assert_state();
+	assert_int_equal(fixture.nexuses[3].key, fixture.nexuses[2].key);
+	assert_int_equal(adopt(1, 2, fixture.nexuses[3].key), 0);
+	assert_true(plane_kernel.session_stats(fixture.plane, 1, &stats));
+	assert_int_equal(stats.nexus, 2);
+}
+
+static void a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key(void **state)
+{
+	struct plane_map_config config = fixture_map(1, paths, 1, 5);
+
+	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
+	assert_false(log_in_by_iscsid(7));
+	assert_state();
+	config.spec.no_path = PLANE_NO_PATH_FAIL;
+	config.spec.protected = true;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	assert_true(log_in_by_iscsid(7));
+}
+
 static void logins_go_through_the_kernel(void **state)
 {
 	const struct plane_login_events none = { 0 };
@@ -2168,6 +2207,8 @@ int main(void)
 		TEST_PORT(port_with_a_plain_disk_keeps_its_original_timeouts),
 		TEST_PORT(blocked_disk_of_a_failed_port_fails_its_path),
 		TEST_PORT(map_that_does_not_queue_keeps_a_blocked_path),
+		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
+		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
 		TEST_EMPTY(own_disk_outside_map_is_not_treated_as_foreign),

@@ -151,6 +151,11 @@ int sysfs_open_stat_sn(uint32_t sid)
 	return -1;
 }
 
+bool sysfs_find_host(uint32_t sid, uint32_t *host)
+{
+	return false;
+}
+
 uint32_t sysfs_read_number(int fd)
 {
 	return kernel.busy;

@@ -1203,6 +1203,45 @@ static void login_sets_credentials_of_adopted_session(void **state)
 	assert_int_equal(fixture_count_chap(fixture), 1);
 }
 
+static void find_no_service(bool coexist_with_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
+{
+}
+
+static void add_monitored_iscsid_session(struct fixture *fixture)
+{
+	add_adoptable_iscsid_session(fixture);
+	fixture->check_conflicts = find_no_service;
+}
+
+static void start_iscsid(const struct fixture *fixture)
+{
+	char command[1024];
+
+	snprintf(command, sizeof(command),
+		 "mkdir -p %s/proc/net && cd %s/proc/net && "
+		 "printf '0 8 100 00000001\\n0 8 200 00000001\\n' >netlink && "
+		 "echo '0: 2 0 10000 0001 01 1 @ISCSIADM_ABSTRACT_NAMESPACE' >unix",
+		 fixture->state_dir, fixture->state_dir);
+	assert_int_equal(system(command), 0);
+}
+
+static void a_running_iscsid_is_reported_and_keeps_its_isid(void **state)
+{
+	struct fixture *fixture;
+	char reported[160] = "";
+
+	*state = fixture = fixture_new_kernel(add_monitored_iscsid_session);
+	fixture_run(fixture, is_adopted);
+	manager_visit_conflicts(fixture->manager, copy_text, reported);
+	assert_string_equal(reported, "");
+	start_iscsid(fixture);
+	manager_visit_conflicts(fixture->manager, copy_text, reported);
+	assert_non_null(strstr(reported, "both claim session 1"));
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, has_one_up);
+	assert_memory_not_equal(fixture_session_field(fixture, 1, "isid"), "00023d", 6);
+}
+
 static void adopted_iscsid_session_keeps_its_isid(void **state)
 {
 	static const uint8_t theirs[] = { 0x00, 0x02, 0x3d, 0, 0, 77 };
@@ -1286,6 +1325,8 @@ int main(void)
 		cmocka_unit_test_teardown(iscsid_sessions_are_adopted_with_adopt_all, tear_down),
 		cmocka_unit_test_teardown(login_sets_credentials_of_adopted_session, tear_down),
 		cmocka_unit_test_teardown(adopted_iscsid_session_keeps_its_isid, tear_down),
+		cmocka_unit_test_teardown(a_running_iscsid_is_reported_and_keeps_its_isid,
+					  tear_down),
 	};
 
 	return cmocka_run_group_tests_name("manager kernel data plane", tests, NULL, NULL);

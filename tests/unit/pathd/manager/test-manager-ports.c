@@ -446,6 +446,49 @@ static void hardware_sessions_are_shown_with_their_names(void **state)
 	assert_string_equal(target_field(fixture, OFFLOADED, "/0/portals/0/logged_in"), "false");
 }
 
+static void two_iscsid_sessions(struct fixture *fixture)
+{
+	add_hardware_session(fixture, 11, "2:0:0", "tcp", "192.0.2.10");
+	add_hardware_session(fixture, 12, "3:0:0", "tcp", "192.0.2.11");
+}
+
+static bool has_two_sessions_up(struct fixture *fixture)
+{
+	return status_of(fixture).sessions_up == 2 && status_of(fixture).paths_usable == 2;
+}
+
+static void a_login_by_iscsid_makes_its_paths_wait_for_a_probe(void **state)
+{
+	struct fixture *fixture = fixture_new_kernel(two_iscsid_sessions);
+	uint32_t before;
+
+	*state = fixture;
+	fixture_run(fixture, has_two_sessions_up);
+	assert_string_equal(fixture_session_field(fixture, 1, "adapter"), "iscsid");
+	before = fixture->sessions[1].nexus;
+	fixture->events->nexus_found(fixture->manager, &fixture->kernel.found[0].found);
+	assert_int_equal(status_of(fixture).sessions, 2);
+	assert_int_equal(status_of(fixture).paths_usable, 1);
+	assert_int_not_equal(fixture->sessions[1].nexus, before);
+	fixture_run(fixture, has_two_sessions_up);
+}
+
+static void iscsid_sessions_with_and_without_chap(struct fixture *fixture)
+{
+	two_iscsid_sessions(fixture);
+	fixture->kernel.found[0].found.chap = true;
+	strcpy(fixture->kernel.found[1].found.names.target_name, "iqn.2026-01.org.example:other");
+}
+
+static void iscsid_sessions_with_other_authentication_share_no_map(void **state)
+{
+	struct fixture *fixture = fixture_new_kernel(iscsid_sessions_with_and_without_chap);
+
+	*state = fixture;
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(fixture_map(fixture, NULL)->path_count, 1);
+}
+
 static void put_flash_entry(const struct fixture *fixture, const char *target)
 {
 	char command[1024];
@@ -573,6 +616,8 @@ int main(void)
 		PORT_ROW(ports_are_listed_but_refuse_login_and_logout),
 		PORT_ROW(weights_follow_the_port_over_a_restart),
 		HARDWARE_ROW(hardware_sessions_are_shown_with_their_names),
+		OWN_ROW(a_login_by_iscsid_makes_its_paths_wait_for_a_probe),
+		OWN_ROW(iscsid_sessions_with_other_authentication_share_no_map),
 		HARDWARE_ROW(flash_entries_precede_other_discovery_sources),
 		HARDWARE_ROW(logins_through_adapters_name_the_iscsiadm_command),
 		HARDWARE_ROW(status_reports_a_failed_session_of_a_map),
