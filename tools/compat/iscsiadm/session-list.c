@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Listing pathd's sessions and selecting them by the command-line options. */
+/* Listing the sessions and selecting them by the command-line options. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <stdlib.h>
@@ -33,6 +33,7 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json, bo
 		.target = text_of(json, has(json, "reported_name") ? "reported_name" : "target"),
 	};
 
+	item.of_iscsid = flag_of(json, "of_iscsid");
 	if (adm_portal_parse(text_of(json, "portal"), &item.portal, NULL) < 0)
 		return;
 	item.portal.tag = (int)number_of(json, "tag");
@@ -56,6 +57,8 @@ static int read_sessions(struct adm_sessions *out, bool with_new, struct fault *
 	} else if (call.fault.code < 0) {
 		*fault = call.fault;
 		return fault->code;
+	} else {
+		adm_sysfs_add_iscsid_sessions(member_of(call.reply, "sessions"));
 	}
 	out->reply = json_object_get(call.reply);
 	out->items = calloc(length_of(call.reply, "sessions") + 1, sizeof(*out->items));

@@ -12,6 +12,7 @@
 #include "daemon-call.h"
 #include "iface.h"
 #include "lib/json.h"
+#include "lib/open-iscsi/original.h"
 #include "session.h"
 #include "sysfs.h"
 
@@ -44,8 +45,8 @@ static void start_call(struct pathd_call *call, const struct adm_session_item *i
 }
 
 /*
- * Calls @method for each session, concurrently because callers have short timeouts. Returns the
- * results, or NULL if out of memory.
+ * Calls @method for each session of pathd, concurrently because callers have short timeouts. Returns
+ * the results, or NULL if out of memory.
  */
 static struct fault *call_for_each(const struct adm_sessions *sessions, const char *method,
 				   bool ignore_users)
@@ -55,15 +56,26 @@ static struct fault *call_for_each(const struct adm_sessions *sessions, const ch
 
 	for (size_t i = 0, next = 0; results && i < sessions->count; i++) {
 		results[i] = sessions->unavailable;
-		if (results[i].code < 0)
+		if (results[i].code < 0 || sessions->items[i].of_iscsid)
 			continue;
 		for (; next < sessions->count && next < i + ADM_CALLS_MAX; next++)
-			start_call(&calls[next], &sessions->items[next], method, ignore_users);
+			if (!sessions->items[next].of_iscsid)
+				start_call(&calls[next], &sessions->items[next], method,
+					   ignore_users);
 		finish_call(&calls[i]);
 		results[i] = calls[i].fault;
 		pathd_call_free(&calls[i]);
 	}
 	return results;
+}
+
+static enum adm_status log_out_through_iscsid(const struct adm_session_item *item,
+					      struct fault *fault)
+{
+	const int status = original_log_out(item->sid, fault);
+
+	return status < 0 || status == ORIGINAL_NOT_INSTALLED ? ADM_NO_DAEMON
+							      : (enum adm_status)status;
 }
 
 static enum adm_status log_out(const struct adm *adm, const struct adm_sessions *sessions)
@@ -82,6 +94,8 @@ static enum adm_status log_out(const struct adm *adm, const struct adm_sessions 
 		const struct adm_session_item *item = &sessions->items[i];
 		enum adm_status status = adm_status_of(&results[i]);
 
+		if (item->of_iscsid)
+			status = log_out_through_iscsid(item, &results[i]);
 		if (status == ADM_NOTHING_FOUND) /* already gone, which is the desired result */
 			status = ADM_DONE;
 		if (status == ADM_DONE) {
@@ -155,7 +169,7 @@ static void write_sysfs(const char *path, const char *text)
 }
 
 /*
- * For such a session, scans all LUNs through sysfs. Longhorn and other programs log in and then run
+ * For such a session or one of iscsid, scans all LUNs through sysfs. Longhorn and other programs log in and then run
  * a rescan to get their disk.
  */
 static void scan_host(const struct adm_session_item *item)
@@ -163,7 +177,8 @@ static void scan_host(const struct adm_session_item *item)
 	const char *host = text_of(item->json, "device");
 	char path[PATH_MAX];
 
-	if (!*host || number_of(item->json, "nexus") == 0 || !has_manual_scan(item->json))
+	if (!*host || number_of(item->json, "nexus") == 0 ||
+	    !(item->of_iscsid || has_manual_scan(item->json)))
 		return;
 	snprintf(path, sizeof(path), "%s/class/scsi_host/%s/scan", adm_sysfs(), host);
 	write_sysfs(path, "- - -\n");

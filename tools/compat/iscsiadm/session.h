@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* pathd's sessions as iscsiadm(8) presents them, and the operations on them. */
+/* The sessions of pathd and iscsid as iscsiadm(8) presents them, and the operations on them. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,6 +17,7 @@ struct adm_session_item {
 	int64_t sid;              /* the kernel's session ID, or pathd's if there is none */
 	const char *target;
 	struct adm_portal portal; /* the requested portal, with its tag */
+	bool of_iscsid;           /* ->json is from sysfs, and has no "id" */
 	bool selected;            /* of a retry: it matches the options of adm_sessions_select() */
 };
 

@@ -115,7 +115,7 @@ static const char *read_interface(char text[ADM_SYSFS_TEXT_SIZE], int64_t sid, c
 	return strcmp(text, "default") == 0 ? "" : text;
 }
 
-static void add_session(struct json_object *list, int64_t sid)
+static struct json_object *read_session(int64_t sid)
 {
 	char text[ADM_SYSFS_TEXT_SIZE];
 	struct json_object *session;
@@ -123,12 +123,12 @@ static void add_session(struct json_object *list, int64_t sid)
 	bool iser;
 
 	if (!find_host(sid, host))
-		return;
+		return NULL;
 	adm_sysfs_read(text, "%s/class/scsi_host/%s/proc_name", adm_sysfs(), host);
 	iser = strcmp(text, "iscsi_iser") == 0;
 	if ((!iser && strcmp(text, "iscsi_tcp") != 0) ||
 	    !*adm_sysfs_session(text, sid, "targetname"))
-		return;
+		return NULL;
 	session = json_object_new_object();
 	json_add_text(session, "target", text);
 	json_add_text(session, "transport", "iscsi");
@@ -147,13 +147,45 @@ static void add_session(struct json_object *list, int64_t sid)
 			      ? "up"
 			      : "reconnecting");
 	json_object_object_add(session, "agreed", read_negotiated(sid));
+	return session;
+}
+
+static void add_session(struct json_object *list, int64_t sid)
+{
+	struct json_object *session = read_session(sid);
+
+	if (session)
+		json_object_array_add(list, session);
+}
+
+static bool is_adopted(struct json_object *list, int64_t sid)
+{
+	for (size_t i = 0; i < json_object_array_length(list); i++) {
+		struct json_object *session = json_object_array_get_idx(list, i);
+
+		if (has(session, "sid") && number_of(session, "sid") == sid &&
+		    strcmp(text_of(session, "transport"), "iscsi") == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The sessions that pathd creates have the creator -1. */
+static void add_iscsid_session(struct json_object *list, int64_t sid)
+{
+	char creator[ADM_SYSFS_TEXT_SIZE];
+	struct json_object *session;
+
+	if (!*adm_sysfs_session(creator, sid, "creator") || strcmp(creator, "-1") == 0 ||
+	    is_adopted(list, sid) || !(session = read_session(sid)))
+		return;
+	json_add_flag(session, "of_iscsid", true);
+	json_add_number(session, "nexus", strcmp(text_of(session, "state"), "up") == 0);
 	json_object_array_add(list, session);
 }
 
-struct json_object *adm_sysfs_sessions(void)
+static void add_each(struct json_object *list, void (*add)(struct json_object *list, int64_t sid))
 {
-	struct json_object *reply = json_object_new_object();
-	struct json_object *list = json_object_new_array();
 	struct dirent **entries = NULL;
 	char path[PATH_MAX];
 	unsigned int sid;
@@ -163,10 +195,24 @@ struct json_object *adm_sysfs_sessions(void)
 	count = scandir(path, &entries, NULL, versionsort);
 	for (int i = 0; i < count; i++) {
 		if (sscanf(entries[i]->d_name, "session%u", &sid) == 1)
-			add_session(list, sid);
+			add(list, sid);
 		free(entries[i]);
 	}
 	free(entries);
+}
+
+struct json_object *adm_sysfs_sessions(void)
+{
+	struct json_object *reply = json_object_new_object();
+	struct json_object *list = json_object_new_array();
+
+	add_each(list, add_session);
 	json_object_object_add(reply, "sessions", list);
 	return reply;
+}
+
+void adm_sysfs_add_iscsid_sessions(struct json_object *list)
+{
+	if (json_object_is_type(list, json_type_array))
+		add_each(list, add_iscsid_session);
 }

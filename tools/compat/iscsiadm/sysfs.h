@@ -28,3 +28,10 @@ const char *adm_sysfs_session(char text[ADM_SYSFS_TEXT_SIZE], int64_t sid, const
  * The sessions lack the members that only pathd knows, such as "id".
  */
 struct json_object *adm_sysfs_sessions(void);
+
+/**
+ * adm_sysfs_add_iscsid_sessions - append the TCP and iSER sessions of iscsid to those of pathd.
+ *
+ * pathd itself lists such a session only if it has disks. The new entries have the flag "of_iscsid".
+ */
+void adm_sysfs_add_iscsid_sessions(struct json_object *list);
