@@ -74,6 +74,13 @@ bool is_hardware_session(struct json_object *row)
 	return *text_of(row, "portal") && *transport && strcmp(transport, "iscsi") != 0;
 }
 
+static bool is_iscsid_session(struct json_object *session)
+{
+	const char *transport = text_of(session, "transport");
+
+	return strcmp(transport, "tcp") == 0 || strcmp(transport, "iser") == 0;
+}
+
 void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 {
 	struct addrinfo *address;
@@ -91,10 +98,8 @@ void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 		freeaddrinfo(address);
 		return;
 	}
-	/* The local address of a session that predates the daemon or uses iSER is unknown, so use the route. */
-	address = read_address(text_of(session, strcmp(text_of(session, "transport"), "iser") == 0
-							? "portal"
-							: "address"));
+	/* The local address of a session that predates the daemon or belongs to iscsid is unknown, so use the route. */
+	address = read_address(text_of(session, is_iscsid_session(session) ? "portal" : "address"));
 	if (address) {
 		name_of_route(address, name);
 		freeaddrinfo(address);

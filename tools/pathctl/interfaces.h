@@ -7,7 +7,7 @@
 
 struct json_object;
 
-/** is_hardware_session - whether a Session or Path object uses iSER or an offload HBA. */
+/** is_hardware_session - whether a Session or Path object belongs to iscsid or an offload HBA. */
 bool is_hardware_session(struct json_object *row);
 
 /** session_interface - get the outgoing interface of a Session object; "" if it is unknown. */

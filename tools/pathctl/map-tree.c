@@ -8,6 +8,7 @@
 #include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "pathctl/cli/list.h"
+#include "interfaces.h"
 #include "map.h"
 #include "pr.h"
 #include "path-table.h"
@@ -114,6 +115,17 @@ static void print_drain_note(const struct screen *screen, const char *rule)
 	for (size_t i = 0; i < ARRAY_SIZE(notes); i++)
 		if (strcmp(rule, notes[i].rule) == 0)
 			tree_note(screen, "", "drain", notes[i].text);
+}
+
+static void print_undrained_note(const struct screen *screen, struct json_object *reply)
+{
+	for (size_t i = 0; i < length_of(reply, "paths"); i++) {
+		if (!is_hardware_session(element_of(reply, "paths", i)))
+			continue;
+		tree_note(screen, "", "drain",
+			  "none on sessions of iscsid or an HBA: writes are resent after a timeout");
+		return;
+	}
 }
 
 static void print_key_note(const struct screen *screen, struct json_object *map)
@@ -304,6 +316,7 @@ void map_print_tree(const struct screen *screen, struct json_object *reply)
 		(long long)number_of(map, "paths_usable"), (long long)number_of(map, "paths"));
 	print_volume_notes(screen, reply);
 	print_lun_notes(screen, map);
+	print_undrained_note(screen, reply);
 	print_policy_note(screen, map);
 	print_timers_note(screen, map);
 	print_wait_note(screen, map);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Checks for iscsid and multipathd: whether they run now or are socket-activated, whether
- * multipathd will start at the next boot, and which sessions pathd does not manage.
+ * multipathd will start at the next boot, and which sessions pathd does not reconnect.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -88,7 +88,7 @@ static bool has_other_driver(struct doctor *doctor, const char *session)
 	return *drivers && strcmp(drivers, "iscsi_tcp") != 0;
 }
 
-/* A session that an HBA's firmware manages has the creator -1. */
+/* A session that an HBA's firmware manages has the creator -1. `pathctl status` reports TCP sessions. */
 static void add_session_of_iscsid(struct doctor *doctor, const char *path, void *owner)
 {
 	if (has_other_driver(doctor, path) && !is_pathd_session(doctor, path) &&
@@ -124,7 +124,7 @@ static void check_iscsid(struct doctor *doctor)
 			at_risk);
 	else
 		add_finding(doctor, LEVEL_NOTE, "iscsid", NULL,
-			    "%s; iscsid and pathd each manage only their own sessions",
+			    "%s; iscsid and pathd each reconnect only their own sessions",
 			    doctor->conflict.iscsid == CONFLICT_RUNNING
 				    ? "running"
 				    : "can be started by socket activation");
@@ -177,7 +177,7 @@ static void add_session(struct doctor *doctor, const char *path, void *owner)
 	char target[224] = "";
 	char text[260];
 
-	/* pathd uses the disks of iscsid's iSER and offload sessions as they are. */
+	/* pathd cannot adopt an offload session, so the import is no remedy. */
 	if (is_pathd_session(doctor, path) || has_other_driver(doctor, path))
 		return;
 	machine_read(doctor, target, sizeof(target), "%s/targetname", path);
@@ -191,8 +191,8 @@ static void check_foreign_sessions(struct doctor *doctor)
 
 	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session, sessions);
 	if (*sessions)
-		add_finding(doctor, LEVEL_NOTE, "sessions not managed by pathd", IMPORT_REMEDY,
-			    "%s", sessions);
+		add_finding(doctor, LEVEL_NOTE, "sessions that pathd does not reconnect",
+			    IMPORT_REMEDY, "%s", sessions);
 }
 
 const struct check conflict_checks[] = {

@@ -130,13 +130,13 @@ const char *last_component(const char *path)
 }
 
 /* Each iscsi_tcp session has a SCSI host of its own, which the daemon reports as its device. */
-static bool daemon_lists(const struct doctor *doctor, const char *session)
+static bool daemon_lists(const struct doctor *doctor, const char *session, bool as_foreign)
 {
 	for (size_t i = 0; i < length_of(doctor->sessions, "sessions"); i++) {
 		struct json_object *row = element_of(doctor->sessions, "sessions", i);
 		const char *host = text_of(row, "device");
 
-		if (*host && !is_hardware_session(row) &&
+		if (*host && is_hardware_session(row) == as_foreign &&
 		    machine_has(doctor, "/sys/class/iscsi_host/%s/device/%s", host,
 				last_component(session)))
 			return true;
@@ -149,6 +149,7 @@ bool is_pathd_session(const struct doctor *doctor, const char *session)
 	char dir[PATH_MAX], mark[256];
 
 	snprintf(dir, sizeof(dir), "%s%s", doctor->root, session);
-	/* A session that pathd has adopted from iscsid has no mark until its next login. */
-	return session_mark_read(dir, mark, sizeof(mark)) || daemon_lists(doctor, session);
+	/* An adopted session has no mark until its next login, and keeps it if iscsid takes it back. */
+	return session_mark_read(dir, mark, sizeof(mark)) ? !daemon_lists(doctor, session, true)
+							  : daemon_lists(doctor, session, false);
 }

@@ -579,7 +579,7 @@ static void kernel_without_scsi_selects_engine_plane(void **state)
 	      "does not work: run `modprobe dm_service_time`, or use another kernel\n"
 	      "note: multipathd: running (pid 812); this does not affect the engine data "
 	      "plane\n"
-	      "note: iscsid: running; iscsid and pathd each manage only their own "
+	      "note: iscsid: running; iscsid and pathd each reconnect only their own "
 	      "sessions\n"
 	      "ok: control-group: group pathd exists\n"
 	      "note: /var/lib/pathd: the state directory will be created when the daemon "
@@ -630,10 +630,10 @@ static void multipathd_and_iscsid_are_reported(void **state)
 	      "manage: data: " IMPORT ", "
 	      "or set coexist-with-multipathd = yes\n"
 	      "note: iscsid: can be started by socket activation; iscsid and pathd each "
-	      "manage only their own sessions\n"
+	      "reconnect only their own sessions\n"
 	      "warning: next boot: multipathd.service: enabled, which will prevent pathd from "
 	      "starting with the kernel data plane: " IMPORT "\n"
-	      "note: sessions not managed by pathd: session1 to iqn.2026-01.org.example:t: " IMPORT
+	      "note: sessions that pathd does not reconnect: session1 to iqn.2026-01.org.example:t: " IMPORT
 	      "\n" GOOD_UDEV
 	      "note: 60-multipath.rules: these rules run `multipath -u` for every disk "
 	      "uevent, which is slow and may start multipathd: if multipathd is not used, "
