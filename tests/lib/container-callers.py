@@ -110,9 +110,11 @@ class PathctlVolume(ApiVolume):
 class IscsiadmVolume(ApiVolume):
     """Like a CSI driver, the caller polls for the map after the login."""
 
+    iscsiadm = ["iscsiadm"]
+
     def node(self, *arguments):
         already_done = (15, 21) if mode == "retry" else ()
-        run("iscsiadm", "-m", "node", "-T", self.target, *arguments, accept=already_done)
+        run(*self.iscsiadm, "-m", "node", "-T", self.target, *arguments, accept=already_done)
 
     def attach(self):
         for portal in portals:
@@ -133,6 +135,20 @@ class IscsiadmVolume(ApiVolume):
         self.node("-o", "delete")
 
 
+class IscsidVolume(IscsiadmVolume):
+    """The caller's image contains the original iscsiadm, which logs in through iscsid."""
+
+    iscsiadm = os.environ.get("IMAGE_ISCSIADM", "").split()
+    records = threading.Lock()  # the original fails if a record appears or vanishes while it reads them
+
+    def node(self, *arguments):
+        with self.records:
+            super().node(*arguments)
+
+    def has_session(self):
+        return f" {self.target} " in run(*self.iscsiadm, "-m", "session", accept=[21])
+
+
 class SharedTargetVolume(ApiVolume):
     """A LUN of the target that also has the lasting volumes."""
 
@@ -148,6 +164,8 @@ class SharedTargetVolume(ApiVolume):
 
 
 KINDS = (ApiVolume, PathctlVolume, IscsiadmVolume, SharedTargetVolume)
+if IscsidVolume.iscsiadm:
+    KINDS += (IscsidVolume,)
 
 
 def device_of(found):

@@ -7,6 +7,7 @@
 #   path_fault black|refuse on|off K   K is 1 or 2
 #   forbid_threads on|off
 #   count_devices                      prints the number of block devices or NBD sockets
+# If it exports IMAGE_ISCSIADM, the command that runs the original iscsiadm, some callers use that.
 
 # shellcheck source=tests/lib/endurance.sh
 . "$(dirname "${BASH_SOURCE[0]}")/endurance.sh"

@@ -5,6 +5,7 @@
 kernel_memory=1024
 [ "${kernel_cpus:-1}" != 1 ] || kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
+needs iscsid
 plane=kernel volumes=$1 fault_volumes=$2
 . "$PATHD_SOURCE/tests/lib/container-host.sh"
 
@@ -22,6 +23,20 @@ start_null shared.log "${shared_portals[@]/#/--listen=}" "${shared_options[@]}" 
 array_pids+=("$spawned")
 mkdir /run/groups && mount -t cgroup2 none /run/groups && echo +pids >/run/groups/cgroup.subtree_control &&
 	mkdir /run/groups/limited && echo 1 >/run/groups/limited/pids.max || exit
+
+# iscsid and its callers have their own node records, as in a container.
+unshare --mount sleep infinity &
+wait_until 10 test ! "/proc/$!/ns/mnt" -ef /proc/self/ns/mnt || exit
+in_image="nsenter --mount=/proc/$!/ns/mnt"
+mkdir -p "$work/image" /run/lock/iscsi
+echo InitiatorName=iqn.2026-01.org.example:image >"$work/image/initiatorname.iscsi"
+sed 's|^iscsid.startup.*|iscsid.startup = /bin/true|' /etc/iscsi/iscsid.conf >"$work/image/iscsid.conf"
+load_modules iscsi_tcp
+$in_image mount --bind "$work/image" /etc/iscsi || exit
+# shellcheck disable=SC2086 # a command with its arguments
+spawn iscsid.log $in_image setsid iscsid -f
+wait_until 10 grep -q ISCSIADM_ABSTRACT /proc/net/unix || exit
+export IMAGE_ISCSIADM="$in_image /sbin/iscsiadm"
 
 path_fault() { fault "$@"; }
 forbid_threads() {
