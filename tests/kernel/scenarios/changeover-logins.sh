@@ -33,9 +33,12 @@ settle
 refused "doctor recommends the import" "^problem: multipathd: .*pathctl import" 1 ctl doctor
 refused "the daemon refuses to start, and recommends the import" "pathctl import" 4 timeout 30 pathd --plane kernel
 systemctl mask --now multipathd.service
+mkdir -p /etc/pathd/conf.d
+printf '%s\n' '[claim]' 'exclude = */*' >/etc/pathd/conf.d/exclude.conf # otherwise pathd would adopt the maps
 systemctl start pathd.service
 check "status reports the maps that no daemon manages" wait_until 20 has_problem conflicting-service "map mpath.*pathctl import"
 systemctl stop pathd.service
+rm /etc/pathd/conf.d/exclude.conf
 systemctl start multipathd.service
 
 # ---- import ----

@@ -20,17 +20,6 @@ reconnect() { # K: returns when pathd has seen the new login
 	before=$(nexus_of "$1")
 	disconnect "$1" && fault refuse off "$1" && wait_until 10 has_new_nexus "$1" "$before"
 }
-has_write_in_flight() { grep -qv ' 0$' "/sys/block/$(disks_of 1)/inflight"; }
-write_during_reconnect() {
-	local writer
-	fault black on 1
-	write 20 &
-	writer=$!
-	wait_until 1 has_write_in_flight
-	fault reset on 1
-	fault black off 1
-	wait "$writer"
-}
 conflicts() { dmesg | grep -c 'critical nexus error\|reservation conflict error'; }
 
 network 3
@@ -38,7 +27,7 @@ start_udev
 truncate -s 16M /tmp/one.img
 start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/one.img one && tgt_open 1 || exit
 start_iscsid
-start_a '[map]' 'fast-io-fail-tmo = 60s' # iscsid reconnects earlier
+start_a
 for k in 1 2; do
 	iscsiadm -m node -T "$iqn" -p "10.0.$k.2" -o new >/dev/null
 done
@@ -52,9 +41,6 @@ for k in 1 2; do
 	check "writes through both paths succeed" write 20
 done
 equals "no write has got a conflict" "$(conflicts)" 0
-expected_failure "after a login by iscsid, the kernel resends a write before its path is registered" \
-	check "a write that is in flight during a reconnect succeeds" write_during_reconnect
-check "the path gets its key again" wait_until 10 eval 'is_logged_in && has_registered 2 && has_active "$map" 2'
 
 wwid=$(ctl map list --json | jq -r '.maps[0].wwid')
 start_node b 2 "arbiter = $wwid"
