@@ -68,7 +68,7 @@ void cluster_find_old_user(struct cluster_lun *lun)
 	if (search.found == DSM_OLD_USERS_FOUND)
 		fault_set(
 			&lun->user, -EBUSY,
-			"this node may have been fenced, because other nodes have reserved the LUN and %s; stop that user first",
+			"this node may have been fenced, because other nodes have reserved the LUN and %s; stop that user, or reboot",
 			search.user.text);
 	lun->dsm.user = lun->user.text;
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a node whose sessions iscsid reconnects without pathd. On tgt, a new login has no key, so the path must wait
-# for its registration, and a fenced node must not get one.
+# for its registration, and a fenced node must not get one. The argument "writes" adds writes during reconnects.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid
@@ -20,6 +20,20 @@ reconnect() { # K: returns when pathd has seen the new login
 	before=$(nexus_of "$1")
 	disconnect "$1" && fault refuse off "$1" && wait_until 10 has_new_nexus "$1" "$before"
 }
+# A probe can detect the failure before the write is sent, so this takes several attempts.
+write_during_reconnects() {
+	local writer k
+	for _ in {1..8}; do
+		wait_until 10 is_recovered
+		for k in 1 2; do fault refuse on $k; done
+		write &
+		writer=$!
+		wait_until 10 eval '! is_logged_in'
+		for k in 1 2; do fault refuse off $k; done
+		wait "$writer" || return
+	done
+}
+is_recovered() { is_logged_in && has_registered 2 && has_active "$map" 2; }
 conflicts() { dmesg | grep -c 'critical nexus error\|reservation conflict error'; }
 
 network 3
@@ -41,6 +55,11 @@ for k in 1 2; do
 	check "writes through both paths succeed" write 20
 done
 equals "no write has got a conflict" "$(conflicts)" 0
+if [ "${1:-}" = writes ]; then
+	expected_failure "after a login by iscsid, the kernel resends a write before its path is registered" \
+		check "writes that are in flight during reconnects succeed" write_during_reconnects
+	check "both paths get their keys again" wait_until 10 is_recovered
+fi
 
 wwid=$(ctl map list --json | jq -r '.maps[0].wwid')
 start_node b 2 "arbiter = $wwid"

@@ -17,6 +17,17 @@ write_during_reconnect() {
 	fault black off 1
 	wait "$writer"
 }
+write_during_restart() {
+	local writer
+	end_pathd
+	fault refuse on 1
+	write &
+	writer=$!
+	wait_until 10 eval '[ "$(session_states)" != LOGGED_IN ]'
+	fault refuse off 1
+	start_pathd
+	wait "$writer"
+}
 find_plain() { plain=$(ctl path list --json | jq -r '.paths[] | select(.lun == 2) | .device') && [ -b "/dev/$plain" ]; }
 
 network 1
@@ -42,4 +53,7 @@ done
 intact check "the plain disk has survived" dd "if=/dev/$plain" of=/dev/null bs=4k count=1 iflag=direct
 check "the next write succeeds" write
 check "the status has no problem" wait_until 10 ctl status --check
+expected_failure "a daemon that starts during an outage does not release the writes of a session with a plain disk" \
+	check "a write succeeds if the session fails while no daemon runs" write_during_restart
+check "the path returns" wait_until 10 has_active "$map" 1
 umount "$work/plain"
