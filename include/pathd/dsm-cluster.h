@@ -84,7 +84,7 @@ struct dsm_cluster_lun {
 	bool absent;                /* every target that presented it reports that it is gone */
 	uint64_t seen_nodes;        /* as in its stored record; used if ->pr is NULL */
 	bool leaving;               /* it no longer uses reservations, and accepts only LEAVE */
-	bool scsi2;       /* it translates SCSI-2 reservations, so a reset removes its key */
+	bool scsi2;     /* it translates SCSI-2 reservations, so a reset removes its key */
 	bool was_plain; /* it had no key of this cluster in this boot; see dsm_cluster_sees_fences() */
 	bool users_accepted; /* the administrator has overridden the search for old users */
 	/* The reply to DSM_CLUSTER_FIND_USER. */
@@ -106,8 +106,8 @@ struct dsm_cluster_lun {
 	uint64_t user_ms;        /* time of its last DSM_CLUSTER_FIND_USER action */
 	uint64_t search_ms;      /* since when it needs a search for old users; 0: it does not */
 	enum dsm_old_users old_users; /* the result of that search */
-	uint64_t retry_ms;       /* after a failure, remove no non-member's key until then; or 0 */
-	uint16_t fenced_peer;    /* a non-member whose key this node could not remove; 0: none */
+	uint64_t retry_ms;    /* after a failure, remove no non-member's key until then; or 0 */
+	uint16_t fenced_peer; /* a non-member whose key this node could not remove; 0: none */
 };
 
 enum dsm_cluster_phase {
