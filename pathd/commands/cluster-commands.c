@@ -106,16 +106,25 @@ static bool has_joined(const struct map_record *record)
 	       record->reservation.intent == DSM_RESERVATION_REGISTERED;
 }
 
-/* A LUN that pathd leaves to another cluster does not concern this join. */
-static void on_disk_verified(void *change, const struct manager_part *part)
+/* The named map has joined. Of the problems of other maps, only an old user fails the command. */
+static void on_disk_verified(void *owner, const struct manager_part *part)
 {
-	if (part->fault && part->fault->code != -EKEYREJECTED)
-		on_part(change, part);
+	const struct cluster_change *change = owner;
+	char warning[FAULT_TEXT_MAX + 32];
+
+	if (!part->fault)
+		return;
+	if (part->fault->code == -ETXTBSY) {
+		on_part(owner, part);
+		return;
+	}
+	snprintf(warning, sizeof(warning), "warning: not joined: %s", part->fault->text);
+	command_part(change->command, part->object, warning, NULL);
 }
 
 static void on_all_verified(void *change, const struct fault *fault)
 {
-	finish(change, fault && fault->code != -EKEYREJECTED ? fault : NULL);
+	finish(change, NULL);
 }
 
 /* The caller may use the other nodes' LUNs as soon as its first join has succeeded. */

@@ -57,5 +57,6 @@ run a status
 check "a node that has returned and left is not shown as fenced" printed '^disk9 +joined +yes +key +no key$'
 
 on c ctl node set --node-id 2 >/dev/null
-check "--force accepts an arbiter on which the other node has no key" on c pr join "$(tgt_wwid 13)" --arbiter --force
+refused "--force accepts an arbiter on which the other node has no key, and names the closed LUNs" "warning: not joined" 0 \
+	on c pr join "$(tgt_wwid 13)" --arbiter --force
 end_nodes a b c
