@@ -228,7 +228,7 @@ void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint
  * @sequence: as in struct disk
  */
 void disks_unbind_unused(dev_t device, uint64_t sequence);
-/** Returns whether the LUN has a SCSI device without a block device, as after that function. */
+/** Returns whether a LUN of a software iSCSI session has no block device, as after that function. */
 bool disks_is_unbound(const struct disks *disks, const struct disk_port *port, uint64_t lun);
 /** Restores the block device of such a LUN. ->changed() follows. */
 void disks_bind(struct disks *disks, const struct disk_port *port, uint64_t lun);
@@ -244,8 +244,12 @@ void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t
  * A new exemption includes disks_bind().
  */
 void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool exempt);
-/** Returns whether the claim of its port covers the disk, even if an earlier daemon has set it. */
-bool disks_is_claimed(const struct disks *disks, const struct disk_port *port, uint64_t lun);
+/**
+ * Returns whether the host cannot depend on the disk yet. On a session of pathd, the port's claim must
+ * cover the disk. On a session of iscsid, the disk must be newer than this daemon. The disks of other
+ * transports are never new.
+ */
+bool disks_is_new(const struct disks *disks, const struct disk_port *port, uint64_t lun);
 /**
  * disks_claim_identity - claim all current and future disks of the same LUN as @device. The udev
  * rules match them by WWID.

@@ -93,7 +93,7 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 /* pathd creates sessions with a timeout of 0, which fails all I/O at the first connection error. */
 void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session)
 {
-	if (session->kind == PLANE_FOUND_ISCSI && !session->manages_timeout &&
+	if (!session->manages_timeout &&
 	    netlink_sessions_recovery_timeout(plane->kernel_sessions, session->session_id) == 0)
 		kernel_hold_update_timeout(plane, session);
 }

@@ -136,6 +136,10 @@ void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 	    !disks_find(plane->disks, &session->port, lun, &disk) ||
 	    (disk.device != 0 && dm_maps_found_with(plane->kernel_maps, disk.device)))
 		return;
+	if (session->kind == PLANE_FOUND_SCSI) { /* its port is never claimed */
+		disks_bind(plane->disks, &session->port, lun);
+		return;
+	}
 	kernel_hold_on_excluded(plane, session);
 	disks_exempt_lun(plane->disks, &session->port, lun, true);
 }

@@ -73,12 +73,11 @@ void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_s
  * create the map therefore removes them (dm/job.c). The functions below select and restore them.
  */
 
-static const struct kernel_session *iscsi_session_of(struct plane *plane,
-						     const struct kernel_path *path)
+static const struct disk_port *port_of(struct plane *plane, const struct kernel_path *path)
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 
-	return session && session->has_port && session->kind == PLANE_FOUND_ISCSI ? session : NULL;
+	return session && session->has_port ? &session->port : NULL;
 }
 
 static bool has_older_disk(const struct dm_map *map, const struct kernel_path *path)
@@ -93,18 +92,18 @@ static bool has_older_disk(const struct dm_map *map, const struct kernel_path *p
 static enum path_disk classify(struct plane *plane, const struct dm_map *map,
 			       const struct kernel_path *path)
 {
-	const struct kernel_session *session = iscsi_session_of(plane, path);
+	const struct disk_port *port = port_of(plane, path);
+	const uint64_t lun = path->path.lun;
 
-	if (!session)
+	if (!port)
 		return PATH_DISK_KEPT;
 	if (path->device == 0)
-		return disks_is_unbound(plane->disks, &session->port, path->path.lun)
-			       ? PATH_DISK_REMOVED
-			       : PATH_DISK_KEPT;
-	return map->create_failed && has_older_disk(map, path) &&
-			       disks_is_claimed(plane->disks, &session->port, path->path.lun)
-		       ? PATH_DISK_REMOVABLE
-		       : PATH_DISK_KEPT;
+		return disks_is_unbound(plane->disks, port, lun) ? PATH_DISK_REMOVED
+								 : PATH_DISK_KEPT;
+	if (map->create_failed && has_older_disk(map, path) &&
+	    disks_is_new(plane->disks, port, lun))
+		return PATH_DISK_REMOVABLE;
+	return PATH_DISK_KEPT;
 }
 
 /* Without a usable path, no job tries to create the map, so the users are checked here. */
@@ -137,7 +136,7 @@ void kernel_new_disks_update(struct plane *plane, struct dm_map *map)
 	/* The sd driver sends commands to a new disk, so its session must be up. */
 	for (size_t i = 0; i < map->path_count; i++)
 		if (map->paths[i].disk == PATH_DISK_REMOVED && map->paths[i].reachable)
-			disks_bind(plane->disks, &iscsi_session_of(plane, &map->paths[i])->port,
+			disks_bind(plane->disks, port_of(plane, &map->paths[i]),
 				   map->paths[i].path.lun);
 }
 

@@ -30,7 +30,7 @@ enum path_trial {
 /** What happens to a path's disk while the LUN is in use without a map; see kernel-plain-disks.c. */
 enum path_disk {
 	PATH_DISK_KEPT,
-	PATH_DISK_REMOVABLE, /* it is new, and was never released to the host */
+	PATH_DISK_REMOVABLE, /* see disks_is_new() */
 	PATH_DISK_REMOVED,
 };
 

@@ -268,7 +268,7 @@ void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_
 		disks_bind(disks, port, lun);
 }
 
-bool disks_is_claimed(const struct disks *disks, const struct disk_port *port, uint64_t lun)
+bool disks_is_new(const struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
 	const struct sdev *sdev =
 		disk_table_find(&disks->table, &(struct disk_address){ .port = *port, .lun = lun });
@@ -276,6 +276,8 @@ bool disks_is_claimed(const struct disks *disks, const struct disk_port *port, u
 
 	if (!sdev)
 		return false;
+	if (!sdev->port->iscsi)
+		return sdev->port->session[0] && !sdev->inherited;
 	port_marker_path(disks, sdev->port, claim);
 	sdev_marker_path(disks, sdev, EXCEPT, exemption);
 	return access(claim, F_OK) == 0 && access(exemption, F_OK) < 0;

@@ -64,9 +64,12 @@ bool disks_is_unbound(const struct disks *disks, const struct disk_port *port, u
 	const struct disk_address address = { .port = *port, .lun = lun };
 	const struct sdev *sdev = disk_table_find(&disks->table, &address);
 
+	if (!sdev || !sdev->is_disk || sdev->deleting || sdev->block != 0 ||
+	    !sdev->port->session[0])
+		return false;
 	/* A new SCSI device has no driver either, because sd probes it asynchronously. */
-	return sdev && sdev->is_disk && sdev->probed && !sdev->deleting && sdev->block == 0 &&
-	       !sysfs_exists(&address, "driver", "") && sysfs_exists(&address, "type", "");
+	return (sdev->probed || sdev->inherited) && !sysfs_exists(&address, "driver", "") &&
+	       sysfs_exists(&address, "type", "");
 }
 
 void sd_driver_bind(const struct disk_address *address)

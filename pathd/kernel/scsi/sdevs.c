@@ -113,7 +113,7 @@ static struct sdev *add_sdev(struct disks *disks, const struct disk_address *add
 	if (!sdev)
 		return NULL;
 	sdev->is_disk = is_disk;
-	sdev->probed = disks->opening;
+	sdev->inherited = disks->opening;
 	note_luns(disks, port, scan_expects(port, address->lun));
 	return sdev;
 }

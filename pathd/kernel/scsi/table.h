@@ -61,7 +61,8 @@ struct sdev {
 	bool has_sg;
 	unsigned int sg_minor;
 	bool deleting;       /* its deletion was requested */
-	bool probed;         /* it has had a block device, or is older than this daemon */
+	bool inherited;      /* it is older than this daemon */
+	bool probed;         /* it has had a block device */
 	bool test_read_busy; /* a test read is in flight on its block device */
 	bool reallocating;   /* its requests are being reallocated; see realloc-requests.c */
 	bool realloc_again;  /* they must be reallocated once more afterwards */

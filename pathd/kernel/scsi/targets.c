@@ -81,19 +81,20 @@ void target_describe(const struct port *port, struct disk_target *out)
 	remote_port_describe("", port->remote, out);
 }
 
-static bool has_disks(const struct port *port)
+static bool has_disks(const struct disks *disks, const struct port *port)
 {
 	const struct sdev *sdev;
 
 	list_for_each(sdev, &port->sdevs, node)
-		if (sdev->is_disk && sdev->disk.device != 0)
+		if ((sdev->is_disk && sdev->disk.device != 0) ||
+		    disks_is_unbound(disks, &port->address, sdev->disk.lun))
 			return true;
 	return false;
 }
 
 void target_report(struct disks *disks, struct port *port)
 {
-	const bool has = !port->iscsi && has_disks(port);
+	const bool has = !port->iscsi && has_disks(disks, port);
 	struct disk_target target;
 
 	if (port->target_reported == has)

@@ -129,12 +129,23 @@ static void stop_waiting(struct path *path)
 	list_remove(&path->skipped);
 }
 
+static void release_disk(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+
+	if (manager->setup.plane_ops->host)
+		manager->setup.plane_ops->host->lun_release(manager->plane, path->nexus->id,
+							    path->lun);
+}
+
 /* This is not reported as a problem, because most hosts have such disks. */
 static void leave_unused(struct path *path, const char *why)
 {
 	set_membership(path, PATH_UNMANAGED);
 	condition_clear(&path->origin, CONDITION_PATH_SKIPPED);
 	path_note(path, why);
+	if (nexus_is_iscsid_session(path->nexus))
+		release_disk(path);
 }
 
 /* pathd cannot determine whether the two LUNs hold the same data, so it warns the administrator. */
@@ -153,12 +164,8 @@ static void report_duplicate(struct event_origin *origin, enum condition_kind ki
  */
 static void release(struct path *path)
 {
-	const struct manager *manager = path->nexus->manager;
-
 	set_membership(path, PATH_RELEASED);
-	if (manager->setup.plane_ops->host)
-		manager->setup.plane_ops->host->lun_release(manager->plane, path->nexus->id,
-							    path->lun);
+	release_disk(path);
 }
 
 /* @another: the result of find_second_path(); @duplicate: a map with a duplicate WWID, or NULL */

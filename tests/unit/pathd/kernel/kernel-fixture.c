@@ -474,7 +474,7 @@ void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_
 {
 }
 
-bool disks_is_claimed(const struct disks *disks, const struct disk_port *port, uint64_t lun)
+bool disks_is_new(const struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
 	return host_of(port)->claimed;
 }
