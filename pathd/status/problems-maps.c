@@ -337,6 +337,10 @@ static void add_path_problem(struct map_case *map_case, const struct path *path,
 				  ? MIN_OF(path->since_us, condition_since_us(&path->map->origin,
 									      CONDITION_IO_STALLED))
 				  : path->since_us;
+	/* pathd does not watch such a connection, and the kernel reports its failure only later. */
+	if (fault->cause == CAUSE_PATH_FAILED && path->nexus->kind == NEXUS_SCSI)
+		report.hint = "check the network or fabric of this path, then the state of the LUN "
+			      "and the log on the array";
 	report.manual = fault->cause == CAUSE_PATH_DISABLED;
 	report.any_reason = true;
 	report.of_paths = !is_local;

@@ -149,6 +149,18 @@ static void map_stays_degraded_if_the_disk_of_a_failed_path_vanishes(void **stat
 	assert_string_equal(state_after_disk_vanishes(state, true), "degraded");
 }
 
+/* The kernel still reports the port as working, so the cause is unknown. */
+static void hint_for_an_unresponsive_port_includes_the_network(void **state)
+{
+	struct fixture *fixture = fixture_new_kernel(two_named_ports);
+
+	*state = fixture;
+	fixture_run(fixture, has_a_map_of_two);
+	fixture->sessions[2].deaf = true;
+	fixture_run(fixture, has_one_path);
+	assert_non_null(strstr(problem_field(fixture, 0, "hint"), "network"));
+}
+
 static void map_is_ok_if_a_working_disk_is_deleted(void **state)
 {
 	assert_string_equal(state_after_disk_vanishes(state, false), "ok");
@@ -607,6 +619,7 @@ int main(void)
 		OWN_ROW(disks_with_non_unique_wwid_get_no_map_and_a_hint),
 		PORT_ROW(previously_mapped_lun_gets_map_with_one_path),
 		OWN_ROW(map_stays_degraded_if_the_disk_of_a_failed_path_vanishes),
+		OWN_ROW(hint_for_an_unresponsive_port_includes_the_network),
 		OWN_ROW(map_is_ok_if_a_working_disk_is_deleted),
 		OWN_ROW(included_transport_gets_maps_for_single_disks),
 		OWN_ROW(excluded_disks_are_left_alone),
