@@ -130,6 +130,27 @@ static void check_fenced_peer(const struct reservation *reservation)
 		condition_clear(map, CONDITION_FENCE_INCOMPLETE);
 }
 
+static bool has_session_of_iscsid(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (nexus_is_iscsid_session(path->nexus))
+			return true;
+	return false;
+}
+
+/* On its own sessions, pathd releases the held writes before it logs in again. */
+static void check_reconnects(struct map *map, bool is_joined)
+{
+	if (is_joined && map_has_quirk(map, DSM_QUIRK_KEY_PER_LOGIN) && has_session_of_iscsid(map))
+		condition_raise(&map->origin, CONDITION_RECONNECT_FAILS_WRITES,
+				"writes can fail when iscsid reconnects, because this target drops "
+				"the key at each login");
+	else
+		condition_clear(&map->origin, CONDITION_RECONNECT_FAILS_WRITES);
+}
+
 void reservation_update_conditions(const struct reservation *reservation)
 {
 	struct map *map = reservation->map;
@@ -138,6 +159,7 @@ void reservation_update_conditions(const struct reservation *reservation)
 
 	check_fenced_peer(reservation);
 	dsm_reservation_view(reservation->pr, &view);
+	check_reconnects(map, view.record->intent == DSM_RESERVATION_REGISTERED);
 	if (view.record->intent == DSM_RESERVATION_REGISTERED && view.record->confirmed &&
 	    view.foreign_key != 0) {
 		reservation_key_describe(view.foreign_key, view.record->key, owner_text,

@@ -48,6 +48,7 @@ done
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
+check "the status warns that a reconnect can fail writes" has_problem reconnect-fails-writes
 
 for k in 1 2; do
 	check "iscsid reconnects session $k" reconnect $k
