@@ -66,8 +66,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.hint = "run `pathctl pr fence NODE --all`, which removes the key or reports the "
 			"cause; if it fails, power that node off"),
 	[CONDITION_NOT_RESERVED] = ROW(NOT_RESERVED, WARNING,
-		.hint = "present the LUN to those nodes; if they do not use it, run `pathctl pr "
-			"reserve MAP --force`"),
+		.hint = "present the LUN to those nodes, and run `pathctl pr join MAP` on each; if "
+			"they do not use it, run `pathctl pr reserve MAP --force`"),
 	[CONDITION_PREEMPT_REMOVES_ALL] = ROW(PREEMPT_REMOVES_ALL_KEYS, WARNING,
 		.hint = "for a cluster with more than two nodes, use different target software"),
 	[CONDITION_FENCE_UNRELIABLE] = ROW(FENCE_UNRELIABLE, WARNING,
