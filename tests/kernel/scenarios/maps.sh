@@ -60,8 +60,8 @@ check "publishing the path without a new verification does not reinstate it" sta
 echo running >"/sys/block/${disks[0]}/device/state"
 send_line "$base round-robin 2000 $a/0@1 $b/0 $c/0 $d/0"
 check "the path is reinstated after it is verified" eventually states_are disk "A A A A"
-declare -A selector=([failover]=round-robin [round-robin]=round-robin [round-robin-subset]=round-robin
-	[least-queue-depth]=queue-length [weighted-paths]=round-robin [least-blocks]=service-time)
+declare -A selector=([failover]=queue-length [round-robin]=round-robin [round-robin-subset]=round-robin
+	[least-queue-depth]=queue-length [weighted-paths]=queue-length [least-blocks]=service-time)
 selector_is() { [[ $(dmsetup table "$1") == *" $2 0 "* ]]; } # MAP SELECTOR
 for policy in failover:'0 1 2 3' least-queue-depth:'0 0 0 0' round-robin-subset:'0 0 1 1' \
 	weighted-paths:'3 2 1 0' least-blocks:'0 0 0 0' round-robin:'0 0 0 0'; do
@@ -78,7 +78,7 @@ stop_traffic "no I/O error during the path failures and policy changes"
 # ---- path groups are switched by message ----
 
 send_line "$base failover 2000 $a/0@1 $b/1 $c/2 $d/3"
-failover="1 queue_if_no_path 0 4 1 round-robin 0 1 1 $a 1 round-robin 0 1 1 $b 1 round-robin 0 1 1 $c 1 round-robin 0 1 1 $d 1"
+failover="1 queue_if_no_path 0 4 1 queue-length 0 1 1 $a 1 queue-length 0 1 1 $b 1 queue-length 0 1 1 $c 1 queue-length 0 1 1 $d 1"
 check "failover: each path has a separate group" eventually table_is disk "0 $sectors multipath $failover"
 listen
 group_in_use() { dmsetup status disk | awk '{ print $9 }'; }

@@ -241,12 +241,12 @@ static void policies_are_found_by_name_alias_and_number(void **state)
 	assert_string_equal(policy_default()->name, "least-queue-depth");
 }
 
-/* The selector does not matter for policies with one path per group. */
+/* Policies with one path per group use queue-length only for its count of requests. */
 static void each_policy_has_a_kernel_selector(void **state)
 {
 	static const char *const selectors[][2] = {
-		{ "round-robin", "1" },    { "round-robin", "1" }, { "round-robin", "1" },
-		{ "queue-length", "1" },   { "round-robin", "1" }, { "service-time", "1 1" },
+		{ "queue-length", "1" },   { "round-robin", "1" },  { "round-robin", "1" },
+		{ "queue-length", "1" },   { "queue-length", "1" }, { "service-time", "1 1" },
 		{ "service-time", "1 1" },
 	};
 

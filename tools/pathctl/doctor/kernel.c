@@ -45,9 +45,9 @@ static const struct feature features[] = {
 	{ "dm-multipath", "/sys/module/dm_multipath", "dm_multipath", true,
 	  "multipath devices cannot be created" },
 	{ "dm-round-robin", "/sys/module/dm_round_robin", "dm_round_robin", true,
-	  "the policies failover, round-robin and weighted-paths do not work" },
+	  "the policies round-robin and round-robin-subset do not work" },
 	{ "dm-queue-length", "/sys/module/dm_queue_length", "dm_queue_length", true,
-	  "the default policy, least-queue-depth, does not work" },
+	  "the policies least-queue-depth (the default), failover and weighted-paths do not work" },
 	{ "dm-service-time", "/sys/module/dm_service_time", "dm_service_time", false,
 	  "the policy least-blocks does not work" },
 };

@@ -30,15 +30,15 @@ static const struct build_row builds[] = {
 	  "1 queue_if_no_path 0 1 1 round-robin 0 2 1 8:16 1 8:32 1" },
 	{ "no queueing", "round-robin", "0 0", false, "0 0 1 1 round-robin 0 2 1 8:16 1 8:32 1" },
 	{ "failover: one group per path, in order", "failover", "1 0 2", true,
-	  "1 queue_if_no_path 0 3 1 round-robin 0 1 1 8:32 1 round-robin 0 1 1 8:16 1 "
-	  "round-robin 0 1 1 8:48 1" },
+	  "1 queue_if_no_path 0 3 1 queue-length 0 1 1 8:32 1 queue-length 0 1 1 8:16 1 "
+	  "queue-length 0 1 1 8:48 1" },
 	{ "subset: the primaries, then each standby", "round-robin-subset", "0 0 1 2", false,
 	  "0 0 3 1 round-robin 0 2 1 8:16 1 8:32 1 round-robin 0 1 1 8:48 1 "
 	  "round-robin 0 1 1 8:64 1" },
 	{ "least-queue-depth: queue-length", "least-queue-depth", "0 0", false,
 	  "0 0 1 1 queue-length 0 2 1 8:16 1 8:32 1" },
 	{ "weighted-paths: groups are ordered by weight", "weighted-paths", "1 0", false,
-	  "0 0 2 1 round-robin 0 1 1 8:32 1 round-robin 0 1 1 8:16 1" },
+	  "0 0 2 1 queue-length 0 1 1 8:32 1 queue-length 0 1 1 8:16 1" },
 	{ "least-blocks: service-time with equal throughput", "least-blocks", "0 0", false,
 	  "0 0 1 1 service-time 0 2 2 8:16 1 1 8:32 1 1" },
 	{ "group numbers may have gaps", "round-robin", "7 4294967294 7", false,
@@ -46,9 +46,9 @@ static const struct build_row builds[] = {
 	{ "a failed path stays in the table", "round-robin", "0 0x 0", false,
 	  "0 0 1 1 round-robin 0 3 1 8:16 1 8:32 1 8:48 1" },
 	{ "a group of failed paths is not the initial group", "failover", "0x 1x 2", false,
-	  "0 0 3 3 round-robin 0 1 1 8:16 1 round-robin 0 1 1 8:32 1 round-robin 0 1 1 8:48 1" },
+	  "0 0 3 3 queue-length 0 1 1 8:16 1 queue-length 0 1 1 8:32 1 queue-length 0 1 1 8:48 1" },
 	{ "the first group is the initial group if all paths have failed", "failover", "0x 1x",
-	  false, "0 0 2 1 round-robin 0 1 1 8:16 1 round-robin 0 1 1 8:32 1" },
+	  false, "0 0 2 1 queue-length 0 1 1 8:16 1 queue-length 0 1 1 8:32 1" },
 	{ "no path, queueing", "round-robin", "", true, "1 queue_if_no_path 0 0 0" },
 	{ "no path, failing", "round-robin", "", false, "0 0 0 0" },
 };

@@ -373,6 +373,7 @@ static enum plane_no_path no_path; /* passed to publish_map() */
 static bool holds_io;              /* passed to publish_map() */
 static bool shared;                /* passed to publish_map() */
 static bool write_protected;       /* passed to publish_map() */
+static const char *policy;         /* passed to publish_map() */
 static uint32_t last_failed_path;  /* last path reported by path_failed() */
 
 static uint32_t no_path_timeout_ms; /* passed to publish_map() */
@@ -500,6 +501,7 @@ static int set_up(void **state)
 	shared_by[0] = '\0';
 	no_path = PLANE_NO_PATH_QUEUE;
 	no_path_timeout_ms = 50;
+	policy = "round-robin";
 	holds_io = false;
 	shared = false;
 	write_protected = false;
@@ -543,7 +545,7 @@ static void publish_as(uint32_t map_id, const char *identity, const char *text)
 		.map_id = map_id,
 		.name = "disk",
 		.wwid = identity,
-		.spec.policy = policy_find("round-robin"),
+		.spec.policy = policy_find(policy),
 		.spec.no_path = no_path,
 		.spec.no_path_timeout_ms = no_path_timeout_ms,
 		.paths = paths,
@@ -1569,6 +1571,23 @@ static void adopted_read_only_map_is_loaded_once(void **state)
 	assert_int_equal(outside_change, PLANE_OUTSIDE_NONE);
 }
 
+/* Earlier versions gave the policy failover the selector round-robin. */
+static void adopted_table_gets_the_new_selector_in_one_load(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	restart(NULL);
+	policy = "failover";
+	publish("AA");
+	expect("", "AB");
+	dm_maps_hold(maps, false);
+	expect("load ab; ", "AB");
+	assert_string_equal(kernel.table->selector, "queue-length");
+	refresh_users(0);
+	expect("", "AB");
+	assert_int_equal(outside_change, PLANE_OUTSIDE_NONE);
+}
+
 /* Each row restarts the daemon in an outage with a timeout of 100 s. */
 static void restart_keeps_the_deadline_of_the_same_outage(void **state)
 {
@@ -1688,6 +1707,7 @@ int main(void)
 		TEST(setro_causes_no_load_and_does_not_enter_the_table),
 		TEST(table_follows_write_protection_after_setro),
 		TEST(adopted_read_only_map_is_loaded_once),
+		TEST(adopted_table_gets_the_new_selector_in_one_load),
 		TEST(restart_keeps_the_deadline_of_the_same_outage),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
