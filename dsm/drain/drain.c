@@ -347,7 +347,8 @@ unsigned int dsm_drain_lun_handle(struct dsm_drain_lun *lun, const struct dsm_dr
 {
 	if (dsm_drain_lun_is_finished(lun))
 		return 0;
-	if (lun->state == DSM_DRAIN_MINIMUM_WAIT && event->kind != DSM_DRAIN_WRITES_ADDED)
+	if (lun->state == DSM_DRAIN_MINIMUM_WAIT && event->kind != DSM_DRAIN_WRITES_ADDED &&
+	    event->kind != DSM_DRAIN_NO_WRITES)
 		return event->kind == DSM_DRAIN_TICK ? check_minimum_wait(lun, drain, limits, event)
 						     : 0;
 	switch (event->kind) {
@@ -368,6 +369,8 @@ unsigned int dsm_drain_lun_handle(struct dsm_drain_lun *lun, const struct dsm_dr
 		lun->silent_ms = event->unresponsive_ms;
 		restart_login_wait(lun, event->unresponsive_ms);
 		break;
+	case DSM_DRAIN_NO_WRITES:
+		return finish(lun, DSM_DRAIN_CONFIRMED);
 	case DSM_DRAIN_BARRIER_STOPPED:
 	case DSM_DRAIN_WRITES_ADDED:
 		break;

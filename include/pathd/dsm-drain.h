@@ -145,6 +145,7 @@ enum dsm_drain_lun_event_kind {
 	DSM_DRAIN_BARRIER_DONE,    /* ->rule, ->has_other_path */
 	DSM_DRAIN_WRITES_ADDED,    /* a later connection has left unacknowledged writes too */
 	DSM_DRAIN_CONNECTION_LOST, /* the session has failed again; ->unresponsive_ms */
+	DSM_DRAIN_NO_WRITES,       /* the failed connection had no write to the LUN after all */
 };
 
 struct dsm_drain_lun_event {

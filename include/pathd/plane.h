@@ -627,6 +627,8 @@ struct plane_events {
 	 * With -EOPNOTSUPP they are about to return to their maps, which must then hold them.
 	 */
 	void (*session_hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
+	/** Although session_unacked_luns() lists @lun, the failed @nexus had no request to it. */
+	void (*session_lun_idle)(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
 	/** Optional. A session has lost its first packet of a period; see plane_packet_loss. */
 	void (*packet_lost)(void *owner);
 	/** A SCSI port appeared after open(). An adopted ->key has a new login: adopt it again. */

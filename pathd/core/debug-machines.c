@@ -98,6 +98,7 @@ static const struct name drain_lun_events[] = {
 	NAME(DSM_DRAIN, BARRIER_DONE),
 	NAME(DSM_DRAIN, WRITES_ADDED),
 	NAME(DSM_DRAIN, CONNECTION_LOST),
+	NAME(DSM_DRAIN, NO_WRITES),
 	{ 0 },
 };
 static const struct name drain_states[] = {

@@ -207,6 +207,8 @@ int disks_check_free(struct disks *disks, dev_t device, bool mapped, uint64_t si
 		     const char **writer);
 /** True if the disk exists, is not being removed, and is not a path of any multipath map. */
 bool disks_is_plain(const struct disks *disks, dev_t device);
+/** True if the disk is running or blocked. In any other state, the kernel fails its I/O. */
+bool disks_keeps_io(const struct disks *disks, dev_t device);
 /**
  * disks_has_hidden_user - check for a user that appears neither in sysfs nor in the mount table.
  * @probe: allow an O_EXCL open in a worker thread; a later call returns its result

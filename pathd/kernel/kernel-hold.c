@@ -27,7 +27,8 @@
  * waits little longer than it already has, and the kernel's five retries last for 4 minutes.
  */
 #define HOLD_EXTEND_S 16U
-#define HOLD_MARGIN_MS 1500U   /* extend this early, so that a busy daemon is still in time */
+#define HOLD_MARGIN_MS 1500U /* extend this early, so that a busy daemon is still in time */
+#define IDLE_CHECK_MS 1000U  /* a later result is ignored, because recovery_tmo may have expired */
 #define THROTTLE_AFTER_MS 1000 /* our limit: throttle a LUN if its barrier takes longer */
 
 static uint64_t now_ms(const struct plane *plane)
@@ -181,6 +182,59 @@ static bool had_unacked_writes(const struct kernel_session *session, uint64_t lu
 		if (session->unacked_luns[i] == lun)
 			return true;
 	return false;
+}
+
+/* ---- paths without requests ---- */
+
+/*
+ * The writes of a map may all be on its other paths. The path selector counts a request before the
+ * kernel can send it, and until it returns to the map. So once the socket is closed, a count of 0
+ * shows that the path has no unacknowledged write, unless the kernel has already returned it. A table
+ * load cannot reset the count, because it waits for the requests of the old table.
+ *
+ * Call this before the hold is extended, which revives disks whose recovery_tmo has expired.
+ */
+static void check_idle_paths(struct plane *plane, const struct kernel_session *session)
+{
+	const struct disk *disk;
+
+	if (!session->mapped || session->plain.disk[0] ||
+	    !netlink_sessions_is_closed(plane->kernel_sessions, session->session_id))
+		return;
+	disks_for_each(disk, plane->disks, &session->port) {
+		const struct kernel_path *path =
+			dm_path_of_lun(plane->kernel_maps, session->session_id, disk->lun, NULL);
+
+		if (path && path->device == disk->device &&
+		    had_unacked_writes(session, disk->lun) &&
+		    disks_keeps_io(plane->disks, disk->device))
+			dm_path_check_idle(path, session->nexus);
+	}
+}
+
+static bool has_held_io(struct plane *plane, const struct kernel_session *session, uint64_t lun)
+{
+	struct disk disk;
+
+	return kernel_session_is_draining(session) &&
+	       now_ms(plane) < session->hold.since_ms + IDLE_CHECK_MS &&
+	       disks_find(plane->disks, &session->port, lun, &disk) &&
+	       disks_keeps_io(plane->disks, disk.device);
+}
+
+/*
+ * The kernel returns a write immediately if it has used up its retries or its time. Another path has
+ * then resent it, and no drain can prevent that. But in a map without an active path, the write is
+ * still queued and the drain protects it.
+ */
+void kernel_hold_on_path_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun)
+{
+	struct plane *plane = owner;
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+
+	if (session && session->nexus == nexus && has_held_io(plane, session, lun) &&
+	    !kernel_lun_stalled(plane, session_id, lun))
+		plane->events->session_lun_idle(plane->owner, session_id, nexus, lun);
 }
 
 /* ---- slow barriers ---- */
@@ -424,6 +478,8 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 	}
 	session->hold.since_ms = now;
 	session->hold.drain_until_ms = now + kernel_s * 1000ULL;
+	if (!adopted)
+		check_idle_paths(plane, session);
 	/* pathd detects a silent failure before the kernel would, so the timer has started early. */
 	if (kernel_s == 0 || (silent && session->mapped && !session->plain.disk[0]))
 		extend_hold(plane, session, now);

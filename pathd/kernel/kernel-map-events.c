@@ -186,6 +186,7 @@ static bool session_is_idle(void *owner, uint32_t session_id)
 
 const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
+	.path_idle = kernel_hold_on_path_idle,
 	.loaded = on_loaded,
 	.load_failed = on_load_error,
 	.remove_failed = on_remove_failed,

@@ -234,6 +234,8 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 		       bool silent);
 /** Clears IO_HOLD_WRITE_DRAIN. Without another reason, that releases the I/O to the maps. */
 void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session);
+/** Implements path_idle() of struct dm_maps_events. */
+void kernel_hold_on_path_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
 /** Implements is_releasing() of struct netlink_sessions_events. */
 bool kernel_hold_is_releasing(void *owner, uint32_t session_id);
 /** Clears IO_HOLD_PLAIN_DISK without a release, because the kernel resends the I/O after a login. */

@@ -133,6 +133,11 @@ int netlink_sessions_login_send(struct netlink_sessions *sessions, uint32_t sess
 void netlink_sessions_login_close(struct netlink_sessions *sessions, uint32_t session_id);
 /** Returns whether a login has a connection, on which the kernel could soon send I/O. */
 bool netlink_sessions_is_logging_in(const struct netlink_sessions *sessions, uint32_t session_id);
+/**
+ * Returns whether pathd has shut down the socket of a failed session, so that no further command can
+ * leave the host. That is not the case with iSER, or if the session was adopted without its socket.
+ */
+bool netlink_sessions_is_closed(const struct netlink_sessions *sessions, uint32_t session_id);
 bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_id,
 			    struct plane_session_stats *out);
 

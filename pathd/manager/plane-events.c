@@ -62,6 +62,14 @@ static void on_session_hold_failed(void *owner, uint32_t session_id, const struc
 		write_drain_on_hold_failed(session, fault);
 }
 
+static void on_session_lun_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun)
+{
+	const struct session *session = session_by_id(owner, session_id);
+
+	if (session)
+		write_drain_on_lun_idle(session, nexus, lun);
+}
+
 static void on_packet_lost(void *owner)
 {
 	session_problems_on_packet_loss(owner);
@@ -279,6 +287,7 @@ const struct plane_events manager_plane_events = {
 	.map_removed = on_map_gone,
 	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
+	.session_lun_idle = on_session_lun_idle,
 	.packet_lost = on_packet_lost,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,

@@ -179,6 +179,8 @@ bool write_drain_needs_no_login(const struct session *session);
 bool write_drain_follows_reset(const struct session *session);
 /** Emits a warning that the data plane cannot hold the unacknowledged writes any longer. */
 void write_drain_on_hold_failed(const struct session *session, const struct fault *fault);
+/** Ends the wait of @lun, because the data plane has found that @nexus had no request to it. */
+void write_drain_on_lun_idle(const struct session *session, uint32_t nexus, uint64_t lun);
 /**
  * Detaches the drain from a session that is being removed. It sends no more barriers and runs until
  * it times out.

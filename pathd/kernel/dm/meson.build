@@ -34,6 +34,7 @@ dm_maps_lib = static_library(
     'counters.c',
     'device.c',
     'holder.c',
+    'idle-path.c',
     'job.c',
     'message.c',
     'lookup.c',

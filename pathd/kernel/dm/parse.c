@@ -243,8 +243,22 @@ int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **ou
 
 /* ---- the status ---- */
 
+/*
+ * Return true if the status of @table has an exact count of each path's requests. queue-length counts
+ * a request from before its dispatch until its completion. service-time counts bytes in 32 bits, and
+ * large discards can add up to 0. In bio mode, a bio that fails after a requeue is subtracted twice.
+ * @arguments: the number of values that the selector reports for a path
+ */
+static bool counts_requests(const struct dm_table *table, uint64_t arguments)
+{
+	const bool is_queue_length = table->plain && strcmp(table->selector, "queue-length") == 0;
+
+	return is_queue_length && arguments == 1 && !table->bio_mode;
+}
+
 /* Parse the status of one path: "8:16 A 0", followed by the selector's counters. */
-static void parse_path_status(struct words *words, struct dm_table_path *path, uint64_t arguments)
+static void parse_path_status(struct words *words, const struct dm_table *table,
+			      struct dm_table_path *path, uint64_t arguments)
 {
 	const dev_t device = next_device(words);
 	char word[WORD_MAX];
@@ -256,13 +270,11 @@ static void parse_path_status(struct words *words, struct dm_table_path *path, u
 	}
 	path->active = word[0] == 'A';
 	path->fail_count = (uint32_t)next_number(words, UINT32_MAX);
-	path->load = 0;
+	path->idle = false;
 	if (arguments == 0)
 		return;
 	next_word(words, word);
-	/* This kernel counter can be negative for a moment. */
-	if (word[0] >= '0' && word[0] <= '9')
-		path->load = strtoull(word, NULL, 10);
+	path->idle = counts_requests(table, arguments) && strcmp(word, "0") == 0;
 	skip_words(words, arguments - 1);
 }
 
@@ -284,7 +296,7 @@ static void parse_group_status(struct words *words, struct dm_table *table, uint
 			return;
 		}
 		table->paths[*path].in_use = word[0] == 'A';
-		parse_path_status(words, &table->paths[(*path)++], arguments);
+		parse_path_status(words, table, &table->paths[(*path)++], arguments);
 	}
 }
 

@@ -27,7 +27,7 @@ struct dm_table_path {
 	uint64_t sequence;   /* desired: diskseq of the intended disk; 0 if unknown */
 	uint32_t group;      /* 0 .. group_count - 1; paths are sorted by group */
 	uint32_t fail_count; /* read: times the kernel failed it since the table was loaded */
-	uint64_t load;       /* read: the selector's count of I/Os or bytes; 0 if it has none */
+	bool idle;           /* read: the selector's count shows that it has no request */
 	bool active;         /* desired: may handle I/O; read: not failed */
 	bool in_use;         /* read: the kernel has selected its group for I/O */
 	bool unverified;     /* desired: unverified, so it must be omitted from any load */

@@ -55,6 +55,7 @@ void connection_close(struct netlink_session *session)
 
 	netlink_session_stop_timer(session);
 	hold_read_foreign(session);
+	session->has_closed_fd = session->fd >= 0;
 	if (session->fd < 0)
 		return;
 	save_counters(session);
@@ -62,6 +63,14 @@ void connection_close(struct netlink_session *session)
 	connect(session->fd, &unspecified, sizeof(unspecified));
 	close(session->fd);
 	session->fd = -1;
+}
+
+bool netlink_sessions_is_closed(const struct netlink_sessions *sessions, uint32_t session_id)
+{
+	const struct netlink_session *session = netlink_session_find(sessions, session_id);
+
+	return session && session->state == NETLINK_SESSION_WAITING &&
+	       session->transport == NETLINK_TCP && session->has_closed_fd;
 }
 
 void netlink_session_stop(struct netlink_session *session,

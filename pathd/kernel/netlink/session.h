@@ -94,10 +94,11 @@ struct netlink_session {
 	uint64_t releasing_ms;            /* when a release of held I/O was last seen in progress */
 	struct netlink_session_loss loss; /* failure during STARTING */
 	struct netlink_session_login login;
-	int fd;           /* our duplicate of the kernel's socket; -1 if adopted without it */
-	int busy_fd;      /* sysfs host_busy (commands outstanding), or -1 */
-	bool has_creator; /* open-iscsi created it, so iscsid takes it back when it starts */
-	int stat_sn_fd;   /* iSER: sysfs exp_statsn; otherwise -1 */
+	int fd;             /* our duplicate of the kernel's socket; -1 if adopted without it */
+	bool has_closed_fd; /* pathd has shut down the socket of the last connection */
+	int busy_fd;        /* sysfs host_busy (commands outstanding), or -1 */
+	bool has_creator;   /* open-iscsi created it, so iscsid takes it back when it starts */
+	int stat_sn_fd;     /* iSER: sysfs exp_statsn; otherwise -1 */
 	struct endpoint *endpoint; /* iSER: the connection, unless it was adopted; otherwise NULL */
 	struct iser_hold iser_hold;
 	unsigned int interface; /* index of the local interface; 0 if unknown */

@@ -10,6 +10,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "disks-private.h"
 #include "util/timer.h"
@@ -24,6 +25,19 @@ bool disks_is_plain(const struct disks *disks, dev_t device)
 	address = sdev_address(sdev);
 	return sysfs_exists(&address, "block/", sdev->block_name) &&
 	       !sysfs_is_mapped(&address, sdev->block_name);
+}
+
+bool disks_keeps_io(const struct disks *disks, dev_t device)
+{
+	const struct sdev *sdev = disk_table_find_device(&disks->table, device);
+	struct disk_address address;
+	char state[32];
+
+	if (!sdev || sdev->deleting)
+		return false;
+	address = sdev_address(sdev);
+	return sysfs_read_attribute(&address, "state", state, sizeof(state)) &&
+	       (strcmp(state, "running") == 0 || strcmp(state, "blocked") == 0);
 }
 
 static void ignore_writes(struct disk_usage *usage)

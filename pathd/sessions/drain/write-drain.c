@@ -694,6 +694,18 @@ void write_drain_on_hold_failed(const struct session *session, const struct faul
 	warn_unconfirmed(drain, &maps, fault->text);
 }
 
+void write_drain_on_lun_idle(const struct session *session, uint32_t nexus, uint64_t lun)
+{
+	struct write_drain *drain = session->drain;
+	struct write_drain_lun *entry = drain ? write_drain_find_lun(drain, lun) : NULL;
+
+	/* The result does not apply to the writes of a previous daemon. */
+	if (!entry || drain->nexus != nexus || drain->crash_recovery)
+		return;
+	lun_event(drain, entry, &(struct dsm_drain_lun_event){ .kind = DSM_DRAIN_NO_WRITES });
+	timer_set(drain->timer, 0); /* the tick completes the drain, or saves its note */
+}
+
 void write_drain_detach_session(struct session *session)
 {
 	struct write_drain *drain = session->drain;

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Runs the checks of lib/late-write.sh in the kernel data plane, and the minimum wait after a silence.
+# The selector counts the requests of each path, which must not end the drain of a path with a write.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/../lib/late-write.sh"
@@ -18,6 +19,15 @@ drop_packets_and_crash() {
 	kill_pathd
 	start_pathd
 }
+has_groups() { [[ $(dmsetup table "$map") == *" 0 $1 1 queue-length "* ]]; } # COUNT
+# The new table has its own counts, which are 0.
+load_table_and_drop_packets() {
+	ctl policy set "$map" least-queue-depth >&2 &
+	check "another policy is set" wait_until 5 json_matches 0 '.map.policy == "least-queue-depth"' ctl map show "$map"
+	nap 0.5 # pathd begins the load within 200 ms
+	drop_packets_briefly
+	check "the load waits for the held write" has_groups 2
+}
 
 network 2
 start_udev
@@ -30,7 +40,7 @@ check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 20 || exit
 path=$(ctl path list --json | jq -r '.paths[] | select(.portal == "10.0.1.2:3260") | .name')
 check "the first path is preferred" ctl policy set "$map" failover --preferred "$path"
-check "the kernel has that table" wait_until 5 eval "dmsetup table $map | grep -q ' 2 1 [a-z]'"
+check "the kernel has that table" wait_until 5 has_groups 2
 settle
 
 # The pauses keep the path from becoming marginal.
@@ -39,4 +49,7 @@ nap 130
 check_late_write "a silence" 13000 drop_packets_briefly
 nap 130
 check_late_write "a silence and a crash" 13001 drop_packets_and_crash
+nap 130
+check_late_write "a silence during a table load" 13002 load_table_and_drop_packets
+check "the table is loaded after the drain" wait_until 10 has_groups 1
 check_held_session

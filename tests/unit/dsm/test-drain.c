@@ -323,6 +323,22 @@ static void target_that_drains_once_is_verified_only_for_the_first_login(void **
 	}
 }
 
+static void lun_without_writes_is_released_in_any_state(void **state)
+{
+	struct fixture fixture;
+
+	for (enum dsm_drain_state from = 0; from <= DSM_DRAIN_MINIMUM_WAIT; from++) {
+		start(&fixture, 0);
+		if (from == DSM_DRAIN_BARRIER_SENT)
+			reinstate(&fixture);
+		else if (from == DSM_DRAIN_MINIMUM_WAIT)
+			complete_unverified_barrier(&fixture, 0);
+		assert_int_equal(fixture.lun.state, from);
+		assert_int_equal(lun_event(&fixture, DSM_DRAIN_NO_WRITES, 0), DSM_DRAIN_DO_RELEASE);
+		assert_released(&fixture, 0);
+	}
+}
+
 /* ---- the model ---- */
 
 #define SEEDS 20000
@@ -590,6 +606,7 @@ int main(void)
 		cmocka_unit_test(unverified_barrier_is_followed_by_the_rest_of_the_minimum_wait),
 		cmocka_unit_test(minimum_wait_runs_during_an_outage),
 		cmocka_unit_test(only_new_writes_restart_the_minimum_wait),
+		cmocka_unit_test(lun_without_writes_is_released_in_any_state),
 		cmocka_unit_test(target_that_drains_once_is_verified_only_for_the_first_login),
 		cmocka_unit_test(writes_are_released_only_after_confirmation_or_the_full_wait),
 	};

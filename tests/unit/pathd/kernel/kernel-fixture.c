@@ -459,6 +459,11 @@ bool disks_is_plain(const struct disks *disks, dev_t device)
 	return !the_fixture->disks[device - 1].in_use;
 }
 
+bool disks_keeps_io(const struct disks *disks, dev_t device)
+{
+	return !the_fixture->disks[device - 1].offline;
+}
+
 bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
 {
 	return the_fixture->disks[device - 1].hidden_user;
@@ -583,6 +588,11 @@ bool netlink_sessions_is_idle(const struct netlink_sessions *sessions, uint32_t 
 	return false;
 }
 
+bool netlink_sessions_is_closed(const struct netlink_sessions *sessions, uint32_t session_id)
+{
+	return !the_fixture->lacks_sockets;
+}
+
 bool disks_have_backlog(const struct disks *disks)
 {
 	return false;
@@ -623,6 +633,13 @@ bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
 bool dm_maps_may_write(const char *root, dev_t device)
 {
 	return the_fixture->disks[device - 1].writes;
+}
+
+void dm_path_check_idle(const struct kernel_path *path, uint32_t nexus)
+{
+	/* An extension of the hold would hide that recovery_tmo has expired. */
+	assert_int_equal(session_of(path->path.session_id)->hold_s, 0);
+	the_fixture->disks[path->device - 1].idle_check = nexus;
 }
 
 bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
@@ -839,6 +856,11 @@ static void on_session_hold_failed(void *owner, uint32_t session_id, const struc
 	session_of(session_id)->hold_error = fault->code;
 }
 
+static void on_session_lun_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun)
+{
+	session_of(session_id)->idle_lun = lun;
+}
+
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
 	the_fixture->nexuses[the_fixture->actual.found_nexuses++] = *found;
@@ -874,6 +896,7 @@ static const struct plane_events manager_events = {
 	.map_removed = on_map_gone,
 	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
+	.session_lun_idle = on_session_lun_idle,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,
@@ -1087,6 +1110,7 @@ static void compare_session(const struct comparison *at, const struct fixture_se
 	COMPARE(losses);
 	COMPARE(logouts);
 	COMPARE(unacked_luns);
+	COMPARE(idle_lun);
 	COMPARE(hold_error);
 	COMPARE(lun_changes);
 	COMPARE(revalidation_seq);

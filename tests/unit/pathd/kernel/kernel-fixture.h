@@ -63,6 +63,7 @@ struct fixture_session {
 	/* As reported to the manager. */
 	uint32_t losses, logouts;
 	size_t unacked_luns; /* what session_unacked_luns() returned during session_down() */
+	uint64_t idle_lun;   /* from the last session_lun_idle() */
 	int hold_error;
 	uint32_t lun_changes;
 	uint64_t revalidation_seq;
@@ -101,12 +102,14 @@ struct fixture_state {
 
 struct fixture_disk {
 	bool there;
-	bool in_use;      /* result of dm_maps_use_device() */
-	bool held;        /* held by another user, so it is kept out of tables */
-	int opens;        /* result of disks_check_free() */
-	bool writes;      /* result of dm_maps_may_write() */
-	bool stalled;     /* the result of dm_maps_stalled() */
-	bool hidden_user; /* result of disks_has_hidden_user(), until disks_ignore_writes() */
+	bool in_use;         /* result of dm_maps_use_device() */
+	bool held;           /* held by another user, so it is kept out of tables */
+	int opens;           /* result of disks_check_free() */
+	bool writes;         /* result of dm_maps_may_write() */
+	bool offline;        /* disks_keeps_io() returns false */
+	uint32_t idle_check; /* the nexus of the last dm_path_check_idle(); 0: none */
+	bool stalled;        /* the result of dm_maps_stalled() */
+	bool hidden_user;    /* result of disks_has_hidden_user(), until disks_ignore_writes() */
 	struct disk disk;
 };
 
@@ -136,6 +139,7 @@ struct fixture {
 	struct disk_port_status port_status;     /* result of disks_port_status() */
 	struct disk_port_timeouts port_timeouts; /* from the last disks_port_timeouts() */
 	bool iscsid;                             /* iscsid is running */
+	bool lacks_sockets;                      /* netlink_sessions_is_closed() returns false */
 	bool no_found_maps;                      /* dm_maps_found_with() returns NULL */
 	bool refuses;                            /* maps are not created */
 	int refusal; /* error from dm_map_publish() and netlink_sessions_attach(); 0: none */

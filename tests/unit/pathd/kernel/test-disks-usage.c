@@ -11,6 +11,7 @@
 #include <string.h>
 #include <systemd/sd-event.h>
 
+#include "base/array.h"
 #include "kernel/scsi/disks-private.h"
 
 #define DEVICE 1
@@ -21,6 +22,7 @@ static struct {
 	uint64_t now_ms;
 	unsigned int reads, writes, probes;
 	bool exists, mapped;
+	const char *state;
 } host;
 
 /* ---- replacements for the clock, sysfs and the O_EXCL probe ---- */
@@ -44,6 +46,10 @@ bool sysfs_is_mapped(const struct disk_address *address, const char *name)
 bool sysfs_read_attribute(const struct disk_address *address, const char *file, char *out,
 			  size_t size)
 {
+	if (strcmp(file, "state") == 0) {
+		snprintf(out, size, "%s", host.state);
+		return host.exists;
+	}
 	assert_string_equal(file, "block/sdb/stat");
 	snprintf(out, size, "%8u 11 12 13 %8u 15 16 17 0 18 19", host.reads, host.writes);
 	return host.exists;
@@ -90,6 +96,20 @@ static void mapped_or_removed_disk_is_not_plain(void **state)
 	assert_false(disks_is_plain(&disks, DEVICE));
 	host.mapped = host.exists = false;
 	assert_false(disks_is_plain(&disks, DEVICE));
+}
+
+static void only_a_running_or_blocked_disk_keeps_io(void **state)
+{
+	static const char *const states[] = { "running", "blocked", "transport-offline", "offline",
+					      "cancel" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
+		host.state = states[i];
+		assert_int_equal(disks_keeps_io(&disks, DEVICE), i < 2);
+	}
+	host.state = "blocked";
+	host.exists = false;
+	assert_false(disks_keeps_io(&disks, DEVICE));
 }
 
 static void reads_do_not_mark_a_disk_as_used(void **state)
@@ -147,6 +167,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(mapped_or_removed_disk_is_not_plain),
+		TEST(only_a_running_or_blocked_disk_keeps_io),
 		TEST(reads_do_not_mark_a_disk_as_used),
 		TEST(write_marks_a_disk_as_used_for_a_limited_time),
 		TEST(writes_of_a_known_user_are_ignored),

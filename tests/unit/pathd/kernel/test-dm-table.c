@@ -228,25 +228,34 @@ struct status_row {
 	const char *text;
 	int result;
 	uint32_t current;
-	const char *paths; /* for each path: A or F, fail count, load */
+	const char *paths; /* for each path: A or F, fail count, and i if it is idle */
 };
 
 static const struct status_row statuses[] = {
 	{ "round-robin", TWO_GROUPS, "2 0 0 0 2 1 A 0 2 0 8:16 A 0 8:32 F 3 E 0 1 0 8:48 A 0 ", 0,
-	  0, "A0/0 F3/0 A0/0" },
+	  0, "A0 F3 A0" },
 	{ "the second group is in use", TWO_GROUPS,
-	  "2 0 0 0 2 2 E 0 2 0 8:16 F 1 8:32 F 1 A 0 1 0 8:48 A 0", 0, 1, "F1/0 F1/0 A0/0" },
+	  "2 0 0 0 2 2 E 0 2 0 8:16 F 1 8:32 F 1 A 0 1 0 8:48 A 0", 0, 1, "F1 F1 A0" },
 	{ "a bypassed group", TWO_GROUPS, "2 1 0 0 2 2 D 0 2 0 8:16 A 0 8:32 A 0 E 0 1 0 8:48 A 0",
-	  0, 1, "A0/0 A0/0 A0/0" },
-	{ "queue-length counts I/Os", QUEUE_LENGTH, "2 0 0 0 1 1 A 0 2 1 8:16 A 0 7 8:32 A 0 8", 0,
-	  0, "A0/7 A0/8" },
-	{ "a transient negative count is read as 0", QUEUE_LENGTH,
-	  "2 0 0 0 1 1 A 0 2 1 8:16 A 0 -1 8:32 A 0 0", 0, 0, "A0/0 A0/0" },
-	{ "service-time counts bytes", SERVICE_TIME,
-	  "2 0 0 0 1 1 A 0 2 2 8:16 A 0 4096 1 8:32 F 1 0 1", 0, 0, "A0/4096 F1/0" },
+	  0, 1, "A0 A0 A0" },
+	{ "queue-length counts I/Os", QUEUE_LENGTH, "2 0 0 0 1 1 A 0 2 1 8:16 F 1 10 8:32 F 1 0", 0,
+	  0, "F1 F1i" },
+	{ "a negative count is not idle", QUEUE_LENGTH,
+	  "2 0 0 0 1 1 A 0 2 1 8:16 A 0 -1 8:32 A 0 0", 0, 0, "A0 A0i" },
+	{ "service-time's count of bytes can wrap to 0", SERVICE_TIME,
+	  "2 0 0 0 1 1 A 0 2 2 8:16 A 0 4096 1 8:32 F 1 0 1", 0, 0, "A0 F1" },
+	{ "the count is not exact in bio mode", "2 queue_mode bio 0 1 1 queue-length 0 1 1 8:16 1",
+	  "2 0 0 0 1 1 A 0 1 1 8:16 F 1 0", 0, 0, "F1" },
+	{ "the value of another selector is no count", "0 0 1 1 io-affinity 0 1 1 8:16 1",
+	  "2 0 0 0 1 1 A 0 1 1 8:16 F 1 0", 0, 0, "F1" },
+	{ "a table with two selectors has no count",
+	  "0 0 2 1 queue-length 0 1 1 8:16 1 io-affinity 0 1 1 8:32 1",
+	  "2 0 0 0 2 1 A 0 1 1 8:16 A 0 0 E 0 1 1 8:32 F 1 0", 0, 0, "A0 F1" },
+	{ "the status of a replaced selector has no count", QUEUE_LENGTH,
+	  "2 0 0 0 1 1 A 0 2 2 8:16 A 0 0 1 8:32 F 1 0 1", 0, 0, "A0 F1" },
 	{ "historical-service-time has three status values",
 	  "0 0 1 1 historical-service-time 0 1 0 8:16",
-	  "2 0 0 0 1 1 A 2 972 0 1 3 8:16 A 0 100 2 3", 0, 0, "A0/100" },
+	  "2 0 0 0 1 1 A 2 972 0 1 3 8:16 A 0 100 2 3", 0, 0, "A0" },
 	{ "an empty table", "0 0 0 0", "2 0 0 0 0 0", 0, 0, "" },
 	{ "nothing", TWO_GROUPS, "", -EINVAL, 0, NULL },
 	{ "status of another table: one group fewer", TWO_GROUPS,
@@ -284,8 +293,8 @@ static void check_status(void **state)
 
 		if (row->result < 0)
 			assert_true(path->active);
-		sprintf(text + strlen(text), "%s%c%u/%ju", i ? " " : "", path->active ? 'A' : 'F',
-			path->fail_count, (uintmax_t)path->load);
+		sprintf(text + strlen(text), "%s%c%u%s", i ? " " : "", path->active ? 'A' : 'F',
+			path->fail_count, path->idle ? "i" : "");
 	}
 	if (row->paths)
 		assert_string_equal(text, row->paths);

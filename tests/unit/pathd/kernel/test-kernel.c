@@ -502,6 +502,67 @@ static void unacked_reads_are_not_held(void **state)
 	assert_int_equal(plane_kernel.session_unacked_luns(fixture.plane, 1, &lun, 1), 0);
 }
 
+enum idle_obstacle {
+	IDLE_CERTAIN,
+	IDLE_SOCKET_OPEN,
+	IDLE_EXPIRED_BEFORE,
+	IDLE_PLAIN_DISK,
+	IDLE_EXPIRED_SINCE,
+	IDLE_DISK_DELETED,
+	IDLE_NO_OTHER_PATH,
+	IDLE_OTHER_NEXUS,
+	IDLE_RELEASED,
+};
+
+/* Returns whether the manager learns that session 1 had no request, if its count is 0 after @ms. */
+static bool reports_idle_lun(enum idle_obstacle obstacle, uint32_t ms)
+{
+	struct fixture_disk *disk = &fixture.disks[0];
+
+	fixture.lacks_sockets = obstacle == IDLE_SOCKET_OPEN;
+	disk->offline = obstacle == IDLE_EXPIRED_BEFORE;
+	if (obstacle == IDLE_PLAIN_DISK) {
+		fixture_disk(&fixture, 2, 1, 6, SECTORS);
+		fixture.disks[2].held = true;
+	}
+	disk->writes = true;
+	fixture_down_for(&fixture, 1, 1, PLANE_DOWN_TIMEOUT);
+	fixture_run(&fixture, ms);
+	disk->offline = obstacle == IDLE_EXPIRED_SINCE;
+	disk->there = obstacle != IDLE_DISK_DELETED;
+	disk->stalled = obstacle == IDLE_NO_OTHER_PATH;
+	if (obstacle == IDLE_RELEASED)
+		plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	if (disk->idle_check != 0)
+		fixture.maps_events->path_idle(fixture.owner, 1,
+					       disk->idle_check + (obstacle == IDLE_OTHER_NEXUS),
+					       5);
+	return fixture.actual.sessions[1].idle_lun == 5;
+}
+
+static void idle_path_is_reported_only_if_its_count_is_evidence(void **state)
+{
+	static const struct {
+		enum idle_obstacle obstacle;
+		uint32_t ms;
+		bool is_reported;
+	} rows[] = {
+		{ IDLE_CERTAIN, 1, true },         { IDLE_CERTAIN, 999, true },
+		{ IDLE_CERTAIN, 1000, false },     { IDLE_SOCKET_OPEN, 1, false },
+		{ IDLE_EXPIRED_BEFORE, 1, false }, { IDLE_PLAIN_DISK, 1, false },
+		{ IDLE_EXPIRED_SINCE, 1, false },  { IDLE_DISK_DELETED, 1, false },
+		{ IDLE_NO_OTHER_PATH, 1, false },  { IDLE_OTHER_NEXUS, 1, false },
+		{ IDLE_RELEASED, 1, false },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		tear_down(state);
+		set_up_map(state);
+		if (reports_idle_lun(rows[i].obstacle, rows[i].ms) != rows[i].is_reported)
+			fail_msg("row %zu", i);
+	}
+}
+
 static void io_hold_is_extended_before_it_expires(void **state)
 {
 	lose_writes();
@@ -2128,6 +2189,7 @@ int main(void)
 		TEST_WITH_MAP(only_luns_with_writes_are_reported_as_unacked),
 		TEST_WITH_MAP(unacked_lun_list_is_truncated_at_the_limit),
 		TEST_WITH_MAP(unacked_reads_are_not_held),
+		TEST_WITH_MAP(idle_path_is_reported_only_if_its_count_is_evidence),
 		TEST_WITH_MAP(io_hold_is_extended_before_it_expires),
 		TEST_WITH_MAP(io_hold_that_expires_while_the_daemon_is_stalled_is_reported),
 		TEST_WITH_MAP(slow_ordered_read_throttles_other_paths),

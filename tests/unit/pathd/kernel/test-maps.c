@@ -383,6 +383,14 @@ static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 	last_failed_path = path_id;
 }
 
+static uint32_t idle_session; /* last session reported by path_idle() */
+
+static void on_path_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun)
+{
+	assert_int_equal(nexus, 7);
+	idle_session = session_id;
+}
+
 static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_count)
 {
 }
@@ -465,6 +473,7 @@ static bool session_is_idle(void *owner, uint32_t session_id)
 static const struct dm_maps_events events = {
 	.session_is_idle = session_is_idle,
 	.path_failed = on_path_failed,
+	.path_idle = on_path_idle,
 	.loaded = on_loaded,
 	.load_failed = on_fault,
 	.remove_failed = on_fault,
@@ -1367,6 +1376,43 @@ static void may_write_is_false_only_with_no_writes_in_flight(void **state)
 	assert_true(may_write("", "1"));
 }
 
+static bool is_reported_idle(uint32_t session_id)
+{
+	idle_session = 0;
+	dm_path_check_idle(dm_path_of_lun(maps, session_id, 0, NULL), 7);
+	run(QUIET_MS);
+	return idle_session == session_id;
+}
+
+static void path_is_idle_only_by_a_new_count_and_without_other_users(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	kernel.table->paths[1].idle = true;
+	assert_false(is_reported_idle(1));
+	assert_true(is_reported_idle(2));
+
+	lvm_minor = 2;
+	assert_false(is_reported_idle(2));
+	lvm_minor = 0;
+
+	kernel.used = 3;
+	refresh_users(makedev(8, 3));
+	run(QUIET_MS);
+	assert_false(is_reported_idle(2));
+	kernel.used = 0;
+	refresh_users(makedev(8, 3));
+	run(QUIET_MS);
+	assert_true(is_reported_idle(2));
+
+	kernel.table->paths[1].idle = false; /* the cached table still has the old count */
+	assert_false(is_reported_idle(2));
+
+	kernel.table->paths[1].idle = shared = true;
+	publish("AA");
+	assert_false(is_reported_idle(2));
+}
+
 /* Each report makes the manager read the counters, which must not cause another report. */
 static void map_reports_io_only_if_it_has_completed_requests(void **state)
 {
@@ -1707,6 +1753,7 @@ int main(void)
 		TEST(setro_causes_no_load_and_does_not_enter_the_table),
 		TEST(table_follows_write_protection_after_setro),
 		TEST(adopted_read_only_map_is_loaded_once),
+		TEST(path_is_idle_only_by_a_new_count_and_without_other_users),
 		TEST(adopted_table_gets_the_new_selector_in_one_load),
 		TEST(restart_keeps_the_deadline_of_the_same_outage),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),

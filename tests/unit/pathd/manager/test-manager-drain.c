@@ -12,7 +12,9 @@
 
 #include "manager-fixture-checks.h"
 #include "pathd/plane.h"
+#include "pathd/scsi-cdb.h"
 #include "sessions/reconnect-backoff.h"
+#include "sessions/sessions.h"
 
 #define TIMEOUT_MS 200
 
@@ -542,6 +544,33 @@ static void timeout_warning_counts_the_maps_that_it_cannot_name(void **state)
 	assert_int_equal(events_about(fixture, "session", " more maps although"), 1);
 }
 
+static void report_idle(struct fixture *fixture, uint32_t nexus, uint32_t lun)
+{
+	fixture->events->session_lun_idle(fixture->manager, 1, nexus, scsi_lun_from_number(lun));
+	run_for(fixture, 1);
+}
+
+static void drain_ends_when_its_last_lun_is_found_idle(void **state)
+{
+	struct fixture *fixture = *state;
+	uint32_t nexus;
+
+	log_in_to_all_luns(fixture);
+	nexus = fixture->sessions[1].nexus;
+	set_portals(fixture, FIXTURE_PORTAL_UNRESPONSIVE);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	for (uint32_t lun = 1; lun < FIXTURE_LUNS; lun++)
+		report_idle(fixture, nexus, lun);
+	report_idle(fixture, nexus + 1, 0);
+	assert_non_null(session_by_id(fixture->manager, 1)->drain);
+	report_idle(fixture, nexus, 0);
+	assert_null(session_by_id(fixture->manager, 1)->drain);
+	assert_true(is_released(fixture));
+	set_portals(fixture, FIXTURE_PORTAL_ACCEPTS);
+	fixture_run(fixture, has_all_paths);
+	assert_false(has_timed_out(fixture));
+}
+
 static void fail_to_hold_writes(struct fixture *fixture, int code)
 {
 	log_in(fixture);
@@ -635,6 +664,7 @@ int main(void)
 		ROW(luns_beyond_the_data_planes_list_are_drained),
 		ROW(timeout_warning_counts_the_maps_that_it_cannot_name),
 		KERNEL_ROW(failure_to_hold_the_writes_is_reported),
+		KERNEL_ROW(drain_ends_when_its_last_lun_is_found_idle),
 		KERNEL_ROW(map_is_disabled_if_the_transport_cannot_hold_its_writes),
 		KERNEL_ROW(login_error_is_logged_after_a_failed_drain_attempt),
 	};
