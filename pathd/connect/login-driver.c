@@ -58,7 +58,10 @@ static void free_driver(struct login_driver *driver)
 
 bool login_driver_is_connected(const struct login_driver *driver)
 {
-	return driver && driver->phase == LOGIN_PHASE_LOGGING_IN;
+	if (!driver)
+		return false;
+	return driver->phase == LOGIN_PHASE_LOGGING_IN ||
+	       (driver->phase == LOGIN_PHASE_ENDED && driver->tcp_connected);
 }
 
 bool login_driver_may_abandon(const struct login_driver *driver)

@@ -106,8 +106,8 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
 		       struct fault *fault);
 
 /**
- * login_driver_is_connected - return true if TCP is connected and the login is in progress. False
- * for NULL.
+ * login_driver_is_connected - return true if TCP is connected and the login is in progress, or if
+ * the callback of such a login is pending. False for NULL.
  */
 bool login_driver_is_connected(const struct login_driver *driver);
 
