@@ -6,7 +6,8 @@
 
 #define TICKS_PER_TIMEOUT 5 /* ticks in reinstate_ms, at least */
 #define TICK_MAX_MS 1000U
-#define OVERDUE_TICK_MS 50U /* while only a running login postpones the timeout */
+#define BARRIER_OVERDUE_MS 1000U /* our limit: a later response suggests a delayed write */
+#define OVERDUE_TICK_MS 50U      /* while only a running login postpones the timeout */
 
 /* ---- the nexus ---- */
 
@@ -198,6 +199,7 @@ void dsm_drain_lun_resume(struct dsm_drain_lun *lun, const struct dsm_drain_lun 
 	lun->tick_ms -= MIN_OF(lun->tick_ms - saved->tick_ms, (uint64_t)TICK_MAX_MS);
 	lun->since_ms = lun->tick_ms - saved->total_ms;
 	lun->total_ms = saved->total_ms;
+	lun->unanswered = saved->unanswered;
 	lun->lost_ms = saved->lost_ms;
 	lun->silent_ms = saved->silent_ms;
 	lun->refused_ms = saved->refused_ms;
@@ -265,6 +267,16 @@ static enum dsm_drain_wait choose_wait(const struct dsm_drain *drain,
 	return DSM_DRAIN_FOR_PORTAL;
 }
 
+/* The result lasts, because a target that becomes unreachable may still hold the writes. */
+static void note_unanswered(struct dsm_drain_lun *lun, const struct dsm_drain *drain,
+			    uint64_t now_ms)
+{
+	const bool is_barrier_overdue = lun->state == DSM_DRAIN_BARRIER_SENT &&
+					now_ms >= lun->barrier_ms + BARRIER_OVERDUE_MS;
+
+	lun->unanswered |= is_barrier_overdue || lun->timeouts != drain->timeouts;
+}
+
 static unsigned int time_out(struct dsm_drain_lun *lun, const struct dsm_drain_limits *limits)
 {
 	if (total_left_ms(lun, limits) == 0)
@@ -284,6 +296,7 @@ static unsigned int on_tick(struct dsm_drain_lun *lun, const struct dsm_drain *d
 	const bool last_chance_failed = portal_left_ms(lun, limits) == 0 &&
 					lun->refusals != drain->refusals;
 	enum dsm_drain_activity activity = event->activity;
+	enum dsm_drain_wait wait;
 	unsigned int actions = 0;
 
 	if (drain->portal_group == DSM_DRAIN_GROUP_SEVERAL ||
@@ -295,14 +308,17 @@ static unsigned int on_tick(struct dsm_drain_lun *lun, const struct dsm_drain *d
 		actions |= DSM_DRAIN_DO_LOG_IN;
 	else
 		count(lun, drain, activity, elapsed_ms);
-	lun->wait = event->has_path ? choose_wait(drain, activity, last_chance_failed)
-				    : DSM_DRAIN_FOR_PATH;
+	note_unanswered(lun, drain, event->now_ms);
+	wait = choose_wait(drain, activity, last_chance_failed);
+	lun->wait = event->has_path ? wait : DSM_DRAIN_FOR_PATH;
 	lun->tick_ms = event->now_ms;
 	lun->unreachable = event->unreachable;
 	lun->refusals = drain->refusals;
 	lun->timeouts = drain->timeouts;
-	if (left_ms(lun, limits) == 0)
+	if (left_ms(lun, limits) == 0) {
+		lun->unanswered |= wait != DSM_DRAIN_FOR_PORTAL;
 		return time_out(lun, limits);
+	}
 	if (event->now_ms >= lun->pause_ends_ms)
 		actions |= resume_io(lun);
 	if (lun->usable_ms > 0)
@@ -317,6 +333,7 @@ static unsigned int on_barrier_started(struct dsm_drain_lun *lun, const struct d
 		return 0;
 	lun->state = DSM_DRAIN_BARRIER_SENT;
 	lun->connection = drain->connections;
+	lun->barrier_ms = now_ms;
 	if (lun->pause_ends_ms != 0)
 		return 0;
 	lun->pause_ends_ms = now_ms + DSM_DRAIN_PAUSE_MAX_MS;
@@ -334,6 +351,7 @@ static unsigned int check_minimum_wait(struct dsm_drain_lun *lun, const struct d
 
 	lun->state = DSM_DRAIN_MINIMUM_WAIT;
 	lun->wait = DSM_DRAIN_FOR_BARRIER;
+	lun->unanswered = false;
 	lun->total_ms += (uint32_t)(event->now_ms - lun->tick_ms);
 	lun->tick_ms = event->now_ms;
 	if (is_verified || minimum_left_ms(lun, limits, event->has_other_path) == 0)
@@ -377,4 +395,13 @@ unsigned int dsm_drain_lun_handle(struct dsm_drain_lun *lun, const struct dsm_dr
 	}
 	lun->state = DSM_DRAIN_WAITING;
 	return resume_io(lun);
+}
+
+/* ---- a resend without confirmation ---- */
+
+bool dsm_drain_needs_acknowledgement(const struct dsm_drain_resend *resend)
+{
+	const bool cannot_confirm = resend->logged_in && resend->rule == DSM_DRAIN_RULE_TIMEOUT;
+
+	return resend->unanswered || cannot_confirm || resend->cut_short;
 }

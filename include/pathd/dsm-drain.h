@@ -116,9 +116,11 @@ struct dsm_drain_lun {
 	enum dsm_drain_wait wait; /* as of the last tick */
 	uint64_t since_ms;        /* start of the wait */
 	uint32_t total_ms;        /* counted time since then */
+	bool unanswered; /* as of the last tick, the target has left a login or barrier unanswered */
 	/* The rest is private, except to save it for dsm_drain_lun_resume(). */
 	uint64_t tick_ms;       /* time of the last tick */
 	uint64_t pause_ends_ms; /* 0: the LUN's I/O is not paused */
+	uint64_t barrier_ms;    /* when the outstanding barrier was sent */
 	uint64_t lost_ms;       /* when the connection last failed */
 	uint32_t silent_ms;     /* how long it had been unresponsive by then */
 	bool unreachable;       /* as of the last tick */
@@ -199,3 +201,22 @@ uint64_t dsm_drain_lun_wake_ms(const struct dsm_drain_lun *lun,
 
 /** Returns how long the writes have waited at @now_ms, including the silence before the failure. */
 uint64_t dsm_drain_lun_waited_ms(const struct dsm_drain_lun *lun, uint64_t now_ms);
+
+/* ---- a resend without confirmation ---- */
+
+/** What is known about the target when writes are resent without its confirmation. */
+struct dsm_drain_resend {
+	enum dsm_drain_rule rule;
+	bool cut_short; /* pathd could not wait for the confirmation, or had no session to request it */
+	bool unanswered; /* see struct dsm_drain_lun */
+	bool logged_in;  /* the target may have accepted a login since the failure */
+};
+
+/**
+ * dsm_drain_needs_acknowledgement - return whether the status lists a resend until an administrator
+ * acknowledges it. Every resend is also an event.
+ *
+ * That needs a sign that the target was alive and may have held the writes. A portal that is
+ * unreachable or refuses is the usual failover, and a warning after each one would be ignored.
+ */
+bool dsm_drain_needs_acknowledgement(const struct dsm_drain_resend *resend);

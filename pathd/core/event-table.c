@@ -202,7 +202,8 @@ static const struct event_row rows[] = {
 	  "confirm in time that they have finished (the write drain). pathd has resumed writing "
 	  "without that confirmation. If the target still executes one of the original writes, "
 	  "it overwrites newer data. Check the target's log for stalled commands, and verify the "
-	  "data if there were any. To make this less likely, give each portal group more than "
+	  "data if there were any. If the target was alive but did not confirm, `pathctl status` "
+	  "lists the maps until you acknowledge them. To make a resend less likely, give each portal group more than "
 	  "one portal (`pathctl doctor` lists those with only one), or raise the option that the "
 	  "event names; see pathd.conf(5)." },
 	{ EVENT_MAP_LOAD_FAILED, NULL, NULL, "map-load-failed", "fe35f12bec80430996560b216af56630",

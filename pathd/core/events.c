@@ -178,6 +178,7 @@ static void publish(struct events *events, enum event event, const struct event_
 	*slot = make_event(subject, map, events->last, text);
 	(*slot)->event.name = row ? row->name : NULL;
 	(*slot)->event.id = row ? row->id : NULL;
+	(*slot)->event.kind = event;
 	list_for_each_safe(subscription, after, &events->subscriptions, node)
 		subscription->on_event(subscription->owner, &(*slot)->event);
 }

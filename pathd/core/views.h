@@ -177,6 +177,7 @@ struct manager_event {
 	const char *text; /* one human-readable sentence */
 	const char *name; /* name in pathd-events(7); NULL, like ->id, if not listed there */
 	const char *id;   /* MESSAGE_ID of the journal */
+	enum event kind;  /* valid with ->name */
 };
 
 struct manager_subscription;

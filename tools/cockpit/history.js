@@ -26,7 +26,7 @@ const belongsTo = (event, incident) => event.noun === "incident" ? event.object 
 	: event.time_us >= incident.start_us - MARGIN_US && event.time_us <= (incident.end_us ?? Infinity) + MARGIN_US;
 
 // The same text as in `pathctl history`.
-function effectOf({ volumes, volume_count, paths, paths_usable, longest_wait_ms, waited_on, has_plain_disks, io, errors }) {
+function effectOf({ volumes, volume_count, paths, paths_usable, longest_wait_ms, waited_on, has_plain_disks, io, errors, unconfirmed_resend }) {
 	const one = volume_count === 1;
 	const unmeasured = has_plain_disks ? "; not measured on plain disks" : "";
 
@@ -36,6 +36,7 @@ function effectOf({ volumes, volume_count, paths, paths_usable, longest_wait_ms,
 		longest_wait_ms ? `I/O waited up to about ${formatDuration(longest_wait_ms * 1000)} (${waited_on}${unmeasured})`
 			: io === "stalled" && "any I/O had to wait",
 		errors > 0 ? `at least ${count(errors, "request")} failed` : io === "fails" ? "I/O was failing" : errors === 0 && "no I/O error was seen",
+		unconfirmed_resend && "writes were resent without confirmation",
 	].filter(Boolean).join("; ");
 }
 

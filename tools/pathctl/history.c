@@ -108,6 +108,8 @@ static void print_incident(const struct screen *screen, struct json_object *inci
 	fputs("  ", screen->out);
 	print_volumes(screen, incident);
 	print_io(screen, incident);
+	if (flag_of(incident, "unconfirmed_resend"))
+		fputs("; writes were resent without confirmation", screen->out);
 	fputc('\n', screen->out);
 }
 

@@ -21,7 +21,7 @@
 /* The note is the outage ID, and with a drain HEAD_FORMAT and a LUN_FORMAT for each waiting LUN. */
 #define HEAD_FORMAT " %u %u %d %d"
 #define LUN_LABEL " lun=%016" PRIx64
-#define LUN_FORMAT LUN_LABEL " %" PRIu64 " %" PRIu64 " %u %u %u %u %u %u"
+#define LUN_FORMAT LUN_LABEL " %" PRIu64 " %" PRIu64 " %u %u %u %u %u %u %d"
 #define PART_SIZE 160 /* for each of these */
 
 static struct run_key key_of(const struct session *session)
@@ -48,7 +48,7 @@ static void format_drain(const struct write_drain *drain, char *text)
 			text += sprintf(text, LUN_FORMAT, drain->luns[i].lun, lun->tick_ms,
 					lun->lost_ms, lun->total_ms, lun->silent_ms,
 					lun->refused_ms, lun->no_session_ms, lun->credit_ms,
-					lun->usable_ms);
+					lun->usable_ms, lun->unanswered);
 	}
 }
 
@@ -76,16 +76,21 @@ static void restore_lun(struct write_drain_lun *entry, const char *text)
 {
 	struct dsm_drain_lun saved = { 0 };
 	char label[PART_SIZE];
+	int unanswered = true; /* the note of an earlier version lacks it */
 	uint64_t lun;
 
 	sprintf(label, LUN_LABEL, entry->lun);
 	text = strstr(text, label);
-	if (!text)
+	if (!text) {
 		dsm_drain_lun_resume(&entry->machine, NULL);
-	else if (sscanf(text, LUN_FORMAT, &lun, &saved.tick_ms, &saved.lost_ms, &saved.total_ms,
-			&saved.silent_ms, &saved.refused_ms, &saved.no_session_ms, &saved.credit_ms,
-			&saved.usable_ms) == 9)
-		dsm_drain_lun_resume(&entry->machine, &saved);
+		return;
+	}
+	if (sscanf(text, LUN_FORMAT, &lun, &saved.tick_ms, &saved.lost_ms, &saved.total_ms,
+		   &saved.silent_ms, &saved.refused_ms, &saved.no_session_ms, &saved.credit_ms,
+		   &saved.usable_ms, &unanswered) < 9)
+		return;
+	saved.unanswered = unanswered;
+	dsm_drain_lun_resume(&entry->machine, &saved);
 }
 
 static void restore_drain(struct write_drain *drain, const char *text)

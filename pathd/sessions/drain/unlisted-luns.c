@@ -121,13 +121,16 @@ bool unlisted_luns_block_target(const struct manager *manager, const char *targe
 void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record)
 {
 	if (record->crash_recovery == MAP_RECOVERY_UNLISTED) {
+		const struct dsm_drain_resend resend = { .rule = map_drain_rule(record->map),
+							 .logged_in = true };
+
 		named_event(
 			manager, EVENT_WRITE_DRAIN_TIMEOUT, MANAGER_EVENT_WARNING, "map",
 			record->stored.name,
 			"starting to use the map although writes from before pathd restarted may "
 			"not have finished: a session to its target did not list the LUN within "
 			"reinstate-timeout");
-		map_record_set_drain_timeout(manager, record, wall_clock_us());
+		write_drain_note_resend(manager, record, &resend);
 	}
 	record->crash_recovery = MAP_RECOVERY_NONE;
 }

@@ -303,12 +303,20 @@ struct unconfirmed_maps {
 	size_t unnamed;
 };
 
+void write_drain_note_resend(struct manager *manager, struct map_record *record,
+			     const struct dsm_drain_resend *resend)
+{
+	if (dsm_drain_needs_acknowledgement(resend))
+		map_record_set_drain_timeout(manager, record, wall_clock_us());
+}
+
 static void add_unconfirmed_map(struct manager *manager, struct map_record *record,
+				const struct dsm_drain_resend *resend,
 				struct unconfirmed_maps *maps)
 {
 	const char *separator = maps->names[0] ? ", " : "";
 
-	map_record_set_drain_timeout(manager, record, wall_clock_us());
+	write_drain_note_resend(manager, record, resend);
 	if (strlen(maps->names) + strlen(separator) + strlen(record->stored.name) <
 	    sizeof(maps->names))
 		strcat(strcat(maps->names, separator), record->stored.name);
@@ -320,19 +328,26 @@ static void add_unconfirmed_map(struct manager *manager, struct map_record *reco
 static void add_unconfirmed_lun(const struct write_drain *drain,
 				const struct write_drain_lun *entry, struct unconfirmed_maps *maps)
 {
+	const struct dsm_drain_lun *lun = entry ? &entry->machine : &drain->lun_list;
+	const struct dsm_drain_resend resend = {
+		.rule = entry ? rule_of(drain, entry) : DSM_DRAIN_RULE_MINIMUM_WAIT,
+		.cut_short = !drain->session || lun->state != DSM_DRAIN_TIMED_OUT,
+		.unanswered = lun->unanswered,
+		.logged_in = drain->machine.logins > 0,
+	};
 	struct map_record *record;
 	const struct map *map;
 
 	if (!entry) {
 		list_for_each(record, &drain->manager->maps->records, node)
 			if (map_record_has_target(record, drain->nexus_key.target_name))
-				add_unconfirmed_map(drain->manager, record, maps);
+				add_unconfirmed_map(drain->manager, record, &resend, maps);
 		return;
 	}
 	map = drain_map(drain, entry);
 	record = map ? map->record : map_record_find(drain->manager, entry->wwid);
 	if (record)
-		add_unconfirmed_map(drain->manager, record, maps);
+		add_unconfirmed_map(drain->manager, record, &resend, maps);
 }
 
 static void warn_unconfirmed(const struct write_drain *drain, const struct unconfirmed_maps *maps,

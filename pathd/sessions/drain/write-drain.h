@@ -121,6 +121,9 @@ void write_drain_barrier_event(struct write_drain *drain, struct write_drain_lun
 bool write_drain_needs_barrier(const struct write_drain *drain);
 /** Completes and frees the drain if all its LUNs are finished. Returns true if it still exists. */
 bool write_drain_check_done(struct write_drain *drain);
+/** Lists the map of @record in the status if @resend needs an acknowledgement. */
+void write_drain_note_resend(struct manager *manager, struct map_record *record,
+			     const struct dsm_drain_resend *resend);
 
 /** Adds a LUN to the drain, or resets its entry. @path_id is 0 if no path is known. */
 void write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes,

@@ -168,8 +168,39 @@ static void on_activity(struct history *history, bool is_warning)
 						 history->sampled_ms + PERIOD_MIN_MS));
 }
 
+static bool involves_session(const struct incident *incident, uint32_t session_id)
+{
+	const struct problem *problem;
+
+	list_for_each(problem, &incident->problems, node)
+		if (problem_sessions_has(&problem->sessions, session_id) ||
+		    problem->stalled_session == session_id)
+			return true;
+	return problem_sessions_has(&incident->diagnosis->sessions, session_id);
+}
+
+/* Marks the latest incident of the session. One whose problem is present takes precedence. */
+static void note_unconfirmed_resend(struct history *history, uint32_t session_id)
+{
+	struct incident *incident, *found = NULL;
+	struct incident_record *record;
+
+	list_for_each(incident, &history->incidents.all, node)
+		if (involves_session(incident, session_id) &&
+		    (incident->now || !found || !found->now))
+			found = incident;
+	if (!found)
+		return;
+	record = found->data;
+	json_object_object_add(record->json, "unconfirmed_resend", json_object_new_boolean(true));
+	if (found->id != 0)
+		store(history, record);
+}
+
 static void on_event(void *history, const struct manager_event *event)
 {
+	if (event->kind == EVENT_WRITE_DRAIN_TIMEOUT && strcmp(event->noun, "session") == 0)
+		note_unconfirmed_resend(history, (uint32_t)strtoul(event->object, NULL, 10));
 	on_activity(history, event->level >= MANAGER_EVENT_WARNING);
 }
 

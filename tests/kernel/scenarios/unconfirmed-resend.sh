@@ -3,6 +3,8 @@
 # Default settings, and two controllers with separate portal groups. The first accepts a write,
 # becomes unreachable, and executes the write 11 s later. The application waits for the write and
 # then overwrites the block. The newer data must remain, as it does under iscsid and multipathd.
+# A resend needs an acknowledgement only if the controller is alive and does not respond.
+kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2
@@ -39,8 +41,21 @@ intact equals "the volume has the newer data" "$(dd if="$loop" bs=4k count=1 ifl
 unconfirmed() { ctl status --json | jq -c '[.unconfirmed_writes[].map]'; }
 restart() { end_pathd; start_pathd; }
 check "the event names the map" has_event write-drain-timeout "$map"
+equals "an unreachable portal needs no acknowledgement" "$(unconfirmed)" "[]"
+check_json "the resend is part of the incident" 0 '[.incidents[].unconfirmed_resend] == [true]' ctl history
+check "the history prints it" grep -q "resent without confirmation" <(ctl history)
 fault black off 1
-check "status --check succeeds when the path has returned" wait_until 10 ctl status --check
+check "the path returns" wait_until 20 has_active "$map" 2
+
+# LIO does not respond to the login until it has executed the write.
+end_pathd
+start_pathd - <<<$'[session]\ndrain-login-timeout = 6s'
+check "the restarted daemon has both paths" wait_map 2 20
+write slow &
+check "the first controller has another write" wait_until 5 has_delayed_writes 1
+check "its connection is dropped" ctl session drop "${path%:*}"
+check "that write succeeds" wait $!
+check "status --check succeeds when the path has returned" wait_until 30 ctl status --check
 restart
 equals "status lists the map after a restart" "$(unconfirmed)" "[\"$map\"]"
 check "status names the next step" grep -q "acknowledge" <(ctl status)

@@ -339,6 +339,95 @@ static void lun_without_writes_is_released_in_any_state(void **state)
 	}
 }
 
+/* ---- a resend without confirmation ---- */
+
+static void resend_needs_an_acknowledgement_only_if_the_target_may_hold_the_writes(void **state)
+{
+	static const struct {
+		const char *name;
+		struct dsm_drain_resend resend;
+		bool is_needed;
+	} rows[] = {
+		{ "unreachable or refusing", { .rule = DSM_DRAIN_RULE_VERIFIED }, false },
+		{ "unverified and unreachable", { .rule = DSM_DRAIN_RULE_MINIMUM_WAIT }, false },
+		{ "no-ordered and unreachable", { .rule = DSM_DRAIN_RULE_TIMEOUT }, false },
+		{ "rejects the barrier",
+		  { .rule = DSM_DRAIN_RULE_MINIMUM_WAIT, .logged_in = true },
+		  false },
+		{ "no-ordered and alive",
+		  { .rule = DSM_DRAIN_RULE_TIMEOUT, .logged_in = true },
+		  true },
+		{ "does not respond",
+		  { .rule = DSM_DRAIN_RULE_VERIFIED, .unanswered = true },
+		  true },
+		{ "pathd could not wait",
+		  { .rule = DSM_DRAIN_RULE_VERIFIED, .cut_short = true },
+		  true },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (dsm_drain_needs_acknowledgement(&rows[i].resend) != rows[i].is_needed)
+			fail_msg("%s", rows[i].name);
+}
+
+enum attempt {
+	NO_ATTEMPT,
+	REFUSED_LOGIN,
+	UNANSWERED_LOGIN,
+	ENDED_BARRIER,
+	RUNNING_LOGIN,
+	RUNNING_BARRIER
+};
+
+/* The attempt takes @ms. Unless it is still running, the portal is unreachable afterwards. */
+static void attempt(struct fixture *fixture, enum attempt kind, uint32_t ms)
+{
+	if (kind == ENDED_BARRIER || kind == RUNNING_BARRIER)
+		reinstate(fixture);
+	else if (kind != NO_ATTEMPT)
+		fixture->activity = DSM_DRAIN_LOGGING_IN;
+	run(fixture, ms);
+	if (kind == RUNNING_LOGIN || kind == RUNNING_BARRIER)
+		return;
+	if (kind == ENDED_BARRIER)
+		lun_event(fixture, DSM_DRAIN_BARRIER_STOPPED, 0);
+	if (kind == UNANSWERED_LOGIN)
+		nexus_event(fixture,
+			    (struct dsm_drain_event){ .kind = DSM_DRAIN_LOGIN_UNANSWERED });
+	nexus_event(fixture,
+		    (struct dsm_drain_event){ .kind = DSM_DRAIN_LOGIN_REFUSED,
+					      .duration_ms = kind == REFUSED_LOGIN ? ms : 0 });
+	fixture->activity = DSM_DRAIN_IDLE;
+	fixture->unreachable = true;
+}
+
+static void missing_response_is_remembered_until_the_timeout(void **state)
+{
+	static const struct {
+		enum attempt kind;
+		uint32_t ms;
+		bool is_unanswered;
+	} rows[] = {
+		{ NO_ATTEMPT, 0, false },      { REFUSED_LOGIN, 4999, false },
+		{ REFUSED_LOGIN, 5000, true }, { UNANSWERED_LOGIN, 1000, true },
+		{ ENDED_BARRIER, 999, false }, { ENDED_BARRIER, 1000, true },
+		{ RUNNING_LOGIN, 0, true },    { RUNNING_BARRIER, 0, true },
+	};
+	struct fixture fixture;
+
+	/* Without a path, the drain ends at the limit of the data plane. */
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(rows); i++) {
+		start(&fixture, 0);
+		fixture.limits.hold_ms = 230000;
+		fixture.has_path = i % 2 == 0;
+		attempt(&fixture, rows[i / 2].kind, rows[i / 2].ms);
+		run(&fixture, 1000000);
+		assert_int_equal(fixture.lun.state, DSM_DRAIN_TIMED_OUT);
+		if (fixture.lun.unanswered != rows[i / 2].is_unanswered)
+			fail_msg("row %zu, has_path %d", i / 2, fixture.has_path);
+	}
+}
+
 /* ---- the model ---- */
 
 #define SEEDS 20000
@@ -607,6 +696,9 @@ int main(void)
 		cmocka_unit_test(minimum_wait_runs_during_an_outage),
 		cmocka_unit_test(only_new_writes_restart_the_minimum_wait),
 		cmocka_unit_test(lun_without_writes_is_released_in_any_state),
+		cmocka_unit_test(
+			resend_needs_an_acknowledgement_only_if_the_target_may_hold_the_writes),
+		cmocka_unit_test(missing_response_is_remembered_until_the_timeout),
 		cmocka_unit_test(target_that_drains_once_is_verified_only_for_the_first_login),
 		cmocka_unit_test(writes_are_released_only_after_confirmation_or_the_full_wait),
 	};

@@ -591,6 +591,8 @@ static void failure_to_hold_the_writes_is_reported(void **state)
 
 	fail_to_hold_writes(fixture, -ETIME);
 	assert_int_equal(events_about(fixture, "session", "may not have finished: the reason"), 1);
+	assert_int_equal(fixture_count(manager_describe_unconfirmed_writes(fixture->manager), ""),
+			 1);
 	assert_true(has_timed_out(fixture));
 }
 

@@ -186,6 +186,66 @@ static void stall_of_another_session_after_a_recovery_is_a_new_incident(void **s
 	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
 }
 
+static size_t unconfirmed_maps(struct fixture *fixture)
+{
+	return fixture_count(manager_describe_unconfirmed_writes(fixture->manager), "");
+}
+
+/* Session 1 loses writes, and no other portal can confirm its drain. */
+static void lose_writes(struct fixture *fixture, enum fixture_portal_behavior portal)
+{
+	fixture->config->session.shared_portals = CONFIG_SHARED_PORTALS_NO;
+	fixture->config->session.login_timeout_ms = 15000;
+	fixture->portals[0].behavior = portal;
+	fixture->no_unacked_writes = false;
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+}
+
+static void resend_after_a_refusal_is_only_part_of_its_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 3);
+	run_s(fixture, 60);
+	lose_writes(fixture, FIXTURE_DENIES);
+	run_s(fixture, 30);
+	assert_int_equal(drain_timeouts(fixture, "session"), 1);
+	assert_int_equal(unconfirmed_maps(fixture), 0);
+	reboot(fixture);
+	assert_string_equal(field(fixture, "/0/unconfirmed_resend"), "");
+	assert_string_equal(field(fixture, "/1/unconfirmed_resend"), "true");
+	assert_int_equal(fixture_check_interface("ListIncidents", 0,
+						 query(fixture, NULL, 0).incidents),
+			 2);
+}
+
+static void resend_after_an_unanswered_login_also_needs_an_acknowledgement(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	lose_writes(fixture, FIXTURE_PORTAL_UNRESPONSIVE);
+	run_s(fixture, 24); /* a tick of the drain coincides with the login's timeout after 15 s */
+	assert_int_equal(drain_timeouts(fixture, "session"), 0);
+	run_s(fixture, 2);
+	assert_int_equal(unconfirmed_maps(fixture), 1);
+	assert_string_equal(field(fixture, "/0/unconfirmed_resend"), "true");
+}
+
+static void unanswered_login_is_remembered_across_a_restart(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->kernel.outage_id = 1;
+	lose_writes(fixture, FIXTURE_PORTAL_UNRESPONSIVE);
+	run_s(fixture, 17);
+	assert_int_equal(unconfirmed_maps(fixture), 0);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	fixture_restart(fixture);
+	run_s(fixture, 30);
+	assert_int_equal(drain_timeouts(fixture, "session"), 1);
+	assert_int_equal(unconfirmed_maps(fixture), 1);
+}
+
 static void problem_that_recurs_keeps_the_start_of_its_incident(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -461,6 +521,9 @@ int main(void)
 		BOTH_PLANES(stall_on_a_quiet_host_is_an_incident),
 		BOTH_PLANES(stall_of_a_recovered_session_continues_its_incident),
 		BOTH_PLANES(stall_of_another_session_after_a_recovery_is_a_new_incident),
+		BOTH_PLANES(resend_after_a_refusal_is_only_part_of_its_incident),
+		BOTH_PLANES(resend_after_an_unanswered_login_also_needs_an_acknowledgement),
+		KERNEL_ROW(unanswered_login_is_remembered_across_a_restart),
 		BOTH_PLANES(problem_that_recurs_keeps_the_start_of_its_incident),
 		BOTH_PLANES(incident_continues_across_a_restart),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),

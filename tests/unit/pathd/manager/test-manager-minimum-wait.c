@@ -105,6 +105,8 @@ static void check_row_in(struct fixture *fixture, const struct row *row)
 	fixture_run(fixture, can_resend);
 	assert_elapsed_ms(fixture, lost_us, row->released_ms);
 	assert_int_equal(drain_timeouts(fixture, "session"), times_out);
+	assert_int_equal(fixture_count(manager_describe_unconfirmed_writes(fixture->manager), ""),
+			 times_out);
 
 	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, row->is_last_path ? one_session_is_left : has_four_up);
