@@ -251,12 +251,30 @@ static bool is_broader(const struct incident *incident, const struct problem *pr
 	       overlap(before, problem);
 }
 
+/* Returns whether @problem is a further fault, which cannot have caused what the incident has shown. */
+static bool is_later_fault(const struct incident *incident, const struct problem *problem,
+			   uint64_t now_ms)
+{
+	const enum cause cause = problem->cause ? problem->cause->cause : CAUSE_FROM_ERRNO;
+	const enum rank rank = rank_of(incident->diagnosis);
+
+	/* A fence breaks no connection. */
+	if (problem->kind == PROBLEM_NODE && problem->code == EKEYREVOKED)
+		return rank == RANK_DROPPED || rank == RANK_FLAPPING;
+	if (cause != CAUSE_NO_CARRIER && cause != CAUSE_INTERFACE_DOWN)
+		return false;
+	return incident->diagnosis->sessions.down == 0 &&
+	       now_ms > incident->start_ms + INCIDENT_LINK_MS;
+}
+
 static bool is_refined_by(const struct incident *incident, const struct problem *problem,
 			  uint64_t now_ms)
 {
 	/* A stored diagnosis lists no sessions, and stays until this daemon has a better one. */
 	if (incident->has_stored_diagnosis && incident->state != INCIDENT_ABSENT)
 		return predates_restart(incident, problem);
+	if (is_later_fault(incident, problem, now_ms))
+		return false;
 	if (reveals_cause(incident, problem, now_ms))
 		return true;
 	if (incident->state != INCIDENT_PRESENT)

@@ -24,6 +24,7 @@
 #define INCIDENT_FAULT_MS 2000  /* if it has a cause or affects I/O */
 #define INCIDENT_MINOR_MS 15000 /* otherwise, or if another incident may explain it */
 
+#define INCIDENT_LINK_MS 5000      /* pathd notices within this time that an interface is down */
 #define INCIDENT_REFINE_MS 30000   /* for this long, a broader diagnosis replaces the first */
 #define INCIDENT_RECOVERY_MS 30000 /* for the last of its sessions to log in */
 #define INCIDENT_EFFECTS_MS 150000 /* for its effects to end; flapping is reported for 120 s */
