@@ -21,6 +21,7 @@
 /* our limit: time to map a new LUN to all portals, and for their sessions to find it */
 #define NEW_LUN_MS 60000
 #define PROBE_FAILS_US 10000000 /* our limit: a new LUN may not be ready immediately */
+#define SETTLED_US 60000000     /* our limit: by then, no request waits for a lost session */
 
 /* What is known about the map that is being examined. */
 struct map_case {
@@ -566,6 +567,31 @@ static void add_fewer_paths(struct problem_list *list, const struct map *map)
 			&effect);
 }
 
+/* Returns whether the session of @path was lost long before the stall of a map that has other paths. */
+static bool predates_stall(const struct map_case *map_case, const struct path *path)
+{
+	const uint64_t lost_us = path->nexus->presence.lost_us;
+	const uint64_t stall_us = map_case->map->status.stall.now.longest_ms * 1000ULL;
+
+	if (map_case->effect.io != PROBLEM_IO_STALLED || map_case->effect.usable_paths == 0)
+		return false;
+	return lost_us != 0 && lost_us + SETTLED_US + stall_us < wall_clock_us();
+}
+
+/* Such sessions have no part in a stall that another problem of the map explains. */
+static void include_long_lost_sessions(struct map_case *map_case)
+{
+	struct map_case harmless = *map_case;
+	const struct path *path;
+
+	harmless.effect.io = PROBLEM_IO_CONTINUES;
+	strcpy(harmless.effect.io_text, "I/O continues");
+	list_for_each(path, &map_case->map->paths, in_map)
+		if (predates_stall(map_case, path))
+			include_map(harmless.explained ? &harmless : map_case,
+				    session_problem(map_case->findings, path->nexus));
+}
+
 /* @owner: a map_case with the list and the findings */
 static void examine_map(void *owner, const struct map *map)
 {
@@ -589,12 +615,14 @@ static void examine_map(void *owner, const struct map *map)
 	if (has_failing_command)
 		add_failing_command(map_case);
 	list_for_each(path, &map->paths, in_map) {
-		include_map(map_case, session_problem(map_case->findings, path->nexus));
+		if (!predates_stall(map_case, path))
+			include_map(map_case, session_problem(map_case->findings, path->nexus));
 		map_case->explained |= condition_is_active(&path->origin, CONDITION_PATH_MISMATCH);
 		if (degraded && map->status.state != MANAGER_MAP_NEW &&
 		    observe_path(map_case, path, &fault) != 0)
 			add_path_problem(map_case, path, &fault);
 	}
+	include_long_lost_sessions(map_case);
 	if (map->status.absent_count > 0)
 		list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
 			if (map_awaits_first_login(map, nexus))

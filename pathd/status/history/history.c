@@ -62,7 +62,7 @@ static void observe(void *owner, struct incident *incident)
 
 	incident->data = record;
 	severity = get_number(record->json, "severity");
-	incident_record_update(record, incident, history->manager);
+	incident_record_update(record, &history->incidents, incident, history->manager);
 	age_ms = (get_number(record->json, "seen_us") - get_number(record->json, "start_us")) /
 		 1000;
 	if (incident->id != 0 && incident->now &&
@@ -233,35 +233,20 @@ struct query {
 	int error; /* errno, if ->stored is NULL */
 };
 
-static bool has_volume(struct json_object *incident, const char *name)
-{
-	struct json_object *volumes = json_object_object_get(incident, "volumes");
-	const size_t count = get_length(incident, "volumes");
-
-	for (size_t i = 0; i < count; i++) {
-		struct json_object *volume = json_object_array_get_idx(volumes, i);
-
-		if (strcmp(get_text(volume, "wwid"), name) == 0 ||
-		    strcmp(get_text(volume, "name"), name) == 0)
-			return true;
-	}
-	return false;
-}
-
 static bool is_selected(const struct query *query, struct json_object *incident)
 {
 	const bool lacks_names = get_length(incident, "volumes") <
 				 get_number(incident, "volume_count");
 
 	return (get_number(incident, "end_us") ?: UINT64_MAX) >= query->since_us &&
-	       (!*query->volume || lacks_names || has_volume(incident, query->volume));
+	       (!*query->volume || lacks_names || incident_lists_volume(incident, query->volume));
 }
 
 /* A mistyped name must not look like a volume without incidents. */
 static bool is_volume_known(const struct query *query)
 {
 	json_object_object_foreach(query->stored, id, incident)
-		if (*id && has_volume(incident, query->volume))
+		if (*id && incident_lists_volume(incident, query->volume))
 			return true;
 	return !*query->volume || query->volume_exists;
 }

@@ -17,7 +17,6 @@
 #define VOLUMES_NAMED_MAX 32
 #define PROBLEMS_EXAMINED_MAX 32 /* of one incident; the lookup of a volume searches all maps */
 #define SAMPLE_LAG_US 2000000    /* the end of a stall can cause the first sample of its incident */
-#define AFTERMATH_US 5000000     /* stalls and errors are reported a little after the recovery */
 
 static void set_number(struct json_object *json, const char *name, uint64_t number)
 {
@@ -90,6 +89,21 @@ const char *volume_wwid(struct manager *manager, const char *name)
 	return map ? map->record->stored.wwid : disk ? disk->dsm.lun.identity.wwid : NULL;
 }
 
+bool incident_lists_volume(struct json_object *json, const char *name)
+{
+	struct json_object *volumes = json_object_object_get(json, "volumes");
+	const size_t count = get_length(json, "volumes");
+
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *volume = json_object_array_get_idx(volumes, i);
+
+		if (strcmp(get_text(volume, "wwid"), name) == 0 ||
+		    strcmp(get_text(volume, "name"), name) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void add_volume(struct json_object *volumes, const char *name, struct manager *manager)
 {
 	const size_t count = json_object_array_length(volumes);
@@ -150,53 +164,123 @@ static uint32_t wait_within(struct json_object *json, uint32_t wait_ms, uint64_t
 	return wait_ms;
 }
 
-static void note_stall(struct json_object *json, const struct map *map)
+static bool may_include(const struct problem_volumes *volumes, const char *name)
 {
-	const struct map_stall *stall = &map->status.stall;
-	const uint32_t last_ms = wait_within(json, stall->last_ms, stall->ended_us);
-	const uint32_t current_ms = wait_within(json, stall->now.longest_ms, wall_clock_us());
-	const char *name = map->record->stored.name;
+	return volumes->count > PROBLEM_NAMES_MAX || problem_volumes_has(volumes, name);
+}
 
-	if (raise_number(json, "longest_wait_ms", MAX_OF(last_ms, current_ms)))
+/* The record of @incident may not have been updated from the current sample yet. */
+static bool may_affect_volume(const struct incident *incident, const char *name)
+{
+	const struct incident_record *record = incident->data;
+	const struct problem *problem;
+
+	list_for_each(problem, &incident->problems, node)
+		if (may_include(&problem->maps, name) || may_include(&problem->disks, name))
+			return true;
+	return record && (get_length(record->json, "volumes") >= VOLUMES_NAMED_MAX ||
+			  incident_lists_volume(record->json, name));
+}
+
+enum incident_blame volume_blame(const struct incidents *incidents, const char *volume,
+				 enum incident_effect effect)
+{
+	enum incident_blame highest = BLAME_NONE;
+	const struct incident *incident;
+
+	list_for_each(incident, &incidents->all, node) {
+		const enum incident_blame blame = incident_blame(incidents, incident, effect);
+		const bool is_discarded = incident->id == 0 && !incident->now;
+
+		if (blame > highest && !is_discarded && may_affect_volume(incident, volume))
+			highest = blame;
+	}
+	return highest;
+}
+
+/* One update of a record from its volumes. */
+struct measurement {
+	struct incident_record *record;
+	const struct incidents *incidents;
+	const struct incident *incident;
+	struct manager *manager;
+};
+
+static bool is_to_blame(const struct measurement *measurement, const char *volume,
+			enum incident_effect effect)
+{
+	const enum incident_blame blame = incident_blame(measurement->incidents,
+							 measurement->incident, effect);
+
+	return blame != BLAME_NONE && blame >= volume_blame(measurement->incidents, volume, effect);
+}
+
+static void note_stall(const struct measurement *measurement, const struct map *map)
+{
+	const struct incident_record *record = measurement->record;
+	struct json_object *json = record->json;
+	const struct map_stall *stall = &map->status.stall;
+	const char *name = map->record->stored.name;
+	/* What has happened before the map's previous measurement was attributed then. */
+	const uint64_t since_us = json_object_object_get(record->errors_before, name)
+					  ? record->measured_us
+					  : 0;
+	const uint32_t last_ms = stall->ended_us >= since_us
+					 ? wait_within(json, stall->last_ms, stall->ended_us)
+					 : 0;
+	const uint32_t wait_ms = MAX_OF(last_ms,
+					wait_within(json, stall->now.longest_ms, wall_clock_us()));
+	const bool has_expired = stall->expired_us >=
+				 MAX_OF(get_number(json, "start_us"), since_us);
+
+	if ((wait_ms == 0 && !has_expired) || !is_to_blame(measurement, name, INCIDENT_WAITS))
+		return;
+	if (raise_number(json, "longest_wait_ms", wait_ms))
 		json_object_object_add(json, "waited_on", json_object_new_string(name));
 	/* If the paths keep returning, a map fails I/O too briefly for a sample. */
-	if (stall->expired_us >= get_number(json, "start_us"))
+	if (has_expired)
 		json_object_object_add(json, "io", json_object_new_string("fails"));
 }
 
-/* Returns false if the errors of the volume are not counted. */
-static bool add_errors(struct incident_record *record, const char *name, struct manager *manager,
-		       uint64_t *sum)
+/* Adds the new errors of a volume to *@sum. Returns false if it may have further ones. */
+static bool add_errors(const struct measurement *measurement, const char *name, uint64_t *sum)
 {
-	const struct map *map = map_find(manager, name);
-	const struct path *disk = map ? NULL : plain_disk_find(manager, name);
+	struct json_object *counters = measurement->record->errors_before;
+	const struct map *map = map_find(measurement->manager, name);
+	const struct path *disk = map ? NULL : plain_disk_find(measurement->manager, name);
 	const uint64_t errors = map ? map_count_errors(map) : disk ? disk->logged_errors : 0;
+	const uint64_t before = json_object_object_get(counters, name) ? get_number(counters, name)
+								       : errors;
 
-	if (!json_object_object_get(record->errors_before, name))
-		set_number(record->errors_before, name, errors);
-	*sum += errors - MIN_OF(errors, get_number(record->errors_before, name));
-	return (map || disk) && !io_errors_may_be_missing(manager);
+	set_number(counters, name, errors);
+	if (errors > before && !is_to_blame(measurement, name, INCIDENT_ERRORS))
+		return false;
+	*sum += errors - MIN_OF(errors, before);
+	return (map || disk) && !io_errors_may_be_missing(measurement->manager);
 }
 
-static void measure_volumes(struct incident_record *record, struct manager *manager)
+static void measure_volumes(const struct measurement *measurement)
 {
+	struct incident_record *record = measurement->record;
 	struct json_object *json = record->json;
 	struct json_object *volumes = json_object_object_get(json, "volumes");
 	const size_t count = get_length(json, "volumes");
-	uint64_t errors = 0;
+	uint64_t errors = get_number(json, "errors");
 
 	for (size_t i = 0; i < count; i++) {
 		const char *name = get_text(json_object_array_get_idx(volumes, i), "name");
-		const struct map *map = map_find(manager, name);
+		const struct map *map = map_find(measurement->manager, name);
 
 		if (map)
-			note_stall(json, map);
-		record->may_miss_errors |= !add_errors(record, name, manager, &errors);
+			note_stall(measurement, map);
+		record->may_miss_errors |= !add_errors(measurement, name, &errors);
 	}
+	record->measured_us = wall_clock_us();
 	/* The errors that raise a problem come before its first count. */
 	record->may_miss_errors |= count < get_number(json, "volume_count") ||
-				   problem_read_io(json) == PROBLEM_IO_FAILS;
-	errors = MAX_OF(errors, get_number(json, "errors"));
+				   problem_read_io(json) == PROBLEM_IO_FAILS ||
+				   measurement->incident->diagnosis->event ==
+					   EVENT_LUN_MEDIUM_ERROR;
 	if (errors > 0 || (count > 0 && !record->may_miss_errors))
 		set_number(json, "errors", errors);
 	else
@@ -286,8 +370,8 @@ static bool stops_unobserved_map(const struct problem *problem, struct manager *
 	return false;
 }
 
-void incident_record_update(struct incident_record *record, const struct incident *incident,
-			    struct manager *manager)
+void incident_record_update(struct incident_record *record, const struct incidents *incidents,
+			    const struct incident *incident, struct manager *manager)
 {
 	struct json_object *json = record->json;
 	const uint64_t waited_ms = get_number(json, "longest_wait_ms");
@@ -300,8 +384,9 @@ void incident_record_update(struct incident_record *record, const struct inciden
 		note_problem(json, incident, manager);
 	else if (get_number(json, "end_us") == 0)
 		set_number(json, "end_us", wall_clock_us());
-	if (incident->now || wall_clock_us() < get_number(json, "end_us") + AFTERMATH_US)
-		measure_volumes(record, manager);
+	if (incident->now ||
+	    wall_clock_us() < get_number(json, "end_us") + INCIDENT_AFTERMATH_MS * 1000ULL)
+		measure_volumes(&(struct measurement){ record, incidents, incident, manager });
 	record->may_miss_waits |= stops_unobserved_map(incident->now, manager);
 	if (record->may_miss_waits) {
 		json_object_object_del(json, "longest_wait_ms");

@@ -9,7 +9,8 @@ struct manager;
 
 struct incident_record {
 	struct json_object *json;          /* an Incident of org.pathd.varlink */
-	struct json_object *errors_before; /* the error counter of each volume when it was added */
+	struct json_object *errors_before; /* the error counter of each volume at ->measured_us */
+	uint64_t measured_us;              /* CLOCK_REALTIME: when its volumes were last examined */
 	bool may_miss_errors; /* the errors of a volume were not counted at some time */
 	bool may_miss_waits;  /* I/O waited on a map that a restarted pathd could not adopt yet */
 	uint64_t stored_ms;   /* when ->json was last appended to the file */
@@ -20,9 +21,19 @@ struct incident_record {
 struct incident_record *incident_record_new(struct json_object *json);
 void incident_record_free(struct incident_record *record);
 
-/** Updates @record from @incident and from the current state of its volumes. */
-void incident_record_update(struct incident_record *record, const struct incident *incident,
-			    struct manager *manager);
+/**
+ * Updates @record from @incident and from the current state of its volumes. It omits the waits and
+ * errors that another one of the @incidents explains better. Their ->data must be their records.
+ */
+void incident_record_update(struct incident_record *record, const struct incidents *incidents,
+			    const struct incident *incident, struct manager *manager);
+
+/** Returns the highest incident_blame() of the incidents that affect @volume. */
+enum incident_blame volume_blame(const struct incidents *incidents, const char *volume,
+				 enum incident_effect effect);
+
+/** Returns whether the Incident @json lists the volume with this name or WWID. */
+bool incident_lists_volume(struct json_object *json, const char *name);
 
 /** Completes @record before it is stored. */
 void incident_record_finish(struct incident_record *record, const struct incident *incident,

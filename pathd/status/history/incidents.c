@@ -380,6 +380,8 @@ static void assign(struct incident *incident, struct problem *problem, uint64_t 
 		incident->active_ms = now_ms;
 	if (problem_stops_io(problem))
 		incident->stopped_ms = now_ms;
+	if (problem->io == PROBLEM_IO_FAILS)
+		incident->failed_ms = now_ms;
 	incident->now = incident->now ?: problem;
 	list_remove(&problem->node);
 	list_append(&incident->problems, &problem->node);
@@ -530,6 +532,8 @@ void incidents_update(struct incidents *incidents, struct list *problems, uint64
 {
 	struct incident *incident, *after;
 
+	incidents->previous_ms = incidents->sampled_ms;
+	incidents->sampled_ms = now_ms;
 	list_for_each(incident, &incidents->all, node) {
 		problems_clear(&incident->problems);
 		incident->now = NULL;
@@ -540,6 +544,32 @@ void incidents_update(struct incidents *incidents, struct list *problems, uint64
 	problems_clear(problems);
 	list_for_each_safe(incident, after, &incidents->all, node)
 		advance(incidents, incident, now_ms);
+}
+
+static bool is_in_last_samples(const struct incidents *incidents, uint64_t at_ms)
+{
+	return at_ms != 0 && at_ms >= incidents->previous_ms;
+}
+
+static bool has_just_changed(const struct incident *incident, uint64_t now_ms)
+{
+	if (incident->now)
+		return now_ms < incident->active_ms + INCIDENT_QUIET_MS;
+	return incident->state == INCIDENT_PRESENT ||
+	       now_ms < incident->end_ms + INCIDENT_AFTERMATH_MS;
+}
+
+enum incident_blame incident_blame(const struct incidents *incidents,
+				   const struct incident *incident, enum incident_effect effect)
+{
+	if (effect == INCIDENT_ERRORS && is_in_last_samples(incidents, incident->failed_ms))
+		return BLAME_FAILS_IO;
+	if (effect == INCIDENT_ERRORS && incident->now &&
+	    incident->now->event == EVENT_LUN_MEDIUM_ERROR)
+		return BLAME_MEDIUM_ERRORS;
+	if (is_in_last_samples(incidents, incident->stopped_ms))
+		return BLAME_STOPS_IO;
+	return has_just_changed(incident, incidents->sampled_ms) ? BLAME_CHANGED : BLAME_NONE;
 }
 
 const struct incident *incidents_find(const struct incidents *incidents,

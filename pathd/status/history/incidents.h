@@ -29,6 +29,7 @@
 #define INCIDENT_RECOVERY_MS 30000 /* for the last of its sessions to log in */
 #define INCIDENT_EFFECTS_MS 150000 /* for its effects to end; flapping is reported for 120 s */
 #define INCIDENT_QUIET_MS 60000    /* an incident is closed this long after its problem has gone */
+#define INCIDENT_AFTERMATH_MS 5000 /* stalls and errors are reported a little after the recovery */
 
 /*
  * Our limit for the open incidents of one enum problem_kind. Thousands of maps can each have their
@@ -65,6 +66,7 @@ struct incident {
 	uint64_t differs_ms;   /* since when the problem differs from the diagnosis; 0: it agrees */
 	uint64_t active_ms;    /* when its problem last changed or had an effect */
 	uint64_t stopped_ms;   /* when it last stalled or failed I/O; 0: never */
+	uint64_t failed_ms;    /* when it last failed I/O; 0: never */
 	uint64_t end_ms;       /* since when the problem is absent or inherited */
 	uint32_t occurrences;  /* at least 1 */
 	void *data;            /* for the owner */
@@ -88,12 +90,28 @@ struct incident_ops {
 struct incidents {
 	struct list all;
 	uint64_t last_id;
+	uint64_t sampled_ms, previous_ms; /* of the last update, and of the one before it */
 	const struct incident_ops *ops;
 	void *owner;
 };
 
+enum incident_effect { INCIDENT_WAITS, INCIDENT_ERRORS };
+
+/** How well an incident explains an effect on one of its volumes, in ascending order. */
+enum incident_blame {
+	BLAME_NONE,          /* it is steady or over, and lets I/O continue */
+	BLAME_CHANGED,       /* it has just changed, and a failover can be too brief for a sample */
+	BLAME_STOPS_IO,      /* it stalls or fails I/O */
+	BLAME_MEDIUM_ERRORS, /* only for errors; this problem lasts long after its last one */
+	BLAME_FAILS_IO,      /* only for errors */
+};
+
 /** Compares the current @problems with the previous ones. Takes them over, and empties the list. */
 void incidents_update(struct incidents *incidents, struct list *problems, uint64_t now_ms);
+
+/** Rates @incident as the cause of an effect that has occurred between the last two updates. */
+enum incident_blame incident_blame(const struct incidents *incidents,
+				   const struct incident *incident, enum incident_effect effect);
 
 /** Returns the open incident that has @problem as its diagnosis, or NULL. */
 const struct incident *incidents_find(const struct incidents *incidents,

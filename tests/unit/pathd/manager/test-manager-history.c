@@ -246,6 +246,48 @@ static void unanswered_login_is_remembered_across_a_restart(void **state)
 	assert_int_equal(unconfirmed_maps(fixture), 1);
 }
 
+/* Reports a stall of the map, of which the data plane sees the last 0.5 s. */
+static void short_stall(struct fixture *fixture, uint32_t wait_ms, enum plane_wait wait)
+{
+	const uint32_t id = fixture_map(fixture, NULL)->id;
+	struct plane_io_report report = { .stalled = 1, .longest_ms = wait_ms - 500, .wait = wait };
+
+	fixture->events->map_io_report(fixture->manager, id, &report);
+	run_ms(fixture, 500);
+	fixture->events->map_io_report(fixture->manager, id,
+				       &(struct plane_io_report){ .longest_ms = wait_ms });
+}
+
+static void steady_fault_is_not_charged_with_a_stall(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 70);
+	short_stall(fixture, 1500, PLANE_WAIT_RESPONSE);
+	run_s(fixture, 2);
+	bring_up(fixture, 2);
+	run_s(fixture, 10);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "");
+}
+
+static void steady_fault_is_not_charged_with_the_failover_of_another(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 70);
+	take_down(fixture, 3);
+	report_stall(fixture, 3);
+	run_s(fixture, 10);
+	assert_int_equal(count(fixture, NULL, 0), 2);
+	assert_string_equal(field(fixture, "/0/io"), "continues");
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "");
+	assert_string_equal(field(fixture, "/1/io"), "stalled");
+	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
+}
+
 static void problem_that_recurs_keeps_the_start_of_its_incident(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -524,6 +566,8 @@ int main(void)
 		BOTH_PLANES(resend_after_a_refusal_is_only_part_of_its_incident),
 		BOTH_PLANES(resend_after_an_unanswered_login_also_needs_an_acknowledgement),
 		KERNEL_ROW(unanswered_login_is_remembered_across_a_restart),
+		BOTH_PLANES(steady_fault_is_not_charged_with_a_stall),
+		BOTH_PLANES(steady_fault_is_not_charged_with_the_failover_of_another),
 		BOTH_PLANES(problem_that_recurs_keeps_the_start_of_its_incident),
 		BOTH_PLANES(incident_continues_across_a_restart),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
