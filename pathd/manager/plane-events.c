@@ -163,8 +163,7 @@ static void on_map_io_report(void *owner, uint32_t map_id, const struct plane_io
 
 	if (!map)
 		return;
-	if (report->stalled > 0 && map->status.stall.now.requests == 0)
-		history_on_stall(owner);
+	history_on_io_report(map, report);
 	stall_on_report(map, report);
 	stuck_paths_on_report(map, report);
 	slow_monitor_on_io(map);

@@ -9,6 +9,7 @@ status_lib = static_library(
     'history/history.c',
     'history/incident-record.c',
     'history/incidents.c',
+    'history/series.c',
     'lossy-networks.c',
     'old-file-edits.c',
     'problem-json.c',

@@ -27,6 +27,6 @@ struct manager_monitors {
 void history_open(struct manager *manager);
 /** Samples the problems soon, after a change that has no event. */
 void history_sample_soon(struct manager *manager);
-/** Samples the problems as after a warning. The start of a stall has no event. */
-void history_on_stall(struct manager *manager);
+/** Notices the start of a stall, which has no event, and its end. Call before stall_on_report(). */
+void history_on_io_report(const struct map *map, const struct plane_io_report *report);
 void history_close(struct manager *manager);

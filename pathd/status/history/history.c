@@ -14,6 +14,7 @@
 #include "history-file.h"
 #include "incident-record.h"
 #include "pathd/cause.h"
+#include "series.h"
 #include "status/problem-json.h"
 #include "status/problems.h"
 #include "util/json-members.h"
@@ -35,6 +36,7 @@
 struct history {
 	struct manager *manager;
 	struct incidents incidents;
+	struct all_series series;
 	struct manager_subscription *subscription;
 	sd_event_source *timer;
 	uint64_t sampled_ms;
@@ -120,6 +122,56 @@ static const struct incident_ops incident_ops = {
 	.free_data = free_record,
 };
 
+/* ---- incidents that are recorded after their end ---- */
+
+static void store_past(struct history *history, struct incident_record *record)
+{
+	if (get_number(record->json, "id") == 0)
+		put_number(record->json, "id", ++history->incidents.last_id);
+	store(history, record);
+}
+
+/* A long series is stored ever less often, so that it does not displace other incidents. */
+static void store_series(struct history *history, struct series *series)
+{
+	struct json_object *json = series->record->json;
+	const uint64_t count = get_number(json, "occurrences");
+
+	if (count <= series->stored_count * 9 / 8)
+		return;
+	store_past(history, series->record);
+	if (series->stored_count == 0)
+		named_event(history->manager, EVENT_INCIDENT_BEGUN, MANAGER_EVENT_WARNING,
+			    "incident", get_text(json, "id"), "%s: %s%s", get_text(json, "what"),
+			    get_text(json, "reason"), count > 1 ? " (repeatedly)" : "");
+	series->stored_count = count;
+}
+
+static void end_series(struct history *history, struct series *series)
+{
+	if (series->is_due) {
+		store_past(history, series->record);
+		log_end(history->manager, get_text(series->record->json, "id"),
+			series->record->json);
+	}
+	series_clear(series);
+}
+
+static void update_series(struct history *history, uint64_t now_ms)
+{
+	struct series *const first = history->series.of, *const end = first + SERIES_KINDS;
+
+	for (struct series *series = first; series < end; series++)
+		if (now_ms >= series->last_ms + SERIES_GAP_MS)
+			end_series(history, series);
+	series_update(&history->series, &history->incidents, history->manager);
+	for (struct series *series = first; series < end; series++)
+		if (series->is_due) {
+			store_series(history, series);
+			timer_set_earlier(history->timer, series->last_ms + SERIES_GAP_MS);
+		}
+}
+
 /* ---- sampling ---- */
 
 /* A problem is not recorded if all its sessions are in their first login attempt or are logging out. */
@@ -151,6 +203,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	drop_transitions(&problems);
 	history->sampled_ms = now_ms;
 	incidents_update(&history->incidents, &problems, now_ms);
+	update_series(history, now_ms);
 	if (!list_empty(&history->incidents.all))
 		timer_set_earlier(source, now_ms + MIN_OF(period_ms, (uint64_t)PERIOD_MAX_MS));
 	else if (now_ms < history->event_ms + FINAL_MS)
@@ -204,10 +257,15 @@ static void on_event(void *history, const struct manager_event *event)
 	on_activity(history, event->level >= MANAGER_EVENT_WARNING);
 }
 
-void history_on_stall(struct manager *manager)
+void history_on_io_report(const struct map *map, const struct plane_io_report *report)
 {
-	if (manager->monitors->history)
-		on_activity(manager->monitors->history, true);
+	struct history *history = map->manager->monitors->history;
+
+	if (!history)
+		return;
+	series_on_io_report(&history->series, map, report);
+	if ((report->stalled > 0) != (map->status.stall.now.requests > 0))
+		on_activity(history, true);
 }
 
 void history_sample_soon(struct manager *manager)
@@ -300,12 +358,16 @@ struct json_object *manager_describe_open_incidents(struct manager *manager)
 	return list;
 }
 
-/* The file may have an older version of an open incident, or none. */
+/* The file may have an older version of an open incident or of a series, or none. */
 static struct json_object *select_incidents(const struct query *query)
 {
 	struct json_object *open = manager_describe_open_incidents(query->history->manager);
 	struct json_object *list = json_object_new_array();
+	const struct series *series = query->history->series.of;
 
+	for (size_t i = 0; i < SERIES_KINDS; i++)
+		if (series[i].is_due)
+			json_object_array_add(open, json_object_get(series[i].record->json));
 	for (size_t i = 0; i < json_object_array_length(open); i++) {
 		struct json_object *incident = json_object_array_get_idx(open, i);
 
@@ -411,7 +473,7 @@ void history_open(struct manager *manager)
 		return;
 	history = manager->monitors->history = memory_new(sizeof(*history));
 	history->manager = manager;
-	history->event_ms = manager_now_ms(manager);
+	history->event_ms = history->series.sampled_ms = manager_now_ms(manager);
 	history->incidents = (struct incidents){ .ops = &incident_ops, .owner = history };
 	list_init(&history->incidents.all);
 	list_init(&history->queries);
@@ -430,6 +492,8 @@ void history_close(struct manager *manager)
 		return;
 	manager_unsubscribe(history->subscription);
 	incidents_clear(&history->incidents);
+	for (size_t i = 0; i < SERIES_KINDS; i++)
+		end_series(history, &history->series.of[i]);
 	while ((query = list_pop(&history->queries, struct query, node)))
 		query->history = NULL;
 	sd_event_source_disable_unref(history->timer);

@@ -104,20 +104,22 @@ bool incident_lists_volume(struct json_object *json, const char *name)
 	return false;
 }
 
-static void add_volume(struct json_object *volumes, const char *name, struct manager *manager)
+/* Returns false if the list is full. */
+static bool add_volume(struct json_object *volumes, const char *name, struct manager *manager)
 {
 	const size_t count = json_object_array_length(volumes);
 	struct json_object *volume;
 
 	for (size_t i = 0; i < count; i++)
 		if (strcmp(get_text(json_object_array_get_idx(volumes, i), "name"), name) == 0)
-			return;
+			return true;
 	if (count >= VOLUMES_NAMED_MAX)
-		return;
+		return false;
 	volume = json_object_new_object();
 	put_text(volume, "name", name);
 	put_text(volume, "wwid", volume_wwid(manager, name));
 	json_object_array_add(volumes, volume);
+	return true;
 }
 
 static void note_paths(struct json_object *json, const struct map *map)
@@ -394,6 +396,34 @@ void incident_record_update(struct incident_record *record, const struct inciden
 	} else if (get_number(json, "longest_wait_ms") > waited_ms) {
 		name_mount_point(json, manager);
 	}
+}
+
+void incident_record_add_past(struct incident_record *record, const struct problem *diagnosis,
+			      uint64_t start_us)
+{
+	struct json_object *json = record->json;
+	const uint64_t now_us = wall_clock_us();
+
+	note_diagnosis(json, diagnosis);
+	if (diagnosis->io != PROBLEM_IO_UNKNOWN)
+		json_object_object_add(json, "io",
+				       json_object_new_string(problem_io_name(diagnosis->io)));
+	set_number(json, "start_us", get_number(json, "start_us") ?: MIN_OF(start_us, now_us));
+	set_number(json, "seen_us", now_us);
+	set_number(json, "end_us", now_us);
+	set_number(json, "occurrences", get_number(json, "occurrences") + 1);
+}
+
+void incident_record_add_map(struct incident_record *record, const char *name, uint32_t wait_ms,
+			     struct manager *manager)
+{
+	struct json_object *json = record->json;
+
+	if (!add_volume(json_object_object_get(json, "volumes"), name, manager))
+		set_number(json, "volume_count", VOLUMES_NAMED_MAX + 1);
+	raise_number(json, "volume_count", get_length(json, "volumes"));
+	if (raise_number(json, "longest_wait_ms", wait_ms))
+		json_object_object_add(json, "waited_on", json_object_new_string(name));
 }
 
 void incident_record_finish(struct incident_record *record, const struct incident *incident,

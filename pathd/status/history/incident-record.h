@@ -35,6 +35,17 @@ enum incident_blame volume_blame(const struct incidents *incidents, const char *
 /** Returns whether the Incident @json lists the volume with this name or WWID. */
 bool incident_lists_volume(struct json_object *json, const char *name);
 
+/**
+ * Adds an occurrence that has lasted from @start_us until now to a record that has no struct
+ * incident. Such a record is always closed.
+ */
+void incident_record_add_past(struct incident_record *record, const struct problem *diagnosis,
+			      uint64_t start_us);
+
+/** Adds a map to such a record, with the time for which its I/O has waited, or 0. */
+void incident_record_add_map(struct incident_record *record, const char *name, uint32_t wait_ms,
+			     struct manager *manager);
+
 /** Completes @record before it is stored. */
 void incident_record_finish(struct incident_record *record, const struct incident *incident,
 			    enum incident_change change);

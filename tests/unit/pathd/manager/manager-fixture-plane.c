@@ -652,9 +652,9 @@ static bool map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,
 	plane->fixture->stats_read++;
 	if (map)
 		map->resets += reset_longest;
-	if (!map || map->queued == 0)
+	if (!map || (map->queued == 0 && plane->fixture->path_reads == 0))
 		return false;
-	*out = (struct plane_map_stats){ .queued = map->queued };
+	*out = (struct plane_map_stats){ .queued = map->queued, .ios = plane->fixture->path_reads };
 	return true;
 }
 

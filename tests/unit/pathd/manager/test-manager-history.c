@@ -142,11 +142,16 @@ static void stall_on_a_quiet_host_is_an_incident(void **state)
 	assert_string_equal(field(fixture, "/0/event"), "io-stalled");
 }
 
-static void report_stall(struct fixture *fixture, uint32_t session_id)
+static uint32_t path_of(struct fixture *fixture, uint32_t session_id)
+{
+	return fixture_map_path(fixture_map(fixture, NULL), session_id)->path_id;
+}
+
+static void report_stall(struct fixture *fixture, uint32_t path_id)
 {
 	const struct fixture_map *map = fixture_map(fixture, NULL);
 	struct plane_io_report report = { .stalled = 1,
-					  .path_id = fixture_map_path(map, session_id)->path_id,
+					  .path_id = path_id,
 					  .wait = PLANE_WAIT_RESPONSE };
 
 	for (report.longest_ms = 1000; report.longest_ms < 5000; report.longest_ms += 1000) {
@@ -163,7 +168,7 @@ static void stall_after_a_recovery(struct fixture *fixture, uint32_t stalled_ses
 	run_s(fixture, 5);
 	bring_up(fixture, 2);
 	run_s(fixture, 4);
-	report_stall(fixture, stalled_session);
+	report_stall(fixture, path_of(fixture, stalled_session));
 	run_s(fixture, 90);
 }
 
@@ -275,11 +280,12 @@ static void steady_fault_is_not_charged_with_a_stall(void **state)
 static void steady_fault_is_not_charged_with_the_failover_of_another(void **state)
 {
 	struct fixture *fixture = logged_in(state);
+	const uint32_t path_id = path_of(fixture, 3);
 
 	take_down(fixture, 2);
 	run_s(fixture, 70);
 	take_down(fixture, 3);
-	report_stall(fixture, 3);
+	report_stall(fixture, path_id);
 	run_s(fixture, 10);
 	assert_int_equal(count(fixture, NULL, 0), 2);
 	assert_string_equal(field(fixture, "/0/io"), "continues");
@@ -288,12 +294,132 @@ static void steady_fault_is_not_charged_with_the_failover_of_another(void **stat
 	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
 }
 
+static void stall_beside_a_steady_fault_is_a_separate_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 70);
+	report_stall(fixture, path_of(fixture, 3));
+	run_s(fixture, 10);
+	assert_int_equal(count(fixture, NULL, 0), 2);
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "");
+	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
+}
+
+static void repeat_stalls(struct fixture *fixture, int times, uint32_t wait_ms,
+			  unsigned int pause_s)
+{
+	for (int i = 0; i < times; i++) {
+		short_stall(fixture, wait_ms, PLANE_WAIT_RESPONSE);
+		run_s(fixture, pause_s);
+	}
+}
+
+static void short_stalls_add_up_to_one_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	repeat_stalls(fixture, 2, 2000, 100);
+	assert_int_equal(count(fixture, NULL, 0), 0);
+	repeat_stalls(fixture, 1, 2700, 5);
+	assert_int_equal(count(fixture, "mpath0", 0), 1);
+	repeat_stalls(fixture, 17, 2000, 5);
+	assert_string_equal(field(fixture, "/0/occurrences"), "20");
+	assert_int_equal(events_named(fixture, "incident-begun"), 1);
+	fixture_restart(fixture);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/event"), "io-stalled");
+	assert_string_equal(field(fixture, "/0/object"), "mpath0");
+	assert_string_equal(field(fixture, "/0/occurrences"), "20");
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "2700");
+	assert_int_equal(fixture_check_interface("ListIncidents", 0,
+						 query(fixture, NULL, 0).incidents),
+			 1);
+}
+
+static void series_ends_after_10_minutes_without_a_stall(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	repeat_stalls(fixture, 3, 2000, 5);
+	run_s(fixture, 590);
+	assert_int_equal(events_named(fixture, "incident-ended"), 0);
+	run_s(fixture, 10);
+	assert_int_equal(events_named(fixture, "incident-ended"), 1);
+	repeat_stalls(fixture, 2, 2000, 5);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/occurrences"), "3");
+}
+
+static void waits_of_a_busy_lun_do_not_add_up(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	const uint32_t id = fixture_map(fixture, NULL)->id;
+
+	repeat_stalls(fixture, 3, 1999, 5);
+	for (int i = 0; i < 3; i++) {
+		/* The kernel data plane reports only the latency of the completed requests. */
+		fixture->events->map_io_report(fixture->manager, id,
+					       &(struct plane_io_report){ .longest_ms = 5000 });
+		run_s(fixture, 5);
+		short_stall(fixture, 2500, PLANE_WAIT_SLOT);
+		run_s(fixture, 5);
+		fixture->events->map_io_report(fixture->manager, id,
+					       &(struct plane_io_report){ .stalled = 1,
+									  .longest_ms = 1500 });
+		fixture->path_reads++;
+		repeat_stalls(fixture, 1, 2500, 5);
+	}
+	assert_int_equal(count(fixture, NULL, 0), 0);
+}
+
+static void stalls_of_an_incident_do_not_add_up(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	repeat_stalls(fixture, 4, 2500, 5);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+}
+
+static void repeat_resets(struct fixture *fixture, int times, unsigned int pause_s)
+{
+	for (int i = 0; i < times; i++) {
+		run_s(fixture, 1);
+		fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+		run_s(fixture, pause_s);
+	}
+}
+
+static void occasional_resets_add_up_to_one_incident(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	repeat_resets(fixture, 4, 130);
+	assert_int_equal(count(fixture, NULL, 0), 0);
+	repeat_resets(fixture, 2, 130);
+	assert_int_equal(count(fixture, "mpath0", 0), 1);
+	assert_string_equal(field(fixture, "/0/cause"), "connection-flapping");
+	assert_string_equal(field(fixture, "/0/occurrences"), "6");
+}
+
+static void resets_of_a_flapping_connection_are_not_counted_twice(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	repeat_resets(fixture, 6, 20);
+	run_s(fixture, 250);
+	repeat_resets(fixture, 1, 10);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+}
+
 static void problem_that_recurs_keeps_the_start_of_its_incident(void **state)
 {
 	struct fixture *fixture = logged_in(state);
 	char start_us[24];
 
-	report_stall(fixture, 2);
+	report_stall(fixture, path_of(fixture, 2));
 	run_s(fixture, 3);
 	snprintf(start_us, sizeof(start_us), "%s", field(fixture, "/0/start_us"));
 	for (int restarts = 0; restarts < 2; restarts++) {
@@ -568,6 +694,13 @@ int main(void)
 		KERNEL_ROW(unanswered_login_is_remembered_across_a_restart),
 		BOTH_PLANES(steady_fault_is_not_charged_with_a_stall),
 		BOTH_PLANES(steady_fault_is_not_charged_with_the_failover_of_another),
+		BOTH_PLANES(stall_beside_a_steady_fault_is_a_separate_incident),
+		BOTH_PLANES(short_stalls_add_up_to_one_incident),
+		ENGINE_ROW(series_ends_after_10_minutes_without_a_stall),
+		ENGINE_ROW(waits_of_a_busy_lun_do_not_add_up),
+		BOTH_PLANES(stalls_of_an_incident_do_not_add_up),
+		BOTH_PLANES(occasional_resets_add_up_to_one_incident),
+		ENGINE_ROW(resets_of_a_flapping_connection_are_not_counted_twice),
 		BOTH_PLANES(problem_that_recurs_keeps_the_start_of_its_incident),
 		BOTH_PLANES(incident_continues_across_a_restart),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),

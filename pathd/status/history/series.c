@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "series.h"
+
+#include <json-c/json.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "maps/maps.h"
+#include "sessions/sessions.h"
+#include "util/json-members.h"
+#include "util/timer.h"
+
+/* Our limits. */
+#define STALL_COUNTED_MS 2000 /* a busy disk has shorter waits */
+#define STALL_ALONE_MS 3500   /* such a stall needs no repetition */
+#define STALLS_MIN 3
+#define LOSSES_MIN 5 /* as many make a flapping connection, if they are closer together */
+
+void series_clear(struct series *series)
+{
+	if (series->record)
+		incident_record_free(series->record);
+	*series = (struct series){ 0 };
+}
+
+static struct incident_record *record_of(struct series *series)
+{
+	series->record = series->record ?: incident_record_new(NULL);
+	return series->record;
+}
+
+/* Counts one repetition, which has begun @lasted_ms ago, and returns their number. */
+static uint64_t repeat(struct series *series, const struct problem *diagnosis, uint32_t lasted_ms,
+		       struct manager *manager)
+{
+	series->last_ms = manager_now_ms(manager);
+	incident_record_add_past(series->record, diagnosis, wall_clock_us() - lasted_ms * 1000ULL);
+	return get_number(series->record->json, "occurrences");
+}
+
+/* ---- stalls ---- */
+
+/* The kernel data plane reports stalled requests only while a map or path completes nothing. */
+static uint64_t count_completed(const struct map *map)
+{
+	const struct plane_ops *ops = map->manager->setup.plane_ops;
+	struct plane_map_stats stats = { 0 };
+
+	if (!ops->host)
+		ops->map_stats(map->manager->plane, map->id, false, &stats);
+	return stats.ios;
+}
+
+static struct followed_stall *find_ongoing(struct all_series *all, const struct map *map)
+{
+	for (size_t i = 0; i < all->stall_count; i++)
+		if (all->stalls[i].map_id == map->id && all->stalls[i].wait_ms == 0)
+			return &all->stalls[i];
+	return NULL;
+}
+
+void series_on_io_report(struct all_series *all, const struct map *map,
+			 const struct plane_io_report *report)
+{
+	struct followed_stall *stall = find_ongoing(all, map);
+
+	if (stall && report->stalled == 0)
+		stall->wait_ms = report->longest_ms;
+	else if (stall)
+		stall->is_overload |= report->wait == PLANE_WAIT_SLOT ||
+				      count_completed(map) != stall->ios;
+	else if (report->stalled > 0 && all->stall_count < SERIES_MAPS_MAX)
+		all->stalls[all->stall_count++] = (struct followed_stall){
+			.map_id = map->id,
+			.ios = count_completed(map),
+			.is_overload = report->wait == PLANE_WAIT_SLOT,
+		};
+}
+
+static void repeat_stall(struct series *series, uint32_t wait_ms, struct manager *manager)
+{
+	struct json_object *json = series->record->json;
+	const bool one_map = get_number(json, "volume_count") == 1;
+	char what[ISCSI_NAME_SIZE + 8] = "several maps";
+	struct problem diagnosis = {
+		.kind = PROBLEM_MAP,
+		.event = EVENT_IO_STALLED,
+		.code = EUCLEAN,
+		.io = PROBLEM_IO_STALLED,
+		.what = what,
+		.reason = (char[]){ "I/O was stalled" },
+		.hint = (char[]){ "check the load and the log of the array, and the network" },
+	};
+
+	if (one_map) {
+		struct json_object *volumes = json_object_object_get(json, "volumes");
+
+		snprintf(diagnosis.object, sizeof(diagnosis.object), "%s",
+			 get_text(json_object_array_get_idx(volumes, 0), "name"));
+		snprintf(what, sizeof(what), "map %s", diagnosis.object);
+	}
+	series->is_due |= repeat(series, &diagnosis, wait_ms, manager) >= STALLS_MIN;
+}
+
+static bool counts(const struct followed_stall *stall, const struct map *map,
+		   const struct incidents *incidents)
+{
+	return stall->wait_ms >= (stall->is_overload ? STALL_ALONE_MS : STALL_COUNTED_MS) &&
+	       volume_blame(incidents, map->record->stored.name, INCIDENT_WAITS) == BLAME_NONE;
+}
+
+/* A pause of the array stalls many maps, but is one repetition. */
+static void count_stalls(struct all_series *all, const struct incidents *incidents,
+			 struct manager *manager)
+{
+	struct series *series = &all->of[SERIES_STALLS];
+	uint32_t longest_ms = 0;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < all->stall_count; i++) {
+		const struct followed_stall *stall = &all->stalls[i];
+		const struct map *map = map_by_id(manager, stall->map_id);
+
+		if (map && stall->wait_ms == 0) {
+			all->stalls[kept++] = *stall;
+		} else if (map && counts(stall, map, incidents)) {
+			incident_record_add_map(record_of(series), map->record->stored.name,
+						stall->wait_ms, manager);
+			longest_ms = MAX_OF(longest_ms, stall->wait_ms);
+		}
+	}
+	all->stall_count = kept;
+	if (longest_ms > 0 && series->last_ms + longest_ms <= manager_now_ms(manager))
+		repeat_stall(series, longest_ms, manager);
+	series->is_due |= longest_ms >= STALL_ALONE_MS;
+}
+
+/* ---- connection losses ---- */
+
+static bool has_incident(const struct incidents *incidents, const struct nexus *nexus)
+{
+	const struct incident *incident;
+	const struct problem *problem;
+
+	list_for_each(incident, &incidents->all, node) {
+		if (problem_sessions_has(&incident->diagnosis->sessions, nexus->id))
+			return true;
+		list_for_each(problem, &incident->problems, node)
+			if (problem_sessions_has(&problem->sessions, nexus->id))
+				return true;
+	}
+	return false;
+}
+
+/* @portal: of all sessions that were just lost; "" if they have different ones */
+static void repeat_loss(struct series *series, const char *portal, struct manager *manager)
+{
+	static const struct fault fault = { .code = -ENOTCONN, .cause = CAUSE_CONNECTION_FLAPPING };
+	const char *before = series->last_ms ? get_text(series->record->json, "object") : portal;
+	char what[ISCSI_NAME_SIZE + 8] = "several portals";
+	struct problem diagnosis = {
+		.kind = PROBLEM_PORTAL,
+		.cause = cause_row(&fault),
+		.code = ENOTCONN,
+		.what = what,
+		.reason =
+			(char[]){ "a connection failed, and the next login succeeded immediately" },
+		.hint = (char[]){ "see why the connections failed (`pathctl events --past`), and "
+				  "check the network and the target's log" },
+	};
+
+	if (*portal && strcmp(portal, before) == 0) {
+		snprintf(diagnosis.object, sizeof(diagnosis.object), "%s", portal);
+		snprintf(what, sizeof(what), "portal %s", portal);
+	}
+	series->is_due |= repeat(series, &diagnosis, 0, manager) >= LOSSES_MIN;
+}
+
+static void add_maps(struct incident_record *record, const struct nexus *nexus)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (path->map)
+			incident_record_add_map(record, path->map->record->stored.name, 0,
+						nexus->manager);
+}
+
+static void count_losses(struct all_series *all, const struct incidents *incidents,
+			 struct manager *manager)
+{
+	struct series *series = &all->of[SERIES_LOSSES];
+	const struct session *session;
+	const char *portal = NULL;
+	bool flaps = false;
+
+	list_for_each(session, &manager->sessions->all, node) {
+		const struct loss_series *losses = &session->retry.losses[LOSS_ANY];
+		const struct nexus *nexus = &session->nexus;
+
+		if (losses->last_ms <= all->sampled_ms)
+			continue;
+		flaps |= losses->count >= LOSSES_MIN;
+		if (has_incident(incidents, nexus))
+			continue;
+		add_maps(record_of(series), nexus);
+		portal = !portal || strcmp(portal, nexus->portal) == 0 ? nexus->portal : "";
+	}
+	/* The incident of a flapping connection includes its first losses. */
+	if (flaps && !series->is_due)
+		series_clear(series);
+	else if (portal)
+		repeat_loss(series, portal, manager);
+}
+
+void series_update(struct all_series *all, const struct incidents *incidents,
+		   struct manager *manager)
+{
+	count_stalls(all, incidents, manager);
+	count_losses(all, incidents, manager);
+	all->sampled_ms = manager_now_ms(manager);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Adds up the stalls and the connection losses that belong to no incident, usually because they
+ * were too brief. Each kind forms one series, which becomes an incident when it is long enough.
+ * A series is never a problem, so it takes no part in the rules of incidents.c.
+ */
+#pragma once
+
+#include "incident-record.h"
+
+#define SERIES_GAP_MS 600000 /* our limit: a series ends after this time without a repetition */
+#define SERIES_MAPS_MAX 32   /* our limit for the simultaneous stalls that are followed */
+
+struct map;
+
+enum series_kind { SERIES_STALLS, SERIES_LOSSES, SERIES_KINDS };
+
+struct series {
+	struct incident_record *record; /* NULL: there is no series, and all members are 0 */
+	uint64_t last_ms;               /* of the last repetition */
+	uint64_t stored_count;          /* for the owner */
+	bool is_due;                    /* it is long enough for an incident */
+};
+
+struct followed_stall {
+	uint32_t map_id;
+	uint32_t wait_ms; /* 0: it has not ended */
+	uint64_t ios;     /* the engine's count of completed requests at the first report */
+	bool is_overload; /* the LUN has completed other requests, or had no free command slot */
+};
+
+struct all_series {
+	struct series of[SERIES_KINDS];
+	uint64_t sampled_ms; /* earlier connection losses are not counted */
+	struct followed_stall stalls[SERIES_MAPS_MAX];
+	size_t stall_count;
+};
+
+/** Follows the stalls of @map. Call before the map's state is updated from @report. */
+void series_on_io_report(struct all_series *all, const struct map *map,
+			 const struct plane_io_report *report);
+
+/** Counts what has happened since the last call, unless one of the updated @incidents has it. */
+void series_update(struct all_series *all, const struct incidents *incidents,
+		   struct manager *manager);
+
+void series_clear(struct series *series);
