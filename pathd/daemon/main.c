@@ -486,8 +486,10 @@ static int run_loop(struct daemon *daemon)
 {
 	int result = 0;
 
-	while (result >= 0 && sd_event_get_state(daemon->event) != SD_EVENT_FINISHED)
+	while (result >= 0 && sd_event_get_state(daemon->event) != SD_EVENT_FINISHED) {
+		run_state_touch(daemon->run_state);
 		result = sd_event_run(daemon->event, notify_tick(&daemon->notify));
+	}
 	return result;
 }
 

@@ -5,6 +5,7 @@ status_lib = static_library(
   files(
     'conflict-monitor.c',
     'diagnosis.c',
+    'history/gap.c',
     'history/history-file.c',
     'history/history.c',
     'history/incident-record.c',

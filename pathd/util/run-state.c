@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
@@ -22,6 +23,7 @@
 #define SHUTDOWN_NAME "shutdown" /* created by pathd-shutdown */
 #define PAUSE_US_PER_NOTE 50     /* between two writes; limits their share of the CPU time */
 #define RETRY_MS 1000
+#define TOUCH_MS 5000
 
 struct note {
 	struct list node;
@@ -37,6 +39,8 @@ struct run_state {
 	struct list notes;
 	struct hash by_key;
 	uint64_t version, snapshot_version, written_version;
+	uint64_t previous_us; /* the file's modification time when it was read */
+	uint64_t next_touch_ms;
 	void (*watch)(void *owner);
 	void *watch_owner;
 	bool failing;      /* the last write has failed */
@@ -253,6 +257,21 @@ void run_state_visit(struct run_state *state, struct run_key prefix,
 			visit(owner, note->key + length, note->value);
 }
 
+void run_state_touch(struct run_state *state)
+{
+	const uint64_t now_ms = state ? loop_now_ms(sd_event_source_get_event(state->timer)) : 0;
+
+	if (!state || now_ms < state->next_touch_ms)
+		return;
+	state->next_touch_ms = now_ms + TOUCH_MS;
+	utimensat(state->dir_fd, FILE_NAME, NULL, AT_SYMLINK_NOFOLLOW);
+}
+
+uint64_t run_state_previous_us(const struct run_state *state)
+{
+	return state ? state->previous_us : 0;
+}
+
 bool run_state_host_is_stopping(const struct run_state *state)
 {
 	return state && faccessat(state->dir_fd, SHUTDOWN_NAME, F_OK, 0) == 0;
@@ -266,12 +285,16 @@ static void read_notes(struct run_state *state)
 	FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
 	cleanup(freep) char *line = NULL;
 	size_t size = 0;
+	struct stat status;
 	bool is_current;
 
 	if (!file) {
 		closep(&fd);
 		return;
 	}
+	if (fstat(fd, &status) == 0)
+		state->previous_us = (uint64_t)status.st_mtim.tv_sec * 1000000 +
+				     (uint64_t)status.st_mtim.tv_nsec / 1000;
 	is_current = getline(&line, &size, file) > 0 && strcmp(line, state->header) == 0;
 	while (is_current && getline(&line, &size, file) > 0) {
 		char *tab = strchr(line, '\t'), *end = strchr(line, '\n');

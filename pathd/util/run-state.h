@@ -54,5 +54,10 @@ int run_state_result(const struct run_state *state, uint64_t version);
 /** Calls @watch after each write, until run_state_stop(). */
 void run_state_watch(struct run_state *state, void (*watch)(void *owner), void *owner);
 
+/** Shows the next daemon that this one is still running. Does nothing for 5 s after it has done so. */
+void run_state_touch(struct run_state *state);
+/** Returns the CLOCK_REALTIME of the previous daemon's last write or run_state_touch(), or 0. */
+uint64_t run_state_previous_us(const struct run_state *state);
+
 /** Returns whether pathd-shutdown is releasing the disks, which is no administrator's decision. */
 bool run_state_host_is_stopping(const struct run_state *state);

@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "core/describe.h"
+#include "gap.h"
 #include "history-file.h"
 #include "incident-record.h"
 #include "pathd/cause.h"
@@ -129,6 +130,17 @@ static void store_past(struct history *history, struct incident_record *record)
 	if (get_number(record->json, "id") == 0)
 		put_number(record->json, "id", ++history->incidents.last_id);
 	store(history, record);
+}
+
+static void store_gap(struct history *history)
+{
+	struct incident_record *record = gap_on_start(history->manager);
+
+	if (!record)
+		return;
+	store_past(history, record);
+	log_end(history->manager, get_text(record->json, "id"), record->json);
+	incident_record_free(record);
 }
 
 /* A long series is stored ever less often, so that it does not displace other incidents. */
@@ -293,8 +305,9 @@ struct query {
 
 static bool is_selected(const struct query *query, struct json_object *incident)
 {
-	const bool lacks_names = get_length(incident, "volumes") <
-				 get_number(incident, "volume_count");
+	const bool lacks_names = incident_is_gap(incident) ||
+				 get_length(incident, "volumes") <
+					 get_number(incident, "volume_count");
 
 	return (get_number(incident, "end_us") ?: UINT64_MAX) >= query->since_us &&
 	       (!*query->volume || lacks_names || incident_lists_volume(incident, query->volume));
@@ -479,6 +492,7 @@ void history_open(struct manager *manager)
 	list_init(&history->queries);
 	history->timer = timer_new(manager->setup.event, on_timer, history);
 	load(history, manager->setup.history_file);
+	store_gap(history);
 	timer_set(history->timer, history->event_ms + AFTER_EVENT_MS);
 	history->subscription = manager_subscribe(manager, UINT64_MAX, on_event, history);
 }
@@ -490,6 +504,7 @@ void history_close(struct manager *manager)
 
 	if (!history)
 		return;
+	gap_on_stop(manager);
 	manager_unsubscribe(history->subscription);
 	incidents_clear(&history->incidents);
 	for (size_t i = 0; i < SERIES_KINDS; i++)

@@ -122,16 +122,21 @@ static bool add_volume(struct json_object *volumes, const char *name, struct man
 	return true;
 }
 
+void incident_record_note_paths(struct json_object *json, size_t paths, size_t usable)
+{
+	if (get_number(json, "paths") > 0 && usable >= get_number(json, "paths_usable"))
+		return;
+	set_number(json, "paths", paths);
+	set_number(json, "paths_usable", usable);
+}
+
 static void note_paths(struct json_object *json, const struct map *map)
 {
 	const size_t paths = map->members.count + map->status.absent_count;
 	const size_t usable = map_count_usable(map, NULL);
 
-	if (map->status.state == MANAGER_MAP_OK || usable >= paths ||
-	    (get_number(json, "paths") > 0 && usable >= get_number(json, "paths_usable")))
-		return;
-	set_number(json, "paths", paths);
-	set_number(json, "paths_usable", usable);
+	if (map->status.state != MANAGER_MAP_OK && usable < paths)
+		incident_record_note_paths(json, paths, usable);
 }
 
 static void add_volumes(struct json_object *json, const struct problem_volumes *volumes,

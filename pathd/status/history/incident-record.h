@@ -46,6 +46,9 @@ void incident_record_add_past(struct incident_record *record, const struct probl
 void incident_record_add_map(struct incident_record *record, const char *name, uint32_t wait_ms,
 			     struct manager *manager);
 
+/** Stores the numbers of a volume's paths in the Incident @json, unless another had fewer usable ones. */
+void incident_record_note_paths(struct json_object *json, size_t paths, size_t usable);
+
 /** Completes @record before it is stored. */
 void incident_record_finish(struct incident_record *record, const struct incident *incident,
 			    enum incident_change change);

@@ -12,6 +12,7 @@
 #include <json-c/json.h>
 
 #include "status/history/history-file.h"
+#include "util/run-state.h"
 #include "util/timer.h"
 #include "manager-config.h"
 #include "manager-fixture-interface.h"
@@ -432,6 +433,39 @@ static void problem_that_recurs_keeps_the_start_of_its_incident(void **state)
 	}
 }
 
+/* The run state then ignores the clean shutdown. */
+static void crash(struct fixture *fixture)
+{
+	run_state_stop(fixture->run_state);
+}
+
+static void crash_leaves_a_gap_for_every_volume(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	crash(fixture);
+	fixture_restart(fixture);
+	run_s(fixture, 30);
+	fixture_restart(fixture);
+	run_s(fixture, 30);
+	assert_int_equal(count(fixture, "mpath0", 0), 1);
+	assert_string_equal(field(fixture, "/0/what"), "pathd");
+	assert_string_equal(field(fixture, "/0/volume_count"), "0");
+	assert_int_equal(fixture_check_interface("ListIncidents", 0,
+						 query(fixture, NULL, 0).incidents),
+			 1);
+}
+
+static void crash_of_the_host_leaves_no_gap(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	crash(fixture);
+	reboot(fixture);
+	run_s(fixture, 30);
+	assert_int_equal(count(fixture, NULL, 0), 0);
+}
+
 static void incident_continues_across_a_restart(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -702,6 +736,8 @@ int main(void)
 		BOTH_PLANES(occasional_resets_add_up_to_one_incident),
 		ENGINE_ROW(resets_of_a_flapping_connection_are_not_counted_twice),
 		BOTH_PLANES(problem_that_recurs_keeps_the_start_of_its_incident),
+		BOTH_PLANES(crash_leaves_a_gap_for_every_volume),
+		BOTH_PLANES(crash_of_the_host_leaves_no_gap),
 		BOTH_PLANES(incident_continues_across_a_restart),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
 		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),

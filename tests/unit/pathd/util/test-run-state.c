@@ -91,6 +91,29 @@ static void value_cannot_forge_a_note(void **state)
 	assert_false(next_daemon_finds("boot", "forged"));
 }
 
+static uint64_t next_daemon_finds_us(void)
+{
+	struct run_state *notes = open_state("boot");
+	const uint64_t previous_us = run_state_previous_us(notes);
+
+	run_state_close(notes);
+	return previous_us;
+}
+
+static void touch_renews_the_time_at_most_every_5_s(void **state)
+{
+	static const struct timespec old[2] = { { .tv_sec = 1 }, { .tv_sec = 1 } };
+
+	run_state_touch(*state);
+	assert_int_equal(utimensat(AT_FDCWD, "run-state", old, 0), 0);
+	run_until_idle(4900);
+	run_state_touch(*state);
+	assert_int_equal(next_daemon_finds_us(), 1000000);
+	run_until_idle(100);
+	run_state_touch(*state);
+	assert_true(next_daemon_finds_us() > 1000000);
+}
+
 #define ROW(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
 int main(void)
@@ -100,6 +123,7 @@ int main(void)
 		ROW(soft_reboot_discards_the_notes),
 		ROW(failed_write_leaves_no_outdated_note_and_is_repeated),
 		ROW(value_cannot_forge_a_note),
+		ROW(touch_renews_the_time_at_most_every_5_s),
 	};
 
 	return cmocka_run_group_tests_name("run state", tests, NULL, NULL);

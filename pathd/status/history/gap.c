@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "gap.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "maps/paths/paths.h"
+#include "maps/records/records.h"
+#include "util/json-members.h"
+#include "util/run-state.h"
+#include "views/adapters.h"
+
+#define PORTALS_NAMED_MAX 4
+#define REASON_SIZE 400
+
+struct gap {
+	struct manager *manager;
+	struct incident_record *record;
+};
+
+/* A session that this daemon has only just created was no path during the gap. */
+static bool is_found_down(const struct nexus *nexus)
+{
+	return nexus->ever_connected && (nexus->number == 0 || nexus_port_has_failed(nexus));
+}
+
+static void append(char reason[REASON_SIZE], const char *separator, const char *text)
+{
+	const size_t length = strlen(reason);
+
+	snprintf(reason + length, REASON_SIZE - length, "%s%s", separator, text);
+}
+
+/* Returns their number. */
+static size_t append_sessions(char reason[REASON_SIZE], const struct manager *manager)
+{
+	char portals[REASON_SIZE] = "", summary[64];
+	const struct nexus *nexus;
+	size_t down = 0, named = 0;
+
+	list_for_each(nexus, &manager->maps->nexuses, node) {
+		const char *name = *nexus->portal ? nexus->portal : nexus_shown_target(nexus);
+
+		if (!is_found_down(nexus))
+			continue;
+		down++;
+		if (!strstr(portals, name) && named++ <= PORTALS_NAMED_MAX)
+			append(portals, *portals ? ", " : "",
+			       named <= PORTALS_NAMED_MAX ? name : "...");
+	}
+	snprintf(summary, sizeof(summary), "; it then found %zu %s down, at ", down,
+		 down == 1 ? "session" : "sessions");
+	if (down > 0)
+		append(reason, summary, portals);
+	return down;
+}
+
+/* The LUNs are not probed yet, so the sessions of the map's targets stand for its paths. */
+static void add_map_if_affected(void *owner, const char *name, const char *wwid)
+{
+	const struct gap *gap = owner;
+	const struct map_record *stored = map_record_find(gap->manager, wwid);
+	const struct nexus *nexus;
+	size_t paths = 0, down = 0;
+
+	if (!stored)
+		return;
+	list_for_each(nexus, &gap->manager->maps->nexuses, node)
+		if (nexus->ever_connected && nexus_should_provide_path(nexus, stored)) {
+			paths++;
+			down += is_found_down(nexus);
+		}
+	if (down == 0)
+		return;
+	incident_record_add_map(gap->record, stored->stored.name, 0, gap->manager);
+	incident_record_note_paths(gap->record->json, paths, paths - down);
+}
+
+static struct incident_record *record_gap(struct manager *manager)
+{
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	struct gap gap = { manager, incident_record_new(NULL) };
+	char reason[REASON_SIZE] = "stopped unexpectedly, and ";
+	const struct problem diagnosis = {
+		.kind = PROBLEM_NODE,
+		.code = EOWNERDEAD,
+		.what = (char[]){ "pathd" },
+		.reason = reason,
+		.hint = (char[]){ "`journalctl -u pathd` shows why it stopped, and `dmesg` any I/O "
+				  "errors of that time" },
+	};
+
+	append(reason, "",
+	       host ? "did not observe the volumes until its restart"
+		    : "its exports were unavailable until its restart");
+	if (host && append_sessions(reason, manager) > 0)
+		host->unpublished_maps(manager->plane, add_map_if_affected, &gap);
+	incident_record_add_past(gap.record, &diagnosis,
+				 run_state_previous_us(manager->setup.run_state));
+	return gap.record;
+}
+
+struct incident_record *gap_on_start(struct manager *manager)
+{
+	if (run_state_get(manager->setup.run_state, run_key("running")))
+		return record_gap(manager);
+	run_state_set(manager->setup.run_state, run_key("running"), "");
+	return NULL;
+}
+
+void gap_on_stop(struct manager *manager)
+{
+	run_state_set(manager->setup.run_state, run_key("running"), NULL);
+}
+
+bool incident_is_gap(struct json_object *json)
+{
+	return get_number(json, "code") == EOWNERDEAD;
+}
