@@ -104,8 +104,8 @@ struct no_path_input no_path_settings(const struct manager *manager,
 struct map_no_path no_path_of(const struct manager *manager, const struct config_map *config,
 			      const struct map_record *record);
 /**
- * Returns the wall-clock time at which queued I/O fails; 0 if the map is not queueing or has no
- * limit.
+ * Returns the wall-clock time at which queued I/O fails; 0 if the map is not queueing, has no
+ * limit, or may be about to restart its timeout.
  */
 uint64_t no_path_until_us(const struct map *map);
 /**

@@ -4,9 +4,11 @@
 #include "config/config-objects.h"
 #include "util/timer.h"
 #include "maps.h"
+#include "paths/path-holds.h"
 #include "records/records.h"
 
 #define EXTRA_MAX_MS UINT64_C(0x7fffffff) /* plus the longest timeout, this fits 32 bits */
+#define RETRIED_US 5000000 /* our limit: a wait of this length has outlasted a retry of the paths */
 
 struct no_path_input no_path_settings(const struct manager *manager,
 				      const struct config_map *config,
@@ -124,12 +126,29 @@ static uint64_t queued_since_us(const struct map *map)
 	return now_us - stall->now.longest_ms * 1000ULL;
 }
 
+/*
+ * If one block fails on every path, the paths keep returning. In the kernel data plane, the other
+ * requests that then complete can restart the timeout each time.
+ */
+static bool timeout_may_restart(const struct map *map)
+{
+	const struct path *path;
+
+	if (!map->manager->setup.plane_ops->host ||
+	    wall_clock_us() >= queued_since_us(map) + RETRIED_US)
+		return false;
+	list_for_each(path, &map->paths, in_map)
+		if (path_allows(path, PATH_HOLD_NO_SESSION))
+			return true;
+	return false;
+}
+
 uint64_t no_path_until_us(const struct map *map)
 {
 	const struct map_table *table = map->published;
 
 	if (map->status.state != MANAGER_MAP_QUEUEING || !table ||
-	    table->spec.no_path != PLANE_NO_PATH_TIMEOUT)
+	    table->spec.no_path != PLANE_NO_PATH_TIMEOUT || timeout_may_restart(map))
 		return 0;
 	return queued_since_us(map) + table->spec.no_path_timeout_ms * 1000ULL;
 }

@@ -32,6 +32,35 @@ check "the sector can be read again" read_block 4095
 nap 200
 check_json "the history has one incident, with the error" 0 '[.incidents[] | [.cause, .io]] == [["path-failed", "fails"]]' ctl history
 
+# ---- other programs keep reading, which restarts the timeout ----
+
+set_backend "0 32760 linear $loop 0"$'\n'"32760 8 error"
+python3 -SE - "/dev/mapper/$map" <<-'PYTHON' &
+	import mmap, os, sys, threading, time
+	disk = os.open(sys.argv[1], os.O_RDONLY | os.O_DIRECT)
+	def read():
+	    for _ in range(1000):
+	        os.preadv(disk, [mmap.mmap(-1, 4096)], 0)
+	        time.sleep(0.1)
+	for _ in range(4):
+	    threading.Thread(target=read).start()
+PYTHON
+load=$!
+nap 3
+rm "$work/result"
+{ read_block 4095; echo $? >"$work/result"; } &
+reader=$!
+nap 7
+check "under load, the status promises no deadline" wait_until 3 json_matches 0 \
+	'any(.problems[]; .impact | test("queued while pathd retries"))' ctl status
+nap 6
+expected_failure "other reads keep restarting the no-path timeout of a read that fails on every path" \
+	check "under load, the read fails at the deadline" test -e "$work/result"
+kill $load
+set_backend "0 32768 linear $loop 0"
+wait $load $reader
+nap 200
+
 # ---- all requests fail in this way if LIO's backing store is full ----
 
 ctl map set "$map" --no-path 30s >&2 && set_backend "0 32768 error"
