@@ -139,6 +139,7 @@ struct dm_map_stall {
 	struct block_stats_files files; /* of the map, then of its paths while it has I/O */
 	struct progress all, writes;
 	uint64_t requeues_until_ms;
+	uint64_t watched_until_ms; /* until then, a lack of I/O may mean that the map is suspended */
 	uint32_t stalled, longest_ms; /* as last reported; 0: there is no stall */
 };
 

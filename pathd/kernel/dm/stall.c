@@ -8,9 +8,16 @@
  */
 #include "map.h"
 
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/sysmacros.h>
+
+#include "util/text-file.h"
+
 #define SUSPECT_PERIOD_MS 200
 #define IDLE_PERIOD_MS 5000 /* a request behind a closed command window causes no traffic */
 #define REQUEUE_MS 1000     /* requeued requests are sent this soon after a path returns */
+#define WATCHED_MS 60000    /* our limit: a map without I/O for this long is not in use */
 
 /* The result of one round for one map. */
 struct round {
@@ -124,6 +131,25 @@ static void report(struct dm_map *map, struct round *round, bool is_idle)
 	map->maps->manager_events->map_io_report(map->maps->manager, map->map_id, report);
 }
 
+/*
+ * The kernel has no event for `dmsetup suspend`, and does not count the requests that wait for the
+ * resume, so the map looks idle. A status job tells that from the brief suspend of a table load.
+ */
+static void watch_for_suspend(struct dm_map *map, bool is_idle, uint64_t now_ms)
+{
+	const dev_t device = map->kernel.device.device;
+	char path[64], text[4];
+
+	if (!is_idle)
+		map->stall.watched_until_ms = now_ms + WATCHED_MS;
+	if (!is_idle || now_ms >= map->stall.watched_until_ms || map->kernel.device.suspended)
+		return;
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/dm/suspended", major(device),
+		 minor(device));
+	if (text_file_line(AT_FDCWD, path, text, sizeof(text)) >= 0 && text[0] == '1')
+		dm_map_refresh_status(map);
+}
+
 /* Returns true if a request may be stalled, so that the next sample must follow soon. */
 static bool sample_map(struct dm_map *map, uint64_t now_ms)
 {
@@ -158,6 +184,7 @@ static bool sample_map(struct dm_map *map, uint64_t now_ms)
 		progress_backdate(&stall->all, now_ms - round.report.longest_ms);
 	stall->rests_until_ms = is_idle && !round.is_suspect ? next_multiple(now_ms, IDLE_PERIOD_MS)
 							     : 0;
+	watch_for_suspend(map, is_idle, now_ms);
 	report(map, &round, is_idle);
 	return round.is_suspect;
 }

@@ -282,6 +282,10 @@ def every_action(rng, paths):
     yield from administrator(rng, paths, len(OTHER_ACTIONS), len(ADMIN_FAULTS))
 
 
+def brief_suspend(rng, paths):
+    return fault("admin-suspend", 0, 5, 25)
+
+
 def rule_reloads_map(rng, paths):
     yield from read_only_map(0, 20)
     yield 5, "expect_status"  # makes pathd read the table
@@ -312,7 +316,7 @@ CASES = {
     "import": ("separate", 2, [migration, outage]),
     "administrator": ("separate", 2, [every_action, rule_renames_map]),
     "repairs": ("shared", 2, [rule_reloads_map]),
-    "slow": ("shared", 2, [work_without_faults, slow_lun]),
+    "slow": ("shared", 2, [work_without_faults, slow_lun, brief_suspend]),
 }
 
 

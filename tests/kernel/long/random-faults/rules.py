@@ -6,6 +6,7 @@ The time limits are those of docs/explanation/failover.md, and apply only to pat
 seconds.
 """
 
+import errno
 import json
 import os
 import sys
@@ -36,6 +37,7 @@ LATE_RECOVERY = {"no-lun": 30, "inactive": 10, "mtu": 60, "large-to": 60}
 # From the recovery to the end of an incident: a problem remains for a time, and the next sample takes up to 30 s.
 INCIDENT_END = 95  # I/O errors are reported for a minute
 FLAPPING_END = 150  # a flapping link is reported for two minutes
+GAP_EARLY = 20  # a daemon shows every 5 s that it is running, and pause_daemon stops it before its crash
 FLAPPING = ("carrier-flapping", "connection-flapping", "closed-by-target")
 # The causes or events that name each kind of fault.
 CAUSES = {
@@ -55,6 +57,8 @@ EFFECTS = {
     "mtu": BROKEN_CONNECTIONS, "large-to": BROKEN_CONNECTIONS, "window": BROKEN_CONNECTIONS, "silent": ["timed-out"],
     "inactive": ["path-failed", "io-stalled", None],  # standby ports reject I/O; "no path is active" has no cause
 }
+BRIEF = 5  # a shorter network fault may show only as a stall or a lost connection, which add up
+ADDED_UP = ["io-stalled", "connection-flapping"]
 LASTING = 30  # a fault of these kinds that lasts this long must be an incident
 UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun",
                 "admin-offline", "admin-suspend")
@@ -75,6 +79,9 @@ class Incident:
         self.cause = record.get("cause") or record.get("event")
         self.end_limit = FLAPPING_END if self.cause in FLAPPING else INCIDENT_END
         self.wait = record.get("longest_wait_ms", 0) / 1000
+        # The kernel does not count the requests that wait for a suspended map, so the duration stands for their wait.
+        self.shown_wait = max(self.wait, self.end - self.start) if self.cause == "map-changed-externally" else self.wait
+        self.is_gap = record["code"] == errno.EOWNERDEAD
         self.has_unmeasured_wait = self.wait == 0 and record.get("io") in ("stalled", "fails")
         self.volumes = [each["name"] for each in record["volumes"]]
 
@@ -88,7 +95,9 @@ class Incident:
         return self.cause in CAUSES.get(fault.kind, []) and self.is_at(fault)
 
     def follows_from(self, fault):
-        return self.names(fault) or (self.cause in EFFECTS.get(fault.kind, []) and self.is_at(fault))
+        is_brief = fault.kind in DELAYS and fault.end - fault.start < BRIEF
+        effects = EFFECTS.get(fault.kind, []) + ADDED_UP * is_brief
+        return self.names(fault) or (self.cause in effects and self.is_at(fault))
 
     def is_at(self, fault):
         """Returns False if it blames another interface or portal."""
@@ -108,9 +117,11 @@ class Run:
         self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
         self.faults, self.faults_of_luns, self.rounds, self.begun, self.incidents = [], [], [], {}, []
         self.restarts, self.read_only, self.migrated = [], [], False
+        self.crashes, self.gaps = [], []
         if os.environ["PEER"] == "pathd":
             with open(f"{directory}/incidents.log") as file:
-                self.incidents = [Incident(each) for each in json.load(file)["incidents"]]
+                for each in map(Incident, json.load(file)["incidents"]):
+                    (self.gaps if each.is_gap else self.incidents).append(each)
         for at, command, *words in rows("faults"):
             self.add_event(float(at), command, words)
 
@@ -132,6 +143,7 @@ class Run:
             self.migrated = True
         elif command == "restart":
             self.restarts.append(at)
+            self.crashes += [at] * (words == ["crash"])
         elif command == "begin_round":
             self.rounds.append(Round(at, None, *words, True))
         elif command == "end_round":
@@ -202,13 +214,10 @@ class Run:
     def is_understated(self, request):
         start = max([request.start] + [at + RECOVERY for at in self.restarts if at < request.end])
         incidents = [each for each in self.incidents if each.covers(request.start, request.end)]
-        # The kernel has no event for a suspended map, and does not count the requests that wait for it.
-        if any(each.kind == "admin-suspend" and each.start <= request.end and request.start <= each.end for each in self.faults):
-            return False
         # A restarted pathd cannot observe a map without paths. It must then report the wait without a number.
         if any(each.has_unmeasured_wait and each.covers(at, at) for each in incidents for at in self.restarts):
             return False
-        return max((each.wait for each in incidents), default=0) < 0.8 * (request.end - start) - SLACK
+        return max((each.shown_wait for each in incidents), default=0) < 0.8 * (request.end - start) - SLACK
 
     # ---- the rules for incidents and faults ----
 
@@ -238,6 +247,12 @@ class Run:
     def is_overstated(self, incident):
         waits = [each.end - each.start for each in self.requests if incident.covers(each.start, each.end)]
         return incident.wait > 1.2 * max(waits, default=0) + SLACK
+
+    def has_no_gap(self, crash):
+        return not any(each.covers(crash, crash) for each in self.gaps)
+
+    def has_no_crash(self, gap):
+        return not any(gap.covers(at, at) and gap.start > at - GAP_EARLY for at in self.crashes)
 
     def has_no_incident(self, fault):
         return fault.kind in UNMISTAKABLE and fault.end - fault.start >= LASTING and not any(
@@ -293,6 +308,10 @@ def check_round(run, each):
         check(f"round {each.number}: the history shows how long I/O waited", run.is_understated, maps)
         check_each(f"round {each.number}: no incident overstates the wait", run.is_overstated, incidents)
         check_each(f"round {each.number}: each incident ends after the recovery", run.ends_late, incidents)
+        check_each(f"round {each.number}: the history has a gap for each crash", run.has_no_gap,
+                   [at for at in run.crashes if each.start <= at < each.end])
+        check_each(f"round {each.number}: the history has no other gap", run.has_no_crash,
+                   [gap for gap in run.gaps if each.start <= gap.end < each.end])
 
 
 if __name__ == "__main__":
