@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # A loose cable affects three maps. It is one incident in the history, the log and the metrics.
+# The history also shows an outage, and what has happened while pathd was dead.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 needs jq mkfs.ext4
@@ -34,7 +35,7 @@ equals "the series ends" "$(metrics | grep -c '^pathd_incident{')" 0
 equals "the cable is one warning in the log" "$(tail -n +$((warnings + 1)) "$work/pathd.log" | cut -d: -f2,3)" " incident 1: interface i2"
 kill_pathd
 start_pathd
-check_json "the next daemon lists it with its effect" 0 '[.incidents[] | [.object, .volume_count, .paths_usable, .errors, .end_us > .start_us]] ==
+check_json "the next daemon lists it with its effect" 0 '[.incidents[] | select(.what != "pathd") | [.object, .volume_count, .paths_usable, .errors, .end_us > .start_us]] ==
 	[["i2", 3, 1, 0, true]]' ctl history
 
 for k in 1 2; do fault refuse on $k; done
@@ -47,5 +48,22 @@ nap 10
 ctl history >&2
 check "the history of a mount point shows how long I/O waited" \
 	grep -E 'had as few as 0 of 2 paths; I/O waited up to about [12][0-9]s \(/run/db\); no I/O error was seen' <(ctl history /run/db)
-check_json "--since omits the earlier incident" 0 '[.incidents[].id] == [2]' ctl history --since 2min
+check_json "--since omits the earlier incident" 0 '[.incidents[].id] == [2, 3]' ctl history --since 2min
+nap 100
+
+# ---- both connections break while pathd is dead ----
+
+killed_us=${EPOCHREALTIME/./}
+kill_pathd
+for k in 1 2; do fault reset on $k; done
+dd if=/dev/zero of=/run/db/file bs=4k count=1 conv=fsync status=none &
+writer=$!
+nap 60
+check "a write waits while pathd is dead" kill -0 $writer
+start_pathd
+check "it completes after the start" wait $writer
+ctl history >&2
+check_json "the history has the gap, and the paths that were down" 0 ".incidents[3] |
+	[.what, .volume_count, .paths, .paths_usable] == [\"pathd\", 3, 2, 0] and (.reason | test(\"10.0.1.2.*10.0.2.2|10.0.2.2.*10.0.1.2\")) and
+	(.start_us - $killed_us | . > -15e6 and . < 5e6) and .end_us > $killed_us + 60e6" ctl history
 umount /run/db
