@@ -295,7 +295,7 @@ static void steady_fault_is_not_charged_with_the_failover_of_another(void **stat
 	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
 }
 
-static void stall_beside_a_steady_fault_is_a_separate_incident(void **state)
+static void stall_during_a_steady_fault_is_a_separate_incident(void **state)
 {
 	struct fixture *fixture = logged_in(state);
 
@@ -728,7 +728,7 @@ int main(void)
 		KERNEL_ROW(unanswered_login_is_remembered_across_a_restart),
 		BOTH_PLANES(steady_fault_is_not_charged_with_a_stall),
 		BOTH_PLANES(steady_fault_is_not_charged_with_the_failover_of_another),
-		BOTH_PLANES(stall_beside_a_steady_fault_is_a_separate_incident),
+		BOTH_PLANES(stall_during_a_steady_fault_is_a_separate_incident),
 		BOTH_PLANES(short_stalls_add_up_to_one_incident),
 		ENGINE_ROW(series_ends_after_10_minutes_without_a_stall),
 		ENGINE_ROW(waits_of_a_busy_lun_do_not_add_up),
