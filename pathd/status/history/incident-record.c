@@ -190,7 +190,7 @@ static bool may_affect_volume(const struct incident *incident, const char *name)
 }
 
 enum incident_blame volume_blame(const struct incidents *incidents, const char *volume,
-				 enum incident_effect effect)
+				 struct incident_effect effect)
 {
 	enum incident_blame highest = BLAME_NONE;
 	const struct incident *incident;
@@ -214,7 +214,7 @@ struct measurement {
 };
 
 static bool is_to_blame(const struct measurement *measurement, const char *volume,
-			enum incident_effect effect)
+			struct incident_effect effect)
 {
 	const enum incident_blame blame = incident_blame(measurement->incidents,
 							 measurement->incident, effect);
@@ -240,7 +240,8 @@ static void note_stall(const struct measurement *measurement, const struct map *
 	const bool has_expired = stall->expired_us >=
 				 MAX_OF(get_number(json, "start_us"), since_us);
 
-	if ((wait_ms == 0 && !has_expired) || !is_to_blame(measurement, name, INCIDENT_WAITS))
+	if ((wait_ms == 0 && !has_expired) ||
+	    !is_to_blame(measurement, name, (struct incident_effect){ INCIDENT_WAITS, wait_ms }))
 		return;
 	if (raise_number(json, "longest_wait_ms", wait_ms))
 		json_object_object_add(json, "waited_on", json_object_new_string(name));
@@ -260,7 +261,8 @@ static bool add_errors(const struct measurement *measurement, const char *name, 
 								       : errors;
 
 	set_number(counters, name, errors);
-	if (errors > before && !is_to_blame(measurement, name, INCIDENT_ERRORS))
+	if (errors > before &&
+	    !is_to_blame(measurement, name, (struct incident_effect){ .kind = INCIDENT_ERRORS }))
 		return false;
 	*sum += errors - MIN_OF(errors, before);
 	return (map || disk) && !io_errors_may_be_missing(measurement->manager);

@@ -30,7 +30,7 @@ void incident_record_update(struct incident_record *record, const struct inciden
 
 /** Returns the highest incident_blame() of the incidents that affect @volume. */
 enum incident_blame volume_blame(const struct incidents *incidents, const char *volume,
-				 enum incident_effect effect);
+				 struct incident_effect effect);
 
 /** Returns whether the Incident @json lists the volume with this name or WWID. */
 bool incident_lists_volume(struct json_object *json, const char *name);

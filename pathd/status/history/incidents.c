@@ -546,9 +546,11 @@ void incidents_update(struct incidents *incidents, struct list *problems, uint64
 		advance(incidents, incident, now_ms);
 }
 
-static bool is_in_last_samples(const struct incidents *incidents, uint64_t at_ms)
+static bool is_during(const struct incidents *incidents, struct incident_effect effect,
+		      uint64_t at_ms)
 {
-	return at_ms != 0 && at_ms >= incidents->previous_ms;
+	return at_ms != 0 &&
+	       (at_ms >= incidents->previous_ms || at_ms + effect.wait_ms >= incidents->sampled_ms);
 }
 
 static bool has_just_changed(const struct incident *incident, uint64_t now_ms)
@@ -560,14 +562,14 @@ static bool has_just_changed(const struct incident *incident, uint64_t now_ms)
 }
 
 enum incident_blame incident_blame(const struct incidents *incidents,
-				   const struct incident *incident, enum incident_effect effect)
+				   const struct incident *incident, struct incident_effect effect)
 {
-	if (effect == INCIDENT_ERRORS && is_in_last_samples(incidents, incident->failed_ms))
+	if (effect.kind == INCIDENT_ERRORS && is_during(incidents, effect, incident->failed_ms))
 		return BLAME_FAILS_IO;
-	if (effect == INCIDENT_ERRORS && incident->now &&
+	if (effect.kind == INCIDENT_ERRORS && incident->now &&
 	    incident->now->event == EVENT_LUN_MEDIUM_ERROR)
 		return BLAME_MEDIUM_ERRORS;
-	if (is_in_last_samples(incidents, incident->stopped_ms))
+	if (is_during(incidents, effect, incident->stopped_ms))
 		return BLAME_STOPS_IO;
 	return has_just_changed(incident, incidents->sampled_ms) ? BLAME_CHANGED : BLAME_NONE;
 }

@@ -95,7 +95,11 @@ struct incidents {
 	void *owner;
 };
 
-enum incident_effect { INCIDENT_WAITS, INCIDENT_ERRORS };
+/** What a volume has suffered between the last two updates. */
+struct incident_effect {
+	enum { INCIDENT_WAITS, INCIDENT_ERRORS } kind;
+	uint32_t wait_ms; /* a wait can have begun before those updates */
+};
 
 /** How well an incident explains an effect on one of its volumes, in ascending order. */
 enum incident_blame {
@@ -109,9 +113,9 @@ enum incident_blame {
 /** Compares the current @problems with the previous ones. Takes them over, and empties the list. */
 void incidents_update(struct incidents *incidents, struct list *problems, uint64_t now_ms);
 
-/** Rates @incident as the cause of an effect that has occurred between the last two updates. */
+/** Rates @incident as the cause of @effect. */
 enum incident_blame incident_blame(const struct incidents *incidents,
-				   const struct incident *incident, enum incident_effect effect);
+				   const struct incident *incident, struct incident_effect effect);
 
 /** Returns the open incident that has @problem as its diagnosis, or NULL. */
 const struct incident *incidents_find(const struct incidents *incidents,

@@ -105,8 +105,10 @@ static void repeat_stall(struct series *series, uint32_t wait_ms, struct manager
 static bool counts(const struct followed_stall *stall, const struct map *map,
 		   const struct incidents *incidents)
 {
+	const struct incident_effect effect = { INCIDENT_WAITS, stall->wait_ms };
+
 	return stall->wait_ms >= (stall->is_overload ? STALL_ALONE_MS : STALL_COUNTED_MS) &&
-	       volume_blame(incidents, map->record->stored.name, INCIDENT_WAITS) == BLAME_NONE;
+	       volume_blame(incidents, map->record->stored.name, effect) == BLAME_NONE;
 }
 
 /* A pause of the array stalls many maps, but is one repetition. */
