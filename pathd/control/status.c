@@ -25,26 +25,21 @@ static struct json_object *counts_json(struct call *call, const struct manager_s
 	put_number(counts, "persistent", status->persistents);
 	put_number(counts, "sessions", status->sessions);
 	put_number(counts, "sessions_up", status->sessions_up);
-	put_number(counts, "paths", status->paths);
+	put_number(counts, "paths", status->paths + status->paths_missing);
 	put_number(counts, "paths_usable", status->paths_usable);
 	put_number(counts, "maps", status->maps);
 	put_number(counts, "maps_ok", status->maps_ok);
 	put_number(counts, "maps_no_path", status->maps_no_path);
+	put_number(counts, "maps_failing", status->maps_failing);
 	put_number(counts, "maps_absent", status->maps_absent);
 	put_number(counts, "disks", status->disks);
 	put_number(counts, "disks_ok", status->disks_ok);
 	put_number(counts, "disks_no_path", status->disks_no_path);
+	put_number(counts, "disks_failing", status->disks_failing);
 	put_number(counts, "clients", status->clients);
 	put_number(counts, "control_clients", list_count(&call_control(call)->clients));
 	put_number(counts, "subscribers", list_count(&call_control(call)->subscribers));
 	return counts;
-}
-
-static const char *overall_state(const struct manager_status *status, struct json_object *problems)
-{
-	if (status->maps_no_path > 0 || status->maps_absent > 0 || status->disks_no_path > 0)
-		return "failed";
-	return json_object_array_length(problems) > 0 ? "degraded" : "ok";
 }
 
 static struct json_object *conditions_json(const struct manager_status *status)
@@ -68,10 +63,11 @@ static void on_status(struct call *call)
 	struct json_object *parameters = json_object_new_object();
 	struct manager_status status = { 0 };
 	struct json_object *problems;
+	const char *state;
 	size_t omitted;
 
 	manager_status(manager, &status);
-	problems = manager_describe_problems(manager, &status, &omitted);
+	problems = manager_describe_problems(manager, &status, &omitted, &state);
 	put_text(parameters, "version", PATHD_VERSION);
 	put_text(parameters, "plane", status.plane);
 	put_text(parameters, "plane_reason", status.plane_reason);
@@ -81,7 +77,7 @@ static void on_status(struct call *call)
 	put_text(parameters, "node", status.node_name);
 	put_number(parameters, "pid", (uint64_t)getpid());
 	put_number(parameters, "started_us", status.started_us);
-	put_text(parameters, "state", overall_state(&status, problems));
+	put_text(parameters, "state", state);
 	put(parameters, "counts", counts_json(call, &status));
 	put(parameters, "login_failures", manager_describe_login_failures(manager));
 	put_number(parameters, "write_drain_timeouts", status.write_drain_timeouts);

@@ -15,9 +15,10 @@ static const char duplicate_wwid_hint[] =
 
 /* clang-format off */
 const struct condition_row condition_rows[CONDITION_COUNT] = {
-	[CONDITION_OUT_OF_SPACE] = ROW(LUN_OUT_OF_SPACE, ERROR, .noted = true,
+	[CONDITION_OUT_OF_SPACE] = ROW(LUN_OUT_OF_SPACE, ERROR, .noted = true, .fails_io = true,
 		.hint = "add or free space on the array"),
 	[CONDITION_RESERVATION_CONFLICT] = ROW(LUN_RESERVATION_CONFLICT, ERROR, .noted = true,
+		.fails_io = true,
 		.hint = "`pathctl pr keys MAP` lists the keys; if this host belongs to their cluster, "
 			"join it (see pathd-cluster(7)), otherwise ask their owner to release the LUN"),
 	[CONDITION_SPACE_LOW] = ROW(LUN_SPACE_LOW, WARNING, .noted = true,
@@ -92,16 +93,17 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 			"moves the LUN anyway"),
 	/* stall.c emits the event when the stall has ended. */
 	[CONDITION_IO_STALLED] = ROW(IO_STALLED, WARNING, .emit = CONDITION_EMIT_NEVER),
-	[CONDITION_IO_FAILED] = ROW(IO_FAILED, ERROR, .interval_ms = 60000,
+	[CONDITION_IO_FAILED] = ROW(IO_FAILED, ERROR, .interval_ms = 60000, .fails_io = true,
 		.hint = "check the state of the LUN on the array, and its free space and write protection if writes fail"),
 	/* map-attributes.c emits these two events, also if the volume has no user. */
 	[CONDITION_WRITE_PROTECTED] = ROW(LUN_WRITE_PROTECTED, WARNING, .emit = CONDITION_EMIT_NEVER,
+		.fails_io = true,
 		.hint = "remove the write protection on the array; if it is intended, stop the "
 			"users of the volume, and let them open it again for reading"),
 	[CONDITION_SHRUNK] = ROW(LUN_SHRUNK, WARNING, .emit = CONDITION_EMIT_NEVER,
 		.hint = "restore the size on the array, and check the data; if the new size is "
 			"intended, run `pathctl acknowledge VOLUME`"),
-	[CONDITION_FILE_SYSTEM_STOPPED] = ROW(FILE_SYSTEM_STOPPED, ERROR,
+	[CONDITION_FILE_SYSTEM_STOPPED] = ROW(FILE_SYSTEM_STOPPED, ERROR, .fails_io = true,
 		.hint = "when the storage works again, unmount the file system, check it, and "
 			"mount it again"),
 

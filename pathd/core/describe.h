@@ -18,9 +18,11 @@ struct manager_status;
 /**
  * Returns an array of Problem, and stores in *@omitted how many further ones exceed its limit.
  * @status is the current result of manager_status().
+ * @state: set to the overall state, a static string: "ok", "degraded" or "failed"
  */
 struct json_object *manager_describe_problems(struct manager *manager,
-					      const struct manager_status *status, size_t *omitted);
+					      const struct manager_status *status, size_t *omitted,
+					      const char **state);
 
 /** Returns an array of Portal. */
 struct json_object *manager_describe_portals(struct manager *manager);

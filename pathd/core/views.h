@@ -65,7 +65,7 @@ enum manager_map_state {
 	MANAGER_MAP_OK,
 	MANAGER_MAP_DEGRADED, /* some path is not usable */
 	MANAGER_MAP_QUEUEING, /* no path; I/O is queued */
-	MANAGER_MAP_FAILING,  /* no path; I/O fails */
+	MANAGER_MAP_FAILING,  /* no path, and I/O fails; see also volume_shown_state() */
 };
 
 enum manager_policy_source {
@@ -120,10 +120,12 @@ struct manager_status {
 	size_t sessions;
 	size_t sessions_up;
 	size_t paths;
-	size_t paths_usable;
+	size_t paths_missing; /* of volumes, but not among ->paths */
+	size_t paths_usable;  /* the sum over the volumes */
 	size_t maps;
 	size_t maps_ok;      /* all paths usable */
 	size_t maps_no_path; /* none usable */
+	size_t maps_failing; /* I/O fails for another reason */
 	size_t maps_absent;  /* stored, and either required or waiting for their first login */
 	size_t maps_fenced;  /* another node has preempted this node's keys */
 	/* Valid if ->maps_fenced is not 0, until the next event: */
@@ -132,6 +134,7 @@ struct manager_status {
 	size_t disks;          /* plain disks */
 	size_t disks_ok;
 	size_t disks_no_path;
+	size_t disks_failing;
 	uint32_t disk_timeout_s; /* the shortest recovery timeout of a plain disk; 0: none is known */
 	size_t clients;
 	size_t persistents;

@@ -133,7 +133,9 @@ static bool is_expected_error(int error)
 /* A LUN alert or the map's rejection of I/O reports the error. */
 static bool is_reported_by_map(const struct io *io, int error)
 {
-	const bool raises_alert = error == ENOSPC || error == EBADE || error == ENODATA;
+	/* The alert for a medium error does not mean that the map is failing, but a failed write does. */
+	const bool raises_alert = error == ENOSPC || error == EBADE ||
+				  (error == ENODATA && io->spec.kind == IO_READ);
 
 	return raises_alert || io->map->reject_errno;
 }

@@ -197,7 +197,8 @@ static void summarize_subject(const struct problem_draft *draft, struct problem 
 	else
 		append(what, "", "%s %s", problem_kind_names[problem->kind], problem->object);
 	if (draft->objects > 1 && report->any_reason && !report->of_paths)
-		append(reason, "", "on %s, for example,", problem->maps.names[0]);
+		append(reason, "", "on %s, for example,",
+		       problem->maps.names[0] ?: problem->disks.names[0]);
 	append(reason, " ", "%s", draft->reason);
 	/* The number of a controller or session does not show where it is. */
 	if (one_map && report->kind != PROBLEM_MAP)
@@ -243,6 +244,7 @@ static void summarize_impact(const struct problem_draft *draft, struct problem *
 	char text[TEXT_SIZE] = "";
 
 	problem->io = MAX_OF(worst->io, draft->worst_disk.io);
+	problem->io = MAX_OF(problem->io, draft->report.io);
 	if (*draft->worst_disk.io_text)
 		append_disks(text, &draft->worst_disk, problem->disks.count);
 	if (*worst->io_text)

@@ -29,11 +29,12 @@ struct problem_report {
 	const struct cause_row *cause; /* may be NULL */
 	enum event event;              /* 0: none */
 	const char *hint;
-	int code;          /* positive errno */
-	uint64_t since_us; /* CLOCK_REALTIME; 0: unknown */
-	bool manual;       /* it remains until an administrator runs a command */
-	bool any_reason;   /* maps are merged even if their reasons differ */
-	bool of_paths;     /* it was observed on paths, so a single map is the narrower object */
+	int code;           /* positive errno */
+	enum problem_io io; /* the effect on a volume that has no device name */
+	uint64_t since_us;  /* CLOCK_REALTIME; 0: unknown */
+	bool manual;        /* it remains until an administrator runs a command */
+	bool any_reason;    /* maps are merged even if their reasons differ */
+	bool of_paths;      /* it was observed on paths, so a single map is the narrower object */
 };
 
 /** The effect of a problem on a map. */

@@ -108,17 +108,23 @@ void ipsec_add_config_problems(struct manager *manager, struct problem_list *lis
 	}
 }
 
-void required_disks_add_problems(const struct manager *manager, struct problem_list *list)
+size_t required_disks_add_problems(const struct manager *manager, struct problem_list *list)
 {
+	size_t missing = 0;
+
 	for (size_t i = 0; i < manager->operations->required_disk_count; i++) {
 		const struct problem_report report = {
 			PROBLEM_DISK,
 			manager->operations->required_disks[i].wwid,
 			.code = ENETDOWN,
+			.io = PROBLEM_IO_STALLED,
 			.hint = "if it is no longer needed, run `pathctl require remove` with this WWID",
 		};
 
-		if (!required_disk_path(manager, report.object))
-			problem_add(list, &report, "required but missing");
+		if (required_disk_path(manager, report.object))
+			continue;
+		problem_add(list, &report, "required but missing");
+		missing++;
 	}
+	return missing;
 }

@@ -185,13 +185,19 @@ static void add_discovery_problems(const struct manager *manager, struct problem
 
 /* ---- conditions ---- */
 
+static bool is_error_cause(enum condition_kind kind)
+{
+	return kind == CONDITION_OUT_OF_SPACE || kind == CONDITION_RESERVATION_CONFLICT ||
+	       kind == CONDITION_MEDIUM_ERROR || kind == CONDITION_WRITE_PROTECTED ||
+	       kind == CONDITION_SHRUNK;
+}
+
 static bool has_error_cause(const struct event_origin *origin)
 {
-	return condition_is_active(origin, CONDITION_OUT_OF_SPACE) ||
-	       condition_is_active(origin, CONDITION_RESERVATION_CONFLICT) ||
-	       condition_is_active(origin, CONDITION_MEDIUM_ERROR) ||
-	       condition_is_active(origin, CONDITION_WRITE_PROTECTED) ||
-	       condition_is_active(origin, CONDITION_SHRUNK);
+	for (enum condition_kind kind = CONDITION_NONE + 1; kind < CONDITION_COUNT; kind++)
+		if (is_error_cause(kind) && condition_is_active(origin, kind))
+			return true;
+	return false;
 }
 
 static bool explains_errors(const struct map *map)
@@ -211,11 +217,13 @@ static bool is_symptom(enum condition_kind kind, const struct map *map, const st
 	       (kind == CONDITION_IO_FAILED && map && explains_errors(map));
 }
 
-static bool fails_io(enum condition_kind kind)
+/* The cause of failed requests replaces their problem, so it must also have their effect. */
+static enum problem_io io_of(enum condition_kind kind, const struct event_origin *origin)
 {
-	return kind == CONDITION_OUT_OF_SPACE || kind == CONDITION_RESERVATION_CONFLICT ||
-	       kind == CONDITION_IO_FAILED || kind == CONDITION_WRITE_PROTECTED ||
-	       kind == CONDITION_FILE_SYSTEM_STOPPED;
+	if (condition_rows[kind].fails_io ||
+	    (is_error_cause(kind) && condition_is_active(origin, CONDITION_IO_FAILED)))
+		return PROBLEM_IO_FAILS;
+	return kind == CONDITION_IO_STALLED ? PROBLEM_IO_STALLED : PROBLEM_IO_UNKNOWN;
 }
 
 /* Returns the ID of the session that has the stalled requests of @map, or 0 if it is unknown. */
@@ -229,8 +237,7 @@ static uint32_t stalled_session(const struct map *map)
 static struct problem_effect effect_of(enum condition_kind kind, const struct map *map)
 {
 	struct problem_effect effect = { .map = map->record->stored.name,
-					 .io = fails_io(kind) ? PROBLEM_IO_FAILS
-							      : PROBLEM_IO_UNKNOWN };
+					 .io = io_of(kind, &map->origin) };
 
 	switch (kind) {
 	case CONDITION_PATH_MISMATCH:
@@ -284,8 +291,7 @@ static void add_condition(void *list, const struct manager_condition_view *view)
 
 		problem_add_map(problem, &effect);
 	} else if (disk) {
-		struct problem_disk effect = { .io = fails_io(view->kind) ? PROBLEM_IO_FAILS
-									  : PROBLEM_IO_UNKNOWN };
+		struct problem_disk effect = { .io = io_of(view->kind, &disk->origin) };
 
 		path_device(disk, effect.name);
 		problem_add_disk(problem, &effect);
@@ -295,9 +301,8 @@ static void add_condition(void *list, const struct manager_condition_view *view)
 static void add_ownerless(void *list, const struct ownerless_report *from)
 {
 	const struct condition_row *row = &condition_rows[from->condition];
-	struct problem_disk disk = { .io = from->cause || fails_io(from->condition)
-						   ? PROBLEM_IO_FAILS
-						   : PROBLEM_IO_UNKNOWN };
+	struct problem_disk disk = { .io = from->cause || row->fails_io ? PROBLEM_IO_FAILS
+									: PROBLEM_IO_UNKNOWN };
 	struct problem_report report = { from->map ? PROBLEM_MAP : PROBLEM_DISK,
 					 from->map ?: from->device, .hint = row->hint,
 					 .code = EUCLEAN };
@@ -317,11 +322,25 @@ static void add_ownerless(void *list, const struct ownerless_report *from)
 		problem_add_disk(problem, &disk);
 }
 
-void problems_collect(struct manager *manager, const struct manager_status *status,
-		      struct list *out)
+static const char *overall_state(const struct manager_status *status, size_t missing_disks,
+				 const struct list *problems)
+{
+	const struct problem *problem;
+
+	if (status->maps_no_path + status->maps_absent + status->disks_no_path + missing_disks > 0)
+		return "failed";
+	list_for_each(problem, problems, node)
+		if (problem->io == PROBLEM_IO_FAILS)
+			return "failed";
+	return list_empty(problems) ? "ok" : "degraded";
+}
+
+const char *problems_collect(struct manager *manager, const struct manager_status *status,
+			     struct list *out)
 {
 	cleanup(freep) struct session_findings *findings = NULL;
 	struct problem_list list;
+	size_t missing_disks;
 
 	problem_list_init(&list);
 	if (status->maps_fenced > 0 || reservations_reboot_reason(manager) == DSM_REBOOT_FENCED)
@@ -333,7 +352,7 @@ void problems_collect(struct manager *manager, const struct manager_status *stat
 	add_ipsec_problems(manager, &list);
 	findings = session_problems_add(manager, &list, status->conditions[EVENT_PATH_SLOW] > 0);
 	map_problems_add(manager, &list, findings);
-	required_disks_add_problems(manager, &list);
+	missing_disks = required_disks_add_problems(manager, &list);
 	ipsec_add_config_problems(manager, &list);
 	if (status->disks_ok < status->disks)
 		disk_problems_add(manager, &list, findings);
@@ -345,4 +364,5 @@ void problems_collect(struct manager *manager, const struct manager_status *stat
 	old_files_add_problems(manager, &list);
 	manager_visit_conflicts(manager, add_conflict, &list);
 	problem_list_finish(&list, out);
+	return overall_state(status, missing_disks, out);
 }

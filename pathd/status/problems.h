@@ -11,9 +11,12 @@
 struct session_findings;
 
 /* problems.c */
-/** Appends all problems to @out, without the start times that the history provides. */
-void problems_collect(struct manager *manager, const struct manager_status *status,
-		      struct list *out);
+/**
+ * Appends all problems to @out, without the start times that the history provides. Returns the
+ * overall state: "ok", "degraded" or "failed".
+ */
+const char *problems_collect(struct manager *manager, const struct manager_status *status,
+			     struct list *out);
 /** Returns a report with the cause and the hint of @fault. */
 struct problem_report problem_report_of(enum problem_kind kind, const char *object,
 					const struct fault *fault);
@@ -50,7 +53,8 @@ void disk_problems_add(struct manager *manager, struct problem_list *list,
 /* problems-declared.c */
 /** ipsec_add_config_problems - report each section that ipsec_apply_config() has skipped. */
 void ipsec_add_config_problems(struct manager *manager, struct problem_list *list);
-void required_disks_add_problems(const struct manager *manager, struct problem_list *list);
+/** Reports the required plain disks that are missing, and returns their number. */
+size_t required_disks_add_problems(const struct manager *manager, struct problem_list *list);
 /** Adds the logins that a configuration file declares, but that have no session at all. */
 void missing_logins_add(struct manager *manager, struct problem_list *list);
 

@@ -18,9 +18,18 @@
 #include "maps.h"
 #include "unadopted-maps.h"
 
+enum manager_map_state volume_shown_state(enum manager_map_state state,
+					  const struct event_origin *origin)
+{
+	const bool has_path = state == MANAGER_MAP_OK || state == MANAGER_MAP_DEGRADED;
+
+	return has_path && conditions_fail_io(origin) ? MANAGER_MAP_FAILING : state;
+}
+
 enum manager_map_state map_shown_state(const struct map *map)
 {
-	return map_is_removed(map) ? MANAGER_MAP_NEW : unadopted_map_state(map);
+	return map_is_removed(map) ? MANAGER_MAP_NEW
+				   : volume_shown_state(unadopted_map_state(map), &map->origin);
 }
 
 const char *map_shown_device(const struct map *map, char name[32])

@@ -12,6 +12,13 @@ struct map *map_find_or_fail(struct manager *manager, const char *name, struct f
 /** Updates the I/O counters of the map with this name, or of all maps if @name is NULL. */
 void maps_read_counters(struct manager *manager, const char *name);
 
+/**
+ * volume_shown_state - return the state of a map or plain disk for users.
+ * @state: what follows from its paths
+ * @origin: has its conditions, which can fail I/O although a path works
+ */
+enum manager_map_state volume_shown_state(enum manager_map_state state,
+					  const struct event_origin *origin);
 /** Returns the state for users. A map that a command has removed cannot be used, so it is new. */
 enum manager_map_state map_shown_state(const struct map *map);
 /** Like map_device() and no_path_until_us(), but also for a map that awaits its adoption. */

@@ -185,7 +185,8 @@ static void put_usable(struct json_object *out, const struct path *path)
 	if (path_is_plain_disk(path)) {
 		const enum manager_map_state state = plain_disk_state(path);
 
-		put_enum(out, "disk_state", manager_map_state_name(state));
+		put_enum(out, "disk_state",
+			 manager_map_state_name(volume_shown_state(state, &path->origin)));
 		put_flag(out, "usable", state == MANAGER_MAP_OK);
 	} else {
 		put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));

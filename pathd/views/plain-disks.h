@@ -14,7 +14,7 @@ void plain_disks_visit(const struct manager *manager,
 		       void (*visit)(void *owner, const struct path *path), void *owner);
 
 /**
- * plain_disk_state - return the state that a map would have in the same situation.
+ * plain_disk_state - return the state that follows from the path; see also volume_shown_state().
  * @path: see path_is_plain_disk()
  *
  * Reads sysfs only if the path does not work. The result is never MANAGER_MAP_NEW.

@@ -6,6 +6,7 @@
 #include "sessions/sessions.h"
 
 #include "adapters.h"
+#include "maps.h"
 #include "plain-disks.h"
 #include "unadopted-maps.h"
 
@@ -31,16 +32,19 @@ static size_t count_absent_maps(const struct manager *manager)
 	return count;
 }
 
-/* Does not iterate over paths, because the status may be requested while thousands of them fail. */
 static void count_map(void *owner, const struct map *map)
 {
 	struct manager_status *out = owner;
+	const enum manager_map_state state = map_shown_state(map);
+	const bool has_no_path = map_has_no_path(map);
 	const struct store_fence *fence;
 
-	out->paths_usable += map_in_service(map);
+	out->paths_missing += map->status.absent_count;
+	out->paths_usable += map_count_usable(map, NULL);
 	out->maps++;
-	out->maps_ok += map->status.state == MANAGER_MAP_OK && !map_is_removed(map);
-	out->maps_no_path += map_has_no_path(map);
+	out->maps_ok += state == MANAGER_MAP_OK;
+	out->maps_no_path += has_no_path;
+	out->maps_failing += state == MANAGER_MAP_FAILING && !has_no_path;
 	out->clients += map->users.count;
 	if (!reservation_is_fenced(map->reservation))
 		return;
@@ -56,10 +60,13 @@ static void count_plain_disk(void *owner, const struct path *path)
 {
 	struct manager_status *out = owner;
 	const enum manager_map_state state = plain_disk_state(path);
+	const enum manager_map_state shown = volume_shown_state(state, &path->origin);
 	const uint32_t timeout_s = plain_disk_wait(path).timeout_s;
 
 	out->disks++;
-	out->disks_ok += state == MANAGER_MAP_OK;
+	out->disks_ok += shown == MANAGER_MAP_OK;
+	out->disks_failing += shown != state;
+	out->paths_missing += list_empty(&path->nexus->paths);
 	out->paths_usable += state == MANAGER_MAP_OK;
 	out->disks_no_path += state == MANAGER_MAP_QUEUEING || state == MANAGER_MAP_FAILING;
 	if (timeout_s > 0)

@@ -141,7 +141,8 @@ static void add_plain_disk(void *owner, const struct path *path)
 	const enum manager_map_state state = plain_disk_state(path);
 	const struct plain_disk_wait wait = plain_disk_wait(path);
 	char device[32], node[40];
-	struct json_object *out = add_volume(listing, path_device(path, device), lun, state);
+	struct json_object *out = add_volume(listing, path_device(path, device), lun,
+					     volume_shown_state(state, &path->origin));
 
 	snprintf(node, sizeof(node), "/dev/%s", device);
 	put_text(out, "map", "");

@@ -14,6 +14,7 @@
 #include "base/array.h"
 #include "manager/manager.h"
 #include "core/views.h"
+#include "maps/maps.h"
 #include "pathd/dsm-quirks.h"
 #include "config/config.h"
 
@@ -39,16 +40,25 @@ struct harness {
 
 /* ---- the daemon ---- */
 
+/* The write drain also relies on paths in standby, which the status does not count as usable. */
+static bool has_path_in_service(const struct manager *manager)
+{
+	const struct map *map;
+
+	list_for_each(map, &manager->maps->all, node)
+		if (map_in_service(map) > 0)
+			return true;
+	return false;
+}
+
 static void on_event(void *owner, const struct manager_event *event)
 {
 	struct harness *harness = owner;
-	struct manager_status status;
 
 	if (!harness->default_timeout || !event->name ||
 	    strcmp(event->name, "write-drain-timeout") != 0)
 		return;
-	manager_status(harness->daemon.manager, &status);
-	if (status.paths_usable == 0 && !harness->logged_out &&
+	if (!has_path_in_service(harness->daemon.manager) && !harness->logged_out &&
 	    !harness->simulation.target.hostile) {
 		fprintf(stderr, "WRITE DRAIN ABANDONED without a usable path: %s\n", event->text);
 		abort();

@@ -38,3 +38,4 @@ check "a rejected write is reported" wait_until 10 has_event io-failed
 check "the next write succeeds" io "write 0 4k"
 # kernel/long/scsi-faults.sh checks in virtual time that the problem ends.
 check_json "the status still reports the error" 0 '[.problems[] | [.event, .io]] == [["io-failed", "fails"]]' ctl status
+check_json "the status is failed" 2 '.counts.maps_failing == 1' ctl status --check

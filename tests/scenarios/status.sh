@@ -74,6 +74,7 @@ start_pathd
 check "restart with one portal down: one path is usable" wait_until 5 has_usable "$map" 1
 check "restart with one portal down: status is degraded" wait_until 20 is_state degraded
 refused "restart with one portal down: status reports the portal" "^pathd degraded: $down_pattern" 1 ctl status --check
+check_json "restart with one portal down: the total includes the missing path" 0 '.counts | [.paths_usable, .paths] == [1, 2]' ctl status
 refused "restart with one portal down: map list shows 1/2 paths" "degraded +64.0 MiB +1/2" 0 ctl map list
 
 proxy p0 down >/dev/null

@@ -12,16 +12,27 @@
 
 #define CHECK_TIMEOUT_S 10
 
+static void print_states(const struct screen *screen, long long all, long long ok,
+			 long long no_path, long long failing)
+{
+	fprintf(screen->out, ", %lld ok, %lld degraded, ", ok, all - ok - no_path - failing);
+	if (failing > 0)
+		fprintf(screen->out, "%lld failing, ", failing);
+	fprintf(screen->out, "%lld without a path", no_path);
+}
+
 static void print_disks(const struct screen *screen, struct json_object *reply)
 {
 	struct json_object *counts = member_of(reply, "counts");
-	const long long disks = number_of(counts, "disks"), ok = number_of(counts, "disks_ok");
-	const long long no_path = number_of(counts, "disks_no_path");
+	const long long disks = number_of(counts, "disks");
 
-	if (disks > 0)
-		fprintf(screen->out,
-			"disks     %lld without a map, %lld ok, %lld degraded, %lld without a path\n",
-			disks, ok, disks - ok - no_path, no_path);
+	if (disks > 0) {
+		fprintf(screen->out, "disks     %lld without a map", disks);
+		print_states(screen, disks, number_of(counts, "disks_ok"),
+			     number_of(counts, "disks_no_path"),
+			     number_of(counts, "disks_failing"));
+		fputc('\n', screen->out);
+	}
 	if (has(reply, "disk_timeout_s"))
 		fprintf(screen->out,
 			"          their I/O fails after %lld s without a path; to wait longer in future outages, run\n"
@@ -33,7 +44,6 @@ static void print_counts(const struct screen *screen, struct json_object *reply)
 {
 	struct json_object *counts = member_of(reply, "counts");
 	const long long maps = number_of(counts, "maps");
-	const long long no_path = number_of(counts, "maps_no_path");
 
 	fprintf(screen->out, "portals   %lld\n", (long long)number_of(counts, "portals"));
 	if (number_of(counts, "ipsec_portals") > 0)
@@ -47,9 +57,9 @@ static void print_counts(const struct screen *screen, struct json_object *reply)
 		(long long)number_of(counts, "sessions_up"));
 	fprintf(screen->out, "paths     %lld, %lld usable\n", (long long)number_of(counts, "paths"),
 		(long long)number_of(counts, "paths_usable"));
-	fprintf(screen->out, "maps      %lld, %lld ok, %lld degraded, %lld without a path", maps,
-		(long long)number_of(counts, "maps_ok"),
-		maps - (long long)number_of(counts, "maps_ok") - no_path, no_path);
+	fprintf(screen->out, "maps      %lld", maps);
+	print_states(screen, maps, number_of(counts, "maps_ok"), number_of(counts, "maps_no_path"),
+		     number_of(counts, "maps_failing"));
 	if (number_of(counts, "maps_absent") > 0)
 		fprintf(screen->out, "; %lld unavailable",
 			(long long)number_of(counts, "maps_absent"));

@@ -94,7 +94,7 @@ struct json_object *what_if_evaluate(struct json_object *paths,
 	for (size_t i = 0; i < length_of(paths, "paths"); i++) {
 		struct json_object *path = element_of(paths, "paths", i);
 
-		if (strcmp(text_of(path, "disk_state"), "ok") == 0 && is_lost(owner, path))
+		if (has(path, "disk_state") && flag_of(path, "usable") && is_lost(owner, path))
 			json_object_array_add(disks, json_object_get(member_of(path, "device")));
 	}
 	json_object_object_add(reply, "maps", maps);

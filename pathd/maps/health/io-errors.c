@@ -123,6 +123,11 @@ static void on_failed_request(struct manager *manager, enum kernel_log_kind kind
 		strcpy(report.reason, "the target rejects requests");
 	strcpy(report.device, logged->device);
 	volume_reports_add(manager, &report);
+	/* A volume with an unreadable block still works, but one that rejects writes does not. */
+	if (report.kind == REPORT_MEDIUM_ERROR && kind == KERNEL_LOG_WRITE) {
+		report.kind = REPORT_IO_FAILED;
+		volume_reports_add(manager, &report);
+	}
 }
 
 static bool has_session_up(const struct map *map)

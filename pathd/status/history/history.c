@@ -333,7 +333,8 @@ static void date_from_incident(const struct history *history, struct problem *pr
 }
 
 struct json_object *manager_describe_problems(struct manager *manager,
-					      const struct manager_status *status, size_t *omitted)
+					      const struct manager_status *status, size_t *omitted,
+					      const char **state)
 {
 	const struct history *history = manager->monitors->history;
 	struct json_object *out = json_object_new_array();
@@ -341,7 +342,7 @@ struct json_object *manager_describe_problems(struct manager *manager,
 	struct list problems;
 
 	list_init(&problems);
-	problems_collect(manager, status, &problems);
+	*state = problems_collect(manager, status, &problems);
 	*omitted = 0;
 	list_for_each(problem, &problems, node) {
 		if (json_object_array_length(out) == PROBLEMS_MAX) {

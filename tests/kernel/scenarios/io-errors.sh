@@ -45,6 +45,10 @@ equals "the error is counted" "$(map_field "$map" stats.errors)" 1
 reject_writes 1 02 07 27 07
 check "a write to the full plain disk fails" write_fails "/dev/$plain"
 check "the status names that disk" reports "^lun-out-of-space disk $plain: "
+check_json "the status is failed, and counts both volumes as failing" 2 \
+	'.counts | [.maps_ok, .maps_failing, .disks - .disks_ok, .disks_failing] == [0, 1, 1, 1]' ctl status --check
+check_json "both volumes are failing" 0 "[.volumes[] | select(.state == \"failing\").name] == [\"$map\", \"$plain\"]" ctl lun list
+check "top shows that" eval 'ctl top --count 1 | grep -E "^$plain .* failing"'
 reject_writes 0 02 07 27 07
 for _ in {1..6}; do write_fails "$device"; done
 check "after many errors, the status warns of the log's limit" reports "^lun-out-of-space map $map: .*other volumes may be affected"
@@ -66,6 +70,7 @@ for type in "${@:-ext4}"; do
 	check "$type: so does the next daemon" wait_until 20 reports "^file-system-stopped map $map: .*/mnt"
 	nap 55
 	check "$type: that report outlasts the errors" reports "^file-system-stopped map $map: .*/mnt"
+	check_json "$type: the status stays failed" 2 '.counts.maps_failing == 1' ctl status --check
 	check "$type: it works after a new mount" eval "umount /mnt && mount -t $type /dev/mapper/volume /mnt && touch /mnt/other"
 	is_ok 5 "$type: the problem has ended"
 	umount /mnt && dmsetup remove --retry volume

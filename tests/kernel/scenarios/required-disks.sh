@@ -33,7 +33,8 @@ umount "$work/data" && dmsetup remove --retry both && settle
 check "the logout succeeds" ctl logout "$iqn"
 end_pathd && start_pathd
 equals "the disk is still required after a restart" "$(required)" "$wwid missing"
-check_json "the status reports it" 0 'any(.problems[]; .kind == "disk" and .reason == "required but missing")' ctl status
+check_json "the status reports it like a missing map" 2 \
+	'any(.problems[]; .kind == "disk" and .reason == "required but missing" and .io == "stalled")' ctl status --check
 refused "pathctl wait fails" "LUN not present" 1 ctl wait --timeout 2s
 check "the second login succeeds" log_in 1
 check "pathctl wait succeeds" ctl wait

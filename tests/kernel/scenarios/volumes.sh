@@ -73,10 +73,12 @@ end_pathd
 start_pathd
 check "the next daemon also reports the failed disk" wait_until 30 json_matches 2 "any(.problems[]; .disks == [\"$disk\"])" ctl status --check
 fault refuse off 1
-check "the disk recovers" wait_until 60 disk_is ok
-check "its stopped file system is still reported" wait_until 10 json_matches 1 "any(.problems[]; .event == \"file-system-stopped\" and .disks == [\"$disk\"])" ctl status --check
+check "the path of the disk recovers" wait_until 60 json_matches 0 ".volumes[0].paths_usable == 1" ctl lun list "$disk"
+check "its stopped file system is still reported" wait_until 10 json_matches 2 "any(.problems[]; .event == \"file-system-stopped\" and .disks == [\"$disk\"])" ctl status --check
+check "the disk is failing until the unmount" wait_until 5 disk_is failing
 check "a mounted plain disk is not detached" rejects "mounted" ctl lun detach "/run/my files"
 umount "/run/my files"
+check "the disk is ok after the unmount" wait_until 60 disk_is ok
 check "the advised command extends the timeout of an adopted session" eval 'ctl login "$iqn-nas" --recovery-timeout 15min &&
 	wait_until 10 json_matches 0 ".disk_timeout_s == 900" ctl status && wait_until 10 grep -x 900 /sys/class/iscsi_session/*/recovery_tmo'
 fault refuse on 1 && wait_until 30 disk_is queueing >&2

@@ -37,6 +37,14 @@ int64_t multipath_no_path_checks(const struct multipath_map *map)
 	       CHECK_INTERVAL_MS;
 }
 
+/* A map that is failing although it has a path would still queue its I/O in an outage. */
+static bool has_stopped_queueing(const struct multipath_item *item)
+{
+	return member_equals(item, "no_path", "fail") ||
+	       (member_equals(item, "state", "failing") &&
+		number_of(item->map->map, "paths_usable") == 0);
+}
+
 static void write_queueing(const struct multipath_item *item, char *field)
 {
 	const int64_t until_us = number_of(item->map->map, "held_until_us");
@@ -45,7 +53,7 @@ static void write_queueing(const struct multipath_item *item, char *field)
 	clock_gettime(CLOCK_REALTIME, &now);
 	if (member_equals(item, "no_path", "queue"))
 		multipath_put(field, "on");
-	else if (member_equals(item, "no_path", "fail") || member_equals(item, "state", "failing"))
+	else if (has_stopped_queueing(item))
 		multipath_put(field, "off");
 	else if (until_us > 0)
 		multipath_put(field, "%lld sec", (long long)(until_us / 1000000 - now.tv_sec));
@@ -74,8 +82,7 @@ static void write_size(const struct multipath_item *item, char *field)
 
 static void write_features(const struct multipath_item *item, char *field)
 {
-	const bool queues = !member_equals(item, "no_path", "fail") &&
-			    !member_equals(item, "state", "failing");
+	const bool queues = !has_stopped_queueing(item);
 
 	multipath_put(field, "%s",
 		      has(item->map->map, "features") ? text_of(item->map->map, "features")

@@ -152,8 +152,9 @@ static enum status take_sample(struct top *top)
 /* Events are not a criterion, because a flood of them would cause a flood of samples. */
 static bool is_outdated(const struct top_sample *sample, struct json_object *status)
 {
-	static const char *const counts[] = { "paths", "paths_usable", "maps", "maps_ok",
-					      "disks_no_path" };
+	static const char *const counts[] = { "paths",        "paths_usable", "maps",
+					      "maps_ok",      "maps_failing", "disks_no_path",
+					      "disks_failing" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
 		if (number_of(member_of(status, "counts"), counts[i]) !=

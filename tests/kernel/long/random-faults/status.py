@@ -25,6 +25,8 @@ def active_disks():
 
 
 kernel, paths = active_disks(), query("path", "list")["paths"]
+problems = query("status")["problems"]
+failing = {name for each in problems if each.get("io") == "fails" for name in each["maps"]}
 for each in query("map", "list")["maps"]:
     name, state = each["name"], each["state"]
     own = [path for path in paths if path.get("map") == name]
@@ -36,5 +38,7 @@ for each in query("map", "list")["maps"]:
         sys.exit(f"{name}: usable in pathd: {sorted(usable)}; active in the kernel: {sorted(kernel[name])}")
     if state == "ok" and len(usable | standby) != each["paths"]:
         sys.exit(f"{name} is ok with {len(usable | standby)} of {each['paths']} paths")
+    if state == "failing" and name in failing:  # it may have usable paths, for example if it is full
+        continue
     if (state in ("ok", "degraded")) != bool(usable):
         sys.exit(f"{name} is {state} with {len(usable)} usable paths")

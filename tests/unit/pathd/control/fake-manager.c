@@ -552,8 +552,10 @@ struct json_object *manager_describe_isns_servers(struct manager *manager)
 }
 
 struct json_object *manager_describe_problems(struct manager *manager,
-					      const struct manager_status *status, size_t *omitted)
+					      const struct manager_status *status, size_t *omitted,
+					      const char **state)
 {
+	*state = status->maps_absent > 0 ? "failed" : "degraded";
 	*omitted = 0;
 	return json_tokener_parse(
 		"[{\"what\":\"map data\",\"kind\":\"map\",\"object\":\"data\",\"reason\":\"so\","

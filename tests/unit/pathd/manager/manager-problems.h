@@ -12,7 +12,19 @@ static inline struct json_object *problems_of(struct fixture *fixture)
 	size_t omitted;
 
 	manager_status(fixture->manager, &status);
-	return manager_describe_problems(fixture->manager, &status, &omitted);
+	return manager_describe_problems(fixture->manager, &status, &omitted,
+					 &(const char *){ NULL });
+}
+
+static inline const char *overall_state(struct fixture *fixture)
+{
+	struct manager_status status;
+	const char *state;
+	size_t omitted;
+
+	manager_status(fixture->manager, &status);
+	fixture_count(manager_describe_problems(fixture->manager, &status, &omitted, &state), "");
+	return state;
 }
 
 static inline size_t problem_count(struct fixture *fixture)

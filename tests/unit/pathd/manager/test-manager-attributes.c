@@ -332,7 +332,9 @@ static void a_port_is_probed_again_when_it_becomes_active(void **state)
 		RUN_UNTIL(fixture, fixture_map(fixture, NULL)->publications > publications);
 		assert_false(lun_of(fixture)->read_only);
 	}
-	assert_healthy(fixture);
+	RUN_UNTIL(fixture, published_paths(fixture) == 2 && status_of(fixture).maps_ok == 1);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(status_of(fixture).paths_usable, 1); /* the other path is in standby */
 	assert_int_equal(events_named(fixture, "path-mismatch"), 0);
 }
 

@@ -87,6 +87,16 @@ static void log_in_without_joining(void)
 	reserve->tables = 0;
 }
 
+static void paths_without_a_key_are_not_counted_as_usable(void **state)
+{
+	struct manager_status status;
+
+	log_in_without_joining();
+	manager_status(reserve->fixture->manager, &status);
+	assert_string_equal(fixture_map_field(reserve->fixture, "paths_usable"), "0");
+	assert_int_equal(status.paths_usable, 0);
+}
+
 static void join_publishes_all_paths_in_one_table(void **state)
 {
 	const struct dsm_reservation_request join = { .op = DSM_RESERVATION_JOIN };
@@ -728,6 +738,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(a_path_is_published_when_its_key_is_confirmed),
 		ROW(unit_attention_of_a_reservation_command_reaches_the_path),
+		ROW(paths_without_a_key_are_not_counted_as_usable),
 		ROW(join_publishes_all_paths_in_one_table),
 		ROW(a_new_map_does_not_wait_for_a_path_that_hangs),
 		ROW(detach_reports_the_remaining_registration),

@@ -10,6 +10,7 @@
 
 #include "manager-events.h"
 #include "manager-fixture-checks.h"
+#include "manager-problems.h"
 #include "maps/paths/task.h"
 #include "pathd/scsi-cdb.h"
 #include "maps/paths/paths.h"
@@ -135,6 +136,42 @@ static void failed_requests_are_a_condition(void **state)
 	}
 	assert_int_equal(count_events_of(fixture, EVENT_IO_FAILED), 1);
 	assert_int_equal(count_events_of(fixture, EVENT_IO_STALLED), 0);
+}
+
+static void conditions_decide_the_severity_of_a_map_with_paths(void **state)
+{
+	static const struct {
+		enum condition_kind kinds[2];
+		const char *map, *overall;
+	} rows[] = {
+		{ { CONDITION_OUT_OF_SPACE }, "failing", "failed" },
+		{ { CONDITION_RESERVATION_CONFLICT }, "failing", "failed" },
+		{ { CONDITION_IO_FAILED }, "failing", "failed" },
+		{ { CONDITION_WRITE_PROTECTED }, "failing", "failed" },
+		{ { CONDITION_FILE_SYSTEM_STOPPED }, "failing", "failed" },
+		{ { CONDITION_MEDIUM_ERROR, CONDITION_IO_FAILED }, "failing", "failed" },
+		{ { CONDITION_SHRUNK, CONDITION_IO_FAILED }, "failing", "failed" },
+		{ { CONDITION_MEDIUM_ERROR }, "ok", "degraded" },
+		{ { CONDITION_SPACE_LOW }, "ok", "degraded" },
+		{ { CONDITION_IO_STALLED }, "ok", "degraded" },
+	};
+	struct fixture *fixture = logged_in(state);
+	struct event_origin *origin = &map_find(fixture->manager, "mpath0")->origin;
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		const bool fails = strcmp(rows[i].map, "failing") == 0;
+
+		for (size_t j = 0; j < 2 && rows[i].kinds[j]; j++)
+			condition_raise(origin, rows[i].kinds[j], "test");
+		assert_string_equal(fixture_map_field(fixture, "state"), rows[i].map);
+		assert_string_equal(overall_state(fixture), rows[i].overall);
+		assert_int_equal(problem_count(fixture), 1);
+		assert_int_equal(status_of(fixture).maps_failing, fails);
+		assert_int_equal(status_of(fixture).maps_ok, !fails);
+		for (size_t j = 0; j < 2; j++)
+			condition_clear(origin, rows[i].kinds[j]);
+		assert_string_equal(overall_state(fixture), "ok");
+	}
 }
 
 static bool has_delayed_stall_event(struct fixture *fixture)
@@ -346,6 +383,7 @@ int main(void)
 		ROW(deadline_that_passes_with_usable_paths_is_reported),
 		ROW(deadline_without_waiting_requests_is_not_reported),
 		ROW(failed_requests_are_a_condition),
+		ROW(conditions_decide_the_severity_of_a_map_with_paths),
 		ROW(events_beyond_the_burst_are_merged_and_delayed),
 		ROW(flapping_path_has_a_bounded_event_rate),
 		ROW(stuck_path_fails_while_another_works_and_returns_later),

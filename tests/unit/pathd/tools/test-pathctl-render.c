@@ -238,7 +238,7 @@ static void status_lists_problems_with_hints(void **state)
 	      "{\"version\":\"0.1.0\",\"plane\":\"engine\",\"plane_reason\":\"asked for\",\"node\":\"iqn.a\",\"pid\":7,"
 	      "\"started_us\":1700000000000000,\"state\":\"degraded\",\"counts\":{\"portals\":1,"
 	      "\"targets\":1,\"sessions\":4,\"sessions_up\":3,\"paths\":8,\"paths_usable\":6,"
-	      "\"maps\":2,\"maps_ok\":1,\"maps_no_path\":0,\"clients\":1},\"problems\":[{"
+	      "\"maps\":3,\"maps_ok\":1,\"maps_failing\":1,\"clients\":1},\"problems\":[{"
 	      "\"what\":\"interface eth2\",\"reason\":\"no carrier\",\"hint\":\"look\","
 	      "\"impact\":\"I/O continues\",\"since_us\":1700000000000000},"
 	      "{\"what\":\"map a\",\"reason\":\"removed\",\"manual\":true},"
@@ -259,7 +259,7 @@ static void status_lists_problems_with_hints(void **state)
 	      "targets   1, 0 persistent logins\n"
 	      "sessions  4, 3 up\n"
 	      "paths     8, 6 usable\n"
-	      "maps      2, 1 ok, 1 degraded, 0 without a path\n"
+	      "maps      3, 1 ok, 1 degraded, 1 failing, 0 without a path\n"
 	      "clients   1\n");
 }
 
