@@ -629,6 +629,9 @@ struct plane_events {
 	void (*session_hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** Although session_unacked_luns() lists @lun, the failed @nexus had no request to it. */
 	void (*session_lun_idle)(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
+	/** Like map_io_report(), for a disk after lun_release(). Called only during and after a stall. */
+	void (*disk_io_report)(void *owner, uint32_t session_id, uint64_t lun,
+			       const struct plane_io_report *report);
 	/** Optional. A session has lost its first packet of a period; see plane_packet_loss. */
 	void (*packet_lost)(void *owner);
 	/** A SCSI port appeared after open(). An adopted ->key has a new login: adopt it again. */

@@ -169,7 +169,7 @@ static const struct event_row rows[] = {
 	  "and another path is not. pathd sends no I/O on it. Correct the LUN's settings on that "
 	  "portal. pathd uses the path again after the next path check or `pathctl rescan`." },
 	{ EVENT_IO_STALLED, NULL, NULL, "io-stalled", "0817ae4ec9c648b79e17f73f0df83fd0",
-	  "I/O on map @PATHD_OBJECT@ was stalled",
+	  "I/O on @PATHD_OBJECT@ was stalled",
 	  "At least one request took longer than 1 second. pathd logs this event once, when the "
 	  "stall has ended. While a stall lasts, `pathctl status` shows it and "
 	  "suggests a fix." },

@@ -141,6 +141,7 @@ void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 		return;
 	}
 	kernel_hold_on_excluded(plane, session);
+	kernel_plain_stalls_add(plane, session, lun);
 	disks_exempt_lun(plane->disks, &session->port, lun, true);
 }
 

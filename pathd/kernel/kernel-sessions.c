@@ -44,6 +44,7 @@ struct kernel_session *kernel_session_get(struct plane *plane, uint32_t session_
 	session->session_id = session_id;
 	session->last_waiting = &session->first_waiting;
 	list_init(&session->burst_node);
+	list_init(&session->observed_disks);
 	list_append(&plane->session_list, &session->node);
 	plane->sessions[session_id] = session;
 	return session;
@@ -51,6 +52,7 @@ struct kernel_session *kernel_session_get(struct plane *plane, uint32_t session_
 
 void kernel_session_free(struct plane *plane, struct kernel_session *session)
 {
+	kernel_plain_stalls_free(session);
 	plane->sessions[session->session_id] = NULL;
 	list_remove(&session->node);
 	list_remove(&session->burst_node);
@@ -229,6 +231,14 @@ static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, ui
 	kernel_on_unit_attention(owner, kernel_session_find(owner, session_id), lun, asc, ascq);
 }
 
+static void on_busy(void *owner, uint32_t session_id)
+{
+	struct kernel_session *session = kernel_session_find(owner, session_id);
+
+	if (session)
+		kernel_plain_stalls_on_busy(session);
+}
+
 const struct netlink_sessions_events kernel_sessions_events = {
 	.attached = on_attached,
 	.down = on_down,
@@ -236,6 +246,7 @@ const struct netlink_sessions_events kernel_sessions_events = {
 	.hold_failed = on_hold_failed,
 	.is_releasing = kernel_hold_is_releasing,
 	.unresponsive = kernel_session_on_unresponsive,
+	.busy = on_busy,
 	.unit_attention = on_unit_attention,
 	.foreign_login = kernel_on_foreign_login,
 	.usage = kernel_session_usage,

@@ -84,7 +84,8 @@ struct kernel_session {
 	bool manages_timeout;  /* pathd has chosen its recovery_tmo, and keeps it up to date */
 	struct plane_session_timers timers;
 	struct kernel_plain_disks plain;
-	bool unresponsive; /* see kernel-liveness.c */
+	struct list observed_disks; /* see kernel-plain-stalls.c */
+	bool unresponsive;          /* see kernel-liveness.c */
 	/* after a timeout: until when its I/O may be resent; UINT64_MAX while the I/O is held */
 	uint64_t resends_until_ms;
 	struct kernel_hold hold;
@@ -329,6 +330,13 @@ void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_s
 int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 /** Set ->disk in the map's paths, and restore their removed disks once the map can use them. */
 void kernel_new_disks_update(struct plane *plane, struct dm_map *map);
+
+/* kernel-plain-stalls.c */
+/** Observe the disk at @lun until it is deleted or becomes a path of a map. */
+void kernel_plain_stalls_add(struct plane *plane, struct kernel_session *session, uint64_t lun);
+/** Sample the session's observed disks within PLANE_SAMPLE_MS, and then while they have requests. */
+void kernel_plain_stalls_on_busy(struct kernel_session *session);
+void kernel_plain_stalls_free(struct kernel_session *session);
 
 /* kernel-port-timeouts.c: ports of other transports. These do nothing without ->has_remote_port. */
 /** Set the port's timeouts: those of its maps if only maps use it, otherwise the original ones. */

@@ -32,6 +32,7 @@ kernel_glue_lib = static_library(
     'kernel-missing.c',
     'kernel-foreign-disks.c',
     'kernel-plain-disks.c',
+    'kernel-plain-stalls.c',
     'kernel-port-timeouts.c',
     'kernel-sessions.c',
     'kernel-table.c',

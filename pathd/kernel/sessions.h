@@ -54,6 +54,8 @@ struct netlink_sessions_events {
 	bool (*is_releasing)(void *owner, uint32_t session_id);
 	/** The connection has become unresponsive, or responds again. down() also ends that state. */
 	void (*unresponsive)(void *owner, uint32_t session_id, bool unresponsive);
+	/** Optional. Called repeatedly while the connection has been busy for PLANE_SAMPLE_MS. */
+	void (*busy)(void *owner, uint32_t session_id);
 	/** Optional. An Async Message has reported a unit attention. */
 	void (*unit_attention)(void *owner, uint32_t session_id, uint64_t lun, uint8_t asc,
 			       uint8_t ascq);

@@ -139,6 +139,18 @@ static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, ui
 		nexus_scan_if_due(nexus);
 }
 
+static void on_disk_io_report(void *owner, uint32_t session_id, uint64_t lun,
+			      const struct plane_io_report *report)
+{
+	struct nexus *nexus = nexus_by_id(owner, session_id);
+	struct path *path = nexus ? path_at(nexus, lun) : NULL;
+
+	if (!path)
+		return;
+	history_on_disk_report(path, report);
+	stall_on_disk_report(path, report);
+}
+
 /* ---- maps ---- */
 
 static void on_map_no_path_changed(void *owner, uint32_t map_id, bool has_no_path)
@@ -276,6 +288,7 @@ const struct plane_events manager_plane_events = {
 	.map_no_path_changed = on_map_no_path_changed,
 	.map_expired = on_map_expired,
 	.map_io_report = on_map_io_report,
+	.disk_io_report = on_disk_io_report,
 	.map_refusal = on_map_refusal,
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,

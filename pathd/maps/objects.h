@@ -335,7 +335,8 @@ struct path {
 		lun_verification; /* running or failed verification, see map-verify-lun.c; or NULL */
 	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
-	uint32_t logged_errors; /* failed requests of its plain disk in the kernel's log */
+	uint32_t logged_errors;  /* failed requests of its plain disk in the kernel's log */
+	struct map_stall *stall; /* of its plain disk; NULL until the first one */
 	struct path_latency latency;
 	uint64_t since_us;
 };
@@ -439,7 +440,7 @@ enum stall_cause {
 	STALL_CAUSE_COUNT,
 };
 
-/** Only stall.c changes this. */
+/** The stalls of a map or plain disk. Only stall.c changes this. */
 struct map_stall {
 	/* The current stall. All are 0 if there is none. */
 	struct {

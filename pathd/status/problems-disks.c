@@ -15,7 +15,10 @@ static struct problem_disk disk_effect(const struct path *path, enum manager_map
 	struct problem_disk disk = { .io = PROBLEM_IO_STALLED };
 
 	path_device(path, disk.name);
-	if (state == MANAGER_MAP_DEGRADED) {
+	if (state == MANAGER_MAP_DEGRADED &&
+	    condition_is_active(&path->origin, CONDITION_IO_STALLED)) {
+		strcpy(disk.io_text, "I/O is stalled");
+	} else if (state == MANAGER_MAP_DEGRADED) {
 		disk.io = PROBLEM_IO_UNKNOWN;
 	} else if (state == MANAGER_MAP_FAILING) {
 		disk.io = PROBLEM_IO_FAILS;

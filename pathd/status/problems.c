@@ -209,6 +209,9 @@ static bool explains_errors(const struct map *map)
 /* Returns true if another problem has the cause of this condition. */
 static bool is_symptom(enum condition_kind kind, const struct map *map, const struct path *disk)
 {
+	/* The problem of a disk's path includes its stall. A disk that is gone has none. */
+	if (kind == CONDITION_IO_STALLED && !map)
+		return !disk || plain_disk_state(disk) != MANAGER_MAP_OK;
 	if (disk)
 		return kind == CONDITION_IO_FAILED &&
 		       (plain_disk_state(disk) == MANAGER_MAP_FAILING ||

@@ -10,6 +10,8 @@
 
 #include "pathd/plane.h"
 
+#include "progress.h"
+
 /** Counters of a block device since it was created. */
 struct block_stats {
 	uint64_t reads;
@@ -72,3 +74,27 @@ uint32_t block_stats_scsi_errors(dev_t device);
 
 /** Return the number of writes and discards in flight on @device; 0 if it no longer exists. */
 uint32_t block_stats_writes_inflight(dev_t device);
+
+/** Return the sample for all requests of @device, whose counters are @stats. */
+static inline struct progress_sample block_stats_progress(dev_t device,
+							  const struct block_stats *stats)
+{
+	return (struct progress_sample){
+		.device = device,
+		.completed = stats->reads + stats->writes + stats->others,
+		.total_ms = stats->read_ms + stats->write_ms,
+		.inflight = stats->inflight,
+	};
+}
+
+/** Return the sample for its writes and discards. Reads sysfs if requests are in flight. */
+static inline struct progress_sample block_stats_write_progress(dev_t device,
+								const struct block_stats *stats)
+{
+	return (struct progress_sample){
+		.device = device,
+		.completed = stats->writes + stats->others,
+		.total_ms = stats->write_ms,
+		.inflight = stats->inflight > 0 ? block_stats_writes_inflight(device) : 0,
+	};
+}

@@ -48,13 +48,10 @@ static uint32_t add_sample(struct round *round, struct progress *progress,
 static struct progress_sample sample_of(dev_t device, const struct block_stats *stats,
 					bool may_requeue)
 {
-	return (struct progress_sample){
-		.device = device,
-		.completed = stats->reads + stats->writes + stats->others,
-		.total_ms = stats->read_ms + stats->write_ms,
-		.inflight = stats->inflight,
-		.may_requeue = may_requeue,
-	};
+	struct progress_sample sample = block_stats_progress(device, stats);
+
+	sample.may_requeue = may_requeue;
+	return sample;
 }
 
 /* A command that gets BUSY is rarely in flight, but the SCSI layer counts each of its retries. */
@@ -97,12 +94,7 @@ static uint32_t sample_writes(struct round *round, struct dm_map *map,
 			      const struct block_stats *stats)
 {
 	const dev_t device = map->kernel.device.device;
-	const struct progress_sample sample = {
-		.device = device,
-		.completed = stats->writes + stats->others,
-		.total_ms = stats->write_ms,
-		.inflight = stats->inflight > 0 ? block_stats_writes_inflight(device) : 0,
-	};
+	const struct progress_sample sample = block_stats_write_progress(device, stats);
 
 	return add_sample(round, &map->stall.writes, &sample, 0);
 }

@@ -371,6 +371,8 @@ void netlink_session_check(struct netlink_session *session)
 		return;
 	}
 	netlink_session_set_timer(session, next_ms);
+	if (watch_busy_ms(&session->watch) >= PLANE_SAMPLE_MS && session->all->events->busy)
+		session->all->events->busy(session->all->owner, session->session_id);
 	if (action == WATCH_PING)
 		send_ping(session);
 	if (session->watch.unresponsive != was_silent)

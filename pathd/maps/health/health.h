@@ -105,11 +105,13 @@ enum dsm_health_verdict path_decide_health(struct path *path, enum dsm_health_ev
 /* stall.c */
 
 /*
- * Explains the stalled and failed requests that the data plane reports for a map.
+ * Explains the stalled and failed requests that the data plane reports for a volume.
  */
 
 /** Updates the map's conditions, and emits the event after a stall. */
 void stall_on_report(struct map *map, const struct plane_io_report *report);
+/** Does the same for the plain disk of @path. */
+void stall_on_disk_report(struct path *path, const struct plane_io_report *report);
 /** Records that the no-path timeout has failed the waiting requests. */
 void stall_on_expired(struct map *map);
 void stall_reset_longest(struct map *map);

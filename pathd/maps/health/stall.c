@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "health.h"
+#include "util/memory.h"
 #include "util/timer.h"
 
 static const struct {
@@ -102,12 +103,11 @@ static const char *format_path(const struct map *map, uint32_t path_id, char tex
 	return text;
 }
 
-static void on_stalled(struct map *map, const struct plane_io_report *report)
+/* @where: follows the cause in the text, and names the path or the disk */
+static void on_stalled(struct event_origin *origin, struct map_stall *stall,
+		       const struct plane_io_report *report, enum stall_cause cause,
+		       const char *hint, const char *where)
 {
-	struct map_stall *stall = &map->status.stall;
-	const enum stall_cause cause = cause_of(map, report->wait);
-	char path[160];
-
 	/* Before the first report, the requests may have waited for something else. */
 	if (report->longest_ms > stall->now.longest_ms)
 		stall->now.cause_ms[stall->now.requests > 0 ? cause : STALL_UNKNOWN] +=
@@ -116,31 +116,29 @@ static void on_stalled(struct map *map, const struct plane_io_report *report)
 	stall->now.longest_ms = report->longest_ms;
 	stall->now.cause = cause;
 	stall->now.most_requests = MAX_OF(stall->now.most_requests, report->stalled);
-	condition_raise_with_hint(&map->origin, CONDITION_IO_STALLED, causes[cause].hint,
+	condition_raise_with_hint(origin, CONDITION_IO_STALLED, hint,
 				  "%u %s stalled (the oldest for %.1f s), waiting for %s%s",
 				  report->stalled,
 				  report->stalled == 1 ? "request is" : "requests are",
-				  report->longest_ms / 1000.0, causes[cause].awaited,
-				  format_path(map, report->path_id, path));
+				  report->longest_ms / 1000.0, causes[cause].awaited, where);
 }
 
-static void on_ended(struct map *map, const struct plane_io_report *report)
+static void on_ended(struct event_origin *origin, struct map_stall *stall,
+		     const struct plane_io_report *report, const char *where)
 {
-	struct map_stall *stall = &map->status.stall;
 	const uint32_t requests = MAX_OF(stall->now.most_requests, 1U);
 	const uint32_t longest_ms = report->longest_ms;
 	/* This applies only if the data plane has not seen the stall before its end. */
 	enum stall_cause cause = report->wait == PLANE_WAIT_PATH ? STALL_PATH : STALL_UNKNOWN;
-	char path[160];
 
 	for (size_t i = 0; i < STALL_CAUSE_COUNT; i++)
 		if (stall->now.cause_ms[i] > stall->now.cause_ms[cause])
 			cause = i;
-	condition_clear(&map->origin, CONDITION_IO_STALLED);
-	origin_state_event(&map->origin, EVENT_IO_STALLED, MANAGER_EVENT_WARNING, NULL, NULL,
+	condition_clear(origin, CONDITION_IO_STALLED);
+	origin_state_event(origin, EVENT_IO_STALLED, MANAGER_EVENT_WARNING, NULL, NULL,
 			   "I/O was stalled for %.1f s: at least %u %s waited, mainly for %s%s",
 			   longest_ms / 1000.0, requests, requests == 1 ? "request" : "requests",
-			   causes[cause].awaited, format_path(map, stall->now.path_id, path));
+			   causes[cause].awaited, where);
 	stall->count++;
 	stall->total_ms += longest_ms;
 	stall->last_ms = longest_ms;
@@ -151,21 +149,46 @@ static void on_ended(struct map *map, const struct plane_io_report *report)
 void stall_on_report(struct map *map, const struct plane_io_report *report)
 {
 	struct map_stall *stall = &map->status.stall;
+	char path[160];
 
 	stall->longest_ms = MAX_OF(stall->longest_ms, report->longest_ms);
 	/* Later reports can name the healthy path on which a request was resent. */
 	if (stall->now.path_id == 0 && report->stalled > 0)
 		stall->now.path_id = report->path_id;
-	if (report->stalled > 0)
-		on_stalled(map, report);
-	else if (report->longest_ms > 0)
-		on_ended(map, report);
+	if (report->stalled > 0) {
+		const enum stall_cause cause = cause_of(map, report->wait);
+
+		on_stalled(&map->origin, stall, report, cause, causes[cause].hint,
+			   format_path(map, report->path_id, path));
+	} else if (report->longest_ms > 0) {
+		on_ended(&map->origin, stall, report, format_path(map, stall->now.path_id, path));
+	}
 	if (report->error)
 		condition_report(&map->origin, CONDITION_IO_FAILED, REPORTER_IO_REPORT, NULL,
 				 "requests fail although a path is usable: %s",
 				 strerror(report->error));
 	else
 		condition_withdraw(&map->origin, CONDITION_IO_FAILED, REPORTER_IO_REPORT);
+}
+
+void stall_on_disk_report(struct path *path, const struct plane_io_report *report)
+{
+	const enum stall_cause cause = report->wait == PLANE_WAIT_RETRY  ? STALL_RETRY
+				       : report->wait == PLANE_WAIT_PATH ? STALL_PATH
+									 : STALL_RESPONSE;
+	char device[32], where[160];
+
+	snprintf(where, sizeof(where), " (sent to %s through %.80s)", path_device(path, device),
+		 path->nexus->portal);
+	if (report->stalled > 0 && path_is_plain_disk(path)) {
+		path->stall = path->stall ?: memory_new(sizeof(*path->stall));
+		on_stalled(
+			&path->origin, path->stall, report, cause,
+			"check the state of the LUN, the load and the log of the array, and the network",
+			where);
+	} else if (condition_is_active(&path->origin, CONDITION_IO_STALLED)) {
+		on_ended(&path->origin, path->stall, report, *device ? where : "");
+	}
 }
 
 void stall_on_expired(struct map *map)

@@ -72,7 +72,7 @@ static void add_map_if_affected(void *owner, const char *name, const char *wwid)
 		}
 	if (down == 0)
 		return;
-	incident_record_add_map(gap->record, stored->stored.name, 0, gap->manager);
+	incident_record_add_volume(gap->record, stored->stored.name, 0, gap->manager);
 	incident_record_note_paths(gap->record->json, paths, paths - down);
 }
 

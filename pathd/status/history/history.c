@@ -269,14 +269,38 @@ static void on_event(void *history, const struct manager_event *event)
 	on_activity(history, event->level >= MANAGER_EVENT_WARNING);
 }
 
+/* The kernel data plane reports stalled requests only while a map or path completes nothing. */
+static uint64_t count_completed(const struct map *map)
+{
+	const struct plane_ops *ops = map->manager->setup.plane_ops;
+	struct plane_map_stats stats = { 0 };
+
+	if (!ops->host)
+		ops->map_stats(map->manager->plane, map->id, false, &stats);
+	return stats.ios;
+}
+
 void history_on_io_report(const struct map *map, const struct plane_io_report *report)
 {
 	struct history *history = map->manager->monitors->history;
 
 	if (!history)
 		return;
-	series_on_io_report(&history->series, map, report);
+	series_on_io_report(&history->series, map->record->stored.name, count_completed(map),
+			    report);
 	if ((report->stalled > 0) != (map->status.stall.now.requests > 0))
+		on_activity(history, true);
+}
+
+void history_on_disk_report(const struct path *path, const struct plane_io_report *report)
+{
+	struct history *history = path->nexus->manager->monitors->history;
+	char disk[32];
+
+	if (!history)
+		return;
+	series_on_io_report(&history->series, path_device(path, disk), 0, report);
+	if ((report->stalled > 0) != condition_is_active(&path->origin, CONDITION_IO_STALLED))
 		on_activity(history, true);
 }
 

@@ -222,13 +222,12 @@ static bool is_to_blame(const struct measurement *measurement, const char *volum
 	return blame != BLAME_NONE && blame >= volume_blame(measurement->incidents, volume, effect);
 }
 
-static void note_stall(const struct measurement *measurement, const struct map *map)
+static void note_stall(const struct measurement *measurement, const char *name,
+		       const struct map_stall *stall)
 {
 	const struct incident_record *record = measurement->record;
 	struct json_object *json = record->json;
-	const struct map_stall *stall = &map->status.stall;
-	const char *name = map->record->stored.name;
-	/* What has happened before the map's previous measurement was attributed then. */
+	/* What has happened before the volume's previous measurement was attributed then. */
 	const uint64_t since_us = json_object_object_get(record->errors_before, name)
 					  ? record->measured_us
 					  : 0;
@@ -279,9 +278,12 @@ static void measure_volumes(const struct measurement *measurement)
 	for (size_t i = 0; i < count; i++) {
 		const char *name = get_text(json_object_array_get_idx(volumes, i), "name");
 		const struct map *map = map_find(measurement->manager, name);
+		const struct path *disk = map ? NULL : plain_disk_find(measurement->manager, name);
 
 		if (map)
-			note_stall(measurement, map);
+			note_stall(measurement, map->record->stored.name, &map->status.stall);
+		else if (disk && disk->stall)
+			note_stall(measurement, name, disk->stall);
 		record->may_miss_errors |= !add_errors(measurement, name, &errors);
 	}
 	record->measured_us = wall_clock_us();
@@ -324,7 +326,8 @@ static unsigned int severity_of(const struct problem *problem)
 static void note_impact(struct json_object *json, const struct problem *problem)
 {
 	raise_number(json, "severity", severity_of(problem));
-	if (problem->disks.count > 0)
+	/* The kernel does not count the requests that it queues for the disks of a failed session. */
+	if (problem->disks.count > 0 && problem->sessions.down > 0)
 		json_object_object_add(json, "has_plain_disks", json_object_new_boolean(true));
 	if (problem->io > problem_read_io(json))
 		json_object_object_add(json, "io",
@@ -421,8 +424,8 @@ void incident_record_add_past(struct incident_record *record, const struct probl
 	set_number(json, "occurrences", get_number(json, "occurrences") + 1);
 }
 
-void incident_record_add_map(struct incident_record *record, const char *name, uint32_t wait_ms,
-			     struct manager *manager)
+void incident_record_add_volume(struct incident_record *record, const char *name, uint32_t wait_ms,
+				struct manager *manager)
 {
 	struct json_object *json = record->json;
 

@@ -42,9 +42,9 @@ bool incident_lists_volume(struct json_object *json, const char *name);
 void incident_record_add_past(struct incident_record *record, const struct problem *diagnosis,
 			      uint64_t start_us);
 
-/** Adds a map to such a record, with the time for which its I/O has waited, or 0. */
-void incident_record_add_map(struct incident_record *record, const char *name, uint32_t wait_ms,
-			     struct manager *manager);
+/** Adds a volume to such a record, with the time for which its I/O has waited, or 0. */
+void incident_record_add_volume(struct incident_record *record, const char *name, uint32_t wait_ms,
+				struct manager *manager);
 
 /** Stores the numbers of a volume's paths in the Incident @json, unless another had fewer usable ones. */
 void incident_record_note_paths(struct json_object *json, size_t paths, size_t usable);

@@ -40,48 +40,36 @@ static uint64_t repeat(struct series *series, const struct problem *diagnosis, u
 
 /* ---- stalls ---- */
 
-/* The kernel data plane reports stalled requests only while a map or path completes nothing. */
-static uint64_t count_completed(const struct map *map)
-{
-	const struct plane_ops *ops = map->manager->setup.plane_ops;
-	struct plane_map_stats stats = { 0 };
-
-	if (!ops->host)
-		ops->map_stats(map->manager->plane, map->id, false, &stats);
-	return stats.ios;
-}
-
-static struct followed_stall *find_ongoing(struct all_series *all, const struct map *map)
+static struct followed_stall *find_ongoing(struct all_series *all, const char *volume)
 {
 	for (size_t i = 0; i < all->stall_count; i++)
-		if (all->stalls[i].map_id == map->id && all->stalls[i].wait_ms == 0)
+		if (strcmp(all->stalls[i].volume, volume) == 0 && all->stalls[i].wait_ms == 0)
 			return &all->stalls[i];
 	return NULL;
 }
 
-void series_on_io_report(struct all_series *all, const struct map *map,
+void series_on_io_report(struct all_series *all, const char *volume, uint64_t ios,
 			 const struct plane_io_report *report)
 {
-	struct followed_stall *stall = find_ongoing(all, map);
+	struct followed_stall *stall = find_ongoing(all, volume);
+	const bool lacks_slot = report->wait == PLANE_WAIT_SLOT;
 
-	if (stall && report->stalled == 0)
+	if (stall && report->stalled == 0) {
 		stall->wait_ms = report->longest_ms;
-	else if (stall)
-		stall->is_overload |= report->wait == PLANE_WAIT_SLOT ||
-				      count_completed(map) != stall->ios;
-	else if (report->stalled > 0 && all->stall_count < SERIES_MAPS_MAX)
-		all->stalls[all->stall_count++] = (struct followed_stall){
-			.map_id = map->id,
-			.ios = count_completed(map),
-			.is_overload = report->wait == PLANE_WAIT_SLOT,
-		};
+	} else if (stall) {
+		stall->is_overload |= lacks_slot || ios != stall->ios;
+	} else if (report->stalled > 0 && all->stall_count < SERIES_VOLUMES_MAX) {
+		stall = &all->stalls[all->stall_count++];
+		*stall = (struct followed_stall){ .ios = ios, .is_overload = lacks_slot };
+		snprintf(stall->volume, sizeof(stall->volume), "%s", volume);
+	}
 }
 
 static void repeat_stall(struct series *series, uint32_t wait_ms, struct manager *manager)
 {
 	struct json_object *json = series->record->json;
-	const bool one_map = get_number(json, "volume_count") == 1;
-	char what[ISCSI_NAME_SIZE + 8] = "several maps";
+	const bool one_volume = get_number(json, "volume_count") == 1;
+	char what[ISCSI_NAME_SIZE + 8] = "several volumes";
 	struct problem diagnosis = {
 		.kind = PROBLEM_MAP,
 		.event = EVENT_IO_STALLED,
@@ -92,26 +80,28 @@ static void repeat_stall(struct series *series, uint32_t wait_ms, struct manager
 		.hint = (char[]){ "check the load and the log of the array, and the network" },
 	};
 
-	if (one_map) {
+	if (one_volume) {
 		struct json_object *volumes = json_object_object_get(json, "volumes");
 
 		snprintf(diagnosis.object, sizeof(diagnosis.object), "%s",
 			 get_text(json_object_array_get_idx(volumes, 0), "name"));
-		snprintf(what, sizeof(what), "map %s", diagnosis.object);
+		if (plain_disk_find(manager, diagnosis.object))
+			diagnosis.kind = PROBLEM_DISK;
+		snprintf(what, sizeof(what), "%s %s", problem_kind_names[diagnosis.kind],
+			 diagnosis.object);
 	}
 	series->is_due |= repeat(series, &diagnosis, wait_ms, manager) >= STALLS_MIN;
 }
 
-static bool counts(const struct followed_stall *stall, const struct map *map,
-		   const struct incidents *incidents)
+static bool counts(const struct followed_stall *stall, const struct incidents *incidents)
 {
 	const struct incident_effect effect = { INCIDENT_WAITS, stall->wait_ms };
 
 	return stall->wait_ms >= (stall->is_overload ? STALL_ALONE_MS : STALL_COUNTED_MS) &&
-	       volume_blame(incidents, map->record->stored.name, effect) == BLAME_NONE;
+	       volume_blame(incidents, stall->volume, effect) == BLAME_NONE;
 }
 
-/* A pause of the array stalls many maps, but is one repetition. */
+/* A pause of the array stalls many volumes, but is one repetition. */
 static void count_stalls(struct all_series *all, const struct incidents *incidents,
 			 struct manager *manager)
 {
@@ -121,13 +111,13 @@ static void count_stalls(struct all_series *all, const struct incidents *inciden
 
 	for (size_t i = 0; i < all->stall_count; i++) {
 		const struct followed_stall *stall = &all->stalls[i];
-		const struct map *map = map_by_id(manager, stall->map_id);
+		const bool exists = volume_wwid(manager, stall->volume);
 
-		if (map && stall->wait_ms == 0) {
+		if (exists && stall->wait_ms == 0) {
 			all->stalls[kept++] = *stall;
-		} else if (map && counts(stall, map, incidents)) {
-			incident_record_add_map(record_of(series), map->record->stored.name,
-						stall->wait_ms, manager);
+		} else if (exists && counts(stall, incidents)) {
+			incident_record_add_volume(record_of(series), stall->volume, stall->wait_ms,
+						   manager);
 			longest_ms = MAX_OF(longest_ms, stall->wait_ms);
 		}
 	}
@@ -178,14 +168,18 @@ static void repeat_loss(struct series *series, const char *portal, struct manage
 	series->is_due |= repeat(series, &diagnosis, 0, manager) >= LOSSES_MIN;
 }
 
-static void add_maps(struct incident_record *record, const struct nexus *nexus)
+static void add_volumes(struct incident_record *record, const struct nexus *nexus)
 {
 	const struct path *path;
+	char disk[32];
 
 	list_for_each(path, &nexus->paths, node)
 		if (path->map)
-			incident_record_add_map(record, path->map->record->stored.name, 0,
-						nexus->manager);
+			incident_record_add_volume(record, path->map->record->stored.name, 0,
+						   nexus->manager);
+		else if (path_is_plain_disk(path))
+			incident_record_add_volume(record, path_device(path, disk), 0,
+						   nexus->manager);
 }
 
 static void count_losses(struct all_series *all, const struct incidents *incidents,
@@ -205,7 +199,7 @@ static void count_losses(struct all_series *all, const struct incidents *inciden
 		flaps |= losses->count >= LOSSES_MIN;
 		if (has_incident(incidents, nexus))
 			continue;
-		add_maps(record_of(series), nexus);
+		add_volumes(record_of(series), nexus);
 		portal = !portal || strcmp(portal, nexus->portal) == 0 ? nexus->portal : "";
 	}
 	/* The incident of a flapping connection includes its first losses. */

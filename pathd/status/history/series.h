@@ -7,11 +7,10 @@
 #pragma once
 
 #include "incident-record.h"
+#include "pathd/plane.h"
 
-#define SERIES_GAP_MS 600000 /* our limit: a series ends after this time without a repetition */
-#define SERIES_MAPS_MAX 32   /* our limit for the simultaneous stalls that are followed */
-
-struct map;
+#define SERIES_GAP_MS 600000  /* our limit: a series ends after this time without a repetition */
+#define SERIES_VOLUMES_MAX 32 /* our limit for the simultaneous stalls that are followed */
 
 enum series_kind { SERIES_STALLS, SERIES_LOSSES, SERIES_KINDS };
 
@@ -23,7 +22,7 @@ struct series {
 };
 
 struct followed_stall {
-	uint32_t map_id;
+	char volume[PLANE_NAME_MAX];
 	uint32_t wait_ms; /* 0: it has not ended */
 	uint64_t ios;     /* the engine's count of completed requests at the first report */
 	bool is_overload; /* the LUN has completed other requests, or had no free command slot */
@@ -32,12 +31,15 @@ struct followed_stall {
 struct all_series {
 	struct series of[SERIES_KINDS];
 	uint64_t sampled_ms; /* earlier connection losses are not counted */
-	struct followed_stall stalls[SERIES_MAPS_MAX];
+	struct followed_stall stalls[SERIES_VOLUMES_MAX];
 	size_t stall_count;
 };
 
-/** Follows the stalls of @map. Call before the map's state is updated from @report. */
-void series_on_io_report(struct all_series *all, const struct map *map,
+/**
+ * series_on_io_report - follow the stalls of a map or plain disk.
+ * @ios: its count of completed requests; 0 if the data plane reports only stalls without completions
+ */
+void series_on_io_report(struct all_series *all, const char *volume, uint64_t ios,
 			 const struct plane_io_report *report);
 
 /** Counts what has happened since the last call, unless one of the updated @incidents has it. */

@@ -55,6 +55,30 @@ check "after many errors, the status warns of the log's limit" reports "^lun-out
 scripted heal 0
 is_ok 63 "the problems end a minute after the last error"
 
+# A slow plain disk with a long queue raises no alarm, but one that completes nothing does.
+scripted heal 1
+scripted set slow_opcode 40 # READ (10)
+scripted set slow_opcode_ms 700
+readers=()
+for block in {1..12}; do
+	dd if="/dev/$plain" of=/dev/null bs=4k skip=$((8 * block)) count=1 iflag=direct status=none &
+	readers+=($!)
+done
+check "the slow reads complete" wait "${readers[@]}"
+scripted unset slow_opcode
+nap 3
+equals "they are no stall" "$(event_count io-stalled)" 0
+scripted fault 1 28 -1 08
+dd if="/dev/$plain" of=/dev/null bs=4k count=1 iflag=direct status=none &
+reader=$!
+nap 5
+check "a read of the plain disk that gets BUSY is stalled" reports "^io-stalled disk $plain: .*retry"
+scripted heal 1
+check "that read completes" wait $reader
+is_ok 4 "the stall has ended"
+check_json "the history has the stall and its length" 0 \
+	"any(.incidents[]; .event == \"io-stalled\" and .waited_on == \"$plain\" and .longest_wait_ms > 7000)" ctl history
+
 for type in "${@:-ext4}"; do
 	dmsetup create volume --table "0 $((mib << 11)) linear $device 0"
 	check "$type: it is mounted on top of the map" eval "wipefs -qa /dev/mapper/volume && mkfs.$type -q /dev/mapper/volume &&

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "manager-events.h"
 #include "manager-fixture-planes.h"
 #include "manager-problems.h"
 
@@ -222,6 +223,50 @@ static void second_disk_of_a_lun_is_critical_only_if_it_is_used(void **state)
 	assert_int_equal(status_of(fixture).disks_no_path, 1);
 }
 
+static void report_stall(struct fixture *fixture, uint32_t session_id, uint32_t stalled)
+{
+	fixture->events->disk_io_report(fixture->manager, session_id, 0,
+					&(struct plane_io_report){ .stalled = stalled,
+								   .longest_ms = 3000 });
+}
+
+static void stall_of_a_plain_disk_is_a_problem_and_ends_with_an_event(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, STRICT);
+	report_stall(fixture, 1, 2);
+	assert_string_equal(problem_field(fixture, 0, "event"), "io-stalled");
+	assert_string_equal(problem_field(fixture, 0, "io"), "stalled");
+	assert_string_equal(problem_field(fixture, 0, "disks/0"), "sdb0");
+	report_stall(fixture, 1, 0);
+	assert_int_equal(problem_count(fixture), 0);
+	assert_int_equal(count_events_of(fixture, EVENT_IO_STALLED), 1);
+}
+
+static void stalls_of_two_plain_disks_are_one_problem(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, STRICT);
+	log_in(fixture, ALPHA, 1, NULL);
+	report_stall(fixture, 1, 1);
+	report_stall(fixture, 2, 1);
+	assert_int_equal(problem_count(fixture), 1);
+	assert_non_null(strstr(problem_field(fixture, 0, "reason"), "on sdb0,"));
+}
+
+static void stall_of_a_plain_disk_is_part_of_its_outage(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, STRICT);
+	report_stall(fixture, 1, 1);
+	take_down(fixture, 1);
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "event"), "");
+}
+
 static void path_name_selects_its_map(void **state)
 {
 	log_in(*state, ALPHA, 0, NULL);
@@ -249,6 +294,9 @@ int main(void)
 		TEST(plain_disk_is_a_volume),
 		TEST(plain_disk_without_its_session_queues_and_then_fails),
 		TEST(second_disk_of_a_lun_is_critical_only_if_it_is_used),
+		TEST(stall_of_a_plain_disk_is_a_problem_and_ends_with_an_event),
+		TEST(stalls_of_two_plain_disks_are_one_problem),
+		TEST(stall_of_a_plain_disk_is_part_of_its_outage),
 		TEST(path_name_selects_its_map),
 	};
 

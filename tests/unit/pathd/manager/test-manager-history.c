@@ -339,6 +339,30 @@ static void short_stalls_add_up_to_one_incident(void **state)
 			 1);
 }
 
+static void short_stalls_of_a_plain_disk_add_up_too(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->claim.find_multipaths = CONFIG_FIND_STRICT;
+	enable_history(fixture);
+	fixture_restart(fixture);
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+	run_s(fixture, 10);
+	for (int i = 0; i < 3; i++) {
+		struct plane_io_report report = { .stalled = 1, .longest_ms = 2000 };
+
+		assert_int_equal(count(fixture, NULL, 0), 0);
+		fixture->events->disk_io_report(fixture->manager, 1, 0, &report);
+		run_ms(fixture, 500);
+		report = (struct plane_io_report){ .longest_ms = 2500 };
+		fixture->events->disk_io_report(fixture->manager, 1, 0, &report);
+		run_s(fixture, 100);
+	}
+	assert_int_equal(count(fixture, "sdb0", 0), 1);
+	assert_string_equal(field(fixture, "/0/kind"), "disk");
+	assert_string_equal(field(fixture, "/0/occurrences"), "3");
+}
+
 static void series_ends_after_10_minutes_without_a_stall(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -730,6 +754,7 @@ int main(void)
 		BOTH_PLANES(steady_fault_is_not_charged_with_the_failover_of_another),
 		BOTH_PLANES(stall_during_a_steady_fault_is_a_separate_incident),
 		BOTH_PLANES(short_stalls_add_up_to_one_incident),
+		KERNEL_ROW(short_stalls_of_a_plain_disk_add_up_too),
 		ENGINE_ROW(series_ends_after_10_minutes_without_a_stall),
 		ENGINE_ROW(waits_of_a_busy_lun_do_not_add_up),
 		BOTH_PLANES(stalls_of_an_incident_do_not_add_up),
