@@ -336,6 +336,7 @@ struct path {
 	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
 	uint32_t logged_errors;  /* failed requests of its plain disk in the kernel's log */
+	uint64_t last_error_ms;  /* of those; 0: none */
 	struct map_stall *stall; /* of its plain disk; NULL until the first one */
 	struct path_latency latency;
 	uint64_t since_us;
@@ -474,6 +475,7 @@ struct map_status {
 	size_t reported_usable; /* number of usable paths, as last reported */
 	size_t reported_paths;  /* number of all paths, as last reported */
 	uint64_t logged_errors; /* failed requests in the kernel's log */
+	uint64_t last_error_ms; /* of those; 0: none */
 	struct map_stall stall;
 };
 

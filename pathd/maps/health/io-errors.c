@@ -17,6 +17,8 @@
 #include "volume-reports.h"
 
 #define RECORDS_PER_WAKEUP 64
+/* our limit: a file system may notice a failed write only at its next transaction */
+#define ERROR_EFFECT_MS 600000
 
 struct io_errors {
 	struct manager *manager;
@@ -109,10 +111,14 @@ static void on_failed_request(struct manager *manager, enum kernel_log_kind kind
 	if (!volume_find(manager, logged->device, &volume) ||
 	    (kind == KERNEL_LOG_READ && may_be_probe(&volume, logged)))
 		return;
-	if (volume.path)
+	if (volume.path) {
 		volume.path->logged_errors++;
-	if (volume.map)
+		volume.path->last_error_ms = manager_now_ms(manager);
+	}
+	if (volume.map) {
 		volume.map->status.logged_errors++;
+		volume.map->status.last_error_ms = manager_now_ms(manager);
+	}
 	if (volume.map && report.kind == REPORT_CONFLICT)
 		map_suspect_keys(volume.map);
 	if (is_reported_by_state(&volume, report.kind == REPORT_CONFLICT))
@@ -162,12 +168,29 @@ struct stopped {
 	struct volume_report report;
 };
 
+/* Returns false only if the log is complete, and shows no recent error of the volume. */
+static bool may_have_failed_io(struct manager *manager, const struct volume *volume,
+			       const char *device)
+{
+	uint64_t error_ms;
+
+	if (io_errors_may_be_missing(manager) || is_reported_by_state(volume, false) ||
+	    volume_reports_exist(manager, device))
+		return true;
+	error_ms = volume->map ? volume->map->status.last_error_ms : volume->path->last_error_ms;
+	return error_ms != 0 && manager_now_ms(manager) < error_ms + ERROR_EFFECT_MS;
+}
+
+/* A device on top of a volume can cause errors too, as a full snapshot or thin pool of LVM does. */
 static void report_on_volume(void *owner, const char *device)
 {
 	struct stopped *stopped = owner;
+	const bool is_stacked = strcmp(device, stopped->report.upper) != 0;
+	struct volume volume;
 
 	snprintf(stopped->report.device, sizeof(stopped->report.device), "%s", device);
-	if (volume_find(stopped->manager, device, &(struct volume){ 0 }))
+	if (volume_find(stopped->manager, device, &volume) &&
+	    (!is_stacked || may_have_failed_io(stopped->manager, &volume, device)))
 		volume_reports_add(stopped->manager, &stopped->report);
 }
 

@@ -465,6 +465,16 @@ void volume_reports_add_disk(struct nexus *nexus, uint64_t lun, enum report_kind
 		volume_reports_add(nexus->manager, &report);
 }
 
+bool volume_reports_exist(const struct manager *manager, const char *device)
+{
+	const struct report *report;
+
+	list_for_each(report, &manager->maps->volume_reports->all, node)
+		if (strcmp(report->content.device, device) == 0)
+			return true;
+	return false;
+}
+
 static bool has_name(struct manager *manager, const struct report *report, const char *name)
 {
 	const struct volume volume = volume_of(manager, report);

@@ -34,6 +34,13 @@ plain=$(ctl path list --json | jq -r 'first(.paths[] | select(.lun == 1)).device
 
 echo "<3>critical medium error, dev ${device#/dev/}, sector 0 op 0x0:(READ) flags 0x0" >/dev/kmsg
 is_ok 3 "a message from user space is ignored"
+dmsetup create upper --table "0 16384 linear $device 0"
+check "a file system is mounted on top of the map" eval 'modprobe ext4 && mkfs.ext4 -q /dev/mapper/upper &&
+	mount /dev/mapper/upper /mnt && touch /mnt/old && sync -f /mnt' || exit
+printf '0 8 linear %s 0\n8 16376 error\n' "$device" | dmsetup load upper && dmsetup resume --nolockfs upper
+check "the upper device stops it, as a full snapshot does" eval 'touch /mnt/old; sync /mnt/old; dmesg | grep "Aborting journal"'
+is_ok 3 "the map is not blamed for that"
+umount /mnt && dmsetup remove --retry upper
 scripted fault 0 28 -1 18
 check "a read of an unused LUN gets a reservation conflict" read_fails "$device"
 is_ok 3 "that is no problem, as on a passive cluster node"
