@@ -16,6 +16,14 @@ void required_disks_free(struct manager *manager);
 /** required_disk_wwid - return the WWID of the plain or required disk that @name specifies, or NULL. */
 const char *required_disk_wwid(const struct manager *manager, const char *name);
 
+/**
+ * required_disks_list_unmarked - list the plain disks that are not required yet, once for each LUN.
+ * @out: set to an array of their WWIDs, which the caller frees. The strings belong to the paths.
+ *
+ * Returns their number.
+ */
+size_t required_disks_list_unmarked(struct manager *manager, const char ***out);
+
 bool required_disks_have(const struct manager *manager, const char *wwid);
 
 /** required_disks_apply - update the list from a stored @change, and report that to @command. */

@@ -241,7 +241,10 @@ static void bind_disk(struct manager *manager, const char *wwid, bool bound,
 static int bind_maps(struct manager *manager, const char *map, bool bound,
 		     const struct manager_reply *reply, struct fault *fault)
 {
-	const size_t disks = map || bound ? 0 : manager->operations->required_disk_count;
+	cleanup(freep) const char **added = NULL;
+	const size_t disks = map     ? 0
+			     : bound ? required_disks_list_unmarked(manager, &added)
+				     : manager->operations->required_disk_count;
 	const struct map_record *named = map ? map_record_find_by_name(manager, map) : NULL;
 	cleanup(freep) struct store_change *records = NULL;
 	struct command_change change = { .apply = apply };
@@ -270,8 +273,9 @@ static int bind_maps(struct manager *manager, const char *map, bool bound,
 		memcpy(records[change.count++].binding.wwid, record->stored.wwid, STORE_WWID_SIZE);
 	}
 	for (size_t i = 0; i < disks; i++)
-		records[change.count++] = disk_change(manager->operations->required_disks[i].wwid,
-						      false);
+		records[change.count++] =
+			disk_change(bound ? added[i] : manager->operations->required_disks[i].wwid,
+				    bound);
 	change.records = records;
 	change.is_stored = count == 0;
 	command_store(manager, reply, &change);

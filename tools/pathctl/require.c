@@ -66,7 +66,7 @@ static enum status change(struct context *context, const struct arguments *argum
 static enum status run_add(struct context *context, const struct arguments *arguments)
 {
 	return change(context, arguments, "AddRequiredMaps",
-		      "nothing changed: there are no maps left to mark as required");
+		      "nothing changed: there are no volumes left to mark as required");
 }
 
 static enum status run_remove(struct context *context, const struct arguments *arguments)
@@ -76,7 +76,7 @@ static enum status run_remove(struct context *context, const struct arguments *a
 }
 
 static const struct option_spec add_options[] = {
-	{ "all", NULL, "mark all current maps as required", false },
+	{ "all", NULL, "mark all current maps and plain disks as required", false },
 	{ 0 },
 };
 

@@ -22,6 +22,10 @@ printf '0 8192 linear %s 0\n8192 8192 linear %s 0\n' "/dev/mapper/$map" "/dev/$p
 mkdir "$work/data"
 check "the file system is mounted" eval 'mkfs.ext4 -q /dev/mapper/both && mount /dev/mapper/both "$work/data"' || exit
 
+check "require add --all succeeds" ctl require add --all
+equals "it includes the plain disk" "$(required)" "$map ready $plain ready"
+check_json "repeating it changes nothing" 0 '.results == []' ctl require add --all
+ctl require remove --all >&2
 check "a mount point can be required" ctl require add "$work/data"
 equals "that requires both of its volumes" "$(required)" "$map ready $plain ready"
 check "a disk can be removed from the list" ctl require remove "/dev/$plain"
