@@ -136,7 +136,7 @@ equals "a pipe gets no control characters" "$(grep -c '[[:cntrl:]]' "$work/plain
 check "a pipe gets the reason" grep -qE "^mpath2 .*:${proxy_ports[1]} +down .*[Cc]onnection refused" "$work/plain.txt"
 
 proxy p0 down >/dev/null
-check "a map without a path shows its held requests" shows '^mpath2 +queueing .* [1-9] +[1-9] +0$'
+check "a map without a path shows its requests as held, not in flight" shows '^mpath2 +queueing .* 0 +[1-9] +0$'
 proxy all pass >/dev/null
 kill_pathd
 check "a stopped daemon replaces the list with a hint" shows 'systemctl start pathd'

@@ -208,10 +208,12 @@ static void assign_paths(struct top_sample *sample)
 			*map = key;
 		}
 		map->paths = &sample->paths[i];
+		map->inflight = 0; /* the map's own counter was read at another time */
 		for (; i < sample->path_count &&
 		       strcmp(map_name_of(&sample->paths[i]), map->name) == 0;
 		     i++) {
 			map->path_count++;
+			map->inflight += sample->paths[i].inflight;
 			add_io(map, &sample->paths[i]);
 			if (sample->paths[i].health != TOP_HEALTHY && map->health == TOP_HEALTHY)
 				map->health = TOP_DEGRADED;

@@ -561,7 +561,7 @@ const char top_view_help[] =
 	"  IOPS         completed reads and writes per second\n"
 	"  READ, WRITE  bytes per second\n"
 	"  LATENCY      mean time of these reads and writes\n"
-	"  FLIGHT       requests in flight; for a map, including the HELD ones\n"
+	"  FLIGHT       requests in flight on paths, without the HELD ones\n"
 	"  HELD         requests that wait for a path, or for older writes to finish\n"
 	"  ERRORS       errors since the map or path was created\n";
 
