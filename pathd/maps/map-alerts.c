@@ -113,6 +113,13 @@ static enum lun_alert alert_of(enum condition_kind kind)
 	return LUN_ALERT_NONE;
 }
 
+void map_alerts_end(struct map *map, enum condition_kind kind)
+{
+	if (map->alerts)
+		map->alerts->states[alert_of(kind)] = (struct lun_alert_state){ 0 };
+	condition_withdraw(&map->origin, kind, REPORTER_LUN_ALERT);
+}
+
 const char *map_alert_reason(enum condition_kind kind)
 {
 	return alert_conditions[alert_of(kind)].reason;

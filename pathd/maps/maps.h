@@ -189,6 +189,8 @@ bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun);
 /* map-alerts.c */
 /** Raises an alert if @rule, which a command to the map's LUN has matched, indicates one. */
 void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule);
+/** Ends the alert that raises this condition before it expires. */
+void map_alerts_end(struct map *map, enum condition_kind kind);
 /** Returns the reason with which an alert raises this condition, or NULL if no alert does. */
 const char *map_alert_reason(enum condition_kind kind);
 void map_alerts_free(struct map *map);

@@ -14,6 +14,7 @@
 
 #include "config/config-objects.h"
 #include "core/debug-log.h"
+#include "maps/health/health.h"
 #include "maps/paths/task.h"
 #include "reservation.h"
 #include "util/log.h"
@@ -216,6 +217,8 @@ static void feed(struct caller_key *caller, struct dsm_caller_event *event,
 			  " is not registered on the LUN, probably "
 			  "because another host has preempted it; pathd does not restore it",
 			  key);
+	if (caller->dsm.record.key != 0 && caller->dsm.record.key != key)
+		io_errors_on_registered(map);
 	if (todo & DSM_CALLER_DO_SAVE)
 		save_response(caller->running, event, result);
 	if (todo & DSM_CALLER_DO_STORE)

@@ -16,6 +16,7 @@
 #include "util/log.h"
 #include "pathd/scsi-cdb.h"
 #include "core/debug-log.h"
+#include "maps/health/health.h"
 #include "maps/paths/task.h"
 #include "util/memory.h"
 #include "util/timer.h"
@@ -116,6 +117,7 @@ static void log_state(struct reservation *reservation)
 		reservation_note_fenced(reservation, peers);
 	} else if (view.state == DSM_RESERVATION_STATE_JOINED) {
 		reservation_note_joined(reservation);
+		io_errors_on_registered(map);
 	}
 	events_emit(map->manager->events,
 		    &(struct event_subject){

@@ -87,6 +87,8 @@ bool io_errors_are_counted(const struct manager *manager);
 bool io_errors_may_be_missing(const struct manager *manager);
 /** Reports the requests that @map fails after no-path-timeout although a session is logged in. */
 void io_errors_on_expired(struct map *map);
+/** Stops reporting earlier reservation conflicts of @map, because this host has registered a key. */
+void io_errors_on_registered(struct map *map);
 #define IO_ERRORS_INCOMPLETE " (the kernel limits its log, so other volumes may be affected)"
 void io_errors_close(struct manager *manager);
 

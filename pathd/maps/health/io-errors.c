@@ -161,6 +161,12 @@ void io_errors_on_expired(struct map *map)
 	volume_reports_add(map->manager, &report);
 }
 
+void io_errors_on_registered(struct map *map)
+{
+	map_alerts_end(map, CONDITION_RESERVATION_CONFLICT);
+	volume_reports_end(map, REPORT_CONFLICT);
+}
+
 /* ---- stopped file systems ---- */
 
 struct stopped {

@@ -465,6 +465,22 @@ void volume_reports_add_disk(struct nexus *nexus, uint64_t lun, enum report_kind
 		volume_reports_add(nexus->manager, &report);
 }
 
+void volume_reports_end(struct map *map, enum report_kind kind)
+{
+	struct volume_reports *reports = map->manager->maps->volume_reports;
+	struct report *report, *after;
+	char device[32];
+
+	if (!reports)
+		return;
+	list_for_each_safe(report, after, &reports->all, node)
+		if (report->content.kind == kind &&
+		    strcmp(report->content.device, map_device(map, device)) == 0) {
+			report->verdict = VERDICT_ENDED;
+			update(reports, report);
+		}
+}
+
 bool volume_reports_exist(const struct manager *manager, const char *device)
 {
 	const struct report *report;

@@ -59,6 +59,8 @@ void volume_reports_add(struct manager *manager, const struct volume_report *rep
 /** Adds a report about the disk at @lun, unless that is a path of a map or does not exist. */
 void volume_reports_add_disk(struct nexus *nexus, uint64_t lun, enum report_kind kind,
 			     uint64_t limit);
+/** Ends the report of this kind about @map before its limit. */
+void volume_reports_end(struct map *map, enum report_kind kind);
 /** Returns whether @device has a report of any kind. */
 bool volume_reports_exist(const struct manager *manager, const char *device);
 /** Ends the reports that depend on users. @name: a map or disk; NULL: all. Returns their number. */

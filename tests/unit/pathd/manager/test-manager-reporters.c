@@ -8,6 +8,7 @@
 
 #include "manager-events.h"
 #include "manager-fixture-checks.h"
+#include "maps/health/health.h"
 #include "maps/health/volume-reports.h"
 #include "pathd/dsm-verdict.h"
 
@@ -117,6 +118,17 @@ static void io_report_without_error_does_not_end_a_volume_report(void **state)
 	expect_active_for(fixture, CONDITION_IO_FAILED, 1000);
 }
 
+static void registration_ends_only_the_report_of_a_conflict(void **state)
+{
+	struct fixture *fixture = *state;
+
+	add_report(fixture, REPORT_CONFLICT, 60000);
+	add_report(fixture, REPORT_OUT_OF_SPACE, 60000);
+	io_errors_on_registered(map_of(fixture));
+	expect_active_for(fixture, CONDITION_OUT_OF_SPACE, 3000);
+	assert_false(condition_is_active(&map_of(fixture)->origin, CONDITION_RESERVATION_CONFLICT));
+}
+
 #define MAP_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_map, tear_down_map)
 
 int main(void)
@@ -124,6 +136,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		MAP_ROW(condition_keeps_its_start_if_the_alert_expires_first),
 		MAP_ROW(condition_keeps_its_start_if_the_volume_report_ends_first),
+		MAP_ROW(registration_ends_only_the_report_of_a_conflict),
 		MAP_ROW(io_report_without_error_does_not_end_a_volume_report),
 	};
 

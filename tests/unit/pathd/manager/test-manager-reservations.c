@@ -6,6 +6,7 @@
 #include "manager-reserve-steps.h"
 #include "manager-fixture-interface.h"
 #include "manager-problems.h"
+#include "pathd/dsm-verdict.h"
 #include "reservations/scsi.h"
 #include "reservations/reservation.h"
 
@@ -109,6 +110,25 @@ static void join_publishes_all_paths_in_one_table(void **state)
 		;
 	assert_int_equal(path_count(), 4); /* immediately, without waiting for a timeout */
 	assert_int_equal(reserve->tables, 1);
+}
+
+static struct map *log_in_without_reservations(void)
+{
+	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_AUTO;
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
+	run_event_loop_ms(200);
+	assert_int_equal(registrations(0, 1), 0);
+	return map_find(reserve->fixture->manager, "mpath0");
+}
+
+static void join_ends_the_alert_for_an_earlier_conflict(void **state)
+{
+	map_alerts_on_rule(log_in_without_reservations(), &(struct dsm_rule){ .error = EBADE });
+	assert_string_equal(overall_state(reserve->fixture), "failed");
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, "mpath0"), 0);
+	run_event_loop_ms(200);
+	assert_string_equal(overall_state(reserve->fixture), "ok");
 }
 
 static bool has_one_path(struct fixture *fixture)
@@ -740,6 +760,7 @@ int main(void)
 		ROW(unit_attention_of_a_reservation_command_reaches_the_path),
 		ROW(paths_without_a_key_are_not_counted_as_usable),
 		ROW(join_publishes_all_paths_in_one_table),
+		ROW(join_ends_the_alert_for_an_earlier_conflict),
 		ROW(a_new_map_does_not_wait_for_a_path_that_hangs),
 		ROW(detach_reports_the_remaining_registration),
 		ROW(timed_out_detach_reports_remaining_registration),
