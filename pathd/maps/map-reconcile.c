@@ -86,6 +86,31 @@ static void update_path_counts(struct map *map, size_t usable)
 		map_note(map, count_paths(map, usable, text));
 }
 
+/* Returns whether the only unusable paths are those that wait for a registration in progress. */
+static bool only_awaits_keys(const struct map *map)
+{
+	const struct path *path;
+
+	if (map->status.state != MANAGER_MAP_QUEUEING && map->status.state != MANAGER_MAP_DEGRADED)
+		return false;
+	list_for_each(path, &map->paths, in_map)
+		if (!path_is_healthy(path) && path_state(path) != MANAGER_PATH_AWAITING_KEY)
+			return false;
+	return !all_paths_healthy(map) &&
+	       (reservation_is_joining(map) || reservation_is_checking(map));
+}
+
+static enum manager_event_level level_of_state(const struct map *map)
+{
+	if (map->status.state == MANAGER_MAP_OK)
+		return MANAGER_EVENT_INFO;
+	if (only_awaits_keys(map))
+		return MANAGER_EVENT_NOTICE;
+	return map->status.state == MANAGER_MAP_DEGRADED || map->users.count == 0
+		       ? MANAGER_EVENT_WARNING
+		       : MANAGER_EVENT_ERROR;
+}
+
 static void update_state(struct map *map)
 {
 	const enum manager_map_state before = map->status.state;
@@ -118,14 +143,12 @@ static void update_state(struct map *map)
 			 "0 of %zu paths usable; %zu go to controllers that do not own the "
 			 "LUN; if this persists, move the LUN to one of them on the array",
 			 map->members.count, map_count_non_owners(map));
+	else if (only_awaits_keys(map))
+		snprintf(text, sizeof(text), "%s until the reservation key is confirmed", count);
 	else
 		snprintf(text, sizeof(text), "%s", count);
 	map_note(map, text);
-	origin_state_event(&map->origin, EVENT_STATE_CHANGE,
-			   map->status.state == MANAGER_MAP_OK ? MANAGER_EVENT_INFO
-			   : map->status.state == MANAGER_MAP_DEGRADED || map->users.count == 0
-				   ? MANAGER_EVENT_WARNING
-				   : MANAGER_EVENT_ERROR,
+	origin_state_event(&map->origin, EVENT_STATE_CHANGE, level_of_state(map),
 			   manager_map_state_name(before),
 			   manager_map_state_name(map->status.state), "%s", text);
 }

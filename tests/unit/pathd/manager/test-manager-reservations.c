@@ -131,6 +131,25 @@ static void join_ends_the_alert_for_an_earlier_conflict(void **state)
 	assert_string_equal(overall_state(reserve->fixture), "ok");
 }
 
+static void reject_warning(void *owner, const struct manager_event *event)
+{
+	if (event->level >= MANAGER_EVENT_WARNING)
+		fail_msg("%s: %s", event->to ?: "", event->text);
+}
+
+static void first_join_of_a_map_in_use_logs_no_warning(void **state)
+{
+	struct manager *manager = reserve->fixture->manager;
+	struct manager_subscription *subscription;
+
+	reserve->fixture->events->map_clients(manager, log_in_without_reservations()->id, 1);
+	subscription = manager_subscribe(manager, UINT64_MAX, reject_warning, NULL);
+	assert_int_equal(run_op(DSM_RESERVATION_JOIN, "mpath0"), 0);
+	run_event_loop_ms(200);
+	manager_unsubscribe(subscription);
+	assert_true(has_event_text("0 of 4 paths usable until"));
+}
+
 static bool has_one_path(struct fixture *fixture)
 {
 	return path_count() == 1;
@@ -761,6 +780,7 @@ int main(void)
 		ROW(paths_without_a_key_are_not_counted_as_usable),
 		ROW(join_publishes_all_paths_in_one_table),
 		ROW(join_ends_the_alert_for_an_earlier_conflict),
+		ROW(first_join_of_a_map_in_use_logs_no_warning),
 		ROW(a_new_map_does_not_wait_for_a_path_that_hangs),
 		ROW(detach_reports_the_remaining_registration),
 		ROW(timed_out_detach_reports_remaining_registration),
