@@ -2,7 +2,7 @@
 # Reads tests/schedule and prints each row as: NAME TIER QUEUE SECONDS COMMAND...
 # The name is the script's path without ".sh". In the long tier it is long/PART/ and the script's
 # file name, or its leading arguments if the script is a runner called "run" or "smoke.sh".
-# A first argument that is a plain word is appended.
+# A first argument that is a plain word is appended, and so is a last argument --WORD that follows it.
 /^(#|$)/ { next }
 {
 	for (script = 4; $script ~ /=/; script++)
@@ -18,7 +18,7 @@
 	}
 	sub(/\.sh$/, "", name)
 	if ($(script + 1) ~ /^[a-z][a-z0-9]*$/)
-		name = name "-" $(script + 1)
+		name = name "-" $(script + 1) (NF == script + 2 && $NF ~ /^--/ ? substr($NF, 2) : "")
 	$1 = $1
 	print name, $0
 }

@@ -2,18 +2,17 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Each fault gives exactly one problem, at the narrowest object, for as long as it lasts, and one incident.
 # The host has default settings, two interfaces and 12 LUNs. Each of two controllers has a portal on each interface.
-# Usage: causes.sh kernel|engine [FAULT…]
+# Usage: causes.sh kernel|engine [--deep|--plain|--cable] [FAULT…]; see ../variants.sh
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/injection.sh"
+. "$kernel_lib/variants.sh" "$@"
 needs jq qemu-io
-plane=$1
-shift
-selected=" $* "
 portals=('' 10.0.1.2 10.0.2.2 10.0.2.3 10.0.1.3) # by portal group; the odd ones are port group 17
-disks=(a{0..9} b0 b1)
+! is_variant cable || portals+=(10.0.3.2)
+groups=($(seq $((${#portals[@]} - 1))))
+disks=(a{0..9} b0 b1) # the faults of one LUN, and the deep queue, use the last one
 credentials=(--user bob --secret-file -)
-pathd_options=(--plane "$plane")
 
 # ---- the faults: fault_NAME on|off ----
 
@@ -27,15 +26,17 @@ reconnect() { # on|off [ADDRESS-PREFIX]
 		ctl session drop "$id"
 	done
 }
-device_of() { # MAP
-	if [ "$plane" = kernel ]; then
-		echo "/dev/$(map_field "$1" device)"
-	else
-		echo "nbd+unix:///?socket=$pathd_run/nbd/$1.sock"
-	fi
-}
-io() { qemu-io -t none -f raw -c "$2" "$(device_of "$1")"; } # MAP COMMAND
 map_of() { ctl path list --json | jq -r "first(.paths[] | select(.lun == $1)).map"; } # LUN
+disk_of() { ctl path list --json | jq -r "first(.paths[] | select(.lun == $1)).device"; } # LUN
+device_of() { if is_variant plain; then echo "/dev/$(disk_of "$1")"; else map_device "$(map_of "$1")"; fi; } # LUN
+io() { qemu-io -t none -f raw -c "$2" "$(qemu_device "$(device_of "$1")")"; } # LUN COMMAND
+load_healthy_backing() {
+	local first=$deep_first_block
+	is_variant deep || { load_backing linear "$backing_loop" 0; return; }
+	printf '%s\n' "0 $first linear $backing_loop 0" \
+		"$first $((backing_sectors - first)) delay $backing_loop $first $deep_delay_ms" |
+		dmsetup load backing && dmsetup --noudevsync resume backing
+}
 
 fault_carrier() { fault carrier "$1" 2; }
 fault_interface_down() { fault cable "$1" 2; }
@@ -86,23 +87,22 @@ fault_controller() { filter "$1" -d 10.0.1.2,10.0.2.3 -j DROP; }
 fault_array() { fault black "$1" 1 && fault black "$1" 2; }
 fault_array_and_restart() { fault_array "$1" && { [ "$1" = off ] || { end_pathd && start_pathd; }; }; }
 fault_unmapped() {
-	if [ "$1" = on ]; then lio_no_lun 2 5; else lio_lun 2 5 a5 && ctl rescan --all; fi
+	local k=2
+	! is_variant plain || k=3
+	if [ "$1" = on ]; then lio_no_lun $k 11; else lio_lun $k 11 b1 && ctl rescan --all; fi
 }
 fault_one_portal() {
 	if [ "$1" = on ]; then lio_disk c0 16 && lio_lun 2 12 c0 && ctl rescan --all; else ctl acknowledge --all; fi
 }
-fault_offline() {
-	local disk
-	disk=$(ctl path list --json | jq -r 'first(.paths[] | select(.lun == 3)).device')
-	either "$1" offline running >"/sys/block/$disk/device/state"
-}
+fault_offline() { either "$1" offline running >"/sys/block/$(disk_of 11)/device/state"; }
 fault_disk_error() {
-	load_backing $(either "$1" error "linear $backing_loop 0")
-	[ "$1" = off ] || { io "$(map_of 11)" "read 0 4k" & }
+	[ "$1" = on ] || { load_healthy_backing; return; }
+	fail_backing
+	io 11 "read 0 4k" &
 }
 fault_disk_hung() {
 	dmsetup --noudevsync "$(either "$1" suspend resume)" backing
-	[ "$1" = off ] || { io "$(map_of 11)" "read 0 4k" & }
+	[ "$1" = off ] || { io 11 "read 0 4k" & }
 }
 fault_slow() {
 	[ "$1" = on ] || { in_target tc qdisc del dev t2 root; return; }
@@ -112,15 +112,15 @@ fault_slow() {
 	qdisc add dev t2 parent 1:4 netem delay 100ms
 	filter add dev t2 parent 1: protocol ip u32 match ip src 10.0.2.3 flowid 1:4
 	RULES
-	printf 'read 0 4k\nsleep 100\n%.0s' {1..1000} | qemu-io -t none -f raw "$(device_of mpath0)" >/dev/null &
+	printf 'read 0 4k\nsleep 100\n%.0s' {1..1000} | qemu-io -t none -f raw "$(qemu_device "$(device_of 0)")" >/dev/null &
 }
-fault_path_disabled() { ctl path "$(either "$1" fail reinstate)" 1:3; }
+fault_path_disabled() { ctl path "$(either "$1" fail reinstate)" 1:11; }
 fault_two() { fault_carrier "$1" && fault_firewall_reject "$1"; }
 fault_pool() {
 	local lun
 	for lun in {0..11}; do
 		scripted $(either "$1" "fault $lun any -1 02 7 27 07 128 135" "heal $lun")
-		io "$(map_of "$lun")" "write 64k 4k"
+		io "$lun" "write 64k 4k"
 	done
 	return 0
 }
@@ -129,12 +129,12 @@ fault_fence() { if [ "$1" = on ]; then on b ctl pr fence 1 --all; else ctl pr un
 # ---- the check ----
 
 problems() {
-	ctl status --json | jq -r '[.problems[] |
-		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code) \(.io) \(.map_count)" +
+	ctl status --json | jq -r '[.problems[] | '"$not_cable"' |
+		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code) \(.io) \(.map_count + .disk_count)" +
 		if .manual then " manual" else "" end] | sort | join(", ")'
 }
 incidents_since() { # MICROSECONDS
-	ctl history --json | jq -r --argjson since "$1" '[.incidents[] | select(.start_us >= $since) |
+	ctl history --json | jq -r --argjson since "$1" '[.incidents[] | select(.start_us >= $since) | '"$not_cable"' |
 		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code)" +
 		if .end_us then "" else " open" end] | sort | join(", ")'
 }
@@ -153,31 +153,38 @@ remain() { # EXPECTED: for longer than two login timeouts
 		are_problems "$1" || return
 	done
 }
-is_selected() { [[ $selected = '  ' || $selected == *" $1 "* ]]; } # FAULT
-row() { # FAULT EXPECTED: the kind, object, cause, effect on I/O and number of maps of each problem
+row() { # FAULT EXPECTED: the kind, object, cause, effect on I/O and number of volumes of each problem
 	local began_us=${EPOCHREALTIME/./}
-	is_selected "$1" || return 0
+	select_row "$1" || return 0
+	! is_variant deep || start_deep_queue "$1" "$(device_of 11)" mixed
 	"fault_$1" on >&2
 	check "$1: the status reports $2" become "$2" && check "$1: that does not change" remain "$2"
 	ctl status | tee "$work/status" >&2
 	equals "$1: no hint removes anything" "$(grep -cE 'purge|remove |--force' "$work/status")" 0
 	"fault_$1" off >&2
 	check "$1: the problem ends with the fault" become "" || exit
+	end_deep_queue "$1" "$([[ $2 != *" fails "* ]] || echo may-fail)"
 	nap 95 # the incidents are closed, so the next fault does not continue them
 	ctl history --since 10min >&2
 	equals "$1: each problem was one incident, which is no longer open" "$(incidents_since "$began_us")" \
 		"$(sed -E 's/ [a-z]+ [0-9]+( manual)?(,|$)/\2/g' <<<"$2")"
+	check_cable "$1" || { plug_cable && pull_cable; }
 }
 log_in_to_all() {
 	local k
-	for k in 1 2 3 4; do ctl portal add "${portals[k]}" || return; done
-	ctl login "$iqn" --persistent "${credentials[@]}" <<<first-secret && become "" && json_matches 0 '.counts.paths_usable == 48' ctl status
+	for k in "${groups[@]}"; do ctl portal add "${portals[k]}" || return; done
+	ctl login "$iqn" --persistent "${credentials[@]}" <<<first-secret && become "" &&
+		json_matches 0 ".counts.paths_usable == 12 * ${#groups[@]}" ctl status
 }
-reset_host() { ctl logout --all --force >&2 && end_pathd && dmsetup remove_all && rm -r "$pathd_state"; }
+log_in_to_one() { # ADDRESS
+	ctl portal add "$1" && ctl login "$iqn" --portal "$1" --persistent "${credentials[@]}" <<<first-secret && become "" &&
+		json_matches 0 '[.paths[] | select(.map == "")] | length == 12' ctl path list
+}
+reset_host() { plug_cable && ctl logout --all --force >&2 && end_pathd && dmsetup remove_all && rm -r "$pathd_state"; }
 
 # ---- LIO ----
 
-network 2
+if is_variant cable; then network 3; else network 2; fi
 in_target ip address add 10.0.1.3/24 dev t1
 in_target ip address add 10.0.2.3/24 dev t2
 ip link add spare type veth peer name spare-peer
@@ -186,13 +193,42 @@ ip link set spare up && ip link set spare-peer up
 create_backing 16 # without udev, whose work on 60 devices would take most of the time
 load_modules sd_mod && dmsetup mknodes
 for disk in "${disks[@]::11}"; do lio_disk "$disk" 16; done
+! is_variant deep || load_healthy_backing
 lio_block_disk b1 /dev/mapper/backing
-lio_target "$iqn" 4 "${disks[@]}"
-for k in 3 4; do lio_no_portal $k "10.0.$k.2" && lio_portal $k "${portals[k]}"; done
+lio_target "$iqn" ${#groups[@]} "${disks[@]}"
+for k in "${groups[@]:2}"; do lio_no_portal $k "10.0.$k.2" && lio_portal $k "${portals[k]}"; done
 for lun in "${!disks[@]}"; do lio_port_groups "${disks[lun]}" "$lun"; done
-set_secret off 1 2 3 4
-start_pathd
-check "12 maps have 4 paths each" log_in_to_all || exit
+set_secret off "${groups[@]}"
+start_pathd - < <(plain_conf)
+
+# With one session, each fault stops the I/O, and a fault of the network cannot be told from one of the portal.
+if is_variant plain; then
+	check "12 LUNs are plain disks" log_in_to_one 10.0.2.3 || exit
+	disk=$(disk_of 11)
+	echo "0 8 linear /dev/$disk 0" | dmsetup create user # it holds the disk as LVM would
+	row carrier "interface i2 no-carrier stalled 12"
+	row interface_down "interface i2 interface-down stalled 12"
+	row address "interface i2 address-removed stalled 12"
+	row route "interface i2 no-network stalled 12"
+	row default_route "interface i2 route-changed stalled 12"
+	row same_subnet "interface i2 route-changed stalled 12"
+	row switch "portal 10.0.2.3 timed-out stalled 12"
+	row frozen "portal 10.0.2.3 target-unresponsive stalled 12"
+	row portal_address "portal 10.0.2.3 timed-out stalled 12"
+	row portal_stopped "portal 10.0.2.3 connection-refused stalled 12"
+	row chap "portal 10.0.2.3 login-unauthenticated stalled 12"
+	row access_list "portal 10.0.2.3 login-not-allowed stalled 12"
+	row array_and_restart "portal 10.0.2.3 timed-out stalled 12"
+	row unmapped "disk $disk lun-unmapped fails 1"
+	row offline "disk $disk path-failed fails 1"
+	row disk_error "disk $disk io-failed fails 1"
+	row disk_hung "disk $disk io-stalled stalled 1"
+	check_selected_rows
+	exit
+fi
+
+check "12 maps have ${#groups[@]} paths each" log_in_to_all || exit
+pull_cable
 
 row carrier "interface i2 no-carrier continues 12"
 row interface_down "interface i2 interface-down continues 12"
@@ -217,13 +253,13 @@ row takeover "controller 17 port-group-unavailable continues 12"
 row controller "controller 17 timed-out continues 12"
 row array "target $iqn timed-out stalled 12"
 row array_and_restart "target $iqn timed-out stalled 12"
-row unmapped "map $(map_of 5) lun-unmapped continues 1"
-[ "$plane" = engine ] || row offline "map $(map_of 3) disk-offline continues 1"
+row unmapped "map $(map_of 11) lun-unmapped continues 1"
+[ "$plane" = engine ] || row offline "map $(map_of 11) disk-offline continues 1"
 row disk_error "map $(map_of 11) path-failed stalled 1"
 # The engine times out and logs in again, which LIO blocks for the whole target.
 [ "$plane" = engine ] || row disk_hung "map $(map_of 11) io-stalled stalled 1"
 row slow "portal 10.0.2.3 path-slow continues 12"
-row path_disabled "map $(map_of 3) path-disabled continues 1 manual"
+row path_disabled "map $(map_of 11) path-disabled continues 1 manual"
 row two "interface i2 no-carrier continues 12, portal 10.0.1.3 connection-refused continues 12"
 row one_portal "map mpath12 fewer-paths null 1 manual"
 ! is_selected one_portal || lio_no_lun 2 12
@@ -236,6 +272,7 @@ if is_selected fence; then
 	reset_host && start_a && start_node b 2
 	check "both nodes log in" eval 'log_in_to_all && on b log_in_to_all' || exit
 	check "node a joins" become ""
+	pull_cable
 	row fence "node  128 fails 12 manual"
 	end_node b
 fi
@@ -249,8 +286,10 @@ if [ "$plane" = engine ] && is_selected pool; then
 	credentials=()
 	spawn scripted.log nsenter --net=/run/netns/tgt "$PATHD_SOURCE/tests/targets/scripted/scripted-target" \
 		--control "$work/scripted" --name "$iqn" $(printf -- '--port %s:3260 ' "${portals[@]:1}") \
-		$(for lun in {0..11}; do echo "--lun $lun=thin$lun,1048576"; done)
+		$(for lun in {0..11}; do echo "--lun $lun=thin$lun,8388608"; done) "${deep_script[@]}"
 	wait_until 10 test -S "$work/scripted" && start_pathd - </dev/null
-	check "12 thin LUNs have 4 paths each" log_in_to_all || exit
+	check "12 thin LUNs have ${#groups[@]} paths each" log_in_to_all || exit
+	pull_cable
 	row pool "map  lun-out-of-space fails 12"
 fi
+check_selected_rows

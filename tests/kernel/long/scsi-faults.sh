@@ -2,15 +2,14 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # One table of SCSI faults, with the same expectations for both data planes. Two gateways present two LUNs.
 # The faults affect LUN 1 on gateway 1, whose path is the active one. Each row gets a new daemon with default timers.
-# Usage: scsi-faults.sh kernel|engine [ROW…]
+# Usage: scsi-faults.sh kernel|engine [--deep|--plain|--cable] [ROW…]; see ../variants.sh
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
+. "$kernel_lib/variants.sh" "$@"
 needs jq qemu-io
 checks_timeout_factor=1
-plane=$1
-shift
-selected=" $* " unknown=" $* "
-pathd_options=(--plane "$plane")
+gateways=(1 2)
+! is_variant cable || gateways+=(3)
 scripted=$PATHD_SOURCE/tests/targets/scripted/scripted-target
 
 gateway() { # "K…" COMMAND…; Perl starts much faster than `scripted-target --send`
@@ -53,6 +52,7 @@ end_fault() {
 #   lio                   the vendor is LIO, so path checks include a read while there is a load
 #   check-reads           verify-with = read
 #   deadline              no-path-timeout is 30 s
+# The deep queue is additional to the load, and has the same direction. If LUN 1 is idle, it uses LUN 0.
 
 more_luns=()
 for lun in {2..8}; do more_luns+=("add $lun unit-$lun 1048576"); done
@@ -74,38 +74,69 @@ start_load() { # read|write
 	qemu-io -t none -i native -f raw "$device" <"$work/load" >"$work/load.log" 2>&1 &
 	load_pid=$!
 }
-set_up() {
-	local vendor=EXAMPLE path
+start_loads() {
+	local other
+	if has reads; then
+		start_load read && start_deep_queue "$name" "$volume" read
+	elif has writes; then
+		start_load write && start_deep_queue "$name" "$volume" write
+	elif is_variant deep; then
+		other=$(ctl path list --json | jq -r 'first(.paths[] | select(.lun == 0)).map')
+		start_deep_queue "$name" "$(map_device "$other")" mixed
+	fi
+	nap 5
+}
+start_host() {
+	local vendor=EXAMPLE k
 	! has lio || vendor=LIO-ORG
-	gateway "1 2" "vendor 1 $vendor" "unset tpgs" "unset alua"
-	! has adopted || gateway "1 2" "${more_luns[@]}"
-	! has alua || { set_alua 1 0 && set_alua 2 1; }
+	gateway "${gateways[*]}" "vendor 1 $vendor" "unset tpgs" "unset alua"
+	! has adopted || gateway "${gateways[*]}" "${more_luns[@]}"
+	! has alua || for k in "${gateways[@]}"; do set_alua "$k" $((k > 1)); done
 	{
 		printf '[map]\npolicy = failover\n'
 		! has deadline || echo "no-path-timeout = 30s"
 		! has check-reads || echo "verify-with = read"
+		plain_conf
 	} >"$work/pathd.conf"
 	start_pathd
-	log_in 2 --persistent || return
+}
+set_up_disk() {
+	start_host
+	log_in 1 --persistent || return
+	nap 15
+	map=$(path_field 1 .device)
+	volume=/dev/$map device=/dev/$map
+	[ -z "$(path_field 1 .map)" ]
+}
+set_up_map() {
+	local path
+	start_host
+	log_in ${#gateways[@]} --persistent || return
 	! has adopted || { nap 20; end_pathd; start_pathd; }
 	nap 15
+	pull_cable
 	read -r map path <<<"$(path_field 2 '"\(.map) \(.name)"')"
-	device="nbd+unix:///?socket=$pathd_run/nbd/$map.sock"
-	[ "$plane" = engine ] || device=/dev/$(map_field "$map" device)
+	volume=$(map_device "$map")
+	device=$(qemu_device "$volume")
 	ctl path fail "$path" && ctl path reinstate "$path" || return
 	! has unused || ctl policy set "$map" failover --preferred "$path" || return
 	! has marginal || make_marginal || return
 	! has standby || set_alua 2 2
-	! has reads || start_load read
-	! has writes || start_load write
-	nap 5
+}
+uses_expected_gateway() {
 	if has unused; then [ "$(path_field 2 .in_use)" = true ]; else [ "$(path_field 1 .in_use)" = true ]; fi
 }
 begin_row() { # NAME FAULT SITUATION
 	name=$1 situation=$3 load_pid=''
-	[[ $selected = '  ' || $selected == *" $name "* ]] || return
-	unknown=${unknown/ $name / }
-	check "$name: the map uses the expected gateway" set_up || exit
+	select_row "$name" || return
+	if is_variant plain; then
+		check "$name: the LUN is a plain disk" set_up_disk || exit
+		start_loads
+	else
+		check "$name: the LUN has a map" set_up_map || exit
+		start_loads
+		check "$name: the map uses the expected gateway" uses_expected_gateway || exit
+	fi
 	began_us=${EPOCHREALTIME/./}
 	: >"$work/errors"
 	"fault_$2"
@@ -115,17 +146,20 @@ end_row() { # CAUSE
 	end_fault
 	ended_us=${EPOCHREALTIME/./}
 	check "$name: everything recovers" recovers
+	end_deep_queue "$name" "$(! has deadline || echo may-fail)"
 	check_incidents "$@"
+	check_cable "$name"
 	[ -z "$load_pid" ] || { kill "$load_pid" && wait "$load_pid"; }
+	plug_cable
 	ctl logout --all --force >&2 && end_pathd && dmsetup remove_all && rm -r "$pathd_state" || exit
-	! has adopted || gateway "1 2" "remove "{2..8}
+	! has adopted || gateway "${gateways[*]}" "remove "{2..8}
 }
 
 # ---- the checks ----
 
 # Prints the causes in the status, except those that follow from the situation.
 causes() {
-	ctl status --json | jq -r '[.problems[] | .cause // .event] - ["path-marginal", "carrier-flapping"] |
+	ctl status --json | jq -r '[.problems[] | '"$not_cable"' | .cause // .event] - ["path-marginal", "carrier-flapping"] |
 		unique | .[0] //= "none" | join(",")'
 }
 verdict() { echo "$(path_field 1 '"\(.state) (\(.reason))"') $(causes)"; }
@@ -153,7 +187,7 @@ remains() { # VERDICT [INTERVAL]: for longer than two command timeouts
 check_incidents() { # CAUSE
 	nap 30
 	ctl history >&2
-	ctl history --json | jq --argjson began "$began_us" '[.incidents[] | select(.start_us >= $began - 1e6) |
+	ctl history --json | jq --argjson began "$began_us" '[.incidents[] | select(.start_us >= $began - 1e6) | '"$not_cable"' |
 		.name = (.cause // .event // "unknown")]' >"$work/incidents.json"
 	equals "$name: the history has the cause" "$(jq -r 'map(.name) | .[0] //= "none" | join(",")' \
 		"$work/incidents.json")" "$1"
@@ -186,10 +220,11 @@ path_row() { # NAME FAULT SITUATION STATE SECONDS CAUSE
 	equals "$name: the state and the cause after $5 s" "${found/ (*)/}" "$4 $6"
 	if [ "$4" = up ]; then
 		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
-		equals "$name: no stall is reported" "$(map_field "$map" stats.stalls)" 0
+		is_variant plain || equals "$name: no stall is reported" "$(map_field "$map" stats.stalls)" 0
 	else
 		check "$name: the state, its reason and the cause remain" remains "$found"
-		! has adopted || equals "$name: no connection was dropped" "$(ctl session list --json | jq '[.sessions[].drops] | add')" 0
+		! has adopted || equals "$name: no connection was dropped" "$(ctl session list --json |
+			jq '[.sessions[] | select(.portal != "10.0.3.2:3260").drops] | add')" 0
 	fi
 	has idle || equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
 	end_row "$6"
@@ -250,15 +285,41 @@ request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE
 	end_row "${7:-path-failed}"
 }
 
+# A plain disk has no other path, so its requests wait or fail. One problem reports that for as long as it lasts.
+disk_row() { # NAME FAULT SITUATION SECONDS CAUSE stalled|fails
+	begin_row "$@" || return 0
+	nap "$4"
+	for _ in 1 2; do
+		equals "$name: the status reports the disk" "$(ctl status --json |
+			jq -r '[.problems[] | "\(.disks | join(" ")) \(.cause // .event) \(.io)"] | join(", ")')" "$map $5 $6"
+		nap 10
+	done
+	equals "$name: the effect on the requests" "$(grep -q failed "$work/load.log" && echo fails || echo stalled)" "$6"
+	end_row "$5"
+}
+
 # ---- the table ----
 
-network 2
+network ${#gateways[@]}
 load_modules sd_mod dm-mod
-for k in 1 2; do
+for k in "${gateways[@]}"; do
 	spawn "gateway$k.log" nsenter --net=/run/netns/tgt "$scripted" --name "$iqn" --control "$work/gateway$k" \
-		--port "10.0.$k.2:3260" --tag $k --set window=32 --lun 0=unit-0,4194304 --lun 1=unit-1,4194304
+		--port "10.0.$k.2:3260" --tag "$k" --set window=32 "${deep_script[@]}" --lun 0=unit-0,8388608 --lun 1=unit-1,8388608
 	check "gateway $k starts" wait_until 60 test -S "$work/gateway$k" || exit
 done
+
+if is_variant plain; then
+	path_row late-idle          late            idle   up 150 none
+	path_row late               late            reads  up 150 none
+	disk_row hung               hung            reads  10 io-stalled stalled
+	disk_row busy               busy            reads  10 io-stalled stalled
+	disk_row no-backend         no_backend      reads  10 io-failed  fails
+	disk_row write-not-ready    write_not_ready writes 10 io-failed  fails
+	request_row read-error      read_error      idle   read  0 5 lun-medium-error
+	request_row full            full            idle   write 0 5 lun-out-of-space
+	check_selected_rows
+	exit
+fi
 
 path_row standby            none        writes,alua,standby up     100 none
 path_row late-idle          late        idle                up     150 none
@@ -287,4 +348,4 @@ request_row full            full            idle           write  0   5 lun-out-
 request_row write-error     write_error     reads,deadline write  0 120 $([ "$plane" = kernel ] || echo lun-medium-error)
 request_row write-not-ready write_not_ready reads,deadline write 25 120
 
-equals "all selected rows exist" "${unknown// /}" ""
+check_selected_rows

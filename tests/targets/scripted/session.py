@@ -227,8 +227,19 @@ class Session:
         if handler is None:
             raise login.Refused(f"opcode {pdu.opcode:#x}")
         await self.write_slowly(pdu)
-        self.after(self.writes_ahead_of(pdu), pdu.itt, lambda: handler(pdu))
+        if self.must_seek(pdu):
+            self.defer(pdu.itt, self.seek(pdu))
+        else:
+            self.after(self.writes_ahead_of(pdu), pdu.itt, lambda: handler(pdu))
         await self.writer.drain()
+
+    def must_seek(self, pdu):
+        move = self.portal_script("seek_ms", 0) and pdu.opcode == 0x01 and scsi.transfer(pdu.header[32:48])
+        return move and move[1] >= self.portal_script("seek_from", 0)
+
+    async def seek(self, pdu):
+        await asyncio.sleep(self.portal_script("seek_ms", 0) / 1000)
+        self.after(self.writes_ahead_of(pdu), pdu.itt, lambda: self.on_command(pdu))
 
     def writes_ahead_of(self, pdu):
         is_command = pdu.opcode == 0x01
