@@ -77,7 +77,7 @@ pull_cable() {
 plug_cable() {
 	is_variant cable || return 0
 	fault carrier off 3
-	nap 160 # its incident is closed, and the next loss of the carrier does not count as flapping
+	nap 20
 }
 check_cable() { # ROW: fails if the cable's incident is wrong, which it then remains
 	local found expected="no-carrier, open, I/O continues, 0 errors, 0 ms"

@@ -4,6 +4,7 @@
 # The faults affect LUN 1 on gateway 1, whose path is the active one. Each row gets a new daemon with default timers.
 # Usage: scsi-faults.sh kernel|engine [--deep|--plain|--cable] [ROW…]; see ../variants.sh
 kernel_virtual_time=yes
+export PATHD_VIRTUAL_SECONDS=21600
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/variants.sh" "$@"
 needs jq qemu-io
