@@ -379,7 +379,9 @@ static bool cannot_identify_luns(const struct nexus *nexus)
 		if (!path->dsm.has_lun && path->dsm.reason != DSM_PATH_REASON_LUN_GONE &&
 		    path_state(path) == MANAGER_PATH_FAILED)
 			return true;
-	return nexus->scan.state == SCAN_UNLISTED && luns_can_be_listed(nexus);
+	/* The first scan can time out before the kernel's ping shows that an adopted session is dead. */
+	return nexus->scan.state == SCAN_UNLISTED && luns_can_be_listed(nexus) &&
+	       nexus->scan.failures.attempts > 1;
 }
 
 /* Returns the problem of a session that lacks a path, or NULL if the target has unmapped the LUN. */

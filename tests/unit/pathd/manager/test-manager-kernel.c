@@ -722,6 +722,20 @@ static void failing_scans_back_off_and_are_one_problem(void **state)
 	assert_int_equal(problem_count(fixture), 0);
 }
 
+static void one_failed_scan_of_an_adopted_session_is_not_blamed_on_its_luns(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+	fixture->lists_lost = 1000;
+	fixture_restart(fixture);
+	run_for_seconds(fixture, 4);
+	assert_int_equal(count_events_of(fixture, EVENT_LUN_SCAN_FAILED), FIXTURE_PORTALS);
+	assert_string_equal(problem_field(fixture, 0, "cause"), "path-not-ready");
+	run_for_seconds(fixture, 4);
+	assert_string_equal(problem_field(fixture, 0, "cause"), "path-failed");
+}
+
 static void map_is_not_ok_until_it_has_a_device(void **state)
 {
 	struct fixture *fixture = *state;
@@ -1302,6 +1316,7 @@ int main(void)
 		KERNEL_ROW(map_load_error_is_reported_once_per_table),
 		KERNEL_ROW(repeated_repairs_are_one_problem),
 		KERNEL_ROW(failing_scans_back_off_and_are_one_problem),
+		KERNEL_ROW(one_failed_scan_of_an_adopted_session_is_not_blamed_on_its_luns),
 		KERNEL_ROW(map_that_fails_to_load_is_not_ok),
 		KERNEL_ROW(map_is_not_ok_until_it_has_a_device),
 		KERNEL_ROW(status_reports_second_user_while_it_exists),
