@@ -323,16 +323,28 @@ static void restore(void *owner, const char *key, const char *value)
 
 /* ---- conditions ---- */
 
+/* For example, each stopped file system on a volume has its own report. */
+static bool shares_condition(const struct manager *manager, const struct report *report)
+{
+	const struct report *other;
+
+	list_for_each(other, &manager->maps->volume_reports->all, node)
+		if (other != report && other->map_id == report->map_id &&
+		    other->path_id == report->path_id &&
+		    kinds[other->content.kind].condition == kinds[report->content.kind].condition)
+			return true;
+	return false;
+}
+
 static void withdraw_condition(struct manager *manager, struct report *report)
 {
-	const enum condition_kind kind = kinds[report->content.kind].condition;
 	struct map *map = map_by_id(manager, report->map_id);
 	struct path *path = report->path_id ? path_find(manager, report->path_id) : NULL;
+	struct event_origin *origin = map ? &map->origin : path ? &path->origin : NULL;
 
-	if (map)
-		condition_withdraw(&map->origin, kind, REPORTER_VOLUME_REPORT);
-	if (path)
-		condition_withdraw(&path->origin, kind, REPORTER_VOLUME_REPORT);
+	if (origin && !shares_condition(manager, report))
+		condition_withdraw(origin, kinds[report->content.kind].condition,
+				   REPORTER_VOLUME_REPORT);
 	report->map_id = report->path_id = 0;
 }
 
