@@ -180,6 +180,8 @@ manager_fixture = static_library(
 foreach name : [
   'manager',
   'manager-missing-sessions',
+  'manager-path-checks',
+  'manager-stall-causes',
   'manager-attributes',
   'manager-crash',
   'manager-devices',
@@ -236,6 +238,28 @@ test(
   suite : ['unit', 'manager'],
   timeout : 120,
 )
+manager_fixture_devices = static_library(
+  'manager-fixture-devices',
+  files('manager/manager-fixture-devices.c'),
+  dependencies : [manager_dep, cmocka_dep],
+).extract_all_objects(recursive : false)
+foreach name, link_args : {'manager-io-errors' : ['-Wl,--wrap=map_suspect_keys'], 'manager-volume-reports' : []}
+  test(
+    name,
+    executable(
+      'test-' + name,
+      files('manager/test-' + name + '.c'),
+      objects : [manager_fixture, manager_fixture_devices],
+      dependencies : [manager_dep, virtual_time_dep, cmocka_dep],
+      link_args : [
+        '-Wl,--wrap=block_device_id,--wrap=block_file_system_id,--wrap=block_visit_lower',
+        '-Wl,--wrap=disk_find_user,--wrap=deleted_disk_has_user,--wrap=lseek64',
+      ] + link_args,
+    ),
+    suite : ['unit', 'manager'],
+    timeout : 120,
+  )
+endforeach
 test(
   'manager-shortage',
   executable(
@@ -398,6 +422,13 @@ test(
   'sessions',
   executable('test-sessions', files('kernel/test-sessions.c'),
     dependencies : [kernel_sessions_dep, virtual_time_dep, cmocka_dep]),
+  suite : ['unit', 'kernel'],
+)
+
+test(
+  'netlink-hold',
+  executable('test-netlink-hold', files('../../../pathd/kernel/netlink/hold.c', 'kernel/test-netlink-hold.c'),
+    dependencies : [netlink_codec_dep, systemd_dep, cmocka_dep]),
   suite : ['unit', 'kernel'],
 )
 
