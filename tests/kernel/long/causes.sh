@@ -117,7 +117,10 @@ fault_slow() {
 fault_path_disabled() { ctl path "$(either "$1" fail reinstate)" 1:11; }
 fault_two() { fault_carrier "$1" && fault_firewall_reject "$1"; }
 fault_pool() {
-	local lun
+	local lun opcode
+	if is_variant deep && [ "$1" = on ]; then # successful writes would end the alert
+		for opcode in 2a 8a; do scripted fault 11 $opcode -1 02 7 27 07; done
+	fi
 	for lun in {0..11}; do
 		scripted $(either "$1" "fault $lun any -1 02 7 27 07 128 135" "heal $lun")
 		io "$lun" "write 64k 4k"
