@@ -73,11 +73,13 @@ pull_cable() {
 	cable_pulled_us=${EPOCHREALTIME/./}
 	fault carrier on 3
 	nap 160 # the history no longer expects effects of this fault
+	return 0 # not the status of nap
 }
 plug_cable() {
 	is_variant cable || return 0
 	fault carrier off 3
 	nap 20
+	return 0
 }
 check_cable() { # ROW: fails if the cable's incident is wrong, which it then remains
 	local found expected="no-carrier, open, I/O continues, 0 errors, 0 ms"

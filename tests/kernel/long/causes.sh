@@ -171,7 +171,7 @@ row() { # FAULT EXPECTED: the kind, object, cause, effect on I/O and number of v
 	ctl history --since 10min >&2
 	equals "$1: each problem was one incident, which is no longer open" "$(incidents_since "$began_us")" \
 		"$(sed -E 's/ [a-z]+ [0-9]+( manual)?(,|$)/\2/g' <<<"$2")"
-	check_cable "$1" || { plug_cable && nap 140 && pull_cable; } # the next row gets a new incident
+	check_cable "$1" || { plug_cable; nap 140; pull_cable; } # the next row gets a new incident
 }
 log_in_to_all() {
 	local k
