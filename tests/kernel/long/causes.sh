@@ -204,7 +204,7 @@ for lun in "${!disks[@]}"; do lio_port_groups "${disks[lun]}" "$lun"; done
 set_secret off "${groups[@]}"
 start_pathd - < <(plain_conf)
 
-# With one session, each fault stops the I/O, and a fault of the network cannot be told from one of the portal.
+# With one session, each fault stops the I/O, and a silent network looks like a silent portal.
 if is_variant plain; then
 	check "12 LUNs are plain disks" log_in_to_one 10.0.2.3 || exit
 	disk=$(disk_of 11)

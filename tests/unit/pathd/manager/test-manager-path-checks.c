@@ -139,7 +139,7 @@ static void requested_wwid_check_sends_only_the_pages_once(void **state)
 	expect_sent("t");
 }
 
-static void lun_without_a_serial_page_is_not_asked_for_it(void **state)
+static void check_omits_a_page_that_the_lun_lacks(void **state)
 {
 	struct fixture *fixture = logged_in(state, NO_PERIODIC_CHECKS);
 
@@ -383,7 +383,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(check_reads_the_wwid_only_when_that_is_due),
 		ROW(requested_wwid_check_sends_only_the_pages_once),
-		ROW(lun_without_a_serial_page_is_not_asked_for_it),
+		ROW(check_omits_a_page_that_the_lun_lacks),
 		ROW(read_follows_the_other_commands),
 		ROW(standby_path_gets_no_read),
 		ROW(non_optimized_path_gets_a_read),
