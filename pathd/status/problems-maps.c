@@ -29,7 +29,8 @@ struct map_case {
 	const struct session_findings *findings;
 	const struct map *map;
 	struct problem_effect effect;
-	bool explained; /* some problem includes it */
+	uint64_t stopped_us; /* its I/O has waited or failed since then at the latest; 0: it has not */
+	bool explained;      /* some problem includes it */
 };
 
 /* ---- effects ---- */
@@ -67,11 +68,42 @@ static bool stall_follows_from_failed_path(const struct map *map)
 	return waits_for_failover || waits_on_failed_path || retries_failed_commands(map);
 }
 
+/* Returns 0 if the session is not down. After a restart, at first only the note has that time. */
+static uint64_t lost_us_of(const struct nexus *nexus)
+{
+	return nexus->presence.lost_us ?: notes_lost_us(nexus);
+}
+
+/* I/O has continued without such a session, so something else has stopped it at @stopped_us. */
+static bool was_lost_long_before(const struct nexus *nexus, uint64_t stopped_us)
+{
+	const uint64_t lost_us = stopped_us != 0 ? lost_us_of(nexus) : 0;
+
+	return lost_us != 0 && lost_us + SETTLED_US < stopped_us;
+}
+
+static uint64_t stalled_since_us(const struct map *map)
+{
+	return wall_clock_us() - map->status.stall.now.longest_ms * 1000ULL;
+}
+
+static bool lacks_only_long_lost_paths(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (!path_is_healthy(path) &&
+		    !was_lost_long_before(path->nexus, stalled_since_us(map)))
+			return false;
+	return map->status.absent_count == 0;
+}
+
 bool map_stall_is_explained(const struct map *map)
 {
 	if (map->status.state == MANAGER_MAP_QUEUEING)
 		return true;
-	return map->status.state == MANAGER_MAP_DEGRADED && stall_follows_from_failed_path(map);
+	return map->status.state == MANAGER_MAP_DEGRADED && stall_follows_from_failed_path(map) &&
+	       !lacks_only_long_lost_paths(map);
 }
 
 static const char *common_interface(const struct map *map)
@@ -136,6 +168,14 @@ static void include_map(struct map_case *map_case, struct problem_draft *problem
 	map_case->explained = true;
 }
 
+/* include_long_lost_sessions() adds the others. */
+static void include_recent_session(struct map_case *map_case, const struct nexus *nexus,
+				   struct problem_draft *problem)
+{
+	if (!was_lost_long_before(nexus, map_case->stopped_us))
+		include_map(map_case, problem);
+}
+
 static void add_map_problem(struct map_case *map_case, struct problem_report report,
 			    const char *reason)
 {
@@ -194,8 +234,10 @@ static void add_reservation_problem(struct map_case *map_case)
 			? "run `pathctl pr join MAP` if the cluster still uses the LUN; otherwise run `pathctl pr retire MAP`; until then, fences fail"
 			: hints[state];
 
-	if (state == DSM_RESERVATION_STATE_FENCED)
-		return; /* problems.c reports this once for all maps */
+	if (state == DSM_RESERVATION_STATE_FENCED) {
+		map_case->explained = true; /* problems.c reports this once for all maps */
+		return;
+	}
 	if (reservation_old_user(map_case->map))
 		hint = "this node joins the LUN when that user has stopped, or after a reboot";
 	if (reservation_requires_reboot(map_case->map->reservation))
@@ -436,7 +478,8 @@ static void add_lost_paths(struct map_case *map_case)
 	if (lost.count > 0)
 		list_for_each(nexus, &map->manager->maps->nexuses, node)
 			if (map_expects_path_of(map, nexus) && !map_has_path_of(map, nexus)) {
-				include_map(map_case, explain_lost_path(map_case, nexus));
+				include_recent_session(map_case, nexus,
+						       explain_lost_path(map_case, nexus));
 				replacement = replacement ?: find_replacement(map, nexus);
 			}
 	if (!lost.unmapped_at || (replacement && add_unclaimed(map_case, replacement)))
@@ -572,29 +615,54 @@ static void add_fewer_paths(struct problem_list *list, const struct map *map)
 			&effect);
 }
 
-/* Returns whether the session of @path was lost long before the stall of a map that has other paths. */
-static bool predates_stall(const struct map_case *map_case, const struct path *path)
+static bool lacks_path_of(const struct map *map, const struct nexus *nexus)
 {
-	const uint64_t lost_us = path->nexus->presence.lost_us;
-	const uint64_t stall_us = map_case->map->status.stall.now.longest_ms * 1000ULL;
-
-	if (map_case->effect.io != PROBLEM_IO_STALLED || map_case->effect.usable_paths == 0)
-		return false;
-	return lost_us != 0 && lost_us + SETTLED_US + stall_us < wall_clock_us();
+	return map_awaits_first_login(map, nexus) ||
+	       (map_expects_path_of(map, nexus) && !map_has_path_of(map, nexus));
 }
 
-/* Such sessions have no part in a stall that another problem of the map explains. */
+/* Without a usable path, I/O has stopped with the loss of the last one. */
+static uint64_t find_stopped_us(const struct map_case *map_case)
+{
+	const struct map *map = map_case->map;
+	const struct nexus *nexus;
+	const struct path *path;
+	uint64_t last_us = 0;
+
+	if (map_case->effect.io < PROBLEM_IO_STALLED)
+		return 0;
+	if (has_own_problem(map) || map_case->effect.usable_paths > 0)
+		return stalled_since_us(map);
+	list_for_each(path, &map->paths, in_map)
+		last_us = MAX_OF(last_us, lost_us_of(path->nexus) ?: path->since_us);
+	if (map->status.absent_count > 0)
+		list_for_each(nexus, &map->manager->maps->nexuses, node)
+			if (lacks_path_of(map, nexus))
+				last_us = MAX_OF(last_us, lost_us_of(nexus) ?: nexus->since_us);
+	return last_us;
+}
+
+/* Their problems get the map without its stall or its errors, if another problem has those. */
 static void include_long_lost_sessions(struct map_case *map_case)
 {
+	const struct map *map = map_case->map;
 	struct map_case harmless = *map_case;
+	struct map_case *chosen = map_case->explained ? &harmless : map_case;
+	const struct nexus *nexus;
 	const struct path *path;
 
-	harmless.effect.io = PROBLEM_IO_CONTINUES;
-	strcpy(harmless.effect.io_text, "I/O continues");
-	list_for_each(path, &map_case->map->paths, in_map)
-		if (predates_stall(map_case, path))
-			include_map(harmless.explained ? &harmless : map_case,
-				    session_problem(map_case->findings, path->nexus));
+	if (map_case->stopped_us == 0)
+		return;
+	harmless.effect.io = PROBLEM_IO_UNKNOWN;
+	harmless.effect.io_text[0] = '\0';
+	list_for_each(path, &map->paths, in_map)
+		if (was_lost_long_before(path->nexus, map_case->stopped_us))
+			include_map(chosen, session_problem(map_case->findings, path->nexus));
+	if (map->status.absent_count > 0)
+		list_for_each(nexus, &map->manager->maps->nexuses, node)
+			if (was_lost_long_before(nexus, map_case->stopped_us) &&
+			    lacks_path_of(map, nexus))
+				include_map(chosen, session_problem(map_case->findings, nexus));
 }
 
 /* @owner: a map_case with the list and the findings */
@@ -615,27 +683,29 @@ static void examine_map(void *owner, const struct map *map)
 	if (!unusable && !degraded && !has_failing_command && !map_case->findings)
 		return;
 	map_case->effect = map_effect(map);
+	map_case->stopped_us = find_stopped_us(map_case);
 	if (unusable)
 		add_own_problem(map_case);
 	if (has_failing_command)
 		add_failing_command(map_case);
 	list_for_each(path, &map->paths, in_map) {
-		if (!predates_stall(map_case, path))
-			include_map(map_case, session_problem(map_case->findings, path->nexus));
+		include_recent_session(map_case, path->nexus,
+				       session_problem(map_case->findings, path->nexus));
 		map_case->explained |= condition_is_active(&path->origin, CONDITION_PATH_MISMATCH);
 		if (degraded && map->status.state != MANAGER_MAP_NEW &&
 		    observe_path(map_case, path, &fault) != 0)
 			add_path_problem(map_case, path, &fault);
 	}
-	include_long_lost_sessions(map_case);
 	if (map->status.absent_count > 0)
 		list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
 			if (map_awaits_first_login(map, nexus))
-				include_map(map_case, session_problem(map_case->findings, nexus));
-	if (degraded) {
+				include_recent_session(map_case, nexus,
+						       session_problem(map_case->findings, nexus));
+	if (degraded)
 		add_lost_paths(map_case);
+	include_long_lost_sessions(map_case);
+	if (degraded)
 		add_remaining_problem(map_case);
-	}
 }
 
 static void examine_absent_map(struct map_case *map_case, const struct manager *manager,

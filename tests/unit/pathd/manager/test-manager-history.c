@@ -308,6 +308,20 @@ static void stall_during_a_steady_fault_is_a_separate_incident(void **state)
 	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
 }
 
+static void steady_fault_is_not_charged_with_a_later_outage(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 200);
+	take_down(fixture, 1);
+	take_down(fixture, 3);
+	take_down(fixture, 4);
+	run_s(fixture, 100);
+	assert_string_equal(field(fixture, "/0/io"), "continues");
+	assert_string_equal(field(fixture, "/1/io"), "stalled");
+}
+
 static void repeat_stalls(struct fixture *fixture, int times, uint32_t wait_ms,
 			  unsigned int pause_s)
 {
@@ -753,6 +767,7 @@ int main(void)
 		BOTH_PLANES(steady_fault_is_not_charged_with_a_stall),
 		BOTH_PLANES(steady_fault_is_not_charged_with_the_failover_of_another),
 		BOTH_PLANES(stall_during_a_steady_fault_is_a_separate_incident),
+		BOTH_PLANES(steady_fault_is_not_charged_with_a_later_outage),
 		BOTH_PLANES(short_stalls_add_up_to_one_incident),
 		KERNEL_ROW(short_stalls_of_a_plain_disk_add_up_too),
 		ENGINE_ROW(series_ends_after_10_minutes_without_a_stall),
