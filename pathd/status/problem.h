@@ -45,7 +45,7 @@ struct problem_sessions {
 	size_t count;
 	size_t down;          /* not logged in, or the kernel reports that the port has failed */
 	size_t without_error; /* iSCSI sessions whose last login has not failed */
-	size_t in_transition; /* in their first login attempt, or logging out */
+	size_t in_transition; /* in their first login attempt or probe, or logging out */
 };
 
 struct problem_volumes {

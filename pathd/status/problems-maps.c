@@ -431,6 +431,7 @@ static struct problem_draft *explain_lost_path(const struct map_case *map_case, 
 {
 	struct problem_draft *problem = session_problem(map_case->findings, nexus);
 	struct fault fault = { 0 };
+	struct problem_session session;
 	struct problem_report report;
 
 	if (problem || nexus->number == 0 || !*nexus->portal || nexus_has_listed_luns(nexus))
@@ -444,7 +445,11 @@ static struct problem_draft *explain_lost_path(const struct map_case *map_case, 
 	report = problem_report_of(PROBLEM_PORTAL, nexus->portal, &fault);
 	report.any_reason = true;
 	problem = problem_add(map_case->list, &report, "%s", fault.text);
-	problem_add_nexus(problem, nexus);
+	session = problem_session_of(nexus);
+	/* After a restart, this is the normal state of every session, and no incident. */
+	session.in_transition |= fault.cause == CAUSE_PATH_NOT_READY &&
+				 nexus->manager->adoption.running;
+	problem_add_session(problem, &session);
 	return problem;
 }
 

@@ -34,13 +34,14 @@ struct session_findings {
 	bool flaps[PLANE_SESSIONS_MAX];
 };
 
-void problem_add_nexus(struct problem_draft *problem, struct nexus *nexus)
+struct problem_session problem_session_of(struct nexus *nexus)
 {
 	const struct session *session = nexus_session(nexus);
 	const char *target = nexus_shown_target(nexus);
 	const bool is_first_attempt = session && !nexus->ever_connected &&
 				      session->retry.attempts == 0;
-	const struct problem_session affected = {
+
+	return (struct problem_session){
 		.id = nexus->id,
 		.target = target,
 		.portal = *nexus->portal ? nexus->portal : target,
@@ -48,6 +49,11 @@ void problem_add_nexus(struct problem_draft *problem, struct nexus *nexus)
 		.without_error = session && session->retry.fault.code == 0,
 		.in_transition = is_first_attempt || (session && !nexus->wanted),
 	};
+}
+
+void problem_add_nexus(struct problem_draft *problem, struct nexus *nexus)
+{
+	const struct problem_session affected = problem_session_of(nexus);
 
 	problem_add_session(problem, &affected);
 }

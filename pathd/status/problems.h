@@ -33,6 +33,7 @@ bool session_only_flaps(const struct session_findings *findings, const struct ne
 /** Implements plane_events.packet_lost. */
 void session_problems_on_packet_loss(struct manager *manager);
 void problem_add_nexus(struct problem_draft *problem, struct nexus *nexus);
+struct problem_session problem_session_of(struct nexus *nexus);
 
 /* problems-maps.c */
 /** Adds each map to the problems that affect it, and the problems that no session explains. */
