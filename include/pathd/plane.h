@@ -167,17 +167,6 @@ struct plane_async {
 	uint16_t parameter3;
 };
 
-/* Our limits: packet loss is counted over the last two minutes. */
-#define PLANE_LOSS_PERIOD_MS 10000
-#define PLANE_LOSS_PERIODS 12
-
-/** The recent data packets of a session in both directions, while it was not congested. */
-struct plane_packet_loss {
-	uint64_t packets;
-	uint64_t lost;
-	uint32_t periods; /* a bit for each period with a loss; all sessions use the same bits */
-};
-
 struct plane_session_stats {
 	uint32_t nexus;    /* 0: not attached */
 	uint32_t inflight; /* commands */
@@ -201,7 +190,7 @@ struct plane_session_stats {
 	/* The recovery_tmo that another program had set when the connection failed; 0: none. */
 	uint32_t foreign_recovery_s;
 	uint32_t releasing_ms; /* iSER: time until released I/O has left, so that a login can follow */
-	struct plane_packet_loss packet_loss; /* zeroed if the data plane does not measure it */
+	uint64_t retransmissions; /* kernel data plane: TCP segments that this host has resent */
 };
 
 /* ---- existing sessions and SCSI ports ---- */
@@ -632,8 +621,6 @@ struct plane_events {
 	/** Like map_io_report(), for a disk after lun_release(). Called only during and after a stall. */
 	void (*disk_io_report)(void *owner, uint32_t session_id, uint64_t lun,
 			       const struct plane_io_report *report);
-	/** Optional. A session has lost its first packet of a period; see plane_packet_loss. */
-	void (*packet_lost)(void *owner);
 	/** A SCSI port appeared after open(). An adopted ->key has a new login: adopt it again. */
 	void (*nexus_found)(void *owner, const struct plane_found *found);
 	/** The LUNs of an adopted SCSI nexus, or the kernel's view of an iSCSI nexus, changed. */

@@ -7,20 +7,8 @@
 
 #include "pathd/iscsi-liveness.h"
 
-/** The counters wrap. Those that an old kernel lacks are 0. */
-struct tcp_packets {
-	uint32_t sent, received; /* segments with data */
-	uint32_t retransmitted;
-	uint32_t duplicates;   /* retransmissions that the peer had already received (D-SACK) */
-	uint32_t out_of_order; /* received */
-	uint32_t delay_us;     /* by how much the smoothed round-trip time exceeds its minimum */
-	uint32_t in_flight;
-	bool backlog; /* data is waiting to be sent */
-};
-
 struct tcp_status {
 	struct iscsi_tcp_sample send;
-	struct tcp_packets packets;
 	uint64_t received_bytes;
 	uint32_t received_ms_ago; /* time since data was last received */
 	uint32_t sent_ms_ago;     /* time since data was last sent or retransmitted */

@@ -68,8 +68,7 @@ struct netlink_sessions_events {
 /**
  * netlink_sessions_open - load iscsi_tcp and open the netlink sockets. May block. Returns 0 or a
  * negative errno in @fault.
- * @config: the event loop, and the manager's session_async() and packet_lost(), which are called
- *   directly
+ * @config: the event loop, and the manager's session_async(), which is called directly
  */
 int netlink_sessions_open(const struct plane_config *config,
 			  const struct netlink_sessions_events *events, void *owner,

@@ -70,12 +70,6 @@ static void on_session_lun_idle(void *owner, uint32_t session_id, uint32_t nexus
 		write_drain_on_lun_idle(session, nexus, lun);
 }
 
-static void on_packet_lost(void *owner)
-{
-	session_problems_on_packet_loss(owner);
-	history_sample_soon(owner);
-}
-
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
 	if (found->kind == PLANE_FOUND_SCSI)
@@ -300,7 +294,6 @@ const struct plane_events manager_plane_events = {
 	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
 	.session_lun_idle = on_session_lun_idle,
-	.packet_lost = on_packet_lost,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,

@@ -28,7 +28,6 @@ enum symptom {
 	SYMPTOM_CARRIER_FLAPS,
 	SYMPTOM_CLOSED_BY_TARGET, /* repeatedly, although the logins succeed */
 	SYMPTOM_FLAPS,            /* for any other reason */
-	SYMPTOM_PACKET_LOSS,
 	SYMPTOM_SLOW,
 	SYMPTOM_WINDOW_CLOSED,
 	SYMPTOM_NONE,

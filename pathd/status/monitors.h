@@ -18,8 +18,7 @@ struct old_files {
 /** The part of struct manager that status/ writes. */
 struct manager_monitors {
 	struct old_files old_files;
-	struct history *history;       /* NULL: no incidents are recorded */
-	uint64_t packet_loss_until_ms; /* after this time, no session has recent packet loss */
+	struct history *history; /* NULL: no incidents are recorded */
 };
 
 /* history/history.c */

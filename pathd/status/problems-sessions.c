@@ -6,7 +6,6 @@
 #include "base/cleanup.h"
 #include "diagnosis.h"
 #include "host/interface.h"
-#include "lossy-networks.h"
 #include "maps/health/health.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
@@ -23,7 +22,6 @@
 struct finding {
 	struct diagnosis diagnosis;
 	struct nexus *nexus;
-	struct network_use network;
 	struct fault fault; /* the observation */
 	uint64_t since_us;
 	char port_group[24]; /* "NUMBER MAP-ID" */
@@ -406,52 +404,6 @@ static void explain_by_other_login(struct finding *finding, const struct finding
 		}
 }
 
-void session_problems_on_packet_loss(struct manager *manager)
-{
-	manager->monitors->packet_loss_until_ms =
-		manager_now_ms(manager) + (uint64_t)PLANE_LOSS_PERIODS * PLANE_LOSS_PERIOD_MS;
-}
-
-static double percent_lost(const struct plane_packet_loss *loss)
-{
-	return 100.0 * (double)loss->lost / (double)MAX_OF(loss->packets, loss->lost);
-}
-
-/* Returns whether any session has got this symptom. */
-static bool observe_packet_loss(struct manager *manager, struct finding *all, size_t count)
-{
-	cleanup(freep) struct network_use **sorted = memory_new_array(count, sizeof(*sorted));
-	struct plane_packet_loss others;
-	bool any = false;
-
-	for (size_t i = 0; i < count; i++) {
-		struct plane_session_stats stats = { 0 };
-
-		manager->setup.plane_ops->session_stats(manager->plane, all[i].nexus->id, &stats);
-		all[i].network = (struct network_use){
-			.interface = all[i].diagnosis.objects[SCOPE_INTERFACE],
-			.portal = all[i].nexus->portal,
-			.loss = stats.packet_loss,
-		};
-		sorted[i] = &all[i].network;
-	}
-	others = find_lossy_networks(sorted, count);
-	for (struct finding *finding = all; finding < all + count; finding++) {
-		const struct network_use *network = &finding->network;
-
-		if (!network->is_lossy || finding->diagnosis.symptom < SYMPTOM_PACKET_LOSS)
-			continue;
-		finding->diagnosis.symptom = SYMPTOM_PACKET_LOSS;
-		fault_set_cause(
-			&finding->fault, CAUSE_PACKET_LOSS, -ENOTCONN,
-			"about %.1f%% of the packets%s%s are lost, but %.1f%% on the other networks",
-			percent_lost(&network->loss), *network->interface ? " through " : "",
-			network->interface, percent_lost(&others));
-		any = true;
-	}
-	return any;
-}
-
 /* Port group numbers are unique only within a LUN, so the first map identifies the array. */
 static void find_port_group(struct finding *finding)
 {
@@ -588,7 +540,7 @@ static struct session_findings *add_findings(struct problem_list *list, struct f
 			findings->by_id[all[i].nexus->id] = add_finding(list, &all[i]);
 			findings->flaps[all[i].nexus->id] =
 				all[i].diagnosis.symptom >= SYMPTOM_CARRIER_FLAPS &&
-				all[i].diagnosis.symptom <= SYMPTOM_PACKET_LOSS;
+				all[i].diagnosis.symptom <= SYMPTOM_FLAPS;
 			problem_add_nexus(findings->by_id[all[i].nexus->id], all[i].nexus);
 		}
 	return findings;
@@ -618,7 +570,5 @@ struct session_findings *session_problems_add(struct manager *manager, struct pr
 			add_never_responded(list, session);
 		}
 	}
-	if (manager_now_ms(manager) < manager->monitors->packet_loss_until_ms)
-		any_symptom |= observe_packet_loss(manager, all, count);
 	return any_symptom ? add_findings(list, all, count) : NULL;
 }

@@ -28,10 +28,8 @@ struct session_findings *session_problems_add(struct manager *manager, struct pr
 /** Returns the problem that includes this session, or NULL. @findings may be NULL. */
 struct problem_draft *session_problem(const struct session_findings *findings,
 				      const struct nexus *nexus);
-/** Returns whether the session is up, and is reported only for its lost connections or packets. */
+/** Returns whether the session is up, and is reported only for its lost connections. */
 bool session_only_flaps(const struct session_findings *findings, const struct nexus *nexus);
-/** Implements plane_events.packet_lost. */
-void session_problems_on_packet_loss(struct manager *manager);
 void problem_add_nexus(struct problem_draft *problem, struct nexus *nexus);
 struct problem_session problem_session_of(struct nexus *nexus);
 

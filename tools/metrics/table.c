@@ -200,6 +200,8 @@ static const struct metric metrics[] = {
 	COUNTER("pathd_session_logins_total", SESSIONS, "/logins", "Successful logins."),
 	COUNTER("pathd_session_received_bytes_total", SESSIONS, "/stats/bytes_in",
 		"Bytes received. The engine data plane restarts the count at each login."),
+	COUNTER("pathd_session_retransmissions_total", SESSIONS, "/stats/retransmissions",
+		"Kernel data plane: TCP segments that this host has resent."),
 	COUNTER("pathd_session_sent_bytes_total", SESSIONS, "/stats/bytes_out",
 		"Bytes sent. The engine data plane restarts the count at each login."),
 	STATE("pathd_session_state", SESSIONS,

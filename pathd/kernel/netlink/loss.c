@@ -32,7 +32,7 @@ static void run_unstore(struct netlink_session_job *job)
 	store_remove(job->all, name);
 }
 
-/* Add the TCP byte counters to the session's totals, because they are lost with the connection. */
+/* Add the TCP counters to the session's totals, because they are lost with the connection. */
 static void save_counters(struct netlink_session *session)
 {
 	struct tcp_info info = { 0 };
@@ -42,6 +42,7 @@ static void save_counters(struct netlink_session *session)
 		return;
 	session->counters.bytes_in += info.tcpi_bytes_received;
 	session->counters.bytes_out += info.tcpi_bytes_acked;
+	session->counters.retransmissions += info.tcpi_total_retrans;
 }
 
 /*
@@ -250,7 +251,6 @@ void netlink_session_watch(struct netlink_session *session)
 	if (!read_status(session, &tcp))
 		return;
 	watch_start(&session->watch, &session->timers, &tcp, now_ms);
-	packet_meter_start(&session->packet_meter, &tcp);
 	netlink_session_set_timer(session, now_ms);
 }
 
@@ -360,9 +360,6 @@ void netlink_session_check(struct netlink_session *session)
 		return;
 	}
 	watch_add_sample(&session->watch, &tcp, now_ms);
-	if (packet_meter_add(&session->packet_meter, &tcp, now_ms) &&
-	    session->all->manager_events->packet_lost)
-		session->all->manager_events->packet_lost(session->all->manager);
 	if (session->watch.ping != WATCH_PING_NONE)
 		loopback_test_poll(&session->all->loopback, now_ms);
 	action = watch_next_action(&session->watch, &queries, session, &next_ms, &fault);

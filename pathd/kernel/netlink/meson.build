@@ -3,7 +3,7 @@
 # separate library for tests.
 netlink_codec_lib = static_library(
   'netlink-codec',
-  files('errors.c', 'message.c', 'packet-meter.c', 'parameters.c', 'watch.c'),
+  files('errors.c', 'message.c', 'parameters.c', 'watch.c'),
   include_directories : daemon_includes,
   gnu_symbol_visibility : 'hidden',
 )

@@ -13,7 +13,6 @@
 #include "host/link-monitor.h"
 #include "host/loopback.h"
 #include "kernel/sessions.h"
-#include "packet-meter.h"
 #include "parameters.h"
 #include "util/pool.h"
 #include "util/wheel.h"
@@ -103,7 +102,6 @@ struct netlink_session {
 	struct iser_hold iser_hold;
 	unsigned int interface; /* index of the local interface; 0 if unknown */
 	struct connection_watch watch;
-	struct packet_meter packet_meter;
 	uint64_t up_ms;            /* when ->state became UP */
 	uint32_t overdue_ms;       /* wait time of an overdue command to check; 0 if none */
 	uint64_t window_closed_ms; /* when the command window was last found closed; 0: it is open */
@@ -112,6 +110,7 @@ struct netlink_session {
 	struct {
 		uint64_t bytes_in; /* totals of closed connections */
 		uint64_t bytes_out;
+		uint64_t retransmissions;
 		uint64_t pings;
 		uint64_t aborts;
 		uint64_t digest_errors;

@@ -178,13 +178,13 @@ bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_
 		.foreign_recovery_s = netlink_sessions_foreign_timeout(sessions, session_id),
 		.releasing_ms = iser_hold_releasing_ms(session),
 		.time2wait_s = session->counters.time2wait_s,
-		.packet_loss = packet_meter_read(&session->packet_meter,
-						 netlink_session_now_ms(sessions)),
+		.retransmissions = session->counters.retransmissions,
 	};
 	if (session->fd >= 0 &&
 	    getsockopt(session->fd, IPPROTO_TCP, TCP_INFO, &info, &length) == 0) {
 		out->bytes_in += info.tcpi_bytes_received;
 		out->bytes_out += info.tcpi_bytes_acked;
+		out->retransmissions += info.tcpi_total_retrans;
 	}
 	return true;
 }

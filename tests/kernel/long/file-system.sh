@@ -82,8 +82,8 @@ kill -TERM "$load_pid"
 check "no file operation has failed" wait "$load_pid" || cat "$work/load.log" >&2
 intact equals "no file had wrong data" "$(grep -c 'wrong data' "$work/load.log")" 0
 [ -z "${scenario_failed:-}" ] || exit 1
-check "only the reports of recently lost connections and packets remain" wait_until 12 json_matches 0 \
-	'all(.problems[]; .cause | IN("carrier-flapping", "connection-flapping", "closed-by-target", "packet-loss"))' ctl status
+check "only the reports of recently lost connections remain" wait_until 12 json_matches 0 \
+	'all(.problems[]; .cause | IN("carrier-flapping", "connection-flapping", "closed-by-target"))' ctl status
 check "the status is ok when they have expired" wait_until 132 ctl status --check
 check "the file system is unmounted" umount /tmp/mnt
 equals "the kernel has logged no error of the file system" "$(dmesg | grep -cE 'EXT4-fs (error|warning)|Aborting journal')" 0

@@ -67,7 +67,6 @@ pathd_tests = {
     'disks-usage' : [disks_dep],
     'kernel-log' : [host_dep],
     'netlink' : [netlink_codec_dep],
-    'netlink-packet-meter' : [netlink_codec_dep],
     'netlink-watch' : [netlink_codec_dep],
   },
   'config' : {
@@ -330,7 +329,7 @@ test(
   ),
   suite : ['unit', 'manager'],
 )
-foreach name : ['admission', 'diagnosis', 'events', 'hash', 'incidents', 'lossy-networks', 'reconnect-backoff', 'lun-alerts', 'map-life']
+foreach name : ['admission', 'diagnosis', 'events', 'hash', 'incidents', 'reconnect-backoff', 'lun-alerts', 'map-life']
   test(
     name,
     executable(
