@@ -20,7 +20,7 @@
 
 #define APPLICATION_ID 0x70617468 /* "path" */
 #define OLDEST_VERSION 16         /* of pathd 0.2.0 */
-#define VERSION 20
+#define VERSION 21
 
 /* machine and host identify the host that created the state directory: struct machine. */
 static const char node_table[] =
@@ -35,7 +35,7 @@ static const char node_table[] =
 /*
  * The changes to existing tables, in ascending order of versions. A step is skipped if the database
  * is older than its table, because that table is created after the steps, in its current form.
- * Versions 17 and 19 also added tables.
+ * Versions 17, 19 and 21 also added tables.
  */
 static const struct step {
 	int version; /* the first that has the change */

@@ -298,6 +298,16 @@ const struct store_table store_lost_paths = {
 	},
 };
 
+const struct store_table store_slow_portals = {
+	TABLE("slow_portals", store_slow_portal, slow_portals, slow_portal_count),
+	.conflict = STORE_APPEND,
+	.columns = {
+		KEY_TEXT("portal", store_slow_portal, portal),
+		KEY_TEXT("interface", store_slow_portal, from),
+		END,
+	},
+};
+
 const struct store_table store_bindings = {
 	TABLE("bindings", store_binding, bindings, binding_count),
 	.parent = &store_maps,

@@ -238,6 +238,12 @@ struct store_lost_path {
 	char portal[ISCSI_ADDRESS_TEXT_SIZE]; /* for other transports: "" */
 };
 
+/** A portal whose slow paths the administrator has acknowledged. Key: all fields. */
+struct store_slow_portal {
+	char portal[ISCSI_NAME_SIZE];    /* for other transports: the port name */
+	char from[PLANE_INTERFACE_SIZE]; /* outgoing interface as specified; "": any */
+};
+
 /** A LUN that was explicitly attached or detached. Key: target name and LUN. */
 struct store_lun {
 	char target_name[ISCSI_NAME_SIZE];
@@ -449,6 +455,7 @@ void store_close(struct store *store);
 	TABLE(drain_timeouts, store_drain_timeout, drain_timeout_count) \
 	TABLE(caller_keys, store_caller_key, caller_key_count) \
 	TABLE(lost_paths, store_lost_path, lost_path_count) /* STORE_CLEAR: by ->wwid */ \
+	TABLE(slow_portals, store_slow_portal, slow_portal_count) \
 	TABLE(bindings, store_binding, binding_count) \
 	TABLE(required_disks, store_binding, required_disk_count) \
 	TABLE(luns, store_lun, lun_count) \
@@ -523,6 +530,7 @@ struct store_change {
 		struct store_drain_timeout drain_timeout;
 		struct store_caller_key caller_key;
 		struct store_lost_path lost_path;
+		struct store_slow_portal slow_portal;
 		struct store_lun lun;
 		struct store_chap_memory chap_memory;
 		struct store_portal_set portal_set;
