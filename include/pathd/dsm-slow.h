@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Detects a path that is much slower than its peers, the other usable paths of its path group.
+ * Detects a path that is much slower than its peers, the other paths that could take its I/O.
  *
  * The I/O counters only raise a suspicion, because the paths carry different requests. Rounds of
  * test reads decide: each round reads the same block on all peers at the same time. A slow LUN or
  * an overloaded host delays all reads of a round, or a different one in each round.
+ *
+ * A test read waits behind the queue of its path. If that queue could explain the latency, an unload
+ * test decides: the peers take the path's I/O for a moment, and a healthy path is then fast.
  *
  * Every comparison is with the slowest path of the faster half. So at most half of the peers can
  * be slow.
@@ -19,11 +22,13 @@
 
 #define DSM_SLOW_PEERS_MAX 64
 #define DSM_SLOW_READ_FAILED UINT64_MAX
+#define DSM_SLOW_LARGE_BYTES 65536 /* of the test read that measures the bandwidth */
 
 enum dsm_slow_state {
 	DSM_SLOW_NORMAL,
 	DSM_SLOW_SUSPECT,  /* the counters show a high latency; test reads are needed */
 	DSM_SLOW_OUTLIER,  /* the first test reads agree; load-aware policies skip the path */
+	DSM_SLOW_UNLOADED, /* the unload test runs; no policy uses the path while a peer works */
 	DSM_SLOW_MARGINAL, /* the path has stayed slow; no policy uses it while a peer works */
 };
 
@@ -41,6 +46,28 @@ struct dsm_io_rate {
 	double depth; /* mean number of outstanding requests */
 };
 
+/** What the counters show about a path, in ascending order of evidence. */
+enum dsm_slow_evidence {
+	DSM_SLOW_NO_EVIDENCE,
+	DSM_SLOW_ALONE,       /* its latency is high, and the policy gives its peers no I/O */
+	DSM_SLOW_QUEUED,      /* it is slower, but has a longer queue: a cause or an effect */
+	DSM_SLOW_UNEXPLAINED, /* it is slower than its load can explain */
+};
+
+/** The evidence against a path. Private. */
+struct dsm_slow_suspicion {
+	enum dsm_slow_evidence evidence; /* the weakest of the slow samples */
+	uint64_t excess_us; /* by how much the counters showed it to be slower than its peers */
+	uint64_t loaded_us; /* its latency in the last slow sample */
+	struct dsm_io_rate load; /* of its nexus in that sample */
+	int slow_samples;
+	int quiet_samples; /* in the unload test: its nexus had no more load than that of a peer */
+	int rounds;        /* of the unload test */
+	int score;        /* rises with each slow test read, and falls faster with each other one */
+	int stall_score;  /* rises even if only some of the test reads are slow */
+	int narrow_score; /* rises with each round that shows a low bandwidth, otherwise falls */
+};
+
 /** The state of one path. Zero it before use. */
 struct dsm_slow {
 	enum dsm_slow_state state;
@@ -50,20 +77,25 @@ struct dsm_slow {
 	uint64_t peer_latency_us; /* likewise, of the peers that they were compared with */
 	/* Private. */
 	struct dsm_io_totals totals;
-	uint64_t excess_us;    /* by how much the counters showed it to be slower than its peers */
+	uint64_t counted_ms; /* start of the period that the next ->rate covers */
+	struct dsm_slow_suspicion suspicion;
 	uint64_t since_ms;     /* start of the suspicion, or of the marginal state */
 	uint64_t cleared_ms;   /* end of the last suspicion; 0: none */
 	uint64_t recovered_ms; /* end of the last marginal state; 0: none */
 	uint32_t backoff_ms;   /* no new suspicion for this long after ->cleared_ms */
-	int slow_samples;
-	int score; /* rises with each slow test read, and falls faster with each other one */
+	uint64_t excused_us;   /* a latency that its own queue has explained */
+	uint64_t excused_until_ms;
 };
 
-/** A usable path of the active path group. */
+/** A usable path that handles I/O, or could do so as well as those that do. */
 struct dsm_slow_peer {
 	struct dsm_slow *path;
-	struct dsm_io_rate nexus; /* for dsm_slow_compare(): the sum over all LUNs of its nexus */
-	uint64_t read_us;         /* for dsm_slow_on_reads(): latency, or DSM_SLOW_READ_FAILED */
+	/* For dsm_slow_compare(). */
+	struct dsm_io_rate nexus; /* the sum over all LUNs of its nexus */
+	bool is_reserve;          /* it is not in the active path group */
+	/* For dsm_slow_on_reads(): latencies, or DSM_SLOW_READ_FAILED. */
+	uint64_t read_us;       /* of one block */
+	uint64_t large_read_us; /* of the large read that was sent directly after it; 0: none */
 };
 
 /** Updates ->rate from the current counters of the path. */
@@ -81,6 +113,9 @@ void dsm_slow_on_reads(const struct dsm_slow_peer *peers, size_t count,
 
 /** Returns whether the next test reads may change the state soon, so that they should be frequent. */
 bool dsm_slow_is_undecided(const struct dsm_slow *path);
+
+/** Returns whether the next round should also read DSM_SLOW_LARGE_BYTES on all peers. */
+bool dsm_slow_needs_large_reads(const struct dsm_slow *path);
 
 /** Returns the path to DSM_SLOW_NORMAL. */
 void dsm_slow_clear(struct dsm_slow *path, uint64_t now_ms);

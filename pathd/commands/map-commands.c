@@ -11,6 +11,7 @@
 #include "host/system-maps.h"
 #include "internal.h"
 #include "views/unadopted-maps.h"
+#include "maps/health/health.h"
 #include "maps/health/volume-reports.h"
 #include "maps/in-use.h"
 #include "maps/luns/luns.h"
@@ -302,6 +303,8 @@ int manager_map_acknowledge(struct manager *manager, const char *map, struct fau
 				    record->stored.name,
 				    "the administrator has accepted that it has fewer paths than "
 				    "other LUNs of its target");
+		if (record->map)
+			slow_paths_acknowledge(record->map);
 		if (record->drain_timeout_us == 0)
 			continue;
 		map_record_set_drain_timeout(manager, record, 0);

@@ -122,7 +122,8 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	/* The status reports this and CONDITION_TRANSFER_BLOCKED as symptoms of sessions. */
 	[CONDITION_PATH_SLOW] = ROW(PATH_SLOW, WARNING, .unlisted = true, .merged = true,
 		.hint = "check the network of this path for packet loss and congestion, and the "
-			"load on its controller; pathd uses the path again when it recovers"),
+			"load on its controller; pathd uses the path again when it recovers; "
+"if the difference is intended, run `pathctl acknowledge MAP`"),
 	[CONDITION_WWID_MISMATCH] = ROW(WWID_MISMATCH, WARNING, .unlisted = true),
 
 	[CONDITION_PREVIOUS_SETTINGS] = ROW(PREVIOUS_LOGIN_SETTINGS_USED, WARNING,

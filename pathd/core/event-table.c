@@ -192,7 +192,7 @@ static const struct event_row rows[] = {
 	{ EVENT_PATH_SLOW, NULL, NULL, "path-slow", "6dfdc4de847740ecbb07a5a0f75f6989",
 	  "Path @PATHD_OBJECT@ is much slower than the other paths of its map",
 	  "For several seconds, reads on this path took more than three times as long as on the "
-	  "other paths of its path group. The path is marginal until test reads show that it has "
+	  "other paths of its map. The path is marginal until test reads show that it has "
 	  "recovered. Check its network for packet loss and congestion, and the load on its "
 	  "controller." },
 	{ EVENT_WRITE_DRAIN_TIMEOUT, NULL, NULL, "write-drain-timeout",

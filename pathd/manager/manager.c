@@ -144,6 +144,7 @@ static int load(struct manager *manager, struct fault *fault)
 		portals_load(manager, &image);
 		targets_load(manager, &image);
 		map_records_load(manager, &image);
+		slow_portals_load(manager, &image);
 		lun_records_load(manager, &image);
 		required_disks_load(manager, &image);
 		map_records_link_config(manager);
@@ -311,6 +312,7 @@ void manager_close(struct manager *manager)
 	cluster_change_free(manager);
 	tasks_free(manager);
 	slow_monitor_free(manager);
+	slow_portals_free(manager);
 	io_errors_close(manager);
 	scsi_passthroughs_free(manager);
 	commands_free(manager);

@@ -124,7 +124,7 @@ void map_plan(struct map *map)
 			.access = path_ranked_access(path),
 			.role = path->setting.role,
 			.weight = path->setting.weight,
-			.in_use = path->in_use,
+			.in_use = path_is_in_use_for_policy(path),
 		};
 	if (count == 0)
 		return;

@@ -24,6 +24,7 @@ maps_lib = static_library(
     'health/io-errors.c',
     'health/slow-monitor.c',
     'health/slow-paths.c',
+    'health/slow-portals.c',
     'health/stall.c',
     'health/stuck-paths.c',
     'health/task-check.c',

@@ -264,14 +264,21 @@ struct path_attributes {
 	uint64_t read_ms;   /* when its size and write protection were last probed or polled */
 };
 
+/** Whether a path is compared with the other paths of its map. See slow_paths_regroup(). */
+enum path_peer {
+	PATH_NO_PEER,
+	PATH_PEER,
+	PATH_PEER_DISPLACED, /* the policy has selected only this path, but it has an unload test */
+};
+
 /** Measurements of a path. Except for ->check, only the files in health/ change them. */
 struct path_latency {
 	struct latency check; /* of the TEST UNIT READY commands of its checks */
 	struct dsm_slow slow;
 	struct dsm_health health;
 	struct task *stall_read; /* the outstanding read of DSM_HEALTH_READ, or NULL */
-	bool is_peer;            /* usable, and planned for the active group with other paths */
-	uint64_t busy_until_ms;  /* until then, it counts as having I/O */
+	enum path_peer peer;
+	uint64_t busy_until_ms; /* until then, it counts as having I/O */
 };
 
 /** Whether a path is in a map. Only map-assign.c changes it. The last event has the reason. */
@@ -586,6 +593,7 @@ struct manager_maps {
 	struct io_errors *io_errors;           /* see health/health.h; NULL in the engine */
 	struct volume_reports *volume_reports; /* NULL in the engine */
 	struct slow_monitor *slow_monitor;     /* see health/health.h; created on first use */
+	struct accepted_portal *slow_portals;  /* a list; see health/slow-portals.c */
 	unsigned int paths_placed; /* progress counter: paths added to a map or given their key */
 	struct system_maps swap;   /* those that held swap space at the last check */
 	struct list nexuses;

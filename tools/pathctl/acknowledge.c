@@ -40,7 +40,8 @@ static const struct verb verbs[] = {
 	  "`pathctl status` lists a map if a portal does not present its LUN, or if pathd has "
 	  "resent writes that the target might still have been executing. Acknowledge the map after "
 	  "you have checked the target or the data. The command also accepts that a LUN has shrunk, "
-	  "has become write-protected, or is reserved by another host.\n\n"
+	  "has become write-protected, or is reserved by another host. It permanently accepts that "
+	  "the portals of slow paths are slow, for all LUNs; pathd still avoids those paths.\n\n"
 	  "For a target, the command acknowledges the persistent logins that have not succeeded yet. "
 	  "pathd still retries them, and reports a login again if it succeeds and later fails.",
 	  options, run },

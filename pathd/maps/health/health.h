@@ -33,7 +33,7 @@ void transfer_test_start(struct map *map);
 /** Records whether the test may have caused the connection's failure. */
 void transfer_test_on_down(struct nexus *nexus, enum plane_down reason);
 
-/* slow-monitor.c, slow-paths.c */
+/* slow-monitor.c, slow-paths.c, slow-portals.c */
 
 /*
  * Slow paths, for both data planes. dsm-slow.h has the rules. slow-monitor.c measures the paths,
@@ -48,6 +48,8 @@ void transfer_test_on_down(struct nexus *nexus, enum plane_down reason);
 bool path_is_slow(const struct path *path);
 /** Returns whether the map's policy skips a slow path even before that path is marginal. */
 bool map_skips_outliers(const struct map *map);
+/** Returns path->in_use as the policy must see it: an unload test must not cause a failover. */
+bool path_is_in_use_for_policy(const struct path *path);
 /** Moves the slow paths to their own group. Call after the policy has assigned the groups. */
 void slow_paths_regroup(struct map *map);
 /** Emits the events for a change of path_is_slow(), and updates the condition. */
@@ -56,6 +58,15 @@ void slow_path_report(struct path *path);
 void slow_path_clear(struct path *path);
 /** Discards the measurements of a path that has left its map. */
 void slow_path_remove(struct path *path);
+/** Accepts permanently that the portals of the slow paths of @map are slow. */
+void slow_paths_acknowledge(struct map *map);
+
+/* slow-portals.c */
+bool slow_portal_is_accepted(const struct nexus *nexus);
+/** Stores or deletes the acknowledgement for the portal and the interface of @nexus. */
+void slow_portal_set_accepted(const struct nexus *nexus, bool accepted);
+void slow_portals_load(struct manager *manager, const struct store_image *image);
+void slow_portals_free(struct manager *manager);
 
 /* slow-monitor.c */
 /** Samples the counters of @map until it is idle. Call when it reports I/O. */

@@ -4,8 +4,8 @@
  * have I/O, and stops when all are idle. A map with a suspected or slow path gets rounds of test
  * reads.
  *
- * Test reads go only to paths of the active path group, because a read on a passive controller can
- * move the LUN. A test refers to its map and paths by ID, so they can be freed at any time.
+ * Test reads go only to the peers that slow_paths_regroup() has selected. A test refers to its map
+ * and paths by ID, so they can be freed at any time.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,9 +21,11 @@
 #define SAMPLE_MAX_MS 800 /* below the period of the kernel, whose samples are never extended */
 #define ROUND_GAP_MS 100  /* mean pause between rounds while a path is undecided */
 #define ROUND_GAP_SLOW_MS 1000 /* otherwise */
-#define ROUND_SHARE_MS 10      /* all tests together start one round in this time at most */
+#define ROUND_GAP_FACTOR 10 /* that pause is also this much longer than a round with large reads */
+#define ROUND_SHARE_MS 10   /* all tests together start one round in this time at most */
 
 _Static_assert(POLICY_PATHS_MAX <= DSM_SLOW_PEERS_MAX, "all paths of a map can be peers");
+_Static_assert(DSM_SLOW_LARGE_BYTES <= TRANSFER_BUFFER_BYTES, "the large read fits its buffer");
 
 #define ENGINE_SAMPLE_MS 100
 #define MAPS_PER_SAMPLE 256 /* further busy maps alternate */
@@ -42,7 +44,7 @@ struct slow_monitor {
 struct timed_read {
 	struct slow_test *test;
 	uint32_t path_id;
-	uint64_t took_us; /* or DSM_SLOW_READ_FAILED */
+	uint64_t took_us; /* or DSM_SLOW_READ_FAILED; 0: not sent */
 };
 
 /* The test reads of one map. */
@@ -54,6 +56,7 @@ struct slow_test {
 	sd_event_source *timer; /* starts the next round */
 	uint64_t sent_us;
 	struct timed_read reads[POLICY_PATHS_MAX]; /* of the current round */
+	struct timed_read large_reads[POLICY_PATHS_MAX];
 	size_t count;
 	size_t outstanding;
 };
@@ -64,7 +67,7 @@ static size_t list_peers(const struct map *map, struct path *peers[POLICY_PATHS_
 	size_t count = 0;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path->latency.is_peer)
+		if (path->latency.peer != PATH_NO_PEER)
 			peers[count++] = path;
 	return count;
 }
@@ -79,12 +82,12 @@ static bool needs_test(const struct map *map)
 	return false;
 }
 
-static bool is_undecided(const struct map *map)
+static bool any_path(const struct map *map, bool (*matches)(const struct dsm_slow *path))
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (dsm_slow_is_undecided(&path->latency.slow))
+		if (matches(&path->latency.slow))
 			return true;
 	return false;
 }
@@ -99,10 +102,21 @@ static void free_test(struct slow_test *test)
 	free(test);
 }
 
+/* The large reads of many maps must not saturate the slow link that they share. */
+static uint64_t mean_gap_ms(const struct map *map, uint64_t longest_us)
+{
+	if (any_path(map, dsm_slow_is_undecided))
+		return ROUND_GAP_MS;
+	if (any_path(map, dsm_slow_needs_large_reads))
+		return ROUND_GAP_SLOW_MS +
+		       ROUND_GAP_FACTOR * MIN_OF(longest_us / 1000, UINT64_C(3000));
+	return ROUND_GAP_SLOW_MS;
+}
+
 /* The pause varies, so that the reads do not fall into step with a regular workload. */
 static void schedule_round(struct slow_test *test, const struct map *map, uint64_t longest_us)
 {
-	const uint64_t gap_ms = is_undecided(map) ? ROUND_GAP_MS : ROUND_GAP_SLOW_MS;
+	const uint64_t gap_ms = mean_gap_ms(map, longest_us);
 	const uint64_t range_ms = MAX_OF(gap_ms, longest_us / 1000);
 	/* Multiples of the golden ratio spread evenly over the range. */
 	const uint64_t varied_ms = gap_ms / 2 + range_ms * (test->rounds * 618 % 1000) / 1000;
@@ -120,11 +134,12 @@ static void apply_round(struct slow_test *test, struct map *map)
 
 	for (size_t i = 0; i < test->count; i++) {
 		paths[i] = map_path(map, test->reads[i].path_id);
-		if (!paths[i] || !paths[i]->latency.is_peer)
+		if (!paths[i] || paths[i]->latency.peer == PATH_NO_PEER)
 			return;
 		before[i] = paths[i]->latency.slow.state;
 		peers[i] = (struct dsm_slow_peer){ .path = &paths[i]->latency.slow,
-						   .read_us = test->reads[i].took_us };
+						   .read_us = test->reads[i].took_us,
+						   .large_read_us = test->large_reads[i].took_us };
 	}
 	dsm_slow_on_reads(peers, test->count, &map->options.path, manager_now_ms(map->manager));
 	for (size_t i = 0; i < test->count; i++) {
@@ -164,14 +179,15 @@ static const struct task_ops read_ops = {
 	.step = on_read,
 };
 
-static void send_read(struct slow_test *test, struct timed_read *read, const struct path *path)
+static void send_read(struct slow_test *test, struct timed_read *read, const struct path *path,
+		      enum test_read kind)
 {
 	struct task *task = task_new(path->nexus, &read_ops);
 
 	*read = (struct timed_read){ test, path->id, DSM_SLOW_READ_FAILED };
 	task->owner = read;
 	test->outstanding++;
-	path_test_read(task, path, TEST_READ_BLOCK);
+	path_test_read(task, path, kind);
 }
 
 /* The order rotates, because a LUN that executes one command at a time is slowest for the last. */
@@ -179,14 +195,21 @@ static bool start_round(struct slow_test *test, const struct map *map)
 {
 	struct path *peers[POLICY_PATHS_MAX];
 	const size_t count = list_peers(map, peers);
+	const bool large = any_path(map, dsm_slow_needs_large_reads);
 
 	test->rounds++;
 	if (count < 2)
 		return false;
 	test->count = count;
 	test->sent_us = loop_now_us(map->manager->setup.event);
-	for (size_t i = 0; i < count; i++)
-		send_read(test, &test->reads[i], peers[(i + test->rounds) % count]);
+	for (size_t i = 0; i < count; i++) {
+		const struct path *path = peers[(i + test->rounds) % count];
+
+		send_read(test, &test->reads[i], path, TEST_READ_BLOCK);
+		test->large_reads[i].took_us = 0;
+		if (large)
+			send_read(test, &test->large_reads[i], path, TEST_READ_LARGE);
+	}
 	return test->outstanding > 0;
 }
 
@@ -294,7 +317,8 @@ static bool needs_all_samples(const struct slow_monitor *monitor)
 		if (!map || !map->options.path.marginal)
 			continue;
 		list_for_each(path, &map->paths, in_map)
-			if (path->latency.slow.state == DSM_SLOW_OUTLIER)
+			if (path->latency.slow.state == DSM_SLOW_OUTLIER ||
+			    path->latency.slow.state == DSM_SLOW_UNLOADED)
 				return true;
 	}
 	return false;
@@ -354,7 +378,8 @@ static void compare_paths(struct slow_monitor *monitor, struct map *map, uint64_
 	for (size_t i = 0; i < count; i++) {
 		before[i] = paths[i]->latency.slow.state;
 		peers[i] = (struct dsm_slow_peer){ .path = &paths[i]->latency.slow,
-						   .nexus = monitor->loads[paths[i]->nexus->id] };
+						   .nexus = monitor->loads[paths[i]->nexus->id],
+						   .is_reserve = !paths[i]->in_use };
 	}
 	dsm_slow_compare(peers, count, now_ms);
 	for (size_t i = 0; i < count; i++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Takes slow paths out of the active path group, and reports them. */
 
+#include "base/array.h"
 #include "util/timer.h"
 #include "health.h"
 #include "maps/paths/paths.h"
@@ -37,7 +38,9 @@ void slow_path_report(struct path *path)
 		snprintf(why, sizeof(why),
 			 "slow: a read takes %.1f ms, but %.1f ms on another path",
 			 (double)slow->latency_us / 1000, (double)slow->peer_latency_us / 1000);
-		if (condition_raise(&path->origin, CONDITION_PATH_SLOW, "%s", why))
+		if (slow_portal_is_accepted(path->nexus))
+			condition_clear(&path->origin, CONDITION_PATH_SLOW);
+		else if (condition_raise(&path->origin, CONDITION_PATH_SLOW, "%s", why))
 			report_state(path, MANAGER_EVENT_WARNING, MANAGER_PATH_UP,
 				     MANAGER_PATH_MARGINAL, why);
 	} else if (condition_is_active(&path->origin, CONDITION_PATH_SLOW)) {
@@ -47,6 +50,26 @@ void slow_path_report(struct path *path)
 			report_state(path, MANAGER_EVENT_INFO, MANAGER_PATH_MARGINAL,
 				     MANAGER_PATH_UP, "no longer avoided as a slow path");
 	}
+}
+
+void slow_paths_acknowledge(struct map *map)
+{
+	const struct nexus *nexus;
+	struct path *path;
+	bool any = false;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (!condition_is_active(&path->origin, CONDITION_PATH_SLOW))
+			continue;
+		slow_portal_set_accepted(path->nexus, true);
+		any = true;
+	}
+	if (!any)
+		return;
+	list_for_each(nexus, &map->manager->maps->nexuses, node)
+		list_for_each(path, &nexus->paths, node)
+			if (path_is_slow(path))
+				slow_path_report(path);
 }
 
 void slow_path_clear(struct path *path)
@@ -63,36 +86,138 @@ void slow_path_remove(struct path *path)
 
 static bool is_avoided(const struct path *path)
 {
-	return path_is_slow(path) ||
-	       (path->latency.slow.state == DSM_SLOW_OUTLIER && map_skips_outliers(path->map));
+	const enum dsm_slow_state state = path->latency.slow.state;
+
+	return state >= DSM_SLOW_UNLOADED ||
+	       (state == DSM_SLOW_OUTLIER && map_skips_outliers(path->map));
+}
+
+bool path_is_in_use_for_policy(const struct path *path)
+{
+	const struct path *other;
+
+	list_for_each(other, &path->map->paths, in_map)
+		if (other->latency.peer == PATH_PEER_DISPLACED && !path_is_slow(other) &&
+		    path_allows(other, PATH_HOLDS_IO))
+			return other == path;
+	return path->in_use;
+}
+
+/* A read on any other path may move the LUN to a passive controller, or be slow by design. */
+static bool is_optimized(const struct path *path)
+{
+	return path->group != POLICY_GROUP_NONE && path->dsm.lun.port.alua &&
+	       path_ranked_access(path) == POLICY_ACCESS_OPTIMIZED;
+}
+
+/* The paths that are compared: the active group or, if that has one path, all optimized paths. */
+struct peer_set {
+	const struct path *first; /* a usable path of the active group; NULL: there is none */
+	bool has_reserves;
+};
+
+static bool is_member(const struct peer_set *set, const struct path *path)
+{
+	return set->has_reserves ? is_optimized(path)
+				 : set->first && path->group == set->first->group;
+}
+
+/*
+ * Counts failed paths too. A slow path then stays in its group when its last peer fails, and the
+ * kernel data plane need not load a table in the middle of a failover.
+ */
+static size_t count_members(const struct peer_set *set, const struct map *map)
+{
+	const struct path *path;
+	size_t count = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		count += is_member(set, path);
+	return count;
+}
+
+static struct peer_set find_peers(const struct map *map)
+{
+	struct peer_set set = { 0 };
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path_allows(path, PATH_HOLDS_IO) &&
+		    path->group < (set.first ? set.first->group : POLICY_GROUP_NONE))
+			set.first = path;
+	set.has_reserves = count_members(&set, map) == 1 && is_optimized(set.first);
+	return set;
+}
+
+static bool has_group(const struct map *map, uint32_t group)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->group == group)
+			return true;
+	return false;
+}
+
+/* Moves the avoided paths to a new group behind @last, the last group of their peers. */
+static void move_behind(struct map *map, uint32_t last)
+{
+	struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->group > last && path->group != POLICY_GROUP_NONE)
+			path->group++;
+	list_for_each(path, &map->paths, in_map)
+		if (is_avoided(path))
+			path->group = last + 1;
+}
+
+/* Like move_behind(), but each path keeps a separate group, and leaves no empty group. */
+static void move_each_behind(struct map *map, uint32_t last)
+{
+	struct path *path, *other;
+
+	list_for_each(path, &map->paths, in_map) {
+		const uint32_t old = path->group;
+
+		if (!is_avoided(path))
+			continue;
+		list_for_each(other, &map->paths, in_map)
+			other->group += other->group > last && other->group != POLICY_GROUP_NONE;
+		path->group = ++last;
+		if (has_group(map, old))
+			continue;
+		list_for_each(other, &map->paths, in_map)
+			other->group -= other->group > old && other->group != POLICY_GROUP_NONE;
+		last--;
+	}
 }
 
 void slow_paths_regroup(struct map *map)
 {
-	uint32_t active = POLICY_GROUP_NONE;
+	const struct peer_set set = find_peers(map);
+	const size_t members = count_members(&set, map);
 	bool any_avoided = false;
-	size_t members = 0;
 	struct path *path;
+	uint32_t last = 0;
 
-	list_for_each(path, &map->paths, in_map)
-		if (path_allows(path, PATH_HOLDS_IO) && path->group < active)
-			active = path->group;
-	/*
-	 * Count failed paths too. A slow path then stays in its group when its last peer fails, and
-	 * the kernel data plane need not load a table in the middle of a failover.
-	 */
-	list_for_each(path, &map->paths, in_map)
-		members += active != POLICY_GROUP_NONE && path->group == active;
 	list_for_each(path, &map->paths, in_map) {
-		path->latency.is_peer = members > 1 && path->group == active &&
-					path_allows(path, PATH_HOLDS_IO);
-		if (!path->latency.is_peer)
+		const bool is_alone = set.has_reserves && path == set.first;
+
+		if (members < 2 || !is_member(&set, path) || !path_allows(path, PATH_HOLDS_IO)) {
+			path->latency.peer = PATH_NO_PEER;
 			slow_path_clear(path);
+		} else if (is_alone && path->latency.slow.state == DSM_SLOW_UNLOADED) {
+			path->latency.peer = PATH_PEER_DISPLACED;
+		} else {
+			path->latency.peer = PATH_PEER;
+		}
+		if (is_member(&set, path))
+			last = MAX_OF(last, path->group);
 		any_avoided |= is_avoided(path);
 	}
-	if (!any_avoided)
-		return;
-	list_for_each(path, &map->paths, in_map)
-		if (is_avoided(path) || (path->group > active && path->group != POLICY_GROUP_NONE))
-			path->group++;
+	if (any_avoided && set.has_reserves)
+		move_each_behind(map, last);
+	else if (any_avoided)
+		move_behind(map, last);
 }

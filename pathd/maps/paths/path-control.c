@@ -62,6 +62,8 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 	if (!path)
 		return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT, "path %u not found",
 				       path_id);
+	if (path_is_slow(path))
+		slow_portal_set_accepted(path->nexus, false);
 	reinstate(path);
 	return 0;
 }

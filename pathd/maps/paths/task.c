@@ -186,28 +186,38 @@ void task_sleep_until(struct task *task, uint64_t at_ms)
 
 /* ---- test reads ---- */
 
+/* The configuration and the quirks can lower the limit that the LUN reports. */
+static uint32_t max_blocks(const struct map *map)
+{
+	const uint32_t blocks = map->published ? map->published->spec.lun.max_transfer_blocks : 1;
+
+	return blocks ?: UINT32_MAX;
+}
+
 void path_test_read(struct task *task, const struct path *path, enum test_read kind)
 {
 	const struct dsm_lun *lun = &path->dsm.lun;
 	const uint32_t block_bytes = MIN_OF(lun->geometry.block_bytes,
 					    (uint32_t)TRANSFER_BUFFER_BYTES);
 	const enum ping_data ping_data = path->nexus->transfer.ping_data;
-	const bool large = kind != TEST_READ_BLOCK;
-	uint32_t blocks = large ? (TRANSFER_BYTES + block_bytes - 1) / block_bytes : 1;
+	const bool tests_transfer = kind == TEST_READ_LOGIN || kind == TEST_READ_RECOVERY;
+	uint32_t blocks = tests_transfer ? (TRANSFER_BYTES + block_bytes - 1) / block_bytes : 1;
 	uint8_t cdb[SCSI_CDB_SIZE];
 
+	if (kind == TEST_READ_LARGE)
+		blocks = MIN_OF(DSM_SLOW_LARGE_BYTES / block_bytes, max_blocks(path->map));
 	blocks = (uint32_t)MIN_OF((uint64_t)blocks, lun->geometry.capacity_blocks);
 	if (lun->limits.max_transfer_blocks > 0)
 		blocks = MIN_OF(blocks, lun->limits.max_transfer_blocks);
-	task->command.ping_data = large &&
+	task->command.ping_data = tests_transfer &&
 				  (ping_data == PING_DATA_ON || ping_data == PING_DATA_RETRIED);
 	task->command.through_sg = kind != TEST_READ_RECOVERY;
 	task->sent_us = loop_now_us(task->manager->setup.event);
 	/* A slow disk gets as much time as it would for other I/O, even during a login. */
 	task_execute(task, path->lun, cdb, (uint8_t)scsi_cdb_read_16(cdb, 0, blocks, false),
 		     blocks * block_bytes,
-		     large ? task->manager->setup.config->session.timers.command_timeout_ms
-			   : task_timeout_ms(task));
+		     tests_transfer ? task->manager->setup.config->session.timers.command_timeout_ms
+				    : task_timeout_ms(task));
 }
 
 const struct dsm_rule *path_test_read_finish(const struct task *task,

@@ -128,6 +128,7 @@ void task_read_outcome(const struct plane_result *result, struct dsm_outcome *ou
 
 enum test_read {
 	TEST_READ_BLOCK,    /* one block */
+	TEST_READ_LARGE,    /* DSM_SLOW_LARGE_BYTES, or the largest transfer of the path's map */
 	TEST_READ_LOGIN,    /* TRANSFER_BYTES, preceded by as much data in NOP-Outs if possible */
 	TEST_READ_RECOVERY, /* likewise, but through the kernel's block device, like the map's I/O */
 };

@@ -110,3 +110,16 @@ foreach name, sources : {
     timeout : 900,
   )
 endforeach
+test(
+  'dsm-slow-path-load',
+  executable(
+    'test-dsm-slow-path-load',
+    files('test-slow-path-load.c'),
+    link_with : model_lib,
+    include_directories : dsm_includes,
+    dependencies : cmocka_dep,
+    override_options : model_options,
+  ),
+  suite : ['unit', 'model'],
+  timeout : 900,
+)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tests which paths count as slow. One step is a sample of the counters and a round of test reads. */
+/*
+ * Tests which paths count as slow. One step is a sample of the counters and a round of test
+ * reads. The latencies are fixed; test-slow-path-load.c has the cases in which they depend on the load.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -71,8 +74,6 @@ static const struct row rows[] = {
 	{ "a path that gets the large requests is not slow", 2,
 	  .paths = { { .io_us = 200, .ios = 10 },
 		     { .io_us = 10000, .ios = 10, .bytes = 1 << 20 } } },
-	{ "a saturated path with a longer queue is not slow", 2,
-	  .paths = { { .io_us = 2000, .ios = 100 }, { .io_us = 60000, .ios = 100 } } },
 	{ "a path whose session is loaded by other LUNs is not slow", 2,
 	  .paths = { { .io_us = 200, .ios = 2 }, { .io_us = 50000, .ios = 2, .others = 32 } } },
 	{ "a path that gets the writes is not slow", 2,
@@ -106,9 +107,18 @@ static uint64_t noise_us(void)
 	return model.row.noise_us && random_below(2) ? random_below(model.row.noise_us) : 0;
 }
 
+/* If the second path only waits for its writes, they delay the first path during an unload test. */
+static const struct path_model *model_of(size_t index)
+{
+	const bool moved = model.row.paths[1].waits_for_random_part &&
+			   model.paths[1].state == DSM_SLOW_UNLOADED;
+
+	return &model.row.paths[moved ? !index : index];
+}
+
 static struct dsm_slow_peer measure(size_t index)
 {
-	const struct path_model *path = &model.row.paths[index];
+	const struct path_model *path = model_of(index);
 	const uint64_t ios = path->is_skipped ? 0 : path->ios ? path->ios : 50;
 	struct dsm_io_totals *totals = &model.totals[index];
 	struct dsm_slow_peer peer = { .path = &model.paths[index] };

@@ -16,8 +16,11 @@
 static struct {
 	struct fixture *fixture;
 	void (*execute)(struct plane *plane, struct plane_command *command);
-	bool slow_io;    /* the counters of session 2 show the delay */
-	bool slow_reads; /* its test reads are delayed */
+	uint32_t slow_session; /* 0: the session whose path is in use, because it has the queue */
+	uint32_t reserve_session;
+	bool only_first_group; /* the other path has no I/O */
+	bool slow_io;          /* the counters of that session show the delay */
+	bool slow_reads;       /* its test reads are delayed */
 	bool is_idle;
 	uint64_t gap_us; /* between the reads of one path */
 	unsigned int test_reads;
@@ -29,6 +32,20 @@ static struct {
 		uint64_t at_us;
 	} counters[3];
 } model;
+
+static bool is_in_first_group(uint32_t session_id)
+{
+	const struct plane_path *path = fixture_map_path(fixture_map(model.fixture, NULL),
+							 session_id);
+
+	return path && path->group == 0;
+}
+
+static bool is_delayed(uint32_t session_id)
+{
+	return model.slow_session ? session_id == model.slow_session
+				  : is_in_first_group(session_id);
+}
 
 static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out)
@@ -43,9 +60,12 @@ static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 	if (model.is_idle)
 		return true;
 	counters->at_us += reads * model.gap_us;
+	if (model.only_first_group && !is_in_first_group(1 + is_second))
+		return true;
 	counters->stats.reads += reads;
 	counters->stats.bytes_read += reads * 4096;
-	counters->stats.waited_us += reads * (is_second && model.slow_io ? DELAY_US : 200);
+	counters->stats.waited_us += reads *
+				     (is_delayed(1 + is_second) && model.slow_io ? DELAY_US : 200);
 	*out = counters->stats;
 	return true;
 }
@@ -61,7 +81,7 @@ static void execute(struct plane *plane, struct plane_command *command)
 {
 	model.plane = plane;
 	model.test_reads += command->through_sg;
-	if (command->through_sg && command->session_id == 2 && model.slow_reads)
+	if (command->through_sg && is_delayed(command->session_id) && model.slow_reads)
 		assert_true(sd_event_add_time_relative(model.fixture->event, &model.delay,
 						       CLOCK_MONOTONIC, DELAY_US, 1, on_delay,
 						       command) >= 0);
@@ -81,6 +101,7 @@ static struct fixture *begin(void **state, const char *settings)
 	struct config *config = NULL;
 
 	model = (typeof(model)){ .fixture = fixture,
+				 .slow_session = 2,
 				 .gap_us = 10000,
 				 .execute = fixture->ops.execute };
 	assert_int_equal(config_load_text("test.conf", settings, &config, NULL), 0);
@@ -184,10 +205,103 @@ static void slow_io_without_slow_test_reads_changes_nothing(void **state)
 	assert_int_equal(fixture_map(fixture, NULL)->publications, publications);
 }
 
-static void standby_path_gets_no_test_reads(void **state)
+/* One path has all I/O. */
+static struct fixture *begin_alone(void **state, const char *settings, bool alua)
 {
-	run_ms(begin(state, "[map]\npolicy = failover\n"), 20000);
+	struct fixture *fixture = *state;
+
+	fixture->alua = alua;
+	begin(state, settings);
+	model.only_first_group = true;
+	model.slow_session = is_in_first_group(1) ? 1 : 2;
+	model.reserve_session = 3 - model.slow_session;
+	assert_false(is_in_first_group(model.reserve_session));
+	return fixture;
+}
+
+static void standby_path_without_alua_gets_no_test_reads(void **state)
+{
+	run_ms(begin_alone(state, "[map]\npolicy = failover\n", false), 20000);
 	assert_int_equal(model.test_reads, 0);
+}
+
+static void check_slow_path_alone(struct fixture *fixture)
+{
+	run_ms(fixture, 20000);
+	assert_int_equal(events_named(fixture, "path-slow"), 1);
+	assert_true(is_in_first_group(model.reserve_session));
+	assert_int_equal(fixture_map_path(fixture_map(fixture, NULL), model.slow_session)->group,
+			 1);
+	model.slow_io = model.slow_reads = false;
+	run_ms(fixture, 3000);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
+static void failover_leaves_a_slow_path_and_stays_on_the_other(void **state)
+{
+	check_slow_path_alone(begin_alone(state, "[map]\npolicy = failover\n", true));
+	assert_true(is_in_first_group(model.reserve_session));
+}
+
+static void weighted_paths_leaves_a_slow_path_until_it_recovers(void **state)
+{
+	check_slow_path_alone(begin_alone(state, "[map]\npolicy = weighted-paths\n", true));
+	assert_false(is_in_first_group(model.reserve_session));
+}
+
+static void healthy_path_gets_its_io_back_after_one_unload_test(void **state)
+{
+	struct fixture *fixture = begin_alone(state, "[map]\npolicy = failover\n", true);
+
+	model.slow_session = 0;
+	RUN_UNTIL(fixture, is_in_first_group(model.reserve_session));
+	run_ms(fixture, 2000);
+	assert_false(is_in_first_group(model.reserve_session));
+	model.test_reads = 0;
+	run_ms(fixture, 25000);
+	assert_int_equal(model.test_reads, 0);
+	assert_int_equal(events_named(fixture, "path-marginal"), 0);
+}
+
+static void acknowledged_slow_path_is_avoided_but_not_reported(void **state)
+{
+	struct fixture *fixture = begin(state, "");
+
+	wait_until_marginal(fixture);
+	assert_int_equal(manager_map_acknowledge(fixture->manager, NULL, NULL), 0);
+	assert_int_equal(problem_count(fixture), 0);
+	run_ms(fixture, 5000);
+	assert_int_equal(problem_count(fixture), 0);
+	assert_int_equal(second_group(fixture), 1);
+
+	end(fixture);
+	fixture_restart(fixture);
+	RUN_UNTIL(fixture, published_paths(fixture) == 2);
+	report_io(fixture);
+	RUN_UNTIL(fixture, second_has(fixture, "/0/state", "marginal"));
+	assert_int_equal(problem_count(fixture), 0);
+	assert_int_equal(events_named(fixture, "path-slow"), 0);
+
+	/* This withdraws the acknowledgement. */
+	assert_int_equal(manager_path_reinstate(
+				 fixture->manager,
+				 fixture_map_path(fixture_map(fixture, NULL), 2)->path_id, NULL),
+			 0);
+	RUN_UNTIL(fixture, events_named(fixture, "path-slow") == 1);
+	end(fixture);
+}
+
+static void acknowledgement_does_not_cover_a_path_that_becomes_slow_later(void **state)
+{
+	struct fixture *fixture = begin(state, "");
+
+	assert_int_equal(manager_map_acknowledge(fixture->manager, NULL, NULL), 0);
+	wait_until_marginal(fixture);
+	assert_int_equal(manager_map_acknowledge(fixture->manager, NULL, NULL), 0);
+	end(fixture);
+	model.slow_session = 1;
+	RUN_UNTIL(fixture, events_named(fixture, "path-slow") == 2);
+	end(fixture);
 }
 
 static void non_optimized_path_is_not_compared(void **state)
@@ -276,7 +390,12 @@ int main(void)
 		BOTH_PLANES(load_aware_policy_skips_an_outlier_in_the_engine),
 		BOTH_PLANES(slow_path_is_found_under_a_light_load),
 		BOTH_PLANES(slow_io_without_slow_test_reads_changes_nothing),
-		BOTH_PLANES(standby_path_gets_no_test_reads),
+		BOTH_PLANES(standby_path_without_alua_gets_no_test_reads),
+		BOTH_PLANES(failover_leaves_a_slow_path_and_stays_on_the_other),
+		BOTH_PLANES(weighted_paths_leaves_a_slow_path_until_it_recovers),
+		BOTH_PLANES(healthy_path_gets_its_io_back_after_one_unload_test),
+		BOTH_PLANES(acknowledged_slow_path_is_avoided_but_not_reported),
+		BOTH_PLANES(acknowledgement_does_not_cover_a_path_that_becomes_slow_later),
 		BOTH_PLANES(non_optimized_path_is_not_compared),
 		BOTH_PLANES(idle_map_is_not_sampled_until_it_reports_io),
 		BOTH_PLANES(slow_path_takes_over_without_a_change_of_groups),
