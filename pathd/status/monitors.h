@@ -24,8 +24,6 @@ struct manager_monitors {
 /* history/history.c */
 /** Starts to record incidents, if there is a history file. Blocks. */
 void history_open(struct manager *manager);
-/** Samples the problems soon, after a change that has no event. */
-void history_sample_soon(struct manager *manager);
 /** Notices the start of a stall, which has no event, and its end. Call before stall_on_report(). */
 void history_on_io_report(const struct map *map, const struct plane_io_report *report);
 /** Likewise for a plain disk. Call before stall_on_disk_report(). */

@@ -304,13 +304,6 @@ void history_on_disk_report(const struct path *path, const struct plane_io_repor
 		on_activity(history, true);
 }
 
-void history_sample_soon(struct manager *manager)
-{
-	if (manager->monitors->history)
-		timer_set_earlier(manager->monitors->history->timer,
-				  manager_now_ms(manager) + AFTER_EVENT_MS);
-}
-
 /* ---- queries ---- */
 
 struct query {
