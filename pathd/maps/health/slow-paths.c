@@ -106,8 +106,10 @@ bool path_is_in_use_for_policy(const struct path *path)
 /* A read on any other path may move the LUN to a passive controller, or be slow by design. */
 static bool is_optimized(const struct path *path)
 {
-	return path->group != POLICY_GROUP_NONE && path->dsm.lun.port.alua &&
-	       path_ranked_access(path) == POLICY_ACCESS_OPTIMIZED;
+	const struct dsm_port *port = &path->dsm.lun.port;
+
+	return path->group != POLICY_GROUP_NONE && port->alua &&
+	       port->state == DSM_ALUA_OPTIMIZED && !path->dsm.not_owner;
 }
 
 /* The paths that are compared: the active group or, if that has one path, all optimized paths. */
@@ -116,10 +118,13 @@ struct peer_set {
 	bool has_reserves;
 };
 
+/* On some arrays, only the preferred port group performs as an optimized one should. */
 static bool is_member(const struct peer_set *set, const struct path *path)
 {
-	return set->has_reserves ? is_optimized(path)
-				 : set->first && path->group == set->first->group;
+	if (!set->has_reserves)
+		return set->first && path->group == set->first->group;
+	return is_optimized(path) &&
+	       path->dsm.lun.port.preferred == set->first->dsm.lun.port.preferred;
 }
 
 /*
