@@ -35,8 +35,8 @@ is_named() { # SITUATION: then stops the load
 }
 repair() { # SITUATION
 	shape 2 netem delay 10ms
-	check "$1: the path returns after the repair" wait_until 90 second_is up
-	nap 61 # a relapse within a minute would hold the path
+	nap 70 # longer than marginal-hold, and than the minute in which a relapse causes it
+	check "$1: the path returns after the repair" wait_until 30 second_is up
 }
 
 # The delay of the first path limits the CPU time of this script.
