@@ -34,7 +34,7 @@ is_named() { # SITUATION: then stops the load
 	stop_load
 }
 repair() { # SITUATION
-	shape 2 netem delay 10ms
+	for k in 1 2; do shape $k netem delay 10ms; done
 	nap 70 # longer than marginal-hold, and than the minute in which a relapse causes it
 	check "$1: the path returns after the repair" wait_until 30 second_is up
 }
@@ -53,7 +53,6 @@ start_load 1 256k
 is_named "10 Mbit/s"
 nap 60
 check "10 Mbit/s: the idle path stays marginal" second_is marginal
-shape 1 netem delay 10ms
 repair "10 Mbit/s"
 
 ctl policy set "$map" failover --preferred 10.0.2.2 >/dev/null
