@@ -404,6 +404,41 @@ static void explain_by_other_login(struct finding *finding, const struct finding
 		}
 }
 
+static bool has_stalled_disk(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (condition_is_active(&path->origin, CONDITION_IO_STALLED))
+			return true;
+	return false;
+}
+
+static bool shows_silence_of(const struct finding *other, const struct nexus *nexus)
+{
+	const bool is_silent = other->diagnosis.symptom == SYMPTOM_NO_RESPONSE ||
+			       other->fault.cause == CAUSE_TARGET_UNRESPONSIVE;
+
+	return is_silent && strcmp(other->nexus->portal, nexus->portal) == 0 &&
+	       strcmp(other->nexus->interface, nexus->interface) == 0;
+}
+
+/* The session of a plain disk has no other path, so it is the last to time out at a silent portal. */
+static void explain_stalled_disk(struct finding *finding, const struct finding *all, size_t count)
+{
+	const struct finding *other = all;
+
+	if (finding->diagnosis.symptom != SYMPTOM_NONE)
+		return;
+	while (other < all + count && !shows_silence_of(other, finding->nexus))
+		other++;
+	if (other == all + count || !has_stalled_disk(finding->nexus))
+		return;
+	finding->diagnosis.symptom = other->diagnosis.symptom;
+	finding->fault = other->fault;
+	finding->since_us = other->since_us;
+}
+
 /* Port group numbers are unique only within a LUN, so the first map identifies the array. */
 static void find_port_group(struct finding *finding)
 {
@@ -528,6 +563,7 @@ static struct session_findings *add_findings(struct problem_list *list, struct f
 	struct session_findings *findings = memory_new(sizeof(*findings));
 
 	for (size_t i = 0; i < count; i++) {
+		explain_stalled_disk(&all[i], all, count);
 		explain_by_other_login(&all[i], all, count);
 		find_port_group(&all[i]);
 		all[i].diagnosis.objects[SCOPE_ARRAY] = find_lowest_wwid(all[i].nexus);

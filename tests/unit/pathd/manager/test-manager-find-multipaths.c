@@ -267,6 +267,21 @@ static void stall_of_a_plain_disk_is_part_of_its_outage(void **state)
 	assert_string_equal(problem_field(fixture, 0, "event"), "");
 }
 
+static void silent_portal_includes_the_session_of_a_stalled_disk(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, STRICT);
+	log_in(fixture, BETA, 0, NULL);
+	fixture->portals[0].behavior = FIXTURE_PORTAL_UNRESPONSIVE;
+	fixture_lose(fixture, 2, PLANE_DOWN_TIMEOUT);
+	run_ms(fixture, 3000);
+	assert_int_equal(fixture_count(problems_of(fixture), "/0/sessions"), 1);
+	report_stall(fixture, 1, 1);
+	assert_string_equal(problem_field(fixture, 1, "kind"), "portal");
+	assert_int_equal(fixture_count(problems_of(fixture), "/1/sessions"), 2);
+}
+
 static void path_name_selects_its_map(void **state)
 {
 	log_in(*state, ALPHA, 0, NULL);
@@ -297,6 +312,7 @@ int main(void)
 		TEST(stall_of_a_plain_disk_is_a_problem_and_ends_with_an_event),
 		TEST(stalls_of_two_plain_disks_are_one_problem),
 		TEST(stall_of_a_plain_disk_is_part_of_its_outage),
+		TEST(silent_portal_includes_the_session_of_a_stalled_disk),
 		TEST(path_name_selects_its_map),
 	};
 
