@@ -414,23 +414,25 @@ static bool has_stalled_disk(const struct nexus *nexus)
 	return false;
 }
 
-static bool shows_silence_of(const struct finding *other, const struct nexus *nexus)
+static bool would_stall(const struct finding *other, const struct nexus *nexus)
 {
-	const bool is_silent = other->diagnosis.symptom == SYMPTOM_NO_RESPONSE ||
-			       other->fault.cause == CAUSE_TARGET_UNRESPONSIVE;
+	const enum symptom symptom = other->diagnosis.symptom;
+	const bool lacks_responses = symptom == SYMPTOM_NO_RESPONSE ||
+				     symptom == SYMPTOM_LARGE_TRANSFERS_FAIL ||
+				     other->fault.cause == CAUSE_TARGET_UNRESPONSIVE;
 
-	return is_silent && strcmp(other->nexus->portal, nexus->portal) == 0 &&
+	return lacks_responses && strcmp(other->nexus->portal, nexus->portal) == 0 &&
 	       strcmp(other->nexus->interface, nexus->interface) == 0;
 }
 
-/* The session of a plain disk has no other path, so it is the last to time out at a silent portal. */
+/* The session of a plain disk has no other path, so it is the last to time out at its portal. */
 static void explain_stalled_disk(struct finding *finding, const struct finding *all, size_t count)
 {
 	const struct finding *other = all;
 
 	if (finding->diagnosis.symptom != SYMPTOM_NONE)
 		return;
-	while (other < all + count && !shows_silence_of(other, finding->nexus))
+	while (other < all + count && !would_stall(other, finding->nexus))
 		other++;
 	if (other == all + count || !has_stalled_disk(finding->nexus))
 		return;

@@ -258,8 +258,27 @@ static struct problem_effect effect_of(enum condition_kind kind, const struct ma
 	return effect;
 }
 
-static void add_condition(void *list, const struct manager_condition_view *view)
+/* Returns false if the session of the stalled @disk has no problem. */
+static bool add_stall_to_session(const struct session_findings *findings, const struct path *disk)
 {
+	struct problem_draft *problem = session_problem(findings, disk->nexus);
+	struct problem_disk effect = { .io = PROBLEM_IO_STALLED, .io_text = "I/O is stalled" };
+
+	if (!problem)
+		return false;
+	path_device(disk, effect.name);
+	problem_add_disk(problem, &effect);
+	return true;
+}
+
+struct condition_case {
+	struct problem_list *list;
+	const struct session_findings *findings;
+};
+
+static void add_condition(void *owner, const struct manager_condition_view *view)
+{
+	const struct condition_case *context = owner;
 	static const enum problem_kind kinds[] = { [ORIGIN_NODE] = PROBLEM_NODE,
 						   [ORIGIN_SESSION] = PROBLEM_SESSION,
 						   [ORIGIN_PATH] = PROBLEM_PATH,
@@ -286,7 +305,10 @@ static void add_condition(void *list, const struct manager_condition_view *view)
 
 	if (is_symptom(view->kind, map, disk))
 		return;
-	problem = problem_add(list, &report, "%s", view->reason);
+	if (disk && view->kind == CONDITION_IO_STALLED &&
+	    add_stall_to_session(context->findings, disk))
+		return;
+	problem = problem_add(context->list, &report, "%s", view->reason);
 	if (path)
 		problem_add_nexus(problem, path->nexus);
 	if (map) {
@@ -362,7 +384,8 @@ const char *problems_collect(struct manager *manager, const struct manager_statu
 	manager_visit_deleted_luns(manager, add_deleted_lun, &list);
 	add_discovery_problems(manager, &list, findings);
 	missing_logins_add(manager, &list);
-	manager_visit_conditions(manager, add_condition, &list);
+	manager_visit_conditions(manager, add_condition,
+				 &(struct condition_case){ &list, findings });
 	volume_reports_visit_ownerless(manager, add_ownerless, &list);
 	old_files_add_problems(manager, &list);
 	manager_visit_conflicts(manager, add_conflict, &list);

@@ -278,8 +278,10 @@ static void silent_portal_includes_the_session_of_a_stalled_disk(void **state)
 	run_ms(fixture, 3000);
 	assert_int_equal(fixture_count(problems_of(fixture), "/0/sessions"), 1);
 	report_stall(fixture, 1, 1);
-	assert_string_equal(problem_field(fixture, 1, "kind"), "portal");
-	assert_int_equal(fixture_count(problems_of(fixture), "/1/sessions"), 2);
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "kind"), "portal");
+	assert_string_equal(problem_field(fixture, 0, "io"), "stalled");
+	assert_string_equal(problem_field(fixture, 0, "disks/1"), "sdb0");
 }
 
 static void path_name_selects_its_map(void **state)
