@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a node whose sessions iscsid reconnects without pathd. On tgt, a new login has no key, so the path must wait
-# for its registration, and a fenced node must not get one. The argument "writes" adds writes during reconnects.
+# for its registration, and a fenced node must not get one. The argument "writes" adds writes during reconnects,
+# and "delayed-writes" does so with the setting that the status advises.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid
@@ -45,6 +46,7 @@ start_a
 for k in 1 2; do
 	iscsiadm -m node -T "$iqn" -p "10.0.$k.2" -o new >/dev/null
 done
+[ "${1:-}" != delayed-writes ] || iscsiadm -m node -o update -n node.session.iscsi.DefaultTime2Wait -v 7
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
@@ -59,8 +61,11 @@ equals "no write has got a conflict" "$(conflicts)" 0
 if [ "${1:-}" = writes ]; then
 	expected_failure "after a login by iscsid, the kernel resends a write before its path is registered" \
 		check "writes that are in flight during reconnects succeed" write_during_reconnects
-	check "both paths get their keys again" wait_until 10 is_recovered
+elif [ "${1:-}" = delayed-writes ]; then
+	check "writes that are in flight during delayed reconnects succeed" write_during_reconnects
+	equals "none of them has got a conflict" "$(conflicts)" 0
 fi
+check "both paths have their keys" wait_until 10 is_recovered
 
 wwid=$(ctl map list --json | jq -r '.maps[0].wwid')
 start_node b 2 "arbiter = $wwid"
