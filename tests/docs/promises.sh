@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Checks that no stable name has been removed: pathd.conf options, pathctl subcommands and options, and
-# Varlink methods and fields (which are also the --json fields). Usage: promises.sh BUILD [--print]
+# Checks that no stable name has been removed: pathd.conf options, pathctl subcommands and options, Varlink
+# methods and fields (which are also the --json fields), events, causes and metrics. Usage: promises.sh BUILD [--print]
 # For a release, add the new names with: promises.sh BUILD --print >tests/docs/promised-names
 set -u
 export LC_ALL=C
@@ -31,6 +31,8 @@ print_names() { # BUILD
 			print "org.pathd." owner (word == owner ? "" : " " word)
 		}
 	}' "$here/../../include/org.pathd.varlink"
+	tr -d '\\' <"$1/pathd/core/pathd-events.7" | sed -nE '/^\.TP$/ { n; s/^\.B /event /p }; s/^%/cause /p'
+	grep -oP '"\Kpathd_[a-z_]+' "$here/../../tools/metrics/table.c" | sed 's/^/metric /'
 }
 
 names=$(print_names "$1" | sort -u)
