@@ -272,7 +272,8 @@ static const struct cause_row rows[] = {
 	  "restore another path first (--force proceeds anyway)" },
 	{ CAUSE_FLUSH_FAILED, 0, "flush-failed", "Failed", CAUSE_STATUS_FAILED,
 	  "restore access to the LUN and retry (--force proceeds anyway, and may lose recent writes)" },
-	{ CAUSE_REBOOT_REQUIRED, 0, "reboot-required", "Busy", CAUSE_STATUS_FAILED,
+	/* The name is stable, although pathd no longer checks whether a map is in use. */
+	{ CAUSE_REBOOT_REQUIRED, 0, "fenced-map-in-use", "Busy", CAUSE_STATUS_FAILED,
 	  "reboot, then repeat the command; if you have stopped all users of the LUNs, or no other "
 	  "node has taken over, run `pathctl pr unfence --all --without-reboot`, or add that option to a first join" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,

@@ -13,7 +13,7 @@ lio_disk one 64
 lio_target "$iqn" 2 quorum one
 arbiter=quorum
 has_states() { ctl pr status --json | jq -e "[.reservations[].state] == [\"$1\", \"$1\"]"; } # STATE
-is_refused() { fails_with "the unfence is refused for $1" reboot-required pr unfence --all "${@:2}"; }
+is_refused() { fails_with "the unfence is refused for $1" fenced-map-in-use pr unfence --all "${@:2}"; }
 start_pathd - <<<$'[initiator]\nname = iqn.2026-01.org.example:a\n[claim]\nfind-multipaths = yes'
 check "node a logs in through one portal" ctl login "$iqn" --no-discovery --portal 10.0.1.2 --persistent
 settle
