@@ -406,6 +406,14 @@ static void match_rank(struct incidents *incidents, struct list *problems, enum 
 
 /* ---- transitions ---- */
 
+/* The diagnosis lags behind a problem that has spread until advance() reaches its incident. */
+static const struct problem *broadest_problem(const struct incident *incident)
+{
+	const struct problem *now = incident->now, *diagnosis = incident->diagnosis;
+
+	return now && now->sessions.down > diagnosis->sessions.down ? now : diagnosis;
+}
+
 /* A problem that has just gone may also have been a first diagnosis of the one that is present. */
 static bool may_explain(const struct incident *other, const struct incident *incident)
 {
@@ -414,7 +422,7 @@ static bool may_explain(const struct incident *other, const struct incident *inc
 				 incident->start_ms < other->end_ms + INCIDENT_FAULT_MS;
 
 	return other != incident && counts && was_present &&
-	       overlap(other->diagnosis, incident->diagnosis);
+	       overlap(broadest_problem(other), incident->diagnosis);
 }
 
 /*
@@ -440,7 +448,7 @@ static bool may_be_explained(const struct incidents *incidents, const struct inc
 			return true;
 		if (!may_explain(other, incident))
 			continue;
-		explained += other->diagnosis->sessions.down;
+		explained += broadest_problem(other)->sessions.down;
 		if (explained >= incident->diagnosis->sessions.down)
 			return true;
 	}
