@@ -10,6 +10,7 @@
 #include "core/describe.h"
 #include "reservations/reservations.h"
 #include "core/views.h"
+#include "util/log.h"
 
 #include "methods.h"
 #include "reply.h"
@@ -268,6 +269,10 @@ static void on_change(struct call *call)
 		return;
 	call_describe_peer(call, requester);
 	change.requester = requester;
+	if (change.keep_users)
+		log_line(LOG_LEVEL_WARNING,
+			 "%s has used the deprecated parameter keep_users; use without_reboot",
+			 requester);
 	reply = call_await_parts(call, "reservation", map, "results");
 	if (check_force_required(&ids, &change.request, &fault) < 0 ||
 	    start_change(call, &change, &reply, &fault) < 0)
