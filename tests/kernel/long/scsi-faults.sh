@@ -11,6 +11,8 @@ needs jq qemu-io
 checks_timeout_factor=1
 gateways=(1 2)
 ! is_variant cable || gateways+=(3)
+window=32
+! is_variant deep || window=64 # otherwise the other requests wait behind the deep queue, and really stall
 scripted=$PATHD_SOURCE/tests/targets/scripted/scripted-target
 
 gateway() { # "K…" COMMAND…; Perl starts much faster than `scripted-target --send`
@@ -40,7 +42,7 @@ fault_full() { gateway "1 2" "fault 1 "{2a,8a}" -1 02 07 27 07"; }
 fault_write_error() { gateway "1 2" "fault 1 "{2a,8a}" -1 02 03 0c 00"; }
 fault_write_not_ready() { gateway "1 2" "fault 1 "{2a,8a}" -1 02 02 08 00"; }
 end_fault() {
-	gateway "1 2" "heal 1" "set window 32"
+	gateway "1 2" "heal 1" "set window $window"
 	! has alua || set_alua 1 0
 }
 
@@ -174,13 +176,15 @@ recovers() {
 	verdict
 	return 1
 }
+has_logged_in() { json_matches 0 'any(.sessions[]; .portal == "10.0.1.2:3260" and .state == "up")' ctl session list; }
 remains() { # VERDICT [INTERVAL]: for longer than two command timeouts
 	local found seconds interval=${2:-13}
 	for ((seconds = 0; seconds < 65; seconds += interval)); do
 		nap "$interval"
 		found=$(verdict)
-		# A path is really down for the moment in which pathd replaces its connection.
-		[ "$name: $found" != "window: down (connection lost) ${1##* }" ] || found=$(nap 1; verdict)
+		# A path is really down while pathd replaces its connection.
+		[ "$name: $found" != "window: down (connection lost) ${1##* }" ] ||
+			found=$(wait_until 10 has_logged_in >&2; verdict)
 		[ "$found" = "$1" ] || { echo "\"$1\" became \"$found\""; return 1; }
 	done
 }
@@ -305,7 +309,8 @@ network ${#gateways[@]}
 load_modules sd_mod dm-mod
 for k in "${gateways[@]}"; do
 	spawn "gateway$k.log" nsenter --net=/run/netns/tgt "$scripted" --name "$iqn" --control "$work/gateway$k" \
-		--port "10.0.$k.2:3260" --tag "$k" --set window=32 "${deep_script[@]}" --lun 0=unit-0,8388608 --lun 1=unit-1,8388608
+		--port "10.0.$k.2:3260" --tag "$k" --set "window=$window" "${deep_script[@]}" \
+		--lun 0=unit-0,8388608 --lun 1=unit-1,8388608
 	check "gateway $k starts" wait_until 60 test -S "$work/gateway$k" || exit
 done
 
