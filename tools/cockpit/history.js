@@ -28,7 +28,7 @@ const belongsTo = (event, incident) => event.noun === "incident" ? event.object 
 // The same text as in `pathctl history`.
 function effectOf({ volumes, volume_count, paths, paths_usable, longest_wait_ms, waited_on, has_plain_disks, io, errors, unconfirmed_resend }) {
 	const one = volume_count === 1;
-	const unmeasured = has_plain_disks ? "; not measured on plain disks" : "";
+	const unmeasured = has_plain_disks ? "; plain disks may have waited longer" : "";
 
 	return [
 		`${one ? volumes[0].name : count(volume_count, "volume")} ` +
