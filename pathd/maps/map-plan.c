@@ -58,6 +58,8 @@ static void mark_in_use(struct map *map)
 		const bool carries = path_allows(path, PATH_HOLDS_IO);
 
 		lost |= path->in_use && !carries;
+		if (path->in_use)
+			path->in_use_ms = manager_now_ms(map->manager);
 		if (carries && path->group < active)
 			active = path->group;
 	}

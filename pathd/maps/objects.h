@@ -341,6 +341,7 @@ struct path {
 	struct lun_verification *
 		lun_verification; /* running or failed verification, see map-verify-lun.c; or NULL */
 	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */
+	uint64_t in_use_ms;       /* when it joined its map, or when ->in_use was last true */
 	uint32_t failures;
 	uint32_t logged_errors;  /* failed requests of its plain disk in the kernel's log */
 	uint64_t last_error_ms;  /* of those; 0: none */

@@ -102,6 +102,7 @@ static void join(struct map *map, struct path *path)
 {
 	map_update_identity(map, path);
 	path->map = map;
+	path->in_use_ms = manager_now_ms(map->manager); /* an adopted map may have used it */
 	if (path->membership == PATH_UNPLACED) /* replace the reason why it was in no map */
 		path_note(path, "added to its map");
 	set_membership(path, PATH_MEMBER);

@@ -27,6 +27,7 @@
 #define DRAIN_LOGIN_MS 25000U /* our limit: below the 30 s disk timeout of a virtual machine */
 #define DRAIN_TOTAL_MS 240000 /* our limit: it applies even if the target responds */
 #define WARN_AFTER_MS 10000   /* our limit: a longer drain causes a warning */
+#define UNUSED_MS 180000      /* the kernel completes a command within six attempts of 30 s */
 
 _Static_assert(STORE_GROUP_UNKNOWN == DSM_DRAIN_GROUP_UNKNOWN &&
 		       STORE_GROUP_SEVERAL == DSM_DRAIN_GROUP_SEVERAL,
@@ -429,9 +430,10 @@ static void tick_lun(struct write_drain *drain, struct write_drain_lun *entry, s
 	const unsigned int actions = entry ? lun_event(drain, entry, &event)
 					   : dsm_drain_lun_handle(lun, &drain->machine, &limits,
 								  &event);
+	const bool may_have_writes = !entry || !entry->was_unused;
 
 	tick->actions |= actions;
-	if (actions & DSM_DRAIN_DO_WARN) {
+	if ((actions & DSM_DRAIN_DO_WARN) && may_have_writes) {
 		tick->expired = lun;
 		add_unconfirmed_lun(drain, entry, &tick->unconfirmed);
 	}
@@ -440,7 +442,7 @@ static void tick_lun(struct write_drain *drain, struct write_drain_lun *entry, s
 	if (entry && (actions & DSM_DRAIN_DO_CHECK_PATHS))
 		tick->to_check = entry;
 	tick->wake_ms = MIN_OF(tick->wake_ms, dsm_drain_lun_wake_ms(lun, &limits));
-	if (dsm_drain_lun_needs_barrier(lun))
+	if (dsm_drain_lun_needs_barrier(lun) && may_have_writes)
 		tick->longest_ms = MAX_OF(tick->longest_ms, lun->total_ms);
 }
 
@@ -538,17 +540,36 @@ void write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block
 		start_wait(drain, &entry->machine, drain->lun_list.lost_ms);
 }
 
+/*
+ * Without a count from the selector, the kernel data plane reports the writes of the whole map. This
+ * evidence only prevents a warning, because the kernel can choose a path group without pathd.
+ */
+static bool is_long_unused(const struct path *path)
+{
+	const struct map *map = path ? path->map : NULL;
+
+	if (!map || !map->manager->setup.plane_ops->host)
+		return false;
+	if (map->config->plane.allow_direct_use ||
+	    condition_is_active(&map->origin, CONDITION_USED_OUTSIDE_MAP))
+		return false;
+	return !path->in_use && manager_now_ms(map->manager) > path->in_use_ms + UNUSED_MS;
+}
+
 /* Adds a LUN that has unacknowledged writes, or resets its entry if it has new ones. */
 static void add_unacked_lun(struct write_drain *drain, uint64_t lun)
 {
 	const struct manager *manager = drain->manager;
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	const struct path *path = path_at(&drain->session->nexus, lun);
-	struct write_drain_lun *entry;
+	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
+	const bool has_earlier_writes = entry && !write_drain_lun_is_finished(entry) &&
+					!entry->was_unused;
 
 	write_drain_add_lun(drain, lun, path ? path->dsm.lun.geometry.block_bytes : 0,
 			    path ? path->id : 0);
 	entry = write_drain_find_lun(drain, lun);
+	entry->was_unused = !has_earlier_writes && !drain->crash_recovery && is_long_unused(path);
 	lun_event(drain, entry, &(struct dsm_drain_lun_event){ .kind = DSM_DRAIN_WRITES_ADDED });
 	if (path)
 		entry->method = path_barrier_method(path);

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Default settings, ALUA, and one portal group for each path. The map always has writes in flight on
-# the optimized path when the other path fails. That path has had no write, so it needs no write drain.
+# the optimized path when the other path fails. That path has had no write, so it causes no warning.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 
@@ -40,3 +40,14 @@ in_target tc qdisc add dev t2 root netem delay 300ms
 unused_path_fails "default policy" carrier
 check "the policy failover is set" ctl policy set "$map" failover
 unused_path_fails failover refuse
+check "the policy round-robin-subset is set" ctl policy set "$map" round-robin-subset
+nap 185 # its selector has no count, so only the time shows that the path has no write
+unused_path_fails round-robin-subset refuse
+
+# The same fault on a path that was in use a moment ago must still cause the warning.
+dd if=/dev/zero of="/dev/mapper/$map" bs=4k count=40 oflag=direct status=none &
+check "the optimized path has a write in flight" wait_until 5 has_writes_in_flight
+fault refuse on 2
+check "the writer succeeds on the other path" wait $!
+check_json "its resend is reported" 0 '.write_drain_timeouts == 1' ctl status
+fault refuse off 2
