@@ -14,7 +14,6 @@
 #include "util/memory.h"
 #include "util/shortage.h"
 #include "util/timer.h"
-#include "views/adapters.h"
 
 #define FLAPS_REPORTED 5       /* our limit for the connection losses of one series */
 #define LOGIN_USUAL_US 2000000 /* our limit: a healthy target completes a login sooner */

@@ -27,16 +27,6 @@ void nexus_adapter(const struct nexus *nexus, char name[32])
 		manager->setup.plane_ops->host->session_device(manager->plane, nexus->id, name);
 }
 
-bool nexus_port_has_failed(const struct nexus *nexus)
-{
-	const struct manager *manager = nexus->manager;
-	struct plane_session_stats stats;
-
-	return nexus->kind == NEXUS_SCSI &&
-	       manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats) &&
-	       stats.port_failed;
-}
-
 /* ---- targets ---- */
 
 static void visit_flash(const struct manager *manager,

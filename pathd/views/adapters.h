@@ -36,9 +36,6 @@ size_t adapter_count_exclusive_targets(struct manager *manager);
 /** Get the adapter of a nexus: "sw0", "iser", "iscsid", or a SCSI host such as "host3". */
 void nexus_adapter(const struct nexus *nexus, char name[32]);
 
-/** True if the nexus is a port of another transport, and the kernel reports that it has failed. */
-bool nexus_port_has_failed(const struct nexus *nexus);
-
 /**
  * adapter_check_login - refuse a login that another initiator must perform.
  * @adapter: the requested HBA, or NULL. With NULL, a target that is known only from flash memory or

@@ -11,6 +11,16 @@
 #include "maps/identity/identity.h"
 #include "maps/records/records.h"
 
+bool nexus_port_has_failed(const struct nexus *nexus)
+{
+	const struct manager *manager = nexus->manager;
+	struct plane_session_stats stats;
+
+	return nexus->kind == NEXUS_SCSI &&
+	       manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats) &&
+	       stats.port_failed;
+}
+
 bool nexus_should_provide_path(const struct nexus *nexus, const struct map_record *record)
 {
 	return nexus->wanted && map_record_has_target(record, nexus_array_name(nexus));

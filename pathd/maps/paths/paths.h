@@ -22,6 +22,8 @@ bool map_has_path_of(const struct map *map, const struct nexus *nexus);
 bool map_awaits_first_login(const struct map *map, const struct nexus *nexus);
 /** Sets presence.acknowledged. Maps do not count the paths of such a nexus as missing. */
 void nexus_set_acknowledged(struct nexus *nexus, bool acknowledged);
+/** True if the nexus is a port of another transport, and the kernel reports that it has failed. */
+bool nexus_port_has_failed(const struct nexus *nexus);
 /** Returns whether @nexus is wanted, and its target has presented the LUN before. */
 bool nexus_should_provide_path(const struct nexus *nexus, const struct map_record *record);
 /** Returns whether the LUN may still appear on a session that has not been scanned yet. */
