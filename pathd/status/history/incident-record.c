@@ -7,6 +7,8 @@
 
 #include "core/describe.h"
 #include "maps/health/health.h"
+#include "maps/paths/paths.h"
+#include "maps/records/records.h"
 #include "status/problem-json.h"
 #include "util/json-members.h"
 #include "util/memory.h"
@@ -85,8 +87,12 @@ const char *volume_wwid(struct manager *manager, const char *name)
 {
 	const struct map *map = map_find(manager, name);
 	const struct path *disk = map ? NULL : plain_disk_find(manager, name);
+	const struct map_record *record;
 
-	return map ? map->record->stored.wwid : disk ? disk->dsm.lun.identity.wwid : NULL;
+	if (disk)
+		return disk->dsm.lun.identity.wwid;
+	record = map ? map->record : map_record_find_by_name(manager, name);
+	return record ? record->stored.wwid : NULL;
 }
 
 bool incident_lists_volume(struct json_object *json, const char *name)
@@ -139,6 +145,27 @@ static void note_paths(struct json_object *json, const struct map *map)
 		incident_record_note_paths(json, paths, usable);
 }
 
+/* A map has no object while all its sessions have been down since pathd started. */
+static void note_missing_map(struct json_object *json, const struct manager *manager,
+			     const struct map_record *record)
+{
+	const struct nexus *nexus;
+	size_t paths = 0;
+
+	if (!record)
+		return;
+	list_for_each(nexus, &manager->maps->nexuses, node) {
+		if (!nexus_should_provide_path(nexus, record))
+			continue;
+		if (nexus->number != 0 && !nexus_port_has_failed(nexus))
+			return;
+		paths += (nexus->expected || nexus->ever_connected) &&
+			 !nexus->presence.acknowledged;
+	}
+	if (paths > 0)
+		incident_record_note_paths(json, paths, 0);
+}
+
 static void add_volumes(struct json_object *json, const struct problem_volumes *volumes,
 			struct manager *manager)
 {
@@ -148,15 +175,12 @@ static void add_volumes(struct json_object *json, const struct problem_volumes *
 		const struct path *disk = map ? NULL : plain_disk_find(manager, name);
 
 		add_volume(json_object_object_get(json, "volumes"), name, manager);
-		if (map) {
+		if (map)
 			note_paths(json, map);
-		} else if (disk && disk->nexus->number == 0 &&
-			   plain_disk_state(disk) != MANAGER_MAP_DEGRADED &&
-			   (get_number(json, "paths") == 0 ||
-			    get_number(json, "paths_usable") > 0)) {
-			set_number(json, "paths", 1);
-			set_number(json, "paths_usable", 0);
-		}
+		else if (!disk)
+			note_missing_map(json, manager, map_record_find_by_name(manager, name));
+		else if (disk->nexus->number == 0 && plain_disk_state(disk) != MANAGER_MAP_DEGRADED)
+			incident_record_note_paths(json, 1, 0);
 	}
 }
 

@@ -518,6 +518,27 @@ static void incident_continues_across_a_restart(void **state)
 	assert_string_equal(field(fixture, "/0/errors"), ""); /* not 0: no daemon has counted all */
 }
 
+/* The next daemon has no object for the map until the first session has returned. */
+static void outage_that_begins_at_a_restart_leaves_no_usable_path(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	for (uint32_t id = 1; id <= 4; id++) {
+		fixture->portals[id - 1].behavior = FIXTURE_REFUSES;
+		fixture_lose(fixture, id, PLANE_DOWN_RESET);
+	}
+	fixture_restart(fixture);
+	run_s(fixture, 40);
+	for (uint32_t id = 1; id <= 3; id++)
+		fixture->portals[id - 1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	run_s(fixture, 10);
+	bring_up(fixture, 4);
+	run_s(fixture, 90);
+	assert_string_equal(field(fixture, "/0/paths_usable"), "0");
+	assert_string_equal(field(fixture, "/0/paths"), "4");
+	assert_int_equal(count(fixture, "mpath0", 0), 1);
+}
+
 static void incident_continues_if_the_next_daemon_finds_another_cause(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -779,6 +800,7 @@ int main(void)
 		BOTH_PLANES(crash_leaves_a_gap_for_every_volume),
 		BOTH_PLANES(crash_of_the_host_leaves_no_gap),
 		BOTH_PLANES(incident_continues_across_a_restart),
+		BOTH_PLANES(outage_that_begins_at_a_restart_leaves_no_usable_path),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
 		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),
 		ENGINE_ROW(problem_keeps_its_start_during_the_first_login_after_a_restart),
