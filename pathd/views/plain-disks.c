@@ -26,8 +26,8 @@ static bool was_written_directly(const struct nexus *nexus, uint64_t lun)
 	       stats.writes > 0 && !may_serve_a_map(nexus);
 }
 
-static void visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
-			   void (*visit)(void *owner, const struct path *path), void *owner)
+void plain_disks_visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
+				void (*visit)(void *owner, const struct path *path), void *owner)
 {
 	cleanup(freep) uint64_t *luns = NULL;
 	const size_t count = nexus_read_luns(nexus, &luns);
@@ -59,7 +59,7 @@ void plain_disks_visit(const struct manager *manager,
 				visit(owner, path);
 		if (nexus->presence.state != NEXUS_UNKNOWN && nexus->wanted && nexus->number == 0 &&
 		    list_empty(&nexus->paths))
-			visit_unprobed(nexus, &uses, visit, owner);
+			plain_disks_visit_unprobed(nexus, &uses, visit, owner);
 	}
 }
 

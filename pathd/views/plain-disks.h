@@ -4,6 +4,8 @@
 
 #include "maps/maps.h"
 
+struct disk_uses;
+
 /**
  * plain_disks_visit - call @visit for the path of each plain disk.
  *
@@ -12,6 +14,10 @@
  */
 void plain_disks_visit(const struct manager *manager,
 		       void (*visit)(void *owner, const struct path *path), void *owner);
+
+/** Calls @visit with such a temporary path for each disk of @nexus that is in use without a map. */
+void plain_disks_visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
+				void (*visit)(void *owner, const struct path *path), void *owner);
 
 /**
  * plain_disk_state - return the state that follows from the path; see also volume_shown_state().

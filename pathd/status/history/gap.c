@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+#include "host/disk-users.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
 #include "util/json-members.h"
 #include "util/run-state.h"
-#include "views/adapters.h"
+#include "views/plain-disks.h"
 
 #define PORTALS_NAMED_MAX 4
 #define REASON_SIZE 400
@@ -76,6 +78,27 @@ static void add_map_if_affected(void *owner, const char *name, const char *wwid)
 	incident_record_note_paths(gap->record->json, paths, paths - down);
 }
 
+static void add_disk(void *owner, const struct path *path)
+{
+	const struct gap *gap = owner;
+	char name[32];
+
+	incident_record_add_volume(gap->record, path_device(path, name), 0, gap->manager);
+	incident_record_note_paths(gap->record->json, 1, 0);
+}
+
+static void add_volumes(struct gap *gap)
+{
+	struct manager *manager = gap->manager;
+	cleanup(disk_uses_clear) struct disk_uses uses = { 0 };
+	struct nexus *nexus;
+
+	manager->setup.plane_ops->host->unpublished_maps(manager->plane, add_map_if_affected, gap);
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (is_found_down(nexus))
+			plain_disks_visit_unprobed(nexus, &uses, add_disk, gap);
+}
+
 static struct incident_record *record_gap(struct manager *manager)
 {
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
@@ -94,7 +117,7 @@ static struct incident_record *record_gap(struct manager *manager)
 	       host ? "did not observe the volumes until its restart"
 		    : "its exports were unavailable until its restart");
 	if (host && append_sessions(reason, manager) > 0)
-		host->unpublished_maps(manager->plane, add_map_if_affected, &gap);
+		add_volumes(&gap);
 	incident_record_add_past(gap.record, &diagnosis,
 				 run_state_previous_us(manager->setup.run_state));
 	return gap.record;

@@ -82,8 +82,10 @@ check "the disk is ok after the unmount" wait_until 60 disk_is ok
 check "the advised command extends the timeout of an adopted session" eval 'ctl login "$iqn-nas" --recovery-timeout 15min &&
 	wait_until 10 json_matches 0 ".disk_timeout_s == 900" ctl status && wait_until 10 grep -x 900 /sys/class/iscsi_session/*/recovery_tmo'
 fault refuse on 1 && wait_until 30 disk_is queueing >&2
-end_pathd && start_pathd
+kill_pathd
+start_pathd
 check "the next daemon also reports an unmounted disk that was written" wait_until 30 json_matches 0 "any(.problems[]; .disks == [\"$disk\"])" ctl status
+check_json "the gap in the history lists that disk" 0 "any(.incidents[]; .what == \"pathd\" and any(.volumes[]; .name == \"$disk\"))" ctl history
 fault refuse off 1
 check "the unmounted disk recovers" wait_until 60 disk_is ok
 check "a plain disk is detached by its name" eval 'ctl lun detach "$disk" && [ ! -e "/sys/block/$disk" ]'

@@ -494,6 +494,25 @@ static void crash_leaves_a_gap_for_every_volume(void **state)
 			 1);
 }
 
+static void gap_lists_the_plain_disks_of_the_sessions_that_are_down(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->claim.find_multipaths = CONFIG_FIND_STRICT;
+	fixture->kernel.disk_writes = 1;
+	enable_history(fixture);
+	fixture_restart(fixture);
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+	run_s(fixture, 10);
+	fixture_lose(fixture, 2, PLANE_DOWN_RESET);
+	crash(fixture);
+	fixture_restart(fixture);
+	assert_string_equal(field(fixture, "/0/what"), "pathd");
+	assert_string_equal(field(fixture, "/0/volume_count"), "1");
+	assert_string_equal(field(fixture, "/0/volumes/0/name"), "sdc0");
+	assert_string_equal(field(fixture, "/0/paths_usable"), "0");
+}
+
 static void crash_of_the_host_leaves_no_gap(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -798,6 +817,7 @@ int main(void)
 		ENGINE_ROW(resets_of_a_flapping_connection_are_not_counted_twice),
 		BOTH_PLANES(problem_that_recurs_keeps_the_start_of_its_incident),
 		BOTH_PLANES(crash_leaves_a_gap_for_every_volume),
+		KERNEL_ROW(gap_lists_the_plain_disks_of_the_sessions_that_are_down),
 		BOTH_PLANES(crash_of_the_host_leaves_no_gap),
 		BOTH_PLANES(incident_continues_across_a_restart),
 		BOTH_PLANES(outage_that_begins_at_a_restart_leaves_no_usable_path),
