@@ -48,20 +48,29 @@ struct problem_report disk_problem_report(const char *disk, enum cause cause)
 	return report;
 }
 
+static enum cause find_cause(const struct path *path)
+{
+	if (path->dsm.reason == DSM_PATH_REASON_LUN_GONE)
+		return CAUSE_LUN_UNMAPPED;
+	if (path_disk_is_offline(path))
+		return CAUSE_DISK_OFFLINE;
+	return path_allows(path, PATH_HOLD_INACTIVE) ? CAUSE_PATH_FAILED
+						     : CAUSE_PORT_GROUP_UNAVAILABLE;
+}
+
 static struct problem_draft *add_disk_problem(struct problem_list *list, const struct path *path,
 					      const struct problem_disk *disk)
 {
 	const struct dsm_path *dsm = &path->dsm;
-	const enum cause cause = dsm->reason == DSM_PATH_REASON_LUN_GONE ? CAUSE_LUN_UNMAPPED
-				 : path_allows(path, PATH_HOLD_INACTIVE)
-					 ? CAUSE_PATH_FAILED
-					 : CAUSE_PORT_GROUP_UNAVAILABLE;
+	const enum cause cause = find_cause(path);
 	struct problem_report report = disk_problem_report(disk->name, cause);
 	struct problem_draft *problem;
 
 	report.since_us = path->since_us;
 	if (cause == CAUSE_LUN_UNMAPPED)
 		problem = problem_add(list, &report, "the target no longer presents the LUN");
+	else if (cause == CAUSE_DISK_OFFLINE)
+		problem = problem_add(list, &report, "offline on this host");
 	else
 		problem = problem_add(list, &report, "%s%s%s", dsm_path_reason_text(dsm->reason),
 				      dsm->rule ? ": " : "", dsm->rule ? dsm->rule->name : "");

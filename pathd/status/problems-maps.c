@@ -15,6 +15,7 @@
 #include "pathd/dsm-caller-key.h"
 #include "problems.h"
 #include "util/timer.h"
+#include "views/plain-disks.h"
 #include "views/unadopted-maps.h"
 
 #define HINT_SIZE (PLANE_NAME_MAX + 120)
@@ -296,14 +297,6 @@ static void add_failing_command(struct map_case *map_case)
 
 /* ---- paths that fail although their session works ---- */
 
-static bool is_offline(const struct path *path)
-{
-	const struct manager *manager = path->nexus->manager;
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-
-	return host && host->lun_is_offline(manager->plane, path->nexus->id, path->lun);
-}
-
 static bool is_explained_by_session(const struct map_case *map_case, const struct path *path)
 {
 	const enum manager_path_state state = path_state(path);
@@ -326,7 +319,7 @@ static int observe_path(const struct map_case *map_case, const struct path *path
 		return 0;
 	if (state == MANAGER_PATH_ADMIN_FAILED)
 		fault_set_cause(out, CAUSE_PATH_DISABLED, -ENOLINK, "disabled by an administrator");
-	else if (state == MANAGER_PATH_FAILED && is_offline(path))
+	else if (state == MANAGER_PATH_FAILED && path_disk_is_offline(path))
 		fault_set_cause(out, CAUSE_DISK_OFFLINE, -ENOLINK,
 				"the SCSI disk %s is offline on this host",
 				path_device(path, disk));

@@ -63,6 +63,14 @@ void plain_disks_visit(const struct manager *manager,
 	}
 }
 
+bool path_disk_is_offline(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+
+	return host && host->lun_is_offline(manager->plane, path->nexus->id, path->lun);
+}
+
 static bool works(const struct path *path)
 {
 	const enum manager_path_state state = path_state(path);
@@ -103,8 +111,6 @@ static bool is_unused_duplicate(const struct path *path)
 /* A failed path check does not stop the I/O of a plain disk, so it does not mean that I/O fails. */
 enum manager_map_state plain_disk_state(const struct path *path)
 {
-	const struct manager *manager = path->nexus->manager;
-
 	/* Without a user, the disk is about to be deleted. */
 	if (path->dsm.reason == DSM_PATH_REASON_LUN_GONE && path->nexus->wanted)
 		return path->has_user ? MANAGER_MAP_FAILING : MANAGER_MAP_OK;
@@ -112,8 +118,7 @@ enum manager_map_state plain_disk_state(const struct path *path)
 		return MANAGER_MAP_OK;
 	if (is_unused_duplicate(path))
 		return MANAGER_MAP_DEGRADED;
-	if (manager->setup.plane_ops->host->lun_is_offline(manager->plane, path->nexus->id,
-							   path->lun))
+	if (path_disk_is_offline(path))
 		return MANAGER_MAP_FAILING;
 	if (path->nexus->number == 0)
 		return MANAGER_MAP_QUEUEING;

@@ -27,6 +27,9 @@ void plain_disks_visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
  */
 enum manager_map_state plain_disk_state(const struct path *path);
 
+/** Returns whether the SCSI disk of @path, which may be in a map, is offline. Reads sysfs. */
+bool path_disk_is_offline(const struct path *path);
+
 /** How long I/O to a plain disk waits for its session. */
 struct plain_disk_wait {
 	uint32_t timeout_s; /* 0: unknown */

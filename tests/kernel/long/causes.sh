@@ -223,7 +223,7 @@ if is_variant plain; then
 	row access_list "portal 10.0.2.3 login-not-allowed stalled 12"
 	row array_and_restart "portal 10.0.2.3 timed-out stalled 12"
 	row unmapped "disk $disk lun-unmapped fails 1"
-	row offline "disk $disk path-failed fails 1"
+	row offline "disk $disk disk-offline fails 1"
 	row disk_error "disk $disk io-failed fails 1"
 	row disk_hung "disk $disk io-stalled stalled 1"
 	check_selected_rows

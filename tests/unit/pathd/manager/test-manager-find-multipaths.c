@@ -209,6 +209,26 @@ static void plain_disk_without_its_session_queues_and_then_fails(void **state)
 	assert_string_equal(problem_field(fixture, 0, "io"), "fails");
 }
 
+static bool has_a_problem(struct fixture *fixture)
+{
+	return problem_count(fixture) > 0;
+}
+
+static void offline_plain_disk_is_not_blamed_on_the_lun(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_plain_disk(fixture, STRICT);
+	fixture->sessions[1].deaf = true;
+	fixture_run(fixture, has_a_problem);
+	assert_string_equal(problem_field(fixture, 0, "cause"), "path-failed");
+	fixture->kernel.disks_offline = true;
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "object"), "sdb0");
+	assert_string_equal(problem_field(fixture, 0, "cause"), "disk-offline");
+	assert_string_equal(problem_field(fixture, 0, "io"), "fails");
+}
+
 static void second_disk_of_a_lun_is_critical_only_if_it_is_used(void **state)
 {
 	struct fixture *fixture = *state;
@@ -310,6 +330,7 @@ int main(void)
 		TEST(deleted_plain_disk_returns_only_on_rescan),
 		TEST(plain_disk_is_a_volume),
 		TEST(plain_disk_without_its_session_queues_and_then_fails),
+		TEST(offline_plain_disk_is_not_blamed_on_the_lun),
 		TEST(second_disk_of_a_lun_is_critical_only_if_it_is_used),
 		TEST(stall_of_a_plain_disk_is_a_problem_and_ends_with_an_event),
 		TEST(stalls_of_two_plain_disks_are_one_problem),
