@@ -695,7 +695,7 @@ static void examine_map(void *owner, const struct map *map)
 			add_path_problem(map_case, path, &fault);
 	}
 	if (map->status.absent_count > 0)
-		list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
+		list_for_each(nexus, &map->manager->maps->nexuses, node)
 			if (map_awaits_first_login(map, nexus))
 				include_recent_session(map_case, nexus,
 						       session_problem(map_case->findings, nexus));

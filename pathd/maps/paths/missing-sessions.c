@@ -4,6 +4,9 @@
  * its paths, which are down. The LUNs of a session that has not logged in since pathd started are
  * unknown. pathd assumes that each map that its target has presented before lacks a path. If a map
  * lacks all of its paths, it does not exist yet.
+ *
+ * pathd assumes the same for a session of iscsid or of an offload HBA that is down, and whose LUNs
+ * were never identified. Such a session has disks and is probed, so it does not stay NEXUS_ABSENT.
  */
 #include <string.h>
 
@@ -85,12 +88,40 @@ void nexus_set_acknowledged(struct nexus *nexus, bool acknowledged)
 		touch_maps(nexus);
 }
 
+/* lost-paths.c counts the paths of a port that has a stable name. */
+static bool is_unidentified_and_down(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	if (!nexus_hardware_session(nexus) || nexus_array_name(nexus) == nexus->target)
+		return false;
+	list_for_each(path, &nexus->paths, node)
+		if (path->dsm.has_lun)
+			return false;
+	return nexus_port_has_failed(nexus);
+}
+
+void nexus_recount_missing(const struct nexus *nexus)
+{
+	const bool is_missing = is_unidentified_and_down(nexus);
+	struct map *map;
+
+	if (!nexus_hardware_session(nexus))
+		return;
+	list_for_each(map, &nexus->manager->maps->all, node)
+		if ((is_missing || map->status.absent_count > 0) &&
+		    map_record_has_target(map->record, nexus_array_name(nexus)))
+			map_touch(map);
+}
+
 void nexus_clear_missing(struct nexus *nexus)
 {
 	if (nexus->presence.state == NEXUS_ABSENT)
 		set_presence(nexus, NEXUS_UNKNOWN);
-	if (!nexus->manager->life.closing)
-		lost_paths_on_session(nexus);
+	if (nexus->manager->life.closing)
+		return;
+	lost_paths_on_session(nexus);
+	nexus_recount_missing(nexus);
 }
 
 static bool lacks_lun(const struct nexus *nexus, const struct map_record *record)
@@ -175,7 +206,21 @@ static bool lacks_path_of(const struct map *map, const struct nexus *nexus)
 
 bool map_awaits_first_login(const struct map *map, const struct nexus *nexus)
 {
+	if (nexus->kind == NEXUS_SCSI)
+		return is_unidentified_and_down(nexus) &&
+		       nexus_should_provide_path(nexus, map->record);
 	return nexus->presence.state == NEXUS_ABSENT && lacks_path_of(map, nexus);
+}
+
+/* A search of all sessions for each update of each map would slow down a large login. */
+static bool has_only_own_sessions(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->nexus->kind != NEXUS_ISCSI)
+			return false;
+	return !list_empty(&map->paths);
 }
 
 size_t map_count_missing_paths(const struct map *map)
@@ -185,6 +230,9 @@ size_t map_count_missing_paths(const struct map *map)
 
 	list_for_each(nexus, &map->manager->maps->absent_nexuses, presence.node)
 		count += lacks_path_of(map, nexus);
+	if (!has_only_own_sessions(map))
+		list_for_each(nexus, &map->manager->maps->nexuses, node)
+			count += nexus->kind == NEXUS_SCSI && map_awaits_first_login(map, nexus);
 	return count;
 }
 

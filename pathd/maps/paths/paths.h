@@ -10,6 +10,8 @@
 /* missing-sessions.c */
 /** Updates the list of missing sessions. Call when the state of @nexus has changed. */
 void nexus_update_missing(struct nexus *nexus);
+/** Updates the maps that may lack a path of a session of iscsid or of an HBA. Call after a probe. */
+void nexus_recount_missing(const struct nexus *nexus);
 /** Removes @nexus from the list of missing sessions. */
 void nexus_clear_missing(struct nexus *nexus);
 /**

@@ -64,6 +64,10 @@ start_traffic 600 || not_ok "background I/O starts" "$(tail -1 "$work/fio.log")"
 fault refuse on 2
 check "the path of a failed session fails" wait_until 30 has_active "$map" 1
 check "the status reports it" json_matches 0 '.state != "ok"' ctl status
+end_pathd
+start_pathd
+check "the next daemon also counts the path as missing" wait_until 30 json_matches 0 '[.maps[] | [.state, .paths_usable, .paths]] == [["degraded", 1, 2]]' ctl map list
+check_json "its status has the map as an effect of the portal" 0 "any(.problems[]; .kind == \"portal\" and .maps == [\"$map\"])" ctl status
 fault refuse off 2
 check "iscsid recovers the session, and pathd the path" wait_until 30 has_recovered 1 2
 end_pathd

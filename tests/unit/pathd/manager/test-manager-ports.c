@@ -485,6 +485,64 @@ static void a_login_by_iscsid_makes_its_paths_wait_for_a_probe(void **state)
 	fixture_run(fixture, has_two_sessions_up);
 }
 
+static bool is_degraded(struct fixture *fixture)
+{
+	return strcmp(fixture_map_field(fixture, "state"), "degraded") == 0;
+}
+
+static bool is_ok(struct fixture *fixture)
+{
+	return status_of(fixture).maps_ok == 1;
+}
+
+static struct fixture *restart_while_an_iscsid_session_is_down(void **state)
+{
+	struct fixture *fixture = *state = fixture_new_kernel(two_iscsid_sessions);
+
+	fixture_run(fixture, is_adopted);
+	fixture_restart(fixture);
+	fixture->sessions[2].deaf = fixture->sessions[2].port_failed = true;
+	fixture_run(fixture, is_degraded);
+	return fixture;
+}
+
+static void map_lacks_the_path_of_an_iscsid_session_that_is_down_at_the_start(void **state)
+{
+	struct fixture *fixture = restart_while_an_iscsid_session_is_down(state);
+
+	assert_string_equal(fixture_map_field(fixture, "paths"), "2");
+	assert_string_equal(fixture_map_field(fixture, "paths_usable"), "1");
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "object"), "192.0.2.11:3260");
+	assert_string_equal(problem_field(fixture, 0, "maps/0"), "mpath0");
+	fixture->sessions[2].deaf = fixture->sessions[2].port_failed = false;
+	fixture_run(fixture, has_two_sessions_up);
+	fixture_run(fixture, is_ok);
+	assert_string_equal(fixture_map_field(fixture, "paths"), "2");
+}
+
+static void map_is_ok_again_if_that_session_logs_out(void **state)
+{
+	struct fixture *fixture = restart_while_an_iscsid_session_is_down(state);
+
+	fixture->sessions[2].luns = 0;
+	fixture->events->nexus_luns(fixture->manager, 2);
+	fixture_run(fixture, NULL);
+	assert_true(is_ok(fixture));
+}
+
+static void map_is_ok_again_if_that_session_returns_with_another_lun(void **state)
+{
+	struct fixture *fixture = restart_while_an_iscsid_session_is_down(state);
+
+	fixture->luns[FIXTURE_LUNS - 1] =
+		(struct fixture_lun){ .present = true, .naa = 9, .blocks = 4096 };
+	fixture->other_lun = 1U << 2;
+	fixture->sessions[2].deaf = fixture->sessions[2].port_failed = false;
+	fixture_run(fixture, is_ok);
+	assert_string_equal(fixture_map_field(fixture, "paths"), "1");
+}
+
 static void iscsid_sessions_with_and_without_chap(struct fixture *fixture)
 {
 	two_iscsid_sessions(fixture);
@@ -630,6 +688,9 @@ int main(void)
 		PORT_ROW(weights_follow_the_port_over_a_restart),
 		HARDWARE_ROW(hardware_sessions_are_shown_with_their_names),
 		OWN_ROW(a_login_by_iscsid_makes_its_paths_wait_for_a_probe),
+		OWN_ROW(map_lacks_the_path_of_an_iscsid_session_that_is_down_at_the_start),
+		OWN_ROW(map_is_ok_again_if_that_session_logs_out),
+		OWN_ROW(map_is_ok_again_if_that_session_returns_with_another_lun),
 		OWN_ROW(iscsid_sessions_with_other_authentication_share_no_map),
 		HARDWARE_ROW(flash_entries_precede_other_discovery_sources),
 		HARDWARE_ROW(logins_through_adapters_name_the_iscsiadm_command),
