@@ -151,27 +151,58 @@ static void check_reconnects(struct map *map, bool is_joined)
 		condition_clear(&map->origin, CONDITION_RECONNECT_FAILS_WRITES);
 }
 
-void reservation_update_conditions(const struct reservation *reservation)
+/* Returns the ID of a node that has a key on the arbiter @map but is not in the node list, or 0. */
+static uint16_t find_unlisted_member(const struct map *map,
+				     const struct dsm_reservation_snapshot *keys)
 {
-	struct map *map = reservation->map;
-	struct dsm_reservation_view view;
+	const struct dsm_node_list *listed = &map->manager->cluster->dsm.listed;
+
+	if (listed->count == 0 || listed->unknown ||
+	    !map_record_is_arbiter(map->manager, map->record))
+		return 0;
+	for (size_t i = 0; i < keys->peer_count; i++)
+		if (!dsm_node_list_has(listed, keys->peers[i]))
+			return keys->peers[i];
+	return 0;
+}
+
+/* Both kinds of keys can fail a fence, because its victim may be using them. */
+static void check_unknown_keys(struct map *map, const struct dsm_reservation_view *view)
+{
+	const bool is_registered = view->record->intent == DSM_RESERVATION_REGISTERED &&
+				   view->record->confirmed;
+	const uint16_t unlisted = find_unlisted_member(map, view->snapshot);
 	char owner_text[32];
 
-	check_fenced_peer(reservation);
-	dsm_reservation_view(reservation->pr, &view);
-	check_reconnects(map, view.record->intent == DSM_RESERVATION_REGISTERED);
-	if (view.record->intent == DSM_RESERVATION_REGISTERED && view.record->confirmed &&
-	    view.foreign_key != 0) {
-		reservation_key_describe(view.foreign_key, view.record->key, owner_text,
+	if (is_registered && view->foreign_key != 0) {
+		reservation_key_describe(view->foreign_key, view->record->key, owner_text,
 					 sizeof(owner_text));
 		condition_raise(
 			&map->origin, CONDITION_FOREIGN_KEY,
 			"the key %016llx (%s) from outside this cluster is registered, and its "
 			"owner can write",
-			(unsigned long long)view.foreign_key, owner_text);
+			(unsigned long long)view->foreign_key, owner_text);
+	} else if (is_registered && unlisted != 0) {
+		condition_raise_with_hint(
+			&map->origin, CONDITION_FOREIGN_KEY,
+			"correct the node list (`pathctl node show`) on all nodes; if that node is no "
+			"longer a member, run `pathctl pr fence NODE --all`",
+			"node %u is registered but not in the node list, so fences can fail",
+			unlisted);
 	} else {
 		condition_clear(&map->origin, CONDITION_FOREIGN_KEY);
 	}
+}
+
+void reservation_update_conditions(const struct reservation *reservation)
+{
+	struct map *map = reservation->map;
+	struct dsm_reservation_view view;
+
+	check_fenced_peer(reservation);
+	dsm_reservation_view(reservation->pr, &view);
+	check_reconnects(map, view.record->intent == DSM_RESERVATION_REGISTERED);
+	check_unknown_keys(map, &view);
 	if (view.state == DSM_RESERVATION_STATE_JOINED && !view.record->reserves)
 		condition_raise(&map->origin, CONDITION_NOT_RESERVED, "any host can write: %s",
 				view.reason);

@@ -397,12 +397,16 @@ void reservations_set_corosync_nodes(struct manager *manager, const struct dsm_n
 
 void reservations_configure(struct manager *manager)
 {
+	const struct cluster_lun *lun;
 	struct dsm_node_list nodes;
 
 	cluster_read_nodes(manager, &nodes);
 	dsm_cluster_set_nodes(&manager->cluster->dsm, &nodes);
 	if (strcmp(manager->cluster->arbiter, configured_arbiter(manager)) != 0)
 		set_arbiter(manager->cluster, NULL);
+	list_for_each(lun, &manager->cluster->dsm.luns, dsm.node)
+		if (lun->reservation)
+			reservation_update_conditions(lun->reservation);
 }
 
 void reservations_open(struct manager *manager, const struct store_image *image)

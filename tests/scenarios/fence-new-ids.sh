@@ -45,6 +45,7 @@ check "node b changes its ID" on b ctl node set --node-id 4 --nodes 1=a,4=b
 check "node b changes its key" on b pr rekey --all
 refused "a fence of the old ID fails" "node 2 has no key.*node 4.*correct the node list" 1 agent a off b
 refused "the monitor fails too" "correct the node list" 1 agent a monitor
+check "the status reports the unlisted node" on a has_problem foreign-key-registered "node 4"
 refused "the status of node b is not OFF" "correct the node list" 1 agent a status b
 equals "the matrix does not show node b as fenced" "$(lun_query a 11 '.fenced_nodes | length')" 0
 printf '1 a\n4 b\n' >"$work/nodes"

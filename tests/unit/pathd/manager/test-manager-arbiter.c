@@ -950,6 +950,20 @@ static void unlisted_id_fails_a_fence_only_if_a_node_list_exists(void **state)
 	assert_true(has_event_text("(node 66); correct the node list"));
 }
 
+static void unlisted_node_is_reported_until_it_is_listed(void **state)
+{
+	log_in_with_only_the_arbiter_named();
+	register_third_host(0, fixture_node_key(3));
+	assert_false(problem_of(EVENT_FOREIGN_KEY).active);
+	list_nodes(2);
+	assert_int_equal(run_op(DSM_RESERVATION_CHECK_FENCE, NULL), -ENODATA);
+	assert_true(problem_of(EVENT_FOREIGN_KEY).active);
+	list_nodes(3);
+	assert_false(problem_of(EVENT_FOREIGN_KEY).active);
+	list_nodes(2);
+	assert_true(problem_of(EVENT_FOREIGN_KEY).active);
+}
+
 static void fence_of_a_seen_node_can_be_repeated_despite_foreign_keys(void **state)
 {
 	uint32_t peers[3];
@@ -1375,6 +1389,7 @@ int main(void)
 		ROW(check_fails_for_a_stray_key_with_a_members_id),
 		ROW(foreign_key_fails_the_fence_of_a_node_that_the_lun_never_showed),
 		ROW(unlisted_id_fails_a_fence_only_if_a_node_list_exists),
+		ROW(unlisted_node_is_reported_until_it_is_listed),
 		ROW(fence_of_a_seen_node_can_be_repeated_despite_foreign_keys),
 		ROW(check_fails_for_a_stray_key_with_a_fenced_nodes_id),
 		ROW(check_fails_for_a_foreign_reservation_on_a_lun_that_was_left),
