@@ -91,7 +91,6 @@ enum rank {
 	RANK_DROPPED,
 	RANK_FLAPPING,
 	RANK_PATH_FAILED,
-	RANK_PACKET_LOSS, /* it is reported for two minutes after a fault has dropped packets */
 	RANK_CAUSE
 };
 
@@ -109,8 +108,6 @@ static enum rank rank_of(const struct problem *problem)
 		return RANK_FLAPPING;
 	case CAUSE_PATH_FAILED:
 		return RANK_PATH_FAILED;
-	case CAUSE_PACKET_LOSS:
-		return RANK_PACKET_LOSS;
 	default:
 		return has_only_dropped(problem) ? RANK_DROPPED : RANK_CAUSE;
 	}
@@ -234,9 +231,8 @@ static bool reveals_cause(const struct incident *incident, const struct problem 
 		return false;
 	if (rank_of(before) == RANK_ERRORS && problem->io == PROBLEM_IO_CONTINUES)
 		return false;
-	if (!is_young(incident, now_ms))
-		return rank_of(before) != RANK_PACKET_LOSS && share_session(before, problem);
-	return overlap(before, problem);
+	return is_young(incident, now_ms) ? overlap(before, problem)
+					  : share_session(before, problem);
 }
 
 /* Sessions that recover also change the problem, but leave fewer of them down. */
