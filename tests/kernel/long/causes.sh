@@ -221,7 +221,7 @@ if is_variant plain; then
 	row portal_stopped "portal 10.0.2.3 connection-refused stalled 12"
 	row chap "portal 10.0.2.3 login-unauthenticated stalled 12"
 	row access_list "portal 10.0.2.3 login-not-allowed stalled 12"
-	row array_and_restart "portal 10.0.2.3 timed-out stalled 12"
+	row array_and_restart "portal 10.0.2.3 timed-out stalled 1" # the next daemon lists only disks in use
 	row unmapped "disk $disk lun-unmapped fails 1"
 	row offline "disk $disk disk-offline fails 1"
 	row disk_error "disk $disk io-failed fails 1"
