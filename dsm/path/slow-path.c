@@ -143,6 +143,19 @@ static bool is_excused(const struct dsm_slow *path, uint64_t latency_us, uint64_
 	return !is_slow(latency_us, now_ms < path->excused_until_ms ? path->excused_us : 0);
 }
 
+/*
+ * With failover, an unload test moves the I/O off the path that the administrator has chosen. It is
+ * not repeated while the path completes about as much work as when it passed the test.
+ */
+static void extend_excuse(const struct dsm_slow_peer *own, uint64_t now_ms)
+{
+	struct dsm_slow *path = own->path;
+
+	if (now_ms < path->excused_until_ms && path->excused_bytes > 0 &&
+	    LOAD_FACTOR * own->nexus.bytes >= path->excused_bytes)
+		path->excused_until_ms = now_ms + EXCUSE_MS;
+}
+
 static void on_sample(const struct dsm_slow_peer *own, enum dsm_slow_evidence evidence,
 		      uint64_t peer_us, uint64_t now_ms)
 {
@@ -201,7 +214,7 @@ void dsm_slow_compare(const struct dsm_slow_peer *peers, size_t count, uint64_t 
 {
 	const struct dsm_slow_peer *active[DSM_SLOW_PEERS_MAX] = { 0 };
 	uint64_t latencies_us[DSM_SLOW_PEERS_MAX] = { 0 };
-	size_t active_count = 0, reserves = 0;
+	size_t active_count = 0, reserves = 0, unloaded = 0;
 	size_t median;
 
 	assert(count <= DSM_SLOW_PEERS_MAX);
@@ -209,6 +222,7 @@ void dsm_slow_compare(const struct dsm_slow_peer *peers, size_t count, uint64_t 
 		const struct dsm_slow *path = peers[i].path;
 
 		reserves += peers[i].is_reserve;
+		unloaded += path->state == DSM_SLOW_UNLOADED;
 		if (path->rate.ios <= 0 || path->state == DSM_SLOW_UNLOADED)
 			continue;
 		active[active_count] = &peers[i];
@@ -218,8 +232,12 @@ void dsm_slow_compare(const struct dsm_slow_peer *peers, size_t count, uint64_t 
 	for (size_t i = 0; i < count; i++)
 		if (peers[i].path->state == DSM_SLOW_UNLOADED)
 			on_unloaded_sample(&peers[i], active[median]);
-	if (active_count == 1 && reserves > 0 && reserves == count - 1 && !active[0]->is_reserve)
+	/* A standby may be slow by design. The I/O of an unload test raises no suspicion against it. */
+	if (active_count == 1 && reserves > 0 && reserves == count - 1 && unloaded == 0 &&
+	    !active[0]->is_reserve) {
+		extend_excuse(active[0], now_ms);
 		on_sample(active[0], DSM_SLOW_ALONE, 0, now_ms);
+	}
 	if (active_count < 2)
 		return;
 	for (size_t i = 0; i < active_count; i++)
@@ -235,6 +253,7 @@ struct round {
 	/* How much later the large read has completed. No queue delays it further. 0: unknown */
 	uint64_t transfer_us, peer_transfer_us;
 	uint64_t fastest_us, slowest_us; /* of the reads on the other paths that are in use */
+	uint64_t slowest_transfer_us;    /* likewise */
 };
 
 static bool has_high_latency(const struct round *round)
@@ -288,6 +307,7 @@ static void excuse(struct dsm_slow *path, uint64_t latency_us, uint64_t now_ms)
 {
 	path->excused_us = latency_us;
 	path->excused_until_ms = now_ms + EXCUSE_MS;
+	path->excused_bytes = 0;
 	dsm_slow_clear(path, now_ms);
 }
 
@@ -304,9 +324,9 @@ static double bytes_in_flight(const struct dsm_io_rate *load)
 
 /*
  * A path that handles all I/O is always slower than its idle peers, and its unload test overrides
- * the order that the administrator has chosen. So the delay must be well above the time that a peer
- * would need for the same queue. A deep queue takes far less time for each request than a single
- * read does, so only a few requests count.
+ * the order that the administrator has chosen. So the delay must be well above the time that the
+ * slowest peer would need for the same queue. A deep queue takes far less time for each request than
+ * a single read does, so only a few requests count.
  */
 static bool is_behind_own_queue(const struct dsm_io_rate *load, const struct round *round)
 {
@@ -314,8 +334,8 @@ static bool is_behind_own_queue(const struct dsm_io_rate *load, const struct rou
 	const double transfers = bytes_in_flight(load) / DSM_SLOW_LARGE_BYTES;
 
 	return (double)round->read_us <=
-	       LOAD_FACTOR * (requests * (double)round->peer_us +
-			      transfers * (double)round->peer_transfer_us);
+	       LOAD_FACTOR * (requests * (double)round->slowest_us +
+			      transfers * (double)round->slowest_transfer_us);
 }
 
 static bool is_slow_round(const struct dsm_slow_suspicion *suspicion, const struct round *round)
@@ -384,7 +404,9 @@ static void conclude(struct dsm_slow *path, uint64_t now_ms)
 
 	if (!counters_agree(path) || now_ms - path->since_ms < MARGINAL_AFTER_MS)
 		return;
-	if (is_confirmed && suspicion->evidence == DSM_SLOW_UNEXPLAINED) {
+	/* If its queue has recently explained such a latency, only another unload test can decide. */
+	if (is_confirmed && suspicion->evidence == DSM_SLOW_UNEXPLAINED &&
+	    !is_excused(path, suspicion->loaded_us, now_ms)) {
 		set_marginal(path, now_ms);
 	} else if (is_confirmed || is_overdue || stalls || is_narrow(path)) {
 		path->state = DSM_SLOW_UNLOADED;
@@ -435,6 +457,15 @@ static void on_faster_peer(struct dsm_slow *path, const struct dsm_path_config *
 	dsm_slow_clear(path, now_ms);
 }
 
+static void pass_unload_test(struct dsm_slow *path, uint64_t now_ms)
+{
+	const struct dsm_slow_suspicion suspicion = path->suspicion;
+
+	excuse(path, suspicion.loaded_us, now_ms);
+	if (suspicion.evidence == DSM_SLOW_ALONE)
+		path->excused_bytes = suspicion.load.bytes;
+}
+
 /*
  * The path is slow if it stays so without its load, or if a peer handles that load much faster. It
  * is healthy if the load makes a peer as slow.
@@ -454,8 +485,9 @@ static void on_unloaded_read(struct dsm_slow *path, const struct round *round,
 		count_slow_read(path, round);
 	else if (peer_is_as_slow)
 		suspicion->score -= SCORE_PENALTY;
-	if (!config->marginal || suspicion->score < SCORE_UNLOADED ||
-	    suspicion->rounds == UNLOAD_ROUNDS_MAX)
+	if (suspicion->score < SCORE_UNLOADED)
+		pass_unload_test(path, now_ms);
+	else if (!config->marginal || suspicion->rounds == UNLOAD_ROUNDS_MAX)
 		excuse(path, suspicion->loaded_us, now_ms);
 	else if (suspicion->score == SCORE_MARGINAL)
 		set_marginal(path, now_ms);
@@ -523,15 +555,16 @@ static void measure_transfers(const struct dsm_slow_peer *peers, size_t count,
 }
 
 static void find_extremes(const struct dsm_slow_peer *peers, size_t count, size_t own,
-			  struct round *round)
+			  const uint64_t *transfers_us, struct round *round)
 {
 	round->fastest_us = DSM_SLOW_READ_FAILED;
-	round->slowest_us = 0;
+	round->slowest_us = round->slowest_transfer_us = 0;
 	for (size_t i = 0; i < count; i++) {
 		if (i == own || peers[i].path->state >= DSM_SLOW_UNLOADED)
 			continue;
 		round->fastest_us = MIN_OF(round->fastest_us, peers[i].read_us);
 		round->slowest_us = MAX_OF(round->slowest_us, peers[i].read_us);
+		round->slowest_transfer_us = MAX_OF(round->slowest_transfer_us, transfers_us[i]);
 	}
 }
 
@@ -553,7 +586,7 @@ void dsm_slow_on_reads(const struct dsm_slow_peer *peers, size_t count,
 		/* If the median read has failed, no path is slower than it. */
 		round.read_us = MAX_OF(reads_us[i], round.peer_us);
 		round.transfer_us = transfers_us[i];
-		find_extremes(peers, count, i, &round);
+		find_extremes(peers, count, i, transfers_us, &round);
 		if (path->state == DSM_SLOW_MARGINAL)
 			on_marginal_read(path, &round, config, now_ms);
 		else if (path->state == DSM_SLOW_UNLOADED)

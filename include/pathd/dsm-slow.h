@@ -85,6 +85,7 @@ struct dsm_slow {
 	uint32_t backoff_ms;   /* no new suspicion for this long after ->cleared_ms */
 	uint64_t excused_us;   /* a latency that its own queue has explained */
 	uint64_t excused_until_ms;
+	double excused_bytes; /* half of this rate on its nexus extends that time; 0: nothing does */
 };
 
 /** A usable path that handles I/O, or could do so as well as those that do. */

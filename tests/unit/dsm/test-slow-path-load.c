@@ -19,6 +19,7 @@
 #define START_US (3600 * SECOND)
 #define FAULT_US (START_US + 5 * SECOND)
 #define RETRANSMIT_US 200000
+#define COST_S 1000 /* long enough for a second unload test */
 
 enum policy { ROUND_ROBIN, LEAST_QUEUE, FAILOVER, POLICIES };
 
@@ -33,6 +34,7 @@ struct situation {
 	const char *name;
 	struct link healthy;
 	struct link faulty;    /* path 0 from FAULT_US on; zeroed: it stays healthy */
+	struct link standby;   /* path 1; if set, only the policy failover is simulated */
 	uint64_t disk_us;      /* the LUN executes one request at a time, and needs this long */
 	bool disk_blocks_path; /* the path waits for the disk, as with LIO's file back end */
 	uint64_t phase_s; /* the disk is slow only in every second period of this length; 0: always */
@@ -40,6 +42,8 @@ struct situation {
 	uint64_t least_bytes;    /* a load with less data in flight suffers too little */
 	uint64_t limit_s;        /* path 0 is marginal after this time; 0: no path ever is */
 	uint64_t avoided_s;      /* otherwise, the limit for unload tests in a minute */
+	uint64_t lost_s;         /* if set, the limit for the throughput that COST_S seconds lose */
+	unsigned int moves;      /* then also the limit for the unload tests of failover */
 };
 
 static const struct situation situations[] = {
@@ -64,6 +68,23 @@ static const struct situation situations[] = {
 	  .disk_us = 10000, .disk_blocks_path = true, .avoided_s = 8 },
 	{ "a LUN that is slow in phases raises no alarm", .healthy = { 1000, 200, 0 },
 	  .disk_us = 10000, .disk_blocks_path = true, .phase_s = 3, .avoided_s = 20 },
+
+	{ "cost: saturated equal paths", .healthy = { 200, 100, 0 }, .least_bytes = 262144,
+	  .lost_s = 5 },
+	{ "cost: a path with half the bandwidth", .healthy = { 200, 100, 0 },
+	  .faulty = { 200, 50, 0 }, .least_bytes = 262144, .lost_s = 15, .moves = 1 },
+	{ "cost: a slow LUN that blocks the paths", .healthy = { 200, 1000, 0 }, .disk_us = 10000,
+	  .disk_blocks_path = true, .lost_s = 3, .moves = 1 },
+	{ "cost: a saturated path with a distant standby", .healthy = { 200, 100, 0 },
+	  .standby = { 20000, 100, 0 }, .least_bytes = 262144, .lost_s = 3 },
+	{ "cost: a saturated path with a standby of 10 Mbit/s", .healthy = { 200, 100, 0 },
+	  .standby = { 200, 10, 0 }, .least_bytes = 262144, .lost_s = 3 },
+	{ "cost: a blocking LUN with a distant standby", .healthy = { 200, 1000, 0 },
+	  .standby = { 20000, 100, 0 }, .disk_us = 10000, .disk_blocks_path = true, .lost_s = 3,
+	  .moves = 1 },
+	{ "cost: a blocking LUN with a standby of 10 Mbit/s", .healthy = { 200, 1000, 0 },
+	  .standby = { 200, 10, 0 }, .disk_us = 10000, .disk_blocks_path = true, .lost_s = 3,
+	  .moves = 1 },
 };
 
 struct load {
@@ -100,6 +121,7 @@ static struct {
 	uint64_t round_sent_us; /* 0: no round is running */
 	uint64_t avoided_us[PATHS];
 	bool was_marginal[PATHS];
+	unsigned int moves; /* of the I/O away from path 0 */
 } sim;
 
 static uint64_t random_below(uint64_t limit)
@@ -255,9 +277,11 @@ static void start_round(void)
 /* The pause is that of pathd/maps/health/slow-monitor.c. */
 static void finish_round(void)
 {
+	const bool was_avoided = is_avoided(0);
 	uint64_t gap_us = SECOND;
 
 	dsm_slow_on_reads(sim.round, PATHS, &dsm_path_defaults, sim.now_us / 1000);
+	sim.moves += is_avoided(0) && !was_avoided;
 	for (size_t i = 0; i < PATHS; i++) {
 		sim.was_marginal[i] |= sim.paths[i].slow.state == DSM_SLOW_MARGINAL;
 		if (dsm_slow_is_undecided(&sim.paths[i].slow))
@@ -298,15 +322,17 @@ static bool reaches(enum dsm_slow_state state, uint64_t seconds)
 	return sim.paths[0].slow.state == state;
 }
 
-static void begin(const struct situation *situation, const struct load *load)
+static void begin(const struct situation *situation, const struct load *load, bool is_monitored)
 {
 	sim = (typeof(sim)){ .situation = situation,
 			     .load = *load,
 			     .now_us = START_US,
-			     .sample_us = START_US,
+			     .sample_us = is_monitored ? START_US : UINT64_MAX,
 			     .round_us = UINT64_MAX };
 	for (size_t i = 0; i < PATHS; i++)
 		sim.paths[i].link = situation->healthy;
+	if (situation->standby.mbit > 0)
+		sim.paths[1].link = situation->standby;
 	for (unsigned int i = 0; i < load->depth + situation->neighbours; i++)
 		submit(i >= load->depth);
 	run_for((FAULT_US - START_US) / SECOND);
@@ -323,6 +349,30 @@ static const char *run_healthy(void)
 		return "a path was marginal";
 	if (sim.avoided_us[0] + sim.avoided_us[1] > sim.situation->avoided_s * SECOND)
 		return "a path was avoided for too long";
+	return NULL;
+}
+
+static uint64_t completed_bytes(void)
+{
+	return sim.paths[0].totals[0].bytes + sim.paths[1].totals[0].bytes;
+}
+
+/* Compares the throughput with that of a map that gets neither test reads nor unload tests. */
+static const char *run_cost(const struct situation *situation, const struct load *load)
+{
+	uint64_t full_bytes;
+
+	begin(situation, load, false);
+	run_for(COST_S);
+	full_bytes = completed_bytes();
+	begin(situation, load, true);
+	run_for(COST_S);
+	if (sim.was_marginal[0] || sim.was_marginal[1])
+		return "a path was marginal";
+	if (completed_bytes() < full_bytes - full_bytes * situation->lost_s / COST_S)
+		return "too much throughput was lost";
+	if (load->policy == FAILOVER && sim.moves > situation->moves)
+		return "the I/O has left the chosen path too often";
 	return NULL;
 }
 
@@ -348,10 +398,15 @@ static bool check_load(const struct situation *situation, const struct load *loa
 	static const char *const names[] = { "round-robin", "least-queue-depth", "failover" };
 	const char *error;
 
-	if (load->depth * load->bytes < situation->least_bytes)
+	if (load->depth * load->bytes < situation->least_bytes ||
+	    (situation->standby.mbit > 0 && load->policy != FAILOVER))
 		return true;
-	begin(situation, load);
-	error = situation->limit_s ? run_faulty() : run_healthy();
+	if (situation->lost_s > 0) {
+		error = run_cost(situation, load);
+	} else {
+		begin(situation, load, true);
+		error = situation->limit_s ? run_faulty() : run_healthy();
+	}
 	if (error)
 		print_error("%s, %s, %u requests of %u KiB: %s\n", names[load->policy],
 			    load->is_kernel ? "kernel" : "engine", load->depth,
@@ -377,13 +432,31 @@ static void check_situation(void **state)
 	assert_int_equal(failures, 0);
 }
 
+/* The fault does not triple the latency, but the path then completes much less work. */
+static void passed_unload_test_does_not_hide_a_later_fault(void **state)
+{
+	static struct situation situation = { .healthy = { 200, 1000, 0 },
+					      .disk_us = 10000,
+					      .disk_blocks_path = true };
+
+	begin(&situation, &(struct load){ FAILOVER, true, 32, 65536 }, true);
+	run_for(3600);
+	assert_int_equal(sim.moves, 1);
+	situation.disk_us = 0;
+	sim.load.bytes = 4096;
+	sim.paths[0].link.round_trip_us = 300000;
+	assert_true(reaches(DSM_SLOW_MARGINAL, COST_S));
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(situations)];
+	struct CMUnitTest tests[1 + ARRAY_SIZE(situations)] = {
+		cmocka_unit_test(passed_unload_test_does_not_hide_a_later_fault),
+	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(situations); i++)
-		tests[i] = (struct CMUnitTest){ .name = situations[i].name,
-						.test_func = check_situation,
-						.initial_state = (void *)&situations[i] };
+		tests[1 + i] = (struct CMUnitTest){ .name = situations[i].name,
+						    .test_func = check_situation,
+						    .initial_state = (void *)&situations[i] };
 	return cmocka_run_group_tests_name("slow paths under load", tests, NULL, NULL);
 }
