@@ -345,6 +345,7 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 	list_for_each(session, &manager->sessions->all, node) {
 		session_apply_timers(session);
 		if (session->nexus.number != 0) {
+			portal_sets_apply(session->target);
 			lun_revalidate_arm_poll(&session->nexus);
 			nexus_schedule_periodic_scan(&session->nexus);
 		}

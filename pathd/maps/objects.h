@@ -182,6 +182,7 @@ struct nexus {
 	const char *from;                  /* iSCSI: the interface that it is bound to; "": any */
 	const union resolve_address *peer; /* iSCSI: remote address while connected; otherwise NULL */
 	const struct iscsi_address *address; /* with ->target, the key of stored path settings */
+	uint32_t portal_set; /* equal for a target's sessions to one target port; 0: unknown */
 	struct nexus_initiator initiator;
 	const struct store_options *const *options; /* of its login; NULL if there is none */
 	uint64_t login_id;                          /* ID of its persistent login; 0: none */

@@ -77,6 +77,22 @@ uint32_t portal_set_number(const struct session *session)
 
 /* ---- results ---- */
 
+void portal_sets_apply(struct target *target)
+{
+	struct session *session;
+	struct path *path;
+
+	list_for_each(session, &target->sessions, of_target) {
+		const uint32_t number = portal_set_number(session);
+
+		if (session->nexus.portal_set == number)
+			continue;
+		session->nexus.portal_set = number;
+		list_for_each(path, &session->nexus.paths, node)
+			map_touch(path->map);
+	}
+}
+
 static void assign(struct target *target, struct target_portal_set *entry, uint64_t set)
 {
 	struct store_change put = { .op = STORE_PUT,
@@ -89,6 +105,7 @@ static void assign(struct target *target, struct target_portal_set *entry, uint6
 	strcpy(put.portal_set.target_name, target->name);
 	strcpy(put.portal_set.portal, entry->portal);
 	manager_store(target->manager, &put, 1, NULL, NULL);
+	portal_sets_apply(target);
 }
 
 /* The time makes the number differ from those of stored portals that are no longer in memory. */
@@ -297,6 +314,7 @@ void portal_checks_on_login(struct session *session)
 	struct target_portal_set *entry;
 	struct portal_checks *checks;
 
+	portal_sets_apply(session->target);
 	if (mode_of(manager) != CONFIG_SHARED_PORTALS_VERIFY)
 		return;
 	entry = target_get_portal_set(session->target, session->identity.portal);

@@ -271,6 +271,8 @@ void write_drain_own_portal(struct session *session, int fd,
 bool portals_share_sessions(const struct session *a, const struct session *b);
 /** Returns the ID of the first session whose portal shares its sessions with that of @session. */
 uint32_t portal_set_number(const struct session *session);
+/** Updates nexus.portal_set of the target's sessions. Call it when shared-portals may have changed. */
+void portal_sets_apply(struct target *target);
 /** Schedules the check of the session's portal after a login or an adoption. */
 void portal_checks_on_login(struct session *session);
 /** Cancels the checks of @target. Call it when its last session is freed. */

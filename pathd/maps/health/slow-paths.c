@@ -106,10 +106,24 @@ bool path_is_in_use_for_policy(const struct path *path)
 /* A read on any other path may move the LUN to a passive controller, or be slow by design. */
 static bool is_optimized(const struct path *path)
 {
-	const struct dsm_port *port = &path->dsm.lun.port;
+	return path->group != POLICY_GROUP_NONE && path->dsm.lun.port.state == DSM_ALUA_OPTIMIZED &&
+	       !path->dsm.not_owner;
+}
 
-	return path->group != POLICY_GROUP_NONE && port->alua &&
-	       port->state == DSM_ALUA_OPTIMIZED && !path->dsm.not_owner;
+/*
+ * Without ALUA, every path counts as optimized, even one to a passive controller or to a gateway with
+ * a separate cache. Portals that share their sessions lead to one controller.
+ */
+static bool has_one_target_port(const struct path *first)
+{
+	const struct nexus *own = first->nexus;
+	const struct path *path;
+
+	list_for_each(path, &first->map->paths, in_map)
+		if (path->nexus->target != own->target ||
+		    path->nexus->portal_set != own->portal_set)
+			return false;
+	return own->portal_set != 0;
 }
 
 /* The paths that are compared: the active group or, if that has one path, all optimized paths. */
@@ -123,7 +137,7 @@ static bool is_member(const struct peer_set *set, const struct path *path)
 {
 	if (!set->has_reserves)
 		return set->first && path->group == set->first->group;
-	return is_optimized(path) &&
+	return is_optimized(path) && path->dsm.lun.port.alua == set->first->dsm.lun.port.alua &&
 	       path->dsm.lun.port.preferred == set->first->dsm.lun.port.preferred;
 }
 
@@ -150,7 +164,8 @@ static struct peer_set find_peers(const struct map *map)
 		if (path_allows(path, PATH_HOLDS_IO) &&
 		    path->group < (set.first ? set.first->group : POLICY_GROUP_NONE))
 			set.first = path;
-	set.has_reserves = count_members(&set, map) == 1 && is_optimized(set.first);
+	set.has_reserves = count_members(&set, map) == 1 && is_optimized(set.first) &&
+			   (set.first->dsm.lun.port.alua || has_one_target_port(set.first));
 	return set;
 }
 

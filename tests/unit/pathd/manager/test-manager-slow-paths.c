@@ -211,7 +211,10 @@ static struct fixture *begin_alone(void **state, const char *settings, bool alua
 	struct fixture *fixture = *state;
 
 	fixture->alua = alua;
+	fixture->reinstates =
+		true; /* so that pathd can verify that the portals share their sessions */
 	begin(state, settings);
+	report_io(fixture); /* the first report has preceded that verification */
 	model.only_first_group = true;
 	model.slow_session = is_in_first_group(1) ? 1 : 2;
 	model.reserve_session = 3 - model.slow_session;
@@ -219,10 +222,28 @@ static struct fixture *begin_alone(void **state, const char *settings, bool alua
 	return fixture;
 }
 
-static void standby_path_without_alua_gets_no_test_reads(void **state)
+static void check_no_test_reads_without_alua(void **state, const char *settings)
 {
-	run_ms(begin_alone(state, "[map]\npolicy = failover\n", false), 20000);
+	run_ms(begin_alone(state, settings, false), 20000);
 	assert_int_equal(model.test_reads, 0);
+}
+
+static void other_portal_group_without_alua_gets_no_test_reads(void **state)
+{
+	((struct fixture *)*state)->portals[1].tag = 2;
+	check_no_test_reads_without_alua(state, "[map]\npolicy = failover\n");
+}
+
+static void other_gateway_without_alua_gets_no_test_reads(void **state)
+{
+	((struct fixture *)*state)->portals[1].gateway = 'b';
+	check_no_test_reads_without_alua(state, "[map]\npolicy = failover\n");
+}
+
+static void unverified_portal_without_alua_gets_no_test_reads(void **state)
+{
+	check_no_test_reads_without_alua(
+		state, "[session]\nshared-portals = no\n[map]\npolicy = failover\n");
 }
 
 static void check_slow_path_alone(struct fixture *fixture)
@@ -247,6 +268,16 @@ static void weighted_paths_leaves_a_slow_path_until_it_recovers(void **state)
 {
 	check_slow_path_alone(begin_alone(state, "[map]\npolicy = weighted-paths\n", true));
 	assert_false(is_in_first_group(model.reserve_session));
+}
+
+static void failover_leaves_a_slow_path_to_the_same_port_without_alua(void **state)
+{
+	check_slow_path_alone(begin_alone(state, "[map]\npolicy = failover\n", false));
+}
+
+static void weighted_paths_leaves_a_slow_path_to_the_same_port_without_alua(void **state)
+{
+	check_slow_path_alone(begin_alone(state, "[map]\npolicy = weighted-paths\n", false));
 }
 
 static void healthy_path_gets_its_io_back_after_one_unload_test(void **state)
@@ -390,9 +421,13 @@ int main(void)
 		BOTH_PLANES(load_aware_policy_skips_an_outlier_in_the_engine),
 		BOTH_PLANES(slow_path_is_found_under_a_light_load),
 		BOTH_PLANES(slow_io_without_slow_test_reads_changes_nothing),
-		BOTH_PLANES(standby_path_without_alua_gets_no_test_reads),
+		BOTH_PLANES(other_portal_group_without_alua_gets_no_test_reads),
+		BOTH_PLANES(other_gateway_without_alua_gets_no_test_reads),
+		BOTH_PLANES(unverified_portal_without_alua_gets_no_test_reads),
 		BOTH_PLANES(failover_leaves_a_slow_path_and_stays_on_the_other),
 		BOTH_PLANES(weighted_paths_leaves_a_slow_path_until_it_recovers),
+		BOTH_PLANES(failover_leaves_a_slow_path_to_the_same_port_without_alua),
+		BOTH_PLANES(weighted_paths_leaves_a_slow_path_to_the_same_port_without_alua),
 		BOTH_PLANES(healthy_path_gets_its_io_back_after_one_unload_test),
 		BOTH_PLANES(acknowledged_slow_path_is_avoided_but_not_reported),
 		BOTH_PLANES(acknowledgement_does_not_cover_a_path_that_becomes_slow_later),
