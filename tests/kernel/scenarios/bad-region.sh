@@ -35,7 +35,7 @@ check_json "the history has one incident, with the error" 0 '[.incidents[] | [.c
 # ---- other programs keep reading, which restarts the timeout ----
 
 set_backend "0 32760 linear $loop 0"$'\n'"32760 8 error"
-python3 -SE - "/dev/mapper/$map" <<-'PYTHON' &
+python3 -SE - "/dev/mapper/$map" 2>"$work/load-errors" <<-'PYTHON' &
 	import mmap, os, sys, threading, time
 	disk = os.open(sys.argv[1], os.O_RDONLY | os.O_DIRECT)
 	def read():
@@ -56,6 +56,8 @@ check "under load, the status promises no deadline" wait_until 3 json_matches 0 
 nap 6
 expected_failure "other reads keep restarting the no-path timeout of a read that fails on every path" \
 	check "under load, the read fails at the deadline" test -e "$work/result"
+# Stopping the queueing would end that read, but also the others.
+equals "under load, the reads of other sectors get no error" "$(cat "$work/load-errors")" ""
 kill $load
 set_backend "0 32768 linear $loop 0"
 wait $load $reader
