@@ -301,17 +301,18 @@ static void observe_flaps(struct finding *finding, const struct session *session
 }
 
 /*
- * A session has no result of a transfer test if it has no maps, or loses each connection before the
- * test. A failed test over the same interface then explains its losses. Returns the nexus of that
- * test, or @session's own.
+ * A session has no result of a transfer test if it has no maps, loses each connection before the
+ * test, or still waits for the response. A failed test over the same interface then explains its
+ * losses and timeouts. Returns the nexus of that test, or @session's own.
  */
 static const struct nexus *find_transfer_test(const struct session *session)
 {
 	const struct nexus *own = &session->nexus, *other;
 	const uint64_t now_ms = manager_now_ms(own->manager);
+	const bool has_trouble = loss_series_count(&session->retry.losses[LOSS_ANY], now_ms) > 0 ||
+				 own->transfer.unanswered;
 
-	if (loss_series_count(&session->retry.losses[LOSS_ANY], now_ms) == 0 ||
-	    own->transfer.state == TRANSFER_PASSED ||
+	if (!has_trouble || own->transfer.state == TRANSFER_PASSED ||
 	    condition_is_active(&own->origin, CONDITION_TRANSFER_BLOCKED))
 		return own;
 	list_for_each(other, &own->manager->maps->nexuses, node)

@@ -13,6 +13,7 @@
 #include "pathd/scsi-cdb.h"
 
 #include "manager-fixture-planes.h"
+#include "manager-problems.h"
 
 static void run_for(struct fixture *fixture, uint64_t ms)
 {
@@ -84,6 +85,19 @@ static void blocked_connection_gets_no_io_until_it_passes(void **state)
 	reconnect(fixture, 2, PLANE_DOWN_TIMEOUT);
 	RUN_UNTIL(fixture, is_enabled(fixture, 2));
 	assert_int_equal(status_of(fixture).conditions[EVENT_LARGE_TRANSFERS_FAIL], 0);
+}
+
+static void failed_test_explains_a_session_that_waits_for_its_own(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->views[2].drops_large_frames = fixture->views[3].drops_large_frames = true;
+	fixture_log_in(fixture, NULL);
+	reconnect(fixture, 2, PLANE_DOWN_TIMEOUT);
+	run_for(fixture, 2000);
+	assert_int_equal(reported_sessions(fixture), 2);
+	for (size_t i = 0; i < problem_count(fixture); i++)
+		assert_string_equal(problem_field(fixture, i, "event"), "large-transfers-fail");
 }
 
 /* The kernel can return the test read after the login's wait for it has expired. */
@@ -381,6 +395,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(login_sends_one_test_per_session),
 		BOTH_PLANES(blocked_connection_gets_no_io_until_it_passes),
+		BOTH_PLANES(failed_test_explains_a_session_that_waits_for_its_own),
 		BOTH_PLANES(connection_is_lost_while_the_login_waits_for_the_test),
 		BOTH_PLANES(map_is_not_ok_if_all_connections_fail_the_test),
 		BOTH_PLANES(untested_path_is_used_while_no_other_has_passed),
