@@ -107,7 +107,7 @@ systemd-sysusers %{_sysusersdir}/pathd.conf || :
 if [ $1 -gt 1 ] && pathctl status --json 2>/dev/null | grep -q '"plane": *"kernel"'; then
     systemctl daemon-reload
     # Status 3 reports outdated lines, with which the daemon starts.
-    if %{_sbindir}/pathd --check-config || [ $? = 3 ]; then
+    if %{_sbindir}/pathd --check-config --plane kernel || [ $? = 3 ]; then
         systemctl try-restart pathd.service
     else
         echo "pathd was not restarted, because the new version would fail to start. Fix the error above, then run: systemctl restart pathd"

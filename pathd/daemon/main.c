@@ -540,12 +540,23 @@ static int run(const struct options *options)
 	return result < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
+/* Only the kernel data plane is certain to run as root. The engine may have its own user. */
+static int check_directories(const struct config *config, struct fault *fault)
+{
+	if (config->daemon.plane != CONFIG_PLANE_KERNEL)
+		return 0;
+	if (own_directory_check(config->daemon.run_dir, fault) < 0)
+		return fault->code;
+	return own_directory_check(config->daemon.state_dir, fault);
+}
+
 static int check_config(const struct options *options)
 {
 	cleanup(config_freep) struct config *config = NULL;
 	struct fault fault = { 0 };
 
 	if (options_load_config(options, &config, &fault) < 0 ||
+	    check_directories(config, &fault) < 0 ||
 	    store_check_version(config->daemon.state_dir, &fault) < 0) {
 		fprintf(stderr, "pathd: %s\n", fault.text);
 		return EXIT_FAILURE;

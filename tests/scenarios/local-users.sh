@@ -50,6 +50,7 @@ echo precious >"$work/victim"
 for file in run/pathd.lock run/run-state.new state/history; do
 	ln -sf "$work/victim" "$work/$file"
 	refused "root does not start with a link at $file" "$work/$file" 4 run_pathd
+	refused "the check before a package's restart finds that link" "$work/$file" 1 run_pathd --check-config --plane kernel
 	rm "$work/$file"
 done
 ln -s "$work/victim" "$work/state/pathd.db.damaged"
