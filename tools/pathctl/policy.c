@@ -107,7 +107,9 @@ static void print_reply(const struct screen *screen, struct json_object *reply)
 
 static enum status set_one(struct context *context, const struct request *request, const char *map)
 {
-	struct json_object *parameters = json_object_new_object();
+	cleanup(json_putp) struct json_object *parameters = json_object_new_object();
+	cleanup(json_putp) struct json_object *reply = NULL;
+	const char *method = request->to_default ? "ResetPolicy" : "SetPolicy";
 	enum status status;
 
 	if (json_object_array_length(request->settings) > 0)
@@ -118,11 +120,22 @@ static enum status set_one(struct context *context, const struct request *reques
 		json_object_object_add(parameters, "merge",
 				       json_object_new_boolean(!request->reset));
 	}
-	status = show(context, request->to_default ? "ResetPolicy" : "SetPolicy", parameters,
-		      print_reply);
-	if (status == STATUS_DONE)
-		map_show_result(context, map, map_print_policy);
-	return status;
+	status = try_method(context, method, json_object_get(parameters), "merge", &reply);
+	if (status == STATUS_DONE && !reply) { /* pathd 0.3.0 may keep running after an upgrade */
+		fputs("pathctl: warning: the running pathd is older than pathctl, so the settings "
+		      "of other paths may be reset, and --reset has no effect\n",
+		      context->errors);
+		json_object_object_del(parameters, "merge");
+		status = call_method(context, method, take(parameters), &reply);
+	}
+	if (status != STATUS_DONE)
+		return status;
+	if (context->json)
+		report_json(context, reply);
+	else
+		print_reply(&context->screen, reply);
+	map_show_result(context, map, map_print_policy);
+	return STATUS_DONE;
 }
 
 /* A map that rejects the change does not stop the others. With --json, each map has its reply. */

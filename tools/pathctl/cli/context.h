@@ -49,9 +49,12 @@ struct context {
 enum status call_method(struct context *context, const char *method, struct json_object *parameters,
 			struct json_object **reply);
 
-/** try_method - like call_method(), but an error with @cause gives STATUS_DONE and a NULL @reply. */
+/**
+ * try_method - like call_method(), but an expected error gives STATUS_DONE and a NULL @reply.
+ * @expected: the cause of that error, or the name of a parameter that the daemon rejects
+ */
 enum status try_method(struct context *context, const char *method, struct json_object *parameters,
-		       const char *cause, struct json_object **reply);
+		       const char *expected, struct json_object **reply);
 
 /**
  * call_method_stream - call a method that streams its replies, and wait for them without a timeout.

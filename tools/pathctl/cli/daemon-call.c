@@ -16,6 +16,7 @@
 #include "lib/text.h"
 
 #define SERVICE "org.varlink.service."
+#define VERSION_HINT "pathctl and pathd may be different versions; run `pathctl doctor`"
 #define LIVENESS_TIMEOUT_S 3u /* our own limit for a reply that involves no target or disk */
 
 static struct json_object *describe_error(const char *text, const char *hint)
@@ -83,12 +84,13 @@ static enum status report_invalid_parameter(struct context *context, struct json
 	const char *allowed = text_of(parameters, "allowed");
 	const char *parameter = text_of(parameters, "parameter");
 	const char *point = strchr(parameter, '.'); /* as in "options.secret" */
-	char hint[300];
+	char hint[300] = "run the command with --help to see its usage";
 
-	snprintf(hint, sizeof(hint), "allowed: %s", allowed);
-	return report_error(context,
-			    *allowed ? hint : "run the command with --help to see its usage",
-			    "%s %s", point ? point + 1 : parameter,
+	if (*allowed)
+		snprintf(hint, sizeof(hint), "allowed: %s", allowed);
+	else if (strcmp(reason, "is not a known parameter") == 0) /* the text of pathd 0.3.0 */
+		strcpy(hint, VERSION_HINT);
+	return report_error(context, hint, "%s %s", point ? point + 1 : parameter,
 			    *reason ? reason : "is invalid");
 }
 
@@ -102,9 +104,7 @@ enum status report_daemon_error(struct context *context, const char *error,
 	if (strcmp(error, SERVICE "InvalidParameter") == 0)
 		return report_invalid_parameter(context, parameters);
 	if (strncmp(error, SERVICE, strlen(SERVICE)) == 0)
-		return report_error(context,
-				    "pathctl and pathd may be different versions; run `pathctl "
-				    "doctor`",
+		return report_error(context, VERSION_HINT,
 				    "pathd does not support this request: %s",
 				    error + strlen(SERVICE));
 	if (!*reason)
@@ -155,14 +155,17 @@ static enum status report_failed_call(struct context *context, const struct path
 }
 
 enum status try_method(struct context *context, const char *method, struct json_object *parameters,
-		       const char *cause, struct json_object **reply)
+		       const char *expected, struct json_object **reply)
 {
 	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+	struct json_object *error;
 
 	pathd_call_on(&call, &context->client, context->socket_path, method, parameters,
 		      (int)context->timeout_s * 1000);
 	*reply = take(call.reply);
-	if (cause && strcmp(text_of(member_of(call.message, "parameters"), "cause"), cause) == 0)
+	error = member_of(call.message, "parameters");
+	if (expected && (strcmp(text_of(error, "cause"), expected) == 0 ||
+			 strcmp(text_of(error, "parameter"), expected) == 0))
 		return STATUS_DONE;
 	return call.fault.code < 0 ? report_failed_call(context, &call) : STATUS_DONE;
 }

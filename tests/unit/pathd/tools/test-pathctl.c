@@ -23,7 +23,7 @@
 
 #include "pathctl/cli/command.h"
 
-/* A fake daemon that records one call and sends canned replies. */
+/* A fake daemon that records its last call and sends canned replies. */
 struct daemon {
 	char dir[64];
 	char path[96];
@@ -33,10 +33,8 @@ struct daemon {
 	char call[4096];
 };
 
-static void *serve(void *owner)
+static void receive_call(struct daemon *daemon, int fd)
 {
-	struct daemon *daemon = owner;
-	const int fd = accept(daemon->listener, NULL, NULL);
 	size_t length = 0;
 
 	while (length < sizeof(daemon->call) - 1) {
@@ -49,9 +47,21 @@ static void *serve(void *owner)
 		if (daemon->call[length - 1] == '\0')
 			break;
 	}
-	for (const char *reply = daemon->reply; reply && *reply; reply += strlen(reply) + 1)
+}
+
+static void *serve(void *owner)
+{
+	struct daemon *daemon = owner;
+	const int fd = accept(daemon->listener, NULL, NULL);
+
+	receive_call(daemon, fd);
+	for (const char *reply = daemon->reply; reply && *reply; reply += strlen(reply) + 1) {
 		if (send(fd, reply, strlen(reply) + 1, MSG_NOSIGNAL) < 0)
 			break;
+		/* An error ends a call, so a further reply belongs to the next one. */
+		if (strstr(reply, "{\"error\"") == reply && reply[strlen(reply) + 1])
+			receive_call(daemon, fd);
+	}
 	close(fd);
 	return NULL;
 }
@@ -316,6 +326,9 @@ struct exit_row {
 	"{\"parameters\":{\"state\":\"" state                  \
 	"\",\"counts\":{\"maps\":2,\"maps_ok\":1,\"paths\":4," \
 	"\"paths_usable\":3},\"problems\":[" problems "]}}\0"
+#define UNKNOWN_PARAMETER(name)                                                \
+	"{\"error\":\"org.varlink.service.InvalidParameter\",\"parameters\":{" \
+	"\"parameter\":\"" name "\",\"reason\":\"is not a known parameter\"}}\0"
 #define NUMBERS " | maps_ok=1;;;0;2 paths_usable=3;;;0;4\n"
 
 static const struct exit_row exit_rows[] = {
@@ -414,6 +427,10 @@ static const struct exit_row exit_rows[] = {
 	  "{\"error\":\"org.varlink.service.InvalidParameter\",\"parameters\":{"
 	  "\"parameter\":\"policy\",\"reason\":\"fastest is not known\",\"allowed\":\"a, b\"}}\0",
 	  STATUS_FAILED, "", "pathctl: policy fastest is not known\nhint: allowed: a, b\n" },
+	{ "a parameter that the daemon does not know", "pr unfence --all --without-reboot",
+	  UNKNOWN_PARAMETER("without_reboot"), STATUS_FAILED, "",
+	  "pathctl: without_reboot is not a known parameter\n"
+	  "hint: pathctl and pathd may be different versions; run `pathctl doctor`\n" },
 	{ "a method that the daemon does not implement", "status",
 	  "{\"error\":\"org.varlink.service.MethodNotFound\",\"parameters\":{}}\0", STATUS_FAILED,
 	  "",
@@ -498,6 +515,21 @@ static void check_exit(void **state)
 	assert_int_equal(run.status, row->status);
 	assert_string_equal(run.errors, row->errors);
 	assert_string_equal(run.out, row->out);
+	run_free(&run);
+}
+
+static void policy_is_set_without_merge_if_the_daemon_rejects_it(void **state)
+{
+	struct daemon daemon;
+	struct run run;
+
+	daemon_start(&daemon, UNKNOWN_PARAMETER("merge") "{\"parameters\":{}}\0");
+	run = run_line("policy set data failover", daemon.path);
+	daemon_stop(&daemon);
+	assert_string_equal(daemon.call,
+			    CALL("SetPolicy", "\"map\":\"data\",\"policy\":\"failover\""));
+	assert_int_equal(run.status, STATUS_DONE);
+	assert_non_null(strstr(run.errors, "warning"));
 	run_free(&run);
 }
 
@@ -633,6 +665,7 @@ static void secrets_are_read_from_files(void **state)
 int main(void)
 {
 	const struct CMUnitTest single[] = {
+		cmocka_unit_test(policy_is_set_without_merge_if_the_daemon_rejects_it),
 		cmocka_unit_test(no_daemon_is_status_3),
 		cmocka_unit_test(unresponsive_daemon_times_out),
 		cmocka_unit_test(terminal_width_and_no_color_are_honoured),
