@@ -62,16 +62,16 @@ build_fuzz() {
 	CC=clang configure fuzz -Doptimization=1 -Dfuzzers=true -Dunit-tests=false "${sanitizers[@]}" && compile fuzz
 }
 
-# The daemon and pathctl of the commits from which the upgrade is tested. It needs the Git history.
+# The daemon, pathctl and fence_pathd of the commits from which the upgrade is tested. It needs the Git history.
 build_previous() {
 	local repository=$source source commit
-	for commit in $(grep -oP 'upgrade\.sh \K\w+' "$repository/tests/schedule"); do
+	for commit in $(grep -oP 'upgrade[-a-z]*\.sh \K\w+' "$repository/tests/schedule" | sort -u); do
 		source=$build/previous/$commit-source
 		if [ ! -f "$source/meson.build" ]; then
 			mkdir -p "$source" && git -C "$repository" archive "$commit" | tar -x -C "$source" || return
 		fi
-		configure "previous/$commit" -Doptimization=0 -Dunit-tests=false &&
-			compile "previous/$commit" pathd/pathd tools/pathctl || return
+		configure "previous/$commit" -Doptimization=0 -Dtests=false &&
+			compile "previous/$commit" pathd/pathd tools/pathctl tools/fence_pathd || return
 	done
 }
 

@@ -106,6 +106,19 @@ touch "$work/enough"
 intact check "no I/O error on the renamed map" wait "$writer"
 stop_traffic "no I/O error on the arbiter"
 
+# ---- the fenced node, which uses the engine, is upgraded ----
+
+start_node b 2
+check "node b logs in again and knows that it is fenced" on b wait_until 20 eval \
+	'pr status --json | jq -e "[.reservations[].state] == [\"fenced\", \"fenced\"]"'
+equals "it has not registered" "$(registrations b) $(registrations b two)" "0 0"
+fails_with "it refuses an unfence before a reboot" reboot-required on b pr unfence --all
+end_node b
+boot_node b
+check "it is unfenced after a reboot" on b wait_until 20 pr unfence --all
+check "it registers on both LUNs" wait_until 20 eval 'has_registrations b 2 && has_registrations b 2 two'
+end_node b
+
 # ---- the map is created again, as after a reboot ----
 
 settle
