@@ -309,10 +309,10 @@ static const struct nexus *find_transfer_test(const struct session *session)
 {
 	const struct nexus *own = &session->nexus, *other;
 	const uint64_t now_ms = manager_now_ms(own->manager);
-	const bool has_trouble = loss_series_count(&session->retry.losses[LOSS_ANY], now_ms) > 0 ||
-				 own->transfer.unanswered;
+	const bool has_symptoms = loss_series_count(&session->retry.losses[LOSS_ANY], now_ms) > 0 ||
+				  own->transfer.unanswered;
 
-	if (!has_trouble || own->transfer.state == TRANSFER_PASSED ||
+	if (!has_symptoms || own->transfer.state == TRANSFER_PASSED ||
 	    condition_is_active(&own->origin, CONDITION_TRANSFER_BLOCKED))
 		return own;
 	list_for_each(other, &own->manager->maps->nexuses, node)

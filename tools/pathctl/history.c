@@ -76,7 +76,8 @@ static void print_io(const struct screen *screen, struct json_object *incident)
 		format_duration(number_of(incident, "longest_wait_ms") * 1000, wait, sizeof(wait));
 		fprintf(screen->out, "; I/O waited up to about %s (", wait);
 		print_safe(screen->out, text_of(incident, "waited_on"), screen->utf8);
-		fputs(flag_of(incident, "has_plain_disks") ? "; plain disks may have waited longer)" : ")",
+		fputs(flag_of(incident, "has_plain_disks") ? "; plain disks may have waited longer)"
+							   : ")",
 		      screen->out);
 	} else if (strcmp(io, "stalled") == 0) {
 		fputs("; any I/O had to wait", screen->out);

@@ -50,7 +50,7 @@ stays_out() { # NODE WHEN REGISTRATIONS…
 must_reboot() { # NODE
 	exits "the watchdog script requests a reboot of node $1" 128 "$1" watchdog
 	equals "node $1 refuses an unfence before a reboot" \
-		"$(on "$1" ctl pr unfence --all --json | jq -r '[.. | .cause? // empty] | unique[]')" reboot-required
+		"$(on "$1" ctl pr unfence --all --json | jq -r '[.. | .cause? // empty] | unique[]')" fenced-map-in-use
 }
 has_returned() { # NODE READER
 	local area=$((20 + id[$1])) written

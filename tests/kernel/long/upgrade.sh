@@ -112,7 +112,7 @@ start_node b 2
 check "node b logs in again and knows that it is fenced" on b wait_until 20 eval \
 	'pr status --json | jq -e "[.reservations[].state] == [\"fenced\", \"fenced\"]"'
 equals "it has not registered" "$(registrations b) $(registrations b two)" "0 0"
-fails_with "it refuses an unfence before a reboot" reboot-required on b pr unfence --all
+fails_with "it refuses an unfence before a reboot" fenced-map-in-use on b pr unfence --all
 end_node b
 boot_node b
 check "it is unfenced after a reboot" on b wait_until 20 pr unfence --all
