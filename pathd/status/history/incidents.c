@@ -471,10 +471,11 @@ static bool is_better(const struct problem *now, const struct problem *before)
 {
 	const bool hides_cause = problem_is_silence(now) && before->cause &&
 				 !problem_is_silence(before);
+	const bool is_last_of_several = !*before->object && *now->object && is_same(before, now);
 
 	if (rank_of(now) != rank_of(before))
 		return rank_of(now) > rank_of(before);
-	if (has_receded(before, now))
+	if (has_receded(before, now) || is_last_of_several)
 		return false;
 	if (now->sessions.down != before->sessions.down)
 		return now->sessions.down > before->sessions.down;
