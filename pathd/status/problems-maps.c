@@ -486,7 +486,7 @@ static void add_lost_paths(struct map_case *map_case)
 				   &(struct fault){ .code = -ENOLINK,
 						    .cause = replacement ? CAUSE_LUN_REPLACED
 									 : CAUSE_LUN_UNMAPPED });
-	report.since_us = map->status.since_us;
+	report.since_us = lost.unmapped_us ?: map->status.since_us;
 	if (replacement)
 		include_map(map_case,
 			    problem_add(map_case->list, &report,

@@ -16,11 +16,13 @@
 #include "util/log.h"
 #include "util/memory.h"
 #include "util/run-state.h"
+#include "util/timer.h"
 
 /** The paths of a map through one portal or port. */
 struct expected_path {
 	struct expected_path *next;
 	bool missing;       /* a session may lack the path; otherwise none needs to be examined */
+	uint64_t lost_us;   /* CLOCK_REALTIME of its last loss; 0: before this daemon started */
 	const char *portal; /* follows ->target; "" for other transports */
 	char target[];
 };
@@ -161,7 +163,8 @@ static void add_losses(const struct map *map, const struct expected_path *expect
 	}
 	out->count += is_port_gone;
 	if (is_unmapped || is_port_gone) {
-		out->unmapped_portals++;
+		if (out->unmapped_portals++ == 0 || expected->lost_us < out->unmapped_us)
+			out->unmapped_us = expected->lost_us;
 		out->unmapped_at = expected->portal[0] ? expected->portal : expected->target;
 	}
 }
@@ -194,8 +197,10 @@ void lost_paths_add(const struct path *path)
 {
 	struct expected_path *expected = is_loss(path) ? expect(path) : NULL;
 
-	if (expected)
-		expected->missing = true;
+	if (!expected)
+		return;
+	expected->missing = true;
+	expected->lost_us = wall_clock_us();
 }
 
 void lost_paths_on_join(const struct path *path)

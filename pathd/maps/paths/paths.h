@@ -71,6 +71,7 @@ struct lost_paths {
 	size_t count;
 	size_t unmapped_portals; /* portals and ports that are known not to present the LUN */
 	const char *unmapped_at; /* one of them, or NULL; valid until the map's paths change */
+	uint64_t unmapped_us;    /* CLOCK_REALTIME of the first of those losses; 0: unknown */
 };
 
 /** Describes the lost paths of @map that could return. */
