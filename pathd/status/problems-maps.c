@@ -706,20 +706,37 @@ static void examine_map(void *owner, const struct map *map)
 		add_remaining_problem(map_case);
 }
 
+/* As for an existing map, a session that was lost long before the others has not stopped its I/O. */
+static void include_awaited_sessions(struct map_case *map_case, const struct manager *manager,
+				     const struct map_record *record)
+{
+	struct map_case harmless = *map_case;
+	const struct nexus *nexus;
+	uint64_t stopped_us = 0;
+
+	harmless.effect = (struct problem_effect){ .map = map_case->effect.map };
+	/* This includes the sessions whose first login after a restart has not failed yet. */
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (nexus->state != MANAGER_SESSION_UP && nexus_should_provide_path(nexus, record))
+			stopped_us = MAX_OF(stopped_us, lost_us_of(nexus) ?: nexus->since_us);
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (map_record_awaits_login(record, nexus))
+			include_map(was_lost_long_before(nexus, stopped_us) ? &harmless : map_case,
+				    session_problem(map_case->findings, nexus));
+	map_case->explained |= harmless.explained;
+}
+
 static void examine_absent_map(struct map_case *map_case, const struct manager *manager,
 			       const struct map_record *record)
 {
 	struct problem_report report = { PROBLEM_MAP, record->stored.name, .code = ENETDOWN };
-	const struct nexus *nexus;
 	char hint[HINT_SIZE];
 
 	map_case->effect = (struct problem_effect){ .map = record->stored.name,
 						    .io = PROBLEM_IO_STALLED,
 						    .io_text = "no I/O is possible" };
 	if (map_record_lacks_sessions(manager, record)) {
-		list_for_each(nexus, &manager->maps->nexuses, node)
-			if (map_record_awaits_login(record, nexus))
-				include_map(map_case, session_problem(map_case->findings, nexus));
+		include_awaited_sessions(map_case, manager, record);
 		report.hint = "check the sessions of its target (`pathctl session list`)";
 		if (!map_case->explained)
 			include_map(map_case,
