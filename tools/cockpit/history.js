@@ -36,7 +36,7 @@ function effectOf({ volumes, volume_count, paths, paths_usable, longest_wait_ms,
 		longest_wait_ms ? `I/O waited up to about ${formatDuration(longest_wait_ms * 1000)} (${waited_on}${unmeasured})`
 			: io === "stalled" && "any I/O had to wait",
 		errors > 0 ? `at least ${count(errors, "request")} failed` : io === "fails" ? "I/O was failing" : errors === 0 && "no I/O error was seen",
-		unconfirmed_resend && "writes were resent without confirmation",
+		unconfirmed_resend && "writes may have been resent without confirmation",
 	].filter(Boolean).join("; ");
 }
 

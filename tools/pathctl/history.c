@@ -110,7 +110,7 @@ static void print_incident(const struct screen *screen, struct json_object *inci
 	print_volumes(screen, incident);
 	print_io(screen, incident);
 	if (flag_of(incident, "unconfirmed_resend"))
-		fputs("; writes were resent without confirmation", screen->out);
+		fputs("; writes may have been resent without confirmation", screen->out);
 	fputc('\n', screen->out);
 }
 
