@@ -58,7 +58,13 @@ fault_flapping() {
 	[ "$1" = off ] || for _ in {1..6}; do fault carrier on 2; nap 4; fault carrier off 2; nap 16; done
 }
 fault_displaced() { # the target closes the session, as if another host had logged in with our name
-	[ "$1" = off ] || for _ in {1..6}; do fault disabled on 2; fault disabled off 2; nap 16; done
+	local own
+	[ "$1" = off ] || for _ in {1..6}; do # only the present connection, so that the next login succeeds
+		own=$(ss -Htn state established dst 10.0.2.2 | awk '{ print $3 }')
+		filter on -d 10.0.2.2 -p tcp --sport "${own##*:}" -j REJECT --reject-with tcp-reset
+		nap 16
+		filter off -d 10.0.2.2 -p tcp --sport "${own##*:}" -j REJECT --reject-with tcp-reset
+	done
 }
 fault_portal_address() { in_target ip address "$(either "$1" del add)" 10.0.2.3/24 dev t2; }
 fault_portal_stopped() { "$(either "$1" lio_no_portal lio_portal)" 3 10.0.2.3 && reconnect "$1" 10.0.2.3; }
@@ -212,7 +218,7 @@ if is_variant plain; then
 	row carrier "interface i2 no-carrier stalled 12"
 	row interface_down "interface i2 interface-down stalled 12"
 	row address "interface i2 address-removed stalled 12"
-	row route "interface i2 no-network stalled 12"
+	row route "portal 10.0.2.3 no-network stalled 12"
 	row default_route "interface i2 route-changed stalled 12"
 	row same_subnet "interface i2 route-changed stalled 12"
 	row switch "portal 10.0.2.3 timed-out stalled 12"
