@@ -17,7 +17,8 @@ show() { try "$1" || fail "the command failed with status $?"; }
 # expect DESCRIPTION JQ-CONDITION PATHCTL-ARGUMENT…: waits until the reply meets the condition
 expect() { wait_until 6 reply_meets "${@:2}" || fail "expected that $1"; }
 reply_meets() { jq -en "input | $1" <<<"$(pathctl "${@:2}" --json)"; }
-expect_recovery() { expect "all paths are up" '[.paths[].state] | length == 8 and all(. == "up")' path list; }
+# A path that was slow is still up while pathd tests it, but gets no I/O.
+expect_recovery() { expect "all paths are in use" '.paths | length == 8 and all(.state == "up" and .in_use)' path list; }
 expect_shares() { # DESCRIPTION JQ-CONDITION: draws the bars; the condition applies to the array of paths
 	lab measure && jq -e ".paths | $2" shares.json >&2 || fail "expected that $1"
 }
