@@ -466,11 +466,19 @@ static bool is_due(const struct incidents *incidents, const struct incident *inc
 	return !may_be_explained(incidents, incident);
 }
 
-/* After a repair, a session has no response until its next login. That must not hide the cause. */
+/* After a repair, a session has no response or no route until its next login. */
+static bool hides_cause(const struct problem *now, const struct problem *before)
+{
+	if (!before->cause)
+		return false;
+	if (now->cause && now->cause->cause == CAUSE_FROM_ERRNO && now->code == ENETUNREACH)
+		return before->cause->cause == CAUSE_ADDRESS_REMOVED ||
+		       before->cause->cause == CAUSE_INTERFACE_DOWN;
+	return problem_is_silence(now) && !problem_is_silence(before);
+}
+
 static bool is_better(const struct problem *now, const struct problem *before)
 {
-	const bool hides_cause = problem_is_silence(now) && before->cause &&
-				 !problem_is_silence(before);
 	const bool is_last_of_several = !*before->object && *now->object && is_same(before, now);
 
 	if (rank_of(now) != rank_of(before))
@@ -479,7 +487,7 @@ static bool is_better(const struct problem *now, const struct problem *before)
 		return false;
 	if (now->sessions.down != before->sessions.down)
 		return now->sessions.down > before->sessions.down;
-	return !hides_cause;
+	return !hides_cause(now, before);
 }
 
 /* A target that starts may give another error for a moment. That must not hide the outage's cause. */
