@@ -221,12 +221,21 @@ static bool is_remainder(const struct incident *incident, const struct problem *
 	       (problem_stops_io(problem) || has_same_cause);
 }
 
+static bool is_series_of_losses(const struct problem *problem)
+{
+	return problem->cause && (problem->cause->cause == CAUSE_CLOSED_BY_TARGET ||
+				  problem->cause->cause == CAUSE_CONNECTION_FLAPPING);
+}
+
 /* Returns whether @problem explains an incident that has shown only effects so far. */
 static bool reveals_cause(const struct incident *incident, const struct problem *problem,
 			  uint64_t now_ms)
 {
 	const struct problem *before = incident->diagnosis;
 
+	/* The series counts those losses too, however long the pauses between them are. */
+	if (rank_of(before) == RANK_DROPPED && is_series_of_losses(problem))
+		return share_session(before, problem);
 	if (rank_of(problem) <= rank_of(before) || !is_current(incident, now_ms))
 		return false;
 	if (rank_of(before) == RANK_ERRORS && problem->io == PROBLEM_IO_CONTINUES)
