@@ -553,6 +553,9 @@ static bool is_long_unused(const struct path *path)
 	if (map->config->plane.allow_direct_use ||
 	    condition_is_active(&map->origin, CONDITION_USED_OUTSIDE_MAP))
 		return false;
+	/* With a longer disk timeout, a stalled write can be older than UNUSED_MS. */
+	if (condition_is_active(&map->origin, CONDITION_IO_STALLED))
+		return false;
 	return !path->in_use && manager_now_ms(map->manager) > path->in_use_ms + UNUSED_MS;
 }
 
