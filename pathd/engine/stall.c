@@ -130,14 +130,10 @@ static bool is_expected_error(int error)
 	return error == ECANCELED || error == IO_REPLAN;
 }
 
-/* A LUN alert or the map's rejection of I/O reports the error. */
+/* The alert for a medium error lasts for a day, so it does not show that the map is failing now. */
 static bool is_reported_by_map(const struct io *io, int error)
 {
-	/* The alert for a medium error does not mean that the map is failing, but a failed write does. */
-	const bool raises_alert = error == ENOSPC || error == EBADE ||
-				  (error == ENODATA && io->spec.kind == IO_READ);
-
-	return raises_alert || io->map->reject_errno;
+	return error == ENOSPC || error == EBADE || io->map->reject_errno;
 }
 
 /* That state ends with the next successful check, so it cannot report a timeout on a live session. */

@@ -129,8 +129,8 @@ static void on_failed_request(struct manager *manager, enum kernel_log_kind kind
 		strcpy(report.reason, "the target rejects requests");
 	strcpy(report.device, logged->device);
 	volume_reports_add(manager, &report);
-	/* A volume with an unreadable block still works, but one that rejects writes does not. */
-	if (report.kind == REPORT_MEDIUM_ERROR && kind == KERNEL_LOG_WRITE) {
+	/* A medium error alone does not mean that the volume is failing, but a failed request does. */
+	if (report.kind == REPORT_MEDIUM_ERROR) {
 		report.kind = REPORT_IO_FAILED;
 		volume_reports_add(manager, &report);
 	}

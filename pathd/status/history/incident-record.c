@@ -313,9 +313,7 @@ static void measure_volumes(const struct measurement *measurement)
 	record->measured_us = wall_clock_us();
 	/* The errors that raise a problem come before its first count. */
 	record->may_miss_errors |= count < get_number(json, "volume_count") ||
-				   problem_read_io(json) == PROBLEM_IO_FAILS ||
-				   measurement->incident->diagnosis->event ==
-					   EVENT_LUN_MEDIUM_ERROR;
+				   problem_read_io(json) == PROBLEM_IO_FAILS;
 	if (errors > 0 || (count > 0 && !record->may_miss_errors))
 		set_number(json, "errors", errors);
 	else

@@ -588,9 +588,6 @@ enum incident_blame incident_blame(const struct incidents *incidents,
 {
 	if (effect.kind == INCIDENT_ERRORS && is_during(incidents, effect, incident->failed_ms))
 		return BLAME_FAILS_IO;
-	if (effect.kind == INCIDENT_ERRORS && incident->now &&
-	    incident->now->event == EVENT_LUN_MEDIUM_ERROR)
-		return BLAME_MEDIUM_ERRORS;
 	if (is_during(incidents, effect, incident->stopped_ms))
 		return BLAME_STOPS_IO;
 	return has_just_changed(incident, incidents->sampled_ms) ? BLAME_CHANGED : BLAME_NONE;

@@ -103,11 +103,10 @@ struct incident_effect {
 
 /** How well an incident explains an effect on one of its volumes, in ascending order. */
 enum incident_blame {
-	BLAME_NONE,          /* it is steady or over, and lets I/O continue */
-	BLAME_CHANGED,       /* it has just changed, and a failover can be too brief for a sample */
-	BLAME_STOPS_IO,      /* it stalls or fails I/O */
-	BLAME_MEDIUM_ERRORS, /* only for errors; this problem lasts long after its last one */
-	BLAME_FAILS_IO,      /* only for errors */
+	BLAME_NONE,     /* it is steady or over, and lets I/O continue */
+	BLAME_CHANGED,  /* it has just changed, and a failover can be too brief for a sample */
+	BLAME_STOPS_IO, /* it stalls or fails I/O */
+	BLAME_FAILS_IO, /* only for errors */
 };
 
 /** Compares the current @problems with the previous ones. Takes them over, and empties the list. */

@@ -281,10 +281,9 @@ request_row() { # NAME FAULT SITUATION read|write MIN-SECONDS MAX-SECONDS [CAUSE
 	if [ $# = 7 ]; then
 		equals "$name: the path has never failed" "$(path_field 1 .failures)" 0
 		check "$name: the status reports $7" grep "$7" <<<"$(causes)"
-	else
-		check_json "$name: the status reports the errors" 0 'any(.problems[]; .io == "fails")' ctl status
-		check "$name: the problem keeps its start time during the retries" keeps_start "$4"
 	fi
+	check_json "$name: the status reports the errors" 0 'any(.problems[]; .io == "fails")' ctl status
+	[ $# = 7 ] || check "$name: the problem keeps its start time during the retries" keeps_start "$4"
 	end_fault
 	check "$name: a $4 succeeds after the fault" wait_until 20 qemu-io -t none -f raw -c "$4 32k 4k" "$device"
 	end_row "${7:-path-failed}"

@@ -29,6 +29,8 @@ nap 120
 for _ in {1..5}; do pause_array 2.7; nap 30; done
 truncate -s 0 /tmp/lun
 for _ in {1..3}; do check "a read fails" eval '! read_block'; nap 2; done
+check_json "the unreadable volume is failing" 0 '[.volumes[].state] == ["failing"]' ctl lun list
+exits "the status is failed" 2 ctl status --check
 nap 20
 ctl history >&2
 check_json "each fault is one incident" 0 '[.incidents[] | .cause // .event] == ["no-carrier", "io-stalled", "lun-medium-error"]' ctl history

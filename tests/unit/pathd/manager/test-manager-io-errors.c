@@ -57,10 +57,13 @@ static void each_error_raises_its_own_condition_for_a_minute(void **state)
 		fail_request(fixture, rows[i].error, rows[i].operation);
 		assert_int_equal(error_count(fixture), i + 1);
 		pass_ms(fixture, PLANE_ERROR_MS - 500);
-		for (size_t k = 0; k < ARRAY_SIZE(rows); k++)
+		for (size_t k = 1; k < ARRAY_SIZE(rows); k++)
 			assert_int_equal(has_condition(fixture, rows[k].condition), k == i);
+		assert_int_equal(problem_count(fixture), 1);
+		assert_string_equal(problem_field(fixture, 0, "io"), "fails");
+		assert_true(has_condition(fixture, rows[i].condition));
 		pass_ms(fixture, 500 + REPORT_TICK_MS);
-		assert_false(has_condition(fixture, rows[i].condition));
+		assert_int_equal(problem_count(fixture), 0);
 	}
 }
 
