@@ -341,6 +341,8 @@ static void observe_silence(struct finding *finding, const struct finding *earli
 				"the target accepts no new commands (its command window is closed)");
 	} else if (list_empty(&nexus->paths) && !nexus_has_listed_luns(nexus)) {
 		observe_outage(finding, earlier);
+		/* The history needs a time to relate this to a stall before the restart. */
+		finding->since_us = finding->since_us ?: nexus->since_us;
 	}
 }
 

@@ -587,6 +587,24 @@ static void problem_keeps_its_start_during_the_first_login_after_a_restart(void 
 	assert_string_equal(problem_field(fixture, 0, "since_us"), since_us);
 }
 
+static void silence_of_adopted_sessions_explains_a_stall_before_the_restart(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
+				       &(struct plane_io_report){ .stalled = 1,
+								  .longest_ms = 1500 });
+	run_s(fixture, 5);
+	assert_string_equal(field(fixture, "/0/event"), "io-stalled");
+	fixture->lists_lost = 1000;
+	fixture_restart(fixture);
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++)
+		fixture->sessions[id].unresponsive = true;
+	run_s(fixture, 20);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/cause"), "timed-out");
+}
+
 static void new_fault_after_a_restart_is_a_new_incident(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -824,6 +842,7 @@ int main(void)
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
 		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),
 		ENGINE_ROW(problem_keeps_its_start_during_the_first_login_after_a_restart),
+		KERNEL_ROW(silence_of_adopted_sessions_explains_a_stall_before_the_restart),
 		BOTH_PLANES(new_fault_after_a_restart_is_a_new_incident),
 		KERNEL_ROW(fault_that_begins_after_a_restart_does_not_continue_an_old_incident),
 		ENGINE_ROW(problem_that_no_longer_fits_into_the_status_does_not_end),
