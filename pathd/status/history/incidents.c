@@ -295,6 +295,9 @@ static bool may_affect(const struct incident *incident, const struct problem *pr
 	const bool has_logged_in_again = diagnosis->sessions.down > 0 &&
 					 (!incident->now || incident->now->sessions.down == 0);
 
+	/* Simultaneous stalls of maps are one problem, and those of plain disks belong to it. */
+	if (rank_of(diagnosis) == RANK_STALL && rank_of(problem) == RANK_STALL && incident->now)
+		return true;
 	if (problem->stalled_session == 0)
 		return overlap(diagnosis, problem);
 	if (problem_sessions_has(&diagnosis->sessions, problem->stalled_session))
@@ -331,7 +334,7 @@ static bool has_effect(const struct incident *incident, const struct problem *pr
 /* ---- matching the problems to the incidents ---- */
 
 /* The ways in which a problem can belong to an incident, in the order of their precedence. */
-enum relation { RELATION_SAME, RELATION_REFINES, RELATION_EFFECT, RELATION_NEW };
+enum relation { RELATION_SAME, RELATION_REFINES, RELATION_EFFECT };
 
 static bool is_related(const struct incident *incident, const struct problem *problem,
 		       enum relation relation, uint64_t now_ms)
@@ -361,10 +364,6 @@ static struct incident *find(struct incidents *incidents, struct problem *proble
 {
 	struct incident *incident, *unrecorded = NULL;
 
-	if (relation == RELATION_NEW)
-		return may_begin_incident(incidents, problem)
-			       ? incident_new(incidents, problem, now_ms)
-			       : NULL;
 	list_for_each(incident, &incidents->all, node) {
 		if (!is_related(incident, problem, relation, now_ms))
 			continue;
@@ -399,11 +398,14 @@ static void match_rank(struct incidents *incidents, struct list *problems, enum 
 	struct problem *problem, *after;
 	struct incident *incident;
 
-	for (enum relation relation = 0; relation <= RELATION_NEW; relation++)
+	for (enum relation relation = 0; relation <= RELATION_EFFECT; relation++)
 		list_for_each_safe(problem, after, problems, node) {
 			if (rank_of(problem) != rank)
 				continue;
 			incident = find(incidents, problem, relation, now_ms);
+			if (!incident && relation == RELATION_EFFECT &&
+			    may_begin_incident(incidents, problem))
+				incident = incident_new(incidents, problem, now_ms);
 			if (incident)
 				assign(incident, problem, now_ms);
 		}
@@ -486,13 +488,21 @@ static bool hides_cause(const struct problem *now, const struct problem *before)
 	return problem_is_silence(now) && !problem_is_silence(before);
 }
 
+/* Returns whether some of the sessions or volumes of the same problem have recovered. */
+static bool is_recovering(const struct problem *now, const struct problem *before)
+{
+	const bool has_fewer_volumes = now->maps.count + now->disks.count <
+				       before->maps.count + before->disks.count;
+	const bool has_fewer_objects = !*before->object && (*now->object || has_fewer_volumes);
+
+	return has_receded(before, now) || (has_fewer_objects && is_same(before, now));
+}
+
 static bool is_better(const struct problem *now, const struct problem *before)
 {
-	const bool is_last_of_several = !*before->object && *now->object && is_same(before, now);
-
 	if (rank_of(now) != rank_of(before))
 		return rank_of(now) > rank_of(before);
-	if (has_receded(before, now) || is_last_of_several)
+	if (is_recovering(now, before))
 		return false;
 	if (now->sessions.down != before->sessions.down)
 		return now->sessions.down > before->sessions.down;
