@@ -177,14 +177,22 @@ recovers() {
 	return 1
 }
 has_logged_in() { json_matches 0 'any(.sessions[]; .portal == "10.0.1.2:3260" and .state == "up")' ctl session list; }
-remains() { # VERDICT [INTERVAL]: for longer than two command timeouts
+drops() { ctl session list --json | jq '.sessions[] | select(.portal == "10.0.1.2:3260").drops'; }
+# The session is really down while pathd replaces its connection, and either query of verdict() can meet that moment.
+verdict_after_login() {
+	local before found
+	before=$(drops) found=$(verdict)
+	if [[ $found == "down (connection lost) "* ]] || [ "$(drops)" != "$before" ]; then
+		wait_until 10 has_logged_in >&2
+		found=$(verdict)
+	fi
+	echo "$found"
+}
+remains() { # VERDICT [INTERVAL [QUERY]]: for longer than two command timeouts
 	local found seconds interval=${2:-13}
 	for ((seconds = 0; seconds < 65; seconds += interval)); do
 		nap "$interval"
-		found=$(verdict)
-		# A path is really down while pathd replaces its connection.
-		[ "$name: $found" != "window: down (connection lost) ${1##* }" ] ||
-			found=$(wait_until 10 has_logged_in >&2; verdict)
+		found=$("${3:-verdict}")
 		[ "$found" = "$1" ] || { echo "\"$1\" became \"$found\""; return 1; }
 	done
 }
@@ -241,7 +249,7 @@ session_row() { # NAME FAULT SITUATION SECONDS CAUSE
 	pass_time "$4"
 	nap 60
 	equals "$name: the path is out of use" "$(path_field 1 .rank)" none
-	check "$name: the state, its reason and the cause remain" remains "$(verdict)" 2
+	check "$name: the state, its reason and the cause remain" remains "$(verdict_after_login)" 2 verdict_after_login
 	equals "$name: no request fails" "$(grep -c failed "$work/load.log")" 0
 	end_row "$5"
 }
