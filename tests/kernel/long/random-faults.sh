@@ -206,11 +206,17 @@ daemon_ticks() {
 	echo $((stat[15] + stat[16] + own[13] + own[14]))
 }
 begin_round() { round=$1 round_at=$at round_uevents=$(</sys/kernel/uevent_seqnum) round_ticks=$(daemon_ticks); } # NUMBER NAME
+# A path that drops large frames loses its connection about every 3 s, and the kernel then sends two uevents for each map.
+uevents_of_reconnects() {
+	awk -v maps=${#luns[@]} '$2 == "begin_round" { seconds = 0 }
+		$2 == "set_fault" && $3 ~ /^(mtu|large-to)$/ { seconds += $4 == "on" ? -$1 : $1 }
+		END { print int(seconds / 3) * 2 * maps }' "$work/faults.log"
+}
 # The limits are about five times the largest usual figures.
 expect_little_work() {
 	local uevents=$(($(</sys/kernel/uevent_seqnum) - round_uevents)) ticks=$(($(daemon_ticks) - round_ticks))
 	echo "# usage of round $round: $((at - round_at)) s, $uevents uevents, $((ticks * 10)) ms of CPU time"
-	at_most "round $round: the number of uevents is limited" $uevents 400
+	at_most "round $round: the number of uevents is limited" $uevents $((400 + $(uevents_of_reconnects)))
 	at_most "round $round: pathd's CPU time is limited (ms)" $((ticks * 10)) $((5000 + 10 * (at - round_at)))
 }
 end_round() {
