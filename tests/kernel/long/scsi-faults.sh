@@ -338,7 +338,9 @@ path_row standby            none        writes,alua,standby up     100 none
 path_row late-idle          late        idle                up     150 none
 path_row late               late        reads               up     150 none
 path_row late-standby       late        reads,alua,standby  up     150 none
-path_row hung-idle          hung        idle                failed 180 path-failed
+# The next check begins within 30 s, and times out after 30 s. Each of its two repetitions first waits as long for the
+# kernel's abort, in steps of 1 s.
+path_row hung-idle          hung        idle                failed 190 path-failed
 path_row hung               hung        reads               failed  15 path-failed
 path_row hung-marginal      hung        reads,marginal      failed  15 path-failed
 path_row busy               busy        reads               failed  15 path-failed
