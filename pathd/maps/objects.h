@@ -107,10 +107,11 @@ enum ping_data {
 struct nexus_transfer {
 	enum transfer_state state;
 	enum ping_data ping_data;
-	struct task *task; /* NULL: no test is running */
-	uint32_t path_id;  /* the path that was tested last */
-	bool unanswered;   /* the last read on this connection has got no response */
-	bool deferred;     /* a write drain is using the connection */
+	struct task *task;     /* NULL: no test is running */
+	uint32_t path_id;      /* the path that was tested last */
+	bool unanswered;       /* the last read on this connection has got no response */
+	bool deferred;         /* a write drain is using the connection */
+	bool broken_by_probes; /* the last connection timed out before its probes had finished */
 	uint32_t pause_ms; /* delay of the test after earlier ones have blocked the connection */
 };
 

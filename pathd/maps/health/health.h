@@ -24,6 +24,16 @@ static inline bool transfer_test_has_timed_out(const struct nexus *nexus)
  */
 void transfer_test_on_login(struct nexus *nexus, bool draining);
 
+/**
+ * Returns whether @nexus may run only one probe at a time. Several fill a large frame, and could
+ * break the connection before the test or the barrier of a write drain is sent.
+ */
+static inline bool transfer_test_limits_probes(const struct nexus *nexus)
+{
+	return nexus->transfer.state != TRANSFER_PASSED &&
+	       (nexus->transfer.broken_by_probes || transfer_test_has_timed_out(nexus));
+}
+
 /** Starts a test that has waited for the write drain of its session. */
 void transfer_test_on_drained(struct nexus *nexus);
 

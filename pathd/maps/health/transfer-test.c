@@ -219,10 +219,11 @@ void transfer_test_on_down(struct nexus *nexus, enum plane_down reason)
 {
 	struct nexus_transfer *transfer = &nexus->transfer;
 	const bool closed = reason == PLANE_DOWN_RESET || reason == PLANE_DOWN_PROTOCOL;
+	const bool timed_out = reason == PLANE_DOWN_TIMEOUT || reason == PLANE_DOWN_RECOVERY;
 
 	transfer->ping_data = next_ping_data(transfer->ping_data, transfer->unanswered && closed);
-	if (!transfer->unanswered ||
-	    (reason != PLANE_DOWN_TIMEOUT && reason != PLANE_DOWN_RECOVERY))
+	transfer->broken_by_probes = timed_out && nexus->state == MANAGER_SESSION_PROBING;
+	if (!transfer->unanswered || !timed_out)
 		return;
 	transfer->path_id++;
 	transfer->pause_ms = transfer->pause_ms ? MIN_OF(2 * transfer->pause_ms, PAUSE_MAX_MS)

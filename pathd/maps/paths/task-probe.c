@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "maps/health/health.h"
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
 #include "paths.h"
@@ -211,7 +212,7 @@ void task_probe(struct path *path)
 	list_append(&nexus->probes.waiting, &path->in_probe_queue);
 	if (nexus->number == 0)
 		return;
-	if (nexus->probes.running >= PROBES_PER_NEXUS) {
+	if (nexus->probes.running >= (transfer_test_limits_probes(nexus) ? 1 : PROBES_PER_NEXUS)) {
 		map_settle_begin(nexus->manager);
 		return;
 	}

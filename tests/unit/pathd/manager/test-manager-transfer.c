@@ -12,6 +12,7 @@
 #include "pathd/dsm-path.h"
 #include "pathd/scsi-cdb.h"
 
+#include "maps/paths/paths.h"
 #include "manager-fixture-planes.h"
 #include "manager-problems.h"
 
@@ -85,6 +86,29 @@ static void blocked_connection_gets_no_io_until_it_passes(void **state)
 	reconnect(fixture, 2, PLANE_DOWN_TIMEOUT);
 	RUN_UNTIL(fixture, is_enabled(fixture, 2));
 	assert_int_equal(status_of(fixture).conditions[EVENT_LARGE_TRANSFERS_FAIL], 0);
+}
+
+static void timeout_during_the_probes_makes_the_next_login_probe_one_lun_at_a_time(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct nexus *nexus;
+
+	add_luns(fixture, 16);
+	fixture_log_in(fixture, NULL);
+	nexus = nexus_by_id(fixture->manager, 2);
+	fixture->no_unacked_writes = true;
+	for (size_t i = 0; i < 16; i++)
+		fixture->luns[i].silent = true;
+	fixture_lose(fixture, 2, PLANE_DOWN_TIMEOUT);
+	RUN_UNTIL(fixture, nexus->probes.running == PROBES_PER_NEXUS);
+	fixture_lose(fixture, 2, PLANE_DOWN_TIMEOUT);
+	RUN_UNTIL(fixture, nexus->probes.running > 0);
+	run_for(fixture, 100);
+	assert_int_equal(nexus->probes.running, 1);
+	for (size_t i = 0; i < 16; i++)
+		fixture->luns[i].silent = false;
+	fixture_lose(fixture, 2, PLANE_DOWN_TIMEOUT);
+	RUN_UNTIL(fixture, status_of(fixture).paths_usable == 16 * FIXTURE_PORTALS);
 }
 
 static void failed_test_explains_a_session_that_waits_for_its_own(void **state)
@@ -395,6 +419,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(login_sends_one_test_per_session),
 		BOTH_PLANES(blocked_connection_gets_no_io_until_it_passes),
+		BOTH_PLANES(timeout_during_the_probes_makes_the_next_login_probe_one_lun_at_a_time),
 		BOTH_PLANES(failed_test_explains_a_session_that_waits_for_its_own),
 		BOTH_PLANES(connection_is_lost_while_the_login_waits_for_the_test),
 		BOTH_PLANES(map_is_not_ok_if_all_connections_fail_the_test),
