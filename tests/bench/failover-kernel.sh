@@ -9,8 +9,8 @@
 # Prints how many seconds a fault must last for the initiator to detect and handle it.
 seconds_of() { # PEER FAULT
 	case $1-$2${suffix:-} in
-	*-separate) echo 18 ;;
-	*-reset | *-none) echo 0.5 ;;
+	*-separate | *-black-unverified) echo 18 ;;
+	*-reset | *-reset-unverified | *-none) echo 0.5 ;;
 	debian-refuse) echo 8 ;;
 	debian-black | debian-carrier) echo 18 ;;
 	*-all-black) echo 5 ;;
@@ -75,6 +75,7 @@ kernel_pathd() {
 	kernel_faults pathd "$times" "" black=-,1150,500,200
 	suffix=-250 kernel_faults pathd "$times" "--path-timeout 250ms" black=-,350,500,200
 	suffix=-separate kernel_faults pathd 3 --separate black=-,15500,-,-
+	suffix=-unverified kernel_faults pathd 3 --unverified reset=-,5500,-,- black=-,15500,-,-
 	kernel_faults pathd 3 "" all-black=-,500,-,-
 	kernel_faults pathd "$times" "--scripted" logout=-,0,-,-
 }
@@ -84,6 +85,7 @@ kernel_peer() { # PEER
 	kernel_faults "$1" 3 "--warm $warm" none reset refuse
 	kernel_faults "$1" 3 "--warm $warm" black
 	suffix=-separate kernel_faults "$1" 3 "--warm $warm --separate" black
+	suffix=-unverified kernel_faults "$1" 3 "--warm $warm --unverified" reset black
 	kernel_faults "$1" 3 "--warm $warm" carrier
 	kernel_faults "$1" 3 "--warm $warm" all-black
 	kernel_faults "$1" 3 "--warm $warm --scripted" logout

@@ -2,14 +2,15 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Guest side of tests/bench/failover: injects faults on the paths of one map while fio reads and writes.
 # Prints a line "sample FAULT KEY=VALUE…" for each fault; see failover.py.
-# Usage: failover.sh [--warm SECONDS] [--path-timeout MS] [--scripted] FAULT:TIMES:SECONDS…
+# Usage: failover.sh [--warm SECONDS] [--path-timeout MS] [OPTION] FAULT:TIMES:SECONDS…
 #   FAULT        a KIND of fault(), all-KIND (on all paths together), none, or logout (the target
 #                requests a logout; needs --scripted)
 #   --scripted   use the scripted target instead of LIO
 #   --separate   give each portal its own portal group, and send only writes
+#   --unverified give LIO an unknown vendor, so that the minimum wait applies, and send only writes
 #   --warm       time for the other initiators to reach their longest path check interval
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
-paths=4 warm=3 target=lio path_timeout=1000 groups=1 pattern=randrw
+paths=4 warm=3 target=lio path_timeout=1000 groups=1 pattern=randrw vendor=LIO-ORG
 # Reads and writes per second for each job. This rate leaves the emulated CPU idle half of the time. Without
 # a limit, the longest I/O would only measure the wait for the CPU.
 rate=10
@@ -18,6 +19,7 @@ while [ $# -gt 0 ]; do
 	--warm) warm=$2; shift ;;
 	--path-timeout) path_timeout=$2; shift ;;
 	--separate) groups=$paths pattern=randwrite ;;
+	--unverified) vendor=EXAMPLE pattern=randwrite ;;
 	--scripted) target=scripted ;;
 	*) break ;;
 	esac
@@ -85,6 +87,8 @@ one_fault() { # FAULT TURN SECONDS
 network $paths
 if [ $target = lio ]; then
 	lio_disk one 64
+	# multipathd has the same timers for every vendor, but would use only one path of an unknown one.
+	[ "$PEER" != pathd ] || echo $vendor >"$lio/core/fileio_0/one/wwn/vendor_id"
 	# In a shared portal group, another portal can confirm the write drain.
 	lio_target "$iqn" $groups one
 	for k in $(seq $((groups + 1)) $paths); do
