@@ -14,7 +14,7 @@
 %global dracut_modules %{_exec_prefix}/lib/dracut/modules.d
 
 Name:           pathd
-Version:        0.3.0
+Version:        0.4.0
 Release:        1%{?dist}
 Summary:        iSCSI initiator and multipath manager
 License:        LGPL-2.1-or-later
@@ -292,6 +292,9 @@ fi
 %{_datadir}/cockpit/pathd/varlink.js
 
 %changelog
+* Sun Jan 03 2027 pathd maintainers <maintainers@pathd.invalid> - 0.4.0-1
+- See CHANGELOG.md
+
 * Fri Jan 01 2027 pathd maintainers <maintainers@pathd.invalid> - 0.3.0-1
 - See CHANGELOG.md
 
