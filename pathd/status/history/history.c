@@ -181,6 +181,9 @@ static void update_series(struct history *history, uint64_t now_ms)
 		if (series->is_due) {
 			store_series(history, series);
 			timer_set_earlier(history->timer, series->last_ms + SERIES_GAP_MS);
+		} else if (series->record && now_ms < series->last_ms + LOSS_SERIES_GAP_MS) {
+			/* By then it is known whether a connection is flapping. */
+			timer_set_earlier(history->timer, series->last_ms + LOSS_SERIES_GAP_MS);
 		}
 }
 

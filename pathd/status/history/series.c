@@ -165,7 +165,7 @@ static void repeat_loss(struct series *series, const char *portal, struct manage
 		snprintf(diagnosis.object, sizeof(diagnosis.object), "%s", portal);
 		snprintf(what, sizeof(what), "portal %s", portal);
 	}
-	series->is_due |= repeat(series, &diagnosis, 0, manager) >= LOSSES_MIN;
+	repeat(series, &diagnosis, 0, manager);
 }
 
 static void add_volumes(struct incident_record *record, const struct nexus *nexus)
@@ -180,6 +180,22 @@ static void add_volumes(struct incident_record *record, const struct nexus *nexu
 		else if (path_is_plain_disk(path))
 			incident_record_add_volume(record, path_device(path, disk), 0,
 						   nexus->manager);
+}
+
+/* The losses of several sessions add up before any one of these sessions is flapping. */
+static bool may_become_flapping(const struct series *series, struct manager *manager)
+{
+	const uint64_t start_us = get_number(series->record->json, "start_us");
+	const struct session *session;
+
+	list_for_each(session, &manager->sessions->all, node) {
+		const struct loss_series *losses = &session->retry.losses[LOSS_ANY];
+
+		if (loss_series_count(losses, manager_now_ms(manager)) > 0 &&
+		    losses->since_us <= start_us)
+			return true;
+	}
+	return false;
 }
 
 static void count_losses(struct all_series *all, const struct incidents *incidents,
@@ -207,6 +223,8 @@ static void count_losses(struct all_series *all, const struct incidents *inciden
 		series_clear(series);
 	else if (portal)
 		repeat_loss(series, portal, manager);
+	if (series->record && get_number(series->record->json, "occurrences") >= LOSSES_MIN)
+		series->is_due |= !may_become_flapping(series, manager);
 }
 
 void series_update(struct all_series *all, const struct incidents *incidents,

@@ -453,6 +453,34 @@ static void resets_of_a_flapping_connection_are_not_counted_twice(void **state)
 	assert_int_equal(count(fixture, NULL, 0), 1);
 }
 
+static void reset_two_sessions_in_turn(struct fixture *fixture, int times)
+{
+	for (int i = 0; i < 2 * times; i++) {
+		run_s(fixture, 10);
+		fixture_lose(fixture, 1 + i % 2, PLANE_DOWN_RESET);
+	}
+	run_s(fixture, 250);
+}
+
+static void two_flapping_connections_are_not_counted_twice(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	reset_two_sessions_in_turn(fixture, 6);
+	assert_int_equal(count(fixture, NULL, 0), 2);
+	assert_string_equal(field(fixture, "/0/cause"), "closed-by-target");
+	assert_string_equal(field(fixture, "/1/cause"), "closed-by-target");
+}
+
+static void resets_of_two_sessions_add_up_if_neither_is_flapping(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	reset_two_sessions_in_turn(fixture, 3);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/occurrences"), "6");
+}
+
 static void problem_that_recurs_keeps_the_start_of_its_incident(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -833,6 +861,8 @@ int main(void)
 		BOTH_PLANES(stalls_of_an_incident_do_not_add_up),
 		BOTH_PLANES(occasional_resets_add_up_to_one_incident),
 		ENGINE_ROW(resets_of_a_flapping_connection_are_not_counted_twice),
+		ENGINE_ROW(two_flapping_connections_are_not_counted_twice),
+		ENGINE_ROW(resets_of_two_sessions_add_up_if_neither_is_flapping),
 		BOTH_PLANES(problem_that_recurs_keeps_the_start_of_its_incident),
 		BOTH_PLANES(crash_leaves_a_gap_for_every_volume),
 		KERNEL_ROW(gap_lists_the_plain_disks_of_the_sessions_that_are_down),
