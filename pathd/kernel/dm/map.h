@@ -322,6 +322,8 @@ void dm_map_refresh_status(struct dm_map *map);
 /* outage.c */
 /** Return true if the map has an active path, or will have one after the pending messages. */
 bool dm_map_has_path(const struct dm_map *map);
+/** Returns true if a path has failed so recently that its requests may still be requeued. */
+bool dm_map_is_retrying(const struct dm_map *map);
 /** Returns for how long a request has been failing on every path, or 0. It is rarely in flight. */
 uint32_t dm_map_retried_ms(const struct dm_map *map, const struct block_stats *stats);
 /** Return the earliest time at which the no-path timeout can expire, or 0 if there is none. */

@@ -89,13 +89,18 @@ static bool still_waits(const struct dm_map_outage *outage, const struct block_s
 	       (is_unchanged(&outage->all, all) || is_unchanged(&outage->writes, writes));
 }
 
+bool dm_map_is_retrying(const struct dm_map *map)
+{
+	return dm_maps_now_ms(map->maps) <= map->outage.busy_ms + RETRY_MS;
+}
+
 uint32_t dm_map_retried_ms(const struct dm_map *map, const struct block_stats *stats)
 {
 	const struct dm_map_outage *outage = &map->outage;
 	const uint64_t now_ms = dm_maps_now_ms(map->maps);
 
 	if (outage->witness.since_ms == 0 || !still_waits(outage, stats) ||
-	    now_ms > outage->busy_ms + RETRY_MS || now_ms < outage->since_ms)
+	    !dm_map_is_retrying(map) || now_ms < outage->since_ms)
 		return 0;
 	return (uint32_t)(now_ms - outage->since_ms);
 }
@@ -106,7 +111,7 @@ static void skip_other_requests(struct dm_map *map, const struct block_stats *st
 	struct dm_map_outage *outage = &map->outage;
 	const uint64_t now_ms = dm_maps_now_ms(map->maps);
 
-	if (now_ms > outage->busy_ms + RETRY_MS)
+	if (!dm_map_is_retrying(map))
 		outage->witness.since_ms = 0;
 	if (witness_add_sample(&outage->witness, stats->queue_ms, now_ms))
 		outage->all.completed = stats->reads + stats->writes + stats->others;

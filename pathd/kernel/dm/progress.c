@@ -3,13 +3,20 @@
 
 #include "base/array.h"
 
+/* Returns whether a later sample than that of ->since_ms has shown no completion. */
+static bool is_stuck(const struct progress *progress)
+{
+	return progress->since_ms != 0 && progress->last_ms > progress->since_ms;
+}
+
 static uint64_t completed_wait_ms(const struct progress *progress,
 				  const struct progress_sample *sample, uint64_t now_ms)
 {
 	const uint64_t total_ms = sample->total_ms - progress->last.total_ms;
 	const uint64_t mean_ms = total_ms / (sample->completed - progress->last.completed);
 	/* The mean is too low if many fast requests have followed the slow ones. */
-	const uint64_t gap_ms = progress->stuck ? MIN_OF(now_ms - progress->since_ms, total_ms) : 0;
+	const uint64_t gap_ms = is_stuck(progress) ? MIN_OF(now_ms - progress->since_ms, total_ms)
+						   : 0;
 
 	return MAX_OF(mean_ms, gap_ms);
 }
@@ -25,23 +32,34 @@ uint32_t progress_add_sample(struct progress *progress, const struct progress_sa
 	const bool completed = comparable && sample->completed > progress->last.completed;
 	uint64_t wait_ms = completed ? completed_wait_ms(progress, sample, now_ms) : 0;
 
-	if (!comparable || completed || !may_wait || progress->since_ms == 0) {
+	if (!comparable || completed || !may_wait || progress->since_ms == 0)
 		*progress = (struct progress){ .since_ms = may_wait ? now_ms : 0 };
-	} else {
-		progress->stuck = true;
+	else
 		progress->waiting = MAX_OF(progress->waiting, sample->inflight);
-	}
 	if (progress->seen_ms == 0 && sample->inflight > 0)
 		progress->seen_ms = now_ms;
 	if (progress->waiting > 0)
 		wait_ms = now_ms - progress->seen_ms;
 	progress->last = *sample;
+	progress->last_ms = now_ms;
 	return (uint32_t)MIN_OF(wait_ms, (uint64_t)UINT32_MAX);
+}
+
+/* This is the rule of struct request_witness, for the oldest of the waiting requests. */
+void progress_skip_newer(struct progress *progress, const struct progress_sample *sample)
+{
+	const uint64_t added_ms = sample->total_ms - progress->last.total_ms;
+
+	if (progress->waiting == 0 || sample->inflight == 0 ||
+	    added_ms >= (progress->last_ms - progress->seen_ms) / 2)
+		return;
+	progress->last.completed = sample->completed;
+	progress->last.total_ms = sample->total_ms;
 }
 
 void progress_backdate(struct progress *progress, uint64_t since_ms)
 {
-	if (!progress->stuck || since_ms >= progress->since_ms)
+	if (!is_stuck(progress) || since_ms >= progress->since_ms)
 		return;
 	progress->since_ms = since_ms;
 	progress->seen_ms = since_ms;

@@ -21,8 +21,8 @@ struct progress_sample {
 /** Zeroed: no sample yet. */
 struct progress {
 	struct progress_sample last;
+	uint64_t last_ms;  /* the time of that sample */
 	uint64_t since_ms; /* requests may have been waiting since then; 0: none are */
-	bool stuck;        /* a later sample has shown no completion */
 	uint32_t waiting;  /* number of requests that are known to be among them */
 	uint64_t seen_ms;  /* first sample with a request in flight since ->since_ms; 0: none */
 };
@@ -35,6 +35,13 @@ struct progress {
  */
 uint32_t progress_add_sample(struct progress *progress, const struct progress_sample *sample,
 			     uint64_t now_ms);
+
+/**
+ * progress_skip_newer - ignore completions that were too short to be that of the oldest request.
+ *
+ * Call this before progress_add_sample(), and only if ->total_ms includes all those completions.
+ */
+void progress_skip_newer(struct progress *progress, const struct progress_sample *sample);
 
 /**
  * progress_backdate - record that one of the waiting requests was queued at @since_ms.

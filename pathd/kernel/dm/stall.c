@@ -24,6 +24,7 @@ struct round {
 	uint64_t now_ms;
 	uint32_t oldest_ms; /* longest wait of the requests in report.stalled */
 	bool is_suspect;    /* requests may be waiting, and none has completed */
+	bool skips_newer;   /* newer requests may pass those that wait on the map */
 	struct plane_io_report report;
 };
 
@@ -96,6 +97,8 @@ static uint32_t sample_writes(struct round *round, struct dm_map *map,
 	const dev_t device = map->kernel.device.device;
 	const struct progress_sample sample = block_stats_write_progress(device, stats);
 
+	if (round->skips_newer)
+		progress_skip_newer(&map->stall.writes, &sample);
 	return add_sample(round, &map->stall.writes, &sample, 0);
 }
 
@@ -147,6 +150,7 @@ static bool sample_map(struct dm_map *map, uint64_t now_ms)
 {
 	const dev_t device = map->kernel.device.device;
 	const struct block_stats *stats = &map->kernel.stats;
+	const uint64_t discards_before = stats->others;
 	struct dm_map_stall *stall = &map->stall;
 	struct round round = { .now_ms = now_ms };
 	struct progress_sample sample;
@@ -163,6 +167,10 @@ static bool sample_map(struct dm_map *map, uint64_t now_ms)
 	/* The first sample of a device only sets the baseline of its counters. */
 	is_idle = stats->inflight == 0 && (sample.completed == stall->all.last.completed ||
 					   sample.device != stall->all.last.device);
+	/* Small requests pass those that break each connection. The total time omits discards. */
+	round.skips_newer = dm_map_is_retrying(map) && stats->others == discards_before;
+	if (round.skips_newer)
+		progress_skip_newer(&stall->all, &sample);
 	stalled[0] = add_sample(&round, &stall->all, &sample, 0);
 	stalled[1] = sample_writes(&round, map, stats);
 	if (is_idle)

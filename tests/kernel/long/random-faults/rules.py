@@ -217,10 +217,7 @@ class Run:
         # A restarted pathd cannot observe a map without paths. It must then report the wait without a number.
         if any(each.has_unmeasured_wait and each.covers(at, at) for each in incidents for at in self.restarts):
             return False
-        # If a request is resent on every path while others fail, the kernel's counters give only their mean wait.
-        blocked = {each.path for each in self.faults_between(request.start, request.end) if each.kind in ("mtu", "large-to")}
-        share = 0.5 if blocked == set(self.paths) else 0.8
-        return max((each.shown_wait for each in incidents), default=0) < share * (request.end - start) - SLACK
+        return max((each.shown_wait for each in incidents), default=0) < 0.8 * (request.end - start) - SLACK
 
     # ---- the rules for incidents and faults ----
 

@@ -96,6 +96,26 @@ static void check_row(void **state)
 	assert_int_equal(progress.waiting, row->waiting);
 }
 
+/* Four requests have waited for 9 s before a sample that has these counters. */
+static uint32_t wait_after_skipping(uint64_t completed, uint64_t total_ms, uint32_t inflight)
+{
+	const struct progress_sample stalled = { 1, 0, 0, 4, false };
+	const struct progress_sample sample = { 1, completed, total_ms, inflight, false };
+	struct progress progress = { 0 };
+
+	progress_add_sample(&progress, &stalled, 1);
+	progress_add_sample(&progress, &stalled, 9001);
+	progress_skip_newer(&progress, &sample);
+	return progress_add_sample(&progress, &sample, 9201);
+}
+
+static void oldest_request_waits_while_newer_ones_pass_it(void **state)
+{
+	assert_int_equal(wait_after_skipping(2, 4000, 3), 9200);
+	assert_int_equal(wait_after_skipping(1, 9100, 3), 9100); /* it may have completed */
+	assert_int_equal(wait_after_skipping(4, 40, 0), 40);     /* none is in flight */
+}
+
 static void request_waits_while_only_short_requests_complete(void **state)
 {
 	struct request_witness witness = { .since_ms = 1000, .seen_ms = 3000, .total_ms = 50 };
@@ -114,9 +134,10 @@ static void any_completion_may_be_that_of_a_new_request(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 3] = {
 		[ARRAY_SIZE(rows)] =
 			cmocka_unit_test(request_waits_while_only_short_requests_complete),
+		cmocka_unit_test(oldest_request_waits_while_newer_ones_pass_it),
 		cmocka_unit_test(any_completion_may_be_that_of_a_new_request),
 	};
 
