@@ -114,15 +114,14 @@ static enum manager_event_level level_of_state(const struct map *map)
 static void update_state(struct map *map)
 {
 	const enum manager_map_state before = map->status.state;
-	const size_t usable = map->holds & MAP_HOLD_REQUEUED_WRITES ? 0
-								    : map_count_usable(map, NULL);
+	const size_t working = map_count_usable(map, NULL);
+	const size_t usable = map->holds & MAP_HOLD_REQUEUED_WRITES ? 0 : working;
 	char text[FAULT_TEXT_MAX];
 	char count[64];
 
-	if (usable > 0) {
-		map->status.ever_usable = true;
+	map->status.ever_usable |= working > 0;
+	if (usable > 0)
 		map->status.no_path_expired = false;
-	}
 	map->status.absent_count = map_count_missing_paths(map);
 	map->status.state = compute_state(map, usable);
 	if (map->status.state == before) {

@@ -198,6 +198,26 @@ static void status_does_not_report_a_portal_that_accepts_logins_as_silent(void *
 	assert_non_null(strstr(problem_field(fixture, 0, "reason"), "accepts logins"));
 }
 
+static void a_map_that_waits_for_a_drain_after_a_restart_is_queueing(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->map.quirks = 0;
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+	fixture->no_unacked_writes = false;
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++) {
+		fixture->portals[id - 1].behavior = FIXTURE_REFUSES;
+		fixture_lose(fixture, id, PLANE_DOWN_RESET);
+	}
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_restart(fixture);
+	fixture_run(fixture, one_session_is_left);
+	until_us = now_us(fixture) + 500000;
+	fixture_run(fixture, has_waited);
+	assert_false(has_path(fixture));
+	assert_string_equal(fixture_map_field(fixture, "state"), "queueing");
+}
+
 static int set_up_kernel(void **state)
 {
 	*state = fixture_new_kernel(NULL);
@@ -206,7 +226,7 @@ static int set_up_kernel(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[5 + ARRAY_SIZE(rows)] = {
+	struct CMUnitTest tests[6 + ARRAY_SIZE(rows)] = {
 		ROW(tgt_is_verified_by_its_controller),
 		ROW(after_a_crash_the_wait_runs_from_the_start_of_the_daemon),
 		ROW(a_logout_waits_until_the_writes_are_released),
@@ -215,10 +235,13 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			status_does_not_report_a_portal_that_accepts_logins_as_silent,
 			set_up_kernel, tear_down),
+		cmocka_unit_test_setup_teardown(
+			a_map_that_waits_for_a_drain_after_a_restart_is_queueing, set_up_kernel,
+			tear_down),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		tests[5 + i] = (struct CMUnitTest){ .name = rows[i].name,
+		tests[6 + i] = (struct CMUnitTest){ .name = rows[i].name,
 						    .test_func = check_row,
 						    .initial_state = (void *)&rows[i] };
 	return cmocka_run_group_tests_name("manager minimum wait", tests, NULL, NULL);
