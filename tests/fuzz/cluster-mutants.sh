@@ -78,7 +78,7 @@ mutant "a LUN stays open after losing all paths" lun/reservation \
 mutant "a member does not register again after its key has vanished" lun/member \
 	'if (!is_nonmember(pr) &&' 'if (false &&'
 mutant "keys of non-members stay on open LUNs" cluster/cluster \
-	'keys->need == DSM_NEED_NOTHING && nonmembers.to_remove == 0' 'keys->need == DSM_NEED_NOTHING'
+	$'DSM_NEED_OPEN &&\n\t    nonmembers.to_remove == 0' 'DSM_NEED_OPEN'
 mutant "former members are treated as fenced" cluster/cluster \
 	'!= DSM_NODE_FORMER' '!= 255'
 mutant "a LUN with a former member's key is opened" cluster/cluster \
