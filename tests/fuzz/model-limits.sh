@@ -12,3 +12,5 @@ expected_failure "a node that reboots after a leave with a failed database can t
 	check "a node stays out of a LUN only after a preempt" "$model" 1 910092350
 expected_failure "a crash during an unfence on a restarted arbiter can require a further reboot" \
 	check "one reboot is enough after the faults have ended" "$model" 1 910198018
+expected_failure "if the array stalls during a join just after a leave, the node can take that leave for a preempt" \
+	check "a node that joins again stays out of a LUN only after a preempt" "$model" 1 141782
