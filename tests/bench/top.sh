@@ -29,7 +29,7 @@ query_ms() { # SOCKET
 
 # measure_top PATHCTL SOCKET PATHS SECONDS ROUNDS: prints lines "sample top KEY=VALUE".
 measure_top() {
-	local healthy=" $3/$3 usable" idle_us from round
+	local healthy="maps $(($3 / 4))/$(($3 / 4)) ok" idle_us from round
 	for round in $(seq "$5"); do
 		echo "sample top failover_alone_ms=$(failover_ms)"
 	done
