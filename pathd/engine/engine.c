@@ -6,12 +6,15 @@
 #include "engine.h"
 
 #include <assert.h>
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <urcu/urcu-memb.h>
 
 #include "base/cleanup.h"
+#include "util/text-file.h"
 
 void *engine_alloc_message(size_t bytes)
 {
@@ -55,6 +58,18 @@ static const struct plane_nbd nbd_defaults = {
 	.handshake_timeout_ms = PLANE_NBD_HANDSHAKE_MS,
 };
 
+/* A killed daemon leaves its sockets behind, and some of its maps may never return. */
+static void remove_stale_sockets(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	cleanup(closedirp) DIR *directory = fd < 0 ? NULL : fdopendir(fd);
+	const struct dirent *entry;
+
+	while (directory && (entry = readdir(directory)))
+		if (entry->d_type == DT_SOCK)
+			unlinkat(fd, entry->d_name, 0);
+}
+
 static int make_socket_dir(struct plane *plane, const char *run_dir, struct fault *fault)
 {
 	if (asprintf(&plane->socket_dir, "%s/nbd", run_dir) < 0) {
@@ -65,6 +80,7 @@ static int make_socket_dir(struct plane *plane, const char *run_dir, struct faul
 	if (mkdir(plane->socket_dir, 0755) < 0 && errno != EEXIST)
 		return fault_set(fault, -errno, "cannot create %s: %s", plane->socket_dir,
 				 strerror(errno));
+	remove_stale_sockets(plane->socket_dir);
 	return 0;
 }
 

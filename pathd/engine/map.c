@@ -130,7 +130,7 @@ static int open_socket(const struct plane *plane, const char *path, struct fault
 	fd = SHORTAGE_RETRY(-1, socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 	if (fd < 0)
 		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
-	/* Remove a stale socket that a killed daemon has left behind. */
+	/* An earlier attempt may have failed after bind(). */
 	unlink(path);
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
 	    chmod(path, plane->nbd.socket_mode) < 0 || listen(fd, SOCKET_BACKLOG) < 0)

@@ -52,7 +52,9 @@ equals "rescan does not reattach a detached LUN" "$(count)" 0
 equals "reattaching a LUN creates the same map" "$(ctl lun attach "$target" 300)" "$socket"
 check "the reattached LUN has its data" io "read -P 7 0 64k" "$socket"
 kill_pathd
+ln "$socket" "${socket%/*}/lost.sock"
 start_pathd
+check "the socket of a map that does not return after a crash is removed" test ! -e "${socket%/*}/lost.sock"
 check "the LUN is attached again after a crash" wait_until 30 io "read -P 7 0 64k" "$socket"
 equals "only the attached LUN has a map after a crash" "$(count)" 1
 equals "automatic naming skips a name configured for another LUN" "$(basename "$(ctl lun attach "$target" 0)")" mpath1.sock
