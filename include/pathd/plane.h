@@ -322,6 +322,7 @@ struct plane_path {
 	bool mismatched; /* too small for the map, or write-protected; never with ->usable */
 	bool standby;    /* it works, but its port is not active for the LUN */
 	bool untested;  /* it is usable only as a last resort, without a successful transfer test */
+	bool loses_key; /* iscsid reconnects it, and the target drops its key at each login */
 	uint32_t nexus; /* see "Nexus numbers" above; 0 while not usable */
 	uint32_t reinstate_seq;    /* increases after a good probe or check; clears a failure */
 	uint64_t revalidation_seq; /* last revalidation number before its WWID was read; 0: none */
@@ -618,6 +619,11 @@ struct plane_events {
 	void (*session_hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** Although session_unacked_luns() lists @lun, the failed @nexus had no request to it. */
 	void (*session_lun_idle)(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
+	/**
+	 * A session with a ->loses_key path has failed, and its writes return to the map in a second.
+	 * The target may still be running them, so no path of the map may be usable for @delay_s.
+	 */
+	void (*map_writes_return)(void *owner, uint32_t map_id, uint32_t delay_s);
 	/** Like map_io_report(), for a disk after lun_release(). Called only during and after a stall. */
 	void (*disk_io_report)(void *owner, uint32_t session_id, uint64_t lun,
 			       const struct plane_io_report *report);

@@ -70,7 +70,8 @@ struct kernel_session {
 	enum plane_found_kind kind;
 	enum kernel_session_state state;
 	enum kernel_session_removal removal;
-	uint32_t nexus;  /* of the last attach */
+	uint32_t nexus;        /* of the last attach */
+	uint32_t failed_nexus; /* iscsid's session: the last nexus whose connection has failed */
 	uint32_t target; /* sessions of one target are revalidated together; 0: this one alone */
 	uint64_t next_revalidate_ms; /* earliest time of the target's next revalidation */
 	bool revalidate_due;         /* a revalidation is needed */
@@ -235,8 +236,9 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 		       bool silent);
 /** Clears IO_HOLD_WRITE_DRAIN. Without another reason, that releases the I/O to the maps. */
 void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session);
-/** Implements path_idle() of struct dm_maps_events. */
-void kernel_hold_on_path_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
+/** Reports that @lun needs no write drain, if the kernel still holds the session's I/O. */
+void kernel_hold_on_path_idle(struct plane *plane, const struct kernel_session *session,
+			      uint64_t lun);
 /** Implements is_releasing() of struct netlink_sessions_events. */
 bool kernel_hold_is_releasing(void *owner, uint32_t session_id);
 /** Clears IO_HOLD_PLAIN_DISK without a release, because the kernel resends the I/O after a login. */
@@ -287,6 +289,7 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 void kernel_adoption_end(struct plane *plane);
 void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *target);
 void kernel_on_foreign_login(void *owner, uint32_t host, uint32_t sid);
+void kernel_on_foreign_error(void *owner, uint32_t host, uint32_t sid);
 
 /* kernel-disks.c */
 extern const struct disks_events kernel_disks_events;
@@ -346,6 +349,11 @@ void kernel_port_restore_timeouts(struct plane *plane, struct kernel_session *se
 /** Fail the disk's path if the kernel has blocked the disk because the port has failed. */
 void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_session *session,
 				 uint64_t lun);
+/** If the session's writes return to its maps early, fail its paths and check them for writes. */
+void kernel_port_on_connection_error(struct plane *plane, struct kernel_session *session);
+/** Have the map at @lun hold its I/O, because its failed path may have a write. */
+void kernel_port_on_path_busy(struct plane *plane, const struct kernel_session *session,
+			      uint64_t lun);
 
 /* kernel-users.c */
 void kernel_map_user(struct plane *plane, uint32_t map_id, const char *wwid,

@@ -236,6 +236,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.mismatched = path->attributes.mismatch != PATH_MISMATCH_NONE,
 			.standby = rank == RANK_STANDBY,
 			.untested = usable && !path_is_tested(path),
+			.loses_key = table->spec.protected && path_loses_key_to_iscsid(path),
 			.nexus = usable ? path->dsm.nexus : 0,
 			.reinstate_seq = path->enable_seq,
 			.revalidation_seq = usable ? path->revalidation_seq : 0,

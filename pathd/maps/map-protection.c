@@ -4,6 +4,7 @@
  * dsm-reservation.h, and record results that concern it. Only reservations/ passes events to it.
  */
 #include "maps.h"
+#include "paths/paths.h"
 #include "records/records.h"
 #include "pathd/scsi-cdb.h"
 
@@ -94,6 +95,12 @@ bool reservation_is_joining(const struct map *map)
 		return false;
 	dsm_reservation_view(map->protection.pr, &view);
 	return view.state == DSM_RESERVATION_STATE_JOINING;
+}
+
+bool path_loses_key_to_iscsid(const struct path *path)
+{
+	return nexus_is_iscsid_session(path->nexus) &&
+	       map_has_quirk(path->map, DSM_QUIRK_KEY_PER_LOGIN);
 }
 
 void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec)

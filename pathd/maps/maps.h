@@ -115,6 +115,10 @@ uint64_t no_path_until_us(const struct map *map);
 void no_path_restart_timeout(struct map *map);
 /** Reverts no_path_restart_timeout(). Call when the map has a usable path. */
 void no_path_end_outage(struct map *map);
+/** Keeps all paths of the map disabled for at least @delay_s, through MAP_HOLD_REQUEUED_WRITES. */
+void no_path_delay_resend(struct map *map, uint32_t delay_s);
+/** The callback of map->outage.resend. */
+void no_path_on_resend_due(struct wheel_timer *timer);
 /** Disables queueing regardless of the map's settings, or lets the settings apply again. */
 void no_path_set_queueing(struct map *map, bool on);
 /** Repeats the previous daemon's no_path_set_queueing() for a new map object. */
@@ -171,6 +175,8 @@ const char *reservation_why_unavailable(const struct map *map);
 bool reservation_is_checking(const struct map *map);
 /** Returns whether keys are being registered on the map's paths. */
 bool reservation_is_joining(const struct map *map);
+/** Returns whether iscsid reconnects the path, and its target drops the key at each login. */
+bool path_loses_key_to_iscsid(const struct path *path);
 void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec);
 
 /* passthrough.c */

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a node whose sessions iscsid reconnects without pathd. On tgt, a new login has no key, so the path must wait
-# for its registration, and a fenced node must not get one. The argument "writes" adds writes during reconnects,
-# and "delayed-writes" does so with the setting that the status advises.
+# for its registration, and a fenced node must not get one. A write in flight must neither fail nor overwrite
+# a newer one. The argument "writes" adds writes during reconnects of both sessions, and restarts of pathd.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid
@@ -36,21 +36,35 @@ write_during_reconnects() {
 }
 is_recovered() { is_logged_in && has_registered 2 && has_active "$map" 2; }
 conflicts() { dmesg | grep -c 'critical nexus error\|reservation conflict error'; }
+timeouts_are() { [ "$(sort -u /sys/class/iscsi_session/*/recovery_tmo)" = "$1" ]; } # SECONDS
+write_block() { # TEXT: block 300
+	printf %s "$1" | timeout 30 dd "of=/dev/mapper/$map" bs=4k seek=300 oflag=direct conv=sync,notrunc,nocreat status=none
+}
+has_write() { awk '{ exit $2 == 0 }' "/sys/block/$1/inflight"; } # DISK
+busy_path() { for k in 1 2; do has_write "$(disks_of $k)" && echo $k; done | grep .; }
+# The target delays only the first attempt of the slow write. Sets $k to the path that has it.
+begin_slow_write() { # TEXT
+	write_block "slow 3000; $1" &
+	writer=$!
+	wait_until 10 busy_path && k=$(busy_path)
+}
+is_in_block() { dd if=/tmp/one.img bs=4k skip=300 count=1 status=none | grep -aq "$1"; } # TEXT
+times_queueing() { grep -c '0 of 2 paths usable' "$work/pathd.log"; }
 
 network 3
 start_udev
 truncate -s 16M /tmp/one.img
-start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/one.img one && tgt_open 1 || exit
+LD_PRELOAD=$scenario_build/tests/targets/slow-disk.so start_tgtd &&
+	tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/one.img one && tgt_open 1 || exit
 start_iscsid
 start_a
 for k in 1 2; do
 	iscsiadm -m node -T "$iqn" -p "10.0.$k.2" -o new >/dev/null
 done
-[ "${1:-}" != delayed-writes ] || iscsiadm -m node -o update -n node.session.iscsi.DefaultTime2Wait -v 7
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
-check "the status warns that a reconnect can fail writes" has_problem reconnect-fails-writes
+check "the kernel returns the I/O of a failed session after 1 s" wait_until 10 timeouts_are 1
 
 for k in 1 2; do
 	check "iscsid reconnects session $k" reconnect $k
@@ -58,12 +72,34 @@ for k in 1 2; do
 	check "writes through both paths succeed" write 20
 done
 equals "no write has got a conflict" "$(conflicts)" 0
+
+check "the target runs a slow write" begin_slow_write old
+check "iscsid reconnects its session" reconnect "$k"
+check "the write succeeds" wait "$writer"
+check "a newer write to its block succeeds" write_block new
+sleep 2 # without the delay of the resend, the first attempt would arrive only now
+check "the block has the newer data" is_in_block new
+
 if [ "${1:-}" = writes ]; then
-	expected_failure "after a login by iscsid, the kernel resends a write before its path is registered" \
-		check "writes that are in flight during reconnects succeed" write_during_reconnects
-elif [ "${1:-}" = delayed-writes ]; then
-	check "writes that are in flight during delayed reconnects succeed" write_during_reconnects
-	equals "none of them has got a conflict" "$(conflicts)" 0
+	check "writes that are in flight during reconnects of both sessions succeed" write_during_reconnects
+	check "the policy changes to failover" ctl policy set "$map" failover
+	wait_until 10 is_recovered
+	before=$(times_queueing)
+	check "the target runs another slow write" begin_slow_write other
+	check "the other session fails" disconnect $((3 - k))
+	check "the write succeeds" wait "$writer"
+	equals "the map has not waited for a path without writes" "$(times_queueing)" "$before"
+	fault refuse off $((3 - k))
+	wait_until 30 is_recovered
+	end_pathd
+	check "without pathd, the kernel holds the I/O for 5 s" timeouts_are 5
+	start_a "[map]" "fast-io-fail-tmo = off"
+	check "the status warns of a session that keeps its own timeout" wait_until 10 has_problem reconnect-fails-writes
+	end_pathd
+	start_a
+	check "the next pathd shortens the timeout again" wait_until 10 timeouts_are 1
+	check "that ends the warning" eval '! has_problem reconnect-fails-writes'
+	equals "no write has got a conflict" "$(conflicts)" 0
 fi
 check "both paths have their keys" wait_until 10 is_recovered
 

@@ -861,6 +861,11 @@ static void on_session_lun_idle(void *owner, uint32_t session_id, uint32_t nexus
 	session_of(session_id)->idle_lun = lun;
 }
 
+static void on_map_writes_return(void *owner, uint32_t map_id, uint32_t delay_s)
+{
+	the_fixture->resend_delay_s = delay_s;
+}
+
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
 	the_fixture->nexuses[the_fixture->actual.found_nexuses++] = *found;
@@ -897,6 +902,7 @@ static const struct plane_events manager_events = {
 	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
 	.session_lun_idle = on_session_lun_idle,
+	.map_writes_return = on_map_writes_return,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,

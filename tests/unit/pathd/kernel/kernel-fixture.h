@@ -138,6 +138,7 @@ struct fixture {
 	bool has_remote_port;                    /* every port of another transport has one */
 	struct disk_port_status port_status;     /* result of disks_port_status() */
 	struct disk_port_timeouts port_timeouts; /* from the last disks_port_timeouts() */
+	uint32_t resend_delay_s;                 /* from the last map_writes_return() */
 	bool iscsid;                             /* iscsid is running */
 	bool lacks_sockets;                      /* netlink_sessions_is_closed() returns false */
 	bool no_found_maps;                      /* dm_maps_found_with() returns NULL */

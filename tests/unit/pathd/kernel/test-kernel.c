@@ -534,9 +534,9 @@ static bool reports_idle_lun(enum idle_obstacle obstacle, uint32_t ms)
 	if (obstacle == IDLE_RELEASED)
 		plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	if (disk->idle_check != 0)
-		fixture.maps_events->path_idle(fixture.owner, 1,
-					       disk->idle_check + (obstacle == IDLE_OTHER_NEXUS),
-					       5);
+		fixture.maps_events->path_checked(fixture.owner, 1,
+						  disk->idle_check + (obstacle == IDLE_OTHER_NEXUS),
+						  5, true);
 	return fixture.actual.sessions[1].idle_lun == 5;
 }
 
@@ -1849,6 +1849,62 @@ static void a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_
 	assert_true(log_in_by_iscsid(7));
 }
 
+static void load_map_that_loses_its_key(uint32_t fast_io_fail_s)
+{
+	struct plane_map_config config = fixture_map(1, paths, 1, 5);
+
+	paths[0].loses_key = true;
+	config.spec.no_path = PLANE_NO_PATH_QUEUE;
+	config.spec.options.fast_io_fail_s = fast_io_fail_s;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture.maps_events->loaded(fixture.owner, 1);
+	fixture_accept_state(&fixture);
+}
+
+/* Returns the delay that the data plane requests for the map of @disk, or 0. */
+static uint32_t fail_connection_of_iscsid(size_t disk, bool idle)
+{
+	fixture.resend_delay_s = fixture.disks[disk].idle_check = 0;
+	fixture.port_status = (struct disk_port_status){ .has_sid = true, .sid = 7 };
+	fixture.sessions_events->foreign_error(fixture.owner, 101, 7);
+	if (fixture.disks[disk].idle_check != 0)
+		fixture.maps_events->path_checked(fixture.owner, 1, fixture.disks[disk].idle_check,
+						  5 + disk, idle);
+	return fixture.resend_delay_s;
+}
+
+static void session_that_loses_its_key_returns_its_io_before_the_next_login(void **state)
+{
+	load_map_that_loses_its_key(20);
+	assert_int_equal(fixture.port_timeouts.fast_io_fail_s, 1);
+	assert_int_equal(fixture.port_timeouts.unattended_s, 20);
+	assert_int_equal(fail_connection_of_iscsid(0, false), 0); /* the map has no write */
+	expect_table(1, "F");
+	expect_path_failure(1, 11, 1);
+	assert_state();
+	load_map_that_loses_its_key(PLANE_FAST_IO_FAIL_OFF);
+	assert_int_equal(fixture.port_timeouts.fast_io_fail_s, 0);
+}
+
+static void any_map_of_that_session_delays_a_write_of_the_failed_connection(void **state)
+{
+	uint32_t nexus = 1;
+
+	load_port_map(2, PLANE_NO_PATH_FAIL, 20, 0);
+	fixture.disks[1].writes = true;
+	assert_int_equal(fail_connection_of_iscsid(1, false), 0); /* the kernel delays it */
+	load_map_that_loses_its_key(5);
+	assert_int_equal(adopt(1, ++nexus, fixture.nexuses[2].key), 0);
+	assert_int_equal(fail_connection_of_iscsid(1, false), 5);
+	assert_int_equal(fail_connection_of_iscsid(1, false), 0); /* a login has failed */
+	assert_int_equal(adopt(1, ++nexus, fixture.nexuses[2].key), 0);
+	assert_int_equal(fail_connection_of_iscsid(1, true), 0); /* the write is on another path */
+	fixture.disks[2].held = true;
+	fixture_run(&fixture, 6000);
+	assert_int_equal(adopt(1, ++nexus, fixture.nexuses[2].key), 0);
+	assert_int_equal(fail_connection_of_iscsid(1, false), 0); /* the session has a plain disk */
+}
+
 static void logins_go_through_the_kernel(void **state)
 {
 	const struct plane_login_events none = { 0 };
@@ -2271,6 +2327,8 @@ int main(void)
 		TEST_PORT(map_that_does_not_queue_keeps_a_blocked_path),
 		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
+		TEST_PORT(session_that_loses_its_key_returns_its_io_before_the_next_login),
+		TEST_PORT(any_map_of_that_session_delays_a_write_of_the_failed_connection),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
 		TEST_EMPTY(own_disk_outside_map_is_not_treated_as_foreign),
