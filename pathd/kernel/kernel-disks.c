@@ -10,7 +10,7 @@
 static void on_changed(void *owner, const struct disk *disk)
 {
 	struct plane *plane = owner;
-	const struct kernel_session *session = kernel_session_at(plane, &disk->port);
+	struct kernel_session *session = kernel_session_at(plane, &disk->port);
 
 	if (!session) {
 		kernel_on_foreign_disk(plane, disk);

@@ -109,23 +109,7 @@ void kernel_port_restore_timeouts(struct plane *plane, struct kernel_session *se
 	session->has_remote_port = false;
 }
 
-/*
- * A map that does not queue keeps the path until the kernel fails its I/O. Otherwise an outage of
- * all its paths would cause I/O errors even if it were shorter than fast_io_fail_tmo.
- */
-void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_session *session,
-				 uint64_t lun)
-{
-	const struct kernel_path *path = dm_path_of_lun(plane->kernel_maps, session->session_id,
-							lun, NULL);
-	struct disk_port_status status;
-
-	if (session->has_remote_port && path && path->map->spec.no_path != PLANE_NO_PATH_FAIL &&
-	    disks_port_status(plane->disks, &session->port, &status) && status.failed)
-		kernel_maps_fail_lun(plane, session->session_id, lun);
-}
-
-/* ---- sessions whose I/O returns early ---- */
+/* ---- failures ---- */
 
 /* Returns for how long the maps must wait before they resend the session's writes, or 0. */
 static uint32_t resend_delay_s(const struct plane *plane, const struct kernel_session *session)
@@ -140,12 +124,11 @@ static uint32_t resend_delay_s(const struct plane *plane, const struct kernel_se
 /* Each failed login is reported as an error too, but no write was sent on its connection. */
 void kernel_port_on_connection_error(struct plane *plane, struct kernel_session *session)
 {
-	const bool is_repeated = session->failed_nexus == session->nexus;
 	struct dm_map *map, *after;
 
-	session->failed_nexus = session->nexus;
-	if (is_repeated || resend_delay_s(plane, session) == 0)
+	if (session->failed_nexus == session->nexus || resend_delay_s(plane, session) == 0)
 		return;
+	session->failed_nexus = session->nexus;
 	list_for_each_safe(map, after, &plane->kernel_maps->all, node) {
 		const struct kernel_path *path = listed_path(map, session->session_id);
 
@@ -167,4 +150,23 @@ void kernel_port_on_path_busy(struct plane *plane, const struct kernel_session *
 
 	if (path && delay_s > 0)
 		plane->events->map_writes_return(plane->owner, path->map->map_id, delay_s);
+}
+
+/*
+ * A map that does not queue keeps the path until the kernel fails its I/O. Otherwise an outage of
+ * all its paths would cause I/O errors even if it were shorter than fast_io_fail_tmo.
+ */
+void kernel_port_on_disk_blocked(struct plane *plane, struct kernel_session *session, uint64_t lun)
+{
+	const struct kernel_path *path;
+	struct disk_port_status status;
+
+	if (!session->has_remote_port ||
+	    !disks_port_status(plane->disks, &session->port, &status) || !status.failed)
+		return;
+	/* There is no event if iscsid closes the connection itself, as it does after a restart. */
+	kernel_port_on_connection_error(plane, session);
+	path = dm_path_of_lun(plane->kernel_maps, session->session_id, lun, NULL);
+	if (path && path->map->spec.no_path != PLANE_NO_PATH_FAIL)
+		kernel_maps_fail_lun(plane, session->session_id, lun);
 }

@@ -347,8 +347,7 @@ void kernel_port_update_timeouts(struct plane *plane, struct kernel_session *ses
 /** Restore the original timeouts, because pathd stops using the port. */
 void kernel_port_restore_timeouts(struct plane *plane, struct kernel_session *session);
 /** Fail the disk's path if the kernel has blocked the disk because the port has failed. */
-void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_session *session,
-				 uint64_t lun);
+void kernel_port_on_disk_blocked(struct plane *plane, struct kernel_session *session, uint64_t lun);
 /** If the session's writes return to its maps early, fail its paths and check them for writes. */
 void kernel_port_on_connection_error(struct plane *plane, struct kernel_session *session);
 /** Have the map at @lun hold its I/O, because its failed path may have a write. */

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a node whose sessions iscsid reconnects without pathd. On tgt, a new login has no key, so the path must wait
 # for its registration, and a fenced node must not get one. A write in flight must neither fail nor overwrite
-# a newer one. The argument "writes" adds writes during reconnects of both sessions, and restarts of pathd.
+# a newer one. The argument "writes" adds writes during reconnects of both sessions, and restarts of both daemons.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid
@@ -49,6 +49,23 @@ begin_slow_write() { # TEXT
 	wait_until 10 busy_path && k=$(busy_path)
 }
 is_in_block() { dd if=/tmp/one.img bs=4k skip=300 count=1 status=none | grep -aq "$1"; } # TEXT
+check_slow_write() { # EVENT COMMAND…
+	check "the target runs a slow write" begin_slow_write "old $SECONDS"
+	check "$@"
+	check "$1: the write succeeds" wait "$writer"
+	check "$1: a newer write to its block succeeds" write_block new
+	sleep 2 # without the delay of the resend, the first attempt would arrive only now
+	check "$1: the block has the newer data" is_in_block new
+}
+kill_iscsid() {
+	kill -KILL "$iscsid_pid"
+	wait "$iscsid_pid" 2>/dev/null || :
+}
+restart_iscsid() { # start_iscsid would delete the records
+	kill_iscsid
+	spawn iscsid.log setsid iscsid -f
+	iscsid_pid=$spawned
+}
 times_queueing() { grep -c '0 of 2 paths usable' "$work/pathd.log"; }
 
 network 3
@@ -61,6 +78,8 @@ start_a
 for k in 1 2; do
 	iscsiadm -m node -T "$iqn" -p "10.0.$k.2" -o new >/dev/null
 done
+# With several failures at once, iscsid can log in up to a second early. The manual advises this setting against that.
+[ "${1:-}" != writes ] || iscsiadm -m node -o update -n node.session.iscsi.DefaultTime2Wait -v 3
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
@@ -73,14 +92,10 @@ for k in 1 2; do
 done
 equals "no write has got a conflict" "$(conflicts)" 0
 
-check "the target runs a slow write" begin_slow_write old
-check "iscsid reconnects its session" reconnect "$k"
-check "the write succeeds" wait "$writer"
-check "a newer write to its block succeeds" write_block new
-sleep 2 # without the delay of the resend, the first attempt would arrive only now
-check "the block has the newer data" is_in_block new
+check_slow_write "iscsid reconnects its session" eval 'reconnect "$k"'
 
 if [ "${1:-}" = writes ]; then
+	check_slow_write "iscsid restarts" restart_iscsid
 	check "writes that are in flight during reconnects of both sessions succeed" write_during_reconnects
 	check "the policy changes to failover" ctl policy set "$map" failover
 	wait_until 10 is_recovered
@@ -116,5 +131,4 @@ check "pathd has probed both sessions" wait_until 10 eval '[ "$(sessions_up)" = 
 fatal_on_success refused "a write fails" "error|denied|not permitted|exchange" 1 write
 equals "only node b has a key" "$(sg_persist -n -i -k "/dev/$(disks_of 1)" | grep -o '0xaabb.*' | sort -u)" 0xaabbccccbbaa0002
 end_node b
-kill -KILL "$iscsid_pid"
-wait "$iscsid_pid" 2>/dev/null || :
+kill_iscsid

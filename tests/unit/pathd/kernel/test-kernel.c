@@ -1886,6 +1886,16 @@ static void session_that_loses_its_key_returns_its_io_before_the_next_login(void
 	assert_int_equal(fixture.port_timeouts.fast_io_fail_s, 0);
 }
 
+static void blocked_disk_of_that_session_counts_as_a_connection_error(void **state)
+{
+	load_map_that_loses_its_key(5);
+	fixture.disks[0].writes = true;
+	block_first_disk(false);
+	assert_int_equal(fixture.disks[0].idle_check, 0);
+	block_first_disk(true);
+	assert_int_equal(fixture.disks[0].idle_check, 1);
+}
+
 static void any_map_of_that_session_delays_a_write_of_the_failed_connection(void **state)
 {
 	uint32_t nexus = 1;
@@ -2328,6 +2338,7 @@ int main(void)
 		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
 		TEST_PORT(session_that_loses_its_key_returns_its_io_before_the_next_login),
+		TEST_PORT(blocked_disk_of_that_session_counts_as_a_connection_error),
 		TEST_PORT(any_map_of_that_session_delays_a_write_of_the_failed_connection),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
