@@ -164,7 +164,7 @@ static struct peer_set find_peers(const struct map *map)
 		if (path_allows(path, PATH_HOLDS_IO) &&
 		    path->group < (set.first ? set.first->group : POLICY_GROUP_NONE))
 			set.first = path;
-	set.has_reserves = count_members(&set, map) == 1 && is_optimized(set.first) &&
+	set.has_reserves = set.first && count_members(&set, map) == 1 && is_optimized(set.first) &&
 			   (set.first->dsm.lun.port.alua || has_one_target_port(set.first));
 	return set;
 }

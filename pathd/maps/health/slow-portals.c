@@ -61,15 +61,16 @@ void slow_portal_set_accepted(const struct nexus *nexus, bool accepted)
 	struct store_change change = { .op = accepted ? STORE_PUT : STORE_DELETE,
 				       .table = &store_slow_portals };
 	struct store_slow_portal *stored = &change.slow_portal;
+	struct accepted_portal **link = find(nexus);
 
-	if (slow_portal_is_accepted(nexus) == accepted)
+	if ((*link != NULL) == accepted)
 		return;
 	snprintf(stored->portal, sizeof(stored->portal), "%s", portal_of(nexus));
 	snprintf(stored->from, sizeof(stored->from), "%s", interface_of(nexus));
 	if (accepted)
 		add(nexus->manager, stored);
 	else
-		remove_at(find(nexus));
+		remove_at(link);
 	manager_store(nexus->manager, &change, 1, NULL, NULL);
 	named_event(nexus->manager, EVENT_STATE_CHANGE, MANAGER_EVENT_NOTICE, "portal",
 		    stored->portal,
