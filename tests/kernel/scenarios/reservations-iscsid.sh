@@ -113,7 +113,7 @@ if [ "${1:-}" = writes ]; then
 	end_pathd
 	start_a
 	check "the next pathd shortens the timeout again" wait_until 10 timeouts_are 1
-	check "that ends the warning" eval '! has_problem reconnect-fails-writes'
+	equals "that ends the warning" "$(problem_count reconnect-fails-writes)" 0
 	equals "no write has got a conflict" "$(conflicts)" 0
 fi
 check "both paths have their keys" wait_until 10 is_recovered
