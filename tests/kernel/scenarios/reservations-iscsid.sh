@@ -42,9 +42,10 @@ write_block() { # TEXT: block 300
 }
 has_write() { awk '{ exit $2 == 0 }' "/sys/block/$1/inflight"; } # DISK
 busy_path() { for k in 1 2; do has_write "$(disks_of $k)" && echo $k; done | grep .; }
-# The target delays only the first attempt of the slow write. Sets $k to the path that has it.
+# The target delays only the first attempt of the slow write, and a newer write follows as soon as that returns.
+# Sets $k to the path that has the slow write.
 begin_slow_write() { # TEXT
-	write_block "slow 3000; $1" &
+	write_block "slow 3000; $1" && write_block new &
 	writer=$!
 	wait_until 10 busy_path && k=$(busy_path)
 }
@@ -52,8 +53,7 @@ is_in_block() { dd if=/tmp/one.img bs=4k skip=300 count=1 status=none | grep -aq
 check_slow_write() { # EVENT COMMAND…
 	check "the target runs a slow write" begin_slow_write "old $SECONDS"
 	check "$@"
-	check "$1: the write succeeds" wait "$writer"
-	check "$1: a newer write to its block succeeds" write_block new
+	check "$1: the write and a newer one to its block succeed" wait "$writer"
 	sleep 2 # without the delay of the resend, the first attempt would arrive only now
 	check "$1: the block has the newer data" is_in_block new
 }
