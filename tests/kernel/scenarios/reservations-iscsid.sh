@@ -83,6 +83,7 @@ done
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
+check "the status warns that a reconnect can fail writes" has_problem reconnect-fails-writes
 check "the kernel returns the I/O of a failed session after 1 s" wait_until 10 timeouts_are 1
 
 for k in 1 2; do
@@ -108,12 +109,8 @@ if [ "${1:-}" = writes ]; then
 	wait_until 30 is_recovered
 	end_pathd
 	check "without pathd, the kernel holds the I/O for 5 s" timeouts_are 5
-	start_a "[map]" "fast-io-fail-tmo = off"
-	check "the status warns of a session that keeps its own timeout" wait_until 10 has_problem reconnect-fails-writes
-	end_pathd
 	start_a
 	check "the next pathd shortens the timeout again" wait_until 10 timeouts_are 1
-	equals "that ends the warning" "$(problem_count reconnect-fails-writes)" 0
 	equals "no write has got a conflict" "$(conflicts)" 0
 fi
 check "both paths have their keys" wait_until 10 is_recovered
