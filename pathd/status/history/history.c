@@ -42,7 +42,7 @@ struct history {
 	sd_event_source *timer;
 	uint64_t sampled_ms;
 	uint64_t event_ms; /* of the last event */
-	struct list queries;
+	struct list queries; /* only the first one is in the worker pool */
 };
 
 /* ---- storing and logging ---- */
@@ -423,12 +423,22 @@ static void run_query(struct pool_job *job)
 	query->error = errno;
 }
 
+/*
+ * The parsed file takes megabytes, and a worker can parse it faster than a busy event loop frees it.
+ * So a query starts only when the previous one has freed its copy.
+ */
+static void start_first_query(struct history *history)
+{
+	if (!list_empty(&history->queries))
+		pool_submit(history->manager->setup.pool,
+			    &list_first(&history->queries, struct query, node)->job);
+}
+
 static void on_query_done(struct pool_job *job)
 {
 	cleanup(freep) struct query *query = container_of(job, struct query, job);
 	struct fault fault = { 0 };
 
-	list_remove(&query->node);
 	if (!query->stored)
 		fault_set(&fault, -query->error, "cannot read %s: %s", query->path,
 			  strerror(query->error));
@@ -439,6 +449,9 @@ static void on_query_done(struct pool_job *job)
 	if (query->history)
 		query->done(query->owner, fault.code < 0 ? NULL : select_incidents(query), &fault);
 	json_object_put(query->stored);
+	list_remove(&query->node);
+	if (query->history)
+		start_first_query(query->history);
 }
 
 int manager_list_incidents(struct manager *manager, const char *volume, uint64_t since_us,
@@ -462,7 +475,8 @@ int manager_list_incidents(struct manager *manager, const char *volume, uint64_t
 	};
 	snprintf(query->volume, sizeof(query->volume), "%s", wwid ?: volume ?: "");
 	list_append(&history->queries, &query->node);
-	pool_submit(manager->setup.pool, &query->job);
+	if (query == list_first(&history->queries, struct query, node))
+		start_first_query(history);
 	return 0;
 }
 
@@ -530,7 +544,10 @@ void history_close(struct manager *manager)
 	incidents_clear(&history->incidents);
 	for (size_t i = 0; i < SERIES_KINDS; i++)
 		end_series(history, &history->series.of[i]);
-	while ((query = list_pop(&history->queries, struct query, node)))
+	query = list_pop(&history->queries, struct query, node);
+	if (query) /* the pool still calls on_query_done() */
 		query->history = NULL;
+	while ((query = list_pop(&history->queries, struct query, node)))
+		free(query);
 	sd_event_source_disable_unref(history->timer);
 }

@@ -800,6 +800,42 @@ static void query_selects_by_volume_and_time(void **state)
 	assert_int_equal(query(fixture, "typo", 0).code, -ENOENT);
 }
 
+static void start_queries(struct fixture *fixture, struct result *results, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		assert_int_equal(manager_list_incidents(fixture->manager, NULL, 0, on_listed,
+							&results[i], NULL),
+				 0);
+}
+
+static void concurrent_queries_parse_one_copy_of_the_file_at_a_time(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	struct result results[3] = { 0 };
+
+	outage(fixture, 2);
+	RUN_UNTIL(fixture, pool_pending(fixture->pool) == 0);
+	start_queries(fixture, results, 3);
+	assert_int_equal(pool_pending(fixture->pool), 1);
+	RUN_UNTIL(fixture, results[2].incidents);
+	for (size_t i = 0; i < 3; i++)
+		assert_int_equal(fixture_count(results[i].incidents, ""), 1);
+}
+
+/* LeakSanitizer checks that they are freed. */
+static void waiting_queries_get_no_reply_if_the_daemon_exits(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	struct result results[8] = { 0 };
+
+	start_queries(fixture, results, 8);
+	fixture_restart(fixture);
+	run_s(fixture, 1);
+	assert_null(results[7].incidents);
+	for (size_t i = 0; i < 8; i++)
+		json_object_put(results[i].incidents);
+}
+
 /* The padding stands for earlier incidents, and for a line that a crash has truncated. */
 static void file_is_bounded_and_damage_is_skipped(void **state)
 {
@@ -884,6 +920,8 @@ int main(void)
 		KERNEL_ROW(removed_map_is_a_problem_only_if_no_logout_follows),
 		ENGINE_ROW(end_is_unknown_if_no_daemon_has_seen_it),
 		ENGINE_ROW(query_selects_by_volume_and_time),
+		ENGINE_ROW(concurrent_queries_parse_one_copy_of_the_file_at_a_time),
+		ENGINE_ROW(waiting_queries_get_no_reply_if_the_daemon_exits),
 		ENGINE_ROW(file_is_bounded_and_damage_is_skipped),
 		BOTH_PLANES(returning_path_gives_no_problem_without_a_cause),
 	};
