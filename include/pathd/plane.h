@@ -384,6 +384,8 @@ enum plane_outside_change {
 #define PLANE_DEV_LOSS_MAX_S 2147483647 /* multipath-tools' "infinity" */
 #define PLANE_SELECTOR_SIZE 48
 #define PLANE_FAST_IO_FAIL_OFF UINT32_MAX
+/* Our limit for a pause of iscsid: less than the 15 s after which its logins time out by default. */
+#define PLANE_ISCSID_PAUSE_MAX_S 10
 
 /** The options of [map] and [device] in pathd.conf that reach the data plane unchanged. */
 struct plane_map_options {
@@ -619,11 +621,6 @@ struct plane_events {
 	void (*session_hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** Although session_unacked_luns() lists @lun, the failed @nexus had no request to it. */
 	void (*session_lun_idle)(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
-	/**
-	 * A session with a ->loses_key path has failed, and its writes return to the map in a second.
-	 * The target may still be running them, so no path of the map may be usable for @delay_s.
-	 */
-	void (*map_writes_return)(void *owner, uint32_t map_id, uint32_t delay_s);
 	/** Like map_io_report(), for a disk after lun_release(). Called only during and after a stall. */
 	void (*disk_io_report)(void *owner, uint32_t session_id, uint64_t lun,
 			       const struct plane_io_report *report);

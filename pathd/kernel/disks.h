@@ -55,7 +55,6 @@ struct disk_target {
 struct disk_port_timeouts {
 	uint32_t fast_io_fail_s; /* recovery_tmo of a session, or fast_io_fail_tmo */
 	uint32_t dev_loss_s;     /* Fibre Channel only */
-	uint32_t unattended_s;   /* if it is not 0, disks_close() sets the first timeout to this */
 };
 
 struct disk_port_status {

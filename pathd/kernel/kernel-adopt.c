@@ -144,40 +144,26 @@ static bool may_interrupt(const struct plane *plane, const struct kernel_session
 	return all_queue;
 }
 
-static struct kernel_session *find_foreign(struct plane *plane, uint32_t host, uint32_t sid)
-{
-	struct kernel_session *session;
-	uint32_t own_sid;
-
-	list_for_each(session, &plane->session_list, node)
-		if (session->has_remote_port && session->port.host == host &&
-		    session->state == KERNEL_SESSION_UP &&
-		    kernel_session_sid(plane, session->session_id, &own_sid) && own_sid == sid)
-			return session;
-	return NULL;
-}
-
 /* After a login, the LUNs may be different ones, and the target may have dropped a registration. */
 void kernel_on_foreign_login(void *owner, uint32_t host, uint32_t sid)
 {
 	struct plane *plane = owner;
-	const struct kernel_session *session = find_foreign(plane, host, sid);
+	const struct kernel_session *session;
 	struct plane_found found = { .kind = PLANE_FOUND_SCSI, .running = true };
+	uint32_t own_sid;
 
-	if (!session || !may_interrupt(plane, session))
+	list_for_each(session, &plane->session_list, node) {
+		if (!session->has_remote_port || session->port.host != host ||
+		    session->state != KERNEL_SESSION_UP ||
+		    !kernel_session_sid(plane, session->session_id, &own_sid) || own_sid != sid ||
+		    !may_interrupt(plane, session))
+			continue;
+		found.key = add_found(plane, &(struct kernel_found){ .kind = PLANE_FOUND_SCSI,
+								     .port = session->port });
+		kernel_maps_fail_session(plane, session->session_id);
+		plane->events->nexus_found(plane->owner, &found);
 		return;
-	found.key = add_found(plane, &(struct kernel_found){ .kind = PLANE_FOUND_SCSI,
-							     .port = session->port });
-	kernel_maps_fail_session(plane, session->session_id);
-	plane->events->nexus_found(plane->owner, &found);
-}
-
-void kernel_on_foreign_error(void *owner, uint32_t host, uint32_t sid)
-{
-	struct kernel_session *session = find_foreign(owner, host, sid);
-
-	if (session)
-		kernel_port_on_connection_error(owner, session);
+	}
 }
 
 static int adopt_iscsi(struct plane *plane, const struct plane_session_config *config,

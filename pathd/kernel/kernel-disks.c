@@ -10,7 +10,7 @@
 static void on_changed(void *owner, const struct disk *disk)
 {
 	struct plane *plane = owner;
-	struct kernel_session *session = kernel_session_at(plane, &disk->port);
+	const struct kernel_session *session = kernel_session_at(plane, &disk->port);
 
 	if (!session) {
 		kernel_on_foreign_disk(plane, disk);
@@ -21,6 +21,8 @@ static void on_changed(void *owner, const struct disk *disk)
 		kernel_maps_fail_lun(plane, session->session_id, disk->lun);
 	if (disk->state == DISK_BLOCKED)
 		kernel_port_on_disk_blocked(plane, session, disk->lun);
+	if (disk->state == DISK_BLOCKED && session->has_remote_port)
+		kernel_iscsid_pause_check(plane);
 }
 
 static void on_removed(void *owner, const struct disk *disk)

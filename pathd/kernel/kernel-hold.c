@@ -227,13 +227,14 @@ static bool has_held_io(struct plane *plane, const struct kernel_session *sessio
  * then resent it, and no drain can prevent that. But in a map without an active path, the write is
  * still queued and the drain protects it.
  */
-void kernel_hold_on_path_idle(struct plane *plane, const struct kernel_session *session,
-			      uint64_t lun)
+void kernel_hold_on_path_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun)
 {
-	const uint32_t session_id = session->session_id;
+	struct plane *plane = owner;
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
 
-	if (has_held_io(plane, session, lun) && !kernel_lun_stalled(plane, session_id, lun))
-		plane->events->session_lun_idle(plane->owner, session_id, session->nexus, lun);
+	if (session && session->nexus == nexus && has_held_io(plane, session, lun) &&
+	    !kernel_lun_stalled(plane, session_id, lun))
+		plane->events->session_lun_idle(plane->owner, session_id, nexus, lun);
 }
 
 /* ---- slow barriers ---- */

@@ -129,20 +129,6 @@ static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 	report_path_failed(plane, map_id, path);
 }
 
-static void on_path_checked(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun,
-			    bool idle)
-{
-	struct plane *plane = owner;
-	const struct kernel_session *session = kernel_session_find(plane, session_id);
-
-	if (!session || session->nexus != nexus)
-		return;
-	if (idle)
-		kernel_hold_on_path_idle(plane, session, lun);
-	else
-		kernel_port_on_path_busy(plane, session, lun);
-}
-
 static void on_load_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct plane *plane = owner;
@@ -200,7 +186,7 @@ static bool session_is_idle(void *owner, uint32_t session_id)
 
 const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
-	.path_checked = on_path_checked,
+	.path_idle = kernel_hold_on_path_idle,
 	.loaded = on_loaded,
 	.load_failed = on_load_error,
 	.remove_failed = on_remove_failed,

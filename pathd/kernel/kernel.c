@@ -34,6 +34,7 @@ static void free_plane(struct plane *plane)
 
 	if (!plane)
 		return;
+	closep(&plane->iscsid_pause.fd);
 	list_for_each(session, &plane->session_list, node)
 		kernel_session_unthrottle(plane, session);
 	netlink_sessions_close(plane->kernel_sessions);
@@ -44,6 +45,7 @@ static void free_plane(struct plane *plane)
 	sd_event_source_disable_unref(plane->hold_timer);
 	sd_event_source_disable_unref(plane->plain_poll);
 	sd_event_source_disable_unref(plane->login_burst.timer);
+	sd_event_source_disable_unref(plane->iscsid_pause.timer);
 	sd_event_source_disable_unref(plane->delay_timer);
 	kernel_teardown_free(plane);
 	while (!list_empty(&plane->session_list))
@@ -72,6 +74,7 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 		return fault_set(fault, result, "cannot create an event source: %s",
 				 strerror(-result));
 	plane->login_burst.timer = timer_new(event, kernel_login_burst_on_timer, plane);
+	plane->iscsid_pause.timer = timer_new(event, kernel_iscsid_pause_on_timer, plane);
 	plane->delay_timer = timer_new(event, kernel_revalidate_on_timer, plane);
 	plane->hold_timer = timer_new(event, kernel_hold_on_timer, plane);
 	plane->plain_poll = timer_new(event, kernel_plain_disks_on_timer, plane);
@@ -115,6 +118,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	plane->owner = config->owner;
 	plane->all_transports = config->all_transports;
 	plane->coexists = config->coexist_with_multipathd;
+	plane->iscsid_pause.fd = -1;
 	plane->last_rejected = &plane->first_rejected;
 	list_init(&plane->session_list);
 	list_init(&plane->dirty_maps);

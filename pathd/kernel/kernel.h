@@ -70,8 +70,7 @@ struct kernel_session {
 	enum plane_found_kind kind;
 	enum kernel_session_state state;
 	enum kernel_session_removal removal;
-	uint32_t nexus;        /* of the last attach */
-	uint32_t failed_nexus; /* iscsid's session: the last nexus whose connection has failed */
+	uint32_t nexus;  /* of the last attach */
 	uint32_t target; /* sessions of one target are revalidated together; 0: this one alone */
 	uint64_t next_revalidate_ms; /* earliest time of the target's next revalidation */
 	bool revalidate_due;         /* a revalidation is needed */
@@ -120,6 +119,14 @@ struct kernel_login_burst {
 	sd_event_source *timer;
 };
 
+/** See kernel-iscsid-pause.c. */
+struct kernel_iscsid_pause {
+	int fd;              /* from conflict_pause_iscsid(); -1: iscsid is not paused */
+	uint64_t started_ms; /* valid with ->fd */
+	uint64_t needed_ms;  /* valid with ->fd: when a session last needed the pause */
+	sd_event_source *timer;
+};
+
 struct plane {
 	const struct plane_events *events;
 	void *owner;
@@ -128,6 +135,7 @@ struct plane {
 	sd_event_source *hold_timer;     /* timer for the held I/O of failed sessions */
 	sd_event_source *plain_poll;     /* checks which disks are in use without a map */
 	struct kernel_login_burst login_burst;
+	struct kernel_iscsid_pause iscsid_pause;
 	struct netlink_sessions *kernel_sessions;
 	struct disks *disks;
 	struct dm_maps *kernel_maps;
@@ -236,9 +244,8 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 		       bool silent);
 /** Clears IO_HOLD_WRITE_DRAIN. Without another reason, that releases the I/O to the maps. */
 void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session);
-/** Reports that @lun needs no write drain, if the kernel still holds the session's I/O. */
-void kernel_hold_on_path_idle(struct plane *plane, const struct kernel_session *session,
-			      uint64_t lun);
+/** Implements path_idle() of struct dm_maps_events. */
+void kernel_hold_on_path_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
 /** Implements is_releasing() of struct netlink_sessions_events. */
 bool kernel_hold_is_releasing(void *owner, uint32_t session_id);
 /** Clears IO_HOLD_PLAIN_DISK without a release, because the kernel resends the I/O after a login. */
@@ -289,7 +296,6 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 void kernel_adoption_end(struct plane *plane);
 void kernel_on_non_iscsi_port_changed(void *owner, const struct disk_target *target);
 void kernel_on_foreign_login(void *owner, uint32_t host, uint32_t sid);
-void kernel_on_foreign_error(void *owner, uint32_t host, uint32_t sid);
 
 /* kernel-disks.c */
 extern const struct disks_events kernel_disks_events;
@@ -347,12 +353,13 @@ void kernel_port_update_timeouts(struct plane *plane, struct kernel_session *ses
 /** Restore the original timeouts, because pathd stops using the port. */
 void kernel_port_restore_timeouts(struct plane *plane, struct kernel_session *session);
 /** Fail the disk's path if the kernel has blocked the disk because the port has failed. */
-void kernel_port_on_disk_blocked(struct plane *plane, struct kernel_session *session, uint64_t lun);
-/** If the session's writes return to its maps early, fail its paths and check them for writes. */
-void kernel_port_on_connection_error(struct plane *plane, struct kernel_session *session);
-/** Have the map at @lun hold its I/O, because its failed path may have a write. */
-void kernel_port_on_path_busy(struct plane *plane, const struct kernel_session *session,
-			      uint64_t lun);
+void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_session *session,
+				 uint64_t lun);
+
+/* kernel-iscsid-pause.c */
+/** Decides in the next loop iteration whether iscsid must wait. Call it when a disk is blocked. */
+void kernel_iscsid_pause_check(struct plane *plane);
+int kernel_iscsid_pause_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 /* kernel-users.c */
 void kernel_map_user(struct plane *plane, uint32_t map_id, const char *wwid,

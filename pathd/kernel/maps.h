@@ -54,9 +54,8 @@ struct dm_maps_config {
 struct dm_maps_events {
 	/** The kernel has failed the path after a path error. */
 	void (*path_failed)(void *owner, uint32_t map_id, uint32_t path_id);
-	/** The result of dm_path_check_idle(). */
-	void (*path_checked)(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun,
-			     bool idle);
+	/** The result of dm_path_check_idle(), if the path has no request. */
+	void (*path_idle)(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
 	/** Like map_load_error() and map_remove_failed() in struct plane_events. */
 	void (*load_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	void (*remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
@@ -155,10 +154,10 @@ bool dm_maps_may_write(const char *root, dev_t device);
 
 /**
  * dm_path_check_idle - check in a worker thread whether the map has a request on @path.
- * @nexus: only passed on to path_checked()
+ * @nexus: only passed on to path_idle()
  *
- * The path counts as idle only if it has certainly had no request at some time after this call. That
- * is not certain if the selector has no exact count, or if the LUN may be used without the map.
+ * path_idle() follows only if the path has certainly had no request at some time after this call. It
+ * does not follow if the selector has no exact count, or if the LUN may be used without the map.
  */
 void dm_path_check_idle(const struct kernel_path *path, uint32_t nexus);
 

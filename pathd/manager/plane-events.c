@@ -163,14 +163,6 @@ static void on_map_expired(void *owner, uint32_t map_id)
 		map_on_no_path_expired(map);
 }
 
-static void on_map_writes_return(void *owner, uint32_t map_id, uint32_t delay_s)
-{
-	struct map *map = map_by_id(owner, map_id);
-
-	if (map)
-		no_path_delay_resend(map, delay_s);
-}
-
 static void on_map_io_report(void *owner, uint32_t map_id, const struct plane_io_report *report)
 {
 	struct map *map = map_by_id(owner, map_id);
@@ -289,7 +281,6 @@ const struct plane_events manager_plane_events = {
 	.path_io_result = on_path_io_result,
 	.map_no_path_changed = on_map_no_path_changed,
 	.map_expired = on_map_expired,
-	.map_writes_return = on_map_writes_return,
 	.map_io_report = on_map_io_report,
 	.disk_io_report = on_disk_io_report,
 	.map_refusal = on_map_refusal,

@@ -36,7 +36,6 @@ void map_free(struct map *map)
 	map_settle_end(map);
 	list_remove(&map->links.awaited);
 	wheel_timer_stop(&map->plan.failback);
-	wheel_timer_stop(&map->outage.resend);
 	list_remove(&map->node);
 	hash_remove(&manager->maps->by_id, &map->links.by_id);
 	lun_index_remove(&manager->maps->by_lun, &map->links.keys);

@@ -115,10 +115,6 @@ uint64_t no_path_until_us(const struct map *map);
 void no_path_restart_timeout(struct map *map);
 /** Reverts no_path_restart_timeout(). Call when the map has a usable path. */
 void no_path_end_outage(struct map *map);
-/** Keeps all paths of the map disabled for at least @delay_s, through MAP_HOLD_REQUEUED_WRITES. */
-void no_path_delay_resend(struct map *map, uint32_t delay_s);
-/** The callback of map->outage.resend. */
-void no_path_on_resend_due(struct wheel_timer *timer);
 /** Disables queueing regardless of the map's settings, or lets the settings apply again. */
 void no_path_set_queueing(struct map *map, bool on);
 /** Repeats the previous daemon's no_path_set_queueing() for a new map object. */

@@ -95,21 +95,6 @@ void no_path_end_outage(struct map *map)
 	map->outage.extra_ms = 0;
 }
 
-void no_path_delay_resend(struct map *map, uint32_t delay_s)
-{
-	struct wheel_timer *timer = &map->outage.resend;
-	const uint64_t at_ms = manager_now_ms(map->manager) + delay_s * 1000ULL;
-
-	if (!wheel_timer_is_set(timer) || timer->at_ms < at_ms)
-		wheel_set(&map->manager->maps->timers, timer, at_ms);
-	map_touch(map);
-}
-
-void no_path_on_resend_due(struct wheel_timer *timer)
-{
-	map_touch(container_of(timer, struct map, outage.resend));
-}
-
 void no_path_restart_timeout(struct map *map)
 {
 	const struct map_no_path now = no_path_of(map->manager, map->config, map->record);

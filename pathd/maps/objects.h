@@ -509,7 +509,6 @@ struct map_settling {
 struct map_outage {
 	bool no_queueing;  /* set by a command: acts as no-path = fail until the map is removed */
 	uint32_t extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
-	struct wheel_timer resend; /* see no_path_delay_resend() */
 };
 
 /** The processes or NBD clients that have a map open. Only in-use.c changes this. */

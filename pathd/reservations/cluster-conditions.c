@@ -130,20 +130,30 @@ static void check_fenced_peer(const struct reservation *reservation)
 		condition_clear(map, CONDITION_FENCE_INCOMPLETE);
 }
 
-/* iscsid can log in before the kernel has returned the writes; see kernel-port-timeouts.c. */
-static bool may_resend_without_key(const struct map *map)
+/* iscsid cannot be paused until such a session times out; see kernel-iscsid-pause.c. */
+static bool has_long_timeout(const struct path *path)
+{
+	const struct manager *manager = path->map->manager;
+	struct plane_session_stats stats;
+
+	return path->map->config->plane.fast_io_fail_s >= PLANE_ISCSID_PAUSE_MAX_S ||
+	       (manager->setup.plane_ops->session_stats(manager->plane, path->nexus->id, &stats) &&
+		stats.plain_disk[0]);
+}
+
+static bool resends_without_key(const struct map *map)
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (path_loses_key_to_iscsid(path))
+		if (path_loses_key_to_iscsid(path) && has_long_timeout(path))
 			return true;
 	return false;
 }
 
 static void check_reconnects(struct map *map, bool is_joined)
 {
-	if (is_joined && may_resend_without_key(map))
+	if (is_joined && resends_without_key(map))
 		condition_raise(&map->origin, CONDITION_RECONNECT_FAILS_WRITES,
 				"writes can fail when iscsid reconnects, because this target drops "
 				"the key at each login");

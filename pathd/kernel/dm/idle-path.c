@@ -20,7 +20,6 @@ struct check {
 	dev_t device;
 	uint32_t session_id, nexus;
 	uint64_t lun;
-	bool countable; /* all requests to the disk pass through the map's selector */
 	bool idle;
 };
 
@@ -33,7 +32,7 @@ static void run_check(struct pool_job *job)
 	struct fault fault;
 	struct device map;
 
-	if (!check->countable || dm_read(check->uuid, &map, &table, &fault) < 0 || !table)
+	if (dm_read(check->uuid, &map, &table, &fault) < 0 || !table)
 		return;
 	path = dm_table_find(table, check->device);
 	/* The selector does not count the requests of another holder, such as LVM. */
@@ -45,16 +44,19 @@ static void on_checked(struct pool_job *job)
 	cleanup(freep) struct check *check = container_of(job, struct check, job);
 	const struct dm_maps *maps = check->maps;
 
-	if (!job->cancelled && !maps->closing)
-		maps->events->path_checked(maps->owner, check->session_id, check->nexus, check->lun,
-					   check->idle);
+	if (!job->cancelled && !maps->closing && check->idle)
+		maps->events->path_idle(maps->owner, check->session_id, check->nexus, check->lun);
 }
 
 void dm_path_check_idle(const struct kernel_path *path, uint32_t nexus)
 {
 	const struct dm_map *map = path->map;
-	struct check *check = memory_new(sizeof(*check));
+	struct check *check;
 
+	if (!dm_map_has_device(map, path->device) || map->kernel.other_user ||
+	    map->spec.options.allow_direct_use)
+		return;
+	check = memory_new(sizeof(*check));
 	*check = (struct check){
 		.job = { .run = run_check, .done = on_checked },
 		.maps = map->maps,
@@ -62,8 +64,6 @@ void dm_path_check_idle(const struct kernel_path *path, uint32_t nexus)
 		.session_id = path->path.session_id,
 		.nexus = nexus,
 		.lun = path->path.lun,
-		.countable = dm_map_has_device(map, path->device) && !map->kernel.other_user &&
-			     !map->spec.options.allow_direct_use,
 	};
 	strcpy(check->uuid, map->uuid);
 	pool_submit(map->maps->reader, &check->job);

@@ -124,15 +124,6 @@ static void remember_early_error(struct netlink_sessions *all, const struct netl
 	all->early_error_next = (all->early_error_next + 1) % NETLINK_EARLY_ERRORS_MAX;
 }
 
-static void on_foreign_error(struct netlink_sessions *all, const struct netlink_event *event)
-{
-	uint32_t host;
-
-	remember_early_error(all, event);
-	if (all->events->foreign_error && sysfs_find_host(event->sid, &host))
-		all->events->foreign_error(all->owner, host, event->sid);
-}
-
 /* iscsid logs in through the kernel, which sends each response to all listeners. */
 static void on_foreign_pdu(struct netlink_sessions *all, const struct netlink_event *event)
 {
@@ -151,7 +142,7 @@ static void on_event(struct netlink_sessions *all, const struct netlink_event *e
 
 	if (!session) {
 		if (event->kind == NETLINK_EVENT_ERROR)
-			on_foreign_error(all, event);
+			remember_early_error(all, event);
 		else if (event->kind == NETLINK_EVENT_PDU)
 			on_foreign_pdu(all, event);
 		return;

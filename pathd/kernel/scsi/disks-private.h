@@ -237,8 +237,6 @@ void target_report(struct disks *disks, struct port *port);
 
 /** Write the timeouts again if the kernel has rejected them and the remote port has recovered. */
 void port_timeouts_retry(struct disks *disks, struct port *port);
-/** Write the timeout that applies without a daemon. Call it after the workers have stopped. */
-void port_timeouts_close(const struct disks *disks, const struct port *port);
 
 /* ---- claims.c ---- */
 

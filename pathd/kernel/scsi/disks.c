@@ -134,7 +134,6 @@ static void drop_table(struct disks *disks)
 			disk_calls_free(&sdev->batch);
 			disk_table_remove(&disks->table, sdev);
 		}
-		port_timeouts_close(disks, port);
 		disk_table_remove_port(port);
 	}
 	disk_table_close(&disks->table);

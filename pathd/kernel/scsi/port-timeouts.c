@@ -96,15 +96,6 @@ void port_timeouts_retry(struct disks *disks, struct port *port)
 		submit(disks, port);
 }
 
-void port_timeouts_close(const struct disks *disks, const struct port *port)
-{
-	struct disk_port_timeouts timeouts = port->timeouts;
-
-	timeouts.fast_io_fail_s = timeouts.unattended_s;
-	if (timeouts.unattended_s != 0)
-		remote_port_set_timeouts("", disks->run_dir, port->remote, &timeouts);
-}
-
 bool disks_port_status(const struct disks *disks, const struct disk_port *address,
 		       struct disk_port_status *out)
 {

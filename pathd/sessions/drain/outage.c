@@ -249,7 +249,7 @@ static bool has_requeued_writes(const struct map *map)
 		if (entry && entry->blocks_map)
 			return true;
 	}
-	return wheel_timer_is_set(&map->outage.resend);
+	return false;
 }
 
 /* ---- the hold reasons of maps ---- */

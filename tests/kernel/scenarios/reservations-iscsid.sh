@@ -2,24 +2,49 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a node whose sessions iscsid reconnects without pathd. On tgt, a new login has no key, so the path must wait
 # for its registration, and a fenced node must not get one. A write in flight must neither fail nor overwrite
-# a newer one. The argument "writes" adds writes during reconnects of both sessions, and restarts of both daemons.
+# a newer one. The argument "writes" adds early logins, reconnects of both sessions, restarts of both daemons and a
+# plain disk.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-needs tgtd iscsid
+needs tgtd iscsid mkfs.ext4 python3
 reservation=yes
 
 nexus_of() { ctl session list --json | jq ".sessions[] | select(.portal == \"10.0.$1.2:3260\") | .nexus"; } # K
+cluster_disk() { disks_of "$1" | cut -d" " -f1; } # K: LUN 1
 is_logged_in() { [ "$(session_states)" = "LOGGED_IN LOGGED_IN" ]; }
 has_new_nexus() { is_logged_in && [ "$(nexus_of "$1")" != "$2" ]; } # K NEXUS
 disconnect() { # K: the command meets the reset
 	fault refuse on "$1"
-	sg_turs "/dev/$(disks_of "$1")" >/dev/null 2>&1 &
+	sg_turs "/dev/$(cluster_disk "$1")" >/dev/null 2>&1 &
 	wait_until 10 eval '! is_logged_in'
 }
 reconnect() { # K: returns when pathd has seen the new login
 	local before
 	before=$(nexus_of "$1")
 	disconnect "$1" && fault refuse off "$1" && wait_until 10 has_new_nexus "$1" "$before"
+}
+# iscsid counts whole seconds. If a connection fails just before the end of one, and other work wakes iscsid, its
+# wait of 2 s ends after little more than 1 s.
+reconnect_early() { # K
+	python3 -S - "$iscsid_pid" "10.0.$1.2" <<'PYTHON'
+import ctypes, os, signal, socket, sys, time
+SYS_PIDFD_GETFD = 438
+pid, portal = int(sys.argv[1]), sys.argv[2]
+
+def find_connection():
+    for fd in os.listdir(f"/proc/{pid}/fd"):
+        if os.readlink(f"/proc/{pid}/fd/{fd}").startswith("socket:"):
+            copy = socket.socket(fileno=ctypes.CDLL(None).syscall(SYS_PIDFD_GETFD, os.pidfd_open(pid), int(fd), 0))
+            if copy.family == socket.AF_INET and copy.getpeername()[0] == portal:
+                return copy
+
+connection = find_connection()
+time.sleep((0.98 - time.monotonic()) % 1)
+connection.shutdown(socket.SHUT_WR)
+for _ in range(300):
+    time.sleep(0.005)
+    os.kill(pid, signal.SIGALRM)
+PYTHON
 }
 # A probe can detect the failure before the write is sent, so this takes several attempts.
 write_during_reconnects() {
@@ -41,7 +66,7 @@ write_block() { # TEXT: block 300
 	printf %s "$1" | timeout 30 dd "of=/dev/mapper/$map" bs=4k seek=300 oflag=direct conv=sync,notrunc,nocreat status=none
 }
 has_write() { awk '{ exit $2 == 0 }' "/sys/block/$1/inflight"; } # DISK
-busy_path() { for k in 1 2; do has_write "$(disks_of $k)" && echo $k; done | grep .; }
+busy_path() { for k in 1 2; do has_write "$(cluster_disk $k)" && echo $k; done | grep .; }
 # The target delays only the first attempt of the slow write, and a newer write follows as soon as that returns.
 # Sets $k to the path that has the slow write.
 begin_slow_write() { # TEXT
@@ -51,6 +76,7 @@ begin_slow_write() { # TEXT
 }
 is_in_block() { dd if=/tmp/one.img bs=4k skip=300 count=1 status=none | grep -aq "$1"; } # TEXT
 check_slow_write() { # EVENT COMMAND…
+	wait_until 30 is_recovered
 	check "the target runs a slow write" begin_slow_write "old $SECONDS"
 	check "$@"
 	check "$1: the write and a newer one to its block succeed" wait "$writer"
@@ -66,7 +92,18 @@ restart_iscsid() { # start_iscsid would delete the records
 	spawn iscsid.log setsid iscsid -f
 	iscsid_pid=$spawned
 }
-times_queueing() { grep -c '0 of 2 paths usable' "$work/pathd.log"; }
+# The second socket with this name is a connection that iscsid has accepted.
+is_iscsid_paused() { [ "$(grep -c @ISCSIADM_ABSTRACT_NAMESPACE /proc/net/unix)" = 2 ]; }
+mount_plain_disks() {
+	local disk
+	load_modules ext4
+	mkfs.ext4 -qF /tmp/two.img 16M && tgt_lun 1 2 /tmp/two.img two &&
+		tgt --op update --mode logicalunit --tid 1 --lun 2 --params product_id=PLAIN &&
+		iscsiadm -m session --rescan && settle || return
+	for disk in /sys/class/scsi_disk/*:2/device/block/*; do
+		mount --mkdir -o ro "/dev/${disk##*/}" "$work/plain-${disk##*/}" || return
+	done
+}
 
 network 3
 start_udev
@@ -78,13 +115,11 @@ start_a
 for k in 1 2; do
 	iscsiadm -m node -T "$iqn" -p "10.0.$k.2" -o new >/dev/null
 done
-# With several failures at once, iscsid can log in up to a second early. The manual advises this setting against that.
-[ "${1:-}" != writes ] || iscsiadm -m node -o update -n node.session.iscsi.DefaultTime2Wait -v 3
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
-check "the status warns that a reconnect can fail writes" has_problem reconnect-fails-writes
-check "the kernel returns the I/O of a failed session after 1 s" wait_until 10 timeouts_are 1
+check "the kernel holds the I/O of a failed session for 5 s" wait_until 10 timeouts_are 5
+equals "the status does not warn of reconnects" "$(problem_count reconnect-fails-writes)" 0
 
 for k in 1 2; do
 	check "iscsid reconnects session $k" reconnect $k
@@ -96,22 +131,37 @@ equals "no write has got a conflict" "$(conflicts)" 0
 check_slow_write "iscsid reconnects its session" eval 'reconnect "$k"'
 
 if [ "${1:-}" = writes ]; then
+	for _ in {1..8}; do check_slow_write "iscsid is ready to log in early" eval 'reconnect_early "$k"'; done
 	check_slow_write "iscsid restarts" restart_iscsid
 	check "writes that are in flight during reconnects of both sessions succeed" write_during_reconnects
-	check "the policy changes to failover" ctl policy set "$map" failover
-	wait_until 10 is_recovered
-	before=$(times_queueing)
-	check "the target runs another slow write" begin_slow_write other
-	check "the other session fails" disconnect $((3 - k))
-	check "the write succeeds" wait "$writer"
-	equals "the map has not waited for a path without writes" "$(times_queueing)" "$before"
-	fault refuse off $((3 - k))
-	wait_until 30 is_recovered
-	end_pathd
-	check "without pathd, the kernel holds the I/O for 5 s" timeouts_are 5
-	start_a
-	check "the next pathd shortens the timeout again" wait_until 10 timeouts_are 1
 	equals "no write has got a conflict" "$(conflicts)" 0
+
+	wait_until 30 is_recovered
+	check "a session fails" disconnect 1
+	check "pathd pauses iscsid" wait_until 10 is_iscsid_paused
+	kill -STOP "$pathd_pid" # the pause now has no limit
+	fault refuse off 1
+	check "the other path takes writes during the pause" eval 'write 20 && is_iscsid_paused'
+	kill -KILL "$pathd_pid"
+	wait "$pathd_pid" 2>/dev/null
+	check "iscsid logs in after a crash of pathd" wait_until 10 is_logged_in
+
+	start_a "[map]" "fast-io-fail-tmo = 10"
+	check "the status warns of a timeout that is too long for a pause" wait_until 10 has_problem reconnect-fails-writes
+	end_pathd
+	start_a "[claim]" "exclude = */PLAIN"
+	check "the next pathd sets the default timeout" wait_until 10 timeouts_are 5
+	wait_until 30 is_recovered
+	equals "that ends the warning" "$(problem_count reconnect-fails-writes)" 0
+
+	check "both sessions get a plain disk in use" mount_plain_disks
+	check "the status warns of them" wait_until 30 has_problem reconnect-fails-writes
+	check "the sessions keep their own timeout" wait_until 30 timeouts_are 120
+	check "the target runs a slow write" begin_slow_write plain
+	check "iscsid reconnects a session with a plain disk" reconnect "$k"
+	expected_failure "iscsid is not paused for the long timeout of a session with a plain disk" \
+		check "a write succeeds if its session has a plain disk" wait "$writer"
+	umount "$work"/plain-*
 fi
 check "both paths have their keys" wait_until 10 is_recovered
 
@@ -126,6 +176,6 @@ check "node a reports that it is fenced" wait_until 10 eval 'is_logged_in && is_
 check "iscsid also reconnects the other session" reconnect 2
 check "pathd has probed both sessions" wait_until 10 eval '[ "$(sessions_up)" = 2 ]'
 fatal_on_success refused "a write fails" "error|denied|not permitted|exchange" 1 write
-equals "only node b has a key" "$(sg_persist -n -i -k "/dev/$(disks_of 1)" | grep -o '0xaabb.*' | sort -u)" 0xaabbccccbbaa0002
+equals "only node b has a key" "$(sg_persist -n -i -k "/dev/$(cluster_disk 1)" | grep -o '0xaabb.*' | sort -u)" 0xaabbccccbbaa0002
 end_node b
 kill_iscsid

@@ -3,6 +3,7 @@
 #include "kernel-fixture.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -766,6 +767,29 @@ void conflict_detect(const char *root, struct conflict *out)
 	out->iscsid = the_fixture->iscsid ? CONFLICT_RUNNING : CONFLICT_ABSENT;
 }
 
+int conflict_pause_iscsid(void)
+{
+	int ends[2];
+
+	if (!the_fixture->iscsid)
+		return -ESRCH;
+	assert_false(fixture_is_iscsid_paused(the_fixture));
+	assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
+	the_fixture->iscsid_client_fd = ends[0];
+	return ends[1];
+}
+
+bool fixture_is_iscsid_paused(struct fixture *fixture)
+{
+	char byte;
+
+	if (fixture->iscsid_client_fd != 0 && read(fixture->iscsid_client_fd, &byte, 1) == 0) {
+		close(fixture->iscsid_client_fd);
+		fixture->iscsid_client_fd = 0;
+	}
+	return fixture->iscsid_client_fd != 0;
+}
+
 int conflict_check_start(const struct conflict *conflict, bool coexist, struct fault *fault)
 {
 	return 0;
@@ -861,11 +885,6 @@ static void on_session_lun_idle(void *owner, uint32_t session_id, uint32_t nexus
 	session_of(session_id)->idle_lun = lun;
 }
 
-static void on_map_writes_return(void *owner, uint32_t map_id, uint32_t delay_s)
-{
-	the_fixture->resend_delay_s = delay_s;
-}
-
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
 	the_fixture->nexuses[the_fixture->actual.found_nexuses++] = *found;
@@ -902,7 +921,6 @@ static const struct plane_events manager_events = {
 	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
 	.session_lun_idle = on_session_lun_idle,
-	.map_writes_return = on_map_writes_return,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,

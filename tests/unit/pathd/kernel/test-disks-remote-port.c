@@ -94,7 +94,7 @@ static const char *find(uint32_t host, uint32_t target)
 
 static void set(const char *name, uint32_t fast_io_fail_s, uint32_t dev_loss_s)
 {
-	const struct disk_port_timeouts timeouts = { fast_io_fail_s, dev_loss_s, 0 };
+	const struct disk_port_timeouts timeouts = { fast_io_fail_s, dev_loss_s };
 
 	assert_int_equal(remote_port_set_timeouts(root, root, name, &timeouts), 0);
 }

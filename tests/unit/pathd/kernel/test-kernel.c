@@ -534,9 +534,9 @@ static bool reports_idle_lun(enum idle_obstacle obstacle, uint32_t ms)
 	if (obstacle == IDLE_RELEASED)
 		plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	if (disk->idle_check != 0)
-		fixture.maps_events->path_checked(fixture.owner, 1,
-						  disk->idle_check + (obstacle == IDLE_OTHER_NEXUS),
-						  5, true);
+		fixture.maps_events->path_idle(fixture.owner, 1,
+					       disk->idle_check + (obstacle == IDLE_OTHER_NEXUS),
+					       5);
 	return fixture.actual.sessions[1].idle_lun == 5;
 }
 
@@ -1849,70 +1849,115 @@ static void a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_
 	assert_true(log_in_by_iscsid(7));
 }
 
-static void load_map_that_loses_its_key(uint32_t fast_io_fail_s)
+/* Session 1 belongs to iscsid, and has the default timeout. */
+static int set_up_iscsid(void **state)
 {
-	struct plane_map_config config = fixture_map(1, paths, 1, 5);
+	set_up_port(state);
+	fixture.iscsid = true;
+	fixture.port_status = (struct disk_port_status){ .has_sid = true, .hold_s = 5 };
+	return 0;
+}
+
+/* Adopt another port as session 2, with LUN 5 as disk 4. */
+static void add_second_port(void)
+{
+	fixture.target.port.host = 102;
+	fixture_disk(&fixture, 3, 2, 5, SECTORS);
+	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
+	assert_int_equal(adopt(2, 2, fixture.nexuses[3].key), 0);
+}
+
+static void load_map_that_loses_its_key(size_t path_count, enum plane_no_path no_path,
+					uint32_t timeout_ms)
+{
+	struct plane_map_config config = fixture_map(1, paths, path_count, 5);
 
 	paths[0].loses_key = true;
-	config.spec.no_path = PLANE_NO_PATH_QUEUE;
-	config.spec.options.fast_io_fail_s = fast_io_fail_s;
+	config.spec.no_path = no_path;
+	config.spec.no_path_timeout_ms = timeout_ms;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture.maps_events->loaded(fixture.owner, 1);
-	fixture_accept_state(&fixture);
 }
 
-/* Returns the delay that the data plane requests for the map of @disk, or 0. */
-static uint32_t fail_connection_of_iscsid(size_t disk, bool idle)
+static bool is_paused_after(uint32_t ms)
 {
-	fixture.resend_delay_s = fixture.disks[disk].idle_check = 0;
-	fixture.port_status = (struct disk_port_status){ .has_sid = true, .sid = 7 };
-	fixture.sessions_events->foreign_error(fixture.owner, 101, 7);
-	if (fixture.disks[disk].idle_check != 0)
-		fixture.maps_events->path_checked(fixture.owner, 1, fixture.disks[disk].idle_check,
-						  5 + disk, idle);
-	return fixture.resend_delay_s;
+	fixture_run(&fixture, ms);
+	return fixture_is_iscsid_paused(&fixture);
 }
 
-static void session_that_loses_its_key_returns_its_io_before_the_next_login(void **state)
+static bool is_paused_by_failure_of(size_t disk)
 {
-	load_map_that_loses_its_key(20);
-	assert_int_equal(fixture.port_timeouts.fast_io_fail_s, 1);
-	assert_int_equal(fixture.port_timeouts.unattended_s, 20);
-	assert_int_equal(fail_connection_of_iscsid(0, false), 0); /* the map has no write */
-	expect_table(1, "F");
-	expect_path_failure(1, 11, 1);
-	assert_state();
-	load_map_that_loses_its_key(PLANE_FAST_IO_FAIL_OFF);
-	assert_int_equal(fixture.port_timeouts.fast_io_fail_s, 0);
+	fixture.port_status.failed = true;
+	fixture.disks[disk].disk.state = DISK_BLOCKED;
+	fixture.disks_events->changed(fixture.owner, &fixture.disks[disk].disk);
+	return is_paused_after(350);
 }
 
-static void blocked_disk_of_that_session_counts_as_a_connection_error(void **state)
+static void iscsid_is_paused_until_the_kernel_has_returned_the_io(void **state)
 {
-	load_map_that_loses_its_key(5);
-	fixture.disks[0].writes = true;
-	block_first_disk(false);
-	assert_int_equal(fixture.disks[0].idle_check, 0);
-	block_first_disk(true);
-	assert_int_equal(fixture.disks[0].idle_check, 1);
+	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	assert_port_timeouts(5, PLANE_DEV_LOSS_MAX_S);
+	for (int outage = 0; outage < 3; outage++) {
+		assert_true(is_paused_by_failure_of(0));
+		assert_true(is_paused_by_failure_of(2)); /* an unused disk */
+		assert_true(is_paused_after(4300));
+		fixture.disks[0].disk.state = DISK_OFFLINE;
+		assert_true(is_paused_after(99));
+		assert_false(is_paused_after(200));
+	}
 }
 
-static void any_map_of_that_session_delays_a_write_of_the_failed_connection(void **state)
+static void iscsid_is_paused_for_at_most_10_s(void **state)
 {
-	uint32_t nexus = 1;
+	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	assert_true(is_paused_by_failure_of(0));
+	assert_true(is_paused_after(9600));
+	assert_false(is_paused_after(200));
+	assert_false(is_paused_after(1000));
+}
 
-	load_port_map(2, PLANE_NO_PATH_FAIL, 20, 0);
-	fixture.disks[1].writes = true;
-	assert_int_equal(fail_connection_of_iscsid(1, false), 0); /* the kernel delays it */
-	load_map_that_loses_its_key(5);
-	assert_int_equal(adopt(1, ++nexus, fixture.nexuses[2].key), 0);
-	assert_int_equal(fail_connection_of_iscsid(1, false), 5);
-	assert_int_equal(fail_connection_of_iscsid(1, false), 0); /* a login has failed */
-	assert_int_equal(adopt(1, ++nexus, fixture.nexuses[2].key), 0);
-	assert_int_equal(fail_connection_of_iscsid(1, true), 0); /* the write is on another path */
+static void iscsid_is_paused_only_for_a_lost_key_and_a_short_timeout(void **state)
+{
+	load_port_map(1, PLANE_NO_PATH_QUEUE, 5, 0);
+	assert_false(is_paused_by_failure_of(0));
+	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	fixture.port_status.hold_s = 10;
+	assert_false(is_paused_by_failure_of(0));
+	fixture.port_status.hold_s = 9;
+	assert_true(is_paused_by_failure_of(0));
+}
+
+static void pause_ends_if_a_map_that_does_not_queue_loses_its_last_path(void **state)
+{
+	add_second_port();
+	load_map_that_loses_its_key(2, PLANE_NO_PATH_FAIL, 0);
+	assert_true(is_paused_by_failure_of(0));
+	assert_false(is_paused_by_failure_of(3));
+}
+
+static void pause_needs_every_map_without_a_path_to_queue_for_longer(void **state)
+{
+	load_map_that_loses_its_key(1, PLANE_NO_PATH_TIMEOUT, 10000);
+	assert_false(is_paused_by_failure_of(0));
+	load_map_that_loses_its_key(1, PLANE_NO_PATH_TIMEOUT, 10001);
+	assert_true(is_paused_by_failure_of(0));
+	load_port_map(2, PLANE_NO_PATH_FAIL, 5, 0);
+	assert_false(is_paused_by_failure_of(1));
+}
+
+static void pause_ends_if_a_session_with_plain_disks_would_time_out(void **state)
+{
+	add_second_port();
+	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	assert_true(is_paused_by_failure_of(0));
+	assert_false(is_paused_by_failure_of(3));
+}
+
+static void session_with_a_plain_disk_in_use_does_not_pause_iscsid(void **state)
+{
 	fixture.disks[2].held = true;
-	fixture_run(&fixture, 6000);
-	assert_int_equal(adopt(1, ++nexus, fixture.nexuses[2].key), 0);
-	assert_int_equal(fail_connection_of_iscsid(1, false), 0); /* the session has a plain disk */
+	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	assert_false(is_paused_by_failure_of(0));
 }
 
 static void logins_go_through_the_kernel(void **state)
@@ -2232,6 +2277,7 @@ static void session_without_a_map_has_few_retries_unless_it_awaits_one(void **st
 #define TEST_EMPTY(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_WITH_MAP(name) cmocka_unit_test_setup_teardown(name, set_up_map, tear_down)
 #define TEST_PORT(function) cmocka_unit_test_setup_teardown(function, set_up_port, tear_down)
+#define TEST_ISCSID(function) cmocka_unit_test_setup_teardown(function, set_up_iscsid, tear_down)
 #define TEST_ADOPTION(name) cmocka_unit_test_setup_teardown(name, set_up_found, tear_down)
 
 int main(void)
@@ -2337,9 +2383,13 @@ int main(void)
 		TEST_PORT(map_that_does_not_queue_keeps_a_blocked_path),
 		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
-		TEST_PORT(session_that_loses_its_key_returns_its_io_before_the_next_login),
-		TEST_PORT(blocked_disk_of_that_session_counts_as_a_connection_error),
-		TEST_PORT(any_map_of_that_session_delays_a_write_of_the_failed_connection),
+		TEST_ISCSID(iscsid_is_paused_until_the_kernel_has_returned_the_io),
+		TEST_ISCSID(iscsid_is_paused_for_at_most_10_s),
+		TEST_ISCSID(iscsid_is_paused_only_for_a_lost_key_and_a_short_timeout),
+		TEST_ISCSID(pause_ends_if_a_map_that_does_not_queue_loses_its_last_path),
+		TEST_ISCSID(pause_needs_every_map_without_a_path_to_queue_for_longer),
+		TEST_ISCSID(pause_ends_if_a_session_with_plain_disks_would_time_out),
+		TEST_ISCSID(session_with_a_plain_disk_in_use_does_not_pause_iscsid),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
 		TEST_EMPTY(own_disk_outside_map_is_not_treated_as_foreign),

@@ -383,14 +383,12 @@ static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 	last_failed_path = path_id;
 }
 
-static uint32_t idle_session; /* last session that path_checked() reported as idle */
+static uint32_t idle_session; /* last session reported by path_idle() */
 
-static void on_path_checked(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun,
-			    bool idle)
+static void on_path_idle(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun)
 {
 	assert_int_equal(nexus, 7);
-	if (idle)
-		idle_session = session_id;
+	idle_session = session_id;
 }
 
 static void on_open_count_changed(void *owner, uint32_t map_id, uint32_t open_count)
@@ -475,7 +473,7 @@ static bool session_is_idle(void *owner, uint32_t session_id)
 static const struct dm_maps_events events = {
 	.session_is_idle = session_is_idle,
 	.path_failed = on_path_failed,
-	.path_checked = on_path_checked,
+	.path_idle = on_path_idle,
 	.loaded = on_loaded,
 	.load_failed = on_fault,
 	.remove_failed = on_fault,

@@ -13,7 +13,6 @@
 
 #include "base/array.h"
 #include "manager-fixture-checks.h"
-#include "util/timer.h"
 
 #define LUN(number) (1U << (number))
 
@@ -486,28 +485,6 @@ static void a_login_by_iscsid_makes_its_paths_wait_for_a_probe(void **state)
 	fixture_run(fixture, has_two_sessions_up);
 }
 
-static bool has_no_usable_path(struct fixture *fixture)
-{
-	return fixture_map(fixture, NULL)->path_count == 0;
-}
-
-static void returned_writes_disable_all_paths_for_the_longest_delay(void **state)
-{
-	struct fixture *fixture = fixture_new_kernel(two_iscsid_sessions);
-	uint64_t start_ms;
-
-	*state = fixture;
-	fixture_run(fixture, has_two_sessions_up);
-	fixture_run(fixture, has_a_map_of_two);
-	start_ms = loop_now_ms(fixture->event);
-	fixture->events->map_writes_return(fixture->manager, fixture_map(fixture, NULL)->id, 5);
-	fixture->events->map_writes_return(fixture->manager, fixture_map(fixture, NULL)->id, 2);
-	fixture_run(fixture, has_no_usable_path);
-	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_QUEUE);
-	fixture_run(fixture, has_a_map_of_two);
-	assert_in_range(loop_now_ms(fixture->event) - start_ms, 5000, 5100);
-}
-
 static bool is_degraded(struct fixture *fixture)
 {
 	return strcmp(fixture_map_field(fixture, "state"), "degraded") == 0;
@@ -711,7 +688,6 @@ int main(void)
 		PORT_ROW(weights_follow_the_port_over_a_restart),
 		HARDWARE_ROW(hardware_sessions_are_shown_with_their_names),
 		OWN_ROW(a_login_by_iscsid_makes_its_paths_wait_for_a_probe),
-		OWN_ROW(returned_writes_disable_all_paths_for_the_longest_delay),
 		OWN_ROW(map_lacks_the_path_of_an_iscsid_session_that_is_down_at_the_start),
 		OWN_ROW(map_is_ok_again_if_that_session_logs_out),
 		OWN_ROW(map_is_ok_again_if_that_session_returns_with_another_lun),
