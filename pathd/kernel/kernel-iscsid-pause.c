@@ -7,10 +7,11 @@
  * recovery_tmo has expired and the writes are back in their maps. A shorter recovery_tmo is no
  * alternative: it races with the login, and a slow write could overwrite a newer one.
  *
- * The pause delays every reconnect by iscsid, so pathd stops it if that delay would fail I/O.
+ * The pause delays every reconnect by iscsid, so its deadline is before other I/O would fail.
  */
 #include "kernel.h"
 
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -21,100 +22,124 @@
 #include "util/log.h"
 #include "util/timer.h"
 
+/* Our limits. */
 #define CHECK_MS 100
-#define LINGER_MS 200 /* our limit: a disk is offline before the kernel has emptied its queue */
-#define PAUSE_MAX_MS (PLANE_ISCSID_PAUSE_MAX_S * 1000ULL)
+#define LINGER_MS 200      /* a disk is offline before the kernel has emptied its queue */
+#define RECONNECT_MS 5000  /* after a pause: for iscsid's own wait, the login and the probe */
+#define PAUSE_MAX_MS 30000 /* if sessions fail in turn; half of a cluster disk's no-path timeout */
+#define UNLIMITED_MS UINT64_MAX
 
-/** What a pause does to the I/O that the kernel holds. A later value takes precedence. */
-enum pause_effect {
-	PAUSE_HAS_NO_EFFECT,
-	PAUSE_SAVES_WRITES,
-	PAUSE_FAILS_IO,
+/** The I/O that the kernel holds for failed sessions. */
+struct held_io {
+	bool needs_pause;
+	uint64_t timeout_ms; /* the shortest outage that fails I/O which does not need the pause */
 };
 
-static bool queues_during_pause(const struct plane_map_spec *spec)
-{
-	return spec->no_path == PLANE_NO_PATH_QUEUE ||
-	       (spec->no_path == PLANE_NO_PATH_TIMEOUT && spec->no_path_timeout_ms > PAUSE_MAX_MS);
-}
-
-static bool has_running_path(const struct plane *plane, const struct dm_map *map)
+/* A path that has just returned counts too, because its probe is shorter than the pause. */
+static bool has_running_disk(const struct plane *plane, const struct dm_map *map)
 {
 	struct disk disk;
 
 	for (size_t i = 0; i < map->path_count; i++)
-		if (map->paths[i].usable &&
+		if (map->paths[i].listed &&
 		    disks_by_device(plane->disks, map->paths[i].device, &disk) &&
 		    disk.state == DISK_RUNNING)
 			return true;
 	return false;
 }
 
-static enum pause_effect effect_on_lun(const struct plane *plane,
-				       const struct kernel_session *session, uint64_t lun)
+static uint64_t map_timeout_ms(const struct plane *plane, const struct dm_map *map,
+			       uint64_t hold_ms)
+{
+	if (map->spec.no_path == PLANE_NO_PATH_QUEUE || has_running_disk(plane, map))
+		return UNLIMITED_MS;
+	return map->spec.no_path == PLANE_NO_PATH_TIMEOUT ? map->spec.no_path_timeout_ms : hold_ms;
+}
+
+static void add_blocked_lun(const struct plane *plane, const struct kernel_session *session,
+			    uint64_t lun, uint32_t hold_s, struct held_io *held)
 {
 	const struct kernel_path *path = dm_path_of_lun(plane->kernel_maps, session->session_id,
 							lun, NULL);
 	const bool may_have_plain_io = !session->mapped || session->plain.disk[0];
+	const uint64_t hold_ms = hold_s * 1000ULL;
 
 	if (may_have_plain_io)
-		return PAUSE_FAILS_IO;
+		held->timeout_ms = MIN_OF(held->timeout_ms, hold_ms);
 	if (!path)
-		return PAUSE_HAS_NO_EFFECT;
-	if (!queues_during_pause(&path->map->spec) && !has_running_path(plane, path->map))
-		return PAUSE_FAILS_IO;
-	return path->path.loses_key ? PAUSE_SAVES_WRITES : PAUSE_HAS_NO_EFFECT;
+		return;
+	if (path->path.loses_key && hold_s <= PLANE_PAUSE_FAST_IO_FAIL_MAX_S)
+		held->needs_pause = true;
+	else
+		held->timeout_ms = MIN_OF(held->timeout_ms,
+					  map_timeout_ms(plane, path->map, hold_ms));
 }
 
-static bool times_out_during_pause(const struct plane *plane, const struct kernel_session *session)
+static bool is_blocked(const struct disk *disk)
 {
-	struct disk_port_status status;
-
-	return disks_port_status(plane->disks, &session->port, &status) && status.has_sid &&
-	       status.failed && status.hold_s < PLANE_ISCSID_PAUSE_MAX_S;
+	return disk->state == DISK_BLOCKED && disk->device != 0;
 }
 
-static enum pause_effect effect_on_session(const struct plane *plane,
-					   const struct kernel_session *session)
+static bool has_blocked_disk(const struct plane *plane, const struct kernel_session *session)
 {
-	enum pause_effect effect = PAUSE_HAS_NO_EFFECT;
 	const struct disk *disk;
 
 	disks_for_each(disk, plane->disks, &session->port)
-		if (disk->state == DISK_BLOCKED && disk->device != 0)
-			effect = MAX_OF(effect, effect_on_lun(plane, session, disk->lun));
-	if (effect != PAUSE_HAS_NO_EFFECT && times_out_during_pause(plane, session))
-		return effect;
-	return PAUSE_HAS_NO_EFFECT;
+		if (is_blocked(disk))
+			return true;
+	return false;
 }
 
-static bool needs_pause(const struct plane *plane)
+static struct held_io find_held_io(const struct plane *plane)
 {
-	enum pause_effect effect = PAUSE_HAS_NO_EFFECT;
+	struct held_io held = { .timeout_ms = UNLIMITED_MS };
 	const struct kernel_session *session;
+	const struct disk *disk;
 
-	list_for_each(session, &plane->session_list, node)
-		if (session->has_remote_port)
-			effect = MAX_OF(effect, effect_on_session(plane, session));
-	return effect == PAUSE_SAVES_WRITES;
+	list_for_each(session, &plane->session_list, node) {
+		struct disk_port_status status = { 0 };
+
+		if (session->has_remote_port && has_blocked_disk(plane, session))
+			disks_port_status(plane->disks, &session->port, &status);
+		if (!status.has_sid || !status.failed)
+			continue;
+		disks_for_each(disk, plane->disks, &session->port)
+			if (is_blocked(disk))
+				add_blocked_lun(plane, session, disk->lun, status.hold_s, &held);
+	}
+	return held;
 }
 
-static void begin_pause(struct kernel_iscsid_pause *pause, uint64_t now_ms)
+static uint64_t longest_pause_ms(const struct held_io *held)
+{
+	if (held->timeout_ms <= RECONNECT_MS)
+		return 0;
+	return MIN_OF(held->timeout_ms - RECONNECT_MS, (uint64_t)PAUSE_MAX_MS);
+}
+
+static void log_failure(const char *reason)
+{
+	log_line(LOG_LEVEL_WARNING,
+		 "cannot delay the reconnect by iscsid: %s; writes in flight may fail with a "
+		 "reservation conflict; to prevent that, run `pathctl import`",
+		 reason);
+}
+
+static bool start_pause(struct kernel_iscsid_pause *pause)
 {
 	const int fd = conflict_pause_iscsid();
 
 	if (fd < 0) {
-		log_line(LOG_LEVEL_NOTICE,
-			 "cannot delay the reconnect by iscsid: %s; writes in flight to disks with "
-			 "a reservation key may fail",
-			 strerror(-fd));
-		return;
+		if (fd != -ESRCH) /* the status reports that iscsid is not running */
+			log_failure(strerror(-fd));
+		return false;
 	}
 	pause->fd = fd;
-	pause->started_ms = now_ms;
+	pause->deadline_ms = UNLIMITED_MS;
 	log_line(LOG_LEVEL_INFO,
 		 "pausing iscsid until the kernel has returned the I/O of a failed session, "
 		 "because its target drops the reservation key at each login");
+	return true;
 }
 
 int kernel_iscsid_pause_on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -122,18 +147,20 @@ int kernel_iscsid_pause_on_timer(sd_event_source *source, uint64_t usec, void *o
 	struct plane *plane = owner;
 	struct kernel_iscsid_pause *pause = &plane->iscsid_pause;
 	const uint64_t now_ms = loop_now_ms(sd_event_source_get_event(source));
+	const struct held_io held = find_held_io(plane);
 
-	if (needs_pause(plane)) {
-		pause->needed_ms = now_ms;
-		if (pause->fd < 0)
-			begin_pause(pause, now_ms);
-	}
-	if (pause->fd < 0)
+	if (pause->fd < 0 && (!held.needs_pause || !start_pause(pause)))
 		return 0;
-	if (now_ms < MIN_OF(pause->needed_ms + LINGER_MS, pause->started_ms + PAUSE_MAX_MS))
+	if (held.needs_pause)
+		pause->needed_ms = now_ms;
+	pause->deadline_ms = MIN_OF(pause->deadline_ms, now_ms + longest_pause_ms(&held));
+	if (now_ms < MIN_OF(pause->needed_ms + LINGER_MS, pause->deadline_ms)) {
 		timer_set(source, now_ms + CHECK_MS);
-	else
-		close(take_fd(&pause->fd));
+		return 0;
+	}
+	close(take_fd(&pause->fd));
+	if (held.needs_pause)
+		log_failure("other disks cannot wait any longer for their sessions");
 	return 0;
 }
 

@@ -136,7 +136,7 @@ static bool has_long_timeout(const struct path *path)
 	const struct manager *manager = path->map->manager;
 	struct plane_session_stats stats;
 
-	return path->map->config->plane.fast_io_fail_s >= PLANE_ISCSID_PAUSE_MAX_S ||
+	return path->map->config->plane.fast_io_fail_s > PLANE_PAUSE_FAST_IO_FAIL_MAX_S ||
 	       (manager->setup.plane_ops->session_stats(manager->plane, path->nexus->id, &stats) &&
 		stats.plain_disk[0]);
 }

@@ -1858,25 +1858,33 @@ static int set_up_iscsid(void **state)
 	return 0;
 }
 
-/* Adopt another port as session 2, with LUN 5 as disk 4. */
+/* Adopt another port as session 2, with LUN 6 as disk 4. */
 static void add_second_port(void)
 {
 	fixture.target.port.host = 102;
-	fixture_disk(&fixture, 3, 2, 5, SECTORS);
+	fixture_disk(&fixture, 3, 2, 6, SECTORS);
 	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
 	assert_int_equal(adopt(2, 2, fixture.nexuses[3].key), 0);
 }
 
-static void load_map_that_loses_its_key(size_t path_count, enum plane_no_path no_path,
-					uint32_t timeout_ms)
+static void load_map_that_loses_its_key(enum plane_no_path no_path)
 {
-	struct plane_map_config config = fixture_map(1, paths, path_count, 5);
+	struct plane_map_config config = fixture_map(1, paths, 1, 5);
 
 	paths[0].loses_key = true;
 	config.spec.no_path = no_path;
-	config.spec.no_path_timeout_ms = timeout_ms;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture.maps_events->loaded(fixture.owner, 1);
+}
+
+static void load_map_without_a_key(size_t path_count, enum plane_no_path no_path)
+{
+	struct plane_map_config config = fixture_map(2, paths, path_count, 6);
+
+	config.spec.no_path = no_path;
+	config.spec.no_path_timeout_ms = 20000;
+	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
+	fixture.maps_events->loaded(fixture.owner, 2);
 }
 
 static bool is_paused_after(uint32_t ms)
@@ -1895,7 +1903,7 @@ static bool is_paused_by_failure_of(size_t disk)
 
 static void iscsid_is_paused_until_the_kernel_has_returned_the_io(void **state)
 {
-	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
 	assert_port_timeouts(5, PLANE_DEV_LOSS_MAX_S);
 	for (int outage = 0; outage < 3; outage++) {
 		assert_true(is_paused_by_failure_of(0));
@@ -1907,11 +1915,11 @@ static void iscsid_is_paused_until_the_kernel_has_returned_the_io(void **state)
 	}
 }
 
-static void iscsid_is_paused_for_at_most_10_s(void **state)
+static void iscsid_is_paused_for_at_most_30_s(void **state)
 {
-	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
 	assert_true(is_paused_by_failure_of(0));
-	assert_true(is_paused_after(9600));
+	assert_true(is_paused_after(29600));
 	assert_false(is_paused_after(200));
 	assert_false(is_paused_after(1000));
 }
@@ -1920,35 +1928,44 @@ static void iscsid_is_paused_only_for_a_lost_key_and_a_short_timeout(void **stat
 {
 	load_port_map(1, PLANE_NO_PATH_QUEUE, 5, 0);
 	assert_false(is_paused_by_failure_of(0));
-	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
-	fixture.port_status.hold_s = 10;
+	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
+	fixture.port_status.hold_s = 11;
 	assert_false(is_paused_by_failure_of(0));
-	fixture.port_status.hold_s = 9;
+	fixture.port_status.hold_s = 10;
 	assert_true(is_paused_by_failure_of(0));
 }
 
-static void pause_ends_if_a_map_that_does_not_queue_loses_its_last_path(void **state)
+static void map_that_loses_its_key_gets_the_pause_even_if_it_does_not_queue(void **state)
+{
+	load_map_that_loses_its_key(PLANE_NO_PATH_FAIL);
+	assert_true(is_paused_by_failure_of(0));
+}
+
+static void pause_ends_if_another_map_that_does_not_queue_loses_its_last_path(void **state)
 {
 	add_second_port();
-	load_map_that_loses_its_key(2, PLANE_NO_PATH_FAIL, 0);
+	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
+	load_map_without_a_key(2, PLANE_NO_PATH_FAIL);
 	assert_true(is_paused_by_failure_of(0));
+	assert_true(is_paused_by_failure_of(1));
 	assert_false(is_paused_by_failure_of(3));
 }
 
-static void pause_needs_every_map_without_a_path_to_queue_for_longer(void **state)
+static void pause_ends_5_s_before_the_no_path_timeout_of_another_map(void **state)
 {
-	load_map_that_loses_its_key(1, PLANE_NO_PATH_TIMEOUT, 10000);
-	assert_false(is_paused_by_failure_of(0));
-	load_map_that_loses_its_key(1, PLANE_NO_PATH_TIMEOUT, 10001);
+	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
+	load_map_without_a_key(1, PLANE_NO_PATH_TIMEOUT);
 	assert_true(is_paused_by_failure_of(0));
-	load_port_map(2, PLANE_NO_PATH_FAIL, 5, 0);
-	assert_false(is_paused_by_failure_of(1));
+	assert_true(is_paused_by_failure_of(1));
+	fixture.disks[1].disk.state = DISK_OFFLINE;
+	assert_true(is_paused_after(14600));
+	assert_false(is_paused_after(200));
 }
 
 static void pause_ends_if_a_session_with_plain_disks_would_time_out(void **state)
 {
 	add_second_port();
-	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
 	assert_true(is_paused_by_failure_of(0));
 	assert_false(is_paused_by_failure_of(3));
 }
@@ -1956,7 +1973,7 @@ static void pause_ends_if_a_session_with_plain_disks_would_time_out(void **state
 static void session_with_a_plain_disk_in_use_does_not_pause_iscsid(void **state)
 {
 	fixture.disks[2].held = true;
-	load_map_that_loses_its_key(1, PLANE_NO_PATH_QUEUE, 0);
+	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
 	assert_false(is_paused_by_failure_of(0));
 }
 
@@ -2384,10 +2401,11 @@ int main(void)
 		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
 		TEST_ISCSID(iscsid_is_paused_until_the_kernel_has_returned_the_io),
-		TEST_ISCSID(iscsid_is_paused_for_at_most_10_s),
+		TEST_ISCSID(iscsid_is_paused_for_at_most_30_s),
 		TEST_ISCSID(iscsid_is_paused_only_for_a_lost_key_and_a_short_timeout),
-		TEST_ISCSID(pause_ends_if_a_map_that_does_not_queue_loses_its_last_path),
-		TEST_ISCSID(pause_needs_every_map_without_a_path_to_queue_for_longer),
+		TEST_ISCSID(map_that_loses_its_key_gets_the_pause_even_if_it_does_not_queue),
+		TEST_ISCSID(pause_ends_if_another_map_that_does_not_queue_loses_its_last_path),
+		TEST_ISCSID(pause_ends_5_s_before_the_no_path_timeout_of_another_map),
 		TEST_ISCSID(pause_ends_if_a_session_with_plain_disks_would_time_out),
 		TEST_ISCSID(session_with_a_plain_disk_in_use_does_not_pause_iscsid),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
