@@ -146,7 +146,7 @@ if [ "${1:-}" = writes ]; then
 	wait "$pathd_pid" 2>/dev/null
 	check "iscsid logs in after a crash of pathd" wait_until 10 is_logged_in
 
-	start_a "[map]" "fast-io-fail-tmo = 10"
+	start_a "[map]" "fast-io-fail-tmo = 11"
 	check "the status warns of a timeout that is too long for a pause" wait_until 10 has_problem reconnect-fails-writes
 	end_pathd
 	start_a "[claim]" "exclude = */PLAIN"
