@@ -292,7 +292,7 @@ fi
 %{_datadir}/cockpit/pathd/varlink.js
 
 %changelog
-* Sun Jan 03 2027 pathd maintainers <maintainers@pathd.invalid> - 0.4.0-1
+* Mon Jan 04 2027 pathd maintainers <maintainers@pathd.invalid> - 0.4.0-1
 - See CHANGELOG.md
 
 * Fri Jan 01 2027 pathd maintainers <maintainers@pathd.invalid> - 0.3.0-1
