@@ -234,8 +234,9 @@ static void observe_outage(struct finding *finding, const struct finding *earlie
 	/* After a restart, only the note has that time until the first login has failed. */
 	finding->since_us = finding->nexus->presence.lost_us ?: notes_lost_us(finding->nexus);
 	if (!session) {
-		fault_set(&finding->fault, -ENOTCONN,
-			  "the kernel reports that the port has failed");
+		fault_set(&finding->fault, -ENOTCONN, "the kernel reports that %s",
+			  nexus_hardware_session(finding->nexus) ? "the session has no connection"
+								 : "the port has failed");
 		diagnosis->symptom = SYMPTOM_NO_RESPONSE;
 		return;
 	}

@@ -515,6 +515,8 @@ static void map_lacks_the_path_of_an_iscsid_session_that_is_down_at_the_start(vo
 	assert_int_equal(problem_count(fixture), 1);
 	assert_string_equal(problem_field(fixture, 0, "object"), "192.0.2.11:3260");
 	assert_string_equal(problem_field(fixture, 0, "maps/0"), "mpath0");
+	assert_non_null(
+		strstr(problem_field(fixture, 0, "reason"), "the session has no connection"));
 	fixture->sessions[2].deaf = fixture->sessions[2].port_failed = false;
 	fixture_run(fixture, has_two_sessions_up);
 	fixture_run(fixture, is_ok);
