@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a node whose sessions iscsid reconnects without pathd. On tgt, a new login has no key, so the path must wait
 # for its registration, and a fenced node must not get one. A write in flight must neither fail nor overwrite
-# a newer one. The argument "writes" adds early logins, reconnects of both sessions, restarts of both daemons and a
-# plain disk.
+# a newer one. The argument "writes" adds early logins, reconnects of both sessions, restarts of both daemons, a
+# plain disk and an ordinary map.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid mkfs.ext4 python3
@@ -22,6 +22,16 @@ reconnect() { # K: returns when pathd has seen the new login
 	local before
 	before=$(nexus_of "$1")
 	disconnect "$1" && fault refuse off "$1" && wait_until 10 has_new_nexus "$1" "$before"
+}
+reconnect_both() {
+	local k
+	for k in 1 2; do
+		fault refuse on $k
+		sg_turs "/dev/$(cluster_disk $k)" >/dev/null 2>&1 &
+	done
+	wait_until 10 eval '[[ $(session_states) != *LOGGED_IN* ]]' || return
+	for k in 1 2; do fault refuse off $k; done
+	wait_until 10 is_logged_in
 }
 # iscsid counts whole seconds. If a connection fails just before the end of one, and other work wakes iscsid, its
 # wait of 2 s ends after little more than 1 s.
@@ -97,7 +107,7 @@ is_iscsid_paused() { [ "$(grep -c @ISCSIADM_ABSTRACT_NAMESPACE /proc/net/unix)" 
 mount_plain_disks() {
 	local disk
 	load_modules ext4
-	mkfs.ext4 -qF /tmp/two.img 16M && tgt_lun 1 2 /tmp/two.img two &&
+	mkfs.ext4 -qF /tmp/two.img 16M && tgt_lun 1 2 /tmp/two.img 222 &&
 		tgt --op update --mode logicalunit --tid 1 --lun 2 --params product_id=PLAIN &&
 		iscsiadm -m session --rescan && settle || return
 	for disk in /sys/class/scsi_disk/*:2/device/block/*; do
@@ -162,6 +172,17 @@ if [ "${1:-}" = writes ]; then
 	expected_failure "iscsid is not paused for the long timeout of a session with a plain disk" \
 		check "a write succeeds if its session has a plain disk" wait "$writer"
 	umount "$work"/plain-*
+
+	end_pathd
+	start_a '[device "*/PLAIN"]' "reservation = no" "no-path = fail"
+	check "the unmounted LUN gets an ordinary map" wait_until 30 eval '[ "$(ctl map list --json | jq ".maps | length")" = 2 ]'
+	check "the sessions get the short timeout again" wait_until 30 timeouts_are 5
+	wait_until 30 is_recovered
+	check "the target runs a slow write" begin_slow_write ordinary
+	check "iscsid reconnects both sessions" reconnect_both
+	expected_failure "iscsid is not paused while an ordinary map with no-path = fail has no path" \
+		check "a write succeeds if an ordinary map cannot wait" wait "$writer"
+	check "pathd logs why" grep -q "cannot delay the reconnect by iscsid: other disks" "$work/pathd.log"
 fi
 check "both paths have their keys" wait_until 10 is_recovered
 
