@@ -41,7 +41,7 @@ struct history {
 	struct manager_subscription *subscription;
 	sd_event_source *timer;
 	uint64_t sampled_ms;
-	uint64_t event_ms; /* of the last event */
+	uint64_t event_ms;   /* of the last event */
 	struct list queries; /* only the first one is in the worker pool */
 };
 
