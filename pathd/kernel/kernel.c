@@ -130,8 +130,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	    dm_maps_open(config, config->coexist_with_multipathd ? "pathd-" : "mpath-",
 			 &kernel_maps_events, plane, &plane->kernel_maps, fault) < 0 ||
 	    open_sessions(plane, *config, fault) < 0 ||
-	    disks_open(config->event, config->run_dir, config->all_transports, &kernel_disks_events,
-		       plane, &plane->disks, fault) < 0)
+	    disks_open(config, &kernel_disks_events, plane, &plane->disks, fault) < 0)
 		return fault->code;
 	if (disks_test_reads_limited(plane->disks, &read_limit))
 		log_line(LOG_LEVEL_WARNING, "%s", read_limit.text);

@@ -236,9 +236,8 @@ void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t sessi
 
 /* ---- disks ---- */
 
-int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
-	       const struct disks_events *events, void *owner, struct disks **out,
-	       struct fault *fault)
+int disks_open(const struct plane_config *config, const struct disks_events *events, void *owner,
+	       struct disks **out, struct fault *fault)
 {
 	the_fixture->disks_events = events;
 	*out = (struct disks *)the_fixture;
@@ -435,6 +434,11 @@ void disks_delete(struct disks *disks, const struct disk_port *port, uint64_t lu
 {
 	lun_of(port, lun)->deleted = true;
 	lun_of(port, lun)->commands = 0;
+}
+
+void disks_delete_until_login(struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+	disks_delete(disks, port, lun);
 }
 
 bool disks_are_deleting(const struct disks *disks, const struct disk_port *port)
