@@ -795,6 +795,11 @@ struct plane_host_ops {
 	bool (*map_ready)(struct plane *plane, uint32_t map_id);
 	/** Whether the kernel uses the table that was last published, or has no such map. */
 	bool (*map_is_current)(struct plane *plane, uint32_t map_id);
+	/**
+	 * Whether the map queues I/O without a path. With PLANE_NO_PATH_FAIL, it does so while the
+	 * data plane delays a reconnect. map_no_path_changed() reports when that changes.
+	 */
+	bool (*map_queues)(struct plane *plane, uint32_t map_id);
 	/** Whether the map can be opened by name, even if it lacks a path. */
 	bool (*map_has_node)(struct plane *plane, uint32_t map_id);
 	/** Get the size that the kernel's device has now; 0 if there is none. */

@@ -46,6 +46,16 @@ static bool has_device(const struct map *map)
 	return map->published && (!map->manager->setup.plane_ops->host || *map_device(map, name));
 }
 
+static bool fails_without_path(const struct map *map)
+{
+	const struct plane_host_ops *host = map->manager->setup.plane_ops->host;
+
+	if (map->status.no_path_expired || map->published->spec.blocked)
+		return true;
+	return map->published->spec.no_path == PLANE_NO_PATH_FAIL &&
+	       !(host && host->map_queues(map->manager->plane, map->id));
+}
+
 static enum manager_map_state compute_state(const struct map *map, size_t usable)
 {
 	/* A map without a device has no I/O to fail. */
@@ -59,10 +69,7 @@ static enum manager_map_state compute_state(const struct map *map, size_t usable
 	    map->published->spec.no_path == PLANE_NO_PATH_QUEUE && !map->published->spec.blocked)
 		return MANAGER_MAP_QUEUEING;
 	if (usable == 0)
-		return map->status.no_path_expired || map->published->spec.blocked ||
-				       map->published->spec.no_path == PLANE_NO_PATH_FAIL
-			       ? MANAGER_MAP_FAILING
-			       : MANAGER_MAP_QUEUEING;
+		return fails_without_path(map) ? MANAGER_MAP_FAILING : MANAGER_MAP_QUEUEING;
 	return all_paths_healthy(map) && map->status.absent_count == 0 ? MANAGER_MAP_OK
 								       : MANAGER_MAP_DEGRADED;
 }

@@ -157,6 +157,8 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 
 	if (dm_map_is_locked(map) || map->callbacks.outside == PLANE_OUTSIDE_REMOVED)
 		return false;
+	if (dm_map_is_held(map, dm_maps_now_ms(map->maps))) /* a load activates all paths */
+		return false;
 	/* Do not create a map that programs could open before it has a usable path. */
 	if (!kernel->device.exists)
 		return dm_map_has_path(map);

@@ -1180,6 +1180,80 @@ static void queueing_stops_exactly_at_no_path_timeout(void **state)
 	assert_false(is_queueing());
 }
 
+static void extend_wait(uint32_t ms)
+{
+	dm_map_extend_wait(dm_map_by_id(maps, 1), dm_maps_now_ms(maps) + ms);
+}
+
+static void expect_queueing_only_during_extension(enum plane_no_path action)
+{
+	no_path = action;
+	publish("A");
+	expect("create a; ", "A");
+	extend_wait(1000);
+	publish("F");
+	run(500);
+	extend_wait(1000);
+	run(999);
+	assert_true(is_queueing());
+	run(2);
+	assert_false(is_queueing());
+}
+
+static void extension_delays_the_no_path_timeout(void **state)
+{
+	expect_queueing_only_during_extension(PLANE_NO_PATH_TIMEOUT);
+}
+
+static void extension_delays_no_path_fail(void **state)
+{
+	expect_queueing_only_during_extension(PLANE_NO_PATH_FAIL);
+}
+
+static void outage_gets_no_extension_after_30_s(void **state)
+{
+	no_path = PLANE_NO_PATH_FAIL;
+	publish("A");
+	expect("create a; ", "A");
+	publish("F");
+	run(30000);
+	extend_wait(1000);
+	run(500);
+	extend_wait(1000);
+	assert_true(is_queueing());
+	run(501);
+	assert_false(is_queueing());
+}
+
+static void extension_does_not_apply_to_a_blocked_map(void **state)
+{
+	no_path = PLANE_NO_PATH_FAIL;
+	publish("A");
+	expect("create a; ", "A");
+	dm_map_by_id(maps, 1)->spec.blocked = true;
+	extend_wait(1000);
+	run(1);
+	assert_false(is_queueing());
+}
+
+static void held_map_has_no_active_path_and_loads_no_table(void **state)
+{
+	struct dm_map *map;
+	uint64_t until_ms;
+
+	publish("AA");
+	expect("create ab; ", "AB");
+	map = dm_map_by_id(maps, 1);
+	until_ms = dm_maps_now_ms(maps) + 3 * QUIET_MS;
+	assert_false(dm_map_hold(map, until_ms));
+	expect("", "ab");
+	assert_true(dm_map_hold(map, until_ms));
+	publish("-AA");
+	expect("", "ab");
+	run(QUIET_MS);
+	expect("load bc; ", "BC");
+}
+
 /* The only path fails for 20 ms, works for 10 ms, and fails again. */
 static void expect_timeout_after_second_failure(uint32_t inflight, uint64_t *completes, uint32_t ms)
 {
@@ -1635,6 +1709,38 @@ static void adopted_table_gets_the_new_selector_in_one_load(void **state)
 }
 
 /* Each row restarts the daemon in an outage with a timeout of 100 s. */
+static struct run_state *open_notes(void)
+{
+	char directory[] = "/tmp/test-maps-XXXXXX";
+	struct run_state *notes;
+	struct fault fault;
+
+	assert_int_equal(run_state_open(event, mkdtemp(directory), "", &notes, &fault), 0);
+	run_state_stop(notes); /* keeps them in memory only */
+	assert_int_equal(rmdir(directory), 0);
+	return notes;
+}
+
+static void restart_keeps_a_map_held(void **state)
+{
+	struct run_state *notes = open_notes();
+
+	no_path = PLANE_NO_PATH_TIMEOUT;
+	no_path_timeout_ms = 100000;
+	restart(notes);
+	publish("AA");
+	expect("create ab; ", "AB");
+	counters.reads++;
+	dm_map_hold(dm_map_by_id(maps, 1), dm_maps_now_ms(maps) + 2 * QUIET_MS + 1);
+	expect("", "ab");
+	restart(notes);
+	publish("AA");
+	expect("", "ab");
+	expect("", "AB");
+	restart(NULL);
+	run_state_close(notes);
+}
+
 static void restart_keeps_the_deadline_of_the_same_outage(void **state)
 {
 	static const struct {
@@ -1645,13 +1751,8 @@ static void restart_keeps_the_deadline_of_the_same_outage(void **state)
 		{ 40, 1, 100, 0, 100 }, /* the note is from an earlier outage */
 		{ 40, 0, 70, 0, 60 },   /* a shorter timeout does not advance the deadline */
 	};
-	char directory[] = "/tmp/test-maps-XXXXXX";
-	struct run_state *notes;
-	struct fault fault;
+	struct run_state *notes = open_notes();
 
-	assert_int_equal(run_state_open(event, mkdtemp(directory), "", &notes, &fault), 0);
-	run_state_stop(notes); /* keeps them in memory only */
-	assert_int_equal(rmdir(directory), 0);
 	no_path = PLANE_NO_PATH_TIMEOUT;
 	restart(notes);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -1727,6 +1828,11 @@ int main(void)
 		TEST(disk_that_can_never_be_opened_is_reported),
 		TEST(returning_lun_waits_for_removal_of_old_map),
 		TEST(queueing_stops_exactly_at_no_path_timeout),
+		TEST(extension_delays_the_no_path_timeout),
+		TEST(extension_delays_no_path_fail),
+		TEST(held_map_has_no_active_path_and_loads_no_table),
+		TEST(outage_gets_no_extension_after_30_s),
+		TEST(extension_does_not_apply_to_a_blocked_map),
 		TEST(returning_path_does_not_restart_timeout),
 		TEST(completed_request_restarts_timeout),
 		TEST(completed_write_restarts_timeout_of_writes),
@@ -1755,6 +1861,7 @@ int main(void)
 		TEST(adopted_read_only_map_is_loaded_once),
 		TEST(path_is_idle_only_by_a_new_count_and_without_other_users),
 		TEST(adopted_table_gets_the_new_selector_in_one_load),
+		TEST(restart_keeps_a_map_held),
 		TEST(restart_keeps_the_deadline_of_the_same_outage),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
