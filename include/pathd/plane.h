@@ -384,8 +384,6 @@ enum plane_outside_change {
 #define PLANE_DEV_LOSS_MAX_S 2147483647 /* multipath-tools' "infinity" */
 #define PLANE_SELECTOR_SIZE 48
 #define PLANE_FAST_IO_FAIL_OFF UINT32_MAX
-/* Our limit: the longest fast-io-fail-tmo for which the kernel data plane pauses iscsid. */
-#define PLANE_PAUSE_FAST_IO_FAIL_MAX_S 10
 
 /** The options of [map] and [device] in pathd.conf that reach the data plane unchanged. */
 struct plane_map_options {

@@ -74,10 +74,6 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 	[CONDITION_FENCE_UNRELIABLE] = ROW(FENCE_UNRELIABLE, WARNING,
 		.hint = "use power fencing or different target software; to accept the risk, set "
 			"`quirks = isolates-keys` in a device module"),
-	[CONDITION_RECONNECT_FAILS_WRITES] = ROW(RECONNECT_FAILS_WRITES, WARNING,
-		.hint = "let pathd log in to this target, which `pathctl import` does without "
-			"interrupting I/O; or use every LUN of this target through a map, with a "
-			"fast-io-fail-tmo of at most 10 s"),
 	[CONDITION_ALUA_REQUIRED] = ROW(ALUA_REQUIRED, WARNING,
 		.hint = "switch this host's type or failover mode on the array to ALUA; if the "
 			"array moves LUNs automatically, set alua-switch = no in pathd.conf"),

@@ -388,12 +388,6 @@ static const struct event_row rows[] = {
 	  "This target confuses the registrations of two hosts, so a fenced node can write again, "
 	  "and a path of a member can be refused. If the hosts share an initiator name, rename one. "
 	  "Otherwise use power fencing, or different target software." },
-	{ EVENT_RECONNECT_FAILS_WRITES, NULL, NULL, "reconnect-fails-writes",
-	  "c416187a3da84120ae98cfc81e1b8bb9",
-	  "A reconnect by iscsid can fail writes to map @PATHD_OBJECT@",
-	  "The target drops a registration at each login, and the kernel then resends the writes in "
-	  "flight. pathd cannot delay that login, because the session has a plain disk in use, or "
-	  "fast-io-fail-tmo is off or above 10 s. Let pathd log in to this target." },
 	{ EVENT_LOCAL_SHORTAGE, NULL, NULL, "local-shortage", "5f2e159d59f64489b483d80ebb3c01c7",
 	  "pathd is short of memory, file descriptors or threads",
 	  "The cause is on this host. Working paths stay in use, but path checks and recovery may "

@@ -10,7 +10,7 @@
 static void on_changed(void *owner, const struct disk *disk)
 {
 	struct plane *plane = owner;
-	const struct kernel_session *session = kernel_session_at(plane, &disk->port);
+	struct kernel_session *session = kernel_session_at(plane, &disk->port);
 
 	if (!session) {
 		kernel_on_foreign_disk(plane, disk);
@@ -22,7 +22,7 @@ static void on_changed(void *owner, const struct disk *disk)
 	if (disk->state == DISK_BLOCKED)
 		kernel_port_on_disk_blocked(plane, session, disk->lun);
 	if (disk->state == DISK_BLOCKED && session->has_remote_port)
-		kernel_iscsid_pause_check(plane);
+		kernel_iscsid_pause_check(plane, session);
 }
 
 static void on_removed(void *owner, const struct disk *disk)

@@ -4,10 +4,14 @@
  *
  * iscsid logs in again after 1 to 2 s, and the kernel then resends the writes that it still holds.
  * They get a reservation conflict, which dm-multipath does not retry. So pathd pauses iscsid until
- * recovery_tmo has expired and the writes are back in their maps. A shorter recovery_tmo is no
- * alternative: it races with the login, and a slow write could overwrite a newer one.
+ * the writes are back in their maps. A map must not resend them before fast-io-fail-tmo, because a
+ * slow write could overwrite a newer one.
  *
- * The pause delays every reconnect by iscsid, so its deadline is before other I/O would fail.
+ * Normally recovery_tmo returns the writes at that time. If it is longer, or if the pause cannot last
+ * that long, pathd deletes the disk instead.
+ *
+ * The pause delays every reconnect by iscsid, and must fail no other I/O. So maps wait for its end,
+ * and its deadline is before the I/O of a plain disk would fail.
  */
 #include "kernel.h"
 
@@ -26,54 +30,25 @@
 #define CHECK_MS 100
 #define LINGER_MS 200      /* a disk is offline before the kernel has emptied its queue */
 #define RECONNECT_MS 5000  /* after a pause: for iscsid's own wait, the login and the probe */
-#define PAUSE_MAX_MS 30000 /* if sessions fail in turn; half of a cluster disk's no-path timeout */
-#define UNLIMITED_MS UINT64_MAX
+#define DELETE_MS 2000     /* after the deadline: for the deletion of the disks */
+#define PAUSE_MAX_MS 15000 /* enough for sessions that fail in turn */
+#define EXTEND_STEP_MS 1000
 
-/** The I/O that the kernel holds for failed sessions. */
-struct held_io {
-	bool needs_pause;
-	uint64_t timeout_ms; /* the shortest outage that fails I/O which does not need the pause */
+/** A disk whose I/O the kernel holds, because its iSCSI session has failed. */
+struct blocked_disk {
+	const struct kernel_session *session;
+	const struct disk *disk;
+	const struct kernel_path *path; /* NULL if no map uses it */
+	uint64_t hold_ms;               /* the session's recovery_tmo */
 };
 
-/* A path that has just returned counts too, because its probe is shorter than the pause. */
-static bool has_running_disk(const struct plane *plane, const struct dm_map *map)
-{
-	struct disk disk;
-
-	for (size_t i = 0; i < map->path_count; i++)
-		if (map->paths[i].listed &&
-		    disks_by_device(plane->disks, map->paths[i].device, &disk) &&
-		    disk.state == DISK_RUNNING)
-			return true;
-	return false;
-}
-
-static uint64_t map_timeout_ms(const struct plane *plane, const struct dm_map *map,
-			       uint64_t hold_ms)
-{
-	if (map->spec.no_path == PLANE_NO_PATH_QUEUE || has_running_disk(plane, map))
-		return UNLIMITED_MS;
-	return map->spec.no_path == PLANE_NO_PATH_TIMEOUT ? map->spec.no_path_timeout_ms : hold_ms;
-}
-
-static void add_blocked_lun(const struct plane *plane, const struct kernel_session *session,
-			    uint64_t lun, uint32_t hold_s, struct held_io *held)
-{
-	const struct kernel_path *path = dm_path_of_lun(plane->kernel_maps, session->session_id,
-							lun, NULL);
-	const bool may_have_plain_io = !session->mapped || session->plain.disk[0];
-	const uint64_t hold_ms = hold_s * 1000ULL;
-
-	if (may_have_plain_io)
-		held->timeout_ms = MIN_OF(held->timeout_ms, hold_ms);
-	if (!path)
-		return;
-	if (path->path.loses_key && hold_s <= PLANE_PAUSE_FAST_IO_FAIL_MAX_S)
-		held->needs_pause = true;
-	else
-		held->timeout_ms = MIN_OF(held->timeout_ms,
-					  map_timeout_ms(plane, path->map, hold_ms));
-}
+/** One check of all blocked disks. */
+struct check {
+	struct plane *plane;
+	uint64_t now_ms;
+	bool needs_pause;
+	uint64_t deadline_ms;
+};
 
 static bool is_blocked(const struct disk *disk)
 {
@@ -90,32 +65,105 @@ static bool has_blocked_disk(const struct plane *plane, const struct kernel_sess
 	return false;
 }
 
-static struct held_io find_held_io(const struct plane *plane)
+static void visit_blocked_disks(struct check *check,
+				void (*visit)(struct check *check,
+					      const struct blocked_disk *blocked))
 {
-	struct held_io held = { .timeout_ms = UNLIMITED_MS };
-	const struct kernel_session *session;
-	const struct disk *disk;
+	const struct plane *plane = check->plane;
+	struct blocked_disk blocked;
 
-	list_for_each(session, &plane->session_list, node) {
+	list_for_each(blocked.session, &plane->session_list, node) {
+		const struct kernel_session *session = blocked.session;
 		struct disk_port_status status = { 0 };
 
 		if (session->has_remote_port && has_blocked_disk(plane, session))
 			disks_port_status(plane->disks, &session->port, &status);
 		if (!status.has_sid || !status.failed)
 			continue;
-		disks_for_each(disk, plane->disks, &session->port)
-			if (is_blocked(disk))
-				add_blocked_lun(plane, session, disk->lun, status.hold_s, &held);
+		blocked.hold_ms = status.hold_s * 1000ULL;
+		disks_for_each(blocked.disk, plane->disks, &session->port) {
+			blocked.path = dm_path_of_lun(plane->kernel_maps, session->session_id,
+						      blocked.disk->lun, NULL);
+			if (is_blocked(blocked.disk))
+				visit(check, &blocked);
+		}
 	}
-	return held;
 }
 
-static uint64_t longest_pause_ms(const struct held_io *held)
+static void assess_disk(struct check *check, const struct blocked_disk *blocked)
 {
-	if (held->timeout_ms <= RECONNECT_MS)
-		return 0;
-	return MIN_OF(held->timeout_ms - RECONNECT_MS, (uint64_t)PAUSE_MAX_MS);
+	const struct kernel_session *session = blocked->session;
+	const bool may_have_plain_io = !session->mapped || session->plain.disk[0];
+	const uint64_t fails_ms = MAX_OF(session->hold.since_ms + blocked->hold_ms,
+					 check->now_ms + RECONNECT_MS);
+
+	check->needs_pause |= blocked->path && blocked->path->path.loses_key;
+	if (may_have_plain_io)
+		check->deadline_ms = MIN_OF(check->deadline_ms, fails_ms - RECONNECT_MS);
 }
+
+/* ---- maps ---- */
+
+/* The time is rounded up, so that not every check updates the map. */
+static void await_reconnect(struct dm_map *map, uint64_t from_ms)
+{
+	dm_map_extend_wait(map, (from_ms + RECONNECT_MS) / EXTEND_STEP_MS * EXTEND_STEP_MS +
+					EXTEND_STEP_MS);
+}
+
+/* A map still waits for its session when the kernel has already returned its I/O. */
+static void keep_maps_waiting(const struct check *check)
+{
+	struct dm_map *map;
+
+	list_for_each(map, &check->plane->kernel_maps->all, node)
+		if (map->outage.extended_ms > check->now_ms)
+			await_reconnect(map, check->now_ms);
+}
+
+/* ---- returning the I/O to the maps ---- */
+
+static uint64_t resend_delay_ms(const struct blocked_disk *blocked)
+{
+	const uint32_t fast_s = blocked->path->map->spec.options.fast_io_fail_s
+					?: KERNEL_FAST_IO_FAIL_S;
+	const uint32_t delay_s = fast_s == PLANE_FAST_IO_FAIL_OFF ? PLANE_RECOVERY_TIMEOUT_S
+								  : fast_s;
+
+	return MIN_OF(delay_s * UINT64_C(1000), blocked->hold_ms);
+}
+
+/* A write that reaches the disk after it was blocked is not sent, so it may be resent at any time. */
+static void return_io(const struct check *check, const struct blocked_disk *blocked)
+{
+	const struct disk *disk = blocked->disk;
+	struct dm_map *map = blocked->path->map;
+	const uint64_t delay_ms = resend_delay_ms(blocked);
+	const uint64_t resend_ms = blocked->session->hold.since_ms + delay_ms;
+	const bool times_out_in_pause = delay_ms == blocked->hold_ms &&
+					resend_ms <= check->deadline_ms;
+	bool is_too_early;
+
+	if (times_out_in_pause)
+		return;
+	await_reconnect(map, resend_ms);
+	is_too_early = check->now_ms < resend_ms && dm_maps_may_write("", disk->device);
+	if (is_too_early && check->now_ms < check->deadline_ms)
+		return;
+	if (!is_too_early || dm_map_hold(map, resend_ms))
+		disks_delete_until_login(check->plane->disks, &disk->port, disk->lun);
+}
+
+static void handle_disk(struct check *check, const struct blocked_disk *blocked)
+{
+	if (!blocked->path)
+		return;
+	await_reconnect(blocked->path->map, check->now_ms);
+	if (blocked->path->path.loses_key)
+		return_io(check, blocked);
+}
+
+/* ---- the pause ---- */
 
 static void log_failure(const char *reason)
 {
@@ -135,36 +183,47 @@ static bool start_pause(struct kernel_iscsid_pause *pause)
 		return false;
 	}
 	pause->fd = fd;
-	pause->deadline_ms = UNLIMITED_MS;
 	log_line(LOG_LEVEL_INFO,
 		 "pausing iscsid until the kernel has returned the I/O of a failed session, "
 		 "because its target drops the reservation key at each login");
 	return true;
 }
 
-int kernel_iscsid_pause_on_timer(sd_event_source *source, uint64_t usec, void *owner)
+static void update_pause(struct check *check)
 {
-	struct plane *plane = owner;
-	struct kernel_iscsid_pause *pause = &plane->iscsid_pause;
-	const uint64_t now_ms = loop_now_ms(sd_event_source_get_event(source));
-	const struct held_io held = find_held_io(plane);
+	struct kernel_iscsid_pause *pause = &check->plane->iscsid_pause;
 
-	if (pause->fd < 0 && (!held.needs_pause || !start_pause(pause)))
-		return 0;
-	if (held.needs_pause)
-		pause->needed_ms = now_ms;
-	pause->deadline_ms = MIN_OF(pause->deadline_ms, now_ms + longest_pause_ms(&held));
-	if (now_ms < MIN_OF(pause->needed_ms + LINGER_MS, pause->deadline_ms)) {
-		timer_set(source, now_ms + CHECK_MS);
-		return 0;
+	check->deadline_ms = pause->fd >= 0 ? pause->deadline_ms : check->now_ms + PAUSE_MAX_MS;
+	visit_blocked_disks(check, assess_disk);
+	if (pause->fd < 0 && (!check->needs_pause || !start_pause(pause)))
+		return;
+	pause->deadline_ms = check->deadline_ms;
+	if (check->needs_pause)
+		pause->needed_ms = check->now_ms;
+	visit_blocked_disks(check, handle_disk);
+	keep_maps_waiting(check);
+	if (check->now_ms < MIN_OF(pause->needed_ms + LINGER_MS, pause->deadline_ms + DELETE_MS)) {
+		timer_set(pause->timer, check->now_ms + CHECK_MS);
+		return;
 	}
 	close(take_fd(&pause->fd));
-	if (held.needs_pause)
-		log_failure("other disks cannot wait any longer for their sessions");
+	if (check->needs_pause)
+		log_failure("the kernel has not returned the I/O in time");
+}
+
+int kernel_iscsid_pause_on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct check check = {
+		.plane = owner,
+		.now_ms = loop_now_ms(sd_event_source_get_event(source)),
+	};
+
+	update_pause(&check);
 	return 0;
 }
 
-void kernel_iscsid_pause_check(struct plane *plane)
+void kernel_iscsid_pause_check(struct plane *plane, struct kernel_session *session)
 {
+	session->hold.since_ms = loop_now_ms(sd_event_source_get_event(plane->iscsid_pause.timer));
 	timer_set(plane->iscsid_pause.timer, 0);
 }

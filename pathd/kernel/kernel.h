@@ -24,6 +24,7 @@ struct dsm_rule;
 #define KERNEL_BARRIERS_MAX 32 /* maximum of concurrent barriers; see connect/barrier.c */
 /* by then, held I/O has used up the kernel's retries; see kernel-hold.c */
 #define KERNEL_HOLD_MAX_MS 230000
+#define KERNEL_FAST_IO_FAIL_S 5 /* the default, as in multipath.conf(5) */
 
 /** An outstanding barrier (ORDERED read) on a LUN that has unacknowledged writes. */
 struct kernel_barrier {
@@ -59,7 +60,7 @@ enum kernel_hold_reason {
 struct kernel_hold {
 	unsigned int reasons; /* enum kernel_hold_reason */
 	uint64_t drain_until_ms; /* WRITE_DRAIN: when the kernel's timer expires unless it is extended */
-	uint64_t since_ms;       /* WRITE_DRAIN: when it began */
+	uint64_t since_ms; /* WRITE_DRAIN: when it began; a remote port: when it last failed */
 	uint64_t plain_until_ms; /* PLAIN_DISK, or no maps: when the recovery timeout ends; or 0 */
 };
 
@@ -357,8 +358,8 @@ void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_sessio
 				 uint64_t lun);
 
 /* kernel-iscsid-pause.c */
-/** Decides in the next loop iteration whether iscsid must wait. Call it when a disk is blocked. */
-void kernel_iscsid_pause_check(struct plane *plane);
+/** Decides in the next loop iteration whether iscsid must wait, because @session may have failed. */
+void kernel_iscsid_pause_check(struct plane *plane, struct kernel_session *session);
 int kernel_iscsid_pause_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 /* kernel-users.c */

@@ -97,12 +97,6 @@ bool reservation_is_joining(const struct map *map)
 	return view.state == DSM_RESERVATION_STATE_JOINING;
 }
 
-bool path_loses_key_to_iscsid(const struct path *path)
-{
-	return nexus_is_iscsid_session(path->nexus) &&
-	       map_has_quirk(path->map, DSM_QUIRK_KEY_PER_LOGIN);
-}
-
 void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec)
 {
 	struct dsm_reservation_view view;

@@ -171,8 +171,6 @@ const char *reservation_why_unavailable(const struct map *map);
 bool reservation_is_checking(const struct map *map);
 /** Returns whether keys are being registered on the map's paths. */
 bool reservation_is_joining(const struct map *map);
-/** Returns whether iscsid reconnects the path, and its target drops the key at each login. */
-bool path_loses_key_to_iscsid(const struct path *path);
 void reservation_fill_spec(const struct map *map, struct plane_map_spec *spec);
 
 /* passthrough.c */

@@ -130,37 +130,6 @@ static void check_fenced_peer(const struct reservation *reservation)
 		condition_clear(map, CONDITION_FENCE_INCOMPLETE);
 }
 
-/* iscsid cannot be paused until such a session times out; see kernel-iscsid-pause.c. */
-static bool has_long_timeout(const struct path *path)
-{
-	const struct manager *manager = path->map->manager;
-	struct plane_session_stats stats;
-
-	return path->map->config->plane.fast_io_fail_s > PLANE_PAUSE_FAST_IO_FAIL_MAX_S ||
-	       (manager->setup.plane_ops->session_stats(manager->plane, path->nexus->id, &stats) &&
-		stats.plain_disk[0]);
-}
-
-static bool resends_without_key(const struct map *map)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (path_loses_key_to_iscsid(path) && has_long_timeout(path))
-			return true;
-	return false;
-}
-
-static void check_reconnects(struct map *map, bool is_joined)
-{
-	if (is_joined && resends_without_key(map))
-		condition_raise(&map->origin, CONDITION_RECONNECT_FAILS_WRITES,
-				"writes can fail when iscsid reconnects, because this target drops "
-				"the key at each login");
-	else
-		condition_clear(&map->origin, CONDITION_RECONNECT_FAILS_WRITES);
-}
-
 /* Returns the ID of a node that has a key on the arbiter @map but is not in the node list, or 0. */
 static uint16_t find_unlisted_member(const struct map *map,
 				     const struct dsm_reservation_snapshot *keys)
@@ -211,7 +180,6 @@ void reservation_update_conditions(const struct reservation *reservation)
 
 	check_fenced_peer(reservation);
 	dsm_reservation_view(reservation->pr, &view);
-	check_reconnects(map, view.record->intent == DSM_RESERVATION_REGISTERED);
 	check_unknown_keys(map, &view);
 	if (view.state == DSM_RESERVATION_STATE_JOINED && !view.record->reserves)
 		condition_raise(&map->origin, CONDITION_NOT_RESERVED, "any host can write: %s",

@@ -481,7 +481,6 @@ static void unprotect(struct map *map)
 	condition_clear(&map->origin, CONDITION_NOT_RESERVED);
 	condition_clear(&map->origin, CONDITION_PREEMPT_REMOVES_ALL);
 	condition_clear(&map->origin, CONDITION_FENCE_UNRELIABLE);
-	condition_clear(&map->origin, CONDITION_RECONNECT_FAILS_WRITES);
 }
 
 static void sync_paths(struct reservation *reservation)

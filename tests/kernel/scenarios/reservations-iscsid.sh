@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests a node whose sessions iscsid reconnects without pathd. On tgt, a new login has no key, so the path must wait
 # for its registration, and a fenced node must not get one. A write in flight must neither fail nor overwrite
-# a newer one. The argument "writes" adds early logins, reconnects of both sessions, restarts of both daemons, a
-# plain disk and an ordinary map.
+# a newer one. The argument "writes" adds early logins, reconnects of both sessions and restarts of both daemons.
+# "timeouts" adds maps that do not queue, and sessions whose timeout does not suit a pause of iscsid.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid mkfs.ext4 python3
@@ -114,6 +114,88 @@ mount_plain_disks() {
 		mount --mkdir -o ro "/dev/${disk##*/}" "$work/plain-${disk##*/}" || return
 	done
 }
+plain_disks() { ls /sys/class/scsi_disk/*:2/device/block | grep ^sd; }
+cluster_disks() { ls /sys/class/scsi_disk | grep -c ':1$'; }
+has_cluster_disks() { [ "$(cluster_disks)" = "$1" ]; } # COUNT
+cache_mode() { cat "/sys/block/$(cluster_disk "$1")/queue/write_cache"; } # K
+queues() { dmsetup table "$1" | grep -q queue_if_no_path; } # MAP
+has_failed() { grep -q "map $1: .* -> failing" "$work/pathd.log"; } # MAP
+read_block() { timeout 60 dd "if=$1" of=/dev/null bs=4k count=1 iflag=direct status=none; } # DEVICE
+# COMMAND… starts while both connections are refused, and must succeed.
+survives_brief_outage() {
+	local k reader
+	wait_until 30 is_recovered
+	for k in 1 2; do fault refuse on $k; done
+	"$@" &
+	reader=$!
+	reconnect_both && wait "$reader"
+}
+restart_a() { end_pathd && start_a "$@" && wait_until 30 is_recovered; } # CONFIGURATION…
+set_own_timeouts() { for file in /sys/class/iscsi_session/*/recovery_tmo; do echo "$1" >"$file"; done; } # SECONDS
+
+restart_during_hold() {
+	disconnect "$k" && wait_until 10 has_cluster_disks 1 && end_pathd && start_a "[claim]" "exclude = */PLAIN" &&
+		fault refuse off "$k"
+}
+
+check_long_timeout() {
+	local plain
+	check "both sessions get a plain disk in use" mount_plain_disks
+	check "the sessions keep their own timeout" wait_until 30 timeouts_are 120
+	check_slow_write "iscsid reconnects a session with a plain disk" eval 'reconnect "$k"'
+	check_slow_write "iscsid reconnects both sessions with plain disks" reconnect_both
+	wait_until 30 is_recovered
+	equals "the restored disks get flushes" "$(cache_mode 1), $(cache_mode 2)" "write back, write back"
+	plain=$(plain_disks | head -1)
+	check "a read of a plain disk survives the pause" survives_brief_outage read_block "/dev/$plain"
+
+	wait_until 30 is_recovered
+	check "a session with a plain disk fails for long" disconnect 1
+	check "pathd deletes its cluster disk" wait_until 30 has_cluster_disks 1
+	check "the other path takes writes" write 20
+	end_pathd
+	fault refuse off 1
+	check "iscsid logs in while pathd is stopped" wait_until 30 is_logged_in
+	start_a "[claim]" "exclude = */PLAIN"
+	check "the next pathd restores the path" wait_until 30 is_recovered
+
+	set_own_timeouts 5
+	check_slow_write "iscsid reconnects a plain disk that waits only 5 s" eval 'reconnect "$k"'
+	check_slow_write "pathd restarts while it holds the map" restart_during_hold
+	check "a read of that disk survives" survives_brief_outage read_block "/dev/$plain"
+	set_own_timeouts 120
+	umount "$work"/plain-*
+}
+check_maps_that_do_not_queue() {
+	local ordinary
+	restart_a "[map]" "no-path = fail" '[device "*/PLAIN"]' "reservation = no"
+	check "the unmounted LUN gets an ordinary map" wait_until 30 eval '[ "$(ctl map list --json | jq ".maps | length")" = 2 ]'
+	ordinary=$(ctl map list --json | jq -r ".maps[].name | select(. != \"$map\")")
+	check "the sessions get the short timeout again" wait_until 30 timeouts_are 5
+	check_slow_write "iscsid reconnects both sessions of maps that do not queue" reconnect_both
+	check "a read of the ordinary map survives" survives_brief_outage read_block "/dev/mapper/$ordinary"
+	check "a read of the cluster disk survives" survives_brief_outage read_block "/dev/mapper/$map"
+	check "both maps stop queueing afterwards" wait_until 20 eval '! queues "$map" && ! queues "$ordinary"'
+	check "the status has not claimed that their I/O fails" eval '! has_failed "$map" && ! has_failed "$ordinary"'
+	for k in 1 2; do fault refuse on $k; done
+	exits "a read fails in a long outage" 1 read_block "/dev/mapper/$ordinary"
+	check "the status reports that failure" wait_until 5 has_failed "$ordinary"
+	for k in 1 2; do fault refuse off $k; done
+	check "the paths return" wait_until 30 is_recovered
+}
+# The cluster disk is the only disk of its sessions, so the kernel removes their SCSI targets with it.
+check_long_fast_io_fail() {
+	restart_a "[map]" "fast-io-fail-tmo = 18"
+	check "the sessions get a timeout that is too long for a pause" wait_until 10 timeouts_are 18
+	check_slow_write "iscsid reconnects a session with that timeout" eval 'reconnect "$k"'
+	wait_until 30 is_recovered
+	check "an idle session fails" disconnect 1
+	check "pathd deletes its only disk" wait_until 10 has_cluster_disks 1
+	end_pathd
+	start_a "[claim]" "exclude = */PLAIN"
+	fault refuse off 1
+	check "the next pathd restores that disk after the login" wait_until 30 is_recovered
+}
 
 network 3
 start_udev
@@ -129,7 +211,6 @@ check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
 check "the kernel holds the I/O of a failed session for 5 s" wait_until 10 timeouts_are 5
-equals "the status does not warn of reconnects" "$(problem_count reconnect-fails-writes)" 0
 
 for k in 1 2; do
 	check "iscsid reconnects session $k" reconnect $k
@@ -155,34 +236,12 @@ if [ "${1:-}" = writes ]; then
 	kill -KILL "$pathd_pid"
 	wait "$pathd_pid" 2>/dev/null
 	check "iscsid logs in after a crash of pathd" wait_until 10 is_logged_in
-
-	start_a "[map]" "fast-io-fail-tmo = 11"
-	check "the status warns of a timeout that is too long for a pause" wait_until 10 has_problem reconnect-fails-writes
-	end_pathd
-	start_a "[claim]" "exclude = */PLAIN"
-	check "the next pathd sets the default timeout" wait_until 10 timeouts_are 5
-	wait_until 30 is_recovered
-	equals "that ends the warning" "$(problem_count reconnect-fails-writes)" 0
-
-	check "both sessions get a plain disk in use" mount_plain_disks
-	check "the status warns of them" wait_until 30 has_problem reconnect-fails-writes
-	check "the sessions keep their own timeout" wait_until 30 timeouts_are 120
-	check "the target runs a slow write" begin_slow_write plain
-	check "iscsid reconnects a session with a plain disk" reconnect "$k"
-	expected_failure "iscsid is not paused for the long timeout of a session with a plain disk" \
-		check "a write succeeds if its session has a plain disk" wait "$writer"
-	umount "$work"/plain-*
-
-	end_pathd
-	start_a '[device "*/PLAIN"]' "reservation = no" "no-path = fail"
-	check "the unmounted LUN gets an ordinary map" wait_until 30 eval '[ "$(ctl map list --json | jq ".maps | length")" = 2 ]'
-	check "the sessions get the short timeout again" wait_until 30 timeouts_are 5
-	wait_until 30 is_recovered
-	check "the target runs a slow write" begin_slow_write ordinary
-	check "iscsid reconnects both sessions" reconnect_both
-	expected_failure "iscsid is not paused while an ordinary map with no-path = fail has no path" \
-		check "a write succeeds if an ordinary map cannot wait" wait "$writer"
-	check "pathd logs why" grep -q "cannot delay the reconnect by iscsid: other disks" "$work/pathd.log"
+	start_a
+elif [ "${1:-}" = timeouts ]; then
+	check_long_fast_io_fail
+	check_long_timeout
+	check_maps_that_do_not_queue
+	equals "no write has got a conflict" "$(conflicts)" 0
 fi
 check "both paths have their keys" wait_until 10 is_recovered
 

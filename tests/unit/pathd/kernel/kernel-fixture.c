@@ -635,6 +635,17 @@ bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
 	return false;
 }
 
+void dm_map_extend_wait(struct dm_map *map, uint64_t until_ms)
+{
+	map->outage.extended_ms = MAX_OF(map->outage.extended_ms, until_ms);
+}
+
+bool dm_map_hold(struct dm_map *map, uint64_t until_ms)
+{
+	map->outage.held_until_ms = until_ms;
+	return !the_fixture->hold_is_pending;
+}
+
 bool dm_maps_may_write(const char *root, dev_t device)
 {
 	return the_fixture->disks[device - 1].writes;

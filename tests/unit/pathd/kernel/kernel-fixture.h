@@ -139,6 +139,7 @@ struct fixture {
 	struct disk_port_status port_status;     /* result of disks_port_status() */
 	struct disk_port_timeouts port_timeouts; /* from the last disks_port_timeouts() */
 	bool iscsid;                             /* iscsid is running */
+	bool hold_is_pending;                    /* dm_map_hold() returns false */
 	int iscsid_client_fd;                    /* its end of conflict_pause_iscsid(); 0: none */
 	bool lacks_sockets;                      /* netlink_sessions_is_closed() returns false */
 	bool no_found_maps;                      /* dm_maps_found_with() returns NULL */

@@ -20,6 +20,8 @@
 #include "pathd/scsi-cdb.h"
 
 #include "kernel-fixture.h"
+#include "kernel/kernel.h"
+#include "util/timer.h"
 
 #define SECTORS 800 /* size of the fixture's maps */
 
@@ -1867,24 +1869,34 @@ static void add_second_port(void)
 	assert_int_equal(adopt(2, 2, fixture.nexuses[3].key), 0);
 }
 
-static void load_map_that_loses_its_key(enum plane_no_path no_path)
+static void load_map_that_loses_its_key(uint32_t fast_io_fail_s)
 {
 	struct plane_map_config config = fixture_map(1, paths, 1, 5);
 
 	paths[0].loses_key = true;
-	config.spec.no_path = no_path;
+	config.spec.options.fast_io_fail_s = fast_io_fail_s;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	fixture.maps_events->loaded(fixture.owner, 1);
+	fixture.disks[0].writes = true;
 }
 
-static void load_map_without_a_key(size_t path_count, enum plane_no_path no_path)
+static struct dm_map *kernel_map(uint32_t map_id)
 {
-	struct plane_map_config config = fixture_map(2, paths, path_count, 6);
+	return dm_map_by_id(fixture.plane->kernel_maps, map_id);
+}
 
-	config.spec.no_path = no_path;
-	config.spec.no_path_timeout_ms = 20000;
-	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture.maps_events->loaded(fixture.owner, 2);
+/* Returns for how long the map's no-path policy is still suspended. */
+static uint64_t extension_ms(uint32_t map_id)
+{
+	const uint64_t now_ms = loop_now_ms(fixture.plane->kernel_maps->event);
+
+	return MAX_OF(kernel_map(map_id)->outage.extended_ms, now_ms) - now_ms;
+}
+
+static bool is_deleted_after(uint32_t ms)
+{
+	fixture_run(&fixture, ms);
+	return fixture.actual.sessions[1].luns[5].deleted;
 }
 
 static bool is_paused_after(uint32_t ms)
@@ -1903,78 +1915,121 @@ static bool is_paused_by_failure_of(size_t disk)
 
 static void iscsid_is_paused_until_the_kernel_has_returned_the_io(void **state)
 {
-	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
-	assert_port_timeouts(5, PLANE_DEV_LOSS_MAX_S);
+	load_map_that_loses_its_key(0);
 	for (int outage = 0; outage < 3; outage++) {
 		assert_true(is_paused_by_failure_of(0));
 		assert_true(is_paused_by_failure_of(2)); /* an unused disk */
-		assert_true(is_paused_after(4300));
+		assert_true(is_paused_after(4800));
 		fixture.disks[0].disk.state = DISK_OFFLINE;
 		assert_true(is_paused_after(99));
 		assert_false(is_paused_after(200));
 	}
+	assert_false(is_deleted_after(0));
 }
 
-static void iscsid_is_paused_for_at_most_30_s(void **state)
+static void iscsid_is_paused_for_at_most_17_s(void **state)
 {
-	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
+	load_map_that_loses_its_key(0);
 	assert_true(is_paused_by_failure_of(0));
-	assert_true(is_paused_after(29600));
+	assert_true(is_paused_after(16600));
 	assert_false(is_paused_after(200));
 	assert_false(is_paused_after(1000));
 }
 
-static void iscsid_is_paused_only_for_a_lost_key_and_a_short_timeout(void **state)
+static void iscsid_is_paused_only_for_a_lost_key(void **state)
 {
-	load_port_map(1, PLANE_NO_PATH_QUEUE, 5, 0);
+	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
 	assert_false(is_paused_by_failure_of(0));
-	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
-	fixture.port_status.hold_s = 11;
-	assert_false(is_paused_by_failure_of(0));
-	fixture.port_status.hold_s = 10;
-	assert_true(is_paused_by_failure_of(0));
+	assert_int_equal(extension_ms(1), 0);
 }
 
-static void map_that_loses_its_key_gets_the_pause_even_if_it_does_not_queue(void **state)
+static void maps_of_failed_sessions_wait_until_5_s_after_the_pause(void **state)
 {
-	load_map_that_loses_its_key(PLANE_NO_PATH_FAIL);
-	assert_true(is_paused_by_failure_of(0));
-}
-
-static void pause_ends_if_another_map_that_does_not_queue_loses_its_last_path(void **state)
-{
-	add_second_port();
-	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
-	load_map_without_a_key(2, PLANE_NO_PATH_FAIL);
-	assert_true(is_paused_by_failure_of(0));
-	assert_true(is_paused_by_failure_of(1));
-	assert_false(is_paused_by_failure_of(3));
-}
-
-static void pause_ends_5_s_before_the_no_path_timeout_of_another_map(void **state)
-{
-	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
-	load_map_without_a_key(1, PLANE_NO_PATH_TIMEOUT);
+	load_port_map(2, PLANE_NO_PATH_FAIL, 5, 0);
+	load_port_map(3, PLANE_NO_PATH_FAIL, 5, 0);
+	load_map_that_loses_its_key(0);
 	assert_true(is_paused_by_failure_of(0));
 	assert_true(is_paused_by_failure_of(1));
 	fixture.disks[1].disk.state = DISK_OFFLINE;
-	assert_true(is_paused_after(14600));
-	assert_false(is_paused_after(200));
+	assert_true(is_paused_after(4300));
+	fixture.disks[0].disk.state = DISK_OFFLINE;
+	assert_false(is_paused_after(250));
+	assert_in_range(extension_ms(1), 4900, 6000);
+	assert_in_range(extension_ms(2), 4900, 6000);
+	assert_int_equal(extension_ms(3), 0); /* its disk was not blocked */
+}
+
+static void disk_of_a_session_with_a_plain_disk_is_deleted_after_5_s(void **state)
+{
+	fixture.disks[2].held = true;
+	fixture.port_status.hold_s = 120;
+	load_map_that_loses_its_key(0);
+	assert_true(is_paused_by_failure_of(0));
+	assert_false(is_deleted_after(4600));
+	assert_true(is_deleted_after(100));
+	assert_true(is_paused_after(500));
+	fixture.disks[0].there = false;
+	assert_false(is_paused_after(300));
+	assert_int_equal(kernel_map(1)->outage.held_until_ms, 0);
+}
+
+static void disk_without_writes_does_not_wait_for_a_long_timeout(void **state)
+{
+	fixture.port_status.hold_s = 30;
+	load_map_that_loses_its_key(30);
+	fixture.disks[0].writes = false;
+	assert_true(is_paused_by_failure_of(0));
+	assert_true(is_deleted_after(0));
+	assert_in_range(extension_ms(1), 34000, 36000);
+}
+
+/* Both times are relative to the failure. */
+static void expect_map_to_be_held(uint32_t fast_io_fail_s, uint32_t from_ms, uint32_t until_ms)
+{
+	const uint64_t failed_ms = loop_now_ms(fixture.plane->kernel_maps->event);
+	const struct dm_map_outage *outage;
+
+	load_map_that_loses_its_key(fast_io_fail_s);
+	outage = &kernel_map(1)->outage;
+	fixture.hold_is_pending = true;
+	assert_true(is_paused_by_failure_of(0));
+	if (from_ms > 0) {
+		fixture_run(&fixture, from_ms - 400);
+		assert_int_equal(outage->held_until_ms, 0);
+	}
+	assert_false(is_deleted_after(400));
+	assert_int_equal(outage->held_until_ms - failed_ms, until_ms);
+	assert_in_range(outage->extended_ms - outage->held_until_ms, 5000, 6000);
+	fixture.hold_is_pending = false;
+	assert_true(is_deleted_after(100));
+}
+
+static void map_is_held_if_a_plain_disk_cannot_wait_for_the_pause(void **state)
+{
+	fixture.disks[2].held = true;
+	expect_map_to_be_held(0, 0, 5000);
+}
+
+static void map_is_held_if_fast_io_fail_tmo_is_longer_than_a_pause(void **state)
+{
+	fixture.port_status.hold_s = 30;
+	expect_map_to_be_held(30, 15000, 30000);
+}
+
+static void map_is_held_for_at_most_120_s_without_fast_io_fail_tmo(void **state)
+{
+	fixture.port_status.hold_s = UINT32_MAX;
+	expect_map_to_be_held(PLANE_FAST_IO_FAIL_OFF, 15000, 120000);
 }
 
 static void pause_ends_if_a_session_with_plain_disks_would_time_out(void **state)
 {
 	add_second_port();
-	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
+	load_map_that_loses_its_key(0);
 	assert_true(is_paused_by_failure_of(0));
-	assert_false(is_paused_by_failure_of(3));
-}
-
-static void session_with_a_plain_disk_in_use_does_not_pause_iscsid(void **state)
-{
-	fixture.disks[2].held = true;
-	load_map_that_loses_its_key(PLANE_NO_PATH_QUEUE);
-	assert_false(is_paused_by_failure_of(0));
+	assert_true(is_paused_by_failure_of(3));
+	assert_true(is_deleted_after(0));
+	assert_false(is_paused_after(1700));
 }
 
 static void logins_go_through_the_kernel(void **state)
@@ -2401,13 +2456,15 @@ int main(void)
 		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
 		TEST_ISCSID(iscsid_is_paused_until_the_kernel_has_returned_the_io),
-		TEST_ISCSID(iscsid_is_paused_for_at_most_30_s),
-		TEST_ISCSID(iscsid_is_paused_only_for_a_lost_key_and_a_short_timeout),
-		TEST_ISCSID(map_that_loses_its_key_gets_the_pause_even_if_it_does_not_queue),
-		TEST_ISCSID(pause_ends_if_another_map_that_does_not_queue_loses_its_last_path),
-		TEST_ISCSID(pause_ends_5_s_before_the_no_path_timeout_of_another_map),
+		TEST_ISCSID(iscsid_is_paused_for_at_most_17_s),
+		TEST_ISCSID(iscsid_is_paused_only_for_a_lost_key),
+		TEST_ISCSID(maps_of_failed_sessions_wait_until_5_s_after_the_pause),
+		TEST_ISCSID(disk_of_a_session_with_a_plain_disk_is_deleted_after_5_s),
+		TEST_ISCSID(disk_without_writes_does_not_wait_for_a_long_timeout),
+		TEST_ISCSID(map_is_held_if_a_plain_disk_cannot_wait_for_the_pause),
+		TEST_ISCSID(map_is_held_if_fast_io_fail_tmo_is_longer_than_a_pause),
+		TEST_ISCSID(map_is_held_for_at_most_120_s_without_fast_io_fail_tmo),
 		TEST_ISCSID(pause_ends_if_a_session_with_plain_disks_would_time_out),
-		TEST_ISCSID(session_with_a_plain_disk_in_use_does_not_pause_iscsid),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
 		TEST_EMPTY(own_disk_outside_map_is_not_treated_as_foreign),
