@@ -808,7 +808,8 @@ struct plane_host_ops {
 	/**
 	 * Delete the kernel's session and its disks. If the session is attached, that happens in
 	 * the session_logout() that follows; otherwise immediately. Without this call, a logout
-	 * preserves them for the next login.
+	 * preserves them for the next login. A port of PLANE_FOUND_SCSI has no logout, and is only
+	 * removed from the data plane.
 	 */
 	void (*session_discard)(struct plane *plane, uint32_t session_id);
 	/**

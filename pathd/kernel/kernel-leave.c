@@ -72,10 +72,6 @@ static bool in_use(struct plane *plane, const struct teardown *teardown)
 
 static void log_out(struct plane *plane, struct kernel_session *session, uint32_t drain_ms)
 {
-	if (session->kind == PLANE_FOUND_SCSI) {
-		kernel_session_down(plane, session, PLANE_DOWN_LOGOUT, NULL);
-		return;
-	}
 	netlink_sessions_logout(plane->kernel_sessions, session->session_id, drain_ms,
 				session->removal == KERNEL_REMOVAL_NONE);
 }
@@ -249,6 +245,11 @@ void kernel_session_discard(struct plane *plane, uint32_t session_id)
 	if (!session || session->removal == KERNEL_REMOVAL_STARTED)
 		return;
 	session->removal = KERNEL_REMOVAL_REQUESTED;
+	/* No logout follows for such a port, and the next port may have its address. */
+	if (session->kind == PLANE_FOUND_SCSI) {
+		session->state = KERNEL_SESSION_DOWN;
+		kernel_session_drop_port(plane, session);
+	}
 	if (session->state == KERNEL_SESSION_DOWN)
 		add_teardown(plane, TEARDOWN_SESSION, session_id, 0, TEARDOWN_TIMEOUT_MS);
 }

@@ -1691,9 +1691,8 @@ static void a_port_of_another_transport_is_adopted(void **state)
 	expect_table(1, "none");
 	assert_state();
 	plane_kernel.host->session_discard(fixture.plane, 3);
-	plane_kernel.session_logout(fixture.plane, 3, 1000);
 	fixture_run(&fixture, 10);
-	expect_session(3)->logouts = 1;
+	assert_null(kernel_session_find(fixture.plane, 3));
 	assert_state();
 }
 
@@ -1849,6 +1848,16 @@ static void a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_
 	config.spec.protected = true;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
 	assert_true(log_in_by_iscsid(7));
+}
+
+/* The manager can find the port empty before the data plane has reported that. */
+static void new_port_at_the_address_of_a_discarded_one_is_reported(void **state)
+{
+	const size_t found = fixture.actual.found_nexuses;
+
+	plane_kernel.host->session_discard(fixture.plane, 1);
+	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
+	assert_int_equal(fixture.actual.found_nexuses, found + 1);
 }
 
 /* Session 1 belongs to iscsid, and has the default timeout. */
@@ -2454,6 +2463,7 @@ int main(void)
 		TEST_PORT(blocked_disk_of_a_failed_port_fails_its_path),
 		TEST_PORT(map_that_does_not_queue_keeps_a_blocked_path),
 		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
+		TEST_PORT(new_port_at_the_address_of_a_discarded_one_is_reported),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
 		TEST_ISCSID(iscsid_is_paused_until_the_kernel_has_returned_the_io),
 		TEST_ISCSID(iscsid_is_paused_for_at_most_17_s),
