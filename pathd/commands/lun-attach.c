@@ -411,6 +411,17 @@ static void on_poll(struct command_wait *wait)
 		finish(attach, &fault);
 }
 
+static bool has_iscsid_session(const struct manager *manager, const char *target_name)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (nexus_is_iscsid_session(nexus) &&
+		    strcasecmp(nexus_shown_target(nexus), target_name) == 0)
+			return true;
+	return false;
+}
+
 static int check_sessions(const struct manager *manager, const struct lun_locations *locations,
 			  struct fault *fault)
 {
@@ -425,6 +436,11 @@ static int check_sessions(const struct manager *manager, const struct lun_locati
 		for (size_t i = 0; i < locations->count; i++)
 			if (lun_location_is_on(&locations->locations[i], nexus))
 				return 0;
+	if (has_iscsid_session(manager, locations->locations[0].target_name))
+		return fault_set(fault, -ENOTSUP,
+				 "cannot attach a LUN of %.150s: iscsid owns its sessions; run "
+				 "`iscsiadm -m session --rescan`",
+				 locations->locations[0].target_name);
 	return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOTCONN, "not logged in to %.150s",
 			       locations->locations[0].target_name);
 }

@@ -210,6 +210,7 @@ done
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
+refused "lun attach refers to iscsiadm" "iscsiadm -m session --rescan" 1 ctl lun attach "$iqn" 2
 check "the kernel holds the I/O of a failed session for 5 s" wait_until 10 timeouts_are 5
 
 for k in 1 2; do
