@@ -28,10 +28,11 @@
 
 /* Our limits. */
 #define CHECK_MS 100
-#define LINGER_MS 200      /* a disk is offline before the kernel has emptied its queue */
-#define RECONNECT_MS 5000  /* after a pause: for iscsid's own wait, the login and the probe */
-#define DELETE_MS 2000     /* after the deadline: for the deletion of the disks */
-#define PAUSE_MAX_MS 15000 /* enough for sessions that fail in turn */
+#define LINGER_MS 200     /* a disk is offline before the kernel has emptied its queue */
+#define RECONNECT_MS 5000 /* after a pause: for iscsid's own wait, the login and the probe */
+#define DELETE_MS 2000    /* for the deletion of the disks */
+#define PAUSE_MS 15000    /* until disks are deleted; enough for sessions that fail in turn */
+#define RESTORE_MS 5000 /* in addition for a deleted disk: for the scan, udev and the table load */
 #define EXTEND_STEP_MS 1000
 
 /** A disk whose I/O the kernel holds, because its iSCSI session has failed. */
@@ -47,7 +48,9 @@ struct check {
 	struct plane *plane;
 	uint64_t now_ms;
 	bool needs_pause;
-	uint64_t deadline_ms;
+	uint64_t deadline_ms; /* as in struct kernel_iscsid_pause */
+	uint64_t delete_ms;   /* when to delete the disks that are still blocked */
+	uint64_t resend_ms;   /* when the writes of all such disks may be resent */
 };
 
 static bool is_blocked(const struct disk *disk)
@@ -134,21 +137,22 @@ static uint64_t resend_delay_ms(const struct blocked_disk *blocked)
 }
 
 /* A write that reaches the disk after it was blocked is not sent, so it may be resent at any time. */
-static void return_io(const struct check *check, const struct blocked_disk *blocked)
+static void return_io(struct check *check, const struct blocked_disk *blocked)
 {
 	const struct disk *disk = blocked->disk;
 	struct dm_map *map = blocked->path->map;
 	const uint64_t delay_ms = resend_delay_ms(blocked);
 	const uint64_t resend_ms = blocked->session->hold.since_ms + delay_ms;
 	const bool times_out_in_pause = delay_ms == blocked->hold_ms &&
-					resend_ms <= check->deadline_ms;
+					resend_ms <= check->delete_ms;
 	bool is_too_early;
 
 	if (times_out_in_pause)
 		return;
-	await_reconnect(map, resend_ms);
+	check->resend_ms = MAX_OF(check->resend_ms, resend_ms);
+	await_reconnect(map, MAX_OF(resend_ms, check->now_ms) + RESTORE_MS);
 	is_too_early = check->now_ms < resend_ms && dm_maps_may_write("", disk->device);
-	if (is_too_early && check->now_ms < check->deadline_ms)
+	if (is_too_early && check->now_ms < check->delete_ms)
 		return;
 	if (!is_too_early || dm_map_hold(map, resend_ms))
 		disks_delete_until_login(check->plane->disks, &disk->port, disk->lun);
@@ -173,7 +177,7 @@ static void log_failure(const char *reason)
 		 reason);
 }
 
-static bool start_pause(struct kernel_iscsid_pause *pause)
+static bool start_pause(struct kernel_iscsid_pause *pause, uint64_t now_ms)
 {
 	const int fd = conflict_pause_iscsid();
 
@@ -183,26 +187,36 @@ static bool start_pause(struct kernel_iscsid_pause *pause)
 		return false;
 	}
 	pause->fd = fd;
+	pause->started_ms = now_ms;
 	log_line(LOG_LEVEL_INFO,
 		 "pausing iscsid until the kernel has returned the I/O of a failed session, "
 		 "because its target drops the reservation key at each login");
 	return true;
 }
 
+/* A map cannot be held while a table load waits for its blocked I/O, so the pause must go on. */
+static uint64_t time_limit_ms(const struct check *check)
+{
+	const uint64_t wanted_ms = MAX_OF(check->delete_ms, check->resend_ms);
+
+	return MIN_OF(wanted_ms, check->deadline_ms) + DELETE_MS;
+}
+
 static void update_pause(struct check *check)
 {
 	struct kernel_iscsid_pause *pause = &check->plane->iscsid_pause;
 
-	check->deadline_ms = pause->fd >= 0 ? pause->deadline_ms : check->now_ms + PAUSE_MAX_MS;
+	check->deadline_ms = pause->fd >= 0 ? pause->deadline_ms : UINT64_MAX;
 	visit_blocked_disks(check, assess_disk);
-	if (pause->fd < 0 && (!check->needs_pause || !start_pause(pause)))
+	if (pause->fd < 0 && (!check->needs_pause || !start_pause(pause, check->now_ms)))
 		return;
 	pause->deadline_ms = check->deadline_ms;
 	if (check->needs_pause)
 		pause->needed_ms = check->now_ms;
+	check->delete_ms = MIN_OF(pause->started_ms + PAUSE_MS, check->deadline_ms);
 	visit_blocked_disks(check, handle_disk);
 	keep_maps_waiting(check);
-	if (check->now_ms < MIN_OF(pause->needed_ms + LINGER_MS, pause->deadline_ms + DELETE_MS)) {
+	if (check->now_ms < MIN_OF(pause->needed_ms + LINGER_MS, time_limit_ms(check))) {
 		timer_set(pause->timer, check->now_ms + CHECK_MS);
 		return;
 	}

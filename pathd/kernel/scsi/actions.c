@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/log.h"
 #include "util/memory.h"
 
 #include "disks-private.h"
@@ -224,6 +225,9 @@ void disks_delete_until_login(struct disks *disks, const struct disk_port *port,
 
 	if (!sdev || sdev->deleting || sdev->restore)
 		return;
+	log_line(LOG_LEVEL_INFO,
+		 "deleting %s to return its I/O to the map; pathd restores it after iscsid's login",
+		 sdev->disk.name);
 	sdev_set_restore(disks, sdev, true);
 	act_on(disks, sdev, ACTION_DELETE);
 }

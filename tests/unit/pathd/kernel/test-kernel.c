@@ -1936,7 +1936,7 @@ static void iscsid_is_paused_until_the_kernel_has_returned_the_io(void **state)
 	assert_false(is_deleted_after(0));
 }
 
-static void iscsid_is_paused_for_at_most_17_s(void **state)
+static void pause_ends_after_17_s_if_the_kernel_keeps_the_io(void **state)
 {
 	load_map_that_loses_its_key(0);
 	assert_true(is_paused_by_failure_of(0));
@@ -1989,7 +1989,7 @@ static void disk_without_writes_does_not_wait_for_a_long_timeout(void **state)
 	fixture.disks[0].writes = false;
 	assert_true(is_paused_by_failure_of(0));
 	assert_true(is_deleted_after(0));
-	assert_in_range(extension_ms(1), 34000, 36000);
+	assert_in_range(extension_ms(1), 39000, 41000);
 }
 
 /* Both times are relative to the failure. */
@@ -2008,7 +2008,7 @@ static void expect_map_to_be_held(uint32_t fast_io_fail_s, uint32_t from_ms, uin
 	}
 	assert_false(is_deleted_after(400));
 	assert_int_equal(outage->held_until_ms - failed_ms, until_ms);
-	assert_in_range(outage->extended_ms - outage->held_until_ms, 5000, 6000);
+	assert_in_range(outage->extended_ms - outage->held_until_ms, 10000, 11000);
 	fixture.hold_is_pending = false;
 	assert_true(is_deleted_after(100));
 }
@@ -2029,6 +2029,18 @@ static void map_is_held_for_at_most_120_s_without_fast_io_fail_tmo(void **state)
 {
 	fixture.port_status.hold_s = UINT32_MAX;
 	expect_map_to_be_held(PLANE_FAST_IO_FAIL_OFF, 15000, 120000);
+}
+
+static void pause_lasts_for_fast_io_fail_tmo_if_the_map_cannot_be_held(void **state)
+{
+	fixture.port_status.hold_s = 30;
+	fixture.hold_is_pending = true;
+	load_map_that_loses_its_key(30);
+	assert_true(is_paused_by_failure_of(0));
+	assert_false(is_deleted_after(29600));
+	assert_true(is_paused_after(100));
+	assert_true(is_deleted_after(0));
+	assert_false(is_paused_after(2000));
 }
 
 static void pause_ends_if_a_session_with_plain_disks_would_time_out(void **state)
@@ -2466,7 +2478,7 @@ int main(void)
 		TEST_PORT(new_port_at_the_address_of_a_discarded_one_is_reported),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
 		TEST_ISCSID(iscsid_is_paused_until_the_kernel_has_returned_the_io),
-		TEST_ISCSID(iscsid_is_paused_for_at_most_17_s),
+		TEST_ISCSID(pause_ends_after_17_s_if_the_kernel_keeps_the_io),
 		TEST_ISCSID(iscsid_is_paused_only_for_a_lost_key),
 		TEST_ISCSID(maps_of_failed_sessions_wait_until_5_s_after_the_pause),
 		TEST_ISCSID(disk_of_a_session_with_a_plain_disk_is_deleted_after_5_s),
@@ -2474,6 +2486,7 @@ int main(void)
 		TEST_ISCSID(map_is_held_if_a_plain_disk_cannot_wait_for_the_pause),
 		TEST_ISCSID(map_is_held_if_fast_io_fail_tmo_is_longer_than_a_pause),
 		TEST_ISCSID(map_is_held_for_at_most_120_s_without_fast_io_fail_tmo),
+		TEST_ISCSID(pause_lasts_for_fast_io_fail_tmo_if_the_map_cannot_be_held),
 		TEST_ISCSID(pause_ends_if_a_session_with_plain_disks_would_time_out),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
