@@ -216,7 +216,7 @@ static bool is_usable(const struct path *path)
 static bool loses_key_to_iscsid(const struct path *path)
 {
 	return nexus_is_iscsid_session(path->nexus) &&
-	       map_has_quirk(path->map, DSM_QUIRK_KEY_PER_LOGIN);
+	       map_has_quirk(path->map, DSM_QUIRK_KEY_PER_LOGIN) && map_wants_key(path->map);
 }
 
 static void fill_paths(const struct map *map, struct map_table *table)

@@ -119,7 +119,10 @@ cluster_disks() { ls /sys/class/scsi_disk | grep -c ':1$'; }
 has_cluster_disks() { [ "$(cluster_disks)" = "$1" ]; } # COUNT
 cache_mode() { cat "/sys/block/$(cluster_disk "$1")/queue/write_cache"; } # K
 queues() { dmsetup table "$1" | grep -q queue_if_no_path; } # MAP
-has_failed() { grep -q "map $1: .* -> failing" "$work/pathd.log"; } # MAP
+has_failed() { # MAP: since pathd has started
+	tac "$work/pathd.log" | sed '/ is ready in /q' >"$work/recent.log"
+	grep -q "map $1: .* -> failing" "$work/recent.log"
+}
 read_block() { timeout 60 dd "if=$1" of=/dev/null bs=4k count=1 iflag=direct status=none; } # DEVICE
 # COMMAND… starts while both connections are refused, and must succeed.
 survives_brief_outage() {
@@ -138,6 +141,17 @@ restart_during_hold() {
 		fault refuse off "$k"
 }
 
+pauses() { grep -c "pausing iscsid" "$work/pathd.log"; }
+check_left_disk() {
+	local before
+	wait_until 30 is_recovered
+	before=$(pauses)
+	check "the node leaves" ctl pr leave "$map"
+	check "iscsid reconnects a session without a key" reconnect 1
+	equals "pathd does not pause iscsid for that" "$(pauses)" "$before"
+	wait_until 10 eval '[ "$(sessions_up)" = 2 ]'
+	check "the node joins again" ctl pr join "$map"
+}
 check_long_timeout() {
 	local plain
 	check "both sessions get a plain disk in use" mount_plain_disks
@@ -239,6 +253,7 @@ if [ "${1:-}" = writes ]; then
 	check "iscsid logs in after a crash of pathd" wait_until 10 is_logged_in
 	start_a
 elif [ "${1:-}" = timeouts ]; then
+	check_left_disk
 	check_long_fast_io_fail
 	check_long_timeout
 	check_maps_that_do_not_queue
