@@ -571,7 +571,10 @@ struct plane_events {
 	 */
 	void (*path_io_result)(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			       const struct dsm_rule *rule, bool path_failed);
-	/** The map has no usable path left (true), or has one again (false). */
+	/**
+	 * The map has no usable path left (true), or has one again (false). The kernel data plane
+	 * also calls this if map_queues() or lun_awaits_port() may have changed.
+	 */
 	void (*map_no_path_changed)(void *owner, uint32_t map_id, bool no_path);
 	/** no_path_timeout_ms expired: the map fails I/O until a path recovers. */
 	void (*map_expired)(void *owner, uint32_t map_id);
@@ -943,6 +946,11 @@ struct plane_host_ops {
 			  struct plane_path_stats *out);
 	/** Whether the kernel rejects all I/O to the LUN's disk, instead of queueing it. Reads sysfs. */
 	bool (*lun_is_offline)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	/**
+	 * Whether the LUN's disk is blocked, offline or deleted, and its SCSI port has failed. This
+	 * reads sysfs only if the disk is not running.
+	 */
+	bool (*lun_awaits_port)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/**
 	 * Return how many seconds I/O to a plain disk of the session waits for a new login; 0: unknown.
 	 * @until_ms: while the session is down, the event loop time at which the wait ends; 0: unknown

@@ -19,8 +19,7 @@ static void on_changed(void *owner, const struct disk *disk)
 	kernel_maps_touch_lun(plane, session->session_id, disk->lun);
 	if (disk->state == DISK_OFFLINE && session->state == KERNEL_SESSION_UP)
 		kernel_maps_fail_lun(plane, session->session_id, disk->lun);
-	if (disk->state == DISK_BLOCKED)
-		kernel_port_on_disk_blocked(plane, session, disk->lun);
+	kernel_port_on_disk_changed(plane, session, disk);
 	if (disk->state == DISK_BLOCKED && session->has_remote_port)
 		kernel_iscsid_pause_check(plane, session);
 }

@@ -97,18 +97,38 @@ void kernel_port_restore_timeouts(struct plane *plane, struct kernel_session *se
 	session->has_remote_port = false;
 }
 
+bool kernel_lun_awaits_port(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+	struct disk_port_status status;
+	struct disk disk;
+
+	if (!session || !session->has_remote_port)
+		return false;
+	if (disks_find(plane->disks, &session->port, lun, &disk) && disk.state == DISK_RUNNING)
+		return false;
+	return disks_port_status(plane->disks, &session->port, &status) && status.failed;
+}
+
 /*
  * A map that does not queue keeps the path until the kernel fails its I/O. Otherwise an outage of
- * all its paths would cause I/O errors even if it were shorter than fast_io_fail_tmo.
+ * all its paths would cause I/O errors even if it were shorter than fast_io_fail_tmo. Its state must
+ * still show the outage.
  */
-void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_session *session,
-				 uint64_t lun)
+void kernel_port_on_disk_changed(struct plane *plane, const struct kernel_session *session,
+				 const struct disk *disk)
 {
-	const struct kernel_path *path = dm_path_of_lun(plane->kernel_maps, session->session_id,
-							lun, NULL);
-	struct disk_port_status status;
+	const struct kernel_path *path;
 
-	if (session->has_remote_port && path && path->map->spec.no_path != PLANE_NO_PATH_FAIL &&
-	    disks_port_status(plane->disks, &session->port, &status) && status.failed)
-		kernel_maps_fail_lun(plane, session->session_id, lun);
+	if (!session->has_remote_port)
+		return;
+	path = dm_path_of_lun(plane->kernel_maps, session->session_id, disk->lun, NULL);
+	if (!path)
+		return;
+	if (path->map->spec.no_path != PLANE_NO_PATH_FAIL && disk->state == DISK_BLOCKED &&
+	    kernel_lun_awaits_port(plane, session->session_id, disk->lun))
+		kernel_maps_fail_lun(plane, session->session_id, disk->lun);
+	else
+		plane->events->map_no_path_changed(plane->owner, path->map->map_id,
+						   path->map->outage.no_path);
 }

@@ -186,6 +186,7 @@ static const struct plane_host_ops host_ops = {
 	.lun_device_name = kernel_lun_device_name,
 	.lun_stats = kernel_lun_stats,
 	.lun_is_offline = kernel_lun_is_offline,
+	.lun_awaits_port = kernel_lun_awaits_port,
 	.session_plain_timeout = kernel_session_plain_timeout,
 	.lun_udev_serial = kernel_lun_udev_serial,
 	.map_device = kernel_map_device,

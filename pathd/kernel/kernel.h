@@ -354,9 +354,10 @@ void kernel_plain_stalls_free(struct kernel_session *session);
 void kernel_port_update_timeouts(struct plane *plane, struct kernel_session *session);
 /** Restore the original timeouts, because pathd stops using the port. */
 void kernel_port_restore_timeouts(struct plane *plane, struct kernel_session *session);
+bool kernel_lun_awaits_port(struct plane *plane, uint32_t session_id, uint64_t lun);
 /** Fail the disk's path if the kernel has blocked the disk because the port has failed. */
-void kernel_port_on_disk_blocked(struct plane *plane, const struct kernel_session *session,
-				 uint64_t lun);
+void kernel_port_on_disk_changed(struct plane *plane, const struct kernel_session *session,
+				 const struct disk *disk);
 
 /* kernel-iscsid-pause.c */
 /** Decides in the next loop iteration whether iscsid must wait, because @session may have failed. */

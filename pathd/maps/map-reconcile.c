@@ -23,6 +23,8 @@ bool path_is_healthy(const struct path *path)
 
 	if (!path->nexus->wanted)
 		return true;
+	if (path_awaits_port(path))
+		return false;
 	if (holds == PATH_HOLD_UNTESTED && path->nexus->transfer.state == TRANSFER_PENDING)
 		return state == MANAGER_MAP_NEW || state == MANAGER_MAP_OK;
 	return (!holds && !failed_test) || path->dsm.state == DSM_PATH_STANDBY ||
@@ -49,10 +51,11 @@ static bool has_device(const struct map *map)
 static bool fails_without_path(const struct map *map)
 {
 	const struct plane_host_ops *host = map->manager->setup.plane_ops->host;
+	const bool awaits_a_port = map_count_shown_usable(map) < map_count_usable(map, NULL);
 
 	if (map->status.no_path_expired || map->published->spec.blocked)
 		return true;
-	return map->published->spec.no_path == PLANE_NO_PATH_FAIL &&
+	return map->published->spec.no_path == PLANE_NO_PATH_FAIL && !awaits_a_port &&
 	       !(host && host->map_queues(map->manager->plane, map->id));
 }
 
@@ -121,7 +124,7 @@ static enum manager_event_level level_of_state(const struct map *map)
 static void update_state(struct map *map)
 {
 	const enum manager_map_state before = map->status.state;
-	const size_t working = map_count_usable(map, NULL);
+	const size_t working = map_count_shown_usable(map);
 	const size_t usable = map->holds & MAP_HOLD_REQUEUED_WRITES ? 0 : working;
 	char text[FAULT_TEXT_MAX];
 	char count[64];

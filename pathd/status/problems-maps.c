@@ -126,7 +126,7 @@ struct problem_effect map_effect(const struct map *map)
 {
 	struct problem_effect effect = {
 		.map = map->record->stored.name,
-		.usable_paths = map_count_usable(map, NULL),
+		.usable_paths = map_count_shown_usable(map),
 		.paths = map->members.count + map->status.absent_count,
 		.io = PROBLEM_IO_STALLED,
 	};

@@ -271,7 +271,7 @@ static void put_timers(struct json_object *out, const struct map *map)
 static void put_path_counts(struct json_object *out, const struct map *map)
 {
 	put_number(out, "paths", map->members.count + map->status.absent_count);
-	put_number(out, "paths_usable", map_count_usable(map, NULL));
+	put_number(out, "paths_usable", map_count_shown_usable(map));
 }
 
 static void put_paths(struct json_object *out, const struct map *map)

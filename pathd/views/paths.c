@@ -146,7 +146,7 @@ static struct json_object *describe_holds(const struct path *path)
 		{ PATH_HOLD_UNRESPONSIVE, "unresponsive" },
 	};
 	struct json_object *out = json_object_new_array();
-	unsigned int holds = path_holds(path);
+	unsigned int holds = path_holds(path) | (path_awaits_port(path) ? PATH_HOLD_NO_SESSION : 0);
 
 	/* Without a connection, the other reasons are out of date or merely follow from that. */
 	if (holds & PATH_HOLD_NO_SESSION)
@@ -182,15 +182,16 @@ static void put_session_error(struct json_object *out, const struct path *path)
 
 static void put_usable(struct json_object *out, const struct path *path)
 {
+	bool is_usable = path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE);
+
 	if (path_is_plain_disk(path)) {
 		const enum manager_map_state state = plain_disk_state(path);
 
 		put_enum(out, "disk_state",
 			 manager_map_state_name(volume_shown_state(state, &path->origin)));
-		put_flag(out, "usable", state == MANAGER_MAP_OK);
-	} else {
-		put_flag(out, "usable", path_allows(path, PATH_HOLD_NO_MAP | PATH_HOLDS_SERVICE));
+		is_usable = state == MANAGER_MAP_OK;
 	}
+	put_flag(out, "usable", is_usable && !path_awaits_port(path));
 }
 
 static struct json_object *put_path(struct json_object *out, const struct path *path)

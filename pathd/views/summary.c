@@ -40,7 +40,7 @@ static void count_map(void *owner, const struct map *map)
 	const struct store_fence *fence;
 
 	out->paths_missing += map->status.absent_count;
-	out->paths_usable += map_count_usable(map, NULL);
+	out->paths_usable += map_count_shown_usable(map);
 	out->maps++;
 	out->maps_ok += state == MANAGER_MAP_OK;
 	out->maps_no_path += has_no_path;

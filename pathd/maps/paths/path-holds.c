@@ -114,3 +114,23 @@ size_t map_count_paths(const struct map *map, enum path_rank at_least, const str
 		count += path != except && path_rank(path) >= at_least;
 	return count;
 }
+
+bool path_awaits_port(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+
+	return path->nexus->kind == NEXUS_SCSI && !manager->life.closing &&
+	       path_allows(path, PATH_HOLDS_IO) &&
+	       manager->setup.plane_ops->host->lun_awaits_port(manager->plane, path->nexus->id,
+							       path->lun);
+}
+
+size_t map_count_shown_usable(const struct map *map)
+{
+	const struct path *path;
+	size_t count = 0;
+
+	list_for_each(path, &map->paths, in_map)
+		count += path_rank(path) == RANK_ACTIVE && !path_awaits_port(path);
+	return count;
+}

@@ -60,6 +60,15 @@ static inline size_t map_count_usable(const struct map *map, const struct path *
 	return map_count_paths(map, RANK_ACTIVE, except);
 }
 
+/**
+ * Returns whether @path is usable, except that the kernel holds its I/O for a failed SCSI port. This
+ * is no hold reason, because it may read sysfs, and must change only reports and not the map's table.
+ */
+bool path_awaits_port(const struct path *path);
+
+/** Like map_count_usable(), but for reports: it omits the paths that await their port. */
+size_t map_count_shown_usable(const struct map *map);
+
 /** Returns whether @path has passed the transfer test since its last login and its last failure. */
 bool path_is_tested(const struct path *path);
 

@@ -139,7 +139,7 @@ void incident_record_note_paths(struct json_object *json, size_t paths, size_t u
 static void note_paths(struct json_object *json, const struct map *map)
 {
 	const size_t paths = map->members.count + map->status.absent_count;
-	const size_t usable = map_count_usable(map, NULL);
+	const size_t usable = map_count_shown_usable(map);
 
 	if (map->status.state != MANAGER_MAP_OK && usable < paths)
 		incident_record_note_paths(json, paths, usable);

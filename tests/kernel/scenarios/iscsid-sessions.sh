@@ -56,7 +56,24 @@ plain=/dev/disk/by-path/ip-10.0.1.2:3260-iscsi-$iqn-lun-1
 mkdir "$work/plain"
 check "a plain disk is mounted" eval 'mkfs.ext4 -qF "$plain" && mount -o ro "$plain" "$work/plain"'
 check "its session gets its long timeout back" wait_until 20 has_timeouts 120 5
+
+# ---- a map that does not queue keeps its paths while the kernel holds their I/O ----
+
+end_pathd
+start_pathd - <<<$'[claim]\ntransports = iscsi\n[map]\nno-path = fail'
+check "the map stops queueing" wait_until 20 eval '! dmsetup table "$map" | grep queue_if_no_path && ctl status --check'
+for k in 1 2; do
+	fault refuse on $k
+	for disk in $(disks_of $k); do sg_turs "/dev/$disk" >/dev/null 2>&1 & done # the command meets the reset
+done
+check "the map reports that its I/O waits" wait_until 10 json_matches 0 '[.maps[] | [.state, .paths_usable]] == [["queueing", 0]]' ctl map list
+check "the kernel has not failed both paths yet" eval '! has_active "$map" 0'
+check_json "no path or plain disk is shown as up" 0 'all(.paths[]; .state != "up" and (.usable | not))' ctl path list
+for k in 1 2; do fault refuse off $k; done
+check "both sessions and the map recover" wait_until 30 has_recovered 2 2
 umount "$work/plain"
+end_pathd
+start_pathd - <<<$'[claim]\ntransports = iscsi'
 
 # ---- faults and restarts ----
 
@@ -69,14 +86,14 @@ start_pathd
 check "the next daemon also counts the path as missing" wait_until 30 json_matches 0 '[.maps[] | [.state, .paths_usable, .paths]] == [["degraded", 1, 2]]' ctl map list
 check_json "its status has the map as an effect of the portal" 0 "any(.problems[]; .kind == \"portal\" and .maps == [\"$map\"])" ctl status
 fault refuse off 2
-check "iscsid recovers the session, and pathd the path" wait_until 30 has_recovered 1 2
+check "iscsid recovers the session, and pathd the path" wait_until 30 has_recovered 3 2
 end_pathd
 start_pathd - <<<$'[daemon]\nadopt = all'
 check "adopt = all leaves the sessions to a running iscsid" wait_until 20 has_sessions tcp tcp
 end_iscsid
 check "the status reports that no daemon would reconnect them" has_problem conflicting-service iscsid
 resume_iscsid
-check "a restarted iscsid recovers both sessions" wait_until 30 has_recovered 3 2
+check "a restarted iscsid recovers both sessions" wait_until 30 has_recovered 5 2
 
 # ---- iscsid starts after pathd has adopted its sessions ----
 

@@ -1806,8 +1806,14 @@ static void blocked_disk_of_a_failed_port_fails_its_path(void **state)
 
 static void map_that_does_not_queue_keeps_a_blocked_path(void **state)
 {
+	const uint64_t lun = fixture.disks[0].disk.lun;
+
 	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
+	block_first_disk(false);
+	assert_false(plane_kernel.host->lun_awaits_port(fixture.plane, 1, lun));
 	block_first_disk(true);
+	assert_true(plane_kernel.host->lun_awaits_port(fixture.plane, 1, lun));
+	assert_true(plane_kernel.host->lun_awaits_port(fixture.plane, 1, lun + 100)); /* no disk */
 	assert_state();
 }
 

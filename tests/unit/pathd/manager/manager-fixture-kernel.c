@@ -334,6 +334,11 @@ static bool lun_is_offline(struct plane *plane, uint32_t session_id, uint64_t lu
 	return the_fixture->kernel.disks_offline;
 }
 
+static bool lun_awaits_port(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	return the_fixture->sessions[session_id].port_failed;
+}
+
 static uint32_t session_plain_timeout(struct plane *plane, uint32_t session_id, uint64_t *until_ms)
 {
 	*until_ms = 0;
@@ -595,6 +600,7 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.lun_device_name = lun_device_name;
 	fixture->host.lun_stats = lun_stats;
 	fixture->host.lun_is_offline = lun_is_offline;
+	fixture->host.lun_awaits_port = lun_awaits_port;
 	fixture->host.session_plain_timeout = session_plain_timeout;
 	fixture->host.lun_udev_serial = lun_udev_serial;
 	fixture->host.map_device = map_device;

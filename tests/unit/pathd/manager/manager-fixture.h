@@ -134,7 +134,7 @@ struct fixture_session {
 	uint8_t login_pdu[48 + 8192];
 	size_t login_length;
 	bool is_port;     /* a non-iSCSI port, described by ->found */
-	bool port_failed; /* for session_stats() */
+	bool port_failed; /* for session_stats() and lun_awaits_port() */
 	struct plane_found found;
 	unsigned int luns; /* bitmask of LUNs that have a disk */
 };

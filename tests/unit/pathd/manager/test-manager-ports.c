@@ -628,6 +628,39 @@ static void status_reports_a_failed_session_of_a_map(void **state)
 	assert_int_equal(reported_sessions(fixture), 1);
 }
 
+static void two_sessions_that_do_not_queue(struct fixture *fixture)
+{
+	fixture->config->map.no_path = PLANE_NO_PATH_FAIL;
+	two_iscsid_sessions(fixture);
+}
+
+static void set_port_failed(struct fixture *fixture, uint32_t session_id, bool failed)
+{
+	fixture->sessions[session_id].port_failed = failed;
+	fixture->events->map_no_path_changed(fixture->manager, fixture->maps[0].id, false);
+	fixture_run(fixture, NULL);
+}
+
+static void paths_of_failed_ports_are_reported_as_down_but_stay_in_the_table(void **state)
+{
+	struct fixture *fixture = *state = fixture_new_kernel(two_sessions_that_do_not_queue);
+
+	fixture_run(fixture, has_two_sessions_up);
+	set_port_failed(fixture, 1, true);
+	assert_string_equal(fixture_map_field(fixture, "state"), "degraded");
+	assert_string_equal(fixture_map_field(fixture, "paths_usable"), "1");
+	assert_string_equal(fixture_json_field(manager_describe_paths(fixture->manager, NULL, 1),
+					       "/0/state"),
+			    "down");
+	set_port_failed(fixture, 2, true);
+	assert_string_equal(fixture_map_field(fixture, "state"), "queueing");
+	assert_int_equal(status_of(fixture).paths_usable, 0);
+	assert_true(fixture->maps[0].paths[0].usable && fixture->maps[0].paths[1].usable);
+	set_port_failed(fixture, 1, false);
+	set_port_failed(fixture, 2, false);
+	assert_string_equal(fixture_map_field(fixture, "state"), "ok");
+}
+
 static void status_reports_a_failed_port_with_unidentified_luns(void **state)
 {
 	struct fixture *fixture = fixture_new_kernel(add_hanging_port);
@@ -697,6 +730,7 @@ int main(void)
 		HARDWARE_ROW(flash_entries_precede_other_discovery_sources),
 		HARDWARE_ROW(logins_through_adapters_name_the_iscsiadm_command),
 		HARDWARE_ROW(status_reports_a_failed_session_of_a_map),
+		OWN_ROW(paths_of_failed_ports_are_reported_as_down_but_stay_in_the_table),
 		OWN_ROW(status_reports_a_failed_port_with_unidentified_luns),
 		OWN_ROW(status_ignores_a_failed_port_with_only_excluded_disks),
 		HARDWARE_ROW(login_to_a_target_known_only_from_sessions_names_iscsiadm),
