@@ -468,27 +468,39 @@ static bool udev_entry_is_stale(const char *entry, dev_t device)
 }
 
 /*
- * Return true if @node may belong to a previous map. A map that was just removed had the same name,
- * its device number is reused immediately, and udev may not have removed its node yet.
+ * Return true if @node is a link that the udev database @entry does not list yet. udev creates a
+ * device's links in no fixed order and lists them afterwards, so the others may still be missing.
+ */
+static bool link_is_unlisted(const char *entry, const char *node)
+{
+	char line[DM_NAME_MAX + 16];
+	struct stat link;
+
+	snprintf(line, sizeof(line), "S:%s\n", node + strlen("/dev/"));
+	return !strstr(entry, line) && (lstat(node, &link) < 0 || S_ISLNK(link.st_mode));
+}
+
+/*
+ * Return true if udev has not finished with @node, which may even belong to a previous map. A map
+ * that was just removed had the same name, its device number is reused immediately, and udev may
+ * not have removed its node yet.
  * The udev database records when udev first saw a device (I:, monotonic clock). For a removed
  * device, udev deletes that entry first and the links afterwards. The creation time is unknown for
  * a map that a previous daemon created.
  */
-static bool node_is_stale(const struct dm_map *map, const char *node)
+static bool node_awaits_udev(const struct dm_map *map, const char *node)
 {
 	const dev_t device = map->kernel.device.device;
 	unsigned long long initialized_us;
 	char path[64], text[4096];
 	const char *line;
-	struct stat link;
 
 	if (dm_maps_now_ms(map->maps) > map->kernel.create_start_ms + OLD_NODE_MS &&
 	    !udev_has_events())
 		return false;
 	snprintf(path, sizeof(path), "/run/udev/data/b%u:%u", major(device), minor(device));
-	if (text_file_read(AT_FDCWD, path, text, sizeof(text)) < 0)
-		return lstat(node, &link) < 0 || S_ISLNK(link.st_mode);
-	if (udev_entry_is_stale(text, device))
+	text_file_read(AT_FDCWD, path, text, sizeof(text)); /* a missing entry lists no link */
+	if (link_is_unlisted(text, node) || udev_entry_is_stale(text, device))
 		return true;
 	line = strstr(text, "\nI:");
 	return line && sscanf(line, "\nI:%llu", &initialized_us) == 1 &&
@@ -523,7 +535,7 @@ bool dm_maps_has_node(const struct dm_maps *maps, uint32_t map_id)
 	 * Keep this order: a link that exists after udev has processed the device belongs to the
 	 * device.
 	 */
-	return !node_is_stale(map, path) && stat(path, &node) == 0 && S_ISBLK(node.st_mode) &&
+	return !node_awaits_udev(map, path) && stat(path, &node) == 0 && S_ISBLK(node.st_mode) &&
 	       node.st_rdev == map->kernel.device.device;
 }
 

@@ -142,6 +142,18 @@ unblock_udev() {
 	settle
 }
 
+# udev creates the links of a map in no fixed order. Simulate the state after the first one.
+udevadm control --stop-exec-queue
+ctl lun attach "$iqn" 4 --wait 2min >"$work/out" 2>&1 &
+check "the map is created while udev is stopped" wait_until 60 has_active "${node##*/}" 2
+hold_at change
+ln -s "../dm-$(dmsetup info -c --noheadings -o minor "${node##*/}")" "$node"
+refused "lun attach waits for all links of the map" "pathctl:" 1 ctl lun attach "$iqn" 4 --wait 1s
+unblock_udev
+check "lun attach succeeds once udev has created them" wait $!
+check "lun detach succeeds" ctl lun detach "$iqn" 4
+settle
+
 # A map is so short-lived that udev processes its events after the next map is created. From those events
 # udev creates the next map's link before it writes its database, and then removes the link again.
 udevadm control --stop-exec-queue
