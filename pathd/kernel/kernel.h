@@ -355,7 +355,10 @@ void kernel_port_update_timeouts(struct plane *plane, struct kernel_session *ses
 /** Restore the original timeouts, because pathd stops using the port. */
 void kernel_port_restore_timeouts(struct plane *plane, struct kernel_session *session);
 bool kernel_lun_awaits_port(struct plane *plane, uint32_t session_id, uint64_t lun);
-/** Fail the disk's path if the kernel has blocked the disk because the port has failed. */
+/**
+ * Fail the disk's path if its map queues and the kernel has blocked the disk because the port has
+ * failed. Otherwise, tell the manager that the map's state may have changed.
+ */
 void kernel_port_on_disk_changed(struct plane *plane, const struct kernel_session *session,
 				 const struct disk *disk);
 
