@@ -11,13 +11,14 @@
  * that long, pathd deletes the disk instead.
  *
  * The pause delays every reconnect by iscsid, and must fail no other I/O. So maps wait for its end,
- * and its deadline is before the I/O of a plain disk would fail.
+ * and its deadline is before the I/O of a plain disk would fail. Even a brief pause shifts iscsid's
+ * attempts, and a plain disk with a short timeout has no attempt to spare. If there is such a disk,
+ * the pause starts as late as possible, so that the deletion usually makes it unnecessary.
  */
 #include "kernel.h"
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
@@ -34,6 +35,11 @@
 #define PAUSE_MS 15000    /* until disks are deleted; enough for sessions that fail in turn */
 #define RESTORE_MS 5000 /* in addition for a deleted disk: for the scan, udev and the table load */
 #define EXTEND_STEP_MS 1000
+#define SHORT_TIMEOUT_S 10 /* a plain disk with a shorter timeout cannot wait for a pause */
+#define DETECT_MS 350      /* until the poll of the disk states has found a failed session */
+#define START_MS 150       /* for the start of a pause */
+
+#define ISCSID_WAIT_S 2 /* DefaultTime2Wait, RFC 7143, 13.15 */
 
 /** A disk whose I/O the kernel holds, because its iSCSI session has failed. */
 struct blocked_disk {
@@ -93,16 +99,21 @@ static void visit_blocked_disks(struct check *check,
 	}
 }
 
+static bool may_have_plain_io(const struct kernel_session *session)
+{
+	return !session->mapped || session->plain.disk[0];
+}
+
 static void assess_disk(struct check *check, const struct blocked_disk *blocked)
 {
-	const struct kernel_session *session = blocked->session;
-	const bool may_have_plain_io = !session->mapped || session->plain.disk[0];
-	const uint64_t fails_ms = MAX_OF(session->hold.since_ms + blocked->hold_ms,
-					 check->now_ms + RECONNECT_MS);
+	const bool is_short = blocked->hold_ms < SHORT_TIMEOUT_S * UINT64_C(1000);
+	const uint64_t spare_ms = is_short ? 0 : blocked->hold_ms - RECONNECT_MS;
+	const uint64_t latest_ms = MAX_OF(blocked->session->hold.since_ms + spare_ms,
+					  check->now_ms);
 
 	check->needs_pause |= blocked->path && blocked->path->path.loses_key;
-	if (may_have_plain_io)
-		check->deadline_ms = MIN_OF(check->deadline_ms, fails_ms - RECONNECT_MS);
+	if (may_have_plain_io(blocked->session))
+		check->deadline_ms = MIN_OF(check->deadline_ms, latest_ms);
 }
 
 /* ---- maps ---- */
@@ -177,7 +188,33 @@ static void log_failure(const char *reason)
 		 reason);
 }
 
-static bool start_pause(struct kernel_iscsid_pause *pause, uint64_t now_ms)
+/* A session that still works counts too, because the same outage may be about to reach it. */
+static bool has_plain_disk_with_short_timeout(const struct plane *plane)
+{
+	const struct kernel_session *session;
+
+	list_for_each(session, &plane->session_list, node) {
+		struct disk_port_status status = { 0 };
+
+		if (session->has_remote_port && may_have_plain_io(session))
+			disks_port_status(plane->disks, &session->port, &status);
+		if (status.has_sid && status.hold_s < SHORT_TIMEOUT_S)
+			return true;
+	}
+	return false;
+}
+
+/* iscsid counts its wait in whole seconds of the same clock, from the second of the failure. */
+static uint64_t choose_start_ms(const struct check *check)
+{
+	const uint64_t failed_s = (check->now_ms - DETECT_MS) / 1000;
+
+	if (!has_plain_disk_with_short_timeout(check->plane))
+		return check->now_ms;
+	return (failed_s + ISCSID_WAIT_S) * 1000 - START_MS;
+}
+
+static bool start_pause(struct kernel_iscsid_pause *pause)
 {
 	const int fd = conflict_pause_iscsid();
 
@@ -187,7 +224,6 @@ static bool start_pause(struct kernel_iscsid_pause *pause, uint64_t now_ms)
 		return false;
 	}
 	pause->fd = fd;
-	pause->started_ms = now_ms;
 	log_line(LOG_LEVEL_INFO,
 		 "pausing iscsid until the kernel has returned the I/O of a failed session, "
 		 "because its target drops the reservation key at each login");
@@ -202,25 +238,40 @@ static uint64_t time_limit_ms(const struct check *check)
 	return MIN_OF(wanted_ms, check->deadline_ms) + DELETE_MS;
 }
 
+static void end_pause(struct kernel_iscsid_pause *pause)
+{
+	closep(&pause->fd);
+	*pause = (struct kernel_iscsid_pause){ .fd = -1, .timer = pause->timer };
+}
+
 static void update_pause(struct check *check)
 {
 	struct kernel_iscsid_pause *pause = &check->plane->iscsid_pause;
+	const uint64_t now_ms = check->now_ms;
+	bool must_start;
 
-	check->deadline_ms = pause->fd >= 0 ? pause->deadline_ms : UINT64_MAX;
+	check->deadline_ms = pause->deadline_ms ?: UINT64_MAX;
 	visit_blocked_disks(check, assess_disk);
-	if (pause->fd < 0 && (!check->needs_pause || !start_pause(pause, check->now_ms)))
-		return;
-	pause->deadline_ms = check->deadline_ms;
-	if (check->needs_pause)
-		pause->needed_ms = check->now_ms;
-	check->delete_ms = MIN_OF(pause->started_ms + PAUSE_MS, check->deadline_ms);
-	visit_blocked_disks(check, handle_disk);
-	keep_maps_waiting(check);
-	if (check->now_ms < MIN_OF(pause->needed_ms + LINGER_MS, time_limit_ms(check))) {
-		timer_set(pause->timer, check->now_ms + CHECK_MS);
+	if (check->needs_pause) {
+		pause->start_ms = pause->start_ms ?: choose_start_ms(check);
+		pause->needed_ms = now_ms;
+	}
+	must_start = check->needs_pause && pause->fd < 0 && now_ms >= pause->start_ms;
+	if (pause->start_ms == 0 || (must_start && !start_pause(pause))) {
+		end_pause(pause);
 		return;
 	}
-	close(take_fd(&pause->fd));
+	pause->deadline_ms = check->deadline_ms;
+	check->delete_ms = MIN_OF(pause->start_ms + PAUSE_MS, check->deadline_ms);
+	visit_blocked_disks(check, handle_disk);
+	keep_maps_waiting(check);
+	if (now_ms < MIN_OF(pause->needed_ms + LINGER_MS, time_limit_ms(check))) {
+		timer_set(pause->timer, now_ms + CHECK_MS);
+		if (now_ms < pause->start_ms)
+			timer_set_earlier(pause->timer, pause->start_ms);
+		return;
+	}
+	end_pause(pause);
 	if (check->needs_pause)
 		log_failure("the kernel has not returned the I/O in time");
 }

@@ -123,9 +123,9 @@ struct kernel_login_burst {
 /** See kernel-iscsid-pause.c. */
 struct kernel_iscsid_pause {
 	int fd;               /* from conflict_pause_iscsid(); -1: iscsid is not paused */
-	uint64_t started_ms;  /* valid with ->fd */
-	uint64_t deadline_ms; /* valid with ->fd: for the sake of plain disks; it only decreases */
-	uint64_t needed_ms;   /* valid with ->fd: when a session last needed the pause */
+	uint64_t start_ms;    /* may be in the future; 0, like the other times: there is no pause */
+	uint64_t deadline_ms; /* for the sake of plain disks; it only decreases */
+	uint64_t needed_ms;   /* when a session last needed the pause */
 	sd_event_source *timer;
 };
 

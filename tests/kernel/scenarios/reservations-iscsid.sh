@@ -152,6 +152,17 @@ check_left_disk() {
 	wait_until 10 eval '[ "$(sessions_up)" = 2 ]'
 	check "the node joins again" ctl pr join "$map"
 }
+# A busy host can delete the disk too late, and then needs the pause. So this takes several attempts.
+reconnects_without_pause() {
+	local before
+	for _ in 1 2 3; do
+		wait_until 30 is_recovered
+		before=$(pauses)
+		reconnect 1 || return
+		[ "$(pauses)" != "$before" ] || return 0
+	done
+	return 1
+}
 check_long_timeout() {
 	local plain
 	check "both sessions get a plain disk in use" mount_plain_disks
@@ -177,6 +188,8 @@ check_long_timeout() {
 	check_slow_write "iscsid reconnects a plain disk that waits only 5 s" eval 'reconnect "$k"'
 	check_slow_write "pathd restarts while it holds the map" restart_during_hold
 	check "a read of that disk survives" survives_brief_outage read_block "/dev/$plain"
+	check "pathd does not shift iscsid's attempts for that disk" reconnects_without_pause
+	check_slow_write "iscsid is ready to log in early for that disk" eval 'reconnect_early "$k"'
 	set_own_timeouts 120
 	umount "$work"/plain-*
 }

@@ -1920,11 +1920,24 @@ static bool is_paused_after(uint32_t ms)
 	return fixture_is_iscsid_paused(&fixture);
 }
 
-static bool is_paused_by_failure_of(size_t disk)
+static bool is_paused_within(uint32_t ms)
+{
+	for (uint32_t i = 0; i < ms / 10; i++)
+		if (is_paused_after(10))
+			return true;
+	return false;
+}
+
+static void block_disk(size_t disk)
 {
 	fixture.port_status.failed = true;
 	fixture.disks[disk].disk.state = DISK_BLOCKED;
 	fixture.disks_events->changed(fixture.owner, &fixture.disks[disk].disk);
+}
+
+static bool is_paused_by_failure_of(size_t disk)
+{
+	block_disk(disk);
 	return is_paused_after(350);
 }
 
@@ -2007,7 +2020,7 @@ static void expect_map_to_be_held(uint32_t fast_io_fail_s, uint32_t from_ms, uin
 	load_map_that_loses_its_key(fast_io_fail_s);
 	outage = &kernel_map(1)->outage;
 	fixture.hold_is_pending = true;
-	assert_true(is_paused_by_failure_of(0));
+	assert_int_equal(is_paused_by_failure_of(0), from_ms > 0);
 	if (from_ms > 0) {
 		fixture_run(&fixture, from_ms - 400);
 		assert_int_equal(outage->held_until_ms, 0);
@@ -2023,6 +2036,64 @@ static void map_is_held_if_a_plain_disk_cannot_wait_for_the_pause(void **state)
 {
 	fixture.disks[2].held = true;
 	expect_map_to_be_held(0, 0, 5000);
+}
+
+static void iscsid_is_not_paused_for_a_plain_disk_with_a_short_timeout(void **state)
+{
+	fixture.disks[2].held = true;
+	fixture.port_status.hold_s = 9;
+	load_map_that_loses_its_key(0);
+	block_disk(0);
+	assert_false(is_paused_within(400));
+	assert_true(is_deleted_after(0));
+	fixture.disks[0].there = false;
+	assert_false(is_paused_within(10000));
+}
+
+static void plain_disk_with_a_timeout_of_10_s_waits_for_the_pause(void **state)
+{
+	fixture.disks[2].held = true;
+	fixture.port_status.hold_s = 10;
+	load_map_that_loses_its_key(0);
+	assert_true(is_paused_by_failure_of(0));
+	assert_false(is_deleted_after(4600));
+	assert_int_equal(kernel_map(1)->outage.held_until_ms, 0);
+}
+
+/* iscsid can log in at the start of the second whole second after the failure. */
+static void expect_late_pause(uint32_t failed_at_ms, uint32_t detection_ms)
+{
+	const uint64_t now_ms = loop_now_ms(fixture.plane->kernel_maps->event);
+	const uint32_t until_login_ms = 2000 - failed_at_ms - detection_ms;
+
+	fixture_run(&fixture, 1000 - now_ms % 1000 + failed_at_ms + detection_ms);
+	block_disk(0);
+	assert_false(is_paused_within(490));
+	assert_true(is_paused_after(until_login_ms - 490 - 140));
+	fixture.disks[0].disk.state = DISK_OFFLINE;
+	assert_false(is_paused_after(300));
+}
+
+static void expect_late_pauses(void)
+{
+	load_map_that_loses_its_key(0);
+	for (uint32_t failed_at_ms = 9; failed_at_ms < 1000; failed_at_ms += 90)
+		for (uint32_t detection_ms = 0; detection_ms <= 300; detection_ms += 100)
+			expect_late_pause(failed_at_ms, detection_ms);
+}
+
+static void pause_starts_just_before_the_login_if_the_deletion_is_late(void **state)
+{
+	fixture.disks[2].held = true;
+	fixture.hold_is_pending = true;
+	expect_late_pauses();
+}
+
+static void pause_starts_late_if_a_working_session_has_a_short_timeout(void **state)
+{
+	add_second_port();
+	expect_late_pauses();
+	assert_false(is_deleted_after(0));
 }
 
 static void map_is_held_if_fast_io_fail_tmo_is_longer_than_a_pause(void **state)
@@ -2053,7 +2124,8 @@ static void pause_ends_if_a_session_with_plain_disks_would_time_out(void **state
 {
 	add_second_port();
 	load_map_that_loses_its_key(0);
-	assert_true(is_paused_by_failure_of(0));
+	block_disk(0);
+	assert_true(is_paused_after(1600));
 	assert_true(is_paused_by_failure_of(3));
 	assert_true(is_deleted_after(0));
 	assert_false(is_paused_after(1700));
@@ -2490,6 +2562,10 @@ int main(void)
 		TEST_ISCSID(disk_of_a_session_with_a_plain_disk_is_deleted_after_5_s),
 		TEST_ISCSID(disk_without_writes_does_not_wait_for_a_long_timeout),
 		TEST_ISCSID(map_is_held_if_a_plain_disk_cannot_wait_for_the_pause),
+		TEST_ISCSID(iscsid_is_not_paused_for_a_plain_disk_with_a_short_timeout),
+		TEST_ISCSID(plain_disk_with_a_timeout_of_10_s_waits_for_the_pause),
+		TEST_ISCSID(pause_starts_just_before_the_login_if_the_deletion_is_late),
+		TEST_ISCSID(pause_starts_late_if_a_working_session_has_a_short_timeout),
 		TEST_ISCSID(map_is_held_if_fast_io_fail_tmo_is_longer_than_a_pause),
 		TEST_ISCSID(map_is_held_for_at_most_120_s_without_fast_io_fail_tmo),
 		TEST_ISCSID(pause_lasts_for_fast_io_fail_tmo_if_the_map_cannot_be_held),
