@@ -141,6 +141,13 @@ restart_during_hold() {
 		fault refuse off "$k"
 }
 
+# The table load waits for the slow write.
+reconnect_during_table_load() { # POLICY
+	ctl policy set "$map" "$1" >/dev/null &
+	sleep 0.5 # the kernel does not show a load that waits
+	reconnect_both
+}
+
 pauses() { grep -c "pausing iscsid" "$work/pathd.log"; }
 check_left_disk() {
 	local before
@@ -190,6 +197,8 @@ check_long_timeout() {
 	check "a read of that disk survives" survives_brief_outage read_block "/dev/$plain"
 	check "pathd does not shift iscsid's attempts for that disk" reconnects_without_pause
 	check_slow_write "iscsid is ready to log in early for that disk" eval 'reconnect_early "$k"'
+	check_slow_write "both sessions fail during a table load" reconnect_during_table_load least-queue-depth
+	ctl policy set "$map" round-robin >/dev/null
 	set_own_timeouts 120
 	umount "$work"/plain-*
 }
