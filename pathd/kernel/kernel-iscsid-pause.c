@@ -47,6 +47,7 @@ struct blocked_disk {
 	const struct disk *disk;
 	const struct kernel_path *path; /* NULL if no map uses it */
 	uint64_t hold_ms;               /* the session's recovery_tmo */
+	bool has_plain_disk;            /* the session may have I/O without a map */
 };
 
 /** One check of all blocked disks. */
@@ -74,6 +75,21 @@ static bool has_blocked_disk(const struct plane *plane, const struct kernel_sess
 	return false;
 }
 
+/* Every disk without a map counts, because pathd notices a writer late, and a reader never. */
+static bool may_have_plain_io(const struct plane *plane, const struct kernel_session *session)
+{
+	const struct disk *disk;
+
+	disks_for_each(disk, plane->disks, &session->port) {
+		const struct kernel_path *path =
+			dm_path_of_lun(plane->kernel_maps, session->session_id, disk->lun, NULL);
+
+		if (disk->device != 0 && (!path || path->map->create_failed))
+			return true;
+	}
+	return session->plain.disk[0] != '\0';
+}
+
 static void visit_blocked_disks(struct check *check,
 				void (*visit)(struct check *check,
 					      const struct blocked_disk *blocked))
@@ -90,6 +106,7 @@ static void visit_blocked_disks(struct check *check,
 		if (!status.has_sid || !status.failed)
 			continue;
 		blocked.hold_ms = status.hold_s * 1000ULL;
+		blocked.has_plain_disk = may_have_plain_io(plane, session);
 		disks_for_each(blocked.disk, plane->disks, &session->port) {
 			blocked.path = dm_path_of_lun(plane->kernel_maps, session->session_id,
 						      blocked.disk->lun, NULL);
@@ -97,11 +114,6 @@ static void visit_blocked_disks(struct check *check,
 				visit(check, &blocked);
 		}
 	}
-}
-
-static bool may_have_plain_io(const struct kernel_session *session)
-{
-	return !session->mapped || session->plain.disk[0];
 }
 
 static void assess_disk(struct check *check, const struct blocked_disk *blocked)
@@ -112,7 +124,7 @@ static void assess_disk(struct check *check, const struct blocked_disk *blocked)
 					  check->now_ms);
 
 	check->needs_pause |= blocked->path && blocked->path->path.loses_key;
-	if (may_have_plain_io(blocked->session))
+	if (blocked->has_plain_disk)
 		check->deadline_ms = MIN_OF(check->deadline_ms, latest_ms);
 }
 
@@ -221,7 +233,7 @@ static bool has_plain_disk_with_short_timeout(const struct plane *plane)
 	list_for_each(session, &plane->session_list, node) {
 		struct disk_port_status status = { 0 };
 
-		if (session->has_remote_port && may_have_plain_io(session))
+		if (session->has_remote_port && may_have_plain_io(plane, session))
 			disks_port_status(plane->disks, &session->port, &status);
 		if (status.has_sid && status.hold_s < SHORT_TIMEOUT_S)
 			return true;

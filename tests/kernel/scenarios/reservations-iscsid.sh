@@ -201,6 +201,8 @@ check_long_timeout() {
 	ctl policy set "$map" round-robin >/dev/null
 	set_own_timeouts 120
 	umount "$work"/plain-*
+	check "the sessions get the short timeout without a user" wait_until 30 timeouts_are 5
+	check "a reader that pathd does not know survives a reset" survives_brief_outage read_block "/dev/$plain"
 }
 check_maps_that_do_not_queue() {
 	local ordinary

@@ -1868,10 +1868,11 @@ static void new_port_at_the_address_of_a_discarded_one_is_reported(void **state)
 	assert_int_equal(fixture.actual.found_nexuses, found + 1);
 }
 
-/* Session 1 belongs to iscsid, and has the default timeout. */
+/* Session 1 belongs to iscsid, and has the default timeout and only disk 0. */
 static int set_up_iscsid(void **state)
 {
 	set_up_port(state);
+	fixture.disks[1].there = fixture.disks[2].there = false;
 	fixture.iscsid = true;
 	fixture.port_status = (struct disk_port_status){ .has_sid = true, .hold_s = 5 };
 	return 0;
@@ -1948,8 +1949,7 @@ static void iscsid_is_paused_until_the_kernel_has_returned_the_io(void **state)
 	load_map_that_loses_its_key(0);
 	for (int outage = 0; outage < 3; outage++) {
 		assert_true(is_paused_by_failure_of(0));
-		assert_true(is_paused_by_failure_of(2)); /* an unused disk */
-		assert_true(is_paused_after(4800));
+		assert_true(is_paused_after(5150));
 		fixture.disks[0].disk.state = DISK_OFFLINE;
 		assert_true(is_paused_after(99));
 		assert_false(is_paused_after(200));
@@ -1975,6 +1975,7 @@ static void iscsid_is_paused_only_for_a_lost_key(void **state)
 
 static void maps_of_failed_sessions_wait_until_5_s_after_the_pause(void **state)
 {
+	fixture.disks[1].there = fixture.disks[2].there = true;
 	load_port_map(2, PLANE_NO_PATH_FAIL, 5, 0);
 	load_port_map(3, PLANE_NO_PATH_FAIL, 5, 0);
 	load_map_that_loses_its_key(0);
@@ -1991,7 +1992,7 @@ static void maps_of_failed_sessions_wait_until_5_s_after_the_pause(void **state)
 
 static void disk_of_a_session_with_a_plain_disk_is_deleted_after_5_s(void **state)
 {
-	fixture.disks[2].held = true;
+	fixture.disks[2].there = fixture.disks[2].held = true;
 	fixture.port_status.hold_s = 120;
 	load_map_that_loses_its_key(0);
 	assert_true(is_paused_by_failure_of(0));
@@ -2036,13 +2037,13 @@ static void expect_map_to_be_held(uint32_t fast_io_fail_s, uint32_t from_ms, uin
 
 static void map_is_held_if_a_plain_disk_cannot_wait_for_the_pause(void **state)
 {
-	fixture.disks[2].held = true;
+	fixture.disks[2].there = fixture.disks[2].held = true;
 	expect_map_to_be_held(0, 0, 5000);
 }
 
 static void iscsid_is_not_paused_for_a_plain_disk_with_a_short_timeout(void **state)
 {
-	fixture.disks[2].held = true;
+	fixture.disks[2].there = fixture.disks[2].held = true;
 	fixture.port_status.hold_s = 9;
 	load_map_that_loses_its_key(0);
 	block_disk(0);
@@ -2052,9 +2053,15 @@ static void iscsid_is_not_paused_for_a_plain_disk_with_a_short_timeout(void **st
 	assert_false(is_paused_within(10000));
 }
 
+static void disk_without_a_map_counts_even_if_it_has_no_known_user(void **state)
+{
+	fixture.disks[2].there = true;
+	expect_map_to_be_held(0, 0, 5000);
+}
+
 static void plain_disk_with_a_timeout_of_10_s_waits_for_the_pause(void **state)
 {
-	fixture.disks[2].held = true;
+	fixture.disks[2].there = fixture.disks[2].held = true;
 	fixture.port_status.hold_s = 10;
 	load_map_that_loses_its_key(0);
 	assert_true(is_paused_by_failure_of(0));
@@ -2086,7 +2093,7 @@ static void expect_late_pauses(void)
 
 static void pause_starts_just_before_the_login_if_the_deletion_is_late(void **state)
 {
-	fixture.disks[2].held = true;
+	fixture.disks[2].there = fixture.disks[2].held = true;
 	fixture.hold_is_pending = true;
 	expect_late_pauses();
 }
@@ -2131,7 +2138,7 @@ static struct dm_table *new_table_of(size_t disk)
 	return table;
 }
 
-/* Disk 0 is blocked, and disk 1 is running. */
+/* Disk 0 is blocked, and disk 2 is running. */
 static bool is_deleted_during_a_load(size_t present_disk, size_t loading_disk)
 {
 	cleanup(freep) struct dm_table *present = new_table_of(present_disk);
@@ -2148,12 +2155,12 @@ static bool is_deleted_during_a_load(size_t present_disk, size_t loading_disk)
 
 static void disk_is_deleted_during_a_table_load_only_if_no_path_can_resend(void **state)
 {
-	fixture.disks[2].held = true;
+	fixture.disks[2].there = fixture.disks[2].held = true;
 	fixture.hold_is_pending = true;
 	load_map_that_loses_its_key(0);
 	block_disk(0);
-	assert_false(is_deleted_during_a_load(0, 1));
-	assert_false(is_deleted_during_a_load(1, 0));
+	assert_false(is_deleted_during_a_load(0, 2));
+	assert_false(is_deleted_during_a_load(2, 0));
 	assert_true(is_deleted_during_a_load(0, 0));
 	assert_int_not_equal(kernel_map(1)->outage.held_until_ms, 0);
 }
@@ -2601,6 +2608,7 @@ int main(void)
 		TEST_ISCSID(disk_without_writes_does_not_wait_for_a_long_timeout),
 		TEST_ISCSID(map_is_held_if_a_plain_disk_cannot_wait_for_the_pause),
 		TEST_ISCSID(iscsid_is_not_paused_for_a_plain_disk_with_a_short_timeout),
+		TEST_ISCSID(disk_without_a_map_counts_even_if_it_has_no_known_user),
 		TEST_ISCSID(plain_disk_with_a_timeout_of_10_s_waits_for_the_pause),
 		TEST_ISCSID(pause_starts_just_before_the_login_if_the_deletion_is_late),
 		TEST_ISCSID(pause_starts_late_if_a_working_session_has_a_short_timeout),
