@@ -801,6 +801,11 @@ struct plane_host_ops {
 	 * data plane delays a reconnect. map_no_path_changed() reports when that changes.
 	 */
 	bool (*map_queues)(struct plane *plane, uint32_t map_id);
+	/**
+	 * Whether the data plane keeps all paths failed, so that the map resends no write too early.
+	 * map_no_path_changed() reports when that changes.
+	 */
+	bool (*map_is_held)(struct plane *plane, uint32_t map_id);
 	/** Whether the map can be opened by name, even if it lacks a path. */
 	bool (*map_has_node)(struct plane *plane, uint32_t map_id);
 	/** Get the size that the kernel's device has now; 0 if there is none. */

@@ -196,6 +196,7 @@ static const struct plane_host_ops host_ops = {
 	.map_ready = kernel_map_ready,
 	.map_is_current = kernel_map_is_current,
 	.map_queues = kernel_map_queues,
+	.map_is_held = kernel_map_is_held,
 	.map_has_node = kernel_map_has_node,
 	.map_size_bytes = kernel_map_size_bytes,
 	.lun_size_bytes = kernel_lun_size_bytes,

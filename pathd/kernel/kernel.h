@@ -406,6 +406,7 @@ bool kernel_device_is_read_only(const char *name);
 bool kernel_map_ready(struct plane *plane, uint32_t map_id);
 bool kernel_map_is_current(struct plane *plane, uint32_t map_id);
 bool kernel_map_queues(struct plane *plane, uint32_t map_id);
+bool kernel_map_is_held(struct plane *plane, uint32_t map_id);
 bool kernel_map_has_node(struct plane *plane, uint32_t map_id);
 uint64_t kernel_map_size_bytes(struct plane *plane, uint32_t map_id);
 void kernel_lun_rescan(struct plane *plane, uint32_t session_id, uint64_t lun);

@@ -129,7 +129,7 @@ static void update_state(struct map *map)
 	char text[FAULT_TEXT_MAX];
 	char count[64];
 
-	map->status.ever_usable |= working > 0;
+	map->status.ever_usable |= working > 0 || map_is_held_by_plane(map);
 	if (usable > 0)
 		map->status.no_path_expired = false;
 	map->status.absent_count = map_count_missing_paths(map);
@@ -147,6 +147,11 @@ static void update_state(struct map *map)
 		return;
 	if (map->holds & MAP_HOLD_REJECTED)
 		snprintf(text, sizeof(text), "%s", map_load_failure(map));
+	else if (map_is_held_by_plane(map))
+		snprintf(text, sizeof(text),
+			 "%s until fast-io-fail-tmo has passed, because the target may still run "
+			 "writes of a failed session",
+			 count);
 	else if (usable == 0 && map_count_non_owners(map) > 0)
 		snprintf(text, sizeof(text),
 			 "0 of %zu paths usable; %zu go to controllers that do not own the "

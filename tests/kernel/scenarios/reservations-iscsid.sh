@@ -136,9 +136,10 @@ survives_brief_outage() {
 restart_a() { end_pathd && start_a "$@" && wait_until 30 is_recovered; } # CONFIGURATION…
 set_own_timeouts() { for file in /sys/class/iscsi_session/*/recovery_tmo; do echo "$1" >"$file"; done; } # SECONDS
 
+is_shown_queueing() { [ "$(ctl map list --json | jq -r '.maps[0].state')" = queueing ]; }
 restart_during_hold() {
-	disconnect "$k" && wait_until 10 has_cluster_disks 1 && end_pathd && start_a "[claim]" "exclude = */PLAIN" &&
-		fault refuse off "$k"
+	disconnect "$k" && wait_until 10 has_cluster_disks 1 && wait_until 2 is_shown_queueing && end_pathd &&
+		start_a "[claim]" "exclude = */PLAIN" && fault refuse off "$k"
 }
 
 # The table load waits for the slow write.
