@@ -4,6 +4,7 @@
 # for its registration, and a fenced node must not get one. A write in flight must neither fail nor overwrite
 # a newer one. The argument "writes" adds early logins, reconnects of both sessions and restarts of both daemons.
 # "timeouts" adds maps that do not queue, and sessions whose timeout does not suit a pause of iscsid.
+# "load" adds a session that fails during a table load.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid mkfs.ext4 python3
@@ -143,10 +144,10 @@ restart_during_hold() {
 }
 
 # The table load waits for the slow write.
-reconnect_during_table_load() { # POLICY
-	ctl policy set "$map" "$1" >/dev/null &
+during_table_load() { # COMMAND…
+	ctl policy set "$map" least-queue-depth >/dev/null &
 	sleep 0.5 # the kernel does not show a load that waits
-	reconnect_both
+	"$@"
 }
 
 pauses() { grep -c "pausing iscsid" "$work/pathd.log"; }
@@ -198,12 +199,24 @@ check_long_timeout() {
 	check "a read of that disk survives" survives_brief_outage read_block "/dev/$plain"
 	check "pathd does not shift iscsid's attempts for that disk" reconnects_without_pause
 	check_slow_write "iscsid is ready to log in early for that disk" eval 'reconnect_early "$k"'
-	check_slow_write "both sessions fail during a table load" reconnect_during_table_load least-queue-depth
+	check_slow_write "both sessions fail during a table load" during_table_load reconnect_both
 	ctl policy set "$map" round-robin >/dev/null
 	set_own_timeouts 120
 	umount "$work"/plain-*
 	check "the sessions get the short timeout without a user" wait_until 30 timeouts_are 5
 	check "a reader that pathd does not know survives a reset" survives_brief_outage read_block "/dev/$plain"
+}
+check_one_failure_during_table_load() {
+	restart_a "[claim]" "exclude = */PLAIN"
+	check "both sessions get a plain disk in use" mount_plain_disks
+	check "the sessions keep their own timeout" wait_until 30 timeouts_are 120
+	set_own_timeouts 5
+	check "the target runs a slow write" begin_slow_write old
+	check "its session fails during a table load" during_table_load reconnect "$k"
+	expected_failure "pathd cannot hold a map during a table load, and the plain disk cannot wait" \
+		check "the write succeeds" wait "$writer"
+	check "pathd warns about that" grep -q "cannot delay the reconnect" "$work/pathd.log"
+	umount "$work"/plain-*
 }
 check_maps_that_do_not_queue() {
 	local ordinary
@@ -283,6 +296,8 @@ elif [ "${1:-}" = timeouts ]; then
 	check_long_timeout
 	check_maps_that_do_not_queue
 	equals "no write has got a conflict" "$(conflicts)" 0
+elif [ "${1:-}" = load ]; then
+	check_one_failure_during_table_load
 fi
 check "both paths have their keys" wait_until 10 is_recovered
 
