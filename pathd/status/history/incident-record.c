@@ -291,7 +291,26 @@ static bool add_errors(const struct measurement *measurement, const char *name, 
 	return (map || disk) && !io_errors_may_be_missing(measurement->manager);
 }
 
-static void measure_volumes(const struct measurement *measurement)
+/* A wait that has begun during an incident can outlast it, for example if the LUN returns later. */
+static void measure_waits(const struct measurement *measurement)
+{
+	struct json_object *json = measurement->record->json;
+	struct json_object *volumes = json_object_object_get(json, "volumes");
+
+	for (size_t i = 0; i < get_length(json, "volumes"); i++) {
+		const char *name = get_text(json_object_array_get_idx(volumes, i), "name");
+		const struct map *map = map_find(measurement->manager, name);
+		const struct path *disk = map ? NULL : plain_disk_find(measurement->manager, name);
+
+		if (map)
+			note_stall(measurement, map->record->stored.name, &map->status.stall);
+		else if (disk && disk->stall)
+			note_stall(measurement, name, disk->stall);
+	}
+	measurement->record->measured_us = wall_clock_us();
+}
+
+static void measure_errors(const struct measurement *measurement)
 {
 	struct incident_record *record = measurement->record;
 	struct json_object *json = record->json;
@@ -301,16 +320,9 @@ static void measure_volumes(const struct measurement *measurement)
 
 	for (size_t i = 0; i < count; i++) {
 		const char *name = get_text(json_object_array_get_idx(volumes, i), "name");
-		const struct map *map = map_find(measurement->manager, name);
-		const struct path *disk = map ? NULL : plain_disk_find(measurement->manager, name);
 
-		if (map)
-			note_stall(measurement, map->record->stored.name, &map->status.stall);
-		else if (disk && disk->stall)
-			note_stall(measurement, name, disk->stall);
 		record->may_miss_errors |= !add_errors(measurement, name, &errors);
 	}
-	record->measured_us = wall_clock_us();
 	/* The errors that raise a problem come before its first count. */
 	record->may_miss_errors |= count < get_number(json, "volume_count") ||
 				   problem_read_io(json) == PROBLEM_IO_FAILS;
@@ -409,6 +421,7 @@ void incident_record_update(struct incident_record *record, const struct inciden
 {
 	struct json_object *json = record->json;
 	const uint64_t waited_ms = get_number(json, "longest_wait_ms");
+	const struct measurement measurement = { record, incidents, incident, manager };
 
 	set_number(json, "severity", 1);
 	set_number(json, "occurrences", incident->occurrences);
@@ -418,9 +431,10 @@ void incident_record_update(struct incident_record *record, const struct inciden
 		note_problem(json, incident, manager);
 	else if (get_number(json, "end_us") == 0)
 		set_number(json, "end_us", wall_clock_us());
+	measure_waits(&measurement);
 	if (incident->now ||
 	    wall_clock_us() < get_number(json, "end_us") + INCIDENT_AFTERMATH_MS * 1000ULL)
-		measure_volumes(&(struct measurement){ record, incidents, incident, manager });
+		measure_errors(&measurement);
 	record->may_miss_waits |= stops_unobserved_map(incident->now, manager);
 	if (record->may_miss_waits) {
 		json_object_object_del(json, "longest_wait_ms");

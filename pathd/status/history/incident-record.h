@@ -9,7 +9,7 @@ struct manager;
 
 struct incident_record {
 	struct json_object *json;          /* an Incident of org.pathd.varlink */
-	struct json_object *errors_before; /* the error counter of each volume at ->measured_us */
+	struct json_object *errors_before; /* the last error counter of each volume */
 	uint64_t measured_us;              /* CLOCK_REALTIME: when its volumes were last examined */
 	bool may_miss_errors; /* the errors of a volume were not counted at some time */
 	bool may_miss_waits;  /* I/O waited on a map that a restarted pathd could not adopt yet */

@@ -131,6 +131,22 @@ static void outage_of_a_portal_is_one_incident_with_its_effect(void **state)
 			 1);
 }
 
+static void wait_that_outlasts_its_incident_is_recorded_in_full(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	for (uint32_t session_id = 1; session_id <= 4; session_id++)
+		take_down(fixture, session_id);
+	run_s(fixture, 20);
+	for (uint32_t session_id = 1; session_id <= 4; session_id++)
+		bring_up(fixture, session_id);
+	run_s(fixture, 10);
+	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
+				       &(struct plane_io_report){ .longest_ms = 45000 });
+	run_s(fixture, 90);
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "45000");
+}
+
 static void stall_on_a_quiet_host_is_an_incident(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -880,6 +896,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		BOTH_PLANES(logins_and_restarts_are_no_incidents),
 		BOTH_PLANES(outage_of_a_portal_is_one_incident_with_its_effect),
+		BOTH_PLANES(wait_that_outlasts_its_incident_is_recorded_in_full),
 		BOTH_PLANES(stall_on_a_quiet_host_is_an_incident),
 		BOTH_PLANES(stall_of_a_recovered_session_continues_its_incident),
 		BOTH_PLANES(stall_of_another_session_after_a_recovery_is_a_new_incident),
