@@ -159,31 +159,6 @@ static uint64_t resend_delay_ms(const struct blocked_disk *blocked)
 	return MIN_OF(delay_s * UINT64_C(1000), blocked->hold_ms);
 }
 
-static bool has_running_disk(const struct plane *plane, const struct dm_table *table)
-{
-	struct disk disk;
-
-	for (size_t i = 0; i < table->path_count; i++)
-		if (disks_by_device(plane->disks, table->paths[i].device, &disk) &&
-		    disk.state == DISK_RUNNING)
-			return true;
-	return false;
-}
-
-/*
- * Returns true once the map cannot resend a write before @resend_ms. The kernel does not confirm a
- * hold during a table load, which waits for the blocked I/O and then activates all its paths.
- */
-static bool prevent_resend(const struct plane *plane, struct dm_map *map, uint64_t resend_ms)
-{
-	if (dm_map_hold(map, resend_ms))
-		return true;
-	if (!map->work.loading || !map->kernel.table)
-		return false;
-	return !has_running_disk(plane, map->kernel.table) &&
-	       !has_running_disk(plane, map->work.loading);
-}
-
 /* A write that reaches the disk after it was blocked is not sent, so it may be resent at any time. */
 static void return_io(struct check *check, const struct blocked_disk *blocked)
 {
@@ -202,7 +177,7 @@ static void return_io(struct check *check, const struct blocked_disk *blocked)
 	is_too_early = check->now_ms < resend_ms && dm_maps_may_write("", disk->device);
 	if (is_too_early && check->now_ms < check->delete_ms)
 		return;
-	if (!is_too_early || prevent_resend(check->plane, map, resend_ms))
+	if (!is_too_early || dm_map_hold(map, resend_ms))
 		disks_delete_until_login(check->plane->disks, &disk->port, disk->lun);
 }
 
@@ -267,7 +242,7 @@ static bool start_pause(struct kernel_iscsid_pause *pause)
 	return true;
 }
 
-/* If prevent_resend() does not succeed, the pause must go on. */
+/* If a map cannot be held, as during a resize, the pause must go on. */
 static uint64_t time_limit_ms(const struct check *check)
 {
 	const uint64_t wanted_ms = MAX_OF(check->delete_ms, check->resend_ms);

@@ -224,6 +224,25 @@ static void enable_flushes(const struct dm_table *table, const struct dm_table *
 	}
 }
 
+/*
+ * The kernel turns the queueing off while it flushes a map or suspends a bio-based one. It does not
+ * undo that after an interrupt, so the waiting I/O could fail.
+ */
+static void replace_table(struct job *job, const struct dm_table *present,
+			  const struct device_check *check)
+{
+	const struct dm_table *table = job->request.table;
+	const bool flush = present && present->size_sectors != table->size_sectors;
+	struct fault *fault = &job->result.fault;
+
+	if (!flush && !table->bio_mode)
+		dm_interrupt_allow(&job->interrupt);
+	device_load(job->control_fd, job->request.uuid, table, flush, check, fault);
+	/* Older kernels return EINVAL. */
+	if (dm_interrupt_forbid(&job->interrupt) && fault->code < 0)
+		fault_set(fault, -EINTR, "the table load was interrupted");
+}
+
 static int try_load(struct job *job, const struct dm_table *present)
 {
 	const struct device_check check = { verify_disks, job };
@@ -240,9 +259,7 @@ static int try_load(struct job *job, const struct dm_table *present)
 		device_create(job->control_fd, job->request.uuid, job->request.name, table, &check,
 			      &result->fault);
 	else
-		device_load(job->control_fd, job->request.uuid, table,
-			    present && present->size_sectors != table->size_sectors, &check,
-			    &result->fault);
+		replace_table(job, present, &check);
 	/* The check removed the disks that had been replaced from the table. Retry without them. */
 	if (table->path_count < count)
 		return table->path_count > 0 ? try_load(job, present) : no_usable_path_error(job);

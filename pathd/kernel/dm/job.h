@@ -10,6 +10,7 @@
 
 #include "change.h"
 #include "control.h"
+#include "interrupt.h"
 
 enum job_kind {
 	JOB_LIST,   /* list all devices */
@@ -67,6 +68,7 @@ struct job {
 	uint64_t hung_ms;     /* APPLY: when it is reported if it has not completed */
 	enum job_kind kind;
 	int control_fd;
+	struct dm_interrupt interrupt; /* APPLY: the loop may use it while the job runs */
 	struct job_request request;
 	struct job_result result;
 };

@@ -342,7 +342,8 @@ uint64_t dm_map_deadline_ms(const struct dm_map *map);
 void dm_map_extend_wait(struct dm_map *map, uint64_t until_ms);
 /**
  * Keep all paths failed until @until_ms (CLOCK_MONOTONIC), so that the map resends no request before
- * then. Returns true once the kernel has confirmed that, so call it repeatedly.
+ * then. Interrupts a table load, unless it resizes the map or the map is bio-based. Returns true once
+ * the kernel has confirmed the hold, so call it repeatedly.
  */
 bool dm_map_hold(struct dm_map *map, uint64_t until_ms);
 /** Continue the previous daemon's hold of a pre-existing map. */

@@ -35,6 +35,7 @@ dm_maps_lib = static_library(
     'device.c',
     'holder.c',
     'idle-path.c',
+    'interrupt.c',
     'job.c',
     'message.c',
     'lookup.c',

@@ -306,6 +306,9 @@ bool dm_map_hold(struct dm_map *map, uint64_t until_ms)
 		set_hold(map, until_ms);
 		dm_map_update(map);
 	}
+	/* A load would wait for the I/O of the failed session, and then activate all paths. */
+	if (work->job)
+		dm_interrupt_send(&work->job->interrupt);
 	is_confirmed = !work->job && !work->stale && work->messages == work->completions;
 	return is_confirmed && map->kernel.table && !dm_table_has_active(map->kernel.table);
 }

@@ -150,6 +150,17 @@ during_table_load() { # COMMAND…
 	"$@"
 }
 
+# pathd restores the size of the map, and that table load waits for the slow write.
+begin_slow_write_and_resize() {
+	kill -STOP "$pathd_pid"
+	dmsetup table "$map" | awk '{ $2 /= 2; print }' | dmsetup load "$map" && dmsetup resume "$map" &&
+		begin_slow_write old
+	local result=$?
+	kill -CONT "$pathd_pid"
+	sleep 0.5
+	return $result
+}
+
 pauses() { grep -c "pausing iscsid" "$work/pathd.log"; }
 check_left_disk() {
 	local before
@@ -211,9 +222,14 @@ check_one_failure_during_table_load() {
 	check "both sessions get a plain disk in use" mount_plain_disks
 	check "the sessions keep their own timeout" wait_until 30 timeouts_are 120
 	set_own_timeouts 5
-	check "the target runs a slow write" begin_slow_write old
-	check "its session fails during a table load" during_table_load reconnect "$k"
-	expected_failure "pathd cannot hold a map during a table load, and the plain disk cannot wait" \
+	check_slow_write "one session fails during a table load" eval 'during_table_load reconnect "$k"'
+	check "the interrupted load is repeated" wait_until 10 eval 'dmsetup table "$map" | grep -q queue-length'
+	equals "pathd has logged no error for it" "$(grep -c 'cannot delay\|cannot activate\|interrupted' "$work/pathd.log")" 0
+
+	wait_until 30 is_recovered
+	check "a resize of the map waits for a slow write" begin_slow_write_and_resize
+	check "its session fails meanwhile" reconnect "$k"
+	expected_failure "pathd cannot hold a map during a resize, and the plain disk cannot wait" \
 		check "the write succeeds" wait "$writer"
 	check "pathd warns about that" grep -q "cannot delay the reconnect" "$work/pathd.log"
 	umount "$work"/plain-*

@@ -16,13 +16,11 @@
 #include <unistd.h>
 
 #include "base/array.h"
-#include "base/cleanup.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
 #include "kernel-fixture.h"
 #include "kernel/kernel.h"
-#include "util/memory.h"
 #include "util/timer.h"
 
 #define SECTORS 800 /* size of the fixture's maps */
@@ -2129,42 +2127,6 @@ static void pause_lasts_for_fast_io_fail_tmo_if_the_map_cannot_be_held(void **st
 	assert_false(is_paused_after(2000));
 }
 
-static struct dm_table *new_table_of(size_t disk)
-{
-	struct dm_table *table = memory_new(sizeof(*table) + sizeof(table->paths[0]));
-
-	table->path_count = 1;
-	table->paths[0].device = fixture.disks[disk].disk.device;
-	return table;
-}
-
-/* Disk 0 is blocked, and disk 2 is running. */
-static bool is_deleted_during_a_load(size_t present_disk, size_t loading_disk)
-{
-	cleanup(freep) struct dm_table *present = new_table_of(present_disk);
-	cleanup(freep) struct dm_table *loading = new_table_of(loading_disk);
-	struct dm_map *map = kernel_map(1);
-	bool deleted;
-
-	map->kernel.table = present;
-	map->work.loading = loading;
-	deleted = is_deleted_after(200);
-	map->kernel.table = map->work.loading = NULL;
-	return deleted;
-}
-
-static void disk_is_deleted_during_a_table_load_only_if_no_path_can_resend(void **state)
-{
-	fixture.disks[2].there = fixture.disks[2].held = true;
-	fixture.hold_is_pending = true;
-	load_map_that_loses_its_key(0);
-	block_disk(0);
-	assert_false(is_deleted_during_a_load(0, 2));
-	assert_false(is_deleted_during_a_load(2, 0));
-	assert_true(is_deleted_during_a_load(0, 0));
-	assert_int_not_equal(kernel_map(1)->outage.held_until_ms, 0);
-}
-
 static void pause_ends_if_a_session_with_plain_disks_would_time_out(void **state)
 {
 	add_second_port();
@@ -2615,7 +2577,6 @@ int main(void)
 		TEST_ISCSID(map_is_held_if_fast_io_fail_tmo_is_longer_than_a_pause),
 		TEST_ISCSID(map_is_held_for_at_most_120_s_without_fast_io_fail_tmo),
 		TEST_ISCSID(pause_lasts_for_fast_io_fail_tmo_if_the_map_cannot_be_held),
-		TEST_ISCSID(disk_is_deleted_during_a_table_load_only_if_no_path_can_resend),
 		TEST_ISCSID(pause_ends_if_a_session_with_plain_disks_would_time_out),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),

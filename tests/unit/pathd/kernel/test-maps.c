@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -139,13 +140,30 @@ int device_create(int control_fd, const char *uuid, const char *name, const stru
 	return 0;
 }
 
+/* Returns false if a signal has interrupted the wait. */
+static bool wait_while_busy(void)
+{
+	sigset_t signals, before;
+	bool is_signalled = false;
+
+	sigfillset(&signals);
+	pthread_sigmask(SIG_BLOCK, &signals, &before);
+	while (kernel.busy && !is_signalled) {
+		usleep(1000);
+		sigpending(&signals);
+		is_signalled = sigismember(&signals, SIGRTMIN);
+	}
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return !is_signalled;
+}
+
 int device_load(int control_fd, const char *uuid, const struct dm_table *table, bool flush,
 		const struct device_check *check, struct fault *fault)
 {
 	int result;
 
-	while (kernel.busy)
-		usleep(1000);
+	if (!wait_while_busy())
+		return fault_set(fault, -EINVAL, "the map is not suspended"); /* as in Linux 5.10 */
 	result = check_table(table, check, fault);
 	if (result < 0 || meets(LOAD_IGNORED))
 		return result;
@@ -1254,6 +1272,48 @@ static void held_map_has_no_active_path_and_loads_no_table(void **state)
 	expect("load bc; ", "BC");
 }
 
+/* A load of the table "bc" waits for I/O. Returns whether a hold is confirmed meanwhile. */
+static bool is_held_during_a_load(void)
+{
+	struct dm_map *map = dm_map_by_id(maps, 1);
+	const uint64_t until_ms = dm_maps_now_ms(maps) + 4 * QUIET_MS;
+
+	kernel.busy = true;
+	publish("-AA");
+	expect("", "AB");
+	assert_false(dm_map_hold(map, until_ms));
+	run(QUIET_MS);
+	return dm_map_hold(map, until_ms);
+}
+
+static void hold_interrupts_a_load_and_repeats_it_afterwards(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	assert_true(is_held_during_a_load());
+	kernel.busy = false;
+	expect("", "ab");
+	run(2 * QUIET_MS);
+	expect("load bc; ", "BC");
+	assert_string_equal(load_error, "");
+}
+
+static void hold_does_not_interrupt_a_resize(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	kernel.table->size_sectors /= 2;
+	assert_false(is_held_during_a_load());
+}
+
+static void hold_does_not_interrupt_the_load_of_a_bio_based_map(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	kernel.table->bio_mode = true;
+	assert_false(is_held_during_a_load());
+}
+
 /* The only path fails for 20 ms, works for 10 ms, and fails again. */
 static void expect_timeout_after_second_failure(uint32_t inflight, uint64_t *completes, uint32_t ms)
 {
@@ -1831,6 +1891,9 @@ int main(void)
 		TEST(extension_delays_the_no_path_timeout),
 		TEST(extension_delays_no_path_fail),
 		TEST(held_map_has_no_active_path_and_loads_no_table),
+		TEST(hold_interrupts_a_load_and_repeats_it_afterwards),
+		TEST(hold_does_not_interrupt_a_resize),
+		TEST(hold_does_not_interrupt_the_load_of_a_bio_based_map),
 		TEST(outage_gets_no_extension_after_30_s),
 		TEST(extension_does_not_apply_to_a_blocked_map),
 		TEST(returning_path_does_not_restart_timeout),
