@@ -134,6 +134,21 @@ survives_brief_outage() {
 	reader=$!
 	reconnect_both && wait "$reader"
 }
+# iscsid has one alarm for all sessions. So the second failure delays both logins, as it does without pathd.
+survives_failures_in_turn() {
+	local k reader
+	wait_until 30 is_recovered
+	sleep "$(awk '{ print 1.05 - $1 % 1 }' /proc/uptime)" # both failures are in the same second
+	fault refuse on 1
+	read_block "/dev/$(disks_of 1 | cut -d" " -f2)" &
+	reader=$!
+	sleep 0.4
+	fault refuse on 2
+	read_block "/dev/$(disks_of 2 | cut -d" " -f2)" &
+	sleep 2.6
+	for k in 1 2; do fault refuse off $k; done
+	wait "$reader"
+}
 restart_a() { end_pathd && start_a "$@" && wait_until 30 is_recovered; } # CONFIGURATION…
 set_own_timeouts() { for file in /sys/class/iscsi_session/*/recovery_tmo; do echo "$1" >"$file"; done; } # SECONDS
 
@@ -212,6 +227,9 @@ check_long_timeout() {
 	check_slow_write "iscsid is ready to log in early for that disk" eval 'reconnect_early "$k"'
 	check_slow_write "both sessions fail during a table load" during_table_load reconnect_both
 	ctl policy set "$map" round-robin >/dev/null
+	expected_failure "iscsid's second attempt comes after the timeout of 5 s" \
+		check "a plain disk survives an outage of 3 s" survives_failures_in_turn
+	wait_until 30 is_recovered
 	set_own_timeouts 120
 	umount "$work"/plain-*
 	check "the sessions get the short timeout without a user" wait_until 30 timeouts_are 5
