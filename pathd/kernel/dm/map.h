@@ -346,7 +346,7 @@ void dm_map_extend_wait(struct dm_map *map, uint64_t until_ms);
  * the kernel has confirmed the hold, so call it repeatedly.
  */
 bool dm_map_hold(struct dm_map *map, uint64_t until_ms);
-/** Continue the previous daemon's hold of a pre-existing map. */
+/** Continue the previous daemon's hold of a pre-existing map, and extend the wait for its paths. */
 void dm_map_restore_hold(struct dm_map *map);
 /** Apply the no-path timeout after a change. This may keep paths failed or release them. */
 void dm_map_update_outage(struct dm_map *map);

@@ -270,6 +270,7 @@ void dm_map_restore_outage(struct dm_map *map)
 		return;
 	saved.all.open = all_open;
 	saved.held_until_ms = map->outage.held_until_ms;
+	saved.extended_ms = map->outage.extended_ms;
 	map->outage = saved;
 }
 
@@ -293,8 +294,12 @@ void dm_map_restore_hold(struct dm_map *map)
 {
 	const char *text = run_state_get(map->maps->run_state, hold_key(map));
 
-	if (text)
-		map->outage.held_until_ms = strtoull(text, NULL, 10);
+	if (!text)
+		return;
+	map->outage.held_until_ms = strtoull(text, NULL, 10);
+	/* The previous daemon has failed working paths, and they must be verified first. */
+	map->outage.extended_ms = MAX_OF(map->outage.held_until_ms, dm_maps_now_ms(map->maps)) +
+				  RECHECK_MS;
 }
 
 bool dm_map_hold(struct dm_map *map, uint64_t until_ms)
@@ -356,7 +361,8 @@ void dm_map_extend_wait(struct dm_map *map, uint64_t until_ms)
 static void set_alarm(struct dm_map *map)
 {
 	struct dm_map_outage *outage = &map->outage;
-	const uint64_t at_ms = dm_map_deadline_ms(map) ?: outage->since_ms;
+	const uint64_t at_ms = dm_map_deadline_ms(map)
+				       ?: MAX_OF(outage->since_ms, outage->extended_ms);
 	/* The table of a locked map is not changed, so only the alarm can stop its queueing. */
 	bool timed = map->spec.no_path == PLANE_NO_PATH_FAIL && dm_map_is_locked(map);
 

@@ -153,9 +153,9 @@ restart_a() { end_pathd && start_a "$@" && wait_until 30 is_recovered; } # CONFI
 set_own_timeouts() { for file in /sys/class/iscsi_session/*/recovery_tmo; do echo "$1" >"$file"; done; } # SECONDS
 
 is_shown_queueing() { [ "$(ctl map list --json | jq -r '.maps[0].state')" = queueing ]; }
-restart_during_hold() {
+restart_during_hold() { # [CONFIGURATION…]
 	disconnect "$k" && wait_until 10 has_cluster_disks 1 && wait_until 2 is_shown_queueing && end_pathd &&
-		start_a "[claim]" "exclude = */PLAIN" && fault refuse off "$k"
+		start_a "$@" "[claim]" "exclude = */PLAIN" && fault refuse off "$k"
 }
 
 # The table load waits for the slow write.
@@ -222,6 +222,9 @@ check_long_timeout() {
 	set_own_timeouts 5
 	check_slow_write "iscsid reconnects a plain disk that waits only 5 s" eval 'reconnect "$k"'
 	check_slow_write "pathd restarts while it holds the map" restart_during_hold
+	restart_a "[map]" "no-path = fail" "[claim]" "exclude = */PLAIN"
+	check_slow_write "pathd restarts while it holds a map that does not queue" restart_during_hold "[map]" "no-path = fail"
+	restart_a "[claim]" "exclude = */PLAIN"
 	check "a read of that disk survives" survives_brief_outage read_block "/dev/$plain"
 	check "pathd does not shift iscsid's attempts for that disk" reconnects_without_pause
 	check_slow_write "iscsid is ready to log in early for that disk" eval 'reconnect_early "$k"'

@@ -1768,7 +1768,6 @@ static void adopted_table_gets_the_new_selector_in_one_load(void **state)
 	assert_int_equal(outside_change, PLANE_OUTSIDE_NONE);
 }
 
-/* Each row restarts the daemon in an outage with a timeout of 100 s. */
 static struct run_state *open_notes(void)
 {
 	char directory[] = "/tmp/test-maps-XXXXXX";
@@ -1801,6 +1800,31 @@ static void restart_keeps_a_map_held(void **state)
 	run_state_close(notes);
 }
 
+static void restart_keeps_a_held_map_queueing_while_its_paths_are_checked(void **state)
+{
+	struct run_state *notes = open_notes();
+
+	no_path = PLANE_NO_PATH_FAIL;
+	restart(notes);
+	publish("AA");
+	expect("create ab; ", "AB");
+	extend_wait(10000);
+	dm_map_hold(dm_map_by_id(maps, 1), dm_maps_now_ms(maps) + 5000);
+	expect("", "ab");
+	restart(notes);
+	run(1000);
+	assert_true(is_queueing());
+	publish("ff");
+	dm_maps_hold(maps, false);
+	run(23000);
+	assert_true(is_queueing());
+	run(1000);
+	assert_false(is_queueing());
+	restart(NULL);
+	run_state_close(notes);
+}
+
+/* Each row restarts the daemon in an outage with a timeout of 100 s. */
 static void restart_keeps_the_deadline_of_the_same_outage(void **state)
 {
 	static const struct {
@@ -1925,6 +1949,7 @@ int main(void)
 		TEST(path_is_idle_only_by_a_new_count_and_without_other_users),
 		TEST(adopted_table_gets_the_new_selector_in_one_load),
 		TEST(restart_keeps_a_map_held),
+		TEST(restart_keeps_a_held_map_queueing_while_its_paths_are_checked),
 		TEST(restart_keeps_the_deadline_of_the_same_outage),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
