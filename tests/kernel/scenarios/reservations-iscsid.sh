@@ -4,7 +4,7 @@
 # for its registration, and a fenced node must not get one. A write in flight must neither fail nor overwrite
 # a newer one. The argument "writes" adds early logins, reconnects of both sessions and restarts of both daemons.
 # "timeouts" adds maps that do not queue, and sessions whose timeout does not suit a pause of iscsid.
-# "load" adds a session that fails during a table load.
+# "load" adds a session that fails during a table load or a scan.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid mkfs.ext4 python3
@@ -169,14 +169,23 @@ during_table_load() { # COMMAND…
 begin_slow_write_and_resize() {
 	kill -STOP "$pathd_pid"
 	dmsetup table "$map" | awk '{ $2 /= 2; print }' | dmsetup load "$map" && dmsetup resume "$map" &&
-		begin_slow_write old
+		begin_slow_write "old $SECONDS"
 	local result=$?
 	kill -CONT "$pathd_pid"
 	sleep 0.5
 	return $result
 }
 
+# The INQUIRY of the scan meets the reset, and the kernel deletes no device of that host until the scan is complete.
+reconnect_during_scan() {
+	local scan=("/sys/block/$(cluster_disk "$k")"/device/../../../scsi_host/host*/scan)
+	fault refuse on "$k"
+	echo "0 0 9" >"${scan[0]}" &
+	wait_until 10 eval '! is_logged_in' && fault refuse off "$k"
+}
+
 pauses() { grep -c "pausing iscsid" "$work/pathd.log"; }
+failed_pauses() { grep -c "cannot delay the reconnect" "$work/pathd.log"; }
 check_left_disk() {
 	local before
 	wait_until 30 is_recovered
@@ -238,7 +247,7 @@ check_long_timeout() {
 	check "the sessions get the short timeout without a user" wait_until 30 timeouts_are 5
 	check "a reader that pathd does not know survives a reset" survives_brief_outage read_block "/dev/$plain"
 }
-check_one_failure_during_table_load() {
+check_failure_during_load_or_scan() {
 	restart_a "[claim]" "exclude = */PLAIN"
 	check "both sessions get a plain disk in use" mount_plain_disks
 	check "the sessions keep their own timeout" wait_until 30 timeouts_are 120
@@ -252,7 +261,14 @@ check_one_failure_during_table_load() {
 	check "its session fails meanwhile" reconnect "$k"
 	expected_failure "pathd cannot hold a map during a resize, and the plain disk cannot wait" \
 		check "the write succeeds" wait "$writer"
-	check "pathd warns about that" grep -q "cannot delay the reconnect" "$work/pathd.log"
+	equals "pathd warns about that" "$(failed_pauses)" 1
+
+	wait_until 30 is_recovered
+	check "the target runs a slow write" begin_slow_write "old $SECONDS"
+	check "its session fails during a scan" reconnect_during_scan
+	wait "$writer" # after the login, the resend races with the deletion, so either result is possible
+	expected_failure "the scan blocks the deletion of the disk" \
+		equals "the write is back in its map before the login" "$(failed_pauses)" 1
 	umount "$work"/plain-*
 }
 check_maps_that_do_not_queue() {
@@ -334,7 +350,7 @@ elif [ "${1:-}" = timeouts ]; then
 	check_maps_that_do_not_queue
 	equals "no write has got a conflict" "$(conflicts)" 0
 elif [ "${1:-}" = load ]; then
-	check_one_failure_during_table_load
+	check_failure_during_load_or_scan
 fi
 check "both paths have their keys" wait_until 10 is_recovered
 
