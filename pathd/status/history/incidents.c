@@ -603,13 +603,20 @@ enum incident_blame incident_blame(const struct incidents *incidents,
 	return has_just_changed(incident, incidents->sampled_ms) ? BLAME_CHANGED : BLAME_NONE;
 }
 
+/* A path that keeps failing is marginal between its failures. */
+static bool is_between_failures(const struct incident *incident, const struct problem *problem)
+{
+	return incident->now && rank_of(incident->diagnosis) == RANK_PATH_FAILED &&
+	       rank_of(problem) == RANK_MARGINAL && overlap(incident->diagnosis, problem);
+}
+
 const struct incident *incidents_find(const struct incidents *incidents,
 				      const struct problem *problem)
 {
 	const struct incident *incident;
 
 	list_for_each(incident, &incidents->all, node)
-		if (is_same(incident->diagnosis, problem))
+		if (is_same(incident->diagnosis, problem) || is_between_failures(incident, problem))
 			return incident;
 	return NULL;
 }

@@ -116,7 +116,10 @@ void incidents_update(struct incidents *incidents, struct list *problems, uint64
 enum incident_blame incident_blame(const struct incidents *incidents,
 				   const struct incident *incident, struct incident_effect effect);
 
-/** Returns the open incident that has @problem as its diagnosis, or NULL. */
+/**
+ * Returns the open incident that has @problem as its diagnosis, or NULL. A marginal path also matches
+ * the current incident of its failures.
+ */
 const struct incident *incidents_find(const struct incidents *incidents,
 				      const struct problem *problem);
 

@@ -272,7 +272,7 @@ keeps_start() { # read|write
 	request=$!
 	for _ in {1..8}; do
 		nap 3
-		ctl status --json | jq '.problems[] | select(.cause == "path-failed") | .since_us'
+		ctl status --json | jq '.problems[] | select(.cause == "path-failed" or .cause == "path-marginal") | .since_us'
 	done | sort -u | tee "$work/starts"
 	wait "$request"
 	[ "$(wc -l <"$work/starts")" = 1 ]
