@@ -180,9 +180,10 @@ struct plane_session_stats {
 	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
 	/* After PLANE_DOWN_TIMEOUT: how long the connection had made no progress; 0: unknown. */
 	uint32_t unresponsive_ms;
-	bool window_closed;   /* kernel data plane: the target accepts no new commands */
-	bool port_failed;     /* the kernel reports that an adopted SCSI port has failed */
-	uint16_t time2wait_s; /* reconnect delay from the last Logout Response; 0: none */
+	bool window_closed;      /* kernel data plane: the target accepts no new commands */
+	bool port_failed;        /* the kernel reports that an adopted SCSI port has failed */
+	uint16_t time2wait_s;    /* reconnect delay from the last Logout Response; 0: none */
+	uint64_t port_failed_ms; /* with port_failed: when (CLOCK_MONOTONIC); 0: unknown */
 	/* Kernel data plane: a disk in use without a map on a session with maps; "": none. */
 	char plain_disk[32];
 	uint32_t recovery_timeout_s; /* valid with plain_disk; UINT32_MAX: no timeout */

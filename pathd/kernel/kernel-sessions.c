@@ -320,6 +320,7 @@ bool kernel_session_stats(struct plane *plane, uint32_t session_id, struct plane
 	if (session->has_remote_port)
 		disks_port_status(plane->disks, &session->port, &status);
 	out->port_failed = status.failed;
+	out->port_failed_ms = status.failed ? session->hold.since_ms : 0;
 	if (session->kind == PLANE_FOUND_ISCSI)
 		netlink_sessions_stats(plane->kernel_sessions, session_id, out);
 	out->nexus = session->state == KERNEL_SESSION_DOWN ? 0 : session->nexus;

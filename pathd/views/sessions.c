@@ -11,6 +11,7 @@
 #include "maps/paths/paths.h"
 #include "sessions/sessions.h"
 #include "util/json-members.h"
+#include "util/timer.h"
 
 #include "adapters.h"
 
@@ -30,6 +31,21 @@ static enum manager_session_state state_of(const struct nexus *nexus)
 	if (nexus_port_has_failed(nexus))
 		return MANAGER_SESSION_RECONNECTING;
 	return nexus->wanted ? nexus->state : MANAGER_SESSION_LOGGING_OUT;
+}
+
+/* The nexus of a port does not change its state when the port fails. */
+static uint64_t state_since_us(const struct nexus *nexus)
+{
+	struct manager *manager = nexus->manager;
+	struct plane_session_stats stats;
+	uint64_t age_ms;
+
+	if (nexus->kind != NEXUS_SCSI ||
+	    !manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats) ||
+	    stats.port_failed_ms == 0)
+		return nexus->since_us;
+	age_ms = manager_now_ms(manager) - stats.port_failed_ms;
+	return MAX_OF(nexus->since_us, wall_clock_us() - age_ms * 1000);
 }
 
 static const char *last_error(const struct session *session)
@@ -230,7 +246,7 @@ static void put_attempts(struct json_object *out, const struct session *session,
 	if (nexus->kind == NEXUS_ISCSI &&
 	    (state == MANAGER_SESSION_RECONNECTING || state == MANAGER_SESSION_FAILED))
 		put_number(out, "retry_in_ms", at_ms > now_ms ? at_ms - now_ms : 0);
-	put_number(out, "since_us", nexus->since_us);
+	put_number(out, "since_us", state_since_us(nexus));
 	put_text(out, "last_error", last_error(session));
 }
 

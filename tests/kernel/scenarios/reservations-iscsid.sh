@@ -358,7 +358,10 @@ wwid=$(ctl map list --json | jq -r '.maps[0].wwid')
 start_node b 2 "arbiter = $wwid"
 on b ctl login "$iqn" --portal 10.0.3.2 --no-discovery >/dev/null
 check "node b joins" wait_until 5 on b pr join "$wwid" || exit
+failed_us=${EPOCHREALTIME/./}
 check "one session fails" disconnect 1
+check "the session list shows the time of that failure" wait_until 10 json_matches 0 \
+	"any(.sessions[]; .state == \"reconnecting\" and .since_us >= $failed_us)" ctl session list
 exits "node b fences node a meanwhile" 0 on b pr fence 1 "$wwid"
 fault refuse off 1
 check "node a reports that it is fenced" wait_until 10 eval 'is_logged_in && is_state fenced'
