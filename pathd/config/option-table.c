@@ -264,8 +264,8 @@ const struct option option_table[] = {
 
 	{ "session", "path-timeout",
 	  NUMBER(session.timers.path_timeout_ms, 100, 600000, QUANTITY_MS), "1s",
-	  "How long TCP data can stay unacknowledged before pathd closes the connection and fails "
-	  "over. If no other path works, `nop-timeout` applies instead. If TCP works but the "
+	  "How long TCP data can stay unacknowledged before pathd fails the paths of the "
+	  "connection. If no other path works, `nop-timeout` applies instead. If TCP works but the "
 	  "target does not respond for this long, pathd keeps the connection and sends new I/O "
 	  "over other paths.",
 	  LIVE },

@@ -23,7 +23,7 @@ static void reject(struct plane *plane, struct plane_command *command)
 static void send_command(struct plane *plane, const struct kernel_session *session,
 			 struct plane_command *command)
 {
-	if (session->state == KERNEL_SESSION_UP)
+	if (session->state == KERNEL_SESSION_UP && !kernel_session_is_unreachable(session))
 		disks_execute(plane->disks, &session->port, command);
 	else
 		reject(plane, command);

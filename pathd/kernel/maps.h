@@ -160,6 +160,8 @@ bool dm_maps_may_write(const char *root, dev_t device);
  * does not follow if the selector has no exact count, or if the LUN may be used without the map.
  */
 void dm_path_check_idle(const struct kernel_path *path, uint32_t nexus);
+/** Predicts from the counters of the disk whether dm_path_check_idle() would call path_idle(). */
+bool dm_path_seems_idle(const struct kernel_path *path);
 
 /**
  * While @held is true, maps that existed before dm_maps_open() keep their tables. It is initially

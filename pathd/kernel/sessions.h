@@ -52,8 +52,12 @@ struct netlink_sessions_events {
 	void (*hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** Optional. Whether a login must wait, because the owner is still failing held I/O. */
 	bool (*is_releasing)(void *owner, uint32_t session_id);
-	/** The connection has become unresponsive, or responds again. down() also ends that state. */
-	void (*unresponsive)(void *owner, uint32_t session_id, bool unresponsive);
+	/**
+	 * The connection has a new state, which is never ISCSI_LIVENESS_DEAD. down() also resets it.
+	 * @fault: the reason; valid only for ISCSI_LIVENESS_UNREACHABLE
+	 */
+	void (*liveness)(void *owner, uint32_t session_id, enum iscsi_liveness_verdict state,
+			 const struct fault *fault);
 	/** Optional. Called repeatedly while the connection has been busy for PLANE_SAMPLE_MS. */
 	void (*busy)(void *owner, uint32_t session_id);
 	/** Optional. An Async Message has reported a unit attention. */
@@ -95,7 +99,7 @@ void netlink_sessions_logout(struct netlink_sessions *sessions, uint32_t session
 			     uint32_t drain_ms, bool keep);
 /**
  * Call this every second while a command has had no response for @waited_ms. If no command is
- * outstanding at the target, the target is keeping its command window closed, and unresponsive()
+ * outstanding at the target, the target is keeping its command window closed, and liveness()
  * follows. After command_timeout_ms since the last login, the connection is dropped and down()
  * follows, so that the next login opens a new window.
  */

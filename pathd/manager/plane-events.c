@@ -29,6 +29,15 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 				 fault ? fault->text : "the port is no longer available");
 }
 
+static void on_session_unreachable(void *owner, uint32_t session_id, uint32_t nexus,
+				   const struct fault *fault)
+{
+	struct session *session = session_by_id(owner, session_id);
+
+	if (session && session->nexus.number == nexus)
+		session_on_unreachable(session, fault);
+}
+
 static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 			     const struct plane_async *async)
 {
@@ -275,6 +284,7 @@ static void on_map_changed_externally(void *owner, uint32_t map_id,
 
 const struct plane_events manager_plane_events = {
 	.session_down = on_session_down,
+	.session_unreachable = on_session_unreachable,
 	.session_async = on_session_async,
 	.session_deviations = on_session_deviations,
 	.session_luns_suspect = on_session_luns_suspect,

@@ -12,6 +12,8 @@ struct path;
 enum dsm_barrier_method path_barrier_method(const struct path *path);
 /** Returns what releases the unacknowledged writes of @path, which must have been probed. */
 enum dsm_drain_rule path_drain_rule(const struct path *path);
+/** Returns whether the unacknowledged writes of @path wait for a timer even if a barrier succeeds. */
+bool path_has_slow_drain(const struct path *path);
 
 /** Like path_barrier_method(), for a path of @map that is not known. */
 enum dsm_barrier_method map_barrier_method(const struct map *map);

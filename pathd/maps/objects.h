@@ -148,7 +148,7 @@ enum nexus_presence_state {
 	NEXUS_KNOWN,
 };
 
-/** Whether the LUNs of a nexus are known. Only missing-sessions.c changes this. */
+/** Whether the LUNs of a nexus are known. Only missing-sessions.c changes ->state. */
 struct nexus_presence {
 	enum nexus_presence_state state;
 	struct list node;  /* in manager->maps->absent_nexuses while it is NEXUS_ABSENT */

@@ -91,8 +91,8 @@ static void verify_switch_paths(struct map *map)
 
 /*
  * Returns whether a switch must wait. The ORDERED read of a write drain does not work through a
- * standby group, so the old group stays active until the drain has finished. A switch also waits
- * while the WWID or this node's key is being verified.
+ * standby group, so the old group stays active until the drain has finished, or while an unreachable
+ * session may still need one. A switch also waits while the WWID or this node's key is being verified.
  */
 static bool must_wait(const struct map *map)
 {
@@ -101,7 +101,7 @@ static bool must_wait(const struct map *map)
 	list_for_each(path, &map->paths, in_map)
 		if ((dsm_path_in_service(&path->dsm) &&
 		     path->revalidation_seq < path->nexus->revalidation_seq) ||
-		    is_unverified_switch_path(path))
+		    is_unverified_switch_path(path) || nexus_is_unreachable(path->nexus))
 			return true;
 	return (map->holds & (MAP_HOLD_UNACKED_WRITES | MAP_HOLD_CRASH_RECOVERY)) ||
 	       reservation_is_checking(map);

@@ -329,13 +329,14 @@ static struct write_drain_loss describe_loss(const struct session *session, enum
 					     const struct fault *fault)
 {
 	const struct manager *manager = session->nexus.manager;
+	const bool is_silent = plane_down_is_silent(reason, fault);
 	struct plane_session_stats stats = { 0 };
 
 	manager->setup.plane_ops->session_stats(manager->plane, session->nexus.id, &stats);
 	return (struct write_drain_loss){
 		.foreign_recovery_s = stats.foreign_recovery_s,
-		.portal_reachable = !plane_down_is_silent(reason, fault),
-		.unresponsive_ms = reason == PLANE_DOWN_TIMEOUT ? stats.unresponsive_ms : 0,
+		.portal_reachable = !is_silent,
+		.unresponsive_ms = is_silent ? stats.unresponsive_ms : 0,
 	};
 }
 
@@ -344,6 +345,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 {
 	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
 	const bool logged_out = reason == PLANE_DOWN_LOGOUT;
+	const bool is_counted = nexus_is_unreachable(&session->nexus);
 
 	if (nexus != session->nexus.number)
 		return;
@@ -354,7 +356,8 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	write_drain_begin(session, nexus, describe_loss(session, reason, fault));
 	write_drain_save(session);
 	transfer_test_on_down(&session->nexus, reason);
-	count_loss(session, reason, fault);
+	if (!is_counted)
+		count_loss(session, reason, fault);
 	nexus_take_down(&session->nexus);
 	/*
 	 * If a drain is possible, the session logs in once more to drain its writes before it is
@@ -377,6 +380,19 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 			fault && fault->code < 0 ? fault->text : "connection closed");
 	reconnect(session, reason, now_ms);
 	log_session_flapping(session, reason, fault);
+}
+
+void session_on_unreachable(struct session *session, const struct fault *fault)
+{
+	struct nexus *nexus = &session->nexus;
+
+	if (fault && nexus->state == MANAGER_SESSION_UP) {
+		count_loss(session, PLANE_DOWN_TIMEOUT, fault);
+		nexus_begin_unreachable(nexus, fault->text);
+	} else if (!fault && nexus_is_unreachable(nexus)) {
+		transfer_test_on_login(nexus, false);
+		nexus_end_unreachable(nexus);
+	}
 }
 
 void session_on_async(struct session *session, const struct plane_async *async)

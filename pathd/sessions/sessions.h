@@ -94,6 +94,8 @@ void session_restore_losses(struct session *session);
 void session_schedule_retry(struct session *session, enum iscsi_login_retry retry);
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault);
+/** Fails the paths of a connection that the data plane keeps, or restores them if @fault is NULL. */
+void session_on_unreachable(struct session *session, const struct fault *fault);
 /** Logs those of @deviations (enum iscsi_deviation) that are new for this session. */
 void session_report_deviations(struct session *session, uint32_t deviations);
 void session_on_async(struct session *session, const struct plane_async *async);

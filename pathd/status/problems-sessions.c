@@ -325,7 +325,7 @@ static const struct nexus *find_transfer_test(const struct session *session)
 
 /*
  * No map reports a stall for the requests behind a closed window, which the kernel does not count,
- * or for an adopted session whose LUNs are still unknown.
+ * or for an adopted session whose LUNs are still unknown. A last path stays up without a carrier.
  */
 static void observe_silence(struct finding *finding, const struct finding *earlier)
 {
@@ -344,6 +344,8 @@ static void observe_silence(struct finding *finding, const struct finding *earli
 		observe_outage(finding, earlier);
 		/* The history needs a time to relate this to a stall before the restart. */
 		finding->since_us = finding->since_us ?: nexus->since_us;
+	} else if (*finding->diagnosis.objects[SCOPE_INTERFACE]) {
+		observe_interface(finding, earlier);
 	}
 }
 

@@ -367,7 +367,8 @@ static void on_not_held(void *owner, uint32_t id, const struct fault *fault)
 	print_line("not held %u: %s", id, fault->text);
 }
 
-static void on_unresponsive(void *owner, uint32_t id, bool unresponsive)
+static void on_liveness(void *owner, uint32_t id, enum iscsi_liveness_verdict state,
+			const struct fault *fault)
 {
 }
 
@@ -382,7 +383,7 @@ static const struct netlink_sessions_events events = {
 	.down = on_down,
 	.gone = on_gone,
 	.hold_failed = on_not_held,
-	.unresponsive = on_unresponsive,
+	.liveness = on_liveness,
 	.usage = on_usage,
 };
 

@@ -48,13 +48,30 @@ static void on_checked(struct pool_job *job)
 		maps->events->path_idle(maps->owner, check->session_id, check->nexus, check->lun);
 }
 
+static bool has_only_requests_of_map(const struct kernel_path *path)
+{
+	const struct dm_map *map = path->map;
+
+	return dm_map_has_device(map, path->device) && !map->kernel.other_user &&
+	       !map->spec.options.allow_direct_use;
+}
+
+bool dm_path_seems_idle(const struct kernel_path *path)
+{
+	struct block_stats stats;
+
+	if (!has_only_requests_of_map(path) || !dm_table_counts_requests(path->map->kernel.table))
+		return false;
+	block_stats_read(path->device, &stats);
+	return stats.inflight == 0;
+}
+
 void dm_path_check_idle(const struct kernel_path *path, uint32_t nexus)
 {
 	const struct dm_map *map = path->map;
 	struct check *check;
 
-	if (!dm_map_has_device(map, path->device) || map->kernel.other_user ||
-	    map->spec.options.allow_direct_use)
+	if (!has_only_requests_of_map(path))
 		return;
 	check = memory_new(sizeof(*check));
 	*check = (struct check){

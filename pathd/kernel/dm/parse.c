@@ -244,16 +244,13 @@ int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **ou
 /* ---- the status ---- */
 
 /*
- * Return true if the status of @table has an exact count of each path's requests. queue-length counts
- * a request from before its dispatch until its completion. service-time counts bytes in 32 bits, and
- * large discards can add up to 0. In bio mode, a bio that fails after a requeue is subtracted twice.
- * @arguments: the number of values that the selector reports for a path
+ * queue-length counts a request from before its dispatch until its completion. service-time counts
+ * bytes in 32 bits, and large discards can add up to 0. In bio mode, a bio that fails after a requeue
+ * is subtracted twice.
  */
-static bool counts_requests(const struct dm_table *table, uint64_t arguments)
+bool dm_table_counts_requests(const struct dm_table *table)
 {
-	const bool is_queue_length = table->plain && strcmp(table->selector, "queue-length") == 0;
-
-	return is_queue_length && arguments == 1 && !table->bio_mode;
+	return table->plain && strcmp(table->selector, "queue-length") == 0 && !table->bio_mode;
 }
 
 /* Parse the status of one path: "8:16 A 0", followed by the selector's counters. */
@@ -274,7 +271,7 @@ static void parse_path_status(struct words *words, const struct dm_table *table,
 	if (arguments == 0)
 		return;
 	next_word(words, word);
-	path->idle = counts_requests(table, arguments) && strcmp(word, "0") == 0;
+	path->idle = arguments == 1 && dm_table_counts_requests(table) && strcmp(word, "0") == 0;
 	skip_words(words, arguments - 1);
 }
 

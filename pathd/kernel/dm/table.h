@@ -65,6 +65,9 @@ struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue)
  */
 uint32_t dm_table_best_group(const struct dm_table *table);
 
+/** Return true if the status of @table has an exact count of each path's requests. */
+bool dm_table_counts_requests(const struct dm_table *table);
+
 /** Return true if @table has an active path. @table may be NULL. */
 bool dm_table_has_active(const struct dm_table *table);
 

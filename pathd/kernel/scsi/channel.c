@@ -258,6 +258,30 @@ void channel_send(struct disks *disks, struct sdev *sdev, struct disk_call *call
 		send_batch(disks, sdev);
 }
 
+static struct disk_call *find_sent_read(const struct disks *disks, const struct disk_port *port)
+{
+	const struct sg_channel *channel;
+	struct disk_call *call;
+
+	list_for_each(channel, &disks->channels, node)
+		list_for_each(call, &channel->calls, node) {
+			const bool is_read = call->copy.data_length > 0 && !call->copy.data_out;
+
+			if (is_read && call->command && call->stage == CALL_SENT &&
+			    memcmp(&call->port, port, sizeof(*port)) == 0)
+				return call;
+		}
+	return NULL;
+}
+
+void disks_abandon_reads(struct disks *disks, const struct disk_port *port)
+{
+	struct disk_call *call;
+
+	while ((call = find_sent_read(disks, port)))
+		disk_call_abandon(call, PLANE_OUTCOME_LOST);
+}
+
 void channels_detach(struct sdev *sdev)
 {
 	struct sg_channel *channel;

@@ -14,13 +14,19 @@
 #include "maps/identity/identity.h"
 #include "maps/records/records.h"
 
+bool nexus_is_unreachable(const struct nexus *nexus)
+{
+	return nexus->state == MANAGER_SESSION_UP && nexus->presence.lost_us != 0;
+}
+
 bool nexus_port_has_failed(const struct nexus *nexus)
 {
 	const struct manager *manager = nexus->manager;
 	struct plane_session_stats stats;
 
-	return nexus->kind == NEXUS_SCSI &&
-	       manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats) &&
+	if (nexus->kind == NEXUS_ISCSI)
+		return nexus_is_unreachable(nexus);
+	return manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats) &&
 	       stats.port_failed;
 }
 
@@ -238,7 +244,9 @@ size_t map_count_missing_paths(const struct map *map)
 
 static void add_loss(struct manager_session_loss *loss, const struct nexus *nexus)
 {
-	if (nexus->number != 0 || nexus->presence.lost_us == 0 || nexus->kind != NEXUS_ISCSI)
+	const bool is_down = nexus->number == 0 || nexus_is_unreachable(nexus);
+
+	if (!is_down || nexus->presence.lost_us == 0 || nexus->kind != NEXUS_ISCSI)
 		return;
 	if (loss->sessions++ > 0 && loss->since_us <= nexus->presence.lost_us)
 		return;

@@ -24,7 +24,9 @@ bool map_has_path_of(const struct map *map, const struct nexus *nexus);
 bool map_awaits_first_login(const struct map *map, const struct nexus *nexus);
 /** Sets presence.acknowledged. Maps do not count the paths of such a nexus as missing. */
 void nexus_set_acknowledged(struct nexus *nexus, bool acknowledged);
-/** True if the nexus is a port of another transport, and the kernel reports that it has failed. */
+/** True between nexus_begin_unreachable() and the return or the loss of the connection. */
+bool nexus_is_unreachable(const struct nexus *nexus);
+/** True if the nexus is attached, but is unreachable or is a port that the kernel has failed. */
 bool nexus_port_has_failed(const struct nexus *nexus);
 /** Returns whether @nexus is wanted, and its target has presented the LUN before. */
 bool nexus_should_provide_path(const struct nexus *nexus, const struct map_record *record);
@@ -105,6 +107,10 @@ void nexus_adoption_end(struct nexus *nexus);
 void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE]);
 /** Probes the known paths and scans for LUNs. Call when the nexus has connected. */
 void nexus_bring_up(struct nexus *nexus);
+/** Takes the paths of a nexus down while it stays attached and in the state UP. Logs @why. */
+void nexus_begin_unreachable(struct nexus *nexus, const char *why);
+/** Probes those paths again and scans for LUNs, as after a login. */
+void nexus_end_unreachable(struct nexus *nexus);
 /** Marks all paths as down and abandons their commands. Call when the connection is lost. */
 void nexus_take_down(struct nexus *nexus);
 void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why);

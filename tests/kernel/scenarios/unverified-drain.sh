@@ -8,16 +8,28 @@ kernel_virtual_time=yes
 
 scripted() { "$PATHD_SOURCE/tests/targets/scripted/scripted-target" --send "$work/scripted" "$@"; }
 write_block() { dd if="$1" of="/dev/mapper/$map" bs=4k count=1 oflag=direct status=none; } # FILE
-drop_packets_briefly() {
+has_lost_connection() { [ "$(session_states)" != "LOGGED_IN LOGGED_IN" ]; }
+# The silence ends as soon as the connection has failed, so that the barrier completes before the original write.
+drop_packets_until_failure() { # [COMMAND]: it runs while the connection is still kept
 	fault black on 1
 	check "the silent path fails" wait_until 10 has_usable "$map" 1
+	"$@"
+	check "its connection is closed" wait_until 20 has_lost_connection
 	fault black off 1
 }
-drop_packets_and_crash() {
-	drop_packets_briefly
-	nap 3
+crash() {
+	nap 1
 	kill_pathd
 	start_pathd
+}
+drop_packets_and_crash() {
+	drop_packets_until_failure
+	crash
+}
+# The next daemon does not know when the write was sent, so its wait runs from the last response, as under iscsid.
+crash_during_silence() {
+	sg_turs "/dev/$(disks_of 1)"
+	drop_packets_until_failure crash
 }
 has_groups() { [[ $(dmsetup table "$map") == *" 0 $1 1 queue-length "* ]]; } # COUNT
 # The new table has its own counts, which are 0.
@@ -25,7 +37,7 @@ load_table_and_drop_packets() {
 	ctl policy set "$map" least-queue-depth >&2 &
 	check "another policy is set" wait_until 5 json_matches 0 '.map.policy == "least-queue-depth"' ctl map show "$map"
 	nap 0.5 # pathd begins the load within 200 ms
-	drop_packets_briefly
+	drop_packets_until_failure
 	check "the load waits for the held write" has_groups 2
 }
 
@@ -46,9 +58,11 @@ settle
 # The pauses keep the path from becoming marginal.
 check_ignored_barrier
 nap 130
-check_late_write "a silence" 13000 drop_packets_briefly
+check_late_write "a silence" 13000 drop_packets_until_failure
 nap 130
 check_late_write "a silence and a crash" 13001 drop_packets_and_crash
+nap 130
+check_late_write "a crash during a silence" 13003 crash_during_silence
 nap 130
 check_late_write "a silence during a table load" 13002 load_table_and_drop_packets
 check "the table is loaded after the drain" wait_until 10 has_groups 1

@@ -253,6 +253,13 @@ void disks_close(struct disks *disks)
 {
 }
 
+void disks_abandon_reads(struct disks *disks, const struct disk_port *port)
+{
+	/* Otherwise the manager would count the results against the paths. */
+	assert_true(host_of(port)->unreachable);
+	host_of(port)->reads_abandoned = true;
+}
+
 void disks_execute(struct disks *disks, const struct disk_port *port, struct plane_command *command)
 {
 	const struct fixture_session *session = host_of(port);
@@ -651,6 +658,11 @@ bool dm_maps_may_write(const char *root, dev_t device)
 	return the_fixture->disks[device - 1].writes;
 }
 
+bool dm_path_seems_idle(const struct kernel_path *path)
+{
+	return the_fixture->disks[path->device - 1].seems_idle;
+}
+
 void dm_path_check_idle(const struct kernel_path *path, uint32_t nexus)
 {
 	/* An extension of the hold would hide that recovery_tmo has expired. */
@@ -900,6 +912,12 @@ static void on_session_lun_idle(void *owner, uint32_t session_id, uint32_t nexus
 	session_of(session_id)->idle_lun = lun;
 }
 
+static void on_session_unreachable(void *owner, uint32_t session_id, uint32_t nexus,
+				   const struct fault *fault)
+{
+	session_of(session_id)->unreachable = fault != NULL;
+}
+
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
 	the_fixture->nexuses[the_fixture->actual.found_nexuses++] = *found;
@@ -936,6 +954,7 @@ static const struct plane_events manager_events = {
 	.map_changed_externally = on_map_changed_externally,
 	.session_hold_failed = on_session_hold_failed,
 	.session_lun_idle = on_session_lun_idle,
+	.session_unreachable = on_session_unreachable,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,
@@ -1142,6 +1161,8 @@ static void compare_session(const struct comparison *at, const struct fixture_se
 	COMPARE(retries_used);
 	COMPARE(claimed);
 	COMPARE(online);
+	COMPARE(reads_abandoned);
+	COMPARE(unreachable);
 	COMPARE(reallocated);
 	COMPARE(schedulers_restored);
 	COMPARE(command_s);

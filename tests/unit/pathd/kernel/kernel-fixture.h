@@ -56,6 +56,7 @@ struct fixture_session {
 	uint32_t retries_used; /* each such call uses up one of the kernel's five retries */
 	bool claimed;
 	bool online;
+	bool reads_abandoned;
 	bool reallocated; /* the block requests, since I/O was last released */
 	bool schedulers_restored;
 	uint32_t command_s, recover_s; /* from disks_timeouts() */
@@ -64,6 +65,7 @@ struct fixture_session {
 	uint32_t losses, logouts;
 	size_t unacked_luns; /* what session_unacked_luns() returned during session_down() */
 	uint64_t idle_lun;   /* from the last session_lun_idle() */
+	bool unreachable;    /* from the last session_unreachable() */
 	int hold_error;
 	uint32_t lun_changes;
 	uint64_t revalidation_seq;
@@ -106,6 +108,7 @@ struct fixture_disk {
 	bool held;           /* held by another user, so it is kept out of tables */
 	int opens;           /* result of disks_check_free() */
 	bool writes;         /* result of dm_maps_may_write() */
+	bool seems_idle;     /* result of dm_path_seems_idle() */
 	bool offline;        /* disks_keeps_io() returns false */
 	uint32_t idle_check; /* the nexus of the last dm_path_check_idle(); 0: none */
 	bool stalled;        /* the result of dm_maps_stalled() */

@@ -386,10 +386,17 @@ static void a_lost_session_fails_its_devices_in_all_maps_first(void **state)
 	assert_state();
 }
 
+static void set_liveness(uint32_t session_id, enum iscsi_liveness_verdict state)
+{
+	fixture.sessions_events->liveness(fixture.owner, session_id, state,
+					  &(struct fault){ .code = -ETIMEDOUT });
+	fixture_turn(&fixture);
+}
+
 static void set_unresponsive(uint32_t session_id, bool unresponsive)
 {
-	fixture.sessions_events->unresponsive(fixture.owner, session_id, unresponsive);
-	fixture_turn(&fixture);
+	set_liveness(session_id,
+		     unresponsive ? ISCSI_LIVENESS_UNRESPONSIVE : ISCSI_LIVENESS_RESPONSIVE);
 }
 
 static struct iscsi_liveness_usage usage_of(uint32_t session_id, uint64_t since_ms)
@@ -422,6 +429,63 @@ static void unresponsive_path_is_avoided_while_another_responds(void **state)
 	map.spec.has_reserve = true;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &map, NULL), 0);
 	assert_true(usage_of(1, 1).has_other_path);
+}
+
+static void ignore_result(struct plane_command *command, const struct plane_result *result)
+{
+}
+
+static bool is_command_sent(uint32_t session_id)
+{
+	static struct plane_command command = { .lun = 5, .done = ignore_result };
+
+	command.session_id = session_id;
+	fixture.sent_count = 0;
+	plane_kernel.execute(fixture.plane, &command);
+	fixture_turn(&fixture);
+	return fixture.sent_count > 0;
+}
+
+static void drain_is_slow_only_if_it_would_hold_the_path(void **state)
+{
+	static const struct {
+		bool is_unverified, map_writes, seems_idle, is_slow;
+	} rows[] = {
+		{ true, true, false, true },
+		{ false, true, false, false },
+		{ true, false, false, false },
+		{ true, true, true, false },
+	};
+	struct plane_path both[2];
+	const struct plane_map_config map = fixture_map(1, both, 2, 5);
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		both[0].slow_drain = rows[i].is_unverified;
+		assert_int_equal(plane_kernel.map_publish(fixture.plane, &map, NULL), 0);
+		fixture.disks[0].writes = fixture.disks[1].writes = rows[i].map_writes;
+		fixture.disks[0].seems_idle = rows[i].seems_idle;
+		assert_int_equal(usage_of(1, 1).has_slow_drain, rows[i].is_slow);
+		assert_false(usage_of(2, 1).has_slow_drain);
+	}
+}
+
+static void unreachable_session_delays_loads_and_gets_no_commands(void **state)
+{
+	set_liveness(1, ISCSI_LIVENESS_UNRESPONSIVE);
+	assert_false(fixture.given[1].holds_io);
+	assert_false(fixture.actual.sessions[1].unreachable);
+
+	set_liveness(1, ISCSI_LIVENESS_UNREACHABLE);
+	assert_true(fixture.given[1].holds_io);
+	assert_true(fixture.actual.sessions[1].unreachable);
+	assert_true(fixture.actual.sessions[1].reads_abandoned);
+	assert_false(fixture.actual.sessions[2].reads_abandoned);
+	assert_false(is_command_sent(1));
+
+	set_liveness(1, ISCSI_LIVENESS_RESPONSIVE);
+	assert_false(fixture.given[1].holds_io);
+	assert_false(fixture.actual.sessions[1].unreachable);
+	assert_true(is_command_sent(1));
 }
 
 static void commands_count_as_slow_for_a_while_after_a_timeout(void **state)
@@ -2474,6 +2538,8 @@ int main(void)
 		TEST_EMPTY(logins_go_through_the_kernel),
 		TEST_WITH_MAP(a_lost_session_fails_its_devices_in_all_maps_first),
 		TEST_WITH_MAP(unresponsive_path_is_avoided_while_another_responds),
+		TEST_WITH_MAP(drain_is_slow_only_if_it_would_hold_the_path),
+		TEST_WITH_MAP(unreachable_session_delays_loads_and_gets_no_commands),
 		TEST_WITH_MAP(commands_count_as_slow_for_a_while_after_a_timeout),
 		TEST_WITH_MAP(unacked_io_is_held_until_writes_are_drained),
 		TEST_WITH_MAP(only_luns_with_writes_are_reported_as_unacked),

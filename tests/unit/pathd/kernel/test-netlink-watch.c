@@ -34,6 +34,12 @@ struct scenario {
 	bool no_kernel_pings;
 	bool slow_command;         /* a command was interrupted before */
 	bool few_retries;          /* the I/O of a disk without a map was interrupted before */
+	bool slow_drain;           /* a drop would hold the I/O */
+	bool loses_carrier;        /* at the start of the black hole */
+	bool target_pings;         /* the target's own pings pass the black hole */
+	uint64_t recovery_ms;      /* end of the black hole; 0: never */
+	uint64_t reset_ms;         /* the target resets the connection; 0: never */
+	uint64_t unreachable_ms;   /* expected within 30 ms; 0: never */
 	uint64_t window_closed_ms; /* from this time, the window is zero; 0: never */
 	uint64_t upload_until_ms;  /* a large write is acknowledged slowly until then */
 	uint64_t end_ms;           /* end of the simulation */
@@ -53,6 +59,8 @@ struct conn {
 	uint64_t ping_due_ms, ping_response_ms;
 	uint64_t checks, pings, nop_outs, command_queries;
 	uint64_t unresponsive_ms; /* when it first became unresponsive; 0: never */
+	uint64_t unreachable_ms;  /* likewise */
+	struct connection_watch watch;
 };
 
 static bool stalled(const struct conn *conn)
@@ -63,7 +71,11 @@ static bool stalled(const struct conn *conn)
 
 static bool drops_packets(const struct conn *conn)
 {
-	return conn->now_ms >= conn->scenario->blackhole_ms || stalled(conn);
+	const struct scenario *scenario = conn->scenario;
+
+	return (conn->now_ms >= scenario->blackhole_ms &&
+		conn->now_ms < (scenario->recovery_ms ?: NEVER)) ||
+	       stalled(conn);
 }
 
 static bool window_closed(const struct conn *conn)
@@ -129,6 +141,10 @@ static void pass_millisecond(struct conn *conn)
 		conn->sample.received_bytes += 48;
 		conn->last_rx_ms = conn->last_ack_ms = at;
 	}
+	if (scenario->target_pings && at % 2000 == 0) {
+		conn->sample.received_bytes += 48;
+		conn->last_rx_ms = at;
+	}
 	conn->now_ms++;
 }
 
@@ -158,6 +174,7 @@ static struct iscsi_liveness_usage get_usage(void *owner, uint64_t since_ms)
 	return (struct iscsi_liveness_usage){
 		.has_other_path = !conn->scenario->last_path,
 		.has_slow_command = conn->scenario->slow_command,
+		.has_slow_drain = conn->scenario->slow_drain,
 		.has_few_retries = conn->scenario->few_retries,
 	};
 }
@@ -174,20 +191,27 @@ static uint64_t run_scenario(struct conn *conn)
 		.nop_interval_ms = scenario->nop_interval_ms,
 		.command_timeout_ms = 30000,
 	};
-	struct connection_watch watch;
+	struct connection_watch *watch = &conn->watch;
 	struct fault fault;
 	uint64_t next_ms = BEGIN_MS;
 
-	watch_start(&watch, &timers, sample(conn), BEGIN_MS);
+	watch_start(watch, &timers, sample(conn), BEGIN_MS);
 	while (conn->now_ms < scenario->end_ms) {
+		bool loses_carrier;
+
 		pass_millisecond(conn);
+		loses_carrier = scenario->loses_carrier && conn->now_ms == scenario->blackhole_ms;
+		if (conn->now_ms == scenario->reset_ms)
+			return conn->now_ms;
 		if (conn->now_ms == conn->ping_due_ms + 1)
-			watch_pinged(&watch, BEGIN_MS + conn->now_ms, true);
-		if (BEGIN_MS + conn->now_ms < next_ms || stalled(conn))
+			watch_pinged(watch, BEGIN_MS + conn->now_ms, true);
+		if ((BEGIN_MS + conn->now_ms < next_ms && !loses_carrier) || stalled(conn))
 			continue;
 		conn->checks++;
-		watch_add_sample(&watch, sample(conn), BEGIN_MS + conn->now_ms);
-		switch (watch_next_action(&watch, &queries, conn, &next_ms, &fault)) {
+		watch_add_sample(watch, sample(conn), BEGIN_MS + conn->now_ms);
+		if (loses_carrier)
+			watch_lose_carrier(watch);
+		switch (watch_next_action(watch, &queries, conn, &next_ms, &fault)) {
 		case WATCH_ALIVE:
 			break;
 		case WATCH_PING:
@@ -197,8 +221,12 @@ static uint64_t run_scenario(struct conn *conn)
 		case WATCH_DEAD:
 			return conn->now_ms;
 		}
-		if (watch.unresponsive && conn->unresponsive_ms == 0)
+		if (watch->unresponsive && conn->unresponsive_ms == 0)
 			conn->unresponsive_ms = conn->now_ms;
+		if (watch->unreachable && conn->unreachable_ms == 0)
+			conn->unreachable_ms = conn->now_ms;
+		if (conn->unreachable_ms != 0 && drops_packets(conn))
+			assert_true(watch->unreachable);
 		assert_true(next_ms > BEGIN_MS + conn->now_ms);
 	}
 	return NEVER;
@@ -215,6 +243,7 @@ static uint64_t run_scenario(struct conn *conn)
 #define LIVES(until_ms) .end_ms = (until_ms), .dead_from_ms = NEVER, .dead_until_ms = NEVER
 #define DIES(from_ms, until_ms) \
 	.end_ms = 60000, .dead_from_ms = (from_ms), .dead_until_ms = (until_ms)
+#define BUSY_UNTIL_FAULT TIMES(1000, 5000), COMMANDS(0, 9000, 3, 1), BLACKHOLE(4321)
 #define COST(checks, pings) .checks_max = (checks), .pings_max = (pings)
 
 static const struct scenario scenarios[] = {
@@ -285,7 +314,59 @@ static const struct scenario scenarios[] = {
 	{ "a daemon stall does not hide a black hole", TIMES(250, 5000), COMMANDS(0, 9000, 3, 1),
 	  BLACKHOLE(3500), .stall_from_ms = 3000, .stall_until_ms = 4000, DIES(4000, 4260),
 	  COST(450, 6) },
+	{ "a black hole is kept until nop-timeout if a drop would hold the I/O", BUSY_UNTIL_FAULT,
+	  .slow_drain = true, .unreachable_ms = 5300, DIES(14300, 14330), COST(200, 2) },
+	{ "such a connection survives a brief black hole", BUSY_UNTIL_FAULT, .slow_drain = true,
+	  .recovery_ms = 7000, .unreachable_ms = 5300, LIVES(20000), COST(200, 2) },
+	{ "such a connection fails silently even if it is reset", BUSY_UNTIL_FAULT,
+	  .slow_drain = true, .reset_ms = 7000, .unreachable_ms = 5300, DIES(7000, 7000),
+	  COST(200, 2) },
+	{ "pings of the target do not make a connection reachable", BUSY_UNTIL_FAULT,
+	  .slow_drain = true, .target_pings = true, .unreachable_ms = 5300, .reset_ms = 9000,
+	  DIES(9000, 9000), COST(200, 4) },
+	{ "a hung target is not unreachable", TIMES(1000, 5000), COMMANDS(0, 60000, 30, 1),
+	  HANG(4000), .slow_drain = true, DIES(13990, 14000 + SAMPLE_MS), COST(200, 2) },
+	{ "a lost carrier drops a connection whose I/O can move", BUSY_UNTIL_FAULT,
+	  .loses_carrier = true, DIES(4321, 4321), COST(100, 2) },
+	{ "a lost carrier is kept until nop-timeout if a drop would hold the I/O", BUSY_UNTIL_FAULT,
+	  .loses_carrier = true, .slow_drain = true, .unreachable_ms = 4321, DIES(14321, 14330),
+	  COST(200, 2) },
+	{ "such a connection survives a flap", BUSY_UNTIL_FAULT, .loses_carrier = true,
+	  .slow_drain = true, .recovery_ms = 4800, .unreachable_ms = 4321, LIVES(20000),
+	  COST(200, 2) },
+	{ "a reset after a flap is a silent failure", BUSY_UNTIL_FAULT, .loses_carrier = true,
+	  .slow_drain = true, .reset_ms = 4800, .unreachable_ms = 4321, DIES(4800, 4800),
+	  COST(200, 2) },
+	{ "the wait after a lost carrier omits an earlier silence", TIMES(1000, 5000),
+	  COMMANDS(0, 9000, 30, 1), .target_hang_ms = 4000, .blackhole_ms = 9000,
+	  .loses_carrier = true, .slow_drain = true, .unreachable_ms = 9000, DIES(19000, 19030),
+	  COST(200, 2) },
+	{ "the last path survives a flap", BUSY_UNTIL_FAULT, .loses_carrier = true,
+	  .last_path = true, .recovery_ms = 4800, LIVES(20000), COST(200, 2) },
+	{ "an idle last path without a carrier is dropped after nop-timeout", TIMES(1000, 5000),
+	  COMMANDS(0, 10, 3, 1), BLACKHOLE(2000), .loses_carrier = true, .last_path = true,
+	  DIES(12000, 12030), COST(200, 2) },
 };
+
+/* The write drain counts its wait from the start of the silence, which must not seem earlier. */
+static void check_loss(struct conn *conn)
+{
+	const struct scenario *scenario = conn->scenario;
+	const uint64_t tolerance_ms = scenario->loses_carrier ? 0 : 3; /* the last response */
+	enum plane_down reason = PLANE_DOWN_RESET;
+	struct fault fault = { .code = -ECONNRESET };
+	uint64_t silence_began_ms;
+
+	watch_explain_loss(&conn->watch, BEGIN_MS + conn->now_ms, &reason, &fault);
+	assert_int_equal(plane_down_is_silent(reason, &fault),
+			 scenario->loses_carrier || scenario->unreachable_ms != 0);
+	assert_int_equal(fault.code == -ENETDOWN, scenario->loses_carrier);
+	if (!plane_down_is_silent(reason, &fault) || scenario->target_pings)
+		return;
+	silence_began_ms = conn->now_ms - conn->watch.liveness.dead_after_ms;
+	assert_in_range(silence_began_ms, scenario->blackhole_ms - tolerance_ms,
+			scenario->blackhole_ms + 30);
+}
 
 static void check_scenario(void **state)
 {
@@ -301,10 +382,15 @@ static void check_scenario(void **state)
 	dead_ms = run_scenario(&conn);
 	if (conn.scenario->dead_from_ms == NEVER) {
 		assert_true(dead_ms == NEVER);
-		assert_int_equal(conn.unresponsive_ms, conn.scenario->stall_until_ms);
+		assert_false(conn.watch.unresponsive || conn.watch.unreachable);
+		if (conn.scenario->recovery_ms == 0)
+			assert_int_equal(conn.unresponsive_ms, conn.scenario->stall_until_ms);
 	} else {
 		assert_in_range(dead_ms, conn.scenario->dead_from_ms, conn.scenario->dead_until_ms);
+		check_loss(&conn);
 	}
+	assert_in_range(conn.unreachable_ms, conn.scenario->unreachable_ms,
+			conn.scenario->unreachable_ms + 30);
 	if (conn.scenario->target_hang_ms == 4000)
 		assert_in_range(conn.unresponsive_ms, 4990, 5000 + SAMPLE_MS);
 	assert_in_range(conn.checks, 0, conn.scenario->checks_max);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "manager-fixture-arrays.h"
+#include "manager-fixture-checks.h"
 #include "manager-fixture-planes.h"
 #include "pathd/dsm-lun.h"
 
@@ -81,6 +82,39 @@ static void switch_is_sent_to_an_unchanged_lun(void **state)
 
 	assert_int_equal(switch_after_lun_change(state, false), 0);
 	assert_int_equal(fixture->switches, 1);
+}
+
+static uint64_t until_us;
+
+static bool has_waited(struct fixture *fixture)
+{
+	return now_us(fixture) >= until_us;
+}
+
+static bool has_switched(struct fixture *fixture)
+{
+	return fixture->switches > 0;
+}
+
+/* If the connections are dropped later, their barriers need the old port group. */
+static void switch_waits_while_a_connection_is_kept(void **state)
+{
+	struct fixture *fixture = log_in_with(state, DSM_ALUA_STANDBY);
+	const struct fault fault = { .code = -ETIMEDOUT, .text = "no response" };
+
+	for (uint32_t id = 1; id < LAST; id++) {
+		fixture->portals[id - 1].behavior = FIXTURE_REFUSES;
+		fixture->events->session_unreachable(fixture->manager, id,
+						     fixture->sessions[id].nexus, &fault);
+	}
+	until_us = now_us(fixture) + 9000000;
+	fixture_run(fixture, has_waited);
+	assert_int_equal(fixture->switches, 0);
+
+	fixture->no_unacked_writes = true;
+	for (uint32_t id = 1; id < LAST; id++)
+		fixture_lose(fixture, id, PLANE_DOWN_TIMEOUT);
+	fixture_run(fixture, has_switched);
 }
 
 static uint32_t hold_ms(struct fixture *fixture, const char *config)
@@ -177,6 +211,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(switch_is_not_sent_to_a_replaced_lun),
 		ROW(switch_is_sent_to_an_unchanged_lun),
+		ROW(switch_waits_while_a_connection_is_kept),
 		ROW(io_is_queued_longer_than_the_switch_delay),
 		ROW(periodic_check_finds_a_swap_of_port_groups),
 		ROW(rescan_finds_a_swap_of_port_groups),
