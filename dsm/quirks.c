@@ -69,7 +69,14 @@ static const struct dsm_quirks families[] = {
 	  .vendor = "INTEL",
 	  .flags = QUIRK(NO_ORDERED) | QUIRK(KEY_PER_LOGIN) | QUIRK(INHERITS_KEYS) },
 	/* The remaining entries follow the vendors' settings for Linux, and are untested. */
-	{ .name = "pure", .vendor = "PURE", .product = "FlashArray", .max_transfer_kib = 4096 },
+	{ .name = "3par", .vendor = "3PARdata", .product = "VV", .fast_io_fail_s = 10 },
+	{ .name = "infinibox", .vendor = "NFINIDAT", .product = "InfiniBox", .fast_io_fail_s = 15 },
+	{ .name = "powerstore", .vendor = "DellEMC", .product = "PowerStore", .fast_io_fail_s = 15 },
+	{ .name = "pure",
+	  .vendor = "PURE",
+	  .product = "FlashArray",
+	  .max_transfer_kib = 4096,
+	  .fast_io_fail_s = 10 },
 	{ .name = "qsan", .vendor = "Qsan", .flags = QUIRK(EXCLUSIVE_PREFERRED) },
 	{ .name = "vnx", .vendor = "DGC", .flags = QUIRK(VENDOR_FAILOVER) },
 	RDAC("DELL", "MD3"),
@@ -140,6 +147,14 @@ const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const c
 const struct dsm_quirks *dsm_lun_quirks(const struct dsm_lun *lun)
 {
 	return find_family(&lun->identity, lun->product.vendor, lun->product.product);
+}
+
+bool dsm_any_family_has_fast_io_fail(int64_t seconds)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
+		if (seconds > 0 && families[i].fast_io_fail_s == seconds)
+			return true;
+	return false;
 }
 
 bool dsm_product_is_tgt_controller(const struct dsm_product *product)

@@ -55,8 +55,9 @@ struct dsm_quirks {
 	const char *management_product; /* product ID of the family's management LUNs */
 
 	uint32_t max_transfer_kib; /* 0: as the LUN reports */
-	unsigned int flags;        /* mask of 1 << enum dsm_quirk */
-	enum scsi_pr_type type;    /* reservation type that works best; NONE: any */
+	uint32_t fast_io_fail_s; /* the default of fast-io-fail-tmo, as in multipath-tools; or 0 */
+	unsigned int flags;      /* mask of 1 << enum dsm_quirk */
+	enum scsi_pr_type type;  /* reservation type that works best; NONE: any */
 };
 
 /**
@@ -67,6 +68,9 @@ const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const c
 
 /** Like dsm_quirks(), but also finds the families that are identified by their product ID. */
 const struct dsm_quirks *dsm_lun_quirks(const struct dsm_lun *lun);
+
+/** Returns whether @seconds is the default of fast-io-fail-tmo for at least one family. */
+bool dsm_any_family_has_fast_io_fail(int64_t seconds);
 
 /** Returns whether @product is the controller that tgt presents as LUN 0 of every target. */
 bool dsm_product_is_tgt_controller(const struct dsm_product *product);

@@ -467,7 +467,8 @@ const struct option option_table[] = {
 	  QUANTITY_S, fast_io_fails, "auto",
 	  "How long the I/O of a failed path is held before it is resent without a write drain. "
 	  "On pathd's sessions, it raises `reinstate-timeout`, and `off` means the login's "
-	  "`recovery-timeout`. On Fibre Channel and offload paths, `auto` means 5 s, and "
+	  "`recovery-timeout`. `auto` means 10 s on 3PAR and FlashArray, 15 s on InfiniBox and "
+	  "PowerStore, and otherwise 5 s. On Fibre Channel and offload paths, "
 	  "`off` leaves the kernel's setting unchanged; see howto/hardware.md.",
 	  LIVE },
 	{ "map", "dev-loss-tmo", OPTION_NUMBER, FIELD(map.plane.dev_loss_s), 1,

@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/fault.h"
+#include "pathd/dsm-quirks.h"
 
 #include "config/config-objects.h"
 #include "config/map-settings.h"
@@ -115,7 +116,8 @@ static bool may_set_recovery(const struct config_map *map, int64_t recovery_s)
 bool settings_may_set_recovery(const struct config *config, int64_t recovery_s)
 {
 	const struct config_objects *objects = config->config_objects;
-	bool found = may_set_recovery(&config->map, recovery_s);
+	bool found = may_set_recovery(&config->map, recovery_s) ||
+		     dsm_any_family_has_fast_io_fail(recovery_s);
 
 	for (size_t i = 0; i < config->device_count; i++)
 		found |= may_set_recovery(&config->devices[i].map, recovery_s);

@@ -395,6 +395,7 @@ static void long_recovery_timeout_set_by_pathd_causes_no_warning(void **state)
 	put(*state, SESSION "/target3:0:0/3:0:0:2/block/sdd/device/timeout", "30\n");
 	assert_int_equal(count_recovery_warnings(*state, "120\n"), 0);
 	assert_int_equal(count_recovery_warnings(*state, "5\n"), 1);
+	assert_int_equal(count_recovery_warnings(*state, "15\n"), 0); /* as on PowerStore */
 	assert_int_equal(count_recovery_warnings(*state, "25\n"), 1);
 	put(*state, "etc/pathd/pathd.conf", "[device \"A/*\"]\nfast-io-fail-tmo = 25s\n");
 	assert_int_equal(count_recovery_warnings(*state, "25\n"), 0);
