@@ -14,7 +14,7 @@ const char *iscsi_deviation_text(enum iscsi_deviation deviation)
 		return "a login key that only initiators may send, or an authentication key after "
 		       "the security stage";
 	case ISCSI_DEVIATION_KEY_RESULT:
-		return "a login parameter value that is not a valid response to pathd's offer";
+		return "a login parameter value that is invalid, or that pathd's offer does not allow";
 	case ISCSI_DEVIATION_STAT_SN:
 		return "a StatSN out of sequence";
 	case ISCSI_DEVIATION_DATA_SN:

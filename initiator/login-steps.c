@@ -83,24 +83,27 @@ static bool find_earlier(const struct iscsi_login *login, const struct iscsi_tex
 
 /*
  * A key may appear only once per sequence, unless it has ISCSI_KEY_REPEATS. Returns 0 for a new
- * key, 1 for a repetition that can be skipped, or -EPROTO if the value in effect is unclear.
+ * key, 1 for a repetition that can be skipped, or -EPROTO. A parameter with another value is
+ * treated as new, but an authentication key must be unambiguous.
  */
 static int check_duplicate(struct iscsi_login *login, struct received_keys *received_keys,
 			   const struct iscsi_text_pair *pair, struct fault *fault)
 {
 	const struct iscsi_key *key = pair->known;
 	struct iscsi_text_pair earlier;
+	bool differs;
 
 	if ((key && !(received_keys->seen & BIT(key->id))) || !find_earlier(login, pair, &earlier))
 		return 0;
-	if (key && key->id != ISCSI_KEY_TARGET_ALIAS && strcmp(earlier.value, pair->value) != 0)
+	differs = key && strcmp(earlier.value, pair->value) != 0;
+	if (differs && key->uses == ISCSI_KEY_SECURITY)
 		return fault_set(fault, -EPROTO, "target sent %s twice, with different values",
 				 key->name);
 	if (++received_keys->repeated > REPEATED_KEYS_MAX)
 		return fault_set(fault, -EPROTO, "target repeated more than %d login keys",
 				 REPEATED_KEYS_MAX);
 	login->negotiated.deviations |= ISCSI_DEVIATION_REPEATED_KEY;
-	return 1;
+	return !differs;
 }
 
 static int handle_unknown_key(struct iscsi_login *login, struct received_keys *received_keys,
@@ -118,45 +121,45 @@ static int handle_unknown_key(struct iscsi_login *login, struct received_keys *r
 	return iscsi_text_write(&login->writer, fault, key, "NotUnderstood");
 }
 
-/*
- * Handle the declarative and authentication keys. Returns 1 if @pair is one of them, 0 if it is
- * not, or -EPROTO.
- */
-static int handle_text_key(struct iscsi_login *login, struct received_keys *received_keys,
-			   const struct iscsi_text_pair *pair, struct fault *fault)
+/* Handle the declarative and authentication keys. Returns false if @pair is not one of them. */
+static bool handle_text_key(struct iscsi_login *login, struct received_keys *received_keys,
+			    const struct iscsi_text_pair *pair)
 {
 	uint32_t number;
 
 	switch (pair->known->id) {
 	case ISCSI_KEY_AUTH_METHOD:
 		received_keys->auth_method = pair->value;
-		return 1;
+		return true;
 	case ISCSI_KEY_CHAP_A:
 		received_keys->chap_a = pair->value;
-		return 1;
+		return true;
 	case ISCSI_KEY_CHAP_I:
 		received_keys->chap_i = pair->value;
-		return 1;
+		return true;
 	case ISCSI_KEY_CHAP_C:
 		received_keys->chap_c = pair->value;
-		return 1;
+		return true;
 	case ISCSI_KEY_CHAP_N:
 		received_keys->chap_n = pair->value;
-		return 1;
+		return true;
 	case ISCSI_KEY_CHAP_R:
 		received_keys->chap_r = pair->value;
-		return 1;
+		return true;
 	case ISCSI_KEY_TARGET_ALIAS:
 		snprintf(login->negotiated.target_alias, sizeof(login->negotiated.target_alias),
 			 "%s", pair->value);
 		utf8_clean(login->negotiated.target_alias);
-		return 1;
+		return true;
 	case ISCSI_KEY_TARGET_PORTAL_GROUP_TAG:
-		if (iscsi_key_read(pair->known, pair->value, &number, fault) < 0)
-			return -EPROTO;
+		/* A substitute for an invalid tag could merge two portal groups. */
+		if (iscsi_key_read(pair->known, pair->value, &number, NULL) < 0) {
+			login->negotiated.deviations |= ISCSI_DEVIATION_KEY_RESULT;
+			return true;
+		}
 		login->negotiated.has_portal_group = true;
 		login->negotiated.portal_group = (uint16_t)number;
-		return 1;
+		return true;
 	default:
 		/* Ignore the other text keys, such as TargetName, unless they are obsolete. */
 		return pair->known->type == ISCSI_KEY_TEXT &&
@@ -194,9 +197,8 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 				 "target sent %s in the security stage of the login, where it is "
 				 "not allowed",
 				 key->name);
-	result = handle_text_key(login, received_keys, pair, fault);
-	if (result != 0)
-		return result < 0 ? result : 0;
+	if (handle_text_key(login, received_keys, pair))
+		return 0;
 	return negotiation_handle_key(&login->negotiation, pair, &login->writer, fault);
 }
 

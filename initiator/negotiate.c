@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Negotiation of the operational keys, driven by the key table. RFC 7143, 6.2 and 13. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -183,15 +184,45 @@ static bool is_digest(const struct iscsi_key *key)
 	return key->id == ISCSI_KEY_HEADER_DIGEST || key->id == ISCSI_KEY_DATA_DIGEST;
 }
 
-static int handle_response(struct negotiation *negotiation, const struct iscsi_key *key,
-			   const char *text, struct fault *fault)
+static bool limits_sent_pdus(const struct negotiation *negotiation, const struct iscsi_key *key)
 {
+	return !negotiation->discovery && (key->id == ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH ||
+					   key->id == ISCSI_KEY_TARGET_RECV_DATA_SEGMENT_LENGTH);
+}
+
+/*
+ * Parse a value of the target. An invalid number becomes the nearest valid one, and an invalid
+ * boolean the value that either side may impose. No substitute is safe for a digest, for the error
+ * recovery level, or for a segment length that is too small for our PDUs.
+ */
+static int read_value(struct negotiation *negotiation, const struct iscsi_key *key,
+		      const char *text, uint32_t *out, struct fault *fault)
+{
+	const long long number = strtoll(text, NULL, 0);
+	const bool is_low = number < (long long)key->min;
+
+	if (key->type == ISCSI_KEY_LIST || key->id == ISCSI_KEY_ERROR_RECOVERY_LEVEL ||
+	    (is_low && limits_sent_pdus(negotiation, key)))
+		return iscsi_key_read(key, text, out, fault);
+	if (iscsi_key_read(key, text, out, NULL) == 0)
+		return 0;
+	negotiation->deviations |= ISCSI_DEVIATION_KEY_RESULT;
+	negotiation->no_first_burst |= is_low && key->id == ISCSI_KEY_FIRST_BURST_LENGTH;
+	if (key->type == ISCSI_KEY_BOOLEAN)
+		*out = key->combine(0, 1);
+	else
+		*out = is_low ? key->min : (uint32_t)MIN_OF(number, (long long)key->max);
+	return 0;
+}
+
+/* If the key @is_repeated, the result satisfies all of its values. The last digest applies. */
+static int handle_response(struct negotiation *negotiation, const struct iscsi_key *key,
+			   const char *text, bool is_repeated, struct fault *fault)
+{
+	const uint32_t offer = negotiation->local_values[key->id];
 	uint32_t value;
 
-	/* Treat NotUnderstood, Irrelevant and Reject like a missing response. RFC 7143, 6.2. */
-	if (iscsi_key_response_kind(text) != ISCSI_KEY_RESPONSE_VALUE)
-		return 0;
-	if (iscsi_key_read(key, text, &value, fault) < 0)
+	if (read_value(negotiation, key, text, &value, fault) < 0)
 		return -EPROTO;
 	if (key->type == ISCSI_KEY_LIST) {
 		if (!(supported_values(negotiation, key->id) & 1U << value))
@@ -200,19 +231,20 @@ static int handle_response(struct negotiation *negotiation, const struct iscsi_k
 							      : CAUSE_FROM_ERRNO,
 					       -EPROTO, "target chose %s=%s, which was not offered",
 					       key->name, key->words[value]);
-	} else if (!iscsi_key_response_is_valid(key, negotiation->local_values[key->id], value)) {
+	} else if (!iscsi_key_response_is_valid(key, offer, value)) {
 		/* At a higher level, the target may keep the tasks of a failed connection. */
 		if (key->id == ISCSI_KEY_ERROR_RECOVERY_LEVEL)
 			return fault_set(fault, -EPROTO,
 					 "target responded with %s=%u to the offered value %u",
-					 key->name, value, negotiation->local_values[key->id]);
-		/*
-		 * Apply the result function here. If the target acts on its own value, the
-		 * session still checks the offset and the length of all data.
-		 */
-		value = key->combine(negotiation->local_values[key->id], value);
+					 key->name, value, offer);
 		negotiation->deviations |= ISCSI_DEVIATION_KEY_RESULT;
 	}
+	/*
+	 * Apply the result function here. If the target acts on its own value, the session still
+	 * checks the offset and the length of all data.
+	 */
+	if (key->combine)
+		value = key->combine(is_repeated ? negotiation->result[key->id] : offer, value);
 	negotiation->result[key->id] = value;
 	return 0;
 }
@@ -224,8 +256,6 @@ static int respond_to_proposal(struct negotiation *negotiation, const struct isc
 {
 	uint32_t value;
 
-	if (iscsi_key_response_kind(text) != ISCSI_KEY_RESPONSE_VALUE)
-		return 0;
 	if ((key->uses & ISCSI_KEY_NORMAL && negotiation->discovery) ||
 	    (key->uses & ISCSI_KEY_LEADING && !negotiation->leading))
 		return iscsi_text_write(writer, fault, key->name, "Irrelevant");
@@ -233,7 +263,7 @@ static int respond_to_proposal(struct negotiation *negotiation, const struct isc
 		if (iscsi_key_choose(key, text, supported_values(negotiation, key->id), &value) < 0)
 			return iscsi_text_write(writer, fault, key->name, "Reject");
 	} else {
-		if (iscsi_key_read(key, text, &value, fault) < 0)
+		if (read_value(negotiation, key, text, &value, fault) < 0)
 			return -EPROTO;
 		if (key->combine)
 			value = key->combine(key->default_value, value);
@@ -242,38 +272,27 @@ static int respond_to_proposal(struct negotiation *negotiation, const struct isc
 	return iscsi_key_write(writer, key, value, fault);
 }
 
-/* Accept a key from an earlier Login Response again if its value does not change the result. */
-static int handle_repetition(struct negotiation *negotiation, const struct iscsi_key *key,
-			     const char *text, struct fault *fault)
-{
-	uint32_t value;
-
-	if (iscsi_key_read(key, text, &value, NULL) < 0 || value != negotiation->result[key->id])
-		return fault_set(fault, -EPROTO,
-				 "target negotiated %s a second time, with a different value",
-				 key->name);
-	negotiation->deviations |= ISCSI_DEVIATION_REPEATED_KEY;
-	return 0;
-}
-
 int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
 			   struct iscsi_text_writer *writer, struct fault *fault)
 {
 	const struct iscsi_key *key = pair->known;
 	const bool declared = !key->combine && key->type == ISCSI_KEY_NUMBER;
+	const bool is_repeated = negotiation->received & BIT(key->id);
 
+	/* Treat NotUnderstood, Irrelevant and Reject like a missing response. RFC 7143, 6.2. */
+	if (iscsi_key_response_kind(pair->value) != ISCSI_KEY_RESPONSE_VALUE)
+		return 0;
 	if (key->uses & ISCSI_KEY_OBSOLETE)
-		return iscsi_key_response_kind(pair->value) == ISCSI_KEY_RESPONSE_VALUE
-			       ? iscsi_text_write(writer, fault, key->name, "Reject")
-			       : 0;
-	if (negotiation->received & BIT(key->id) && !declared)
-		return handle_repetition(negotiation, key, pair->value, fault);
+		return iscsi_text_write(writer, fault, key->name, "Reject");
 	negotiation->received |= BIT(key->id);
 	if (declared) /* declarations need no response */
-		return iscsi_key_read(key, pair->value, &negotiation->result[key->id], fault);
+		return read_value(negotiation, key, pair->value, &negotiation->result[key->id],
+				  fault);
+	if (is_repeated)
+		negotiation->deviations |= ISCSI_DEVIATION_REPEATED_KEY;
 	if (negotiation->offered & BIT(key->id))
-		return handle_response(negotiation, key, pair->value, fault);
-	return respond_to_proposal(negotiation, key, pair->value, writer, fault);
+		return handle_response(negotiation, key, pair->value, is_repeated, fault);
+	return is_repeated ? 0 : respond_to_proposal(negotiation, key, pair->value, writer, fault);
 }
 
 int negotiation_finish(const struct negotiation *negotiation, struct iscsi_parameters *out,
@@ -289,8 +308,8 @@ int negotiation_finish(const struct negotiation *negotiation, struct iscsi_param
 	*out = (struct iscsi_parameters){
 		.header_digest = result[ISCSI_KEY_HEADER_DIGEST] == DIGEST_CRC32C,
 		.data_digest = result[ISCSI_KEY_DATA_DIGEST] == DIGEST_CRC32C,
-		.initial_r2t = result[ISCSI_KEY_INITIAL_R2T],
-		.immediate_data = result[ISCSI_KEY_IMMEDIATE_DATA],
+		.initial_r2t = result[ISCSI_KEY_INITIAL_R2T] || negotiation->no_first_burst,
+		.immediate_data = result[ISCSI_KEY_IMMEDIATE_DATA] && !negotiation->no_first_burst,
 		.data_pdu_in_order = result[ISCSI_KEY_DATA_PDU_IN_ORDER],
 		.data_sequence_in_order = result[ISCSI_KEY_DATA_SEQUENCE_IN_ORDER],
 		.max_recv_data_segment_length =

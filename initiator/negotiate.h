@@ -18,7 +18,8 @@ struct negotiation {
 	uint64_t received; /* mask of the keys that the target has sent */
 	unsigned int header_digests; /* mask of 1 << word that our offer allows */
 	unsigned int data_digests;
-	uint32_t deviations;                    /* mask of enum iscsi_deviation */
+	bool no_first_burst; /* FirstBurstLength is below 512: send no unsolicited data */
+	uint32_t deviations; /* mask of enum iscsi_deviation */
 	uint32_t local_values[ISCSI_KEY_COUNT]; /* valid if offered */
 	uint32_t result[ISCSI_KEY_COUNT]; /* value in effect; based on the default until settled */
 };

@@ -104,7 +104,10 @@ static void check_result(const struct iscsi_login *login, const struct iscsi_log
 	MUST(!config->auth.incoming.secret || result->mutual);
 	MUST(parameters->first_burst_length <= parameters->max_burst_length);
 	MUST(parameters->max_burst_length >= 512 && parameters->max_burst_length <= 1048576);
+	MUST(parameters->first_burst_length >= 512);
 	MUST(parameters->max_send_data_segment_length >= 512);
+	MUST(parameters->max_send_data_segment_length < 1 << 24);
+	MUST(parameters->data_pdu_in_order && parameters->data_sequence_in_order);
 	MUST(parameters->max_outstanding_r2t >= 1 && parameters->max_outstanding_r2t <= 8);
 	MUST(parameters->error_recovery_level == 0);
 	MUST(memchr(result->target_alias, 0, sizeof(result->target_alias)));

@@ -278,11 +278,23 @@ static const struct row {
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  ISCSI_DEVIATION_REPEATED_KEY },
-	{ "a duplicate key with another value is refused",
+	{ "a duplicate parameter with another value is tolerated",
 	  plain,
 	  { MOVE(OPERATIONAL, FULL, TEXT_OF("ImmediateData=Yes\0ImmediateData=No")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_REPEATED_KEY },
+	{ "a duplicate authentication key with another value is refused",
+	  optional_chap,
+	  { STAY(SECURITY, TEXT_OF("AuthMethod=CHAP\0AuthMethod=None")) },
 	  -EPROTO,
-	  "ImmediateData twice",
+	  "AuthMethod twice",
+	  ISCSI_LOGIN_RETRY_LATER },
+	{ "a duplicate key cannot raise the error recovery level",
+	  plain,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("ErrorRecoveryLevel=0\0ErrorRecoveryLevel=1")) },
+	  -EPROTO,
+	  "ErrorRecoveryLevel=1",
 	  ISCSI_LOGIN_RETRY_LATER },
 	{ "repeating a result in a later response is tolerated",
 	  plain,
@@ -291,13 +303,13 @@ static const struct row {
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  ISCSI_DEVIATION_REPEATED_KEY },
-	{ "changing a result in a later response is refused",
+	{ "changing a result in a later response is tolerated",
 	  plain,
 	  { STAY(OPERATIONAL, TEXT_OF("ImmediateData=Yes")),
-	    STAY(OPERATIONAL, TEXT_OF("ImmediateData=No")) },
-	  -EPROTO,
-	  "second time",
-	  ISCSI_LOGIN_RETRY_LATER },
+	    MOVE(OPERATIONAL, FULL, TEXT_OF("ImmediateData=No")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_REPEATED_KEY },
 	{ "declaring a length again is legal",
 	  plain,
 	  { STAY(OPERATIONAL, TEXT_OF("MaxRecvDataSegmentLength=512")),
@@ -343,11 +355,41 @@ static const struct row {
 	  -EPROTO,
 	  "ErrorRecoveryLevel=2",
 	  ISCSI_LOGIN_RETRY_LATER },
-	{ "a value out of range is refused",
+	{ "a value out of range is tolerated",
 	  plain,
 	  { MOVE(OPERATIONAL, FULL, TEXT_OF("MaxBurstLength=511")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_KEY_RESULT },
+	{ "a segment length below 512 is refused",
+	  plain,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("MaxRecvDataSegmentLength=511")) },
 	  -EPROTO,
 	  "511",
+	  ISCSI_LOGIN_RETRY_LATER },
+	{ "an iSER segment length below 512 is refused",
+	  iser,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("TargetRecvDataSegmentLength=511")) },
+	  -EPROTO,
+	  "511",
+	  ISCSI_LOGIN_RETRY_LATER },
+	{ "a segment length below 512 is tolerated in a discovery",
+	  discovery,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("MaxRecvDataSegmentLength=0")) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_KEY_RESULT },
+	{ "an invalid error recovery level is refused",
+	  plain,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("ErrorRecoveryLevel=x")) },
+	  -EPROTO,
+	  "ErrorRecoveryLevel=x",
+	  ISCSI_LOGIN_RETRY_LATER },
+	{ "an invalid digest is refused",
+	  plain,
+	  { MOVE(OPERATIONAL, FULL, TEXT_OF("DataDigest=MD5")) },
+	  -EPROTO,
+	  "DataDigest=MD5",
 	  ISCSI_LOGIN_RETRY_LATER },
 	{ "a digest not offered is refused",
 	  discovery,
@@ -875,6 +917,62 @@ static void negotiated_parameters_are_reported(void **state)
 	assert_string_equal(result->target_alias, "Disk \xc3\xa9?");
 }
 
+/* Log in with one response, and return the result. */
+static const struct iscsi_negotiated *negotiate(struct session *session, struct peer_reply reply)
+{
+	const struct iscsi_login_config config = plain();
+
+	assert_int_equal(run(session, &config, (struct peer_reply[PEER_REPLIES_MAX]){ reply }),
+			 ISCSI_LOGIN_FINISH);
+	return iscsi_login_negotiated(session->login);
+}
+
+#define NEGOTIATE(text) negotiate(*state, (struct peer_reply)MOVE(OPERATIONAL, FULL, TEXT_OF(text)))
+
+static void invalid_values_get_safe_substitutes(void **state)
+{
+	const struct iscsi_parameters *result;
+
+	result = &NEGOTIATE("MaxRecvDataSegmentLength=268435456\0MaxBurstLength=268435456\0"
+			    "FirstBurstLength=99999999999999999999\0MaxOutstandingR2T=0")
+			  ->parameters;
+	assert_int_equal(result->max_send_data_segment_length, 16777215);
+	assert_int_equal(result->max_burst_length, 1048576);
+	assert_int_equal(result->first_burst_length, 262144);
+	assert_int_equal(result->max_outstanding_r2t, 1);
+	assert_true(result->immediate_data);
+	result = &NEGOTIATE("ImmediateData=1\0InitialR2T=0\0MaxBurstLength=")->parameters;
+	assert_false(result->immediate_data);
+	assert_true(result->initial_r2t);
+	assert_int_equal(result->max_burst_length, 512);
+	result = &NEGOTIATE("MaxRecvDataSegmentLength=Irrelevant")->parameters;
+	assert_int_equal(result->max_send_data_segment_length, 8192);
+	assert_false(NEGOTIATE("TargetPortalGroupTag=65536")->has_portal_group);
+}
+
+static void first_burst_below_512_disables_unsolicited_data(void **state)
+{
+	const struct iscsi_parameters *result;
+
+	result = &NEGOTIATE("ImmediateData=Yes\0InitialR2T=No\0FirstBurstLength=511")->parameters;
+	assert_false(result->immediate_data);
+	assert_true(result->initial_r2t);
+	result = &NEGOTIATE("ImmediateData=Yes\0InitialR2T=No\0FirstBurstLength=512")->parameters;
+	assert_true(result->immediate_data);
+	assert_false(result->initial_r2t);
+}
+
+static void result_satisfies_all_values_of_a_repeated_key(void **state)
+{
+	const struct iscsi_parameters *result;
+
+	result = &NEGOTIATE("MaxBurstLength=4096\0MaxBurstLength=8192\0"
+			    "ImmediateData=Yes\0ImmediateData=No")
+			  ->parameters;
+	assert_int_equal(result->max_burst_length, 4096);
+	assert_false(result->immediate_data);
+}
+
 static void iser_negotiates_both_segment_lengths(void **state)
 {
 	struct session *session = *state;
@@ -1319,6 +1417,9 @@ int main(void)
 		SESSION_TEST(session_keys_are_irrelevant_to_discovery),
 		SESSION_TEST(negotiated_parameters_are_reported),
 		SESSION_TEST(unnegotiated_keys_use_defaults),
+		SESSION_TEST(invalid_values_get_safe_substitutes),
+		SESSION_TEST(first_burst_below_512_disables_unsolicited_data),
+		SESSION_TEST(result_satisfies_all_values_of_a_repeated_key),
 		SESSION_TEST(iser_negotiates_both_segment_lengths),
 		SESSION_TEST(endless_login_stops_at_request_limit),
 		SESSION_TEST(text_of_16384_bytes_is_the_limit),
