@@ -5,14 +5,13 @@ const char *iscsi_deviation_text(enum iscsi_deviation deviation)
 {
 	switch (deviation) {
 	case ISCSI_DEVIATION_LOGIN_ECHO:
-		return "a Login Response with a different ISID or task tag";
+		return "a Login Response with a different ISID, task tag or stage";
 	case ISCSI_DEVIATION_TSIH:
 		return "the session handle (TSIH) 0";
 	case ISCSI_DEVIATION_REPEATED_KEY:
 		return "a login key twice";
 	case ISCSI_DEVIATION_MISPLACED_KEY:
-		return "a login key that only initiators may send, or an authentication key after "
-		       "the security stage";
+		return "a login key in the wrong stage, or one that only initiators may send";
 	case ISCSI_DEVIATION_KEY_RESULT:
 		return "a login parameter value that is invalid, or that pathd's offer does not allow";
 	case ISCSI_DEVIATION_STAT_SN:

@@ -186,17 +186,12 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 	if (key->uses & ISCSI_KEY_INITIATOR_ONLY &&
 	    iscsi_key_response_kind(pair->value) != ISCSI_KEY_RESPONSE_VALUE)
 		return 0;
-	if (key->uses & ISCSI_KEY_INITIATOR_ONLY ||
-	    (stage == ISCSI_KEY_OPERATIONAL && !(key->uses & stage))) {
+	if (key->uses & ISCSI_KEY_INITIATOR_ONLY || !(key->uses & stage)) {
 		login->negotiated.deviations |= ISCSI_DEVIATION_MISPLACED_KEY;
-		return 0;
+		/* The target may apply an early parameter, so treat it as a response to our offer. */
+		if (key->uses & ISCSI_KEY_INITIATOR_ONLY || stage == ISCSI_KEY_OPERATIONAL)
+			return 0;
 	}
-	/* The target might apply this parameter, although it has not been negotiated. */
-	if (!(key->uses & stage))
-		return fault_set(fault, -EPROTO,
-				 "target sent %s in the security stage of the login, where it is "
-				 "not allowed",
-				 key->name);
 	if (handle_text_key(login, received_keys, pair))
 		return 0;
 	return negotiation_handle_key(&login->negotiation, pair, &login->writer, fault);
@@ -223,30 +218,33 @@ static int on_auth_method(struct iscsi_login *login, const struct received_keys 
 			  struct fault *fault)
 {
 	const unsigned int methods = login->config.auth.methods;
+	const char *text = received_keys->auth_method;
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
+	uint32_t word;
 
-	if (!received_keys->auth_method)
+	if (!text)
 		return 0; /* no choice yet; the request limit bounds the wait */
-	if (strcmp(received_keys->auth_method, "CHAP") == 0 && methods & ISCSI_AUTH_CHAP) {
+	/* The bits of enum iscsi_auth_method are in the order of the key's words. */
+	if (iscsi_key_choose(iscsi_key(ISCSI_KEY_AUTH_METHOD), text, methods, &word) == 0 &&
+	    1U << word == ISCSI_AUTH_CHAP) {
 		login->progress.step = LOGIN_AUTH_ALGORITHM;
 		return iscsi_chap_write_offer(&login->chap, &login->writer, fault);
 	}
-	if (strcmp(received_keys->auth_method, "CHAP") == 0 && login->config.detects_chap)
+	if (strcmp(text, "CHAP") == 0)
 		return fault_set_cause(fault, CAUSE_LOGIN_UNAUTHENTICATED, -EACCES,
 				       "target requires CHAP authentication, but no secret is set");
-	if (strcmp(received_keys->auth_method, "None") == 0 &&
-	    (methods & ISCSI_AUTH_NONE || !(methods & ISCSI_AUTH_CHAP))) {
+	/* If we need no authentication, the target decides whether the login may continue. */
+	if (methods & ISCSI_AUTH_NONE) {
 		login->progress.step = LOGIN_AUTH_DONE;
 		login->progress.transit = true;
 		return 0;
 	}
-	if (strcmp(received_keys->auth_method, "None") == 0)
+	if (strcmp(text, "None") == 0)
 		return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
 				       "target selected no authentication, but CHAP is required");
 	return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
 			       "target chose AuthMethod=%s, which was not offered",
-			       iscsi_text_sanitize(received_keys->auth_method,
-						   strlen(received_keys->auth_method), shown));
+			       iscsi_text_sanitize(text, strlen(text), shown));
 }
 
 static int on_algorithm(struct iscsi_login *login, const struct received_keys *received_keys,
@@ -288,14 +286,14 @@ static int on_chap_result(struct iscsi_login *login, const struct received_keys 
 	return 0;
 }
 
-/* AuthMethod and each CHAP key are valid in only one step. */
+/* Each CHAP key is valid in only one step. AuthMethod must not interrupt CHAP. */
 static int check_step(const struct iscsi_login *login, const struct received_keys *received_keys,
 		      struct fault *fault)
 {
 	const enum login_auth_step step = login->progress.step;
 	const char *stray = NULL;
 
-	if (received_keys->auth_method && step != LOGIN_AUTH_METHOD)
+	if (received_keys->auth_method && step != LOGIN_AUTH_METHOD && step != LOGIN_AUTH_DONE)
 		stray = "AuthMethod";
 	else if ((received_keys->chap_a || received_keys->chap_i || received_keys->chap_c) &&
 		 step != LOGIN_AUTH_ALGORITHM)
@@ -327,30 +325,29 @@ static int on_security(struct iscsi_login *login, const struct received_keys *re
 
 /* ---- stages ---- */
 
-/* Check the version, the T bit and the stages of a response against our request. */
-static int check_stage(const struct iscsi_login *login, const struct iscsi_login_response *response,
+/*
+ * Check the version and the transition of a response. The stage of our request applies, whatever the
+ * response specifies, so a target cannot leave the security stage before we request it.
+ */
+static int check_stage(struct iscsi_login *login, const struct iscsi_login_response *response,
 		       struct fault *fault)
 {
 	const enum iscsi_stage stage = login->progress.stage;
-	const enum iscsi_stage next = stage == ISCSI_STAGE_SECURITY ? ISCSI_STAGE_OPERATIONAL
-								    : ISCSI_STAGE_FULL_FEATURE;
 
 	if (response->version_active != 0)
 		return fault_set(fault, -EPROTO,
 				 "target uses iSCSI version %u; only version 0 is supported",
 				 response->version_active);
 	if (response->stage != stage)
-		return fault_set(fault, -EPROTO, "target responded in login stage %u instead of %u",
-				 response->stage, stage);
+		login->negotiated.deviations |= ISCSI_DEVIATION_LOGIN_ECHO;
 	if (!response->transit)
 		return 0;
 	if (!login->progress.transit)
 		return fault_set(fault, -EPROTO,
 				 "target left login stage %u without a transit request", stage);
-	if (response->next_stage != next)
-		return fault_set(fault, -EPROTO,
-				 "target moved from login stage %u to %u instead of %u", stage,
-				 response->next_stage, next);
+	if (response->next_stage <= stage)
+		return fault_set(fault, -EPROTO, "target moved from login stage %u to %u", stage,
+				 response->next_stage);
 	return 0;
 }
 
@@ -417,7 +414,7 @@ int login_on_response(struct iscsi_login *login, const struct iscsi_login_respon
 	login->text_length = 0;
 	if (!response->transit)
 		return ISCSI_LOGIN_SEND;
-	if (login->progress.stage == ISCSI_STAGE_SECURITY)
+	if (response->next_stage == ISCSI_STAGE_OPERATIONAL)
 		return enter_operational(login, fault);
 	return finish(login, response, fault);
 }

@@ -121,10 +121,6 @@ static int check_login_flags(const uint8_t *bhs, struct fault *fault)
 	const bool transit = bhs[1] & FINAL;
 	const unsigned int stage = bhs[1] >> 2 & 3, next_stage = bhs[1] & 3;
 
-	if (transit && (bhs[1] & MORE))
-		return fault_set(fault, -EPROTO,
-				 "target sent a Login Response with both the Transit and "
-				 "Continue bits set");
 	if (stage != ISCSI_STAGE_SECURITY && stage != ISCSI_STAGE_OPERATIONAL)
 		return fault_set(fault, -EPROTO, "target sent a Login Response in invalid stage %u",
 				 stage);
@@ -153,7 +149,7 @@ int iscsi_login_response_decode(struct iscsi_login_response *pdu, const uint8_t 
 			return result;
 	}
 	pdu->transit = bhs[1] & FINAL;
-	pdu->more = bhs[1] & MORE;
+	pdu->more = !pdu->transit && bhs[1] & MORE;
 	pdu->stage = (enum iscsi_stage)(bhs[1] >> 2 & 3);
 	pdu->next_stage = (enum iscsi_stage)(bhs[1] & 3);
 	pdu->version_max = bhs[2];

@@ -305,7 +305,7 @@ struct iscsi_task_response {
 int iscsi_task_response_decode(struct iscsi_task_response *pdu, const uint8_t *bhs,
 			       struct fault *fault);
 
-/** RFC 7143, 11.13. The decoder rejects a reserved stage, and the T bit together with the C bit. */
+/** RFC 7143, 11.13. The decoder rejects a reserved stage. The T bit overrides the C bit. */
 struct iscsi_login_response {
 	bool transit;
 	bool more; /* the C bit */

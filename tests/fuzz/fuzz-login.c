@@ -42,6 +42,7 @@ static struct iscsi_login_config config_of(uint8_t choice)
 		.login_timeout_ms = 15000,
 	};
 
+	config.security_stage = choice & 0x80;
 	config.auth.methods = choice & 0x03;
 	config.auth.outgoing = (struct iscsi_chap_credential){ "alice", SECRET("secretsecret1") };
 	if (choice & 0x10 && config.auth.methods == ISCSI_AUTH_CHAP) {
@@ -99,7 +100,7 @@ static void check_result(const struct iscsi_login *login, const struct iscsi_log
 	const struct iscsi_negotiated *result = iscsi_login_negotiated(login);
 	const struct iscsi_parameters *parameters = &result->parameters;
 
-	MUST(result->tsih != 0);
+	MUST(result->tsih != 0 || result->deviations & ISCSI_DEVIATION_TSIH);
 	MUST(config->auth.methods != ISCSI_AUTH_CHAP || result->chap_algorithm != 0);
 	MUST(!config->auth.incoming.secret || result->mutual);
 	MUST(parameters->first_burst_length <= parameters->max_burst_length);

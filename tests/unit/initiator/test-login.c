@@ -96,6 +96,14 @@ static struct iscsi_login_config digests(void)
 	return config;
 }
 
+static struct iscsi_login_config digests_after_security_stage(void)
+{
+	struct iscsi_login_config config = digests();
+
+	config.security_stage = true;
+	return config;
+}
+
 static struct iscsi_login_config iser(void)
 {
 	struct iscsi_login_config config = plain();
@@ -141,11 +149,19 @@ static const struct row {
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  0 },
+	{ "AuthMethod=None may be repeated",
+	  with_security_stage,
+	  { STAY(SECURITY, TEXT_OF("AuthMethod=None")),
+	    MOVE(SECURITY, OPERATIONAL, TEXT_OF("AuthMethod=None")),
+	    MOVE(OPERATIONAL, FULL, NO_TEXT) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  0 },
 	{ "CHAP is refused when None was offered",
 	  with_security_stage,
 	  { STAY(SECURITY, TEXT_OF("AuthMethod=CHAP")) },
 	  -EACCES,
-	  "was not offered",
+	  "requires CHAP",
 	  ISCSI_LOGIN_RETRY_NEVER },
 	{ "CHAP detection fails the login if the target selects CHAP",
 	  detecting_chap,
@@ -160,11 +176,42 @@ static const struct row {
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  0 },
-	{ "skipping a requested security stage is refused",
+	{ "skipping the security stage is tolerated without CHAP",
 	  with_security_stage,
 	  { MOVE(OPERATIONAL, FULL, NO_TEXT) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_LOGIN_ECHO },
+	{ "AuthMethod=NotUnderstood is accepted without CHAP",
+	  with_security_stage,
+	  { MOVE(SECURITY, OPERATIONAL, TEXT_OF("AuthMethod=NotUnderstood")),
+	    MOVE(OPERATIONAL, FULL, NO_TEXT) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  0 },
+	{ "skipping the security stage is refused with CHAP",
+	  with_chap,
+	  { MOVE(OPERATIONAL, FULL, NO_TEXT) },
 	  -EPROTO,
-	  "stage 1",
+	  "without a transit request",
+	  ISCSI_LOGIN_RETRY_LATER },
+	{ "leaving the security stage with the challenge is refused",
+	  with_chap,
+	  { CHOOSE_CHAP, MOVE(OPERATIONAL, FULL, TEXT_OF("CHAP_A=5\0CHAP_I=1\0CHAP_C=0x01")) },
+	  -EPROTO,
+	  "without a transit request",
+	  ISCSI_LOGIN_RETRY_LATER },
+	{ "mutual: a jump to the full-feature phase does not skip the target's response",
+	  mutual,
+	  { CHOOSE_CHAP, CHALLENGE, MOVE(OPERATIONAL, FULL, NO_TEXT) },
+	  -EACCES,
+	  "did not authenticate itself",
+	  ISCSI_LOGIN_RETRY_NEVER },
+	{ "skipping the operational stage is refused if a digest is required",
+	  digests_after_security_stage,
+	  { MOVE(SECURITY, FULL, NO_TEXT) },
+	  -EPROTO,
+	  "required digests",
 	  ISCSI_LOGIN_RETRY_LATER },
 	{ "the target may respond to T=1 with T=0 several times",
 	  plain,
@@ -173,12 +220,12 @@ static const struct row {
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  0 },
-	{ "a response with a different current stage is refused",
+	{ "a response with a different current stage is tolerated",
 	  plain,
 	  { MOVE(SECURITY, FULL, NO_TEXT) },
-	  -EPROTO,
-	  "stage 0",
-	  ISCSI_LOGIN_RETRY_LATER },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_LOGIN_ECHO },
 	{ "a transition to an earlier stage is refused",
 	  plain,
 	  { MOVE(OPERATIONAL, SECURITY, NO_TEXT) },
@@ -197,24 +244,24 @@ static const struct row {
 	  -EPROTO,
 	  "without a transit request",
 	  ISCSI_LOGIN_RETRY_LATER },
-	{ "skipping the operational stage is refused",
+	{ "skipping the operational stage is accepted",
 	  with_chap,
 	  { CHOOSE_CHAP, CHALLENGE, MOVE(SECURITY, FULL, NO_TEXT) },
-	  -EPROTO,
-	  "stage 0 to 3",
-	  ISCSI_LOGIN_RETRY_LATER },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  0 },
 	{ "a reserved stage is refused",
 	  plain,
 	  { STAY(2, NO_TEXT) },
 	  -EPROTO,
 	  "stage",
 	  ISCSI_LOGIN_RETRY_LATER },
-	{ "T with C is refused",
+	{ "T overrides C",
 	  plain,
 	  { { .flags = 0xc7, .text = "A=b", .size = 4 } },
-	  -EPROTO,
+	  ISCSI_LOGIN_FINISH,
 	  NULL,
-	  ISCSI_LOGIN_RETRY_LATER },
+	  0 },
 	{ "a response with a different ITT is tolerated",
 	  plain,
 	  { { .flags = 0x87, .text = "", .damage = 19 } },
@@ -335,11 +382,18 @@ static const struct row {
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  ISCSI_DEVIATION_MISPLACED_KEY },
-	{ "an operational key in the security stage is refused",
-	  with_chap,
-	  { STAY(SECURITY, TEXT_OF("AuthMethod=CHAP\0ImmediateData=Yes")) },
+	{ "an operational key in the security stage is tolerated",
+	  with_security_stage,
+	  { MOVE(SECURITY, OPERATIONAL, TEXT_OF("AuthMethod=None\0ErrorRecoveryLevel=0")),
+	    MOVE(OPERATIONAL, FULL, NO_TEXT) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  ISCSI_DEVIATION_MISPLACED_KEY },
+	{ "a higher error recovery level in the security stage is refused",
+	  with_security_stage,
+	  { MOVE(SECURITY, OPERATIONAL, TEXT_OF("ErrorRecoveryLevel=2")) },
 	  -EPROTO,
-	  "security stage",
+	  "ErrorRecoveryLevel=2",
 	  ISCSI_LOGIN_RETRY_LATER },
 
 	/* ---- negotiation ---- */
@@ -448,6 +502,13 @@ static const struct row {
 	  optional_chap,
 	  { STAY(SECURITY, TEXT_OF("AuthMethod=None")), MOVE(SECURITY, OPERATIONAL, NO_TEXT),
 	    MOVE(OPERATIONAL, FULL, NO_TEXT) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  0 },
+	{ "CHAP is selected from a list of methods",
+	  with_chap,
+	  { STAY(SECURITY, TEXT_OF("AuthMethod=None,CHAP")), CHALLENGE,
+	    MOVE(SECURITY, OPERATIONAL, NO_TEXT), MOVE(OPERATIONAL, FULL, NO_TEXT) },
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  0 },
@@ -973,6 +1034,19 @@ static void result_satisfies_all_values_of_a_repeated_key(void **state)
 	assert_false(result->immediate_data);
 }
 
+static void parameter_in_security_stage_takes_effect(void **state)
+{
+	struct session *session = *state;
+	const struct iscsi_login_config config = with_security_stage();
+	const struct peer_reply replies[PEER_REPLIES_MAX] = {
+		MOVE(SECURITY, OPERATIONAL, TEXT_OF("MaxBurstLength=4096")),
+		MOVE(OPERATIONAL, FULL, NO_TEXT),
+	};
+
+	assert_int_equal(run(session, &config, replies), ISCSI_LOGIN_FINISH);
+	assert_int_equal(iscsi_login_negotiated(session->login)->parameters.max_burst_length, 4096);
+}
+
 static void iser_negotiates_both_segment_lengths(void **state)
 {
 	struct session *session = *state;
@@ -1420,6 +1494,7 @@ int main(void)
 		SESSION_TEST(invalid_values_get_safe_substitutes),
 		SESSION_TEST(first_burst_below_512_disables_unsolicited_data),
 		SESSION_TEST(result_satisfies_all_values_of_a_repeated_key),
+		SESSION_TEST(parameter_in_security_stage_takes_effect),
 		SESSION_TEST(iser_negotiates_both_segment_lengths),
 		SESSION_TEST(endless_login_stops_at_request_limit),
 		SESSION_TEST(text_of_16384_bytes_is_the_limit),

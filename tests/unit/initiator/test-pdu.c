@@ -423,7 +423,7 @@ static const struct refuse_row refusals[] = {
 	{ "login stage 3", 0x23, 0x0c, 47, 0, -EPROTO },
 	{ "login to stage 2", 0x23, 0x86, 47, 0, -EPROTO },
 	{ "login stage 2 of a refused login", 0x23, 0x08, 36, 2, 0 },
-	{ "login with both T and C bits", 0x23, 0xc7, 47, 0, -EPROTO },
+	{ "login with both T and C bits", 0x23, 0xc7, 47, 0, 0 },
 	{ "login with the C bit", 0x23, 0x44, 47, 0, 0 },
 	{ "login status class 3", 0x23, 0x00, 36, 3, 0 },
 	{ "login status class 4", 0x23, 0x00, 36, 4, -EPROTO },
