@@ -46,7 +46,7 @@ struct iscsi_login {
 	/* Input: the current PDU, and the text of a C-bit sequence. */
 	struct intake intake;
 	size_t text_length;
-	char text[ISCSI_LOGIN_TEXT_MAX];
+	char text[ISCSI_LOGIN_TEXT_MAX + 1]; /* NUL-terminated, even if the target's text is not */
 
 	/* Output: the text of a C-bit sequence, and the PDU being sent. */
 	struct iscsi_text_writer writer;
@@ -56,6 +56,11 @@ struct iscsi_login {
 	char response[ISCSI_LOGIN_TEXT_MAX];
 	uint8_t output[ISCSI_BHS_BYTES + ISCSI_LOGIN_DATA_MAX];
 };
+
+static inline struct iscsi_text_reader login_text_reader(const struct iscsi_login *login)
+{
+	return (struct iscsi_text_reader){ .bytes = login->text, .length = login->text_length + 1 };
+}
 
 /** login_begin - write the first request's text. Returns 0 or -EMSGSIZE. */
 int login_begin(struct iscsi_login *login, struct fault *fault);

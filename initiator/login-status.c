@@ -77,7 +77,7 @@ const char *iscsi_login_status_text(uint16_t status)
 static int find_address(const struct iscsi_login *login, struct iscsi_address *address,
 			struct fault *fault)
 {
-	struct iscsi_text_reader reader = { .bytes = login->text, .length = login->text_length };
+	struct iscsi_text_reader reader = login_text_reader(login);
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
 	struct iscsi_text_pair pair;
 	int result;
@@ -109,7 +109,6 @@ int login_on_status(struct iscsi_login *login, const struct iscsi_login_response
 	int code = row ? row->code : failed ? -EREMOTEIO : -ECONNREFUSED;
 
 	login->progress.status = status;
-	login->text_length += response->data_bytes;
 	if (status == REDIRECT_TEMPORARY || status == REDIRECT_PERMANENT) {
 		login->redirect.permanent = status == REDIRECT_PERMANENT;
 		/*

@@ -72,7 +72,7 @@ int login_begin(struct iscsi_login *login, struct fault *fault)
 static bool find_earlier(const struct iscsi_login *login, const struct iscsi_text_pair *pair,
 			 struct iscsi_text_pair *earlier)
 {
-	struct iscsi_text_reader reader = { .bytes = login->text, .length = login->text_length };
+	struct iscsi_text_reader reader = login_text_reader(login);
 
 	while (iscsi_text_next(&reader, earlier, NULL) > 0 && earlier->key != pair->key)
 		if (earlier->key_length == pair->key_length &&
@@ -200,7 +200,7 @@ static int handle_pair(struct iscsi_login *login, struct received_keys *received
 static int read_sequence(struct iscsi_login *login, struct received_keys *received_keys,
 			 struct fault *fault)
 {
-	struct iscsi_text_reader reader = { .bytes = login->text, .length = login->text_length };
+	struct iscsi_text_reader reader = login_text_reader(login);
 	struct iscsi_text_pair pair;
 	int result;
 

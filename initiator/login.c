@@ -197,7 +197,7 @@ static int on_header(struct iscsi_login *login, struct fault *fault)
 	if (frame.opcode != ISCSI_OPCODE_LOGIN_RESPONSE)
 		return fault_set(fault, -EPROTO, "target sent a %s during the login",
 				 iscsi_opcode_name(frame.opcode));
-	if (frame.data_bytes > sizeof(login->text) - login->text_length)
+	if (frame.data_bytes > ISCSI_LOGIN_TEXT_MAX - login->text_length)
 		return fault_set(fault, -EPROTO,
 				 "target sent more than %d bytes of login parameters",
 				 ISCSI_LOGIN_TEXT_MAX);
@@ -245,11 +245,12 @@ static int on_pdu(struct iscsi_login *login, uint64_t now_ms, struct fault *faul
 					      get_be24(login->intake.bhs + DATA_LENGTH_AT));
 	if (iscsi_login_response_decode(&response, login->intake.bhs, fault) < 0)
 		return -EPROTO;
+	login->text_length += response.data_bytes;
+	login->text[login->text_length] = '\0';
 	if (response.status_class != 0)
 		return login_on_status(login, &response, fault);
 	check_itt_and_isid(login, &response);
 	update_sequence_numbers(login, &response);
-	login->text_length += response.data_bytes;
 	action = login_on_response(login, &response, fault);
 	if (action == ISCSI_LOGIN_SEND)
 		return send_request(login, now_ms, fault);

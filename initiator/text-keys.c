@@ -35,16 +35,13 @@ static uint32_t combine_or(uint32_t a, uint32_t b)
 #define TARGET ISCSI_KEY_TARGET_ONLY
 #define LENGTH_MAX ((1U << 24) - 1)
 
-#define TEXT(key, text, when, bytes)                                                              \
-	[key] = {                                                                                 \
-		.id = key, .name = text, .type = ISCSI_KEY_TEXT, .uses = when, .value_max = bytes \
-	}
+#define TEXT(key, text, when) \
+	[key] = { .id = key, .name = text, .type = ISCSI_KEY_TEXT, .uses = when }
 #define NUMBER(key, text, when, from, to, otherwise, function) \
 	[key] = { .id = key,                                   \
 		  .name = text,                                \
 		  .type = ISCSI_KEY_NUMBER,                    \
 		  .uses = when,                                \
-		  .value_max = ISCSI_VALUE_MAX,                \
 		  .min = from,                                 \
 		  .max = to,                                   \
 		  .default_value = otherwise,                  \
@@ -54,7 +51,6 @@ static uint32_t combine_or(uint32_t a, uint32_t b)
 		  .name = text,                       \
 		  .type = ISCSI_KEY_BOOLEAN,          \
 		  .uses = when,                       \
-		  .value_max = ISCSI_VALUE_MAX,       \
 		  .max = 1,                           \
 		  .default_value = otherwise,         \
 		  .combine = function }
@@ -63,7 +59,6 @@ static uint32_t combine_or(uint32_t a, uint32_t b)
 		  .name = text,                   \
 		  .type = ISCSI_KEY_LIST,         \
 		  .uses = when,                   \
-		  .value_max = ISCSI_VALUE_MAX,   \
 		  .max = ISCSI_KEY_WORDS_MAX - 1, \
 		  .words = { __VA_ARGS__ } }
 
@@ -71,26 +66,23 @@ static uint32_t combine_or(uint32_t a, uint32_t b)
  * Columns: key, name, uses, and then, depending on the type: range, default value, result function.
  */
 static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
-	/*
-	 * RFC 7143, 12: security keys. CHAP_C has up to 1024 bytes, which is 2050 characters in
-	 * hex.
-	 */
+	/* RFC 7143, 12: security keys. */
 	LIST(ISCSI_KEY_AUTH_METHOD, "AuthMethod", SECRETS, "None", "CHAP"),
-	TEXT(ISCSI_KEY_CHAP_A, "CHAP_A", SECRETS, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_CHAP_I, "CHAP_I", SECRETS, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_CHAP_C, "CHAP_C", SECRETS, 2050),
-	TEXT(ISCSI_KEY_CHAP_N, "CHAP_N", SECRETS, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_CHAP_R, "CHAP_R", SECRETS, 2050),
-	TEXT(ISCSI_KEY_KRB_AP_REQ, "KRB_AP_REQ", SECRETS, ISCSI_VALUE_LONG_MAX),
-	TEXT(ISCSI_KEY_KRB_AP_REP, "KRB_AP_REP", SECRETS, ISCSI_VALUE_LONG_MAX),
-	TEXT(ISCSI_KEY_SRP_U, "SRP_U", SECRETS, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_SRP_GROUP, "SRP_GROUP", SECRETS, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_SRP_A, "SRP_A", SECRETS, ISCSI_VALUE_LONG_MAX),
-	TEXT(ISCSI_KEY_SRP_S, "SRP_s", SECRETS, ISCSI_VALUE_LONG_MAX),
-	TEXT(ISCSI_KEY_SRP_B, "SRP_B", SECRETS, ISCSI_VALUE_LONG_MAX),
-	TEXT(ISCSI_KEY_SRP_M, "SRP_M", SECRETS, ISCSI_VALUE_LONG_MAX),
-	TEXT(ISCSI_KEY_SRP_HM, "SRP_HM", SECRETS, ISCSI_VALUE_LONG_MAX),
-	TEXT(ISCSI_KEY_TARGET_AUTH, "TargetAuth", SECRETS, ISCSI_VALUE_MAX),
+	TEXT(ISCSI_KEY_CHAP_A, "CHAP_A", SECRETS),
+	TEXT(ISCSI_KEY_CHAP_I, "CHAP_I", SECRETS),
+	TEXT(ISCSI_KEY_CHAP_C, "CHAP_C", SECRETS),
+	TEXT(ISCSI_KEY_CHAP_N, "CHAP_N", SECRETS),
+	TEXT(ISCSI_KEY_CHAP_R, "CHAP_R", SECRETS),
+	TEXT(ISCSI_KEY_KRB_AP_REQ, "KRB_AP_REQ", SECRETS),
+	TEXT(ISCSI_KEY_KRB_AP_REP, "KRB_AP_REP", SECRETS),
+	TEXT(ISCSI_KEY_SRP_U, "SRP_U", SECRETS),
+	TEXT(ISCSI_KEY_SRP_GROUP, "SRP_GROUP", SECRETS),
+	TEXT(ISCSI_KEY_SRP_A, "SRP_A", SECRETS),
+	TEXT(ISCSI_KEY_SRP_S, "SRP_s", SECRETS),
+	TEXT(ISCSI_KEY_SRP_B, "SRP_B", SECRETS),
+	TEXT(ISCSI_KEY_SRP_M, "SRP_M", SECRETS),
+	TEXT(ISCSI_KEY_SRP_HM, "SRP_HM", SECRETS),
+	TEXT(ISCSI_KEY_TARGET_AUTH, "TargetAuth", SECRETS),
 
 	/* RFC 7143, 13: the other keys, in the order of the RFC. */
 	LIST(ISCSI_KEY_HEADER_DIGEST, "HeaderDigest", ISCSI_KEY_OPERATIONAL, "None", "CRC32C"),
@@ -98,15 +90,12 @@ static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
 	NUMBER(ISCSI_KEY_MAX_CONNECTIONS, "MaxConnections", SESSION | ISCSI_KEY_NORMAL, 1, 65535, 1,
 	       combine_min),
 	TEXT(ISCSI_KEY_SEND_TARGETS, "SendTargets",
-	     ISCSI_KEY_FULL_FEATURE | ISCSI_KEY_INITIATOR_ONLY, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_TARGET_NAME, "TargetName", ALL | ISCSI_KEY_REPEATS, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_INITIATOR_NAME, "InitiatorName", LOGIN | ISCSI_KEY_INITIATOR_ONLY,
-	     ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_TARGET_ALIAS, "TargetAlias", ALL | TARGET, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_INITIATOR_ALIAS, "InitiatorAlias", ALL | ISCSI_KEY_INITIATOR_ONLY,
-	     ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_TARGET_ADDRESS, "TargetAddress", ALL | TARGET | ISCSI_KEY_REPEATS,
-	     ISCSI_VALUE_MAX),
+	     ISCSI_KEY_FULL_FEATURE | ISCSI_KEY_INITIATOR_ONLY),
+	TEXT(ISCSI_KEY_TARGET_NAME, "TargetName", ALL | ISCSI_KEY_REPEATS),
+	TEXT(ISCSI_KEY_INITIATOR_NAME, "InitiatorName", LOGIN | ISCSI_KEY_INITIATOR_ONLY),
+	TEXT(ISCSI_KEY_TARGET_ALIAS, "TargetAlias", ALL | TARGET),
+	TEXT(ISCSI_KEY_INITIATOR_ALIAS, "InitiatorAlias", ALL | ISCSI_KEY_INITIATOR_ONLY),
+	TEXT(ISCSI_KEY_TARGET_ADDRESS, "TargetAddress", ALL | TARGET | ISCSI_KEY_REPEATS),
 	NUMBER(ISCSI_KEY_TARGET_PORTAL_GROUP_TAG, "TargetPortalGroupTag", LOGIN | TARGET, 0, 65535,
 	       0, NULL),
 	BOOLEAN(ISCSI_KEY_INITIAL_R2T, "InitialR2T", SESSION | ISCSI_KEY_NORMAL, 1, combine_or),
@@ -129,17 +118,17 @@ static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
 		1, combine_or),
 	NUMBER(ISCSI_KEY_ERROR_RECOVERY_LEVEL, "ErrorRecoveryLevel", SESSION, 0, 2, 0, combine_min),
 	TEXT(ISCSI_KEY_SESSION_TYPE, "SessionType",
-	     LOGIN | ISCSI_KEY_LEADING | ISCSI_KEY_INITIATOR_ONLY, ISCSI_VALUE_MAX),
+	     LOGIN | ISCSI_KEY_LEADING | ISCSI_KEY_INITIATOR_ONLY),
 	LIST(ISCSI_KEY_TASK_REPORTING, "TaskReporting", SESSION | ISCSI_KEY_NORMAL, "RFC3720",
 	     "ResponseFence", "FastAbort"),
 	NUMBER(ISCSI_KEY_PROTOCOL_LEVEL, "iSCSIProtocolLevel", SESSION, 0, 31, 1, combine_min),
-	TEXT(ISCSI_KEY_NODE_ARCHITECTURE, "X#NodeArchitecture", ALL, ISCSI_VALUE_MAX),
+	TEXT(ISCSI_KEY_NODE_ARCHITECTURE, "X#NodeArchitecture", ALL),
 
 	/* RFC 7143, 13.25: obsolete, but old targets still send them. */
-	TEXT(ISCSI_KEY_IF_MARKER, "IFMarker", LOGIN | ISCSI_KEY_OBSOLETE, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_OF_MARKER, "OFMarker", LOGIN | ISCSI_KEY_OBSOLETE, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_IF_MARK_INT, "IFMarkInt", LOGIN | ISCSI_KEY_OBSOLETE, ISCSI_VALUE_MAX),
-	TEXT(ISCSI_KEY_OF_MARK_INT, "OFMarkInt", LOGIN | ISCSI_KEY_OBSOLETE, ISCSI_VALUE_MAX),
+	TEXT(ISCSI_KEY_IF_MARKER, "IFMarker", LOGIN | ISCSI_KEY_OBSOLETE),
+	TEXT(ISCSI_KEY_OF_MARKER, "OFMarker", LOGIN | ISCSI_KEY_OBSOLETE),
+	TEXT(ISCSI_KEY_IF_MARK_INT, "IFMarkInt", LOGIN | ISCSI_KEY_OBSOLETE),
+	TEXT(ISCSI_KEY_OF_MARK_INT, "OFMarkInt", LOGIN | ISCSI_KEY_OBSOLETE),
 
 	/* RFC 7145, 6.3 to 6.5: iSER. */
 	BOOLEAN(ISCSI_KEY_RDMA_EXTENSIONS, "RDMAExtensions", SESSION | ISCSI_KEY_NORMAL, 0,

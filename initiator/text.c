@@ -56,12 +56,6 @@ static int check_characters(const struct iscsi_text_pair *pair, struct fault *fa
 			return fault_set(fault, -EPROTO,
 					 "iSCSI parameter name '%s' has an illegal character",
 					 iscsi_text_sanitize(pair->key, pair->key_length, shown));
-	/* Allow bytes above 0x7f, because aliases are UTF-8. */
-	for (size_t i = 0; i < pair->value_length; i++)
-		if ((unsigned char)pair->value[i] < ' ' || pair->value[i] == 0x7f)
-			return fault_set(fault, -EPROTO,
-					 "iSCSI parameter %s has a value with control characters",
-					 iscsi_text_sanitize(pair->key, pair->key_length, shown));
 	return 0;
 }
 
@@ -71,7 +65,6 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
 	const char *string;
 	size_t length;
-	size_t limit;
 
 	while (reader->offset < reader->length && !reader->bytes[reader->offset])
 		reader->offset++;
@@ -87,12 +80,6 @@ int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pa
 	if (check_characters(pair, fault) < 0)
 		return -EPROTO;
 	pair->known = iscsi_key_find(pair->key, pair->key_length);
-	limit = pair->known ? pair->known->value_max : ISCSI_VALUE_MAX;
-	if (pair->value_length > limit)
-		return fault_set(fault, -EPROTO,
-				 "iSCSI parameter %s has a value of %zu bytes; the limit is %zu",
-				 iscsi_text_sanitize(pair->key, pair->key_length, shown),
-				 pair->value_length, limit);
 	reader->offset += length + 1;
 	return 1;
 }

@@ -13,9 +13,7 @@
 
 struct fault;
 
-#define ISCSI_KEY_MAX 63          /* bytes of a key; RFC 7143, 6.1 */
-#define ISCSI_VALUE_MAX 255       /* default limit for the bytes of a value; RFC 7143, 6.1 */
-#define ISCSI_VALUE_LONG_MAX 8192 /* our limit for longer values: the size of one PDU */
+#define ISCSI_KEY_MAX 63 /* bytes of a key; RFC 7143, 6.1 */
 
 /** The type of a key's value. */
 enum iscsi_key_type {
@@ -102,7 +100,6 @@ struct iscsi_key {
 	const char *name;
 	enum iscsi_key_type type;
 	unsigned int uses;      /* mask of iscsi_key_use */
-	uint16_t value_max;     /* maximum bytes of the value */
 	uint32_t min;           /* for numbers */
 	uint32_t max;           /* for numbers */
 	uint32_t default_value; /* default value if the key is not negotiated */
@@ -159,7 +156,7 @@ bool iscsi_key_response_is_valid(const struct iscsi_key *key, uint32_t offer, ui
 struct iscsi_text_pair {
 	const char *key;
 	size_t key_length;
-	const char *value; /* no control characters */
+	const char *value; /* untrusted: any length, and any byte except NUL */
 	size_t value_length;
 	const struct iscsi_key *known; /* NULL: not in the table */
 };
@@ -176,8 +173,8 @@ struct iscsi_text_reader {
  *
  * The caller must check for duplicate keys.
  *
- * Returns 1 with @pair set, 0 at the end, or -EPROTO for a missing '=', an empty or overlong key,
- * an overlong value, control characters or a missing final NUL.
+ * Returns 1 with @pair set, 0 at the end, or -EPROTO for a missing '=', an invalid key or a
+ * missing final NUL.
  */
 int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pair,
 		    struct fault *fault);

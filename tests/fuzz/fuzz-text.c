@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Fuzzer for iSCSI text keys from a malicious peer. Every key=value pair must be inside the buffer
- * and within its length limits, and a parsed value must be unchanged by writing and parsing it
+ * and have a key of valid length, and a parsed value must be unchanged by writing and parsing it
  * again. The values are also passed to the name and address parsers, with similar checks.
  */
 #include <stddef.h>
@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_value(const struct iscsi_text_pair *pair)
 {
-	char bytes[ISCSI_KEY_MAX + ISCSI_VALUE_MAX + 2];
+	char bytes[ISCSI_KEY_MAX + sizeof("=ResponseFence")];
 	struct iscsi_text_writer writer = { .bytes = bytes, .size = sizeof(bytes) };
 	struct fault fault = { 0 };
 	uint32_t value;
@@ -74,7 +74,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(bytes, data, size);
 	while ((result = iscsi_text_next(&reader, &pair, NULL)) > 0) {
 		MUST(pair.key_length >= 1 && pair.key_length <= ISCSI_KEY_MAX);
-		MUST(pair.value_length <= (pair.known ? pair.known->value_max : ISCSI_VALUE_MAX));
 		MUST(pair.key >= bytes && pair.value + pair.value_length < bytes + size);
 		MUST(strlen(pair.value) == pair.value_length);
 		MUST(pair.key + pair.key_length + 1 == pair.value);

@@ -264,7 +264,7 @@ static const struct list_row {
 	  TEXT_OF("TargetName=" NAME "a\0rubbish\0TargetAddress=h"), "a h:3260;", 1, 1, "no '='" },
 	{ "control characters drop a target",
 	  TEXT_OF("TargetName=" NAME "a\0TargetName=" NAME "\x1b[1m\0TargetAddress=h"),
-	  "a 10.0.0.7:3261;", 1, 1, "control" },
+	  "a 10.0.0.7:3261;", 1, 1, "0x1b" },
 	{ "an address before any target is ignored", TEXT_OF("TargetAddress=h"), "", 0, 0, "" },
 	{ "unknown keys are ignored",
 	  TEXT_OF("TargetName=" NAME "a\0X-group=7\0TargetAddress=h\0TargetAlias=x"), "a h:3260;",

@@ -301,12 +301,6 @@ static const struct row {
 	  ISCSI_LOGIN_FINISH,
 	  NULL,
 	  0 },
-	{ "a text that ends without a NUL is refused",
-	  plain,
-	  { MOVE(OPERATIONAL, FULL, PART("MaxBurstLength=65536", 20)) },
-	  -EPROTO,
-	  "NUL",
-	  ISCSI_LOGIN_RETRY_LATER },
 	{ "a duplicate key is tolerated",
 	  plain,
 	  { MOVE(OPERATIONAL, FULL, TEXT_OF("ImmediateData=Yes\0ImmediateData=Yes")) },
@@ -1047,6 +1041,26 @@ static void parameter_in_security_stage_takes_effect(void **state)
 	assert_int_equal(iscsi_login_negotiated(session->login)->parameters.max_burst_length, 4096);
 }
 
+static void last_pair_needs_no_nul(void **state)
+{
+	const struct peer_reply reply = MOVE(OPERATIONAL, FULL, PART("MaxBurstLength=65536", 20));
+
+	NEGOTIATE("MaxBurstLength=655360"); /* leaves a digit after the shorter text */
+	assert_int_equal(negotiate(*state, reply)->parameters.max_burst_length, 65536);
+}
+
+static void alias_is_truncated_and_cleaned(void **state)
+{
+	char text[400] = "TargetAlias=\x1b\n";
+	const struct peer_reply reply = MOVE(OPERATIONAL, FULL, PART(text, sizeof(text)));
+	const char *alias;
+
+	memset(text + strlen(text), 'a', 300);
+	alias = negotiate(*state, reply)->target_alias;
+	assert_memory_equal(alias, "??a", 3);
+	assert_int_equal(strlen(alias), ISCSI_ALIAS_SIZE - 1);
+}
+
 static void iser_negotiates_both_segment_lengths(void **state)
 {
 	struct session *session = *state;
@@ -1495,6 +1509,8 @@ int main(void)
 		SESSION_TEST(first_burst_below_512_disables_unsolicited_data),
 		SESSION_TEST(result_satisfies_all_values_of_a_repeated_key),
 		SESSION_TEST(parameter_in_security_stage_takes_effect),
+		SESSION_TEST(last_pair_needs_no_nul),
+		SESSION_TEST(alias_is_truncated_and_cleaned),
 		SESSION_TEST(iser_negotiates_both_segment_lengths),
 		SESSION_TEST(endless_login_stops_at_request_limit),
 		SESSION_TEST(text_of_16384_bytes_is_the_limit),
