@@ -53,6 +53,7 @@ struct iscsi_discovery {
 
 /**
  * discovery_list_read - parse a SendTargets response. Invalid entries are skipped and counted.
+ * @text: empty, or its last byte is a NUL
  *
  * Returns 0, -EPROTO if the text is not a target list, -EFBIG or -ENOMEM.
  */

@@ -3,6 +3,7 @@
  * Parser for the SendTargets response, in which each TargetName is followed by its TargetAddress
  * keys. RFC 7143, appendix C.
  */
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -137,8 +138,7 @@ int discovery_list_read(struct discovery_list *list, const char *text, size_t le
 	int more;
 
 	discovery_list_clear(list);
-	if (length > 0 && text[length - 1] != '\0')
-		return fault_set(fault, -EPROTO, "SendTargets response is not NUL-terminated");
+	assert(length == 0 || text[length - 1] == '\0');
 	while ((more = iscsi_text_next(&reader, &pair, &why)) != 0) {
 		int result = 0;
 
@@ -153,7 +153,8 @@ int discovery_list_read(struct discovery_list *list, const char *text, size_t le
 		} else if (pair.known && pair.known->id == ISCSI_KEY_TARGET_ADDRESS) {
 			result = on_address(list, &current, text, (uint32_t)(pair.value - text),
 					    fault);
-		} else if (pair.known && pair.known->id == ISCSI_KEY_SEND_TARGETS) {
+		} else if (pair.known && pair.known->id == ISCSI_KEY_SEND_TARGETS &&
+			   iscsi_key_response_kind(pair.value) != ISCSI_KEY_RESPONSE_VALUE) {
 			return fault_set(fault, -EPROTO,
 					 "target did not accept the SendTargets request");
 		}

@@ -151,7 +151,7 @@ size_t iscsi_discovery_want(const struct iscsi_discovery *discovery)
 	return intake_want(&discovery->intake);
 }
 
-/* Make space for @more bytes after the text. */
+/* Make space for @more bytes after the text, and for a final NUL. */
 static int grow_text(struct iscsi_discovery *discovery, size_t more, struct fault *fault)
 {
 	const size_t need = discovery->text_length + more;
@@ -165,7 +165,7 @@ static int grow_text(struct iscsi_discovery *discovery, size_t more, struct faul
 		size *= 2;
 	if (size == discovery->text_size)
 		return 0;
-	text = realloc(discovery->text, size);
+	text = realloc(discovery->text, size + 1);
 	if (!text)
 		return fault_set(fault, -ENOMEM, "cannot store the target list: out of memory");
 	discovery->text = text;
@@ -218,18 +218,14 @@ static int on_text(struct iscsi_discovery *discovery, uint64_t now_ms, struct fa
 
 	if (iscsi_text_response_decode(&response, discovery->intake.bhs, fault) < 0)
 		return -EPROTO;
-	if (discovery->state != DISCOVERY_SEND_TARGETS || response.itt != TEXT_TASK_TAG)
+	if (discovery->state != DISCOVERY_SEND_TARGETS)
 		return fault_set(fault, -EPROTO, "target sent an unsolicited Text Response");
 	discovery->numbers.exp_stat_sn = response.stat_sn + 1;
 	update_window(&discovery->numbers, response.exp_cmd_sn, response.max_cmd_sn);
 	discovery->text_length += response.data_bytes;
-	if (!response.final) {
-		if (response.ttt == ISCSI_TAG_NONE)
-			return fault_set(
-				fault, -EPROTO,
-				"target sent a non-final Text Response without a transfer tag");
+	if (!response.final && response.ttt != ISCSI_TAG_NONE)
 		return send_text(discovery, response.lun, response.ttt, now_ms);
-	}
+	discovery->text[discovery->text_length++] = '\0'; /* the last pair may lack it */
 	result = discovery_list_read(&discovery->list, discovery->text, discovery->text_length,
 				     fault);
 	if (result < 0)

@@ -175,10 +175,6 @@ int iscsi_text_response_decode(struct iscsi_text_response *pdu, const uint8_t *b
 
 	if (result < 0)
 		return result;
-	if (final && more)
-		return fault_set(fault, -EPROTO,
-				 "target sent a Text Response with both the Final and "
-				 "Continue bits set");
 	pdu->final = final;
 	pdu->more = more;
 	pdu->lun = get_be64(bhs + 8);

@@ -326,7 +326,7 @@ struct iscsi_login_response {
 int iscsi_login_response_decode(struct iscsi_login_response *pdu, const uint8_t *bhs,
 				struct fault *fault);
 
-/** RFC 7143, 11.11. The decoder rejects the F bit together with the C bit or with a TTT. */
+/** RFC 7143, 11.11. */
 struct iscsi_text_response {
 	bool final;
 	bool more; /* the C bit */

@@ -56,7 +56,7 @@ static void check_other_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struc
 		       (login.stage <= ISCSI_STAGE_OPERATIONAL && !(login.transit && login.more)));
 	}
 	if (iscsi_text_response_decode(&text, bhs, fault) == 0)
-		assert(opcode == ISCSI_OPCODE_TEXT_RESPONSE && !(text.final && text.more));
+		assert(opcode == ISCSI_OPCODE_TEXT_RESPONSE);
 	if (iscsi_logout_response_decode(&logout, bhs, fault) == 0)
 		assert(opcode == ISCSI_OPCODE_LOGOUT_RESPONSE && logout.response <= 3);
 	if (iscsi_async_decode(&async, bhs, fault) == 0)

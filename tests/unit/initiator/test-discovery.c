@@ -266,6 +266,9 @@ static const struct list_row {
 	  TEXT_OF("TargetName=" NAME "a\0TargetName=" NAME "\x1b[1m\0TargetAddress=h"),
 	  "a 10.0.0.7:3261;", 1, 1, "0x1b" },
 	{ "an address before any target is ignored", TEXT_OF("TargetAddress=h"), "", 0, 0, "" },
+	{ "the last pair needs no NUL", "TargetName=" NAME "a", 36, "a 10.0.0.7:3261;", 1, 0, "" },
+	{ "an echo of the request is ignored", TEXT_OF("SendTargets=All\0TargetName=" NAME "a"),
+	  "a 10.0.0.7:3261;", 1, 0, "" },
 	{ "unknown keys are ignored",
 	  TEXT_OF("TargetName=" NAME "a\0X-group=7\0TargetAddress=h\0TargetAlias=x"), "a h:3260;",
 	  1, 0, "" },
@@ -335,32 +338,27 @@ static void response_may_span_pdus(void **state)
 	assert_string_equal(listed(session), "abc h:3260;abc i:3260;");
 }
 
-static void continuation_without_ttt_is_rejected(void **state)
+static void response_without_ttt_is_final(void **state)
 {
 	struct session *session = *state;
 	uint8_t header[ISCSI_BHS_BYTES];
 
 	begin(session);
 	header_of(session, header, ISCSI_OPCODE_TEXT_RESPONSE, 0, ISCSI_TAG_NONE);
-	assert_int_equal(feed(session, header, TEXT_OF("A=b"), 2000), -EPROTO);
+	assert_int_equal(feed(session, header, TEXT_OF("TargetName=" NAME "a"), 2000),
+			 ISCSI_DISCOVERY_SEND);
+	assert_string_equal(listed(session), "a 10.0.0.7:3261;");
 }
 
-static void response_with_wrong_itt_is_rejected(void **state)
+static void response_with_wrong_itt_is_accepted(void **state)
 {
 	struct session *session = *state;
 
 	begin(session);
 	session->sent[19] ^= 0xff;
-	assert_int_equal(respond(session, FINAL, TEXT_OF("")), -EPROTO);
-}
-
-static void unterminated_list_is_rejected(void **state)
-{
-	struct session *session = *state;
-
-	begin(session);
-	assert_int_equal(respond(session, FINAL, "TargetName=" NAME "a", 36), -EPROTO);
-	assert_non_null(strstr(session->fault.text, "NUL"));
+	assert_int_equal(respond(session, FINAL, TEXT_OF("TargetName=" NAME "a")),
+			 ISCSI_DISCOVERY_SEND);
+	assert_string_equal(listed(session), "a 10.0.0.7:3261;");
 }
 
 static void rejected_send_targets_is_an_error(void **state)
@@ -617,9 +615,8 @@ int main(void)
 		SESSION_TEST(target_list_is_followed_by_logout),
 		SESSION_TEST(overlong_name_drops_only_its_record),
 		SESSION_TEST(response_may_span_pdus),
-		SESSION_TEST(continuation_without_ttt_is_rejected),
-		SESSION_TEST(response_with_wrong_itt_is_rejected),
-		SESSION_TEST(unterminated_list_is_rejected),
+		SESSION_TEST(response_without_ttt_is_final),
+		SESSION_TEST(response_with_wrong_itt_is_accepted),
 		SESSION_TEST(rejected_send_targets_is_an_error),
 		SESSION_TEST(nop_in_ping_gets_nop_out_reply),
 		SESSION_TEST(async_logout_or_drop_fails_discovery),

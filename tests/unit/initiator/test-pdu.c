@@ -427,7 +427,7 @@ static const struct refuse_row refusals[] = {
 	{ "login with the C bit", 0x23, 0x44, 47, 0, 0 },
 	{ "login status class 3", 0x23, 0x00, 36, 3, 0 },
 	{ "login status class 4", 0x23, 0x00, 36, 4, -EPROTO },
-	{ "text with both F and C bits", 0x24, 0xc0, 47, 0, -EPROTO },
+	{ "text with both F and C bits", 0x24, 0xc0, 47, 0, 0 },
 	{ "final text with a transfer tag", 0x24, 0x80, 47, 0, 0 },
 	{ "text with a transfer tag", 0x24, 0x00, 47, 0, 0 },
 	{ "status in the last Data-In", 0x25, 0x81, 47, 0, 0 },
