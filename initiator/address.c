@@ -139,21 +139,29 @@ int iscsi_address_parse(const char *text, struct iscsi_address *out, struct faul
 	end = end_of_host(text, length, bracketed);
 	if (bracketed && end == length)
 		return fault_set(fault, -EINVAL, "']' is missing after an IPv6 address");
-	ipv6 = bracketed || memchr(text, ':', end);
+	ipv6 = memchr(text, ':', end);
 	if (read_host(text, end, ipv6, address.host, fault) < 0)
 		return -EINVAL;
-	if (ipv6 && !strchr(address.host, ':'))
-		return fault_set(fault, -EINVAL, "'%s' is not an IPv6 address", address.host);
 	if (ipv6)
 		canonicalize_ipv6(address.host);
 	end += bracketed;
 	if (end < length && text[end] != ':')
 		return fault_set(fault, -EINVAL, "only ':' and a port may follow ']'");
-	if (end < length &&
+	if (end + 1 < length &&
 	    read_number(text + end + 1, length - end - 1, "port", 1, &address.port, fault) < 0)
 		return -EINVAL;
 	*out = address;
 	return 0;
+}
+
+int iscsi_address_parse_reported(const char *text, struct iscsi_address *out, struct fault *fault)
+{
+	char untagged[2 * ISCSI_HOST_SIZE];
+
+	if (iscsi_address_parse(text, out, NULL) == 0)
+		return 0;
+	snprintf(untagged, sizeof(untagged), "%.*s", (int)strcspn(text, ","), text);
+	return iscsi_address_parse(untagged, out, fault);
 }
 
 int iscsi_address_check(const struct iscsi_address *address, struct fault *fault)

@@ -102,7 +102,7 @@ static int on_address(struct discovery_list *list, struct current *current, cons
 	if (!current->valid) /* the target was skipped, or there is none yet */
 		return 0;
 	current->addressed = true;
-	if (iscsi_address_parse(text + offset_in_text, &address, &why) < 0) {
+	if (iscsi_address_parse_reported(text + offset_in_text, &address, &why) < 0) {
 		drop(list, text + offset_in_text, &why);
 		return 0;
 	}
@@ -178,6 +178,6 @@ bool discovery_list_get(const struct discovery_list *list, const char *text,
 	if (entry->address == NO_ADDRESS)
 		record->address = *portal;
 	else
-		iscsi_address_parse(text + entry->address, &record->address, NULL);
+		iscsi_address_parse_reported(text + entry->address, &record->address, NULL);
 	return true;
 }

@@ -90,7 +90,7 @@ static int find_address(const struct iscsi_login *login, struct iscsi_address *a
 	if (result == 0)
 		return fault_set(fault, -EPROTO,
 				 "target redirected the login without a TargetAddress");
-	if (iscsi_address_parse(pair.value, address, NULL) < 0)
+	if (iscsi_address_parse_reported(pair.value, address, NULL) < 0)
 		return fault_set(fault, -EPROTO,
 				 "target redirected the login to the invalid address '%s'",
 				 iscsi_text_sanitize(pair.value, pair.value_length, shown));

@@ -69,12 +69,15 @@ struct iscsi_address {
  * iscsi_address_parse - parse `host[:port][,tag]`.
  * @out: unchanged on failure
  *
- * An IPv6 address needs brackets unless it has no port. White space is not allowed. The port
- * defaults to 3260.
+ * An IPv6 address needs brackets unless it has no port; other hosts may have them. White space is
+ * not allowed. A missing or empty port means 3260.
  *
  * Returns 0, or -EINVAL with the reason in @fault.
  */
 int iscsi_address_parse(const char *text, struct iscsi_address *out, struct fault *fault);
+
+/** Like iscsi_address_parse(), but for a TargetAddress from a target: ignores an invalid tag. */
+int iscsi_address_parse_reported(const char *text, struct iscsi_address *out, struct fault *fault);
 
 /**
  * iscsi_address_check - reject a host that looks like an IP address but is not a valid one.

@@ -49,6 +49,16 @@ scripted set login cbit >/dev/null
 check "Login Responses split with the C bit are accepted" log_in_and_out "${mutual[@]}"
 scripted set login normal >/dev/null
 check "a normal login succeeds after the failures" log_in_and_out "${mutual[@]}"
+
+# The deviations of iESP.
+port=${scripted_ports[0]}
+scripted unset chap >/dev/null
+scripted set MaxRecvDataSegmentLength 268435456 >/dev/null
+scripted set security_keys '{"ErrorRecoveryLevel": "0"}' >/dev/null
+scripted portal "$port" advertise "[127.0.0.1]:$port" >/dev/null
+check "target remove succeeds" ctl target remove "$attach_target"
+check "an oversized length, an early parameter and IPv4 in brackets are accepted" attach "$port"
+
 if grep -qE "joes-secret|targets-secret" "$work/pathd.log"; then
 	not_ok "the log contains no secret" "$(grep -m1 -oE '.{20}(joes|targets)-secret' "$work/pathd.log")"
 else

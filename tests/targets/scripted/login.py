@@ -90,6 +90,7 @@ class Login:
         transit = bool(pdu.flags & 0x80) and mode != "loop"
         if stage == 0:
             transit = self.security(dict(keys), reply_keys) and transit
+            reply_keys += self.script.get("security_keys", {}).items()
         else:
             if self.script.get("chap") and not self.authenticated:
                 await self.send(pdu, 0x0201, 0, b"")
