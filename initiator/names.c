@@ -20,11 +20,6 @@ static bool is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
-static bool is_hex(char c)
-{
-	return is_digit(c) || (fold(c) >= 'a' && fold(c) <= 'f');
-}
-
 static bool is_name_character(char c)
 {
 	return (c >= 'a' && c <= 'z') || is_digit(c) || c == '-' || c == '.' || c == ':';
@@ -43,58 +38,28 @@ static int bad_character(char c, size_t position, struct fault *fault)
 			 (unsigned char)c, position + 1);
 }
 
-/* An eui. name has exactly 16 hex digits, and an naa. name has 16 or 32. */
-static int check_hex(const char *text, size_t length, bool long_allowed, struct fault *fault)
+static bool has_hex_prefix(const char *text)
 {
-	const size_t digits = length - 4;
-
-	for (size_t i = 4; i < length; i++)
-		if (!is_hex(text[i]))
-			return bad_character(text[i], i, fault);
-	if (digits == 16 || (digits == 32 && long_allowed))
-		return 0;
-	return fault_set(fault, -EINVAL, "%.4s must be followed by 16%s hex digits, not %zu", text,
-			 long_allowed ? " or 32" : "", digits);
-}
-
-/* iqn.yyyy-mm.authority[:anything] */
-static int check_iqn(const char *text, size_t length, struct fault *fault)
-{
-	static const char form[] = "dddd-dd.";
-	const char *date = text + 4;
-
-	for (size_t i = 0; i < length; i++)
-		if (!is_name_character(text[i]) && text[i] != '_')
-			return bad_character(text[i], i, fault);
-	for (size_t i = 0; form[i]; i++)
-		if (form[i] == 'd' ? !is_digit(date[i]) : date[i] != form[i])
-			return fault_set(fault, -EINVAL,
-					 "iqn. must be followed by yyyy-mm. and a domain name");
-	if (memcmp(date + 5, "01", 2) < 0 || memcmp(date + 5, "12", 2) > 0)
-		return fault_set(fault, -EINVAL, "month %.2s in an iqn. name must be 01 to 12",
-				 date + 5);
-	if (!date[8] || date[8] == ':')
-		return fault_set(fault, -EINVAL,
-				 "iqn. must be followed by yyyy-mm. and a domain name");
-	return 0;
+	return strncmp(text, "eui.", 4) == 0 || strncmp(text, "naa.", 4) == 0;
 }
 
 int iscsi_name_check(const char *text, struct fault *fault)
 {
 	const size_t length = strnlen(text, ISCSI_NAME_SIZE);
+	const bool is_hex = has_hex_prefix(text);
 
 	if (length == 0)
 		return fault_set(fault, -EINVAL, "an iSCSI name must not be empty");
 	if (length > ISCSI_NAME_MAX)
 		return fault_set(fault, -EINVAL, "an iSCSI name must be at most %d bytes long",
 				 ISCSI_NAME_MAX);
-	if (strncmp(text, "iqn.", 4) == 0)
-		return check_iqn(text, length, fault);
-	if (strncmp(text, "eui.", 4) == 0)
-		return check_hex(text, length, false, fault);
-	if (strncmp(text, "naa.", 4) == 0)
-		return check_hex(text, length, true, fault);
-	return fault_set(fault, -EINVAL, "an iSCSI name must begin with iqn., eui. or naa.");
+	if (!is_hex && strncmp(text, "iqn.", 4) != 0)
+		return fault_set(fault, -EINVAL,
+				 "an iSCSI name must begin with iqn., eui. or naa.");
+	for (size_t i = 0; i < length; i++)
+		if (!is_name_character(is_hex ? fold(text[i]) : text[i]) && text[i] != '_')
+			return bad_character(text[i], i, fault);
+	return 0;
 }
 
 int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault)
@@ -110,7 +75,7 @@ int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fau
 	/*
 	 * Keep the case of hex digits, because targets use either case and compare names bytewise.
 	 */
-	if (strncmp(folded, "eui.", 4) == 0 || strncmp(folded, "naa.", 4) == 0)
+	if (has_hex_prefix(folded))
 		memcpy(folded + 4, text + 4, length - 4);
 	result = iscsi_name_check(folded, fault);
 	if (result == 0)

@@ -31,7 +31,7 @@ int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fau
 /**
  * iscsi_name_check - check that @text is a canonical node name.
  *
- * The valid formats are iqn.yyyy-mm.…, eui. with 16 hex digits, and naa. with 16 or 32 hex digits.
+ * A name begins with iqn., eui. or naa. The date and the number of hex digits are not checked.
  * The valid characters are a-z, 0-9, '-', '.', '_' and ':'. Bytes >= 0x80 and upper case are rejected,
  * so call iscsi_name_normalize() first. The hex digits of eui. and naa. names may be upper case,
  * because targets send them that way.
