@@ -24,35 +24,36 @@ static int base64_digit(char c)
 	return c == '+' ? 62 : c == '/' ? 63 : -1;
 }
 
+/* An odd number of digits implies a leading zero. */
 static int parse_hex(const char *text, uint8_t *out, size_t size, size_t *length)
 {
 	const size_t digits = strlen(text);
+	const size_t bytes = (digits + 1) / 2;
 
-	if (digits == 0 || digits % 2 != 0 || digits / 2 > size)
+	if (bytes == 0 || bytes > size)
 		return -EINVAL;
-	for (size_t i = 0; i < digits; i += 2) {
-		const int high = hex_digit(text[i]);
-		const int low = hex_digit(text[i + 1]);
+	for (size_t i = 0; i < bytes; i++) {
+		const int high = i == 0 && digits % 2 != 0 ? 0 : hex_digit(*text++);
+		const int low = hex_digit(*text++);
 
 		if (high < 0 || low < 0)
 			return -EINVAL;
-		out[i / 2] = (uint8_t)(high << 4 | low);
+		out[i] = (uint8_t)(high << 4 | low);
 	}
-	*length = digits / 2;
+	*length = bytes;
 	return 0;
 }
 
-/* The padding is optional, but must be correct if present. */
+/* The padding is ignored. */
 static int parse_base64(const char *text, uint8_t *out, size_t size, size_t *length)
 {
-	const size_t all = strlen(text);
-	size_t digits = all;
+	size_t digits = strlen(text);
 	uint32_t bits = 0;
 	size_t done = 0;
 
 	while (digits > 0 && text[digits - 1] == '=')
 		digits--;
-	if (digits == 0 || digits % 4 == 1 || (all > digits && (all % 4 != 0 || all - digits > 2)))
+	if (digits == 0 || digits % 4 == 1)
 		return -EINVAL;
 	if (digits / 4 * 3 + digits % 4 * 3 / 4 > size)
 		return -EINVAL;

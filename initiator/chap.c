@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <nettle/memops.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -48,21 +49,18 @@ int iscsi_chap_write_offer(const struct iscsi_chap *chap, struct iscsi_text_writ
 	return iscsi_text_write(writer, fault, "CHAP_A", "%s", list);
 }
 
-/* Parse a number from 0 to 255, in decimal or in hexadecimal with a 0x prefix. */
-static bool read_octet(const char *text, uint8_t *out)
+/*
+ * Parse a number from 0 to 255, in decimal or in hexadecimal with a 0x prefix. The number must end
+ * at the end of @text or at @separator.
+ */
+static bool read_octet(const char *text, char separator, uint8_t *out)
 {
 	const bool hex = text[0] == '0' && (text[1] == 'x' || text[1] == 'X');
-	unsigned int value = 0;
-	int length = 0;
+	char *end;
+	const unsigned long value = strtoul(text, &end, hex ? 16 : 10);
 
-	text += hex ? 2 : 0;
-	if (!*text || strlen(text) > 3 ||
-	    strspn(text, hex ? "0123456789abcdefABCDEF" : "0123456789") != strlen(text))
-		return false;
-	if (sscanf(text, hex ? "%x%n" : "%u%n", &value, &length) != 1 || value > UINT8_MAX)
-		return false;
 	*out = (uint8_t)value;
-	return true;
+	return end > text && (!*end || *end == separator) && value <= UINT8_MAX;
 }
 
 static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fault *fault)
@@ -75,7 +73,8 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 	if (iscsi_key_response_kind(text) != ISCSI_KEY_RESPONSE_VALUE)
 		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
 				       "target accepts none of the offered CHAP algorithms");
-	if (!read_octet(text, &algorithm))
+	/* A list does not show the target's choice, unless we offered only its first algorithm. */
+	if (!read_octet(text, count == 1 ? ',' : '\0', &algorithm))
 		return fault_set(fault, -EPROTO, "target sent CHAP_A=%s, which is not a number",
 				 iscsi_text_sanitize(text, strlen(text), shown));
 	for (size_t i = 0; i < count; i++) {
@@ -150,7 +149,7 @@ int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
 	if (!identifier_text || !challenge_text)
 		return fault_set(fault, -EPROTO, "target sent no %s",
 				 identifier_text ? "CHAP_C" : "CHAP_I");
-	if (!read_octet(identifier_text, &identifier))
+	if (!read_octet(identifier_text, '\0', &identifier))
 		return fault_set(fault, -EPROTO,
 				 "target sent a CHAP_I that is not a number from 0 to 255");
 	if (binary_value_parse(challenge_text, challenge, sizeof(challenge), &length) < 0)

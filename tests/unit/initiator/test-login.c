@@ -44,6 +44,14 @@ static struct iscsi_login_config with_chap(void)
 	return config;
 }
 
+static struct iscsi_login_config md5_only(void)
+{
+	struct iscsi_login_config config = with_chap();
+
+	config.auth.algorithms[config.auth.algorithm_count++] = ISCSI_CHAP_MD5;
+	return config;
+}
+
 static struct iscsi_login_config optional_chap(void)
 {
 	struct iscsi_login_config config = with_chap();
@@ -524,6 +532,13 @@ static const struct row {
 	  -EACCES,
 	  "Reject",
 	  ISCSI_LOGIN_RETRY_NEVER },
+	{ "a list that begins with the only offered algorithm is accepted",
+	  md5_only,
+	  { CHOOSE_CHAP, STAY(SECURITY, TEXT_OF("CHAP_A=5,7\0CHAP_I=1\0CHAP_C=0x01")),
+	    MOVE(SECURITY, OPERATIONAL, NO_TEXT), MOVE(OPERATIONAL, FULL, NO_TEXT) },
+	  ISCSI_LOGIN_FINISH,
+	  NULL,
+	  0 },
 	{ "an algorithm not offered is refused",
 	  with_chap,
 	  { CHOOSE_CHAP, STAY(SECURITY, TEXT_OF("CHAP_A=7\0CHAP_I=1\0CHAP_C=0x01")) },
