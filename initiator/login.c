@@ -326,6 +326,11 @@ enum iscsi_login_retry iscsi_login_retry(const struct iscsi_login *login)
 	return login->progress.retry;
 }
 
+bool iscsi_login_awaits_algorithm(const struct iscsi_login *login)
+{
+	return login->progress.step == LOGIN_AUTH_ALGORITHM && login->chap.algorithm == 0;
+}
+
 const struct iscsi_login_redirect *iscsi_login_redirect(const struct iscsi_login *login)
 {
 	assert(login->state == ISCSI_LOGIN_STATE_REDIRECTED);

@@ -241,6 +241,9 @@ const char *iscsi_login_status_text(uint16_t status);
 /** Return whether and when to retry after a failure that this module detected. */
 enum iscsi_login_retry iscsi_login_retry(const struct iscsi_login *login);
 
+/** Return true if CHAP_A was offered, and the target has selected none of its algorithms. */
+bool iscsi_login_awaits_algorithm(const struct iscsi_login *login);
+
 /** The target's new address, from a Login Response that redirects. */
 struct iscsi_login_redirect {
 	struct iscsi_address address;

@@ -77,13 +77,43 @@ void login_driver_cancel(struct login_driver *driver)
 		free_driver(driver);
 }
 
+static void begin_hop(struct login_driver *driver);
+
+/*
+ * Returns true if the login has failed at a list of CHAP algorithms that includes MD5, without a
+ * rejection of that list. NetBSD's target, for example, closes the connection. A timeout leaves no
+ * time for another connection.
+ */
+static bool md5_alone_may_help(const struct login_driver *driver, enum iscsi_login_retry retry)
+{
+	const struct login_plan *plan = &driver->plan;
+
+	return driver->phase == LOGIN_PHASE_LOGGING_IN && retry != ISCSI_LOGIN_RETRY_AUTH &&
+	       driver->fault.code != -ETIMEDOUT && iscsi_login_awaits_algorithm(driver->login) &&
+	       plan->algorithm_count > 1 &&
+	       memchr(plan->algorithms, ISCSI_CHAP_MD5, plan->algorithm_count);
+}
+
 /* The timer delivers the callback, because it must not run inside login_driver_start(). */
 void login_end(struct login_driver *driver, enum iscsi_login_retry retry)
 {
 	assert(driver->fault.code < 0);
 	login_log(driver, "failed", driver->fault.text);
 	close_link(driver);
-	driver->retry = retry;
+	if (md5_alone_may_help(driver, retry)) {
+		driver->list_fault = driver->fault;
+		driver->fault = (struct fault){ 0 };
+		driver->retry = retry;
+		driver->plan.algorithms[0] = ISCSI_CHAP_MD5;
+		driver->plan.algorithm_count = 1;
+		begin_hop(driver);
+		return;
+	}
+	/* If the target rejects MD5, the first error stands, and the next login offers the list. */
+	if (retry == ISCSI_LOGIN_RETRY_AUTH && driver->list_fault.code < 0)
+		driver->fault = driver->list_fault;
+	else
+		driver->retry = retry;
 	driver->phase = LOGIN_PHASE_ENDED;
 	timer_set(driver->timer, 0);
 }
@@ -151,6 +181,7 @@ static void report(struct login_driver *driver)
 		.address = driver->address,
 		.redirected = driver->redirects.count > 1,
 		.ipsec = driver->link.ipsec_pinned_ms != 0,
+		.md5_fallback = driver->list_fault.code < 0,
 		.moved = driver->moved,
 		.moved_to = driver->moved_to,
 	};
@@ -204,8 +235,6 @@ void login_fail(struct login_driver *driver, int error, const char *what)
 		       : "");
 	login_end(driver, ISCSI_LOGIN_RETRY_SOON);
 }
-
-static void begin_hop(struct login_driver *driver);
 
 void login_on_closed(struct login_driver *driver, int error)
 {

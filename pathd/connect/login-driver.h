@@ -82,6 +82,8 @@ struct login_result {
 	struct iscsi_address address; /* final address, after redirects */
 	union resolve_address peer; /* the address that was tried last; zeroed if there was none */
 	bool redirected;
+	/* MD5 was offered alone after a failure that may be transient: do not store the algorithm */
+	bool md5_fallback;
 	bool ipsec; /* the socket is pinned to IPsec */
 	bool moved; /* permanent redirect (status 0102): use moved_to next time */
 	struct iscsi_address moved_to; /* valid if moved; a temporary redirect may follow it */

@@ -48,7 +48,8 @@ struct login_driver {
 	bool moved;                   /* the first redirect was permanent */
 	bool had_temporary_redirect;  /* a temporary redirect occurred, so ->moved_to is final */
 	struct iscsi_address moved_to;
-	struct fault fault; /* valid when code < 0 */
+	struct fault fault;      /* valid when code < 0 */
+	struct fault list_fault; /* when code < 0: the failure that caused the retry with MD5 */
 	enum iscsi_login_retry retry;
 	/* an address of this or an earlier hop needs IPsec, so all later ones do */
 	bool ipsec_only;
@@ -58,7 +59,10 @@ struct login_driver {
 };
 
 /* login-driver.c */
-/** Fails the login with @driver->fault. The callback runs in the next event loop iteration. */
+/**
+ * Fails the login with @driver->fault. The callback runs in the next event loop iteration. If a list
+ * of CHAP algorithms may be the cause, the login is first repeated with MD5 alone.
+ */
 void login_end(struct login_driver *driver, enum iscsi_login_retry retry);
 void login_fail(struct login_driver *driver, int error, const char *what);
 /**

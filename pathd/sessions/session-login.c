@@ -273,7 +273,8 @@ static void remember_link(struct session *session, const struct login_result *re
 	if (negotiated->target_alias[0])
 		memcpy(session->target->alias, negotiated->target_alias,
 		       sizeof(session->target->alias));
-	remember_chap(session, negotiated->chap_algorithm);
+	if (!result->md5_fallback)
+		remember_chap(session, negotiated->chap_algorithm);
 	session_report_deviations(session, negotiated->deviations);
 }
 

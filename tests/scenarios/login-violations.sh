@@ -27,11 +27,28 @@ cheat() { # NAME CAUSE[:PATTERN] KEY VALUE: with this script setting, the login 
 	equals "$1: no session remains" "$(sessions_up)" 0
 }
 
+offers() { # COUNT: the last values of CHAP_A
+	awk '$1 == "chap-offer" { print $2 }' "$work/scripted.log" | tail -"$1" | xargs
+}
+
+# NetBSD's target closes the connection if CHAP_A is a list. A network failure looks the same.
+scripted set chap_close 8,6,5 >/dev/null
+check "login succeeds if the target closes the connection at a list of algorithms" log_in_and_out "${mutual[@]}"
+equals "the retry offers only MD5" "$(offers 2)" "8,6,5 5"
+cheat "login reports the closed connection if the target then rejects MD5" connection-lost chap_algorithms '"7,8"'
+equals "a closed connection does not lead to further offers" "$(offers 2)" "8,6,5 5"
+scripted unset chap_close >/dev/null
+scripted set chap_algorithms '"5"' >/dev/null
+check "login succeeds once the target accepts the list" log_in_and_out "${mutual[@]}"
+equals "the retry with MD5 has not weakened later logins" "$(offers 1)" 8,6,5
+
 for algorithm in 5 6 7 8; do
 	scripted set chap_algorithms "\"$algorithm\"" >/dev/null
 	check "mutual CHAP, algorithm $algorithm" log_in_and_out "${mutual[@]}"
 done
 scripted set chap_algorithms '"5,6,7,8"' >/dev/null
+cheat "login fails if the connection closes after a stronger algorithm was accepted" connection-lost chap_close all
+equals "MD5 is not offered after a stronger algorithm was accepted" "$(offers 1)" 8
 scripted set chap_base64 true >/dev/null
 scripted set chap_challenge_bytes 1024 >/dev/null
 check "a 1024-byte CHAP challenge in base64 is accepted" log_in_and_out "${mutual[@]}"

@@ -124,6 +124,9 @@ class Login:
             return False
         if "CHAP_A" in keys:
             offered = keys["CHAP_A"].split(",")
+            self.target.log(f"chap-offer {keys['CHAP_A']}")
+            if script.get("chap_close", "") in (keys["CHAP_A"], "all"):
+                raise Refused("closing the connection at CHAP_A")
             known = script.get("chap_algorithms", "5,6,7,8").split(",")
             self.algorithm = next((item for item in offered if item in known), None)
             if script.get("chap_force"):
