@@ -43,6 +43,11 @@ static bool has_hex_prefix(const char *text)
 	return strncmp(text, "eui.", 4) == 0 || strncmp(text, "naa.", 4) == 0;
 }
 
+bool iscsi_name_has_type(const char *text)
+{
+	return strncmp(text, "iqn.", 4) == 0 || has_hex_prefix(text);
+}
+
 int iscsi_name_check(const char *text, struct fault *fault)
 {
 	const size_t length = strnlen(text, ISCSI_NAME_SIZE);
@@ -53,9 +58,9 @@ int iscsi_name_check(const char *text, struct fault *fault)
 	if (length > ISCSI_NAME_MAX)
 		return fault_set(fault, -EINVAL, "an iSCSI name must be at most %d bytes long",
 				 ISCSI_NAME_MAX);
-	if (!is_hex && strncmp(text, "iqn.", 4) != 0)
+	if (fold(text[0]) < 'a' || fold(text[0]) > 'z')
 		return fault_set(fault, -EINVAL,
-				 "an iSCSI name must begin with iqn., eui. or naa.");
+				 "an iSCSI name must begin with a letter, as iqn. does");
 	for (size_t i = 0; i < length; i++)
 		if (!is_name_character(is_hex ? fold(text[i]) : text[i]) && text[i] != '_')
 			return bad_character(text[i], i, fault);

@@ -31,7 +31,8 @@ int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fau
 /**
  * iscsi_name_check - check that @text is a canonical node name.
  *
- * A name begins with iqn., eui. or naa. The date and the number of hex digits are not checked.
+ * A name begins with a letter, which distinguishes it from an address and from the name of a port of
+ * another transport. Its type, date and number of hex digits are not checked, as in open-iscsi.
  * The valid characters are a-z, 0-9, '-', '.', '_' and ':'. Bytes >= 0x80 and upper case are rejected,
  * so call iscsi_name_normalize() first. The hex digits of eui. and naa. names may be upper case,
  * because targets send them that way.
@@ -39,6 +40,9 @@ int iscsi_name_normalize(const char *text, char out[ISCSI_NAME_SIZE], struct fau
  * Returns 0, or -EINVAL with the reason in @fault.
  */
 int iscsi_name_check(const char *text, struct fault *fault);
+
+/** Returns whether the canonical name @text begins with iqn., eui. or naa., as RFC 7143 requires. */
+bool iscsi_name_has_type(const char *text);
 
 /**
  * iscsi_name_of_host - build an initiator name such as iqn.2026-12.org.pathd:node1:5f3a09c2e41b.

@@ -12,7 +12,8 @@ static enum status run(struct context *context, const struct arguments *argument
 	const char *name = arguments_word(arguments, 0);
 	const char *portal = arguments_value(arguments, "portal");
 	char normalized[ISCSI_NAME_SIZE];
-	const bool is_target = name && iscsi_name_normalize(name, normalized, NULL) == 0;
+	const bool is_valid = name && iscsi_name_normalize(name, normalized, NULL) == 0;
+	const bool is_target = is_valid && (portal || iscsi_name_has_type(normalized));
 	struct json_object *parameters;
 
 	if (arguments_flag(arguments, "all") == (name != NULL))
@@ -43,7 +44,8 @@ static const struct verb verbs[] = {
 	  "has become write-protected, or is reserved by another host. It permanently accepts that "
 	  "the portals of slow paths are slow, for all LUNs; pathd still avoids those paths.\n\n"
 	  "For a target, the command acknowledges the persistent logins that have not succeeded yet. "
-	  "pathd still retries them, and reports a login again if it succeeds and later fails.",
+	  "pathd still retries them, and reports a login again if it succeeds and later fails. A target "
+	  "whose name does not begin with iqn., eui. or naa. needs --portal.",
 	  options, run },
 	{ 0 },
 };

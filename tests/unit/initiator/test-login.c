@@ -1356,8 +1356,8 @@ static void invalid_configuration_returns_einval(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(configs); i++)
 		configs[i] = with_chap();
-	configs[0].initiator_name = "pathd";
-	configs[1].target_name = "disk1";
+	configs[0].initiator_name = "host 1";
+	configs[1].target_name = "disk 1";
 	configs[2].initiator_alias = "a\nb";
 	configs[3].auth.outgoing.secret_length = 11;
 	configs[4].offer.max_recv_data_segment_length = 511;

@@ -180,6 +180,8 @@ static const struct call_row call_rows[] = {
 	{ "session list iqn.a", CALL("ListSessions", "\"target\":\"iqn.a\"") },
 	{ "session show 3", CALL("GetSession", "\"session\":3") },
 	{ "session drop 3", CALL("DropSession", "\"session\":3") },
+	{ "acknowledge disk1 --portal p",
+	  CALL("AcknowledgePersistent", "\"target\":\"disk1\",\"portal\":\"p\"") },
 	{ "acknowledge iqn.2026-01.org.example:a --portal p",
 	  CALL("AcknowledgePersistent",
 	       "\"target\":\"iqn.2026-01.org.example:a\",\"portal\":\"p\"") },
