@@ -58,16 +58,17 @@ static int try_again(struct dsm_probe *probe, const struct dsm_probe_event *even
 }
 
 /* Whether the probe may continue although the LUN did not execute this command. */
-static bool may_skip(const struct dsm_probe *probe, enum probe_status result)
+static bool may_skip(enum dsm_probe_step step, enum probe_status result)
 {
 	/*
 	 * A standby port need not report the size. SPC-4, "Standby state". LIO also denies it to
 	 * unregistered nexuses while an exclusive access reservation is held.
 	 */
-	if (probe->step == DSM_PROBE_STEP_DRAIN || probe->step == DSM_PROBE_STEP_READY ||
-	    probe->step == DSM_PROBE_STEP_CAPACITY_16 || probe->step == DSM_PROBE_STEP_CAPACITY_10)
+	if (step == DSM_PROBE_STEP_DRAIN || step == DSM_PROBE_STEP_READY ||
+	    step == DSM_PROBE_STEP_CAPACITY_10)
 		return result == PROBE_STATUS_CONFLICT || result == PROBE_STATUS_INACTIVE;
-	return probe_step_optional(probe->step);
+	/* The other steps are optional, or have a fallback. */
+	return step != DSM_PROBE_STEP_INQUIRY;
 }
 
 static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *event,
@@ -110,7 +111,7 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		/* fall through */
 	case PROBE_STATUS_CONFLICT:
 	case PROBE_STATUS_REFUSED:
-		if (probe_step_has_fallback(probe->step) || may_skip(probe, result.result))
+		if (may_skip(probe->step, result.result))
 			return go_to(probe, probe_step_after(probe, probe->step, false), fault);
 		return probe_fault(&result, &event->outcome, name, fault);
 	case PROBE_STATUS_GOOD:

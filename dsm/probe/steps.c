@@ -110,38 +110,6 @@ void probe_step_build(enum dsm_probe_step step, struct dsm_probe_command *comman
 	command->cdb_length = (uint8_t)build(step, command->cdb, &command->data_in_length);
 }
 
-bool probe_step_optional(enum dsm_probe_step step)
-{
-	switch (step) {
-	case DSM_PROBE_STEP_VPD_00:
-	case DSM_PROBE_STEP_VPD_83:
-	case DSM_PROBE_STEP_VPD_80:
-	case DSM_PROBE_STEP_VPD_B0:
-	case DSM_PROBE_STEP_VPD_B1:
-	case DSM_PROBE_STEP_VPD_B2:
-	case DSM_PROBE_STEP_MODE_SENSE:
-	case DSM_PROBE_STEP_MODE_SENSE_10:
-	case DSM_PROBE_STEP_RTPG_EXTENDED:
-	case DSM_PROBE_STEP_RTPG:
-	case DSM_PROBE_STEP_START:
-		return true;
-	case DSM_PROBE_STEP_DRAIN:
-	case DSM_PROBE_STEP_INQUIRY:
-	case DSM_PROBE_STEP_CAPACITY_16:
-	case DSM_PROBE_STEP_CAPACITY_10:
-	case DSM_PROBE_STEP_READY:
-	case DSM_PROBE_STEP_END:
-		break;
-	}
-	return false;
-}
-
-bool probe_step_has_fallback(enum dsm_probe_step step)
-{
-	return step == DSM_PROBE_STEP_CAPACITY_16 || step == DSM_PROBE_STEP_MODE_SENSE ||
-	       step == DSM_PROBE_STEP_RTPG_EXTENDED;
-}
-
 static int accept_inquiry(struct dsm_probe *probe, const uint8_t *data, size_t length,
 			  struct fault *fault)
 {

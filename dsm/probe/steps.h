@@ -13,10 +13,6 @@ enum probe_step_result {
 
 /** Build the command for @step. The caller sets the timeout. */
 void probe_step_build(enum dsm_probe_step step, struct dsm_probe_command *command);
-/** Whether the probe can continue if the LUN rejects @step. */
-bool probe_step_optional(enum dsm_probe_step step);
-/** Whether there is a fallback command to try if the LUN rejects @step. */
-bool probe_step_has_fallback(enum dsm_probe_step step);
 /**
  * Process the response data. Returns an enum probe_step_result, or the negative errno in @fault.
  */
