@@ -71,6 +71,22 @@ static bool may_skip(enum dsm_probe_step step, enum probe_status result)
 	return step != DSM_PROBE_STEP_INQUIRY;
 }
 
+/*
+ * Whether the LUN has rejected the command without a reason, as some targets do for commands that
+ * they do not support. The error may also be temporary, so it must not hide an identifier.
+ */
+static bool is_vague_rejection(enum dsm_probe_step step, const struct dsm_outcome *outcome)
+{
+	const struct scsi_sense *sense = &outcome->sense;
+
+	if (step == DSM_PROBE_STEP_VPD_83 || step == DSM_PROBE_STEP_VPD_80 ||
+	    outcome->transport != DSM_TRANSPORT_DELIVERED ||
+	    outcome->status != SCSI_CHECK_CONDITION || outcome->remedy != DSM_REMEDY_NONE)
+		return false;
+	return !sense->valid || sense->key == SCSI_KEY_NO_SENSE ||
+	       sense->key == SCSI_KEY_ABORTED_COMMAND;
+}
+
 static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *event,
 		     struct fault *fault)
 {
@@ -83,8 +99,10 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 	/* The product is still unknown, so the rule may not be its own. A later step repeats the test. */
 	if (probe->step == DSM_PROBE_STEP_DRAIN && result.rule->remedy != DSM_REMEDY_NONE)
 		return go_to(probe, DSM_PROBE_STEP_INQUIRY, fault);
-	/* The path may get a key and handle writes without another probe. */
-	if (probe->step == DSM_PROBE_STEP_MODE_SENSE && result.result == PROBE_STATUS_CONFLICT)
+	/* The LUN may have a cache, and the path may handle writes without another probe. */
+	if ((probe->step == DSM_PROBE_STEP_MODE_SENSE ||
+	     probe->step == DSM_PROBE_STEP_MODE_SENSE_10) &&
+	    (result.result == PROBE_STATUS_CONFLICT || result.result == PROBE_STATUS_FATAL))
 		probe->lun.limits.write_cache_reported = true;
 	switch (result.result) {
 	case PROBE_STATUS_RETRY:
@@ -100,6 +118,9 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		probe->no_pipelining |= event->outcome.sense.key != SCSI_KEY_UNIT_ATTENTION;
 		return try_again(probe, event, result.at_ms, fault);
 	case PROBE_STATUS_FATAL:
+		if (is_vague_rejection(probe->step, &event->outcome) &&
+		    may_skip(probe->step, result.result))
+			return go_to(probe, probe_step_after(probe, probe->step, false), fault);
 		return probe_fault(&result, &event->outcome, name, fault);
 	case PROBE_STATUS_STOPPED:
 		if (!probe->config.allow_start || probe->start_sent)

@@ -148,6 +148,10 @@ static int accept_capacity(struct dsm_probe *probe, const uint8_t *data, size_t 
 	if (result == -EPROTO)
 		return fault_set(fault, -EPROTO, "%s: invalid response of %zu bytes",
 				 names[probe->step], length);
+	if (result == -EOVERFLOW) /* the error of READ CAPACITY (16) may be temporary */
+		return fault_set(fault, -EAGAIN,
+				 "READ CAPACITY (16) has failed, and the LUN is too large for %s",
+				 names[probe->step]);
 	return fault_set(
 		fault, -ENOTSUP,
 		"%s: the block size must be a power of 2 from 512 to 65536 bytes, and the capacity less than 8 EiB",

@@ -130,7 +130,7 @@ void dsm_probe_init(struct dsm_probe *probe, const struct dsm_probe_config *conf
  *   -ENODEV     no such logical unit (sense 5/25/00, or peripheral qualifier)
  *   -ENOTSUP    not a direct access device, a management LUN, or an unsupported block size
  *   -ENOMEDIUM  no medium
- *   -EAGAIN     not ready within ready_timeout_ms
+ *   -EAGAIN     not ready within ready_timeout_ms, or another error that may be temporary
  *   -EPROTO     malformed response
  *   -ENOTCONN, -ETIMEDOUT  transport failure
  *   -EREMOTEIO  the LUN rejected a mandatory step

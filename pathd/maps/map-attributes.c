@@ -370,7 +370,7 @@ static enum poll_step evaluate_poll(const struct task *task, const struct plane_
 		return POLL_CAPACITY_16;
 	}
 	if (outcome.status != SCSI_GOOD)
-		return outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST ? task->rounds + 1 : POLL_DONE;
+		return outcome.status == SCSI_CHECK_CONDITION ? task->rounds + 1 : POLL_DONE;
 	changed = compare_poll(task, result->transferred, path);
 	if (changed < 0)
 		return task->rounds + 1;

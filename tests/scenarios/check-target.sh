@@ -60,6 +60,10 @@ check "active/passive: logout" ctl logout "$attach_target"
 scripted unset tpgs >/dev/null
 scripted unset alua >/dev/null
 check "login" attach
+scripted fault 0 9e -1 2 >/dev/null # READ CAPACITY (16): CHECK CONDITION without sense data
+check_target "$attach_target" >/dev/null
+equals "the check falls back to READ CAPACITY (10)" "$(results_of thin-provisioning large-pdus)" "ok: thick,ok: passed"
+scripted heal 0 >/dev/null
 scripted set lose_writes true >/dev/null
 check_target "$attach_target" --scratch-lun 0 >/dev/null
 equals "a target that loses writes is detected" "$(results_of failover write-drain)" "problem: failed,skipped: not-tested"

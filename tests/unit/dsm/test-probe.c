@@ -43,6 +43,7 @@ static const struct response tgt[] = {
 	VPD(0xb1, tgt_vpd_b1),
 	VPD(0xb2, tgt_vpd_b2),
 	RESPONSE(SCSI_SERVICE_ACTION_IN_16, 0, tgt_capacity_16),
+	RESPONSE(SCSI_READ_CAPACITY_10, 0, tgt_capacity_10),
 	RESPONSE(SCSI_MODE_SENSE_6, 0, tgt_mode_6),
 	{ 0 },
 };
@@ -148,6 +149,11 @@ struct injection {
 			.asc = (asc_),                     \
 			.ascq = (ascq_)                    \
 		}                                          \
+	}
+
+#define WITHOUT_SENSE                          \
+	{                                      \
+		.status = SCSI_CHECK_CONDITION \
 	}
 
 struct target {
@@ -527,6 +533,68 @@ static const struct row rows[] = {
 	  0,
 	  0,
 	  0 },
+	{ "READ CAPACITY (16) that fails without sense data falls back to (10)",
+	  { .responses = tgt,
+	    .injections = { { SCSI_SERVICE_ACTION_IN_16, NEVER, WITHOUT_SENSE } } },
+	  DSM_PROBE_DONE,
+	  12,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  0 },
+	{ "both READ CAPACITY commands without sense data fail the probe",
+	  { .responses = tgt,
+	    .injections = { { SCSI_SERVICE_ACTION_IN_16, NEVER, WITHOUT_SENSE },
+			    { SCSI_READ_CAPACITY_10, NEVER, WITHOUT_SENSE } } },
+	  -EAGAIN,
+	  10,
+	  "READ CAPACITY (10): sense no sense data",
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "LUN that is too large for READ CAPACITY (10) is a temporary error",
+	  { .responses =
+		    (const struct response[]){
+			    RESPONSE(SCSI_INQUIRY, 0xff, tgt_inquiry),
+			    { SCSI_READ_CAPACITY_10, 0,
+			      (const uint8_t[]){ 255, 255, 255, 255, 0, 0, 2, 0 }, 8 },
+			    { 0 } } },
+	  -EAGAIN,
+	  7,
+	  "READ CAPACITY (16) has failed, and the LUN is too large for READ CAPACITY (10)",
+	  0,
+	  0,
+	  0,
+	  0 },
+	{ "optional command that keeps failing with NO SENSE is skipped",
+	  { .responses = tgt, .injections = { { SCSI_MODE_SENSE_6, NEVER, SENSE(0, 0, 0) } } },
+	  DSM_PROBE_DONE,
+	  13,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  0 },
+	{ "optional command that keeps being aborted is skipped",
+	  { .responses = tgt, .injections = { { SCSI_MODE_SENSE_6, NEVER, SENSE(0xb, 0, 0) } } },
+	  DSM_PROBE_DONE,
+	  21,
+	  TGT_WWID,
+	  131072,
+	  512,
+	  0,
+	  DSM_EVENT_PATH_ERROR },
+	{ "optional command that stays NOT READY fails the probe",
+	  { .responses = tgt, .injections = { { SCSI_MODE_SENSE_6, NEVER, SENSE(2, 4, 0) } } },
+	  -EAGAIN,
+	  13,
+	  "MODE SENSE (6): sense 2/04/00 not ready, cause not reportable",
+	  0,
+	  0,
+	  0,
+	  0 },
 	{ "block size 520 fails the probe",
 	  { .responses =
 		    (const struct response[]){
@@ -689,6 +757,53 @@ static void reserved_mode_page_implies_write_cache(void **state)
 	assert_true(probe.lun.limits.write_cache_reported);
 }
 
+static void mode_sense_without_sense_data_implies_write_cache(void **state)
+{
+	static const uint8_t opcodes[] = { SCSI_MODE_SENSE_6, SCSI_MODE_SENSE_10 };
+
+	for (size_t i = 0; i < ARRAY_SIZE(opcodes); i++) {
+		struct target target = { .responses = bare,
+					 .injections = { { opcodes[i], NEVER, WITHOUT_SENSE } } };
+		struct dsm_probe probe;
+		struct run run = { 0 };
+
+		dsm_probe_init(&probe, NULL);
+		assert_int_equal(run_probe(&probe, &target, &run), DSM_PROBE_DONE);
+		assert_true(probe.lun.limits.write_cache_reported);
+	}
+}
+
+/* Runs a probe of LIO in which only @step fails, without sense data. */
+static int probe_with_failing_step(enum dsm_probe_step step)
+{
+	struct dsm_probe_event event = { .kind = DSM_PROBE_START };
+	struct target target = { .responses = lio };
+	struct fault fault = { 0 };
+	struct dsm_probe probe;
+	int action;
+
+	dsm_probe_init(&probe, NULL);
+	while ((action = dsm_probe_handle(&probe, &event, &fault)) == DSM_PROBE_SEND) {
+		response(&target, &probe.command);
+		event = (struct dsm_probe_event){ .kind = DSM_PROBE_RESULT,
+						  .outcome = target.outcome,
+						  .data = target.data,
+						  .data_length = target.length };
+		if (probe.step == step)
+			event.outcome = (struct dsm_outcome)WITHOUT_SENSE;
+	}
+	return action;
+}
+
+static void missing_sense_data_never_hides_an_identifier(void **state)
+{
+	assert_int_equal(probe_with_failing_step(DSM_PROBE_STEP_VPD_83), -EAGAIN);
+	assert_int_equal(probe_with_failing_step(DSM_PROBE_STEP_VPD_80), -EAGAIN);
+	assert_int_equal(probe_with_failing_step(DSM_PROBE_STEP_VPD_00), DSM_PROBE_DONE);
+	assert_int_equal(probe_with_failing_step(DSM_PROBE_STEP_VPD_B0), DSM_PROBE_DONE);
+	assert_int_equal(probe_with_failing_step(DSM_PROBE_STEP_RTPG_EXTENDED), DSM_PROBE_DONE);
+}
+
 /* With ->without_limits, the commands that read the limits are not sent. */
 static void without_limits_skips_limit_pages(void **state)
 {
@@ -840,6 +955,8 @@ int main(void)
 		cmocka_unit_test(stopped_lun_is_started_once),
 		cmocka_unit_test(reserved_capacity_is_deferred),
 		cmocka_unit_test(reserved_mode_page_implies_write_cache),
+		cmocka_unit_test(mode_sense_without_sense_data_implies_write_cache),
+		cmocka_unit_test(missing_sense_data_never_hides_an_identifier),
 		cmocka_unit_test(without_limits_skips_limit_pages),
 		cmocka_unit_test(alternating_errors_stop_at_command_limit),
 		cmocka_unit_test(unexpected_events_are_ignored),

@@ -250,7 +250,7 @@ static bool read_capacity(struct target_check *check, struct json_object *path)
 		return scsi_capacity_16_decode(command.data, command.length, &lun->geometry,
 					       &lun->limits) == 0 ||
 		       invalid_response(check);
-	if (!command_is_unsupported(&command))
+	if (command.status != SCSI_CHECK_CONDITION)
 		return false;
 	command.in_bytes = 8;
 	command.cdb_bytes = scsi_cdb_read_capacity_10(command.cdb);

@@ -300,6 +300,12 @@ static void run_command(struct fixture *fixture, struct plane_command *command,
 	} else if (command->cdb[0] == SCSI_MAINTENANCE_OUT && fixture->alua_explicit) {
 		fixture->alua_states[command->session_id] = 0; /* optimized */
 		fixture->switches++;
+	} else if (command->cdb[0] == SCSI_SERVICE_ACTION_IN_16 && lun->only_capacity_10) {
+		result->status = SCSI_CHECK_CONDITION;
+	} else if (command->cdb[0] == SCSI_READ_CAPACITY_10 && lun->only_capacity_10) {
+		put_be32(data, (uint32_t)lun->blocks - 1);
+		put_be32(data + 4, 512);
+		length = 8;
 	} else if (command->cdb[0] == SCSI_SERVICE_ACTION_IN_16) {
 		length = capacity(lun, view, data);
 	} else if (command->cdb[0] == SCSI_MODE_SENSE_6 || command->cdb[0] == SCSI_MODE_SENSE_10) {

@@ -356,6 +356,14 @@ static void unannounced_growth_is_followed(void **state)
 	assert_healthy(fixture);
 }
 
+static void growth_is_followed_if_read_capacity_16_fails_without_sense(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->luns[0].only_capacity_10 = true;
+	unannounced_growth_is_followed(state);
+}
+
 static void unannounced_write_protection_is_followed_and_reported(void **state)
 {
 	struct fixture *fixture = *state;
@@ -420,6 +428,7 @@ int main(void)
 		BOTH_PLANES(a_standby_port_does_not_keep_the_map_writable),
 		BOTH_PLANES(a_port_is_probed_again_when_it_becomes_active),
 		BOTH_PLANES(unannounced_growth_is_followed),
+		BOTH_PLANES(growth_is_followed_if_read_capacity_16_fails_without_sense),
 		BOTH_PLANES(unannounced_write_protection_is_followed_and_reported),
 		BOTH_PLANES(every_path_is_polled_eventually),
 		BOTH_PLANES(polling_costs_two_commands_per_map_and_interval),
