@@ -6,6 +6,9 @@
 #include "validate.h"
 #include "steps.h"
 
+#define SIZE_RETRY_MS 1000
+#define SIZE_RETRIES_IN_TRANSITION 5 /* pathd's limit; after that, each path check probes again */
+
 const struct dsm_probe_config dsm_probe_defaults = {
 	.command_timeout_ms = 5000,
 	.ready_timeout_ms = 30000,
@@ -55,6 +58,26 @@ static int try_again(struct dsm_probe *probe, const struct dsm_probe_event *even
 	if (at_ms <= event->now_ms)
 		return send_command(probe, fault);
 	return series_sleep(&probe->series, at_ms);
+}
+
+/*
+ * Continue after the current step. A port that has rejected READ CAPACITY as inactive may be active
+ * by the end of the probe. It cannot handle I/O without a size, so repeat the steps from there.
+ */
+static int advance(struct dsm_probe *probe, const struct dsm_probe_event *event, bool accepted,
+		   struct fault *fault)
+{
+	const enum dsm_probe_step next = probe_step_after(probe, probe->step, accepted);
+	const uint32_t delay_ms = probe->size_retries > 0 ? SIZE_RETRY_MS : 0;
+
+	if (next != DSM_PROBE_STEP_END || probe->lun.geometry.capacity_blocks > 0 ||
+	    !dsm_alua_state_active(probe->lun.port.state) ||
+	    probe->size_retries >= probe->size_retries_max)
+		return go_to(probe, next, fault);
+	probe->size_retries++;
+	probe->step = DSM_PROBE_STEP_CAPACITY_16;
+	memset(&probe->attempts, 0, sizeof(probe->attempts));
+	return try_again(probe, event, event->now_ms + delay_ms, fault);
 }
 
 /* Whether the probe may continue although the LUN did not execute this command. */
@@ -120,7 +143,7 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 	case PROBE_STATUS_FATAL:
 		if (is_vague_rejection(probe->step, &event->outcome) &&
 		    may_skip(probe->step, result.result))
-			return go_to(probe, probe_step_after(probe, probe->step, false), fault);
+			return advance(probe, event, false, fault);
 		return probe_fault(&result, &event->outcome, name, fault);
 	case PROBE_STATUS_STOPPED:
 		if (!probe->config.allow_start || probe->start_sent)
@@ -129,11 +152,15 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		return go_to(probe, DSM_PROBE_STEP_START, fault);
 	case PROBE_STATUS_INACTIVE:
 		probe_set_sensed_state(probe, result.state);
+		if (probe->step == DSM_PROBE_STEP_CAPACITY_10)
+			probe->size_retries_max = result.state == DSM_ALUA_TRANSITIONING
+							  ? SIZE_RETRIES_IN_TRANSITION
+							  : 1;
 		/* fall through */
 	case PROBE_STATUS_CONFLICT:
 	case PROBE_STATUS_REFUSED:
 		if (may_skip(probe->step, result.result))
-			return go_to(probe, probe_step_after(probe, probe->step, false), fault);
+			return advance(probe, event, false, fault);
 		return probe_fault(&result, &event->outcome, name, fault);
 	case PROBE_STATUS_GOOD:
 		break;
@@ -141,8 +168,7 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 	error = probe_step_accept(probe, event->data, event->data_length, fault);
 	if (error < 0)
 		return error;
-	return go_to(probe, probe_step_after(probe, probe->step, error == PROBE_STEP_ACCEPTED),
-		     fault);
+	return advance(probe, event, error == PROBE_STEP_ACCEPTED, fault);
 }
 
 int dsm_probe_handle(struct dsm_probe *probe, const struct dsm_probe_event *event,

@@ -7,7 +7,8 @@
  * Sequence: TEST UNIT READY (clears unit attentions), INQUIRY, VPD page 00h, pages 83h, 80h, B0h,
  * B1h and B2h if listed, READ CAPACITY (16) or (10), MODE SENSE, REPORT TARGET PORT GROUPS if TPGS
  * is set, TEST UNIT READY. The LUN may reject optional steps; any other failure aborts the probe. A
- * standby or reserved LUN is probed as far as it responds.
+ * standby or reserved LUN is probed as far as it responds. If a port rejects READ CAPACITY as
+ * inactive, but is active at the end, the steps from READ CAPACITY on are repeated.
  *
  *     struct dsm_probe probe;
  *     struct dsm_probe_event event = { .kind = DSM_PROBE_START, .now_ms = now };
@@ -110,6 +111,8 @@ struct dsm_probe {
 	enum dsm_probe_step step;
 	bool start_sent;              /* START STOP UNIT was sent */
 	bool no_pipelining;           /* a command had to be retried: do not pipeline */
+	uint8_t size_retries;         /* repetitions of the steps from READ CAPACITY on */
+	uint8_t size_retries_max;     /* 0 unless the port has rejected READ CAPACITY as inactive */
 	struct dsm_attempts attempts; /* retry counters of the current step */
 	uint32_t pages;               /* relevant VPD pages that page 00h lists */
 	uint32_t events;              /* accumulated enum dsm_event_flag, for the manager */

@@ -70,6 +70,10 @@ static int run(struct script *script, struct dsm_probe *probe)
 	}
 	assert((action == DSM_PROBE_DONE) == (fault.code == 0));
 	assert(action == DSM_PROBE_DONE || action == fault.code);
+	/* An active port stays without a size only after its retries. */
+	if (action == DSM_PROBE_DONE && dsm_alua_state_active(probe->lun.port.state))
+		assert(probe->lun.geometry.capacity_blocks > 0 ||
+		       probe->size_retries >= probe->size_retries_max);
 	return action;
 }
 

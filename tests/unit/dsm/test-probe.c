@@ -158,7 +158,7 @@ struct injection {
 
 struct target {
 	const struct response *responses;
-	struct injection injections[2];
+	struct injection injections[3];
 	struct dsm_outcome outcome;
 	const uint8_t *data;
 	uint32_t length;
@@ -472,17 +472,50 @@ static const struct row rows[] = {
 	  512,
 	  DSM_ALUA_STANDBY,
 	  DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
-	{ "standby port that rejects READ CAPACITY",
+	{ "ready port that rejects READ CAPACITY as standby gets one more attempt",
 	  { .responses = tgt,
 	    .injections = { { SCSI_SERVICE_ACTION_IN_16, NEVER, SENSE(2, 4, 0x0b) },
 			    { SCSI_READ_CAPACITY_10, NEVER, SENSE(2, 4, 0x0b) } } },
 	  DSM_PROBE_DONE,
-	  12,
+	  16,
 	  TGT_WWID,
 	  0,
 	  0,
 	  DSM_ALUA_OPTIMIZED,
 	  DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
+	{ "port that becomes active during the probe reports its size",
+	  { .responses = lio,
+	    .injections = { { SCSI_SERVICE_ACTION_IN_16, 1, SENSE(2, 4, 0x0a) },
+			    { SCSI_READ_CAPACITY_10, 1, SENSE(2, 4, 0x0a) } } },
+	  DSM_PROBE_DONE,
+	  17,
+	  LIO_WWID,
+	  262144,
+	  4096,
+	  DSM_ALUA_OPTIMIZED,
+	  DSM_EVENT_PG_REFRESH },
+	{ "size of an active port is read after a transition of 4 s",
+	  { .responses = lio,
+	    .injections = { { SCSI_SERVICE_ACTION_IN_16, 5, SENSE(2, 4, 0x0a) },
+			    { SCSI_READ_CAPACITY_10, 5, SENSE(2, 4, 0x0a) } } },
+	  DSM_PROBE_DONE,
+	  37,
+	  LIO_WWID,
+	  262144,
+	  4096,
+	  DSM_ALUA_OPTIMIZED,
+	  DSM_EVENT_PG_REFRESH },
+	{ "probe ends without a size after a longer transition",
+	  { .responses = lio,
+	    .injections = { { SCSI_SERVICE_ACTION_IN_16, 6, SENSE(2, 4, 0x0a) },
+			    { SCSI_READ_CAPACITY_10, 6, SENSE(2, 4, 0x0a) } } },
+	  DSM_PROBE_DONE,
+	  38,
+	  LIO_WWID,
+	  0,
+	  0,
+	  DSM_ALUA_OPTIMIZED,
+	  DSM_EVENT_PG_REFRESH },
 	{ "LUN reserved by another node is accepted",
 	  { .responses = tgt,
 	    .injections = { { SCSI_TEST_UNIT_READY, NEVER, { .status = SCSI_RESERVATION_CONFLICT } },
@@ -741,6 +774,27 @@ static void reserved_capacity_is_deferred(void **state)
 	assert_int_equal(run_probe(&probe, &target, &run), DSM_PROBE_DONE);
 	assert_true(probe.lun.identity.wwid[0] != '\0');
 	assert_int_equal(probe.lun.geometry.capacity_blocks, 0);
+	assert_int_equal(run.commands, 13); /* no step is repeated */
+}
+
+static void only_an_active_port_delays_the_probe_for_its_size(void **state)
+{
+	const struct dsm_outcome transition = SENSE(2, 4, 0x0a);
+	struct target target = { .responses = tgt,
+				 .injections = { { SCSI_SERVICE_ACTION_IN_16, NEVER, transition },
+						 { SCSI_READ_CAPACITY_10, NEVER, transition } } };
+	struct dsm_probe probe;
+	struct run run = { 0 };
+
+	dsm_probe_init(&probe, NULL);
+	assert_int_equal(run_probe(&probe, &target, &run), DSM_PROBE_DONE);
+	assert_int_equal(run.took_ms - run.commands, 4000);
+	target.injections[2] = (struct injection){ SCSI_TEST_UNIT_READY, NEVER, transition };
+	dsm_probe_init(&probe, NULL);
+	memset(&run, 0, sizeof(run));
+	assert_int_equal(run_probe(&probe, &target, &run), DSM_PROBE_DONE);
+	assert_int_equal(probe.lun.port.state, DSM_ALUA_TRANSITIONING);
+	assert_int_equal(run.commands, 12);
 }
 
 static void reserved_mode_page_implies_write_cache(void **state)
@@ -954,6 +1008,7 @@ int main(void)
 		cmocka_unit_test(probe_decodes_limits_of_each_target),
 		cmocka_unit_test(stopped_lun_is_started_once),
 		cmocka_unit_test(reserved_capacity_is_deferred),
+		cmocka_unit_test(only_an_active_port_delays_the_probe_for_its_size),
 		cmocka_unit_test(reserved_mode_page_implies_write_cache),
 		cmocka_unit_test(mode_sense_without_sense_data_implies_write_cache),
 		cmocka_unit_test(missing_sense_data_never_hides_an_identifier),
