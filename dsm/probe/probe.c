@@ -12,7 +12,6 @@
 const struct dsm_probe_config dsm_probe_defaults = {
 	.command_timeout_ms = 5000,
 	.ready_timeout_ms = 30000,
-	.allow_start = false,
 };
 
 /* Discard everything read so far, because it may belong to a different LUN. */

@@ -47,12 +47,14 @@ static void next_response(struct script *script, struct dsm_probe_event *event)
 static int run(struct script *script, struct dsm_probe *probe)
 {
 	struct dsm_probe_event event = { .kind = DSM_PROBE_START, .now_ms = 1 };
+	struct dsm_probe_config config = dsm_probe_defaults;
 	struct dsm_probe_command ahead[12];
 	struct fault fault = { 0 };
 	unsigned int commands = 0;
 	int action;
 
-	dsm_probe_init(probe, NULL);
+	config.allow_start = true;
+	dsm_probe_init(probe, &config);
 	action = dsm_probe_handle(probe, &event, &fault);
 	while (action == DSM_PROBE_SEND || action == DSM_PROBE_SLEEP) {
 		if (action == DSM_PROBE_SLEEP) {

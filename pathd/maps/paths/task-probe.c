@@ -223,6 +223,8 @@ void task_probe(struct path *path)
 	nexus->probes.running++;
 	config.management_luns = nexus->manager->setup.config->claim.management_luns;
 	config.without_limits = nexus->manager->setup.plane_ops->knows_limits;
+	/* The sd driver starts its disks, except on arrays where that would move the LUN. */
+	config.allow_start = !nexus->manager->setup.plane_ops->host;
 	dsm_probe_init(&task->buffer->probe, &config);
 	event.now_ms = manager_now_ms(nexus->manager);
 	step(task, &event);

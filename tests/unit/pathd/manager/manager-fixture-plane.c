@@ -343,6 +343,10 @@ static void run_command(struct fixture *fixture, struct plane_command *command,
 		else
 			fixture->flushes++;
 		return;
+	} else if (command->cdb[0] == SCSI_START_STOP_UNIT) {
+		lun->stopped = false;
+	} else if (command->cdb[0] == SCSI_TEST_UNIT_READY && lun->stopped) {
+		sense(result, 2, 0x04, 0x02);
 	} else if (command->cdb[0] != SCSI_TEST_UNIT_READY) {
 		sense(result, 5, 0x20, 0);
 		return;

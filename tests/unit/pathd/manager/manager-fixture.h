@@ -85,6 +85,7 @@ struct fixture_lun {
 	uint8_t attention_asc, attention_ascq;
 	unsigned int busy_pages;    /* this many VPD requests get TASK SET FULL */
 	unsigned int busy_commands; /* this many commands complete with BUSY */
+	bool stopped;               /* TEST UNIT READY gets 2/04/02 until START STOP UNIT */
 	bool only_capacity_10;      /* READ CAPACITY (16) fails without sense data */
 	bool timed_out;             /* every command times out immediately */
 	unsigned int ignored;       /* commands that got no response */

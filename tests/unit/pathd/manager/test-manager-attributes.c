@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "manager-fixture-planes.h"
+#include "maps/maps.h"
 #include "pathd/dsm-lun.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-sense.h"
@@ -338,6 +339,18 @@ static void a_port_is_probed_again_when_it_becomes_active(void **state)
 	assert_int_equal(events_named(fixture, "path-mismatch"), 0);
 }
 
+static void only_the_engine_starts_a_stopped_lun(void **state)
+{
+	struct fixture *fixture = *state;
+	const bool is_kernel = fixture->manager->setup.plane_ops->host != NULL;
+
+	log_in_twice(fixture);
+	fixture->luns[0].stopped = true;
+	reconnect(fixture, 2);
+	assert_int_equal(fixture->luns[0].stopped, is_kernel);
+	assert_int_equal(published_paths(fixture), is_kernel ? 1 : 2);
+}
+
 /* ---- changes without a unit attention ---- */
 
 static void log_in_with_short_interval(struct fixture *fixture)
@@ -427,6 +440,7 @@ int main(void)
 		BOTH_PLANES(a_standby_port_does_not_affect_the_map),
 		BOTH_PLANES(a_standby_port_does_not_keep_the_map_writable),
 		BOTH_PLANES(a_port_is_probed_again_when_it_becomes_active),
+		BOTH_PLANES(only_the_engine_starts_a_stopped_lun),
 		BOTH_PLANES(unannounced_growth_is_followed),
 		BOTH_PLANES(growth_is_followed_if_read_capacity_16_fails_without_sense),
 		BOTH_PLANES(unannounced_write_protection_is_followed_and_reported),
