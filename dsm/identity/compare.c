@@ -38,6 +38,13 @@ bool dsm_identity_worldwide_equal(const struct dsm_identity *a, const struct dsm
 	return false;
 }
 
+bool dsm_identity_worldwide_distinct(const struct dsm_identity *a, const struct dsm_identity *b)
+{
+	/* A SCSI name can contain an NAA or EUI-64 as text, and then gives the same WWID. */
+	return a->worldwide && b->worldwide && !dsm_identity_worldwide_equal(a, b) &&
+	       strcmp(a->wwid, b->wwid) != 0;
+}
+
 struct tally {
 	bool strong_equal;
 	bool weak_equal;

@@ -111,6 +111,9 @@ enum dsm_identity_match dsm_identity_compare(const struct dsm_identity *a,
  */
 bool dsm_identity_worldwide_equal(const struct dsm_identity *a, const struct dsm_identity *b);
 
+/** Return whether @a and @b both have a globally unique WWID, and share no such designator. */
+bool dsm_identity_worldwide_distinct(const struct dsm_identity *a, const struct dsm_identity *b);
+
 /**
  * dsm_identity_is_stable - check whether the identifiers belong to a volume, not to its position.
  *

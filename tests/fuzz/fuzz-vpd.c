@@ -46,6 +46,8 @@ static void check_identity(const uint8_t *data, size_t size)
 	dsm_identity_decode(data, size / 2, NULL, 0, "", "", &again);
 	assert(dsm_identity_compare(&identity, &again, false, NULL) ==
 	       dsm_identity_compare(&again, &identity, false, NULL));
+	/* A LUN is never another volume than itself. */
+	assert(!dsm_identity_worldwide_distinct(&identity, &identity));
 }
 
 static void check_capacity(const uint8_t *data, size_t size)

@@ -75,6 +75,11 @@ enum lun_choice map_choose_lun(struct map *map, const struct config_map *config,
 void map_store_luns(struct map *map);
 /** Returns whether the target and LUN of @path show that it leads to the map's logical unit. */
 bool map_knows_lun(const struct map *map, const struct path *path);
+/**
+ * Returns whether @path has another LUN number and other globally unique designators than @map. It
+ * then leads to another volume, even if its serial number or T10 vendor ID is the same.
+ */
+bool map_is_other_volume(const struct map *map, const struct path *path);
 /** Returns whether @path, a member that has just reconnected, may now lead to a larger volume. */
 bool map_may_confuse_replacement(const struct map *map, const struct path *path);
 /** Returns whether a path of @map has confirmed the LUN's identity on its current connection. */

@@ -262,12 +262,15 @@ void map_place_waiting(const struct map *map)
 
 /* ---- finding or creating the map ---- */
 
-static bool is_better_match(const struct map *map, const struct map *than,
-			    const struct nexus *nexus)
+static bool is_better_match(const struct map *map, const struct map *than, const struct path *path)
 {
-	const bool has = map_has_target(map, nexus->target);
+	const struct dsm_identity *identity = &path->dsm.lun.identity;
+	const bool shares = dsm_identity_worldwide_equal(&map->lun.identity, identity);
+	const bool has = map_has_target(map, path->nexus->target);
 
-	return has == map_has_target(than, nexus->target) ? map->id < than->id : has;
+	if (shares != dsm_identity_worldwide_equal(&than->lun.identity, identity))
+		return shares;
+	return has == map_has_target(than, path->nexus->target) ? map->id < than->id : has;
 }
 
 static const char *refusal_hint(int code)
@@ -297,6 +300,8 @@ static enum dsm_join compare_with_map(const struct map *map, const struct path *
 {
 	struct dsm_lun lun = map->lun;
 
+	if (map_is_other_volume(map, path))
+		return DSM_JOIN_OTHER;
 	if (map_follows_identity(map, path))
 		lun.identity = path->dsm.lun.identity;
 	return compare(&lun, path, map_is_on_array(map, path->nexus), map->config->allow_weak_id,
@@ -311,8 +316,8 @@ struct map_match {
 };
 
 /*
- * Finds the map of the path's LUN. Prefers a map that already uses the path's target, then the
- * oldest.
+ * Finds the map of the path's LUN. Prefers a map with the same globally unique designator, then one
+ * that already uses the path's target, then the oldest.
  */
 static void find_map(struct path *path, struct map_match *out)
 {
@@ -334,7 +339,7 @@ static void find_map(struct path *path, struct map_match *out)
 			break;
 		case DSM_JOIN_MEMBER:
 		case DSM_JOIN_REFUSED:
-			if (out->map && !is_better_match(map, out->map, path->nexus))
+			if (out->map && !is_better_match(map, out->map, path))
 				break;
 			/* map-attributes.c decides which size is right. */
 			if (fault.code == -EFBIG && map_knows_lun(map, path))

@@ -233,6 +233,16 @@ static bool find_preferred(const struct map *map, const struct store_map_lun *st
 	return true;
 }
 
+/* Under the map's LUN number, the path may reach the map's volume with a changed identifier. */
+bool map_is_other_volume(const struct map *map, const struct path *path)
+{
+	uint64_t lun;
+
+	return dsm_identity_worldwide_distinct(&map->lun.identity, &path->dsm.lun.identity) &&
+	       find_preferred(map, find_stored(map->record, path->nexus), &lun) &&
+	       lun != path->lun && !is_in_use(map, path->nexus, path->lun);
+}
+
 /* Returns the map's LUN on the same session. This may be a stored LUN that could not be probed. */
 static struct path *find_original(const struct map *map, const struct store_map_lun *stored,
 				  const struct path *path)

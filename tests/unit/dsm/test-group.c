@@ -117,6 +117,37 @@ static void weak_identifier_joins_only_if_allowed(void **state)
 
 #define LUN "\x01\x03\0"
 
+#define NAA_5(last) LUN "\x08\x50\x01\x40\x5c\0\0\0" last
+#define EUI "\x01\x02\0\x08\0\x14\x05\0\0\0\0\x01"
+#define IDENTITY(designators) identity_of((designators), sizeof(designators) - 1)
+
+static struct dsm_identity identity_of(const char *designators, size_t length)
+{
+	uint8_t page[64] = { 0, 0x83, 0, (uint8_t)length };
+	struct dsm_identity identity;
+
+	memcpy(page + 4, designators, length);
+	dsm_identity_decode(page, 4 + length, NULL, 0, "", "", &identity);
+	return identity;
+}
+
+static bool are_distinct(struct dsm_identity a, struct dsm_identity b)
+{
+	assert_int_equal(dsm_identity_worldwide_distinct(&a, &b),
+			 dsm_identity_worldwide_distinct(&b, &a));
+	return dsm_identity_worldwide_distinct(&a, &b);
+}
+
+static void luns_are_distinct_only_without_a_common_unique_designator(void **state)
+{
+	const struct dsm_identity first = IDENTITY(NAA_5("\x01") EUI);
+
+	assert_true(are_distinct(first, IDENTITY(NAA_5("\x02"))));
+	assert_false(are_distinct(first, IDENTITY(NAA_5("\x02") EUI)));
+	assert_false(are_distinct(first, IDENTITY(LUN "\x08\x30\x01\x40\x5c\0\0\0\x01")));
+	assert_false(are_distinct(first, IDENTITY("\x03\x08\0\x14naa.5001405C00000001")));
+}
+
 struct other_array_case {
 	const char *name;
 	const char *designator; /* the only designator; NULL: none */
@@ -251,15 +282,16 @@ static void combined_limits_are_safe_on_both_paths(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[4 + ARRAY_SIZE(other_array_cases)] = {
+	struct CMUnitTest tests[5 + ARRAY_SIZE(other_array_cases)] = {
 		cmocka_unit_test(lun_compare_reports_each_change),
 		cmocka_unit_test(path_with_other_geometry_or_product_is_refused),
 		cmocka_unit_test(weak_identifier_joins_only_if_allowed),
 		cmocka_unit_test(combined_limits_are_safe_on_both_paths),
+		cmocka_unit_test(luns_are_distinct_only_without_a_common_unique_designator),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(other_array_cases); i++)
-		tests[4 + i] =
+		tests[5 + i] =
 			(struct CMUnitTest){ .name = other_array_cases[i].name,
 					     .test_func = check_other_array_case,
 					     .initial_state = (void *)&other_array_cases[i] };

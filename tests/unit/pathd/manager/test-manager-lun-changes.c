@@ -247,6 +247,88 @@ static void changed_serial_number_is_refused(void **state)
 	assert_refused(fixture);
 }
 
+/* ---- volumes with the same T10 vendor ID ---- */
+
+static struct fixture_lun volume(uint8_t naa)
+{
+	return (struct fixture_lun){
+		.present = true, .naa = naa, .t10 = "EXAMPLE same", .blocks = FULL
+	};
+}
+
+static bool has_paths_at(struct fixture *fixture, const char *name, uint64_t lun)
+{
+	const struct fixture_map *map = fixture_map(fixture, name);
+
+	return map && map->id != 0 && map->path_count == 2 && map->paths[0].lun == lun << 48 &&
+	       map->paths[1].lun == lun << 48;
+}
+
+static void assert_volumes_at(struct fixture *fixture, uint64_t first, uint64_t second)
+{
+	RUN_UNTIL(fixture, has_paths_at(fixture, "mpath0", first) &&
+				   has_paths_at(fixture, "mpath1", second));
+	fixture_run(fixture, NULL);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(status_of(fixture).maps, 2);
+}
+
+static void log_in_to_two_volumes(struct fixture *fixture)
+{
+	fixture->luns[0] = volume(1);
+	fixture->luns[1] = volume(2);
+	log_in_and_open(fixture);
+	assert_volumes_at(fixture, 0, 1);
+}
+
+static void volumes_with_one_t10_id_keep_their_maps_after_restarts(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_two_volumes(fixture);
+	fixture_restart(fixture);
+	assert_volumes_at(fixture, 0, 1);
+	fixture->luns[0] = volume(2);
+	fixture->luns[1] = volume(1);
+	fixture_restart(fixture);
+	assert_volumes_at(fixture, 1, 0);
+}
+
+static void volumes_with_one_t10_id_may_swap_their_numbers(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_two_volumes(fixture);
+	fixture->luns[0] = volume(2);
+	fixture->luns[1] = volume(1);
+	reconnect_all(fixture);
+	assert_volumes_at(fixture, 1, 0);
+}
+
+static void other_naa_with_the_t10_id_and_number_of_a_map_is_refused(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_to_two_volumes(fixture);
+	fixture->luns[0] = volume(3);
+	reconnect_all(fixture);
+	assert_refused(fixture);
+	RUN_UNTIL(fixture, has_paths_at(fixture, "mpath1", 1));
+}
+
+static void same_t10_id_is_refused_unless_both_naas_are_globally_unique(void **state)
+{
+	struct fixture *fixture = *state;
+	struct fixture_lun other = volume(2);
+
+	fixture->luns[0] = volume(1);
+	log_in_and_open(fixture);
+	other.unregistered = true;
+	present(fixture, 1, other);
+	RUN_UNTIL(fixture, refusals_of(fixture).count == 2);
+	assert_int_equal(status_of(fixture).maps, 1);
+}
+
 /* ---- pathctl map accept ---- */
 
 #define NEW_WWID "360253850000000000000000000000002"
@@ -437,6 +519,10 @@ int main(void)
 		BOTH_PLANES(weak_designator_must_not_change_after_a_clone_was_seen),
 		BOTH_PLANES(new_path_must_agree_with_a_working_path),
 		BOTH_PLANES(changed_serial_number_is_refused),
+		BOTH_PLANES(volumes_with_one_t10_id_keep_their_maps_after_restarts),
+		BOTH_PLANES(volumes_with_one_t10_id_may_swap_their_numbers),
+		BOTH_PLANES(other_naa_with_the_t10_id_and_number_of_a_map_is_refused),
+		BOTH_PLANES(same_t10_id_is_refused_unless_both_naas_are_globally_unique),
 		BOTH_PLANES(new_serial_number_and_size_can_be_accepted),
 		BOTH_PLANES(new_wwid_can_be_accepted_permanently),
 		BOTH_PLANES(new_wwid_is_not_accepted_unless_it_is_stored),
