@@ -42,23 +42,18 @@ const char *dsm_probe_step_name(enum dsm_probe_step step)
 	return names[step];
 }
 
-static uint8_t page_of(enum dsm_probe_step step)
-{
-	switch (step) {
-	case DSM_PROBE_STEP_VPD_83:
-		return 0x83;
-	case DSM_PROBE_STEP_VPD_80:
-		return 0x80;
-	case DSM_PROBE_STEP_VPD_B0:
-		return 0xb0;
-	case DSM_PROBE_STEP_VPD_B1:
-		return 0xb1;
-	case DSM_PROBE_STEP_VPD_B2:
-		return 0xb2;
-	default:
-		return 0x00;
-	}
-}
+/* The VPD page of each step that reads one. */
+static const struct {
+	uint8_t code;
+	uint32_t flag; /* in the result of scsi_vpd_00_decode() */
+} pages[] = {
+	[DSM_PROBE_STEP_VPD_00] = { 0x00, 0 },
+	[DSM_PROBE_STEP_VPD_83] = { 0x83, SCSI_VPD_83 },
+	[DSM_PROBE_STEP_VPD_80] = { 0x80, SCSI_VPD_80 },
+	[DSM_PROBE_STEP_VPD_B0] = { 0xb0, SCSI_VPD_B0 },
+	[DSM_PROBE_STEP_VPD_B1] = { 0xb1, SCSI_VPD_B1 },
+	[DSM_PROBE_STEP_VPD_B2] = { 0xb2, SCSI_VPD_B2 },
+};
 
 /* Build the CDB and return its length. @bytes receives the data-in length. */
 static unsigned int build(enum dsm_probe_step step, uint8_t *cdb, uint32_t *bytes)
@@ -67,16 +62,14 @@ static unsigned int build(enum dsm_probe_step step, uint8_t *cdb, uint32_t *byte
 	case DSM_PROBE_STEP_INQUIRY:
 		*bytes = SCSI_INQUIRY_BYTES;
 		return scsi_cdb_inquiry(cdb, SCSI_INQUIRY_BYTES);
-	case DSM_PROBE_STEP_VPD_83:
-		*bytes = DSM_PROBE_PAGE_83_MAX;
-		return scsi_cdb_inquiry_vpd(cdb, 0x83, DSM_PROBE_PAGE_83_MAX);
 	case DSM_PROBE_STEP_VPD_00:
+	case DSM_PROBE_STEP_VPD_83:
 	case DSM_PROBE_STEP_VPD_80:
 	case DSM_PROBE_STEP_VPD_B0:
 	case DSM_PROBE_STEP_VPD_B1:
 	case DSM_PROBE_STEP_VPD_B2:
-		*bytes = VPD_BYTES;
-		return scsi_cdb_inquiry_vpd(cdb, page_of(step), VPD_BYTES);
+		*bytes = step == DSM_PROBE_STEP_VPD_83 ? DSM_PROBE_PAGE_83_MAX : VPD_BYTES;
+		return scsi_cdb_inquiry_vpd(cdb, pages[step].code, (uint16_t)*bytes);
 	case DSM_PROBE_STEP_CAPACITY_16:
 		*bytes = 32;
 		return scsi_cdb_read_capacity_16(cdb, 32);
@@ -188,33 +181,16 @@ static int accept_port_groups(struct dsm_probe *probe, const uint8_t *data, size
 	return PROBE_STEP_ACCEPTED;
 }
 
-static int accept_page(struct dsm_probe *probe, const uint8_t *data, size_t length)
+static int accept_page_83(struct dsm_probe *probe, const uint8_t *data, size_t length)
 {
-	struct dsm_limits *limits = &probe->lun.limits;
-
-	switch (probe->step) {
-	case DSM_PROBE_STEP_VPD_00:
-		return scsi_vpd_00_decode(data, length, &probe->pages);
-	case DSM_PROBE_STEP_VPD_83:
-		if (scsi_vpd_83_port_decode(data, length, &probe->lun.port) < 0)
-			return -EPROTO;
-		probe->page_83_length = (uint16_t)MIN_OF(length, sizeof(probe->page_83));
-		memcpy(probe->page_83, data, probe->page_83_length);
-		return 0;
-	case DSM_PROBE_STEP_VPD_80:
-		dsm_identity_decode(probe->page_83, probe->page_83_length, data, length,
-				    probe->lun.product.vendor, probe->lun.product.product,
-				    &probe->lun.identity);
-		return 0;
-	case DSM_PROBE_STEP_VPD_B0:
-		return scsi_vpd_b0_decode(data, length, limits);
-	case DSM_PROBE_STEP_VPD_B1:
-		return scsi_vpd_b1_decode(data, length, limits);
-	default:
-		return scsi_vpd_b2_decode(data, length, limits);
-	}
+	if (scsi_vpd_83_port_decode(data, length, &probe->lun.port) < 0)
+		return PROBE_STEP_SKIPPED;
+	probe->page_83_length = (uint16_t)MIN_OF(length, sizeof(probe->page_83));
+	memcpy(probe->page_83, data, probe->page_83_length);
+	return PROBE_STEP_ACCEPTED;
 }
 
+/* An invalid VPD page changes nothing, and the next step does not depend on it. */
 int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t length,
 		      struct fault *fault)
 {
@@ -224,13 +200,24 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 	case DSM_PROBE_STEP_INQUIRY:
 		return accept_inquiry(probe, data, length, fault);
 	case DSM_PROBE_STEP_VPD_00:
+		scsi_vpd_00_decode(data, length, &probe->pages);
+		break;
 	case DSM_PROBE_STEP_VPD_83:
+		return accept_page_83(probe, data, length);
 	case DSM_PROBE_STEP_VPD_80:
+		dsm_identity_decode(probe->page_83, probe->page_83_length, data, length,
+				    probe->lun.product.vendor, probe->lun.product.product,
+				    &probe->lun.identity);
+		break;
 	case DSM_PROBE_STEP_VPD_B0:
+		scsi_vpd_b0_decode(data, length, &probe->lun.limits);
+		break;
 	case DSM_PROBE_STEP_VPD_B1:
+		scsi_vpd_b1_decode(data, length, &probe->lun.limits);
+		break;
 	case DSM_PROBE_STEP_VPD_B2:
-		return accept_page(probe, data, length) < 0 ? PROBE_STEP_SKIPPED
-							    : PROBE_STEP_ACCEPTED;
+		scsi_vpd_b2_decode(data, length, &probe->lun.limits);
+		break;
 	case DSM_PROBE_STEP_CAPACITY_16:
 	case DSM_PROBE_STEP_CAPACITY_10:
 		return accept_capacity(probe, data, length, fault);
@@ -263,19 +250,9 @@ static uint32_t pages_to_read(const struct dsm_probe *probe)
 
 static enum dsm_probe_step next_page(const struct dsm_probe *probe, enum dsm_probe_step after)
 {
-	static const struct {
-		enum dsm_probe_step step;
-		uint32_t page;
-	} order[] = {
-		{ DSM_PROBE_STEP_VPD_83, SCSI_VPD_83 }, { DSM_PROBE_STEP_VPD_80, SCSI_VPD_80 },
-		{ DSM_PROBE_STEP_VPD_B0, SCSI_VPD_B0 }, { DSM_PROBE_STEP_VPD_B1, SCSI_VPD_B1 },
-		{ DSM_PROBE_STEP_VPD_B2, SCSI_VPD_B2 },
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(order); i++) {
-		if (order[i].step > after && (pages_to_read(probe) & order[i].page))
-			return order[i].step;
-	}
+	for (enum dsm_probe_step step = after + 1; step < ARRAY_SIZE(pages); step++)
+		if (pages_to_read(probe) & pages[step].flag)
+			return step;
 	return DSM_PROBE_STEP_CAPACITY_16;
 }
 
