@@ -23,18 +23,43 @@ static bool equal(const struct dsm_identity *a, const struct dsm_designator *x,
 	       memcmp(dsm_designator_bytes(a, x), dsm_designator_bytes(b, y), x->length) == 0;
 }
 
+/* Whether @b has a designator that equals @x of @a. */
+static bool has_equal(const struct dsm_identity *a, const struct dsm_designator *x,
+		      const struct dsm_identity *b)
+{
+	for (size_t j = 0; j < b->count; j++)
+		if (same_kind(a, x, b, &b->designators[j]) && equal(a, x, b, &b->designators[j]))
+			return true;
+	return false;
+}
+
+/*
+ * Return the designator of @b to show next to @x of @a, or NULL if @x does not conflict with @b.
+ * Among several of the same type, prefer one that @a lacks.
+ */
+static const struct dsm_designator *find_conflict(const struct dsm_identity *a,
+						  const struct dsm_designator *x,
+						  const struct dsm_identity *b)
+{
+	const struct dsm_designator *found = NULL;
+
+	if (has_equal(a, x, b))
+		return NULL;
+	for (size_t j = 0; j < b->count; j++) {
+		const struct dsm_designator *y = &b->designators[j];
+
+		if (same_kind(a, x, b, y) && (!found || has_equal(b, found, a)))
+			found = y;
+	}
+	return found;
+}
+
 bool dsm_identity_worldwide_equal(const struct dsm_identity *a, const struct dsm_identity *b)
 {
-	for (size_t i = 0; i < a->count; i++) {
-		const struct dsm_designator *x = &a->designators[i];
-
-		if (!dsm_designator_worldwide(a, x))
-			continue;
-		for (size_t j = 0; j < b->count; j++)
-			if (same_kind(a, x, b, &b->designators[j]) &&
-			    equal(a, x, b, &b->designators[j]))
-				return true;
-	}
+	for (size_t i = 0; i < a->count; i++)
+		if (dsm_designator_worldwide(a, &a->designators[i]) &&
+		    has_equal(a, &a->designators[i], b))
+			return true;
 	return false;
 }
 
@@ -57,23 +82,13 @@ static void compare_one_way(const struct dsm_identity *a, const struct dsm_ident
 {
 	for (size_t i = 0; i < a->count; i++) {
 		const struct dsm_designator *x = &a->designators[i];
-		bool kind = false;
-		bool found = false;
 
-		for (size_t j = 0; j < b->count; j++) {
-			const struct dsm_designator *y = &b->designators[j];
-
-			if (!same_kind(a, x, b, y))
-				continue;
-			kind = true;
-			found = found || equal(a, x, b, y);
-		}
-		if (found && dsm_designator_strong(a, x))
+		if (!has_equal(a, x, b))
+			tally->differ |= find_conflict(a, x, b) != NULL;
+		else if (dsm_designator_strong(a, x))
 			tally->strong_equal = true;
-		else if (found)
+		else
 			tally->weak_equal = true;
-		else if (kind)
-			tally->differ = true;
 	}
 }
 
@@ -226,16 +241,6 @@ static void append_difference(char *text, size_t size, const struct dsm_identity
 	append(text, size, "'");
 }
 
-/* Whether @b has a designator that equals @x of @a. */
-static bool has_equal(const struct dsm_identity *a, const struct dsm_designator *x,
-		      const struct dsm_identity *b)
-{
-	for (size_t j = 0; j < b->count; j++)
-		if (same_kind(a, x, b, &b->designators[j]) && equal(a, x, b, &b->designators[j]))
-			return true;
-	return false;
-}
-
 /*
  * Whether @b has all designators of @a, except the weak ones. A short T10 vendor ID must match too,
  * because tgt reports a configured ID of up to 8 characters in that form.
@@ -259,27 +264,6 @@ bool dsm_identity_weak_change(const struct dsm_identity *before, const struct ds
 	       strcmp(before->original_wwid, after->original_wwid) == 0 &&
 	       strcmp(before->serial, after->serial) == 0 && keeps_designators(before, after) &&
 	       keeps_designators(after, before);
-}
-
-/*
- * Return the designator of @b to show next to @x of @a, or NULL if @x does not conflict with @b.
- * Among several of the same type, prefer one that @a lacks.
- */
-static const struct dsm_designator *find_conflict(const struct dsm_identity *a,
-						  const struct dsm_designator *x,
-						  const struct dsm_identity *b)
-{
-	const struct dsm_designator *found = NULL;
-
-	if (has_equal(a, x, b))
-		return NULL;
-	for (size_t j = 0; j < b->count; j++) {
-		const struct dsm_designator *y = &b->designators[j];
-
-		if (same_kind(a, x, b, y) && (!found || has_equal(b, found, a)))
-			found = y;
-	}
-	return found;
 }
 
 static void append_differences(char *text, size_t size, const struct dsm_identity *map,
