@@ -7,7 +7,7 @@
 #include "steps.h"
 
 #define SIZE_RETRY_MS 1000
-#define SIZE_RETRIES_IN_TRANSITION 5 /* pathd's limit; after that, each path check probes again */
+#define SIZE_RETRIES 5 /* pathd's limit in a transition; later, each path check probes again */
 
 const struct dsm_probe_config dsm_probe_defaults = {
 	.command_timeout_ms = 5000,
@@ -79,20 +79,6 @@ static int advance(struct dsm_probe *probe, const struct dsm_probe_event *event,
 	return try_again(probe, event, event->now_ms + delay_ms, fault);
 }
 
-/* Whether the probe may continue although the LUN did not execute this command. */
-static bool may_skip(enum dsm_probe_step step, enum probe_status result)
-{
-	/*
-	 * A standby port need not report the size. SPC-4, "Standby state". LIO also denies it to
-	 * unregistered nexuses while an exclusive access reservation is held.
-	 */
-	if (step == DSM_PROBE_STEP_DRAIN || step == DSM_PROBE_STEP_READY ||
-	    step == DSM_PROBE_STEP_CAPACITY_10)
-		return result == PROBE_STATUS_CONFLICT || result == PROBE_STATUS_INACTIVE;
-	/* The other steps are optional, or have a fallback. */
-	return step != DSM_PROBE_STEP_INQUIRY;
-}
-
 /*
  * Whether the LUN has rejected the command without a reason, as some targets do for commands that
  * they do not support. The error may also be temporary, so it must not hide an identifier.
@@ -107,6 +93,23 @@ static bool is_vague_rejection(enum dsm_probe_step step, const struct dsm_outcom
 		return false;
 	return !sense->valid || sense->key == SCSI_KEY_NO_SENSE ||
 	       sense->key == SCSI_KEY_ABORTED_COMMAND;
+}
+
+/* Whether the probe may continue although the LUN did not execute this command. */
+static bool may_skip(enum dsm_probe_step step, enum probe_status result,
+		     const struct dsm_outcome *outcome)
+{
+	if (result == PROBE_STATUS_FATAL && !is_vague_rejection(step, outcome))
+		return false;
+	/*
+	 * A standby port need not report the size. SPC-4, "Standby state". LIO also denies it to
+	 * unregistered nexuses while an exclusive access reservation is held.
+	 */
+	if (step == DSM_PROBE_STEP_DRAIN || step == DSM_PROBE_STEP_READY ||
+	    step == DSM_PROBE_STEP_CAPACITY_10)
+		return result == PROBE_STATUS_CONFLICT || result == PROBE_STATUS_INACTIVE;
+	/* The other steps are optional, or have a fallback. */
+	return step != DSM_PROBE_STEP_INQUIRY;
 }
 
 static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *event,
@@ -139,11 +142,6 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		 */
 		probe->no_pipelining |= event->outcome.sense.key != SCSI_KEY_UNIT_ATTENTION;
 		return try_again(probe, event, result.at_ms, fault);
-	case PROBE_STATUS_FATAL:
-		if (is_vague_rejection(probe->step, &event->outcome) &&
-		    may_skip(probe->step, result.result))
-			return advance(probe, event, false, fault);
-		return probe_fault(&result, &event->outcome, name, fault);
 	case PROBE_STATUS_STOPPED:
 		if (!probe->config.allow_start || probe->start_sent)
 			return probe_fault(&result, &event->outcome, name, fault);
@@ -153,12 +151,13 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		probe_set_sensed_state(probe, result.state);
 		if (probe->step == DSM_PROBE_STEP_CAPACITY_10)
 			probe->size_retries_max = result.state == DSM_ALUA_TRANSITIONING
-							  ? SIZE_RETRIES_IN_TRANSITION
+							  ? SIZE_RETRIES
 							  : 1;
 		/* fall through */
 	case PROBE_STATUS_CONFLICT:
 	case PROBE_STATUS_REFUSED:
-		if (may_skip(probe->step, result.result))
+	case PROBE_STATUS_FATAL:
+		if (may_skip(probe->step, result.result, &event->outcome))
 			return advance(probe, event, false, fault);
 		return probe_fault(&result, &event->outcome, name, fault);
 	case PROBE_STATUS_GOOD:
