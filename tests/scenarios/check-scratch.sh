@@ -3,6 +3,7 @@
 # Tests `pathctl check target --scratch-lun`. Usage: check-scratch.sh PART BUILD
 #   profiles  it finds the defects of each profile of the scripted target, and no others
 #   safety    it modifies nothing else, and cleans up after failures and signals
+#   names     it follows the map across targets, but never to another volume
 #   targets   its results for istgt, and for tgt with a slow disk
 set -u
 . "$(dirname "$0")/lib.sh" "$2"
@@ -127,6 +128,53 @@ test_safety() {
 	interrupt INT target_log_has 2 '^reserve-out .*0002 through' # node 2 has registered
 	new_array --set reinstatement=wait --set write_ms=$write_ms
 	interrupt TERM target_log_has 9 '^write 0 [0-9]+ 512 '
+}
+
+tested_portals() { jq -r '[.sessions[].portal | sub(".*:"; "")] | join(" ")' "$work/report.txt"; }
+has_written_through() { grep -qE "^write .* through $1 " "$work/scripted.log"; } # PORT
+
+test_names() {
+	new_array --profile strict --set name_per_portal=true --set 'controllers=[1,2]'
+	run_trial
+	equals "a LUN number alone selects none of several targets" "$(findings)" "discovery not-selected"
+	trial+=("$attach_target-1")
+	run_trial
+	equals "a target for each port: both ports are tested" "$(tested_portals) $(results_of failover fencing)" \
+		"${scripted_ports[1]} ${scripted_ports[0]} ok: passed,ok: preempt-and-abort"
+	equals "equal tags of two targets are separate portal groups" "$(result_of portal-groups)" "note: separate"
+	check_traces "a target for each port"
+
+	: >"$work/scripted.log"
+	scripted portal "${scripted_ports[0]}" identity other-volume >&2
+	run_trial
+	equals "another volume on the other port is not tested" "$(tested_portals) $(result_of failover)" \
+		"${scripted_ports[1]} skipped: single-path"
+	check "the named target is written" has_written_through "${scripted_ports[1]}"
+	intact check "the other volume is not written" eval "! has_written_through ${scripted_ports[0]}"
+	scripted portal "${scripted_ports[0]}" login status 0x0202 >&2
+	check_target "$attach_target-1" --portal "127.0.0.1:${scripted_ports[1]}" >/dev/null
+	equals "a failed login on another port is a warning" "$(result_of connection)" "warning: incomplete"
+
+	new_array --profile strict --name "$attach_target-a" --name "$attach_target-b"
+	check_target "$attach_target-a" --portal "127.0.0.1:${scripted_ports[0]}" >/dev/null
+	equals "a target for each volume: only the named target gets logins" \
+		"$(result_of connection) $(member_of connection text | grep -o 'has . sessions')" "ok: connected has 2 sessions"
+
+	# Only same-array combines these identifiers. The second target presents the volume as LUN 1.
+	new_array --profile strict --set name_per_portal=true --set 'controllers=[1,2]' --set identifiers=scst
+	end_pathd
+	start_pathd - <<<$'[claim]\n'"same-array = $attach_target-*"$'\n[session]\nscan = manual'
+	scripted portal "${scripted_ports[1]}" lun_numbers '{"0": 1, "1": 0}' >&2
+	ctl portal add "127.0.0.1:${scripted_ports[0]}" >&2
+	for i in 0 1; do
+		ctl login "$attach_target-$i" >&2 && ctl lun attach "$attach_target-$i" $i >&2 || exit 1
+	done
+	check_target "$attach_target-0" --scratch-lun 0 >/dev/null
+	equals "the host's map is tested with the LUN number of each target" \
+		"$(jq -c '[.paths[].lun]' "$work/report.txt") $(result_of failover)" "[0,1] ok: passed"
+	intact equals "the other volume is not written under either number" \
+		"$(grep -cE "^write (1 .* through ${scripted_ports[0]}|0 .* through ${scripted_ports[1]}) " "$work/scripted.log")" 0
+	check "the host's map: no key, data, file or daemon remains" is_restored
 }
 
 test_targets() {

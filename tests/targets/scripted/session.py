@@ -110,6 +110,7 @@ class Session:
 
     def lu(self, lun):
         """Return the LUN, or a substitute with separate data if the portal's script sets an identity."""
+        lun = self.portal_script("lun_numbers", {}).get(str(lun), lun)
         lu = self.target.luns.get(self.portal_script("lun_of", {}).get(self.initiator, lun))
         identity = self.portal_script("identity", None)
         if lu is None or identity in (None, lu.identity):
@@ -294,9 +295,13 @@ class Session:
 
     def on_text(self, pdu):
         keys = []
-        for name in self.target.names:
+        targets = [(name, self.target.portals) for name in self.target.names]
+        if self.target.script.get("name_per_portal"):
+            targets = [(f"{self.target.names[0]}-{index}", [portal])
+                       for index, portal in enumerate(self.target.portals)]
+        for name, portals in targets:
             keys.append(("TargetName", name))
-            for portal in self.target.portals:
+            for portal in portals:
                 own = f"{portal['address']}:{portal['port']}"
                 keys.append(("TargetAddress",
                              f"{portal['script'].get('advertise', own)},{portal['tag']}"))

@@ -151,6 +151,19 @@ struct json_object *check_path(const struct target_check *check, size_t index)
 	return check->paths ? json_object_array_get_idx(check->paths, index) : NULL;
 }
 
+struct json_object *session_parameters(struct json_object *path)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_number(parameters, "session", number_of(path, "session"));
+	return parameters;
+}
+
+bool have_same(struct json_object *a, struct json_object *b, const char *member)
+{
+	return strcmp(text_of(a, member), text_of(b, member)) == 0;
+}
+
 bool path_is_active(struct json_object *path)
 {
 	return *text_of(path, "map") && strcmp(text_of(path, "state"), "up") == 0;
@@ -195,9 +208,8 @@ static void add_hex(struct json_object *object, const char *name, const uint8_t 
 static struct json_object *parameters_of(struct json_object *path,
 					 const struct check_command *command)
 {
-	struct json_object *parameters = json_object_new_object();
+	struct json_object *parameters = session_parameters(path);
 
-	json_add_number(parameters, "session", number_of(path, "session"));
 	if (*text_of(path, "map"))
 		json_add_text(parameters, "map", text_of(path, "map"));
 	else

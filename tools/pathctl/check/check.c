@@ -277,6 +277,27 @@ static struct json_object *select_sessions(struct json_object *reply)
 	return json_object_get(member_of(reply, "sessions"));
 }
 
+/* Adds the paths of the same map that lead to other targets, and their sessions. */
+static void add_other_targets(struct target_check *check, struct json_object *reply)
+{
+	const char *map = text_of(check_best_path(check), "map");
+	struct json_object *path;
+
+	for (size_t i = 0; *map && (path = element_of(reply, "paths", i)); i++) {
+		cleanup(json_putp) struct json_object *found = NULL;
+
+		if (strcmp(text_of(path, "map"), map) != 0 ||
+		    strcmp(text_of(path, "target"), target_of(check)) == 0)
+			continue;
+		found = check_call(check, "GetSession", session_parameters(path));
+		if (!found || flag_of(member_of(found, "session"), "acknowledged"))
+			continue;
+		json_object_array_add(check->sessions,
+				      json_object_get(member_of(found, "session")));
+		json_object_array_add(check->paths, json_object_get(path));
+	}
+}
+
 static enum status load(struct target_check *check, const char *target, long long lun)
 {
 	struct context *context = check->context;
@@ -297,6 +318,7 @@ static enum status load(struct target_check *check, const char *target, long lon
 	if (status != STATUS_DONE)
 		return status;
 	check->paths = select_paths(paths, target_of(check), lun);
+	add_other_targets(check, paths);
 	if (lun >= 0 && !check_path(check, 0))
 		return report_error(
 			context,

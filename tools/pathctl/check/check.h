@@ -40,7 +40,7 @@ struct target_check {
 	struct context *context;
 	struct trial *trial;          /* NULL: the host's daemon is used */
 	struct scratch *scratch;      /* NULL unless the LUN may be modified */
-	struct json_object *sessions; /* array of Session: those of the target; not empty */
+	struct json_object *sessions; /* array of Session: the target's come first; not empty */
 	struct json_object *paths;    /* array of Path: those of the LUN under test; may be empty */
 	struct dsm_lun lun;           /* as far as the earlier checks have read it */
 	struct json_object *entry;    /* the running check's entry in the report */
@@ -104,10 +104,14 @@ struct json_object *check_call_map(struct target_check *check, const char *metho
 unsigned int check_configured_quirks(struct target_check *check);
 /** Return whether the built-in table or the configuration gives the LUN under test @quirk. */
 bool check_has_quirk(struct target_check *check, enum dsm_quirk quirk);
-/** Return the session @index of the target, or NULL after the last. */
+/** Return the session @index of check->sessions, or NULL after the last. */
 struct json_object *check_session(const struct target_check *check, size_t index);
 /** Return the path @index of the LUN under test, or NULL after the last. */
 struct json_object *check_path(const struct target_check *check, size_t index);
+/** Return new parameters that name the session of a Path. */
+struct json_object *session_parameters(struct json_object *path);
+/** Return whether two objects have the same text in @member. */
+bool have_same(struct json_object *a, struct json_object *b, const char *member);
 /** Return whether a Path accepts reads and writes. A standby path is usable, but not active. */
 bool path_is_active(struct json_object *path);
 /** Return whether a Path still awaits its large test read. */

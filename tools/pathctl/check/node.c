@@ -36,14 +36,6 @@ struct json_object *node_map_parameters(const struct node *node)
 	return parameters;
 }
 
-struct json_object *session_parameters(struct json_object *path)
-{
-	struct json_object *parameters = json_object_new_object();
-
-	json_add_number(parameters, "session", number_of(path, "session"));
-	return parameters;
-}
-
 struct json_object *node_path(const struct node *node, size_t index)
 {
 	return element_of(node->attached, "paths", index);
@@ -84,7 +76,7 @@ static bool start_daemon(struct node *node, struct target_check *check,
 	config_format_quirks(NULL, check->scratch->quirks | options->quirks, quirks);
 	/* The node gets only paths that the checking daemon has already combined. */
 	snprintf(settings, sizeof(settings),
-		 "[session]\nscan = manual\n"
+		 "[claim]\nsame-array = *\n[session]\nscan = manual\n"
 		 "[map]\nallow-weak-id = yes\nmarginal-failures = 0\nno-path-timeout = 20s\n"
 		 "quirks = %s\n%s",
 		 *quirks ? quirks : "none", options->settings ?: "");
@@ -95,22 +87,19 @@ static bool start_daemon(struct node *node, struct target_check *check,
 	return true;
 }
 
-static bool have_same(struct json_object *a, struct json_object *b, const char *member)
-{
-	return strcmp(text_of(a, member), text_of(b, member)) == 0;
-}
-
-static bool has_working_path(const struct target_check *check, struct json_object *session)
+/* Returns the session's path in the map under test if it works, or NULL. */
+static struct json_object *working_path(const struct target_check *check,
+					struct json_object *session)
 {
 	struct json_object *path;
 
 	for (size_t i = 0; (path = check_path(check, i)); i++)
 		if (number_of(path, "session") == number_of(session, "id"))
-			return have_same(path, check_best_path(check), "map") && path_works(path);
-	return false;
+			break;
+	return have_same(path, check_best_path(check), "map") && path_works(path) ? path : NULL;
 }
 
-/* Counts the sessions up to @last that have its portal and interface. */
+/* Counts the sessions up to @last that have its target, portal and interface. */
 static int count_parallel(const struct target_check *check, size_t last)
 {
 	struct json_object *session = check_session(check, last);
@@ -120,7 +109,7 @@ static int count_parallel(const struct target_check *check, size_t last)
 		struct json_object *other = check_session(check, i);
 
 		count += have_same(session, other, "portal") && have_same(session, other, "from") &&
-			 has_working_path(check, other);
+			 have_same(session, other, "target") && working_path(check, other);
 	}
 	return count;
 }
@@ -150,43 +139,44 @@ static bool log_in_like(struct node *node, struct json_object *session, int sess
 	return node_run(node, "Login", parameters);
 }
 
-/* Returns the number of sessions, or 0 after an error. */
-static int log_in(struct node *node, struct json_object *only_path)
-{
-	struct target_check *check = node->check;
-	struct json_object *session;
-	int count = 0;
-
-	for (size_t i = 0; (session = check_session(check, i)); i++) {
-		const bool is_wanted = !only_path ||
-				       (count == 0 && have_same(session, only_path, "portal"));
-
-		if (!is_wanted || !has_working_path(check, session))
-			continue;
-		if (!log_in_like(node, session, count_parallel(check, i)))
-			return 0;
-		count++;
-	}
-	if (count == 0)
-		check_fail(check, "the LUN has no working path");
-	return count;
-}
-
-/* For another initiator name, the same LUN number can be another volume. */
-static bool attach(struct node *node, int paths)
+/*
+ * Attaches the LUN of @expected, which must become path @index of the node's map. For another
+ * initiator name, the same LUN number can be another volume.
+ */
+static bool attach(struct node *node, struct json_object *expected, size_t index)
 {
 	struct json_object *parameters = json_object_new_object();
-	struct json_object *expected = check_best_path(node->check);
 
 	json_add_text(parameters, "target", text_of(expected, "target"));
 	json_add_number(parameters, "lun", number_of(expected, "lun"));
-	json_add_number(parameters, "paths", paths);
 	json_add_number(parameters, "wait_ms", ATTACH_MS);
+	json_object_put(node->attached);
 	node->attached = node_call(node, "AttachLun", parameters);
-	if (!node->attached)
-		return false;
-	return have_same(node_path(node, 0), expected, "wwid") ||
-	       check_fail(node->check, "the target presents another volume under this LUN number");
+	if (node->attached && !have_same(node_path(node, index), expected, "wwid"))
+		return check_fail(node->check,
+				  "the LUN is missing on a path, or is another volume");
+	return node->attached != NULL;
+}
+
+/* Each target of the map can have its own LUN number, so each login is followed by an attach. */
+static bool add_paths(struct node *node, struct json_object *only_path)
+{
+	struct target_check *check = node->check;
+	struct json_object *session;
+	size_t count = 0;
+
+	for (size_t i = 0; (session = check_session(check, i)); i++) {
+		struct json_object *path = working_path(check, session);
+		const bool is_wanted = !only_path ||
+				       (count == 0 && have_same(session, only_path, "portal"));
+
+		if (!is_wanted || !path)
+			continue;
+		if (!log_in_like(node, session, count_parallel(check, i)) ||
+		    !attach(node, path, count++))
+			return false;
+	}
+	return count > 0 || check_fail(check, "the LUN has no working path");
 }
 
 static bool has_settled(const struct node *node)
@@ -217,12 +207,8 @@ static bool wait_for_paths(struct node *node)
 
 bool node_start(struct node *node, struct target_check *check, const struct node_options *options)
 {
-	int sessions;
-
-	if (!start_daemon(node, check, options))
-		return false;
-	sessions = log_in(node, options->path);
-	return sessions > 0 && attach(node, sessions) && wait_for_paths(node);
+	return start_daemon(node, check, options) && add_paths(node, options->path) &&
+	       wait_for_paths(node);
 }
 
 void node_stop(struct node *node)

@@ -55,8 +55,6 @@ struct json_object *node_call(struct node *node, const char *method,
 bool node_run(struct node *node, const char *method, struct json_object *parameters);
 /** Return new parameters that name the node's map. */
 struct json_object *node_map_parameters(const struct node *node);
-/** Return new parameters that name the session of a Path. */
-struct json_object *session_parameters(struct json_object *path);
 /** Return the Path @index as it was after the start, or NULL after the last. */
 struct json_object *node_path(const struct node *node, size_t index);
 /** Like node_path(), but count only the active paths. A node has at least one. */

@@ -44,7 +44,7 @@ void check_login(struct target_check *check)
 			 (long long)number_of(agreed, "max_burst_bytes"));
 }
 
-/* Returns whether a session to another portal has the same @field. NULL: any such session. */
+/* Returns whether a session to another portal has the same target and @field. NULL: any target. */
 static bool has_peer(const struct target_check *check, struct json_object *session,
 		     const char *field)
 {
@@ -52,7 +52,8 @@ static bool has_peer(const struct target_check *check, struct json_object *sessi
 
 	for (size_t i = 0; (other = check_session(check, i)); i++)
 		if (strcmp(text_of(other, "portal"), text_of(session, "portal")) != 0 &&
-		    (!field || number_of(other, field) == number_of(session, field)))
+		    (!field || (number_of(other, field) == number_of(session, field) &&
+				have_same(other, session, "target"))))
 			return true;
 	return false;
 }

@@ -31,6 +31,7 @@ struct trial {
 	const struct arguments *arguments;
 	struct private_daemon daemon;
 	long long only_lun;
+	bool has_target_per_port; /* the discovery has found several targets that share no portal */
 };
 
 /* ---- the daemon ---- */
@@ -216,16 +217,29 @@ static bool reports_target(struct json_object *reply, const char *target)
 	return false;
 }
 
+/* Targets that share a portal are usually separate volumes, which the check must not disturb. */
+static bool share_a_portal(struct json_object *reply)
+{
+	cleanup(json_putp) struct json_object *seen = json_object_new_object();
+	struct json_object *target, *portal;
+
+	for (size_t i = 0; (target = element_of(reply, "targets", i)); i++)
+		for (size_t k = 0; (portal = element_of(target, "portals", k)); k++) {
+			if (has(seen, text_of(portal, "portal")))
+				return true;
+			json_add_flag(seen, text_of(portal, "portal"), true);
+		}
+	return false;
+}
+
 /* @replies has the reply of AddPortal for each portal. */
 static void use_target(struct target_check *check, const char *name, struct json_object *replies)
 {
 	json_add_text(check->login, "target", name);
 	conclude(check, VERDICT_OK, "found", NULL, "the portals report %s", name);
 	json_object_object_foreach(replies, portal, reply)
-		if (!reports_target(reply, name))
-			conclude(check, VERDICT_WARNING, "partly-found",
-				 "check the access list; if each port has its own target, repeat "
-				 "the check for each",
+		if (!reports_target(reply, name) && !check->trial->has_target_per_port)
+			conclude(check, VERDICT_WARNING, "partly-found", "check the access list",
 				 "the portal %s does not report %s", portal, name);
 }
 
@@ -237,6 +251,7 @@ static void choose_target(struct target_check *check, const char *requested,
 	cleanup(json_putp) struct json_object *names = json_object_new_array();
 	const size_t count = length_of(reply, "targets");
 
+	check->trial->has_target_per_port = count > 1 && !share_a_portal(reply);
 	for (size_t i = 0; i < count; i++) {
 		const char *name = text_of(element_of(reply, "targets", i), "name");
 
@@ -309,7 +324,8 @@ static bool has_settled(struct target_check *check)
 	for (size_t i = 0; (a = element_of(reply, "sessions", i)); i++)
 		for (size_t k = 0; (b = element_of(reply, "sessions", k)); k++)
 			if (strcmp(text_of(b, "state"), "up") != 0 ||
-			    (number_of(a, "tag") == number_of(b, "tag") &&
+			    (have_same(a, b, "target") &&
+			     number_of(a, "tag") == number_of(b, "tag") &&
 			     number_of(a, "portal_set") != number_of(b, "portal_set")))
 				return false;
 	for (size_t i = 0; (a = element_of(paths, "paths", i)); i++)
@@ -321,31 +337,34 @@ static bool has_settled(struct target_check *check)
 /* Login also succeeds if a portal is unreachable. The result for that portal has no session. */
 static void conclude_connected(struct target_check *check, struct json_object *reply, size_t luns)
 {
-	const size_t attempts = length_of(reply, "results");
+	struct json_object *result;
 	const char *error = NULL;
 	size_t sessions = 0;
 
-	for (size_t i = 0; i < attempts; i++)
-		if (has(element_of(reply, "results", i), "session"))
+	for (size_t i = 0; (result = element_of(reply, "results", i)); i++)
+		if (has(result, "fault"))
+			error = text_of(member_of(result, "fault"), "reason");
+		else if (has(result, "session"))
 			sessions++;
 		else
-			error = text_of(element_of(reply, "results", i), "detail");
+			error = text_of(result, "detail");
 	if (error)
 		conclude(check, VERDICT_WARNING, "incomplete",
 			 "check the network, unless this host is not meant to reach that portal",
-			 "%zu of %zu logins have succeeded: %s", sessions, attempts, error);
+			 "%zu of %zu logins have succeeded: %s", sessions,
+			 length_of(reply, "results"), error);
 	else
 		conclude(check, VERDICT_OK, "connected", NULL, "%s has %zu session%s and %zu LUN%s",
 			 check->initiator, sessions, sessions == 1 ? "" : "s", luns,
 			 luns == 1 ? "" : "s");
 }
 
-static bool attach_within(struct target_check *check, uint32_t wait_ms)
+static bool attach_within(struct target_check *check, const char *target, uint32_t wait_ms)
 {
 	struct json_object *parameters = json_object_new_object();
 	cleanup(json_putp) struct json_object *reply = NULL;
 
-	json_add_text(parameters, "target", text_of(check->login, "target"));
+	json_add_text(parameters, "target", target);
 	json_add_number(parameters, "lun", check->trial->only_lun);
 	json_add_number(parameters, "paths", 1);
 	json_add_number(parameters, "wait_ms", wait_ms);
@@ -354,10 +373,10 @@ static bool attach_within(struct target_check *check, uint32_t wait_ms)
 }
 
 /* AttachLun waits for a missing LUN as long as for a slow one. */
-static bool attach_only_lun(struct target_check *check)
+static bool attach_only_lun(struct target_check *check, const char *target)
 {
-	return attach_within(check, PRESENT_MS) ||
-	       (check->call_error != -ENOENT && attach_within(check, ATTACH_MS));
+	return attach_within(check, target, PRESENT_MS) ||
+	       (check->call_error != -ENOENT && attach_within(check, target, ATTACH_MS));
 }
 
 /* Returns the number of LUNs after the Login with @reply. If that is 0, sets check->error. */
@@ -366,12 +385,38 @@ static size_t attach_luns(struct target_check *check, struct json_object *reply)
 	size_t luns = 0;
 
 	if (reply && check->trial->only_lun >= 0)
-		return attach_only_lun(check);
+		return attach_only_lun(check, text_of(check->login, "target"));
 	for (size_t i = 0; i < length_of(reply, "devices"); i++)
 		luns += has(element_of(reply, "devices", i), "lun");
 	if (reply && luns == 0)
 		check_fail(check, "the target presents no LUN");
 	return luns;
+}
+
+/*
+ * Logs in to the targets of the other ports, and adds the results to @reply. Their LUNs are tested
+ * only if the daemon puts them into the map of the selected target's LUN.
+ */
+static void connect_other_ports(struct target_check *check, struct json_object *reply)
+{
+	cleanup(json_putp) struct json_object *list = check_call(check, "ListTargets", NULL);
+	struct json_object *target, *result;
+
+	for (size_t i = 0; (target = element_of(list, "targets", i)); i++) {
+		cleanup(json_putp) struct json_object *other = NULL;
+		struct json_object *login = NULL;
+
+		if (number_of(target, "sessions") > 0 ||
+		    json_object_deep_copy(check->login, &login, NULL) < 0)
+			continue;
+		json_add_text(login, "target", text_of(target, "name"));
+		check_limit_time(check, LOGIN_MS, LOGIN_MS);
+		other = check_call(check, "Login", login);
+		for (size_t k = 0; (result = element_of(other, "results", k)); k++)
+			json_object_array_add(member_of(reply, "results"), json_object_get(result));
+		if (check->trial->only_lun >= 0)
+			attach_only_lun(check, text_of(target, "name"));
+	}
 }
 
 void check_connection(struct target_check *check)
@@ -382,6 +427,8 @@ void check_connection(struct target_check *check)
 	check_limit_time(check, LOGIN_MS, LOGIN_MS);
 	reply = check_call(check, "Login", json_object_get(check->login));
 	luns = attach_luns(check, reply);
+	if (luns > 0 && check->trial->has_target_per_port)
+		connect_other_ports(check, reply);
 	if (has_succeeded(check, reply) && luns > 0)
 		conclude_connected(check, reply, luns);
 	else if (luns > 0)
