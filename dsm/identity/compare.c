@@ -234,7 +234,8 @@ static void append_difference(char *text, size_t size, const struct dsm_identity
 		same++;
 	/* Keep the first difference visible when the values are shortened. */
 	skip = same < VALUE_SHOWN_MAX ? 0 : same - VALUE_SHOWN_MAX / 4;
-	append(text, size, "%s is '", type_name(x->type));
+	/* A colon precedes the first difference. */
+	append(text, size, "%s %s is '", strchr(text, ':') ? ";" : ":", type_name(x->type));
 	append_value(text, size, of_path, skip);
 	append(text, size, "', but the map has '");
 	append_value(text, size, of_map, skip);
@@ -269,28 +270,20 @@ bool dsm_identity_weak_change(const struct dsm_identity *before, const struct ds
 static void append_differences(char *text, size_t size, const struct dsm_identity *map,
 			       const struct dsm_identity *path)
 {
-	const char *separator = ": ";
-
 	for (size_t i = 0; i < path->count; i++) {
 		const struct dsm_designator *y = &path->designators[i];
 		const struct dsm_designator *x = find_conflict(path, y, map);
 
-		if (!x)
-			continue;
-		append(text, size, "%s", separator);
-		append_difference(text, size, map, x, path, y);
-		separator = "; ";
+		if (x)
+			append_difference(text, size, map, x, path, y);
 	}
 	/* The map may have an additional designator of a type for which all of the path's match. */
 	for (size_t i = 0; i < map->count; i++) {
 		const struct dsm_designator *x = &map->designators[i];
 		const struct dsm_designator *y = find_conflict(map, x, path);
 
-		if (!y || !has_equal(path, y, map))
-			continue;
-		append(text, size, "%s", separator);
-		append_difference(text, size, map, x, path, y);
-		separator = "; ";
+		if (y && has_equal(path, y, map))
+			append_difference(text, size, map, x, path, y);
 	}
 }
 
