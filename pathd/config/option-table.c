@@ -350,7 +350,8 @@ const struct option option_table[] = {
 	{ "session", "lun-queue-depth", NUMBER(session.lun_queue_depth, 1, 4096, QUANTITY_NONE),
 	  "32",
 	  "The maximum number of outstanding commands for each LUN of a session, up to "
-	  "`queue-depth`. A higher value lets a busy LUN delay the other LUNs.",
+	  "`queue-depth`. A higher value lets a busy LUN delay the other LUNs; on a target with one "
+	  "LUN, 128 can increase the throughput.",
 	  KERNEL },
 	{ "session", "header-digest", WORD(session.offer.header_digest, digests), "prefer-none",
 	  "The CRC32C checksum of PDU headers (HeaderDigest). `none` disables it, `crc32c` "

@@ -96,3 +96,23 @@ start_multipathd() { # [-]: with "-", reads multipath.conf from standard input i
 	multipathd_pid=$spawned
 	wait_until 10 multipathd show daemon
 }
+# Like pathd, it uses all paths and queues I/O. User-Mode Linux has no scsi_dh_alua.
+start_multibus_multipathd() {
+	start_multipathd - <<-CONF
+		defaults {
+			find_multipaths yes
+			user_friendly_names yes
+		}
+		devices {
+			device {
+				vendor "LIO-ORG"
+				product ".*"
+				hardware_handler "0"
+			}
+		}
+		overrides {
+			path_grouping_policy multibus
+			no_path_retry queue
+		}
+	CONF
+}

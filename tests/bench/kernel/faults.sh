@@ -15,24 +15,7 @@ start_tool() {
 		start_pathd
 		return
 	fi
-	# Like pathd, use both paths and queue I/O. User-Mode Linux has no scsi_dh_alua.
-	start_iscsid && start_multipathd - <<-CONF
-		defaults {
-			find_multipaths yes
-			user_friendly_names yes
-		}
-		devices {
-			device {
-				vendor "LIO-ORG"
-				product ".*"
-				hardware_handler "0"
-			}
-		}
-		overrides {
-			path_grouping_policy multibus
-			no_path_retry queue
-		}
-	CONF
+	start_iscsid && start_multibus_multipathd
 }
 hold() { # KIND SECONDS PATH…
 	local k
