@@ -15,7 +15,7 @@ install_data(
   '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md', 'waits.md',
   'architecture.svg', 'top.svg',
   'compatibility.md',
-  'comparison.svg', 'limits.md', 'microsoft.md', 'performance.md', 'policies.svg', 'scale.svg',
+  'comparison.svg', 'fault-sweep.svg', 'limits.md', 'microsoft.md', 'performance.md', 'policies.svg', 'scale.svg',
   'testing.md', 'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )

@@ -163,6 +163,7 @@ fi
 %{_docdir}/pathd/cockpit.png
 %{_docdir}/pathd/compatibility.md
 %{_docdir}/pathd/comparison.svg
+%{_docdir}/pathd/fault-sweep.svg
 %{_docdir}/pathd/policies.svg
 %{_docdir}/pathd/scale.svg
 %dir %{_docdir}/pathd/explanation

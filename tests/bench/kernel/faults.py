@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Write stamped blocks to a device and verify them, until SIGTERM. Usage: faults.py DEVICE
+"""Write stamped blocks to a device and verify them, until SIGTERM. Usage: faults.py DEVICE [BUSY-SECONDS]
 
+In the first BUSY-SECONDS, the jobs only write, and do not pause.
 Prints "started" when every job has completed I/O, and finally one line:
   longest=MS errors=N wrong=N stuck=N
 A job is stuck if its request is still open STUCK_S after SIGTERM.
@@ -59,6 +60,9 @@ class Job(threading.Thread):
     def run(self):
         while not stopping.is_set():
             for slot in range(SLOTS):
+                if time.monotonic() < busy_until:
+                    self.write(slot)
+                    continue
                 self.verify(slot)
                 self.write(slot)
                 time.sleep(PAUSE_S)
@@ -69,6 +73,7 @@ class Job(threading.Thread):
 
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 device = os.open(sys.argv[1], os.O_RDWR | os.O_DIRECT)
+busy_until = time.monotonic() + (float(sys.argv[2]) if len(sys.argv) > 2 else 0)
 stopping = threading.Event()
 jobs = [Job(index, size) for index, size in enumerate(SIZES)]
 for job in jobs:
