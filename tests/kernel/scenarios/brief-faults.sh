@@ -116,6 +116,13 @@ flapping_link() {
 	equals "$case: the status names the cause" "$(problems)" "interface carrier-flapping"
 	check_json "$case: its paths become marginal" 0 '[.paths[] | select(.state == "marginal")] | length == 2' ctl path list
 }
+# Without systemd's store, the sessions are like those that pathd adopts from iscsid or from the initramfs.
+restart_without_sockets() {
+	end_pathd
+	start_pathd
+	case="a restart"
+	check_recovery
+}
 # The periodic READ KEYS waits on the silent path when the fence begins.
 fence_with_silent_path() { # K
 	case="a fence while path $1 is silent"
@@ -174,6 +181,11 @@ long_fault "a long silence" black 1.3 "portal timed-out"
 reset_after_fault "a reset after a silence" black
 reset_after_fault "a reset after a flap" carrier
 writes_on_other_path
+
+restart_without_sockets
+brief_fault "a flap on an adopted session" carrier 0.5 1
+restart_without_sockets
+long_fault "a lost carrier on an adopted session" carrier 0.2 "interface no-carrier"
 
 for name in $map $other_map; do check "$name does not queue" ctl map set "$name" --no-path fail; done
 brief_fault "a flap without queueing" carrier 0.5 1
