@@ -13,8 +13,9 @@
 
 #include "base/array.h"
 
-#define DEV_LOSS_DEFAULT_S 600U /* as in multipath.conf(5) */
-#define DEV_LOSS_MARGIN_S 5     /* our limit: the no-path timer must expire first */
+#define FAST_IO_FAIL_DEFAULT_S 5 /* as in multipath.conf(5) */
+#define DEV_LOSS_DEFAULT_S 600U  /* likewise */
+#define DEV_LOSS_MARGIN_S 5      /* our limit: the no-path timer must expire first */
 
 /* As under multipathd, the disks of a lost port remain at least as long as the map queues I/O. */
 static uint32_t dev_loss_of(const struct plane_map_spec *spec)
@@ -55,7 +56,7 @@ static bool combine_maps(const struct plane *plane, uint32_t session_id,
 	bool listed = false;
 
 	list_for_each(map, &plane->kernel_maps->all, node) {
-		const uint32_t fast_s = map->spec.options.fast_io_fail_s ?: KERNEL_FAST_IO_FAIL_S;
+		const uint32_t fast_s = map->spec.options.fast_io_fail_s ?: FAST_IO_FAIL_DEFAULT_S;
 
 		if (!lists_session(map, session_id))
 			continue;

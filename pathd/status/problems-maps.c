@@ -148,7 +148,7 @@ struct problem_effect map_effect(const struct map *map)
 		snprintf(text, sizeof(effect.io_text), "I/O waits for %s",
 			 stall_cause_text(map->status.stall.now.cause));
 	} else if (until_us == 0 && map->published &&
-		   map->published->spec.no_path != PLANE_NO_PATH_QUEUE) {
+		   map->published->spec.no_path == PLANE_NO_PATH_TIMEOUT) {
 		strcpy(text, "I/O is queued while pathd retries the paths");
 	} else if (until_us == 0) {
 		strcpy(text, "I/O is queued indefinitely");

@@ -476,7 +476,6 @@ int main(int argc, char **argv)
 {
 	struct drive drive = { 0 };
 	struct fault fault = { 0 };
-	struct plane_config config = { 0 };
 	const struct rlimit files = { 4096, 4096 };
 
 	if (argc != 3) {
@@ -486,10 +485,8 @@ int main(int argc, char **argv)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	setrlimit(RLIMIT_NOFILE, &files);
 	sd_event_default(&drive.event);
-	config.event = drive.event;
-	config.run_dir = argv[1];
-	config.all_transports = strcmp(argv[2], "all") == 0;
-	if (disks_open(&config, &events, &drive, &drive.disks, &fault) < 0) {
+	if (disks_open(drive.event, argv[1], strcmp(argv[2], "all") == 0, &events, &drive,
+		       &drive.disks, &fault) < 0) {
 		printf("refused %s\n", fault.text);
 		return 1;
 	}

@@ -71,7 +71,7 @@ static void remove_missing(struct disks *disks)
 			const struct disk_address address = sdev_address(sdev);
 
 			if (!sysfs_exists(&address, "type", ""))
-				sdev_on_deleted(disks, sdev);
+				sdev_remove(disks, sdev);
 		}
 }
 

@@ -3,7 +3,6 @@
 #include "kernel-fixture.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -236,8 +235,9 @@ void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t sessi
 
 /* ---- disks ---- */
 
-int disks_open(const struct plane_config *config, const struct disks_events *events, void *owner,
-	       struct disks **out, struct fault *fault)
+int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
+	       const struct disks_events *events, void *owner, struct disks **out,
+	       struct fault *fault)
 {
 	the_fixture->disks_events = events;
 	*out = (struct disks *)the_fixture;
@@ -443,11 +443,6 @@ void disks_delete(struct disks *disks, const struct disk_port *port, uint64_t lu
 	lun_of(port, lun)->commands = 0;
 }
 
-void disks_delete_until_login(struct disks *disks, const struct disk_port *port, uint64_t lun)
-{
-	disks_delete(disks, port, lun);
-}
-
 bool disks_are_deleting(const struct disks *disks, const struct disk_port *port)
 {
 	return false;
@@ -642,17 +637,6 @@ bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
 	return false;
 }
 
-void dm_map_extend_wait(struct dm_map *map, uint64_t until_ms)
-{
-	map->outage.extended_ms = MAX_OF(map->outage.extended_ms, until_ms);
-}
-
-bool dm_map_hold(struct dm_map *map, uint64_t until_ms)
-{
-	map->outage.held_until_ms = until_ms;
-	return !the_fixture->hold_is_pending;
-}
-
 bool dm_maps_may_write(const char *root, dev_t device)
 {
 	return the_fixture->disks[device - 1].writes;
@@ -792,29 +776,6 @@ void conflict_detect(const char *root, struct conflict *out)
 {
 	memset(out, 0, sizeof(*out));
 	out->iscsid = the_fixture->iscsid ? CONFLICT_RUNNING : CONFLICT_ABSENT;
-}
-
-int conflict_pause_iscsid(void)
-{
-	int ends[2];
-
-	if (!the_fixture->iscsid)
-		return -ESRCH;
-	assert_false(fixture_is_iscsid_paused(the_fixture));
-	assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
-	the_fixture->iscsid_client_fd = ends[0];
-	return ends[1];
-}
-
-bool fixture_is_iscsid_paused(struct fixture *fixture)
-{
-	char byte;
-
-	if (fixture->iscsid_client_fd != 0 && read(fixture->iscsid_client_fd, &byte, 1) == 0) {
-		close(fixture->iscsid_client_fd);
-		fixture->iscsid_client_fd = 0;
-	}
-	return fixture->iscsid_client_fd != 0;
 }
 
 int conflict_check_start(const struct conflict *conflict, bool coexist, struct fault *fault)

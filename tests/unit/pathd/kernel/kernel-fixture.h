@@ -142,8 +142,6 @@ struct fixture {
 	struct disk_port_status port_status;     /* result of disks_port_status() */
 	struct disk_port_timeouts port_timeouts; /* from the last disks_port_timeouts() */
 	bool iscsid;                             /* iscsid is running */
-	bool hold_is_pending;                    /* dm_map_hold() returns false */
-	int iscsid_client_fd;                    /* its end of conflict_pause_iscsid(); 0: none */
 	bool lacks_sockets;                      /* netlink_sessions_is_closed() returns false */
 	bool no_found_maps;                      /* dm_maps_found_with() returns NULL */
 	bool refuses;                            /* maps are not created */
@@ -163,8 +161,6 @@ void fixture_stop(struct fixture *fixture);
 /** Run the event loop until it is idle (fixture_turn()) or for @ms (fixture_run()). */
 void fixture_turn(struct fixture *fixture);
 void fixture_run(struct fixture *fixture, uint32_t ms);
-/** Returns whether the descriptor from conflict_pause_iscsid() is still open. */
-bool fixture_is_iscsid_paused(struct fixture *fixture);
 
 /** Assert that ->actual equals ->expected. */
 #define fixture_assert_state(fixture) fixture_compare(fixture, __FILE__, __LINE__)

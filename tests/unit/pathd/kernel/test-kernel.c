@@ -1930,276 +1930,16 @@ static void new_port_at_the_address_of_a_discarded_one_is_reported(void **state)
 	assert_int_equal(fixture.actual.found_nexuses, found + 1);
 }
 
-/* Session 1 belongs to iscsid, and has the default timeout and only disk 0. */
-static int set_up_iscsid(void **state)
+static void failed_port_has_the_time_at_which_its_disk_was_blocked(void **state)
 {
-	set_up_port(state);
-	fixture.disks[1].there = fixture.disks[2].there = false;
-	fixture.iscsid = true;
-	fixture.port_status = (struct disk_port_status){ .has_sid = true, .hold_s = 5 };
-	return 0;
-}
+	struct plane_session_stats stats;
 
-/* Adopt another port as session 2, with LUN 6 as disk 4. */
-static void add_second_port(void)
-{
-	fixture.target.port.host = 102;
-	fixture_disk(&fixture, 3, 2, 6, SECTORS);
-	fixture.disks_events->non_iscsi_port_changed(fixture.owner, &fixture.target);
-	assert_int_equal(adopt(2, 2, fixture.nexuses[3].key), 0);
-}
-
-static void load_map_that_loses_its_key(uint32_t fast_io_fail_s)
-{
-	struct plane_map_config config = fixture_map(1, paths, 1, 5);
-
-	paths[0].loses_key = true;
-	config.spec.options.fast_io_fail_s = fast_io_fail_s;
-	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
-	fixture.maps_events->loaded(fixture.owner, 1);
-	fixture.disks[0].writes = true;
-}
-
-static struct dm_map *kernel_map(uint32_t map_id)
-{
-	return dm_map_by_id(fixture.plane->kernel_maps, map_id);
-}
-
-/* Returns for how long the map's no-path policy is still suspended. */
-static uint64_t extension_ms(uint32_t map_id)
-{
-	const uint64_t now_ms = loop_now_ms(fixture.plane->kernel_maps->event);
-
-	return MAX_OF(kernel_map(map_id)->outage.extended_ms, now_ms) - now_ms;
-}
-
-static bool is_deleted_after(uint32_t ms)
-{
-	fixture_run(&fixture, ms);
-	return fixture.actual.sessions[1].luns[5].deleted;
-}
-
-static bool is_paused_after(uint32_t ms)
-{
-	fixture_run(&fixture, ms);
-	return fixture_is_iscsid_paused(&fixture);
-}
-
-static bool is_paused_within(uint32_t ms)
-{
-	for (uint32_t i = 0; i < ms / 10; i++)
-		if (is_paused_after(10))
-			return true;
-	return false;
-}
-
-static void block_disk(size_t disk)
-{
+	fixture_run(&fixture, 1000);
 	fixture.port_status.failed = true;
-	fixture.disks[disk].disk.state = DISK_BLOCKED;
-	fixture.disks_events->changed(fixture.owner, &fixture.disks[disk].disk);
-}
-
-static bool is_paused_by_failure_of(size_t disk)
-{
-	block_disk(disk);
-	return is_paused_after(350);
-}
-
-static void iscsid_is_paused_until_the_kernel_has_returned_the_io(void **state)
-{
-	load_map_that_loses_its_key(0);
-	for (int outage = 0; outage < 3; outage++) {
-		assert_true(is_paused_by_failure_of(0));
-		assert_true(is_paused_after(5150));
-		fixture.disks[0].disk.state = DISK_OFFLINE;
-		assert_true(is_paused_after(99));
-		assert_false(is_paused_after(200));
-	}
-	assert_false(is_deleted_after(0));
-}
-
-static void pause_ends_after_17_s_if_the_kernel_keeps_the_io(void **state)
-{
-	load_map_that_loses_its_key(0);
-	assert_true(is_paused_by_failure_of(0));
-	assert_true(is_paused_after(16600));
-	assert_false(is_paused_after(200));
-	assert_false(is_paused_after(1000));
-}
-
-static void iscsid_is_paused_only_for_a_lost_key(void **state)
-{
-	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
-	assert_false(is_paused_by_failure_of(0));
-	assert_int_equal(extension_ms(1), 0);
-}
-
-static void maps_of_failed_sessions_wait_until_5_s_after_the_pause(void **state)
-{
-	fixture.disks[1].there = fixture.disks[2].there = true;
-	load_port_map(2, PLANE_NO_PATH_FAIL, 5, 0);
-	load_port_map(3, PLANE_NO_PATH_FAIL, 5, 0);
-	load_map_that_loses_its_key(0);
-	assert_true(is_paused_by_failure_of(0));
-	assert_true(is_paused_by_failure_of(1));
-	fixture.disks[1].disk.state = DISK_OFFLINE;
-	assert_true(is_paused_after(4300));
-	fixture.disks[0].disk.state = DISK_OFFLINE;
-	assert_false(is_paused_after(250));
-	assert_in_range(extension_ms(1), 4900, 6000);
-	assert_in_range(extension_ms(2), 4900, 6000);
-	assert_int_equal(extension_ms(3), 0); /* its disk was not blocked */
-}
-
-static void disk_of_a_session_with_a_plain_disk_is_deleted_after_5_s(void **state)
-{
-	fixture.disks[2].there = fixture.disks[2].held = true;
-	fixture.port_status.hold_s = 120;
-	load_map_that_loses_its_key(0);
-	assert_true(is_paused_by_failure_of(0));
-	assert_false(is_deleted_after(4600));
-	assert_true(is_deleted_after(100));
-	assert_true(is_paused_after(500));
-	fixture.disks[0].there = false;
-	assert_false(is_paused_after(300));
-	assert_int_equal(kernel_map(1)->outage.held_until_ms, 0);
-}
-
-static void disk_without_writes_does_not_wait_for_a_long_timeout(void **state)
-{
-	fixture.port_status.hold_s = 30;
-	load_map_that_loses_its_key(30);
-	fixture.disks[0].writes = false;
-	assert_true(is_paused_by_failure_of(0));
-	assert_true(is_deleted_after(0));
-	assert_in_range(extension_ms(1), 39000, 41000);
-}
-
-/* Both times are relative to the failure. */
-static void expect_map_to_be_held(uint32_t fast_io_fail_s, uint32_t from_ms, uint32_t until_ms)
-{
-	const uint64_t failed_ms = loop_now_ms(fixture.plane->kernel_maps->event);
-	const struct dm_map_outage *outage;
-
-	load_map_that_loses_its_key(fast_io_fail_s);
-	outage = &kernel_map(1)->outage;
-	fixture.hold_is_pending = true;
-	assert_int_equal(is_paused_by_failure_of(0), from_ms > 0);
-	if (from_ms > 0) {
-		fixture_run(&fixture, from_ms - 400);
-		assert_int_equal(outage->held_until_ms, 0);
-	}
-	assert_false(is_deleted_after(400));
-	assert_int_equal(outage->held_until_ms - failed_ms, until_ms);
-	assert_in_range(outage->extended_ms - outage->held_until_ms, 10000, 11000);
-	fixture.hold_is_pending = false;
-	assert_true(is_deleted_after(100));
-}
-
-static void map_is_held_if_a_plain_disk_cannot_wait_for_the_pause(void **state)
-{
-	fixture.disks[2].there = fixture.disks[2].held = true;
-	expect_map_to_be_held(0, 0, 5000);
-}
-
-static void iscsid_is_not_paused_for_a_plain_disk_with_a_short_timeout(void **state)
-{
-	fixture.disks[2].there = fixture.disks[2].held = true;
-	fixture.port_status.hold_s = 9;
-	load_map_that_loses_its_key(0);
-	block_disk(0);
-	assert_false(is_paused_within(400));
-	assert_true(is_deleted_after(0));
-	fixture.disks[0].there = false;
-	assert_false(is_paused_within(10000));
-}
-
-static void disk_without_a_map_counts_even_if_it_has_no_known_user(void **state)
-{
-	fixture.disks[2].there = true;
-	expect_map_to_be_held(0, 0, 5000);
-}
-
-static void plain_disk_with_a_timeout_of_10_s_waits_for_the_pause(void **state)
-{
-	fixture.disks[2].there = fixture.disks[2].held = true;
-	fixture.port_status.hold_s = 10;
-	load_map_that_loses_its_key(0);
-	assert_true(is_paused_by_failure_of(0));
-	assert_false(is_deleted_after(4600));
-	assert_int_equal(kernel_map(1)->outage.held_until_ms, 0);
-}
-
-/* iscsid can log in at the start of the second whole second after the failure. */
-static void expect_late_pause(uint32_t failed_at_ms, uint32_t detection_ms)
-{
-	const uint64_t now_ms = loop_now_ms(fixture.plane->kernel_maps->event);
-	const uint32_t until_login_ms = 2000 - failed_at_ms - detection_ms;
-
-	fixture_run(&fixture, 1000 - now_ms % 1000 + failed_at_ms + detection_ms);
-	block_disk(0);
-	assert_false(is_paused_within(490));
-	assert_true(is_paused_after(until_login_ms - 490 - 140));
-	fixture.disks[0].disk.state = DISK_OFFLINE;
-	assert_false(is_paused_after(300));
-}
-
-static void expect_late_pauses(void)
-{
-	load_map_that_loses_its_key(0);
-	for (uint32_t failed_at_ms = 9; failed_at_ms < 1000; failed_at_ms += 90)
-		for (uint32_t detection_ms = 0; detection_ms <= 300; detection_ms += 100)
-			expect_late_pause(failed_at_ms, detection_ms);
-}
-
-static void pause_starts_just_before_the_login_if_the_deletion_is_late(void **state)
-{
-	fixture.disks[2].there = fixture.disks[2].held = true;
-	fixture.hold_is_pending = true;
-	expect_late_pauses();
-}
-
-static void pause_starts_late_if_a_working_session_has_a_short_timeout(void **state)
-{
-	add_second_port();
-	expect_late_pauses();
-	assert_false(is_deleted_after(0));
-}
-
-static void map_is_held_if_fast_io_fail_tmo_is_longer_than_a_pause(void **state)
-{
-	fixture.port_status.hold_s = 30;
-	expect_map_to_be_held(30, 15000, 30000);
-}
-
-static void map_is_held_for_at_most_120_s_without_fast_io_fail_tmo(void **state)
-{
-	fixture.port_status.hold_s = UINT32_MAX;
-	expect_map_to_be_held(PLANE_FAST_IO_FAIL_OFF, 15000, 120000);
-}
-
-static void pause_lasts_for_fast_io_fail_tmo_if_the_map_cannot_be_held(void **state)
-{
-	fixture.port_status.hold_s = 30;
-	fixture.hold_is_pending = true;
-	load_map_that_loses_its_key(30);
-	assert_true(is_paused_by_failure_of(0));
-	assert_false(is_deleted_after(29600));
-	assert_true(is_paused_after(100));
-	assert_true(is_deleted_after(0));
-	assert_false(is_paused_after(2000));
-}
-
-static void pause_ends_if_a_session_with_plain_disks_would_time_out(void **state)
-{
-	add_second_port();
-	load_map_that_loses_its_key(0);
-	block_disk(0);
-	assert_true(is_paused_after(1600));
-	assert_true(is_paused_by_failure_of(3));
-	assert_true(is_deleted_after(0));
-	assert_false(is_paused_after(1700));
+	fixture.disks[0].disk.state = DISK_BLOCKED;
+	fixture.disks_events->changed(fixture.owner, &fixture.disks[0].disk);
+	assert_true(plane_kernel.session_stats(fixture.plane, 1, &stats));
+	assert_int_equal(stats.port_failed_ms, loop_now_ms(fixture.plane->kernel_maps->event));
 }
 
 static void logins_go_through_the_kernel(void **state)
@@ -2519,7 +2259,6 @@ static void session_without_a_map_has_few_retries_unless_it_awaits_one(void **st
 #define TEST_EMPTY(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_WITH_MAP(name) cmocka_unit_test_setup_teardown(name, set_up_map, tear_down)
 #define TEST_PORT(function) cmocka_unit_test_setup_teardown(function, set_up_port, tear_down)
-#define TEST_ISCSID(function) cmocka_unit_test_setup_teardown(function, set_up_iscsid, tear_down)
 #define TEST_ADOPTION(name) cmocka_unit_test_setup_teardown(name, set_up_found, tear_down)
 
 int main(void)
@@ -2625,25 +2364,10 @@ int main(void)
 		TEST_PORT(port_with_a_plain_disk_keeps_its_original_timeouts),
 		TEST_PORT(blocked_disk_of_a_failed_port_fails_its_path),
 		TEST_PORT(map_that_does_not_queue_keeps_a_blocked_path),
+		TEST_PORT(failed_port_has_the_time_at_which_its_disk_was_blocked),
 		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
 		TEST_PORT(new_port_at_the_address_of_a_discarded_one_is_reported),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),
-		TEST_ISCSID(iscsid_is_paused_until_the_kernel_has_returned_the_io),
-		TEST_ISCSID(pause_ends_after_17_s_if_the_kernel_keeps_the_io),
-		TEST_ISCSID(iscsid_is_paused_only_for_a_lost_key),
-		TEST_ISCSID(maps_of_failed_sessions_wait_until_5_s_after_the_pause),
-		TEST_ISCSID(disk_of_a_session_with_a_plain_disk_is_deleted_after_5_s),
-		TEST_ISCSID(disk_without_writes_does_not_wait_for_a_long_timeout),
-		TEST_ISCSID(map_is_held_if_a_plain_disk_cannot_wait_for_the_pause),
-		TEST_ISCSID(iscsid_is_not_paused_for_a_plain_disk_with_a_short_timeout),
-		TEST_ISCSID(disk_without_a_map_counts_even_if_it_has_no_known_user),
-		TEST_ISCSID(plain_disk_with_a_timeout_of_10_s_waits_for_the_pause),
-		TEST_ISCSID(pause_starts_just_before_the_login_if_the_deletion_is_late),
-		TEST_ISCSID(pause_starts_late_if_a_working_session_has_a_short_timeout),
-		TEST_ISCSID(map_is_held_if_fast_io_fail_tmo_is_longer_than_a_pause),
-		TEST_ISCSID(map_is_held_for_at_most_120_s_without_fast_io_fail_tmo),
-		TEST_ISCSID(pause_lasts_for_fast_io_fail_tmo_if_the_map_cannot_be_held),
-		TEST_ISCSID(pause_ends_if_a_session_with_plain_disks_would_time_out),
 		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
 		TEST_EMPTY(forced_logout_releases_foreign_disks),
 		TEST_EMPTY(own_disk_outside_map_is_not_treated_as_foreign),

@@ -66,6 +66,7 @@ static struct {
 	bool set_read_only;        /* with `blockdev --setro` */
 	unsigned int reads;        /* number of dm_read() calls */
 	atomic_bool busy;          /* loads and removals block while this is set */
+	atomic_uint interrupts;    /* of such a wait, by a signal */
 	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
@@ -154,6 +155,7 @@ static bool wait_while_busy(void)
 		is_signalled = sigismember(&signals, SIGRTMIN);
 	}
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	kernel.interrupts += is_signalled;
 	return !is_signalled;
 }
 
@@ -1198,120 +1200,45 @@ static void queueing_stops_exactly_at_no_path_timeout(void **state)
 	assert_false(is_queueing());
 }
 
-static void extend_wait(uint32_t ms)
-{
-	dm_map_extend_wait(dm_map_by_id(maps, 1), dm_maps_now_ms(maps) + ms);
-}
-
-static void expect_queueing_only_during_extension(enum plane_no_path action)
-{
-	no_path = action;
-	publish("A");
-	expect("create a; ", "A");
-	extend_wait(1000);
-	publish("F");
-	run(500);
-	extend_wait(1000);
-	run(999);
-	assert_true(is_queueing());
-	run(2);
-	assert_false(is_queueing());
-}
-
-static void extension_delays_the_no_path_timeout(void **state)
-{
-	expect_queueing_only_during_extension(PLANE_NO_PATH_TIMEOUT);
-}
-
-static void extension_delays_no_path_fail(void **state)
-{
-	expect_queueing_only_during_extension(PLANE_NO_PATH_FAIL);
-}
-
-static void outage_gets_no_extension_after_30_s(void **state)
-{
-	no_path = PLANE_NO_PATH_FAIL;
-	publish("A");
-	expect("create a; ", "A");
-	publish("F");
-	run(30000);
-	extend_wait(1000);
-	run(500);
-	extend_wait(1000);
-	assert_true(is_queueing());
-	run(501);
-	assert_false(is_queueing());
-}
-
-static void extension_does_not_apply_to_a_blocked_map(void **state)
-{
-	no_path = PLANE_NO_PATH_FAIL;
-	publish("A");
-	expect("create a; ", "A");
-	dm_map_by_id(maps, 1)->spec.blocked = true;
-	extend_wait(1000);
-	run(1);
-	assert_false(is_queueing());
-}
-
-static void held_map_has_no_active_path_and_loads_no_table(void **state)
-{
-	struct dm_map *map;
-	uint64_t until_ms;
-
-	publish("AA");
-	expect("create ab; ", "AB");
-	map = dm_map_by_id(maps, 1);
-	until_ms = dm_maps_now_ms(maps) + 3 * QUIET_MS;
-	assert_false(dm_map_hold(map, until_ms));
-	expect("", "ab");
-	assert_true(dm_map_hold(map, until_ms));
-	publish("-AA");
-	expect("", "ab");
-	run(QUIET_MS);
-	expect("load bc; ", "BC");
-}
-
-/* A load of the table "bc" waits for I/O. Returns whether a hold is confirmed meanwhile. */
-static bool is_held_during_a_load(void)
+/* Returns whether an interrupt ends a load of the table "bc" that waits for I/O. */
+static bool interrupts_a_load(void)
 {
 	struct dm_map *map = dm_map_by_id(maps, 1);
-	const uint64_t until_ms = dm_maps_now_ms(maps) + 4 * QUIET_MS;
 
 	kernel.busy = true;
+	kernel.interrupts = 0;
 	publish("-AA");
 	expect("", "AB");
-	assert_false(dm_map_hold(map, until_ms));
+	dm_interrupt_send(&map->work.job->interrupt);
 	run(QUIET_MS);
-	return dm_map_hold(map, until_ms);
+	return kernel.interrupts > 0;
 }
 
-static void hold_interrupts_a_load_and_repeats_it_afterwards(void **state)
+static void interrupted_load_is_repeated_without_an_error(void **state)
 {
 	publish("AA");
 	expect("create ab; ", "AB");
-	assert_true(is_held_during_a_load());
+	assert_true(interrupts_a_load());
 	kernel.busy = false;
-	expect("", "ab");
 	run(2 * QUIET_MS);
 	expect("load bc; ", "BC");
 	assert_string_equal(load_error, "");
 }
 
-static void hold_does_not_interrupt_a_resize(void **state)
+static void resize_is_not_interrupted(void **state)
 {
 	publish("AA");
 	expect("create ab; ", "AB");
 	kernel.table->size_sectors /= 2;
-	assert_false(is_held_during_a_load());
+	assert_false(interrupts_a_load());
 }
 
-static void hold_does_not_interrupt_the_load_of_a_bio_based_map(void **state)
+static void load_of_a_bio_based_map_is_not_interrupted(void **state)
 {
 	publish("AA");
 	expect("create ab; ", "AB");
 	kernel.table->bio_mode = true;
-	assert_false(is_held_during_a_load());
+	assert_false(interrupts_a_load());
 }
 
 /* The only path fails for 20 ms, works for 10 ms, and fails again. */
@@ -1780,50 +1707,6 @@ static struct run_state *open_notes(void)
 	return notes;
 }
 
-static void restart_keeps_a_map_held(void **state)
-{
-	struct run_state *notes = open_notes();
-
-	no_path = PLANE_NO_PATH_TIMEOUT;
-	no_path_timeout_ms = 100000;
-	restart(notes);
-	publish("AA");
-	expect("create ab; ", "AB");
-	counters.reads++;
-	dm_map_hold(dm_map_by_id(maps, 1), dm_maps_now_ms(maps) + 2 * QUIET_MS + 1);
-	expect("", "ab");
-	restart(notes);
-	publish("AA");
-	expect("", "ab");
-	expect("", "AB");
-	restart(NULL);
-	run_state_close(notes);
-}
-
-static void restart_keeps_a_held_map_queueing_while_its_paths_are_checked(void **state)
-{
-	struct run_state *notes = open_notes();
-
-	no_path = PLANE_NO_PATH_FAIL;
-	restart(notes);
-	publish("AA");
-	expect("create ab; ", "AB");
-	extend_wait(10000);
-	dm_map_hold(dm_map_by_id(maps, 1), dm_maps_now_ms(maps) + 5000);
-	expect("", "ab");
-	restart(notes);
-	run(1000);
-	assert_true(is_queueing());
-	publish("ff");
-	dm_maps_hold(maps, false);
-	run(23000);
-	assert_true(is_queueing());
-	run(1000);
-	assert_false(is_queueing());
-	restart(NULL);
-	run_state_close(notes);
-}
-
 /* Each row restarts the daemon in an outage with a timeout of 100 s. */
 static void restart_keeps_the_deadline_of_the_same_outage(void **state)
 {
@@ -1912,14 +1795,9 @@ int main(void)
 		TEST(disk_that_can_never_be_opened_is_reported),
 		TEST(returning_lun_waits_for_removal_of_old_map),
 		TEST(queueing_stops_exactly_at_no_path_timeout),
-		TEST(extension_delays_the_no_path_timeout),
-		TEST(extension_delays_no_path_fail),
-		TEST(held_map_has_no_active_path_and_loads_no_table),
-		TEST(hold_interrupts_a_load_and_repeats_it_afterwards),
-		TEST(hold_does_not_interrupt_a_resize),
-		TEST(hold_does_not_interrupt_the_load_of_a_bio_based_map),
-		TEST(outage_gets_no_extension_after_30_s),
-		TEST(extension_does_not_apply_to_a_blocked_map),
+		TEST(interrupted_load_is_repeated_without_an_error),
+		TEST(resize_is_not_interrupted),
+		TEST(load_of_a_bio_based_map_is_not_interrupted),
 		TEST(returning_path_does_not_restart_timeout),
 		TEST(completed_request_restarts_timeout),
 		TEST(completed_write_restarts_timeout_of_writes),
@@ -1948,8 +1826,6 @@ int main(void)
 		TEST(adopted_read_only_map_is_loaded_once),
 		TEST(path_is_idle_only_by_a_new_count_and_without_other_users),
 		TEST(adopted_table_gets_the_new_selector_in_one_load),
-		TEST(restart_keeps_a_map_held),
-		TEST(restart_keeps_a_held_map_queueing_while_its_paths_are_checked),
 		TEST(restart_keeps_the_deadline_of_the_same_outage),
 		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};

@@ -371,16 +371,6 @@ static void map_device(struct plane *plane, uint32_t map_id, char name[32])
 		snprintf(name, 32, "dm-%u", map_id);
 }
 
-static bool map_queues(struct plane *plane, uint32_t map_id)
-{
-	return the_fixture->kernel.delays_reconnect;
-}
-
-static bool map_is_held(struct plane *plane, uint32_t map_id)
-{
-	return the_fixture->kernel.holds_maps;
-}
-
 static bool map_ready(struct plane *plane, uint32_t map_id)
 {
 	const bool missing = the_fixture->kernel.has_no_nodes &&
@@ -614,8 +604,6 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 	fixture->host.read_counters = read_counters;
 	fixture->host.map_ready = map_ready;
 	fixture->host.map_is_current = map_ready;
-	fixture->host.map_queues = map_queues;
-	fixture->host.map_is_held = map_is_held;
 	fixture->host.map_has_node = map_ready;
 	fixture->host.map_size_bytes = map_size_bytes;
 	fixture->host.lun_size_bytes = lun_size_bytes;

@@ -170,8 +170,6 @@ struct fixture_kernel {
 	bool has_backlog;          /* routine commands wait for a worker */
 	bool has_no_nodes;         /* maps have no device node yet */
 	uint32_t has_node;         /* id of a map that is exempt from ->has_no_nodes */
-	bool delays_reconnect;     /* maps queue even with no-path = fail */
-	bool holds_maps;           /* result of map_is_held() */
 	unsigned int nodes_missed; /* map_ready() calls that returned false */
 	uint32_t users;            /* user count reported by map_refresh_clients() */
 	uint32_t used_map;         /* the only map that has users and is in use; 0: all maps */

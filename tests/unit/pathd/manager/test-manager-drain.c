@@ -323,22 +323,6 @@ static void no_path_fail_releases_held_io_without_waiting_for_the_timer(void **s
 	assert_true(has_barrier(fixture));
 }
 
-static void no_path_fail_is_not_reported_while_the_data_plane_queues(void **state)
-{
-	struct fixture *fixture = *state;
-
-	fixture->config->map.no_path = PLANE_NO_PATH_FAIL;
-	fixture->kernel.delays_reconnect = true;
-	log_in(fixture);
-	fail_all_sessions(fixture);
-	fixture_run(fixture, NULL);
-	assert_string_equal(fixture_map_field(fixture, "state"), "queueing");
-	fixture->kernel.delays_reconnect = false;
-	fixture->events->map_no_path_changed(fixture->manager, fixture->maps[0].id, true);
-	fixture_run(fixture, NULL);
-	assert_string_equal(fixture_map_field(fixture, "state"), "failing");
-}
-
 static bool has_usable_path(struct fixture *fixture)
 {
 	return status_of(fixture).paths_usable > 0;
@@ -676,7 +660,6 @@ int main(void)
 		ROW(idle_paths_are_checked_before_the_timeout),
 		ROW(a_lun_that_is_listed_late_after_a_crash_and_an_outage_waits),
 		KERNEL_ROW(no_path_fail_releases_held_io_without_waiting_for_the_timer),
-		KERNEL_ROW(no_path_fail_is_not_reported_while_the_data_plane_queues),
 		KERNEL_ROW(io_waits_for_the_write_drain_with_no_path_fail),
 		KERNEL_ROW(io_waits_for_the_write_drain_after_the_no_path_timeout),
 		BOTH_ROWS(reinstate_timeout_0_releases_the_writes_without_a_barrier),

@@ -661,22 +661,6 @@ static void paths_of_failed_ports_are_reported_as_down_but_stay_in_the_table(voi
 	assert_string_equal(fixture_map_field(fixture, "state"), "ok");
 }
 
-static void map_that_the_data_plane_holds_is_reported_as_queueing(void **state)
-{
-	struct fixture *fixture = *state = fixture_new_kernel(two_sessions_that_do_not_queue);
-
-	fixture_run(fixture, has_two_sessions_up);
-	fixture->kernel.holds_maps = true;
-	set_port_failed(fixture, 1, true);
-	assert_string_equal(fixture_map_field(fixture, "state"), "queueing");
-	set_port_failed(fixture, 1, false);
-	assert_string_equal(fixture_map_field(fixture, "state"), "queueing");
-	assert_int_equal(status_of(fixture).paths_usable, 0);
-	fixture->kernel.holds_maps = false;
-	set_port_failed(fixture, 1, false);
-	assert_string_equal(fixture_map_field(fixture, "state"), "ok");
-}
-
 static void status_reports_a_failed_port_with_unidentified_luns(void **state)
 {
 	struct fixture *fixture = fixture_new_kernel(add_hanging_port);
@@ -747,7 +731,6 @@ int main(void)
 		HARDWARE_ROW(logins_through_adapters_name_the_iscsiadm_command),
 		HARDWARE_ROW(status_reports_a_failed_session_of_a_map),
 		OWN_ROW(paths_of_failed_ports_are_reported_as_down_but_stay_in_the_table),
-		OWN_ROW(map_that_the_data_plane_holds_is_reported_as_queueing),
 		OWN_ROW(status_reports_a_failed_port_with_unidentified_luns),
 		OWN_ROW(status_ignores_a_failed_port_with_only_excluded_disks),
 		HARDWARE_ROW(login_to_a_target_known_only_from_sessions_names_iscsiadm),
