@@ -3,11 +3,13 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "pathd/dsm-quirks.h"
 #include "util/json-members.h"
 #include "core/conditions.h"
 #include "core/describe.h"
 #include "caller-key.h"
 #include "reservation.h"
+#include "maps/paths/paths.h"
 #include "maps/records/records.h"
 
 /* ---- queries for the manager ---- */
@@ -275,6 +277,17 @@ static bool has_unlisted_node(const struct map *map, const struct dsm_reservatio
 	return false;
 }
 
+/* After iscsid's login, the kernel resends the writes in flight before pathd can register a key. */
+static bool reconnect_fails_writes(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (nexus_is_iscsid_session(path->nexus))
+			return map_has_quirk(map, DSM_QUIRK_KEY_PER_LOGIN);
+	return false;
+}
+
 static struct json_object *describe_fenced_nodes(const struct map_record *record, uint64_t own)
 {
 	struct json_object *nodes = json_object_new_array();
@@ -307,6 +320,8 @@ static void put_protected(struct json_object *out, const struct map *map)
 	put_flag(out, "covered", is_covered(map, &view));
 	if (view.inherits_keys)
 		put_flag(out, "inherits_keys", true);
+	if (reconnect_fails_writes(map))
+		put_flag(out, "reconnect_fails_writes", true);
 	if (reservation_requires_reboot(map->reservation))
 		put_flag(out, "possibly_fenced", true);
 	if (map->manager->cluster->dsm.arbiter == &map->reservation->lun->dsm)

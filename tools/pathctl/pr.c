@@ -252,7 +252,28 @@ static void print_next_step(const struct screen *screen, struct json_object *nod
 		text_of(member_of(node, "cluster"), "arbiter"));
 }
 
-static enum status run_join(struct context *context, const struct arguments *arguments)
+/* A join can also register this node on other cluster disks, so this examines all of them. */
+static void warn_of_reconnects(struct context *context)
+{
+	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+
+	/* The join has succeeded, so a failure of this call is not reported. */
+	pathd_call_on(&call, &context->client, context->socket_path, "ListReservations", NULL,
+		      (int)context->timeout_s * 1000);
+	for (size_t i = 0; i < length_of(call.reply, "reservations"); i++) {
+		struct json_object *reservation = element_of(call.reply, "reservations", i);
+
+		if (!flag_of(reservation, "reconnect_fails_writes"))
+			continue;
+		fprintf(context->errors,
+			"pathctl: warning: writes to %s can fail when iscsid reconnects, because the target drops the key at each login\n"
+			"hint: let pathd log in to this target; `pathctl import` does that without interrupting I/O\n",
+			text_of(reservation, "map"));
+		return;
+	}
+}
+
+static enum status join(struct context *context, const struct arguments *arguments)
 {
 	cleanup(json_putp) struct json_object *parameters = json_object_new_object();
 	const char *map = arguments_word(arguments, 0);
@@ -272,6 +293,15 @@ static enum status run_join(struct context *context, const struct arguments *arg
 		      context->errors);
 	if (status == STATUS_DONE && !context->json)
 		status = show(context, "GetNode", NULL, print_next_step);
+	return status;
+}
+
+static enum status run_join(struct context *context, const struct arguments *arguments)
+{
+	const enum status status = join(context, arguments);
+
+	if (status == STATUS_DONE)
+		warn_of_reconnects(context);
 	return status;
 }
 

@@ -55,6 +55,7 @@ done
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
 check "both paths are registered" wait_until 10 has_registered 2
+check "pr join warns about the reconnects of iscsid" eval 'ctl pr join "$map" 2>"$work/join.err" && grep "warning: .*$map.*iscsid" "$work/join.err"'
 refused "lun attach refers to iscsiadm" "iscsiadm -m session --rescan" 1 ctl lun attach "$iqn" 2
 check "the kernel holds the I/O of a failed session for 5 s" wait_until 10 timeouts_are 5
 
@@ -86,6 +87,7 @@ wwid=$(ctl map list --json | jq -r '.maps[0].wwid')
 start_node b 2 "arbiter = $wwid"
 on b ctl login "$iqn" --portal 10.0.3.2 --no-discovery >/dev/null
 check "node b joins" wait_until 5 on b pr join "$wwid" || exit
+check_json "its own session to that target needs no warning" 0 '[.reservations[].reconnect_fails_writes] == [null]' on b pr status
 failed_us=${EPOCHREALTIME/./}
 check "one session fails" disconnect 1
 check "the session list shows the time of that failure" wait_until 10 json_matches 0 \
