@@ -749,7 +749,9 @@ static struct manager_lun resolve_plain_disk(struct manager *manager, const stru
 					  : NULL;
 	struct manager_lun location = { .target = path ? path->nexus->target : NULL };
 
-	return path && scsi_lun_number(path->lun, &location.lun) == 0 ? location : *lun;
+	if (!path || !path_is_own_plain_disk(path))
+		return *lun;
+	return scsi_lun_number(path->lun, &location.lun) == 0 ? location : *lun;
 }
 
 int manager_lun_detach(struct manager *manager, const struct manager_lun *given, bool force,

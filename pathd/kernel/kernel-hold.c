@@ -547,12 +547,28 @@ void kernel_hold_on_up(struct kernel_session *session)
 
 /* ---- plane_ops ---- */
 
+/* pathd does not time the outage of a remote port, so this asks sysfs. */
+static uint32_t port_plain_timeout(struct plane *plane, const struct kernel_session *session,
+				   uint64_t *until_ms)
+{
+	struct disk_port_status status;
+
+	if (!disks_port_status(plane->disks, &session->port, &status) ||
+	    status.hold_s == UINT32_MAX)
+		return 0;
+	if (status.failed && session->hold.since_ms != 0)
+		*until_ms = session->hold.since_ms + status.hold_s * UINT64_C(1000);
+	return status.hold_s;
+}
+
 /* A session with maps gets the long timeout as soon as one of its plain disks is in use. */
 uint32_t kernel_session_plain_timeout(struct plane *plane, uint32_t session_id, uint64_t *until_ms)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 
 	*until_ms = session ? session->hold.plain_until_ms : 0;
+	if (session && session->has_remote_port)
+		return port_plain_timeout(plane, session, until_ms);
 	if (session && session->mapped && !session->plain.disk[0])
 		return timeout_for_plain_disks(session);
 	return netlink_sessions_recovery_timeout(plane->kernel_sessions, session_id);

@@ -120,14 +120,18 @@ void kernel_port_on_disk_changed(struct plane *plane, const struct kernel_sessio
 				 const struct disk *disk)
 {
 	const struct kernel_path *path;
+	bool has_failed;
 
 	if (!session->has_remote_port)
 		return;
 	path = dm_path_of_lun(plane->kernel_maps, session->session_id, disk->lun, NULL);
+	has_failed = disk->state == DISK_BLOCKED &&
+		     kernel_lun_awaits_port(plane, session->session_id, disk->lun);
+	if (!path && has_failed)
+		plane->events->disk_blocked(plane->owner, session->session_id, disk->lun);
 	if (!path)
 		return;
-	if (path->map->spec.no_path != PLANE_NO_PATH_FAIL && disk->state == DISK_BLOCKED &&
-	    kernel_lun_awaits_port(plane, session->session_id, disk->lun))
+	if (path->map->spec.no_path != PLANE_NO_PATH_FAIL && has_failed)
 		kernel_maps_fail_lun(plane, session->session_id, disk->lun);
 	else
 		plane->events->map_no_path_changed(plane->owner, path->map->map_id,

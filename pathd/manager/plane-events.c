@@ -154,6 +154,20 @@ static void on_disk_io_report(void *owner, uint32_t session_id, uint64_t lun,
 	stall_on_disk_report(path, report);
 }
 
+/* The path's state does not change, so only this event makes the history sample the status. */
+static void on_disk_blocked(void *owner, uint32_t session_id, uint64_t lun)
+{
+	struct nexus *nexus = nexus_by_id(owner, session_id);
+	struct path *path = nexus ? path_at(nexus, lun) : NULL;
+
+	if (path && path_is_plain_disk(path))
+		origin_state_event(&path->origin, EVENT_STATE_CHANGE, MANAGER_EVENT_WARNING,
+				   manager_path_state_name(MANAGER_PATH_UP),
+				   manager_path_state_name(MANAGER_PATH_DOWN),
+				   "%s through %s: the session of iscsid has no connection",
+				   path_device(path, (char[32]){ 0 }), nexus->portal);
+}
+
 /* ---- maps ---- */
 
 static void on_map_no_path_changed(void *owner, uint32_t map_id, bool has_no_path)
@@ -293,6 +307,7 @@ const struct plane_events manager_plane_events = {
 	.map_expired = on_map_expired,
 	.map_io_report = on_map_io_report,
 	.disk_io_report = on_disk_io_report,
+	.disk_blocked = on_disk_blocked,
 	.map_refusal = on_map_refusal,
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,

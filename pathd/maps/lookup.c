@@ -7,6 +7,7 @@
 
 #include "pathd/scsi-cdb.h"
 #include "maps.h"
+#include "paths/paths.h"
 #include "records/records.h"
 #include "util/memory.h"
 
@@ -106,7 +107,16 @@ struct path *map_path_by_device(const struct map *map, const char *name)
 
 bool path_is_plain_disk(const struct path *path)
 {
-	return path->membership == PATH_RELEASED && *path_device(path, (char[32]){ 0 });
+	const bool is_left_to_iscsid = path->membership == PATH_UNMANAGED &&
+				       nexus_is_iscsid_session(path->nexus);
+
+	return (path->membership == PATH_RELEASED || is_left_to_iscsid) &&
+	       *path_device(path, (char[32]){ 0 });
+}
+
+bool path_is_own_plain_disk(const struct path *path)
+{
+	return path_is_released(path) && path_is_plain_disk(path);
 }
 
 struct path *plain_disk_find(const struct manager *manager, const char *name)

@@ -14,6 +14,7 @@
 #include "util/memory.h"
 #include "util/shortage.h"
 #include "util/timer.h"
+#include "views/plain-disks.h"
 
 #define FLAPS_REPORTED 5       /* our limit for the connection losses of one series */
 #define LOGIN_USUAL_US 2000000 /* our limit: a healthy target completes a login sooner */
@@ -124,7 +125,7 @@ static bool is_expected(struct nexus *nexus)
 	const struct session *session = nexus_session(nexus);
 
 	if (!session)
-		return may_back_a_map(nexus);
+		return may_back_a_map(nexus) || nexus_has_plain_disk_in_use(nexus);
 	return !target_has_session_up(session->target) ||
 	       (!nexus->presence.acknowledged && (nexus->expected || find_shared_subnet(session)));
 }

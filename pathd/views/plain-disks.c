@@ -44,6 +44,50 @@ void plain_disks_visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
 	}
 }
 
+/*
+ * A program that uses the raw disk shows only in its requests. Earlier writes do not count, because
+ * the problem would then outlast that program.
+ */
+static bool is_in_use(const struct path *path, struct disk_uses *uses)
+{
+	const struct manager *manager = path->nexus->manager;
+	struct plane_path_stats stats = { 0 };
+	char device[32], dir[48], use[200];
+
+	snprintf(dir, sizeof(dir), "/sys/block/%s", path_device(path, device));
+	if (!*device || disk_is_path(dir))
+		return false;
+	manager->setup.plane_ops->host->lun_stats(manager->plane, path->nexus->id, path->lun,
+						  &stats);
+	return stats.inflight > 0 || condition_is_active(&path->origin, CONDITION_IO_FAILED) ||
+	       disk_find_user(uses, dir, use, sizeof(use));
+}
+
+/*
+ * pathd does not know whether the host still needs a session of iscsid, so a disk that has failed
+ * there is a volume only while it is in use. Its path is undecided if it failed before pathd started.
+ */
+static bool is_volume(const struct path *path, struct disk_uses *uses)
+{
+	if (!nexus_is_iscsid_session(path->nexus))
+		return path_is_plain_disk(path);
+	if (path->membership == PATH_UNDECIDED)
+		return path_is_disconnected(path) && is_in_use(path, uses);
+	return path_is_plain_disk(path) &&
+	       (plain_disk_state(path) == MANAGER_MAP_OK || is_in_use(path, uses));
+}
+
+bool nexus_has_plain_disk_in_use(const struct nexus *nexus)
+{
+	cleanup(disk_uses_clear) struct disk_uses uses = { 0 };
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (path_is_plain_disk(path) && is_in_use(path, &uses))
+			return true;
+	return false;
+}
+
 void plain_disks_visit(const struct manager *manager,
 		       void (*visit)(void *owner, const struct path *path), void *owner)
 {
@@ -55,7 +99,7 @@ void plain_disks_visit(const struct manager *manager,
 		return;
 	list_for_each(nexus, &manager->maps->nexuses, node) {
 		list_for_each(path, &nexus->paths, node)
-			if (path_is_plain_disk(path))
+			if (is_volume(path, &uses))
 				visit(owner, path);
 		if (nexus->presence.state != NEXUS_UNKNOWN && nexus->wanted && nexus->number == 0 &&
 		    list_empty(&nexus->paths))
@@ -75,7 +119,7 @@ static bool works(const struct path *path)
 {
 	const enum manager_path_state state = path_state(path);
 
-	return path->nexus->number != 0 && state != MANAGER_PATH_FAILED &&
+	return !path_is_disconnected(path) && state != MANAGER_PATH_FAILED &&
 	       !(state == MANAGER_PATH_STANDBY &&
 		 condition_is_active(&path->origin, CONDITION_IO_FAILED));
 }
@@ -120,7 +164,7 @@ enum manager_map_state plain_disk_state(const struct path *path)
 		return MANAGER_MAP_DEGRADED;
 	if (path_disk_is_offline(path))
 		return MANAGER_MAP_FAILING;
-	if (path->nexus->number == 0)
+	if (path_is_disconnected(path))
 		return MANAGER_MAP_QUEUEING;
 	return condition_is_active(&path->origin, CONDITION_IO_FAILED) ? MANAGER_MAP_FAILING
 								       : MANAGER_MAP_DEGRADED;

@@ -10,7 +10,8 @@ struct disk_uses;
  * plain_disks_visit - call @visit for the path of each plain disk.
  *
  * A session that has been down since pathd started has no paths. For each of its disks that is in use
- * without a map, @visit gets a temporary path that has only ->nexus and ->lun.
+ * without a map, @visit gets a temporary path that has only ->nexus and ->lun. On a session of
+ * iscsid, a disk that does not work is omitted unless it is in use.
  */
 void plain_disks_visit(const struct manager *manager,
 		       void (*visit)(void *owner, const struct path *path), void *owner);
@@ -18,6 +19,9 @@ void plain_disks_visit(const struct manager *manager,
 /** Calls @visit with such a temporary path for each disk of @nexus that is in use without a map. */
 void plain_disks_visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
 				void (*visit)(void *owner, const struct path *path), void *owner);
+
+/** Returns whether a plain disk of @nexus has a visible user. Reads sysfs and the mount table. */
+bool nexus_has_plain_disk_in_use(const struct nexus *nexus);
 
 /**
  * plain_disk_state - return the state that follows from the path; see also volume_shown_state().

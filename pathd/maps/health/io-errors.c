@@ -12,6 +12,7 @@
 #include "host/block-stack.h"
 #include "host/disk-users.h"
 #include "host/kernel-log.h"
+#include "maps/paths/paths.h"
 #include "util/memory.h"
 #include "util/text-file.h"
 #include "volume-reports.h"
@@ -59,15 +60,19 @@ static enum report_kind kind_of(int error)
 				  : REPORT_IO_FAILED;
 }
 
-/* udev and LVM also read the LUNs that another node has reserved, and the disks of standby ports. */
+/*
+ * udev and LVM also read the LUNs that another node has reserved, the disks of standby ports, and
+ * those of an unused session of iscsid.
+ */
 static bool may_be_probe(const struct volume *volume, const struct kernel_log_error *logged)
 {
 	const bool is_inactive =
 		volume->nexus &&
 		(!volume->path ||
 		 !path_allows(volume->path, PATH_HOLD_INACTIVE | PATH_HOLD_NOT_OWNER));
+	const bool is_of_iscsid = volume->nexus && nexus_is_iscsid_session(volume->nexus);
 
-	return (logged->error == EBADE || is_inactive) &&
+	return (logged->error == EBADE || is_inactive || is_of_iscsid) &&
 	       !find_use(logged->device, (char[100]){ 0 });
 }
 
@@ -123,7 +128,7 @@ static void on_failed_request(struct manager *manager, enum kernel_log_kind kind
 		map_suspect_keys(volume.map);
 	if (is_reported_by_state(&volume, report.kind == REPORT_CONFLICT))
 		return;
-	if (volume.nexus && volume.nexus->number == 0)
+	if (volume.path && path_is_disconnected(volume.path))
 		report.kind = REPORT_OUTAGE;
 	else if (logged->error == EREMOTEIO)
 		strcpy(report.reason, "the target rejects requests");

@@ -9,6 +9,7 @@
 #include "host/block-stack.h"
 #include "host/disk-users.h"
 #include "maps/in-use.h"
+#include "maps/paths/paths.h"
 #include "maps/records/records.h"
 #include "util/memory.h"
 #include "util/pool.h"
@@ -112,9 +113,11 @@ static bool is_plain(struct nexus *nexus, uint64_t lun, const char *device)
 
 	if (path && path->map)
 		return path->map->holds & MAP_HOLD_REJECTED;
+	snprintf(dir, sizeof(dir), "/sys/block/%s", device);
+	if (nexus_is_iscsid_session(nexus))
+		return !disk_is_path(dir);
 	if (path && path->membership != PATH_UNDECIDED)
 		return path->membership != PATH_UNMANAGED;
-	snprintf(dir, sizeof(dir), "/sys/block/%s", device);
 	return nexus->kind == NEXUS_ISCSI && !disk_is_path(dir);
 }
 
@@ -272,7 +275,7 @@ static enum verdict examine(struct manager *manager, struct report *report,
 		return VERDICT_ENDED;
 	switch (content->kind) {
 	case REPORT_OUTAGE:
-		return applies_if(is_recent && volume->path && volume->nexus->number == 0);
+		return applies_if(is_recent && volume->path && path_is_disconnected(volume->path));
 	case REPORT_WRITE_PROTECTED:
 		return lun && !lun->read_only ? VERDICT_ENDED : applies_if_used(manager, volume);
 	case REPORT_SHRUNK:

@@ -275,7 +275,7 @@ bool lun_disk_must_stay(struct path *path)
 		.since_ms = now_ms > USER_CHECK_AGE_MS ? now_ms - USER_CHECK_AGE_MS : 1,
 	};
 
-	if (!path_is_plain_disk(path))
+	if (!path_is_own_plain_disk(path))
 		return false;
 	disk_users_check(&users, path->nexus, &path->lun);
 	path->has_user |= users.busy;

@@ -179,7 +179,8 @@ static void add_volumes(struct json_object *json, const struct problem_volumes *
 			note_paths(json, map);
 		else if (!disk)
 			note_missing_map(json, manager, map_record_find_by_name(manager, name));
-		else if (disk->nexus->number == 0 && plain_disk_state(disk) != MANAGER_MAP_DEGRADED)
+		else if (path_is_disconnected(disk) &&
+			 plain_disk_state(disk) != MANAGER_MAP_DEGRADED)
 			incident_record_note_paths(json, 1, 0);
 	}
 }

@@ -879,6 +879,11 @@ static void on_session_unreachable(void *owner, uint32_t session_id, uint32_t ne
 	session_of(session_id)->unreachable = fault != NULL;
 }
 
+static void on_disk_blocked(void *owner, uint32_t session_id, uint64_t lun)
+{
+	the_fixture->blocked_reports++;
+}
+
 static void on_nexus_found(void *owner, const struct plane_found *found)
 {
 	the_fixture->nexuses[the_fixture->actual.found_nexuses++] = *found;
@@ -916,6 +921,7 @@ static const struct plane_events manager_events = {
 	.session_hold_failed = on_session_hold_failed,
 	.session_lun_idle = on_session_lun_idle,
 	.session_unreachable = on_session_unreachable,
+	.disk_blocked = on_disk_blocked,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,

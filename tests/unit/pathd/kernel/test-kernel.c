@@ -1942,6 +1942,20 @@ static void failed_port_has_the_time_at_which_its_disk_was_blocked(void **state)
 	assert_int_equal(stats.port_failed_ms, loop_now_ms(fixture.plane->kernel_maps->event));
 }
 
+static void plain_disk_of_a_failed_port_is_reported_with_its_deadline(void **state)
+{
+	uint64_t until_ms;
+
+	fixture.port_status.hold_s = 120;
+	block_first_disk(false);
+	assert_int_equal(fixture.blocked_reports, 0);
+	block_first_disk(true);
+	assert_int_equal(fixture.blocked_reports, 1);
+	assert_int_equal(plane_kernel.host->session_plain_timeout(fixture.plane, 1, &until_ms),
+			 120);
+	assert_int_equal(until_ms, loop_now_ms(fixture.plane->kernel_maps->event) + 120000);
+}
+
 static void logins_go_through_the_kernel(void **state)
 {
 	const struct plane_login_events none = { 0 };
@@ -2365,6 +2379,7 @@ int main(void)
 		TEST_PORT(blocked_disk_of_a_failed_port_fails_its_path),
 		TEST_PORT(map_that_does_not_queue_keeps_a_blocked_path),
 		TEST_PORT(failed_port_has_the_time_at_which_its_disk_was_blocked),
+		TEST_PORT(plain_disk_of_a_failed_port_is_reported_with_its_deadline),
 		TEST_PORT(a_login_by_iscsid_fails_the_paths_and_reports_the_port_again),
 		TEST_PORT(new_port_at_the_address_of_a_discarded_one_is_reported),
 		TEST_PORT(a_login_by_iscsid_interrupts_a_map_that_does_not_queue_only_for_its_key),

@@ -325,7 +325,8 @@ static void lun_device_name(struct plane *plane, uint32_t session_id, uint64_t l
 static bool lun_stats(struct plane *plane, uint32_t session_id, uint64_t lun,
 		      struct plane_path_stats *out)
 {
-	*out = (struct plane_path_stats){ .writes = the_fixture->kernel.disk_writes };
+	*out = (struct plane_path_stats){ .writes = the_fixture->kernel.disk_writes,
+					  .inflight = the_fixture->kernel.disk_inflight };
 	return true;
 }
 

@@ -158,7 +158,8 @@ struct fixture_kernel {
 	bool expects_no_queueing; /* map_expect() must get PLANE_NO_PATH_FAIL */
 	unsigned int lun_deletes;
 	unsigned int lun_releases;
-	uint64_t disk_writes; /* what lun_stats() reports for every disk */
+	uint64_t disk_writes;   /* what lun_stats() reports for every disk */
+	uint32_t disk_inflight; /* likewise */
 	bool disks_offline;
 	/* bitmask of LUNs whose disks are no longer listed but still exist */
 	unsigned int ending_luns;

@@ -681,6 +681,66 @@ static void status_ignores_a_failed_port_with_only_excluded_disks(void **state)
 	assert_int_equal(reported_sessions(fixture), 0);
 }
 
+static void one_iscsid_session(struct fixture *fixture)
+{
+	fixture->config->map.verify_interval_ms = 10;
+	add_hardware_session(fixture, 11, "2:0:0", "tcp", "192.0.2.10");
+}
+
+static void excluded_iscsid_session(struct fixture *fixture)
+{
+	one_iscsid_session(fixture);
+	fixture->config->claim.exclude[0] = (struct config_pattern){ "*", "*", "*" };
+	fixture->config->claim.exclude_count = 1;
+}
+
+static void expect_problem_only_during_use(struct fixture *fixture)
+{
+	fixture_run(fixture, is_adopted);
+	assert_int_equal(status_of(fixture).disks_ok, 1);
+	assert_int_equal(problem_count(fixture), 0);
+
+	fixture->kernel.disk_writes = 1;
+	fixture->sessions[1].port_failed = true;
+	assert_int_equal(status_of(fixture).disks, 0);
+	assert_int_equal(problem_count(fixture), 0);
+
+	fixture->kernel.disk_inflight = 1;
+	assert_int_equal(status_of(fixture).disks_no_path, 1);
+	assert_string_equal(problem_field(fixture, 0, "io"), "stalled");
+	fixture->kernel.disks_offline = true;
+	assert_int_equal(problem_count(fixture), 1);
+	assert_string_equal(problem_field(fixture, 0, "kind"), "portal");
+	assert_string_equal(problem_field(fixture, 0, "disks/0"), "sdb0");
+	assert_string_equal(problem_field(fixture, 0, "io"), "fails");
+}
+
+static void outage_of_a_plain_disk_of_iscsid_is_a_problem_only_during_its_use(void **state)
+{
+	expect_problem_only_during_use(*state = fixture_new_kernel(one_iscsid_session));
+}
+
+static void outage_of_an_excluded_disk_of_iscsid_is_a_problem_only_during_its_use(void **state)
+{
+	expect_problem_only_during_use(*state = fixture_new_kernel(excluded_iscsid_session));
+}
+
+static void plain_disk_of_iscsid_gets_no_commands_and_cannot_be_detached(void **state)
+{
+	struct fixture *fixture = *state = fixture_new_kernel(one_iscsid_session);
+	const struct manager_lun lun = { .map = "sdb0" };
+	struct fault fault = { 0 };
+	unsigned int commands;
+
+	fixture_run(fixture, is_adopted);
+	commands = fixture->commands;
+	for (unsigned int turn = 0; turn < 20; turn++) /* several check intervals */
+		assert_true(sd_event_run(fixture->event, 20000) >= 0);
+	assert_int_equal(fixture->commands, commands);
+	assert_int_equal(manager_lun_detach(fixture->manager, &lun, true, 0, NULL, &fault),
+			 -ENOENT);
+}
+
 static void login_to_a_target_known_only_from_sessions_names_iscsiadm(void **state)
 {
 	assert_login_needs(*state, NULL, "iscsiadm -m node -T " OFFLOADED " --login");
@@ -733,6 +793,9 @@ int main(void)
 		OWN_ROW(paths_of_failed_ports_are_reported_as_down_but_stay_in_the_table),
 		OWN_ROW(status_reports_a_failed_port_with_unidentified_luns),
 		OWN_ROW(status_ignores_a_failed_port_with_only_excluded_disks),
+		OWN_ROW(outage_of_a_plain_disk_of_iscsid_is_a_problem_only_during_its_use),
+		OWN_ROW(outage_of_an_excluded_disk_of_iscsid_is_a_problem_only_during_its_use),
+		OWN_ROW(plain_disk_of_iscsid_gets_no_commands_and_cannot_be_detached),
 		HARDWARE_ROW(login_to_a_target_known_only_from_sessions_names_iscsiadm),
 		HARDWARE_ROW(logout_leaves_each_hardware_session_to_the_client),
 		OWN_ROW(new_maps_wait_until_all_luns_are_probed),
