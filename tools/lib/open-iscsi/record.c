@@ -136,6 +136,33 @@ static char *clean_value(const char *value)
 	return strndup(value, length);
 }
 
+/* Returns the length of the decimal number with which @text begins, or 0. */
+static size_t number_length(const char *text)
+{
+	const size_t sign = text[0] == '-';
+	const size_t digits = strspn(text + sign, "0123456789");
+
+	return digits > 0 ? sign + digits : 0;
+}
+
+/*
+ * open-iscsi reads a numeric setting with strtoul(), so it ignores a comment or other text after the
+ * number. The numeric settings are those with a numeric default.
+ */
+static void cut_after_number(enum record_kind kind, const char *key, char *value)
+{
+	const size_t length = number_length(value);
+	size_t count;
+	const struct record_key *keys = record_keys(kind, &count);
+	size_t position;
+
+	if (length == 0 || value[length] == '\0')
+		return;
+	position = key_index(kind, key);
+	if (position < count && number_length(keys[position].value) > 0)
+		value[length] = '\0';
+}
+
 /*
  * With @append, a new line goes at the end. That keeps the order of a parsed file and is cheaper
  * than finding each line's position.
@@ -148,6 +175,7 @@ static int put_value(struct record *record, const char *key, const char *value, 
 
 	if (!copy)
 		return -ENOMEM;
+	cut_after_number(record->kind, key, copy);
 	if (copy[0] == '\0') {
 		if (line)
 			remove_line(record, line);

@@ -176,6 +176,20 @@ static void new_records_follow_iscsid_conf(void **state)
 	assert_string_equal(record_get(record, "iscsid.startup"), "");
 }
 
+static void text_after_a_number_is_ignored_only_in_numeric_settings(void **state)
+{
+	cleanup(record_freep) struct record *record = parsed(
+		"node.session.timeo.replacement_timeout = 600 # the NAS restarts slowly\n"
+		"node.session.xmit_thread_priority = -20;\n"
+		"node.session.auth.password = 123 # 456\n"
+		"node.conn[0].address = 192.0.2.10\n");
+
+	assert_string_equal(record_get(record, "node.session.timeo.replacement_timeout"), "600");
+	assert_string_equal(record_get(record, "node.session.xmit_thread_priority"), "-20");
+	assert_string_equal(record_get(record, "node.session.auth.password"), "123 # 456");
+	assert_string_equal(record_get(record, "node.conn[0].address"), "192.0.2.10");
+}
+
 static void both_layouts_are_read(void **state)
 {
 	const char *dir = *state;
@@ -321,6 +335,7 @@ int main(void)
 		cmocka_unit_test(new_key_is_inserted_in_standard_order),
 		cmocka_unit_test(wrong_settings_are_refused),
 		cmocka_unit_test(secrets_are_shown_on_request),
+		cmocka_unit_test(text_after_a_number_is_ignored_only_in_numeric_settings),
 		cmocka_unit_test_setup_teardown(new_records_follow_iscsid_conf, make_dir,
 						remove_dir),
 		cmocka_unit_test_setup_teardown(both_layouts_are_read, make_dir, remove_dir),
