@@ -37,7 +37,7 @@ open_iscsi_lib = static_library(
 open_iscsi_dep = declare_dependency(link_with : open_iscsi_lib, dependencies : open_iscsi_needs)
 
 # Import of open-iscsi and multipath-tools settings.
-import_needs = [host_dep, initiator_dep, open_iscsi_dep]
+import_needs = [client_dep, host_dep, initiator_dep, open_iscsi_dep]
 import_lib = static_library(
   'import',
   files(
@@ -45,7 +45,6 @@ import_lib = static_library(
     'pathctl/import/conf-entries.c',
     'pathctl/import/decisions.c',
     'pathctl/import/devices.c',
-    'pathctl/import/edit.c',
     'pathctl/import/effective.c',
     'pathctl/import/expressions.c',
     'pathctl/import/machine.c',
@@ -57,6 +56,7 @@ import_lib = static_library(
     'pathctl/import/other-options.c',
     'pathctl/import/plain-disks.c',
     'pathctl/import/plan.c',
+    'pathctl/import/reconvert.c',
     'pathctl/import/running.c',
     'pathctl/import/write.c',
   ),

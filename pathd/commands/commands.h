@@ -337,6 +337,9 @@ const char *manager_node_name(const struct manager *manager);
 
 enum manager_name_source manager_node_name_source(const struct manager *manager);
 
+/** manager_node_name_in_use - return which sessions or keys belong to the initiator name, or NULL. */
+const char *manager_node_name_in_use(const struct manager *manager);
+
 /**
  * manager_node_set_name - validate, case-fold and store the initiator name for future logins.
  * Existing sessions keep the old name until they log in again. Returns -EPERM if pathd.conf sets

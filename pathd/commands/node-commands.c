@@ -176,6 +176,22 @@ enum manager_name_source manager_node_name_source(const struct manager *manager)
 	return manager->node.source;
 }
 
+const char *manager_node_name_in_use(const struct manager *manager)
+{
+	const struct map_record *record;
+	const struct nexus *nexus;
+
+	list_for_each(record, &manager->maps->records, node)
+		if (record->reservation.intent == DSM_RESERVATION_REGISTERED ||
+		    record->caller_key.key != 0)
+			return "this node has registered reservation keys; unregister them first";
+	list_for_each(nexus, &manager->maps->nexuses, node)
+		if (nexus->kind == NEXUS_ISCSI && nexus->ever_connected &&
+		    !*(*nexus->options)->own_name)
+			return "sessions use the current name; log out of them first";
+	return NULL;
+}
+
 void manager_node_ids(const struct manager *manager, struct manager_node_ids *out)
 {
 	*out = manager->node.ids;

@@ -68,6 +68,7 @@ static void on_get(struct call *call)
 
 	put_text(parameters, "name", manager_node_name(manager));
 	put_text(parameters, "source", source_name(manager_node_name_source(manager)));
+	put_text_if(parameters, "name_in_use", manager_node_name_in_use(manager));
 	manager_node_ids(manager, &ids);
 	put_ids(parameters, &ids);
 	put(parameters, "cluster", manager_describe_cluster(manager));

@@ -12,7 +12,6 @@
 #include "reply.h"
 #include "events.h"
 #include "methods.h"
-#include "status/old-file-edits.h"
 #include "server.h"
 
 static struct json_object *counts_json(struct call *call, const struct manager_status *status)
@@ -176,29 +175,7 @@ static void on_reload(struct call *call)
 				    .text = "the daemon cannot reload its configuration" });
 }
 
-static void on_old_file_checked(void *call, struct json_object *reply, const struct fault *fault)
-{
-	if (reply)
-		call_reply(call, reply);
-	else
-		call_fault(call, "configuration", call_text(call, "path"), fault);
-}
-
-static void on_check_old_file(struct call *call)
-{
-	const enum old_file file = old_file_find(call_text(call, "path"));
-	const char *applied = call_text(call, "applied");
-	const uint64_t digest = strtoull(applied ?: "", NULL, 16);
-
-	if (file == OLD_FILE_COUNT)
-		call_invalid_parameter(call, "path", "is not a file that pathd checks", "");
-	else
-		old_file_check(call_manager(call), file, applied ? &digest : NULL,
-			       on_old_file_checked, call);
-}
-
 const struct method methods_status[] = {
-	{ .name = "CheckOldFile", .handle = on_check_old_file },
 	{ .name = "GetStatus", .handle = on_status, .read = true },
 	{ .name = "GetVersion", .handle = on_version, .read = true },
 	{ .name = "ListIncidents", .handle = on_incidents, .read = true },

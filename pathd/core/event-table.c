@@ -392,9 +392,6 @@ static const struct event_row rows[] = {
 	  "pathd is short of memory, file descriptors or threads",
 	  "The cause is on this host. Working paths stay in use, but path checks and recovery may "
 	  "be delayed, and new logins may fail. pathd retries automatically." },
-	{ EVENT_OLD_FILE_EDITED, NULL, NULL, "old-file-edited", "840c2768be67419ba1d6faf96626d2d6",
-	  "A file of open-iscsi or multipath-tools was edited",
-	  "The edit takes effect with `pathctl import --edited FILE`." },
 	{ EVENT_CONFLICTING_SERVICE, NULL, NULL, "conflicting-service",
 	  "29022e08ad5e42b7bcfc80710bbddf24", "Another service manages the same disks as pathd",
 	  "Two services that manage the same disks undo each other's changes. `pathctl "

@@ -24,7 +24,6 @@ host_lib = static_library(
     'multipath-conf.c',
     'neighbour.c',
     'node-names.c',
-    'old-files.c',
     'openers.c',
     'resolve-lookup.c',
     'resolve.c',

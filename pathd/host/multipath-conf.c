@@ -3,12 +3,14 @@
 
 #include <errno.h>
 #include <glob.h>
+#include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/fnv.h"
 
 #define DEPTH_MAX 2
 #define NAME_SIZE 64 /* longer than the name of any valid section */
@@ -187,4 +189,24 @@ int multipath_conf_read(struct multipath_conf_reader *reader, const char *root, 
 	}
 	globfree(&files);
 	return first_error;
+}
+
+static void hash_entry(void *owner, const struct conf_entry *entry)
+{
+	uint64_t *digest = owner;
+
+	*digest = fnv64(*digest, entry->section, strlen(entry->section) + 1);
+	*digest = fnv64(*digest, &entry->block, sizeof(entry->block));
+	*digest = fnv64(*digest, entry->key, strlen(entry->key) + 1);
+	*digest = fnv64(*digest, entry->value, strlen(entry->value) + 1);
+}
+
+int multipath_conf_digest(const char *root, struct multipath_conf_digest *out, struct fault *fault)
+{
+	uint64_t digest = 0;
+	struct multipath_conf_reader reader = { .visit = hash_entry, .owner = &digest };
+	const int code = multipath_conf_read(&reader, root, fault);
+
+	snprintf(out->text, sizeof(out->text), "%" PRIx64, digest);
+	return code;
 }

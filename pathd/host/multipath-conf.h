@@ -43,5 +43,20 @@ struct multipath_conf_reader {
 int multipath_conf_read(struct multipath_conf_reader *reader, const char *root,
 			struct fault *fault);
 
+/* The digest of the version that pathd's configuration was last converted from. */
+#define MULTIPATH_CONF_CONVERTED "/etc/pathd/import/multipath-digest"
+#define MULTIPATH_CONF_NO_SETTINGS "0"
+
+struct multipath_conf_digest {
+	char text[17]; /* hexadecimal, or MULTIPATH_CONF_NO_SETTINGS */
+};
+
+/**
+ * multipath_conf_digest - hash the settings of the same files, without their comments and layout.
+ *
+ * Returns the same as multipath_conf_read(). Blocks.
+ */
+int multipath_conf_digest(const char *root, struct multipath_conf_digest *out, struct fault *fault);
+
 /** multipath_conf_parse_dump - parse the output of `multipath -t`. Returns 0 or -ENOMEM. */
 int multipath_conf_parse_dump(struct multipath_conf_reader *reader, const char *text);

@@ -24,7 +24,6 @@
 #include "util/memory.h"
 #include "util/time-slice.h"
 #include "util/timer.h"
-#include "status/old-file-edits.h"
 #include "util/run-state.h"
 
 /* ---- end of an event loop iteration ---- */
@@ -213,7 +212,6 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	discovery_init(manager);
 	sessions_init(manager->sessions);
 	operations_init(manager->operations);
-	list_init(&memory->monitors.old_files.checks);
 	maps_read_config(manager);
 	code = core_open(manager, on_settle, fault);
 	if (code == 0)
@@ -283,7 +281,6 @@ void manager_close(struct manager *manager)
 {
 	if (!manager)
 		return;
-	old_files_close(manager);
 	history_close(manager);
 	manager->life.closing = true;
 	run_state_stop(manager->setup.run_state);

@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Detects other programs that manage disks and were started after pathd. A worker thread checks for
- * them, and each conflict is reported as an event. It also finds the maps that hold swap space.
+ * them, and each conflict is reported as an event. It also finds the maps that hold swap space,
+ * and notices a change of the wwids file.
  *
  * Such a program can suspend a map, or change its queueing, without any notification from the kernel.
  * Therefore all maps are reread during each check period, a fraction at a time.
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/cleanup.h"
 #include "pathd/conflict.h"
+#include "pathd/wwids-file.h"
+#include "maps/identity/identity.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
-#include "old-file-edits.h"
 #include "sessions/sessions.h"
 #include "util/memory.h"
 #include "util/pool.h"
@@ -31,6 +34,7 @@ struct check_job {
 	struct conflict_monitor *conflict_monitor; /* NULL: the monitor has been freed */
 	struct fault found[MANAGER_CONFLICTS_MAX];
 	struct system_maps swap;
+	uint64_t wwids_changed_ns; /* 0: there is no wwids file */
 };
 
 struct conflict_monitor {
@@ -39,15 +43,20 @@ struct conflict_monitor {
 	struct check_job *check_job; /* in progress, or NULL */
 	unsigned int ticks;
 	uint32_t last_map_id; /* the last map of the previous batch */
+	uint64_t wwids_changed_ns;
 	struct fault found[MANAGER_CONFLICTS_MAX];
 };
 
 static void run(struct pool_job *job)
 {
 	struct check_job *check_job = container_of(job, struct check_job, job);
+	struct stat wwids;
 
 	check_job->check(check_job->coexist_with_multipathd, check_job->found);
 	system_maps_add_swap("", &check_job->swap);
+	if (stat(WWIDS_FILE_DIR "/" WWIDS_FILE_NAME, &wwids) == 0)
+		check_job->wwids_changed_ns = (uint64_t)wwids.st_ctim.tv_sec * 1000000000 +
+					      (uint64_t)wwids.st_ctim.tv_nsec;
 }
 
 static void apply_result(struct conflict_monitor *conflict_monitor,
@@ -64,6 +73,9 @@ static void apply_result(struct conflict_monitor *conflict_monitor,
 		conflict_monitor->found[i] = *found;
 	}
 	no_path_set_swap(conflict_monitor->manager, &check_job->swap);
+	if (conflict_monitor->wwids_changed_ns != check_job->wwids_changed_ns)
+		wwids_file_read(conflict_monitor->manager);
+	conflict_monitor->wwids_changed_ns = check_job->wwids_changed_ns;
 }
 
 static void on_done(struct pool_job *job)
@@ -120,10 +132,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct conflict_monitor *conflict_monitor = owner;
 
 	refresh_next_maps(conflict_monitor);
-	if (conflict_monitor->ticks++ % BATCHES == 0) {
+	if (conflict_monitor->ticks++ % BATCHES == 0)
 		check(conflict_monitor);
-		old_files_poll(conflict_monitor->manager);
-	}
 	timer_set_with_slack(conflict_monitor->timer,
 			     manager_now_ms(conflict_monitor->manager) + CHECK_INTERVAL_MS,
 			     CHECK_INTERVAL_MS / 10);

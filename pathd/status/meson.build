@@ -11,7 +11,6 @@ status_lib = static_library(
     'history/incident-record.c',
     'history/incidents.c',
     'history/series.c',
-    'old-file-edits.c',
     'problem-json.c',
     'problem-list.c',
     'problem.c',

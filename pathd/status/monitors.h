@@ -2,22 +2,10 @@
 /* The state of the code that watches for problems. */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/list.h"
 #include "sessions/sessions.h"
-
-/** State of old-file-edits.c. */
-struct old_files {
-	struct list checks;
-	unsigned int edited; /* a bit for each enum old_file */
-	uint64_t wwids_changed_ns;
-};
 
 /** The part of struct manager that status/ writes. */
 struct manager_monitors {
-	struct old_files old_files;
 	struct history *history; /* NULL: no incidents are recorded */
 };
 

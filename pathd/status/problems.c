@@ -10,7 +10,6 @@
 #include "connect/ipsec/ipsec.h"
 #include "core/describe.h"
 #include "maps/health/volume-reports.h"
-#include "old-file-edits.h"
 #include "pathd/cause.h"
 #include "reservations/reservations.h"
 #include "util/shortage.h"
@@ -387,7 +386,6 @@ const char *problems_collect(struct manager *manager, const struct manager_statu
 	manager_visit_conditions(manager, add_condition,
 				 &(struct condition_case){ &list, findings });
 	volume_reports_visit_ownerless(manager, add_ownerless, &list);
-	old_files_add_problems(manager, &list);
 	manager_visit_conflicts(manager, add_conflict, &list);
 	problem_list_finish(&list, out);
 	return overall_state(status, missing_disks, out);

@@ -18,7 +18,7 @@ const char *pathd_socket(void)
 {
 	const char *path = getenv("PATHD_SOCKET");
 
-	return path && *path ? path : "/run/pathd/pathd.sock";
+	return path && *path ? path : PATHD_DEFAULT_SOCKET;
 }
 
 /* Converts a Varlink error to an errno. The errors in the table have no "code" parameter. */

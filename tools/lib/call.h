@@ -22,7 +22,9 @@ struct pathd_call {
 	struct fault fault;        /* from the connection or the daemon; ->code is 0 on success */
 };
 
-/** Return the path of the daemon's socket: $PATHD_SOCKET, or /run/pathd/pathd.sock. */
+#define PATHD_DEFAULT_SOCKET "/run/pathd/pathd.sock"
+
+/** Return the path of the daemon's socket: $PATHD_SOCKET, or PATHD_DEFAULT_SOCKET. */
 const char *pathd_socket(void);
 
 /**

@@ -1,16 +1,22 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# After a migration, an edit of a file of open-iscsi or multipath-tools is applied or reported.
+# Edits of the files of open-iscsi and multipath-tools take effect, and the commands that apply them succeed.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/services.sh"
-needs jq python3
+needs jq
 conf=/etc/multipath.conf name_file=/etc/iscsi/initiatorname.iscsi new_name=iqn.2026-01.org.example:web1
 
 block() { printf '%s\n' "$1 {" "${@:2}" '}'; } # NAME LINE…
 set_for_map() { block multipaths "$(block multipath "wwid $(lio_wwid "$1")" "$2")" >>$conf; } # VOLUME LINE
 name_of() { dmsetup info -c --noheadings -o name -u "mpath-$(lio_wwid "$1")" 2>/dev/null; } # VOLUME
 reported() { nap 60; ctl status --json | jq -r '[.problems[].what] | join(" ")'; }
+warns() { # NAME PATTERN COMMAND…: the command succeeds with that warning
+	"${@:3}" 2>"$work/warnings"
+	equals "$1" "$? $(grep -cE "warning: .*$2" "$work/warnings")" "0 1"
+}
+start_iscsid_drop_in() { $(sed -n 's/^ExecStartPost=-+//p' "$PATHD_SOURCE/packaging/iscsid-edits.conf"); }
+node_name() { ctl node show --json | jq -r .name; }
 attribute() { cat /sys/class/iscsi_session/session*/$1 | sort -u | xargs; } # PATTERN
 
 network 2
@@ -34,27 +40,6 @@ check "an imported portal can be changed" ctl portal add 10.0.1.2 --from i1
 ctl reload >&2
 check_json "iscsiadm removes one too, and a reload keeps the others" 0 '[.portals[].name] | sort == ["10.0.1.2:3260", "10.0.2.2:3260"]' ctl portal list
 
-echo '# a comment' | tee -a $conf $name_file >>/etc/iscsi/iscsid.conf
-equals "a comment is no edit" "$(reported)" ""
-echo 'node.session.queue_depth = 8' >>/etc/iscsi/iscsid.conf
-equals "an edit of iscsid.conf is reported" "$(reported)" /etc/iscsi/iscsid.conf
-# Members of the group pathd can call CheckOldFile. The script guesses the contents, and computes their FNV-1a digest.
-check "CheckOldFile neither returns nor confirms the digest of that file" python3 - "$pathd_run/pathd.sock" <<'PYTHON'
-import json, socket, sys
-path, digest = "/etc/iscsi/iscsid.conf", 0
-for line in open(path, "rb"):
-    for byte in b"".join(line.split()) if not line.strip().startswith(b"#") else b"":
-        digest = (digest ^ byte) * 0x100000001b3 % 2**64
-link = socket.socket(socket.AF_UNIX)
-link.connect(sys.argv[1])
-link.sendall(json.dumps({"method": "org.pathd.CheckOldFile", "parameters": {"path": path, "applied": f"{digest:x}"}}).encode() + b"\0")
-reply = json.loads(link.recv(65536)[:-1])["parameters"]
-assert reply["edited"] and reply["digest"] != f"{digest:x}", reply
-open("/tmp/digest", "w").write(f"{digest:x}")
-PYTHON
-refused "the command explains it" 'pathd\.conf' 1 ctl import --edited /etc/iscsi/iscsid.conf
-check "--force accepts it" ctl import --edited /etc/iscsi/iscsid.conf --force
-check "the guess was right" grep -qwf /tmp/digest "$pathd_state/old-files"
 equals "a LUN that the wwids file does not list has no map" "$(name_of a3)" ""
 echo "/$(lio_wwid a3)/" >>/etc/multipath/wwids
 equals "a new line in that file is applied" "$(reported)$(name_of a3)" "$(lio_wwid a3)"
@@ -62,19 +47,23 @@ equals "a new line in that file is applied" "$(reported)$(name_of a3)" "$(lio_ww
 mkdir -p /etc/multipath/conf.d
 block blacklist_exceptions "wwid $(lio_wwid a2)" >/etc/multipath/conf.d/new.conf
 systemctl restart pathd.service
-equals "a restart reports a new drop-in file, and does not apply it" "$(reported)$(name_of a2)" $conf
-check "doctor names the file and the command" grep "import --edited $conf" <(ctl doctor --json)
+equals "a restart of pathd does not apply a new drop-in file" "$(reported)$(name_of a2)" ""
 
 # ---- with pathd-compat ----
 
 check "pathd-compat is installed" install_compat || exit
 equals "the start of multipathd applies the edit" "$(reported)$(name_of a2)" "$(lio_wwid a2)"
 mv /usr/sbin/multipath.original "$work" # the saved table of products remains
+generated=$(stat -c %i /etc/pathd/conf.d/00-import.conf)
+echo '# a comment' >>$conf
+equals "a comment causes no conversion" "$(multipathd reconfigure) $(stat -c %i /etc/pathd/conf.d/00-import.conf)" "ok $generated"
+echo "1 2 $(</etc/pathd/import/multipath-digest)" >/var/lib/pathd/old-files && rm /etc/pathd/import/multipath-digest
+equals "nor does an upgrade from 0.4.0" "$(multipathd reconfigure) $(stat -c %i /etc/pathd/conf.d/00-import.conf)" "ok $generated"
 
 exec {user}<"/dev/mapper/$(name_of a1)"
 set_for_map a1 'alias first' && set_for_map a2 'alias second'
-refused "reconfigure refuses to rename an open map" "$conf.*in use" 1 multipathd reconfigure
-equals "the rest is applied, and the file is reported" "$(reported) $(name_of a1) $(name_of a2)" "$conf $(lio_wwid a1) second"
+check "reconfigure succeeds with a new alias for an open map" multipathd reconfigure
+equals "only the closed map is renamed" "$(reported)$(name_of a1) $(name_of a2)" "$(lio_wwid a1) second"
 exec {user}<&-
 check "reconfigure succeeds after the last close" multipathd reconfigure
 equals "the map is renamed" "$(reported)$(name_of a1)" first
@@ -83,45 +72,46 @@ cp $conf "$work/good.conf"
 undo() { cp "$work/good.conf" $conf; }
 exec {user}</dev/mapper/first
 block blacklist "wwid $(lio_wwid a1)" >>$conf
-refused "multipath -r refuses to remove an open map" "$conf.*in use" 1 multipath -r
+warns "multipath -r warns about a blacklisted map that is open" "use = no.*in use" multipath -r
 undo && block blacklist "wwid ^$(lio_wwid a1)" >>$conf
-refused "so does a pattern" "$conf.*in use" 1 multipath -r
+warns "it also warns about a pattern" "blacklist: wwid.*in use" multipath -r
 undo && block blacklist "wwid ^$(lio_wwid a3)" >>$conf
 check "a pattern for a closed map is applied" multipath -r
 equals "only that map is removed" "$(reported)$(name_of a3)$(name_of a1)" first
 exec {user}<&-
 undo && echo 'defaults }' >>$conf
-refused "a syntax error is refused with its line" "$conf:[0-9]+" 1 multipathd reconfigure
+warns "a syntax error is a warning with its line" "defaults \}. \($conf:[0-9]+" multipath -r
 undo && ctl map set first --no-path queue && set_for_map a1 'no_path_retry 3'
-refused "an edit does not override a command" "$conf.*pathctl command" 1 multipathd reconfigure
+warns "an edit does not override a command" "no-path = .*pathctl command" multipath -r
 undo && printf '[map]\nmax-transfer = 64KiB\n' >/etc/pathd/pathd.conf && set_for_map a1 'max_sectors_kb 128'
-refused "an edit does not override pathd.conf" "$conf.*own value" 1 multipathd reconfigure
+warns "an edit does not override pathd.conf" "own value" multipath -r
 equals "the map keeps those settings" "$(map_field first no_path) $(grep -c 128KiB /etc/pathd/conf.d/00-import.conf)" "queue 0"
 undo && block defaults 'ghost_delay 5' >>$conf && set_for_map a2 'no_path_retry queue'
-refused "an option that pathd lacks is named" ghost_delay 1 multipathd reconfigure
+warns "an option that pathd lacks is a warning" ghost_delay multipath -r
 equals "the other option is applied" "$(map_field second no_path)" queue
 undo
 check "reconfigure succeeds after that edit is undone" multipathd reconfigure
 equals "the applied option is undone too" "$(map_field second no_path)" timeout
 block defaults 'ghost_delay 5' >>$conf
-check "--force accepts the option" ctl import --edited $conf --force
 set_for_map a3 'alias third'
-check "the next edit succeeds" multipathd reconfigure
+check "reconfigure succeeds with such an option" multipathd reconfigure
 equals "no problem remains" "$(reported)$(name_of a3)" third
 cp $conf "$work/good.conf"
+echo 'invalid line' >/etc/pathd/pathd.conf && set_for_map a3 'alias fourth'
+warns "multipath -r warns if pathd rejects the reload" "not in effect" multipath -r
 : >/etc/pathd/pathd.conf
+equals "the next reconfigure applies that edit" "$(multipathd reconfigure) $(name_of a3)" "ok fourth"
 for guide in ceph hpe pure dell netapp ovirt; do
 	(. "$kernel_lib/long/migration/configurations" && configure_$guide) >$conf
-	check "reconfigure accepts the file that $guide recommends" multipathd reconfigure
+	check "the file that $guide recommends is converted" ctl import --edited $conf
 done
-undo && ctl import --edited $conf --force >&2
+undo && multipathd reconfigure >&2
 equals "the maps return with the previous file" "$(reported)$(name_of a1)" first
 
 # ---- the initiator name ----
 
 echo "InitiatorName=$new_name" >$name_file
 refused "the name does not change while sessions use it" "log out" 1 ctl import --edited $name_file
-equals "the file is reported" "$(reported)" $name_file
 check "a key is registered" "$scenario_build/tools/pathd-mpathpersist" -o -G -S 1 /dev/mapper/first
 refused "nor does the name change while the node has a key" "reservation keys" 1 ctl import --edited $name_file
 check "the key is unregistered" "$scenario_build/tools/pathd-mpathpersist" -o -G -K 1 -S 0 /dev/mapper/first
@@ -134,21 +124,42 @@ for k in 1 2; do
 done
 iscsiadm -m node --login >&2 && iscsiadm -m node --logout >&2 # this deletes LIO's generated entry
 refused "an unauthorized login exits with 24, and names the file" $name_file 24 iscsiadm -m node --login
-check "the drop-in of iscsid.service applies the name" $(sed -n 's/^ExecStartPost=-+//p' "$PATHD_SOURCE/packaging/iscsid-edits.conf")
+check "the drop-in of iscsid.service applies the name" start_iscsid_drop_in
 check "the login succeeds" iscsiadm -m node --login
 equals "it has the new name" "$(attribute initiatorname)" $new_name
 
 # ---- a host that was never migrated ----
 
 iscsiadm -m node --logout >&2
+iscsiadm -m node -o delete
 systemctl stop multipathd.service pathd.service
 rm -r /etc/pathd/{import,pathd.conf,conf.d/00-{import,built-in}.conf} /var/lib/pathd $conf /etc/multipath/{conf.d,bindings}
 mv "$work/multipath.original" /usr/sbin/
 systemctl start pathd.service && systemctl start multipathd.service
+ctl node set --name $new_name-by-command >&2 && start_iscsid_drop_in
+equals "an unchanged file does not undo a command" "$(node_name)" $new_name-by-command
+echo "InitiatorName=$new_name-edited" >$name_file && start_iscsid_drop_in
+equals "a new name in the file replaces a stored name" "$(node_name)" $new_name-edited
+ctl node set --name $new_name >&2 && start_iscsid_drop_in
+equals "that file does not undo the next command" "$(node_name)" $new_name
+
 settings() { grep -h = /etc/pathd/conf.d/00-{import,built-in}.conf | sort | xargs; }
 block defaults 'user_friendly_names yes' 'fast_io_fail_tmo 10' >$conf
 check "a new multipath.conf is applied" multipathd reconfigure
 equals "no default of multipath-tools comes with it" "$(settings)" "fast-io-fail-tmo = 10s name-prefix = mpath"
 rm $conf
 equals "its removal is applied too" "$(multipathd reconfigure)$(settings)" ok
+
+sed -i -e 's/^\(node.session.timeo.replacement_timeout\).*/\1 = 600 # the NAS needs minutes to restart/' \
+	-e 's/^\(node.session.queue_depth\).*/\1 = 64 # was 32/' /etc/iscsi/iscsid.conf
+lio_disk b1 16 && lio_target "$iqn-b" 2 b1
+iscsiadm -m discovery -t st -p 10.0.1.2 >&2 && iscsiadm -m node -T "$iqn-b" -p 10.0.1.2 --login >&2
+nap 3
+equals "a number in iscsid.conf applies in spite of a comment" "$(attribute recovery_tmo) $(cat /sys/block/sd*/device/queue_depth)" "600 64"
+
+iscsiadm -m node -T "$iqn-b" -p 10.0.2.2 --login >&2
+block blacklist_exceptions 'property "(SCSI_IDENT_|ID_WWN)"' >$conf && set_for_map b1 'alias data'
+check "reconfigure succeeds with the file of a storage driver" multipathd reconfigure
+check "a later multipath -r succeeds" multipath -r
+equals "the alias applies, and no problem is reported" "$(reported)$(name_of b1)" data
 systemctl stop multipathd.service pathd.service

@@ -318,16 +318,18 @@ static bool is_logged_in(const struct attempt *attempt)
 
 static void report_edited_name(const struct adm *adm)
 {
-	struct json_object *parameters = json_object_new_object();
 	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+	char name[ISCSI_NAME_SIZE];
 
-	json_add_text(parameters, "path", HOST_NAME_FILE);
-	adm_call_begin(&call, "CheckOldFile", parameters);
-	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 && flag_of(call.reply, "edited"))
-		adm_error(
-			adm, ADM_DONE,
-			"the new initiator name is not in effect; run `pathctl import --edited " HOST_NAME_FILE
-			"`");
+	if (host_name_read(HOST_NAME_FILE, name, &(struct fault){ 0 }) < 0)
+		return;
+	adm_call_begin(&call, "GetNode", json_object_new_object());
+	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
+	    strcmp(text_of(call.reply, "name"), name) != 0)
+		adm_error(adm, ADM_DONE,
+			  "pathd uses the initiator name %s, not the one in " HOST_NAME_FILE
+			  "; log out and restart iscsid.service, or see `pathctl node set --name`",
+			  text_of(call.reply, "name"));
 }
 
 static void report_login(const struct adm *adm, const struct attempt *attempt)

@@ -143,8 +143,8 @@ static int reset_stats(const struct command_call *call, struct fault *fault)
 /* Some callers send this for every resize, so it does little unless a file has changed. */
 static int reconfigure(const struct command_call *call, struct fault *fault)
 {
-	return action_add_listed(call->socket, call->view, fault)
-		       ?: conf_apply_edit(call->socket, fault);
+	conf_convert_if_changed(call->socket);
+	return action_add_listed(call->socket, call->view, fault);
 }
 
 /* Maps always keep queueing when pathd is not running. */

@@ -1,38 +1,39 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "conf-changes.h"
 
-#include <errno.h>
-#include <json-c/json.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 
+#include "host/multipath-conf.h"
 #include "lib/call.h"
-#include "lib/json.h"
 
-#define FILE_NAME "/etc/multipath.conf"
-#define COMMAND "pathctl import --edited " FILE_NAME
-#define TIMEOUT_MS 30000
+#define COMMAND "pathctl import --edited /etc/multipath.conf"
 
-int conf_apply_edit(const char *socket, struct fault *fault)
+/* pathd 0.4.0 kept the same digest as the third word of this file. An upgrade is no change. */
+#define DIGESTS_OF_0_4_0 "/var/lib/pathd/old-files"
+
+static bool has_changed(void)
 {
-	struct json_object *parameters = json_object_new_object();
-	cleanup(json_putp) struct json_object *state = NULL;
-	char reason[FAULT_TEXT_MAX] = "pathctl has failed";
-	FILE *output;
+	cleanup(fclosep) FILE *file = fopen(MULTIPATH_CONF_CONVERTED, "re");
+	cleanup(fclosep) FILE *old_file = fopen(DIGESTS_OF_0_4_0, "re");
+	struct multipath_conf_digest converted, current;
 
-	json_add_text(parameters, "path", FILE_NAME);
-	if (pathd_call(socket, "CheckOldFile", parameters, TIMEOUT_MS, &state, fault) < 0)
-		return fault->code;
-	if (!flag_of(state, "edited"))
-		return 0;
-	output = popen("PATH=$PATH:/usr/bin:/usr/sbin " COMMAND " 2>&1", "re");
-	if (output && fgets(reason, sizeof(reason), output))
-		while (getc(output) != EOF)
-			continue;
-	if (output && pclose(output) == 0)
-		return 0;
-	reason[strcspn(reason, "\n")] = '\0';
-	return fault_set(fault, -EINVAL, "%.240s; for details, run `" COMMAND "`", reason);
+	if (!(file && fscanf(file, "%16s", converted.text) == 1) &&
+	    !(old_file && fscanf(old_file, "%*s %*s %16s", converted.text) == 1))
+		strcpy(converted.text, MULTIPATH_CONF_NO_SETTINGS);
+	return multipath_conf_digest("", &current, NULL) < 0 ||
+	       strcmp(current.text, converted.text) != 0;
+}
+
+void conf_convert_if_changed(const char *socket)
+{
+	if (strcmp(socket, PATHD_DEFAULT_SOCKET) != 0 || !has_changed())
+		return;
+	if (system("PATH=$PATH:/usr/bin:/usr/sbin " COMMAND) != 0)
+		fputs("warning: the changes of multipath.conf are not in effect: `" COMMAND
+		      "` has failed\n",
+		      stderr);
 }

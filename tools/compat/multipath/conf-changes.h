@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #pragma once
 
-#include "base/fault.h"
-
 /**
- * conf_apply_edit - run `pathctl import --edited` if multipath.conf has an edit that is not in effect.
+ * conf_convert_if_changed - run `pathctl import --edited` if multipath.conf has changed since its
+ * last conversion.
+ * @socket: only the daemon at the default socket is known to read /etc/pathd
  *
- * Returns 0, or a negative errno in @fault if a part of the edit remains. Blocks.
+ * Like multipath-tools, this only warns on stderr about what it cannot apply, because storage
+ * drivers treat a failure of their command as fatal. Blocks.
  */
-int conf_apply_edit(const char *socket, struct fault *fault);
+void conf_convert_if_changed(const char *socket);

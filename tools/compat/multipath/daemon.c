@@ -108,8 +108,7 @@ static int start_service(bool foreground, FILE *errors)
 {
 	struct fault fault = { 0 };
 
-	if (conf_apply_edit(pathd_socket(), &fault) == -EINVAL)
-		fprintf(errors, "multipathd: %s\n", fault.text);
+	conf_convert_if_changed(pathd_socket());
 	if (!foreground && daemon(0, 0) < 0)
 		return 1;
 	if (serve(&fault) == 0)

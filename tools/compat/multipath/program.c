@@ -128,9 +128,12 @@ static int flush_all(const struct run *run, struct fault *fault)
 
 static int create_maps(const struct run *run, struct fault *fault)
 {
-	if (!run->device)
-		return action_rescan(run->socket, run->view, fault)
-			       ?: conf_apply_edit(run->socket, fault);
+	if (!run->device) {
+		const int result = action_rescan(run->socket, run->view, fault);
+
+		conf_convert_if_changed(run->socket);
+		return result;
+	}
 	return action_add_map(run->socket, run->view, run->device,
 			      run->ignores_wwids ? FORCE_ALWAYS : FORCE_UNLESS_STRICT, fault);
 }

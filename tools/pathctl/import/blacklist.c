@@ -278,6 +278,7 @@ static void import_rule(struct plan *plan, const struct conf *conf, const struct
 			exclude_matching_luns(plan, conf, entry, root, NULL);
 		return;
 	}
+	plan->waits_for_close |= conflict;
 	exclude_matching_luns(plan, conf, entry, root, item);
 	plan_report_item(
 		plan, PLAN_NOT_IMPORTED, item, "%s",

@@ -13,6 +13,7 @@
 #include "decisions.h"
 #include "edited.h"
 #include "effective.h"
+#include "host/multipath-conf.h"
 #include "import.h"
 #include "lib/json.h"
 #include "plan.h"
@@ -81,20 +82,17 @@ static bool is_engine_configured(void)
 }
 
 static enum status execute(struct context *context, const struct plan *plan, const char *root,
-			   bool migrates)
+			   const char *digest, bool migrates)
 {
-	cleanup(freep) char *decisions = decisions_text(NULL, plan);
 	struct fault fault = { 0 };
 
 	if (migrates && migration_run(context, "prepare") != STATUS_DONE)
 		return STATUS_FAILED;
-	if (import_write(plan, root, &fault) < 0 ||
-	    import_write_file(root, IMPORT_DECISIONS, decisions, 0600, &fault) < 0)
+	if (import_write(plan, root, &fault) < 0 || decisions_write(plan, root, &fault) < 0 ||
+	    import_write_file(root, MULTIPATH_CONF_CONVERTED, digest, 0600, &fault) < 0)
 		return report_error(context, NULL, "%s", fault.text);
 	if (migrates && migration_run(context, "import") != STATUS_DONE)
 		return STATUS_FAILED;
-	if (!*root)
-		import_mark_applied(context);
 	return STATUS_DONE;
 }
 
@@ -105,12 +103,14 @@ static enum status run_import(struct context *context, const struct arguments *a
 	const bool forced = arguments_flag(arguments, "force");
 	cleanup(plan_free) struct plan plan = { 0 };
 	struct effective_dump dump = { 0 };
+	struct multipath_conf_digest digest;
 	bool is_migrated;
 
 	if (!root)
 		root = "";
 	is_migrated = import_logins_are_migrated(root, migrates);
 	plan.skips_manual = !migrates && !is_migrated;
+	multipath_conf_digest(root, &digest, NULL); /* the plan reports an unreadable file */
 	if (!*root)
 		dump = effective_query();
 	import_nodes(&plan, root);
@@ -154,7 +154,7 @@ static enum status run_import(struct context *context, const struct arguments *a
 			"the import would remove logins or their settings from " IMPORT_FILE
 			", because they are no longer in the configuration of open-iscsi; nothing "
 			"was changed");
-	return execute(context, &plan, root, migrates);
+	return execute(context, &plan, root, digest.text, migrates);
 }
 
 static enum status run_revert(struct context *context, const struct arguments *arguments)
@@ -176,8 +176,7 @@ static enum status run_edited(struct context *context, const struct arguments *a
 		if (arguments_flag(arguments, others[i]))
 			return usage_error(context, NULL, "--edited cannot be combined with --%s",
 					   others[i]);
-	return import_edited(context, arguments_value(arguments, "edited"),
-			     arguments_flag(arguments, "force"));
+	return import_edited(context, arguments_value(arguments, "edited"));
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)
@@ -195,7 +194,7 @@ static enum status run(struct context *context, const struct arguments *argument
 
 static const struct option_spec options[] = {
 	{ "dry-run", NULL, "only report what would be imported", false },
-	{ "edited", "FILE", "apply an edit of this old file to the running pathd", false },
+	{ "edited", "FILE", "apply a changed multipath.conf or initiatorname.iscsi", false },
 	{ "files-only", NULL, "write the configuration, but do not switch daemons", false },
 	{ "force", NULL, "import even if logins or credentials would be lost", false },
 	{ "root", "DIR", "convert the system under DIR (implies --files-only)", false },

@@ -98,7 +98,6 @@ const char *conf_value(const struct conf *conf, const char *section, unsigned in
 	return entry ? entry->value : "";
 }
 
-/* This form must not change, because it is part of a key in IMPORT_DECISIONS. */
 static char *format_source(const struct conf_entry *entry)
 {
 	if (conf_is_unparsed(entry))
@@ -116,7 +115,7 @@ struct plan_item *conf_describe(const struct conf_entry *entry)
 			? plan_format("%s (%s:%u)", source, entry->file, entry->line)
 			: plan_format("%s (multipath-tools, section %s)", source, entry->section);
 
-	return plan_item_new(what, entry->file ? source : NULL);
+	return plan_item_new(what, entry->file != NULL);
 }
 
 bool conf_is_in(const struct conf_entry *entry, const char *section)

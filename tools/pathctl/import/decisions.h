@@ -1,46 +1,26 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What `pathctl import --edited` must know about earlier imports, and cannot see in their settings.
- * IMPORT_DECISIONS has one key on each line. Later versions read it, so these forms must not change:
+ * What an import has found on the running host, and a new conversion of multipath.conf can find
+ * neither there nor in the imported settings. Later versions read IMPORT_DECISIONS, so the forms of
+ * its lines must not change. Other lines are ignored.
  *
- *   plain-disk SECTION                    the LUN was in direct use, so it has `use = no`
- *   not-imported SOURCE                   this line of multipath.conf has been reported
- *   refused REASON [SECTION] KEY = VALUE  the refusal of this setting has been reported
+ *   plain-disk SECTION  the LUN was in direct use, so it has `use = no`
+ *   timer KEY VALUE     a session had this timer, from which the timeouts of maps are derived
  */
 #pragma once
 
 #include "plan.h"
 
 #define IMPORT_DECISIONS PLAN_SECRETS "/decisions"
-#define IMPORT_OLD_REPORT PLAN_SECRETS "/report" /* pathd 0.3.0 wrote this instead */
 
-/** Why an edit does not change a setting. */
-enum refusal {
-	REFUSAL_NONE,
-	REFUSAL_OWN_VALUE,
-	REFUSAL_SET_BY_COMMAND,
-	REFUSAL_MAP_IN_USE,
-};
+/** decisions_add_plain_disk - note in @plan that the LUN of @section is in direct use. */
+void decisions_add_plain_disk(struct plan *plan, const char *section);
 
-/* These return a key, which the caller frees. */
-char *decision_plain_disk(const char *section);
-char *decision_not_imported(const char *source);
-char *decision_refused(const struct plan_setting *setting, enum refusal refusal);
-
-/** decisions_add - add @key to plan->decisions. */
-void decisions_add(struct plan *plan, const char *key);
-
-/** decisions_have - return whether @decisions, which may be NULL, has the line @key. */
-bool decisions_have(const char *decisions, const char *key);
+/** decisions_write - write IMPORT_DECISIONS for @plan below @root. Blocks. */
+int decisions_write(const struct plan *plan, const char *root, struct fault *fault);
 
 /**
- * decisions_read - return the text of IMPORT_DECISIONS below @root, which the caller frees. Without
- * that file, it is derived from IMPORT_OLD_REPORT. Returns NULL if there are no decisions.
+ * decisions_restore - add the recorded timers to @plan, in a [login] section without a target, and
+ * the plain disks that still have `use = no` in @plan->earlier.
  */
-char *decisions_read(const char *root);
-
-/**
- * decisions_text - return the text for IMPORT_DECISIONS, which the caller frees.
- * @earlier: the result of decisions_read(), to which the decisions of @plan are added; or NULL
- */
-char *decisions_text(const char *earlier, const struct plan *plan);
+void decisions_restore(struct plan *plan, const char *root);

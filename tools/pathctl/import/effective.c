@@ -198,9 +198,6 @@ void effective_read(struct plan *plan, const char *root, const struct effective_
 
 			plan_report_item(plan, PLAN_NOT_IMPORTED, item, "%s",
 					 out->entries[i].block_name);
-			plan->syntax_error = plan->syntax_error
-						     ?: plan_format("%s: %s", item->what,
-								    out->entries[i].block_name);
 		}
 	if (dump->text) {
 		for (size_t i = out->count; i > dumped; i--)

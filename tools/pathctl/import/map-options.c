@@ -145,6 +145,12 @@ static uint64_t configured_hold_s(const struct scope *scope, const struct conf_e
 	return number_of(fast_io_fail) ?: replacement_s;
 }
 
+uint64_t scope_configured_hold_s(const struct scope *scope)
+{
+	return configured_hold_s(scope,
+				 check_number(scope, scope_get(scope, "fast_io_fail_tmo"), "off"));
+}
+
 /* Returns the longest time after which iscsid fails a silent connection. */
 static uint64_t silence_s(const struct plan *plan)
 {

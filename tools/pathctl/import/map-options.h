@@ -30,6 +30,9 @@ struct scope {
 /** scope_get - return the entry for @key that has the highest precedence, or NULL. */
 const struct conf_entry *scope_get(const struct scope *scope, const char *key);
 
+/** scope_configured_hold_s - return the recovery_tmo that multipathd gives the sessions of @scope. */
+uint64_t scope_configured_hold_s(const struct scope *scope);
+
 void import_map_options(const struct scope *scope);
 
 /**

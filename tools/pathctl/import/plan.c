@@ -15,7 +15,6 @@ static void free_line(struct plan_line *line)
 {
 	free(line->what);
 	free(line->how);
-	free(line->source);
 	free(line->section);
 }
 
@@ -41,7 +40,6 @@ void plan_free(struct plan *plan)
 	free(plan->decisions);
 	free(plan->built_in);
 	free(plan->products);
-	free(plan->syntax_error);
 	free(plan->lines);
 	free(plan->secrets);
 	free(plan->settings);
@@ -104,7 +102,7 @@ __attribute__((format(printf, 4, 0))) static void add_line(struct plan *plan,
 		.outcome = outcome,
 		.what = copy_if(item->what),
 		.how = take(how),
-		.source = copy_if(item->source),
+		.in_conf = item->in_conf,
 		.section = copy_if(item->section),
 	};
 }
@@ -133,17 +131,11 @@ void plan_report_item(struct plan *plan, enum plan_outcome outcome, const struct
 	va_end(arguments);
 }
 
-struct plan_item *plan_item_new(const char *what, const char *source)
+struct plan_item *plan_item_new(const char *what, bool in_conf)
 {
-	const size_t what_size = strlen(what) + 1;
-	const size_t source_size = source ? strlen(source) + 1 : 0;
-	struct plan_item *item = plan_check_alloc(malloc(sizeof(*item) + what_size + source_size));
-	char *strings = (char *)(item + 1);
+	struct plan_item *item = plan_check_alloc(malloc(sizeof(*item) + strlen(what) + 1));
 
-	*item = (struct plan_item){
-		.what = strcpy(strings, what),
-		.source = source ? strcpy(strings + what_size, source) : NULL,
-	};
+	*item = (struct plan_item){ .what = strcpy((char *)(item + 1), what), .in_conf = in_conf };
 	return item;
 }
 

@@ -22,10 +22,10 @@ enum plan_outcome {
 	PLAN_NOT_IMPORTED, /* the user must act or do without the setting */
 };
 
-/** The subject of a report line. Decisions use ->source and ->section, never the wording. */
+/** The subject of a report line. Decisions use ->in_conf and ->section, never the wording. */
 struct plan_item {
 	const char *what;    /* its description in the report */
-	const char *source;  /* its line in multipath.conf, without the location; or NULL */
+	bool in_conf;        /* it is a line of multipath.conf */
 	const char *section; /* the [login] or [portal] section that receives it; or NULL */
 };
 
@@ -33,7 +33,7 @@ struct plan_line {
 	enum plan_outcome outcome;
 	char *what;    /* the item as it appears in the original files */
 	char *how;     /* the pathd equivalent, or why there is none */
-	char *source;  /* see struct plan_item */
+	bool in_conf;  /* see struct plan_item */
 	char *section; /* likewise */
 };
 
@@ -57,17 +57,18 @@ struct plan {
 	struct plan_setting *settings;
 	size_t setting_count;
 	bool skips_manual; /* input: the import leaves sessions with a manual startup to iscsid */
+	const struct plan *earlier; /* input: the import that a new conversion replaces, or NULL */
 	bool only_written; /* input: no default of multipath-tools applies, because none ever has */
 	const char
 		*closed_maps; /* input: " WWID " of each map that a blacklist may remove, or NULL */
 	char *logins;         /* "TARGET PORTAL automatic|manual" for each login; NULL: none */
-	char *decisions;      /* keys from decisions_add(), one on each line; NULL: none */
+	char *decisions;      /* the lines for IMPORT_DECISIONS; NULL: none */
 	char *built_in;       /* the text for PLAN_BUILT_IN; NULL: keep that file */
 	char *products;       /* the text for PLAN_PRODUCTS; NULL: keep that file */
-	char *syntax_error;   /* the first one in multipath.conf, or NULL */
 	bool lacks_login;     /* a required login or its credentials could not be imported */
 	bool needs_iscsid;    /* one such login uses an offload HBA */
 	bool lacks_map;       /* an existing map would be left unmanaged */
+	bool waits_for_close; /* a skipped line can apply once a map is closed or renamed */
 };
 
 void plan_free(struct plan *plan); /* also usable with cleanup() */
@@ -91,8 +92,8 @@ void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what,
 void plan_report_item(struct plan *plan, enum plan_outcome outcome, const struct plan_item *item,
 		      const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/** plan_item_new - return an item with copies of @what and @source, which may be NULL. free() frees it. */
-struct plan_item *plan_item_new(const char *what, const char *source);
+/** plan_item_new - return an item with a copy of @what. free() frees it. */
+struct plan_item *plan_item_new(const char *what, bool in_conf);
 
 /** plan_mentions - return whether the report has a line for @what. */
 bool plan_mentions(const struct plan *plan, const char *what);

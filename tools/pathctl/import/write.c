@@ -16,6 +16,13 @@ static int make_directory(const char *root, const char *directory, mode_t mode, 
 	return 0;
 }
 
+int import_make_directories(const char *root, struct fault *fault)
+{
+	return make_directory(root, "/etc/pathd", 0755, fault)
+		       ?: make_directory(root, "/etc/pathd/conf.d", 0755, fault)
+		       ?: make_directory(root, PLAN_SECRETS, 0700, fault);
+}
+
 int import_write_file(const char *root, const char *file, const char *text, mode_t mode,
 		      struct fault *fault)
 {
@@ -25,6 +32,13 @@ int import_write_file(const char *root, const char *file, const char *text, mode
 	const int code = whole_file_write(AT_FDCWD, temp_path, path, text, mode);
 
 	return code < 0 ? fault_set(fault, code, "%s: %s", path, strerror(-code)) : 0;
+}
+
+void import_read(struct plan *plan, const char *root, const char *file)
+{
+	cleanup(freep) char *text = machine_text(root, file);
+
+	plan_parse(plan, text);
 }
 
 bool import_drops_logins(const struct plan *plan, const char *root)
@@ -79,9 +93,7 @@ int import_write(const struct plan *plan, const char *root, struct fault *fault)
 
 	if (!text)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	if (make_directory(root, "/etc/pathd", 0755, fault) < 0 ||
-	    make_directory(root, "/etc/pathd/conf.d", 0755, fault) < 0 ||
-	    make_directory(root, PLAN_SECRETS, 0700, fault) < 0)
+	if (import_make_directories(root, fault) < 0)
 		return fault->code;
 	for (size_t i = 0; i < plan->secret_count; i++)
 		if (strstr(text, plan->secrets[i].path) &&

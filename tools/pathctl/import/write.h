@@ -39,6 +39,12 @@ bool import_logins_are_migrated(const char *root, bool migrates);
  */
 int import_write(const struct plan *plan, const char *root, struct fault *fault);
 
+/** import_make_directories - create the directories for the files of an import. Blocks. */
+int import_make_directories(const char *root, struct fault *fault);
+
+/** import_read - add the settings of the pathd.conf(5) @file below @root to @plan, if it exists. */
+void import_read(struct plan *plan, const char *root, const char *file);
+
 /** import_write_file - replace one file atomically. Blocks. */
 int import_write_file(const char *root, const char *file, const char *text, mode_t mode,
 		      struct fault *fault);

@@ -142,6 +142,7 @@ if [ "$PEER" = pathd ]; then # as the package pathd-compat does
 		ln -sf /usr/libexec/pathd-compat/$name /usr/sbin/$name
 		ln -sf /usr/libexec/pathd-compat/$name /usr/bin/$name
 	done
+	ln -sf "$scenario_build/tools/pathctl" /usr/bin/
 fi
 check "$PEER: the daemons start" start_daemons || exit
 

@@ -118,7 +118,7 @@ edit_with_compat() {
 	check "a restart of multipathd applies an edit" eval 'systemctl restart multipathd && within 6 has_no_path_policy timeout'
 	echo "InitiatorName=$prefix:new" >$name_file
 	check "a restart of iscsid reports a name that it cannot apply" eval \
-		'systemctl restart iscsid && pathctl status | grep $name_file && ! pidof iscsid'
+		'systemctl restart iscsid && ! pidof iscsid && journalctl --sync && journalctl -u iscsid | grep "cannot apply $name_file"'
 	cp $work/initiatorname.iscsi $name_file
 	check "pathd-compat is purged" eval 'systemctl mask --now multipathd.socket multipathd.service && apt-get purge pathd-compat'
 }

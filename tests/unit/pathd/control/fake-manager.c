@@ -12,7 +12,6 @@
 #include "commands/required-maps.h"
 #include "core/describe.h"
 #include "commands/ipsec-commands.h"
-#include "status/old-file-edits.h"
 #include "commands/ping.h"
 #include "reservations/scsi.h"
 #include "config/secrets.h"
@@ -429,6 +428,11 @@ enum manager_name_source manager_node_name_source(const struct manager *manager)
 	return MANAGER_NAME_STORED;
 }
 
+const char *manager_node_name_in_use(const struct manager *manager)
+{
+	return NULL;
+}
+
 int manager_node_set_name(struct manager *manager, const char *name,
 			  const struct manager_reply *reply, struct fault *fault)
 {
@@ -673,15 +677,6 @@ int manager_list_incidents(struct manager *manager, const char *volume, uint64_t
 	if (!manager->history_hangs)
 		done(owner, manager_describe_open_incidents(manager), NULL);
 	return 0;
-}
-
-void old_file_check(struct manager *manager, enum old_file file, const uint64_t *applied,
-		    old_file_fn done, void *owner)
-{
-	struct fault fault = { 0 };
-
-	fault_set(&fault, -EIO, "cannot read the file");
-	done(owner, NULL, &fault);
 }
 
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Tests the import of open-iscsi and multipath-tools configuration, using fake root directories. */
 #include <errno.h>
+#include <json-c/json.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,13 +19,14 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
+#include "lib/json.h"
 #include "lib/open-iscsi/record.h"
 #include "lib/open-iscsi/settings.h"
 #include "pathctl/import/decisions.h"
-#include "pathctl/import/edit.h"
 #include "pathctl/import/effective.h"
 #include "pathctl/import/import.h"
 #include "pathctl/import/plan.h"
+#include "pathctl/import/reconvert.h"
 #include "pathctl/import/write.h"
 
 #include "config/config.h"
@@ -1228,66 +1230,123 @@ static void dropped_sections_take_their_report_lines_along(void **state)
 	assert_true(plan_mentions(&plan, "an unrelated line"));
 }
 
-static void edit_reports_only_lines_of_multipath_conf(void **state)
-{
-	cleanup(plan_free) struct plan fresh = { 0 };
-	cleanup(plan_free) struct plan out = { 0 };
-	const struct plan empty = { 0 };
+/* ---- a new conversion of multipath.conf ---- */
 
-	put_file(*state, "etc/multipath.conf", "defaults {\nghost_delay 5\n}\n");
-	free(import(*state, &fresh));
-	reword_report(&fresh);
-	plan_report(&fresh, PLAN_NOT_IMPORTED, "a disk (/dev/sdb)", "it is in use");
-	edit_merge(&(struct edit){ .previous = &empty, .own = &empty }, &fresh, &out);
-	assert_int_equal(out.line_count, 1);
-	assert_string_equal(out.lines[0].source, "ghost_delay 5");
+#define ALIAS "multipaths {\nmultipath {\nwwid " WWID "\nalias new\nno_path_retry queue\n}\n}\n"
+#define BLACKLIST(wwid) "blacklist {\nwwid " wwid "\n}\n"
+#define MAP(members) "{'maps': [{'name': 'data', 'wwid': '" WWID "', " members "}]}"
+#define OPEN_MAP MAP("'stats': {'clients': 1}")
+#define CLOSED_MAP MAP("'stats': {'clients': 0}")
+
+/* Writes the files of a migration, after which pathd has stored the logins. */
+static void migrate(const char *root, const char *dump)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(root, "etc/.folder", "");
+	free(import_dump(root, dump, &plan));
+	assert_int_equal(import_make_directories(root, NULL), 0);
+	assert_int_equal(decisions_write(&plan, root, NULL), 0);
+	plan_drop_logins(&plan);
+	assert_int_equal(import_write(&plan, root, NULL), 0);
 }
 
-#define PLAIN_DISK "[map 35000]\nuse = no\n"
-#define DEFAULTS "defaults {\nghost_delay 5\n}\n"
-#define ALIAS "multipaths {\nmultipath {\nwwid 36000\nalias data\n}\n}\n"
-
-static enum refusal refuse_as_given(void *owner, const struct plan_setting *setting)
+/* Replaces @plan and the imported file with the conversion of @conf. @maps: the reply to ListMaps */
+static void reconvert(const char *root, const char *conf, const char *maps, struct plan *plan)
 {
-	return strcmp(setting->key, "name") == 0 ? *(enum refusal *)owner : REFUSAL_NONE;
-}
+	cleanup(json_putp) struct json_object *reply = json_tokener_parse(maps);
 
-static void put_decisions(const char *root, const char *earlier, struct plan *plan)
-{
-	cleanup(freep) char *text = NULL;
-
-	reword_report(plan);
-	text = decisions_text(earlier, plan);
-	put_file(root, &IMPORT_DECISIONS[1], text);
-}
-
-/*
- * Does the same as `pathctl import --edited --force` with the multipath.conf @conf, after an import
- * of two LUNs without a map. Returns the number of reported lines.
- * @refusal: applies to a new name of a map
- */
-static size_t force_edit(const char *root, const char *conf, enum refusal refusal, bool stays_plain)
-{
-	char settings[] = PLAIN_DISK "[map 37000]\nuse = no\n";
-	cleanup(freep) char *decisions = decisions_read(root);
-	cleanup(plan_free) struct plan previous = { 0 };
-	cleanup(plan_free) struct plan fresh = { 0 };
-	cleanup(plan_free) struct plan out = { 0 };
-	const struct plan own = { 0 };
-
-	plan_parse(&previous, settings);
+	plan_free(plan);
 	put_file(root, "etc/multipath.conf", conf);
-	free(import(root, &fresh));
-	reword_report(&fresh);
-	edit_merge(&(struct edit){ &previous, decisions, &own, refuse_as_given, &refusal }, &fresh,
-		   &out);
-	assert_int_equal(plan_has(&out, "map 35000", "use", "no"), stays_plain);
-	assert_false(plan_has(&out, "map 37000", "use", "no")); /* it was only blacklisted */
-	put_decisions(root, decisions, &out);
-	return out.line_count;
+	import_reconvert(plan, root, &(struct effective_dump){ 0 }, reply);
+	assert_int_equal(import_write(plan, root, NULL), 0);
 }
 
-static void plain_disk_stays_plain_after_an_edit_although_it_is_idle(void **state)
+static void reconversion_skips_unknown_and_invalid_lines(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	reconvert(*state, "stray line\ndefaults {\nghost_delay 5\n}\n" ALIAS, CLOSED_MAP, &plan);
+	assert_true(plan_has(&plan, "map " WWID, "name", "new"));
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "stray line", "");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "ghost_delay 5", "");
+	assert_int_equal(plan.line_count, 2);
+	assert_false(plan.waits_for_close);
+}
+
+static void reconversion_neither_renames_nor_removes_an_open_map(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	reconvert(*state, ALIAS BLACKLIST(WWID), OPEN_MAP, &plan);
+	assert_null(plan_get(&plan, "map " WWID, "name"));
+	assert_null(plan_get(&plan, "map " WWID, "use"));
+	assert_true(plan_has(&plan, "map " WWID, "no-path", "queue"));
+	assert_true(plan.waits_for_close);
+	reconvert(*state, ALIAS BLACKLIST(WWID), CLOSED_MAP, &plan);
+	assert_true(plan_has(&plan, "map " WWID, "use", "no"));
+	assert_false(plan.waits_for_close);
+}
+
+static void commands_and_own_files_take_precedence_over_a_reconversion(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "etc/pathd/conf.d/own.conf", "[map 36000]\nname = new\n");
+	put_file(*state, "etc/pathd/pathd.conf", "[map]\nfailback = immediate\n");
+	reconvert(*state, ALIAS "defaults {\nfailback manual\n}\n",
+		  MAP("'set_by_command': ['no-path']"), &plan);
+	assert_int_equal(plan.setting_count, 0);
+	assert_int_equal(plan.line_count, 3);
+}
+
+static void reconversion_keeps_the_settings_of_open_iscsi(void **state)
+{
+	static const char earlier[] = "[initiator]\nname = iqn.2026-01.org.example:host\n"
+				      "[session]\nnop-timeout = 45s\n" LOGIN
+				      "secret-file = /secret\n"
+				      "[claim]\nfind-multipaths = yes\n[map]\nfailback = manual\n";
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, &IMPORT_FILE[1], earlier);
+	reconvert(*state, ALIAS, "{}", &plan);
+	assert_non_null(plan_get(&plan, "initiator", "name"));
+	assert_true(plan_has(&plan, "session", "nop-timeout", "45s"));
+	assert_true(plan_has(&plan, "login " TARGET, "secret-file", "/secret"));
+	assert_true(plan_has(&plan, "claim", "find-multipaths", "yes"));
+	assert_null(plan_get(&plan, "map", "failback"));
+}
+
+static void reconversion_keeps_the_timers_that_the_sessions_had(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(freep) char *link = plan_format("%s/sys/block/dm-0/slaves/sdb", (char *)*state);
+
+	put_disk(state);
+	put_map(*state, "data\n");
+	put_file(*state, "sys/block/dm-0/slaves/.folder", "");
+	assert_int_equal(symlink("../../sdb", link), 0);
+	put_file(*state, "sys/class/iscsi_session/session1/recovery_tmo", "30\n");
+	put_node(*state, "192.0.2.10", "node.conn[0].timeo.noop_out_timeout = 15\n");
+	migrate(*state, DUMP("", ""));
+	put_file(*state, "sys/class/iscsi_session/session1/recovery_tmo", "6\n");
+	put_node(*state, "192.0.2.10", "");
+	reconvert(*state, "overrides {\nno_path_retry 2\n}\n", OPEN_MAP, &plan);
+	assert_true(plan_has(&plan, "map " WWID, "fast-io-fail-tmo", "30s"));
+	assert_true(plan_has(&plan, "map " WWID, "no-path-timeout", "1min")); /* 20 + 30 + 2 * 5 */
+
+	put_file(*state, "sys/block/dm-0/dm/uuid", "");
+	reconvert(*state, "", "{}", &plan);
+	assert_true(plan_has(&plan, "map " WWID, "fast-io-fail-tmo", "30s"));
+	assert_true(plan_has(&plan, "map " WWID, "no-path-timeout", "1min"));
+
+	put_map(*state, "data\n");
+	reconvert(*state, "overrides {\nfast_io_fail_tmo 40\n}\n", OPEN_MAP, &plan);
+	assert_null(plan_get(&plan, "map " WWID, "fast-io-fail-tmo"));
+	assert_true(plan_has(&plan, "map", "fast-io-fail-tmo", "40s"));
+}
+
+static void plain_disk_stays_plain_after_a_reconversion_although_it_is_idle(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 
@@ -1296,49 +1355,26 @@ static void plain_disk_stays_plain_after_an_edit_although_it_is_idle(void **stat
 	put_file(*state, SESSION_DISK(1, 0, "sdb") "/dev", "8:16\n");
 	put_file(*state, SESSION_DISK(1, 0, "sdb") "/device/wwid", "naa.5000\n");
 	put_file(*state, "proc/self/mountinfo", "30 1 8:16 / /a rw - ext4 /dev/sdb rw\n");
-	free(import(*state, &plan));
-	put_decisions(*state, NULL, &plan);
+	migrate(*state, NULL);
 	put_file(*state, "proc/self/mountinfo", "");
-	assert_int_equal(force_edit(*state, DEFAULTS, REFUSAL_NONE, true), 1);
-	assert_has(*state, PLAIN_DISK, false);
-	assert_int_equal(force_edit(*state, DEFAULTS, REFUSAL_NONE, true), 0);
+	reconvert(*state, BLACKLIST(WWID), "{}", &plan);
+	reconvert(*state, ALIAS, "{}", &plan);
+	assert_true(plan_has(&plan, "map 35000", "use", "no"));
+	assert_null(plan_get(&plan, "map " WWID, "use")); /* it was only blacklisted */
 }
 
-static void accepted_line_or_refusal_is_reported_once(void **state)
+static void report_of_0_3_0_identifies_the_plain_disks(void **state)
 {
-	assert_int_equal(force_edit(*state, DEFAULTS ALIAS, REFUSAL_MAP_IN_USE, false), 2);
-	assert_int_equal(force_edit(*state, ALIAS DEFAULTS, REFUSAL_MAP_IN_USE, false), 0);
-	assert_int_equal(force_edit(*state, ALIAS, REFUSAL_SET_BY_COMMAND, false), 1);
-	assert_int_equal(force_edit(*state, "defaults {\nghost_delay 50\n}\n", REFUSAL_NONE, false),
-			 1);
-}
+	cleanup(plan_free) struct plan plan = { 0 };
 
-static const char report_of_0_3_0[] =
-	"blacklist: wwid 37000: [map 37000] use = no\n"
-	"direct use of sdb: [map 35000] use = no; remove that line to give the LUN a map\n"
-	"not imported: ghost_delay 5\n"
-	"not imported: blacklist: property ID_WWN\n"
-	"[map 36000] name = data: the map is in use; stop its users first\n"
-	"[map 36000] name = data: a pathctl command has set this option for the map; change it with pathctl\n"
-	"[map 36000] name = data: pathd.conf or a file in conf.d has its own value; change it there\n";
-
-/* Only the first edit reads the report, so it must pass on all decisions. */
-static void report_of_0_3_0_supplies_missing_decisions(void **state)
-{
-	static const char conf[] = DEFAULTS ALIAS "blacklist {\nproperty ID_WWN\n}\n";
-
-	put_file(*state, "etc/pathd/import/report", report_of_0_3_0);
-	assert_int_equal(force_edit(*state, conf, REFUSAL_MAP_IN_USE, true), 0);
-	put_file(*state, "etc/pathd/import/report", "");
-	assert_int_equal(force_edit(*state, conf, REFUSAL_SET_BY_COMMAND, true), 0);
-	assert_int_equal(force_edit(*state, conf, REFUSAL_OWN_VALUE, true), 0);
-}
-
-static void report_of_0_3_0_is_ignored_after_a_new_import(void **state)
-{
-	put_file(*state, "etc/pathd/import/report", report_of_0_3_0);
-	put_decisions(*state, NULL, &(struct plan){ 0 });
-	assert_int_equal(force_edit(*state, DEFAULTS, REFUSAL_NONE, false), 1);
+	put_file(*state, &IMPORT_FILE[1], "[map 35000]\nuse = no\n[map 37000]\nuse = no\n");
+	put_file(
+		*state, "etc/pathd/import/report",
+		"blacklist: wwid 37000: [map 37000] use = no\n"
+		"direct use of sdb: [map 35000] use = no; remove that line to give the LUN a map\n");
+	reconvert(*state, ALIAS, "{}", &plan);
+	assert_true(plan_has(&plan, "map 35000", "use", "no"));
+	assert_null(plan_get(&plan, "map 37000", "use"));
 }
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, make_root, remove_root)
@@ -1401,11 +1437,13 @@ int main(void)
 		TEST(use_discoveryd_is_reported),
 		TEST(empty_root_gives_empty_plan),
 		TEST(dropped_sections_take_their_report_lines_along),
-		TEST(edit_reports_only_lines_of_multipath_conf),
-		TEST(plain_disk_stays_plain_after_an_edit_although_it_is_idle),
-		TEST(accepted_line_or_refusal_is_reported_once),
-		TEST(report_of_0_3_0_supplies_missing_decisions),
-		TEST(report_of_0_3_0_is_ignored_after_a_new_import),
+		TEST(reconversion_skips_unknown_and_invalid_lines),
+		TEST(reconversion_neither_renames_nor_removes_an_open_map),
+		TEST(commands_and_own_files_take_precedence_over_a_reconversion),
+		TEST(reconversion_keeps_the_settings_of_open_iscsi),
+		TEST(reconversion_keeps_the_timers_that_the_sessions_had),
+		TEST(plain_disk_stays_plain_after_a_reconversion_although_it_is_idle),
+		TEST(report_of_0_3_0_identifies_the_plain_disks),
 	};
 
 	return cmocka_run_group_tests_name("import", tests, NULL, NULL);

@@ -77,7 +77,7 @@ static const struct row rows[] = {
 	  .output = "ok\n",
 	  .call = "Rescan\",\"parameters\":{\"session\":3,\"ignore_devices\":true}" },
 	{ "reconfigure does nothing if no file has changed", "multipathd reconfigure",
-	  .output = "ok\n", .call = "CheckOldFile" },
+	  .output = "ok\n" },
 	{ "disablequeueing map disables queueing", "multipathd disablequeueing map data",
 	  .output = "ok\n",
 	  .call = "SetMap\",\"parameters\":{\"map\":\"data\",\"queueing\":false}" },
@@ -177,8 +177,7 @@ static void check_row(void **state)
 
 	replies[1] = (struct fake_reply){ "Rescan", OK };
 	replies[2] = (struct fake_reply){ "SetMap", OK };
-	replies[3] = (struct fake_reply){ "CheckOldFile", OK };
-	multipath_fixture_add(replies, 4);
+	multipath_fixture_add(replies, 3);
 	daemon = fake_pathd_start(replies);
 	if (daemon_line) {
 		output = command_reply(daemon_line + strlen("multipathd "), true, pathd_socket());
