@@ -106,7 +106,7 @@ systemd-sysusers %{_sysusersdir}/pathd.conf || :
 %systemd_post pathd.service pathd-metrics.socket pathd-volumes.service
 if [ $1 -gt 1 ] && pathctl status --json 2>/dev/null | grep -q '"plane": *"kernel"'; then
     systemctl daemon-reload
-    # Status 3 reports outdated lines, with which the daemon starts.
+    # Status 3 reports invalid lines that the daemon skips.
     if %{_sbindir}/pathd --check-config --plane kernel || [ $? = 3 ]; then
         systemctl try-restart pathd.service
     else

@@ -1,21 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Reads the configuration files and maintains backups of those in conf.d/. Many different authors
- * write to conf.d/, and an error in one file must not leave the host without its storage. So the
- * last valid version of each file is kept as a fallback.
- */
+/* Reads the configuration files. */
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/cleanup.h"
 #include "base/fault.h"
-#include "base/whole-file.h"
 #include "pathd/reservation-key.h"
 #include "config.h"
 
@@ -32,15 +24,6 @@ static void drop_files(struct files *files)
 		free(files->all[i].text);
 	free(files->all);
 	*files = (struct files){ 0 };
-}
-
-void config_drop_files(struct config *config)
-{
-	struct files files = { config->files, config->file_count };
-
-	drop_files(&files);
-	config->files = NULL;
-	config->file_count = 0;
 }
 
 static int read_text(const char *path, bool must_exist, struct config_file *out,
@@ -99,10 +82,19 @@ static int is_config_file(const struct dirent *entry)
 	       strcmp(entry->d_name + length - 5, ".conf") == 0;
 }
 
-/*
- * Read the files of @directory, which messages call @shown. An unreadable file gets no text. The
- * first such error is returned, but the remaining files are still read.
- */
+static int read_entry(const char *directory, const char *shown, const char *name,
+		      struct files *files, struct fault *fault)
+{
+	struct config_file *file = add_file(files, shown, name);
+	char path[4096];
+
+	if (!file)
+		return fault_set(fault, -ENOMEM, "cannot read the configuration: out of memory");
+	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	return read_text(path, true, file, fault);
+}
+
+/* Read the files of @directory, which messages call @shown. */
 static int read_directory(const char *directory, const char *shown, struct files *files,
 			  struct fault *fault)
 {
@@ -115,20 +107,8 @@ static int read_directory(const char *directory, const char *shown, struct files
 	if (count < 0)
 		return fault_set(fault, -errno, "cannot read %s: %s", directory, strerror(errno));
 	for (int i = 0; i < count; i++) {
-		struct config_file *file = add_file(files, shown, entries[i]->d_name);
-		struct fault own = { 0 };
-		char path[4096];
-
-		snprintf(path, sizeof(path), "%s/%s", directory, entries[i]->d_name);
-		if (!file)
-			fault_set(&own, -ENOMEM, "cannot read the configuration: out of memory");
-		else
-			read_text(path, true, file, &own);
-		if (own.code < 0 && code == 0) {
-			code = own.code;
-			if (fault)
-				*fault = own;
-		}
+		if (code == 0)
+			code = read_entry(directory, shown, entries[i]->d_name, files, fault);
 		free(entries[i]);
 	}
 	free(entries);
@@ -141,17 +121,18 @@ static int read_modules(const char *dropin_dir, struct files *files, struct faul
 	const char *root_end = strstr(dropin_dir, CONFIG_DEFAULT_DIR "/") ?: dropin_dir;
 	const size_t first = files->count;
 	char directory[2048];
-	int vendors, own;
+	int code;
 
 	snprintf(directory, sizeof(directory), "%.*s" CONFIG_MODULE_DIR,
 		 (int)(root_end - dropin_dir), dropin_dir);
-	vendors = read_directory(directory, CONFIG_MODULE_DIR, files, fault);
+	code = read_directory(directory, CONFIG_MODULE_DIR, files, fault);
 	snprintf(directory, sizeof(directory), "%.*sdevices.d",
 		 (int)(base_name(dropin_dir) - dropin_dir), dropin_dir);
-	own = read_directory(directory, "devices.d", files, vendors < 0 ? NULL : fault);
+	if (code == 0)
+		code = read_directory(directory, "devices.d", files, fault);
 	for (size_t i = first; i < files->count; i++)
 		files->all[i].is_module = true;
-	return vendors ?: own;
+	return code;
 }
 
 static int read_main(const char *path, bool must_exist, struct files *files, struct fault *fault)
@@ -196,7 +177,6 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 		struct fault *fault)
 {
 	cleanup(drop_files) struct files files = { 0 };
-	size_t bad_index;
 	int code = read_main(path, must_exist, &files, fault);
 
 	if (code == 0 && dropin_dir)
@@ -204,194 +184,9 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 	if (code == 0 && dropin_dir)
 		code = read_modules(dropin_dir, &files, fault);
 	if (code == 0)
-		code = config_load_files(files.all, files.count, out, &bad_index, fault);
+		code = config_load_files(files.all, files.count, out, fault);
 	if (code < 0)
 		return code;
 	read_node_list(path, &(*out)->reservation);
-	(*out)->files = take(files.all);
-	(*out)->file_count = files.count;
-	files.count = 0;
 	return 0;
-}
-
-/* ---- fallback to the last valid configuration ---- */
-
-/* A module may have the same name as a file in another directory. */
-static void format_backup_path(const struct config_file *file, const char *backup_dir,
-			       char path[4096])
-{
-	const char *prefix = !file->is_module ? "" : file->name[0] == '/' ? "vendor:" : "module:";
-
-	snprintf(path, 4096, "%s/%s%s", backup_dir, prefix, base_name(file->name));
-}
-
-/*
- * Replace @file with its backup; on a second call, discard its text. Returns false if there was
- * nothing left to try.
- */
-static bool revert_to_backup(struct config_file *file, const char *backup_dir, bool *reverted)
-{
-	char path[4096];
-
-	if (*reverted && !file->text)
-		return false;
-	free(take(file->text));
-	if (!*reverted) {
-		format_backup_path(file, backup_dir, path);
-		read_text(path, false, file, NULL);
-	}
-	*reverted = true;
-	return true;
-}
-
-static bool are_valid_together(const struct files *files)
-{
-	cleanup(config_freep) struct config *config = NULL;
-	struct fault ignored;
-	size_t bad_index;
-
-	return config_load_files(files->all, files->count, &config, &bad_index, &ignored) == 0;
-}
-
-/*
- * Try to make the configuration valid by reverting a single file. The other files are not at fault,
- * and their settings, such as enabling reservations, should stay in effect. Returns false if no
- * single file is enough.
- */
-static bool revert_one_file(struct files *files, const char *backup_dir, bool *reverted)
-{
-	for (size_t i = files->count - 1; i > 0; i--) {
-		struct config_file now = files->all[i];
-
-		if (reverted[i])
-			continue;
-		files->all[i].text = NULL;
-		revert_to_backup(&files->all[i], backup_dir, &reverted[i]);
-		if (are_valid_together(files)) {
-			free(now.text);
-			return true;
-		}
-		free(files->all[i].text);
-		files->all[i] = now;
-		reverted[i] = false;
-	}
-	return false;
-}
-
-int config_load_fallback(const char *path, bool must_exist, const char *dropin_dir,
-			 const char *backup_dir, struct config **out, struct fault *first_error,
-			 struct fault *fault)
-{
-	cleanup(drop_files) struct files files = { 0 };
-	cleanup(freep) bool *reverted = NULL;
-	struct fault own = { 0 };
-	size_t bad_index = 0;
-
-	*first_error = (struct fault){ 0 };
-	if (read_main(path, must_exist, &files, fault) < 0)
-		return fault->code;
-	if (read_directory(dropin_dir, base_name(dropin_dir), &files, first_error) < 0 &&
-	    files.count == 1)
-		return fault_set(fault, first_error->code, "%s", first_error->text);
-	read_modules(dropin_dir, &files, first_error->code < 0 ? NULL : first_error);
-	reverted = calloc(files.count, sizeof(*reverted));
-	if (!reverted)
-		return fault_set(fault, -ENOMEM, "out of memory");
-	for (size_t i = 1; i < files.count; i++)
-		if (!files.all[i].text)
-			revert_to_backup(&files.all[i], backup_dir, &reverted[i]);
-	while (config_load_files(files.all, files.count, out, &bad_index, &own) < 0) {
-		bool any = false;
-
-		if (first_error->code == 0)
-			*first_error = own;
-		if (bad_index == files.count && revert_one_file(&files, backup_dir, reverted))
-			continue;
-		/*
-		 * Revert the invalid file. If only the combination is invalid, revert all files to
-		 * the last valid set.
-		 */
-		for (size_t i = 1; i < files.count; i++)
-			if (i == bad_index || (bad_index == files.count && !reverted[i]))
-				any |= revert_to_backup(&files.all[i], backup_dir, &reverted[i]);
-		if (!any) {
-			*fault = own;
-			return own.code;
-		}
-	}
-	read_node_list(path, &(*out)->reservation);
-	return 0;
-}
-
-static bool has_text(const char *path, const struct config_file *file)
-{
-	struct config_file existing = { 0 };
-	bool same;
-
-	read_text(path, false, &existing, NULL);
-	same = existing.text && existing.length == file->length &&
-	       memcmp(existing.text, file->text, file->length) == 0;
-	free(existing.text);
-	return same;
-}
-
-static int write_file(const char *path, const struct config_file *file, struct fault *fault)
-{
-	char temp_path[4096 + 8];
-	int code;
-
-	if (has_text(path, file))
-		return 0;
-	snprintf(temp_path, sizeof(temp_path), "%s.next", path);
-	code = whole_file_write(AT_FDCWD, temp_path, path, file->text, 0600);
-	return code < 0 ? fault_set(fault, code, "cannot write %s: %s", path, strerror(-code)) : 0;
-}
-
-static bool is_in_config(const struct config *config, const char *name)
-{
-	char path[4096];
-
-	for (size_t i = 1; i < config->file_count; i++) {
-		format_backup_path(&config->files[i], "", path);
-		if (strcmp(base_name(path), name) == 0)
-			return true;
-	}
-	return false;
-}
-
-/*
- * Delete the backups of removed files, so that a new file with the same name cannot revive the old
- * settings.
- */
-static void remove_stale_backups(const struct config *config, const char *backup_dir)
-{
-	struct dirent **entries = NULL;
-	const int count = scandir(backup_dir, &entries, is_config_file, NULL);
-	char path[4096];
-
-	for (int i = 0; i < count; i++) {
-		snprintf(path, sizeof(path), "%s/%s", backup_dir, entries[i]->d_name);
-		if (!is_in_config(config, entries[i]->d_name))
-			unlink(path);
-		free(entries[i]);
-	}
-	free(entries);
-}
-
-int config_backup_files(struct config *config, const char *backup_dir, struct fault *fault)
-{
-	char path[4096];
-	int code = 0;
-
-	if (config->file_count > 1 && mkdir(backup_dir, 0700) < 0 && errno != EEXIST)
-		code = fault_set(fault, -errno, "cannot create %s: %s", backup_dir,
-				 strerror(errno));
-	for (size_t i = 1; i < config->file_count && code == 0; i++) {
-		format_backup_path(&config->files[i], backup_dir, path);
-		if (config->files[i].text)
-			code = write_file(path, &config->files[i], fault);
-	}
-	remove_stale_backups(config, backup_dir);
-	config_drop_files(config);
-	return code;
 }

@@ -52,6 +52,15 @@ bool config_object_is_section(const char *section)
 	return false;
 }
 
+bool config_object_is_login(const char *section)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
+		if (strncmp(section, sections[i].prefix, strlen(sections[i].prefix)) == 0)
+			return sections[i].kind == CONFIG_OBJECT_PORTAL ||
+			       sections[i].kind == CONFIG_OBJECT_LOGIN;
+	return false;
+}
+
 /* ---- the list ---- */
 
 const struct config_object *config_objects_find(const struct config_objects *config_objects,
@@ -458,6 +467,7 @@ static int set_map(struct config_object *declared, const char *key, const char *
 	};
 	struct config_object_map *map = &declared->map;
 	bool known = strcmp(key, "reservation-key") == 0;
+	unsigned int specified = 0, overrides = 0;
 
 	if (strcmp(key, "name") == 0) {
 		if (!plane_name_is_valid(value))
@@ -478,19 +488,23 @@ static int set_map(struct config_object *declared, const char *key, const char *
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (strcmp(keys[i].key, key) == 0) {
-			map->specified |= keys[i].field;
+			specified |= keys[i].field;
 			known = true;
 		}
 	for (size_t i = 0; i < ARRAY_SIZE(override_keys); i++)
 		if (strcmp(override_keys[i], key) == 0) {
-			map->overrides |= 1U << i;
+			overrides |= 1U << i;
 			known = true;
 		}
-	if (known)
-		return set_map_option(map, key, value, fault);
-	return fault_set(fault, -EINVAL,
-			 "%s: unknown option in [map %s]; see [map WWID] in pathd.conf(5)", key,
-			 declared->name);
+	if (!known)
+		return fault_set(fault, -EINVAL,
+				 "%s: unknown option in [map %s]; see [map WWID] in pathd.conf(5)",
+				 key, declared->name);
+	if (set_map_option(map, key, value, fault) < 0)
+		return fault->code;
+	map->specified |= specified;
+	map->overrides |= overrides;
+	return 0;
 }
 
 int config_objects_set(struct config_objects *config_objects, const char *key, const char *value,
@@ -530,34 +544,43 @@ static int fail(const struct config_object *declared, struct fault *fault)
 			 declared->name, original.text, declared->file, declared->line);
 }
 
-int config_objects_check(const struct config_objects *config_objects, struct fault *fault)
+int config_object_check_chap(const struct config_object *declared, struct fault *fault)
 {
-	for (size_t i = 0; i < config_objects->count; i++) {
-		const struct config_object *declared = &config_objects->all[i];
-		const struct config_object_login *login = &declared->login;
+	const struct config_object_login *login = &declared->login;
 
-		if (!login->secret_file[0] &&
-		    (login->user[0] || login->target_user[0] || login->target_secret_file[0])) {
-			fault_set(fault, -EINVAL,
-				  "the CHAP options require secret-file, which is missing");
-			return fail(declared, fault);
-		}
-		if (login->one_way && (login->target_user[0] || login->target_secret_file[0])) {
-			fault_set(fault, -EINVAL,
-				  "one-way: cannot be combined with %s, which requires mutual CHAP",
-				  login->target_user[0] ? "target-user" : "target-secret-file");
-			return fail(declared, fault);
-		}
-		for (size_t j = 0; j < i && declared->map.name[0]; j++)
-			if (strcmp(declared->map.name, config_objects->all[j].map.name) == 0) {
-				fault_set(fault, -EINVAL,
-					  "name=%s: already assigned to another map in %s:%u",
-					  declared->map.name, config_objects->all[j].file,
-					  config_objects->all[j].line);
-				return fail(declared, fault);
-			}
+	if (!login->secret_file[0] &&
+	    (login->user[0] || login->target_user[0] || login->target_secret_file[0])) {
+		fault_set(fault, -EINVAL, "the CHAP options require secret-file, which is missing");
+		return fail(declared, fault);
+	}
+	if (login->one_way && (login->target_user[0] || login->target_secret_file[0])) {
+		fault_set(fault, -EINVAL,
+			  "one-way: cannot be combined with %s, which requires mutual CHAP",
+			  login->target_user[0] ? "target-user" : "target-secret-file");
+		return fail(declared, fault);
 	}
 	return 0;
+}
+
+int config_objects_drop_shared_name(struct config_objects *config_objects, size_t index,
+				    struct fault *fault)
+{
+	struct config_object *first = &config_objects->all[index];
+	int code = 0;
+
+	for (size_t i = index + 1; i < config_objects->count && first->map.name[0]; i++) {
+		struct config_object *other = &config_objects->all[i];
+
+		if (strcmp(first->map.name, other->map.name) != 0)
+			continue;
+		fault_set(fault, -EINVAL, "name=%s: already assigned to another map in %s:%u",
+			  first->map.name, first->file, first->line);
+		code = fail(other, fault);
+		other->map.name[0] = '\0';
+	}
+	if (code < 0)
+		first->map.name[0] = '\0';
+	return code;
 }
 
 static int read_secret(const char *path, const struct secret_key *key, unsigned int exceptions,

@@ -78,6 +78,9 @@ int config_parse_ipsec_address(const char *text, struct iscsi_address *out, stru
 /** config_object_is_section - return whether @section (without brackets) declares an object. */
 bool config_object_is_section(const char *section);
 
+/** config_object_is_login - return whether @section declares a portal or a login. */
+bool config_object_is_login(const char *section);
+
 /**
  * config_objects_add - add the object that @section declares.
  *
@@ -86,14 +89,20 @@ bool config_object_is_section(const char *section);
 int config_objects_add(struct config_objects *config_objects, const char *section, const char *file,
 		       unsigned int line, struct fault *fault);
 
-/** config_objects_set - set an option of the most recently added object. */
+/** config_objects_set - set an option of the most recently added object, unless it is invalid. */
 int config_objects_set(struct config_objects *config_objects, const char *key, const char *value,
 		       struct fault *fault);
 
+/** config_object_check_chap - validate the combination of CHAP options. @fault names the file. */
+int config_object_check_chap(const struct config_object *declared, struct fault *fault);
+
 /**
- * config_objects_check - validate combinations of options. The message in @fault names the file.
+ * config_objects_drop_shared_name - return -EINVAL if a later object has the map name of object @index.
+ *
+ * All these objects then lose the name, because it could otherwise lead to the wrong volume.
  */
-int config_objects_check(const struct config_objects *config_objects, struct fault *fault);
+int config_objects_drop_shared_name(struct config_objects *config_objects, size_t index,
+				    struct fault *fault);
 
 /**
  * config_objects_read_secrets - read and seal the secret files of all objects. Blocks.

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The configuration parser. inih splits the text into sections and keys, and the option table
- * validates the values.
+ * The configuration parser. inih splits a line into its key and value, and the option table
+ * validates the values. An invalid line must not leave the host without its storage, so it is skipped
+ * and recorded. Loading fails only if the line is protective; see option_line_is_protective().
  */
 #include "config.h"
 
@@ -17,15 +18,14 @@
 #include "base/fault.h"
 #include "base/utf8.h"
 #include "config-objects.h"
-#include "config-upgrade.h"
 #include "option.h"
 
-#define SECTION_MAX 48 /* size of a section name, including the NUL; must fit inih's buffer */
+#define SECTION_MAX 48      /* size of a section name, including the NUL */
+#define SKIPPED_KEPT_MAX 32 /* our limit: further invalid lines are not reported */
 #define RECONNECT_MIN_MS 50
 #define MAPS_PER_TARGET_MAX \
 	32768 /* a target whose WWIDs keep changing must not fill the database */
 #define DEVICE_PREFIX "device "
-/* A [device] header may be longer, because only its prefix is taken from inih. */
 #define DEVICE_SECTION_MAX (PATTERN_VENDOR_SIZE + PATTERN_PRODUCT_SIZE + 16)
 
 /* An option of a [device] section. It is applied after all [map] options are known. */
@@ -33,6 +33,14 @@ struct device_value {
 	size_t device;
 	const struct option *option;
 	char *value;
+};
+
+enum section_kind {
+	SECTION_OPTIONS, /* a section of the option table; also before the first header */
+	SECTION_DEVICE,
+	SECTION_OBJECT,  /* see config-objects.h */
+	SECTION_INVALID, /* its lines are skipped, unless they are protective */
+	SECTION_UNUSED,  /* an invalid portal or login, whose lines have nothing to protect */
 };
 
 /** Parser state for one load. */
@@ -45,8 +53,9 @@ struct parser {
 	const char *text; /* unparsed rest of the file */
 	unsigned int line;
 	bool in_module;
-	bool in_object;      /* in a section that declares an object; see config-objects.h */
-	struct fault *fault; /* code < 0 stops parsing; only the first error is reported */
+	char section[CONFIG_OBJECT_NAME_SIZE + 16]; /* the current header, without brackets */
+	enum section_kind kind;
+	struct fault *fault; /* code < 0 stops parsing */
 };
 
 struct config *config_new(void)
@@ -70,11 +79,10 @@ void config_free(struct config *config)
 	if (!config)
 		return;
 	free(config->devices);
-	free(config->notices);
+	free(config->skipped);
 	if (config->config_objects)
 		config_objects_free(config->config_objects);
 	free(config->config_objects);
-	config_drop_files(config);
 	free(config);
 }
 
@@ -95,6 +103,31 @@ static int fail_here(struct parser *parser)
 	utf8_clean(text);
 	return fault_set(parser->fault, -EINVAL, "%.250s, %.50s:%u", text, parser->name,
 			 parser->line);
+}
+
+/* Move the error of an invalid line to the configuration, so that parsing continues. */
+static int record_skipped(struct parser *parser)
+{
+	struct config *config = parser->config;
+
+	if (!config->skipped)
+		config->skipped = calloc(SKIPPED_KEPT_MAX, sizeof(*config->skipped));
+	if (!config->skipped)
+		return fault_set(parser->fault, -ENOMEM, "out of memory");
+	if (config->skipped_count < SKIPPED_KEPT_MAX)
+		config->skipped[config->skipped_count++] = *parser->fault;
+	*parser->fault = (struct fault){ 0 };
+	return 0;
+}
+
+/* Handle the error in parser->fault, which the current line has caused. */
+static void reject_line(struct parser *parser, bool is_protective)
+{
+	if (parser->fault->code == -ENOMEM)
+		return;
+	fail_here(parser);
+	if (!is_protective)
+		record_skipped(parser);
 }
 
 /* ---- sections ---- */
@@ -163,7 +196,6 @@ static int add_object(struct parser *parser, const char *section)
 {
 	struct config *config = parser->config;
 
-	parser->in_object = true;
 	if (!config->config_objects)
 		config->config_objects = calloc(1, sizeof(*config->config_objects));
 	if (!config->config_objects)
@@ -186,55 +218,57 @@ static size_t section_length(const char *section)
 	return host + strcspn(section + host, "]");
 }
 
-/*
- * Handle a section header. @line starts at the '['. Headers are handled here because inih only
- * reports a section together with a key, so it would hide empty sections.
- */
-static void on_section(struct parser *parser, const char *line)
+/* @header follows the opening bracket. */
+static int open_section(struct parser *parser, const char *header)
 {
-	char section[CONFIG_OBJECT_NAME_SIZE + 16];
-	const bool device = strncmp(line + 1, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0;
-	const size_t max_size = config_object_is_section(line + 1) ? sizeof(section)
-				: device                           ? DEVICE_SECTION_MAX
-								   : SECTION_MAX;
-	const size_t length = section_length(line + 1);
-	int result = 0;
+	char *const section = parser->section;
+	const bool object = config_object_is_section(header);
+	const bool device = strncmp(header, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0;
+	const size_t max_size = object   ? sizeof(parser->section)
+				: device ? DEVICE_SECTION_MAX
+					 : SECTION_MAX;
+	const size_t length = section_length(header);
 
-	parser->in_object = false;
-	if (line[1 + length] != ']') {
-		result = fault_set(parser->fault, -EINVAL, "section without a closing bracket");
-	} else if (length >= max_size) {
-		result = fault_set(parser->fault, -EINVAL, "section name is longer than %zu bytes",
-				   max_size - 1);
-	} else {
-		memcpy(section, line + 1, length);
-		section[length] = '\0';
-		if (parser->in_module && !device)
-			result = fault_set(parser->fault, -EINVAL,
-					   "[%s]: a device module may have only [device] sections",
-					   section);
-		else if (config_object_is_section(section))
-			result = add_object(parser, section);
-		else if (device)
-			result = add_device(parser, section);
-		else if (!known_section(section))
-			result = fault_set(
-				parser->fault, -EINVAL,
-				"[%s]: unknown section; valid sections: daemon, "
-				"initiator, session, chap, map, device "
-				"\"VENDOR/PRODUCT\", claim, reservation, nbd, portal "
-				"ADDRESS, isns ADDRESS, ipsec ADDRESS, login TARGET, map WWID, lun "
-				"TARGET LUN",
-				section);
-	}
-	if (result < 0)
-		fail_here(parser);
+	if (header[length] != ']')
+		return fault_set(parser->fault, -EINVAL, "section without a closing bracket");
+	if (length >= max_size)
+		return fault_set(parser->fault, -EINVAL, "section name is longer than %zu bytes",
+				 max_size - 1);
+	memcpy(section, header, length);
+	section[length] = '\0';
+	if (parser->in_module && !device)
+		return fault_set(parser->fault, -EINVAL,
+				 "[%s]: a device module may have only [device] sections", section);
+	parser->kind = object ? SECTION_OBJECT : device ? SECTION_DEVICE : SECTION_OPTIONS;
+	if (object)
+		return add_object(parser, section);
+	if (device)
+		return add_device(parser, section);
+	if (known_section(section))
+		return 0;
+	return fault_set(parser->fault, -EINVAL,
+			 "[%s]: unknown section; valid sections: daemon, "
+			 "initiator, session, chap, map, device "
+			 "\"VENDOR/PRODUCT\", claim, reservation, nbd, portal "
+			 "ADDRESS, isns ADDRESS, ipsec ADDRESS, login TARGET, map WWID, lun "
+			 "TARGET LUN",
+			 section);
+}
+
+/* Skip the whole section, because its lines must not apply to the previous one. */
+static void reject_section(struct parser *parser, const char *header)
+{
+	const bool is_duplicate = parser->fault->code == -EEXIST;
+
+	parser->kind = config_object_is_login(header) && !is_duplicate ? SECTION_UNUSED
+								       : SECTION_INVALID;
+	reject_line(parser, option_section_is_protective(header));
 }
 
 /* ---- lines ---- */
 
 /*
- * Skip leading white space and a byte order mark. inih would treat an indented line as a
+ * Skip leading white space and byte order marks. inih would treat an indented line as a
  * continuation, which pathd.conf does not have.
  */
 static void skip_indentation(struct parser *parser)
@@ -244,35 +278,83 @@ static void skip_indentation(struct parser *parser)
 	for (;;) {
 		while (*parser->text != '\n' && isspace((unsigned char)*parser->text))
 			parser->text++;
-		/* Also skip it after spaces, or inih would find a section header that we missed. */
-		if (parser->line != 1 || strncmp(parser->text, byte_order_mark, 3) != 0)
+		/* Skip a mark in any line, or inih could find a section header that we missed. */
+		if (strncmp(parser->text, byte_order_mark, 3) != 0)
 			return;
 		parser->text += 3;
 	}
 }
 
+/* Return the section of the option table that describes the current lines, or "". */
+static const char *table_section(const struct parser *parser)
+{
+	switch (parser->kind) {
+	case SECTION_OPTIONS:
+		return parser->section;
+	case SECTION_DEVICE:
+		return "map";
+	case SECTION_OBJECT:
+		return config_object_is_login(parser->section) ? "session" : "map";
+	case SECTION_INVALID:
+	case SECTION_UNUSED:
+		break;
+	}
+	return "";
+}
+
+/* Reject a line that inih cannot split. Its first word is taken as the key. */
+static void reject_malformed(struct parser *parser, char *line)
+{
+	const size_t length = strcspn(line, " \t=:");
+	const char *value = line + length + strspn(line + length, " \t=:");
+
+	line[length] = '\0';
+	reject_line(parser, parser->kind != SECTION_UNUSED &&
+				    option_line_is_protective(table_section(parser), line, value));
+}
+
+/* Handle any line other than "key = value", and return whether @line was such another line. */
+static bool handle_other_line(struct parser *parser, char *line, size_t length, size_t length_max)
+{
+	const char separator = line[strcspn(line, "=:;")];
+
+	if (length == 0 || line[0] == '#' || line[0] == ';')
+		return true;
+	if (line[0] == '[') {
+		if (open_section(parser, line + 1) < 0)
+			reject_section(parser, line + 1);
+	} else if (line[strcspn(line, "=[];")] == ']') {
+		fault_set(parser->fault, -EINVAL, "section without an opening bracket");
+		reject_section(parser, line);
+	} else if (length > length_max) {
+		fault_set(parser->fault, -EINVAL, "line is longer than %zu bytes", length_max);
+		reject_malformed(parser, line);
+	} else if (separator != '=' && separator != ':') {
+		fault_set(parser->fault, -EINVAL, "line is neither [section] nor option = value");
+		reject_malformed(parser, line);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+/* inih's reader. It returns only the lines that set an option. */
 static char *next_line(char *line, int size, void *stream)
 {
 	struct parser *parser = stream;
-	size_t length;
 
-	if (parser->fault->code < 0 || !*parser->text)
-		return NULL;
-	parser->line++;
-	skip_indentation(parser);
-	length = strcspn(parser->text, "\n");
-	if (length + 2 > (size_t)size) {
-		fault_set(parser->fault, -EINVAL, "line is longer than %d bytes", size - 2);
-		fail_here(parser);
-		return NULL;
+	while (parser->fault->code == 0 && *parser->text) {
+		size_t length;
+
+		parser->line++;
+		skip_indentation(parser);
+		length = strcspn(parser->text, "\n");
+		snprintf(line, (size_t)size, "%.*s", (int)length, parser->text);
+		parser->text += length + (parser->text[length] == '\n');
+		if (!handle_other_line(parser, line, length, (size_t)size - 2))
+			return strcat(line, "\n");
 	}
-	memcpy(line, parser->text, length);
-	line[length] = '\n';
-	line[length + 1] = '\0';
-	parser->text += length + (parser->text[length] == '\n');
-	if (line[0] == '[')
-		on_section(parser, line);
-	return parser->fault->code < 0 ? NULL : line;
+	return NULL;
 }
 
 static int unknown_key(struct parser *parser, const char *section, const char *shown,
@@ -288,15 +370,12 @@ static int unknown_key(struct parser *parser, const char *section, const char *s
 			 shown);
 }
 
-/* Validate the value now, while its line number is known. finish() applies it. */
+/* finish() applies the value. */
 static int defer_device_value(struct parser *parser, const struct option *option, const char *value)
 {
-	struct config scratch = { 0 };
-	struct device_value *grown;
+	struct device_value *grown = reallocarray(parser->values, parser->value_count + 1,
+						  sizeof(*grown));
 
-	if (option_set(option, &scratch, value, parser->fault) < 0)
-		return parser->fault->code;
-	grown = reallocarray(parser->values, parser->value_count + 1, sizeof(*grown));
 	if (!grown)
 		return fault_set(parser->fault, -ENOMEM, "out of memory");
 	parser->values = grown;
@@ -325,114 +404,102 @@ static int set_revision(struct parser *parser, const char *pattern)
 	return 0;
 }
 
-static int set_value(struct parser *parser, const char *section, const char *table_section,
-		     const struct config_line *line)
+/* An invalid value changes nothing. */
+static int set_value(struct parser *parser, const char *key, const char *value)
 {
-	const bool in_device = table_section && strcmp(section, table_section) != 0;
-	const struct option *option;
+	const struct option *option = option_find(table_section(parser), key);
 
-	if (!table_section)
-		return config_objects_set(parser->config->config_objects, line->key, line->value,
+	if (parser->kind == SECTION_OBJECT)
+		return config_objects_set(parser->config->config_objects, key, value,
 					  parser->fault);
-	if (!*section)
+	if (!*parser->section)
 		return fault_set(parser->fault, -EINVAL, "%s: option before the first section",
-				 line->key);
-	if (in_device && strcmp(line->key, "revision") == 0)
-		return set_revision(parser, line->value);
-	option = option_find(table_section, line->key);
+				 key);
+	if (parser->kind == SECTION_DEVICE && strcmp(key, "revision") == 0)
+		return set_revision(parser, value);
 	if (!option)
-		return unknown_key(parser, table_section, section, line->key);
-	if (in_device)
-		return defer_device_value(parser, option, line->value);
+		return unknown_key(parser, table_section(parser), parser->section, key);
+	if (option_check(option, value, parser->fault) < 0)
+		return parser->fault->code;
+	if (parser->kind == SECTION_DEVICE)
+		return defer_device_value(parser, option, value);
 	/* The default must not replace a timeout that a udev rule or a program has given a disk. */
 	if (option->offset == offsetof(struct config, session.timers.command_timeout_ms))
 		parser->config->session.timers.sets_disk_timeout = true;
-	return option_set(option, parser->config, line->value, parser->fault);
+	return option_set(option, parser->config, value, parser->fault);
 }
 
 /* As on the command line, `no-path = TIME` sets both no-path and no-path-timeout. */
-static int set_line(struct parser *parser, const char *section, const char *table_section,
-		    const struct config_line *line)
+static int set_line(struct parser *parser, const char *key, const char *value)
 {
-	const struct config_line action = { .key = "no-path", .value = "timeout" };
-	const struct config_line timeout = { .key = "no-path-timeout", .value = line->value };
-	const bool is_time = line->value[0] >= '0' && line->value[0] <= '9';
+	const bool is_time = value[0] >= '0' && value[0] <= '9';
 
-	if (strcmp(line->key, action.key) != 0 || !is_time)
-		return set_value(parser, section, table_section, line);
-	if (set_value(parser, section, table_section, &action) < 0)
+	if (strcmp(key, "no-path") != 0 || !is_time)
+		return set_value(parser, key, value);
+	if (set_value(parser, "no-path-timeout", value) < 0)
 		return parser->fault->code;
-	return set_value(parser, section, table_section, &timeout);
+	return set_value(parser, key, "timeout");
 }
 
-static int add_notice(struct parser *parser, const struct config_notice *notice)
-{
-	struct config *config = parser->config;
-	struct config_notice *grown = reallocarray(config->notices, config->notice_count + 1,
-						   sizeof(*grown));
-
-	if (!grown)
-		return fault_set(parser->fault, -ENOMEM, "out of memory");
-	config->notices = grown;
-	grown += config->notice_count++;
-	grown->is_error = notice->is_error;
-	snprintf(grown->text, sizeof(grown->text), "%.250s, %.50s:%u", notice->text, parser->name,
-		 parser->line);
-	return 0;
-}
-
-/* inih's value handler. Returns 0 on error, after which next_line() stops. */
+/* inih's value handler. After an error, next_line() stops. */
 static int on_value(void *user, const char *section, const char *key, const char *value)
 {
 	struct parser *parser = user;
-	const bool device = strncmp(section, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0;
-	const char *table_section = parser->in_object ? NULL : device ? "map" : section;
-	struct config_line line = { .key = key, .value = value };
-	struct config_notice notice;
-	int result = 0;
 
-	if (parser->fault->code < 0)
-		return 0;
-	if (config_upgrade_line(table_section, &line, &notice))
-		result = set_line(parser, section, table_section, &line);
-	if (result == 0 && *notice.text)
-		result = add_notice(parser, &notice);
-	if (result < 0)
-		fail_here(parser);
-	return result == 0;
+	if (parser->kind == SECTION_UNUSED)
+		return true;
+	if (parser->kind != SECTION_INVALID) {
+		if (set_line(parser, key, value) < 0)
+			reject_line(parser,
+				    option_line_is_protective(table_section(parser), key, value));
+	} else if (option_line_is_protective(table_section(parser), key, value)) {
+		fault_set(parser->fault, -EINVAL, "%s: the header of its section is invalid", key);
+		reject_line(parser, true);
+	}
+	return true;
 }
 
 static int read_text(struct parser *parser, const char *name, const char *text, size_t length)
 {
-	int bad_line;
-
 	if (memchr(text, '\0', length))
 		return fault_set(parser->fault, -EINVAL, "%.50s: not a text file", name);
 	parser->name = name;
 	parser->text = text;
 	parser->line = 0;
-	parser->in_object = false;
-	bad_line = ini_parse_stream(next_line, parser, on_value, parser);
-	if (parser->fault->code < 0)
-		return parser->fault->code;
-	if (bad_line == 0)
-		return 0;
-	parser->line = (unsigned int)bad_line;
-	fault_set(parser->fault, -EINVAL, "line is neither [section] nor option = value");
-	return fail_here(parser);
+	parser->section[0] = '\0';
+	parser->kind = SECTION_OPTIONS;
+	if (ini_parse_stream(next_line, parser, on_value, parser) != 0)
+		return fault_set(parser->fault, -EINVAL, "%.50s: cannot parse the file", name);
+	return parser->fault->code;
 }
 
 /* ---- after the last file ---- */
 
-static int check_relations(const struct config *config, struct fault *fault)
+/* first-burst is skipped, and max-burst takes its place. */
+static int check_bursts(struct parser *parser)
 {
-	const struct config_session *session = &config->session;
+	struct iscsi_offer *offer = &parser->config->session.offer;
 
-	if (session->offer.first_burst_length > session->offer.max_burst_length)
-		return fault_set(
-			fault, -EINVAL, "first-burst=%s: must be at most max-burst, which is %s",
-			quantity_format(session->offer.first_burst_length, QUANTITY_BYTES).text,
-			quantity_format(session->offer.max_burst_length, QUANTITY_BYTES).text);
+	if (offer->first_burst_length <= offer->max_burst_length)
+		return 0;
+	fault_set(parser->fault, -EINVAL, "first-burst=%s: must be at most max-burst, which is %s",
+		  quantity_format(offer->first_burst_length, QUANTITY_BYTES).text,
+		  quantity_format(offer->max_burst_length, QUANTITY_BYTES).text);
+	offer->first_burst_length = offer->max_burst_length;
+	return record_skipped(parser);
+}
+
+static int check_objects(struct parser *parser)
+{
+	struct config_objects *objects = parser->config->config_objects;
+
+	for (size_t i = 0; objects && i < objects->count; i++) {
+		if (config_object_check_chap(&objects->all[i], parser->fault) < 0)
+			return parser->fault->code;
+		if (config_objects_drop_shared_name(objects, i, parser->fault) < 0 &&
+		    record_skipped(parser) < 0)
+			return parser->fault->code;
+	}
 	return 0;
 }
 
@@ -453,10 +520,7 @@ static int finish(struct parser *parser)
 		config->devices[value->device].map = scratch.map;
 		config->devices[value->device].specified |= option_map_bit(value->option);
 	}
-	if (config->config_objects &&
-	    config_objects_check(config->config_objects, parser->fault) < 0)
-		return parser->fault->code;
-	return check_relations(config, parser->fault);
+	return check_objects(parser) < 0 ? parser->fault->code : check_bursts(parser);
 }
 
 static int parser_init(struct parser *parser, struct fault *fault)
@@ -486,7 +550,7 @@ static enum precedence precedence_of(const struct config_file *file)
 }
 
 int config_load_files(const struct config_file *files, size_t count, struct config **out,
-		      size_t *bad_index, struct fault *fault)
+		      struct fault *fault)
 {
 	cleanup(parser_cleanup) struct parser parser = { 0 };
 	struct fault ignored;
@@ -494,8 +558,8 @@ int config_load_files(const struct config_file *files, size_t count, struct conf
 	if (parser_init(&parser, fault ? fault : &ignored) < 0)
 		return parser.fault->code;
 	for (enum precedence pass = 0; pass <= PRECEDENCE_ADMINISTRATOR; pass++)
-		for (*bad_index = 0; *bad_index < count; ++*bad_index) {
-			const struct config_file *file = &files[*bad_index];
+		for (size_t i = 0; i < count; i++) {
+			const struct config_file *file = &files[i];
 
 			parser.in_module = file->is_module;
 			if (file->text && precedence_of(file) == pass &&
@@ -510,17 +574,20 @@ int config_load_files(const struct config_file *files, size_t count, struct conf
 
 int config_check(const struct config *config, struct fault *fault)
 {
-	for (size_t i = 0; i < config->notice_count; i++)
-		if (config->notices[i].is_error)
-			return fault_set(fault, -EINVAL, "%s", config->notices[i].text);
-	return 0;
+	if (config->skipped_count == 0)
+		return 0;
+	return fault_set(fault, -EINVAL, "%s", config->skipped[0].text);
 }
 
 int config_load_text(const char *name, const char *text, struct config **out, struct fault *fault)
 {
 	struct config_file file = { .text = (char *)text, .length = strlen(text) };
-	size_t bad_index;
+	cleanup(config_freep) struct config *config = NULL;
+	int code;
 
 	snprintf(file.name, sizeof(file.name), "%s", name);
-	return config_load_files(&file, 1, out, &bad_index, fault);
+	code = config_load_files(&file, 1, &config, fault) ?: config_check(config, fault);
+	if (code == 0)
+		*out = take(config);
+	return code;
 }

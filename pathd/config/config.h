@@ -298,15 +298,9 @@ struct config_nbd {
 /** The contents of one configuration file. */
 struct config_file {
 	char name[CONFIG_FILE_NAME_SIZE]; /* name used in error messages */
-	char *text;                       /* NULL: missing or unreadable */
+	char *text;                       /* NULL: missing */
 	size_t length;
 	bool is_module; /* a device module, which has only [device] sections */
-};
-
-/** An outdated line, which does not prevent loading; see config-upgrade.h. */
-struct config_notice {
-	bool is_error;             /* config_check() fails; otherwise it is a warning */
-	char text[FAULT_TEXT_MAX]; /* ends with the file name and the line number */
 };
 
 /** The complete configuration; immutable once loaded. */
@@ -323,11 +317,8 @@ struct config {
 	size_t device_count;
 	/* Declared objects, see config-objects.h; NULL: none. */
 	struct config_objects *config_objects;
-	struct config_notice *notices; /* in file order */
-	size_t notice_count;
-	/* The source files, pathd.conf first. Freed by config_backup_files(). */
-	struct config_file *files;
-	size_t file_count;
+	struct fault *skipped; /* the errors of the invalid lines, in the order of parsing */
+	size_t skipped_count;
 };
 
 /** config_new - allocate a configuration with the built-in defaults. NULL: out of memory. */
@@ -340,50 +331,26 @@ void config_freep(struct config **config);
  * @path: may be NULL or missing only if @must_exist is false
  * @dropin_dir: may be missing; with NULL, device modules are not read either
  *
- * Later values override earlier ones. Returns 0 and sets *out. On failure @fault holds -EINVAL with
- * the first error (`weight=0: must be 1 to 1000, pathd.conf:12`), or the errno of the failed read.
- * Blocks, so call it at startup, or from a pool job on reload.
+ * Later values override earlier ones. An invalid line is skipped, and listed in ->skipped.
+ * Returns 0 and sets *out. Loading fails with -EINVAL if an invalid line is protective
+ * (`required=true: must be yes or no, pathd.conf:12`), and with the errno of a failed read, because an
+ * unreadable file may contain such a line. Blocks, so call it at startup, or from a pool job on reload.
  */
 int config_load(const char *path, bool must_exist, const char *dropin_dir, struct config **out,
 		struct fault *fault);
 
 /**
- * config_check - return -EINVAL, with the first such notice in @fault, if a notice is an error.
+ * config_check - return -EINVAL, with the first error in @fault, if a line was skipped.
  *
  * pathd starts with such a configuration, but a check or a reload fails.
  */
 int config_check(const struct config *config, struct fault *fault);
 
-/**
- * config_load_fallback - like config_load(), but tolerate invalid files in @dropin_dir.
- * @backup_dir: the directory that config_backup_files() wrote
- * @first_error: receives the first error that was tolerated; code 0: none
- *
- * For startup, which such a file must not prevent. An invalid file is replaced by its backup from
- * the last valid configuration, or is ignored if it has no backup.
- */
-int config_load_fallback(const char *path, bool must_exist, const char *dropin_dir,
-			 const char *backup_dir, struct config **out, struct fault *first_error,
-			 struct fault *fault);
-
-/**
- * config_backup_files - copy the conf.d/ files of a valid configuration to @backup_dir.
- *
- * Writes only files that have changed, and frees @config->files. Blocks. Returns 0, or a negative
- * errno in @fault.
- */
-int config_backup_files(struct config *config, const char *backup_dir, struct fault *fault);
-void config_drop_files(struct config *config);
-
-/**
- * config_load_files - parse files that are already in memory, in array order.
- * @bad_index: on error, the index of the invalid file, or @count if only their combination is
- *   invalid
- */
+/** config_load_files - like config_load(), for files that are already in memory, in array order. */
 int config_load_files(const struct config_file *files, size_t count, struct config **out,
-		      size_t *bad_index, struct fault *fault);
+		      struct fault *fault);
 
-/** config_load_text - parse one file from memory. @name is used in error messages. */
+/** config_load_text - parse one file from memory, and fail at any invalid line. @name is for errors. */
 int config_load_text(const char *name, const char *text, struct config **out, struct fault *fault);
 
 /**
@@ -452,6 +419,7 @@ struct config_option_info {
 	char values[CONFIG_VALUES_SIZE]; /* "100ms to 10min", "yes or no", "none, crc32c, …" */
 	char default_value[CONFIG_TEXT_MAX]; /* as it would be written in the file */
 	const char *help;                    /* full sentences, not wrapped */
+	bool is_protective;                  /* an invalid value prevents the start */
 	bool live;                           /* applied by a reload */
 	const char *plane; /* "engine" or "kernel" if only that data plane uses it, else NULL */
 };

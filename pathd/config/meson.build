@@ -6,7 +6,6 @@ config_lib = static_library(
   files(
     'config-files.c',
     'config-objects.c',
-    'config-upgrade.c',
     'config-use.c',
     'config.c',
     'no-path-policy.c',

@@ -114,6 +114,7 @@ bool config_option_at(size_t index, struct config_option_info *out)
 		.section = option->section,
 		.key = option->key,
 		.help = option->help,
+		.is_protective = option->flags & OPTION_PROTECTIVE,
 		.live = !(option->flags & OPTION_FIXED),
 		.plane = option_plane(option),
 	};

@@ -2,6 +2,9 @@
 /*
  * The option table. `pathd --help-config` and the options in pathd.conf(5) are generated from it.
  * Write a description as full sentences, with `names` and `values` in backquotes.
+ *
+ * An option is PROTECTIVE if its default can be less safe than the value that the administrator meant.
+ * An invalid line for it prevents the start, so never withdraw a value that pathd has written for it.
  */
 #include "option.h"
 
@@ -20,6 +23,7 @@
 #define FIXED OPTION_FIXED
 #define ENGINE OPTION_ENGINE_ONLY
 #define KERNEL OPTION_KERNEL_ONLY
+#define PROTECTIVE OPTION_PROTECTIVE
 
 static const struct option_word planes[] = {
 	{ "auto", CONFIG_PLANE_AUTO },
@@ -239,10 +243,11 @@ const struct option option_table[] = {
 	  "instead of `pathd`.",
 	  KERNEL },
 	{ "daemon", "run-dir", OPTION_PATH, FIELD(daemon.run_dir), 1, 0, 0, NULL, "/run/pathd",
-	  "The directory for the control socket and the NBD sockets.", FIXED },
+	  "The directory for the control socket and the NBD sockets.", FIXED | PROTECTIVE },
 	{ "daemon", "state-dir", OPTION_PATH, FIELD(daemon.state_dir), 1, 0, 0, NULL,
 	  "/var/lib/pathd",
-	  "The directory for the state database and the key that encrypts its secrets.", FIXED },
+	  "The directory for the state database and the key that encrypts its secrets.",
+	  FIXED | PROTECTIVE },
 	{ "daemon", "log-level", WORD(daemon.log_level, log_levels), "info",
 	  "The lowest severity that is logged. For `debug`, see howto/troubleshooting.md.", LIVE },
 	{ "daemon", "control-group", OPTION_GROUP, FIELD(daemon.control_group), 0, 0, 0, NULL,
@@ -250,7 +255,7 @@ const struct option option_table[] = {
 	  "The group whose members may use pathctl, in addition to root and the daemon's user. "
 	  "They can even fence a node, but cannot send SCSI commands. The group `pathd-metrics` "
 	  "has read-only access.",
-	  FIXED },
+	  FIXED | PROTECTIVE },
 	{ "daemon", "allow-unprivileged-status", BOOL(daemon.unprivileged_status), "no",
 	  "Allows all local users to query the status and follow events.", FIXED },
 
@@ -258,7 +263,7 @@ const struct option option_table[] = {
 	  "The iSCSI initiator name. If it is empty, pathd uses the name set with `pathctl node "
 	  "set`, or else the one that it chose at its first start: the name in "
 	  "/etc/iscsi/initiatorname.iscsi, or a generated one.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "initiator", "alias", OPTION_TEXT, FIELD(initiator.alias), 0, 0, 0, NULL, "",
 	  "A descriptive name for this host, which targets can display (InitiatorAlias).", LIVE },
 
@@ -303,7 +308,7 @@ const struct option option_table[] = {
 	  "then resends the writes, and an original write can still overwrite newer data. On an "
 	  "unverified target, the writes wait this long even after a confirmation. A longer "
 	  "time is safer, but stalls writes for longer. 0 disables the write drain.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "session", "drain-login-timeout", OPTION_NUMBER, FIELD(session.drain_login_timeout_ms), 0,
 	  600000, QUANTITY_MS, drain_login_timeouts, "auto",
 	  "How long pathd waits for a write drain if the portal accepts connections but does not "
@@ -312,13 +317,13 @@ const struct option option_table[] = {
 	  "`reinstate-timeout`, and at most 230 s in the kernel data plane. LIO delays the login "
 	  "until the old writes have finished. If its disks can take longer, raise this option; "
 	  "otherwise such a write can overwrite newer data.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "session", "shared-portals", WORD(session.shared_portals, shared_portals), "verify",
 	  "Whether a portal can confirm the write drain for another portal with the same target "
 	  "name and portal group tag. That is safe only if the two share their sessions, which "
 	  "independent gateways do not. `verify` tests this after each login, with three short "
 	  "additional sessions. `yes` trusts the tag.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "session", "login-timeout", NUMBER(session.login_timeout_ms, 100, 600000, QUANTITY_MS),
 	  "15s",
 	  "The time limit for connecting and logging in, and for each response during a discovery.",
@@ -342,7 +347,7 @@ const struct option option_table[] = {
 	  "Selects the LUNs of a target that get a map. `all` selects every LUN that has not been "
 	  "detached. `manual` selects only LUNs that were attached with `pathctl lun attach` or by "
 	  "a scan through sysfs.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "session", "queue-depth", NUMBER(session.queue_depth, 1, 4096, QUANTITY_NONE), "128",
 	  "The maximum number of outstanding commands per session. The kernel data plane rounds it "
 	  "up to a power of two minus 15, such as 241 for the default.",
@@ -356,13 +361,13 @@ const struct option option_table[] = {
 	{ "session", "header-digest", WORD(session.offer.header_digest, digests), "prefer-none",
 	  "The CRC32C checksum of PDU headers (HeaderDigest). `none` disables it, `crc32c` "
 	  "requires it, and the other values let the target choose.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "session", "data-digest", WORD(session.offer.data_digest, data_digests), "prefer-none",
 	  "The CRC32C checksum of PDU data (DataDigest); `auto` means `prefer-none`. In the kernel "
 	  "data plane, the digest prevents a rare corruption after a write drain has timed out; "
 	  "see explanation/data-loss.md. Do not enable it there for virtual machines, because a "
 	  "buffer that changes during a write makes the target close the connection.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "session", "max-recv-segment",
 	  NUMBER(session.offer.max_recv_data_segment_length, 512, 16777215, QUANTITY_BYTES),
 	  "256KiB", "The most data that this host accepts in one PDU (MaxRecvDataSegmentLength).",
@@ -386,12 +391,12 @@ const struct option option_table[] = {
 	  ENGINE },
 
 	{ "chap", "required", BOOL(chap.required), "no",
-	  "Requires CHAP for every new login, including discovery.", LIVE },
+	  "Requires CHAP for every new login, including discovery.", LIVE | PROTECTIVE },
 	{ "chap", "algorithms", OPTION_WORDS, FIELD(chap.algorithms), 0, 0, 0, algorithms,
 	  "md5, sha1, sha256, sha3-256",
 	  "The permitted hash algorithms, in any order. Except during discovery, pathd offers none "
 	  "weaker than the strongest that the target has accepted, if still listed.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "chap", "allow-short-secret", OPTION_EXCEPTION, FIELD(chap.exceptions),
 	  ISCSI_CHAP_ALLOW_SHORT_SECRET, 0, 0, NULL, "no",
 	  "Accepts secrets of 1 to 11 bytes, which are vulnerable to brute-force attacks.", LIVE },
@@ -406,15 +411,15 @@ const struct option option_table[] = {
 	{ "chap", "discovery-user", OPTION_TEXT, FIELD(chap.discovery_user), 0, 0, 0, NULL, "",
 	  "The CHAP user name for discovery on portals that have no credentials. It takes effect "
 	  "only together with `discovery-secret-file`.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "chap", "discovery-secret-file", OPTION_PATH, FIELD(chap.discovery_secret_file), 0, 0, 0,
-	  NULL, "", "The file that contains the secret for `discovery-user`.", LIVE },
+	  NULL, "", "The file that contains the secret for `discovery-user`.", LIVE | PROTECTIVE },
 	{ "chap", "target-secret-file", OPTION_PATH, FIELD(chap.target_secret_file), 0, 0, 0, NULL,
 	  "",
 	  "The file that contains the default secret with which targets authenticate to this host "
 	  "(mutual CHAP). A target secret that is set with pathctl or for a login takes "
 	  "precedence. Discovery and existing one-way logins do not use it.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 
 	{ "map", "policy", OPTION_POLICY, FIELD(map.policy), 0, 0, 0, NULL, "default",
 	  "The load balancing policy; `default` means `least-queue-depth`. With ALUA, a policy "
@@ -428,7 +433,7 @@ const struct option option_table[] = {
 	{ "map", "quirks", OPTION_WORDS, FIELD(map.quirks), 0, 0, 0, quirks, "none",
 	  "Behaviours of the array, in addition to those that pathd knows. A wrong one can lose "
 	  "data; see howto/device-module.md.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "map", "sense", OPTION_SENSE, FIELD(map.plane.sense), 0, 0, 0, NULL, "",
 	  "Rules for sense codes, such as `9/80/01 standby`. The action is `retry`, `fail-path` or "
 	  "`standby`. In the kernel data plane, they apply only to pathd's probes and path checks.",
@@ -471,7 +476,7 @@ const struct option option_table[] = {
 	  "`recovery-timeout`. `auto` means 10 s on 3PAR and FlashArray, 15 s on InfiniBox and "
 	  "PowerStore, and otherwise 5 s. On Fibre Channel and offload paths, "
 	  "`off` leaves the kernel's setting unchanged; see howto/hardware.md.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "map", "dev-loss-tmo", OPTION_NUMBER, FIELD(map.plane.dev_loss_s), 1,
 	  PLANE_DEV_LOSS_MAX_S, QUANTITY_S, auto_is_zero, "auto",
 	  "The minimum time for which the kernel keeps the disks of a failed Fibre Channel port; "
@@ -528,7 +533,7 @@ const struct option option_table[] = {
 	  "CHAP. `any` disables this check. `verified` is deprecated in favour of `authenticated`. "
 	  "It adds a test for clones with a temporary reservation key, except among the targets of "
 	  "`same-array`. See explanation/lun-identity.md.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "map", "allow-duplicate-luns", BOOL(map.allow_duplicate_luns), "no",
 	  "Treats all LUNs of a target that report the same WWID as paths to one logical unit. If "
 	  "one of them is a clone or snapshot, writes are split between the volumes and corrupt "
@@ -538,7 +543,7 @@ const struct option option_table[] = {
 	  "Whether udev creates devices for the partitions of a map when the map is created. Use "
 	  "`no` for the disks of virtual machines, so that the host does not activate their "
 	  "volumes.",
-	  KERNEL },
+	  KERNEL | PROTECTIVE },
 	{ "map", "allow-second-user", BOOL(map.plane.allow_direct_use), "no",
 	  "Creates a map even if one of the LUN's /dev/sdX disks is mounted or otherwise in use "
 	  "directly. Two independent users of a LUN can corrupt its data, so use `yes` only if "
@@ -548,12 +553,13 @@ const struct option option_table[] = {
 	  "The prefix for the names of new maps, as in mpath0. If it is empty, the WWID is the "
 	  "name.",
 	  LIVE },
-	{ "map", "read-only", BOOL(map.read_only), "no", "Makes maps read-only.", LIVE },
+	{ "map", "read-only", BOOL(map.read_only), "no", "Makes maps read-only.",
+	  LIVE | PROTECTIVE },
 	{ "map", "write-cache", WORD(map.commands.write_cache, write_caches), "auto",
 	  "Whether the LUN has a volatile write cache. With `auto`, pathd sends SYNCHRONIZE CACHE "
 	  "unless every path reports a disabled cache. `no` ignores the flushes of clients; if the "
 	  "LUN does have a volatile cache, a power failure then loses data.",
-	  ENGINE },
+	  ENGINE | PROTECTIVE },
 	{ "map", "discard", BOOL(map.commands.discard), "yes",
 	  "Unmaps blocks that a client trims or, with `write-same`, zeroes, if the LUN supports "
 	  "it. `no` ignores trims.",
@@ -575,7 +581,7 @@ const struct option option_table[] = {
 	  "reservations, but only those sent with `pathctl scsi` or the API. "
 	  "Use the same value on all nodes, and change it only while the LUN is not "
 	  "in use.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "map", "reservation-key", OPTION_KEY, FIELD(map.reservation_key), 0, 0, 0, NULL, "",
 	  "A reservation key that another program has already registered. If the LUN lists it and "
 	  "is not a cluster disk, pathd adopts it once, and maintains it as pathd-mpathpersist(8) "
@@ -587,7 +593,7 @@ const struct option option_table[] = {
 	  "means `iscsi` with `coexist-with-multipathd`. `none` creates no maps. An `include` "
 	  "pattern that names a transport or WWID overrides `auto` and `iscsi`. With `iscsi`, "
 	  "adding one can require a restart.",
-	  FIXED },
+	  FIXED | PROTECTIVE },
 	{ "claim", "find-multipaths", WORD(claim.find_multipaths, find_modes), "no",
 	  "Selects the LUNs that get a map; the others remain plain disks. `strict` selects those "
 	  "in /etc/multipath/wwids, which pathd never writes. `yes` adds those with two paths. "
@@ -596,9 +602,10 @@ const struct option option_table[] = {
 	{ "claim", "include", OPTION_PATTERN, FIELD(claim.include), 0, 0, 0, NULL, "",
 	  "Creates maps only for LUNs that match this pattern, such as `fc:NETAPP/*`. Without a "
 	  "pattern, all LUNs match.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "claim", "exclude", OPTION_PATTERN, FIELD(claim.exclude), 0, 0, 0, NULL, "",
-	  "Creates no maps for LUNs that match this pattern, even if they match `include`.", LIVE },
+	  "Creates no maps for LUNs that match this pattern, even if they match `include`.",
+	  LIVE | PROTECTIVE },
 	{ "claim", "except", OPTION_PATTERN, FIELD(claim.except), 0, 0, 0, NULL, "",
 	  "Exempts matching LUNs from the `exclude` patterns that have the same prefix: the same "
 	  "transport, `wwid:`, or none.",
@@ -617,24 +624,25 @@ const struct option option_table[] = {
 	  "Enables persistent reservations on cluster disks; with `auto`, `pathctl pr join` does. "
 	  "Without both IDs, or without support by the LUN, such a map does not block other hosts "
 	  "and uses one path at a time.",
-	  FIXED },
+	  FIXED | PROTECTIVE },
 	{ "reservation", "cluster-id", OPTION_CLUSTER_ID, FIELD(reservation.cluster_id), 0, 0, 0,
 	  NULL, "",
 	  "The first 6 bytes of the reservation key. Use the same value on all nodes, and a "
 	  "different one for each cluster.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "reservation", "node-id", OPTION_NODE_ID, FIELD(reservation.node_id), 0, 0, 0, NULL, "",
-	  "The last 2 bytes of the reservation key. It must be unique within the cluster.", LIVE },
+	  "The last 2 bytes of the reservation key. It must be unique within the cluster.",
+	  LIVE | PROTECTIVE },
 	{ "reservation", "ids-from", WORD(reservation.ids_from, ids_sources), "config",
 	  "The source of the IDs that this section does not set. `config` uses those stored with "
 	  "`pathctl node set`. `corosync` uses the corosync node ID, and derives the cluster ID "
 	  "from the cluster's UUID or name.",
-	  FIXED },
+	  FIXED | PROTECTIVE },
 	{ "reservation", "type", WORD(reservation.type, reservation_types), "auto",
 	  "The reservation type. Unregistered hosts can read only with the `write-exclusive` "
 	  "types. `auto` selects `write-exclusive-all-registrants`, or "
 	  "`write-exclusive-registrants` on tgt and on LUNs without the former.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "reservation", "reserve", BOOL(reservation.reserve), "yes",
 	  "Creates and maintains a reservation. `no` only registers keys, and is deprecated in "
 	  "favour of `reservation = no` with pathd-mpathpersist(8). Changing this or `type` "
@@ -647,19 +655,19 @@ const struct option option_table[] = {
 	{ "reservation", "aptpl", BOOL(reservation.aptpl), "no",
 	  "Requests that LUNs preserve registrations and the reservation across a power loss. "
 	  "pathd always requests this for the `arbiter`.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "reservation", "abort", WORD(reservation.abort, aborts), "reset",
 	  "Determines how a fence stops the node's outstanding commands on a LUN without PREEMPT "
 	  "AND ABORT. `reset` resets the LUN, which also aborts the commands of other nodes. "
 	  "`require` refuses to fence. With `none`, the node's writes may still be executed after "
 	  "the fence. On LIO, pathd always waits for a cache flush instead.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "reservation", "arbiter", OPTION_TEXT, FIELD(reservation.arbiter), 0, 0, 0, NULL, "",
 	  "The WWID of the LUN whose keys define the members of the cluster. Fencing requires it. "
 	  "Use the same value on all nodes. The LUN must not hold the operating system, or have "
 	  "`reservation = no` or `scsi2`. Unless exactly one LUN matches, this node cannot start "
 	  "to use any cluster disk.",
-	  LIVE },
+	  LIVE | PROTECTIVE },
 	{ "reservation", "optional-for-fencing", OPTION_TARGET_LIST,
 	  FIELD(reservation.fence_optional), 0, 0, 0, NULL, "",
 	  "Lets a fence succeed while these targets or WWIDs are unreachable, for example one side "
@@ -674,10 +682,10 @@ const struct option option_table[] = {
 	  LIVE },
 
 	{ "nbd", "socket-mode", OPTION_OCTAL, FIELD(nbd.socket_mode), 0600, 0777, 0, NULL, "0660",
-	  "The file permissions of the NBD sockets.", FIXED | ENGINE },
+	  "The file permissions of the NBD sockets.", FIXED | ENGINE | PROTECTIVE },
 	{ "nbd", "socket-group", OPTION_GROUP, FIELD(nbd.socket_group), 0, 0, 0, NULL, "",
 	  "The group that owns the NBD sockets. If it is empty, the daemon's group is used.",
-	  FIXED | ENGINE },
+	  FIXED | ENGINE | PROTECTIVE },
 	{ "nbd", "memory", NUMBER(nbd.memory_mib, 128, 1048576, QUANTITY_MIB), "256MiB",
 	  "The total buffer memory for all NBD clients. It also limits their connections to 16 per "
 	  "MiB.",
@@ -685,3 +693,14 @@ const struct option option_table[] = {
 };
 
 const size_t option_count = ARRAY_SIZE(option_table);
+
+/*
+ * Without one of these, a login would lack its authentication or encryption, or use other portals; a
+ * LUN would get a map although it is excluded; or a [device] section would apply to other firmware.
+ */
+const char *const option_protective_keys[] = {
+	"user", "secret-file", "target-user", "key-file", "portal", "use", "revision", NULL,
+};
+
+/* The header alone requires encryption. */
+const char *const option_protective_sections[] = { "ipsec", NULL };

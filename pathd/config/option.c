@@ -3,6 +3,7 @@
 #include "option.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -319,4 +320,54 @@ int option_set(const struct option *option, void *base, const char *value, struc
 				 "%s=%.60s: invalid value; see the list in pathd.conf(5)",
 				 option->key, value);
 	return fault_set(fault, -EINVAL, "%s=%.60s: must be %s", option->key, value, values);
+}
+
+int option_check(const struct option *option, const char *value, struct fault *fault)
+{
+	struct config scratch = { 0 };
+
+	return option_set(option, &scratch, value, fault);
+}
+
+/* ---- protective lines ---- */
+
+/* Ignores case, and allows one typing error for every three characters of @name. */
+static bool resembles(const char *text, size_t length, const char *name)
+{
+	char word[NEAR_NAME_MAX] = "";
+
+	for (size_t i = 0; i < length && i < sizeof(word) - 1; i++)
+		word[i] = (char)tolower((unsigned char)text[i]);
+	return near_edit_distance(word, name) <=
+	       MIN_OF(strlen(name) / 3, (size_t)NEAR_DISTANCE_MAX);
+}
+
+static bool resembles_any(const char *text, size_t length, const char *const *names)
+{
+	while (*names && !resembles(text, length, *names))
+		names++;
+	return *names;
+}
+
+bool option_line_is_protective(const char *section, const char *key, const char *value)
+{
+	const struct option *option = option_find(section, key);
+
+	if (option)
+		return option->flags & OPTION_PROTECTIVE;
+	for (option = option_table; option < option_table + option_count; option++) {
+		if (!(option->flags & OPTION_PROTECTIVE) ||
+		    !resembles(key, strlen(key), option->key))
+			continue;
+		/* Sections share keys such as `name`, so in another section the value must fit too. */
+		if (strcmp(option->section, section) == 0 || option_check(option, value, NULL) == 0)
+			return true;
+	}
+	return resembles_any(key, strlen(key), option_protective_keys);
+}
+
+bool option_section_is_protective(const char *header)
+{
+	header += strspn(header, " \t");
+	return resembles_any(header, strcspn(header, " \t]"), option_protective_sections);
 }

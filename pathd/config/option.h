@@ -32,11 +32,13 @@ struct option_word {
 	unsigned int value;
 };
 
-/** Flags that restrict when and where an option applies. */
+/** Properties of an option. */
 enum config_option_flag {
 	OPTION_FIXED = 1 << 0,       /* takes effect only at startup */
 	OPTION_ENGINE_ONLY = 1 << 1, /* ignored by the kernel data plane */
 	OPTION_KERNEL_ONLY = 1 << 2, /* ignored by the engine data plane */
+	/* Running without a line that sets it could endanger data or security. */
+	OPTION_PROTECTIVE = 1 << 3,
 };
 
 /** One option. Its default is given as text, in configuration file syntax. */
@@ -59,6 +61,10 @@ struct option {
 extern const struct option option_table[];
 extern const size_t option_count;
 
+/* The protective names that have no row in the table. NULL terminates each list. */
+extern const char *const option_protective_keys[];
+extern const char *const option_protective_sections[];
+
 /**
  * option_set - parse @value and store it in the option's field.
  * @base: address to which ->offset is added: a struct config, or an address chosen so that the
@@ -67,6 +73,20 @@ extern const size_t option_count;
  * Returns 0, or -EINVAL with "key=value: must be …" in @fault.
  */
 int option_set(const struct option *option, void *base, const char *value, struct fault *fault);
+
+/** option_check - like option_set(), but store nothing. option_set() may store part of an invalid value. */
+int option_check(const struct option *option, const char *value, struct fault *fault);
+
+/**
+ * option_line_is_protective - return whether skipping an invalid line could endanger data or security.
+ * @section: as in the table; "" if the line is in no valid section
+ *
+ * A key that @section does not have is protective if it may be a misspelled or misplaced protective one.
+ */
+bool option_line_is_protective(const char *section, const char *key, const char *value);
+
+/** option_section_is_protective - the same for an invalid @header, without its opening bracket. */
+bool option_section_is_protective(const char *header);
 
 static inline struct quantity_range option_range(const struct option *option)
 {

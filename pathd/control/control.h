@@ -39,8 +39,6 @@ void control_set_group(struct control *control, uint32_t gid);
 struct control_reloaded {
 	const char *needs_restart; /* a changed option that requires a restart, or NULL */
 	char changed[1000];        /* applied options: "session.path-timeout map.policy" */
-	const struct config_notice *warnings;
-	size_t warning_count;
 };
 
 /**

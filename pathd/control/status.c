@@ -155,10 +155,6 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 	call_add_text(call, "needs_restart", outcome->needs_restart);
 	reply = call_await_parts(call, "configuration", "configuration", "changes");
 	report_changed_options(&reply, outcome->changed);
-	for (size_t i = 0; i < outcome->warning_count; i++)
-		reply.part(reply.owner,
-			   &(struct manager_part){ .object = "warning",
-						   .detail = outcome->warnings[i].text });
 	manager_apply_config(call_manager(call), &reply);
 }
 

@@ -137,6 +137,8 @@ static size_t print_options(const char *section)
 		print_roff(line);
 		if (!info.live)
 			printf("At start only.\n");
+		if (info.is_protective)
+			printf("Protective.\n");
 		if (info.plane)
 			printf("Only in the %s data plane.\n", info.plane);
 	}

@@ -398,8 +398,8 @@ static const struct event_row rows[] = {
 	  "doctor` identifies the service and suggests a fix." },
 	{ EVENT_CONFIGURATION_INVALID, NULL, NULL, "configuration-invalid",
 	  "884030d4b326461cbfc99076beb40be7", "A configuration file of pathd is invalid",
-	  "None of the changes are applied: after a reload, the previous configuration stays in "
-	  "effect; at startup, pathd uses the last valid version of each file in conf.d. Correct "
+	  "After a reload, the previous configuration stays in effect. At startup, pathd skips the "
+	  "invalid lines and applies the others. Correct "
 	  "the file, then run `pathctl reload`. See pathd.conf(5)." },
 	{ EVENT_INCIDENT_BEGUN, NULL, NULL, "incident-begun", "b6f1c0d84a7e4d2f9c35e8a1704b6d92",
 	  "Incident @PATHD_OBJECT@ has begun",

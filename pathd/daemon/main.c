@@ -48,14 +48,14 @@
 #define MMAP_THRESHOLD_BYTES (32 * 1024)
 #define TRIM_THRESHOLD_BYTES (1024 * 1024) /* keeps the memory of one batch of path checks */
 #define POOL_END_WAIT_MS 2000
-#define EXIT_OUTDATED_CONFIG 3 /* --check-config has failed, but the daemon would start */
-#define EXIT_REFUSED 4         /* RestartPreventExitStatus= of the systemd units */
+#define EXIT_SKIPPED_LINES 3 /* --check-config has failed, but the daemon would start */
+#define EXIT_REFUSED 4       /* RestartPreventExitStatus= of the systemd units */
 
 /** The objects that exist for the daemon's whole lifetime, in creation order. */
 struct daemon {
 	struct options options;
 	struct config *config;
-	struct fault config_error; /* configuration error tolerated at startup; code 0: none */
+	struct fault secret_error; /* of a secret file at startup; code 0: none */
 	char plane_reason[200];
 	char boot_maps_file[OPTIONS_PATH_SIZE];
 	char history_file[CONFIG_PATH_MAX + 16];
@@ -157,28 +157,11 @@ struct reload {
 	struct pool_job job;
 	struct daemon *daemon;
 	struct options options;
-	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
 	struct config *config;
 	struct fault fault;
 	control_reloaded_fn done;
 	void *waiter;
 };
-
-/* Save the files as a fallback for a later startup that finds an error in one of them. */
-static void backup_files(struct config *config, const char *backup_dir)
-{
-	struct fault fault = { 0 };
-
-	if (config_backup_files(config, backup_dir, &fault) < 0)
-		log_line(LOG_LEVEL_WARNING, "cannot back up the configuration files: %s",
-			 fault.text);
-}
-
-static void log_notices(const struct config *config)
-{
-	for (size_t i = 0; i < config->notice_count; i++)
-		log_line(LOG_LEVEL_WARNING, "%s", config->notices[i].text);
-}
 
 static void run_reload(struct pool_job *job)
 {
@@ -189,8 +172,6 @@ static void run_reload(struct pool_job *job)
 		config_objects_read_secrets(reload->config->config_objects,
 					    reload->daemon->secret_key,
 					    reload->config->chap.exceptions, &reload->fault);
-	if (reload->fault.code == 0)
-		backup_files(reload->config, reload->backup_dir);
 }
 
 static void add_change(void *owner, const char *option)
@@ -212,9 +193,6 @@ static void apply_config(struct daemon *daemon, struct config *config,
 
 	daemon->config = config;
 	log_start((enum log_level)config->daemon.log_level);
-	log_notices(config);
-	outcome->warnings = config->notices;
-	outcome->warning_count = config->notice_count;
 	manager_reconfigure(daemon->manager, config);
 	control_reconfigure(daemon->control, config);
 }
@@ -244,7 +222,6 @@ static void start_reload(void *owner, control_reloaded_fn done, void *waiter)
 
 	reload->daemon = daemon;
 	reload->options = daemon->options;
-	options_backup_dir(daemon->config, reload->backup_dir);
 	reload->done = done;
 	reload->waiter = waiter;
 	reload->job = (struct pool_job){
@@ -321,13 +298,10 @@ static int watch_signals(struct daemon *daemon, struct fault *fault)
 static void read_declared_secrets(struct daemon *daemon)
 {
 	struct config *config = daemon->config;
-	struct fault fault = { 0 };
 
-	if (config->config_objects &&
-	    config_objects_read_secrets(config->config_objects, daemon->secret_key,
-					config->chap.exceptions, &fault) < 0 &&
-	    daemon->config_error.code == 0)
-		daemon->config_error = fault;
+	if (config->config_objects)
+		config_objects_read_secrets(config->config_objects, daemon->secret_key,
+					    config->chap.exceptions, &daemon->secret_error);
 }
 
 static int lock_run_dir(struct daemon *daemon, enum run_lock_role role, struct fault *fault)
@@ -403,17 +377,19 @@ static void find_system_maps(struct daemon *daemon)
 
 static void report_config(struct daemon *daemon)
 {
-	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
-	struct fault outdated;
+	const struct config *config = daemon->config;
 
-	if (daemon->config_error.code < 0) {
-		manager_on_config(daemon->manager, &daemon->config_error,
-				  "pathd uses the last valid configuration");
+	if (daemon->secret_error.code < 0)
+		manager_on_config(daemon->manager, &daemon->secret_error,
+				  "pathd uses the stored settings");
+	if (config->skipped_count == 0)
 		return;
-	}
-	if (config_check(daemon->config, &outdated) < 0)
-		manager_on_config(daemon->manager, &outdated, "the other lines are in effect");
-	backup_files(daemon->config, options_backup_dir(daemon->config, backup_dir));
+	manager_on_config(daemon->manager, &config->skipped[0],
+			  config->skipped_count == 1
+				  ? "pathd has skipped it"
+				  : "pathd has skipped it and other invalid lines");
+	for (size_t i = 1; i < config->skipped_count; i++)
+		log_line(LOG_LEVEL_WARNING, "skipped: %s", config->skipped[i].text);
 }
 
 /* The state directory of the early-boot instance does not outlast it. */
@@ -514,13 +490,11 @@ static int run(const struct options *options)
 	struct fault fault = { 0 };
 	int result;
 
-	if (options_load_config(options, &daemon.config, &fault) < 0 &&
-	    options_load_fallback(options, &daemon.config, &daemon.config_error, &fault) < 0) {
+	if (options_load_config(options, &daemon.config, &fault) < 0) {
 		fprintf(stderr, "pathd: %s\n", fault.text);
 		return EXIT_REFUSED;
 	}
 	log_start((enum log_level)daemon.config->daemon.log_level);
-	log_notices(daemon.config);
 	if (daemon_start(&daemon, &fault) < 0) {
 		log_line(LOG_LEVEL_ERROR, "%s", fault.text);
 		/* Only for a corrupt database or row. The backup does not include secret.key. */
@@ -561,10 +535,9 @@ static int check_config(const struct options *options)
 		fprintf(stderr, "pathd: %s\n", fault.text);
 		return EXIT_FAILURE;
 	}
-	for (size_t i = 0; i < config->notice_count; i++)
-		fprintf(stderr, "pathd: %s%s\n",
-			config->notices[i].is_error ? "" : "warning: ", config->notices[i].text);
-	return config_check(config, NULL) < 0 ? EXIT_OUTDATED_CONFIG : EXIT_SUCCESS;
+	for (size_t i = 0; i < config->skipped_count; i++)
+		fprintf(stderr, "pathd: %s\n", config->skipped[i].text);
+	return config->skipped_count > 0 ? EXIT_SKIPPED_LINES : EXIT_SUCCESS;
 }
 
 static int check_secret(const struct options *options)

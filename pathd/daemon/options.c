@@ -13,7 +13,6 @@
 
 #include "early.h"
 #include "config/config.h"
-#include "util/own-directory.h"
 
 enum {
 	OPTION_CONFIG = 256,
@@ -169,12 +168,6 @@ static int apply_options(const struct options *options, struct config *config, s
 	return options->early ? early_configure(config, fault) : 0;
 }
 
-/* Locations of the configuration files. */
-struct locations {
-	const char *file;
-	char dropins[OPTIONS_PATH_SIZE];
-};
-
 /* Return the path of @name in the directory of the configuration file @file. */
 static const char *sibling_path(const char *file, const char *name, char path[OPTIONS_PATH_SIZE])
 {
@@ -191,57 +184,16 @@ const char *options_boot_maps_file(const struct options *options, char path[OPTI
 			    path);
 }
 
-static int find_locations(const struct options *options, struct locations *out, struct fault *fault)
-{
-	out->file = options->config ? options->config : CONFIG_DEFAULT_FILE;
-	if (strlen(out->file) >= PATH_MAX)
-		return fault_set(fault, -ENAMETOOLONG, "--config: the path is too long");
-	sibling_path(out->file, "conf.d", out->dropins);
-	return 0;
-}
-
-static int load(const struct options *options, const char *file, const char *dropins,
-		struct config **out, struct fault *fault)
-{
-	cleanup(config_freep) struct config *config = NULL;
-
-	if (config_load(file, options->config != NULL, dropins, &config, fault) < 0 ||
-	    apply_options(options, config, fault) < 0)
-		return fault->code;
-	*out = take(config);
-	return 0;
-}
-
 int options_load_config(const struct options *options, struct config **out, struct fault *fault)
 {
-	struct locations locations;
-
-	if (find_locations(options, &locations, fault) < 0)
-		return fault->code;
-	return load(options, locations.file, locations.dropins, out, fault);
-}
-
-const char *options_backup_dir(const struct config *config, char path[OPTIONS_BACKUP_DIR_SIZE])
-{
-	snprintf(path, OPTIONS_BACKUP_DIR_SIZE, "%s/conf.d", config->daemon.state_dir);
-	return path;
-}
-
-int options_load_fallback(const struct options *options, struct config **out,
-			  struct fault *first_error, struct fault *fault)
-{
+	const char *file = options->config ? options->config : CONFIG_DEFAULT_FILE;
 	cleanup(config_freep) struct config *config = NULL;
-	cleanup(config_freep) struct config *base = NULL; /* pathd.conf alone, for state-dir */
-	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
-	struct locations locations;
+	char dropins[OPTIONS_PATH_SIZE];
 
-	if (find_locations(options, &locations, fault) < 0 ||
-	    load(options, locations.file, NULL, &base, fault) < 0 ||
-	    own_directory_check(base->daemon.run_dir, fault) < 0 ||
-	    own_directory_check(base->daemon.state_dir, fault) < 0 ||
-	    config_load_fallback(locations.file, options->config != NULL, locations.dropins,
-				 options_backup_dir(base, backup_dir), &config, first_error,
-				 fault) < 0 ||
+	if (strlen(file) >= PATH_MAX)
+		return fault_set(fault, -ENAMETOOLONG, "--config: the path is too long");
+	sibling_path(file, "conf.d", dropins);
+	if (config_load(file, options->config != NULL, dropins, &config, fault) < 0 ||
 	    apply_options(options, config, fault) < 0)
 		return fault->code;
 	*out = take(config);

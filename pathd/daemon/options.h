@@ -41,15 +41,6 @@ void options_print_help(void);
  */
 int options_load_config(const struct options *options, struct config **out, struct fault *fault);
 
-/** options_load_fallback - retry with config_load_fallback() if loading has failed at startup. */
-int options_load_fallback(const struct options *options, struct config **out,
-			  struct fault *first_error, struct fault *fault);
-
-#define OPTIONS_BACKUP_DIR_SIZE (CONFIG_PATH_MAX + 8)
-
-/** options_backup_dir - return the directory with the last valid versions of the conf.d files. */
-const char *options_backup_dir(const struct config *config, char path[OPTIONS_BACKUP_DIR_SIZE]);
-
 #define OPTIONS_PATH_SIZE (PATH_MAX + 16)
 
 /**

@@ -148,5 +148,5 @@ equals "initiator name precedence: pathd.initiator=, iBFT, host" "$(plan initiat
 put etc/pathd/boot pathd.login=192.0.2.1
 refused "prepare rejects an invalid boot parameter" "pathd.login: must be" 1 "$boot" prepare "$work/image"
 rm "$work/root/etc/pathd/boot" "$work/image/etc/pathd/boot"
-put etc/pathd/conf.d/wrong.conf "[sesion]"
-refused "prepare rejects an invalid configuration file" "wrong.conf:1" 1 "$boot" prepare "$work/image"
+put etc/pathd/conf.d/wrong.conf "[chap]" "required = true"
+refused "prepare rejects a configuration with which pathd would not start" "wrong.conf:2" 1 "$boot" prepare "$work/image"

@@ -64,14 +64,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct config *config = NULL;
 	struct fault fault = { 0 };
 	char *text = malloc(size + 1);
+	const struct config_file file = { .name = "fuzz.conf", .text = text, .length = size };
 
 	memcpy(text, data, size);
 	text[size] = '\0';
-	if (config_load_text("fuzz.conf", text, &config, &fault) < 0) {
+	if (config_load_files(&file, 1, &config, &fault) < 0) {
 		assert(!config);
 		check_error_message(&fault);
 	} else {
 		assert(fault.code == 0);
+		for (size_t i = 0; i < config->skipped_count; i++)
+			check_error_message(&config->skipped[i]);
 		check_values(config);
 		config_free(config);
 	}

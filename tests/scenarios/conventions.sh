@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests the rules that hold for the whole interface: units, one JSON document, and outdated configuration files.
+# Tests the rules that hold for the whole interface: units, one JSON document, and invalid configuration lines.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs jq qemu-io
@@ -78,15 +78,10 @@ equals "with a daemon, every command prints one JSON document" "$(commands_witho
 end_pathd
 rm -rf "$work/state"
 
-# ---- a configuration file from before the upgrade ----
+# ---- invalid lines in the configuration ----
 
-start_pathd - <<<$'[map]\nno-path-timeout = 45000'
-refused "a number without a unit passes the check with a warning" "warning: no-path-timeout=45000.*45000ms" 0 check_config
-check "the daemon logs the warning" grep -q "no-path-timeout=45000: the unit is missing" "$work/pathd.log"
-refused "a reload prints the warning" "warning: no-path-timeout=45000" 0 ctl reload
-check "login creates a map with that file" attach 3260 || exit 1
-equals "the number keeps its meaning" "$(map_field "$map" no_path_timeout_ms)" 45000
-equals "the warning is not a problem in the status" "$(problem_count configuration-invalid)" 0
+start_pathd
+check "login creates a map" attach 3260 || exit 1
 end_pathd
 
 for line in 'no-path-timeout = 30' 'rr-min-io = 8'; do
@@ -103,3 +98,9 @@ for line in 'no-path-timeout = 30' 'rr-min-io = 8'; do
 	equals "$key: the problem is gone" "$(problem_count configuration-invalid)" 0
 	end_pathd
 done
+
+mkdir "$work/conf.d"
+printf '[chap]\nrequired = true\n' >"$work/conf.d/chap.conf"
+refused "an invalid protective line fails the check" "required.*conf.d/chap.conf:2" 1 check_config
+refused "it also prevents the start" "required.*conf.d/chap.conf:2" 4 timeout 10 \
+	"$scenario_build/pathd/pathd" --config "$work/pathd.conf" --state-dir "$work/state" --run-dir "$work/run" --plane engine

@@ -163,14 +163,14 @@ check "a command can delete that login" ctl logout "$iqn" --persistent
 write_shared_config
 check "reload with two declared portals succeeds" ctl reload
 cp "$storage" "$work/right"
-echo "data-digest = md5" >>"$storage"
+echo "queue-depth = 0" >>"$storage"
 printf '[sesion]\n' >"$work/conf.d/zone.conf"
 end_pathd
 start_pathd
 check "pathd starts despite an invalid file" wait_until 20 eval '[ "$(ctl portal list --json | jq ".portals | length")" = 2 ]'
-check "status reports the invalid value" has_problem configuration-invalid data-digest=md5
+check "status reports the invalid value" has_problem configuration-invalid "queue-depth=0.*other invalid lines"
 check "a configuration-invalid event is raised" eval 'ctl events --past --json | grep -q "\"configuration-invalid\""'
-refused "reload fails until the file is fixed" "data-digest=md5" 1 ctl reload
+refused "reload fails until the file is fixed" "queue-depth=0" 1 ctl reload
 rm "$work/conf.d/zone.conf"
 cp "$work/right" "$storage"
 check_json "reload changes nothing after the file is fixed" 0 '.changes == []' ctl reload

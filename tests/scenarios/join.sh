@@ -17,7 +17,6 @@ paths_to() { ctl path list --json | jq "[.paths[] | select(.target == \"$1\" and
 
 attach_target=$null:0 attach "$port_of_both" --persistent
 check "the first target creates the map" wait_until 5 has_usable "$map" 1
-equals "the deprecated value causes one warning" "$(grep -c 'join=verified: .*deprecated.*join = authenticated' "$work/pathd.log")" 1
 check "log in to the second target" ctl login "$null:1" --persistent
 check "a second target with the same LUN adds a path" wait_until 5 has_usable "$map" 2
 attach_target=$iqn attach "${null_ports[0]}" --persistent

@@ -10,7 +10,7 @@ truncate -s 64M "$work/disk.img"
 start_tgtd 2 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_pathd - <<CONF
 [nbd]
-memory = 128
+memory = 128MiB
 CONF
 check "login creates a map" attach "${tgt_ports[@]}"
 

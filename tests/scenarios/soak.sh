@@ -83,7 +83,7 @@ reconnect-max = 1s
 [map]
 quirks = drains-at-barrier
 [nbd]
-memory = 128
+memory = 128MiB
 CONF
 for port in "${proxy_ports[@]}"; do
 	check "discovery on port $port" ctl portal add "127.0.0.1:$port" || exit 1

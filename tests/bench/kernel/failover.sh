@@ -26,7 +26,7 @@ while [ $# -gt 0 ]; do
 	shift
 done
 
-printf '[session]\npath-timeout = %s\n' "$path_timeout" >"$work/pathd.conf"
+printf '[session]\npath-timeout = %sms\n' "$path_timeout" >"$work/pathd.conf"
 
 # Each job has one outstanding I/O. With more, fio waits for all of them before it checks its rate again.
 start_fio() {

@@ -83,7 +83,7 @@ refused "a logout is refused while the map is in use" "last path" 1 ctl logout "
 cut 1 fails || exit
 cut 2 fails restart_during_cut 2 || exit
 check "status is ok after the recovery" wait_until 3 status_is ok 2
-configure 599 >&2
+configure 599s >&2
 check "a reload changes recovery_tmo" wait_until 3 has_timeouts 599
 cut 1 holds || exit
 stop_traffic "no I/O error, and all data is verified"

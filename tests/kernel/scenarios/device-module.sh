@@ -82,4 +82,4 @@ echo '[daemon]' | tee "$vendors/acme.conf" >"$module"
 check "the configuration check reads the vendors' directory" grep 'only .device. sections, /usr/lib/pathd/devices.d/acme.conf:1' \
 	<("$scenario_build/pathd/pathd" --config "$image/etc/pathd/pathd.conf" --check-config 2>&1)
 start_pathd
-check "a start uses the module's last valid version" wait_until 30 eval '[ "$(map_field mpath0 no_path_timeout_ms)" = 300000 ]'
+check "a start skips the invalid module, and the status reports it" wait_until 30 has_problem configuration-invalid devices.d/acme.conf:1

@@ -72,6 +72,7 @@ pathd_tests = {
   'config' : {
     'config' : [config_dep],
     'config-example' : [config_dep],
+    'config-skipped' : [config_dep],
     'no-path-policy' : [config_dep],
     'secrets' : [config_dep],
   },

@@ -12,17 +12,6 @@
 #include "config/no-path-policy.h"
 #include "doctor.h"
 
-static void add_notices(struct doctor *doctor)
-{
-	for (size_t i = 0; i < doctor->config->notice_count; i++) {
-		const struct config_notice *notice = &doctor->config->notices[i];
-
-		add_finding(doctor, notice->is_error ? LEVEL_PROBLEM : LEVEL_WARNING,
-			    "configuration", "correct the line, then run `pathctl reload`", "%s",
-			    notice->text);
-	}
-}
-
 bool settings_load(struct doctor *doctor)
 {
 	char path[PATH_MAX], dropin_dir[PATH_MAX];
@@ -31,7 +20,10 @@ bool settings_load(struct doctor *doctor)
 	snprintf(path, sizeof(path), "%s" CONFIG_DEFAULT_FILE, doctor->root);
 	snprintf(dropin_dir, sizeof(dropin_dir), "%s" CONFIG_DEFAULT_DIR "/conf.d", doctor->root);
 	if (config_load(path, false, dropin_dir, &doctor->config, &fault) == 0) {
-		add_notices(doctor);
+		for (size_t i = 0; i < doctor->config->skipped_count; i++)
+			add_finding(doctor, LEVEL_PROBLEM, "configuration",
+				    "correct the line, then run `pathctl reload`", "%s",
+				    doctor->config->skipped[i].text);
 		return true;
 	}
 	/* The daemon runs as root, so it can read a file that this user cannot. */

@@ -65,6 +65,8 @@ static const struct row rows[] = {
 	  "path-timeout=-1: must be 100ms to 10min, as a whole number with us, ms, s, min or h, test.conf:2" },
 	{ "a size is rejected as a duration", "[session]\npath-timeout = 1KiB\n",
 	  "path-timeout=1KiB: must be 100ms to 10min, as a whole number with us, ms, s, min or h, test.conf:2" },
+	{ "a duration without a unit is rejected", "[session]\npath-timeout = 2000\n",
+	  "path-timeout=2000: must be 100ms to 10min, as a whole number with us, ms, s, min or h, test.conf:2" },
 	{ "no value", "[session]\npath-timeout =\n",
 	  "path-timeout=: must be 100ms to 10min, as a whole number with us, ms, s, min or h, test.conf:2" },
 	{ "maximum marginal-failures is accepted", "[map]\nmarginal-failures = 16\n", NULL },
@@ -351,77 +353,6 @@ static void options_are_parsed(void **state)
 	assert_int_equal(config->nbd.socket_mode, 0600);
 }
 
-static void assert_notice(const struct config *config, size_t index, bool is_error,
-			  const char *text)
-{
-	assert_true(index < config->notice_count);
-	assert_string_equal(config->notices[index].text, text);
-	assert_int_equal(config->notices[index].is_error, is_error);
-}
-
-static void number_without_unit_keeps_its_meaning_and_warns(void **state)
-{
-	cleanup(config_freep) struct config *config = load(
-		"[session]\npath-timeout = 2000\nscan-interval = 0\nqueue-depth = 8\n"
-		"[device \"A/*\"]\nmax-transfer = 64\n[nbd]\nmemory = 512\n"
-		"[login iqn.2026-01.org.example:a]\ntime2wait = 3\n[map 36]\nno-path-timeout = 1000\n");
-	const struct config_object *objects = config->config_objects->all;
-
-	assert_int_equal(config->session.timers.path_timeout_ms, 2000);
-	assert_int_equal(config->devices[0].map.commands.max_transfer_kib, 64);
-	assert_int_equal(config->nbd.memory_mib, 512);
-	assert_int_equal(login_value(&objects[0].login.values, LOGIN_TIME2WAIT, 0), 3);
-	assert_int_equal(objects[1].map.config.no_path_timeout_ms, 1000);
-	assert_int_equal(config->notice_count, 5);
-	assert_notice(
-		config, 0, false,
-		"path-timeout=2000: the unit is missing; pathd reads this as 2000ms, test.conf:2");
-	assert_int_equal(config_check(config, NULL), 0);
-}
-
-static void short_no_path_timeout_without_unit_is_ignored_and_fails_the_check(void **state)
-{
-	cleanup(config_freep) struct config *config = load(
-		"[map]\nno-path-timeout = 999\n[device \"A/*\"]\nno-path-timeout = 30\n"
-		"[map 36]\nno-path-timeout = 30\n");
-	struct fault fault = { 0 };
-
-	assert_int_equal(config->map.no_path_timeout_ms, CONFIG_NO_PATH_AUTO);
-	assert_int_equal(config->devices[0].map.no_path_timeout_ms, CONFIG_NO_PATH_AUTO);
-	assert_int_equal(config->config_objects->all[0].map.specified, 0);
-	assert_int_equal(config_check(config, &fault), -EINVAL);
-	assert_string_equal(fault.text,
-			    "no-path-timeout=999: ignored, because the unit is missing; "
-			    "write 999s or 999ms, test.conf:2");
-}
-
-static void removed_option_is_ignored_and_fails_the_check(void **state)
-{
-	cleanup(config_freep) struct config *config = load(
-		"[reservation]\ncommand-timeout = 1000\nuse = yes\n[device \"A/*\"]\nrr-min-io = 7\n");
-
-	assert_int_equal(config->reservation.use, CONFIG_USE_YES);
-	assert_int_equal(config->session.timers.command_timeout_ms, 30000);
-	assert_notice(
-		config, 1, true,
-		"rr-min-io: ignored, because this option was removed from [map]; delete the line, test.conf:5");
-	assert_int_equal(config_check(config, NULL), -EINVAL);
-}
-
-/* With the default of coexist-with-multipathd, for example, pathd would not start. */
-static void renamed_option_applies_and_fails_the_check(void **state)
-{
-	cleanup(config_freep) struct config *config =
-		load("[daemon]\nbeside-multipathd = yes\n[session]\nfence-timeout = 4321\n");
-
-	assert_true(config->daemon.coexist_with_multipathd);
-	assert_int_equal(config->session.reinstate_timeout_ms, 4321);
-	assert_notice(
-		config, 1, true,
-		"fence-timeout: this option was renamed; write reinstate-timeout, test.conf:4");
-	assert_int_equal(config_check(config, NULL), -EINVAL);
-}
-
 static void no_path_accepts_a_time(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
@@ -431,50 +362,6 @@ static void no_path_accepts_a_time(void **state)
 	assert_int_equal(config->map.no_path, PLANE_NO_PATH_TIMEOUT);
 	assert_int_equal(config->map.no_path_timeout_ms, 300000);
 	assert_int_equal(config->devices[0].map.no_path_timeout_ms, 30000);
-	assert_int_equal(config->notice_count, 0);
-}
-
-static void long_secrets_need_no_option_and_the_option_warns(void **state)
-{
-	cleanup(config_freep) struct config *usual = load("");
-	cleanup(config_freep) struct config *old =
-		load("[chap]\nallow-long-secret = yes\nallow-long-secret = no\n");
-
-	assert_int_equal(usual->chap.exceptions, ISCSI_CHAP_ALLOW_LONG_SECRET);
-	assert_int_equal(old->chap.exceptions, 0);
-	assert_int_equal(old->notice_count, 2);
-	assert_int_equal(config_check(old, NULL), 0);
-}
-
-static void deprecated_join_value_applies_and_warns(void **state)
-{
-	cleanup(config_freep) struct config *config = load(
-		"[map]\njoin = verified\n[device \"A/*\"]\njoin = any\n[device \"B/*\"]\njoin = verified\n"
-		"[reservation]\njoin = yes\nreserve = yes\n");
-
-	assert_int_equal(config->map.join, CONFIG_JOIN_VERIFIED);
-	assert_int_equal(config->devices[1].map.join, CONFIG_JOIN_VERIFIED);
-	assert_int_equal(config->notice_count, 2);
-	assert_notice(
-		config, 0, false,
-		"join=verified: this value is deprecated, and a later release will reject it; "
-		"write join = authenticated, which does not detect a clone on another target, "
-		"test.conf:2");
-	assert_non_null(strstr(config->notices[1].text, "test.conf:6"));
-	assert_int_equal(config_check(config, NULL), 0);
-}
-
-static void deprecated_reservation_values_apply_and_name_their_replacements(void **state)
-{
-	cleanup(config_freep) struct config *config =
-		load("[reservation]\nreserve = no\njoin = no\n");
-
-	assert_false(config->reservation.reserve);
-	assert_false(config->reservation.join);
-	assert_int_equal(config->notice_count, 2);
-	assert_non_null(strstr(config->notices[0].text, "pathd-mpathpersist, test.conf:2"));
-	assert_non_null(strstr(config->notices[1].text, "`pathctl pr leave MAP`, test.conf:3"));
-	assert_int_equal(config_check(config, NULL), 0);
 }
 
 static void short_reconnect_max_also_limits_the_first_delay(void **state)
@@ -568,11 +455,10 @@ static void module_is_between_built_in_table_and_administrator(void **state)
 	cleanup(config_freep) struct config *config = NULL;
 	char quirks[CONFIG_VALUES_SIZE];
 	struct config_map map;
-	size_t bad_index;
 
-	assert_true(config_load_files(files, 4, &config, &bad_index, NULL) < 0);
-	assert_int_equal(bad_index, 3);
-	assert_int_equal(config_load_files(files, 3, &config, &bad_index, NULL), 0);
+	assert_int_equal(config_load_files(files, 4, &config, NULL), 0);
+	assert_int_equal(config->skipped_count, 1);
+	assert_non_null(strstr(config->skipped[0].text, "only [device] sections, b.conf:1"));
 	assert_string_equal(config_map_for(config, PRODUCT("A", "other"), &map)->module, "a.conf");
 	assert_int_equal(map.plane.retries.count, 2);
 	assert_int_equal(map.no_path, PLANE_NO_PATH_QUEUE);
@@ -785,8 +671,15 @@ static void dropins_override_main_file_in_name_order(void **state)
 
 	snprintf(file, sizeof(file), "%s/10.conf", dropins);
 	write_file(file, "[session]\n\npath-timeout = 0\n");
-	assert_int_equal(config_load(conf, true, dropins, &config, &fault), -EINVAL);
+	assert_int_equal(config_load(conf, true, dropins, &config, &fault), 0);
+	assert_int_equal(config_check(config, &fault), -EINVAL);
 	assert_string_equal(fault.text, "path-timeout=0: must be 100ms to 10min, conf.d/10.conf:3");
+	config_free(take(config));
+
+	/* An unreadable file may contain a protective line. */
+	unlink(file);
+	assert_int_equal(symlink("missing", file), 0);
+	assert_int_equal(config_load(conf, true, dropins, &config, &fault), -ENOENT);
 	assert_null(config);
 
 	unlink(file);
@@ -797,76 +690,6 @@ static void dropins_override_main_file_in_name_order(void **state)
 	unlink(conf);
 	rmdir(dropins);
 	rmdir(dir);
-}
-
-/* An error in one drop-in file must not leave the host without its storage. */
-static void invalid_dropin_falls_back_to_backup(void **state)
-{
-	char dir[] = "/tmp/pathd-test-XXXXXX";
-	char conf[64], dropins[64], backup_dir[64], first[96], second[96], third[96], command[64];
-	struct config *config = NULL;
-	struct fault dropin_error, fault = { 0 };
-
-	assert_non_null(mkdtemp(dir));
-	snprintf(conf, sizeof(conf), "%s/pathd.conf", dir);
-	snprintf(dropins, sizeof(dropins), "%s/conf.d", dir);
-	snprintf(backup_dir, sizeof(backup_dir), "%s/kept", dir);
-	snprintf(first, sizeof(first), "%s/10.conf", dropins);
-	snprintf(second, sizeof(second), "%s/20.conf", dropins);
-	assert_int_equal(mkdir(dropins, 0700), 0);
-	write_file(first, "[session]\npath-timeout = 400ms\n");
-	write_file(second, "[session]\nnop-interval = 400ms\n");
-	assert_int_equal(config_load(conf, false, dropins, &config, &fault), 0);
-	assert_int_equal(config_backup_files(config, backup_dir, &fault), 0);
-	config_free(config);
-
-	write_file(first, "[session]\npath-timeout = 0\n");
-	write_file(second, "[session]\nnop-interval = 500ms\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
-					      &dropin_error, &fault),
-			 0);
-	assert_non_null(strstr(dropin_error.text, "conf.d/10.conf:2"));
-	assert_int_equal(config->session.timers.path_timeout_ms, 400);
-	assert_int_equal(config->session.timers.nop_interval_ms, 500);
-	config_free(config);
-
-	/* Each file is valid, but the two conflict, so one falls back to its backup. */
-	write_file(first, "[session]\nfirst-burst = 1MiB\n");
-	write_file(second, "[session]\nmax-burst = 512KiB\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
-					      &dropin_error, &fault),
-			 0);
-	assert_non_null(strstr(dropin_error.text, "first-burst"));
-	assert_int_equal(config->session.offer.first_burst_length, 1 << 20);
-	assert_int_equal(config->session.timers.nop_interval_ms, 400);
-	config_free(config);
-
-	/* An unrelated file still applies, even if it is new. */
-	snprintf(third, sizeof(third), "%s/15.conf", dropins);
-	write_file(third, "[reservation]\nuse = yes\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
-					      &dropin_error, &fault),
-			 0);
-	assert_non_null(strstr(dropin_error.text, "first-burst"));
-	assert_int_equal(config->reservation.use, CONFIG_USE_YES);
-	config_free(config);
-
-	/* An invalid drop-in without a backup is skipped, but pathd.conf itself must be valid. */
-	unlink(first);
-	snprintf(first, sizeof(first), "%s/30.conf", dropins);
-	write_file(first, "[sesion]\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
-					      &dropin_error, &fault),
-			 0);
-	assert_non_null(strstr(dropin_error.text, "[sesion]"));
-	config_free(config);
-	write_file(conf, "[sesion]\n");
-	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config,
-					      &dropin_error, &fault),
-			 -EINVAL);
-
-	snprintf(command, sizeof(command), "rm -r %s", dir);
-	assert_int_equal(system(command), 0);
 }
 
 /* The help text is a valid configuration file that shows the default of every option. */
@@ -914,14 +737,7 @@ int main(void)
 		cmocka_unit_test(empty_file_gives_reservation_defaults),
 		cmocka_unit_test(reservation_options_are_parsed),
 		cmocka_unit_test(reservation_type_names_are_accepted),
-		cmocka_unit_test(number_without_unit_keeps_its_meaning_and_warns),
-		cmocka_unit_test(short_no_path_timeout_without_unit_is_ignored_and_fails_the_check),
-		cmocka_unit_test(removed_option_is_ignored_and_fails_the_check),
-		cmocka_unit_test(renamed_option_applies_and_fails_the_check),
 		cmocka_unit_test(no_path_accepts_a_time),
-		cmocka_unit_test(long_secrets_need_no_option_and_the_option_warns),
-		cmocka_unit_test(deprecated_join_value_applies_and_warns),
-		cmocka_unit_test(deprecated_reservation_values_apply_and_name_their_replacements),
 		cmocka_unit_test(short_reconnect_max_also_limits_the_first_delay),
 		cmocka_unit_test(only_hexadecimal_wwids_are_lowercased),
 		cmocka_unit_test(portal_login_and_map_sections_are_parsed),
@@ -937,7 +753,6 @@ int main(void)
 		cmocka_unit_test(reload_keeps_start_only_options),
 		cmocka_unit_test(pattern_has_no_bytes_of_previous_pattern),
 		cmocka_unit_test(dropins_override_main_file_in_name_order),
-		cmocka_unit_test(invalid_dropin_falls_back_to_backup),
 		cmocka_unit_test(module_is_between_built_in_table_and_administrator),
 		cmocka_unit_test(help_text_parses_to_defaults),
 	};

@@ -673,7 +673,6 @@ static void coexisting_multipathd_needs_blacklist(void **state)
 	      "\"scsi:iscsi\"` to the blacklist section of /etc/multipath.conf\n"
 	      "ok: iscsid: not running\n" GOOD_UDEV GOOD_QUEUES GOOD_HOST);
 	put(*state, "etc/multipath.conf", "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n");
-	/* The option's name in 0.1.0 has the same effect. */
 	put(*state, "etc/pathd/conf.d/beside.conf",
 	    "[daemon]\ncoexist-with-multipathd = yes\n[claim]\ntransports = iscsi\n");
 	check(*state, "/nowhere", STATUS_FAILED,
@@ -927,13 +926,6 @@ static void unreadable_configuration_is_only_a_warning(void **state)
 	assert_non_null(strstr(line, "run pathctl as root"));
 }
 
-static void outdated_lines_are_reported(void **state)
-{
-	put(*state, "etc/pathd/pathd.conf", "[map]\nno-path-timeout = 60000\nrr-min-io = 2\n");
-	assert_non_null(strstr(finding(*state, "warning: configuration: no-path"), "60000ms"));
-	assert_non_null(strstr(finding(*state, "problem: configuration: rr-min-io"), "removed"));
-}
-
 #define SHORT_QUEUE "[map]\nno-path-timeout = 1min\n"
 
 static void no_path_of_every_section_is_checked(void **state)
@@ -1077,7 +1069,6 @@ int main(void)
 		ROOT_TEST(missing_map_in_fstab_is_reported),
 		ROOT_TEST(luns_of_the_boot_target_need_no_netdev),
 		ROOT_TEST(invalid_option_is_a_problem),
-		ROOT_TEST(outdated_lines_are_reported),
 		ROOT_TEST(state_directory_on_a_volume_on_a_map_is_reported),
 		cmocka_unit_test(long_list_is_truncated_with_ellipsis),
 	};

@@ -735,9 +735,9 @@ static struct config *import_config(const char *root, const char *dump, struct p
 		{ .name = "conf.d/00-import.conf", .text = text, .length = strlen(text) },
 	};
 	struct config *config = NULL;
-	size_t bad_index;
 
-	assert_int_equal(config_load_files(files, 2, &config, &bad_index, NULL), 0);
+	assert_int_equal(config_load_files(files, 2, &config, NULL), 0);
+	assert_int_equal(config_check(config, NULL), 0);
 	return config;
 }
 
