@@ -67,7 +67,7 @@ void iscsi_session_received_direct(struct iscsi_session *session, size_t length)
 		digest_direct_data(input, &slot->buffers, cursor, (uint32_t)length);
 	if (slot->buffers.count > 1)
 		cursor_advance(&slot->buffers, &slot->transfer.cursor, (uint32_t)length);
-	slot_add_read_bytes(session, slot, (uint32_t)length);
+	slot->transfer.done_bytes += (uint32_t)length;
 	input->data_left -= (uint32_t)length;
 	session->counters.bytes_received += length;
 	session->activity.has_received = true;

@@ -76,7 +76,7 @@ static inline void copy_read_data(struct iscsi_session *session, const uint8_t *
 		       length);
 	else
 		buffers_write(&slot->buffers, &slot->transfer.cursor, bytes, length);
-	slot_add_read_bytes(session, slot, length);
+	slot->transfer.done_bytes += length;
 }
 
 /*

@@ -220,10 +220,6 @@ static int on_r2t(struct iscsi_session *session, struct fault *fault)
 		tolerate(session, ISCSI_DEVIATION_BURST_LENGTH);
 	slot->transfer.data_sn++;
 	slot->transfer.done_bytes += pdu.length;
-	if (slot->transfer.done_bytes == slot->transfer.expected_bytes) {
-		slot->flags &= (uint16_t)~SLOT_WAITS_R2T;
-		session->waiting_r2t--;
-	}
 	burst_append(session, slot, pdu.ttt, pdu.offset, pdu.length);
 	session->counters.r2ts++;
 	return 0;

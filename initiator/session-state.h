@@ -67,10 +67,9 @@ enum slot_flag {
 	SLOT_ABORT_QUEUED = 1 << 3, /* in session->managements.aborts */
 	SLOT_ABORTING = 1 << 4,     /* its ABORT TASK is queued or sent */
 	SLOT_DIGEST_ERROR = 1 << 5, /* its read data had a digest error */
-	SLOT_WAITS_R2T = 1 << 6,    /* a write that still needs an R2T */
-	SLOT_DEFERRED = 1 << 7,     /* completed, but a PDU with its data is partly sent */
-	SLOT_READ = 1 << 8,
-	SLOT_WRITE = 1 << 9,
+	SLOT_DEFERRED = 1 << 6,     /* completed, but a PDU with its data is partly sent */
+	SLOT_READ = 1 << 7,
+	SLOT_WRITE = 1 << 8,
 };
 
 struct transfer {
@@ -267,8 +266,6 @@ struct iscsi_session {
 	uint32_t slot_count;
 	uint32_t slots_used; /* slots ever used, counted from the end of the array */
 	uint32_t outstanding;
-	uint32_t waiting_r2t; /* tasks with SLOT_WAITS_R2T */
-	uint64_t pending_rx_bytes;
 	uint16_t free_slot;
 	uint32_t cdb_bytes_max;
 	uint32_t control_generation;
@@ -365,23 +362,8 @@ static inline struct slot *slot_find(const struct iscsi_session *session, uint32
 	return slot;
 }
 
-/** Account for @bytes of read data that were stored in the task's buffers. */
-static inline void slot_add_read_bytes(struct iscsi_session *session, struct slot *slot,
-				       uint32_t bytes)
-{
-	slot->transfer.done_bytes += bytes;
-	session->pending_rx_bytes -= bytes;
-}
-
 static inline void slot_release(struct iscsi_session *session, struct slot *slot)
 {
-	const struct transfer *transfer = &slot->transfer;
-
-	session->pending_rx_bytes -= session->negotiated_params.response_bytes;
-	if (slot->flags & SLOT_READ)
-		session->pending_rx_bytes -= transfer->expected_bytes - transfer->done_bytes;
-	if (UNLIKELY(slot->flags & SLOT_WAITS_R2T))
-		session->waiting_r2t--;
 	slot->flags = 0;
 	slot->next = session->free_slot;
 	session->free_slot = (uint16_t)slot_index(session, slot);

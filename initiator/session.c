@@ -190,14 +190,6 @@ uint32_t iscsi_session_outstanding(const struct iscsi_session *session)
 	return session->outstanding;
 }
 
-uint64_t iscsi_session_expected_bytes(const struct iscsi_session *session)
-{
-	if (session->waiting_r2t > 0 || session->ping.outstanding || session->logout.outstanding ||
-	    session->managements.request.outstanding || iscsi_session_wants_send(session))
-		return 0;
-	return session->pending_rx_bytes;
-}
-
 static struct slot *alloc_slot(struct iscsi_session *session)
 {
 	struct slot *slot;
@@ -239,9 +231,6 @@ static void fill_slot(struct iscsi_session *session, struct slot *slot,
 		slot->buffers.iov = command->data;
 	}
 	session->outstanding++;
-	session->pending_rx_bytes += session->negotiated_params.response_bytes;
-	if (command->direction == ISCSI_DIRECTION_READ)
-		session->pending_rx_bytes += command->expected_bytes;
 	if (command->deadline_ms != 0)
 		slot_set_deadline(session, slot);
 }
@@ -261,10 +250,6 @@ static uint32_t queue_unsolicited(struct iscsi_session *session, struct slot *sl
 	if (unsolicited > immediate)
 		burst_append(session, slot, ISCSI_TAG_NONE, immediate, unsolicited - immediate);
 	slot->transfer.done_bytes = unsolicited;
-	if (unsolicited < slot->transfer.expected_bytes) {
-		slot->flags |= SLOT_WAITS_R2T;
-		session->waiting_r2t++;
-	}
 	return immediate;
 }
 

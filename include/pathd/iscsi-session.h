@@ -153,16 +153,6 @@ int iscsi_session_submit(struct iscsi_session *session, const struct iscsi_comma
 /** Return the number of tasks that were submitted and not yet returned to the caller. */
 uint32_t iscsi_session_outstanding(const struct iscsi_session *session);
 
-/**
- * iscsi_session_expected_bytes - return the number of bytes that the target will send if all tasks
- * succeed: their responses and their read data.
- *
- * Use it to set a receive low-water mark, together with a guard timer, because a failed read sends
- * less. Returns 0 if the caller must wake up for every byte: either nothing is expected, or an
- * urgent PDU is (a ping reply, an R2T, a task management response or a logout response).
- */
-uint64_t iscsi_session_expected_bytes(const struct iscsi_session *session);
-
 /* ---- events ---- */
 
 /** How a task completed. */

@@ -96,7 +96,6 @@ struct config_session {
 	enum login_scan_mode scan;
 	uint32_t queue_depth;     /* commands outstanding on one session; 1 .. 4096 */
 	uint32_t lun_queue_depth; /* the same for each of its LUNs */
-	uint32_t coalesce_us;     /* 0: do not coalesce */
 	bool lun_reset; /* after a failed abort, reset the LUN before dropping the connection */
 };
 
@@ -430,7 +429,7 @@ bool config_option_at(size_t index, struct config_option_info *out);
 /**
  * config_ignored_options - list the non-default options that data plane @plane ignores.
  *
- * Writes a list such as "coalesce, retry-count" to @text. Allocates temporary memory.
+ * Writes a list such as "retry-count, discard" to @text. Allocates temporary memory.
  */
 void config_ignored_options(const struct config *config, const char *plane, char *text,
 			    size_t size);

@@ -71,12 +71,6 @@ static const struct option_word shared_portals[] = {
 	{ NULL, 0 },
 };
 
-static const struct option_word coalescings[] = {
-	{ "no", 0 },
-	{ "yes", 500 },
-	{ NULL, 0 },
-};
-
 static const struct option_word digests[] = {
 	{ "none", ISCSI_DIGEST_OFFER_NONE },
 	{ "crc32c", ISCSI_DIGEST_OFFER_CRC32C },
@@ -384,11 +378,6 @@ const struct option option_table[] = {
 	  "Waits for an R2T before sending any Data-Out PDU (InitialR2T).", LIVE },
 	{ "session", "immediate-data", BOOL(session.offer.immediate_data), "yes",
 	  "Sends write data in the SCSI Command PDU (ImmediateData).", LIVE },
-	{ "session", "coalesce", OPTION_NUMBER, FIELD(session.coalesce_us), 50, 10000, QUANTITY_US,
-	  coalescings, "no",
-	  "How long the I/O thread may wait for more responses under load. This saves CPU time and "
-	  "increases latency. `yes` means 500us.",
-	  ENGINE },
 
 	{ "chap", "required", BOOL(chap.required), "no",
 	  "Requires CHAP for every new login, including discovery.", LIVE | PROTECTIVE },

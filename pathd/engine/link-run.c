@@ -289,17 +289,6 @@ void link_on_ready(struct worker *worker, struct watch *watch, uint32_t events)
 		read_all(worker, link);
 }
 
-void link_on_guard(void *context, struct timer *timer)
-{
-	struct link *link = container_of(timer, struct link, coalescing.guard);
-	const uint64_t before = iscsi_session_counters(link->session)->bytes_received;
-
-	read_all(context, link);
-	if (link->state != LINK_DOWN &&
-	    iscsi_session_counters(link->session)->bytes_received == before)
-		link_stop_coalescing(link);
-}
-
 /* ---- sending ---- */
 
 static void watch_writable(struct worker *worker, struct link *link, bool wait)
@@ -438,7 +427,6 @@ static void flush(struct worker *worker, struct link *link)
 	if (link->state == LINK_DOWN)
 		return;
 	arm_timer(worker, link, check_ms);
-	link_coalesce(worker, link);
 	update_latency(link, worker->clock.now_ns);
 	publish_counters(link);
 }

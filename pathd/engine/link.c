@@ -102,8 +102,6 @@ int link_new(const struct plane_session_config *config, const struct iscsi_negot
 	link->slots = slots;
 	link->timers = config->timers;
 	link->lun_reset = config->lun_reset;
-	link->coalescing.bound_us = config->coalesce_us;
-	link->coalescing.low_water = 1;
 	list_init(&link->node);
 	list_init(&link->dirty_node);
 	list_init(&link->calls);
@@ -162,12 +160,11 @@ static void on_drain_timer(void *context, struct timer *timer)
 void link_start(struct worker *worker, struct link *link)
 {
 	struct fault fault = { 0 };
-	int result = timers_reserve(&worker->timers, 3);
+	int result = timers_reserve(&worker->timers, 2);
 
 	link->started_ms = worker->clock.now_ms;
 	link->timer.fire = on_timer;
 	link->drain_timer.fire = on_drain_timer;
-	link->coalescing.guard.fire = link_on_guard;
 	worker->links[link->session_id] = link;
 	list_append(&worker->open_links, &link->node);
 	counter_set(link->counters->nexus, link->nexus);
@@ -320,7 +317,6 @@ static void leave_worker(struct worker *worker, struct link *link)
 	if (link->timers_reserved) {
 		timers_release(&worker->timers, &link->timer);
 		timers_release(&worker->timers, &link->drain_timer);
-		timers_release(&worker->timers, &link->coalescing.guard);
 	}
 	counter_set(link->counters->nexus, 0);
 	counter_set(link->counters->inflight, 0);

@@ -40,15 +40,6 @@ enum link_state {
 	LINK_DOWN,
 };
 
-/** State for coalescing receive wake-ups at high queue depth; see coalesce.c. */
-struct link_coalescing {
-	uint32_t bound_us;   /* 0: do not coalesce */
-	uint32_t low_water;  /* current SO_RCVLOWAT; 1: wake for every byte */
-	bool stalled;        /* the guard timer found no data, and none has arrived since */
-	uint64_t stalled_at; /* bytes_received at that time */
-	struct timer guard;
-};
-
 /** The distinct LUNs with unacknowledged writes. A LUN that does not fit counts once per write. */
 struct link_unacked_luns {
 	size_t count;
@@ -126,8 +117,7 @@ struct link {
 	/* since when commands have waited for a closed command window; 0: none wait */
 	uint64_t window_closed_ms;
 	uint64_t started_ms;
-	uint32_t barrier_timeout_ms; /* see struct plane_session_config; 0 after the drain */
-	struct link_coalescing coalescing;
+	uint32_t barrier_timeout_ms;       /* see struct plane_session_config; 0 after the drain */
 	struct session_counters *counters; /* owned by the main loop; outlive the link */
 	struct link_down_info down_info;   /* valid in LINK_DOWN */
 };
@@ -169,7 +159,6 @@ void links_stop(struct worker *worker);
 /* link-run.c */
 
 void link_on_ready(struct worker *worker, struct watch *watch, uint32_t events);
-void link_on_guard(void *context, struct timer *timer);
 void links_flush(struct worker *worker);
 /** Schedule the link's timer processing and output for the end of this pass. */
 static inline void link_mark_dirty(struct worker *worker, struct link *link)
@@ -230,13 +219,6 @@ void link_on_lun_events(struct worker *worker, struct link *origin, const struct
 void link_on_luns_changed(struct worker *worker, struct link *origin);
 /** Return whether the rate limit allows another revalidation now. If not, sets ->due. */
 bool change_limit_allows(struct link_change_limit *change_limit, uint64_t now_ms);
-
-/* coalesce.c */
-
-/** After a flush, set the number of bytes that must arrive before the socket wakes the thread. */
-void link_coalesce(struct worker *worker, struct link *link);
-/** Suspend coalescing, because the guard timer fired and no data had arrived. */
-void link_stop_coalescing(struct link *link);
 
 /* command.c */
 void link_submit_calls(struct worker *worker, struct link *link);

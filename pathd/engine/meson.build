@@ -18,7 +18,6 @@ engine_lib = static_library(
   files(
     'buffers.c',
     'choose.c',
-    'coalesce.c',
     'command.c',
     'deadline.c',
     'depth.c',

@@ -98,7 +98,6 @@ struct worker {
 	uint32_t clients;          /* connections to all maps */
 	uint32_t rejected_clients; /* additional connections that only get a rejection message */
 	struct list full_maps;     /* struct engine_map: maps that are rejecting clients */
-	struct list coalescing;    /* unused */
 	uint64_t sequence;         /* of the most recently started I/O */
 };
 

@@ -190,7 +190,6 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 		.target = session->target->number,
 		.slots = options_value(manager, session->options, LOGIN_QUEUE_DEPTH),
 		.lun_slots = options_value(manager, session->options, LOGIN_LUN_QUEUE_DEPTH),
-		.coalesce_us = config->coalesce_us,
 		.lun_reset = config->lun_reset,
 		.in_login_burst = manager->admission->running > LOGIN_BURST_THRESHOLD,
 		.timers = session_timers(session),

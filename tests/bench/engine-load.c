@@ -237,7 +237,6 @@ static void attach(struct plane *plane, const struct load_options *options, uint
 		.session_id = path,
 		.nexus = path + 1,
 		.slots = 256,
-		.coalesce_us = options->coalesce ? 500 : 0,
 		.timers = { .path_timeout_ms = 1000,
 			    .nop_interval_ms = 500,
 			    .command_timeout_ms = 30000,

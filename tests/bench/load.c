@@ -14,7 +14,7 @@ static const char usage[] =
 	"  --socket PATH --export NAME                   NBD\n"
 	"  --block BYTES --depth N --write --sequential --size BYTES\n"
 	"  --seconds S | --count N\n"
-	"  --policy NAME --coalesce --header-digest --data-digest\n"
+	"  --policy NAME --header-digest --data-digest\n"
 	"  --cpu-of PID                                  process whose CPU time is measured\n";
 
 enum {
@@ -31,7 +31,6 @@ enum {
 	SECONDS,
 	COUNT,
 	POLICY,
-	COALESCE,
 	HEADER_DIGEST,
 	DATA_DIGEST,
 	CPU
@@ -80,9 +79,6 @@ static void parse_option(struct load_options *options, int option, const char *v
 	case POLICY:
 		options->policy = value;
 		break;
-	case COALESCE:
-		options->coalesce = true;
-		break;
 	case HEADER_DIGEST:
 		options->header_digest = true;
 		break;
@@ -114,7 +110,6 @@ void load_options_read(struct load_options *options, int argc, char **argv)
 		{ "seconds", 1, NULL, SECONDS },
 		{ "count", 1, NULL, COUNT },
 		{ "policy", 1, NULL, POLICY },
-		{ "coalesce", 0, NULL, COALESCE },
 		{ "header-digest", 0, NULL, HEADER_DIGEST },
 		{ "data-digest", 0, NULL, DATA_DIGEST },
 		{ "cpu-of", 1, NULL, CPU },

@@ -24,7 +24,6 @@ struct load_options {
 	uint32_t depth;
 	bool write;
 	bool sequential;
-	bool coalesce;
 	bool header_digest, data_digest;
 	double seconds; /* measurement time; an extra fifth of it is run first as warm-up */
 	uint64_t count; /* if not 0: run exactly this many I/Os, without warm-up */

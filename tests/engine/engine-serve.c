@@ -13,8 +13,8 @@
 static const char usage[] =
 	"Usage: engine-serve --target IQN --portal ADDRESS:PORT [--portal …] --run DIR [OPTION]…\n"
 	"  --policy NAME --path-timeout MS --no-path-timeout MS|fail|queue --reinstate-timeout MS\n"
-	"  --coalesce --slots N --read-only --quiet --write-same --unmap --max-transfer BLOCKS\n"
-	"  --no-drain-on-login --stay-down --claim N[M]\n"
+	"  --slots N --read-only --quiet --write-same --unmap --max-transfer BLOCKS\n"
+	"  --no-drain-on-login --stay-down\n"
 	"Prints \"ready DIR/nbd/rig.sock\", then events; SIGUSR1: statistics.\n";
 
 enum {
@@ -25,7 +25,6 @@ enum {
 	PATH_TIMEOUT,
 	NO_PATH,
 	REINSTATE,
-	COALESCE,
 	SLOTS,
 	READ_ONLY,
 	QUIET,
@@ -34,7 +33,6 @@ enum {
 	MAX_TRANSFER,
 	NO_DRAIN,
 	STAY_DOWN,
-	CLAIM
 };
 
 static const struct option options[] = {
@@ -45,7 +43,6 @@ static const struct option options[] = {
 	{ "path-timeout", 1, NULL, PATH_TIMEOUT },
 	{ "no-path-timeout", 1, NULL, NO_PATH },
 	{ "reinstate-timeout", 1, NULL, REINSTATE },
-	{ "coalesce", 0, NULL, COALESCE },
 	{ "slots", 1, NULL, SLOTS },
 	{ "read-only", 0, NULL, READ_ONLY },
 	{ "quiet", 0, NULL, QUIET },
@@ -54,7 +51,6 @@ static const struct option options[] = {
 	{ "max-transfer", 1, NULL, MAX_TRANSFER },
 	{ "no-drain-on-login", 0, NULL, NO_DRAIN },
 	{ "stay-down", 0, NULL, STAY_DOWN },
-	{ "claim", 1, NULL, CLAIM },
 	{ 0 },
 };
 
@@ -99,9 +95,6 @@ static void parse(struct fixture *fixture, int argc, char **argv)
 		case REINSTATE:
 			out->reinstate_ms = (uint32_t)atoi(optarg);
 			break;
-		case COALESCE:
-			out->session.coalesce_us = 200;
-			break;
 		case SLOTS:
 			out->session.slots = (uint32_t)atoi(optarg);
 			break;
@@ -123,9 +116,6 @@ static void parse(struct fixture *fixture, int argc, char **argv)
 			break;
 		case NO_DRAIN:
 			out->no_drain_on_login = true;
-			break;
-		case CLAIM:
-			out->claim_bytes = (uint64_t)atoi(optarg) << 20;
 			break;
 		case STAY_DOWN:
 			out->stay_down = true;

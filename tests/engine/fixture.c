@@ -354,9 +354,6 @@ static bool read_capacity(struct fixture *fixture)
 		fixture->lun.capacity_blocks = get_be64(data) + 1;
 		fixture->lun.block_size = get_be32(data + 8);
 		fixture->lun.physical_block_size = fixture->lun.block_size;
-		if (fixture->options.claim_bytes)
-			fixture->lun.capacity_blocks = fixture->options.claim_bytes /
-						       fixture->lun.block_size;
 		return true;
 	}
 	return false;

@@ -28,7 +28,6 @@ struct fixture_options {
 	struct plane_session_config session;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
-	uint64_t claim_bytes;        /* capacity to publish; 0: the real capacity of the LUN */
 	bool stay_down;              /* do not reconnect a failed session */
 	uint32_t reinstate_ms;       /* longest hold of unacknowledged writes; default 3000 */
 	bool no_drain_on_login;      /* a reconnect does not release unacknowledged writes */

@@ -246,38 +246,6 @@ static void server_survives_disconnect_with_io_in_flight(void **state)
 	assert_return_code(nbd_pread(*state, bytes, 512, 0, 0), nbd_get_errno());
 }
 
-/**
- * The map is larger than the LUN. Reads beyond the end of the LUN fail, so the target's responses
- * are much shorter than the engine expects. They must still be processed; see coalesce.sh.
- */
-static void short_responses_do_not_stall_coalescing(void **state)
-{
-	struct nbd_handle *nbd = *state;
-	static uint8_t bytes[4096];
-	unsigned int started = 0, done = 0, failed = 0;
-
-	while (done < 6000) {
-		int64_t cookie;
-
-		while (started < 6000 && started - done < 32) {
-			/* One read in eight is within the LUN and succeeds. */
-			const uint64_t offset = started % 8 ? 100 * (uint64_t)MIB : MIB;
-
-			assert_true(nbd_aio_pread(nbd, bytes, sizeof(bytes), offset,
-						  NBD_NULL_COMPLETION, 0) > 0);
-			started++;
-		}
-		cookie = nbd_aio_peek_command_completed(nbd);
-		if (cookie <= 0) {
-			assert_true(nbd_poll(nbd, HANG_MS) > 0);
-			continue;
-		}
-		failed += nbd_aio_command_completed(nbd, (uint64_t)cookie) < 0;
-		done++;
-	}
-	assert_int_equal(failed, 6000 - 6000 / 8);
-}
-
 static void read_only_export_rejects_writes(void **state)
 {
 	struct nbd_handle *nbd = *state;
@@ -309,13 +277,6 @@ int main(int argc, char **argv)
 		cmocka_unit_test(read_only_export_rejects_writes),
 	};
 
-	const struct CMUnitTest short_replies[] = {
-		cmocka_unit_test(short_responses_do_not_stall_coalescing),
-	};
-
-	if (argc > 1 && strcmp(argv[1], "--short-replies") == 0)
-		return cmocka_run_group_tests_name("nbd, short replies", short_replies, set_up,
-						   tear_down);
 	if (argc > 1 && strcmp(argv[1], "--read-only") == 0)
 		return cmocka_run_group_tests_name("nbd, read only", read_only, set_up, tear_down);
 	return cmocka_run_group_tests_name("nbd", writable, set_up, tear_down);

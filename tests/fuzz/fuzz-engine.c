@@ -184,7 +184,6 @@ static void log_in(struct harness *harness, uint32_t id)
 		.nexus = session->nexus + 1,
 		.target = 1,
 		.slots = harness->config_bits & 16 ? 2 : 16,
-		.coalesce_us = harness->config_bits & 32 ? 200 : 0,
 		.lun_reset = harness->config_bits & 64,
 		.timers = { .path_timeout_ms = 1000,
 			    .nop_interval_ms = 5000,

@@ -74,7 +74,6 @@ static void idle_session_pings_after_nop_interval(void **state)
 	assert_int_equal(peer->pdus[0].bhs[0], 0x40);
 	assert_int_equal(get_be32(peer->pdus[0].bhs + 20), ISCSI_TAG_NONE);
 	assert_int_equal(get_be32(peer->pdus[0].bhs + 24), 1);
-	assert_int_equal(iscsi_session_expected_bytes(peer->session), 0);
 	peer_nop_in(peer, itt_of(&peer->pdus[0]), ISCSI_TAG_NONE);
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->events[0].kind, ISCSI_EVENT_PONG);

@@ -366,7 +366,6 @@ static void run_write(const struct write_row *row, bool digests, size_t step, si
 		const uint32_t now = MIN_OF(row->burst, row->bytes - offset);
 		const size_t from = peer->pdu_count;
 
-		assert_int_equal(iscsi_session_expected_bytes(peer->session), 0);
 		peer_r2t(peer, task, 0x1000 + r2t_sn, r2t_sn, offset, now);
 		assert_int_equal(peer_deliver(peer), 0);
 		while (peer_take(peer, iov_max, step) > 0)
@@ -377,13 +376,11 @@ static void run_write(const struct write_row *row, bool digests, size_t step, si
 	}
 	assert_memory_equal(image, payload, row->bytes);
 	assert_int_equal(peer->parsed_bytes, peer->sent_bytes);
-	assert_true(iscsi_session_expected_bytes(peer->session) > 0);
 	peer_response(peer, (struct peer_response){ .itt = task });
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 1);
 	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_STATUS);
 	assert_int_equal(peer->events[0].task.transferred_bytes, row->bytes);
-	assert_int_equal(iscsi_session_expected_bytes(peer->session), 0);
 	peer_free(peer);
 }
 

@@ -27,7 +27,7 @@ static const struct row {
 	enum outcome outcome;
 } rows[] = {
 	{ "an invalid value is skipped", "[session]\npath-timeout = 2000\n", SKIPPED },
-	{ "an unknown option is skipped", "[map]\nrr-min-io = 7\n", SKIPPED },
+	{ "an unknown option is skipped", "[session]\ncoalesce = yes\n", SKIPPED },
 	{ "a misspelled option is skipped", "[map]\npolcy = failover\n", SKIPPED },
 	{ "a misplaced option is skipped", "[session]\npolicy = failover\n", SKIPPED },
 	{ "a line without = is skipped", "[map]\npolicy failover\n", SKIPPED },

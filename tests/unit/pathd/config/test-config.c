@@ -74,11 +74,11 @@ static const struct row rows[] = {
 	  "marginal-failures=17: must be 0 to 16, test.conf:2" },
 	{ "verify-interval 0 is accepted", "[map]\nverify-interval = 0\n", NULL },
 
-	{ "yes", "[session]\ncoalesce = yes\n", NULL },
+	{ "yes", "[session]\nlun-reset = yes\n", NULL },
 	{ "true is rejected as a boolean", "[session]\nlun-reset = true\n",
 	  "lun-reset=true: must be yes or no, test.conf:2" },
-	{ "the error lists the keywords and the range", "[session]\ncoalesce = 1s\n",
-	  "coalesce=1s: must be no, yes or 50us to 10ms, test.conf:2" },
+	{ "the error lists the keywords and the range", "[map]\nverify-timeout = 1h\n",
+	  "verify-timeout=1h: must be auto or 1s to 10min, test.conf:2" },
 	{ "a valid keyword is accepted", "[session]\ndata-digest = prefer-crc32c\n", NULL },
 	{ "an invalid keyword is rejected", "[session]\ndata-digest = CRC32C\n",
 	  "data-digest=CRC32C: must be none, crc32c, prefer-crc32c, prefer-none or auto, test.conf:2" },
@@ -717,16 +717,16 @@ static void help_text_parses_to_defaults(void **state)
 static void options_of_other_plane_are_listed_as_ignored(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
-		"[session]\ncoalesce = yes\n[map]\nretry-count = 7\n"
+		"[map]\ndiscard = no\nretry-count = 7\n"
 		"partitions = no\nallow-second-user = yes\nfailback = manual\n");
 	char text[100];
 
 	config_ignored_options(config, "kernel", text, sizeof(text));
-	assert_string_equal(text, "coalesce, retry-count");
+	assert_string_equal(text, "retry-count, discard");
 	config_ignored_options(config, "engine", text, sizeof(text));
 	assert_string_equal(text, "partitions, allow-second-user");
-	config_ignored_options(config, "kernel", text, 12); /* truncated to fit the buffer */
-	assert_string_equal(text, "coalesce, r");
+	config_ignored_options(config, "kernel", text, 15); /* truncated to fit the buffer */
+	assert_string_equal(text, "retry-count, d");
 }
 
 int main(void)
