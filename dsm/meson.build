@@ -22,7 +22,6 @@ dsm_sources = files(
   'path/timers.c',
   'path/transitions.c',
   'pr/key.c',
-  'pr/probe-key.c',
   'pr/scsi2.c',
   'pr/wire-status.c',
   'pr/wire.c',

@@ -33,19 +33,12 @@ static inline uint16_t reservation_key_node(uint64_t key)
 }
 
 /*
- * A probe key is registered briefly to check that two paths reach the same LUN (dsm-probe-key.h).
+ * pathd 0.4.0 registers a probe key briefly for `join = verified`, and a crash can leave it behind.
  * It has node ID 0, which no node uses. It blocks no node, and the reservation code does not treat
  * it as a foreign key.
  */
 #define RESERVATION_PROBE_KEY_MASK 0xffff00000000ffff
 #define RESERVATION_PROBE_KEY_BITS 0x706d000000000000
-
-/** Build a probe key. @host: 24 bits unique to this host; @number distinguishes its probe keys. */
-static inline uint64_t reservation_probe_key(uint32_t host, uint8_t number)
-{
-	return RESERVATION_PROBE_KEY_BITS | (uint64_t)(host & 0xffffff) << 24 |
-	       (uint64_t)number << 16;
-}
 
 static inline bool reservation_key_is_probe(uint64_t key)
 {

@@ -150,7 +150,6 @@ enum config_reservation_mode {
 /** Which targets may add paths to a map. */
 enum config_join {
 	CONFIG_JOIN_AUTHENTICATED, /* those that authenticate like the map's other targets */
-	CONFIG_JOIN_VERIFIED,      /* authenticated, and verified to export the same LUN */
 	CONFIG_JOIN_ANY,
 };
 

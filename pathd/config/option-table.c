@@ -135,7 +135,6 @@ static const struct option_word no_paths[] = {
 
 static const struct option_word joins[] = {
 	{ "authenticated", CONFIG_JOIN_AUTHENTICATED },
-	{ "verified", CONFIG_JOIN_VERIFIED },
 	{ "any", CONFIG_JOIN_ANY },
 	{ NULL, 0 },
 };
@@ -519,9 +518,7 @@ const struct option option_table[] = {
 	  "Controls which targets may add paths to an existing map, because a target that reports "
 	  "a false WWID would receive some of its writes. `authenticated` requires at least the "
 	  "authentication of the map's other targets, and does not mix targets with and without "
-	  "CHAP. `any` disables this check. `verified` is deprecated in favour of `authenticated`. "
-	  "It adds a test for clones with a temporary reservation key, except among the targets of "
-	  "`same-array`. See explanation/lun-identity.md.",
+	  "CHAP. `any` disables this check. See explanation/lun-identity.md.",
 	  LIVE | PROTECTIVE },
 	{ "map", "allow-duplicate-luns", BOOL(map.allow_duplicate_luns), "no",
 	  "Treats all LUNs of a target that report the same WWID as paths to one logical unit. If "

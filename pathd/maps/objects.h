@@ -25,7 +25,6 @@
 
 struct map;
 struct map_alerts;
-struct lun_verification;
 struct port_switch;
 struct key_watch;
 struct reservation;
@@ -324,7 +323,6 @@ struct path {
 	uint64_t wwid_due_ms; /* from this time on, a check also reads the WWID */
 	bool wwid_requested;  /* see path_check_wwid(); the commands have not been sent yet */
 	uint64_t duplicate_check_seq; /* manager->maps->wwid_check_seq when it first looked like a duplicate LUN, or 0 */
-	uint32_t same_lu_map_id; /* duplicate LUN: it was verified to be this map's logical unit; or 0 */
 	bool registered; /* the map's reservation allows I/O on it; false without a reservation */
 	struct path_key key;
 	uint64_t lun;
@@ -338,12 +336,10 @@ struct path {
 	bool has_disk; /* the kernel has had a disk for it on this connection */
 	bool in_use;   /* in the active path group */
 	bool has_user; /* its plain disk is in use, although the LUN has vanished */
-	/* in manager->maps->waiting_by_lun: for a second path, or its map */
+	/* in manager->maps->waiting_by_lun: for a second path */
 	struct lun_index_keys *waiting;
-	struct lun_verification *
-		lun_verification; /* running or failed verification, see map-verify-lun.c; or NULL */
-	uint32_t group;           /* from plan(), or POLICY_GROUP_NONE */
-	uint64_t in_use_ms;       /* when it joined its map, or when ->in_use was last true */
+	uint32_t group;     /* from plan(), or POLICY_GROUP_NONE */
+	uint64_t in_use_ms; /* when it joined its map, or when ->in_use was last true */
 	uint32_t failures;
 	uint32_t logged_errors;  /* failed requests of its plain disk in the kernel's log */
 	uint64_t last_error_ms;  /* of those; 0: none */
@@ -548,8 +544,7 @@ struct map {
 	uint32_t duplicate_map_id; /* the other map of CONDITION_DUPLICATE_WWID */
 	struct list paths;
 	struct map_members members;
-	size_t in_service;           /* paths for which dsm_path_in_service() is true */
-	struct path *verifying_path; /* the path that is being verified against it, or NULL */
+	size_t in_service; /* paths for which dsm_path_in_service() is true */
 	struct map_plan plan;
 	struct map_settling settling;
 	struct map_table *published; /* NULL: the map does not exist in the data plane */

@@ -49,8 +49,6 @@ void map_release_paths(struct map *map);
 /** Like map_release_paths(), but leaves it to the caller to call map_place_again(). */
 void map_unplace_paths(struct map *map);
 void map_place_again(struct manager *manager);
-/** Places the paths that are waiting for @map. */
-void map_place_waiting(const struct map *map);
 /**
  * Reports why @path is in no map.
  * @hint: suggested fix, a static string; NULL if this is intended and not shown in the status
@@ -60,17 +58,13 @@ void map_refuse_path(struct path *path, const char *why, const char *hint);
 void map_evict_path(struct path *path);
 
 /* map-lun.c */
-enum lun_choice {
-	LUN_USE,
-	LUN_SKIP,   /* it is a duplicate and was reported, or other LUNs must be probed first */
-	LUN_VERIFY, /* it is a duplicate that may join if map_verify_lun_begin() confirms it */
-};
 extern const char duplicate_lun_hint[];
 /**
- * Decides whether the LUN number of @path may be used for its map. @map: NULL if there is none yet.
- * Unless the result is LUN_USE, the path is added to its nexus's list of skipped paths.
+ * Returns whether the LUN number of @path may be used for its map. @map: NULL if there is none yet.
+ * If not, the path is a duplicate, or other LUNs must be probed first. It is then added to its
+ * nexus's list of skipped paths.
  */
-enum lun_choice map_choose_lun(struct map *map, const struct config_map *config, struct path *path);
+bool map_choose_lun(struct map *map, const struct config_map *config, struct path *path);
 /** Stores the LUN numbers that the map's paths use, if they have changed. */
 void map_store_luns(struct map *map);
 /** Returns whether the target and LUN of @path show that it leads to the map's logical unit. */
@@ -98,16 +92,6 @@ bool map_has_unconfirmed_duplicate(const struct path *member);
 void nexus_place_skipped(struct nexus *nexus);
 /** Allows renumbering again for maps whose duplicate LUNs are gone. Call when all LUNs are probed. */
 void nexus_clear_duplicates(struct nexus *nexus);
-
-/* map-verify-lun.c */
-/**
- * Starts verifying with a probe key that @path, which reports the map's WWID on a new target or LUN
- * number, reaches the same logical unit. The path is placed again when the result is known.
- */
-void map_verify_lun_begin(struct map *map, struct path *path);
-extern const char verify_lun_hint[]; /* suggested fix if the verification fails */
-/** Stops the verification of @path and discards its result. Does nothing if there is none. */
-void map_verify_lun_end(struct path *path);
 
 /* map-array.c */
 /** Returns the map's WWID with the target's punctuation, and with its suffix if it has one. */
@@ -168,9 +152,6 @@ bool path_address_is_trusted(const struct path *path);
 int map_record_check_auth(const struct map_record *record, const struct map *map,
 			  const struct config_map *config, const struct path *path,
 			  struct fault *fault);
-/** Returns whether the path's target must be verified with a probe key before the path may join. */
-bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
-			    const struct path *path);
 /**
  * Stores permanently that the target of @nexus has presented the map's LUN, and its authentication.
  */

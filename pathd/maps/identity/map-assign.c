@@ -107,7 +107,6 @@ static void join(struct map *map, struct path *path)
 		path_note(path, "added to its map");
 	set_membership(path, PATH_MEMBER);
 	condition_clear(&path->origin, CONDITION_PATH_SKIPPED);
-	map_verify_lun_end(path);
 	path->dsm.config = &map->options.path;
 	path_update_timer(path);
 	map_add_path(map, path);
@@ -244,7 +243,8 @@ static enum dsm_join find_second_path(struct path *path)
 	return nearest;
 }
 
-void map_place_waiting(const struct map *map)
+/* Places the paths that are waiting for @map. */
+static void place_waiting(const struct map *map)
 {
 	struct path *waiting[POLICY_PATHS_MAX];
 	struct lun_index_iter walk = {
@@ -282,8 +282,6 @@ static const char *refusal_hint(int code)
 	case -EDQUOT:
 		return "delete the maps of LUNs that are gone with `pathctl map purge`, then run "
 		       "`pathctl reload`";
-	case -EXDEV:
-		return verify_lun_hint;
 	case -EACCES:
 		return "if you trust this target, use the same authentication for all targets of "
 		       "the LUN, or set join = any in [map] of pathd.conf";
@@ -380,14 +378,7 @@ static int check_new_map(struct path *path, struct fault *fault)
 				  fault) < 0 ||
 	    map_record_check_kernel_map(record, path, fault) < 0)
 		return fault->code;
-	if (!map_record_must_verify(record, config_of(path, &(struct config_map){ 0 }), path))
-		return 0;
-	lun_index_put(&path->nexus->manager->maps->waiting_by_lun, &path->waiting,
-		      &path->dsm.lun.identity, path);
-	return fault_set(fault, -EXDEV,
-			 "cannot verify that target %.100s, which is new to map %s, presents the "
-			 "same LUN: the map has no working path to compare it with",
-			 path->nexus->target, record->stored.name);
+	return 0;
 }
 
 static void create_map(struct path *path, const struct map *duplicate)
@@ -406,7 +397,7 @@ static void create_map(struct path *path, const struct map *duplicate)
 		map->duplicate_map_id = duplicate->id;
 		report_duplicate(&map->origin, CONDITION_DUPLICATE_WWID, duplicate, path);
 	}
-	map_place_waiting(map);
+	place_waiting(map);
 }
 
 static enum config_claim_result claim(const struct path *path)
@@ -449,21 +440,12 @@ static bool needs_map(struct path *path, enum dsm_join *another)
 	return *another == DSM_JOIN_MEMBER;
 }
 
-static void verify(struct map *map, struct path *path)
-{
-	leave_unplaced(path);
-	map_verify_lun_begin(map, path);
-}
-
 static bool accepts_lun(struct path *path, const struct map_match *found)
 {
-	const enum lun_choice choice = map_choose_lun(
-		found->map,
-		found->map ? found->map->config : config_of(path, &(struct config_map){ 0 }), path);
+	struct config_map buffer = { 0 };
 
-	if (choice == LUN_VERIFY)
-		verify(found->map, path);
-	return choice == LUN_USE;
+	return map_choose_lun(found->map,
+			      found->map ? found->map->config : config_of(path, &buffer), path);
 }
 
 /* Returns whether the path's LUN is being detached and has no map. It must not get a new one. */
@@ -530,9 +512,6 @@ void map_place_path(struct path *path)
 	} else if (found.map && found.map->members.count == POLICY_PATHS_MAX) {
 		map_refuse_path(path, "the map already has the maximum number of paths",
 				"log out of redundant sessions to this LUN");
-	} else if (found.map &&
-		   map_record_must_verify(found.map->record, found.map->config, path)) {
-		verify(found.map, path);
 	} else if (found.map) {
 		join(found.map, path);
 	} else if (claim_result == CONFIG_CLAIM_IF_MULTIPATH && !needs_map(path, &another)) {

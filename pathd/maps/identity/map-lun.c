@@ -279,28 +279,26 @@ static void evict_duplicates(struct map *map, const struct path *duplicate)
 	struct path *after;
 
 	list_for_each_safe(path, after, &map->paths, in_map)
-		if (path->lun == duplicate->lun && path->same_lu_map_id != map->id &&
+		if (path->lun == duplicate->lun &&
 		    strcmp(path->nexus->target, duplicate->nexus->target) == 0)
 			map_evict_path(path);
 }
 
-static enum lun_choice refuse(struct map *map, const struct map_record *record, struct path *path,
-			      uint64_t map_lun, const char *hint)
+static bool refuse(const struct map_record *record, struct path *path, uint64_t map_lun,
+		   const char *hint)
 {
 	char why[FAULT_TEXT_MAX];
 	uint32_t number = 0;
 
-	if (map && map->members.count > 0 && map->config->join == CONFIG_JOIN_VERIFIED)
-		return LUN_VERIFY;
 	scsi_lun_number(map_lun, &number);
 	snprintf(why, sizeof(why),
 		 "it has the same WWID as LUN %u%s%s on this target, and may be a clone", number,
 		 record ? " of map " : "", record ? record->stored.name : "");
 	map_refuse_path(path, why, hint);
-	return LUN_SKIP;
+	return false;
 }
 
-static enum lun_choice choose(struct map *map, const struct map_record *record, struct path *path)
+static bool choose(struct map *map, const struct map_record *record, struct path *path)
 {
 	struct store_map_lun *stored = find_stored(record, path->nexus);
 	struct path *original = find_original(map, stored, path);
@@ -308,9 +306,9 @@ static enum lun_choice choose(struct map *map, const struct map_record *record, 
 	const bool has_preferred = find_preferred(map, stored, &preferred);
 
 	if (has_preferred && preferred == path->lun && !original)
-		return LUN_USE;
+		return true;
 	if (original && is_being_probed(original))
-		return LUN_SKIP;
+		return false;
 	if (original && stored && stored->lun == path->lun &&
 	    is_in_use(map, path->nexus, path->lun)) {
 		/*
@@ -318,7 +316,7 @@ static enum lun_choice choose(struct map *map, const struct map_record *record, 
 		 * other sessions use.
 		 */
 		map_evict_path(original);
-		return LUN_USE;
+		return true;
 	}
 	if (original) {
 		if (stored && !stored->duplicated && confirm_original(original, path)) {
@@ -327,26 +325,24 @@ static enum lun_choice choose(struct map *map, const struct map_record *record, 
 			if (map && stored->lun != path->lun)
 				evict_duplicates(map, path);
 		}
-		return refuse(map, record, path, original->lun, duplicate_lun_hint);
+		return refuse(record, path, original->lun, duplicate_lun_hint);
 	}
 	if (stored && path->nexus->scan.state == SCAN_NOT_DONE)
-		return LUN_SKIP;
+		return false;
 	if (stored && stored->duplicated)
-		return refuse(map, record, path, stored->lun, missing_lun_hint);
-	return must_wait(path) ? LUN_SKIP : LUN_USE;
+		return refuse(record, path, stored->lun, missing_lun_hint);
+	return !must_wait(path);
 }
 
-enum lun_choice map_choose_lun(struct map *map, const struct config_map *config, struct path *path)
+bool map_choose_lun(struct map *map, const struct config_map *config, struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
-	enum lun_choice choice;
 
-	if (config->allow_duplicate_luns || (map && path->same_lu_map_id == map->id))
-		return LUN_USE;
-	choice = choose(map, map ? map->record : map_record_for(manager, path), path);
-	if (choice != LUN_USE)
-		list_append(&path->nexus->skipped, &path->skipped);
-	return choice;
+	if (config->allow_duplicate_luns ||
+	    choose(map, map ? map->record : map_record_for(manager, path), path))
+		return true;
+	list_append(&path->nexus->skipped, &path->skipped);
+	return false;
 }
 
 /* ---- choosing again ---- */

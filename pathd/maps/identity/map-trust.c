@@ -6,8 +6,7 @@
  * logins after a restart does not matter.
  *
  * A known target may use a weaker method than before if no other path of the map uses a stronger
- * one: only an administrator can have made that change. With join = verified, a new target must also
- * pass the verification in map-verify-lun.c.
+ * one: only an administrator can have made that change.
  */
 #include <errno.h>
 #include <string.h>
@@ -111,22 +110,6 @@ bool path_address_is_trusted(const struct path *path)
 static bool is_software_session(const struct nexus *nexus)
 {
 	return nexus->kind == NEXUS_ISCSI || nexus_is_iscsid_session(nexus);
-}
-
-/* Ports of other transports are not verified, because an attacker cannot simply create one. */
-bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
-			    const struct path *path)
-{
-	const struct nexus *nexus = path->nexus;
-
-	if (config->join != CONFIG_JOIN_VERIFIED || !is_software_session(nexus) ||
-	    record->target_count == 0 || map_record_target(record, nexus_target_name(nexus)))
-		return false;
-	for (size_t i = 0; i < record->target_count; i++)
-		if (config_same_array(nexus->manager->setup.config, record->targets[i].target_name,
-				      nexus_target_name(nexus)))
-			return false; /* the administrator has declared them one array */
-	return true;
 }
 
 /*

@@ -36,18 +36,16 @@ sim_lun_lib = static_library(
   sim_lun_sources,
   include_directories : include_dir,
 )
-foreach name : ['probe-key', 'sim-lun']
-  test(
-    'dsm-' + name,
-    executable(
-      'test-dsm-' + name,
-      files('test-' + name + '.c'),
-      link_with : sim_lun_lib,
-      dependencies : [dsm_dep, cmocka_dep],
-    ),
-    suite : ['unit', 'dsm'],
-  )
-endforeach
+test(
+  'dsm-sim-lun',
+  executable(
+    'test-dsm-sim-lun',
+    files('test-sim-lun.c'),
+    link_with : sim_lun_lib,
+    dependencies : [dsm_dep, cmocka_dep],
+  ),
+  suite : ['unit', 'dsm'],
+)
 
 # A cluster of reservation state machines in virtual time.
 reservation_fixture_sources = files('reservation-oracle.c', 'reservation-fixture.c', 'reservation-wire.c')

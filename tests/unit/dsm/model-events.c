@@ -337,7 +337,7 @@ static void leave_probe_key(struct fixture *fixture, size_t node)
 	/* The first attempt receives the unit attention of the login. */
 	for (int i = 0; i < 2 && path->nexus != 0; i++)
 		sim_lun_pr_out(&fixture->lun, path->nexus, SCSI_PR_REGISTER, 0, 0,
-			       reservation_probe_key((uint32_t)node, (uint8_t)choose(fixture, 3)));
+			       sim_probe_key((uint32_t)node, (uint8_t)choose(fixture, 3)));
 	fixture_trace(fixture, node, "path %zu has the key %016llx", index + 1,
 		      (unsigned long long)sim_lun_key(&fixture->lun, path->nexus));
 }

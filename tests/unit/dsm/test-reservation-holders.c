@@ -288,7 +288,7 @@ static void holder_leave_after_probe_key_keeps_lun_reserved(void **state)
 	fixture->nodes[A].config.command_timeout_ms = 1000;
 	fixture_up(fixture, A, 0);
 	assert_int_equal(sim_lun_pr_out(&fixture->lun, fixture->nodes[A].paths[0].nexus,
-					SCSI_PR_REGISTER, 0, 0, reservation_probe_key(1, 0)),
+					SCSI_PR_REGISTER, 0, 0, sim_probe_key(1, 0)),
 			 0);
 	pass(fixture, SETTLE_MS);
 	bring_up(fixture, B);

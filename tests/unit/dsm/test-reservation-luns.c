@@ -108,7 +108,7 @@ static void scenario_51_foreign_key_blocks_join_without_force(void **state)
 static void probe_key_of_other_host_does_not_block_join(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
-	const uint64_t mark = reservation_probe_key(0xa1b2c3, 0);
+	const uint64_t mark = sim_probe_key(0xa1b2c3, 0);
 	struct fixture *fixture = *state;
 	uint32_t login;
 
@@ -143,12 +143,12 @@ static void own_key_replaces_stale_probe_keys(void **state)
 
 		fixture_start(fixture, quirks[i], 2, 2);
 		sim_lun_pr_out(&fixture->lun, login_other_initiator(fixture), SCSI_PR_REGISTER, 0,
-			       0, reservation_probe_key(0xa1b2c3, 0));
+			       0, sim_probe_key(0xa1b2c3, 0));
 		bring_up(fixture, A);
 		for (uint8_t k = 0; k < 2; k++)
-			while (sim_lun_count(&fixture->lun, reservation_probe_key(7, k)) == 0)
+			while (sim_lun_count(&fixture->lun, sim_probe_key(7, k)) == 0)
 				sim_lun_pr_out(&fixture->lun, *logins[k], SCSI_PR_REGISTER, 0, 0,
-					       reservation_probe_key(7, k));
+					       sim_probe_key(7, k));
 		pass(fixture, 2 * SETTLE_MS);
 		assert_int_equal(fixture_state(fixture, A), DSM_RESERVATION_STATE_JOINED);
 		assert_int_equal(sim_lun_count(&fixture->lun, KEY_A), 2);

@@ -304,8 +304,8 @@ test(
   suite : ['unit', 'manager'],
   timeout : 120,
 )
-foreach name : ['manager-arbiter', 'manager-fences', 'manager-probe-key', 'manager-optional-arrays',
-                'manager-reservations', 'manager-local-disk']
+foreach name : ['manager-arbiter', 'manager-fences', 'manager-optional-arrays', 'manager-reservations',
+                'manager-local-disk']
   test(
     name,
     executable(

@@ -40,6 +40,7 @@ static const struct row {
 	{ "a duplicate section is skipped", "[map 36]\n[map 36]\nname = a\n", SKIPPED },
 
 	{ "an invalid protective value stops the start", "[chap]\nrequired = true\n", STOPS },
+	{ "so does join = verified, which kept clones out", "[map]\njoin = verified\n", STOPS },
 	{ "so does one in a device section", "[device A/B]\nquirks = x\n", STOPS },
 	{ "so does one in a map section", "[map 36]\nreservation = true\n", STOPS },
 	{ "so does one in a login section", LOGIN "data-digest = md5\n", STOPS },
