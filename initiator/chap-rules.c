@@ -78,10 +78,6 @@ static int check_credential(const struct iscsi_chap_credential *credential, unsi
 		return fault_set(fault, -EINVAL,
 				 "the %s CHAP secret is too short (%zu bytes, minimum %d)", owner,
 				 credential->secret_length, ISCSI_CHAP_SECRET_MIN);
-	if (missing == ISCSI_CHAP_ALLOW_LONG_SECRET)
-		return fault_set(fault, -EINVAL,
-				 "the %s CHAP secret is too long (%zu bytes, maximum %d)", owner,
-				 credential->secret_length, ISCSI_CHAP_SECRET_COMMON);
 	return 0;
 }
 

@@ -25,7 +25,6 @@ enum iscsi_chap_algorithm {
 #define ISCSI_CHAP_CHALLENGE_MAX 1024 /* RFC 7143, 12.1.3; istgt sends this much */
 #define ISCSI_CHAP_USER_MAX 223       /* our limit: fits a node name, a common user name */
 #define ISCSI_CHAP_SECRET_MIN 12      /* 96 bits; RFC 7143, 9.2.1 */
-#define ISCSI_CHAP_SECRET_COMMON 16   /* longer needs an opt-in: some targets truncate */
 #define ISCSI_CHAP_SECRET_MAX 255
 #define ISCSI_CHAP_RANDOM_BYTES (1 + ISCSI_CHAP_DIGEST_MAX) /* identifier and challenge */
 #define ISCSI_CHAP_OFFER_MAX 4
@@ -39,15 +38,12 @@ enum iscsi_auth_method {
 /** Bit mask of the exceptions to the secret length rules that the administrator has enabled. */
 enum iscsi_chap_exception {
 	ISCSI_CHAP_ALLOW_SHORT_SECRET = 1 << 0, /* 1 .. 11 bytes */
-	ISCSI_CHAP_ALLOW_LONG_SECRET = 1 << 1,  /* 17 .. 255 bytes */
 };
 
 /** Return the iscsi_chap_exception that a secret of @length bytes requires, or 0 if none. */
 static inline unsigned int iscsi_chap_required_exception(size_t length)
 {
-	if (length < ISCSI_CHAP_SECRET_MIN)
-		return ISCSI_CHAP_ALLOW_SHORT_SECRET;
-	return length > ISCSI_CHAP_SECRET_COMMON ? ISCSI_CHAP_ALLOW_LONG_SECRET : 0;
+	return length < ISCSI_CHAP_SECRET_MIN ? ISCSI_CHAP_ALLOW_SHORT_SECRET : 0;
 }
 
 /** User name and secret for one direction. The caller owns the memory and wipes it. */

@@ -602,7 +602,7 @@ static int read_secrets_of(struct config_object *declared, const struct secret_k
 	const bool has_ipsec_key = declared->kind == CONFIG_OBJECT_IPSEC && *login->secret_file;
 
 	if (has_ipsec_key)
-		exceptions = ISCSI_CHAP_ALLOW_SHORT_SECRET | ISCSI_CHAP_ALLOW_LONG_SECRET;
+		exceptions = ISCSI_CHAP_ALLOW_SHORT_SECRET;
 	if (read_secret(login->secret_file, key, exceptions, &login->secret, fault) < 0)
 		return fault->code;
 	if (has_ipsec_key && login->secret.length < SECRET_IPSEC_MIN)

@@ -272,8 +272,6 @@ struct config_reservation {
 	uint16_t node_id;    /* 0: not set */
 	enum config_ids_source ids_from;
 	enum scsi_pr_type type; /* NONE: the best type that the LUN supports */
-	bool reserve;           /* hold a reservation; false: only register keys */
-	bool join;              /* register when a LUN appears; false: wait for `pathctl pr join` */
 	bool aptpl;             /* request that keys persist through a power loss */
 	enum dsm_reservation_abort abort;
 	char arbiter[CONFIG_TEXT_MAX]; /* WWID of the LUN that defines the members; "": none */

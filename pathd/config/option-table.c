@@ -388,9 +388,6 @@ const struct option option_table[] = {
 	{ "chap", "allow-short-secret", OPTION_EXCEPTION, FIELD(chap.exceptions),
 	  ISCSI_CHAP_ALLOW_SHORT_SECRET, 0, 0, NULL, "no",
 	  "Accepts secrets of 1 to 11 bytes, which are vulnerable to brute-force attacks.", LIVE },
-	{ "chap", "allow-long-secret", OPTION_EXCEPTION, FIELD(chap.exceptions),
-	  ISCSI_CHAP_ALLOW_LONG_SECRET, 0, 0, NULL, "yes",
-	  "Deprecated. `no` rejects secrets of 17 to 255 bytes.", LIVE },
 	{ "chap", "allow-none", BOOL(chap.allow_none), "no",
 	  "Lets a login with one-way CHAP succeed if the target does not require authentication, "
 	  "as discovery always does. `required` overrides this. `join` in [map] treats such a "
@@ -627,17 +624,8 @@ const struct option option_table[] = {
 	{ "reservation", "type", WORD(reservation.type, reservation_types), "auto",
 	  "The reservation type. Unregistered hosts can read only with the `write-exclusive` "
 	  "types. `auto` selects `write-exclusive-all-registrants`, or "
-	  "`write-exclusive-registrants` on tgt and on LUNs without the former.",
+	  "`write-exclusive-registrants` on tgt and on LUNs without the former. A change does not affect joined LUNs.",
 	  LIVE | PROTECTIVE },
-	{ "reservation", "reserve", BOOL(reservation.reserve), "yes",
-	  "Creates and maintains a reservation. `no` only registers keys, and is deprecated in "
-	  "favour of `reservation = no` with pathd-mpathpersist(8). Changing this or `type` "
-	  "does not affect joined LUNs.",
-	  LIVE },
-	{ "reservation", "join", BOOL(reservation.join), "yes",
-	  "Registers this node's key when a LUN becomes a cluster disk. `no` waits for "
-	  "`pathctl pr join`, and is deprecated in favour of `pathctl pr leave`.",
-	  LIVE },
 	{ "reservation", "aptpl", BOOL(reservation.aptpl), "no",
 	  "Requests that LUNs preserve registrations and the reservation across a power loss. "
 	  "pathd always requests this for the `arbiter`.",

@@ -76,11 +76,6 @@ static int check_length(const struct secret *secret, unsigned int exceptions, st
 				 "is shorter than %u bytes; set allow-short-secret in [chap] "
 				 "to accept it",
 				 ISCSI_CHAP_SECRET_MIN);
-	if (missing == ISCSI_CHAP_ALLOW_LONG_SECRET)
-		return fault_set(fault, -EINVAL,
-				 "is longer than %u bytes; delete allow-long-secret from [chap] "
-				 "to accept it",
-				 ISCSI_CHAP_SECRET_COMMON);
 	return 0;
 }
 

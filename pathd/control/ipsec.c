@@ -17,9 +17,7 @@ static bool read_key(struct call *call, struct secret *out)
 
 	if (!text)
 		return true;
-	code = secret_parse(text, strlen(text),
-			    ISCSI_CHAP_ALLOW_SHORT_SECRET | ISCSI_CHAP_ALLOW_LONG_SECRET, out,
-			    &fault);
+	code = secret_parse(text, strlen(text), ISCSI_CHAP_ALLOW_SHORT_SECRET, out, &fault);
 	explicit_bzero(text, strlen(text));
 	if (code == 0 && out->length >= SECRET_IPSEC_MIN)
 		return true;

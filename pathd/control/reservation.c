@@ -254,7 +254,6 @@ static void on_change(struct call *call)
 		.ignore_users = call_flag(call, "ignore_users"),
 		.as_arbiter = call_flag(call, "arbiter"),
 		.without_reboot = call_flag(call, "without_reboot"),
-		.keep_users = call_flag(call, "keep_users"),
 	};
 	struct manager_reply reply;
 	struct manager_node_ids ids;
@@ -269,10 +268,6 @@ static void on_change(struct call *call)
 		return;
 	call_describe_peer(call, requester);
 	change.requester = requester;
-	if (change.keep_users)
-		log_line(LOG_LEVEL_WARNING,
-			 "%s has used the deprecated parameter keep_users; use without_reboot",
-			 requester);
 	reply = call_await_parts(call, "reservation", map, "results");
 	if (check_force_required(&ids, &change.request, &fault) < 0 ||
 	    start_change(call, &change, &reply, &fault) < 0)

@@ -199,10 +199,6 @@ static const struct cause_row rows[] = {
 	  "check that no other host uses this host's initiator name (`pathctl node show`), and "
 	  "check the target's log, which may show timeouts on a congested link; this report ends "
 	  "two minutes after the last loss" },
-	/* Deprecated. It occurs only in the incidents that pathd 0.3.0 has recorded. */
-	{ CAUSE_PACKET_LOSS, 0, "packet-loss", "Failed", CAUSE_STATUS_FAILED,
-	  "check the cables, transceivers and error counters of the ports between this host and the "
-	  "portal" },
 	{ CAUSE_PORT_GROUP_UNAVAILABLE, 0, "port-group-unavailable", "Failed", CAUSE_STATUS_FAILED,
 	  "check the controller on the array; this is normal during a takeover or an upgrade" },
 	{ CAUSE_LUN_UNMAPPED, 0, "lun-unmapped", "Failed", CAUSE_STATUS_FAILED,

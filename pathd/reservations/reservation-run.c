@@ -264,13 +264,10 @@ static int submit(struct cluster *cluster, struct reservation_run *run, struct f
 	return 0;
 }
 
-static bool waives_reboot(const struct manager *manager,
-			  const struct manager_reservation_request *request)
+static bool waives_reboot(const struct manager_reservation_request *request)
 {
-	const bool only_lost_keys = reservations_reboot_reason(manager) == DSM_REBOOT_KEYS_LOST;
-
 	return (request->request.op == DSM_RESERVATION_UNFENCE || request->as_arbiter) &&
-	       (request->without_reboot || (request->keep_users && only_lost_keys));
+	       request->without_reboot;
 }
 
 /* The override also covers the maps that this node has yet to recognize as cluster disks. */
@@ -302,7 +299,7 @@ int manager_reservation_change(struct manager *manager,
 	run->dsm.nodes = request->nodes;
 	run->dsm.only_if_unused = request->request.op == DSM_RESERVATION_LEAVE &&
 				  !request->request.force && !request->ignore_users;
-	run->dsm.without_reboot = waives_reboot(manager, request);
+	run->dsm.without_reboot = waives_reboot(request);
 	run->requested_us = wall_clock_us();
 	snprintf(run->requester, sizeof(run->requester), "%s%s",
 		 request->requester ? request->requester : "an unknown user",

@@ -324,8 +324,8 @@ static void read_config(const struct reservation *reservation, struct dsm_reserv
 	if (out->key == 0) /* reservations are no longer configured: use the stored key */
 		out->key = map->record->reservation.key;
 	out->type = config->type;
-	out->reserve = config->reserve;
-	out->join = config->join;
+	out->reserve = true;
+	out->join = true;
 	out->permanent = reservation_is_configured(map->manager, map->config, map->record) ||
 			 map_record_is_arbiter(map->manager, map->record);
 	out->aptpl = config->aptpl;

@@ -48,7 +48,6 @@ struct manager_reservation_request {
 	bool ignore_users;          /* leave a map that is in use */
 	bool as_arbiter;            /* JOIN: ->map is the WWID of the new arbiter */
 	bool without_reboot; /* unfence, or join a new arbiter, although this node must reboot */
-	bool keep_users;     /* deprecated: the same, but not after a known fence */
 };
 
 /** Returns why this node must reboot before it registers again, or DSM_REBOOT_NONE. */

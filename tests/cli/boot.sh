@@ -130,8 +130,6 @@ put etc/pathd/known-maps "35000c50000000001 near" "20010a5b6c7d8e9f0 far protect
 put etc/pathd/boot "# a comment" "  pathd.login=me:a b@192.0.2.1,$target"
 put proc/cmdline "netroot=iscsi:me:seventeen-letters@192.0.2.1::::$target"
 refused "prepare rejects a secret that is too short" allow-short-secret 1 "$boot" prepare "$work/image"
-put etc/pathd/pathd.conf "[chap]" "allow-short-secret = yes" "allow-long-secret = no"
-refused "prepare rejects a secret on the kernel command line that is too long" "longer than 16" 1 "$boot" prepare "$work/image"
 put etc/pathd/pathd.conf "[chap]" "allow-short-secret = yes"
 put proc/cmdline "pathd.login=me:0x000102030405060708090a0b0c0d0e0g@192.0.2.1,$target"
 refused "prepare rejects an invalid hexadecimal secret" "$target at 192.0.2.1: the secret has non-hexadecimal" 1 "$boot" prepare "$work/image"

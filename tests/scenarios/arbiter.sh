@@ -94,8 +94,7 @@ exits "in use: the watchdog restarts node b" 128 watchdog b
 exits "in use: it also restarts node a, whose LUN has kept its key" 128 watchdog a
 refused "in use: the refusal names the override" "unfence --all --without-reboot" 1 on a pr unfence --all
 check "in use: node a is unfenced with the override" on a pr unfence "$(map_of a 11)" --without-reboot
-refused "in use: --keep-users still works, and warns" "deprecated; use --without-reboot" 0 on b pr unfence --all --keep-users
-check "in use: the daemon logs that warning for API callers" grep -q "parameter keep_users" "$work/b/pathd.log"
+check "in use: node b is unfenced with the override" on b pr unfence --all --without-reboot
 exits "in use: the watchdog then spares node b" 0 watchdog b
 check "in use: node a joins all LUNs" reaches a joined 11 12 21
 end_spawned "$user_a" KILL

@@ -48,8 +48,8 @@ kill -STOP "$pid_two"
 kill -CONT "$pid_b"
 must_reboot "unnoticed disk" b fenced
 kill -CONT "$pid_two"
-refused "unnoticed disk: --force and --keep-users do not override a fence" "must reboot" 1 \
-	on b pr unfence --all --force --keep-users
+refused "unnoticed disk: --force does not override a fence" "must reboot" 1 \
+	on b pr unfence --all --force
 check "unnoticed disk: node b notices the new cluster disk" reaches b fenced 11 21
 
 reboot_node b

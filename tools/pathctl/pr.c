@@ -194,10 +194,6 @@ static enum status change(struct context *context, const struct arguments *argum
 	json_add_text(parameters, "action", arguments->verb->name);
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	json_add_flag(parameters, "without_reboot", arguments_flag(arguments, "without-reboot"));
-	json_add_flag(parameters, "keep_users", arguments_flag(arguments, "keep-users"));
-	if (arguments_flag(arguments, "keep-users"))
-		fputs("pathctl: warning: --keep-users is deprecated; use --without-reboot\n",
-		      context->errors);
 	status = call_daemon(context, "ChangeReservation", parameters, &reply);
 	if (status == STATUS_DONE) {
 		report_results(context, reply, "results", NULL);
@@ -444,7 +440,6 @@ static const struct option_spec unfence_options[] = {
 	{ "without-reboot", NULL,
 	  "skip the reboot; safe only if all users are stopped, or no other node took over",
 	  false },
-	{ "keep-users", NULL, "deprecated; use --without-reboot", false },
 	ALL,
 	FORCE,
 	{ 0 },

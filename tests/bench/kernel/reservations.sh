@@ -36,7 +36,7 @@ has_all_maps() { # pathd creates no device until the node may use it
 
 start_local_node() {
 	if [ "$PEER" = pathd ]; then
-		start_a 'join = no'
+		start_a
 	else
 		start_iscsid
 		start_multipathd - <<-CONF
@@ -99,6 +99,11 @@ PEER=pathd on b log_in 1 --portal 10.0.1.2 >/dev/null
 check "the other node has registered on all LUNs" wait_until 300 is_reserved || exit
 start_local_node
 check "all maps are discovered" wait_until 600 has_all_maps || exit
+if [ "$PEER" = pathd ]; then # it has joined at its login
+	check "the first registration completes" wait_until 300 all_registered $paths || exit
+	settle 600
+	unregister >"$work/unregister.log" 2>&1
+fi
 settle 600 # udev runs programs for each disk
 
 timed register register

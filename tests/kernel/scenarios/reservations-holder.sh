@@ -14,9 +14,11 @@ start_a
 attach
 join_disk one
 check "a map with two paths is created" wait_map 2 60 || exit
-start_node b 2 'reserve = no'
+start_node b 2
 on b attach
 check "both nodes are registered" wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
+exits "node b releases the reservation, and no longer maintains it" 0 on b pr release --force "$map"
+check "node a restores it" wait_until 30 eval '[ "$(pr_field type)" != none ]'
 
 # ---- all registrants hold the reservation ----
 

@@ -39,7 +39,7 @@ check "node a can still write" dd if=/dev/zero of=/mnt/data/old bs=4k count=1 co
 check "node a is fenced" on b pr fence 1 --all
 cp /tmp/quorum.img /tmp/fenced.img
 is_refused "a mounted plain disk"
-is_refused "a mounted plain disk, with --force and --keep-users" --force --keep-users
+is_refused "a mounted plain disk, with --force" --force
 equals "node a has no key" "$(registrations a quorum) $(registrations a)" "0 0"
 echo late >/mnt/data/late
 umount /mnt/data

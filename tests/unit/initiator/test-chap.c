@@ -107,21 +107,16 @@ static void check_secret_length(size_t length, unsigned int exceptions, int expe
 static void secret_length_limits_are_enforced(void **state)
 {
 	const unsigned int small = ISCSI_CHAP_ALLOW_SHORT_SECRET;
-	const unsigned int large = ISCSI_CHAP_ALLOW_LONG_SECRET;
 
 	(void)state;
-	check_secret_length(0, small | large, -EINVAL);
+	check_secret_length(0, small, -EINVAL);
 	check_secret_length(1, small, 0);
 	check_secret_length(11, 0, -EINVAL);
-	check_secret_length(11, large, -EINVAL);
 	check_secret_length(11, small, 0);
 	check_secret_length(12, 0, 0);
-	check_secret_length(16, 0, 0);
-	check_secret_length(17, 0, -EINVAL);
-	check_secret_length(17, small, -EINVAL);
-	check_secret_length(17, large, 0);
-	check_secret_length(255, large, 0);
-	check_secret_length(256, large, -EINVAL);
+	check_secret_length(17, 0, 0);
+	check_secret_length(255, 0, 0);
+	check_secret_length(256, 0, -EINVAL);
 }
 
 static void equal_secrets_are_refused(void **state)

@@ -40,7 +40,7 @@ static bool start(struct node *node, struct target_check *check, int id, const c
 	const struct node_options options = { .initiator = initiator, .settings = settings };
 
 	snprintf(settings, sizeof(settings),
-		 "[reservation]\nuse = yes\njoin = no\n"
+		 "[reservation]\nuse = yes\n"
 		 "cluster-id = %012" PRIx64 "\nnode-id = %d\n",
 		 check->scratch->cluster_id, id);
 	return node_start(node, check, &options) &&

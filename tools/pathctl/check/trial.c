@@ -56,12 +56,10 @@ static enum status choose_initiator(struct context *context, const char *request
 	return STATUS_DONE;
 }
 
-/* The private daemon accepts secrets of any length, but an installed one does not by default. */
+/* The private daemon accepts short secrets, but an installed one does not by default. */
 static enum status check_secrets(struct context *context, struct json_object *options)
 {
 	static const char *const members[] = { "secret", "target_secret" };
-	const unsigned int any_length = ISCSI_CHAP_ALLOW_SHORT_SECRET |
-					ISCSI_CHAP_ALLOW_LONG_SECRET;
 
 	for (size_t i = 0; i < ARRAY_SIZE(members) && has(options, members[i]); i++) {
 		const char *text = text_of(options, members[i]);
@@ -69,10 +67,10 @@ static enum status check_secrets(struct context *context, struct json_object *op
 		cleanup(secret_wipe) struct secret secret = { 0 };
 		struct fault fault = { 0 };
 
-		if (secret_parse(text, strlen(text), any_length, &secret, &fault) < 0)
-			return report_error(context, NULL, "%s %s", name, fault.text);
-		if (secret_parse(text, strlen(text), ISCSI_CHAP_ALLOW_LONG_SECRET, &secret,
+		if (secret_parse(text, strlen(text), ISCSI_CHAP_ALLOW_SHORT_SECRET, &secret,
 				 &fault) < 0)
+			return report_error(context, NULL, "%s %s", name, fault.text);
+		if (secret_parse(text, strlen(text), 0, &secret, &fault) < 0)
 			fprintf(context->errors, "pathctl: warning: %s %s when you install pathd\n",
 				name, fault.text);
 	}

@@ -28,6 +28,9 @@ static const struct row {
 } rows[] = {
 	{ "an invalid value is skipped", "[session]\npath-timeout = 2000\n", SKIPPED },
 	{ "an unknown option is skipped", "[session]\ncoalesce = yes\n", SKIPPED },
+	{ "a line of an earlier import is skipped", "[chap]\nallow-long-secret = yes\n", SKIPPED },
+	{ "a removed key that another section has is skipped", "[reservation]\njoin = yes\n",
+	  SKIPPED },
 	{ "a misspelled option is skipped", "[map]\npolcy = failover\n", SKIPPED },
 	{ "a misplaced option is skipped", "[session]\npolicy = failover\n", SKIPPED },
 	{ "a line without = is skipped", "[map]\npolicy failover\n", SKIPPED },

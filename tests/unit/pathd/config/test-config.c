@@ -278,7 +278,7 @@ static void empty_file_gives_defaults(void **state)
 	assert_int_equal(offer->max_outstanding_r2t, 1);
 	assert_true(offer->immediate_data && !offer->initial_r2t);
 	assert_int_equal(config->chap.algorithms, 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8);
-	assert_int_equal(config->chap.exceptions, ISCSI_CHAP_ALLOW_LONG_SECRET);
+	assert_int_equal(config->chap.exceptions, 0);
 	assert_null(config->map.policy);
 	assert_int_equal(config->map.no_path, PLANE_NO_PATH_TIMEOUT);
 	assert_int_equal(config->nbd.socket_mode, 0660);
@@ -293,7 +293,6 @@ static void empty_file_gives_reservation_defaults(void **state)
 	assert_true(reservation->cluster_id == 0 && reservation->node_id == 0);
 	assert_int_equal(reservation->ids_from, CONFIG_IDS_STATIC);
 	assert_int_equal(reservation->type, SCSI_PR_TYPE_NONE);
-	assert_true(reservation->reserve && reservation->join);
 	assert_false(reservation->aptpl);
 	assert_int_equal(reservation->abort, DSM_RESERVATION_ABORT_RESET);
 	assert_int_equal(reservation->check_interval_ms, 4000);
@@ -339,14 +338,14 @@ static void options_are_parsed(void **state)
 	cleanup(config_freep) struct config *config = load(
 		"[initiator]\nname = IQN.2026-01.org.example:Host\n"
 		"[session]\nheader-digest = crc32c\n"
-		"[chap]\nalgorithms = sha3-256, md5\nallow-long-secret = yes\n"
+		"[chap]\nalgorithms = sha3-256, md5\nallow-short-secret = yes\n"
 		"[map]\npolicy = 4\nno-path = queue\nfailback = manual\n"
 		"[nbd]\nsocket-mode = 0600\n");
 
 	assert_string_equal(config->initiator.name, "iqn.2026-01.org.example:host");
 	assert_int_equal(config->session.offer.header_digest, ISCSI_DIGEST_OFFER_CRC32C);
 	assert_int_equal(config->chap.algorithms, 1 << 5 | 1 << 8);
-	assert_int_equal(config->chap.exceptions, ISCSI_CHAP_ALLOW_LONG_SECRET);
+	assert_int_equal(config->chap.exceptions, ISCSI_CHAP_ALLOW_SHORT_SECRET);
 	assert_ptr_equal(config->map.policy, policy_find("least-queue-depth"));
 	assert_int_equal(config->map.no_path, PLANE_NO_PATH_QUEUE);
 	assert_int_equal(config->map.failback, POLICY_FAILBACK_MANUAL);
@@ -618,13 +617,13 @@ static void reload_keeps_start_only_options(void **state)
 	cleanup(config_freep) struct config *old =
 		load("[claim]\ntransports = iscsi\n[reservation]\nuse = yes\n");
 	cleanup(config_freep) struct config *new =
-		load("[session]\npath-timeout = 100ms\n[reservation]\njoin = no\n");
+		load("[session]\npath-timeout = 100ms\n[reservation]\naptpl = yes\n");
 
 	assert_string_equal(config_keep_fixed(old, new), "claim.transports");
 	assert_int_equal(new->claim.transports, CONFIG_TRANSPORTS_ISCSI);
 	assert_int_equal(new->reservation.use, CONFIG_USE_YES);
 	assert_int_equal(new->session.timers.path_timeout_ms, 100); /* live options do change */
-	assert_false(new->reservation.join);
+	assert_true(new->reservation.aptpl);
 }
 
 static void write_file(const char *path, const char *text)

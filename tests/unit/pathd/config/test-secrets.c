@@ -19,7 +19,6 @@
 #include "config/secrets.h"
 
 #define SHORT ISCSI_CHAP_ALLOW_SHORT_SECRET
-#define LONG ISCSI_CHAP_ALLOW_LONG_SECRET
 #define TEXT(text_) (text_), sizeof(text_) - 1
 
 struct row {
@@ -35,11 +34,10 @@ static const struct row rows[] = {
 	{ "11 bytes when allowed", TEXT("abcdefghijk"), SHORT, "abcdefghijk" },
 	{ "12 bytes", TEXT("abcdefghijkl"), 0, "abcdefghijkl" },
 	{ "16 bytes", TEXT("abcdefghijklmnop"), 0, "abcdefghijklmnop" },
-	{ "17 bytes", TEXT("abcdefghijklmnopq"), 0, NULL },
-	{ "17 bytes when allowed", TEXT("abcdefghijklmnopq"), LONG, "abcdefghijklmnopq" },
+	{ "17 bytes", TEXT("abcdefghijklmnopq"), 0, "abcdefghijklmnopq" },
 	{ "one byte when allowed", TEXT("a"), SHORT, "a" },
-	{ "nothing", TEXT(""), SHORT | LONG, NULL },
-	{ "a newline only", TEXT("\n"), SHORT | LONG, NULL },
+	{ "nothing", TEXT(""), SHORT, NULL },
+	{ "a newline only", TEXT("\n"), SHORT, NULL },
 	{ "one newline at the end is dropped", TEXT("abcdefghijkl\n"), 0, "abcdefghijkl" },
 	{ "a DOS line ending is dropped", TEXT("abcdefghijkl\r\n"), 0, "abcdefghijkl" },
 	{ "a second newline is rejected", TEXT("abcdefghijkl\n\n"), 0, NULL },
@@ -78,9 +76,9 @@ static void secret_over_maximum_length_is_rejected(void **state)
 	struct secret secret;
 
 	memset(text, 'x', sizeof(text));
-	assert_int_equal(secret_parse(text, SECRET_MAX, LONG, &secret, NULL), 0);
+	assert_int_equal(secret_parse(text, SECRET_MAX, 0, &secret, NULL), 0);
 	assert_int_equal(secret.length, SECRET_MAX);
-	assert_int_equal(secret_parse(text, SECRET_MAX + 1, LONG, &secret, NULL), -EINVAL);
+	assert_int_equal(secret_parse(text, SECRET_MAX + 1, 0, &secret, NULL), -EINVAL);
 	assert_int_equal(secret.length, 0);
 }
 

@@ -80,7 +80,9 @@ static void log_in_without_joining(void)
 					SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, fixture_node_key(2),
 					0),
 			 0);
-	reserve->fixture->config->reservation.join = false;
+	fixture_log_in(reserve->fixture, NULL);
+	fixture_run(reserve->fixture, has_four_paths);
+	assert_int_equal(run_op(DSM_RESERVATION_LEAVE, NULL), 0);
 	fixture_restart(reserve->fixture);
 	fixture_log_in(reserve->fixture, NULL);
 	fixture_run(reserve->fixture, is_blocked);

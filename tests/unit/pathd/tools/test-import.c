@@ -581,6 +581,17 @@ static void assert_login_imported(const char *root, const char *secret)
 		assert_int_not_equal(plan.lines[i].outcome, PLAN_NOT_IMPORTED);
 }
 
+static void removed_chap_option_of_an_earlier_import_is_dropped(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "etc/pathd/conf.d/00-import.conf",
+		 "\n[chap]\nallow-long-secret = yes\nallow-none = yes\n");
+	import_keep_chap_options(&plan, *state);
+	assert_null(plan_get(&plan, "chap", "allow-long-secret"));
+	assert_string_equal(plan_get(&plan, "chap", "allow-none"), "yes");
+}
+
 static void running_session_supplies_missing_login_and_secret(void **state)
 {
 	put_session(*state, "pathd:400001370000:0:0001\n", "(null)\n");
@@ -1403,6 +1414,7 @@ int main(void)
 		TEST(secrets_are_written_to_separate_files),
 		TEST(differing_portal_credentials_are_reported),
 		TEST(manual_node_is_imported_only_if_logged_in),
+		TEST(removed_chap_option_of_an_earlier_import_is_dropped),
 		TEST(running_session_supplies_missing_login_and_secret),
 		TEST(session_from_an_initramfs_becomes_persistent),
 		TEST(record_of_running_session_takes_precedence),
