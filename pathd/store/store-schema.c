@@ -19,7 +19,7 @@
 #include "store-table.h"
 
 #define APPLICATION_ID 0x70617468 /* "path" */
-#define OLDEST_VERSION 16         /* of pathd 0.2.0 */
+#define OLDEST_VERSION 16         /* of pathd 0.2.0, which an old initramfs can still contain */
 #define VERSION 21
 
 /* machine and host identify the host that created the state directory: struct machine. */

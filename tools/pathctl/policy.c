@@ -120,14 +120,7 @@ static enum status set_one(struct context *context, const struct request *reques
 		json_object_object_add(parameters, "merge",
 				       json_object_new_boolean(!request->reset));
 	}
-	status = try_method(context, method, json_object_get(parameters), "merge", &reply);
-	if (status == STATUS_DONE && !reply) { /* pathd 0.3.0 may keep running after an upgrade */
-		fputs("pathctl: warning: the running pathd is older than pathctl, so the settings "
-		      "of other paths may be reset, and --reset has no effect\n",
-		      context->errors);
-		json_object_object_del(parameters, "merge");
-		status = call_method(context, method, take(parameters), &reply);
-	}
+	status = call_method(context, method, take(parameters), &reply);
 	if (status != STATUS_DONE)
 		return status;
 	if (context->json)

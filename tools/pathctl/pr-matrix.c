@@ -144,10 +144,6 @@ void pr_print_matrix(const struct screen *screen, struct json_object *reply)
 	struct json_object *rows = json_object_new_array();
 
 	json_object_object_add(disks, "disks", rows);
-	if (!cluster) { /* pathd 0.3.0 reports neither the nodes nor the arbiter */
-		pr_print_trees(screen, reply);
-		return;
-	}
 	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
 		struct json_object *reservation = element_of(reply, "reservations", i);
 

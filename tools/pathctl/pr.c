@@ -50,8 +50,6 @@ static void report_deleted(struct context *context, struct json_object *reply)
 static enum status apply_reboot_reason(struct context *context, struct json_object *reply,
 				       enum status status, bool for_watchdog)
 {
-	if (!has(reply, "reboot_reason")) /* an older daemon */
-		return status;
 	if (!*text_of(reply, "reboot_reason"))
 		return for_watchdog && status == STATUS_FENCED ? STATUS_LOST : status;
 	if (!context->json)

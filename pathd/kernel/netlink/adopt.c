@@ -256,7 +256,7 @@ static bool is_own_iface(const char *name)
 	return strncmp(name, PLANE_OWN_IFACE, strlen(PLANE_OWN_IFACE)) == 0;
 }
 
-/* Follow a change of replaces-iscsiadm. In version 0.2.0 the name was the mark, so save that first. */
+/* Follow a change of replaces-iscsiadm. */
 static void update_iface_name(struct netlink_batch *batch, const struct sysfs_details *details,
 			      const char *name)
 {
@@ -264,7 +264,6 @@ static void update_iface_name(struct netlink_batch *batch, const struct sysfs_de
 
 	if (!found->owned || is_own_iface(found->names.iface_name) == is_own_iface(name))
 		return;
-	parameters_add_mark(batch, details->host, &found->names, &found->negotiated);
 	netlink_set_text(batch, found->key, NETLINK_INTERFACE_NAME, name);
 }
 

@@ -3,10 +3,9 @@
  * Build the parameters that pathd sets on a kernel session. These functions do no I/O.
  *
  * pathd stores a "session mark" in the initiator name of the session's SCSI host, which iscsid leaves
- * empty. Version 0.2.0 stored it in the session's ifacename. The kernel keeps this text across daemon
- * restarts, so it identifies the sessions that pathd created. There is no other way to read the ISID
- * or TSIH of a session from the kernel. CHAP secrets are never passed to the kernel, because it would
- * expose them in sysfs.
+ * empty. The kernel keeps this text across daemon restarts, so it identifies the sessions that pathd
+ * created. There is no other way to read the ISID or TSIH of a session from the kernel. CHAP secrets
+ * are never passed to the kernel, because it would expose them in sysfs.
  */
 #pragma once
 

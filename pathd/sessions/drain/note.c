@@ -76,7 +76,7 @@ static void restore_lun(struct write_drain_lun *entry, const char *text)
 {
 	struct dsm_drain_lun saved = { 0 };
 	char label[PART_SIZE];
-	int unanswered = true; /* the note of an earlier version lacks it */
+	int unanswered;
 	uint64_t lun;
 
 	sprintf(label, LUN_LABEL, entry->lun);
@@ -87,7 +87,7 @@ static void restore_lun(struct write_drain_lun *entry, const char *text)
 	}
 	if (sscanf(text, LUN_FORMAT, &lun, &saved.tick_ms, &saved.lost_ms, &saved.total_ms,
 		   &saved.silent_ms, &saved.refused_ms, &saved.no_session_ms, &saved.credit_ms,
-		   &saved.usable_ms, &unanswered) < 9)
+		   &saved.usable_ms, &unanswered) < 10)
 		return;
 	saved.unanswered = unanswered;
 	dsm_drain_lun_resume(&entry->machine, &saved);

@@ -109,7 +109,8 @@ check "node a starts its I/O again" on a start_io one
 fence_writer a b
 check "node b reports that it is fenced" all_are b fenced 0
 stays_out b "after the fence" a:2 c:2
-exits "the old version needs no reboot before an unfence" 0 b agent on b
+must_reboot b
+exits "the old version is unfenced with --without-reboot" 0 b pr unfence --all --without-reboot
 has_returned b a
 
 # ---- a fenced node is upgraded ----

@@ -67,8 +67,6 @@ lio_target "$iqn" 2 one two three
 
 scenario_build=$old
 cat "$old-source/packaging/pathd.conf" - >"$work/pathd.conf" <<-CONF
-[chap]
-allow-long-secret = yes
 [map $(lio_wwid face)]
 use = no
 CONF
@@ -106,14 +104,12 @@ incidents_before=$(incidents) groups_before=$(groups_in_use)
 
 # ---- the upgrade ----
 
-refused "the new version accepts the old configuration, with a warning" 'warning: .*allow-long-secret' 0 \
-	from "$new" run_pathd --check-config --plane kernel
+check "the new version accepts the old configuration" from "$new" run_pathd --check-config --plane kernel
 end_pathd
 cp "$pathd_state/pathd.db.copy" "$work/saved.db"
 scenario_build=$new
 start_pathd
 check "the new version adopts all paths" wait_until 6 has_paths 2
-check "it reloads the tables that had the selector round-robin" wait_until 6 eval '! dmsetup table | grep round-robin'
 check "I/O completes" io_completes
 check "the status is ok" is_healthy
 equals "the maps, sessions and disks are the same" "$(kernel_state)" "$kernel_before"
@@ -126,13 +122,8 @@ equals "the old pathctl works with the new daemon" "$(from "$old" failing_comman
 
 # ---- the downgrade that docs/howto/install.md describes ----
 
-refused "the old version's check rejects the database while the new daemon runs" 'schema version' 1 \
-	from "$old" run_pathd --check-config
 end_pathd
-checksum=$(cksum "$pathd_state"/pathd.db{,.copy})
 scenario_build=$old
-refused "the old daemon does not start" 'schema version' 4 run_pathd
-equals "it leaves the database and its backup unchanged" "$(cksum "$pathd_state"/pathd.db{,.copy})" "$checksum"
 cp "$work/saved.db" "$pathd_state/pathd.db.copy"
 check "the old version restores the saved backup" run_pathd --restore-state
 start_pathd

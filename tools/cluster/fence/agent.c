@@ -68,15 +68,10 @@ static int for_maps(struct agent *agent,
 static int change_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
 {
 	struct reservation_change change = *(const struct reservation_change *)owner;
-	int result;
 
 	change.map = map;
 	if (left_ms(agent) - REPLY_MS > DAEMON_TIMEOUT_MS)
 		change.timeout_ms = left_ms(agent) - REPLY_MS;
-	result = reservation_change(agent->options.socket, &change, left_ms(agent), fault);
-	if (result != -EBADR || change.timeout_ms == 0)
-		return result;
-	change.timeout_ms = 0; /* pathd 0.3.0 rejects it */
 	return reservation_change(agent->options.socket, &change, left_ms(agent), fault);
 }
 
@@ -230,27 +225,16 @@ static int run_fence(struct agent *agent, const char *action, uint16_t victim, s
 	cleanup(json_putp) struct json_object *ids = json_object_new_array();
 	struct reservation_change request = { .action = action, .node = victim, .nodes = ids };
 	struct survey survey = { .inspect = find_unlisted, .nodes = &agent->nodes };
-	const bool fences = strcmp(action, "fence") == 0;
-	int result;
 
 	for (size_t i = 0; i < agent->nodes.count; i++)
 		if (id_of(&agent->nodes.list[i]) != 0)
 			json_object_array_add(ids,
 					      json_object_new_int(id_of(&agent->nodes.list[i])));
-	result = for_maps(agent, change_one, &request, fault);
-	if (result == -EBADR) { /* pathd 0.3.0 may keep running after an upgrade */
-		request.nodes = NULL;
-		request.node = fences ? victim : 0;
-		result = for_maps(agent, change_one, &request, fault);
-	}
-	if (result < 0 || survey_one(agent, NULL, &survey, fault) < 0)
+	if (for_maps(agent, change_one, &request, fault) < 0 ||
+	    survey_one(agent, NULL, &survey, fault) < 0)
 		return fault->code;
 	if (survey.node == 0)
 		return 0;
-	if (!request.nodes)
-		return fault_set(fault, -ENODATA,
-				 "node %u is registered but not in the node list; correct the list",
-				 survey.node);
 	fprintf(agent->errors,
 		"fence_pathd: warning: node %u is registered but not in the node list, so it "
 		"cannot be fenced\n",

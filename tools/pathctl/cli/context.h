@@ -51,7 +51,7 @@ enum status call_method(struct context *context, const char *method, struct json
 
 /**
  * try_method - like call_method(), but an expected error gives STATUS_DONE and a NULL @reply.
- * @expected: the cause of that error, or the name of a parameter that the daemon rejects
+ * @expected: the cause of that error
  */
 enum status try_method(struct context *context, const char *method, struct json_object *parameters,
 		       const char *expected, struct json_object **reply);

@@ -88,8 +88,6 @@ static enum status report_invalid_parameter(struct context *context, struct json
 
 	if (*allowed)
 		snprintf(hint, sizeof(hint), "allowed: %s", allowed);
-	else if (strcmp(reason, "is not a known parameter") == 0) /* the text of pathd 0.3.0 */
-		strcpy(hint, VERSION_HINT);
 	return report_error(context, hint, "%s %s", point ? point + 1 : parameter,
 			    *reason ? reason : "is invalid");
 }
@@ -164,8 +162,7 @@ enum status try_method(struct context *context, const char *method, struct json_
 		      (int)context->timeout_s * 1000);
 	*reply = take(call.reply);
 	error = member_of(call.message, "parameters");
-	if (expected && (strcmp(text_of(error, "cause"), expected) == 0 ||
-			 strcmp(text_of(error, "parameter"), expected) == 0))
+	if (expected && strcmp(text_of(error, "cause"), expected) == 0)
 		return STATUS_DONE;
 	return call.fault.code < 0 ? report_failed_call(context, &call) : STATUS_DONE;
 }

@@ -119,11 +119,11 @@ static void put_healthy_host(const char *root)
 }
 
 /*
- * Creates a session with one disk, which belongs to a map with two paths. @mark is its ifacename.
+ * Creates a session with one disk, which belongs to a map with two paths. @mark is its session mark.
  */
 static void put_session(const char *root, const char *mark)
 {
-	put(root, SESSION "/iscsi_session/session1/ifacename", mark);
+	put(root, SESSION "/../iscsi_host/host3/initiatorname", mark);
 	put(root, SESSION "/iscsi_session/session1/targetname", "iqn.2026-01.org.example:t\n");
 	put(root, SESSION "/iscsi_session/session1/recovery_tmo", "6\n");
 	put(root, SESSION "/iscsi_session/session1/state", "LOGGED_IN\n");

@@ -594,9 +594,13 @@ static void removed_chap_option_of_an_earlier_import_is_dropped(void **state)
 
 static void running_session_supplies_missing_login_and_secret(void **state)
 {
-	put_session(*state, "pathd:400001370000:0:0001\n", "(null)\n");
-	assert_has(*state, LOGIN, false);
+	const char *mark = "sys/class/iscsi_session/session3/iscsi_host/host3/initiatorname";
+
 	put_session(*state, "default\n", "a #secret= b\n");
+	put_file(*state, "sys/class/iscsi_session/session3/device/uevent", "");
+	put_file(*state, mark, "pathd:400001370000:0:0001\n");
+	assert_has(*state, LOGIN, false);
+	put_file(*state, mark, "(null)\n");
 	assert_login_imported(*state, "a #secret= b");
 	put_node(*state, "192.0.2.10", "");
 	assert_login_imported(*state, "a #secret= b");

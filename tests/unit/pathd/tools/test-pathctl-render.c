@@ -195,16 +195,6 @@ static void reservations_are_printed_as_trees(void **state)
 	      "local  reservations not in use\n");
 }
 
-static void reply_without_cluster_gives_no_matrix(void **state)
-{
-	check(pr_print_matrix, "{\"reservations\":[{\"map\":\"new\",\"state\":\"unknown\"}]}", true,
-	      "new  unknown\n"
-	      "│  node key  none\n"
-	      "│  reserved  unknown\n"
-	      "├─ keys: unknown\n"
-	      "└─ paths: 0\n");
-}
-
 static void keys_are_printed_as_table(void **state)
 {
 	check(pr_print_keys, reservations_text, true,
@@ -523,7 +513,6 @@ int main(void)
 		cmocka_unit_test(a_tree_without_utf8_is_ascii),
 		cmocka_unit_test(kernel_map_shows_its_device),
 		cmocka_unit_test(reservations_are_printed_as_trees),
-		cmocka_unit_test(reply_without_cluster_gives_no_matrix),
 		cmocka_unit_test(keys_are_printed_as_table),
 		cmocka_unit_test(maps_are_printed_as_table),
 		cmocka_unit_test(status_lists_problems_with_hints),

@@ -328,9 +328,6 @@ struct exit_row {
 	"{\"parameters\":{\"state\":\"" state                  \
 	"\",\"counts\":{\"maps\":2,\"maps_ok\":1,\"paths\":4," \
 	"\"paths_usable\":3},\"problems\":[" problems "]}}\0"
-#define UNKNOWN_PARAMETER(name)                                                \
-	"{\"error\":\"org.varlink.service.InvalidParameter\",\"parameters\":{" \
-	"\"parameter\":\"" name "\",\"reason\":\"is not a known parameter\"}}\0"
 #define NUMBERS " | maps_ok=1;;;0;2 paths_usable=3;;;0;4\n"
 
 static const struct exit_row exit_rows[] = {
@@ -359,10 +356,10 @@ static const struct exit_row exit_rows[] = {
 	  STATUS_DONE, "", "" },
 	{ "a deliberately unregistered map succeeds", "pr verify --quick",
 	  STATES("joined", "unregistered"), STATUS_DONE, "", "" },
-	{ "fenced on one map", "pr verify --quick --all", STATES("joined", "fenced"), STATUS_FENCED,
+	{ "fenced on one map", "pr verify --quick b", STATES("joined", "fenced"), STATUS_FENCED,
 	  "b  fenced (why)\n", "" },
-	{ "fenced is worse than lost", "pr verify --quick", STATES("fenced", "lost"), STATUS_FENCED,
-	  "a  fenced\nb  lost (why)\n", "" },
+	{ "fenced is worse than lost", "pr verify --quick a", STATES("fenced", "lost"),
+	  STATUS_FENCED, "a  fenced\nb  lost (why)\n", "" },
 	{ "lost is worse than foreign", "pr verify --quick", STATES("foreign", "lost"), STATUS_LOST,
 	  "a  foreign\nb  lost (why)\n", "" },
 	{ "duplicate-id has the same exit status as foreign", "pr verify --quick",
@@ -429,10 +426,6 @@ static const struct exit_row exit_rows[] = {
 	  "{\"error\":\"org.varlink.service.InvalidParameter\",\"parameters\":{"
 	  "\"parameter\":\"policy\",\"reason\":\"fastest is not known\",\"allowed\":\"a, b\"}}\0",
 	  STATUS_FAILED, "", "pathctl: policy fastest is not known\nhint: allowed: a, b\n" },
-	{ "a parameter that the daemon does not know", "pr unfence --all --without-reboot",
-	  UNKNOWN_PARAMETER("without_reboot"), STATUS_FAILED, "",
-	  "pathctl: without_reboot is not a known parameter\n"
-	  "hint: pathctl and pathd may be different versions; run `pathctl doctor`\n" },
 	{ "a method that the daemon does not implement", "status",
 	  "{\"error\":\"org.varlink.service.MethodNotFound\",\"parameters\":{}}\0", STATUS_FAILED,
 	  "",
@@ -517,21 +510,6 @@ static void check_exit(void **state)
 	assert_int_equal(run.status, row->status);
 	assert_string_equal(run.errors, row->errors);
 	assert_string_equal(run.out, row->out);
-	run_free(&run);
-}
-
-static void policy_is_set_without_merge_if_the_daemon_rejects_it(void **state)
-{
-	struct daemon daemon;
-	struct run run;
-
-	daemon_start(&daemon, UNKNOWN_PARAMETER("merge") "{\"parameters\":{}}\0");
-	run = run_line("policy set data failover", daemon.path);
-	daemon_stop(&daemon);
-	assert_string_equal(daemon.call,
-			    CALL("SetPolicy", "\"map\":\"data\",\"policy\":\"failover\""));
-	assert_int_equal(run.status, STATUS_DONE);
-	assert_non_null(strstr(run.errors, "warning"));
 	run_free(&run);
 }
 
@@ -667,7 +645,6 @@ static void secrets_are_read_from_files(void **state)
 int main(void)
 {
 	const struct CMUnitTest single[] = {
-		cmocka_unit_test(policy_is_set_without_merge_if_the_daemon_rejects_it),
 		cmocka_unit_test(no_daemon_is_status_3),
 		cmocka_unit_test(unresponsive_daemon_times_out),
 		cmocka_unit_test(terminal_width_and_no_color_are_honoured),
