@@ -99,7 +99,31 @@ install -Dpm 644 packaging/iscsid-edits.conf %{buildroot}%{_unitdir}/iscsid.serv
 install -Dpm 644 packaging/iscsid.service %{buildroot}%{_datadir}/pathd/iscsid.service
 install -Dpm 644 packaging/iscsiadm-sync.conf %{buildroot}%{_unitdir}/pathd.service.d/iscsiadm-sync.conf
 
-# These scriptlets mirror debian/pathd.postinst and debian/pathd.prerm, which explain them.
+# These scriptlets mirror debian/pathd.preinst, debian/pathd.postinst and debian/pathd.prerm, which explain them.
+%pre
+check_upgrade() {
+    if pathd --version 2>/dev/null | grep -q ' 0\.[0-3]\.'; then
+        echo "Cannot upgrade pathd: the installed version is too old. Upgrade to 0.4.0 first." >&2
+        return 1
+    fi
+    plane=
+    if pathctl status --json 2>/dev/null | grep -q '"plane": *"kernel"'; then
+        plane=--plane=kernel
+    fi
+    status=0
+    report=$(pathd --check-config $plane 2>&1) || status=$?
+    [ -z "$report" ] || echo "$report" >&2
+    case $report in
+    *"use the newer pathd"*) return 0 ;; # only an upgrade can read that state database
+    esac
+    fatal='warning: (join=verified|(reinstate-timeout|drain-login-timeout|fast-io-fail-tmo)=)|was renamed'
+    if [ $status = 1 ] || echo "$report" | grep -qE "$fatal"; then
+        echo "Cannot upgrade pathd: the new version might not start. Correct the errors and warnings above first." >&2
+        return 1
+    fi
+}
+[ $1 -eq 1 ] || check_upgrade || exit 1
+
 %post
 # No file belongs to these users, so they need not exist before the files are installed.
 systemd-sysusers %{_sysusersdir}/pathd.conf || :

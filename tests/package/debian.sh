@@ -184,11 +184,24 @@ another_version
 check "upgrade with the kernel data plane succeeds" with_running_daemon 's/"plane": "engine"/"plane": "kernel"/' "${upgrade[@]}"
 equals "upgrade with the kernel data plane restarts the service" "$(grep -E 'start|stop' "$root/calls" | grep -v pr-helper)" "try-restart pathd.service"
 another_version
-succeeds_with "upgrade with an invalid configuration: the old version keeps running" 'new version would fail to start' \
+upgrade_with_line() { # LINE: of [chap]
 	with_running_daemon 's/"plane": "engine"/"plane": "kernel"/' \
-	sh -c 'echo "[portl]" >>/etc/pathd/pathd.conf; exec "$@"' - "${upgrade[@]}"
-equals "the upgrade does not restart the service" "$(grep -E 'start|stop' "$root/calls" | grep -v pr-helper)" ""
-sed -i '/portl/d' "$root/etc/pathd/pathd.conf"
+		sh -c 'printf "[chap]\n$0\n" >/etc/pathd/conf.d/test.conf; exec "$@"' "$1" "${upgrade[@]}"
+}
+mkdir -p "$root/etc/pathd/conf.d"
+installed=$(in_root dpkg-query -W pathd)
+refused "an upgrade that could not start is refused" 'Cannot upgrade pathd' 1 upgrade_with_line 'required = true'
+equals "the refused upgrade has unpacked nothing" "$(in_root dpkg-query -W pathd)" "$installed"
+equals "the refused upgrade does not restart the service" "$(grep -E 'start|stop' "$root/calls" | grep -v pr-helper)" ""
+rm "$root/etc/pathd/conf.d/test.conf"
+stub pathd <<<'echo "pathd: warning: join=verified: this value is deprecated"'
+refused "an upgrade is refused if 0.4.0 warns about a protective line" 'might not start' 1 in_root "${upgrade[@]}"
+stub pathd <<<'echo "pathd 0.3.0"'
+refused "an upgrade from 0.3.0 is refused" 'to 0.4.0 first' 1 in_root "${upgrade[@]}"
+rm "$root/usr/local/bin/pathd"
+succeeds_with "an upgrade with a line that pathd skips succeeds" allow-long-secret upgrade_with_line 'allow-long-secret = yes'
+equals "it restarts the service" "$(grep -E 'start|stop' "$root/calls" | grep -v pr-helper)" "try-restart pathd.service"
+rm "$root/etc/pathd/conf.d/test.conf"
 check "upgrades preserve local changes to pathd.conf" grep -q '^# mine' "$root/etc/pathd/pathd.conf"
 
 refused "removal fails while maps are in use" 'maps are in use' 1 \

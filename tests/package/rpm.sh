@@ -28,4 +28,7 @@ refusals() { # FILE: print the code that refuses to remove the package, includin
 }
 check "the spec file checks for maps in use before removal" [ -n "$(refusals "$spec")" ]
 equals "the removal check matches debian/pathd.prerm" "$(refusals "$spec")" "$(refusals "$source/debian/pathd.prerm")"
+upgrade_check() { sed -nE '/^check_upgrade\(\)/,/^}/{s/^\s*//; /^#/d; p}' "$1"; } # FILE
+check "the spec file checks the host before an upgrade" grep -q 'check_upgrade || exit 1' "$work/spec"
+equals "the upgrade check matches debian/pathd.preinst" "$(upgrade_check "$work/spec")" "$(upgrade_check "$source/debian/pathd.preinst")"
 [ -z "${scenario_failed:-}" ]
