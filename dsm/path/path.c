@@ -147,7 +147,8 @@ static void store_probe_result(struct dsm_path *path, const struct dsm_lun *lun)
 
 static uint32_t on_probe_done(struct dsm_path *path, const struct dsm_path_event *event)
 {
-	uint32_t changes = 0;
+	const bool was_verified = path->verified;
+	uint32_t changes = 0, todo = 0;
 
 	path->probe_outstanding = false;
 	if (path->probe_again)
@@ -162,8 +163,13 @@ static uint32_t on_probe_done(struct dsm_path *path, const struct dsm_path_event
 	path->retry_ms = path->config->retry_first_ms;
 	if (!path->admin_failed)
 		path_apply_alua_state(path, event->now_ms);
-	return (changes & DSM_LUN_CAPACITY ? DSM_PATH_DO_RESIZE : 0) |
-	       (changes ? DSM_PATH_DO_UPDATE : 0) | (path->not_owner ? request_check(path) : 0);
+	/* The probe can have consumed the unit attention, or be older than the last RTPG. */
+	if (was_verified && path->lun.port.alua && (changes & DSM_LUN_PORT))
+		todo |= DSM_PATH_DO_PG_REFRESH;
+	if (changes & DSM_LUN_CAPACITY)
+		todo |= DSM_PATH_DO_RESIZE;
+	return todo | (changes ? DSM_PATH_DO_UPDATE : 0) |
+	       (path->not_owner ? request_check(path) : 0);
 }
 
 static uint32_t on_probe_failed(struct dsm_path *path, const struct dsm_path_event *event)

@@ -344,6 +344,13 @@ static const struct row rows[] = {
 	    { 5, ALUA, DSM_ALUA_STANDBY, 0, S(STANDBY), Y(GROUP_STANDBY) },
 	    { 5, ALUA, DSM_ALUA_OPTIMIZED, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) },
 	    { 5, ALUA, DSM_ALUA_NON_OPTIMIZED, DO(UPDATE), S(USABLE), Y(NONE) } } },
+	{ "background probe that finds another ALUA state triggers RTPG",
+	  1,
+	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
+	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
+	    { 5000, HINT, 0, DO(PROBE), S(USABLE), Y(NONE) },
+	    { 1, ALUA, DSM_ALUA_NON_OPTIMIZED, DO(UPDATE), S(USABLE), Y(NONE) },
+	    { 1, PROBE_DONE, LUN_ALUA, DO(UPDATE) | DO(PG_REFRESH), S(USABLE), Y(NONE) } } },
 	{ "standby sense with ALUA triggers RTPG",
 	  1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
@@ -629,7 +636,7 @@ static void standby_without_capacity_keeps_known_capacity(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
 		feed(&fixture, &start[i]);
 	assert_int_equal(feed(&fixture, &hint), DO(PROBE));
-	assert_int_equal(feed(&fixture, &silent), DO(UPDATE) | DO(LOG));
+	assert_int_equal(feed(&fixture, &silent), DO(UPDATE) | DO(PG_REFRESH) | DO(LOG));
 	assert_int_equal(fixture.path.state, S(STANDBY));
 	assert_int_equal(fixture.path.lun.geometry.capacity_blocks, 1000);
 	assert_true(dsm_path_in_service(&fixture.path));
