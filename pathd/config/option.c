@@ -349,6 +349,14 @@ static bool resembles_any(const char *text, size_t length, const char *const *na
 	return *names;
 }
 
+/* Almost any word is a valid iSCSI name, also the name of a map. */
+static bool is_typical_value(const struct option *option, const char *value)
+{
+	if (option->type == OPTION_NODE_NAME)
+		return iscsi_name_has_type(value);
+	return option_check(option, value, NULL) == 0;
+}
+
 bool option_line_is_protective(const char *section, const char *key, const char *value)
 {
 	const struct option *option = option_find(section, key);
@@ -360,7 +368,7 @@ bool option_line_is_protective(const char *section, const char *key, const char 
 		    !resembles(key, strlen(key), option->key))
 			continue;
 		/* Sections share keys such as `name`, so in another section the value must fit too. */
-		if (strcmp(option->section, section) == 0 || option_check(option, value, NULL) == 0)
+		if (strcmp(option->section, section) == 0 || is_typical_value(option, value))
 			return true;
 	}
 	return resembles_any(key, strlen(key), option_protective_keys);

@@ -39,7 +39,7 @@ static const struct row {
 	{ "an option before any section is skipped", "path-timeout = 2s\n", SKIPPED },
 	{ "an invalid login option is skipped", LOGIN "first-burst = 65536\n", SKIPPED },
 	{ "an invalid map name is skipped", "[map 36]\nname = a/b\n", SKIPPED },
-	{ "an invalid login is skipped with its secret", "[login a]\nsecret-file = /a\n", SKIPPED },
+	{ "an invalid login is skipped with its secret", "[login 1]\nsecret-file = /a\n", SKIPPED },
 	{ "a duplicate section is skipped", "[map 36]\n[map 36]\nname = a\n", SKIPPED },
 
 	{ "an invalid protective value stops the start", "[chap]\nrequired = true\n", STOPS },
@@ -53,6 +53,8 @@ static const struct row {
 	{ "so does one that is too long", "[claim]\nexclude = A/" LONG_VALUE "\n", STOPS },
 	{ "so does one in another section", "[session]\nrequired = yes\n", STOPS },
 	{ "so does one that a map section lacks", "[map 36]\nread-only = yes\n", STOPS },
+	{ "so does a misplaced initiator name", "[session]\nname = iqn.2026-01.org.example:a\n",
+	  STOPS },
 	{ "so does one before any section", "required = yes\n", STOPS },
 	{ "so does one in an unknown section", "[chapp]\nrequired = yes\n", STOPS },
 	{ "so does one in an invalid device section", "[device A]\nread-only = yes\n", STOPS },
