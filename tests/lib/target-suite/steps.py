@@ -150,11 +150,10 @@ def drain(run):
 
 def start_member(run, name, node_id):
     node = run.start_node(name, f"""[reservation]
-        use = yes
+        use = {"auto" if name == "a" else "yes"}
         cluster-id = aabbccccbbaa
         node-id = {node_id}
         check-interval = 1s
-        join = {"no" if name == "a" else "yes"}
         arbiter = {run.arbiter_wwid}""")
     log_in(run, node)
     return node
@@ -175,9 +174,11 @@ def has_disks(run, node):
 def join_as(run, name, node_id):
     node = start_member(run, name, node_id)
     if name == "a":  # the kernel reads the cache mode of the disks while they have no key
-        wait_for("the arbiter", lambda: node.reservation(run.arbiter)[0], "unregistered")
+        wait_for_paths(run, node)
         wait_for("the kernel's disks", lambda: run.plane == "engine" or has_disks(run, node))
-    node.call("ChangeReservation", action="join", map=node.map(run.disk)["name"])
+        expect("the node has joined", node.reservation(run.disk)[0] == "joined", False)
+    for lun in (run.arbiter, run.disk):
+        node.call("ChangeReservation", action="join", map=node.map(lun)["name"])
     expect_members(run, node)
     wait_for("a reservation", lambda: "type=0" not in run.array("keys", run.disk))
     flush(run, node)
