@@ -78,6 +78,16 @@ build_previous() {
 # The Debian packages, and a minimal Debian to install them in.
 build_package() { bash "$source/tests/package/build" "$build/package"; }
 
+# A copy of the kubelet in PATH, or else the one from conda-forge. Without either, its test is skipped.
+build_kubelet() {
+	local installed
+	if installed=$(command -v kubelet); then
+		install -D "$installed" "$build/kubelet/bin/kubelet"
+	elif [ ! -x "$build/kubelet/bin/kubelet" ] && command -v micromamba; then
+		micromamba create --yes --prefix "$build/kubelet" --override-channels --channel conda-forge kubernetes-node=1.34
+	fi
+}
+
 # The kernel that qemu boots. Tests have no network, so it is downloaded before they start.
 build_linux() { # [SUITE]
 	local suite=${1:-${KERNEL_SUITE:-}}
