@@ -273,7 +273,7 @@ install -D "$build/tools/pathctl" "$work/pathctl" && chmod 755 "$work"
 refused "import needs root" "as root" 1 setpriv --reuid=65534 --regid=65534 --clear-groups "$work/pathctl" import --dry-run
 node be2iscsi
 refused "import changes nothing if a login cannot be imported" "cannot import a required login" 1 import
-refused "the hint for an offload login names --files-only and the how-to" "use --files-only.*hardware.md" 1 import
+refused "the hint for an offload login names --keep-iscsid and the how-to" "use --keep-iscsid.*hardware.md" 1 import
 node tcp
 check "import --files-only imports a TCP login" import --files-only
 rm -r "$work/etc/iscsi/nodes"

@@ -6,8 +6,8 @@
 
 /**
  * migration_run - run the migration script tools/compat/changeover/pathd-changeover.
- * @direction: "prepare" (save the files of the last import, for a rollback), "import" (to pathd) or
- *   "leave" (back to open-iscsi and multipath-tools)
+ * @direction: "prepare" (save the files of the last import, for a rollback), "import" (to pathd),
+ *   "keep_iscsid" (only the maps to pathd) or "leave" (back to open-iscsi and multipath-tools)
  *
  * The script prints its own progress and errors. Blocks until the services have stopped and
  * started.

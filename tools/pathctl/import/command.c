@@ -21,7 +21,7 @@
 #include "write.h"
 
 #define HARDWARE_HINT                                              \
-	"offload logins need iscsid; use --files-only and follow " \
+	"offload logins need iscsid; use --keep-iscsid, and see " \
 	"/usr/share/doc/pathd/howto/hardware.md"
 
 static const char *const outcome_names[] = {
@@ -91,25 +91,34 @@ static enum status execute(struct context *context, const struct plan *plan, con
 	if (import_write(plan, root, &fault) < 0 || decisions_write(plan, root, &fault) < 0 ||
 	    import_write_file(root, MULTIPATH_CONF_CONVERTED, digest, 0600, &fault) < 0)
 		return report_error(context, NULL, "%s", fault.text);
-	if (migrates && migration_run(context, "import") != STATUS_DONE)
-		return STATUS_FAILED;
-	return STATUS_DONE;
+	return migrates ? migration_run(context, plan->keeps_iscsid ? "keep_iscsid" : "import")
+			: STATUS_DONE;
 }
 
 static enum status run_import(struct context *context, const struct arguments *arguments)
 {
-	const char *root = arguments_value(arguments, "root");
-	const bool migrates = !(root && *root) && !arguments_flag(arguments, "files-only");
+	const char *root = arguments_value(arguments, "root") ?: "";
+	const enum import_stage stage = import_stage(root);
+	const bool migrates = !*root && !arguments_flag(arguments, "files-only");
 	const bool forced = arguments_flag(arguments, "force");
 	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(plan_free) struct plan earlier = { 0 };
 	struct effective_dump dump = { 0 };
 	struct multipath_conf_digest digest;
 	bool is_migrated;
 
-	if (!root)
-		root = "";
-	is_migrated = import_logins_are_migrated(root, migrates);
-	plan.skips_manual = !migrates && !is_migrated;
+	plan.keeps_iscsid = arguments_flag(arguments, "keep-iscsid") ||
+			    (stage == IMPORT_KEPT_ISCSID && !migrates);
+	if (plan.keeps_iscsid && stage == IMPORT_COMPLETE)
+		return report_error(context, "run `pathctl import --revert` first",
+				    "cannot keep iscsid: pathd has already replaced it");
+	/* Without multipathd, only the earlier import knows the timers that it has set on sessions. */
+	if (stage == IMPORT_KEPT_ISCSID) {
+		import_read(&earlier, root, IMPORT_FILE);
+		plan.earlier = &earlier;
+	}
+	is_migrated = !plan.keeps_iscsid && import_logins_are_migrated(root, migrates);
+	plan.skips_manual = !migrates && !is_migrated && !plan.keeps_iscsid;
 	multipath_conf_digest(root, &digest, NULL); /* the plan reports an unreadable file */
 	if (!*root)
 		dump = effective_query();
@@ -152,14 +161,15 @@ static enum status run_import(struct context *context, const struct arguments *a
 		return report_error(
 			context, "use --force to import anyway",
 			"the import would remove logins or their settings from " IMPORT_FILE
-			", because they are no longer in the configuration of open-iscsi; nothing "
-			"was changed");
+			", because %s; nothing was changed",
+			plan.keeps_iscsid ? "iscsid keeps its logins"
+					  : "they are no longer in the configuration of open-iscsi");
 	return execute(context, &plan, root, digest.text, migrates);
 }
 
 static enum status run_revert(struct context *context, const struct arguments *arguments)
 {
-	static const char *const import_only[] = { "dry-run", "files-only", "force", "root" };
+	static const char *const import_only[] = { "dry-run", "files-only", "force", "keep-iscsid", "root" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(import_only); i++)
 		if (arguments_flag(arguments, import_only[i]))
@@ -170,7 +180,7 @@ static enum status run_revert(struct context *context, const struct arguments *a
 
 static enum status run_edited(struct context *context, const struct arguments *arguments)
 {
-	static const char *const others[] = { "dry-run", "files-only", "revert", "root" };
+	static const char *const others[] = { "dry-run", "files-only", "keep-iscsid", "revert", "root" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (arguments_flag(arguments, others[i]))
@@ -197,6 +207,7 @@ static const struct option_spec options[] = {
 	{ "edited", "FILE", "apply a changed multipath.conf or initiatorname.iscsi", false },
 	{ "files-only", NULL, "write the configuration, but do not switch daemons", false },
 	{ "force", NULL, "import even if logins or credentials would be lost", false },
+	{ "keep-iscsid", NULL, "replace only multipathd, and leave the logins to iscsid", false },
 	{ "root", "DIR", "convert the system under DIR (implies --files-only)", false },
 	{ "revert", NULL, "migrate back to iscsid and multipathd", false },
 	{ 0 },

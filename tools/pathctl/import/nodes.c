@@ -504,8 +504,8 @@ static void report_boot(struct plan *plan, const char *root)
 /* The import masks iscsid and multipathd, and systemd fails a mount that requires either. */
 static void report_fstab(struct plan *plan, const char *root)
 {
-	static const char *const options[] = { "x-systemd.requires=iscsid.",
-					       "x-systemd.requires=multipathd." };
+	static const char *const options[] = { "x-systemd.requires=multipathd.",
+					       "x-systemd.requires=iscsid." };
 	cleanup(freep) char *text = machine_text(root, "/etc/fstab");
 	char *rest = text;
 
@@ -514,7 +514,7 @@ static void report_fstab(struct plan *plan, const char *root)
 		cleanup(freep) char *what = plan_format("/etc/fstab:%u", number);
 
 		line += strspn(line, " \t");
-		for (size_t i = 0; i < ARRAY_SIZE(options); i++)
+		for (size_t i = 0; i < (plan->keeps_iscsid ? 1 : ARRAY_SIZE(options)); i++)
 			if (line[0] != '#' && strstr(line, options[i]))
 				plan_report(
 					plan, PLAN_NOT_IMPORTED, what,
@@ -526,15 +526,24 @@ static void report_fstab(struct plan *plan, const char *root)
 void import_nodes(struct plan *plan, const char *root)
 {
 	cleanup(freep) char *directory = record_directory(root);
+	size_t host_lines;
 
 	prctl(PR_SET_DUMPABLE, 0); /* the records contain CHAP secrets */
 	import_initiator_value(plan, root, "InitiatorName", "name");
 	import_initiator_value(plan, root, "InitiatorAlias", "alias");
-	report_boot(plan, root);
 	report_fstab(plan, root);
-	if (!directory)
+	host_lines = plan->line_count;
+	report_boot(plan, root);
+	if (directory) {
+		import_kind(plan, root, directory, RECORD_SENDTARGETS);
+		import_kind(plan, root, directory, RECORD_NODE);
+		report_isns(plan, directory);
+	}
+	if (!plan->keeps_iscsid)
 		return;
-	import_kind(plan, root, directory, RECORD_SENDTARGETS);
-	import_kind(plan, root, directory, RECORD_NODE);
-	report_isns(plan, directory);
+	/* The logins remain for import_maps(), which derives the timeouts of maps from them. */
+	plan_truncate_report(plan, host_lines);
+	plan_drop_sections(plan, "portal ");
+	plan_drop_sections(plan, "chap");
+	plan_drop_sections(plan, "daemon");
 }

@@ -25,10 +25,15 @@ static void free_setting(struct plan_setting *setting)
 	free(setting->value);
 }
 
+void plan_truncate_report(struct plan *plan, size_t count)
+{
+	while (plan->line_count > count)
+		free_line(&plan->lines[--plan->line_count]);
+}
+
 void plan_free(struct plan *plan)
 {
-	for (size_t i = 0; i < plan->line_count; i++)
-		free_line(&plan->lines[i]);
+	plan_truncate_report(plan, 0);
 	for (size_t i = 0; i < plan->secret_count; i++) {
 		free(plan->secrets[i].path);
 		explicit_bzero(plan->secrets[i].text, strlen(plan->secrets[i].text));

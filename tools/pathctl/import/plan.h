@@ -57,6 +57,7 @@ struct plan {
 	struct plan_setting *settings;
 	size_t setting_count;
 	bool skips_manual; /* input: the import leaves sessions with a manual startup to iscsid */
+	bool keeps_iscsid; /* input: the import leaves all sessions to iscsid */
 	const struct plan *earlier; /* input: the import that a new conversion replaces, or NULL */
 	bool only_written; /* input: no default of multipath-tools applies, because none ever has */
 	const char
@@ -113,6 +114,9 @@ int plan_add(struct plan *plan, const char *section, const char *key, const char
 
 /** plan_drop_sections - remove the sections that start with @prefix, and their report lines. */
 void plan_drop_sections(struct plan *plan, const char *prefix);
+
+/** plan_truncate_report - remove all report lines except the first @count. */
+void plan_truncate_report(struct plan *plan, size_t count);
 
 /** plan_drop_logins - remove the [login] sections, and the report lines that refer to them. */
 void plan_drop_logins(struct plan *plan);

@@ -14,6 +14,7 @@
 #include "node-interfaces.h"
 #include "plan.h"
 #include "lib/open-iscsi/record.h"
+#include "write.h"
 
 /* sysfs attributes and the corresponding record keys. */
 static const char *const connection_keys[][2] = {
@@ -209,7 +210,8 @@ struct node_binding *running_match(const char *root, struct record_list *list)
 	struct node_binding *bindings = plan_check_alloc(calloc(capacity, sizeof(*bindings)));
 	/* After the migration, the sessions have the timers that pathd has set. */
 	const bool has_iscsid = connections.gl_pathc > 0 && conflict_find_process(root, "iscsid") &&
-				!conflict_find_process(root, "pathd");
+				(!conflict_find_process(root, "pathd") ||
+				 import_stage(root) == IMPORT_KEPT_ISCSID);
 
 	list->records =
 		plan_check_alloc(reallocarray(list->records, capacity, sizeof(*list->records)));

@@ -80,14 +80,23 @@ void import_keep_chap_options(struct plan *plan, const char *root)
 	}
 }
 
+enum import_stage import_stage(const char *root)
+{
+	cleanup(freep) char *services = machine_text(root, IMPORT_SERVICES);
+
+	if (!services)
+		return IMPORT_NOT_SWITCHED;
+	return strstr(services, "iscsid.service ") ? IMPORT_COMPLETE : IMPORT_KEPT_ISCSID;
+}
+
 bool import_logins_are_migrated(const char *root, bool migrates)
 {
 	cleanup(freep) char *earlier = machine_text(root, IMPORT_FILE);
-	cleanup(freep) char *services = machine_text(root, IMPORT_SERVICES);
 
 	return !conflict_find_process(root, "iscsid") &&
 	       !(earlier && strstr(earlier, "\n[login ")) &&
-	       (services || (!migrates && conflict_find_process(root, "pathd")));
+	       (import_stage(root) == IMPORT_COMPLETE ||
+		(!migrates && conflict_find_process(root, "pathd")));
 }
 
 void import_drop_stored_portals(struct plan *plan, const char *root)

@@ -14,6 +14,15 @@ struct plan;
 #define IMPORT_LOGINS "/etc/pathd/import/logins"
 #define IMPORT_SERVICES "/etc/pathd/import/services"
 
+enum import_stage {
+	IMPORT_NOT_SWITCHED, /* no import has switched the daemons, or it was reverted */
+	IMPORT_KEPT_ISCSID,  /* pathd has replaced only multipathd */
+	IMPORT_COMPLETE,
+};
+
+/** import_stage - return which daemons the earlier imports have replaced on the host below @root. */
+enum import_stage import_stage(const char *root);
+
 /**
  * import_drops_logins - return whether the file from an earlier import has a login or an
  * initiator name that @plan lacks.

@@ -383,6 +383,13 @@ static void service_started_later_is_reported_with_hint(void **state)
 	put_file(*state, "run/systemd/units/invocation:open-iscsi.service", "");
 	conflict_check_services(*state, false, found);
 	assert_int_equal(found[0].code, -EBUSY);
+	put_file(*state, "sys/class/iscsi_session/session1/device/uevent", "");
+	put_file(*state, "sys/class/iscsi_session/session1/iscsi_host/host1/initiatorname", "\n");
+	conflict_check_services(*state, false, found);
+	assert_int_equal(found[1].code, 0); /* the only session belongs to iscsid */
+	put_file(*state, "sys/class/iscsi_session/session1/iscsi_host/host1/initiatorname",
+		 "pathd:800000000001:0:1\n");
+	conflict_check_services(*state, false, found);
 	assert_int_equal(found[1].code, -EBUSY);
 	assert_non_null(strstr(found[1].text, "daemon-reload")); /* the message is not truncated */
 	put_file(*state, "etc/systemd/system/open-iscsi.service.d/pathd.conf",
