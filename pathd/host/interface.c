@@ -3,6 +3,8 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <glob.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -13,6 +15,7 @@
 #include "pathd/cause.h"
 #include "pathd/plane.h"
 #include "util/shortage.h"
+#include "util/text-file.h"
 #include "route.h"
 
 #define ROUTE_UP 0x1 /* RTF_UP and RTF_GATEWAY from linux/route.h, which conflicts with net/if.h */
@@ -142,6 +145,30 @@ int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault
 		       ? fault_set(fault, -errno, "cannot determine the interface of %s: %s", from,
 				   strerror(errno))
 		       : 0;
+}
+
+bool interface_find_mac(const char *root, const char *mac, char name[IF_NAMESIZE])
+{
+	cleanup(globfree) glob_t nics = { 0 };
+	char path[PATH_MAX], address[64];
+	bool found = false;
+
+	snprintf(path, sizeof(path), "%s/sys/class/net/*", root);
+	if (!*mac || glob(path, 0, NULL, &nics) != 0)
+		return false;
+	for (size_t i = 0; i < nics.gl_pathc; i++) {
+		snprintf(path, sizeof(path), "%s/address", nics.gl_pathv[i]);
+		text_file_line(AT_FDCWD, path, address, sizeof(address));
+		if (strcasecmp(address, mac) != 0)
+			continue;
+		snprintf(path, sizeof(path), "%s/device", nics.gl_pathv[i]);
+		if (!found || access(path, F_OK) == 0)
+			snprintf(name, IF_NAMESIZE, "%s", basename(nics.gl_pathv[i]));
+		if (access(path, F_OK) == 0)
+			return true;
+		found = true;
+	}
+	return found;
 }
 
 /* Unlike SIOCGIFADDR, SIOCGIFFLAGS does not wait for the RTNL lock. */

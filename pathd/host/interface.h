@@ -36,6 +36,15 @@ int interface_check(const char *from, struct fault *fault);
 int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault);
 
 /**
+ * interface_find_mac - find the interface with the MAC address @mac in the sysfs below @root.
+ * @name: IF_NAMESIZE bytes; unchanged on failure
+ *
+ * A physical NIC takes precedence, because VLANs and bonds share its address. Returns false if no
+ * interface has the address.
+ */
+bool interface_find_mac(const char *root, const char *mac, char name[IF_NAMESIZE]);
+
+/**
  * interface_bind - bind a new socket to interface @from, overriding the routing table.
  *
  * Returns 0, or in @fault an error of interface_find(), or -EPERM: before Linux 5.7,

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "util/shortage.h"
+#include "host/interface.h"
 #include "host/session-mark.h"
 #include "util/text-file.h"
 #include "parameters.h"
@@ -171,13 +172,16 @@ static struct iscsi_isid open_iscsi_isid(uint32_t sid)
 }
 
 /*
- * Read the interface to which iscsid bound the session. iscsid stores it in the netdev attribute of
- * the host, which is empty or "(null)" for an unbound session.
+ * Read the interface to which iscsid bound the session. iscsid stores it in the netdev or the
+ * hwaddress attribute of the host. Both are empty or "(null)" for an unbound session.
  */
 static void read_interface(uint32_t host, char from[PLANE_INTERFACE_SIZE])
 {
-	char path[PATH_SIZE], name[IF_NAMESIZE];
+	char path[PATH_SIZE], name[IF_NAMESIZE], mac[64];
 
+	snprintf(path, sizeof(path), "/sys/class/iscsi_host/host%u/hwaddress", host);
+	if (text_file_line(AT_FDCWD, path, mac, sizeof(mac)) > 0 && strchr(mac, ':'))
+		interface_find_mac("", mac, from);
 	snprintf(path, sizeof(path), "/sys/class/iscsi_host/host%u/netdev", host);
 	if (text_file_line(AT_FDCWD, path, name, sizeof(name)) <= 0 || strchr(name, '/'))
 		return;

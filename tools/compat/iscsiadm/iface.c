@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include <dirent.h>
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
@@ -8,42 +7,10 @@
 #include "base/cleanup.h"
 
 #include "daemon-call.h"
+#include "host/interface.h"
 #include "iface.h"
 #include "lib/json.h"
 #include "lib/open-iscsi/record.h"
-
-#define NETWORK "/sys/class/net"
-
-static bool has_hardware_address(const char *interface, const char *address)
-{
-	char path[300];
-	char text[64] = "";
-	cleanup(fclosep) FILE *file = NULL;
-
-	snprintf(path, sizeof(path), NETWORK "/%s/address", interface);
-	file = fopen(path, "re");
-	if (!file || !fgets(text, sizeof(text), file))
-		return false;
-	text[strcspn(text, "\n")] = '\0';
-	return strcasecmp(text, address) == 0;
-}
-
-static int find_by_hardware(const char *address, char interface[64], struct fault *fault)
-{
-	DIR *dir = opendir(NETWORK);
-	const struct dirent *entry;
-
-	while (dir && (entry = readdir(dir)))
-		if (has_hardware_address(entry->d_name, address)) {
-			snprintf(interface, 64, "%.63s", entry->d_name);
-			closedir(dir);
-			return 0;
-		}
-	if (dir)
-		closedir(dir);
-	return fault_set(fault, -EINVAL,
-			 "iface.hwaddress = %s: no network interface has this address", address);
-}
 
 /* Returns the value of @key. Some callers write "default" to mean that it is not set. */
 static const char *iface_value(const struct record *record, const char *key)
@@ -86,9 +53,11 @@ int adm_iface_binding(const struct record *record, struct adm_binding *binding, 
 		 : *device     ? device
 			       : address);
 	/* iscsid does not bind an iSER session either. */
-	return binding->iser || *binding->interface || !*hardware
-		       ? 0
-		       : find_by_hardware(hardware, binding->interface, fault);
+	if (binding->iser || *binding->interface || !*hardware ||
+	    interface_find_mac("", hardware, binding->interface))
+		return 0;
+	return fault_set(fault, -EINVAL,
+			 "iface.hwaddress = %s: no network interface has this address", hardware);
 }
 
 struct record *adm_iface_builtin(const char *name)

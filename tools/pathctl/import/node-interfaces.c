@@ -8,7 +8,7 @@
 
 #include "base/cleanup.h"
 
-#include "machine.h"
+#include "host/interface.h"
 #include "lib/open-iscsi/record.h"
 
 #define FROM_LINES_MAX 16 /* maximum of `from` lines per login: pathd.conf(5) */
@@ -22,25 +22,11 @@ const char *node_binding_name(const struct record *record)
 
 void node_binding_resolve(const char *root, struct record *record)
 {
-	const char *wanted = record_get(record, "iface.hwaddress");
-	glob_t nics;
+	char name[IF_NAMESIZE];
 
-	if (!wanted[0] || record_get(record, "iface.net_ifacename")[0])
-		return;
-	/* Match only physical NICs, because VLANs and bonds share their MAC addresses. */
-	nics = machine_find("%s/sys/class/net/*/device", root);
-	for (size_t i = 0; i < nics.gl_pathc; i++) {
-		cleanup(freep) char *address = NULL;
-		char *nic = nics.gl_pathv[i];
-
-		*strrchr(nic, '/') = '\0';
-		address = machine_line("%s/address", nic);
-		if (strcasecmp(address, wanted) == 0) {
-			record_set(record, "iface.net_ifacename", strrchr(nic, '/') + 1, NULL);
-			break;
-		}
-	}
-	globfree(&nics);
+	if (!record_get(record, "iface.net_ifacename")[0] &&
+	    interface_find_mac(root, record_get(record, "iface.hwaddress"), name))
+		record_set(record, "iface.net_ifacename", name, NULL);
 }
 
 static bool is_link_local(const struct record *record)

@@ -663,6 +663,8 @@ static void initiator_name_is_parsed_like_open_iscsi(void **state)
 
 static void a_link_local_portal_keeps_its_interface(void **state)
 {
+	put_file(*state, "sys/class/net/bond0/address", "52:54:00:00:00:0a\n");
+	put_file(*state, "sys/class/net/ens1.7/address", "52:54:00:00:00:0a\n");
 	put_file(*state, "sys/class/net/ens1/device", "");
 	put_file(*state, "sys/class/net/ens1/address", "52:54:00:00:00:0a\n");
 	put_node(*state, "fe80::1", "iface.hwaddress = 52:54:00:00:00:0A\n");
