@@ -41,12 +41,13 @@ start_originals() {
 	udevadm control --reload
 	PEER=debian start_iscsid </dev/null && start_multipathd -
 }
-# Does what the package pathd-compat does, and starts its multipathd.
+# Does what the package pathd-compat does, and starts its multipathd. iscsiadm stays if iscsid is running.
 install_compat() {
 	local name
 	mkdir -p /etc/pathd/conf.d
 	cp "$PATHD_SOURCE"/packaging/{00-compat,compat}.conf /etc/pathd/conf.d/
 	for name in iscsiadm multipath multipathd; do
+		[ $name != iscsiadm ] || ! runs iscsid || continue
 		mv "/usr/sbin/$name"{,.original} && ln -s "$scenario_build/tools/$name" /usr/sbin/
 	done
 	ln -sf "$scenario_build/tools/pathctl" /usr/bin/

@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # `pathctl import --keep-iscsid` replaces only multipathd under verified I/O. The host is reverted from that state, and
 # later imported completely. The WWID of tgt's LUN is not globally unique.
+[ "${KERNEL:-}" = qemu ] || kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
-traffic_iops=4
+traffic_iops=2
 needs multipathd iscsid tgtd
 . "$kernel_lib/services.sh"
 
@@ -23,33 +24,36 @@ fail_path() { # DAEMON
 	fault reset off 1
 	check "$1: the map has both paths again" wait_until 30 has_active "$map" 2
 }
-import_without_claims() { # OPTION…
-	printf '%s\n' '[claim]' 'exclude = */*' >/etc/pathd/conf.d/wrong.conf
+import_with_foreign_map() { # OPTION…: pathd adopts the other map, and then the import must roll back
+	local status
+	dmsetup create foreign --table "0 8 multipath 0 0 1 1 round-robin 0 1 1 $loop 1"
 	PATHD_CHANGEOVER_TIMEOUT=2 ctl import "$@"
+	status=$?
+	dmsetup remove --retry foreign
+	return $status
 }
 
 network 2
 start_udev
-truncate -s 64M /tmp/one.img
+load_modules loop dm-round-robin ext4
+truncate -s 64M /tmp/{one,foreign}.img
+loop=$(losetup --find --show /tmp/foreign.img)
 start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/one.img one && tgt_open 1 || exit
 start_originals <<<$'defaults {\nfind_multipaths yes\nuser_friendly_names yes\n}'
 PEER=debian check "iscsid logs in" log_in 2
 iscsiadm -m node -o update -n node.startup -v automatic
 check "multipathd creates a map" wait_map 2 30 || exit
 before=$(devices)
-start_traffic 900 || exit
+start_traffic 3600 || exit
 
 # ---- replace multipathd, and revert that ----
 
 check "a dry run succeeds" ctl import --keep-iscsid --dry-run
 equals "the dry run writes nothing" "$(ls /etc/pathd)" ""
-mkdir /etc/pathd/conf.d
-refused "the import fails if pathd may claim no disk" "services were restored" 1 import_without_claims --keep-iscsid
-rm /etc/pathd/conf.d/wrong.conf
+refused "the import fails if pathd cannot adopt a map" "services were restored" 1 import_with_foreign_map --keep-iscsid
 equals "the rollback restores multipathd and leaves no file" "$(daemons)$(find /etc/pathd -type f)" "iscsid multipathd"
 
 check "import --keep-iscsid succeeds" ctl import --keep-iscsid || { cat "$work/check.out" >&2; log_on_failure; exit 1; }
-cat "$work/check.out" >&2
 equals "pathd replaces only multipathd" "$(daemons)" "iscsid pathd"
 check "pathd has the map on the sessions of iscsid" wait_until 10 has_sessions tcp
 equals "the map and the sessions are the same" "$(devices)" "$before"
@@ -70,11 +74,9 @@ fail_path multipathd
 # ---- replace multipathd, and then iscsid ----
 
 check "import --keep-iscsid succeeds again" ctl import --keep-iscsid
-refused "a full import fails if pathd may claim no disk" "iscsid has its sessions again" 1 import_without_claims
-rm /etc/pathd/conf.d/wrong.conf
-systemctl restart pathd.service
+refused "a full import fails if pathd cannot adopt a map" "iscsid has its sessions again" 1 import_with_foreign_map
 equals "that rollback restores iscsid, and keeps pathd" "$(daemons) $(login_lines)" "iscsid pathd 0"
-check "the sessions belong to iscsid again" wait_until 30 has_sessions tcp
+check "the sessions belong to iscsid again" wait_until 30 has_sessions tcp || ctl session list >&2
 check "the full import succeeds" ctl import
 check "pathd then owns the sessions" wait_until 10 has_sessions iscsi
 equals "the automatic logins are persistent" "$(ctl persistent list --names | wc -l)" 2

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Compares the facts that the script `steps` prints under both initiators. Usage: compare.py CONFIGURATION
+"""Compares the facts that the script `steps` prints under both initiators. Usage: compare.py CONFIGURATION [IMPORT-OPTION]
 
 A fact may differ only as a row of the table in the migration guide states. No row excuses a shorter wait.
 """
@@ -16,7 +16,7 @@ NEVER = 10**6
 
 
 def run(peer):
-    result = subprocess.run([HERE / "steps", sys.argv[1]], env=dict(os.environ, PEER=peer), stdout=subprocess.PIPE, text=True)
+    result = subprocess.run([HERE / "steps", *sys.argv[1:]], env=dict(os.environ, PEER=peer), stdout=subprocess.PIPE, text=True)
     facts = {}
     for line in result.stdout.splitlines():
         if line.startswith("# fact|"):
