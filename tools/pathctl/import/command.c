@@ -20,7 +20,7 @@
 #include "lib/text.h"
 #include "write.h"
 
-#define HARDWARE_HINT                                              \
+#define HARDWARE_HINT                                             \
 	"offload logins need iscsid; use --keep-iscsid, and see " \
 	"/usr/share/doc/pathd/howto/hardware.md"
 
@@ -162,14 +162,16 @@ static enum status run_import(struct context *context, const struct arguments *a
 			context, "use --force to import anyway",
 			"the import would remove logins or their settings from " IMPORT_FILE
 			", because %s; nothing was changed",
-			plan.keeps_iscsid ? "iscsid keeps its logins"
-					  : "they are no longer in the configuration of open-iscsi");
+			plan.keeps_iscsid
+				? "iscsid keeps its logins"
+				: "they are no longer in the configuration of open-iscsi");
 	return execute(context, &plan, root, digest.text, migrates);
 }
 
 static enum status run_revert(struct context *context, const struct arguments *arguments)
 {
-	static const char *const import_only[] = { "dry-run", "files-only", "force", "keep-iscsid", "root" };
+	static const char *const import_only[] = { "dry-run", "files-only", "force", "keep-iscsid",
+						   "root" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(import_only); i++)
 		if (arguments_flag(arguments, import_only[i]))
@@ -180,7 +182,8 @@ static enum status run_revert(struct context *context, const struct arguments *a
 
 static enum status run_edited(struct context *context, const struct arguments *arguments)
 {
-	static const char *const others[] = { "dry-run", "files-only", "keep-iscsid", "revert", "root" };
+	static const char *const others[] = { "dry-run", "files-only", "keep-iscsid", "revert",
+					      "root" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (arguments_flag(arguments, others[i]))
